@@ -221,6 +221,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 			return usageError("--cache-size is %d, want 0 for the default, or 1 to %d MiB, "+
 				"which is the most that fits the memory of this machine or container", *cacheMiB, most)
 		}
+		cfg.MemoryLimit = cmp.Or(int64(memory), cfg.MemoryLimit)
 		cfg.SetCacheSize(cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes(memory)))
 		if *interval <= 0 {
 			return usageError("--sync-interval is %v, want more than 0", *interval)

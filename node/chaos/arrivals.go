@@ -78,6 +78,11 @@ func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
+	respond(w, http.StatusOK, a.page(from))
+}
+
+// page returns a copy, so that a client that does not read cannot block the node's loop.
+func (a *Arrivals) page(from uint64) client.ArrivalsPage {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if from > a.count {
@@ -88,5 +93,5 @@ func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for n := p.From; n < p.Next; n++ {
 		p.Arrivals = append(p.Arrivals, a.ring[n%maxArrivals])
 	}
-	respond(w, http.StatusOK, p)
+	return p
 }

@@ -51,3 +51,21 @@ func TestArrivalsAreBounded(t *testing.T) {
 		t.Errorf("without from: %d, want 400", w.Code)
 	}
 }
+
+// A busyClient calls during while it receives a response.
+type busyClient struct {
+	*httptest.ResponseRecorder
+	during func()
+}
+
+func (c busyClient) Write(p []byte) (int, error) {
+	c.during()
+	return len(p), nil
+}
+
+// The test deadlocks if the node's loop has to wait for a client.
+func TestUnreadArrivalsDoNotBlockTheNode(*testing.T) {
+	var a chaos.Arrivals
+	w := busyClient{ResponseRecorder: httptest.NewRecorder(), during: func() { a.Published(new(node.ReadView)) }}
+	a.ServeHTTP(w, httptest.NewRequest("GET", "/?from=0", nil))
+}

@@ -24,6 +24,19 @@ type Found struct {
 // returns an *Error if the request is invalid or the values exceed
 // MaxBulkBytes.
 func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
+	found, err := v.FindBulk(ns, q)
+	if err == nil {
+		err = v.LoadBulk(found, q)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+// FindBulk is the first half of BulkGet. It does not load large values, so it needs
+// at most EntryBytes for each key.
+func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 	switch {
 	case q.Type != "" && q.Type != "text" && q.Type != "json":
 		return nil, refuse(400, CodeInvalid, `"%s" is not a valid type. Use "json" or "text"`, q.Type)
@@ -47,18 +60,23 @@ func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
 		if e != nil {
 			total += e.ValueSize()
 		}
-		if total > MaxBulkBytes {
-			e = nil // the request will fail, so only validate the remaining keys
-		}
-		if e, err = v.whole(e, q); err != nil {
-			return nil, err
-		}
 		found = append(found, Found{Key: key, Entry: e})
 	}
 	if total > MaxBulkBytes {
 		return nil, refuse(413, CodeInvalid, "Total size of request exceeds the limit of %dMB", MaxBulkBytes>>20)
 	}
 	return found, nil
+}
+
+// LoadBulk is the second half of BulkGet. It loads the large values in found, and
+// checks the type of all values.
+func (v *View) LoadBulk(found []Found, q BulkGet) (err error) {
+	for i := range found {
+		if found[i].Entry, err = v.whole(found[i].Entry, q); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (v *View) whole(e *store.Entry, q BulkGet) (*store.Entry, error) {

@@ -1,6 +1,7 @@
 package kv
 
 import (
+	"bytes"
 	"encoding/base64"
 	"unicode/utf8"
 
@@ -32,6 +33,22 @@ type Listed struct {
 	Metadata []byte // JSON text, or nil
 }
 
+// listedBytes is the memory of a Listed in a page that grows, without its texts.
+const listedBytes = 128
+
+// Bytes returns the memory that p takes.
+func (p Page) Bytes() (n int64) {
+	for _, k := range p.Keys {
+		n += int64(listedBytes + len(k.Name) + cap(k.Metadata))
+	}
+	return n
+}
+
+// ListBytes returns the most memory that List needs for the given limit.
+func ListBytes(limit int) int64 {
+	return int64(min(scanStep, limit+1)*EntryBytes + (limit+1)*(listedBytes+MaxKey+MaxMetadata))
+}
+
 // List returns up to limit live keys that have the given prefix, in byte order,
 // starting after cursor. limit must be between 1 and MaxList; see ParseLimit.
 func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
@@ -60,7 +77,8 @@ func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 			return Page{}, err
 		}
 		for _, e := range live {
-			page.Keys = append(page.Keys, Listed{Name: e.Key.Name, Expires: e.Expires, Metadata: e.Metadata})
+			metadata := bytes.Clone(e.Metadata) // it may share its memory with the value
+			page.Keys = append(page.Keys, Listed{Name: e.Key.Name, Expires: e.Expires, Metadata: metadata})
 		}
 		if len(page.Keys) > limit {
 			page.Keys = page.Keys[:limit]

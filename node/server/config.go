@@ -54,6 +54,12 @@ type Config struct {
 	// Profile makes reads on the client port deliberately stale, for testing.
 	Profile profile.Config
 
+	// MemoryLimit is the memory that the process may use, in bytes, and FileLimit the
+	// number of files that it may open. The budget for clients follows from them. The
+	// defaults are 1 GiB and the process's RLIMIT_NOFILE.
+	MemoryLimit int64
+	FileLimit   int
+
 	// DiskReserve is the free disk space, in bytes, below which the node rejects
 	// writes and replicated data. 0 disables the check. The default is 256 MiB.
 	DiskReserve int64
@@ -77,12 +83,12 @@ type Config struct {
 	StopWait time.Duration
 
 	// Transport configures the peer port. Open sets its Cluster, ID, Name,
-	// Region, API, Identity, Keys and Log.
+	// Region, API, Identity, Keys, Budget and Log.
 	Transport transport.Config
 	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe
 	// and Arrived.
 	Node  node.Config
-	Store pebblestore.Options // Open sets Events, Fatal and Synced
+	Store pebblestore.Options // Open sets MaxOpenFiles, Events, Fatal and Synced
 	// EntryCacheBytes is the size of the cache of decoded entries, which serves
 	// repeated reads without Pebble. 0 disables it. See SetCacheSize.
 	EntryCacheBytes int64
@@ -111,6 +117,8 @@ type Config struct {
 	Log   *zap.Logger
 }
 
+const minFileLimit = 256 // Pebble alone may keep 74 files open
+
 const maxLabel = 64 // maximum length of Cluster, Region and Name, in bytes
 
 // DefaultConfig returns a configuration that listens on free loopback ports.
@@ -120,6 +128,8 @@ func DefaultConfig() Config {
 		API:         "127.0.0.1:0",
 		Admin:       "127.0.0.1:0",
 		Monitor:     "127.0.0.1:0",
+		MemoryLimit: 1 << 30,
+		FileLimit:   fileLimit(),
 		DiskReserve: 256 << 20,
 		StartWait:   10 * time.Second,
 		StopWait:    5 * time.Second,
@@ -158,6 +168,9 @@ func (c Config) Validate() error {
 	}
 	if c.DiskReserve < 0 {
 		return fmt.Errorf("server: DiskReserve is %d, must not be negative", c.DiskReserve)
+	}
+	if c.FileLimit < minFileLimit {
+		return fmt.Errorf("server: FileLimit (ulimit -n) is %d, must be at least %d", c.FileLimit, minFileLimit)
 	}
 	if c.Ballast < 0 {
 		return fmt.Errorf("server: Ballast (--ballast) is %d, must not be negative", c.Ballast)

@@ -16,13 +16,14 @@
 // # Related packages
 //
 //   - binding and rest implement the two protocols of Workers KV.
-//   - api has what they share: headers, bookmarks, waits and memory budgets.
+//   - api has what they share: headers, bookmarks, waits and bodies.
 //   - auth checks the tokens of requests.
 //   - guard keeps web pages of other sites away from every port.
 //   - admin serves status and commands for operators.
 //   - monitor serves probes and metrics.
 //   - backup reads and writes backup files.
 //   - record records a node's inputs so that they can be replayed.
+//   - node/internal/budget divides memory and connections among clients.
 //   - node/internal/transport runs memberlist and the streams to peers.
 //
 // # Invariants

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
+	"hearsay/node/internal/budget"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/guard"
 	"hearsay/node/server/monitor"
@@ -23,10 +24,11 @@ var (
 type gate struct {
 	cfg    Config
 	tokens *auth.Guard // nil without Config.TokensFile
+	budget *budget.Budget
 }
 
-func (c Config) openGate(log *zap.Logger) (g gate, err error) {
-	g.cfg = c
+func (c Config) openGate(limits budget.Limits, log *zap.Logger) (g gate, err error) {
+	g = gate{cfg: c, budget: budget.New(limits, log)}
 	if c.TokensFile != "" {
 		g.tokens, err = auth.Open(c.TokensFile, log)
 	}
@@ -36,7 +38,7 @@ func (c Config) openGate(log *zap.Logger) (g gate, err error) {
 // watch applies changes of the token file until ctx is done.
 func (g gate) watch(ctx context.Context) {
 	if g.tokens != nil {
-		g.tokens.Watch(ctx)
+		g.tokens.Watch(ctx, g.budget.Revoke)
 	}
 }
 
@@ -46,18 +48,28 @@ func (gate) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
 func (g gate) Collect(metrics chan<- prometheus.Metric) {
+	out := metricWriter(metrics)
 	if g.tokens != nil {
-		metricWriter(metrics).reloadFailing("tokens", g.tokens.Failing())
+		out.reloadFailing("tokens", g.tokens.Failing())
+	}
+	stats := g.budget.Stats()
+	for token, ratio := range stats.Used {
+		out.gauge("client_budget_used_ratio", "Fraction of the budget for clients that a token holds, or of the lobby that strangers hold.",
+			ratio, prometheus.Labels{"token": token})
+	}
+	for cause, n := range stats.Shed {
+		out.counter("client_shed_total", "Requests that were refused, and connections that were evicted or too slow.",
+			n, prometheus.Labels{"token": cause.Token, "reason": string(cause.Reason)})
 	}
 }
 
-// protect puts handler behind the guard against web pages, and requires a valid
-// token if the node has tokens.
+// protect puts handler behind the guard against web pages, requires a valid token if
+// the node has tokens, and charges the request to the budget.
 func (g gate) protect(port auth.Port, handler http.Handler) http.Handler {
 	own := []string{g.cfg.API, g.cfg.Admin, g.cfg.Monitor, g.cfg.Transport.Bind, g.cfg.Transport.Advertise}
 	policy := guard.Policy{Hosts: append(own, g.cfg.AllowHosts...)}
 	if g.tokens != nil {
 		policy.Authenticate = func(next http.Handler) http.Handler { return g.tokens.Protect(port, next) }
 	}
-	return policy.Protect(keepConn(handler))
+	return policy.Protect(admit(g.budget, port, handler))
 }

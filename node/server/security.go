@@ -222,16 +222,19 @@ func (w metricWriter) reloadFailing(file string, failing bool) {
 		value, prometheus.Labels{"file": file})
 }
 
-// secure returns a listener that adds TLS to the connections of l, if the node
-// has a certificate. With clientPort set, it also offers Security.APICert.
+// A securer adds TLS to a connection.
+type securer func(conn net.Conn) net.Conn
+
+// securer returns nil if the node has no certificate. With clientPort set, the
+// result also offers Security.APICert.
 //
-// It speaks only HTTP/1.1. The limits of a port count connections and assume one
-// request on each, whereas HTTP/2 would allow hundreds.
-func (c *credentials) secure(l net.Listener, clientPort bool) net.Listener {
-	if c.identity == nil || l == nil {
-		return l
+// It speaks only HTTP/1.1. The budget assumes one request on each connection,
+// whereas HTTP/2 would allow hundreds.
+func (c *credentials) securer(clientPort bool) securer {
+	if c.identity == nil {
+		return nil
 	}
-	return &tlsListener{Listener: l, failures: &c.refusedTLS, config: &tls.Config{
+	config := &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"http/1.1"},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
@@ -242,34 +245,23 @@ func (c *credentials) secure(l net.Listener, clientPort bool) net.Listener {
 			}
 			return c.identity.Get().Certificate, nil
 		},
-	}}
-}
-
-// A tlsListener hides TLS from net/http, so that a limitListener in between sees
-// the plain text of requests.
-type tlsListener struct {
-	net.Listener
-	failures *atomic.Uint64
-	config   *tls.Config
-}
-
-func (l *tlsListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
 	}
-	secured := transport.NewTLSConn(conn, tls.Server, l.config)
+	return func(conn net.Conn) net.Conn { return c.serveTLS(conn, config) }
+}
+
+func (c *credentials) serveTLS(conn net.Conn, config *tls.Config) net.Conn {
+	secured := transport.NewTLSConn(conn, tls.Server, config)
 	return &httpsConn{TLSConn: secured, handshake: sync.OnceValue(func() error {
 		err := secured.Handshake()
 		if err == nil || errors.Is(err, io.EOF) { // a health check may only connect
 			return err
 		}
-		l.failures.Add(1)
+		c.refusedTLS.Add(1)
 		if plain, ok := errors.AsType[tls.RecordHeaderError](err); ok && plain.Conn != nil {
 			fmt.Fprint(conn, plainHTTPResponse)
 		}
 		return io.EOF // net/http would try to respond to other errors
-	})}, nil
+	})}
 }
 
 // plainHTTPResponse has the error format of both the client port and the admin

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -24,6 +25,7 @@ import (
 
 	"hearsay/node/certs"
 	"hearsay/node/client"
+	"hearsay/node/internal/transport"
 	"hearsay/node/nodetest"
 	"hearsay/node/server"
 )
@@ -306,5 +308,31 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 				t.Errorf("%s contains secret %d", what, i)
 			}
 		}
+	}
+}
+
+// A session ticket is the only long message that crypto/tls can be made to send after a handshake.
+func TestMessagesAfterTheHandshakeAreBounded(t *testing.T) {
+	files := server.SecurityIn(nodetest.NewCerts(t), "node")
+	cert, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for size, accepted := range map[int]bool{31 << 10: true, 33 << 10: false} {
+		near, far := net.Pipe()
+		sender := tls.Server(far, &tls.Config{
+			Certificates: []tls.Certificate{cert},
+			ClientAuth:   tls.RequestClientCert, // delays the ticket until the handshake has ended
+			WrapSession:  func(tls.ConnectionState, *tls.SessionState) ([]byte, error) { return make([]byte, size), nil },
+		})
+		go sender.Write([]byte("x")) //nolint:errcheck // the read would fail too
+		conn := transport.NewTLSConn(near, tls.Client, &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(1)})
+		if err := conn.Handshake(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := conn.Read(make([]byte, 1)); (err == nil) != accepted {
+			t.Errorf("Read after a message of %d bytes: %v", size, err)
+		}
+		near.Close()
 	}
 }

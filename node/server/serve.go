@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/internal/budget"
 	"hearsay/node/internal/transport"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
@@ -25,22 +26,11 @@ import (
 // the server closes the connection first.
 const (
 	headerTimeout = 10 * time.Second
-	// requestTimeout limits the time to read a request and the time to write its
-	// response. It allows a 25 MiB value at 0.7 Mbit/s.
-	requestTimeout = 5 * time.Minute
-	idleTimeout    = 2 * time.Minute
-	// maxHeader and maxHeaderLines limit the header of a request, so that the
-	// headers of all connections together fit in memory. The longest bookmark is
-	// under 6 KiB.
+	idleTimeout   = 2 * time.Minute
+	// maxHeader and maxHeaderLines limit the header of a request, so that it fits
+	// into budget.ConnBytes. The longest bookmark is under 6 KiB.
 	maxHeader      = 32 << 10 // bytes
 	maxHeaderLines = 128
-	// The limits on connections. Even the ports with few clients need a high one,
-	// because a flood evicts a new connection once that many have followed it.
-	maxClientConns  = 4096
-	maxAdminConns   = 1024
-	maxMonitorConns = 1024
-	// monitorTimeout limits the time to write a response on the monitor port.
-	monitorTimeout = 10 * time.Second
 )
 
 // APIAddr returns the address of the client port.
@@ -72,17 +62,13 @@ func (s *Server) Join(seed string) error { return s.transport.Join(seed) }
 // ClientHandler returns the handler of the client port.
 func (s *Server) ClientHandler() http.Handler { return s.clients }
 
-// newClientHandler creates the handler for client requests. All ports of a node
-// use the same handler, so that they share its memory limits.
+// newClientHandler creates the handler for client requests.
 func (s *Server) newClientHandler() http.Handler {
 	sampled := transport.Sampled(s.log, sampleFirst) // the metrics count all failures
 	report := func(r *http.Request, err error) {
 		sampled.Warn("request failed", zap.String("method", r.Method), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
 	}
-	opt := api.Options{
-		BodyBudget: api.NewMemoryBudget(api.DefaultBodyBytes, api.DefaultBodyWait), Uploads: s.uploads,
-		Report: report, CreateNamespaces: s.cfg.CreateNamespaces,
-	}
+	opt := api.Options{Uploads: s.uploads, Report: report, CreateNamespaces: s.cfg.CreateNamespaces}
 	port := api.ClientPort(rest.New(s, opt), binding.New(s, opt))
 	return api.Measure(s.gate.protect(clientPort, port), s.observeRequests())
 }
@@ -109,7 +95,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 	if err != nil {
 		return nil, err
 	}
-	gate, err := c.openGate(c.Log)
+	gate, err := c.openGate(budget.Limits{Bytes: 2 * budget.MinBytes, Conns: c.FileLimit / 4}, c.Log) // it only forwards
 	if err != nil {
 		return nil, err
 	}
@@ -117,8 +103,8 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 	admin.HandleFaults(mux, handler)
 	mux.Handle("/", auth.NeedToken, handler)
 	server := httpServer(gate.protect(adminPort, mux), c.Log)
-	server.ReadTimeout, server.WriteTimeout = 0, 0 // backups and restores can take a long time
-	ended := serveHTTP(server, newLimitListener(creds.secure(l, false), maxAdminConns, c.Log), "admin port", make(chan error, 1))
+	listener := httpListener{Listener: l, budget: gate.budget, secure: creds.securer(false)}
+	ended := serveHTTP(server, listener, "admin port", make(chan error, 1))
 	ctx, stop := context.WithCancel(context.Background())
 	go creds.watch(ctx, zap.NewNop(), func([][]byte) error { return nil }) // the node logs the same changes
 	go gate.watch(ctx)
@@ -131,11 +117,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 
 // AdminHandler returns the handler of the admin port.
 func (s *Server) AdminHandler() http.Handler {
-	operators := s.adminRoutes()
-	return s.gate.protect(adminPort, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		api.RequireBodyRate(w, r)
-		operators.ServeHTTP(w, r)
-	}))
+	return s.gate.protect(adminPort, s.adminRoutes())
 }
 
 func (s *Server) adminRoutes() *auth.Mux {
@@ -156,22 +138,23 @@ func (s *Server) monitorRoutes() *auth.Mux {
 // Config.StopWait to finish. Call Serve once, followed by Leave or Close.
 func (s *Server) Serve(ctx context.Context) error {
 	failed := make(chan error, 3)
+	serve := func(name string, l net.Listener, secure securer, handler http.Handler) (shutdown func()) {
+		server := httpServer(handler, s.log)
+		ended := serveHTTP(server, httpListener{Listener: l, budget: s.gate.budget, secure: secure}, name, failed)
+		return func() { s.shutdown(server, ended) }
+	}
 	// The client port shuts down first, so that the others can say why the node is stopping.
 	if s.monitor != nil {
-		probes := httpServer(s.MonitorHandler(), s.log)
-		probes.ReadTimeout, probes.WriteTimeout = headerTimeout, monitorTimeout
-		ended := serveHTTP(probes, newLimitListener(s.monitor, maxMonitorConns, s.log), "monitor port", failed)
-		defer s.shutdown(probes, ended)
+		defer serve("monitor port", s.monitor, s.credentials.securer(false), s.MonitorHandler())()
 	}
 	if s.admin != nil {
-		operators := httpServer(s.AdminHandler(), s.log)
-		operators.ReadTimeout = headerTimeout // also limits the time for a body that no handler reads; see api.RequireBodyRate
-		ended := serveHTTP(operators, newLimitListener(s.admin, maxAdminConns, s.log), "admin port", failed)
-		defer s.shutdown(operators, ended)
+		var secure securer
+		if s.cfg.ListenAdmin == nil {
+			secure = s.credentials.securer(false)
+		}
+		defer serve("admin port", s.admin, secure, s.AdminHandler())()
 	}
-	clients := httpServer(s.closeWhileLeaving(s.clients), s.log)
-	ended := serveHTTP(clients, newLimitListener(s.api, maxClientConns, s.log), "client port", failed)
-	defer s.shutdown(clients, ended)
+	defer serve("client port", s.api, s.credentials.securer(true), s.closeWhileLeaving(s.clients))()
 
 	select {
 	case <-s.Done():
@@ -207,10 +190,11 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 		panic(err) // cannot fail
 	}
 	return &http.Server{
-		Handler:           handler,
+		Handler:           trimHeader(handler),
+		ConnContext:       connContext,
+		ConnState:         trackState,
 		ReadHeaderTimeout: headerTimeout,
-		ReadTimeout:       requestTimeout,
-		WriteTimeout:      requestTimeout,
+		ReadTimeout:       headerTimeout, // only for a body that no handler reads; see pacedBody
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeader,
 		ErrorLog:          errorLog, // debug level, because clients cause these errors
@@ -221,8 +205,7 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 
 // serveHTTP runs s on l in the background, and returns a channel that is closed
 // when s has stopped.
-func serveHTTP(s *http.Server, l *limitListener, what string, failed chan<- error) <-chan struct{} {
-	s.ConnState, s.ConnContext = l.trackState, withConn
+func serveHTTP(s *http.Server, l httpListener, what string, failed chan<- error) <-chan struct{} {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

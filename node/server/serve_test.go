@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -14,7 +15,9 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-	"go.uber.org/zap/zaptest/observer"
+
+	"hearsay/node/internal/budget"
+	"hearsay/node/server/auth"
 )
 
 // pipes is a listener with in-memory connections, so that time in a synctest
@@ -45,7 +48,7 @@ func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 // that responds to each request with reply bytes.
 func withConnection(t *testing.T, reply int, client func(t *testing.T, conn net.Conn)) {
 	t.Helper()
-	withConnections(t, reply, 1, zap.NewNop(), func(t *testing.T, connect func() net.Conn) { client(t, connect()) })
+	withConnections(t, reply, 1024, zap.NewNop(), func(t *testing.T, connect func() net.Conn) { client(t, connect()) })
 }
 
 // withConnections is like withConnection, but the port has a connection limit,
@@ -53,17 +56,18 @@ func withConnection(t *testing.T, reply int, client func(t *testing.T, conn net.
 func withConnections(t *testing.T, reply, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := httpServer(keepConn(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		b := budget.New(budget.Limits{Conns: limit}, log)
+		s := httpServer(admit(b, auth.Port{}, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if _, err := io.Copy(io.Discard, r.Body); err != nil {
 				return
 			}
 			if r.URL.Path == "/slow" {
-				<-time.After(time.Second)
+				<-time.After(time.Minute)
 			}
 			_, _ = w.Write(make([]byte, reply)) // the client may be gone
 		})), log)
 		p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
-		ended := serveHTTP(s, newLimitListener(p, limit, log), "port", nil)
+		ended := serveHTTP(s, httpListener{Listener: p, budget: b}, "port", nil)
 		var conns []net.Conn
 		defer func() {
 			for _, conn := range conns {
@@ -137,7 +141,7 @@ func TestStalledClientIsCutOff(t *testing.T) {
 	}{
 		{"says nothing", "", headerTimeout},
 		{"in the header", "GET / HTTP/1.1\r\nHost:", headerTimeout},
-		{"in the body", fmt.Sprintf(post, 10) + "123456789", requestTimeout},
+		{"in the body", fmt.Sprintf(post, 10) + "123456789", budget.Grace + 9*time.Second/budget.MinRate},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -161,86 +165,63 @@ func TestTricklingClientIsCutOff(t *testing.T) {
 				break
 			}
 		}
-		if took, limit := time.Since(begun), requestTimeout+time.Second; took > limit {
+		if took, limit := time.Since(begun), budget.Grace+2*time.Second; took > limit {
 			t.Errorf("a byte a second was taken for %v, want %v at the most", took, limit)
 		}
 	})
 }
 
-// A new connection replaces the longest idle one. A connection without any
-// request counts as idle.
-func TestIdleConnectionIsClosedForANewOne(t *testing.T) {
-	core, logged := observer.New(zap.WarnLevel)
-	withConnections(t, 1, 3, zap.New(core), func(t *testing.T, connect func() net.Conn) {
-		ask := func(conn net.Conn) {
-			t.Helper()
+// With 8 descriptors, one account can have 5 connections.
+const fewConns, fewClients = 8, 5
+
+// A connection on which the node waits for its client makes room, and one that waits for the node does not.
+func TestStalledConnectionsMakeRoom(t *testing.T) {
+	for _, tt := range []struct {
+		name, request string
+		want          int
+	}{
+		{"unfinished upload", fmt.Sprintf(post, 2) + "1", http.StatusOK},
+		{"unread response", fmt.Sprintf(post, 0), http.StatusOK},
+		{"busy", "GET /slow HTTP/1.1\r\nHost: h\r\n\r\n", http.StatusServiceUnavailable},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			withConnections(t, 1, fewConns, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
+				defer func() { <-time.After(2 * time.Minute) }() // for the slow handlers
+				for range fewClients {
+					send(t, connect(), tt.request)
+					synctest.Wait()
+				}
+				next, begun := connect(), time.Now()
+				send(t, next, fmt.Sprintf(post, 0))
+				res, err := http.ReadResponse(bufio.NewReader(next), nil)
+				switch {
+				case err != nil || res.StatusCode != tt.want:
+					t.Fatalf("the next client gets %v, %v; want %d", res, err, tt.want)
+				case tt.want == http.StatusOK && time.Since(begun) != time.Second:
+					t.Errorf("the next client waits %v, want the second after which a client counts as stalled", time.Since(begun))
+				case tt.want != http.StatusOK && res.Header.Get("Retry-After") == "":
+					t.Error("the refusal has no Retry-After")
+				}
+			})
+		})
+	}
+}
+
+// A response is delivered at the minimum rate, and cut off below it.
+func TestMinimumRateOfResponses(t *testing.T) {
+	for rate, delivered := range map[int64]bool{budget.MinRate: true, budget.MinRate * 9 / 10: false} {
+		withConnection(t, 4<<20, func(t *testing.T, conn net.Conn) {
 			send(t, conn, fmt.Sprintf(post, 0))
-			awaitAnswer(t, bufio.NewReader(conn))
-			synctest.Wait()
-		}
-		first, second, silent := connect(), connect(), connect()
-		ask(first)
-		ask(second)
-		ask(first)
-		for _, idle := range []net.Conn{silent, second, first} {
-			ask(connect())
-			wantClosed(t, idle, time.Now(), 0)
-		}
-		if n := logged.Len(); n != 1 {
-			t.Errorf("%d connections closed within a minute leave %d lines in the log, want 1", 3, n)
-		}
-		<-time.After(time.Minute)
-		ask(connect())
-		if all := logged.All(); len(all) != 2 || all[1].ContextMap()["closed_since_start"] != uint64(4) {
-			t.Errorf("a minute later the log has %v, want a second line that counts 4", all)
-		}
-	})
-}
-
-// A connection whose request is being served is kept, and a new one waits.
-func TestBusyConnectionKeepsItsPlace(t *testing.T) {
-	withConnections(t, 1, 1, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
-		busy := connect()
-		send(t, busy, "POST /slow HTTP/1.1\r\nHost: h\r\nContent-Length: 1\r\n\r\n1")
-		synctest.Wait()
-		next := connect()
-		answered := make(chan struct{})
-		go func() {
-			defer close(answered)
-			send(t, next, fmt.Sprintf(post, 0))
-			awaitAnswer(t, bufio.NewReader(next))
-		}()
-		synctest.Wait()
-		select {
-		case <-answered:
-			t.Error("a connection beyond the bound is answered, want it to wait")
-		default:
-		}
-		awaitAnswer(t, bufio.NewReader(busy))
-		<-answered
-	})
-}
-
-// An unfinished upload is closed for a new connection, but only after the idle connections.
-func TestSlowUploadMakesRoom(t *testing.T) {
-	withConnections(t, 1, 2, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
-		upload := func() net.Conn {
-			conn := connect()
-			send(t, conn, fmt.Sprintf(post, 2)+"1")
-			synctest.Wait()
-			return conn
-		}
-		oldest, idle := upload(), upload()
-		send(t, idle, "2")
-		awaitAnswer(t, bufio.NewReader(idle))
-		synctest.Wait()
-		kept := upload()
-		wantClosed(t, idle, time.Now(), 0)
-		upload()
-		wantClosed(t, oldest, time.Now(), 0)
-		send(t, kept, "2")
-		awaitAnswer(t, bufio.NewReader(kept))
-	})
+			res, err := http.ReadResponse(bufio.NewReader(conn), nil)
+			for err == nil {
+				<-time.After(time.Second)
+				_, err = io.CopyN(io.Discard, res.Body, rate)
+			}
+			if errors.Is(err, io.EOF) != delivered {
+				t.Errorf("at %d bytes per second, the response ends with %v", rate, err)
+			}
+		})
+	}
 }
 
 // A flood of unfinished requests displaces only itself, and leaves a new client time for its request.
@@ -259,14 +240,14 @@ func TestFloodDisplacesItself(t *testing.T) {
 			}
 		}
 		var clients []net.Conn
-		for range limit {
+		for range limit / 2 {
 			clients = append(clients, connect())
 			ask(clients[len(clients)-1])
 		}
 		flood(10 * limit)
 		late := connect()
-		flood(limit / 4)
-		for _, conn := range append(clients[limit/4+1:], late) {
+		flood(limit/4 - 1)
+		for _, conn := range append(clients, late) {
 			ask(conn)
 		}
 	})
@@ -276,10 +257,10 @@ func TestFloodDisplacesItself(t *testing.T) {
 func TestUnreadAnswerIsCutOff(t *testing.T) {
 	withConnection(t, 1<<20, func(t *testing.T, conn net.Conn) {
 		send(t, conn, fmt.Sprintf(post, 0))
-		<-time.After(requestTimeout)
+		<-time.After(budget.Grace)
 		synctest.Wait()
 		if _, err := http.ReadResponse(bufio.NewReader(conn), nil); err == nil {
-			t.Errorf("the answer still comes after %v", requestTimeout)
+			t.Errorf("the answer still comes after %v", budget.Grace)
 		}
 	})
 }
@@ -345,17 +326,22 @@ func (c stuckConn) Close() error {
 // Accept does not wait for evicted connections to close, unless too many of them are closing.
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const limit, closing = 64, 4
+		const limit, closing = 60, 4 // in a lobby for a quarter of 256
 		p, release := &pipes{conns: make(chan net.Conn, 2*limit), closed: make(chan struct{})}, make(chan struct{})
 		for range cap(p.conns) {
 			conn, _ := net.Pipe()
 			p.conns <- stuckConn{conn, release}
 		}
-		l, accepted := newLimitListener(p, limit, zap.NewNop()), make(chan net.Conn, cap(p.conns))
+		l, accepted := httpListener{Listener: p, budget: budget.New(budget.Limits{Conns: 256}, zap.NewNop())}, make(chan net.Conn, cap(p.conns))
 		go func() {
 			for range cap(accepted) {
 				conn, _ := l.Accept() // fails only after Close
 				accepted <- conn
+				go func() {
+					_, _ = io.Copy(io.Discard, conn)
+					conn.Close()
+				}()
+				t.Cleanup(func() { conn.Close() })
 			}
 		}()
 		synctest.Wait()
@@ -368,4 +354,19 @@ func TestEvictionDoesNotDelayAccept(t *testing.T) {
 			t.Errorf("accepted %d connections, want all %d", len(accepted), cap(accepted))
 		}
 	})
+}
+
+func TestHeaderIsTrimmed(t *testing.T) {
+	for lines, want := range map[int]int{maxHeaderLines: http.StatusOK, maxHeaderLines + 1: http.StatusBadRequest} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
+		for i := range lines {
+			r.Header.Set(fmt.Sprint(i), "")
+		}
+		r.Header.Set("Range", "bytes=0-0,1-1")
+		r.Trailer = http.Header{"A": nil}
+		trimHeader(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, r)
+		if w.Code != want || r.Trailer != nil || len(r.Header) > maxHeaderLines {
+			t.Errorf("%d lines: status %d, and %d lines and the trailer %v remain", lines, w.Code, len(r.Header), r.Trailer)
+		}
+	}
 }

@@ -122,9 +122,12 @@ func (s *Server) open() (err error) {
 		return err
 	}
 	s.setIdentity()
-	if s.gate, err = s.cfg.openGate(s.log); err != nil {
+	limits := s.cfg.clientLimits()
+	if s.gate, err = s.cfg.openGate(limits, s.log); err != nil {
 		return err
 	}
+	s.log.Info("client budget set", zap.Int64("mib", limits.Bytes>>20), zap.Int("connections", s.gate.budget.MaxConns()),
+		zap.Int64("largest_request_mib", s.gate.budget.MaxCharge()>>20), zap.Int("file_limit", s.cfg.FileLimit))
 	s.metrics.registry.MustRegister(s.gate)
 	ballast := s.newBallast()
 	if err := ballast.releaseIfNeeded(); err != nil {
@@ -190,16 +193,13 @@ func (s *Server) listen() (err error) {
 			return fmt.Errorf("monitor port: %w", err)
 		}
 	}
-	s.api, s.monitor = s.credentials.secure(s.api, true), s.credentials.secure(s.monitor, false)
-	if s.cfg.ListenAdmin == nil {
-		s.admin = s.credentials.secure(s.admin, false)
-	}
 	return nil
 }
 
 func (s *Server) openStore() error {
 	opt := s.cfg.Store
 	opt.Events, opt.Fatal, opt.Corrupt, opt.Synced = storeEvents(s.log), s.fatal, s.storeCorrupt, s.metrics.addSync
+	opt.MaxOpenFiles = min(opt.MaxOpenFiles, s.cfg.FileLimit/4)
 	opt.MustExist, opt.Owner = s.dir.hadStore, s.dir.id
 	st, err := pebblestore.Open(s.dir.store(), opt)
 	if err != nil {
@@ -212,7 +212,7 @@ func (s *Server) openStore() error {
 		return err
 	}
 	s.largeValues.full = s.diskSpace.full.Load
-	s.uploads = api.NewUploads(s.largeValues, api.DefaultUploadBytes, api.DefaultUploadWait)
+	s.uploads = api.NewUploads(s.largeValues)
 	return nil
 }
 
@@ -309,7 +309,7 @@ func (s *Server) transportConfig() transport.Config {
 	cfg.PreviousCluster = s.previousCluster()
 	cfg.Replaced = s.status.replaced.Load
 	cfg.API = s.api.Addr().String()
-	cfg.Log = s.log
+	cfg.Log, cfg.Budget = s.log, s.gate.budget
 	s.credentials.configure(&cfg)
 	cfg.LoadChunk = s.largeValues.readChunk
 	return cfg

@@ -13,7 +13,6 @@ import (
 	"runtime"
 	"runtime/pprof"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -522,34 +521,6 @@ func TestOtherSitesChangeNothing(t *testing.T) {
 	}
 }
 
-func TestPortsShareMemoryForBodies(t *testing.T) {
-	s := open(t, config(t.TempDir()))
-	bulk := "/client/v4/accounts/a/storage/kv/namespaces/" + strings.Repeat("0", 32) + "/bulk"
-	// A body of unknown length reserves as much memory as the largest possible
-	// body.
-	put := func(ctx context.Context, port http.Handler, path string, body io.Reader) int {
-		w := httptest.NewRecorder()
-		port.ServeHTTP(w, httptest.NewRequestWithContext(ctx, "PUT", "http://localhost"+path, io.NopCloser(body)))
-		return w.Code
-	}
-	var clients sync.WaitGroup
-	t.Cleanup(clients.Wait)
-	port := s.ClientHandler()
-	for range 2 {
-		body, sender := io.Pipe()
-		t.Cleanup(func() { sender.Close() })
-		clients.Go(func() { put(t.Context(), port, bulk, body) })
-		if _, err := sender.Write([]byte("[")); err != nil { // it returns once the node reads
-			t.Fatal(err)
-		}
-	}
-	soon, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	if code := put(soon, s.AdminHandler(), "/admin/v1"+bulk, strings.NewReader("[]")); code < 500 {
-		t.Errorf("the admin port answers %d while the client port holds all memory for bodies, want it to wait", code)
-	}
-}
-
 // Web pages of strangers must not reach this node by DNS rebinding.
 func TestUnknownHostNamesAreRejected(t *testing.T) {
 	cfg := config(t.TempDir())
@@ -583,14 +554,14 @@ func TestUnknownHostNamesAreRejected(t *testing.T) {
 	}
 }
 
-// More idle clients than the monitor port's limit must not block health checks.
+// More idle clients than fit into the lobby must not block health checks.
 // An orchestrator would end the healthy node.
 func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
 	go func() { served <- s.Serve(ctx) }()
-	idle := make([]net.Conn, server.MaxMonitorConns+50)
+	idle := make([]net.Conn, s.Budget().MaxConns()/4+50)
 	for i := range idle {
 		var err error
 		if idle[i], err = net.Dial("tcp", s.MonitorAddr()); err != nil {
@@ -622,7 +593,7 @@ func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	served := make(chan error)
 	go func() { served <- s.Serve(ctx) }()
-	for range 64 { // the limit
+	for range 80 { // more than fit
 		conn, err := net.Dial("tcp", s.AdminAddr())
 		if err != nil {
 			t.Fatal(err)
@@ -637,7 +608,7 @@ func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	defer client.CloseIdleConnections()
 	res, err := client.Get("http://" + s.AdminAddr() + "/admin/v1/status")
 	if err != nil {
-		t.Fatalf("beside 64 unfinished requests: %v", err)
+		t.Fatalf("beside 80 unfinished requests: %v", err)
 	}
 	res.Body.Close()
 	cancel()

@@ -27,6 +27,8 @@ type Options struct {
 	// Compactions is the maximum number of concurrent compactions, from 1 to 64. The default is the
 	// number of cores, but at most 4.
 	Compactions int
+	// MaxOpenFiles is about the most files that Pebble keeps open. The default is 1,000.
+	MaxOpenFiles int
 	// VerifyBytes limits how much Open reads to verify the checksums of tables and large values. It
 	// begins no further file after that many bytes, so that a large store still opens quickly, unless
 	// damage was found while the store was last open. The default is 1 GiB. It must be 0 for a copy made by
@@ -58,6 +60,7 @@ func DefaultOptions() Options {
 		CacheBytes:    64 << 20,
 		MemTableBytes: 16 << 20,
 		Compactions:   min(4, runtime.GOMAXPROCS(0)),
+		MaxOpenFiles:  1000,
 		VerifyBytes:   1 << 30,
 	}
 }
@@ -107,6 +110,7 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 		FS:                 logFS{o.FS, fatal},
 		Cache:              o.SharedCache,
 		CacheSize:          o.CacheBytes,
+		MaxOpenFiles:       o.MaxOpenFiles,
 		MemTableSize:       uint64(o.MemTableBytes),
 		// Absorb bursts of writes during a slow flush.
 		MemTableStopWritesThreshold: 4,

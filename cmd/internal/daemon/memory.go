@@ -3,20 +3,20 @@ package daemon
 import (
 	"errors"
 	"math"
+	"os"
+	"runtime/debug"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"go.uber.org/zap"
-)
 
-// memoryRatio is the fraction of a cgroup's memory limit that the Go runtime may use. The rest is for
-// socket buffers and the page cache.
-const memoryRatio = 0.8
+	"hearsay/node/server"
+)
 
 // limitMemory makes the garbage collector work harder as the process nears the limit that provider
 // reports, instead of letting the heap double until the kernel kills the process. GOMEMLIMIT takes
 // precedence.
 func limitMemory(log *zap.Logger, provider memlimit.Provider) {
-	limit, err := memlimit.Set(memlimit.WithProvider(provider), memlimit.WithRatio(memoryRatio))
+	limit, err := memlimit.Set(memlimit.WithProvider(provider), memlimit.WithRatio(server.HeapRatio))
 	switch {
 	case errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported):
 	case err != nil:
@@ -35,9 +35,17 @@ const (
 	maxCacheBytes = 1 << 30
 )
 
-// Memory returns the number of bytes of memory in this machine, or the memory limit of the process's
-// cgroup if that is lower. It returns 0 if it can read neither.
-func Memory() uint64 { return lowestLimit(memlimit.FromCgroup, memlimit.FromSystem) }
+// Memory returns the number of bytes of memory in this machine, the memory limit of the process's
+// cgroup or the one that GOMEMLIMIT implies, whichever is lowest. It returns 0 if it knows none.
+func Memory() uint64 { return lowestLimit(memlimit.FromCgroup, memlimit.FromSystem, fromEnvironment) }
+
+func fromEnvironment() (uint64, error) {
+	heap := debug.SetMemoryLimit(-1)
+	if os.Getenv("GOMEMLIMIT") == "" || heap == math.MaxInt64 {
+		return 0, memlimit.ErrNoLimit
+	}
+	return uint64(float64(heap) / server.HeapRatio), nil
+}
 
 // lowestLimit returns the lowest of the limits, or 0 if there is none. It ignores a provider that fails,
 // which is how a provider reports that there is no limit.
@@ -62,5 +70,5 @@ func MaxCacheBytes(memory uint64) int64 {
 	if memory == 0 {
 		return most
 	}
-	return int64(min(float64(memory)*memoryRatio, most))
+	return int64(min(float64(memory)*server.HeapRatio, most))
 }

@@ -82,15 +82,17 @@ var mayImport = map[string]importRule{
 	"node/client": {internal: []string{"node/certs", "store", "node", "node/kv", "node/fault"}},
 
 	// The HTTP front ends know neither gossip nor the server.
-	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark"}, external: []string{xsync}},
+	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark", "node/internal/budget", "node/server/api/rawjson"}},
+	"node/server/api/rawjson": {},
+	"node/internal/budget":    {external: []string{zap, "golang.org/x/sys"}},
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
 	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
 	"node/server/auth":        {internal: []string{"node/kv", "node/server/api", "node/server/reload"}, external: []string{zap}},
 	"node/server/guard":       {internal: []string{"node/kv", "node/server/api"}},
-	"node/server/rest":        {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/rest":        {internal: []string{"node/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
 	"node/server/admin":       {internal: []string{"node/client", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/monitor":     {internal: []string{"node/server/auth"}, external: []string{prometheus}},
+	"node/server/monitor":     {internal: []string{"node/server/api", "node/server/auth"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
 	"node/wan":           {internal: []string{"node/wan/latency"}},
@@ -98,11 +100,11 @@ var mayImport = map[string]importRule{
 	"node/chaos":         {internal: []string{"clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
 	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
 	"node/internal/transport": {
-		internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
+		internal: []string{"node/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
 		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
-		internal: []string{"clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
+		internal: []string{"node/internal/budget", "clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
 			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth", "node/server/guard"},
 		external: []string{lru, pebble, prometheus, zap},
 	},

@@ -11,6 +11,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
 	"hearsay/node/certs"
+	"hearsay/node/internal/budget"
 	"hearsay/node/wan"
 	"hearsay/store"
 )
@@ -59,6 +60,9 @@ type Config struct {
 	// Close does not remove the node from it.
 	WAN *wan.Network
 	Log *zap.Logger
+	// Budget limits the inbound connections that have not yet authenticated and
+	// named their protocol. The default has room for about 500.
+	Budget *budget.Budget
 	// LoadChunk reads the data of a chunk just before it is sent, and returns the
 	// message to send. It must be safe for concurrent use.
 	LoadChunk func(*gossip.Chunk) *gossip.Chunk
@@ -96,6 +100,9 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
+	if c.Budget == nil {
+		c.Budget = budget.New(budget.Limits{Bytes: 2048 * budget.ConnBytes, Conns: 2048}, cmp.Or(c.Log, zap.NewNop()))
+	}
 	c.QueueBytes = cmp.Or(c.QueueBytes, 8<<20)
 	c.MaxPeers = cmp.Or(c.MaxPeers, 1024)
 	c.DialTimeout = cmp.Or(c.DialTimeout, 5*time.Second)

@@ -60,7 +60,7 @@
 // and nothing else is read or written before it has succeeded (tls.go). With
 // Config.Keys, memberlist encrypts its packets and ignores those that it cannot
 // decrypt. Connections that are not yet identified wait in a lobby of limited
-// size, from which a flood cannot lock out a peer (lobby.go).
+// size, from which a flood cannot lock out a peer (package budget).
 //
 // # Finding peers
 //

@@ -1,10 +1,12 @@
 package transport_test
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/wire"
+	"hearsay/node/internal/budget"
 	"hearsay/store"
 )
 
@@ -293,22 +296,23 @@ func TestMembersShowDialErrors(t *testing.T) {
 func TestSilentConnectionsBound(t *testing.T) {
 	cfg := config("a")
 	cfg.DialTimeout = patience
+	const limit = 8
+	cfg.Budget = budget.New(budget.Limits{Conns: 4 * limit}, cfg.Log)
 	a := open(t, cfg)
-	const limit = 512
 	conns := make([]net.Conn, limit+1)
 	for i := range conns {
 		conns[i] = dial(t, a.Addr())
 		defer conns[i].Close()
 	}
-	if _, err := io.Copy(io.Discard, conns[0]); err != nil {
+	if _, err := io.Copy(io.Discard, conns[0]); !errors.Is(err, syscall.ECONNRESET) {
 		t.Fatalf("wait for the close of the oldest connection: %v", err)
 	}
-	if got := a.Stats().Refused.Load(); got != 1 {
-		t.Errorf("%d connections of %d refused, want 1", got, limit+1)
+	if got := cfg.Budget.Stats().Shed[budget.Cause{Token: budget.Strangers, Reason: budget.Evicted}]; got != 1 {
+		t.Errorf("%d connections of %d evicted, want 1", got, limit+1)
 	}
 	join(t, a, "x").Close()
 
-	cfg.DialTimeout = 50 * time.Millisecond
+	cfg.DialTimeout, cfg.Budget = 50*time.Millisecond, nil
 	silent := dial(t, open(t, cfg).Addr())
 	defer silent.Close()
 	if _, err := io.Copy(io.Discard, silent); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/internal/budget"
 	"hearsay/node/wan"
 )
 
@@ -89,23 +90,20 @@ func (t *Transport) accept() {
 	}
 }
 
-// sniff authenticates conn and reads its first bytes in the background, and
+// sniff authenticates socket and reads its first bytes in the background, and
 // dispatches it to the handler for its protocol.
-func (t *Transport) sniff(conn net.Conn) {
-	guest, evicted := t.lobby.enter(conn)
-	if evicted != nil {
-		t.refuse(evicted, "too many connections to the peer port are unidentified: closing some", zap.Int("limit", maxGuests))
-	}
+func (t *Transport) sniff(socket net.Conn) {
+	stranger := t.cfg.Budget.Accept(socket)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	started := t.start(func() {
-		stop := context.AfterFunc(t.ctx, func() { guest.conn.Close() })
+		stop := context.AfterFunc(t.ctx, func() { socket.Close() })
 		defer stop()
-		conn, head, err := t.readHead(guest)
-		t.lobby.leave(guest)
+		conn, head, err := t.readHead(socket, stranger)
+		stranger.Release()
 		switch {
 		case err != nil:
-			guest.conn.Close()
+			socket.Close()
 		case string(head) == magic:
 			t.serve(conn)
 		case string(head) == identifyMagic:
@@ -120,15 +118,15 @@ func (t *Transport) sniff(conn net.Conn) {
 		}
 	})
 	if !started {
-		t.lobby.leave(guest)
-		conn.Close()
+		stranger.Release()
+		socket.Close()
 	}
 }
 
-// readHead authenticates g, and reads its first byte, or as many bytes as magic
+// readHead authenticates socket, and reads its first byte, or as many bytes as magic
 // has if it starts like magic.
-func (t *Transport) readHead(g *guest) (conn net.Conn, head []byte, err error) {
-	if conn, err = t.acceptTLS(t.watch(g.conn), func() { t.lobby.greet(g) }); err != nil {
+func (t *Transport) readHead(socket net.Conn, stranger *budget.Conn) (conn net.Conn, head []byte, err error) {
+	if conn, err = t.acceptTLS(t.watch(socket), stranger.Greet); err != nil {
 		return nil, nil, err
 	}
 	head = make([]byte, len(magic))

@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	// maxHandshake is the number of bytes that the other end may send during a
-	// TLS handshake. crypto/tls alone would buffer a certificate of 256 KiB for
-	// anyone. A chain of four 4096-bit RSA certificates needs about 8 KiB.
+	// maxHandshake is the number of bytes that the other end may send during a TLS
+	// handshake, and later without any plain text. crypto/tls alone would buffer a
+	// message of 256 KiB for anyone. A chain of four 4096-bit RSA certificates needs
+	// about 8 KiB, and a record 18 KiB.
 	maxHandshake = 32 << 10
 	// closeWait is how long Close waits to send the alert that ends a TLS
 	// connection. crypto/tls would wait 5s for a peer that does not read.
@@ -53,8 +54,17 @@ func NewTLSConn(conn net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, cfg *
 // Handshake runs the handshake. It must be called once, before Read and Write.
 func (c *TLSConn) Handshake() error {
 	err := c.Conn.Handshake()
-	c.raw.done = true
+	c.raw.left = maxHandshake
 	return err
+}
+
+// Read implements net.Conn. It must not be called concurrently.
+func (c *TLSConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.raw.left = maxHandshake
+	}
+	return n, err
 }
 
 // Close implements net.Conn.
@@ -63,17 +73,13 @@ func (c *TLSConn) Close() error {
 	return c.Conn.Close()
 }
 
-// A handshakeConn limits the number of bytes that are read until done is set.
+// A handshakeConn limits the number of bytes that are read.
 type handshakeConn struct {
 	net.Conn
 	left int
-	done bool
 }
 
 func (c *handshakeConn) Read(p []byte) (int, error) {
-	if c.done {
-		return c.Conn.Read(p)
-	}
 	if c.left == 0 {
 		return 0, errHandshakeTooLong
 	}

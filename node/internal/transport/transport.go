@@ -87,7 +87,6 @@ type Transport struct {
 	seedAnswers seedAnswers
 	stranger    atomic.Pointer[Stranger]
 
-	lobby   lobby
 	keyring *memberlist.Keyring // nil without Config.Keys
 
 	encoder *wire.Encoder // used only by Send

@@ -16,8 +16,8 @@
 // result, because a drained node exits, so only a request that is already
 // waiting can confirm that it has left.
 //
-// Backup and restore have no overall timeout, but each read or write must
-// complete within a minute. A backup that fails after its first byte can only
+// Backup and restore have no overall timeout, but the minimum rate of all
+// requests applies to them. A backup that fails after its first byte can only
 // abort the connection, so the client must verify the footer.
 package admin
 
@@ -76,22 +76,28 @@ type Options struct {
 	Client http.Handler // the client APIs, for the web UI, which cannot reach the client port
 }
 
+// The memory that requests are charged.
+const (
+	commandBytes = 4 << 20  // for a decoded body, the status of 1,000 members, or all conflicts
+	dumpBytes    = 16 << 20 // for a step of a backup or restore, a profile, or a page of arrivals
+)
+
 // New returns the routes of the admin port.
 func New(s Source, opt Options) *auth.Mux {
 	h, mux := handlers{s}, new(auth.Mux)
-	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, h.status)
-	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, h.conflicts)
+	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, api.Charged(commandBytes, h.status))
+	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, api.Charged(commandBytes, h.conflicts))
 	mux.HandleFunc("GET "+client.WhyPath, auth.NeedRead, h.why)
 	mux.HandleFunc("POST "+client.InitPath, auth.NeedAdmin, h.init)
-	mux.HandleFunc("POST "+client.RecoverPath, auth.NeedAdmin, h.recover)
-	mux.HandleFunc("POST "+client.ForgetPath, auth.NeedAdmin, h.forget)
+	mux.HandleFunc("POST "+client.RecoverPath, auth.NeedAdmin, api.Charged(commandBytes, h.recover))
+	mux.HandleFunc("POST "+client.ForgetPath, auth.NeedAdmin, api.Charged(commandBytes, h.forget))
 	mux.HandleFunc("POST "+client.DrainPath, auth.NeedAdmin, h.drain)
 	mux.HandleFunc("DELETE "+client.DrainPath, auth.NeedAdmin, h.drain)
-	mux.HandleFunc("GET "+client.BackupPath, auth.NeedAdmin, h.backup)
-	mux.HandleFunc("POST "+client.RestorePath, auth.NeedAdmin, h.restore)
-	mux.HandleFunc("GET /debug/pprof/", auth.NeedAdmin, pprof.Index) // also serves the named profiles, such as heap
-	mux.HandleFunc("GET /debug/pprof/profile", auth.NeedAdmin, pprof.Profile)
-	mux.HandleFunc("GET /debug/pprof/trace", auth.NeedAdmin, pprof.Trace)
+	mux.HandleFunc("GET "+client.BackupPath, auth.NeedAdmin, api.Charged(dumpBytes, h.backup))
+	mux.HandleFunc("POST "+client.RestorePath, auth.NeedAdmin, api.Charged(dumpBytes, h.restore))
+	mux.HandleFunc("GET /debug/pprof/", auth.NeedAdmin, api.Charged(dumpBytes, pprof.Index)) // also serves the named profiles, such as heap
+	mux.HandleFunc("GET /debug/pprof/profile", auth.NeedAdmin, api.Charged(dumpBytes, pprof.Profile))
+	mux.HandleFunc("GET /debug/pprof/trace", auth.NeedAdmin, api.Charged(dumpBytes, pprof.Trace))
 	if opt.Page != nil {
 		mux.Handle("GET /{$}", auth.NeedToken, opt.Page)
 		mux.Handle("GET /{file}", auth.NeedToken, opt.Page)
@@ -113,9 +119,9 @@ func New(s Source, opt Options) *auth.Mux {
 
 // HandleFaults adds the routes of the fault injection API to mux.
 func HandleFaults(mux *auth.Mux, faults http.Handler) {
-	mux.Handle("GET "+client.FaultsPath, auth.NeedMetrics, faults)
-	mux.Handle("GET "+client.ArrivalsPath, auth.NeedReadAll, faults)
-	mux.Handle("/admin/v1/chaos/", auth.NeedAdmin, faults)
+	mux.Handle("GET "+client.FaultsPath, auth.NeedMetrics, api.Charged(commandBytes, faults.ServeHTTP))
+	mux.Handle("GET "+client.ArrivalsPath, auth.NeedReadAll, api.Charged(dumpBytes, faults.ServeHTTP))
+	mux.Handle("/admin/v1/chaos/", auth.NeedAdmin, api.Charged(commandBytes, faults.ServeHTTP))
 }
 
 // handlers implements the endpoints for operators' commands.
@@ -132,9 +138,17 @@ func (h handlers) status(w http.ResponseWriter, r *http.Request) {
 func (h handlers) conflicts(w http.ResponseWriter, r *http.Request) {
 	token := auth.TokenOf(r)
 	visible := slices.DeleteFunc(h.node.Conflicts(), func(c client.Conflict) bool { return !token.Covers(c.Namespace, c.Title) })
-	found := client.Conflicts{Node: h.node.Status().Name, Conflicts: visible}
-	// Fail if the node has stopped, because its list would wrongly be empty.
-	writeResult(w, found, h.node.Alive(), http.StatusServiceUnavailable)
+	if err := h.node.Alive(); err != nil { // the list of a stopped node would wrongly be empty
+		writeError(w, http.StatusServiceUnavailable, err.Error())
+		return
+	}
+	s := api.NewStream(w, r, http.StatusOK) // in the format of client.Conflicts
+	s.Literal(`{"name":`)
+	s.Value(h.node.Status().Name)
+	s.Literal(`,"conflicts":`)
+	s.Array(len(visible), func(i int) any { return visible[i] })
+	s.Literal("}\n")
+	s.Flush()
 }
 
 func (h handlers) why(w http.ResponseWriter, r *http.Request) {
@@ -172,7 +186,6 @@ func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + stallTimeout)) // some connections do not support deadlines
 	if r.Method == http.MethodDelete {
 		writeResult(w, client.DrainResponse{Cancelled: true}, h.node.CancelDrain(r.Context(), wait), http.StatusConflict)
 		return
@@ -190,7 +203,7 @@ func writeJSON(w http.ResponseWriter, status int, body any) {
 }
 
 func writeError(w http.ResponseWriter, status int, reason string) {
-	writeJSON(w, status, map[string]string{"error": reason})
+	writeJSON(w, status, map[string]string{"error": api.Shorten(reason)})
 }
 
 // writeResult responds with result, or with errStatus and err if err is not

@@ -204,3 +204,24 @@ func TestConflictsOfOtherNamespacesAreHidden(t *testing.T) {
 		t.Errorf("Conflicts = %+v, %v; want only the one in notes", got, err)
 	}
 }
+
+// A pieces records the size of the largest write of a response.
+type pieces struct {
+	*httptest.ResponseRecorder
+	longest int
+}
+
+func (p *pieces) Write(b []byte) (int, error) {
+	p.longest = max(p.longest, len(b))
+	return p.ResponseRecorder.Write(b)
+}
+
+func TestConflictsAreStreamed(t *testing.T) {
+	long := strings.Repeat("\x01", 512)
+	most := slices.Repeat([]client.Conflict{{Key: long, Title: long}}, 1024)
+	w := &pieces{ResponseRecorder: httptest.NewRecorder()}
+	admin.New(node{conflicts: most}, admin.Options{}).ServeHTTP(w, httptest.NewRequest("GET", client.ConflictsPath, nil))
+	if w.Body.Len() < 6<<20 || w.longest > 32<<10 {
+		t.Errorf("%d bytes in pieces of up to %d, want 6 MiB in small pieces", w.Body.Len(), w.longest)
+	}
+}

@@ -9,15 +9,12 @@ import (
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/server/api"
 )
-
-// stallTimeout limits each read or write of a backup or restore. It is short
-// because the store retains old data until a backup ends.
-const stallTimeout = time.Minute
 
 func (h handlers) backup(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
-	out := &stallWriter{out: w, conn: http.NewResponseController(w)}
+	out := &startWriter{out: w}
 	err := h.node.Backup(out)
 	switch {
 	case err == nil:
@@ -34,14 +31,10 @@ func (h handlers) restore(w http.ResponseWriter, r *http.Request) {
 		writeError(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	conn := http.NewResponseController(w)
-	// Ignore errors, because some connections do not support deadlines.
-	_ = conn.SetWriteDeadline(time.Time{})
-	defer func() { _ = conn.SetWriteDeadline(time.Now().Add(stallTimeout)) }()
 	var done client.RestoreResponse
-	done.RestoreReport, err = h.node.Restore(r.Context(), &stallReader{in: r.Body, conn: conn}, opt)
+	done.RestoreReport, err = h.node.Restore(r.Context(), r.Body, opt)
 	if err != nil {
-		done.Error = err.Error()
+		done.Error = api.Shorten(err.Error())
 		writeJSON(w, http.StatusConflict, done)
 		return
 	}
@@ -87,28 +80,13 @@ func parseWait(query url.Values) (time.Duration, error) {
 	return wait, nil
 }
 
-type stallWriter struct {
+// A startWriter records whether a response has begun.
+type startWriter struct {
 	out     io.Writer
-	conn    *http.ResponseController
 	started bool
 }
 
-func (s *stallWriter) Write(p []byte) (int, error) {
+func (s *startWriter) Write(p []byte) (int, error) {
 	s.started = true
-	_ = s.conn.SetWriteDeadline(time.Now().Add(stallTimeout))
 	return s.out.Write(p)
-}
-
-type stallReader struct {
-	in   io.Reader
-	conn *http.ResponseController
-}
-
-func (s *stallReader) Read(p []byte) (int, error) {
-	_ = s.conn.SetReadDeadline(time.Now().Add(stallTimeout))
-	n, err := s.in.Read(p)
-	if err != nil { // clear the deadline, which would cancel the request while the restore waits for other nodes
-		_ = s.conn.SetReadDeadline(time.Time{})
-	}
-	return n, err
 }

@@ -1,5 +1,5 @@
 // Package api contains the code that the HTTP front ends of a node share:
-// request headers, bookmarks, waiting for a suitable read view, memory budgets
+// request headers, bookmarks, waiting for a suitable read view, charges for memory
 // and error responses.
 package api
 
@@ -14,8 +14,8 @@ import (
 )
 
 var (
-	// ErrOverloaded means that a request was rejected because no memory or queue
-	// space became available in time. Nothing was changed.
+	// ErrOverloaded means that a request was rejected because no queue space
+	// became available in time. Nothing was changed.
 	ErrOverloaded = errors.New("api: the node is overloaded")
 	// ErrStopped means that the node is stopping or has stopped. A write that
 	// fails with it may still have been accepted.

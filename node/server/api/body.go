@@ -1,95 +1,70 @@
 package api
 
 import (
-	"context"
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
-	"sync/atomic"
-	"time"
 
-	"golang.org/x/sync/semaphore"
-
+	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 )
-
-// Default arguments for NewMemoryBudget. The budget fits two bulk writes of the
-// maximum size.
-const (
-	DefaultBodyBytes = 200 << 20
-	DefaultBodyWait  = 10 * time.Second
-)
-
-const maxWaiting = 1024
 
 // maxDiscard is the most that the server reads and discards of an unwanted
 // body, in bytes. It reads the body at all because a client may miss a response
 // that arrives before it has finished sending.
 const maxDiscard = 256 << 20
 
-// A MemoryBudget limits the total memory that a node's front ends use for
-// request bodies, or for responses. Requests that have to wait for memory are
-// served in order of arrival.
-type MemoryBudget struct {
-	limit   int64
-	wait    time.Duration
-	free    *semaphore.Weighted
-	waiting atomic.Int64 // number of waiting requests
-}
-
-// NewMemoryBudget returns a budget of limit bytes. A request that gets no
-// memory within wait fails with ErrOverloaded.
-func NewMemoryBudget(limit int64, wait time.Duration) *MemoryBudget {
-	return &MemoryBudget{limit: limit, wait: wait, free: semaphore.NewWeighted(limit)}
-}
-
-// Reserve reserves memory for the body of r, or returns ErrOverloaded. keep is
-// the greatest number of bytes that the caller will keep in memory. Decoding
-// the body may take as much memory again, which is not counted. The caller must
-// call release once, when it no longer needs the body.
-func (b *MemoryBudget) Reserve(r *http.Request, keep int64) (release func(), err error) {
-	n := keep
-	if r.ContentLength >= 0 {
-		n = min(n, r.ContentLength)
-	}
-	n = min(n, b.limit) // a body larger than the budget takes the whole budget
-	return b.acquire(r.Context(), n)
-}
-
-// BulkGet calls v.BulkGet and charges the values to the budget. The caller must
-// call release once, when it no longer needs found.
-func (b *MemoryBudget) BulkGet(ctx context.Context, v *kv.View, ns string, q kv.BulkGet) (found []kv.Found, release func(), err error) {
-	if _, err := b.acquire(ctx, kv.MaxBulkBytes); err != nil {
-		return nil, nil, err
-	}
-	found, err = v.BulkGet(ns, q)
-	size := int64(0)
-	for _, f := range found {
-		if f.Entry != nil {
-			size += int64(len(f.Entry.Value))
+// ReadBody reads the body of r, and fails if it exceeds limit bytes. It first charges
+// cost(size), the memory for a body of that size and for all that is made from it.
+// A long body of unknown size costs as much as the largest one.
+func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte, error) {
+	tooLong := &kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: fmt.Sprintf("the body must be at most %d bytes", limit)}
+	body, size := io.Reader(r.Body), r.ContentLength
+	if size < 0 {
+		start, more, err := readFull(body, make([]byte, 0, initialSize))
+		if err != nil {
+			return nil, err
+		}
+		body, size = io.MultiReader(bytes.NewReader(start), body), int64(len(start))
+		if more {
+			size = limit
 		}
 	}
-	b.free.Release(kv.MaxBulkBytes - size)
-	return found, func() { b.free.Release(size) }, err
+	if size > limit {
+		return nil, tooLong
+	}
+	if err := budget.Charge(r.Context(), cost(size)); err != nil {
+		return nil, err
+	}
+	data, excess, err := readInto(make([]byte, 0, size), body)
+	if excess > 0 {
+		return nil, tooLong
+	}
+	return data, err
 }
 
-func (b *MemoryBudget) acquire(ctx context.Context, n int64) (release func(), err error) {
-	release = func() { b.free.Release(n) }
-	if b.free.TryAcquire(n) {
-		return release, nil
+// jsonFactor is how many times its size a body can take while encoding/json decodes
+// it. An invalid byte becomes three, in a buffer that doubles, and is copied again.
+const jsonFactor = 16
+
+// ReadJSON decodes a body of at most limit bytes into target, which must have no
+// maps and no slices of unlimited length. The function invalid words the error for
+// a body that cannot be decoded.
+func ReadJSON(r *http.Request, limit int64, target any, invalid func(error) error) error {
+	data, err := ReadBody(r, limit, func(size int64) int64 { return jsonFactor * size })
+	if err != nil {
+		return err
 	}
-	defer b.waiting.Add(-1)
-	if b.waiting.Add(1) > maxWaiting {
-		return nil, fmt.Errorf("%w: %d requests are waiting for memory", ErrOverloaded, maxWaiting)
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, b.wait, fmt.Errorf("%w: no memory within %v", ErrOverloaded, b.wait))
-	defer cancel()
-	if b.free.Acquire(ctx, n) != nil {
-		return nil, context.Cause(ctx)
-	}
-	return release, nil
+	return budget.Compute(r.Context(), func() error {
+		if err := json.Unmarshal(data, target); err != nil {
+			return invalid(err)
+		}
+		return nil
+	})
 }
 
 // initialSize is the size of the first buffer for a body of unknown length.
@@ -100,20 +75,10 @@ const initialSize = 64 << 10
 // upper bound on the body's length, or negative if that is unknown. A read
 // error is returned as a *kv.Error.
 func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err error) {
-	room := min(keep, initialSize)
 	if size >= 0 {
 		keep = min(keep, size)
-		room = keep
 	}
-	data, more, err := readFull(body, make([]byte, 0, room))
-	if more && room < keep {
-		// Grow the buffer to its final size at once, because doubling would briefly
-		// need two copies of a large body.
-		data, more, err = readFull(body, append(make([]byte, 0, keep), data...))
-	}
-	if more {
-		excess, err = discardRest(body)
-	}
+	data, excess, err = readInto(make([]byte, 0, keep), body)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -121,6 +86,15 @@ func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err e
 		data = slices.Clone(data)
 	}
 	return data, excess, nil
+}
+
+// readInto reads body into buf, and discards what exceeds its capacity.
+func readInto(buf []byte, body io.Reader) (data []byte, excess int64, err error) {
+	data, more, err := readFull(body, buf)
+	if more {
+		excess, err = discardRest(body)
+	}
+	return data, excess, err
 }
 
 // readFull reads from body until buf is at capacity or the body ends. more is

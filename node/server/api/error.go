@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
 )
@@ -18,11 +19,10 @@ import (
 // An Envelope is the JSON body of every REST API response other than a raw
 // value.
 type Envelope struct {
-	Success    bool            `json:"success"`
-	Errors     []EnvelopeError `json:"errors"`
-	Messages   []struct{}      `json:"messages"`
-	Result     any             `json:"result"`
-	ResultInfo any             `json:"result_info,omitempty"`
+	Success  bool            `json:"success"`
+	Errors   []EnvelopeError `json:"errors"`
+	Messages []struct{}      `json:"messages"`
+	Result   any             `json:"result"`
 }
 
 // An EnvelopeError is an error in an Envelope.
@@ -33,7 +33,7 @@ type EnvelopeError struct {
 
 // ErrorEnvelope returns the envelope for a failed request.
 func ErrorEnvelope(code int, message string) Envelope {
-	return Envelope{Errors: []EnvelopeError{{Code: code, Message: message}}, Messages: []struct{}{}}
+	return Envelope{Errors: []EnvelopeError{{Code: code, Message: Shorten(message)}}, Messages: []struct{}{}}
 }
 
 // WriteJSON responds with status and with v encoded as JSON.
@@ -56,14 +56,30 @@ const codeInternal = 10001
 func PrepareError(w http.ResponseWriter, r *http.Request, report func(*http.Request, error), err error) *kv.Error {
 	// If this fails, the client will not read the response anyway.
 	_, _ = discardRest(r.Body)
-	e := toKVError(err)
-	if e.Status == http.StatusServiceUnavailable && !e.Permanent || errors.Is(err, node.ErrTooSoon) {
-		w.Header().Set("Retry-After", "1")
-	}
+	e := describeError(w, err)
 	if e.Status == http.StatusInternalServerError && report != nil {
 		report(r, err)
 	}
 	return e
+}
+
+// describeError converts err for the client, and sets Retry-After.
+func describeError(w http.ResponseWriter, err error) *kv.Error {
+	e := toKVError(err)
+	if e.Status == http.StatusServiceUnavailable && !e.Permanent || errors.Is(err, node.ErrTooSoon) {
+		w.Header().Set("Retry-After", "1")
+	}
+	return e
+}
+
+// Shorten limits a message that may quote a request to about 1 KiB. It keeps both
+// ends, which say what is wrong and what to do.
+func Shorten(message string) string {
+	const end = 512
+	if len(message) <= 2*end {
+		return message
+	}
+	return strings.ToValidUTF8(message[:end]+"..."+message[len(message)-end:], "")
 }
 
 func toKVError(err error) *kv.Error {
@@ -91,7 +107,10 @@ func toKVError(err error) *kv.Error {
 			Code:   kv.CodeQuota,
 			Reason: "your account has reached the free usage limit for this operation for today",
 		}
-	case errors.Is(err, ErrOverloaded):
+	case errors.Is(err, budget.ErrTooLarge):
+		return &kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "The request needs more memory than this node has for requests. " +
+			"Please send smaller requests with a Content-Length, or raise the node's memory limit."}
+	case errors.Is(err, ErrOverloaded), errors.Is(err, budget.ErrExhausted):
 		return unavailable("The node is overloaded. Please try again.")
 	case errors.Is(err, node.ErrBookmarkAhead):
 		return bookmarkError(err, 0)

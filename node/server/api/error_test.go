@@ -153,7 +153,7 @@ func TestClientPortRefusesEndlessBodies(t *testing.T) {
 
 func writeBulk(format api.BulkFormat, found []kv.Found) string {
 	w := httptest.NewRecorder()
-	format.Write(w, "", found, "")
+	format.Write(api.NewStream(w, httptest.NewRequest("GET", "/", nil), 200), found)
 	return w.Body.String()
 }
 
@@ -177,14 +177,14 @@ func TestBulkFormatIsWrittenInPieces(t *testing.T) {
 		strings.Repeat("\x80", 1<<18), strings.Repeat("\xff", 1<<18), strings.Repeat("\xf0\x9f\xa4", 1<<17),
 	} {
 		w := &pieces{ResponseRecorder: httptest.NewRecorder()}
-		api.BulkFormat{}.Write(w, "", []kv.Found{{Key: "k", Entry: &store.Entry{Value: []byte(value)}}}, "")
+		api.BulkFormat{}.Write(api.NewStream(w, httptest.NewRequest("GET", "/", nil), 200), []kv.Found{{Key: "k", Entry: &store.Entry{Value: []byte(value)}}})
 		var got map[string]string
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil {
 			t.Fatal(err)
 		}
 		want := string(kv.DecodeText([]byte(value)))
-		if got["k"] != want || w.longest >= 1<<20 {
-			t.Errorf("%d bytes from %q on: got %d in pieces of up to %d, want all in pieces below 1 MiB", len(value), value[:8], len(got["k"]), w.longest)
+		if got["k"] != want || w.longest >= 64<<10 {
+			t.Errorf("%d bytes from %q on: got %d in pieces of up to %d, want all in pieces below 64 KiB", len(value), value[:8], len(got["k"]), w.longest)
 		}
 	}
 }

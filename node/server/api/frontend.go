@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"hearsay/node"
+	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/profile"
 	"hearsay/store"
@@ -16,11 +16,8 @@ import (
 
 // Options configure the front ends. The zero value is valid.
 type Options struct {
-	// BodyBudget limits the memory for request bodies. If it is nil, the front
-	// end creates its own with the default size.
-	BodyBudget *MemoryBudget
 	// Uploads reads values from request bodies. If it is nil, the front end
-	// creates its own with the default size.
+	// creates its own.
 	Uploads *Uploads
 	// Report, if not nil, is called for each request that fails with an internal
 	// error. It may be called concurrently.
@@ -39,19 +36,15 @@ type Options struct {
 type Frontend struct {
 	Backend Backend
 	Options
-	bulkGetBudget *MemoryBudget // limits the memory for the values of bulk gets
 }
 
 // NewFrontend returns a Frontend for b, using defaults for the unset fields of
 // opt.
 func NewFrontend(b Backend, opt Options) *Frontend {
 	if opt.Uploads == nil {
-		opt.Uploads = NewUploads(b.Staging(), DefaultUploadBytes, DefaultUploadWait)
+		opt.Uploads = NewUploads(b.Staging())
 	}
-	if opt.BodyBudget == nil {
-		opt.BodyBudget = NewMemoryBudget(DefaultBodyBytes, DefaultBodyWait)
-	}
-	return &Frontend{Backend: b, Options: opt, bulkGetBudget: NewMemoryBudget(DefaultBodyBytes, DefaultBodyWait)}
+	return &Frontend{Backend: b, Options: opt}
 }
 
 // A Namespace resolves a request's namespace to its ID. It returns an error if
@@ -88,53 +81,38 @@ func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q 
 	if err != nil {
 		return kv.Page{}, err
 	}
-	return Find(f, w, r, ns, func(v *kv.View, id string) (kv.Page, error) {
-		return v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
+	return Find(f, w, r, ns, func(v *kv.View, id string) (page kv.Page, err error) {
+		err = compute(r.Context(), kv.ListBytes(limit), func() (kept int64, err error) {
+			page, err = v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
+			return page.Bytes(), err
+		})
+		return page, err
 	})
 }
 
-// ReadBody reads the body of r, and fails if it exceeds limit bytes. The caller
-// must call release once, when it no longer needs data.
-func (f *Frontend) ReadBody(r *http.Request, limit int64) (data []byte, release func(), err error) {
-	release, err = f.BodyBudget.Reserve(r, limit)
-	if err != nil {
-		return nil, nil, err
+// CheckEarly checks the headers and the namespace of a write before its body is
+// read, so that nothing is staged or parsed for a request that will be refused. It
+// skips a small body, for which the second check would cost more than it saves.
+func (f *Frontend) CheckEarly(r *http.Request, ns Namespace) error {
+	if r.ContentLength >= 0 && r.ContentLength <= store.MaxInline {
+		return nil
 	}
-	data, excess, err := ReadAll(r.Body, r.ContentLength, limit)
-	if excess > 0 {
-		err = &kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: fmt.Sprintf("the body must be at most %d bytes", limit)}
-	}
-	if err != nil {
-		release()
-		return nil, nil, err
-	}
-	return data, release, nil
+	_, _, err := f.Plan(r, func(v *kv.View) ([]node.Write, error) {
+		_, err := ns(v)
+		return nil, err
+	})
+	return err
 }
 
-// BulkGet runs the bulk read q and writes the response, in which the strings
-// before and after enclose the result.
-func (f *Frontend) BulkGet(
-	w http.ResponseWriter,
-	r *http.Request,
-	ns Namespace,
-	q kv.BulkGet,
-	format BulkFormat,
-	before, after string,
-) error {
-	var release func()
-	found, err := Find(f, w, r, ns, func(v *kv.View, id string) (found []kv.Found, err error) {
-		found, release, err = f.bulkGetBudget.BulkGet(r.Context(), v, id, q)
-		return found, err
+// CheckPutEarly is like CheckEarly, but also checks the key and the options in p.
+func (f *Frontend) CheckPutEarly(r *http.Request, ns Namespace, p kv.Put) error {
+	return f.CheckEarly(r, func(v *kv.View) (string, error) {
+		id, err := ns(v)
+		if err == nil {
+			_, err = v.Put(p)
+		}
+		return id, err
 	})
-	if release != nil {
-		defer release()
-	}
-	if err != nil {
-		return err
-	}
-	format.JSON = q.Type == "json"
-	format.Write(w, before, found, after)
-	return nil
 }
 
 // Put stores value, taking the key and the options from p. If the request is
@@ -229,14 +207,20 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 
 // WriteValue responds with the version and the value of e, streaming the value
 // if it is large. If a large value turns out to be unreadable or corrupt,
-// WriteValue reports the error and aborts the connection.
-func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) {
+// WriteValue reports the error and aborts the connection. It returns an error only
+// if it has not begun the response.
+func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) error {
+	if e.Manifest != nil {
+		if err := budget.Charge(r.Context(), transferBytes); err != nil {
+			return err
+		}
+	}
 	h := w.Header()
 	SetVersion(h, e.Version)
 	h["Content-Type"], h["Content-Length"] = valueOctetStream, []string{strconv.FormatInt(e.ValueSize(), 10)}
 	if e.Manifest == nil {
 		_, _ = w.Write(e.Value) // only the connection can fail
-		return
+		return nil
 	}
 	var gone error // set if the client has disconnected
 	err := store.ReadLarge(f.Backend.Staging(), e.Manifest, func(piece []byte) error {
@@ -249,16 +233,32 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 		}
 		panic(http.ErrAbortHandler)
 	}
+	return nil
 }
 
 // escapes matches a percent sign and the two hexadecimal digits after it, if
 // present.
 var escapes = regexp.MustCompile(`%([0-9A-Fa-f]{2})?`)
 
+// maxParameters limits a query, because a short parameter takes many times its
+// length once it is parsed.
+const maxParameters = 64
+
+// CheckQuery returns an error if r has too many query parameters.
+func CheckQuery(r *http.Request) error {
+	if strings.Count(r.URL.RawQuery, "&") >= maxParameters {
+		return Invalid("The query could not be read: it has more than %d parameters.", maxParameters)
+	}
+	return nil
+}
+
 // Query returns the query parameters of r. Unlike net/http, it keeps parameters
 // that contain an unescaped semicolon or percent sign, because dropping one
 // could make a listing ignore its prefix.
 func Query(r *http.Request) (url.Values, error) {
+	if err := CheckQuery(r); err != nil {
+		return nil, err
+	}
 	form := strings.ReplaceAll(r.URL.RawQuery, ";", "%3B")
 	if strings.Contains(form, "%") {
 		form = escapes.ReplaceAllStringFunc(form, func(escape string) string {

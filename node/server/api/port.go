@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -12,17 +11,15 @@ import (
 )
 
 // ClientPort returns a handler that routes requests to the two front ends. It
-// aborts requests whose bodies arrive too slowly, and rejects those that are
-// too long. It does not use http.ServeMux, which would redirect keys that
-// contain "//" or "..".
+// rejects bodies that are too long. It does not use http.ServeMux, which would
+// redirect keys that contain "//" or "..".
 func ClientPort(rest, binding http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.ContentLength > maxDiscard { // check before r.Body is wrapped, so that net/http does not drain it
+		if r.ContentLength > maxDiscard {
 			reason := fmt.Sprintf("A body of %d bytes is too long. A value may have at most %d bytes.", r.ContentLength, kv.MaxValue)
 			WriteJSON(w, http.StatusRequestEntityTooLarge, ErrorEnvelope(kv.CodeInvalid, reason))
 			return
 		}
-		RequireBodyRate(w, r)
 		switch {
 		case forBinding(r):
 			binding.ServeHTTP(w, r)
@@ -96,45 +93,3 @@ func (w *statusWriter) WriteHeader(status int) {
 
 // Unwrap lets http.ResponseController reach the underlying writer.
 func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
-
-// A client must send a body at an average of minRate bytes per second after an
-// initial bodyGrace, and must finish within maxBody. A slower client would tie
-// up memory that other requests are waiting for. Only the time that the node
-// spends waiting for the client counts.
-const (
-	minRate   = 64 << 10
-	bodyGrace = 10 * time.Second
-	maxBody   = 5 * time.Minute
-)
-
-// RequireBodyRate makes reads of r's body fail if the client sends it too
-// slowly. It overrides http.Server.ReadTimeout.
-func RequireBodyRate(w http.ResponseWriter, r *http.Request) {
-	conn := http.NewResponseController(w)
-	if r.Body == nil || r.Body == http.NoBody {
-		_ = conn.SetReadDeadline(time.Time{})
-		return
-	}
-	r.Body = &ratedBody{ReadCloser: r.Body, conn: conn}
-}
-
-type ratedBody struct {
-	io.ReadCloser
-	conn   *http.ResponseController
-	waited time.Duration
-	read   int64
-}
-
-func (b *ratedBody) Read(p []byte) (int, error) {
-	allowed := bodyGrace + time.Duration(b.read)*time.Second/minRate
-	start := time.Now()
-	// Ignore the error, because some connections do not support deadlines.
-	_ = b.conn.SetReadDeadline(start.Add(min(allowed, maxBody) - b.waited))
-	n, err := b.ReadCloser.Read(p)
-	b.waited += time.Since(start)
-	b.read += int64(n)
-	if err == io.EOF {
-		_ = b.conn.SetReadDeadline(time.Time{})
-	}
-	return n, err
-}

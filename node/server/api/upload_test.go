@@ -2,7 +2,6 @@ package api_test
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -10,7 +9,6 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-	"time"
 
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -21,7 +19,7 @@ import (
 
 func uploads(t *testing.T) (*apitest.Backend, *api.Uploads) {
 	b := apitest.New(t)
-	return b, api.NewUploads(b.Staging(), 1<<20, time.Second)
+	return b, api.NewUploads(b.Staging())
 }
 
 // A value of any length is read back intact, and its length determines where it
@@ -36,7 +34,9 @@ func TestUploadOfEveryLength(t *testing.T) {
 				t.Fatalf("Read of %d bytes said to be %d: manifest %v, %d excess, %v", n, size, v.Manifest != nil, v.Excess, err)
 			}
 			w := httptest.NewRecorder()
-			api.NewFrontend(b, api.Options{}).WriteValue(w, nil, &store.Entry{Value: v.Value, Manifest: v.Manifest})
+			if err := api.NewFrontend(b, api.Options{}).WriteValue(w, httptest.NewRequest("GET", "/", nil), &store.Entry{Value: v.Value, Manifest: v.Manifest}); err != nil {
+				t.Error(err)
+			}
 			if got := w.Body.Bytes(); !bytes.Equal(got, sent) {
 				t.Errorf("a value of %d bytes said to be %d comes back as %d, want the same", n, size, len(got))
 			}
@@ -76,32 +76,6 @@ func TestUploadsThatFailLeaveNothing(t *testing.T) {
 	}
 }
 
-// Uploads without memory wait, and then fail with ErrOverloaded.
-func TestUploadsAreBounded(t *testing.T) {
-	b := apitest.New(t)
-	u := api.NewUploads(b.Staging(), 128<<10, time.Millisecond)
-	body, send := io.Pipe()
-	done := make(chan error)
-	go func() {
-		v, err := u.Read(context.Background(), body, -1)
-		u.Discard(v.Manifest)
-		done <- err
-	}()
-	if _, err := send.Write(make([]byte, 100)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := u.Read(t.Context(), endless{}, -1); !errors.Is(err, api.ErrOverloaded) {
-		t.Errorf("Read beside one that has all the room = %v, want ErrOverloaded", err)
-	}
-	send.Close()
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	if _, err := u.Read(t.Context(), strings.NewReader("x"), -1); err != nil {
-		t.Errorf("Read with room again = %v", err)
-	}
-}
-
 // A corrupt value never arrives in full.
 func TestCorruptValueIsBrokenOff(t *testing.T) {
 	b, u := uploads(t)
@@ -116,7 +90,9 @@ func TestCorruptValueIsBrokenOff(t *testing.T) {
 	reported := make(chan error, 1)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		report := func(_ *http.Request, err error) { reported <- err }
-		api.NewFrontend(b, api.Options{Report: report}).WriteValue(w, r, &store.Entry{Manifest: v.Manifest})
+		if err := api.NewFrontend(b, api.Options{Report: report}).WriteValue(w, r, &store.Entry{Manifest: v.Manifest}); err != nil {
+			t.Error(err)
+		}
 	}))
 	defer srv.Close()
 	res, err := http.Get(srv.URL)
@@ -150,5 +126,7 @@ func TestDisconnectedClientIsNotReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	report := func(_ *http.Request, err error) { t.Errorf("reported %v, want nothing", err) }
-	api.NewFrontend(b, api.Options{Report: report}).WriteValue(failingWriter{httptest.NewRecorder()}, nil, &store.Entry{Manifest: v.Manifest})
+	if err := api.NewFrontend(b, api.Options{Report: report}).WriteValue(failingWriter{httptest.NewRecorder()}, httptest.NewRequest("GET", "/", nil), &store.Entry{Manifest: v.Manifest}); err != nil {
+		t.Error(err)
+	}
 }

@@ -49,15 +49,24 @@ func Open(path string, log *zap.Logger) (*Guard, error) {
 }
 
 // Watch applies changes of the token file until ctx is done. While the file is
-// missing or invalid, the previous tokens stay in force.
-func (g *Guard) Watch(ctx context.Context) {
+// missing or invalid, the previous tokens stay in force. Watch calls revoked with
+// the name of each token that has been removed, or has a new secret or name.
+func (g *Guard) Watch(ctx context.Context, revoked func(name string)) {
+	previous := g.tokens.Get()
 	g.tokens.Watch(ctx, func(err error) {
 		if err != nil {
 			g.log.Error("cannot reload the token file; the previous tokens stay in force, including any that were meant to be revoked",
 				zap.Error(err))
 			return
 		}
-		g.log.Info("token file reloaded", zap.String("file", g.path), zap.Int("tokens", len(g.tokens.Get())))
+		current := g.tokens.Get()
+		for secret, token := range previous {
+			if current[secret] == nil || current[secret].Name != token.Name {
+				revoked(token.Name)
+			}
+		}
+		previous = current
+		g.log.Info("token file reloaded", zap.String("file", g.path), zap.Int("tokens", len(current)))
 	})
 }
 
@@ -90,7 +99,7 @@ func (g *Guard) Protect(port Port, next http.Handler) http.Handler {
 		secret := secretOf(r, port.Browsers)
 		token := g.lookup(secret)
 		switch {
-		case port.isProbe(r) && (token == nil || !token.Has(Metrics)):
+		case port.IsProbe(r) && (token == nil || !token.Has(Metrics)):
 			w, token = &statusOnly{w: w, header: make(http.Header)}, prober
 		case token == nil:
 			if secret != "" {
@@ -138,16 +147,13 @@ func secretOf(r *http.Request, browsers bool) string {
 	return password
 }
 
-func (p Port) isProbe(r *http.Request) bool {
+// IsProbe reports whether r asks for one of p.Probes.
+func (p Port) IsProbe(r *http.Request) bool {
 	return slices.Contains(p.Probes, r.URL.Path) && (r.Method == http.MethodGet || r.Method == http.MethodHead) && r.ContentLength == 0
 }
 
 // authenticationError is Cloudflare's message for kv.CodeAuthentication.
 const authenticationError = "Authentication error"
-
-// linger is how long net/http may discard a body after a 401 has been sent. If
-// it closed the connection at once, the reset could destroy the response.
-const linger = 500 * time.Millisecond
 
 // challenge responds to a request without a valid token.
 func (p Port) challenge(w http.ResponseWriter, r *http.Request) {
@@ -155,10 +161,7 @@ func (p Port) challenge(w http.ResponseWriter, r *http.Request) {
 	if p.Browsers {
 		w.Header().Add("WWW-Authenticate", `Basic realm="Use a token as the password"`)
 	}
-	if r.ContentLength != 0 {
-		w.Header().Set("Connection", "close")                                     // or net/http would wait for the body before it responds
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(linger)) // some connections do not support deadlines
-	}
+	api.HangUp(w, r)
 	refuse(w, http.StatusUnauthorized, authenticationError)
 }
 
@@ -193,10 +196,6 @@ func callerOf(r *http.Request) caller {
 // TokenOf returns the token of a request that has passed Guard.Protect, or nil
 // if the node has no Guard.
 func TokenOf(r *http.Request) *Token { return callerOf(r).token }
-
-// Anonymous reports whether r is a probe that Guard.Protect has let through
-// without a suitable token.
-func Anonymous(r *http.Request) bool { return TokenOf(r) == prober }
 
 // maxLoggedPath limits how much a stranger can write to the log with one
 // request, in bytes.

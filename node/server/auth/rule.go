@@ -7,6 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node/kv"
+	"hearsay/node/server/api"
 )
 
 // A Rule says which tokens may use a route. The zero Rule allows none.
@@ -72,7 +73,8 @@ func Authorize(r *http.Request, rule Rule) error {
 	case !ok:
 		return c.forbid(r, "this request needs "+needs)
 	case c.token != nil && (rule == NeedAdmin || rule == NeedWriteAll):
-		c.guard.log.Info("admin action", append(describe(r), zap.String("token", c.token.Name), zap.String("query", r.URL.RawQuery))...)
+		query := zap.String("query", api.Shorten(r.URL.RawQuery))
+		c.guard.log.Info("admin action", append(describe(r), zap.String("token", c.token.Name), query)...)
 	}
 	return nil
 }

@@ -118,7 +118,7 @@ func (b target) restore(ctx context.Context, whole []byte, opt client.RestoreOpt
 func (b target) restoreThrough(ctx context.Context, to backup.Target, whole []byte, opt client.RestoreOptions) (client.RestoreReport, error) {
 	b.Advance(time.Second)
 	opt.Wait = cmp.Or(opt.Wait, time.Hour)
-	return backup.Restore(ctx, bytes.NewReader(whole), to, api.NewUploads(b.Staging(), 1<<20, time.Second), opt)
+	return backup.Restore(ctx, bytes.NewReader(whole), to, api.NewUploads(b.Staging()), opt)
 }
 
 func (b target) mustRestore(t *testing.T, whole []byte, opt client.RestoreOptions) client.Restored {

@@ -26,12 +26,7 @@ func New(b api.Backend, opt api.Options) http.Handler {
 
 type handler struct{ *api.Frontend }
 
-const (
-	headerMetadata = "CF-KV-Metadata"
-	// maxBulkBody is the maximum size of a bulk get's body. It fits 100 fully
-	// escaped keys.
-	maxBulkBody = 1 << 20
-)
+const headerMetadata = "CF-KV-Metadata"
 
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r, ref, err := Unwrap(r)
@@ -117,18 +112,20 @@ func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 		// DEL is valid in a JSON string, but not in a header.
 		w.Header().Set(headerMetadata, strings.ReplaceAll(string(e.Metadata), "\x7f", `\u007f`))
 	}
-	h.WriteValue(w, r, e)
-	return nil
+	return h.WriteValue(w, r, e)
 }
 
 func (h *handler) put(w http.ResponseWriter, r *http.Request, ns api.Namespace, key string, q url.Values) error {
-	value, err := h.Uploads.Read(r.Context(), r.Body, r.ContentLength)
-	if err != nil {
-		return err
-	}
 	p := kv.Put{Key: key, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
 	if metadata := r.Header.Values(headerMetadata); metadata != nil {
 		p.Metadata = []byte(strings.Join(metadata, ","))
+	}
+	if err := h.CheckPutEarly(r, ns, p); err != nil {
+		return err
+	}
+	value, err := h.Uploads.ReadBody(r)
+	if err != nil {
+		return err
 	}
 	return h.Put(w, r, ns, value, p)
 }
@@ -141,43 +138,42 @@ type listed struct {
 	Metadata   string `json:"metadata,omitempty"`
 }
 
-type page struct {
-	Keys     []listed `json:"keys"`
-	Complete bool     `json:"list_complete"`
-	Cursor   string   `json:"cursor,omitempty"`
-}
-
 func (h *handler) list(w http.ResponseWriter, r *http.Request, ns api.Namespace, _ string, q url.Values) error {
-	keys, err := h.List(w, r, ns, q, "key_count_limit")
+	page, err := h.List(w, r, ns, q, "key_count_limit")
 	if err != nil {
 		return err
 	}
-	p := page{Keys: make([]listed, len(keys.Keys)), Complete: keys.Cursor == "", Cursor: keys.Cursor}
-	for i, k := range keys.Keys {
-		p.Keys[i] = listed{Name: k.Name, Expiration: k.Expires, Metadata: string(k.Metadata)}
+	s := api.NewStream(w, r, http.StatusOK)
+	s.Literal(`{"keys":`)
+	s.Array(len(page.Keys), func(i int) any {
+		k := page.Keys[i]
+		return listed{Name: k.Name, Expiration: k.Expires, Metadata: string(k.Metadata)}
+	})
+	s.Literal(`,"list_complete":`)
+	s.Value(page.Cursor == "")
+	if page.Cursor != "" {
+		s.Literal(`,"cursor":`)
+		s.Value(page.Cursor)
 	}
-	api.WriteJSON(w, http.StatusOK, p)
+	s.Literal("}\n")
+	s.Flush()
 	return nil
 }
 
 func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespace, _ string, _ url.Values) error {
-	data, release, err := h.ReadBody(r, maxBulkBody)
-	if err != nil {
-		return err
-	}
-	defer release()
 	var body struct {
-		Keys         []string `json:"keys"`
-		Type         string   `json:"type"`
-		WithMetadata bool     `json:"withMetadata"`
+		Keys         api.BulkKeys `json:"keys"`
+		Type         string       `json:"type"`
+		WithMetadata bool         `json:"withMetadata"`
 		// The runtime sends CacheTTL as a string.
 		CacheTTL json.RawMessage `json:"cacheTtl"`
 	}
-	if json.Unmarshal(data, &body) != nil {
-		return api.Invalid(`The body must be JSON: {"keys": [...]}`)
+	invalid := func(error) error { return api.Invalid(`The body must be JSON: {"keys": [...]}`) }
+	if err := api.ReadJSON(r, api.MaxBulkGetBody, &body, invalid); err != nil {
+		return err
 	}
 	q := kv.BulkGet{Keys: body.Keys, Type: body.Type, CacheTTL: strings.Trim(string(body.CacheTTL), `"`)}
-	return h.BulkGet(w, r, ns, q, api.BulkFormat{Metadata: body.WithMetadata}, "", "\n")
+	return h.BulkGet(w, r, ns, q, api.BulkFormat{Metadata: body.WithMetadata, After: "\n"})
 }
 
 // resolve returns the ID of the namespace ref. If there is none and

@@ -288,7 +288,7 @@ func TestQueriesAreForms(t *testing.T) {
 	} {
 		c.want("200 OK", `{"keys":[`+want+`],"list_complete":true}`+"\n", "GET", "/?prefix="+query, "")
 	}
-	c.want("400 The query could not be read: number of URL query parameters exceeded limit.", "", "GET", "/?prefix=a"+strings.Repeat("&", 10_000), "")
+	c.want("400 The query could not be read: it has more than 64 parameters.", "", "GET", "/?prefix=a"+strings.Repeat("&", 10_000), "")
 }
 
 func TestNamespaces(t *testing.T) {
@@ -380,36 +380,6 @@ func TestOverload(t *testing.T) {
 		t.Errorf("put on an overloaded node: %s with Retry-After %q", got.status, got.header.Get("Retry-After"))
 	}
 	c.want("200 OK", "v", "GET", "/k", "")
-}
-
-func TestNoRoomForABody(t *testing.T) {
-	b := apitest.New(t)
-	const room = 10 << 10
-	uploads := api.NewUploads(b.Staging(), room, time.Millisecond)
-	c := startOn(t, b, api.Options{CreateNamespaces: true, Uploads: uploads})
-	c.want("200 OK", "", "PUT", "/k", "v")
-	sending, send := io.Pipe()
-	held := make(chan error)
-	go func() {
-		_, err := uploads.Read(t.Context(), sending, room)
-		held <- err
-	}()
-	if _, err := send.Write([]byte("0")); err != nil {
-		t.Fatalf("send: %v", err)
-	}
-	// The server must read the body anyway, or the client would miss the
-	// response.
-	got := c.do("PUT", "/k", strings.Repeat("x", 8<<20))
-	if got.status != "503 The node is overloaded. Please try again." {
-		t.Errorf("put without room: %s, want 503", got.status)
-	}
-	c.want("200 OK", "v", "GET", "/k", "")
-	c.want("200 OK", "", "PUT", "/small", strings.Repeat("x", 4<<10)) // needs no room
-	send.Close()
-	if err := <-held; err != nil {
-		t.Fatalf("the body that held the room: %v", err)
-	}
-	c.want("200 OK", "", "PUT", "/k", "w")
 }
 
 func TestInternalErrorsAreLoggedNotSent(t *testing.T) {

@@ -145,6 +145,6 @@ func refuseHost(w http.ResponseWriter, r *http.Request, name string) {
 	name = name[:min(len(name), maxName)]
 	reason := fmt.Sprintf("hearsay does not accept requests for the host name %s. Use its IP address, or start it with --allow-host %s.",
 		name, name)
-	api.RequireBodyRate(w, r) // PrepareError drains the body
+	api.HangUp(w, r) // limits the time for which PrepareError drains the body
 	api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}))
 }

@@ -1,9 +1,8 @@
 // Package monitor implements the HTTP API of a node's monitor port: the probes
 // for orchestrators and load balancers, and the metrics for Prometheus.
 //
-// These requests have a port of their own, with its own connection limit,
-// because a probe that waits behind clients gets a busy node killed. For the
-// same reason a probe uses only state that is in memory, and waits neither for
+// A probe that waits behind clients gets a busy node killed. A probe is therefore
+// charged to no token, uses only state that is in memory, and waits neither for
 // the node's loop nor for its disk.
 package monitor
 
@@ -15,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
 )
 
@@ -25,9 +25,8 @@ const (
 	MetricsPath = "/metrics"
 )
 
-// maxScrapes is the number of scrapes that may run at once. Further scrapes get
-// status 503, which leaves the port's connections to the probes.
-const maxScrapes = 8
+// scrapeBytes is the memory for the gathered metrics and their compression.
+const scrapeBytes = 4 << 20
 
 // A Source is the node that the probes describe. None of its methods may block.
 type Source interface {
@@ -74,8 +73,8 @@ func New(s Source, opt Options) *auth.Mux {
 		}
 		respond(w, "ready", reason, details)
 	})
-	mux.Handle("GET "+MetricsPath,
-		auth.NeedMetrics, promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
+	metrics := promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{})
+	mux.Handle("GET "+MetricsPath, auth.NeedMetrics, api.Charged(scrapeBytes, metrics.ServeHTTP))
 	return mux
 }
 

@@ -65,33 +65,6 @@ func TestResponses(t *testing.T) {
 	}
 }
 
-// A stuckCollector reports each scrape on entered, and blocks it until release is closed.
-type stuckCollector struct{ entered, release chan struct{} }
-
-func (stuckCollector) Describe(chan<- *prometheus.Desc) {}
-
-func (c stuckCollector) Collect(chan<- prometheus.Metric) {
-	c.entered <- struct{}{}
-	<-c.release
-}
-
-func TestScrapesAreBounded(t *testing.T) {
-	stuck := stuckCollector{make(chan struct{}), make(chan struct{})}
-	defer close(stuck.release)
-	metrics := prometheus.NewRegistry()
-	metrics.MustRegister(stuck)
-	port := monitor.New(node{}, monitor.Options{Metrics: metrics})
-	for range 8 { // the limit
-		go get(port, "/metrics")
-		<-stuck.entered
-	}
-	for path, want := range map[string]int{"/metrics": http.StatusServiceUnavailable, "/readyz": http.StatusOK} {
-		if status, text := get(port, path); status != want {
-			t.Errorf("GET %s beside 8 scrapes = %d %q, want %d", path, status, text, want)
-		}
-	}
-}
-
 func TestUnfinishedBodyDoesNotKeepItsConnection(t *testing.T) {
 	port := httptest.NewServer(monitor.IgnoreBodies(monitor.New(node{}, monitor.Options{})))
 	defer port.Close()

@@ -60,9 +60,9 @@ func TestBulkRefuses(t *testing.T) {
 		{"long key", "bulk delete: 'item 0: UTF-8 encoded length of 513 exceeds key length limit of 512.'", "DELETE", "/bulk", `["` + strings.Repeat("k", 513) + `"]`, 414, 10012},
 		{"text", "could not parse array of keys from request body: 'invalid character 'a' in literal true (expecting 'r')'", "DELETE", "/bulk", `target:foo`, 400, 10012},
 		{"no list", "could not parse array of keys from request body: 'not a list'", "POST", "/bulk/delete", `{}`, 400, 10012},
-		{"nothing", "could not parse array of key/value pairs from request body: 'EOF'", "PUT", "/bulk", ``, 400, 10012},
-		{"no end", "could not parse array of keys from request body: 'EOF'", "DELETE", "/bulk", `["k"`, 400, 10012},
-		{"something after", "could not parse array of keys from request body: 'unexpected text after the list'", "DELETE", "/bulk", `["k"]x`, 400, 10012},
+		{"nothing", "could not parse array of key/value pairs from request body: 'unexpected end of JSON input'", "PUT", "/bulk", ``, 400, 10012},
+		{"no end", "could not parse array of keys from request body: 'unexpected end of JSON input'", "DELETE", "/bulk", `["k"`, 400, 10012},
+		{"something after", "could not parse array of keys from request body: 'invalid character 'x' after top-level value'", "DELETE", "/bulk", `["k"]x`, 400, 10012},
 		{"too many puts", "bulk put: 'received 12762 key/value pairs, but max allowed per request is: 10000'", "PUT", "/bulk", "[" + strings.Repeat("{},", 12761) + "{}]", 400, 10012},
 		{"too many deletes", "bulk delete: 'received 10001 keys, but max allowed per request is: 10000'", "DELETE", "/bulk", "[" + strings.Repeat(`"k",`, 10000) + `"k"]`, 400, 10012},
 		{"get no keys", "bulk get keys: 'You must request a minimum of 1 key'", "POST", "/bulk/get", `{"keys":[]}`, 400, 10029},
@@ -96,7 +96,7 @@ func TestBulkBodyIsBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("sends 200 MB")
 	}
-	c := start(t, api.Options{BodyBudget: api.NewMemoryBudget(1<<30, 0)})
+	c := start(t, api.Options{})
 	ns := c.create("n")
 	const limit = 100_000_000
 	list := `["k"` + strings.Repeat(" ", limit-5) + `]`

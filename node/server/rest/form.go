@@ -2,11 +2,14 @@ package rest
 
 import (
 	"errors"
+	"fmt"
 	"io"
+	"math"
 	"mime"
 	"mime/multipart"
 	"strings"
 
+	"hearsay/node/internal/budget"
 	"hearsay/node/server/api"
 )
 
@@ -15,6 +18,12 @@ const (
 	// limit on metadata, so that the error can report the actual length.
 	maxMetadataPart = 64 << 10
 	maxParts        = 1000
+	// maxPartHeader limits what is read between two parts, including up to 4 KiB of
+	// read-ahead. Package multipart alone would accept 10 MiB.
+	maxPartHeader = 8 << 10
+	// formBytes is the memory for the buffers of a form, and for the parsed header
+	// of a part, which can take many times its length.
+	formBytes = 512 << 10
 )
 
 // parsePut reads the body of a put, which is either a raw value or a multipart
@@ -27,14 +36,18 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 	// fails below instead of being stored as a raw value.
 	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if kind != "multipart/form-data" {
-		value, err = req.Uploads.Read(r.Context(), r.Body, r.ContentLength)
+		value, err = req.Uploads.ReadBody(r)
 		return value, nil, err
 	}
+	if err := budget.Charge(r.Context(), formBytes); err != nil {
+		return value, nil, err
+	}
+	defer budget.Refund(r.Context(), formBytes-maxMetadataPart)
 	hasValue := false
-	form := multipart.NewReader(endWithError(r.Body), params["boundary"])
+	body := &io.LimitedReader{R: r.Body}
+	form := multipart.NewReader(endWithError(body), params["boundary"])
 	for range maxParts {
-		// Read the raw part, because a value must never be transfer-decoded.
-		part, err := form.NextRawPart()
+		part, err := nextPart(form, body)
 		switch {
 		case errors.Is(err, io.EOF) && !hasValue:
 			return value, nil, api.Invalid("the form has no part named value")
@@ -51,12 +64,26 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 			value, err = req.Uploads.Read(r.Context(), part, r.ContentLength)
 		case name == "metadata":
 			metadata, _, err = api.ReadAll(part, -1, maxMetadataPart)
+		default:
+			_, _, _ = api.ReadAll(part, 0, 0) // after an error, nextPart fails too
 		}
 		if err != nil {
 			return value, nil, err
 		}
 	}
 	return value, nil, api.Invalid("the form has more than %d parts", maxParts)
+}
+
+// nextPart returns the next part of a form that reads from body. The previous part
+// must have been read to its end.
+func nextPart(form *multipart.Reader, body *io.LimitedReader) (*multipart.Part, error) {
+	body.N = maxPartHeader
+	part, err := form.NextRawPart() // a value must never be transfer-decoded
+	if body.N == 0 {
+		return nil, fmt.Errorf("the header of a part is too long; keep it below %d KiB", maxPartHeader/2>>10)
+	}
+	body.N = math.MaxInt64
+	return part, err
 }
 
 // endWithError appends a line break to body, because some clients omit it after

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"hearsay/node"
+	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
@@ -38,7 +39,13 @@ type pages struct {
 	TotalPages int `json:"total_pages"`
 }
 
+// namespacePageBytes is the memory for the largest page of namespaces with the longest titles.
+const namespacePageBytes = 3 << 20
+
 func (req request) listNamespaces() (any, error) {
+	if err := budget.Charge(req.r.Context(), namespacePageBytes); err != nil {
+		return nil, err
+	}
 	q, err := api.Query(req.r)
 	if err != nil {
 		return nil, err
@@ -83,7 +90,7 @@ func paginate[T any](q url.Values, all []T) (paged, error) {
 	}
 	first := min((page-1)*perPage, len(all))
 	shown := all[first:min(first+perPage, len(all))]
-	return paged{items: shown, info: pages{
+	return paged{count: len(shown), item: func(i int) any { return shown[i] }, info: pages{
 		Page: page, PerPage: perPage, Count: len(shown),
 		TotalCount: len(all), TotalPages: (len(all) + perPage - 1) / perPage,
 	}}, nil

@@ -57,7 +57,11 @@ type endpoint struct {
 }
 
 // A paged result is one page of a list, with its result_info.
-type paged struct{ items, info any }
+type paged struct {
+	count int
+	item  func(i int) any
+	info  any
+}
 
 // responded is the result of an endpoint that has already written its response.
 type responded struct{}
@@ -162,9 +166,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		w.Write(emptySuccess)
 	case paged:
-		req.succeed(result.items, result.info)
+		req.writePage(result)
 	default:
-		req.succeed(result, nil)
+		req.succeed(result)
 	}
 }
 
@@ -245,15 +249,26 @@ func misrouted(path string) error {
 	}
 }
 
-func (req request) succeed(result, info any) {
-	api.WriteJSON(req.w, http.StatusOK, api.Envelope{
-		Success: true, Errors: []api.EnvelopeError{}, Messages: []struct{}{}, Result: result, ResultInfo: info,
-	})
+// successPrefix is the envelope of a successful response, up to its result.
+const successPrefix = `{"success":true,"errors":[],"messages":[],"result":`
+
+func (req request) succeed(result any) {
+	api.WriteJSON(req.w, http.StatusOK, api.Envelope{Success: true, Errors: []api.EnvelopeError{}, Messages: []struct{}{}, Result: result})
+}
+
+func (req request) writePage(page paged) {
+	s := api.NewStream(req.w, req.r, http.StatusOK)
+	s.Literal(successPrefix)
+	s.Array(page.count, page.item)
+	s.Literal(`,"result_info":`)
+	s.Value(page.info)
+	s.Literal("}\n")
+	s.Flush()
 }
 
 // emptySuccess is the body that succeed would write without a result. It is the
 // response to every put and delete, so it is not encoded each time.
-var emptySuccess = []byte(`{"success":true,"errors":[],"messages":[],"result":null}` + "\n")
+var emptySuccess = []byte(successPrefix + "null}\n")
 
 func (req request) fail(op string, err error) {
 	e := api.PrepareError(req.w, req.r, req.Report, err)
@@ -267,13 +282,5 @@ func (req request) fail(op string, err error) {
 // readJSON decodes a JSON body of at most limit bytes into body. shape
 // describes the expected JSON in the error message.
 func (req request) readJSON(limit int64, body any, shape string) error {
-	data, release, err := req.ReadBody(req.r, limit)
-	if err != nil {
-		return err
-	}
-	defer release()
-	if json.Unmarshal(data, body) != nil {
-		return api.Invalid("the body must be JSON: %s", shape)
-	}
-	return nil
+	return api.ReadJSON(req.r, limit, body, func(error) error { return api.Invalid("the body must be JSON: %s", shape) })
 }

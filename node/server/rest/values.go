@@ -41,13 +41,13 @@ func (req request) listKeys() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := make([]listed, len(page.Keys))
-	for i, k := range page.Keys {
-		keys[i] = listed{Name: k.Name, Expiration: k.Expires, Metadata: k.Metadata}
+	item := func(i int) any {
+		k := page.Keys[i]
+		return listed{Name: k.Name, Expiration: k.Expires, Metadata: k.Metadata}
 	}
-	info := cursors{Count: len(keys), Cursor: page.Cursor}
+	info := cursors{Count: len(page.Keys), Cursor: page.Cursor}
 	info.Cursors.After = page.Cursor
-	return paged{items: keys, info: info}, nil
+	return paged{count: len(page.Keys), item: item, info: info}, nil
 }
 
 func (req request) entry() (*store.Entry, error) {
@@ -76,8 +76,7 @@ func (req request) getValue() (any, error) {
 		}
 		req.w.Header().Set(headerMetadata, base64.StdEncoding.EncodeToString(text))
 	}
-	req.WriteValue(req.w, req.r, e)
-	return responded{}, nil
+	return responded{}, req.WriteValue(req.w, req.r, e)
 }
 
 func (req request) getMetadata() (any, error) {
@@ -94,12 +93,16 @@ func (req request) putValue() (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	p := kv.Put{Key: req.key, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
+	if err := req.CheckPutEarly(req.r, req.live, p); err != nil {
+		return nil, err
+	}
 	value, metadata, err := req.parsePut()
 	if err != nil {
 		req.Uploads.Discard(value.Manifest)
 		return nil, err
 	}
-	p := kv.Put{Key: req.key, Metadata: metadata, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
+	p.Metadata = metadata
 	return nil, req.Put(req.w, req.r, req.live, value, p)
 }
 

@@ -1,4 +1,4 @@
-package transport
+package budget
 
 import (
 	"fmt"
@@ -13,10 +13,12 @@ type connFrom struct {
 
 func (c *connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
 
+func (c *connFrom) LocalAddr() net.Addr { return &net.TCPAddr{} }
+
 // A peer opens three connections into a full lobby. They must outlast the given
 // number of further connections.
 func TestLobbyEviction(t *testing.T) {
-	const peer = "10.0.0.1"
+	const peer, maxGuests = "10.0.0.1", 480
 	for _, tt := range []struct {
 		name        string
 		source      func(i int) string
@@ -32,10 +34,14 @@ func TestLobbyEviction(t *testing.T) {
 		{"many addresses", func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }, true, true, maxGuests - 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			var l lobby
-			var all []*guest
-			enter := func(ip string, greets bool) *guest {
-				g, _ := l.enter(&connFrom{ip: ip})
+			l := newLobby(512)
+			var all []*Conn
+			enter := func(ip string, greets bool) *Conn {
+				g := new(Conn)
+				if evicted := l.enter(g, partyOf(&connFrom{ip: ip})); evicted != nil {
+					l.leave(evicted)
+				}
+				l.takeSeat(g)
 				if greets {
 					l.greet(g)
 				}
@@ -45,7 +51,7 @@ func TestLobbyEviction(t *testing.T) {
 			for i := range maxGuests {
 				enter(tt.source(i), tt.floodGreets)
 			}
-			peers := []*guest{enter(peer, tt.peerGreets), enter(peer, tt.peerGreets), enter(peer, tt.peerGreets)}
+			peers := []*Conn{enter(peer, tt.peerGreets), enter(peer, tt.peerGreets), enter(peer, tt.peerGreets)}
 			for i := range tt.outlasts {
 				enter(tt.source(maxGuests+i), tt.floodGreets)
 			}

@@ -1,0 +1,118 @@
+package budget
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+)
+
+// smallParty is the number of connections that one peer or browser may be opening
+// at the same time. Parties of up to this size are treated alike.
+const smallParty = 8
+
+// A lobby holds the connections of strangers. Anyone can fill it, so a new
+// connection is never turned away. It evicts the oldest connection of the largest
+// party instead, which makes a flood displace mainly itself.
+type lobby struct {
+	// seats has an element for each guest, and for each evicted connection that
+	// has not been released yet. There are a few more seats than guests, so that a
+	// busy node need not close connections one at a time.
+	seats     chan struct{}
+	maxGuests int
+
+	mu      sync.Mutex
+	guests  []*Conn // oldest first
+	parties map[partyKey]*party
+}
+
+// A party counts the guests that have the same source and port, and have come
+// equally far. The last condition protects a handshake that is waiting for a
+// round trip, even if a flood comes through the same NAT.
+type party struct {
+	key  partyKey
+	size int
+}
+
+type partyKey struct {
+	source  netip.Prefix // an IPv4 address, or the /64 network that one IPv6 host may own
+	port    int          // of this node
+	greeted bool         // a complete ClientHello has arrived
+}
+
+func partyOf(socket net.Conn) (key partyKey) {
+	if remote, ok := socket.RemoteAddr().(*net.TCPAddr); ok {
+		ip := remote.AddrPort().Addr().Unmap()
+		key.source = netip.PrefixFrom(ip, min(64, ip.BitLen())).Masked()
+	}
+	if local, ok := socket.LocalAddr().(*net.TCPAddr); ok {
+		key.port = local.Port
+	}
+	return key
+}
+
+func newLobby(seats int) *lobby {
+	return &lobby{seats: make(chan struct{}, seats), maxGuests: seats - seats/16, parties: make(map[partyKey]*party)}
+}
+
+// enter adds c. If the lobby was full, the caller must close evicted.
+func (l *lobby) enter(c *Conn, key partyKey) (evicted *Conn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.guests) == l.maxGuests {
+		evicted = slices.MaxFunc(l.guests, func(a, b *Conn) int { // returns the first of equals
+			return max(a.party.size, smallParty) - max(b.party.size, smallParty)
+		})
+		l.remove(evicted)
+	}
+	l.add(c, key)
+	return evicted
+}
+
+func (l *lobby) takeSeat(c *Conn) {
+	l.seats <- struct{}{}
+	c.inLobby.Store(true)
+}
+
+func (l *lobby) greet(c *Conn) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c.party != nil && !c.party.key.greeted {
+		key := c.party.key
+		key.greeted = true
+		l.remove(c)
+		l.add(c, key)
+	}
+}
+
+// leave frees the seat of c, if it has one.
+func (l *lobby) leave(c *Conn) {
+	if !c.inLobby.Swap(false) {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c.party != nil {
+		l.remove(c)
+	}
+	<-l.seats
+}
+
+func (l *lobby) add(c *Conn, key partyKey) {
+	if l.parties[key] == nil {
+		l.parties[key] = &party{key: key}
+	}
+	c.party = l.parties[key]
+	c.party.size++
+	l.guests = append(l.guests, c)
+}
+
+func (l *lobby) remove(c *Conn) {
+	i := slices.Index(l.guests, c)
+	l.guests = slices.Delete(l.guests, i, i+1)
+	c.party.size--
+	if c.party.size == 0 {
+		delete(l.parties, c.party.key)
+	}
+	c.party = nil
+}

@@ -1,0 +1,154 @@
+package budget
+
+import (
+	"net"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	// maxUnsent is how much of a response the kernel accepts beyond what it can
+	// send at once. By default it would take 4 MiB for a client that does not read.
+	maxUnsent = 16 << 10
+	// checkBytes is how much a socket reads between two checks of its receive buffer.
+	checkBytes = 256 << 10
+	// flushPoll is how often a closed socket checks whether its data has been sent.
+	flushPoll = 100 * time.Millisecond
+)
+
+// A socket is a TCP connection whose buffers in the kernel are limited or
+// charged. They count towards the memory limit of a container like the heap.
+type socket struct {
+	*net.TCPConn
+	conn      *Conn
+	greetOnce sync.Once
+	closeOnce sync.Once
+
+	// Only Read uses these fields.
+	unchecked int // bytes read since the last check
+	paidFor   int // size of the receive buffer that has been charged
+}
+
+// Meter wraps the connection that was passed to Accept, so that c also accounts
+// for its buffers in the kernel. Closing the result releases c.
+func (c *Conn) Meter(accepted net.Conn) net.Conn {
+	tcp, ok := accepted.(*net.TCPConn)
+	if !ok {
+		return &plainSocket{Conn: accepted, conn: c}
+	}
+	s := &socket{TCPConn: tcp, conn: c}
+	s.control(limitUnsent)
+	s.paidFor = s.control(receiveBuffer)
+	return s
+}
+
+// control returns the result of f for the socket's descriptor, or 0 if the socket
+// is closed or does not support the call.
+func (s *socket) control(f func(fd int) (int, error)) (result int) {
+	if raw, err := s.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { result, _ = f(int(fd)) })
+	}
+	return max(result, 0)
+}
+
+func receiveBuffer(fd int) (int, error) {
+	return syscall.GetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_RCVBUF)
+}
+
+func (s *socket) Read(p []byte) (int, error) {
+	n, err := s.TCPConn.Read(p)
+	s.unchecked += n
+	if s.unchecked >= checkBytes {
+		s.unchecked = 0
+		s.checkReceiveBuffer()
+	}
+	return n, err
+}
+
+// Write greets, because a TLS server first writes when it has a complete ClientHello.
+func (s *socket) Write(p []byte) (int, error) {
+	s.greetOnce.Do(s.conn.Greet)
+	return s.TCPConn.Write(p)
+}
+
+// checkReceiveBuffer charges for the megabytes by which the kernel enlarges the
+// buffer of a fast sender. If they do not fit, it fixes the buffer at its old size.
+func (s *socket) checkReceiveBuffer() {
+	size := s.control(receiveBuffer)
+	switch {
+	case size <= s.paidFor:
+	case s.conn.chargeBuffer(int64(size - s.paidFor)):
+		s.paidFor = size
+	default:
+		_ = s.SetReadBuffer(s.paidFor / 2) // Linux doubles the value; fails only if the socket is closed
+	}
+}
+
+// chargeBuffer charges bytes for the life of c, if they are free. All buffers
+// together get at most an eighth, because they only make uploads faster.
+func (c *Conn) chargeBuffer(bytes int64) bool {
+	b := c.budget
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if c.account == nil || b.buffers+bytes > b.total/8 || b.used+b.closing+bytes > b.total*3/4 {
+		return false
+	}
+	c.buffer += bytes
+	b.buffers += bytes
+	b.add(c.account, bytes)
+	return true
+}
+
+// Close does not block. If the client has not taken all data yet, the socket
+// stays open and charged for up to Grace, because the kernel would keep that data
+// for minutes on nobody's account.
+func (s *socket) Close() error {
+	s.closeOnce.Do(func() {
+		if s.control(unsent) == 0 {
+			s.TCPConn.Close()
+			s.conn.Release()
+			return
+		}
+		_ = s.CloseWrite()
+		_ = s.SetDeadline(time.Now())
+		go s.closeWhenSent()
+	})
+	return nil
+}
+
+func (s *socket) closeWhenSent() {
+	defer s.conn.Release()
+	start := time.Now()
+	s.conn.awaitClient(start)
+	for s.control(unsent) > 0 {
+		if time.Since(start) >= Grace || s.conn.ctx.Err() != nil {
+			reset(s.TCPConn)
+			return
+		}
+		select {
+		case <-time.After(flushPoll):
+		case <-s.conn.ctx.Done():
+		}
+	}
+	s.TCPConn.Close()
+}
+
+// reset closes conn, and discards what the kernel has not sent.
+func reset(conn net.Conn) {
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0) // fails only if conn is closed
+	}
+	conn.Close()
+}
+
+// A plainSocket is a connection other than TCP, such as that to a parent process.
+type plainSocket struct {
+	net.Conn
+	conn *Conn
+}
+
+func (s *plainSocket) Close() error {
+	defer s.conn.Release()
+	return s.Conn.Close()
+}

@@ -1,0 +1,87 @@
+package budget
+
+import (
+	"errors"
+	"io"
+	"net"
+	"syscall"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+)
+
+// connect returns the two ends of a real connection, which the token "a" pays for.
+func connect(t *testing.T) (client net.Conn, server *socket) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if client, err = net.Dial("tcp", l.Addr().String()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { client.Close() })
+	accepted, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { accepted.Close() })
+	c := New(Limits{Conns: maxConns}, zap.NewNop()).Accept(accepted)
+	if err := c.Begin("a"); err != nil {
+		t.Fatal(err)
+	}
+	return client, c.Meter(accepted).(*socket)
+}
+
+func TestUnreadResponseInTheKernel(t *testing.T) {
+	for _, revoked := range []bool{false, true} {
+		client, server := connect(t)
+		written := 0
+		for server.control(unsent) == 0 {
+			_ = server.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
+			n, _ := server.Write(make([]byte, 8*mib))
+			written += n
+		}
+		if n := server.control(unsent); n > maxUnsent+64<<10 {
+			t.Errorf("the kernel holds %d bytes, want at most %d and one segment", n, maxUnsent)
+		}
+		server.Close()
+		b := server.conn.budget
+		if b.Stats().Used["a"] == 0 {
+			t.Error("nobody pays for the closed connection")
+		}
+		if revoked {
+			b.Revoke("a")
+			for server.control(receiveBuffer) > 0 { // until the descriptor is closed
+				<-time.After(time.Millisecond)
+			}
+		}
+		n, err := io.Copy(io.Discard, client)
+		if errors.Is(err, syscall.ECONNRESET) != revoked || (int(n) == written) == revoked {
+			t.Errorf("revoked is %v, and the client reads %d of %d bytes: %v", revoked, n, written, err)
+		}
+		<-server.conn.Context().Done()
+	}
+}
+
+func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
+	for _, full := range []bool{false, true} {
+		client, server := connect(t)
+		c, initial := server.conn, server.paidFor
+		if full && !c.chargeBuffer(c.budget.total/8) {
+			t.Fatal("buffers do not get their eighth")
+		}
+		before := c.buffer
+		_ = server.SetReadBuffer(initial)         // Linux doubles it, as it would for a fast sender
+		go client.Write(make([]byte, checkBytes)) //nolint:errcheck // the read would fail too
+		if _, err := io.ReadFull(server, make([]byte, checkBytes)); err != nil {
+			t.Fatal(err)
+		}
+		grown := int64(server.control(receiveBuffer) - initial)
+		if grown != c.buffer-before || (grown == 0) != full {
+			t.Errorf("full is %v: the buffer has grown by %d bytes, and %d are charged", full, grown, c.buffer-before)
+		}
+	}
+}

@@ -1,0 +1,11 @@
+//go:build !linux
+
+package budget
+
+import "errors"
+
+// Only Linux counts socket buffers towards the memory limit of a process.
+
+func limitUnsent(int) (int, error) { return 0, errors.ErrUnsupported }
+
+func unsent(int) (int, error) { return 0, errors.ErrUnsupported }

@@ -1,0 +1,132 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"syscall"
+	"time"
+
+	"hearsay/node/internal/budget"
+	"hearsay/node/server/api"
+	"hearsay/node/server/auth"
+)
+
+// HeapRatio is the fraction of Config.MemoryLimit that the Go runtime should be
+// allowed to use. The rest is for socket buffers and the page cache.
+const HeapRatio = 0.8
+
+// clientLimits returns the resources for clients and strangers. They get 5/8 of the
+// heap that the caches leave; the rest is for replication and for garbage. They also
+// get half of the descriptors, and the store and the peers a quarter each.
+func (c Config) clientLimits() budget.Limits {
+	heap := int64(float64(c.MemoryLimit)*HeapRatio) - c.Store.CacheBytes - c.EntryCacheBytes
+	return budget.Limits{Bytes: max(heap/8*5, budget.MinBytes), Conns: c.FileLimit / 2}
+}
+
+// fileLimit returns the number of files that this process may open.
+func fileLimit() int {
+	limit := syscall.Rlimit{Cur: 1024}
+	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) // on failure, assume the traditional limit
+	return int(min(limit.Cur, 1<<20))
+}
+
+// admit wraps a handler whose requests have been authenticated. It charges each
+// request to its token, and enforces the minimum rate on its body.
+func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := api.CheckQuery(r); err != nil {
+			api.Refuse(w, r, err)
+			return
+		}
+		if port.IsProbe(r) { // a probe stays in the lobby, where busy tokens cannot delay it
+			api.HangUp(w, r)
+			next.ServeHTTP(w, r)
+			return
+		}
+		conn := budget.ConnOf(r.Context())
+		if conn == nil { // another server, such as that of hearsay dev, has accepted the connection
+			conn = b.Track(r.Context(), r.RemoteAddr)
+			defer conn.Release()
+			defer interruptWhenShed(w, conn)()
+			r = r.WithContext(conn.Context())
+		}
+		if conn.InRequest() { // one port has passed the request on to another
+			next.ServeHTTP(w, r)
+			return
+		}
+		if err := conn.Begin(accountOf(r)); err != nil {
+			api.Refuse(w, r, err)
+			return
+		}
+		if r.ContentLength != 0 {
+			r = r.WithContext(r.Context()) // a copy, because net/http inspects the body of the original
+			r.Body = &pacedBody{ReadCloser: r.Body, control: http.NewResponseController(w), conn: conn}
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func accountOf(r *http.Request) string {
+	if token := auth.TokenOf(r); token != nil {
+		return token.Name
+	}
+	return budget.Everyone
+}
+
+// interruptWhenShed makes the reads and writes of a request fail once conn is shed.
+// The handler must call stop before it returns.
+func interruptWhenShed(w http.ResponseWriter, conn *budget.Conn) (stop func()) {
+	done := make(chan struct{})
+	cancel := context.AfterFunc(conn.Context(), func() {
+		defer close(done)
+		if errors.Is(context.Cause(conn.Context()), budget.ErrExhausted) {
+			control := http.NewResponseController(w)
+			_ = control.SetReadDeadline(time.Now()) // some connections do not support deadlines
+			_ = control.SetWriteDeadline(time.Now())
+		}
+	})
+	return func() {
+		if !cancel() {
+			<-done
+		}
+	}
+}
+
+// A pacedBody fails if the client sends it too slowly.
+type pacedBody struct {
+	io.ReadCloser
+	control *http.ResponseController
+	conn    *budget.Conn
+	pace    budget.Pace
+}
+
+func (b *pacedBody) Read(p []byte) (int, error) {
+	n, err := b.pace.Transfer(b.conn, func(deadline time.Time) (int, error) {
+		_ = b.control.SetReadDeadline(deadline)               // some connections do not support deadlines
+		return b.ReadCloser.Read(p[:min(len(p), pacedBytes)]) // a chunked body would fill all of p
+	})
+	if err == io.EOF { // a deadline would cancel the request while it waits for other nodes
+		_ = b.control.SetReadDeadline(time.Time{})
+	}
+	return n, err
+}
+
+// trimHeader drops or refuses the parts of a header that take many times their
+// length once they are parsed. It runs before the token is checked.
+func trimHeader(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Trailer = nil
+		if ranges := r.Header["Range"]; len(ranges) > 0 && strings.Contains(ranges[0], ",") {
+			delete(r.Header, "Range") // a server may ignore it (RFC 9110, section 14.2)
+		}
+		if len(r.Header) > maxHeaderLines { // they arrived in one read; see httpConn.Read
+			r.Header = http.Header{}
+			api.Refuse(w, r, api.Invalid("The request header has more than %d lines.", maxHeaderLines))
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}

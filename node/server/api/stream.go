@@ -1,0 +1,120 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"net/http"
+	"unicode/utf8"
+
+	"hearsay/node/internal/budget"
+	"hearsay/node/kv"
+)
+
+const (
+	flushBytes = 16 << 10 // a Stream sends its buffer at this size
+	quoteBytes = 4 << 10  // and escapes this much of a string at a time
+)
+
+// A Stream writes a JSON response piece by piece, within budget.RequestBytes.
+// Escaping can make a response six times as long as its data. Once the client is
+// gone, the methods do nothing.
+type Stream struct {
+	ctx context.Context
+	w   http.ResponseWriter
+	buf bytes.Buffer
+	enc *json.Encoder
+	err error
+}
+
+// NewStream begins the response to r. The caller must end it with Flush.
+func NewStream(w http.ResponseWriter, r *http.Request, status int) *Stream {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	s := &Stream{ctx: r.Context(), w: w}
+	s.enc = json.NewEncoder(&s.buf)
+	s.enc.SetEscapeHTML(false)
+	return s
+}
+
+// Literal writes a short text unchanged.
+func (s *Stream) Literal(text string) { s.buf.WriteString(text) }
+
+// Value writes v, whose encoding must be short.
+func (s *Stream) Value(v any) {
+	if s.buf.Len() >= flushBytes {
+		s.Flush()
+	}
+	if s.err == nil {
+		s.err = budget.Compute(s.ctx, func() error { return s.enc.Encode(v) })
+	}
+	if s.err == nil {
+		s.buf.Truncate(s.buf.Len() - len("\n"))
+	}
+}
+
+// Array writes an array of n short elements.
+func (s *Stream) Array(n int, element func(i int) any) {
+	s.Literal("[")
+	for i := 0; i < n && s.err == nil; i++ {
+		if i > 0 {
+			s.Literal(",")
+		}
+		s.Value(element(i))
+	}
+	s.Literal("]")
+}
+
+// raw writes a JSON text of any length.
+func (s *Stream) raw(text []byte) {
+	if s.buf.Len()+len(text) <= flushBytes {
+		s.buf.Write(text)
+		return
+	}
+	s.Flush()
+	s.send(text)
+}
+
+// quote writes a text of any length as a JSON string.
+func (s *Stream) quote(text []byte) {
+	s.Literal(`"`)
+	for len(text) > 0 && s.err == nil {
+		if s.buf.Len() >= flushBytes {
+			s.Flush()
+		}
+		n, start := wholeRunes(text, quoteBytes), s.buf.Len()
+		s.Value(string(kv.DecodeText(text[:n])))
+		if s.err == nil {
+			quoted := s.buf.Bytes()[start:]
+			s.buf.Truncate(start + copy(quoted, quoted[1:len(quoted)-1]))
+		}
+		text = text[n:]
+	}
+	s.Literal(`"`)
+}
+
+// Flush sends what has been written so far.
+func (s *Stream) Flush() {
+	s.send(s.buf.Bytes())
+	s.buf.Reset()
+}
+
+func (s *Stream) send(data []byte) {
+	if s.err == nil {
+		_, s.err = s.w.Write(data)
+	}
+}
+
+// wholeRunes returns the length of the longest prefix of s that has at most
+// limit bytes and does not split a character.
+func wholeRunes(s []byte, limit int) int {
+	if len(s) <= limit {
+		return len(s)
+	}
+	for n := limit; n > limit-utf8.UTFMax; n-- {
+		if utf8.RuneStart(s[n]) {
+			return n
+		}
+	}
+	return limit // not UTF-8
+}
