@@ -16,6 +16,7 @@ type inspection struct {
 	State struct {
 		Status        string // such as "running", "paused", "restarting" or "exited"
 		Pid, ExitCode int
+		OOMKilled     bool
 	}
 	Config     struct{ Labels map[string]string }
 	HostConfig struct {
@@ -93,6 +94,11 @@ func find(ports []string) ([]inspection, error) {
 	if err != nil {
 		return nil, err
 	}
+	return publishers(all, ports)
+}
+
+// publishers selects the result of find from all containers.
+func publishers(all []inspection, ports []string) ([]inspection, error) {
 	var found []inspection
 	for _, port := range ports {
 		var up, killed []inspection
@@ -111,6 +117,9 @@ func find(ports []string) ([]inspection, error) {
 		}
 		if len(up) != 1 {
 			return nil, fmt.Errorf("no running container publishes port %s; 'make cluster' starts the cluster", port)
+		}
+		if c := up[0]; !c.isUp() && c.State.OOMKilled { // no fault did this, and a restart would hide it
+			return nil, fmt.Errorf("%s ran out of memory; read 'docker logs %.12s', and then start it with 'make cluster'", c.name(), c.ID)
 		}
 		found = append(found, up[0])
 	}
