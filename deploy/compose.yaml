@@ -155,7 +155,11 @@ services:
     image: grafana/grafana:12.1.0
     profiles: [monitoring]
     environment:
+      # Visitors can only view. There is no account, and so no default password.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
+      GF_AUTH_BASIC_ENABLED: "false"
+      GF_AUTH_DISABLE_LOGIN_FORM: "true"
+      GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/hearsay.json
     ports: ["127.0.0.1:3000:3000"]
     volumes:

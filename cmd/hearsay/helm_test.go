@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"os/exec"
 	"slices"
@@ -20,10 +21,26 @@ type manifest struct {
 	Metadata struct{ Name string }
 	Data     map[string]string
 	Spec     struct {
+		Ingress []struct {
+			From  []any
+			Ports []struct {
+				Port     int
+				Protocol string
+			}
+		}
 		Template struct {
 			Spec struct {
-				Containers []struct{ Args []string }
-				Volumes    []any
+				Containers []struct {
+					Args         []string
+					VolumeMounts []struct {
+						MountPath string `yaml:"mountPath"`
+					} `yaml:"volumeMounts"`
+				}
+				Volumes []struct {
+					Secret struct {
+						Mode int `yaml:"defaultMode"`
+					}
+				}
 			}
 		}
 	}
@@ -66,6 +83,7 @@ func TestHelmChart(t *testing.T) {
 		t.Skip("needs Helm")
 	}
 	t.Parallel()
+	const farPeer = "externalPeers={far.example:8702},networkPolicy.peers[0].ipBlock.cidr=192.0.2.0/24"
 	for _, values := range []string{"insecure=false", "insecure=true"} {
 		t.Run(values, func(t *testing.T) {
 			flags := []string{"--set", values + ",serviceMonitor.enabled=true,cacheSizeMiB=256"}
@@ -89,16 +107,51 @@ func TestHelmChart(t *testing.T) {
 		})
 	}
 	t.Run("the join list names every pod and the external peers", func(t *testing.T) {
-		objects := renderChart(t, "--set-json", `regions=[{"name":"a","replicas":2},{"name":"b","replicas":1}]`, "--set", "externalPeers={far.example:8702}")
+		objects := renderChart(t, "--set-json", `regions=[{"name":"a","replicas":2},{"name":"b","replicas":1}]`, "--set", farPeer)
 		want := "kv-a-0.kv-nodes.shop.svc:8702,kv-a-1.kv-nodes.shop.svc:8702,kv-b-0.kv-nodes.shop.svc:8702,far.example:8702"
 		if got := objects["ConfigMap/kv-join"].Data["join"]; got != want {
 			t.Errorf("join = %s, want %s", got, want)
 		}
 	})
 	t.Run("only a first installation without external peers creates a cluster", func(t *testing.T) {
-		for _, flag := range []string{"--is-upgrade", "--set=externalPeers={far.example:8702}", "--set=init.enabled=false"} {
+		for _, flag := range []string{"--is-upgrade", "--set=" + farPeer, "--set=init.enabled=false"} {
 			if _, ok := renderChart(t, flag)["Job/kv-init"]; ok {
 				t.Errorf("there is an init Job with %s", flag)
+			}
+		}
+	})
+	t.Run("the network policy opens only the ports that have sources", func(t *testing.T) {
+		for flag, want := range map[string]string{
+			"--set=insecure=false": "8701 8704",
+			"--set=" + farPeer:     "8701 8702 8702UDP 8704",
+			`--set-json=networkPolicy={"clients":[],"admin":[{"podSelector":{}}]}`: "8703 8704",
+			"--set=networkPolicy.enabled=false":                                    "",
+		} {
+			var ports []string
+			for _, rule := range renderChart(t, flag)["NetworkPolicy/kv"].Spec.Ingress {
+				if len(rule.From) == 0 {
+					t.Errorf("%s: the rule for %v admits everybody", flag, rule.Ports)
+				}
+				for _, p := range rule.Ports {
+					ports = append(ports, fmt.Sprint(p.Port, p.Protocol))
+				}
+			}
+			if got := strings.Join(ports, " "); got != want {
+				t.Errorf("%s: ports = %q, want %q", flag, got, want)
+			}
+		}
+	})
+	t.Run("the second certificate is mounted, and no Secret is open to other users", func(t *testing.T) {
+		pod := renderChart(t, "--set=secrets.apiTLS=public")["StatefulSet/kv-us-east"].Spec.Template.Spec
+		node := pod.Containers[0]
+		checkFlagsExist(t, node.Args)
+		dir := node.VolumeMounts[len(node.VolumeMounts)-1].MountPath
+		if len(pod.Volumes) != 3 || !slices.Contains(node.Args, "--api-tls-key-file="+dir+"/tls.key") {
+			t.Errorf("the pod does not use the certificate: %+v", pod)
+		}
+		for _, v := range pod.Volumes {
+			if v.Secret.Mode != 0o440 {
+				t.Errorf("a Secret has the mode %04o, want 0440, about which a node does not warn", v.Secret.Mode)
 			}
 		}
 	})
@@ -109,6 +162,8 @@ func TestHelmChart(t *testing.T) {
 			`regions=[{"name":"nodes","replicas":1}]`:                           "headless Service",
 			`regions=[{"name":"` + strings.Repeat("a", 50) + `","replicas":1}]`: "shorten",
 			`regions=[{"name":"a","replica":3}]`:                                "replica",
+			`externalPeers=["far.example:8702"]`:                                "networkPolicy.peers",
+			`insecure=true,secrets.apiTLS="public"`:                             "needs TLS",
 			`externalPeers=["no-port"]`:                                         "externalPeers",
 		} {
 			if _, err := helm(t, "template", "kv", chart, "--set-json", values); err == nil || !strings.Contains(err.Error(), want) {

@@ -33,6 +33,20 @@ secrets:
   tls: ""
   # cluster.key and tokens.json. The default is RELEASE-auth.
   auth: ""
+  # Optional: tls.crt and tls.key of a second certificate for the client port, such as one from a public CA.
+  apiTLS: ""
+
+# Who may connect to each port, in addition to the pods of this release. Each list has the form of "from" in
+# a NetworkPolicy, except that an empty list admits nobody. Probes and 'kubectl port-forward' need no entry.
+networkPolicy:
+  enabled: true
+  # The pods of this namespace. Add an ipBlock for the clients of a LoadBalancer or NodePort Service.
+  clients: [{podSelector: {}}]
+  # The nodes of other releases that belong to the same cluster.
+  peers: []
+  admin: []
+  # The pods of all namespaces, because Prometheus usually has its own.
+  monitor: [{namespaceSelector: {}}]
 
 # Run without TLS and tokens, and therefore without any Secret. Anyone who can reach a pod can then
 # read and delete all data.

@@ -1,4 +1,6 @@
 {{- $scheme := ternary "HTTP" "HTTPS" .Values.insecure }}
+{{- $apiTLS := .Values.secrets.apiTLS }}
+{{- if and $apiTLS .Values.insecure }}{{ fail "secrets.apiTLS needs TLS; remove it, or set insecure to false" }}{{ end }}
 {{- $seen := dict }}
 {{- range $region := .Values.regions }}
 {{- $name := printf "%s-%s" $.Release.Name .name }}
@@ -80,6 +82,10 @@ spec:
             - --cluster-key-file=/etc/hearsay/auth/cluster.key
             - --tokens-file=/etc/hearsay/auth/tokens.json
             {{- end }}
+            {{- if $apiTLS }}
+            - --api-tls-cert-file=/etc/hearsay/api-tls/tls.crt
+            - --api-tls-key-file=/etc/hearsay/api-tls/tls.key
+            {{- end }}
             {{- with $.Values.cacheSizeMiB }}
             - --cache-size={{ int . }}
             {{- end }}
@@ -128,12 +134,19 @@ spec:
             - {name: tls, mountPath: /etc/hearsay/tls, readOnly: true}
             - {name: auth, mountPath: /etc/hearsay/auth, readOnly: true}
             {{- end }}
+            {{- if $apiTLS }}
+            - {name: api-tls, mountPath: /etc/hearsay/api-tls, readOnly: true}
+            {{- end }}
       {{- if not $.Values.insecure }}
       volumes:
         - name: tls
           secret: {secretName: {{ include "hearsay.tlsSecret" $ }}, defaultMode: 0440}
         - name: auth
           secret: {secretName: {{ $.Values.secrets.auth | default (print $.Release.Name "-auth") }}, defaultMode: 0440}
+        {{- with $apiTLS }}
+        - name: api-tls
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
       {{- end }}
   volumeClaimTemplates:
     - metadata:
