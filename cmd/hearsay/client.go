@@ -157,7 +157,7 @@ func explainError(cmd *cobra.Command, err error) string {
 	case errors.Is(e, client.ErrUnauthenticated):
 		text += "\nThe node requires a token. Set HEARSAY_TOKEN or --token-file to a secret from 'hearsay token create'."
 	case strings.Contains(e.Message, headerBookmark) && cmd.Flag("bookmark-file") != nil:
-		text += fmt.Sprintf("\n--bookmark %s: the bookmark is not valid here; remove the file to start a new session",
+		text += fmt.Sprintf("\n--bookmark-file %s: the bookmark is not valid here; remove the file to start a new session",
 			cmd.Flag("bookmark-file").Value)
 	}
 	return headersAsFlags.Replace(text)

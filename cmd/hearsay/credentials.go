@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"hearsay/node/client"
+	"hearsay/node/secret"
 )
 
 // credentials are the flags with which a command and a node recognize each other.
@@ -25,7 +26,7 @@ type credentials struct {
 // addCredentials adds --token, --token-file and --tls-ca-file to flags.
 func addCredentials(flags *pflag.FlagSet) *credentials {
 	c := &credentials{}
-	flags.Var((*secret)(&c.token), "token", "secret of a token, for nodes that have --tokens-file; "+
+	flags.Var((*secretFlag)(&c.token), "token", "secret of a token, for nodes that have --tokens-file; "+
 		"other users of this machine can see a command line, so prefer HEARSAY_TOKEN or --token-file")
 	flags.Var(&fileFlag{use: c.setToken}, "token-file", "file that contains the secret of a token")
 	flags.Var(&fileFlag{use: c.setCA}, "tls-ca-file",
@@ -71,21 +72,21 @@ func isLoopback(address string) bool {
 	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
-// A secret is a flag whose value never appears in help or in errors.
-type secret string
+// A secretFlag is a flag whose value never appears in help or in errors.
+type secretFlag string
 
-func (s *secret) Type() string { return "secret" }
+func (s *secretFlag) Type() string { return "secret" }
 
-func (s *secret) String() string {
+func (s *secretFlag) String() string {
 	if *s == "" {
 		return ""
 	}
-	return "(hidden)"
+	return secret.Hidden
 }
 
 // Set never fails, because the error for an invalid flag quotes its value.
-func (s *secret) Set(text string) error {
-	*s = secret(strings.TrimSpace(text))
+func (s *secretFlag) Set(text string) error {
+	*s = secretFlag(strings.TrimSpace(text))
 	return nil
 }
 

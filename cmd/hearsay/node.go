@@ -15,6 +15,7 @@ import (
 
 	"hearsay/cmd/internal/daemon"
 	"hearsay/node"
+	"hearsay/node/secret"
 	"hearsay/node/server"
 	"hearsay/node/server/auth"
 	"hearsay/sim/web"
@@ -239,7 +240,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if *format == "json" {
 			encoder = zapcore.NewJSONEncoder(lines)
 		}
-		cfg.Log = zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr())), least))
+		cfg.Log = zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(secret.Writer{To: cmd.ErrOrStderr()})), least))
 		return nil
 	}
 }

@@ -153,6 +153,7 @@ func (s *Server) open() (err error) {
 	s.life.running = true
 	go s.runLoop()
 	s.life.background.Go(func() { s.credentials.watch(s.life.stopped, s.log, s.transport.SetKeys) })
+	s.life.background.Go(func() { s.cfg.watchPermissions(s.life.stopped, s.log) })
 	s.life.background.Go(s.noteStalls)
 	s.life.background.Go(func() { s.gate.watch(s.life.stopped) })
 	s.life.background.Go(func() { ballast.keep(s.life.stopped, ballastRetry) })

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"hearsay/node/secret"
 )
 
 const (
@@ -34,10 +36,11 @@ type Line struct {
 }
 
 // String returns the command line, quoted for a shell.
+// It hides secrets, because the result goes into messages and reports.
 func (c Line) String() string {
 	var words []string
 	for _, arg := range c.Args {
-		words = append(words, Quote(arg))
+		words = append(words, Quote(secret.Redact(arg)))
 	}
 	return strings.Join(words, " ")
 }

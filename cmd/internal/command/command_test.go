@@ -54,3 +54,10 @@ func TestProgramWithAnEqualsSign(t *testing.T) {
 		t.Errorf("the output is %q, %v; want hello", out.String(), err)
 	}
 }
+
+func TestStringHidesSecrets(t *testing.T) {
+	line := Line{Args: []string{"psql", "postgres://u:hunter2@host"}}
+	if got, want := line.String(), "psql 'postgres://u:(hidden)@host'"; got != want {
+		t.Errorf("String() = %s, want %s", got, want)
+	}
+}

@@ -77,6 +77,7 @@ var mayImport = map[string]importRule{
 	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
 
 	"node/version": {},
+	"node/secret":  {},
 
 	"node/certs":  {},
 	"node/client": {internal: []string{"node/certs", "store", "node", "node/kv", "node/fault"}},
@@ -87,7 +88,7 @@ var mayImport = map[string]importRule{
 	"node/internal/budget":    {external: []string{zap, "golang.org/x/sys"}},
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
 	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
-	"node/server/auth":        {internal: []string{"node/kv", "node/server/api", "node/server/reload"}, external: []string{zap}},
+	"node/server/auth":        {internal: []string{"node/secret", "node/kv", "node/server/api", "node/server/reload"}, external: []string{zap}},
 	"node/server/guard":       {internal: []string{"node/kv", "node/server/api"}},
 	"node/server/rest":        {internal: []string{"node/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
@@ -160,7 +161,7 @@ var mayImport = map[string]importRule{
 	// Models of the protocol, without its code. They hash states with a random seed.
 	"sim/internal/spec": {},
 
-	"cmd/internal/command": {},
+	"cmd/internal/command": {internal: []string{"node/secret"}},
 	"cmd/internal/proxy":   {internal: []string{"store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
 
 	"cmd/internal/worker/hook": {},
@@ -183,11 +184,11 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
-		internal: []string{"cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency"},
+		internal: []string{"node/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk"},
+		internal: []string{"node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	// A module of its own, which uses hearsay only as a program.

@@ -17,6 +17,7 @@ import (
 	"hearsay/cmd/internal/containers"
 	"hearsay/node/client"
 	"hearsay/node/profile"
+	"hearsay/node/secret"
 	"hearsay/sim"
 )
 
@@ -80,6 +81,9 @@ func ReadNodes(path string) ([]Node, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
+	}
+	if secret.In(string(text)) {
+		return nil, fmt.Errorf("%s seems to contain a secret; list only addresses, and pass a token with --token-file", path)
 	}
 	var file struct{ Nodes []struct{ API, Admin string } }
 	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {

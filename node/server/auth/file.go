@@ -14,14 +14,13 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+
+	"hearsay/node/secret"
 )
 
 type hash [sha256.Size]byte
 
-func hashOf(secret string) hash { return sha256.Sum256([]byte(secret)) }
-
-// secretPrefix lets people and secret scanners recognize a leaked secret.
-const secretPrefix = "hearsay_"
+func hashOf(text string) hash { return sha256.Sum256([]byte(text)) }
 
 // A File is the content of a token file, which is stored as JSON.
 type File struct {
@@ -31,6 +30,9 @@ type File struct {
 // Parse decodes and validates a token file. It rejects unknown fields, because
 // a misspelled "namespaces" would otherwise grant access to all namespaces.
 func Parse(text []byte) (f File, err error) {
+	if secret.In(string(text)) { // errors, listings and logs quote the fields
+		return File{}, errors.New("not a token file: it contains a secret, but must have only the hashes of secrets")
+	}
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&f); err != nil {
@@ -63,16 +65,16 @@ func (f File) index() (map[hash]*Token, error) {
 
 // Create adds t with the hash of a new secret, and returns the secret. It fails
 // if t is invalid or its name is taken.
-func (f *File) Create(t Token) (secret string, err error) {
-	secret = secretPrefix + rand.Text()
-	h := hashOf(secret)
+func (f *File) Create(t Token) (string, error) {
+	text := secret.TokenPrefix + rand.Text()
+	h := hashOf(text)
 	t.SHA256 = hex.EncodeToString(h[:])
 	next := File{append(slices.Clone(f.Tokens), t)}
 	if _, err := next.index(); err != nil {
 		return "", err
 	}
 	*f = next
-	return secret, nil
+	return text, nil
 }
 
 // ErrNoToken means that a file has no token with the given name.
