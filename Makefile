@@ -228,6 +228,13 @@ scenarios: build ## every scenario in sim/scenarios, with all its seeds
 		[ $$? = $(EXPECTED_EXIT) ] || { echo "$$file has an unexpected exit code" >&2; exit 1; }; \
 	done
 
+.PHONY: overload-test
+overload-test: ## attack a node in a cgroup of 1 GiB for five minutes; needs root; not in CI; ARGS="-duration 30s -attacks stranger"
+	@[ "$$(uname)" = Linux ] || { echo "make overload-test needs Linux" >&2; exit 1; }
+	go build -o .cache/overload/ ./cmd/hearsay
+	go test -vet=off ./cmd/internal/e2e/overload -count=1 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/.cache/overload \
+		-binary $(CURDIR)/.cache/overload/hearsay $(ARGS)
+
 .PHONY: validity
 validity: ## compare the metrics with theory, and the simulator with real nodes: eight minutes; not in CI
 	go test -vet=off ./sim/scenario -run '^TestMetricsMatchTheory$$' -count=1 -v

@@ -196,9 +196,10 @@ var mayImport = map[string]importRule{
 		external: []string{"github.com/nats-io/nats.go", "github.com/redis/go-redis/v9", "go.etcd.io/etcd/client/v3", "golang.org/x/text", "gonum.org/v1/plot", zap},
 	},
 
-	"cmd/internal/e2e":         {}, // tests alone
-	"cmd/internal/e2e/cluster": {}, // tests alone
-	"cmd/internal/e2e/harness": {internal: []string{"cmd/internal/operate", "node/nodetest", "node/server/backup", "node/wan", "sim/web"}},
+	"cmd/internal/e2e":          {}, // tests alone
+	"cmd/internal/e2e/cluster":  {}, // tests alone
+	"cmd/internal/e2e/overload": {}, // tests alone
+	"cmd/internal/e2e/harness":  {internal: []string{"cmd/internal/operate", "node/nodetest", "node/server/backup", "node/wan", "sim/web"}},
 
 	"cmd/internal/lint": {}, // these tests
 }
