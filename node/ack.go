@@ -2,9 +2,12 @@ package node
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
+
+	"hearsay/clock"
 )
 
 // An Ack is a write level, which specifies the nodes that must have synced a
@@ -48,6 +51,10 @@ type UnconfirmedError struct{ Required, Reached Ack }
 func (e *UnconfirmedError) Error() string {
 	return fmt.Sprintf("node: the write reached level %v instead of %v, and may still take effect", e.Reached, e.Required)
 }
+
+// ErrAbandoned is the result of a write that Abandoned has named. The write is
+// stored and replicated.
+var ErrAbandoned = errors.New("node: the write was abandoned before it was confirmed")
 
 // A pendingReply is the reply to a write that is waiting for confirmation from
 // other nodes.
@@ -153,6 +160,31 @@ func (n *Node) finishWrite(p pendingReply, reached Ack) {
 		n.observe(WriteDowngraded{Ticket: p.reply.Ticket, Version: p.reply.Version})
 	}
 	n.reply(p.reply)
+}
+
+// apply emits no event, because the cluster has not failed to confirm anything.
+func (a Abandoned) apply(n *Node, now clock.Reading) {
+	n.advanceTo(now)
+	release := func(p pendingReply) bool {
+		if !a.has(p.reply.Ticket) {
+			return false
+		}
+		p.reply.Ack, p.reply.Err = AckLocal, ErrAbandoned
+		n.reply(p.reply)
+		return true
+	}
+	n.pendingReplies.region = slices.DeleteFunc(n.pendingReplies.region, release)
+	n.pendingReplies.all = slices.DeleteFunc(n.pendingReplies.all, release)
+	for i := range n.large.offered {
+		if o := &n.large.offered[i]; a.has(o.ticket) {
+			o.write.Ack = AckLocal
+		}
+	}
+}
+
+func (a Abandoned) has(t Ticket) bool {
+	_, found := slices.BinarySearch(a.Tickets, t)
+	return found
 }
 
 // heldByAll returns the sequence number up to which all members have synced

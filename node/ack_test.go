@@ -313,3 +313,27 @@ func TestReleaseHandsBackTheLease(t *testing.T) {
 		t.Error("b has no lease 200 ms later")
 	}
 }
+
+func TestAbandonedWritesStopWaiting(t *testing.T) {
+	p := formedPair(t)
+	p.partitioned = true
+	write := func(w node.Write, level node.Ack) node.Ticket {
+		w.Ack = level
+		return p.write("a", w)
+	}
+	region, all := write(put("k", "v"), node.AckPreferRegion), write(put("k", "v"), node.AckAll)
+	kept, offered := write(put("k", "v"), node.AckAll), write(large("l"), node.AckAll)
+	p.run(10 * time.Millisecond)
+	p.nodes["a"].Apply(p.now, node.Abandoned{Tickets: []node.Ticket{region, all, offered}})
+	p.run(10 * time.Millisecond)
+	for _, ticket := range []node.Ticket{region, all} {
+		if !errors.Is(p.replies[ticket].Err, node.ErrAbandoned) {
+			t.Errorf("write %d is %s, want it abandoned", ticket, p.outcome(ticket))
+		}
+	}
+	p.run(20 * time.Second)
+	if p.outcome(offered) != "local" || p.outcome(kept) != "unconfirmed, write_unconfirmed" || len(p.events) != 1 {
+		t.Errorf("the large write is %s and the awaited one %s, with the events %v; want only the latter unconfirmed",
+			p.outcome(offered), p.outcome(kept), p.events)
+	}
+}

@@ -28,6 +28,11 @@ type (
 		Ticket Ticket
 		Writes []Write
 	}
+	// Abandoned reports that nobody waits any longer for the replies to the
+	// writes with these tickets, which must be sorted. The writes still take
+	// effect, but do not wait for confirmations. Those that are waiting for one
+	// get a Reply with ErrAbandoned.
+	Abandoned struct{ Tickets []Ticket }
 	// Received delivers a message from a peer. An invalid message is dropped and
 	// reported as an event.
 	Received struct {

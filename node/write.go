@@ -57,7 +57,7 @@ type Ticket uint64
 type Reply struct {
 	Ticket Ticket
 	// Err is nil if the request succeeded. Any error other than an
-	// *UnconfirmedError means that nothing was changed.
+	// *UnconfirmedError or ErrAbandoned means that nothing was changed.
 	Err error
 	// Version, Seq and Ack are set for writes. They are the write's version, its
 	// sequence number in its origin's log, and the level that it reached.

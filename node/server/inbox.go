@@ -20,20 +20,28 @@ type limit struct {
 var (
 	clientLimit = limit{count: 1 << 16, bytes: 64 << 20}
 	peerLimit   = limit{count: 1 << 14, bytes: 64 << 20}
+	// bulkLimit admits one batch for the current step and one for the next. More
+	// would not raise the throughput, but would delay all later inputs.
+	bulkLimit = limit{count: 1 << 14, bytes: 2 * maxStepBytes}
 )
 
-// An inbox queues the node's inputs in order of arrival. Clients and peers have
-// separate limits, so that neither can starve the other.
+// An inbox queues the node's inputs in order of arrival. Bulk writes, other
+// writes of clients and the inputs from peers have separate limits, so that none
+// of them can starve the others.
 type inbox struct {
 	wake chan struct{} // buffered; signals that the queue may be non-empty
 
 	mu      sync.Mutex
 	queue   []item
 	clients queueLimit
+	bulk    queueLimit
 	peers   queueLimit
+	// abandoned has the calls that left the queue and have lost their callers
+	// since the last step.
+	abandoned []*call
 }
 
-// A queueLimit tracks how much of the inbox is used by either clients or peers.
+// A queueLimit tracks how much of the inbox is used by one kind of input.
 // An input that awaits replies (a call) is included in the field count until it
 // has all of them. Any other input is included until the end of the step that
 // handles it. The bytes of every input are released at the end of that step.
@@ -64,6 +72,7 @@ func newInbox(clients, peers limit) *inbox {
 	return &inbox{
 		wake:    make(chan struct{}, 1),
 		clients: queueLimit{limit: clients, drained: make(chan struct{})},
+		bulk:    queueLimit{limit: bulkLimit, drained: make(chan struct{})},
 		peers:   queueLimit{limit: peers, drained: make(chan struct{})},
 	}
 }
@@ -142,6 +151,29 @@ func (q *inbox) take(buf []item, maxBytes int64) []item {
 	return buf
 }
 
+// abandon gives up a call that put has accepted. If the call is still queued,
+// abandon removes it and returns true, and the caller must release its space.
+// Otherwise the next takeAbandoned returns the call.
+func (q *inbox) abandon(c *call) (removed bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if i := slices.IndexFunc(q.queue, func(it item) bool { return it.call == c }); i >= 0 {
+		q.queue = slices.Delete(q.queue, i, i+1)
+		return true
+	}
+	q.abandoned = append(q.abandoned, c)
+	q.signal()
+	return false
+}
+
+func (q *inbox) takeAbandoned() []*call {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	calls := q.abandoned
+	q.abandoned = nil
+	return calls
+}
+
 // release returns capacity to l, and admits the waiters that now fit.
 func (q *inbox) release(l *queueLimit, count int, bytes int64) {
 	q.mu.Lock()
@@ -152,6 +184,23 @@ func (q *inbox) release(l *queueLimit, count int, bytes int64) {
 		close(l.drained)
 	}
 	q.enqueueWaiters(l)
+}
+
+// closeWrites calls closeQueue for both kinds of writes.
+func (q *inbox) closeWrites(err error) {
+	q.closeQueue(&q.clients, err)
+	q.closeQueue(&q.bulk, err)
+}
+
+// awaitWrites waits until all writes have completed after closeWrites, or until
+// ctx is done.
+func (q *inbox) awaitWrites(ctx context.Context) {
+	for _, l := range []*queueLimit{&q.clients, &q.bulk} {
+		select {
+		case <-l.drained:
+		case <-ctx.Done():
+		}
+	}
 }
 
 // closeQueue rejects waiting and future inputs with err. l.drained is closed

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,15 @@ import (
 // step of its own. The limit is small because all queued inputs have to wait
 // for the step's commit.
 const maxStepBytes = 1 << 20
+
+const (
+	// maxSmallBatch is the size in bytes above which a batch of several writes
+	// counts against bulkLimit.
+	maxSmallBatch = 4 << 10
+	// bulkWait is how long such a batch waits for space in the inbox. Concurrent
+	// bulk writes take turns, so it has to cover one step for each of them.
+	bulkWait = 30 * time.Second
+)
 
 // A replica is the part of node.Node that the loop uses. A record.Recorder
 // implements it too.
@@ -67,8 +77,10 @@ type loop struct {
 type call struct {
 	item
 	// request builds the node's input, given the first of the consecutive tickets
-	// for its replies.
+	// for its replies. It is nil after its use, so that the call does not retain
+	// the input.
 	request func(first node.Ticket) node.Input
+	first   node.Ticket
 	// replies has the replies in ticket order. If err is set, it has only those
 	// that precede the failure.
 	replies []node.Reply
@@ -157,6 +169,9 @@ func (l *loop) step() error {
 	for _, it := range l.items {
 		l.inputs = append(l.inputs, it.input(l))
 	}
+	if tickets := l.abandonedTickets(); len(tickets) > 0 {
+		l.inputs = append(l.inputs, node.Abandoned{Tickets: tickets})
+	}
 	out, err := l.node.Step(now, l.inputs)
 	clear(l.inputs)
 	if err != nil {
@@ -178,6 +193,19 @@ func (l *loop) step() error {
 	l.afterStep(len(l.items), l.clock.Read().Mono-now.Mono)
 	l.releaseInputs()
 	return nil
+}
+
+// abandonedTickets returns the sorted tickets of the calls that were abandoned
+// since the last step.
+func (l *loop) abandonedTickets() []node.Ticket {
+	var tickets []node.Ticket
+	for _, c := range l.inbox.takeAbandoned() {
+		for i := range c.replies {
+			tickets = append(tickets, c.first+node.Ticket(i))
+		}
+	}
+	slices.Sort(tickets)
+	return tickets
 }
 
 // reply records replies, and completes each call that has received all of its
@@ -228,7 +256,7 @@ func (l *loop) complete(c *call) {
 func (l *loop) end(err error) {
 	l.beforeEnd()
 	l.readViews.close()
-	l.inbox.closeQueue(&l.inbox.clients, err)
+	l.inbox.closeWrites(err)
 	l.inbox.closeQueue(&l.inbox.peers, err)
 	l.items = l.inbox.take(l.items, math.MaxInt64)
 	open := make(map[*call]bool)
@@ -250,22 +278,32 @@ func (l *loop) end(err error) {
 
 // write submits ws in batches of at most maxStepBytes; see Server.Write. It
 // deletes the chunks of any large values in the writes that it could not
-// submit.
+// submit. A batch waits up to timeout for space in the inbox, or up to bulkWait.
 func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration) ([]node.Reply, error) {
 	defer func() { l.dropUploads(ws) }() // ws shrinks to the writes not yet submitted
 	replies := make([]node.Reply, 0, len(ws))
 	for len(ws) > 0 {
 		n, size := nextBatch(ws)
 		batch := ws[:n]
-		c := newCall(n, func(first node.Ticket) node.Input { return node.WriteRequest{Ticket: first, Writes: batch} })
+		c := newCall(n, func(first node.Ticket) node.Input {
+			return node.WriteRequest{Ticket: first, Writes: cloneWrites(batch)}
+		})
 		c.size, c.queueLimit = size, &l.inbox.clients
-		if err := l.inbox.put(ctx, c.item, timeout, api.ErrOverloaded); err != nil {
+		wait := timeout
+		if n > 1 && size > maxSmallBatch {
+			c.queueLimit, wait = &l.inbox.bulk, bulkWait
+		}
+		if err := l.inbox.put(ctx, c.item, wait, api.ErrOverloaded); err != nil {
 			return replies, err
 		}
 		ws = ws[n:]
 		select {
 		case <-c.done:
 		case <-ctx.Done():
+			if l.inbox.abandon(c) {
+				l.inbox.release(c.queueLimit, 1, size)
+				l.dropUploads(batch)
+			}
 			return replies, fmt.Errorf("outcome of the write unknown: %w", ctx.Err())
 		}
 		replies = append(replies, c.replies...)
@@ -274,6 +312,19 @@ func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration
 		}
 	}
 	return replies, nil
+}
+
+// cloneWrites copies ws with the texts that came from a request. The node keeps
+// them in tables that count only their lengths, but a key of one byte may be part
+// of a long request line, and a value part of a large body.
+func cloneWrites(ws []node.Write) []node.Write {
+	ws = slices.Clone(ws)
+	for i := range ws {
+		w := &ws[i]
+		w.Key = store.Key{Namespace: strings.Clone(w.Key.Namespace), Name: strings.Clone(w.Key.Name)}
+		w.Value, w.Metadata, w.Request = slices.Clone(w.Value), slices.Clone(w.Metadata), strings.Clone(w.Request)
+	}
+	return ws
 }
 
 func (l *loop) dropUploads(ws []node.Write) {
@@ -320,12 +371,14 @@ func (it item) input(l *loop) node.Input {
 	if it.call == nil {
 		return it.notification
 	}
-	first := l.lastTicket + 1
+	it.call.first = l.lastTicket + 1
 	for i := range it.call.replies {
 		l.lastTicket++
 		l.pending[l.lastTicket] = replySlot{call: it.call, index: i}
 	}
-	return it.call.request(first)
+	in := it.call.request(it.call.first)
+	it.call.request = nil
+	return in
 }
 
 // ask submits a request from a peer or an operator, waits for the reply, and

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+	"unsafe"
+	"weak"
 
 	"hearsay/clock"
 	"hearsay/gossip"
@@ -47,6 +50,8 @@ func (f *fake) Step(now clock.Reading, inputs []node.Input) (node.Output, error)
 		switch in := in.(type) {
 		case node.WriteRequest:
 			written = append(written, f.write(in, &out)...)
+		case node.Abandoned:
+			f.calls = append(f.calls, fmt.Sprint(in.Tickets, " abandoned"))
 		case node.Received:
 			f.calls = append(f.calls, fmt.Sprintf("%s: %T", in.From, in.Message))
 		case node.PeerUp:
@@ -117,7 +122,7 @@ func start(t *testing.T, l *loop) {
 			l.halt(true)
 		}
 		<-l.readViews.drained
-		for _, clients := range []*queueLimit{&l.inbox.clients, &l.inbox.peers} {
+		for _, clients := range []*queueLimit{&l.inbox.clients, &l.inbox.bulk, &l.inbox.peers} {
 			if left := l.inbox.status("", clients); left != (client.Queue{}) {
 				t.Errorf("a queue ends with %+v, want it empty", left)
 			}
@@ -304,7 +309,7 @@ func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 
 func TestLoopWriterGoesAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{hold: 1, every: time.Minute}
+		f := &fake{hold: 2, every: time.Minute}
 		l := newTestLoop(t, f)
 		f.next = time.Minute
 		start(t, l)
@@ -312,6 +317,10 @@ func TestLoopWriterGoesAway(t *testing.T) {
 		defer cancel()
 		if _, err := l.write(ctx, []node.Write{put("a", 1)}, time.Second); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("write = %v, want %v", err, context.DeadlineExceeded)
+		}
+		synctest.Wait()
+		if want := []string{"[1] abandoned"}; !slices.Equal(f.calls, want) {
+			t.Errorf("the node was told %q, want %q", f.calls, want)
 		}
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 1 {
 			t.Errorf("%d writes hold room, want the abandoned one to until the node replies", held.Count)
@@ -502,5 +511,77 @@ func TestLoopPeersWaitForRoom(t *testing.T) {
 		<-passed
 		<-entered
 		leave <- struct{}{}
+	})
+}
+
+func TestLoopRemovesAbandonedWritesFromTheQueue(t *testing.T) {
+	l := newTestLoop(t, &fake{})
+	dropped := 0
+	l.drop = func(us []store.Upload) { dropped += len(us) }
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, err := l.write(ctx, []node.Write{{Manifest: &store.Manifest{}}}, time.Second)
+	held := l.inbox.status("", &l.inbox.clients)
+	if !errors.Is(err, context.Canceled) || held != (client.Queue{}) || len(l.inbox.queue) != 0 || dropped != 1 {
+		t.Errorf("write = %v, holds %+v and dropped %d uploads, want it canceled and its upload dropped", err, held, dropped)
+	}
+}
+
+// The fake keeps every write and never replies, so the call stays too.
+func TestLoopRetainsNoMemoryOfARequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newTestLoop(t, &fake{hold: 1 << 20})
+		start(t, l)
+		request := make([]byte, 32<<10)
+		retained := weak.Make(&request[0])
+		text := unsafe.String(&request[0], 1)
+		w := node.Write{Key: store.Key{Namespace: text, Name: text}, Value: request[:1], Metadata: request[:1], Request: text}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := l.write(ctx, []node.Write{w}, time.Second); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("write = %v, want %v", err, context.DeadlineExceeded)
+		}
+		runtime.GC()
+		if retained.Value() != nil {
+			t.Error("the buffer of the request is still reachable")
+		}
+	})
+}
+
+func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fake{}
+		l := newTestLoop(t, f)
+		pair := func(size int) []node.Write {
+			half := put("k", size/2-int(writeSize(put("k", 0))))
+			return []node.Write{half, half}
+		}
+		var writers sync.WaitGroup
+		write := func(ws []node.Write) {
+			writers.Go(func() {
+				if _, err := l.write(t.Context(), ws, time.Second); err != nil {
+					t.Errorf("write: %v", err)
+				}
+			})
+			synctest.Wait()
+		}
+		write(pair(maxStepBytes))
+		write(pair(maxStepBytes))
+		begun := time.Now()
+		_, err := l.write(t.Context(), pair(maxSmallBatch+2), time.Second)
+		if waited := time.Since(begun); !errors.Is(err, api.ErrOverloaded) || waited != bulkWait {
+			t.Errorf("a bulk write beyond the bound = %v after %v, want %v after %v", err, waited, api.ErrOverloaded, bulkWait)
+		}
+		for range 10 {
+			write(pair(maxStepBytes))
+		}
+		write(pair(maxSmallBatch))
+		write([]node.Write{put("single", store.MaxInline)})
+		start(t, l)
+		writers.Wait()
+		synctest.Wait()
+		if got := len(f.steps[2]); got != 3 {
+			t.Errorf("the third step has %d writes, want the small batch and the single write", got)
+		}
 	})
 }

@@ -369,8 +369,8 @@ func (s *Server) BookmarkKey() bookmark.Key { return s.credentials.bookmarkKey()
 
 // Write submits ws and waits until all of them are acknowledged. Up to 1 MiB of
 // writes are committed in one step, and larger requests are split across
-// several. The node retains ws, so the caller must not modify it or its
-// contents.
+// several. The node may read ws even after ctx has ended, so the caller must not
+// modify it or its contents.
 //
 // On error, Write also returns the replies of the leading writes that
 // succeeded. After api.ErrOverloaded or a rejection by the node, the remaining

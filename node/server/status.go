@@ -178,6 +178,7 @@ func (s *Server) statusInMemory(v *kv.View) client.Status {
 		Queues: []client.Queue{
 			s.loop.inbox.status("clients", &s.loop.inbox.clients),
 			s.loop.inbox.status("peers", &s.loop.inbox.peers),
+			s.loop.inbox.status("bulk", &s.loop.inbox.bulk),
 		},
 		Disk:    s.diskStatus(),
 		Events:  s.status.counts.snapshot(),

@@ -64,12 +64,8 @@ func (s *Server) Leave(ctx context.Context) error {
 	if s.life.storeFailed.Load() {
 		return s.Close()
 	}
-	clients := &s.loop.inbox.clients
-	s.loop.inbox.closeQueue(clients, api.ErrStopped)
-	select {
-	case <-clients.drained:
-	case <-ctx.Done():
-	}
+	s.loop.inbox.closeWrites(api.ErrStopped)
+	s.loop.inbox.awaitWrites(ctx)
 	s.releaseLease(ctx)
 	return errors.Join(s.transport.Leave(ctx), s.Close())
 }

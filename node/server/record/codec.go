@@ -39,7 +39,7 @@ var dynamicTypes = sync.OnceValue(func() map[string]reflect.Type {
 	for _, v := range []any{
 		node.WriteRequest{}, node.Received{}, node.PeerUp{}, node.PeerDown{}, node.VerifyDisk{}, node.RejectedAsCopy{},
 		node.Deferred{}, node.DiskSpace{}, node.ForgetRequest{}, node.DrainRequest{}, node.CancelDrainRequest{},
-		node.InitRequest{}, node.RecoverRequest{}, node.ReleaseRequest{},
+		node.InitRequest{}, node.RecoverRequest{}, node.ReleaseRequest{}, node.Abandoned{},
 		&gossip.LogBatch{}, &gossip.Status{}, &gossip.Pull{}, &gossip.Fetch{}, &gossip.Chunk{}, &gossip.Offer{}, &gossip.Has{},
 		&gossip.Mark{}, &gossip.Echo{}, &gossip.Cancel{}, &gossip.Importing{}, &gossip.Signal{},
 		&gossip.SnapshotRequest{}, &gossip.SnapshotPage{}, &gossip.LogTruncated{},
