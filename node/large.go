@@ -78,7 +78,7 @@ func (n *Node) put(old, e *store.Entry) {
 	if err := n.openBatch().Put(e); err != nil {
 		n.failf("put %v: %w", e.Key, err)
 	}
-	n.countChange(e.Key)
+	n.noteChange(e.Key)
 	n.engine.BecameVisible(e)
 	if old != nil && !sameUpload(old, e) {
 		n.releaseUpload(old)
@@ -90,7 +90,7 @@ func (n *Node) remove(old *store.Entry) {
 	if err := n.openBatch().Remove(old.Key); err != nil {
 		n.failf("remove %v: %w", old.Key, err)
 	}
-	n.countChange(old.Key)
+	n.noteChange(old.Key)
 	n.releaseUpload(old)
 }
 

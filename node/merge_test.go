@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -136,24 +137,25 @@ func TestLateEntryBelowStableIsDropped(t *testing.T) {
 	}
 }
 
-func TestViewsCountChangesOfSystemEntries(t *testing.T) {
+func TestViewsListChangesOfSystemEntries(t *testing.T) {
 	system := store.Key{Namespace: store.SystemPrefix + "namespaces", Name: "id"}
 	a, b := open(t, "a", bootstrapped(t, "a")), open(t, "b", bootstrapped(t, "b"))
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
 	for i, tt := range []struct {
 		write node.Write
-		want  uint64
+		want  []store.Key
 	}{
-		{put("k", "v"), 0},
-		{node.Write{Key: system}, 1},
-		{node.Write{Key: key("k"), Delete: true}, 1},
-		{node.Write{Key: system, Delete: true}, 2},
+		{put("k", "v"), nil},
+		{node.Write{Key: system}, []store.Key{system}},
+		{node.Write{Key: key("k"), Delete: true}, nil},
+		{node.Write{Key: system, Delete: true}, []store.Key{system}},
 	} {
 		now := at(10 + int64(i))
 		out := write(t, a, now, tt.write)
 		b.Apply(now, node.Received{From: "a", Message: logBatches(out)[0]})
-		if writer, peer := out.ReadView.SystemChanges, flush(t, b).ReadView.SystemChanges; writer != tt.want || peer != tt.want {
-			t.Errorf("after write %d the writer counts %d changes and its peer %d, want %d", i, writer, peer, tt.want)
+		writer, peer := out.ReadView.SystemChanges, flush(t, b).ReadView.SystemChanges
+		if !slices.Equal(writer, tt.want) || !slices.Equal(peer, tt.want) {
+			t.Errorf("after write %d the writer lists the changes %v and its peer %v, want %v", i, writer, peer, tt.want)
 		}
 	}
 }

@@ -71,7 +71,7 @@ type Node struct {
 	viewVector store.VersionVector // copy of vector shared by read views; nil if out of date
 	trimmed    store.VersionVector // how far each origin's log is trimmed, as of the current step
 
-	systemChanges uint64 // see ReadView.SystemChanges
+	systemChanges []store.Key // see ReadView.SystemChanges
 
 	clocks         clocks
 	membership     memberState

@@ -17,10 +17,10 @@ import (
 type ReadView struct {
 	Entries store.Snapshot
 	Vector  store.VersionVector
-	// SystemChanges counts the changes to entries of system namespaces since the
-	// node started. Two views with the same count have the same such entries, so
-	// they can share a cache of them.
-	SystemChanges uint64
+	// SystemChanges has the keys in system namespaces whose entries have changed
+	// since the previous view, so that the receiver can keep an index of them. A
+	// key may occur more than once.
+	SystemChanges []store.Key
 	// Resolved is the resolved timestamp: the view includes every write of every
 	// member at or below it. It is zero if unknown.
 	Resolved clock.Timestamp
@@ -108,10 +108,12 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	if n.viewVector == nil {
 		n.viewVector = n.vector.Clone()
 	}
+	systemChanges := n.systemChanges
+	n.systemChanges = nil
 	return &ReadView{
 		Entries:        snapshot,
 		Vector:         n.viewVector,
-		SystemChanges:  n.systemChanges,
+		SystemChanges:  systemChanges,
 		Resolved:       status.resolved,
 		AckedThrough:   status.ackedThrough,
 		Stable:         status.stable,
@@ -132,11 +134,11 @@ func (n *Node) nextReadView(wrote bool) (*ReadView, error) {
 	}, nil
 }
 
-// countChange records that the entry of key was stored or removed. Garbage
+// noteChange records that the entry of key was stored or removed. Garbage
 // collection need not call it, because it never removes a system entry.
-func (n *Node) countChange(key store.Key) {
+func (n *Node) noteChange(key store.Key) {
 	if strings.HasPrefix(key.Namespace, store.SystemPrefix) {
-		n.systemChanges++
+		n.systemChanges = append(n.systemChanges, key)
 	}
 }
 

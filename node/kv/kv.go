@@ -49,6 +49,9 @@ type View struct {
 	Request string
 	// Lookups, if not nil, caches the namespaces that requests have looked up.
 	Lookups LookupCache
+	// Index is the index of ReadView. If it is nil, each operation that needs an
+	// index builds one.
+	Index *Index
 	// Release, if not nil, is called by Close.
 	Release func()
 

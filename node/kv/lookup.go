@@ -9,7 +9,7 @@ import (
 
 // A LookupCache stores the results of View.CheckNamespace, View.Resolve and
 // View.Title, one of which precedes every read and write. A *sync.Map is
-// suitable. Only views with the same node.ReadView.SystemChanges may share a
+// suitable. Only views with the same entries in system namespaces may share a
 // cache, so it needs no invalidation. It stores no failures, and therefore has
 // only a few elements for each live namespace.
 type LookupCache interface {
@@ -38,19 +38,26 @@ func lookUp[Key ~string](v *View, ref Key, find func(v *View, ref string) (strin
 	}
 	if cached, ok := v.Lookups.Load(ref); ok {
 		result := cached.(*lookupResult)
-		if v.tracker != nil {
-			v.tracker.Bookmark = v.tracker.Bookmark.Merge(result.seen)
-		}
+		v.see(result.seen)
 		return result.text, nil
 	}
-	// The second tracker reads through that of v, so both see the reads.
+	// A second tracker collects the reads of this lookup alone.
 	tracker := &node.ReadTracker{Snapshot: v.ReadView.Entries}
 	tracked := *v.ReadView
 	tracked.Entries = tracker
 	owned := strings.Clone(string(ref)) // so that the cache does not retain the request's buffer
-	text, err := find(&View{Now: v.Now, ReadView: &tracked, Cluster: v.Cluster}, owned)
+	text, err := find(&View{Now: v.Now, ReadView: &tracked, Cluster: v.Cluster, Index: v.Index, tracker: tracker}, owned)
+	v.see(tracker.Bookmark)
 	if err == nil {
 		v.Lookups.Store(Key(owned), &lookupResult{text: text, seen: tracker.Bookmark})
 	}
 	return text, err
+}
+
+// see adds to the client's bookmark the entries behind a result that came from
+// memory.
+func (v *View) see(entries store.Bookmark) {
+	if v.tracker != nil {
+		v.tracker.Bookmark = v.tracker.Bookmark.Merge(entries)
+	}
 }

@@ -25,6 +25,7 @@ type action struct {
 type replica struct {
 	disk     *memstore.Store
 	received map[*store.Entry]bool
+	index    *kv.Index
 }
 
 func (r replica) receive(t *testing.T, e *store.Entry) {
@@ -37,6 +38,13 @@ func (r replica) receive(t *testing.T, e *store.Entry) {
 	if err := errors.Join(b.Put(e), b.Commit(false), b.Close()); err != nil {
 		t.Fatal(err)
 	}
+	view := r.view(t, 0).ReadView
+	view.SystemChanges = []store.Key{e.Key}
+	next, err := r.index.Next(view)
+	if err != nil {
+		t.Fatal(err)
+	}
+	*r.index = *next
 }
 
 func (r replica) view(t *testing.T, now int) *kv.View {
@@ -45,7 +53,7 @@ func (r replica) view(t *testing.T, now int) *kv.View {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &kv.View{Now: clock.Reading{Wall: int64(now)}, ReadView: &node.ReadView{Entries: entries}, Cluster: "c"}
+	return &kv.View{Now: clock.Reading{Wall: int64(now)}, ReadView: &node.ReadView{Entries: entries}, Cluster: "c", Index: r.index}
 }
 
 // expect returns what the clients' actions mean for r: the title of each live ID, and which IDs have been
@@ -142,7 +150,7 @@ func TestNamespacesAgainstModel(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 0))
 			replicas := make([]replica, 3)
 			for i := range replicas {
-				replicas[i] = replica{disk: memstore.New(), received: map[*store.Entry]bool{}}
+				replicas[i] = replica{disk: memstore.New(), received: map[*store.Entry]bool{}, index: &kv.Index{}}
 			}
 			var history []action
 			var entries []*store.Entry

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"sort"
 	"unicode/utf8"
@@ -36,7 +38,7 @@ var precedence = [...]string{systemDeleted, systemTitles, systemCreated}
 
 const (
 	// systemRenamed contains the hash of every title that a namespace was ever
-	// renamed to. ByTitle has to scan all namespaces for such a title. It can
+	// renamed to. ByTitle has to search the Index for such a title. It can
 	// look up any other title directly, because a namespace's ID is derived from
 	// its original title.
 	systemRenamed = store.SystemPrefix + "renamed"
@@ -45,9 +47,16 @@ const (
 const (
 	// MaxTitle is the maximum length of a title, in characters.
 	MaxTitle = 512
+	// MaxNamespaces is the number of live namespaces at which a node refuses to
+	// create another. It is four times the limit of a Cloudflare account. Concurrent
+	// creations and restores can exceed it.
+	MaxNamespaces = 4000
 	// idLen is the length of a namespace ID in hexadecimal digits (128 bits).
-	idLen     = 32
-	maxNumber = 1 << 16
+	idLen = 32
+	// maxNumber limits the counter from which an ID is derived. Only the first
+	// directNumbers are tried one by one.
+	maxNumber     = 1 << 16
+	directNumbers = 8
 )
 
 // A Namespace is a set of keys with a title.
@@ -80,14 +89,17 @@ type record struct {
 	Created int64  `json:"created,string"`
 }
 
-// Namespaces returns all live namespaces, ordered by ID. Its cost also grows
-// with the number of deleted namespaces.
+// Namespaces returns all live namespaces, ordered by ID.
 func (v *View) Namespaces() ([]Namespace, error) {
-	deciding, err := v.NamespaceEntries()
+	index, err := v.ReadIndex()
 	if err != nil {
 		return nil, err
 	}
-	return LiveNamespaces(deciding)
+	var all []Namespace
+	for i := range index.Len() {
+		all = append(all, index.InIDOrder(i))
+	}
+	return all, nil
 }
 
 // LiveNamespaces returns the live namespaces with their displayed titles, given
@@ -144,18 +156,21 @@ func (v *View) Title(id string) (string, error) {
 }
 
 // ByTitle returns the live namespace with the given title, or an *Error if
-// there is none. It is slow, because it scans all namespaces, if a namespace
-// was ever renamed to that title or if no namespace has the title.
+// there is none. It first tries the IDs that are derived from the title, because
+// a result from the Index makes the client's bookmark depend on all namespaces.
 func (v *View) ByTitle(title string) (Namespace, error) {
 	mark, err := v.entry(renamedKey(title))
 	if err != nil {
 		return Namespace{}, err
 	}
 	if mark != nil {
-		return v.scanFor(title)
+		return v.searchIndex(title)
 	}
 	var keeper Namespace
-	for number := range uint64(maxNumber) {
+	for number := 0; ; number++ {
+		if number == directNumbers {
+			return v.searchIndex(title)
+		}
 		e, err := v.decidingEntry(v.id(title, number))
 		if err != nil {
 			return Namespace{}, err
@@ -175,7 +190,7 @@ func (v *View) ByTitle(title string) (Namespace, error) {
 		}
 	}
 	if keeper.ID == "" {
-		return v.scanFor(title)
+		return v.searchIndex(title)
 	}
 	return keeper, nil
 }
@@ -210,6 +225,13 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 	case err != nil:
 		return Namespace{}, nil, err
 	}
+	index, err := v.PeekIndex()
+	if err != nil {
+		return Namespace{}, nil, err
+	}
+	if index.Len() >= MaxNamespaces {
+		return Namespace{}, nil, refuse(400, CodeInvalid, "A cluster may have at most %d namespaces. Please delete one first.", MaxNamespaces)
+	}
 	id, err := v.NewID(title, func(string) bool { return false })
 	if err != nil {
 		return Namespace{}, nil, err
@@ -219,17 +241,29 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 }
 
 // NewID returns the first ID derived from title that is neither used nor
-// reserved, or an *Error.
+// reserved, or an *Error. IDs are used in order, so it continues with a binary
+// search after directNumbers. That search may skip a gap, whose ID another node
+// has used already.
 func (v *View) NewID(title string, reserved func(id string) bool) (string, error) {
-	for number := range uint64(maxNumber) {
+	var failure error
+	isFree := func(number int) bool {
 		id := v.id(title, number)
 		e, err := v.decidingEntry(id)
-		if err != nil {
-			return "", err
-		}
-		if e == nil && !reserved(id) {
-			return id, nil
-		}
+		failure = cmp.Or(failure, err)
+		return e == nil && !reserved(id)
+	}
+	number := 0
+	for number < directNumbers && !isFree(number) {
+		number++
+	}
+	if number == directNumbers {
+		number = sort.Search(maxNumber, isFree)
+	}
+	if failure != nil {
+		return "", failure
+	}
+	if number < maxNumber {
+		return v.id(title, number), nil
 	}
 	return "", refuse(400, CodeInvalid, "Too many namespaces have been created with this title. Please use a different title.")
 }
@@ -332,16 +366,16 @@ func (v *View) checkTitle(title, self string) error {
 	return refuse(400, CodeTitleTaken, "a namespace with this account ID and title already exists")
 }
 
-func (v *View) scanFor(title string) (Namespace, error) {
-	all, err := v.Namespaces()
+func (v *View) searchIndex(title string) (Namespace, error) {
+	index, err := v.ReadIndex()
 	if err != nil {
 		return Namespace{}, err
 	}
-	i := slices.IndexFunc(all, func(n Namespace) bool { return n.Title == title })
-	if i < 0 {
+	n, found := index.ByTitle(title)
+	if !found {
 		return Namespace{}, errNamespaceNotFound()
 	}
-	return all[i], nil
+	return n, nil
 }
 
 // live returns a live namespace with its stored title, which differs from the
@@ -383,29 +417,42 @@ func (v *View) decidingEntry(id string) (*store.Entry, error) {
 // NamespaceEntries returns the entry that decides the state of each used ID,
 // ordered by ID. The entry of a deleted namespace is a tombstone.
 func (v *View) NamespaceEntries() ([]*store.Entry, error) {
-	var all []*store.Entry
+	deciding := make(map[string]*store.Entry)
 	for _, system := range precedence {
-		entries, err := v.systemEntries(system)
-		if err != nil {
-			return nil, err
+		for e, err := range v.systemEntries(system) {
+			if err != nil {
+				return nil, err
+			}
+			if deciding[e.Key.Name] == nil {
+				deciding[e.Key.Name] = e
+			}
 		}
-		all = append(all, entries...)
 	}
-	sort.SliceStable(all, func(i, j int) bool { return all[i].Key.Name < all[j].Key.Name })
-	return slices.CompactFunc(all, func(a, b *store.Entry) bool { return a.Key.Name == b.Key.Name }), nil
-}
-
-// systemEntries returns all entries of a system namespace, including tombstones.
-func (v *View) systemEntries(system string) ([]*store.Entry, error) {
 	var all []*store.Entry
-	for next := (store.Key{Namespace: system}); next != (store.Key{}); {
-		page, after, err := v.scanNamespace(next)
-		if err != nil {
-			return nil, err
-		}
-		all, next = append(all, page...), after
+	for _, id := range slices.Sorted(maps.Keys(deciding)) {
+		all = append(all, deciding[id])
 	}
 	return all, nil
+}
+
+// systemEntries yields all entries of a system namespace, including tombstones.
+// It ends after an error.
+func (v *View) systemEntries(system string) iter.Seq2[*store.Entry, error] {
+	return func(yield func(*store.Entry, error) bool) {
+		for next := (store.Key{Namespace: system}); next != (store.Key{}); {
+			page, after, err := v.scanNamespace(next)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, e := range page {
+				if !yield(e, nil) {
+					return
+				}
+			}
+			next = after
+		}
+	}
 }
 
 // scanNamespace returns up to scanStep entries of start's namespace, beginning at
@@ -433,8 +480,8 @@ func (v *View) entry(key store.Key) (*store.Entry, error) {
 	return e, err
 }
 
-func (v *View) id(title string, number uint64) string {
-	return digest(v.Cluster, title, string(binary.BigEndian.AppendUint64(nil, number)))
+func (v *View) id(title string, number int) string {
+	return digest(v.Cluster, title, string(binary.BigEndian.AppendUint64(nil, uint64(number))))
 }
 
 func renamedKey(title string) store.Key {

@@ -257,14 +257,33 @@ func TestOnlyStableDeletionsAreReaped(t *testing.T) {
 	create(t, b, "live")
 	gone := create(t, b, "gone")
 	remove(t, b, gone.ID)
-	if ids, err := look(t, b).Reapable(); err != nil || len(ids) != 0 {
+	if ids, _, err := look(t, b).Reapable(""); err != nil || len(ids) != 0 {
 		t.Errorf("right after the deletion, Reapable = %v, %v, want none", ids, err)
 	}
 	for range 15 {
 		b.Advance(time.Minute)
 		b.Step()
 	}
-	if ids, err := look(t, b).Reapable(); err != nil || !slices.Equal(ids, []string{gone.ID}) {
+	if ids, _, err := look(t, b).Reapable(""); err != nil || !slices.Equal(ids, []string{gone.ID}) {
 		t.Errorf("after 15 minutes, Reapable = %v, %v, want %s", ids, err, gone.ID)
+	}
+}
+
+func TestDeletionsAreReapedInPages(t *testing.T) {
+	const page = 64
+	b := apitest.New(t)
+	for range page + 1 {
+		remove(t, b, create(t, b, "gone").ID)
+	}
+	for range 15 {
+		b.Advance(time.Minute)
+		b.Step()
+	}
+	first, next, err := look(t, b).Reapable("")
+	if err != nil || len(first) != page {
+		t.Fatalf("Reapable = %d IDs, %v, want %d", len(first), err, page)
+	}
+	if rest, end, err := look(t, b).Reapable(next); err != nil || len(rest) != 1 || end != "" {
+		t.Errorf("Reapable(%q) = %v, %q, %v, want the last ID", next, rest, end, err)
 	}
 }

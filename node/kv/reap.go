@@ -15,18 +15,20 @@ const maxReaped = 1024
 //
 // An ID stays in the result for ever, because a write that began before the
 // deletion may add a key at any time.
-func (v *View) Reapable() ([]string, error) {
-	deletions, err := v.systemEntries(systemDeleted)
+//
+// Reapable examines one page of deletions, beginning at the ID start. next is
+// the start of the following page, or empty after the last one.
+func (v *View) Reapable(start string) (ids []string, next string, err error) {
+	deletions, after, err := v.scanNamespace(store.Key{Namespace: systemDeleted, Name: start})
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	var ids []string
 	for _, e := range deletions {
 		if e.Version.Timestamp.Compare(v.ReadView.Stable) <= 0 {
 			ids = append(ids, e.Key.Name)
 		}
 	}
-	return ids, nil
+	return ids, after.Name, nil
 }
 
 // Reap returns the writes that delete one page of the keys of a namespace that

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"hearsay/node"
+	"hearsay/node/kv"
 	"hearsay/store"
 )
 
@@ -25,7 +26,8 @@ type readViews struct {
 
 type readView struct {
 	node.ReadView
-	lookups *sync.Map // for kv.View.Lookups; shared by views with the same SystemChanges
+	lookups *sync.Map // for kv.View.Lookups; shared by views with the same system entries
+	index   *kv.Index // nil if it could not be built
 	refs    atomic.Int64
 	// replaced is closed when a newer view is published or readViews is closed.
 	replaced chan struct{}
@@ -43,17 +45,31 @@ func newReadViews(closing func(error)) *readViews {
 // and close must not be concurrent.
 func (vs *readViews) publish(v *node.ReadView) {
 	next := &readView{ReadView: *v, replaced: make(chan struct{})}
-	if old := vs.latest.Load(); old != nil && old.SystemChanges == v.SystemChanges {
-		next.lookups = old.lookups
-	} else {
-		next.lookups = new(sync.Map)
-	}
+	next.follow(vs.latest.Load())
 	next.release = func() { vs.release(next) }
 	next.refs.Store(1) // the reference held by latest
 	vs.open.Add(1)
 	if old := vs.latest.Swap(next); old != nil {
 		close(old.replaced)
 		old.release()
+	}
+}
+
+// follow derives the index and the lookups of v from those of the previous view,
+// which is nil for the first one. It ignores errors, because a request that finds
+// no index tries to build one, and reports the error itself.
+func (v *readView) follow(previous *readView) {
+	unchanged := previous != nil && len(v.SystemChanges) == 0
+	switch {
+	case previous != nil && previous.index != nil:
+		v.index, _ = previous.index.Next(&v.ReadView)
+	case !unchanged:
+		v.index, _ = kv.NewIndex(&v.ReadView)
+	}
+	if unchanged && v.index == previous.index {
+		v.lookups = previous.lookups
+	} else {
+		v.lookups = new(sync.Map)
 	}
 }
 

@@ -25,8 +25,8 @@ func (s *testSnapshot) Get(store.Key) (*store.Entry, error) {
 }
 
 func (s *testSnapshot) Scan(_, _ store.Key, _ int) ([]*store.Entry, error) {
-	_, err := s.Get(store.Key{})
-	return nil, err
+	_, _ = s.Get(store.Key{}) // checks that s is open
+	return nil, nil
 }
 
 func (s *testSnapshot) Close() error {
@@ -181,15 +181,18 @@ func TestReadViewsSignalEachNewOne(t *testing.T) {
 func TestViewsShareLookupsUntilASystemEntryChanges(t *testing.T) {
 	views := noClosingError(t)
 	defer views.close()
-	publish := func(systemChanges uint64) *sync.Map {
+	publish := func(systemChanges ...store.Key) *sync.Map {
 		views.publish(&node.ReadView{Entries: &testSnapshot{t: t}, SystemChanges: systemChanges})
 		return views.latest.Load().lookups
 	}
-	first := publish(1)
-	if publish(1) != first {
+	first := publish()
+	if views.latest.Load().index == nil {
+		t.Error("the view has no index of the namespaces")
+	}
+	if publish() != first {
 		t.Error("a view with the same system entries got a new cache")
 	}
-	if publish(2) == first {
+	if publish(store.Key{Namespace: store.SystemPrefix + "renamed"}) == first {
 		t.Error("a view with other system entries shares the cache of its predecessor")
 	}
 }

@@ -38,28 +38,33 @@ func (s *Server) everyGCStep(failure string, task func(context.Context) error) {
 
 // reap makes one pass over the deleted namespaces.
 func (s *Server) reap(ctx context.Context) error {
-	ids, err := s.namespacesToReap()
-	if err != nil {
-		return err
-	}
-	for _, id := range ids {
-		if err := s.reapNamespace(ctx, id); err != nil {
-			return fmt.Errorf("namespace %s: %w", id, err)
+	for start := ""; ; {
+		ids, next, err := s.namespacesToReap(start)
+		if err != nil {
+			return err
 		}
+		for _, id := range ids {
+			if err := s.reapNamespace(ctx, id); err != nil {
+				return fmt.Errorf("namespace %s: %w", id, err)
+			}
+		}
+		if next == "" {
+			return nil
+		}
+		start = next
 	}
-	return nil
 }
 
 // namespacesToReap returns nothing unless this node is the first member. Two
 // reapers would do no harm, but their writes would be reported as conflicts.
-func (s *Server) namespacesToReap() ([]string, error) {
+func (s *Server) namespacesToReap(start string) (ids []string, next string, err error) {
 	v := s.View()
 	defer v.Close()
 	members := v.ReadView.Epoch.Members
 	if len(members) == 0 || members[0].Node != s.identity.Node {
-		return nil, nil
+		return nil, "", nil
 	}
-	return v.Reapable()
+	return v.Reapable(start)
 }
 
 func (s *Server) reapNamespace(ctx context.Context, id string) error {

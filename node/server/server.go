@@ -351,7 +351,8 @@ func (s *Server) View() *kv.View {
 		v.ReadView = &node.ReadView{Entries: closedSnapshot{api.ErrStopped}}
 		return v
 	}
-	v.ReadView, v.Release, v.Staging, v.Lookups = &view.ReadView, view.release, s.largeValues, view.lookups
+	v.ReadView, v.Release, v.Staging = &view.ReadView, view.release, s.largeValues
+	v.Lookups, v.Index = view.lookups, view.index
 	return v
 }
 

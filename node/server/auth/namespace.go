@@ -2,6 +2,7 @@ package auth
 
 import (
 	"errors"
+	"iter"
 	"net/http"
 
 	"hearsay/node/kv"
@@ -14,6 +15,9 @@ func CheckNamespace(r *http.Request, v *kv.View, id string) error {
 	token := TokenOf(r)
 	if token.Covers(id, "") {
 		return v.CheckNamespace(id)
+	}
+	if err := checkListed(r, v, id); err != nil {
+		return err
 	}
 	title, err := v.Title(id)
 	if isMissing(err) || err == nil && !token.Covers(id, title) {
@@ -34,6 +38,9 @@ func Resolve(r *http.Request, v *kv.View, ref string) (id string, err error) {
 	case token.Covers(ref, ""): // must not fall back to a namespace that has this ID as its title
 		err = v.CheckNamespace(ref)
 	default:
+		if err := checkListed(r, v, ref); err != nil {
+			return "", err
+		}
 		if ref, err = v.Resolve(ref); err == nil {
 			err = CheckNamespace(r, v, ref)
 		} else if isMissing(err) {
@@ -44,6 +51,38 @@ func Resolve(r *http.Request, v *kv.View, ref string) (id string, err error) {
 		return "", err
 	}
 	return ref, nil
+}
+
+// checkListed refuses a limited token unless ref is the ID or the title of one
+// of its namespaces. It looks up only what the token lists, so the time of a
+// refusal does not tell whether ref exists.
+func checkListed(r *http.Request, v *kv.View, ref string) error {
+	index, err := v.PeekIndex()
+	if err != nil {
+		return err
+	}
+	for n := range TokenOf(r).Listed(index) {
+		if n.ID == ref || n.Title == ref {
+			return nil
+		}
+	}
+	return ForbidNamespace(r)
+}
+
+// Listed yields the live namespace of each element of t.Namespaces that has one.
+// t must be limited.
+func (t *Token) Listed(index *kv.Index) iter.Seq[kv.Namespace] {
+	return func(yield func(kv.Namespace) bool) {
+		for _, element := range t.Namespaces {
+			find := index.ByTitle
+			if isID(element) {
+				find = index.ByID
+			}
+			if n, found := find(element); found && !yield(n) {
+				return
+			}
+		}
+	}
 }
 
 func isMissing(err error) bool {

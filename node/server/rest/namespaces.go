@@ -50,36 +50,37 @@ func (req request) listNamespaces() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := api.Read(req.w, req.r, req.Backend, (*kv.View).Namespaces)
+	index, err := api.Read(req.w, req.r, req.Backend, (*kv.View).ReadIndex)
 	if err != nil {
 		return nil, err
 	}
-	all, token := make([]namespace, 0, len(found)), auth.TokenOf(req.r)
-	for _, n := range found {
-		if token.Covers(n.ID, n.Title) {
-			all = append(all, toNamespace(n))
-		}
-	}
+	total, at := index.Len(), index.InIDOrder
+	compare := func(a, b kv.Namespace) int { return cmp.Compare(a.ID, b.ID) }
 	switch q.Get("order") {
-	case "", "id": // already ordered by ID
+	case "", "id":
 	case "title":
-		slices.SortStableFunc(all, func(a, b namespace) int { return cmp.Compare(a.Title, b.Title) })
+		at = index.InTitleOrder
+		compare = func(a, b kv.Namespace) int { return cmp.Compare(a.Title, b.Title) }
 	default:
 		return nil, api.Invalid("order must be id or title")
 	}
-	switch q.Get("direction") {
-	case "", "asc": // already ascending
-	case "desc":
-		slices.Reverse(all)
-	default:
-		return nil, api.Invalid("direction must be asc or desc")
+	if token := auth.TokenOf(req.r); token.Limited() {
+		own := slices.Compact(slices.SortedFunc(token.Listed(index), compare)) // a token may list both the ID and the title
+		total, at = len(own), func(i int) kv.Namespace { return own[i] }
 	}
-	return paginate(q, all)
+	switch q.Get("direction") {
+	case "", "asc":
+		return paginate(q, total, func(i int) namespace { return toNamespace(at(i)) })
+	case "desc":
+		return paginate(q, total, func(i int) namespace { return toNamespace(at(total - 1 - i)) })
+	}
+	return nil, api.Invalid("direction must be asc or desc")
 }
 
-// paginate returns the page of the list all that the query q asks for. Pages
-// past the end are empty, which is how clients detect the end.
-func paginate[T any](q url.Values, all []T) (paged, error) {
+// paginate returns the page that the query q asks for, from a list of total items
+// that at returns by position. Pages past the end are empty, which is how clients
+// detect the end.
+func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
 	page, err := count(q, "page", 1, 1<<30)
 	if err != nil {
 		return paged{}, err
@@ -88,11 +89,14 @@ func paginate[T any](q url.Values, all []T) (paged, error) {
 	if err != nil {
 		return paged{}, err
 	}
-	first := min((page-1)*perPage, len(all))
-	shown := all[first:min(first+perPage, len(all))]
+	first := min((page-1)*perPage, total)
+	shown := make([]T, min(perPage, total-first))
+	for i := range shown {
+		shown[i] = at(first + i)
+	}
 	return paged{count: len(shown), item: func(i int) any { return shown[i] }, info: pages{
 		Page: page, PerPage: perPage, Count: len(shown),
-		TotalCount: len(all), TotalPages: (len(all) + perPage - 1) / perPage,
+		TotalCount: total, TotalPages: (total + perPage - 1) / perPage,
 	}}, nil
 }
 

@@ -92,7 +92,7 @@ func listOf(item string) func(request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return paginate(q, []json.RawMessage{json.RawMessage(item)})
+		return paginate(q, 1, func(int) json.RawMessage { return json.RawMessage(item) })
 	}
 }
 

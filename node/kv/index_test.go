@@ -1,0 +1,131 @@
+package kv_test
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+
+	"hearsay/gossip/membership"
+	"hearsay/node"
+	"hearsay/node/kv"
+	"hearsay/node/server/api/apitest"
+	"hearsay/store"
+)
+
+// counted is a snapshot that counts the keys that are read from it.
+type counted struct {
+	store.Snapshot
+	reads int
+}
+
+func (c *counted) Get(key store.Key) (*store.Entry, error) {
+	c.reads++
+	return c.Snapshot.Get(key)
+}
+
+func (c *counted) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
+	c.reads += limit
+	return c.Snapshot.Scan(start, end, limit)
+}
+
+// indexed returns a view of b with an index, and the counter of its later reads.
+func indexed(t *testing.T, b *apitest.Backend) (*kv.View, *counted) {
+	t.Helper()
+	v := look(t, b)
+	index, err := kv.NewIndex(v.ReadView)
+	if err != nil {
+		t.Fatal(err)
+	}
+	view, entries := *v.ReadView, &counted{Snapshot: v.ReadView.Entries}
+	view.Entries, v.ReadView, v.Index = entries, &view, index
+	return v, entries
+}
+
+// createMany creates n namespaces in one step.
+func createMany(t *testing.T, b *apitest.Backend, n int) {
+	t.Helper()
+	v, _ := indexed(t, b)
+	var all []node.Write
+	for i := range n {
+		_, ws, err := v.CreateNamespace(strconv.Itoa(i))
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, ws...)
+	}
+	accept(t, b, all...)
+}
+
+func TestNamespacesAreBounded(t *testing.T) {
+	b := apitest.New(t)
+	createMany(t, b, kv.MaxNamespaces-1)
+	last := create(t, b, "last")
+	_, _, err := look(t, b).CreateNamespace("more")
+	reason := fmt.Sprintf("A cluster may have at most %d namespaces. Please delete one first.", kv.MaxNamespaces)
+	wantRefusal(t, "CreateNamespace", err, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: reason})
+	remove(t, b, last.ID)
+	create(t, b, "more")
+}
+
+func TestLookupsReadFewEntries(t *testing.T) {
+	const maxReads = 100
+	b := apitest.New(t)
+	for range 2 * maxReads {
+		remove(t, b, create(t, b, "again").ID)
+	}
+	createMany(t, b, 2*maxReads)
+	v, entries := indexed(t, b)
+	for _, title := range []string{"unknown", "again"} {
+		entries.reads = 0
+		_, err := v.Resolve(title)
+		wantRefusal(t, "Resolve", err, notFound)
+		if _, _, err := v.CreateNamespace(title); err != nil || entries.reads > maxReads {
+			t.Errorf("looking up and creating %q = %v after %d reads, want at most %d", title, err, entries.reads, maxReads)
+		}
+	}
+
+	want := create(t, b, "again")
+	after, entries := indexed(t, b)
+	index, err := v.Index.Next(after.ReadView)
+	if err != nil || entries.reads > 3 {
+		t.Fatalf("Next = %v after %d reads, want only the entries of the new namespace read", err, entries.reads)
+	}
+	after.Index = index
+	if got, err := after.ByTitle("again"); err != nil || got != want {
+		t.Errorf("ByTitle = %v, %v, want %v", got, err, want)
+	}
+	if _, found := v.Index.ByTitle("again"); found {
+		t.Error("Next changed the index of the earlier view")
+	}
+}
+
+func TestLookupInTheIndexExtendsTheBookmark(t *testing.T) {
+	b := apitest.New(t)
+	n := create(t, b, "old")
+	rename(t, b, n.ID, "new")
+	v, _ := indexed(t, b)
+	v.Watch(store.Bookmark{})
+	_, err := v.Resolve("unknown")
+	wantRefusal(t, "Resolve", err, notFound)
+	if dots := v.Seen().Dots; len(dots) != 1 || dots[0].Dot != v.ReadView.Vector[0] {
+		t.Errorf("the bookmark has %v, want the rename, %v", dots, v.ReadView.Vector)
+	}
+}
+
+func TestIndexForgetsDiscardedWrites(t *testing.T) {
+	b := apitest.New(t)
+	create(t, b, "lost")
+	before, _ := indexed(t, b)
+	v, _ := indexed(t, apitest.New(t))
+	v.ReadView.Epoch.Number++
+	v.ReadView.Epoch.Removed = []membership.Removed{{Node: before.ReadView.Vector[0].Origin.Node}}
+	index, err := before.Index.Next(v.ReadView)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.Index = index
+	v.Watch(store.Bookmark{})
+	if _, err := v.ReadIndex(); err != nil || len(v.Seen().Dots) > 0 {
+		t.Errorf("ReadIndex = %v with the bookmark %+v, want no write in it", err, v.Seen())
+	}
+}
