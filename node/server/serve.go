@@ -206,6 +206,7 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 // serveHTTP runs s on l in the background, and returns a channel that is closed
 // when s has stopped.
 func serveHTTP(s *http.Server, l httpListener, what string, failed chan<- error) <-chan struct{} {
+	budget.DeferAccept(l.Listener)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)

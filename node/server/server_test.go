@@ -567,6 +567,7 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 		if idle[i], err = net.Dial("tcp", s.MonitorAddr()); err != nil {
 			t.Fatal(err)
 		}
+		fmt.Fprint(idle[i], "G") // or the kernel would hold the connection back
 	}
 	client := &http.Client{Transport: &http.Transport{}, Timeout: 5 * time.Second}
 	defer client.CloseIdleConnections()

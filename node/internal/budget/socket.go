@@ -13,9 +13,20 @@ const (
 	maxUnsent = 16 << 10
 	// checkBytes is how much a socket reads between two checks of its receive buffer.
 	checkBytes = 256 << 10
+	// acceptDelay is how long the kernel keeps a silent connection out of the lobby.
+	acceptDelay = 3 * time.Second
 	// flushPoll is how often a closed socket checks whether its data has been sent.
 	flushPoll = 100 * time.Millisecond
 )
+
+// DeferAccept makes l accept a connection only when its first bytes have arrived, or
+// after acceptDelay. A client that is slow to begin would otherwise look like a part
+// of a silent flood from its address. It works only for TCP on Linux.
+func DeferAccept(l net.Listener) {
+	if tcp, ok := l.(*net.TCPListener); ok {
+		control(tcp, deferAccept)
+	}
+}
 
 // A socket is a TCP connection whose buffers in the kernel are limited or
 // charged. They count towards the memory limit of a container like the heap.
@@ -38,14 +49,14 @@ func (c *Conn) Meter(accepted net.Conn) net.Conn {
 		return &plainSocket{Conn: accepted, conn: c}
 	}
 	s := &socket{TCPConn: tcp, conn: c}
-	s.control(limitUnsent)
-	s.paidFor = s.control(receiveBuffer)
+	control(s, limitUnsent)
+	s.paidFor = control(s, receiveBuffer)
 	return s
 }
 
 // control returns the result of f for the socket's descriptor, or 0 if the socket
 // is closed or does not support the call.
-func (s *socket) control(f func(fd int) (int, error)) (result int) {
+func control(s syscall.Conn, f func(fd int) (int, error)) (result int) {
 	if raw, err := s.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { result, _ = f(int(fd)) })
 	}
@@ -75,7 +86,7 @@ func (s *socket) Write(p []byte) (int, error) {
 // checkReceiveBuffer charges for the megabytes by which the kernel enlarges the
 // buffer of a fast sender. If they do not fit, it fixes the buffer at its old size.
 func (s *socket) checkReceiveBuffer() {
-	size := s.control(receiveBuffer)
+	size := control(s, receiveBuffer)
 	switch {
 	case size <= s.paidFor:
 	case s.conn.chargeBuffer(int64(size - s.paidFor)):
@@ -105,7 +116,7 @@ func (c *Conn) chargeBuffer(bytes int64) bool {
 // for minutes on nobody's account.
 func (s *socket) Close() error {
 	s.closeOnce.Do(func() {
-		if s.control(unsent) == 0 {
+		if control(s, unsent) == 0 {
 			s.TCPConn.Close()
 			s.conn.Release()
 			return
@@ -121,7 +132,7 @@ func (s *socket) closeWhenSent() {
 	defer s.conn.Release()
 	start := time.Now()
 	s.conn.awaitClient(start)
-	for s.control(unsent) > 0 {
+	for control(s, unsent) > 0 {
 		if time.Since(start) >= Grace || s.conn.ctx.Err() != nil {
 			reset(s.TCPConn)
 			return

@@ -2,6 +2,10 @@ package budget
 
 import "golang.org/x/sys/unix"
 
+func deferAccept(fd int) (int, error) {
+	return 0, unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_DEFER_ACCEPT, int(acceptDelay.Seconds()))
+}
+
 func limitUnsent(fd int) (int, error) {
 	return 0, unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsent)
 }

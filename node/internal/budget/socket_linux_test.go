@@ -39,12 +39,12 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 	for _, revoked := range []bool{false, true} {
 		client, server := connect(t)
 		written := 0
-		for server.control(unsent) == 0 {
+		for control(server, unsent) == 0 {
 			_ = server.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 			n, _ := server.Write(make([]byte, 8*mib))
 			written += n
 		}
-		if n := server.control(unsent); n > maxUnsent+64<<10 {
+		if n := control(server, unsent); n > maxUnsent+64<<10 {
 			t.Errorf("the kernel holds %d bytes, want at most %d and one segment", n, maxUnsent)
 		}
 		server.Close()
@@ -54,7 +54,7 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 		}
 		if revoked {
 			b.Revoke("a")
-			for server.control(receiveBuffer) > 0 { // until the descriptor is closed
+			for control(server, receiveBuffer) > 0 { // until the descriptor is closed
 				<-time.After(time.Millisecond)
 			}
 		}
@@ -79,9 +79,36 @@ func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
 		if _, err := io.ReadFull(server, make([]byte, checkBytes)); err != nil {
 			t.Fatal(err)
 		}
-		grown := int64(server.control(receiveBuffer) - initial)
+		grown := int64(control(server, receiveBuffer) - initial)
 		if grown != c.buffer-before || (grown == 0) != full {
 			t.Errorf("full is %v: the buffer has grown by %d bytes, and %d are charged", full, grown, c.buffer-before)
 		}
+	}
+}
+
+func TestSilentConnectionWaitsInTheKernel(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	DeferAccept(l)
+	var last net.Conn
+	for range 2 {
+		if last, err = net.Dial("tcp", l.Addr().String()); err != nil {
+			t.Fatal(err)
+		}
+		defer last.Close()
+	}
+	if _, err := last.Write([]byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	first, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer first.Close()
+	if first.RemoteAddr().String() != last.LocalAddr().String() {
+		t.Error("the silent connection is accepted first")
 	}
 }
