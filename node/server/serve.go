@@ -66,7 +66,8 @@ func (s *Server) ClientHandler() http.Handler { return s.clients }
 func (s *Server) newClientHandler() http.Handler {
 	sampled := transport.Sampled(s.log, sampleFirst) // the metrics count all failures
 	report := func(r *http.Request, err error) {
-		sampled.Warn("request failed", zap.String("method", r.Method), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
+		path := api.Shorten(r.URL.EscapedPath())
+		sampled.Warn("request failed", zap.String("method", r.Method), zap.String("path", path), zap.Error(err))
 	}
 	opt := api.Options{Uploads: s.uploads, Report: report, CreateNamespaces: s.cfg.CreateNamespaces}
 	port := api.ClientPort(rest.New(s, opt), binding.New(s, opt))

@@ -11,6 +11,10 @@ import (
 // at the same time. Parties of up to this size are treated alike.
 const smallParty = 8
 
+// silentWeight is how many greeted guests a silent one counts as. A client is silent
+// only for a moment, but then needs a round trip for its handshake.
+const silentWeight = 4
+
 // A lobby holds the connections of strangers. Anyone can fill it, so a new
 // connection is never turned away. It evicts the oldest connection of the largest
 // party instead, which makes a flood displace mainly itself.
@@ -32,6 +36,16 @@ type lobby struct {
 type party struct {
 	key  partyKey
 	size int
+}
+
+func (p *party) weight() int {
+	switch {
+	case p.size <= smallParty:
+		return smallParty
+	case p.key.greeted:
+		return p.size
+	}
+	return p.size * silentWeight
 }
 
 type partyKey struct {
@@ -61,7 +75,7 @@ func (l *lobby) enter(c *Conn, key partyKey) (evicted *Conn) {
 	defer l.mu.Unlock()
 	if len(l.guests) == l.maxGuests {
 		evicted = slices.MaxFunc(l.guests, func(a, b *Conn) int { // returns the first of equals
-			return max(a.party.size, smallParty) - max(b.party.size, smallParty)
+			return a.party.weight() - b.party.weight()
 		})
 		l.remove(evicted)
 	}
