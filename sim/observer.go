@@ -234,8 +234,10 @@ type Machine interface {
 type Votes struct {
 	Epoch              uint64 // the number of the epoch that Promised and Accepted are votes on
 	Promised, Accepted membership.Ballot
-	Leave              uint64              // the epoch from which the node has asked to be removed
-	Leases             []gossip.LeaseState // for each region, the latest set of lease holders in any of the node's messages, and the latest that it granted
+	Leave              uint64 // the epoch from which the node has asked to be removed
+	// Leases has, for each region, the latest set of lease holders in any of the node's messages, and the
+	// latest set that the node has granted.
+	Leases []gossip.LeaseState
 }
 
 // Note records a message that was sent, and reports whether it is a new vote or grant.

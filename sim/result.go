@@ -52,7 +52,7 @@ type Stats struct {
 	AtDownNode                        uint64 // operations on a machine that was down
 	Sent, SentBytes                   uint64
 	ByClass                           [TrafficClasses]Flow // traffic after Config.Warmup, by purpose
-	ByRegions                         []Flow               // traffic after Config.Warmup from region a to region b, at index a*Config.Regions + b
+	ByRegions                         []Flow               // the same from region a to region b, at index a*Config.Regions + b
 	LostInNetwork, LostAtDownNode     uint64               // messages that the network dropped, or that reached a machine that was off
 	Corrupted                         uint64               // corrupted messages that reached their receiver
 	LostAtFullInbox                   uint64               // inputs that found an inbox full
