@@ -63,13 +63,13 @@ func (w *Workload) validate(regions int) error {
 	case !w.Interval.valid() || !w.Size.valid() || !w.TTL.valid() || !w.Roam.valid():
 		return errors.New("needs for each distribution " + wantTable)
 	case w.Begin < 0 || w.End < 0:
-		return errors.New("has a negative Begin or End")
+		return errors.New("has a negative begin or end")
 	case len(w.Interval) == 0 || w.Sessions > 0 && w.Interval[len(w.Interval)-1].Value == 0:
-		return errors.New("needs an Interval")
+		return errors.New("needs an interval")
 	case w.Keys < 1 || w.Popularity != nil && len(w.Popularity) != w.Keys:
-		return errors.New("needs at least one key, and a Popularity for all keys or for none")
+		return errors.New("needs at least one key, and a popularity for all keys or for none")
 	case !w.Counter && w.Mix == OperationMix{}:
-		return errors.New("needs a Mix or Counter")
+		return errors.New("needs a mix or a counter")
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -140,14 +141,14 @@ func (f *Fault) groupOf(machine int) int {
 
 func (f *Fault) validate(nodes int) error {
 	if err := f.Named(nil).Validate(); err != nil {
-		return fmt.Errorf("sim: fault %d: %w", f.ID, err)
+		return fmt.Errorf("is invalid: %w", err)
 	}
 	if (len(f.From) == 0) != (len(f.To) == 0) {
-		return fmt.Errorf("sim: fault %d must have both from and to, or neither", f.ID)
+		return errors.New("must have both from and to, or neither")
 	}
 	for _, machine := range f.Machines() {
 		if machine < 0 || machine >= nodes {
-			return fmt.Errorf("sim: fault %d names machine %d, but there are only %d", f.ID, machine, nodes)
+			return fmt.Errorf("names machine %d, but there are only %d", machine, nodes)
 		}
 	}
 	return nil

@@ -102,24 +102,24 @@ func (a *Action) Ack() node.Ack {
 
 func (cfg *Config) validateScript() error {
 	for i, a := range cfg.Script {
-		of := fmt.Sprintf(" of action %d", i)
+		action := fmt.Sprintf("Script[%d].", i)
 		if !slices.Contains(Models(), string(a.Model)) {
-			return fmt.Errorf("sim: the model%s is %q, must be one of %v", of, a.Model, Models())
+			return invalid(action+"Model", "is %q, must be one of %v", a.Model, Models())
 		}
 		if i == 0 && a.Follows {
-			return fmt.Errorf("sim: Follows%s is set, but the first action has no earlier action to follow", of)
+			return invalid(action+"Follows", "is set, but the first action has no earlier action to follow")
 		}
 		if err := cmp.Or(
-			checkRange("the time"+of, a.At, 0, MaxFor),
-			checkRange("the staleness"+of, a.Staleness, 0, MaxFor),
-			checkRange("the session"+of, a.Session, 0, MaxActions),
-			checkRange("the machine"+of, a.Machine, AnyMachine, cfg.Nodes-1),
-			checkRange("the operation"+of, uint8(a.Operation), 0, uint8(consistency.List)),
-			checkRange("the length of the key"+of, len(a.Key), 1, MaxActionText),
-			checkRange("the length of the value"+of, len(a.Value), 0, MaxActionText),
+			checkRange(action+"At", a.At, 0, MaxFor),
+			checkRange(action+"Staleness", a.Staleness, 0, MaxFor),
+			checkRange(action+"Session", a.Session, 0, MaxActions),
+			checkRange(action+"Machine", a.Machine, AnyMachine, cfg.Nodes-1),
+			checkRange(action+"Operation", uint8(a.Operation), 0, uint8(consistency.List)),
+			checkLength(action+"Key", len(a.Key), 1, MaxActionText),
+			checkLength(action+"Value", len(a.Value), 0, MaxActionText),
 		); err != nil {
 			return err
 		}
 	}
-	return checkRange("the length of Script", len(cfg.Script), 0, MaxActions)
+	return checkLength("Script", len(cfg.Script), 0, MaxActions)
 }

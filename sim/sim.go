@@ -262,7 +262,7 @@ func setDefault[T comparable](field *T, value T) {
 	}
 }
 
-// Validate returns an error that names the first field that is out of its range.
+// Validate returns a *FieldError for the first field that is invalid.
 func (cfg Config) Validate() error {
 	nodes := MinNodes
 	if cfg.Topology != nil {
@@ -284,7 +284,6 @@ func (cfg Config) Validate() error {
 		checkRange("Keys", cfg.Keys, HotKeys, 1<<30),
 		checkRange("Sessions", cfg.Sessions, 0, MaxSessions),
 		checkRange("Profile", int(cfg.Profile), 0, len(profile.Names())-1),
-		cfg.Strategy.Validate(),
 		checkRange("StatusInterval", cfg.StatusInterval, 0, MaxFor),
 		checkRange("GCMinAge", cfg.GCMinAge, 0, math.MaxInt64),
 		checkRange("Timing.GCStep", cfg.Timing.GCStep, 0, math.MaxInt64),
@@ -304,15 +303,21 @@ func (cfg Config) Validate() error {
 	); err != nil {
 		return err
 	}
-	if cfg.Topology == nil || cfg.Network == nil {
-		return errors.New("sim: set both Topology and Network, or neither")
+	if err := cfg.Strategy.Validate(); err != nil {
+		return invalid("Strategy", "is %q, %v", cfg.Strategy, err)
+	}
+	if cfg.Topology == nil {
+		return invalid("Network", "needs a topology; set both or neither")
+	}
+	if cfg.Network == nil {
+		return invalid("Topology", "needs a network; set both or neither")
 	}
 	if err := cmp.Or(cfg.Topology.validate(), cfg.Network.validate(cfg.Regions)); err != nil {
 		return err
 	}
 	for i := range cfg.Workloads {
 		if err := cfg.Workloads[i].validate(cfg.Regions); err != nil {
-			return fmt.Errorf("sim: workload %d %w", i, err)
+			return invalid(fmt.Sprintf("Workloads[%d]", i), "%v", err)
 		}
 	}
 	for _, set := range []struct {
@@ -321,47 +326,59 @@ func (cfg Config) Validate() error {
 	}{{"Absent", cfg.Absent}, {"Core", cfg.Core}} {
 		for i, machine := range set.machines {
 			if machine < 0 || machine >= cfg.Nodes || i > 0 && machine <= set.machines[i-1] {
-				return fmt.Errorf("sim: %s is %v, must list machine numbers below %d in ascending order", set.name, set.machines, cfg.Nodes)
+				return invalid(set.name, "is %v, must list machine numbers below %d in ascending order", set.machines, cfg.Nodes)
 			}
 		}
 	}
+	if cfg.Core != nil && !slices.ContainsFunc(cfg.Core, func(machine int) bool { return !slices.Contains(cfg.Absent, machine) }) {
+		return invalid("Core", "must list a machine that takes part in the run; leave it out to heal all machines")
+	}
 	if !cfg.CommitTimes.valid() {
-		return errors.New("sim: CommitTimes must be " + wantTable)
+		return invalid("CommitTimes", "must be %s", wantTable)
 	}
 	if len(cfg.Absent) == cfg.Nodes {
-		return errors.New("sim: Absent lists all machines, but at least one must remain")
+		return invalid("Absent", "lists all machines, but at least one must remain")
 	}
 	if !slices.IsSortedFunc(cfg.Only, OperationID.Compare) {
-		return errors.New("sim: Only is not sorted")
+		return invalid("Only", "is not sorted")
 	}
 	for i := range cfg.Faults {
 		if err := cfg.Faults[i].validate(cfg.Nodes); err != nil {
-			return err
+			return invalid(fmt.Sprintf("Faults[%d]", i), "%v", err)
 		}
 	}
 	return nil
 }
 
-func checkEither[T ~string](name string, value, a, b T) error {
+// A FieldError says that a field of a Config is invalid.
+type FieldError struct {
+	Field   string // the path of the field, such as "Timing.Silence" or "Script[2].At"
+	Problem string // the rest of a sentence that begins with the field
+}
+
+func (e *FieldError) Error() string { return "sim: " + e.Field + " " + e.Problem }
+
+func invalid(field, format string, args ...any) error {
+	return &FieldError{Field: field, Problem: fmt.Sprintf(format, args...)}
+}
+
+func checkEither[T ~string](field string, value, a, b T) error {
 	if value != a && value != b {
-		return fmt.Errorf("sim: %s is %s, must be %s or %s", name, value, a, b)
+		return invalid(field, "is %s, must be %s or %s", value, a, b)
 	}
 	return nil
 }
 
-// A RangeError says that a field of a Config is out of range.
-type RangeError struct {
-	Field           string
-	Value, Min, Max any
-}
-
-func (e *RangeError) Error() string {
-	return fmt.Sprintf("sim: %s is %v, must be from %v to %v", e.Field, e.Value, e.Min, e.Max)
-}
-
-func checkRange[T cmp.Ordered](name string, value, least, most T) error {
+func checkRange[T cmp.Ordered](field string, value, least, most T) error {
 	if value < least || value > most {
-		return &RangeError{Field: name, Value: value, Min: least, Max: most}
+		return invalid(field, "is %v, must be from %v to %v", value, least, most)
+	}
+	return nil
+}
+
+func checkLength(field string, length, least, most int) error {
+	if length < least || length > most {
+		return invalid(field, "has a length of %d, must have %d to %d", length, least, most)
 	}
 	return nil
 }

@@ -111,12 +111,12 @@ func (t *Topology) validate() error {
 	for region, name := range t.Regions {
 		size := len(t.Machines(region))
 		if size == 0 || slices.Contains(t.Regions[:region], name) {
-			return fmt.Errorf("sim: region %q must have a machine and a name of its own", name)
+			return invalid("Topology.Regions", "has %q, which must have a machine and a name of its own", name)
 		}
 		placed += size
 	}
 	if placed < len(t.Home) {
-		return fmt.Errorf("sim: Topology.Home must have numbers of regions, from 0 to %d", len(t.Regions)-1)
+		return invalid("Topology.Home", "must have numbers of regions, from 0 to %d", len(t.Regions)-1)
 	}
 	return nil
 }
@@ -125,18 +125,19 @@ func (t *Topology) validate() error {
 // checks the other fields, because it can report the line in the file.
 func (n *Network) validate(regions int) error {
 	if len(n.Paths) != regions || slices.ContainsFunc(n.Paths, func(row []Path) bool { return len(row) != regions }) {
-		return fmt.Errorf("sim: Network.Paths must have a row and a column for each of the %d regions", regions)
+		return invalid("Network.Paths", "must have a row and a column for each of the %d regions", regions)
 	}
 	for from, paths := range n.Paths {
 		for to, p := range paths {
 			if !p.Jitter.valid() {
-				return fmt.Errorf("sim: the jitter from region %d to %d must be %s", from, to, wantTable)
+				return invalid("Network.Paths", "has a jitter from region %d to %d that is not %s", from, to, wantTable)
 			}
 			if p.Least < 0 || n.Offset < 0 {
-				return fmt.Errorf("sim: the path from region %d to %d has a negative delay", from, to)
+				return invalid("Network", "has a negative delay from region %d to %d", from, to)
 			}
 			if p.Least+n.Offset > MaxDelay {
-				return fmt.Errorf("sim: a message from region %d to %d takes %v, must take at most 1m", from, to, p.Least+n.Offset)
+				return invalid("Network", "is too slow: a message from region %d to %d takes %v, must take at most 1m",
+					from, to, p.Least+n.Offset)
 			}
 		}
 	}

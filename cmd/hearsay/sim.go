@@ -181,6 +181,9 @@ func simulatePlan(ctx context.Context, cmd *cobra.Command, runner *experiment.Ru
 		return err
 	}
 	if !steps.wanted() {
+		if len(c.Asserts) == 0 { // the simulator always checks the guarantees, and the answer should say so
+			c.Asserts = []scenario.Assertion{scenario.AlwaysContract()}
+		}
 		return runner.RunPlan(ctx, path, p, c)
 	}
 	whole, err := steps.print(ctx, cmd, c.Config)
@@ -194,8 +197,8 @@ func simulatePlan(ctx context.Context, cmd *cobra.Command, runner *experiment.Ru
 // flagRangeError rewords an error from sim.Config.Validate to name the flag instead of the field.
 func flagRangeError(err error) error {
 	flags := map[string]string{"Nodes": "--nodes", "For": "--for"}
-	if e, ok := errors.AsType[*sim.RangeError](err); ok && flags[e.Field] != "" {
-		return usageError("%s is %v, must be from %v to %v", flags[e.Field], e.Value, e.Min, e.Max)
+	if e, ok := errors.AsType[*sim.FieldError](err); ok && flags[e.Field] != "" {
+		return usageError("%s %s", flags[e.Field], e.Problem)
 	}
 	return usageError("%w", err)
 }

@@ -217,3 +217,17 @@ func stringsIn(v any) (all []string) {
 	}
 	return all
 }
+
+func TestPlanWithoutScenarioHasAVerdict(t *testing.T) {
+	inNewDirectory(t, "plan: v1\nseed: 1\nnodes: 3\nfor: 3s\nfaults: []\n")
+	if got := must(t, "sim", "run", "my.yaml"); !strings.Contains(got, "guarantees hold") || !strings.Contains(got, "Passed.") {
+		t.Errorf("got %s, want it to say that the guarantees hold", got)
+	}
+}
+
+func TestMisspelledStrategy(t *testing.T) {
+	const want = `hearsay: --strategy is "surf", want one of broadcast, `
+	if r := hearsay(t, "sim", "run", "--strategy", "surf"); r.code != exitUsage || !strings.HasPrefix(r.stderr, want) {
+		t.Errorf("got %+v, want %s", r, want)
+	}
+}

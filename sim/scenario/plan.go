@@ -153,7 +153,7 @@ func ParsePlan(text []byte) (*Plan, error) {
 	}
 	p.Config = origin.Config
 	d.Decode(root, &file)
-	if err := p.setFaults(file.Faults); err != nil {
+	if err := p.setFaults(root.Value, file.Faults); err != nil {
 		return nil, err
 	}
 	p.Config = p.Complete()
@@ -161,10 +161,10 @@ func ParsePlan(text []byte) (*Plan, error) {
 }
 
 // setFaults replaces the faults of p by those of its file, and validates the result.
-func (p *Plan) setFaults(items []ast.Node) *Error {
+func (p *Plan) setFaults(root ast.Node, items []ast.Node) *Error {
 	p.Faults = []sim.Fault{}
 	if err := p.Validate(); err != nil { // only a valid config has node names
-		return errorAt(nil, "%v", err)
+		return configError(root, err)
 	}
 	names := p.NodeIDs()
 	for _, item := range items {
@@ -175,9 +175,30 @@ func (p *Plan) setFaults(items []ast.Node) *Error {
 		p.Faults = append(p.Faults, f)
 	}
 	if err := p.Validate(); err != nil {
-		return errorAt(nil, "%v", err)
+		return configError(root, err)
 	}
 	return nil
+}
+
+// configError rewords an error of sim.Config.Validate with the name and the position that its field has in
+// the plan at root. If the plan omits the field, the position is that of the closest field around it.
+func configError(root ast.Node, err error) *Error {
+	invalid, ok := errors.AsType[*sim.FieldError](err)
+	if !ok {
+		return errorAt(nil, "%v", err)
+	}
+	at, names := root, []string{}
+	for name := range strings.SplitSeq(invalid.Field, ".") {
+		names = append(names, snakeCase(name))
+		path, err := yaml.PathString("$." + strings.Join(names, "."))
+		if err != nil {
+			continue
+		}
+		if n, err := path.FilterNode(root); err == nil && n != nil {
+			at = n
+		}
+	}
+	return errorAt(at, "%s %s", strings.Join(names, "."), invalid.Problem)
 }
 
 func decodeFault(n ast.Node, names []string) (sim.Fault, error) {

@@ -103,10 +103,16 @@ func TestPlanErrors(t *testing.T) {
 		{"an unknown machine", head + "faults: [{id: 1, do: proc.crash, at: 0s, for: 1s, on: [mars-1]}]\n", `unknown node "mars-1"`},
 		{"an invalid operation", head + "faults: []\nonly: [3-4]\n", `only[0] is "3-4": want client/ordinal`},
 		{"an unknown variant", head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n", "no variant"},
-		{"an unknown disk", head + "disk: tape\n", "must be memory or pebble"},
+		{"an unknown disk", head + "disk: tape\n", "5:7: disk is tape, must be memory or pebble"},
+		{"out of range", head + "max_skew: 2m\n", "5:11: max_skew is 2m0s, must be from 1ms to 1m0s"},
+		{"an inner field", head + "timing:\n  gc_min_age: -1s\n", "6:15: timing.gc_min_age is -1s"},
+		{"an omitted field", head + "script:\n- {key: a}\n", `6:4: script[0].model is ""`},
+		{"an unknown strategy", head + "strategy: surf\n", `5:11: strategy is "surf", want one of`},
+		{"an empty core", head + "core: []\n", "5:7: core must list a machine"},
+		{"an absent core", head + "core: [1]\nabsent: [1]\n", "5:7: core must list a machine"},
 		{"a machine without a region", head + "topology: {regions: [a], home: [0, 1]}\nnetwork: {}\n", "numbers of regions"},
 		{"no paths", head + "topology: {regions: [a], home: [0]}\nnetwork: {}\n", "a row and a column"},
-		{"half a workload", head + "workloads: [{sessions: 1}]\n", "workload 0 needs a weight"},
+		{"half a workload", head + "workloads: [{sessions: 1}]\n", "5:14: workloads[0] needs a weight"},
 		{"too long", head + strings.Repeat("#", scenario.MaxPlanBytes), "16 MiB"},
 	} {
 		p, err := scenario.ParsePlan([]byte(tt.text))

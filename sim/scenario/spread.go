@@ -17,7 +17,7 @@ import (
 func (r *reader) strategy(s *storeSpec, cfg *sim.Config) {
 	spec := strategy.Spec(r.text(s.Strategy))
 	if err := spec.Validate(); err != nil {
-		r.fail(s.Strategy, "store.%v", err)
+		r.fail(s.Strategy, "store.strategy is %q, %v", spec, err)
 		return
 	}
 	cfg.Strategy = spec

@@ -29,13 +29,14 @@ func (s Spec) Name() string {
 }
 
 // Validate checks the name and the parameters. It learns which parameters exist by creating the strategy once.
+// The error continues a sentence that quotes s, such as `--strategy is "surf", `.
 func (s Spec) Validate() (err error) {
 	if _, known := constructors[s.Name()]; !known {
-		return fmt.Errorf("strategy is %q, want one of %s", s.Name(), strings.Join(Names(), ", "))
+		return fmt.Errorf("want one of %s", strings.Join(Names(), ", "))
 	}
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%v", p)
+			err = fmt.Errorf("but %v", p)
 		}
 	}()
 	trial := NewCluster(s).newRunner(gossip.Host{
@@ -47,7 +48,7 @@ func (s Spec) Validate() (err error) {
 		trial.Tick(0)
 	}
 	if err := trial.node.check(); err != nil {
-		return fmt.Errorf("strategy %s %w", s.Name(), err)
+		return fmt.Errorf("but %s %w", s.Name(), err)
 	}
 	return nil
 }

@@ -173,7 +173,7 @@ func TestValidate(t *testing.T) {
 	for spec, want := range map[strategy.Spec]string{
 		"":                            "",
 		" serf  fanout=4 interval=1s": "",
-		"surf":                        `strategy is "surf", want one of broadcast, demers`,
+		"surf":                        `want one of broadcast, demers`,
 		"relay fanout=2":              `no parameter "fanout"; it has none`,
 		"demers fanout=2":             `no parameter "fanout"; it has k, interval`,
 		"demers k=-1":                 "has k=-1, want a whole number",
