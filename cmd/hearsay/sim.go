@@ -45,7 +45,7 @@ func reportPanic(run func(*cobra.Command, []string) error) func(*cobra.Command, 
 		defer func() {
 			if p := recover(); p != nil {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s\n", debug.Stack())
-				err = experiment.Errorf(scenario.Crashed, "panic: %v", p)
+				err = experiment.Errorf(scenario.FailureCode(scenario.PanicFailure(p)), "panic: %v", p)
 			}
 		}()
 		return run(cmd, args)
@@ -59,8 +59,8 @@ const simExits = `Exit codes (if several apply, the lowest is used):
   12   a metric is outside the range that the scenario expects, or the COMMAND of 'chaos run' failed
   13   not checked: an assertion examined nothing, one of the scenario's faults was skipped,
        or a "sometimes" assertion never happened
-  14   the run is not deterministic: repeating it gave a different result
-  15   a node or the simulator panicked
+  14   the run or its strategy is not deterministic: repeating it gave a different result
+  15   a node or the simulator panicked, or a strategy panicked, looped or flooded
   16   the file is not a valid scenario or plan
 See 'hearsay --help' for the other exit codes.`
 

@@ -1,8 +1,13 @@
 package main
 
 import (
+	"fmt"
+	"os"
+	"runtime"
+
 	"github.com/spf13/cobra"
 
+	"hearsay/sim/scenario"
 	"hearsay/sim/strategy"
 )
 
@@ -14,4 +19,13 @@ func addStrategyFlag(cmd *cobra.Command, spec *strategy.Spec, otherwise string) 
 		return spec.Validate()
 	})
 	completeFlag(cmd, "strategy", cobra.FixedCompletions(strategy.Names(), cobra.ShellCompDirectiveNoFileComp))
+}
+
+// abortSimulation implements strategy.Abort. It prints all stacks, one of which shows where the strategy is stuck.
+func abortSimulation(seed uint64, err error) {
+	stacks := make([]byte, 1<<20)
+	fmt.Fprintf(os.Stderr, "%s\nhearsay: %v\n", stacks[:runtime.Stack(stacks, true)], err)
+	fmt.Fprintf(os.Stderr, "The seed is %d. To replay it, repeat this command, with --seed %[1]d for 'sim run SCENARIO' "+
+		"or --first-seed %[1]d --seeds 1 for 'sim explore'.\n", seed)
+	os.Exit(int(scenario.Crashed))
 }

@@ -28,7 +28,11 @@ func (w *World) Run() *sim.Result { return w.RunUntil(nil) }
 // stop may be nil.
 func (w *World) RunUntil(stop func() bool) *sim.Result {
 	defer func() {
-		if p := recover(); p != nil {
+		switch p := recover().(type) {
+		case nil:
+		case error:
+			panic(fmt.Errorf("%w\nat %v of seed %d", p, w.now, w.cfg.Seed))
+		default:
 			panic(fmt.Sprintf("%v\nat %v of seed %d", p, w.now, w.cfg.Seed))
 		}
 	}()

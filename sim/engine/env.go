@@ -24,7 +24,7 @@ func newEnv(cfg sim.Config, observer sim.Observer, hooks sim.Hooks) *env {
 	return &env{
 		timeline: timeline{noiseSeed: cfg.NoiseSeed},
 		cfg:      config{Config: cfg},
-		strategy: strategy.NewCluster(cfg.Strategy),
+		strategy: strategy.NewCluster(cfg.Strategy, cfg.Seed),
 		observer: visibleOnly{Observer: observer},
 		hooks:    hooks,
 		digest:   digestLog{eventCodes: eventCodes()},

@@ -10,6 +10,7 @@ import (
 
 	"hearsay/node/fault"
 	"hearsay/sim"
+	"hearsay/sim/strategy"
 )
 
 // A Code is the exit code for the result of runs.
@@ -23,15 +24,23 @@ const (
 	Expectation      Code = 12 // an "expect" assertion or an application's command failed
 	Coverage         Code = 13 // an assertion examined nothing, or a "sometimes" assertion held in no run
 	Nondeterministic Code = 14 // the same run had two results
-	Crashed          Code = 15 // a node or the simulator panicked
+	Crashed          Code = 15 // a node, a strategy or the simulator panicked
 	InvalidScenario  Code = 16 // the scenario file is invalid
 )
 
 // Failures other than the violation of a guarantee.
 const (
 	Crash          = "crash"          // a panic
-	Nondeterminism = "nondeterminism" // a repetition of the failed run had another result
+	Nondeterminism = "nondeterminism" // a repetition of the failed run, or a copy of its strategy, had another result
 )
+
+// PanicFailure returns the failure of a run that has panicked with p.
+func PanicFailure(p any) string {
+	if err, ok := p.(error); ok && errors.Is(err, strategy.ErrNondeterministic) {
+		return Nondeterminism
+	}
+	return Crash
+}
 
 // FailureCode returns the code for a failure.
 func FailureCode(failure string) Code {

@@ -369,7 +369,7 @@ func (c *Case) Check(cfg sim.Config) (o Outcome) {
 		if p := recover(); p != nil {
 			text := fmt.Sprint(p)
 			first, _, _ := strings.Cut(text, "\n")
-			o = Outcome{Failure: Crash, Message: "panic: " + text, Kind: strings.Map(dropDigits, first), At: cfg.For}
+			o = Outcome{Failure: PanicFailure(p), Message: "panic: " + text, Kind: strings.Map(dropDigits, first), At: cfg.For}
 		}
 	}()
 	part := *c

@@ -1,7 +1,6 @@
 package strategy
 
 import (
-	"fmt"
 	"sync/atomic"
 	"time"
 )
@@ -37,12 +36,12 @@ func (b *budget) spend(now time.Duration, actions int) bool {
 // patience is the number of seconds of real time that one call of a strategy may take.
 const patience = 10
 
-// A watchdog ends the program if a call of a strategy does not return, because Go cannot interrupt that call.
+// A watchdog calls expired, in another goroutine, if a call of a strategy does not return. Go cannot interrupt that call.
 // It counts single seconds, so that suspending the process does not look like a loop.
 type watchdog struct {
-	spec  Spec
-	timer *time.Timer
-	left  atomic.Int32 // the seconds that the current call may still take; not positive between calls
+	expired func()
+	timer   *time.Timer
+	left    atomic.Int32 // the seconds that the current call may still take; not positive between calls
 }
 
 func (w *watchdog) start() {
@@ -63,6 +62,6 @@ func (w *watchdog) count() {
 	case left > 0:
 		w.timer.Reset(time.Second)
 	case left == 0:
-		panic(fmt.Sprintf("strategy %q loops: a call has not returned for %d s; set GOTRACEBACK=all to see where", w.spec, patience))
+		w.expired()
 	}
 }

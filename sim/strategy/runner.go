@@ -11,18 +11,30 @@ import (
 // A Cluster runs one strategy on all nodes of one simulation. It is not safe for concurrent use.
 type Cluster struct {
 	spec         Spec
+	seed         uint64
 	create       Constructor // nil for Relay
 	watchdog     watchdog
 	longestTimer time.Duration
 }
 
-// NewCluster returns a Cluster for a valid spec.
-func NewCluster(spec Spec) *Cluster {
-	return &Cluster{spec: spec, create: constructors[spec.Name()], watchdog: watchdog{spec: spec}}
+// NewCluster returns a Cluster for a valid spec. The seed of the run only appears in errors.
+func NewCluster(spec Spec, seed uint64) *Cluster {
+	c := &Cluster{spec: spec, seed: seed, create: constructors[spec.Name()]}
+	c.watchdog.expired = func() { c.abort(mistake(fmt.Sprintf("loops: a call has not returned for %d s", patience))) }
+	return c
 }
 
+// Abort ends the program when a call of a strategy will never return, so that its run cannot fail in the usual
+// way. seed is that of the run, or 0 during Spec.Validate. A program may replace Abort before its first run.
+var Abort = func(seed uint64, err error) {
+	go panic(fmt.Sprintf("%v, in seed %d", err, seed)) // in a new goroutine, where nothing can recover it
+	select {}
+}
+
+func (c *Cluster) abort(m mistake) { Abort(c.seed, fmt.Errorf("strategy %q %w", c.spec, m)) }
+
 // Configure makes a node run the strategy. If the strategy panics, loops, floods or is not deterministic, that
-// node panics with a message that names the strategy.
+// node panics with an error that names the strategy.
 func (c *Cluster) Configure(cfg *gossip.Config) {
 	if c.create != nil {
 		cfg.NewSpreader = func(host gossip.Host) gossip.Spreader { return c.newRunner(host) }
@@ -46,6 +58,12 @@ type runner struct {
 
 // A mistake is the value of a panic that this package raises about a strategy. It begins with a verb.
 type mistake string
+
+func (m mistake) Error() string { return string(m) }
+
+// ErrNondeterministic is wrapped by the panic about a strategy whose two copies have acted differently.
+var ErrNondeterministic error = mistake("is not deterministic: two copies acted differently on the same inputs; " +
+	"sort the keys of a map before ranging over it, use Node.Rand and Node.Now, and avoid global variables")
 
 func (c *Cluster) newRunner(host gossip.Host) *runner {
 	r := &runner{cluster: c, view: view{Host: host, regions: map[NodeID]string{host.Self.ID: host.Self.Region}}}
@@ -102,7 +120,12 @@ func (r *runner) TakeSends() []gossip.Send {
 
 // call gives an input to both copies of the strategy, and checks what they do.
 func (r *runner) call(now time.Duration, input func(*Node)) {
-	defer r.namePanic()
+	returned := false
+	defer func() {
+		if !returned {
+			r.fail(recover())
+		}
+	}()
 	r.cluster.watchdog.start()
 	defer r.cluster.watchdog.stop()
 
@@ -114,8 +137,7 @@ func (r *runner) call(now time.Duration, input func(*Node)) {
 	sends, waits := r.node.takeActions()
 	twinSends, twinWaits := r.twin.takeActions()
 	if !slices.EqualFunc(sends, twinSends, sameSend) || !slices.Equal(waits, twinWaits) {
-		panic(mistake("is not deterministic: two copies acted differently on the same inputs; " +
-			"sort the keys of a map before ranging over it, use Node.Rand and Node.Now, and avoid global variables"))
+		panic(ErrNondeterministic)
 	}
 	if !r.budget.spend(now, len(sends)+len(waits)) {
 		panic(mistake("floods: it makes far more messages and timers than its new rumors explain; " +
@@ -125,16 +147,19 @@ func (r *runner) call(now time.Duration, input func(*Node)) {
 	for _, wait := range waits {
 		r.cluster.longestTimer = max(r.cluster.longestTimer, wait)
 	}
+	returned = true
 }
 
-// namePanic adds the strategy and the node to a panic. The stack still shows where the panic began.
-func (r *runner) namePanic() {
-	switch p := recover().(type) {
+// fail reports a call that has ended with the panic p, or with runtime.Goexit if p is nil. The stack still
+// shows where that happened.
+func (r *runner) fail(p any) {
+	switch p := p.(type) {
 	case nil:
+		r.cluster.abort("exits: it has called runtime.Goexit instead of returning")
 	case mistake:
-		panic(fmt.Sprintf("strategy %q at %s %s", r.cluster.spec, r.view.Self.ID, p))
+		panic(fmt.Errorf("strategy %q at %s %w", r.cluster.spec, r.view.Self.ID, p))
 	default:
-		panic(fmt.Sprintf("strategy %q at %s panics: %v", r.cluster.spec, r.view.Self.ID, p))
+		panic(fmt.Errorf("strategy %q at %s panics: %v", r.cluster.spec, r.view.Self.ID, p))
 	}
 }
 

@@ -39,7 +39,7 @@ func (s Spec) Validate() (err error) {
 			err = fmt.Errorf("but %v", p)
 		}
 	}()
-	trial := NewCluster(s).newRunner(gossip.Host{
+	trial := NewCluster(s, 0).newRunner(gossip.Host{
 		Self:  gossip.Peer{ID: "its start"},
 		Rand:  func(string, uint64, uint64) uint64 { return 0 },
 		Knows: func(Rumor) bool { return false },

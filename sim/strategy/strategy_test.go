@@ -157,7 +157,7 @@ func TestCallThatNeverReturns(t *testing.T) {
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestCallThatNeverReturns$", "-test.timeout=1m")
 	child.Env = append(os.Environ(), "STRATEGY_TEST_CHILD=1")
 	out, err := child.CombinedOutput()
-	if err == nil || !strings.Contains(string(out), `strategy "hanging" loops`) {
+	if err == nil || !strings.Contains(string(out), `strategy "hanging" loops: a call has not returned for 10 s, in seed 1`) {
 		t.Errorf("the process ended with %v:\n%s", err, out)
 	}
 }

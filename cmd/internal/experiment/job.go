@@ -128,6 +128,18 @@ func (s *Shards) Findings() (*explore.Findings, error) {
 	})
 }
 
+// A shardRun is one result in a shard of `sim run`.
+type shardRun struct {
+	report.Run
+	Panic *shardPanic `json:"panic,omitempty"` // if set, Run is empty
+}
+
+// A shardPanic is the Error of a run that has panicked.
+type shardPanic struct {
+	Code    scenario.Code `json:"exit_code"`
+	Message string        `json:"message"`
+}
+
 // AddTo adds the runs of all shards of sweep to r, as if a Runner had just run them. The shards do
 // not carry histories, so Report.Finish repeats the one run whose history it saves.
 func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
@@ -135,8 +147,11 @@ func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
 		return errors.New("the results of the shards are damaged: their job has no runs")
 	}
 	var added uint64
-	err := eachResult(s, func(result *report.Run) error {
-		n := added
+	err := eachResult(s, func(one *shardRun) error {
+		if one.Panic != nil {
+			return Errorf(one.Panic.Code, "%s", one.Panic.Message)
+		}
+		result, n := &one.Run, added
 		added++
 		if n >= sweep.Len() {
 			return nil

@@ -149,17 +149,24 @@ func (r *Runner) RunJob(ctx context.Context, job *Job) error {
 }
 
 // RunShard runs one shard of job, and adds the results to w. It returns the number of runs, and how many
-// of them did not pass. The report and the verdict are left to Merge.
+// of them did not pass. The report and the verdict are left to Merge. A panic ends the shard, and
+// becomes its last result.
 func (r *Runner) RunShard(ctx context.Context, job *Job, shard Shard, w *ShardWriter) (runs, failed uint64, err error) {
 	sweep, all, err := r.prepare(job, NoReport)
 	if err != nil {
 		return 0, 0, err
 	}
-	from, to := shard.Range(sweep.Len())
+	from, _ := shard.Range(sweep.Len())
 	all.Data.Detailed = report.MaxDetailed - int(min(from, report.MaxDetailed))
-	all.Added = func(result *report.Run) error { return w.Add(result) }
+	all.Added = func(result *report.Run) error { return w.Add(shardRun{Run: *result}) }
 	err = r.runSweep(ctx, all, sweep, shard)
-	return to - from, uint64(all.Data.Summarize().Failed), err
+	summary := all.Data.Summarize()
+	runs, failed = uint64(summary.Runs), uint64(summary.Failed)
+	if e, ok := errors.AsType[*Error](err); ok && e.Code != scenario.InvalidScenario {
+		r.Display.Notef("%v", e)
+		return runs + 1, failed + 1, w.Add(shardRun{Panic: &shardPanic{Code: e.Code, Message: e.Error()}})
+	}
+	return runs, failed, err
 }
 
 // Merge is like RunJob, for runs that shards have already made.

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"hearsay/sim/scenario"
+	"hearsay/sim/strategy"
+)
+
+// faulty is a strategy that makes a mistake when it hears a write.
+type faulty struct {
+	strategy.Silent
+	mistake func()
+}
+
+func (f faulty) Heard(strategy.Push) { f.mistake() }
+
+func init() {
+	var calls atomic.Int64
+	for name, mistake := range map[string]func(*strategy.Node){
+		"panicking": func(*strategy.Node) { panic("a bug") },
+		"exiting":   func(*strategy.Node) { runtime.Goexit() },
+		"global":    func(n *strategy.Node) { n.After(time.Duration(calls.Add(1)), func() {}) },
+	} {
+		strategy.Register(name, func(n *strategy.Node) strategy.Strategy { return faulty{mistake: func() { mistake(n) }} })
+	}
+}
+
+func TestFaultyStrategy(t *testing.T) {
+	for name, code := range map[string]scenario.Code{"panicking": scenario.Crashed, "global": scenario.Nondeterministic} {
+		inNewDirectory(t, swept+"store: {strategy: "+name+"}\n")
+		if err := os.WriteFile("shards.txt", []byte(asLogs(t, 2, "sim", "run", "my.yaml")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, command := range []string{"sim run my.yaml", "sim merge shards.txt", "sim explore my.yaml --runs 1"} {
+			r := hearsay(t, strings.Fields(command)...)
+			text := r.stdout + r.stderr
+			if r.code != int(code) || !strings.Contains(text, `strategy "`+name+`"`) || !strings.Contains(text, "replay") {
+				t.Errorf("%s: got %+v, want exit code %d, the name %s and a replay", command, r, code, name)
+			}
+		}
+	}
+}
+
+func TestStrategyThatEndsTheProcess(t *testing.T) {
+	if os.Getenv("STRATEGY_TEST_CHILD") != "" {
+		os.Args = strings.Fields("hearsay sim run --seed 7 --strategy exiting")
+		main()
+	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	child := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", "-test.timeout=1m")
+	child.Env = append(os.Environ(), "STRATEGY_TEST_CHILD=1")
+	out, err := child.CombinedOutput()
+	for _, want := range []string{`strategy "exiting" exits`, "--seed 7", "faulty.Heard"} {
+		if child.ProcessState.ExitCode() != int(scenario.Crashed) || !strings.Contains(string(out), want) {
+			t.Errorf("got %v, want exit code %d and %q in:\n%s", err, scenario.Crashed, want, out)
+		}
+	}
+}
