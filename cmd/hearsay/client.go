@@ -15,6 +15,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/client"
+	"hearsay/node/kv"
 )
 
 // defaultAPI is the client port of the first node of 'hearsay dev'.
@@ -111,16 +112,8 @@ func (f *kvFlags) saveBookmark(session *client.Session) error {
 	return nil
 }
 
-const headerBookmark = "Hearsay-Bookmark"
-
-// headersAsFlags rewrites a node's advice about HTTP headers for a user of the command line.
-var headersAsFlags = strings.NewReplacer(
-	"Please try again, ask another node, or allow a longer Hearsay-Wait.",
-	"It may be partitioned from the node that has them. "+
-		"Please try again later, choose another node with --api, or leave out --bookmark-file.",
-	headerBookmark, "--bookmark-file",
-	"Hearsay-Request", "--request-id",
-)
+// headersAsFlags replaces the names of HTTP headers by their terms on the command line.
+var headersAsFlags = strings.NewReplacer("Hearsay-Bookmark", "--bookmark-file", "Hearsay-Request", "--request-id", "Hearsay-Wait", "wait")
 
 // portFlags has the flag that selects each kind of port.
 var portFlags = map[client.Endpoint]string{client.ClientPort: "--api", client.AdminPort: "--admin", client.MonitorPort: "--monitor"}
@@ -156,7 +149,9 @@ func explainError(cmd *cobra.Command, err error) string {
 		text += "\nThe node does not know the token. Check that its --tokens-file has it."
 	case errors.Is(e, client.ErrUnauthenticated):
 		text += "\nThe node requires a token. Set HEARSAY_TOKEN or --token-file to a secret from 'hearsay token create'."
-	case strings.Contains(e.Message, headerBookmark) && cmd.Flag("bookmark-file") != nil:
+	case e.Code == kv.CodeBehindBookmark:
+		text += "\nIt may be partitioned from the node that has them. Choose another node with --api, or leave out --bookmark-file."
+	case (e.Code == kv.CodeBookmarkInvalid || errors.Is(e, client.ErrBookmarkLost)) && cmd.Flag("bookmark-file") != nil:
 		text += fmt.Sprintf("\n--bookmark-file %s: the bookmark is not valid here; remove the file to start a new session",
 			cmd.Flag("bookmark-file").Value)
 	}

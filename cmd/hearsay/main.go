@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
+
 	"hearsay/sim/strategy"
 )
 

@@ -16,6 +16,12 @@ const (
 	CodeQuota             = 10048
 )
 
+// Error codes about bookmarks, which Workers KV does not have.
+const (
+	CodeBookmarkInvalid = 19001 // the bookmark is damaged, or belongs to another cluster
+	CodeBehindBookmark  = 19002 // the node does not have all writes of the bookmark yet
+)
+
 // An Error is a rejection of a request, worded as Workers KV words it. A
 // rejected request changes nothing.
 type Error struct {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -182,7 +183,11 @@ func parseBookmark(h http.Header, key bookmark.Key) (store.Bookmark, error) {
 	}
 	b, err := key.Open(strings.Join(values, ", "))
 	if err != nil {
-		return b, Invalid("Invalid %s: %v. Leave it out to start a new session.", headerBookmark, err)
+		return b, &kv.Error{
+			Status: http.StatusBadRequest,
+			Code:   kv.CodeBookmarkInvalid,
+			Reason: fmt.Sprintf("Invalid %s: %v. Leave it out to start a new session.", headerBookmark, err),
+		}
 	}
 	return b, nil
 }

@@ -180,6 +180,8 @@ func bookmarkError(err error, wait time.Duration) *kv.Error {
 		return unavailable("The bookmark is ahead of this node's clock by more than the maximum skew. " +
 			"Please try again, or ask another node.")
 	}
-	return unavailable("The node does not have all writes of the bookmark yet (waited %v). "+
+	behind := unavailable("The node does not have all writes of the bookmark yet (waited %v). "+
 		"Please try again, ask another node, or allow a longer %s.", wait, headerWait)
+	behind.Code = kv.CodeBehindBookmark
+	return behind
 }
