@@ -53,9 +53,9 @@ func sans(size vg.Length) font.Font {
 
 // svg draws the figure.
 func (f *figure) svg() (string, error) {
-	sheet := newSheet()
+	sheet := newSheet(height)
 	x := f.xAxis()
-	y := f.valueAxis(x.named)
+	y := f.valueAxis(x.named, logRatioY)
 	series := split(f.points, f.others)
 	for i, points := range series {
 		var data errorPoints
@@ -258,7 +258,8 @@ type valueAxis struct {
 	log, startsAtZero, intervals bool
 }
 
-func (f *figure) valueAxis(bars bool) valueAxis {
+// valueAxis returns an axis that is logarithmic if the values span at least logRatio.
+func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 	least, most, intervals := math.Inf(1), 0.0, false
 	for _, p := range f.points {
 		least, most, intervals = min(least, p.Mean), max(most, p.Mean), intervals || p.Interval != nil
@@ -271,7 +272,7 @@ func (f *figure) valueAxis(bars bool) valueAxis {
 		remarks = append(remarks, "mean, 95 % interval")
 	}
 	switch {
-	case least > 0 && most >= logRatioY*least:
+	case least > 0 && most >= logRatio*least:
 		y.log, y.startsAtZero, y.floor = true, false, least*y.factor/2
 		remarks = append(remarks, "log scale")
 	case !bars && f.unit == "share" && least > 0.8 && least < most: // such as an availability
@@ -304,12 +305,20 @@ func (y valueAxis) apply(a *plot.Axis) {
 	if a.Max == a.Min {
 		a.Max++
 	}
-	if y.log {
+	switch {
+	case y.log && a.Max < logRatioY*a.Min: // powers of ten would be too few
+		a.Scale = plot.LogScale{}
+		v := 1 / roundStep(1/a.Min) // rounds down
+		for ; v < a.Max; v = roundStep(1.5 * v) {
+			add(v)
+		}
+		add(v)
+	case y.log:
 		a.Scale = plot.LogScale{}
 		for exponent := math.Floor(math.Log10(a.Min)); exponent <= math.Ceil(math.Log10(a.Max)); exponent++ {
 			add(math.Pow(10, exponent))
 		}
-	} else {
+	default:
 		step := roundStep((a.Max - a.Min) / 6)
 		for i := math.Floor(a.Min / step); i <= math.Ceil(a.Max/step); i++ {
 			add(i * step)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/plot/vg"
+
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
@@ -177,6 +179,18 @@ func TestSpeedAgainstCost(t *testing.T) {
 	}
 	if svg := plots[2].SVG; !strings.Contains(svg, ">serf<") || strings.Contains(svg, ">pull<") {
 		t.Errorf("want a dot for serf, and none for the lower bound of pull, in %s", svg)
+	}
+}
+
+func TestNamesOfEqualDotsDoNotOverlap(t *testing.T) {
+	area := vg.Rectangle{Max: vg.Point{X: 300, Y: 220}}
+	var taken []vg.Rectangle
+	for i := range maxDots {
+		box := placeName(area.Max, vg.Point{X: 80, Y: 12}, area, taken)
+		if box.Max.X > area.Max.X || box.Max.Y > area.Max.Y || i > 0 && box.Max.Y > taken[i-1].Min.Y {
+			t.Errorf("name %d is at %v, want it within %v and below %v", i, box, area, taken)
+		}
+		taken = append(taken, box)
 	}
 }
 

@@ -20,7 +20,7 @@ type sheet struct {
 	area   draw.Canvas // the part of the canvas that is left for the plot
 }
 
-func newSheet() *sheet {
+func newSheet(height vg.Length) *sheet {
 	p := plot.New()
 	p.BackgroundColor = nil
 	p.Title.TextStyle.Font, p.Title.TextStyle.Color, p.Title.Padding = sans(12), ink, 10
@@ -51,6 +51,7 @@ func (s *sheet) drawLabels(title, yName, yUnit string) {
 	s.area.FillText(s.Title.TextStyle, vg.Point{X: s.area.Center().X, Y: s.area.Max.Y}, title)
 	s.area.Max.Y -= s.Title.TextStyle.Height(title) + s.Title.Padding
 
+	_, height := s.canvas.Size()
 	style := s.Y.Label.TextStyle
 	style.Rotation, style.XAlign, style.YAlign = math.Pi/2, draw.XCenter, draw.YTop
 	for line := range strings.SplitSeq(wrap(yName, style, s.area.Size().Y)+"\n"+yUnit, "\n") {

@@ -1,10 +1,14 @@
 package plot
 
 import (
+	"math"
 	"slices"
 	"strings"
 
+	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
+	"gonum.org/v1/plot/vg"
+	"gonum.org/v1/plot/vg/draw"
 
 	"hearsay/sim/report"
 )
@@ -14,9 +18,12 @@ type tradeoff struct {
 	cost, time figure // with the same variants in the same order
 }
 
-const tradeoffTitle = "Speed against cost"
+const (
+	tradeoffTitle            = "Speed against cost"
+	tradeoffHeight vg.Length = 330
+)
 
-// maxDots is the number of names that the legend of a tradeoff has room for.
+// maxDots is the number of names that a tradeoff has room for.
 const maxDots = 14
 
 // newTradeoff returns the plot of the first metric that is a time against the first one in bytes. It leaves out the
@@ -47,29 +54,95 @@ func (t *tradeoff) metrics() []report.Metric {
 }
 
 func (t *tradeoff) svg() (string, error) {
-	sheet := newSheet()
-	x, y := t.cost.valueAxis(false), t.time.valueAxis(false)
+	sheet := newSheet(tradeoffHeight)
+	x, y := t.cost.valueAxis(false, logRatioX), t.time.valueAxis(false, logRatioY)
+	var dots namedDots
 	for i, time := range t.time.points {
 		cost := t.cost.points[i]
+		dot := namedDot{x: cost.Mean * x.factor, y: time.Mean * y.factor, name: strings.Join(time.at.Values(), ", ")}
+		dots = append(dots, dot)
+		pale := colors[i%len(colors)]
+		pale.A = 0x48 // names must stay readable on top of the intervals
 		low, high := y.interval(time)
 		left, right := x.interval(cost)
-		dot := errorPoint{x: cost.Mean * x.factor, y: time.Mean * y.factor, low: low, high: high}
-		thumbnails, err := addSeries(sheet.Plot, errorPoints{dot}, i, false, 0)
-		if err != nil {
-			return "", err
+		for _, ends := range []plotter.XYs{{{X: left, Y: dot.y}, {X: right, Y: dot.y}}, {{X: dot.x, Y: low}, {X: dot.x, Y: high}}} {
+			interval, err := plotter.NewLine(ends)
+			if err != nil {
+				return "", err
+			}
+			interval.Color = pale
+			sheet.Add(interval)
 		}
-		costInterval, err := plotter.NewLine(plotter.XYs{{X: left, Y: dot.y}, {X: right, Y: dot.y}})
-		if err != nil {
-			return "", err
-		}
-		costInterval.Color = colors[i%len(colors)]
-		sheet.Add(costInterval)
-		sheet.legend.Add(strings.Join(time.at.Values(), ", "), thumbnails...)
 	}
+	sheet.Add(dots)
 	x.apply(&sheet.X)
 	y.apply(&sheet.Y)
-	sheet.X.Label.Text = t.cost.points[0].metric.Title() + "\n" + x.unit
+	sheet.X.Label.Text = wrap(t.cost.points[0].metric.Title()+", "+x.unit, sheet.X.Label.TextStyle, width-6*margin)
 	sheet.drawLabels(tradeoffTitle, t.time.points[0].metric.Title(), y.unit)
-	sheet.drawLegend()
 	return sheet.svg()
+}
+
+type namedDot struct {
+	x, y float64
+	name string
+}
+
+// namedDots implements plot.Plotter. Each dot is a ring, which hides no other dot, with a line to its name.
+type namedDots []namedDot
+
+const (
+	dotRadius vg.Length = 3
+	nameGap   vg.Length = 9 // between the center of a dot and its name
+)
+
+func (dots namedDots) Plot(c draw.Canvas, p *plot.Plot) {
+	toX, toY := p.Transforms(&c)
+	var centers []vg.Point
+	var taken []vg.Rectangle
+	for _, dot := range dots {
+		center, corner := vg.Point{X: toX(dot.x), Y: toY(dot.y)}, vg.Point{X: dotRadius, Y: dotRadius}
+		centers = append(centers, center)
+		taken = append(taken, vg.Rectangle{Min: center.Sub(corner), Max: center.Add(corner)})
+	}
+	for i, center := range centers {
+		name, hue := dots[i].name, colors[i%len(colors)]
+		style := draw.TextStyle{Color: hue, Font: sans(9), YAlign: draw.YCenter, Handler: p.TextHandler}
+		box := placeName(center, vg.Point{X: widerFont * style.Width(name), Y: style.Height(name) + 2}, c.Rectangle, taken)
+		taken = append(taken, box)
+		anchor := vg.Point{X: box.Min.X, Y: (box.Min.Y + box.Max.Y) / 2}
+		if anchor.X < center.X {
+			anchor.X, style.XAlign = box.Max.X, draw.XRight
+		}
+		c.FillText(style, anchor, name)
+		c.StrokeLine2(draw.LineStyle{Color: hue, Width: 0.5}, center.X, center.Y, anchor.X-(anchor.X-center.X)/5, anchor.Y)
+
+		var ring vg.Path
+		ring.Move(center.Add(vg.Point{X: dotRadius}))
+		ring.Arc(center, dotRadius, 0, 2*math.Pi)
+		c.SetLineStyle(draw.LineStyle{Color: hue, Width: 1.4})
+		c.Stroke(ring)
+	}
+}
+
+// placeName returns the box of the given size that is closest to dot, lies in area and overlaps none of
+// taken. If there is no such box, it returns the one to the right of dot.
+func placeName(dot, size vg.Point, area vg.Rectangle, taken []vg.Rectangle) vg.Rectangle {
+	boxAt := func(right vg.Length, linesUp int) vg.Rectangle {
+		corner := dot.Add(vg.Point{X: right, Y: (vg.Length(linesUp) - 0.5) * size.Y})
+		return vg.Rectangle{Min: corner, Max: corner.Add(size)}
+	}
+	left := -nameGap - size.X
+	for lines := range 2 * maxDots {
+		for _, box := range []vg.Rectangle{boxAt(nameGap, lines), boxAt(left, lines), boxAt(nameGap, -lines), boxAt(left, -lines)} {
+			inside := area.Min.X <= box.Min.X && box.Max.X <= area.Max.X && area.Min.Y <= box.Min.Y && box.Max.Y <= area.Max.Y
+			if inside && !slices.ContainsFunc(taken, func(other vg.Rectangle) bool { return overlap(box, other) }) {
+				return box
+			}
+		}
+	}
+	return boxAt(nameGap, 0)
+}
+
+func overlap(a, b vg.Rectangle) bool {
+	return a.Min.X < b.Max.X && b.Min.X < a.Max.X && a.Min.Y < b.Max.Y && b.Min.Y < a.Max.Y
 }
