@@ -27,6 +27,9 @@ ENCODINGS := ./clock ./store ./store/msgpack ./gossip/wire ./node/bookmark ./nod
 # because 'make lint' does. Four packages run at once, because many tests wait for real nodes.
 TEST = $(GOTESTSUM) --format pkgname --format-hide-empty-pkg --hide-summary skipped -- -vet=off -count=1 -p 4 -timeout $(TIMEOUT)
 
+# Tools build faster without debug information, and with fewer garbage collections in the compiler.
+INSTALL_TOOL := GOBIN=$(CURDIR)/.cache/bin GOGC=400 go install -gcflags=github.com/...=-dwarf=false -ldflags=-w
+
 # Runs with pinned digests, which are the same on every platform.
 GOLDEN := go test -vet=off ./sim -run '^TestGolden$$' -count=1
 
@@ -153,7 +156,6 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 	@$(call need,nft,nftables)
 	@$(call need,prometheus,prometheus)
 	@$(call need,curl,curl)
-	go mod download # the test vendors all modules, and may have no network
 	@COMPOSE="$(COMPOSE)" deploy/cluster-test
 
 .PHONY: kubernetes-test
@@ -194,7 +196,7 @@ test-programs:
 	@$(call need,openssl,openssl)
 
 $(GOTESTSUM):
-	GOBIN=$(CURDIR)/.cache/bin go install gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
+	$(INSTALL_TOOL) gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
 	mv .cache/bin/gotestsum $@
 
 race: $(GOTESTSUM) ## the packages with goroutines, under the race detector
@@ -286,7 +288,7 @@ lint: $(GOLANGCI) ## go.mod, and golangci-lint with gofmt and go vet
 
 $(GOLANGCI):
 	@echo "building golangci-lint $(GOLANGCI_VERSION), once: some minutes on two cores"
-	GOBIN=$(CURDIR)/.cache/bin go install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
+	$(INSTALL_TOOL) github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION)
 	mv .cache/bin/golangci-lint $@
 
 cross: ## the golden runs under other settings of Go, and on 386 together with the encodings

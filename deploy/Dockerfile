@@ -9,8 +9,8 @@ COPY . .
 ENV CGO_ENABLED=0
 # The commit that 'hearsay version' prints. The build context has no .git.
 ARG COMMIT
-ENV GOFLAGS="${GOFLAGS} -ldflags=-X=hearsay/node/version.commit=${COMMIT}"
-RUN ["go", "build", "-trimpath", "-o", "/hearsay", "./cmd/hearsay"]
+ENV GOFLAGS="-trimpath ${GOFLAGS} -ldflags=-X=hearsay/node/version.commit=${COMMIT}"
+RUN ["go", "build", "-o", "/hearsay", "./cmd/hearsay"]
 
 FROM scratch
 COPY --from=build /hearsay /hearsay

@@ -96,7 +96,8 @@ func TestCanary(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	out, err := exec.CommandContext(t.Context(), "go", "test", "-overlay", overlay, "-count=1", "-run=^TestRunTwice$", ".").CombinedOutput()
+	test := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, "-count=1", "-run=^TestRunTwice$", ".")
+	out, err := test.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "not deterministic") {
 		t.Errorf("two runs that range over a map were found equal: %v\n%s", err, out)
 	}
