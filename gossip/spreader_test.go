@@ -13,7 +13,7 @@ import (
 // newStrategyNet returns three regions of three nodes that have finished forming a cluster.
 func newStrategyNet(t *testing.T, spec strategy.Spec) *net {
 	cfg := gossip.DefaultConfig()
-	strategy.NewCluster(spec).Configure(&cfg)
+	strategy.NewCluster(spec, 0).Configure(&cfg)
 	n := newNet(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "c1", "c2", "c3")
 	n.run(5 * time.Second)
 	n.sent = nil
@@ -65,7 +65,7 @@ func TestEveryStrategyRepairsLostPushes(t *testing.T) {
 func TestTiebreakerIsPushedToWithoutRelays(t *testing.T) {
 	for _, spec := range []strategy.Spec{"broadcast", "epidemic fanout=1", "pull"} {
 		cfg := gossip.DefaultConfig()
-		strategy.NewCluster(spec).Configure(&cfg)
+		strategy.NewCluster(spec, 0).Configure(&cfg)
 		n := newNet(t, cfg, "a1", "a2", "b1", "b2", "b3")
 		// A tiebreaker is chosen by its round-trip time, which is measured when a connection opens.
 		n.delay = func(store.NodeID, store.NodeID, gossip.Message) time.Duration { return 10 * time.Millisecond }

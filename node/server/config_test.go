@@ -24,7 +24,7 @@ func TestConfigValidate(t *testing.T) {
 		{"long Name", func(c *server.Config) { c.Name = long }, "Name has 65 bytes, must have 0 to 64"},
 		{"least PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound }, ""},
 		{"PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound - 1 }, "PropagationBound is 999.999999ms, must be at least 1s"},
-		{"NewSpreader", func(c *server.Config) { strategy.NewCluster("epidemic").Configure(&c.Node.Gossip) }, "only the simulator"},
+		{"NewSpreader", func(c *server.Config) { strategy.NewCluster("epidemic", 0).Configure(&c.Node.Gossip) }, "only the simulator"},
 		{"no Admin", func(c *server.Config) { c.Admin = "" }, ""},
 		{"no API", func(c *server.Config) { c.API = "" }, "API"},
 		{"no port", func(c *server.Config) { c.API = "localhost" }, "must be host:port"},
