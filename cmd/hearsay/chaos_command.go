@@ -47,5 +47,5 @@ func newApplication(cmd *cobra.Command, args []string, grace time.Duration) (*li
 	if _, err := exec.LookPath(args[0]); err != nil {
 		return nil, usageError("cannot start the COMMAND: %w; for a pipeline or a variable, use sh -c '...'", err)
 	}
-	return &live.Application{Args: args, Grace: grace, Output: cmd.ErrOrStderr()}, nil
+	return &live.Application{Args: args, Grace: grace, Output: unescaped(cmd.ErrOrStderr())}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node"
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
 )
@@ -64,7 +65,7 @@ func (f *kvFlags) client() (*client.Client, error) {
 		c.WriteWait = min(f.timeout/2, client.MaxWait)
 	}
 	if f.bookmark != "" {
-		text, err := os.ReadFile(f.bookmark)
+		text, err := bounded.ReadFile(f.bookmark, bounded.MaxConfig)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("--bookmark-file: %w", err)
 		}

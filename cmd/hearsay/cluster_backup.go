@@ -64,7 +64,7 @@ over the identity of the original.`,
 			r.Backup, err = checkBackup(cmd, r.File)
 		case r.File == "-":
 			p := newProgress(cmd, "backup", unknownTotal, "bytes")
-			r.Backup, err = operate.StreamBackup(cmd.Context(), admin, io.MultiWriter(cmd.OutOrStdout(), p))
+			r.Backup, err = operate.StreamBackup(cmd.Context(), admin, io.MultiWriter(binaryOutput(cmd.OutOrStdout()), p))
 			p.close()
 			cmd.SetOut(cmd.ErrOrStderr()) // standard output has the backup
 		default:

@@ -6,11 +6,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/secret"
 )
@@ -101,7 +101,7 @@ func (f *fileFlag) String() string { return f.path }
 
 func (f *fileFlag) Set(path string) error {
 	f.path = path
-	content, err := os.ReadFile(path)
+	content, err := bounded.ReadFile(path, bounded.MaxConfig)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 )
 
@@ -250,7 +251,8 @@ and waits while any member is down.`,
 // confirm returns an error unless the user answers yes. flag names the flag that skips the question.
 func confirm(cmd *cobra.Command, question, flag string) error {
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s [y/N] ", question)
-	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+	const maxAnswer = 1024
+	answer, _ := bufio.NewReader(bounded.Reader(cmd.InOrStdin(), maxAnswer)).ReadString('\n')
 	answer = strings.ToLower(strings.TrimSpace(answer))
 	if answer == "y" || answer == "yes" {
 		return nil

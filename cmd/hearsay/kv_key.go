@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -17,6 +16,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/cmd/internal/operate"
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
 )
@@ -137,24 +137,15 @@ func openInput(cmd *cobra.Command, path string) (io.ReadCloser, error) {
 	if path == "-" {
 		return io.NopCloser(cmd.InOrStdin()), nil
 	}
-	return os.Open(path)
+	return bounded.Open(path)
 }
 
 // readInput reads the file at path, or standard input for "-", up to limit bytes.
 func readInput(cmd *cobra.Command, path string, limit int64) ([]byte, error) {
-	in, err := openInput(cmd, path)
-	if err != nil {
-		return nil, err
+	if path == "-" {
+		return bounded.ReadAll(cmd.InOrStdin(), limit)
 	}
-	defer in.Close()
-	b, err := io.ReadAll(io.LimitReader(in, limit+1))
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
-	}
-	if int64(len(b)) > limit {
-		return nil, fmt.Errorf("%s is longer than the limit of %d bytes", path, limit)
-	}
-	return b, nil
+	return bounded.ReadFile(path, limit)
 }
 
 type listedKeys []client.Key
@@ -250,7 +241,7 @@ long the write took to arrive.`,
 		if f.text {
 			e.Value = append(kv.DecodeText(e.Value), '\n')
 		}
-		_, err = cmd.OutOrStdout().Write(e.Value)
+		_, err = binaryOutput(cmd.OutOrStdout()).Write(e.Value)
 		return err
 	}
 	return cmd

@@ -76,7 +76,7 @@ func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 }
 
 func isTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
+	f, ok := unescaped(w).(*os.File)
 	if !ok {
 		return false
 	}

@@ -38,8 +38,8 @@ func newProgress(cmd *cobra.Command, label string, total int64, unit string) *pr
 			throttle = 100 * time.Millisecond
 		}
 		p.bar = progressbar.NewOptions64(total,
-			progressbar.OptionSetWriter(cmd.ErrOrStderr()),
-			progressbar.OptionSetDescription(label),
+			progressbar.OptionSetWriter(unescaped(cmd.ErrOrStderr())),
+			progressbar.OptionSetDescription(string(escape([]byte(label)))),
 			progressbar.OptionSetWidth(20),
 			progressbar.OptionShowBytes(unit == "bytes"),
 			progressbar.OptionUseIECUnits(true),
@@ -61,7 +61,7 @@ func (p *progress) set(done int64, detail string) {
 	}
 	if p.bar != nil {
 		if detail != "" {
-			p.bar.Describe(p.label + detail)
+			p.bar.Describe(string(escape([]byte(p.label + detail))))
 		}
 		_ = p.bar.Set64(done) // a broken display must not fail the command
 		return

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
+	"hearsay/node/bounded"
 	"hearsay/sim/lesson"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/scenario"
@@ -141,12 +142,7 @@ func readLessonFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		return nil, fs.ErrNotExist
 	}
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, 2*scenario.MaxBytes)) // more than the compiler accepts
+	return bounded.ReadFile(name, scenario.MaxBytes)
 }
 
 func readLesson(name string) (*lesson.Lesson, error) {

@@ -3,13 +3,13 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"runtime"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
+	"hearsay/node/bounded"
 	"hearsay/node/version"
 	"hearsay/sim/explore"
 )
@@ -95,7 +95,7 @@ func readShards(cmd *cobra.Command, files []string) (*experiment.Shards, error) 
 	}
 	var inputs []io.Reader
 	for _, path := range files {
-		f, err := os.Open(path)
+		f, err := bounded.Open(path)
 		if err != nil {
 			return nil, err
 		}

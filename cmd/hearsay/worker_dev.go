@@ -118,11 +118,11 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	if profiles.Default == profile.Fast {
 		f.wan = "none" // under this profile a write waits for all regions, so latency would only slow it down
 	}
-	stderr := zapcore.Lock(zapcore.AddSync(cmd.ErrOrStderr()))
+	stderr := escaper{to: zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr())))}
 	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+hints(text)) }
 	f.cluster.Listen = cmp.Or(f.cluster.Listen, freePageAddress())
 	f.cluster.Node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}),
-		stderr, zap.ErrorLevel))
+		zapcore.AddSync(stderr), zap.ErrorLevel))
 	cfg, configErr := f.config()
 	upstream, flagErr := f.check()
 	limits, limitErr := f.limits.get(cmd, profiles.Default)
@@ -157,7 +157,7 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	defer g.Close()
 
 	say(fmt.Sprintf("Running '%v'.", server))
-	s, err := worker.StartServer(server, g.HookSettings(), upstream, stderr, func(string) {})
+	s, err := worker.StartServer(server, g.HookSettings(), upstream, unescaped(stderr), func(string) {})
 	if err != nil {
 		return err
 	}

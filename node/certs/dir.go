@@ -23,6 +23,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"hearsay/node/bounded"
 )
 
 // A Dir is a directory with the credentials of a cluster:
@@ -154,7 +156,7 @@ func (d Dir) readCA() (*tls.Certificate, []*x509.Certificate, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	key, err := os.ReadFile(d.CAKeyFile())
+	key, err := bounded.ReadRegular(d.CAKeyFile(), bounded.MaxConfig)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -353,7 +355,7 @@ func (d Dir) RetireKey() (Keys, error) {
 // readKeys returns the keys if step is the next step of their rotation.
 func (d Dir) readKeys(step string) ([]keyLine, error) {
 	path := d.ClusterKeyFile()
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadRegular(path, bounded.MaxConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -394,7 +396,7 @@ func encodeCertificate(der []byte) []byte {
 }
 
 func readCertificates(path string) ([]*x509.Certificate, error) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadRegular(path, bounded.MaxConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"hearsay/node/bounded"
 )
 
 // An Account is the REST API of Workers KV, at a node or at Cloudflare. Its methods identify a namespace
@@ -48,13 +50,20 @@ type Namespace struct {
 // Namespaces returns all namespaces, ordered by title.
 func (a *Account) Namespaces(ctx context.Context) ([]Namespace, error) {
 	const perPage = 100
-	all := []Namespace{}
+	const overhead = 256 // bytes for each namespace, so that an endless list of empty ones ends too
+	all, size := []Namespace{}, 0
 	for page := 1; ; page++ {
 		r := a.request(http.MethodGet, "namespaces")
 		r.query = url.Values{"per_page": {strconv.Itoa(perPage)}, "page": {strconv.Itoa(page)}, "order": {"title"}, "direction": {"asc"}}
 		var some []Namespace
 		if _, err := a.call(ctx, r, &some); err != nil {
 			return nil, err
+		}
+		for _, n := range some {
+			size += overhead + len(n.ID) + len(n.Title)
+		}
+		if size > maxResponse {
+			return nil, fmt.Errorf("list the namespaces of %s: %w", r.base, bounded.TooLarge(maxResponse))
 		}
 		all = append(all, some...)
 		if len(some) < perPage {
@@ -188,6 +197,9 @@ func (a *Account) List(ctx context.Context, id, prefix, cursor string) (keys []K
 	r := a.request(http.MethodGet, "namespaces", id, "keys")
 	r.query = listQuery(prefix, cursor)
 	env, err := a.call(ctx, r, &keys)
+	if err == nil && cursor != "" && env.ResultInfo.Cursor == cursor {
+		return nil, "", fmt.Errorf("%s returned the same cursor again, so the listing would never end", r.base)
+	}
 	return keys, env.ResultInfo.Cursor, err
 }
 
@@ -294,7 +306,7 @@ type envelope struct {
 
 // readEnvelope returns the zero envelope if the body is something else.
 func (r *request) readEnvelope(resp *http.Response) (env envelope, err error) {
-	body, err := r.readAll(resp)
+	body, err := r.readJSON(resp)
 	if err != nil || json.Unmarshal(body, &env) != nil {
 		return envelope{}, err
 	}

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"io"
+	"errors"
 	"net/http"
 	"net/url"
 	"strings"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/store"
 )
 
@@ -211,7 +212,7 @@ func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out an
 		return err
 	}
 	defer resp.Body.Close()
-	body, err := r.readAll(resp)
+	body, err := r.readJSON(resp)
 	if err != nil {
 		return err
 	}
@@ -232,7 +233,11 @@ func (a *Admin) open(ctx context.Context, r *request) (*http.Response, error) {
 		Error    string
 		envelope // for errors about tokens and host names
 	}
-	_ = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&reason) // without a reason, the error matches ErrWrongEndpoint
+	body, err := r.readJSON(resp)
+	if errors.Is(err, bounded.ErrTooLarge) {
+		return nil, err
+	}
+	_ = json.Unmarshal(body, &reason) // without a reason, the error matches ErrWrongEndpoint
 	if len(reason.Errors) > 0 {
 		return nil, reason.failure(r, resp)
 	}

@@ -10,16 +10,36 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"hearsay/node/bounded"
 )
+
+// maxBackupSilence is how long a node may send nothing during a backup.
+const maxBackupSilence = 5 * time.Minute
 
 // Backup returns a stream of all data that the node has. The caller closes it. The backup is valid only
 // if the stream ends without an error; hearsay/node/server/backup reads and verifies the format.
 func (a *Admin) Backup(ctx context.Context) (io.ReadCloser, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(maxBackupSilence, func() { cancel(bounded.TooSlow(maxBackupSilence)) })
+	defer timer.Stop()
 	resp, err := a.open(ctx, a.request(http.MethodGet, BackupPath, nil, nil))
 	if err != nil {
+		cancel(nil)
 		return nil, err
 	}
-	return resp.Body, nil
+	return bounded.WithIdleTimeout(backupBody{ReadCloser: resp.Body, cancel: cancel}, maxBackupSilence), nil
+}
+
+// A backupBody releases the context of its request when it is closed.
+type backupBody struct {
+	io.ReadCloser
+	cancel context.CancelCauseFunc
+}
+
+func (b backupBody) Close() error {
+	defer b.cancel(nil)
+	return b.ReadCloser.Close()
 }
 
 // Restore writes the entries of a backup to the cluster as new writes. If the node reports a failure,
@@ -37,7 +57,7 @@ func (a *Admin) Restore(ctx context.Context, backup io.Reader, opt RestoreOption
 		return RestoreReport{}, err
 	}
 	defer resp.Body.Close()
-	body, err := r.readAll(resp)
+	body, err := r.readJSON(resp)
 	if err != nil {
 		return RestoreReport{}, err
 	}

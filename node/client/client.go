@@ -238,7 +238,11 @@ func (c *Client) List(ctx context.Context, namespace, prefix, cursor string) (ke
 		Cursor string
 	}
 	_, err = c.callBinding(ctx, r, func(resp *http.Response) error {
-		return json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&page)
+		body, err := r.readJSON(resp)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(body, &page)
 	})
 	for _, k := range page.Keys {
 		key := Key{Name: k.Name, Expiration: k.Expiration}

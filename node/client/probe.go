@@ -21,7 +21,7 @@ func (a *Admin) Probe(ctx context.Context) error {
 		return err
 	}
 	defer resp.Body.Close()
-	body, err := r.readAll(resp)
+	body, err := r.readJSON(resp)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,8 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"sync/atomic"
+
+	"hearsay/node/bounded"
 )
 
 // maxResponse is the largest response body that is read into memory, in bytes.
@@ -92,11 +94,23 @@ func (r *request) setHeader(name, value string) {
 
 // readAll reads a response body of at most maxResponse bytes.
 func (r *request) readAll(resp *http.Response) ([]byte, error) {
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
-	if len(body) > maxResponse {
-		return nil, fmt.Errorf("the response from %s is longer than the limit of %d bytes", r.base, maxResponse)
+	body, err := bounded.ReadAll(resp.Body, maxResponse)
+	if errors.Is(err, bounded.ErrTooLarge) {
+		return nil, fmt.Errorf("read the response from %s: %w", r.base, err)
 	}
 	return body, err
+}
+
+// readJSON is like readAll, for a body that will be decoded as JSON.
+func (r *request) readJSON(resp *http.Response) ([]byte, error) {
+	body, err := r.readAll(resp)
+	if err != nil {
+		return nil, err
+	}
+	if err := bounded.CheckJSON(body); err != nil {
+		return nil, fmt.Errorf("read the response from %s: %w", r.base, err)
+	}
+	return body, nil
 }
 
 // A responseBody reports a broken connection as a NoResponseError.

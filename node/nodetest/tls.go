@@ -2,10 +2,10 @@ package nodetest
 
 import (
 	"net/http"
-	"os"
 	"testing"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/node/certs"
 	"hearsay/node/client"
 	"hearsay/node/server"
@@ -39,7 +39,7 @@ func newTransport(s server.Security) (http.RoundTripper, error) {
 	if s.CA == "" {
 		return nil, nil
 	}
-	ca, err := os.ReadFile(s.CA)
+	ca, err := bounded.ReadFile(s.CA, bounded.MaxConfig)
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"hearsay/node/bounded"
 	"hearsay/node/version"
 	"hearsay/store"
 	"hearsay/store/pebblestore"
@@ -73,7 +74,7 @@ func (d *directory) close() error { return d.lock.Close() }
 // read returns the content of a file in the directory, without the final
 // newline.
 func (d *directory) read(name string) (line string, exists bool, err error) {
-	text, err := os.ReadFile(filepath.Join(d.path, name))
+	text, err := bounded.ReadRegular(filepath.Join(d.path, name), bounded.MaxConfig)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", false, nil
 	}

@@ -6,15 +6,16 @@
 package wan
 
 import (
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/node/wan/latency"
 )
 
@@ -59,12 +60,11 @@ func AWS() Matrix {
 // Every pair of regions needs a row. If only one direction has a row, it applies to both. An empty
 // mbit_s means no limit, and lines that begin with # are ignored.
 func Load(path string) (Matrix, error) {
-	f, err := os.Open(path)
+	text, err := bounded.ReadFile(path, bounded.MaxConfig)
 	if err != nil {
 		return Matrix{}, fmt.Errorf("read wan matrix: %w", err)
 	}
-	defer f.Close()
-	return parseMatrix(path, f)
+	return parseMatrix(path, bytes.NewReader(text))
 }
 
 // Regions returns the regions in the order in which they first appear. A cluster of n regions uses

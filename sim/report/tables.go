@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"regexp"
 )
 
 // A Table is one aspect of a report in tabular form. Except in the summary, each row starts with
@@ -13,10 +14,28 @@ type Table struct {
 	Rows [][]string // the first row has the names of the columns
 }
 
-// CSV encodes t according to RFC 4180, but with Unix line endings.
+// The web app has the same patterns in sim/web/src/report/csv.ts.
+var (
+	plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*(e[-+]?\d+)?|Inf)$`)
+	control     = regexp.MustCompile(`\p{Cc}`)
+	// In many locales, a spreadsheet also starts a new cell after a semicolon.
+	formulaStart = regexp.MustCompile(`(^|;)([ "]*[-+=@])`)
+)
+
+// CSV encodes t according to RFC 4180, but with Unix line endings. Text that a spreadsheet would
+// take for a formula gets a leading apostrophe.
 func (t *Table) CSV() []byte {
+	rows := make([][]string, len(t.Rows))
+	for i, row := range t.Rows {
+		for _, cell := range row {
+			if !plainNumber.MatchString(cell) {
+				cell = formulaStart.ReplaceAllString(control.ReplaceAllString(cell, " "), "$1'$2")
+			}
+			rows[i] = append(rows[i], cell)
+		}
+	}
 	var b bytes.Buffer
-	if err := csv.NewWriter(&b).WriteAll(t.Rows); err != nil {
+	if err := csv.NewWriter(&b).WriteAll(rows); err != nil {
 		panic("report: write to memory: " + err.Error())
 	}
 	return b.Bytes()

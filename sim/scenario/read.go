@@ -24,6 +24,7 @@ type reader struct {
 	inSwarm       bool
 	workloadNames []string // the name of each workload that has been read, or ""
 	drawn         string   // see Case.Drawn
+	substituted   int      // bytes that variables have inserted
 	err           *Error
 	notes         []*Error // warnings
 }
@@ -81,16 +82,7 @@ func (r *reader) text(n text) string {
 			r.reject(n, "has several values, want one")
 		}
 	}
-	for strings.Contains(s, "${") {
-		before, rest, _ := strings.Cut(s, "${")
-		name, after, closed := strings.Cut(rest, "}")
-		value, known := r.variant.value(name)
-		if !closed || !known {
-			r.reject(n, "uses ${%s}, which is not in vary", name)
-			return ""
-		}
-		s = before + value + after
-	}
+	s = r.substitute(n, s)
 	if options, ok := call(s, "swarm"); ok && strings.Contains(options, "|") {
 		of := strings.Split(options, "|")
 		s = strings.TrimSpace(of[r.rand(n.GetPath(), uint64(len(of)))])
@@ -99,6 +91,30 @@ func (r *reader) text(n text) string {
 		return "swarm(" + s + ")"
 	}
 	return s
+}
+
+// substitute replaces each ${name} in s, which is the text of n. It does not examine what it has inserted.
+func (r *reader) substitute(n ast.Node, s string) string {
+	var done strings.Builder
+	for {
+		before, rest, found := strings.Cut(s, "${")
+		if !found {
+			return done.String() + s
+		}
+		name, after, closed := strings.Cut(rest, "}")
+		value, known := r.variant.value(name)
+		if !closed || !known {
+			r.reject(n, "uses ${%s}, which is not in vary", name)
+			return ""
+		}
+		r.substituted += len(value)
+		if r.substituted > maxSubstituted {
+			r.fail(n, "the variables expand to more than %d MiB; use shorter values in vary", maxSubstituted>>20)
+			return ""
+		}
+		done.WriteString(before + value)
+		s = after
+	}
 }
 
 // choice returns a value that must be one of words. The default is the first.

@@ -101,10 +101,11 @@ type Case struct {
 
 // Limits of a file.
 const (
-	MaxBytes    = 1 << 20
-	maxNesting  = 100 // open brackets, or columns of indentation
-	maxVariants = 64
-	maxSeeds    = 1_000_000
+	MaxBytes       = 1 << 20
+	maxSubstituted = 4 << 20 // bytes that all uses of ${name} insert into one run
+	maxVariables   = 64
+	maxVariants    = 64
+	maxSeeds       = 1_000_000
 )
 
 // Parse parses a scenario and checks every variant with its first seed. Errors are of type *Error.
@@ -155,24 +156,28 @@ func (r *reader) file(body ast.Node, source string) *File {
 }
 
 func (r *reader) combinations(vary byName[list[text]]) []Variant {
+	if len(pairs(vary)) > maxVariables {
+		r.fail(vary, "vary has %d names, want at most %d", len(pairs(vary)), maxVariables)
+		return nil
+	}
 	all := []Variant{nil}
 	for _, pair := range r.mapping(vary, "{name: [values]}") {
+		if count := len(all) * len(items(pair.Value)); count == 0 || count > maxVariants {
+			r.fail(pair.Key, "vary has %d combinations (up to %s), want 1 to %d", count, nameOf(pair), maxVariants)
+			return nil
+		}
 		var next []Variant
 		for _, v := range all {
 			for _, n := range items(pair.Value) {
 				one := append(slices.Clone(v), Setting{Name: nameOf(pair), Value: r.text(n)})
 				// The summary would count the repeated runs as further seeds, and narrow its intervals.
-				if len(next) <= maxVariants && slices.ContainsFunc(next, func(other Variant) bool { return slices.Equal(one, other) }) {
+				if slices.ContainsFunc(next, func(other Variant) bool { return slices.Equal(one, other) }) {
 					r.fail(n, "vary.%s lists %s twice; to repeat a run, raise seeds.count", nameOf(pair), r.text(n))
 				}
 				next = append(next, one)
 			}
 		}
 		all = next
-		if len(all) == 0 || len(all) > maxVariants {
-			r.fail(pair.Key, "vary has %d combinations (up to %s), want 1 to %d", len(all), nameOf(pair), maxVariants)
-			return nil
-		}
 	}
 	return all
 }

@@ -143,7 +143,7 @@ func TestErrors(t *testing.T) {
 		{"the first of many unknown fields", small + "network: {geo: {flor: 1ms, a: 1, b: 1, c: 1, d: 1}}\n", "7:17: network.geo takes no flor, did you mean floor?"},
 		{"a misspelt required field", small + "faults: [{do: proc.pause, onn: all}]\n", "7:27: faults[0] takes no onn, did you mean on?"},
 		{"a field of another model", small + "network: {loss: {p_bad: 1%}}\n", "7:18: network.loss takes no p_bad, want model or p"},
-		{"an anchor", small + "time: {run: &t 5s, settle: *t}\n", "7:13: a scenario cannot have YAML anchors"},
+		{"an anchor", small + "time: {run: &t 5s, settle: *t}\n", "7:13: the file cannot have YAML anchors"},
 		{"the most brackets", small + "time: " + strings.Repeat("[", 100) + strings.Repeat("]", 100), "7:7: time "},
 		{"too many brackets", small + "time: " + strings.Repeat("[", 1000), "7:107: the values are nested too deeply"},
 		{"too many dashes", small + "faults:\n" + strings.Repeat("- ", 1000), "8:101: the values are nested too deeply"},

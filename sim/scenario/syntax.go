@@ -10,9 +10,10 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
+
+	"hearsay/node/bounded"
 )
 
 // An Error is an error in a scenario file, with its position.
@@ -40,7 +41,15 @@ func ParseYAML(text []byte, maxBytes int) (Field, error) {
 	if len(text) > maxBytes {
 		return Field{}, errorAt(nil, "the file is longer than %d MiB", maxBytes>>20)
 	}
-	if err := checkNesting(string(text)); err != nil {
+	root, err := bounded.Within(maxParseTime, func() (Field, error) { return parseYAML(text) })
+	if errors.Is(err, bounded.ErrTooSlow) {
+		return Field{}, errorAt(nil, "%v for parsing; use fewer fields", err)
+	}
+	return root, err
+}
+
+func parseYAML(text []byte) (Field, error) {
+	if err := checkShape(string(text)); err != nil {
 		return Field{}, err
 	}
 	tree, err := parser.ParseBytes(text, 0)
@@ -61,30 +70,6 @@ func malformed(err error) *Error {
 	}
 	at := e.GetToken().Position
 	return &Error{Line: at.Line, Column: at.Column, Text: e.GetMessage()}
-}
-
-// checkNesting rejects a text whose values are nested very deeply. The YAML parser stores the whole
-// path with each value, so it would need gigabytes for a small file.
-func checkNesting(text string) *Error {
-	brackets := 0
-	for _, t := range lexer.Tokenize(text) {
-		switch t.Type {
-		case token.SequenceStartType, token.MappingStartType:
-			brackets++
-		case token.SequenceEndType, token.MappingEndType:
-			brackets = max(brackets-1, 0)
-		}
-		// Dashes and question marks can open any number of levels on one line.
-		opens := t.Type == token.SequenceEntryType || t.Type == token.MappingKeyType
-		if brackets > maxNesting || opens && t.Position.Column > maxNesting {
-			return &Error{
-				Line:   t.Position.Line,
-				Column: t.Position.Column,
-				Text:   "the values are nested too deeply: check the brackets and the indentation",
-			}
-		}
-	}
-	return nil
 }
 
 // unquotedVariable matches a ${name} that begins a value and has no quotes.
@@ -128,8 +113,8 @@ func (r *reader) prepare(n ast.Node, path string) ast.Node {
 	}
 	n.SetPath(path)
 	switch n := n.(type) {
-	case *ast.AnchorNode, *ast.AliasNode, *ast.TagNode: // aliases let a small file expand without bound
-		r.fail(n, "a scenario cannot have YAML anchors, aliases or tags: write the value out, or put it in quotes")
+	case *ast.AliasNode, *ast.TagNode:
+		r.fail(n, "a scenario cannot have YAML aliases or tags: write the value out, or put it in quotes")
 	case *ast.MappingNode:
 		for _, pair := range n.Values {
 			pair.Value = r.prepare(pair.Value, strings.TrimPrefix(path+"."+nameOf(pair), "."))

@@ -8,12 +8,12 @@ package experiment
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"hearsay/node/bounded"
 	"hearsay/sim"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
@@ -65,11 +65,14 @@ func summaryError(s *report.Summary) error {
 var Disks = []string{string(sim.MemoryDisk), string(sim.PebbleDisk)}
 
 // ReadScenario reads a scenario file. A syntax error names the file, line and column.
-func ReadScenario(path string) (*scenario.File, error) { return parseFile(path, scenario.Parse) }
+func ReadScenario(path string) (*scenario.File, error) {
+	return parseFile(path, scenario.MaxBytes, scenario.Parse)
+}
 
-// IsPlan reports whether the file at path is a plan, as opposed to a scenario.
+// IsPlan reports whether the file at path is a plan, as opposed to a scenario. A pipe can be read only
+// once, so it counts as a scenario.
 func IsPlan(path string) bool {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadRegular(path, scenario.MaxPlanBytes)
 	return err == nil && planHeader.Match(text)
 }
 
@@ -78,7 +81,7 @@ var planHeader = regexp.MustCompile(`(?m)^plan: `)
 
 // ReadPlan reads a plan file and returns the plan with the case that it describes.
 func ReadPlan(path string) (*scenario.Plan, *scenario.Case, error) {
-	p, err := parseFile(path, scenario.ParsePlan)
+	p, err := parseFile(path, scenario.MaxPlanBytes, scenario.ParsePlan)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -103,8 +106,8 @@ func ReadReplay(path string) (*scenario.Plan, *scenario.Case, error) {
 	return p, c, err
 }
 
-func parseFile[T any](path string, parse func([]byte) (*T, error)) (*T, error) {
-	text, err := os.ReadFile(path)
+func parseFile[T any](path string, limit int64, parse func([]byte) (*T, error)) (*T, error) {
+	text, err := bounded.ReadFile(path, limit)
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%w", err)
 	}

@@ -9,19 +9,23 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/jsonl"
 	"hearsay/sim/scenario"
 )
 
+// maxHistory limits the file of a history, in bytes.
+const maxHistory = 4 << 30
+
 // ReadHistory reads a history in JSON Lines.
 func ReadHistory(path string) (*jsonl.File, error) {
-	f, err := os.Open(path)
+	f, err := bounded.Open(path)
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%w", err)
 	}
 	defer f.Close()
-	h, err := jsonl.Read(f)
+	h, err := jsonl.Read(bounded.Reader(f, maxHistory))
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%s: %w", path, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/sim/explore"
 	"hearsay/sim/explore/explain"
 	"hearsay/sim/report"
@@ -119,7 +120,7 @@ func isDataFile(file fs.DirEntry) bool {
 
 // head returns as much of the first 4 KiB of a file as can be read.
 func head(path string) []byte {
-	f, err := os.Open(path)
+	f, err := bounded.OpenRegular(path)
 	if err != nil {
 		return nil
 	}
@@ -296,8 +297,10 @@ func (r *Report) write() error {
 
 // removePlots removes the plots of the previous report in dir, which may have had other metrics.
 func removePlots(dir string) error {
-	var previous struct{ Plots []report.Plot }
-	if text, err := os.ReadFile(filepath.Join(dir, ResultFile)); err != nil || json.Unmarshal(text, &previous) != nil {
+	var previous struct{ Plots []struct{ Name string } }
+	const maxResultFile = 256 << 20
+	text, err := bounded.ReadRegular(filepath.Join(dir, ResultFile), maxResultFile)
+	if err != nil || json.Unmarshal(text, &previous) != nil {
 		return nil // there is no previous report
 	}
 	for _, p := range previous.Plots {

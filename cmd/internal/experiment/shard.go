@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"hearsay/node/bounded"
 )
 
 // A Shard is one of Count consecutive parts of a job's runs. Index counts from 0, like the
@@ -71,9 +73,11 @@ const (
 	// MaxLogSize is the size at which the kubelet rotates a container's log by default. After that,
 	// `kubectl logs` shows only the newer part.
 	MaxLogSize = 10 << 20
-	// These limit what ReadShards keeps in memory, and what one shard may expand to.
-	maxShardInput   = 1 << 30
-	maxShardResults = 16 << 30
+	// maxShardInput limits the text that ReadShards reads, and maxResult one decompressed result, in bytes.
+	maxShardInput = 1 << 30
+	maxResult     = 64 << 20
+	// All shards together may expand to maxExpansion times their compressed size, or else to maxResult.
+	maxExpansion = 200
 )
 
 // A ShardWriter collects the results of one shard.
@@ -144,6 +148,9 @@ func ReadShards(in io.Reader) (*Shards, error) {
 	}
 	slices.SortStableFunc(found, func(a, b *shardResults) int { return cmp.Compare(a.Index, b.Index) })
 	s, first := &Shards{all: found}, found[0]
+	if err := s.checkExpansion(); err != nil {
+		return nil, err
+	}
 	present := map[int]bool{}
 	for _, one := range found {
 		if len(one.pieces) != one.lines {
@@ -190,24 +197,21 @@ func scanShards(in io.Reader) (found []*shardResults, err error) {
 		job string
 		Shard
 	}
-	byKey, size := map[key]*shardResults{}, 0
-	scanner := bufio.NewScanner(in)
+	byKey := map[key]*shardResults{}
+	scanner := bufio.NewScanner(bounded.Reader(in, maxShardInput))
 	scanner.Buffer(nil, MaxLogSize)
-	for scanner.Scan() {
+	for scanner.Scan() && scanner.Err() == nil { // after an error, the last line is incomplete
 		start := bytes.Index(scanner.Bytes(), []byte(shardMarker))
 		if start < 0 {
 			continue
 		}
 		var l shardLine
 		err := json.NewDecoder(bytes.NewReader(scanner.Bytes()[start:])).Decode(&l)
-		size += len(scanner.Bytes())
 		switch {
 		case l.Format != shardFormat && l.Format != "":
 			return nil, fmt.Errorf("the shards have format %s, want %s; merge them with the build that ran them", l.Format, shardFormat)
 		case err != nil || !l.valid() || l.Line < 0 || l.Line >= l.Lines:
 			return nil, fmt.Errorf("a line of results is damaged: %.100s", scanner.Bytes()[start:])
-		case size > maxShardInput:
-			return nil, errors.New("the results of the shards are larger than 1 GiB")
 		}
 		one := byKey[key{l.Job, l.Shard}]
 		if one == nil {
@@ -219,24 +223,65 @@ func scanShards(in io.Reader) (found []*shardResults, err error) {
 		}
 		one.pieces[l.Line] = l.Data
 	}
+	if errors.Is(scanner.Err(), bufio.ErrTooLong) {
+		return nil, fmt.Errorf("read a line of the shards: %w", bounded.TooLarge(MaxLogSize))
+	}
 	if err := scanner.Err(); err != nil {
 		return nil, fmt.Errorf("read the results of the shards: %w", err)
 	}
 	return found, nil
 }
 
-// open returns the job of a shard, and a decoder for the results that follow it.
-func (s *shardResults) open() (*Job, *json.Decoder, error) {
+// checkExpansion applies maxExpansion before any result is decoded.
+func (s *Shards) checkExpansion() error {
+	var packed int64
+	for _, one := range s.all {
+		for _, piece := range one.pieces {
+			packed += int64(len(piece))
+		}
+	}
+	left := max(maxResult, maxExpansion*packed)
+	for _, one := range s.all {
+		// Damage is reported when the results are decoded.
+		if unpacked, err := one.unpack(); err == nil {
+			n, _ := io.CopyN(io.Discard, unpacked, left+1)
+			left -= n
+		}
+		if left < 0 {
+			return one.damaged(fmt.Errorf("%w of %d times its compressed size", bounded.ErrTooLarge, maxExpansion))
+		}
+	}
+	return nil
+}
+
+func (s *shardResults) unpack() (*gzip.Reader, error) {
 	var pieces []io.Reader
 	for _, line := range slices.Sorted(maps.Keys(s.pieces)) {
 		pieces = append(pieces, bytes.NewReader(s.pieces[line]))
 	}
-	unpacked, err := gzip.NewReader(io.MultiReader(pieces...))
+	return gzip.NewReader(io.MultiReader(pieces...))
+}
+
+// decodeResult decodes the next line into result, or returns io.EOF.
+func decodeResult(lines *bufio.Scanner, result any) error {
+	if lines.Scan() {
+		return cmp.Or(lines.Err(), bounded.Unmarshal(lines.Bytes(), result))
+	}
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return bounded.TooLarge(maxResult)
+	}
+	return cmp.Or(lines.Err(), io.EOF)
+}
+
+// open returns the job of a shard, and the lines of the results that follow it.
+func (s *shardResults) open() (*Job, *bufio.Scanner, error) {
+	unpacked, err := s.unpack()
 	if err != nil {
 		return nil, nil, s.damaged(err)
 	}
-	job, results := &Job{}, json.NewDecoder(io.LimitReader(unpacked, maxShardResults))
-	if err := results.Decode(job); err != nil {
+	job, results := &Job{}, bufio.NewScanner(unpacked)
+	results.Buffer(nil, maxResult)
+	if err := decodeResult(results, job); err != nil {
 		return nil, nil, s.damaged(err)
 	}
 	return job, results, nil
@@ -255,7 +300,7 @@ func eachResult[T any](s *Shards, visit func(*T) error) error {
 		}
 		for {
 			var result T
-			if err := results.Decode(&result); errors.Is(err, io.EOF) { // gzip has verified its checksum
+			if err := decodeResult(results, &result); errors.Is(err, io.EOF) { // gzip has verified its checksum
 				break
 			} else if err != nil {
 				return one.damaged(err)

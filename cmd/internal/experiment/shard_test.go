@@ -2,12 +2,16 @@ package experiment
 
 import (
 	"bytes"
+	"compress/gzip"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"hearsay/node/bounded"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
@@ -62,7 +66,7 @@ func TestReadShards(t *testing.T) {
 		{"another build", slices.Concat(a, otherBuild), "their build"},
 		{"another number of shards", slices.Concat(a, otherCount), "the number of shards"},
 		{"another format", []string{strings.Replace(a[0], `"v1"`, `"v2"`, 1)}, "format v2"},
-		{"an endless line", []string{strings.Repeat("x", MaxLogSize+1)}, "too long"},
+		{"an endless line", []string{strings.Repeat("x", MaxLogSize+1)}, "limit of 10 MiB"},
 	} {
 		var results []string
 		shards, err := ReadShards(strings.NewReader(strings.Join(tt.lines, "")))
@@ -127,6 +131,34 @@ func TestShardsMustHaveTheRunsOfTheirJob(t *testing.T) {
 		err = shards.AddTo(&Report{}, &Sweep{File: f, Replay: func(uint64, scenario.Variant) string { return "" }})
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("the seeds %v of %d: error %v, want %q", tt.seeds, tt.count, err, tt.want)
+		}
+	}
+}
+
+func TestShardsExpandWithinLimits(t *testing.T) {
+	pack := func(text string) []byte {
+		var b bytes.Buffer
+		w := gzip.NewWriter(&b)
+		fmt.Fprint(w, text)
+		w.Close()
+		return b.Bytes()
+	}
+	read := func(data []byte) error {
+		line, _ := json.Marshal(shardLine{Format: shardFormat, Shard: Whole, Lines: 1, Data: data})
+		_, err := ReadShards(bytes.NewReader(line))
+		return err
+	}
+	full := bytes.Repeat(pack(strings.Repeat("{ }\n", 1<<18)), maxResult>>20)
+	if err := read(full); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	for want, data := range map[string][]byte{
+		"200 times its compressed size": append(full, pack("\n")...),
+		"64 MiB":                        bytes.Repeat(pack(strings.Repeat("a", 1<<20)), maxResult>>20),
+		"500000 elements":               pack(`{"Events":[` + strings.Repeat("0,", bounded.MaxElements+1) + "0]}"),
+	} {
+		if err := read(data); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("ReadShards = %v, want the limit of %s", err, want)
 		}
 	}
 }

@@ -77,18 +77,19 @@ var mayImport = map[string]importRule{
 	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
 
 	"node/version": {},
+	"node/bounded": {},
 	"node/secret":  {},
 
-	"node/certs":  {},
-	"node/client": {internal: []string{"node/certs", "store", "node", "node/kv", "node/fault"}},
+	"node/certs":  {internal: []string{"node/bounded"}},
+	"node/client": {internal: []string{"node/certs", "store", "node", "node/kv", "node/fault", "node/bounded"}},
 
 	// The HTTP front ends know neither gossip nor the server.
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark", "node/internal/budget", "node/server/api/rawjson"}},
 	"node/server/api/rawjson": {},
 	"node/internal/budget":    {external: []string{zap, "golang.org/x/sys"}},
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
-	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api"}},
-	"node/server/auth":        {internal: []string{"node/secret", "node/kv", "node/server/api", "node/server/reload"}, external: []string{zap}},
+	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api", "node/bounded"}},
+	"node/server/auth":        {internal: []string{"node/secret", "node/kv", "node/server/api", "node/server/reload", "node/bounded"}, external: []string{zap}},
 	"node/server/guard":       {internal: []string{"node/kv", "node/server/api"}},
 	"node/server/rest":        {internal: []string{"node/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
 	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
@@ -96,28 +97,28 @@ var mayImport = map[string]importRule{
 	"node/server/monitor":     {internal: []string{"node/server/api", "node/server/auth"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
-	"node/wan":           {internal: []string{"node/wan/latency"}},
-	"node/server/reload": {},
+	"node/wan":           {internal: []string{"node/wan/latency", "node/bounded"}},
+	"node/server/reload": {internal: []string{"node/bounded"}},
 	"node/chaos":         {internal: []string{"clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
-	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node"}},
+	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node", "node/bounded"}},
 	"node/internal/transport": {
 		internal: []string{"node/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
 		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
 		internal: []string{"node/internal/budget", "clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/server/record",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth", "node/server/guard"},
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth", "node/server/guard", "node/bounded"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
 	"node/nodetest": {
-		internal: []string{"store", "node", "node/certs", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan"},
+		internal: []string{"store", "node", "node/certs", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan", "node/bounded"},
 		external: []string{pebble, xsync},
 	},
 
 	"sim/consistency": {pure: true, internal: []string{"node/fault", "clock", "store"}},
 
-	"sim/consistency/jsonl": {internal: []string{"node/fault", "clock", "store", "sim/consistency"}, external: []string{"github.com/anishathalye/porcupine"}},
+	"sim/consistency/jsonl": {internal: []string{"node/fault", "clock", "store", "sim/consistency", "node/bounded"}, external: []string{"github.com/anishathalye/porcupine"}},
 
 	// Not pure, because it has a registry and a watchdog. It checks at run time that strategies are deterministic.
 	"sim/strategy": {internal: []string{"store", "gossip"}},
@@ -136,7 +137,7 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs":     {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/internal/pbs", "sim/engine/pebbledisk"},
+		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/internal/pbs", "sim/engine/pebbledisk", "node/bounded"},
 		external: []string{yaml},
 	},
 
@@ -164,9 +165,9 @@ var mayImport = map[string]importRule{
 	"cmd/internal/command": {internal: []string{"node/secret"}},
 	"cmd/internal/proxy":   {internal: []string{"store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
 
-	"cmd/internal/worker/hook": {},
+	"cmd/internal/worker/hook": {internal: []string{"node/bounded"}},
 	"cmd/internal/worker": {
-		internal: []string{"node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency"},
+		internal: []string{"node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/bounded"},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
@@ -174,21 +175,21 @@ var mayImport = map[string]importRule{
 		external: []string{"github.com/tidwall/btree"},
 	},
 
-	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client"}, external: []string{sqlite}},
+	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client", "node/bounded"}, external: []string{sqlite}},
 
-	"cmd/internal/experiment": {internal: []string{"cmd/internal/command", "cmd/internal/live", "node/version", "gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explore/explain", "sim/explore", "sim/report", "sim/report/plot", "sim/scenario", "sim/web"}},
+	"cmd/internal/experiment": {internal: []string{"cmd/internal/command", "cmd/internal/live", "node/version", "gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explore/explain", "sim/explore", "sim/report", "sim/report/plot", "sim/scenario", "sim/web", "node/bounded"}},
 
-	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup"}},
+	"cmd/internal/operate": {internal: []string{"cmd/internal/migrate", "store", "node", "node/client", "node/server/backup", "node/bounded"}},
 	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, "github.com/coreos/go-systemd/v22", zap}},
 	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
 
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
-		internal: []string{"node/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency"},
+		internal: []string{"node/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency", "node/bounded"},
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk"},
+		internal: []string{"node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/bounded"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	// A module of its own, which uses hearsay only as a program.

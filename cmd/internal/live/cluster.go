@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -15,10 +14,12 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"hearsay/cmd/internal/containers"
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/profile"
 	"hearsay/node/secret"
 	"hearsay/sim"
+	"hearsay/sim/scenario"
 )
 
 // A Node is one node under test.
@@ -78,12 +79,15 @@ func published(first, last int) (nodes []Node) {
 
 // ReadNodes reads a YAML file with the ports of running nodes.
 func ReadNodes(path string) ([]Node, error) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, scenario.MaxBytes)
 	if err != nil {
 		return nil, err
 	}
 	if secret.In(string(text)) {
 		return nil, fmt.Errorf("%s seems to contain a secret; list only addresses, and pass a token with --token-file", path)
+	}
+	if _, err := scenario.ParseYAML(text, scenario.MaxBytes); err != nil { // applies the limits of all YAML files
+		return nil, fmt.Errorf("%s:%w", path, err)
 	}
 	var file struct{ Nodes []struct{ API, Admin string } }
 	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {

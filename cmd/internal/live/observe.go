@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/server/backup"
 	"hearsay/sim"
@@ -189,7 +189,7 @@ func (r *run) backups() (all []sim.Replica, notes []string) {
 	for i := range r.nodes {
 		for _, path := range r.nodes[i].backups {
 			held := sim.Replica{Machine: i}
-			f, err := os.Open(path)
+			f, err := bounded.OpenRegular(path)
 			if err == nil {
 				held.Entries, err = r.entries(f)
 				f.Close()
@@ -225,7 +225,7 @@ func (r *run) entries(from io.Reader) ([]sim.Holding, error) {
 		if e.Namespace != r.namespaceID {
 			continue
 		}
-		value, err := io.ReadAll(in)
+		value, err := bounded.ReadAll(in, store.MaxValue)
 		if err != nil {
 			return nil, err
 		}

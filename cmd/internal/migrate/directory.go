@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"unicode/utf8"
+
+	"hearsay/node/bounded"
 )
 
 // A Directory is the path of a new directory to export to. Each namespace becomes one file in the
@@ -128,7 +130,7 @@ func appendPairs(path string, batch []pair) error {
 	}
 	defer f.Close()
 	at, seekErr := f.Seek(-int64(len(arrayEnd)), io.SeekEnd)
-	if end, err := io.ReadAll(f); seekErr != nil || err != nil || string(end) != arrayEnd {
+	if end, err := bounded.ReadAll(f, int64(len(arrayEnd))); seekErr != nil || err != nil || string(end) != arrayEnd {
 		return fmt.Errorf("%w: %s is truncated", ErrNoResume, path)
 	}
 	var text []byte

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"hearsay/node/bounded"
 )
 
 // maxItem is the maximum size in bytes of one JSON item. It is enough for the largest value even if
@@ -206,7 +208,7 @@ func checkEscapes(what string, text []byte) error {
 // readItems streams the JSON file at path. It yields each element of an array with a nil name, or
 // each member of an object with its name.
 func readItems(path string, yield func(name *string, item []byte) error) error {
-	f, err := os.Open(path)
+	f, err := bounded.OpenRegular(path)
 	if err != nil {
 		return err
 	}
@@ -246,7 +248,7 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		}
 	}
 	_, closeErr := d.Token()
-	rest, err := io.ReadAll(io.MultiReader(d.Buffered(), in))
+	rest, err := bounded.ReadAll(io.MultiReader(d.Buffered(), in), maxItem)
 	// Tolerate "Success!" after the JSON, because wrangler 4.86 prints it after
 	// a bulk read.
 	if text := strings.TrimSpace(string(rest)); closeErr != nil || text != "" && text != "Success!" {

@@ -10,11 +10,16 @@ import (
 	"strings"
 
 	"hearsay/node"
+	"hearsay/node/bounded"
+	"hearsay/node/kv"
 )
 
 // indexDir is the directory in which Miniflare stores the keys of each namespace, as HASH.sqlite.
 // The values are next to it, in NAMESPACE_ID/blobs/BLOB_ID.
 const indexDir = "miniflare-KVNamespaceObject"
+
+// maxState limits the values that ReadMiniflare holds in memory, in bytes.
+const maxState = 1 << 30
 
 // findMiniflare returns the directory at or below path that contains indexDir, or "" if there is
 // none.
@@ -39,9 +44,14 @@ func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, er
 		return nil, err
 	}
 	namespaces := make(map[string][]node.Write)
+	size := 0
 	for _, s := range sources {
 		if err := s.read(ctx, "", func(p pair) error {
 			w, err := p.write()
+			size += len(w.Value)
+			if size > maxState {
+				return bounded.TooLarge(maxState)
+			}
 			namespaces[s.Title] = append(namespaces[s.Title], w)
 			return err
 		}); err != nil {
@@ -92,7 +102,7 @@ func blobSource(dir, id string, entries []entry) Source {
 			if e.Key <= after {
 				continue
 			}
-			value, err := root.ReadFile(filepath.Join(id, "blobs", e.blob))
+			value, err := readBlob(root, filepath.Join(id, "blobs", e.blob))
 			if err != nil {
 				return fmt.Errorf("key %q: %w; stop 'wrangler dev' if it is running", e.Key, err)
 			}
@@ -103,4 +113,16 @@ func blobSource(dir, id string, entries []entry) Source {
 		}
 		return nil
 	}}
+}
+
+func readBlob(root *os.Root, name string) ([]byte, error) {
+	if info, err := root.Stat(name); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s: %w", name, bounded.ErrNotRegular)
+	}
+	f, err := root.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return bounded.ReadAll(f, kv.MaxValue)
 }

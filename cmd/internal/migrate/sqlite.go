@@ -3,6 +3,7 @@ package migrate
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"database/sql"
 	"encoding/hex"
 	"encoding/json"
@@ -15,13 +16,22 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
-	_ "modernc.org/sqlite" // registers the database/sql driver
+	"modernc.org/sqlite"
+	sqlite3 "modernc.org/sqlite/lib"
+
+	"hearsay/node/bounded"
 )
 
-// maxDatabase is the maximum size in bytes of a SQLite file or its write-ahead log (WAL), because
-// both are read into memory.
-const maxDatabase = 1 << 30
+const (
+	// maxDatabase is the maximum size in bytes of a SQLite file or its write-ahead log (WAL).
+	maxDatabase = 1 << 30
+	// maxCell is the maximum size in bytes of a value in the database. Keys and metadata are much smaller.
+	maxCell = 1 << 20
+	// maxQueryTime is how long SQLite may take to read a database.
+	maxQueryTime = time.Minute
+)
 
 // An entry is a row of Miniflare's index: a pair whose value is in a separate file.
 type entry struct {
@@ -49,7 +59,23 @@ func readIndex(path string) ([]entry, error) {
 		return nil, err
 	}
 	defer db.Close()
-	entries, err := queryEntries(context.Background(), db, size)
+	ctx, cancel := context.WithTimeout(context.Background(), maxQueryTime)
+	defer cancel()
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	if _, err := sqlite.Limit(conn, sqlite3.SQLITE_LIMIT_LENGTH, maxCell); err != nil {
+		return nil, err
+	}
+	entries, err := queryEntries(ctx, conn, size)
+	if ctx.Err() != nil {
+		return nil, bounded.TooSlow(maxQueryTime)
+	}
+	if e, ok := errors.AsType[*sqlite.Error](err); ok && e.Code() == sqlite3.SQLITE_TOOBIG {
+		return nil, fmt.Errorf("read a row: %w", bounded.TooLarge(maxCell))
+	}
 	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.Key, b.Key) })
 	return entries, err
 }
@@ -57,46 +83,57 @@ func readIndex(path string) ([]entry, error) {
 // copyDatabase copies a SQLite file and its WAL, which holds Miniflare's most recent writes, and returns
 // their total size. It takes no lock, so it fails if the WAL changes while the database is being read.
 func copyDatabase(from, to string) (size int, err error) {
-	var contents [3][]byte
-	for i, name := range []string{from + "-wal", from, from + "-wal"} {
-		contents[i], err = readLimited(name)
-		if err != nil && (name == from || !errors.Is(err, fs.ErrNotExist)) {
+	var sums [3][]byte
+	var sizes [3]int64
+	for i, suffix := range []string{"-wal", "", "-wal"} {
+		sum := sha256.New()
+		sizes[i], err = copyFile(from+suffix, to+suffix, sum)
+		if err != nil && (suffix == "" || !errors.Is(err, fs.ErrNotExist)) {
 			return 0, err
 		}
+		sums[i] = sum.Sum(nil)
 	}
-	wal, database, walAfter := contents[0], contents[1], contents[2]
-	if !bytes.Equal(wal, walAfter) {
+	if !bytes.Equal(sums[0], sums[2]) {
 		return 0, errors.New("another program is writing to the file; stop it and try again")
 	}
-	return len(database) + len(wal), errors.Join(os.WriteFile(to, database, 0o600), os.WriteFile(to+"-wal", wal, 0o600))
+	return int(sizes[0] + sizes[1]), nil
 }
 
-func readLimited(name string) ([]byte, error) {
-	f, err := os.Open(name)
+// copyFile copies a file of at most maxDatabase bytes, and also writes its content to sum.
+func copyFile(from, to string, sum io.Writer) (size int64, err error) {
+	in, err := bounded.OpenRegular(from)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	defer f.Close()
-	info, err := f.Stat()
+	defer in.Close()
+	info, err := in.Stat()
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	if info.Size() > maxDatabase {
-		return nil, fmt.Errorf("%s exceeds the limit of %d bytes", name, maxDatabase)
+		return 0, bounded.TooLarge(maxDatabase)
 	}
-	return io.ReadAll(io.LimitReader(f, info.Size()))
+	out, err := os.Create(to)
+	if err != nil {
+		return 0, err
+	}
+	size, err = io.Copy(io.MultiWriter(out, sum), io.LimitReader(in, info.Size()))
+	return size, errors.Join(err, out.Close())
 }
 
 var errUnknownIndex = errors.New("the table of keys is not in the format of Miniflare 3, 4 or 5")
 
 // queryEntries reads Miniflare's table of keys, and returns nothing if there is
-// no such table. The file may come from an untrusted repository, so an SQL view
+// no such table. The file may come from an untrusted repository, so a view or virtual table
 // with the table's name is ignored, and the rows together may not exceed size,
 // which is the size of the database in bytes.
-func queryEntries(ctx context.Context, db *sql.DB, size int) (entries []entry, err error) {
-	const findTable = `SELECT count(*) FROM sqlite_schema WHERE name = '_mf_entries' AND type = 'table'`
+func queryEntries(ctx context.Context, db *sql.Conn, size int) (entries []entry, err error) {
+	const findTable = `SELECT count(*) FROM sqlite_schema WHERE name = '_mf_entries' AND type = 'table' AND sql LIKE 'CREATE TABLE%'`
 	var tables int
 	if err := db.QueryRowContext(ctx, findTable).Scan(&tables); err != nil || tables == 0 {
+		return nil, err
+	}
+	if err := checkColumns(ctx, db); err != nil {
 		return nil, err
 	}
 	rows, err := db.QueryContext(ctx, `SELECT key, blob_id, coalesce(expiration, 0), coalesce(metadata, 'null') FROM _mf_entries`)
@@ -104,6 +141,7 @@ func queryEntries(ctx context.Context, db *sql.DB, size int) (entries []entry, e
 		return nil, fmt.Errorf("%w: %w", errUnknownIndex, err)
 	}
 	defer rows.Close()
+	blobs := make(map[string]bool)
 	for rows.Next() {
 		var e entry
 		var millis int64
@@ -117,7 +155,32 @@ func queryEntries(ctx context.Context, db *sql.DB, size int) (entries []entry, e
 		if err != nil || size < 0 || json.Unmarshal(metadata, &e.Metadata) != nil {
 			return nil, errUnknownIndex
 		}
+		if blobs[e.blob] { // a small index could repeat a large value without bound
+			return nil, fmt.Errorf("%w: the file of a value may belong to only one key", errUnknownIndex)
+		}
+		blobs[e.blob] = true
 		entries = append(entries, e)
 	}
 	return entries, rows.Err()
+}
+
+// checkColumns refuses generated columns, because reading them would run expressions from the file.
+func checkColumns(ctx context.Context, db *sql.Conn) error {
+	columns, err := db.QueryContext(ctx, `PRAGMA table_xinfo(_mf_entries)`)
+	if err != nil {
+		return err
+	}
+	defer columns.Close()
+	for columns.Next() {
+		var name string
+		var hidden int
+		var unused any
+		if err := columns.Scan(&unused, &name, &unused, &unused, &unused, &unused, &hidden); err != nil {
+			return err
+		}
+		if hidden != 0 {
+			return fmt.Errorf("%w: column %.40q is computed, want stored values of at most %d MiB", errUnknownIndex, name, maxCell>>20)
+		}
+	}
+	return columns.Err()
 }

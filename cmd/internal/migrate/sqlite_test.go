@@ -3,10 +3,12 @@ package migrate
 import (
 	"database/sql"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 )
 
@@ -50,6 +52,7 @@ func TestReadIndexIncludesWALAndChangesNothing(t *testing.T) {
 func TestReadIndexWithoutTable(t *testing.T) {
 	for _, script := range []string{
 		`CREATE TABLE other (a)`,
+		`CREATE VIRTUAL TABLE _mf_entries USING fts5(key, blob_id, expiration, metadata)`,
 		`CREATE VIEW _mf_entries (key, blob_id, expiration, metadata) AS SELECT 'k', 'aa', NULL, NULL`,
 	} {
 		if got, err := readIndex(database(t, script)); err != nil || got != nil {
@@ -64,6 +67,8 @@ func TestReadIndexRejectsForeignRows(t *testing.T) {
 		createEntries + `INSERT INTO _mf_entries VALUES ('k', '../../secret', NULL, NULL)`,
 		createEntries + `INSERT INTO _mf_entries VALUES ('k', 'aa', 'tomorrow', NULL)`,
 		createEntries + `INSERT INTO _mf_entries VALUES ('k', 'aa', NULL, '{')`,
+		createEntries + `INSERT INTO _mf_entries VALUES ('k', 'aa', NULL, NULL), ('l', 'aa', NULL, NULL)`,
+		`CREATE TABLE _mf_entries (key, blob_id, expiration, metadata AS ('1')); INSERT INTO _mf_entries VALUES ('k', 'aa', 0)`,
 		`CREATE TABLE _mf_entries (key AS (hex(zeroblob(1000000))), blob_id, expiration, metadata);
 		INSERT INTO _mf_entries VALUES ('aa', NULL, NULL)`,
 	} {
@@ -81,4 +86,28 @@ func TestReadIndexRejectsOtherFiles(t *testing.T) {
 	must(0, os.Truncate(path, maxDatabase+1))
 	_, err = readIndex(path)
 	wantError(t, err, "exceeds the limit")
+}
+
+func TestMiniflareLimits(t *testing.T) {
+	const insert = createEntries + `INSERT INTO _mf_entries VALUES (zeroblob(%d), 'aa', NULL, NULL)`
+	must(readIndex(database(t, fmt.Sprintf(insert, maxCell))))
+	_, err := readIndex(database(t, fmt.Sprintf(insert, maxCell+1)))
+	wantError(t, err, "limit of 1 MiB")
+
+	blob := file(t, "blob", "")
+	root := must(os.OpenRoot(filepath.Dir(blob)))
+	defer root.Close()
+	must(0, os.Truncate(blob, 25<<20))
+	must(readBlob(root, "blob"))
+	must(0, os.Truncate(blob, 25<<20+1))
+	_, err = readBlob(root, "blob")
+	wantError(t, err, "limit of 25 MiB")
+
+	pipe := filepath.Join(root.Name(), "pipe")
+	must(0, syscall.Mkfifo(pipe, 0o600))
+	_, err = readBlob(root, "pipe")
+	wantError(t, err, "not a regular file")
+	_, err = readIndex(pipe)
+	wantError(t, err, "not a regular file")
+	wantError(t, readItems(pipe, nil), "not a regular file")
 }

@@ -9,10 +9,10 @@ import (
 	"io"
 	"io/fs"
 	"net/http"
-	"os"
 	"slices"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 )
 
@@ -25,7 +25,7 @@ var ErrBadMarker = errors.New("the file was not written by 'hearsay cluster init
 // with fromMarker set.
 func Init(ctx context.Context, admin *client.Admin, marker string, retry Retry) (cluster client.InitResponse, fromMarker bool, err error) {
 	if marker != "" {
-		switch text, err := os.ReadFile(marker); {
+		switch text, err := bounded.ReadRegular(marker, bounded.MaxConfig); {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return cluster, false, fmt.Errorf("read the marker: %w", err)

@@ -3,18 +3,29 @@ package operate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 )
 
 // ListAll returns all keys of a namespace that begin with prefix.
 func ListAll(ctx context.Context, account *client.Account, id, prefix string) ([]client.Key, error) {
-	all := []client.Key{}
+	// The overheads, in bytes, also end a listing of endless empty pages or keys.
+	const maxListing, pageOverhead, keyOverhead = 1 << 30, 16 << 10, 64
+	all, size := []client.Key{}, 0
 	for cursor := ""; ; {
 		page, next, err := account.List(ctx, id, prefix, cursor)
 		if err != nil {
 			return nil, err
+		}
+		size += pageOverhead
+		for _, k := range page {
+			size += keyOverhead + len(k.Name) + len(k.Metadata)
+		}
+		if size > maxListing {
+			return nil, fmt.Errorf("list keys: %w; use --prefix, or 'hearsay kv export'", bounded.TooLarge(maxListing))
 		}
 		all, cursor = append(all, page...), next
 		if cursor == "" {

@@ -118,7 +118,7 @@ func hashValue(r *http.Request, salt maphash.Seed) (hash uint64, integer bool) {
 	if namespace == "" && kind == "multipart/form-data" { // the boundary differs between equal puts
 		parts, form := map[string][]byte{}, multipart.NewReader(bytes.NewReader(value), params["boundary"])
 		for part, err := form.NextRawPart(); err == nil; part, err = form.NextRawPart() {
-			parts[part.FormName()], _ = io.ReadAll(part) // the node rejects a malformed form
+			parts[part.FormName()], _ = io.ReadAll(io.LimitReader(part, store.MaxInline)) // the node rejects a malformed form
 		}
 		value, metadata = parts["value"], parts["metadata"]
 	}

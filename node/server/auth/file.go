@@ -15,6 +15,7 @@ import (
 	"slices"
 	"syscall"
 
+	"hearsay/node/bounded"
 	"hearsay/node/secret"
 )
 
@@ -92,7 +93,7 @@ func (f *File) Revoke(name string) error {
 
 // ReadFile reads and validates the token file at path.
 func ReadFile(path string) (File, error) {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.MaxConfig)
 	if err != nil {
 		return File{}, err
 	}

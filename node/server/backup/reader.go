@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash"
@@ -14,6 +13,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"hearsay/node/bounded"
 )
 
 const readBytes = 64 << 10
@@ -56,8 +57,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 	case kind != kindHeader:
 		return nil, r.damaged("found piece %q instead of %q", kind, kindHeader)
 	}
-	if err := json.Unmarshal(payload, &r.header); err != nil {
-		return nil, r.damaged("piece %q: %v", kind, err)
+	if err := bounded.Unmarshal(payload, &r.header); err != nil {
+		return nil, r.damaged("piece %q: %.200v", kind, err)
 	}
 	return r, nil
 }
@@ -104,8 +105,8 @@ func (r *Reader) next() (Entry, error) {
 		return Entry{}, r.damaged("found piece %q instead of an entry", kind)
 	}
 	var e Entry
-	if err := cmp.Or(json.Unmarshal(payload, &e), e.validate()); err != nil {
-		return Entry{}, r.damaged("entry: %v", err)
+	if err := cmp.Or(bounded.Unmarshal(payload, &e), e.validate()); err != nil {
+		return Entry{}, r.damaged("entry: %.200v", err)
 	}
 	r.left = e.Size
 	r.totals.add(&e)
@@ -136,8 +137,8 @@ func (r *Reader) Read(p []byte) (int, error) {
 // end verifies the footer, and returns io.EOF if the backup is complete.
 func (r *Reader) end(payload []byte) error {
 	var f footer
-	if err := json.Unmarshal(payload, &f); err != nil {
-		return r.damaged("footer: %v", err)
+	if err := bounded.Unmarshal(payload, &f); err != nil {
+		return r.damaged("footer: %.200v", err)
 	}
 	if f.Totals != r.totals {
 		return r.damaged("content is %+v, but the footer says %+v", r.totals, f.Totals)

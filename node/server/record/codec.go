@@ -14,6 +14,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/bounded"
 	"hearsay/store"
 	"hearsay/store/memstore"
 )
@@ -295,6 +296,26 @@ type decoder struct {
 	buf     []byte
 	seen    []reflect.Value
 	outside []any // functions and stores to fill in, matched by type
+
+	depth     int   // of the value that is being decoded
+	allocated int64 // bytes of slices, maps and the targets of pointers
+}
+
+// maxDepth limits the nesting of decoded values, because a stack overflow cannot be recovered.
+const maxDepth = 100_000
+
+// reserve accounts for n values of type t before they are allocated.
+func (d *decoder) reserve(t reflect.Type, n int) {
+	d.allocated += int64(t.Size()) * int64(n)
+	if d.allocated > maxRecord {
+		panic(bounded.TooLarge(maxRecord))
+	}
+}
+
+// allocate is like reflect.New, but calls reserve first.
+func (d *decoder) allocate(t reflect.Type) reflect.Value {
+	d.reserve(t, 1)
+	return reflect.New(t)
 }
 
 var errShort = errors.New("the data is truncated")
@@ -306,7 +327,7 @@ func (d *decoder) decode(encoded []byte, v any) (err error) {
 			err = fmt.Errorf("decode %T: %v", v, p)
 		}
 	}()
-	d.buf, d.seen = encoded, nil
+	*d = decoder{buf: encoded, outside: d.outside}
 	d.value(reflect.ValueOf(v).Elem())
 	return nil
 }
@@ -339,6 +360,10 @@ func (d *decoder) text() string {
 
 // value decodes into v, which must be addressable.
 func (d *decoder) value(v reflect.Value) {
+	d.depth++
+	if d.depth > maxDepth {
+		panic(fmt.Errorf("%w of %d nested values", bounded.ErrTooLarge, maxDepth))
+	}
 	v = reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem() // makes unexported fields settable
 	switch v.Kind() {
 	case reflect.Bool:
@@ -369,6 +394,7 @@ func (d *decoder) value(v reflect.Value) {
 			d.present(v)
 		}
 	}
+	d.depth--
 }
 
 // present decodes a non-nil slice, map, function or interface into v.
@@ -381,13 +407,13 @@ func (d *decoder) present(v reflect.Value) {
 	case t == errorType:
 		v.Set(reflect.ValueOf(errors.New(d.text())))
 	case t.Kind() == reflect.Interface:
-		dynamic := reflect.New(dynamicTypes()[d.text()]).Elem()
+		dynamic := d.allocate(dynamicTypes()[d.text()]).Elem()
 		d.value(dynamic)
 		v.Set(dynamic)
 	case t.Kind() == reflect.Map:
 		v.Set(reflect.MakeMap(t))
 		for range d.length() {
-			key, value := reflect.New(t.Key()).Elem(), reflect.New(t.Elem()).Elem()
+			key, value := d.allocate(t.Key()).Elem(), d.allocate(t.Elem()).Elem()
 			d.value(key)
 			d.value(value)
 			v.SetMapIndex(key, value)
@@ -396,6 +422,7 @@ func (d *decoder) present(v reflect.Value) {
 		v.SetBytes([]byte(d.text()))
 	default:
 		n := d.length()
+		d.reserve(t.Elem(), n)
 		v.Set(reflect.MakeSlice(t, n, n))
 		for i := range n {
 			d.value(v.Index(i))
@@ -410,7 +437,7 @@ func (d *decoder) pointer(v reflect.Value) {
 	case number <= known:
 		v.Set(d.seen[number-1])
 	default:
-		target := reflect.New(v.Type().Elem())
+		target := d.allocate(v.Type().Elem())
 		d.seen = append(d.seen, target)
 		v.Set(target)
 		d.value(target.Elem())

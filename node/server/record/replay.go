@@ -13,6 +13,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
+	"hearsay/node/bounded"
 	"hearsay/store/pebblestore"
 )
 
@@ -103,7 +104,7 @@ func eachSegment(segments []string, f func(segment string) error) (unread int, e
 // and its steps to the callback use. The store is a copy, which readSegment
 // makes in the directory work.
 func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte, steps io.Reader) error) (err error) {
-	f, err := os.Open(filepath.Join(dir, stepsName))
+	f, err := bounded.OpenRegular(filepath.Join(dir, stepsName))
 	if err != nil {
 		return err
 	}
@@ -236,6 +237,9 @@ func (r *replay) step(s *step) (output outputDigest, err error) {
 	return output, err
 }
 
+// maxRecord limits a record, in bytes. It has room for a step with the largest bulk write.
+const maxRecord = 256 << 20
+
 var errLength = errors.New("the file is damaged: a record has a wrong length")
 
 // next reads one record that writeRecord wrote, or returns io.EOF. If the file
@@ -249,13 +253,13 @@ func next(in io.Reader) ([]byte, error) {
 	}
 	n := int64(binary.LittleEndian.Uint32(size[:]))
 	if n == 0 { // a power failure can leave zeros at the end of the file
-		rest, err := io.ReadAll(in)
+		rest, err := bounded.ReadAll(in, maxRecord)
 		if err != nil || len(bytes.Trim(rest, "\x00")) > 0 {
 			return nil, cmp.Or(err, errLength)
 		}
 		return nil, tornError{len(size) + len(rest)}
 	}
-	encoded, err := io.ReadAll(io.LimitReader(in, n))
+	encoded, err := bounded.ReadAll(io.LimitReader(in, n), maxRecord)
 	if err == nil && int64(len(encoded)) < n {
 		err = tornError{len(size) + len(encoded)}
 	}

@@ -3,13 +3,16 @@ package record
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/bounded"
 	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
@@ -39,7 +42,20 @@ func Save(dir, to string, redact bool) (segments int, err error) {
 	return len(all), nil
 }
 
-func copyFolder(from, to string) error { return os.CopyFS(to, os.DirFS(from)) }
+// copyFolder copies a directory that has only regular files. A link in a stranger's recording could make
+// the store read a device, or write outside the copy.
+func copyFolder(from, to string) error {
+	err := fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() && !d.Type().IsRegular() {
+			return fmt.Errorf("%s: %w", filepath.Join(from, name), bounded.ErrNotRegular)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return os.CopyFS(to, os.DirFS(from))
+}
 
 // valueFields returns the names of the fields of t that contain clients'
 // values, or hashes that could confirm a guess at a value.

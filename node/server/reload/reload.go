@@ -9,19 +9,16 @@ package reload
 import (
 	"bytes"
 	"context"
-	"fmt"
-	"io"
-	"os"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"hearsay/node/bounded"
 )
 
 const (
 	// Interval is the time between two polls. A change takes effect within two intervals.
 	Interval = 500 * time.Millisecond
-	// MaxSize is the size of the largest file that is read, in bytes.
-	MaxSize = 4 << 20
 )
 
 // A Value is the result of parsing one or more files that belong together.
@@ -110,22 +107,9 @@ func readAll(paths []string) ([][]byte, error) {
 	contents := make([][]byte, len(paths))
 	for i, path := range paths {
 		var err error
-		if contents[i], err = read(path); err != nil {
+		if contents[i], err = bounded.ReadFile(path, bounded.MaxConfig); err != nil {
 			return nil, err
 		}
 	}
 	return contents, nil
-}
-
-func read(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, MaxSize+1))
-	if err == nil && len(data) > MaxSize {
-		return nil, fmt.Errorf("%s is larger than %d MiB", path, MaxSize>>20)
-	}
-	return data, err
 }

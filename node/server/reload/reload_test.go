@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"hearsay/node/bounded"
 )
 
 func number(contents [][]byte) (int, error) { return strconv.Atoi(string(contents[0])) }
@@ -65,11 +67,11 @@ func TestPoll(t *testing.T) {
 
 func TestMaxSize(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "number")
-	write(t, path, strings.Repeat("0", MaxSize))
+	write(t, path, strings.Repeat("0", bounded.MaxConfig))
 	if _, err := Open(number, path); err != nil {
 		t.Errorf("a file at the limit: %v", err)
 	}
-	write(t, path, strings.Repeat("0", MaxSize+1))
+	write(t, path, strings.Repeat("0", bounded.MaxConfig+1))
 	if _, err := Open(number, path); err == nil {
 		t.Error("a file above the limit was accepted")
 	}

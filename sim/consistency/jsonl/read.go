@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +11,7 @@ import (
 	"strconv"
 
 	"hearsay/clock"
+	"hearsay/node/bounded"
 	"hearsay/sim/consistency"
 )
 
@@ -31,7 +31,7 @@ func Read(from io.Reader) (*File, error) {
 	r := reader{File: &File{History: &consistency.History{}, foreign: &foreignHistory{sessions: map[text]int{}}}}
 	lines, number := bufio.NewScanner(from), 1
 	lines.Buffer(nil, maxLine+len("\n"))
-	for ; lines.Scan(); number++ {
+	for ; lines.Scan() && lines.Err() == nil; number++ { // after an error, the last line is incomplete
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
 		}
@@ -63,11 +63,13 @@ type reader struct {
 
 func (r *reader) add(data []byte, number int) error {
 	var l line
-	if err := json.Unmarshal(data, &l); err != nil {
+	if err := bounded.Unmarshal(data, &l); err != nil {
 		return explain(err)
 	}
 	r.lines++
 	switch {
+	case len(l.Nodes) > maxNodes || l.Run != nil && len(l.Run.Nodes) > maxNodes:
+		return fmt.Errorf("the history has more than %d nodes", maxNodes)
 	case l.Record == runRecord && l.Run != nil && r.lines == 1:
 		return r.begin(l.Run)
 	case l.Record != "" && r.foreign != nil:

@@ -20,6 +20,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"hearsay/node/bounded"
 )
 
 //go:embed preload.cjs runtime.cjs runners.cjs reporter.mjs
@@ -132,7 +134,7 @@ const maxEvent = 64 << 20
 // Log returns what the scripts have recorded so far.
 func (h *Hook) Log() (Log, error) {
 	log := Log{Namespaces: make(map[string]string)}
-	file, err := os.Open(filepath.Join(h.dir, "events.jsonl"))
+	file, err := bounded.OpenRegular(filepath.Join(h.dir, "events.jsonl"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return log, nil
 	}

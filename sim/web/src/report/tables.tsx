@@ -1,6 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { CopyButton, Scroll } from "../controls";
+import { csvField } from "./csv";
 import type { RegionPair } from "./types";
 
 /** A column of a table. `format` changes how numbers are displayed; CSV always has the raw value. */
@@ -51,12 +52,11 @@ export function Table<Row>({ rows, columns }: TableProps<Row>) {
 }
 
 function csv<Row>({ rows, columns }: TableProps<Row>) {
-  const quote = (field: string) => (/[",\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field);
   const lines = [
     columns.map(([name]) => name),
     ...rows.map((row) => columns.map(([, value]) => String(value(row) ?? ""))),
   ];
-  return lines.map((fields) => `${fields.map(quote).join(",")}\n`).join("");
+  return lines.map((fields) => `${fields.map(csvField).join(",")}\n`).join("");
 }
 
 /** A collapsed table with the data behind a chart, which can be copied as CSV. It is rendered only while open. */

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"unicode"
+	"unicode/utf8"
+)
+
+// An escaper keeps text from data, such as a key or a server's error, from sending commands to a
+// terminal. Standard output and standard error are always escapers, because a pipe or a log often ends
+// on a terminal too. Each write must consist of whole characters.
+type escaper struct{ to io.Writer }
+
+func (e escaper) Write(text []byte) (int, error) {
+	if _, err := e.to.Write(escape(text)); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}
+
+// escape spells out invalid UTF-8, and all control characters except tabs and line endings. It uses the
+// notation of JSON for characters, so JSON text keeps its meaning.
+func escape(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		switch {
+		case r == utf8.RuneError && size == 1:
+			out = fmt.Appendf(out, `\x%02x`, text[0])
+		case unicode.IsControl(r) && r != '\t' && r != '\n' && !bytes.HasPrefix(text, []byte("\r\n")):
+			out = fmt.Appendf(out, `\u%04x`, r)
+		default:
+			out = append(out, text[:size]...)
+		}
+		text = text[size:]
+	}
+	return out
+}
+
+// unescaped returns the writer behind an escaper. It is for the progress bar, and for the colored output
+// of the user's own commands.
+func unescaped(w io.Writer) io.Writer {
+	if e, ok := w.(escaper); ok {
+		return e.to
+	}
+	return w
+}
+
+// binaryOutput returns the writer for a value or a backup, whose bytes stay exact unless w is a terminal.
+func binaryOutput(w io.Writer) io.Writer {
+	if isTerminal(w) {
+		return w
+	}
+	return unescaped(w)
+}

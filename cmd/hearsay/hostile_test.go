@@ -1,0 +1,68 @@
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+)
+
+const hostileText = "a\x1b]0;title\a\r\u009b2J\x7f"
+
+func TestEscape(t *testing.T) {
+	for text, want := range map[string]string{
+		hostileText:       `a\u001b]0;title\u0007\u000d\u009b2J\u007f`,
+		"\x9b2J":          `\x9b2J`,
+		"é\t\ufffd\r\n\n": "é\t\ufffd\r\n\n",
+	} {
+		if got := string(escape([]byte(text))); got != want {
+			t.Errorf("escape(%q) = %q, want %q", text, got, want)
+		}
+	}
+	terminal, err := os.Open(os.DevNull) // a character device, like a terminal
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer terminal.Close()
+	if _, ok := binaryOutput(escaper{to: terminal}).(escaper); !ok {
+		t.Error("values reach a terminal without escaping")
+	}
+}
+
+func TestDataCannotControlTheTerminal(t *testing.T) {
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Endpoints().Regions[0].Nodes[0].API)
+	t.Setenv("HEARSAY_NAMESPACE", "notes")
+	must(t, "kv", "namespace", "create", "notes")
+	must(t, "kv", "key", "put", hostileText, hostileText+"\xff")
+	listing := must(t, "kv", "key", "list")
+	for _, text := range []string{listing, must(t, "kv", "key", "list", "-o", "text"), hearsay(t, "sim", "run", hostileText).stderr} {
+		if strings.ContainsAny(text, "\x1b\a\r\u009b\x7f") || !strings.Contains(text, "title") {
+			t.Errorf("the output is %q, want the text without control characters", text)
+		}
+	}
+	var keys listedKeys
+	if err := json.Unmarshal([]byte(listing), &keys); err != nil || len(keys) != 1 || keys[0].Name != hostileText {
+		t.Errorf("the JSON has %+v (%v), want the exact key", keys, err)
+	}
+	if got := must(t, "kv", "key", "get", hostileText); got != hostileText+"\xff" {
+		t.Errorf("the value is %q, want its exact bytes", got)
+	}
+}
+
+func TestEndlessFilesNameTheLimit(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for command, want := range map[string]string{
+		"sim run":                        "1 MiB",
+		"sim lesson":                     "1 MiB",
+		"sim merge":                      "10 MiB",
+		"sim check":                      "64 MiB",
+		"token list --tokens-file":       "4 MiB",
+		"kv namespace list --token-file": "4 MiB",
+		"kv bulk put --namespace n":      "4 MiB",
+		"kv import":                      "not a regular file",
+	} {
+		if r := hearsay(t, append(strings.Fields(command), "/dev/zero")...); r.code == exitOK || !strings.Contains(r.stderr, want) {
+			t.Errorf("%s /dev/zero = %+v, want an error with %q", command, r, want)
+		}
+	}
+}

@@ -1,0 +1,136 @@
+// Package bounded reads input that may come from a stranger, within limits on size and time. Its
+// errors name the limit. docs/security.md lists the limit of each input.
+//
+// A path that the user has typed may be a pipe, so read it with Open or ReadFile. A path that the
+// program has found in a directory has no reason to be one, so read it with OpenRegular or ReadRegular.
+package bounded
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+)
+
+var (
+	// ErrTooLarge is wrapped by the error for input that exceeds a limit on its size.
+	ErrTooLarge = errors.New("the input exceeds the limit")
+	// ErrTooSlow is wrapped by the error for input that exceeds a limit on time.
+	ErrTooSlow = errors.New("the input exceeds the time limit")
+)
+
+// TooLarge returns the error for input that has more than limit bytes.
+func TooLarge(limit int64) error {
+	if limit%(1<<20) == 0 {
+		return fmt.Errorf("%w of %d MiB", ErrTooLarge, limit>>20)
+	}
+	return fmt.Errorf("%w of %d bytes", ErrTooLarge, limit)
+}
+
+// TooSlow returns the error for input that has taken longer than limit.
+func TooSlow(limit time.Duration) error { return fmt.Errorf("%w of %v", ErrTooSlow, limit) }
+
+// Reader is like io.LimitReader, but fails if r has more than limit bytes, instead of truncating it.
+func Reader(r io.Reader, limit int64) io.Reader {
+	return &reader{r: r, limit: limit}
+}
+
+type reader struct {
+	r           io.Reader
+	read, limit int64
+}
+
+func (r *reader) Read(p []byte) (int, error) {
+	if r.read > r.limit {
+		return 0, TooLarge(r.limit)
+	}
+	n, err := r.r.Read(p[:min(int64(len(p)), r.limit-r.read+1)])
+	r.read += int64(n)
+	if r.read > r.limit {
+		return n - 1, TooLarge(r.limit)
+	}
+	return n, err
+}
+
+// ReadAll is like io.ReadAll, but fails if r has more than limit bytes.
+func ReadAll(r io.Reader, limit int64) ([]byte, error) { return io.ReadAll(Reader(r, limit)) }
+
+// WithIdleTimeout returns a reader that fails if one read of r takes longer than limit. Closing r must
+// interrupt that read.
+func WithIdleTimeout(r io.ReadCloser, limit time.Duration) io.ReadCloser {
+	return idleReader{ReadCloser: r, limit: limit}
+}
+
+type idleReader struct {
+	io.ReadCloser
+	limit time.Duration
+}
+
+func (r idleReader) Read(p []byte) (int, error) {
+	timer := time.AfterFunc(r.limit, func() { r.Close() })
+	n, err := r.ReadCloser.Read(p)
+	if !timer.Stop() {
+		return n, fmt.Errorf("no data arrives: %w", TooSlow(r.limit))
+	}
+	return n, err
+}
+
+// Within returns the result of parse, unless that takes longer than limit. It is for libraries that
+// cannot be interrupted, so parse then continues in the background until it or the program ends.
+func Within[T any](limit time.Duration, parse func() (T, error)) (T, error) {
+	var result, none T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		result, err = parse()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-time.After(limit):
+		return none, TooSlow(limit)
+	}
+}
+
+// MaxElements limits the elements that follow the first one in all arrays of a JSON text. A limit on
+// bytes is not enough, because the two bytes "0," can add a large struct to a slice.
+const MaxElements = 500_000
+
+// CheckJSON returns an error if text exceeds MaxElements. It does not check the syntax.
+func CheckJSON(text []byte) error {
+	if len(text) <= MaxElements {
+		return nil
+	}
+	var open []byte
+	elements, quoted := 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case c == '[' || c == '{':
+			open = append(open, c)
+		case len(open) == 0:
+		case c == ']' || c == '}':
+			open = open[:len(open)-1]
+		case c == ',' && open[len(open)-1] == '[':
+			elements++
+		}
+		if max(elements, len(open)) > MaxElements {
+			return fmt.Errorf("%w of %d elements in JSON arrays", ErrTooLarge, MaxElements)
+		}
+	}
+	return nil
+}
+
+// Unmarshal is like json.Unmarshal, but calls CheckJSON first.
+func Unmarshal(text []byte, v any) error {
+	if err := CheckJSON(text); err != nil {
+		return err
+	}
+	return json.Unmarshal(text, v)
+}
