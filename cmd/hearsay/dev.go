@@ -219,3 +219,9 @@ The web UI is at %s. Try, in another terminal:
 
 Ctrl-C stops the cluster.`, table(rows), e.Gateway, export, first.API, last.API))
 }
+
+// addAllowHost adds --allow-host to a command whose ports have no tokens.
+func addAllowHost(cmd *cobra.Command, hosts *[]string) {
+	cmd.Flags().StringSliceVar(hosts, "allow-host", nil, "host name that browsers may use, such as dev.example.com; may be repeated. "+
+		"IP addresses, names without a dot, .localhost, .local and .internal are always allowed")
+}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/node/server/guard"
 	"hearsay/sim/lesson"
 	"hearsay/sim/web"
 )
@@ -103,6 +104,8 @@ reloads. Mistakes appear both in the terminal and in the page. Ctrl-C stops the 
 	s := addSelection(cmd)
 	listen := cmd.Flags().String("listen", "127.0.0.1:8600",
 		"address of the page; without a host, as in :8600, other machines can open it too")
+	var hosts []string
+	addAllowHost(cmd, &hosts)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		// A mistake inside a file can be corrected while the server runs, but a wrong name cannot.
 		for _, name := range names {
@@ -124,7 +127,7 @@ reloads. Mistakes appear both in the terminal and in the page. Ctrl-C stops the 
 		if err != nil {
 			return explainPortInUse(err, "--listen")
 		}
-		return serveLessons(cmd, listener, handler, d)
+		return serveLessons(cmd, listener, guard.Policy{Hosts: append(hosts, *listen)}.Server(handler), d)
 	}
 	return cmd
 }
@@ -133,10 +136,10 @@ reloads. Mistakes appear both in the terminal and in the page. Ctrl-C stops the 
 // unlike notifications, polling also works with editors that replace a file and on network drives.
 const watchInterval = 300 * time.Millisecond
 
-func serveLessons(cmd *cobra.Command, listener net.Listener, handler http.Handler, d *drafts) error {
+func serveLessons(cmd *cobra.Command, listener net.Listener, server *http.Server, d *drafts) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
-	server, failed := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}, make(chan error, 1)
+	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
 	defer server.Close()
 	if err := printResult(cmd, servedLessons{"http://" + dialAddress(listener.Addr().String())}); err != nil {

@@ -75,6 +75,7 @@ hearsay supports ` + hook.Supported + `.`,
 	completeFlag(cmd, "profile", profileNames())
 	cmd.Flags().Var(&profiles.OwnWrites, "own-writes", "with the profile workers-kv, "+
 		"whether a region reads its own writes at once (promised) or only when its cached reads expire (unpromised)")
+	addAllowHost(cmd, &f.cluster.Node.AllowHosts)
 	f.limits = addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&f.faults, "faults", false, "inject errors, slow responses, and writes that throw although they were applied")
 	cmd.Flags().Float64Var(&f.faultRate, "fault-rate", 0.1, "probability that --faults hits a KV call")
@@ -177,9 +178,9 @@ func (f *workerDevFlags) serve(
 	say func(string),
 ) error {
 	regions := c.Regions()
-	fronts, err := worker.OpenFronts(regions, f.port, s.URL, g)
+	fronts, err := worker.OpenFronts(regions, f.port, f.cluster.Node.AllowHosts, s.URL, g)
 	if errors.Is(err, worker.ErrPortInUse) && !cmd.Flags().Changed("port") {
-		fronts, err = worker.OpenFronts(regions, 0, s.URL, g)
+		fronts, err = worker.OpenFronts(regions, 0, f.cluster.Node.AllowHosts, s.URL, g)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; choose other ports with --port", err)

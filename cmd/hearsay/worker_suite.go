@@ -75,6 +75,7 @@ code only with --strict. hearsay supports ` + hook.Supported + `.`,
 	cmd.Flags().IntVar(&f.regions, "regions", 3, "number of URLs in $WORKER_URLS")
 	cmd.Flags().StringVar(&f.serve, "serve", "",
 		"shell command that starts the development server for tests that fetch $WORKER_URL (default as in 'hearsay worker dev')")
+	addAllowHost(cmd, &f.search.AllowHosts)
 	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show the output of the tests")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := f.configure(cmd, args); err != nil {
@@ -149,6 +150,10 @@ func repeatCommand(cmd *cobra.Command, args []string) func(flags ...string) stri
 			kept = append(kept, "--"+f.Name, f.Value.String())
 		}
 	})
+	hosts, _ := cmd.Flags().GetStringSlice("allow-host") // the flag exists
+	for _, host := range hosts {
+		kept = append(kept, "--allow-host", host)
+	}
 	return func(flags ...string) string {
 		return hints("hearsay worker test") + " " + command.Line{Args: slices.Concat(kept, flags, []string{"--"}, args)}.String()
 	}

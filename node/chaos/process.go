@@ -24,6 +24,7 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
+	"hearsay/node/server/guard"
 	"hearsay/node/wan"
 )
 
@@ -257,7 +258,11 @@ func (p *Process) proxy(admin string) http.Handler {
 	to.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, err error) {
 		respond(w, http.StatusServiceUnavailable, map[string]string{"error": "the node is not responding: " + err.Error()})
 	}
-	return to
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		relay := *to
+		relay.ModifyResponse = guard.Relay(w)
+		relay.ServeHTTP(w, r)
+	})
 }
 
 // forward proxies a request to the child's admin port, or explains why the child is unavailable.

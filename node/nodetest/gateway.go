@@ -42,7 +42,13 @@ func openGateway(c *Cluster, addr string, ui http.Handler) (*gateway, error) {
 		return nil, fmt.Errorf("open the port of the web UI: %w", err)
 	}
 	g := &gateway{cluster: c, ui: ui, listener: listener}
-	g.server = &http.Server{Handler: g, ReadHeaderTimeout: headerTimeout, MaxHeaderBytes: maxHeaderBytes}
+	g.server = &http.Server{
+		Handler:           g,
+		ReadHeaderTimeout: headerTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+
+		DisableGeneralOptionsHandler: true, // "OPTIONS *" would bypass the guard
+	}
 	return g, nil
 }
 
@@ -83,8 +89,7 @@ func (g *gateway) routes(nodes []*server.Server) http.Handler {
 		}
 	}
 	mux.Handle("/admin/v1/", nodes[0].AdminHandler())
-	// Other sites in the same browser must not read or change anything here.
-	return nodes[0].Gateway(http.NewCrossOriginProtection().Handler(mux))
+	return nodes[0].Gateway(mux) // this adds the guard against web pages
 }
 
 // adminPort returns the admin port of n. A crashed node reports no status, because the status would be
@@ -93,18 +98,13 @@ func adminPort(n *server.Server) http.Handler {
 	port := n.AdminHandler()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == client.StatusPath && n.Alive() != nil {
-			writeJSON(w, http.StatusServiceUnavailable, map[string]string{
+			api.WriteJSON(w, http.StatusServiceUnavailable, map[string]string{
 				"error": n.Identity().Name + " is down because of an injected fault",
 			})
 			return
 		}
 		port.ServeHTTP(w, r)
 	})
-}
-
-func writeJSON(w http.ResponseWriter, status int, body any) {
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	api.WriteJSON(w, status, body)
 }
 
 // A state is everything that the web UI needs to draw the cluster.
@@ -128,7 +128,7 @@ func (c *Cluster) serveState(w http.ResponseWriter, _ *http.Request) {
 	for _, n := range nodes {
 		s.Statuses[n.Identity().Name] = n.Status()
 	}
-	writeJSON(w, http.StatusOK, s)
+	api.WriteJSON(w, http.StatusOK, s)
 }
 
 // serveConflicts responds with the latest conflicts, oldest first.
@@ -138,5 +138,5 @@ func (c *Cluster) serveConflicts(w http.ResponseWriter, _ *http.Request) {
 		lists = append(lists, client.Conflicts{Node: n.Identity().Name, Conflicts: n.Conflicts()})
 	}
 	all := client.MergeConflicts(lists)
-	writeJSON(w, http.StatusOK, map[string]any{"conflicts": all[max(0, len(all)-maxShownConflicts):]})
+	api.WriteJSON(w, http.StatusOK, map[string]any{"conflicts": all[max(0, len(all)-maxShownConflicts):]})
 }

@@ -99,7 +99,7 @@ var mayImport = map[string]importRule{
 	// These use sockets, files and the clock.
 	"node/wan":           {internal: []string{"node/wan/latency", "node/bounded"}},
 	"node/server/reload": {internal: []string{"node/bounded"}},
-	"node/chaos":         {internal: []string{"clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
+	"node/chaos":         {internal: []string{"node/server/guard", "clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
 	"node/server/record": {internal: []string{"clock", "store", "store/memstore", "store/pebblestore", "gossip", "gossip/membership", "node", "node/bounded"}},
 	"node/internal/transport": {
 		internal: []string{"node/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
@@ -163,11 +163,11 @@ var mayImport = map[string]importRule{
 	"sim/internal/spec": {},
 
 	"cmd/internal/command": {internal: []string{"node/secret"}},
-	"cmd/internal/proxy":   {internal: []string{"store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
+	"cmd/internal/proxy":   {internal: []string{"node/server/guard", "store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
 
 	"cmd/internal/worker/hook": {internal: []string{"node/bounded"}},
 	"cmd/internal/worker": {
-		internal: []string{"node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/bounded"},
+		internal: []string{"node/server/guard", "node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/bounded"},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
@@ -189,7 +189,7 @@ var mayImport = map[string]importRule{
 		external: []string{yaml},
 	},
 	"cmd/hearsay": {
-		internal: []string{"node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/bounded"},
+		internal: []string{"node/server/guard", "node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/bounded"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	// A module of its own, which uses hearsay only as a program.

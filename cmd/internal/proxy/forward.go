@@ -10,19 +10,23 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"time"
+
+	"hearsay/node/server/guard"
 )
 
-// headerWait bounds the time in which a client must send the headers of a request.
+// headerWait bounds the time in which a client must send the headers of a request. It is long,
+// because a busy test may block its event loop after it has connected.
 const headerWait = time.Minute
 
 // Listen serves h on a port of the loopback interface, or on a free one if port is 0. The caller
 // closes the server.
-func Listen(port int, h http.Handler) (s *http.Server, addr string, err error) {
+func Listen(port int, policy guard.Policy, h http.Handler) (s *http.Server, addr string, err error) {
 	ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 	if err != nil {
 		return nil, "", err
 	}
-	s = &http.Server{Handler: h, ReadHeaderTimeout: headerWait}
+	s = policy.Server(h)
+	s.ReadHeaderTimeout = headerWait
 	go func() { _ = s.Serve(ln) }() // it fails only after Close
 	return s, ln.Addr().String(), nil
 }
@@ -35,7 +39,8 @@ func Listen(port int, h http.Handler) (s *http.Server, addr string, err error) {
 func Forward(w http.ResponseWriter, r *http.Request, target *url.URL, via http.RoundTripper) (err error) {
 	proxy := httputil.ReverseProxy{
 		Transport: via, ErrorLog: log.New(io.Discard, "", 0), // it would log every client that disconnects
-		ErrorHandler: func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
+		ErrorHandler:   func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
+		ModifyResponse: guard.Relay(w),
 		Rewrite: func(r *httputil.ProxyRequest) {
 			*r.Out.URL = *r.In.URL
 			r.Out.URL.Scheme, r.Out.URL.Host = target.Scheme, target.Host

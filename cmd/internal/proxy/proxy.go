@@ -26,6 +26,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
+	"hearsay/node/server/guard"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"
@@ -114,7 +115,8 @@ func (p *Proxy) listen(machine int, node string) error {
 	if err != nil {
 		return err
 	}
-	s, addr, err := Listen(0, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, machine, target) }))
+	serve := func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, machine, target) }
+	s, addr, err := Listen(0, guard.Policy{Kind: guard.Proxy}, http.HandlerFunc(serve))
 	if err == nil {
 		p.servers, p.URLs = append(p.servers, s), append(p.URLs, "http://"+addr)
 	}

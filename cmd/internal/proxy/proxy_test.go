@@ -16,6 +16,7 @@ import (
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/binding"
+	"hearsay/node/server/guard"
 	"hearsay/node/server/rest"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
@@ -327,5 +328,37 @@ func TestRequestsInFlightAreBounded(t *testing.T) {
 	<-f.inFlight
 	if resp, _ := f.must("GET", "/k", ""); resp.StatusCode != http.StatusNotFound {
 		t.Errorf("the last request that fits gets %s, want 404", resp.Status)
+	}
+}
+
+func TestProxyRefusesWebPages(t *testing.T) {
+	node := httptest.NewServer(guard.Policy{Hosts: []string{"kv.example"}}.Protect(http.NotFoundHandler()))
+	defer node.Close()
+	p, err := Start(Config{Nodes: []string{node.URL}, Transport: node.Client().Transport})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	for _, c := range []struct {
+		host, site string
+		want       int
+	}{
+		{host: "kv.example", want: 404},
+		{host: "kv.example" + strings.TrimPrefix(p.URLs[0], "http://127.0.0.1"), want: 403},
+		{site: "cross-site", want: 403},
+	} {
+		r, _ := http.NewRequest("GET", p.URLs[0]+"/k", nil)
+		r.Host, r.Header = c.host, http.Header{"Sec-Fetch-Site": {c.site}}
+		resp, err := http.DefaultClient.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode != c.want || len(resp.Header["Cross-Origin-Resource-Policy"]) != 1 {
+			t.Errorf("%+v gets %d %v", c, resp.StatusCode, resp.Header)
+		}
+	}
+	if recorded, _ := p.recorded(); len(recorded) != 1 {
+		t.Errorf("%d requests were recorded, want only the accepted one", len(recorded))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"hearsay/cmd/internal/proxy"
+	"hearsay/node/server/guard"
 	"hearsay/node/wan/latency"
 )
 
@@ -89,12 +90,12 @@ var ErrPortInUse = errors.New("is in use")
 
 // OpenFronts starts a reverse proxy for each region. The proxies listen on
 // consecutive ports that begin with port, or on free ports if port is 0. If the
-// name of a region is empty, its proxy sets no region. The caller must close
-// the result.
-func OpenFronts(regions []string, port int, upstream Upstream, g *Gateway) (*Fronts, error) {
+// name of a region is empty, its proxy sets no region. The proxies accept the
+// names in hosts in addition to local ones. The caller must close the result.
+func OpenFronts(regions []string, port int, hosts []string, upstream Upstream, g *Gateway) (*Fronts, error) {
 	f := new(Fronts)
 	for _, region := range regions {
-		s, addr, err := proxy.Listen(port, newFront(region, upstream, g))
+		s, addr, err := proxy.Listen(port, guard.Policy{Kind: guard.Application, Hosts: hosts}, newFront(region, hosts, upstream, g))
 		if errors.Is(err, syscall.EADDRINUSE) {
 			err = fmt.Errorf("port %d %w", port, ErrPortInUse)
 		}
@@ -126,14 +127,18 @@ var toUpstream = &http.Transport{
 	TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // a development server signs its own certificate
 }
 
-func newFront(region string, upstream Upstream, g *Gateway) http.Handler {
+func newFront(region string, hosts []string, upstream Upstream, g *Gateway) http.Handler {
+	// This path belongs to hearsay, so the application's rules for origins do not protect it.
+	settle := guard.Policy{Kind: guard.Proxy, Hosts: hosts}.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := g.Settle(r.Context()); err != nil {
+			http.Error(w, "hearsay: "+err.Error(), http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintln(w, "settled")
+	}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == SettlePath {
-			if err := g.Settle(r.Context()); err != nil {
-				http.Error(w, "hearsay: "+err.Error(), http.StatusServiceUnavailable)
-				return
-			}
-			fmt.Fprintln(w, "settled")
+			settle.ServeHTTP(w, r)
 			return
 		}
 		if region != "" && r.Header.Get(headerRegion) == "" {

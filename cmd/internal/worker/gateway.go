@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,12 +19,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/cmd/internal/migrate"
 	"hearsay/cmd/internal/proxy"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/fault"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
+	"hearsay/node/server/guard"
 	"hearsay/store"
 )
 
@@ -54,6 +55,8 @@ type Options struct {
 type Gateway struct {
 	opt     Options
 	addr    string
+	secret  string
+	project project
 	server  *http.Server
 	tickets *tickets
 	calls   atomic.Int64
@@ -70,19 +73,47 @@ type Gateway struct {
 	limiter limiter
 }
 
-// NewGateway starts a Gateway on a free local port. The caller closes it.
+// NewGateway starts a Gateway on a free local port, for the project in the current directory. The caller closes it.
 func NewGateway(opt Options) (*Gateway, error) {
-	g := &Gateway{opt: opt, tickets: newTickets("hearsay-" + rand.Text() + ":"), seed: maphash.MakeSeed(), storages: make(map[string]bool)}
-	g.history, g.limiter = newHistory(opt.Report), newLimiter(opt.Limits)
-	var err error
-	g.server, g.addr, err = proxy.Listen(0, http.HandlerFunc(g.serveHTTP))
+	project, err := findProject()
+	if err != nil {
+		return nil, err
+	}
+	g := &Gateway{
+		opt:      opt,
+		secret:   rand.Text(),
+		project:  project,
+		tickets:  newTickets("hearsay-" + rand.Text() + ":"),
+		seed:     maphash.MakeSeed(),
+		storages: make(map[string]bool),
+		history:  newHistory(opt.Report),
+		limiter:  newLimiter(opt.Limits),
+	}
+	g.server, g.addr, err = proxy.Listen(0, guard.Policy{Authenticate: g.requireSecret}, http.HandlerFunc(g.serveHTTP))
 	return g, err
+}
+
+// requireSecret refuses requests that do not come from the hook of this run, without reading their bodies.
+func (g *Gateway) requireSecret(next http.Handler) http.Handler {
+	want := []byte("Bearer " + g.secret)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), want) != 1 {
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			api.WriteError(w, &kv.Error{
+				Status: http.StatusUnauthorized,
+				Code:   kv.CodeAuthentication,
+				Reason: "This port serves only the command that 'hearsay worker' has started. Use one of the URLs that it printed.",
+			})
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // HookSettings returns the settings with which a hook sends its KV calls to g.
 func (g *Gateway) HookSettings() hook.Settings {
 	return hook.Settings{
-		Gateway: g.addr, Reserved: g.tickets.reserved, SettlePath: SettlePath, Locations: locations,
+		Gateway: g.addr, Secret: g.secret, Reserved: g.tickets.reserved, SettlePath: SettlePath, Locations: locations,
 		Outcomes: g.opt.Observe != nil || g.opt.Ended != nil,
 	}
 }
@@ -136,9 +167,18 @@ type message struct {
 // maxMessage bounds a message, in bytes.
 const maxMessage = 16 << 20
 
+// decodeBody reads a JSON body of at most limit bytes into v.
+func decodeBody(r *http.Request, limit int64, v any) error {
+	err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, limit)).Decode(v)
+	if errors.As(err, new(*http.MaxBytesError)) {
+		return fmt.Errorf("the body is longer than %d bytes", limit)
+	}
+	return err
+}
+
 func (g *Gateway) serveMessage(r *http.Request) error {
 	var m message
-	if err := json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&m); err != nil {
+	if err := decodeBody(r, maxMessage, &m); err != nil {
 		return fmt.Errorf("read a message of the hook: %w", err)
 	}
 	switch {
@@ -196,7 +236,7 @@ func (g *Gateway) open(ctx context.Context, storage string) error {
 	}
 	g.storages[storage] = true
 	ctx = context.WithoutCancel(ctx)
-	namespaces, err := migrate.ReadMiniflare(ctx, storage[:max(strings.LastIndexByte(storage, '#'), 0)])
+	namespaces, err := g.project.readState(ctx, storage[:max(strings.LastIndexByte(storage, '#'), 0)])
 	if err != nil {
 		g.locked(func() {
 			g.opt.Report(Anomaly{
@@ -248,11 +288,11 @@ func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
 	if c.Op.Writes() {
 		serve = g.write
 	}
-	out := &response{header: w.Header()}
+	out := &response{header: make(http.Header)}
 	if err := failureOf(spec).Around(r.Context(), func() error { return cmp.Or(serve(out, r, c), out.err(c)) }); err != nil {
-		clear(w.Header())
 		return err
 	}
+	maps.Copy(w.Header(), out.header)
 	w.WriteHeader(cmp.Or(out.status, http.StatusOK))
 	_, _ = out.body.WriteTo(w) // only the connection can fail
 	return nil

@@ -155,7 +155,7 @@ func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 		WithMetadata bool     `json:"withMetadata,omitempty"`
 		CacheTTL     string   `json:"cacheTtl,omitempty"`
 	}
-	if err := json.NewDecoder(io.LimitReader(r.Body, maxBulkRequest)).Decode(&body); err != nil {
+	if err := decodeBody(r, maxBulkRequest, &body); err != nil {
 		return nil, api.Invalid("The keys of a bulk read cannot be read: %v", err)
 	}
 	a := &announcement{Untraced: true}

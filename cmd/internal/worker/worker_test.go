@@ -84,7 +84,7 @@ func TestFrontAddsOnlyItsRegion(t *testing.T) {
 	for named, want := range map[string]string{"": "eu-west", "sa-east": "sa-east"} {
 		r, w := httptest.NewRequest(http.MethodGet, "http://front:8801//a/../b%2F?x=;", nil), httptest.NewRecorder()
 		r.Header.Set(headerRegion, named)
-		newFront("eu-west", upstream, nil).ServeHTTP(w, r)
+		newFront("eu-west", nil, upstream, nil).ServeHTTP(w, r)
 		if want := "front:8801 //a/../b%2F?x=; " + want + " []"; w.Body.String() != want {
 			t.Errorf("got %q, want %q", w.Body, want)
 		}

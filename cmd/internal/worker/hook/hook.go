@@ -41,6 +41,9 @@ const (
 type Settings struct {
 	// Gateway is the host:port that KV bindings lead to.
 	Gateway string `json:"gateway"`
+	// Secret is the bearer token that the gateway requires. It reaches Node.js in a
+	// file that only the user can read, and workerd on its standard input.
+	Secret string `json:"secret"`
 	// Reserved is a KV key that no project uses. The scripts send messages to
 	// the gateway by writing to this key. It is also the prefix of every ticket,
 	// which is a placeholder key that links a KV call to the message that

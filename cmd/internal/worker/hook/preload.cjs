@@ -10,7 +10,9 @@ const Module = require("node:module");
 const path = require("node:path");
 
 const { attachToWorkerd, createRuntime, lastRequest, uniqueName, vitestTest } = require("./runtime.cjs");
-const settings = require("./settings.json");
+// The settings become part of each Worker's source, which a debugger can read, so the secret is kept apart.
+const { secret, ...settings } = require("./settings.json");
+const authorization = `Bearer ${secret}`;
 
 const { appendFileSync, readFileSync, writeFileSync } = fs; // tests may mock the module later
 const newInstance = () => randomBytes(6).toString("hex");
@@ -62,6 +64,7 @@ function rewrite(config, version) {
     if (!isKV(binding)) return binding;
     const id = namespaceID(binding), name = `hearsay:${id}`;
     const injectRequestHeaders = [["X-KV-Namespace", id], ["Hearsay-Storage", storage]].map(([name, text]) => ({ name, value: encodeURIComponent(text) }));
+    injectRequestHeaders.push({ name: "Authorization", value: authorization });
     gateways.set(name, { name, external: { address: settings.gateway, http: { injectRequestHeaders } } });
     return { name: binding.name, kvNamespace: { name } };
   };
@@ -160,7 +163,8 @@ function wrapNamespace(name, namespace) {
 // post sends a message to the gateway. It avoids fetch, which tests often mock.
 function post(message) {
   return new Promise((resolve, reject) => {
-    const request = http.request(`http://${settings.gateway}/${encodeURIComponent(settings.reserved)}`, { method: "PUT", agent: false }, (response) => {
+    const options = { method: "PUT", agent: false, headers: { authorization } };
+    const request = http.request(`http://${settings.gateway}/${encodeURIComponent(settings.reserved)}`, options, (response) => {
       response.resume();
       response.statusCode === 200 ? resolve() : reject(new Error(`hearsay: ${response.statusMessage}`));
     });

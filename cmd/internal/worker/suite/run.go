@@ -176,7 +176,7 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 			return err
 		}
 	}
-	fronts, err := worker.OpenFronts(append([]string{""}, s.Regions...), 0, server.url, g)
+	fronts, err := worker.OpenFronts(append([]string{""}, s.Regions...), 0, s.AllowHosts, server.url, g)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,9 @@ type Search struct {
 	Serve []string
 	// Regions lists the regions that get a URL in WORKER_URLS.
 	Regions []string
-	Limits  worker.Limits
+	// AllowHosts lists the public host names by which a browser may reach those URLs.
+	AllowHosts []string
+	Limits     worker.Limits
 
 	// Profiles are the ways in which writes lag. Under profile.WorkersKV, a get
 	// is stale only in a region that has cached the key. Under

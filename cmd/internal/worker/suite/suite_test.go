@@ -48,6 +48,7 @@ func (c *client) send(method, path, body string) string {
 		return err.Error()
 	}
 	r.Header = http.Header{"X-Kv-Namespace": {"notes"}, "Hearsay-Storage": {cmp.Or(c.storage, "none")}}
+	r.Header.Set("Authorization", "Bearer "+c.hook.Secret)
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return err.Error()

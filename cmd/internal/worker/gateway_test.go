@@ -1,0 +1,205 @@
+package worker
+
+import (
+	"context"
+	"database/sql"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A seedCounter is a Store that counts the keys of the local state, and serves empty responses.
+type seedCounter struct {
+	Store
+	keys int
+}
+
+func (s *seedCounter) Seed(_ context.Context, _, _ string, writes []node.Write) error {
+	s.keys += len(writes)
+	return nil
+}
+
+func (*seedCounter) Serve(http.ResponseWriter, *http.Request, *Call) ([]Read, error) { return nil, nil }
+
+func (*seedCounter) Apply(context.Context, Action, string) error { return nil }
+
+func startGateway(t *testing.T, s Store, report func(Anomaly)) *Gateway {
+	t.Helper()
+	g, err := NewGateway(Options{Store: s, Report: report})
+	must(t, err)
+	t.Cleanup(g.Close)
+	return g
+}
+
+func callGateway(g *Gateway, secret, method, path, body string) *httptest.ResponseRecorder {
+	r, w := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
+	r.Header = http.Header{"Authorization": {"Bearer " + secret}, "X-Kv-Namespace": {"NS"}}
+	g.server.Handler.ServeHTTP(w, r)
+	return w
+}
+
+func TestGatewayRequiresTheSecretOfItsRun(t *testing.T) {
+	g, other := startGateway(t, new(seedCounter), func(Anomaly) {}), startGateway(t, nil, nil)
+	for secret, want := range map[string]int{g.secret: 200, "": 401, other.secret: 401, g.secret + "x": 401, g.tickets.reserved: 401} {
+		for _, path := range []string{"/key", "/" + g.tickets.reserved} {
+			w := callGateway(g, secret, "GET", path, "{}")
+			if w.Code != want || w.Header().Get("X-Content-Type-Options") != "nosniff" {
+				t.Errorf("%s with the secret %q gets %d %v, want %d with nosniff", path, secret, w.Code, w.Header(), want)
+			}
+		}
+	}
+}
+
+func TestOtherUsersCannotReadTheSecret(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir)
+	h, err := hook.Install(hook.Settings{Secret: "hunter2"})
+	must(t, err)
+	files, _ := filepath.Glob(dir + "/*/settings.json")
+	if len(files) != 1 || strings.Contains(h.Env(), "hunter2") {
+		t.Fatalf("got the files %v and %s, want the secret only in one file", files, h.Env())
+	}
+	info, err := os.Stat(files[0])
+	must(t, err)
+	if info.Mode().Perm()&0o077 != 0 {
+		t.Errorf("the settings have the mode %v", info.Mode())
+	}
+}
+
+func TestGatewayBoundsBodies(t *testing.T) {
+	g := startGateway(t, new(seedCounter), func(Anomaly) {})
+	const object = `{"keys":["k"]}`
+	for path, bound := range map[string]int{"/" + g.tickets.reserved: maxMessage, "/bulk/get": maxBulkRequest} {
+		body := strings.Repeat(" ", bound-len(object)) + object
+		if w := callGateway(g, g.secret, "POST", path, body); w.Code != http.StatusOK {
+			t.Errorf("%s at the bound gets %d %s", path, w.Code, w.Body)
+		}
+		if w := callGateway(g, g.secret, "POST", path, " "+body); !strings.Contains(w.Body.String(), "longer than") {
+			t.Errorf("%s beyond the bound gets %d %s", path, w.Code, w.Body)
+		}
+	}
+}
+
+const stateIndex = "/miniflare-KVNamespaceObject"
+
+// writeState creates a KV directory of Miniflare with one key.
+func writeState(t *testing.T, dir string) {
+	t.Helper()
+	must(t, os.MkdirAll(dir+stateIndex, 0o700))
+	must(t, os.MkdirAll(dir+"/NS/blobs", 0o700))
+	must(t, os.WriteFile(dir+"/NS/blobs/ab", []byte("value"), 0o600))
+	db, err := sql.Open("sqlite", dir+stateIndex+"/a.sqlite")
+	must(t, err)
+	defer db.Close()
+	_, err = db.Exec(`pragma synchronous = off;
+		create table _mf_entries(key text primary key, blob_id text not null, expiration integer, metadata text);
+		insert into _mf_entries values('key', 'ab', null, null)`)
+	must(t, err)
+}
+
+func TestGatewayReadsOnlyItsProject(t *testing.T) {
+	top := t.TempDir()
+	own, other := top+"/project", top+"/project-2"
+	writeState(t, own+"/kv")
+	writeState(t, other)
+	writeState(t, top+"/temporary")
+	must(t, os.RemoveAll(top+"/temporary/NS")) // a test runner's directory has a database, but no values
+	must(t, os.Symlink(own, top+"/alias"))
+	links := map[string]string{"/all": "", "/index": stateIndex, "/database": stateIndex + "/a.sqlite", "/value": "/NS/blobs/ab"}
+	for dir, part := range links {
+		writeState(t, own+dir)
+		must(t, os.RemoveAll(own+dir+part))
+		must(t, os.Symlink(other+part, own+dir+part))
+	}
+	t.Chdir(top + "/alias")
+	t.Setenv("HOME", top)
+	type result struct{ keys, gaps int }
+	for dir, want := range map[string]result{
+		own + "/kv":               {keys: 1},
+		top + "/alias/kv":         {keys: 1},
+		top + "/temporary":        {},
+		t.TempDir():               {},
+		own + "/all/../project-2": {},
+		other:                     {gaps: 1},
+		"../project-2":            {gaps: 1},
+		own + "/../project-2":     {gaps: 1},
+		own + "/all":              {gaps: 1},
+		own + "/index":            {gaps: 1},
+		own + "/database":         {gaps: 1},
+		own + "/value":            {gaps: 1},
+	} {
+		seeds, gaps := new(seedCounter), 0
+		must(t, startGateway(t, seeds, func(Anomaly) { gaps++ }).open(t.Context(), dir+"#1"))
+		if got := (result{keys: seeds.keys, gaps: gaps}); got != want {
+			t.Errorf("%s gives %+v, want %+v", dir, got, want)
+		}
+	}
+}
+
+func TestProjectIsTheRepository(t *testing.T) {
+	home, err := realPath(t.TempDir())
+	must(t, err)
+	t.Setenv("HOME", home)
+	must(t, os.MkdirAll(home+"/.git", 0o700))
+	must(t, os.MkdirAll(home+"/shop/.git", 0o700))
+	for dir, want := range map[string]string{"/shop/apps/cart": "/shop", "/loose/app": "/loose/app"} {
+		must(t, os.MkdirAll(home+dir, 0o700))
+		t.Chdir(home + dir)
+		if got, err := findProject(); string(got) != home+want {
+			t.Errorf("the project of %s is %s, %v; want %s", dir, got, err, want)
+		}
+	}
+}
+
+func TestFrontGuardsWithoutBreakingTheApplication(t *testing.T) {
+	application := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusCreated)
+	}))
+	defer application.Close()
+	upstream := func(context.Context) (*url.URL, error) { return url.Parse(application.URL) }
+	fronts, err := OpenFronts([]string{""}, 0, []string{"app.example"}, upstream, startGateway(t, nil, nil))
+	must(t, err)
+	defer fronts.Close()
+	base := fronts.Endpoints[0].URL
+	port := strings.TrimPrefix(base, "http://127.0.0.1")
+	for _, c := range []struct {
+		host, path, site string
+		want             int
+	}{
+		{site: "cross-site", want: 201},
+		{host: "shop.example", want: 201},
+		{host: "shop.example:443", want: 201},
+		{host: "app.example" + port, want: 201},
+		{host: "evil.example" + port, want: 403},
+		{path: SettlePath, host: "shop.example", want: 200},
+		{path: SettlePath, host: "app.example" + port, want: 200},
+		{path: SettlePath, site: "cross-site", want: 403},
+	} {
+		r, err := http.NewRequest("POST", base+c.path, nil)
+		must(t, err)
+		r.Host, r.Header = c.host, http.Header{"Origin": {"https://other.example"}, "Sec-Fetch-Site": {c.site}}
+		resp, err := http.DefaultClient.Do(r)
+		must(t, err)
+		body, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		guarded := resp.Header.Get("X-Content-Type-Options")+resp.Header.Get("Cross-Origin-Resource-Policy") != ""
+		if resp.StatusCode != c.want || guarded == (c.want == http.StatusCreated) {
+			t.Errorf("%+v gets %d %v %s", c, resp.StatusCode, resp.Header, body)
+		}
+	}
+}

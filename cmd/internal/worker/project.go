@@ -1,0 +1,79 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"hearsay/cmd/internal/migrate"
+	"hearsay/node"
+)
+
+// A project is the directory below which a gateway may read wrangler's local state. Its path is
+// absolute and has no symbolic links.
+type project string
+
+// findProject returns the Git repository around the current directory, because the Workers of one
+// repository often share their state. Outside a repository it returns the current directory. A home
+// directory does not count as a repository.
+func findProject() (project, error) {
+	current, err := realPath(".")
+	if err != nil {
+		return "", fmt.Errorf("find the directory of the project: %w", err)
+	}
+	home, _ := os.UserHomeDir() // without one, the search ends at the root
+	home, _ = filepath.EvalSymlinks(home)
+	for dir := current; dir != home && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if exists(filepath.Join(dir, ".git")) {
+			return project(dir), nil
+		}
+	}
+	return project(current), nil
+}
+
+// readState returns the keys in Miniflare's KV directory dir, by namespace. A directory without
+// values is empty wherever it is, because test runners use temporary ones.
+func (p project) readState(ctx context.Context, dir string) (map[string][]node.Write, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	dir = filepath.Clean(dir) // ".." after a link must mean the same to the check and to the reader
+	values, err := fs.Glob(os.DirFS(dir), "*/blobs/*")
+	if err != nil || len(values) == 0 {
+		return nil, err
+	}
+	databases, err := fs.Glob(os.DirFS(dir), "*/*.sqlite*")
+	if err != nil {
+		return nil, err
+	}
+	// ReadMiniflare itself keeps the files of the values inside dir.
+	for _, name := range append([]string{"."}, databases...) {
+		if err := p.checkInside(filepath.Join(dir, name)); err != nil {
+			return nil, err
+		}
+	}
+	return migrate.ReadMiniflare(ctx, dir)
+}
+
+func (p project) checkInside(path string) error {
+	target, err := realPath(path)
+	if err != nil {
+		return err
+	}
+	relative, err := filepath.Rel(string(p), target)
+	if err != nil || !filepath.IsLocal(relative) {
+		return fmt.Errorf("%q is outside the project %q; copy the state into the project, or run hearsay in a directory above both",
+			target, p)
+	}
+	return nil
+}
+
+func realPath(path string) (string, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(path)
+}
