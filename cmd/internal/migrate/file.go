@@ -36,7 +36,7 @@ func Open(path, listing string) (sources []Source, err error) {
 	case err != nil:
 		return nil, err
 	case info.Mode().IsRegular():
-		keys, err := readListing(listing)
+		keys, err := readListing(listing, maxListing)
 		return []Source{fileSource(path, keys)}, err
 	case !info.IsDir():
 		return nil, fmt.Errorf("%s is not a regular file, and an import has to read it twice; save it to a file first", path)
@@ -55,12 +55,20 @@ func Open(path, listing string) (sources []Source, err error) {
 	return sources, err
 }
 
-func readListing(path string) (map[string]listed, error) {
+// maxListing limits the items of --keys-file, which are held in memory, in bytes.
+const maxListing = 1 << 30
+
+func readListing(path string, limit int64) (map[string]listed, error) {
 	if path == "" {
 		return nil, nil
 	}
 	keys := make(map[string]listed)
+	var size int64
 	return keys, readItems(path, func(_ *string, item []byte) error {
+		size += int64(len(item))
+		if size > limit {
+			return fmt.Errorf("%s: %w; import the keys in several parts", path, bounded.TooLarge(limit))
+		}
 		var k listed
 		var raw struct{ Name json.RawMessage }
 		if json.Unmarshal(item, &k) != nil || k.Name == "" || json.Unmarshal(item, &raw) != nil {

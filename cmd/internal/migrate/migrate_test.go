@@ -178,6 +178,15 @@ func TestBulkGetOutput(t *testing.T) {
 	}
 }
 
+func TestListingIsBounded(t *testing.T) {
+	path := file(t, "keys.json", `[{"name":"a"},{"name":"b"}]`)
+	if _, err := readListing(path, 24); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	_, err := readListing(path, 23)
+	wantError(t, err, "23 bytes")
+}
+
 // Without its line in the list, a key would lose its expiration.
 func TestListingMustFitValues(t *testing.T) {
 	for _, tt := range [][3]string{
