@@ -5,15 +5,25 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 )
 
 // smallParty is the number of connections that one peer or browser may be opening
 // at the same time. Parties of up to this size are treated alike.
 const smallParty = 8
 
-// silentWeight is how many greeted guests a silent one counts as. A client is silent
-// only for a moment, but then needs a round trip for its handshake.
+// silentWeight is how many other guests a silent one counts as. A real client is
+// hardly ever silent (see DeferAccept), but needs a round trip for its handshake.
 const silentWeight = 4
+
+// A stage says how far a guest has come.
+type stage int
+
+const (
+	silent  stage = iota // it had sent nothing when it was accepted
+	begun                // it had sent something, which the node may not have read yet
+	greeted              // a complete ClientHello has arrived
+)
 
 // A lobby holds the connections of strangers. Anyone can fill it, so a new
 // connection is never turned away. It evicts the oldest connection of the largest
@@ -42,16 +52,16 @@ func (p *party) weight() int {
 	switch {
 	case p.size <= smallParty:
 		return smallParty
-	case p.key.greeted:
+	case p.key.stage != silent:
 		return p.size
 	}
 	return p.size * silentWeight
 }
 
 type partyKey struct {
-	source  netip.Prefix // an IPv4 address, or the /64 network that one IPv6 host may own
-	port    int          // of this node
-	greeted bool         // a complete ClientHello has arrived
+	source netip.Prefix // an IPv4 address, or the /64 network that one IPv6 host may own
+	port   int          // of this node
+	stage  stage
 }
 
 func partyOf(socket net.Conn) (key partyKey) {
@@ -61,6 +71,9 @@ func partyOf(socket net.Conn) (key partyKey) {
 	}
 	if local, ok := socket.LocalAddr().(*net.TCPAddr); ok {
 		key.port = local.Port
+	}
+	if tcp, ok := socket.(*net.TCPConn); ok && control(tcp, peek) > 0 {
+		key.stage = begun
 	}
 	return key
 }
@@ -74,13 +87,23 @@ func (l *lobby) enter(c *Conn, key partyKey) (evicted *Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.guests) == l.maxGuests {
-		evicted = slices.MaxFunc(l.guests, func(a, b *Conn) int { // returns the first of equals
-			return a.party.weight() - b.party.weight()
-		})
+		evicted = l.victim()
 		l.remove(evicted)
 	}
 	l.add(c, key)
 	return evicted
+}
+
+// victim returns the oldest guest of the largest party. Unless that party is silent,
+// it may be a burst of real clients, so a stalled guest from the same source goes first.
+func (l *lobby) victim() *Conn {
+	victim := slices.MaxFunc(l.guests, func(a, b *Conn) int { return a.party.weight() - b.party.weight() }) // the first of equals
+	key := victim.party.key
+	oldest := slices.IndexFunc(l.guests, func(c *Conn) bool { return c.party.key.source == key.source && c.party.size > smallParty })
+	if key.stage != silent && oldest >= 0 && time.Since(l.guests[oldest].opened) >= stalled {
+		return l.guests[oldest]
+	}
+	return victim
 }
 
 func (l *lobby) takeSeat(c *Conn) {
@@ -91,9 +114,9 @@ func (l *lobby) takeSeat(c *Conn) {
 func (l *lobby) greet(c *Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.party != nil && !c.party.key.greeted {
+	if c.party != nil && c.party.key.stage != greeted {
 		key := c.party.key
-		key.greeted = true
+		key.stage = greeted
 		l.remove(c)
 		l.add(c, key)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"testing"
+	"time"
 )
 
 type connFrom struct {
@@ -71,5 +72,18 @@ func TestLobbyEviction(t *testing.T) {
 				t.Errorf("%d guests and %d parties remain", len(l.guests), len(l.parties))
 			}
 		})
+	}
+}
+
+func TestBurstDisplacesStalledGuests(t *testing.T) {
+	l := newLobby(512)
+	for i := range l.maxGuests {
+		l.enter(&Conn{opened: time.Now().Add(-stalled)}, partyKey{port: i % 4, stage: greeted})
+	}
+	burst := time.Now()
+	for i := range l.maxGuests - 4*smallParty {
+		if l.enter(&Conn{opened: burst}, partyKey{stage: begun}).opened.Equal(burst) {
+			t.Fatalf("connection %d of a burst evicts another one of it", i)
+		}
 	}
 }

@@ -63,6 +63,12 @@ func control(s syscall.Conn, f func(fd int) (int, error)) (result int) {
 	return max(result, 0)
 }
 
+// peek returns 1 if data is waiting to be read. Go's sockets do not block.
+func peek(fd int) (int, error) {
+	n, _, err := syscall.Recvfrom(fd, make([]byte, 1), syscall.MSG_PEEK)
+	return n, err
+}
+
 func receiveBuffer(fd int) (int, error) {
 	return syscall.GetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_RCVBUF)
 }

@@ -111,4 +111,7 @@ func TestSilentConnectionWaitsInTheKernel(t *testing.T) {
 	if first.RemoteAddr().String() != last.LocalAddr().String() {
 		t.Error("the silent connection is accepted first")
 	}
+	if partyOf(first).stage != begun || partyOf(last).stage != silent {
+		t.Error("only the end with unread data should count as begun")
+	}
 }
