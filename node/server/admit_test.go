@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"bufio"
 	"cmp"
 	"crypto/tls"
 	"encoding/json"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -240,4 +242,46 @@ func TestRevocationClosesConnections(t *testing.T) {
 	if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
 		t.Error("the connection stays open")
 	}
+}
+
+func TestProbeOfAStrangerEndsItsConnection(t *testing.T) {
+	n := newGuardedNode(t)
+	conn, err := tls.Dial("tcp", n.MonitorAddr(), n.tls)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprint(conn, "GET /healthz HTTP/1.1\r\nHost: h\r\n\r\n")
+	if resp, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil || !resp.Close {
+		t.Errorf("the response is %v, %v; want the last of its connection", resp, err)
+	}
+}
+
+func TestPaddingCannotHideAnAdminAction(t *testing.T) {
+	n := newGuardedNode(t)
+	padded := "DELETE /client/v4/accounts/" + strings.Repeat("a", 300) + "/storage/kv/namespaces/" + n.notes
+	if got := n.ask(t, n.APIAddr(), padded, "", n.bearer("write")); got.status != http.StatusForbidden {
+		t.Errorf("got %v, want 403", got)
+	}
+}
+
+// The small values of these requests alone would fill the budget.
+func TestBulkGetsDoNotBlockEachOther(t *testing.T) {
+	s, ns := openWithNamespace(t, 128<<20)
+	mustServe(t, s, "PUT "+ns+"/bulk", jsonList(kv.MaxBulkKeys, func(i int) string {
+		return fmt.Sprintf(`{"key":"%d","value":%q}`, i, strings.Repeat("v", store.MaxInline))
+	}))
+	mustServe(t, s, "PUT "+ns+"/values/0", strings.Repeat("v", 2<<20))
+	body := `{"keys":` + jsonList(kv.MaxBulkKeys, func(i int) string { return fmt.Sprintf(`"%d"`, i) }) + "}"
+	var clients sync.WaitGroup
+	for range 10 {
+		clients.Go(func() {
+			w := &stalledClient{ResponseRecorder: httptest.NewRecorder(), stalled: func() {}}
+			serveDirectly(s, w, "POST "+ns+"/bulk/get", strings.NewReader(body), "")
+			if w.Code != http.StatusOK {
+				t.Errorf("status %d, want 200", w.Code)
+			}
+		})
+	}
+	clients.Wait()
 }

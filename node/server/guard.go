@@ -29,6 +29,9 @@ type gate struct {
 
 func (c Config) openGate(limits budget.Limits, log *zap.Logger) (g gate, err error) {
 	g = gate{cfg: c, budget: budget.New(limits, log)}
+	if c.TokensFile == "" && c.Security.Cert != "" {
+		log.Warn("the node has TLS but no --tokens-file, so everybody who can reach it may do everything")
+	}
 	if c.TokensFile != "" {
 		g.tokens, err = auth.Open(c.TokensFile, log)
 	}

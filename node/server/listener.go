@@ -109,6 +109,9 @@ func (c *httpConn) SetWriteDeadline(deadline time.Time) error {
 // CloseWrite lets net/http deliver a response before it closes a connection with
 // unread input.
 func (c *httpConn) CloseWrite() error {
+	if c.budget.Context().Err() != nil { // others wait for the memory, and net/http now sleeps for 500ms
+		c.budget.End()
+	}
 	if tcp, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return tcp.CloseWrite()
 	}

@@ -51,6 +51,7 @@ type Budget struct {
 	accounts map[string]*account // by token
 	used     int64               // sum of account.used
 	closing  int64               // still held by connections that were shed
+	pending  int64               // booked for waiters, who have not allocated it yet
 	buffers  int64               // sum of Conn.buffer
 	waiters  []*claim            // oldest first
 }
@@ -128,6 +129,27 @@ func (b *Budget) fits(cl *claim) bool {
 	return b.used+cost <= b.total*3/4
 }
 
+// released reports whether enough of the connections that were shed are gone for an
+// account of this size to allocate bytes. The reserve does not wait for them.
+func (b *Budget) released(size, bytes int64) bool {
+	allocated := b.used - b.pending + b.closing + bytes
+	if b.modest(size) || b.closing == 0 {
+		return allocated <= b.total
+	}
+	return allocated <= b.total*7/8
+}
+
+// tryAcquire grants cl if that needs no wait.
+func (b *Budget) tryAcquire(cl *claim) bool {
+	cost := b.cost(cl)
+	if !b.fits(cl) || !b.released(cl.account.used+cost, cost) {
+		return false
+	}
+	b.book(cl)
+	b.pending -= cl.bytes
+	return true
+}
+
 func (b *Budget) book(cl *claim) {
 	c := cl.conn
 	b.add(cl.account, b.cost(cl))
@@ -137,6 +159,7 @@ func (b *Budget) book(cl *claim) {
 		c.account.conns[c] = struct{}{}
 	}
 	c.request += cl.bytes
+	b.pending += cl.bytes
 	cl.booked = true
 }
 
@@ -159,8 +182,7 @@ func (b *Budget) acquire(cl claim) error {
 	switch {
 	case cl.conn.gone:
 		return ErrExhausted
-	case b.fits(&cl) && b.used+b.closing+b.cost(&cl) <= b.total:
-		b.book(&cl)
+	case b.tryAcquire(&cl):
 		return nil
 	case cl.account.waiters < maxWaiters && b.await(cl):
 		return nil
@@ -194,6 +216,7 @@ func (b *Budget) await(cl claim) bool {
 	}
 	b.waiters = slices.DeleteFunc(b.waiters, func(other *claim) bool { return other == &cl })
 	if cl.booked {
+		b.pending -= cl.bytes
 		b.refund(cl.conn, cl.bytes)
 	}
 	return false
@@ -208,9 +231,10 @@ func (b *Budget) grantWaiters() {
 		if !cl.booked && b.fits(cl) {
 			b.book(cl)
 		}
-		if !cl.booked || b.used+b.closing > b.total {
+		if !cl.booked || !b.released(cl.account.used, cl.bytes) {
 			return false
 		}
+		b.pending -= cl.bytes
 		close(cl.granted)
 		return true
 	})
@@ -218,9 +242,13 @@ func (b *Budget) grantWaiters() {
 
 // refund returns bytes of the request of c.
 func (b *Budget) refund(c *Conn, bytes int64) {
-	if c.account != nil {
-		c.request -= bytes
+	c.request -= bytes
+	switch {
+	case c.account != nil:
 		b.add(c.account, -bytes)
-		b.grantWaiters()
+	case c.closing > 0:
+		c.closing -= bytes
+		b.closing -= bytes
 	}
+	b.grantWaiters()
 }

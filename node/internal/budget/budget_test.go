@@ -122,6 +122,20 @@ func TestIdleConnectionsYieldToALargeRequest(t *testing.T) {
 	})
 }
 
+func TestNobodyWaitsForATokenThatEvictsItself(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		old := w.Track(t.Context(), "") // its owner takes a second to release it
+		if err := errors.Join(old.Begin("a"), Charge(old.Context(), 250*mib)); err != nil {
+			t.Fatal(err)
+		}
+		old.awaitClient(time.Now())
+		<-time.After(stalled)
+		time.AfterFunc(time.Second, old.Release)
+		time.AfterFunc(time.Millisecond, func() { w.want("b", 0, nil, 0) })
+		w.want("a", 250*mib, nil, time.Second)
+	})
+}
+
 func TestWaitersAreBounded(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		w.fill("a", 0)
@@ -189,7 +203,7 @@ func TestGrantsNeverExceedTheBudget(t *testing.T) {
 			})
 		}
 		clients.Wait()
-		if w.used != 0 || w.closing != 0 || len(w.waiters) != 0 {
+		if w.used != 0 || w.closing != 0 || w.pending != 0 || len(w.waiters) != 0 {
 			t.Errorf("%d bytes used, %d closing and %d waiters remain", w.used, w.closing, len(w.waiters))
 		}
 	})

@@ -26,7 +26,7 @@ type Conn struct {
 	// budget.mu protects these fields.
 	account *account // nil for a stranger, and once gone
 	request int64    // bytes charged for the current request
-	buffer  int64    // bytes by which the kernel has enlarged the receive buffer
+	buffer  int64    // bytes by which the kernel has enlarged the socket's buffers
 	closing int64    // share of budget.closing
 	gone    bool     // shed or released
 }
@@ -144,6 +144,18 @@ func Charge(ctx context.Context, bytes int64) error {
 		return ErrTooLarge
 	}
 	return b.acquire(claim{conn: c, account: c.account, bytes: bytes})
+}
+
+// TryCharge is like Charge, but does not wait. It is for requests that hold much
+// memory already, and would block each other.
+func TryCharge(ctx context.Context, bytes int64) bool {
+	c := ConnOf(ctx)
+	if c == nil || bytes == 0 {
+		return true
+	}
+	c.budget.mu.Lock()
+	defer c.budget.mu.Unlock()
+	return c.account != nil && c.budget.tryAcquire(&claim{conn: c, account: c.account, bytes: bytes})
 }
 
 // Refund returns a part of what Charge has charged, before the request ends.

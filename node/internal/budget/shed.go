@@ -4,7 +4,8 @@ import "time"
 
 const (
 	// patience is how long a claim waits for the requests of a larger account to
-	// finish before it sheds them. A modest account does not wait.
+	// finish before it sheds them. A modest account does not wait, and neither does
+	// one whose queue is filling up.
 	patience = 250 * time.Millisecond
 	// stalled is how long a client must have been silent before another request
 	// with the same token may take its place.
@@ -58,7 +59,7 @@ func (b *Budget) victim(cl *claim, waited time.Duration) *Conn {
 	}
 	wanted := cl.account.used + b.cost(cl)
 	if largest.used > wanted {
-		if b.modest(wanted) || waited >= patience {
+		if b.modest(wanted) || waited >= patience || cl.account.waiters > maxWaiters/4 {
 			return largest.quietest(0, cl.conn)
 		}
 		return largest.quietest(stalled, cl.conn)

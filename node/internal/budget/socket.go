@@ -11,11 +11,13 @@ const (
 	// maxUnsent is how much of a response the kernel accepts beyond what it can
 	// send at once. By default it would take 4 MiB for a client that does not read.
 	maxUnsent = 16 << 10
-	// checkBytes is how much a socket reads between two checks of its receive buffer.
-	checkBytes = 256 << 10
+	// freeSendBytes is how much unacknowledged data a socket may hold without a charge.
+	freeSendBytes = 128 << 10
+	// checkBytes is how much passes through a buffer between two checks of its size.
+	checkBytes = 16 << 10
 	// acceptDelay is how long the kernel keeps a silent connection out of the lobby.
 	acceptDelay = 3 * time.Second
-	// flushPoll is how often a closed socket checks whether its data has been sent.
+	// flushPoll is the longest time between two checks for the data of a closed socket.
 	flushPoll = 100 * time.Millisecond
 )
 
@@ -35,10 +37,16 @@ type socket struct {
 	conn      *Conn
 	greetOnce sync.Once
 	closeOnce sync.Once
+	in, out   kernelBuffer // only Read uses in, and only Write uses out
+}
 
-	// Only Read uses these fields.
-	unchecked int // bytes read since the last check
-	paidFor   int // size of the receive buffer that has been charged
+// A kernelBuffer is one of the two buffers of a socket, which the kernel enlarges to
+// megabytes for a fast transfer.
+type kernelBuffer struct {
+	size      func(fd int) (int, error)
+	fix       func(*net.TCPConn, int) error
+	paidFor   int // the size that has been charged
+	unchecked int // bytes since the last check
 }
 
 // Meter wraps the connection that was passed to Accept, so that c also accounts
@@ -50,7 +58,8 @@ func (c *Conn) Meter(accepted net.Conn) net.Conn {
 	}
 	s := &socket{TCPConn: tcp, conn: c}
 	control(s, limitUnsent)
-	s.paidFor = control(s, receiveBuffer)
+	s.in = kernelBuffer{size: receiveBuffer, fix: (*net.TCPConn).SetReadBuffer, paidFor: control(s, receiveBuffer)}
+	s.out = kernelBuffer{size: unacknowledged, fix: (*net.TCPConn).SetWriteBuffer, paidFor: freeSendBytes}
 	return s
 }
 
@@ -75,35 +84,38 @@ func receiveBuffer(fd int) (int, error) {
 
 func (s *socket) Read(p []byte) (int, error) {
 	n, err := s.TCPConn.Read(p)
-	s.unchecked += n
-	if s.unchecked >= checkBytes {
-		s.unchecked = 0
-		s.checkReceiveBuffer()
-	}
+	s.check(&s.in, n)
 	return n, err
 }
 
 // Write greets, because a TLS server first writes when it has a complete ClientHello.
 func (s *socket) Write(p []byte) (int, error) {
 	s.greetOnce.Do(s.conn.Greet)
-	return s.TCPConn.Write(p)
+	n, err := s.TCPConn.Write(p)
+	s.check(&s.out, n)
+	return n, err
 }
 
-// checkReceiveBuffer charges for the megabytes by which the kernel enlarges the
-// buffer of a fast sender. If they do not fit, it fixes the buffer at its old size.
-func (s *socket) checkReceiveBuffer() {
-	size := control(s, receiveBuffer)
+// check charges for the growth of a buffer through which n more bytes have passed. If
+// that does not fit, it fixes the buffer at its old size.
+func (s *socket) check(buf *kernelBuffer, n int) {
+	buf.unchecked += n
+	if buf.unchecked < checkBytes {
+		return
+	}
+	buf.unchecked = 0
+	size := control(s, buf.size)
 	switch {
-	case size <= s.paidFor:
-	case s.conn.chargeBuffer(int64(size - s.paidFor)):
-		s.paidFor = size
+	case size <= buf.paidFor:
+	case s.conn.chargeBuffer(int64(size - buf.paidFor)):
+		buf.paidFor = size
 	default:
-		_ = s.SetReadBuffer(s.paidFor / 2) // Linux doubles the value; fails only if the socket is closed
+		_ = buf.fix(s.TCPConn, buf.paidFor/2) // Linux doubles the value; fails only if the socket is closed
 	}
 }
 
 // chargeBuffer charges bytes for the life of c, if they are free. All buffers
-// together get at most an eighth, because they only make uploads faster.
+// together get at most an eighth, because they only make transfers faster.
 func (c *Conn) chargeBuffer(bytes int64) bool {
 	b := c.budget
 	b.mu.Lock()
@@ -122,7 +134,7 @@ func (c *Conn) chargeBuffer(bytes int64) bool {
 // for minutes on nobody's account.
 func (s *socket) Close() error {
 	s.closeOnce.Do(func() {
-		if control(s, unsent) == 0 {
+		if control(s, unacknowledged) == 0 {
 			s.TCPConn.Close()
 			s.conn.Release()
 			return
@@ -138,13 +150,13 @@ func (s *socket) closeWhenSent() {
 	defer s.conn.Release()
 	start := time.Now()
 	s.conn.awaitClient(start)
-	for control(s, unsent) > 0 {
+	for control(s, unacknowledged) > 0 {
 		if time.Since(start) >= Grace || s.conn.ctx.Err() != nil {
 			reset(s.TCPConn)
 			return
 		}
 		select {
-		case <-time.After(flushPoll):
+		case <-time.After(min(time.Since(start)+time.Millisecond, flushPoll)):
 		case <-s.conn.ctx.Done():
 		}
 	}

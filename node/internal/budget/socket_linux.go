@@ -10,10 +10,10 @@ func limitUnsent(fd int) (int, error) {
 	return 0, unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, maxUnsent)
 }
 
-// unsent returns the number of bytes that the kernel has yet to send.
-func unsent(fd int) (int, error) {
+// unacknowledged returns the number of bytes that the kernel keeps for the client, sent or not.
+func unacknowledged(fd int) (int, error) {
 	if _, err := unix.Getpeername(fd); err != nil { // the count remains after the client has reset the connection
 		return 0, err
 	}
-	return unix.IoctlGetInt(fd, unix.SIOCOUTQNSD)
+	return unix.IoctlGetInt(fd, unix.SIOCOUTQ)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
 )
 
 // connect returns the two ends of a real connection, which the token "a" pays for.
@@ -39,13 +40,13 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 	for _, revoked := range []bool{false, true} {
 		client, server := connect(t)
 		written := 0
-		for control(server, unsent) == 0 {
+		for control(server, unacknowledged) == 0 {
 			_ = server.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 			n, _ := server.Write(make([]byte, 8*mib))
 			written += n
 		}
-		if n := control(server, unsent); n > maxUnsent+64<<10 {
-			t.Errorf("the kernel holds %d bytes, want at most %d and one segment", n, maxUnsent)
+		if n := control(server, unacknowledged); n > 2*freeSendBytes {
+			t.Errorf("the kernel holds %d bytes, want only a few segments", n)
 		}
 		server.Close()
 		b := server.conn.budget
@@ -69,7 +70,7 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
 	for _, full := range []bool{false, true} {
 		client, server := connect(t)
-		c, initial := server.conn, server.paidFor
+		c, initial := server.conn, server.in.paidFor
 		if full && !c.chargeBuffer(c.budget.total/8) {
 			t.Fatal("buffers do not get their eighth")
 		}
@@ -113,5 +114,29 @@ func TestSilentConnectionWaitsInTheKernel(t *testing.T) {
 	}
 	if partyOf(first).stage != begun || partyOf(last).stage != silent {
 		t.Error("only the end with unread data should count as begun")
+	}
+}
+
+// Without the limit on unsent data, the send buffer fills as it does for a client that stops acknowledging.
+func TestSendBufferIsChargedOrFixed(t *testing.T) {
+	for _, full := range []bool{false, true} {
+		_, server := connect(t)
+		control(server, func(fd int) (int, error) {
+			return 0, unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, 1<<30)
+		})
+		c := server.conn
+		if full {
+			c.chargeBuffer(c.budget.total / 8)
+		}
+		before := c.buffer
+		var err error
+		for err == nil {
+			_ = server.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
+			_, err = server.Write(make([]byte, checkBytes))
+		}
+		const segment = 64 << 10
+		if held := int64(control(server, unacknowledged)); held > freeSendBytes+c.buffer-before+segment+checkBytes {
+			t.Errorf("full is %v: the kernel holds %d bytes, and %d are charged", full, held, c.buffer-before)
+		}
 	}
 }

@@ -10,4 +10,4 @@ func deferAccept(int) (int, error) { return 0, errors.ErrUnsupported }
 
 func limitUnsent(int) (int, error) { return 0, errors.ErrUnsupported }
 
-func unsent(int) (int, error) { return 0, errors.ErrUnsupported }
+func unacknowledged(int) (int, error) { return 0, errors.ErrUnsupported }

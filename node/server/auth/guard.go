@@ -100,6 +100,7 @@ func (g *Guard) Protect(port Port, next http.Handler) http.Handler {
 		token := g.lookup(secret)
 		switch {
 		case port.IsProbe(r) && (token == nil || !token.Has(Metrics)):
+			api.HangUp(w, r)
 			w, token = &statusOnly{w: w, header: make(http.Header)}, prober
 		case token == nil:
 			if secret != "" {

@@ -7,7 +7,6 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node/kv"
-	"hearsay/node/server/api"
 )
 
 // A Rule says which tokens may use a route. The zero Rule allows none.
@@ -73,7 +72,10 @@ func Authorize(r *http.Request, rule Rule) error {
 	case !ok:
 		return c.forbid(r, "this request needs "+needs)
 	case c.token != nil && (rule == NeedAdmin || rule == NeedWriteAll):
-		query := zap.String("query", api.Shorten(r.URL.RawQuery))
+		if len(r.URL.EscapedPath()) > maxLoggedPath || len(r.URL.RawQuery) > maxLoggedPath { // padding would hide the action
+			return c.forbid(r, fmt.Sprintf("the path and the query of an admin action may have at most %d bytes each", maxLoggedPath))
+		}
+		query := zap.String("query", r.URL.RawQuery)
 		c.guard.log.Info("admin action", append(describe(r), zap.String("token", c.token.Name), query)...)
 	}
 	return nil

@@ -62,6 +62,8 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 		case name == "value":
 			hasValue = true
 			value, err = req.Uploads.Read(r.Context(), part, r.ContentLength)
+		case name == "metadata" && metadata != nil:
+			return value, nil, api.Invalid("the form has two parts named metadata")
 		case name == "metadata":
 			metadata, _, err = api.ReadAll(part, -1, maxMetadataPart)
 		default:
