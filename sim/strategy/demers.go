@@ -30,7 +30,7 @@ const (
 )
 
 func newDemers(n *Node) Strategy {
-	d := &demers{node: n, k: n.Int("k", 2), interval: n.Duration("interval", 200*time.Millisecond), hot: map[Rumor]int{}}
+	d := &demers{node: n, k: n.positive("k", 2), interval: n.interval(), hot: map[Rumor]int{}}
 	d.beginRound()
 	return d
 }

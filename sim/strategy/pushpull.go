@@ -3,7 +3,6 @@ package strategy
 import (
 	"maps"
 	"slices"
-	"time"
 )
 
 func init() { Register("push-pull", newPushPull) }
@@ -26,8 +25,8 @@ const (
 )
 
 func newPushPull(n *Node) Strategy {
-	p := &pushPull{node: n, rounds: n.Int("rounds", 10), recent: map[Rumor]int{}}
-	n.Every(n.Duration("interval", 200*time.Millisecond), p.round)
+	p := &pushPull{node: n, rounds: n.positive("rounds", 10), recent: map[Rumor]int{}}
+	n.Every(n.interval(), p.round)
 	return p
 }
 

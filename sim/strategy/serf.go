@@ -2,7 +2,6 @@ package strategy
 
 import (
 	"strconv"
-	"time"
 )
 
 func init() { Register("serf", newSerf) }
@@ -24,8 +23,8 @@ type serfRumor struct {
 }
 
 func newSerf(n *Node) Strategy {
-	s := &serf{node: n, fanout: n.Int("fanout", 3), retransmit: n.Int("retransmit", 4)}
-	n.Every(n.Duration("interval", 200*time.Millisecond), s.round)
+	s := &serf{node: n, fanout: n.Int("fanout", 3), retransmit: n.positive("retransmit", 4)}
+	n.Every(n.interval(), s.round)
 	return s
 }
 

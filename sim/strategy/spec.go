@@ -100,6 +100,25 @@ func (p *Params) Duration(name string, otherwise time.Duration) time.Duration {
 	return value
 }
 
+// positive is like Int, for a parameter that has no meaning at 0.
+func (p *Params) positive(name string, otherwise int) int {
+	value := p.Int(name, otherwise)
+	if !p.use(name, value > 0, "at least 1") {
+		return otherwise
+	}
+	return value
+}
+
+// interval returns the length of a round. The timers of much shorter rounds would by themselves exceed actionsPerSecond.
+func (p *Params) interval() time.Duration {
+	const otherwise = 200 * time.Millisecond
+	value := p.Duration("interval", otherwise)
+	if !p.use("interval", value >= time.Millisecond, "at least 1ms") {
+		return otherwise
+	}
+	return value
+}
+
 // use records that the strategy has a parameter, and reports whether the Spec gives it a valid value.
 func (p *Params) use(name string, valid bool, want string) bool {
 	if !slices.Contains(p.read, name) {

@@ -59,6 +59,10 @@ func newHostile(n *strategy.Node) strategy.Strategy {
 }
 
 func init() {
+	strategy.Register("restless", func(n *strategy.Node) strategy.Strategy {
+		n.Every(50*time.Microsecond, func() {})
+		return onPush{heard: func(strategy.Push) {}}
+	})
 	strategy.Register("hostile", newHostile)
 	strategy.Register("stillborn", func(*strategy.Node) strategy.Strategy { panic("a bug") })
 	register("panicking", func(*strategy.Node, strategy.Push) { panic("a bug") })
@@ -126,12 +130,12 @@ func healthy(spec strategy.Spec) sim.Config {
 
 func TestMistakesNameTheStrategy(t *testing.T) {
 	for name, want := range map[string]string{
-		"panicking":          "panics: a bug",
-		"endless":            "loops",
-		"impatient":          "loops",
-		"echoing":            "floods",
-		"serf interval=50us": "floods",
-		"unsorted":           "is not deterministic",
+		"panicking": "panics: a bug",
+		"endless":   "loops",
+		"impatient": "loops",
+		"echoing":   "floods",
+		"restless":  "floods",
+		"unsorted":  "is not deterministic",
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() {
@@ -177,6 +181,12 @@ func TestValidate(t *testing.T) {
 		"relay fanout=2":              `no parameter "fanout"; it has none`,
 		"demers fanout=2":             `no parameter "fanout"; it has k, interval`,
 		"demers k=-1":                 "has k=-1, want a whole number",
+		"demers k=1 interval=1ms":     "",
+		"demers k=0":                  "has k=0, want at least 1",
+		"push-pull rounds=0":          "want at least 1",
+		"serf retransmit=0":           "want at least 1",
+		"demers interval=1ns":         "want at least 1ms",
+		"serf interval=999us":         "want at least 1ms",
 		"demers k":                    "want a whole number",
 		"demers k=1 k=2":              "k twice",
 		"serf interval=0s":            "want a positive duration",
