@@ -186,6 +186,7 @@ func simulatePlan(ctx context.Context, cmd *cobra.Command, runner *experiment.Ru
 		}
 		return runner.RunPlan(ctx, path, p, c)
 	}
+	runner.WarnAbout(path, p)
 	whole, err := steps.print(ctx, cmd, c.Config)
 	if err != nil || !whole || len(c.Asserts) == 0 {
 		return err

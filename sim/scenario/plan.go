@@ -80,6 +80,22 @@ func (p *Plan) Case() (*Case, error) {
 	return c, nil
 }
 
+// Warnings describes the faults of p that are probably mistakes, but do not prevent it from running.
+func (p *Plan) Warnings() (all []string) {
+	uses := map[uint64]int{}
+	for _, f := range p.Faults {
+		if f.At > p.For {
+			all = append(all, fmt.Sprintf("fault %d never begins: it is at %v, but faults end at %v; move it, or set a longer 'for' for the plan",
+				f.ID, f.At, p.For))
+		}
+		uses[f.ID]++
+		if uses[f.ID] == 2 {
+			all = append(all, fmt.Sprintf("several faults have the id %d, so the run may confuse them; give each its own id", f.ID))
+		}
+	}
+	return all
+}
+
 // Text returns p as YAML.
 func (p *Plan) Text() ([]byte, error) {
 	origin, err := p.origin()

@@ -102,7 +102,7 @@ func TestPlanErrors(t *testing.T) {
 		{"an invalid time", head + "faults: [{id: 1, do: proc.crash, at: soon, for: 1s}]\n", `at is "soon"`},
 		{"an unknown machine", head + "faults: [{id: 1, do: proc.crash, at: 0s, for: 1s, on: [mars-1]}]\n", `unknown node "mars-1"`},
 		{"an invalid operation", head + "faults: []\nonly: [3-4]\n", `only[0] is "3-4": want client/ordinal`},
-		{"an unknown variant", head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n", "no variant"},
+		{"an unknown variant", head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n", `no variant "token=rw"`},
 		{"an unknown disk", head + "disk: tape\n", "5:7: disk is tape, must be memory or pebble"},
 		{"out of range", head + "max_skew: 2m\n", "5:11: max_skew is 2m0s, must be from 1ms to 1m0s"},
 		{"an inner field", head + "timing:\n  gc_min_age: -1s\n", "6:15: timing.gc_min_age is -1s"},
@@ -121,6 +121,28 @@ func TestPlanErrors(t *testing.T) {
 		}
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want an error with %q", tt.name, err, tt.want)
+		}
+	}
+}
+
+func TestPlanWarnings(t *testing.T) {
+	const head = "plan: v1\nfor: 1s\nfaults:\n- {id: 1, do: proc.pause, for: 1s, on: [us-east-1]}\n"
+	for fields, want := range map[string]string{
+		"id: 2, at: 1s":     "",
+		"id: 2, at: 1001ms": "fault 2 never begins",
+		"id: 1, at: 0s":     "several faults have the id 1",
+	} {
+		p, err := scenario.ParsePlan([]byte(head + "- {" + fields + ", do: proc.pause, for: 1s, on: [us-east-1]}\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(p.Warnings(), "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", fields, got, want)
+		}
+	}
+	for seed := range uint64(100) {
+		if got := scenario.NewPlan(sim.Config{Seed: seed}, "", nil).Warnings(); got != nil {
+			t.Errorf("the plan of seed %d has warnings: %q", seed, got)
 		}
 	}
 }

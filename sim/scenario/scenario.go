@@ -7,6 +7,7 @@ package scenario
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -192,7 +193,11 @@ func (f *File) Case(v Variant, seed uint64) (*Case, error) {
 func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
 	i := slices.IndexFunc(f.Variants, func(v Variant) bool { return v.Has(values) })
 	if i < 0 {
-		return nil, fmt.Errorf("vary has no variant %v", values)
+		var wanted Variant
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			wanted = append(wanted, Setting{Name: name, Value: values[name]})
+		}
+		return nil, fmt.Errorf("vary has no variant %q; add it to vary, or choose another", wanted)
 	}
 	return f.Case(f.Variants[i], seed)
 }

@@ -40,9 +40,9 @@ func runError(run *scenario.Run, name, replay string) error {
 	case scenario.Passed:
 		return nil
 	case scenario.Coverage:
-		return Errorf(code, "%s was not checked: %s; replay it with '%s'", name, run.Unchecked(), replay)
+		return Errorf(code, "%s was not checked: %s; replay it with: %s", name, run.Unchecked(), replay)
 	default:
-		return Errorf(code, "%s fails; replay it with '%s'", name, replay)
+		return Errorf(code, "%s fails; replay it with: %s", name, replay)
 	}
 }
 
@@ -55,9 +55,9 @@ func summaryError(s *report.Summary) error {
 		missing := slices.IndexFunc(s.Checks, func(c report.Check) bool { return c.Missing })
 		return Errorf(s.Code, "never happened in %d runs: %s", s.Runs, s.Checks[missing].Assertion)
 	case s.Code == scenario.Coverage:
-		return Errorf(s.Code, "%s was not checked; replay it with '%s'", s.Name, f.Replay)
+		return Errorf(s.Code, "%s was not checked; replay it with: %s", s.Name, f.Replay)
 	default:
-		return Errorf(s.Code, "%s fails; replay it with '%s'", s.Name, f.Replay)
+		return Errorf(s.Code, "%s fails; replay it with: %s", s.Name, f.Replay)
 	}
 }
 

@@ -86,7 +86,7 @@ func (r *Runner) RunSeed(ctx context.Context, cfg sim.Config, replay string) err
 		return err
 	}
 	if v := run.Result.Violation; v != nil {
-		return Errorf(scenario.FailureCode(v.Invariant), "a guarantee was violated: %w; replay it with '%s'", v, replay)
+		return Errorf(scenario.FailureCode(v.Invariant), "a guarantee was violated: %w; replay it with: %s", v, replay)
 	}
 	if why := run.Unchecked(); why != "" {
 		return Errorf(scenario.Coverage, "not checked: %s; set a longer --for", why)
@@ -96,6 +96,7 @@ func (r *Runner) RunSeed(ctx context.Context, cfg sim.Config, replay string) err
 
 // RunPlan runs c, which is the case of the plan p in the file at path.
 func (r *Runner) RunPlan(ctx context.Context, path string, p *scenario.Plan, c *scenario.Case) error {
+	r.WarnAbout(path, p)
 	name := BaseName(path)
 	if dir := filepath.Base(filepath.Dir(path)); filepath.Base(path) == PlanFile && dir != "." {
 		name = dir + "-" + name // saved plans differ only in their directories
@@ -111,6 +112,13 @@ func (r *Runner) RunPlan(ctx context.Context, path string, p *scenario.Plan, c *
 		return err
 	}
 	return r.planError(path, p, run)
+}
+
+// WarnAbout shows the warnings of the plan p in the file at path.
+func (r *Runner) WarnAbout(path string, p *scenario.Plan) {
+	for _, warning := range p.Warnings() {
+		r.Display.Notef("warning: %s: %s", path, warning)
+	}
 }
 
 // CheckPlan is like RunPlan, but it neither writes a report nor shows a summary.

@@ -23,7 +23,7 @@ type execution struct {
 func (r *Runner) execute(ctx context.Context, c *scenario.Case, replay string) (e execution) {
 	defer func() {
 		if p := recover(); p != nil {
-			e.err = Errorf(scenario.FailureCode(scenario.PanicFailure(p)), "panic: %v; replay it with '%s'\n\n%s", p, replay, debug.Stack())
+			e.err = Errorf(scenario.FailureCode(scenario.PanicFailure(p)), "panic: %v; replay it with: %s\n\n%s", p, replay, debug.Stack())
 		}
 	}()
 	start := time.Now()
