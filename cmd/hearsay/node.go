@@ -144,6 +144,9 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 			if cfg.Security.CA != "" {
 				command += " --tls-ca-file " + cfg.Security.CA
 			}
+			if cfg.TokensFile != "" {
+				command += " --token-file ADMIN_TOKEN_FILE"
+			}
 			cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
 				zap.String("command", hints(command)))
 		},

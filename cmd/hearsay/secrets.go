@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"hearsay/node/certs"
 	"hearsay/node/secret"
 )
 
@@ -70,6 +72,10 @@ func refuseSecret(name, source, value string) error {
 	switch {
 	case value == "" || slices.Contains(mayBeSecret, name):
 	case name == "COMMAND" && assignment.MatchString(value):
+	case strings.HasSuffix(name, "-file") && strings.ContainsAny(value, "\r\n"):
+		return usageError("%s has a line break, so it is not shown; give the path of a file, not its contents", source)
+	case name == "--token-file" && filepath.Base(value) == filepath.Base(certs.Dir("").ClusterKeyFile()): // a token can have any form
+		return usageError("%s names the cluster key, which is only for nodes; give a file with a secret from 'hearsay token create'", source)
 	case slices.Contains(secretFiles, name):
 		if _, err := os.Stat(value); err != nil {
 			return usageError("%s: %w; give the path of a file, not its contents (the value is not shown, because it may be a secret)",

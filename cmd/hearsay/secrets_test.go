@@ -146,6 +146,21 @@ func TestFlagsForSecretFilesShowNoValue(t *testing.T) {
 	}
 }
 
+func TestFileFlagsRefuseContents(t *testing.T) {
+	t.Setenv("HEARSAY_TOKENS_FILE", "{\nhunter2\n}")
+	r := hearsay(t, "token", "list")
+	if r.code != exitUsage || !strings.Contains(r.stderr, "line break") || strings.Contains(r.stderr, "hunter2") {
+		t.Errorf("got %+v, want a usage error without the value", r)
+	}
+}
+
+func TestClusterKeyIsNoToken(t *testing.T) {
+	r := hearsay(t, "cluster", "status", "--token-file", "certs/cluster.key")
+	if r.code != exitUsage || !strings.Contains(r.stderr, "names the cluster key") {
+		t.Errorf("got %+v, want a usage error about the cluster key", r)
+	}
+}
+
 // TestErrorsHideSecrets covers what refuseSecrets lets pass: the inputs in mayBeSecret, mistakes of syntax,
 // and the contents of files.
 func TestErrorsHideSecrets(t *testing.T) {
