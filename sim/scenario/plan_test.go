@@ -105,7 +105,7 @@ func TestPlanErrors(t *testing.T) {
 		{"an unknown variant", head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n", `no variant "token=rw"`},
 		{"an unknown disk", head + "disk: tape\n", "5:7: disk is tape, must be memory or pebble"},
 		{"out of range", head + "max_skew: 2m\n", "5:11: max_skew is 2m0s, must be from 1ms to 1m0s"},
-		{"an inner field", head + "timing:\n  gc_min_age: -1s\n", "6:15: timing.gc_min_age is -1s"},
+		{"an inner field", head + "timing:\n  gc_step: -1s\n", "6:12: timing.gc_step is -1s"},
 		{"an omitted field", head + "script:\n- {key: a}\n", `6:4: script[0].model is ""`},
 		{"an unknown strategy", head + "strategy: surf\n", `5:11: strategy is "surf", want one of`},
 		{"an empty core", head + "core: []\n", "5:7: core must list a machine"},
