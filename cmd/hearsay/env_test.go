@@ -13,6 +13,7 @@ import (
 // sharedVariables lists the variables that set flags with different help texts, and the one meaning that
 // these flags have.
 var sharedVariables = map[string]string{
+	"HEARSAY_ALLOW_HOST":   "further host names to accept",
 	"HEARSAY_API":          "the client ports to contact",
 	"HEARSAY_BY":           "the size of a fault",
 	"HEARSAY_DATA":         "the directory for the data",

@@ -108,7 +108,7 @@ func (b *pacedBody) Read(p []byte) (int, error) {
 		_ = b.control.SetReadDeadline(deadline)               // some connections do not support deadlines
 		return b.ReadCloser.Read(p[:min(len(p), pacedBytes)]) // a chunked body would fill all of p
 	})
-	if err == io.EOF { // a deadline would cancel the request while it waits for other nodes
+	if errors.Is(err, io.EOF) { // a deadline would cancel the request while it waits for other nodes
 		_ = b.control.SetReadDeadline(time.Time{})
 	}
 	return n, err

@@ -54,7 +54,7 @@ func (w world) want(token string, bytes int64, want error, wait time.Duration) *
 	start := time.Now()
 	c, err := w.request(token, bytes)
 	if !errors.Is(err, want) || time.Since(start) != wait {
-		w.t.Fatalf("%s asks for %d bytes: %v after %v, want %v after %v", token, bytes, err, time.Since(start), want, wait)
+		w.t.Errorf("%s asks for %d bytes: %v after %v, want %v after %v", token, bytes, err, time.Since(start), want, wait)
 	}
 	return c
 }
