@@ -60,6 +60,11 @@ func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 		if e != nil {
 			total += e.ValueSize()
 		}
+		if e != nil && e.Manifest == nil && total <= MaxBulkBytes {
+			if err := q.checkType(e.Value); err != nil { // before the next key is checked, as in Miniflare
+				return nil, err
+			}
+		}
 		found = append(found, Found{Key: key, Entry: e})
 	}
 	if total > MaxBulkBytes {
@@ -69,34 +74,32 @@ func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 }
 
 // LoadBulk is the second half of BulkGet. It loads the large values in found, and
-// checks the type of all values.
-func (v *View) LoadBulk(found []Found, q BulkGet) (err error) {
-	for i := range found {
-		if found[i].Entry, err = v.whole(found[i].Entry, q); err != nil {
-			return err
+// checks their type.
+func (v *View) LoadBulk(found []Found, q BulkGet) error {
+	for i, f := range found {
+		if f.Entry == nil || f.Entry.Manifest == nil {
+			continue
 		}
-	}
-	return nil
-}
-
-func (v *View) whole(e *store.Entry, q BulkGet) (*store.Entry, error) {
-	if e == nil {
-		return nil, nil
-	}
-	if e.Manifest != nil {
-		large := *e
-		large.Value = make([]byte, 0, e.Manifest.Size)
-		err := store.ReadLarge(v.Staging, e.Manifest, func(piece []byte) error {
+		large := *f.Entry
+		large.Value = make([]byte, 0, large.Manifest.Size)
+		err := store.ReadLarge(v.Staging, large.Manifest, func(piece []byte) error {
 			large.Value = append(large.Value, piece...)
 			return nil
 		})
 		if err != nil {
-			return nil, err
+			return err
 		}
-		e = &large
+		if err := q.checkType(large.Value); err != nil {
+			return err
+		}
+		found[i].Entry = &large
 	}
-	if q.Type == "json" && !json.Valid(e.Value) {
-		return nil, refuse(400, CodeInvalid, "At least one of the requested keys corresponds to a non-json value")
+	return nil
+}
+
+func (q BulkGet) checkType(value []byte) error {
+	if q.Type == "json" && !json.Valid(value) {
+		return refuse(400, CodeInvalid, "At least one of the requested keys corresponds to a non-json value")
 	}
-	return e, nil
+	return nil
 }
