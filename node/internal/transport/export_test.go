@@ -1,5 +1,7 @@
 package transport
 
+import "hearsay/store"
+
 // Move changes a transport's address, as checkAddress does.
 var Move = (*Transport).changeAddress
 
@@ -16,3 +18,10 @@ func OpenWith(cfg Config, in Inbox, d dialer) (*Transport, error) {
 
 // MaxBulk is the length of a peer's queue of chunks.
 const MaxBulk = maxBulk
+
+// DeclareDead does what memberlist does when a peer's probes have failed.
+func DeclareDead(t *Transport, id store.NodeID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.memberDead(id)
+}

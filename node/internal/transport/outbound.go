@@ -42,8 +42,13 @@ func (t *Transport) isPresent(p *peer) bool {
 	if in == nil {
 		return false
 	}
-	lastRead := in.opened.Add(time.Duration(in.lastRead.Load()))
-	return time.Since(lastRead) < t.cfg.IdleTimeout/2 // longer than between two heartbeats
+	patience := t.cfg.IdleTimeout / 2 // longer than between two heartbeats
+	lastRead := time.Duration(in.lastRead.Load())
+	if lastRead == 0 {
+		// The peer starts its heartbeats when it has our response to its hello, so the first one is a round trip late.
+		patience += t.cfg.DialTimeout
+	}
+	return time.Since(in.opened.Add(lastRead)) < patience
 }
 
 func (p *peer) nudge() { signal(p.wake) }

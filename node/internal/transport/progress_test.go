@@ -131,6 +131,20 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 	})
 }
 
+// The first heartbeat of a stream arrives a round trip later than the interval between heartbeats suggests.
+func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, func(*transport.Config) {})
+		for i := range 150 {
+			transport.DeclareDead(a.Transport, "b")
+			if len(a.Members()) != 1 {
+				t.Fatalf("b is missing %d ms after its stream came up", 100*i)
+			}
+			time.Sleep(100 * time.Millisecond) // virtual time
+		}
+	})
+}
+
 // Bytes extend a handshake only up to a limit, and silence ends it sooner.
 func TestSlowStrangerIsDisconnected(t *testing.T) {
 	hello, err := wire.NewEncoder().AppendHello([]byte(magic), wire.Hello{Cluster: "c", Node: "x", Region: "here"})
