@@ -265,6 +265,49 @@ func TestUnreadAnswerIsCutOff(t *testing.T) {
 	})
 }
 
+// Neither the charges of a request nor the time that its client has saved carry over to the next one.
+func TestEachRequestStartsAfresh(t *testing.T) {
+	withConnection(t, 64<<10, func(t *testing.T, conn net.Conn) {
+		responses := bufio.NewReader(conn)
+		for range budget.MinBytes / budget.RequestBytes {
+			send(t, conn, fmt.Sprintf(post, 0))
+			awaitAnswer(t, responses)
+		}
+		send(t, conn, fmt.Sprintf(post, 2))
+		for range 2 { // only the body of a request that was admitted can earn time
+			<-time.After(budget.Grace/2 + time.Microsecond)
+			send(t, conn, ".")
+		}
+		<-time.After(budget.Grace)
+		synctest.Wait()
+		if _, err := http.ReadResponse(responses, nil); err == nil {
+			t.Errorf("the answer still comes after %v", budget.Grace)
+		}
+	})
+}
+
+func TestSheddingInterruptsARequestOfAnotherServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := budget.New(budget.Limits{}, zap.NewNop())
+		written := make(chan error, 1)
+		s := &http.Server{Handler: admit(b, auth.Port{}, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, err := w.Write(make([]byte, 1<<20))
+			written <- err
+		}))}
+		defer s.Close()
+		p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+		go s.Serve(p) //nolint:errcheck // it ends with Close
+		near, far := net.Pipe()
+		p.conns <- far
+		send(t, near, fmt.Sprintf(post, 0))
+		synctest.Wait()
+		b.Revoke(budget.Everyone)
+		if err := <-written; err == nil {
+			t.Error("the response was written")
+		}
+	})
+}
+
 // An idle connection outlives the 5 s after which workerd closes it, but is
 // closed in the end.
 func TestIdleConnection(t *testing.T) {

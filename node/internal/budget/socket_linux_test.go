@@ -140,3 +140,11 @@ func TestSendBufferIsChargedOrFixed(t *testing.T) {
 		}
 	}
 }
+
+func TestClosedSocketIsReleased(t *testing.T) {
+	_, server := connect(t)
+	server.Close()
+	if used := server.conn.budget.Stats().Used["a"]; used != 0 {
+		t.Errorf("the token still holds %v of the budget", used)
+	}
+}
