@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -25,6 +26,12 @@ const (
 	// message of 256 KiB for anyone. A chain of four 4096-bit RSA certificates needs
 	// about 8 KiB, and a record 18 KiB.
 	maxHandshake = 32 << 10
+	// maxClientHello is the part of maxHandshake that may be ClientHellos. A real one has
+	// about 2 KiB, and crypto/tls keeps it parsed in up to ten times its size.
+	maxClientHello = 8 << 10
+	// maxRetryRequest exceeds the length of a server's request for another
+	// ClientHello, but not that of any other beginning of a handshake.
+	maxRetryRequest = 128
 	// closeWait is how long Close waits to send the alert that ends a TLS
 	// connection. crypto/tls would wait 5s for a peer that does not read.
 	closeWait = 5 * time.Millisecond
@@ -33,8 +40,9 @@ const (
 )
 
 var (
-	errHandshakeTooLong = fmt.Errorf("the TLS handshake is longer than %d KiB", maxHandshake>>10)
-	errNoTLS            = errors.New("the other end does not use TLS; " +
+	errHandshakeTooLong   = fmt.Errorf("the TLS handshake is longer than %d KiB", maxHandshake>>10)
+	errClientHelloTooLong = fmt.Errorf("the TLS ClientHello is longer than %d KiB", maxClientHello>>10)
+	errNoTLS              = errors.New("the other end does not use TLS; " +
 		"a node needs --tls-cert-file, --tls-key-file and --tls-ca-file to connect to this one")
 )
 
@@ -55,6 +63,7 @@ func NewTLSConn(conn net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, cfg *
 func (c *TLSConn) Handshake() error {
 	err := c.Conn.Handshake()
 	c.raw.left = maxHandshake
+	c.raw.pastHello.Store(true)
 	return err
 }
 
@@ -76,14 +85,26 @@ func (c *TLSConn) Close() error {
 // A handshakeConn limits the number of bytes that are read.
 type handshakeConn struct {
 	net.Conn
-	left int
+	left      int
+	pastHello atomic.Bool // this end is the client, or has accepted a ClientHello
+}
+
+func (c *handshakeConn) Write(p []byte) (int, error) {
+	if len(p) > maxRetryRequest {
+		c.pastHello.Store(true)
+	}
+	return c.Conn.Write(p)
 }
 
 func (c *handshakeConn) Read(p []byte) (int, error) {
-	if c.left == 0 {
-		return 0, errHandshakeTooLong
+	left, tooLong := c.left, errHandshakeTooLong
+	if !c.pastHello.Load() {
+		left, tooLong = c.left-(maxHandshake-maxClientHello), errClientHelloTooLong
 	}
-	n, err := c.Conn.Read(p[:min(len(p), c.left)])
+	if left == 0 {
+		return 0, tooLong
+	}
+	n, err := c.Conn.Read(p[:min(len(p), left)])
 	c.left -= n
 	return n, err
 }

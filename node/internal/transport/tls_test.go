@@ -316,12 +316,26 @@ func longHello(size int) []byte {
 }
 
 func TestHandshakeBound(t *testing.T) {
-	log, logs := observed()
-	cfg := config("a")
-	secured(newCA(t).identity(t))(&cfg)
-	cfg.Log, cfg.DialTimeout = log, 2*patience
-	exchange(t, dial(t, open(t, cfg).Addr()), longHello(32<<10))
-	awaitLine(t, logs, "longer than 32 KiB")
+	id := newCA(t).identity(t)
+	id.Accept.CurvePreferences = []tls.CurveID{tls.CurveP256} // clients have to send a second ClientHello
+	start := func(want string) net.Conn {
+		log, logs := observed()
+		cfg := config("a")
+		secured(id)(&cfg)
+		cfg.Log, cfg.DialTimeout = log, 2*patience
+		conn := dial(t, open(t, cfg).Addr())
+		t.Cleanup(func() { awaitLine(t, logs, want) })
+		return conn
+	}
+	exchange(t, start("longer than 8 KiB"), longHello(8<<10))
+
+	twice := id.Dial.Clone()
+	twice.NextProtos = slices.Repeat([]string{"x"}, 2<<10)
+	_ = tls.Client(start("longer than 8 KiB"), twice).Handshake()
+
+	long := *id.Certificate
+	long.Certificate = [][]byte{long.Certificate[0], make([]byte, 32<<10)}
+	_ = tls.Client(start("longer than 32 KiB"), presenting(&long)).Handshake()
 }
 
 // clientHello returns the first message of a real TLS client.
