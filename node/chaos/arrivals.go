@@ -74,7 +74,7 @@ func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	from, err := strconv.ParseUint(r.URL.Query().Get("from"), 10, 64)
 	if err != nil {
 		respond(w, http.StatusBadRequest, map[string]string{
-			"error": fmt.Sprintf("from is %q, want 0 or the field next of the previous response", r.URL.Query().Get("from")),
+			"error": fmt.Sprintf("from is %.32q, want 0 or the field next of the previous response", r.URL.Query().Get("from")),
 		})
 		return
 	}

@@ -1,10 +1,12 @@
 package chaos
 
 import (
+	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"sync"
@@ -16,6 +18,9 @@ import (
 
 // MaxFaults is how many faults may be active at once.
 const MaxFaults = 256
+
+// maxActiveNames limits the names in all active faults together, because every response lists them.
+const maxActiveNames = 4096
 
 // A Controller stores the active faults of some nodes and ends each one when its time is up. It is
 // safe for concurrent use.
@@ -67,6 +72,15 @@ func (c *Controller) Begin(f fault.Fault) (fault.Fault, error) {
 	if c.closed {
 		return f, errors.New("the node is shutting down")
 	}
+	names := len(f.Names())
+	for _, old := range c.active {
+		if old.ID != f.ID {
+			names += len(old.Names())
+		}
+	}
+	if names > maxActiveNames {
+		return f, fmt.Errorf("the active faults would name %d nodes, and the maximum is %d; heal some first", names, maxActiveNames)
+	}
 	c.remove(func(old *activeFault) bool { return old.ID == f.ID })
 	if len(c.active) == MaxFaults {
 		return f, fmt.Errorf("%d faults are already active, which is the maximum; heal some first", MaxFaults)
@@ -117,27 +131,43 @@ func (c *Controller) list() []fault.Fault {
 	return faults
 }
 
-const maxBody = 64 << 10
+const (
+	maxBody = 64 << 10
+	// maxBrackets limits the objects and arrays in a body. Each becomes a map or a
+	// slice, and each level of nesting takes more than 1 KiB of stack.
+	maxBrackets = 256
+)
+
+func readFault(body io.Reader) (f fault.Fault, err error) {
+	var text json.RawMessage
+	if err := json.NewDecoder(body).Decode(&text); err != nil {
+		return f, err
+	}
+	if bytes.Count(text, []byte("{"))+bytes.Count(text, []byte("[")) > maxBrackets {
+		return f, fmt.Errorf("the fault has more than %d opening brackets, want one object with lists of names", maxBrackets)
+	}
+	err = json.Unmarshal(text, &f)
+	return f, err
+}
 
 // ServeHTTP serves client.FaultsPath.
 func (c *Controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.Method {
 	case http.MethodGet:
 	case http.MethodPost:
-		var f fault.Fault
-		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(&f)
+		f, err := readFault(http.MaxBytesReader(w, r.Body, maxBody))
 		if err == nil {
 			_, err = c.Begin(f)
 		}
 		if err != nil {
-			respond(w, http.StatusBadRequest, map[string]string{"error": err.Error()})
+			respond(w, http.StatusBadRequest, map[string]string{"error": fmt.Sprintf("%.1024v", err)})
 			return
 		}
 	case http.MethodDelete:
 		c.Heal(r.URL.Query()["id"]...)
 	default:
 		w.Header().Set("Allow", "GET, POST, DELETE")
-		respond(w, http.StatusMethodNotAllowed, map[string]string{"error": r.Method + " is not allowed"})
+		respond(w, http.StatusMethodNotAllowed, map[string]string{"error": fmt.Sprintf("%.16s is not allowed", r.Method)})
 		return
 	}
 	respond(w, http.StatusOK, client.FaultList{Nodes: c.nodes, Regions: c.regions, Faults: c.Faults()})

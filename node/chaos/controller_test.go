@@ -125,7 +125,29 @@ func testControllerOverHTTP(t *testing.T) {
 	}
 }
 
+func TestNamesOfActiveFaultsAreBounded(t *testing.T) {
+	c := newController(new(recorder))
+	defer c.Close()
+	for _, id := range []string{"1", "2", "3", "4", "4"} {
+		f := kill(id, time.Hour)
+		f.On = slices.Repeat(f.On, 1024)
+		if _, err := c.Begin(f); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := c.Begin(kill("5", time.Hour)); err == nil || !strings.Contains(err.Error(), "heal some") {
+		t.Errorf("one more name than the maximum: %v, want what to do", err)
+	}
+}
+
 func TestValidate(t *testing.T) {
+	partition := func(groups int) string {
+		names := make([]string, groups)
+		for i := range names {
+			names[i] = fmt.Sprintf(`"%064d"`, i)
+		}
+		return `{"do":"net.partition","groups":[` + strings.Join(names, ",") + `]}`
+	}
 	for _, tt := range []struct{ fault, want string }{
 		{`{"do":"net.cut"}`, ""},
 		{`{"do":"net.isolate","on":["a"]}`, ""},
@@ -135,6 +157,9 @@ func TestValidate(t *testing.T) {
 		{`{"do":"net.cut","at":"1s"}`, "omit at"},
 		{`{"do":"net.cut","id":"` + strings.Repeat("x", 65) + `"}`, "at most 64 bytes"},
 		{`{"do":"net.cut","from":["a"` + strings.Repeat(`,"a"`, 1024) + `]}`, "at most 1024"},
+		{`{"do":"net.cut","from":["` + strings.Repeat("x", 65) + `"]}`, "at most 64 bytes"},
+		{partition(64), ""},
+		{partition(65), "at most 64"},
 		{`{"do":"net.dup","p":"5%"}`, "TCP"},
 		{`{"do":"proc.suspend","on":["a"]}`, "only the simulator"},
 	} {

@@ -38,8 +38,10 @@ func Supports(s fault.Spec) error {
 const MaxFor = 24 * time.Hour
 
 const (
-	maxNames = 1024 // maximum number of node and region names in one fault
-	maxID    = 64   // maximum length of a fault's ID, in bytes
+	maxNames  = 1024 // maximum number of node and region names in one fault
+	maxName   = 64   // maximum length of such a name, in bytes
+	maxGroups = 64   // maximum number of groups in a partition; the rule for each lists all the others
+	maxID     = 64   // maximum length of a fault's ID, in bytes
 )
 
 // Validate checks that f is valid, that real nodes can emulate it, and that it is within the limits
@@ -58,6 +60,10 @@ func Validate(f fault.Fault) error {
 		return fmt.Errorf("%s: for is %v, want more than 0 and at most %v", name, f.For, MaxFor)
 	case names > maxNames:
 		return fmt.Errorf("%s names %d nodes, want at most %d", name, names, maxNames)
+	case slices.ContainsFunc(f.Names(), func(node string) bool { return len(node) > maxName }):
+		return fmt.Errorf("%s: a name is too long for a node or a region, want at most %d bytes", name, maxName)
+	case len(f.Groups) > maxGroups:
+		return fmt.Errorf("%s has %d groups, want at most %d", name, len(f.Groups), maxGroups)
 	}
 	return Supports(f.Spec)
 }
