@@ -32,6 +32,7 @@ type largeValues struct {
 	expected     []gossip.Piece               // chunks requested from peers, oldest first
 	arrived      map[store.NodeID]*chunkGroup // see receive
 	dropQueue    []store.Upload
+	dropOverflow sync.Once // logs that dropQueue was full
 	dropping     bool
 	dropPauses   int // number of pauseDrops calls not yet resumed
 	beingDropped store.Upload
@@ -250,13 +251,24 @@ func (l *largeValues) takeExpected(p gossip.Piece) bool {
 	return true
 }
 
+// maxDropQueue is the maximum length of largeValues.dropQueue, which grows during a
+// backup. It stands for at least 16 GiB on disk. Further uploads are left to the sweep
+// at the next start, because waiting for room would stop the node's loop.
+const maxDropQueue = 1 << 18
+
 func (l *largeValues) drop(us []store.Upload) {
 	if len(us) == 0 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.dropQueue = append(l.dropQueue, us...)
+	fit := min(len(us), maxDropQueue-len(l.dropQueue))
+	l.dropQueue = append(l.dropQueue, us[:fit]...)
+	if fit < len(us) {
+		l.dropOverflow.Do(func() {
+			l.log.Warn("too many large values wait for their removal; restart the node to free their disk space")
+		})
+	}
 	// Stop expecting the chunks of these uploads. A chunk that was stored after
 	// its upload had been dropped would stay on disk.
 	l.expected = slices.DeleteFunc(l.expected, func(p gossip.Piece) bool { return slices.Contains(us, p.Upload) })

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"hearsay/gossip"
 	"hearsay/store"
@@ -36,6 +37,30 @@ func TestHeldUploadsAreNotDropped(t *testing.T) {
 	l.close()
 	if err := l.ReadStaged(u, 0, make([]byte, 5)); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("ReadStaged afterwards: %v, want ErrNotFound", err)
+	}
+}
+
+func TestDropQueueIsBounded(t *testing.T) {
+	l, disk := watchedLargeValues(t)
+	core, log := observer.New(zap.WarnLevel)
+	l.log = zap.New(core)
+	excess := l.NewUpload()
+	if err := l.Stage(excess, 0, []byte("value")); err != nil {
+		t.Fatal(err)
+	}
+	l.pauseDrops()
+	for i, us := range [][]store.Upload{make([]store.Upload, maxDropQueue), {excess}, {l.NewUpload()}} {
+		l.drop(us)
+		l.close()
+		if len(l.dropQueue) != maxDropQueue || log.Len() != min(i, 1) {
+			t.Errorf("after %d uploads too many, %d are queued and %d warnings logged", i, len(l.dropQueue), log.Len())
+		}
+	}
+	if _, err := newLargeValues(disk, zap.NewNop(), newNodeNames()); err != nil {
+		t.Fatal(err)
+	}
+	if err := disk.ReadStaged(excess, 0, make([]byte, 5)); !errors.Is(err, store.ErrNotFound) {
+		t.Errorf("ReadStaged after a restart: %v, want ErrNotFound", err)
 	}
 }
 
