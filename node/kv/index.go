@@ -17,6 +17,9 @@ type Index struct {
 	// seen has the entries that the index was made from.
 	seen  store.Bookmark
 	epoch uint64
+	// deleted counts the deleted namespaces. Below MaxDeletedNamespaces it may be
+	// too high, because two nodes can delete the same one.
+	deleted int
 }
 
 // NewIndex scans the namespaces of view. Its time also grows with the number of
@@ -34,7 +37,18 @@ func NewIndex(view *node.ReadView) (*Index, error) {
 			}
 		}
 	}
-	return x, nil
+	return x, x.countDeleted(v)
+}
+
+func (x *Index) countDeleted(v *View) error {
+	x.deleted = 0
+	for _, err := range v.systemEntries(systemDeleted) {
+		if err != nil {
+			return err
+		}
+		x.deleted++
+	}
+	return nil
 }
 
 // Next returns the index of view, which must directly follow the view of x. It
@@ -49,7 +63,7 @@ func (x *Index) Next(view *node.ReadView) (*Index, error) {
 	if slices.ContainsFunc(x.seen.Dots, func(s store.SeenWrite) bool { return view.Epoch.DiscardsAny(s.Origin, s.Seq) }) {
 		return NewIndex(view)
 	}
-	next := &Index{byID: slices.Clone(x.byID), byTitle: slices.Clone(x.byTitle), seen: x.seen, epoch: view.Epoch.Number}
+	next := &Index{byID: slices.Clone(x.byID), byTitle: slices.Clone(x.byTitle), seen: x.seen, epoch: view.Epoch.Number, deleted: x.deleted}
 	v := &View{ReadView: view}
 	for _, key := range view.SystemChanges {
 		if !IsNamespace(key) {
@@ -58,6 +72,12 @@ func (x *Index) Next(view *node.ReadView) (*Index, error) {
 		if err := next.load(v, key.Name); err != nil {
 			return nil, err
 		}
+		if key.Namespace == systemDeleted {
+			next.deleted++
+		}
+	}
+	if x.deleted < MaxDeletedNamespaces && next.deleted >= MaxDeletedNamespaces {
+		return next, next.countDeleted(v)
 	}
 	return next, nil
 }

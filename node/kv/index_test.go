@@ -3,6 +3,7 @@ package kv_test
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 
 	"hearsay/gossip/membership"
@@ -10,6 +11,7 @@ import (
 	"hearsay/node/kv"
 	"hearsay/node/server/api/apitest"
 	"hearsay/store"
+	"hearsay/store/memstore"
 )
 
 // counted is a snapshot that counts the keys that are read from it.
@@ -65,6 +67,45 @@ func TestNamespacesAreBounded(t *testing.T) {
 	wantRefusal(t, "CreateNamespace", err, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: reason})
 	remove(t, b, last.ID)
 	create(t, b, "more")
+}
+
+func TestDeletedNamespacesAreBounded(t *testing.T) {
+	disk := memstore.New()
+	defer disk.Close()
+	v := &kv.View{Index: new(kv.Index)}
+	deleteIDs := func(first, last int) {
+		t.Helper()
+		v.ReadView = new(node.ReadView)
+		batch := disk.NewBatch()
+		for i := first; i <= last; i++ {
+			key := store.Key{Namespace: store.SystemPrefix + "deleted", Name: fmt.Sprintf("%032x", i)}
+			v.ReadView.SystemChanges = append(v.ReadView.SystemChanges, key)
+			if err := batch.Put(&store.Entry{Key: key, Tombstone: true}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := batch.Commit(true)
+		if err == nil {
+			v.ReadView.Entries, err = disk.Snapshot()
+		}
+		if err == nil {
+			v.Index, err = v.Index.Next(v.ReadView)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	deleteIDs(1, kv.MaxDeletedNamespaces-1)
+	deleteIDs(1, 1) // another node has deleted it too
+	if _, _, err := v.CreateNamespace("n"); err != nil {
+		t.Errorf("below the limit: %v", err)
+	}
+	deleteIDs(0, 0)
+	for _, v.Index = range []*kv.Index{v.Index, nil} { // without an index, it builds one as after a restart
+		if _, _, err := v.CreateNamespace("n"); !strings.Contains(fmt.Sprint(err), "has deleted 100000 namespaces") {
+			t.Errorf("at the limit: %v, want a refusal", err)
+		}
+	}
 }
 
 func TestLookupsReadFewEntries(t *testing.T) {

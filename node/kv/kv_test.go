@@ -147,6 +147,14 @@ func TestBulkGetRefuses(t *testing.T) {
 		{"empty key, before the cache TTL", kv.BulkGet{Keys: []string{""}, CacheTTL: "1"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Key names must not be empty"}},
 		{"cache TTL, before the value", kv.BulkGet{Keys: []string{"text"}, Type: "json", CacheTTL: "29"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid cache_ttl of 29. Cache TTL must be at least 30."}},
 		{"not json", kv.BulkGet{Keys: []string{"text"}, Type: "json"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "At least one of the requested keys corresponds to a non-json value"}},
+		{
+			name: "a small value, before a later key", q: kv.BulkGet{Keys: []string{"text", ""}, Type: "json"},
+			want: kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "At least one of the requested keys corresponds to a non-json value"},
+		},
+		{
+			name: "a later key, before a large value is read", q: kv.BulkGet{Keys: []string{"half", ""}, Type: "json"},
+			want: kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Key names must not be empty"},
+		},
 		{"total size", kv.BulkGet{Keys: []string{"half", "other half", "a byte"}}, kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Total size of request exceeds the limit of 25MB"}},
 		{"a bad key, before the total size", kv.BulkGet{Keys: []string{"half", "other half", "a byte", "."}}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: `Illegal key name ".". Please use a different name.`}},
 	}

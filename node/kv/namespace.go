@@ -9,8 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
-	"slices"
 	"sort"
 	"unicode/utf8"
 
@@ -51,6 +49,10 @@ const (
 	// create another. It is four times the limit of a Cloudflare account. Concurrent
 	// creations and restores can exceed it.
 	MaxNamespaces = 4000
+	// MaxDeletedNamespaces is the number of deleted namespaces at which a node
+	// refuses to create another. Their records stay for ever, because a late write
+	// or a restore could otherwise revive an ID, and a restore must hold them all.
+	MaxDeletedNamespaces = 100_000
 	// idLen is the length of a namespace ID in hexadecimal digits (128 bits).
 	idLen = 32
 	// maxNumber limits the counter from which an ID is derived. Only the first
@@ -103,7 +105,7 @@ func (v *View) Namespaces() ([]Namespace, error) {
 }
 
 // LiveNamespaces returns the live namespaces with their displayed titles, given
-// the result of NamespaceEntries.
+// the entries from NamespaceEntries.
 func LiveNamespaces(deciding []*store.Entry) ([]Namespace, error) {
 	var all []Namespace
 	for _, e := range deciding {
@@ -231,6 +233,10 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 	}
 	if index.Len() >= MaxNamespaces {
 		return Namespace{}, nil, refuse(400, CodeInvalid, "A cluster may have at most %d namespaces. Please delete one first.", MaxNamespaces)
+	}
+	if index.deleted >= MaxDeletedNamespaces {
+		return Namespace{}, nil, refuse(400, CodeInvalid, "This cluster has deleted %d namespaces, and cannot create any more. "+
+			"Please reuse a namespace, or move the data to a new cluster with 'hearsay kv export'.", MaxDeletedNamespaces)
 	}
 	id, err := v.NewID(title, func(string) bool { return false })
 	if err != nil {
@@ -414,25 +420,26 @@ func (v *View) decidingEntry(id string) (*store.Entry, error) {
 	return nil, nil
 }
 
-// NamespaceEntries returns the entry that decides the state of each used ID,
-// ordered by ID. The entry of a deleted namespace is a tombstone.
-func (v *View) NamespaceEntries() ([]*store.Entry, error) {
-	deciding := make(map[string]*store.Entry)
-	for _, system := range precedence {
-		for e, err := range v.systemEntries(system) {
-			if err != nil {
-				return nil, err
-			}
-			if deciding[e.Key.Name] == nil {
-				deciding[e.Key.Name] = e
+// NamespaceEntries yields the entry that decides the state of each used ID. The
+// entry of a deleted namespace is a tombstone. It ends after an error.
+func (v *View) NamespaceEntries() iter.Seq2[*store.Entry, error] {
+	return func(yield func(*store.Entry, error) bool) {
+		for _, system := range precedence {
+			for e, err := range v.systemEntries(system) {
+				deciding := e
+				if err == nil && system != systemDeleted {
+					deciding, err = v.decidingEntry(e.Key.Name)
+				}
+				if err != nil {
+					yield(nil, err)
+					return
+				}
+				if deciding != nil && deciding.Key == e.Key && !yield(e, nil) {
+					return
+				}
 			}
 		}
 	}
-	var all []*store.Entry
-	for _, id := range slices.Sorted(maps.Keys(deciding)) {
-		all = append(all, deciding[id])
-	}
-	return all, nil
 }
 
 // systemEntries yields all entries of a system namespace, including tombstones.

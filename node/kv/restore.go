@@ -8,10 +8,10 @@ import (
 	"hearsay/store"
 )
 
-// maxRestoredTitle is the maximum length of a title in a backup, in bytes. It is
-// far above MaxTitle, because a restore stores a title as it was displayed,
-// which adds the ID after a conflict.
-const maxRestoredTitle = 4 << 10
+// MaxRecord is the maximum length of the record that a restore writes for a
+// namespace, in bytes. It fits a title of MaxTitle escaped characters, and the IDs
+// that conflicts have added to it.
+const MaxRecord = 4 << 10
 
 // IsNamespace reports whether key is the key of one of the entries that define a
 // namespace. The name of such a key is the namespace's ID.
@@ -36,8 +36,9 @@ func ValidateNamespace(e *store.Entry) error {
 		return nil
 	}
 	n, err := parseNamespace(e)
-	if err == nil && (n.Title == "" || len(n.Title) > maxRestoredTitle) {
-		return fmt.Errorf("namespace %s has a title of %d bytes, must have 1 to %d", id, len(n.Title), maxRestoredTitle)
+	if err == nil && (n.Title == "" || len(n.write().Value) > MaxRecord) {
+		return fmt.Errorf("namespace %s has a title of %d bytes, which is empty or does not fit into %d bytes of JSON",
+			id, len(n.Title), MaxRecord)
 	}
 	return err
 }

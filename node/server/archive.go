@@ -117,11 +117,10 @@ func (d *directory) backupUnshared() (archive Archive, err error) {
 		ReadView: &node.ReadView{Entries: entries, Epoch: saved.Membership.Epoch},
 		Staging:  st,
 	}
-	namespaces, err := v.NamespaceEntries()
-	if err != nil {
-		return Archive{}, err
-	}
-	for _, e := range namespaces {
+	for e, err := range v.NamespaceEntries() {
+		if err != nil {
+			return Archive{}, err
+		}
 		if unshared(e) {
 			archive.Namespaces++
 		}

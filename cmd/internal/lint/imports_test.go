@@ -88,7 +88,7 @@ var mayImport = map[string]importRule{
 	"node/server/api/rawjson": {},
 	"node/internal/budget":    {external: []string{zap, "golang.org/x/sys"}},
 	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
-	"node/server/backup":      {internal: []string{"clock", "store", "node", "node/kv", "node/client", "node/server/api", "node/bounded"}},
+	"node/server/backup":      {internal: []string{"node/internal/budget", "clock", "store", "node", "node/kv", "node/client", "node/server/api", "node/bounded"}},
 	"node/server/auth":        {internal: []string{"node/secret", "node/kv", "node/server/api", "node/server/reload", "node/bounded"}, external: []string{zap}},
 	"node/server/guard":       {internal: []string{"node/kv", "node/server/api"}},
 	"node/server/rest":        {internal: []string{"node/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
@@ -110,6 +110,8 @@ var mayImport = map[string]importRule{
 			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth", "node/server/guard", "node/bounded"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
+
+	"node/internal/budget/budgettest": {internal: []string{"node/internal/budget"}, external: []string{zap}},
 
 	"node/nodetest": {
 		internal: []string{"store", "node", "node/certs", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan", "node/bounded"},

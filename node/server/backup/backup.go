@@ -30,11 +30,11 @@ const (
 	prefixBytes = 1 + 4 // kind and length
 	sumBytes    = 4
 
-	// maxJSON is the maximum length of the JSON of a header, an entry or a
-	// footer. maxValue is the maximum length of each of the pieces into which a
-	// value is split. Both are in bytes.
-	maxJSON  = 4 << 20
-	maxValue = 256 << 10
+	// These are the maximum lengths in bytes of the JSON of a header, of that of an
+	// entry or a footer, and of each of the pieces into which a value is split.
+	maxHeader = 4 << 20
+	maxEntry  = 64 << 10
+	maxValue  = 256 << 10
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -114,6 +114,8 @@ func (e *Entry) validate() error {
 		return fmt.Errorf("key of %d bytes, must have 1 to %d", len(e.Name), store.MaxName)
 	case e.Size < 0 || e.Size > store.MaxValue:
 		return fmt.Errorf("value of %d bytes, must have at most %d", e.Size, store.MaxValue)
+	case len(e.Metadata) > store.MaxMetadata:
+		return fmt.Errorf("metadata of %d bytes, must have at most %d", len(e.Metadata), store.MaxMetadata)
 	case e.Tombstone && e.Size > 0:
 		return errors.New("deleted key has a value")
 	case e.Expires < 0:

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,12 +15,12 @@ import (
 )
 
 // maxNamespaceBytes limits the memory for the namespace entries of a backup. It
-// is enough for about 300,000 namespaces with ordinary titles.
+// is enough for kv.MaxNamespaces and kv.MaxDeletedNamespaces together.
 const maxNamespaceBytes = 64 << 20
 
 // readNamespaces reads the namespace entries at the start of the backup, and
 // sorts them by ID. It also returns the entry that follows them, if any.
-func readNamespaces(in *Reader) (entries []*store.Entry, next *Entry, err error) {
+func readNamespaces(ctx context.Context, in *Reader) (entries []*store.Entry, next *Entry, err error) {
 	for size := 0; ; {
 		e, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -44,15 +45,42 @@ func readNamespaces(in *Reader) (entries []*store.Entry, next *Entry, err error)
 			return nil, nil, fmt.Errorf("the records of the backup's namespaces exceed %d MiB, which is more than a restore can hold; "+
 				"copy the data with 'hearsay kv export' instead", maxNamespaceBytes>>20)
 		}
-		entries = append(entries, stored)
+		if err := charge(ctx, catalogCost(stored)+stepCost(stored)); err != nil {
+			return nil, nil, err
+		}
+		entries = append(entries, forCatalog(stored))
 	}
-	slices.SortFunc(entries, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Name, b.Key.Name) })
+	slices.SortFunc(entries, byID)
 	for i := 1; i < len(entries); i++ {
 		if id := entries[i].Key.Name; id == entries[i-1].Key.Name {
 			return nil, nil, fmt.Errorf("%w: namespace %s occurs twice", ErrDamaged, id)
 		}
 	}
 	return entries, next, nil
+}
+
+// ownNamespaces returns the namespace entries of v, sorted by ID.
+func ownNamespaces(ctx context.Context, v *kv.View) (entries []*store.Entry, err error) {
+	for e, err := range v.NamespaceEntries() {
+		if err != nil {
+			return nil, err
+		}
+		if err := charge(ctx, catalogCost(e)); err != nil {
+			return nil, err
+		}
+		entries = append(entries, forCatalog(e))
+	}
+	slices.SortFunc(entries, byID)
+	return entries, nil
+}
+
+func byID(a, b *store.Entry) int { return cmp.Compare(a.Key.Name, b.Key.Name) }
+
+// forCatalog returns a copy of e without the parts that a planner does not need, such as its bookmark.
+func forCatalog(e *store.Entry) *store.Entry {
+	return &store.Entry{
+		Key: e.Key, Value: slices.Clone(e.Value), Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq, Restored: e.Restored,
+	}
 }
 
 // A catalog has the namespaces of a cluster or of a backup.
@@ -108,9 +136,9 @@ type planner struct {
 // planNamespaces returns the steps that restore the given namespace entries, and
 // the ID that receives the keys of each namespace that is not left out.
 func planNamespaces(
-	v *kv.View, entries []*store.Entry, restore *node.Restore, policy node.RestorePolicy,
+	ctx context.Context, v *kv.View, entries []*store.Entry, restore *node.Restore, policy node.RestorePolicy,
 ) (steps []namespaceStep, targets map[string]string, err error) {
-	own, err := v.NamespaceEntries()
+	own, err := ownNamespaces(ctx, v)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -308,7 +336,7 @@ func (p *planner) add(step namespaceStep, n, here kv.Namespace) {
 // r.targets and r.titles.
 func (r *restorer) namespaces(entries []*store.Entry) error {
 	v := r.to.View()
-	steps, targets, err := planNamespaces(v, entries, r.restore, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: r.Overwrite})
+	steps, targets, err := planNamespaces(r.ctx, v, entries, r.restore, node.RestorePolicy{Foreign: r.done.Foreign, Overwrite: r.Overwrite})
 	v.Close()
 	if err != nil {
 		return fmt.Errorf("namespaces: %w", err)

@@ -181,7 +181,7 @@ func (r *Reader) piece() (kind byte, payload []byte, err error) {
 
 // maxPayload is the maximum payload for each kind of piece. It is 0 for an
 // unknown kind.
-var maxPayload = map[byte]int64{kindHeader: maxJSON, kindEntry: maxJSON, kindFooter: maxJSON, kindValue: maxValue}
+var maxPayload = map[byte]int64{kindHeader: maxHeader, kindEntry: maxEntry, kindFooter: maxEntry, kindValue: maxValue}
 
 func (r *Reader) fill(p []byte) error {
 	n, err := io.ReadFull(r.in, p)

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -39,7 +40,11 @@ type Target interface {
 // report is valid even on error, and it is safe to repeat a failed restore.
 // Restore writes while it reads, so verify the backup with Check first.
 func Restore(ctx context.Context, in io.Reader, to Target, uploads *api.Uploads, opt client.RestoreOptions) (client.RestoreReport, error) {
-	reader, err := NewReader(in)
+	buffered := bufio.NewReaderSize(in, readBytes)
+	if err := chargeHeader(ctx, buffered); err != nil {
+		return client.RestoreReport{}, err
+	}
+	reader, err := NewReader(buffered)
 	if err != nil {
 		return client.RestoreReport{}, err
 	}
@@ -177,7 +182,7 @@ func (r *restorer) keyRef(key store.Key) client.KeyRef {
 }
 
 func (r *restorer) all() error {
-	namespaces, first, err := readNamespaces(r.in)
+	namespaces, first, err := readNamespaces(r.ctx, r.in)
 	if err != nil {
 		return err
 	}

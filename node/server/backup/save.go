@@ -32,11 +32,10 @@ func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry
 		return Totals{}, err
 	}
 	s := saver{v: v, out: w, only: only}
-	namespaces, err := v.NamespaceEntries()
-	if err != nil {
-		return Totals{}, err
-	}
-	for _, e := range namespaces {
+	for e, err := range v.NamespaceEntries() {
+		if err != nil {
+			return Totals{}, err
+		}
 		if err := s.write(e); err != nil {
 			return Totals{}, fmt.Errorf("save %v: %w", e.Key, err)
 		}

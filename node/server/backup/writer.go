@@ -77,8 +77,8 @@ func (w *Writer) json(kind byte, v any) error {
 	if err != nil {
 		return err
 	}
-	if len(payload) > maxJSON {
-		return fmt.Errorf("piece %q of %d bytes, the maximum is %d", kind, len(payload), maxJSON)
+	if int64(len(payload)) > maxPayload[kind] {
+		return fmt.Errorf("piece %q of %d bytes, the maximum is %d", kind, len(payload), maxPayload[kind])
 	}
 	return w.piece(kind, payload)
 }

@@ -1,0 +1,196 @@
+package backup_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"runtime"
+	"strings"
+	"testing"
+
+	"hearsay/node"
+	"hearsay/node/client"
+	"hearsay/node/internal/budget"
+	"hearsay/node/internal/budget/budgettest"
+	"hearsay/node/kv"
+	"hearsay/node/server/api"
+	"hearsay/node/server/backup"
+	"hearsay/store"
+)
+
+// A probed is a node that calls check at every 500th read of a key, and instead of each write.
+type probed struct {
+	target
+	check func()
+	reads int
+}
+
+func (p *probed) View() *kv.View {
+	v := p.target.View()
+	view := *v.ReadView
+	view.Entries = probedSnapshot{Snapshot: view.Entries, node: p}
+	v.ReadView = &view
+	return v
+}
+
+func (p *probed) Write(_ context.Context, ws []node.Write) ([]node.Reply, error) {
+	p.check()
+	runtime.KeepAlive(ws)
+	return make([]node.Reply, len(ws)), nil
+}
+
+// A probedSnapshot also returns copies from a scan, like the store of a real node.
+type probedSnapshot struct {
+	store.Snapshot
+	node *probed
+}
+
+func (s probedSnapshot) Get(key store.Key) (*store.Entry, error) {
+	if s.node.reads%500 == 0 {
+		s.node.check()
+	}
+	s.node.reads++
+	return s.Snapshot.Get(key)
+}
+
+func (s probedSnapshot) Scan(start, end store.Key, limit int) (copies []*store.Entry, err error) {
+	entries, err := s.Snapshot.Scan(start, end, limit)
+	for _, e := range entries {
+		c := *e
+		c.Key.Name, c.Value = strings.Clone(e.Key.Name), bytes.Clone(e.Value)
+		copies = append(copies, &c)
+	}
+	return copies, err
+}
+
+type writerFunc func()
+
+func (f writerFunc) Write(p []byte) (int, error) {
+	f()
+	return len(p), nil
+}
+
+// withNamespaces returns a node with n namespaces whose titles begin with title. If that is empty, they are deleted.
+func withNamespaces(t *testing.T, n int, title string) target {
+	t.Helper()
+	b := newTarget(t)
+	v := b.View()
+	defer v.Close()
+	var all []node.Write
+	for i := range n {
+		ns := kv.Namespace{ID: fmt.Sprintf("%032x", i), Title: fmt.Sprint(title, i)}
+		ws := ns.Retitle()
+		if title == "" {
+			ws, _ = v.Deletion(ns.ID)
+		}
+		all = append(all, ws...)
+	}
+	b.accept(t, all...)
+	return b
+}
+
+func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
+	b := &probed{target: withNamespaces(t, 4000, ""), check: func() {}}
+	v := b.View()
+	defer v.Close()
+	budgettest.Measure(t, func(ctx context.Context, check func()) {
+		_ = budget.Charge(ctx, 512<<10) // a small part of what the route charges
+		pieces := 0
+		out := writerFunc(func() {
+			pieces++
+			if pieces == 2000 {
+				check()
+			}
+		})
+		if _, err := backup.Save(out, v, b.Identity()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// The fixed charge of the route is left out, so that the charge for each namespace has to suffice for any number.
+func TestRestoreChargesForNamespaces(t *testing.T) {
+	for name, title := range map[string]string{"deleted": "", "short titles": "t", "long titles": strings.Repeat("𝄞", kv.MaxTitle)} {
+		t.Run(name, func(t *testing.T) {
+			many, one := withNamespaces(t, 2000, title), withNamespaces(t, 1, "other")
+			measureRestore(t, many.savedHere(t), one)
+			measureRestore(t, one.savedHere(t), many)
+		})
+	}
+}
+
+func measureRestore(t *testing.T, file []byte, to target) {
+	t.Helper()
+	budgettest.Measure(t, func(ctx context.Context, check func()) {
+		through, opt := &probed{target: to, check: check}, client.RestoreOptions{Overwrite: true}
+		if _, err := backup.Restore(ctx, bytes.NewReader(file), through, api.NewUploads(to.Staging()), opt); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// rawPiece returns a piece of a backup, whatever its payload.
+func rawPiece(kind byte, payload string) string {
+	b := append(binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(payload))), payload...)
+	return string(binary.BigEndian.AppendUint32(b, crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))))
+}
+
+type endFunc func()
+
+func (f endFunc) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
+
+func TestRestoreChargesForItsHeader(t *testing.T) {
+	b := newTarget(t)
+	for _, origins := range []int{20_000, 500_000} {
+		file := "hearsay backup 1\n" + rawPiece('h', `{"marks":[`+strings.Repeat("{},", origins)+"{}]}")
+		budgettest.Measure(t, func(ctx context.Context, check func()) {
+			in := io.MultiReader(strings.NewReader(file), endFunc(check))
+			_, err := backup.Restore(ctx, in, b, nil, client.RestoreOptions{OtherCluster: true, DryRun: true})
+			if !errors.Is(err, backup.ErrDamaged) {
+				t.Errorf("Restore = %v, want the error for a truncated backup", err)
+			}
+		})
+	}
+}
+
+// A batch of a restore has up to 512 entries, and counts only the bytes of their values.
+func TestEntriesAreBounded(t *testing.T) {
+	for _, tt := range []struct {
+		metadata, length int
+		valid            bool
+	}{
+		{metadata: store.MaxMetadata, length: 64 << 10, valid: true},
+		{metadata: store.MaxMetadata + 1},
+		{length: 64<<10 + 1},
+	} {
+		e := backup.Entry{Namespace: "n", Name: []byte("k"), Metadata: make([]byte, tt.metadata)}
+		e.Version.Timestamp.Wall, e.Version.Origin.Node = 1, "n"
+		text, _ := json.Marshal(e)
+		file := "hearsay backup 1\n" + rawPiece('h', "{}") + rawPiece('e', fmt.Sprintf("%*s", tt.length, text))
+		r, err := backup.NewReader(strings.NewReader(file))
+		if err == nil {
+			_, err = r.Next()
+		}
+		if (err == nil) != tt.valid {
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}
+
+// The report of a restore repeats a title hundreds of times.
+func TestTitlesAreBoundedWhenEscaped(t *testing.T) {
+	for length, want := range map[int]error{kv.MaxRecord/6 - 5: nil, kv.MaxRecord / 6: backup.ErrDamaged} {
+		file := withNamespaces(t, 1, strings.Repeat("<", length)).saved(t)
+		if _, err := newTarget(t).restore(t.Context(), file, client.RestoreOptions{}); !errors.Is(err, want) {
+			t.Errorf("a title of %d bytes: %v, want %v", length, err, want)
+		}
+	}
+}
