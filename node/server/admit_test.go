@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/server"
@@ -86,6 +87,7 @@ func (c *stalledClient) Write(p []byte) (int, error) {
 	if c.bytes == 0 || c.bytes <= 1<<20 && c.bytes+len(p) > 1<<20 {
 		c.stalled()
 	}
+	runtime.KeepAlive(p) // a socket would still need it
 	c.bytes += len(p)
 	return len(p), nil
 }
@@ -109,13 +111,26 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 		return fmt.Sprintf(`{"key":"%d","value":%q,"metadata":1}`, i, strings.Repeat("v", store.MaxInline))
 	}))
 	mustServe(t, s, "PUT "+ns+"/values/large", strings.Repeat("\x01", 4<<20))
+	var rivals []node.Write // they have the same title, so a page needs a new one for each
+	for i := range 1000 {
+		rivals = append(rivals, kv.Namespace{ID: fmt.Sprintf("%032x", i), Title: strings.Repeat("t", kv.MaxRecord-30)}.Retitle()[1])
+	}
+	if _, err := s.Write(t.Context(), rivals); err != nil {
+		t.Fatal(err)
+	}
 
 	const binding, form = "X-KV-Namespace: n", "Content-Type: multipart/form-data; boundary=b"
+	saved := string(mustServe(t, s, "GET /admin/v1/backup", ""))
+	var parameters strings.Builder
+	for i := 0; parameters.Len() < 32<<10; i++ {
+		fmt.Fprintf(&parameters, ";%x=a", i)
+	}
 	long := strings.Repeat("1", 4<<20)
 	tooManyItems := func(n int) string { return "[" + strings.Repeat(`"k",`, n-1) + `""]` }
 	for _, tt := range []struct {
 		name, request, header, body string
 		status                      int
+		upload                      bool // the client stalls before the last byte of its body instead
 	}{
 		{name: "small value", request: "GET " + ns + "/values/1"},
 		{name: "large value", request: "GET " + ns + "/values/large"},
@@ -131,6 +146,13 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 		{name: "profile", request: "GET /debug/pprof/heap"},
 		{name: "metrics", request: "GET /metrics", header: "Accept-Encoding: gzip"},
 
+		{name: "put of unknown length", request: "PUT " + ns + "/values/new", body: long[:store.MaxInline], upload: true},
+		{name: "large put", request: "PUT " + ns + "/values/new", body: long, upload: true},
+		{name: "form", request: "PUT " + ns + "/values/new", header: form, upload: true,
+			body: strings.Repeat("--b\r\nX: "+long[:4000]+"\r\n\r\n\r\n", 998) +
+				"--b\r\nContent-Disposition: form-data; name=value\r\n\r\n" + long + "\r\n--b--"},
+		{name: "restore", request: "POST /admin/v1/restore?dry-run=true", body: saved, upload: true},
+
 		{name: "many keys", request: "POST " + ns + "/bulk/get", body: `{"keys":` + tooManyItems(250_000) + "}", status: 400},
 		{name: "long type", request: "POST /bulk/get", header: binding, body: `{"type":"` + long[:1e6] + `"}`, status: 400},
 		{name: "invalid text", request: "POST " + ns + "/bulk/get", body: `{"keys":["` + strings.Repeat("\xff", 1e6) + `"]}`, status: 414},
@@ -142,6 +164,7 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 		{name: "long metadata", request: "PUT " + ns + "/bulk", body: `[{"key":"k","value":"","metadata":` + long + `}]`, status: 413},
 		{name: "long value", request: "PUT " + ns + "/bulk", body: `[{"value":"\n` + long + `","base64":true}]`, status: 400},
 		{name: "long part header", request: "PUT " + ns + "/values/k", header: form, body: "--b\r\nX: " + long, status: 400},
+		{name: "long content type", request: "PUT " + ns + "/values/k", header: form + parameters.String(), status: 400},
 		{name: "many parameters", request: "GET /mf/n", header: "MF-URL: /?" + strings.Repeat("a&", 64), status: 400},
 		{name: "long option", request: "GET " + ns + "/keys", header: "Hearsay-Wait: " + long[:8<<10], status: 400},
 		{name: "many members", request: "POST /admin/v1/forget", body: `{"nodes":` + tooManyItems(16_000) + "}", status: 409},
@@ -159,7 +182,13 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 					}
 					charged = s.Charged()
 				}}
-				serveDirectly(s, client, tt.request, strings.NewReader(tt.body), tt.header)
+				body := io.Reader(strings.NewReader(tt.body))
+				if tt.upload {
+					client.stalled = sync.OnceFunc(client.stalled)
+					last := watchedBody{Reader: body, read: client.stalled}
+					body = io.MultiReader(io.LimitReader(body, int64(len(tt.body)-1)), last)
+				}
+				serveDirectly(s, client, tt.request, body, tt.header)
 				if client.Code != cmp.Or(tt.status, 200) || tt.status != 0 && client.bytes > 2<<10 {
 					t.Fatalf("status %d with %d bytes", client.Code, client.bytes)
 				}
@@ -241,6 +270,16 @@ func TestRevocationClosesConnections(t *testing.T) {
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
 		t.Error("the connection stays open")
+	}
+}
+
+func TestUnusedTokenHasItsSeries(t *testing.T) {
+	n := newGuardedNode(t)
+	metrics := n.ask(t, n.MonitorAddr(), "GET /metrics", "", n.bearer("metrics")).body
+	for _, reason := range []string{"refused", "evicted", "slow"} {
+		if want := fmt.Sprintf(`hearsay_client_shed_total{reason=%q,token="write"} 0`, reason); !strings.Contains(metrics, want) {
+			t.Errorf("the metrics lack %s", want)
+		}
 	}
 }
 

@@ -49,6 +49,19 @@ func newCollector(s *Server) *collector {
 	return c
 }
 
+// ScrapeBytes implements monitor.Source.
+func (s *Server) ScrapeBytes() int64 {
+	nodes, origins := s.ClusterSize()
+	return scrapeBytes(nodes, origins, len(s.gate.accounts()))
+}
+
+// scrapeBytes allows for eight series for each node and four for each token. The
+// origins have none, but are part of the status from which the series are made.
+func scrapeBytes(nodes, origins, tokens int) int64 {
+	const fixed, series, origin = 4 << 20, 1 << 10, 128
+	return int64(fixed + (8*nodes+4*tokens)*series + origins*origin)
+}
+
 // Describe implements prometheus.Collector. It describes nothing, which makes
 // this an unchecked collector whose set of metrics may vary between scrapes.
 func (*collector) Describe(chan<- *prometheus.Desc) {}

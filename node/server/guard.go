@@ -45,6 +45,14 @@ func (g gate) watch(ctx context.Context) {
 	}
 }
 
+// accounts returns the names to which requests can be charged.
+func (g gate) accounts() []string {
+	if g.tokens == nil {
+		return []string{budget.Everyone}
+	}
+	return g.tokens.Names()
+}
+
 // Describe implements prometheus.Collector. Like statusCollector, it describes
 // nothing.
 func (gate) Describe(chan<- *prometheus.Desc) {}
@@ -55,13 +63,16 @@ func (g gate) Collect(metrics chan<- prometheus.Metric) {
 	if g.tokens != nil {
 		out.reloadFailing("tokens", g.tokens.Failing())
 	}
-	stats := g.budget.Stats()
+	out.budget(g.budget.Stats(g.accounts()...))
+}
+
+func (w metricWriter) budget(stats budget.Stats) {
 	for token, ratio := range stats.Used {
-		out.gauge("client_budget_used_ratio", "Fraction of the budget for clients that a token holds, or of the lobby that strangers hold.",
+		w.gauge("client_budget_used_ratio", "Fraction of the budget for clients that a token holds, or of the lobby that strangers hold.",
 			ratio, prometheus.Labels{"token": token})
 	}
 	for cause, n := range stats.Shed {
-		out.counter("client_shed_total", "Requests that were refused, and connections that were evicted or too slow.",
+		w.counter("client_shed_total", "Requests that were refused, and connections that were evicted or too slow.",
 			n, prometheus.Labels{"token": cause.Token, "reason": string(cause.Reason)})
 	}
 }

@@ -143,6 +143,13 @@ func (s *Server) Status() client.Status {
 	return status
 }
 
+// ClusterSize implements admin.Source.
+func (s *Server) ClusterSize() (nodes, origins int) {
+	v := s.View()
+	defer v.Close()
+	return max(len(v.ReadView.Epoch.Members), len(s.transport.Members())), len(v.ReadView.Vector)
+}
+
 // statusInMemory returns the status without the fields that are read from disk.
 func (s *Server) statusInMemory(v *kv.View) client.Status {
 	vector := v.ReadView.Vector

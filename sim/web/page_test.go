@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -135,5 +136,22 @@ func TestWithoutEngine(t *testing.T) {
 	}
 	if page := get(s.handler(Node), "/").Body.String(); !strings.Contains(page, `"live"`) {
 		t.Errorf("the page is %q, want only the feature live", page)
+	}
+}
+
+// A node charges a request for a file no more than any other request.
+func TestRequestsShareOneCopyOfAFile(t *testing.T) {
+	s := newSite(fstest.MapFS{"app.js": {Data: make([]byte, 2<<20)}})
+	for _, encoding := range []string{"", "gzip"} {
+		get(s, "/app.js", "Accept-Encoding", encoding)
+		w, r := new(httptest.ResponseRecorder), httptest.NewRequest(http.MethodGet, "/app.js", nil) // w discards the body
+		r.Header.Set("Accept-Encoding", encoding)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.ServeHTTP(w, r)
+		runtime.ReadMemStats(&after)
+		if used := after.TotalAlloc - before.TotalAlloc; w.Code != http.StatusOK || used > 256<<10 {
+			t.Errorf("with the encoding %q, the second request has the status %d and allocates %d bytes", encoding, w.Code, used)
+		}
 	}
 }

@@ -39,15 +39,26 @@ type Stats struct {
 	Shed map[Cause]uint64
 }
 
-// Stats returns the current state of b.
-func (b *Budget) Stats() Stats {
+// Stats returns the current state of b. Strangers and the given tokens are included
+// even with zeros, because Prometheus misses the increase with which a series begins.
+func (b *Budget) Stats(tokens ...string) Stats {
+	s := Stats{
+		Used: map[string]float64{Strangers: float64(len(b.lobby.seats)) / float64(cap(b.lobby.seats))},
+		Shed: map[Cause]uint64{{Token: Strangers, Reason: Evicted}: 0, {Token: Strangers, Reason: Slow}: 0},
+	}
+	for _, token := range tokens {
+		s.Used[token] = 0
+		for _, why := range []Reason{Refused, Evicted, Slow} {
+			s.Shed[Cause{Token: token, Reason: why}] = 0
+		}
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	used := map[string]float64{Strangers: float64(len(b.lobby.seats)) / float64(cap(b.lobby.seats))}
 	for token, a := range b.accounts {
-		used[token] = float64(a.used) / float64(b.total)
+		s.Used[token] = float64(a.used) / float64(b.total)
 	}
-	return Stats{Used: used, Shed: maps.Clone(b.report.counts)}
+	maps.Copy(s.Shed, b.report.counts)
+	return s
 }
 
 // logInterval is the least time between two lines about the same Cause.
@@ -63,7 +74,7 @@ type report struct {
 func newReport(log *zap.Logger) *report {
 	return &report{
 		log:    log,
-		counts: map[Cause]uint64{{Token: Strangers, Reason: Evicted}: 0}, // so that the metric always exists
+		counts: make(map[Cause]uint64),
 		logged: make(map[Cause]time.Time),
 	}
 }

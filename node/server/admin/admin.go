@@ -45,6 +45,8 @@ type Source interface {
 	// it stopped.
 	Alive() error
 	Status() client.Status
+	// ClusterSize returns the numbers of nodes and of origins that Status lists.
+	ClusterSize() (nodes, origins int)
 	// Conflicts returns the detected conflicts, oldest first.
 	Conflicts() []client.Conflict
 	// Provenance describes the node's entry for a key and how it arrived.
@@ -78,16 +80,18 @@ type Options struct {
 
 // The memory that requests are charged.
 const (
-	commandBytes = 4 << 20  // for a decoded body, the status of 1,000 members, or all conflicts
+	commandBytes = 4 << 20  // for a decoded body, all conflicts or all faults
 	dumpBytes    = 16 << 20 // for a step of a backup or restore, a profile, or a page of arrivals
+	nodeBytes    = 16 << 10 // for each node in a status
+	originBytes  = 512      // for each origin in a status
 )
 
 // New returns the routes of the admin port.
 func New(s Source, opt Options) *auth.Mux {
 	h, mux := handlers{s}, new(auth.Mux)
-	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, api.Charged(commandBytes, h.status))
-	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, api.Charged(commandBytes, h.conflicts))
-	mux.HandleFunc("GET "+client.WhyPath, auth.NeedRead, h.why)
+	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, h.chargeStatus(h.status))
+	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, h.chargeStatus(h.conflicts))
+	mux.HandleFunc("GET "+client.WhyPath, auth.NeedRead, api.Charged(commandBytes, h.why))
 	mux.HandleFunc("POST "+client.InitPath, auth.NeedAdmin, h.init)
 	mux.HandleFunc("POST "+client.RecoverPath, auth.NeedAdmin, api.Charged(commandBytes, h.recover))
 	mux.HandleFunc("POST "+client.ForgetPath, auth.NeedAdmin, api.Charged(commandBytes, h.forget))
@@ -126,6 +130,14 @@ func HandleFaults(mux *auth.Mux, faults http.Handler) {
 
 // handlers implements the endpoints for operators' commands.
 type handlers struct{ node Source }
+
+// chargeStatus is api.Charged for a handler that asks for the node's status.
+func (h handlers) chargeStatus(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		nodes, origins := h.node.ClusterSize()
+		api.Charged(int64(commandBytes+nodes*nodeBytes+origins*originBytes), next)(w, r)
+	}
+}
 
 func (h handlers) status(w http.ResponseWriter, r *http.Request) {
 	s := h.node.Status()

@@ -39,6 +39,8 @@ type node struct {
 func (n node) Alive() error          { return n.alive }
 func (n node) Status() client.Status { return n.status }
 
+func (n node) ClusterSize() (nodes, origins int) { return 1, 1 }
+
 func (n node) Conflicts() []client.Conflict { return n.conflicts }
 
 func (n node) Provenance(ns api.Namespace, key string) (client.Provenance, error) {

@@ -73,6 +73,14 @@ func (g *Guard) Watch(ctx context.Context, revoked func(name string)) {
 // Failing reports whether the token file is unusable at present.
 func (g *Guard) Failing() bool { return g.tokens.Failing() }
 
+// Names returns the names of all tokens, in no particular order.
+func (g *Guard) Names() (names []string) {
+	for _, token := range g.tokens.Get() {
+		names = append(names, token.Name)
+	}
+	return names
+}
+
 // A Port describes how the clients of one port authenticate.
 type Port struct {
 	// Browsers also accepts the secret as the password of HTTP Basic

@@ -25,9 +25,6 @@ const (
 	MetricsPath = "/metrics"
 )
 
-// scrapeBytes is the memory for the gathered metrics and their compression.
-const scrapeBytes = 4 << 20
-
 // A Source is the node that the probes describe. None of its methods may block.
 type Source interface {
 	// Alive returns nil while the node is running, and afterwards the reason why
@@ -42,6 +39,8 @@ type Source interface {
 	// NetworkProblems describes the node's problems in reaching other members. A
 	// node can have some and still be ready.
 	NetworkProblems() []string
+	// ScrapeBytes returns the memory for the gathered metrics and their compression.
+	ScrapeBytes() int64
 }
 
 // Options configure the monitor port.
@@ -74,7 +73,9 @@ func New(s Source, opt Options) *auth.Mux {
 		respond(w, "ready", reason, details)
 	})
 	metrics := promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{})
-	mux.Handle("GET "+MetricsPath, auth.NeedMetrics, api.Charged(scrapeBytes, metrics.ServeHTTP))
+	mux.HandleFunc("GET "+MetricsPath, auth.NeedMetrics, func(w http.ResponseWriter, r *http.Request) {
+		api.Charged(s.ScrapeBytes(), metrics.ServeHTTP)(w, r)
+	})
 	return mux
 }
 

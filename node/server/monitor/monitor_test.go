@@ -26,6 +26,7 @@ func (n node) Alive() error              { return n.alive }
 func (n node) ReadyForReads() error      { return n.ready }
 func (n node) Ready() error              { return errors.Join(n.ready, n.readOnly) }
 func (n node) NetworkProblems() []string { return n.problems }
+func (n node) ScrapeBytes() int64        { return 0 }
 
 func get(h http.Handler, path string) (status int, text string) {
 	w := httptest.NewRecorder()

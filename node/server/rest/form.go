@@ -21,6 +21,9 @@ const (
 	// maxPartHeader limits what is read between two parts, including up to 4 KiB of
 	// read-ahead. Package multipart alone would accept 10 MiB.
 	maxPartHeader = 8 << 10
+	// maxContentType is how much of a Content-Type is parsed. Its parameters take
+	// twenty times their length, and a boundary has at most 70 bytes.
+	maxContentType = 1 << 10
 	// formBytes is the memory for the buffers of a form, and for the parsed header
 	// of a part, which can take many times its length.
 	formBytes = 512 << 10
@@ -32,9 +35,10 @@ const (
 // then discard the value.
 func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 	r := req.r
+	contentType := r.Header.Get("Content-Type")
 	// Ignore the error: a form with invalid parameters has no boundary, so it
 	// fails below instead of being stored as a raw value.
-	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	kind, params, _ := mime.ParseMediaType(contentType[:min(len(contentType), maxContentType)])
 	if kind != "multipart/form-data" {
 		value, err = req.Uploads.ReadBody(r)
 		return value, nil, err

@@ -39,15 +39,19 @@ type pages struct {
 	TotalPages int `json:"total_pages"`
 }
 
-// namespacePageBytes is the memory for the largest page of namespaces with the longest titles.
-const namespacePageBytes = 3 << 20
+// listedBytes is the memory for a namespace with the longest title in a page.
+const listedBytes = kv.MaxRecord + 1<<10
 
 func (req request) listNamespaces() (any, error) {
-	if err := budget.Charge(req.r.Context(), namespacePageBytes); err != nil {
-		return nil, err
-	}
 	q, err := api.Query(req.r)
 	if err != nil {
+		return nil, err
+	}
+	perPage, err := pageSize(q)
+	if err != nil {
+		return nil, err
+	}
+	if err := budget.Charge(req.r.Context(), int64(perPage)*listedBytes); err != nil {
 		return nil, err
 	}
 	index, err := api.Read(req.w, req.r, req.Backend, (*kv.View).ReadIndex)
@@ -85,7 +89,7 @@ func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
 	if err != nil {
 		return paged{}, err
 	}
-	perPage, err := count(q, "per_page", 20, 1000)
+	perPage, err := pageSize(q)
 	if err != nil {
 		return paged{}, err
 	}
@@ -99,6 +103,8 @@ func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
 		TotalCount: total, TotalPages: (total + perPage - 1) / perPage,
 	}}, nil
 }
+
+func pageSize(q url.Values) (int, error) { return count(q, "per_page", 20, 1000) }
 
 // count parses the query parameter with the given name as a number between 1
 // and the argument most. If the parameter is absent, count returns the default,
