@@ -221,6 +221,17 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests in {{ $labels.region }} of cluster {{ $labels.hearsay_cluster }} fail."
           runbook: docs/runbook.md#requests-fail-or-are-slow
 
+      # A single burst stays in the rate for five minutes, so it does not fire.
+      - alert: HearsayClientShed
+        expr: |
+          sum by (namespace, job, hearsay_cluster, token) (
+            rate(hearsay_client_shed_total[5m]) * on (namespace, job, instance) group_left (hearsay_cluster) hearsay:node) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Cluster {{ $labels.hearsay_cluster }} keeps refusing requests or closing connections of {{ $labels.token }}."
+          runbook: docs/runbook.md#a-client-is-being-shed
+
       # Work that can wait until the morning.
       - alert: HearsayGarbageCollectionStalled
         expr: |

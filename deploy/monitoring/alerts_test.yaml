@@ -268,3 +268,24 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 5h, exp_samples: []}
       - {expr: *firing, eval_time: 6h10m, exp_samples: [{labels: '{alertname="HearsayMixedVersions"}', value: 1}]}
+
+  - name: one token is shed for twenty minutes at two nodes, and another in a single burst
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - {series: 'hearsay_client_shed_total{job="hearsay", instance="a", token="import", reason="refused"}', values: 0+5x20 100x10}
+      - {series: 'hearsay_client_shed_total{job="hearsay", instance="b", token="import", reason="evicted"}', values: 0+1x20 20x10}
+      - {series: 'hearsay_client_shed_total{job="hearsay", instance="a", token="web", reason="refused"}', values: 0x7 900x22}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m, exp_samples: []}
+      - {expr: *firing, eval_time: 20m, exp_samples: [{labels: '{alertname="HearsayClientShed"}', value: 1}]}
+      - {expr: *firing, eval_time: 27m, exp_samples: []}
+    alert_rule_test:
+      - alertname: HearsayClientShed
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: hearsay, hearsay_cluster: shop, token: import}
+            exp_annotations:
+              summary: Cluster shop keeps refusing requests or closing connections of import.
+              runbook: docs/runbook.md#a-client-is-being-shed
