@@ -13,7 +13,7 @@ const (
 	maxUnsent = 16 << 10
 	// freeSendBytes is how much unacknowledged data a socket may hold without a charge.
 	freeSendBytes = 128 << 10
-	// checkBytes is how much passes through a buffer between two checks of its size.
+	// checkBytes is the least that passes through a buffer between two checks of its size.
 	checkBytes = 16 << 10
 	// acceptDelay is how long the kernel keeps a silent connection out of the lobby.
 	acceptDelay = 3 * time.Second
@@ -47,6 +47,7 @@ type kernelBuffer struct {
 	fix       func(*net.TCPConn, int) error
 	paidFor   int // the size that has been charged
 	unchecked int // bytes since the last check
+	headroom  int // by how much paidFor exceeded the size at that check
 }
 
 // Meter wraps the connection that was passed to Accept, so that c also accounts
@@ -100,11 +101,12 @@ func (s *socket) Write(p []byte) (int, error) {
 // that does not fit, it fixes the buffer at its old size.
 func (s *socket) check(buf *kernelBuffer, n int) {
 	buf.unchecked += n
-	if buf.unchecked < checkBytes {
+	if buf.unchecked < max(checkBytes, buf.headroom) {
 		return
 	}
 	buf.unchecked = 0
 	size := control(s, buf.size)
+	buf.headroom = buf.paidFor - size
 	switch {
 	case size <= buf.paidFor:
 	case s.conn.chargeBuffer(int64(size - buf.paidFor)):
