@@ -46,6 +46,9 @@ func (c *checker) has(path string) bool { return c.fields[path].Value != nil }
 // reject reports a mistake with a message that begins with path. If the file lacks that field, the
 // position is that of the closest field around it.
 func (c *checker) reject(path, format string, args ...any) {
+	if len(c.mistakes) >= scenario.MaxErrors {
+		return
+	}
 	closest := path
 	for closest != "" && !c.has(closest) {
 		closest = closest[:max(strings.LastIndexAny(closest, ".["), 0)]

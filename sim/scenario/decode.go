@@ -77,6 +77,9 @@ func snakeCase(name string) string {
 	return b.String()
 }
 
+// MaxErrors limits the mistakes that are reported for one file.
+const MaxErrors = 100
+
 // A Decoder stores the YAML of scenarios, plans and lessons in Go values. Unlike the YAML library, it
 // reports every mistake and says what it expects.
 type Decoder struct {
@@ -84,7 +87,7 @@ type Decoder struct {
 	AllowUnknown bool
 	// RequireValues rejects empty texts and lists, and missing fields unless they are optional.
 	RequireValues bool
-	// Errors has the mistakes so far.
+	// Errors has the mistakes so far. Decoding stops at MaxErrors.
 	Errors []*Error
 }
 
@@ -92,11 +95,19 @@ type Decoder struct {
 // keep their values, and those of type ast.Node receive the syntax tree.
 func (d *Decoder) Decode(f Field, target any) { d.decode(f, reflect.ValueOf(target).Elem()) }
 
+func (d *Decoder) stopped() bool { return len(d.Errors) >= MaxErrors }
+
 func (d *Decoder) reject(f Field, format string, args ...any) {
+	if d.stopped() {
+		return
+	}
 	d.Errors = append(d.Errors, f.Errorf("%s %s", cmp.Or(f.Path, "the file"), fmt.Sprintf(format, args...)))
 }
 
 func (d *Decoder) decode(f Field, v reflect.Value) {
+	if d.stopped() {
+		return
+	}
 	switch target := v.Addr().Interface().(type) {
 	case *ast.Node:
 		*target = f.Value
@@ -198,7 +209,7 @@ func (d *Decoder) decodeStruct(f Field, v reflect.Value) {
 	}
 	mapping, ok := f.Value.(*ast.MappingNode)
 	if !ok {
-		d.reject(Field{Path: f.Path, Value: f.Value}, "is %s, want fields: %s", f.Value, oneOf(names))
+		d.reject(Field{Path: f.Path, Value: f.Value}, "is %s, want fields: %s", describeNode(f.Value), oneOf(names))
 		return
 	}
 	for _, child := range f.Children() {
@@ -206,7 +217,7 @@ func (d *Decoder) decodeStruct(f Field, v reflect.Value) {
 		switch {
 		case slices.Contains(names, name):
 			d.decode(child, values[name])
-		case d.AllowUnknown:
+		case d.AllowUnknown, d.stopped():
 		case mapping.IsFlowStyle && child.Value.Type() == ast.NullType:
 			d.reject(atKey, "takes no %s; inside braces, a text with a comma needs quotes", name)
 		default:

@@ -35,7 +35,7 @@ type Plan struct {
 const planVersion = "v1"
 
 // MaxPlanBytes limits the text of a plan.
-const MaxPlanBytes = 16 << 20
+const MaxPlanBytes = 4 << 20
 
 // NewPlan returns the plan of a run that began as a variant of the scenario with the given text, which may be empty.
 func NewPlan(cfg sim.Config, scenario string, v Variant) *Plan {

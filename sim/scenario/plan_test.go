@@ -113,7 +113,7 @@ func TestPlanErrors(t *testing.T) {
 		{"a machine without a region", head + "topology: {regions: [a], home: [0, 1]}\nnetwork: {}\n", "numbers of regions"},
 		{"no paths", head + "topology: {regions: [a], home: [0]}\nnetwork: {}\n", "a row and a column"},
 		{"half a workload", head + "workloads: [{sessions: 1}]\n", "5:14: workloads[0] needs a weight"},
-		{"too long", head + strings.Repeat("#", scenario.MaxPlanBytes), "16 MiB"},
+		{"too long", head + strings.Repeat("#", scenario.MaxPlanBytes), "4 MiB"},
 	} {
 		p, err := scenario.ParsePlan([]byte(tt.text))
 		if err == nil {

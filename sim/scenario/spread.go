@@ -40,5 +40,8 @@ func (r *reader) measureBound(s *storeSpec, c *Case) {
 
 // varies reports whether the value of n depends on the variant or on the seed.
 func varies(n ast.Node) bool {
-	return n != nil && (strings.Contains(n.String(), "${") || strings.Contains(n.String(), "swarm("))
+	return slices.ContainsFunc(items(n), func(item ast.Node) bool {
+		text := Field{Value: item}.Text()
+		return strings.Contains(text, "${") || strings.Contains(text, "swarm(")
+	})
 }

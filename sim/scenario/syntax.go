@@ -41,20 +41,25 @@ func ParseYAML(text []byte, maxBytes int) (Field, error) {
 	if len(text) > maxBytes {
 		return Field{}, errorAt(nil, "the file is longer than %d MiB", maxBytes>>20)
 	}
-	root, err := bounded.Within(maxParseTime, func() (Field, error) { return parseYAML(text) })
+	return parseInTime(func() (Field, error) { return parseYAML(string(text)) })
+}
+
+func parseInTime(parse func() (Field, error)) (Field, error) {
+	root, err := bounded.Within(maxParseTime, parse)
 	if errors.Is(err, bounded.ErrTooSlow) {
 		return Field{}, errorAt(nil, "%v for parsing; use fewer fields", err)
 	}
 	return root, err
 }
 
-func parseYAML(text []byte) (Field, error) {
-	if err := checkShape(string(text)); err != nil {
-		return Field{}, err
+func parseYAML(text string) (Field, error) {
+	tokens, refused := tokenize(text)
+	if refused != nil {
+		return Field{}, refused
 	}
-	tree, err := parser.ParseBytes(text, 0)
+	tree, err := parser.Parse(tokens, 0)
 	if err != nil {
-		return Field{}, syntaxError(err, string(text))
+		return Field{}, syntaxError(err, text)
 	}
 	if len(tree.Docs) != 1 || tree.Docs[0].Body == nil {
 		return Field{}, errorAt(nil, "want a YAML document with the fields of a scenario or a plan")
@@ -168,7 +173,7 @@ func (r *reader) require(n ast.Node, name, example string) {
 // mapping is like pairs, but reports an error if n is not a mapping.
 func (r *reader) mapping(n ast.Node, want string) []*ast.MappingValueNode {
 	if n != nil && n.Type() != ast.MappingType {
-		r.reject(n, "is %s, want %s", n, want)
+		r.reject(n, "is %s, want %s", describeNode(n), want)
 	}
 	return pairs(n)
 }
@@ -194,6 +199,15 @@ func field(n ast.Node, name string) ast.Node {
 func nameOf(pair *ast.MappingValueNode) string { return pair.Key.GetToken().Value }
 
 func pathOf(n ast.Node) string { return cmp.Or(n.GetPath(), "the file") }
+
+// describeNode describes a value that is not a mapping. It avoids Node.String, whose result can be quadratic
+// in the size of the file.
+func describeNode(n ast.Node) string {
+	if n.Type() == ast.SequenceType {
+		return "a list"
+	}
+	return cmp.Or(Field{Value: n}.Text(), "empty")
+}
 
 // isBlank reports whether nothing follows the colon of a field.
 func isBlank(n ast.Node) bool { return n.GetToken().Type == token.ImplicitNullType }
