@@ -6,6 +6,8 @@ import (
 	"io"
 	"unicode"
 	"unicode/utf8"
+
+	"hearsay/node/secret"
 )
 
 // An escaper keeps text from data, such as a key or a server's error, from sending commands to a
@@ -39,11 +41,17 @@ func escape(text []byte) []byte {
 	return out
 }
 
-// unescaped returns the writer behind an escaper. It is for the progress bar, and for the colored output
-// of the user's own commands.
+// diagnostics returns the writer for errors, warnings and logs, which hides secrets and then escapes the text.
+func diagnostics(w io.Writer) io.Writer { return secret.Writer{To: escaper{to: unescaped(w)}} }
+
+// unescaped returns the writer behind an escaper or diagnostics. It is for the progress bar, and for the
+// colored output of the user's own commands.
 func unescaped(w io.Writer) io.Writer {
-	if e, ok := w.(escaper); ok {
-		return e.to
+	switch w := w.(type) {
+	case secret.Writer:
+		return unescaped(w.To)
+	case escaper:
+		return w.to
 	}
 	return w
 }

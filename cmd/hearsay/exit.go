@@ -15,7 +15,6 @@ import (
 	"hearsay/cmd/internal/experiment"
 	"hearsay/cmd/internal/operate"
 	"hearsay/node/client"
-	"hearsay/node/secret"
 )
 
 // Exit codes. The help of the root command documents them.
@@ -79,7 +78,6 @@ func printError(stderr io.Writer, cmd *cobra.Command, err error) int {
 	if err == nil {
 		return code
 	}
-	stderr = secret.Writer{To: stderr}
 	fmt.Fprintf(stderr, "hearsay: %s\n", hints(explainError(cmd, err)))
 	if code == exitUsage {
 		cmd.Flags().Visit(func(f *pflag.Flag) {

@@ -2,9 +2,14 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
+
+	"hearsay/node/bounded"
 )
 
 const hostileText = "a\x1b]0;title\a\r\u009b2J\x7f"
@@ -64,5 +69,60 @@ func TestEndlessFilesNameTheLimit(t *testing.T) {
 		if r := hearsay(t, append(strings.Fields(command), "/dev/zero")...); r.code == exitOK || !strings.Contains(r.stderr, want) {
 			t.Errorf("%s /dev/zero = %+v, want an error with %q", command, r, want)
 		}
+	}
+}
+
+func TestNestedJSONIsNotIndented(t *testing.T) {
+	nested := json.RawMessage(strings.Repeat("[", 500) + strings.Repeat("]", 500))
+	var listing strings.Builder
+	cmd := &cobra.Command{}
+	addOutput(cmd, "text", "json")
+	cmd.SetOut(&listing)
+	if err := printListing(cmd, listedKeys{{Name: "a", Metadata: nested}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{listing.String(), values{"a": nested}.String()} {
+		if !strings.Contains(text, string(nested)) {
+			t.Errorf("%d bytes of JSON became %d", len(nested), len(text))
+		}
+	}
+}
+
+func TestCellsCannotDistortATable(t *testing.T) {
+	long := strings.Repeat("a", maxAligned)
+	for cell, want := range map[string]string{
+		long:         long + "  1\nb" + strings.Repeat(" ", maxAligned) + " 2",
+		long + "a":   long + "a  1\nb  2",
+		"\t\n\v\xff": `\t\n\u000b\xff  1` + "\nb               2",
+	} {
+		if got := table([]string{row(cell, 1), row("b", 2)}); got != want {
+			t.Errorf("the table is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestBulkLimits(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.WriteFile("sparse", nil, 0o600), os.Truncate("sparse", maxBulkFile+1)); err != nil {
+		t.Fatal(err)
+	}
+	if r := hearsay(t, "kv", "bulk", "put", "sparse", "-n", "n"); !strings.Contains(r.stderr, "limit of 1024 MiB") {
+		t.Errorf("a file above the limit: %+v", r)
+	}
+	for value, want := range map[string]error{"1": nil, "10": bounded.ErrTooLarge} {
+		held := bounded.Total{Limit: bounded.ItemOverhead + 2}
+		if err := make(values).add(values{"a": json.RawMessage(value)}, &held); !errors.Is(err, want) {
+			t.Errorf("a result with the value %s: %v, want %v", value, err, want)
+		}
+	}
+}
+
+func TestTokenFileHasTheLimitsOfJSON(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("tokens.json", []byte(`{"tokens":[`+strings.Repeat("0,", bounded.MaxElements+1)+"0]}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if r := hearsay(t, "token", "list"); !strings.Contains(r.stderr, "500000 elements") {
+		t.Errorf("got %+v, want the limit", r)
 	}
 }

@@ -1,21 +1,21 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/migrate"
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
 )
 
 const (
-	// maxBulkFile is the largest input file, in bytes.
+	// maxBulkFile is the largest input file, and the largest result, in bytes.
 	maxBulkFile = 1 << 30
 	// bulkPart is the number of keys in one write request, as in wrangler.
 	bulkPart = 1000
@@ -66,7 +66,7 @@ keys, or of objects with a "name".`,
 			return err
 		}
 		if !*force {
-			if err := confirm(cmd, fmt.Sprintf("Delete %d keys?", len(keys)), "--force"); err != nil {
+			if err := confirm(cmd, fmt.Sprintf("Delete %d keys?", keys.Len), "--force"); err != nil {
 				return err
 			}
 		}
@@ -90,11 +90,10 @@ are null.`,
 		if err != nil {
 			return err
 		}
-		all := make(values, len(keys))
+		all, held := values{}, bounded.Total{Limit: maxBulkFile}
 		err = sendBulk(cmd, from, keys, kv.MaxBulkKeys, func(account *client.Account, part []string) error {
 			found, err := account.GetBulk(cmd.Context(), from.id, part, false)
-			maps.Copy(all, found)
-			return err
+			return cmp.Or(err, all.add(found, &held))
 		})
 		if err != nil {
 			return err
@@ -106,9 +105,19 @@ are null.`,
 
 type values map[string]json.RawMessage
 
+func (v values) add(found values, held *bounded.Total) error {
+	for key, value := range found {
+		if err := held.Add(len(key) + len(value)); err != nil {
+			return fmt.Errorf("%w; get fewer keys, or use 'hearsay kv export'", err)
+		}
+		v[key] = value
+	}
+	return nil
+}
+
 func (v values) String() string {
-	text, _ := json.MarshalIndent(v, "", "  ") // cannot fail, because the values were decoded from JSON
-	return string(text)
+	text, _ := json.Marshal(v) // cannot fail, because the values were decoded from JSON
+	return string(bounded.Indent(text))
 }
 
 type bulkReport struct {
@@ -120,7 +129,7 @@ func (bulkReport) String() string { return "" }
 func writeBulk[T any](
 	cmd *cobra.Command,
 	to *target,
-	items []T,
+	items migrate.Bulk[T],
 	write func(*client.Account, context.Context, string, []T) ([]string, error),
 ) error {
 	err := sendBulk(cmd, to, items, bulkPart, func(account *client.Account, part []T) error {
@@ -130,34 +139,34 @@ func writeBulk[T any](
 	if err != nil {
 		return err
 	}
-	return printResult(cmd, bulkReport{len(items)})
+	return printResult(cmd, bulkReport{Keys: items.Len})
 }
 
 // sendBulk sends items in parts of the given size. If a part fails, the earlier parts remain applied.
-func sendBulk[T any](cmd *cobra.Command, to *target, items []T, size int, send func(*client.Account, []T) error) error {
+func sendBulk[T any](cmd *cobra.Command, to *target, items migrate.Bulk[T], size int, send func(*client.Account, []T) error) error {
 	account, err := to.open(cmd.Context())
 	if err != nil {
 		return err
 	}
-	p := newProgress(cmd, cmd.Name(), int64(len(items)), "keys")
+	p := newProgress(cmd, cmd.Name(), int64(items.Len), "keys")
 	defer p.close()
-	for part := range slices.Chunk(items, size) {
+	for part := range items.Parts(size) {
 		if err := send(account, part); err != nil {
-			return fmt.Errorf("bulk %s: failed after %d of %d keys: %w", cmd.Name(), p.done, len(items), err)
+			return fmt.Errorf("bulk %s: failed after %d of %d keys: %w", cmd.Name(), p.done, items.Len, err)
 		}
 		p.set(p.done+int64(len(part)), "")
 	}
 	return nil
 }
 
-func readBulk[T any](cmd *cobra.Command, path string, parse func([]byte) ([]T, error)) ([]T, error) {
+func readBulk[T any](cmd *cobra.Command, path string, parse func([]byte) (migrate.Bulk[T], error)) (items migrate.Bulk[T], err error) {
 	text, err := readInput(cmd, path, maxBulkFile)
 	if err != nil {
-		return nil, err
+		return items, err
 	}
-	items, err := parse(text)
+	items, err = parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; '%s --help' describes the format", path, err, cmd.CommandPath())
+		return items, fmt.Errorf("%s: %w; '%s --help' describes the format", path, err, cmd.CommandPath())
 	}
 	return items, nil
 }

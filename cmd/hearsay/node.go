@@ -15,7 +15,6 @@ import (
 
 	"hearsay/cmd/internal/daemon"
 	"hearsay/node"
-	"hearsay/node/secret"
 	"hearsay/node/server"
 	"hearsay/node/server/auth"
 	"hearsay/sim/web"
@@ -243,7 +242,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if *format == "json" {
 			encoder = zapcore.NewJSONEncoder(lines)
 		}
-		cfg.Log = zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(secret.Writer{To: cmd.ErrOrStderr()})), least))
+		cfg.Log = zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(diagnostics(cmd.ErrOrStderr()))), least))
 		return nil
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"hearsay/node/bounded"
 )
 
 // A choice is a flag with a fixed set of values.
@@ -69,10 +72,14 @@ func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
 		return printResult(cmd, result)
 	}
-	enc := json.NewEncoder(cmd.OutOrStdout())
-	enc.SetIndent("", "  ")
+	var text bytes.Buffer
+	enc := json.NewEncoder(&text)
 	enc.SetEscapeHTML(false)
-	return enc.Encode(result)
+	if err := enc.Encode(result); err != nil {
+		return err
+	}
+	_, err := cmd.OutOrStdout().Write(bounded.Indent(text.Bytes()))
+	return err
 }
 
 func isTerminal(w io.Writer) bool {
@@ -84,17 +91,33 @@ func isTerminal(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
+// maxAligned is the number of bytes that an aligned row may have before its last cell. Otherwise one long
+// key would add its length to every row.
+const maxAligned = 256
+
 // table aligns the columns of rows, whose cells are separated by tabs.
 func table(rows []string) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprint(w, strings.Join(rows, "\n"))
+	for _, line := range rows {
+		if strings.LastIndexByte(line, '\t') > maxAligned {
+			line = strings.ReplaceAll(line, "\t", "  ")
+		}
+		fmt.Fprintln(w, line)
+	}
 	_ = w.Flush() // writing to memory cannot fail
-	return b.String()
+	return strings.TrimSuffix(b.String(), "\n")
 }
 
+// separators spells out the characters with which a cell could forge further cells or rows.
+var separators = strings.NewReplacer("\t", `\t`, "\n", `\n`)
+
 func row(cells ...any) string {
-	return strings.TrimRight(fmt.Sprintf(strings.Repeat("%v\t", len(cells)), cells...), "\t")
+	texts := make([]string, len(cells))
+	for i, cell := range cells {
+		texts[i] = separators.Replace(string(escape(fmt.Append(nil, cell))))
+	}
+	return strings.TrimRight(strings.Join(texts, "\t"), "\t")
 }
 
 // newTicker returns a function that prints a line to standard error, at most once a second.

@@ -211,6 +211,15 @@ func TestErrorsHideSecrets(t *testing.T) {
 	}
 }
 
+func TestWarningsHideSecrets(t *testing.T) {
+	for _, s := range newSamples(t) {
+		root := newRoot()
+		root.AddCommand(&cobra.Command{Use: "warn", Run: func(cmd *cobra.Command, _ []string) { cmd.PrintErrln("waiting:", s.text) }})
+		_, output := outputOf(t, root, "warn")
+		s.checkHidden(t, "a warning", output)
+	}
+}
+
 func TestLogsHideSecrets(t *testing.T) {
 	samples := newSamples(t)
 	for _, format := range []string{"console", "json"} {

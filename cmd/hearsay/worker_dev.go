@@ -119,7 +119,7 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	if profiles.Default == profile.Fast {
 		f.wan = "none" // under this profile a write waits for all regions, so latency would only slow it down
 	}
-	stderr := escaper{to: zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr())))}
+	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
 	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+hints(text)) }
 	f.cluster.Listen = cmp.Or(f.cluster.Listen, freePageAddress())
 	f.cluster.Node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}),

@@ -132,7 +132,7 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 	} else if s.Serve[0] == "wrangler" {
 		s.Serve = append(s.Serve, "--port", "0", "--inspector-port", "0")
 	}
-	stderr := escaper{to: zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr())))}
+	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
 	s.Progress, s.Output = func(line string) { fmt.Fprintln(stderr, line) }, io.Discard
 	if f.verbose {
 		s.Output = unescaped(stderr)

@@ -6,7 +6,6 @@
 package bounded
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -56,6 +55,24 @@ func (r *reader) Read(p []byte) (int, error) {
 // ReadAll is like io.ReadAll, but fails if r has more than limit bytes.
 func ReadAll(r io.Reader, limit int64) ([]byte, error) { return io.ReadAll(Reader(r, limit)) }
 
+// ItemOverhead is the number of bytes that a Total adds for each item, so that empty items count too.
+const ItemOverhead = 128
+
+// A Total limits the size of items that are collected in memory, such as the keys of a listing.
+type Total struct {
+	Limit int64 // in bytes
+	sum   int64
+}
+
+// Add counts an item of size bytes, and returns an error once the items exceed the limit.
+func (t *Total) Add(size int) error {
+	t.sum += ItemOverhead + int64(size)
+	if t.sum > t.Limit {
+		return TooLarge(t.Limit)
+	}
+	return nil
+}
+
 // WithIdleTimeout returns a reader that fails if one read of r takes longer than limit. Closing r must
 // interrupt that read.
 func WithIdleTimeout(r io.ReadCloser, limit time.Duration) io.ReadCloser {
@@ -92,45 +109,4 @@ func Within[T any](limit time.Duration, parse func() (T, error)) (T, error) {
 	case <-time.After(limit):
 		return none, TooSlow(limit)
 	}
-}
-
-// MaxElements limits the elements that follow the first one in all arrays of a JSON text. A limit on
-// bytes is not enough, because the two bytes "0," can add a large struct to a slice.
-const MaxElements = 500_000
-
-// CheckJSON returns an error if text exceeds MaxElements. It does not check the syntax.
-func CheckJSON(text []byte) error {
-	if len(text) <= MaxElements {
-		return nil
-	}
-	var open []byte
-	elements, quoted := 0, false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '[' || c == '{':
-			open = append(open, c)
-		case len(open) == 0:
-		case c == ']' || c == '}':
-			open = open[:len(open)-1]
-		case c == ',' && open[len(open)-1] == '[':
-			elements++
-		}
-		if max(elements, len(open)) > MaxElements {
-			return fmt.Errorf("%w of %d elements in JSON arrays", ErrTooLarge, MaxElements)
-		}
-	}
-	return nil
-}
-
-// Unmarshal is like json.Unmarshal, but calls CheckJSON first.
-func Unmarshal(text []byte, v any) error {
-	if err := CheckJSON(text); err != nil {
-		return err
-	}
-	return json.Unmarshal(text, v)
 }

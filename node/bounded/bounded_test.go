@@ -91,3 +91,20 @@ func TestElementLimit(t *testing.T) {
 	}
 	wantError(t, Unmarshal([]byte("["+elements+",0]"), new(any)), "500000 elements")
 }
+
+func TestLimitOfFieldsAndBrackets(t *testing.T) {
+	fields := strings.Repeat(`"":[{}],`, (maxParts-2)/3)
+	if err := CheckJSON([]byte("{" + fields + `":":0}`)); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	wantError(t, CheckJSON([]byte("{"+fields+`":":[]}`)), "2000000 JSON fields")
+}
+
+func TestIndentLimit(t *testing.T) {
+	for depth, want := range map[int]int{maxIndent: 2 * maxIndent, maxIndent + 1: 0} {
+		text := strings.Repeat("[", depth) + `"["` + strings.Repeat("]", depth)
+		if got := strings.Count(string(Indent([]byte(text))), "\n"); got != want {
+			t.Errorf("%d levels have %d line breaks, want %d", depth, got, want)
+		}
+	}
+}

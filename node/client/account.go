@@ -49,9 +49,13 @@ type Namespace struct {
 
 // Namespaces returns all namespaces, ordered by title.
 func (a *Account) Namespaces(ctx context.Context) ([]Namespace, error) {
+	return a.namespaces(ctx, maxResponse)
+}
+
+// namespaces fails if all pages together have more than limit bytes.
+func (a *Account) namespaces(ctx context.Context, limit int64) ([]Namespace, error) {
 	const perPage = 100
-	const overhead = 256 // bytes for each namespace, so that an endless list of empty ones ends too
-	all, size := []Namespace{}, 0
+	all, held := []Namespace{}, bounded.Total{Limit: limit}
 	for page := 1; ; page++ {
 		r := a.request(http.MethodGet, "namespaces")
 		r.query = url.Values{"per_page": {strconv.Itoa(perPage)}, "page": {strconv.Itoa(page)}, "order": {"title"}, "direction": {"asc"}}
@@ -60,10 +64,9 @@ func (a *Account) Namespaces(ctx context.Context) ([]Namespace, error) {
 			return nil, err
 		}
 		for _, n := range some {
-			size += overhead + len(n.ID) + len(n.Title)
-		}
-		if size > maxResponse {
-			return nil, fmt.Errorf("list the namespaces of %s: %w", r.base, bounded.TooLarge(maxResponse))
+			if err := held.Add(len(n.ID) + len(n.Title)); err != nil {
+				return nil, fmt.Errorf("list the namespaces of %s: %w", r.base, err)
+			}
 		}
 		all = append(all, some...)
 		if len(some) < perPage {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/node/kv"
+	"hearsay/node/secret"
 )
 
 // An [*Error] matches these sentinels under [errors.Is].
@@ -135,7 +136,7 @@ func (r *request) failure(resp *http.Response, code int, message string) *Error 
 		Endpoint:   r.endpoint,
 		Status:     resp.StatusCode,
 		Code:       code,
-		Message:    message,
+		Message:    secret.Redact(message), // a proxy may quote the request's token
 		RetryAfter: time.Duration(seconds) * time.Second,
 	}
 }

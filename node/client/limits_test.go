@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"hearsay/node/bounded"
+	"hearsay/node/secret"
 )
 
 // A hostileServer responds to every request with its body, or never if that is nil.
@@ -49,4 +51,30 @@ func TestSilentBackupEnds(t *testing.T) {
 			}
 		}
 	})
+}
+
+func accountWithResponse(body string) *Account {
+	c := Client{URL: "http://node", Transport: hostileServer{body: io.NopCloser(strings.NewReader(body))}}
+	return c.Account()
+}
+
+func TestResponseLimits(t *testing.T) {
+	for excess, want := range []error{nil, bounded.ErrTooLarge} {
+		body := io.NopCloser(strings.NewReader("abc"))
+		if _, err := new(request).readUpTo(&http.Response{Body: body}, int64(3-excess)); !errors.Is(err, want) {
+			t.Errorf("a response %d above the limit: %v, want %v", excess, err, want)
+		}
+		a := accountWithResponse(`{"success":true,"result":[{"id":"a","title":"b"},{}]}`)
+		if _, err := a.namespaces(t.Context(), int64(2*bounded.ItemOverhead+len("ab")-excess)); !errors.Is(err, want) {
+			t.Errorf("namespaces %d above the limit: %v, want %v", excess, err, want)
+		}
+	}
+}
+
+func TestQuotedTokenIsHidden(t *testing.T) {
+	token := secret.TokenPrefix + strings.Repeat("A", 26)
+	_, err := accountWithResponse(`{"errors":[{"message":"rejected ` + token + `"}]}`).Namespaces(t.Context())
+	if !strings.Contains(fmt.Sprint(err), "rejected "+secret.Hidden) {
+		t.Errorf("the error is %v, want the token hidden", err)
+	}
 }

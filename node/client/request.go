@@ -93,8 +93,10 @@ func (r *request) setHeader(name, value string) {
 }
 
 // readAll reads a response body of at most maxResponse bytes.
-func (r *request) readAll(resp *http.Response) ([]byte, error) {
-	body, err := bounded.ReadAll(resp.Body, maxResponse)
+func (r *request) readAll(resp *http.Response) ([]byte, error) { return r.readUpTo(resp, maxResponse) }
+
+func (r *request) readUpTo(resp *http.Response, limit int64) ([]byte, error) {
+	body, err := bounded.ReadAll(resp.Body, limit)
 	if errors.Is(err, bounded.ErrTooLarge) {
 		return nil, fmt.Errorf("read the response from %s: %w", r.base, err)
 	}

@@ -199,18 +199,21 @@ func fit(rows [][]string, keys int) (tables [][]string) {
 	return tables
 }
 
+// maxColumn limits the width to which cells are padded, so that one long name cannot enlarge every line.
+const maxColumn = 256
+
 // align pads the cells of each column to the same width.
 func align(rows [][]string) (lines []string) {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, text := range row {
-			widths[i] = max(widths[i], width(text))
+			widths[i] = max(widths[i], min(width(text), maxColumn))
 		}
 	}
 	for _, row := range rows {
 		var b strings.Builder
 		for i, text := range row {
-			fmt.Fprintf(&b, "%-*s", widths[i]+columnGap, text)
+			fmt.Fprintf(&b, "%-*s%*s", widths[i], text, columnGap, "")
 		}
 		lines = append(lines, strings.TrimRight(b.String(), " "))
 	}

@@ -19,13 +19,15 @@ import (
 const maxHistory = 4 << 30
 
 // ReadHistory reads a history in JSON Lines.
-func ReadHistory(path string) (*jsonl.File, error) {
+func ReadHistory(path string) (*jsonl.File, error) { return readHistory(path, maxHistory) }
+
+func readHistory(path string, limit int64) (*jsonl.File, error) {
 	f, err := bounded.Open(path)
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%w", err)
 	}
 	defer f.Close()
-	h, err := jsonl.Read(bounded.Reader(f, maxHistory))
+	h, err := jsonl.Read(bounded.Reader(f, limit))
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%s: %w", path, err)
 	}

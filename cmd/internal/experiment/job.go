@@ -103,6 +103,8 @@ func (j *Job) reportName() string {
 	return name
 }
 
+var errNoRuns = errors.New("the results of the shards are damaged: their job has no runs")
+
 // Space returns the runs of an exploration.
 func (j *Job) Space() (explore.Space, error) {
 	if j.Scenario == "" {
@@ -115,6 +117,9 @@ func (j *Job) Space() (explore.Space, error) {
 	f, err := j.File()
 	if err != nil {
 		return explore.Space{}, err
+	}
+	if len(f.Variants) == 0 {
+		return explore.Space{}, errNoRuns
 	}
 	return explore.ScenarioSpace(f, f.Text), nil
 }
@@ -144,7 +149,7 @@ type shardPanic struct {
 // not carry histories, so Report.Finish repeats the one run whose history it saves.
 func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
 	if sweep.Len() == 0 {
-		return errors.New("the results of the shards are damaged: their job has no runs")
+		return errNoRuns
 	}
 	var added uint64
 	err := eachResult(s, func(one *shardRun) error {

@@ -270,7 +270,7 @@ func (r *Report) write() error {
 	text, planErr := p.Text()
 	dir := dataDir(r.Path)
 	err = errors.Join(htmlErr, dataErr, planErr,
-		writeHistory(filepath.Join(dir, HistoryFile), run.HistoryFile(r.Arrivals)), removePlots(dir))
+		writeHistory(filepath.Join(dir, HistoryFile), run.HistoryFile(r.Arrivals)), removePlots(dir, maxResultFile))
 	files := map[string][]byte{
 		r.Path:                          html,
 		filepath.Join(dir, ResultFile):  data,
@@ -295,15 +295,18 @@ func (r *Report) write() error {
 	return err
 }
 
+// maxResultFile limits the result of a report that is being replaced, in bytes.
+const maxResultFile = 256 << 20
+
 // removePlots removes the plots of the previous report in dir, which may have had other metrics.
-func removePlots(dir string) error {
-	var previous struct{ Plots []struct{ Name string } }
-	const maxResultFile = 256 << 20
-	text, err := bounded.ReadRegular(filepath.Join(dir, ResultFile), maxResultFile)
-	if err != nil || json.Unmarshal(text, &previous) != nil {
+func removePlots(dir string, limit int64) error {
+	var previous struct{ Plots json.RawMessage } // the runs may exceed the limits of bounded.Unmarshal
+	var plots []struct{ Name string }
+	text, err := bounded.ReadRegular(filepath.Join(dir, ResultFile), limit)
+	if err != nil || json.Unmarshal(text, &previous) != nil || bounded.Unmarshal(previous.Plots, &plots) != nil {
 		return nil // there is no previous report
 	}
-	for _, p := range previous.Plots {
+	for _, p := range plots {
 		for _, extension := range []string{".svg", ".csv"} {
 			path := filepath.Join(dir, filepath.Base(plotPrefix+p.Name+extension))
 			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {

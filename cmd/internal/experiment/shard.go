@@ -138,7 +138,7 @@ type shardResults struct {
 // ReadShards reads what the shards of one job have printed, and ignores all other text. It fails
 // unless it finds every line of every shard exactly once.
 func ReadShards(in io.Reader) (*Shards, error) {
-	found, err := scanShards(in)
+	found, err := scanShards(in, maxShardInput)
 	if err != nil {
 		return nil, err
 	}
@@ -191,14 +191,14 @@ func duplicated(s Shard) error {
 	return fmt.Errorf("shard %v appears twice; if it was repeated, keep the output of one attempt", s)
 }
 
-// scanShards groups the lines of the input by job and shard.
-func scanShards(in io.Reader) (found []*shardResults, err error) {
+// scanShards groups the lines of the input, which may have limit bytes, by job and shard.
+func scanShards(in io.Reader, limit int64) (found []*shardResults, err error) {
 	type key struct {
 		job string
 		Shard
 	}
 	byKey := map[key]*shardResults{}
-	scanner := bufio.NewScanner(bounded.Reader(in, maxShardInput))
+	scanner := bufio.NewScanner(bounded.Reader(in, limit))
 	scanner.Buffer(nil, MaxLogSize)
 	for scanner.Scan() && scanner.Err() == nil { // after an error, the last line is incomplete
 		start := bytes.Index(scanner.Bytes(), []byte(shardMarker))
@@ -283,6 +283,9 @@ func (s *shardResults) open() (*Job, *bufio.Scanner, error) {
 	results.Buffer(nil, maxResult)
 	if err := decodeResult(results, job); err != nil {
 		return nil, nil, s.damaged(err)
+	}
+	if disk := string(job.Config.Disk); disk != "" && !slices.Contains(Disks, disk) { // it becomes part of the command for a replay
+		return nil, nil, s.damaged(fmt.Errorf("their job has the unknown disk %.40q", disk))
 	}
 	return job, results, nil
 }

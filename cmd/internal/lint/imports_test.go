@@ -81,7 +81,7 @@ var mayImport = map[string]importRule{
 	"node/secret":  {},
 
 	"node/certs":  {internal: []string{"node/bounded"}},
-	"node/client": {internal: []string{"node/certs", "store", "node", "node/kv", "node/fault", "node/bounded"}},
+	"node/client": {internal: []string{"node/secret", "node/certs", "store", "node", "node/kv", "node/fault", "node/bounded"}},
 
 	// The HTTP front ends know neither gossip nor the server.
 	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark", "node/internal/budget", "node/server/api/rawjson"}},
@@ -177,7 +177,7 @@ var mayImport = map[string]importRule{
 		external: []string{"github.com/tidwall/btree"},
 	},
 
-	"cmd/internal/migrate": {internal: []string{"store", "node", "node/kv", "node/client", "node/bounded"}, external: []string{sqlite}},
+	"cmd/internal/migrate": {internal: []string{"node/server/api/rawjson", "store", "node", "node/kv", "node/client", "node/bounded"}, external: []string{sqlite}},
 
 	"cmd/internal/experiment": {internal: []string{"cmd/internal/command", "cmd/internal/live", "node/version", "gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explore/explain", "sim/explore", "sim/report", "sim/report/plot", "sim/scenario", "sim/web", "node/bounded"}},
 
@@ -188,7 +188,6 @@ var mayImport = map[string]importRule{
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
 		internal: []string{"node/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency", "node/bounded"},
-		external: []string{yaml},
 	},
 	"cmd/hearsay": {
 		internal: []string{"node/server/guard", "node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server/record", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/bounded"},

@@ -11,8 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/goccy/go-yaml"
-
 	"hearsay/cmd/internal/containers"
 	"hearsay/node/bounded"
 	"hearsay/node/client"
@@ -86,12 +84,15 @@ func ReadNodes(path string) ([]Node, error) {
 	if secret.In(string(text)) {
 		return nil, fmt.Errorf("%s seems to contain a secret; list only addresses, and pass a token with --token-file", path)
 	}
-	if _, err := scenario.ParseYAML(text, scenario.MaxBytes); err != nil { // applies the limits of all YAML files
+	root, err := scenario.ParseYAML(text, scenario.MaxBytes)
+	if err != nil {
 		return nil, fmt.Errorf("%s:%w", path, err)
 	}
 	var file struct{ Nodes []struct{ API, Admin string } }
-	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+	var d scenario.Decoder
+	d.Decode(root, &file)
+	if d.Errors != nil {
+		return nil, fmt.Errorf("%s:%w", path, d.Errors[0])
 	}
 	var nodes []Node
 	for _, n := range file.Nodes {

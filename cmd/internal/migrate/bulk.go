@@ -4,66 +4,91 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
+	"iter"
 	"slices"
 
 	"hearsay/node/kv"
+	"hearsay/node/server/api/rawjson"
 )
 
-// ParseBulkPut parses the input of 'wrangler kv bulk put', and returns its items unchanged. It rejects
+// A Bulk is a valid input file of 'wrangler kv bulk'. It keeps only the text, because a slice of short
+// items would take many times as much memory.
+type Bulk[T any] struct {
+	Len int // the number of items
+
+	array rawjson.Value
+	parse func(item rawjson.Value) (T, error)
+}
+
+// ParseBulkPut parses the input of 'wrangler kv bulk put', and leaves its items unchanged. It rejects
 // unknown fields, because a node would ignore them: with "expirationTtl", for example, the key would never
 // expire.
-func ParseBulkPut(text []byte) ([]json.RawMessage, error) {
-	items, err := parseArray[json.RawMessage](text)
-	for i, item := range items {
-		var fields map[string]json.RawMessage
-		if json.Unmarshal(item, &fields) != nil {
-			return nil, fmt.Errorf("item %d: not a JSON object", i)
-		}
-		for _, name := range slices.Sorted(maps.Keys(fields)) {
-			if !slices.Contains([]string{"key", "value", "expiration", "expiration_ttl", "metadata", "base64"}, name) {
-				return nil, fmt.Errorf("item %d: unknown field %q", i, name)
-			}
-		}
-	}
-	return items, err
-}
+func ParseBulkPut(text []byte) (Bulk[json.RawMessage], error) { return parseBulk(text, parseBulkPair) }
 
 // ParseBulkKeys parses the input of 'wrangler kv bulk get' and 'wrangler kv bulk delete', which is an array
 // of keys or of objects with a "name".
-func ParseBulkKeys(text []byte) ([]string, error) {
-	items, err := parseArray[keyName](text)
-	keys := make([]string, len(items))
-	for i, name := range items {
-		keys[i] = string(name)
+func ParseBulkKeys(text []byte) (Bulk[string], error) { return parseBulk(text, parseBulkKey) }
+
+// Parts yields the items in slices of at most size.
+func (b Bulk[T]) Parts(size int) iter.Seq[[]T] {
+	return func(yield func([]T) bool) {
+		var part []T
+		for text := range b.array.Elements() {
+			if len(part) == size {
+				if !yield(part) {
+					return
+				}
+				part = nil
+			}
+			item, _ := b.parse(text) // parseBulk has checked every item
+			part = append(part, item)
+		}
+		if part != nil {
+			yield(part)
+		}
 	}
-	return keys, err
 }
 
-func parseArray[T any](text []byte) ([]T, error) {
-	var items []T
-	err := json.Unmarshal(text, &items)
-	if bad, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return nil, fmt.Errorf("unexpected JSON %s", bad.Value)
-	}
+func parseBulk[T any](text []byte, parse func(rawjson.Value) (T, error)) (Bulk[T], error) {
+	array, err := rawjson.Parse(text)
 	if err != nil {
-		return nil, fmt.Errorf("want a JSON array: %w", err)
+		return Bulk[T]{}, fmt.Errorf("want a JSON array: %w", err)
 	}
-	if items == nil {
-		return nil, errors.New("want a JSON array, not null")
+	if array.Kind() != rawjson.Array {
+		return Bulk[T]{}, fmt.Errorf("want a JSON array, not %s", array.Kind())
 	}
-	return items, nil
+	b := Bulk[T]{array: array, parse: parse}
+	for item := range array.Elements() {
+		if _, err := parse(item); err != nil {
+			return Bulk[T]{}, fmt.Errorf("item %d: %w", b.Len, err)
+		}
+		b.Len++
+	}
+	return b, nil
 }
 
-// A keyName decodes from a JSON string, or from an object with a name.
-type keyName string
-
-func (k *keyName) UnmarshalJSON(b []byte) error {
-	if b[0] != '{' {
-		return json.Unmarshal(b, (*kv.JSONKey)(k))
+func parseBulkPair(item rawjson.Value) (json.RawMessage, error) {
+	if item.Kind() != rawjson.Object {
+		return nil, errors.New("not a JSON object")
 	}
-	var object struct{ Name kv.JSONKey }
-	err := json.Unmarshal(b, &object)
-	*k = keyName(object.Name)
-	return err
+	for quoted := range item.Members() {
+		name := string(slices.Clone(quoted).Unquote())
+		if !slices.Contains([]string{"key", "value", "expiration", "expiration_ttl", "metadata", "base64"}, name) {
+			return nil, fmt.Errorf("unknown field %.80q", name)
+		}
+	}
+	return json.RawMessage(item), nil
+}
+
+func parseBulkKey(item rawjson.Value) (string, error) {
+	var key struct{ Name kv.JSONKey }
+	var target any = &key.Name
+	if item.Kind() == rawjson.Object {
+		target = &key
+	}
+	err := json.Unmarshal(item, target)
+	if bad, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return "", fmt.Errorf("unexpected JSON %s", bad.Value)
+	}
+	return string(key.Name), err
 }

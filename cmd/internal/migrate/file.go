@@ -63,11 +63,10 @@ func readListing(path string, limit int64) (map[string]listed, error) {
 		return nil, nil
 	}
 	keys := make(map[string]listed)
-	var size int64
+	held := bounded.Total{Limit: limit}
 	return keys, readItems(path, func(_ *string, item []byte) error {
-		size += int64(len(item))
-		if size > limit {
-			return fmt.Errorf("%s: %w; import the keys in several parts", path, bounded.TooLarge(limit))
+		if err := held.Add(len(item)); err != nil {
+			return fmt.Errorf("%s: %w; import the keys in several parts", path, err)
 		}
 		var k listed
 		var raw struct{ Name json.RawMessage }
@@ -172,7 +171,7 @@ func (p *pair) setFields(fields map[string]json.RawMessage) error {
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
 		target, known := targets[name]
 		if !known {
-			return fmt.Errorf("unknown field %q, want one of %s", name, strings.Join(slices.Sorted(maps.Keys(targets)), ", "))
+			return fmt.Errorf("unknown field %.80q, want one of %s", name, strings.Join(slices.Sorted(maps.Keys(targets)), ", "))
 		}
 		if err := json.Unmarshal(fields[name], target); err != nil {
 			return fmt.Errorf("field %q has the wrong type: %.80s", name, fields[name])
@@ -250,6 +249,9 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		var item json.RawMessage
 		if d.Decode(&item) != nil || !utf8.Valid(item) {
 			return invalid()
+		}
+		if err := bounded.CheckJSON(item); err != nil {
+			return fmt.Errorf("%s: record %d: %w", path, record, err)
 		}
 		if err := yield(name, item); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
@@ -180,11 +181,11 @@ func TestBulkGetOutput(t *testing.T) {
 
 func TestListingIsBounded(t *testing.T) {
 	path := file(t, "keys.json", `[{"name":"a"},{"name":"b"}]`)
-	if _, err := readListing(path, 24); err != nil {
+	if _, err := readListing(path, 2*bounded.ItemOverhead+24); err != nil {
 		t.Errorf("at the limit: %v", err)
 	}
-	_, err := readListing(path, 23)
-	wantError(t, err, "23 bytes")
+	_, err := readListing(path, 2*bounded.ItemOverhead+23)
+	wantError(t, err, "279 bytes")
 }
 
 // Without its line in the list, a key would lose its expiration.

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -43,17 +44,18 @@ func ReadMiniflare(ctx context.Context, dir string) (map[string][]node.Write, er
 	if err != nil {
 		return nil, err
 	}
+	return loadWrites(ctx, sources, maxState)
+}
+
+// loadWrites reads sources into memory. It fails if they have more than limit bytes.
+func loadWrites(ctx context.Context, sources []Source, limit int64) (map[string][]node.Write, error) {
 	namespaces := make(map[string][]node.Write)
-	size := 0
+	held := bounded.Total{Limit: limit}
 	for _, s := range sources {
 		if err := s.read(ctx, "", func(p pair) error {
 			w, err := p.write()
-			size += len(w.Value)
-			if size > maxState {
-				return bounded.TooLarge(maxState)
-			}
 			namespaces[s.Title] = append(namespaces[s.Title], w)
-			return err
+			return cmp.Or(err, held.Add(len(w.Value)))
 		}); err != nil {
 			return nil, fmt.Errorf("namespace %q: %w", s.Title, err)
 		}

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
@@ -53,31 +54,38 @@ func readIndex(path string) ([]entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	uri := url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(copied), RawQuery: "mode=ro"}
+	var entries []entry
+	err = queryDatabase(copied, func(ctx context.Context, conn *sql.Conn) (err error) {
+		entries, err = queryEntries(ctx, conn, size)
+		return err
+	})
+	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.Key, b.Key) })
+	return entries, err
+}
+
+// queryDatabase calls query with a read-only connection, which is limited by maxQueryTime and maxCell.
+func queryDatabase(path string, query func(context.Context, *sql.Conn) error) error {
+	uri := url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(path), RawQuery: "mode=ro"}
 	db, err := sql.Open("sqlite", uri.String())
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer db.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), maxQueryTime)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), maxQueryTime, bounded.TooSlow(maxQueryTime))
 	defer cancel()
 	conn, err := db.Conn(ctx)
 	if err != nil {
-		return nil, err
+		return cmp.Or(context.Cause(ctx), err)
 	}
 	defer conn.Close()
 	if _, err := sqlite.Limit(conn, sqlite3.SQLITE_LIMIT_LENGTH, maxCell); err != nil {
-		return nil, err
+		return err
 	}
-	entries, err := queryEntries(ctx, conn, size)
-	if ctx.Err() != nil {
-		return nil, bounded.TooSlow(maxQueryTime)
-	}
+	err = query(ctx, conn)
 	if e, ok := errors.AsType[*sqlite.Error](err); ok && e.Code() == sqlite3.SQLITE_TOOBIG {
-		return nil, fmt.Errorf("read a row: %w", bounded.TooLarge(maxCell))
+		return fmt.Errorf("read a row: %w", bounded.TooLarge(maxCell))
 	}
-	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.Key, b.Key) })
-	return entries, err
+	return cmp.Or(context.Cause(ctx), err)
 }
 
 // copyDatabase copies a SQLite file and its WAL, which holds Miniflare's most recent writes, and returns
@@ -87,7 +95,7 @@ func copyDatabase(from, to string) (size int, err error) {
 	var sizes [3]int64
 	for i, suffix := range []string{"-wal", "", "-wal"} {
 		sum := sha256.New()
-		sizes[i], err = copyFile(from+suffix, to+suffix, sum)
+		sizes[i], err = copyFile(from+suffix, to+suffix, maxDatabase, sum)
 		if err != nil && (suffix == "" || !errors.Is(err, fs.ErrNotExist)) {
 			return 0, err
 		}
@@ -99,8 +107,8 @@ func copyDatabase(from, to string) (size int, err error) {
 	return int(sizes[0] + sizes[1]), nil
 }
 
-// copyFile copies a file of at most maxDatabase bytes, and also writes its content to sum.
-func copyFile(from, to string, sum io.Writer) (size int64, err error) {
+// copyFile copies a file of at most limit bytes, and also writes its content to sum.
+func copyFile(from, to string, limit int64, sum io.Writer) (size int64, err error) {
 	in, err := bounded.OpenRegular(from)
 	if err != nil {
 		return 0, err
@@ -110,8 +118,8 @@ func copyFile(from, to string, sum io.Writer) (size int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if info.Size() > maxDatabase {
-		return 0, bounded.TooLarge(maxDatabase)
+	if info.Size() > limit {
+		return 0, bounded.TooLarge(limit)
 	}
 	out, err := os.Create(to)
 	if err != nil {

@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,22 +11,31 @@ import (
 	"hearsay/node/client"
 )
 
+const (
+	// maxListing limits all pages of a listing together, in bytes.
+	maxListing = 1 << 30
+	// pageOverhead is added for each page, so that a listing of endless empty pages ends too.
+	pageOverhead = 16 << 10
+)
+
 // ListAll returns all keys of a namespace that begin with prefix.
 func ListAll(ctx context.Context, account *client.Account, id, prefix string) ([]client.Key, error) {
-	// The overheads, in bytes, also end a listing of endless empty pages or keys.
-	const maxListing, pageOverhead, keyOverhead = 1 << 30, 16 << 10, 64
-	all, size := []client.Key{}, 0
+	return collectKeys(func(cursor string) ([]client.Key, string, error) { return account.List(ctx, id, prefix, cursor) })
+}
+
+func collectKeys(list func(cursor string) (page []client.Key, next string, err error)) ([]client.Key, error) {
+	all, held := []client.Key{}, bounded.Total{Limit: maxListing}
 	for cursor := ""; ; {
-		page, next, err := account.List(ctx, id, prefix, cursor)
+		page, next, err := list(cursor)
 		if err != nil {
 			return nil, err
 		}
-		size += pageOverhead
+		err = held.Add(pageOverhead)
 		for _, k := range page {
-			size += keyOverhead + len(k.Name) + len(k.Metadata)
+			err = cmp.Or(err, held.Add(len(k.Name)+len(k.Metadata)))
 		}
-		if size > maxListing {
-			return nil, fmt.Errorf("list keys: %w; use --prefix, or 'hearsay kv export'", bounded.TooLarge(maxListing))
+		if err != nil {
+			return nil, fmt.Errorf("%w; use --prefix, or 'hearsay kv export'", err)
 		}
 		all, cursor = append(all, page...), next
 		if cursor == "" {

@@ -37,3 +37,13 @@ func TestRecordingHasNoLinks(t *testing.T) {
 		t.Errorf("copyFolder = %v, want %v", err, bounded.ErrNotRegular)
 	}
 }
+
+func TestRecordSizeLimit(t *testing.T) {
+	for _, text := range []string{"\x03\x00\x00\x00abc", strings.Repeat("\x00", 4+3)} {
+		for _, limit := range []int64{3, 2} {
+			if _, err := next(strings.NewReader(text), limit); errors.Is(err, bounded.ErrTooLarge) != (limit < 3) {
+				t.Errorf("%q with a limit of %d: %v", text, limit, err)
+			}
+		}
+	}
+}

@@ -110,7 +110,7 @@ func readSegment(dir, work string, use func(st *pebblestore.Store, state []byte,
 	}
 	defer f.Close()
 	in := bufio.NewReader(f)
-	state, err := next(in)
+	state, err := next(in, maxRecord)
 	if errors.Is(err, io.EOF) {
 		return tornError{}
 	} else if err != nil {
@@ -139,7 +139,7 @@ func decodeStart(encoded []byte, st *pebblestore.Store, observe func(node.Event)
 
 func eachStep(in io.Reader, f func(*step) error) error {
 	for {
-		encoded, err := next(in)
+		encoded, err := next(in, maxRecord)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -242,9 +242,9 @@ const maxRecord = 256 << 20
 
 var errLength = errors.New("the file is damaged: a record has a wrong length")
 
-// next reads one record that writeRecord wrote, or returns io.EOF. If the file
+// next reads one record of at most limit bytes, or returns io.EOF. If the file
 // ends within the record, it returns the partial record and a tornError.
-func next(in io.Reader) ([]byte, error) {
+func next(in io.Reader, limit int64) ([]byte, error) {
 	var size [4]byte
 	if n, err := io.ReadFull(in, size[:]); errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, tornError{n}
@@ -253,13 +253,13 @@ func next(in io.Reader) ([]byte, error) {
 	}
 	n := int64(binary.LittleEndian.Uint32(size[:]))
 	if n == 0 { // a power failure can leave zeros at the end of the file
-		rest, err := bounded.ReadAll(in, maxRecord)
+		rest, err := bounded.ReadAll(in, limit)
 		if err != nil || len(bytes.Trim(rest, "\x00")) > 0 {
 			return nil, cmp.Or(err, errLength)
 		}
 		return nil, tornError{len(size) + len(rest)}
 	}
-	encoded, err := bounded.ReadAll(io.LimitReader(in, n), maxRecord)
+	encoded, err := bounded.ReadAll(io.LimitReader(in, n), limit)
 	if err == nil && int64(len(encoded)) < n {
 		err = tornError{len(size) + len(encoded)}
 	}

@@ -1,0 +1,77 @@
+package experiment
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hearsay/node/bounded"
+)
+
+func writeFile(t *testing.T, dir, name, text string) string {
+	t.Helper()
+	path := filepath.Join(dir, name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestHistoryAndShardSizeLimits(t *testing.T) {
+	const text = `{"op":"put","key":"k","value":1,"start":0,"end":1}` + "\n"
+	path := writeFile(t, t.TempDir(), HistoryFile, text)
+	for excess, want := range []error{nil, bounded.ErrTooLarge} {
+		limit := int64(len(text) - excess)
+		if _, err := readHistory(path, limit); !errors.Is(err, want) {
+			t.Errorf("a history %d above the limit: %v, want %v", excess, err, want)
+		}
+		if _, err := scanShards(strings.NewReader(text), limit); !errors.Is(err, want) {
+			t.Errorf("shards %d above the limit: %v, want %v", excess, err, want)
+		}
+	}
+}
+
+func TestPreviousResultLimits(t *testing.T) {
+	for _, tt := range []struct {
+		excess, morePlots int
+		kept              bool
+	}{
+		{kept: false},
+		{excess: 1, kept: true},
+		{morePlots: bounded.MaxElements + 1, kept: true},
+	} {
+		dir := t.TempDir()
+		text := `{"plots":[{"name":"a"}` + strings.Repeat(",{}", tt.morePlots) + "]}"
+		writeFile(t, dir, ResultFile, text)
+		plot := writeFile(t, dir, plotPrefix+"a.svg", "")
+		if err := removePlots(dir, int64(len(text)-tt.excess)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(plot); (err == nil) != tt.kept {
+			t.Errorf("%+v: Stat of the plot = %v", tt, err)
+		}
+	}
+}
+
+func TestForgedJobsAreRefused(t *testing.T) {
+	job := &Job{Scenario: "{scenario: v1, name: x, topology: {regions: [{id: a, nodes: 3}]}}", Variant: map[string]string{"a": "b"}}
+	if _, err := job.Space(); !errors.Is(err, errNoRuns) {
+		t.Errorf("Space = %v, want %v", err, errNoRuns)
+	}
+	job.Config.Disk = "memory; reboot"
+	w, err := NewShardWriter(job, Whole)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lines bytes.Buffer
+	if _, err := w.WriteTo(&lines); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := ReadShards(&lines); !strings.Contains(fmt.Sprint(err), "unknown disk") {
+		t.Errorf("ReadShards = %v, want an unknown disk", err)
+	}
+}

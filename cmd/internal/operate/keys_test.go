@@ -1,0 +1,31 @@
+package operate
+
+import (
+	"errors"
+	"testing"
+
+	"hearsay/node/bounded"
+	"hearsay/node/client"
+)
+
+func TestListingLimit(t *testing.T) {
+	const pageSize = 1 << 20
+	metadata := make([]byte, pageSize-pageOverhead-2*bounded.ItemOverhead)
+	for lastName, want := range map[string]error{"": nil, "a": bounded.ErrTooLarge} {
+		left := maxListing / pageSize
+		_, err := collectKeys(func(string) ([]client.Key, string, error) {
+			left--
+			if left == 0 {
+				return []client.Key{{Name: lastName, Metadata: metadata}}, "", nil
+			}
+			return []client.Key{{Metadata: metadata}}, "more", nil
+		})
+		if !errors.Is(err, want) {
+			t.Errorf("%d above the limit: %v, want %v", len(lastName), err, want)
+		}
+	}
+	_, err := collectKeys(func(string) ([]client.Key, string, error) { return nil, "more", nil })
+	if !errors.Is(err, bounded.ErrTooLarge) {
+		t.Errorf("endless empty pages: %v, want the limit", err)
+	}
+}
