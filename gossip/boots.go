@@ -55,7 +55,7 @@ func (b *boots) SetEpoch(epoch *membership.Epoch) { b.disks.SetEpoch(epoch) }
 // is not this node's. It fails if the announcement cannot be believed.
 func (b *boots) NoteCluster(id store.NodeID, cluster uint64) error {
 	epoch := b.membership.Epoch()
-	if _, member := epoch.Member(id); member || epoch.Number == 0 || cluster == epoch.Cluster {
+	if _, member := epoch.Member(id); member || cluster == epoch.Cluster {
 		return nil
 	}
 	return b.disks.SetCluster(epoch.Cluster, id, cluster)

@@ -2,12 +2,13 @@ package gossip
 
 import (
 	"slices"
+	"time"
 
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
 
-// confirmations finds out whether peers have this node's writes. It asks a peer for a full status if
+// confirmations finds out whether peers have this node's writes. It asks a peer if
 // its confirmation was lost, or if the peer had no reason to send one.
 type confirmations struct {
 	self     store.NodeID
@@ -40,9 +41,9 @@ func (c *confirmations) AwaitAll(seq uint64) { c.awaitAll, c.settled = max(c.awa
 // RemovePeer drops the state of a peer whose connection broke.
 func (c *confirmations) RemovePeer(p *peer) { delete(c.backoffs, p) }
 
-// RequestMissing asks the peers that have not confirmed the awaited writes for a full status. It is
-// called once per round.
-func (c *confirmations) RequestMissing(tiebreaker store.NodeID) {
+// RequestMissing asks the peers that have not confirmed the awaited writes for an answer. A full status
+// would do too, but it grows with the cluster. RequestMissing is called once per round.
+func (c *confirmations) RequestMissing(now time.Duration, tiebreaker store.NodeID) {
 	if !c.settled {
 		c.settled = c.awaitLocal == c.own.Last()
 		for _, p := range c.peers.All() {
@@ -52,8 +53,8 @@ func (c *confirmations) RequestMissing(tiebreaker store.NodeID) {
 			}
 			if have := p.Vector().At(c.own.Origin()); have < want {
 				c.settled = false
-				if c.backoffs.of(p).shouldRequest(have) {
-					c.statuses.RequestFull(p)
+				if c.backoffs.of(p).shouldRequest(now, have, c.peers.LongRTT(p)) {
+					c.statuses.RequestAnswer(p)
 				}
 			}
 		}
@@ -123,26 +124,33 @@ func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
 	return know > len(epoch.Members)/2
 }
 
-// A peer that makes no progress is asked in each of the first eagerRounds rounds, in case a response
+// A peer that makes no progress is asked eagerRequests times, a round trip apart, in case a response
 // was lost. After that it is asked only once in backoffRounds, because its disk may be full for hours
 // while every writer in the cluster is waiting for it.
 const (
-	eagerRounds   = 8
+	eagerRequests = 8
 	backoffRounds = 64
 )
 
-// A backoff counts the rounds in which a peer has made no progress with this node's writes.
+// A backoff spaces the requests for one peer's confirmation.
 type backoff struct {
-	have   uint64
-	rounds int
+	have      uint64
+	rounds    int           // the rounds since the peer last made progress with this node's writes
+	requests  int           // the requests in those rounds
+	answerDue time.Duration // the Reading.Mono by which the last request should have been answered
 }
 
-// shouldRequest reports whether to ask the peer for a status in this round. have is the last of this
+// shouldRequest reports whether to ask the peer for an answer in this round. have is the last of this
 // node's writes that the peer has confirmed.
-func (b *backoff) shouldRequest(have uint64) bool {
+func (b *backoff) shouldRequest(now time.Duration, have uint64, roundTrip time.Duration) bool {
 	if have != b.have {
-		*b = backoff{have: have}
+		b.have, b.rounds, b.requests = have, 0, 0
 	}
 	b.rounds++
-	return b.rounds <= eagerRounds || b.rounds%backoffRounds == 0
+	if now < b.answerDue || b.requests >= eagerRequests && b.rounds%backoffRounds != 0 {
+		return false
+	}
+	b.requests++
+	b.answerDue = now + roundTrip
+	return true
 }

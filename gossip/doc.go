@@ -21,5 +21,5 @@
 //	tracking peers     peerSet, routes, statuses, confirmations, foreignPeers
 //	timestamps         progressTracker, collector, coverage, clocks, stops
 //	finding damage     comparisons
-//	membership         leases, cutoffs, boots
+//	membership         leases, cutoffs, boots, epochRepeats
 package gossip

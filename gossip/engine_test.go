@@ -165,7 +165,7 @@ func TestEqualNodesSendHashOnly(t *testing.T) {
 	n.run(2 * cfg.StatusInterval)
 	for _, m := range n.sent {
 		s, ok := m.Message.(*gossip.Status)
-		if !ok || len(s.Vector) > 0 || s.RequestFull || s.Full {
+		if !ok || len(s.Vector) > 0 || s.RequestFull || s.RequestAnswer || s.Full {
 			t.Errorf("idle %s sent %+v, want a status without a version vector", m.From, m.Message)
 		}
 	}

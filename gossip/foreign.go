@@ -20,7 +20,7 @@ type clusterRegistry interface {
 }
 
 // foreignPeers tracks the connected nodes that belong to another cluster with the same name. A node
-// states its cluster when it connects (see bootcheck.History), and again when it sends its epoch to a
+// states its cluster when it connects (see bootcheck.History), and again when it introduces itself to a
 // non-member. Epochs are the only messages that are exchanged with a foreign node.
 type foreignPeers struct {
 	out        *outbox

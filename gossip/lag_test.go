@@ -44,7 +44,7 @@ func TestPeerLagCountsMissingWrites(t *testing.T) {
 func TestPeerLagNeedsTheWholeVector(t *testing.T) {
 	n := newCluster(t, "a1", "a2")
 	a := n.sites[0]
-	n.write(a, "x", 1)
+	n.write(n.sites[1], "x", 1) // a write of a1 would be confirmed in an answer
 	n.run(2 * time.Second)
 	n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
 		s, isStatus := m.(*gossip.Status)

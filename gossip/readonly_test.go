@@ -39,7 +39,7 @@ func TestReadOnlyNodeCatchesUpLater(t *testing.T) {
 	n.covers(readOnly, a.origin, 6)
 }
 
-// Writers wait for a read-only node. They ask for its version vector rarely, because it may stay
+// Writers wait for a read-only node. They ask for a confirmation rarely, because it may stay
 // read-only for hours.
 func TestReadOnlyNodeIsAskedRarely(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3", "a4", "a5", "a6")
@@ -54,12 +54,12 @@ func TestReadOnlyNodeIsAskedRarely(t *testing.T) {
 	n.run(span)
 	asked, most := 0, len(n.sites)*int(span/(32*n.cfg.StatusInterval))
 	for _, m := range n.sent {
-		if s, ok := m.Message.(*gossip.Status); ok && s.RequestFull && m.To == readOnly.peer.ID {
+		if s, ok := m.Message.(*gossip.Status); ok && s.RequestAnswer && m.To == readOnly.peer.ID {
 			asked++
 		}
 	}
 	if asked == 0 || asked > most {
-		t.Errorf("a read-only node was asked %d times in %v for its version vector, want 1 to %d", asked, span, most)
+		t.Errorf("a read-only node was asked %d times in %v for a confirmation, want 1 to %d", asked, span, most)
 	}
 }
 

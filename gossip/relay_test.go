@@ -348,7 +348,7 @@ func TestAnswerNamesOnlyReceivedOrigins(t *testing.T) {
 			continue
 		}
 		answers++
-		if m.To != "a1" || len(s.Vector) != 1 || s.Vector.At(a.origin) != 1 || s.Progress != nil || s.RequestFull || s.Full {
+		if m.To != "a1" || len(s.Vector) != 1 || s.Vector.At(a.origin) != 1 || s.Progress != nil || s.RequestFull || s.RequestAnswer || s.Full {
 			t.Errorf("%s answered %s with %+v, want only the dot of the batch", m.From, m.To, s)
 		}
 	}

@@ -42,9 +42,10 @@ type tagSource interface {
 	Tag(region string) lease.Tag
 }
 
-// A statusRequester asks peers for their whole version vectors.
+// A statusRequester asks peers for their whole version vectors, or only for the part about this node's writes.
 type statusRequester interface {
 	RequestFull(p *peer)
+	RequestAnswer(p *peer)
 }
 
 // statuses schedules and builds outgoing Status messages. There are three kinds:
@@ -52,7 +53,7 @@ type statusRequester interface {
 //   - A regular status goes to the neighbors once per round, which is every Config.StatusInterval. It
 //     has the recent changes to the version vector.
 //   - A full status has the whole version vector. It goes to new neighbors and to peers that ask.
-//   - An answer only confirms the log batches that its receiver sent.
+//   - An answer only confirms the log batches that its receiver sent, or the receiver's own writes.
 type statuses struct {
 	self     Peer
 	cfg      *Config
@@ -85,6 +86,7 @@ type statusExchange struct {
 	fullSentAt   time.Duration // when the oldest unanswered full status was sent, or 0
 	answeredAt   time.Duration // when the peer last answered or became a neighbor
 	answerDue    time.Duration // when its statuses next need an answer, or 0 if none was sent yet
+	confirmUntil time.Duration // until when the peer is told of each of its writes that arrives here
 	requestAfter time.Duration // earliest time of the next request for this peer's full status
 }
 
@@ -98,13 +100,15 @@ func exchangeWith(p *peer) *statusExchange {
 
 // nextStatus describes the next status for a peer. Unless regular or full is set, it is an answer.
 type nextStatus struct {
-	queued      bool // the status is sent in this step
-	regular     bool
-	full        bool
-	requestFull bool                // ask for a full status in return
-	leaseNews   bool                // the lease tag has changed
-	unconfirmed bool                // the peer has sent a log batch since the last status
-	received    store.VersionVector // the origins for which an answer confirms rows
+	queued        bool // the status is sent in this step
+	regular       bool
+	full          bool
+	requestFull   bool                // ask for a full status in return
+	requestAnswer bool                // ask for an answer in return
+	requested     bool                // the peer has asked for an answer
+	leaseNews     bool                // the lease tag has changed
+	unconfirmed   bool                // the peer has sent a log batch since the last status
+	received      store.VersionVector // the origins for which an answer confirms rows
 }
 
 func newStatuses(
@@ -205,6 +209,9 @@ func (s *statuses) AnnounceLeaseTag(region string) {
 // RequestFull asks p for a full status in the next round.
 func (s *statuses) RequestFull(p *peer) { s.owe(p).requestFull = true }
 
+// RequestAnswer asks p in the next round which of this node's writes it has.
+func (s *statuses) RequestAnswer(p *peer) { s.owe(p).requestAnswer = true }
+
 // RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
 func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
 	if exchange := exchangeWith(p); now.Mono >= exchange.requestAfter {
@@ -219,6 +226,15 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 	exchange := exchangeWith(p)
 	if status.RequestFull {
 		s.schedule(p).full = true
+	}
+	if status.RequestAnswer {
+		s.schedule(p).requested = true
+		for _, dot := range s.replica.VersionVector().Of(p.ID) {
+			s.Acknowledge(p, dot)
+		}
+	}
+	if status.RequestAnswer || !status.isAnswer() {
+		exchange.confirmUntil = now.Mono + answerEvery*s.cfg.StatusInterval
 	}
 	switch {
 	case status.isAnswer():
@@ -236,6 +252,11 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 			next.received.Set(dot.Origin, dot.Seq)
 		}
 	}
+}
+
+// IsContactOf reports whether p has recently sent this node a regular status, or asked it for an answer.
+func (s *statuses) IsContactOf(now time.Duration, p *peer) bool {
+	return now < exchangeWith(p).confirmUntil
 }
 
 // SilentRelays returns the neighbors in other regions that have stopped answering, except those that this
@@ -320,10 +341,10 @@ func (s *statuses) updateNeighbors(now clock.Reading) {
 
 // scheduleRound queues the statuses of a round.
 func (s *statuses) scheduleRound(now clock.Reading) {
-	// Tell each remote writer that uses this node as a relay how far its writes have arrived. An earlier
-	// answer may have been lost, or the rows may have come from another node.
+	// Tell each remote writer that uses this node as a relay, or has asked it, how far its writes have arrived.
+	// An earlier answer may have been lost, or the rows may have come from another node.
 	for _, dot := range s.moved {
-		if p := s.peers.Get(dot.Origin.Node); p != nil && p.far && now.Mono < exchangeWith(p).answerDue {
+		if p := s.peers.Get(dot.Origin.Node); p != nil && p.far && s.IsContactOf(now.Mono, p) {
 			s.Acknowledge(p, dot)
 		}
 	}
@@ -341,7 +362,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 	for _, p := range s.owed {
 		exchange := p.exchange
 		exchange.owed = false
-		if exchange.next.requestFull || exchange.next.unconfirmed {
+		if exchange.next.requestFull || exchange.next.requestAnswer || exchange.next.unconfirmed {
 			s.schedule(p)
 		}
 	}
@@ -351,12 +372,13 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 // A statusVariant has the fields in which the regular and full statuses of one step can differ.
 type statusVariant struct {
 	requestFull, full bool
+	requestAnswer     bool
 	tag               lease.Tag
 	receiverClosed    clock.Timestamp
 }
 
 func (s *statuses) variantFor(p *peer, next *nextStatus) statusVariant {
-	variant := statusVariant{requestFull: next.requestFull, full: next.full}
+	variant := statusVariant{requestFull: next.requestFull, requestAnswer: next.requestAnswer, full: next.full}
 	// A writer can count this node's version vector towards level `region` only if it also knows the
 	// lease tag. The tag is therefore repeated whenever the vector has changed, in case the status that
 	// first carried it was lost.
@@ -372,7 +394,8 @@ func (s *statuses) variantFor(p *peer, next *nextStatus) statusVariant {
 // build returns a regular or full status.
 func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report, variant statusVariant) *Status {
 	status := &Status{
-		Full: variant.full, RequestFull: variant.requestFull, Tag: variant.tag, ReceiverClosed: variant.receiverClosed,
+		Full: variant.full, RequestFull: variant.requestFull, RequestAnswer: variant.requestAnswer,
+		Tag: variant.tag, ReceiverClosed: variant.receiverClosed,
 		Applied: s.applied.PastVector().Clone(), Hash: s.Hash(), Facts: facts,
 		Progress: report, StableVotes: s.progress.Votes(), Wall: now.Wall,
 	}
@@ -397,11 +420,14 @@ func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report
 	return status
 }
 
-// buildAnswer returns a status that confirms the rows that p sent. The first answer includes the wall
-// clock, because p may be waiting to compare clocks and may get no other status from this node.
+// buildAnswer returns a status that confirms the rows that p sent. The first answer and requested ones
+// include the wall clock, because p may be waiting to compare clocks and may get no other status from this node.
 func (s *statuses) buildAnswer(now clock.Reading, facts Facts, p *peer, exchange *statusExchange) *Status {
-	status := &Status{RequestFull: exchange.next.requestFull, Facts: facts, Tag: s.leases.Tag(p.Region)}
-	if exchange.answerDue == 0 {
+	status := &Status{
+		RequestFull: exchange.next.requestFull, RequestAnswer: exchange.next.requestAnswer,
+		Facts: facts, Tag: s.leases.Tag(p.Region),
+	}
+	if exchange.answerDue == 0 || exchange.next.requested {
 		status.Wall = now.Wall
 	}
 	for _, dot := range exchange.next.received {

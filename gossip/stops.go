@@ -91,7 +91,11 @@ func (s *stops) DueForRemoval(
 	}
 	s.waiting, s.epoch = stopped, epoch
 	for _, p := range s.peers.All() {
-		s.statuses.RequestFull(p) // other members may have stopped too, and only their neighbors would know
+		if p.stopped {
+			s.statuses.RequestFull(p) // FetchedAllFrom needs its version vector
+		} else {
+			s.statuses.RequestAnswer(p) // it may have stopped too, and only its neighbors would know
+		}
 	}
 	if now.Mono-s.since < s.cfg.Membership.Silence {
 		return nil

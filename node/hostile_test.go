@@ -103,7 +103,8 @@ var (
 	someStatuses = rapid.Custom(func(t *rapid.T) gossip.Message {
 		s := &gossip.Status{
 			Vector: someVectors.Draw(t, "marks"), Full: rapid.Bool().Draw(t, "full"), Hash: someNumbers.Draw(t, "hash"), RequestFull: rapid.Bool().Draw(t, "want"),
-			Facts: someFacts.Draw(t, "facts"), Tag: lease.Tag{Granted: someHolderSets.Draw(t, "tag").ID, GrantorEpoch: someNumbers.Draw(t, "config")},
+			RequestAnswer: rapid.Bool().Draw(t, "request answer"),
+			Facts:         someFacts.Draw(t, "facts"), Tag: lease.Tag{Granted: someHolderSets.Draw(t, "tag").ID, GrantorEpoch: someNumbers.Draw(t, "config")},
 			Applied: someVectors.Draw(t, "taken"), Wall: int64(someNumbers.Draw(t, "wall") >> 1),
 		}
 		if rapid.Bool().Draw(t, "closed") {

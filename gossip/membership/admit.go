@@ -35,7 +35,7 @@ func (m *Membership) receiveJoinRequest(from store.NodeID, msg *Message) {
 		return
 	}
 	if m.hardState.Epoch.hasMember(from) {
-		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, from)
+		m.repeatEpoch(from)
 		return
 	}
 	if _, removed := m.hardState.Epoch.findRemoved(from); removed {

@@ -223,11 +223,16 @@ func (m *Membership) ObservePeer(now time.Duration, peer store.NodeID, epoch uin
 	m.markSeen(peer)
 	m.endOutdatedForgets()
 	if epoch < m.hardState.Epoch.Number {
-		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, peer)
+		m.repeatEpoch(peer)
 	}
 	if !m.IsMember() && m.due == never {
 		m.due = now
 	}
+}
+
+// repeatEpoch sends the current epoch to a peer that has sent an outdated message.
+func (m *Membership) repeatEpoch(peer store.NodeID) {
+	m.post(Envelope{To: []store.NodeID{peer}, Message: Message{Step: Decided, Value: m.hardState.Epoch}, Repeat: true})
 }
 
 // AnnounceEpoch sends the current epoch, if there is one, to nodes that may not belong to this
@@ -235,6 +240,19 @@ func (m *Membership) ObservePeer(now time.Duration, peer store.NodeID, epoch uin
 func (m *Membership) AnnounceEpoch(to ...store.NodeID) {
 	if m.hardState.Epoch.Number > 0 {
 		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, to...)
+	}
+}
+
+// Introduce tells a connected non-member in the given region which cluster this node belongs to, if any.
+// All nodes do that at about the same time, so only the first member of each other region sends the whole
+// epoch. If those copies are lost, the peer gets one in response to its outdated messages.
+func (m *Membership) Introduce(peer store.NodeID, region string) {
+	switch epoch := &m.hardState.Epoch; {
+	case epoch.Number == 0:
+	case region == m.self.Region || slices.Index(epoch.Nodes(m.self.Region), m.self.Node) == 0:
+		m.AnnounceEpoch(peer)
+	default:
+		m.send(Message{Step: Introduction, Cluster: epoch.Cluster}, peer)
 	}
 }
 

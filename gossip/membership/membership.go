@@ -167,6 +167,7 @@ const (
 	ClaimGranted                  // the sender grants the claim Ballot, and no other
 	ClaimRefused                  // the sender has granted the claim Accepted instead
 	ClaimReleased                 // the attempt Ballot has ended without a cluster
+	Introduction                  // the sender belongs to Cluster; see Membership.Introduce
 )
 
 // A Message is sent from one node's Membership to another's.
@@ -195,10 +196,15 @@ type Message struct {
 	// RecoveryAge, in a Decided of a recovered cluster, is a lower bound on the time since the recovery. It
 	// is measured with monotonic clocks only.
 	RecoveryAge time.Duration
+	// Cluster, in an Introduction, is the Epoch.Cluster of the sender.
+	Cluster uint64
 }
 
 // An Envelope is a message with its destinations.
 type Envelope struct {
 	To      []store.NodeID
 	Message Message
+	// Repeat marks a Decided that answers an outdated message. The owner may drop it while an earlier copy
+	// can still be on its way, because the next outdated message causes another one.
+	Repeat bool
 }

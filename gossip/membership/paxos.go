@@ -49,13 +49,17 @@ func (m *Membership) sendToMembers(msg Message) {
 }
 
 func (m *Membership) send(msg Message, to ...store.NodeID) {
-	if len(to) == 0 || m.Replaced() {
+	m.post(Envelope{To: to, Message: msg})
+}
+
+func (m *Membership) post(env Envelope) {
+	if len(env.To) == 0 || m.Replaced() {
 		return
 	}
-	if msg.Step == Decided {
-		m.dateRecovery(&msg)
+	if env.Message.Step == Decided {
+		m.dateRecovery(&env.Message)
 	}
-	m.out = append(m.out, Envelope{To: to, Message: msg})
+	m.out = append(m.out, env)
 }
 
 func (m *Membership) reply(to store.NodeID, msg Message) {
@@ -70,7 +74,7 @@ func (m *Membership) reply(to store.NodeID, msg Message) {
 // sender is behind, it is sent the current epoch.
 func (m *Membership) isForNextEpoch(from store.NodeID, msg *Message) bool {
 	if msg.Number <= m.hardState.Epoch.Number {
-		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, from)
+		m.repeatEpoch(from)
 		return false
 	}
 	return msg.Number == m.hardState.Epoch.Number+1 && m.IsMember()

@@ -78,7 +78,7 @@ func (m *Membership) isGrantor() bool {
 func (m *Membership) receiveCheckQuorum(from store.NodeID, msg *Message) {
 	switch {
 	case msg.Number <= m.hardState.Epoch.Number:
-		m.send(Message{Step: Decided, Value: m.hardState.Epoch}, from)
+		m.repeatEpoch(from)
 		return
 	case m.hardState.Value.Number >= msg.Number || m.RejectsWrites(from):
 		return

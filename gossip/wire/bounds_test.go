@@ -316,7 +316,9 @@ func TestAppendAtBounds(t *testing.T) {
 		{"least step", int(membership.Prepare), 0, func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
-		{"step", int(membership.ClaimReleased), int(membership.ClaimReleased) + 1, decision(func(m *membership.Message, n int) { m.Step = membership.Step(n) })},
+		{"step", int(membership.Introduction), int(membership.Introduction) + 1, decision(func(m *membership.Message, n int) {
+			m.Step, m.Cluster = membership.Step(n), 1
+		})},
 		{"step without an epoch", int(membership.Accepted), int(membership.Decided), func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},

@@ -12,7 +12,7 @@ import (
 
 func (c *codec) membership(what string, m *gossip.MembershipMessage) {
 	defer c.End(c.Begin(what))
-	msgpack.Number(&c.Cursor, "step", &m.Step, membership.JoinRequest, membership.ClaimReleased)
+	msgpack.Number(&c.Cursor, "step", &m.Step, membership.JoinRequest, membership.Introduction)
 	c.Uint("number", &m.Number)
 	c.ballot("ballot", &m.Ballot)
 	c.ballot("accepted ballot", &m.Accepted)
@@ -35,8 +35,14 @@ func (c *codec) membership(what string, m *gossip.MembershipMessage) {
 	c.ranges("held range", &m.Held)
 	c.optionalTimestamp("timestamp", &m.Timestamp)
 	msgpack.Number(&c.Cursor, "silence", &m.Silence, 0, math.MaxInt64)
-	if c.More(m.RecoveryAge != 0) {
+	if c.More(m.RecoveryAge != 0 || m.Cluster != 0) {
 		msgpack.Number(&c.Cursor, "recovery age", &m.RecoveryAge, 0, math.MaxInt64/2)
+	}
+	if c.More(m.Cluster != 0) {
+		c.Uint("cluster", &m.Cluster)
+	}
+	if (m.Step == membership.Introduction) != (m.Cluster != 0) {
+		c.Fail("cluster", "belongs to an introduction, and only there")
 	}
 }
 

@@ -355,7 +355,8 @@ func drawMessage(t *rapid.T) gossip.Message {
 	case 1:
 		return &gossip.Status{
 			Vector: drawVector(t), Full: rapid.Bool().Draw(t, "full"), Hash: rapid.Uint64().Draw(t, "hash"),
-			RequestFull: rapid.Bool().Draw(t, "want"), Facts: drawFacts(t), Progress: drawClosed(t), Tag: drawTag(t), StableVotes: drawStableVotes(t),
+			RequestAnswer: rapid.Bool().Draw(t, "request answer"),
+			RequestFull:   rapid.Bool().Draw(t, "want"), Facts: drawFacts(t), Progress: drawClosed(t), Tag: drawTag(t), StableVotes: drawStableVotes(t),
 			Applied:        drawVector(t),
 			Wall:           rapid.Int64Min(0).Draw(t, "wall"),
 			ReceiverClosed: drawTimestamp(t),

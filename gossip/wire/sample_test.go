@@ -237,6 +237,8 @@ func samples() map[string]gossip.Message {
 		"batch-pulled":              pulled,
 		"batch-largest":             largest,
 		"status-idle":               &gossip.Status{Hash: 0x0123456789abcdef, Facts: gossip.Facts{Resolved: at(3, 0)}},
+		"status-request-answer":     &gossip.Status{RequestAnswer: true, Facts: facts()},
+		"membership-introduction":   &gossip.MembershipMessage{Message: membership.Message{Step: membership.Introduction, Cluster: 7}},
 		"status-full":               &gossip.Status{Vector: vectorOf(3), Full: true, Hash: math.MaxUint64, RequestFull: true, Facts: facts(), Wall: at(2, 0).Wall},
 		"status-receiver-closed":    &gossip.Status{Full: true, Hash: 1, Facts: facts(), ReceiverClosed: at(5, 1)},
 		"status-closed": &gossip.Status{

@@ -33,10 +33,10 @@ func (c *codec) status(what string, s *gossip.Status) {
 }
 
 func (c *codec) statusFlags(what string, s *gossip.Status) {
-	flags := bit(s.Full) | bit(s.RequestFull)<<1
-	msgpack.Number(&c.Cursor, what, &flags, 0, 3)
+	flags := bit(s.Full) | bit(s.RequestFull)<<1 | bit(s.RequestAnswer)<<2
+	msgpack.Number(&c.Cursor, what, &flags, 0, 7)
 	if c.Reading() {
-		s.Full, s.RequestFull = flags&1 != 0, flags&2 != 0
+		s.Full, s.RequestFull, s.RequestAnswer = flags&1 != 0, flags&2 != 0, flags&4 != 0
 	}
 }
 

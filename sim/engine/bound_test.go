@@ -101,3 +101,16 @@ func TestLateWritesAndAlarms(t *testing.T) {
 		t.Errorf("a crash during the last 4s of the partition shortened the alarms by %v", saved)
 	}
 }
+
+// Full statuses for writes at level `all`, and copies of new epochs, once filled the thin links of these seeds.
+func TestControlMessagesLeaveRoomOnThinLinks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 36 nodes")
+	}
+	for _, seed := range []uint64{2026122750289, 2026122750442} {
+		r := runPassing(t, sim.Config{Seed: seed, Nodes: 36, For: 20 * time.Second})
+		if r.Config.Network.Rate == 0 {
+			t.Errorf("seed %d no longer has thin links; choose another one", seed)
+		}
+	}
+}

@@ -162,7 +162,7 @@ func TestResumedMemberGrantsNothingUntilTheNextEpoch(t *testing.T) {
 		name, join, clog string
 		removed          bool
 	}{
-		{"the stop was reported in the current epoch", "at: 380ms, for: 346ms", "1.720493626s", true},
+		{"the stop was reported in the current epoch", "at: 160ms, for: 50ms", "1.8s", true},
 		{"the stop was reported in an earlier epoch", "at: 1.436150443s, for: 718.075221ms", "1.796493626s", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -48,7 +48,7 @@ func (c *Content) list(name string, n int, line func(i int) string) {
 // membershipSteps names the values of membership.Step, from 1 on.
 var membershipSteps = [...]string{
 	"JoinRequest", "Prepare", "Promise", "Reject", "Accept", "Accepted", "Decided",
-	"LeaveRequest", "CheckQuorum", "QuorumAck", "Claim", "ClaimGranted", "ClaimRefused", "ClaimReleased",
+	"LeaveRequest", "CheckQuorum", "QuorumAck", "Claim", "ClaimGranted", "ClaimRefused", "ClaimReleased", "Introduction",
 }
 
 // A decoder turns a message into named fields that a learner can read.
@@ -108,6 +108,7 @@ func (d *decoder) status(m *gossip.Status) {
 	d.vector("Vector", m.Vector)
 	d.add("Full", m.Full, true)
 	d.add("RequestFull", m.RequestFull, true)
+	d.add("RequestAnswer", m.RequestAnswer, true)
 	d.add("Hash", m.Hash != 0, fmt.Sprintf("%016x", m.Hash))
 	d.vector("Applied", m.Applied)
 	d.progress(m.Progress)

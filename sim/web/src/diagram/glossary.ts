@@ -52,6 +52,7 @@ const fields: Record<string, string> = {
   "lease.Message Vector": "The saves that a server must have before it may use the lease.",
   "gossip.LogTruncated Vector": "The sender no longer keeps the saves up to these numbers one by one.",
   Full: "The version vector is complete. Usually a status lists only what has changed lately.",
+  RequestAnswer: "The sender asks which of its own writes the receiver has.",
   RequestFull: "The sender asks for the receiver’s complete version vector.",
   Hash: "A checksum of the whole version vector, which reveals if the receiver has missed an earlier status.",
   Applied: "Saves that the sender has received, but does not count yet.",
