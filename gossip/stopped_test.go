@@ -102,3 +102,19 @@ func TestMajorityStopped(t *testing.T) {
 		}
 	}
 }
+
+// All members ask each other whether they have stopped too, so the responses must be short.
+func TestOnlyStoppedMemberIsAskedForFullStatus(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "a3")
+	asker, running, stopped := n.sites[0], n.sites[1], n.sites[2]
+	stopped.SetStopped(true)
+	n.sent = nil
+	n.run(n.cfg.Membership.Silence)
+	isFull := func(s *gossip.Status) bool { return s.Full }
+	if n.countStatuses(stopped, asker, isFull) == 0 {
+		t.Error("the stopped member sent no full status")
+	}
+	if got := n.countStatuses(running, asker, isFull); got > 0 {
+		t.Errorf("a running member sent %d full statuses", got)
+	}
+}
