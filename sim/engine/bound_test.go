@@ -108,7 +108,10 @@ func TestControlMessagesLeaveRoomOnThinLinks(t *testing.T) {
 		t.Skip("simulates 36 nodes")
 	}
 	for _, seed := range []uint64{2026122750289, 2026122750442} {
-		r := runPassing(t, sim.Config{Seed: seed, Nodes: 36, For: 20 * time.Second})
+		r := engine.Run(sim.Config{Seed: seed, Nodes: 36, For: 20 * time.Second}, invariant.All())
+		if r.Violation != nil {
+			t.Errorf("seed %d: %v", seed, r.Violation)
+		}
 		if r.Config.Network.Rate == 0 {
 			t.Errorf("seed %d no longer has thin links; choose another one", seed)
 		}
