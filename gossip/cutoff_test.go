@@ -118,7 +118,8 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 func (n *net) reported(s, gone *site) (held []membership.SeqRange, ok bool) {
 	n.t.Helper()
 	m := membership.Message{
-		Step: membership.Prepare, Number: s.Membership().Epoch().Number + 1, Ballot: membership.Ballot{Round: 99, Node: "a1"}, Removals: []store.NodeID{gone.peer.ID},
+		Step: membership.Prepare, Number: s.Membership().Epoch().Number + 1, Removals: []store.NodeID{gone.peer.ID},
+		Ballot: membership.Ballot{Round: s.replica.hardState.Promised.Round + 99, Node: "a1"},
 	}
 	if err := s.Receive(n.now, "a1", &gossip.MembershipMessage{Message: m}); err != nil {
 		n.t.Fatal(err)
@@ -170,6 +171,25 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	n.deliver("a1", b.peer.ID, &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: b.Resolved().Next(), Epoch: b.Membership().Epoch().Number}})
 	if held, ok := n.reported(b, gone); ok || !b.NeedsSnapshot() {
 		t.Errorf("NeedsSnapshot: %v, it reports %v; want no report", b.NeedsSnapshot(), held)
+	}
+}
+
+// A snapshot that begins after a report waits for the removal, so the next ballot must not wait for the snapshot.
+func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
+	for _, reportedBefore := range []bool{false, true} {
+		n := newCluster(t, "a1", "a2", "a3")
+		a, b, gone := n.sites[0], n.sites[1], n.sites[2]
+		n.lose = func(_, to store.NodeID, _ gossip.Message) bool { return to == b.peer.ID }
+		if reportedBefore {
+			n.reported(b, gone)
+			n.settle()
+		}
+		n.write(a, "trimmed", 10)
+		n.deliver(a.peer.ID, b.peer.ID, logBatch(n.write(a, "above the gap", 10)))
+		n.deliver(a.peer.ID, b.peer.ID, &gossip.LogTruncated{Vector: a.replica.vector.Clone()})
+		if _, ok := n.reported(b, gone); ok != reportedBefore {
+			t.Errorf("reported before the snapshot: %t, and during it: %t", reportedBefore, ok)
+		}
 	}
 }
 
