@@ -57,7 +57,7 @@ func (m *Membership) receiveJoinRequest(from store.NodeID, msg *Message) {
 // would compete with one in progress.
 func (m *Membership) tickSoon() {
 	if (m.proposal == nil || m.mayPropose(m.proposal)) && m.wantsNewEpoch() {
-		m.due = min(m.due, m.now+m.cfg.BatchDelay)
+		m.due = min(m.due, max(m.now+m.cfg.BatchDelay, m.yieldUntil))
 	}
 }
 

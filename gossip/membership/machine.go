@@ -41,6 +41,7 @@ type Membership struct {
 	recoveredBy    time.Duration  // the latest time at which this cluster may have been recovered; see recoveryAge
 	departed       []store.NodeID // see Departed; sorted
 	due            time.Duration  // when Tick next has work to do
+	yieldUntil     time.Duration  // requests of other nodes start no ballot before this time
 	out            []Envelope
 }
 

@@ -222,8 +222,9 @@ func (m *Membership) propose(p *proposal) {
 	}
 	if !p.value.hasMember(m.self.Node) {
 		// This node must not decide its own removal, because it could shut down before any other
-		// member learns the epoch.
+		// member learns the epoch. Another member has to complete the ballot, and must get the time for it.
 		m.proposal, m.due = nil, m.now+m.retryDelay()
+		m.yieldUntil = m.due
 		return
 	}
 	if m.hardState.MinTimestamp.IsZero() && len(m.hardState.RejectedNodes) == 0 &&

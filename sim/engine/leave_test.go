@@ -81,6 +81,14 @@ func TestLastTwoMembersLeave(t *testing.T) {
 	}
 }
 
+// One of two members has accepted the removal of the other, and then asks to leave. The other member cannot
+// complete that ballot, but each request made it start a new one, which overtook the ballot of the sender.
+func TestMemberYieldsToItsOwnRemoval(t *testing.T) {
+	if v := run(sim.Config{Seed: 2026122770389, Nodes: 6, For: 20 * time.Second}).Violation; v != nil {
+		t.Error(v)
+	}
+}
+
 // The drain is interrupted before, while and after the node asks for its removal.
 func TestInterruptedDrain(t *testing.T) {
 	stayed := 0
