@@ -157,6 +157,8 @@ func describeType(v reflect.Value) string {
 
 func (d *Decoder) decodeString(f Field, v reflect.Value) {
 	switch _, scalar := f.Value.(ast.ScalarNode); {
+	case f.Value.Type() == ast.AliasType, f.Value.Type() == ast.AnchorType, f.Value.Type() == ast.TagType:
+		d.reject(f, "must be a text: put it in quotes if it begins with *, & or !")
 	case !scalar:
 		d.reject(f, "must be a text: put it in quotes if it has a colon or a bracket")
 	case f.Text() == "" && d.RequireValues:

@@ -83,6 +83,9 @@ var unquotedVariable = regexp.MustCompile(`[:,\[]\s*(\$\{\w+\}[^\s,\]}]*)`)
 // unquotedColon matches a field whose value has a colon and no quotes.
 var unquotedColon = regexp.MustCompile(`^[ -]*\w+: +[^"'{\[#]+: `)
 
+// unquotedStar matches a value that begins with *, which YAML takes for an alias.
+var unquotedStar = regexp.MustCompile(`(?m)^[^#"'\n]*\w: +\*`)
+
 // syntaxError converts an error of the YAML parser and adds the likely fix, because the library's
 // messages give no advice.
 func syntaxError(err error, source string) *Error {
@@ -99,6 +102,10 @@ func syntaxError(err error, source string) *Error {
 			e.Text += "; a text with a colon needs quotes"
 			return e
 		}
+	}
+	if unquotedStar.MatchString(source) {
+		e.Text += "; a text that begins with * needs quotes"
+		return e
 	}
 	e.Text += "; in YAML, fields of one level have the same indentation, by spaces, and a space after the colon"
 	return e
