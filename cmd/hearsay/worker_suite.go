@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -16,31 +19,40 @@ import (
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/cmd/internal/worker/suite"
 	"hearsay/node/profile"
+	"hearsay/node/version"
 	"hearsay/node/wan"
 )
 
 type workerTestFlags struct {
-	search  suite.Search
-	limits  *limitFlags
-	profile profile.Profile
-	regions int
-	lag     []string
-	serve   string
-	verbose bool
+	search    suite.Search
+	limits    *limitFlags
+	profile   profile.Profile
+	regions   int
+	lag       []string
+	serve     string
+	verbose   bool
+	sarifFile string
 }
 
 func newWorkerTest() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [COMMAND]...",
-		Short: "Find the tests of your Worker that depend on fresh reads",
-		Long: `Run the tests that your project already has, and find those that fail with the stale reads of
-production. The default command is 'npm test'. It works with Vitest in workerd, createTestHarness(),
-Miniflare's own API, and tests that fetch $WORKER_URL.
+		Short: "Use your tests to find the harm that stale reads do to your Worker",
+		Long: `Run the tests that your project already has, with the stale reads of production. The default
+command is 'npm test'. It works with Vitest in workerd, createTestHarness(), Miniflare's own API,
+Playwright, and tests that fetch $WORKER_URL.
 
 The first run has no stale reads. Each later run picks one request of each test and makes its
 writes lag: other requests do not see them yet, and neither do lists. KV calls that a test makes
-directly, for example to prepare data or to check a result, always see every write. The report
-explains each test that fails only with lag.
+directly, for example to prepare data or to check a result, always see every write.
+
+hearsay compares each request that has read stale data with the same request in the first run,
+and reports causes with three kinds of harm:
+  lasting  data stays wrong, for example after a lost update or a payment that is made twice
+  let-in   a request succeeds that is refused without lag, for example after a logout
+  note     no lasting effect was seen, as when a test reads its own write late
+
+If you can live with a cause, paste its entry from the report into ` + suite.DefaultAcceptFile + `.
 
 A lag does not end as time passes. To end it, a test calls 'settle', which has the effect of
 waiting a minute. There are two ways to do that:
@@ -51,8 +63,9 @@ By default, each request behaves as if it ran in a different region from the ear
 choose its region, set the header Hearsay-Region, or send the request to one of the URLs in
 $WORKER_URLS, a comma-separated list with one URL for each region.
 
-The exit code is 1 if a test fails, or if no KV call reaches hearsay. Warnings affect the exit
-code only with --strict. hearsay supports ` + hook.Supported + `.`,
+The exit code is 1 after lasting damage, if a request is let in, if a test fails without lag, or
+if no KV call reaches hearsay. Under GitHub Actions, the command also writes annotations and a job
+summary. hearsay supports ` + hook.Supported + `.`,
 		Example: `  hearsay worker test
   hearsay worker test --budget 20m -- npx vitest run
   hearsay worker test --faults --write-rate enforce -- node --test`,
@@ -67,7 +80,9 @@ code only with --strict. hearsay supports ` + hook.Supported + `.`,
 	cmd.Flags().StringArrayVar(&f.lag, "lag", nil,
 		"instead of searching, make only the writes of the request `TEST#NUMBER` lag; copy the value from a report")
 	cmd.Flags().BoolVar(&f.search.Strict, "strict", false,
-		"also fail if a lag leaves wrong data behind that no test notices, if no request writes to KV, or if the search is incomplete")
+		"show notes in full and fail on them, and also fail if no request writes to KV or the search is incomplete")
+	cmd.Flags().StringVar(&f.search.AcceptFile, "accept-file", suite.DefaultAcceptFile, "YAML file with the accepted causes")
+	cmd.Flags().StringVar(&f.sarifFile, "sarif-file", "", "also write the report to this file as SARIF, for code scanning")
 	f.limits = addLimitFlags(cmd)
 	cmd.Flags().BoolVar(&f.search.Faults, "faults", false,
 		"add runs with errors, slow responses, and writes that throw although they were applied")
@@ -87,9 +102,39 @@ code only with --strict. hearsay supports ` + hook.Supported + `.`,
 		if err != nil {
 			return err
 		}
-		return errors.Join(printResult(cmd, report), report.Err())
+		return errors.Join(printResult(cmd, report), f.writeSARIF(report), reportToGitHub(cmd, report), report.Err())
 	}
 	return cmd
+}
+
+func (f *workerTestFlags) writeSARIF(report *suite.Report) error {
+	if f.sarifFile == "" {
+		return nil
+	}
+	text, err := report.SARIF(version.Number())
+	if err != nil {
+		return fmt.Errorf("encode the SARIF report: %w", err)
+	}
+	return os.WriteFile(f.sarifFile, text, 0o666)
+}
+
+// reportToGitHub writes the annotations and the job summary if the command runs under GitHub Actions. The runner
+// also reads annotations from standard error, which keeps them out of a JSON report.
+func reportToGitHub(cmd *cobra.Command, report *suite.Report) error {
+	if os.Getenv("GITHUB_ACTIONS") != "true" {
+		return nil
+	}
+	fmt.Fprint(cmd.ErrOrStderr(), report.Annotations())
+	path := os.Getenv("GITHUB_STEP_SUMMARY")
+	if path == "" {
+		return nil
+	}
+	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o666)
+	if err != nil {
+		return fmt.Errorf("write the job summary: %w", err)
+	}
+	_, err = file.WriteString(report.Summary())
+	return errors.Join(err, file.Close())
 }
 
 // configure validates the flags, and fills in the remaining fields of f.search.
@@ -115,11 +160,18 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 		return usageError("--lag needs another --profile than fast, which never lags")
 	}
 	for _, text := range f.lag {
-		target, err := suite.ParseTarget(text)
+		lag, err := suite.ParseLag(text)
 		if err != nil {
 			return usageError("--lag is %q, %w", text, err)
 		}
-		s.Only = append(s.Only, target)
+		s.Only = append(s.Only, lag)
+	}
+	s.Accepted, err = suite.ReadAcceptances(s.AcceptFile)
+	if err != nil && (s.AcceptFile != suite.DefaultAcceptFile || !errors.Is(err, fs.ErrNotExist)) {
+		return usageError("%w", err)
+	}
+	if _, err := os.Stat(filepath.Dir(f.sarifFile)); err != nil {
+		return usageError("--sarif-file needs a directory that exists: %w", err)
 	}
 
 	if len(args) == 0 {
@@ -146,10 +198,13 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 func repeatCommand(cmd *cobra.Command, args []string) func(flags ...string) string {
 	var kept []string
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if slices.Contains([]string{"max-operations", "quota", "write-rate", "regions", "serve"}, f.Name) {
+		if slices.Contains([]string{"max-operations", "quota", "write-rate", "regions", "serve", "accept-file"}, f.Name) {
 			kept = append(kept, "--"+f.Name, f.Value.String())
 		}
 	})
+	if strict, _ := cmd.Flags().GetBool("strict"); strict { // the flag exists
+		kept = append(kept, "--strict")
+	}
 	hosts, _ := cmd.Flags().GetStringSlice("allow-host") // the flag exists
 	for _, host := range hosts {
 		kept = append(kept, "--allow-host", host)

@@ -168,7 +168,8 @@ func (s devServer) testExplanations(t *testing.T) {
 	s.want(t, virginia, "/append/letters/a", "appended")
 	s.want(t, dublin, "/append/letters/b", "appended")
 	s.wantLog(t, `KV.put("letters") lost an update: the request had read null, and replaced "a", which GET /append/letters/a in us-east had written, with "b".`)
-	s.want(t, tokyo, "/rpc/local", "state")
+	s.want(t, tokyo, "/rpc/absent", "null")
+	s.want(t, tokyo, "/getter", "state")
 	s.wantLog(t, `KV.get("local") was called outside any request that hearsay can follow`)
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/worker/suite"
+	"hearsay/node/profile"
 )
 
 // test runs 'hearsay worker test', and checks that its exit code agrees with its report.
@@ -31,17 +32,19 @@ func (p *project) test(t *testing.T, args ...string) *suite.Report {
 	return report
 }
 
-// wantStale checks that exactly these tests of a file fail, and only because of stale reads.
+// wantStale checks that exactly these tests of a file show a cause, and that the search was complete.
 func wantStale(t *testing.T, r *suite.Report, file string, want ...string) {
 	t.Helper()
 	var got []string
-	for _, f := range r.Findings {
-		got = append(got, strings.TrimPrefix(f.Test, file+" > "))
+	for _, c := range r.Causes {
+		for _, test := range c.Tests {
+			got = append(got, strings.TrimPrefix(test, file+" > "))
+		}
 	}
 	if got = slices.Compact(slices.Sorted(slices.Values(got))); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 		t.Errorf("the findings are in %q, want %q", got, want)
 	}
-	if len(r.Unexplained) > 0 || r.Coverage == nil || r.Coverage.Covered != r.Coverage.Requests {
+	if len(r.Unexplained) > 0 || r.Coverage == nil || r.Coverage.Left+r.Coverage.Stopped > 0 {
 		t.Errorf("unexplained failures: %v; coverage: %+v", r.Unexplained, r.Coverage)
 	}
 }
@@ -52,10 +55,11 @@ func TestWorkerTestWithVitestInWorkerd(t *testing.T) {
 		t.Run(v.dir, func(t *testing.T) {
 			t.Parallel()
 			r := v.app(t).test(t, "vitest", "--config=vitest.config.js")
-			wantStale(t, r, "workerd.test.js", "self > stale", "direct > stale", "hono > stale", "pages > stale")
+			wantStale(t, r, "workerd.test.js", "self > stale", "direct > stale", "hono > stale", "pages > stale",
+				"stale with new", "stale with basePath", "stale with factory", "stale in a Durable Object")
 			const second = "workerd.test.js > namesake (2)"
-			if r.Passed != 19 || len(r.Broken)+len(r.Warnings) > 0 || !slices.Equal(r.NotChecked, []string{second}) || len(r.Roaming) != 1 || r.Roaming[0].Test != second {
-				t.Errorf("want 19 tests that pass without warnings, of which only %q is not checked and fails when it roams", second)
+			if r.Passed != 23 || len(r.Broken)+len(r.Warnings) > 0 || !slices.Equal(r.NotChecked, []string{second}) {
+				t.Errorf("want 23 tests that pass without warnings, of which only %q is not checked", second)
 			}
 		})
 	}
@@ -80,9 +84,9 @@ func TestWorkerTestWithMiniflare(t *testing.T) {
 			if wantStale(t, r, "miniflare.test.mjs", "stale"); r.Passed != 2 || t.Failed() {
 				t.Fatalf("%d tests pass the control run, want 2", r.Passed)
 			}
-			out, err := p.try(t, "sh", "-c", r.Findings[0].Repeat)
-			if err == nil || !strings.Contains(out, r.Findings[0].Causes[0].Text) {
-				t.Errorf("%s does not repeat the finding: %v", r.Findings[0].Repeat, err)
+			out, err := p.try(t, "sh", "-c", r.Causes[0].Example.Repeat)
+			if err != nil || !strings.Contains(out, r.Causes[0].Title) {
+				t.Errorf("%s does not repeat the note: %v\n%s", r.Causes[0].Example.Repeat, err, out)
 			}
 			if r := p.test(t, "--profile=fast", "node", "--test", "miniflare.test.mjs"); r.Err() != nil {
 				t.Errorf("under fast: %v", r.Err())
@@ -105,41 +109,44 @@ func TestWorkerReports(t *testing.T) {
 	const file = "url.test.mjs"
 	r := current.app(t).test(t, "--max-operations=50", "--quota=deletes=2", "node", "--test", file)
 	findings := map[string]struct {
-		permanent bool
-		says      []string
+		harm suite.Harm
+		says []string
 	}{
-		"new key":         {false, []string{`GET /get/token: KV.get("token") returned null, although GET /put/token/valid had written "valid".`, "Pass the value along"}},
-		"sliding session": {true, []string{`KV.put("session") revived a deleted key`, "undone permanently"}},
-		"lost update":     {true, []string{`the request had read null, and replaced "a", which GET /append/letters/a had written, with "b".`, "retrying does not bring"}},
-		"own list":        {false, []string{`in us-east: KV.list({prefix: "grant"}) missed "grant"`}},
-		"signing keys":    {true, []string{"probably created a duplicate", "duplicates are permanent"}},
-		"long cache":      {false, []string{"from a cache with a long cacheTtl"}},
-		"long values":     {false, []string{`"role":"admin"}`, `"role":"guest"}`}},
+		"new key":         {suite.Note, []string{`KV.get("token") returned null, although GET /put/token/valid had written "valid".`, "Pass the value along"}},
+		"sliding session": {suite.Lasting, []string{`KV.put("session") revived a deleted key`, "undone permanently"}},
+		"lost update":     {suite.Lasting, []string{`the request had read null, and replaced "a", which GET /append/letters/a had written, with "b".`, "retrying does not help"}},
+		"own list":        {suite.Note, []string{`KV.list({prefix: "grant"}) missed "grant"`}},
+		"signing keys":    {suite.Lasting, []string{"creates a duplicate", "duplicates are permanent"}},
+		"long cache":      {suite.Note, []string{"from a cache with a long cacheTtl"}},
+		"long values":     {suite.Note, []string{`"role":"admin"}`, `"role":"guest"}`}},
 	}
 	var names []string
 	for name, want := range findings {
 		names = append(names, name)
-		i := slices.IndexFunc(r.Findings, func(f suite.Finding) bool { return f.Test == file+" > "+name })
+		i := slices.IndexFunc(r.Causes, func(c suite.Cause) bool { return c.Example.Test == file+" > "+name })
 		if i < 0 {
+			t.Errorf("%q is the example of no cause", name)
 			continue
 		}
-		text := (&suite.Report{Findings: r.Findings[i : i+1]}).String()
-		if r.Findings[i].Permanent != want.permanent || want.permanent && strings.Contains(text, "about a minute") ||
+		text := (&suite.Report{Causes: r.Causes[i : i+1], Strict: true}).String()
+		if r.Causes[i].Harm != want.harm || want.harm == suite.Lasting && strings.Contains(text, "about a minute") ||
 			slices.ContainsFunc(want.says, func(s string) bool { return !strings.Contains(text, s) }) {
 			t.Errorf("got%s\nwant %+v", text, want)
 		}
 	}
 	wantStale(t, r, file, names...)
 
-	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" || !strings.Contains(fmt.Sprint(r.Broken[0].Causes), "may make only 50 KV operations") {
+	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" || !strings.Contains(fmt.Sprint(r.Broken[0].Refusals), "may make only 50 KV operations") {
 		t.Errorf("the control run fails in %v, want only the test with too many operations", r.Broken)
 	}
 	var warnings []string
 	for _, w := range r.Warnings {
-		warnings = append(warnings, fmt.Sprint(strings.TrimPrefix(w.Test, file+" > "), ": ", w.Kind))
+		for _, test := range w.Tests {
+			warnings = append(warnings, fmt.Sprint(strings.TrimPrefix(test, file+" > "), ": ", w.Kind))
+		}
 	}
-	if !slices.Contains(warnings, "background writes: write-rate") || !slices.Contains(warnings, "quota: quota") || slices.Contains(warnings, "blind writes: lost-update") {
-		t.Errorf("the warnings are %q, want the 429 in the background and the quota, and no lost update for blind writes", warnings)
+	if !slices.Contains(warnings, "background writes: write-rate") || !slices.Contains(warnings, "quota: quota") {
+		t.Errorf("the warnings are %q, want the 429 in the background and the quota", warnings)
 	}
 }
 
@@ -192,34 +199,62 @@ func TestWorkerFailsLoudly(t *testing.T) {
 	}
 }
 
-// TestWorkerExamples checks the table of docs/examples.
+// TestWorkerExamples checks the table of docs/examples, and the reports for CI.
 func TestWorkerExamples(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, examples.install(t), "")
 	p.run(t, "sh", "-c", `tar -C "$0" --exclude=node_modules -c . | tar -x`, absolute(t, examples.dir))
-	rows := regexp.MustCompile(`(?m)^\| \[(.+)\]\S+ \| (.+) \| (.+) \|$`).FindAllStringSubmatch(readFile(t, examples.dir, "README.md"), -1)
+	rows := regexp.MustCompile(`(?m)^\| \[(.+)\]\S+ \| (.+) \| (.+) \| (.+) \| (\d) \|$`).FindAllStringSubmatch(readFile(t, examples.dir, "README.md"), -1)
 	if configs, _ := filepath.Glob(examples.dir + "/*/wrangler.jsonc"); len(rows) != len(configs) || rows == nil {
 		t.Fatalf("the table has %d rows for %d examples", len(rows), len(configs))
 	}
 	// One search covers all examples, as 'npm test' does in their common directory.
-	r := p.test(t)
-	var want []string
+	p.env = append(p.env, "GITHUB_ACTIONS=true", "GITHUB_STEP_SUMMARY="+filepath.Join(p.dir, "summary.md"))
+	r := p.test(t, "--sarif-file=report.sarif")
 	for _, row := range rows {
-		if row[2] == "none" {
-			continue
-		}
-		test := row[1] + "/worker.test.js > " + row[2]
-		want = append(want, test)
-		cached, permanent := false, false
-		for _, f := range r.Findings {
-			cached, permanent = cached || f.Test == test && f.Profile == "workers-kv", permanent || f.Test == test && f.Permanent
-		}
-		if cached != strings.Contains(row[3], "cached") || permanent != strings.Contains(row[3], "permanent") {
-			t.Errorf("%s: the table says %q, but cached is %v and permanent is %v", row[1], row[3], cached, permanent)
+		checkExample(t, r, row[1], row[2], row[3:])
+	}
+	if len(r.Broken)+len(r.NotChecked)+len(r.Unexplained)+r.Coverage.Left > 0 {
+		t.Error("want every test to pass the control run, and to be checked")
+	}
+	if got := readFile(t, p.dir, "summary.md"); got != r.Summary() {
+		t.Errorf("the job summary is\n%s", got)
+	}
+	const validate = `const ajv = new (require(process.argv[1] + "/ajv"))({ schemaId: "auto", validateSchema: false });
+		const schema = require(process.argv[1] + "/@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json");
+		const report = JSON.parse(fs.readFileSync("report.sarif"));
+		console.log(ajv.validate(schema, report) ? report.runs[0].results.length + " results" : ajv.errorsText());`
+	if got := p.run(t, "node", "--input-type=commonjs", "-e", validate, pinned.install(t)); got != fmt.Sprintln(len(r.Causes), "results") {
+		t.Errorf("the schema of SARIF says: %s", got)
+	}
+}
+
+// checkExample compares the causes in one example's directory with the last three columns of its row.
+func checkExample(t *testing.T, all *suite.Report, dir, test string, want []string) {
+	t.Helper()
+	var own suite.Report
+	for _, c := range all.Causes {
+		if slices.ContainsFunc(c.Tests, func(name string) bool { return strings.HasPrefix(name, dir+"/") }) {
+			own.Causes = append(own.Causes, c)
 		}
 	}
-	if wantStale(t, r, "", want...); len(r.Broken)+len(r.NotChecked) > 0 {
-		t.Error("want every test to pass the control run, and to be checked")
+	got := []string{"none", "none", "0"}
+	if own.Err() != nil {
+		got[2] = "1"
+	}
+	i := slices.IndexFunc(own.Causes, func(c suite.Cause) bool { return slices.Contains(c.Tests, dir+"/worker.test.js > "+test) })
+	if i >= 0 {
+		example := own.Causes[i].Example
+		got[0] = map[profile.Profile]string{profile.WorkersKV: "cached", profile.Adversarial: "first"}[example.Profile]
+		got[1] = strings.ReplaceAll(string(own.Causes[0].Harm), "-", " ")
+		at := example.Read.Project
+		line := strings.Split(readFile(t, examples.dir, at.File), "\n")[at.Line-1]
+		if !strings.Contains(line, own.Causes[i].Binding+".") {
+			t.Errorf("%s: the stale read is not at %v: %s", dir, at, line)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%s: got %q, but the table says %q", dir, got, want)
 	}
 }
 

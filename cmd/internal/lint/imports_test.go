@@ -167,14 +167,14 @@ var mayImport = map[string]importRule{
 	"cmd/internal/command": {internal: []string{"node/secret"}},
 	"cmd/internal/proxy":   {internal: []string{"node/server/guard", "store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
 
-	"cmd/internal/worker/hook": {internal: []string{"node/bounded"}},
+	"cmd/internal/worker/hook": {internal: []string{"node/bounded"}, external: []string{"github.com/go-sourcemap/sourcemap"}},
 	"cmd/internal/worker": {
 		internal: []string{"node/server/guard", "node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/bounded"},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
-		internal: []string{"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/fault", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding"},
-		external: []string{"github.com/tidwall/btree"},
+		internal: []string{"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/fault", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/bounded", "sim/consistency", "sim/scenario"},
+		external: []string{"github.com/tidwall/btree", "github.com/tidwall/match"},
 	},
 
 	"cmd/internal/migrate": {internal: []string{"node/server/api/rawjson", "store", "node", "node/kv", "node/client", "node/bounded"}, external: []string{sqlite}},

@@ -40,9 +40,10 @@ const (
 	Gap Kind = "gap"
 )
 
-// Permanent reports whether an anomaly of this kind leaves wrong data behind
-// that stays wrong however long one waits.
-func (k Kind) Permanent() bool { return k == LostUpdate || k == RevivedKey || k == DuplicateKey }
+// MissesWrite reports whether an anomaly of this kind comes from a write that the request has not seen.
+func (k Kind) MissesWrite() bool {
+	return k == StaleRead || k == LostUpdate || k == RevivedKey || k == DuplicateKey
+}
 
 // Refusal reports whether an anomaly of this kind is a call that failed because
 // it exceeded a limit of Workers KV.
@@ -62,6 +63,8 @@ type Anomaly struct {
 	Text   string `json:"text"`
 	Advice string `json:"advice,omitempty"`
 
+	// Call is nil for a Gap that concerns no call.
+	Call *Call `json:"-"`
 	// Missed is the request whose write the call did not see. It is nil if there is none, or if it is unknown.
 	Missed *Request `json:"-"`
 }
@@ -91,6 +94,13 @@ func NewLog(say func(string)) func(Anomaly) {
 	}
 }
 
+// The advice for a LostUpdate and for a RevivedKey.
+const (
+	AdviceLost    = "KV has no compare-and-set, so retrying does not help. Give each item its own key, or update it in a Durable Object or D1."
+	AdviceRevived = "The deletion is undone permanently, in every region. Do not write back what you have read. Record the " +
+		"revocation under a key of its own that nothing overwrites, or keep the record in a Durable Object or D1."
+)
+
 const (
 	adviceAbsent = `Elsewhere, a new key can be "not found" for about a minute. Pass the value along instead of reading it back, ` +
 		"or fall back to its source. Data that the next request must see, " +
@@ -104,12 +114,6 @@ const (
 		"Use a long cacheTtl only for keys that exist before they are first read and never change."
 	adviceList = "A list can be about a minute behind, even in the request that wrote. Read a known key with get, " +
 		"let the client add its own changes, or keep the index in a Durable Object or D1."
-	adviceLost = "Waiting or retrying does not bring a lost update back, " +
-		"because KV has no compare-and-set. Give each item a key of its own " +
-		"and write it without reading first, or do the read and the write in a Durable Object or a D1 transaction. " +
-		"Only if the key is a cache, and either value will do, is no change needed."
-	adviceRevived = "The deletion is undone permanently, in every region. Do not write back what you have read. Record the " +
-		"revocation under a key of its own that nothing overwrites, or keep the record in a Durable Object or D1."
 	adviceDuplicate = "An empty list does not prove that there is no key, " +
 		"and the duplicates are permanent. If there must be only one such key, " +
 		"create it when you deploy or in a Durable Object, and do not wait for a list to show it."
@@ -135,13 +139,13 @@ func quoteKey(key string) string { return excerpt([]byte(key), 0, maxQuotedKey) 
 // in full, quote shows the part where the two first differ.
 func quote(e, other *store.Entry) string {
 	switch {
-	case !live(e):
+	case !Live(e):
 		return "null"
 	case e.Manifest != nil:
 		return fmt.Sprintf("%d bytes", e.ValueSize())
 	case !utf8.Valid(e.Value):
 		return fmt.Sprintf("%d bytes (CRC %08x)", len(e.Value), crc32.ChecksumIEEE(e.Value))
-	case !live(other):
+	case !Live(other):
 		return excerpt(e.Value, 0, maxQuoted)
 	case slices.Equal(e.Value, other.Value) && !slices.Equal(e.Metadata, other.Metadata):
 		return "the metadata " + excerptAtDifference(e.Metadata, other.Metadata)

@@ -15,13 +15,14 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/store"
 )
 
 // A Request is one event that a Worker handles: an HTTP request with its calls over service bindings, a cron
-// trigger, a batch of a queue, an alarm or a WebSocket message.
+// trigger, a batch of a queue, an alarm, a WebSocket message, or an RPC call from a test or to a Durable Object.
 type Request struct {
 	ID string
 	// Label describes the event, for example "GET /me" or "scheduled()".
@@ -39,6 +40,39 @@ type Request struct {
 	// hook then cannot tell which of them sent the request, so Test names only
 	// their group.
 	Concurrent bool
+}
+
+// An Outcome says how a request has ended. It is zero for an event without a response, such as an alarm, that
+// has ended normally.
+type Outcome struct {
+	// Status is the status of the HTTP response, and Location is the header of that name.
+	Status   int
+	Location string
+	// Error is the exception that the handler has thrown.
+	Error string
+}
+
+// String returns a phrase such as "responded with 200".
+func (o Outcome) String() string {
+	switch {
+	case o.Error != "":
+		return "threw " + o.Error
+	case o.Location != "" && o.Status >= http.StatusMultipleChoices:
+		return "redirected to " + quoteKey(o.Location)
+	case o.Status != 0:
+		return fmt.Sprintf("responded with %d", o.Status)
+	}
+	return "returned"
+}
+
+// An Effect is a call that a request makes to something other than KV, such as D1, R2, a queue or another server.
+type Effect struct {
+	Request *Request
+	// Shape describes the call without its values, so that it is the same in every run. Examples are
+	// "D1 INSERT INTO payouts" and "POST api.example.com".
+	Shape string
+	// Writes is true if the call may change something.
+	Writes bool
 }
 
 // An Op is a method of a KV binding. Get includes getWithMetadata and bulk reads.
@@ -82,6 +116,8 @@ type Call struct {
 	// Setup is true if the call was made by setup code of the test runner, such
 	// as beforeEach, and not by the test itself.
 	Setup bool
+	// Stack has the code that made the call. It is set only under hook.Settings.Trace.
+	Stack hook.Stack
 
 	fault fault.Spec // the fault that was injected into the call, or nil
 }
@@ -131,8 +167,8 @@ type Read struct {
 // it had seen Newest instead of Shown. A list shows no values, so for a list
 // only existence and metadata count.
 func (r Read) Stale(op Op) bool {
-	if !live(r.Shown) || !live(r.Newest) {
-		return live(r.Shown) != live(r.Newest)
+	if !Live(r.Shown) || !Live(r.Newest) {
+		return Live(r.Shown) != Live(r.Newest)
 	}
 	if op == List {
 		return !bytes.Equal(r.Shown.Metadata, r.Newest.Metadata)
@@ -140,7 +176,8 @@ func (r Read) Stale(op Op) bool {
 	return !sameContent(r.Shown, r.Newest)
 }
 
-func live(e *store.Entry) bool { return e != nil && e.Live(time.Now().UnixNano()) }
+// Live reports whether e, which may be nil, is a value that is neither deleted nor expired.
+func Live(e *store.Entry) bool { return e != nil && e.Live(time.Now().UnixNano()) }
 
 func versionOf(e *store.Entry) store.Version {
 	if e == nil {

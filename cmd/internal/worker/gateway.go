@@ -44,7 +44,9 @@ type Options struct {
 	// may be nil.
 	Observe func(*Call) fault.Spec
 	// Ended is called when a request has ended. It may be nil.
-	Ended func(*Request)
+	Ended func(*Request, Outcome)
+	// Effect is called for each Effect, before any KV call that the request makes later. It may be nil.
+	Effect func(Effect)
 	// Report is called for each anomaly, before the Worker gets the result of
 	// the KV call that caused it. It is never called concurrently.
 	Report func(Anomaly)
@@ -71,6 +73,7 @@ type Gateway struct {
 	mu      sync.Mutex // guards the fields below, and serializes the calls of Options.Report
 	history *history
 	limiter limiter
+	log     hook.Log
 }
 
 // NewGateway starts a Gateway on a free local port, for the project in the current directory. The caller closes it.
@@ -115,11 +118,18 @@ func (g *Gateway) HookSettings() hook.Settings {
 	return hook.Settings{
 		Gateway: g.addr, Secret: g.secret, Reserved: g.tickets.reserved, SettlePath: SettlePath, Locations: locations,
 		Outcomes: g.opt.Observe != nil || g.opt.Ended != nil,
+		Trace:    g.opt.Effect != nil,
 	}
 }
 
 // Calls returns the number of KV calls that have reached g.
 func (g *Gateway) Calls() int { return int(g.calls.Load()) }
+
+// Log returns the source maps that the hook has sent to g, because workerd cannot write to the hook's own log.
+func (g *Gateway) Log() (log hook.Log) {
+	g.locked(func() { log.Merge(g.log) })
+	return log
+}
 
 // Close stops g. No callback of its options is called afterwards, unless a call is stuck for several seconds.
 func (g *Gateway) Close() {
@@ -148,16 +158,18 @@ func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	api.WriteError(w, api.PrepareError(w, r, nil, refusal))
 }
 
-// A message is a notification from the hook's scripts. Exactly one of Call, End
-// and Action is set: Call announces a KV call, End says that a request has
+// A message is a notification from the hook's scripts. Exactly one of Call, End,
+// Effects, Script and Action is set: Call announces a KV call, End says that a request has
 // ended, and Action asks for an action such as Settle.
 type message struct {
 	Call *announcement
 	End  *struct {
 		Request *Request
-		Outcome string
+		Outcome Outcome
 	}
-	Action Action
+	Effects []Effect
+	Script  *hook.Script
+	Action  Action
 	// Storages lists the storage directories to which Action applies. It is
 	// ignored if the message was sent through a KV binding, whose own directory
 	// is used instead.
@@ -185,10 +197,18 @@ func (g *Gateway) serveMessage(r *http.Request) error {
 	case m.Call != nil:
 		g.tickets.announce(m.Call)
 	case m.End != nil && m.End.Request != nil:
-		g.locked(func() { g.history.end(m.End.Request, m.End.Outcome) })
+		g.locked(func() { g.history.end(m.End.Request, m.End.Outcome.String()) })
 		if g.opt.Ended != nil {
-			g.opt.Ended(m.End.Request)
+			g.opt.Ended(m.End.Request, m.End.Outcome)
 		}
+	case m.Effects != nil:
+		for _, e := range m.Effects {
+			if e.Request != nil && g.opt.Effect != nil {
+				g.opt.Effect(e)
+			}
+		}
+	case m.Script != nil:
+		g.locked(func() { g.log.AddScript(*m.Script) })
 	default:
 		if storage := unescapeHeader(r, headerStorage); storage != "" {
 			m.Storages = []string{storage}

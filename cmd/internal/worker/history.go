@@ -88,7 +88,7 @@ func (h *history) activity(r *Request) *activity {
 // report fills in the test, the request and the region of the anomaly a from
 // the call c, and delivers a.
 func (h *history) report(c *Call, a Anomaly) {
-	a.Test = c.Test
+	a.Call, a.Test = c, c.Test
 	if c.Request != nil {
 		a.Request, a.Region = c.Request.Label, c.Request.Region
 	}
@@ -110,7 +110,8 @@ func (h *history) begin(c *Call, untraced bool) {
 	if c.Request == nil {
 		if untraced {
 			h.reportGap(c, "untraced",
-				fmt.Sprintf("%v was called outside any request that hearsay can follow, probably in an RPC method or a Workflow. "+
+				fmt.Sprintf("%v was called outside any request that hearsay can follow, for example in a Workflow, "+
+					"a constructor or an RpcTarget. "+
 					"Such calls have no region and no limits, and a test run does not check them.", c))
 		}
 		return
@@ -173,9 +174,9 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 func (h *history) describeGet(c *Call, r Read) (text, advice string) {
 	result, change := quote(r.Shown, r.Newest), "written "+quote(r.Newest, r.Shown)
 	switch {
-	case !live(r.Newest):
+	case !Live(r.Newest):
 		change, advice = "deleted the key", adviceDeleted
-	case !live(r.Shown):
+	case !Live(r.Shown):
 		advice = adviceAbsent
 	default:
 		advice = adviceOld
@@ -191,9 +192,9 @@ func (h *history) describeGet(c *Call, r Read) (text, advice string) {
 
 func (h *history) describeList(c *Call, r Read) string {
 	result, change := "showed old metadata for", "changed"
-	if !live(r.Newest) {
+	if !Live(r.Newest) {
 		result, change = "still showed", "deleted"
-	} else if !live(r.Shown) {
+	} else if !Live(r.Shown) {
 		result, change = "missed", "written"
 	}
 	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.writer(c, r.Newest), change)
@@ -218,8 +219,8 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	switch {
 	case c.Op == Delete || missed && filledTwice(seen, replaced, written):
 		// The key ends up as it would have after a fresh read.
-	case missed && live(replaced):
-		h.report(c, Anomaly{Kind: LostUpdate, Key: key.key, Missed: h.request(replaced), Advice: adviceLost, Text: fmt.Sprintf(
+	case missed && Live(replaced):
+		h.report(c, Anomaly{Kind: LostUpdate, Key: key.key, Missed: h.request(replaced), Advice: AdviceLost, Text: fmt.Sprintf(
 			"%v lost an update: the request had read %s, and replaced %s, which %s had written, with %s.",
 			c, quote(seen, replaced), quote(replaced, seen), h.writer(c, replaced), quote(written, replaced))})
 	case missed && replaced != nil && replaced.Tombstone:
@@ -227,12 +228,12 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 			Kind:   RevivedKey,
 			Key:    key.key,
 			Missed: h.request(replaced),
-			Advice: adviceRevived,
+			Advice: AdviceRevived,
 			Text: fmt.Sprintf(
 				"%v revived a deleted key: the request had read %s, although %s had deleted the key.",
 				c, quote(seen, nil), h.writer(c, replaced)),
 		})
-	case !live(replaced):
+	case !Live(replaced):
 		h.checkDuplicate(c, a)
 	}
 }
@@ -242,7 +243,7 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 // The exception is an integer, which is probably a counter that both requests
 // incremented from zero.
 func filledTwice(seen, replaced, written *store.Entry) bool {
-	return !live(seen) && live(replaced) && sameContent(replaced, written) && !consistency.IsInteger(written.Value)
+	return !Live(seen) && Live(replaced) && sameContent(replaced, written) && !consistency.IsInteger(written.Value)
 }
 
 // checkDuplicate examines c, a put that creates a key. It reports a

@@ -79,6 +79,7 @@ func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
 	if !l.EnforceWriteRate {
 		h.report(c, Anomaly{
 			Kind:   WriteRate,
+			Key:    c.Keys[0],
 			Advice: adviceWriteRate,
 			Text:   fmt.Sprintf("%v may fail with 429 in production, because %s.", c, earlier),
 		})

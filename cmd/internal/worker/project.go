@@ -33,6 +33,19 @@ func findProject() (project, error) {
 	return project(current), nil
 }
 
+// PathInProject returns the current directory relative to the root of its Git repository, or "." outside one.
+func PathInProject() (string, error) {
+	root, err := findProject()
+	if err != nil {
+		return "", err
+	}
+	current, err := realPath(".")
+	if err != nil {
+		return "", err
+	}
+	return filepath.Rel(string(root), current)
+}
+
 // readState returns the keys in Miniflare's KV directory dir, by namespace. A directory without
 // values is empty wherever it is, because test runners use temporary ones.
 func (p project) readState(ctx context.Context, dir string) (map[string][]node.Write, error) {

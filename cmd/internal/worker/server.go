@@ -167,6 +167,15 @@ func responds(ctx context.Context, u *url.URL) bool {
 	return response.StatusCode < http.StatusInternalServerError
 }
 
+// Log returns what the server's hook has recorded so far.
+func (s *Server) Log() (hook.Log, error) { return s.hook.Log() }
+
+var startFailure = regexp.MustCompile(`\[ERROR\] .*(Build failed with \d+ error|Failed to build|The Workers runtime failed to start)`)
+
+// FailedToStart reports whether a line of wrangler's output says that the Worker cannot be built or started.
+// wrangler then keeps running, and waits for a file to change.
+func FailedToStart(line string) bool { return startFailure.MatchString(line) }
+
 // Exited returns a channel that is closed when the command has ended.
 func (s *Server) Exited() <-chan struct{} { return s.exited }
 

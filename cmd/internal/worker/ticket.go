@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
+	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/profile"
 	"hearsay/node/server/api"
 )
@@ -47,6 +48,7 @@ type announcement struct {
 	Binding     string
 	Request     *Request
 	Number      int
+	Stack       hook.Stack
 	// The remaining fields describe a call that has no Request. Test and Setup
 	// are as in Call. Untraced is true if the Worker made the call, and false if
 	// a test did.
@@ -142,6 +144,7 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 	}
 	r.Header.Set(api.HeaderNamespace, c.Namespace)
 	c.Binding, c.Request, c.Number, c.Test, c.Setup = cmp.Or(a.Binding, c.Namespace), a.Request, a.Number, a.Test, a.Setup
+	c.Stack = a.Stack
 	if c.Request != nil {
 		c.Test = c.Request.Test
 	}

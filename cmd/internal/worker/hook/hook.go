@@ -3,7 +3,8 @@
 // wrangler, the Vite plugin and the Vitest integration all run workerd through Miniflare. Node.js loads
 // preload.cjs before any of them, and that script edits the configuration that Miniflare passes to workerd.
 // runtime.cjs runs inside workerd, and tells the gateway which request makes each KV call. runners.cjs
-// and reporter.mjs find out which test is running, and how it ends.
+// and reporter.mjs find out which test is running, and how it ends. The other scripts each say at their top
+// what they add to these.
 package hook
 
 import (
@@ -24,7 +25,7 @@ import (
 	"hearsay/node/bounded"
 )
 
-//go:embed preload.cjs runtime.cjs runners.cjs reporter.mjs
+//go:embed *.cjs *.mjs
 var scripts embed.FS
 
 // The hook relies on private names in wrangler, Miniflare and Vitest, so it
@@ -56,8 +57,10 @@ type Settings struct {
 	Locations any `json:"locations"`
 	// Outcomes makes the scripts report how each request has ended.
 	Outcomes bool `json:"outcomes"`
+	// Trace makes the scripts report the stack of each KV call, the source maps, and the calls to other services.
+	Trace bool `json:"trace"`
 	// Tests makes the scripts record which test is running and how it ends, in
-	// Vitest, Jest, Mocha and node:test.
+	// Vitest, Jest, Mocha, Playwright and node:test.
 	Tests bool `json:"tests"`
 	// Isolate makes workerd use a copy of the project's .wrangler/state, which is removed with the hook. It also
 	// makes a storage directory that is deleted and created again count as a new one.
@@ -120,6 +123,9 @@ type Log struct {
 	// Gaps are the known limits of the hook that apply to this project.
 	Gaps    []string
 	Results []Result
+
+	scripts     map[string][]*script // by name
+	scriptBytes int
 }
 
 // An event is one line of the scripts' log.
@@ -129,10 +135,14 @@ type event struct {
 	Failure    string
 	Gap        string
 	Result     *Result
+	Script     *Script
 }
 
-// maxEvent bounds a line of the log, in bytes. Only the error of a test can be long.
+// maxEvent bounds a line of the log, in bytes. Only a source map or the error of a test can be long.
 const maxEvent = 64 << 20
+
+// maxLog bounds the whole log, in bytes.
+const maxLog = 1 << 30
 
 // Log returns what the scripts have recorded so far.
 func (h *Hook) Log() (Log, error) {
@@ -145,7 +155,7 @@ func (h *Hook) Log() (Log, error) {
 		return log, fmt.Errorf("read the log of the hook: %w", err)
 	}
 	defer file.Close()
-	lines := bufio.NewScanner(file)
+	lines := bufio.NewScanner(bounded.Reader(file, maxLog))
 	lines.Buffer(nil, maxEvent)
 	for lines.Scan() {
 		var e event
@@ -163,6 +173,8 @@ func (l *Log) add(e event) {
 	switch {
 	case e.Result != nil:
 		l.Results = append(l.Results, *e.Result)
+	case e.Script != nil:
+		l.AddScript(*e.Script)
 	case e.Failure != "":
 		l.Failure = e.Failure
 	case e.Gap != "":
@@ -189,6 +201,11 @@ func (l *Log) Merge(other Log) {
 	maps.Copy(l.Namespaces, other.Namespaces)
 	for _, gap := range other.Gaps {
 		l.addGap(gap)
+	}
+	for _, versions := range other.scripts {
+		for _, s := range versions {
+			l.AddScript(s.Script)
+		}
 	}
 }
 

@@ -9,7 +9,10 @@ const http = require("node:http");
 const Module = require("node:module");
 const path = require("node:path");
 
-const { attachToWorkerd, createRuntime, lastRequest, uniqueName, vitestTest } = require("./runtime.cjs");
+const { classNames, isKV, kindsOf, leadsToFacade, leadsToWorker } = require("./bindings.cjs");
+const { nodeScript, viteScripts, workerScript } = require("./sources.cjs");
+// The functions of these files are also copied into workerd.
+const parts = Object.assign({}, ...["runtime", "workerd", "rpc", "modules", "effects", "stacks"].map((name) => require(`./${name}.cjs`)));
 // The settings become part of each Worker's source, which a debugger can read, so the secret is kept apart.
 const { secret, ...settings } = require("./settings.json");
 const authorization = `Bearer ${secret}`;
@@ -34,26 +37,30 @@ function fail(reason) {
 // ---- The configuration of workerd
 
 const USER = "core:user:", VITEST_EVAL = "__VITEST_POOL_WORKERS_UNSAFE_EVAL";
-const namespaceNames = new Set(), storages = new Set();
+const namespaceNames = new Set(), storages = new Set(), kinds = {};
 
-// The files of Workers Sites are not the Worker's data.
-const isKV = (binding) => binding.kvNamespace && !binding.name.endsWith("__STATIC_CONTENT");
 // wrangler, the Vite plugin and the Vitest pool run Workers of their own beside those of the user.
-const isUserWorker = ({ name, worker }) => worker && name.startsWith(USER) && !/^(\w*ProxyWorker|__.*|vitest-pool-workers.abort-all)$/.test(name.slice(USER.length));
+const TOOL = /^(\w*ProxyWorker|__.*|vitest-pool-workers.abort-all|miniflare-observability-collector|dev-registry-proxy)$/;
+const isUserWorker = ({ name, worker }) => worker && name.startsWith(USER) && !TOOL.test(name.slice(USER.length));
 
 // namespaceID finds the id in the props (Miniflare 5, and late versions of 4) or in the name of the service.
 function namespaceID({ name, kvNamespace }) {
   const props = JSON.parse(kvNamespace.props?.json ?? "{}");
-  return (props.userProps ?? props).MINIFLARE_NAMESPACE ?? /^kv:ns:(?!entry$|remote)(.+)$/.exec(kvNamespace.name)?.[1] ?? name.split(":").pop();
+  const id = (props.userProps ?? props).MINIFLARE_NAMESPACE;
+  return id ?? /^kv:ns:(?!entry$|remote)(.+)$/.exec(kvNamespace.name)?.[1] ?? name.split(":").pop();
 }
 
 function rewrite(config, version) {
   const workers = config.services.filter(isUserWorker);
   const bound = workers.flatMap((s) => s.worker.bindings?.filter(isKV) ?? []);
-  if (!config.services.some((s) => s.name.startsWith(USER))) fail(`the configuration of Miniflare ${version} has a form that hearsay does not know`);
+  if (!config.services.some((s) => s.name.startsWith(USER))) {
+    fail(`the configuration of Miniflare ${version} has a form that hearsay does not know`);
+  }
   if (workers.length === 0) return config;
   record({ miniflare: version, namespaces: Object.fromEntries(bound.map((b) => [b.name, namespaceID(b)])) });
   for (const binding of bound) namespaceNames.add(binding.name);
+  if (settings.trace) Object.assign(kinds, ...workers.map(({ worker }) => kindsOf(worker)));
+  const classes = new Map(workers.map(({ name, worker }) => [name, classNames(worker)]));
 
   // Two instances of Miniflare share their data exactly if they share this directory.
   const disk = config.services.find((s) => s.name === "kv:storage")?.disk, directory = disk ? path.resolve(disk.path) : "";
@@ -63,7 +70,8 @@ function rewrite(config, version) {
   const redirect = (binding) => {
     if (!isKV(binding)) return binding;
     const id = namespaceID(binding), name = `hearsay:${id}`;
-    const injectRequestHeaders = [["X-KV-Namespace", id], ["Hearsay-Storage", storage]].map(([name, text]) => ({ name, value: encodeURIComponent(text) }));
+    const injectRequestHeaders = [["X-KV-Namespace", id], ["Hearsay-Storage", storage]]
+      .map(([name, text]) => ({ name, value: encodeURIComponent(text) }));
     injectRequestHeaders.push({ name: "Authorization", value: authorization });
     gateways.set(name, { name, external: { address: settings.gateway, http: { injectRequestHeaders } } });
     return { name: binding.name, kvNamespace: { name } };
@@ -74,9 +82,11 @@ function rewrite(config, version) {
     if (service.name !== "core:entry" && !workers.includes(service)) return service;
     let bindings = service.worker.bindings ?? [];
     // A Worker without a namespace needs one for its messages to the gateway.
-    if (service.name !== "core:entry" && bound.length > 0 && !bindings.some(isKV)) bindings = [...bindings, { ...bound[0], name: "__HEARSAY" }];
+    if (service.name !== "core:entry" && bound.length > 0 && !bindings.some(isKV)) {
+      bindings = [...bindings, { ...bound[0], name: "__HEARSAY" }];
+    }
     const worker = { ...service.worker, bindings: bindings.map(redirect) };
-    return { ...service, worker: service.name === "core:entry" ? worker : addRuntime(worker) };
+    return { ...service, worker: service.name === "core:entry" ? worker : addRuntime(service.name, worker, classes) };
   });
   return { ...config, services: [...services, ...gateways.values()] };
 }
@@ -102,27 +112,39 @@ function isolate(disk) {
   return { ...disk, path: copy };
 }
 
-function addRuntime(worker) {
+// addRuntime takes a Worker, the name of its service, and the result of classNames for every service.
+function addRuntime(service, worker, classes) {
   const runsTests = worker.bindings.some((b) => b.name === VITEST_EVAL);
   const runner = worker.bindings.find((b) => b.name === "__VITEST_POOL_WORKERS_RUNNER_OBJECT")?.durableObjectNamespace?.className;
   if (runsTests && !runner) fail("the Vitest integration has a form that hearsay does not know");
   const names = {
     namespaces: worker.bindings.filter(isKV).map((b) => b.name),
-    services: worker.bindings.filter((b) => /^core:user:|rpc-proxy/.test(b.service?.name) && !b.name.startsWith("__")).map((b) => b.name),
+    services: worker.bindings.filter((b) => leadsToWorker(b) && !b.name.startsWith("__")).map((b) => b.name),
+    facades: worker.bindings.filter((b) => leadsToFacade(b, classes)).map((b) => b.name),
+    kinds: settings.trace ? kindsOf(worker) : {},
+    classes: classes.get(service),
     objects: (worker.durableObjectNamespaces ?? []).map((namespace) => namespace.className),
     runner,
   };
-  const setUp = (current, unsafe) => `((current) => (${attachToWorkerd})({
-    current, unsafe: ${unsafe}, worker: ${JSON.stringify(names)},
-    runtime: (${createRuntime})({ current, currentTest: () => (${vitestTest})(${uniqueName}), runsTests: ${runsTests}, settings: ${JSON.stringify({ ...settings, instance: newInstance() })} }),
-  }))(${current})`;
+  const setUp = (options) => `((parts) => parts.attachToWorkerd({
+    parts, ${options}, worker: ${JSON.stringify(names)}, settings: ${JSON.stringify({ ...settings, instance: newInstance() })},
+  }))({ ${Object.entries(parts).map(([name, source]) => `${name}: ${source}`)} })`;
+  if (settings.trace && !runsTests) {
+    for (const { name, esModule, commonJsModule } of worker.modules ?? [{ name: service }]) {
+      const code = esModule ?? commonJsModule ?? worker.serviceWorkerScript;
+      if (code) record({ script: workerScript(name, code) });
+    }
+  }
 
   if (worker.serviceWorkerScript !== undefined) {
-    record({ gap: "A Worker uses the service-worker syntax, so a KV call counts for the request that arrived last. Send one request at a time." });
-    // The prelude takes no line of its own, so that the lines of stack traces stay right.
-    const prelude = `${setUp(`(${lastRequest})()`)}.wrapListeners();`.replace(/^\s*\/\/.*$|\s\/\/ .*$/gm, "").replaceAll("\n", " ");
+    record({
+      gap: "A Worker uses the service-worker syntax, so a KV call counts for the request that arrived last. Send one request at a time.",
+    });
+    // The prelude takes no line of its own, so that the lines of stack traces stay right. It is told its own length.
     const strict = /^(\s|\/\/.*\n|\/\*[^]*?\*\/)*["']use strict["']/.test(worker.serviceWorkerScript.slice(0, 4096)) ? '"use strict";' : "";
-    return { ...worker, serviceWorkerScript: strict + prelude + worker.serviceWorkerScript };
+    const code = strict + setUp("current: parts.lastRequest()").replace(/^\s*\/\/.*$|\s\/\/ .*$/gm, "").replaceAll("\n", " ");
+    const length = code.length + 32;
+    return { ...worker, serviceWorkerScript: `${code}.wrapListeners(${length});`.padEnd(length) + worker.serviceWorkerScript };
   }
   if (worker.modules?.[0]?.esModule === undefined) {
     record({ gap: "A Worker is not written in JavaScript, so hearsay cannot tell its requests apart. Its KV calls all go to one region." });
@@ -130,20 +152,30 @@ function addRuntime(worker) {
   }
   const { dir, base } = path.posix.parse(worker.modules[0].name), main = JSON.stringify(`./${base}`);
   // Older versions of workerd give the test runner its `env` only in the constructor.
+  const runnerClass = `export class ${runner} extends main.${runner} {
+    constructor(state, env) { hearsay.attach(env); hearsay.attachExports(state.exports); super(state, env); }
+  }`;
   const entry = `import hearsay from "./hearsay-runtime.mjs"; import * as main from ${main}; export * from ${main};
     hearsay.wrapExports(main);
-    ${runner ? `export class ${runner} extends main.${runner} { constructor(state, env) { hearsay.attach(env); super(state, env); } }` : ""}
-    export default main.default ?? {};`;
+    ${runner ? runnerClass : ""}
+    ${names.classes.filter((name) => name !== runner).map((name) => `
+      const _${name} = hearsay.facade(main, "${name}"); export { _${name} as ${name} };`).join("")}`;
   const runtime = `import { AsyncLocalStorage } from "node:async_hooks"; import * as workers from "cloudflare:workers";
     ${runsTests ? 'import unsafe from "workerd:unsafe";' : "const unsafe = undefined;"}
-    const hearsay = ${setUp("new AsyncLocalStorage()", "unsafe")};
+    const hearsay = ${setUp("current: new AsyncLocalStorage(), workers, unsafe")};
     hearsay.attach(workers.env);
     export default hearsay;`;
   const flags = worker.compatibilityFlags ?? [];
   return {
     ...worker,
-    compatibilityFlags: flags.some((flag) => /^nodejs_(als|compat)$/.test(flag)) ? flags : [...flags.filter((flag) => flag !== "no_nodejs_als"), "nodejs_als"],
-    modules: [{ name: path.posix.join(dir, "hearsay-entry.mjs"), esModule: entry }, { name: path.posix.join(dir, "hearsay-runtime.mjs"), esModule: runtime }, ...worker.modules],
+    compatibilityFlags: flags.some((flag) => /^nodejs_(als|compat)$/.test(flag))
+      ? flags
+      : [...flags.filter((flag) => flag !== "no_nodejs_als"), "nodejs_als"],
+    modules: [
+      { name: path.posix.join(dir, "hearsay-entry.mjs"), esModule: entry },
+      { name: path.posix.join(dir, "hearsay-runtime.mjs"), esModule: runtime },
+      ...worker.modules,
+    ],
   };
 }
 
@@ -151,13 +183,32 @@ function addRuntime(worker) {
 
 const current = new AsyncLocalStorage();
 let currentTest = () => undefined;
-const runtime = createRuntime({ settings: { ...settings, instance: newInstance() }, current, currentTest: () => currentTest(), runsTests: true });
+const stacks = parts.createStacks(nodeScript);
+const runtime = parts.createRuntime({
+  settings: { ...settings, instance: newInstance() },
+  current,
+  currentTest: () => currentTest(),
+  runsTests: true,
+  stacks,
+  onRequest: () => settings.trace && effects.watchFetch(),
+});
+const effects = parts.createEffects({ report: runtime.reportEffects, intercept, sqlEffects: parts.sqlEffects });
+
+// intercept returns a stand-in, because Miniflare's proxies cannot be changed. It leaves RPC methods alone.
+function intercept(object, methods, around) {
+  const wrappers = new Map(methods.map((method) => [method, (...args) => around(method, args, (args) => object[method](...args))]));
+  return new Proxy(object, { get: (_, key) => object[key] && (wrappers.get(key) ?? object[key]) });
+}
+
+function wrapBinding(name, binding) {
+  if (!binding || typeof binding === "string") return binding;
+  if (namespaceNames.has(name) && typeof binding === "object") return wrapNamespace(name, binding);
+  return Object.hasOwn(kinds, name) ? effects.watch(kinds[name], name, binding) : binding;
+}
 
 function wrapNamespace(name, namespace) {
-  if (!namespaceNames.has(name) || !namespace || typeof namespace !== "object") return namespace;
   const native = (op, args) => namespace[op](...args);
-  const methods = new Map(["get", "getWithMetadata", "list", "put", "delete"].map((op) => [op, (...args) => runtime.intercept(name, op, args, native)]));
-  return new Proxy(namespace, { get: (target, key) => methods.get(key) ?? target[key] });
+  return intercept(namespace, ["get", "getWithMetadata", "list", "put", "delete"], (op, args) => runtime.intercept(name, op, args, native));
 }
 
 // post sends a message to the gateway. It avoids fetch, which tests often mock.
@@ -177,7 +228,8 @@ Object.defineProperty(globalThis, "hearsay", { value: { settle: () => runtime.co
 // The development servers of some frameworks run the application in Node.js.
 diagnostics.subscribe("http.server.request.start", ({ request }) => {
   if (request.headers["hearsay-region"] || request.headers["hearsay-test"]) {
-    current.enterWith(runtime.begin(`${request.method} ${request.url.split("?")[0]}`, (name) => request.headers[name]));
+    const label = `${request.method} ${request.url.split("?")[0]}`;
+    current.enterWith(runtime.begin(label, { header: (name) => request.headers[name] }));
   } else if (current.getStore()) {
     current.enterWith(undefined); // a connection keeps the context of its last request
   }
@@ -189,15 +241,18 @@ diagnostics.subscribe("http.server.request.start", ({ request }) => {
 process[Symbol.for("hearsay.attach")] = (file, serialize, Miniflare) => {
   const { version } = JSON.parse(readFileSync(path.join(file, "../../../package.json"), "utf8"));
   if (!serialize || !Miniflare) fail(`Miniflare ${version} lacks the function that hearsay attaches to`);
-  const { getBindings, getKVNamespace } = Miniflare.prototype;
+  const { getBindings } = Miniflare.prototype;
   Miniflare.prototype.getBindings = async function (...args) {
     const bindings = await getBindings.apply(this, args);
-    for (const name of Object.keys(bindings)) bindings[name] = wrapNamespace(name, bindings[name]);
+    for (const name of Object.keys(bindings)) bindings[name] = wrapBinding(name, bindings[name]);
     return bindings;
   };
-  Miniflare.prototype.getKVNamespace = async function (name, ...rest) {
-    return wrapNamespace(name, await getKVNamespace.call(this, name, ...rest));
-  };
+  for (const method of ["getKVNamespace", "getD1Database", "getR2Bucket", "getQueueProducer", "getDurableObjectNamespace"]) {
+    const get = Miniflare.prototype[method];
+    Miniflare.prototype[method] = async function (name, ...rest) {
+      return wrapBinding(name, await get.call(this, name, ...rest));
+    };
+  }
   return (config) => serialize(rewrite(config, version));
 };
 
@@ -216,4 +271,10 @@ Module.prototype._compile = function (code, file, ...rest) {
   return compile.call(this, withAttach(file, code), file, ...rest);
 };
 
-if (settings.tests) currentTest = require("./runners.cjs").follow({ record, runtime, withAttach });
+function recordViteScripts(server) {
+  for (const script of settings.trace ? viteScripts(server) : []) record({ script });
+}
+
+if (settings.tests) {
+  currentTest = require("./runners.cjs").follow({ record, recordViteScripts, stacks, modules: parts.createModules(runtime), withAttach });
+}

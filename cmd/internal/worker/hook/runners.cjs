@@ -4,49 +4,74 @@
 const { createHook, executionAsyncResource } = require("node:async_hooks");
 const diagnostics = require("node:diagnostics_channel");
 const fs = require("node:fs");
-const Module = require("node:module");
 const path = require("node:path");
 const vm = require("node:vm");
 const { isMainThread } = require("node:worker_threads");
 
+const { afterImport, afterRequire } = require("./loader.cjs");
 const { uniqueName, vitestTest } = require("./runtime.cjs");
 
 const REPORTER = path.join(__dirname, "reporter.mjs");
 const script = isMainThread ? process.argv[1] ?? "" : "";
 const given = (pattern) => process.argv.slice(2).some((arg) => pattern.test(arg));
-const addArguments = (args) => process.argv.splice(process.argv.includes("--") ? process.argv.indexOf("--") : process.argv.length, 0, ...args);
 
-function followVitest({ runtime }) {
+function addArguments(args) {
+  process.argv.splice(process.argv.includes("--") ? process.argv.indexOf("--") : process.argv.length, 0, ...args);
+}
+
+// wrapHandlers finds the handlers in the project's modules, for a runner that leaves the loading to Node.js.
+function wrapHandlers({ wrapExports }) {
+  const files = /^(?!.*node_modules)|[/\\]hono[/\\]dist[/\\].*\b(hono|tiny|quick)\.js$/;
+  afterRequire(files, wrapExports);
+  afterImport(files, wrapExports);
+}
+
+function followVitest({ modules, stacks }) {
   // The main process must run once, in the same order every time, and report to hearsay.
   if (/[/\\]vitest(\.mjs)?$/.test(script) && !["list", "bench", "init"].includes(process.argv[2])) {
-    addArguments([`--reporter=${REPORTER}`]);
+    // Tests fail on purpose in these runs, so GitHub must not hear of them. --reporter overrides the configuration.
+    for (let i = process.argv.length - 1; i >= 2; i--) {
+      if (process.argv[i] === "--reporter=github-actions") process.argv.splice(i, 1);
+      else if (process.argv[i] === "--reporter" && process.argv[i + 1] === "github-actions") process.argv.splice(i, 2);
+    }
     if (!given(/^--reporter/)) addArguments(["--reporter=default"]);
+    addArguments([`--reporter=${REPORTER}`]);
     if (!given(/^--(no-)?cache/)) addArguments(["--no-cache"]);
     if (!given(/^(--)?run$/)) addArguments(["--run"]);
   }
   const evaluate = vm.runInThisContext;
-  vm.runInThisContext = (code, ...rest) => (globalThis.__vitest_worker__ ? runtime.wrapModule(code, evaluate(code, ...rest)) : evaluate(code, ...rest));
+  vm.runInThisContext = (code, options) => {
+    if (!globalThis.__vitest_worker__) return evaluate(code, options);
+    stacks.addCompiled(options?.filename, code, 0); // Vitest passes a columnOffset for its prelude.
+    return modules.wrapCompiled(code, evaluate(code, options));
+  };
   return () => vitestTest(uniqueName);
 }
 
 // Jest runs each file in a context of its own, and loads modules itself.
 function followJest({ withAttach }) {
-  if (/[/\\]jest(\.js)?$/.test(script)) addArguments([`--reporters=${REPORTER}`, ...(given(/^--reporters/) ? [] : ["--reporters=default"])]);
+  if (/[/\\]jest(\.js)?$/.test(script)) {
+    addArguments([`--reporters=${REPORTER}`, ...(given(/^--reporters/) ? [] : ["--reporters=default"])]);
+  }
   const { readFileSync } = fs, { createContext } = vm;
   fs.readFileSync = (file, ...rest) => withAttach(file, readFileSync(file, ...rest));
-  const contexts = [];
+  // The newest context may be one that a test has created.
+  let newest, previous;
+  const stateOf = (context) => context?.[Symbol.for("$$jest-matchers-object")]?.state;
   vm.createContext = (...args) => {
-    const context = createContext(...args);
-    if (args.length === 0) contexts[0] = Object.assign(context, { hearsay: globalThis.hearsay });
-    return context;
+    if (stateOf(newest)) previous = newest;
+    newest = createContext(...args);
+    if (args.length === 0) newest.hearsay = globalThis.hearsay; // Jest 30 passes an object, and copies the globals itself.
+    return newest;
   };
   return () => {
-    const { testPath, currentTestName } = contexts[0]?.[Symbol.for("$$jest-matchers-object")]?.state ?? {};
+    const { testPath, currentTestName } = stateOf(newest) ?? stateOf(previous) ?? {};
     return testPath && { test: currentTestName ? `${testPath} > ${currentTestName}` : testPath, setup: !currentTestName };
   };
 }
 
-function followMocha({ record }) {
+function followMocha({ record, modules }) {
+  wrapHandlers(modules);
   let running;
   const groupName = (suite) => (suite.root ? "" : `${groupName(suite.parent)} > ${suite.title}`);
   const nameOf = (task) => {
@@ -54,26 +79,23 @@ function followMocha({ record }) {
     const own = siblings.find(({ test }) => test === task);
     return `${task.file ?? ""}${groupName(task.parent)} > ${own ? uniqueName(own, siblings) : task.title}`;
   };
-  const compile = Module.prototype._compile;
-  Module.prototype._compile = function (code, file, ...rest) {
-    const result = compile.call(this, code, file, ...rest);
-    if (!/[/\\]mocha[/\\]lib[/\\]runner\.c?js$/.test(file)) return result;
-    const { prototype } = this.exports.Runner ?? this.exports, { emit } = prototype;
+  afterRequire(/[/\\]mocha[/\\]lib[/\\]runner\.c?js$/, (exports) => {
+    const { prototype } = exports.Runner ?? exports, { emit } = prototype;
     prototype.emit = function (event, task, error, ...more) {
       if (event === "test") running = { test: nameOf(task), attempt: task.currentRetry() };
       if (event === "hook" && running) running.setup = true;
       if (event === "hook end" && running) running.setup = false;
       if (event === "suite" || event === "suite end") running = task.file ? { test: task.file + groupName(task), setup: true } : undefined;
-      if (event === "pass" || event === "fail") record({ result: { test: nameOf(task), state: event === "pass" ? "passed" : "failed", error: error?.message } });
+      if (event === "pass" || event === "fail") record({ result: { test: nameOf(task), state: `${event}ed`, error: error?.message } });
       return emit.call(this, event, task, error, ...more);
     };
-    return result;
-  };
+  });
   return () => running;
 }
 
 // node:test does not export the running test, but each test is an async resource.
-function followNodeTest({ record }) {
+function followNodeTest({ record, modules }) {
+  wrapHandlers(modules);
   const tests = [], running = new WeakMap();
   createHook({
     init(id, type, trigger, resource) {
@@ -91,7 +113,8 @@ function followNodeTest({ record }) {
     for (const test of tests.filter(isTest)) {
       const idle = test.skipped || test.isTodo || test.filtered || /subtestsFailed|cancelledByParent/.test(test.error?.failureType);
       const error = test.error?.cause ?? test.error;
-      record({ result: { test: nameOf(test), state: idle ? "skipped" : test.passed ? "passed" : "failed", error: error && String(error.message ?? error) } });
+      const state = idle ? "skipped" : test.passed ? "passed" : "failed";
+      record({ result: { test: nameOf(test), state, error: error && String(error.message ?? error) } });
     }
   });
   return () => {
@@ -102,20 +125,28 @@ function followNodeTest({ record }) {
 
 // follow returns the function that gives the running test.
 exports.follow = (hook) => {
-  process[Symbol.for("hearsay.reporter")] = { record: hook.record, uniqueName };
+  process[Symbol.for("hearsay.reporter")] = { record: hook.record, recordViteScripts: hook.recordViteScripts, uniqueName };
   let follower = followVitest;
   if (/[/\\](jest(\.js)?$|jest-worker[/\\])/.test(script)) follower = followJest;
   else if (/[/\\](_?mocha(\.js)?$|mocha[/\\]lib[/\\])/.test(script)) follower = followMocha;
+  else if (/node_modules[/\\](\.bin[/\\]playwright$|@?playwright[/\\])/.test(script)) follower = require("./playwright.cjs").follow;
   // An async hook slows promises down, so it stays out of npm, wrangler and other tools.
   else if (/\.[cm]?[jt]sx?$/.test(script) && !script.includes("node_modules")) follower = followNodeTest;
-  const currentTest = follower(hook);
+  const currentTest = follower({ ...hook, headersFor });
+
+  // headersFor returns the headers that name the running test, if there is one and the host is this machine.
+  function headersFor(host) {
+    const running = currentTest();
+    if (!running || !/^(localhost|127\.0\.0\.1|0\.0\.0\.0|\[?::1?\]?)$/.test(host)) return undefined;
+    const headers = { "Hearsay-Test": encodeURIComponent(Buffer.from(running.test).toString()) };
+    return running.attempt ? { ...headers, "Hearsay-Attempt": String(running.attempt) } : headers;
+  }
 
   // This reaches fetch, and also the copies of undici in wrangler and Miniflare.
   diagnostics.subscribe("undici:request:create", ({ request }) => {
-    const running = currentTest();
-    if (!running || !/^https?:\/\/(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):/.test(request.origin) || /hearsay-test/i.test(request.headers)) return;
-    request.addHeader("Hearsay-Test", encodeURIComponent(Buffer.from(running.test).toString()));
-    if (running.attempt) request.addHeader("Hearsay-Attempt", String(running.attempt));
+    if (/hearsay-test/i.test(request.headers)) return;
+    const host = /^https?:\/\/(.*):\d+/.exec(request.origin)?.[1];
+    for (const [name, value] of Object.entries(headersFor(host) ?? {})) request.addHeader(name, value);
   });
   return currentTest;
 };

@@ -20,12 +20,12 @@ import (
 )
 
 // serve responds to one call with the handler of a real node, so that a test meets the same protocol, limits and
-// error messages as on a cluster. It returns what the call has read.
-func serve(w http.ResponseWriter, r *http.Request, s *lagStore, c *worker.Call) []worker.Read {
+// error messages as on a cluster. It returns the backend, which knows what the call has read and written.
+func serve(w http.ResponseWriter, r *http.Request, s *lagStore, c *worker.Call) *backend {
 	b := &backend{store: s, call: c, staging: staging{memstore.New()}}
 	r.Header.Set(api.HeaderNamespace, namespaceID)
 	binding.New(b, api.Options{}).ServeHTTP(w, r)
-	return b.reads
+	return b
 }
 
 var (
@@ -47,6 +47,7 @@ type backend struct {
 	call    *worker.Call
 	staging staging
 	reads   []worker.Read
+	written *node.Write
 }
 
 func (b *backend) View() *kv.View {
@@ -75,6 +76,7 @@ func (b *backend) Write(_ context.Context, ws []node.Write) ([]node.Reply, error
 			return nil, err
 		}
 	}
+	b.written = &w
 	version, err := b.store.write(b.call, w)
 	return []node.Reply{{Version: version}}, err
 }

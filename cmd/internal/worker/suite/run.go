@@ -5,18 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"os/exec"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/fault"
-	"hearsay/node/profile"
 )
 
 const (
@@ -27,6 +28,8 @@ const (
 	maxTail = 30
 	// serverWait bounds the start of the development server, which may include a build.
 	serverWait = 5 * time.Minute
+	// errorWait is the time that a development server gets to print the details of an error.
+	errorWait = 2 * time.Second
 	// progressInterval is the time between two lines of progress within a run.
 	progressInterval = 20 * time.Second
 )
@@ -34,12 +37,8 @@ const (
 // A plan says how a run differs from the control run, which has no stale reads
 // and no faults. The plan of the control run is empty.
 type plan struct {
-	// lag maps each request whose writes are hidden from other requests to the
-	// profile that decides how they are hidden.
-	lag map[Target]profile.Profile
-	// roam is the set of tests that roam: each KV call that such a test makes
-	// directly goes to a different region.
-	roam map[string]bool
+	// trials has the requests whose writes are hidden from other requests.
+	trials map[Target]trial
 	// fault is injected into one KV call of each test in faultAt. faultAt maps
 	// the name of the test to the number of that call, counted from 1.
 	fault   fault.Spec
@@ -59,10 +58,58 @@ type run struct {
 	log      hook.Log
 	// results has the tests in the order of the runner. It is empty if hearsay does not know the runner.
 	results []hook.Result
+	// failures has the tests that have failed although they passed in the control run.
+	failures []Failure
 
 	mu        sync.Mutex
 	tests     map[string]*activity
 	anomalies []worker.Anomaly
+	traces    *traces
+}
+
+func newRun(p plan, testName func(string) string) *run {
+	return &run{plan: p, store: newLagStore(p, testName), tests: make(map[string]*activity), traces: newTraces(testName)}
+}
+
+// options returns the options of the run's gateway.
+func (r *run) options(limits worker.Limits) worker.Options {
+	return worker.Options{
+		Store:   tracingStore{lagStore: r.store, run: r},
+		Limits:  limits,
+		Observe: r.observe,
+		Effect:  r.effect,
+		Ended:   r.ended,
+		Report:  r.record,
+	}
+}
+
+// A tracingStore is the worker.Store of a run. It adds the calls of requests to their traces.
+type tracingStore struct {
+	*lagStore
+	run *run
+}
+
+// Serve implements worker.Store.
+func (s tracingStore) Serve(w http.ResponseWriter, r *http.Request, c *worker.Call) ([]worker.Read, error) {
+	existed := false
+	if c.Op.Writes() { // the gateway serializes the writes to a key
+		replaced, err := s.Newest(c, c.Keys[0])
+		if err != nil {
+			return nil, err
+		}
+		existed = worker.Live(replaced)
+	}
+	b := serve(w, r, s.lagStore, c)
+	s.run.mu.Lock()
+	defer s.run.mu.Unlock()
+	switch {
+	case c.Request == nil:
+	case b.written != nil:
+		s.run.traces.addWrite(c, b.written, existed)
+	default:
+		s.run.traces.addReads(c, b.reads)
+	}
+	return b.reads, nil
 }
 
 // An activity is what one test has done in a run.
@@ -126,9 +173,16 @@ func (a *activity) candidates(f fault.Spec) int {
 	return a.writes
 }
 
-func (r *run) ended(request *worker.Request) {
+func (r *run) effect(e worker.Effect) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.traces.add(e.Request, &step{shape: e.Shape, writes: e.Writes})
+}
+
+func (r *run) ended(request *worker.Request, o worker.Outcome) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.traces.end(request, o)
 	a := r.activity(r.store.testName(request.Test))
 	a.requests, a.concurrent = true, a.concurrent || request.Concurrent
 }
@@ -137,6 +191,9 @@ func (r *run) record(a worker.Anomaly) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a.Test = r.store.testName(a.Test)
+	if a.Kind.MissesWrite() && a.Call.Request != nil {
+		r.traces.addAnomaly(a)
+	}
 	counts := r.activity(a.Test).anomalies
 	counts[a.Kind]++
 	if counts[a.Kind] <= maxOfKind && len(r.anomalies) < maxAnomalies {
@@ -146,8 +203,8 @@ func (r *run) record(a worker.Anomaly) {
 
 // execute runs the tests once, on empty storage. Failing tests are not an error. A timeout of 0 means none.
 func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*run, error) {
-	r := &run{plan: p, store: newLagStore(p, s.testName), tests: make(map[string]*activity)}
-	g, err := worker.NewGateway(worker.Options{Store: r.store, Limits: s.Limits, Observe: r.observe, Ended: r.ended, Report: r.record})
+	r := newRun(p, s.testName)
+	g, err := worker.NewGateway(r.options(s.Limits))
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +214,7 @@ func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*r
 	if ctx.Err() != nil {
 		return nil, errors.New("the tests were interrupted")
 	}
-	return r, cmp.Or(err, r.store.err, r.checkReached())
+	return r, cmp.Or(err, r.store.err, r.traces.err(), r.checkReached())
 }
 
 func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeout time.Duration) error {
@@ -169,10 +226,12 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	}
 	defer h.Remove()
 
-	server := s.newLazyServer(ctx, g)
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
+	server := s.newLazyServer(ctx, g, abort)
 	defer server.close()
 	if s.needsServer {
-		if _, err := server.url(ctx); err != nil {
+		if _, err := server.url(context.WithoutCancel(ctx)); err != nil {
 			return err
 		}
 	}
@@ -198,6 +257,7 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	log, started, err := server.finish()
 	s.needsServer = s.needsServer || started
 	r.log.Merge(log)
+	r.log.Merge(g.Log())
 	return err
 }
 
@@ -269,23 +329,28 @@ type lazyServer struct {
 	start func() // runs once
 	ready chan struct{}
 	stop  context.CancelFunc
+	abort func() // ends the run
+
+	output tail        // may be read once the server is closed
+	broken atomic.Bool // the server has said that it cannot run the Worker
 
 	mu      sync.Mutex
 	started bool
 	// These are set when ready is closed.
 	server *worker.Server
-	log    hook.Log
 	err    error
 }
 
-func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway) *lazyServer {
+// newLazyServer returns a server that calls abort if it cannot start.
+func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway, abort func()) *lazyServer {
 	ctx, stop := context.WithCancel(ctx)
-	l := &lazyServer{ready: make(chan struct{}), stop: stop}
+	l := &lazyServer{ready: make(chan struct{}), stop: stop, abort: abort}
 	l.start = func() {
-		defer close(l.ready)
 		if l.err = s.startServer(ctx, g, l); l.err != nil {
 			l.err = fmt.Errorf("start the Worker for WORKER_URL: %w", l.err)
+			defer abort()
 		}
+		close(l.ready)
 	}
 	return l
 }
@@ -299,17 +364,33 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 	}
 	settings := g.HookSettings()
 	settings.Isolate = true
-	var output tail
-	if l.server, err = worker.StartServer(s.server, settings, nil, s.Output, output.add); err != nil {
+	scan := func(line string) {
+		if ctx.Err() != nil { // what a server prints when it is stopped would displace its error
+			return
+		}
+		l.output.add(line)
+		if worker.FailedToStart(line) {
+			l.broken.Store(true)
+			time.AfterFunc(errorWait, l.abort)
+		}
+	}
+	if l.server, err = worker.StartServer(s.server, settings, nil, s.Output, scan); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, serverWait)
+	starting, cancel := context.WithTimeout(ctx, serverWait)
 	defer cancel()
-	if l.log, err = l.server.AwaitReady(ctx); err != nil {
+	if _, err = l.server.AwaitReady(starting); err != nil {
 		l.server.Close()
-		return fmt.Errorf("%w\n\n%v\n\nName the right command with --serve", err, output)
+		if l.broken.Load() {
+			return l.brokenError()
+		}
+		return fmt.Errorf("%w\n\n%v\n\nName the right command with --serve", err, l.output)
 	}
 	return nil
+}
+
+func (l *lazyServer) brokenError() error {
+	return fmt.Errorf("the Worker does not build or start. The output of its server ends with:\n\n%v", l.output)
 }
 
 // url implements worker.Upstream. The first call starts the server.
@@ -356,7 +437,12 @@ func (l *lazyServer) finish() (log hook.Log, started bool, err error) {
 	if l.err != nil {
 		return log, true, l.err
 	}
-	return l.log, true, l.server.Err()
+	if l.broken.Load() { // wrangler listens before it has started the Worker
+		l.server.Close()
+		return log, true, l.brokenError()
+	}
+	log, err = l.server.Log()
+	return log, true, cmp.Or(l.server.Err(), err)
 }
 
 func (l *lazyServer) close() {

@@ -1,24 +1,23 @@
-// Package suite finds the tests of a project that depend on fresh reads.
+// Package suite uses a project's tests to find the harm that stale reads do to its Worker.
 //
 // A [Search] runs the project's test command several times. In the first run,
 // the control run, KV is strongly consistent. Each later run picks one request
 // of each test and makes its writes lag, which means that other requests do not
-// see them yet. Finally, the [Report] explains the tests that fail only then.
-// Read search.go first, and then store.go, which says what a lag means for a
-// read.
+// see them yet. A request that has missed a write is compared with its twin in
+// the control run, and the [Report] groups the results by their [Cause].
+//
+// Read search.go first. store.go says what a lag means for a read, schedule.go
+// chooses the lags, and harm.go has the rule that judges a request.
 package suite
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"hash/fnv"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -28,27 +27,6 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/profile"
 )
-
-// A Target identifies a request by its test and its position. Number counts
-// only those requests of the test that write to KV, starting at 1.
-type Target struct {
-	// Test is empty if hearsay does not know the test runner. Number then counts over the whole run.
-	Test   string `json:"test"`
-	Number int    `json:"number"`
-}
-
-// String returns the target as TEST#NUMBER.
-func (t Target) String() string { return fmt.Sprintf("%s#%d", t.Test, t.Number) }
-
-// ParseTarget is the inverse of Target.String.
-func ParseTarget(text string) (Target, error) {
-	i := strings.LastIndexByte(text, '#')
-	number, err := strconv.Atoi(text[i+1:])
-	if i < 0 || err != nil || number < 1 {
-		return Target{}, errors.New("want TEST#NUMBER, as a report has printed it")
-	}
-	return Target{Test: text[:i], Number: number}, nil
-}
 
 // A Search runs the tests of the project in the current directory.
 type Search struct {
@@ -70,12 +48,14 @@ type Search struct {
 	Profiles []profile.Profile
 	// Only, if it is not nil, replaces the search by a single run. In that run
 	// the writes of these requests lag, under the last element of Profiles.
-	Only []Target
+	Only []Lag
 	// Budget limits the total time of the runs in which writes lag. The first
 	// such run is always made, even if it exceeds the budget.
 	Budget time.Duration
-	// Strict is copied to the report.
-	Strict bool
+	// Strict, Accepted and AcceptFile are copied to the report.
+	Strict     bool
+	Accepted   []Acceptance
+	AcceptFile string
 	// Faults adds a run for each of worker.Faults, and Seed chooses the calls that get them.
 	Faults bool
 	Seed   uint64
@@ -111,19 +91,22 @@ func (s *Search) Run(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	s.report = newReport(s.control)
-	s.report.Strict = s.Strict
+	s.report.Strict, s.report.AcceptFile = s.Strict, s.AcceptFile
+	s.report.Accepted = append(s.report.Accepted, s.Accepted...)
+	if s.report.Directory, err = worker.PathInProject(); err != nil {
+		return nil, err
+	}
 	if !s.control.passed && !slices.ContainsFunc(s.control.results, func(r hook.Result) bool { return r.State == hook.Passed }) {
 		return s.report, nil // there is nothing to compare with
 	}
+	s.examine(s.control)
 	if s.Only != nil {
 		return s.report, s.repeat(ctx)
 	}
-	for _, step := range []func(context.Context) error{s.lagRequests, s.roam, s.injectFaults} {
-		if err := step(ctx); err != nil {
-			return nil, err
-		}
+	if err := s.lagRequests(ctx); err != nil {
+		return nil, err
 	}
-	return s.report, nil
+	return s.report, s.injectFaults(ctx)
 }
 
 func (s *Search) runControl(ctx context.Context) (err error) {
@@ -139,9 +122,9 @@ func (s *Search) runControl(ctx context.Context) (err error) {
 	return err
 }
 
-// compare runs the tests under the plan p, for comparison with the control run.
+// rerun runs the tests under the plan p, for comparison with the control run.
 // A lagging write can make a test wait forever, so the run has a time limit.
-func (s *Search) compare(ctx context.Context, p plan, announcement string) (*run, error) {
+func (s *Search) rerun(ctx context.Context, p plan, announcement string) (*run, error) {
 	s.Progress(announcement)
 	timeout := 30*time.Second + 3*s.control.took
 	if delay, ok := p.fault.(fault.ClientDelay); ok {
@@ -154,196 +137,65 @@ func (s *Search) compare(ctx context.Context, p plan, announcement string) (*run
 	return r, err
 }
 
-// A trial is one experiment of the search: making the writes of one request lag
-// under one profile.
-type trial struct {
-	target  Target
-	profile profile.Profile
-}
-
-// trials returns the trials that can make a read stale, judging by the reads of
-// the control run. The first trial for each request uses the profile that makes
-// the most reads stale. A request may get a second trial under
-// profile.WorkersKV, because a test that tolerates missing all of the writes
-// can still fail if cached reads hide only some of them.
-func (s *Search) trials() []trial {
-	var first, second []trial
-	cached, late := slices.Contains(s.Profiles, profile.WorkersKV), slices.Contains(s.Profiles, profile.Adversarial)
-	for _, w := range s.control.store.order {
-		whenCached, whenLate := w.missed[profile.WorkersKV], w.missed[profile.Adversarial]
-		switch {
-		case cached && whenCached > 0 && (!late || whenCached == whenLate):
-			first = append(first, trial{target: w.Target, profile: profile.WorkersKV})
-		case late && whenLate > 0:
-			first = append(first, trial{target: w.Target, profile: profile.Adversarial})
-			if cached && whenCached > 0 {
-				second = append(second, trial{target: w.Target, profile: profile.WorkersKV})
-			}
-		}
-	}
-	known := make(map[trial]bool) // drop duplicates, which arise when the runner retries a test
-	return slices.DeleteFunc(append(first, second...), func(t trial) bool {
-		repeated := known[t]
-		known[t] = true
-		return repeated
-	})
-}
-
-// A schedule has the trials that are still to be made. Several trials can share
-// a run as long as no test is affected by more than one of them. Otherwise two
-// lags could cancel each other, and a failure could not be traced to either.
-type schedule struct {
-	pending []trial
-	// reaches maps each request to the tests that are known to be affected if
-	// its writes lag.
-	reaches map[Target]map[string]bool
-}
-
-// learn updates s.reaches from the run r. It returns the lagging requests that
-// interfered with each other in r, because they affected the same test.
-func (s *schedule) learn(r *run) (met map[Target]bool) {
-	met = make(map[Target]bool)
-	first := make(map[string]Target) // the first lagging request that affected each test
-	for _, w := range r.store.order {
-		if s.reaches[w.Target] == nil {
-			s.reaches[w.Target] = make(map[string]bool)
-		}
-		maps.Copy(s.reaches[w.Target], w.reaches)
-		if w.lag == profile.Fast {
-			continue
-		}
-		for test := range w.reaches {
-			if other, ok := first[test]; !ok {
-				first[test] = w.Target
-			} else if other != w.Target {
-				met[other], met[w.Target] = true, true
-			}
-		}
-	}
-	return met
-}
-
-// next returns the plan of the next run, and an estimate of the runs that are left.
-func (s *schedule) next() (p plan, runs int) {
-	p.lag = make(map[Target]profile.Profile)
-	taken, counts := make(map[string]bool), make(map[string]int)
-	for _, t := range s.pending {
-		free := true
-		for test := range s.reaches[t.target] {
-			counts[test]++
-			free, runs = free && !taken[test], max(runs, counts[test])
-		}
-		if free {
-			p.lag[t.target] = t.profile
-			maps.Copy(taken, s.reaches[t.target])
-		}
-	}
-	return p, runs
-}
-
 // lagRequests makes all trials, or as many as the budget allows.
 func (s *Search) lagRequests(ctx context.Context) error {
 	if len(s.Profiles) == 0 {
 		return nil
 	}
-	all := s.trials()
-	todo := schedule{pending: slices.Clone(all), reaches: make(map[Target]map[string]bool)}
-	began, coverage := time.Now(), &Coverage{}
-	todo.learn(s.control)
-	var unreached []trial
-	var ambiguous []Finding
+	todo := newSchedule(s.control, s.Profiles)
+	began := time.Now()
+	runs, stopped := 0, 0
 	for len(todo.pending) > 0 {
-		if coverage.Runs > 0 && time.Since(began)+time.Since(began)/time.Duration(coverage.Runs) > s.Budget {
-			coverage.OutOfTime = true
+		if runs > 0 && time.Since(began)+time.Since(began)/time.Duration(runs) > s.Budget {
 			break
 		}
 		p, left := todo.next()
-		coverage.Runs++
-		r, err := s.compare(ctx, p,
-			fmt.Sprintf("Run %d of about %d lags %s.", coverage.Runs, coverage.Runs-1+left, count(len(p.lag), "request")))
+		r, err := s.rerun(ctx, p, fmt.Sprintf("Run %d of about %d lags %s.", runs+1, runs+left, count(len(p.trials), "request")))
 		if err != nil {
 			return err
 		}
-		// A trial must be repeated in a later run if it affected the same test as
-		// another trial, or if its test ended before it sent the request.
-		made, met := r.lagged(), todo.learn(r)
-		if len(made) == 0 {
-			for target, lag := range p.lag {
-				t := trial{target: target, profile: lag}
-				made[t] = true
-				unreached = append(unreached, t)
-			}
+		runs++
+		if r.timedOut {
+			stopped++
 		}
-		todo.pending = slices.DeleteFunc(todo.pending, func(t trial) bool { return made[t] && !met[t.target] })
-		for _, f := range s.report.examineLagRun(s.control, r, s.Repeat) {
-			if slices.ContainsFunc(f.Lagged, func(l Lagged) bool { return met[l.Target] }) {
-				ambiguous = append(ambiguous, f)
-			} else {
-				s.report.addFinding(f)
-			}
-		}
+		todo.finish(r, s.examine(r))
 	}
-	// An ambiguous finding is one in which several lags affected the test.
-	// Report it if the test has no clearer finding: either the failure needs
-	// several lags at once, or the budget ran out before they could be tried
-	// separately.
-	for _, f := range ambiguous {
-		if !slices.ContainsFunc(s.report.Findings, func(g Finding) bool { return g.Test == f.Test }) {
-			s.report.addFinding(f)
-		}
-	}
-	coverage.count(s.control, all, append(todo.pending, unreached...))
-	s.report.Coverage = coverage
+	s.report.Coverage = todo.coverage(runs)
+	s.report.Coverage.Stopped = stopped
+	s.report.NeverRead = s.control.neverRead()
 	return nil
 }
 
-// lagged returns the trials that the run has made.
-func (r *run) lagged() map[trial]bool {
-	made := make(map[trial]bool)
-	for _, w := range r.store.order {
-		if w.lag != profile.Fast {
-			made[trial{target: w.Target, profile: w.lag}] = true
+// examine adds everything that the run r shows to the report.
+func (s *Search) examine(r *run) []*comparison {
+	r.failures = r.failuresSince(s.control)
+	comparisons := r.comparisons(s.control)
+	for _, c := range comparisons {
+		s.judge(r, c)
+	}
+	s.report.sortCauses()
+	s.report.addUnexplained(r)
+	for _, a := range r.anomalies {
+		if a.Kind.Refusal() && !anyConcerned(s.report.Broken, a) {
+			s.report.warn(a)
 		}
 	}
-	return made
+	return comparisons
 }
 
 // repeat makes the single run that Search.Only asks for.
 func (s *Search) repeat(ctx context.Context) error {
-	p := plan{lag: make(map[Target]profile.Profile)}
-	for _, target := range s.Only {
-		if !slices.ContainsFunc(s.control.store.order, func(w *writer) bool { return w.Target == target }) {
+	p := plan{trials: make(map[Target]trial)}
+	for _, lag := range s.Only {
+		if !slices.ContainsFunc(s.control.store.order, func(w *writer) bool { return w.Target == lag.Target }) {
 			return fmt.Errorf("--lag %q matches no request of the run without lag; "+
-				"copy the value from a report, and run the command in the same directory", target)
+				"copy the value from a report, and run the command in the same directory", lag)
 		}
-		p.lag[target] = s.Profiles[len(s.Profiles)-1]
+		p.trials[lag.Target] = trial{Lag: lag, profile: s.Profiles[len(s.Profiles)-1]}
 	}
-	r, err := s.compare(ctx, p, fmt.Sprintf("The next run lags %s.", count(len(p.lag), "request")))
-	if err != nil {
-		return err
-	}
-	for _, f := range s.report.examineLagRun(s.control, r, s.Repeat) {
-		s.report.addFinding(f)
-	}
-	return nil
-}
-
-// roam checks the tests that send no request but call KV directly. It makes one
-// run in which each of their calls goes to a different region.
-func (s *Search) roam(ctx context.Context) error {
-	p := plan{roam: make(map[string]bool)}
-	for _, test := range s.report.NotChecked {
-		if s.control.activity(test).ownCalls {
-			p.roam[test] = true
-		}
-	}
-	if len(p.roam) == 0 || len(s.Profiles) == 0 {
-		return nil
-	}
-	r, err := s.compare(ctx, p,
-		fmt.Sprintf("The next run is for %s without requests, and moves each KV call to another region.", count(len(p.roam), "test")))
+	r, err := s.rerun(ctx, p, fmt.Sprintf("The next run lags %s.", count(len(p.trials), "request")))
 	if err == nil {
-		s.report.addRoamingRun(s.control, r)
+		s.examine(r)
 	}
 	return err
 }
@@ -366,7 +218,7 @@ func (s *Search) injectFaults(ctx context.Context) error {
 		if len(p.faultAt) == 0 {
 			continue
 		}
-		r, err := s.compare(ctx, p, fmt.Sprintf("The next run injects the fault %s into %s.", name, count(len(p.faultAt), "test")))
+		r, err := s.rerun(ctx, p, fmt.Sprintf("The next run injects the fault %s into %s.", name, count(len(p.faultAt), "test")))
 		if err != nil {
 			return err
 		}

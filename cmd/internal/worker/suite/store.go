@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,10 +25,12 @@ const (
 	versionOverhead = 512
 	// maxCached bounds the cached reads of a storage directory.
 	maxCached = 1 << 20
+	// maxReaders bounds writer.readers. Later readers still miss a lagging write, but get no trial of their own.
+	maxReaders = 1000
 )
 
-// A lagStore is the worker.Store of one run. It is strongly consistent, except
-// that it hides the writes of the requests in plan.lag from other requests.
+// A lagStore has the data of one run. It is strongly consistent, except
+// that it hides the writes of the requests in plan.trials from other requests.
 // Such writes are said to lag. A lag does not end as time passes, but only with
 // the action worker.Settle.
 type lagStore struct {
@@ -52,15 +54,14 @@ type attempt struct {
 	number int
 }
 
-// A writer is a request that has written to KV. In a test whose direct KV calls
-// each go to a different region (see plan.roam), every such write is a writer
-// of its own.
+// A writer is a request that has written to KV.
 type writer struct {
-	Lagged
-	place string
-	// lag is the profile under which the writer's writes are hidden. It is
-	// profile.Fast if they are not hidden.
-	lag profile.Profile
+	// trial says how the writes are hidden. Its profile is profile.Fast if they are not.
+	trial
+	request string // the id
+	place   string
+	// readers lists the requests with a read that a lag would make stale, in order.
+	readers []reader
 	// missed counts, for each profile, the reads that would be stale if the
 	// writer's writes lagged under that profile.
 	missed map[profile.Profile]int
@@ -70,9 +71,19 @@ type writer struct {
 	reaches map[string]bool
 }
 
+func (w *writer) lags() bool { return w.profile != profile.Fast }
+
+// spares reports whether r is one of the first readers, who see the writes despite the lag, or in the place of one.
+func (w *writer) spares(r reader) bool {
+	return slices.ContainsFunc(w.readers[:min(len(w.readers), w.Spared)], func(first reader) bool {
+		return first == r || r.place != "" && first.place == r.place
+	})
+}
+
 // A reader identifies who makes a get or a list, and where.
 type reader struct {
-	request string // id of the request; empty for a test's direct call (see plan.roam)
+	request string // the id
+	test    string
 	place   string
 }
 
@@ -151,11 +162,6 @@ func (s *lagStore) storage(dir string) *storage {
 	return s.storages[dir]
 }
 
-// Serve implements worker.Store.
-func (s *lagStore) Serve(w http.ResponseWriter, r *http.Request, c *worker.Call) ([]worker.Read, error) {
-	return serve(w, r, s, c), nil
-}
-
 // Newest implements worker.Store.
 func (s *lagStore) Newest(c *worker.Call, key string) (*store.Entry, error) {
 	s.mu.Lock()
@@ -195,19 +201,10 @@ func (s *lagStore) Apply(_ context.Context, a worker.Action, dir string) error {
 	return nil
 }
 
-// roams reports whether c is a KV call that a test makes directly, and that the
-// plan sends to a region of its own.
-func (s *lagStore) roams(c *worker.Call) bool {
-	return c.Request == nil && !c.Setup && s.plan.roam[s.testName(c.Test)]
-}
-
 // writerOf returns the writer that makes the call c, creating it on the
 // request's first write. It returns nil for a write outside any request, such
 // as one that prepares a test's data, because those never lag.
 func (s *lagStore) writerOf(c *worker.Call) *writer {
-	if s.roams(c) {
-		return &writer{lag: profile.Adversarial, missed: make(map[profile.Profile]int), reaches: make(map[string]bool)}
-	}
 	if c.Request == nil {
 		return nil
 	}
@@ -216,7 +213,8 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 		a := attempt{test: s.testName(c.Test), number: c.Request.Attempt}
 		s.numbers[a]++
 		target := Target{Test: a.test, Number: s.numbers[a]}
-		w = &writer{Lagged: Lagged{Target: target, Request: c.Request.Label}, place: place(c.Request), lag: s.plan.lag[target]}
+		w = &writer{trial: s.plan.trials[target], request: c.Request.ID, place: place(c.Request)}
+		w.Target = target
 		w.missed, w.reaches = make(map[profile.Profile]int), map[string]bool{a.test: true}
 		s.writers[c.Request.ID], s.order = w, append(s.order, w)
 	}
@@ -226,13 +224,10 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 // readerOf returns the reader that makes the call c. It returns nil if the call
 // must see every write, as a test's direct read of its results does.
 func (s *lagStore) readerOf(c *worker.Call) *reader {
-	switch {
-	case s.roams(c):
-		return &reader{}
-	case c.Request == nil || s.plan.roam != nil:
+	if c.Request == nil {
 		return nil
 	}
-	return &reader{request: c.Request.ID, place: place(c.Request)}
+	return &reader{request: c.Request.ID, test: s.testName(c.Test), place: place(c.Request)}
 }
 
 func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
@@ -286,7 +281,7 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	cache.ttl = min(cache.ttl, c.CacheTTL) // a shorter cacheTtl also shortens the life of a cached read
 	hit = hit && time.Duration(st.minute-cache.minute)*time.Minute < cache.ttl
 	own := func(v *version) bool { return v != nil && v.writer != nil && v.writer == s.writers[r.request] }
-	shown, read := st.read(worker.Get, s.testName(c.Test), newest, func(v *version, lag profile.Profile) bool {
+	shown, read := st.read(worker.Get, r, newest, func(v *version, lag profile.Profile) bool {
 		if own(v) || r.place != "" && v.writer.place == r.place {
 			return false
 		}
@@ -312,20 +307,20 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Read) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st, consistent := s.storage(c.Storage), s.readerOf(c) == nil
+	st, r := s.storage(c.Storage), s.readerOf(c)
 	st.keys.Ascend(indexKey(c.Namespace, start), func(index string, newest *version) bool {
 		if index >= indexKey(c.Namespace, end) {
 			return false
 		}
-		_, read := st.read(worker.List, s.testName(c.Test), newest, func(v *version, _ profile.Profile) bool {
-			return !consistent && v.minute == st.minute
+		_, read := st.read(worker.List, r, newest, func(v *version, _ profile.Profile) bool {
+			return r != nil && v.minute == st.minute
 		})
 		read.Key = newest.entry.Key.Name
 		return visit(read)
 	})
 }
 
-// read returns the version of a key that a reader in the given test sees. It
+// read returns the version of a key that the reader r sees. It
 // starts at newest and goes back past the lagging versions that are hidden from
 // the reader. The callback hides reports whether a version would be hidden if
 // it lagged under a given profile.
@@ -333,7 +328,7 @@ func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Rea
 // read also records, for each profile, whether the result would be stale if the
 // newest version lagged. The search uses that to skip the runs in which no read
 // would be stale.
-func (st *state) read(op worker.Op, test string, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
+func (st *state) read(op worker.Op, r *reader, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
 	result := func(v *version) worker.Read { return worker.Read{Shown: st.entry(v), Newest: st.entry(newest)} }
 	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
 		v := newest
@@ -341,13 +336,17 @@ func (st *state) read(op worker.Op, test string, newest *version, hides func(*ve
 			v = v.previous
 		}
 		if v != newest && result(v).Stale(op) {
-			newest.writer.missed[p]++
-			newest.writer.reaches[test] = true
+			w := newest.writer
+			w.missed[p]++
+			w.reaches[r.test] = true
+			if len(w.readers) < maxReaders && !slices.Contains(w.readers, *r) {
+				w.readers = append(w.readers, *r)
+			}
 		}
 	}
 	v := newest
-	for ; v != nil && v.writer != nil && v.writer.lag != profile.Fast && hides(v, v.writer.lag); v = v.previous {
-		v.writer.reaches[test] = true
+	for ; v != nil && v.writer != nil && v.writer.lags() && hides(v, v.writer.profile) && !v.writer.spares(*r); v = v.previous {
+		v.writer.reaches[r.test] = true
 	}
 	return v, result(v)
 }

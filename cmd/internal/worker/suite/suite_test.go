@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +19,9 @@ import (
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node"
 	"hearsay/node/profile"
+	"hearsay/store"
 )
 
 // A client makes KV calls as the hook's runtime does. Without a request, they are the calls of a test.
@@ -40,6 +44,25 @@ func (c *client) at(region string) *client {
 
 // anywhere returns a client for a new request that names no region.
 func (c *client) anywhere() *client { return c.at("") }
+
+// A handler is a route of a Worker. It returns the status.
+type handler func(*client) int
+
+// call sends a request to a handler. The status 302 stands for a redirect to the login page.
+func (c *client) call(label string, h handler) int {
+	r := c.anywhere()
+	r.request.Label = label
+	outcome := worker.Outcome{Status: h(r)}
+	if outcome.Status == http.StatusFound {
+		outcome.Location = "/login?next=/"
+	}
+	r.tell(map[string]any{"end": map[string]any{"request": r.request, "outcome": outcome}})
+	return outcome.Status
+}
+
+func (c *client) effect(shape string, writes bool) {
+	c.tell(map[string]any{"effects": []worker.Effect{{Request: c.request, Shape: shape, Writes: writes}}})
+}
 
 // send returns the body of the response, "null" for a missing key, or the status of an error.
 func (c *client) send(method, path, body string) string {
@@ -77,7 +100,11 @@ func (c *client) ticket(key string) string {
 	lastID++
 	c.calls++
 	ticket := fmt.Sprint(c.hook.Reserved, lastID)
-	c.tell(map[string]any{"call": map[string]any{"ticket": ticket, "key": key, "binding": "KV", "request": c.request, "number": c.calls, "test": c.test}})
+	_, file, line, _ := runtime.Caller(2)
+	c.tell(map[string]any{"call": map[string]any{
+		"ticket": ticket, "key": key, "binding": "KV", "request": c.request, "number": c.calls, "test": c.test,
+		"stack": hook.Stack{{File: file, Line: line}},
+	}})
 	return url.PathEscape(ticket)
 }
 
@@ -102,14 +129,25 @@ func (c *client) list(prefix string) string {
 // open starts a gateway on a store in which the first writing request lags under a profile.
 func open(t *testing.T, lag profile.Profile, limits worker.Limits) (*client, *run) {
 	t.Helper()
-	r := &run{tests: make(map[string]*activity)}
-	r.store = newLagStore(plan{lag: map[Target]profile.Profile{{Number: 1}: lag}}, func(name string) string { return name })
-	g, err := worker.NewGateway(worker.Options{Store: r.store, Limits: limits, Report: r.record})
+	r := newRun(lagging(1, lag), sameName)
+	return connect(t, r, limits), r
+}
+
+func sameName(name string) string { return name }
+
+func lagging(number int, p profile.Profile) plan {
+	target := Target{Number: number}
+	return plan{trials: map[Target]trial{target: {Lag: Lag{Target: target}, profile: p}}}
+}
+
+func connect(t *testing.T, r *run, limits worker.Limits) *client {
+	t.Helper()
+	g, err := worker.NewGateway(r.options(limits))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(g.Close)
-	return &client{hook: g.HookSettings()}, r
+	return &client{hook: g.HookSettings()}
 }
 
 func want(t *testing.T, what, got, want string) {
@@ -313,6 +351,32 @@ var fakeSuites = map[string][]struct {
 			return true
 		}},
 	},
+	"masked": {
+		// The harmless stale read ends the test before it sends the request that does the damage.
+		{"one admin", func(c *client) bool {
+			return c.call("POST /register", claim("admin", 409)) == 200 &&
+				c.call("GET /admin", check("admin", 200, 404)) == 200 &&
+				c.call("POST /register", claim("admin", 409)) == 409
+		}},
+	},
+	"loop": {
+		{"many attempts", func(c *client) bool {
+			for range 20 {
+				c.call("POST /login", increment("attempts:192.0.2.1", 401))
+			}
+			return true
+		}},
+		{"two attempts", func(c *client) bool {
+			c.call("POST /login", increment("attempts:192.0.2.2", 401))
+			return c.call("POST /login", increment("attempts:192.0.2.2", 401)) == 401
+		}},
+		{"another route", func(c *client) bool {
+			c.call("POST /log/1", set("log", ""))
+			return c.call("POST /login", increment("attempts:3", 401)) == c.call("POST /reset", increment("attempts:3", 401))
+		}},
+		{"calls KV itself", func(c *client) bool { return c.put("key", "x") == "" }},
+		{"has no use for KV", func(*client) bool { return true }},
+	},
 	"flaky": {
 		{"passes once", func(c *client) bool {
 			c.anywhere().get("key")
@@ -377,8 +441,8 @@ func findings(t *testing.T, suite string, change func(*Search)) (*Report, string
 		t.Fatal(err)
 	}
 	var all []string
-	for _, f := range r.Findings {
-		all = append(all, strings.ReplaceAll(fmt.Sprintf("%s (indirect: %v): %s\n", f.Test, f.Indirect, f.Repeat), "file > ", ""))
+	for _, c := range r.Causes {
+		all = append(all, strings.ReplaceAll(fmt.Sprintf("%s %s: %s\n", c.Harm, c.Key, c.Example.Repeat), "file > ", ""))
 	}
 	return r, strings.Join(all, "")
 }
@@ -386,71 +450,172 @@ func findings(t *testing.T, suite string, change func(*Search)) (*Report, string
 func TestSearchLagsEachRequest(t *testing.T) {
 	r, got := findings(t, "chain", func(*Search) {})
 	// The second test reaches its own request only in the third run.
-	const all = `three steps (indirect: false): --profile adversarial --lag three steps#1
-uses the last step (indirect: true): --profile adversarial --lag three steps#1
-three steps (indirect: false): --profile adversarial --lag three steps#2
-uses the last step (indirect: true): --profile adversarial --lag three steps#2
-three steps (indirect: false): --profile adversarial --lag three steps#3
-uses the last step (indirect: false): --profile adversarial --lag uses the last step#1
+	const all = `note *: --profile adversarial --lag three steps#1
+note d: --profile adversarial --lag uses the last step#1
 `
-	if got != all || *r.Coverage != (Coverage{Requests: 5, Covered: 5, Unread: 1, Runs: 3}) || r.Err() == nil {
+	if got != all || *r.Coverage != (Coverage{Checked: 4, Unread: 1, Runs: 3}) || r.Err() != nil || len(r.Unexplained) > 0 {
 		t.Errorf("got\n%s%+v\nwant\n%s", got, r.Coverage, all)
 	}
 }
 
 func TestSearchEndsWithItsBudget(t *testing.T) {
 	r, _ := findings(t, "chain", func(s *Search) { s.Budget = time.Nanosecond })
-	if *r.Coverage != (Coverage{Requests: 5, Covered: 2, Unread: 1, Runs: 1, OutOfTime: true}) || !strings.Contains(r.String(), "Covered 2 of 5 writing requests") {
+	if *r.Coverage != (Coverage{Checked: 1, Left: 3, Unread: 1, Runs: 1, OutOfTime: true}) ||
+		!strings.Contains(r.String(), "The search is incomplete, with 3 left") {
 		t.Errorf("got %+v\n%v", r.Coverage, r)
+	}
+}
+
+func TestIncompleteSearchDoesNotReassure(t *testing.T) {
+	r := &Report{Coverage: &Coverage{Checked: 1, Left: 1, Runs: 1}}
+	if strings.Contains(r.String(), "No lasting damage") || !strings.HasPrefix(r.Annotations(), "::warning") {
+		t.Errorf("got %v\n%s", r, r.Annotations())
 	}
 }
 
 func TestSearchCoversCachedReads(t *testing.T) {
 	_, got := findings(t, "torn", func(*Search) {})
-	want(t, "the finding", got, "two keys (indirect: false): --profile workers-kv --lag two keys#1\n")
+	want(t, "the finding", got, "note *: --profile workers-kv --lag two keys#1\n")
 }
 
 func TestSearchRepeatsOneFinding(t *testing.T) {
-	_, got := findings(t, "chain", func(s *Search) { s.Only = []Target{{"file > three steps", 3}} })
-	want(t, "the finding", got, "three steps (indirect: false): --profile adversarial --lag three steps#3\n")
-	if _, err := search(t, "chain", func(s *Search) { s.Only = []Target{{"file > three steps", 4}} }); err == nil {
+	_, got := findings(t, "chain", func(s *Search) { s.Only = []Lag{{Target: Target{"file > three steps", 3}}} })
+	want(t, "the finding", got, "note *: --profile adversarial --lag three steps#3\n")
+	if _, err := search(t, "chain", func(s *Search) { s.Only = []Lag{{Target: Target{"file > three steps", 4}}} }); err == nil {
 		t.Error("a request that does not exist was accepted")
 	}
 }
 
 func TestSearchDoesNotBlameLagForAFlakyTest(t *testing.T) {
 	r, got := findings(t, "flaky", func(*Search) {})
-	if got != "" || len(r.Unexplained) != 1 || r.Unexplained[0].Test != "file > passes once" || r.Err() == nil {
+	if got != "" || len(r.Unexplained) != 1 || r.Unexplained[0].Test != "file > passes once" || r.Err() != nil {
 		t.Errorf("got %v", r)
 	}
 }
 
 func TestSearchSeparatesTestsThatShareData(t *testing.T) {
 	r, got := findings(t, "shared", func(*Search) {})
-	want(t, "the finding", got, "second (indirect: false): --profile workers-kv --lag second#1\n")
-	if r.Coverage.Covered != 2 {
+	want(t, "the finding", got, "note *: --profile workers-kv --lag second#1\n")
+	if r.Coverage.Checked != 2 {
 		t.Errorf("the coverage is %+v", r.Coverage)
 	}
 }
 
 func TestSearchSeparatesLagsThatCancel(t *testing.T) {
 	_, got := findings(t, "cancelling", func(*Search) {})
-	want(t, "the finding", got, "signs out (indirect: false): --profile workers-kv --lag signs out#1\n")
+	want(t, "the finding", got, "note session: --profile workers-kv --lag signs out#1\n")
 }
 
 func TestSearchTrustsTheResultsOverTheExitCode(t *testing.T) {
 	_, got := findings(t, "torn", func(s *Search) { s.Command.Args = append([]string{"sh", "-c", `"$0"; true`}, s.Command.Args...) })
-	want(t, "the finding", got, "two keys (indirect: false): --profile workers-kv --lag two keys#1\n")
+	want(t, "the finding", got, "note *: --profile workers-kv --lag two keys#1\n")
 }
 
-func TestStrictFailsOnUnnoticedDamage(t *testing.T) {
-	r, _ := findings(t, "unnoticed", func(*Search) {})
-	if r.Err() != nil || !strings.Contains(r.String(), "updates can be lost") || !strings.Contains(r.String(), "--lag file > counts#1") {
+func TestUnnoticedDamageFailsTheRun(t *testing.T) {
+	r, got := findings(t, "unnoticed", func(*Search) {})
+	want(t, "the cause", got, "lasting letters: --profile workers-kv --lag counts#1\n")
+	if r.Err() == nil || !strings.Contains(r.String(), "counts (which does not notice)") {
 		t.Errorf("got %v\n%v", r.Err(), r)
 	}
-	for _, strict := range []Report{*r, {Coverage: &Coverage{}}, {Coverage: &Coverage{Requests: 2, Covered: 1}}} {
-		if strict.Strict = true; strict.Err() == nil {
-			t.Errorf("--strict accepts %+v", strict)
+}
+
+func TestSearchLooksBehindAHarmlessFailure(t *testing.T) {
+	const takeover = "lasting admin: --profile workers-kv --lag one admin#1+1\n"
+	_, got := findings(t, "masked", func(*Search) {})
+	want(t, "the causes", got, takeover+"note admin: --profile workers-kv --lag one admin#1\n")
+
+	lag, err := ParseLag("file > one admin#1+1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, got = findings(t, "masked", func(s *Search) { s.Only, s.Profiles = []Lag{lag}, []profile.Profile{profile.WorkersKV} })
+	want(t, "the repeated cause", got, takeover)
+}
+
+func TestLoopIsOneCause(t *testing.T) {
+	r, got := findings(t, "loop", func(*Search) {})
+	want(t, "the cause", got, "lasting attempts:*: --profile workers-kv --lag many attempts#1\n")
+	want(t, "its tests", fmt.Sprint(r.Causes[0].Tests), "[file > another route file > many attempts file > two attempts]")
+	want(t, "its other routes", fmt.Sprint(regexp.MustCompile("Also in.*").FindAllString(r.String(), -1)), "[Also in  POST /reset]")
+	want(t, "the routes that are never read", fmt.Sprint(r.NeverRead), "[POST /log/*]")
+	want(t, "the tests that are not checked", fmt.Sprint(r.NotChecked), "[file > calls KV itself]")
+	if *r.Coverage != (Coverage{Checked: 4, Repeated: 17, Unread: 4, Runs: 2}) || strings.Count(r.String(), "429") != 1 {
+		t.Errorf("got %+v\n%v", r.Coverage, r)
+	}
+}
+
+func TestAcceptingOneHarmHidesNoOther(t *testing.T) {
+	entry := func(harm Harm, route string) Acceptance {
+		return Acceptance{Binding: "KV", Key: "adm*", Harm: harm, Route: route, Reason: "a reason"}
+	}
+	for name, c := range map[string]struct {
+		accepted []Acceptance
+		left     []Harm
+		unused   int
+	}{
+		"note":          {accepted: []Acceptance{entry(Note, "")}, left: []Harm{Lasting}},
+		"let in":        {accepted: []Acceptance{entry(LetIn, "")}, left: []Harm{Lasting, Note}},
+		"lasting":       {accepted: []Acceptance{entry(Lasting, "")}, left: []Harm{LetIn, Note}},
+		"both":          {accepted: []Acceptance{entry(Lasting, "POST /reg*"), entry(LetIn, "/register")}, left: []Harm{Note}},
+		"other route":   {accepted: []Acceptance{entry(Lasting, "GET *")}, left: []Harm{Lasting, Note}, unused: 1},
+		"other binding": {accepted: []Acceptance{{Binding: "CACHE", Key: "*", Harm: Lasting}}, left: []Harm{Lasting, Note}, unused: 1},
+		"other key":     {accepted: []Acceptance{{Binding: "KV", Key: "admi?", Harm: Lasting}}, left: []Harm{Lasting, Note}, unused: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, _ := findings(t, "masked", func(s *Search) { s.Accepted = c.accepted })
+			var left []Harm
+			for _, cause := range r.Causes {
+				left = append(left, cause.Harm)
+			}
+			if !slices.Equal(left, c.left) || (r.Err() == nil) != (left[0] == Note) || strings.Count(r.String(), "matches nothing") != c.unused {
+				t.Errorf("want %v and %d unused entries, got %v\n%v", c.left, c.unused, r.Err(), r)
+			}
+		})
+	}
+}
+
+func TestPastedEntriesAcceptEverything(t *testing.T) {
+	r, _ := findings(t, "masked", func(s *Search) { s.Strict = true })
+	lines := slices.DeleteFunc(strings.Split(r.String(), "\n"), func(line string) bool { return !strings.HasPrefix(line, "- ") })
+	accepted, err := readAcceptances(t, strings.Join(lines, "\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, _ = findings(t, "masked", func(s *Search) { s.Strict, s.Accepted = true, accepted })
+	if r.Err() != nil || strings.Count(r.String(), "Accepted: ") != 3 {
+		t.Errorf("got %v\n%v", r.Err(), r)
+	}
+}
+
+func TestRunBoundsItsTraces(t *testing.T) {
+	test, r := open(t, profile.Adversarial, worker.Limits{})
+	test.anywhere().put("key", "new")
+	r.mu.Lock()
+	r.traces.steps = maxSteps - 1
+	r.mu.Unlock()
+	for _, fits := range []bool{true, false} {
+		test.anywhere().get("key")
+		r.mu.Lock()
+		if err := r.traces.err(); (err == nil) != fits || len(r.traces.byID) != 2 {
+			t.Errorf("%d steps give %d traces and the error %v", r.traces.steps, len(r.traces.byID), err)
 		}
+		r.mu.Unlock()
+	}
+}
+
+func TestRunBoundsItsSamples(t *testing.T) {
+	r := newRun(plan{}, sameName)
+	call := func(id int) *worker.Call {
+		return &worker.Call{Op: worker.Get, Request: &worker.Request{ID: fmt.Sprint(id)}}
+	}
+	if _, err := r.store.write(call(-1), node.Write{Key: store.Key{Name: "key"}}); err != nil {
+		t.Fatal(err)
+	}
+	for i := range maxReaders + 1 {
+		r.store.get(call(i), "key")
+		r.traces.addReads(call(i), []worker.Read{{Key: fmt.Sprint(i)}})
+	}
+	if readers, keys := len(r.store.order[0].readers), len(r.traces.keys[siteOf(call(0))]); readers != maxReaders || keys != maxSiblings {
+		t.Errorf("the run keeps %d readers and %d keys", readers, keys)
 	}
 }

@@ -8,14 +8,11 @@ import (
 
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
-	"hearsay/node/profile"
 )
 
-// These limit how much the text form of a report shows. --output json has
-// everything.
+// These limit how much the text form of a report shows. --output json has everything.
 const (
-	maxCauses = 4   // anomalies shown for one failure
-	maxListed = 5   // tests or warnings of one kind
+	maxListed = 5   // broken tests, routes, and mistakes in a file
 	maxError  = 200 // characters of a test's error
 )
 
@@ -28,282 +25,249 @@ func count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// A printer writes a report. It gives each piece of advice only once.
-type printer struct {
-	strings.Builder
-	advised []string
-}
+var harmLabels = map[Harm]string{Lasting: "Lasting", LetIn: "Let in", Note: "Note"}
 
-func (p *printer) line(indent int, format string, args ...any) {
-	fmt.Fprintf(p, strings.Repeat("  ", indent)+format+"\n", args...)
-}
-
-func (p *printer) heading(format string, args ...any) { p.line(0, "\n"+format, args...) }
-
-// String returns the report as text, with the verdict at its end.
+// String returns the report as text, with the gravest cause first.
 func (r *Report) String() string {
-	var p printer
-	for _, f := range r.Broken {
-		p.heading("✗ %s", cmp.Or(f.Test, wholeCommand))
-		p.line(1, "It fails in the control run.")
-		p.failure(f)
+	var paragraphs [][]string
+	for _, f := range r.Broken[:min(len(r.Broken), maxListed)] {
+		paragraphs = append(paragraphs, indented("✗ "+f.headline(), f.details()))
 	}
-	p.findings(r.Findings)
-	for _, f := range r.Unexplained {
-		p.heading("✗ %s", cmp.Or(f.Test, wholeCommand))
-		p.line(1,
-			"It failed in one run, but no lag explains that. It may be flaky, or depend on data that an earlier run has left outside KV.")
-		p.failure(f)
+	if more := len(r.Broken) - maxListed; more > 0 {
+		paragraphs = append(paragraphs, []string{fmt.Sprintf("✗ Broken without lag: %d more, which --output json lists.", more)})
 	}
-	for _, f := range r.Roaming {
-		p.heading("Warning: %s", cmp.Or(f.Test, wholeCommand))
-		p.line(1, "It sends no request, and fails if each of its KV calls goes to another region. "+
-			"That matters if separate requests make these calls in production.")
-		p.failure(f)
+	for _, c := range r.failing() {
+		paragraphs = append(paragraphs, indented("✗ "+c.headline(), c.details()))
 	}
-	p.warnings(r.Warnings)
-	p.faults(r.Faults)
-	p.notChecked(r)
-	p.suggestSettle(r.Findings)
-	p.verdict(r)
-	return strings.TrimRight(p.String(), "\n")
+	paragraphs = append(paragraphs, r.entriesToPaste(), r.remarks(), r.faults(), r.closing())
+	var text strings.Builder
+	for _, lines := range paragraphs {
+		if len(lines) > 0 {
+			text.WriteString("\n" + strings.Join(lines, "\n") + "\n")
+		}
+	}
+	return strings.TrimRight(text.String(), "\n")
 }
 
-// findings prints the findings grouped by test, starting with the tests that
-// have permanent damage.
-func (p *printer) findings(all []Finding) {
-	var tests []string
-	for _, permanent := range []bool{true, false} {
-		for _, f := range all {
-			if f.Permanent == permanent && !slices.Contains(tests, f.Test) {
-				tests = append(tests, f.Test)
-			}
-		}
+func indented(heading string, lines []string) []string {
+	all := []string{heading}
+	for _, line := range lines {
+		all = append(all, "  "+line)
 	}
-	for _, test := range tests {
-		p.heading("✗ %s", cmp.Or(test, wholeCommand))
-		for _, f := range all {
-			if f.Test == test {
-				p.finding(f)
-			}
-		}
-	}
+	return all
 }
 
-func (p *printer) finding(f Finding) {
-	var requests []string
-	for _, l := range f.Lagged[:min(len(f.Lagged), maxListed)] {
-		path := strings.Split(l.Test, " > ")
-		if l.Test == f.Test || l.Test == "" {
-			requests = append(requests, fmt.Sprintf("%s (#%d)", l.Request, l.Number))
-		} else {
-			requests = append(requests, fmt.Sprintf("%s (#%d in %q)", l.Request, l.Number, path[len(path)-1]))
-		}
-	}
-	harm := "The staleness is temporary"
-	if f.Permanent && slices.ContainsFunc(f.Causes, f.temporary) {
-		harm = "Some staleness is temporary and some damage is permanent"
-	} else if f.Permanent {
-		harm = "The damage is permanent"
-	}
-	when := "a first read in another region comes too early"
-	if f.Profile == profile.WorkersKV.String() {
-		when = "a read is cached"
-	}
-	p.line(1, "It fails when the writes of %s lag. %s, and it happens when %s.", strings.Join(requests, " and "), harm, when)
-	p.failure(f.Failure)
-	p.line(2, "Repeat: %s", f.Repeat)
-}
+func (f Failure) headline() string { return "Broken without lag: " + cmp.Or(f.Test, wholeCommand) }
 
-func (p *printer) failure(f Failure) {
-	if f.Indirect {
-		p.line(2, "It met no stale read itself, but depends on an earlier test that did:")
+func (f Failure) details() (lines []string) {
+	if len(f.Refusals) > 0 {
+		lines = append(lines, f.Refusals[0].String(), "→ "+f.Refusals[0].Advice)
 	}
-	times := make(map[string]int)
-	distinct := slices.DeleteFunc(slices.Clone(f.Causes), func(a worker.Anomaly) bool {
-		times[a.String()]++
-		return times[a.String()] > 1
-	})
-	causes := distinct
-	if hidden := len(causes) - maxCauses; hidden > 0 {
-		// Show the first anomaly, because that is where things went wrong, then a
-		// permanent one if it would otherwise be left out, and then the last
-		// ones.
-		keep := slices.IndexFunc(causes[1:], func(a worker.Anomaly) bool { return a.Kind.Permanent() }) + 1
-		if keep == 0 || keep > hidden {
-			keep = hidden + 1
-		}
-		causes = slices.Concat(causes[:1], causes[keep:keep+1], causes[hidden+2:])
-	}
-	for _, a := range causes {
-		if n := times[a.String()]; n > 1 {
-			p.line(2, "%v (%d times)", a, n)
-		} else {
-			p.line(2, "%v", a)
-		}
-	}
-	if hidden := len(distinct) - len(causes); hidden > 0 {
-		p.line(2, "(%d more are left out.)", hidden)
-	}
-	if text := []rune(strings.Join(strings.Fields(f.Error), " ")); len(text) > maxError {
-		p.line(2, "Error: %s…", string(text[:maxError]))
-	} else if len(text) > 0 {
-		p.line(2, "Error: %s", string(text))
+	if f.Error != "" {
+		lines = append(lines, "Error: "+shorten(f.Error))
 	}
 	if f.Output != "" {
-		p.line(2, "hearsay cannot tell which test has failed. The output ends with:\n\n%s\n", f.Output)
+		lines = append(lines, "hearsay cannot tell which test has failed. The output ends with:\n\n"+f.Output)
 	}
-	for _, a := range causes {
-		if a.Kind != worker.StaleRead || f.temporary(a) {
-			p.advise(2, a.Advice)
+	return lines
+}
+
+func shorten(text string) string {
+	letters := []rune(strings.Join(strings.Fields(text), " "))
+	if len(letters) > maxError {
+		return string(letters[:maxError]) + "…"
+	}
+	return string(letters)
+}
+
+func (c Cause) headline() string {
+	label := harmLabels[c.Harm]
+	for _, entry := range c.Accept {
+		if entry.Harm != c.Harm {
+			label += ", and " + strings.ToLower(harmLabels[entry.Harm])
 		}
 	}
+	return fmt.Sprintf("%s: %s (%s)", label, c.Title, count(len(c.Tests), "test"))
 }
 
-// temporary reports whether a cause is a stale read that has led to no permanent damage.
-func (f Failure) temporary(a worker.Anomaly) bool {
-	return a.Kind == worker.StaleRead &&
-		!slices.ContainsFunc(f.Causes, func(b worker.Anomaly) bool { return b.Kind.Permanent() && b.Key == a.Key })
-}
-
-func (p *printer) advise(indent int, advice string) {
-	if advice != "" && !slices.Contains(p.advised, advice) {
-		p.advised = append(p.advised, advice)
-		p.line(indent, "→ %s", advice)
+func (c Cause) details() (lines []string) {
+	add := func(label, text string) {
+		if text != "" {
+			lines = append(lines, fmt.Sprintf("%-8s %s", label, text))
+		}
 	}
+	e := c.Example
+	add("Read", e.describe(e.Read))
+	add("Write", e.describe(e.Write))
+	test := cmp.Or(e.Test, wholeCommand)
+	if !e.Failed {
+		test += " (which does not notice)"
+	}
+	add("Example", test)
+	for _, sentence := range e.Evidence {
+		add("", sentence)
+	}
+	add("Also in", listSome(slices.DeleteFunc(slices.Clone(c.Routes), func(route string) bool { return route == e.Route })))
+	add("Advice", c.Advice)
+	add("Repeat", e.Repeat)
+	return lines
 }
 
-var warningTitles = []struct {
-	kind  worker.Kind
-	title string
-}{
-	{worker.LostUpdate, "updates can be lost, although no test notices"},
-	{worker.RevivedKey, "deleted keys can come back, although no test notices"},
-	{worker.DuplicateKey, "keys can be created twice, although no test notices"},
-	{worker.OperationLimit, "an invocation made too many KV operations"},
-	{worker.QuotaExceeded, "the daily quota refused calls"},
-	{worker.WriteRefused, "writes were refused with 429"},
-	{worker.WriteRate, "keys are written twice within a second"},
-	{worker.Gap, "hearsay cannot see everything in this project"},
+func (e Example) describe(s hook.Source) string {
+	var places []string
+	if s.Project.File != "" {
+		places = append(places, s.Project.String())
+	}
+	if s.Caller.File != "" && s.Caller.File != fileOf(e.Test).File && s.Caller.String() != s.Project.String() {
+		places = append(places, "called from "+s.Caller.String())
+	}
+	if s.Library.File != "" {
+		places = append(places, "through "+s.Library.String())
+	}
+	return strings.Join(places, ", ")
 }
 
-func (p *printer) warnings(all []Warning) {
-	for _, w := range warningTitles {
-		found := slices.DeleteFunc(slices.Clone(all), func(a Warning) bool { return a.Kind != w.kind })
-		if len(found) == 0 {
+func listSome(items []string) string {
+	if more := len(items) - maxListed; more > 0 {
+		return fmt.Sprintf("%s, and %d more", strings.Join(items[:maxListed], ", "), more)
+	}
+	return strings.Join(items, ", ")
+}
+
+// entriesToPaste are not indented, because the entries of a YAML list must be aligned.
+func (r *Report) entriesToPaste() []string {
+	failing := r.failing()
+	if len(failing) == 0 {
+		return nil
+	}
+	lines := []string{fmt.Sprintf("If you can live with a cause, add its lines to %s and give your reason:", r.AcceptFile)}
+	for _, c := range failing {
+		for _, entry := range c.Accept {
+			if line := entry.String(); !slices.Contains(lines, line) {
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines
+}
+
+// remarks returns one line for each note, warning and accepted cause.
+func (r *Report) remarks() (lines []string) {
+	for _, c := range r.Causes {
+		if r.fails(c) {
 			continue
 		}
-		p.heading("Warning: %s.", w.title)
-		for i, a := range found[:min(len(found), maxListed)] {
-			if i == 0 || a.Test != found[i-1].Test {
-				p.test(a.Test)
-			}
-			p.line(2, "%v", a)
-			if a.Repeat != "" {
-				p.line(2, "Repeat: %s", a.Repeat)
-			}
+		line := c.headline()
+		if at := c.Example.Read.Project; at.File != "" {
+			line += " at " + at.String()
 		}
-		p.more(len(found))
-		p.advise(1, found[0].Advice)
+		lines = append(lines, line)
 	}
-}
-
-func (p *printer) test(name string) {
-	if name != "" {
-		p.line(1, "%s", name)
+	if len(r.Unexplained) > 0 {
+		lines = append(lines, fmt.Sprintf("Note: %s failed once without a stale read, and may be flaky: %s",
+			count(len(r.Unexplained), "test"), cmp.Or(r.Unexplained[0].Test, wholeCommand)))
 	}
-}
-
-func (p *printer) more(total int) {
-	if total > maxListed {
-		p.line(1, "(%d more are in --output json.)", total-maxListed)
+	for _, w := range r.Warnings {
+		lines = append(lines, "Warning: "+w.String())
 	}
-}
-
-func (p *printer) faults(all []FaultResult) {
-	if len(all) == 0 {
-		return
-	}
-	p.heading("Injected faults, which do not affect the exit code:")
-	all = slices.SortedStableFunc(slices.Values(all), func(a, b FaultResult) int { return cmp.Compare(a.Test, b.Test) })
-	for i, f := range all {
-		if i == 0 || f.Test != all[i-1].Test {
-			p.test(f.Test)
+	for _, a := range r.Accepted {
+		what := fmt.Sprintf("%s %q, %s", a.Binding, a.Key, a.Harm)
+		if a.Route != "" {
+			what += fmt.Sprintf(", route %q", a.Route)
 		}
-		p.line(2, "%v%s", f.Anomaly, map[string]string{hook.Passed: " The test passed.", hook.Failed: " The test failed."}[f.State])
-	}
-}
-
-func (p *printer) notChecked(r *Report) {
-	if len(r.NotChecked) == 0 {
-		return
-	}
-	if r.NotChecked[0] == "" {
-		p.heading("Not checked, because it sends no request to a Worker: %s.", wholeCommand)
-		return
-	}
-	p.heading("Not checked, because they send no request to a Worker: %s.", count(len(r.NotChecked), "test"))
-	for _, test := range r.NotChecked[:min(len(r.NotChecked), maxListed)] {
-		p.test(test)
-	}
-	p.more(len(r.NotChecked))
-	if r.CallingKV > 0 {
-		p.line(1, "Of the %d that call KV themselves, %d failed when each call went to another region.", r.CallingKV, len(r.Roaming))
-	}
-}
-
-// suggestSettle advises calling settle if some findings come from temporary
-// staleness. It names the request that causes most of them, because that
-// request often belongs to a shared helper such as a login, where one call
-// fixes many tests.
-func (p *printer) suggestSettle(all []Finding) {
-	var commonest string
-	counts := make(map[string]int)
-	for _, f := range all {
-		if !f.Permanent {
-			request := f.Lagged[0].Request
-			counts[request]++
-			if counts[request] > counts[commonest] {
-				commonest = request
-			}
+		if a.Reason == noReason {
+			lines = append(lines, fmt.Sprintf("Warning: %s:%d still needs its reason", r.AcceptFile, a.Line))
+		}
+		if len(a.Tests) > 0 {
+			lines = append(lines, fmt.Sprintf("Accepted: %s (%s): %s", what, count(len(a.Tests), "test"), shorten(a.Reason)))
+		} else if r.Coverage != nil {
+			lines = append(lines, fmt.Sprintf("Warning: %s:%d matches nothing in this search: %s", r.AcceptFile, a.Line, what))
 		}
 	}
-	if len(counts) == 0 {
-		return
-	}
-	p.heading("Where a delay is acceptable, let the test wait a minute with: await globalThis.hearsay?.settle()")
-	if counts[commonest] > 2 {
-		p.line(0, "%d of the findings come from %s.", counts[commonest], commonest)
+	return lines
+}
+
+// String returns the warning in one line.
+func (w Warning) String() string {
+	switch w.Kind {
+	case worker.Gap:
+		return w.Text
+	case worker.WriteRate:
+		return fmt.Sprintf("a key is written twice within a second, which may fail with 429 in production (%s), such as %q in %s",
+			count(len(w.Tests), "test"), w.Key, w.Request)
+	default:
+		return fmt.Sprintf("%v (%s)", w.Anomaly, count(len(w.Tests), "test"))
 	}
 }
 
-func (p *printer) verdict(r *Report) {
+func (r *Report) faults() []string {
+	if len(r.Faults) == 0 {
+		return nil
+	}
+	lines := []string{"Injected faults, which do not affect the exit code:"}
+	states := map[string]string{hook.Passed: " The test passed.", hook.Failed: " The test failed."}
+	test := ""
+	for _, f := range slices.SortedStableFunc(slices.Values(r.Faults), func(a, b FaultResult) int { return cmp.Compare(a.Test, b.Test) }) {
+		if f.Test != test {
+			test = f.Test
+			lines = append(lines, "  "+test)
+		}
+		lines = append(lines, "    "+f.String()+states[f.State])
+	}
+	return lines
+}
+
+// closing says what the search has checked and what it has not.
+func (r *Report) closing() (lines []string) {
+	if len(r.NotChecked) > 0 {
+		lines = append(lines, fmt.Sprintf("Not checked: %s that called KV only outside the requests that hearsay can see.",
+			countTests(r.NotChecked)))
+	}
 	c := r.Coverage
 	switch {
 	case c == nil:
-		if r.Err() == nil {
-			p.heading("The control run passes. There was no search for stale reads.")
+		return append(lines, "There was no full search.")
+	case c.requests() == 0:
+		return append(lines, "hearsay saw no request write to KV, so nothing was checked.")
+	}
+	line := fmt.Sprintf("Of %s, %d checked in %s", count(c.requests(), "writing request"), c.Checked, count(c.Runs, "run"))
+	if c.Repeated > 0 {
+		line += fmt.Sprintf(", %d skipped as repetitions", c.Repeated)
+	}
+	lines = append(lines, fmt.Sprintf("%s, %d never read back.", line, c.Unread))
+	if len(r.NeverRead) > 0 {
+		lines = append(lines, "Not checked, because no request reads their writes while they could lag: "+listSome(r.NeverRead))
+	}
+	if reason := c.incomplete(); reason != "" {
+		return append(lines, reason)
+	}
+	if r.Err() == nil && c.Runs > 0 {
+		verdict := "No lasting damage was seen, and no request was let in"
+		if slices.ContainsFunc(r.Accepted, func(a Acceptance) bool { return a.Harm != Note && len(a.Tests) > 0 }) {
+			verdict += ", apart from the accepted causes"
 		}
-		return
-	case c.Requests == 0:
-		p.heading("hearsay saw no request write to KV, so there was nothing to lag.")
-		return
+		lines = append(lines, verdict+".")
 	}
-	p.heading("Covered %d of %s, in %s with lag.", c.Covered, count(c.Requests, "writing request"), count(c.Runs, "run"))
-	if c.Unread > 0 {
-		p.line(0, "%d of them needed no run, because no request reads their writes before a settle.", c.Unread)
-	}
+	return lines
+}
+
+// incomplete says why a search is incomplete, or returns "".
+func (c *Coverage) incomplete() string {
 	switch {
+	case c.Stopped > 0:
+		return fmt.Sprintf("The search is incomplete, because %s did not end. A test that waits for a write must call settle.",
+			count(c.Stopped, "run"))
 	case c.OutOfTime:
-		p.line(0, "The time budget ended the search. Raise it with --budget, or run fewer tests.")
-	case c.Covered < c.Requests:
-		p.line(0, "The others were not sent again in the later runs, so the tests differ from run to run.")
+		return fmt.Sprintf("The search is incomplete, with %d left. Raise --budget, or run fewer tests.", c.Left)
+	case c.Left > 0:
+		return fmt.Sprintf("The search is incomplete, with %d left that the tests did not send again.", c.Left)
 	}
-	switch {
-	case r.Err() != nil:
-	case c.Runs == 0:
-		p.line(0, "No read can be stale in these tests.")
-	default:
-		p.line(0, "No test failed because of a stale read.")
+	return ""
+}
+
+func countTests(tests []string) string {
+	if len(tests) == 1 && tests[0] == "" {
+		return wholeCommand
 	}
+	return count(len(tests), "test")
 }

@@ -9,6 +9,9 @@ export class Room extends DurableObject {
   get(key) {
     return this.env.KV.get(key);
   }
+  get local() {
+    return this.get("local");
+  }
 }
 
 export default { fetch: routes };

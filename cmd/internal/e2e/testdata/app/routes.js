@@ -66,6 +66,7 @@ const handlers = {
   },
   object: ({ env, key, value, rest }) => env.ROOM.get(env.ROOM.idFromName("room")).fetch(`http://room/${key}/${value}/${rest}`),
   rpc: ({ env, key }) => env.ROOM.get(env.ROOM.idFromName("room")).get(key),
+  getter: ({ env }) => env.ROOM.get(env.ROOM.idFromName("room")).local,
 };
 
 export async function routes(request, env, ctx) {

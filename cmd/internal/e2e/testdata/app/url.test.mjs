@@ -59,10 +59,10 @@ test("expiry", async () => {
 });
 
 test("long values", async () => {
-  await ask("/put-profile/user/admin");
+  await ask("/put-profile/user:1/admin");
   await settle();
-  await ask("/put-profile/user/guest");
-  assert.match(await ask("/get/user"), /guest/);
+  await ask("/put-profile/user:1/guest");
+  assert.match(await ask("/get/user:1"), /guest/);
 });
 
 test("background writes", async () => {

@@ -1,9 +1,12 @@
 // Tests for Vitest in workerd. Those whose names begin with "stale" must fail with lag, also
 // when they are retried, and no others.
 import * as runner from "cloudflare:test";
+import { Hono } from "hono";
+import { createFactory } from "hono/factory";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { app, onRequest } from "./hono.js";
 import worker from "./index.js";
+import { routes } from "./routes.js";
 
 const { env, SELF } = runner;
 const ways = {
@@ -45,7 +48,21 @@ for (const [name, send] of Object.entries(ways)) {
   });
 }
 
+const builders = { new: () => new Hono(), basePath: () => new Hono().basePath("/"), factory: () => createFactory().createApp() };
+for (const [name, build] of Object.entries(builders)) {
+  test(`stale with ${name}`, async () => {
+    const built = build().all("*", (c) => routes(c.req.raw, env));
+    await built.request("/put/key/new");
+    expect(await (await built.request("/get/key")).text()).toBe("new");
+  });
+}
+
 const ask = async (path) => (await SELF.fetch(`http://app${path}`)).text();
+
+test("stale in a Durable Object", async () => {
+  await ask("/put/key/new");
+  expect(await ask("/object/get/key")).toBe("new");
+});
 
 test("namesake", () => ask("/get/seed"));
 test("namesake", async () => {

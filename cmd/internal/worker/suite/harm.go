@@ -1,0 +1,310 @@
+package suite
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+
+	"hearsay/cmd/internal/worker"
+)
+
+// A Harm says how grave the consequence of a stale read is.
+type Harm string
+
+// The kinds of harm. Lasting and LetIn fail a run.
+const (
+	// Lasting means that data or another system stays wrong, however long one waits.
+	Lasting Harm = "lasting"
+	// LetIn means that a request has succeeded which the Worker refuses when its reads are fresh.
+	LetIn Harm = "let-in"
+	// Note means that no lasting effect was seen.
+	Note Harm = "note"
+)
+
+// harms has the gravest kind first.
+var harms = []Harm{Lasting, LetIn, Note}
+
+// UnmarshalText rejects unknown kinds of harm.
+func (h *Harm) UnmarshalText(text []byte) error {
+	*h = Harm(text)
+	if !slices.Contains(harms, *h) {
+		return errors.New("want lasting, let-in or note, with a separate entry for each")
+	}
+	return nil
+}
+
+// A symptom is one way in which a stale read shows. Of several symptoms, the lowest describes a request best.
+type symptom int
+
+const (
+	replacedKey   symptom = iota // it took the key for missing, and replaced it
+	revivedKey                   // it wrote a deleted key back
+	lostUpdate                   // it changed an old value, and replaced the new one
+	letIn                        // it succeeded, and its twin was refused
+	duplicateKey                 // it created a key, because a list seemed empty
+	extraWrite                   // it succeeded, with a write that its twin did not make
+	skippedWrite                 // it succeeded like its twin, but without one of the twin's writes
+	copiedValue                  // it succeeded and wrote after the stale read, and the test fails
+	unnoticedCopy                // the same, but the test passes
+	filledCache                  // it differs from its twin only by filling a cache
+	lateRead                     // the test fails, and nothing else was seen
+)
+
+func (s symptom) harm() Harm {
+	switch {
+	case s == letIn:
+		return LetIn
+	case s <= copiedValue:
+		return Lasting
+	}
+	return Note
+}
+
+// A finding is a symptom of one request, with its evidence.
+type finding struct {
+	symptom symptom
+	read    *step
+	// write is the write that does the harm, or nil. For skippedWrite, it is a step of the twin.
+	write *step
+}
+
+// A comparison holds a request that has missed a write against its twin, which is the same request in the
+// control run. DESIGN.md has the reasons for the rule, and its known misses.
+type comparison struct {
+	*trace
+	twin *trace // nil if there is none
+	// diverged is true if the test had already taken another course than in the control run. A difference from
+	// the twin then proves nothing.
+	diverged bool
+	// failsTest is true if the test has failed, and this is its last request with a stale read.
+	failsTest bool
+
+	stale []*step
+	// extra has the writes after the first stale read that the twin lacks, and skipped has those that only the twin has.
+	extra, skipped []*step
+}
+
+func compare(t, twin *trace, diverged, failsTest bool) *comparison {
+	c := &comparison{trace: t, twin: twin, diverged: true, failsTest: failsTest, stale: t.filter((*step).stale)}
+	if twin == nil || len(c.stale) == 0 {
+		return c
+	}
+	first := c.stale[0]
+	fresh := t.counterpart(first, twin)
+	if fresh == nil {
+		return c
+	}
+	c.diverged = diverged || !t.ended || fresh.existed != first.existed
+	// Deleting a key again changes nothing. It matters only if the deletion was meant to use the key up.
+	own, twins := t.writes(), twin.writes()
+	if t.method() == http.MethodDelete || t.endedLike(twin) {
+		own, twins = slices.DeleteFunc(own, (*step).deletesNothing), slices.DeleteFunc(twins, (*step).deletesNothing)
+	}
+	extra, skipped := unmatched(own, twins, byShape), unmatched(twins, own, byShape)
+	c.extra = slices.DeleteFunc(unmatched(extra, skipped, byCode), func(s *step) bool { return s.index < first.index })
+	c.skipped = slices.DeleteFunc(unmatched(skipped, extra, byCode), func(s *step) bool {
+		return s.index < fresh.index || s.deletesNothing()
+	})
+	return c
+}
+
+func byShape(s *step) any { return s.shape }
+
+// byCode pairs the writes whose keys begin with a random id that looks like a word.
+func byCode(s *step) any {
+	if s.call == nil {
+		return s.shape
+	}
+	return s.site
+}
+
+// unmatched returns the writes for which others has no write of the same class. Where it has a choice, it
+// returns the fills of a cache, and otherwise the last writes.
+func unmatched(writes, others []*step, class func(*step) any) []*step {
+	available := make(map[any]int)
+	for _, s := range others {
+		available[class(s)]++
+	}
+	for _, fills := range []bool{false, true} {
+		writes = slices.DeleteFunc(slices.Clone(writes), func(s *step) bool {
+			if s.mayFill() != fills || available[class(s)] == 0 {
+				return false
+			}
+			available[class(s)]--
+			return true
+		})
+	}
+	return writes
+}
+
+func (s *step) deletesNothing() bool { return s.site.op == worker.Delete && !s.existed }
+
+// mayFill reports whether s is a put that may fill a cache: the request has looked for the key, and then it has
+// either asked another source, or it stores the missing value only for a while. A lone integer is probably a counter.
+func (s *step) mayFill() bool {
+	return s.site.op == worker.Put && s.basis != nil && (s.sourced || s.expires && !s.basis.found && !s.integer)
+}
+
+// fillsCache guesses whether the request's write s only fills a cache.
+func (c *comparison) fillsCache(s *step) bool {
+	unchanged := s.site.op == worker.Put && s.basis != nil && s.basis.stale() && s.anomaly == nil
+	if !s.mayFill() && !unchanged {
+		return false
+	}
+	if c.twin == nil || len(c.stale) == 0 {
+		return !s.basis.found
+	}
+	if !c.endedLike(c.twin) || !slices.Contains(c.extra, s) {
+		return false
+	}
+	// A test of a cache may well insist on a hit, but so does a test of a secret that is minted on first use.
+	return !c.failsTest || s.sourced && (s.expires || c.method() == http.MethodGet)
+}
+
+// sameAsTwin reports whether the twin has written the very same value, so that the stale read has not changed it.
+func (c *comparison) sameAsTwin(s *step) bool {
+	if c.twin == nil || s.call == nil {
+		return false
+	}
+	other := c.counterpart(s, c.twin)
+	return other != nil && other.digest == s.digest
+}
+
+// findings applies the rule. It returns every symptom of the request, so that accepting one hides no other.
+func (c *comparison) findings() []finding {
+	found := c.overwrites()
+	if len(c.stale) == 0 {
+		return found
+	}
+	if !c.diverged {
+		found = append(found, c.differences()...)
+	}
+	f, ok := c.weakFinding()
+	if ok && !slices.ContainsFunc(found, func(other finding) bool { return other.read == f.read || f.symptom == lateRead }) {
+		found = append(found, f)
+	}
+	return found
+}
+
+// weakFinding describes a stale read whose request has ended like its twin or has failed.
+func (c *comparison) weakFinding() (f finding, ok bool) {
+	fill := slices.IndexFunc(c.extra, c.fillsCache)
+	copied := c.laterWrite()
+	switch {
+	case copied != nil && c.failsTest:
+		f = finding{symptom: copiedValue, write: copied}
+	case copied != nil:
+		f = finding{symptom: unnoticedCopy, write: copied}
+	case fill >= 0:
+		f = finding{symptom: filledCache, write: c.extra[fill]}
+	case c.failsTest:
+		f = finding{symptom: lateRead}
+	default:
+		return f, false
+	}
+	f.read = c.blame(f.write)
+	return f, true
+}
+
+// overwrites returns the puts that have replaced a version which the request had not seen.
+func (c *comparison) overwrites() (found []finding) {
+	for _, s := range c.writes() {
+		if s.site.op != worker.Put || s.basis == nil || c.sameAsTwin(s) {
+			continue
+		}
+		// The gateway takes the same first value written twice for harmless, but the twin can show that it is not.
+		if s.anomaly == nil && (c.diverged || !s.basis.stale()) || s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey {
+			continue
+		}
+		f := finding{symptom: lostUpdate, read: s.basis, write: s}
+		switch {
+		case c.fillsCache(s):
+			f.symptom = filledCache
+		case !s.existed && !s.integer: // the reset of a counter is an update like any other
+			f.symptom = revivedKey
+		case !s.basis.found && slices.Contains(c.extra, s):
+			f.symptom = replacedKey
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// differences returns the ways in which a request that reports success differs from its twin. A request that
+// fails has told its client so, and may well count the failure or skip its work.
+func (c *comparison) differences() (found []finding) {
+	if c.succeeded() && c.twin.refused() {
+		found = append(found, finding{symptom: letIn, read: c.blame(nil)})
+	}
+	// A logout succeeds with the same redirect that is otherwise a refusal.
+	sameSuccess := c.endedLike(c.twin) && c.outcome.Error == "" && c.outcome.Status < http.StatusBadRequest
+	if !c.succeeded() && !sameSuccess {
+		return found
+	}
+	for _, s := range c.extra {
+		f := finding{symptom: extraWrite, read: c.blame(s), write: s}
+		if s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey {
+			f.symptom = duplicateKey
+		}
+		known := slices.ContainsFunc(found, func(other finding) bool { return other.read == f.read && other.write != nil })
+		if !known && !c.fillsCache(s) {
+			found = append(found, f)
+		}
+	}
+	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.basis.found })
+	if skipped >= 0 && (sameSuccess || max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices) {
+		found = append(found, finding{symptom: skippedWrite, read: c.blame(nil), write: c.skipped[skipped]})
+	}
+	return found
+}
+
+// laterWrite returns a write of a successful request that may carry the stale value, or nil. An update of
+// another key that the request has read, such as a counter, is based on that read instead.
+func (c *comparison) laterWrite() *step {
+	if c.diverged || !c.succeeded() {
+		return nil
+	}
+	for _, s := range slices.Backward(c.steps[c.stale[0].index:]) {
+		if s.writes && s.site.op != worker.Delete && !s.mayFill() && (s.basis == nil || !s.basis.found && !s.basis.stale()) &&
+			!c.sameAsTwin(s) {
+			return s
+		}
+	}
+	return nil
+}
+
+// blame returns the stale read that has most likely decided the request's course. That is the last one which the
+// twin has also made, before the given write if that is not nil.
+func (c *comparison) blame(write *step) *step {
+	for _, s := range slices.Backward(c.stale) {
+		if (write == nil || s.index < write.index) && c.twin != nil && c.counterpart(s, c.twin) != nil {
+			return s
+		}
+	}
+	return c.stale[0]
+}
+
+// comparisons compares each request of r that has missed a write with its twin.
+func (r *run) comparisons(control *run) (all []*comparison) {
+	lastStale := make(map[attempt]*trace)
+	for _, t := range r.traces.order {
+		if slices.ContainsFunc(t.steps, (*step).stale) {
+			lastStale[attempt{test: t.test, number: t.request.Attempt}] = t
+		}
+	}
+	diverged := make(map[attempt]bool)
+	for _, t := range r.traces.order {
+		a := attempt{test: t.test, number: t.request.Attempt}
+		var twin *trace
+		if r != control { // requests that overlap can lose an update even in the control run
+			twin = control.traces.twin(t)
+		}
+		if slices.ContainsFunc(t.steps, func(s *step) bool { return s.anomaly != nil }) {
+			all = append(all, compare(t, twin, diverged[a], lastStale[a] == t && r.failureOf(t.test) != nil))
+		}
+		if twin == nil || !t.endedLike(twin) {
+			diverged[a] = true
+		}
+	}
+	return all
+}

@@ -1,0 +1,207 @@
+package suite
+
+import (
+	"cmp"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"hearsay/cmd/internal/worker"
+	"hearsay/node/profile"
+)
+
+const (
+	ttl     = "expiration_ttl=3600"
+	missing = "null"
+)
+
+// These functions return the routes of the Workers under test.
+
+func do(f func(*client)) handler {
+	return func(c *client) int {
+		f(c)
+		return 200
+	}
+}
+
+func respond(status int) handler { return func(*client) int { return status } }
+func set(key, value string, query ...string) handler {
+	return do(func(c *client) { c.put(key, cmp.Or(value, rand.Text()), query...) })
+}
+func unset(key string) handler { return do(func(c *client) { c.remove(key) }) }
+
+var (
+	insert = do(func(c *client) { c.effect("D1 INSERT INTO payouts", true) })
+	query  = do(func(c *client) { c.effect("D1 SELECT FROM products", false) })
+)
+
+func sequence(handlers ...handler) handler {
+	return func(c *client) (status int) {
+		for _, h := range handlers {
+			status = h(c)
+		}
+		return status
+	}
+}
+
+func branch(key string, present, absent handler) handler {
+	return func(c *client) int {
+		if c.get(key) == missing {
+			return absent(c)
+		}
+		return present(c)
+	}
+}
+
+func check(key string, present, absent int) handler {
+	return func(c *client) int {
+		if c.get(key) == missing {
+			return absent
+		}
+		return present
+	}
+}
+
+func claim(key string, taken int) handler { return branch(key, respond(taken), set(key, "")) }
+
+func increment(key string, status int) handler {
+	return func(c *client) int {
+		n, _ := strconv.Atoi(c.get(key))
+		c.put(key, fmt.Sprint(n+1), ttl)
+		return status
+	}
+}
+
+func TestHarm(t *testing.T) {
+	ok := respond(200)
+	cache := branch("new", ok, set("new", "", ttl))
+	readThrough := branch("new", ok, sequence(query, set("new", "", ttl)))
+	invoice := do(func(c *client) { c.put("invoice:"+rand.Text(), c.get("old")) })
+	purge := do(func(c *client) {
+		if c.list("new") != "[]" {
+			c.remove("new")
+		}
+	})
+	firstKey := do(func(c *client) {
+		if c.list("jwk:") == "[]" {
+			c.put("jwk:"+rand.Text(), "x")
+		}
+	})
+	word := ""
+	newWord := do(func(c *client) {
+		word += "x"
+		c.put(word+":meta", "value")
+	})
+	// The key "old" exists at the start, and "new" does not. The writes of the first request lag.
+	for name, c := range map[string]struct {
+		first, second handler // second defaults to first
+		method        string  // of the second request; POST by default
+		fails         bool    // whether the test notices
+		want          []symptom
+		keys          string // that are blamed, if there is a choice
+	}{
+		"takeover":                 {first: claim("new", 409), want: []symptom{replacedKey, letIn, extraWrite}},
+		"takeover inside a 200":    {first: claim("new", 200), want: []symptom{replacedKey, extraWrite}},
+		"lock with a fixed value":  {first: branch("new", respond(409), set("new", "held", ttl)), want: []symptom{replacedKey, letIn, extraWrite}},
+		"limiter of failed logins": {first: increment("new", 401), want: []symptom{lostUpdate}},
+		"same item twice":          {first: do(func(c *client) { c.put("new", c.get("new")+"x") }), want: []symptom{lostUpdate}},
+		"sliding session": {
+			first: unset("old"), second: branch("old", set("old", "", ttl), respond(401)), want: []symptom{revivedKey, letIn, extraWrite},
+		},
+		"voucher":             {first: branch("old", sequence(unset("old"), insert), ok), want: []symptom{extraWrite}},
+		"code for one use":    {first: branch("old", unset("old"), respond(400)), want: []symptom{extraWrite}},
+		"idempotency key":     {first: branch("new", ok, sequence(insert, set("new", "done", ttl))), want: []symptom{filledCache, extraWrite}},
+		"log out everywhere":  {first: set("new", ""), second: purge, want: []symptom{skippedWrite}},
+		"revocation with 204": {first: set("new", ""), second: branch("new", unset("new"), respond(204)), want: []symptom{skippedWrite}},
+		"wrong key is deleted": {
+			first: sequence(set("old", "2"), set("session:2", "")), second: do(func(c *client) { c.remove("session:" + c.get("old")) }),
+			want: []symptom{skippedWrite},
+		},
+		"price behind a limiter": {
+			first: sequence(increment("new", 200), set("old", "2")), second: sequence(increment("new", 200), invoice), fails: true,
+			want: []symptom{lostUpdate, copiedValue}, keys: "new old",
+		},
+		"two extra writes": {
+			first: sequence(set("new", ""), unset("old")), second: sequence(branch("new", ok, insert), branch("old", insert, ok)),
+			want: []symptom{extraWrite, extraWrite}, keys: "new old",
+		},
+		"signing key": {first: firstKey, want: []symptom{duplicateKey}},
+		"stale price": {first: set("old", "2"), second: invoice, fails: true, want: []symptom{copiedValue}},
+		"secret":      {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
+
+		"logout":                 {first: unset("old"), second: check("old", 200, 401), want: []symptom{letIn}},
+		"logout with a redirect": {first: unset("old"), second: check("old", 200, 302), want: []symptom{letIn}},
+		"ban":                    {first: set("new", ""), second: check("new", 403, 200), want: []symptom{letIn}},
+		"logout behind a limiter": {
+			first: sequence(increment("new", 200), unset("old")), second: sequence(increment("new", 200), check("old", 200, 401)),
+			want: []symptom{lostUpdate, letIn}, keys: "new old",
+		},
+
+		"login":               {first: set("new", ""), second: check("new", 200, 401), fails: true, want: []symptom{lateRead}},
+		"work is refused":     {first: set("new", ""), second: branch("new", insert, respond(401)), fails: true, want: []symptom{lateRead}},
+		"work is redirected":  {first: set("new", ""), second: branch("new", insert, respond(302)), fails: true, want: []symptom{lateRead}},
+		"cache":               {first: cache, want: []symptom{filledCache}},
+		"cache without a TTL": {first: branch("new", ok, sequence(query, set("new", ""))), want: []symptom{filledCache}},
+		"default value":       {first: branch("new", ok, set("new", "default")), want: []symptom{filledCache}},
+		"cache that must hit": {first: readThrough, fails: true, want: []symptom{filledCache}},
+		"unnoticed price":     {first: set("old", "2"), second: invoice, want: []symptom{unnoticedCopy}},
+
+		"failure is counted":        {first: set("new", ""), second: branch("new", ok, increment("failures", 401))},
+		"purged cache":              {first: unset("old"), second: branch("old", ok, set("old", "", ttl))},
+		"deleted twice":             {first: branch("old", unset("old"), respond(404)), method: "DELETE"},
+		"whole replacement":         {first: set("old", "2"), second: branch("old", set("old", "3"), respond(404))},
+		"id that looks like a word": {first: set("new", ""), second: sequence(check("new", 200, 200), newWord)},
+		"tolerated":                 {first: set("new", ""), second: check("new", 200, 200)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c.second == nil {
+				c.second = c.first
+			}
+			control, lagged := newRun(plan{}, sameName), newRun(lagging(1, profile.Adversarial), sameName)
+			for _, r := range []*run{control, lagged} {
+				test := connect(t, r, worker.Limits{})
+				test.put("old", "1")
+				test.call("POST /"+rand.Text(), c.first)
+				test.call(cmp.Or(c.method, "POST")+" /"+rand.Text(), c.second)
+			}
+			if c.fails {
+				lagged.failures = []Failure{{}}
+			}
+			comparisons := lagged.comparisons(control)
+			if len(comparisons) != 1 {
+				t.Fatalf("%d requests have missed a write, want 1", len(comparisons))
+			}
+			var got []symptom
+			var keys []string
+			for _, f := range comparisons[0].findings() {
+				got, keys = append(got, f.symptom), append(keys, f.key())
+				t.Log(titles[f.symptom], comparisons[0].evidence(f), f.advice())
+			}
+			if !slices.Equal(got, c.want) || c.keys != "" && strings.Join(keys, " ") != c.keys {
+				t.Errorf("got the symptoms %v of %v, want %v %s", got, keys, c.want, c.keys)
+			}
+		})
+	}
+}
+
+func TestProposeGlob(t *testing.T) {
+	for _, c := range []struct{ key, twin, sibling, want string }{
+		{key: "config:admin", sibling: "session:abc", want: "config:admin"},
+		{key: "user:ann:cart", sibling: "user:bob:name", want: "user:*:cart"},
+		{key: "login_attempts:192.0.2.1", want: "login_attempts:*"},
+		{key: "cache/v2/ann@example.com", want: "cache/v2/*"},
+		{key: "session_8f3a", want: "session_*"},
+		{key: "cart-ann", sibling: "cart-bob", want: "cart-*"},
+		{key: "deadbeef-4f1c-4c1e", want: "*"},
+		{key: "xkqp:meta:ab", twin: "mzzt:meta:cd", want: "*:meta:*"},
+		{key: "ann", sibling: "bob", want: "*"},
+		{key: `a?b\c::ü`, want: "*::*"},
+	} {
+		if got := proposeGlob(c.key, c.twin, []string{c.sibling}); got != c.want || !matches(got, c.key) {
+			t.Errorf("the glob for %q is %q, want %q", c.key, got, c.want)
+		}
+	}
+}
