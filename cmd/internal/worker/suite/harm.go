@@ -45,7 +45,7 @@ const (
 	extraWrite                   // it succeeded, with a write that its twin did not make
 	skippedWrite                 // it succeeded like its twin, but without one of the twin's writes
 	copiedValue                  // it succeeded and wrote after the stale read, and the test fails
-	unnoticedCopy                // the same, but the test passes
+	unnoticedCopy                // the same, but the test passes or the write looks like a log
 	filledCache                  // it differs from its twin only by filling a cache
 	lateRead                     // the test fails, and nothing else was seen
 )
@@ -191,7 +191,7 @@ func (c *comparison) weakFinding() (f finding, ok bool) {
 	fill := slices.IndexFunc(c.extra, c.fillsCache)
 	copied := c.laterWrite()
 	switch {
-	case copied != nil && c.failsTest:
+	case copied != nil && c.failsTest && !c.logsMiss(copied):
 		f = finding{symptom: copiedValue, write: copied}
 	case copied != nil:
 		f = finding{symptom: unnoticedCopy, write: copied}
@@ -271,6 +271,11 @@ func (c *comparison) laterWrite() *step {
 		}
 	}
 	return nil
+}
+
+// logsMiss guesses whether the write s is an access log of a GET that has found no value to copy.
+func (c *comparison) logsMiss(s *step) bool {
+	return s.call == nil && c.method() == http.MethodGet && !c.blame(s).found
 }
 
 // blame returns the stale read that has most likely decided the request's course. That is the last one which the

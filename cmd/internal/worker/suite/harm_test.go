@@ -31,6 +31,9 @@ func respond(status int) handler { return func(*client) int { return status } }
 func set(key, value string, query ...string) handler {
 	return do(func(c *client) { c.put(key, cmp.Or(value, rand.Text()), query...) })
 }
+func redirect(to string) handler {
+	return sequence(do(func(c *client) { c.location = to }), respond(303))
+}
 func unset(key string) handler { return do(func(c *client) { c.remove(key) }) }
 
 var (
@@ -146,6 +149,10 @@ func TestHarm(t *testing.T) {
 		"cache":               {first: cache, want: []symptom{filledCache}},
 		"cache without a TTL": {first: branch("new", ok, sequence(query, set("new", ""))), want: []symptom{filledCache}},
 		"default value":       {first: branch("new", ok, set("new", "default")), want: []symptom{filledCache}},
+		"cache of a list": {
+			first: branch("new", ok, sequence(do(func(c *client) { c.list("old") }), set("new", "", ttl))), fails: true, want: []symptom{filledCache},
+		},
+		"access log":          {first: set("new", ""), second: branch("new", insert, insert), method: "GET", fails: true, want: []symptom{unnoticedCopy}},
 		"cache that must hit": {first: readThrough, fails: true, want: []symptom{filledCache}},
 		"unnoticed price":     {first: set("old", "2"), second: invoice, want: []symptom{unnoticedCopy}},
 
@@ -154,6 +161,7 @@ func TestHarm(t *testing.T) {
 		"deleted twice":             {first: branch("old", unset("old"), respond(404)), method: "DELETE"},
 		"whole replacement":         {first: set("old", "2"), second: branch("old", set("old", "3"), respond(404))},
 		"id that looks like a word": {first: set("new", ""), second: sequence(check("new", 200, 200), newWord)},
+		"fallback page":             {first: set("new", ""), second: branch("new", sequence(insert, redirect("/page")), redirect("/"))},
 		"tolerated":                 {first: set("new", ""), second: check("new", 200, 200)},
 	} {
 		t.Run(name, func(t *testing.T) {

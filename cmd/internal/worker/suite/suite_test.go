@@ -26,11 +26,12 @@ import (
 
 // A client makes KV calls as the hook's runtime does. Without a request, they are the calls of a test.
 type client struct {
-	hook    hook.Settings
-	storage string
-	test    string
-	request *worker.Request
-	calls   int
+	hook     hook.Settings
+	storage  string
+	test     string
+	request  *worker.Request
+	calls    int
+	location string
 }
 
 var lastID int
@@ -48,11 +49,13 @@ func (c *client) anywhere() *client { return c.at("") }
 // A handler is a route of a Worker. It returns the status.
 type handler func(*client) int
 
-// call sends a request to a handler. The status 302 stands for a redirect to the login page.
+// call sends a request to a handler. The status 302 stands for a redirect to the login page, and 303
+// for one to client.location.
 func (c *client) call(label string, h handler) int {
 	r := c.anywhere()
 	r.request.Label = label
 	outcome := worker.Outcome{Status: h(r)}
+	outcome.Location = r.location
 	if outcome.Status == http.StatusFound {
 		outcome.Location = "/login?next=/"
 	}

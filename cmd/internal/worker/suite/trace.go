@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"net/http"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ type trace struct {
 	roles []role
 	// lastGet has the request's last get of each key that it has not written since.
 	lastGet map[boundKey]*step
-	// lastSource is the index of the last step that has read something other than KV.
+	// lastSource is the index of the last step that has listed keys or read something other than KV.
 	lastSource int
 }
 
@@ -82,7 +83,7 @@ type step struct {
 
 	// basis is the request's get of the key that it now writes, or nil.
 	basis *step
-	// sourced reports whether the request has read something other than KV between the basis and this write.
+	// sourced reports whether the request has read a source (see trace.lastSource) between the basis and this write.
 	sourced bool
 	// These describe the value of a put.
 	digest           uint64
@@ -123,7 +124,21 @@ func (t *trace) succeeded() bool {
 
 // endedLike reports whether a client would take the outcomes of two requests for the same.
 func (t *trace) endedLike(other *trace) bool {
-	return t.outcome.Status == other.outcome.Status && t.succeeded() == other.succeeded()
+	return t.outcome.Status == other.outcome.Status && t.succeeded() == other.succeeded() && t.destination() == other.destination()
+}
+
+// A destination is the part of a redirect's target that has no random ids.
+type destination struct {
+	host  string
+	depth int // of the path
+}
+
+func (t *trace) destination() destination {
+	u, err := url.Parse(t.outcome.Location)
+	if err != nil {
+		return destination{}
+	}
+	return destination{host: u.Hostname(), depth: len(segment.FindAllString(u.Path, -1))}
 }
 
 func (t *trace) filter(keep func(*step) bool) []*step {
@@ -224,6 +239,8 @@ func (ts *traces) add(r *worker.Request, s *step) {
 	switch {
 	case s.call.Op == worker.Get:
 		t.lastGet[key] = s
+	case s.call.Op == worker.List:
+		t.lastSource = s.index
 	case s.writes:
 		s.basis = t.lastGet[key]
 		s.sourced = s.basis != nil && t.lastSource > s.basis.index
