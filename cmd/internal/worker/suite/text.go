@@ -236,7 +236,7 @@ func (r *Report) closing() (lines []string) {
 	}
 	lines = append(lines, fmt.Sprintf("%s, %d never read back.", line, c.Unread))
 	if len(r.NeverRead) > 0 {
-		lines = append(lines, "Not checked, because no request reads their writes while they could lag: "+listSome(r.NeverRead))
+		lines = append(lines, "Never read back while they could lag: the writes of "+listSome(r.NeverRead))
 	}
 	if reason := c.incomplete(); reason != "" {
 		return append(lines, reason)
