@@ -124,7 +124,7 @@ func TestWorkerHookTraces(t *testing.T) {
 	var (
 		before = []string{
 			`KV.get("first")`, "read D1 CREATE TABLE payouts", "write D1 DELETE FROM payouts", "write D1 INSERT INTO payouts",
-			"read D1 SELECT FROM payouts", "write D1 UPDATE payouts", "read R2 FILES.head()", "write R2 FILES.put()",
+			"read D1 SELECT FROM payouts", "write D1 UPDATE payouts SET note", "read R2 FILES.head()", "write R2 FILES.put()",
 			`KV.get("second")`, "write queue JOBS.send()", "write POST 127.0.0.1",
 		}
 		recent = []string{

@@ -14,7 +14,8 @@ function sqlEffects(sql, separator = ";") {
   return withoutTriggerBodies.split(separator).map((statement) => statement.trim()).filter(Boolean).map((statement) => {
     const defined = schema.exec(statement), written = write.exec(statement), read = /\b(FROM)\s+([^\s(),]+)/i.exec(statement);
     if (defined) return effect([defined[1], defined[2]], defined[4], !defined[3]);
-    if (written) return effect([written[1], written[2]], written[3], true);
+    const column = /(?:^|\))\s*UPDATE\b[^]*?\bSET\s+([^\s=]+)/i.exec(statement)?.[1]; // tells a payout from a count of attempts
+    if (written) return effect([written[1], written[2]], column ? `${written[3]} SET ${column}` : written[3], true);
     return effect([/^\w*/.exec(statement)[0], read?.[1]], read?.[2], false);
   });
 }

@@ -24,7 +24,7 @@ type Cause struct {
 	Routes  []string `json:"routes"`
 	Example Example  `json:"example"`
 	Advice  string   `json:"advice"`
-	// Accept has the entries that accept the cause. There are two if the same requests do two kinds of harm.
+	// Accept has the entries that accept the cause. If its requests do two kinds of harm, each has its own.
 	Accept []Acceptance `json:"accept"`
 
 	harms []Harm // of all requests
@@ -158,12 +158,14 @@ func (r *Report) addCause(c Cause) {
 	})
 	c.Title = fmt.Sprintf(titles[c.symptom], c.Example.Route, fmt.Sprintf("%s %q", c.Binding, c.Key))
 	c.Accept = nil
+	routes := []string{""}
+	if c.Key == "*" { // without a route, the entry would cover the whole binding
+		routes = c.Routes
+	}
 	for _, harm := range c.harms {
-		entry := Acceptance{Binding: c.Binding, Key: c.Key, Harm: harm, Reason: noReason}
-		if c.Key == "*" {
-			entry.Route = commonGlob(c.Routes)
+		for _, route := range routes {
+			c.Accept = append(c.Accept, Acceptance{Binding: c.Binding, Key: c.Key, Harm: harm, Route: route, Reason: noReason})
 		}
-		c.Accept = append(c.Accept, entry)
 	}
 	r.Causes = append(r.Causes, c)
 }
@@ -259,7 +261,7 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 	example := Example{Test: c.test, Request: c.request.Label, Read: r.log.Locate(f.read.call.Stack), Evidence: c.evidence(f)}
 	switch {
 	case f.write == nil || f.write.call == nil:
-		example.Write = r.log.Locate(r.missedWrite(f))
+		example.Write = r.log.Locate(f.missedWrite())
 	case f.symptom == skippedWrite:
 		example.Write = s.control.log.Locate(f.write.call.Stack)
 	default:
@@ -297,11 +299,11 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 }
 
 // missedWrite returns the stack of the write that the stale read of f has missed, if it is known.
-func (r *run) missedWrite(f finding) hook.Stack {
-	if f.read.anomaly.Missed == nil {
+func (f finding) missedWrite() hook.Stack {
+	if f.read.missed == nil {
 		return nil
 	}
-	for _, s := range slices.Backward(r.traces.of(f.read.anomaly.Missed).writes()) {
+	for _, s := range slices.Backward(f.read.missed.writes()) {
 		if s.call != nil && s.key == f.key() {
 			return s.call.Stack
 		}

@@ -75,18 +75,6 @@ func proposeRoute(label, twin string) string {
 	return method + " /" + proposeGlob(path, strings.TrimPrefix(twin, method+" /"), nil)
 }
 
-// commonGlob returns a glob that covers all of the given ones, or "" if they have no beginning in common.
-func commonGlob(globs []string) (common string) {
-	for i, glob := range globs {
-		if i == 0 {
-			common = glob
-		} else if !matches(common, glob) {
-			common = strings.TrimSuffix(commonPrefix(common, glob), "*") + "*"
-		}
-	}
-	return strings.TrimPrefix(common, "*")
-}
-
 func commonPrefix(a, b string) string {
 	for i, letter := range a {
 		if !strings.HasPrefix(b[min(i, len(b)):], string(letter)) {

@@ -44,7 +44,7 @@ const (
 	duplicateKey                 // it created a key, because a list seemed empty
 	extraWrite                   // it succeeded, with a write that its twin did not make
 	skippedWrite                 // it succeeded like its twin, but without one of the twin's writes
-	copiedValue                  // it succeeded and wrote after the stale read, and the test fails
+	copiedValue                  // it succeeded and wrote after the stale read, and the test fails or the original is deleted
 	unnoticedCopy                // the same, but the test passes or the write looks like a log
 	filledCache                  // it differs from its twin only by filling a cache
 	lateRead                     // the test fails, and nothing else was seen
@@ -79,7 +79,8 @@ type comparison struct {
 	// failsTest is true if the test has failed, and this is its last request with a stale read.
 	failsTest bool
 
-	stale []*step
+	// stale has the stale reads, and deciders has those that may have changed the course of the request.
+	stale, deciders []*step
 	// extra has the writes after the first stale read that the twin lacks, and skipped has those that only the twin has.
 	extra, skipped []*step
 }
@@ -100,14 +101,16 @@ func compare(t, twin *trace, diverged, failsTest bool) *comparison {
 	if t.method() == http.MethodDelete || t.endedLike(twin) {
 		own, twins = slices.DeleteFunc(own, (*step).deletesNothing), slices.DeleteFunc(twins, (*step).deletesNothing)
 	}
-	extra, skipped := unmatched(own, twins, byShape), unmatched(twins, own, byShape)
-	c.extra = slices.DeleteFunc(unmatched(extra, skipped, byCode), func(s *step) bool { return s.index < first.index })
-	c.skipped = slices.DeleteFunc(unmatched(skipped, extra, byCode), func(s *step) bool {
-		return s.index < fresh.index || s.deletesNothing()
-	})
+	for _, class := range []func(*step) any{byKey, byShape, byCode} {
+		own, twins = unmatched(own, twins, class), unmatched(twins, own, class)
+	}
+	c.extra = slices.DeleteFunc(own, func(s *step) bool { return s.index < first.index })
+	c.skipped = slices.DeleteFunc(twins, func(s *step) bool { return s.index < fresh.index || s.deletesNothing() })
+	c.deciders = c.findDeciders()
 	return c
 }
 
+func byKey(s *step) any   { return s.shape + s.key }
 func byShape(s *step) any { return s.shape }
 
 // byCode pairs the writes whose keys begin with a random id that looks like a word.
@@ -190,8 +193,9 @@ func (c *comparison) findings() []finding {
 func (c *comparison) weakFinding() (f finding, ok bool) {
 	fill := slices.IndexFunc(c.extra, c.fillsCache)
 	copied := c.laterWrite()
+	moves := c.method() != http.MethodDelete && slices.ContainsFunc(c.steps, (*step).discardsUnseen)
 	switch {
-	case copied != nil && c.failsTest && !c.logsMiss(copied):
+	case copied != nil && (c.failsTest && !c.logsMiss(copied) || moves):
 		f = finding{symptom: copiedValue, write: copied}
 	case copied != nil:
 		f = finding{symptom: unnoticedCopy, write: copied}
@@ -234,28 +238,48 @@ func (c *comparison) overwrites() (found []finding) {
 // fails has told its client so, and may well count the failure or skip its work.
 func (c *comparison) differences() (found []finding) {
 	if c.succeeded() && c.twin.refused() {
-		found = append(found, finding{symptom: letIn, read: c.blame(nil)})
+		for _, read := range c.suspects(nil) {
+			found = append(found, finding{symptom: letIn, read: read})
+		}
 	}
 	// A logout succeeds with the same redirect that is otherwise a refusal.
 	sameSuccess := c.endedLike(c.twin) && c.outcome.Error == "" && c.outcome.Status < http.StatusBadRequest
-	if !c.succeeded() && !sameSuccess {
-		return found
-	}
+	success := c.succeeded() || sameSuccess
+	blamed := make(map[*step]bool)
 	for _, s := range c.extra {
-		f := finding{symptom: extraWrite, read: c.blame(s), write: s}
-		if s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey {
-			f.symptom = duplicateKey
+		if c.fillsCache(s) || !success && !c.repeatsBeforeCrash(s) {
+			continue
 		}
-		known := slices.ContainsFunc(found, func(other finding) bool { return other.read == f.read && other.write != nil })
-		if !known && !c.fillsCache(s) {
-			found = append(found, f)
+		symptom := extraWrite
+		if s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey {
+			symptom = duplicateKey
+		}
+		for _, read := range c.suspects(s) {
+			if !blamed[read] {
+				blamed[read] = true
+				found = append(found, finding{symptom: symptom, read: read, write: s})
+			}
 		}
 	}
 	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.basis.found })
-	if skipped >= 0 && (sameSuccess || max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices) {
-		found = append(found, finding{symptom: skippedWrite, read: c.blame(nil), write: c.skipped[skipped]})
+	if skipped >= 0 && (sameSuccess || success && max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices) {
+		for _, read := range c.suspects(nil) {
+			found = append(found, finding{symptom: skippedWrite, read: read, write: c.skipped[skipped]})
+		}
 	}
 	return found
+}
+
+// repeatsBeforeCrash reports whether the request has crashed after s, and s does the work of the missed request again.
+func (c *comparison) repeatsBeforeCrash(s *step) bool {
+	crashed := c.outcome.Error != "" || c.outcome.Status >= http.StatusInternalServerError
+	missed := c.blame(s).missed
+	return crashed && missed != nil && slices.ContainsFunc(missed.steps, func(other *step) bool { return other.shape == s.shape })
+}
+
+// discardsUnseen reports whether s deletes a newer value than the one that its request has read.
+func (s *step) discardsUnseen() bool {
+	return s.site.op == worker.Delete && s.existed && s.basis != nil && s.basis.found && s.basis.stale()
 }
 
 // laterWrite returns a write of a successful request that may carry the stale value, or nil. An update of
@@ -278,15 +302,46 @@ func (c *comparison) logsMiss(s *step) bool {
 	return s.call == nil && c.method() == http.MethodGet && !c.blame(s).found
 }
 
-// blame returns the stale read that has most likely decided the request's course. That is the last one which the
-// twin has also made, before the given write if that is not nil.
-func (c *comparison) blame(write *step) *step {
-	for _, s := range slices.Backward(c.stale) {
-		if (write == nil || s.index < write.index) && c.twin != nil && c.counterpart(s, c.twin) != nil {
-			return s
+// findDeciders returns the stale reads that the twin has also made, one for each kind of key. It prefers those that do
+// more than feed an update which the twin makes too, such as that of a counter.
+func (c *comparison) findDeciders() []*step {
+	updated := make(map[*step]bool)
+	for _, s := range c.writes() {
+		updated[s.basis] = s.site.op == worker.Put && !slices.Contains(c.extra, s)
+	}
+	var deciders, counters []*step
+	known := make(map[boundKey]bool)
+	for _, s := range c.stale {
+		kind := boundKey{binding: s.call.Binding, key: proposeGlob(s.key, "", nil)}
+		switch {
+		case known[kind] || c.counterpart(s, c.twin) == nil:
+		case updated[s]:
+			counters = append(counters, s)
+		default:
+			known[kind] = true
+			deciders = append(deciders, s)
 		}
 	}
-	return c.stale[0]
+	if deciders == nil {
+		return counters
+	}
+	return deciders
+}
+
+// suspects returns the stale reads that may have led to a write or, for nil, to the outcome. The evidence cannot
+// tell them apart, so each gets a finding, and accepting one of the keys does not hide the harm.
+func (c *comparison) suspects(write *step) []*step {
+	before := slices.DeleteFunc(slices.Clone(c.deciders), func(s *step) bool { return write != nil && s.index > write.index })
+	if len(before) == 0 {
+		return c.stale[:1]
+	}
+	return before
+}
+
+// blame returns the last of the suspects.
+func (c *comparison) blame(write *step) *step {
+	suspects := c.suspects(write)
+	return suspects[len(suspects)-1]
 }
 
 // comparisons compares each request of r that has missed a write with its twin.

@@ -131,6 +131,25 @@ func TestHarm(t *testing.T) {
 			first: sequence(set("new", ""), unset("old")), second: sequence(branch("new", ok, insert), branch("old", insert, ok)),
 			want: []symptom{extraWrite, extraWrite}, keys: "new old",
 		},
+		"voucher before a counter": {
+			first: func(c *client) int {
+				valid := c.get("old") != missing
+				increment("new", 200)(c)
+				if valid {
+					sequence(unset("old"), insert)(c)
+				}
+				return 200
+			},
+			want: []symptom{lostUpdate, extraWrite}, keys: "new old",
+		},
+		"paid twice, then a crash": {
+			first: sequence(insert, set("new", "")), second: branch("new", ok, sequence(insert, respond(500))), want: []symptom{extraWrite},
+		},
+		"checkout": {first: set("old", "2"), second: sequence(invoice, unset("old")), want: []symptom{copiedValue}},
+		"two suspects": {
+			first: sequence(unset("old"), set("new", "")), second: sequence(branch("new", ok, ok), check("old", 200, 401)),
+			want: []symptom{letIn, letIn}, keys: "new old",
+		},
 		"signing key": {first: firstKey, want: []symptom{duplicateKey}},
 		"stale price": {first: set("old", "2"), second: invoice, fails: true, want: []symptom{copiedValue}},
 		"secret":      {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
@@ -162,6 +181,7 @@ func TestHarm(t *testing.T) {
 		"whole replacement":         {first: set("old", "2"), second: branch("old", set("old", "3"), respond(404))},
 		"id that looks like a word": {first: set("new", ""), second: sequence(check("new", 200, 200), newWord)},
 		"fallback page":             {first: set("new", ""), second: branch("new", sequence(insert, redirect("/page")), redirect("/"))},
+		"crash is logged":           {first: set("new", ""), second: branch("new", ok, sequence(insert, respond(500)))},
 		"tolerated":                 {first: set("new", ""), second: check("new", 200, 200)},
 	} {
 		t.Run(name, func(t *testing.T) {

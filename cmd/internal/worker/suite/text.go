@@ -85,6 +85,7 @@ func (c Cause) headline() string {
 	for _, entry := range c.Accept {
 		if entry.Harm != c.Harm {
 			label += ", and " + strings.ToLower(harmLabels[entry.Harm])
+			break
 		}
 	}
 	return fmt.Sprintf("%s: %s (%s)", label, c.Title, count(len(c.Tests), "test"))
@@ -260,7 +261,8 @@ func (c *Coverage) incomplete() string {
 	case c.OutOfTime:
 		return fmt.Sprintf("The search is incomplete, with %d left. Raise --budget, or run fewer tests.", c.Left)
 	case c.Left > 0:
-		return fmt.Sprintf("The search is incomplete, with %d left that the tests did not send again.", c.Left)
+		return fmt.Sprintf("The search is incomplete, with %d left that the tests did not send again. "+
+			"Each test needs the same name and the same requests in every run.", c.Left)
 	}
 	return ""
 }

@@ -80,6 +80,8 @@ type step struct {
 	existed, found bool
 	// anomaly is the stale read, or the damage that a write has done.
 	anomaly *worker.Anomaly
+	// missed is the request whose write the step has not seen, or nil.
+	missed *trace
 
 	// basis is the request's get of the key that it now writes, or nil.
 	basis *step
@@ -308,6 +310,9 @@ func (ts *traces) addAnomaly(a worker.Anomaly) {
 	for _, s := range slices.Backward(ts.of(a.Call.Request).steps) {
 		if s.call == a.Call && (s.call.Op != worker.Get || s.key == a.Key) {
 			s.anomaly = &a
+			if a.Missed != nil {
+				s.missed = ts.byID[a.Missed.ID]
+			}
 			return
 		}
 	}
