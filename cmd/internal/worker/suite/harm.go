@@ -69,7 +69,7 @@ type finding struct {
 }
 
 // A comparison holds a request that has missed a write against its twin, which is the same request in the
-// control run. DESIGN.md has the reasons for the rule, and its known misses.
+// control run. DESIGN.md has the reasons for the rule, and docs/workers.md lists its known misses.
 type comparison struct {
 	*trace
 	twin *trace // nil if there is none

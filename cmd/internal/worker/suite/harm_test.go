@@ -215,6 +215,29 @@ func TestHarm(t *testing.T) {
 	}
 }
 
+// A test that is told that its order is missing places it again, so the extra write is the test's own choice.
+func TestOnlyOverwritesCountAfterATestDiverges(t *testing.T) {
+	control, lagged := newRun(plan{}, sameName), newRun(lagging(1, profile.Adversarial), sameName)
+	for _, r := range []*run{control, lagged} {
+		test := connect(t, r, worker.Limits{})
+		test.call("POST /order", sequence(set("order", ""), increment("hits", 200)))
+		work := respond(200)
+		if test.call("GET /order", check("order", 200, 404)) == 404 {
+			work = insert
+		}
+		test.call("POST /sync", sequence(increment("hits", 200), work))
+	}
+	var got []symptom
+	for _, c := range lagged.comparisons(control) {
+		for _, f := range c.findings() {
+			got = append(got, f.symptom)
+		}
+	}
+	if !slices.Equal(got, []symptom{lostUpdate}) {
+		t.Errorf("got the symptoms %v, want only the lost update", got)
+	}
+}
+
 func TestProposeGlob(t *testing.T) {
 	for _, c := range []struct{ key, twin, sibling, want string }{
 		{key: "config:admin", sibling: "session:abc", want: "config:admin"},
