@@ -2,7 +2,7 @@
 // of a hybrid logical clock.
 //
 // The package never reads the system clock. Instead, every input to a node carries a Reading, which
-// is why a simulated or recorded run can be replayed exactly.
+// is why a simulated run can be replayed exactly.
 package clock
 
 import "time"

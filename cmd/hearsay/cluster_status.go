@@ -20,7 +20,7 @@ the commands use the cluster of 'hearsay dev'.`,
 		Example: "  hearsay cluster status\n  hearsay cluster conflicts\n  hearsay cluster forget us-east-2",
 	}
 	port := addAdmin(cmd, addCredentials(cmd.PersistentFlags()))
-	return group(cmd, newClusterInit(port), newClusterRecover(port), newClusterStatus(port), newClusterReady(port), newClusterRecord(),
+	return group(cmd, newClusterInit(port), newClusterRecover(port), newClusterStatus(port), newClusterReady(port),
 		newClusterConflicts(port), newClusterForget(port), newClusterDrain(port), newClusterBackup(port), newClusterRestore(port))
 }
 

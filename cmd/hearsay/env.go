@@ -22,7 +22,6 @@ var ownVariables = map[string]string{
 	"cluster forget --force":      "HEARSAY_FORGET_FORCE",
 	"chaos net.bandwidth --rate":  "HEARSAY_BANDWIDTH_RATE",
 	"sim run --until":             "HEARSAY_RUN_UNTIL",
-	"sim replay --trace":          "HEARSAY_REPLAY_TRACE",
 }
 
 // ownVariable is the name of a flag annotation. Its value is the flag's entry in ownVariables.

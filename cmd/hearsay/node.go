@@ -72,8 +72,6 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		"the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
 	ballast := cmd.Flags().Int64("ballast", 128,
 		"size in MiB of a spare file in --data, which the node deletes if it has to start on a full disk; 0 disables it")
-	cmd.Flags().StringVar(&cfg.Record, "record", "",
-		"directory in which the node records its last minutes for 'hearsay sim replay'; it must be on the same file system as --data")
 	cmd.Flags().DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0,
 		"how long a stopping node keeps serving clients while /readyz fails, so that load balancers can react")
 	cmd.Flags().Bool("stay-after-drain", false, "keep running, without being ready, after 'hearsay cluster drain'; "+

@@ -10,7 +10,6 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/internal/transport"
-	"hearsay/node/server/record"
 	"hearsay/store/memstore"
 )
 
@@ -21,7 +20,7 @@ func TestAddressesAreRecalled(t *testing.T) {
 		cfg := node.DefaultConfig()
 		cfg.ID, cfg.Region, cfg.Bootstrap = "own", "here", found
 		cfg.InitialMembers = node.NewInitialMembers([]gossip.Peer{{ID: "own"}, {ID: "b"}}, clock.Timestamp{Wall: 1})
-		cfg.Rand = record.NewRand(1)
+		cfg.Rand = newRand()
 		n, err := node.New(cfg, memstore.New())
 		if err != nil {
 			t.Fatal(err)

@@ -105,10 +105,6 @@ type Config struct {
 	Arrivals ArrivalRecorder
 	Faults   func() []fault.Fault
 
-	// Record, if not empty, is the directory in which the node records its last
-	// few minutes of input; see package record.
-	Record string
-
 	// AccessLog makes the node write a line to Log for each client request, at
 	// level info.
 	AccessLog bool

@@ -189,31 +189,14 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	}
 }
 
-// BenchmarkLocalWrites compares synced writes with delayed syncs.
+// BenchmarkLocalWrites compares synced writes with delayed syncs. It measures writes of 256 bytes with
+// consistency local and 64 writers, on two nodes in alternating slices.
 func BenchmarkLocalWrites(b *testing.B) {
-	compareWrites(b, "always/s", func(*Config) {}, "interval/s", func(cfg *Config) { cfg.Node.SyncInterval = 100 * time.Millisecond })
-}
-
-// BenchmarkRecordedWrites compares writes with and without a recording.
-func BenchmarkRecordedWrites(b *testing.B) {
-	for _, every := range []time.Duration{0, 100 * time.Millisecond} {
-		b.Run("sync="+every.String(), func(b *testing.B) {
-			plain := func(cfg *Config) { cfg.Node.SyncInterval = every }
-			recorded := func(cfg *Config) { cfg.Node.SyncInterval, cfg.Record = every, b.TempDir() }
-			compareWrites(b, "plain/s", plain, "recorded/s", recorded)
-		})
-	}
-}
-
-// compareWrites measures writes of 256 bytes with consistency local and 64
-// writers, on two nodes in alternating slices.
-func compareWrites(b *testing.B, first string, setFirst func(*Config), second string, setSecond func(*Config)) {
-	b.Helper()
 	var servers [2]*Server
-	for i, set := range []func(*Config){setFirst, setSecond} {
+	for i, interval := range []time.Duration{0, 100 * time.Millisecond} {
 		cfg := DefaultConfig()
 		cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap = b.TempDir(), "bench", "here", true
-		set(&cfg)
+		cfg.Node.SyncInterval = interval
 		s, err := Open(cfg)
 		if err != nil {
 			b.Fatal(err)
@@ -248,7 +231,7 @@ func compareWrites(b *testing.B, first string, setFirst func(*Config), second st
 	}
 	b.ReportMetric(0, "ns/op")
 	perSecond := func(d time.Duration) float64 { return float64(b.N*slice) / d.Seconds() }
-	b.ReportMetric(perSecond(took[0]), first)
-	b.ReportMetric(perSecond(took[1]), second)
+	b.ReportMetric(perSecond(took[0]), "always/s")
+	b.ReportMetric(perSecond(took[1]), "interval/s")
 	b.ReportMetric(took[0].Seconds()/took[1].Seconds(), "ratio")
 }

@@ -22,7 +22,6 @@
 //   - admin serves status and commands for operators.
 //   - monitor serves probes and metrics.
 //   - backup reads and writes backup files.
-//   - record records a node's inputs so that they can be replayed.
 //   - node/internal/budget divides memory and connections among clients.
 //   - node/internal/transport runs memberlist and the streams to peers.
 //

@@ -31,8 +31,7 @@ const (
 	bulkWait = 30 * time.Second
 )
 
-// A replica is the part of node.Node that the loop uses. A record.Recorder
-// implements it too.
+// A replica is the part of node.Node that the loop uses. Tests replace it.
 type replica interface {
 	Step(now clock.Reading, inputs []node.Input) (node.Output, error)
 	NextStep() time.Duration

@@ -270,7 +270,6 @@ func TestClusterMovesToTLS(t *testing.T) {
 
 func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	dir, cfg := nodetest.NewCerts(t), config(t.TempDir())
-	cfg.Record = t.TempDir()
 	n := openSecured(t, cfg, dir)
 	awaitReady(t, n.Server)
 	const value = "a value that must be found"
@@ -282,15 +281,13 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for what, root := range map[string]string{"the data directory": cfg.Dir, "the recording": cfg.Record} {
-		if err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-			if err == nil && !d.IsDir() {
-				written[what] = append(written[what], surely(os.ReadFile(path))...)
-			}
-			return err
-		}); err != nil {
-			t.Fatal(err)
+	if err := filepath.WalkDir(cfg.Dir, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			written["the data directory"] = append(written["the data directory"], surely(os.ReadFile(path))...)
 		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
 	}
 	for what, data := range written {
 		if !bytes.Contains(data, []byte(value)) {

@@ -5,10 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
+	"hash/maphash"
 	"net"
 	"net/http"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -25,7 +24,6 @@ import (
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/monitor"
-	"hearsay/node/server/record"
 	"hearsay/node/version"
 	"hearsay/store"
 	"hearsay/store/entrycache"
@@ -38,7 +36,6 @@ type Server struct {
 	dir         *directory
 	store       *pebblestore.Store
 	entryCache  *entrycache.Store // wraps store; the node must write through it
-	recorder    *record.Recorder  // nil unless Config.Record is set
 	readViews   *readViews
 	profiles    *api.Profiles
 	loop        *loop
@@ -222,8 +219,7 @@ func (s *Server) openStore() error {
 func (s *Server) startNode() error {
 	cfg := s.cfg.Node
 	cfg.ID, cfg.Region, cfg.Name = s.identity.Node, s.identity.Region, s.identity.Name
-	seed := rand.Uint64()
-	cfg.Rand = record.NewRand(seed)
+	cfg.Rand = newRand()
 	events := newEventLog(s.log, s.names)
 	table := profile.NewTable(s.cfg.Profile, cfg, s.store)
 	s.profiles = api.NewProfiles(table)
@@ -263,21 +259,10 @@ func (s *Server) startNode() error {
 	}
 	s.bootHistory = n.BootHistory()
 	s.knownPeers = s.knownMembers(n)
-	var steps replica = n
-	if s.cfg.Record != "" {
-		failed := func(err error) { s.log.Warn("recording paused after an error", zap.Error(err)) }
-		if s.recorder, err = record.New(s.cfg.Record, filepath.Join(s.dir.path, idFile), seed, n, s.store, failed); err != nil {
-			return err
-		}
-		if dir := s.recorder.Crash; dir != "" {
-			s.log.Warn("the previous run did not shut down cleanly; keeping its recording", zap.String("dir", dir))
-		}
-		steps = s.recorder
-	}
 	// The read views are closed only by the loop, so an early return between
 	// creating them and creating the loop would leave them open.
 	s.readViews = newReadViews(func(err error) { s.log.Warn("cannot close a snapshot", zap.Error(err)) })
-	s.loop = newLoop(steps, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
+	s.loop = newLoop(n, s.cfg.Clock, s.readViews, clientLimit, peerLimit)
 	s.loop.beforePublish = func(v *node.ReadView) error {
 		s.logRecovery(v)
 		s.status.replaced.Store(v.State == node.Replaced)
@@ -299,6 +284,18 @@ func (s *Server) startNode() error {
 		s.updateBootHistory(n.BootHistory())
 	}
 	return s.loop.step()
+}
+
+// newRand returns a node's source of random numbers, with a random seed.
+func newRand() gossip.Rand {
+	type draw struct {
+		purpose string
+		a, b    uint64
+	}
+	seed := maphash.MakeSeed()
+	return func(purpose string, a, b uint64) uint64 {
+		return maphash.Comparable(seed, draw{purpose: purpose, a: a, b: b})
+	}
 }
 
 func (s *Server) transportConfig() transport.Config {

@@ -122,9 +122,6 @@ func (s *Server) close() error {
 			return errors.Join(errs...)
 		}
 	}
-	if s.recorder != nil {
-		note("recording", s.recorder.Close(s.loop.err == nil || MustRejoin(s.loop.err)))
-	}
 	if s.largeValues != nil {
 		s.largeValues.close()
 	}

@@ -242,8 +242,6 @@ func (s *Store) emptyLogs(ctx context.Context) error {
 // so the name must not disappear, and the file itself must not be truncated. If Pebble wins the race, an
 // empty file remains until the next Open.
 func (s *Store) emptyLog(path string) error {
-	s.checkpointMu.Lock()
-	defer s.checkpointMu.Unlock()
 	_, err := s.fs.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -23,13 +23,13 @@ func TestContract(t *testing.T) {
 			rng := rand.New(rand.NewPCG(1, uint64(kept)))
 			storetest.Run(t, func(t *testing.T) (store.Store, func() store.Store) {
 				fs := vfs.NewCrashableMem()
-				s := openCopy(t, fs)
+				s := openUnverified(t, fs)
 				return s, func() store.Store {
 					fs = fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: kept, RNG: rng})
 					if err := s.Close(); err != nil {
 						t.Fatalf("Close of the crashed store: %v", err)
 					}
-					s = openCopy(t, fs)
+					s = openUnverified(t, fs)
 					return s
 				}
 			})
@@ -37,10 +37,12 @@ func TestContract(t *testing.T) {
 	}
 }
 
-// openCopy opens a store without verifying its large values, whose manifests storetest makes up.
-func openCopy(t *testing.T, fs vfs.FS) *pebblestore.Store {
+// openUnverified opens a store without verifying its large values, whose manifests storetest makes up.
+func openUnverified(t *testing.T, fs vfs.FS) *pebblestore.Store {
 	t.Helper()
-	return openWith(t, fs, pebblestore.CopyOptions())
+	opt := pebblestore.DefaultOptions()
+	opt.VerifyBytes = 0
+	return openWith(t, fs, opt)
 }
 
 // The power may fail at any sync of a run that flushes and compacts. Each such

@@ -31,8 +31,7 @@ type Options struct {
 	MaxOpenFiles int
 	// VerifyBytes limits how much Open reads to verify the checksums of tables and large values. It
 	// begins no further file after that many bytes, so that a large store still opens quickly, unless
-	// damage was found while the store was last open. The default is 1 GiB. It must be 0 for a copy made by
-	// Checkpoint or Rewrite, which has no large values.
+	// damage was found while the store was last open. The default is 1 GiB.
 	VerifyBytes int64
 	// MustExist makes Open report a missing store as corrupt instead of creating it.
 	MustExist bool
@@ -63,13 +62,6 @@ func DefaultOptions() Options {
 		MaxOpenFiles:  1000,
 		VerifyBytes:   1 << 30,
 	}
-}
-
-// CopyOptions returns the settings for a copy made by Checkpoint or Rewrite.
-func CopyOptions() Options {
-	o := DefaultOptions()
-	o.VerifyBytes = 0
-	return o
 }
 
 // Validate returns an error that names the first field out of range.

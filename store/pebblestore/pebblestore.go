@@ -38,8 +38,6 @@ type Store struct {
 	finder     finder      // used only by the open batch and by Close
 
 	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
-	// checkpointMu keeps Compact from emptying a WAL file that Checkpoint has yet to copy.
-	checkpointMu sync.Mutex
 
 	// mu guards the fields below. The goroutine that commits may read vector, trimmed, newest and
 	// digest without it, because only Commit changes them.
@@ -205,16 +203,6 @@ func (s *Store) Meta(name string) ([]byte, error) {
 		}
 		defer closer.Close()
 		return slices.Clone(b), nil
-	})
-}
-
-// Checkpoint copies all committed state, except for staged uploads, to a new store in dir. If dir
-// is on the same file system, the sstables are hard-linked instead of copied.
-func (s *Store) Checkpoint(dir string) error {
-	return s.whileOpen(func() error {
-		s.checkpointMu.Lock()
-		defer s.checkpointMu.Unlock()
-		return s.db.Checkpoint(dir, pebble.WithFlushedWAL())
 	})
 }
 

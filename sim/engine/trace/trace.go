@@ -133,13 +133,6 @@ func Entries(m any) []*store.Entry {
 	return nil
 }
 
-// Describe describes a gossip message, or a node event with the given name, outside a simulated run.
-// It also reports whether the message or event involves one of the keys.
-func Describe(name string, what any, keys []string) (text string, about bool) {
-	m := (&Tracer{keys: keys}).describe(&sim.Step{Detail: name, Payload: what})
-	return m.text, m.about
-}
-
 // describe describes the payload of a step.
 func (t *Tracer) describe(s *sim.Step) message {
 	switch m := s.Payload.(type) {

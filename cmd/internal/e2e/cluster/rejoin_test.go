@@ -13,7 +13,6 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
-	"hearsay/node/server/record"
 	"hearsay/store"
 )
 
@@ -65,27 +64,17 @@ func TestRemovedProcessReturns(t *testing.T) {
 	nodes, _ := startProcesses(t)
 	v, other := nodes[0], nodes[1] // the first node has no --join
 	dir := v.args[slices.Index(v.args, "--data")+1]
-	recording := t.TempDir()
-	if err := v.kill(); err != nil {
-		t.Fatal(err)
-	}
-	v.args = append(v.args, "--record", recording)
-	v.start(t)
 	must(t, "cluster", "forget", v.ready.Name, "--force", "--admin", other.ready.Admin)
 	second := awaitRejoin(t, v.ready.Admin, store.NodeID(v.ready.ID))
 	awaitGet(t, v, "first")
 	if folders, backups := archivedFolders(t, dir); len(folders) != 1 || len(backups) != 0 {
 		t.Errorf("after the removal %s has %q and %q, want one folder, and no backup of what others have too", dir, folders, backups)
 	}
-	if _, err := os.Stat(filepath.Join(recording, record.Crashed)); err == nil {
-		t.Error("the recording of the removal is filed as a crash")
-	}
 
 	must(t, "cluster", "drain", v.ready.Name, "--admin", v.ready.Admin)
 	if err := v.cmd.Wait(); err != nil {
 		t.Errorf("the drained process ended with %v", err)
 	}
-	must(t, "sim", "replay", recording)
 	v.start(t)
 	awaitRejoin(t, v.ready.Admin, second)
 	awaitGet(t, v, "first")
