@@ -189,7 +189,6 @@ test-programs:
 	@$(call need,chromium,chromium)
 	@$(call need,prometheus,prometheus)
 	@$(call need,curl,curl)
-	@$(call need,redis-server,redis-server)
 	@$(call conda,helm,kubernetes-helm)
 	@[ "$$(uname)" != Linux ] || { $(call need,nft,nftables); }
 	@[ "$$(uname)" != Linux ] || { $(call need,ip,iproute2); }

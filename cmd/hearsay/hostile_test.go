@@ -60,7 +60,6 @@ func TestEndlessFilesNameTheLimit(t *testing.T) {
 		"sim run":                        "1 MiB",
 		"sim lesson":                     "1 MiB",
 		"sim merge":                      "10 MiB",
-		"sim check":                      "64 MiB",
 		"token list --tokens-file":       "4 MiB",
 		"kv namespace list --token-file": "4 MiB",
 		"kv bulk put --namespace n":      "4 MiB",

@@ -179,7 +179,7 @@ func TestErrorsHideSecrets(t *testing.T) {
 		"token list --tokens-file file", "token list --tokens-file name.json", "token list --tokens-file field.json",
 		"cluster status --token-file file", "cluster status --tls-ca-file file", "cluster init --marker-file file",
 		"cluster backup --check file", "kv key get k -n n --bookmark-file file", "kv bulk put file -n n", "kv import file",
-		"sim run file", "sim check file", "sim merge file", "sim lesson ./file", "dev --wan file",
+		"sim run file", "sim merge file", "sim lesson ./file", "dev --wan file",
 		"chaos run my.yaml --target file", "chaos run my.yaml --target nodes.yaml",
 	}
 	samples := newSamples(t)

@@ -21,7 +21,7 @@ import (
 )
 
 func newSim() *cobra.Command {
-	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimMerge(), newSimCheck(), newSimLesson()}
+	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimMerge(), newSimLesson()}
 	for _, c := range commands {
 		for _, c := range append([]*cobra.Command{c}, c.Commands()...) {
 			c.RunE = reportPanic(c.RunE)

@@ -1,18 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
 	"hearsay/cmd/internal/experiment"
-	"hearsay/sim/consistency"
-	"hearsay/sim/consistency/jsonl"
 	"hearsay/sim/scenario"
 )
 
@@ -194,23 +190,6 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 	// Its plan repeats the run on the same kind of disks.
 	if r := hearsay(t, "sim", "run", filepath.Join(dir, experiment.PlanFile)); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
 		t.Errorf("replay: exit code %d, %s%s; want the same run", r.code, r.stdout, r.stderr)
-	}
-	if r := hearsay(t, "sim", "check", filepath.Join(dir, experiment.HistoryFile)); r.code != exitOK || !strings.Contains(r.stdout, "convergence") {
-		t.Errorf("check: exit code %d, %s%s; want what the history has", r.code, r.stdout, r.stderr)
-	}
-	silent := filepath.Join(t.TempDir(), experiment.HistoryFile) // of clients alone, as from a live cluster
-	var recorded bytes.Buffer
-	var clients consistency.History
-	clients.Add(consistency.Op{Node: clients.Node("a-1", "a"), Key: "k", Kind: consistency.Get, Region: true, Staleness: 5})
-	if err := errors.Join((&jsonl.File{History: &clients}).Write(&recorded), os.WriteFile(silent, recorded.Bytes(), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	checked := regexp.MustCompile(`(?m)^region_read_your_writes +yes +0 of 1 violated(?s:.*)^honest_staleness +yes +0 of 1 violated(?s:.*)^convergence +yes +not checked`)
-	if r := hearsay(t, "sim", "check", silent); r.code != exitOK || !checked.MatchString(r.stdout) {
-		t.Errorf("check of what clients saw: exit code %d, %s%s; want what is not checked too", r.code, r.stdout, r.stderr)
-	}
-	if r := hearsay(t, "sim", "check", filepath.Join(dir, experiment.PlanFile)); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "not a history file") {
-		t.Errorf("check of a plan: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
 	}
 	for _, name := range []string{experiment.ResultFile, experiment.PlanFile} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(text), "pebble") {

@@ -164,7 +164,6 @@ func TestSimJSON(t *testing.T) {
 		"run --until 100 " + failed,
 		"run --trace node:a-1 " + failed,
 		"run --seed 7 --for 8s --report report.html",
-		"check report-data/history.jsonl",
 	}
 	results := map[string][]result{}
 	for _, format := range []string{"text", "json"} {
@@ -191,7 +190,7 @@ func TestSimJSON(t *testing.T) {
 			}
 			for _, s := range stringsIn(v) {
 				// The JSON of a summary also has keywords, such as units. TestSummary compares its numbers.
-				if !strings.Contains(text.stdout, s) && !isSummary && s != "share" {
+				if !strings.Contains(text.stdout, s) && !isSummary {
 					t.Errorf("%s: JSON has %q, and the text is\n%s", command, s, text.stdout)
 				}
 			}

@@ -33,19 +33,6 @@ func (r *Report) Finding(p Property) *Finding {
 	return nil
 }
 
-// Demands reports whether a violation of p should fail the run. This is the case if p is one of
-// hearsay's guarantees and is not in o.Waived, or if p is in o.Required.
-func (o *Options) Demands(p Property) bool {
-	switch p {
-	case NoThinAirReads, ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal, SessionTokens,
-		RegionReadYourWrites, HonestStaleness, Convergence, NoLostAckedWrite, NoResurrection:
-		if !slices.Contains(o.Waived, p) {
-			return true
-		}
-	}
-	return slices.Contains(o.Required, p)
-}
-
 // WhyUnchecked explains why the check of p found nothing to examine. Use it for a Finding whose
 // Checked is 0.
 func (o *Options) WhyUnchecked(p Property) string {

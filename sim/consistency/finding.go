@@ -1,7 +1,6 @@
 package consistency
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,14 +35,6 @@ const (
 	Availability         Property = "availability"
 )
 
-// Properties returns all properties, in the order of Report.Findings.
-func Properties() (all []Property) {
-	for _, f := range Check(&History{}, Options{}).Findings {
-		all = append(all, f.Property)
-	}
-	return all
-}
-
 // The reasons for a violation. In each, %s stands for the version that the operation should have
 // seen.
 const (
@@ -64,17 +55,12 @@ const (
 // A Finding is the result of checking one property.
 type Finding struct {
 	Property Property `json:"name"`
-	// Assertion is the text of the assertion in a history file that the finding is about, if any.
-	Assertion string `json:"assertion,omitempty"`
-	// Guaranteed is true if a history file must have the property in order to pass. Package jsonl sets it.
-	Guaranteed bool `json:"guaranteed"`
 	// Checked is the number of cases to which the property applies, and Violations is the number
-	// that violate it. A case is an operation, except for Convergence, NoLostAckedWrite and the search
-	// for linearizations, where it is a key, and for CausalSnapshot, where it is a whole list.
+	// that violate it. A case is an operation, except for Convergence and NoLostAckedWrite,
+	// where it is a key, and for CausalSnapshot, where it is a whole list.
 	Checked    uint64 `json:"checked"`
 	Violations uint64 `json:"violations"`
-	// Undecided is the number of cases for which a search reached its limit on time or memory, or which
-	// are only possibly a lost update.
+	// Undecided is the number of cases that are only possibly a lost update.
 	Undecided uint64 `json:"undecided,omitempty"`
 	// Witness lists the numbers of the operations that prove the earliest violation. The violating
 	// operation comes last.
@@ -94,9 +80,6 @@ type Finding struct {
 func (f Finding) ReasonWith(expected string) string {
 	return strings.Replace(f.Reason, "%s", expected, 1)
 }
-
-// Name returns the assertion, or the property if there is none.
-func (f *Finding) Name() string { return cmp.Or(f.Assertion, string(f.Property)) }
 
 // Holds reports whether no violation was found. This is also true if nothing was checked.
 func (f *Finding) Holds() bool { return f.Violations == 0 }

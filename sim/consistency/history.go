@@ -99,9 +99,6 @@ type Op struct {
 	// with an unknown outcome may have a version too, and it counts as having happened once a
 	// client reads it or a replica stores it.
 	Version store.Version `json:"-"`
-	// Arrived is true if a write with an unknown outcome is known to have reached a replica. Only a
-	// history that lacks the arrivals (see History.AddApplied) needs it.
-	Arrived bool `json:"arrived,omitzero"`
 	// Tombstone is true if a read found a deleted or expired value.
 	Tombstone bool `json:"-"`
 	// Expires is true if a put has an expiration time, so that its value may later be garbage
@@ -148,7 +145,7 @@ type operation struct {
 	Bookmark                          Coverage
 	Tombstone, Expires, Local, Region bool
 	Integer, Blind, Unordered         bool
-	Continues, Omitted, Arrived       bool
+	Continues, Omitted                bool
 	// MaybeCollected is true if garbage collection may explain why a read found nothing. In that
 	// case, Version holds the node's stable timestamp.
 	MaybeCollected    bool
@@ -214,7 +211,7 @@ type History struct {
 
 	ops                             []operation
 	applied, finalVersions, backups []heldVersion
-	finalNodes                      []FinalNode
+	finalNodes                      []finalNode
 }
 
 // A heldVersion records that a node stores a version of a key.
@@ -225,8 +222,8 @@ type heldVersion struct {
 	Hash      uint64 // for final versions, the hash of the value, or 0 for a tombstone
 }
 
-// A FinalNode is a node that exists at the end of the run, with its stable timestamp.
-type FinalNode struct {
+// A finalNode is a node that exists at the end of the run, with its stable timestamp.
+type finalNode struct {
 	Node   uint32
 	Stable clock.Timestamp
 }
@@ -301,7 +298,7 @@ func (h *History) Add(op Op) {
 		Tombstone: op.Tombstone || op.Kind == Delete, Expires: op.Expires, Local: op.Local, Region: op.Region,
 		Bookmark: op.Bookmark, Staleness: int64(op.Staleness), Refusal: h.refusals.number(op.Refusal),
 		Queued: int64(op.Queued), Continues: op.Continues, Omitted: op.Omitted,
-		Integer: op.Integer, Blind: op.Blind, Unordered: op.Unordered, Arrived: op.Arrived,
+		Integer: op.Integer, Blind: op.Blind, Unordered: op.Unordered,
 	}
 	if op.Version == (store.Version{}) && !op.CollectedThrough.IsZero() {
 		o.MaybeCollected, o.Version = true, h.version(store.Version{Timestamp: op.CollectedThrough})
@@ -321,7 +318,7 @@ func (h *History) Op(number uint32) Op {
 		Tombstone: o.Tombstone, Expires: o.Expires, Local: o.Local, Region: o.Region,
 		Bookmark: o.Bookmark, Staleness: time.Duration(o.Staleness), Refusal: h.refusals.values[o.Refusal],
 		Queued: time.Duration(o.Queued), Continues: o.Continues, Omitted: o.Omitted,
-		Integer: o.Integer, Blind: o.Blind, Unordered: o.Unordered, Arrived: o.Arrived,
+		Integer: o.Integer, Blind: o.Blind, Unordered: o.Unordered,
 	}
 	if o.MaybeCollected {
 		op.CollectedThrough = o.Version.timestamp()
@@ -361,7 +358,7 @@ func (h *History) LastEvent() time.Duration {
 // AddFinalNode records that node exists at the end of the run, with the given stable timestamp.
 // Call AddFinalVersion for each key that the node stores.
 func (h *History) AddFinalNode(node uint32, stable clock.Timestamp) {
-	h.finalNodes = append(h.finalNodes, FinalNode{Node: node, Stable: stable})
+	h.finalNodes = append(h.finalNodes, finalNode{Node: node, Stable: stable})
 }
 
 // AddFinalVersion records that node stores version v of key at the end of the run. The hash of the
@@ -389,26 +386,19 @@ type Copy struct {
 	Node    uint32
 	Key     string
 	Version store.Version
-	At      int64  // only for Applied
-	Hash    uint64 // only for FinalVersions; 0 for a tombstone
+	At      int64 // only for Applied
 }
 
 // Applied returns what AddApplied has recorded, in the same order.
 func (h *History) Applied() iter.Seq[Copy] { return h.copies(h.applied) }
 
-// FinalNodes returns what AddFinalNode has recorded. The caller must not modify the slice.
-func (h *History) FinalNodes() []FinalNode { return h.finalNodes }
-
 // FinalVersions returns what AddFinalVersion has recorded.
 func (h *History) FinalVersions() iter.Seq[Copy] { return h.copies(h.finalVersions) }
-
-// Backups returns what AddBackup has recorded.
-func (h *History) Backups() iter.Seq[Copy] { return h.copies(h.backups) }
 
 func (h *History) copies(all []heldVersion) iter.Seq[Copy] {
 	return func(yield func(Copy) bool) {
 		for _, held := range all {
-			c := Copy{Node: held.Node, Key: h.KeyName(held.Key), Version: h.storeVersion(held.Version), At: held.At, Hash: held.Hash}
+			c := Copy{Node: held.Node, Key: h.KeyName(held.Key), Version: h.storeVersion(held.Version), At: held.At}
 			if !yield(c) {
 				return
 			}

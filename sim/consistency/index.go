@@ -14,39 +14,34 @@ import (
 type Options struct {
 	// MaxStaleness is the limit for BoundedStaleness: the longest time that a read may lag behind
 	// an acknowledged write.
-	MaxStaleness time.Duration `json:"max_staleness,omitzero"`
+	MaxStaleness time.Duration
 	// Grace is a limit for NoResurrection: how long after a delete is acknowledged reads may still
 	// return the deleted value.
-	Grace time.Duration `json:"grace,omitzero"`
+	Grace time.Duration
 	// ConvergedAt is the time from which all replicas are known to be equal. After it, no read may
 	// return a value that was deleted before it.
-	ConvergedAt int64 `json:"converged_at,omitzero"`
+	ConvergedAt int64
 	// ClockStart is the wall clock at time 0 of the history, in nanoseconds since the Unix epoch.
 	// MaxOffset is the limit for HLCBounded: how far a version's timestamp may be ahead of the true
 	// time. SkewedNodes lists the nodes whose clocks were wrong on purpose. They are exempt from
 	// HLCBounded, and if there are any, HonestStaleness is not checked.
-	ClockStart  int64         `json:"clock_start,omitzero"`
-	MaxOffset   time.Duration `json:"max_offset,omitzero"`
-	SkewedNodes []uint32      `json:"skewed_nodes,omitzero"`
+	ClockStart  int64
+	MaxOffset   time.Duration
+	SkewedNodes []uint32
 	// Deadline is the limit for Availability: the longest time that an operation may take.
-	Deadline time.Duration `json:"deadline,omitzero"`
+	Deadline time.Duration
 	// End is the time until which arrivals were recorded. Absences lists the periods in which a node was
 	// not meant to be a member, so that writes did not have to reach it.
-	End      int64     `json:"end,omitzero"`
-	Absences []Absence `json:"absences,omitzero"`
+	End      int64
+	Absences []Absence
 	// Writers is the maximum number of writing sessions whose causal dependencies are tracked. With
 	// more writers than this, some violations may be missed, but none is reported falsely. The
 	// default is 64.
-	Writers int   `json:"writers,omitzero"`
-	Scope   Scope `json:"scope,omitzero"`
+	Writers int
+	Scope   Scope
 	// Incomplete says that the history may lack some writes, such as an application's bulk writes. A
 	// version that no operation wrote is then no violation.
-	Incomplete bool `json:"incomplete,omitzero"`
-	// Waived lists the guarantees of hearsay that do not apply to the run, such as the session
-	// guarantees if clients sent no bookmarks. Required lists further properties that the run must
-	// have. Both affect only Demands, not the findings.
-	Waived   []Property `json:"waived,omitzero"`
-	Required []Property `json:"required,omitzero"`
+	Incomplete bool
 }
 
 // A Scope selects the operations to check. Operations outside the scope still determine what the
@@ -54,26 +49,26 @@ type Options struct {
 // NoLostAckedWrite apply to keys rather than operations, so they ignore every field except
 // ReplicatedOnly.
 type Scope struct {
-	Nodes []uint32 `json:"nodes,omitzero"` // the nodes whose operations are selected; nil means all
+	Nodes []uint32 // the nodes whose operations are selected; nil means all
 	// Sessions has the selected sessions in ascending order; nil means all.
-	Sessions []uint32 `json:"sessions,omitzero"`
+	Sessions []uint32
 	// From and To select the operations scheduled in [From, To). Zero means unbounded.
-	From   int64    `json:"from,omitzero"`
-	To     int64    `json:"to,omitzero"`
-	Except []Window `json:"except,omitzero"` // excludes operations scheduled within these windows
+	From   int64
+	To     int64
+	Except []Window // excludes operations scheduled within these windows
 	// ReplicatedOnly makes NoLostAckedWrite ignore writes with Op.Local set.
-	ReplicatedOnly bool `json:"replicated_only,omitzero"`
+	ReplicatedOnly bool
 }
 
 // A Window is the time interval [From, To), for example the duration of a fault.
 type Window struct {
-	From int64 `json:"from,omitzero"`
-	To   int64 `json:"to,omitzero"`
+	From int64
+	To   int64
 }
 
 // An Absence is a period before a node joined its cluster, or after it left.
 type Absence struct {
-	Node uint32 `json:"node"`
+	Node uint32
 	Window
 }
 
@@ -333,7 +328,7 @@ func (x *Index) collectedAt(key uint32, stable clock.Timestamp) uint32 {
 func (x *Index) dropUnseen() {
 	seen := make([]bool, len(x.writer))
 	for op, slot := range x.slot {
-		if slot != none && (!x.h.ops[op].Kind.IsWrite() || x.h.ops[op].Arrived) {
+		if slot != none && !x.h.ops[op].Kind.IsWrite() {
 			seen[slot] = true
 		}
 	}

@@ -85,12 +85,8 @@ script:
 	if f := r.Report.Finding(consistency.CausalSnapshot); f.Violations != 1 || f.Checked != 2 {
 		t.Errorf("%d of %d lists violate causal_snapshot, want 1 of 2: %q", f.Violations, f.Checked, r.Transcript())
 	}
-	guarantees := demanded(t, r)
-	if f, ok := guarantees[consistency.Causal]; !ok || !f.Holds() {
-		t.Errorf("causal is not demanded, or is violated: %s", f.Message)
-	}
-	if _, ok := guarantees[consistency.CausalSnapshot]; ok {
-		t.Error("causal_snapshot is demanded, although it is no guarantee")
+	if f := r.Report.Finding(consistency.Causal); !f.Holds() {
+		t.Errorf("causal is violated: %s", f.Message)
 	}
 }
 
@@ -118,8 +114,16 @@ faults:
 		if r.Result.Violation != nil || !omits || r.Result.Stats.Count("entries_collected") == 0 {
 			t.Fatalf("%v: want a passing run with omitted and collected keys: %s", variant, r.Summary())
 		}
-		for p, found := range demanded(t, r) {
-			if !found.Holds() {
+		guarantees := []consistency.Property{
+			consistency.NoThinAirReads, consistency.SessionTokens, consistency.RegionReadYourWrites, consistency.HonestStaleness,
+			consistency.Convergence, consistency.NoLostAckedWrite, consistency.NoResurrection,
+		}
+		if r.Result.Config.Workloads[0].Token {
+			guarantees = append(guarantees, consistency.Causal)
+			guarantees = append(guarantees, consistency.Causal.Implies()...)
+		}
+		for _, p := range guarantees {
+			if found := r.Report.Finding(p); !found.Holds() {
 				t.Errorf("%v, seed %d: %s is violated: %s", variant, seed, p, found.Message)
 			}
 		}

@@ -29,20 +29,10 @@ type Measurement struct {
 
 // Overview returns the metrics that are of interest for every run.
 func (r *Run) Overview() []Measurement {
-	return append(r.historyOverview(), r.Metric("messages_per_write", 0), r.Metric("bytes_per_write", 0), r.Metric("converged", 0))
-}
-
-// HistoryOverview returns the part of Run.Overview that follows from a history alone.
-func HistoryOverview(h *consistency.History, o consistency.Options) []Measurement {
-	r := &Run{History: h, Index: h.Index(o)}
-	r.Report = r.Index.Check()
-	return r.historyOverview()
-}
-
-func (r *Run) historyOverview() []Measurement {
 	return []Measurement{
 		r.Metric("availability", 0), r.Metric("stale_reads", 0), r.Metric("staleness", 990), r.Metric("lost_updates", 0),
 		r.Metric("propagation", 500), r.Metric("propagation", 990), r.Metric("conflicts", 0),
+		r.Metric("messages_per_write", 0), r.Metric("bytes_per_write", 0), r.Metric("converged", 0),
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/application"
-	"hearsay/sim/consistency/jsonl"
 	"hearsay/sim/engine"
 	"hearsay/sim/engine/pebbledisk"
 	"hearsay/sim/internal/backlog"
@@ -279,60 +278,6 @@ func (c *Case) RunOn(target Target, onProgress func(now time.Duration) error) (*
 		run.Verdicts = append(run.Verdicts, run.evaluate(a))
 	}
 	return run, nil
-}
-
-// HistoryFile returns the history of r, together with what it takes to reproduce the verdict on its
-// properties. Without arrivals, that excludes hlc_monotone, which clients cannot observe.
-func (r *Run) HistoryFile(arrivals bool) *jsonl.File {
-	f := &jsonl.File{History: r.History, Options: r.Case.options(r.Result), Arrivals: arrivals}
-	f.Options.Waived = r.waived(r.Application != nil && r.Result.Config.Sessions == 0)
-	if !r.Result.Finished { // the history of an aborted run must not pass
-		f.Options.Required = []consistency.Property{consistency.Convergence}
-	}
-	for _, a := range r.Case.Asserts {
-		property, parts := consistency.Property(a.Subject), a.Parts
-		if !a.Decides() || property == consistency.HLCMonotone && !arrivals {
-			continue
-		}
-		if a.Verb == Always && a.Scope == nil && parts == nil {
-			f.Options.Required = append(f.Options.Required, property)
-		} else if parts == nil {
-			parts = []Assertion{a}
-		}
-		for _, part := range parts {
-			text := strings.TrimSpace(a.Text + " " + part.Part)
-			f.Assertions = append(f.Assertions, jsonl.Assertion{Text: text, Property: property, Scope: part.Scope, Never: a.Verb == Never})
-		}
-	}
-	return f
-}
-
-// waived returns the guarantees that the history of r is not required to have.
-// consistency/DESIGN.md explains them.
-func (r *Run) waived(ofApplication bool) (all []consistency.Property) {
-	cfg := &r.Result.Config
-	if ofApplication || slices.ContainsFunc(cfg.Workloads, func(w sim.Workload) bool { return !w.Token }) ||
-		slices.ContainsFunc(cfg.Script, func(a sim.Action) bool { return a.Model != sim.Causal }) {
-		all = append(all, consistency.ReadYourWrites, consistency.MonotonicReads,
-			consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal)
-	}
-	losesDisk := func(f sim.Fault) bool {
-		switch f.Spec.(type) {
-		case fault.ProcWipe, fault.ProcRestore, fault.ProcClone, fault.ClusterLoseMajority, fault.ClusterMistakenRecovery:
-			return true
-		}
-		return false
-	}
-	if slices.ContainsFunc(r.Case.faults(), losesDisk) || r.Result.Stats.DisksArchived > 0 || cfg.Core != nil {
-		all = append(all, consistency.NoLostAckedWrite, consistency.RegionReadYourWrites, consistency.HonestStaleness)
-	}
-	if slices.ContainsFunc(r.Case.faults(), func(f sim.Fault) bool { return fault.Is[fault.DiskBitRot](f.Spec) }) {
-		return consistency.Properties() // damage is reported, but not repaired
-	}
-	if cfg.SyncInterval > sim.SyncAlways {
-		all = append(all, consistency.NoLostAckedWrite)
-	}
-	return all
 }
 
 // An Outcome describes the failure of a run, if any.

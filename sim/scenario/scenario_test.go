@@ -723,13 +723,11 @@ func TestGuaranteesInChaos(t *testing.T) {
 			t.Fatalf("seed %d: %v, %v", seed, err, r.Result.Violation)
 		}
 		lost += r.Result.Stats.BookmarksLost
-		for p, f := range demanded(t, r) {
-			if !f.Holds() {
-				t.Errorf("seed %d passes, but its history violates %s: %s", seed, p, f.Message)
-			}
-		}
-		for _, p := range []consistency.Property{consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal,
-			consistency.RegionReadYourWrites, consistency.HonestStaleness} {
+		for _, p := range []consistency.Property{
+			consistency.ReadYourWrites, consistency.MonotonicReads, consistency.MonotonicWrites, consistency.WritesFollowReads,
+			consistency.Causal, consistency.RegionReadYourWrites, consistency.HonestStaleness,
+			consistency.NoThinAirReads, consistency.SessionTokens, consistency.Convergence,
+		} {
 			f := r.Report.Finding(p)
 			if checked[p] += f.Checked; !f.Holds() {
 				t.Errorf("seed %d, with %d bookmarks lost: %s", seed, r.Result.Stats.BookmarksLost, f.Message)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"hearsay/sim"
-	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
 	"hearsay/sim/scenario"
@@ -78,39 +77,6 @@ func TestRealNodesNeedAnAssertionThatTheyCanCheck(t *testing.T) {
 		}
 		if r.Code() != want || r.Verdicts[0].Holds {
 			t.Errorf("%s: code %d, want %d and contract not checked:\n%s", asserts, r.Code(), want, r.Summary())
-		}
-	}
-}
-
-// demanded returns the properties that the history of r demands, as a reader of its file sees them.
-func demanded(t *testing.T, r *scenario.Run) map[consistency.Property]consistency.Finding {
-	t.Helper()
-	all := map[consistency.Property]consistency.Finding{}
-	for _, f := range reread(t, r, false).Check(t.Context()) {
-		if f.Guaranteed && f.Assertion == "" {
-			all[f.Property] = f
-		}
-	}
-	return all
-}
-
-func TestHistoryDemandsWhatApplies(t *testing.T) {
-	for _, tt := range []struct {
-		text     string
-		property consistency.Property
-		want     bool
-	}{
-		{"workload: {session: {token: rw}}", consistency.Causal, true},
-		{"workload: {session: {token: none}}", consistency.Causal, false},
-		{"assert: [{always: causal}]", consistency.Causal, true},
-		{"assert: [{always: causal, on: a-1}]", consistency.Causal, false},
-		{"", consistency.Linearizable, false},
-		{"faults: [{do: proc.crash, on: a-1}]", consistency.NoLostAckedWrite, true},
-		{"faults: [{do: proc.wipe, on: a-1}]", consistency.NoLostAckedWrite, false},
-		{"store: {sync_interval: 50ms}", consistency.NoLostAckedWrite, false},
-	} {
-		if _, got := demanded(t, run(t, small+"time: {run: 1s}\n"+tt.text+"\n"))[tt.property]; got != tt.want {
-			t.Errorf("%s: the history demands %s: %v, want %v", tt.text, tt.property, got, tt.want)
 		}
 	}
 }

@@ -21,14 +21,10 @@ func writeFile(t *testing.T, dir, name, text string) string {
 	return path
 }
 
-func TestHistoryAndShardSizeLimits(t *testing.T) {
-	const text = `{"op":"put","key":"k","value":1,"start":0,"end":1}` + "\n"
-	path := writeFile(t, t.TempDir(), HistoryFile, text)
+func TestShardSizeLimit(t *testing.T) {
+	const text = "a line of a log\n"
 	for excess, want := range []error{nil, bounded.ErrTooLarge} {
 		limit := int64(len(text) - excess)
-		if _, err := readHistory(path, limit); !errors.Is(err, want) {
-			t.Errorf("a history %d above the limit: %v, want %v", excess, err, want)
-		}
 		if _, err := scanShards(strings.NewReader(text), limit); !errors.Is(err, want) {
 			t.Errorf("shards %d above the limit: %v, want %v", excess, err, want)
 		}

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"hearsay/node/bounded"
+	"hearsay/sim/consistency"
+	"hearsay/sim/consistency/jsonl"
 	"hearsay/sim/explore"
 	"hearsay/sim/explore/explain"
 	"hearsay/sim/report"
@@ -270,7 +272,7 @@ func (r *Report) write() error {
 	text, planErr := p.Text()
 	dir := dataDir(r.Path)
 	err = errors.Join(htmlErr, dataErr, planErr,
-		writeHistory(filepath.Join(dir, HistoryFile), run.HistoryFile(r.Arrivals)), removePlots(dir, maxResultFile))
+		writeHistory(filepath.Join(dir, HistoryFile), run.History, r.Arrivals), removePlots(dir, maxResultFile))
 	files := map[string][]byte{
 		r.Path:                          html,
 		filepath.Join(dir, ResultFile):  data,
@@ -279,7 +281,7 @@ func (r *Report) write() error {
 	}
 	applicationPath := filepath.Join(dir, ApplicationFile)
 	if run.Application != nil {
-		err = errors.Join(err, writeHistory(applicationPath, run.ApplicationFile()))
+		err = errors.Join(err, writeHistory(applicationPath, run.Application.History, false))
 	} else {
 		_ = os.Remove(applicationPath) // an earlier report may have left it
 	}
@@ -293,6 +295,14 @@ func (r *Report) write() error {
 		err = errors.Join(err, os.WriteFile(path, content, 0o644))
 	}
 	return err
+}
+
+func writeHistory(path string, h *consistency.History, arrivals bool) error {
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(jsonl.Write(f, h, arrivals), f.Close())
 }
 
 // maxResultFile limits the result of a report that is being replaced, in bytes.

@@ -122,7 +122,7 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency": {pure: true, internal: []string{"node/fault", "clock", "store"}},
 
-	"sim/consistency/jsonl": {internal: []string{"node/fault", "clock", "store", "sim/consistency", "node/bounded"}, external: []string{"github.com/anishathalye/porcupine"}},
+	"sim/consistency/jsonl": {internal: []string{"node/fault", "store", "sim/consistency"}},
 
 	// Not pure, because it has a registry and a watchdog. It checks at run time that strategies are deterministic.
 	"sim/strategy": {internal: []string{"store", "gossip"}},
@@ -141,7 +141,7 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs":     {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
 
 	"sim/scenario": {
-		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/internal/pbs", "sim/engine/pebbledisk", "node/bounded"},
+		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/internal/pbs", "sim/engine/pebbledisk", "node/bounded"},
 		external: []string{yaml},
 	},
 

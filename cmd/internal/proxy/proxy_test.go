@@ -185,7 +185,7 @@ func TestCacheFillIsNoLostUpdate(t *testing.T) {
 		f.must("PUT", f.namespace+"/values/k", form, "Hearsay-Session", "b", "Content-Type", "multipart/form-data; boundary=B")
 		f.must("GET", "/k", "")
 		r := f.Recording(twoNodes()).Result
-		checkSaved(t, c.name, r)
+		checkNoThinAir(t, c.name, r)
 		if len(r.LostUpdates) != c.lost || r.Findings[0].Checked != 2 {
 			t.Errorf("%s: want %d lost updates in 2 puts:\n%v", c.name, c.lost, r)
 		}

@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/application"
-	"hearsay/sim/consistency/jsonl"
 	"hearsay/store"
 )
 
@@ -48,24 +46,10 @@ func anomalies(findings []consistency.Finding) (names []string) {
 	return names
 }
 
-// checkSaved checks that the saved history has the same findings as r, and no reads from thin air.
-func checkSaved(t *testing.T, name string, r *application.Result) {
+// checkNoThinAir checks that every version that the application read has a write in the history.
+func checkNoThinAir(t *testing.T, name string, r *application.Result) {
 	t.Helper()
-	var text bytes.Buffer
-	if err := (&jsonl.File{History: r.History, Options: application.Options()}).Write(&text); err != nil {
-		t.Fatal(err)
-	}
-	file, err := jsonl.Read(&text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	saved := consistency.Report{Findings: file.Check(t.Context())}
-	for _, want := range r.Findings {
-		if f := saved.Finding(want.Property); f.Checked != want.Checked || f.Violations != want.Violations || f.Undecided != want.Undecided {
-			t.Errorf("%s: the saved history has %+v, want %+v", name, f, want)
-		}
-	}
-	if f := saved.Finding(consistency.NoThinAirReads); !f.Holds() {
+	if f := r.History.Index(application.Options()).ThinAir(); !f.Holds() {
 		t.Errorf("%s: %s", name, f.Message)
 	}
 }
@@ -149,7 +133,7 @@ func TestAnomalies(t *testing.T) {
 		{"too early to be collected", "A put 1; A delete 2; A put 3; B get 0", "stale_read"},
 	} {
 		r := analyze(parse(t, c.requests))
-		checkSaved(t, c.name, r)
+		checkNoThinAir(t, c.name, r)
 		got := anomalies(r.Findings)
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: %q has the anomalies %q, want %q:\n%v", c.name, c.requests, got, c.want, r)
