@@ -34,7 +34,7 @@ do not respond, it lists what the others report and exits with code 4.`,
 			if err != nil {
 				return err
 			}
-			return cmp.Or(printResult(cmd, conflicts{Conflicts: client.MergeConflicts(all), Silent: silent}),
+			return cmp.Or(printData(cmd, conflicts{Conflicts: client.MergeConflicts(all), Silent: silent}),
 				checkComplete(len(all), silent))
 		},
 	}

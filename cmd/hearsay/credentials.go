@@ -3,9 +3,11 @@ package main
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -28,7 +30,7 @@ func addCredentials(flags *pflag.FlagSet) *credentials {
 	c := &credentials{}
 	flags.Var((*secretFlag)(&c.token), "token", "secret of a token, for nodes that have --tokens-file; "+
 		"other users of this machine can see a command line, so prefer HEARSAY_TOKEN or --token-file")
-	flags.Var(&fileFlag{use: c.setToken}, "token-file", "file that contains the secret of a token")
+	flags.Var(&fileFlag{secret: true, use: c.setToken}, "token-file", "file that contains the secret of a token")
 	flags.Var(&fileFlag{use: c.setCA}, "tls-ca-file",
 		"PEM file with the CA that signed the nodes' certificates; with it, an address without a scheme means https")
 	flags.Lookup("token").Annotations = map[string][]string{insteadOf: {"token-file"}}
@@ -90,20 +92,51 @@ func (s *secretFlag) Set(text string) error {
 	return nil
 }
 
-// A fileFlag is a flag that names a file, and passes the file's content to use.
+// A fileFlag is a flag that names a file.
 type fileFlag struct {
-	path string
-	use  func(content []byte) error
+	path   string
+	secret bool                       // whether the file contains a secret
+	use    func(content []byte) error // receives the content of the file
 }
+
+// errNoSecretFile means that the value of a flag for a secret file names no file. The value may then be
+// the secret itself, in any form, so it must not be quoted.
+var errNoSecretFile = errors.New("give the path of a file, not its contents (the value is not shown, because it may be a secret)")
 
 func (f *fileFlag) Type() string   { return "file" }
 func (f *fileFlag) String() string { return f.path }
 
 func (f *fileFlag) Set(path string) error {
+	if f.secret {
+		if err := checkSecretFile(path); err != nil {
+			return err
+		}
+	}
 	f.path = path
 	content, err := bounded.ReadFile(path, bounded.MaxConfig)
 	if err != nil {
 		return err
 	}
 	return f.use(content)
+}
+
+// A keyFileFlag is a flag for the path of a key, which a node reads by itself and reloads.
+type keyFileFlag string
+
+func (f *keyFileFlag) Type() string   { return "file" }
+func (f *keyFileFlag) String() string { return string(*f) }
+
+func (f *keyFileFlag) Set(path string) error {
+	*f = keyFileFlag(path)
+	if path == "" {
+		return nil
+	}
+	return checkSecretFile(path)
+}
+
+func checkSecretFile(path string) error {
+	if _, err := os.Stat(path); err != nil {
+		return fmt.Errorf("%w; %w", errors.Unwrap(err), errNoSecretFile)
+	}
+	return nil
 }

@@ -98,7 +98,7 @@ are null.`,
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, all)
+		return printData(cmd, all)
 	}
 	return cmd
 }

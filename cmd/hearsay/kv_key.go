@@ -236,7 +236,7 @@ long the write took to arrive.`,
 			fmt.Fprintln(cmd.ErrOrStderr(), r.describeArrival())
 		}
 		if outputFormat(cmd) == "json" {
-			return printResult(cmd, r)
+			return printData(cmd, r)
 		}
 		if f.text {
 			e.Value = append(kv.DecodeText(e.Value), '\n')

@@ -15,7 +15,6 @@ import (
 	"hearsay/cmd/internal/migrate"
 	"hearsay/node/client"
 	"hearsay/node/diagnosis"
-	"hearsay/node/secret"
 )
 
 const copyHelp = `
@@ -137,8 +136,6 @@ func (f *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 		return nil, usageError("want cloudflare:ACCOUNT_ID; 'wrangler whoami' shows the id")
 	case token == "":
 		return nil, usageError("CLOUDFLARE_API_TOKEN is empty; set it to a token for Workers KV")
-	case secret.In(cloudflareURL()):
-		return nil, usageError("CLOUDFLARE_API_BASE_URL seems to contain a secret; pass the token in CLOUDFLARE_API_TOKEN")
 	}
 	base := cloudflareURL()
 	// Show the URL, because CLOUDFLARE_API_BASE_URL may be left pointing to a node.

@@ -61,7 +61,7 @@ func (t *target) why(cmd *cobra.Command, port *address, key string) error {
 	})
 	asked := len(all)
 	all = slices.CompactFunc(all, func(a, b client.Provenance) bool { return a.Node == b.Node }) // a node that is listed twice counts once
-	return cmp.Or(printResult(cmd, provenances{Nodes: all, Silent: silent}), checkComplete(asked, silent))
+	return cmp.Or(printData(cmd, provenances{Nodes: all, Silent: silent}), checkComplete(asked, silent))
 }
 
 func askWhy(cmd *cobra.Command, port *address, ns, key string) (all []client.Provenance, silent int, err error) {

@@ -59,13 +59,13 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		"address at which other nodes reach the peer port, if it differs from --peer; a host name is resolved again periodically")
 	cmd.Flags().StringVar(&cfg.Security.Cert, "tls-cert-file", "",
 		"PEM file with the node's certificate, which makes all ports use TLS; see 'hearsay certs'")
-	cmd.Flags().StringVar(&cfg.Security.Key, "tls-key-file", "", "PEM file with the key of --tls-cert-file")
+	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.Key), "tls-key-file", "PEM file with the key of --tls-cert-file")
 	cmd.Flags().StringVar(&cfg.Security.CA, "tls-ca-file", "", "PEM file with the CAs that issue the certificates of the cluster's nodes")
-	cmd.Flags().StringVar(&cfg.Security.ClusterKey, "cluster-key-file", "",
+	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.ClusterKey), "cluster-key-file",
 		"file with the keys that encrypt UDP packets and sign bookmarks, which must be the same on all nodes")
 	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert-file", "",
 		"PEM file with a second certificate, such as one from a public CA, for clients that ask the client port for one of its names")
-	cmd.Flags().StringVar(&cfg.Security.APIKey, "api-tls-key-file", "", "PEM file with the key of --api-tls-cert-file")
+	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.APIKey), "api-tls-key-file", "PEM file with the key of --api-tls-cert-file")
 	cmd.Flags().StringVar(&cfg.TokensFile, "tokens-file", "", "token file from 'hearsay token create'; "+
 		"with it, every request except a probe needs a token. The node reloads the file when it changes")
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20,

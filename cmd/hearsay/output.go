@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"hearsay/node/bounded"
+	"hearsay/node/secret"
 )
 
 // A choice is a flag with a fixed set of values.
@@ -52,25 +53,35 @@ func addOutput(cmd *cobra.Command, formats ...string) *string {
 
 func outputFormat(cmd *cobra.Command) string { return cmd.Flag("output").Value.String() }
 
-// printResult prints result in the format of --output. If its text is empty, it prints nothing.
+// printResult prints result in the format of --output. If its text is empty, it prints nothing. It hides
+// secrets, because a result may repeat a secret that was given in place of a name.
 func printResult(cmd *cobra.Command, result fmt.Stringer) error {
-	if outputFormat(cmd) == "json" {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(result)
+	return printTo(secret.Writer{To: cmd.OutOrStdout()}, outputFormat(cmd), result)
+}
+
+// printData is like printResult, but hides nothing. It is for stored keys and values, and for a new token.
+func printData(cmd *cobra.Command, result fmt.Stringer) error {
+	return printTo(cmd.OutOrStdout(), outputFormat(cmd), result)
+}
+
+func printTo(w io.Writer, format string, result fmt.Stringer) error {
+	if format == "json" {
+		return json.NewEncoder(w).Encode(result)
 	}
 	text := result.String()
 	if text == "" {
 		return nil
 	}
-	_, err := fmt.Fprintln(cmd.OutOrStdout(), text)
+	_, err := fmt.Fprintln(w, text)
 	return err
 }
 
-// printListing is like printResult. But if standard output is a pipe or a file
+// printListing is like printData. But if standard output is a pipe or a file
 // and --output is not set, it prints JSON in wrangler's format, because
 // existing scripts parse that.
 func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
-		return printResult(cmd, result)
+		return printData(cmd, result)
 	}
 	var text bytes.Buffer
 	enc := json.NewEncoder(&text)

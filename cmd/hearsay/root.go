@@ -125,6 +125,9 @@ func plainFlagError(err error) error {
 		return err
 	}
 	name, value := invalid.GetFlag().Name, invalid.GetValue()
+	if errors.Is(err, errNoSecretFile) {
+		return fmt.Errorf("--%s: %w", name, invalid.Unwrap())
+	}
 	want, ok := map[string]string{
 		"uint64":         "a whole number of at least 0",
 		"int":            "a whole number",

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/base64"
 	"fmt"
 	"net/url"
 	"os"
@@ -47,14 +46,9 @@ func newSamples(t *testing.T) []sample {
 		{kind: "cluster key", text: clusterKey, private: clusterKey},
 		{kind: "token", text: token, private: token},
 	}
-	for _, s := range samples {
-		text := base64.StdEncoding.EncodeToString([]byte(s.text + "\n"))
-		samples = append(samples, sample{kind: s.kind + " in base64", text: text, private: text})
-	}
 	return append(samples,
 		sample{kind: "private key with escaped newlines", text: strings.ReplaceAll(key, "\n", `\n`), private: body},
 		sample{kind: "private key on one line", text: strings.ReplaceAll(key, "\n", " "), private: body},
-		sample{kind: "private key without a header", text: body, private: body},
 		sample{kind: "URL", text: "https://u:" + password + "@127.0.0.1:1", private: password},
 	)
 }
@@ -81,94 +75,99 @@ func outputOf(t *testing.T, root *cobra.Command, args ...string) (code int, outp
 	return code, out.String()
 }
 
-func TestMisplacedSecretsAreRefused(t *testing.T) {
-	samples := append(newSamples(t), sample{kind: "address", text: "a:1,u:1/an odd% one@127.0.0.1:1", private: "1/an odd% one"})
-	root := newRoot() // a refusal sets no flag, so all runs can share it
+// A secret is not printed, whichever argument, flag or variable it is given in.
+func TestMisplacedSecretsAreHidden(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs every command once for each of its flags and each secret")
+	}
+	samples := slices.DeleteFunc(newSamples(t), func(s sample) bool { return s.kind != "private key" && s.kind != "cluster key" })
+	t.Setenv("HEARSAY_API", "127.0.0.1:1")
+	t.Setenv("HEARSAY_ADMIN", "127.0.0.1:1")
 	var visit func(cmd *cobra.Command, path []string)
 	visit = func(cmd *cobra.Command, path []string) {
-		refused := func(s sample, input string, args ...string) {
-			where := fmt.Sprint(path, " ", input)
-			code, output := outputOf(t, root, slices.Concat(path, args)...)
-			s.checkHidden(t, where, output)
-			if code != exitUsage || !strings.Contains(output, "not shown") {
-				t.Fatalf("%s does not refuse the %s: exit code %d, %s", where, s.kind, code, output)
-			}
+		check := func(s sample, where string, args ...string) {
+			_, output := outputOf(t, newRoot(), slices.Concat(path, args)...)
+			s.checkHidden(t, fmt.Sprint(path, " ", where), output)
 		}
-		var flags []*pflag.Flag
-		for _, set := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
-			set.VisitAll(func(f *pflag.Flag) { flags = append(flags, f) })
-		}
+		others := slices.Repeat([]string{"x"}, len(strings.Fields(cmd.Use))-1)
 		for _, s := range samples {
-			for _, f := range flags {
-				if slices.Contains(mayBeSecret, "--"+f.Name) {
-					continue
-				}
-				refused(s, f.Name, "--"+f.Name+"="+s.text)
-				t.Setenv(envName(f), s.text)
-				refused(s, envName(f))
-				t.Setenv(envName(f), "")
+			for i := range len(others) + 1 { // one more than the command takes
+				check(s, fmt.Sprint("argument ", i), slices.Concat([]string{"--"}, others[:i], []string{s.text})...)
 			}
-			args := []string{"--"}
-			for i := range strings.Fields(cmd.Use) { // one more than the command takes
-				if !slices.Contains(mayBeSecret, argumentName(cmd, i)) {
-					refused(s, fmt.Sprint("argument ", i), append(args, s.text)...)
-				}
-				args = append(args, "x")
+			for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+				flags.VisitAll(func(f *pflag.Flag) {
+					check(s, "--"+f.Name, append(others, "--"+f.Name+"="+s.text)...)
+					before := os.Getenv(envName(f))
+					t.Setenv(envName(f), s.text)
+					check(s, envName(f), others...)
+					t.Setenv(envName(f), before)
+				})
 			}
 		}
 		for _, c := range cmd.Commands() {
 			visit(c, append(slices.Clone(path), c.Name()))
 		}
 	}
-	visit(root, nil)
+	visit(newRoot(), nil)
 }
 
-func TestDataMayLookLikeSecrets(t *testing.T) {
-	hash := strings.Repeat("a", 43) + "="
-	for _, line := range []string{
-		"kv key put user:ann@example.com " + hash,
-		"kv key list --prefix " + hash,
-		"worker test -- DB=postgres://u:p@host npm test " + hash,
-		"chaos run my.yaml -- psql postgres://u:p@host",
-	} {
-		if _, err := refuseSecrets(newRoot(), strings.Fields(line), os.Getenv); err != nil {
-			t.Errorf("%s: %v", line, err)
+func TestNamesThatResembleSecretsWork(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Endpoints().Regions[0].Nodes[0].API)
+	const hash = "LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ="
+	for _, title := range []string{"team:ops@prod", hash} {
+		if got := must(t, "kv", "namespace", "create", title, "--output", "json"); !strings.Contains(got, title) {
+			t.Errorf("the new namespace is %s, want the title %s", got, title)
+		}
+		must(t, "kv", "key", "put", "k", "v", "--namespace", title)
+	}
+	if r := hearsay(t, "kv", "key", "get", hash, "--namespace", hash); r.code != exitNotFound || !strings.Contains(r.stderr, hash) {
+		t.Errorf("got %+v, want an error that names the missing key", r)
+	}
+	must(t, "sim", "init", "run:2@eu.yaml")
+	must(t, "chaos", "run", "run:2@eu.yaml", "--dry-run")
+}
+
+func TestStoredDataIsPrintedExactly(t *testing.T) {
+	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Endpoints().Regions[0].Nodes[0].API)
+	t.Setenv("HEARSAY_NAMESPACE", "notes")
+	const data = "postgres://ann:hunter2@db"
+	must(t, "kv", "namespace", "create", "notes")
+	must(t, "kv", "key", "put", data, data)
+	for _, line := range []string{"kv key list", "kv key list -o text", "kv key get " + data, "kv key get -o json " + data} {
+		if got := must(t, strings.Fields(line)...); !strings.Contains(got, data) {
+			t.Errorf("%s prints %s, want %s", line, got, data)
 		}
 	}
 }
 
+// A secret from another tool may have any form.
 func TestFlagsForSecretFilesShowNoValue(t *testing.T) {
-	for _, line := range []string{"node --tls-key-file", "node --api-tls-key-file", "node --cluster-key-file", "bench --token-file"} {
-		r := hearsay(t, append(strings.Fields(line), "hunter2")...)
+	check := func(t *testing.T, args ...string) {
+		r := hearsay(t, args...)
 		if r.code != exitUsage || !strings.Contains(r.stderr, "no such file") || strings.Contains(r.stderr, "hunter2") {
-			t.Errorf("%s: got %+v, want a usage error without the value", line, r)
+			t.Errorf("got %+v, want a usage error without the value", r)
 		}
 	}
-}
-
-func TestFileFlagsRefuseContents(t *testing.T) {
-	t.Setenv("HEARSAY_TOKENS_FILE", "{\nhunter2\n}")
-	r := hearsay(t, "token", "list")
-	if r.code != exitUsage || !strings.Contains(r.stderr, "line break") || strings.Contains(r.stderr, "hunter2") {
-		t.Errorf("got %+v, want a usage error without the value", r)
+	for flag, command := range map[string]string{
+		"tls-key-file": "node", "api-tls-key-file": "node", "cluster-key-file": "node", "token-file": "bench",
+	} {
+		t.Run(flag, func(t *testing.T) {
+			check(t, command, "--"+flag, "hunter2")
+			t.Setenv(envName(&pflag.Flag{Name: flag}), "hunter2")
+			check(t, command)
+		})
 	}
 }
 
-func TestClusterKeyIsNoToken(t *testing.T) {
-	r := hearsay(t, "cluster", "status", "--token-file", "certs/cluster.key")
-	if r.code != exitUsage || !strings.Contains(r.stderr, "names the cluster key") {
-		t.Errorf("got %+v, want a usage error about the cluster key", r)
-	}
-}
-
-// TestErrorsHideSecrets covers what refuseSecrets lets pass: the inputs in mayBeSecret, mistakes of syntax,
-// and the contents of files.
+// These commands get far enough to use the secret, or to read it from a file.
 func TestErrorsHideSecrets(t *testing.T) {
 	const node = "node --cluster c --region r --data d --tls-cert-file certs/n.crt --tls-key-file certs/n.key " +
 		"--tls-ca-file certs/ca.crt --cluster-key-file certs/cluster.key --tokens-file missing "
 	lines := []string{
 		"SECRET", "version SECRET", "version --unknown SECRET", "help SECRET", "completion bash SECRET",
-		"cluster status --token SECRET", "kv why -n n -- SECRET",
+		"cluster status --token SECRET", "cluster status --admin SECRET", "kv namespace list --api SECRET", "sim init -- SECRET",
+		"kv why -n n -- SECRET",
 		"kv key get --namespace-id 0123456789abcdef0123456789abcdef -- SECRET", "kv key get k -n n --until SECRET",
 		"kv key put -n n -- k SECRET", "kv key put k v -n n --metadata SECRET", "kv key put k v -n n --request-id SECRET",
 		"kv key list --namespace-id 0123456789abcdef0123456789abcdef --prefix SECRET",

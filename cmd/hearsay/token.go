@@ -69,7 +69,7 @@ each request, and a token with the scope write may create that namespace.`,
 		}); err != nil {
 			return err
 		}
-		return printResult(cmd, created)
+		return printData(cmd, created)
 	}
 	return cmd
 }

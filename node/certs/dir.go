@@ -9,7 +9,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -25,6 +24,7 @@ import (
 	"time"
 
 	"hearsay/node/bounded"
+	"hearsay/node/secret"
 )
 
 // A Dir is a directory with the credentials of a cluster:
@@ -307,7 +307,7 @@ func (d Dir) CreateKey() (Keys, error) {
 	if err := absent(d.ClusterKeyFile()); err != nil {
 		return Keys{}, err
 	}
-	return d.writeKeys(keyLine{secret: newSecret()})
+	return d.writeKeys(keyLine{secret: secret.New()})
 }
 
 // AddKey is the first step of a rotation. It adds a key that nodes accept, but do not use yet.
@@ -321,7 +321,7 @@ func (d Dir) AddKey() (Keys, error) {
 	if err != nil {
 		return Keys{}, err
 	}
-	return d.writeKeys(lines[0], keyLine{secret: newSecret(), comment: nextKey})
+	return d.writeKeys(lines[0], keyLine{secret: secret.New(), comment: nextKey})
 }
 
 // PromoteKey is the second step. It makes nodes use the added key, and still accept the previous one.
@@ -383,12 +383,6 @@ func (d Dir) readKeys(step string) ([]keyLine, error) {
 func (d Dir) writeKeys(lines ...keyLine) (Keys, error) {
 	k := Keys{lines}
 	return k, write(d.ClusterKeyFile(), k.encode(), secretMode)
-}
-
-func newSecret() string {
-	secret := make([]byte, 32)
-	rand.Read(secret)
-	return base64.StdEncoding.EncodeToString(secret)
 }
 
 func encodeCertificate(der []byte) []byte {

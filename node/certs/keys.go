@@ -21,7 +21,7 @@ type Keys struct{ lines []keyLine }
 type keyLine struct{ secret, comment string }
 
 // ParseKeys parses a cluster key file, which has one to eight keys, each on its own line. A key is
-// random text of at least 32 characters, such as the output of 'openssl rand -base64 32'. A comment
+// random text of at least 32 characters, such as the result of secret.New. A comment
 // starts with a # that is at the start of a line or follows a space. No error quotes a key.
 func ParseKeys(text []byte) (Keys, error) {
 	var k Keys

@@ -72,7 +72,7 @@ func TestResponseLimits(t *testing.T) {
 }
 
 func TestQuotedTokenIsHidden(t *testing.T) {
-	token := secret.TokenPrefix + strings.Repeat("A", 26)
+	token := secret.New()
 	_, err := accountWithResponse(`{"errors":[{"message":"rejected ` + token + `"}]}`).Namespaces(t.Context())
 	if !strings.Contains(fmt.Sprint(err), "rejected "+secret.Hidden) {
 		t.Errorf("the error is %v, want the token hidden", err)

@@ -15,8 +15,7 @@ var redactions = map[string]string{
 
 	`"` + header + `\nAAAA" is too long`:               `"(hidden)" is too long`,
 	"1 | " + header + "\n2 | AAAA":                     "1 | (hidden)",
-	"no token hearsay_" + strings.Repeat("A", 26):      "no token (hidden)",
-	"key\n" + strings.Repeat("a", 43) + "=.":           "key\n(hidden).",
+	"no token " + New():                                "no token (hidden)",
 	"https://u:1234@host/a":                            "https://u:(hidden)@host/a",
 	"/values/-----BEGIN%20PRIVATE%20KEY-----%0AAAAA%2": "/values/(hidden)",
 	"redis://:p@ss/w#rd@host":                          "redis://:(hidden)@host",
@@ -38,7 +37,8 @@ func TestOrdinaryTextIsNoSecret(t *testing.T) {
 		"http://127.0.0.1:8701/values/user:ann@example.com",
 		"http://[::1]:5173/@vite/client",
 		"hearsay_tls_certificate_expiry_timestamp_seconds",
-		strings.Repeat("a", 42) + "=",
+		"LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=", // a SHA-256 hash
+		"team:ops@prod",
 	} {
 		if In(text) {
 			t.Errorf("Redact(%q) = %q, want no change", text, Redact(text))
@@ -47,7 +47,7 @@ func TestOrdinaryTextIsNoSecret(t *testing.T) {
 }
 
 func TestRedactedJSONIsValid(t *testing.T) {
-	texts := []string{header + `\`, "\x1b" + strings.Repeat("a", 43) + "=", "http://u:p"}
+	texts := []string{header + `\`, "\x1b" + New(), "http://u:p"}
 	for _, text := range slices.AppendSeq(texts, maps.Keys(redactions)) {
 		line, _ := json.Marshal([]string{text, "@next"})
 		var got []string

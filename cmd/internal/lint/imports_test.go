@@ -81,7 +81,7 @@ var mayImport = map[string]importRule{
 	"node/secret":  {},
 	"node/english": {},
 
-	"node/certs":  {internal: []string{"node/bounded"}},
+	"node/certs":  {internal: []string{"node/bounded", "node/secret"}},
 	"node/client": {internal: []string{"node/secret", "node/certs", "store", "node", "node/kv", "node/fault", "node/bounded"}},
 
 	"node/diagnosis": {internal: []string{"store", "node", "node/client", "node/english"}},

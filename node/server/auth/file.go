@@ -2,7 +2,6 @@ package auth
 
 import (
 	"bytes"
-	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -70,7 +69,7 @@ func (f File) index() (map[hash]*Token, error) {
 // Create adds t with the hash of a new secret, and returns the secret. It fails
 // if t is invalid or its name is taken.
 func (f *File) Create(t Token) (string, error) {
-	text := secret.TokenPrefix + rand.Text()
+	text := secret.New()
 	h := hashOf(text)
 	t.SHA256 = hex.EncodeToString(h[:])
 	next := File{append(slices.Clone(f.Tokens), t)}
