@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"hearsay/sim/consistency"
 	"hearsay/store"
 )
 
@@ -33,16 +34,34 @@ const (
 
 // A Violation is a failure of a guarantee or an invariant.
 type Violation struct {
-	Invariant string // one of the names above, or a plain word for any other failure
-	At        time.Duration
+	Invariant string        // one of the names above, or a plain word for any other failure
+	At        time.Duration // since the start of the run
+	Warmup    time.Duration // of the run; the times in Message and Error count from its end
 	Machine   store.NodeID
 	Message   string
 	Format    string        // Message without names, numbers and times, so that equal causes have equal texts
 	Missing   *MissingWrite // nil unless the violation is about a missing write
 }
 
+// NewViolation returns a violation in a run of cfg. It formats the message with cfg.Notation.
+func (cfg *Config) NewViolation(invariant string, at time.Duration, machine store.NodeID, format string, args ...any) *Violation {
+	return &Violation{
+		Invariant: invariant,
+		At:        at,
+		Warmup:    cfg.Warmup,
+		Machine:   machine,
+		Message:   cfg.Notation().Sprintf(format, args...),
+		Format:    format,
+	}
+}
+
+// Notation returns the notation for the messages about a run of cfg, whose times count from the end of the warmup.
+func (cfg *Config) Notation() consistency.Notation {
+	return consistency.Notation{Start: RunStart + int64(cfg.Warmup)}
+}
+
 func (v *Violation) Error() string {
-	return fmt.Sprintf("sim: %s violated at %v on %s: %s", v.Invariant, v.At, v.Machine, v.Message)
+	return fmt.Sprintf("%s violated at %v on %s: %s", v.Invariant, v.At-v.Warmup, v.Machine, v.Message)
 }
 
 // A MissingWrite is a write that a machine should store or show, but does not.

@@ -109,17 +109,20 @@ func (s *Stats) Traffic() (total Flow) {
 	return total
 }
 
-// Command returns the command that replays the run. It is only accurate if the configuration sets
+// Command returns the command that replays the run; see Config.Flags.
+func (r *Result) Command() string { return "hearsay sim run " + r.Config.Flags() }
+
+// Flags returns the flags of 'hearsay sim run' that select cfg. They are only accurate if cfg sets
 // nothing but Seed, Nodes, For, Profile, Strategy and Disk.
-func (r *Result) Command() string {
-	line := fmt.Sprintf("hearsay sim run --seed %d --nodes %d --for %v", r.Config.Seed, r.Config.Nodes, r.Config.For)
-	if r.Config.Profile != profile.Fast {
-		line += " --profile " + r.Config.Profile.String()
+func (cfg *Config) Flags() string {
+	line := fmt.Sprintf("--seed %d --nodes %d --for %v", cfg.Seed, cfg.Nodes, cfg.For)
+	if cfg.Profile != profile.Fast {
+		line += " --profile " + cfg.Profile.String()
 	}
-	if !r.Config.Strategy.IsRelay() {
-		line += fmt.Sprintf(" --strategy %q", r.Config.Strategy)
+	if !cfg.Strategy.IsRelay() {
+		line += fmt.Sprintf(" --strategy %q", cfg.Strategy)
 	}
-	if r.Config.Disk == PebbleDisk {
+	if cfg.Disk == PebbleDisk {
 		line += " --disk pebble"
 	}
 	return line

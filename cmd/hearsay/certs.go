@@ -175,7 +175,7 @@ func (r certsResult) print(cmd *cobra.Command, err error, replace string) error 
 	case errors.Is(err, fs.ErrExist):
 		return fmt.Errorf("%w; use %s to replace it, or choose another --dir", err, replace)
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%w; check --dir, or see %s for how to create the file", err, hints("'hearsay certs --help'"))
+		return fmt.Errorf("%w; check --dir, or see 'hearsay certs --help' for how to create the file", err)
 	case err != nil:
 		return err
 	}

@@ -75,13 +75,12 @@ func (f *kvFlags) client() (*client.Client, error) {
 	c.OnResponse = func(info client.Info) error {
 		if client.Level(info.Consistency) == client.Local && c.Level != client.Local {
 			fmt.Fprintf(f.stderr(),
-				"warning: only %s has confirmed the write, not its region; use --write region to make that an error, and see %s\n",
-				info.Node, hints("'hearsay cluster status'"))
+				"warning: only %s has confirmed the write, not its region; use --write region to make that an error, "+
+					"and see 'hearsay cluster status'\n", info.Node)
 		}
 		if info.Hidden && !notedHidden {
 			notedHidden = true
-			fmt.Fprintf(f.stderr(), "note: the profile %s hides a newer write; see %s\n",
-				info.Profile, hints("'hearsay kv namespace profile --help'"))
+			fmt.Fprintf(f.stderr(), "note: the profile %s hides a newer write; see 'hearsay kv namespace profile --help'\n", info.Profile)
 		}
 		return f.saveBookmark(c.Session)
 	}
@@ -113,16 +112,13 @@ func (f *kvFlags) saveBookmark(session *client.Session) error {
 	return nil
 }
 
-// headersAsFlags replaces the names of HTTP headers by their terms on the command line.
-var headersAsFlags = strings.NewReplacer("Hearsay-Bookmark", "--bookmark-file", "Hearsay-Request", "--request-id", "Hearsay-Wait", "wait")
-
 // portFlags has the flag that selects each kind of port.
 var portFlags = map[client.Endpoint]string{client.ClientPort: "--api", client.AdminPort: "--admin", client.MonitorPort: "--monitor"}
 
 // findNodeAdvice says what to do if nothing responds at url, which should be a port of the given kind.
 func findNodeAdvice(url string, port client.Endpoint) string {
 	if url == "http://"+defaultAPI || url == defaultGateway {
-		return fmt.Sprintf("Start a cluster with 'hearsay dev', or set %s to %s.", portFlags[port], port)
+		return fmt.Sprintf("If no cluster is running, start one with 'hearsay dev'. Otherwise set %s to %s.", portFlags[port], port)
 	}
 	return fmt.Sprintf("Check that the node is running, and that %s is %s. By default a node listens only on loopback.",
 		portFlags[port], port)
@@ -150,11 +146,13 @@ func explainError(cmd *cobra.Command, err error) string {
 		text += "\nThe node does not know the token. Check that its --tokens-file has it."
 	case errors.Is(e, client.ErrUnauthenticated):
 		text += "\nThe node requires a token. Set HEARSAY_TOKEN or --token-file to a secret from 'hearsay token create'."
+	case e.Status == http.StatusUnprocessableEntity && cmd.Flag("request-id") != nil:
+		text += "\nChoose another --request-id."
 	case e.Code == kv.CodeBehindBookmark:
 		text += "\nIt may be partitioned from the node that has them. Choose another node with --api, or leave out --bookmark-file."
 	case (e.Code == kv.CodeBookmarkInvalid || errors.Is(e, client.ErrBookmarkLost)) && cmd.Flag("bookmark-file") != nil:
 		text += fmt.Sprintf("\n--bookmark-file %s: the bookmark is not valid here; remove the file to start a new session",
 			cmd.Flag("bookmark-file").Value)
 	}
-	return headersAsFlags.Replace(text)
+	return text
 }

@@ -70,8 +70,8 @@ func (r initResult) String() string {
 		return fmt.Sprintf("Cluster %s (id %s) was initialized earlier, according to %s. No node was contacted.",
 			r.Cluster, r.ClusterID, r.Marker)
 	case r.Created:
-		return hints(fmt.Sprintf("Created cluster %s (id %s). The other nodes are joining it; "+
-			"'hearsay cluster ready --wait 1m' waits for them.", r.Cluster, r.ClusterID))
+		return fmt.Sprintf("Created cluster %s (id %s). The other nodes are joining it; "+
+			"'hearsay cluster ready --wait 1m' waits for them.", r.Cluster, r.ClusterID)
 	}
 	return fmt.Sprintf("Cluster %s (id %s) already exists. Nothing was changed.", r.Cluster, r.ClusterID)
 }

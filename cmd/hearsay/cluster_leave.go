@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -60,7 +59,7 @@ acknowledge in that time.`,
 		epoch, err := operate.AwaitForgotten(cmd.Context(), admin, forgotten, *wait)
 		if err != nil {
 			err = operate.WithReplaced(cmd.Context(), port.admins(), err)
-			return fmt.Errorf("the removal is not confirmed: %w", withoutAdvice(err))
+			return fmt.Errorf("the removal is not confirmed: %w", err)
 		}
 		return printResult(cmd, removal{Left: forgotten.IDs, Epoch: epoch, names: names})
 	}
@@ -99,7 +98,7 @@ node of 'hearsay dev' does not exit, and keeps serving stale reads.`,
 		}
 		if *cancel {
 			if err := admin.CancelDrain(cmd.Context(), *wait); err != nil {
-				return fmt.Errorf("the drain of %s is not cancelled: %w", names[0], withoutAdvice(err))
+				return fmt.Errorf("the drain of %s is not cancelled: %w", names[0], err)
 			}
 			return printResult(cmd, cancelledDrain{ID: id, name: names[0]})
 		}
@@ -108,7 +107,7 @@ node of 'hearsay dev' does not exit, and keeps serving stale reads.`,
 			return fmt.Errorf("%s has not confirmed that it left: "+
 				"%w\nKeep its data directory, which may have the only copy of some writes. "+
 				"'hearsay cluster status' shows whether it is a member. Start it if it is down, then repeat the command or add --cancel",
-				names[0], withoutAdvice(err))
+				names[0], err)
 		}
 		return printResult(cmd, removal{Left: []store.NodeID{id}, Epoch: left.Epoch, names: names})
 	}
@@ -121,13 +120,3 @@ type cancelledDrain struct {
 }
 
 func (c cancelledDrain) String() string { return "drain cancelled: " + c.name + " stays a member" }
-
-// withoutAdvice replaces a client.NoResponseError by an error with the same
-// exit code, for which printError does not suggest starting a cluster. That
-// advice would be wrong for a node that responded a moment ago.
-func withoutAdvice(err error) error {
-	if e, ok := errors.AsType[*client.NoResponseError](err); ok {
-		return noResponse("no response from %s", e.URL)
-	}
-	return err
-}

@@ -138,10 +138,9 @@ func (r recovery) String() string {
 		return fmt.Sprintf("Cluster %s is being recovered: id %s replaces %s, but this node does not have all data yet.",
 			r.Cluster, r.ClusterID, r.Replaces)
 	case r.Earlier:
-		return hints(
-			fmt.Sprintf("Cluster %s has already been recovered from the loss of these nodes: id %s replaces %s. Nothing was changed.\n"+
-				"A node that has joined under one of their names is a new member. If that node is lost too, see 'hearsay cluster status'.",
-				r.Cluster, r.ClusterID, r.Replaces))
+		return fmt.Sprintf("Cluster %s has already been recovered from the loss of these nodes: id %s replaces %s. Nothing was changed.\n"+
+			"A node that has joined under one of their names is a new member. If that node is lost too, see 'hearsay cluster status'.",
+			r.Cluster, r.ClusterID, r.Replaces)
 	}
 	return fmt.Sprintf("Recovered cluster %s from %s: id %s replaces %s. Start replacement nodes on empty directories.",
 		r.Cluster, plural(len(r.Survivors), "survivor"), r.ClusterID, r.Replaces)

@@ -76,7 +76,7 @@ func (c clusterStatus) String() string {
 		rows = append(rows, statusRow(n))
 	}
 	summary := fmt.Sprintf("Cluster %s in epoch %d as %s sees it: %s.", c.Cluster, c.Epoch, c.SeenBy, c.DescribeBound())
-	return table(rows) + "\n\n" + hints(strings.Join(append([]string{summary}, c.Problems...), "\n"))
+	return table(rows) + "\n\n" + strings.Join(append([]string{summary}, c.Problems...), "\n")
 }
 
 func statusRow(n diagnosis.NodeStatus) string {

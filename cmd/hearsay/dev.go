@@ -172,11 +172,10 @@ func runDev(cmd *cobra.Command, cfg nodetest.Config) error {
 		return err
 	}
 	if names := c.Absent(); names != nil {
-		fmt.Fprintln(cmd.ErrOrStderr(), hints(explainAbsent(names)))
+		fmt.Fprintln(cmd.ErrOrStderr(), explainAbsent(names))
 	}
 	if p := c.Nodes()[0].Profiles().Of(profile.Cluster); p != profile.Fast {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The profile is %v, so reads may be stale on purpose; see %s.\n",
-			p, hints("'hearsay kv namespace profile --help'"))
+		fmt.Fprintf(cmd.ErrOrStderr(), "The profile is %v, so reads may be stale on purpose; see 'hearsay kv namespace profile --help'.\n", p)
 	}
 	if err = printResult(cmd, endpoints(c.Endpoints())); err == nil {
 		select {
@@ -211,13 +210,13 @@ func (e endpoints) String() string {
 	if e.Gateway != defaultGateway {
 		export = fmt.Sprintf("  export HEARSAY_API=%s HEARSAY_ADMIN=%s\n", first.API, e.Gateway)
 	}
-	return hints(fmt.Sprintf(`%s
+	return fmt.Sprintf(`%s
 
 The web UI is at %s. Try, in another terminal:
 %s  curl -X PUT -H 'X-KV-Namespace: notes' %s/hello -d world
-  hearsay kv key get hello --namespace notes --api %s --wait 10s --text
+  %s kv key get hello --namespace notes --api %s --wait 10s --text
 
-Ctrl-C stops the cluster.`, table(rows), e.Gateway, export, first.API, last.API))
+Ctrl-C stops the cluster.`, table(rows), e.Gateway, export, first.API, programName(), last.API)
 }
 
 // addAllowHost adds --allow-host to a command whose ports have no tokens.

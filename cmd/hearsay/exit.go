@@ -78,7 +78,7 @@ func printError(stderr io.Writer, cmd *cobra.Command, err error) int {
 	if err == nil {
 		return code
 	}
-	fmt.Fprintf(stderr, "hearsay: %s\n", hints(explainError(cmd, err)))
+	fmt.Fprintf(stderr, "hearsay: %s\n", explainError(cmd, err))
 	if code == exitUsage {
 		cmd.Flags().Visit(func(f *pflag.Flag) {
 			for _, name := range f.Annotations[fromEnv] {

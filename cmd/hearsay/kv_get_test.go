@@ -106,8 +106,8 @@ func TestGetWaitBoundsAHeldRead(t *testing.T) {
 		t.Errorf("get --wait 200ms = %+v after %d reads, want one read that waited as long", r, reads.Load())
 	}
 	byTitle := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--api", far.API, "--bookmark-file", bookmark, "--wait", "50ms")
-	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark-file") || strings.Contains(text, "list namespaces") || strings.Contains(text, "Hearsay-") {
-		t.Errorf("get --wait behind its bookmark says %q, want advice about flags, and no request or header", text)
+	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark-file") || strings.Contains(text, "list namespaces") {
+		t.Errorf("get --wait behind its bookmark says %q, want advice about flags, and no other request", text)
 	}
 	must(t, "chaos", "heal", "--admin", c.URL())
 	if r := hearsay(t, append(get, "--wait", "1h", "--timeout", "1h")...); r.stdout != "world" {

@@ -116,7 +116,7 @@ func warnIfStale(stderr io.Writer, staleness time.Duration) (warned bool) {
 	if staleness == client.UnknownStaleness {
 		missing = "writes of any age"
 	}
-	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind; see %s\n", missing, hints("'hearsay cluster status'"))
+	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind; see 'hearsay cluster status'\n", missing)
 	return true
 }
 

@@ -52,7 +52,7 @@ func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 	if !harness.AwaitTrue(func() bool { return kv(other, put).code == exitOK }) {
 		t.Errorf("the retry at another node = %+v, want success", kv(other, put))
 	}
-	if r := kv(other, "key delete b --request-id first"); r.code != exitFailed || !strings.Contains(r.stderr, "--request-id was already used") {
+	if r := kv(other, "key delete b --request-id first"); r.code != exitFailed || !strings.Contains(r.stderr, "Choose another --request-id") {
 		t.Errorf("a delete with the id of the put = %+v, want an error", r)
 	}
 }

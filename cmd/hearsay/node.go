@@ -137,7 +137,7 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 	}
 	err := daemon.Run(ctx, cfg, daemon.Hooks{
 		Uninitialized: func(n *server.Server) {
-			command := "hearsay cluster init --admin " + dialAddress(n.AdminAddr())
+			command := programName() + " cluster init --admin " + dialAddress(n.AdminAddr())
 			if cfg.Security.CA != "" {
 				command += " --tls-ca-file " + cfg.Security.CA
 			}
@@ -145,7 +145,7 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 				command += " --token-file ADMIN_TOKEN_FILE"
 			}
 			cfg.Log.Warn("this node knows no cluster yet, and waits for a member; if the cluster is new, create it with this command, once",
-				zap.String("command", hints(command)))
+				zap.String("command", command))
 		},
 		Drained: func() bool {
 			stay := cmd.Flag("stay-after-drain").Value.String() == "true"

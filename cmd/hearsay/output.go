@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -17,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/node/bounded"
 	"hearsay/node/secret"
 )
@@ -151,21 +151,11 @@ func plural[N int | uint64](n N, one string) string {
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 
-// shellCommand matches the start of a hearsay command line in a text, such as
-// "hearsay kv", unless "hearsay" is already part of a path.
-var shellCommand = regexp.MustCompile(`(^|[^/\w])hearsay( (?:dev|worker|node|kv|cluster|chaos|bench|sim|version|completion|--[a-z]+)\b)`)
-
-// hints rewrites the hearsay commands in text to use the path by which this program was called, because
-// it may not be in the PATH.
-func hints(text string) string { return hintsFor(os.Args[0], text) }
-
-func hintsFor(called, text string) string {
-	return shellCommand.ReplaceAllString(text, "${1}"+strings.ReplaceAll(programName(called), "$", "$$")+"${2}")
-}
-
-func programName(called string) string {
-	if filepath.Base(called) == "hearsay" {
-		return called
+// programName returns the word with which a command for the user to copy begins. That is the path by
+// which this program was called, because it may not be in the PATH.
+func programName() string {
+	if filepath.Base(os.Args[0]) == "hearsay" {
+		return command.Quote(os.Args[0])
 	}
 	return "hearsay" // the binary has another name, as in a test
 }

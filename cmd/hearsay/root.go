@@ -38,7 +38,7 @@ Exit codes:
 	},
 		newDev(), newWorker(), newNode(), newKV(), newCluster(), newCerts(), newToken(), newChaos(), newBench(), newSim(), newVersion(),
 	)
-	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: programName(os.Args[0])}
+	root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: programName()}
 	root.Version = buildVersion().String()
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SilenceErrors = true
@@ -59,8 +59,7 @@ Exit codes:
 }
 
 // complete finishes the setup of cmd and all its subcommands. It adds the
-// argument check and --output, and rewrites the commands in their help with
-// hints.
+// argument check and --output.
 func complete(cmd *cobra.Command) {
 	if isGroup := cmd.HasSubCommands() && cmd.Use == cmd.Name(); !isGroup {
 		cmd.Args = checkArgs
@@ -68,10 +67,6 @@ func complete(cmd *cobra.Command) {
 			addOutput(cmd, "text", "json")
 		}
 	}
-	cmd.Long, cmd.Example = hints(cmd.Long), hints(cmd.Example)
-	usage := func(f *pflag.Flag) { f.Usage = hints(f.Usage) }
-	cmd.Flags().VisitAll(usage)
-	cmd.PersistentFlags().VisitAll(usage)
 	for _, c := range cmd.Commands() {
 		complete(c)
 	}

@@ -11,18 +11,20 @@ import (
 	"hearsay/node/client"
 )
 
-// A command in a hint begins like the user's own.
-func TestHintsRunAsTheyStand(t *testing.T) {
+// A command that the user is meant to copy begins like the user's own.
+func TestNextCommandRunsAsItStands(t *testing.T) {
 	for called, want := range map[string]string{
-		"hearsay":                  "run 'hearsay kv why'; hearsay is a store",
-		"bin/hearsay":              "run 'bin/hearsay kv why'; hearsay is a store",
-		"/opt/hearsay-1.0/hearsay": "run '/opt/hearsay-1.0/hearsay kv why'; hearsay is a store",
-		"/tmp/a$1/hearsay":         "run '/tmp/a$1/hearsay kv why'; hearsay is a store",
-		"/tmp/hearsay.test":        "run 'hearsay kv why'; hearsay is a store",
+		"bin/hearsay":       "bin/hearsay sim run my.yaml",
+		"/my tools/hearsay": "'/my tools/hearsay' sim run my.yaml",
+		"/tmp/hearsay.test": "hearsay sim run my.yaml",
 	} {
-		if got := hintsFor(called, hintsFor(called, "run 'hearsay kv why'; hearsay is a store")); got != want {
-			t.Errorf("called as %s: %q, want %q", called, got, want)
-		}
+		t.Run(called, func(t *testing.T) {
+			t.Chdir(t.TempDir())
+			callAs(t, called)
+			if got := must(t, "sim", "init", "my.yaml"); !strings.Contains(got, "'"+want) {
+				t.Errorf("the output is %q, want the command %s", got, want)
+			}
+		})
 	}
 }
 

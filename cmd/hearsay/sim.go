@@ -147,7 +147,7 @@ number to step forward. With --output json, each step is one line of JSON.
 		}
 		cfg.Seed, cfg.Disk = flags.seed, sim.DiskKind(*disk)
 		cfg = cfg.Complete()
-		return runner.RunSeed(ctx, cfg, hints((&sim.Result{Config: cfg}).Command()))
+		return runner.RunSeed(ctx, cfg, cmd.CommandPath()+" "+cfg.Flags())
 	}
 	return cmd
 }
@@ -227,7 +227,7 @@ and its comments explain each section.`,
 			if err := createFile(path, scenarioTemplate); err != nil {
 				return err
 			}
-			return printResult(cmd, newScenario{File: path, Command: hints("hearsay sim run " + quoted(path))})
+			return printResult(cmd, newScenario{File: path, Command: programName() + " sim run " + quoted(path)})
 		},
 	}
 }

@@ -111,7 +111,7 @@ func prepareExploration(
 		return space, flagRangeError(err)
 	}
 	if space.ExpectsMetrics() {
-		fmt.Fprintln(cmd.ErrOrStderr(), hints("not checked: the metrics that the scenario expects; 'hearsay sim run' checks them"))
+		fmt.Fprintln(cmd.ErrOrStderr(), "not checked: the metrics that the scenario expects; 'hearsay sim run' checks them")
 	}
 	from, to := shard.Range(space.Len())
 	tick, start := newTicker(cmd), time.Now()
@@ -245,7 +245,7 @@ func newFailureReport(f *explore.Failure, saved *experiment.SavedFailure) failur
 		Runs:      shrunk.Runs,
 		Faults:    []string{},
 		Plan:      saved.Plan,
-		Replay:    hints("hearsay sim run " + quoted(saved.Plan)),
+		Replay:    programName() + " sim run " + quoted(saved.Plan),
 	}
 	for i := range shrunk.Config.Faults {
 		r.Faults = append(r.Faults, shrunk.Config.Faults[i].Describe(shrunk.Config.NodeIDs()))

@@ -98,7 +98,7 @@ func verifyLessons(log io.Writer, lessons ...*lesson.Lesson) error {
 	}
 	for _, l := range lessons {
 		for _, warning := range l.Warnings() {
-			fmt.Fprintln(log, "warning:", hints(warning))
+			fmt.Fprintln(log, "warning:", warning)
 		}
 	}
 	return nil

@@ -86,7 +86,7 @@ game instead. It never replaces an existing file.`,
 		if err := createFile(path, []byte(text)); err != nil {
 			return err
 		}
-		return printResult(cmd, newScenario{File: path, Command: hints("hearsay sim lesson serve " + quoted(path))})
+		return printResult(cmd, newScenario{File: path, Command: programName() + " sim lesson serve " + quoted(path)})
 	}
 	return cmd
 }
@@ -193,7 +193,7 @@ func (d *drafts) current() web.Draft {
 		d.last.Lessons, err = lesson.Encode(all, d.course)
 	}
 	if err != nil {
-		d.last.Error, d.last.Lessons = hints(err.Error()), []byte("[]")
+		d.last.Error, d.last.Lessons = err.Error(), []byte("[]")
 	}
 	fmt.Fprintln(d.log, cmp.Or(d.last.Error, "Compiled "+plural(len(all), "lesson")+"."))
 	return d.last

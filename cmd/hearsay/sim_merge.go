@@ -155,7 +155,7 @@ func runShard(
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: the results have %d MiB, and Kubernetes keeps only 10 MiB of a log; use more shards\n",
 			size>>20)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), hints("shard %v: %s, of which %d did not pass; 'hearsay sim merge' gives the verdict\n"),
+	fmt.Fprintf(cmd.ErrOrStderr(), "shard %v: %s, of which %d did not pass; 'hearsay sim merge' gives the verdict\n",
 		shard, plural(runs, "run"), failed)
 	return nil
 }

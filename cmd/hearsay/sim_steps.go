@@ -21,7 +21,8 @@ type stepFlags struct {
 
 func addStepFlags(cmd *cobra.Command) *stepFlags {
 	f := &stepFlags{}
-	cmd.Flags().StringVar(&f.until, "until", "", "stop a PLAN at this time, such as 4.12s, or after the event with this number")
+	cmd.Flags().StringVar(&f.until, "until", "", "stop a PLAN at this time since its start, including the warmup, such as 4.12s, "+
+		"or after the event with this number")
 	cmd.Flags().StringArrayVar(&f.filters, "trace", nil, "print the steps of a PLAN that involve node:NAME or key:NAME; may be repeated")
 	return f
 }

@@ -120,7 +120,7 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 		f.wan = "none" // under this profile a write waits for all regions, so latency would only slow it down
 	}
 	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
-	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+hints(text)) }
+	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+text) }
 	f.cluster.Listen = cmp.Or(f.cluster.Listen, freePageAddress())
 	f.cluster.Node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}),
 		zapcore.AddSync(stderr), zap.ErrorLevel))
@@ -246,9 +246,9 @@ func (e workerEndpoints) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n%s\n\nThe profile is %s. The web UI at %s can partition the regions.\n", table(rows), e.Profile, e.Page)
 	for _, binding := range slices.Sorted(maps.Keys(e.Namespaces)) {
-		fmt.Fprintf(&b, "The keys of env.%s: hearsay kv key list --namespace %s --api %s\n",
-			binding, command.Quote(e.Namespaces[binding]), e.Page)
+		fmt.Fprintf(&b, "The keys of env.%s: %s kv key list --namespace %s --api %s\n",
+			binding, programName(), command.Quote(e.Namespaces[binding]), e.Page)
 	}
 	b.WriteString("Ctrl-C stops the Worker and the cluster.\n")
-	return hints(b.String())
+	return b.String()
 }

@@ -210,6 +210,6 @@ func repeatCommand(cmd *cobra.Command, args []string) func(flags ...string) stri
 		kept = append(kept, "--allow-host", host)
 	}
 	return func(flags ...string) string {
-		return hints("hearsay worker test") + " " + command.Line{Args: slices.Concat(kept, flags, []string{"--"}, args)}.String()
+		return programName() + " worker test " + command.Line{Args: slices.Concat(kept, flags, []string{"--"}, args)}.String()
 	}
 }

@@ -110,7 +110,12 @@ func (f Fault) Where() string {
 
 // String describes f in one line, such as "2s net.loss p=5% from a to b for 1s".
 func (f Fault) String() string {
-	return fmt.Sprintf("%v %s %s for %v", FormatDuration(f.At), Describe(f.Spec), f.Where(), FormatDuration(f.For))
+	return FormatDuration(f.At) + " " + f.Effect()
+}
+
+// Effect is like String, but leaves out when f begins.
+func (f Fault) Effect() string {
+	return fmt.Sprintf("%s %s for %s", Describe(f.Spec), f.Where(), FormatDuration(f.For))
 }
 
 // A Field is a key of an encoded fault with its value, which is either Text or Nodes.

@@ -15,7 +15,7 @@ func Example() {
 	var h consistency.History
 	us, eu := h.Node("us-1", "us-east"), h.Node("eu-1", "eu-west")
 	const key = "greeting"
-	version := store.Version{Timestamp: clock.Timestamp{Wall: 1}, Origin: store.Origin{Node: "us-1"}}
+	version := store.Version{Timestamp: clock.Timestamp{Wall: int64(2 * time.Millisecond)}, Origin: store.Origin{Node: "us-1"}}
 	const ms = time.Millisecond
 
 	h.Add(consistency.Op{Session: 0, Node: us, Key: key, Kind: consistency.Put, Invoked: 0, Returned: 5 * ms, Version: version})
@@ -33,5 +33,5 @@ func Example() {
 	// 1 of 2 reads were stale
 	// monotonic reads: true
 	// read your writes: false
-	// session 0 read greeting at eu-1 (operation 1) and found nothing, but its session had already written 1.0@us-1 (operation 0)
+	// session 0 read greeting at eu-1 (operation 1) and found nothing, but its session had already written 2ms@us-1 (operation 0)
 }

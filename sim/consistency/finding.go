@@ -161,6 +161,5 @@ func (x *Index) describeVersion(slot uint32) string {
 }
 
 func (x *Index) versionText(slot uint32) string {
-	v := x.versions[slot]
-	return fmt.Sprintf("%d.%d@%s", v.Wall, v.Logical, x.h.origins.values[v.Origin].Node)
+	return x.o.Notation.Version(x.h.storeVersion(x.versions[slot]))
 }

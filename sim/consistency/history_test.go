@@ -254,9 +254,9 @@ func TestMessage(t *testing.T) {
 	r := parse(t, "0-1 s0 a put x 10@a\n2-3 s0 b list x -\n2-3 someone b get x -\n4-5 s0 b delete x 5@b")
 	report := consistency.Check(&r.h, consistency.Options{MaxStaleness: 1})
 	for p, want := range map[consistency.Property]string{
-		consistency.ReadYourWrites:   "session 0 listed x at b (operation 1) and found nothing, but its session had already written 10.0@a (operation 0)",
-		consistency.MonotonicWrites:  "session 0 deleted x at b (operation 3) as 5.0@b, but its session had already written 10.0@a (operation 0)",
-		consistency.LWWInversion:     "session 0 deleted x at b (operation 3) as 5.0@b, but an operation that ended before it began had seen 10.0@a (operation 0)",
+		consistency.ReadYourWrites:   "session 0 listed x at b (operation 1) and found nothing, but its session had already written 10ns@a (operation 0)",
+		consistency.MonotonicWrites:  "session 0 deleted x at b (operation 3) as 5ns@b, but its session had already written 10ns@a (operation 0)",
+		consistency.LWWInversion:     "session 0 deleted x at b (operation 3) as 5ns@b, but an operation that ended before it began had seen 10ns@a (operation 0)",
 		consistency.BoundedStaleness: "",
 	} {
 		if got := report.Finding(p).Message; got != want {

@@ -28,6 +28,8 @@ type Options struct {
 	ClockStart  int64
 	MaxOffset   time.Duration
 	SkewedNodes []uint32
+	// Notation writes the versions in messages.
+	Notation Notation
 	// Deadline is the limit for Availability: the longest time that an operation may take.
 	Deadline time.Duration
 	// End is the time until which arrivals were recorded. Absences lists the periods in which a node was

@@ -79,13 +79,7 @@ func (m *machine) delayInputs(by time.Duration) { m.inputDelay += by }
 
 // violated ends the run with a violation that the engine itself has found at m.
 func (m *machine) violated(invariant, format string, args ...any) {
-	m.verdict.fail(&sim.Violation{
-		Invariant: invariant,
-		At:        m.now,
-		Machine:   m.peer.ID,
-		Message:   fmt.Sprintf(format, args...),
-		Format:    format,
-	})
+	m.verdict.fail(m.cfg.NewViolation(invariant, m.now, m.peer.ID, format, args...))
 }
 
 // deny records that m did not carry out a fault or an operator's request. The argument others lists

@@ -74,7 +74,7 @@ func (c *checker) unreferencedUpload(m sim.Machine) *difference {
 	}
 	for _, u := range m.Disk().Uploads() {
 		if !referenced[u] {
-			return differs(m, "has staged upload %v, which no entry refers to", u)
+			return c.differs(m, "has staged upload %v, which no entry refers to", u)
 		}
 	}
 	return nil

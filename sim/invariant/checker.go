@@ -13,7 +13,6 @@
 package invariant
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/tidwall/btree"
@@ -150,14 +149,8 @@ func (c *checker) violated(invariant string, m sim.Machine, format string, args 
 // is nil if that write is unknown.
 func (c *checker) violatedMissing(invariant string, m sim.Machine, missed *sim.MissingWrite, format string, args ...any) {
 	if c.violation == nil {
-		c.violation = &sim.Violation{
-			Invariant: invariant,
-			At:        c.cluster.Now(),
-			Machine:   m.ID(),
-			Message:   fmt.Sprintf(format, args...),
-			Format:    format,
-			Missing:   missed,
-		}
+		c.violation = c.cfg.NewViolation(invariant, c.cluster.Now(), m.ID(), format, args...)
+		c.violation.Missing = missed
 		c.checkClients()
 	}
 }

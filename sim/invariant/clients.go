@@ -169,25 +169,24 @@ func (c *checker) violationOf(guarantee string, f *consistency.Finding) *sim.Vio
 		Found:   op.Version,
 		Session: consistency.NoSession,
 	}
-	client, result := "a client", "nothing"
+	client := "a client"
 	if op.Session != consistency.NoSession {
 		missing.Session = op.Session % c.cfg.Sessions
 		client = fmt.Sprint("session ", missing.Session)
 	}
-	if op.Version != (store.Version{}) {
-		result = op.Version.String()
-	}
 	if op.Kind != consistency.Get { // the operation is a write that lost to an earlier one
 		missing.Version, missing.Found = op.Version, f.Expected
 	}
-	message := fmt.Sprintf("responds to the %v of %v by %s with %s, but %s",
-		op.Kind, missing.Key, client, result, f.ReasonWith(f.Expected.String()))
+	notation := c.cfg.Notation()
+	message := notation.Sprintf("responds to the %v of %v by %s with %v, but %s",
+		op.Kind, missing.Key, client, op.Version, f.ReasonWith(notation.Version(f.Expected)))
 	if guarantee == sim.HonestStaleness {
 		message += fmt.Sprintf(", by more than the %v that the response allows", op.Staleness)
 	}
 	return &sim.Violation{
 		Invariant: guarantee,
 		At:        op.Returned,
+		Warmup:    c.cfg.Warmup,
 		Machine:   c.cfg.Topology.NodeID(missing.Machine),
 		Message:   message,
 		Format:    f.Reason,

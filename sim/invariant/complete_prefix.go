@@ -76,7 +76,7 @@ func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 	e, ok := c.holds(m, key, v)
 	if !ok {
 		c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, v, e), "covers write %d of %v to %v at %v, but holds %s",
-			seq, origin, key, known.timestamp, describe(e))
+			seq, origin, key, known.timestamp, c.describe(e))
 		return
 	}
 	c.checkValue(m, e)
@@ -91,7 +91,7 @@ func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Ent
 	newest := c.newest(m, key)
 	if versionOf(held).Compare(newest) < 0 && (held != nil || !c.isCollected(key, newest, m.ReadView().Stable)) {
 		c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, newest, held), "shows %s for %v, but covers %v",
-			describe(held), key, newest)
+			c.describe(held), key, newest)
 	}
 }
 
@@ -101,6 +101,6 @@ func (c *checker) checkValue(m sim.Machine, e *store.Entry) {
 		return
 	}
 	if _, err := m.Value(e); err != nil {
-		c.violated(sim.CompletePrefix, m, "shows %s, whose value is incomplete: %v", describe(e), err)
+		c.violated(sim.CompletePrefix, m, "shows %s, whose value is incomplete: %v", c.describe(e), err)
 	}
 }

@@ -243,7 +243,7 @@ func (c *checker) checkConflicts(m sim.Machine) {
 		if old != nil && old.Version != now.Version && !conflicts.lost[old.Version] &&
 			c.isConflict(m, old, now) && !c.unawareOfRemoval(m, old) {
 			c.violated(sim.ConflictsReported, m, "replaces %s with the concurrent write %s, but does not report a conflict",
-				describe(old), describe(now))
+				c.describe(old), c.describe(now))
 		}
 	}
 	conflicts.touched = conflicts.touched[:0]

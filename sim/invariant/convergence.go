@@ -2,7 +2,6 @@ package invariant
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -67,8 +66,8 @@ type difference struct {
 	message string
 }
 
-func differs(m sim.Machine, format string, args ...any) *difference {
-	return &difference{machine: m, message: string(m.ID()) + " " + fmt.Sprintf(format, args...)}
+func (c *checker) differs(m sim.Machine, format string, args ...any) *difference {
+	return &difference{machine: m, message: string(m.ID()) + " " + c.cfg.Notation().Sprintf(format, args...)}
 }
 
 // difference returns nil if the cluster has converged: all machines have replied to their clients,
@@ -103,29 +102,29 @@ func (c *checker) difference() *difference {
 func (c *checker) notReady(m sim.Machine) *difference {
 	view := m.ReadView()
 	if m.Node() == nil || view == nil {
-		return differs(m, "is not up")
+		return c.differs(m, "is not up")
 	}
 	if c.cfg.Core != nil {
 		return nil // some machines stay broken, so m may never advance its resolved timestamp or get a lease
 	}
 	if view.NotReady != nil {
-		return differs(m, "does not accept writes: %v", view.NotReady)
+		return c.differs(m, "does not accept writes: %v", view.NotReady)
 	}
 	// Other checks excuse a node that refuses reads or states no staleness, so both must end.
 	if !view.CaughtUp() {
-		return differs(m, "does not serve reads")
+		return c.differs(m, "does not serve reads")
 	}
 	if _, known := view.Staleness(m.Clock()); !known {
-		return differs(m, "does not state the staleness of its reads")
+		return c.differs(m, "does not state the staleness of its reads")
 	}
 	if end := sim.RunStart + int64(c.cfg.For); view.Resolved.Wall < end {
-		return differs(m, "has a resolved timestamp that is still %v before the end of the faults", time.Duration(end-view.Resolved.Wall))
+		return c.differs(m, "has a resolved timestamp that is still %v before the end of the faults", time.Duration(end-view.Resolved.Wall))
 	}
 	if !c.state[m.Index()].leased {
-		return differs(m, "has no region lease")
+		return c.differs(m, "has no region lease")
 	}
 	if n := m.Pending(); n > 0 {
-		return differs(m, "has %d requests without a reply", n)
+		return c.differs(m, "has %d requests without a reply", n)
 	}
 	return c.unserved(m)
 }
@@ -135,7 +134,7 @@ func (c *checker) notReady(m sim.Machine) *difference {
 func (c *checker) discardedEntry(m sim.Machine) *difference {
 	for _, e := range c.entries(m.ReadView().Entries) {
 		if c.isDiscarded(idOf(e)) {
-			return differs(m, "holds %s, which was discarded", describe(e))
+			return c.differs(m, "holds %s, which was discarded", c.describe(e))
 		}
 	}
 	return nil
@@ -148,7 +147,7 @@ func (c *checker) vectorDifference(a, b sim.Machine) *difference {
 		m, other := pair[0], pair[1]
 		for _, dot := range other.ReadView().Vector {
 			if !c.coveredBy(m, dot.Origin, dot.Seq) {
-				return differs(m, "covers %v up to %d, but %s covers it up to %d",
+				return c.differs(m, "covers %v up to %d, but %s covers it up to %d",
 					dot.Origin, m.ReadView().Vector.At(dot.Origin), other.ID(), dot.Seq)
 			}
 		}
@@ -163,7 +162,7 @@ func (c *checker) entryDifference(m, other sim.Machine) *difference {
 	a, b := append(c.live(m), nil), append(c.live(other), nil)
 	for i := 0; a[i] != nil || b[i] != nil; i++ {
 		if x, y := a[i], b[i]; x == nil || y == nil || !sameEntry(x, y) {
-			return differs(m, "shows %s where %s shows %s", describe(x), other.ID(), describe(y))
+			return c.differs(m, "shows %s where %s shows %s", c.describe(x), other.ID(), c.describe(y))
 		}
 	}
 	return nil
@@ -187,9 +186,9 @@ func (c *checker) unserved(m sim.Machine) *difference {
 		}
 		switch {
 		case c.namesDiscarded(bookmark) && !errors.Is(err, node.ErrBookmarkLost):
-			return differs(m, "should tell session %d that its bookmark is lost, but returns %v", session, err)
+			return c.differs(m, "should tell session %d that its bookmark is lost, but returns %v", session, err)
 		case err != nil && !(errors.Is(err, node.ErrBookmarkLost) && (c.namesDiscarded(bookmark) || c.isRolledBack(bookmark))):
-			return differs(m, "does not serve session %d: %v", session, err)
+			return c.differs(m, "does not serve session %d: %v", session, err)
 		}
 	}
 	return nil

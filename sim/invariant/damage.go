@@ -47,7 +47,7 @@ func (c *checker) misreportedDamage(machines []sim.Machine) *difference {
 		for _, mismatch := range m.Node().Progress().Mismatches {
 			peer := c.cluster.Machine(mismatch.Peer)
 			if peer.ID() != mismatch.Peer || slices.EqualFunc(c.entries(m.Disk()), c.entries(peer.Disk()), sameEntry) {
-				return differs(m, "still reports that its entries differ from those of %s", mismatch.Peer)
+				return c.differs(m, "still reports that its entries differ from those of %s", mismatch.Peer)
 			}
 			reports[m.ID()], reported[peer.ID()] = true, true
 		}

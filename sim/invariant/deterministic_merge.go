@@ -13,11 +13,11 @@ import (
 func (c *checker) checkMergeOrder(m sim.Machine, h *keyHistory, e *store.Entry) {
 	for _, x := range h.recent {
 		if e.Supersedes(x) == x.Supersedes(e) {
-			c.violated(sim.DeterministicMerge, m, "neither or both of %s and %s supersede the other", describe(e), describe(x))
+			c.violated(sim.DeterministicMerge, m, "neither or both of %s and %s supersede the other", c.describe(e), c.describe(x))
 		}
 		for _, y := range h.recent {
 			if a, b := winner(e, x, y), winner(y, x, e); a != b {
-				c.violated(sim.DeterministicMerge, m, "either %s or %s wins, depending on the order of merging", describe(a), describe(b))
+				c.violated(sim.DeterministicMerge, m, "either %s or %s wins, depending on the order of merging", c.describe(a), c.describe(b))
 			}
 		}
 	}

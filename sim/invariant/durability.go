@@ -81,7 +81,7 @@ func (c *checker) checkKeepsAcked(m sim.Machine) {
 	for _, a := range c.state[m.Index()].acked {
 		if e, ok := c.holds(m, a.key, a.version); !ok {
 			c.violatedMissing(sim.Durability, m, missingWrite(m, a.key, a.version, e),
-				"restarts from a crash with %s for %v, although it had acknowledged write %v", describe(e), a.key, a.version)
+				"restarts from a crash with %s for %v, although it had acknowledged write %v", c.describe(e), a.key, a.version)
 		}
 	}
 }

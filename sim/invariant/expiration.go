@@ -111,8 +111,8 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	}
 	switch {
 	case shown && expires <= earliest:
-		c.violated(sim.Expiration, m, "returns %s, which expired %v ago; its clock is off by %v", describe(e), at-expires, off)
+		c.violated(sim.Expiration, m, "returns %s, which expired %v ago; its clock is off by %v", c.describe(e), at-expires, off)
 	case !shown && expires > latest:
-		c.violated(sim.Expiration, m, "hides %s, which expires only in %v; its clock is off by %v", describe(e), expires-at, off)
+		c.violated(sim.Expiration, m, "hides %s, which expires only in %v; its clock is off by %v", c.describe(e), expires-at, off)
 	}
 }

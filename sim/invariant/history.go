@@ -376,7 +376,7 @@ func (c *checker) CopyEnded(duplicate sim.Machine) {
 	}
 }
 
-func describe(e *store.Entry) string {
+func (c *checker) describe(e *store.Entry) string {
 	if e == nil {
 		return "nothing"
 	}
@@ -384,7 +384,7 @@ func describe(e *store.Entry) string {
 	if e.Tombstone {
 		what = "a tombstone"
 	}
-	return fmt.Sprintf("%s in %v (write %d of %v)", what, e.Key, e.Seq, e.Version)
+	return c.cfg.Notation().Sprintf("%s in %v (write %d of %v)", what, e.Key, e.Seq, e.Version)
 }
 
 // sameEntry reports whether all fields of a and b are equal. It avoids Entry.Fingerprint, which is

@@ -62,7 +62,7 @@ func (c *checker) checkResurrection(m sim.Machine, e *store.Entry) {
 	h, view := c.keyHistory(e.Key), m.ReadView()
 	if e.Version.Compare(h.expired) < 0 && view.Resolved.Compare(h.expiredAt) >= 0 && !view.NeedsSnapshot {
 		c.violated(sim.NoResurrection, m, "shows %s again, although it was superseded by %v, which may have been garbage collected",
-			describe(e), h.expired)
+			c.describe(e), h.expired)
 	}
 }
 

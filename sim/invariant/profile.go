@@ -27,13 +27,13 @@ func (c *checker) Answered(m sim.Machine, a *sim.Answer) {
 	deleted := a.Entry == nil || a.Entry.Tombstone
 	switch {
 	case a.Live && deleted:
-		c.violated(sim.NoResurrection, m, "shows %s as a live value", describe(a.Entry))
+		c.violated(sim.NoResurrection, m, "shows %s as a live value", c.describe(a.Entry))
 	case a.Live:
 		c.checkExpiration(m, c.cluster.Now(), a.Now, a.Entry, true)
 		c.checkWritten(m, a.Key, a.Entry)
 	case deleted:
 	case a.Entry.Expires == 0:
-		c.violated(profileRule, m, "shows no value although the key has %s", describe(a.Entry))
+		c.violated(profileRule, m, "shows no value although the key has %s", c.describe(a.Entry))
 	default:
 		c.checkExpiration(m, c.cluster.Now(), a.Now, a.Entry, false)
 	}
@@ -58,7 +58,7 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	gets[a.Key] = last
 	switch age := max(a.Now.Mono-last.filled.Mono, time.Duration(a.Now.Wall-last.filled.Wall)); {
 	case versionOf(a.Entry) != last.version:
-		c.violated(profileRule, m, "shows %s from its cache, but the cached version was %v", describe(a.Entry), last.version)
+		c.violated(profileRule, m, "shows %s from its cache, but the cached version was %v", c.describe(a.Entry), last.version)
 	case age >= last.ttl:
 		c.violated(sim.PropagationBound, m, "shows %v from its cache after %v, but the cache TTL is %v", a.Key, age, last.ttl)
 	}
@@ -69,7 +69,7 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
 	if held := shows(m, a.Key); a.CacheStatus == "MISS" && held != nil && -a.Now.Ahead(held.Version.Timestamp) >= sim.MaxReplicationDelay {
 		c.violated(profileRule, m, "responds to a cache miss with %s, but holds %s, which is older than any replication delay",
-			describe(a.Entry), describe(held))
+			c.describe(a.Entry), c.describe(held))
 	}
 	stale, known := a.Claims.Staleness(a.Now)
 	now, allowed := c.cluster.Now(), time.Duration(0)

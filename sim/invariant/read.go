@@ -18,11 +18,11 @@ func (c *checker) checkRead(m sim.Machine, r *sim.ClientRead, e *store.Entry) {
 	switch {
 	case e == nil && (held == nil || held.Tombstone):
 	case e == nil && held.Expires == 0:
-		c.violated(sim.Convergence, m, "reads nothing for %v, but holds %s", r.Key, describe(held))
+		c.violated(sim.Convergence, m, "reads nothing for %v, but holds %s", r.Key, c.describe(held))
 	case e == nil:
 		c.checkExpiration(m, r.At, r.Now, held, false)
 	case e.Tombstone || held == nil || !sameEntry(e, held):
-		c.violated(sim.NoResurrection, m, "reads %s for %v, but holds %s", describe(e), r.Key, describe(held))
+		c.violated(sim.NoResurrection, m, "reads %s for %v, but holds %s", c.describe(e), r.Key, c.describe(held))
 	default:
 		c.checkExpiration(m, r.At, r.Now, e, true)
 		c.checkWritten(m, r.Key, e)
@@ -34,7 +34,7 @@ func (c *checker) checkRead(m sim.Machine, r *sim.ClientRead, e *store.Entry) {
 func (c *checker) BulkRead(m sim.Machine, r *sim.ClientRead, shown *store.Entry) {
 	if shown != nil && shown.Manifest != nil {
 		if value, err := m.Value(shown); err == nil && !bytes.Equal(value, shown.Value) {
-			c.violated(sim.UniqueWrites, m, "returns the wrong bytes in a bulk get of %s", describe(shown))
+			c.violated(sim.UniqueWrites, m, "returns the wrong bytes in a bulk get of %s", c.describe(shown))
 		}
 		shown = new(*shown)
 		shown.Value = nil
@@ -53,6 +53,6 @@ func (c *checker) Listed(m sim.Machine, now clock.Reading, live, held []*store.E
 		c.noteRegionRead(m, c.cluster.Now(), now, e.Key)
 	}
 	if len(live) > 0 {
-		c.violated(sim.NoResurrection, m, "lists %s, which it does not store", describe(live[0]))
+		c.violated(sim.NoResurrection, m, "lists %s, which it does not store", c.describe(live[0]))
 	}
 }

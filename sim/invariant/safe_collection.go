@@ -82,10 +82,10 @@ func (c *checker) checkCollected(m sim.Machine) {
 	state, stable := &c.state[m.Index()], m.ReadView().Stable
 	for _, e := range state.collected {
 		if !c.isCollectable(e.Version, stable) {
-			c.violated(sim.SafeCollection, m, "collects %s, although its stable timestamp is only %v", describe(e), stable)
+			c.violated(sim.SafeCollection, m, "collects %s, although its stable timestamp is only %v", c.describe(e), stable)
 		}
 		if at, expires := expiresAt(e); expires && at > c.cluster.Now()+c.state[m.Index()].clock.maxAhead {
-			c.violated(sim.Expiration, m, "collects %s, which expires only in %v", describe(e), at-c.cluster.Now())
+			c.violated(sim.Expiration, m, "collects %s, which expires only in %v", c.describe(e), at-c.cluster.Now())
 		}
 		for _, other := range c.cluster.Machines() {
 			member, is := c.epoch.Member(other.ID())
@@ -95,7 +95,7 @@ func (c *checker) checkCollected(m sim.Machine) {
 			hidden, err := other.Disk().Get(e.Key)
 			if err == nil && hidden.Version.Compare(e.Version) < 0 {
 				c.violated(sim.SafeCollection, m, "collects %s, although %s still holds the older entry %s",
-					describe(e), other.ID(), describe(hidden))
+					c.describe(e), other.ID(), c.describe(hidden))
 			}
 		}
 	}

@@ -57,7 +57,7 @@ func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 		}
 		if e.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: b.Origin}) < 0 {
 			c.violated(sim.CompletePrefix, m, "receives %s for write %d of %v at %v, but that entry is older than the write",
-				describe(e), seq, b.Origin, row.Timestamp)
+				c.describe(e), seq, b.Origin, row.Timestamp)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 	for _, e := range entries {
 		known := c.findSynced(e.Version.Origin, e.Seq)
 		if known == nil {
-			c.violated(sim.Durability, m, "receives %s, which is not durable at its origin", describe(e))
+			c.violated(sim.Durability, m, "receives %s, which is not durable at its origin", c.describe(e))
 			return
 		}
 		if known.entry == nil {
@@ -75,7 +75,7 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 		}
 		if known.key.key != e.Key || known.timestamp != e.Version.Timestamp || !sameEntry(known.entry, e) {
 			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, but the origin wrote something else",
-				describe(e), e.Seq)
+				c.describe(e), e.Seq)
 		}
 		c.entryReceived(m, e)
 	}
@@ -86,17 +86,17 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 func (c *checker) checkWritten(m sim.Machine, key store.Key, e *store.Entry) {
 	value, err := m.Value(e)
 	if err != nil {
-		c.violated(sim.CompletePrefix, m, "reads %s, whose value is incomplete: %v", describe(e), err)
+		c.violated(sim.CompletePrefix, m, "reads %s, whose value is incomplete: %v", c.describe(e), err)
 		return
 	}
 	id, ok := c.cluster.Author(value)
 	if !ok {
-		c.violated(sim.UniqueWrites, m, "reads %s, a value that no client wrote", describe(e))
+		c.violated(sim.UniqueWrites, m, "reads %s, a value that no client wrote", c.describe(e))
 		return
 	}
 	w := c.issued[id]
 	if w == nil || w.Delete || w.Key != key || w.Expires != e.Expires || !bytes.Equal(w.Metadata, e.Metadata) {
 		c.violated(sim.UniqueWrites, m, "reads %s, which differs from what operation %d of client %d wrote",
-			describe(e), id.Ordinal, id.Client)
+			c.describe(e), id.Ordinal, id.Client)
 	}
 }

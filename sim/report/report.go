@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/sim/consistency"
@@ -175,7 +174,7 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 		Outcome:    outcome(run),
 		Code:       run.Code(),
 		Violated:   run.Violated(),
-		Message:    relativeTimes(run.FailureMessage(), run.Case.Config.Warmup),
+		Message:    run.FailureMessage(),
 		Operations: run.Requests(),
 		Nodes:      cfg.Nodes,
 		Verdicts:   []Verdict{},
@@ -196,7 +195,7 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 		one.Application.History, one.Application.Sessions = nil, nil // they are large, and a report keeps many runs
 	}
 	for _, v := range run.Verdicts {
-		one.Verdicts = append(one.Verdicts, verdict(&v, run.Case.Config.Warmup))
+		one.Verdicts = append(one.Verdicts, verdict(&v))
 	}
 	for _, f := range run.Report.Findings {
 		if f.Checked > 0 {
@@ -204,7 +203,7 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 				Name:       string(f.Property),
 				Checked:    f.Checked,
 				Violations: f.Violations,
-				Message:    relativeTimes(f.Message, run.Case.Config.Warmup),
+				Message:    f.Message,
 			})
 		}
 	}
@@ -241,7 +240,7 @@ func (r *Report) isEarlyFailure(run *Run) bool {
 	return run.Code != scenario.Passed && r.tally.failed < maxDetailedFailures
 }
 
-func verdict(v *scenario.Verdict, workloadStart time.Duration) Verdict {
+func verdict(v *scenario.Verdict) Verdict {
 	result := Verdict{
 		Text:      v.Assertion.Text,
 		Label:     cmp.Or(v.Assertion.Label, v.Assertion.Text),
@@ -250,11 +249,11 @@ func verdict(v *scenario.Verdict, workloadStart time.Duration) Verdict {
 		Subject:   v.Assertion.Subject,
 		Holds:     v.Holds,
 		Unchecked: v.Unchecked,
-		Message:   relativeTimes(v.Message, workloadStart),
+		Message:   v.Message,
 		Note:      v.Note,
 	}
 	if f := v.Finding; f != nil {
-		result.Checked, result.Broken, result.First = f.Checked, f.Violations, relativeTimes(f.Message, workloadStart)
+		result.Checked, result.Broken, result.First = f.Checked, f.Violations, f.Message
 	}
 	for _, part := range v.Parts {
 		if f := part.Finding; f != nil && f != v.Finding {
@@ -344,11 +343,6 @@ func outcome(run *scenario.Run) string {
 		return "unpromised"
 	}
 	return "safety"
-}
-
-// relativeTimes rewrites the times in a message as seconds since the start of the workload.
-func relativeTimes(message string, workloadStart time.Duration) string {
-	return strings.TrimPrefix(scenario.ReadableTimes(message, workloadStart), "sim: ")
 }
 
 func seconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e6 }

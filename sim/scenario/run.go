@@ -79,7 +79,7 @@ func (c *Case) options(result *sim.Result) consistency.Options {
 	o := consistency.Options{
 		// A node accepts timestamps up to MaxSkew ahead of its own clock, which may itself be ahead.
 		MaxOffset:    c.Config.MaxSkew + max(c.Config.MaxSkew, 5*c.Config.MaxClockOffset())/4,
-		MaxStaleness: c.Config.ReadBound(), Deadline: sim.Timeout, ClockStart: sim.RunStart,
+		MaxStaleness: c.Config.ReadBound(), Deadline: sim.Timeout, ClockStart: sim.RunStart, Notation: c.Config.Notation(),
 		ConvergedAt: int64(c.Config.For + result.Converged), End: int64(result.At), Absences: c.absences(),
 		// If a run without clients has operations, they are an application's, whose writes are not all known.
 		Incomplete: c.Config.Complete().Sessions == 0,

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"hearsay/sim/explore"
 	"hearsay/sim/explore/explain"
@@ -61,10 +60,6 @@ func SaveFailure(f *explore.Failure, parent string) (*SavedFailure, error) {
 	if code := scenario.FailureCode(f.Shrunk.Failure); err != nil || code == scenario.Crashed || code == scenario.Nondeterministic {
 		return s, err
 	}
-	var workloadStart time.Duration
-	if workloads := s.shrunk.Config.Workloads; len(workloads) > 0 {
-		workloadStart = workloads[0].Begin
-	}
-	s.Explanation, err = explain.Explain(&s.shrunk, workloadStart)
+	s.Explanation, err = explain.Explain(&s.shrunk)
 	return s, err
 }

@@ -3,7 +3,6 @@ package live
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/cmd/internal/containers"
@@ -73,8 +72,7 @@ func (t *Target) Activity(c *scenario.Case, now time.Duration) []string {
 	var active []string
 	for _, f := range joinDirections(c.Config.Faults) {
 		if f.At <= now && now < min(f.At+f.For, c.Config.For) {
-			_, what, _ := strings.Cut(f.Describe(c.Config.NodeIDs()), " ") // drop the start time, which is the first word
-			active = append(active, what)
+			active = append(active, f.Named(c.Config.NodeIDs()).Effect())
 		}
 	}
 	return active

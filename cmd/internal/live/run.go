@@ -164,11 +164,7 @@ func (r *run) settle(ctx context.Context, onProgress func(time.Duration) error) 
 		case late && err != nil:
 			return fmt.Errorf("the replicas still cannot be read %v after the last fault: %w", r.cfg.Settle, err)
 		case late:
-			r.result.Violation = &sim.Violation{
-				Invariant: string(sim.Convergence),
-				At:        r.now(),
-				Message:   fmt.Sprintf("the replicas differ %v after the last fault", r.cfg.Settle),
-			}
+			r.result.Violation = r.cfg.NewViolation(sim.Convergence, r.now(), "", "the replicas differ %v after the last fault", r.cfg.Settle)
 			return nil
 		}
 		if err := onProgress(r.now()); err != nil {

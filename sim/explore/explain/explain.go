@@ -40,13 +40,13 @@ type Explanation struct {
 var ErrPassed = errors.New("explain: the run does not fail, so there is nothing to explain")
 
 // Explain explains the failure of c, running it twice. Times in the explanation are relative to
-// workloadStart.
-func Explain(c *scenario.Case, workloadStart time.Duration) (*Explanation, error) {
+// the end of the warmup.
+func Explain(c *scenario.Case) (*Explanation, error) {
 	f, err := findFailure(c)
 	if err != nil {
 		return nil, err
 	}
-	t := watch(c.Config, f, workloadStart)
+	t := watch(c.Config, f)
 	s := t.scene()
 	return &Explanation{
 		Failure:       f.violated,
@@ -54,7 +54,7 @@ func Explain(c *scenario.Case, workloadStart time.Duration) (*Explanation, error
 		Sentence:      t.sentence(),
 		Diagram:       t.diagram(s),
 		moments:       s.moments,
-		workloadStart: workloadStart,
+		workloadStart: c.Config.Warmup,
 	}, nil
 }
 

@@ -42,7 +42,7 @@ func caseOf(t *testing.T, text string) *scenario.Case {
 }
 
 func TestExplain(t *testing.T) {
-	s, err := explain.Explain(newCase(t, "read_your_writes"), 0)
+	s, err := explain.Explain(newCase(t, "read_your_writes"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestExplain(t *testing.T) {
 	if write.Kind != "wrote" || write.Client == "" || failure.Client != write.Client || !late {
 		t.Errorf("the diagram is %+v, want a session that reads before its write arrives", d)
 	}
-	if _, err := explain.Explain(newCase(t, "no_thin_air_reads"), 0); !errors.Is(err, explain.ErrPassed) {
+	if _, err := explain.Explain(newCase(t, "no_thin_air_reads")); !errors.Is(err, explain.ErrPassed) {
 		t.Errorf("for a run that passes: %v, want %v", err, explain.ErrPassed)
 	}
 }
@@ -79,11 +79,11 @@ workload: {sessions: 30, arrival: {rate: 1000/s}, keys: {count: 5000}, mix: {put
 faults: [{at: 1s, do: proc.crash, on: all, restart_after: 200ms, abrupt: true}]
 assert: [{always: no_lost_acked_write}]
 `)
-	s, err := explain.Explain(c, 0)
+	s, err := explain.Explain(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "proc.crash" \(5\.000 s to 5\.200 s\)\.$`)
+	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "proc.crash" \(1\.000 s to 1\.200 s\)\.$`)
 	if m := sentence.FindStringSubmatch(s.Sentence); m == nil || m[1] != m[2] {
 		t.Errorf("sentence: %s", s.Sentence)
 	}
@@ -93,12 +93,12 @@ assert: [{always: no_lost_acked_write}]
 func TestClog(t *testing.T) {
 	s, err := explain.Explain(caseOf(t, strings.NewReplacer("ASSERTED", "read_your_writes", "count: 5", "count: 50",
 		"assert:", `faults: [{for: 1s, do: net.clog, on: "region:a"}]
-assert:`).Replace(roaming)), 0)
+assert:`).Replace(roaming)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	drawn := slices.ContainsFunc(s.Diagram.Faults, func(p report.DiagramPeriod) bool { return p.Label == "net.clog" })
-	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (4.000 s to 5.000 s), and arrived `) || !drawn {
+	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (0.000 s to 1.000 s), and arrived `) || !drawn {
 		t.Errorf("sentence: %s\ndiagram:\n%+v", s.Sentence, s.Diagram)
 	}
 }
@@ -122,7 +122,7 @@ assert: [{always: read_your_writes, after: 500ms}]
 	for seed := range uint64(seeds) {
 		seeded := *c
 		seeded.Config.Seed = seed
-		switch s, err := explain.Explain(&seeded, 0); {
+		switch s, err := explain.Explain(&seeded); {
 		case errors.Is(err, explain.ErrPassed):
 		case err != nil:
 			t.Fatal(err)
@@ -138,14 +138,14 @@ assert: [{always: read_your_writes, after: 500ms}]
 // The failure is certain at its own time, and less likely before.
 func TestFailureChances(t *testing.T) {
 	c := newCase(t, "read_your_writes")
-	s, err := explain.Explain(c, 0)
+	s, err := explain.Explain(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	chances := explain.FailureChances(c, s, explain.Options{Runs: 4, Moments: 3, Jobs: 2})
 	first, last := chances[0], chances[len(chances)-1]
-	if first.From != 0 || last.From != s.At || last.Failed != last.Runs {
-		t.Errorf("chances %v, want them to start at 0 and to be certain at %v", chances, s.At)
+	if first.From != -c.Config.Warmup || last.From != s.At-c.Config.Warmup || last.Failed != last.Runs {
+		t.Errorf("chances %v, want them to start with the warmup and to be certain at %v", chances, s.At-c.Config.Warmup)
 	}
 	if turningPoint := explain.TurningPoint([]explain.FailureChance{{0, 1, 50}, {1e9, 2, 50}, {3e9, 48, 50}, {4e9, 50, 50}}); !strings.Contains(turningPoint, "between 1.000 s and 3.000 s") {
 		t.Errorf("for a sudden rise: %s", turningPoint)
@@ -164,7 +164,7 @@ func TestFailureChances(t *testing.T) {
 // All times in an explanation count from the start of the workload.
 func TestOneClock(t *testing.T) {
 	c := newCase(t, "read_your_writes")
-	s, err := explain.Explain(c, c.Config.Warmup)
+	s, err := explain.Explain(c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,6 @@ import (
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
-	"hearsay/sim/scenario"
 	"hearsay/store"
 )
 
@@ -18,7 +17,7 @@ import (
 func (t *story) sentence() string {
 	at, here := t.moment(t.at), t.names[t.machine]
 	if t.missing == nil {
-		return fmt.Sprintf("At %s, %s %s.", at, here, scenario.ReadableTimes(t.message, t.workloadStart))
+		return fmt.Sprintf("At %s, %s %s.", at, here, t.message)
 	}
 	who, key := sessionText(t.session), t.missing.Key.Name
 	if t.losesToOlder() {

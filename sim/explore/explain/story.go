@@ -68,8 +68,8 @@ const (
 const after = 3 * time.Second
 
 // watch runs cfg until shortly after the failure, and records what happens to the missing write.
-func watch(cfg sim.Config, f *failure, workloadStart time.Duration) *story {
-	t := &story{failure: f, workloadStart: workloadStart, names: cfg.NodeIDs(), faults: cfg.Faults, rejections: map[arrival]string{}}
+func watch(cfg sim.Config, f *failure) *story {
+	t := &story{failure: f, workloadStart: cfg.Warmup, names: cfg.NodeIDs(), faults: cfg.Faults, rejections: map[arrival]string{}}
 	t.holds = make([][]period, len(t.names))
 	if t.faults == nil {
 		t.faults = cfg.Plan()
