@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"hearsay/sim/consistency"
-	"hearsay/sim/internal/pbs"
 )
 
 // Freshness is the fraction of reads that saw the latest acknowledged write, as a function of the
@@ -39,9 +38,6 @@ type FreshnessPoint struct {
 	High  float64 `json:"high"`
 	// Fit is the fraction of fresh reads according to the most likely curve that never decreases.
 	Fit float64 `json:"fit"`
-	// Predicted is the fraction that network and disk delays alone would produce (see package pbs).
-	// It is set only on the overall curve.
-	Predicted float64 `json:"predicted,omitempty"`
 }
 
 const (
@@ -52,7 +48,6 @@ const (
 func (w *analyzedRun) freshness() *Freshness {
 	s := &w.Report.Staleness
 	f := &Freshness{Overall: curve(s.Overall()), Pairs: []Curve{}}
-	f.Overall.predict(pbs.Curve(w.Result.Config.Complete(), s.Pairs))
 	if len(s.Pairs) <= maxPairs {
 		for i := range s.Pairs {
 			c := curve(&s.Pairs[i])
@@ -79,16 +74,6 @@ func curve(v *consistency.Visibility) Curve {
 	}
 	c.P90, c.P99, c.P999 = c.timeToFresh(900), c.timeToFresh(990), c.timeToFresh(999)
 	return c
-}
-
-func (c *Curve) predict(moments []pbs.CurvePoint) {
-	var fresh, reads []float64
-	for _, m := range moments {
-		fresh, reads = append(fresh, float64(m.Predicted)/1e6*float64(m.Reads)), append(reads, float64(m.Reads))
-	}
-	for i, fraction := range isotonic(fresh, reads) {
-		c.Points[i].Predicted = fraction
-	}
 }
 
 // isotonic returns the most likely nondecreasing sequence for the fractions parts[i]/all[i]. It

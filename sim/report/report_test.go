@@ -121,11 +121,6 @@ func TestMeasurements(t *testing.T) {
 	if stale := r.Report.Staleness.Stale; reads-fresh > stale {
 		t.Errorf("%d reads are not fresh, but only %d are stale", reads-fresh, stale)
 	}
-	// The prediction starts below one and ends at one.
-	points := got.Freshness.Overall.Points
-	if first, last := points[0], points[len(points)-1]; first.Predicted > 0.9 || last.Predicted != 1 {
-		t.Errorf("predicted %v after %v s and %v after %v s; want less than 0.9, and 1", first.Predicted, first.After, last.Predicted, last.After)
-	}
 	// The two sides do not hear from each other for two seconds.
 	most := 0.0
 	for _, b := range got.Timeline.Buckets {

@@ -58,7 +58,7 @@ func (r *Report) Tables() []*Table {
 	measurements := newTable("metrics", "metric", "value", "unit", "of", "missing", "censored")
 	properties := newTable("properties", "property", "violations", "checked")
 	refusals := newTable("refusals", "operation", "region", "reason", "count")
-	freshness := newTable("freshness", "written_in", "read_in", "after", "reads", "fresh", "low", "high", "predicted")
+	freshness := newTable("freshness", "written_in", "read_in", "after", "reads", "fresh", "low", "high")
 	propagation := newTable("propagation", "from", "to", "cases", "p50", "p99", "max", "missing")
 	latency := newTable("latency", "operation", "region", "share", "time")
 	traffic := newTable("traffic", "class", "from", "to", "messages", "bytes")
@@ -77,11 +77,7 @@ func (r *Report) Tables() []*Table {
 		}
 		for _, c := range append([]Curve{run.Freshness.Overall}, run.Freshness.Pairs...) {
 			for _, p := range c.Points {
-				predicted := any(p.Predicted)
-				if c.From != "" {
-					predicted = "" // only the overall curve has it
-				}
-				freshness.add(run, c.From, c.To, p.After, p.Reads, p.Fresh, p.Low, p.High, predicted)
+				freshness.add(run, c.From, c.To, p.After, p.Reads, p.Fresh, p.Low, p.High)
 			}
 		}
 		if run.Propagation != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"hearsay/sim/consistency"
-	"hearsay/sim/internal/pbs"
 )
 
 // A metric is a number that describes a run. docs/scenarios.md defines each one.
@@ -104,15 +103,6 @@ var clientMetrics = []metric{{
 	name: visibility, label: "Reads that see the latest write", scale: shares, fields: "at from " + scopeFields, missing: failed,
 	measure: func(r *Run, a *Assertion) consistency.Statistic {
 		return r.Report.Staleness.VisibilityAt(int64(a.At[0]), a.From)
-	},
-}, {
-	name:   "pbs_error",
-	label:  "Deviation from the freshness that delays alone predict",
-	scale:  shares,
-	needs:  messages,
-	fields: periodFields,
-	measure: func(r *Run, _ *Assertion) consistency.Statistic {
-		return consistency.Exactly(pbs.PredictionError(r.Result.Config, r.Report.Staleness.Pairs))
 	},
 }, {
 	name: "lost_updates", label: "Updates that replace a version they had not read", scale: shares, fields: scopeFields, missing: undecided,

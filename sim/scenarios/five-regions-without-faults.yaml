@@ -45,6 +45,5 @@ assert:
   - {measure: t_visibility, at: [50ms, 100ms, 250ms]}
   - {expect: t_visibility, at: 2s, ge: 99.9%}
   - {measure: stale_reads, by: region}
-  - {measure: pbs_error}
   - {expect: propagation, quantile: 99%, le: 600ms}
   - {expect: messages_per_write, le: 2000}

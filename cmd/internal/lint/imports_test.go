@@ -138,10 +138,10 @@ var mayImport = map[string]importRule{
 	"sim/web": {}, // files for the browser
 
 	"sim/internal/backlog": {pure: true, internal: []string{"store", "gossip", "gossip/wire", "sim"}},
-	"sim/internal/pbs":     {pure: true, internal: []string{"clock", "store", "sim", "sim/consistency"}},
+	"sim/internal/pbs":     {},
 
 	"sim/scenario": {
-		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/internal/pbs", "sim/engine/pebbledisk", "node/bounded"},
+		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/engine/pebbledisk", "node/bounded"},
 		external: []string{yaml},
 	},
 
@@ -150,7 +150,7 @@ var mayImport = map[string]importRule{
 	"sim/engine/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
 
 	"sim/internal/parallel": {},
-	"sim/report":            {pure: true, internal: []string{"sim/consistency/application", "node/fault", "sim", "sim/consistency", "sim/scenario", "sim/internal/pbs"}, external: []string{"gonum.org/v1/gonum/mathext"}},
+	"sim/report":            {pure: true, internal: []string{"sim/consistency/application", "node/fault", "sim", "sim/consistency", "sim/scenario"}, external: []string{"gonum.org/v1/gonum/mathext"}},
 	"sim/report/plot":       {internal: []string{"sim/report", "sim/scenario"}, external: []string{"gonum.org/v1/plot"}},
 	"sim/explore/shrink":    {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/engine/pebbledisk"}},
 	"sim/engine/trace":      {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},

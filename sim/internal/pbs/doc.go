@@ -1,8 +1,5 @@
-// Package pbs predicts how fresh reads are from the delays of links and disks alone, following Bailis
-// et al., "Probabilistically Bounded Staleness for Practical Partial Quorums", VLDB 2012. Reports plot
-// this prediction next to the measurement (see [Curve]), and the tests use it to validate the simulator.
-//
-// # Validation
+// Package pbs has only tests, which validate the simulator against Bailis et al., "Probabilistically
+// Bounded Staleness for Practical Partial Quorums", VLDB 2012.
 //
 // TestPublishedStaleness runs the delays that Bailis et al. fitted to stores at LinkedIn and Yammer
 // through the simulator's links and through package consistency. In the three configurations, 97.1,
@@ -10,7 +7,7 @@
 // and 89.3 %.
 //
 // TestPropagationMatchesLinkDelays simulates a whole cluster. The fraction of fresh reads in other
-// regions is within 0.6 percentage points of the prediction.
+// regions is within 0.6 percentage points of what the delays of links and disks alone predict.
 //
 // docs/validity.md has the other comparisons, including those with real nodes.
 package pbs

@@ -7,7 +7,6 @@ import (
 
 	"hearsay/sim"
 	"hearsay/sim/consistency"
-	"hearsay/sim/internal/pbs"
 	"hearsay/sim/scenario"
 )
 
@@ -126,7 +125,7 @@ workload:
 		t.Fatal(err)
 	}
 	cfg := c.Config.Complete()
-	off, reads := pbs.PredictionError(cfg, run.Report.Staleness.Pairs)
+	off, reads := predictionError(cfg, run.Report.Staleness.Pairs)
 	t.Logf("error %d millionths over %d reads", off, reads)
 	if off > tolerance || reads < 10_000 {
 		t.Errorf("the share of fresh reads differs from the prediction by %d millionths over %d reads", off, reads)
@@ -136,7 +135,7 @@ workload:
 			paths[i].Least += paths[i].Least / 10
 		}
 	}
-	if slower, _ := pbs.PredictionError(cfg, run.Report.Staleness.Pairs); slower <= 10_000 {
+	if slower, _ := predictionError(cfg, run.Report.Staleness.Pairs); slower <= 10_000 {
 		t.Errorf("with links 10 %% slower the error is only %d millionths", slower)
 	}
 }

@@ -8,18 +8,17 @@ import { Bar, DataTable, HeatMap, Table } from "./tables";
 import type { FreshnessPoint, Run } from "./types";
 import { digits, percent, time } from "../chart/units";
 
-/** Plots the fraction of fresh reads. A single curve also gets its confidence band and its prediction. */
-export function FreshnessChart({ curves }: { curves: { name: string; color: string; points: FreshnessPoint[] }[] }) {
-  const series: Series[] = curves.map((c) => ({
-    ...c,
-    points: c.points.map((p) => [p.after, p.fit, `${percent(p.fit)}; ${p.fresh} of ${p.reads} at this point`]),
-  }));
-  if (curves.length === 1) {
-    const [{ points }] = curves;
-    series[0].band = confidenceBand(points);
-    series.push({ name: "predicted", color: "s2", width: 1.2, points: points.map((p) => [p.after, p.predicted ?? 0]) });
-  }
-  const last = Math.max(1, ...curves.flatMap((c) => c.points.map((p) => p.after)));
+/** Plots the fraction of fresh reads, with its confidence band. */
+function FreshnessChart({ points }: { points: FreshnessPoint[] }) {
+  const series: Series[] = [
+    {
+      name: "measured",
+      color: "s1",
+      points: points.map((p) => [p.after, p.fit, `${percent(p.fit)}; ${p.fresh} of ${p.reads} at this point`]),
+      band: confidenceBand(points),
+    },
+  ];
+  const last = Math.max(1, ...points.map((p) => p.after));
   return (
     <LineChart
       label="Fraction of reads that saw the latest write, by the time since it was acknowledged"
@@ -63,12 +62,11 @@ export function Freshness({ run }: { run: Run }) {
       about={
         `${percent(stale.value)} of ${count(stale.of)} reads missed a write that was acknowledged before they ` +
         "began. The chart shows the fraction of fresh reads by the time since the write. " +
-        "The measured curve is the best fit that never decreases, with its 95 % confidence band. " +
-        "The predicted curve follows from network and disk delays alone."
+        "The curve is the best fit that never decreases, with its 95 % confidence band."
       }
     >
       <div class="pair">
-        <FreshnessChart curves={[{ name: "measured", color: "s1", points }]} />
+        <FreshnessChart points={points} />
         {level && (
           <HeatMap
             title={`Time until ${level[0]} of reads see a write`}
@@ -94,7 +92,6 @@ export function Freshness({ run }: { run: Run }) {
           ["reads", (p) => p.reads],
           ["fresh", (p) => p.fresh],
           ["measured", (p) => p.fit, digits],
-          ["predicted", (p) => p.predicted ?? 0, digits],
         ]}
       />
       <DataTable

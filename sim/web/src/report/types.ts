@@ -210,7 +210,6 @@ export interface FreshnessPoint {
   reads: number;
   fresh: number;
   fit: number;
-  predicted?: number;
 }
 
 export interface Latency {

@@ -1,7 +1,6 @@
-package pbs
+package pbs_test
 
 import (
-	"maps"
 	"math"
 	"math/bits"
 	"slices"
@@ -11,61 +10,33 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A CurvePoint compares the measured and the predicted fraction of fresh reads, for the reads that
-// began a similar time after a write was acknowledged.
-type CurvePoint struct {
-	After        int64 // the least time between the acknowledgement and these reads, in nanoseconds
-	Reads, Fresh uint64
-	Predicted    int64 // the predicted fraction of fresh reads, in millionths
-}
-
-// Curve returns the measured and predicted freshness, combined over the given pairs of regions. The
-// Topology and Network of cfg must be filled in. The prediction ignores faults. It counts a read as
-// fresh if the read returned a newer write, or if it was in the writer's own region.
-func Curve(cfg sim.Config, pairs []consistency.Visibility) []CurvePoint {
-	trials := max(min(maxTrials, allTrials/max(len(pairs), 1)), minTrials)
-	curve := map[int64]*CurvePoint{}
-	for i := range pairs {
-		from, to := slices.Index(cfg.Topology.Regions, pairs[i].From), slices.Index(cfg.Topology.Regions, pairs[i].To)
-		var lags []time.Duration
-		if from != to {
-			lags = propagationLags(cfg, from, to, trials)
-		}
-		for _, p := range pairs[i].Curve() {
-			m := curve[p.After]
-			if m == nil {
-				m = &CurvePoint{After: p.After}
-				curve[p.After] = m
-			}
-			m.Reads += p.Reads
-			m.Fresh += p.Fresh
-			if from == to {
-				m.Predicted += int64(p.Reads) * million
-			} else {
-				m.Predicted += int64(p.Newer)*million + int64(p.Reads-p.Newer)*predicted(lags, p.After)
-			}
-		}
-	}
-	var points []CurvePoint
-	for _, after := range slices.Sorted(maps.Keys(curve)) {
-		m := *curve[after]
-		m.Predicted /= int64(m.Reads)
-		points = append(points, m)
-	}
-	return points
-}
-
-// PredictionError returns the difference between the measured and the predicted fraction of fresh
+// predictionError returns the difference between the measured and the predicted fraction of fresh
 // reads, and the number of reads on which it is based. The difference is the root mean square over
-// the curve, weighted by reads, in millionths. Only reads of a write from another region count. The
-// requirements for cfg are those of Curve, and it must have no faults.
-func PredictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths int64, reads uint64) {
-	away := slices.DeleteFunc(slices.Clone(pairs), func(v consistency.Visibility) bool { return v.From == v.To })
+// the curve, weighted by reads, in millionths. Only reads of a write from another region count, and a
+// read that returned a newer write is fresh. cfg must be complete, and must have no faults.
+func predictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths int64, reads uint64) {
+	type point struct {
+		reads  int64
+		excess int64 // the fresh reads beyond the prediction, in millionths of a read
+	}
+	curve := map[int64]point{} // by the time since the acknowledgement
+	for _, pair := range pairs {
+		if pair.From == pair.To {
+			continue
+		}
+		lags := propagationLags(cfg, slices.Index(cfg.Topology.Regions, pair.From), slices.Index(cfg.Topology.Regions, pair.To))
+		for _, p := range pair.Curve() {
+			sum := curve[p.After]
+			sum.reads += int64(p.Reads)
+			sum.excess += int64(p.Fresh-p.Newer)*million - int64(p.Reads-p.Newer)*predicted(lags, p.After)
+			curve[p.After] = sum
+		}
+	}
 	var squares int64
-	for _, m := range Curve(cfg, away) {
-		off := int64(m.Fresh)*million/int64(m.Reads) - m.Predicted
-		squares += off * off / million * int64(m.Reads)
-		reads += m.Reads
+	for _, p := range curve {
+		off := p.excess / p.reads
+		squares += off * off / million * p.reads
+		reads += uint64(p.reads)
 	}
 	if reads == 0 {
 		return 0, 0
@@ -75,9 +46,7 @@ func PredictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths
 
 const (
 	million = 1_000_000
-
-	minTrials, maxTrials = 500, 10_000 // for each pair of regions
-	allTrials            = 500_000     // for all pairs together, unless minTrials requires more
+	trials  = 10_000 // for each pair of regions
 )
 
 // predicted returns the expected fraction of fresh reads, in millionths, for the interval of the
@@ -99,7 +68,7 @@ func predicted(lags []time.Duration, after int64) int64 {
 // visible on a machine in another, and returns the sorted samples. It models only the delays of
 // links and disks. The write is acknowledged once the other machines in its region have confirmed
 // it. Meanwhile it travels to one machine in the other region, which forwards it to its neighbors.
-func propagationLags(cfg sim.Config, from, to, trials int) []time.Duration {
+func propagationLags(cfg sim.Config, from, to int) []time.Duration {
 	s := writeTrial{cfg: cfg, sizes: make([]int, len(cfg.Topology.Regions))}
 	for _, region := range cfg.Topology.Home {
 		s.sizes[region]++
