@@ -408,7 +408,7 @@ func (cfg *Config) Layout() gossip.Layout {
 	for region, paths := range cfg.Network.Paths {
 		layout.RegionSize = max(layout.RegionSize, len(cfg.Topology.Machines(region)))
 		for _, p := range paths {
-			layout.Latency = max(layout.Latency, p.Least+cfg.Network.Offset)
+			layout.Latency = max(layout.Latency, p.Least)
 		}
 	}
 	return layout

@@ -19,9 +19,6 @@ type Topology struct {
 type Network struct {
 	// Paths is indexed by source and destination region. The diagonal applies within a region.
 	Paths [][]Path
-	// Offset is the upper bound of a constant extra delay that is drawn for each link between two
-	// machines.
-	Offset time.Duration
 	// Losses drops single messages. A stream retransmits them, which delays the following messages
 	// too.
 	Losses Losses
@@ -132,12 +129,12 @@ func (n *Network) validate(regions int) error {
 			if !p.Jitter.valid() {
 				return invalid("Network.Paths", "has a jitter from region %d to %d that is not %s", from, to, wantTable)
 			}
-			if p.Least < 0 || n.Offset < 0 {
+			if p.Least < 0 {
 				return invalid("Network", "has a negative delay from region %d to %d", from, to)
 			}
-			if p.Least+n.Offset > MaxDelay {
+			if p.Least > MaxDelay {
 				return invalid("Network", "is too slow: a message from region %d to %d takes %v, must take at most 1m",
-					from, to, p.Least+n.Offset)
+					from, to, p.Least)
 			}
 		}
 	}

@@ -90,7 +90,7 @@ func TestTopology(t *testing.T) {
 	r := run(sim.Config{
 		Seed: 1, For: 4 * time.Second, Links: sim.Streams,
 		Topology: &sim.Topology{Regions: []string{"here", "there"}, Home: []int{0, 0, 0, 1}},
-		Network:  &sim.Network{Paths: [][]sim.Path{{path, path}, {path, path}}, Offset: time.Millisecond},
+		Network:  &sim.Network{Paths: [][]sim.Path{{path, path}, {path, path}}},
 	})
 	if r.Violation != nil {
 		t.Fatal(r.Violation)

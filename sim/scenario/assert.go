@@ -26,7 +26,7 @@ type Assertion struct {
 	Permille    int
 	Kind        string
 	Least, Most int64
-	// Reach is the fraction of the nodes that time_to_reach waits for, in millionths.
+	// Reach is the fraction of the nodes that a metric waits for, in millionths. The default is all of them.
 	Reach int64
 	// Grace is the part of the drain time that drain_ratio does not count.
 	Grace time.Duration
@@ -234,7 +234,7 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 			a.Quantiles = []int{990}
 		}
 	}
-	a.Reach = r.number(s.Nodes, millionths, 500_000, 1, 1_000_000)
+	a.Reach = r.number(s.Nodes, millionths, 0, 1, consistency.Million)
 	a.Grace = r.duration(s.Grace, 0)
 	a.Kind = r.choice(s.Kind, "", "get", "put", "delete", "list")
 	if a.Verb == Expect {

@@ -65,8 +65,6 @@ func (item *faultItem) fields(spec fault.Spec) []string {
 		names = append(names, "restart_after")
 	case fault.Is[fault.NetCut](spec):
 		names = append(names, "shape")
-	case fault.Is[fault.NetClog](spec) && item.Link == nil:
-		names = append(names, "swizzle")
 	}
 	if item.Link != nil && slices.Contains(names, "link") || item.Shape != nil && slices.Contains(names, "shape") {
 		return names // a fault with a "link" or "shape" field cannot also have "on"
@@ -131,8 +129,6 @@ func (p *planner) addOccurrence(item *faultItem, f sim.Fault) {
 		f.At, f.For = 0, f.At // the fault keeps its nodes off from the start of the run until their time to join
 	}
 	switch target := f.Spec.Kind().Target; {
-	case p.flag(item.Swizzle, false):
-		p.swizzle(item, f)
 	case target == fault.Groups:
 		f.Groups = p.groups(item, f.ID)
 		p.add(f)
@@ -200,19 +196,6 @@ func (p *planner) parameter(n ast.Node, param fault.Param) int64 {
 		return 1
 	}
 	return 0
-}
-
-// swizzle clogs the selected machines one by one during the first half of f, and releases them in
-// another order during the second half, as FoundationDB's simulator does.
-func (p *planner) swizzle(item *faultItem, f sim.Fault) {
-	half := uint64(f.For/2) + 1
-	for i, m := range p.machines(item.node, "on", f.ID) {
-		clog := f
-		clog.ID, clog.On = f.ID+uint64(i), []int{m}
-		clog.At += time.Duration(sim.Rand(p.seed, "scenario clogged", clog.ID) % half)
-		clog.For = f.At + f.For - clog.At - time.Duration(sim.Rand(p.seed, "scenario released", clog.ID)%half)
-		p.add(clog)
-	}
 }
 
 func (p *planner) add(f sim.Fault) { p.plan = append(p.plan, f) }

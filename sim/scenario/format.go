@@ -70,11 +70,10 @@ type networkSpec struct {
 		Inflation number
 		Floor     duration
 	}
-	Jitter        object[jitterSpec]
-	IntraRegion   object[percentilesSpec]
-	PerLinkOffset struct{ Max duration }
-	Loss          object[lossSpec]
-	Bandwidth     struct {
+	Jitter      object[jitterSpec]
+	IntraRegion object[percentilesSpec]
+	Loss        object[lossSpec]
+	Bandwidth   struct {
 		InterRegion number
 		Queue       number
 	}
@@ -170,7 +169,6 @@ type faultSpec struct {
 	On                    selector
 	Groups                list[list[selector]]
 	Count                 number
-	Swizzle               flag
 	When                  byName[list[text]]
 }
 
@@ -178,10 +176,7 @@ type swarmSpec struct {
 	Enable struct {
 		EachFaultP share
 	}
-	Plan    list[faultSpec]
-	Protect struct {
-		MaxDown share
-	}
+	Plan list[faultSpec]
 	Then object[thenSpec]
 }
 

@@ -62,10 +62,15 @@ func describeEvent(name string) string {
 	return cmp.Or(eventLabels[name], "a node reports "+name)
 }
 
-// describeMetric returns the label of a metric. kind is a kind of operation, or empty for all.
-func describeMetric(name, kind string) string {
+// describeMetric returns the label of a metric. kind is a kind of operation, and nodes a share of the
+// nodes, such as 90%. Either may be empty for all.
+func describeMetric(name, kind, nodes string) string {
 	nouns := map[string]string{"": "Operation", "get": "Read", "put": "Write", "delete": "Delete", "list": "List"}
-	return strings.ReplaceAll(metricOf(name).label, "{Operation}", cmp.Or(nouns[kind], kind+" operation"))
+	reach := "every node"
+	if nodes != "" {
+		reach = nodes + " of the nodes"
+	}
+	return strings.NewReplacer("{Operation}", cmp.Or(nouns[kind], kind+" operation"), "{nodes}", reach).Replace(metricOf(name).label)
 }
 
 func describeViolations(property string) string {
@@ -86,7 +91,7 @@ func (a *Assertion) label(s *assertionSpec) {
 	scope := describeScope(s)
 	switch event, isEvent := strings.CutPrefix(a.Subject, "event."); {
 	case a.Verb == Expect || a.Verb == Measure:
-		a.Metric = strings.ReplaceAll(describeMetric(a.Subject, source(s.Kind)), "{nodes}", cmp.Or(source(s.Nodes), "50%")) + scope
+		a.Metric = describeMetric(a.Subject, source(s.Kind), source(s.Nodes)) + scope
 		if len(a.At) == 1 && s.At != nil {
 			a.Metric += ", " + source(s.At) + " after it"
 		}

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -159,6 +160,9 @@ func (a *Assertion) points(yield func(Variant, *Assertion) bool) {
 func (a *Assertion) allows(value int64) bool {
 	return a.Least <= value && min(value, unbounded) <= a.Most
 }
+
+// reach returns a.Reach, or its default.
+func (a *Assertion) reach() int64 { return cmp.Or(a.Reach, consistency.Million) }
 
 // quantile returns a.Permille in millionths.
 func (a *Assertion) quantile() int64 { return int64(a.Permille) * 1000 }

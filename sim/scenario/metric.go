@@ -13,7 +13,7 @@ import (
 type metric struct {
 	name string
 	// label names the metric for people who have not read the reference. {Operation} stands for the kind
-	// of operation that the assertion selects, and {nodes} for its field of that name.
+	// of operation that the assertion selects, and {nodes} for the nodes that it waits for.
 	label string
 	scale
 	needs   evidence
@@ -118,16 +118,10 @@ var clientMetrics = []metric{{
 }}
 
 var arrivalMetrics = []metric{{
-	name: "propagation", label: "Time until a write is on every node", scale: times,
-	needs: arrivals, fields: "quantile from " + scopeFields, missing: neverArrived,
-	measure: func(r *Run, a *Assertion) consistency.Statistic {
-		return r.Index.Propagation(a.From, consistency.Million).Quantile(a.quantile())
-	},
-}, {
-	name: "time_to_reach", label: "Time until a write is on {nodes} of the nodes", scale: times,
+	name: "propagation", label: "Time until a write is on {nodes}", scale: times,
 	needs: arrivals, fields: "nodes quantile from " + scopeFields, missing: neverArrived,
 	measure: func(r *Run, a *Assertion) consistency.Statistic {
-		return r.Index.Propagation(a.From, a.Reach).Quantile(a.quantile())
+		return r.Index.Propagation(a.From, a.reach()).Quantile(a.quantile())
 	},
 }, {
 	name: lateWrites, label: "Writes later than the bound", scale: counts,
@@ -188,7 +182,7 @@ func (m metric) has(field string) bool { return slices.Contains(strings.Fields(m
 func (r *Run) Metric(name string, permille int) Measurement {
 	m := metricOf(name)
 	result, _ := r.measurement(m, &Assertion{Permille: permille})
-	result.Name, result.Description = name, describeMetric(name, "")
+	result.Name, result.Description = name, describeMetric(name, "", "")
 	if m.has("quantile") {
 		result.Name += "_" + quantileName(permille)
 		result.Description += ", " + quantileName(permille)

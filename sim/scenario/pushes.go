@@ -13,7 +13,7 @@ var pushMetrics = []metric{{
 	name: "residue", label: "Nodes that no push reaches", scale: shares,
 	needs: messages, fields: periodFields, measure: (*Run).residue,
 }, {
-	name: "push_time", label: "Time until pushes reach {nodes} of the nodes", scale: times,
+	name: "push_time", label: "Time until pushes reach {nodes}", scale: times,
 	needs: messages, fields: "nodes quantile " + periodFields, missing: "never got that far", measure: (*Run).pushTime,
 }, {
 	name: "push_redundancy", label: "Repeated pushes per useful one", scale: ratios,
@@ -40,7 +40,7 @@ func (r *Run) residue(a *Assertion) consistency.Statistic {
 func (r *Run) pushTime(a *Assertion) consistency.Statistic {
 	var took consistency.Samples
 	for _, w := range r.pushedWrites(a) {
-		nodes := int((int64(w.Nodes)*a.Reach + consistency.Million - 1) / consistency.Million)
+		nodes := int((int64(w.Nodes)*a.reach() + consistency.Million - 1) / consistency.Million)
 		if nodes <= len(w.Reached) {
 			took.Add(int64(w.Reached[max(nodes, 1)-1]))
 		} else {

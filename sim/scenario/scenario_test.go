@@ -359,16 +359,6 @@ faults:
 			t.Errorf("%s is %q, want %q", tt.text, text, tt.want)
 		}
 	}
-	// A swizzle clogs all machines within the first half and releases them within the second.
-	swizzled := firstCase(t, topology+"do: net.clog, swizzle: true, on: all}\n").Config.Faults
-	for i, f := range swizzled {
-		if begin, end := f.At-15*time.Second, f.At+f.For-15*time.Second; !fault.Is[fault.NetClog](f.Spec) || f.On[0] != i || begin < 0 || begin > time.Second || end < time.Second || end > 2*time.Second {
-			t.Errorf("a swizzle has %v, want a clog of machine %d that begins in the first second and ends in the next one", &f, i)
-		}
-	}
-	if len(swizzled) != 5 {
-		t.Errorf("a swizzle of 5 nodes has %d clogs", len(swizzled))
-	}
 	for selector, want := range map[string]int{"minority": 2, "majority": 3, "random(4)": 4, "random(40%)": 2} {
 		f := parse(t, topology+fmt.Sprintf("do: proc.pause, on: '%s'}\n", selector))
 		differ := map[string]bool{}
@@ -426,7 +416,7 @@ func countSenders(cuts []sim.Fault, nodes int) []int {
 	return senders
 }
 
-// Each seed draws its own plan, and enough machines stay up.
+// Each seed draws its own plan.
 func TestSwarmPlan(t *testing.T) {
 	f := parse(t, `scenario: v1
 name: x
@@ -438,7 +428,6 @@ swarm:
     - {do: net.cut, count: 1..3, for: 1s..9s, shape: [halves, ring, one-way]}
     - {do: proc.crash, count: 1..20, restart_after: 1s..60s}
     - {do: clock.step, count: 0..5, by: -5s..5s}
-  protect: {max_down: 40%}
 `)
 	with, plans := map[string]int{}, map[string]bool{}
 	for seed := range uint64(60) {
@@ -451,15 +440,6 @@ swarm:
 			kinds[f.Spec.Kind().Name] = true
 			if f.At < 10*time.Second || f.At > 50*time.Second || fault.Is[fault.ClockStep](f.Spec) && f.Spec.(fault.ClockStep).By.Abs() > 5*time.Second {
 				t.Errorf("seed %d has %v, outside its ranges", seed, &f)
-			}
-			down := map[int]bool{}
-			for _, g := range c.Config.Faults {
-				if fault.Is[fault.ProcCrash](g.Spec) && g.At <= f.At && f.At < g.At+g.For {
-					down[g.On[0]] = true
-				}
-			}
-			if len(down) > 4 {
-				t.Errorf("seed %d has %d of 10 machines down at %v, want at most 4", seed, len(down), f.At)
 			}
 		}
 		for kind := range kinds {

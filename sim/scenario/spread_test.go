@@ -139,12 +139,12 @@ func TestPushTimeRanksUnreachedWritesLast(t *testing.T) {
 }
 
 // The writer's region is a third of the nodes. One node more than that needs a trip to another region.
-func TestTimeToReach(t *testing.T) {
+func TestPropagationToSomeNodes(t *testing.T) {
 	run := mustHold(t, spreading(3, 9, 20, "strategy: relay",
-		"{expect: time_to_reach, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: time_to_reach, nodes: 34%, quantile: 50%, ge: 8ms}",
-		"{measure: time_to_reach, nodes: 100%, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
-	if all, want := run.Verdicts[3].Measurements[0], run.Verdicts[4].Measurements[0]; all.Of != want.Of || math.Abs(all.Value-want.Value) > 0.001 {
-		t.Errorf("the time to reach all nodes is %+v, but the propagation is %+v", all, want)
+		"{expect: propagation, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: propagation, nodes: 34%, quantile: 50%, ge: 8ms}",
+		"{measure: propagation, nodes: 100%, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
+	if all, want := run.Verdicts[3].Measurements[0], run.Verdicts[4].Measurements[0]; all.Of != want.Of || all.Value != want.Value {
+		t.Errorf("the propagation to 100 %% of the nodes is %+v, but the default is %+v", all, want)
 	}
 }
 

@@ -1,9 +1,7 @@
 package scenario
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"hearsay/node/fault"
@@ -16,12 +14,8 @@ const maxCount = 1000
 // how often, and for how long. The default target is one random node.
 func (p *planner) swarm(s *swarmSpec, c *Case) {
 	off := 1_000_000 - uint64(p.share(s.Enable.EachFaultP, 500_000)) // seeds in a million that leave an entry out
-	fixed := len(p.plan)
 	for i, n := range items(s.Plan) {
 		p.expandEntry(n, uint64(i), p.rand(n.GetPath(), 1_000_000) >= off)
-	}
-	if down := p.share(s.Protect.MaxDown, 1_000_000); down < 1_000_000 {
-		p.protect(fixed, len(p.names)*int(down)/1_000_000)
 	}
 	p.finalFaults(s.Then, c)
 }
@@ -45,39 +39,6 @@ func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
 			return
 		}
 	}
-}
-
-// stopsNodes reports whether the nodes of a fault count as down for swarm.protect.
-func stopsNodes(spec fault.Spec) bool {
-	switch spec.(type) {
-	case fault.ProcCrash, fault.ProcStop, fault.ProcPause, fault.ProcSuspend, fault.ProcWipe, fault.DiskFsyncFail, fault.MemberJoin:
-		return true
-	}
-	return false
-}
-
-// protect removes the random faults that would leave more than most machines down at once. It keeps
-// the first fixed faults of the plan, which the file lists explicitly.
-func (p *planner) protect(fixed, most int) {
-	slices.SortStableFunc(p.plan[fixed:], func(f, g sim.Fault) int { return cmp.Compare(f.At, g.At) })
-	kept := slices.Clone(p.plan[:fixed])
-	for _, f := range p.plan[fixed:] {
-		if !stopsNodes(f.Spec) {
-			kept = append(kept, f)
-			continue
-		}
-		downTogether := slices.Clone(f.On)
-		for _, g := range kept {
-			if stopsNodes(g.Spec) && g.At < f.At+f.For && f.At < g.At+g.For {
-				downTogether = append(downTogether, g.On...)
-			}
-		}
-		slices.Sort(downTogether)
-		if len(slices.Compact(downTogether)) <= most {
-			kept = append(kept, f)
-		}
-	}
-	p.plan = kept
 }
 
 // finalFaults reads swarm.then, which selects some nodes as the core. Those nodes are healed and

@@ -142,8 +142,8 @@ var within = percentiles{p50: 400 * time.Microsecond, p99: 4 * time.Millisecond,
 func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Network, sim.Links) {
 	between, inside := r.between(s, regions, r.jitter(s.Jitter, noise)), r.intraRegion(s.IntraRegion, noise)
 	n := &sim.Network{
-		Offset: r.duration(s.PerLinkOffset.Max, 0), Losses: r.losses(s.Loss),
-		Rate: r.number(s.Bandwidth.InterRegion, rate, 0, 1000, 1e12/8), Queue: r.number(s.Bandwidth.Queue, size, 256<<10, 0, 1<<30),
+		Losses: r.losses(s.Loss),
+		Rate:   r.number(s.Bandwidth.InterRegion, rate, 0, 1000, 1e12/8), Queue: r.number(s.Bandwidth.Queue, size, 256<<10, 0, 1<<30),
 	}
 	for i, from := range regions {
 		var paths []sim.Path
@@ -152,9 +152,9 @@ func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Net
 			if i != j {
 				path = between(from, to)
 			}
-			if delay := path.Least + n.Offset; delay > sim.MaxDelay {
-				r.fail(cmp.Or(s.PerLinkOffset.Max, s.Geo.Floor, s.IntraRegion, from.node),
-					"network delays a message from %s to %s by %v, want at most %v", from.code, to.code, delay, sim.MaxDelay)
+			if path.Least > sim.MaxDelay {
+				r.fail(cmp.Or(s.Geo.Floor, s.IntraRegion, from.node),
+					"network delays a message from %s to %s by %v, want at most %v", from.code, to.code, path.Least, sim.MaxDelay)
 			}
 			paths = append(paths, path)
 		}

@@ -13,7 +13,7 @@ workload: {sessions: 50, place: by-node, arrival: {rate: 10/s}, keys: {count: 20
 assert:
   - {always: contract}
   # The plot of speed against cost shows the first time and the first number of bytes.
-  - {measure: time_to_reach, nodes: 90%, quantile: 50%}
+  - {measure: propagation, nodes: 90%, quantile: 50%}
   - {measure: wan_bytes_per_write}
   - {measure: wan_crossings_per_write}
   - {measure: push_time, nodes: 90%, quantile: 50%}

@@ -13,7 +13,6 @@ topology:
 network:
   geo: {km_per_ms: 200, inflation: 1.6, floor: 0.3ms}
   jitter: {median: 10%, sigma: 0.25, tail: {p: 0.1%, up_to: 400%}}
-  per_link_offset: {max: 20ms}
   loss: {model: iid, p: "swarm(0..3%)"}
   bandwidth: {inter_region: "swarm(2Mbit..1Gbit)", queue: 256KiB}
 
@@ -30,7 +29,7 @@ swarm:
   enable: {each_fault_p: 0.5}
   plan:
     - {do: net.cut, count: 0..3, for: 1s..10s, shape: [halves, isolate, bridge, ring, one-way]}
-    - {do: net.clog, swizzle: true, count: 0..1, for: 5s..10s, on: random(50%)}
+    - {do: net.clog, count: 0..1, for: 5s..10s, on: random(50%)}
     - {do: net.clog, count: 0..20, for: 50ms..5s}
     - {do: proc.crash, count: 0..40, restart_after: 1s..10s}
     - {do: proc.pause, count: 0..20, for: 50ms..5s}
@@ -41,7 +40,6 @@ swarm:
     - {do: clock.drift, count: 0..10, ppm: -500..500, for: 5s..20s}
     - {do: member.join, count: 0..10, for: 1s..10s}
     - {do: member.leave, count: 0..10, for: 1s..10s}
-  protect: {max_down: 40%}
   then:
     heal: {core: random(60%)}
     demand: {within: 60s}

@@ -98,7 +98,7 @@ func wanMatrix(cfg sim.Config) []byte {
 			if cfg.Network.Rate > 0 {
 				rate = fmt.Sprintf("%g", float64(cfg.Network.Rate)*8/1e6)
 			}
-			median := cfg.Network.Paths[i][k].Delay(1<<63) + cfg.Network.Offset/2
+			median := cfg.Network.Paths[i][k].Delay(1 << 63)
 			fmt.Fprintf(&b, "%s,%s,%g,%s\n", from, to, 2*float64(median.Microseconds())/1000, rate)
 		}
 	}

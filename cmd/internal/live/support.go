@@ -87,7 +87,7 @@ func (s *Support) checkNetwork(cfg sim.Config) {
 		s.refuse("network.loss: real nodes cannot emulate bursts, only the model iid")
 	}
 	varies := func(p sim.Path) bool { return p.Delay(0) != p.Delay(math.MaxUint64) }
-	if cfg.Network.Offset > 0 || slices.ContainsFunc(slices.Concat(cfg.Network.Paths...), varies) {
+	if slices.ContainsFunc(slices.Concat(cfg.Network.Paths...), varies) {
 		s.differ("network: real nodes have the median delay of each link, without the scenario's jitter")
 	}
 	if cfg.Network.Paths[0][0].Least > time.Millisecond/2 {
