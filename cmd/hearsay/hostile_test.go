@@ -115,13 +115,3 @@ func TestBulkLimits(t *testing.T) {
 		}
 	}
 }
-
-func TestTokenFileHasTheLimitsOfJSON(t *testing.T) {
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("tokens.json", []byte(`{"tokens":[`+strings.Repeat("0,", bounded.MaxElements+1)+"0]}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if r := hearsay(t, "token", "list"); !strings.Contains(r.stderr, "500000 elements") {
-		t.Errorf("got %+v, want the limit", r)
-	}
-}

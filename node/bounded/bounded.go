@@ -1,4 +1,4 @@
-// Package bounded reads input that may come from a stranger, within limits on size and time. Its
+// Package bounded reads files and responses within limits on size and time. Its
 // errors name the limit. docs/security.md lists the limit of each input.
 //
 // A path that the user has typed may be a pipe, so read it with Open or ReadFile. A path that the
@@ -91,22 +91,4 @@ func (r idleReader) Read(p []byte) (int, error) {
 		return n, fmt.Errorf("no data arrives: %w", TooSlow(r.limit))
 	}
 	return n, err
-}
-
-// Within returns the result of parse, unless that takes longer than limit. It is for libraries that
-// cannot be interrupted, so parse then continues in the background until it or the program ends.
-func Within[T any](limit time.Duration, parse func() (T, error)) (T, error) {
-	var result, none T
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		result, err = parse()
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return result, err
-	case <-time.After(limit):
-		return none, TooSlow(limit)
-	}
 }

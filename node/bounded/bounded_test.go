@@ -78,9 +78,6 @@ func TestTimeLimits(t *testing.T) {
 			t.Errorf("read %q before the silence, want aaa", got)
 		}
 		wantError(t, err, "time limit of 10s")
-
-		_, err = Within(time.Second, func() (struct{}, error) { return <-t.Context().Done(), nil })
-		wantError(t, err, "time limit of 1s")
 	})
 }
 

@@ -17,7 +17,8 @@ const (
 	maxIndent = 16
 )
 
-// CheckJSON returns an error if text has too many values. It does not check the syntax.
+// CheckJSON returns an error if text has too many values. It does not check the syntax. It is for
+// text that arrives over the network; the user's own files have only a limit in bytes.
 func CheckJSON(text []byte) error {
 	if len(text) <= MaxElements {
 		return nil

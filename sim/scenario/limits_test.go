@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 )
 
 func TestLimitsOfFiles(t *testing.T) {
@@ -16,14 +14,6 @@ func TestLimitsOfFiles(t *testing.T) {
 		limit int
 		text  func(n int) string
 	}{
-		{want: "250000 punctuation marks", limit: maxMarks, text: func(n int) string { return "#" + repeat(",", n) }},
-		{want: "250000 punctuation marks", limit: maxMarks, text: func(n int) string { return "#" + repeat("%", n) }},
-		{want: "1000 fields", limit: maxFields, text: func(n int) string {
-			return "list:\n" + repeat("- a: 1\n", 2*n) + repeat("b:\n- c\n", n-1)
-		}},
-		{want: "256 bytes", limit: maxPath, text: func(n int) string {
-			return "other: 1\na:\n- b: {other: 1, " + repeat("c", n-len(".a.b.")) + ": 1}"
-		}},
 		{want: "4 MiB", limit: maxSubstituted >> 16, text: func(n int) string {
 			return header + "vary: {a: [" + repeat("x", 1<<16) + "]}\ntime:\n  run: " + repeat("${a}", n)
 		}},
@@ -50,18 +40,12 @@ func TestVariablesAreSubstitutedOnce(t *testing.T) {
 	}
 }
 
-func TestParsingTimeLimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		for _, delay := range []time.Duration{maxParseTime + 1, maxParseTime - 1} {
-			_, err := parseInTime(func() (Field, error) {
-				<-time.After(delay)
-				return Field{}, nil
-			})
-			if strings.Contains(fmt.Sprint(err), "time limit of 10s") != (delay > maxParseTime) {
-				t.Errorf("after %v: %v", delay, err)
-			}
-		}
-	})
+// A generated file may have any amount of punctuation.
+func TestFileOfTheLargestSizeIsParsed(t *testing.T) {
+	text := "scenario: v1\nname: x\ntopology: {regions: [{id: a, nodes: 3}]}\n# "
+	if _, err := Parse([]byte(text + strings.Repeat("-", MaxBytes-len(text)))); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestSmallFilesDoNotExpand(t *testing.T) {
@@ -69,21 +53,9 @@ func TestSmallFilesDoNotExpand(t *testing.T) {
 	for text, want := range map[string]string{
 		"time: " + pairs: "time is a list, want",
 		"vary: " + pairs: "vary is a list, want",
-		"? name\n- a":    "question mark",
 	} {
 		if _, err := Parse([]byte("scenario: v1\nname: x\n" + text)); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%.20q: %.200v, want %q", text, err, want)
-		}
-	}
-	// Only marks are counted before the text is split, so no other character may make a token of its own.
-	for c := range rune(128) {
-		if strings.ContainsRune(tokenMarks, c) {
-			continue
-		}
-		for _, unit := range []string{"%c", "%c ", "%[1]c%[1]c%[1]c "} {
-			if tokens, _ := tokenize(strings.Repeat(fmt.Sprintf(unit, c), 100)); len(tokens) > 2 {
-				t.Errorf("a run of %q has %d tokens", c, len(tokens))
-			}
 		}
 	}
 }

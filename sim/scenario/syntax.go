@@ -12,8 +12,6 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
-
-	"hearsay/node/bounded"
 )
 
 // An Error is an error in a scenario file, with its position.
@@ -41,15 +39,7 @@ func ParseYAML(text []byte, maxBytes int) (Field, error) {
 	if len(text) > maxBytes {
 		return Field{}, errorAt(nil, "the file is longer than %d MiB", maxBytes>>20)
 	}
-	return parseInTime(func() (Field, error) { return parseYAML(string(text)) })
-}
-
-func parseInTime(parse func() (Field, error)) (Field, error) {
-	root, err := bounded.Within(maxParseTime, parse)
-	if errors.Is(err, bounded.ErrTooSlow) {
-		return Field{}, errorAt(nil, "%v for parsing; use fewer fields", err)
-	}
-	return root, err
+	return parseYAML(string(text))
 }
 
 func parseYAML(text string) (Field, error) {

@@ -33,15 +33,14 @@ func TestShardSizeLimit(t *testing.T) {
 
 func TestPreviousResultLimits(t *testing.T) {
 	for _, tt := range []struct {
-		excess, morePlots int
-		kept              bool
+		excess int
+		kept   bool
 	}{
 		{kept: false},
 		{excess: 1, kept: true},
-		{morePlots: bounded.MaxElements + 1, kept: true},
 	} {
 		dir := t.TempDir()
-		text := `{"plots":[{"name":"a"}` + strings.Repeat(",{}", tt.morePlots) + "]}"
+		text := `{"plots":[{"name":"a"}]}`
 		writeFile(t, dir, ResultFile, text)
 		plot := writeFile(t, dir, plotPrefix+"a.svg", "")
 		if err := removePlots(dir, int64(len(text)-tt.excess)); err != nil {

@@ -310,13 +310,12 @@ const maxResultFile = 256 << 20
 
 // removePlots removes the plots of the previous report in dir, which may have had other metrics.
 func removePlots(dir string, limit int64) error {
-	var previous struct{ Plots json.RawMessage } // the runs may exceed the limits of bounded.Unmarshal
-	var plots []struct{ Name string }
+	var previous struct{ Plots []struct{ Name string } }
 	text, err := bounded.ReadRegular(filepath.Join(dir, ResultFile), limit)
-	if err != nil || json.Unmarshal(text, &previous) != nil || bounded.Unmarshal(previous.Plots, &plots) != nil {
+	if err != nil || json.Unmarshal(text, &previous) != nil {
 		return nil // there is no previous report
 	}
-	for _, p := range plots {
+	for _, p := range previous.Plots {
 		for _, extension := range []string{".svg", ".csv"} {
 			path := filepath.Join(dir, filepath.Base(plotPrefix+p.Name+extension))
 			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -265,7 +265,7 @@ func (s *shardResults) unpack() (*gzip.Reader, error) {
 // decodeResult decodes the next line into result, or returns io.EOF.
 func decodeResult(lines *bufio.Scanner, result any) error {
 	if lines.Scan() {
-		return cmp.Or(lines.Err(), bounded.Unmarshal(lines.Bytes(), result))
+		return cmp.Or(lines.Err(), json.Unmarshal(lines.Bytes(), result))
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return bounded.TooLarge(maxResult)

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/bounded"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
@@ -155,7 +154,6 @@ func TestShardsExpandWithinLimits(t *testing.T) {
 	for want, data := range map[string][]byte{
 		"200 times its compressed size": append(full, pack("\n")...),
 		"64 MiB":                        bytes.Repeat(pack(strings.Repeat("a", 1<<20)), maxResult>>20),
-		"500000 elements":               pack(`{"Events":[` + strings.Repeat("0,", bounded.MaxElements+1) + "0]}"),
 	} {
 		if err := read(data); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("ReadShards = %v, want the limit of %s", err, want)

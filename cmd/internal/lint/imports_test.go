@@ -141,7 +141,7 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs":     {},
 
 	"sim/scenario": {
-		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/engine/pebbledisk", "node/bounded"},
+		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/engine/pebbledisk"},
 		external: []string{yaml},
 	},
 

@@ -250,9 +250,6 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		if d.Decode(&item) != nil || !utf8.Valid(item) {
 			return invalid()
 		}
-		if err := bounded.CheckJSON(item); err != nil {
-			return fmt.Errorf("%s: record %d: %w", path, record, err)
-		}
 		if err := yield(name, item); err != nil {
 			return err
 		}

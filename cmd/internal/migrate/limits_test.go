@@ -44,11 +44,6 @@ func TestDatabaseTimeLimit(t *testing.T) {
 	})
 }
 
-func TestImportedItemsHaveTheLimitsOfJSON(t *testing.T) {
-	path := file(t, "n.json", "[["+strings.Repeat("0,", bounded.MaxElements+1)+"0]]")
-	wantError(t, readItems(path, func(*string, []byte) error { return nil }), "record 1: the input exceeds the limit")
-}
-
 func TestBulkFileIsNotDecodedAtOnce(t *testing.T) {
 	const items = 10_000
 	for _, text := range []string{

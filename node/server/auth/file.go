@@ -30,9 +30,6 @@ type File struct {
 // Parse decodes and validates a token file. It rejects unknown fields, because
 // a misspelled "namespaces" would otherwise grant access to all namespaces.
 func Parse(text []byte) (f File, err error) {
-	if err := bounded.CheckJSON(text); err != nil {
-		return File{}, fmt.Errorf("not a token file: %w", err)
-	}
 	if secret.In(string(text)) { // errors, listings and logs quote the fields
 		return File{}, errors.New("not a token file: it contains a secret, but must have only the hashes of secrets")
 	}
