@@ -80,6 +80,9 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 	var faults chaosFlags
 	faults.add(cmd)
 	check := addNodeFlags(cmd, &cfg, "info")
+	for _, name := range []string{"profile-seed", "own-writes", "quota"} {
+		cmd.Flag(name).Hidden = true // they are for development, so 'hearsay dev --help' describes them
+	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for flag, value := range map[string]string{"region": cfg.Region, "cluster": cfg.Cluster, "data": cfg.Dir} {
 			if value == "" {

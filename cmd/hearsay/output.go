@@ -208,6 +208,10 @@ func similar(word string, names []string) []string {
 
 func similarFlags(cmd *cobra.Command, word string) []string {
 	var names []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, "--"+f.Name)
+		}
+	})
 	return similar("--"+word, names)
 }

@@ -17,7 +17,7 @@ type Kind struct {
 	Name    string // such as "net.loss"
 	Target  Target
 	Summary string // one line for --help and for the reference
-	// Internal marks a fault that is aimed at one rule of hearsay's own protocol. Such faults are listed in
+	// Internal marks a fault with which random seeds test hearsay itself. Such faults are listed in
 	// sim/DESIGN.md instead of the users' reference.
 	Internal bool
 }
@@ -201,7 +201,7 @@ type NetCorrupt struct {
 
 // Kind implements Spec.
 func (NetCorrupt) Kind() Kind {
-	return Kind{Name: "net.corrupt", Target: Links, Summary: "Flip bits in messages at random"}
+	return Kind{Name: "net.corrupt", Target: Links, Summary: "Flip bits in messages at random", Internal: true}
 }
 
 // NetLeaseLoss drops lease messages in bursts and delivers all other messages.
@@ -305,7 +305,7 @@ type ProcSlow struct {
 
 // Kind implements Spec.
 func (ProcSlow) Kind() Kind {
-	return Kind{Name: "proc.slow", Target: Nodes, Summary: "Slow nodes down"}
+	return Kind{Name: "proc.slow", Target: Nodes, Summary: "Slow nodes down", Internal: true}
 }
 
 // ProcWipe replaces the disks of some machines. Each returns as a new node with the old name.
@@ -398,7 +398,12 @@ type ClockNudge struct {
 
 // Kind implements Spec.
 func (ClockNudge) Kind() Kind {
-	return Kind{Name: "clock.nudge", Target: Nodes, Summary: "Shift wall clocks permanently, but only within the maximum skew"}
+	return Kind{
+		Name:     "clock.nudge",
+		Target:   Nodes,
+		Summary:  "Shift wall clocks permanently, but only within the maximum skew",
+		Internal: true,
+	}
 }
 
 // ClockDrift changes the rate of both clocks. The wall clock is corrected when the fault ends.
@@ -462,7 +467,12 @@ type ClusterInit struct{}
 
 // Kind implements Spec.
 func (ClusterInit) Kind() Kind {
-	return Kind{Name: "cluster.init", Target: Nodes, Summary: "Create the cluster by running 'cluster init' on several nodes at once"}
+	return Kind{
+		Name:     "cluster.init",
+		Target:   Nodes,
+		Summary:  "Create the cluster by running 'cluster init' on several nodes at once",
+		Internal: true,
+	}
 }
 
 // ClusterLoseMajority destroys the quorum. It must name at least half of the members.
@@ -486,9 +496,10 @@ type ClusterMistakenRecovery struct {
 // Kind implements Spec.
 func (ClusterMistakenRecovery) Kind() Kind {
 	return Kind{
-		Name:    "cluster.mistaken_recovery",
-		Target:  Nodes,
-		Summary: "Partition nodes, run 'cluster recover' on them, heal, and wipe them when the fault ends",
+		Name:     "cluster.mistaken_recovery",
+		Target:   Nodes,
+		Summary:  "Partition nodes, run 'cluster recover' on them, heal, and wipe them when the fault ends",
+		Internal: true,
 	}
 }
 
@@ -498,9 +509,10 @@ type ClusterRestoreBackup struct{}
 // Kind implements Spec.
 func (ClusterRestoreBackup) Kind() Kind {
 	return Kind{
-		Name:    "cluster.restore_backup",
-		Target:  Nodes,
-		Summary: "Take a backup, and restore several in random order when the fault ends",
+		Name:     "cluster.restore_backup",
+		Target:   Nodes,
+		Summary:  "Take a backup, and restore several in random order when the fault ends",
+		Internal: true,
 	}
 }
 
