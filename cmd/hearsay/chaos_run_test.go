@@ -206,6 +206,9 @@ func TestFaultsThatNodesCannotEmulateAreRefused(t *testing.T) {
 }
 
 func TestChaosDryRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("plans every shipped scenario")
+	}
 	files, err := filepath.Glob("../../sim/scenarios/*.yaml")
 	if err != nil {
 		t.Fatal(err)

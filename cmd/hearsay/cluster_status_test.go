@@ -2,18 +2,16 @@ package main
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"net/http"
-	"net/http/httptest"
-
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
 	"hearsay/node/diagnosis"
-	"hearsay/node/server"
 	"hearsay/store"
 )
 
@@ -211,7 +209,11 @@ func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
 			if !strings.Contains(out, tt.want) {
 				t.Errorf("the status is\n%s\nwant it to say %q", out, tt.want)
 			}
-			rejectText(t, out, "(new)", "cluster forget", "cluster recover", "resumes by itself")
+			for _, wrong := range []string{"(new)", "cluster forget", "cluster recover", "resumes by itself"} {
+				if strings.Contains(out, wrong) {
+					t.Errorf("the output is\n%s\nwant it not to say %q", out, wrong)
+				}
+			}
 		})
 	}
 }
@@ -235,99 +237,6 @@ func TestClusterStatusAsksAnAdminPort(t *testing.T) {
 	}
 	if r := hearsay(t, "cluster", "status", "--admin", "http://127.0.0.1:1"); r.code != exitNoAnswer {
 		t.Errorf("cluster status where nothing listens: exit code %d, want %d", r.code, exitNoAnswer)
-	}
-}
-
-// awaitStatus waits until 'cluster status' prints all of want, and returns its output.
-func awaitStatus(t *testing.T, ports string, want ...string) string {
-	t.Helper()
-	var out string
-	if !harness.AwaitTrue(func() bool {
-		out = must(t, "cluster", "status", "--admin", ports)
-		for _, w := range want {
-			if !strings.Contains(out, w) {
-				return false
-			}
-		}
-		return true
-	}) {
-		t.Fatalf("the status is\n%s\nwant it to say %q", out, want)
-	}
-	return out
-}
-
-func rejectText(t *testing.T, out string, wrong ...string) {
-	t.Helper()
-	for _, w := range wrong {
-		if strings.Contains(out, w) {
-			t.Errorf("the output is\n%s\nwant it not to say %q", out, w)
-		}
-	}
-}
-
-func TestClusterStatusNamesAPartition(t *testing.T) {
-	c := startDev(t, 3, 1)
-	page := c.URL()
-	must(t, "chaos", "isolate", "ap-northeast", "--admin", page)
-
-	out := awaitStatus(t, page,
-		"eu-west-1 and us-east-1 have not reached region ap-northeast (ap-northeast-1) for about ",
-		"ap-northeast-1 reaches 1 of 3 members, which is not a majority",
-		"the network is partitioned", "writes exceed the bound of 2 s")
-	rejectText(t, out, "within the bound", "start", "cluster forget", "cluster recover")
-
-	out = awaitStatus(t, page+client.NodesPath+"ap-northeast-1", "has not reached region eu-west (eu-west-1) for about ", "not a majority")
-	rejectText(t, out, "within the bound", "start", "cluster forget")
-
-	must(t, "chaos", "heal", "--admin", page)
-	rejectText(t, awaitStatus(t, page, "writes arrive within the bound"), "not reached", "majority")
-}
-
-// One of two members loses its disk, and starts again under its name.
-func TestClusterStatusNamesALostMajority(t *testing.T) {
-	c := startDev(t, 1, 2)
-	survivor := c.Nodes()[0]
-	must(t, "chaos", "kill", "us-east-2", "--admin", c.URL())
-	cfg := server.DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Name = t.TempDir(), "dev", "us-east", "us-east-2"
-	cfg.Transport.Seeds = []string{survivor.PeerAddr()}
-	replacement, err := server.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer replacement.Close()
-	port := httptest.NewServer(replacement.AdminHandler())
-	defer port.Close()
-
-	old := c.URL() + client.NodesPath + "us-east-1"
-	for _, ports := range []string{old + "," + port.URL, port.URL} {
-		out := awaitStatus(t, ports, "1 of 2 members, which is not a majority", "no node can join or be removed",
-			"'hearsay cluster recover --lost us-east-2'", "us-east-2 (new) is not ready: it cannot join, because no majority")
-		rejectText(t, out, "within the bound", "check its network", "--name", "restart", "cluster forget")
-	}
-}
-
-func TestReportsSayWhenNodesDidNotRespond(t *testing.T) {
-	c := startDev(t, 1, 3)
-	page := c.URL()
-	must(t, "kv", "namespace", "create", "notes", "--api", page)
-	must(t, "cluster", "ready", "--admin", page, "--wait", "2m")
-	killed := c.Nodes()[2]
-	must(t, "chaos", "kill", "us-east-3", "--admin", page)
-	<-killed.Done()
-
-	for _, tt := range []struct{ command, want string }{
-		{"cluster conflicts", "No conflicts at the nodes that responded."},
-		{"kv why absent -n notes", "Only 2 of 3 nodes responded"},
-	} {
-		r := hearsay(t, append(strings.Fields(tt.command), "--admin", page)...)
-		if r.code != exitNoAnswer || !strings.Contains(r.stdout, tt.want) || !strings.Contains(r.stderr, "1 of 3 nodes did not respond") {
-			t.Errorf("%s: exit code %d, %q and %q; want %d and %q", tt.command, r.code, r.stdout, r.stderr, exitNoAnswer, tt.want)
-		}
-	}
-	awaitStatus(t, page, "1 of the 3 nodes in --admin did not respond")
-	if r := hearsay(t, "cluster", "ready", "--admin", page); r.code == exitOK || !strings.Contains(r.stderr, "us-east-3") {
-		t.Errorf("cluster ready: exit code %d and %q, want a failure that names us-east-3", r.code, r.stderr)
 	}
 }
 

@@ -13,13 +13,23 @@ import (
 // TestScripts runs the files in testdata/script, which test commands that need no cluster. The
 // testscript package documents their syntax. To run a single file, use -run TestScripts/NAME.
 // In a script, $SCENARIOS is the directory of the shipped scenarios.
-func TestScripts(t *testing.T) {
+func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
+
+// TestSimulatorScripts runs the files in testdata/sim, which test 'hearsay sim' in the same way.
+func TestSimulatorScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates many runs")
+	}
+	runScripts(t, "testdata/sim")
+}
+
+func runScripts(t *testing.T, dir string) {
 	scenarios, err := filepath.Abs("../../sim/scenarios")
 	if err != nil {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Dir:                 dir,
 		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": exits},
 		RequireExplicitExec: true,
 		Setup: func(env *testscript.Env) error {

@@ -117,6 +117,9 @@ func TestGrantorsChange(t *testing.T) {
 }
 
 func TestGrantorChangeNeedsEachRule(t *testing.T) {
+	if testing.Short() {
+		t.Skip("searches hundreds of seeds for each broken rule")
+	}
 	for _, b := range []breach{changeUnknown, changeGranted, changeTwo} {
 		t.Run(string(b), func(t *testing.T) {
 			for seed := range uint64(seeds) {

@@ -44,6 +44,9 @@ func TestRegionReadsItsWrites(t *testing.T) {
 }
 
 func TestOwnerDutiesAreNeeded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("searches hundreds of seeds for each neglected duty")
+	}
 	for _, b := range []breach{reportUnsynced, storeFirst, readViewLate, forgetHardState, forgetHolders} {
 		t.Run(string(b), func(t *testing.T) {
 			for seed := range uint64(seeds) {

@@ -48,7 +48,11 @@ func ranges(of store.Origin, bounds ...uint64) (ranges []membership.SeqRange) {
 
 // Writes above a gap survive too.
 func TestUnionOfReportsCounts(t *testing.T) {
-	for seed := range uint64(30) {
+	seeds := uint64(30)
+	if testing.Short() {
+		seeds = 5
+	}
+	for seed := range seeds {
 		w := grownNet(t, seed, 5)
 		w.loss = 0.2
 		gone := w.sites[4]

@@ -33,7 +33,11 @@ func (w *net) init(s *site, nodes ...store.NodeID) error {
 
 // Three nodes run Init again and again with only a fourth node in common, under loss and restarts.
 func TestConcurrentInits(t *testing.T) {
-	for seed := range uint64(200) {
+	seeds := uint64(200)
+	if testing.Short() {
+		seeds = 50
+	}
+	for seed := range seeds {
 		w, ids := newEmptyNet(seed, 4)
 		w.loss = 0.3
 		running := map[*site]bool{}

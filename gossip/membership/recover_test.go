@@ -28,7 +28,11 @@ func loseMajority(t *testing.T, seed uint64) (*net, []store.NodeID) {
 
 // Operators start recoveries at random survivors, while messages are lost and survivors restart.
 func TestRecoveriesAgree(t *testing.T) {
-	for seed := range uint64(40) {
+	seeds := uint64(40)
+	if testing.Short() {
+		seeds = 10
+	}
+	for seed := range seeds {
 		w, lost := loseMajority(t, seed)
 		survivors, old := w.sites[:3], w.sites[0].disk.Epoch.Cluster
 		origin := store.Origin{Node: lost[0], Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: int64(time.Hour)}}}

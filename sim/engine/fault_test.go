@@ -94,8 +94,8 @@ func TestFalseSuspicion(t *testing.T) {
 		{ID: 1, Spec: fault.MemberSuspect{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}, By: []int{0}},
 	}}
 	steps, down := countStepsAndEvents(t, cfg, "peer_down")
-	_, up := countStepsAndEvents(t, cfg, "peer_up") // each of two runs
-	if got, want := fmt.Sprint(down, up[1:]), "[0 2 0] [0 2]"; got != want || steps[1] == 0 {
+	_, up := countStepsAndEvents(t, cfg, "peer_up")
+	if got, want := fmt.Sprint(down, up[1:]), "[0 1 0] [0 1]"; got != want || steps[1] == 0 {
 		t.Errorf("of the machine that is said to be gone, which has %d turns meanwhile, another gets %s, want %s", steps[1], got, want)
 	}
 }

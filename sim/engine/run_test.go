@@ -8,17 +8,18 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// runTwice runs cfg twice, which must be the same run.
+// runTwice runs cfg with hooks and then without, which must be the same run.
 func runTwice(t *testing.T, cfg sim.Config, hooks sim.Hooks) *sim.Result {
 	t.Helper()
-	a, b := engine.New(cfg, invariant.All(), hooks).Run(), engine.New(cfg, invariant.All(), hooks).Run()
-	if d := a.Compare(b); d != nil {
-		t.Errorf("%v\nreplay: %s", d, a.Command())
+	r := engine.New(cfg, invariant.All(), hooks).Run()
+	if d := r.Compare(engine.Run(cfg, invariant.All())); d != nil {
+		t.Errorf("%v\nreplay: %s", d, r.Command())
 	}
-	return a
+	return r
 }
 
-// runPassing runs cfg and fails the test on a violation.
+// runPassing runs cfg and fails the test on a violation. The long form of the tests also checks that
+// the run is deterministic.
 func runPassing(t *testing.T, cfg sim.Config) *sim.Result {
 	t.Helper()
 	return runPassingWith(t, cfg, sim.Hooks{})
@@ -26,7 +27,12 @@ func runPassing(t *testing.T, cfg sim.Config) *sim.Result {
 
 func runPassingWith(t *testing.T, cfg sim.Config, hooks sim.Hooks) *sim.Result {
 	t.Helper()
-	r := runTwice(t, cfg, hooks)
+	var r *sim.Result
+	if testing.Short() {
+		r = engine.New(cfg, invariant.All(), hooks).Run()
+	} else {
+		r = runTwice(t, cfg, hooks)
+	}
 	if r.Violation != nil {
 		t.Fatal(r.Violation)
 	}

@@ -8,8 +8,6 @@ import (
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
-	"hearsay/sim/engine"
-	"hearsay/sim/invariant"
 	"hearsay/store"
 )
 
@@ -29,13 +27,9 @@ func runWorkloads(t *testing.T, loads ...sim.Workload) []consistency.Op {
 	t.Helper()
 	var all []consistency.Op
 	cfg := sim.Config{Seed: 3, Nodes: 6, Regions: 2, For: 10 * time.Second, Workloads: loads, Faults: []sim.Fault{}}
-	if r := engine.Run(cfg, invariant.All()); r.Violation != nil {
-		t.Fatal(r.Violation)
-	}
 	var hooks sim.Hooks
 	hooks.Record = func(r consistency.Op) { all = append(all, r) }
 	runPassingWith(t, cfg, hooks)
-	all = all[:len(all)/2] // runPassing runs twice
 	slices.SortStableFunc(all, func(a, b consistency.Op) int { return a.Session - b.Session })
 	return all
 }

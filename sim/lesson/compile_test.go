@@ -28,8 +28,10 @@ func compileAndVerify(text string) error {
 func TestStartingFilesAreValid(t *testing.T) {
 	t.Parallel()
 	texts := map[string]string{"template": Template, "saved on Windows": "\ufeff" + strings.ReplaceAll(Template, "\n", "\r\n")}
-	for _, l := range all(t) {
-		texts[l.ID] = l.Text()
+	if !testing.Short() {
+		for _, l := range all(t) {
+			texts[l.ID] = l.Text()
+		}
 	}
 	for name, text := range texts {
 		if err := compileAndVerify(text); err != nil {

@@ -133,6 +133,9 @@ func (s scene) checkDeliveries() map[play.Effect]int {
 }
 
 func TestSeedsOfPassItOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("plays every strategy on 20 nodes with ten seeds")
+	}
 	const nodes, perCity, cities = 20, 4, 5
 	mean := map[string]play.Millis{} // by setting and cost
 	eachSeed(t, "pass-it-on", func(scenes map[string]scene) {

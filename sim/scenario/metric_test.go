@@ -87,6 +87,9 @@ workload: {sessions: 10, arrival: {rate: 10/s}, mix: {put: 100%}, write: local}
 
 // On a network that keeps losing messages, the nodes never all have their leases at once.
 func TestLossyNetworkConverges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 100 nodes")
+	}
 	r := run(t, `scenario: v1
 name: x
 time: {warmup: 10s, run: 2s, settle: 30s}

@@ -993,6 +993,9 @@ faults: [{at: 1s, for: 1s, do: `+kind.Name+", "+fields+"}]\n")
 				}
 				return
 			}
+			if fault.Is[fault.DiskBitRot](spec) && testing.Short() {
+				t.Skip("simulates the minutes until a scrub finds the damage")
+			}
 			r := engine.Run(c.Config, invariant.All())
 			if r.Stats.Faults[kind.Name] == 0 {
 				t.Errorf("the run had the faults %v", r.Stats.Faults)

@@ -135,6 +135,9 @@ func TestShardsMustHaveTheRunsOfTheirJob(t *testing.T) {
 }
 
 func TestShardsExpandWithinLimits(t *testing.T) {
+	if testing.Short() {
+		t.Skip("decodes 64 MiB of JSON")
+	}
 	pack := func(text string) []byte {
 		var b bytes.Buffer
 		w := gzip.NewWriter(&b)

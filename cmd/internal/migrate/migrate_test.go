@@ -158,6 +158,9 @@ func TestFileNames(t *testing.T) {
 
 // As JSON text, this value would exceed a request. With another one, it exceeds a bulk read.
 func TestLongestValue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("imports and exports a value of 25 MiB")
+	}
 	content := array(
 		`{"key":"a","value":"`+strings.Repeat("AAAA", kv.MaxValue/3)+`AA==","base64":true}`,
 		`{"key":"b","value":"v","expiration":4000000000,"metadata":"<"}`,

@@ -87,6 +87,9 @@ func fresh(q quorum) float64 {
 // The visibility of writes in other regions follows from link and disk delays alone. Replication
 // adds no delay, and the simulator counts none twice.
 func TestPropagationMatchesLinkDelays(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 360,000 operations")
+	}
 	for _, nodes := range []string{"1", "3"} {
 		t.Run(nodes+" in a region", func(t *testing.T) { checkAgreement(t, nodes, "300", 10_000) })
 	}

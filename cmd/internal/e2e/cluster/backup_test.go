@@ -16,6 +16,7 @@ import (
 )
 
 func TestBackupAndRestore(t *testing.T) {
+	t.Parallel()
 	c := startDev(t, 2, 1)
 	first, page := c.Endpoints().Regions[0].Nodes[0].API, c.URL()
 	dir := t.TempDir()

@@ -24,6 +24,7 @@ import (
 )
 
 func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
+	t.Parallel()
 	v := &nodeProcess{args: []string{"node", "--cluster", "c", "--region", "r", "--name", "one", "--data", t.TempDir(), "--output", "json"}}
 	v.start(t)
 	t.Cleanup(func() { _ = v.kill() })

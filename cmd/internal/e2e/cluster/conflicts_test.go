@@ -14,6 +14,7 @@ import (
 
 // Two regions write one key during a partition. Later each node reports the same conflict.
 func TestConflictsOfACut(t *testing.T) {
+	t.Parallel()
 	c := startDev(t, 2, 1)
 	e := c.Endpoints()
 	a, b := e.Regions[0], e.Regions[1]

@@ -18,6 +18,7 @@ import (
 // Two nodes start on the same data, one of them on a copy. The later one ends and says what to
 // do.
 func TestCopiedDataDirectory(t *testing.T) {
+	t.Parallel()
 	nodes, values := startProcesses(t)
 	original := nodes[2]
 	if err := original.kill(); err != nil {

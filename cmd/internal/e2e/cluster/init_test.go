@@ -13,6 +13,7 @@ import (
 )
 
 func TestConcurrentInits(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "b-1")
 	launchAll(t, nodes[:2]...)
 	if r := hearsay(t, "cluster", "init", "--admin", nodes[0].ready.Admin); r.code != exitFailed || !strings.Contains(r.stderr, nodes[2].ready.Peer) {
@@ -52,6 +53,7 @@ func TestConcurrentInits(t *testing.T) {
 // A cluster of one node grows to three while that node is down. The new nodes create no cluster, not
 // even when asked to, and the first node keeps its data.
 func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	first, join := nodes[0], nodes[0].join
 	first.join = ""
@@ -80,6 +82,7 @@ func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
 // A node loses its disk, and an operator runs init on it while another node is down. One member that
 // responds is enough to prevent a second cluster.
 func TestInitFindsTheCluster(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	initProcesses(t, nodes...)
 	id := nodes[0].clusterID(t)
@@ -106,6 +109,7 @@ func TestInitFindsTheCluster(t *testing.T) {
 
 // Two clusters of the same name meet. Each keeps its data and reports the other.
 func TestTwoClustersStayApart(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "b-1")
 	join := nodes[0].join
 	for _, v := range nodes {
@@ -131,6 +135,7 @@ func TestTwoClustersStayApart(t *testing.T) {
 
 // All nodes are down, and the one in everyone's --join stays away.
 func TestMembersFindEachOther(t *testing.T) {
+	t.Parallel()
 	nodes, _ := startProcesses(t)
 	for _, v := range nodes {
 		if err := v.kill(); err != nil {

@@ -30,6 +30,7 @@ func members(t *testing.T, at string) []string {
 }
 
 func TestNodesLeave(t *testing.T) {
+	t.Parallel()
 	c := startDev(t, 3, 1)
 	e := c.Endpoints()
 	page := c.URL()
@@ -87,6 +88,7 @@ func TestNodesLeave(t *testing.T) {
 
 // A partitioned node has a write that it cannot hand over.
 func TestDrainCanBeCancelled(t *testing.T) {
+	t.Parallel()
 	c := startDev(t, 2, 1)
 	page, region := c.URL(), c.Endpoints().Regions[1]
 	name, api := region.Nodes[0].ID, region.Nodes[0].API

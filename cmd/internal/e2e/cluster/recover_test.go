@@ -60,6 +60,7 @@ func readWithBookmark(t *testing.T, v *nodeProcess, bookmark string) (int, strin
 
 // The survivor says that its data is 20 s old, by a clock that may be wrong.
 func TestRecoveryPlanComparesClocks(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		ahead        time.Duration
 		age, warning string
@@ -86,6 +87,7 @@ func TestRecoveryPlanComparesClocks(t *testing.T) {
 
 // A replaced member is connected but never votes, so the node either refuses a request or never completes it.
 func TestCommandsNameReplacedMember(t *testing.T) {
+	t.Parallel()
 	port := func(id store.NodeID, state string, refuses bool) string {
 		members := []client.Member{{ID: "a"}, {ID: "b"}, {ID: "c"}}
 		status := client.Status{ID: id, Name: string(id), State: state, ClusterID: "1", Freshness: client.Freshness{Members: members}}
@@ -120,6 +122,7 @@ func TestCommandsNameReplacedMember(t *testing.T) {
 }
 
 func TestRecoverOneOfTwoDisks(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2")
 	initProcesses(t, nodes...)
 	survivor, old := nodes[0], nodes[0].clusterID(t)
@@ -236,6 +239,7 @@ func TestRecoverThreeOfSixDisks(t *testing.T) {
 
 // One of two regions is declared lost, but a node of it returns with its disk.
 func TestRecoverOneOfTwoRegions(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "b-1", "b-2")
 	initProcesses(t, nodes...)
 	survivors, returning := nodes[:2], nodes[2]

@@ -61,6 +61,7 @@ func archivedFolders(t *testing.T, dir string) (folders, backups []string) {
 // A running process that the cluster removes joins again by itself. A drained one joins again
 // after a restart.
 func TestRemovedProcessReturns(t *testing.T) {
+	t.Parallel()
 	nodes, _ := startProcesses(t)
 	v, other := nodes[0], nodes[1] // the first node has no --join
 	dir := v.args[slices.Index(v.args, "--data")+1]
@@ -86,6 +87,7 @@ func TestRemovedProcessReturns(t *testing.T) {
 // Twice, a node is isolated, accepts a write, and is removed. Each time a backup file restores the
 // write.
 func TestRemovedNodeKeepsItsWrites(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	c := startDevOn(t, data, 3, 1)
 	page, off := c.URL(), c.Nodes()[1]
@@ -135,6 +137,7 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 // One node was drained, and another one removed while it was off. After a restart, both are new
 // members.
 func TestRemovedNodesReturnWithTheCluster(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	c := startDevOn(t, data, 4, 1)
 	drained, forgotten := c.Nodes()[1].Identity(), c.Nodes()[3].Identity()

@@ -44,6 +44,7 @@ func (r *sessionClient) ask(t *testing.T, method, api, body, wait string) (statu
 // A client hops between regions, one of which receives nothing. With its bookmark, it reads
 // what it wrote or gets a 503.
 func TestSessionRoamsOverACut(t *testing.T) {
+	t.Parallel()
 	c := startDev(t, 3, 1)
 	apis := map[string]string{}
 	for _, r := range c.Endpoints().Regions {

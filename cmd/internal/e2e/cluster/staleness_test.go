@@ -48,6 +48,7 @@ func clusterSeenBy(t *testing.T, c *cluster, name string) diagnosis.Status {
 
 // eu-west receives nothing, but the others hear it.
 func TestStalenessOfARegionCutOff(t *testing.T) {
+	t.Parallel()
 	c := startDev(t, 3, 1)
 	e := c.Endpoints()
 	here, isolated := e.Regions[0].Nodes[0].API, ""
@@ -111,6 +112,7 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 // The other node of a region vouches for a partitioned one, so reads stay fresh. The partitioned node may
 // still have writes at level local, and an operator must see that before forgetting it.
 func TestCompleteUpToCountsLocalWrites(t *testing.T) {
+	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	for _, v := range nodes {
 		v.args = append(v.args, "--chaos")

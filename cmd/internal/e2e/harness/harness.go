@@ -66,6 +66,7 @@ func ResetEnvironment() {
 			os.Unsetenv(name)
 		}
 	}
+	os.Unsetenv("GOGC")                                // 'make test' sets it, but a node must pace its own garbage collection
 	os.Setenv("HEARSAY_BALLAST", "0")                  // it would take 128 MiB for each node
 	os.Setenv("HEARSAY_LISTEN_MONITOR", "127.0.0.1:0") // nodes must not compete for the default port
 	os.Setenv("HEARSAY_REPORT", "none")                // a scenario would leave its report in the test's directory
