@@ -261,25 +261,20 @@ fuzz: ## each fuzz target on FUZZTIME=200000x inputs
 		done || exit; \
 	done
 
-bench: ## benchmarks, in the form that benchstat reads
-	go test ./... -run '^$$' -bench . -benchmem
+bench: ## benchmarks, in the form that benchstat reads; ARGS="-bench Name -count 10"
+	go test ./... -run '^$$' -bench . -benchmem $(ARGS)
 
-# bench-report compares the working tree with this revision.
-BEFORE ?= HEAD
-BENCH  := $(CURDIR)/.cache/bench
-bench-programs = go -C $(1) build -o $(2)/ ./cmd/hearsay && go -C $(1) test -vet=off -c -o $(2)/ ./sim/engine
+BENCH := $(CURDIR)/.cache/bench
 
 .PHONY: bench-report
-bench-report: ## compare with BEFORE=HEAD, net/http, Redis, NATS and etcd, into out/bench: 50 minutes; ARGS="-only reads"
+bench-report: ## compare with net/http, Redis, NATS and etcd, into out/bench; ARGS="-only reads"
 	@[ "$$(uname)" = Linux ] || { echo "make bench-report needs Linux" >&2; exit 1; }
-	@git rev-parse --quiet --verify '$(BEFORE)^{commit}' >/dev/null || { echo "BEFORE=$(BEFORE) is not a revision of this repository" >&2; exit 1; }
 	@$(call need,wrk,wrk)
 	@$(call need,redis-server,redis-server)
-	rm -rf $(BENCH)/source && mkdir -p $(BENCH)/source && git archive '$(BEFORE)' | tar -x -C $(BENCH)/source
-	$(call bench-programs,$(BENCH)/source,$(BENCH)/before)
-	$(call bench-programs,.,$(BENCH)/current)
+	go build -o $(BENCH)/ ./cmd/hearsay
+	go test -vet=off -c -o $(BENCH)/ ./sim/engine
 	cd cmd/internal/benchreport && go test . && go build -o $(BENCH)/ . github.com/nats-io/nats-server/v2 && go build -o $(BENCH)/etcd go.etcd.io/etcd/server/v3
-	PATH="$(BENCH):$$PATH" benchreport -build $(BENCH)/current -before $(BENCH)/before -out out/bench $(ARGS)
+	PATH="$(BENCH):$$PATH" benchreport -build $(BENCH) -out out/bench $(ARGS)
 
 lint: $(GOLANGCI) ## go.mod, and golangci-lint with gofmt and go vet
 	go mod tidy -diff

@@ -360,7 +360,8 @@ func (s sample) with(m scenario.Measurement) sample {
 	return s
 }
 
-// FormatMeasurement returns the value of m as a summary shows it, or the reason why it has none.
+// FormatMeasurement returns the value of m as a summary shows it, or the reason why it has none. The
+// tables of docs/validity.md are made with it.
 func FormatMeasurement(m scenario.Measurement) string {
 	if m.Of == 0 {
 		return "not measured: " + m.NotMeasured

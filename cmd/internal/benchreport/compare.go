@@ -22,8 +22,8 @@ type contender struct {
 	measure func() ([]float64, error)
 }
 
-// A result has all values of one metric. The first series is that of the build under test, and the
-// others are its baselines.
+// A result has all values of one metric. The first series is that of hearsay, and any others are its
+// baselines.
 type result struct {
 	metric
 	series []series
@@ -66,12 +66,9 @@ func (b *bench) compare(ctx context.Context, metrics []metric, contenders []cont
 	return nil
 }
 
-// eachBuild returns a contender for each build.
-func (b *bench) eachBuild(measure func(build) ([]float64, error)) (all []contender) {
-	for _, build := range b.builds {
-		all = append(all, contender{name: build.name, measure: func() ([]float64, error) { return measure(build) }})
-	}
-	return all
+// hearsay returns the contender that measures hearsay, which comes first in every comparison.
+func hearsay(measure func() ([]float64, error)) contender {
+	return contender{name: "hearsay", measure: measure}
 }
 
 // ratios returns the ratio of s to baseline in each round.

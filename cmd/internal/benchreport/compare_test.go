@@ -32,6 +32,13 @@ func TestRatiosAreTakenWithinRounds(t *testing.T) {
 	}
 }
 
+func TestMeasurementWithoutABaselineHasARow(t *testing.T) {
+	results := []result{{metric: metric{title: "Rate"}, series: []series{{name: "hearsay", values: []float64{1, 2, 9}}}}}
+	if got, want := table(results), "| Rate | 2 | | | | |\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("the table is\n%s\nwant the row\n%s", got, want)
+	}
+}
+
 func TestFailedRequestsAreNotARate(t *testing.T) {
 	const rate = "Requests/sec:  31415.92\n"
 	if got, err := parseWrk(rate); got != 31415.92 || err != nil {

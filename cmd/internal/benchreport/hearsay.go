@@ -25,8 +25,8 @@ type node struct {
 
 // startNode starts node number i of b's cluster, with its peer port at the address peer.
 func startNode(g *group, b build, i int, peer string, seeds []string) (*node, error) {
-	name, api, admin := fmt.Sprint(b.name, "-", i), freeAddress(), freeAddress()
-	p, err := g.start(name, b.program("hearsay"), "node", "--cluster", b.name, "--region", "here", "--name", name, "--data", ".",
+	name, api, admin := fmt.Sprint("hearsay-", i), freeAddress(), freeAddress()
+	p, err := g.start(name, b.program("hearsay"), "node", "--cluster", "bench", "--region", "here", "--name", name, "--data", ".",
 		"--api", api, "--peer", peer, "--admin", admin, "--monitor", freeAddress(), "--join", strings.Join(seeds, ","), "--ballast", "0")
 	if err != nil {
 		return nil, err

@@ -19,16 +19,16 @@ var idleFigure = &figure{
 func (b *bench) idle(ctx context.Context) error {
 	const regions = 5
 	for _, nodes := range []int{5, 10, 20} {
-		measure := func(build build) ([]float64, error) {
+		measure := func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
 				address := freeAddresses(1 + nodes)[0] // the nodes take the following ports
-				dev, err := g.start("dev", build.program("hearsay"), "dev", "--listen", address, "--data", ".",
+				dev, err := g.start("dev", b.build.program("hearsay"), "dev", "--listen", address, "--data", ".",
 					"--regions", fmt.Sprint(regions), "--nodes-per-region", fmt.Sprint(nodes/regions))
 				if err != nil {
 					return nil, err
 				}
 				ready := []string{"cluster", "ready", "--wait", patience.String(), "--admin", address}
-				if _, _, err := g.run(build.program("hearsay"), ready...); err != nil {
+				if _, _, err := g.run(b.build.program("hearsay"), ready...); err != nil {
 					return nil, err
 				}
 				if err := g.sleep(8 * time.Second); err != nil { // lets the start-up work end
@@ -39,7 +39,7 @@ func (b *bench) idle(ctx context.Context) error {
 			})
 		}
 		title := fmt.Sprintf("%% of a core for %d idle nodes", nodes)
-		if err := b.compare(ctx, []metric{{title: title, figure: idleFigure, x: nodes}}, b.eachBuild(measure)); err != nil {
+		if err := b.compare(ctx, []metric{{title: title, figure: idleFigure, x: nodes}}, []contender{hearsay(measure)}); err != nil {
 			return err
 		}
 	}

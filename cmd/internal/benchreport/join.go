@@ -22,9 +22,10 @@ func (b *bench) join(ctx context.Context) error {
 		{title: "Joining: keys per second"},
 		{title: "Joining: keys per second of processor time"},
 	}
-	return b.compare(ctx, metrics, b.eachBuild(func(build build) ([]float64, error) {
-		return withGroup(ctx, func(g *group) ([]float64, error) { return loadAndJoin(g, build) })
-	}))
+	measure := func() ([]float64, error) {
+		return withGroup(ctx, func(g *group) ([]float64, error) { return loadAndJoin(g, b.build) })
+	}
+	return b.compare(ctx, metrics, []contender{hearsay(measure)})
 }
 
 func loadAndJoin(g *group, b build) ([]float64, error) {

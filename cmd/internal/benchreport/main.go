@@ -1,13 +1,13 @@
-// Command benchreport is the program behind `make bench-report`. It compares a build of hearsay with
-// an earlier build, with a bare net/http handler, and with Redis, NATS and etcd. It prints one table,
-// and draws how the costs grow with the number of keys, writers and nodes.
+// Command benchreport is the program behind `make bench-report`. It measures hearsay, and compares it
+// with a bare net/http handler and with Redis, NATS and etcd. It prints one table, and draws how the
+// costs grow with the number of keys, writers and nodes.
 //
 // The speed of a shared machine drifts, so the sides of a comparison take turns, and a ratio is the
 // median of the ratios within each round. Start at the list of experiments below.
 //
 // The command is a module of its own, which keeps the other stores out of hearsay's dependencies. It
-// uses hearsay only through its command line and HTTP, so it can measure any revision. It needs Linux,
-// with wrk, redis-server, nats-server and etcd in PATH.
+// uses hearsay only through its command line and HTTP. It needs Linux, with wrk, redis-server,
+// nats-server and etcd in PATH.
 package main
 
 import (
@@ -34,17 +34,19 @@ var experiments = map[string]func(*bench, context.Context) error{
 	"simulator":  (*bench).simulator,
 }
 
-const allExperiments = "reads,writes,join,visibility,idle,simulator"
+// The simulator comes first, while this process is small. Linux counts the memory of a parent toward the
+// peak of its children.
+const allExperiments = "simulator,reads,writes,join,visibility,idle"
 
-// A build is a directory with the programs of one revision: hearsay, and engine.test, which is the test
-// binary of sim/engine.
-type build struct{ name, dir string }
+// A build is a directory with the programs to measure: hearsay, and engine.test, which is the test binary
+// of sim/engine.
+type build string
 
-func (b build) program(name string) string { return filepath.Join(b.dir, name) }
+func (b build) program(name string) string { return filepath.Join(string(b), name) }
 
 // A bench runs experiments and collects their results.
 type bench struct {
-	builds  []build // the build under test, and the earlier one
+	build   build
 	rounds  int
 	results []result
 }
@@ -60,15 +62,14 @@ func main() {
 }
 
 func run(ctx context.Context) error {
-	current := flag.String("build", "", "`directory` with the hearsay and engine.test to measure")
-	before := flag.String("before", "", "`directory` with the hearsay and engine.test to compare with")
+	programs := flag.String("build", "", "`directory` with the hearsay and engine.test to measure")
 	out := flag.String("out", "", "`directory` for the table, the plots and the values of every run")
 	only := flag.String("only", allExperiments, "the experiments to run, separated by commas")
 	rounds := flag.Int("rounds", 5, "how often each side of a comparison runs")
 	flag.Parse()
 	switch {
-	case *current == "" || *before == "" || *out == "" || flag.NArg() > 0:
-		return errors.New("want -build, -before and -out, and no arguments; 'make bench-report' prepares them")
+	case *programs == "" || *out == "" || flag.NArg() > 0:
+		return errors.New("want -build and -out, and no arguments; 'make bench-report' prepares them")
 	case *rounds < 1:
 		return fmt.Errorf("-rounds is %d, want at least 1", *rounds)
 	}
@@ -80,7 +81,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 
-	b := &bench{builds: []build{{name: "hearsay", dir: *current}, {name: "before", dir: *before}}, rounds: *rounds}
+	b := &bench{build: build(*programs), rounds: *rounds}
 	var failure error
 	for _, name := range names {
 		if err := experiments[name](b, ctx); err != nil {

@@ -25,12 +25,15 @@ func threeDigits(v float64) string {
 	return english.Sprint(number.Decimal(v, number.Precision(3), number.MaxFractionDigits(3)))
 }
 
-// table returns a Markdown table with a row for each metric and baseline.
+// table returns a Markdown table with a row for each metric, and for each further baseline of it.
 func table(results []result) string {
 	var b strings.Builder
 	b.WriteString("| Measurement | hearsay | Baseline | Its value | Ratio | Range of the ratio |\n|---|--:|---|--:|--:|--:|\n")
 	for _, r := range results {
 		title, value := r.title, threeDigits(median(r.series[0].values))
+		if len(r.series) == 1 {
+			fmt.Fprintf(&b, "| %s | %s | | | | |\n", title, value)
+		}
 		for _, baseline := range r.series[1:] {
 			ratios := r.series[0].ratios(baseline)
 			fmt.Fprintf(&b, "| %s | %s | %s | %s | %.2f | %.2f–%.2f |\n",
@@ -65,47 +68,43 @@ func save(dir string, results []result) error {
 	return err
 }
 
-// A figure is a plot of one quantity over a size, with a line for each contender.
+// A figure is a plot of one quantity of hearsay over a size.
 type figure struct {
 	file, title    string
 	xLabel, yLabel string
 }
 
-// save draws the medians of the results, with bars from the lowest to the highest value. It draws the
-// contenders of the first result, which the other results must have as well.
+// save draws the medians of the results, with bars from the lowest to the highest value.
 func (f *figure) save(dir string, results []result) error {
 	plot.DefaultFont = font.Font{Typeface: "Liberation", Variant: "Sans"}
 	p := plot.New()
 	p.Title.Text, p.X.Label.Text, p.Y.Label.Text = f.title, f.xLabel+" (log scale)", f.yLabel
-	p.Title.Padding, p.Legend.Top, p.Legend.Left, p.Legend.XOffs = 8, true, true, 8
+	p.Title.Padding = 8
 	p.Add(plotter.NewGrid())
-	for side, s := range results[0].series {
-		var points plotutil.ErrorPoints
-		for _, r := range results {
-			values := r.series[side].values
-			mid := median(values)
-			points.XYs = append(points.XYs, plotter.XY{X: float64(r.x), Y: mid})
-			points.YErrors = append(points.YErrors, struct{ Low, High float64 }{mid - slices.Min(values), slices.Max(values) - mid})
-		}
-		line, dots, err := plotter.NewLinePoints(points)
-		if err != nil {
-			return err
-		}
-		bars, err := plotter.NewYErrorBars(points)
-		if err != nil {
-			return err
-		}
-		hue := plotutil.DarkColors[(side+2)%len(plotutil.DarkColors)] // blue, and then orange
-		line.Color, line.Dashes, line.Width = hue, plotutil.Dashes(side), 1.5
-		dots.Color, dots.Shape, bars.Color = hue, plotutil.Shape(side), hue
-		p.Add(line, dots, bars)
-		p.Legend.Add(s.name, line, dots)
+	var points plotutil.ErrorPoints
+	for _, r := range results {
+		values := r.series[0].values
+		mid := median(values)
+		points.XYs = append(points.XYs, plotter.XY{X: float64(r.x), Y: mid})
+		points.YErrors = append(points.YErrors, struct{ Low, High float64 }{mid - slices.Min(values), slices.Max(values) - mid})
 	}
+	line, dots, err := plotter.NewLinePoints(points)
+	if err != nil {
+		return err
+	}
+	bars, err := plotter.NewYErrorBars(points)
+	if err != nil {
+		return err
+	}
+	blue := plotutil.DarkColors[2]
+	line.Color, dots.Color, bars.Color = blue, blue, blue
+	line.Width = 1.5
+	p.Add(line, dots, bars)
 	var ticks plot.ConstantTicks
 	for _, r := range results {
 		ticks = append(ticks, plot.Tick{Value: float64(r.x), Label: english.Sprint(r.x)})
 	}
 	p.X.Scale, p.X.Tick.Marker, p.X.Min, p.X.Max = plot.LogScale{}, ticks, p.X.Min/1.2, p.X.Max*1.2
-	p.Y.Min, p.Y.Max = 0, 1.3*p.Y.Max // leaves room for the legend
+	p.Y.Min, p.Y.Max = 0, 1.1*p.Y.Max
 	return p.Save(5*vg.Inch, 3.2*vg.Inch, filepath.Join(dir, f.file))
 }

@@ -23,7 +23,6 @@ var readsFigure = &figure{
 // reads measures GET requests at a single node, whose data grows until it is four times as large as
 // the cache. With 10,000 keys it also measures a bare net/http handler that sends the same response.
 func (b *bench) reads(ctx context.Context) error {
-	// Revisions without --cache-size ignore the variable, and have a cache of this size.
 	os.Setenv("HEARSAY_CACHE_SIZE", "64")
 	defer os.Unsetenv("HEARSAY_CACHE_SIZE")
 	_, err := withGroup(ctx, func(g *group) (any, error) { return nil, b.readsIn(g) })
@@ -31,26 +30,21 @@ func (b *bench) reads(ctx context.Context) error {
 }
 
 func (b *bench) readsIn(g *group) error {
-	nodes := map[build]*node{}
-	for _, build := range b.builds {
-		cluster, err := startHearsay(g, build, 1)
-		if err != nil {
-			return err
-		}
-		nodes[build] = cluster[0]
+	cluster, err := startHearsay(g, b.build, 1)
+	if err != nil {
+		return err
 	}
+	n := cluster[0]
 	stored := 0
 	for _, keys := range []int{1000, 10_000, 100_000, 1_000_000} {
 		gets := load{method: "GET", keys: keys, connections: 16}
-		for _, n := range nodes {
-			if err := n.fill(g, stored+1, keys); err != nil {
-				return err
-			}
+		if err := n.fill(g, stored+1, keys); err != nil {
+			return err
 		}
 		stored = keys
-		contenders := b.eachBuild(func(build build) ([]float64, error) { return nodes[build].measureAfresh(g, gets) })
+		contenders := []contender{hearsay(func() ([]float64, error) { return n.measureAfresh(g, gets) })}
 		if keys == 10_000 {
-			url, err := imitate(g, nodes[b.builds[0]])
+			url, err := imitate(g, n)
 			if err != nil {
 				return err
 			}

@@ -24,10 +24,10 @@ func (b *bench) simulator(ctx context.Context) error {
 		nodes  int
 		figure *figure
 	}{{"writes", 20, nil}, {"light", 100, simulatorFigure}, {"light", 300, simulatorFigure}, {"light", 1000, simulatorFigure}} {
-		measure := func(build build) ([]float64, error) {
+		measure := func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
 				pattern := fmt.Sprintf("^BenchmarkHealthy$/^%s$/^nodes=%d$", c.load, c.nodes)
-				out, process, err := g.run(build.program("engine.test"), "-test.run=^$", "-test.benchtime=1x", "-test.bench", pattern)
+				out, process, err := g.run(b.build.program("engine.test"), "-test.run=^$", "-test.benchtime=1x", "-test.bench", pattern)
 				if err != nil {
 					return nil, err
 				}
@@ -45,7 +45,7 @@ func (b *bench) simulator(ctx context.Context) error {
 			name += " under writes"
 		}
 		metrics := []metric{{title: name + ": times real time"}, {title: name + ": peak memory in MB", figure: c.figure, x: c.nodes}}
-		if err := b.compare(ctx, metrics, b.eachBuild(measure)); err != nil {
+		if err := b.compare(ctx, metrics, []contender{hearsay(measure)}); err != nil {
 			return err
 		}
 	}

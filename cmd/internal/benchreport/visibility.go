@@ -42,11 +42,12 @@ func (b *bench) visibility(ctx context.Context) error {
 			return timeWrites(g, replicas)
 		})
 	}
-	contenders := append(b.eachBuild(func(build build) ([]float64, error) { return measure(build.replicas) }),
-		contender{name: "Redis", measure: func() ([]float64, error) { return measure(startRedis) }},
-		contender{name: "NATS", measure: func() ([]float64, error) { return measure(startNATS) }},
-		contender{name: "etcd", measure: func() ([]float64, error) { return measure(startEtcd) }},
-	)
+	contenders := []contender{
+		hearsay(func() ([]float64, error) { return measure(b.build.replicas) }),
+		{name: "Redis", measure: func() ([]float64, error) { return measure(startRedis) }},
+		{name: "NATS", measure: func() ([]float64, error) { return measure(startNATS) }},
+		{name: "etcd", measure: func() ([]float64, error) { return measure(startEtcd) }},
+	}
 	title := fmt.Sprintf("Write visible on %d servers: ", servers)
 	return b.compare(ctx, []metric{{title: title + "p50 in ms"}, {title: title + "p99 in ms"}}, contenders)
 }

@@ -16,9 +16,9 @@ var writesFigure = &figure{
 // run starts on an empty disk.
 func (b *bench) writes(ctx context.Context) error {
 	for _, connections := range []int{1, 8, 64, 256} {
-		measure := func(build build) ([]float64, error) {
+		measure := func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
-				nodes, err := startHearsay(g, build, 1)
+				nodes, err := startHearsay(g, b.build, 1)
 				if err != nil {
 					return nil, err
 				}
@@ -26,7 +26,7 @@ func (b *bench) writes(ctx context.Context) error {
 			})
 		}
 		title := fmt.Sprintf("Synced writes per second, %d at a time", connections)
-		if err := b.compare(ctx, []metric{{title: title, figure: writesFigure, x: connections}}, b.eachBuild(measure)); err != nil {
+		if err := b.compare(ctx, []metric{{title: title, figure: writesFigure, x: connections}}, []contender{hearsay(measure)}); err != nil {
 			return err
 		}
 	}
