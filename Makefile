@@ -37,22 +37,29 @@ GOLDEN := go test -vet=off ./sim -run '^TestGolden$$' -count=1
 export CGO_ENABLED ?= 0
 
 .DEFAULT_GOAL := help
-.PHONY: help dev build install image cluster cluster-roll cluster-down cluster-test test test-all test-long test-programs race differential sim profiles scenarios live fuzz bench lint cross cross-all check clean
+.PHONY: help dev build install image cluster cluster-roll cluster-down cluster-test test test-long test-programs race differential sim scenarios live fuzz bench lint cross cross-all release-check clean
+
+# $(call cannot,reason) ends a target that this machine cannot run, with the line that release-check looks for.
+cannot = { echo "cannot run: $(1)" >&2; exit 1; }
+need-linux = [ "$$(uname)" = Linux ] || $(call cannot,make $@ needs Linux)
+need-root  = [ "$$(id -u)" = 0 ] || $(call cannot,make $@ needs root)
 
 # $(call need,command,package) installs a system package for a missing command.
 need = command -v $(1) >/dev/null || { \
-	command -v apt-get >/dev/null || { echo "$(1) is missing and there is no apt-get: install $(1), then try again" >&2; exit 1; }; \
+	command -v apt-get >/dev/null || $(call cannot,$(1) is missing and there is no apt-get: install $(1) and try again); \
 	sudo=; [ "$$(id -u)" = 0 ] || sudo="sudo "; \
 	echo "$(1) is missing: installing $(2) with $${sudo}apt-get"; \
-	$$sudo apt-get update && $$sudo env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $(2); }
+	$$sudo apt-get update && $$sudo env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $(2) || \
+	$(call cannot,$(1) is missing and apt-get could not install it); }
 
 # $(call conda,command,package) installs a missing command that Debian lacks from conda-forge, into .cache.
 export PATH := $(PATH):$(CURDIR)/.cache/bin
 conda = command -v $(1) >/dev/null || { \
-	command -v micromamba >/dev/null || { echo "$(1) is missing: install it, or install micromamba, then try again" >&2; exit 1; }; \
+	command -v micromamba >/dev/null || $(call cannot,$(1) is missing: install it or micromamba and try again); \
 	echo "$(1) is missing: installing $(2) from conda-forge"; \
 	micromamba create --yes --quiet --prefix $(CURDIR)/.cache/conda/$(2) --channel conda-forge $(2) && \
-	mkdir -p .cache/bin && ln -sf ../conda/$(2)/bin/$(1) .cache/bin/; }
+	mkdir -p .cache/bin && ln -sf ../conda/$(2)/bin/$(1) .cache/bin/ || \
+	$(call cannot,$(1) is missing and micromamba could not install it); }
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -90,7 +97,9 @@ release-fixtures: ## record this release's data directory, backup and messages, 
 	go test ./node/server -run '^TestReleases$$' -count=1 -write-release
 
 vulncheck: ## look for known vulnerabilities in the code that hearsay calls; needs the network
-	go run golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION) ./...
+	$(INSTALL_TOOL) golang.org/x/vuln/cmd/govulncheck@$(GOVULNCHECK_VERSION) || $(call cannot,govulncheck could not be installed)
+	@.cache/bin/govulncheck -version | grep -q '^DB updated' || $(call cannot,the database of vulnerabilities is out of reach)
+	.cache/bin/govulncheck ./...
 
 SITE ?= out/site
 WEB_MODULES := sim/web/node_modules/.package-lock.json
@@ -160,28 +169,34 @@ cluster-test: build ## such a cluster under faults; starts a container engine if
 
 .PHONY: kubernetes-test
 kubernetes-test: build ## the Helm chart on the current kubectl context; IMAGE=registry/hearsay:tag
+	@[ -n "$$IMAGE" ] || $(call cannot,set IMAGE to a hearsay image that the cluster of the current kubectl context can pull)
 	@$(call conda,kubectl,kubernetes-client)
+	@kubectl cluster-info --request-timeout 10s >/dev/null || $(call cannot,the current kubectl context leads to no cluster)
 	@$(call conda,helm,kubernetes-helm)
 	@$(call need,curl,curl)
 	@$(call need,jq,jq)
 	deploy/kubernetes-test
 
 .PHONY: guides-test
-guides-test: build ## follow the operations guides on three secured nodes in network namespaces; needs root; not in CI
+guides-test: build ## follow the operations guides on three secured nodes in network namespaces; needs root
+	@$(need-linux)
+	@$(need-root)
+	@$(call need,ip,iproute2)
+	@unshare --net --mount --pid --fork true || $(call cannot,no permission to create kernel namespaces)
 	deploy/guides-test bin/hearsay
 
 .PHONY: monitoring-test
-monitoring-test: ## five faults fire their alerts in a real Prometheus, and the runbook fixes them; not in CI
+monitoring-test: ## five faults fire their alerts in a real Prometheus, and the runbook fixes them
 	@$(call need,prometheus,prometheus)
 	go test -vet=off ./cmd/internal/e2e/cluster -run '^TestRunbook$$' -count=1 -timeout $(TIMEOUT) -v -drill
 
-# The slowest packages start first, so that the others run beside them.
+# The slowest packages start first, so that the others run beside them. Most tests allocate much and keep
+# little, so a higher GOGC saves them a fifth of their time.
+SLOWEST := ./sim/engine ./cmd/internal/e2e/cluster ./node/server ./cmd/hearsay ./sim/lesson ./sim/scenario ./node/internal/transport
 test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
-	$(TEST) -short ./cmd/internal/e2e/cluster ./cmd/hearsay ./sim/engine ./... $(ARGS)
+	GOGC=400 $(TEST) -short $(SLOWEST) ./... $(ARGS)
 
-test-all: test test-long web-test ## every test: adds the long forms, real clients, Chromium, mutants and models
-
-test-long: $(GOTESTSUM) test-programs ## only the Go tests that 'make test' skips or shortens; DIRS="gossip sim"
+test-long: $(GOTESTSUM) test-programs ## the Go tests that 'make test' skips or shortens, with real clients, mutants and models; DIRS="gossip sim"
 	tests=$$(.ci/long-tests $(DIRS)) && $(TEST) $$tests $(ARGS)
 
 test-programs:
@@ -209,11 +224,6 @@ differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-see
 sim: ## SEEDS=200 random clusters, each twice; a failure prints its replay
 	go test -vet=off ./sim -run '^Test(Profile)?Seeds$$' -count=1 -timeout 0 -seeds=$(SEEDS)
 
-profiles: build ## SEEDS=200 random clusters under each profile, and the read ages of docs/guarantees.md
-	bin/hearsay sim explore --seeds $(SEEDS) --profile workers-kv
-	bin/hearsay sim explore --seeds $(SEEDS) --profile adversarial
-	go test ./cmd/internal/e2e/cluster -run '^$$' -bench ReadAges -v
-
 lessons: $(WEB_MODULES) site ## check each lesson on SEEDS=200 seeds, and play it in Chromium by mouse, touch and keyboard
 	@$(call need,chromium,chromium)
 	go test ./sim/lesson -run '^TestSeeds' -count=1 -timeout=1h -seeds=$(SEEDS)
@@ -230,14 +240,15 @@ scenarios: build ## every scenario in sim/scenarios, with all its seeds
 	done
 
 .PHONY: overload-test
-overload-test: ## attack a node in a cgroup of 1 GiB for five minutes; needs root; not in CI; ARGS="-duration 30s -attacks stranger"
-	@[ "$$(uname)" = Linux ] || { echo "make overload-test needs Linux" >&2; exit 1; }
+overload-test: ## attack a node in a cgroup of 1 GiB for five minutes; needs root; ARGS="-duration 30s -attacks stranger"
+	@$(need-linux)
+	@$(need-root)
 	go build -o .cache/overload/ ./cmd/hearsay
 	go test -vet=off ./cmd/internal/e2e/overload -count=1 -timeout $(TIMEOUT) -v -artifacts -outputdir $(CURDIR)/.cache/overload \
 		-binary $(CURDIR)/.cache/overload/hearsay $(ARGS)
 
 .PHONY: validity
-validity: ## compare the metrics with theory, and the simulator with real nodes: eight minutes; not in CI
+validity: ## compare the metrics with theory, and the simulator with real nodes: eight minutes
 	go test -vet=off ./sim/scenario -run '^TestMetricsMatchTheory$$' -count=1 -v
 	go test -vet=off ./cmd/internal/e2e -run '^TestSimulatorMatchesRealNodes$$' -count=1 -timeout $(TIMEOUT) -v -validity
 
@@ -268,7 +279,7 @@ BENCH := $(CURDIR)/.cache/bench
 
 .PHONY: bench-report
 bench-report: ## compare with net/http, Redis, NATS and etcd, into out/bench; ARGS="-only reads"
-	@[ "$$(uname)" = Linux ] || { echo "make bench-report needs Linux" >&2; exit 1; }
+	@$(need-linux)
 	@$(call need,wrk,wrk)
 	@$(call need,redis-server,redis-server)
 	go build -o $(BENCH)/ ./cmd/hearsay
@@ -290,12 +301,12 @@ cross: ## the golden runs under other settings of Go, and on 386 together with t
 	$(GOLDEN) -exec 'env GOMAXPROCS=8 GOGC=off'
 	@if GOAMD64=v3 go test -vet=off -run '^$$' ./clock >/dev/null; then \
 		set -x; GOAMD64=v3 $(GOLDEN); \
-	else echo "skipped GOAMD64=v3, which this processor does not support"; fi
+	else echo "cannot run: this processor does not support GOAMD64=v3"; fi
 	@if GOARCH=386 go test -vet=off -run '^$$' ./clock >/dev/null; then \
 		set -x; GOARCH=386 $(GOLDEN) && GOARCH=386 go test -vet=off -short $(ENCODINGS); \
-	else echo "skipped GOARCH=386, which this kernel does not support"; fi
+	else echo "cannot run: this kernel does not support GOARCH=386"; fi
 
-cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golden runs with -race; not in CI
+cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golden runs with -race
 	@$(call need,node,nodejs)
 	@$(call need,gcc,gcc libc6-dev)
 	GOARCH=arm64 go build -o /dev/null ./cmd/hearsay
@@ -305,7 +316,11 @@ cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golde
 	GOOS=js GOARCH=wasm go test ./sim -run '^(TestGolden|TestSeeds)$$' -count=1 -exec "$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -args -seeds=2
 	CGO_ENABLED=1 $(GOLDEN) -race
 
-check: lint test-all race sim scenarios fuzz cross ## what CI runs, except for cluster-test
+# CI runs cluster-test too, but passes without it if it cannot start a container engine.
+CHECKS ?= vulncheck cross-all differential lessons monitoring-test guides-test overload-test cluster-test kubernetes-test validity live
+
+release-check: ## the slow checks that CI omits, with a summary; CHECKS="validity live" selects some
+	@.ci/release-check $(CHECKS)
 
 clean: ## remove what was built and downloaded here
-	rm -rf bin .cache out/site out/release sim/web/node_modules sim/web/dist/engine.wasm* sim/web/dist/lessons.json
+	rm -rf bin .cache out/site out/release out/release-check sim/web/node_modules sim/web/dist/engine.wasm* sim/web/dist/lessons.json

@@ -36,7 +36,7 @@ func startBrowser(t *testing.T) *browser {
 		}
 	}
 	if path == "" {
-		t.Fatal("no chromium in PATH; make test-all installs it")
+		t.Fatal("no chromium in PATH; make test-long installs it")
 	}
 	in, to := pipe(t)
 	from, out := pipe(t)

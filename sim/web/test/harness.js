@@ -23,7 +23,7 @@ const binary = join(root, "bin/hearsay");
 const executablePath = ["chromium", "chromium-browser", "google-chrome"]
   .flatMap((name) => process.env.PATH.split(delimiter).map((dir) => join(dir, name)))
   .find(existsSync);
-assert(executablePath, "no chromium in PATH; make test-all installs it");
+assert(executablePath, "no chromium in PATH; make web-test installs it");
 
 const browser = await chromium.launch({ executablePath, args: ["--disable-gpu"] });
 after(() => browser.close());

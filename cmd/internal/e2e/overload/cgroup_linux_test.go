@@ -28,7 +28,7 @@ func newCgroup(t *testing.T, limit int) cgroup {
 		g = cgroup{dir: filepath.Join(cgroupRoot, "memory", own[1], name), v1: true}
 	}
 	if err := os.Mkdir(g.dir, 0o755); err != nil {
-		t.Fatalf("%v; run the test as root, on a machine where %s is writable", err, cgroupRoot)
+		t.Fatalf("\ncannot run: %v; run the test as root, on a machine where %s is writable", err, cgroupRoot)
 	}
 	t.Cleanup(func() { check(t, os.Remove(g.dir)) })
 

@@ -1,0 +1,43 @@
+package lint
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+// fakeMake stands in for make, with a target for each way in which a check can end.
+const fakeMake = `#!/bin/sh
+case $2 in
+fails) exit 2 ;;
+lacks) echo "cannot run: needs root" >&2; exit 2 ;;
+skips) echo "cannot run: no engine" >&2 ;;
+esac
+`
+
+func TestReleaseCheckSucceedsOnlyIfEveryCheckPassed(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "make"), []byte(fakeMake), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("LOGS", dir)
+	for _, tt := range []struct {
+		checks   []string
+		succeeds bool
+		summary  string
+	}{
+		{checks: []string{"passes"}, succeeds: true, summary: `1 passed, 0 failed, 0 could not run`},
+		{checks: []string{"fails", "passes"}, summary: `fails +FAILED +see .*fails.log\npasses +passed`},
+		{checks: []string{"lacks"}, summary: `lacks +could not run +needs root`},
+		{checks: []string{"skips"}, summary: `skips +could not run +no engine`},
+		{summary: `no checks`},
+	} {
+		out, err := exec.CommandContext(t.Context(), ".ci/release-check", tt.checks...).CombinedOutput()
+		if (err == nil) != tt.succeeds || !regexp.MustCompile(tt.summary).Match(out) {
+			t.Errorf("%v: got %v and\n%s\nwant success %v and %q", tt.checks, err, out, tt.succeeds, tt.summary)
+		}
+	}
+}
