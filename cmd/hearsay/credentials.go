@@ -40,6 +40,9 @@ func addCredentials(flags *pflag.FlagSet) *credentials {
 
 func (c *credentials) setToken(text []byte) error {
 	c.token = strings.TrimSpace(string(text))
+	if strings.HasPrefix(c.token, secret.ClusterKeyPrefix) {
+		return errors.New("which has the cluster key; that is only for nodes, so give a file with a secret from 'hearsay token create'")
+	}
 	if c.token == "" || strings.ContainsAny(c.token, " \t\r\n") {
 		return errors.New("want a file that contains only the secret that 'hearsay token create' printed")
 	}

@@ -117,7 +117,7 @@ func (t *target) write(cmd *cobra.Command, key string, send func(*client.Account
 	if err != nil {
 		return fmt.Errorf("%s %q: %w", cmd.Name(), key, err)
 	}
-	return printResult(cmd, writeReport{Key: key, responseReport: newResponseReport(info)})
+	return printData(cmd, writeReport{Key: key, responseReport: newResponseReport(info)})
 }
 
 func valueToPut(cmd *cobra.Command, args []string, path string) ([]byte, error) {

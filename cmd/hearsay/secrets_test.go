@@ -134,7 +134,7 @@ func TestStoredDataIsPrintedExactly(t *testing.T) {
 	const data = "postgres://ann:hunter2@db"
 	must(t, "kv", "namespace", "create", "notes")
 	must(t, "kv", "key", "put", data, data)
-	for _, line := range []string{"kv key list", "kv key list -o text", "kv key get " + data, "kv key get -o json " + data} {
+	for _, line := range []string{"kv key list", "kv key list -o text", "kv key get " + data, "kv key get -o json " + data, "kv key delete -o json " + data} {
 		if got := must(t, strings.Fields(line)...); !strings.Contains(got, data) {
 			t.Errorf("%s prints %s, want %s", line, got, data)
 		}
@@ -157,6 +157,15 @@ func TestFlagsForSecretFilesShowNoValue(t *testing.T) {
 			t.Setenv(envName(&pflag.Flag{Name: flag}), "hunter2")
 			check(t, command)
 		})
+	}
+}
+
+func TestClusterKeyIsNotSentAsAToken(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, "certs", "key")
+	r := hearsay(t, "cluster", "status", "--token-file", "certs/cluster.key")
+	if r.code != exitUsage || !strings.Contains(r.stderr, "has the cluster key") {
+		t.Errorf("got %+v, want a usage error about the cluster key", r)
 	}
 }
 

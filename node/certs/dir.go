@@ -307,7 +307,7 @@ func (d Dir) CreateKey() (Keys, error) {
 	if err := absent(d.ClusterKeyFile()); err != nil {
 		return Keys{}, err
 	}
-	return d.writeKeys(keyLine{secret: secret.New()})
+	return d.writeKeys(keyLine{secret: secret.New(secret.ClusterKeyPrefix)})
 }
 
 // AddKey is the first step of a rotation. It adds a key that nodes accept, but do not use yet.
@@ -321,7 +321,7 @@ func (d Dir) AddKey() (Keys, error) {
 	if err != nil {
 		return Keys{}, err
 	}
-	return d.writeKeys(lines[0], keyLine{secret: secret.New(), comment: nextKey})
+	return d.writeKeys(lines[0], keyLine{secret: secret.New(secret.ClusterKeyPrefix), comment: nextKey})
 }
 
 // PromoteKey is the second step. It makes nodes use the added key, and still accept the previous one.

@@ -72,7 +72,7 @@ func TestResponseLimits(t *testing.T) {
 }
 
 func TestQuotedTokenIsHidden(t *testing.T) {
-	token := secret.New()
+	token := secret.New(secret.TokenPrefix)
 	_, err := accountWithResponse(`{"errors":[{"message":"rejected ` + token + `"}]}`).Namespaces(t.Context())
 	if !strings.Contains(fmt.Sprint(err), "rejected "+secret.Hidden) {
 		t.Errorf("the error is %v, want the token hidden", err)

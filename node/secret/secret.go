@@ -3,7 +3,7 @@
 // It knows three forms, each of which announces itself:
 //
 //   - a private key in PEM format
-//   - a token or a cluster key that hearsay has made, which starts with Prefix
+//   - a token or a cluster key that hearsay has made, which starts with hearsay_
 //   - the password in a URL
 //
 // It does not guess at other forms, because hashes, ids and temporary directories are random too. Code
@@ -20,15 +20,17 @@ import (
 const (
 	// Hidden stands in for a secret.
 	Hidden = "(hidden)"
-	// Prefix starts every secret from New, so that people and scanners can recognize a leaked one.
-	Prefix = "hearsay_"
+	// TokenPrefix starts a token's secret, so that people and scanners can recognize a leaked one.
+	TokenPrefix = "hearsay_"
+	// ClusterKeyPrefix starts a cluster key, which must not be mistaken for a token.
+	ClusterKeyPrefix = TokenPrefix + "key_"
 )
 
-// New returns a secret for a token or a cluster key: Prefix, followed by 256 random bits in base32.
-func New() string {
+// New returns a new secret: one of the prefixes, followed by 256 random bits in base32.
+func New(prefix string) string {
 	var bits [32]byte
 	rand.Read(bits[:])
-	return Prefix + base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(bits[:])
+	return prefix + base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(bits[:])
 }
 
 // No match includes a quotation mark or splits an escape sequence, so redacted JSON is still valid.
@@ -36,9 +38,9 @@ var (
 	// In a URL, the spaces of the header are escaped. A key that was cut short ends with its quoted
 	// string, or else with the text.
 	pemKey   = regexp.MustCompile(`-----BEGIN[A-Z0-9 +%]*PRIVATE(?: |\+|%20)KEY(?:[^"\\]|\\[^"])*?(?:-----END[A-Z0-9 +%]*-----|(\\?")|$)`)
-	prefixed = regexp.MustCompile(Prefix + `[A-Z2-7]{16,}`)
-	// People forget to escape passwords, so one may contain @ and /. Digits before a / are a port.
-	password = regexp.MustCompile(`(:(?://|%2F%2F)[^\s"\\/:\[]*:)\d*(?:[^\s"\\\d/,](?:[^\s"\\]|\\[^"])*)?@`)
+	prefixed = regexp.MustCompile(TokenPrefix + `(?:key_)?[A-Z2-7]{16,}`)
+	// People forget to escape passwords, so one may contain @ and /. Digits before a /, ? or # are a port.
+	password = regexp.MustCompile(`(:(?://|%2F%2F)[^\s"\\/:\[]*:)\d*(?:[^\s"\\\d/,?#](?:[^\s"\\]|\\[^"])*)?@`)
 )
 
 // In reports whether text contains a secret.

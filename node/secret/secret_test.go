@@ -15,7 +15,8 @@ var redactions = map[string]string{
 
 	`"` + header + `\nAAAA" is too long`:               `"(hidden)" is too long`,
 	"1 | " + header + "\n2 | AAAA":                     "1 | (hidden)",
-	"no token " + New():                                "no token (hidden)",
+	"no token " + New(TokenPrefix):                     "no token (hidden)",
+	"key " + New(ClusterKeyPrefix) + " # next":         "key (hidden) # next",
 	"https://u:1234@host/a":                            "https://u:(hidden)@host/a",
 	"/values/-----BEGIN%20PRIVATE%20KEY-----%0AAAAA%2": "/values/(hidden)",
 	"redis://:p@ss/w#rd@host":                          "redis://:(hidden)@host",
@@ -39,6 +40,7 @@ func TestOrdinaryTextIsNoSecret(t *testing.T) {
 		"hearsay_tls_certificate_expiry_timestamp_seconds",
 		"LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=", // a SHA-256 hash
 		"team:ops@prod",
+		"https://shop.example:8443?owner=ann@example.com",
 	} {
 		if In(text) {
 			t.Errorf("Redact(%q) = %q, want no change", text, Redact(text))
@@ -47,7 +49,7 @@ func TestOrdinaryTextIsNoSecret(t *testing.T) {
 }
 
 func TestRedactedJSONIsValid(t *testing.T) {
-	texts := []string{header + `\`, "\x1b" + New(), "http://u:p"}
+	texts := []string{header + `\`, "\x1b" + New(TokenPrefix), "http://u:p"}
 	for _, text := range slices.AppendSeq(texts, maps.Keys(redactions)) {
 		line, _ := json.Marshal([]string{text, "@next"})
 		var got []string

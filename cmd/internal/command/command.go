@@ -45,6 +45,18 @@ func (c Line) String() string {
 	return strings.Join(words, " ")
 }
 
+var assignment = regexp.MustCompile(`^\w+=`)
+
+// program returns the first word that is not an assignment such as NAME=VALUE, or "" if there is none.
+func (c Line) program() string {
+	for _, word := range c.Args {
+		if !assignment.MatchString(word) {
+			return word
+		}
+	}
+	return ""
+}
+
 var plainWord = regexp.MustCompile(`^[\pL\p{Nd}_@%+=:,./-]+$`)
 
 // Quote quotes word if necessary, so that a POSIX shell reads it as a
@@ -63,6 +75,9 @@ var color = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 // codes removed, to the callback line, which may be nil. If the command fails, Run returns an
 // *exec.ExitError.
 func (c Line) Run(ctx context.Context, out io.Writer, line func(string)) error {
+	if secret.In(c.program()) { // env(1) would quote it in its error
+		return fmt.Errorf("start '%v': a secret is in the place of the program", c)
+	}
 	// Start the program through env(1), so that it is looked up in the PATH that
 	// c.Env sets. Package exec would search the PATH of this process instead.
 	cmd := exec.CommandContext(ctx, "env", c.Args...)

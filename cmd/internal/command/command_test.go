@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"hearsay/node/secret"
 )
 
 func TestCommandEndsItsDescendants(t *testing.T) {
@@ -59,5 +61,17 @@ func TestStringHidesSecrets(t *testing.T) {
 	line := Line{Args: []string{"psql", "postgres://u:hunter2@host"}}
 	if got, want := line.String(), "psql 'postgres://u:(hidden)@host'"; got != want {
 		t.Errorf("String() = %s, want %s", got, want)
+	}
+}
+
+func TestOnlyTheProgramMayNotBeASecret(t *testing.T) {
+	token := secret.New(secret.TokenPrefix)
+	if err := (Line{Args: []string{"TOKEN=" + token, "true", token}}).Run(t.Context(), io.Discard, nil); err != nil {
+		t.Errorf("a command that is given a token: %v", err)
+	}
+	var out strings.Builder
+	err := Line{Args: []string{"TOKEN=", token, "true"}}.Run(t.Context(), &out, nil)
+	if err == nil || strings.Contains(err.Error()+out.String(), token) {
+		t.Errorf("got %v and %q, want an error without the token", err, &out)
 	}
 }

@@ -66,7 +66,10 @@ func (f File) index() (map[hash]*Token, error) {
 // Create adds t with the hash of a new secret, and returns the secret. It fails
 // if t is invalid or its name is taken.
 func (f *File) Create(t Token) (string, error) {
-	text := secret.New()
+	if secret.In(t.Name) || slices.ContainsFunc(t.Namespaces, secret.In) { // Parse would refuse the file
+		return "", errors.New("the name or a namespace contains a secret; give a name such as shop, and hearsay makes the token's secret")
+	}
+	text := secret.New(secret.TokenPrefix)
 	h := hashOf(text)
 	t.SHA256 = hex.EncodeToString(h[:])
 	next := File{append(slices.Clone(f.Tokens), t)}
