@@ -66,6 +66,9 @@ func describeEvent(name string) string {
 // nodes, such as 90%. Either may be empty for all.
 func describeMetric(name, kind, nodes string) string {
 	nouns := map[string]string{"": "Operation", "get": "Read", "put": "Write", "delete": "Delete", "list": "List"}
+	if fraction, err := strconv.ParseFloat(nodes, 64); err == nil { // "1 of the nodes" would mislead
+		nodes = fmt.Sprintf("%.6g%%", 100*fraction)
+	}
 	reach := "every node"
 	if nodes != "" {
 		reach = nodes + " of the nodes"

@@ -48,6 +48,12 @@ func TestFileOfTheLargestSizeIsParsed(t *testing.T) {
 	}
 }
 
+func TestFileOfAnotherTypeIsNotParsed(t *testing.T) {
+	if _, err := Parse([]byte("a.go: OK\n{ this is not YAML")); !strings.Contains(fmt.Sprint(err), wantVersion) {
+		t.Errorf("Parse = %v, want %q", err, wantVersion)
+	}
+}
+
 func TestSmallFilesDoNotExpand(t *testing.T) {
 	pairs := "[" + strings.Repeat("a: 1,", 100) + "]"
 	for text, want := range map[string]string{

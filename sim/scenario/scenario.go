@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -109,8 +110,16 @@ const (
 	maxSeeds       = 1_000_000
 )
 
+// versionField matches the field that says whether a file is a scenario or a plan.
+var versionField = regexp.MustCompile(`\b(scenario|plan)['" ]*:`)
+
+const wantVersion = "a scenario starts with the line scenario: v1"
+
 // Parse parses a scenario and checks every variant with its first seed. Errors are of type *Error.
 func Parse(text []byte) (*File, error) {
+	if !versionField.Match(text) { // a long file of another type can take the YAML parser half a minute
+		return nil, errorAt(nil, wantVersion)
+	}
 	root, err := ParseYAML(text, MaxBytes)
 	if err != nil {
 		return nil, err
@@ -135,7 +144,7 @@ func (r *reader) file(body ast.Node, source string) *File {
 	if field(body, "plan") != nil {
 		r.fail(body, "this file is a plan: run it with 'hearsay sim run'")
 	} else if field(body, "scenario") == nil {
-		r.fail(body, "a scenario starts with the line scenario: v1")
+		r.fail(body, wantVersion)
 	}
 	r.choice(field(body, "scenario"), "v1")
 	s := decode[fileSpec](r, body)

@@ -58,8 +58,8 @@ func TestNarrowedVariants(t *testing.T) {
 // An error has its line and column, and a suggestion if possible.
 func TestErrors(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
-		{"nothing", "", "1:1: want a YAML document"},
-		{"no YAML", "a: [", "1:4: "},
+		{"nothing", "", "1:1: a scenario starts with"},
+		{"no YAML", "scenario: [", "1:11: "},
 		{"another version", "scenario: v2\nname: x\n", `1:11: scenario is "v2", want v1`},
 		{"a plan", "plan: v1\nscenario: |\n  ${token}\n", "1:1: this file is a plan"},
 		{"no name", "scenario: v1\n", "needs a name"},

@@ -142,9 +142,14 @@ func TestPushTimeRanksUnreachedWritesLast(t *testing.T) {
 func TestPropagationToSomeNodes(t *testing.T) {
 	run := mustHold(t, spreading(3, 9, 20, "strategy: relay",
 		"{expect: propagation, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: propagation, nodes: 34%, quantile: 50%, ge: 8ms}",
-		"{measure: propagation, nodes: 100%, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
+		"{measure: propagation, nodes: 1, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
 	if all, want := run.Verdicts[3].Measurements[0], run.Verdicts[4].Measurements[0]; all.Of != want.Of || all.Value != want.Value {
 		t.Errorf("the propagation to 100 %% of the nodes is %+v, but the default is %+v", all, want)
+	}
+	for i, want := range map[int]string{1: "on 33% of the nodes", 3: "on 100% of the nodes", 4: "on every node"} {
+		if got := run.Verdicts[i].Assertion.Metric; !strings.Contains(got, want) {
+			t.Errorf("the label is %q, want %q", got, want)
+		}
 	}
 }
 
