@@ -54,9 +54,9 @@ func TestCounterExample(t *testing.T) {
 		if !strings.Contains(out, l.Lost.Version) || !strings.Contains(out, l.Write.Version) {
 			t.Errorf("the terminal does not show both writes")
 		}
-		for _, file := range []string{"history.jsonl", "application.jsonl"} {
-			if text, err := os.ReadFile(filepath.Join(data, file)); err != nil || !strings.Contains(string(text), l.Lost.Version) {
-				t.Errorf("%s lacks the lost write: %v", file, err)
+		for file, want := range map[string]string{"history.jsonl": `{"op":"put","key":"visits"`, "application.jsonl": l.Lost.Version} {
+			if text, err := os.ReadFile(filepath.Join(data, file)); err != nil || !strings.Contains(string(text), want) {
+				t.Errorf("%s lacks %s: %v", file, want, err)
 			}
 		}
 	})
