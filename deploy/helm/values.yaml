@@ -64,7 +64,7 @@ storage:
   # The default is the default class of the Kubernetes cluster.
   className: ""
 
-# A node keeps its heap within 80 % of the memory limit.
+# A node keeps its heap within two thirds of the memory limit.
 resources:
   requests: {cpu: 250m, memory: 512Mi}
   limits: {memory: 1Gi}

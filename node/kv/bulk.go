@@ -34,8 +34,7 @@ func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
 	return found, nil
 }
 
-// FindBulk is the first half of BulkGet. It does not load large values, so it needs
-// at most EntryBytes for each key.
+// FindBulk is the first half of BulkGet. It does not load large values.
 func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 	switch {
 	case q.Type != "" && q.Type != "text" && q.Type != "json":

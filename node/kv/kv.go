@@ -31,9 +31,6 @@ const (
 	MaxBulkBytes = 25 << 20
 )
 
-// EntryBytes is the most memory that one entry takes, with a value or a manifest.
-const EntryBytes = store.MaxInline + 8<<10
-
 // A View provides the Workers KV operations on one read view of a replica. It
 // is safe for concurrent use until Close, unless Watch has been called. When
 // creating a View, read the clock for Now before obtaining ReadView.

@@ -44,11 +44,6 @@ func (p Page) Bytes() (n int64) {
 	return n
 }
 
-// ListBytes returns the most memory that List needs for the given limit.
-func ListBytes(limit int) int64 {
-	return int64(min(scanStep, limit+1)*EntryBytes + (limit+1)*(listedBytes+MaxKey+MaxMetadata))
-}
-
 // List returns up to limit live keys that have the given prefix, in byte order,
 // starting after cursor. limit must be between 1 and MaxList; see ParseLimit.
 func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {

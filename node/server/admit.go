@@ -15,15 +15,15 @@ import (
 )
 
 // HeapRatio is the fraction of Config.MemoryLimit that the Go runtime should be
-// allowed to use. The rest is for socket buffers and the page cache.
-const HeapRatio = 0.8
+// allowed to use. The rest is for socket buffers and the page cache: the kernel holds
+// up to 128 KiB for each request that waits.
+const HeapRatio = 2.0 / 3
 
-// clientLimits returns the resources for clients and strangers. They get 5/8 of the
-// heap that the caches leave; the rest is for replication and for garbage. They also
-// get half of the descriptors, and the store and the peers a quarter each.
+// clientLimits returns the resources for clients and strangers. They get the heap that the
+// caches leave. They also get half of the descriptors, and the store and the peers a quarter each.
 func (c Config) clientLimits() budget.Limits {
 	heap := int64(float64(c.MemoryLimit)*HeapRatio) - c.Store.CacheBytes - c.EntryCacheBytes
-	return budget.Limits{Bytes: max(heap/8*5, budget.MinBytes), Conns: c.FileLimit / 2}
+	return budget.Limits{Bytes: heap, Conns: c.FileLimit / 2}
 }
 
 // fileLimit returns the number of files that this process may open.
@@ -33,8 +33,8 @@ func fileLimit() int {
 	return int(min(limit.Cur, 1<<20))
 }
 
-// admit wraps a handler whose requests have been authenticated. It charges each
-// request to its token, and enforces the minimum rate on its body.
+// admit wraps a handler whose requests have been authenticated. It makes each request
+// wait for a place and a call of its token, and enforces the minimum rate on its body.
 func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := api.CheckQuery(r); err != nil {
@@ -57,13 +57,23 @@ func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		if err := conn.Begin(accountOf(r)); err != nil {
-			api.Refuse(w, r, err)
+		if err := conn.Admit(r.Context(), accountOf(r)); err != nil {
+			api.TurnAway(w, err)
 			return
 		}
 		if r.ContentLength != 0 {
 			r = r.WithContext(r.Context()) // a copy, because net/http inspects the body of the original
 			r.Body = &pacedBody{ReadCloser: r.Body, control: http.NewResponseController(w), conn: conn}
+		}
+		last, err := conn.Begin(r.Context())
+		if err != nil {
+			w.Header().Set("Connection", "close")
+			e := api.PrepareError(w, r, nil, err)
+			api.WriteJSON(w, e.Status, api.ErrorEnvelope(e.Code, e.Reason))
+			return
+		}
+		if last {
+			w.Header().Set("Connection", "close")
 		}
 		next.ServeHTTP(w, r)
 	})

@@ -99,9 +99,9 @@ func memory() (m runtime.MemStats) {
 	return m
 }
 
-// The Go runtime says what the largest requests really take. A response may hold no more than it is charged
+// The Go runtime says what the largest requests really take. A response may hold no more than it has reserved
 // while its client stalls, and a request that is refused may not even allocate more.
-func TestRequestsStayWithinTheirCharges(t *testing.T) {
+func TestRequestsStayWithinTheirReservations(t *testing.T) {
 	s, ns := openWithNamespace(t, 1<<30)
 	escaped := func(n int) string { return strings.Repeat(`\u0001`, n) }
 	mustServe(t, s, "PUT "+ns+"/bulk", jsonList(kv.MaxList, func(i int) string {
@@ -120,7 +120,6 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 	}
 
 	const binding, form = "X-KV-Namespace: n", "Content-Type: multipart/form-data; boundary=b"
-	saved := string(mustServe(t, s, "GET /admin/v1/backup", ""))
 	var parameters strings.Builder
 	for i := 0; parameters.Len() < 32<<10; i++ {
 		fmt.Fprintf(&parameters, ";%x=a", i)
@@ -142,8 +141,6 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 		{name: "bulk get of small values", request: "POST " + ns + "/bulk/get",
 			body: `{"keys":` + jsonList(kv.MaxBulkKeys, func(i int) string { return fmt.Sprintf(`"%d"`, i) }) + "}"},
 		{name: "status", request: "GET /admin/v1/status"},
-		{name: "backup", request: "GET /admin/v1/backup"},
-		{name: "profile", request: "GET /debug/pprof/heap"},
 		{name: "metrics", request: "GET /metrics", header: "Accept-Encoding: gzip"},
 
 		{name: "put of unknown length", request: "PUT " + ns + "/values/new", body: long[:store.MaxInline], upload: true},
@@ -151,7 +148,6 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 		{name: "form", request: "PUT " + ns + "/values/new", header: form, upload: true,
 			body: strings.Repeat("--b\r\nX: "+long[:4000]+"\r\n\r\n\r\n", 998) +
 				"--b\r\nContent-Disposition: form-data; name=value\r\n\r\n" + long + "\r\n--b--"},
-		{name: "restore", request: "POST /admin/v1/restore?dry-run=true", body: saved, upload: true},
 
 		{name: "many keys", request: "POST " + ns + "/bulk/get", body: `{"keys":` + tooManyItems(250_000) + "}", status: 400},
 		{name: "long type", request: "POST /bulk/get", header: binding, body: `{"type":"` + long[:1e6] + `"}`, status: 400},
@@ -167,10 +163,9 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 		{name: "long content type", request: "PUT " + ns + "/values/k", header: form + parameters.String(), status: 400},
 		{name: "many parameters", request: "GET /mf/n", header: "MF-URL: /?" + strings.Repeat("a&", 64), status: 400},
 		{name: "long option", request: "GET " + ns + "/keys", header: "Hearsay-Wait: " + long[:8<<10], status: 400},
-		{name: "many members", request: "POST /admin/v1/forget", body: `{"nodes":` + tooManyItems(16_000) + "}", status: 409},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			var used, charged int64
+			var used, reserved int64
 			for range 3 { // the store's cache and background work can add to a measurement
 				used = 0
 				before := memory()
@@ -180,7 +175,7 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 					if tt.status != 0 {
 						used = int64(now.TotalAlloc - before.TotalAlloc)
 					}
-					charged = s.Charged()
+					reserved = s.Allowance()
 				}}
 				body := io.Reader(strings.NewReader(tt.body))
 				if tt.upload {
@@ -192,12 +187,12 @@ func TestRequestsStayWithinTheirCharges(t *testing.T) {
 				if client.Code != cmp.Or(tt.status, 200) || tt.status != 0 && client.bytes > 2<<10 {
 					t.Fatalf("status %d with %d bytes", client.Code, client.bytes)
 				}
-				if used <= charged {
-					t.Logf("%d KiB of %d KiB", used>>10, charged>>10)
+				if used <= reserved {
+					t.Logf("%d KiB of %d KiB", used>>10, reserved>>10)
 					return
 				}
 			}
-			t.Errorf("the request takes %d KiB, but is charged %d KiB", used>>10, charged>>10)
+			t.Errorf("the request takes %d KiB, but may hold %d KiB", used>>10, reserved>>10)
 		})
 	}
 }
@@ -213,8 +208,8 @@ func (b watchedBody) Read(p []byte) (int, error) {
 	return b.Reader.Read(p)
 }
 
-// The body of a request that will be refused is only discarded. Any other is charged, on each port.
-func TestBodiesAreChargedUnlessRefused(t *testing.T) {
+// The body of a request that will be refused is only discarded. Any other reserves memory, on each port.
+func TestBodiesReserveMemoryUnlessRefused(t *testing.T) {
 	s, ns := openWithNamespace(t, 1<<30)
 	for request, want := range map[string]int{
 		"PUT " + ns + "/values/k":                   200,
@@ -223,13 +218,13 @@ func TestBodiesAreChargedUnlessRefused(t *testing.T) {
 		"PUT " + namespacesPath + "/other/values/k": 404,
 		"PUT " + namespacesPath + "/other/bulk":     404,
 	} {
-		w, charged := httptest.NewRecorder(), false
+		w, reserved := httptest.NewRecorder(), false
 		body := watchedBody{Reader: strings.NewReader("[]" + strings.Repeat(" ", 1<<20)), read: func() {
-			charged = charged || s.Charged() > budget.RequestBytes
+			reserved = reserved || s.Allowance() > budget.CallBytes
 		}}
 		serveDirectly(s, w, request, body, "")
-		if w.Code != want || charged != (want == 200) {
-			t.Errorf("%s: status %d and charged is %v, want %d", request, w.Code, charged, want)
+		if w.Code != want || reserved != (want == 200) {
+			t.Errorf("%s: status %d and reserved is %v, want %d", request, w.Code, reserved, want)
 		}
 	}
 }
@@ -276,7 +271,7 @@ func TestRevocationClosesConnections(t *testing.T) {
 func TestUnusedTokenHasItsSeries(t *testing.T) {
 	n := newGuardedNode(t)
 	metrics := n.ask(t, n.MonitorAddr(), "GET /metrics", "", n.bearer("metrics")).body
-	for _, reason := range []string{"refused", "evicted", "slow"} {
+	for _, reason := range []string{"refused", "slow"} {
 		if want := fmt.Sprintf(`hearsay_client_shed_total{reason=%q,token="write"} 0`, reason); !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %s", want)
 		}

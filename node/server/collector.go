@@ -58,7 +58,7 @@ func (s *Server) ScrapeBytes() int64 {
 // scrapeBytes allows for eight series for each node and four for each token. The
 // origins have none, but are part of the status from which the series are made.
 func scrapeBytes(nodes, origins, tokens int) int64 {
-	const fixed, series, origin = 4 << 20, 1 << 10, 128
+	const fixed, series, origin = 2 << 20, 1 << 10, 128
 	return int64(fixed + (8*nodes+4*tokens)*series + origins*origin)
 }
 

@@ -45,7 +45,7 @@ func (g gate) watch(ctx context.Context) {
 	}
 }
 
-// accounts returns the names to which requests can be charged.
+// accounts returns the names under which the budget knows requests.
 func (g gate) accounts() []string {
 	if g.tokens == nil {
 		return []string{budget.Everyone}
@@ -68,7 +68,8 @@ func (g gate) Collect(metrics chan<- prometheus.Metric) {
 
 func (w metricWriter) budget(stats budget.Stats) {
 	for token, ratio := range stats.Used {
-		w.gauge("client_budget_used_ratio", "Fraction of the budget for clients that a token holds, or of the lobby that strangers hold.",
+		w.gauge("client_budget_used_ratio",
+			"Largest fraction of the connections, calls or memory that a token holds, or fraction of the lobby that strangers hold.",
 			ratio, prometheus.Labels{"token": token})
 	}
 	for cause, n := range stats.Shed {
@@ -78,7 +79,7 @@ func (w metricWriter) budget(stats budget.Stats) {
 }
 
 // protect puts handler behind the guard against web pages, requires a valid token if
-// the node has tokens, and charges the request to the budget.
+// the node has tokens, and admits the request to the budget.
 func (g gate) protect(port auth.Port, handler http.Handler) http.Handler {
 	own := []string{g.cfg.API, g.cfg.Admin, g.cfg.Monitor, g.cfg.Transport.Bind, g.cfg.Transport.Advertise}
 	policy := guard.Policy{Hosts: append(own, g.cfg.AllowHosts...)}

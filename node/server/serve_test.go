@@ -171,36 +171,38 @@ func TestTricklingClientIsCutOff(t *testing.T) {
 	})
 }
 
-// With 8 descriptors, one account can have 5 connections.
-const fewConns, fewClients = 8, 5
-
-// A connection on which the node waits for its client makes room, and one that waits for the node does not.
-func TestStalledConnectionsMakeRoom(t *testing.T) {
-	for _, tt := range []struct {
-		name, request string
-		want          int
-	}{
-		{"unfinished upload", fmt.Sprintf(post, 2) + "1", http.StatusOK},
-		{"unread response", fmt.Sprintf(post, 0), http.StatusOK},
-		{"busy", "GET /slow HTTP/1.1\r\nHost: h\r\n\r\n", http.StatusServiceUnavailable},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			withConnections(t, 1, fewConns, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
-				defer func() { <-time.After(2 * time.Minute) }() // for the slow handlers
-				for range fewClients {
-					send(t, connect(), tt.request)
+// A request waits for a place and then for a call. If it gets neither, its client is told to retry,
+// and the requests that hold them are not disturbed.
+func TestRequestWaitsAndIsThenRefused(t *testing.T) {
+	for name, descriptors := range map[string]int{"place": 8, "call": 1024} {
+		t.Run(name, func(t *testing.T) {
+			withConnections(t, 1, descriptors, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
+				const requests = 60
+				statuses := make(chan int, requests)
+				begun := time.Now()
+				for range requests {
+					conn := connect()
+					go fmt.Fprintf(conn, "POST /slow HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\nabc")
+					go func() {
+						res, err := http.ReadResponse(bufio.NewReader(conn), nil)
+						if err != nil {
+							t.Errorf("no response: %v", err)
+							statuses <- 0
+							return
+						}
+						if res.StatusCode != http.StatusOK && (res.Header.Get("Retry-After") == "" || time.Since(begun) < budget.MaxWait/2) {
+							t.Errorf("after %v, the response is %v", time.Since(begun), res)
+						}
+						statuses <- res.StatusCode
+					}()
 					synctest.Wait()
 				}
-				next, begun := connect(), time.Now()
-				send(t, next, fmt.Sprintf(post, 0))
-				res, err := http.ReadResponse(bufio.NewReader(next), nil)
-				switch {
-				case err != nil || res.StatusCode != tt.want:
-					t.Fatalf("the next client gets %v, %v; want %d", res, err, tt.want)
-				case tt.want == http.StatusOK && time.Since(begun) != time.Second:
-					t.Errorf("the next client waits %v, want the second after which a client counts as stalled", time.Since(begun))
-				case tt.want != http.StatusOK && res.Header.Get("Retry-After") == "":
-					t.Error("the refusal has no Retry-After")
+				counts := map[int]int{}
+				for range requests {
+					counts[<-statuses]++
+				}
+				if len(counts) != 2 || counts[http.StatusOK] == 0 || counts[http.StatusServiceUnavailable] == 0 {
+					t.Errorf("the statuses are %v, want some 200 and some 503", counts)
 				}
 			})
 		})
@@ -226,7 +228,7 @@ func TestMinimumRateOfResponses(t *testing.T) {
 
 // A flood of unfinished requests displaces only itself, and leaves a new client time for its request.
 func TestFloodDisplacesItself(t *testing.T) {
-	const limit = 16
+	const limit = 64
 	withConnections(t, 1, limit, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
 		ask := func(conn net.Conn) {
 			t.Helper()
@@ -246,7 +248,7 @@ func TestFloodDisplacesItself(t *testing.T) {
 		}
 		flood(10 * limit)
 		late := connect()
-		flood(limit/4 - 1)
+		flood(limit / 8)
 		for _, conn := range append(clients, late) {
 			ask(conn)
 		}
@@ -265,11 +267,11 @@ func TestUnreadAnswerIsCutOff(t *testing.T) {
 	})
 }
 
-// Neither the charges of a request nor the time that its client has saved carry over to the next one.
+// Neither the call of a request nor the time that its client has saved carry over to the next one.
 func TestEachRequestStartsAfresh(t *testing.T) {
 	withConnection(t, 64<<10, func(t *testing.T, conn net.Conn) {
 		responses := bufio.NewReader(conn)
-		for range budget.MinBytes / budget.RequestBytes {
+		for range budget.MinBytes / budget.CallBytes {
 			send(t, conn, fmt.Sprintf(post, 0))
 			awaitAnswer(t, responses)
 		}
@@ -369,13 +371,13 @@ func (c stuckConn) Close() error {
 // Accept does not wait for evicted connections to close, unless too many of them are closing.
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const limit, closing = 60, 4 // in a lobby for a quarter of 256
+		const limit, closing = 56, 8 // in a lobby for a quarter of 256
 		p, release := &pipes{conns: make(chan net.Conn, 2*limit), closed: make(chan struct{})}, make(chan struct{})
 		for range cap(p.conns) {
 			conn, _ := net.Pipe()
 			p.conns <- stuckConn{conn, release}
 		}
-		l, accepted := httpListener{Listener: p, budget: budget.New(budget.Limits{Conns: 256}, zap.NewNop())}, make(chan net.Conn, cap(p.conns))
+		l, accepted := httpListener{Listener: p, budget: budget.New(budget.Limits{Bytes: 1 << 30, Conns: 256}, zap.NewNop())}, make(chan net.Conn, cap(p.conns))
 		go func() {
 			for range cap(accepted) {
 				conn, _ := l.Accept() // fails only after Close
@@ -387,12 +389,12 @@ func TestEvictionDoesNotDelayAccept(t *testing.T) {
 				t.Cleanup(func() { conn.Close() })
 			}
 		}()
-		synctest.Wait()
+		<-time.After(headerTimeout) // the lobby runs out of patience
 		if len(accepted) != limit+closing {
 			t.Errorf("accepted %d connections while none can be closed, want %d", len(accepted), limit+closing)
 		}
 		close(release)
-		synctest.Wait()
+		<-time.After(headerTimeout)
 		if len(accepted) != cap(accepted) {
 			t.Errorf("accepted %d connections, want all %d", len(accepted), cap(accepted))
 		}

@@ -42,13 +42,16 @@ type guardedNode struct {
 
 // newGuardedNode starts a node with a token for each scope, which is named after its scope, and the
 // tokens read-notes and write-notes, which are limited to the title "notes".
-func newGuardedNode(t testing.TB) *guardedNode {
+func newGuardedNode(t testing.TB, changes ...func(*server.Config)) *guardedNode {
 	t.Helper()
 	n := &guardedNode{cfg: config(t.TempDir()), secrets: make(map[string]string)}
 	n.cfg.TokensFile = filepath.Join(t.TempDir(), "tokens.json")
 	n.cfg.Security = server.SecurityIn(nodetest.NewCerts(t), "node")
 	n.cfg.Page = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	n.cfg.Chaos = n.cfg.Page
+	for _, change := range changes {
+		change(&n.cfg)
+	}
 	core, log := observer.New(zap.InfoLevel)
 	n.cfg.Log, n.log = zap.New(core), log
 	for _, scope := range auth.Scopes() {

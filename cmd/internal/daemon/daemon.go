@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
-
 	"hearsay/node/server"
 )
 
@@ -36,7 +34,7 @@ type Hooks struct {
 // its cluster.
 func Run(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	TuneRuntime(1)
-	limitMemory(cfg.Log, memlimit.FromCgroup)
+	limitMemory(cfg, builtWithCgo())
 	for {
 		err := runOnce(ctx, cfg, hooks)
 		if !server.MustRejoin(err) {

@@ -1,10 +1,10 @@
 package daemon
 
 import (
-	"errors"
 	"math"
 	"os"
 	"runtime/debug"
+	"slices"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"go.uber.org/zap"
@@ -12,18 +12,22 @@ import (
 	"hearsay/node/server"
 )
 
-// limitMemory makes the garbage collector work harder as the process nears the limit that provider
-// reports, instead of letting the heap double until the kernel kills the process. GOMEMLIMIT takes
-// precedence.
-func limitMemory(log *zap.Logger, provider memlimit.Provider) {
-	limit, err := memlimit.Set(memlimit.WithProvider(provider), memlimit.WithRatio(server.HeapRatio))
-	switch {
-	case errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported):
-	case err != nil:
-		log.Warn("cannot read the memory limit of the cgroup; set GOMEMLIMIT if there is one", zap.Error(err))
-	case limit < math.MaxInt64:
-		log.Info("memory limit set", zap.Int64("mib", limit>>20))
+// limitMemory makes the garbage collector work harder as the heap nears its part of cfg.MemoryLimit,
+// instead of letting it double until the kernel kills the process. It never raises the limit.
+func limitMemory(cfg server.Config, cgo bool) {
+	limit := int64(float64(cfg.MemoryLimit) * server.HeapRatio)
+	if cgo { // Pebble then keeps its blocks outside the heap
+		limit -= cfg.Store.CacheBytes
 	}
+	limit = min(limit, debug.SetMemoryLimit(-1))
+	debug.SetMemoryLimit(limit)
+	cfg.Log.Info("memory limit set", zap.Int64("mib", cfg.MemoryLimit>>20), zap.Int64("heap_mib", limit>>20))
+}
+
+// builtWithCgo reports whether this program uses cgo. Releases do not, but a plain go build does.
+func builtWithCgo() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "CGO_ENABLED", Value: "1"})
 }
 
 // The default cache takes an eighth of the memory, within these limits. The share is small because
@@ -39,12 +43,15 @@ const (
 // cgroup or the one that GOMEMLIMIT implies, whichever is lowest. It returns 0 if it knows none.
 func Memory() uint64 { return lowestLimit(memlimit.FromCgroup, memlimit.FromSystem, fromEnvironment) }
 
+// gomemlimitRatio is the fraction of the memory that GOMEMLIMIT is taken to be.
+const gomemlimitRatio = 0.8
+
 func fromEnvironment() (uint64, error) {
 	heap := debug.SetMemoryLimit(-1)
 	if os.Getenv("GOMEMLIMIT") == "" || heap == math.MaxInt64 {
 		return 0, memlimit.ErrNoLimit
 	}
-	return uint64(float64(heap) / server.HeapRatio), nil
+	return uint64(float64(heap) / gomemlimitRatio), nil
 }
 
 // lowestLimit returns the lowest of the limits, or 0 if there is none. It ignores a provider that fails,

@@ -1,19 +1,35 @@
 package daemon
 
 import (
+	"math"
 	"runtime/debug"
 	"testing"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"go.uber.org/zap"
+
+	"hearsay/node/server"
 )
 
-func TestMemoryLimitFollowsTheCgroup(t *testing.T) {
-	t.Setenv("GOMEMLIMIT", "")
+func TestHeapLeavesRoomForWhatIsOutsideIt(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
-	limitMemory(zap.NewNop(), memlimit.Limit(10<<30))
-	if got := debug.SetMemoryLimit(-1); got != 8<<30 {
-		t.Errorf("in a cgroup of 10 GiB the limit is %d bytes, want 8 GiB", got)
+	cfg := server.Config{MemoryLimit: 12 << 30, Log: zap.NewNop()}
+	cfg.Store.CacheBytes = 1 << 30
+	for _, tt := range []struct {
+		name           string
+		cgo            bool
+		before, wanted int64
+	}{
+		{name: "no GOMEMLIMIT", before: math.MaxInt64, wanted: 8 << 30},
+		{name: "GOMEMLIMIT leaves nothing for sockets", before: 12 << 30, wanted: 8 << 30},
+		{name: "a lower limit stays", before: 5 << 30, wanted: 5 << 30},
+		{name: "cgo keeps the cache outside", cgo: true, before: math.MaxInt64, wanted: 7 << 30},
+	} {
+		debug.SetMemoryLimit(tt.before)
+		limitMemory(cfg, tt.cgo)
+		if got := debug.SetMemoryLimit(-1); got != tt.wanted {
+			t.Errorf("%s: the heap may have %d MiB, want %d", tt.name, got>>20, tt.wanted>>20)
+		}
 	}
 }
 
@@ -38,7 +54,7 @@ func TestDefaultCacheSize(t *testing.T) {
 }
 
 func TestCacheMustFitTheMemory(t *testing.T) {
-	for memory, want := range map[uint64]int64{10 << 30: 8 << 30, 0: 1 << 40, 1 << 62: 1 << 40} {
+	for memory, want := range map[uint64]int64{12 << 30: 8 << 30, 0: 1 << 40, 1 << 62: 1 << 40} {
 		if got := MaxCacheBytes(memory); got != want {
 			t.Errorf("MaxCacheBytes(%d) = %d, want %d", memory, got, want)
 		}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,7 +18,7 @@ import (
 
 const mib = 1 << 20
 
-// A world has a budget of 384 MiB for accounts, and runs in virtual time.
+// A world has a budget with 256 MiB for reservations, and runs in virtual time.
 type world struct {
 	*Budget
 	t   *testing.T
@@ -30,18 +29,26 @@ func inWorld(t *testing.T, test func(t *testing.T, w world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		core, log := observer.New(zap.WarnLevel)
-		test(t, world{Budget: New(Limits{Bytes: 512 * mib, Conns: maxConns}, zap.New(core)), t: t, log: log})
+		test(t, world{Budget: New(Limits{Bytes: 640 * mib, Conns: maxConns}, zap.New(core)), t: t, log: log})
 	})
+}
+
+// begin starts a request of token on c.
+func begin(c *Conn, token string, bytes int64) error {
+	if err := c.Admit(c.Context(), token); err != nil {
+		return err
+	}
+	if _, err := c.Begin(c.Context()); err != nil {
+		return err
+	}
+	return Reserve(c.Context(), bytes)
 }
 
 // request begins a request on a new connection, which is released when it is shed or refused.
 func (w world) request(token string, bytes int64) (*Conn, error) {
 	c := w.Track(w.t.Context(), "192.0.2.1:1")
 	context.AfterFunc(c.Context(), c.Release)
-	err := c.Begin(token)
-	if err == nil {
-		err = Charge(c.Context(), bytes)
-	}
+	err := begin(c, token, bytes)
 	if err != nil {
 		c.Release()
 	}
@@ -70,86 +77,128 @@ func (w world) fill(token string, bytes int64) (conns []*Conn) {
 	}
 }
 
-func TestLargestCharge(t *testing.T) {
+func TestLargestReservation(t *testing.T) {
 	inWorld(t, func(_ *testing.T, w world) {
-		w.want("a", w.MaxCharge()+1, ErrTooLarge, 0)
-		first := w.want("a", w.MaxCharge(), nil, 0)
-		w.want("a", smallRequest-RequestBytes+1, ErrExhausted, MaxWait)
-		w.want("a", smallRequest-RequestBytes, nil, 0)
-		time.AfterFunc(time.Second/10, first.End)
-		w.want("a", 100*mib, nil, time.Second/10)
+		w.want("a", w.MaxReservation()+1, ErrTooLarge, 0)
+		first := w.want("a", w.MaxReservation(), nil, 0)
+		w.want("a", CallBytes+1, ErrExhausted, MaxWait)
+		w.want("a", CallBytes, nil, 0)
+		time.AfterFunc(time.Second, first.End)
+		w.want("a", 100*mib, nil, time.Second)
 	})
 }
 
-func TestReserveStaysFree(t *testing.T) {
+func TestNewcomerWaitsForAnImport(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
-		w.fill("greedy", 0)
-		w.want("modest", 20*mib, nil, 0)
-		if s := w.Stats(); s.Used["greedy"] != 7.0/8 || s.Shed[Cause{"greedy", Evicted}] != 0 {
-			t.Errorf("%+v, want 7/8 for the greedy token, and no eviction", s)
+		running := w.want("import", 200*mib, nil, 0)
+		w.want("other", 100*mib, ErrExhausted, MaxWait)
+		w.want("other", 10*mib, nil, 0)
+		if running.Context().Err() != nil {
+			t.Error("the import was aborted")
 		}
+	})
+}
+
+func TestOneTokenLeavesAQuarter(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		if got := len(w.fill("greedy", mib)); got != 192 {
+			t.Errorf("one token gets %d MiB of 256, want 192", got)
+		}
+		w.want("other", 25*mib, nil, 0)
 	})
 }
 
 func TestManyTokensCannotLockOutAnother(t *testing.T) {
-	inWorld(t, func(t *testing.T, w world) {
-		old := w.want("modest", 0, nil, 0)
-		old.End()
-		for i := range 30 {
+	inWorld(t, func(_ *testing.T, w world) {
+		for i := range 8 { // the first two leave only the headroom
 			w.fill(fmt.Sprint("greedy", i), mib)
+			w.fill(fmt.Sprint("greedy", i), 0)
 		}
-		w.want("modest", 6*mib, nil, 0)
-		if old.Context().Err() != nil {
-			t.Error("the idle connection of the modest token was shed")
-		}
+		w.want("modest", 2*mib, nil, 0)
 	})
 }
 
-func TestBorrowedMemoryIsTakenBack(t *testing.T) {
+func TestTokenThatHoldsLeastGoesFirst(t *testing.T) {
 	inWorld(t, func(_ *testing.T, w world) {
-		w.fill("a", mib)
-		w.want("b", 120*mib, nil, patience)
-		w.want("b", 120*mib, ErrExhausted, MaxWait) // b would have more than a
+		w.want("a", 20*mib, nil, 0)
+		blocker := w.want("c", 200*mib, nil, 0)
+		go w.want("a", 150*mib, ErrExhausted, MaxWait)
+		synctest.Wait()
+		time.AfterFunc(time.Second, blocker.End)
+		w.want("b", 150*mib, nil, time.Second)
+		<-time.After(MaxWait)
 	})
 }
 
-func TestIdleConnectionsYieldToALargeRequest(t *testing.T) {
+func TestSmallClaimPassesALargeOne(t *testing.T) {
 	inWorld(t, func(_ *testing.T, w world) {
-		for i := range 1500 {
-			w.want(fmt.Sprint(i%3), 0, nil, 0).End()
-		}
-		w.want("import", 120*mib, nil, abandoned)
+		held := w.fill("a", 10*mib)
+		go w.want("a", 150*mib, ErrExhausted, MaxWait)
+		synctest.Wait()
+		time.AfterFunc(time.Second, held[0].End)
+		w.want("a", 10*mib, nil, time.Second)
+		<-time.After(MaxWait)
 	})
 }
 
-func TestNobodyWaitsForATokenThatEvictsItself(t *testing.T) {
+func TestWaitsOfARequestAddUp(t *testing.T) {
+	inWorld(t, func(_ *testing.T, w world) {
+		w.want("a", w.MaxReservation(), nil, 0)
+		calls := w.fill("a", 0)
+		time.AfterFunc(MaxWait/2, calls[0].End)
+		w.want("a", mib, ErrExhausted, MaxWait)
+	})
+}
+
+func TestGrowingRequestsDoNotBlockEachOther(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
-		old := w.Track(t.Context(), "") // its owner takes a second to release it
-		if err := errors.Join(old.Begin("a"), Charge(old.Context(), 250*mib)); err != nil {
-			t.Fatal(err)
+		conns := w.fill("a", 60*mib)
+		if TryReserve(conns[0].Context(), 200*mib) || w.Reserved() != 180*mib {
+			t.Errorf("%d MiB are reserved after a failed attempt to grow, want 180", w.Reserved()>>20)
 		}
-		old.awaitClient(time.Now())
-		<-time.After(stalled)
-		time.AfterFunc(time.Second, old.Release)
-		time.AfterFunc(time.Millisecond, func() { w.want("b", 0, nil, 0) })
-		w.want("a", 250*mib, nil, time.Second)
+		var requests sync.WaitGroup
+		for _, c := range conns {
+			requests.Go(func() {
+				defer c.End()
+				if err := Reserve(c.Context(), 200*mib); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		requests.Wait()
 	})
 }
 
-func TestWaitersAreBounded(t *testing.T) {
+// Connections that are only kept while Begin allows it leave room for the new ones of every token.
+func TestIdleConnectionsBlockNobody(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		for _, tokens := range []int{1, 3} {
+			for i := range 3000 {
+				c := w.Track(t.Context(), "")
+				if err := c.Admit(c.Context(), fmt.Sprint(i%tokens)); err != nil {
+					t.Fatalf("connection %d of %d tokens: %v", i, tokens, err)
+				}
+				last, _ := c.Begin(c.Context())
+				c.End()
+				if last {
+					c.Release()
+				}
+			}
+		}
+		if used := w.Stats("0").Used["0"]; used < 0.66 {
+			t.Errorf("the first token keeps %.2f of the places, want two thirds", used)
+		}
+	})
+}
+
+func TestRefusalsAreCountedAndLoggedOnce(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		w.fill("a", 0)
-		for range maxWaiters - 1 {
-			go w.request("a", 0) //nolint:errcheck // it only takes a place
-		}
-		go w.want("a", 0, ErrExhausted, MaxWait)
-		synctest.Wait()
-		w.want("a", 0, ErrExhausted, 0)
-		<-time.After(MaxWait)
+		w.want("a", 0, ErrExhausted, MaxWait)
 		synctest.Wait()
 		lines := w.log.FilterField(zap.String("token", "a")).FilterField(zap.String("remote", "192.0.2.1:1")).Len()
-		if n := w.Stats().Shed[Cause{"a", Refused}]; n != maxWaiters+2 || lines != 1 {
-			t.Errorf("%d refusals in %d lines of the log, want %d in one", n, lines, maxWaiters+2)
+		if n := w.Stats().Shed[Cause{"a", Refused}]; n != 2 || lines != 1 {
+			t.Errorf("%d refusals in %d lines of the log, want two in one", n, lines)
 		}
 	})
 }
@@ -158,14 +207,18 @@ func TestRevokeEndsRequestsAndWaits(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		moved := w.want("a", 0, nil, 0)
 		moved.End()
-		if err := moved.Begin("b"); err != nil {
+		if err := begin(moved, "b", 0); err != nil {
 			t.Fatal(err)
 		}
 		conns := w.fill("a", 0)
 		time.AfterFunc(time.Millisecond, func() { w.Revoke("a") })
-		w.want("a", 0, ErrExhausted, time.Millisecond)
-		for _, c := range conns {
+		start := time.Now()
+		waiter, _ := w.request("a", 0) // it may get the call of a closed connection first
+		for _, c := range append(conns, waiter) {
 			<-c.Context().Done()
+		}
+		if took := time.Since(start); took != time.Millisecond {
+			t.Errorf("the connections were closed after %v, want 1ms", took)
 		}
 		if moved.Context().Err() != nil {
 			t.Error("a connection that now shows another token was closed")
@@ -173,7 +226,7 @@ func TestRevokeEndsRequestsAndWaits(t *testing.T) {
 	})
 }
 
-// The test keeps its own sum of what has been granted. Owners take time to notice that they are shed.
+// The test keeps its own sum of what has been granted.
 func TestGrantsNeverExceedTheBudget(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		var held atomic.Int64
@@ -184,14 +237,14 @@ func TestGrantsNeverExceedTheBudget(t *testing.T) {
 				for range 10 {
 					c := w.Track(t.Context(), "")
 					for range 3 {
-						token, bytes := fmt.Sprint(random.IntN(20)), int64(1)<<random.IntN(28)
-						if c.Begin(token) == nil && Charge(c.Context(), bytes) == nil {
-							bytes += ConnBytes + RequestBytes
-							if sum := held.Add(bytes); sum > 384*mib {
+						token, bytes := fmt.Sprint(random.IntN(100)), int64(2*CallBytes)<<random.IntN(10)
+						if begin(c, token, bytes) == nil {
+							if sum := held.Add(bytes); sum > 256*mib {
 								t.Errorf("%d bytes are held", sum)
 							}
 							<-time.After(time.Duration(random.IntN(2000)) * time.Millisecond)
 							held.Add(-bytes)
+							_ = TakeTurn(c.Context()) // End must return it
 						}
 						c.End()
 						if random.IntN(200) == 0 {
@@ -203,27 +256,32 @@ func TestGrantsNeverExceedTheBudget(t *testing.T) {
 			})
 		}
 		clients.Wait()
-		if w.used != 0 || w.closing != 0 || w.pending != 0 || len(w.waiters) != 0 {
-			t.Errorf("%d bytes used, %d closing and %d waiters remain", w.used, w.closing, len(w.waiters))
+		for i, s := range []*semaphore{&w.places, &w.calls, &w.memory, &w.turns} {
+			if s.used != 0 || len(s.waiting) != 0 {
+				t.Errorf("semaphore %d still has %d units in use and %d queues", i, s.used, len(s.waiting))
+			}
 		}
 	})
 }
 
-func TestAccountsTakeTheirOwnTurns(t *testing.T) {
+func TestOneTokenLeavesATurnForOthers(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
+		w.turns.size = minTurns
 		var running atomic.Int64
 		work := func() error {
 			running.Add(1)
 			<-t.Context().Done()
 			return nil
 		}
-		for range runtime.GOMAXPROCS(0) + 5 {
+		for range 10 {
 			go Compute(w.want("a", 0, nil, 0).Context(), work) //nolint:errcheck // the test counts the calls
 		}
-		go Compute(w.want("b", 0, nil, 0).Context(), work) //nolint:errcheck // as above
 		synctest.Wait()
-		if got, want := running.Load(), int64(runtime.GOMAXPROCS(0)+1); got != want {
-			t.Errorf("%d computations run, want %d", got, want)
+		if got := running.Load(); got != 2 {
+			t.Errorf("one token runs %d computations, want 2", got)
+		}
+		if err := TakeTurn(w.want("b", 0, nil, 0).Context()); err != nil {
+			t.Error(err)
 		}
 	})
 }

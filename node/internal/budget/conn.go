@@ -3,62 +3,50 @@ package budget
 import (
 	"context"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// A Conn is the budget's record of one connection. Its owner calls Begin and End
-// around each request that has a token, and finally Release.
+// A Conn is the budget's record of one connection. For each request that has a token, its
+// owner calls Admit, Begin and End. Finally it calls Release.
 type Conn struct {
 	budget *Budget
 	remote string
 	socket net.Conn        // nil if another server has accepted the connection
 	ctx    context.Context // done once the connection is shed or released
 	cancel context.CancelCauseFunc
-	opened time.Time
-	// silentSince is the time after opened at which the node began to wait for the
-	// client, or notWaiting.
-	silentSince atomic.Int64
-	inRequest   atomic.Bool
-	inLobby     atomic.Bool // the connection has one of lobby.seats
-	party       *party      // protected by lobby.mu
+	guest  guest        // protected by lobby.mu
+	buffer atomic.Int64 // bytes by which the kernel has enlarged the socket's buffers
 
-	// budget.mu protects these fields.
-	account *account // nil for a stranger, and once gone
-	request int64    // bytes charged for the current request
-	buffer  int64    // bytes by which the kernel has enlarged the socket's buffers
-	closing int64    // share of budget.closing
-	gone    bool     // shed or released
+	mu       sync.Mutex // held while the request waits
+	account  *account   // whose place the connection has, or nil
+	inCall   bool
+	inTurn   bool
+	reserved int64         // bytes
+	waited   time.Duration // by the current request
 }
-
-const notWaiting = -1
 
 type connKey struct{}
 
 // Track returns a Conn for a connection that another server has accepted, and
-// which therefore takes no seat in the lobby. To shed the connection, the budget
+// which therefore takes no seat in the lobby. To close the connection, the budget
 // only cancels the Conn's context, with the cause ErrExhausted.
 func (b *Budget) Track(ctx context.Context, remote string) *Conn {
-	c := &Conn{budget: b, remote: remote, opened: time.Now()}
+	c := &Conn{budget: b, remote: remote}
 	c.ctx, c.cancel = context.WithCancelCause(context.WithValue(ctx, connKey{}, c))
 	return c
 }
 
-// Accept puts a new connection into the lobby. If that is full, Accept closes
-// another stranger's connection, and may wait until its owner has released it.
+// Accept waits until a new connection has a seat in the lobby.
 func (b *Budget) Accept(socket net.Conn) *Conn {
 	c := b.Track(context.Background(), socket.RemoteAddr().String())
 	c.socket = socket
-	if evicted := b.lobby.enter(c, partyOf(socket)); evicted != nil {
-		b.mu.Lock()
-		b.shed(evicted, Strangers, Evicted)
-		b.mu.Unlock()
-	}
-	b.lobby.takeSeat(c)
+	b.lobby.enter(c, newGuest(socket))
 	return c
 }
 
-// Context returns the context for the requests of c; see Charge.
+// Context returns the context for the requests of c; see Reserve.
 func (c *Conn) Context() context.Context { return c.ctx }
 
 // ConnOf returns the Conn from whose context ctx is derived, or nil.
@@ -67,127 +55,130 @@ func ConnOf(ctx context.Context) *Conn {
 	return c
 }
 
-// Greet records that a stranger has sent a complete ClientHello.
-func (c *Conn) Greet() { c.budget.lobby.greet(c) }
+// Greet records that the first bytes of the connection have been read. Meter's result calls it.
+func (c *Conn) Greet() { c.budget.lobby.hear(c, "") }
 
-// Begin charges c and its next request to the account of token, or returns
-// ErrExhausted.
-func (c *Conn) Begin(token string) error {
-	c.silentSince.Store(notWaiting)
-	b := c.budget
-	b.mu.Lock()
-	err := b.acquire(claim{conn: c, account: b.account(token), bytes: RequestBytes})
-	b.mu.Unlock()
-	if err == nil {
-		c.inRequest.Store(true)
-		b.lobby.leave(c)
-	}
-	return err
-}
-
-// InRequest reports whether c is between Begin and End.
-func (c *Conn) InRequest() bool { return c.inRequest.Load() }
-
-// End refunds all charges of the current request, once its response is sent.
-func (c *Conn) End() {
-	c.inRequest.Store(false)
-	c.awaitClient(time.Now())
-	c.budget.mu.Lock()
-	defer c.budget.mu.Unlock()
-	c.budget.refund(c, c.request)
-}
-
-// Release refunds everything, because the connection is closed or has turned out
-// to be a peer's. Further calls do nothing.
-func (c *Conn) Release() {
-	b := c.budget
-	b.lobby.leave(c)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	c.gone = true
-	c.cancel(nil)
-	b.detach(c)
-	b.closing -= c.closing
-	b.buffers -= c.buffer
-	c.closing, c.buffer = 0, 0
-	b.grantWaiters()
-}
-
-func (c *Conn) held() int64 { return c.budget.connPrice + c.request + c.buffer }
-
-func (c *Conn) awaitClient(now time.Time) { c.silentSince.Store(int64(now.Sub(c.opened))) }
-
-// silence returns how long the node has been waiting for the client.
-func (c *Conn) silence(now time.Time) time.Duration {
-	since := c.silentSince.Load()
-	if since == notWaiting {
-		return 0
-	}
-	return max(0, now.Sub(c.opened)-time.Duration(since))
-}
-
-// Charge charges bytes to the request of ctx until the request ends. Call it
-// before allocating them. It waits up to MaxWait, and its errors are ErrExhausted
-// and ErrTooLarge. Without a Conn in ctx, nothing is limited.
-func Charge(ctx context.Context, bytes int64) error {
-	c := ConnOf(ctx)
-	if c == nil || bytes == 0 {
+// Admit waits until c has a place of token. The context ctx is that of the request, and must
+// be derived from c's. After ErrExhausted, the owner must respond and close the connection
+// without waiting for the client, because others may be waiting for its seat.
+func (c *Conn) Admit(ctx context.Context, token string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waited = 0
+	if c.account != nil && c.account.token == token {
 		return nil
 	}
 	b := c.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	switch {
-	case c.account == nil:
+	a := b.join(c, token)
+	if !a.places.tryAcquire(1) {
+		b.lobby.hear(c, token)
+		if err := c.await(ctx, token, &a.places, 1); err != nil {
+			b.part(c, a)
+			return err
+		}
+	}
+	c.leavePlace() // a proxy sends the requests of several tokens on one connection
+	c.account = a
+	b.lobby.leave(c, admitted)
+	if ctx.Err() != nil { // the lobby may have evicted c just before it left
 		return ErrExhausted
-	case c.request-RequestBytes+bytes > b.MaxCharge():
-		return ErrTooLarge
 	}
-	return b.acquire(claim{conn: c, account: c.account, bytes: bytes})
+	return nil
 }
 
-// TryCharge is like Charge, but does not wait. It is for requests that hold much
-// memory already, and would block each other.
-func TryCharge(ctx context.Context, bytes int64) bool {
-	c := ConnOf(ctx)
-	if c == nil || bytes == 0 {
-		return true
-	}
-	c.budget.mu.Lock()
-	defer c.budget.mu.Unlock()
-	return c.account != nil && c.budget.tryAcquire(&claim{conn: c, account: c.account, bytes: bytes})
-}
-
-// Refund returns a part of what Charge has charged, before the request ends.
-func Refund(ctx context.Context, bytes int64) {
-	if c := ConnOf(ctx); c != nil {
-		c.budget.mu.Lock()
-		defer c.budget.mu.Unlock()
-		c.budget.refund(c, bytes)
-	}
-}
-
-// Compute runs work, which must wait neither for a client nor for memory, and
-// returns its error. An account runs one such function for each processor at a
-// time. The Go scheduler is fair to goroutines, so hundreds of expensive requests
-// would otherwise delay other tokens and the node's heartbeats by seconds.
-// Compute returns ErrExhausted if the connection is shed before its turn.
-func Compute(ctx context.Context, work func() error) error {
-	c := ConnOf(ctx)
-	if c == nil {
-		return work()
-	}
-	c.budget.mu.Lock()
+// Begin waits for a call, or returns ErrExhausted. It must follow Admit. If last is true, the
+// token is running out of places, and the response must tell the client to close the
+// connection. A close without notice could meet the client's next request.
+func (c *Conn) Begin(ctx context.Context) (last bool, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	a := c.account
-	c.budget.mu.Unlock()
-	if a == nil {
+	if a == nil { // released
+		return false, ErrExhausted
+	}
+	if err := c.await(ctx, a.token, &a.calls, 1); err != nil {
+		return false, err
+	}
+	c.inCall = true
+	return a.places.crowded(), nil
+}
+
+// await acquires n units within what remains of MaxWait. It requires c.mu.
+func (c *Conn) await(ctx context.Context, token string, from *share, n int64) error {
+	if ctx.Err() != nil {
 		return ErrExhausted
 	}
-	select {
-	case a.turns <- struct{}{}:
-		defer func() { <-a.turns }()
-		return work()
-	case <-c.ctx.Done():
-		return ErrExhausted
+	if from.tryAcquire(n) {
+		return nil
+	}
+	start := time.Now()
+	limited, cancel := context.WithTimeout(ctx, MaxWait-c.waited)
+	defer cancel()
+	acquired := from.acquire(limited, n)
+	c.waited += time.Since(start)
+	if acquired {
+		return nil
+	}
+	if ctx.Err() == nil {
+		c.budget.report.add(token, Refused, c)
+	}
+	return ErrExhausted
+}
+
+// InRequest reports whether c is between Begin and End.
+func (c *Conn) InRequest() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.inCall
+}
+
+// End returns all that the current request holds, once its response is sent.
+func (c *Conn) End() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endCall()
+}
+
+func (c *Conn) endCall() {
+	if c.inCall {
+		c.endTurn()
+		c.resize(0)
+		c.account.calls.release(1)
+		c.inCall = false
+	}
+}
+
+func (c *Conn) leavePlace() {
+	if c.account != nil {
+		c.account.places.release(1)
+		c.budget.part(c, c.account)
+		c.account = nil
+	}
+}
+
+// Release returns everything, because the connection is closed. Further calls do nothing.
+func (c *Conn) Release() {
+	c.cancel(nil) // ends a wait, which holds c.mu
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.endCall()
+	c.leavePlace()
+	c.budget.lobby.leave(c, unadmitted)
+	c.budget.buffers.Add(-c.buffer.Swap(0))
+}
+
+// ReleasePeer is Release for a connection that has turned out to be another node's, and
+// so has not wasted its seat.
+func (c *Conn) ReleasePeer() {
+	c.budget.lobby.leave(c, admitted)
+	c.Release()
+}
+
+// shed reports c, ends its request and resets the connection.
+func (c *Conn) shed(token string, why Reason) {
+	c.budget.report.add(token, why, c)
+	c.cancel(ErrExhausted)
+	if c.socket != nil {
+		go reset(c.socket) // closing a socket waits for the goroutine that reads it
 	}
 }

@@ -1,40 +1,31 @@
-// Package budget divides a node's memory and file descriptors among those who
-// connect to it, so that no client can exhaust them or lock out another. All
-// ports of a node share one [Budget].
+// Package budget keeps those who connect to a node from exhausting its memory or its
+// file descriptors, and from locking each other out. All ports share one [Budget].
 //
-// # Strangers
+// A client that finds something taken waits for it. A request needs these, in order:
 //
-// A connection is a stranger's until it shows a token or a peer's certificate.
-// Strangers share a quarter of the budget, the lobby. A full lobby closes an old
-// connection for each new one (lobby.go).
+//  1. A seat in the lobby, until its connection has a place. While the lobby is full,
+//     new connections wait in the kernel's queue, unless there is a flood (lobby.go).
+//  2. A place, which the connection keeps until it closes; see [Conn.Admit].
+//  3. A call, which includes [CallBytes] of memory; see [Conn.Begin].
+//  4. Memory, if it needs more than that; see [Reserve].
+//  5. Turns on a processor, for long computations; see [Compute].
 //
-// # Accounts
+// The last four are semaphores that tokens share by one rule (semaphore.go). A request
+// never waits for one while it holds the same or a later one, so requests cannot
+// deadlock. After [MaxWait] it is refused, before any of it has been applied.
 //
-// The rest is for tokens, each of which has an account. An account pays
-// [ConnBytes] for each connection, [RequestBytes] for each request, and whatever
-// a handler passes to [Charge] before it allocates more. If descriptors are
-// scarcer than memory, a connection costs more, so that one figure limits both.
+// Nothing is taken away from a token. The node closes a connection that has a place only
+// if its client misses a deadline (pace.go), or if its token is revoked. The kernel's
+// buffers count towards a container's limit too, so socket.go limits them.
 //
-// An account may borrow what others do not use, up to these marks:
+// # Rejected designs
 //
-//	0                                     3/4         7/8            1
-//	├──────────── any request ─────────────┼── small ──┼── reserve ──┤
-//
-// The reserve is for modest accounts, which hold at most a sixteenth. A charge
-// that does not fit waits, and meanwhile sheds connections of the largest account
-// as long as that holds more than the charge's own account would (shed.go). This is the
-// longest queue drop policy of shared-memory switches (Suter et al., "Design
-// Considerations for Supporting TCP with Per-flow Queueing", INFOCOM 1998). It
-// gives busy accounts equal shares, however many there are.
-//
-// # Time
-//
-// A client must send bodies and read responses at a minimum rate (pace.go), and
-// the requests of an account take turns at long computations; see [Compute].
-//
-// Fixed quotas per token were rejected, because a node with twenty tokens could
-// then never accept a bulk write of 100 MB. A reserve without shedding was
-// rejected, because a few tokens could fill it.
-//
-// docs/overload.md lists every charge with its test.
+//   - Evicting the connections of the largest token stops every attack, but also lets a
+//     small write abort another application's import.
+//   - Reserving the worst case of a list or a bulk read refuses half of a burst of small
+//     ones on an empty node.
+//   - A lobby that only waits lets 4,000 silent connections lock everybody out. One with
+//     a short deadline resets most of an honest burst.
+//   - Fixed quotas leave a node with twenty tokens no room for a bulk write of 100 MB.
+//   - In the single queue of golang.org/x/sync/semaphore, one token blocks all others.
 package budget

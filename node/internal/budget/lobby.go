@@ -1,6 +1,7 @@
 package budget
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"slices"
@@ -8,148 +9,288 @@ import (
 	"time"
 )
 
-// smallParty is the number of connections that one peer or browser may be opening
-// at the same time. Parties of up to this size are treated alike.
-const smallParty = 8
+const (
+	// patience is how long a guest may keep its seat while others wait for one. A busy
+	// client takes seconds for a burst of handshakes, but not for its first byte.
+	patience       = 5 * time.Second
+	silentPatience = time.Second
+	// floodPatience is patience in a flood, less the time that the newcomer has spent in the kernel's
+	// queue. A weak flood thus leaves a handshake a second, and a strong one cannot block the queue.
+	floodPatience = time.Second
+	// A stranger has wasted its seat if it is evicted, or leaves without a place after
+	// wasteTime. There is a flood if half a lobby has been wasted within floodTime.
+	wasteTime = 100 * time.Millisecond
+	floodTime = 10 * time.Second
+	// fewGuests is the number of connections that a peer or a browser may be opening at a time.
+	// A port may have that many guests even in a full lobby, so that a flood on the client
+	// port delays neither probes nor peers.
+	fewGuests = 8
+)
 
-// silentWeight is how many other guests a silent one counts as. A real client is
-// hardly ever silent (see DeferAccept), but needs a round trip for its handshake.
-const silentWeight = 4
+// A lobby holds the connections that have no place yet, which are its guests. A guest is a
+// stranger until it shows a token.
+//
+// While the lobby is full, the ports stop accepting, and newcomers wait in the kernel's queue.
+// That queue knows no fairness, so a guest that has outstayed the lobby's patience is evicted.
+// In a flood the ports hardly wait, and the largest party displaces itself. Guests with a token go
+// first, because they can be told to retry, and then the silent ones.
+type lobby struct {
+	seats int
+	// spare is how many of the seats are for evicted connections that have not been
+	// released yet, so that a busy node need not close them one at a time. More guests than
+	// that at one stage are many.
+	spare int
+
+	mu         sync.Mutex
+	changed    sync.Cond     // signals that a seat is free, or that a guest has become evictable
+	guests     []*Conn       // oldest first
+	leaving    int           // spare seats in use
+	parties    map[party]int // the number of guests in each
+	ports      map[int]int
+	stages     [stages]int
+	wasted     []time.Time // the latest times at which a seat was wasted, for half a lobby
+	turnedAway time.Time   // when a guest with a token was last evicted
+}
+
+// A guest is the lobby's record of a connection.
+type guest struct {
+	state guestState
+	stage stage
+	party party
+	port  int // of this node
+	// connected is when it entered the kernel's queue, or zero if that is unknown.
+	connected time.Time
+	arrived   time.Time // in the lobby
+}
+
+type guestState int
+
+const (
+	absent guestState = iota
+	seated
+	evicted
+)
 
 // A stage says how far a guest has come.
 type stage int
 
 const (
-	silent  stage = iota // it had sent nothing when it was accepted
-	begun                // it had sent something, which the node may not have read yet
-	greeted              // a complete ClientHello has arrived
+	heard  stage = iota // the node has read its first bytes
+	unread              // they were there when it was accepted
+	silent              // there were none, which is rare for a real client; see DeferAccept
+	queued              // it has shown a token, and waits for a place
+	stages
 )
 
-// A lobby holds the connections of strangers. Anyone can fill it, so a new
-// connection is never turned away. It evicts the oldest connection of the largest
-// party instead, which makes a flood displace mainly itself.
-type lobby struct {
-	// seats has an element for each guest, and for each evicted connection that
-	// has not been released yet. There are a few more seats than guests, so that a
-	// busy node need not close connections one at a time.
-	seats     chan struct{}
-	maxGuests int
-
-	mu      sync.Mutex
-	guests  []*Conn // oldest first
-	parties map[partyKey]*party
-}
-
-// A party counts the guests that have the same source and port, and have come
-// equally far. The last condition protects a handshake that is waiting for a
-// round trip, even if a flood comes through the same NAT.
+// A party is the guests that have shown the same token, or the strangers from one source.
 type party struct {
-	key  partyKey
-	size int
-}
-
-func (p *party) weight() int {
-	switch {
-	case p.size <= smallParty:
-		return smallParty
-	case p.key.stage != silent:
-		return p.size
-	}
-	return p.size * silentWeight
-}
-
-type partyKey struct {
+	token  string
 	source netip.Prefix // an IPv4 address, or the /64 network that one IPv6 host may own
-	port   int          // of this node
-	stage  stage
 }
 
-func partyOf(socket net.Conn) (key partyKey) {
+func newGuest(socket net.Conn) (g guest) {
 	if remote, ok := socket.RemoteAddr().(*net.TCPAddr); ok {
 		ip := remote.AddrPort().Addr().Unmap()
-		key.source = netip.PrefixFrom(ip, min(64, ip.BitLen())).Masked()
+		g.party.source = netip.PrefixFrom(ip, min(64, ip.BitLen())).Masked()
 	}
 	if local, ok := socket.LocalAddr().(*net.TCPAddr); ok {
-		key.port = local.Port
+		g.port = local.Port
 	}
-	if tcp, ok := socket.(*net.TCPConn); ok && control(tcp, peek) > 0 {
-		key.stage = begun
+	if tcp, ok := socket.(*net.TCPConn); ok {
+		g.connected = connectedAt(tcp)
+		g.stage = silent
+		if control(tcp, peek) > 0 {
+			g.stage = unread
+		}
 	}
-	return key
+	return g
 }
 
 func newLobby(seats int) *lobby {
-	return &lobby{seats: make(chan struct{}, seats), maxGuests: seats - seats/16, parties: make(map[partyKey]*party)}
+	l := &lobby{seats: seats, spare: max(1, seats/8), parties: make(map[party]int), ports: make(map[int]int)}
+	l.changed.L = &l.mu
+	return l
 }
 
-// enter adds c. If the lobby was full, the caller must close evicted.
-func (l *lobby) enter(c *Conn, key partyKey) (evicted *Conn) {
+// enter waits for a seat for c.
+func (l *lobby) enter(c *Conn, g guest) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.guests) == l.maxGuests {
-		evicted = l.victim()
-		l.remove(evicted)
+	for len(l.guests) >= l.seats-l.spare && l.ports[g.port] >= fewGuests {
+		switch victim, left := l.victim(g); {
+		case left > 0:
+			l.waitAtMost(left)
+		case l.leaving >= l.spare:
+			l.changed.Wait()
+		default:
+			l.evict(victim)
+		}
 	}
-	l.add(c, key)
-	return evicted
+	g.state = seated
+	g.arrived = time.Now()
+	c.guest = g
+	l.guests = append(l.guests, c)
+	l.count(g, +1)
 }
 
-// victim returns the oldest guest of the largest party. Unless that party is silent,
-// it may be a burst of real clients, so a stalled guest from the same source goes first.
-func (l *lobby) victim() *Conn {
-	victim := slices.MaxFunc(l.guests, func(a, b *Conn) int { return a.party.weight() - b.party.weight() }) // the first of equals
-	key := victim.party.key
-	oldest := slices.IndexFunc(l.guests, func(c *Conn) bool { return c.party.key.source == key.source && c.party.size > smallParty })
-	if key.stage != silent && oldest >= 0 && time.Since(l.guests[oldest].opened) >= stalled {
-		return l.guests[oldest]
-	}
-	return victim
-}
-
-func (l *lobby) takeSeat(c *Conn) {
-	l.seats <- struct{}{}
-	c.inLobby.Store(true)
-}
-
-func (l *lobby) greet(c *Conn) {
+// hear records that the node has read from c. If token is not empty, c has shown that token, and
+// now waits for a place.
+func (l *lobby) hear(c *Conn, token string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.party != nil && c.party.key.stage != greeted {
-		key := c.party.key
-		key.stage = greeted
-		l.remove(c)
-		l.add(c, key)
-	}
-}
-
-// leave frees the seat of c, if it has one.
-func (l *lobby) leave(c *Conn) {
-	if !c.inLobby.Swap(false) {
+	if c.guest.state != seated {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if c.party != nil {
-		l.remove(c)
+	l.count(c.guest, -1)
+	c.guest.stage = heard
+	if token != "" {
+		c.guest.stage = queued
+		c.guest.party = party{token: token}
 	}
-	<-l.seats
+	l.count(c.guest, +1)
+	l.changed.Broadcast()
 }
 
-func (l *lobby) add(c *Conn, key partyKey) {
-	if l.parties[key] == nil {
-		l.parties[key] = &party{key: key}
+// An outcome says why a guest leaves.
+type outcome bool
+
+const (
+	admitted   outcome = true
+	unadmitted outcome = false
+)
+
+// leave frees the seat of c, if it has one.
+func (l *lobby) leave(c *Conn, why outcome) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch c.guest.state {
+	case absent:
+		return
+	case evicted:
+		l.leaving--
+	case seated:
+		l.remove(c)
+		if why == unadmitted && c.guest.stage != queued && time.Since(c.guest.arrived) >= wasteTime {
+			l.waste()
+		}
 	}
-	c.party = l.parties[key]
-	c.party.size++
-	l.guests = append(l.guests, c)
+	c.guest.state = absent
+	l.changed.Broadcast()
+}
+
+// ratio returns the fraction of the seats that are taken.
+func (l *lobby) ratio() float64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return float64(len(l.guests)+l.leaving) / float64(l.seats)
+}
+
+// The methods below require l.mu.
+
+// victim returns the guest that is the next to make room in a full lobby, and how long the newcomer
+// has to wait for that. A change in the lobby may end the wait earlier.
+func (l *lobby) victim(newcomer guest) (*Conn, time.Duration) {
+	next, left := l.nextOverdue()
+	flood := len(l.wasted) > l.seats/2 && time.Since(l.wasted[0]) < floodTime
+	overrun := time.Since(l.turnedAway) < floodTime // a token asks for more than its places can serve
+	var picked *Conn
+	switch {
+	case left <= 0:
+	case l.stages[unread] > l.spare: // the ports are ahead of the handshakes
+	case (flood || overrun) && l.stages[queued] > l.spare:
+		picked = l.pick(func(p party) bool { return p.token != "" })
+	case flood:
+		picked = l.pick(func(p party) bool { return p.token == "" })
+	}
+	switch {
+	case picked == nil:
+		return next, left
+	case picked.guest.stage == silent, picked.guest.stage == queued:
+		return picked, 0
+	}
+	delay := min(time.Since(newcomer.connected), floodPatience)
+	return picked, (floodPatience - time.Since(picked.guest.arrived) - delay) / 2 // both times grow
+}
+
+// nextOverdue returns the guest with which the lobby will lose patience first, and the time until then.
+func (l *lobby) nextOverdue() (*Conn, time.Duration) {
+	oldest := l.guests[0]
+	left := patience - time.Since(oldest.guest.arrived)
+	if i := slices.IndexFunc(l.guests, func(c *Conn) bool { return c.guest.stage == silent }); i >= 0 {
+		if sooner := silentPatience - time.Since(l.guests[i].guest.arrived); sooner < left {
+			return l.guests[i], sooner
+		}
+	}
+	return oldest, left
+}
+
+// pick returns the oldest guest of the largest eligible party, or nil. If there are many silent
+// guests, those go first. Small parties are treated alike, and quiet ports are left alone.
+func (l *lobby) pick(eligible func(party) bool) (oldest *Conn) {
+	largest := 0
+	for p, size := range l.parties {
+		if eligible(p) {
+			largest = max(largest, size)
+		}
+	}
+	for _, c := range l.guests {
+		g := c.guest
+		if !eligible(g.party) || max(l.parties[g.party], fewGuests) < largest || l.ports[g.port] < fewGuests {
+			continue
+		}
+		if g.stage == silent || l.stages[silent] <= l.spare {
+			return c
+		}
+		oldest = cmp.Or(oldest, c)
+	}
+	return oldest
+}
+
+// evict closes a stranger's connection. For a guest with a token, it makes Conn.Admit fail
+// instead, so that the client learns that nothing was applied.
+func (l *lobby) evict(c *Conn) {
+	l.remove(c)
+	l.leaving++
+	c.guest.state = evicted
+	if token := c.guest.party.token; token != "" {
+		l.turnedAway = time.Now()
+		c.budget.report.add(token, Refused, c)
+		c.cancel(nil)
+		return
+	}
+	l.waste()
+	c.shed(Strangers, Evicted)
+}
+
+// waitAtMost waits for a change, or for d.
+func (l *lobby) waitAtMost(d time.Duration) {
+	timer := time.AfterFunc(d, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.changed.Broadcast()
+	})
+	defer timer.Stop()
+	l.changed.Wait()
+}
+
+func (l *lobby) waste() {
+	if len(l.wasted) > l.seats/2 {
+		l.wasted = l.wasted[1:]
+	}
+	l.wasted = append(l.wasted, time.Now())
 }
 
 func (l *lobby) remove(c *Conn) {
 	i := slices.Index(l.guests, c)
 	l.guests = slices.Delete(l.guests, i, i+1)
-	c.party.size--
-	if c.party.size == 0 {
-		delete(l.parties, c.party.key)
+	l.count(c.guest, -1)
+}
+
+func (l *lobby) count(g guest, change int) {
+	l.stages[g.stage] += change
+	l.ports[g.port] += change
+	l.parties[g.party] += change
+	if l.parties[g.party] == 0 {
+		delete(l.parties, g.party)
 	}
-	c.party = nil
 }

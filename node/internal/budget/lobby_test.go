@@ -1,89 +1,198 @@
 package budget
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
+const clientPort, monitorPort = 1, 2
+
 type connFrom struct {
 	net.Conn
-	ip string
+	ip   string
+	port int
 }
 
-func (c *connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
+func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
+func (c connFrom) LocalAddr() net.Addr  { return &net.TCPAddr{Port: c.port} }
 
-func (c *connFrom) LocalAddr() net.Addr { return &net.TCPAddr{} }
+// arrive seats a guest that has been in the kernel's queue for delay, and is released when it is evicted.
+func (w world) arrive(ip string, port int, s stage, delay time.Duration) *Conn {
+	c := w.Track(w.t.Context(), ip)
+	g := newGuest(connFrom{ip: ip, port: port})
+	g.stage = s
+	g.connected = time.Now().Add(-delay)
+	w.lobby.enter(c, g)
+	context.AfterFunc(c.Context(), c.Release)
+	return c
+}
 
-// A peer opens three connections into a full lobby. They must outlast the given
-// number of further connections.
-func TestLobbyEviction(t *testing.T) {
-	const peer, maxGuests = "10.0.0.1", 480
-	for _, tt := range []struct {
-		name        string
-		source      func(i int) string
-		floodGreets bool
-		peerGreets  bool
-		outlasts    int
-	}{
-		{"another address", func(int) string { return "10.0.0.2" }, true, true, 10 * maxGuests},
-		{"one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, true, true, 10 * maxGuests},
-		{"silent, same address", func(int) string { return peer }, false, true, 10 * maxGuests},
-		{"stalled handshakes, same address, before the ClientHello", func(int) string { return peer }, true, false, 10 * maxGuests},
-		{"stalled handshakes, same address", func(int) string { return peer }, true, true, maxGuests - 3},
-		{"many addresses", func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }, true, true, maxGuests - 3},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			l := newLobby(512)
-			var all []*Conn
-			enter := func(ip string, greets bool) *Conn {
-				g := new(Conn)
-				if evicted := l.enter(g, partyOf(&connFrom{ip: ip})); evicted != nil {
-					l.leave(evicted)
+func (w world) maxGuests() int { return w.lobby.seats - w.lobby.spare }
+
+// flood makes n strangers arrive at the client port from a long queue.
+func (w world) flood(n int, source func(i int) string, s stage) {
+	for i := range n {
+		w.arrive(source(i), clientPort, s, time.Minute)
+	}
+}
+
+func from(ip string) func(int) string { return func(int) string { return ip } }
+
+func (w world) wantEvictions(want uint64) {
+	w.t.Helper()
+	if got := w.Stats().Shed[Cause{Strangers, Evicted}]; got != want {
+		w.t.Errorf("%d strangers were evicted, want %d", got, want)
+	}
+}
+
+func TestBurstOfSlowHandshakesWaits(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		for range 5000 {
+			c := w.arrive("10.0.0.1", clientPort, heard, 0)
+			time.AfterFunc(patience-time.Millisecond, func() {
+				if err := begin(c, "a", 0); err != nil {
+					t.Error(err)
 				}
-				l.takeSeat(g)
-				if greets {
-					l.greet(g)
-				}
-				all = append(all, g)
-				return g
+				c.Release()
+			})
+		}
+		<-time.After(patience)
+		w.wantEvictions(0)
+		if w.log.Len() > 0 {
+			t.Errorf("the log names a busy client: %v", w.log.All())
+		}
+	})
+}
+
+func TestPeersDoNotLookLikeAFlood(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		for range 5000 {
+			time.AfterFunc(time.Second, w.arrive("10.0.0.1", clientPort, heard, time.Minute).ReleasePeer)
+		}
+		w.wantEvictions(0)
+	})
+}
+
+func TestFullLobbyLosesPatience(t *testing.T) {
+	for s, want := range map[stage]time.Duration{heard: patience, silent: silentPatience} {
+		inWorld(t, func(t *testing.T, w world) {
+			start := time.Now()
+			w.flood(w.maxGuests(), from("10.0.0.1"), s)
+			w.arrive("10.0.0.1", monitorPort, heard, 0).Release()
+			if time.Since(start) != 0 {
+				t.Error("a probe had to wait")
 			}
-			for i := range maxGuests {
-				enter(tt.source(i), tt.floodGreets)
-			}
-			peers := []*Conn{enter(peer, tt.peerGreets), enter(peer, tt.peerGreets), enter(peer, tt.peerGreets)}
-			for i := range tt.outlasts {
-				enter(tt.source(maxGuests+i), tt.floodGreets)
-			}
-			for i, g := range peers {
-				if g.party == nil {
-					t.Errorf("connection %d of the peer was evicted", i)
-				}
-			}
-			if len(l.guests) != maxGuests {
-				t.Errorf("%d guests, want %d", len(l.guests), maxGuests)
-			}
-			for _, g := range all {
-				l.leave(g)
-				l.greet(g)
-			}
-			if len(l.guests)+len(l.parties) > 0 {
-				t.Errorf("%d guests and %d parties remain", len(l.guests), len(l.parties))
+			w.flood(10*w.maxGuests(), from("10.0.0.1"), s)
+			if got := time.Since(start); got != want {
+				t.Errorf("the flood closed the port for %v, want %v", got, want)
 			}
 		})
 	}
 }
 
-func TestBurstDisplacesStalledGuests(t *testing.T) {
-	l := newLobby(512)
-	for i := range l.maxGuests {
-		l.enter(&Conn{opened: time.Now().Add(-stalled)}, partyKey{port: i % 4, stage: greeted})
-	}
-	burst := time.Now()
-	for i := range l.maxGuests - 4*smallParty {
-		if l.enter(&Conn{opened: burst}, partyKey{stage: begun}).opened.Equal(burst) {
-			t.Fatalf("connection %d of a burst evicts another one of it", i)
+func TestLobbyWaitsAgainAfterAFlood(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		w.flood(3*w.maxGuests(), from("10.0.0.1"), heard)
+		synctest.Wait()
+		for len(w.lobby.guests) > 0 {
+			w.lobby.guests[0].Release()
 		}
+		<-time.After(floodTime)
+		start := time.Now()
+		w.flood(w.maxGuests()+1, from("10.0.0.2"), heard)
+		if got := time.Since(start); got != patience {
+			t.Errorf("a guest was evicted after %v, want %v", got, patience)
+		}
+	})
+}
+
+// A client begins a handshake in the middle of a flood, and must outlast some lobbies full of newcomers.
+func TestFloodDisplacesItself(t *testing.T) {
+	const client = "10.0.0.1"
+	for _, tt := range []struct {
+		name    string
+		source  func(i int) string
+		stage   stage
+		port    int // of the client
+		lobbies float64
+	}{
+		{"another address", from("10.0.0.2"), heard, clientPort, 10},
+		{"one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, heard, clientPort, 10},
+		{"silent, same address", from(client), silent, clientPort, 10},
+		{"same address, another port", from(client), heard, monitorPort, 10},
+		{"same address", from(client), heard, clientPort, 0.99},
+		{"many addresses", func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }, heard, clientPort, 0.99},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			inWorld(t, func(t *testing.T, w world) {
+				w.flood(2*w.maxGuests(), tt.source, tt.stage)
+				c := w.arrive(client, tt.port, heard, time.Minute)
+				w.flood(int(tt.lobbies*float64(w.maxGuests())), tt.source, tt.stage)
+				if c.Context().Err() != nil {
+					t.Error("the client was evicted")
+				}
+				if got := w.Stats().Used[Strangers]; got > 1 {
+					t.Errorf("%.2f of the seats are taken", got)
+				}
+			})
+		})
 	}
+}
+
+func TestFloodLeavesTimeForAHandshake(t *testing.T) {
+	for delay, want := range map[time.Duration]time.Duration{0: floodPatience / 2, floodPatience: 0} {
+		inWorld(t, func(t *testing.T, w world) {
+			w.flood(2*w.maxGuests(), from("10.0.0.1"), heard)
+			start := time.Now()
+			w.arrive("10.0.0.1", clientPort, heard, delay)
+			if got := time.Since(start); got != want {
+				t.Errorf("after %v in the kernel's queue, a newcomer waits %v, want %v", delay, got, want)
+			}
+		})
+	}
+}
+
+func TestPortDoesNotOutrunTheHandshakes(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		w.flood(2*w.maxGuests(), from("10.0.0.1"), heard)
+		w.flood(w.lobby.spare, from("10.0.0.1"), unread)
+		time.AfterFunc(time.Second, w.arrive("10.0.0.1", clientPort, unread, time.Minute).Greet)
+		start := time.Now()
+		w.flood(1, from("10.0.0.1"), unread)
+		if got := time.Since(start); got != time.Second {
+			t.Errorf("a newcomer waits %v, want the second until the node has read from a guest", got)
+		}
+	})
+}
+
+// The excess connections of a token get an error that can be answered, and displace no handshake.
+func TestTokenCannotFillTheLobby(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		var handshake *Conn
+		start := time.Now()
+		for i := range 5000 {
+			c := w.arrive("10.0.0.1", clientPort, heard, time.Minute)
+			if i == 4000 {
+				handshake = c
+				continue
+			}
+			go c.Admit(c.Context(), "greedy") //nolint:errcheck // the report counts the errors
+			synctest.Wait()
+			if errors.Is(context.Cause(c.Context()), ErrExhausted) {
+				t.Fatal("a connection was reset")
+			}
+		}
+		if err := begin(handshake, "modest", 0); err != nil || time.Since(start) != patience {
+			t.Errorf("another token gets %v after %v, want a call after %v", err, time.Since(start), patience)
+		}
+		w.wantEvictions(0)
+		if w.Stats().Shed[Cause{"greedy", Refused}] == 0 {
+			t.Error("no refusal was counted")
+		}
+	})
 }

@@ -29,24 +29,22 @@ func (p *Pace) Transfer(c *Conn, move func(deadline time.Time) (int, error)) (in
 		return 0, ErrExhausted
 	}
 	start := time.Now()
-	c.awaitClient(start)
 	n, err := move(start.Add(Grace + p.saved))
-	c.silentSince.Store(notWaiting)
 
 	earned := time.Duration(n) * time.Second / MinRate
 	p.saved = min(p.saved+earned-time.Since(start), MaxPause-Grace)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		c.shedAsSlow()
+		c.shed(c.token(), Slow)
 	}
 	return n, err
 }
 
-func (c *Conn) shedAsSlow() {
-	c.budget.mu.Lock()
-	defer c.budget.mu.Unlock()
-	token := Strangers
-	if c.account != nil {
-		token = c.account.token
+// token returns the token whose place c has, or Strangers.
+func (c *Conn) token() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.account == nil {
+		return Strangers
 	}
-	c.budget.shed(c, token, Slow)
+	return c.account.token
 }

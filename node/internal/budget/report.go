@@ -2,6 +2,7 @@ package budget
 
 import (
 	"maps"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -16,10 +17,10 @@ const (
 // A Reason says why a client was shed.
 type Reason string
 
-// The reasons for shedding. All but Refused close the connection.
+// The reasons for shedding. All but Refused reset the connection.
 const (
-	Refused Reason = "refused" // a request did not fit
-	Evicted Reason = "evicted" // another connection or request needed the room
+	Refused Reason = "refused" // a request got 503 instead of a place, a call or memory
+	Evicted Reason = "evicted" // a newcomer needed a stranger's seat in the lobby
 	Slow    Reason = "slow"    // the client fell below MinRate
 	Revoked Reason = "revoked" // the token was revoked
 )
@@ -32,31 +33,32 @@ type Cause struct {
 
 // Stats describe a Budget at one moment.
 type Stats struct {
-	// Used has the fraction of all accounts' memory that each token holds, and the
-	// fraction of the lobby that Strangers hold.
+	// Used has the largest fraction of the places, the calls or the memory that each
+	// token holds, and the fraction of the lobby that Strangers hold.
 	Used map[string]float64
 	// Shed counts the requests and connections that were shed.
 	Shed map[Cause]uint64
 }
 
-// Stats returns the current state of b. Strangers and the given tokens are included
-// even with zeros, because Prometheus misses the increase with which a series begins.
+// Stats returns the current state of Strangers and the given tokens. It includes
+// zeros, because Prometheus misses the increase with which a series begins.
 func (b *Budget) Stats(tokens ...string) Stats {
 	s := Stats{
-		Used: map[string]float64{Strangers: float64(len(b.lobby.seats)) / float64(cap(b.lobby.seats))},
+		Used: map[string]float64{Strangers: b.lobby.ratio()},
 		Shed: map[Cause]uint64{{Token: Strangers, Reason: Evicted}: 0, {Token: Strangers, Reason: Slow}: 0},
-	}
-	for _, token := range tokens {
-		s.Used[token] = 0
-		for _, why := range []Reason{Refused, Evicted, Slow} {
-			s.Shed[Cause{Token: token, Reason: why}] = 0
-		}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for token, a := range b.accounts {
-		s.Used[token] = float64(a.used) / float64(b.total)
+	for _, token := range tokens {
+		s.Used[token] = 0
+		if a := b.accounts[token]; a != nil {
+			s.Used[token] = max(a.places.ratio(), a.calls.ratio(), a.memory.ratio())
+		}
+		s.Shed[Cause{Token: token, Reason: Refused}] = 0
+		s.Shed[Cause{Token: token, Reason: Slow}] = 0
 	}
+	b.report.mu.Lock()
+	defer b.report.mu.Unlock()
 	maps.Copy(s.Shed, b.report.counts)
 	return s
 }
@@ -64,9 +66,11 @@ func (b *Budget) Stats(tokens ...string) Stats {
 // logInterval is the least time between two lines about the same Cause.
 const logInterval = time.Minute
 
-// A report counts and logs what a Budget sheds. Budget.mu protects it.
+// A report counts and logs what a Budget sheds.
 type report struct {
-	log    *zap.Logger
+	log *zap.Logger
+
+	mu     sync.Mutex
 	counts map[Cause]uint64
 	logged map[Cause]time.Time
 }
@@ -80,6 +84,8 @@ func newReport(log *zap.Logger) *report {
 }
 
 func (r *report) add(token string, why Reason, c *Conn) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	cause := Cause{Token: token, Reason: why}
 	r.counts[cause]++
 	if time.Since(r.logged[cause]) < logInterval {
@@ -92,6 +98,8 @@ func (r *report) add(token string, why Reason, c *Conn) {
 }
 
 func (r *report) forget(token string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for cause := range r.counts {
 		if cause.Token == token {
 			delete(r.counts, cause)

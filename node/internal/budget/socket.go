@@ -85,13 +85,14 @@ func receiveBuffer(fd int) (int, error) {
 
 func (s *socket) Read(p []byte) (int, error) {
 	n, err := s.TCPConn.Read(p)
+	if n > 0 {
+		s.greetOnce.Do(s.conn.Greet)
+	}
 	s.check(&s.in, n)
 	return n, err
 }
 
-// Write greets, because a TLS server first writes when it has a complete ClientHello.
 func (s *socket) Write(p []byte) (int, error) {
-	s.greetOnce.Do(s.conn.Greet)
 	n, err := s.TCPConn.Write(p)
 	s.check(&s.out, n)
 	return n, err
@@ -116,18 +117,15 @@ func (s *socket) check(buf *kernelBuffer, n int) {
 	}
 }
 
-// chargeBuffer charges bytes for the life of c, if they are free. All buffers
-// together get at most an eighth, because they only make transfers faster.
+// chargeBuffer charges bytes for the life of c, if they are free. All buffers together
+// get only an eighth as much as reservations, because they merely make transfers faster.
 func (c *Conn) chargeBuffer(bytes int64) bool {
 	b := c.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if c.account == nil || b.buffers+bytes > b.total/8 || b.used+b.closing+bytes > b.total*3/4 {
+	if b.buffers.Add(bytes) > b.memory.size/8 {
+		b.buffers.Add(-bytes)
 		return false
 	}
-	c.buffer += bytes
-	b.buffers += bytes
-	b.add(c.account, bytes)
+	c.buffer.Add(bytes)
 	return true
 }
 
@@ -151,7 +149,6 @@ func (s *socket) Close() error {
 func (s *socket) closeWhenSent() {
 	defer s.conn.Release()
 	start := time.Now()
-	s.conn.awaitClient(start)
 	for control(s, unacknowledged) > 0 {
 		if time.Since(start) >= Grace || s.conn.ctx.Err() != nil {
 			reset(s.TCPConn)

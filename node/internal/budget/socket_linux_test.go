@@ -30,7 +30,7 @@ func connect(t *testing.T) (client net.Conn, server *socket) {
 	}
 	t.Cleanup(func() { accepted.Close() })
 	c := New(Limits{Conns: maxConns}, zap.NewNop()).Accept(accepted)
-	if err := c.Begin("a"); err != nil {
+	if err := begin(c, "a", 0); err != nil {
 		t.Fatal(err)
 	}
 	return client, c.Meter(accepted).(*socket)
@@ -50,7 +50,7 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 		}
 		server.Close()
 		b := server.conn.budget
-		if b.Stats().Used["a"] == 0 {
+		if b.Stats("a").Used["a"] == 0 {
 			t.Error("nobody pays for the closed connection")
 		}
 		if revoked {
@@ -71,18 +71,18 @@ func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
 	for _, full := range []bool{false, true} {
 		client, server := connect(t)
 		c, initial := server.conn, server.in.paidFor
-		if full && !c.chargeBuffer(c.budget.total/8) {
+		if full && !c.chargeBuffer(c.budget.memory.size/8) {
 			t.Fatal("buffers do not get their eighth")
 		}
-		before := c.buffer
+		before := c.buffer.Load()
 		_ = server.SetReadBuffer(initial)         // Linux doubles it, as it would for a fast sender
 		go client.Write(make([]byte, checkBytes)) //nolint:errcheck // the read would fail too
 		if _, err := io.ReadFull(server, make([]byte, checkBytes)); err != nil {
 			t.Fatal(err)
 		}
 		grown := int64(control(server, receiveBuffer) - initial)
-		if grown != c.buffer-before || (grown == 0) != full {
-			t.Errorf("full is %v: the buffer has grown by %d bytes, and %d are charged", full, grown, c.buffer-before)
+		if grown != c.buffer.Load()-before || (grown == 0) != full {
+			t.Errorf("full is %v: the buffer has grown by %d bytes, and %d are charged", full, grown, c.buffer.Load()-before)
 		}
 	}
 }
@@ -112,8 +112,8 @@ func TestSilentConnectionWaitsInTheKernel(t *testing.T) {
 	if first.RemoteAddr().String() != last.LocalAddr().String() {
 		t.Error("the silent connection is accepted first")
 	}
-	if partyOf(first).stage != begun || partyOf(last).stage != silent {
-		t.Error("only the end with unread data should count as begun")
+	if newGuest(first).stage != unread || newGuest(last).stage != silent {
+		t.Error("only the end with unread data should count as unread")
 	}
 }
 
@@ -126,17 +126,17 @@ func TestSendBufferIsChargedOrFixed(t *testing.T) {
 		})
 		c := server.conn
 		if full {
-			c.chargeBuffer(c.budget.total / 8)
+			c.chargeBuffer(c.budget.memory.size / 8)
 		}
-		before := c.buffer
+		before := c.buffer.Load()
 		var err error
 		for err == nil {
 			_ = server.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
 			_, err = server.Write(make([]byte, checkBytes))
 		}
 		const segment = 64 << 10
-		if held := int64(control(server, unacknowledged)); held > freeSendBytes+c.buffer-before+segment+checkBytes {
-			t.Errorf("full is %v: the kernel holds %d bytes, and %d are charged", full, held, c.buffer-before)
+		if held := int64(control(server, unacknowledged)); held > freeSendBytes+c.buffer.Load()-before+segment+checkBytes {
+			t.Errorf("full is %v: the kernel holds %d bytes, and %d are charged", full, held, c.buffer.Load()-before)
 		}
 	}
 }
@@ -144,7 +144,24 @@ func TestSendBufferIsChargedOrFixed(t *testing.T) {
 func TestClosedSocketIsReleased(t *testing.T) {
 	_, server := connect(t)
 	server.Close()
-	if used := server.conn.budget.Stats().Used["a"]; used != 0 {
+	if used := server.conn.budget.Stats("a").Used["a"]; used != 0 {
 		t.Errorf("the token still holds %v of the budget", used)
+	}
+}
+
+func TestTimeInTheKernelsQueueIsKnown(t *testing.T) {
+	const queued = 50 * time.Millisecond
+	before := time.Now()
+	client, server := connect(t)
+	after := time.Now()
+	<-time.After(queued)
+	if _, err := client.Write([]byte("x")); err != nil { // a client cannot make itself look newer
+		t.Fatal(err)
+	}
+	const tick = 20 * time.Millisecond // more than the resolution of the kernel's clock
+	asked := time.Now()
+	got := connectedAt(server.TCPConn)
+	if got.Before(before.Add(-tick)) || got.After(after.Add(tick+time.Since(asked))) {
+		t.Errorf("connected at %v, want between %v and %v", got, before, after)
 	}
 }

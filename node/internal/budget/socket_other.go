@@ -2,9 +2,15 @@
 
 package budget
 
-import "errors"
+import (
+	"errors"
+	"net"
+	"time"
+)
 
 func deferAccept(int) (int, error) { return 0, errors.ErrUnsupported }
+
+func connectedAt(*net.TCPConn) time.Time { return time.Time{} }
 
 // Only Linux counts socket buffers towards the memory limit of a process.
 

@@ -297,7 +297,7 @@ func TestSilentConnectionsBound(t *testing.T) {
 	cfg := config("a")
 	cfg.DialTimeout = patience
 	const limit = 8
-	cfg.Budget = budget.New(budget.Limits{Conns: 4 * limit}, cfg.Log)
+	cfg.Budget = budget.New(budget.Limits{Conns: 4 * (limit + 1)}, cfg.Log) // one seat is spare
 	a := open(t, cfg)
 	conns := make([]net.Conn, limit+1)
 	for i := range conns {

@@ -100,10 +100,13 @@ func (t *Transport) sniff(socket net.Conn) {
 		stop := context.AfterFunc(t.ctx, func() { socket.Close() })
 		defer stop()
 		conn, head, err := t.readHead(socket, stranger)
-		stranger.Release()
-		switch {
-		case err != nil:
+		if err != nil {
+			stranger.Release()
 			socket.Close()
+			return
+		}
+		stranger.ReleasePeer()
+		switch {
 		case string(head) == magic:
 			t.serve(conn)
 		case string(head) == identifyMagic:
@@ -126,7 +129,13 @@ func (t *Transport) sniff(socket net.Conn) {
 // readHead authenticates socket, and reads its first byte, or as many bytes as magic
 // has if it starts like magic.
 func (t *Transport) readHead(socket net.Conn, stranger *budget.Conn) (conn net.Conn, head []byte, err error) {
-	if conn, err = t.acceptTLS(t.watch(socket), stranger.Greet); err != nil {
+	raw := t.watch(socket)
+	raw.progress = func() error {
+		raw.progress = nil
+		stranger.Greet()
+		return nil
+	}
+	if conn, err = t.acceptTLS(raw); err != nil {
 		return nil, nil, err
 	}
 	head = make([]byte, len(magic))

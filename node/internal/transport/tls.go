@@ -109,14 +109,12 @@ func (c *handshakeConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// acceptTLS authenticates an inbound connection, whose deadline is set. It calls
-// greeted when the other end has sent its first complete message.
-func (t *Transport) acceptTLS(conn net.Conn, greeted func()) (net.Conn, error) {
+// acceptTLS authenticates an inbound connection, whose deadline is set.
+func (t *Transport) acceptTLS(conn net.Conn) (net.Conn, error) {
 	if t.cfg.Identity == nil {
 		return conn, nil
 	}
 	secured := NewTLSConn(conn, tls.Server, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		greeted()
 		return t.cfg.Identity().Accept, nil
 	}})
 	if err := certs.Explain(secured.Handshake()); err != nil {

@@ -79,31 +79,32 @@ type Options struct {
 	Client http.Handler // the client APIs, for the web UI, which cannot reach the client port
 }
 
-// The memory that requests are charged.
+// The memory that requests reserve. Those that need the scope admin reserve none, so that
+// an operator can still act while other tokens hold it all.
 const (
-	commandBytes = 4 << 20  // for a decoded body, all conflicts or all faults
-	dumpBytes    = 16 << 20 // for a step of a backup or restore, a profile, or a page of arrivals
-	nodeBytes    = 16 << 10 // for each node in a status
-	originBytes  = 512      // for each origin in a status
+	listBytes     = 4 << 20  // for all conflicts, all faults, or the history of a key
+	arrivalsBytes = 16 << 20 // for a page of arrivals
+	nodeBytes     = 16 << 10 // for each node in a status
+	originBytes   = 512      // for each origin in a status
 )
 
 // New returns the routes of the admin port.
 func New(s Source, opt Options) *auth.Mux {
 	h, mux := handlers{s}, new(auth.Mux)
-	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, h.chargeStatus(h.status))
-	mux.HandleFunc("GET /admin/v1/summary", auth.NeedMetrics, h.chargeStatus(h.summary))
-	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, h.chargeStatus(h.conflicts))
-	mux.HandleFunc("GET "+client.WhyPath, auth.NeedRead, api.Charged(commandBytes, h.why))
+	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, h.reserving(0, h.status))
+	mux.HandleFunc("GET /admin/v1/summary", auth.NeedMetrics, h.reserving(0, h.summary))
+	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, h.reserving(listBytes, h.conflicts))
+	mux.HandleFunc("GET "+client.WhyPath, auth.NeedRead, h.reserving(listBytes, h.why))
 	mux.HandleFunc("POST "+client.InitPath, auth.NeedAdmin, h.init)
-	mux.HandleFunc("POST "+client.RecoverPath, auth.NeedAdmin, api.Charged(commandBytes, h.recover))
-	mux.HandleFunc("POST "+client.ForgetPath, auth.NeedAdmin, api.Charged(commandBytes, h.forget))
+	mux.HandleFunc("POST "+client.RecoverPath, auth.NeedAdmin, h.recover)
+	mux.HandleFunc("POST "+client.ForgetPath, auth.NeedAdmin, h.forget)
 	mux.HandleFunc("POST "+client.DrainPath, auth.NeedAdmin, h.drain)
 	mux.HandleFunc("DELETE "+client.DrainPath, auth.NeedAdmin, h.drain)
-	mux.HandleFunc("GET "+client.BackupPath, auth.NeedAdmin, api.Charged(dumpBytes, h.backup))
-	mux.HandleFunc("POST "+client.RestorePath, auth.NeedAdmin, api.Charged(dumpBytes, h.restore))
-	mux.HandleFunc("GET /debug/pprof/", auth.NeedAdmin, api.Charged(dumpBytes, pprof.Index)) // also serves the named profiles, such as heap
-	mux.HandleFunc("GET /debug/pprof/profile", auth.NeedAdmin, api.Charged(dumpBytes, pprof.Profile))
-	mux.HandleFunc("GET /debug/pprof/trace", auth.NeedAdmin, api.Charged(dumpBytes, pprof.Trace))
+	mux.HandleFunc("GET "+client.BackupPath, auth.NeedAdmin, h.backup)
+	mux.HandleFunc("POST "+client.RestorePath, auth.NeedAdmin, h.restore)
+	mux.HandleFunc("GET /debug/pprof/", auth.NeedAdmin, pprof.Index) // also serves the named profiles, such as heap
+	mux.HandleFunc("GET /debug/pprof/profile", auth.NeedAdmin, pprof.Profile)
+	mux.HandleFunc("GET /debug/pprof/trace", auth.NeedAdmin, pprof.Trace)
 	if opt.Page != nil {
 		mux.Handle("GET /{$}", auth.NeedToken, opt.Page)
 		mux.Handle("GET /{file}", auth.NeedToken, opt.Page)
@@ -125,19 +126,19 @@ func New(s Source, opt Options) *auth.Mux {
 
 // HandleFaults adds the routes of the fault injection API to mux.
 func HandleFaults(mux *auth.Mux, faults http.Handler) {
-	mux.Handle("GET "+client.FaultsPath, auth.NeedMetrics, api.Charged(commandBytes, faults.ServeHTTP))
-	mux.Handle("GET "+client.ArrivalsPath, auth.NeedReadAll, api.Charged(dumpBytes, faults.ServeHTTP))
-	mux.Handle("/admin/v1/chaos/", auth.NeedAdmin, api.Charged(commandBytes, faults.ServeHTTP))
+	mux.Handle("GET "+client.FaultsPath, auth.NeedMetrics, api.Reserving(listBytes, faults.ServeHTTP))
+	mux.Handle("GET "+client.ArrivalsPath, auth.NeedReadAll, api.Reserving(arrivalsBytes, faults.ServeHTTP))
+	mux.Handle("/admin/v1/chaos/", auth.NeedAdmin, faults)
 }
 
 // handlers implements the endpoints for operators' commands.
 type handlers struct{ node Source }
 
-// chargeStatus is api.Charged for a handler that asks for the node's status.
-func (h handlers) chargeStatus(next http.HandlerFunc) http.HandlerFunc {
+// reserving is like api.Reserving, but adds the memory for the node's status.
+func (h handlers) reserving(bytes int, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		nodes, origins := h.node.ClusterSize()
-		api.Charged(int64(commandBytes+nodes*nodeBytes+origins*originBytes), next)(w, r)
+		api.Reserving(int64(bytes+nodes*nodeBytes+origins*originBytes), next)(w, r)
 	}
 }
 

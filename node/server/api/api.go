@@ -1,5 +1,5 @@
 // Package api contains the code that the HTTP front ends of a node share:
-// request headers, bookmarks, waiting for a suitable read view, charges for memory
+// request headers, bookmarks, waiting for a suitable read view, reserving memory
 // and error responses.
 package api
 

@@ -18,7 +18,7 @@ import (
 // that arrives before it has finished sending.
 const maxDiscard = 256 << 20
 
-// ReadBody reads the body of r, and fails if it exceeds limit bytes. It first charges
+// ReadBody reads the body of r, and fails if it exceeds limit bytes. It first reserves
 // cost(size), the memory for a body of that size and for all that is made from it.
 // A long body of unknown size costs as much as the largest one.
 func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte, error) {
@@ -37,7 +37,7 @@ func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte
 	if size > limit {
 		return nil, tooLong
 	}
-	if err := budget.Charge(r.Context(), cost(size)); err != nil {
+	if err := budget.Reserve(r.Context(), cost(size)); err != nil {
 		return nil, err
 	}
 	data, excess, err := readInto(make([]byte, 0, size), body)

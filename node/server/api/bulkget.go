@@ -50,41 +50,27 @@ func (f *Frontend) BulkGet(w http.ResponseWriter, r *http.Request, ns Namespace,
 	return nil
 }
 
-// loadBulk is like v.BulkGet, but charges the results. If the large values do not fit
-// at once, it starts again with room for them, because requests that waited while
-// holding their small values could block each other.
-func loadBulk(ctx context.Context, v *kv.View, ns string, q kv.BulkGet) (found []kv.Found, err error) {
-	var small, large int64
-	load := func(prepaid int64) error {
-		return compute(ctx, int64(len(q.Keys))*kv.EntryBytes+prepaid, func() (kept int64, err error) {
-			entries, err := v.FindBulk(ns, q)
-			small, large = bulkBytes(entries)
-			if err != nil || !budget.TryCharge(ctx, max(0, large-prepaid)) {
-				return 0, err
-			}
-			found = entries
-			return small + min(large, prepaid), v.LoadBulk(found, q)
-		})
-	}
-	err = load(0)
-	if err == nil && found == nil {
-		err = load(large)
-	}
-	if err == nil && found == nil { // a profile has shown larger values the second time
-		err = budget.ErrExhausted
-	}
-	return found, err
-}
+// entryBytes is the memory that a decoded entry takes beyond its size.
+const entryBytes = 512
 
-// bulkBytes returns the memory for the entries in found, and for their large values.
-func bulkBytes(found []kv.Found) (small, large int64) {
-	for _, f := range found {
-		if f.Entry != nil {
-			small += kv.EntryBytes - store.MaxInline + min(f.Entry.ValueSize(), store.MaxInline)
-			large += f.Entry.ValueSize() - int64(len(f.Entry.Value))
+// loadBulk is like v.BulkGet, but reserves memory before it loads large values.
+func loadBulk(ctx context.Context, v *kv.View, ns string, q kv.BulkGet) ([]kv.Found, error) {
+	hasLarge := false
+	found, err := load(ctx, func() (found []kv.Found, bytes int64, err error) {
+		found, err = v.FindBulk(ns, q)
+		for _, f := range found {
+			bytes += int64(len(f.Key))
+			if e := f.Entry; e != nil {
+				bytes += int64(entryBytes+e.Size()-len(e.Value)) + e.ValueSize()
+				hasLarge = hasLarge || e.Manifest != nil
+			}
 		}
+		return found, bytes, err
+	})
+	if err != nil || !hasLarge {
+		return found, err
 	}
-	return small, large
+	return found, budget.Compute(ctx, func() error { return v.LoadBulk(found, q) })
 }
 
 // BulkFormat specifies the JSON format of the response to a bulk read.

@@ -81,12 +81,11 @@ func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q 
 	if err != nil {
 		return kv.Page{}, err
 	}
-	return Find(f, w, r, ns, func(v *kv.View, id string) (page kv.Page, err error) {
-		err = compute(r.Context(), kv.ListBytes(limit), func() (kept int64, err error) {
-			page, err = v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
-			return page.Bytes(), err
+	return Find(f, w, r, ns, func(v *kv.View, id string) (kv.Page, error) {
+		return load(r.Context(), func() (kv.Page, int64, error) {
+			page, err := v.List(id, q.Get("prefix"), limit, q.Get("cursor"))
+			return page, page.Bytes(), err
 		})
-		return page, err
 	})
 }
 
@@ -211,7 +210,7 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 // if it has not begun the response.
 func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) error {
 	if e.Manifest != nil {
-		if err := budget.Charge(r.Context(), transferBytes); err != nil {
+		if err := budget.Reserve(r.Context(), transferBytes); err != nil {
 			return err
 		}
 	}

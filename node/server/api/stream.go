@@ -14,9 +14,11 @@ import (
 const (
 	flushBytes = 16 << 10 // a Stream sends its buffer at this size
 	quoteBytes = 4 << 10  // and escapes this much of a string at a time
+	// streamBytes is the memory for a Stream, whose buffer grows by doubling.
+	streamBytes = 64 << 10
 )
 
-// A Stream writes a JSON response piece by piece, within budget.RequestBytes.
+// A Stream writes a JSON response piece by piece, within streamBytes.
 // Escaping can make a response six times as long as its data. Once the client is
 // gone, the methods do nothing.
 type Stream struct {
@@ -46,7 +48,10 @@ func (s *Stream) Value(v any) {
 		s.Flush()
 	}
 	if s.err == nil {
-		s.err = budget.Compute(s.ctx, func() error { return s.enc.Encode(v) })
+		s.err = budget.TakeTurn(s.ctx) // until the next send, because a turn for each value is slow
+	}
+	if s.err == nil {
+		s.err = s.enc.Encode(v)
 	}
 	if s.err == nil {
 		s.buf.Truncate(s.buf.Len() - len("\n"))
@@ -100,6 +105,7 @@ func (s *Stream) Flush() {
 }
 
 func (s *Stream) send(data []byte) {
+	budget.EndTurn(s.ctx)
 	if s.err == nil {
 		_, s.err = s.w.Write(data)
 	}

@@ -29,7 +29,7 @@ func TestUploadOfEveryLength(t *testing.T) {
 	for _, n := range []int{0, 1, store.MaxInline, store.MaxInline + 1, 128 << 10, 128<<10 + 1, 9 * store.ChunkBytes, 9*store.ChunkBytes + 1, 3<<20 + 7, node.MaxValue} {
 		sent := bytes.Repeat([]byte("0123456789abcde"), n/15+1)[:n]
 		for _, size := range []int64{int64(n), -1, int64(n) + 1000} {
-			v, err := u.Read(t.Context(), iotest.HalfReader(bytes.NewReader(sent)), size)
+			v, err := u.Read(iotest.HalfReader(bytes.NewReader(sent)), size)
 			if err != nil || v.Excess != 0 || (v.Manifest != nil) != (n > store.MaxInline) {
 				t.Fatalf("Read of %d bytes said to be %d: manifest %v, %d excess, %v", n, size, v.Manifest != nil, v.Excess, err)
 			}
@@ -54,12 +54,12 @@ func TestUploadOfEveryLength(t *testing.T) {
 // A rejected upload leaves no staged data behind.
 func TestUploadsThatFailLeaveNothing(t *testing.T) {
 	b, u := uploads(t)
-	if v, err := u.Read(t.Context(), io.LimitReader(endless{}, node.MaxValue+5), -1); err != nil || v.Excess != node.MaxValue+5 || v.Value != nil || v.Manifest != nil {
+	if v, err := u.Read(io.LimitReader(endless{}, node.MaxValue+5), -1); err != nil || v.Excess != node.MaxValue+5 || v.Value != nil || v.Manifest != nil {
 		t.Errorf("Read of 5 bytes too many = %d excess, manifest %v, %v, want all as excess", v.Excess, v.Manifest, err)
 	}
 	broken := errors.New("broken")
 	var refused *kv.Error
-	_, err := u.Read(t.Context(), io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(broken)), 1<<20)
+	_, err := u.Read(io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(broken)), 1<<20)
 	if !errors.As(err, &refused) || refused.Status != 400 {
 		t.Errorf("Read of a body that breaks off = %v, want a refusal", err)
 	}
@@ -80,7 +80,7 @@ func TestUploadsThatFailLeaveNothing(t *testing.T) {
 func TestCorruptValueIsBrokenOff(t *testing.T) {
 	b, u := uploads(t)
 	const n = 96*store.ChunkBytes + store.ChunkBytes/2
-	v, err := u.Read(t.Context(), io.LimitReader(endless{}, n), n)
+	v, err := u.Read(io.LimitReader(endless{}, n), n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
 func TestDisconnectedClientIsNotReported(t *testing.T) {
 	b, u := uploads(t)
-	v, err := u.Read(t.Context(), io.LimitReader(endless{}, 1<<20), -1)
+	v, err := u.Read(io.LimitReader(endless{}, 1<<20), -1)
 	if err != nil {
 		t.Fatal(err)
 	}

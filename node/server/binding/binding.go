@@ -172,7 +172,9 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 	if err := api.ReadJSON(r, api.MaxBulkGetBody, &body, invalid); err != nil {
 		return err
 	}
-	q := kv.BulkGet{Keys: body.Keys, Type: body.Type, CacheTTL: strings.Trim(string(body.CacheTTL), `"`)}
+	const maxTTL = 64 // bytes; only the leading digits matter, and q is kept without a reservation
+	ttl := body.CacheTTL[:min(len(body.CacheTTL), maxTTL)]
+	q := kv.BulkGet{Keys: body.Keys, Type: body.Type, CacheTTL: strings.Trim(string(ttl), `"`)}
 	return h.BulkGet(w, r, ns, q, api.BulkFormat{Metadata: body.WithMetadata, After: "\n"})
 }
 

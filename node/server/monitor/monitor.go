@@ -2,7 +2,7 @@
 // for orchestrators and load balancers, and the metrics for Prometheus.
 //
 // A probe that waits behind clients gets a busy node killed. A probe is therefore
-// charged to no token, uses only state that is in memory, and waits neither for
+// counted against no token, uses only state that is in memory, and waits neither for
 // the node's loop nor for its disk.
 package monitor
 
@@ -74,7 +74,7 @@ func New(s Source, opt Options) *auth.Mux {
 	})
 	metrics := promhttp.HandlerFor(opt.Metrics, promhttp.HandlerOpts{})
 	mux.HandleFunc("GET "+MetricsPath, auth.NeedMetrics, func(w http.ResponseWriter, r *http.Request) {
-		api.Charged(s.ScrapeBytes(), metrics.ServeHTTP)(w, r)
+		api.Reserving(s.ScrapeBytes(), metrics.ServeHTTP)(w, r)
 	})
 	return mux
 }

@@ -23,13 +23,29 @@ const (
 	maxSliceBytes  = 1 << 20
 )
 
-// bulkWriteBytes returns the memory that a bulk write needs, given the size of its
-// body. Beside the body, it has copies of the keys and the metadata, a copy of one
-// slice, and an item, a write and a reply for each element.
-func bulkWriteBytes(body int64) int64 {
-	const shortestElement, elementBytes = int64(len(`"",`)), 832
+// bulkWriteBytes returns the memory that a bulk write needs, given the size of its body and an
+// upper bound on its elements. Beside the body, it has copies of the keys and the metadata, a
+// copy of one slice, and an item, a write and a reply for each element.
+func bulkWriteBytes(body int64, elements int) int64 {
+	const elementBytes = 832
 	copies := min(2*body, maxBulkWrites*(kv.MaxKey+kv.MaxMetadata)+2*maxSliceBytes)
-	return body + copies + min(body/shortestElement, maxBulkWrites)*elementBytes
+	return body + copies + int64(min(elements, maxBulkWrites))*elementBytes
+}
+
+// readBulk reads the body of a bulk write, and reserves the memory for it. A long body first
+// needs room for the most elements, because it must not wait for more once it has been read.
+func (req request) readBulk() ([]byte, error) {
+	body, err := api.ReadBody(req.r, maxBulkBody, func(size int64) int64 {
+		if size <= budget.CallBytes {
+			return size
+		}
+		return bulkWriteBytes(size, maxBulkWrites)
+	})
+	if err != nil {
+		return nil, err
+	}
+	elements := bytes.Count(body, []byte(",")) + 1
+	return body, budget.Reserve(req.r.Context(), bulkWriteBytes(int64(cap(body)), elements))
 }
 
 func (req request) bulkPut() (any, error) {
@@ -50,7 +66,7 @@ func (req request) bulkWrite(what string, parse func(rawjson.Value) (item, error
 	if err := req.CheckEarly(req.r, req.live); err != nil {
 		return nil, err
 	}
-	body, err := api.ReadBody(req.r, maxBulkBody, bulkWriteBytes)
+	body, err := req.readBulk()
 	if err != nil {
 		return nil, err
 	}

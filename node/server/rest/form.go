@@ -24,8 +24,8 @@ const (
 	// maxContentType is how much of a Content-Type is parsed. Its parameters take
 	// twenty times their length, and a boundary has at most 70 bytes.
 	maxContentType = 1 << 10
-	// formBytes is the memory for the buffers of a form, and for the parsed header
-	// of a part, which can take many times its length.
+	// formBytes is the memory for the buffers of a form and of its value, and for the parsed
+	// header of a part, which can take many times its length.
 	formBytes = 512 << 10
 )
 
@@ -43,10 +43,10 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 		value, err = req.Uploads.ReadBody(r)
 		return value, nil, err
 	}
-	if err := budget.Charge(r.Context(), formBytes); err != nil {
+	if err := budget.Reserve(r.Context(), formBytes); err != nil {
 		return value, nil, err
 	}
-	defer budget.Refund(r.Context(), formBytes-maxMetadataPart)
+	defer budget.TryReserve(r.Context(), 0) // the write may wait for other nodes
 	hasValue := false
 	body := &io.LimitedReader{R: r.Body}
 	form := multipart.NewReader(endWithError(body), params["boundary"])
@@ -65,7 +65,7 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 			return value, nil, api.Invalid("the form has two parts named value")
 		case name == "value":
 			hasValue = true
-			value, err = req.Uploads.Read(r.Context(), part, r.ContentLength)
+			value, err = req.Uploads.Read(part, r.ContentLength)
 		case name == "metadata" && metadata != nil:
 			return value, nil, api.Invalid("the form has two parts named metadata")
 		case name == "metadata":

@@ -51,11 +51,11 @@ func (req request) listNamespaces() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := budget.Charge(req.r.Context(), int64(perPage)*listedBytes); err != nil {
-		return nil, err
-	}
 	index, err := api.Read(req.w, req.r, req.Backend, (*kv.View).ReadIndex)
 	if err != nil {
+		return nil, err
+	}
+	if err := budget.Reserve(req.r.Context(), int64(min(perPage, index.Len()))*listedBytes); err != nil {
 		return nil, err
 	}
 	total, at := index.Len(), index.InIDOrder

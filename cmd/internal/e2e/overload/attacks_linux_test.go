@@ -54,6 +54,24 @@ func (c *cluster) attacks(t *testing.T) []attack {
 	return slices.Concat(strangerAttacks(), c.headerAttacks(ns), c.bodyAttacks(ns), c.parserAttacks(ns), c.responseAttacks(ns))
 }
 
+// hoarding returns attacks in which six tokens hold as much memory as they can. Each connection has a long
+// header in the heap, and more requests in the kernel's buffer.
+func (c *cluster) hoarding(t *testing.T) []attack {
+	ns := c.createNamespace(t, "hostile")
+	item := `{"key":"%04d` + swelling(500) + `","value":"","metadata":"` + swelling(1000) + `"}`
+	for _, r := range []request{
+		put(ns+"/bulk", "["+series(1000, item, ",")+"]"), put(ns+"/values/small", swelling(60<<10)),
+	} {
+		_, err := c.target.call(api, c.operator, r)
+		check(t, err)
+	}
+	tokens, padding := slices.Concat(c.readers, c.writers), "?x="+strings.Repeat("a", 30<<10)
+	return []attack{
+		{name: "hoard/lists", tokens: tokens, conns: 500, rate: 30, play: unread(8, get(ns+"/keys"+padding))},
+		{name: "hoard/values", tokens: tokens, conns: 3000, rate: 170, play: unread(8, get(ns+"/values/small"+padding))},
+	}
+}
+
 // strangerAttacks need no token.
 func strangerAttacks() []attack {
 	longHeader := get("/").with(series(100, "X-%d: "+swelling(290), "\r\n"))

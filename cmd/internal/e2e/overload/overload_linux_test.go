@@ -30,9 +30,19 @@ const (
 	maxBulk     = 100_000_000
 )
 
-func TestOverload(t *testing.T) {
+func TestOverload(t *testing.T) { overload(t, *duration, (*cluster).attacks) }
+
+// The other attacks would compete with these for the processors, and leave them less memory.
+func TestHostileTokens(t *testing.T) {
+	if *only != "" {
+		t.Skip("-attacks selects among the attacks of TestOverload")
+	}
+	overload(t, min(*duration, time.Minute), (*cluster).hoarding)
+}
+
+func overload(t *testing.T, duration time.Duration, prepare func(*cluster, *testing.T) []attack) {
 	if *program == "" {
-		t.Skip("needs root and takes six minutes: run make overload-test")
+		t.Skip("needs root and takes seven minutes: run make overload-test")
 	}
 	selected, err := regexp.Compile(*only)
 	check(t, err)
@@ -44,7 +54,7 @@ func TestOverload(t *testing.T) {
 
 	c := startCluster(t)
 	ns := c.createNamespace(t, "app")
-	attacks := slices.DeleteFunc(c.attacks(t), func(a attack) bool { return !selected.MatchString(a.name) })
+	attacks := slices.DeleteFunc(prepare(c, t), func(a attack) bool { return !selected.MatchString(a.name) })
 	if len(attacks) == 0 {
 		t.Fatalf("no attack matches %q; use a name or a group, such as response/list or stranger", *only)
 	}
@@ -52,7 +62,7 @@ func TestOverload(t *testing.T) {
 	c.checkLargeRequests(t, ns, "before the attacks")
 
 	streams := c.streams(t)
-	if !c.besiege(t, attacks, users) {
+	if !c.besiege(t, duration, attacks, users) {
 		return
 	}
 	c.awaitIdle(t)
@@ -64,7 +74,7 @@ func TestOverload(t *testing.T) {
 
 // besiege runs the attacks and the users together, and prints their results. It reports whether the
 // target stayed alive and within its memory.
-func (c *cluster) besiege(t *testing.T, attacks []attack, users []*user) (survived bool) {
+func (c *cluster) besiege(t *testing.T, duration time.Duration, attacks []attack, users []*user) (survived bool) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var all sync.WaitGroup
@@ -76,7 +86,7 @@ func (c *cluster) besiege(t *testing.T, attacks []attack, users []*user) (surviv
 		all.Go(func() { u.run(ctx) })
 	}
 	ownTime, targetTime := processorTime(t, os.Getpid()), processorTime(t, c.target.cmd.Process.Pid)
-	survived = c.watch(t)
+	survived = c.watch(t, duration)
 	if survived {
 		t.Logf("processor time: %v for the clients, %v for the node",
 			processorTime(t, os.Getpid())-ownTime, processorTime(t, c.target.cmd.Process.Pid)-targetTime)
@@ -90,7 +100,7 @@ func (c *cluster) besiege(t *testing.T, attacks []attack, users []*user) (surviv
 
 // watch samples the target's memory until the time is up, and revokes a hostile token halfway. It returns
 // false as soon as the target exits or exceeds its limit.
-func (c *cluster) watch(t *testing.T) bool {
+func (c *cluster) watch(t *testing.T, duration time.Duration) bool {
 	var peakAnonymous, peakSockets, peakSum int
 	start := time.Now()
 	logPeaks := func() {
@@ -99,7 +109,7 @@ func (c *cluster) watch(t *testing.T) bool {
 	}
 	defer logPeaks()
 	sample, progress := time.Tick(20*time.Millisecond), time.Tick(30*time.Second)
-	halfway, end := time.After(*duration/2), time.After(*duration)
+	halfway, end := time.After(duration/2), time.After(duration)
 	for peakSum <= memoryLimit {
 		select {
 		case <-sample:

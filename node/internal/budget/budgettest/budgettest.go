@@ -1,4 +1,4 @@
-// Package budgettest compares what a request is charged with what the Go runtime
+// Package budgettest compares what a request reserves with what the Go runtime
 // says that it holds. Tests that use it must not run in parallel with others.
 package budgettest
 
@@ -33,28 +33,30 @@ func collect() (m runtime.MemStats) {
 }
 
 // Measure runs request as the only request of a large budget. The request calls
-// check at its peaks, and the test fails if it then holds more than it is charged.
+// check at its peaks, and the test fails if it then holds more than its call and its reservation.
 func Measure(t testing.TB, request func(ctx context.Context, check func())) {
 	t.Helper()
-	const accounts = 3 << 29 // three quarters of the budget
 	b := budget.New(budget.Limits{Bytes: 2 << 30, Conns: 1 << 20}, zap.NewNop())
 	conn := b.Track(t.Context(), "")
 	defer conn.Release()
-	if err := conn.Begin(budget.Everyone); err != nil {
+	if err := conn.Admit(conn.Context(), budget.Everyone); err != nil {
 		t.Fatal(err)
 	}
-	var held, charged int64 // at the check with the highest ratio
+	if _, err := conn.Begin(conn.Context()); err != nil {
+		t.Fatal(err)
+	}
+	var held, allowed int64 // at the check with the highest ratio
 	grown := Growth()
 	request(conn.Context(), func() {
-		h, c := grown(), int64(b.Stats().Used[budget.Everyone]*accounts)-budget.ConnBytes
-		if h*charged >= held*c {
-			held, charged = h, c
+		h, c := grown(), b.Reserved()+budget.CallBytes
+		if h*allowed >= held*c {
+			held, allowed = h, c
 		}
 	})
 	runtime.KeepAlive(request) // if its input were freed, that would offset what it holds
-	t.Logf("the request holds %d KiB, and is charged %d KiB", held>>10, charged>>10)
-	if held >= charged {
-		t.Error("the charge is too low, or was never checked")
+	t.Logf("the request holds %d KiB, and may hold %d KiB", held>>10, allowed>>10)
+	if held >= allowed {
+		t.Error("the reservation is too low, or was never checked")
 	}
 }
 

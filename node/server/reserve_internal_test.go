@@ -42,9 +42,9 @@ type deafConn struct{ net.Conn }
 
 func (deafConn) Read([]byte) (int, error) { return 0, io.EOF }
 
-// A connection stalls where it holds the most: in its handshake, in its header, or while it waits for a charge.
+// A connection stalls where it holds the most: in its handshake, in its header, or while it waits for a call.
 // Each protocol that a ClientHello offers takes 2 bytes there, and 16 once it is parsed.
-func TestConnectionsStayWithinTheirCharge(t *testing.T) {
+func TestConnectionsStayWithinTheirSize(t *testing.T) {
 	const conns, mostProtocols = 16, 3300
 	const longest = maxHeader + 4000 // net/http allows another 4 KiB
 	const start = "POST / HTTP/1.1\r\nHost: h\r\n"
@@ -131,7 +131,7 @@ func (c largeCluster) Collect(metrics chan<- prometheus.Metric) {
 	out.budget(budget.New(budget.Limits{}, zap.NewNop()).Stats(tokens...))
 }
 
-func TestScrapesStayWithinTheirCharge(t *testing.T) {
+func TestScrapesStayWithinTheirReservation(t *testing.T) {
 	for _, c := range []largeCluster{{nodes: wire.MaxMembers}, {tokens: 3000}} {
 		registry := prometheus.NewRegistry()
 		registry.MustRegister(c)

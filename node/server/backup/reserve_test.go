@@ -8,10 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"runtime"
 	"strings"
 	"testing"
+
+	"go.uber.org/zap"
 
 	"hearsay/node"
 	"hearsay/node/client"
@@ -99,7 +100,7 @@ func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
 	v := b.View()
 	defer v.Close()
 	budgettest.Measure(t, func(ctx context.Context, check func()) {
-		_ = budget.Charge(ctx, 512<<10) // a small part of what the route charges
+		_ = budget.Reserve(ctx, 512<<10) // less than the namespaces would take
 		pieces := 0
 		out := writerFunc(func() {
 			pieces++
@@ -113,8 +114,7 @@ func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
 	})
 }
 
-// The fixed charge of the route is left out, so that the charge for each namespace has to suffice for any number.
-func TestRestoreChargesForNamespaces(t *testing.T) {
+func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 	for name, title := range map[string]string{"deleted": "", "short titles": "t", "long titles": strings.Repeat("𝄞", kv.MaxTitle)} {
 		t.Run(name, func(t *testing.T) {
 			many, one := withNamespaces(t, 2000, title), withNamespaces(t, 1, "other")
@@ -140,24 +140,23 @@ func rawPiece(kind byte, payload string) string {
 	return string(binary.BigEndian.AppendUint32(b, crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))))
 }
 
-type endFunc func()
-
-func (f endFunc) Read([]byte) (int, error) {
-	f()
-	return 0, io.EOF
-}
-
-func TestRestoreChargesForItsHeader(t *testing.T) {
-	b := newTarget(t)
-	for _, origins := range []int{20_000, 500_000} {
-		file := "hearsay backup 1\n" + rawPiece('h', `{"marks":[`+strings.Repeat("{},", origins)+"{}]}")
-		budgettest.Measure(t, func(ctx context.Context, check func()) {
-			in := io.MultiReader(strings.NewReader(file), endFunc(check))
-			_, err := backup.Restore(ctx, in, b, nil, client.RestoreOptions{OtherCluster: true, DryRun: true})
-			if !errors.Is(err, backup.ErrDamaged) {
-				t.Errorf("Restore = %v, want the error for a truncated backup", err)
-			}
-		})
+func TestRestoreThatDoesNotFitIsRefused(t *testing.T) {
+	b := budget.New(budget.Limits{}, zap.NewNop())
+	begin := func(token string) context.Context {
+		conn := b.Track(t.Context(), "")
+		_ = conn.Admit(conn.Context(), token) // there are enough places and calls
+		_, _ = conn.Begin(conn.Context())
+		return conn.Context()
+	}
+	if err := budget.Reserve(begin("import"), b.MaxReservation()); err != nil {
+		t.Fatal(err)
+	}
+	for namespaces, fits := range map[int]bool{10: true, 2000: false} {
+		file := withNamespaces(t, namespaces, "t").saved(t)
+		_, err := newTarget(t).restore(begin("operator"), file, client.RestoreOptions{})
+		if (err == nil) != fits || (err != nil && !strings.Contains(err.Error(), "raise its memory limit")) {
+			t.Errorf("a backup with %d namespaces: %v", namespaces, err)
+		}
 	}
 }
 

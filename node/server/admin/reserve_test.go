@@ -1,9 +1,7 @@
 package admin_test
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -60,26 +58,10 @@ func (c largeCluster) Conflicts() (all []client.Conflict) {
 	return all
 }
 
-func (c largeCluster) Recover(client.RecoverRequest) (client.RecoverResponse, error) {
-	member := client.RecoveryMember{Name: escaped(wire.MaxLabel), Region: escaped(wire.MaxLabel)}
-	return client.RecoverResponse{Survivors: slices.Repeat([]client.RecoveryMember{member}, c.nodes)}, nil
-}
-
-func (c largeCluster) Restore(context.Context, io.Reader, client.RestoreOptions) (client.RestoreReport, error) {
-	var keys client.KeyList
-	var notes client.NamespaceNotes
-	for range 2 * client.MaxListed {
-		title := escaped(kv.MaxRecord / 6)
-		keys.Add(client.KeyRef{Title: title, Name: escaped(kv.MaxKey)})
-		notes.Add(client.NamespaceNote{Title: title, HereTitle: title})
-	}
-	return client.RestoreReport{Replaced: keys, Superseded: keys, Expired: keys, MaybeDeleted: keys, Lost: keys, Notes: notes}, nil
-}
-
-func TestReportsStayWithinTheirCharges(t *testing.T) {
+func TestReportsStayWithinTheirReservations(t *testing.T) {
 	for _, tt := range []struct {
-		name, method, path, body string
-		cluster                  largeCluster
+		name, path string
+		cluster    largeCluster
 	}{
 		{name: "status of most members", path: client.StatusPath, cluster: largeCluster{nodes: wire.MaxMembers}},
 		{name: "status of most origins", path: client.StatusPath, cluster: largeCluster{origins: gossip.DefaultConfig().MaxOrigins}},
@@ -87,12 +69,9 @@ func TestReportsStayWithinTheirCharges(t *testing.T) {
 		{name: "summary of most origins", path: "/admin/v1/summary", cluster: largeCluster{origins: gossip.DefaultConfig().MaxOrigins}},
 		{name: "conflicts", path: client.ConflictsPath},
 		{name: "why", path: client.WhyPath + "?namespace=n&key=" + strings.Repeat("<", 36<<10)},
-		{name: "restore", method: "POST", path: client.RestorePath},
-		{name: "recover", method: "POST", path: client.RecoverPath, cluster: largeCluster{nodes: wire.MaxMembers},
-			body: `{"lost":[` + strings.Repeat(`"",`, 21_800) + `""]}`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := httptest.NewRequest(tt.method, tt.path, strings.NewReader(tt.body))
+			r := httptest.NewRequest("GET", tt.path, nil)
 			if status, _ := budgettest.Serve(t, admin.New(tt.cluster, admin.Options{}), r); status != http.StatusOK {
 				t.Errorf("status %d, want 200", status)
 			}
@@ -100,7 +79,7 @@ func TestReportsStayWithinTheirCharges(t *testing.T) {
 	}
 }
 
-func TestFaultsStayWithinTheirCharge(t *testing.T) {
+func TestFaultsStayWithinTheirReservation(t *testing.T) {
 	c := chaos.NewController(nil, nil, func(fault.Fault) error { return nil }, func([]fault.Fault) {})
 	defer c.Close()
 	for _, names := range []int{128, 0} { // first until the names are used up, and then the faults
@@ -121,14 +100,16 @@ func TestFaultsStayWithinTheirCharge(t *testing.T) {
 		strings.Repeat(`{"":`, 256) + "0" + strings.Repeat("}", 256),
 		strings.Repeat(`{"":`, 9_999) + "0" + strings.Repeat("}", 9_999),
 	} {
-		status, length := budgettest.Serve(t, h, httptest.NewRequest("POST", client.FaultsPath, strings.NewReader(body)))
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, httptest.NewRequest("POST", client.FaultsPath, strings.NewReader(body)))
+		status, length := w.Code, w.Body.Len()
 		if status != http.StatusBadRequest || length > 7<<10 {
 			t.Errorf("%.20s gets the status %d and %d bytes, want 400 and a short error", body, status, length)
 		}
 	}
 }
 
-func TestArrivalsStayWithinTheirCharge(t *testing.T) {
+func TestArrivalsStayWithinTheirReservation(t *testing.T) {
 	var arrivals chaos.Arrivals
 	for range 1 << 15 {
 		arrivals.Arrived(core.Arrival{Key: store.Key{Namespace: strings.Repeat("f", 32), Name: escaped(kv.MaxKey)}})
