@@ -142,18 +142,20 @@ func rawPiece(kind byte, payload string) string {
 
 func TestRestoreThatDoesNotFitIsRefused(t *testing.T) {
 	b := budget.New(budget.Limits{}, zap.NewNop())
-	begin := func(token string) context.Context {
+	begin := func(token string) *budget.Conn {
 		conn := b.Track(t.Context(), "")
 		_ = conn.Admit(conn.Context(), token) // there are enough places and calls
 		_, _ = conn.Begin(conn.Context())
-		return conn.Context()
+		return conn
 	}
-	if err := budget.Reserve(begin("import"), b.MaxReservation()); err != nil {
+	if err := budget.Reserve(begin("import").Context(), b.MaxReservation()); err != nil {
 		t.Fatal(err)
 	}
 	for namespaces, fits := range map[int]bool{10: true, 2000: false} {
 		file := withNamespaces(t, namespaces, "t").saved(t)
-		_, err := newTarget(t).restore(begin("operator"), file, client.RestoreOptions{})
+		operator := begin("operator")
+		_, err := newTarget(t).restore(operator.Context(), file, client.RestoreOptions{})
+		operator.End()
 		if (err == nil) != fits || (err != nil && !strings.Contains(err.Error(), "raise its memory limit")) {
 			t.Errorf("a backup with %d namespaces: %v", namespaces, err)
 		}
