@@ -15,7 +15,7 @@ type clocks struct {
 	// expiration.go. Before the first step it is savedWall.
 	wall int64
 	// savedWall is the persisted upper bound on the field wall. It leads by at
-	// most savedWallLead, so after a restart it tells when the node last ran.
+	// most savedWallLead.
 	savedWall int64
 	// bound is the clock bound: a persisted timestamp above every closed
 	// timestamp of this node, that is, above every timestamp up to which the

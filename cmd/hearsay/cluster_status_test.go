@@ -187,16 +187,17 @@ func memberStatus(id, cluster string, epoch uint64, ids, unreachable string) cli
 // The views of nodes outside the cluster must not lead to advice against its healthy members.
 func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
 	healthy := memberStatus("n1", "new", 7, "n1 n2b n3", "")
-	replaced := memberStatus("n2a", "old", 4, "n1 n2a n4", "n1")
-	replaced.State = "replaced"
+	yielded := memberStatus("n2a", "old", 4, "n1 n2a n3", "n1 n3")
+	yielded.State = "recovering"
+	yielded.Network.Foreign = []string{"n1"}
+	yielded.NotReady = "not ready: back it up and wipe it"
 	for _, tt := range []struct {
 		name     string
 		statuses []client.Status
 		want     string
 	}{
 		{"a lost member has returned", []client.Status{healthy, memberStatus("n2a", "old", 4, "n1 n2a n3", "n3")}, "n2 (other cluster) serves clients"},
-		{"a replaced node is asked alone", []client.Status{replaced}, "replaced"},
-		{"a member is replaced", []client.Status{memberStatus("n4", "old", 4, "n1 n2a n4", ""), replaced}, "n2 will not return"},
+		{"a node that has yielded is asked alone", []client.Status{yielded}, "back it up and wipe it"},
 		{"a removed member has returned", []client.Status{healthy, memberStatus("n2a", "new", 4, "n1 n2a n3", "n3")}, "n2 (removed) was removed"},
 		{
 			"a member has left in a recovery",

@@ -127,7 +127,7 @@ var (
 	packedImporting    = fields{list{fields{packedOrigin, 1}}}
 	packedEpoch        = fields{2, 6, list{fields{"a", "r", "one", 1, 0}, fields{"b", "r", "", 5, 0}}, "a", 5, 0, list{packedGrantorSet, fields{"s", list{"c"}, 1, nil}}, list{packedRemoved, fields{"e", "", "", 1, 0, 0, 0, 0, false, list{}}}}
 	packedGrantorSet   = fields{"r", list{"a", "b"}, 2, fields{4, 1}}
-	packedMembership   = fields{int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil, fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 10, 0}
+	packedMembership   = fields{int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil, fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 0}
 	packedTag          = fields{3, "a", 2}
 	packedLease        = fields{"r", 4 * int(lease.Request), 3, "a", 5, 2, list{"a", "b"}, list{"c", "d"}, list{fields{packedOrigin, 1}}}
 	packedRemoved      = fields{"d", "r", "four", 2, 6, 1, 7, 0, true, list{packedRange, fields{fields{"d", 1, 0, 0}, 4, 6}}}

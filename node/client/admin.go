@@ -118,9 +118,7 @@ type RecoverResponse struct {
 	Complete bool `json:"complete"`
 	// DataAge, in a plan, is the age in seconds up to which this node has every write of the lost
 	// members. Their later writes may be gone. It is nil if unknown.
-	DataAge *float64 `json:"data_age_seconds,omitempty"`
-	// Clock, in a plan, is the time on the node's clock, by which it has measured DataAge.
-	Clock     time.Time        `json:"clock,omitzero"`
+	DataAge   *float64         `json:"data_age_seconds,omitempty"`
 	Survivors []RecoveryMember `json:"survivors"`
 	Lost      []RecoveryMember `json:"lost"`
 }

@@ -28,8 +28,6 @@ type Error struct {
 	Status int    // HTTP status code
 	Code   int    // REST API error code
 	Reason string // may quote the request, so escape it before use in a header
-	// Permanent marks a status 503 that will not end at this node, so the response has no Retry-After.
-	Permanent bool
 }
 
 func (e *Error) Error() string { return e.Reason }

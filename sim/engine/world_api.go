@@ -52,7 +52,9 @@ func (w *World) Machines() []sim.Machine { return w.fleet.observed }
 func (w *World) Damaged(id store.NodeID) bool { return w.fleet.isDamaged(id) }
 
 // Machine implements sim.Cluster.
-func (w *World) Machine(id store.NodeID) sim.Machine { return w.fleet.asObserved(id) }
+func (w *World) Machine(id store.NodeID) sim.Machine {
+	return w.fleet.machines[w.fleet.directory.byID[id]]
+}
 
 // MaxBatch implements sim.Cluster.
 func (w *World) MaxBatch() (rows, bytes int) {
