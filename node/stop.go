@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"time"
 
 	"hearsay/clock"
@@ -9,10 +10,22 @@ import (
 // A node is called stopped when its timestamps have run far ahead of the
 // cluster's clocks. This happens if its clock was wrong while it had no peer to
 // compare it with. A stopped node keeps running, but it rejects writes, and
-// serves only reads that accept stale data. The members that have not stopped
-// remove it, and it rejoins as a new node (see gossip/DESIGN.md). If a majority
-// has stopped, the nodes instead resume once their clocks have caught up with
-// their timestamps.
+// marks its reads as stale. The members that have not stopped remove it, and it
+// rejoins as a new node (see gossip/DESIGN.md). If a majority has stopped, the
+// nodes instead resume once their clocks have caught up with their timestamps.
+
+// ErrAllAhead accompanies ErrNotReady if no member is left that could remove this
+// node. Clients then have no better node to read from.
+var ErrAllAhead = errors.New("the timestamps of all reachable members are ahead of their clocks")
+
+// allAhead reports whether ErrAllAhead applies. A node without other members never
+// stops, but after a restart it waits for its clock in the same way.
+func (n *Node) allAhead(now clock.Reading) bool {
+	if n.alone() && now.Ahead(n.clocks.restartBound) > n.maxAhead()+clockBoundLead {
+		return true
+	}
+	return n.stopped != nil && n.engine.MajorityStopped() && !n.clockSkewed(now)
+}
 
 // maxAhead returns the furthest that a valid timestamp can be ahead of this
 // machine's clock. Two correct clocks are never further apart than this.

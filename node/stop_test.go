@@ -52,6 +52,17 @@ func TestSingleNodeMayRunAhead(t *testing.T) {
 	}
 }
 
+// After a restart, that node has to wait for its clock, and names the way out.
+func TestSingleNodeThatRanAheadSaysWhatToDo(t *testing.T) {
+	disk := bootstrapped(t, "a")
+	n := open(t, "a", disk)
+	n.Prepare(at(3600), nil)
+	write(t, n, at(3600), put("k", "v"))
+	if err := open(t, "a", disk).Ready(at(10)); !errors.Is(err, node.ErrAllAhead) {
+		t.Errorf("Ready = %v, want ErrAllAhead", err)
+	}
+}
+
 // A clockedNode is member a of a cluster of two, with a clock that tests set. Its timestamps are at second 3600.
 type clockedNode struct {
 	*node.Node

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"slices"
 	"time"
 
@@ -66,6 +67,16 @@ func (h *Header) isRelated(view *node.ReadView) bool {
 	return h.Identity == 0 || epoch.Continues(h.Identity) || slices.ContainsFunc(h.Replaces, epoch.Continues)
 }
 
+// latestWrite returns the highest timestamp that a correct clock can have given to an
+// entry of the backup. An entry with a higher one must not win over the writes that
+// clients have made since.
+func (h *Header) latestWrite(maxSkew time.Duration) clock.Timestamp {
+	if h.Taken.IsZero() {
+		return clock.Timestamp{Wall: math.MaxInt64}
+	}
+	return clock.Timestamp{Wall: max(0, h.Taken.Add(2*maxSkew).UnixNano())}
+}
+
 // An Entry describes the latest write of a key. In the stream it is followed by
 // its value.
 type Entry struct {
@@ -97,11 +108,15 @@ func describe(e *store.Entry) Entry {
 	return described
 }
 
-// stored is the inverse of describe. The result has no value.
-func (e *Entry) stored() *store.Entry {
+// stored is the inverse of describe. The result has no value, and counts as written
+// no later than latest; see Header.latestWrite.
+func (e *Entry) stored(latest clock.Timestamp) *store.Entry {
 	stored := &store.Entry{Key: e.Key(), Metadata: e.Metadata, Expires: e.Expires, Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq}
 	if e.Original != nil {
 		stored.Restored = &store.Restoration{Original: *e.Original}
+	}
+	if original := stored.Original(); original.Timestamp.Compare(latest) > 0 {
+		stored.Restored = &store.Restoration{Original: store.Version{Timestamp: latest, Origin: original.Origin}}
 	}
 	return stored
 }
