@@ -138,8 +138,6 @@ type Source struct {
 	// Revive says that the operator accepts the return of keys whose deletion the cluster has
 	// forgotten, either explicitly or by restoring the backup of an unrelated cluster.
 	Revive bool
-	// Overwrite says that the operator wants to replace later writes too.
-	Overwrite bool
 }
 
 // A ClientRead is a read in flight. It first reads the clock, and later takes a read view.

@@ -80,6 +80,20 @@ func devNodes(ctx context.Context, ports *address) (nodes []live.Node, err error
 	return nodes, err
 }
 
+// chooseNode returns the node for a command that needs only one; see operate.Choose. It prints a warning
+// for each node that does not respond.
+func chooseNode(cmd *cobra.Command, ports *address, avoid ...string) (operate.Choice, error) {
+	node, err := operate.Choose(cmd.Context(), ports.admins(), avoid...)
+	printSkipped(cmd, node.Skipped)
+	return node, err
+}
+
+func printSkipped(cmd *cobra.Command, skipped []error) {
+	for _, err := range skipped {
+		fmt.Fprintf(cmd.ErrOrStderr(), "skipped: %v\n", err)
+	}
+}
+
 // askAll sends query to every node in ports. It prints a
 // warning for each node that does not respond, and returns the number of those
 // nodes as silent.
@@ -89,9 +103,7 @@ func askAll[T any](
 	query func(*client.Admin, context.Context) (T, error),
 ) (results []T, silent int, err error) {
 	results, skipped, err := operate.AskAll(cmd.Context(), ports.admins(), query)
-	for _, err := range skipped {
-		fmt.Fprintf(cmd.ErrOrStderr(), "skipped: %v\n", err)
-	}
+	printSkipped(cmd, skipped)
 	return results, len(skipped), err
 }
 

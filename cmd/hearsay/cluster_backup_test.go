@@ -47,13 +47,49 @@ func TestBackupOfStaleNodeWarns(t *testing.T) {
 	}
 }
 
-func TestReportsSayWhichDeletionsAreMissing(t *testing.T) {
+func TestReportsMentionMissingDeletionsOnlyIfTheNodeDoes(t *testing.T) {
 	since := time.Unix(1e9, 0).UTC()
 	var saved backupReport
 	saved.DeletionsSince = since
-	for _, report := range []fmt.Stringer{saved, restoreReport{DeletionsSince: since}, restoreReport{DeletionsSince: since, DryRun: true}} {
-		if want := "no deletions from before 2001-09-09T01:46:40Z"; !strings.Contains(report.String(), want) {
-			t.Errorf("the report is %q, want %q", report, want)
+	var merged restoreReport
+	if text := saved.String() + merged.String(); strings.Contains(text, "deletions") {
+		t.Errorf("an ordinary backup and restore print %q", text)
+	}
+	merged.DeletionsSince = since
+	if want := "no deletions from before 2001-09-09T01:46:40Z"; !strings.Contains(merged.String(), want) {
+		t.Errorf("the report is %q, want %q", merged, want)
+	}
+}
+
+func TestUndoAsksFirst(t *testing.T) {
+	c := startDev(t, 1, 1)
+	t.Chdir(t.TempDir())
+	t.Setenv("HEARSAY_ADMIN", c.URL())
+	t.Setenv("HEARSAY_API", c.Endpoints().Regions[0].Nodes[0].API)
+	t.Setenv("HEARSAY_NAMESPACE", "config")
+	must(t, "kv", "namespace", "create", "config")
+	must(t, "kv", "key", "put", "k", "good")
+	must(t, "cluster", "backup", "night.backup")
+	must(t, "kv", "key", "put", "k", "bad")
+	must(t, "kv", "key", "put", "stray", "bad")
+	for _, tt := range []struct {
+		name  string
+		flags []string
+		code  int
+		says  string
+		want  string
+	}{
+		{name: "HEARSAY_NAMESPACE leaves it a merge", flags: []string{"--yes"}, says: "0 keys written", want: "bad"},
+		{name: "no answer", flags: []string{"--namespace", "config"}, code: exitFailed, says: `does not have: "stray"`, want: "bad"},
+		{name: "an empty --as", flags: []string{"--namespace", "config", "--as", "", "--yes"}, code: exitUsage, says: "is empty", want: "bad"},
+		{name: "a prefix alone", flags: []string{"--prefix", "k"}, code: exitUsage, says: "needs --namespace", want: "bad"},
+		{name: "a copy needs no answer", flags: []string{"--namespace", "config", "--as", "copy"}, says: `namespace "copy", with the id`, want: "bad"},
+		{name: "confirmed", flags: []string{"--namespace", "config", "--yes"}, says: "1 key written, 1 deleted", want: "good"},
+		{name: "nothing is left to confirm", flags: []string{"--namespace", "config"}, says: "0 keys written, 0 deleted", want: "good"},
+	} {
+		r := hearsay(t, append([]string{"cluster", "restore", "night.backup"}, tt.flags...)...)
+		if got := must(t, "kv", "key", "get", "k"); r.code != tt.code || !strings.Contains(r.stdout+r.stderr, tt.says) || got != tt.want {
+			t.Errorf("%s: %+v and k = %q, want exit code %d, %q and %q", tt.name, r, got, tt.code, tt.says, tt.want)
 		}
 	}
 }

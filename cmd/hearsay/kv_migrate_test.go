@@ -132,9 +132,11 @@ func TestAcceptedExpirationsSurviveEveryCommand(t *testing.T) {
 	must(t, "kv", "export", "dump")
 	must(t, "kv", "import", "dump/notes.json", "--as", "copy")
 	must(t, "cluster", "backup", "backup")
-	must(t, "cluster", "restore", "backup", "--overwrite")
+	must(t, "cluster", "restore", "backup", "--namespace", "notes", "--as", "restored")
 	want := must(t, "kv", "key", "list", "-n", "notes")
-	if got := must(t, "kv", "key", "list", "-n", "copy"); got != want || !strings.Contains(got, "253402300799") {
-		t.Errorf("the imported keys are\n%s\nwant\n%s", got, want)
+	for _, namespace := range []string{"copy", "restored"} {
+		if got := must(t, "kv", "key", "list", "-n", namespace); got != want || !strings.Contains(got, "253402300799") {
+			t.Errorf("the keys of %s are\n%s\nwant\n%s", namespace, got, want)
+		}
 	}
 }

@@ -112,6 +112,26 @@ func TestReadinessWithoutAMajority(t *testing.T) {
 	awaitPath(t, n1, "/metrics", 200, "\nhearsay_unreachable_members 1\n")
 }
 
+// One of five members is down, and another loses its disk.
+func TestReplacementNamesTheMemberThatItWaitsFor(t *testing.T) {
+	first := open(t, namedConfig(t, "n1"))
+	var others []*server.Server
+	for _, name := range []string{"n2", "n3", "n4", "n5"} {
+		others = append(others, open(t, namedConfig(t, name, first.PeerAddr())))
+	}
+	for _, s := range others {
+		awaitReady(t, s)
+	}
+	for _, s := range others[2:] {
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	replacement := open(t, namedConfig(t, "n4", first.PeerAddr()))
+	awaitPath(t, replacement, "/readyz", 503, "it waits for n5, because")
+	awaitPath(t, replacement, "/readyz", 503, "another --name")
+}
+
 // A full disk does not make a node unready for reads, but it must not mask the
 // fact that the node has no data.
 func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {

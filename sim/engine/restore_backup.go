@@ -114,10 +114,7 @@ func (rs *restores) restoreBackups(m *machine, f *sim.Fault) {
 // its own backups, so two backups in three are invented. Those come from an unrelated cluster, or from
 // one that a recovery has split from this cluster.
 func (rs *restores) chooseBackup(id uint64) restoreJob {
-	job := restoreJob{id: id, policy: node.RestorePolicy{
-		Overwrite: sim.Happens(rs.rand("restore overwrites", id), 100),
-		Revive:    sim.Happens(rs.rand("restore revives", id), 100),
-	}}
+	job := restoreJob{id: id, policy: node.RestorePolicy{Revive: sim.Happens(rs.rand("restore revives", id), 100)}}
 	if shelf := rs.backups.shelf; len(shelf) > 0 && sim.Happens(rs.rand("own backup", id), 333) {
 		job.left = shelf[sim.Below(rs.rand("shelved backup", id), uint64(len(shelf)))]
 		return job
@@ -204,10 +201,9 @@ func (rs *restores) nextRestored(m *machine, r *restoreRun) *operation {
 		kind: consistency.Put, machine: m.index, author: rs.cfg.restoreClient(), ordinal: sim.Mix(r.id + uint64(len(r.left))),
 		key: e.Key, askedAt: rs.now, condition: write.Condition,
 		source: &sim.Source{
-			Version:   e.Version,
-			Began:     r.began,
-			Revive:    r.policy.Foreign || r.policy.Revive,
-			Overwrite: r.policy.Overwrite,
+			Version: e.Version,
+			Began:   r.began,
+			Revive:  r.policy.Foreign || r.policy.Revive,
 		},
 	}
 	if write.Delete {

@@ -100,7 +100,7 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 	h := &c.restores
 	earlier := h.accepted[w.Key]
 	h.accepted[w.Key] = append(earlier, w.Version)
-	if w.Source == nil || w.Source.Overwrite {
+	if w.Source == nil {
 		return
 	}
 	written := h.writtenIn(w.Source)
@@ -132,7 +132,7 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 		stable := savedState(m).Progress.Stable
 		old := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
 		held := entryOf(m.Disk(), w.Key)
-		if !old || w.Source.Revive || w.Source.Overwrite || held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0 {
+		if !old || w.Source.Revive || held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0 {
 			c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although no later deletion can have been forgotten",
 				written, w.Key)
 		}
@@ -140,9 +140,6 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 	}
 	history := c.keyHistory(w.Key)
 	justifies := func(v store.Version) bool {
-		if w.Source.Overwrite {
-			return v == w.Source.Version
-		}
 		id := history.id(v)
 		discarded := id.seq > 0 && c.isDiscarded(id) && v != w.Shown && v.Origin.Node != m.ID() && !c.isForgotten(w.Key, v)
 		return !discarded && (h.written(v) == written || h.isLater(v, w.Source))
@@ -157,9 +154,6 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 // and that lost lists every key on which the restore overwrote a later write.
 func (c *checker) RestoreEnded(m sim.Machine, written []*sim.ClientWrite, lost []store.Key) {
 	for _, w := range written {
-		if w.Source.Overwrite {
-			continue
-		}
 		if m.ReadView().Resolved.Compare(w.Version.Timestamp) < 0 {
 			c.violated(sim.ConflictsReported, m, "ends a restore while writes before %v of %v may be in flight", w.Version, w.Key)
 		}

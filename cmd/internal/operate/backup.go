@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"hearsay/cmd/internal/migrate"
 	"hearsay/node/client"
@@ -44,6 +45,32 @@ func SaveBackup(ctx context.Context, admin *client.Admin, path string, progress 
 		return err
 	})
 	return b, err
+}
+
+// AwaitWrites waits until the node has every write that the members which it reaches have made so far, or until
+// the duration wait has passed. It returns the names of the members whose writes may still be missing.
+func AwaitWrites(ctx context.Context, admin *client.Admin, wait time.Duration) (unheard []string, err error) {
+	start := time.Now()
+	errBehind := errors.New("the node is behind")
+	err = Retry{Wait: wait}.Do(ctx, func() error {
+		elapsed := time.Since(start).Seconds()
+		s, err := admin.Status(ctx)
+		unheard = nil
+		for _, m := range s.Freshness.Members {
+			if m.CompleteAge != nil && *m.CompleteAge <= elapsed {
+				continue
+			}
+			unheard = append(unheard, m.Label())
+			if m.Unreachable == nil {
+				err = errBehind
+			}
+		}
+		return err
+	})
+	if errors.Is(err, errBehind) {
+		return unheard, nil
+	}
+	return unheard, err
 }
 
 // writeFile creates a file that appears under path only once it is complete and synced.

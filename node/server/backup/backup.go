@@ -56,6 +56,8 @@ type Header struct {
 	// DeletionsSince is the stable timestamp of that node. The backup lacks the
 	// keys that were deleted or expired up to then. It is zero if none are missing.
 	DeletionsSince time.Time `json:"deletions_since,omitzero"`
+	// Partial is set if the backup has only some of the keys; see SaveOnly.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // isRelated reports whether the cluster of the backup and that of view share a

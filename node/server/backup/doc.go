@@ -18,14 +18,15 @@
 // pieces of at most 256 KiB, so that neither side has to buffer all of it. The
 // footer has the SHA-256 of everything before it, so truncation is detected.
 //
-// # What a restore does
+// # What a merge does
 //
 // [Restore] creates new writes, because an entry with its original version could
 // land below the stable timestamp, where replication no longer delivers it. The
 // new entry stores the original version too (see store.Restoration), and so do
 // its later backups. A restore compares original versions, so the latest write
 // or deletion in a set of backups wins in any order. An entry that has expired
-// is restored as a deletion. By default, the outcome for each key depends on
+// is restored as a deletion. An entry counts as written no later than its backup
+// was taken, plus twice the maximum skew. The outcome for each key depends on
 // what the node has:
 //
 //	The node has                                          The restore
@@ -44,13 +45,10 @@
 // needs no such permission. The tombstone that a restore writes for an absent
 // key keeps out older values, but counts as nothing for newer ones.
 //
-// The Overwrite option writes every key unless the node has the same entry, and
-// also restores deleted namespaces under other IDs. Its writes store no original
-// version.
-//
 // The header records the cluster's identity and those from before its
 // recoveries. Two clusters are related if they share any of these, so a new
-// cluster with the same name is unrelated.
+// cluster with the same name is unrelated. An unrelated backup needs the Revive
+// option unless the cluster has no namespaces.
 //
 // The node makes the decision in the step that would accept the write (see
 // node.Condition), but a write that is in flight from another node can still
@@ -58,7 +56,7 @@
 // its node has every write that was acknowledged at level region before it
 // began. At the end it waits until the resolved timestamp has passed its own
 // writes. It fails if either wait times out or if any write lost, and reports
-// the affected keys. Overwrite skips both waits.
+// the affected keys.
 //
 // # Namespaces
 //
@@ -70,7 +68,7 @@
 //	The cluster has the ID                   The restore
 //	live, and the backup is related          uses it
 //	live, and written by an earlier restore  uses it
-//	deleted, without Overwrite               skips it
+//	deleted                                  skips it
 //	otherwise, and a namespace has the title uses that namespace
 //	unused                                   creates the title under that ID
 //	otherwise                                creates the title under a new ID
@@ -81,6 +79,17 @@
 // have. Otherwise the keys of a renamed namespace could appear under its old
 // title. An unrelated cluster applies only the renames of namespaces that it got
 // from an earlier restore. It never deletes a live namespace, but lists it.
+//
+// # What an undo does
+//
+// With the Namespace option, the keys of one namespace, or those with a prefix,
+// become exactly what they are in the backup (undo.go). An undo puts and deletes
+// the keys that differ, like any client, so its writes win over all earlier ones
+// and over all existing backups, and it waits for no other node. It never renames
+// or deletes a namespace. If the namespace has been deleted, the keys go to the
+// one that has its title now, or to a new one.
+//
+// # Damage and interruptions
 //
 // A piece is used only after its checksum has been verified, so a restore never
 // writes a damaged value. However, Restore writes while it reads, so use [Check]

@@ -117,7 +117,8 @@ func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
 func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 	for name, title := range map[string]string{"deleted": "", "short titles": "t", "long titles": strings.Repeat("𝄞", kv.MaxTitle)} {
 		t.Run(name, func(t *testing.T) {
-			many, one := withNamespaces(t, 2000, title), withNamespaces(t, 1, "other")
+			many, one := withNamespaces(t, 2000, title), newTarget(t)
+			one.create(t, "other")
 			measureRestore(t, many.savedHere(t), one)
 			measureRestore(t, one.savedHere(t), many)
 		})
@@ -127,7 +128,7 @@ func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 func measureRestore(t *testing.T, file []byte, to target) {
 	t.Helper()
 	budgettest.Measure(t, func(ctx context.Context, check func()) {
-		through, opt := &probed{target: to, check: check}, client.RestoreOptions{Overwrite: true}
+		through, opt := &probed{target: to, check: check}, client.RestoreOptions{Revive: true}
 		if _, err := backup.Restore(ctx, bytes.NewReader(file), through, api.NewUploads(to.Staging()), opt); err != nil {
 			t.Error(err)
 		}

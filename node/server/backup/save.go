@@ -21,13 +21,20 @@ const scanStep = 64 // number of entries read at a time
 // v's large values from being dropped meanwhile. On error the output is
 // invalid.
 func Save(out io.Writer, v *kv.View, id api.Identity) (Totals, error) {
-	return SaveOnly(out, v, id, func(*store.Entry) bool { return true })
+	return save(out, v, headerOf(v, id), func(*store.Entry) bool { return true })
 }
 
 // SaveOnly is like Save, but includes an entry only if the given filter
 // returns true for it. Namespaces and their deletions are always included.
+// The result can be merged, but is refused for an undo.
 func SaveOnly(out io.Writer, v *kv.View, id api.Identity, only func(*store.Entry) bool) (Totals, error) {
-	w, err := NewWriter(out, headerOf(v, id))
+	h := headerOf(v, id)
+	h.Partial = true
+	return save(out, v, h, only)
+}
+
+func save(out io.Writer, v *kv.View, h Header, only func(*store.Entry) bool) (Totals, error) {
+	w, err := NewWriter(out, h)
 	if err != nil {
 		return Totals{}, err
 	}
@@ -123,8 +130,14 @@ func (s *saver) write(e *store.Entry) error {
 // isLiving reports whether namespace exists in v.
 func isLiving(v *kv.View, namespace string) (bool, error) {
 	err := v.CheckNamespace(namespace)
-	if _, missing := errors.AsType[*kv.Error](err); missing {
+	if isMissing(err) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// isMissing reports whether err says that a namespace does not exist.
+func isMissing(err error) bool {
+	e, ok := errors.AsType[*kv.Error](err)
+	return ok && e.Code == kv.CodeNamespaceNotFound
 }

@@ -69,7 +69,7 @@ func TestBackupAndRestore(t *testing.T) {
 	}{
 		{"cut off", "truncated", []string{"restore", bad("cut", whole[:len(whole)-1])}, exitFailed},
 		{"damaged", "checksum", []string{"restore", bad("flipped", flipped)}, exitFailed},
-		{"another cluster's", "--other-cluster", []string{"restore", bad("other", harness.ForeignBackup(t))}, exitFailed},
+		{"another cluster's", "--revive", []string{"restore", bad("other", harness.ForeignBackup(t))}, exitFailed},
 		{"none", "no such file", []string{"restore", filepath.Join(dir, "none")}, exitFailed},
 		{"standard input", "save the backup to a file", []string{"restore", "-"}, exitUsage},
 		{"over a file", "exists already", []string{"backup", file}, exitUsage},

@@ -1,0 +1,219 @@
+package backup
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"hearsay/node"
+	"hearsay/node/client"
+	"hearsay/node/kv"
+	"hearsay/store"
+)
+
+// An undoer makes the keys of one namespace equal to those in a backup. It walks
+// through both in key order, and writes like any client, without a node.Condition.
+type undoer struct {
+	*restorer
+	source, target string // the IDs of the namespace in the backup and in the cluster
+
+	page     []*store.Entry // the cluster's next live keys
+	nextPage store.Key      // zero after the last page
+	previous string         // the last key of the backup
+}
+
+func (r *restorer) undo() error {
+	if r.in.Header().Partial {
+		return errors.New("this backup has only the writes that a removed node had not shared, " +
+			"so an undo would delete all other keys; merge it instead, without --namespace")
+	}
+	namespaces, first, err := r.readNamespaces()
+	if err != nil {
+		return err
+	}
+	u := undoer{restorer: r}
+	if err := u.chooseNamespaces(namespaces); err != nil {
+		return err
+	}
+	u.nextPage = store.Key{Namespace: u.target, Name: u.Prefix}
+	for e := first; e != nil; {
+		if err := u.entry(e); err != nil {
+			return fmt.Errorf("%v: %w", e.Key(), err)
+		}
+		switch *e, err = u.in.Next(); {
+		case errors.Is(err, io.EOF):
+			e = nil
+		case err != nil:
+			return err
+		}
+	}
+	if err := u.deleteWhile(func(string) bool { return true }); err != nil {
+		return err
+	}
+	if err := u.flush(); err != nil || u.DryRun {
+		return err
+	}
+	v := u.to.View()
+	defer v.Close()
+	if err := v.CheckNamespace(u.target); err != nil {
+		return fmt.Errorf("the namespace was deleted during the undo: %w", err)
+	}
+	return nil
+}
+
+// chooseNamespaces sets u.source and u.target, and creates the target if necessary.
+func (u *undoer) chooseNamespaces(entries []*store.Entry) error {
+	saved, err := kv.LiveNamespaces(entries)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(saved, func(n kv.Namespace) bool { return n.ID == u.Namespace })
+	if i < 0 {
+		i = slices.IndexFunc(saved, func(n kv.Namespace) bool { return n.Title == u.Namespace })
+	}
+	if i < 0 {
+		return fmt.Errorf("the backup has no namespace %q; name it by its id, or by the title that it had then", u.Namespace)
+	}
+	source := saved[i]
+	target, writes, err := u.findTarget(source, saved)
+	if err != nil {
+		return err
+	}
+	u.source, u.target = source.ID, target.ID
+	u.titles = map[string]string{target.ID: target.Title}
+
+	step := namespaceStep{creates: len(writes) > 0, writes: writes}
+	if err := u.writeNamespaces([]namespaceStep{step}); err != nil {
+		return err
+	}
+	note := client.NamespaceNote{ID: source.ID, Title: source.Title, HereID: target.ID, HereTitle: target.Title}
+	switch {
+	case step.creates:
+		u.done.Namespaces++
+		note.Outcome = client.NamespaceCreated
+	case target.ID != source.ID || target.Title != source.Title:
+		note.Outcome = client.NamespaceElsewhere
+	default:
+		return nil
+	}
+	u.done.Notes.Add(note)
+	return nil
+}
+
+// findTarget returns the namespace that receives the keys of source, which is one of the
+// namespaces in saved. If the target does not exist, it also returns the writes that create it.
+func (u *undoer) findTarget(source kv.Namespace, saved []kv.Namespace) (kv.Namespace, []node.Write, error) {
+	v := u.to.View()
+	defer v.Close()
+	id, title := source.ID, source.Title
+	switch {
+	case u.As != "":
+		id, title = u.As, u.As
+	case u.done.Foreign:
+		id = "" // it may mean a different namespace here
+	}
+	if target, err := v.Namespace(id); !isMissing(err) {
+		return target, nil, err
+	}
+	target, err := v.ByTitle(title)
+	if isMissing(err) {
+		return v.CreateNamespace(title)
+	}
+	isTarget := func(n kv.Namespace) bool { return n.ID == target.ID }
+	if u.As == "" && !u.done.Foreign && slices.ContainsFunc(saved, isTarget) {
+		return target, nil, fmt.Errorf("namespace %q was deleted, and another one has been renamed to that title; choose a title with --as", title)
+	}
+	return target, nil, err
+}
+
+// entry restores e, and deletes the keys before it that only the cluster has.
+func (u *undoer) entry(e *Entry) error {
+	name := string(e.Name)
+	if e.Namespace != u.source || !strings.HasPrefix(name, u.Prefix) || e.Tombstone {
+		return nil
+	}
+	if name <= u.previous {
+		return fmt.Errorf("%w: its keys are not in order", ErrDamaged)
+	}
+	u.previous = name
+	v := u.to.View()
+	wall := v.Wall()
+	v.Close()
+	key := store.Key{Namespace: u.target, Name: name}
+	if !e.stored(u.latestWrite).Live(wall) {
+		u.done.Expired.Add(u.keyRef(key))
+		return nil
+	}
+	if err := u.deleteWhile(func(held string) bool { return held < name }); err != nil {
+		return err
+	}
+	var held *store.Entry
+	if len(u.page) > 0 && u.page[0].Key == key {
+		held, u.page = u.page[0], u.page[1:]
+	}
+	return u.put(key, e, held)
+}
+
+// put writes e to key, unless held, the key's live entry or nil, is the same. Large
+// values are compared only by their versions.
+func (u *undoer) put(key store.Key, e *Entry, held *store.Entry) error {
+	w := node.Write{Key: key, Metadata: e.Metadata, Expires: e.Expires}
+	same := held != nil && held.Version == e.Version
+	if !same && (e.Size <= store.MaxInline || !u.DryRun) {
+		if err := u.readValue(&w, e.Size); err != nil {
+			return err
+		}
+	}
+	if !same && held != nil && held.Manifest == nil && e.Size <= store.MaxInline {
+		same = held.Expires == w.Expires && bytes.Equal(held.Metadata, w.Metadata) && bytes.Equal(held.Value, w.Value)
+	}
+	if same {
+		u.done.Kept++
+		return nil
+	}
+	return u.write(w, held != nil)
+}
+
+// deleteWhile deletes the cluster's next keys for as long as doomed returns true. Afterwards
+// u.page begins with the following key, if there is one.
+func (u *undoer) deleteWhile(doomed func(name string) bool) error {
+	for {
+		switch {
+		case len(u.page) > 0 && doomed(u.page[0].Key.Name):
+			if err := u.write(node.Write{Key: u.page[0].Key, Delete: true}, true); err != nil {
+				return err
+			}
+			u.page = u.page[1:]
+		case len(u.page) == 0 && u.nextPage != (store.Key{}):
+			if err := u.readPage(); err != nil {
+				return err
+			}
+		default:
+			return nil
+		}
+	}
+}
+
+func (u *undoer) readPage() (err error) {
+	v := u.to.View()
+	defer v.Close()
+	u.page, u.nextPage, err = node.Scan(v.Now, v.ReadView, u.nextPage, store.Key{Namespace: u.target + "\x00"}, scanStep)
+	if end := slices.IndexFunc(u.page, func(e *store.Entry) bool { return !strings.HasPrefix(e.Key.Name, u.Prefix) }); end >= 0 {
+		u.page, u.nextPage = u.page[:end], store.Key{}
+	}
+	return cmp.Or(err, u.ctx.Err())
+}
+
+// write counts w, and adds it to the batch unless this is a dry run. If replaces is true, the key has a value.
+func (u *undoer) write(w node.Write, replaces bool) error {
+	a := attempt{key: u.keyRef(w.Key), deletes: w.Delete, replaces: replaces, undoes: true}
+	if u.DryRun {
+		a.count(&u.done, node.NotSkipped)
+		return nil
+	}
+	return u.add(w, a)
+}
