@@ -313,3 +313,18 @@ func TestPace(t *testing.T) {
 		}
 	})
 }
+
+// Package net/http cancels the context of a request whose client has closed only its sending side.
+func TestRequestThatNeedNotWaitIgnoresItsContext(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		c := w.Track(t.Context(), "192.0.2.1:1")
+		ctx, cancel := context.WithCancel(c.Context())
+		cancel()
+		if err := c.Admit(ctx, "a"); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Begin(ctx); err != nil {
+			t.Fatal(err)
+		}
+	})
+}

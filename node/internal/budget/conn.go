@@ -80,7 +80,7 @@ func (c *Conn) Admit(ctx context.Context, token string) error {
 	c.leavePlace() // a proxy sends the requests of several tokens on one connection
 	c.account = a
 	b.lobby.leave(c, admitted)
-	if ctx.Err() != nil { // the lobby may have evicted c just before it left
+	if c.ctx.Err() != nil { // the lobby may have evicted c just before it left
 		return ErrExhausted
 	}
 	return nil
@@ -105,7 +105,7 @@ func (c *Conn) Begin(ctx context.Context) (last bool, err error) {
 
 // await acquires n units within what remains of MaxWait. It requires c.mu.
 func (c *Conn) await(ctx context.Context, token string, from *share, n int64) error {
-	if ctx.Err() != nil {
+	if c.ctx.Err() != nil { // not ctx, which net/http also cancels if the client has merely finished sending
 		return ErrExhausted
 	}
 	if from.tryAcquire(n) {

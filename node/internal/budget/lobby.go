@@ -205,7 +205,7 @@ func (l *lobby) victim(newcomer guest) (*Conn, time.Duration) {
 	switch {
 	case picked == nil:
 		return next, left
-	case picked.guest.stage == silent, picked.guest.stage == queued:
+	case picked.guest.stage == silent, picked.guest.stage == queued && flood:
 		return picked, 0
 	}
 	delay := min(time.Since(newcomer.connected), floodPatience)
@@ -227,15 +227,16 @@ func (l *lobby) nextOverdue() (*Conn, time.Duration) {
 // pick returns the oldest guest of the largest eligible party, or nil. If there are many silent
 // guests, those go first. Small parties are treated alike, and quiet ports are left alone.
 func (l *lobby) pick(eligible func(party) bool) (oldest *Conn) {
+	evictable := func(g guest) bool { return eligible(g.party) && l.ports[g.port] >= fewGuests }
 	largest := 0
-	for p, size := range l.parties {
-		if eligible(p) {
-			largest = max(largest, size)
+	for _, c := range l.guests {
+		if evictable(c.guest) {
+			largest = max(largest, l.parties[c.guest.party])
 		}
 	}
 	for _, c := range l.guests {
 		g := c.guest
-		if !eligible(g.party) || max(l.parties[g.party], fewGuests) < largest || l.ports[g.port] < fewGuests {
+		if !evictable(g) || max(l.parties[g.party], fewGuests) < largest {
 			continue
 		}
 		if g.stage == silent || l.stages[silent] <= l.spare {

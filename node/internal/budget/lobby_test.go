@@ -144,6 +144,23 @@ func TestFloodDisplacesItself(t *testing.T) {
 	}
 }
 
+// The largest party is on quiet ports, where it is left alone. That must not protect the flood.
+func TestQuietPortsDoNotHideAFlood(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		scattered := func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }
+		w.flood(2*w.maxGuests(), scattered, heard)
+		for range fewGuests - 1 {
+			w.arrive("10.0.0.2", monitorPort, heard, 0)
+			w.arrive("10.0.0.2", monitorPort+1, heard, 0)
+		}
+		start := time.Now()
+		w.flood(1, from("10.0.0.1"), heard)
+		if got := time.Since(start); got != 0 {
+			t.Errorf("the flood closed the port for %v", got)
+		}
+	})
+}
+
 func TestFloodLeavesTimeForAHandshake(t *testing.T) {
 	for delay, want := range map[time.Duration]time.Duration{0: floodPatience / 2, floodPatience: 0} {
 		inWorld(t, func(t *testing.T, w world) {
@@ -193,6 +210,26 @@ func TestTokenCannotFillTheLobby(t *testing.T) {
 		w.wantEvictions(0)
 		if w.Stats().Shed[Cause{"greedy", Refused}] == 0 {
 			t.Error("no refusal was counted")
+		}
+	})
+}
+
+// One stall makes the lobby turn a guest away. The token's later connections must get time to find a place,
+// or each refusal would cause the next one.
+func TestRefusalsEndWithTheStall(t *testing.T) {
+	inWorld(t, func(t *testing.T, w world) {
+		queue := func(delay time.Duration) {
+			c := w.arrive("10.0.0.1", clientPort, heard, delay)
+			go c.Admit(c.Context(), "busy") //nolint:errcheck // the report counts the errors
+			synctest.Wait()
+		}
+		for range 5000 {
+			queue(time.Minute)
+		}
+		start := time.Now()
+		queue(0)
+		if got := time.Since(start); got != floodPatience/2 {
+			t.Errorf("with the kernel's queue empty, a guest is turned away after %v, want %v", got, floodPatience/2)
 		}
 	})
 }

@@ -130,7 +130,7 @@ func (c *Conn) chargeBuffer(bytes int64) bool {
 }
 
 // Close does not block. If the client has not taken all data yet, the socket
-// stays open and charged for up to Grace, because the kernel would keep that data
+// stays open and charged for up to MaxPause, because the kernel would keep that data
 // for minutes on nobody's account.
 func (s *socket) Close() error {
 	s.closeOnce.Do(func() {
@@ -148,9 +148,10 @@ func (s *socket) Close() error {
 
 func (s *socket) closeWhenSent() {
 	defer s.conn.Release()
+	_ = Reserve(s.conn.ctx, 0) // the response has left the heap; fails only if the request has ended
 	start := time.Now()
 	for control(s, unacknowledged) > 0 {
-		if time.Since(start) >= Grace || s.conn.ctx.Err() != nil {
+		if time.Since(start) >= MaxPause || s.conn.ctx.Err() != nil {
 			reset(s.TCPConn)
 			return
 		}
