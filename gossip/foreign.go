@@ -39,8 +39,7 @@ func newForeignPeers(out *outbox, membership foreignMembership, boots clusterReg
 func (f *foreignPeers) All() []Peer { return f.peers }
 
 // IsForeign reports whether the node id belongs to another cluster. That includes a former member that
-// was declared lost when this cluster was recovered, and a member that has left in a recovery which this
-// node does not obey.
+// was declared lost when this cluster was recovered, and a member that has moved on to a successor.
 func (f *foreignPeers) IsForeign(id store.NodeID) bool {
 	return f.boots.InOtherCluster(id) || f.membership.Epoch().WasLost(id) || f.membership.Departed(id)
 }
@@ -72,8 +71,8 @@ func (f *foreignPeers) Remove(id store.NodeID) {
 // remindEvery is the number of status rounds between two announcements to foreign nodes.
 const remindEvery = 15
 
-// Remind periodically sends this node's epoch to the foreign nodes again. If a recovery has replaced a
-// node's cluster and that node missed the announcement, it would otherwise keep serving clients.
+// Remind periodically sends this node's epoch to the foreign nodes again. A node that has missed the
+// announcement of a recovery would otherwise never learn that this node has left its cluster.
 func (f *foreignPeers) Remind(round uint64) {
 	if round%remindEvery != 0 {
 		return

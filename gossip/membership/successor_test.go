@@ -42,7 +42,7 @@ func TestForeignEpoch(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
 		own, theirs membership.Epoch
-		met         store.NodeID  // a fellow member to which the node has been connected
+		met         store.NodeID  // a member that has treated the node as a fellow member
 		after       time.Duration // since the node started
 		want        string
 	}{
@@ -59,8 +59,9 @@ func TestForeignEpoch(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			r := restart(membership.HardState{Epoch: tt.own})
+			r.ObservePeer(bootedAt, "b", tt.own.Number) // an epoch arrives over a connection
 			if tt.met != "" {
-				r.ObservePeer(bootedAt, tt.met, tt.own.Number)
+				r.Meet(tt.met)
 			}
 			r.Receive(bootedAt+tt.after, "b", &membership.Message{Step: membership.Decided, Value: tt.theirs})
 			got := ignores

@@ -42,7 +42,7 @@ func TestNodesLeave(t *testing.T) {
 	}{
 		{[]string{"forget", "nobody"}, `no member has the name or id "nobody"`},
 		{[]string{"forget", name(1)}, name(1) + " was up less than 5s ago: drain it, wait, or use --force"},
-		{[]string{"forget", name(0), "--force"}, "drain it, or ask another member"},
+		{[]string{"forget", name(0), "--force", "--admin", page + "/nodes/" + name(0)}, "drain it, or ask another member"},
 		{[]string{"forget"}, "needs NAME"},
 		{[]string{"drain", "nobody"}, `no node "nobody"`},
 	} {
