@@ -28,7 +28,23 @@ func (w *net) advance(d time.Duration) {
 
 func (w *net) run(d time.Duration) { w.until(d, func() bool { return false }) }
 
-func (w *net) reading() clock.Reading { return clock.Reading{Wall: int64(w.now) + 1, Mono: w.now} }
+func (w *net) reading() clock.Reading {
+	return clock.Reading{Wall: int64(w.now+w.slept) + 1, Mono: w.now}
+}
+
+func TestQuorumReturnsAtOnceAfterALongSleep(t *testing.T) {
+	w := grownNet(t, 1, 6)
+	w.run(time.Second)
+	w.slept = membership.DefaultConfig().Horizon * 2 / 3
+	grantor := w.sites[0].membership
+	if grantor.HasQuorum(w.reading()) {
+		t.Fatal("the quorum has outlasted the sleep")
+	}
+	w.run(time.Second)
+	if !grantor.HasQuorum(w.reading()) {
+		t.Error("a second after the sleep, the grantor has no quorum")
+	}
+}
 
 // Two of three grantors may be cut off together and still serve reads. Once an operator declares
 // them off, the third grants alone.

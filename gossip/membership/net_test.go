@@ -31,6 +31,7 @@ var nodeA = membership.Member{Node: "a", Region: "r"}
 
 // net is a cluster of sites in virtual time, drawn from one seed.
 type net struct {
+	slept   time.Duration // how far the wall clocks have moved while the monotonic ones stood still
 	rng     *rand.Rand
 	now     time.Duration
 	sites   []*site
@@ -191,7 +192,7 @@ func (o owner) Stopped([]store.NodeID) []store.NodeID {
 	return o.net.stopped
 }
 
-func (o owner) Wall() int64 { return int64(o.net.now) + 1 }
+func (o owner) Wall() int64 { return o.net.reading().Wall }
 
 func (o owner) Resolved() clock.Timestamp {
 	if o.net.resolvedStuck {

@@ -39,6 +39,9 @@ func (m *Membership) HasQuorum(now clock.Reading) bool {
 
 func (m *Membership) checkQuorum(peers func() []store.NodeID) {
 	q, now := &m.quorum, clock.Reading{Wall: m.owner.Wall(), Mono: m.now}
+	if m.now < q.round && !m.HasQuorum(now) { // it has lapsed by the wall clock, as after a long sleep
+		q.round, q.due = m.now, m.now
+	}
 	switch {
 	case m.now < q.due:
 		return
