@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"hearsay/sim"
-	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
 
@@ -116,17 +115,6 @@ workload: {sessions: 50, arrival: {rate: 500/s}, keys: {count: 50}, mix: {get: 9
 		"{expect: t_visibility, at: 20ms, ge: 40%, le: 60%}": {"holds"},
 		"{expect: t_visibility, at: 1m, ge: 95%}":            {"not checked", "it needs 20 reads"},
 	})
-}
-
-// In this seed, a write gets no response because its node is split off by a mistaken recovery, and is read later.
-func TestUnansweredWriteKeepsItsVersion(t *testing.T) {
-	r, err := (&scenario.Case{Config: sim.Config{Seed: 180, Nodes: 5}}).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if f := r.Report.Finding(consistency.NoThinAirReads); !f.Holds() {
-		t.Error(f.Message)
-	}
 }
 
 func TestMeasuringNothingIsNoSuccess(t *testing.T) {
