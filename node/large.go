@@ -19,13 +19,16 @@ import (
 type largeWrites struct {
 	offered    []offered          // writes that wait for the region to fetch their chunks, oldest first
 	superseded []supersededUpload // overwritten values that are still kept, oldest first
-	drops      []store.Upload     // uploads to list in the next Output.Drop
+	// supersededBytes is the total size of superseded.
+	supersededBytes int64
+	drops           []store.Upload // uploads to list in the next Output.Drop
+	evicted         []store.Upload // uploads to list in the next ReadView.Evicted
 }
 
-// maxSuperseded is the maximum number of overwritten large values that are
-// kept. If there are more, the oldest is dropped before Config.KeepSuperseded
-// has passed.
-const maxSuperseded = 1 << 14
+// MaxSupersededBytes bounds the total size of the overwritten large values that are
+// kept. Beyond it, the oldest are dropped before Config.KeepSuperseded has passed. It
+// bounds their number too, because a large value has more than store.MaxInline bytes.
+const MaxSupersededBytes = 128 << 20
 
 // An offered is a write that is waiting for the region to fetch its chunks.
 type offered struct {
@@ -37,6 +40,7 @@ type offered struct {
 // Config.KeepSuperseded, because open read views may still refer to it.
 type supersededUpload struct {
 	upload store.Upload
+	size   int64
 	until  time.Duration // monotonic time at which the upload is dropped
 }
 
@@ -103,17 +107,24 @@ func (n *Node) releaseUpload(old *store.Entry) {
 	if err := n.openBatch().Release(old.Manifest.Upload); err != nil {
 		n.failf("release %v: %w", old.Key, err)
 	}
-	if len(n.large.superseded) == maxSuperseded {
-		n.large.dropOldest()
-	}
-	n.large.superseded = append(n.large.superseded, supersededUpload{
+	l := &n.large
+	l.superseded = append(l.superseded, supersededUpload{
 		upload: old.Manifest.Upload,
+		size:   old.Manifest.Size,
 		until:  n.step.now.Mono + n.cfg.KeepSuperseded,
 	})
+	l.supersededBytes += old.Manifest.Size
+	for l.supersededBytes > MaxSupersededBytes {
+		l.evicted = append(l.evicted, l.superseded[0].upload)
+		l.dropOldest()
+	}
 }
 
 func (l *largeWrites) dropOldest() {
-	l.drops, l.superseded = append(l.drops, l.superseded[0].upload), l.superseded[1:]
+	oldest := l.superseded[0]
+	l.superseded = l.superseded[1:]
+	l.supersededBytes -= oldest.size
+	l.drops = append(l.drops, oldest.upload)
 }
 
 // sameUpload reports whether old and e have the same large value.

@@ -64,6 +64,26 @@ func TestOfferedWriteIsRefused(t *testing.T) {
 	}
 }
 
+func TestOverwrittenLargeValuesAreBoundedInBytes(t *testing.T) {
+	n := open(t, "a", bootstrapped(t, "a"))
+	const size, kept = 16 << 20, node.MaxSupersededBytes / (16 << 20)
+	for i := range kept + 3 {
+		w := node.Write{Key: key("k"), Ack: node.AckLocal}
+		w.Manifest = &store.Manifest{Size: size, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 16), Upload: store.Upload{Number: uint64(i + 1)}}
+		if err := n.Write(at(100), node.Ticket(i+1), w); err != nil {
+			t.Fatal(err)
+		}
+		n.Prepare(at(100), nil)
+		var want []store.Upload
+		if i > kept {
+			want = []store.Upload{{Number: uint64(i - kept)}}
+		}
+		if out := flush(t, n); !slices.Equal(out.Drop, want) || !slices.Equal(out.ReadView.Evicted, want) {
+			t.Errorf("after %d overwrites it drops %v and evicts %v, want %v", i, out.Drop, out.ReadView.Evicted, want)
+		}
+	}
+}
+
 // TestDrainAcceptsWhatWasOffered drains a node while its region fetches a large
 // value. The node completes the write, and remains a member until others have
 // it.

@@ -100,6 +100,12 @@ type Staging interface {
 	Sweep() error
 }
 
+// A Holder is a Staging that can postpone the Drop of an upload until release is called, so that a slow
+// reader gets the whole value even if that is overwritten meanwhile.
+type Holder interface {
+	Hold(u Upload) (release func())
+}
+
 // A Verifier is a Staging that can tell whether a value is unreadable because the store is corrupt. The
 // other possible reason is that the value has been overwritten and dropped.
 type Verifier interface {
@@ -113,6 +119,9 @@ type Verifier interface {
 // the whole of a corrupt value. If the value is unreadable and s is a Verifier, ReadLarge lets s find
 // out why.
 func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
+	if h, ok := s.(Holder); ok {
+		defer h.Hold(m.Upload)()
+	}
 	buf := make([]byte, min(m.Size, 128<<10))
 	hash := sha256.New()
 	for offset := int64(0); offset < m.Size; {

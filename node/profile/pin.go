@@ -2,6 +2,7 @@ package profile
 
 import (
 	"container/list"
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -111,6 +112,18 @@ func (ps *pins) removeIf(drop func(store.Key, *pin) bool) {
 			ps.remove(p.key)
 		}
 	}
+}
+
+// evict removes the pins of large values whose chunks are gone.
+func (ps *pins) evict(dropped []store.Upload) {
+	if len(dropped) == 0 {
+		return
+	}
+	before := ps.byAge.Len()
+	ps.removeIf(func(_ store.Key, p *pin) bool {
+		return p.entry != nil && p.entry.Manifest != nil && slices.Contains(dropped, p.entry.Manifest.Upload)
+	})
+	ps.evictions += uint64(before - ps.byAge.Len())
 }
 
 // age makes every pin older by d.

@@ -95,6 +95,8 @@ func (t *Table) Advance(view *node.ReadView) error {
 			return err
 		}
 	}
+	t.cached.evict(view.Evicted)
+	t.hidden.evict(view.Evicted)
 	return t.revealOwnWrites(before.Vector)
 }
 

@@ -60,7 +60,7 @@ func (r *replica) wait(d time.Duration) {
 // receive applies a write that was made age ago.
 func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
 	v := store.Version{Timestamp: clock.Timestamp{Wall: r.now.Wall - int64(age)}, Origin: store.Origin{Node: from}}
-	e := &store.Entry{Key: w.Key, Value: w.Value, Tombstone: w.Delete, Version: v, Seq: r.view.Vector.At(v.Origin) + 1}
+	e := &store.Entry{Key: w.Key, Value: w.Value, Manifest: w.Manifest, Tombstone: w.Delete, Version: v, Seq: r.view.Vector.At(v.Origin) + 1}
 	b := r.disk.NewBatch()
 	if old, _ := b.Get(e.Key); e.Supersedes(old) {
 		r.check(b.Put(e))
@@ -429,4 +429,17 @@ func TestFlags(t *testing.T) {
 			t.Errorf("Set(%q) gives %v, %v, want %q", tt.text, tt.flag, err, tt.want)
 		}
 	}
+}
+
+func TestEvictedLargeValueIsNotServed(t *testing.T) {
+	eachProfile(t, func(t *testing.T, r *replica) {
+		large := &store.Manifest{Upload: store.Upload{Number: 1}, Size: 1 << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 1)}
+		r.receive(self, 0, node.Write{Key: key("k"), Manifest: large})
+		r.want("k", "")
+		r.receive(far, 0, put("k", "new"))
+		r.want("k", "")
+		r.view.Evicted = []store.Upload{large.Upload}
+		r.check(r.table.Advance(new(r.view)))
+		r.want("k", "new")
+	})
 }

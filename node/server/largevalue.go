@@ -35,6 +35,7 @@ type largeValues struct {
 	dropOverflow sync.Once // logs that dropQueue was full
 	dropping     bool
 	dropPauses   int // number of pauseDrops calls not yet resumed
+	held         map[store.Upload]*hold
 	beingDropped store.Upload
 	dropDone     *sync.Cond // signaled when beingDropped or dropping changes
 }
@@ -52,6 +53,7 @@ const maxExpected = 64 * gossip.MaxPieces
 func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeValues, error) {
 	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, names: names, boot: rand.Uint64()}
 	l.arrived = map[store.NodeID]*chunkGroup{}
+	l.held = map[store.Upload]*hold{}
 	l.dropDone = sync.NewCond(&l.mu)
 	return l, s.Sweep()
 }
@@ -122,6 +124,9 @@ func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 // and waits for a drop of u that is already running. l.mu must be held.
 func (l *largeValues) cancelDrop(u store.Upload) {
 	l.dropQueue = slices.DeleteFunc(l.dropQueue, func(v store.Upload) bool { return v == u })
+	if h := l.held[u]; h != nil {
+		h.dropped = false
+	}
 	for l.beingDropped == u {
 		l.dropDone.Wait()
 	}
@@ -299,12 +304,44 @@ func (l *largeValues) resumeDrops() {
 	l.startDropping()
 }
 
+// A hold counts the readers of an upload.
+type hold struct {
+	readers int
+	dropped bool // the upload is to be dropped after the last reader
+}
+
+// Hold implements store.Holder.
+func (l *largeValues) Hold(u store.Upload) (release func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	h := cmp.Or(l.held[u], &hold{})
+	l.held[u] = h
+	h.readers++
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if h.readers--; h.readers > 0 {
+			return
+		}
+		delete(l.held, u)
+		if h.dropped {
+			l.dropQueue = append(l.dropQueue, u)
+			l.startDropping()
+		}
+	}
+}
+
 func (l *largeValues) dropAll() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.dropQueue) > 0 && l.dropPauses == 0 {
-		l.beingDropped, l.dropQueue = l.dropQueue[0], l.dropQueue[1:]
-		u := l.beingDropped
+		u := l.dropQueue[0]
+		l.dropQueue = l.dropQueue[1:]
+		if h := l.held[u]; h != nil {
+			h.dropped = true
+			continue
+		}
+		l.beingDropped = u
 		l.mu.Unlock()
 		if err := l.Drop(u); err != nil && !errors.Is(err, store.ErrClosed) {
 			l.log.Warn("cannot drop a large value", zap.Stringer("upload", u), zap.Error(err))

@@ -40,6 +40,32 @@ func TestHeldUploadsAreNotDropped(t *testing.T) {
 	}
 }
 
+func TestSlowReaderGetsAValueThatIsDroppedMeanwhile(t *testing.T) {
+	st := memstore.New()
+	defer st.Close()
+	l, err := newLargeValues(st, zap.NewNop(), newNodeNames())
+	if err != nil {
+		t.Fatal(err)
+	}
+	value := make([]byte, 512<<10) // several pieces
+	m := &store.Manifest{Upload: l.NewUpload(), Size: 512 << 10, ChunkBytes: 512 << 10, Hashes: []store.Hash{sha256.Sum256(value)}}
+	if err := l.Stage(m.Upload, 0, value); err != nil {
+		t.Fatal(err)
+	}
+	err = store.ReadLarge(l, m, func([]byte) error {
+		l.drop([]store.Upload{m.Upload})
+		l.close() // waits for pending drops
+		return nil
+	})
+	if err != nil {
+		t.Errorf("ReadLarge = %v", err)
+	}
+	l.close()
+	if err := l.ReadStaged(m.Upload, 0, make([]byte, 5)); !errors.Is(err, store.ErrNotFound) {
+		t.Errorf("ReadStaged afterwards: %v, want ErrNotFound", err)
+	}
+}
+
 func TestDropQueueIsBounded(t *testing.T) {
 	l, disk := watchedLargeValues(t)
 	core, log := observer.New(zap.WarnLevel)
