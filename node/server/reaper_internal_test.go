@@ -51,3 +51,33 @@ func TestReaperTakesAllPagesAndLateWrites(t *testing.T) {
 		t.Errorf("another namespace has %d of its 3 keys", got)
 	}
 }
+
+// The reaper reads the deleted namespaces in pages of 64.
+func TestReaperTakesAllDeletedNamespaces(t *testing.T) {
+	cfg := loneConfig(t)
+	cfg.Ballast = 0
+	cfg.Node.Gossip.GCMinAge, cfg.Node.Gossip.GCStep = 2*time.Second, 100*time.Millisecond
+	s := openReady(t, cfg)
+	var keys []store.Key
+	submit(t, s, func(v *kv.View) (all []node.Write, _ error) {
+		for i := range 150 {
+			key := store.Key{Namespace: fmt.Sprintf("%032x", i), Name: "k"}
+			deletion, err := v.Deletion(key.Namespace)
+			if err != nil {
+				return nil, err
+			}
+			keys = append(keys, key)
+			all = append(all, node.Write{Key: key, Value: []byte("v")})
+			all = append(all, deletion...)
+		}
+		return all, nil
+	})
+	eventually(t, "all keys to be deleted", func() bool {
+		v := s.View()
+		defer v.Close()
+		return !slices.ContainsFunc(keys, func(key store.Key) bool {
+			_, err := node.Read(v.Now, v.ReadView, key)
+			return err == nil
+		})
+	})
+}
