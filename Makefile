@@ -144,7 +144,7 @@ NODES  = $$($(COMPOSE) --profile large ps --services --filter status=running | g
 image: build
 	docker build --quiet --file deploy/binary.Dockerfile --tag hearsay bin
 
-cluster: image ## six nodes and a load balancer in containers, or 15 nodes with SIZE=large; needs Docker
+cluster: image ## six nodes in containers, or 15 nodes with SIZE=large; needs Docker
 	$(COMPOSE) $(if $(SIZE),--profile $(SIZE)) up --detach
 	bin/hearsay cluster ready --wait 2m --admin compose$(if $(SIZE),-$(SIZE))
 
@@ -155,7 +155,7 @@ cluster-roll: image ## replace them by a new build, one after another
 	done
 
 cluster-down: ## stop them, and remove their data
-	$(COMPOSE) --profile large --profile monitoring down --volumes
+	$(COMPOSE) --profile large --profile proxy --profile monitoring down --volumes
 
 cluster-test: export PROJECT = hearsay-test
 cluster-test: build ## such a cluster under faults; starts a container engine if none runs

@@ -1,15 +1,15 @@
-# Three regions of two nodes, with the network delays between AWS regions, behind a load balancer. 'docker compose up'
-# builds the image if there is none; 'make cluster' builds it faster, with the Go on this machine. Use this only for
-# experiments, because fault injection is enabled and nothing is encrypted.
+# Three regions of two nodes, with the network delays between AWS regions. 'docker compose up' builds the image if
+# there is none; 'make cluster' builds it faster, with the Go on this machine. Use this only for experiments,
+# because fault injection is enabled and nothing is encrypted.
 #
 #   client ports    127.0.0.1:8711 to 8716, one for each node
 #   admin ports     127.0.0.1:8721 to 8726
 #   monitor ports   127.0.0.1:8751 to 8756
-#   load balancer   127.0.0.1:8701 to 8703, one for each region
 #
 # With --profile large there are five regions of three nodes. The nine additional nodes have the client
 # ports 8731 to 8739, the admin ports 8741 to 8749 and the monitor ports 8761 to 8769.
 #
+# --profile proxy adds a load balancer on 127.0.0.1:8701 to 8703, one port for each region.
 # --profile monitoring adds Prometheus on 127.0.0.1:9090 and Grafana on 127.0.0.1:3000.
 x-node: &node
   image: hearsay
@@ -139,6 +139,7 @@ services:
   # The load balancer sends each request to a ready node of the port's region.
   proxy:
     image: ${PROXY_IMAGE:-haproxy:3.2}
+    profiles: [proxy]
     ports: ["127.0.0.1:8701-8703:8701-8703"]
     volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
     restart: unless-stopped

@@ -65,7 +65,7 @@ func (f *kvFlags) client() (*client.Client, error) {
 		c.WriteWait = min(f.timeout/2, client.MaxWait)
 	}
 	if f.bookmark != "" {
-		text, err := bounded.ReadFile(f.bookmark, bounded.MaxConfig)
+		text, err := bounded.ReadText(f.bookmark, bounded.MaxConfig)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("--bookmark-file: %w", err)
 		}

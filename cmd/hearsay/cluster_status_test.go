@@ -86,13 +86,13 @@ func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 		want     string
 	}{
 		{nil, ""},
-		{[]store.NodeID{"a", "b", "c"}, ""},
+		{[]store.NodeID{"a", "b", "c"}, "a serves stale reads, because it has no lease"},
 		{[]store.NodeID{"a", "c"}, "a serves stale reads, because it does not reach us-east-3."},
 		{[]store.NodeID{"a", "b", "c", "d"}, "a serves stale reads, because it does not reach us-east-3 and d (just removed)."},
 	} {
 		s.Freshness.Grantors = tt.grantors
 		out := mergeStatus([]client.Status{s}).String()
-		if !strings.Contains(out, tt.want) || strings.Contains(out, "does not reach") != (tt.want != "") {
+		if !strings.Contains(out, tt.want) || strings.Contains(out, "does not reach") != strings.Contains(tt.want, "does not reach") {
 			t.Errorf("with the grantors %v the status is\n%s\nwant it to say %q", tt.grantors, out, tt.want)
 		}
 	}

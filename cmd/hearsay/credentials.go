@@ -116,7 +116,7 @@ func (f *fileFlag) Set(path string) error {
 		}
 	}
 	f.path = path
-	content, err := bounded.ReadFile(path, bounded.MaxConfig)
+	content, err := bounded.ReadText(path, bounded.MaxConfig)
 	if err != nil {
 		return err
 	}

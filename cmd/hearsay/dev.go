@@ -11,11 +11,13 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/daemon"
 	"hearsay/gossip"
+	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/node/nodetest"
 	"hearsay/node/profile"
@@ -158,12 +160,16 @@ func startDevCluster(ctx context.Context, cmd *cobra.Command, cfg nodetest.Confi
 	cfg.Progress = func(reason error) { tick("not ready yet: %v", reason) }
 	daemon.TuneRuntime(len(cfg.Regions) * cfg.NodesPerRegion)
 	c, err := nodetest.Start(ctx, cfg)
+	if errors.Is(err, node.ErrDiskFull) || errors.Is(err, syscall.ENOSPC) {
+		err = fmt.Errorf("%w; free some space, or choose another directory with --data or TMPDIR", err)
+	}
 	return c, explainPortInUse(err, "--listen")
 }
 
 func runDev(cmd *cobra.Command, cfg nodetest.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
+	defer flushLog(cmd, cfg.Node.Log)
 	c, err := startDevCluster(ctx, cmd, cfg)
 	if ctx.Err() != nil && c == nil {
 		return nil // interrupted before the cluster was ready

@@ -164,7 +164,7 @@ func readBulk[T any](cmd *cobra.Command, path string, parse func([]byte) (migrat
 	if err != nil {
 		return items, err
 	}
-	items, err = parse(text)
+	items, err = parse(bounded.Text(text))
 	if err != nil {
 		return items, fmt.Errorf("%s: %w; '%s --help' describes the format", path, err, cmd.CommandPath())
 	}

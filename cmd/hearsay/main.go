@@ -30,5 +30,5 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteContextC(ctx)
-	return printError(stderr, cmd, err)
+	return printError(cmd.ErrOrStderr(), cmd, err)
 }

@@ -2,9 +2,9 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"syscall"
 	"time"
@@ -36,7 +36,8 @@ To listen on other addresses than loopback, a node needs --tls-cert-file, --tls-
 when they change.
 
 The node logs to standard error, and prints one line to standard output when it is ready.
-SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.`,
+SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately. SIGHUP does not
+stop it. The node reloads its certificates, keys and tokens whenever their files change.`,
 		Example: `  hearsay node --cluster demo --region us-east --name us-east-1 --data ./us-east-1 \
     --join 127.0.0.1:8702,127.0.0.1:8712
   hearsay node --cluster demo --region eu-west --name eu-west-1 --data ./eu-west-1 \
@@ -92,6 +93,7 @@ SIGTERM or Ctrl-C stops the node cleanly, and a second signal exits immediately.
 		if err := check(cmd); err != nil {
 			return err
 		}
+		defer flushLog(cmd, cfg.Log)
 		if cfg.AccessLog && !cfg.Log.Core().Enabled(zap.InfoLevel) {
 			return usageError("--access-log needs --log-level info or debug")
 		}
@@ -131,9 +133,11 @@ func (r nodeReady) String() string {
 }
 
 func runNode(cmd *cobra.Command, cfg server.Config) error {
-	ctx, stop := untilStopped(cmd.Context())
+	ctx, stop := daemon.UntilTerminated(cmd.Context(), cfg.Log)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the process immediately
+	out := daemon.NewQueue(cmd.OutOrStdout())
+	cmd.SetOut(out)
+	defer out.Sync() //nolint:errcheck // nobody would read the error
 	cfg.Page = web.Handler(web.Node)
 	if cfg.Chaos != nil {
 		cfg.Page = web.Handler(web.ChaosNode)
@@ -243,7 +247,17 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if *format == "json" {
 			encoder = zapcore.NewJSONEncoder(lines)
 		}
-		cfg.Log = zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(diagnostics(cmd.ErrOrStderr()))), least))
+		log, queue := daemon.NewLog(encoder, diagnostics(cmd.ErrOrStderr()), least)
+		cfg.Log = log
+		cfg.DroppedLogLines = queue.Dropped
 		return nil
+	}
+}
+
+// flushLog writes the last lines of log. If nothing reads them, it also discards the command's error
+// message, so that the process can exit.
+func flushLog(cmd *cobra.Command, log *zap.Logger) {
+	if log.Sync() != nil {
+		cmd.SetErr(io.Discard)
 	}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/daemon"
 	"hearsay/node/chaos"
 	"hearsay/node/fault"
 	"hearsay/node/nodetest"
@@ -68,9 +68,8 @@ func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 }
 
 func runChaosParent(cmd *cobra.Command, cfg server.Config, at wan.Node) error {
-	ctx, stop := untilStopped(cmd.Context())
+	ctx, stop := daemon.UntilTerminated(cmd.Context(), cfg.Log)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the process at once
 	admin, err := net.Listen("tcp", cfg.Admin)
 	if err != nil {
 		return explainPortInUse(fmt.Errorf("node %s: admin port: %w", cfg.Name, err), "--admin")

@@ -245,6 +245,9 @@ func TestLogsHideSecrets(t *testing.T) {
 			log.Reset()
 			cfg.Log.Info("request", zap.String("key", s.text), zap.String("path", "/values/"+url.PathEscape(s.text)),
 				zap.Error(fmt.Errorf("bad %q", s.text)), zap.String("last", "intact"))
+			if err := cfg.Log.Sync(); err != nil {
+				t.Fatal(err)
+			}
 			s.checkHidden(t, format, log.String())
 			if !strings.Contains(log.String(), "intact") {
 				t.Errorf("the %s hides the rest of its line: %s", s.kind, &log)

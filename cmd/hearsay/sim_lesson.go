@@ -142,7 +142,7 @@ func readLessonFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		return nil, fs.ErrNotExist
 	}
-	return bounded.ReadFile(name, scenario.MaxBytes)
+	return bounded.ReadText(name, scenario.MaxBytes)
 }
 
 func readLesson(name string) (*lesson.Lesson, error) {

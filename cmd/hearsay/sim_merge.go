@@ -91,7 +91,7 @@ func mergeRuns(flags *runFlags, shards *experiment.Shards) error {
 
 func readShards(cmd *cobra.Command, files []string) (*experiment.Shards, error) {
 	if len(files) == 0 {
-		return experiment.ReadShards(cmd.InOrStdin())
+		return experiment.ReadShards(bounded.TextReader(cmd.InOrStdin()))
 	}
 	var inputs []io.Reader
 	for _, path := range files {
@@ -100,7 +100,7 @@ func readShards(cmd *cobra.Command, files []string) (*experiment.Shards, error) 
 			return nil, err
 		}
 		defer f.Close()
-		inputs = append(inputs, f, strings.NewReader("\n"))
+		inputs = append(inputs, bounded.TextReader(f), strings.NewReader("\n"))
 	}
 	return experiment.ReadShards(io.MultiReader(inputs...))
 }

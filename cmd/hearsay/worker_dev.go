@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"hearsay/cmd/internal/command"
+	"hearsay/cmd/internal/daemon"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/nodetest"
@@ -122,8 +123,8 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
 	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+text) }
 	f.cluster.Listen = cmp.Or(f.cluster.Listen, freePageAddress())
-	f.cluster.Node.Log = zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}),
-		zapcore.AddSync(stderr), zap.ErrorLevel))
+	f.cluster.Node.Log, _ = daemon.NewLog(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), stderr, zap.ErrorLevel)
+	defer flushLog(cmd, f.cluster.Node.Log)
 	cfg, configErr := f.config()
 	upstream, flagErr := f.check()
 	limits, limitErr := f.limits.get(cmd, profiles.Default)

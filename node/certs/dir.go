@@ -156,7 +156,7 @@ func (d Dir) readCA() (*tls.Certificate, []*x509.Certificate, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	key, err := bounded.ReadRegular(d.CAKeyFile(), bounded.MaxConfig)
+	key, err := bounded.ReadRegularText(d.CAKeyFile(), bounded.MaxConfig)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -355,7 +355,7 @@ func (d Dir) RetireKey() (Keys, error) {
 // readKeys returns the keys if step is the next step of their rotation.
 func (d Dir) readKeys(step string) ([]keyLine, error) {
 	path := d.ClusterKeyFile()
-	text, err := bounded.ReadRegular(path, bounded.MaxConfig)
+	text, err := bounded.ReadRegularText(path, bounded.MaxConfig)
 	if err != nil {
 		return nil, err
 	}
@@ -390,7 +390,7 @@ func encodeCertificate(der []byte) []byte {
 }
 
 func readCertificates(path string) ([]*x509.Certificate, error) {
-	text, err := bounded.ReadRegular(path, bounded.MaxConfig)
+	text, err := bounded.ReadRegularText(path, bounded.MaxConfig)
 	if err != nil {
 		return nil, err
 	}

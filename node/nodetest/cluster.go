@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"golang.org/x/sync/errgroup"
 
+	"hearsay/node"
 	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/server"
@@ -100,7 +101,11 @@ func (c *Cluster) start(ctx context.Context, cfg Config) (err error) {
 	if err := c.openNodes(configs); err != nil {
 		return err
 	}
-	if err := c.awaitReady(ctx, cfg.Progress); err != nil {
+	err = c.awaitReady(ctx, cfg.Progress)
+	if errors.Is(err, node.ErrDiskFull) {
+		return fmt.Errorf("%w: %s has less than %d MiB free", node.ErrDiskFull, cfg.Dir, cfg.Node.DiskReserve>>20)
+	}
+	if err != nil {
 		return err
 	}
 	c.gateway.serve()
@@ -222,8 +227,8 @@ func (c *Cluster) awaitReady(ctx context.Context, progress func(error)) error {
 	defer cancel()
 	for tick := time.Tick(pollInterval); ; {
 		reason := c.Ready()
-		if reason == nil {
-			return nil
+		if reason == nil || errors.Is(reason, node.ErrDiskFull) { // waiting frees no space
+			return reason
 		}
 		if absent := c.Absent(); absent != nil {
 			reason = fmt.Errorf("%w; the data directory has members that are not running: %s", reason, strings.Join(absent, ", "))

@@ -52,9 +52,13 @@ type Config struct {
 	Progress func(reason error)
 }
 
+// diskReserve is less than that of a real node, because a temporary directory may be small.
+const diskReserve = 32 << 20
+
 // DefaultConfig returns the configuration of two regions with one node each, changed by opts.
 func DefaultConfig(opts ...Option) Config {
 	cfg := Config{NodesPerRegion: 1, Node: server.DefaultConfig(), Listen: "127.0.0.1:0"}
+	cfg.Node.DiskReserve = diskReserve
 	Regions(2)(&cfg)
 	for _, opt := range opts {
 		opt(&cfg)

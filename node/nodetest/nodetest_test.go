@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/profile"
@@ -64,5 +65,14 @@ func TestSettleWaitsForACrashedNode(t *testing.T) {
 	}
 	if e, err := c.Client("eu-west").Get(ctx, "notes", "k"); string(e.Value) != "v" {
 		t.Errorf("Get at the restarted node = %q, %v; want v", e.Value, err)
+	}
+}
+
+func TestStartNamesADirectoryWithoutSpace(t *testing.T) {
+	cfg := DefaultConfig()
+	cfg.Dir = t.TempDir()
+	cfg.Node.DiskReserve = 1 << 60
+	if _, err := Start(t.Context(), cfg); !errors.Is(err, node.ErrDiskFull) || !strings.Contains(err.Error(), cfg.Dir) {
+		t.Errorf("Start = %v, want ErrDiskFull with the directory", err)
 	}
 }

@@ -39,7 +39,7 @@ func newTransport(s server.Security) (http.RoundTripper, error) {
 	if s.CA == "" {
 		return nil, nil
 	}
-	ca, err := bounded.ReadFile(s.CA, bounded.MaxConfig)
+	ca, err := bounded.ReadText(s.CA, bounded.MaxConfig)
 	if err != nil {
 		return nil, err
 	}

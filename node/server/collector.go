@@ -114,6 +114,9 @@ func (c *collector) collectFromMemory(out metricWriter) {
 	out.transport(server.transport.Stats())
 	out.clock(s, v, server.status.progress.Load().clockOffset)
 	out.disk(s.Disk)
+	if dropped := server.cfg.DroppedLogLines; dropped != nil {
+		out.counter("log_dropped_lines_total", "Log lines that were dropped because nothing was reading them.", dropped(), nil)
+	}
 	if server.cfg.Faults != nil {
 		out.faults(server.cfg.Faults())
 	}

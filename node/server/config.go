@@ -110,7 +110,10 @@ type Config struct {
 	AccessLog bool
 
 	Clock Clock
-	Log   *zap.Logger
+	// Log is called from the node's loop, so it must not block. DroppedLogLines, if
+	// not nil, returns how many lines it has dropped instead, for the metrics.
+	Log             *zap.Logger
+	DroppedLogLines func() uint64
 }
 
 const minFileLimit = 256 // Pebble alone may keep 74 files open

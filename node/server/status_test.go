@@ -112,6 +112,28 @@ func TestReadinessWithoutAMajority(t *testing.T) {
 	awaitPath(t, n1, "/metrics", 200, "\nhearsay_unreachable_members 1\n")
 }
 
+func TestMemberKeepsItsRegionAndName(t *testing.T) {
+	cfg := namedConfig(t, "n1")
+	s := open(t, cfg)
+	awaitReady(t, s)
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	moved, renamed := cfg, cfg
+	moved.Region = "elsewhere"
+	renamed.Name = "n2" // as with two swapped volumes
+	for _, changed := range []server.Config{moved, renamed} {
+		s, err := server.Open(changed)
+		if err == nil {
+			err = s.Close()
+		}
+		if err == nil || !strings.Contains(err.Error(), `belongs to node "n1" in region`) {
+			t.Errorf("Open as %s in %s = %v, want a refusal that names the member", changed.Name, changed.Region, err)
+		}
+	}
+	awaitReady(t, open(t, cfg))
+}
+
 // One of five members is down, and another loses its disk.
 func TestReplacementNamesTheMemberThatItWaitsFor(t *testing.T) {
 	first := open(t, namedConfig(t, "n1"))

@@ -60,7 +60,7 @@ func AWS() Matrix {
 // Every pair of regions needs a row. If only one direction has a row, it applies to both. An empty
 // mbit_s means no limit, and lines that begin with # are ignored.
 func Load(path string) (Matrix, error) {
-	text, err := bounded.ReadFile(path, bounded.MaxConfig)
+	text, err := bounded.ReadText(path, bounded.MaxConfig)
 	if err != nil {
 		return Matrix{}, fmt.Errorf("read wan matrix: %w", err)
 	}

@@ -1,7 +1,6 @@
 package lesson
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -33,7 +32,6 @@ const firstSeed = 1
 // not what the lesson claims. The file name appears in errors and in the commands that repeat a run.
 // An error has a line of the form "name:line:column: text" for each mistake.
 func Compile(name string, text []byte) (*Lesson, error) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff")) // some editors on Windows write a byte order mark
 	l, err := compile(name, text)
 	if err != nil {
 		return nil, err

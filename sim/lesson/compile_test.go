@@ -27,7 +27,7 @@ func compileAndVerify(text string) error {
 // Whatever 'hearsay sim lesson init' writes is a valid lesson.
 func TestStartingFilesAreValid(t *testing.T) {
 	t.Parallel()
-	texts := map[string]string{"template": Template, "saved on Windows": "\ufeff" + strings.ReplaceAll(Template, "\n", "\r\n")}
+	texts := map[string]string{"template": Template, "saved on Windows": strings.ReplaceAll(Template, "\n", "\r\n")}
 	if !testing.Short() {
 		for _, l := range all(t) {
 			texts[l.ID] = l.Text()

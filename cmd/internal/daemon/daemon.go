@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"go.uber.org/zap"
+
 	"hearsay/node/server"
 )
 
@@ -17,6 +19,9 @@ const (
 	// pending writes and telling its peers that it is shutting down.
 	leaveWait = 10 * time.Second
 	readyPoll = 5 * time.Millisecond
+	// A node that is not ready logs the reason after firstReport, and then after each reportInterval.
+	firstReport    = 15 * time.Second
+	reportInterval = time.Minute
 )
 
 // Hooks tell the caller how a node fares. They are called again after each restart.
@@ -57,30 +62,33 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	if n.Status().ClusterID == "" {
 		hooks.Uninitialized(n)
 	}
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
 	var notifier sync.WaitGroup
 	notifier.Go(func() { notifySystemd(ctx, n, cfg.Log) })
 	served := make(chan error, 1)
 	go func() {
-		served <- n.Serve(ctx)
-		stop() // a failed node will not become ready
+		err := n.Serve(ctx)
+		served <- err
+		stop(err)
 	}()
 	go func() {
 		select {
 		case <-n.Drained():
 			if hooks.Drained == nil || !hooks.Drained() {
-				stop()
+				stop(errors.New("the node was drained, and has left its cluster"))
 			}
 		case <-ctx.Done():
 		}
 	}()
 	var hookErr error
-	if awaitReady(ctx, n) {
+	if awaitReady(ctx, n, cfg.Log) {
 		if hookErr = hooks.Ready(n); hookErr != nil {
-			stop()
+			stop(hookErr)
 		}
 	}
+	<-ctx.Done()
+	cfg.Log.Info("stopping", zap.NamedError("reason", context.Cause(ctx)))
 	err = <-served
 	notifier.Wait()
 	leaving, cancel := context.WithTimeout(context.Background(), leaveWait)
@@ -88,11 +96,16 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	return errors.Join(hookErr, err, n.Leave(leaving))
 }
 
-// awaitReady reports whether n became ready before ctx ended.
-func awaitReady(ctx context.Context, n *server.Server) bool {
-	for tick := time.Tick(readyPoll); n.Ready() != nil; {
+// awaitReady reports whether n became ready before ctx ended. Meanwhile it logs what n is waiting for.
+func awaitReady(ctx context.Context, n *server.Server, log *zap.Logger) bool {
+	poll := time.Tick(readyPoll)
+	report := time.After(firstReport)
+	for reason := n.Ready(); reason != nil; reason = n.Ready() {
 		select {
-		case <-tick:
+		case <-poll:
+		case <-report:
+			log.Warn("not ready yet", zap.NamedError("reason", reason))
+			report = time.After(reportInterval)
 		case <-ctx.Done():
 			return false
 		}

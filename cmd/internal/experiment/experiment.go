@@ -72,7 +72,7 @@ func ReadScenario(path string) (*scenario.File, error) {
 // IsPlan reports whether the file at path is a plan, as opposed to a scenario. A pipe can be read only
 // once, so it counts as a scenario.
 func IsPlan(path string) bool {
-	text, err := bounded.ReadRegular(path, scenario.MaxPlanBytes)
+	text, err := bounded.ReadRegularText(path, scenario.MaxPlanBytes)
 	return err == nil && planHeader.Match(text)
 }
 
@@ -107,7 +107,7 @@ func ReadReplay(path string) (*scenario.Plan, *scenario.Case, error) {
 }
 
 func parseFile[T any](path string, limit int64, parse func([]byte) (*T, error)) (*T, error) {
-	text, err := bounded.ReadFile(path, limit)
+	text, err := bounded.ReadText(path, limit)
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%w", err)
 	}

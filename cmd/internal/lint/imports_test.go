@@ -77,7 +77,7 @@ var mayImport = map[string]importRule{
 	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
 
 	"node/version": {},
-	"node/bounded": {},
+	"node/bounded": {external: []string{"golang.org/x/text"}},
 	"node/secret":  {},
 	"node/english": {},
 

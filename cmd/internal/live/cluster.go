@@ -77,7 +77,7 @@ func published(first, last int) (nodes []Node) {
 
 // ReadNodes reads a YAML file with the ports of running nodes.
 func ReadNodes(path string) ([]Node, error) {
-	text, err := bounded.ReadFile(path, scenario.MaxBytes)
+	text, err := bounded.ReadText(path, scenario.MaxBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -212,6 +213,17 @@ func checkEscapes(what string, text []byte) error {
 	return nil
 }
 
+// skipByteOrderMark returns the content of f without the mark that Windows puts before UTF-8.
+func skipByteOrderMark(f io.ReaderAt) *io.SectionReader {
+	const mark = "\ufeff"
+	var start int64
+	first := make([]byte, len(mark))
+	if _, err := f.ReadAt(first, 0); err == nil && string(first) == mark {
+		start = int64(len(mark))
+	}
+	return io.NewSectionReader(f, start, math.MaxInt64)
+}
+
 // readItems streams the JSON file at path. It yields each element of an array with a nil name, or
 // each member of an object with its name.
 func readItems(path string, yield func(name *string, item []byte) error) error {
@@ -220,7 +232,8 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		return err
 	}
 	defer f.Close()
-	in := &io.LimitedReader{R: f, N: maxItem}
+	content := skipByteOrderMark(f)
+	in := &io.LimitedReader{R: content, N: maxItem}
 	d := json.NewDecoder(in)
 	invalid := func() error {
 		return fmt.Errorf("%s is invalid after byte %d: want one JSON array or object in UTF-8, with items below %d MiB",
@@ -238,7 +251,7 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 			// The decoder silently replaces invalid UTF-8, so read the name's raw bytes to check
 			// them.
 			raw := make([]byte, d.InputOffset()-start)
-			if _, readErr := f.ReadAt(raw, start); err != nil || readErr != nil || !utf8.Valid(raw) {
+			if _, readErr := content.ReadAt(raw, start); err != nil || readErr != nil || !utf8.Valid(raw) {
 				return invalid()
 			}
 			if err := checkEscapes("the key", raw); err != nil {

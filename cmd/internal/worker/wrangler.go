@@ -49,7 +49,7 @@ type manifest struct{ Scripts, Dependencies, DevDependencies map[string]string }
 
 // readManifest returns an empty manifest if the file is missing or broken. wrangler works without it.
 func readManifest() (m manifest) {
-	if text, err := bounded.ReadRegular("package.json", bounded.MaxConfig); err == nil {
+	if text, err := bounded.ReadRegularText("package.json", bounded.MaxConfig); err == nil {
 		_ = json.Unmarshal(text, &m)
 	}
 	return m
@@ -75,7 +75,7 @@ func DevArgs() []string {
 		return []string{"vite", "dev"}
 	}
 	for _, name := range []string{"wrangler.json", "wrangler.jsonc", "wrangler.toml"} {
-		if text, err := bounded.ReadRegular(name, bounded.MaxConfig); err == nil && pagesOutput.Match(text) {
+		if text, err := bounded.ReadRegularText(name, bounded.MaxConfig); err == nil && pagesOutput.Match(text) {
 			return []string{"wrangler", "pages", "dev"}
 		}
 	}

@@ -95,7 +95,7 @@ func (f *File) Revoke(name string) error {
 
 // ReadFile reads and validates the token file at path.
 func ReadFile(path string) (File, error) {
-	text, err := bounded.ReadFile(path, bounded.MaxConfig)
+	text, err := bounded.ReadText(path, bounded.MaxConfig)
 	if err != nil {
 		return File{}, err
 	}

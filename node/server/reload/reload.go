@@ -107,7 +107,7 @@ func readAll(paths []string) ([][]byte, error) {
 	contents := make([][]byte, len(paths))
 	for i, path := range paths {
 		var err error
-		if contents[i], err = bounded.ReadFile(path, bounded.MaxConfig); err != nil {
+		if contents[i], err = bounded.ReadText(path, bounded.MaxConfig); err != nil {
 			return nil, err
 		}
 	}

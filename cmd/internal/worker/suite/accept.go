@@ -54,7 +54,7 @@ var noEntries = regexp.MustCompile(`^(\s|#.*|---|\[\])*$`)
 
 // ReadAcceptances reads a YAML list of entries. Its errors name the file and the line of each mistake.
 func ReadAcceptances(path string) ([]Acceptance, error) {
-	text, err := bounded.ReadRegular(path, maxAcceptFile)
+	text, err := bounded.ReadRegularText(path, maxAcceptFile)
 	if err != nil {
 		return nil, fmt.Errorf("read the accepted causes: %w", err)
 	}
