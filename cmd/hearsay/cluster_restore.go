@@ -133,7 +133,7 @@ func (r restoreReport) preview() string {
 		list("deletes %s that the backup does not have", r.Removed)
 		return text.String()
 	}
-	list("values of %s are replaced or deleted", r.Replaced)
+	list("replaces or deletes %s", r.Replaced)
 	if r.DryRun {
 		list("only --revive writes %s that may have been deleted since the backup", r.MaybeDeleted)
 	}

@@ -284,8 +284,8 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 				names = append(names, member.label())
 			}
 		}
-		return fmt.Errorf("%w: %s are a majority of the lease grantors of region %s, and may still be serving reads behind a partition: "+
-			"reconnect them, or use --switched-off if they are powered off", ErrForget, strings.Join(names, ", "), set.Region)
+		return fmt.Errorf("%w: a majority of the lease grantors of region %s (%s) may still be serving reads behind a partition: "+
+			"repair that, or use --switched-off if the machines are powered off", ErrForget, set.Region, strings.Join(names, ", "))
 	}
 	return nil
 }
