@@ -145,6 +145,16 @@ func TestClusterStatusBound(t *testing.T) {
 	}
 }
 
+// The first node knows the staleness of a peer whose admin port is silent.
+func TestClusterStatusHeadlineAgreesWithItsTable(t *testing.T) {
+	fresh := client.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
+	behind := client.Peer{ID: "b", Name: "b", Connected: true, Staleness: new(90.5)}
+	out := mergeStatus([]client.Status{{ID: "a", Name: "a", Freshness: fresh, Peers: []client.Peer{behind}}}).String()
+	if want := "writes exceed the bound of 60 s, and those of the last 90 s may be missing"; !strings.Contains(out, want) {
+		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
+	}
+}
+
 // The command to run for lost members depends on whether a majority remains.
 func TestClusterStatusAdviceForLostMembers(t *testing.T) {
 	for lost, want := range map[int]string{2: "'hearsay cluster forget n5 n6'", 3: "'hearsay cluster recover --lost n4,n5,n6'"} {

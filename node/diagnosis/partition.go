@@ -97,8 +97,8 @@ const (
 )
 
 // DescribeBound says whether writes arrive within the propagation bound. It
-// says that writes arrive in time only if every node that responded confirms
-// it.
+// says that writes arrive in time only if every node whose staleness is known
+// confirms it.
 func (c Status) DescribeBound() string {
 	_, text := c.timeliness()
 	return text
@@ -109,7 +109,13 @@ func (c Status) timeliness() (Timeliness, string) {
 	var first *client.Freshness // status of the node that exceeded the bound first
 	var worst float64           // age of the oldest write that a node may lack
 	for _, n := range c.Nodes {
-		if n.Status == nil || n.Foreign || n.Removed {
+		if n.Foreign || n.Removed {
+			continue
+		}
+		if n.Status == nil {
+			if n.Member && n.Staleness != nil { // as it has told the SeenBy node
+				worst = max(worst, *n.Staleness-c.maxSkew)
+			}
 			continue
 		}
 		switch f := &n.Status.Freshness; {
