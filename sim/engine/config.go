@@ -112,7 +112,11 @@ func (cfg *config) valueLimits() (inline int, chunk int64) {
 	return store.MaxInline, store.ChunkBytes
 }
 
+// largeConfig shortens the life of large values, unless the run has the settings of real nodes.
 func (cfg *config) largeConfig(c *node.Config) {
+	if cfg.RealDefaults {
+		return
+	}
 	c.KeepSuperseded = time.Second
 	c.Gossip.KeepOffered = 2 * time.Second
 	if cfg.scalesValues() {

@@ -132,3 +132,38 @@ assert: [{always: contract}]
 		}
 	}
 }
+
+const thinLink = `scenario: v1
+name: thin-link
+topology: {regions: [fra, nyc]}
+network: {bandwidth: {inter_region: 1Mbit, queue: 1MiB}}
+`
+
+func TestSinglePutsDoNotWaitForABulkLoad(t *testing.T) {
+	wantVerdicts(t, thinLink+`time: {formed: true, warmup: 3s, run: 10s, settle: 60s}
+workload:
+  - {name: bulk, until: 2s, sessions: 20, weights: {fra: 1}, arrival: {rate: 200/s}, keys: {count: 1000000},
+     values: {bytes: 5000}, mix: {put: 100%}, write: local}
+  - {name: single, from: 3s, sessions: 3, weights: {fra: 1}, arrival: {rate: 3/s}, keys: {count: 1000000},
+     values: {bytes: 3000}, mix: {put: 100%}, write: local}`, map[string][]string{
+		"{expect: propagation, workload: bulk, quantile: 100%, ge: 10s}":  {"holds"},
+		"{expect: propagation, workload: single, quantile: 100%, le: 1s}": {"holds"},
+		"{expect: wan_bytes_ratio, le: 1.05}":                             {"holds"},
+	})
+}
+
+// Other large values arrive slightly faster than the link carries them, and wait for up to 100 s.
+func TestRewrittenLargeValueKeepsItsPlace(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates five minutes of large values")
+	}
+	wantVerdicts(t, thinLink+`time: {formed: true, warmup: 3s, run: 300s, settle: 200s}
+workload:
+  - {name: busy, sessions: 2, weights: {fra: 1}, arrival: {rate: 1/s}, keys: {count: 1},
+     values: {bytes: 200kB}, mix: {put: 100%}, write: local}
+  - {name: other, sessions: 4, weights: {fra: 1}, arrival: {rate: 0.75/s}, keys: {count: 100000},
+     values: {bytes: 200kB}, mix: {put: 100%}, write: local}`, map[string][]string{
+		"{expect: propagation, workload: other, quantile: 100%, ge: 60s}": {"holds"},
+		"{expect: propagation, workload: busy, quantile: 100%, le: 150s}": {"holds"},
+	})
+}
