@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
+	"hearsay/cmd/internal/operate"
 )
 
 func TestRestoreReportsFailureOfNode(t *testing.T) {
@@ -61,6 +62,16 @@ func TestReportsMentionMissingDeletionsOnlyIfTheNodeDoes(t *testing.T) {
 	}
 }
 
+func TestUndoWarnsOfAForeignOrStaleBackup(t *testing.T) {
+	r := restoreReport{Cluster: "staging", undo: true, lacks: backupWarning(operate.Backup{})}
+	r.Foreign = true
+	for _, want := range []string{`another cluster, named "staging"`, "the backup may lack writes"} {
+		if !strings.Contains(r.preview(), want) {
+			t.Errorf("the preview is %q, want %q", r.preview(), want)
+		}
+	}
+}
+
 func TestUndoAsksFirst(t *testing.T) {
 	c := startDev(t, 1, 1)
 	t.Chdir(t.TempDir())
@@ -80,7 +91,7 @@ func TestUndoAsksFirst(t *testing.T) {
 		want  string
 	}{
 		{name: "HEARSAY_NAMESPACE leaves it a merge", flags: []string{"--yes"}, says: "0 keys written", want: "bad"},
-		{name: "no answer", flags: []string{"--namespace", "config"}, code: exitFailed, says: `does not have: "stray"`, want: "bad"},
+		{name: "no answer", flags: []string{"--namespace", "config"}, code: exitFailed, says: `has no value: "stray"`, want: "bad"},
 		{name: "an empty --as", flags: []string{"--namespace", "config", "--as", "", "--yes"}, code: exitUsage, says: "is empty", want: "bad"},
 		{name: "a prefix alone", flags: []string{"--prefix", "k"}, code: exitUsage, says: "needs --namespace", want: "bad"},
 		{name: "a copy needs no answer", flags: []string{"--namespace", "config", "--as", "copy"}, says: `namespace "copy", with the id`, want: "bad"},

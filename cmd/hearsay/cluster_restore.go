@@ -74,7 +74,7 @@ func runRestore(cmd *cobra.Command, port *address, file string, opt client.Resto
 	if err != nil {
 		return err
 	}
-	r := restoreReport{File: file, Cluster: b.Cluster, Taken: b.Taken, DryRun: opt.DryRun, undo: opt.Namespace != ""}
+	r := restoreReport{File: file, Cluster: b.Cluster, Taken: b.Taken, DryRun: opt.DryRun, undo: opt.Namespace != "", lacks: backupWarning(b)}
 	if r.undo {
 		if r.Unheard, err = operate.AwaitWrites(cmd.Context(), node.Admin, opt.Wait); err != nil {
 			return err
@@ -116,7 +116,8 @@ type restoreReport struct {
 	// Unheard names the members whose latest writes an undo may have missed.
 	Unheard []string `json:"unheard,omitempty"`
 	client.RestoreResponse
-	undo bool
+	undo  bool
+	lacks string // see backupWarning
 }
 
 // preview returns the lines that describe a restore before it happens.
@@ -130,7 +131,14 @@ func (r restoreReport) preview() string {
 	if r.undo {
 		list("returns %s to the saved value", r.Replaced)
 		list("adds %s that only the backup has", r.Added)
-		list("deletes %s that the backup does not have", r.Removed)
+		list("deletes %s for which the backup has no value", r.Removed)
+		list("leaves out %s whose saved value has expired", r.Expired)
+		if r.Foreign {
+			fmt.Fprintf(&text, "warning: the backup is of another cluster, named %q\n", r.Cluster)
+		}
+		if r.lacks != "" {
+			fmt.Fprintf(&text, "warning: the backup %s\n", r.lacks)
+		}
 		return text.String()
 	}
 	list("replaces or deletes %s", r.Replaced)

@@ -21,7 +21,7 @@ type Choice struct {
 
 // Choose returns the only node in ports, or else the freshest one that responds. That is a ready node,
 // among those the one that reaches the most members, and then the one that lacks the fewest writes.
-// Nodes whose names or ids are in avoid come last. Choose fails if ready nodes belong to different clusters.
+// Nodes whose names or ids are in avoid come last. Choose fails if nodes that serve clients belong to different clusters.
 func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	ports = ports.expand(ctx)
 	if len(ports) == 1 {
@@ -37,12 +37,15 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	if wanted := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return c.isAmong(avoid) }); len(wanted) > 0 {
 		nodes = wanted
 	}
-	if ready := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return c.status.NotReady != "" }); len(ready) > 0 {
-		nodes = ready
+	if serving := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return !c.serves() }); len(serving) > 0 {
+		nodes = serving
 		if i := slices.IndexFunc(nodes, func(c Choice) bool { return c.status.ClusterID != nodes[0].status.ClusterID }); i >= 0 {
 			return Choice{}, fmt.Errorf("%s and %s belong to different clusters; list only the nodes of one in --admin",
 				nodes[0].status.Name, nodes[i].status.Name)
 		}
+	}
+	if ready := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return c.status.NotReady != "" }); len(ready) > 0 {
+		nodes = ready
 	}
 	var all []client.Dot
 	for _, c := range nodes {
@@ -58,6 +61,11 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	return best, nil
 }
 
+// serves reports whether the node is ready, or only refuses writes because its disk is full.
+func (c Choice) serves() bool {
+	return c.status.NotReady == "" || c.status.Disk.Full && c.status.IsMember() && c.status.Freshness.Snapshot == nil
+}
+
 func (c Choice) isAmong(names []string) bool {
 	return slices.Contains(names, c.status.Name) || slices.Contains(names, string(c.status.ID))
 }
@@ -67,15 +75,15 @@ func (c Choice) reaches() int {
 	return len(c.status.Freshness.Members) - len(c.status.Freshness.Unreachable())
 }
 
-// CheckCurrent returns an error unless the node is ready and within the propagation bound, so that it has the
-// cluster's data. A node that the operator has named alone is not checked.
+// CheckCurrent returns an error unless the node serves clients and is within the propagation bound, so that it has
+// the cluster's data. A node that the operator has named alone is not checked.
 func (c Choice) CheckCurrent() error {
 	if c.status == nil {
 		return nil
 	}
 	var reason error
 	switch f := c.status.Freshness; {
-	case c.status.NotReady != "":
+	case !c.serves():
 		reason = errors.New("is " + c.status.NotReady)
 	case f.Staleness == nil || *f.Staleness-f.MaxSkew > f.PropagationBound:
 		reason = errors.New("may lack writes that are older than the propagation bound; see 'hearsay cluster status'")

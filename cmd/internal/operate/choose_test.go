@@ -44,7 +44,12 @@ func TestChoose(t *testing.T) {
 		late    change = func(s *client.Status) { s.Freshness.Staleness = new(70.0) }
 		unsure  change = func(s *client.Status) { s.Freshness.Staleness = nil }
 		foreign change = func(s *client.Status) { s.ClusterID = "2" }
-		cutOff  change = func(s *client.Status) {
+		full    change = func(s *client.Status) {
+			s.NotReady = "not ready: its disk is full"
+			s.Disk.Full = true
+			s.Freshness.Members[0].ID = s.ID
+		}
+		cutOff change = func(s *client.Status) {
 			s.Vector[0].Seq = 1000
 			s.Freshness.Members[1].Unreachable = new(10.0)
 			s.Freshness.Members[2].Unreachable = new(10.0)
@@ -67,6 +72,9 @@ func TestChoose(t *testing.T) {
 		{name: "all are beyond the bound", nodes: []change{late, late}, refusal: "propagation bound"},
 		{name: "none knows how stale it is", nodes: []change{unsure, unsure}, refusal: "propagation bound"},
 		{name: "two clusters", nodes: []change{fine, foreign}, refusal: "different clusters"},
+		{name: "the first has a full disk", nodes: []change{full, fine}, want: 1},
+		{name: "all disks are full", nodes: []change{full, full}, want: 0},
+		{name: "only a node of another cluster is ready", nodes: []change{foreign, full}, refusal: "different clusters"},
 		{name: "the operator names one bad node", nodes: []change{late}, want: 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
