@@ -22,6 +22,10 @@ type Hello struct {
 
 const kindHello = 1
 
+// KindCompressed is reserved for a frame that contains another frame in compressed form. The transport
+// unwraps such a frame before it decodes the message.
+const KindCompressed = 28
+
 // AppendHello is like Append, for a Hello.
 func (e *Encoder) AppendHello(dst []byte, h Hello) ([]byte, error) {
 	e.c.start(dst)

@@ -93,7 +93,7 @@ func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error
 		if frame, err = encoder.Append(frame[:0], item.message); err != nil {
 			return err
 		}
-		if _, err := s.Write(frame); err != nil {
+		if _, err := s.Write(s.pack(frame)); err != nil {
 			return err
 		}
 		select {

@@ -54,6 +54,9 @@
 // with marks, so a mark travels on the same stream as the data that it follows
 // (gossip.IsBulk), and neither marks nor their echoes wait for a shared wake-up.
 //
+// Frames to other regions are compressed (compress.go). The engine's window counts
+// their original size, but it follows the delay, so it still fills the link.
+//
 // # Security
 //
 // With Config.Identity, every TCP connection starts with a mutual TLS handshake,
@@ -85,7 +88,7 @@
 // long each message takes and which links are partitioned, and the sender waits
 // accordingly before it writes. A message that takes more than a second to
 // transmit is written in pieces. A memberlist connection is delayed only once, by
-// one round trip. The periodic messages of an idle node may wait up to 50 ms
-// longer, so that they share a wake-up, but never while another message is
-// queued behind them (wakeups.go).
+// one round trip, and chunks count with their size before compression. The
+// periodic messages of an idle node may wait up to 50 ms longer, so that they share
+// a wake-up, but never while another message is queued behind them (wakeups.go).
 package transport

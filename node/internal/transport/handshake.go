@@ -138,6 +138,7 @@ func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
 		return err
 	}
 	s.peer, s.boot = gossip.Peer{ID: want, Region: hello.Region, Name: hello.Name}, hello.BootHistory.Last()
+	s.compresses = hello.Region != t.cfg.Region && !t.cfg.NoCompression
 	return t.liftLimit(in)
 }
 

@@ -181,6 +181,10 @@ func (t *Transport) receive(from store.NodeID, decoder *wire.Decoder, frame []by
 		}
 		return err
 	}
+	frame, err := decompress(frame)
+	if err != nil {
+		return err
+	}
 	m, err := decoder.Decode(frame)
 	switch {
 	case errors.Is(err, wire.ErrKind):

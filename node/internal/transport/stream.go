@@ -28,6 +28,7 @@ const (
 type stream struct {
 	peer              gossip.Peer
 	boot              bootcheck.Boot // identifies the start of the peer process that accepted the stream
+	compresses        bool           // see Config.NoCompression
 	conn              net.Conn
 	heartbeats        *wire.Reader // reads from conn
 	path              *path
@@ -92,6 +93,14 @@ func (s *stream) lostLargeWrite() bool {
 	// last heartbeat before the large write, even though the heartbeat arrived
 	// afterwards.
 	return time.Since(s.lastHeard) > s.heartbeatInterval*3/2 && s.lastLarge.After(s.lastHeard.Add(-s.heartbeatInterval))
+}
+
+// pack returns frame in the form in which s sends it.
+func (s *stream) pack(frame []byte) []byte {
+	if s.compresses {
+		return compress(frame)
+	}
+	return frame
 }
 
 // push queues frame, or returns false if the queue is full. An empty queue

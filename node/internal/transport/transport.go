@@ -42,8 +42,8 @@ type Inbox interface {
 	RejectedAsCopy(by store.NodeID, reason string)
 	// Deferred reports that a peer has temporarily rejected this node.
 	Deferred()
-	// Receive delivers a message whose encoding had size bytes. The stream is not
-	// read while it blocks.
+	// Receive delivers a message whose encoding had size bytes before compression. The
+	// stream is not read while it blocks.
 	Receive(from store.NodeID, m gossip.Message, size int)
 }
 
@@ -245,7 +245,7 @@ func (t *Transport) Members() []Member {
 // Config.LoadChunk. The receiver requests lost chunks again.
 func (t *Transport) Send(envelopes []gossip.Envelope) {
 	var last gossip.Message
-	var frame []byte
+	var plain, packed []byte // the frames of last; packed is nil until a stream needs it
 	for _, e := range envelopes {
 		if gossip.IsBulk(e.Message) {
 			t.queueBulk(e)
@@ -257,7 +257,15 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 			continue
 		}
 		if e.Message != last {
-			last, frame = e.Message, t.encode(e.Message)
+			last = e.Message
+			plain, packed = t.encode(e.Message), nil
+		}
+		frame := plain
+		if s.compresses {
+			if packed == nil {
+				packed = compress(plain)
+			}
+			frame = packed
 		}
 		if frame == nil {
 			t.count.Undelivered.Add(1)
