@@ -9,6 +9,8 @@
 # With --profile large there are five regions of three nodes. The nine additional nodes have the client
 # ports 8731 to 8739, the admin ports 8741 to 8749 and the monitor ports 8761 to 8769.
 #
+# PROPAGATION=batched and PROPAGATION_BOUND=20s in the environment set the flags of those names.
+#
 # --profile proxy adds a load balancer on 127.0.0.1:8701 to 8703, one port for each region.
 # --profile monitoring adds Prometheus on 127.0.0.1:9090 and Grafana on 127.0.0.1:3000.
 x-node: &node
@@ -26,6 +28,8 @@ x-node: &node
     HEARSAY_INSECURE: "true"
     HEARSAY_CHAOS: "true"
     HEARSAY_WAN: aws
+    HEARSAY_PROPAGATION: ${PROPAGATION:-immediate}
+    HEARSAY_PROPAGATION_BOUND: ${PROPAGATION_BOUND:-1m}
     HEARSAY_SHUTDOWN_DELAY: 5s # the load balancer needs up to 2 s to notice that a node is stopping
   read_only: true
   cap_drop: [ALL]

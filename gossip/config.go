@@ -18,7 +18,12 @@ type Rand func(purpose string, a, b uint64) uint64
 // never is the deadline of a part that has no work scheduled.
 const never = time.Duration(math.MaxInt64)
 
-// Config holds the settings of an Engine. Start from DefaultConfig. All values must be positive.
+// MaxExchangeInterval is the longest Config.ExchangeInterval. Statuses carry the readings of a node's clock,
+// which its peers forget after 20 seconds.
+const MaxExchangeInterval = 15 * time.Second
+
+// Config holds the settings of an Engine. Start from DefaultConfig. All values must be positive,
+// except ExchangeInterval.
 type Config struct {
 	// NewSpreader, if not nil, creates the Spreader that pushes new writes in place of relays. It must be the
 	// same on all nodes. Only the simulator sets it.
@@ -26,6 +31,10 @@ type Config struct {
 	// StatusInterval is the time between two rounds of statuses. It bounds how long the loss of a
 	// writer's last log batch goes unnoticed. The default is 200ms.
 	StatusInterval time.Duration
+	// ExchangeInterval, if it is not 0, batches the traffic between regions. The node then pushes no writes
+	// there, and tells the other regions only this often what they can pull, unless somebody is waiting. It
+	// must not exceed MaxExchangeInterval. Nodes may disagree about it. The default is 0.
+	ExchangeInterval time.Duration
 	// AlignRounds starts each round at a multiple of a quarter of StatusInterval on the monotonic clock,
 	// which can shorten a round but never lengthens it. Nodes that share a clock then wake up together,
 	// which takes much less processor time. The default is false.
@@ -137,8 +146,13 @@ func DefaultConfig() Config {
 
 func (c *Config) usesRelays() bool { return c.NewSpreader == nil }
 
+func (c *Config) batches() bool { return c.ExchangeInterval > 0 }
+
 // Validate returns an error that names the first invalid field, if any.
 func (c Config) Validate() error {
+	if c.ExchangeInterval < 0 || c.ExchangeInterval > MaxExchangeInterval {
+		return fmt.Errorf("gossip: ExchangeInterval is %v, must be 0 to %v", c.ExchangeInterval, MaxExchangeInterval)
+	}
 	if err := cmp.Or(checkPositive("", c), checkPositive("Membership.", c.Membership), checkPositive("Lease.", c.Lease)); err != nil {
 		return err
 	}
@@ -154,7 +168,7 @@ func checkPositive(prefix string, config any) error {
 	fields := reflect.ValueOf(config)
 	for i := range fields.NumField() {
 		name, f := fields.Type().Field(i).Name, fields.Field(i)
-		if f.CanInt() && f.Int() <= 0 {
+		if f.CanInt() && f.Int() <= 0 && name != "ExchangeInterval" {
 			return fmt.Errorf("gossip: %s%s is %v, must be positive", prefix, name, f)
 		}
 	}

@@ -85,6 +85,12 @@ func (c *confirmations) HeldByAll(epoch *membership.Epoch, oldest uint64) uint64
 	return least
 }
 
+// HeldByAllRegions reports whether some peer in each other region has all writes of this node's current origin.
+func (c *confirmations) HeldByAllRegions() bool {
+	holds := func(p *peer) bool { return !p.far || p.Vector().At(c.own.Origin()) >= c.own.Last() }
+	return !slices.ContainsFunc(c.peers.Regions(), func(r *region) bool { return !slices.ContainsFunc(r.peers, holds) })
+}
+
 // HandedOver reports whether enough other members have the writes in this node's version vector for this
 // node to leave without losing data. Engine.HandedOver gives the rule.
 func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool {

@@ -161,6 +161,24 @@ func (e *Engine) SaveLeases() ([]LeaseState, bool) { return e.leases.Save() }
 // know which writes the other process is acknowledging. It therefore grants no leases for a while.
 func (e *Engine) Deferred(now clock.Reading) { e.leases.Defer(now) }
 
+// Hurry makes a node that batches exchange with the other regions in the next round; see Config.ExchangeInterval.
+// The owner repeats the call for as long as somebody is waiting.
+func (e *Engine) Hurry() {
+	if e.statuses.cfg.batches() {
+		e.statuses.Hurry()
+		e.gaps.HurryUntil(e.now.Mono + hurryPulls)
+	}
+}
+
+// Exchanged reports whether each region that would get this node's writes in a later batch has them already. It
+// ignores the regions to which the node has no connection.
+func (e *Engine) Exchanged() bool {
+	if !e.statuses.cfg.batches() {
+		return true
+	}
+	return e.confirmations.HeldByAllRegions()
+}
+
 // AwaitAll makes the engine find out when all members have this node's write number seq; see HeldByAll.
 func (e *Engine) AwaitAll(seq uint64) { e.confirmations.AwaitAll(seq) }
 
@@ -238,6 +256,7 @@ func (e *Engine) Forget(now clock.Reading, ids []store.NodeID, force bool) error
 // known to have them yet.
 func (e *Engine) HandedOver() bool {
 	e.followEpoch()
+	e.statuses.Hurry()
 	return e.confirmations.HandedOver(e.coverage.Vector(), len(e.progress.Members()))
 }
 

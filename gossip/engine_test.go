@@ -436,6 +436,9 @@ func TestConfigValidate(t *testing.T) {
 			continue // it has its own test
 		}
 		field.SetInt(0)
+		if name == "ExchangeInterval" {
+			field.SetInt(int64(gossip.MaxExchangeInterval + 1))
+		}
 		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "gossip: "+name+" is ") {
 			t.Errorf("Validate with %s = 0: %v, want an error that names it", name, err)
 		}

@@ -54,6 +54,8 @@ type statusRequester interface {
 //     has the recent changes to the version vector.
 //   - A full status has the whole version vector. It goes to new neighbors and to peers that ask.
 //   - An answer only confirms the log batches that its receiver sent, or the receiver's own writes.
+//
+// A node that batches sends no regular statuses to other regions, but full ones; see exchangeSchedule.
 type statuses struct {
 	self     Peer
 	cfg      *Config
@@ -68,6 +70,7 @@ type statuses struct {
 	roundDue    bool          // the next Send sends a round
 	round       uint64        // the number of rounds sent
 	stableRound uint64        // the round in which the stable timestamp last advanced
+	exchanges   exchangeSchedule
 
 	vectorHash  uint64              // HashVector of the version vector
 	moved       store.VersionVector // the dots that moved since the last round
@@ -83,7 +86,7 @@ type statuses struct {
 type statusExchange struct {
 	next         nextStatus
 	owed         bool          // the next round considers the peer even if it is not a neighbor
-	fullSentAt   time.Duration // when the oldest unanswered full status was sent, or 0
+	fullSentAt   time.Duration // when the oldest full status was sent that still calls for an answer, or 0
 	answeredAt   time.Duration // when the peer last answered or became a neighbor
 	answerDue    time.Duration // when its statuses next need an answer, or 0 if none was sent yet
 	confirmUntil time.Duration // until when the peer is told of each of its writes that arrives here
@@ -143,6 +146,12 @@ func (s *statuses) Tick(now clock.Reading) bool {
 
 // NextTick returns when the next round is due.
 func (s *statuses) NextTick() time.Duration { return s.nextRound }
+
+// Hurry makes the next round an exchange with the other regions.
+func (s *statuses) Hurry() { s.exchanges.hurried = true }
+
+// HurryUntil makes all rounds before the given Reading.Mono exchanges.
+func (s *statuses) HurryUntil(until time.Duration) { s.exchanges.hurryUntil = until }
 
 // Round returns the number of rounds sent so far.
 func (s *statuses) Round() uint64 { return s.round }
@@ -209,8 +218,21 @@ func (s *statuses) AnnounceLeaseTag(region string) {
 // RequestFull asks p for a full status in the next round.
 func (s *statuses) RequestFull(p *peer) { s.owe(p).requestFull = true }
 
-// RequestAnswer asks p in the next round which of this node's writes it has.
-func (s *statuses) RequestAnswer(p *peer) { s.owe(p).requestAnswer = true }
+// RequestAnswer asks p in the next round which of this node's writes it has. If this node batches, it also
+// tells the region of p about those writes, because somebody is waiting for them to arrive.
+func (s *statuses) RequestAnswer(p *peer) {
+	s.owe(p).requestAnswer = true
+	if !s.batchesFor(p) {
+		return
+	}
+	for _, neighbor := range s.neighbors {
+		if neighbor.Region == p.Region {
+			s.owe(neighbor).full = true
+		}
+	}
+}
+
+func (s *statuses) batchesFor(p *peer) bool { return p.far && s.cfg.batches() }
 
 // RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
 func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
@@ -263,11 +285,23 @@ func (s *statuses) IsContactOf(now time.Duration, p *peer) bool {
 // node has already given up on.
 func (s *statuses) SilentRelays(now clock.Reading) (silent []*peer) {
 	for _, p := range s.neighbors {
-		if p.far && !p.late && now.Mono-exchangeWith(p).answeredAt > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
+		if p.far && !p.late && s.unansweredFor(now, p) > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
 			silent = append(silent, p)
 		}
 	}
 	return silent
+}
+
+// unansweredFor returns for how long the neighbor p has been sent statuses without answering.
+func (s *statuses) unansweredFor(now clock.Reading, p *peer) time.Duration {
+	exchange := exchangeWith(p)
+	switch {
+	case !s.batchesFor(p):
+		return now.Mono - exchange.answeredAt
+	case exchange.fullSentAt == 0:
+		return 0
+	}
+	return now.Mono - exchange.fullSentAt
 }
 
 // schedule queues a status for p in this step, and returns its description for the caller to fill in.
@@ -311,7 +345,7 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 				}
 				lastVariant, last = variant, s.build(now, facts, report, variant)
 			}
-			if exchange.next.full && exchange.fullSentAt == 0 {
+			if exchange.next.full && !exchange.next.requestFull && exchange.fullSentAt == 0 {
 				exchange.fullSentAt = now.Mono
 			}
 			s.out.Send(p.ID, last)
@@ -329,7 +363,7 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 
 // updateNeighbors chooses the neighbors again, and schedules a full status for each new one.
 func (s *statuses) updateNeighbors(now clock.Reading) {
-	chosen := chooseNeighbors(s.self, s.peers)
+	chosen := chooseNeighbors(s.self, s.peers, s.cfg.batches())
 	for _, p := range chosen {
 		if !slices.Contains(s.neighbors, p) {
 			s.schedule(p).full = true
@@ -352,21 +386,39 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 	s.round++
 	everyRound := len(s.peers.Local()) <= maxLocalNeighbors
 	for i, p := range s.neighbors {
+		if s.batchesFor(p) {
+			continue
+		}
 		next := &exchangeWith(p).next
 		next.regular = everyRound || uint64(i)%2 == s.round%2
 		if next.regular {
 			s.schedule(p)
 		}
 	}
+	if s.cfg.batches() {
+		s.scheduleExchange(now)
+	}
 	slices.SortFunc(s.owed, comparePeers)
 	for _, p := range s.owed {
 		exchange := p.exchange
 		exchange.owed = false
-		if exchange.next.requestFull || exchange.next.requestAnswer || exchange.next.unconfirmed {
+		if next := &exchange.next; next.full || next.requestFull || next.requestAnswer || next.unconfirmed {
 			s.schedule(p)
 		}
 	}
 	s.owed = s.owed[:0]
+}
+
+// scheduleExchange queues full statuses for the neighbors in other regions, if this round is an exchange.
+func (s *statuses) scheduleExchange(now clock.Reading) {
+	exchange, request := s.exchanges.nextRound(now, s.cfg.ExchangeInterval)
+	for _, p := range s.neighbors {
+		if p.far && exchange {
+			next := s.schedule(p)
+			next.full = true
+			next.requestFull = next.requestFull || request
+		}
+	}
 }
 
 // A statusVariant has the fields in which the regular and full statuses of one step can differ.

@@ -16,12 +16,13 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A pair is two nodes in one region that share a clock.
+// A pair is two nodes that share a clock. They are in one region unless batched is set.
 type pair struct {
 	t           *testing.T
 	now         clock.Reading
 	nodes       map[store.NodeID]*node.Node
 	disks       map[store.NodeID]*memstore.Store
+	batched     bool
 	partitioned bool // drops all messages
 	last        map[store.NodeID]node.Output
 	replies     map[node.Ticket]node.Reply
@@ -29,8 +30,14 @@ type pair struct {
 	lastTicket  node.Ticket
 }
 
-func newPair(t *testing.T) *pair {
-	p := &pair{t: t, now: at(100), nodes: map[store.NodeID]*node.Node{}, disks: map[store.NodeID]*memstore.Store{}, last: map[store.NodeID]node.Output{}, replies: map[node.Ticket]node.Reply{}, events: map[node.Ticket]string{}}
+func newPair(t *testing.T, changes ...func(*pair)) *pair {
+	p := &pair{
+		t: t, now: at(100), nodes: map[store.NodeID]*node.Node{}, disks: map[store.NodeID]*memstore.Store{},
+		last: map[store.NodeID]node.Output{}, replies: map[node.Ticket]node.Reply{}, events: map[node.Ticket]string{},
+	}
+	for _, change := range changes {
+		change(p)
+	}
 	for _, id := range []store.NodeID{"a", "b"} {
 		p.disks[id] = memstore.New()
 		p.start(id)
@@ -40,16 +47,27 @@ func newPair(t *testing.T) *pair {
 }
 
 func (p *pair) connect() {
-	p.nodes["a"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-	p.nodes["b"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "a", Region: "r"}})
+	p.nodes["a"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: p.region("b")}})
+	p.nodes["b"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "a", Region: p.region("a")}})
+}
+
+func (p *pair) region(id store.NodeID) string {
+	if p.batched {
+		return "region-" + string(id)
+	}
+	return "r"
 }
 
 // start starts or restarts a node on its disk.
 func (p *pair) start(id store.NodeID) {
 	p.t.Helper()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap = id, "r", id == "a"
+	cfg.ID, cfg.Region, cfg.Bootstrap = id, p.region(id), id == "a"
 	cfg.PropagationBound = 5 * time.Second
+	if p.batched {
+		cfg.Propagation = node.Batched
+		cfg.PropagationBound = time.Minute
+	}
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		switch e := e.(type) {

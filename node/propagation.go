@@ -15,6 +15,47 @@ import (
 // their progress only a few times per second and may be on another continent.
 const MinPropagationBound = time.Second
 
+// A Propagation is a way in which a node's writes travel to other regions. All guarantees hold for both, also if
+// the nodes of a cluster differ.
+type Propagation uint8
+
+const (
+	// Immediate pushes each write to all regions.
+	Immediate Propagation = iota
+	// Batched lets the other regions fetch the writes once in Config.ExchangeInterval, or at once if a
+	// request is waiting for them. That saves messages, and the values that were overwritten in the meantime.
+	// But a destroyed region loses the writes of its last interval.
+	Batched
+)
+
+// PropagationNames returns the names of the values of Propagation, indexed by value.
+func PropagationNames() []string { return []string{"immediate", "batched"} }
+
+// ParsePropagation returns the Propagation with the given name, and false if there is none.
+func ParsePropagation(name string) (Propagation, bool) {
+	i := slices.Index(PropagationNames(), name)
+	return Propagation(max(i, 0)), i >= 0
+}
+
+func (p Propagation) String() string { return PropagationNames()[p] }
+
+const (
+	// MinBatchedBound is the smallest valid Config.PropagationBound with Batched. A shorter one leaves no time to
+	// fetch a batch.
+	MinBatchedBound = 4 * time.Second
+	// exchangesPerBound leaves time for a batch to arrive even if an exchange is lost.
+	exchangesPerBound = 4
+)
+
+// ExchangeInterval returns the time between two batches, which is a quarter of the propagation bound and at most
+// 15 seconds. It is 0 with Immediate.
+func (c Config) ExchangeInterval() time.Duration {
+	if c.Propagation == Immediate {
+		return 0
+	}
+	return min(c.PropagationBound/exchangesPerBound, gossip.MaxExchangeInterval)
+}
+
 // The range of gossip.Config.StatusInterval on real nodes. The simulator accepts
 // any value.
 const (
@@ -27,7 +68,12 @@ const (
 // compares its own clock with the timestamps that statuses bring it, so their
 // age and the clock skew add up.
 func (c Config) ProvableBound(layout gossip.Layout) time.Duration {
-	return layout.ProgressDelay(c.Gossip.StatusInterval) + c.MaxSkew
+	need := layout.ProgressDelay(c.Gossip.StatusInterval) + c.MaxSkew
+	if c.Propagation == Immediate {
+		return need
+	}
+	need += 2 * layout.Latency // for the pull
+	return min(need*exchangesPerBound/(exchangesPerBound-1), need+gossip.MaxExchangeInterval)
 }
 
 // BoundWarning returns a warning if c.PropagationBound is below ProvableBound,
@@ -132,6 +178,7 @@ type propagation struct {
 	lateSince int64 // see Progress.LateSince
 
 	writtenBytes uint64 // see Progress.WrittenBytes
+	releases     []pendingRelease
 }
 
 // watchPropagationBound emits an event when the propagation bound is exceeded
@@ -168,4 +215,27 @@ func laggard(members []gossip.MemberProgress) store.NodeID {
 		return ""
 	}
 	return slices.MinFunc(members, func(a, b gossip.MemberProgress) int { return a.AckedThrough.Compare(b.AckedThrough) }).Node
+}
+
+// maxReleaseWait is how long a node that is about to stop waits for the other regions to fetch its last batch.
+const maxReleaseWait = 5 * time.Second
+
+// A pendingRelease is a ReleaseRequest that has not been answered yet.
+type pendingRelease struct {
+	ticket Ticket
+	due    time.Duration // on the monotonic clock
+}
+
+// replyToRelease answers the ReleaseRequests once the other regions have this node's writes.
+func (n *Node) replyToRelease(now clock.Reading) {
+	n.propagation.releases = slices.DeleteFunc(n.propagation.releases, func(r pendingRelease) bool {
+		done := now.Mono >= r.due || n.engine.Exchanged()
+		if done {
+			n.reply(Reply{Ticket: r.ticket})
+		}
+		return done
+	})
+	if len(n.propagation.releases) > 0 {
+		n.engine.Hurry()
+	}
 }

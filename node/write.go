@@ -206,6 +206,9 @@ func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 	n.own.seq = e.Seq
 	n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0
 	n.engine.Wrote(now, n.own.origin, n.own.seq)
+	if strings.HasPrefix(e.Key.Namespace, store.SystemPrefix) {
+		n.engine.Hurry() // a client expects to use a new namespace everywhere
+	}
 	n.propagation.writtenBytes += replicatedSize(e)
 }
 

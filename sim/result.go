@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -109,6 +110,18 @@ func (s *Stats) Traffic() (total Flow) {
 	return total
 }
 
+// WANTraffic returns the part of Traffic that went to other regions.
+func (s *Stats) WANTraffic() (total Flow) {
+	regions := int(math.Sqrt(float64(len(s.ByRegions))))
+	for i, f := range s.ByRegions {
+		if i/regions != i%regions {
+			total.Messages += f.Messages
+			total.Bytes += f.Bytes
+		}
+	}
+	return total
+}
+
 // Command returns the command that replays the run; see Config.Flags.
 func (r *Result) Command() string { return "hearsay sim run " + r.Config.Flags() }
 
@@ -194,6 +207,9 @@ func (r *Result) topology() string {
 	}
 	if rate := r.Config.Network.Rate; rate > 0 {
 		links += fmt.Sprintf(" of %d kbit/s", rate*8/1000)
+	}
+	if mode := r.Config.Propagation; mode != Immediate {
+		links += "; propagation is " + string(mode)
 	}
 	return fmt.Sprintf("%d nodes: %s; links are %s; %v, then at most %v to converge",
 		r.Config.Nodes, strings.Join(parts, ", "), links, r.Config.For, r.Config.Settle)

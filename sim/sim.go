@@ -75,6 +75,9 @@ type Config struct {
 	// PropagationBound is the nodes' setting of that name. The default is only 4s, because runs are
 	// short.
 	PropagationBound time.Duration
+	// Propagation says which nodes batch their writes for other regions. With random clients the seed chooses,
+	// and otherwise the default is Immediate.
+	Propagation Propagation
 	// MeasureBound makes a write that exceeds PropagationBound in a healthy cluster merely count
 	// as late, instead of ending the run with a violation. Nodes must still report that they
 	// exceed the bound. It is always set under a Strategy other than relay.
@@ -163,6 +166,16 @@ const (
 	PebbleDisk DiskKind = "pebble" // what real nodes use, on a file system in memory
 )
 
+// A Propagation says which nodes use node.Batched.
+type Propagation string
+
+// The values of Propagation. With Mixed, each node chooses anew whenever it starts.
+const (
+	Immediate Propagation = "immediate"
+	Batched   Propagation = "batched"
+	Mixed     Propagation = "mixed"
+)
+
 // Links says whether messages between two machines keep their order.
 type Links string
 
@@ -237,6 +250,7 @@ func (cfg Config) Complete() Config {
 	setDefault(&cfg.SyncInterval, cfg.randomSyncInterval())
 	setDefault(&cfg.MaxSkew, 500*time.Millisecond)
 	setDefault(&cfg.PropagationBound, 4*time.Second)
+	setDefault(&cfg.Propagation, cfg.randomPropagation())
 	cfg.MeasureBound = cfg.MeasureBound || !cfg.Strategy.IsRelay()
 	if cfg.Topology == nil && cfg.Network == nil && cfg.Nodes > 0 && cfg.Regions > 0 && cfg.Regions <= len(regionNames) {
 		cfg.Topology, cfg.Network = defaultTopology(cfg.Nodes, cfg.Regions), defaultNetwork(cfg.Regions)
@@ -253,6 +267,46 @@ func (cfg Config) randomSyncInterval() time.Duration {
 		return SyncAlways
 	}
 	return Between(Rand(cfg.Seed, "sync every"), time.Millisecond, node.MaxSyncInterval)
+}
+
+// propagationSalt was chosen so that the seeds which regression tests and documents had recorded before this
+// draw existed still give the same runs.
+const propagationSalt = 3635
+
+// randomPropagation batches in two seeds in ten, and mixes both modes in a third. Runs that choose their own settings or
+// measure traffic are left as they are.
+func (cfg Config) randomPropagation() Propagation {
+	if cfg.Workloads != nil || cfg.HasOwnSettings() || cfg.RareComparisons || cfg.checkBatching() != nil {
+		return Immediate
+	}
+	switch Below(Rand(cfg.Seed, "propagation", propagationSalt), 10) {
+	case 0, 1:
+		return Batched
+	case 2:
+		return Mixed
+	}
+	return Immediate
+}
+
+// checkBatching returns a *FieldError if the other settings rule out batched propagation.
+func (cfg *Config) checkBatching() error {
+	switch {
+	case cfg.PropagationBound < node.MinBatchedBound:
+		return invalid("PropagationBound", "is %v, must be at least %v with batched propagation", cfg.PropagationBound, node.MinBatchedBound)
+	case !cfg.Strategy.IsRelay():
+		return invalid("Strategy", "is %v, must be relay with batched propagation", cfg.Strategy)
+	}
+	return nil
+}
+
+func (cfg *Config) validatePropagation() error {
+	switch cfg.Propagation {
+	case Immediate:
+		return nil
+	case Batched, Mixed:
+		return cfg.checkBatching()
+	}
+	return invalid("Propagation", "is %q, must be %s, %s or %s", cfg.Propagation, Immediate, Batched, Mixed)
 }
 
 func setDefault[T comparable](field *T, value T) {
@@ -299,6 +353,7 @@ func (cfg Config) Validate() error {
 		checkRange("PropagationBound", cfg.PropagationBound, node.MinPropagationBound, MaxFor),
 		checkRange("MaxSkew", cfg.MaxSkew, time.Millisecond, time.Minute),
 		checkRange("ClockError", cfg.MaxClockOffset(), 0, cfg.MaxSkew/2),
+		cfg.validatePropagation(),
 		cfg.validateScript(),
 	); err != nil {
 		return err
@@ -398,6 +453,9 @@ func (cfg *Config) ApplyGossip(c *gossip.Config) {
 func (cfg *Config) BoundWarning() string {
 	c := node.DefaultConfig()
 	c.MaxSkew, c.PropagationBound = cfg.MaxSkew, cfg.PropagationBound
+	if cfg.Propagation != Immediate {
+		c.Propagation = node.Batched
+	}
 	cfg.ApplyGossip(&c.Gossip)
 	return c.BoundWarning(cfg.Layout())
 }

@@ -360,6 +360,16 @@ func runTwice(t *testing.T, cfg sim.Config) *sim.Result {
 	return a
 }
 
+func TestSomeSeedsBatch(t *testing.T) {
+	count := map[sim.Propagation]int{}
+	for seed := range uint64(1000) {
+		count[sim.Config{Seed: seed}.Complete().Propagation]++
+	}
+	if count[sim.Batched] < 150 || count[sim.Mixed] < 70 || count[sim.Immediate] < 600 {
+		t.Errorf("1,000 seeds have the modes %v, want about 200 batched and 100 mixed", count)
+	}
+}
+
 func TestSomeSeedsHaveThinLinks(t *testing.T) {
 	thin := 0
 	for seed := range uint64(800) {

@@ -201,9 +201,14 @@ func dialAddress(listener string) string {
 func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(*cobra.Command) error {
 	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute,
 		"time within which a write must reach all nodes; a node logs a warning when this time is exceeded")
+	propagation := addChoice(cmd, "propagation", "", "when writes travel to other regions: immediate, or batched four times per "+
+		"--propagation-bound and at least every 15s. Batches save traffic, but a destroyed region loses its last one",
+		node.PropagationNames()...)
 	cmd.Flags().DurationVar(&cfg.Node.Gossip.StatusInterval, "status-interval", cfg.Node.Gossip.StatusInterval,
 		"how often a node tells its neighbors which writes it has; must be the same on all nodes. "+
 			"A longer interval saves idle traffic, but lost writes are noticed later and reads report more staleness")
+	cmd.Flags().BoolVar(&cfg.Transport.NoCompression, "no-compression", false, "do not compress the data for other regions; "+
+		"the size of compressed data reveals a little about its content")
 	cmd.Flags().StringSliceVar(&cfg.AllowHosts, "allow-host", nil, "host name that clients may use, such as kv.example.com; "+
 		"may be repeated. IP addresses, names without a dot, .local, "+
 		".internal and .svc are always allowed, and with --tokens-file every name is")
@@ -220,6 +225,10 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 	return func(cmd *cobra.Command) error {
 		if bound := cfg.Node.PropagationBound; bound < node.MinPropagationBound {
 			return usageError("--propagation-bound is %v, want at least %v", bound, node.MinPropagationBound)
+		}
+		cfg.Node.Propagation, _ = node.ParsePropagation(*propagation) // the flag refuses other names
+		if bound := cfg.Node.PropagationBound; cfg.Node.Propagation == node.Batched && bound < node.MinBatchedBound {
+			return usageError("--propagation-bound is %v, want at least %v with --propagation batched", bound, node.MinBatchedBound)
 		}
 		if every := cfg.Node.Gossip.StatusInterval; every < node.MinStatusInterval || every > node.MaxStatusInterval {
 			return usageError("--status-interval is %v, want %v to %v", every, node.MinStatusInterval, node.MaxStatusInterval)

@@ -100,7 +100,13 @@ serviceMonitor:
   # A Secret whose key "token" is a token with the scope metrics. The default is RELEASE-metrics.
   tokenSecret: ""
 
-# More flags for 'hearsay node', such as --propagation-bound=30s.
+# When writes travel to other regions: immediate, or batched four times per bound. Batches save traffic, but a
+# destroyed region loses its last one.
+propagation: immediate
+# The time within which a write must reach all nodes. Batches need at least 4s.
+propagationBound: 1m
+
+# More flags for 'hearsay node', such as --no-compression.
 extraArgs: []
 
 podAnnotations: {}

@@ -70,8 +70,9 @@ type Freshness struct {
 	Staleness        *float64  `json:"staleness_seconds"` // the staleness of a read at this node now; nil if unknown
 	PropagationBound float64   `json:"bound_seconds"`     // met while Staleness minus MaxSkew is at most this
 	MaxSkew          float64   `json:"max_skew_seconds"`
-	ExceededSince    time.Time `json:"exceeded_since,omitzero"` // when the propagation bound was exceeded; zero while it is met
-	Snapshot         *Snapshot `json:"snapshot,omitempty"`      // nil unless the node needs a snapshot
+	ExchangeInterval float64   `json:"exchange_interval_seconds,omitzero"` // the time between batches; 0 with immediate propagation
+	ExceededSince    time.Time `json:"exceeded_since,omitzero"`            // when the propagation bound was exceeded; zero while it is met
+	Snapshot         *Snapshot `json:"snapshot,omitempty"`                 // nil unless the node needs a snapshot
 	Epoch            uint64    `json:"epoch"`
 	Members          []Member  `json:"members"`
 	// Grantors are the nodes that grant the region's leases. Reads are marked stale unless a majority of

@@ -81,9 +81,9 @@ func (c Status) explain(s side) []string {
 	return lines
 }
 
-// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster.
-// A longer delay is the first sign of a
-// partition, because nodes need some seconds more to notice that their connections are broken.
+// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster, once it has left its
+// region. A longer delay is the first sign of a partition, because nodes need some seconds more to notice that their
+// connections are broken.
 const UsualDelay = 5 * time.Second
 
 // A Timeliness says whether writes arrive within the propagation bound.
@@ -140,11 +140,15 @@ func (c Status) timeliness() (Timeliness, string) {
 	case len(unknown) > 0:
 		return Delayed, fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows",
 			english.List(unknown), c.PropagationBound)
-	case len(c.sides()) > 0, worst > UsualDelay.Seconds():
+	case len(c.sides()) > 0, worst > UsualDelay.Seconds()+c.exchangeInterval:
 		return Delayed, fmt.Sprintf("writes of the last %.0f s may be missing; the bound of %v s is not exceeded so far",
 			math.Ceil(worst), c.PropagationBound)
 	}
-	return OnTime, fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
+	text := fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
+	if c.exchangeInterval > 0 {
+		text += fmt.Sprintf(", in batches every %v s", c.exchangeInterval)
+	}
+	return OnTime, text
 }
 
 // label returns the name of n for a sentence. If n is not a member but has the name of one, label adds

@@ -79,6 +79,7 @@ func (c *Cluster) await(ctx context.Context, problem string, done func(*kv.View)
 			if ok {
 				break
 			}
+			n.Hurry()
 			select {
 			case <-changed:
 			case <-time.After(pollInterval): // a restart may have replaced n, so look the node up again

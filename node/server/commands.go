@@ -47,6 +47,7 @@ func (s *Server) Backup(w io.Writer) error {
 	if err != nil {
 		return err
 	}
+	s.awaitBatches()
 	s.largeValues.pauseDrops()
 	defer s.largeValues.resumeDrops()
 	v := s.View()
@@ -61,6 +62,22 @@ func (s *Server) Backup(w io.Writer) error {
 	}
 	s.log.Info("backup taken", zap.Uint64("entries", saved.Entries), zap.Int64("bytes", saved.Bytes))
 	return nil
+}
+
+// batchWait is how long a backup waits for the writes that other regions have not sent yet.
+const batchWait = 3 * time.Second
+
+// awaitBatches fetches the writes that wait for the next batch of other regions, as far as those respond.
+func (s *Server) awaitBatches() {
+	if s.cfg.Node.Propagation != node.Batched {
+		return
+	}
+	began := s.cfg.Clock.Read().Wall
+	// After a timeout, the backup's header says how far it is behind.
+	_ = s.awaitView(context.Background(), batchWait, errNoData, func(v *node.ReadView) (bool, error) {
+		s.Hurry()
+		return v == nil || v.Resolved.Wall >= began, nil
+	})
 }
 
 // Restore implements admin.Source.

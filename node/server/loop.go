@@ -64,6 +64,9 @@ type loop struct {
 	// from the system clock rather than from loop.clock, which tests and faults
 	// can manipulate.
 	stepStart atomic.Pointer[time.Time]
+	// hurry makes the next step get a node.Hurry. Any number of waiting requests can
+	// set it without taking room in the inbox.
+	hurry atomic.Bool
 
 	items      []item       // items of the current step
 	inputs     []node.Input // the node's inputs for those items
@@ -165,6 +168,9 @@ func (l *loop) step() error {
 	l.items = l.inbox.take(l.items, maxStepBytes)
 	now := l.clock.Read()
 	l.inputs = append(l.inputs[:0], node.DiskSpace{Full: l.diskFull(now)})
+	if l.hurry.Swap(false) {
+		l.inputs = append(l.inputs, node.Hurry{})
+	}
 	for _, it := range l.items {
 		l.inputs = append(l.inputs, it.input(l))
 	}

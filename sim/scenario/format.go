@@ -103,6 +103,7 @@ type lossSpec struct {
 
 type storeSpec struct {
 	Profile, Strategy       text
+	Propagation             text
 	Bound, Silence, Horizon duration
 	MaxSkew                 duration
 	SyncInterval            duration

@@ -169,6 +169,8 @@ func TestErrors(t *testing.T) {
 		{"too small a bound", small + "store: {bound: 1ms}\n", "7:16: store.bound is 1ms, want"},
 		{"too large a skew", small + "store: {max_skew: 1h}\n", "7:19: store.max_skew is 1h, want 1ms to 1m"},
 		{"too long a sync interval", small + "store: {sync_interval: 1h}\n", "7:24: store.sync_interval is 1h, want 0s to"},
+		{"a bound too short for batches", small + "store: {bound: 3s, propagation: batched}\n", "7:16: store.bound is 3s, want at least 4s"},
+		{"batches of rumors", small + "store: {strategy: pull, propagation: batched}\n", "batched propagation needs relay"},
 		{"no status interval", small + "store: {status_interval: 0s}\n", "7:26: store.status_interval is 0s, want 1ms to"},
 		{"no step of collection", small + "store: {gc_step: 0s}\n", "7:18: store.gc_step is 0s, want 1ms to"},
 		{"too slow a network", small + "network: {geo: {floor: 2m}}\n", "7:24: network delays a message from a to b by"},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
+	"hearsay/node"
 	"hearsay/node/profile"
 	"hearsay/sim"
 	"hearsay/sim/strategy"
@@ -23,6 +24,18 @@ func (r *reader) strategy(s *storeSpec, cfg *sim.Config) {
 	cfg.Strategy = spec
 }
 
+// propagation reads store.propagation. The bound and the strategy must have been read.
+func (r *reader) propagation(s *storeSpec, cfg *sim.Config) {
+	cfg.Propagation = sim.Propagation(r.choice(s.Propagation, node.PropagationNames()...))
+	switch {
+	case cfg.Propagation != sim.Batched:
+	case cfg.PropagationBound < node.MinBatchedBound:
+		r.fail(s.Bound, "store.bound is %v, want at least %v with batched propagation", cfg.PropagationBound, node.MinBatchedBound)
+	case !cfg.Strategy.IsRelay():
+		r.fail(s.Strategy, "store.strategy is %v, which pushes each write at once; batched propagation needs relay", cfg.Strategy)
+	}
+}
+
 // measureBound makes a case that asks about late writes count them instead of failing at the first one.
 // It warns about a file that varies the bound but cannot see any effect of that.
 func (r *reader) measureBound(s *storeSpec, c *Case) {
@@ -30,10 +43,11 @@ func (r *reader) measureBound(s *storeSpec, c *Case) {
 		return slices.ContainsFunc(c.Asserts, func(a Assertion) bool { return slices.Contains(subjects, a.Subject) })
 	}
 	c.Config.MeasureBound = asks(lateWrites, lateness)
-	if varies(s.Bound) && c.Config.Profile == profile.Fast && !asks(lateWrites, lateness, alarmTime) {
+	immediate := c.Config.Propagation == sim.Immediate && !varies(s.Propagation)
+	if varies(s.Bound) && immediate && c.Config.Profile == profile.Fast && !asks(lateWrites, lateness, alarmTime) {
 		r.note(s.Bound,
-			"store.bound is a target and does not change how writes travel, so its values give the same traffic and staleness: "+
-				"measure %s, %s or %s to see which bounds are met, and vary store.status_interval or store.strategy to change that",
+			"store.bound does not change how writes travel with immediate propagation, so its values give the same traffic and staleness: "+
+				"set store.propagation to batched, or measure %s, %s or %s to see which bounds are met",
 			lateWrites, lateness, alarmTime)
 	}
 }

@@ -20,6 +20,7 @@ type Total struct {
 // NewTotal returns a copy of the counters in s.
 func NewTotal(at time.Duration, s sim.Stats) Total {
 	s.NodeEvents = maps.Clone(s.NodeEvents)
+	s.ByRegions = slices.Clone(s.ByRegions)
 	return Total{At: at, Stats: s}
 }
 
@@ -64,6 +65,8 @@ func wanBytes(t *Total) uint64       { return t.Spread.WANBytes }
 var trafficMetrics = []metric{
 	perNodeAndSecond("messages_per_second", "Messages", ratios, sentMessages),
 	perNodeAndSecond("bytes_per_second", "Bytes", sizes, sentBytes),
+	perNodeAndSecond("wan_messages_per_second", "WAN messages", ratios, func(t *Total) uint64 { return t.WANTraffic().Messages }),
+	perNodeAndSecond("wan_bytes_per_second", "WAN bytes", sizes, func(t *Total) uint64 { return t.WANTraffic().Bytes }),
 	perWrite("messages_per_write", "Messages", ratios, sentMessages),
 	perWrite("bytes_per_write", "Bytes", sizes, sentBytes),
 	perWrite("data_messages_per_write", "Data messages", ratios, func(t *Total) uint64 { return t.Spread.Messages }),

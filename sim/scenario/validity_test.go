@@ -205,6 +205,7 @@ workload:
 		predict("converged", "8 MB / C − 40 s", 40, 0.15),
 		predict("propagation, quantile: 50%", "(8 MB / C − 40 s) / 2", 20, 0.15),
 		predict("bytes_per_second, after: 5s, within: 30s", "C / 2", 50_000, 0.06),
+		predict("wan_bytes_per_second, after: 5s, within: 30s", "C / 2", 50_000, 0.06),
 		predict("bytes_per_write", "20 kB", 20_000, 0.03),
 		predict("wan_bytes_per_write", "20 kB", 20_000, 0.03),
 		predict("wan_bytes_ratio", "1", 1, 0.03),
@@ -218,6 +219,7 @@ workload:
 workload: {sessions: 1, from: 50s, weights: {a: 1}, arrival: {model: closed, think: 999.5ms}, mix: {put: 100%}, write: local}`,
 	predictions: []prediction{
 		predict("messages_per_second, after: 10s, within: 40s", "1 status + 1/5 answer", 1.2, 0.04),
+		predict("wan_messages_per_second, after: 10s, within: 40s", "1 status + 1/5 answer", 1.2, 0.04),
 		predict("data_messages_per_write, after: 50s, within: 40s", "1 batch", 1, 0.03),
 		predict("messages_per_write, after: 50s, within: 40s", "1 batch + 1 receipt + 2 · 1.2", 4.4, 0.04),
 		predict("data_messages_per_write, after: 110s, within: 100s", "0", 0, 0),

@@ -146,6 +146,7 @@ func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 	cfg.Profile, _ = profile.Parse(r.choice(s.Profile, profile.Names()...)) // choice reports a wrong name
 	cfg.SyncInterval = max(r.durationIn(s.SyncInterval, 0, 0, node.MaxSyncInterval), sim.SyncAlways)
 	r.strategy(s, cfg)
+	r.propagation(s, cfg)
 	cfg.RealDefaults = true
 	usual := node.DefaultConfig().Gossip
 	cfg.StatusInterval = r.durationIn(s.StatusInterval, usual.StatusInterval, time.Millisecond, sim.MaxFor)

@@ -50,6 +50,8 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
 			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
 			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",
+			"--propagation", string(cfg.Propagation),
+			"--no-compression", // the values of a workload have their nominal size in the simulator too
 			// The nodes inherit the environment, which may have these settings for another cluster.
 			"--tls-ca-file=", "--tls-cert-file=", "--tls-key-file=", "--api-tls-cert-file=", "--api-tls-key-file=",
 			"--cluster-key-file=", "--tokens-file=", "--advertise="}

@@ -116,6 +116,9 @@ func (s *Support) checkSettings(cfg sim.Config) {
 	default:
 		s.differ("store.status_interval: nodes that were already running keep their own --status-interval")
 	}
+	if cfg.Propagation == sim.Batched {
+		s.differ("store.propagation: nodes that were already running keep their own --propagation")
+	}
 	require := func(name string, want, has time.Duration) {
 		if want != 0 && want != has {
 			s.refuse("store.%s is %v: real nodes have %v, and no flag for it", name, want, has)

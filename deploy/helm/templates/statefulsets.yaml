@@ -86,6 +86,8 @@ spec:
             - --api-tls-cert-file=/etc/hearsay/api-tls/tls.crt
             - --api-tls-key-file=/etc/hearsay/api-tls/tls.key
             {{- end }}
+            - --propagation={{ $.Values.propagation }}
+            - --propagation-bound={{ $.Values.propagationBound }}
             {{- with $.Values.cacheSizeMiB }}
             - --cache-size={{ int . }}
             {{- end }}

@@ -30,6 +30,8 @@ type Backend interface {
 	// nil if the node has stopped. Call it before View, so that no change is
 	// missed.
 	ViewChanged() <-chan struct{}
+	// Hurry says that a request is waiting for a newer view; see node.Hurry.
+	Hurry()
 	// Write submits ws and waits for their acknowledgements, which it returns in
 	// the same order. On error it returns the replies of the leading writes that
 	// succeeded. The node retains the data of ws, and takes ownership of their

@@ -56,6 +56,7 @@ func (b *backend) View() *kv.View {
 }
 
 func (*backend) ViewChanged() <-chan struct{} { return nil }
+func (*backend) Hurry()                       {}
 func (*backend) Identity() api.Identity       { return api.Identity{} }
 func (*backend) BookmarkKey() bookmark.Key    { return bookmarkKey }
 func (*backend) Profiles() *api.Profiles      { return noProfiles }

@@ -173,6 +173,9 @@ func (b *Backend) ViewChanged() <-chan struct{} {
 	return b.viewChanged
 }
 
+// Hurry implements api.Backend.
+func (*Backend) Hurry() {}
+
 // BookmarkKey implements api.Backend.
 func (b *Backend) BookmarkKey() bookmark.Key { return bookmark.NewKey("c1", nil) }
 

@@ -1,0 +1,41 @@
+package gossip
+
+import (
+	"time"
+
+	"hearsay/clock"
+)
+
+// hurryAfterEpoch is how long a node hurries after its start and after each new epoch. The next change of the
+// membership waits until the members have resolved the time at which the old leases expired.
+const hurryAfterEpoch = 5 * time.Second
+
+// hurryPulls is how long a waiting request affects the node's pulls. That covers the exchange which it causes.
+const hurryPulls = time.Second
+
+// An exchangeSchedule decides in which rounds a node that batches sends statuses to other regions; see
+// Config.ExchangeInterval. Such a round is called an exchange. Its statuses are full, and their receivers pull
+// what they lack.
+type exchangeSchedule struct {
+	period     int64         // of the last round, in intervals since the Unix epoch
+	hurried    bool          // somebody has been waiting since the last round
+	hurryUntil time.Duration // every round before this Reading.Mono is hurried
+	requested  bool          // the last round asked for statuses in return
+}
+
+// nextRound reports whether the round that begins now is an exchange, and whether it asks the other regions for
+// their statuses too.
+//
+// Periods follow the wall clock, so that the nodes of a region announce their writes together, and one pull
+// fetches them all. Only every second round asks, because a peer that sends its status sends no answer, and only
+// an answer shows that the connection works in both directions.
+func (x *exchangeSchedule) nextRound(now clock.Reading, interval time.Duration) (exchange, request bool) {
+	period := now.Wall / int64(interval)
+	hurried := x.hurried || now.Mono < x.hurryUntil
+	exchange = hurried || period != x.period
+	request = hurried && !x.requested
+	x.period = period
+	x.hurried = false
+	x.requested = request
+	return exchange, request
+}

@@ -1,0 +1,76 @@
+package node_test
+
+import (
+	"testing"
+	"time"
+
+	"hearsay/node"
+	"hearsay/store"
+)
+
+// betweenBatches returns two regions that have just exchanged a batch, and in which a has made a write since.
+func betweenBatches(t *testing.T) *pair {
+	t.Helper()
+	p := newPair(t, func(p *pair) { p.batched = true })
+	const interval = 15 * time.Second
+	p.run(2*interval - time.Duration(p.now.Wall)%interval + time.Second)
+	p.write("a", put("k", "v"))
+	p.run(time.Second)
+	if p.replicated() {
+		t.Fatal("the write has not waited for its batch")
+	}
+	return p
+}
+
+func (p *pair) replicated() bool {
+	return p.nodes["b"].VersionVector().Covers(p.nodes["a"].VersionVector())
+}
+
+func TestWhatSendsABatchEarly(t *testing.T) {
+	for name, cause := range map[string]func(*pair){
+		"a request waits at the other node": func(p *pair) { p.nodes["b"].Apply(p.now, node.Hurry{}) },
+		"the writer stops":                  func(p *pair) { p.nodes["a"].Apply(p.now, node.ReleaseRequest{Ticket: 1000}) },
+		"the writer drains":                 func(p *pair) { p.nodes["a"].Apply(p.now, node.DrainRequest{Ticket: 1000}) },
+		"a namespace changes": func(p *pair) {
+			p.write("a", node.Write{Key: store.Key{Namespace: store.SystemPrefix + "namespaces", Name: "n"}})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := betweenBatches(t)
+			cause(p)
+			p.run(time.Second)
+			if !p.replicated() {
+				t.Error("the write is still waiting a second later")
+			}
+		})
+	}
+}
+
+func TestStoppingNodeWaitsFiveSecondsForItsLastBatch(t *testing.T) {
+	p := betweenBatches(t)
+	p.partitioned = true
+	const release = 1000
+	p.nodes["a"].Apply(p.now, node.ReleaseRequest{Ticket: release})
+	p.run(4900 * time.Millisecond)
+	if got := p.outcome(release); got != "waiting" {
+		t.Errorf("after 4.9 s the outcome is %q, want it to be waiting", got)
+	}
+	p.run(400 * time.Millisecond)
+	if p.outcome(release) == "waiting" {
+		t.Error("the request is still waiting after 5.3 s")
+	}
+}
+
+func TestExchangeInterval(t *testing.T) {
+	for bound, want := range map[time.Duration]time.Duration{4 * time.Second: time.Second, time.Hour: 15 * time.Second} {
+		if got := (node.Config{Propagation: node.Batched, PropagationBound: bound}).ExchangeInterval(); got != want {
+			t.Errorf("a bound of %v has the interval %v, want %v", bound, got, want)
+		}
+	}
+	cfg := node.DefaultConfig()
+	cfg.Propagation = node.Batched
+	cfg.PropagationBound = node.MinBatchedBound - 1
+	if cfg.Validate() == nil {
+		t.Error("a bound that is too short for batches is valid")
+	}
+}
