@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	mathrand "math/rand/v2"
 	"os"
 	"os/exec"
 	"strings"
@@ -36,10 +37,12 @@ func TestThinLink(t *testing.T) {
 		name                string
 		kbit, values, bytes int
 		join                bool // the receiver starts after the writes
+		json                bool // the values can be compressed
 	}{
 		{name: "burst", kbit: 2000, values: 1000, bytes: 4000},
 		{name: "large", kbit: 512, values: 1, bytes: 1_000_000},
 		{name: "join", kbit: 2000, values: 1000, bytes: 4000, join: true},
+		{name: "json", kbit: 2000, values: 2500, bytes: 4000, json: true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -52,17 +55,21 @@ func TestThinLink(t *testing.T) {
 			system(t, "hearsay cluster init --wait 2m --admin "+sender.address(adminPort))
 			system(t, "hearsay kv namespace create data --api "+sender.client().URL)
 
+			makeValue, least, most := randomBytes, 1.0, *linkRatio
+			if tt.json {
+				makeValue, least, most = shoppingCart, 0.1, 0.5
+			}
 			var values [][]byte
 			var tr *transfer
 			if tt.join {
-				values = sender.putRandom(t, count, size)
+				values = sender.putAll(t, count, size, makeValue)
 				tr = beginTransfer(t, kbit, count*size)
 				receiver.start(t)
 			} else {
 				receiver.start(t)
 				beginTransfer(t, kbit, 1<<20).flush(t, "joined")
 				tr = beginTransfer(t, kbit, count*size)
-				values = sender.putRandom(t, count, size)
+				values = sender.putAll(t, count, size, makeValue)
 			}
 			for i, value := range values {
 				tr.await(t, fmt.Sprint("the value of ", benchKey(i)), func() bool { return receiver.shows(t, benchKey(i), value) })
@@ -71,7 +78,7 @@ func TestThinLink(t *testing.T) {
 
 			tr.flush(t, "done")
 			t.Logf("%d bytes at %d kbit/s took %.1f s, which is %.2f times the ideal, and %.2f times the bytes",
-				tr.needed, kbit, took.Seconds(), took.Seconds()/tr.ideal.Seconds(), tr.checkBytes(t))
+				tr.needed, kbit, took.Seconds(), took.Seconds()/tr.ideal.Seconds(), tr.checkBytes(t, least, most))
 			if tt.join && !receiver.installedSnapshot(t) {
 				t.Error("the node has joined without a snapshot")
 			}
@@ -147,11 +154,27 @@ func (n linkEnd) start(t *testing.T) {
 	start(t, cmd, stdout)
 }
 
-// putRandom writes values that cannot be compressed. It returns them in the order of their keys.
-func (n linkEnd) putRandom(t *testing.T, count, size int) (values [][]byte) {
+func randomBytes(size int) []byte {
+	value := make([]byte, size)
+	rand.Read(value)
+	return value
+}
+
+// shoppingCart returns JSON with random article numbers, prices and times, which is padded to the given size.
+func shoppingCart(size int) []byte {
+	const maxItem = 80
+	cart := []byte(`[null`)
+	for len(cart)+maxItem < size {
+		cart = fmt.Appendf(cart, `,{"sku":"%x","quantity":%d,"cents":%d,"addedAt":%d}`,
+			randomBytes(5), 1+mathrand.N(4), mathrand.N(20_000), 1_798_000_000+mathrand.N(1_000_000))
+	}
+	return fmt.Appendf(cart, "%*s", size-len(cart), "]")
+}
+
+// putAll writes new values, and returns them in the order of their keys.
+func (n linkEnd) putAll(t *testing.T, count, size int, makeValue func(size int) []byte) (values [][]byte) {
 	for i := range count {
-		value := make([]byte, size)
-		rand.Read(value)
+		value := makeValue(size)
 		n.put(t, benchKey(i), value)
 		values = append(values, value)
 	}
@@ -228,11 +251,11 @@ func (tr *transfer) ratio(t *testing.T) float64 {
 	return float64(sent-tr.sentBefore) / float64(tr.needed)
 }
 
-// checkBytes returns the final ratio. A ratio below 1 means that the data has bypassed the link.
-func (tr *transfer) checkBytes(t *testing.T) float64 {
+// checkBytes returns the final ratio. A ratio below least means that the data has bypassed the link.
+func (tr *transfer) checkBytes(t *testing.T, least, most float64) float64 {
 	ratio := tr.ratio(t)
-	if ratio < 1 || ratio > *linkRatio {
-		t.Errorf("the link has carried %.2f times the bytes needed, want 1 to %.2f", ratio, *linkRatio)
+	if ratio < least || ratio > most {
+		t.Errorf("the link has carried %.2f times the bytes needed, want %.2f to %.2f", ratio, least, most)
 	}
 	return ratio
 }
