@@ -278,8 +278,9 @@ bench: ## benchmarks, in the form that benchstat reads; ARGS="-bench Name -count
 BENCH := $(CURDIR)/.cache/bench
 
 .PHONY: bench-report
-bench-report: ## compare with net/http, Redis, NATS and etcd, into out/bench; ARGS="-only reads"
+bench-report: ## compare with net/http, Redis, NATS and etcd, into out/bench; needs root; ARGS="-only reads"
 	@$(need-linux)
+	@$(call need,ip,iproute2)
 	@$(call need,wrk,wrk)
 	@$(call need,redis-server,redis-server)
 	go build -o $(BENCH)/ ./cmd/hearsay

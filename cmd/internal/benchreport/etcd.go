@@ -1,37 +1,41 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 
 	etcd "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 )
 
-// startEtcd starts a cluster of voting members, which sync every write by default. Writes go to the
-// leader, which saves them a hop.
-func startEtcd(g *group, servers int) (all []replica, err error) {
-	clients, peers := freeAddresses(servers), freeAddresses(servers)
+// startEtcd starts a cluster of voting members, which sync every write by default. It makes the first one the leader.
+func startEtcd(g *group, sites []site) (all []replica, err error) {
+	clients, peers := freeAddressesAt(sites), freeAddressesAt(sites)
 	var members []string
 	for i, peer := range peers {
 		members = append(members, fmt.Sprintf("etcd-%d=http://%s", i, peer))
 	}
-	for i := range servers {
+	for i, at := range sites {
 		name, client, peer := fmt.Sprint("etcd-", i), "http://"+clients[i], "http://"+peers[i]
-		_, err := g.start(name, "etcd", "--name", name, "--initial-cluster", strings.Join(members, ","),
+		_, err := g.startAt(at, name, "etcd", "--name", name, "--initial-cluster", strings.Join(members, ","),
 			"--listen-client-urls", client, "--advertise-client-urls", client,
 			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
 		if err != nil {
 			return nil, err
 		}
 	}
+	var first uint64 // the ID of the first member
 	for i, address := range clients {
-		if err := g.awaitListener(address); err != nil {
+		if err := g.awaitListener(sites[i], address); err != nil {
 			return nil, err
 		}
-		c, err := etcd.New(etcd.Config{Endpoints: []string{address}, Logger: zap.NewNop()})
+		dial := grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) { return sites[i].dial(ctx, "tcp", to) })
+		c, err := etcd.New(etcd.Config{Endpoints: []string{address}, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{dial}})
 		if err != nil {
 			return nil, err
 		}
@@ -40,15 +44,17 @@ func startEtcd(g *group, servers int) (all []replica, err error) {
 		ctx, cancel := context.WithTimeout(g.ctx, patience)
 		err = g.await(func() error {
 			status, err := c.Status(ctx, address)
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case status.Leader == 0:
-				return errors.New("the cluster has no leader")
-			case status.Leader == status.Header.MemberId:
-				all[0], all[i] = all[i], all[0]
 			}
-			return nil
+			first = cmp.Or(first, status.Header.MemberId)
+			switch status.Leader {
+			case 0:
+				return errors.New("the cluster has no leader")
+			case status.Header.MemberId:
+				_, err = c.MoveLeader(ctx, first)
+			}
+			return err
 		})
 		cancel()
 		if err != nil {

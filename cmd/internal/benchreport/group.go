@@ -131,10 +131,10 @@ func freeAddresses(n int) []string {
 	return all
 }
 
-// awaitListener waits until a server accepts connections at address.
-func (g *group) awaitListener(address string) error {
+// awaitListener waits until a server accepts connections at address, which is at s.
+func (g *group) awaitListener(s site, address string) error {
 	return g.await(func() error {
-		conn, err := net.Dial("tcp", address)
+		conn, err := s.Dial("tcp", address)
 		if err != nil {
 			return err
 		}

@@ -21,36 +21,45 @@ type node struct {
 	api         string // the URL of the client port
 	peer, admin string // the addresses of the peer port and the admin port
 	namespaceID string
+	client      *http.Client // at the node's site
 }
 
 // startNode starts node number i of b's cluster, with its peer port at the address peer.
-func startNode(g *group, b build, i int, peer string, seeds []string) (*node, error) {
+func startNode(g *group, b build, at site, i int, peer string, seeds []string) (*node, error) {
 	name, api, admin := fmt.Sprint("hearsay-", i), freeAddress(), freeAddress()
-	p, err := g.start(name, b.program("hearsay"), "node", "--cluster", "bench", "--region", "here", "--name", name, "--data", ".",
+	p, err := g.startAt(at, name, b.program("hearsay"), "node", "--cluster", "bench", "--region", at.region, "--name", name,
+		"--data", ".", "--insecure",
 		"--api", api, "--peer", peer, "--admin", admin, "--monitor", freeAddress(), "--join", strings.Join(seeds, ","), "--ballast", "0")
 	if err != nil {
 		return nil, err
 	}
-	return &node{process: p, api: "http://" + api, peer: peer, admin: admin}, nil
+	local := &http.Client{Timeout: patience, Transport: &http.Transport{DialContext: at.dial}}
+	return &node{process: p, api: "http://" + api, peer: peer, admin: admin, client: local}, nil
 }
 
-// startHearsay starts a cluster of n nodes in one region, and creates the namespace.
-func startHearsay(g *group, b build, n int) ([]*node, error) {
-	peers, admins := freeAddresses(n), make([]string, n)
-	nodes := make([]*node, n)
-	for i := range nodes {
-		started, err := startNode(g, b, i, peers[i], peers)
+// startHearsay starts a cluster with a node at each site, and creates the namespace.
+func startHearsay(g *group, b build, sites ...site) ([]*node, error) {
+	peers := freeAddressesAt(sites)
+	nodes := make([]*node, len(sites))
+	for i, at := range sites {
+		started, err := startNode(g, b, at, i, peers[i], peers)
 		if err != nil {
 			return nil, err
 		}
-		nodes[i], admins[i] = started, started.admin
+		nodes[i] = started
 	}
-	for _, args := range [][]string{{"cluster", "init", "--admin", admins[0]}, {"cluster", "ready", "--admin", strings.Join(admins, ",")}} {
-		if _, _, err := g.run(b.program("hearsay"), append(args, "--wait", patience.String())...); err != nil {
+	cluster := func(i int, command string) error {
+		return g.runAt(sites[i], b.program("hearsay"), "cluster", command, "--admin", nodes[i].admin, "--wait", patience.String())
+	}
+	if err := cluster(0, "init"); err != nil {
+		return nil, err
+	}
+	for i := range nodes {
+		if err := cluster(i, "ready"); err != nil {
 			return nil, err
 		}
 	}
-	body, _, err := request("POST", nodes[0].api+namespaces, []byte(`{"title": "`+namespace+`"}`),
+	body, _, err := send(nodes[0].client, "POST", nodes[0].api+namespaces, []byte(`{"title": "`+namespace+`"}`),
 		"Hearsay-Write", "all", "Content-Type", "application/json")
 	if err != nil {
 		return nil, err
@@ -77,6 +86,11 @@ func (e *statusError) Error() string { return fmt.Sprintf("status %d: %s", e.cod
 
 // request sends a request with the given header names and values, and returns the response.
 func request(method, url string, body []byte, header ...string) ([]byte, http.Header, error) {
+	return send(client, method, url, body, header...)
+}
+
+// send is like request, with the given client.
+func send(client *http.Client, method, url string, body []byte, header ...string) ([]byte, http.Header, error) {
 	req, err := http.NewRequest(method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, nil, err

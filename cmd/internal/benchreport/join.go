@@ -29,7 +29,7 @@ func (b *bench) join(ctx context.Context) error {
 }
 
 func loadAndJoin(g *group, b build) ([]float64, error) {
-	nodes, err := startHearsay(g, b, 1)
+	nodes, err := startHearsay(g, b, loopback)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func loadAndJoin(g *group, b build) ([]float64, error) {
 	}
 
 	start = time.Now()
-	joiner, err := startNode(g, b, 1, freeAddress(), []string{donor.peer})
+	joiner, err := startNode(g, b, loopback, 1, freeAddress(), []string{donor.peer})
 	if err != nil {
 		return nil, err
 	}

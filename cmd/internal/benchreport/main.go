@@ -7,7 +7,7 @@
 //
 // The command is a module of its own, which keeps the other stores out of hearsay's dependencies. It
 // uses hearsay only through its command line and HTTP. It needs Linux, with wrk, redis-server,
-// nats-server and etcd in PATH.
+// nats-server and etcd in PATH. The experiment with regions also needs root and ip.
 package main
 
 import (
@@ -26,6 +26,7 @@ import (
 
 // experiments has the measurements by name. Each is in the file of that name.
 var experiments = map[string]func(*bench, context.Context) error{
+	"regions":    (*bench).regions,
 	"reads":      (*bench).reads,
 	"writes":     (*bench).writes,
 	"join":       (*bench).join,
@@ -36,7 +37,7 @@ var experiments = map[string]func(*bench, context.Context) error{
 
 // The simulator comes first, while this process is small. Linux counts the memory of a parent toward the
 // peak of its children.
-const allExperiments = "simulator,reads,writes,join,visibility,idle"
+const allExperiments = "simulator,regions,reads,writes,join,visibility,idle"
 
 // A build is a directory with the programs to measure: hearsay, and engine.test, which is the test binary
 // of sim/engine.

@@ -19,10 +19,10 @@ leafnodes { %s }
 
 // startNATS starts a hub with a JetStream bucket, and leaf nodes that each have a mirror of it. This is
 // the topology that NATS offers for local reads at the edge. All servers sync every write.
-func startNATS(g *group, servers int) (all []replica, err error) {
+func startNATS(g *group, sites []site) (all []replica, err error) {
 	const hub = "nats0"
-	hubAddress := freeAddress()
-	for i := range servers {
+	hubAddress := sites[0].freeAddress()
+	for i, at := range sites {
 		name, address := fmt.Sprint("nats", i), freeAddress()
 		bucket := jetstream.KeyValueConfig{Bucket: namespace}
 		leafnodes := fmt.Sprintf("listen: %q", hubAddress)
@@ -34,13 +34,13 @@ func startNATS(g *group, servers int) (all []replica, err error) {
 		if err := os.WriteFile(file, fmt.Appendf(nil, natsConfig, address, name, leafnodes), 0o644); err != nil {
 			return nil, err
 		}
-		if _, err := g.start(name, "nats-server", "--config", file); err != nil {
+		if _, err := g.startAt(at, name, "nats-server", "--config", file); err != nil {
 			return nil, err
 		}
-		if err := g.awaitListener(address); err != nil {
+		if err := g.awaitListener(at, address); err != nil {
 			return nil, err
 		}
-		conn, err := nats.Connect(address)
+		conn, err := nats.Connect(address, nats.SetCustomDialer(at))
 		if err != nil {
 			return nil, err
 		}

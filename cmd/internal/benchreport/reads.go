@@ -30,7 +30,7 @@ func (b *bench) reads(ctx context.Context) error {
 }
 
 func (b *bench) readsIn(g *group) error {
-	cluster, err := startHearsay(g, b.build, 1)
+	cluster, err := startHearsay(g, b.build, loopback)
 	if err != nil {
 		return err
 	}

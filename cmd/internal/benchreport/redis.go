@@ -11,25 +11,29 @@ import (
 
 // startRedis starts a primary and its asynchronous replicas. All of them sync their append-only file
 // after every write.
-func startRedis(g *group, servers int) (all []replica, err error) {
-	addresses := freeAddresses(servers)
+func startRedis(g *group, sites []site) (all []replica, err error) {
+	addresses := freeAddressesAt(sites)
 	for i, address := range addresses {
 		host, port, _ := strings.Cut(address, ":")
-		args := []string{"--bind", host, "--port", port, "--save", "",
+		args := []string{"--bind", host, "--port", port, "--save", "", "--protected-mode", "no",
 			"--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"}
 		if i > 0 {
 			args = append(append(args, "--replicaof"), strings.Split(addresses[0], ":")...)
 		}
-		if _, err := g.start(fmt.Sprint("redis-", i), "redis-server", args...); err != nil {
+		if _, err := g.startAt(sites[i], fmt.Sprint("redis-", i), "redis-server", args...); err != nil {
 			return nil, err
 		}
 	}
 	for i, address := range addresses {
-		if err := g.awaitListener(address); err != nil {
+		if err := g.awaitListener(sites[i], address); err != nil {
 			return nil, err
 		}
-		c := redis.NewClient(&redis.Options{Addr: address})
-		g.atEnd(func() { c.Close() })
+		connect := func(to string) *redis.Client {
+			c := redis.NewClient(&redis.Options{Addr: to, Dialer: sites[i].dial})
+			g.atEnd(func() { c.Close() })
+			return c
+		}
+		c := connect(address)
 		// A new replica first copies the primary's data and rewrites its append-only file, and it does not
 		// sync its writes until then.
 		err := g.await(func() error {
@@ -44,19 +48,19 @@ func startRedis(g *group, servers int) (all []replica, err error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, redisReplica{c})
+		all = append(all, redisReplica{local: c, primary: connect(addresses[0])})
 	}
 	return all, nil
 }
 
-type redisReplica struct{ *redis.Client }
+type redisReplica struct{ local, primary *redis.Client }
 
 func (r redisReplica) put(ctx context.Context, key string, value []byte) error {
-	return r.Set(ctx, key, value, 0).Err()
+	return r.primary.Set(ctx, key, value, 0).Err()
 }
 
 func (r redisReplica) get(ctx context.Context, key string) ([]byte, error) {
-	value, err := r.Get(ctx, key).Bytes()
+	value, err := r.local.Get(ctx, key).Bytes()
 	if errors.Is(err, redis.Nil) {
 		return nil, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -27,27 +28,35 @@ type replica interface {
 	get(ctx context.Context, key string) ([]byte, error)
 }
 
-// A store starts that many servers, each of which syncs every write. The first replica accepts writes.
-type store func(g *group, servers int) ([]replica, error)
+// A store starts a server at each site, and returns a client at each. All servers sync every write. If the
+// store has a leader, that is the first server.
+type store func(g *group, sites []site) ([]replica, error)
+
+// stores returns a contender for each store, which calls measure with a new group.
+func (b *bench) stores(ctx context.Context, measure func(*group, store) ([]float64, error)) []contender {
+	of := func(start store) func() ([]float64, error) {
+		return func() ([]float64, error) {
+			return withGroup(ctx, func(g *group) ([]float64, error) { return measure(g, start) })
+		}
+	}
+	return []contender{
+		hearsay(of(b.build.replicas)),
+		{name: "Redis", measure: of(startRedis)},
+		{name: "NATS", measure: of(startNATS)},
+		{name: "etcd", measure: of(startEtcd)},
+	}
+}
 
 // visibility measures the time from the start of a write at one server until all the others have returned
 // its value to a client.
 func (b *bench) visibility(ctx context.Context) error {
-	measure := func(start store) ([]float64, error) {
-		return withGroup(ctx, func(g *group) ([]float64, error) {
-			replicas, err := start(g, servers)
-			if err != nil {
-				return nil, err
-			}
-			return timeWrites(g, replicas)
-		})
-	}
-	contenders := []contender{
-		hearsay(func() ([]float64, error) { return measure(b.build.replicas) }),
-		{name: "Redis", measure: func() ([]float64, error) { return measure(startRedis) }},
-		{name: "NATS", measure: func() ([]float64, error) { return measure(startNATS) }},
-		{name: "etcd", measure: func() ([]float64, error) { return measure(startEtcd) }},
-	}
+	contenders := b.stores(ctx, func(g *group, start store) ([]float64, error) {
+		replicas, err := start(g, slices.Repeat([]site{loopback}, servers))
+		if err != nil {
+			return nil, err
+		}
+		return timeWrites(g, replicas)
+	})
 	title := fmt.Sprintf("Write visible on %d servers: ", servers)
 	return b.compare(ctx, []metric{{title: title + "p50 in ms"}, {title: title + "p99 in ms"}}, contenders)
 }
@@ -96,8 +105,8 @@ func spread(ctx context.Context, replicas []replica, key string, value []byte) e
 }
 
 // replicas is the store of a build of hearsay.
-func (b build) replicas(g *group, servers int) (all []replica, err error) {
-	nodes, err := startHearsay(g, b, servers)
+func (b build) replicas(g *group, sites []site) (all []replica, err error) {
+	nodes, err := startHearsay(g, b, sites...)
 	for _, n := range nodes {
 		all = append(all, n)
 	}
@@ -105,12 +114,12 @@ func (b build) replicas(g *group, servers int) (all []replica, err error) {
 }
 
 func (n *node) put(_ context.Context, key string, value []byte) error {
-	_, _, err := request("PUT", n.api+"/"+key, value, "X-KV-Namespace", namespace, "Hearsay-Write", "local")
+	_, _, err := send(n.client, "PUT", n.api+"/"+key, value, "X-KV-Namespace", namespace, "Hearsay-Write", "local")
 	return err
 }
 
 func (n *node) get(_ context.Context, key string) ([]byte, error) {
-	value, _, err := request("GET", n.api+"/"+key, nil, "X-KV-Namespace", namespace)
+	value, _, err := send(n.client, "GET", n.api+"/"+key, nil, "X-KV-Namespace", namespace)
 	if status, ok := errors.AsType[*statusError](err); ok && status.code == http.StatusNotFound {
 		return nil, nil
 	}

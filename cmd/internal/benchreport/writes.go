@@ -18,7 +18,7 @@ func (b *bench) writes(ctx context.Context) error {
 	for _, connections := range []int{1, 8, 64, 256} {
 		measure := func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
-				nodes, err := startHearsay(g, b.build, 1)
+				nodes, err := startHearsay(g, b.build, loopback)
 				if err != nil {
 					return nil, err
 				}
