@@ -127,6 +127,11 @@ func (l *largeWrites) dropOldest() {
 	l.drops = append(l.drops, oldest.upload)
 }
 
+// keeps reports whether upload is an overwritten value that readers may still need.
+func (l *largeWrites) keeps(upload store.Upload) bool {
+	return slices.ContainsFunc(l.superseded, func(s supersededUpload) bool { return s.upload == upload })
+}
+
 // sameUpload reports whether old and e have the same large value.
 func sameUpload(old, e *store.Entry) bool {
 	return old != nil && old.Manifest != nil && e.Manifest != nil && old.Manifest.Upload == e.Manifest.Upload
@@ -138,7 +143,8 @@ func (n *Node) uploadsToDrop() []store.Upload {
 	for len(n.large.superseded) > 0 && n.large.superseded[0].until <= n.step.now.Mono {
 		n.large.dropOldest()
 	}
-	drops := append(n.large.drops, n.engine.UnusedUploads()...)
+	// A chunk that arrives late makes the engine report its upload again.
+	drops := append(n.large.drops, slices.DeleteFunc(n.engine.UnusedUploads(), n.large.keeps)...)
 	n.large.drops = nil
 	return slices.DeleteFunc(drops, n.engine.Downloading)
 }

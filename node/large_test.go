@@ -84,6 +84,23 @@ func TestOverwrittenLargeValuesAreBoundedInBytes(t *testing.T) {
 	}
 }
 
+func TestLateChunkDoesNotDropAnOverwrittenValue(t *testing.T) {
+	n := open(t, "a", bootstrapped(t, "a"))
+	first := large("k")
+	for i, w := range []node.Write{first, put("k", "v")} {
+		if err := n.Write(at(100), node.Ticket(i+1), w); err != nil {
+			t.Fatal(err)
+		}
+		n.Prepare(at(100), nil)
+		flush(t, n)
+	}
+	late := &gossip.Chunk{Piece: gossip.Piece{Upload: first.Manifest.Upload, Size: 1}}
+	n.Prepare(at(100), []node.Input{node.PeerUp{Peer: gossip.Peer{ID: "b"}}, node.Received{From: "b", Message: late}})
+	if out := flush(t, n); len(out.Drop) > 0 {
+		t.Errorf("the node drops %v, which readers may still need", out.Drop)
+	}
+}
+
 // TestDrainAcceptsWhatWasOffered drains a node while its region fetches a large
 // value. The node completes the write, and remains a member until others have
 // it.
