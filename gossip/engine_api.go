@@ -161,10 +161,10 @@ func (e *Engine) SaveLeases() ([]LeaseState, bool) { return e.leases.Save() }
 // know which writes the other process is acknowledging. It therefore grants no leases for a while.
 func (e *Engine) Deferred(now clock.Reading) { e.leases.Defer(now) }
 
-// Hurry makes a node that batches exchange with the other regions in the next round; see Config.ExchangeInterval.
-// The owner repeats the call for as long as somebody is waiting.
+// Hurry makes the node exchange with the other regions in the next round, if it or they batch; see
+// Config.ExchangeInterval. The owner repeats the call for as long as somebody is waiting.
 func (e *Engine) Hurry() {
-	if e.statuses.cfg.batches() {
+	if e.statuses.AnyBatches() {
 		e.statuses.Hurry()
 		e.gaps.HurryUntil(e.now.Mono + hurryPulls)
 	}

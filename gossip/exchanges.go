@@ -30,7 +30,7 @@ type exchangeSchedule struct {
 // fetches them all. Only every second round asks, because a peer that sends its status sends no answer, and only
 // an answer shows that the connection works in both directions.
 func (x *exchangeSchedule) nextRound(now clock.Reading, interval time.Duration) (exchange, request bool) {
-	period := now.Wall / int64(interval)
+	period := now.Wall / int64(max(interval, 1))
 	hurried := x.hurried || now.Mono < x.hurryUntil
 	exchange = hurried || period != x.period
 	request = hurried && !x.requested

@@ -232,6 +232,11 @@ func (s *statuses) RequestAnswer(p *peer) {
 	}
 }
 
+// AnyBatches reports whether this node or one of its neighbors batches.
+func (s *statuses) AnyBatches() bool {
+	return s.cfg.batches() || slices.ContainsFunc(s.neighbors, func(p *peer) bool { return p.batches })
+}
+
 func (s *statuses) batchesFor(p *peer) bool { return p.far && s.cfg.batches() }
 
 // RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
@@ -395,9 +400,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 			s.schedule(p)
 		}
 	}
-	if s.cfg.batches() {
-		s.scheduleExchange(now)
-	}
+	s.scheduleExchange(now)
 	slices.SortFunc(s.owed, comparePeers)
 	for _, p := range s.owed {
 		exchange := p.exchange
@@ -409,11 +412,12 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 	s.owed = s.owed[:0]
 }
 
-// scheduleExchange queues full statuses for the neighbors in other regions, if this round is an exchange.
+// scheduleExchange queues full statuses for the neighbors in other regions, if this round is an exchange. A node
+// that does not batch only asks those neighbors that do.
 func (s *statuses) scheduleExchange(now clock.Reading) {
 	exchange, request := s.exchanges.nextRound(now, s.cfg.ExchangeInterval)
 	for _, p := range s.neighbors {
-		if p.far && exchange {
+		if s.batchesFor(p) && exchange || p.far && p.batches && request {
 			next := s.schedule(p)
 			next.full = true
 			next.requestFull = next.requestFull || request

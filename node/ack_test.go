@@ -23,6 +23,7 @@ type pair struct {
 	nodes       map[store.NodeID]*node.Node
 	disks       map[store.NodeID]*memstore.Store
 	batched     bool
+	mixed       bool // b does not batch
 	partitioned bool // drops all messages
 	last        map[store.NodeID]node.Output
 	replies     map[node.Ticket]node.Reply
@@ -64,7 +65,7 @@ func (p *pair) start(id store.NodeID) {
 	cfg := node.DefaultConfig()
 	cfg.ID, cfg.Region, cfg.Bootstrap = id, p.region(id), id == "a"
 	cfg.PropagationBound = 5 * time.Second
-	if p.batched {
+	if p.batched && (id == "a" || !p.mixed) {
 		cfg.Propagation = node.Batched
 		cfg.PropagationBound = time.Minute
 	}

@@ -9,9 +9,9 @@ import (
 )
 
 // betweenBatches returns two regions that have just exchanged a batch, and in which a has made a write since.
-func betweenBatches(t *testing.T) *pair {
+func betweenBatches(t *testing.T, mixed bool) *pair {
 	t.Helper()
-	p := newPair(t, func(p *pair) { p.batched = true })
+	p := newPair(t, func(p *pair) { p.batched, p.mixed = true, mixed })
 	const interval = 15 * time.Second
 	p.run(2*interval - time.Duration(p.now.Wall)%interval + time.Second)
 	p.write("a", put("k", "v"))
@@ -36,18 +36,20 @@ func TestWhatSendsABatchEarly(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := betweenBatches(t)
-			cause(p)
-			p.run(time.Second)
-			if !p.replicated() {
-				t.Error("the write is still waiting a second later")
+			for _, mixed := range []bool{false, true} {
+				p := betweenBatches(t, mixed)
+				cause(p)
+				p.run(time.Second)
+				if !p.replicated() {
+					t.Errorf("the write is still waiting a second later; the modes are mixed: %v", mixed)
+				}
 			}
 		})
 	}
 }
 
 func TestStoppingNodeWaitsFiveSecondsForItsLastBatch(t *testing.T) {
-	p := betweenBatches(t)
+	p := betweenBatches(t, false)
 	p.partitioned = true
 	const release = 1000
 	p.nodes["a"].Apply(p.now, node.ReleaseRequest{Ticket: release})

@@ -220,7 +220,7 @@ func (e endpoints) String() string {
 
 The web UI is at %s. Try, in another terminal:
 %s  curl -X PUT -H 'X-KV-Namespace: notes' %s/hello -d world
-  %s kv key get hello --namespace notes --api %s --wait 10s --text
+  %s kv key get hello --namespace notes --api %s --wait 20s --text
 
 Ctrl-C stops the cluster.`, table(rows), e.Gateway, export, first.API, programName(), last.API)
 }

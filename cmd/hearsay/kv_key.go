@@ -296,7 +296,7 @@ func (t *target) read(ctx context.Context, key string, f getFlags) (client.Entry
 		return e, notFound("after %v, %s still has the value written %s; its region may be partitioned",
 			f.wait, e.Node, newReadReport(key, e).age())
 	case operate.IsMissing(err):
-		return e, notFound("still absent after %v; check the key, and whether the region is partitioned", f.wait)
+		return e, notFound("still absent after %v; check the key, and whether the region is partitioned or waits for a batch", f.wait)
 	default:
 		return e, fmt.Errorf("still failing after %v: %w", f.wait, err)
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -90,6 +91,7 @@ func newExport(c *kvFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		awaitBatches(cmd.Context(), *node)
 		node.MaxStaleness = 7 * 24 * time.Hour // with any limit on staleness, a node bypasses the namespace's profile
 		onResponse, warned := node.OnResponse, false
 		node.OnResponse = func(info client.Info) error {
@@ -106,6 +108,13 @@ func newExport(c *kvFlags) *cobra.Command {
 		return run(migrate.Directory(args[0]), from, false)
 	}
 	return cmd
+}
+
+// awaitBatches makes the node fetch the writes that wait for a batch in other regions. If that fails, the export
+// warns that the node is behind.
+func awaitBatches(ctx context.Context, node client.Client) {
+	node.MaxStaleness = 2 * time.Second
+	_, _ = node.Account().Namespaces(ctx)
 }
 
 func warnIfStale(stderr io.Writer, staleness time.Duration) (warned bool) {

@@ -202,7 +202,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 	cmd.Flags().DurationVar(&cfg.Node.PropagationBound, "propagation-bound", time.Minute,
 		"time within which a write must reach all nodes; a node logs a warning when this time is exceeded")
 	propagation := addChoice(cmd, "propagation", "", "when writes travel to other regions: immediate, or batched four times per "+
-		"--propagation-bound and at least every 15s. Batches save traffic, but a destroyed region loses its last one",
+		"--propagation-bound (4s or more) and at least every 15s. Batches save traffic, but a destroyed region loses its last one",
 		node.PropagationNames()...)
 	cmd.Flags().DurationVar(&cfg.Node.Gossip.StatusInterval, "status-interval", cfg.Node.Gossip.StatusInterval,
 		"how often a node tells its neighbors which writes it has; must be the same on all nodes. "+

@@ -17,6 +17,8 @@ type Facts struct {
 	NeedsSnapshot bool
 	// Stopped is set if the node's timestamps have run ahead of the cluster's clocks.
 	Stopped bool
+	// Batches is set if the sender's writes wait for an exchange, unless it is asked for a full status.
+	Batches bool
 }
 
 // A Report is a node's progress report. For each member of an epoch, it gives a timestamp such that the

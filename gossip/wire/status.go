@@ -44,14 +44,17 @@ func (c *codec) facts(what string, f *gossip.Facts) {
 	defer c.End(c.Begin(what))
 	c.Timestamp("resolved", &f.Resolved)
 	c.Uint("epoch", &f.Epoch)
-	if c.More(f.Stopped || f.NeedsSnapshot || !f.Stable.IsZero()) {
+	if c.More(f.Batches || f.Stopped || f.NeedsSnapshot || !f.Stable.IsZero()) {
 		c.Timestamp("stable", &f.Stable)
 	}
-	if c.More(f.Stopped || f.NeedsSnapshot) {
+	if c.More(f.Batches || f.Stopped || f.NeedsSnapshot) {
 		c.Bool("needs snapshot", &f.NeedsSnapshot)
 	}
-	if c.More(f.Stopped) {
+	if c.More(f.Batches || f.Stopped) {
 		c.Bool("stopped", &f.Stopped)
+	}
+	if c.More(f.Batches) {
+		c.Bool("batches", &f.Batches)
 	}
 }
 

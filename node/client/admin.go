@@ -61,6 +61,12 @@ func (a *Admin) Status(ctx context.Context) (s Status, err error) {
 	return s, err
 }
 
+// Hurry is like Status, but also makes the node fetch the writes that wait for a batch in other regions.
+func (a *Admin) Hurry(ctx context.Context) (s Status, err error) {
+	err = a.call(ctx, a.request(http.MethodGet, StatusPath, url.Values{"hurry": {""}}, nil), 0, &s, func() bool { return s.ID != "" })
+	return s, err
+}
+
 // Conflicts returns the most recent conflicts that the node has detected since it started.
 func (a *Admin) Conflicts(ctx context.Context) (c Conflicts, err error) {
 	err = a.call(ctx, a.request(http.MethodGet, ConflictsPath, nil, nil), 0, &c, func() bool { return c.Node != "" })

@@ -113,8 +113,8 @@ func (c Status) timeliness() (Timeliness, string) {
 			continue
 		}
 		if n.Status == nil {
-			if n.Member && n.Staleness != nil { // as it has told the SeenBy node
-				worst = max(worst, *n.Staleness-c.maxSkew)
+			if n.Member && n.Staleness != nil { // as it has told the SeenBy node, up to an interval ago
+				worst = max(worst, *n.Staleness-c.maxSkew-c.exchangeInterval)
 			}
 			continue
 		}

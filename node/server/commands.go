@@ -91,6 +91,7 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, opt client.RestoreOpt
 	defer s.backupMu.Unlock()
 	done, err := backup.Restore(ctx, r, restoreTarget{Server: s, Log: s.store}, s.uploads, opt)
 	if !opt.DryRun {
+		s.Hurry() // an operator expects to see the result everywhere
 		s.log.Info("restore ended", zap.Uint64("written", done.Written), zap.Uint64("deleted", done.Deleted),
 			zap.Uint64("kept", done.Kept), zap.Error(err))
 	}

@@ -57,4 +57,11 @@ func TestBatchedCluster(t *testing.T) {
 	rejectText(t, awaitStatusText(t, c.URL(), "in batches every 15 s"), "may be missing")
 	file := filepath.Join(t.TempDir(), "backup")
 	rejectText(t, must(t, "cluster", "backup", file, "--admin", c.Admin("eu-west").URL), "warning")
+
+	key := put()
+	undo := []string{"cluster", "restore", file, "--namespace", "notes", "--yes", "--wait", "7s", "--admin", c.Admin("eu-west").URL}
+	rejectText(t, must(t, undo...), "warning", "0 deleted")
+	if _, err := eu.Get(ctx, "notes", key); !errors.Is(err, client.ErrNotFound) {
+		t.Errorf("a write from another region has escaped the undo: %v", err)
+	}
 }
