@@ -105,7 +105,7 @@ var mayImport = map[string]importRule{
 	"node/chaos":         {internal: []string{"node/server/guard", "clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
 	"node/internal/transport": {
 		internal: []string{"node/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
-		external: []string{memberlist, msgpack, sockaddr, xsync, zap},
+		external: []string{"github.com/klauspost/compress/zstd", memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
 		internal: []string{"node/internal/budget", "clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark",
@@ -197,7 +197,10 @@ var mayImport = map[string]importRule{
 	},
 	// A module of its own, which uses hearsay only as a program.
 	"cmd/internal/benchreport": {
-		external: []string{"github.com/nats-io/nats.go", "github.com/redis/go-redis/v9", "go.etcd.io/etcd/client/v3", "golang.org/x/text", "gonum.org/v1/plot", zap},
+		external: []string{
+			"github.com/nats-io/nats.go", "github.com/redis/go-redis/v9", "go.etcd.io/etcd/client/v3", "google.golang.org/grpc",
+			"golang.org/x/sys", "golang.org/x/text", "gonum.org/v1/plot", zap,
+		},
 	},
 
 	"cmd/internal/e2e":          {}, // tests alone
