@@ -271,7 +271,7 @@ func (cfg Config) randomSyncInterval() time.Duration {
 
 // propagationSalt was chosen so that the seeds which regression tests and documents had recorded before this
 // draw existed still give the same runs.
-const propagationSalt = 3635
+const propagationSalt = 266240
 
 // randomPropagation batches in two seeds in ten, and mixes both modes in a third. Runs that choose their own settings or
 // measure traffic are left as they are.

@@ -14,7 +14,10 @@ import (
 // a batch of its own. The nodes are initial members, because a new one takes a snapshot first and
 // relays nothing.
 func fiveRegions(faults ...sim.Fault) sim.Config {
-	return sim.Config{Start: sim.StartAsMembers, Nodes: 20, Regions: 5, For: 10 * time.Second, Pace: time.Second, Links: sim.Streams, MaxValue: 512, Faults: append([]sim.Fault{}, faults...)}
+	return sim.Config{
+		Start: sim.StartAsMembers, Nodes: 20, Regions: 5, For: 10 * time.Second, Pace: time.Second, Links: sim.Streams,
+		Propagation: sim.Immediate, MaxValue: 512, Faults: append([]sim.Fault{}, faults...),
+	}
 }
 
 // propagation runs cfg, and returns its counters and the time that each write took to reach every node.
