@@ -21,7 +21,7 @@ func Growth() func() int64 {
 	return func() int64 {
 		var now runtime.MemStats
 		runtime.ReadMemStats(&now) // first, because a collection shrinks stacks
-		return int64(collect().HeapAlloc-start.HeapAlloc) + int64(now.StackInuse-start.StackInuse)
+		return int64(collect().HeapAlloc-start.HeapAlloc) + int64(now.StackInuse-start.StackInuse)/stackInflation
 	}
 }
 
