@@ -1,4 +1,4 @@
-// The page's figures in docs/benchmarks.md. They are printed and not asserted, because they depend on the machine.
+// Measures how fast the web UI loads and draws. The figures are printed and not asserted, because they depend on the machine.
 
 import test from "node:test";
 import { onMap, open, press, sees, start } from "./harness.js";

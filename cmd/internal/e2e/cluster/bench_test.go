@@ -47,7 +47,7 @@ func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 	}
 }
 
-// These benchmarks print figures of docs/benchmarks.md.
+// These benchmarks measure whole clusters.
 
 func benchCluster(b *testing.B, m wan.Matrix, regions, nodesPerRegion int) *cluster {
 	b.Helper()
