@@ -52,6 +52,9 @@ type Workload struct {
 	// Failover is how long a session waits for a response before it switches to another node of its
 	// region. It is at most 2s, and 0 disables failover.
 	Failover time.Duration
+	// Failback lets a session go on in the next nearest region once every node of a region has failed it. It is
+	// the time after which the session tries its own region again. With 0, the session never leaves that region.
+	Failback time.Duration
 	// Ack is the acknowledgement level of writes.
 	Ack node.Ack
 }
@@ -62,8 +65,8 @@ func (w *Workload) validate(regions int) error {
 		return fmt.Errorf("needs a weight for each of the %d regions", regions)
 	case !w.Interval.valid() || !w.Size.valid() || !w.TTL.valid() || !w.Roam.valid():
 		return errors.New("needs for each distribution " + wantTable)
-	case w.Begin < 0 || w.End < 0:
-		return errors.New("has a negative begin or end")
+	case w.Begin < 0 || w.End < 0 || w.Failback < 0:
+		return errors.New("has a negative begin, end or failback")
 	case len(w.Interval) == 0 || w.Sessions > 0 && w.Interval[len(w.Interval)-1].Value == 0:
 		return errors.New("needs an interval")
 	case w.Keys < 1 || w.Popularity != nil && len(w.Popularity) != w.Keys:
@@ -83,15 +86,29 @@ type Client struct {
 
 	seed    uint64
 	regions [][]int // the machines of each region
-	region  int     // the current region
-	home    uint64  // selects its machine in that region, if the workload is Sticky
-	steps   uint64  // is added to the choice of machine; grows with each failover and each move within the region
+	network *Network
+	region  int    // the region in which the client is
+	home    uint64 // selects its machine in that region, if the workload is Sticky
+	steps   uint64 // is added to the choice of machine; grows with each failover and each move within the region
 	moves   uint64
 	until   time.Duration // the time of the next move
+
+	serving  int           // the region to which it sends its requests
+	failed   []int         // the machines of that region that have failed it since its last success
+	returnAt time.Duration // when it tries its own region again
 
 	next uint64        // the ordinal of the next operation
 	due  time.Duration // when the latest operation that was no update was scheduled
 	end  time.Duration // no operation is scheduled from then on
+}
+
+// A Request says when and where a client sends an operation.
+type Request struct {
+	Ordinal uint64
+	Machine int
+	// Due is the time for which the operation was scheduled, and Begin the time at which its machine gets it. Begin
+	// is later if the client is busy. After a failover to another region, the whole round trip comes before Begin.
+	Due, Begin time.Duration
 }
 
 // An Ask is an operation that a client is about to send.
@@ -117,8 +134,16 @@ func (cfg Config) Clients() []*Client {
 			region := nextRegion(w.Weights, placed, first)
 			home := Below(Rand(cfg.Seed, "first home", uint64(i), uint64(region)), uint64(len(regions[region]))) + uint64(placed[region])
 			all = append(all, &Client{
-				Workload: w, Number: len(all), seed: cfg.Seed, regions: regions, region: region, home: home,
-				due: w.Begin, end: min(cmp.Or(w.End, cfg.For), cfg.For),
+				Workload: w,
+				Number:   len(all),
+				seed:     cfg.Seed,
+				regions:  regions,
+				network:  cfg.Network,
+				region:   region,
+				serving:  region,
+				home:     home,
+				due:      w.Begin,
+				end:      min(cmp.Or(w.End, cfg.For), cfg.For),
 			})
 			placed[region]++
 		}
@@ -149,25 +174,47 @@ const Timeout = 2 * time.Second
 // ErrQueueTimeout is the reason why a request failed if its Timeout ended before it could be sent.
 var ErrQueueTimeout = errors.New("its client was busy until it timed out")
 
-// Next returns the client's next operation and the time for which it is scheduled, or false if there is
-// none. now is when the previous operation ended, and succeeded says how.
+// Next returns the client's next request, or false if there is none. now is when the previous operation
+// ended, and succeeded says how.
 //
-// In an open loop the schedule does not depend on responses, so due may be before now. The operation has
-// then been waiting in the client's queue, which Timeout bounds.
-func (c *Client) Next(now time.Duration, succeeded bool) (ordinal uint64, due time.Duration, ok bool) {
-	if c.isUpdate(c.next) && !succeeded {
+// In an open loop the schedule does not depend on responses, so the request may have been due before now.
+// It has then been waiting in the client's queue, which Timeout bounds.
+func (c *Client) Next(now time.Duration, succeeded bool) (Request, bool) {
+	if succeeded {
+		c.failed = nil
+	} else if c.isUpdate(c.next) {
 		c.next++ // an increment ends if its read fails
 	}
-	ordinal = c.next
+	ordinal := c.next
 	c.next++
 	if c.isUpdate(ordinal) {
-		return ordinal, now, true
+		return c.request(ordinal, now, now), true
 	}
 	if c.ClosedLoop {
 		c.due = max(c.due, now)
 	}
 	c.due += max(time.Duration(c.Interval.Sample(c.rand("given gap", ordinal))), time.Microsecond)
-	return ordinal, c.due, c.due < c.end
+	if c.due >= c.end {
+		return Request{}, false
+	}
+	return c.request(ordinal, c.due, max(c.due, now)), true
+}
+
+// request returns the request for an operation that the client sends at the time sent.
+func (c *Client) request(ordinal uint64, due, sent time.Duration) Request {
+	for ; c.Roam != nil && sent >= c.until; c.moves++ {
+		c.move()
+		c.until += max(time.Duration(c.Roam.Sample(c.rand("given stay", c.moves))), time.Millisecond)
+	}
+	if c.serving != c.region && sent >= c.returnAt {
+		c.switchTo(c.region)
+	}
+	r := Request{Ordinal: ordinal, Machine: c.machine(ordinal), Due: due, Begin: sent}
+	if c.serving != c.region {
+		givesUp := max(due+Timeout, sent)
+		r.Begin = min(sent+c.network.RoundTrip(c.region, c.serving), givesUp)
+	}
+	return r
 }
 
 // Patience returns how long the client waits for the response to an operation that has been in its queue
@@ -214,26 +261,41 @@ func (c *Client) key(random uint64) int {
 	return i
 }
 
-// Machine returns the machine to which the client sends an operation at the time now. now must not
-// decrease between calls.
-func (c *Client) Machine(now time.Duration, ordinal uint64) int {
-	for ; c.Roam != nil && now >= c.until; c.moves++ {
-		c.move()
-		c.until += max(time.Duration(c.Roam.Sample(c.rand("given stay", c.moves))), time.Millisecond)
-	}
-	in := c.regions[c.region]
+// machine returns the machine to which the client sends an operation.
+func (c *Client) machine(ordinal uint64) int {
+	in := c.regions[c.serving]
 	n := uint64(len(in))
 	if c.Near || c.Sticky {
 		return in[(c.home+c.steps)%n]
 	}
-	return in[(Below(c.rand("given node", ordinal), n)+c.steps)%n]
+	i := Below(c.rand("given node", ordinal), n) + c.steps
+	for len(c.failed) < len(in) && slices.Contains(c.failed, in[i%n]) {
+		i++
+	}
+	return in[i%n]
 }
 
-// Unanswered records that an operation did not succeed, which triggers a failover.
-func (c *Client) Unanswered() {
-	if c.Failover > 0 {
-		c.steps++
+// Unanswered records that r ended without success at the time now, which triggers a failover.
+func (c *Client) Unanswered(r Request, now time.Duration) {
+	if c.Failover == 0 || r.Begin >= r.Due+Timeout { // such a request never got to its machine
+		return
 	}
+	c.steps++
+	if !slices.Contains(c.failed, r.Machine) {
+		c.failed = append(c.failed, r.Machine)
+	}
+	if c.Failback > 0 && len(c.failed) == len(c.regions[c.serving]) {
+		nearest := c.network.ByDistance(c.region)
+		next := (slices.Index(nearest, c.serving) + 1) % len(nearest)
+		c.switchTo(nearest[next])
+		c.returnAt = now + c.Failback
+	}
+}
+
+// switchTo makes the client send its requests to a region.
+func (c *Client) switchTo(region int) {
+	c.serving = region
+	c.failed = nil
 }
 
 // move takes the client to another region or, with Near, to another machine. The first call, at the
@@ -245,6 +307,7 @@ func (c *Client) move() {
 		c.steps += 1 + Below(c.rand("given step", c.moves), others)
 	default:
 		c.region = c.chooseRegion(c.region)
+		c.switchTo(c.region)
 		c.home = Below(c.rand("given home", c.moves), uint64(len(c.regions[c.region])))
 	}
 }

@@ -117,6 +117,9 @@ func (f *Fault) IsPartition() bool {
 	return false
 }
 
+// MaxSuspicion is the longest time that a simulated node takes to notice that a peer is unreachable.
+const MaxSuspicion = 4 * time.Second
+
 // BlocksLink reports whether f is a partition that affects the link from one machine to another.
 func (f *Fault) BlocksLink(from, to int) bool { return f.IsPartition() && f.AffectsLink(from, to) }
 

@@ -270,6 +270,13 @@ type Denial struct {
 	Reason   error
 }
 
+// Skipped reports whether the simulator left out the fault f.
+func (r *Result) Skipped(f Fault) bool {
+	return slices.ContainsFunc(r.Denials, func(d Denial) bool {
+		return errors.Is(d.Reason, ErrFaultSkipped) && d.At == f.At && slices.Equal(d.Machines, f.On)
+	})
+}
+
 // ErrFaultSkipped is the Reason of a Denial if the simulator skipped a fault.
 var ErrFaultSkipped = errors.New("fault skipped: the cluster could not recover from it")
 

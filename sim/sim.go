@@ -451,13 +451,25 @@ func (cfg *Config) ApplyGossip(c *gossip.Config) {
 // BoundWarning returns the result of node.Config.BoundWarning for the nodes of the run. cfg must be
 // complete.
 func (cfg *Config) BoundWarning() string {
+	c := cfg.timing()
+	return c.BoundWarning(cfg.Layout())
+}
+
+// ExchangeInterval returns the longest time between two statuses from one node to another. cfg must be complete.
+func (cfg *Config) ExchangeInterval() time.Duration {
+	c := cfg.timing()
+	return max(c.Gossip.StatusInterval, c.ExchangeInterval())
+}
+
+// timing returns the configuration of a node with the bounds and intervals of the run.
+func (cfg *Config) timing() node.Config {
 	c := node.DefaultConfig()
 	c.MaxSkew, c.PropagationBound = cfg.MaxSkew, cfg.PropagationBound
 	if cfg.Propagation != Immediate {
 		c.Propagation = node.Batched
 	}
 	cfg.ApplyGossip(&c.Gossip)
-	return c.BoundWarning(cfg.Layout())
+	return c
 }
 
 // Layout summarizes the topology and the network. cfg must be complete.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -27,6 +28,24 @@ type Network struct {
 	// many bytes may wait in one direction, or 0 for no limit. If the queue is full, a datagram
 	// is lost, and a stream waits in its sender's buffer.
 	Rate, Queue int64
+}
+
+// RoundTrip returns the median round trip between two regions.
+func (n *Network) RoundTrip(a, b int) time.Duration {
+	const median = 1 << 63
+	return n.Paths[a][b].Delay(median) + n.Paths[b][a].Delay(median)
+}
+
+// ByDistance returns the region from, followed by all others in the order of their round trips to it.
+func (n *Network) ByDistance(from int) []int {
+	regions := []int{from}
+	for region := range n.Paths {
+		if region != from {
+			regions = append(regions, region)
+		}
+	}
+	slices.SortStableFunc(regions[1:], func(a, b int) int { return cmp.Compare(n.RoundTrip(from, a), n.RoundTrip(from, b)) })
+	return regions
 }
 
 // A Path is the travel time of messages from one region to another.

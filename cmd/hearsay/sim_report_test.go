@@ -43,6 +43,10 @@ func TestReportInBrowser(t *testing.T) {
 	b.open(t, "file://"+page)
 	b.await(t, "summary", "✕ Failed in 4 of 4 runs: an assertion needs more than hearsay guarantees")
 	b.await(t, "summary", "set workload: {session: {token: rw}}")
+	if shown := b.eval(t, `String(document.querySelectorAll("#run, #timeline").length)`); shown != "0" {
+		t.Errorf("the report shows %s sections about a single run, want them folded away", shown)
+	}
+	b.eval(t, `document.querySelector("#single-runs summary").click()`)
 	b.await(t, "refusals", "the node is down")
 	b.await(t, "summary", "Clients see their own writes, or newer onesalways: read_your_writesviolated in ")
 	b.await(t, "run", "Selected run: seed 1, rate = 100/s")
@@ -104,6 +108,46 @@ func TestReportInBrowser(t *testing.T) {
 	}
 }
 
+// The report of a sweep is short, and its details leave out what the runs cannot show.
+func TestSweepReportInBrowser(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Chromium")
+	}
+	dir := t.TempDir()
+	path, page := filepath.Join(dir, "sweep.yaml"), filepath.Join(dir, "sweep.html")
+	const text = `scenario: v1
+name: sweep
+vary: {rate: [10/s, 20/s, 40/s, 80/s], bytes: [20, 200, 2000, 20000]}
+time: {formed: true, warmup: 500ms, run: 1s}
+topology: {regions: [{id: fra, nodes: 7}, {id: nyc, nodes: 7}]}
+workload: {weights: {fra: 1}, arrival: {rate: "${rate}"}, values: {bytes: "${bytes}"}, mix: {put: 100%}}
+faults: [{at: 200ms, for: 100ms, do: net.delay, by: 10ms}]
+assert: [{measure: availability}, {measure: latency}, {measure: propagation}, {measure: conflicts}, {measure: bytes_per_write},
+  {measure: messages_per_write}, {measure: wan_bytes_per_write}, {measure: bytes_per_second, every: 100ms}]
+`
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if r := hearsay(t, "sim", "run", path, "--report", page); r.code != 0 {
+		t.Fatalf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
+	}
+	b := startBrowser(t)
+	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": 1280, "height": 720, "deviceScaleFactor": 1, "mobile": false}, nil)
+	b.open(t, "file://"+page)
+	b.await(t, "results", "more plots")
+	const screens = `Promise.all([...document.images].map((i) => i.decode())).then(() => document.documentElement.scrollHeight / 720)`
+	if got := b.eval(t, screens+`.then((n) => n <= 3 ? "" : String(n))`); got != "" {
+		t.Errorf("the report is %s screens long, want at most 3", got)
+	}
+
+	b.eval(t, `document.querySelector("#single-runs summary").click()`)
+	b.await(t, "properties", "not tested: no reads")
+	b.await(t, "timeline", "fra: operations per second")
+	if got := b.eval(t, `String(document.querySelectorAll("#timeline .region").length)`); got != "1" {
+		t.Errorf("the timeline has %s regions, want only the one that got requests", got)
+	}
+}
+
 // An assertion that examined nothing has no tick, and the report of real nodes has no fields of the
 // simulator.
 func TestUncheckedReportInBrowser(t *testing.T) {
@@ -138,6 +182,8 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	b.await(t, "summary", "✓All nodes are equal at the end")
 	b.await(t, "summary", "not checked: the assertion selects no operation")
 	b.await(t, "brand", "hearsay chaos")
+	b.eval(t, `document.querySelector("#single-runs summary").click()`)
+	b.await(t, "run", "took")
 	shown := b.eval(t, `[document.title, ...[...document.querySelectorAll("#run dt, h2, footer")].map((e) => e.textContent)].join("\n")`)
 	for _, word := range []string{"hearsay sim", "simulated", "events", "digest", "Traffic", "virtual"} {
 		if strings.Contains(shown, word) {

@@ -59,7 +59,9 @@ func (x *Index) arrivals(key uint32) *arrivalTable {
 		}
 	}
 	t.has = slices.Collect(slices.Chunk(make([]uint32, nodes*len(t.byWriter)), len(t.byWriter)))
+	losses := x.o.DiskLosses
 	for _, i := range x.appliedKey[key] {
+		losses = t.replaceDisks(losses, x.h.applied[i].At)
 		if w := bySlot[x.applied[i]-first]; w != nil {
 			t.arrive(w, x.h.applied[i].Node, x.h.applied[i].At)
 		}
@@ -82,7 +84,8 @@ func (t *arrivalTable) arrive(w *spreadWrite, node uint32, at int64) {
 	has := t.has[node]
 	for writer, count := range w.past {
 		for ; has[writer] < count; has[writer]++ {
-			t.byWriter[writer][has[writer]].arrived[node] = at
+			arrived := t.byWriter[writer][has[writer]].arrived
+			arrived[node] = min(arrived[node], at) // it arrives again if the node has lost its disk
 		}
 	}
 }

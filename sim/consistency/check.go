@@ -8,6 +8,8 @@ type Report struct {
 	Staleness    Staleness
 	Availability []RegionAvailability
 	Refusals     []Refusal // the most frequent first
+	// Untested is "no reads" or "no writes" if the history cannot show in which order clients see writes.
+	Untested string
 }
 
 // Check checks every property on h and measures staleness and availability.
@@ -22,7 +24,28 @@ func (x *Index) Check() *Report {
 	_, lost := x.LostUpdates()
 	r.Findings = slices.Concat([]Finding{x.ThinAir()}, x.Sessions(), x.ResponseClaims(), []Finding{bounded},
 		x.Order(), []Finding{lost}, x.Replicas(), []Finding{x.Resurrection()}, x.Clock(), []Finding{available})
+	r.Untested = x.untested()
 	return r
+}
+
+// Tested reports whether the history could have shown a violation of p. The order in which clients see writes
+// needs both reads and writes, although a violation without them still counts.
+func (r *Report) Tested(p Property) bool {
+	f := r.Finding(p)
+	needsBoth := slices.Contains(orderingProperties(), p) && p != LWWInversion
+	return !f.Holds() || (f.Checked > 0 && (r.Untested == "" || !needsBoth))
+}
+
+// untested returns the value of Report.Untested.
+func (x *Index) untested() string {
+	isRead := func(op uint32) bool { return !x.h.ops[op].Kind.IsWrite() && x.inScope(op) }
+	switch {
+	case !slices.ContainsFunc(x.byInvoked, isRead):
+		return "no reads"
+	case len(x.versions) == len(x.h.keys.values): // each key has only the slot for its absence
+		return "no writes"
+	}
+	return ""
 }
 
 // Finding returns the finding for p, or nil if p is not a known property.
@@ -33,10 +56,12 @@ func (r *Report) Finding(p Property) *Finding {
 	return nil
 }
 
-// WhyUnchecked explains why the check of p found nothing to examine. Use it for a Finding whose
-// Checked is 0.
+// WhyUnchecked explains why the check of p found nothing to examine. Use it if Report.Tested
+// is false.
 func (o *Options) WhyUnchecked(p Property) string {
 	switch p {
+	case Linearizable, Causal, ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads:
+		return "no read was examined, or nothing was written"
 	case Convergence:
 		return "no key was written, or the run ended before the replicas converged"
 	case NoLostAckedWrite:
@@ -61,7 +86,7 @@ func (o *Options) WhyUnchecked(p Property) string {
 		return "no read stated its staleness"
 	case LWWInversion, HLCMonotone, HLCBounded:
 		return "no write was examined"
-	case NoThinAirReads, ReadYourWrites, MonotonicReads, WritesFollowReads, BoundedStaleness:
+	case NoThinAirReads, BoundedStaleness:
 		return "no read was examined"
 	}
 	return "no operation was examined"
@@ -79,13 +104,20 @@ func (p Property) Implies() []Property {
 	return nil
 }
 
+// orderingProperties returns those from which Report.Level chooses. Each comes before the ones that it implies.
+func orderingProperties() []Property {
+	return []Property{Linearizable, Causal, LWWInversion, MonotonicWrites, WritesFollowReads, ReadYourWrites, MonotonicReads}
+}
+
 // Level returns the strongest client-side properties that were checked and hold. It omits any
 // property that another one in the result implies.
 func (r *Report) Level() []Property {
+	if r.Untested != "" {
+		return nil
+	}
 	var level []Property
 	implied := map[Property]bool{}
-	properties := [...]Property{Linearizable, Causal, LWWInversion, MonotonicWrites, WritesFollowReads, ReadYourWrites, MonotonicReads}
-	for _, p := range properties {
+	for _, p := range orderingProperties() {
 		if !implied[p] {
 			if f := r.Finding(p); !f.Holds() || f.Checked == 0 {
 				continue

@@ -36,6 +36,8 @@ type Options struct {
 	// not meant to be a member, so that writes did not have to reach it.
 	End      int64
 	Absences []Absence
+	// DiskLosses lists the faults that destroyed data, in the order of their ends.
+	DiskLosses []DiskLoss
 	// Writers is the maximum number of writing sessions whose causal dependencies are tracked. With
 	// more writers than this, some violations may be missed, but none is reported falsely. The
 	// default is 64.

@@ -18,7 +18,7 @@ type detector struct {
 // after a delay that a peer has come or gone, each node learns it at a different time, and
 // sometimes the information is wrong.
 const (
-	suspicionMin, suspicionMax = 300 * time.Millisecond, 4 * time.Second
+	suspicionMin, suspicionMax = 300 * time.Millisecond, sim.MaxSuspicion
 	discoveryMin, discoveryMax = 5 * time.Millisecond, 1500 * time.Millisecond
 	// firstDiscoveryMax applies at the start of a run. It is short so that startup does not
 	// dominate the statistics.
@@ -44,6 +44,10 @@ func (d *detector) notifyUp(observer, subject int, cause uint64) {
 	after := sim.Between(d.noise("meeting", cause, uint64(observer), uint64(subject)), discoveryMin, most)
 	d.schedule(event{at: d.now + after, kind: sim.PeerUp, machine: observer, other: subject, id: cause})
 }
+
+// overlooks reports whether the partition or pause f ends before any machine notices it. Real connections survive a
+// short one, and a simulated suspicion could arrive during the next. With noise, such false news is wanted.
+func (d *detector) overlooks(f *sim.Fault) bool { return d.cfg.NoNoise && f.For < suspicionMax }
 
 // notifyDown tells observer after a random delay that subject is down.
 func (d *detector) notifyDown(observer, subject int, cause uint64) {

@@ -23,7 +23,9 @@ func (n *networkFaults) impair(f *sim.Fault) {
 			n.schedule(event{at: n.now + n.network.roundTrip(l), kind: sim.PeerDown, machine: a, other: b, id: f.ID})
 			return
 		}
-		n.detector.notifyDown(a, b, f.ID)
+		if !n.detector.overlooks(f) {
+			n.detector.notifyDown(a, b, f.ID)
+		}
 	})
 }
 

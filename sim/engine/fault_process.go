@@ -70,7 +70,9 @@ func (p *processFaults) interruptDrain(m *machine, f *sim.Fault) {
 
 func (p *processFaults) pause(m *machine, f *sim.Fault) {
 	m.power.pause()
-	p.detector.suspect(m, f.ID)
+	if !p.detector.overlooks(f) {
+		p.detector.suspect(m, f.ID)
+	}
 }
 
 func (p *processFaults) resume(m *machine, f *sim.Fault) {

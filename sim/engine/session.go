@@ -24,10 +24,10 @@ type session struct {
 	op      operation
 	waiting bool // op has no response yet
 
-	workload *sim.Client   // nil if the session makes random operations instead of following a workload
-	nextAt   time.Duration // when the workload's next operation is scheduled to begin
-	working  bool          // a workload has operations left, or an action of a script is due or under way
-	due      []int         // the indexes of the script's actions that cannot begin until op has ended
+	workload *sim.Client // nil if the session makes random operations instead of following a workload
+	request  sim.Request // the workload's current or next operation
+	working  bool        // a workload has operations left, or an action of a script is due or under way
+	due      []int       // the indexes of the script's actions that cannot begin until op has ended
 }
 
 const (
@@ -73,7 +73,7 @@ func (s *session) finishOp(r consistency.Op) {
 	}
 	if s.workload != nil {
 		if r.Outcome != consistency.OK {
-			s.workload.Unanswered()
+			s.workload.Unanswered(s.request, s.now)
 		}
 		s.scheduleWorkload(r.Outcome == consistency.OK)
 	}
@@ -164,11 +164,9 @@ func (s *session) beginRandom(ordinal uint64) bool {
 
 // scheduleWorkload schedules the next operation of s, if it has one. succeeded says how the previous one ended.
 func (s *session) scheduleWorkload(succeeded bool) {
-	free := s.now + operationGap
-	var ordinal uint64
-	ordinal, s.nextAt, s.working = s.workload.Next(free, succeeded)
+	s.request, s.working = s.workload.Next(s.now+operationGap, succeeded)
 	if s.working {
-		s.schedule(event{at: max(s.nextAt, free), kind: sim.SessionRequest, other: s.number, id: ordinal})
+		s.schedule(event{at: s.request.Begin, kind: sim.SessionRequest, other: s.number, id: s.request.Ordinal})
 	}
 }
 
@@ -180,9 +178,9 @@ func (s *session) beginWorkload(ordinal uint64) bool {
 	}
 	ask := s.workload.Operation(ordinal)
 	s.beginOp(operation{
-		ordinal: ordinal, machine: s.workload.Machine(s.now, ordinal),
+		ordinal: ordinal, machine: s.request.Machine,
 		kind: ask.Kind, key: store.Key{Namespace: namespace, Name: ask.Key}, ttl: ask.TTL,
-		queued: s.now - s.nextAt,
+		queued: s.now - s.request.Due,
 	})
 	if s.op.timeout() <= 0 {
 		s.finishOp(consistency.Op{Outcome: consistency.Fail, Refusal: sim.Refusal(sim.ErrQueueTimeout)})

@@ -35,16 +35,17 @@ type checker struct {
 	stats     *sim.Stats
 	violation *sim.Violation // the first violation found
 
-	originLogs map[store.Origin]*originLog
-	keys       map[store.Key]*keyHistory
-	histories  []*keyHistory // all keys, in the order in which the checker first met them
-	sortedKeys *btree.BTreeG[*keyHistory]
-	writes     map[store.Version]*clientWrite
-	issued     map[sim.OperationID]*node.Write
-	timeline   writeTimeline
-	converged  bool             // whether all replicas have been equal at some point since the faults ended
-	epoch      membership.Epoch // the latest epoch that any node has adopted
-	state      []machineState   // by machine
+	originLogs  map[store.Origin]*originLog
+	keys        map[store.Key]*keyHistory
+	histories   []*keyHistory // all keys, in the order in which the checker first met them
+	sortedKeys  *btree.BTreeG[*keyHistory]
+	writes      map[store.Version]*clientWrite
+	issued      map[sim.OperationID]*node.Write
+	timeline    writeTimeline
+	converged   bool             // whether all replicas have been equal at some point since the faults ended
+	equalInTime bool             // whether they had the same writes when Config.Settle was over
+	epoch       membership.Epoch // the latest epoch that any node has adopted
+	state       []machineState   // by machine
 
 	clients    clientHistory
 	sessions   []session

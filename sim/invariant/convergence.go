@@ -38,7 +38,7 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		if c.violation == nil {
 			c.checkClients()
 		}
-	} else if late {
+	} else if late && !c.awaitsStatuses() {
 		invariant := sim.Convergence
 		if c.converged {
 			invariant = sim.BoundedResources
@@ -47,6 +47,30 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		c.violatedMissing(invariant, d.machine, missing, "%v after all faults were healed, %s", c.cluster.Now()-c.cfg.For, d.message)
 	}
 	return agreement
+}
+
+// statusRounds is how many statuses equal replicas may need to learn that they are equal.
+const statusRounds = 5
+
+// awaitsStatuses reports whether the run may go on after Config.Settle. A scenario chooses that time for its data, and
+// may make statuses much rarer. If the data was equal in time, the nodes get a few more statuses to find that out.
+func (c *checker) awaitsStatuses() bool {
+	if !c.cfg.RealDefaults || c.cfg.Core != nil {
+		return false
+	}
+	c.equalInTime = c.equalInTime || c.haveEqualData()
+	return c.equalInTime && c.cluster.Now() < c.cfg.For+c.cfg.Settle+statusRounds*c.cfg.ExchangeInterval()
+}
+
+// haveEqualData reports whether all machines are up, and have the same writes.
+func (c *checker) haveEqualData() bool {
+	machines := c.cluster.Machines()
+	for _, m := range machines {
+		if m.ReadView() == nil || c.vectorDifference(m, machines[0]) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // noteLeases records which machines have their region lease. On a network with constant packet

@@ -36,6 +36,7 @@ type KeyEvent struct {
 const (
 	maxKeys   = 8
 	maxEvents = 1200 // per key
+	maxLanes  = 12   // nodes per key
 )
 
 // keys returns the histories of the keys that are involved in violations, followed by those of the
@@ -148,5 +149,21 @@ func (w *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32
 		events = append(events, KeyEvent{Node: nodes[held.Node], Kind: "held", At: at, Until: at, Version: held.Rank, Session: -1})
 	}
 	slices.SortStableFunc(events, func(a, b KeyEvent) int { return cmp.Compare(a.At, b.At) })
-	return events
+	shown := lanes(events)
+	return slices.DeleteFunc(events, func(e KeyEvent) bool { return !slices.Contains(shown, e.Node) })
+}
+
+// lanes returns the nodes that a diagram of events has room for. It prefers those in a violation, and then those with clients.
+func lanes(events []KeyEvent) (nodes []string) {
+	add := func(selects func(KeyEvent) bool) {
+		for _, e := range events {
+			if len(nodes) < maxLanes && selects(e) && !slices.Contains(nodes, e.Node) {
+				nodes = append(nodes, e.Node)
+			}
+		}
+	}
+	add(func(e KeyEvent) bool { return e.InWitness })
+	add(func(e KeyEvent) bool { return e.Kind != "held" })
+	add(func(KeyEvent) bool { return true })
+	return nodes
 }

@@ -79,8 +79,10 @@ type Run struct {
 	Failure    *Failure   `json:"failure,omitempty"`
 	Verdicts   []Verdict  `json:"verdicts"`
 	Properties []Property `json:"properties"`
-	// Level lists the strongest guarantees that held, omitting the weaker ones that they imply.
+	// Level lists the strongest guarantees that held, omitting the weaker ones that they imply. It is empty if
+	// Untested says why they were not tested.
 	Level        []string               `json:"level"`
+	Untested     string                 `json:"untested,omitempty"`
 	Measurements []scenario.Measurement `json:"metrics"`
 	// Refusals lists the reasons why operations failed, most frequent first.
 	Refusals []consistency.Refusal `json:"refusals,omitempty"`
@@ -91,6 +93,9 @@ type Run struct {
 	Notes []string `json:"notes,omitempty"`
 	// Transcript has the steps of a script and their results.
 	Transcript []string `json:"transcript,omitempty"`
+	// Units is scenario.Case.Units. Faults is set if the scenario measures something over time.
+	Units  map[string]string `json:"units,omitempty"`
+	Faults []Fault           `json:"faults,omitempty"`
 	// Application is what a user's command observed, if the run had one.
 	Application *application.Result `json:"application,omitempty"`
 
@@ -154,6 +159,10 @@ type Verdict struct {
 	Measurements []scenario.Measurement `json:"metrics,omitempty"`
 }
 
+func (v Verdict) isOverTime() bool {
+	return len(v.Measurements) > 0 && !v.Measurements[0].Period.IsZero()
+}
+
 const maxRefusals = 10
 
 // A Property is the result for one consistency property.
@@ -180,6 +189,8 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 		Verdicts:   []Verdict{},
 		Properties: []Property{},
 		Transcript: run.Transcript(),
+		Untested:   run.Report.Untested,
+		Units:      run.Case.Units,
 	}
 	r.Live = run.Live
 	if run.Live {
@@ -197,8 +208,11 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 	for _, v := range run.Verdicts {
 		one.Verdicts = append(one.Verdicts, verdict(&v))
 	}
+	if slices.ContainsFunc(one.Verdicts, Verdict.isOverTime) {
+		one.Faults = analyze(run).faults()
+	}
 	for _, f := range run.Report.Findings {
-		if f.Checked > 0 {
+		if run.Report.Tested(f.Property) {
 			one.Properties = append(one.Properties, Property{
 				Name:       string(f.Property),
 				Checked:    f.Checked,
@@ -295,7 +309,7 @@ func (r *Report) keep(run *Run) {
 }
 
 func details(run *scenario.Run) Details {
-	w := &analyzedRun{Run: run, workloadStart: run.Case.Config.Warmup}
+	w := analyze(run)
 	return Details{
 		Timeline:    w.timeline(),
 		Freshness:   w.freshness(),
@@ -311,6 +325,10 @@ func details(run *scenario.Run) Details {
 type analyzedRun struct {
 	*scenario.Run
 	workloadStart time.Duration
+}
+
+func analyze(run *scenario.Run) *analyzedRun {
+	return &analyzedRun{Run: run, workloadStart: run.Case.Config.Warmup}
 }
 
 // since converts a time to seconds from the start of the workload.

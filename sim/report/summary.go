@@ -27,6 +27,10 @@ type Summary struct {
 	// If the scenario asks for nothing in particular, the latter are in Metrics.
 	Metrics []Metric `json:"metrics"`
 	Others  []Metric `json:"other_metrics,omitempty"`
+	// OverTime has the metrics that the scenario measures with "every", with an element for each period.
+	OverTime []Metric `json:"over_time,omitempty"`
+	// Units is scenario.Case.Units.
+	Units map[string]string `json:"units,omitempty"`
 	// Basis is a sentence that says how the estimates were made.
 	Basis  string  `json:"basis"`
 	Checks []Check `json:"checks"`
@@ -51,19 +55,22 @@ type Variant struct {
 	Runs     int              `json:"runs"`
 	// Transcript has the steps of a script and their results under the first seed.
 	Transcript []string `json:"transcript,omitempty"`
+	// Faults has those that all seeds have in common, if the scenario measures something over time.
+	Faults []Fault `json:"faults,omitempty"`
 }
 
 // A Metric is one measured quantity.
 type Metric struct {
 	Label string `json:"label"`
 	// Part distinguishes metrics with the same label, for example by region=fra or quantile=p99.
-	Part scenario.Variant `json:"part,omitempty"`
-	Unit string           `json:"unit"` // s, share, B, or empty for a count
+	Part   scenario.Variant `json:"part,omitempty"`
+	Period scenario.Period  `json:"period,omitzero"` // only in Summary.OverTime
+	Unit   string           `json:"unit"`            // s, share, B, or empty for a count
 	// Estimates has an element for each variant, which is nil if no run of it measured the metric.
 	Estimates []*Estimate `json:"estimates"`
 }
 
-// Title returns the label together with the part.
+// Title returns the label together with the part. It is the same for all periods.
 func (m *Metric) Title() string {
 	return strings.Join(append([]string{m.Label}, m.Part.Values()...), ", ")
 }
@@ -80,6 +87,8 @@ type Estimate struct {
 	Missing  uint64 `json:"missing,omitempty"`
 	Censored bool   `json:"censored,omitempty"`
 	Text     string `json:"text"` // such as "34.1 ± 2.0 ms", or "50.0 % (0.0 to 100.0)" if the interval is cut off
+	// Limits has the values between which the scenario expects the metric in every run.
+	scenario.Limits
 }
 
 // An Interval is a confidence interval by Student's t distribution, without the values that its metric
@@ -147,6 +156,8 @@ type tally struct {
 	digest          string
 	variants        []Variant
 	metrics, others metricTallies
+	overTime        metricTallies
+	units           map[string]string
 	checks          []*checkTally
 	notes           []string
 	denied          string // the first fault that was refused
@@ -157,9 +168,11 @@ type tally struct {
 func (t *tally) add(run *Run) {
 	variant := slices.IndexFunc(t.variants, func(v Variant) bool { return slices.Equal(v.Settings, run.Variant) })
 	if variant < 0 {
-		variant, t.variants = len(t.variants), append(t.variants, Variant{Settings: run.Variant, Transcript: run.Transcript})
+		variant = len(t.variants)
+		t.variants = append(t.variants, Variant{Settings: run.Variant, Transcript: run.Transcript, Faults: slices.Clone(run.Faults)})
 	}
-	t.variants[variant].Runs++
+	t.variants[variant].add(run)
+	t.units = run.Units
 	t.runs++
 	if t.runs == 1 || run.Digest == "" {
 		t.digest = run.Digest
@@ -178,14 +191,7 @@ func (t *tally) add(run *Run) {
 		t.others.add(m.Description, m, variant, t.runs)
 	}
 	for _, v := range run.Verdicts {
-		if v.Metric != "" {
-			for _, m := range v.Measurements {
-				t.metrics.add(v.Metric, m, variant, t.runs)
-				if m.Of == 0 {
-					t.note(fmt.Sprintf("%q has values that were not measured: %s", v.Metric, m.NotMeasured))
-				}
-			}
-		}
+		t.addMetric(&v, variant)
 		if v.Verb == string(scenario.Measure) {
 			continue
 		}
@@ -204,6 +210,30 @@ func (t *tally) add(run *Run) {
 	}
 }
 
+func (v *Variant) add(run *Run) {
+	v.Runs++
+	v.Faults = slices.DeleteFunc(v.Faults, func(f Fault) bool { return !slices.Contains(run.Faults, f) })
+}
+
+// addMetric adds the measurements of v, if it is about a metric.
+func (t *tally) addMetric(v *Verdict, variant int) {
+	if v.Metric == "" {
+		return
+	}
+	tallies := &t.metrics
+	mayHaveGaps := false
+	if v.isOverTime() {
+		tallies = &t.overTime
+		mayHaveGaps = slices.ContainsFunc(v.Measurements, func(m scenario.Measurement) bool { return m.Of > 0 })
+	}
+	for _, m := range v.Measurements {
+		tallies.add(v.Metric, m, variant, t.runs)
+		if m.Of == 0 && !mayHaveGaps {
+			t.note(fmt.Sprintf("%q has values that were not measured: %s", v.Metric, m.NotMeasured))
+		}
+	}
+}
+
 func (t *tally) note(text string) {
 	if len(t.notes) < maxNotes && !slices.Contains(t.notes, text) {
 		t.notes = append(t.notes, text)
@@ -216,7 +246,9 @@ func (r *Report) Summarize() *Summary {
 	s := &Summary{
 		Name: r.Name, Question: r.Question, Runs: t.runs, Failed: t.failed, Digest: t.digest, Variants: t.variants, Notes: t.notes,
 		Metrics: t.metrics.estimates(t.variants), Others: t.others.estimates(t.variants), Checks: []Check{}, Applications: t.applications,
+		OverTime: t.overTime.estimates(t.variants), Units: t.units,
 	}
+	measures := len(s.Metrics) > 0 || len(s.OverTime) > 0
 	if t.denied != "" && r.Scenario != "" { // among random faults, refused ones are normal
 		s.Notes = slices.Concat(t.notes, []string{"not every fault took place, and --verbose lists which; the first was " + t.denied})
 	}
@@ -233,13 +265,13 @@ func (r *Report) Summarize() *Summary {
 		s.Outcome, s.Code, s.Failure = t.worst.Outcome, t.worst.Code, newFailedRun(t.worst)
 	case missing:
 		s.Outcome, s.Code = "missing", scenario.Coverage
-	case !asserts && (len(s.Metrics) > 0 || len(s.Checks) == 0):
+	case !asserts && (measures || len(s.Checks) == 0):
 		s.Outcome = "measured"
 	default:
 		s.Outcome = "passed"
 	}
-	s.Others = slices.DeleteFunc(s.Others, func(m Metric) bool { return t.metrics.byTitle[m.Title()] != nil })
-	if !asserts && len(s.Metrics) == 0 {
+	s.Others = slices.DeleteFunc(s.Others, func(m Metric) bool { return t.metrics.byKey[m.key()] != nil })
+	if !asserts && !measures {
 		s.Metrics, s.Others = s.Others, nil
 	}
 	s.Verdict, s.Basis = s.verdict(), s.basis(r.Scenario != "")
@@ -297,26 +329,38 @@ func (s *Summary) basis(isScenario bool) string {
 
 // metricTallies accumulates metrics in the order of their first appearance.
 type metricTallies struct {
-	all     []*metricTally
-	byTitle map[string]*metricTally
+	all   []*metricTally
+	byKey map[metricKey]*metricTally
 }
+
+// A metricKey is equal for equal measurements.
+type metricKey struct {
+	title  string
+	period scenario.Period
+}
+
+func (m *Metric) key() metricKey { return metricKey{title: m.Title(), period: m.Period} }
 
 type metricTally struct {
 	Metric
-	samples map[int]sample // by variant
-	lastRun int            // several assertions may measure the same metric, but a run counts once
+	samples map[int]sample          // by variant
+	limits  map[int]scenario.Limits // by variant
+	lastRun int                     // several assertions may measure the same metric, but a run counts once
 }
 
 func (t *metricTallies) add(label string, m scenario.Measurement, variant, run int) {
-	metric := Metric{Label: label, Part: m.Part, Unit: m.Unit}
-	one := t.byTitle[metric.Title()]
+	metric := Metric{Label: label, Part: m.Part, Period: m.Period, Unit: m.Unit}
+	one := t.byKey[metric.key()]
 	if one == nil {
-		if t.byTitle == nil {
-			t.byTitle = map[string]*metricTally{}
+		if t.byKey == nil {
+			t.byKey = map[metricKey]*metricTally{}
 		}
-		one = &metricTally{Metric: metric, samples: map[int]sample{}}
-		t.all, t.byTitle[metric.Title()] = append(t.all, one), one
+		one = &metricTally{Metric: metric, samples: map[int]sample{}, limits: map[int]scenario.Limits{}}
+		t.all = append(t.all, one)
+		t.byKey[metric.key()] = one
 	}
+	known := one.limits[variant]
+	one.limits[variant] = scenario.Limits{Least: cmp.Or(known.Least, m.Least), Most: cmp.Or(known.Most, m.Most)}
 	if m.Of > 0 && one.lastRun != run {
 		one.samples[variant], one.lastRun = one.samples[variant].with(m), run
 	}
@@ -328,6 +372,9 @@ func (t *metricTallies) estimates(variants []Variant) []Metric {
 		m := one.Metric
 		for i, v := range variants {
 			e := one.samples[i].estimate(m.Unit)
+			if e != nil {
+				e.Limits = one.limits[i]
+			}
 			if e != nil && e.Seeds < v.Runs {
 				e.Text += fmt.Sprintf(" (%d of %d seeds)", e.Seeds, v.Runs)
 			}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -87,7 +88,8 @@ func (c *Check) line() string {
 // table returns the estimates with a header, or nil if there are none. It has a row for each variant
 // or, if there is only one variant, for each metric.
 func (s *Summary) table() [][]string {
-	if len(s.Metrics) == 0 {
+	metrics := slices.Concat(s.Metrics, s.ranges())
+	if len(metrics) == 0 {
 		return nil
 	}
 	text := func(e *Estimate) string {
@@ -98,7 +100,7 @@ func (s *Summary) table() [][]string {
 	}
 	if len(s.Variants) == 1 {
 		rows := [][]string{{"Metric", "Value"}}
-		for _, m := range s.Metrics {
+		for _, m := range metrics {
 			rows = append(rows, []string{m.Title(), text(m.Estimates[0])})
 		}
 		return rows
@@ -107,13 +109,54 @@ func (s *Summary) table() [][]string {
 	for _, v := range s.Variants {
 		rows = append(rows, v.Settings.Values())
 	}
-	for _, m := range s.Metrics {
+	for _, m := range metrics {
 		rows[0] = append(rows[0], m.Title())
 		for i, e := range m.Estimates {
 			rows[1+i] = append(rows[1+i], text(e))
 		}
 	}
 	return rows
+}
+
+// ranges returns one metric for each series of s.OverTime. Its estimates have only a Text, with the lowest and the highest
+// mean of any period.
+func (s *Summary) ranges() (all []Metric) {
+	for _, m := range s.OverTime {
+		if slices.ContainsFunc(all, func(other Metric) bool { return other.Title() == m.Title() }) {
+			continue
+		}
+		series := Metric{Label: m.Label, Part: m.Part, Unit: m.Unit}
+		for variant := range s.Variants {
+			series.Estimates = append(series.Estimates, s.rangeOf(&series, variant))
+		}
+		all = append(all, series)
+	}
+	return all
+}
+
+// rangeOf returns an estimate for ranges, or nil if no period has a value.
+func (s *Summary) rangeOf(series *Metric, variant int) *Estimate {
+	var periods []*Estimate
+	for _, m := range s.OverTime {
+		if m.Title() == series.Title() && m.Estimates[variant] != nil {
+			periods = append(periods, m.Estimates[variant])
+		}
+	}
+	if periods == nil {
+		return nil
+	}
+	text := func(e *Estimate) string {
+		if e.Censored {
+			return "> " + formatEstimate(e.Mean, nil, series.Unit)
+		}
+		return formatEstimate(e.Mean, nil, series.Unit)
+	}
+	byMean := func(a, b *Estimate) int { return cmp.Compare(a.Mean, b.Mean) }
+	lowest, highest := text(slices.MinFunc(periods, byMean)), text(slices.MaxFunc(periods, byMean))
+	if lowest == highest {
+		return &Estimate{Text: "always " + lowest}
+	}
+	return &Estimate{Text: lowest + " to " + highest}
 }
 
 // parameters returns the names that the scenario varies.
@@ -125,7 +168,8 @@ func (s *Summary) parameters() (names []string) {
 }
 
 // Table returns metrics, which belong to s, with a row for each metric and variant. Times are in
-// seconds, and low and high are the limits of the 95 % confidence interval.
+// seconds, and low and high are the limits of the 95 % confidence interval. If a metric has a
+// period, the columns from and to follow.
 func (s *Summary) Table(metrics []Metric) *Table {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'g', 9, 64) }
 	t := &Table{
@@ -133,6 +177,10 @@ func (s *Summary) Table(metrics []Metric) *Table {
 		Rows: [][]string{
 			append(s.parameters(), "metric", "part", "unit", "seeds", "mean", "low", "high", "samples", "missing", "censored"),
 		},
+	}
+	overTime := slices.ContainsFunc(metrics, func(m Metric) bool { return !m.Period.IsZero() })
+	if overTime {
+		t.Rows[0] = append(t.Rows[0], "from", "to")
 	}
 	for _, m := range metrics {
 		for i, e := range m.Estimates {
@@ -145,7 +193,13 @@ func (s *Summary) Table(metrics []Metric) *Table {
 			}
 			part := strings.Join(m.Part.Values(), " ")
 			row := append(s.Variants[i].Settings.Values(), m.Label, part, m.Unit, strconv.Itoa(e.Seeds), number(e.Mean), low, high)
-			t.Rows = append(t.Rows, append(row, fmt.Sprint(e.Samples), fmt.Sprint(e.Missing), fmt.Sprint(e.Censored)))
+			row = append(row, fmt.Sprint(e.Samples), fmt.Sprint(e.Missing), fmt.Sprint(e.Censored))
+			if !m.Period.IsZero() {
+				row = append(row, number(m.Period.From), number(m.Period.To))
+			} else if overTime {
+				row = append(row, "", "")
+			}
+			t.Rows = append(t.Rows, row)
 		}
 	}
 	return t

@@ -192,7 +192,7 @@ func (w *analyzedRun) faults() []Fault {
 	faults := []Fault{}
 	for rest := w.Result.Config.Faults; len(rest) > 0; rest = rest[1:] {
 		f := rest[0]
-		if f.At >= w.Result.At {
+		if f.At >= w.Result.At || w.Result.Skipped(f) {
 			continue
 		}
 		// A scenario expands "A <-> B" into a fault for each direction. List the two as one.

@@ -41,7 +41,11 @@ type Assertion struct {
 	// value of that field.
 	Parts    []Assertion
 	By, Part string
-	Text     string // as in the file, on one line
+	// Periods has one assertion for each period if the assertion has an "every" field, and all of them must hold.
+	// In each of those, Period is set. If the assertion also has Parts, these have the Periods.
+	Periods []Assertion
+	Period  Period
+	Text    string // as in the file, on one line
 	// Label says in plain English what the assertion demands or measures. For Expect and Measure,
 	// Metric is the same without the limits and conditions, so it is equal for equal measurements.
 	Label, Metric string
@@ -134,9 +138,9 @@ func (r *reader) subject(assertion object[assertionSpec]) (a Assertion, fields s
 	case Always, Never:
 		return a, r.propertyFields(n, a.Subject)
 	case Expect:
-		return a, r.metricFields(n, a) + " ge le"
+		return a, withEvery(r.metricFields(n, a)) + " ge le"
 	case Measure:
-		return a, r.metricFields(n, a)
+		return a, withEvery(r.metricFields(n, a))
 	}
 	if property, violated := strings.CutSuffix(a.Subject, ".violated"); violated {
 		return a, r.propertyFields(n, property)
@@ -166,6 +170,11 @@ const (
 	periodFields = "after within"
 	scopeFields  = "on " + periodFields + " except workload by"
 )
+
+// withEvery adds the field "every" to those of a metric, if the metric can be measured for a period.
+func withEvery(fields string) string {
+	return strings.Replace(fields, periodFields, periodFields+" every", 1)
+}
 
 func (r *reader) propertyFields(n text, name string) string {
 	if known := properties(); !slices.Contains(known, name) {

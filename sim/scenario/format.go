@@ -133,6 +133,7 @@ type workloadSpec struct {
 		Token    text
 		Sticky   flag
 		Failover duration
+		Failback duration
 	}
 	Roam struct {
 		To    text
@@ -195,7 +196,7 @@ type assertionSpec struct {
 	Nodes                                     share
 	Ge, Le                                    number
 	On                                        selector
-	After, Within, Grace                      duration
+	After, Within, Every, Grace               duration
 	Except                                    list[text] // ids of faults
 	When                                      byName[list[text]]
 }

@@ -106,6 +106,9 @@ func (a *Assertion) label(s *assertionSpec) {
 		} else if len(a.Quantiles) == 1 {
 			a.Metric += ", " + quantileName(a.Quantiles[0])
 		}
+		if s.Every != nil {
+			a.Metric += ", in periods of " + source(s.Every)
+		}
 		a.Label = a.Metric + describeLimits(source(s.Ge), source(s.Le))
 	case isEvent:
 		a.Label = "At least once, " + describeEvent(event)

@@ -15,9 +15,11 @@ type Measurement struct {
 	Description string `json:"description,omitempty"`
 	// Part says what sets the measurement apart from the others of its assertion, such as
 	// region=fra and quantile=p99.
-	Part  Variant `json:"part,omitempty"`
-	Value float64 `json:"value"`
-	Unit  string  `json:"unit"` // s, share, B, or empty for a count
+	Part Variant `json:"part,omitempty"`
+	// Period is set if the assertion has an "every" field.
+	Period Period  `json:"period,omitzero"`
+	Value  float64 `json:"value"`
+	Unit   string  `json:"unit"` // s, share, B, or empty for a count
 	// Of is the number of samples. If it is 0, NotMeasured says why.
 	Of          uint64 `json:"of,omitempty"`
 	NotMeasured string `json:"not_measured,omitempty"`
@@ -26,6 +28,28 @@ type Measurement struct {
 	Missing  uint64 `json:"missing,omitempty"`
 	Fate     string `json:"fate,omitempty"`
 	Censored bool   `json:"censored,omitempty"`
+	// Limits has the values between which the scenario expects Value.
+	Limits
+}
+
+// Limits are those of an Expect, in the unit of its measurements. Either may be nil.
+type Limits struct {
+	Least *float64 `json:"at_least,omitempty"`
+	Most  *float64 `json:"at_most,omitempty"`
+}
+
+// limits returns the limits that the file gives for a, which measures m.
+func (a *Assertion) limits(m metric) (l Limits) {
+	if a.Verb != Expect {
+		return l
+	}
+	if a.Least > 0 {
+		l.Least = new(float64(a.Least) / m.parts)
+	}
+	if a.Most < unbounded {
+		l.Most = new(float64(a.Most) / m.parts)
+	}
+	return l
 }
 
 // Overview returns the metrics that are of interest for every run.
@@ -71,6 +95,8 @@ func (r *Run) whyNotMeasured(m metric, a *Assertion) string {
 		return r.lacks(m.needs)
 	case m.name == drainRatio && r.Result.Config.Network.Rate == 0:
 		return "the ideal link is unlimited and ignores net.bandwidth faults: set network.bandwidth.inter_region"
+	case m.name == recoveryPoint:
+		return cmp.Or(r.lacksRecoveryPoint(), "no such write was acknowledged")
 	case m.needs == arrivals:
 		return "no such write had to reach another node"
 	case m.needs != operations:
@@ -97,7 +123,9 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 	var violated, open bool
 	for part, one := range a.points {
 		result, s := r.measurement(m, one)
-		result.Name, result.Part = strings.Join(part.Values(), " "), part
+		result.Name = strings.Join(part.Values(), " ")
+		result.Part = part
+		result.Limits = a.limits(m)
 		text := m.describe(s)
 		switch {
 		case s.Of == 0:

@@ -64,11 +64,12 @@ func hundredths(v int64) string { return fmt.Sprintf("%d.%02d", (v+5)/1000, (v+5
 
 // The metrics to which other code refers.
 const (
-	visibility = "t_visibility"
-	lateWrites = "late_writes"
-	lateness   = "lateness"
-	alarmTime  = "alarm_time"
-	drainRatio = "drain_ratio"
+	visibility    = "t_visibility"
+	lateWrites    = "late_writes"
+	lateness      = "lateness"
+	alarmTime     = "alarm_time"
+	drainRatio    = "drain_ratio"
+	recoveryPoint = "recovery_point"
 )
 
 // What became of missing samples.
@@ -95,14 +96,14 @@ var clientMetrics = []metric{{
 	},
 }, {
 	name: "stale_reads", label: "Reads that miss an acknowledged write", scale: shares, fields: scopeFields, missing: failed,
-	measure: func(r *Run, _ *Assertion) consistency.Statistic { return r.Report.Staleness.StaleReads() },
+	measure: func(r *Run, _ *Assertion) consistency.Statistic { return r.staleness().StaleReads() },
 }, {
 	name: "staleness", label: "Staleness of reads", scale: times, fields: "quantile " + scopeFields, missing: failed,
-	measure: func(r *Run, a *Assertion) consistency.Statistic { return r.Report.Staleness.Quantile(a.quantile()) },
+	measure: func(r *Run, a *Assertion) consistency.Statistic { return r.staleness().Quantile(a.quantile()) },
 }, {
 	name: visibility, label: "Reads that see the latest write", scale: shares, fields: "at from " + scopeFields, missing: failed,
 	measure: func(r *Run, a *Assertion) consistency.Statistic {
-		return r.Report.Staleness.VisibilityAt(int64(a.At[0]), a.From)
+		return r.staleness().VisibilityAt(int64(a.At[0]), a.From)
 	},
 }, {
 	name: "lost_updates", label: "Updates that replace a version they had not read", scale: shares, fields: scopeFields, missing: undecided,
@@ -139,6 +140,14 @@ var arrivalMetrics = []metric{{
 		late, writes := r.lateness(a)
 		late.Of = writes // without late writes, the delay is 0 rather than unknown
 		return late
+	},
+}, {
+	name: recoveryPoint, label: "Age of the oldest lost write", scale: times, needs: arrivals, fields: scopeFields,
+	measure: func(r *Run, _ *Assertion) consistency.Statistic {
+		if r.lacksRecoveryPoint() != "" {
+			return consistency.Statistic{}
+		}
+		return r.Index.RecoveryPoint()
 	},
 }, {
 	name: "conflicts", label: "Writes that lose a conflict", scale: shares, needs: arrivals, fields: scopeFields,
@@ -193,6 +202,9 @@ func (r *Run) Metric(name string, permille int) Measurement {
 // violations measures the fraction of the examined cases that violate p.
 func violations(p consistency.Property) func(*Run, *Assertion) consistency.Statistic {
 	return func(r *Run, _ *Assertion) consistency.Statistic {
+		if !r.checked().Tested(p) {
+			return consistency.Statistic{}
+		}
 		f := r.Report.Finding(p)
 		s := consistency.Fraction(f.Violations, f.Checked)
 		s.Missing, s.Worst = f.Undecided, consistency.Fraction(f.Violations+f.Undecided, f.Checked).Value
@@ -209,7 +221,8 @@ func (r *Run) Requests() int {
 // answered counts the operations of one kind, or of all kinds if kind is empty, and how many of
 // them got a response in time.
 func (r *Run) answered(kind string) (answered, asked uint64) {
-	for _, s := range r.Report.Availability {
+	regions, _, _ := r.Index.Availability()
+	for _, s := range regions {
 		if kind == "" || s.Kind.String() == kind {
 			answered, asked = answered+s.Answered, asked+s.Asked
 		}
@@ -221,6 +234,17 @@ func (r *Run) answered(kind string) (answered, asked uint64) {
 func (r *Run) lateness(a *Assertion) (late consistency.Statistic, writes uint64) {
 	all := r.Index.Propagation(a.From, consistency.Million)
 	return all.Excess(int64(r.Result.Config.PropagationBound)).Quantile(a.quantile()), all.Count()
+}
+
+// lacksRecoveryPoint says why the run cannot tell which writes it has lost, or returns "" if it can.
+func (r *Run) lacksRecoveryPoint() string {
+	switch {
+	case r.Case.diskLosses(r.Result) == nil:
+		return "no fault destroyed data: use proc.wipe, or proc.crash with store.sync_interval"
+	case !r.Result.Finished:
+		return "the run ended before the replicas converged"
+	}
+	return ""
 }
 
 // furthestBehind returns a quantile of how far the resolved timestamp was behind at the slowest running node.

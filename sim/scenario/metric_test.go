@@ -58,7 +58,8 @@ func TestSessionsArePlacedEvenly(t *testing.T) {
 			}
 			got := make([]int, len(want))
 			for _, client := range c.Config.Clients() {
-				got[client.Machine(0, 0)]++
+				first, _ := client.Next(0, false)
+				got[first.Machine]++
 			}
 			if !slices.Equal(got, want) {
 				t.Errorf("%s, seed %d: the nodes have %v sessions, want %v", workload, seed, got, want)

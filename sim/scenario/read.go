@@ -3,6 +3,7 @@ package scenario
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -22,9 +23,10 @@ type reader struct {
 	// inSwarm is true while an item of swarm.plan is being read. There a value may be a range or a
 	// list without swarm(...) around it, and the seed picks one value from it.
 	inSwarm       bool
-	workloadNames []string // the name of each workload that has been read, or ""
-	drawn         string   // see Case.Drawn
-	substituted   int      // bytes that variables have inserted
+	workloadNames []string          // the name of each workload that has been read, or ""
+	drawn         string            // see Case.Drawn
+	units         map[string]string // see Case.Units
+	substituted   int               // bytes that variables have inserted
 	err           *Error
 	notes         []*Error // warnings
 }
@@ -171,7 +173,19 @@ func (r *reader) parse(n ast.Node, s string, u unit, least, most int64) int64 {
 		r.reject(n, "is %s, want %s", s, u.bounds(least, most))
 		return least
 	}
+	r.noteUnit(n, u)
 	return low + int64(r.rand(n.GetPath(), uint64(high-low)+1))
+}
+
+// variableWithSuffix matches a value such as "${delay}ms".
+var variableWithSuffix = regexp.MustCompile(`^\$\{([^}]+)\}([a-zA-Z%/]*)$`)
+
+// noteUnit records the unit of the variable in n, if it has one.
+func (r *reader) noteUnit(n ast.Node, u unit) {
+	if match := variableWithSuffix.FindStringSubmatch(source(n)); match != nil {
+		name, suffix := match[1], match[2]
+		r.units[name] = cmp.Or(r.units[name], suffix, u.plain)
+	}
 }
 
 func (r *reader) duration(n duration, otherwise time.Duration) time.Duration {

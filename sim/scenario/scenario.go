@@ -83,6 +83,9 @@ func (v Variant) value(name string) (string, bool) {
 type Case struct {
 	Config  sim.Config
 	Variant Variant
+	// Units has the units that the file gives to the plain numbers among the values of each variable, such as
+	// "ms" for a variable in network.matrix_rtt_ms.
+	Units   map[string]string
 	Asserts []Assertion
 	// People has the names of a script's sessions, and Model is the default model of its steps.
 	People []string
@@ -212,7 +215,7 @@ func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
 }
 
 func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
-	r := &reader{seed: seed, variant: v, variants: f.declared}
+	r := &reader{seed: seed, variant: v, variants: f.declared, units: map[string]string{}}
 	c := r.compile(&f.spec)
 	if r.err != nil {
 		return nil, nil, r.err
@@ -221,6 +224,7 @@ func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
 		return nil, nil, &Error{Line: 1, Column: 1, Text: err.Error()}
 	}
 	c.Drawn = r.drawn
+	c.Units = r.units
 	return c, r.notes, nil
 }
 
@@ -248,7 +252,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	r.hardware(&s.Machines, &c.Config)
 	switch {
 	case s.Script == nil:
-		c.Config.Workloads, c.defaultWorkload = r.workloads(s.Workload, regions, warmup), s.Workload == nil
+		c.Config.Workloads, c.defaultWorkload = r.workloads(s.Workload, regions, &c.Config), s.Workload == nil
 	case s.Workload != nil:
 		r.fail(s.Script, "the file has both script and workload, want one")
 	default:

@@ -27,6 +27,7 @@ func (p *planner) narrow(n ast.Node, s *assertionSpec, a *Assertion, c *Case) {
 		}
 	default:
 		p.scope(n, s, a, c)
+		p.divide(s.Every, a, c.Config.Warmup)
 	}
 }
 

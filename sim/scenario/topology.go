@@ -269,7 +269,7 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 				continue
 			}
 			ms := func(i int) time.Duration {
-				return time.Duration(r.number(given[min(i, len(given)-1)], thousandths, 0, 0, 60_000_000)) * time.Microsecond
+				return time.Duration(r.number(given[min(i, len(given)-1)], milliseconds, 0, 0, 60_000_000)) * time.Microsecond
 			}
 			p := r.ascending(given[0], ms(0), ms(1), ms(2))
 			m[[2]string{a.code, b.code}] = p

@@ -29,6 +29,14 @@ func (c *Case) marks() (all []time.Duration) {
 	for _, a := range c.Asserts {
 		from, to := a.period()
 		all = append(all, from, to)
+		periods := a.Periods
+		if a.Parts != nil {
+			periods = a.Parts[0].Periods // all parts have the same ones
+		}
+		for _, one := range periods {
+			from, to := one.period()
+			all = append(all, from, to)
+		}
 	}
 	slices.Sort(all)
 	return slices.Compact(all)

@@ -13,12 +13,19 @@ import (
 // A unit converts between text and an integer.
 type unit struct {
 	want  string // describes the format in error messages
+	plain string // the unit of a number that has no suffix, unless it is a count
 	read  func(text string) (int64, error)
 	write func(int64) string
 }
 
 // unbounded is an upper limit that is so high that error messages omit it.
 const unbounded = 1 << 50
+
+// called returns u with a name for its numbers without a suffix.
+func (u unit) called(name string) unit {
+	u.plain = name
+	return u
+}
 
 func (u unit) bounds(least, most int64) string {
 	if most >= unbounded {
@@ -27,8 +34,8 @@ func (u unit) bounds(least, most int64) string {
 	return u.write(least) + " to " + u.write(most)
 }
 
-// The units, in this order: integers, durations, numbers with three decimal places, fractions,
-// sizes in bytes, bytes per second, and thousandths of events per second.
+// The units, in this order: integers, durations, numbers with three decimal places, the same for milliseconds,
+// fractions, sizes in bytes, bytes per second, and thousandths of events per second.
 var (
 	whole = unit{want: "a whole number", read: func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) },
 		write: func(v int64) string { return strconv.FormatInt(v, 10) }}
@@ -36,14 +43,15 @@ var (
 		d, err := time.ParseDuration(text)
 		return int64(d), err
 	}, write: func(v int64) string { return fault.FormatDuration(time.Duration(v)) }}
-	thousandths = scaled("a number", suffix{name: "", factor: 1e3})
-	millionths  = scaled("a fraction like 0.5%", suffix{name: "%", factor: 1e4}, suffix{name: "", factor: 1e6})
-	size        = scaled("a size like 256KiB or 4kB",
+	thousandths  = scaled("a number", suffix{name: "", factor: 1e3})
+	milliseconds = thousandths.called("ms")
+	millionths   = scaled("a fraction like 0.5%", suffix{name: "%", factor: 1e4}, suffix{name: "", factor: 1e6}).called("fraction")
+	size         = scaled("a size like 256KiB or 4kB",
 		suffix{name: "KiB", factor: 1 << 10}, suffix{name: "MiB", factor: 1 << 20}, suffix{name: "GiB", factor: 1 << 30},
-		suffix{name: "kB", factor: 1e3}, suffix{name: "MB", factor: 1e6}, suffix{name: "B", factor: 1}, suffix{name: "", factor: 1})
+		suffix{name: "kB", factor: 1e3}, suffix{name: "MB", factor: 1e6}, suffix{name: "B", factor: 1}, suffix{name: "", factor: 1}).called("bytes")
 	rate = scaled("a bandwidth like 100Mbit",
 		suffix{name: "Mbit", factor: 1e6 / 8}, suffix{name: "Kbit", factor: 1e3 / 8}, suffix{name: "Gbit", factor: 1e9 / 8})
-	perSecond = scaled("a rate like 100/s", suffix{name: "/s", factor: 1e3}, suffix{name: "", factor: 1e3})
+	perSecond = scaled("a rate like 100/s", suffix{name: "/s", factor: 1e3}, suffix{name: "", factor: 1e3}).called("per second")
 )
 
 // Magnitudes returns the sizes of values that are all numbers of one kind, such as durations or

@@ -175,6 +175,31 @@ workload: {arrival: {rate: 40/s}, mix: {get: 100%}}`,
 		predict("ready, after: 50s", "100 s", 100, 0.03),
 	},
 }, {
+	name: "A failover", faulty: true,
+	scenario: far + `time: {formed: true, run: 200s}
+faults: [{at: 50s, for: 100s, do: proc.crash, on: b}]
+workload:
+  {sessions: 100, weights: {b: 1}, arrival: {rate: 50/s}, mix: {get: 100%}, session: {failover: 100ms, failback: 8s}}`,
+	predictions: []prediction{
+		predict("availability, after: 60s, within: 90s", "λF / (λF + 1)", 0.8, 0.02),
+		predict("latency, quantile: 40%, after: 60s, within: 90s", "2d", 2*delay, 0),
+		predict("latency, quantile: 100%, after: 160s", "0", 0, 0),
+	},
+}, {
+	name: "A lost region", faulty: true,
+	scenario: `scenario: v1
+name: validity
+topology: {regions: [{id: a, at: [0, 0], nodes: 2}, {id: b, at: [0, 1], nodes: 3}]}
+network: {matrix_rtt_ms: {a-b: 200}}
+time: {formed: true, run: 60s}
+faults: [{at: 10s, for: 25s, do: net.isolate, on: a}, {at: 30s, for: 5s, do: proc.wipe, on: a}]
+workload: {arrival: {rate: 100/s}, keys: {count: 3}, mix: {put: 100%}}`,
+	predictions: []prediction{
+		predict("recovery_point", "P − 1 / λ", 20-0.02, 0.005),
+		predict("recovery_point, after: 25s", "5 s − 1 / λ", 5-0.02, 0.02),
+		predict("recovery_point, on: b", "0", 0, 0),
+	},
+}, {
 	name: "Pushes during a partition", faulty: true,
 	scenario: split + `store: {strategy: demers k=3 interval=1s}
 workload: {arrival: {rate: 3/s}, mix: {put: 100%}, write: local}`,
@@ -258,6 +283,30 @@ func TestMetricsMatchTheory(t *testing.T) {
 			t.Log(table)
 		})
 	}
+}
+
+// A write that is made at the time t of a partition arrives when the partition ends, at the time E.
+func TestMetricOverTimeMatchesTheory(t *testing.T) {
+	r := run(t, far+`time: {formed: true, run: 100s}
+faults: [{at: 20s, for: 60s, do: net.cut, link: "a <-> b"}]
+workload: {arrival: {rate: 50/s}, mix: {put: 100%}}
+assert: [{measure: propagation, quantile: 50%, every: 10s}]`)
+	periods := r.Verdicts[0].Measurements
+	if len(periods) != 10 {
+		t.Fatalf("%d periods, want 10", len(periods))
+	}
+	table := ""
+	for _, got := range periods {
+		want, tolerance := delay+syncTime, 0.001
+		if middle := (got.Period.From + got.Period.To) / 2; middle > 20 && middle < 80 {
+			want, tolerance = 80-middle, 2 // the nodes take up to 1.5 s to find each other
+		}
+		if got.Of == 0 || math.Abs(got.Value-want) > tolerance {
+			t.Errorf("from %v, the median is %s, want %.4g s", got.Period, report.FormatMeasurement(got), want)
+		}
+		table += fmt.Sprintf("\n| %v | %.3g s | %s |", got.Period, want, report.FormatMeasurement(got))
+	}
+	t.Log(table)
 }
 
 func TestEveryMetricIsValidated(t *testing.T) {

@@ -35,6 +35,19 @@ func (v *Verdict) notChecked(reason string) {
 	v.Holds, v.Unchecked, v.Message = false, true, reason
 }
 
+// require makes v depend on the verdict of one of its parts, and reports whether that part now decides it. The
+// first failure takes precedence over parts that were not checked.
+func (v *Verdict) require(part *Verdict) bool {
+	if part.Holds || v.Fails() {
+		return false
+	}
+	v.Holds = false
+	v.Unchecked = part.Unchecked
+	v.SimulatorOnly = part.SimulatorOnly
+	v.Finding = part.Finding
+	return true
+}
+
 // within returns r as it appears if only the operations in s count. A nil s selects all.
 func (r *Run) within(s *consistency.Scope) *Run {
 	if s == nil {
@@ -42,12 +55,33 @@ func (r *Run) within(s *consistency.Scope) *Run {
 	}
 	part := *r
 	part.Index = r.Index.Within(*s)
-	part.Report = part.Index.Check()
+	part.Report = nil // see checked
 	return &part
+}
+
+// checked returns r.Report. The result of within computes it only here, because most metrics do not need it and a
+// run may have thousands of scopes.
+func (r *Run) checked() *consistency.Report {
+	if r.Report == nil {
+		r.Report = r.Index.Check()
+	}
+	return r.Report
+}
+
+// staleness returns r.checked().Staleness, without the cost of the other checks.
+func (r *Run) staleness() *consistency.Staleness {
+	if r.Report != nil {
+		return &r.Report.Staleness
+	}
+	s, _ := r.Index.Staleness()
+	return &s
 }
 
 // evaluate returns the verdict of a, which may have a scope and parts.
 func (r *Run) evaluate(a Assertion) Verdict {
+	if a.Periods != nil {
+		return r.evaluatePeriods(a)
+	}
 	if a.Parts == nil {
 		return r.within(a.Scope).verdict(a)
 	}
@@ -61,9 +95,7 @@ func (r *Run) evaluate(a Assertion) Verdict {
 			f.Part = slices.Concat([]Setting{{Name: part.By, Value: part.Part}}, f.Part)
 			all.Measurements = append(all.Measurements, f)
 		}
-		if !v.Holds && !all.Fails() { // the first failure takes precedence over parts that were not checked
-			all.Holds, all.Unchecked, all.Finding = false, v.Unchecked, v.Finding
-		}
+		all.require(&v)
 		all.Parts = append(all.Parts, v)
 	}
 	all.Message = strings.Join(message, "; ")
@@ -91,7 +123,7 @@ func (r *Run) verdict(a Assertion) Verdict {
 		v.Holds, v.Message = n > 0, fmt.Sprintf("occurred %d times", n)
 		v.Measurements = []Measurement{{Value: float64(n), Of: 1}}
 	default:
-		f := r.Report.Finding(consistency.Property(subject))
+		f := r.checked().Finding(consistency.Property(subject))
 		v.Finding, v.Holds, v.Message = f, f.Holds(), fmt.Sprintf("0 violations in %d", f.Checked)
 		switch took := r.Result.Converged; {
 		case !f.Holds():
@@ -99,7 +131,7 @@ func (r *Run) verdict(a Assertion) Verdict {
 			if a.Verb == Always && !violated {
 				v.note(r.lacksBookmark(f))
 			}
-		case f.Checked == 0:
+		case !r.Report.Tested(f.Property):
 			v.notChecked(r.whyUnchecked(a, f.Property))
 		case f.Undecided > 0:
 			v.notChecked(fmt.Sprintf("%d of %d are undecided; first: %s", f.Undecided, f.Checked, f.Message))
@@ -152,7 +184,8 @@ func (r *Run) lacksBookmark(f *consistency.Finding) string {
 func (r *Run) refusal(kind string) string {
 	times := map[string]uint64{}
 	most := ""
-	for _, refusal := range r.Report.Refusals {
+	_, refusals, _ := r.Index.Availability()
+	for _, refusal := range refusals {
 		if kind != "" && refusal.Kind.String() != kind {
 			continue
 		}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/goccy/go-yaml/ast"
+
 	"hearsay/node"
 	"hearsay/node/profile"
 	"hearsay/sim"
@@ -18,17 +20,19 @@ const (
 )
 
 // workloads reads the workloads, or the default one.
-func (r *reader) workloads(n list[workloadSpec], regions []region, warmup time.Duration) (all []sim.Workload) {
+func (r *reader) workloads(n list[workloadSpec], regions []region, cfg *sim.Config) (all []sim.Workload) {
 	sessions := 0
 	for _, item := range items(n) {
-		all = append(all, r.workload(decode[workloadSpec](r, item), regions, warmup))
-		sessions += all[len(all)-1].Sessions
+		w := r.workload(decode[workloadSpec](r, item), regions, cfg.Warmup)
+		r.noteBusyClients(item, &w, cfg.Network)
+		all = append(all, w)
+		sessions += w.Sessions
 		if sessions > sim.MaxSessions {
 			r.fail(item, "the workloads have %d sessions together, want at most %d", sessions, sim.MaxSessions)
 		}
 	}
 	if all == nil {
-		all = append(all, r.workload(workloadSpec{}, regions, warmup))
+		all = append(all, r.workload(workloadSpec{}, regions, cfg.Warmup))
 	}
 	return all
 }
@@ -52,6 +56,7 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 		Token:    r.choice(s.Session.Token, "none", "rw", "causal") != "none",
 		Sticky:   r.flag(s.Session.Sticky, true),
 		Failover: r.durationIn(s.Session.Failover, 0, 0, sim.Timeout),
+		Failback: r.durationIn(s.Session.Failback, 0, time.Millisecond, sim.MaxFor),
 		Ack:      ack,
 		Near:     r.choice(s.Roam.To, "other_region", "other_node") == "other_node",
 		Roam:     r.distribution(s.Roam.Every, nanoseconds, maxTime, nil),
@@ -70,10 +75,28 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 		r.fail(s.Until, "workload ends at %v, but begins at %v", l.End-warmup, l.Begin-warmup)
 	case l.Counter && s.Mix != nil:
 		r.reject(s.Mix, "has no effect with counter: each session reads and writes in turn")
+	case l.Failback > 0 && l.Failover == 0:
+		r.reject(s.Session.Failback, "needs failover, which says how long a client waits for a node, such as failover: 200ms")
 	case l.Near && !l.Sticky:
 		r.reject(s.Roam.To, "is other_node, which needs session: {sticky: true}")
 	}
 	return l
+}
+
+// noteBusyClients warns if the clients of w would mostly measure their own queues after a failover to another region.
+func (r *reader) noteBusyClients(n ast.Node, w *sim.Workload, network *sim.Network) {
+	if r.err != nil || w.Failback == 0 || w.ClosedLoop || w.Sessions == 0 || len(network.Paths) < 2 {
+		return
+	}
+	const median = 1 << 63
+	gap := time.Duration(w.Interval.Sample(median))
+	for region, weight := range w.Weights {
+		roundTrip := network.RoundTrip(region, network.ByDistance(region)[len(w.Weights)-1])
+		if weight > 0 && roundTrip > gap*3/4 { // the client is then busy for about half of the time
+			r.note(n, "after a failover, requests would wait for each other, because each client sends one at a time "+
+				"and the round trip to another region is long: raise sessions")
+		}
+	}
 }
 
 // workload returns the workload of a session, or nil if it has none.

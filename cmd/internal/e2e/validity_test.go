@@ -7,22 +7,23 @@ import (
 	"math"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"hearsay/sim/report"
 )
 
-var validity = flag.Bool("validity", false, "run TestSimulatorMatchesRealNodes, which takes about eight minutes")
+var validity = flag.Bool("validity", false, "run TestSimulatorMatchesRealNodes, which takes about ten minutes")
 
 // TestSimulatorMatchesRealNodes runs each scenario on both targets. Every assertion must have the same
 // result, and the metrics must agree. With -v, it prints the tables of docs/validity.md.
 func TestSimulatorMatchesRealNodes(t *testing.T) {
 	if !*validity {
-		t.Skip("takes about eight minutes on an idle machine; run it with 'make validity'")
+		t.Skip("takes about ten minutes on an idle machine; run it with 'make validity'")
 	}
 	build(t)
-	for _, name := range []string{"partition", "crash", "overload", "clock"} {
+	for _, name := range []string{"partition", "crash", "overload", "clock", "region"} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join("testdata", "validity", name+".yaml")
 			simulated, live := summarize(t, "sim", file), summarize(t, "chaos", file)
@@ -35,8 +36,12 @@ func TestSimulatorMatchesRealNodes(t *testing.T) {
 				}
 			}
 			table := strings.Join(live.Notes, "\n")
-			for i, m := range simulated.Metrics {
-				a, b := m.Estimates[0], live.Metrics[i].Estimates[0]
+			liveMetrics := slices.Concat(live.Metrics, live.OverTime)
+			for i, m := range slices.Concat(simulated.Metrics, simulated.OverTime) {
+				a, b := m.Estimates[0], liveMetrics[i].Estimates[0]
+				if !m.Period.IsZero() {
+					m.Label += ", " + m.Period.String()
+				}
 				if a == nil || b == nil {
 					t.Fatalf("%s was not measured on both targets", m.Title())
 				}

@@ -277,7 +277,7 @@ func (r *Report) write() error {
 		r.Path:                          html,
 		filepath.Join(dir, ResultFile):  data,
 		filepath.Join(dir, PlanFile):    text,
-		filepath.Join(dir, SummaryFile): summary.Table(slices.Concat(summary.Metrics, summary.Others)).CSV(),
+		filepath.Join(dir, SummaryFile): summary.Table(slices.Concat(summary.Metrics, summary.Others, summary.OverTime)).CSV(),
 	}
 	applicationPath := filepath.Join(dir, ApplicationFile)
 	if run.Application != nil {

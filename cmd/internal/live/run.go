@@ -182,19 +182,24 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 	var bookmark string
 	var last consistency.Op
 	for {
-		free := last.Returned
-		ordinal, due, ok := c.Next(free, last.Outcome == consistency.OK)
-		if !ok || !r.sleepUntil(ctx, due) {
+		next, ok := c.Next(last.Returned, last.Outcome == consistency.OK)
+		if !ok || !r.sleepUntil(ctx, next.Begin) {
 			return
 		}
 		now := r.now()
-		ask, machine := c.Operation(ordinal), c.Machine(max(due, free), ordinal)
-		op := request{Node: r.cluster.Nodes[machine].API, Key: ask.Key, TTL: ask.TTL, Ack: c.Ack.String(), Timeout: c.Patience(now - due)}
+		ask := c.Operation(next.Ordinal)
+		op := request{
+			Node:    r.cluster.Nodes[next.Machine].API,
+			Key:     ask.Key,
+			TTL:     ask.TTL,
+			Ack:     c.Ack.String(),
+			Timeout: c.Patience(now - next.Due),
+		}
 		if ask.Kind == consistency.List {
 			ask.Kind = consistency.Get
 		}
 		if ask.Kind == consistency.Put {
-			op.Value = value(c, ordinal)
+			op.Value = value(c, next.Ordinal)
 		}
 		if c.Token {
 			op.Bookmark = bookmark
@@ -204,11 +209,13 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 			return
 		}
 		if last.Outcome != consistency.OK {
-			c.Unanswered()
+			c.Unanswered(next, last.Returned)
 		}
-		last.Session, last.Ordinal, last.Node = c.Number, ordinal, uint32(machine)
-		last.Queued = last.Invoked - due
-		r.record(last, now-max(due, free))
+		last.Session = c.Number
+		last.Ordinal = next.Ordinal
+		last.Node = uint32(next.Machine)
+		last.Queued = last.Invoked - next.Due
+		r.record(last, now-next.Begin)
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 const (
 	width, height vg.Length = 420, 270
 	margin        vg.Length = 10
+	yAxisWidth    vg.Length = 25 // roughly
 )
 
 // colors starts with the colors of the report's other charts. Series also differ in their shapes,
@@ -45,18 +46,33 @@ const dodge = 0.008
 const widerFont = 1.15
 
 // The values on a logarithmic axis span at least these ratios.
-const logRatioX, logRatioY = 8, 50
+const (
+	logRatioX        = 8
+	logRatioY        = 50
+	neverLogarithmic = math.MaxFloat64
+)
+
+// maxLabeledBars is the number of bars that have room for their values.
+const maxLabeledBars = 6
 
 func sans(size vg.Length) font.Font {
 	return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size}
 }
 
-// svg draws the figure.
-func (f *figure) svg() (string, error) {
+// svg draws the figure, which belongs to s.
+func (f *figure) svg(s *report.Summary) (string, error) {
+	if f.x == "" {
+		return f.overTime(s)
+	}
 	sheet := newSheet(height)
-	x := f.xAxis()
-	y := f.valueAxis(x.named, logRatioY)
+	x := f.xAxis(s.Units[f.x])
 	series := split(f.points, f.others)
+	labeled := x.named && len(f.points) <= maxLabeledBars
+	y := f.valueAxis(x.named, logRatioY)
+	if labeled { // the labels show the small values
+		y = f.valueAxis(true, neverLogarithmic)
+	}
+	var expected limits
 	for i, points := range series {
 		var data errorPoints
 		barWidth := min(0.8/float64(len(series)), 0.5)
@@ -69,7 +85,8 @@ func (f *figure) svg() (string, error) {
 				at += offset * dodge * (slices.Max(x.positions) - slices.Min(x.positions))
 			}
 			low, high := y.interval(pt)
-			data = append(data, errorPoint{x: at, y: pt.Mean * y.factor, low: low, high: high, censored: pt.Censored})
+			data = append(data, errorPoint{x: at, y: pt.Mean * y.factor, low: low, high: high, label: pt.label(labeled)})
+			expected.add(pt, y, at, at)
 		}
 		slices.SortStableFunc(data, func(a, b errorPoint) int { return cmp.Compare(a.x, b.x) })
 		if !x.named || y.log { // a bar starts at 0, which a logarithmic axis lacks
@@ -79,21 +96,21 @@ func (f *figure) svg() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		sheet.legend.Add(points[0].name(f.others), thumbnails...)
+		if len(series) > 1 {
+			sheet.addToLegend(points[0].name(f.others), thumbnails...)
+		}
 	}
+	expected.addTo(sheet)
 	y.apply(&sheet.Y)
-	sheet.drawLabels(f.title, f.points[0].metric.Label, y.unit)
-	if len(series) > 1 {
-		sheet.drawLegend()
-	}
-	x.apply(&sheet.X, sheet.area.Size().X-25) // the y axis takes about 25 points
+	sheet.drawLabels(f.title, y.unit)
+	x.apply(&sheet.X, sheet.area.Size().X-yAxisWidth)
 	return sheet.svg()
 }
 
 // wrap breaks a title into lines that fit a side of the figure with the given length.
 func wrap(title string, style draw.TextStyle, side vg.Length) (text string) {
 	for _, word := range strings.Fields(title) {
-		if widerFont*style.Width(text+" "+word) > side-2*margin {
+		if (2*widerFont-1)*style.Width(text+" "+word) > side { // a wider font extends only the right end of a centered line
 			text += "\n" + word
 		} else {
 			text = strings.TrimSpace(text + " " + word)
@@ -104,15 +121,14 @@ func wrap(title string, style draw.TextStyle, side vg.Length) (text string) {
 
 type errorPoint struct {
 	x, y, low, high float64
-	censored        bool // y is only a lower bound
+	label           string // drawn above the point, unless it is empty
 }
 
-// errorPoints implements plotter.XYer and plotter.YErrorer.
+// errorPoints implements plotter.XYer.
 type errorPoints []errorPoint
 
-func (e errorPoints) Len() int                        { return len(e) }
-func (e errorPoints) XY(i int) (x, y float64)         { return e[i].x, e[i].y }
-func (e errorPoints) YError(i int) (down, up float64) { return e[i].y - e[i].low, e[i].high - e[i].y }
+func (e errorPoints) Len() int                { return len(e) }
+func (e errorPoints) XY(i int) (x, y float64) { return e[i].x, e[i].y }
 
 // addSeries adds series number i to p, as dots that are either joined by a line or, unless barWidth is 0,
 // stand on bars. It returns what the legend shows for the series.
@@ -121,14 +137,9 @@ func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth floa
 	if err != nil {
 		return nil, err
 	}
-	errorBars, err := plotter.NewYErrorBars(data)
-	if err != nil {
-		return nil, err
-	}
 	hue := colors[i%len(colors)]
 	line.Color, line.Width = hue, 1.4
 	dots.GlyphStyle = draw.GlyphStyle{Color: hue, Radius: 2.8, Shape: shapes[i%len(shapes)]}
-	errorBars.Color, errorBars.Width, errorBars.CapWidth = hue, 1, 6
 	thumbnails := []plot.Thumbnailer{dots}
 	if joined {
 		p.Add(line)
@@ -145,20 +156,33 @@ func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth floa
 			thumbnails = []plot.Thumbnailer{bar, dots}
 		}
 	}
-	if slices.ContainsFunc(data, func(d errorPoint) bool { return d.low < d.high }) {
-		p.Add(errorBars)
+	for _, d := range data {
+		if d.low < d.high {
+			p.Add(errorBar{low: plotter.XY{X: d.x, Y: d.low}, high: plotter.XY{X: d.x, Y: d.high}, color: hue, capWidth: 6})
+		}
 	}
 	p.Add(dots)
-	return thumbnails, markLowerBounds(p, data)
+	return thumbnails, addLabels(p, data)
 }
 
-// markLowerBounds labels the points that would otherwise pass for measured values.
-func markLowerBounds(p *plot.Plot, data errorPoints) error {
+// label returns the text above a point. A lower bound always has one, because it would otherwise pass for a measured value.
+func (p point) label(withValue bool) string {
+	var words []string
+	if withValue {
+		words = append(words, report.FormatMeasurement(scenario.Measurement{Value: p.Mean, Unit: p.metric.Unit, Of: 1}))
+	}
+	if p.Censored {
+		words = append(words, "or more")
+	}
+	return strings.Join(words, " ")
+}
+
+func addLabels(p *plot.Plot, data errorPoints) error {
 	for _, d := range data {
-		if !d.censored {
+		if d.label == "" {
 			continue
 		}
-		label, err := plotter.NewLabels(plotter.XYLabels{XYs: plotter.XYs{{X: d.x, Y: d.y}}, Labels: []string{"or more"}})
+		label, err := plotter.NewLabels(plotter.XYLabels{XYs: plotter.XYs{{X: d.x, Y: d.high}}, Labels: []string{d.label}})
 		if err != nil {
 			return err
 		}
@@ -169,31 +193,72 @@ func markLowerBounds(p *plot.Plot, data errorPoints) error {
 	return nil
 }
 
-// An xAxis has a tick for each value of a dimension. The values include their units, as in "5ms".
+// An xAxis has a tick for each value of a dimension.
 type xAxis struct {
 	label     string
-	values    []string
+	values    []string  // as in the scenario, such as "5ms"
+	ticks     []string  // the same without the unit, if that is in the label
 	positions []float64 // of the values; their logarithms on a logarithmic axis
 	named     bool      // the values are not numbers
 }
 
-func (f *figure) xAxis() xAxis {
-	x := xAxis{label: f.x, values: values(f.points, f.x)}
+// xAxis returns the x axis of f. plainUnit is the unit of those values that have no suffix.
+func (f *figure) xAxis(plainUnit string) xAxis {
+	x := xAxis{label: strings.ReplaceAll(f.x, "_", " "), values: values(f.points, f.x)}
+	x.ticks = x.values
 	x.positions = scenario.Magnitudes(x.values)
 	if x.positions == nil {
 		x.named = true
 		for i := range x.values {
 			x.positions = append(x.positions, float64(i))
 		}
-	} else if logs := logPositions(x.positions); logs != nil {
+		return x
+	}
+	var remarks []string
+	if numbers, unit := cutUnit(x.values, plainUnit); unit != "" {
+		x.ticks = numbers
+		remarks = append(remarks, unit)
+	}
+	if logs := logPositions(x.positions); logs != nil {
 		if slices.Contains(x.positions, 0) {
-			x.label += " (log scale above 0)"
+			remarks = append(remarks, "log scale above 0")
 		} else {
-			x.label += " (log scale)"
+			remarks = append(remarks, "log scale")
 		}
 		x.positions = logs
 	}
+	x.label = withRemarks(x.label, remarks)
 	return x
+}
+
+// cutUnit returns values without their suffix, and the name of the unit that the suffix stands for. If the suffixes
+// differ, as in 500ms and 2s, the name is empty.
+func cutUnit(values []string, plainUnit string) (numbers []string, unit string) {
+	suffixOf := func(value string) string { return strings.TrimLeft(value, "+-.0123456789") }
+	suffix := suffixOf(values[0])
+	for _, value := range values {
+		if suffixOf(value) != suffix {
+			return nil, ""
+		}
+		numbers = append(numbers, strings.TrimSuffix(value, suffix))
+	}
+	return numbers, unitName(cmp.Or(suffix, plainUnit))
+}
+
+// unitName spells out the symbol of a unit.
+func unitName(symbol string) string {
+	names := map[string]string{
+		"h": "hours", "m": "minutes", "s": "seconds", "ms": "milliseconds", "us": "microseconds",
+		"%": "percent", "B": "bytes", "/s": "per second", "Kbit": "kbit/s", "Mbit": "Mbit/s", "Gbit": "Gbit/s",
+	}
+	return cmp.Or(names[symbol], symbol)
+}
+
+func withRemarks(label string, remarks []string) string {
+	if remarks == nil {
+		return label
+	}
+	return label + " (" + strings.Join(remarks, "; ") + ")"
 }
 
 // logPositions returns the positions of numbers on a logarithmic axis, or nil if a linear axis suits them
@@ -228,7 +293,7 @@ func narrowestGap(positions []float64) float64 {
 func (x xAxis) apply(a *plot.Axis, length vg.Length) {
 	a.Label.Text = x.label
 	var ticks []plot.Tick
-	for i, value := range x.values {
+	for i, value := range x.ticks {
 		ticks = append(ticks, plot.Tick{Value: x.positions[i], Label: value})
 	}
 	slices.SortStableFunc(ticks, func(a, b plot.Tick) int { return cmp.Compare(a.Value, b.Value) })
@@ -254,7 +319,8 @@ func (x xAxis) apply(a *plot.Axis, length vg.Length) {
 type valueAxis struct {
 	unit                         string // with remarks, such as "log scale"
 	factor                       float64
-	floor                        float64 // error bars are cut off at this value
+	floor                        float64 // an error bar that reaches below this value runs off the axis
+	runsOff                      bool    // some error bar does
 	log, startsAtZero, intervals bool
 }
 
@@ -266,7 +332,7 @@ func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 	}
 	y := valueAxis{startsAtZero: true, intervals: intervals}
 	y.unit, y.factor = report.Scale(most, f.unit)
-	y.unit = cmp.Or(map[string]string{"s": "seconds", "ms": "milliseconds", "%": "percent", "B": "bytes", "": "number"}[y.unit], y.unit)
+	y.unit = cmp.Or(unitName(y.unit), "number")
 	var remarks []string
 	if intervals {
 		remarks = append(remarks, "mean, 95 % interval")
@@ -274,33 +340,35 @@ func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 	switch {
 	case least > 0 && most >= logRatio*least:
 		y.log, y.startsAtZero, y.floor = true, false, least*y.factor/2
+		y.runsOff = slices.ContainsFunc(f.points, func(p point) bool { return p.Interval != nil && p.Interval.Low < least/2 })
 		remarks = append(remarks, "log scale")
 	case !bars && f.unit == "share" && least > 0.8 && least < most: // such as an availability
 		y.startsAtZero = false
 	}
-	if remarks != nil {
-		y.unit += " (" + strings.Join(remarks, "; ") + ")"
-	}
+	y.unit = withRemarks(y.unit, remarks)
 	return y
 }
 
-// interval returns the ends of a point's error bar.
+// interval returns the ends of a point's error bar. The low end may be offAxis.
 func (y valueAxis) interval(p point) (low, high float64) {
 	if p.Interval == nil {
 		return p.Mean * y.factor, p.Mean * y.factor
 	}
-	return max(p.Interval.Low*y.factor, y.floor), p.Interval.High * y.factor
+	if p.Interval.Low*y.factor < y.floor {
+		return offAxis, p.Interval.High * y.factor
+	}
+	return p.Interval.Low * y.factor, p.Interval.High * y.factor
 }
 
 // apply sets up a, after all data has been added to its plot. The range ends at round numbers.
 func (y valueAxis) apply(a *plot.Axis) {
 	var ticks []plot.Tick
-	add := func(v float64) {
-		rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 12, 64), 64) // removes the error of 3*0.1
-		ticks = append(ticks, plot.Tick{Value: rounded, Label: strconv.FormatFloat(rounded, 'f', -1, 64) + " "})
-	}
+	add := func(v float64) { ticks = append(ticks, tick(v)) }
 	if y.startsAtZero {
 		a.Min = 0
+	}
+	if y.runsOff {
+		a.Min = min(a.Min, y.floor)
 	}
 	if a.Max == a.Min {
 		a.Max++
@@ -324,8 +392,25 @@ func (y valueAxis) apply(a *plot.Axis) {
 			add(i * step)
 		}
 	}
+	for i := range ticks {
+		ticks[i].Label += " " // a gap before the mark
+	}
 	a.Min, a.Max = min(a.Min, ticks[0].Value), max(a.Max, ticks[len(ticks)-1].Value)
 	a.Tick.Marker = plot.ConstantTicks(ticks)
+}
+
+func tick(v float64) plot.Tick {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'g', 12, 64), 64) // removes the error of 3*0.1
+	return plot.Tick{Value: rounded, Label: strconv.FormatFloat(rounded, 'f', -1, 64)}
+}
+
+// evenTicks returns ticks at round numbers between least and most.
+func evenTicks(least, most float64) (ticks []plot.Tick) {
+	step := roundStep((most - least) / 8)
+	for i := math.Ceil(least / step); i <= math.Floor(most/step); i++ {
+		ticks = append(ticks, tick(i*step))
+	}
+	return ticks
 }
 
 // roundStep returns the smallest of 1, 2 and 5 times a power of ten that is not below least.

@@ -8,7 +8,10 @@
 // figures if there would be too many series.
 //
 // The x axis is logarithmic if that spreads its values more evenly, as for 8, 16, 32 and 64. The y axis
-// is logarithmic if the estimates span decades.
+// is logarithmic if the estimates span decades, unless it has a few bars, which are labeled with their values.
+//
+// A metric that is measured over time has the time on its x axis, and all of its dimensions form series; see
+// overTime.
 //
 // A scenario that measures both a time and bytes also gets a plot of one against the other; see tradeoff.
 package plot
@@ -29,16 +32,16 @@ const maxFigures = 32
 // All returns the plots of a summary. A metric that has only one value gets none.
 func All(s *report.Summary) ([]report.Plot, error) {
 	metrics := s.Metrics
-	if len(metrics) == 0 {
+	if len(metrics) == 0 && len(s.OverTime) == 0 {
 		metrics = s.Others
 	}
 	var figures []*figure
-	for _, same := range groupBy(metrics, func(m report.Metric) string { return m.Label }) {
+	for _, same := range groupBy(slices.Concat(s.OverTime, metrics), func(m report.Metric) string { return m.Label }) {
 		figures = append(figures, layOut(s, same)...)
 	}
 	var plots []report.Plot
 	for _, f := range figures[:min(len(figures), maxFigures)] {
-		svg, err := f.svg()
+		svg, err := f.svg(s)
 		if err != nil {
 			return nil, fmt.Errorf("plot %q: %w", f.title, err)
 		}
@@ -98,7 +101,7 @@ func (p point) name(dimensions []string) string {
 // A figure is the content of one plot.
 type figure struct {
 	title, unit string
-	x           string   // the dimension on the x axis
+	x           string   // the dimension on the x axis, or empty for the time
 	others      []string // the dimensions that form the series
 	points      []point
 }
@@ -122,11 +125,15 @@ func layOut(s *report.Summary, metrics []report.Metric) (figures []*figure) {
 		}
 	}
 	dimensions = slices.DeleteFunc(dimensions, func(d string) bool { return len(values(points, d)) < 2 })
-	if len(dimensions) == 0 {
+	x, rest := "", dimensions
+	switch {
+	case len(points) > 0 && !metrics[0].Period.IsZero():
+	case len(dimensions) == 0:
 		return nil
+	default:
+		i := max(slices.IndexFunc(dimensions, func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }), 0)
+		x, rest = dimensions[i], slices.Concat(dimensions[:i], dimensions[i+1:])
 	}
-	i := max(slices.IndexFunc(dimensions, func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }), 0)
-	x, rest := dimensions[i], slices.Concat(dimensions[:i], dimensions[i+1:])
 	n := len(rest) // the first n of the remaining dimensions form series, and the others figures
 	for n > 1 && len(split(points, rest[:n])) > len(colors) {
 		n--
@@ -140,7 +147,7 @@ func layOut(s *report.Summary, metrics []report.Metric) (figures []*figure) {
 
 // metrics returns the figure's metrics, with only the estimates that it shows.
 func (f *figure) metrics() (all []report.Metric) {
-	for _, same := range groupBy(f.points, func(p point) string { return p.metric.Title() }) {
+	for _, same := range groupBy(f.points, func(p point) *report.Metric { return p.metric }) {
 		m := *same[0].metric
 		m.Estimates = make([]*report.Estimate, len(m.Estimates))
 		for _, p := range same {
@@ -165,8 +172,8 @@ func split(points []point, dimensions []string) [][]point {
 }
 
 // groupBy groups the items with equal keys, in the order of their first appearance.
-func groupBy[T any](items []T, key func(T) string) (groups [][]T) {
-	index := map[string]int{}
+func groupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
+	index := map[K]int{}
 	for _, item := range items {
 		i, known := index[key(item)]
 		if !known {

@@ -63,7 +63,7 @@ func drawn(t *testing.T, s *report.Summary) (texts map[string]float64, paths int
 
 func TestXAxis(t *testing.T) {
 	for values, want := range map[string]float64{ // where the second value lies between the others
-		"1% 2% 5%": 0.25, "0.5s 1.0s 2.5s": 0.25, "1m 2m 5m": 0.25, "5% 2% 1%": 0.75,
+		"1 2 5": 0.25, "500ms 1.00s 2.50s": 0.25, "60s 2m 5m": 0.25, "5 2 1": 0.75,
 		"1ms 1.0s 1000s": 0.5, // logarithmic
 		"aa bb dd":       0.5,
 	} {
@@ -80,8 +80,9 @@ func TestLogarithmicXAxis(t *testing.T) {
 		"8 16 32 64 128":       "n (log scale)",
 		"0s 1ms 10ms 100ms 1s": "n (log scale above 0)",
 		"10 40 70 100":         "n",
-		"0% 2% 5% 10%":         "n",
-		"-1s 1s 10s 100s":      "n",
+		"0% 2% 5% 10%":         "n (percent)",
+		"1s 2s 4s 8s":          "n (seconds; log scale)",
+		"-1s 1s 10s 100s":      "n (seconds)",
 	} {
 		texts, _ := drawn(t, summary(rising, nil, strings.Fields(strings.ReplaceAll(" "+values, " ", " n="))...))
 		if _, ok := texts[label]; !ok {
@@ -90,23 +91,66 @@ func TestLogarithmicXAxis(t *testing.T) {
 	}
 }
 
-func TestYAxisHasNameAndUnit(t *testing.T) {
+func TestPlainNumbersGetTheUnitOfTheirField(t *testing.T) {
+	s := summary(rising, nil, "round_trip=10", "round_trip=20")
+	s.Units = map[string]string{"round_trip": "ms"}
+	requireTexts(t, s, "round trip (milliseconds)")
+}
+
+func requireTexts(t *testing.T, s *report.Summary, want ...string) {
+	t.Helper()
+	texts, _ := drawn(t, s)
+	for _, text := range want {
+		if _, ok := texts[text]; !ok {
+			t.Errorf("the plot lacks %q: %v", text, texts)
+		}
+	}
+}
+
+func TestFewBarsShowTheirValues(t *testing.T) {
+	s := summary(func(i int) float64 { return []float64{0.035, 9.6}[i] }, nil, "p=a", "p=b")
+	s.Metrics[0].Estimates[1].Censored = true
+	requireTexts(t, s, "35 ms", "9.60 s or more", "0 ")
+}
+
+func TestExpectedLimitIsDrawn(t *testing.T) {
+	s := summary(rising, nil, "p=1", "p=2")
+	s.Metrics[0].Estimates[0].Most = new(0.5)
+	requireTexts(t, s, "expected limit", "500 ") // the axis reaches the limit
+}
+
+func TestOverTime(t *testing.T) {
+	s := summary(rising, new(0.001), "mode=a", "mode=b")
+	for _, from := range []float64{0, 10, 30} {
+		m := s.Metrics[0]
+		m.Period = scenario.Period{From: from, To: from + 10}
+		s.OverTime = append(s.OverTime, m)
+	}
+	s.Metrics = nil
+	s.Variants[1].Faults = []report.Fault{{Kind: "proc.crash", What: "on tokyo", From: 20, To: 30}}
+	requireTexts(t, s, "time since the workload started (seconds)", "40", "mode = a", "mode = b", "outage on tokyo (varies)")
+	if x, _ := drawn(t, s); x["outage on tokyo (varies)"] < x["20"] || x["outage on tokyo (varies)"] > x["25"] {
+		t.Errorf("the name of the fault does not begin at 20 s: %v", x)
+	}
+}
+
+func TestYAxisHasAUnitAndDoesNotRepeatTheTitle(t *testing.T) {
 	for unit, name := range map[string]string{"": "number", "s": "milliseconds", "share": "percent", "B": "bytes"} {
-		s := summary(func(i int) float64 { return []float64{0.001, 0.3}[i] }, new(0.0001), "p=a", "p=b")
+		s := summary(func(i int) float64 { return []float64{0.001, 0.3}[i] }, new(0.0001), "p=1", "p=2")
 		s.Metrics[0].Label, s.Metrics[0].Unit = "Cost", unit
 		plots, err := All(s)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if svg := plots[0].SVG; strings.Count(svg, ">Cost<") != 2 || !strings.Contains(svg, ">"+name+" (mean, 95 % interval; log scale)<") {
-			t.Errorf("the y axis lacks its name, the unit %s or the log scale", name)
+		if svg := plots[0].SVG; strings.Count(svg, ">Cost<") != 1 || !strings.Contains(svg, ">"+name+" (mean, 95 % interval; log scale)<") {
+			t.Errorf("the y axis repeats the title, or lacks the unit %s or the log scale", name)
 		}
 	}
 }
 
 func TestSeries(t *testing.T) {
 	texts, _ := drawn(t, summary(rising, nil, "strategy=relay loss=0%", "strategy=relay loss=5%", "strategy=pull loss=0%", "strategy=pull loss=5%"))
-	for _, want := range []string{"A <metric>", "loss", "5%", "strategy = relay", "strategy = pull"} {
+	for _, want := range []string{"A <metric>", "loss (percent)", "5", "strategy = relay", "strategy = pull"} {
 		if _, ok := texts[want]; !ok {
 			t.Errorf("the plot lacks %q: %v", want, texts)
 		}
@@ -117,6 +161,16 @@ func TestErrorBars(t *testing.T) {
 	_, without := drawn(t, summary(rising, nil, "p=1", "p=2"))
 	if _, with := drawn(t, summary(rising, new(0.0001), "p=1", "p=2")); with < without+2*3 {
 		t.Errorf("%d shapes with intervals and %d without, want a line and two caps more for each point", with, without)
+	}
+}
+
+func TestErrorBarRunsOffALogarithmicAxis(t *testing.T) {
+	s := summary(func(i int) float64 { return []float64{0.002, 0.3}[i] }, new(0.0009), "p=1", "p=2")
+	s.Metrics[0].Estimates[1].Interval.Low = 0.001
+	_, capped := drawn(t, s)
+	s.Metrics[0].Estimates[1].Interval.Low = 0
+	if _, open := drawn(t, s); open != capped-1 {
+		t.Errorf("%d shapes if an interval reaches 0, and %d otherwise, want one cap less", open, capped)
 	}
 }
 
@@ -196,7 +250,7 @@ func TestNamesOfEqualDotsDoNotOverlap(t *testing.T) {
 
 func TestLowerBoundIsMarked(t *testing.T) {
 	for _, censored := range []bool{false, true} {
-		s := summary(rising, nil, "a=x", "a=y")
+		s := summary(rising, nil, "a=1", "a=2")
 		s.Metrics[0].Estimates[1].Censored = censored
 		texts, _ := drawn(t, s)
 		if _, marked := texts["or more"]; marked != censored {

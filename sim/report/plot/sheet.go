@@ -3,6 +3,7 @@ package plot
 import (
 	"image/color"
 	"math"
+	"slices"
 	"strings"
 
 	"gonum.org/v1/plot"
@@ -15,9 +16,14 @@ import (
 // A sheet is an image with a plot, around which it lays out the labels and the legend.
 type sheet struct {
 	*plot.Plot
-	legend plot.Legend // Plot.Legend stays empty, because it would cover the data
+	legend []legendEntry // Plot.Legend stays empty, because it would cover the data
 	canvas *vgsvg.Canvas
 	area   draw.Canvas // the part of the canvas that is left for the plot
+}
+
+type legendEntry struct {
+	name       string
+	thumbnails []plot.Thumbnailer
 }
 
 func newSheet(height vg.Length) *sheet {
@@ -33,20 +39,24 @@ func newSheet(height vg.Length) *sheet {
 	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{Y: 0xdc}
 	p.Add(grid)
 
-	legend := p.Legend
-	legend.TextStyle.Font, legend.TextStyle.Color = sans(9), ink
-	legend.Top, legend.Left, legend.Padding, legend.ThumbnailWidth = true, true, 4, 16
+	p.Legend.TextStyle.Font, p.Legend.TextStyle.Color = sans(9), ink
+	p.Legend.Top, p.Legend.Left = true, true
+	p.Legend.Padding, p.Legend.ThumbnailWidth = 4, 16
 
 	canvas := vgsvg.New(width, height)
 	whole := draw.New(canvas)
 	whole.SetColor(color.White)
 	whole.Fill(whole.Rectangle.Path())
-	return &sheet{Plot: p, legend: legend, canvas: canvas, area: draw.Crop(whole, margin, -margin, margin, -margin)}
+	return &sheet{Plot: p, canvas: canvas, area: draw.Crop(whole, margin, -margin, margin, -margin)}
 }
 
-// drawLabels draws the title and the label of the y axis. Gonum would center the title above the data alone, and
-// would squeeze a logarithmic axis to make room for its label.
-func (s *sheet) drawLabels(title, yName, yUnit string) {
+func (s *sheet) addToLegend(name string, thumbnails ...plot.Thumbnailer) {
+	s.legend = append(s.legend, legendEntry{name: name, thumbnails: thumbnails})
+}
+
+// drawLabels draws the title, the label of the y axis and the legend. Gonum would center the title above the data alone,
+// and would squeeze a logarithmic axis to make room for its label.
+func (s *sheet) drawLabels(title string, yLabel ...string) {
 	title = wrap(title, s.Title.TextStyle, width)
 	s.area.FillText(s.Title.TextStyle, vg.Point{X: s.area.Center().X, Y: s.area.Max.Y}, title)
 	s.area.Max.Y -= s.Title.TextStyle.Height(title) + s.Title.Padding
@@ -54,17 +64,55 @@ func (s *sheet) drawLabels(title, yName, yUnit string) {
 	_, height := s.canvas.Size()
 	style := s.Y.Label.TextStyle
 	style.Rotation, style.XAlign, style.YAlign = math.Pi/2, draw.XCenter, draw.YTop
-	for line := range strings.SplitSeq(wrap(yName, style, s.area.Size().Y)+"\n"+yUnit, "\n") {
-		s.area.FillText(style, vg.Point{X: s.area.Min.X, Y: height / 2}, line)
-		s.area.Min.X += style.Height(line) + 1
+	for _, part := range yLabel {
+		for line := range strings.SplitSeq(wrap(part, style, height), "\n") {
+			s.area.FillText(style, vg.Point{X: s.area.Min.X, Y: height / 2}, line)
+			s.area.Min.X += style.Height(line) + 1
+		}
 	}
 	s.area.Min.X += s.Y.Label.Padding
+	s.drawLegend()
 }
 
+// maxLegendRows is the number of rows that a legend may have below the plot.
+const maxLegendRows = 8
+
+// drawLegend draws the legend in rows below the plot or, if it is too long for that, in a column beside it.
 func (s *sheet) drawLegend() {
-	legendWidth := min(widerFont*s.legend.Rectangle(s.area).Size().X, width/2)
-	s.legend.Draw(draw.Crop(s.area, s.area.Size().X-legendWidth, 0, 0, 0))
-	s.area.Max.X -= legendWidth + margin
+	if s.legend == nil {
+		return
+	}
+	whole, size := s.legendOf(s.legend...)
+	columnWidth := size.X + margin
+	columns := min(max(int(s.area.Size().X/columnWidth), 1), len(s.legend))
+	rows := (len(s.legend) + columns - 1) / columns
+	if rows > maxLegendRows {
+		column := min(size.X, width/2)
+		whole.Draw(draw.Crop(s.area, s.area.Size().X-column, 0, 0, 0))
+		s.area.Max.X -= column + margin
+		return
+	}
+	_, first := s.legendOf(s.legend[:rows]...)
+	cell := s.area
+	cell.Min.X = max(s.area.Center().X-columnWidth*vg.Length(columns)/2, s.area.Min.X)
+	cell.Max.Y = cell.Min.Y + first.Y
+	for entries := range slices.Chunk(s.legend, rows) {
+		legend, _ := s.legendOf(entries...)
+		legend.Draw(cell)
+		cell.Min.X += columnWidth
+	}
+	s.area.Min.Y = cell.Max.Y + margin/2
+}
+
+// legendOf returns a legend with the given entries, and the room that it needs.
+func (s *sheet) legendOf(entries ...legendEntry) (plot.Legend, vg.Point) {
+	legend := s.Legend
+	for _, entry := range entries {
+		legend.Add(entry.name, entry.thumbnails...)
+	}
+	size := legend.Rectangle(s.area).Size()
+	size.X *= widerFont
+	return legend, size
 }
 
 // svg draws the plot and returns the image.

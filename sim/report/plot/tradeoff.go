@@ -65,14 +65,8 @@ func (t *tradeoff) svg() (string, error) {
 		pale.A = 0x48 // names must stay readable on top of the intervals
 		low, high := y.interval(time)
 		left, right := x.interval(cost)
-		for _, ends := range []plotter.XYs{{{X: left, Y: dot.y}, {X: right, Y: dot.y}}, {{X: dot.x, Y: low}, {X: dot.x, Y: high}}} {
-			interval, err := plotter.NewLine(ends)
-			if err != nil {
-				return "", err
-			}
-			interval.Color = pale
-			sheet.Add(interval)
-		}
+		sheet.Add(errorBar{low: plotter.XY{X: left, Y: dot.y}, high: plotter.XY{X: right, Y: dot.y}, color: pale})
+		sheet.Add(errorBar{low: plotter.XY{X: dot.x, Y: low}, high: plotter.XY{X: dot.x, Y: high}, color: pale})
 	}
 	sheet.Add(dots)
 	x.apply(&sheet.X)

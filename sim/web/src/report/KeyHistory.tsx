@@ -139,7 +139,10 @@ export function KeyHistory({ keys }: { keys: Key[] }) {
     <Card
       id="key-history"
       title="History of a key"
-      about="Versions are numbered from the oldest. A few sessions whose reads missed a write have lanes of their own."
+      about={
+        "Versions are numbered from the oldest. Up to twelve nodes have a lane, " +
+        "and so have a few sessions whose reads missed a write."
+      }
     >
       <div class="row">
         <Select label="Key" value={history} set={(k) => setView(initialView(k))} options={keys} name={describeKey} />

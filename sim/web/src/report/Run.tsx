@@ -34,7 +34,7 @@ export function RunPicker({ report, run, select }: { report: Report; run: Run; s
     <Card
       id="run"
       title={`${many ? "Selected run" : "Run"}: ${runName(run)}`}
-      about={many ? "The rest of the report is about this run. Click a square to select another one." : undefined}
+      about={many ? "The following sections are about this run. Click a square to select another one." : undefined}
     >
       {many && (
         <div class="runs">
@@ -93,12 +93,13 @@ export function Guarantees({ run, properties }: { run: Run; properties: Report["
   const held = run.properties.filter((p) => !p.violations),
     violated = run.properties.filter((p) => p.violations);
   const strongest = run.level ? `The strongest that held: ${run.level.map(nameOf).join(", ")}. ` : "";
+  const untested = run.untested ? `The consistency model was not tested: ${run.untested}. ` : "";
   return (
     <Card
       id="properties"
       title="Which guarantees clients had"
       about={
-        `${strongest}The list includes guarantees that the scenario does not assert. ` +
+        `${untested}${strongest}The list includes guarantees that the scenario does not assert. ` +
         "No store that responds immediately in every region can provide all of them."
       }
     >

@@ -1,16 +1,36 @@
 // The first sections of a report: the plots and the table that answer the scenario's question, and the verdict.
 
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { Card, Scroll } from "../controls";
+import { plural } from "../format";
 import { outcomes, settingsName } from "./assertions";
 import type { Check, Metric, Plot, Report, Summary } from "./types";
 
 const dataURL = (type: string, text: string) => `data:${type};charset=utf-8,${encodeURIComponent(text)}`;
 
+interface FoldProps {
+  id?: string;
+  title: string;
+  children: ComponentChildren;
+}
+
+/** A part of the report that is rendered only once the reader unfolds it. */
+export function Fold({ id, title, children }: FoldProps) {
+  const [open, setOpen] = useState(false);
+  return (
+    <details id={id} class="fold" onToggle={(e) => setOpen(e.currentTarget.open)}>
+      <summary>{title}</summary>
+      {open && <div class="stack">{children}</div>}
+    </details>
+  );
+}
+
 function Figure({ plot }: { plot: Plot }) {
   const svg = dataURL("image/svg+xml", plot.svg);
   return (
     <figure>
-      <img src={svg} alt={`Plot: ${plot.title}. The table below has its values.`} />
+      <img src={svg} alt={`Plot: ${plot.title}. A table below has its values.`} />
       <figcaption class="note">
         Download as{" "}
         <a href={svg} download={`plot-${plot.name}.svg`}>
@@ -25,11 +45,26 @@ function Figure({ plot }: { plot: Plot }) {
   );
 }
 
-/** A table of estimates. The variants are its columns if there are few of them, and otherwise its rows. */
-function Estimates({ summary: { variants }, metrics }: { summary: Summary; metrics: Metric[] }) {
-  const titles = metrics.map((m) => [m.label, ...(m.part ?? []).map((s) => s.value)].join(", "));
-  const names = variants.map((v) => settingsName(v.settings));
-  const byMetric = variants.length <= 4 || metrics.length > Math.max(8, variants.length);
+const Figures = ({ plots }: { plots: Plot[] }) => (
+  <div class="plots">
+    {plots.map((plot) => (
+      <Figure plot={plot} />
+    ))}
+  </div>
+);
+
+function titleOf({ label, part = [], period }: Metric) {
+  return [label, ...part.map((s) => s.value), ...(period ? [`${period.from} to ${period.to} s`] : [])].join(", ");
+}
+
+/** The variants are the columns of a table if there are few of them, and otherwise its rows. */
+const showsMetricsAsRows = ({ variants }: Summary, metrics: Metric[]) =>
+  variants.length <= 4 || metrics.length > Math.max(8, variants.length);
+
+function Estimates({ summary, metrics }: { summary: Summary; metrics: Metric[] }) {
+  const titles = metrics.map(titleOf);
+  const names = summary.variants.map((v) => settingsName(v.settings));
+  const byMetric = showsMetricsAsRows(summary, metrics);
   const [rows, columns] = byMetric ? [titles, names] : [names, titles];
   const text = (row: number, column: number) =>
     (byMetric ? metrics[row].estimates[column] : metrics[column].estimates[row])?.text ?? "not measured";
@@ -63,26 +98,35 @@ function Estimates({ summary: { variants }, metrics }: { summary: Summary; metri
   );
 }
 
+/** These limits keep a report within three screens until the reader unfolds something. */
+const maxPlots = 6,
+  maxRows = 12;
+
 /** Shows the metrics that the scenario asks for, or the usual ones if it asks for none. */
-export function Results({ report: { summary, plots } }: { report: Report }) {
-  const { metrics, other_metrics: others = [] } = summary;
-  const [main, more] = metrics.length ? [metrics, others] : [others, []];
-  if (!main.length) return null;
+export function Results({ report: { summary, plots = [] } }: { report: Report }) {
+  const { metrics, other_metrics: others = [], over_time: overTime = [] } = summary;
+  const [main, more] = metrics.length || overTime.length ? [metrics, others] : [others, []];
+  if (!main.length && !overTime.length) return null;
+  const table = main.length > 0 && <Estimates summary={summary} metrics={main} />;
+  const rows = showsMetricsAsRows(summary, main) ? main.length : summary.variants.length;
   return (
     <Card id="results" title="Results" about={summary.basis}>
-      {plots && (
-        <div class="plots">
-          {plots.map((plot) => (
-            <Figure plot={plot} />
-          ))}
-        </div>
+      {plots.length > 0 && <Figures plots={plots.slice(0, maxPlots)} />}
+      {plots.length > maxPlots && (
+        <Fold title={plural(plots.length - maxPlots, "more plot")}>
+          <Figures plots={plots.slice(maxPlots)} />
+        </Fold>
       )}
-      <Estimates summary={summary} metrics={main} />
+      {table && plots.length > 0 && rows > maxRows ? <Fold title="Values">{table}</Fold> : table}
+      {overTime.length > 0 && (
+        <Fold title="Values over time">
+          <Estimates summary={summary} metrics={overTime} />
+        </Fold>
+      )}
       {more.length > 0 && (
-        <details>
-          <summary>Other metrics</summary>
+        <Fold title="Other metrics">
           <Estimates summary={summary} metrics={more} />
-        </details>
+        </Fold>
       )}
     </Card>
   );

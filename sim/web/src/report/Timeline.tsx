@@ -1,5 +1,6 @@
 // The timeline of a run: faults at the top and their effects on clients below, on a shared time axis.
 
+import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
 import { Card } from "../controls";
 import { count, plural } from "../format";
@@ -305,13 +306,16 @@ function Region({ t, x, box, clip, name, buckets }: Panel & { name: string; buck
   );
 }
 
-const clusterPanels = [
-  [Operations, 190],
-  [WriteLatency, 130],
-  [Lag, 110],
-  [Throughput, 90],
-] as const;
+/** The panels for the whole cluster, each with its height and with a test of whether it has anything to show. */
+const clusterPanels: [(panel: Panel) => JSX.Element, number, (t: Data) => boolean][] = [
+  [Operations, 190, (t) => hasRequests(t.buckets)],
+  [WriteLatency, 130, (t) => t.buckets.some((b) => b.writes[0] !== null)],
+  [Lag, 110, (t) => t.buckets.some((b) => b.resolved_lag[0] !== null)],
+  [Throughput, 90, (t) => hasRequests(t.buckets)],
+];
 const panelGap = 40;
+
+const hasRequests = (buckets: Bucket[]) => buckets.some((b) => b.outcomes.some(Boolean));
 
 /** Summarizes the bucket of a region for the tooltip. */
 function describeBucket(b: Bucket) {
@@ -378,10 +382,10 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
   const [from, to] = zoomed ?? [Math.min(0, faults[0]?.from ?? 0), Math.min(t.to, 1.03 * t.healed)];
   const top = 8,
     belowLanes = top + lanes.length * laneHeight;
-  const regionPanels = (t.regions ?? []).map(
-    (region) => [(panel: Panel) => Region({ ...panel, ...region }), regionHeight] as const,
-  );
-  const panels = [...clusterPanels, ...regionPanels];
+  // Without a fault, the regions look alike.
+  const busy = (t.regions ?? []).filter((region) => faults.length > 0 && hasRequests(region.buckets));
+  const regionPanels = busy.map((region) => [(panel: Panel) => Region({ ...panel, ...region }), regionHeight] as const);
+  const panels = [...clusterPanels.filter(([, , hasData]) => hasData(t)), ...regionPanels];
   const panelTop = (i: number) => belowLanes + 32 + sum(panels.slice(0, i), ([, h]) => h + panelGap);
   const bottom = panelTop(panels.length) - panelGap,
     height = bottom + 38;
@@ -437,8 +441,8 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
       title="Timeline"
       about={
         "Times are in seconds since the workload started. " +
-        "Faults are at the top, and their effects on clients are below: first for the whole cluster, " +
-        "then for each region. Drag to zoom in."
+        (faults.length ? "Faults are at the top, and their effects on clients are below. " : "") +
+        "Drag to zoom in."
       }
     >
       <div class="spread">
@@ -456,7 +460,9 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
           and a few in between.
         </p>
       )}
-      {t.omitted_regions && <p class="note">The chart omits the last {plural(t.omitted_regions, "region")}.</p>}
+      {busy.length > 0 && t.omitted_regions && (
+        <p class="note">The chart omits the last {plural(t.omitted_regions, "region")}.</p>
+      )}
       <BucketTable t={t} />
       {t.regions && <BucketTable t={t} regions={t.regions} />}
       {faults.length > 0 && (

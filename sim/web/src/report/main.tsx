@@ -9,7 +9,7 @@ import { KeyHistory } from "./KeyHistory";
 import { Clocks, Latencies, Propagation, Refusals, Traffic } from "./Metrics";
 import { Freshness, Staleness } from "./Reads";
 import { Guarantees, RunPicker } from "./Run";
-import { Results, Verdict } from "./Summary";
+import { Fold, Results, Verdict } from "./Summary";
 import { Timeline } from "./Timeline";
 import type { Report, Run } from "./types";
 import "../base.css";
@@ -65,14 +65,16 @@ function App({ report, tool }: { report: Report; tool: string }) {
         <Application run={run} named={report.runs.length > 1} />
         {failure && <Explanation failure={failure} properties={report.properties} />}
         {!resultsFirst && <Results report={report} />}
-        <RunPicker report={report} run={run} select={setRun} />
-        <Refusals run={run} />
-        <Details key={run} run={run} />
-        <Guarantees run={run} properties={report.properties} />
+        <Fold id="single-runs" title={report.runs.length > 1 ? "Details of single runs" : "Details of the run"}>
+          <RunPicker report={report} run={run} select={setRun} />
+          <Refusals run={run} />
+          <Details key={run} run={run} />
+          <Guarantees run={run} properties={report.properties} />
+        </Fold>
         {report.scenario && (
-          <Card id="scenario" title="The scenario">
+          <Fold id="scenario" title="The scenario">
             <pre tabIndex={0}>{report.scenario}</pre>
-          </Card>
+          </Fold>
         )}
       </main>
       <footer class="note">

@@ -25,6 +25,7 @@ export interface Summary {
   variants: { settings?: Setting[] }[];
   metrics: Metric[];
   other_metrics?: Metric[];
+  over_time?: Metric[];
   basis: string;
   checks: Check[];
   notes?: string[];
@@ -36,6 +37,7 @@ export interface Summary {
 export interface Metric {
   label: string;
   part?: Setting[];
+  period?: { from: number; to: number };
   unit: Measurement["unit"];
   estimates: ({ mean: number; interval?: { low: number; high: number }; seeds: number; text: string } | null)[];
 }
@@ -73,6 +75,7 @@ export interface Run {
   verdicts: Verdict[];
   properties: { name: string; checked: number; violations: number; message?: string }[];
   level: string[] | null;
+  untested?: string;
   metrics: Measurement[] | null;
   refusals?: { kind: string; region: string; reason: string; count: number }[];
   denied?: string[];

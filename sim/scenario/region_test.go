@@ -1,0 +1,163 @@
+package scenario_test
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"hearsay/sim/scenario"
+)
+
+// threeRegions has the region a, to which b is nearer than c.
+const threeRegions = `scenario: v1
+name: regions
+topology: {regions: [{id: a, at: [0, 0], nodes: 3}, {id: c, at: [0, 2], nodes: 3}, {id: b, at: [0, 1], nodes: 3}]}
+network: {matrix_rtt_ms: {a-b: 80, a-c: 200, b-c: 150}}
+`
+
+func TestFailoverToAnotherRegion(t *testing.T) {
+	for name, c := range map[string]struct {
+		session, down string
+		latency       float64 // the median, in seconds
+	}{
+		"to the nearest region":                    {session: "failback: 1m", down: "a", latency: 0.08},
+		"to the next if that is down too":          {session: "failback: 1m", down: "all_but(c)", latency: 0.2},
+		"not while a node of the region is up":     {session: "failback: 1m", down: "a-1", latency: 0},
+		"not if a random node happens to fail too": {session: "failback: 1m, sticky: false", down: "a-1", latency: 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := run(t, threeRegions+`time: {formed: true, run: 40s}
+workload: {sessions: 30, weights: {a: 1}, arrival: {rate: 20/s}, mix: {get: 100%}, session: {failover: 100ms, `+c.session+`}}
+faults: [{at: 1s, for: 39s, do: proc.crash, on: "`+c.down+`"}]
+assert: [{measure: latency, quantile: 25%, after: 25s}]`)
+			if got := r.Verdicts[0].Measurements[0]; got.Censored || got.Value != c.latency {
+				t.Errorf("the latency is %s, want %g s", r.Verdicts[0].Message, c.latency)
+			}
+		})
+	}
+}
+
+func TestClientAvoidsTheNodeThatFailed(t *testing.T) {
+	c := firstCase(t, threeRegions+"workload: {sessions: 1, session: {sticky: false, failover: 100ms}}").Config.Clients()[0]
+	for range 50 {
+		failed, _ := c.Next(0, true)
+		c.Unanswered(failed, failed.Begin)
+		if next, _ := c.Next(0, false); next.Machine == failed.Machine {
+			t.Fatalf("request %d goes to the node that has just failed", next.Ordinal)
+		}
+	}
+}
+
+func TestPairsDoNotBatchSilently(t *testing.T) {
+	r := run(t, strings.Replace(threeRegions, "nodes: 3", "nodes: 2", 1)+"time: {formed: true, run: 1s}\nstore: {propagation: batched}")
+	if !strings.Contains(r.Summary(), "hardly batches") {
+		t.Errorf("want a note about the region of two nodes: %s", r.Summary())
+	}
+}
+
+func TestBusyClientsAreNoted(t *testing.T) {
+	for sessions, want := range map[string]int{"10": 1, "100": 0} {
+		f := parse(t, threeRegions+"workload: {sessions: "+sessions+", arrival: {rate: 100/s}, session: {failover: 1s, failback: 5s}}")
+		if len(f.Notes) != want {
+			t.Errorf("%s sessions: the notes are %v, want %d", sessions, f.Notes, want)
+		}
+	}
+}
+
+func TestRecoveryPoint(t *testing.T) {
+	const cutOff = "{at: 2s, for: 8s, do: net.isolate, on: a}, "
+	for name, c := range map[string]struct {
+		store, write, faults string
+		want, tolerance      float64 // in seconds
+	}{
+		"the region writes the same keys after it returns": {
+			faults: cutOff + "{at: 6s, for: 4s, do: proc.wipe, on: a}", want: 4, tolerance: 0.2,
+		},
+		"a node is lost again later": {
+			faults: cutOff + "{at: 5s, for: 5s, do: proc.wipe, on: a}, {at: 20s, for: 1s, do: proc.wipe, on: a-1}", want: 3, tolerance: 0.2,
+		},
+		"another node of the region has the writes": {
+			write: "region", faults: cutOff + "{at: 6s, for: 4s, do: proc.wipe, on: a-1}",
+		},
+		"writes wait for all regions": {
+			write: "all", faults: cutOff + "{at: 6s, for: 4s, do: proc.wipe, on: a}",
+		},
+		"the regions lose their disks one after another": {
+			write: "all", faults: "{at: 2s, for: 1s, do: proc.wipe, on: a}, {at: 12s, for: 1s, do: proc.wipe, on: b}, " +
+				"{at: 22s, for: 1s, do: proc.wipe, on: c}",
+		},
+		"the last batch began 4 s before": {
+			store: "propagation: batched, bound: 20s", faults: "{at: 9s, for: 4s, do: proc.wipe, on: a}", want: 3.75, tolerance: 0.25,
+		},
+		"an earlier power cut spares what was synced": {
+			store: "sync_interval: 100ms", write: "local", want: 6, tolerance: 0.2,
+			faults: cutOff + "{at: 3s, for: 1s, do: proc.crash, on: a}, {at: 8s, for: 2s, do: proc.wipe, on: a}",
+		},
+		"a power cut takes what waits for a sync": {
+			store: "sync_interval: 200ms", write: "local", faults: "{at: 6s, for: 1s, do: proc.crash, on: all}", want: 0.11, tolerance: 0.1,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := run(t, threeRegions+`time: {formed: true, run: 30s}
+store: {`+c.store+`}
+workload: {sessions: 30, arrival: {rate: 90/s}, keys: {count: 2}, mix: {put: 100%}, write: `+cmp.Or(c.write, "prefer-region")+`}
+faults: [`+c.faults+`]
+assert: [{measure: recovery_point}]`)
+			if got := r.Verdicts[0].Measurements[0]; r.Code() != scenario.Passed || math.Abs(got.Value-c.want) > c.tolerance {
+				t.Errorf("want %g ± %g s: %s", c.want, c.tolerance, r.Summary())
+			}
+		})
+	}
+}
+
+// A crash destroys nothing, and a recovery point of 0 would seem to say that a lost region costs nothing.
+func TestRecoveryPointNeedsALoss(t *testing.T) {
+	r := run(t, threeRegions+`time: {formed: true, run: 3s}
+faults: [{at: 1s, for: 1s, do: proc.crash, on: a}]
+assert: [{expect: recovery_point, le: 1s}]`)
+	if v := r.Verdicts[0]; !v.Unchecked || !strings.Contains(v.Message, "use proc.wipe") {
+		t.Errorf("want the advice to use proc.wipe: %s", r.Summary())
+	}
+}
+
+func TestShortInterruptionsBreakNoConnection(t *testing.T) {
+	for fault, isLowerBound := range map[string]bool{"net.isolate": true, "proc.pause": false} {
+		r := run(t, pair+`network: {matrix_rtt_ms: {a-b: 100}}
+time: {formed: true, run: 15s}
+workload: {weights: {a: 1}, mix: {put: 100%}}
+faults: [{at: 0s, for: 500ms, every: 1s, until: 14s, do: `+fault+`, on: b}]
+assert: [{expect: event.peer_down, le: 0}, {expect: propagation, quantile: 95%, le: 1s}]`)
+		noted := slices.ContainsFunc(r.Notes, func(note string) bool { return strings.Contains(note, "lower bounds") })
+		if r.Code() != scenario.Passed || noted != isLowerBound {
+			t.Errorf("%s: want a pass, and a note about lower bounds: %t\n%s", fault, isLowerBound, r.Summary())
+		}
+	}
+}
+
+func TestSettleIsForDataAndNotForStatuses(t *testing.T) {
+	for store, converges := range map[string]bool{
+		"status_interval: 40s":                 true,
+		"propagation: batched, bound: 1m":      false, // the first batch leaves too late
+		"status_interval: 40s, strategy: pull": false, // the writes wait for a status
+	} {
+		r := run(t, threeRegions+`time: {formed: true, warmup: 4s, run: 2s, settle: 5s}
+store: {`+store+`}
+workload: {write: local}
+assert: [{expect: converged, le: 1s}]`)
+		want := map[bool]scenario.Code{true: scenario.Passed, false: scenario.Liveness}[converges]
+		if r.Code() != want {
+			t.Errorf("%s: exit code %d, want %d: %s", store, r.Code(), want, r.Summary())
+		}
+	}
+}
+
+func TestOrderIsNotTestedWithoutReadsAndWrites(t *testing.T) {
+	for mix, want := range map[string]string{"put": "no reads", "get": "no writes"} {
+		r := run(t, far+"time: {formed: true, run: 2s}\nworkload: {mix: {"+mix+": 100%}}\nassert: [{always: linearizable}, {always: causal}]")
+		if r.Report.Untested != want || r.Report.Level() != nil || !r.Verdicts[0].Unchecked || !r.Verdicts[1].Unchecked {
+			t.Errorf("%s: the level is %v, untested for %q, want %q: %s", mix, r.Report.Level(), r.Report.Untested, want, r.Summary())
+		}
+	}
+}
