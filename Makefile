@@ -86,12 +86,14 @@ VERSION = $(shell sed -n 's/^[[:space:]]*number = "\(.*\)".*/\1/p' node/version/
 COMMIT  = $(shell git describe --always --abbrev=8 --dirty=.dirty --exclude='*')
 .PHONY: release release-fixtures vulncheck
 
-release: build ## archives for Linux and macOS, Debian packages and checksums, into out/release; publishes nothing
+release: build ## archives for Linux and macOS, Debian and npm packages, and checksums, into out/release; publishes nothing
 	@test -f node/server/testdata/releases/$(VERSION).zip || { echo "$(VERSION) has no fixtures: run make release-fixtures, and commit them" >&2; exit 1; }
 	@$(call conda,goreleaser,goreleaser)
+	@$(call need,npm,npm)
 	mkdir -p .cache/completions
 	for shell in bash zsh fish; do bin/hearsay completion $$shell > .cache/completions/hearsay.$$shell || exit; done
 	VERSION=$(VERSION) COMMIT=$(COMMIT) goreleaser release --snapshot --clean --timeout 2h
+	node deploy/npm/pack.mjs out/release
 
 release-fixtures: ## record this release's data directory, backup and messages, for later releases to read
 	go test ./node/server -run '^TestReleases$$' -count=1 -write-release

@@ -82,9 +82,12 @@ hearsay supports ` + hook.Supported + `.`,
 	cmd.Flags().Float64Var(&f.faultRate, "fault-rate", 0.1, "probability that --faults hits a KV call")
 	cmd.Flags().Uint64Var(&profiles.Seed, "seed", 0, "seed that decides which calls get faults, and for how long each key is hidden")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := hook.CheckNotNested(); err != nil {
+			return usageError("%w; in a script of package.json, name the server, as in 'hearsay worker dev -- wrangler dev'", err)
+		}
+		// npm passes Ctrl-C on, so it may arrive twice. The second one must not prevent the clean-up.
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		context.AfterFunc(ctx, stop)
 		if len(args) == 0 {
 			args = worker.DevArgs()
 		}

@@ -34,6 +34,8 @@ type workerTestFlags struct {
 	sarifFile string
 }
 
+const nameTheRunner = "in a script of package.json, name the test runner, as in 'hearsay worker test -- vitest run'"
+
 func newWorkerTest() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [COMMAND]...",
@@ -91,14 +93,20 @@ summary. hearsay supports ` + hook.Supported + `.`,
 	cmd.Flags().StringVar(&f.serve, "serve", "",
 		"shell command that starts the development server for tests that fetch $WORKER_URL (default as in 'hearsay worker dev')")
 	addAllowHost(cmd, &f.search.AllowHosts)
-	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show the output of the tests")
+	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show the output of the tests, and warn of keys that are written twice within a second")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := hook.CheckNotNested(); err != nil {
+			return usageError("%w; %s", err, nameTheRunner)
+		}
 		if err := f.configure(cmd, args); err != nil {
 			return err
 		}
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		report, err := f.search.Run(ctx)
+		if errors.Is(err, hook.ErrNested) {
+			return usageError("%w; %s", err, nameTheRunner)
+		}
 		if err != nil {
 			return err
 		}
@@ -188,6 +196,7 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 	s.Progress, s.Output = func(line string) { fmt.Fprintln(stderr, line) }, io.Discard
 	if f.verbose {
 		s.Output = unescaped(stderr)
+		s.WarnOfWriteRate = true
 	}
 	return nil
 }

@@ -3,10 +3,12 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"hearsay/cmd/internal/command"
@@ -14,11 +16,11 @@ import (
 	"hearsay/cmd/internal/worker/hook"
 )
 
-// A hookTrace records what a gateway hears from testdata/traced. It is also the gateway's store, in which a get of
-// "ended" waits for the end of the request, and a get of "done" for its background work.
+// A hookTrace records what a gateway hears from testdata/traced. It is also the gateway's store.
 type hookTrace struct {
 	hworker.Store // the Worker never writes
-	ended, done   chan struct{}
+	ended         atomic.Bool
+	done          chan struct{}
 
 	mu    sync.Mutex
 	steps []string
@@ -39,10 +41,18 @@ func (h *hookTrace) add(r *hworker.Request, step string) {
 
 func (h *hookTrace) Apply(context.Context, hworker.Action, string) error { return nil }
 
-func (h *hookTrace) Serve(_ http.ResponseWriter, r *http.Request, c *hworker.Call) ([]hworker.Read, error) {
-	if event, ok := map[string]chan struct{}{"ended": h.ended, "done": h.done}[c.Keys[0]]; ok {
+// Serve lets the Worker poll for the end of its request with the key "ended", and a test wait for its last call with "done".
+func (h *hookTrace) Serve(w http.ResponseWriter, r *http.Request, c *hworker.Call) ([]hworker.Read, error) {
+	switch c.Keys[0] {
+	case "ended":
+		if !h.ended.Load() {
+			return nil, nil
+		}
+		_, err := io.WriteString(w, "yes")
+		return nil, err
+	case "done":
 		select {
-		case <-event:
+		case <-h.done:
 		case <-r.Context().Done():
 		}
 		return nil, nil
@@ -58,7 +68,7 @@ func (h *hookTrace) Serve(_ http.ResponseWriter, r *http.Request, c *hworker.Cal
 }
 
 func newHookTrace(t *testing.T) (*hookTrace, *hworker.Gateway) {
-	h := &hookTrace{ended: make(chan struct{}), done: make(chan struct{})}
+	h := &hookTrace{done: make(chan struct{})}
 	g, err := hworker.NewGateway(hworker.Options{
 		Store:  h,
 		Report: func(hworker.Anomaly) {},
@@ -68,7 +78,7 @@ func newHookTrace(t *testing.T) (*hookTrace, *hworker.Gateway) {
 		Ended: func(r *hworker.Request, o hworker.Outcome) {
 			h.add(r, o.String())
 			if o.Status == http.StatusCreated {
-				close(h.ended)
+				h.ended.Store(true)
 			}
 		},
 	})

@@ -2,10 +2,8 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -117,7 +115,7 @@ func TestWorkerReports(t *testing.T) {
 		"lost update":     {suite.Lasting, []string{`the request had read null, and replaced "a", which GET /append/letters/a had written, with "b".`, "retrying does not help"}},
 		"own list":        {suite.Note, []string{`KV.list({prefix: "grant"}) missed "grant"`}},
 		"signing keys":    {suite.Lasting, []string{"creates a duplicate", "duplicates are permanent"}},
-		"long cache":      {suite.Note, []string{"from a cache with a long cacheTtl"}},
+		"long cache":      {suite.Lasting, []string{"(cacheTtl: 86400)", "with a cacheTtl of 86400 s"}},
 		"long values":     {suite.Note, []string{`"role":"admin"}`, `"role":"guest"}`}},
 	}
 	var names []string
@@ -147,6 +145,37 @@ func TestWorkerReports(t *testing.T) {
 	}
 	if !slices.Contains(warnings, "background writes: write-rate") || !slices.Contains(warnings, "quota: quota") {
 		t.Errorf("the warnings are %q, want the 429 in the background and the quota", warnings)
+	}
+}
+
+// The calls of one request race with each other and with the next request, unless the hook orders them.
+func TestWorkerReportIsAlwaysTheSame(t *testing.T) {
+	t.Parallel()
+	p := current.app(t)
+	first := p.test(t, "node", "--test", "parallel.test.mjs")
+	if len(first.Broken) > 0 || len(first.Causes) == 0 {
+		t.Fatal("want causes, and no broken test")
+	}
+	for _, c := range first.Causes {
+		if len(c.Tests) != 20 {
+			t.Errorf("%q is found in %d of 20 equal tests", c.Title, len(c.Tests))
+		}
+	}
+	if second := p.test(t, "node", "--test", "parallel.test.mjs"); second.String() != first.String() {
+		t.Errorf("the second report differs:%v", second)
+	}
+}
+
+func TestWorkerDoesNotRunItself(t *testing.T) {
+	t.Parallel()
+	p := current.app(t)
+	p.file(t, "package.json", `{"scripts": {"test": "hearsay worker test"}}`)
+	if _, err := p.try(t, "hearsay", "worker", "test"); exitCode(err) != 2 || !strings.Contains(err.Error(), "worker test -- vitest run") {
+		t.Errorf("got %v\nwant exit code 2 and the remedy", err)
+	}
+	_, err := p.try(t, "hearsay", "worker", "dev", "--regions=1", "--port=0", "--listen=127.0.0.1:0", "hearsay", "worker", "dev")
+	if err == nil || !strings.Contains(err.Error(), "worker dev -- wrangler dev") {
+		t.Errorf("got %v\nwant the remedy", err)
 	}
 }
 
@@ -193,7 +222,7 @@ func TestWorkerFailsLoudly(t *testing.T) {
 			args = append(args, "--port=0", "--listen=127.0.0.1:0")
 		}
 		out, err := p.try(t, append(args, "node", "--input-type=commonjs", "-e", c.script)...)
-		if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != 1 || out != "" || !strings.Contains(err.Error(), c.want) {
+		if exitCode(err) != 1 || out != "" || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("got %v\nwant exit code 1 and %q", err, c.want)
 		}
 	}
@@ -268,7 +297,7 @@ func absolute(t *testing.T, path string) string {
 }
 
 // TestWorkerReadme runs the guide's first example, whose result the README quotes. The directory has no packages,
-// so hearsay installs wrangler.
+// so hearsay installs wrangler. It installs hearsay itself from npm packages, as the guide says.
 func TestWorkerReadme(t *testing.T) {
 	t.Parallel()
 	_, section, _ := strings.Cut(readFile(t, "../../../docs/workers.md"), "\n## A first example\n")
@@ -280,14 +309,15 @@ func TestWorkerReadme(t *testing.T) {
 	if !strings.Contains(readFile(t, "../../../README.md"), shown) {
 		t.Errorf("the README does not quote the guide's result:\n%s", shown)
 	}
-	build(t)
 	// npm needs the user's configuration, and the installed wrangler stays for later runs.
-	p := &project{t.TempDir(), append(os.Environ(), "PATH="+binDir+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
+	p := &project{t.TempDir(), append(os.Environ(), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
 		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
-	if args := p.run(t, "bash", "-c", `hearsay() { echo "$@"; }; `+create); args != "worker dev\n" {
-		t.Fatalf("the guide runs hearsay %s", args)
+	p.installFromFiles(t)
+	if args := p.run(t, "bash", "-c", `npx() { echo "$@"; }; `+create); args != "--no hearsay worker dev\n" {
+		t.Fatalf("the guide runs npx %s", args)
 	}
 	t.Run("dev", func(t *testing.T) {
+		p := &project{dir: p.dir, env: append(slices.Clone(p.env), "PATH="+filepath.Join(p.dir, "node_modules/.bin")+":"+os.Getenv("PATH"))}
 		s := p.dev(t, "workers-kv", append([]string{"npx", "wrangler", "dev"}, freePorts...)...)
 		s.wantLog(t, "The project has no wrangler, so hearsay")
 		got := p.run(t, "bash", "-c", strings.NewReplacer("curl ", "curl -sS ", "127.0.0.1:8801", s.Regions[virginia].URL, "127.0.0.1:8803", s.Regions[tokyo].URL).Replace(curls))
@@ -295,7 +325,9 @@ func TestWorkerReadme(t *testing.T) {
 			t.Errorf("the requests print\n%swant\n%s", got, want)
 		}
 	})
-	if out, err := p.try(t, "bash", "-c", test); !strings.Contains(out, shown) {
-		t.Errorf("worker test prints\n%s%v\nwant\n%s", out, err, shown)
+	out, err := p.try(t, "bash", "-c", test)
+	if exitCode(err) != 1 || !strings.Contains(out, shown) || !strings.Contains(out, "Repeat   node_modules/.bin/hearsay worker test") {
+		t.Errorf("worker test prints\n%s%v\nwant exit code 1, a command that repeats the cause, and\n%s", out, err, shown)
 	}
+	t.Run("launcher", p.testLauncher)
 }

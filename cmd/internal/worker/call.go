@@ -25,6 +25,9 @@ import (
 // trigger, a batch of a queue, an alarm, a WebSocket message, or an RPC call from a test or to a Durable Object.
 type Request struct {
 	ID string
+	// Runtime identifies the JavaScript runtime that handles the request. Started grows with each request that starts there.
+	Runtime string
+	Started int
 	// Label describes the event, for example "GET /me" or "scheduled()".
 	Label string
 	// Region is the region in which the request runs. It is empty if the sender
@@ -158,9 +161,6 @@ type Read struct {
 	// Shown is the entry that the Worker got, and Newest is the one that a strongly consistent store would have
 	// returned.
 	Shown, Newest *store.Entry
-	// LongCache is true if Shown came from a cached read whose cacheTtl is
-	// longer than the default.
-	LongCache bool
 }
 
 // Stale reports whether the Worker would have got a different result from op if

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"hearsay/node/fault"
+	"hearsay/node/profile"
 	"hearsay/sim/consistency"
 	"hearsay/store"
 )
@@ -184,8 +185,9 @@ func (h *history) describeGet(c *Call, r Read) (text, advice string) {
 	if len(c.Keys) > 1 {
 		result += " for " + quoteKey(r.Key)
 	}
-	if r.LongCache {
-		result, advice = result+" from a cache with a long cacheTtl", adviceLongCache
+	if c.CacheTTL > profile.DefaultCacheTTL {
+		result += fmt.Sprintf(" with a cacheTtl of %.0f s", c.CacheTTL.Seconds())
+		advice = adviceLongCache
 	}
 	return fmt.Sprintf("%v returned %s, although %s had %s.", c, result, h.writer(c, r.Newest), change), advice
 }

@@ -62,7 +62,7 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 	}
 	hidden := func(s profile.StaleRead) {
 		if i := slices.IndexFunc(reads, func(r Read) bool { return r.Key == s.Key.Name }); i >= 0 {
-			reads[i].Shown, reads[i].LongCache = s.Shown, s.Profile == profile.WorkersKV && c.CacheTTL > profile.DefaultCacheTTL
+			reads[i].Shown = s.Shown
 		} else {
 			reads = append(reads, Read{Key: s.Key.Name, Shown: s.Shown, Newest: s.Held})
 		}

@@ -18,6 +18,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -97,6 +98,24 @@ func (h *Hook) Env() string {
 // Remove deletes the directory.
 func (h *Hook) Remove() { _ = os.RemoveAll(h.dir) } // a leftover temporary directory does no harm
 
+// ErrNested says that a command under a hook has started 'hearsay worker' again.
+var ErrNested = errors.New("hearsay is running itself")
+
+// preloadOption matches the option that Hook.Env adds.
+var preloadOption = regexp.MustCompile(`--require "((?:[^"\\]|\\.)*hearsay-hook-\d+)/preload\.cjs"`)
+
+// CheckNotNested returns ErrNested if this process runs under a hook. It then tells the owner of that hook too; see Log.Nested.
+func CheckNotNested() error {
+	match := preloadOption.FindStringSubmatch(os.Getenv("NODE_OPTIONS"))
+	if match == nil {
+		return nil
+	}
+	_ = os.WriteFile(filepath.Join(match[1], nestedFile), nil, 0o600) // without it, the owner still shows this process's error
+	return ErrNested
+}
+
+const nestedFile = "nested"
+
 // States of a Result.
 const (
 	Passed = "passed"
@@ -120,6 +139,8 @@ type Log struct {
 	Namespaces map[string]string
 	// Failure says why the hook could not attach. It is usually empty.
 	Failure string
+	// Nested reports whether the command has started 'hearsay worker' again.
+	Nested bool
 	// Gaps are the known limits of the hook that apply to this project.
 	Gaps    []string
 	Results []Result
@@ -147,6 +168,8 @@ const maxLog = 1 << 30
 // Log returns what the scripts have recorded so far.
 func (h *Hook) Log() (Log, error) {
 	log := Log{Namespaces: make(map[string]string)}
+	_, err := os.Stat(filepath.Join(h.dir, nestedFile))
+	log.Nested = err == nil
 	file, err := bounded.OpenRegular(filepath.Join(h.dir, "events.jsonl"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return log, nil

@@ -12,8 +12,12 @@
 //   onRequest      is called before each request
 function createRuntime({ settings, current, currentTest, runsTests, stacks, onRequest }) {
   const wrappers = new WeakSet(), testQueues = new Map();
+  // In a test run, an invocation has only this queue. Its calls and effects then reach the gateway and return in the
+  // order of its code, however busy the machine is.
+  const allCalls = "";
   let lastID = 0, inFlight = 0, lastTest, send;
   const newID = () => `${settings.instance}.${++lastID}`;
+  const identify = () => ({ id: newID(), runtime: settings.instance, started: lastID });
 
   // A native KV call cannot carry a header. It therefore goes out with a ticket in place of its key, and a second
   // call, a put to a reserved key, tells the gateway the real key and the request that the ticket belongs to.
@@ -39,22 +43,42 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
       : { ...currentTest(), untraced: !runsTests || inFlight > 0 };
     const { stack, scripts = [] } = settings.trace ? stacks.capture() : {};
     const tell = (message) => native("put", [settings.reserved, JSON.stringify(message)]);
-    const flushing = invocation && flush(invocation);
     const perform = async () => {
-      if (flushing) await flushing;
       const announced = tell({ call: { ticket, binding, key, stack, ...call } });
       const described = scripts.map((script) => tell({ script }).catch(() => {})); // A map may be too large.
       return (await Promise.all([native(op, args), announced, ...described]))[0];
     };
     // Miniflare's own KV performs overlapping calls for one key in their order, and completes a write that the
     // Worker does not wait for. A value that is a stream might itself wait for a later call.
-    const queues = invocation ? (invocation.queues ??= new Map()) : runsTests && inFlight === 0 ? testQueues : undefined;
-    const id = key !== undefined && op !== "list" && !args[1]?.getReader && `${binding} ${key}`;
-    const result = queues?.has(id) ? queues.get(id).then(perform) : perform();
-    const done = result.catch(() => {}).then(() => queues?.get(id) === done && queues.delete(id));
-    if (id) queues?.set(id, done);
-    if (op === "put" || op === "delete") invocation?.waitUntil(done);
+    const queues = invocation?.queues ?? (runsTests && inFlight === 0 ? testQueues : new Map());
+    const queue = invocation && settings.trace ? allCalls : key === undefined || op === "list" ? ticket : `${binding} ${key}`;
+    if (invocation) flush(invocation);
+    if (queues.has(queue)) args = args.map(copyArgument);
+    const result = enqueue(queues, queue, perform, { holdsUp: !args[1]?.getReader });
+    if (op === "put" || op === "delete") invocation?.waitUntil(result.catch(() => {}));
     return rethrow(result);
+  }
+
+  // enqueue runs a task after the earlier ones of its queue, and returns its result.
+  function enqueue(queues, queue, task, { holdsUp = true } = {}) {
+    const result = queues.has(queue) ? queues.get(queue).then(task) : task();
+    if (holdsUp) {
+      const done = result.catch(() => {}).then(() => queues.get(queue) === done && queues.delete(queue));
+      queues.set(queue, done);
+    }
+    return result;
+  }
+
+  // copyArgument copies a buffer or the options of a call that has to wait, because the Worker may change them.
+  function copyArgument(argument) {
+    if (argument instanceof ArrayBuffer) return argument.slice(0);
+    if (ArrayBuffer.isView(argument)) return new Uint8Array(argument.buffer, argument.byteOffset, argument.byteLength).slice();
+    if (argument?.constructor?.name !== "Object") return argument;
+    try {
+      return argument.metadata ? { ...argument, metadata: JSON.parse(JSON.stringify(argument.metadata)) } : { ...argument };
+    } catch {
+      return argument; // workerd will say what is wrong with it
+    }
   }
 
   // rethrow creates the error again, so that its stack leads to the Worker's code.
@@ -90,18 +114,23 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
   // flush sends the effects of an invocation. It returns a promise if the gateway does not have all of them yet.
   function flush(invocation) {
     const effects = invocation.effects.splice(0).map((effect) => ({ request: invocation.request, ...effect }));
-    if (effects.length === 0) return invocation.flushing;
-    const flushing = Promise.resolve(invocation.flushing).then(() => send?.({ effects })).catch(() => {}).then(() => {
-      if (invocation.flushing === flushing) invocation.flushing = undefined;
-    });
-    invocation.flushing = flushing;
-    return flushing;
+    if (effects.length > 0) enqueue(invocation.queues, allCalls, async () => send?.({ effects }));
+    return invocation.queues.get(allCalls);
+  }
+
+  // drain waits for the KV calls that an invocation makes in the background, one after another, so that they do not
+  // race with the test's next request. The empty message lets the Worker's code issue its next call.
+  async function drain(invocation) {
+    while (invocation.queues.has(allCalls)) {
+      await invocation.queues.get(allCalls);
+      await send?.({ effects: [] }).catch(() => {});
+    }
   }
 
   // An invocation is the part of a request that one handler serves. It is `nested` behind a service binding.
   function newInvocation(request, fields) {
     onRequest();
-    return { request, calls: 0, effects: [], waitUntil() {}, ...fields };
+    return { request, calls: 0, effects: [], queues: new Map(), waitUntil() {}, ...fields };
   }
 
   // begin returns the invocation for an event. `header` returns a header of its HTTP request, if it has one.
@@ -111,7 +140,7 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     lastTest = named ? { test: decode(named), attempt: Number(header("hearsay-attempt") ?? 0) } : test ?? lastTest;
     const request = parent
       ? JSON.parse(decode(parent))
-      : { id: newID(), label, object, region: object ? undefined : header("hearsay-region") ?? undefined, ...lastTest };
+      : { ...identify(), label, object, region: object ? undefined : header("hearsay-region") ?? undefined, ...lastTest };
     return newInvocation(request, { nested: Boolean(parent) });
   }
 
@@ -135,6 +164,7 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
       invocation.running = false;
       await flush(invocation);
       if (settings.outcomes && !invocation.nested) await send?.({ end: { request: invocation.request, outcome } }).catch(() => {});
+      await drain(invocation);
     }
     const isResponse = (value) => Number.isInteger(value?.status) && value.headers;
     const returned = (value) => end(isResponse(value) ? { status: value.status, location: value.headers.get?.("location") } : {});
@@ -202,7 +232,7 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
 
   const callingTest = () => (runsTests ? currentTest() : undefined);
 
-  return { intercept, connect, control, newInvocation, begin, run, callingTest, reportEffects, flush, wrapExport };
+  return { intercept, connect, control, identify, newInvocation, begin, run, callingTest, reportEffects, flush, wrapExport };
 }
 
 // uniqueName returns the name of a test or a group. If earlier siblings have the same name, it adds a number.

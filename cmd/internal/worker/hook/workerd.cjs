@@ -137,8 +137,7 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
     const kept = listeners.get(socket);
     if (invocation && typeof listener === "function" && !kept.has(listener)) {
       // Each message is a request of its own, in the region of the connection.
-      let messages = 0;
-      const message = () => runtime.newInvocation({ ...invocation.request, id: `${invocation.request.id}.${type}${++messages}` });
+      const message = () => runtime.newInvocation({ ...invocation.request, ...runtime.identify() });
       kept.set(listener, within(message, listener));
     }
     return kept.get(listener) ?? listener;

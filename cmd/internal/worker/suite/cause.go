@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
@@ -30,10 +31,11 @@ type Cause struct {
 	harms []Harm // of all requests
 
 	// These describe the example.
-	symptom symptom
-	kinds   int  // the number of kinds of harm that it does
-	lags    int  // the number of requests that lag
-	site    site // of its read
+	symptom  symptom
+	kinds    int           // the number of kinds of harm that it does
+	lags     int           // the number of requests that lag
+	site     site          // of its read
+	cacheTTL time.Duration // see trace.keptFor
 }
 
 // An Example is one request that shows a Cause.
@@ -68,6 +70,7 @@ var titles = map[symptom]string{
 	extraWrite:    "%s makes an extra write after a stale read of %s",
 	skippedWrite:  "%s reports success, but skips a write after a stale read of %s",
 	copiedValue:   "%s probably stores a stale value of %s",
+	cachedLong:    "%s keeps a stale result for %s until its cacheTtl ends",
 	unnoticedCopy: "%s writes after a stale read of %s; check that it does not store the old value",
 	filledCache:   "%s fills %s again, which looks like a cache",
 	lateRead:      "%s sees %s late; no lasting effect seen",
@@ -77,9 +80,10 @@ const (
 	adviceReplaced = `"Not found" does not prove that a key is free. Claim it in a Durable Object or with a unique row in D1.`
 	adviceLetIn    = "Other regions can let such a request in for about a minute. If that is too long, check in a Durable Object or D1."
 	adviceExtra    = "KV cannot make something happen only once. Decide in a Durable Object or D1, or make the write safe to repeat."
-	adviceSkipped  = "Nothing makes up for the write later. Write whatever the read returns, or keep the data in a Durable Object or D1."
-	adviceCopied   = "A copy stays old after KV has caught up. Pass the value along, or read it from a Durable Object or D1."
-	adviceCache    = "No change is needed if either value will do. A secret or an id that is created on first use belongs in a Durable Object."
+	adviceSkipped  = "Nothing makes up for the write later. Make it unconditional only if it does not depend on the value that was read. " +
+		"Otherwise give each item its own key, record a revocation under a key of its own, or use a Durable Object or D1."
+	adviceCopied = "A copy stays old after KV has caught up. Pass the value along, or read it from a Durable Object or D1."
+	adviceCache  = "No change is needed if either value will do. A secret or an id that is created on first use belongs in a Durable Object."
 )
 
 func (f finding) advice() string {
@@ -157,13 +161,12 @@ func (r *Report) addCause(c Cause) {
 		return same
 	})
 	c.Title = fmt.Sprintf(titles[c.symptom], c.Example.Route, fmt.Sprintf("%s %q", c.Binding, c.Key))
-	c.Accept = nil
-	routes := []string{""}
-	if c.Key == "*" { // without a route, the entry would cover the whole binding
-		routes = c.Routes
+	if c.cacheTTL > profile.DefaultCacheTTL {
+		c.Title += fmt.Sprintf(" (cacheTtl: %.0f)", c.cacheTTL.Seconds())
 	}
+	c.Accept = nil
 	for _, harm := range c.harms {
-		for _, route := range routes {
+		for _, route := range c.Routes { // without a route, an entry would also hide the next bug with these keys
 			c.Accept = append(c.Accept, Acceptance{Binding: c.Binding, Key: c.Key, Harm: harm, Route: route, Reason: noReason})
 		}
 	}
@@ -279,22 +282,23 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 	example.Repeat = s.Repeat(append([]string{"--profile", example.Profile.String()}, flags...)...)
 
 	twin := cmp.Or(c.twin, c.trace)
-	glob := proposeGlob(f.read.key, cmp.Or(c.counterpart(f.read, twin), f.read).key, s.control.traces.keys[f.read.site])
+	glob := proposeGlob(f.read.key, cmp.Or(c.counterpart(f.read, twin), f.read).key, s.control.traces.keysAt(f.read.site))
 	if f.read.site.op == worker.List {
 		glob = strings.TrimSuffix(glob, "*") + "*"
 	}
 	example.Route = proposeRoute(c.request.Label, twin.request.Label)
 	return &Cause{
-		Harm:    f.symptom.harm(),
-		Binding: f.read.call.Binding,
-		Key:     glob,
-		Tests:   []string{c.test},
-		Example: example,
-		Advice:  f.advice(),
-		symptom: f.symptom,
-		lags:    len(lags),
-		site:    f.read.site,
-		Routes:  []string{example.Route},
+		Harm:     f.symptom.harm(),
+		Binding:  f.read.call.Binding,
+		Key:      glob,
+		Tests:    []string{c.test},
+		Example:  example,
+		Advice:   f.advice(),
+		symptom:  f.symptom,
+		lags:     len(lags),
+		site:     f.read.site,
+		cacheTTL: c.keptFor(f.read),
+		Routes:   []string{example.Route},
 	}
 }
 

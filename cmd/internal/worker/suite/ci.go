@@ -38,12 +38,16 @@ func (r *Report) alerts() (all []alert) {
 		})
 	}
 	for _, c := range r.Causes {
+		route := ""
+		if c.Key == "*" { // otherwise the key tells causes apart, and a new route must not change the id
+			route = c.Accept[0].Route
+		}
 		all = append(all, alert{
 			rule:    string(c.Harm),
 			title:   c.headline(),
 			text:    strings.Join(c.details(), "\n"),
 			fails:   r.fails(c),
-			id:      strings.TrimSpace(fmt.Sprintln(c.Harm, c.Binding, c.Key, c.Accept[0].Route)),
+			id:      strings.TrimSpace(fmt.Sprintln(c.Harm, c.Binding, c.Key, route)),
 			at:      r.inRepository(cmp.Or(c.Example.Read.Project, fileOf(c.Example.Test))),
 			related: r.inRepository(c.Example.Write.Project),
 		})

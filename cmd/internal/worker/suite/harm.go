@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"hearsay/cmd/internal/worker"
 )
@@ -44,8 +45,9 @@ const (
 	duplicateKey                 // it created a key, because a list seemed empty
 	extraWrite                   // it succeeded, with a write that its twin did not make
 	skippedWrite                 // it succeeded like its twin, but without one of the twin's writes
-	copiedValue                  // it succeeded and wrote after the stale read, and the test fails or the original is deleted
-	unnoticedCopy                // the same, but the test passes or the write looks like a log
+	copiedValue                  // it succeeded and wrote after the stale read, and something shows that the write is wrong
+	cachedLong                   // the test fails, and the region keeps the stale result for longCacheTTL or more
+	unnoticedCopy                // it succeeded and wrote after the stale read, but the test passes or the write looks like a log
 	filledCache                  // it differs from its twin only by filling a cache
 	lateRead                     // the test fails, and nothing else was seen
 )
@@ -54,7 +56,7 @@ func (s symptom) harm() Harm {
 	switch {
 	case s == letIn:
 		return LetIn
-	case s <= copiedValue:
+	case s <= cachedLong:
 		return Lasting
 	}
 	return Note
@@ -189,14 +191,20 @@ func (c *comparison) findings() []finding {
 	return found
 }
 
+// longCacheTTL is the cacheTtl from which a late read counts as lasting. A few minutes are usually a deliberate choice.
+const longCacheTTL = time.Hour
+
 // weakFinding describes a stale read whose request has ended like its twin or has failed.
 func (c *comparison) weakFinding() (f finding, ok bool) {
 	fill := slices.IndexFunc(c.extra, c.fillsCache)
 	copied := c.laterWrite()
 	moves := c.method() != http.MethodDelete && slices.ContainsFunc(c.steps, (*step).discardsUnseen)
+	long := slices.IndexFunc(c.stale, func(s *step) bool { return c.keptFor(s) >= longCacheTTL })
 	switch {
-	case copied != nil && (c.failsTest && !c.logsMiss(copied) || moves):
+	case copied != nil && ((c.failsTest && !c.logsMiss(copied)) || moves || c.storesOwnList(copied)):
 		f = finding{symptom: copiedValue, write: copied}
+	case long >= 0 && c.failsTest:
+		return finding{symptom: cachedLong, read: c.stale[long]}, true
 	case copied != nil:
 		f = finding{symptom: unnoticedCopy, write: copied}
 	case fill >= 0:
@@ -295,6 +303,21 @@ func (c *comparison) laterWrite() *step {
 		}
 	}
 	return nil
+}
+
+// keptFor returns the cacheTtl of the get s, or 0 if the request has gone on to write the key or to get it again.
+// A second get with a short cacheTtl is the usual cure for a "not found" that stays.
+func (t *trace) keptFor(s *step) time.Duration {
+	if t.lastGet[boundKey{binding: s.call.Binding, key: s.key}] != s {
+		return 0
+	}
+	return s.call.CacheTTL
+}
+
+// storesOwnList reports whether s is a put without a TTL that follows a list which has missed the request's own write.
+func (c *comparison) storesOwnList(s *step) bool {
+	read := c.blame(s)
+	return s.call != nil && !s.expires && read.site.op == worker.List && read.missed == c.trace
 }
 
 // logsMiss guesses whether the write s is an access log of a GET that has found no value to copy.

@@ -93,6 +93,16 @@ func TestHarm(t *testing.T) {
 			c.put("jwk:"+rand.Text(), "x")
 		}
 	})
+	index := func(query ...string) handler {
+		return do(func(c *client) { c.put("index", c.list("new"), query...) })
+	}
+	page := func(cacheTTLs ...string) handler {
+		return do(func(c *client) {
+			for _, seconds := range cacheTTLs {
+				c.get("new", "cache_ttl="+seconds)
+			}
+		})
+	}
 	word := ""
 	newWord := do(func(c *client) {
 		word += "x"
@@ -150,9 +160,16 @@ func TestHarm(t *testing.T) {
 			first: sequence(unset("old"), set("new", "")), second: sequence(branch("new", ok, ok), check("old", 200, 401)),
 			want: []symptom{letIn, letIn}, keys: "new old",
 		},
-		"signing key": {first: firstKey, want: []symptom{duplicateKey}},
-		"stale price": {first: set("old", "2"), second: invoice, fails: true, want: []symptom{copiedValue}},
-		"secret":      {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
+		"signing key":                  {first: firstKey, want: []symptom{duplicateKey}},
+		"stale price":                  {first: set("old", "2"), second: invoice, fails: true, want: []symptom{copiedValue}},
+		"index without its own item":   {first: sequence(set("new", ""), index()), second: ok, want: []symptom{copiedValue}},
+		"index with a TTL":             {first: sequence(set("new", ""), index(ttl)), second: ok, want: []symptom{unnoticedCopy}},
+		"index without another's item": {first: set("new", ""), second: index(), want: []symptom{unnoticedCopy}},
+		"cached for an hour":           {first: set("new", ""), second: page("3600"), fails: true, want: []symptom{cachedLong}},
+		"cached for less":              {first: set("new", ""), second: page("3599"), fails: true, want: []symptom{lateRead}},
+		"long cacheTtl is cured":       {first: set("new", ""), second: page("3600", "60"), fails: true, want: []symptom{lateRead}},
+		"long cacheTtl is tolerated":   {first: set("new", ""), second: page("3600")},
+		"secret":                       {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
 
 		"logout":                 {first: unset("old"), second: check("old", 200, 401), want: []symptom{letIn}},
 		"logout with a redirect": {first: unset("old"), second: check("old", 200, 302), want: []symptom{letIn}},

@@ -29,10 +29,10 @@ type Report struct {
 
 	// NotChecked lists the tests that call KV, but send no request that the hook can see.
 	NotChecked []string `json:"notChecked"`
-	// NeverRead lists the routes whose writes no request reads in any test.
-	NeverRead []string      `json:"neverRead,omitempty"`
-	Warnings  []Warning     `json:"warnings"`
-	Faults    []FaultResult `json:"faults"`
+	// Rewrites lists a few places that get a key and then put it, and where no test lets the get be stale.
+	Rewrites []Rewrite     `json:"rewrites,omitempty"`
+	Warnings []Warning     `json:"warnings"`
+	Faults   []FaultResult `json:"faults"`
 	// Coverage is nil if there was no search.
 	Coverage *Coverage `json:"coverage"`
 	// Strict makes Err also report notes, and a search that is empty or incomplete.
@@ -123,7 +123,7 @@ func (r *Report) Err() error {
 	return nil
 }
 
-func newReport(control *run) *Report {
+func newReport(control *run, warnOfWriteRate bool) *Report {
 	r := &Report{
 		Broken:      []Failure{},
 		Causes:      []Cause{},
@@ -154,7 +154,7 @@ func newReport(control *run) *Report {
 		r.warn(worker.Anomaly{Kind: worker.Gap, Text: gap})
 	}
 	for _, a := range control.anomalies {
-		if a.Kind == worker.Gap || a.Kind == worker.WriteRate {
+		if a.Kind == worker.Gap || (a.Kind == worker.WriteRate && warnOfWriteRate) {
 			r.warn(a)
 		}
 	}

@@ -37,6 +37,8 @@ const (
 // A plan says how a run differs from the control run, which has no stale reads
 // and no faults. The plan of the control run is empty.
 type plan struct {
+	// control is the control run, or nil if this is that run.
+	control *run
 	// trials has the requests whose writes are hidden from other requests.
 	trials map[Target]trial
 	// fault is injected into one KV call of each test in faultAt. faultAt maps
@@ -68,7 +70,9 @@ type run struct {
 }
 
 func newRun(p plan, testName func(string) string) *run {
-	return &run{plan: p, store: newLagStore(p, testName), tests: make(map[string]*activity), traces: newTraces(testName)}
+	r := &run{plan: p, tests: make(map[string]*activity), traces: newTraces(testName)}
+	r.store = newLagStore(p, testName, r.targetOfTwin)
+	return r
 }
 
 // options returns the options of the run's gateway.
@@ -211,6 +215,10 @@ func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*r
 	err = s.executeOn(ctx, r, g, timeout)
 	g.Close()
 	r.calls = g.Calls()
+	r.sort()
+	if p.control == nil {
+		r.numberWriters()
+	}
 	if ctx.Err() != nil {
 		return nil, errors.New("the tests were interrupted")
 	}
@@ -252,6 +260,9 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	}
 	if r.log, err = h.Log(); err != nil {
 		return err
+	}
+	if r.log.Nested {
+		return hook.ErrNested
 	}
 	r.takeResults()
 	log, started, err := server.finish()

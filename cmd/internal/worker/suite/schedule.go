@@ -13,7 +13,7 @@ import (
 )
 
 // A Target identifies a request by its test and its position. Number counts
-// only those requests of the test that write to KV, starting at 1.
+// only those requests of the test that write to KV in the control run, starting at 1.
 type Target struct {
 	// Test is empty if hearsay does not know the test runner. Number then counts over the whole run.
 	Test   string
@@ -245,26 +245,6 @@ func (s *schedule) coverage(runs int) *Coverage {
 		Runs:      runs,
 		OutOfTime: len(s.pending) > 0,
 	}
-}
-
-// neverRead returns one route for each line of code whose writes no lag could hide from any request.
-func (r *run) neverRead() (routes []string) {
-	known := make(map[site]bool)
-	for _, read := range []bool{true, false} {
-		for _, w := range r.store.order {
-			t := r.traces.byID[w.request]
-			for _, s := range t.writes() {
-				if s.call == nil || known[s.site] || read != (len(w.readers) > 0) {
-					continue
-				}
-				known[s.site] = true
-				if !read {
-					routes = union(routes, []string{proposeRoute(t.request.Label, t.request.Label)})
-				}
-			}
-		}
-	}
-	return routes
 }
 
 // trialsThatReach returns the trials of the run that have affected a test.

@@ -56,6 +56,8 @@ type Search struct {
 	Strict     bool
 	Accepted   []Acceptance
 	AcceptFile string
+	// WarnOfWriteRate adds a warning about keys that are written twice within a second. Almost every test does that.
+	WarnOfWriteRate bool
 	// Faults adds a run for each of worker.Faults, and Seed chooses the calls that get them.
 	Faults bool
 	Seed   uint64
@@ -67,11 +69,12 @@ type Search struct {
 	// Output gets the output of the tests and of the development server.
 	Output io.Writer
 
-	dir         string       // the current directory, with a separator at its end
-	server      command.Line // the command for Serve; set when the server is first needed
-	needsServer bool
-	control     *run
-	report      *Report
+	dir             string       // the current directory, with a separator at its end
+	server          command.Line // the command for Serve; set when the server is first needed
+	needsServer     bool
+	control         *run
+	report          *Report
+	checkedRewrites map[site]bool
 }
 
 // testName removes the project's directory from the name of a test.
@@ -90,7 +93,8 @@ func (s *Search) Run(ctx context.Context) (*Report, error) {
 	if err := s.runControl(ctx); err != nil {
 		return nil, err
 	}
-	s.report = newReport(s.control)
+	s.checkedRewrites = make(map[site]bool)
+	s.report = newReport(s.control, s.WarnOfWriteRate)
 	s.report.Strict, s.report.AcceptFile = s.Strict, s.AcceptFile
 	s.report.Accepted = append(s.report.Accepted, s.Accepted...)
 	if s.report.Directory, err = worker.PathInProject(); err != nil {
@@ -126,6 +130,7 @@ func (s *Search) runControl(ctx context.Context) (err error) {
 // A lagging write can make a test wait forever, so the run has a time limit.
 func (s *Search) rerun(ctx context.Context, p plan, announcement string) (*run, error) {
 	s.Progress(announcement)
+	p.control = s.control
 	timeout := 30*time.Second + 3*s.control.took
 	if delay, ok := p.fault.(fault.ClientDelay); ok {
 		timeout += time.Duration(len(p.faultAt)) * delay.By
@@ -162,7 +167,7 @@ func (s *Search) lagRequests(ctx context.Context) error {
 	}
 	s.report.Coverage = todo.coverage(runs)
 	s.report.Coverage.Stopped = stopped
-	s.report.NeverRead = s.control.neverRead()
+	s.report.Rewrites = s.uncheckedRewrites()
 	return nil
 }
 
@@ -172,6 +177,7 @@ func (s *Search) examine(r *run) []*comparison {
 	comparisons := r.comparisons(s.control)
 	for _, c := range comparisons {
 		s.judge(r, c)
+		s.noteCheckedRewrites(c)
 	}
 	s.report.sortCauses()
 	s.report.addUnexplained(r)

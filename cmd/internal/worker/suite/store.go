@@ -37,6 +37,8 @@ type lagStore struct {
 	plan plan
 	// testName shortens the name of a test as the hook reports it.
 	testName func(string) string
+	// targetOfTwin is run.targetOfTwin.
+	targetOfTwin func(*worker.Call) (Target, bool)
 
 	mu       sync.Mutex
 	storages map[string]*storage
@@ -145,13 +147,14 @@ type storage struct {
 	saved []state
 }
 
-func newLagStore(p plan, testName func(string) string) *lagStore {
+func newLagStore(p plan, testName func(string) string, targetOfTwin func(*worker.Call) (Target, bool)) *lagStore {
 	return &lagStore{
-		plan:     p,
-		testName: testName,
-		storages: make(map[string]*storage),
-		writers:  make(map[string]*writer),
-		numbers:  make(map[attempt]int),
+		plan:         p,
+		testName:     testName,
+		targetOfTwin: targetOfTwin,
+		storages:     make(map[string]*storage),
+		writers:      make(map[string]*writer),
+		numbers:      make(map[attempt]int),
 	}
 }
 
@@ -212,7 +215,10 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 	if w == nil {
 		a := attempt{test: s.testName(c.Test), number: c.Request.Attempt}
 		s.numbers[a]++
-		target := Target{Test: a.test, Number: s.numbers[a]}
+		target, known := s.targetOfTwin(c) // requests that overlap may write in another order in each run
+		if !known {
+			target = Target{Test: a.test, Number: s.numbers[a]}
+		}
 		w = &writer{trial: s.plan.trials[target], request: c.Request.ID, place: place(c.Request)}
 		w.Target = target
 		w.missed, w.reaches = make(map[profile.Profile]int), map[string]bool{a.test: true}
@@ -287,7 +293,7 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 		}
 		return hit && cache.seq < v.seq() || lag == profile.Adversarial && v.minute == st.minute
 	})
-	read.Key, read.LongCache = key, hit && cache.ttl > profile.DefaultCacheTTL
+	read.Key = key
 	if !hit {
 		cache = cachedRead{seq: shown.seq(), minute: st.minute, ttl: c.CacheTTL}
 	}

@@ -380,6 +380,28 @@ var fakeSuites = map[string][]struct {
 		{"calls KV itself", func(c *client) bool { return c.put("key", "x") == "" }},
 		{"has no use for KV", func(*client) bool { return true }},
 	},
+	"rewrites": {
+		{"checked", func(c *client) bool { return c.call("POST /hit", count1) == c.call("POST /hit", count1) }},
+		{"the same key elsewhere", func(c *client) bool {
+			return c.call("POST /bonus", do(func(c *client) { c.put("hits:2", c.get("hits:2")+"0") })) == 200
+		}},
+		{"harmless", func(c *client) bool {
+			return c.call("GET /rate", branch("rate", respond(200), set("rate", "1.5", ttl))) == c.call("PUT /theme", set("theme", ""))
+		}},
+	},
+	// The second run writes in the other order, as overlapping requests may.
+	"overlapping": {
+		{"two writers", func(c *client) bool {
+			keys := []string{"a", "b"}
+			if os.Mkdir("first", 0o700) != nil && os.Mkdir("second", 0o700) == nil {
+				slices.Reverse(keys)
+			}
+			for _, key := range keys {
+				c.call("PUT /"+key, set(key+":1", ""))
+			}
+			return c.call("GET /a", check("a:1", 200, 404))+c.call("GET /b", check("b:1", 200, 404)) == 400
+		}},
+	},
 	"flaky": {
 		{"passes once", func(c *client) bool {
 			c.anywhere().get("key")
@@ -388,6 +410,8 @@ var fakeSuites = map[string][]struct {
 		{"tolerant", func(c *client) bool { return c.anywhere().put("key", "new")+c.anywhere().get("key") != "" }},
 	},
 }
+
+var count1 = increment("hits:1", 200)
 
 const fakeSuiteEnv = "FAKE_SUITE"
 
@@ -536,15 +560,52 @@ func TestSearchLooksBehindAHarmlessFailure(t *testing.T) {
 }
 
 func TestLoopIsOneCause(t *testing.T) {
-	r, got := findings(t, "loop", func(*Search) {})
+	r, got := findings(t, "loop", func(s *Search) { s.WarnOfWriteRate = true })
 	want(t, "the cause", got, "lasting attempts:*: --profile workers-kv --lag many attempts#1\n")
 	want(t, "its tests", fmt.Sprint(r.Causes[0].Tests), "[file > another route file > many attempts file > two attempts]")
 	want(t, "its other routes", fmt.Sprint(regexp.MustCompile("Also in.*").FindAllString(r.String(), -1)), "[Also in  POST /reset]")
-	want(t, "the routes that are never read", fmt.Sprint(r.NeverRead), "[POST /log/*]")
 	want(t, "the tests that are not checked", fmt.Sprint(r.NotChecked), "[file > calls KV itself]")
 	if *r.Coverage != (Coverage{Checked: 4, Repeated: 17, Unread: 4, Runs: 2}) || strings.Count(r.String(), "429") != 1 {
 		t.Errorf("got %+v\n%v", r.Coverage, r)
 	}
+}
+
+func TestUncheckedRewritesAreListed(t *testing.T) {
+	r, _ := findings(t, "rewrites", func(*Search) {})
+	if len(r.Rewrites) != 1 || !strings.Contains(r.String(), `KV "hits:*" in POST /bonus`) {
+		t.Errorf("want only the rewrite of POST /bonus, got %+v\n%v", r.Rewrites, r)
+	}
+	if !strings.Contains(r.String(), `harm: lasting, route: "POST /hit"`) || strings.Contains(r.String(), "429") {
+		t.Errorf("want an entry with a route, and no warning about 429:\n%v", r)
+	}
+}
+
+func TestEachOverlappingRequestLags(t *testing.T) {
+	_, got := findings(t, "overlapping", func(*Search) {})
+	const all = `note a:*: --profile adversarial --lag two writers#1
+note b:*: --profile adversarial --lag two writers#2
+`
+	want(t, "the findings", got, all)
+}
+
+func TestRunIsSortedByFileAndStart(t *testing.T) {
+	r := newRun(plan{}, sameName)
+	test := connect(t, r, worker.Limits{})
+	for _, request := range []worker.Request{
+		{ID: "4", Test: "b > test", Started: 1},
+		{ID: "3", Test: "a > test", Started: 3},
+		{ID: "2", Test: "a > test", Started: 1, Runtime: "another"},
+		{ID: "1", Test: "a > test", Started: 2},
+	} {
+		(&client{hook: test.hook, request: &request}).put("key", "value")
+	}
+	r.sort()
+	r.numberWriters()
+	var got []string
+	for _, w := range r.store.order {
+		got = append(got, w.request+" is "+w.Lag.String())
+	}
+	want(t, "the order", strings.Join(got, ", "), "1 is a > test#1, 2 is a > test#2, 3 is a > test#3, 4 is b > test#1")
 }
 
 func TestAcceptingOneHarmHidesNoOther(t *testing.T) {
@@ -618,7 +679,7 @@ func TestRunBoundsItsSamples(t *testing.T) {
 		r.store.get(call(i), "key")
 		r.traces.addReads(call(i), []worker.Read{{Key: fmt.Sprint(i)}})
 	}
-	if readers, keys := len(r.store.order[0].readers), len(r.traces.keys[siteOf(call(0))]); readers != maxReaders || keys != maxSiblings {
+	if readers, keys := len(r.store.order[0].readers), len(r.traces.keysAt(siteOf(call(0)))); readers != maxReaders || keys != maxSiblings {
 		t.Errorf("the run keeps %d readers and %d keys", readers, keys)
 	}
 }

@@ -224,6 +224,16 @@ func (r *Report) closing() (lines []string) {
 		lines = append(lines, fmt.Sprintf("Not checked: %s that called KV only outside the requests that hearsay can see.",
 			countTests(r.NotChecked)))
 	}
+	if len(r.Rewrites) > 0 {
+		lines = append(lines, "Not checked: this code gets a key and then puts it, which can lose an update. Send its request twice in a test.")
+	}
+	for _, w := range r.Rewrites {
+		line := fmt.Sprintf("  %s %q in %s", w.Binding, w.Key, w.Route)
+		if place := (Example{}).describe(w.Write); place != "" {
+			line += " at " + place
+		}
+		lines = append(lines, line)
+	}
 	c := r.Coverage
 	switch {
 	case c == nil:
@@ -236,9 +246,6 @@ func (r *Report) closing() (lines []string) {
 		line += fmt.Sprintf(", %d skipped as repetitions", c.Repeated)
 	}
 	lines = append(lines, fmt.Sprintf("%s, %d never read back.", line, c.Unread))
-	if len(r.NeverRead) > 0 {
-		lines = append(lines, "Never read back while they could lag: the writes of "+listSome(r.NeverRead))
-	}
 	if reason := c.incomplete(); reason != "" {
 		return append(lines, reason)
 	}

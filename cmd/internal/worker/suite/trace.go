@@ -178,12 +178,12 @@ func (t *trace) path() uint64 {
 // traces has the requests of one run. It is not safe for concurrent use.
 type traces struct {
 	testName func(string) string
-	order    []*trace // the requests that have called KV, in the order of their first calls
+	order    []*trace // the requests that have called KV, in the order of their first calls until run.sort
 	byID     map[string]*trace
 	byRole   map[role]*trace
 	counts   map[role]int          // the last role.n, by the other fields
 	stacks   map[string]hook.Stack // one copy of each stack
-	keys     map[site][]string     // a sample of the keys of each site
+	keys     map[site][]string     // see keysAt
 	steps    int
 }
 
@@ -194,7 +194,6 @@ func newTraces(testName func(string) string) *traces {
 		byRole:   make(map[role]*trace),
 		counts:   make(map[role]int),
 		stacks:   make(map[string]hook.Stack),
-		keys:     make(map[site][]string),
 	}
 }
 
@@ -204,6 +203,21 @@ func (ts *traces) err() error {
 		return fmt.Errorf("the requests make more than %d calls in one run; run fewer tests at once", maxSteps)
 	}
 	return nil
+}
+
+// keysAt returns a sample of the keys of a site. The run must be over.
+func (ts *traces) keysAt(at site) []string {
+	if ts.keys == nil {
+		ts.keys = make(map[site][]string)
+		for _, t := range ts.order {
+			for _, s := range t.steps {
+				if known := ts.keys[s.site]; len(known) < maxSiblings && !slices.Contains(known, s.key) {
+					ts.keys[s.site] = append(known, s.key)
+				}
+			}
+		}
+	}
+	return ts.keys[at]
 }
 
 // twin returns the request that has the same role as t, which is from another run, or nil.
@@ -231,12 +245,7 @@ func (ts *traces) add(r *worker.Request, s *step) {
 		}
 		return
 	}
-	if t.roles == nil {
-		ts.assignRoles(t, s.site)
-	}
-	if known := ts.keys[s.site]; len(known) < maxSiblings && !slices.Contains(known, s.key) {
-		ts.keys[s.site] = append(known, s.key)
-	}
+	ts.assignRoles(t, s.site)
 	key := boundKey{binding: s.call.Binding, key: s.key}
 	switch {
 	case s.call.Op == worker.Get:
@@ -259,7 +268,11 @@ func (ts *traces) of(r *worker.Request) *trace {
 	return t
 }
 
+// assignRoles sets the roles of t, unless it has already made a KV call.
 func (ts *traces) assignRoles(t *trace, first site) {
+	if t.roles != nil {
+		return
+	}
 	ts.order = append(ts.order, t)
 	for _, name := range slices.Compact([]string{t.request.Label, t.method()}) {
 		r := role{test: t.test, name: name, attempt: t.request.Attempt, site: first}

@@ -13,8 +13,9 @@ async function useDatabase(env) {
 // TestWorkerHookTraces has the calls that this handler must be seen to make.
 export default {
   async fetch(request, env, ctx) {
+    let isReturning = false;
     ctx.waitUntil((async () => {
-      await env.KV.get("ended");
+      while (!isReturning || !(await env.KV.get("ended"))) await new Promise((resolve) => setTimeout(resolve, 10));
       await env.FILES.delete("receipt");
       await env.KV.get("last");
     })());
@@ -39,6 +40,7 @@ export default {
       const results = [await env.API.read(1, 2), await ctx.exports.Api.read(), await env.API.version, await env.ROOM.getByName("a").read()];
       if (results.join() !== "2,0,7,true") throw new Error(`RPC has returned ${results}`);
     }
+    isReturning = true;
     return new Response("paid", { status: 201 });
   },
 };

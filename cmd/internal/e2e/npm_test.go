@@ -1,0 +1,81 @@
+package e2e
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// installFromFiles packs the program for npm as 'make release' does, and installs it with the commands of
+// docs/workers.md. The packages of the other platforms have no real binary.
+func (p *project) installFromFiles(t *testing.T) {
+	t.Helper()
+	build(t)
+	release := t.TempDir()
+	const archive = `cd "$0" && mkdir "$1" && cp "$2" "$1/hearsay" && cp "$3" "$1" && tar -c "$1" | gzip -1 >"$1.tar.gz"`
+	license := absolute(t, "../../../LICENSE")
+	for _, platform := range []string{"linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"} {
+		binary := license
+		if platform == runtime.GOOS+"_"+runtime.GOARCH {
+			binary = filepath.Join(binDir, "hearsay")
+		}
+		p.run(t, "sh", "-c", archive, release, "hearsay_0.1.0_"+platform, binary, license)
+	}
+	p.run(t, "node", absolute(t, "../../../deploy/npm/pack.mjs"), release)
+	p.run(t, "sh", "-c", `mkdir vendor && cp "$0"/*.tgz vendor`, release)
+
+	registry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		t.Errorf("npm asks the registry for %s, which anybody could publish", r.URL)
+		http.NotFound(w, r)
+	}))
+	defer registry.Close()
+	isolated := project{dir: p.dir, env: append(slices.Clone(p.env), "npm_config_registry="+registry.URL,
+		"npm_config_cache="+t.TempDir(), "npm_config_audit=false", "npm_config_update_notifier=false")}
+	commands := regexp.MustCompile("(?s)\n## Install\n.*?```sh\n(.*?)```").FindStringSubmatch(readFile(t, "../../../docs/workers.md"))
+	isolated.run(t, "sh", "-ec", commands[1]+"npm ci && npx --no hearsay version")
+	if installed, _ := filepath.Glob(filepath.Join(p.dir, "node_modules/@hearsay/*")); len(installed) != 1 {
+		t.Errorf("npm has installed %v, want one binary", installed)
+	}
+	if strings.Contains(readFile(t, p.dir, "package-lock.json"), "hasInstallScript") {
+		t.Error("a package has an install script")
+	}
+}
+
+// testLauncher checks what the launcher does besides starting the program. It removes the installed binary.
+func (p *project) testLauncher(t *testing.T) {
+	const launcher = "node_modules/.bin/hearsay"
+	if _, err := p.try(t, launcher, "worker", "test", "--budget=0s"); exitCode(err) != 2 {
+		t.Errorf("a usage error ends with %v, want exit code 2", err)
+	}
+	// The test command signals the launcher, which must pass that on.
+	const interrupt = `export LAUNCHER=$$; exec "$0" worker test sh -c 'kill -TERM $LAUNCHER; sleep 600'`
+	if _, err := p.try(t, "sh", "-c", interrupt, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "were interrupted") {
+		t.Errorf("after SIGTERM: %v, want hearsay to say that it was interrupted", err)
+	}
+	windows := p.file(t, "windows.cjs", `Object.defineProperty(process, "platform", { value: "win32" });`)
+	if _, err := p.try(t, "node", "--require=./"+windows, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "WSL") {
+		t.Errorf("on Windows: %v, want the advice to use WSL", err)
+	}
+	if err := os.RemoveAll(filepath.Join(p.dir, "node_modules/@hearsay")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := p.try(t, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "is missing") {
+		t.Errorf("without the binary: %v, want to learn that it is missing", err)
+	}
+}
+
+// exitCode returns the exit code in the error of a command, or 0 if it has none.
+func exitCode(err error) int {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return exit.ExitCode()
+	}
+	return 0
+}

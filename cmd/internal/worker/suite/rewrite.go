@@ -1,0 +1,52 @@
+package suite
+
+import (
+	"slices"
+
+	"hearsay/cmd/internal/worker"
+	"hearsay/cmd/internal/worker/hook"
+)
+
+// A Rewrite is a place in the code that gets a key and then puts it. That loses an update if the get is stale.
+type Rewrite struct {
+	Binding string `json:"binding"`
+	// Key is a glob for the keys, and Route is one for the request.
+	Key   string      `json:"key"`
+	Route string      `json:"route"`
+	Write hook.Source `json:"write"`
+}
+
+// maxRewrites bounds Report.Rewrites.
+const maxRewrites = 5
+
+// noteCheckedRewrites records the puts of a request that follow a stale get of their key, because the rule has judged those.
+func (s *Search) noteCheckedRewrites(c *comparison) {
+	for _, w := range c.writes() {
+		if w.basis != nil && (w.basis.stale() || w.anomaly != nil) {
+			s.checkedRewrites[w.site] = true
+		}
+	}
+}
+
+// uncheckedRewrites returns the first rewrites of the control run that no run has checked. It omits the fills of a cache.
+func (s *Search) uncheckedRewrites() (all []Rewrite) {
+	listed := make(map[site]bool)
+	for _, t := range s.control.traces.order {
+		for _, w := range t.writes() {
+			if w.site.op != worker.Put || w.basis == nil || w.mayFill() || s.checkedRewrites[w.site] || listed[w.site] {
+				continue
+			}
+			listed[w.site] = true
+			rewrite := Rewrite{
+				Binding: w.call.Binding,
+				Key:     proposeGlob(w.key, "", s.control.traces.keysAt(w.site)),
+				Route:   proposeRoute(t.request.Label, t.request.Label),
+				Write:   s.control.log.Locate(w.call.Stack),
+			}
+			if len(all) < maxRewrites && !slices.Contains(all, rewrite) {
+				all = append(all, rewrite)
+			}
+		}
+	}
+	return all
+}
