@@ -34,7 +34,7 @@ type workerTestFlags struct {
 	sarifFile string
 }
 
-const nameTheRunner = "in a script of package.json, name the test runner, as in 'hearsay worker test -- vitest run'"
+const nameTheRunner = "name the test runner, here and in any script of package.json, as in 'hearsay worker test -- vitest run'"
 
 func newWorkerTest() *cobra.Command {
 	cmd := &cobra.Command{

@@ -166,6 +166,14 @@ func TestWorkerReportIsAlwaysTheSame(t *testing.T) {
 	}
 }
 
+// Ordering the calls of a request must not make it wait for ever.
+func TestWorkerCallsMayOverlap(t *testing.T) {
+	t.Parallel()
+	if r := current.app(t).test(t, "node", "--test", "overlap.test.mjs"); len(r.Broken) > 0 {
+		t.Error("want no broken test")
+	}
+}
+
 func TestWorkerDoesNotRunItself(t *testing.T) {
 	t.Parallel()
 	p := current.app(t)

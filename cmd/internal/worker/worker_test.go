@@ -26,6 +26,7 @@ func TestDevArgs(t *testing.T) {
 		{"package.json", `{"scripts": {"dev": "wrangler dev src/index.ts"}}`, "npm run dev"},
 		{"package.json", `{"scripts": {"dev": "tsc --watch", "start": "npx wrangler pages dev ./"}}`, "npm run start"},
 		{"package.json", `{"scripts": {"dev": "wrangler dev --remote"}}`, "wrangler dev"},
+		{"package.json", `{"scripts": {"dev": "hearsay worker dev -- wrangler dev"}}`, "wrangler dev"},
 		{"package.json", `{"scripts": {"dev": "vite"}}`, "wrangler dev"},
 		{"package.json", `{"scripts": {"dev": "react-router dev"}, ` + plugin + `}`, "npm run dev"},
 		{"package.json", `{"scripts": {"dev": "nuxt dev"}, "dependencies": {"nuxt": "4"}}`, "npm run dev"},

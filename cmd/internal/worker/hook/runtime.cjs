@@ -13,7 +13,8 @@
 function createRuntime({ settings, current, currentTest, runsTests, stacks, onRequest }) {
   const wrappers = new WeakSet(), testQueues = new Map();
   // In a test run, an invocation has only this queue. Its calls and effects then reach the gateway and return in the
-  // order of its code, however busy the machine is.
+  // order of its code, however busy the machine is. A Durable Object has a queue for each key instead, because
+  // blockConcurrencyWhile keeps its earlier calls from completing.
   const allCalls = "";
   let lastID = 0, inFlight = 0, lastTest, send;
   const newID = () => `${settings.instance}.${++lastID}`;
@@ -51,7 +52,8 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     // Miniflare's own KV performs overlapping calls for one key in their order, and completes a write that the
     // Worker does not wait for. A value that is a stream might itself wait for a later call.
     const queues = invocation?.queues ?? (runsTests && inFlight === 0 ? testQueues : new Map());
-    const queue = invocation && settings.trace ? allCalls : key === undefined || op === "list" ? ticket : `${binding} ${key}`;
+    const isOrdered = invocation && settings.trace && !invocation.request.object;
+    const queue = isOrdered ? allCalls : key === undefined || op === "list" ? ticket : `${binding} ${key}`;
     if (invocation) flush(invocation);
     if (queues.has(queue)) args = args.map(copyArgument);
     const result = enqueue(queues, queue, perform, { holdsUp: !args[1]?.getReader });
@@ -118,15 +120,6 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     return invocation.queues.get(allCalls);
   }
 
-  // drain waits for the KV calls that an invocation makes in the background, one after another, so that they do not
-  // race with the test's next request. The empty message lets the Worker's code issue its next call.
-  async function drain(invocation) {
-    while (invocation.queues.has(allCalls)) {
-      await invocation.queues.get(allCalls);
-      await send?.({ effects: [] }).catch(() => {});
-    }
-  }
-
   // An invocation is the part of a request that one handler serves. It is `nested` behind a service binding.
   function newInvocation(request, fields) {
     onRequest();
@@ -164,7 +157,7 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
       invocation.running = false;
       await flush(invocation);
       if (settings.outcomes && !invocation.nested) await send?.({ end: { request: invocation.request, outcome } }).catch(() => {});
-      await drain(invocation);
+      await flush(invocation); // the put of a get in the background, which would race with the next request
     }
     const isResponse = (value) => Number.isInteger(value?.status) && value.headers;
     const returned = (value) => end(isResponse(value) ? { status: value.status, location: value.headers.get?.("location") } : {});

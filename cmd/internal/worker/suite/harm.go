@@ -199,12 +199,13 @@ func (c *comparison) weakFinding() (f finding, ok bool) {
 	fill := slices.IndexFunc(c.extra, c.fillsCache)
 	copied := c.laterWrite()
 	moves := c.method() != http.MethodDelete && slices.ContainsFunc(c.steps, (*step).discardsUnseen)
-	long := slices.IndexFunc(c.stale, func(s *step) bool { return c.keptFor(s) >= longCacheTTL })
+	// A read that soon becomes fresh may be the only reason why the test fails.
+	isBrief := slices.ContainsFunc(c.stale, func(s *step) bool { return c.keptFor(s) < longCacheTTL })
 	switch {
 	case copied != nil && ((c.failsTest && !c.logsMiss(copied)) || moves || c.storesOwnList(copied)):
 		f = finding{symptom: copiedValue, write: copied}
-	case long >= 0 && c.failsTest:
-		return finding{symptom: cachedLong, read: c.stale[long]}, true
+	case !isBrief && c.failsTest:
+		return finding{symptom: cachedLong, read: c.stale[0]}, true
 	case copied != nil:
 		f = finding{symptom: unnoticedCopy, write: copied}
 	case fill >= 0:
@@ -245,7 +246,9 @@ func (c *comparison) overwrites() (found []finding) {
 // differences returns the ways in which a request that reports success differs from its twin. A request that
 // fails has told its client so, and may well count the failure or skip its work.
 func (c *comparison) differences() (found []finding) {
-	if c.succeeded() && c.twin.refused() {
+	// A DELETE that finds nothing and does nothing often succeeds before it has checked its client.
+	isIdle := c.method() == http.MethodDelete && len(c.writes()) == 0
+	if c.succeeded() && c.twin.refused() && !isIdle {
 		for _, read := range c.suspects(nil) {
 			found = append(found, finding{symptom: letIn, read: read})
 		}
@@ -254,7 +257,9 @@ func (c *comparison) differences() (found []finding) {
 	sameSuccess := c.endedLike(c.twin) && c.outcome.Error == "" && c.outcome.Status < http.StatusBadRequest
 	success := c.succeeded() || sameSuccess
 	blamed := make(map[*step]bool)
-	for _, s := range c.extra {
+	// A request that uses a key up for the second time does the harm with its other writes, if it has any.
+	others := slices.DeleteFunc(slices.Clone(c.extra), (*step).deletesNothing)
+	for _, s := range slices.Concat(others, c.extra) {
 		if c.fillsCache(s) || !success && !c.repeatsBeforeCrash(s) {
 			continue
 		}
@@ -314,10 +319,16 @@ func (t *trace) keptFor(s *step) time.Duration {
 	return s.call.CacheTTL
 }
 
-// storesOwnList reports whether s is a put without a TTL that follows a list which has missed the request's own write.
+// storesOwnList reports whether s is a put without a TTL that stores a list which has missed the request's own write.
+// Such a value is a count, or has another size than the twin's. One that differs only by a time or a random id is neither.
 func (c *comparison) storesOwnList(s *step) bool {
 	read := c.blame(s)
-	return s.call != nil && !s.expires && read.site.op == worker.List && read.missed == c.trace
+	if s.call == nil || s.expires || read.site.op != worker.List || read.missed != c.trace {
+		return false
+	}
+	const timeDigits = 10 // of a Unix time in seconds
+	other := c.counterpart(s, c.twin)
+	return other == nil || other.size != s.size || (s.integer && s.size < timeDigits)
 }
 
 // logsMiss guesses whether the write s is an access log of a GET that has found no value to copy.

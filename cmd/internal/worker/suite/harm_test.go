@@ -103,6 +103,18 @@ func TestHarm(t *testing.T) {
 			}
 		})
 	}
+	// Parallel RPC calls reach KV in one order in the control run, and in the other one afterwards.
+	listsFirst := false
+	parallel := func(c *client) int {
+		listsFirst = !listsFirst
+		devices := do(func(c *client) { c.list("device:") })
+		if listsFirst {
+			devices(c)
+		} else {
+			defer devices(c)
+		}
+		return check("old", 200, 401)(c)
+	}
 	word := ""
 	newWord := do(func(c *client) {
 		word += "x"
@@ -168,8 +180,17 @@ func TestHarm(t *testing.T) {
 		"cached for an hour":           {first: set("new", ""), second: page("3600"), fails: true, want: []symptom{cachedLong}},
 		"cached for less":              {first: set("new", ""), second: page("3599"), fails: true, want: []symptom{lateRead}},
 		"long cacheTtl is cured":       {first: set("new", ""), second: page("3600", "60"), fails: true, want: []symptom{lateRead}},
-		"long cacheTtl is tolerated":   {first: set("new", ""), second: page("3600")},
-		"secret":                       {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
+		"brief read beside a long one": {
+			first: sequence(set("new", ""), set("old", "")), second: sequence(page("3600"), check("old", 200, 200)),
+			fails: true, want: []symptom{lateRead},
+		},
+		"random id after a list": {
+			first: sequence(set("new", ""), do(func(c *client) { c.list("new") }), set("audit", "")), second: ok, want: []symptom{unnoticedCopy},
+		},
+		"delete of a missing item":   {first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead}},
+		"parallel calls":             {first: unset("old"), second: parallel, want: []symptom{letIn}},
+		"long cacheTtl is tolerated": {first: set("new", ""), second: page("3600")},
+		"secret":                     {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
 
 		"logout":                 {first: unset("old"), second: check("old", 200, 401), want: []symptom{letIn}},
 		"logout with a redirect": {first: unset("old"), second: check("old", 200, 302), want: []symptom{letIn}},

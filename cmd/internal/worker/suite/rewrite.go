@@ -28,10 +28,14 @@ func (s *Search) noteCheckedRewrites(c *comparison) {
 	}
 }
 
-// uncheckedRewrites returns the first rewrites of the control run that no run has checked. It omits the fills of a cache.
+// uncheckedRewrites returns the first rewrites of the control run that no run has checked. It omits the fills of a cache,
+// and Durable Objects, which are the usual way to give a key a single writer.
 func (s *Search) uncheckedRewrites() (all []Rewrite) {
 	listed := make(map[site]bool)
 	for _, t := range s.control.traces.order {
+		if t.request.Object != "" {
+			continue
+		}
 		for _, w := range t.writes() {
 			if w.site.op != worker.Put || w.basis == nil || w.mayFill() || s.checkedRewrites[w.site] || listed[w.site] {
 				continue

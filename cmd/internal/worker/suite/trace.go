@@ -39,7 +39,8 @@ type trace struct {
 }
 
 // A role says that a request is the nth of its test with a certain name whose first KV call is at a certain site.
-// The name is the request's label or, because a path may have a random id, only its method.
+// The name is the request's label or, because a path may have a random id, only its method. The last role of a request has
+// no site, because the first of several parallel RPC calls differs between runs.
 type role struct {
 	test, name string
 	attempt    int
@@ -89,6 +90,7 @@ type step struct {
 	sourced bool
 	// These describe the value of a put.
 	digest           uint64
+	size             int
 	expires, integer bool
 }
 
@@ -145,6 +147,10 @@ func (t *trace) destination() destination {
 
 func (t *trace) filter(keep func(*step) bool) []*step {
 	return slices.DeleteFunc(slices.Clone(t.steps), func(s *step) bool { return !keep(s) })
+}
+
+func (t *trace) callsAt(at site) bool {
+	return slices.ContainsFunc(t.steps, func(s *step) bool { return s.site == at })
 }
 
 func (t *trace) writes() []*step { return t.filter(func(s *step) bool { return s.writes }) }
@@ -224,7 +230,7 @@ func (ts *traces) keysAt(at site) []string {
 func (ts *traces) twin(t *trace) *trace {
 	for _, r := range t.roles {
 		r.attempt = 0 // a test that is retried because of a lag starts again like the control run
-		if twin := ts.byRole[r]; twin != nil && twin.ended {
+		if twin := ts.byRole[r]; twin != nil && twin.ended && twin.callsAt(t.roles[0].site) {
 			return twin
 		}
 	}
@@ -274,8 +280,10 @@ func (ts *traces) assignRoles(t *trace, first site) {
 		return
 	}
 	ts.order = append(ts.order, t)
-	for _, name := range slices.Compact([]string{t.request.Label, t.method()}) {
-		r := role{test: t.test, name: name, attempt: t.request.Attempt, site: first}
+	method := t.method()
+	for _, r := range slices.Compact([]role{{name: t.request.Label, site: first}, {name: method, site: first}, {name: method}}) {
+		r.test = t.test
+		r.attempt = t.request.Attempt
 		ts.counts[r]++
 		r.n = ts.counts[r]
 		ts.byRole[r] = t
@@ -310,6 +318,7 @@ func (ts *traces) addWrite(c *worker.Call, w *node.Write, existed bool) {
 	s := ts.newStep(c, w.Key.Name)
 	s.existed = existed
 	s.digest = maphash.Comparable(digestSeed, [2]uint64{maphash.Bytes(digestSeed, w.Value), maphash.Bytes(digestSeed, w.Metadata)})
+	s.size = len(w.Value) + len(w.Metadata)
 	s.expires = w.Expires != 0
 	s.integer = consistency.IsInteger(w.Value)
 	ts.add(c.Request, s)
