@@ -276,7 +276,11 @@ func (c *comparison) differences() (found []finding) {
 	}
 	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.basis.found })
 	if skipped >= 0 && (sameSuccess || success && max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices) {
-		for _, read := range c.suspects(nil) {
+		last := c.skipped[len(c.skipped)-1]
+		for i, read := range c.suspects(nil) {
+			if i > 0 && c.counterpart(read, c.twin).index > last.index {
+				break // the twin makes this read after those writes
+			}
 			found = append(found, finding{symptom: skippedWrite, read: read, write: c.skipped[skipped]})
 		}
 	}

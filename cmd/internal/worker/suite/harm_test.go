@@ -187,7 +187,11 @@ func TestHarm(t *testing.T) {
 		"random id after a list": {
 			first: sequence(set("new", ""), do(func(c *client) { c.list("new") }), set("audit", "")), second: ok, want: []symptom{unnoticedCopy},
 		},
-		"delete of a missing item":   {first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead}},
+		"delete of a missing item": {first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead}},
+		"read after the skipped write": {
+			first: sequence(set("new", ""), set("old", "")), second: sequence(branch("new", unset("new"), ok), check("old", 200, 200)),
+			want: []symptom{skippedWrite}, keys: "new",
+		},
 		"parallel calls":             {first: unset("old"), second: parallel, want: []symptom{letIn}},
 		"long cacheTtl is tolerated": {first: set("new", ""), second: page("3600")},
 		"secret":                     {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
