@@ -141,7 +141,8 @@ func (r *Report) entriesToPaste() []string {
 	if len(failing) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("If you can live with a cause, add its lines to %s and give your reason:", r.AcceptFile)}
+	const advice = "If you can live with a cause, add its lines to %s, widen any test data to *, and give your reason:"
+	lines := []string{fmt.Sprintf(advice, r.AcceptFile)}
 	for _, c := range failing {
 		for _, entry := range c.Accept {
 			if line := entry.String(); !slices.Contains(lines, line) {
