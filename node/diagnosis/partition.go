@@ -37,16 +37,33 @@ func (c Status) sides() []side {
 	return sides
 }
 
+// explainSides explains each side, and says once that there is a partition if unreachable members have responded.
+func (c Status) explainSides() (lines []string) {
+	var running []string
+	for _, s := range c.sides() {
+		explanation, responded := c.explain(s)
+		lines = append(lines, explanation...)
+		running = append(running, responded...)
+	}
+	if len(running) == 0 {
+		return lines
+	}
+	slices.Sort(running)
+	running = slices.Compact(running)
+	return append(lines, fmt.Sprintf("%s %s running, so the network is partitioned. Replication resumes by itself once that is repaired.",
+		c.list(running), english.Agree(running, "is", "are")))
+}
+
 // explain returns sentences that say which members s cannot reach, what that prevents, and what to
 // do. A node cannot tell a partition from members that are down, so the advice also depends on which
-// of those members responded to this command.
-func (c Status) explain(s side) []string {
-	who := english.List(s.nodes)
-	lines := []string{fmt.Sprintf("%s %s not reached %s.", who, english.Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
+// of those members responded to this command. It returns their names too.
+func (c Status) explain(s side) (lines, running []string) {
+	who := c.list(s.nodes)
+	lines = []string{fmt.Sprintf("%s %s not reached %s.", who, english.Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
 	if !s.view.ReachesMajority() {
 		lines = append(lines, fmt.Sprintf("%s %s %s.", who, english.Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
 	}
-	var running, silent, departed []string
+	var silent, departed []string
 	for _, m := range s.view.Unreachable() {
 		switch i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == m.ID }); {
 		case i >= 0 && c.Nodes[i].Foreign:
@@ -59,11 +76,6 @@ func (c Status) explain(s side) []string {
 	}
 	if len(departed) > 0 {
 		lines = append(lines, english.List(departed)+" left this cluster in a recovery, and will not return.")
-	}
-	if len(running) > 0 {
-		lines = append(lines,
-			fmt.Sprintf("%s %s running, so the network is partitioned. Replication resumes by itself once that is repaired.",
-				english.List(running), english.Agree(running, "is", "are")))
 	}
 	subject, they := english.List(silent)+" "+english.Agree(silent, "is", "are"), english.Agree(silent, "it is", "they are")
 	switch {
@@ -78,7 +90,24 @@ func (c Status) explain(s side) []string {
 			"which builds a new cluster from the data of the surviving members.",
 			subject, they, strings.Join(silent, ",")))
 	}
-	return lines
+	return lines, running
+}
+
+// maxListed is the number of nodes that a sentence names.
+const maxListed = 4
+
+// list names the nodes with the given labels or, if they are many, their regions, as in "6 nodes in eu-west and us-east".
+func (c Status) list(labels []string) string {
+	if len(labels) <= maxListed {
+		return english.List(labels)
+	}
+	var regions []string
+	for _, n := range c.Nodes {
+		if slices.Contains(labels, c.label(n)) && !slices.Contains(regions, n.Region) {
+			regions = append(regions, n.Region)
+		}
+	}
+	return fmt.Sprintf("%d nodes in %s", len(labels), english.List(regions))
 }
 
 // UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster, once it has left its
@@ -133,13 +162,13 @@ func (c Status) timeliness() (Timeliness, string) {
 	switch {
 	case first != nil:
 		return Late, fmt.Sprintf("writes exceed the bound of %v s since %s at %s",
-			first.PropagationBound, first.ExceededSince.Format(time.RFC3339), english.List(exceeded))
+			first.PropagationBound, first.ExceededSince.Format(time.RFC3339), c.list(exceeded))
 	case worst > c.PropagationBound: // a node that has just started does not yet say that it exceeds the bound
 		return Late, fmt.Sprintf("writes exceed the bound of %v s, and those of the last %.0f s may be missing",
 			c.PropagationBound, worst)
 	case len(unknown) > 0:
 		return Delayed, fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows",
-			english.List(unknown), c.PropagationBound)
+			c.list(unknown), c.PropagationBound)
 	case len(c.sides()) > 0, worst > UsualDelay.Seconds()+c.exchangeInterval:
 		return Delayed, fmt.Sprintf("writes of the last %.0f s may be missing; the bound of %v s is not exceeded so far",
 			math.Ceil(worst), c.PropagationBound)

@@ -74,6 +74,23 @@ func TestDetailsNameTheSidesOfTwoPartitions(t *testing.T) {
 	}
 }
 
+func TestDetailsDoNotRepeatThemselves(t *testing.T) {
+	statuses := healthy("a1", "a2", "b1", "b2", "b3", "c1", "c2")
+	for _, s := range statuses {
+		for i, m := range s.Freshness.Members {
+			if (s.Region == "a") != (m.Region == "a") {
+				s.Freshness.Members[i].Unreachable = new(9.0)
+			}
+		}
+	}
+	details := strings.Join(Summarize(statuses, nil).Details, "\n")
+	for _, want := range []string{"5 nodes in b and c have not reached region a", "so the network is partitioned", "b1"} {
+		if strings.Count(details, want) != 1 {
+			t.Errorf("want %q once in:\n%s", want, details)
+		}
+	}
+}
+
 func TestLineNamesTheTrouble(t *testing.T) {
 	loseC := func(s []client.Status) {
 		s[0].Freshness.Members[2].Unreachable = new(9.0)
