@@ -48,6 +48,35 @@ func TestOnlyOneChoiceMayBeCorrect(t *testing.T) {
 	}
 }
 
+func TestLostUpdateNeedsReads(t *testing.T) {
+	t.Parallel()
+	reads := regexp.MustCompile(`.*who: (Ann|Ken).*do: get.*\n`)
+	text := reads.ReplaceAllString(find(t, "the-like-button").Text(), "")
+	if err := compileAndVerify(text); !strings.Contains(fmt.Sprint(err), "let the writers read first") {
+		t.Errorf("got %v, want the advice to read first", err)
+	}
+}
+
+// Two clients can lose an update at a single node, where there is no conflict.
+func TestCaptionOfCounterFollowsChecker(t *testing.T) {
+	t.Parallel()
+	text := strings.NewReplacer(
+		"at: 20ms, who: Ken, node: ap-northeast-1", "at: 20ms, who: Ken, node: us-east-1",
+		"at: 110ms, who: Ken, node: ap-northeast-1", "at: 160ms, who: Ken, node: us-east-1",
+	).Replace(find(t, "the-like-button").Text())
+	l, err := Compile("mine.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := l.Play(play.Request{Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "Ann’s update is lost"; !strings.Contains(r.Decisive.Text, want) {
+		t.Errorf("got the caption %q, want %q", r.Decisive.Text, want)
+	}
+}
+
 func TestFixCostAndCheckAreOptional(t *testing.T) {
 	t.Parallel()
 	fix, cost, check := strings.Index(Template, "    - id: all"), strings.Index(Template, "  cost:"), strings.Index(Template, "  check:")

@@ -2,6 +2,7 @@ package lesson
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,21 +61,32 @@ func (s scene) readBefore(write int) string {
 	return ""
 }
 
-// claimReplicas checks what the picture shows at the decisive moment: the value of each writer's replica
-// after its own write, and the value to which all replicas have converged.
-func (s scene) claimReplicas(own [3]string, merged string) {
+// claimMerge checks what the picture shows at the decisive moment. Its updates must give the entries that every node
+// really has, and those of the scene must add the given amount to a counter.
+func (s scene) claimMerge(added int64) {
 	s.t.Helper()
-	var afterWrite, now [3]string
-	for _, state := range s.Composite.States {
-		if state.Local && state.At >= 0 {
-			afterWrite[state.Node] = state.Value
+	winners := map[string]play.Update{}
+	for _, u := range s.Composite.Updates {
+		s.claim(u.At <= s.Decisive.At, "every update has arrived")
+		key := s.Composite.Keys[u.Key]
+		if held, ok := winners[key]; !ok || u.Rank > held.Rank {
+			winners[key] = u
 		}
-		if state.At <= s.Decisive.At {
-			now[state.Node] = state.Value
+		if s.Operations[u.Write].Invoked >= 0 {
+			added -= u.Adds
 		}
 	}
-	s.claim(afterWrite == own, "the writers have %q, not %q", own, afterWrite)
-	s.claim(now == [3]string{merged, merged, merged}, "all replicas have %s, not %q", merged, now)
+	s.claim(added == 0, "the increments are off by %d", added)
+	for node, state := range s.NodeStates {
+		real := map[string]int{}
+		for _, e := range state.Entries {
+			if e.At <= s.Decisive.At {
+				real[e.Key] = e.Write
+			}
+		}
+		isSame := func(u play.Update, write int) bool { return u.Write == write }
+		s.claim(maps.EqualFunc(winners, real, isSame), "node %d has %v, not %v", node, winners, real)
+	}
 }
 
 func TestSeedsOfWhoKnewWhat(t *testing.T) {
@@ -107,10 +119,11 @@ func TestSeedsOfTwoPeopleOneCart(t *testing.T) {
 			s.claim(s.Graph.Merged == "eggs, milk, tea", "the union has all three items")
 			lost := s.Breach(string(consistency.NoLostUpdates)) != nil
 			if id == "in-turn" {
-				s.claimVectors("[1 0] [2 0] [2 1]")
+				s.claimVectors("[1 0 0] [2 0 0] [2 0 1]")
 				s.claim(!lost && slices.Equal(s.Graph.Siblings, []int{2}), "both rules keep only Ken's cart")
 			} else {
-				s.claimVectors("[1 0] [2 0] [1 1]")
+				s.claimVectors("[1 0 0] [2 0 0] [1 0 1]")
+				s.says("would return both, and the application would merge them")
 				s.claim(lost && slices.Equal(s.Graph.Siblings, []int{1, 2}), "the lost update would be a sibling")
 			}
 		}
@@ -125,11 +138,11 @@ func TestSeedsOfTheLikeButton(t *testing.T) {
 		for id, read := range map[string]string{"one-key": "11", "key-per-node": "5, 7", "check": "5, 9"} {
 			scenes[id].claim(scenes[id].lastRead().Value == read, "Ben reads %s", read)
 		}
-		scenes["one-key"].claimReplicas([3]string{virginia: "11", tokyo: "11"}, "11")
-		scenes["key-per-node"].claimReplicas([3]string{virginia: "11", tokyo: "11"}, "12")
-		scenes["check"].claimReplicas([3]string{virginia: "13", tokyo: "11"}, "14")
-		scenes["one-key"].says("dropped one by Ann")
-		scenes["key-per-node"].says("7 + 5 = 12. No write has lost")
+		scenes["one-key"].claimMerge(2)
+		scenes["key-per-node"].claimMerge(2)
+		scenes["check"].claimMerge(4)
+		scenes["one-key"].says("Ann’s update is lost")
+		scenes["key-per-node"].says("7 + 5 = 12. No update is lost")
 	})
 }
 
@@ -152,14 +165,13 @@ func TestSeedsOfTheShoppingList(t *testing.T) {
 			deletes := slices.DeleteFunc(slices.Clone(s.Operations), func(op play.Operation) bool { return op.Do != consistency.Delete })
 			s.claim(len(deletes) == strings.Count(s.readBefore(removal), "milk"), "Ken deletes the keys that he has observed")
 			s.claim(slices.Contains(s.Outcomes, "{"+s.lastRead().Value+"}"), "the set is what Ann lists")
+			s.claimMerge(0)
+			knew := s.Composite.Updates[len(s.Composite.Updates)-1].Knew
+			s.claim(strings.HasPrefix(knew, "unaware") == (id != "check"), "the picture says that Ken deletes %s", knew)
 		}
-		own := [3]string{virginia: "{milk, tea}", tokyo: "{tea}"}
-		scenes["key-per-item"].claimReplicas(own, "{tea}")
-		scenes["key-per-addition"].claimReplicas(own, "{milk, tea}")
-		scenes["check"].claimReplicas(own, "{tea}")
 		scenes["key-per-item"].says("dropped one by Ann")
 		s := scenes["key-per-addition"]
-		s.says("No write has lost")
+		s.says("No update is lost")
 		s.claim(s.cost("keys") > scenes["key-per-item"].cost("keys"), "the tags cost keys")
 	})
 }

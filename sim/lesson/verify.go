@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"hearsay/sim/consistency"
 	"hearsay/sim/lesson/play"
 )
 
@@ -144,7 +145,9 @@ func (c *checker) verifyAnomaly(id string, without *play.Recording, fixed []*pla
 	if without.Breach(id) == nil {
 		advice := "it violates none, so change the script"
 		i := slices.IndexFunc(without.Guarantees, suitable)
-		if i >= 0 {
+		if id == string(consistency.NoLostUpdates) && hasBlindPut(without) {
+			advice = "let the writers read first, because only a put that follows a get of its key can lose an update"
+		} else if i >= 0 {
 			advice = fmt.Sprintf("change the script, or name one that it violates, such as %s", without.Guarantees[i].ID)
 		} else if slices.ContainsFunc(without.Guarantees, func(b play.GuaranteeResult) bool { return b.Broken != nil }) {
 			advice = "the second setting restores none, so change the script or the variant"
@@ -157,6 +160,17 @@ func (c *checker) verifyAnomaly(id string, without *play.Recording, fixed []*pla
 	if b := fixed[0].Breach(id); b != nil {
 		c.reject("lesson.settings[1]", "does not fix the anomaly %s: change its variant or the anomaly. %s", id, b.Text)
 	}
+}
+
+// hasBlindPut reports whether somebody puts a key during the scene without having read it.
+func hasBlindPut(r *play.Recording) bool {
+	for i, op := range r.Operations {
+		reads := func(o play.Operation) bool { return o.Do == consistency.Get && o.Person == op.Person && o.Key == op.Key }
+		if op.Do == consistency.Put && op.Invoked >= 0 && !slices.ContainsFunc(r.Operations[:i], reads) {
+			return true
+		}
+	}
+	return false
 }
 
 func (c *checker) verifySolution(l *Lesson, path string, s play.Solution, verdictOf func(*play.Recording) play.Verdict) {

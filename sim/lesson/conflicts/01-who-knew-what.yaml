@@ -27,7 +27,7 @@ faults:
 lesson:
   kind: lesson
   title: Who knew what
-  concept: Happens-before, concurrent writes and vector clocks
+  concept: Happens-before, concurrent writes and version vectors
   terms:
     - name: Happens-before
       definition: >-
@@ -54,25 +54,29 @@ lesson:
       label: Soon after Ben
       answer: 1
       explanation: >-
-        Ken wrote later, but neither node had seen the other’s write. Such writes are called concurrent. To detect
-        them, each write carries a version vector. In “The lost message”, a vector described a whole replica. Here
-        it counts the writes to one key that the node had seen from Virginia, Frankfurt and Tokyo, and the new write
-        too. If each of two vectors is larger somewhere, each write knows something that the other does not.
+        Ken wrote later, but neither node had seen the other’s write. Such writes are called concurrent.
+
+        To detect them, each write carries a version vector. As in “The lost message”, it has a number for each node,
+        but here it counts only the writes to one key. If each of two vectors is larger somewhere, each write knows
+        something that the other does not.
     - id: late
       label: Long after Ben
       variant: {ken: 850ms}
       explanation: >-
-        Now “pasta” arrives first. Tokyo takes the larger number in each position, and then adds 1 to its own for
-        “sushi”. The vector of “pasta” is nowhere larger than that, so pasta → sushi, read “happens before”.
-        Replacing it is no conflict. “Sushi” has the latest timestamp in both runs. Unlike a vector, a higher
-        timestamp from a Lamport clock or a hybrid clock does not show that one write knew of another.
+        Now “pasta” arrives first. Tokyo takes the larger number in each position, and adds 1 to its own for “sushi”.
+        The vector of “pasta” is nowhere larger than that, so pasta → sushi, read “happens before”.
+
+        “Sushi” has the latest timestamp in both runs. Unlike a vector, a timestamp does not show that one write knew
+        of another.
     - id: partitioned
       label: Long after, in a partition
       variant: {ken: 850ms, scene: partition}
       explanation: >-
-        Tokyo has heard nothing, so “sushi” is concurrent with both other writes, and would be even if Ken wrote it
-        a day later. Concurrent does not mean at the same time. “Pizza” still happens before “pasta”. Some pairs are
-        ordered and some are not, which makes happens-before a partial order.
+        Tokyo has heard nothing, so “sushi” is concurrent with both other writes, and would be even a day later.
+        Concurrent does not mean at the same time.
+
+        “Pizza” still happens before “pasta”. Some pairs are ordered and some are not, which makes happens-before a
+        partial order.
   cost:
     id: numbers
     text: >-
@@ -91,9 +95,9 @@ lesson:
     answer: 2
     explanation: >-
       The maximum in each position is [1,1,1], and Virginia adds 1 to its own. Both concurrent writes happen before
-      “curry”, so it settles their conflict. A vector clock follows the same rules, but counts every event of a node
-      and not only writes: sending a message adds 1 to the node’s own position, and so does receiving one, after
-      taking the maximum.
+      “curry”, so it settles their conflict.
+
+      A vector clock follows the same rules, but also counts the messages that a node sends and receives.
   source:
     paper:
       authors: Leslie Lamport

@@ -33,7 +33,9 @@ lesson:
   concept: Lost updates, last writer wins and siblings
   terms:
     - name: Lost update
-      definition: An acknowledged write that is replaced by another whose author had not seen it.
+      definition: >-
+        A client reads a key and writes it back changed, and thereby replaces a write that its read had not returned.
+        Two concurrent writes without reads are a conflict, but not a lost update.
     - name: Siblings
       definition: >-
         Concurrent values of one key, which a store keeps side by side until a client writes their merge. Such a key
@@ -51,18 +53,20 @@ lesson:
       label: Cross on the way
       answer: 2
       explanation: >-
-        Each of them wrote a whole cart, and the writes are concurrent, as the vectors of what each person had seen
-        show. Under last writer wins, every replica keeps the one with the later timestamp. Ann’s milk vanishes
-        without an error, which is called a lost update. Amazon’s Dynamo would keep both values, as siblings, which
-        makes the key a multi-value register. The next reader gets both, merges them and writes the result back.
-        hearsay has no siblings, so that part of the picture is a what-if.
+        Both read the cart and wrote all of it back, and neither vector includes the other. Last writer wins keeps the
+        later cart, and Ann’s milk vanishes without an error. This is a lost update.
+
+        Amazon’s Dynamo would keep both carts, as siblings, and the next reader would merge them. hearsay has no
+        siblings, so that part of the picture is a what-if.
     - id: all
       label: Wait for every node
       variant: {model: all}
       explanation: >-
-        Waiting cured the stale read of the first lesson, but it does not help here. Both had read the cart before
-        either wrote, so the writes are slower and still concurrent. Preventing that takes compare-and-set, “write
-        only if unchanged”, for which the nodes would have to agree on each write before accepting it.
+        Waiting does not help. Both had read the cart before either wrote, so the writes are slower and still
+        concurrent.
+
+        Preventing that takes compare-and-set, “write only if unchanged”, for which the nodes would have to agree on
+        each write before accepting it.
     - id: in-turn
       label: Take turns
       variant: {ken: late}
@@ -86,9 +90,10 @@ lesson:
     variant: {ann: replaces}
     answer: 1
     explanation: >-
-      The tea is back. From the two carts alone, the app cannot tell whether Ann removed it or Ken added it.
-      Dynamo’s authors report exactly this flaw. A correct merge needs data that was designed for merging, which is
-      the subject of the next two lessons.
+      The tea is back. From the two carts alone, the app cannot tell whether Ann removed it or Ken added it. Dynamo’s
+      authors report exactly this flaw.
+
+      A correct merge needs data that was designed for merging, which is the subject of the next two lessons.
   source:
     paper:
       authors: Giuseppe DeCandia and others

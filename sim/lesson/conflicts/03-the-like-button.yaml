@@ -77,16 +77,16 @@ lesson:
       variant: {scene: key-per-node}
       answer: 1
       explanation: >-
-        The app beside each node raises only its own key, one like at a time, and a reader adds the keys up. A key
-        now has a single writer, who only raises it, so its latest value is also its largest, and merging loses
-        nothing. This is a grow-only counter, or G-Counter. Data whose replicas always merge by themselves is called
-        a conflict-free replicated data type, or CRDT. To count down too, subtract a second such counter: a
-        PN-Counter.
+        The app beside each node raises only its own key, and a reader adds the keys up. The latest value of a key is
+        then also its largest, so merging is a maximum, and loses nothing.
+
+        This is a grow-only counter, or G-Counter. Data whose replicas always merge by themselves is called a
+        conflict-free replicated data type, or CRDT.
   cost:
     id: keys
     text: >-
-      A read fetches one key for every node that has ever counted, and its sum can be stale. The counter therefore
-      cannot enforce a limit: two nodes could both sell the last ticket.
+      KV has no atomic increment, so the application must ensure that each key has only one writer at a time. A read
+      fetches every key, and its sum can be stale: two nodes could both sell the last ticket.
   check:
     text: >-
       During a partition, both sides keep counting. Virginia’s replica has 9 for itself and 4 for Tokyo, which makes
@@ -98,11 +98,11 @@ lesson:
     variant: {scene: check}
     answer: 1
     explanation: >-
-      The merge keeps the maximum of each key, 9 and 5. A maximum is commutative, associative and idempotent:
-      neither the order nor the grouping of messages matters, and a duplicate changes nothing. Replicas that have
-      the same updates are therefore equal. Together with the eventual delivery of every update, this is called
-      strong eventual consistency. This CRDT is state-based, because it sends “my count is 9”. An operation-based
-      one would send “add 3”, which must be applied exactly once.
+      The merge keeps the maximum of each key, 9 and 5. A maximum is commutative, associative and idempotent: neither
+      the order nor the grouping of messages matters, and a duplicate changes nothing.
+
+      Replicas that have the same updates are therefore equal, which is called strong eventual consistency. This CRDT
+      is state-based: it sends “my count is 9”, and not “add 3”.
   source:
     paper:
       authors: Marc Shapiro, Nuno Preguiça, Carlos Baquero and Marek Zawirski

@@ -55,20 +55,20 @@ lesson:
       label: One key per item
       answer: 1
       explanation: >-
-        A key per item is enough while people only add: that is a grow-only set, whose merge is the union. But
-        adding and removing the same item do not commute: their order matters. Here the two are concurrent, so the
-        timestamps decide, and Ken’s tombstone wipes out an addition that he never saw. This is a last-writer-wins
-        set. It converges, but the clocks choose the result.
+        A key per item is enough while people only add. That is a grow-only set, whose merge is the union.
+
+        But here an addition and a removal are concurrent, so the timestamps decide, and Ken’s tombstone wipes out an
+        addition that he never saw. The replicas converge, but the clocks choose the result.
     - id: key-per-addition
       label: Give each addition its own key
       code: buy/milk/a2, buy/milk/a3
       variant: {keys: per-addition}
       answer: 0
       explanation: >-
-        Each addition gets a unique tag, such as a3 for Ann’s third. To remove an item, the app lists its keys and
-        deletes those that it finds. Ken had observed only a2, so a3 survives, whatever the clocks say. An item is in
-        the set as long as one of its keys is left. This CRDT is the observed-remove set, or OR-Set. It would also have
-        kept the removed tea out of the shopping cart.
+        Each addition gets a unique tag, such as a3 for Ann’s third. A removal deletes the tags that it has observed.
+        Ken had observed only a2, so a3 survives, whatever the clocks say.
+
+        An item is in the set as long as one of its tags is left. This CRDT is the observed-remove set, or OR-Set.
   cost:
     id: keys
     text: >-
@@ -84,10 +84,11 @@ lesson:
     variant: {keys: per-addition, scene: check}
     answer: 1
     explanation: >-
-      Ken has observed both tags, and deletes both. An addition wins only against a concurrent removal. Ann can still
-      add milk later, with a new tag. A two-phase set, or 2P-Set, has no tags and remembers each removed item for good,
-      so there she could not. Both are CRDTs: convergence does not say which result is right, so choose the type whose
-      rule your users expect.
+      Ken has observed both tags, and deletes both. An addition wins only against a concurrent removal, and Ann can
+      add milk again with a new tag.
+
+      A two-phase set, or 2P-Set, remembers each removed item for good, so there she could not. Both converge, so
+      choose the type whose rule your users expect.
   source:
     paper:
       authors: Marc Shapiro, Nuno Preguiça, Carlos Baquero and Marek Zawirski

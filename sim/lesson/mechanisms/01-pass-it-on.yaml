@@ -60,16 +60,17 @@ lesson:
       label: Rumour, fanout 1
       answer: 1
       explanation: >-
-        Sending a write unasked is a push, and pushing it to random nodes is rumour mongering. The number that each
-        node tells is the fanout. The rumour dies out, because the chain ends at the first node that has already
-        passed it on. The others find out by comparing with another node, or peer, and fetch the write, which is
-        anti-entropy. Both methods are called gossip, or epidemic protocols.
+        Each node passes the write to one random node, so the fanout is 1. This is called rumour mongering.
+
+        The rumour dies out at the first node that already knows it. The others get the write only later, when they
+        ask for it.
     - id: fanout-2
       label: Rumour, fanout 2
       variant: {strategy: epidemic fanout=2}
       explanation: >-
-        Every node now tells two others, so the rumour grows like an epidemic. It usually still misses
-        somebody, because towards the end most pushes hit a node that already knows.
+        Every node now tells two others, so the rumour grows like an epidemic. Such protocols are called gossip.
+
+        It usually still misses somebody, because towards the end most messages reach a node that already knows.
     - id: fanout-3
       label: Rumour, fanout 3
       variant: {strategy: epidemic fanout=3}
@@ -92,9 +93,10 @@ lesson:
       label: Wait to be asked
       variant: {strategy: pull}
       explanation: >-
-        Nobody pushes the write to another city. Nodes regularly tell each other what they have, and fetch what
-        they lack. This is anti-entropy alone, and the next lesson shows how it works. It wastes little, but
-        the news has to wait for the next round.
+        Nobody sends the write to another city unasked. Nodes regularly tell each other what they have, and fetch what
+        they lack. This kind of gossip is called anti-entropy, and the next lesson shows how it works.
+
+        It wastes little, but the news has to wait for the next round.
     - id: relay
       label: One relay per city
       variant: {strategy: relay}
@@ -118,9 +120,11 @@ lesson:
     variant: {strategy: relay, scene: check}
     answer: 0
     explanation: >-
-      A relay has to confirm each write with an acknowledgement, or ack. When the ack is overdue, Ann’s node
-      picks another relay in that city. This is failure detection by timeout. It cannot tell a dead node from a slow
-      one, but here a wrong suspicion costs only a duplicate.
+      A relay has to confirm each write with an acknowledgement, or ack. When the ack is overdue, Ann’s node picks
+      another relay in that city.
+
+      This is failure detection by timeout. It cannot tell a dead node from a slow one, but here a wrong suspicion
+      costs only a duplicate.
   source:
     paper:
       authors: Alan Demers and others

@@ -58,11 +58,11 @@ lesson:
       label: 1 second
       answer: 1
       explanation: >-
-        Tokyo repairs the loss itself. Every node numbers the writes that it accepts, and is called their origin. It
-        also keeps one number for each origin: “I have all its writes up to this one.” That list is a version
-        vector. Nodes regularly send each other their numbers, here once a second, in a message called a status. A
-        higher number tells Tokyo exactly which write to fetch, or pull. Repair by regular comparison is called
-        anti-entropy.
+        Every node numbers the writes that it accepts. For each such origin, a replica keeps one number: “I have all
+        its writes up to this one.” That list is a version vector.
+
+        Nodes regularly send each other their vectors, in a message called a status. A higher number tells Tokyo which
+        write to fetch, or pull. This repair is called anti-entropy.
     - id: 200ms
       label: 200 ms
       variant: {interval: 200ms}
@@ -91,9 +91,11 @@ lesson:
     variant: {scene: check}
     answer: 0
     explanation: >-
-      The number means “I have all writes up to here”, so it never skips one. If Tokyo said 3, no status would
-      ever reveal that #2 is missing. Tokyo still stores #3. The gap in the numbers is also a second way to
-      notice a loss, so Tokyo pulls without waiting for a status.
+      The number means “I have all writes up to here”, so it never skips one. If Tokyo said 3, no status would ever
+      reveal that #2 is missing.
+
+      Tokyo still stores #3. The gap in the numbers also reveals the loss, so Tokyo pulls without waiting for a
+      status.
   source:
     paper:
       authors: Karin Petersen, Mike Spreitzer, Douglas Terry, Marvin Theimer and Alan Demers

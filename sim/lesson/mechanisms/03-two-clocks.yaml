@@ -61,24 +61,27 @@ lesson:
       label: Skew of 400 ms
       answer: 1
       explanation: >-
-        By the nodes’ ordinary clocks, or wall clocks, Ben’s reply is older than Ann’s proposal, and would lose.
-        So a node stamps each write higher than every write that it has seen, which is the rule of a Lamport clock.
-        It uses its wall clock if that is high enough, and otherwise raises a counter. This is a hybrid logical clock.
+        By the nodes’ ordinary clocks, or wall clocks, Ben’s reply is older than Ann’s proposal, and would lose. So a
+        node stamps each write higher than every write that it has seen, as a Lamport clock does.
+
+        A timestamp is a pair of a time and a counter. The node uses its wall clock if that is high enough, and
+        otherwise raises the counter. This is a hybrid logical clock.
     - id: 50ms
       label: Skew of 50 ms
       variant: {error: 50ms}
       explanation: >-
         The difference between the clocks, or skew, is now less than the 180 ms between the writes, so the counter
-        is not needed. A node stores only its latest timestamp, and catches up with the wall clock when it needs
-        a new one. Wall clocks alone would have worked here, but no node can be sure of that.
+        stays 0.
+
+        Wall clocks alone would have worked here, but no node can be sure of that.
     - id: overtaken
       label: Ann’s write is late
       variant: {scene: overtaken}
       explanation: >-
         The skew is 400 ms again, and Ann’s write is held up. Ben reads it in Virginia, but his reply goes to
-        Frankfurt, which has only its own clock to go by. All replicas permanently agree on the earlier write. In a
-        textbook hybrid logical clock, every message advances the clock, but in hearsay only writes do, and statuses
-        do not.
+        Frankfurt, which has only its own clock to go by. All replicas permanently agree on the earlier write.
+
+        In the textbook, every message advances a hybrid logical clock. In hearsay, only writes do.
     - id: bookmark
       label: Ben has a bookmark
       variant: {scene: overtaken, model: causal}
@@ -106,10 +109,10 @@ lesson:
     variant: {scene: check, model: causal}
     answer: 0
     explanation: >-
-      The database knows nothing of the chat, so Ben’s bookmark does not name Ann’s write, and the wall clocks
-      decide. As with a Lamport clock, a higher timestamp proves neither that a write really came later, nor that
-      its author knew of the other one. The vectors of the next chapter can tell which writes a node had seen,
-      although they would miss the chat too.
+      The database knows nothing of the chat, so Ben’s bookmark does not name Ann’s write, and the wall clocks decide.
+
+      A higher timestamp proves neither that a write came later, nor that its author knew of the other one. The
+      vectors of the next chapter tell which writes a node had seen, but would miss the chat too.
   elsewhere:
     - system: MongoDB
       setting: monotonic writes in causally consistent sessions

@@ -47,18 +47,19 @@ lesson:
       label: After 4 seconds
       answer: 1
       explanation: >-
-        If Virginia had just erased the post, “I deleted it” would look the same as “I never got it”, and merging
-        with Tokyo’s replica would bring the post back. So a deletion is stored like a write, as a tombstone, whose
-        higher timestamp wins on every node. Tombstones take space, so the nodes remove them later, which is called
-        garbage collection.
+        If Virginia had just erased the post, “I deleted it” would look the same as “I never got it”, and Tokyo would
+        bring the post back. So a deletion is stored like a write, as a tombstone, and wins by its timestamp.
+
+        Tombstones take space, so the nodes remove them later. This is called garbage collection.
     - id: 100ms
       label: After 100 ms
       variant: {age: 100ms}
       explanation: >-
         The tombstones stay much longer than 100 ms. Removing them while Tokyo is cut off would be as bad as never
-        having them, so age alone is not enough. Each node reports up to which timestamp it has all writes. From
-        these reports a node derives the stable timestamp, up to which all nodes have all writes. A tombstone may go
-        only when that has passed it.
+        having them.
+
+        Each node therefore reports up to which timestamp it has all writes. The earliest report is the stable
+        timestamp, and a tombstone may go only when that has passed it.
     - id: 10m
       label: After 10 minutes
       variant: {age: 10m}
@@ -80,9 +81,10 @@ lesson:
     variant: {age: 100ms, scene: check}
     answer: 1
     explanation: >-
-      They cannot know what Tokyo has. Somebody may have written an older post under the same key there, and
-      only the tombstone would beat it. One silent node therefore stops garbage collection everywhere, until
-      it returns or is removed from the cluster. A removed node can only rejoin without its old data.
+      They cannot know what Tokyo has. Somebody may have written an older post under the same key there, and only the
+      tombstone would beat it.
+
+      One silent node therefore stops garbage collection everywhere, until it returns or is removed from the cluster.
   elsewhere:
     - system: Cassandra
       setting: gc_grace_seconds, after which a node that was down can bring deleted data back

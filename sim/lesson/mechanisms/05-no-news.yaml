@@ -48,10 +48,11 @@ lesson:
       label: Connected
       answer: 1
       explanation: >-
-        Silence proves nothing, because a write could be on its way or lost. So every status is a heartbeat
-        with a promise: “All my future writes will be stamped later than this time.” Once Frankfurt has all the writes
-        that the status counts, it knows that it lacks nothing from that node up to that time. The age of the oldest
-        promise, plus a margin for wrong clocks, limits how far out of date, or stale, Frankfurt can be.
+        Silence proves nothing, because a write could be on its way or lost. So every status is a heartbeat with a
+        promise: “All my future writes will be stamped later than this time.”
+
+        Once Frankfurt has the writes that the status counts, it lacks nothing from that node up to that time. The age
+        of the oldest promise, plus a margin for wrong clocks, limits how stale Frankfurt can be.
     - id: idle
       label: Cut off, and idle
       variant: {scene: idle}
@@ -69,10 +70,11 @@ lesson:
       label: Connected again
       variant: {scene: healed}
       explanation: >-
-        Ben reads after the partition has healed and the nodes have reconnected, which takes about a second.
-        Frankfurt has got the missing write and a new promise, so the bound has shrunk. Until then, it could only
-        respond with a stale rate or refuse, a choice like that of the CAP theorem. With the bound, each read can
-        say how much staleness it accepts.
+        Ben reads after the nodes have reconnected. Frankfurt has got the missing write and a new promise, so the
+        bound has shrunk.
+
+        Until then, it could only respond with a stale rate or refuse, as in the CAP theorem. With the bound, each
+        read can say how much staleness it accepts.
   cost:
     id: stated
     text: >-

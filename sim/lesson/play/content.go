@@ -201,7 +201,7 @@ func (d *decoder) nodes(name string, ids []store.NodeID) {
 
 func (d *decoder) timestamp(name string, t clock.Timestamp) { d.add(name, !t.IsZero(), d.time(t)) }
 
-// time returns t relative to time 0, followed by its logical part if it has one.
+// time returns t relative to time 0, as a pair with its logical part if it has one.
 func (d *decoder) time(t clock.Timestamp) string {
 	if t.IsZero() {
 		return "unknown"
@@ -212,7 +212,7 @@ func (d *decoder) time(t clock.Timestamp) string {
 		text = fmt.Sprintf("%.3f s", at/1000)
 	}
 	if t.Logical > 0 {
-		text += fmt.Sprint(" +", t.Logical)
+		return fmt.Sprintf("(%s, %d)", text, t.Logical)
 	}
 	return text
 }

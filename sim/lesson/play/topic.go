@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"sort"
-	"strconv"
 )
 
 // A Topic is the mechanism that a lesson explains. The recording of such a lesson narrates the mechanism,
@@ -222,12 +221,8 @@ func (r *recorder) quoteWrite(write int) string {
 // exact formats a time in whole milliseconds however large it is, so that a learner can do sums.
 func (m Millis) exact() string { return fmt.Sprintf("%.0f ms", m) }
 
-func (t Timestamp) String() string {
-	if t.Logical == 0 {
-		return t.Wall.exact()
-	}
-	return t.Wall.exact() + " +" + strconv.Itoa(int(t.Logical))
-}
+// String returns the pair of the time in milliseconds and the counter, such as (420, 1).
+func (t Timestamp) String() string { return fmt.Sprintf("(%.0f, %d)", t.Wall, t.Logical) }
 
 func (t Timestamp) after(other Timestamp) bool {
 	return t.Wall > other.Wall || t.Wall == other.Wall && t.Logical > other.Logical

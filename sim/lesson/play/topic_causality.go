@@ -71,6 +71,13 @@ func (r *recorder) versionGraph(writers []string, writerOf func(Operation) int, 
 	return g
 }
 
+func (r *recorder) nodeNames() (names []string) {
+	for _, node := range r.lesson.Nodes {
+		names = append(names, node.Name)
+	}
+	return names
+}
+
 // nodeSaw reports whether the causal context of a write's real entry has an earlier write.
 func (r *recorder) nodeSaw(write, earlier int) bool {
 	entry, other := r.stepOf(write).entry, r.stepOf(earlier).entry
@@ -130,11 +137,7 @@ func (r *recorder) narrateMerges(g *VersionGraph, node int, before Millis) {
 // analyzeCausality gives each write to a key its version vector, and compares the last two. The outcomes
 // are "ordered" or "concurrent", and the last vector, such as "[1,0,1]".
 func (r *recorder) analyzeCausality() {
-	var names []string
-	for _, node := range r.lesson.Nodes {
-		names = append(names, node.Name)
-	}
-	g := r.versionGraph(names, func(op Operation) int { return op.Node }, r.nodeSaw)
+	g := r.versionGraph(r.nodeNames(), func(op Operation) int { return op.Node }, r.nodeSaw)
 	if g == nil || len(g.Versions) < 2 {
 		return
 	}

@@ -72,7 +72,7 @@ func (r *recorder) noteTimestamp(write int) StampedWrite {
 	entry := r.out.stored(node, write)
 	w := StampedWrite{Write: write, At: r.stepOf(write).accepted, Wall: entry.Timestamp.Wall, Timestamp: entry.Timestamp}
 	if w.Timestamp.Logical == 0 {
-		r.note(entry.At, "%s has stamped %s with %v. Its wall clock showed that time, and it had seen no later timestamp.",
+		r.note(entry.At, "%s has stamped %s with %v: its wall clock in ms, and a counter of 0. It had seen no later timestamp.",
 			r.name(node), r.quoteWrite(write), w.Timestamp)
 	} else {
 		w.Wall = r.out.readingAt(node, w.At).Wall
@@ -116,7 +116,7 @@ func (r *recorder) decideWinner(last, winner StampedWrite) {
 		if waited && r.out.hasBookmark(op.Person, op.Invoked) {
 			seen = fmt.Sprintf("%s’s bookmark, a list of the writes seen so far, made %s wait for", r.lesson.People[op.Person], here)
 		}
-		r.decide(settled, "%s a write stamped %s. Its hybrid clock kept that time and raised a counter, which gives %v. "+
+		r.decide(settled, "%s a write stamped at %s. Its hybrid clock kept that time and raised a counter, which gives %v. "+
 			"The highest timestamp wins, so %s stays.", seen, last.Timestamp.Wall.exact(), last.Timestamp, value)
 	}
 }

@@ -1,132 +1,174 @@
 package play
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"hearsay/sim/consistency"
 )
 
 // The topics in this file read several ordinary keys as one value, as an application would. The store is
 // a map of last-writer-wins registers, so the choice of keys alone decides whether an update can be lost
 // (Shapiro et al., "A comprehensive study of Convergent and Commutative Replicated Data Types", 2011).
 
-// A Composite is a counter or a set that consists of several keys.
+// A Composite is a counter or a set that consists of several keys, as the node of the script's final read merges it.
 type Composite struct {
 	Keys []string `json:"keys"`
-	// States has an element whenever one of the keys changes on a node.
-	States []CompositeState `json:"states"`
+	Node int      `json:"node"`
+	// Updates are the writes to the keys that any node has accepted, in the order of their arrival at this one.
+	Updates []Update `json:"updates"`
 }
 
-// A CompositeState is a node's replica of a Composite, from At until the node's next state.
-type CompositeState struct {
-	At     Millis `json:"at"`
-	Node   int    `json:"node"`
-	Writes []int  `json:"writes"` // for each key, the operation that wrote its entry, or -1
-	Value  string `json:"value"`  // what the application makes of the keys, such as 13 or {milk, tea}
-	Local  bool   `json:"local"`  // the change is a write that this node accepted
+// An Update is a write to one key of a Composite.
+type Update struct {
+	At    Millis `json:"at"`    // when the node of the Composite received it; after the run if it did not
+	Write int    `json:"write"` // the operation
+	Key   int    `json:"key"`   // the index into Composite.Keys
+	// Rank is the number of other updates that have an earlier version. Of two updates to a key, the higher rank wins.
+	Rank int `json:"rank"`
+	// Adds is what the author meant to add to a counter: the written number minus the one that it was based on.
+	Adds int64 `json:"adds"`
+	// Knew says whether the author had read the latest write of somebody else to a set, such as "unaware of Ann’s write".
+	Knew string `json:"knew,omitempty"`
 }
 
 // analyzeCounter reads the keys as the sum of their values. The outcome is that sum, as in "total 13".
 func (r *recorder) analyzeCounter() {
-	read, values, ok := r.analyzeComposite(sum)
+	read, values, ok := r.analyzeComposite()
 	if !ok {
 		return
 	}
-	r.addOutcome("total " + sum(values))
-	total := sum(values)
+	for i, u := range r.out.Composite.Updates {
+		r.out.Composite.Updates[i].Adds = sum(r.out.Operations[u.Write].Value) - sum(r.basisOf(u.Write))
+	}
+	total := strconv.FormatInt(sum(values...), 10)
+	r.addOutcome("total " + total)
 	if len(values) > 1 {
 		total = strings.Join(values, " + ") + " = " + total
 	}
-	r.decide(read.Returned, "%s counts %s. %s", r.name(read.Node), total, r.describeLosses())
+	r.decide(read.Returned, "%s counts %s. %s", r.name(read.Node), total, r.describeLosses(read))
+}
+
+// basisOf returns the value that the author of a write had last read from its key. Without such a read, it returns
+// the value that the write replaced on its node.
+func (r *recorder) basisOf(write int) string {
+	op := r.out.Operations[write]
+	for _, earlier := range slices.Backward(r.out.Operations[:write]) {
+		if earlier.Person == op.Person && earlier.Key == op.Key && earlier.Outcome == succeeded {
+			return earlier.Value
+		}
+	}
+	replaced := r.out.entryAt(op.Node, op.Key, op.Invoked).Write
+	if replaced < 0 {
+		return ""
+	}
+	return r.out.Operations[replaced].Value
 }
 
 // analyzeSet reads the keys as the set of their values. The outcome is that set, as in "{milk, tea}".
 func (r *recorder) analyzeSet() {
-	read, values, ok := r.analyzeComposite(set)
+	read, values, ok := r.analyzeComposite()
 	if !ok {
 		return
 	}
-	r.addOutcome(set(values))
-	r.decide(read.Returned, "In %s, the keys that are not deleted give the set %s. %s", r.name(read.Node), set(values), r.describeLosses())
+	for i, u := range r.out.Composite.Updates {
+		r.out.Composite.Updates[i].Knew = r.describeKnowledge(u.Write)
+	}
+	set := "{" + union(values) + "}"
+	r.addOutcome(set)
+	r.decide(read.Returned, "In %s, the keys that are not deleted give the set %s. %s", r.name(read.Node), set, r.describeLosses(read))
+}
+
+// describeKnowledge returns Update.Knew. It is empty if nobody else has written to the composite during the scene.
+func (r *recorder) describeKnowledge(write int) string {
+	for _, earlier := range slices.Backward(r.out.watchedWrites()) {
+		op := r.out.Operations[earlier]
+		if earlier >= write || op.Person == r.out.Operations[write].Person || !slices.Contains(r.out.Composite.Keys, op.Key) {
+			continue
+		}
+		if r.authorSaw(write, earlier) {
+			return fmt.Sprintf("after reading %s’s write", r.lesson.People[op.Person])
+		}
+		return fmt.Sprintf("unaware of %s’s write", r.lesson.People[op.Person])
+	}
+	return ""
 }
 
 // sum ignores values that are not whole numbers, or are large enough to overflow the total.
-func sum(values []string) string {
-	var total int64
+func sum(values ...string) (total int64) {
 	for _, v := range values {
 		if n, err := strconv.ParseInt(v, 10, 48); err == nil {
 			total += n
 		}
 	}
-	return strconv.FormatInt(total, 10)
+	return total
 }
 
-func set(values []string) string { return "{" + union(values) + "}" }
-
-// analyzeComposite follows the keys that begin with the key of the script's final read, and combines their
-// values after each change. It returns that read and the values that its node had, if there are such keys.
-func (r *recorder) analyzeComposite(combine func(values []string) string) (read Operation, final []string, ok bool) {
+// analyzeComposite follows the keys that begin with the key of the script's final read. It returns that read and the
+// values that its node had, if there are such keys.
+func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool) {
 	read, ok = r.finalRead()
-	c := &Composite{States: []CompositeState{}}
-	for _, op := range r.out.Operations {
-		if op.Do.IsWrite() && strings.HasPrefix(op.Key, read.Key) && !slices.Contains(c.Keys, op.Key) {
-			c.Keys = append(c.Keys, op.Key)
-		}
-	}
-	if !ok || c.Keys == nil {
+	if !ok {
 		return read, nil, false
 	}
-
-	replicas := make([][]int, len(r.lesson.Nodes))
-	for node := range replicas {
-		replicas[node] = slices.Repeat([]int{-1}, len(c.Keys))
-	}
-	for _, change := range r.out.Values {
-		writes := replicas[change.Node]
-		key := slices.Index(c.Keys, change.Key)
-		if key < 0 || writes[key] == change.Write {
+	c := &Composite{Node: read.Node, Updates: []Update{}}
+	for write, op := range r.out.Operations {
+		if !op.Do.IsWrite() || !strings.HasPrefix(op.Key, read.Key) {
 			continue
 		}
-		writes[key] = change.Write
-		values := r.out.valuesOf(writes)
-		c.States = append(c.States, CompositeState{
-			At:     change.At,
-			Node:   change.Node,
-			Writes: slices.Clone(writes),
-			Value:  combine(values),
-			Local:  change.Write >= 0 && r.out.Operations[change.Write].Node == change.Node,
-		})
-		if change.Node == read.Node && change.At <= read.Returned {
-			final = values
+		if !slices.Contains(c.Keys, op.Key) {
+			c.Keys = append(c.Keys, op.Key)
+		}
+		if r.received(op.Node, write) != never {
+			c.Updates = append(c.Updates, Update{At: r.received(read.Node, write), Write: write, Key: slices.Index(c.Keys, op.Key)})
+		}
+	}
+	if c.Keys == nil {
+		return read, nil, false
+	}
+	slices.SortFunc(c.Updates, func(a, b Update) int {
+		return r.stepOf(a.Write).entry.Version.Compare(r.stepOf(b.Write).entry.Version)
+	})
+	for i := range c.Updates {
+		c.Updates[i].Rank = i
+	}
+	slices.SortStableFunc(c.Updates, func(a, b Update) int { return cmp.Compare(a.At, b.At) })
+
+	for _, key := range c.Keys {
+		write := r.out.entryAt(read.Node, key, read.Returned).Write
+		if write >= 0 && r.out.Operations[write].Value != "" {
+			values = append(values, r.out.Operations[write].Value)
 		}
 	}
 	r.out.Composite = c
 	r.out.Costs = []Cost{count("keys", "Keys in each replica", len(c.Keys))}
-	return read, final, true
+	return read, values, true
 }
 
-// valuesOf returns the values of those writes that are puts.
-func (r *Recording) valuesOf(writes []int) (values []string) {
-	for _, write := range writes {
-		if write >= 0 && r.Operations[write].Value != "" {
-			values = append(values, r.Operations[write].Value)
+// describeLosses says what the composite had lost by the final read: an update, as the checker defines it, or else
+// a write that was not based on a read, in a conflict.
+func (r *recorder) describeLosses(read Operation) string {
+	keys := r.out.Composite.Keys
+	if b := r.out.Breach(string(consistency.NoLostUpdates)); b != nil && b.At <= read.Returned {
+		lost, put := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[1]]
+		if slices.Contains(keys, put.Key) {
+			return fmt.Sprintf("%s’s update is lost: %s replaced it without having read it.",
+				r.lesson.People[lost.Person], r.lesson.People[put.Person])
 		}
 	}
-	return values
-}
-
-// describeLosses says whose writes to the composite had lost a conflict on any node by the final read.
-func (r *recorder) describeLosses() string {
 	var losers []string
 	for _, c := range r.conflicts[:r.steps[r.scripted-1].conflicts] {
 		loser := r.writers[c.Loser]
 		bothDelete := r.value(loser) == "" && r.value(r.writers[c.Winner]) == ""
-		if !bothDelete && slices.Contains(r.out.Composite.Keys, c.Key.Name) && !slices.Contains(losers, r.person(loser)) {
+		if !bothDelete && slices.Contains(keys, c.Key.Name) && !slices.Contains(losers, r.person(loser)) {
 			losers = append(losers, r.person(loser))
 		}
 	}
 	if losers == nil {
-		return "No write has lost to a concurrent write of the same key."
+		return "No update is lost."
 	}
 	slices.Sort(losers)
 	return "Concurrent writes had the same key, and last writer wins dropped one by " + strings.Join(losers, " and one by ") + "."

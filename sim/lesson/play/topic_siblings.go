@@ -15,7 +15,11 @@ import (
 // A value is a list of items with commas between them, and the merge is their union. The outcome is
 // "merged" followed by those items in alphabetical order, such as "merged eggs, milk".
 func (r *recorder) analyzeSiblings() {
-	g := r.versionGraph(r.lesson.People, func(op Operation) int { return op.Person }, r.authorSaw)
+	g := r.versionGraph(r.nodeNames(), func(op Operation) int { return op.Node }, r.authorSaw)
+	if g != nil && g.hasConcurrentWritesOfOneWriter() {
+		// A vector per node cannot tell those apart (Preguiça et al., "Dotted Version Vectors", 2010, section 3).
+		g = r.versionGraph(r.lesson.People, func(op Operation) int { return op.Person }, r.authorSaw)
+	}
 	read, ok := r.finalRead()
 	if g == nil || !ok {
 		return
@@ -48,9 +52,13 @@ func (r *recorder) analyzeSiblings() {
 		r.decide(read.Returned, "All other writes that %s has received happen before %s. There is no conflict, so both rules keep only that.",
 			r.name(read.Node), winner)
 	} else {
+		all := "all of them"
+		if len(dropped) == 1 {
+			all = "both"
+		}
 		r.decide(read.Returned, "Last writer wins keeps %s and drops %s, which the winner’s author had not seen. "+
-			"A store with siblings would give %s.",
-			winner, strings.Join(dropped, " and "), quote(g.Merged))
+			"A store with siblings would return %s, and the application would merge them into %s.",
+			winner, strings.Join(dropped, " and "), all, quote(g.Merged))
 	}
 	r.stampVersions(g)
 	r.addOutcome("merged " + cmp.Or(g.Merged, "nothing"))
@@ -59,6 +67,17 @@ func (r *recorder) analyzeSiblings() {
 		count("dropped", "Concurrent writes dropped", len(dropped)),
 		count("siblings", "What if: values to keep", len(g.Siblings)),
 	}
+}
+
+func (g *VersionGraph) hasConcurrentWritesOfOneWriter() bool {
+	for i, v := range g.Versions {
+		for j, earlier := range g.Versions[:i] {
+			if earlier.Writer == v.Writer && !slices.Contains(v.Seen, j) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // authorSaw reports whether the author of a write had read an earlier one, or had written it.

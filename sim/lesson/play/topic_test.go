@@ -76,7 +76,7 @@ func TestCaptionsOfChangedScenes(t *testing.T) {
 		{
 			name: "a conflict is resolved only after the read", lesson: "the-shopping-list",
 			action: play.Action{Do: "net.isolate", For: new(play.Millis(600))},
-			want:   "{milk, tea}. No write has lost",
+			want:   "{milk, tea}. No update is lost",
 		},
 		{
 			name: "a write replaces the tombstone", lesson: "the-deleted-post",

@@ -43,7 +43,7 @@ test("a bookmark lifts a timestamp above a wrong clock", async (t) => {
   await press(page, "Step forward");
   assert.equal((await highlighted(page, "day"))[0], false);
   await press(page, "To the end");
-  for (const cell of await cells(page, "day")) assert.match(cell, /^Friday 420\.0 ms \+\d+$/);
+  for (const cell of await cells(page, "day")) assert.match(cell, /^Friday \(420\.0 ms, \d+\)$/);
   await look(page, "inside-clocks");
 });
 

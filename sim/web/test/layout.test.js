@@ -15,7 +15,7 @@ const builtIn = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")
 const screens = [
   { name: "desktop", query: "", options: { viewport: { width: 1366, height: 820 } } },
   { name: "projector", query: "?present", options: { viewport: { width: 1280, height: 720 } } },
-  { name: "old-projector", query: "?present", options: { viewport: { width: 1024, height: 768 } } },
+  { name: "old-projector", query: "?present", keys: ["t", "d"], options: { viewport: { width: 1024, height: 768 } } },
   { name: "embed", query: "?embed", options: { viewport: { width: 860, height: 720 } } },
   { name: "phone", query: "", options: phone },
 ];
@@ -39,10 +39,10 @@ async function check(page, screen, hash) {
   const previous = await page.locator("h1").elementHandle();
   await page.evaluate((hash) => (location.hash = hash), hash);
   await previous.waitForElementState("hidden");
-  await page.locator("[aria-busy=false] .timebar").waitFor();
+  await page.locator("[aria-busy=false] .timebar").waitFor({ state: "attached" });
   if (await page.locator(".timebar.waiting").count()) {
     await legible(page, `${name}-question`);
-    await page.locator(".choices button").first().click();
+    await page.locator(".choices button").first().dispatchEvent("click"); // on a slide, the story comes first
   }
   await page.locator(".caption.decisive").waitFor();
   await legible(page, name);
@@ -59,6 +59,8 @@ for (const [turn, screen] of screens.entries()) {
     const [own, ours] = [sample(generated, 22, 4 * turn), sample(builtIn, 10, 2 * turn)];
     const url = await serve(t, own, ...ours.map((l) => l.id));
     const page = await open(t, `${url}/${screen.query}`, screen.options);
+    await page.locator("h1").waitFor();
+    for (const key of screen.keys ?? []) await page.keyboard.press(key);
     const runsOf = (l) => [
       ...[l.opening, ...l.settings].filter(Boolean).map((s) => `${l.id}?setting=${s.id}`),
       ...(l.check ? [`${l.id}?check=1`] : []),

@@ -68,9 +68,20 @@ test("a clicker alone leads through a lesson, and back", async (t) => {
     }
   }
   await idle();
+  const sentences = page.locator(".story span, .choices legend, .caption, .conclusion span, .diagram").filter({ visible: true });
+  assert.equal(await sentences.count(), 1, "a slide has one sentence, and no diagram");
+  await look(page, "present-story");
+  assert((await click("PageDown", "Which room does Noah see?")) > 1, "the story was not told sentence by sentence");
   await look(page, "present-question");
-  assert((await click("PageDown", "The call was faster")) > 2, "the run was not shown step by step");
+  assert((await click("PageDown", /^Fix it/)) > 2, "the run was not shown step by step");
+  assert.equal(await sentences.count(), 1);
+  await sees(page.locator(".choices .right"), "Room A");
   await look(page, "present-answer");
+  await page.keyboard.press("t");
+  await sees(page, "The call was faster");
+  await page.keyboard.press("d");
+  await page.locator(".diagram").waitFor();
+  await look(page, "present-text");
   const { y, height } = await page.locator(".scene").boundingBox();
   assert(y >= 0 && y + height <= 768, "the stage does not fit the projector");
   assert.equal(await click("PageDown", "Mia calls later"), 1);

@@ -63,9 +63,8 @@ test("a partition shows two values, and then a conflict", async (t) => {
   await write(page, "eu-west", "lamp");
   await sees(onMap(page, "ap-northeast"), "book");
   await inSheet(page, "Replicas", async (sheet) => {
-    await press(sheet, "Read it as a client");
-    await sees(sheet.getByRole("row", { name: /^eu-west-1/ }), "“lamp”");
-    await sees(sheet.getByRole("row", { name: /^ap-northeast-1/ }), "“book”");
+    await sees(sheet.getByRole("row", { name: /^eu-west-1/ }), "lamp");
+    await sees(sheet.getByRole("row", { name: /^ap-northeast-1/ }), "book");
     await look(page, "live-partition");
   });
 
@@ -85,6 +84,49 @@ test("a partition shows two values, and then a conflict", async (t) => {
   await page.getByRole("link", { name: /^Start/ }).click();
   await button(page, /^Why does/).first().waitFor();
 });
+
+const hands = {
+  mouse: (control) => control.click(),
+  keyboard: (control) => control.press("Space"),
+};
+
+for (const [name, use] of Object.entries(hands)) {
+  test(`a newcomer gets a stale read, and prevents it with the bookmark: ${name}`, async (t) => {
+    const page = await open(t, (await dev(t, 3)).page, { expected: /status of (404|503)/ });
+    const reads = card(page, "Read it");
+    async function readAt(node, ...texts) {
+      await use(button(page, new RegExp(`^Read at ${node}`)));
+      for (const text of texts) await sees(reads, text);
+    }
+    await readAt("eu-west-1", "Write a key first.");
+
+    // The region is cut off before the first write, so it lacks even the namespace.
+    await use(button(page, "Cut off ap-northeast"));
+    await sees(page.getByRole("link"), "lesson 11");
+    await write(page, "us-east", '{"theme":"dark"}');
+    await readAt("ap-northeast-1", "ap-northeast-1 returned not found", "Stale: it missed");
+    await use(button(page, "Reconnect ap-northeast"));
+    await sees(page, "It reached every node");
+
+    await use(button(page, "Cut off ap-northeast"));
+    await says(page, "ap-northeast is cut off.");
+    await field(page, "Value").fill('{"theme":"light"}');
+    await press(page, "Write");
+    await sees(onMap(page, "eu-west"), '…"light"}');
+    await sees(onMap(page, "ap-northeast"), '…"dark"}');
+    await readAt("ap-northeast-1", 'returned …"dark"}', 'Stale: it missed …"light"} from us-east-1.', /≤\s[\d.]+\ss stale/);
+    await look(page, "live-stale-read");
+
+    await use(field(page, "Send the bookmark of my last write"));
+    await readAt("ap-northeast-1", "ap-northeast-1 lacks your last write");
+    await look(page, "live-bookmark");
+    await use(button(page, "Reconnect ap-northeast"));
+    await sees(page, "It reached every node");
+    await readAt("ap-northeast-1", 'returned {"theme":"light"}');
+    assert.doesNotMatch(await reads.innerText(), /Stale:/);
+    await healthy(page, "3 of 3 nodes ready");
+  });
+}
 
 test("three concurrent writes to a long, hostile key are two legible conflicts", async (t) => {
   const page = await open(t, (await dev(t, 3)).page, { viewport: laptop });
@@ -118,7 +160,7 @@ test("the console is one screen, works by keyboard, and nothing moves when a fau
     const all = [];
     for (const size of [phone.viewport, laptop]) {
       await resize(page, size);
-      all.push(await boxesOf(page, "#state, .dashboard > *, .map li, .console button, .lanes li, .plot, .swatches li"));
+      all.push(await boxesOf(page, "#state, .dashboard > *, .map li, .console button:not(.chips > *), .chips > *, .lanes li, .plot, .swatches li"));
     }
     assert.equal(await page.evaluate(() => document.documentElement.scrollHeight), laptop.height);
     return all;
@@ -133,6 +175,7 @@ test("the console is one screen, works by keyboard, and nothing moves when a fau
   assert.deepEqual(await layouts(), before);
 
   await button(page, "Cut off us-east").focus();
+  await page.keyboard.press("Tab"); // the first node's value
   await page.keyboard.press("Tab");
   await page.keyboard.press("Space");
   await says(page, "ap-northeast is cut off. us-east-1 is down.");
@@ -243,14 +286,19 @@ test("the charts and the arrival times agree with known traffic, also under a pa
     await page.clock.setFixedTime((clock += 2000));
     for (let i = 0; i < 3; i++) await poll();
     const values = [];
-    for (const name of ["Request rate", "Propagation time", "Staleness"]) {
+    for (const name of ["Propagation time", "Staleness"]) {
       const chart = page.getByRole("img", { name, exact: true });
       await chart.hover({ position: { x: (await chart.boundingBox()).width - 12, y: 50 } });
       const tip = chart.locator("..").locator(".tip");
       await sees(tip, "now");
       values.push(await tip.locator("span:last-child").allTextContents());
     }
-    const [rate, propagation, staleness] = values;
+    const [propagation, staleness] = values;
+    let rate;
+    await inSheet(page, "Nodes", async (sheet) => {
+      await sheet.getByRole("table").waitFor();
+      rate = await sheet.locator("tbody td:nth-child(6)").allTextContents();
+    });
     return { rate, propagation, staleness };
   }
   await request(us, "PUT");

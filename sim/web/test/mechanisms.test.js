@@ -44,7 +44,7 @@ const words = async (page) => (await picture(page).innerText()).replace(/\s+/g, 
 const points = {
   "pass-it-on": /\b([4-9]|1\d) by push/,
   "the-lost-message": /status: “I have \[2,4,3\]”.* Tokyo’s version vector \[1,4,3\] .* Virginia #1 ?gap 1/,
-  "two-clocks": /Friday wins Frankfurt’s wall clock 200 ms Timestamp 420 ms \+\d/,
+  "two-clocks": /Friday wins Frankfurt’s wall clock 200 ms Timestamp \(420, \d\)/,
   "the-deleted-post": /Tokyo collected .* every node ✓ yes .* 4 s old ✓ yes/,
   "no-news": /stale by at most \d{3} ms/,
 };

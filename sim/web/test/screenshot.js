@@ -32,5 +32,7 @@ test("the README's screenshot", async (t) => {
   await page.waitForTimeout(pause);
   await cutOff("ap-northeast");
   await setPrice("us-east", "$12", "8 of 10 nodes");
+  await press(page, /^Read at ap-northeast-1/);
+  await sees(page, "Stale: it missed");
   await page.screenshot({ path: join(root, "docs/images/web-ui.png") });
 });

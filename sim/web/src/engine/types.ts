@@ -163,7 +163,7 @@ export interface Recording {
   /** The writes to one key. `siblings` and their union `merged` are a what-if, and `winner` is the version that was really kept. */
   graph?: { versions: Version[]; writers: string[]; siblings?: number[]; merged: string; winner: number };
   /** A counter or a set that consists of several keys. */
-  composite?: { keys: string[]; states: CompositeState[] };
+  composite?: { keys: string[]; node: number; updates: Update[] };
   /** The messages that have brought `write` to a node. */
   spread?: { write: number; deliveries: { message: number; at: number; effect: Effect }[] };
   /** `node` has missed `write`. `numbers` has the number of each write in the log of its origin, by operation. */
@@ -343,15 +343,17 @@ export interface Version {
   vector: number[];
 }
 
-/** A node's replica of a counter or a set, until that node's next state. */
-export interface CompositeState {
+/** A write to one key of a counter or a set. It arrives at the time `at`. */
+export interface Update {
   at: number;
-  node: number;
-  /** For each key, the operation that wrote its entry, or -1. */
-  writes: number[];
-  value: string;
-  /** The change is a write that this node accepted. */
-  local: boolean;
+  write: number;
+  key: number;
+  /** Of two updates to a key, the one with the higher rank wins. */
+  rank: number;
+  /** What the author meant to add to a counter. */
+  adds: number;
+  /** For a set, a phrase such as: unaware of Ann’s write. */
+  knew?: string;
 }
 
 export interface GuaranteeResult {

@@ -81,7 +81,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
         <>
           The <b>wall clock</b> is the machine’s own, and can be wrong. The <b>hybrid logical clock</b> is the highest
           timestamp that the node has seen on a write or given out, for a write or a status message. A new write gets
-          the wall clock’s time or, if that is not higher, the hybrid clock’s time with a counter: +1, +2 and so on.
+          the wall clock’s time or, if that is not higher, the hybrid clock’s time with a counter, as in (420 ms, 1).
         </>
       ),
       rows: [

@@ -84,7 +84,8 @@ export function clockTime(ms: number): string {
   return ms <= -0.05 ? `−${text}` : text;
 }
 
-export const timestamp = ({ wall, logical }: Timestamp) => clockTime(wall) + (logical > 0 ? ` +${logical}` : "");
+export const timestamp = ({ wall, logical }: Timestamp) =>
+  logical > 0 ? `(${clockTime(wall)}, ${logical})` : clockTime(wall);
 
 /** Formats a bound on staleness, rounded up so that it is still a bound. */
 export const staleBy = (ms: number) => duration(10 * Math.ceil(ms / 10));

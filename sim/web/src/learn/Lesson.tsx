@@ -7,6 +7,7 @@ import { useState } from "preact/hooks";
 import { Onward } from "../course/navigation";
 import type { Recording } from "../engine";
 import { useLoad } from "../hooks";
+import { Story } from "../lecturer/Story";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
 import { amount, Badges, Choices, Fold, Layout, Next, Share, Verdict, type ViewProps } from "./parts";
@@ -148,10 +149,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       case "opening":
         return (
           <>
-            <p>
-              {verdict}
-              {opening!.explanation}
-            </p>
+            <Explanation text={opening!.explanation}>{verdict}</Explanation>
             <button class="primary" onClick={() => go("predict")}>
               Change one thing
             </button>
@@ -160,10 +158,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       case "predict":
         return (
           <>
-            <p>
-              {verdict}
-              {plain.explanation}
-            </p>
+            <Explanation text={plain.explanation}>{verdict}</Explanation>
             {figures}
             {fix ? (
               <button class="primary" onClick={() => go("fix")}>
@@ -179,7 +174,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
         return (
           <>
             <p class="eyebrow fix-again">{fix.label}</p>
-            <p>{fix.explanation}</p>
+            <Explanation text={fix.explanation} />
             {lesson.cost && <Drawback run={run} />}
             {afterSettings}
           </>
@@ -187,10 +182,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       case "check":
         return (
           <>
-            <p>
-              {verdict}
-              {lesson.check!.explanation}
-            </p>
+            <Explanation text={lesson.check!.explanation}>{verdict}</Explanation>
             {figures}
             {ending}
           </>
@@ -203,7 +195,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
     const untried = lesson.settings.findIndex((s, i) => i > current && !tried.has(s.id));
     return (
       <>
-        <p>{explanation}</p>
+        <Explanation text={explanation} />
         {figures}
         <Comparison lesson={lesson} tried={tried} current={id} />
         {untried < 0 && lesson.cost && (
@@ -232,7 +224,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       intro={
         <>
           {heading}
-          {(skipped || part === "opening" || part === "predict") && <p class="story">{lesson.story}</p>}
+          {(skipped || part === "opening" || part === "predict") && <Story text={lesson.story} />}
           {intros[part]}
         </>
       }
@@ -291,6 +283,17 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
       }
     />
   );
+}
+
+/** Has a paragraph for each line of a text. The children begin the first one. */
+function Explanation({ text, children }: { text: string; children?: ComponentChildren }) {
+  const paragraphs = text.split("\n").map((paragraph, i) => (
+    <p>
+      {i === 0 && children}
+      <span>{paragraph}</span>
+    </p>
+  ));
+  return <>{paragraphs}</>;
 }
 
 const showConclusion = () => document.querySelector(".conclusion")!.scrollIntoView();

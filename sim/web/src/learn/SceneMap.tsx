@@ -159,6 +159,7 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect }: Props
       regions={lesson.regions.map((r) => r.id)}
       label={(region) => label(region, time)}
       forecast={forecast}
+      schematic={lesson.schematic}
       flights={[...path, ...flights]}
       cuts={cuts}
     >

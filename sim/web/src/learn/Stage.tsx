@@ -17,24 +17,28 @@ import "./stage.css";
 /** The number of keys that fit on the map. */
 const maxKeys = 3;
 
-const classOf = ({ lesson }: Run) => (lesson.schematic ? "scene schematic" : "scene");
-
 export function Stage({ run }: { run: Run }) {
   if (isRecorded(run)) return <Scene run={run} />;
-  const { topic = "", regions } = run.lesson;
+  const { topic = "", regions, schematic } = run.lesson;
   const placeholder = () => (
     <div class="copies">
       <Value text="…" />
     </div>
   );
   return (
-    <div class={classOf(run)}>
+    <div class="scene">
       <Fit class="whole" subject={run.lesson}>
         <div class="scene-parts">
           {pictures[topic] ? (
             <div class="picture" />
           ) : (
-            <WorldMap regions={regions.map((r) => r.id)} label={placeholder} flights={[]} cuts={[]} />
+            <WorldMap
+              regions={regions.map((r) => r.id)}
+              label={placeholder}
+              schematic={schematic}
+              flights={[]}
+              cuts={[]}
+            />
           )}
           <p class="caption" role="status">
             <small>{run.error ? "The scene could not be played." : "Starting the database …"}</small>
@@ -63,7 +67,7 @@ function Scene({ run }: { run: Recorded }) {
 
   const side = details || (inside.open && <Inside run={run} time={time} colours={colours} node={inside.node} />);
   return (
-    <div ref={frame} class={classOf(run)}>
+    <div ref={frame} class="scene">
       <Fit class="whole" subject={`${run.request.setting} ${run.request.check}`}>
         <div class="scene-parts">
           <Fit class="view" subject={Boolean(side)}>

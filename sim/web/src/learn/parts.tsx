@@ -30,7 +30,7 @@ export function Layout({
   useMemo(() => addPlaces(run.lesson.regions), [run.lesson]);
   usePresented(run);
   return (
-    <div class={`learn ${run.lesson.kind}`} aria-busy={run.busy}>
+    <div class={`learn ${run.lesson.kind} ${run.started ? "started" : ""}`} aria-busy={run.busy}>
       <div class="column">
         <div class="intro">{intro}</div>
         <div class="result">{result}</div>
@@ -84,6 +84,9 @@ export function Next({
   );
 }
 
+/** A question of more letters than this is smaller on a slide. */
+const longQuestion = 70;
+
 /** A multiple-choice question. Once `answer` is set, it marks the correct choice. */
 export function Choices({
   question,
@@ -100,7 +103,7 @@ export function Choices({
   const mark = (i: number) => (answer === undefined ? "" : i === answer ? "right" : i === guess ? "wrong" : "");
   return (
     <fieldset class="choices">
-      <legend>{question.text}</legend>
+      <legend class={question.text.length > longQuestion ? "long" : ""}>{question.text}</legend>
       {question.choices.map(({ text }, i) => (
         <button class={mark(i)} aria-pressed={i === guess} aria-disabled={!open} onClick={() => open && choose(i)}>
           {text}

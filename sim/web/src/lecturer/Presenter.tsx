@@ -20,8 +20,18 @@ export function usePresented(shown: Run) {
 const trail: string[] = [];
 const maxTrail = 100;
 
+function clickIfShown(button?: HTMLElement | null): boolean {
+  if (!button?.offsetParent) return false;
+  button.click();
+  return true;
+}
+
+/** Moves to another sentence of a story that is being told, and reports whether there is one. */
+const turnStory = (direction: "next" | "previous") =>
+  clickIfShown(document.querySelector<HTMLElement>(`.telling .${direction}`));
+
 function forward() {
-  if (run?.busy) return;
+  if (turnStory("next") || run?.busy) return;
   if (run && isRecorded(run)) {
     const { time, pace, recording } = run;
     if (!run.started) return void run.load({}, "pause");
@@ -58,6 +68,7 @@ function scrollTowards(element: Element): boolean {
 const onward = () => document.querySelector<HTMLElement>(run ? ".conclusion .primary" : "main .primary");
 
 function back() {
+  if (turnStory("previous")) return;
   if (run && isRecorded(run) && run.started && run.time > 0) {
     const { time } = run;
     return run.seek(run.pace.steps.findLast((t) => t < time) ?? 0);
@@ -85,6 +96,13 @@ interface Shortcut {
 export function Presenter() {
   const help = useRef<HTMLDialogElement>(null);
   const [blank, setBlank] = useState(false);
+  const [text, setText] = useState(false);
+  const [diagram, setDiagram] = useState(false);
+  useLayoutEffect(() => {
+    document.documentElement.classList.toggle("slide", !text);
+    document.documentElement.classList.toggle("no-diagram", !diagram);
+    dispatchEvent(new Event("resize")); // so that the scene fits itself into its new room
+  }, [text, diagram]);
   const showHelp = () => help.current!.showModal();
   const shortcuts: Shortcut[] = [
     {
@@ -103,7 +121,7 @@ export function Presenter() {
       keys: [..."123456789"],
       names: ["1", "2", "…"],
       text: "Enter the guess of the class",
-      act: (key) => document.querySelectorAll<HTMLElement>(".choices button")[Number(key) - 1]?.click(),
+      act: (key) => clickIfShown(document.querySelectorAll<HTMLElement>(".choices button")[Number(key) - 1]),
     },
     {
       keys: [" ", "k"],
@@ -113,6 +131,8 @@ export function Presenter() {
     },
     { keys: ["Home"], names: ["Home"], text: "To the start of the run", act: whenStarted((run) => run.seek(0)) },
     { keys: ["End"], names: ["End"], text: "To the end of the run", act: whenStarted((run) => run.seek(Infinity)) },
+    { keys: ["t"], names: ["T"], text: "Show or hide the text", act: () => setText((shown) => !shown) },
+    { keys: ["d"], names: ["D"], text: "Show or hide the diagram", act: () => setDiagram((shown) => !shown) },
     { keys: ["b", "."], names: ["B", "."], text: "Blank the screen", act: () => setBlank(true) },
     { keys: ["f"], names: ["F"], text: "Full screen", act: toggleFullScreen },
     { keys: ["?"], names: ["?"], text: "Show these keys", act: showHelp },
@@ -139,6 +159,12 @@ export function Presenter() {
     <footer class="mode presenter row">
       <button class="small" onClick={showHelp}>
         Keys <kbd aria-hidden="true">?</kbd>
+      </button>
+      <button class="small" aria-pressed={text} onClick={() => setText(!text)}>
+        Text <kbd aria-hidden="true">T</kbd>
+      </button>
+      <button class="small" aria-pressed={diagram} onClick={() => setDiagram(!diagram)}>
+        Diagram <kbd aria-hidden="true">D</kbd>
       </button>
       <button class="small" onClick={() => switchTo()}>
         Leave

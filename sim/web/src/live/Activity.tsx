@@ -1,7 +1,7 @@
 // The charts of the last minutes, and the event log.
 
 import { Legend, LineChart, type Axis, type Series } from "../chart/charts";
-import { digits, time } from "../chart/units";
+import { time } from "../chart/units";
 import { Card } from "../controls";
 import { has } from "../features";
 import { clamp } from "../map/layout";
@@ -10,7 +10,6 @@ import { figuresOf, span, type Figures, type History } from "./history";
 
 /** A y axis reaches at least its `to`, so that the noise of a quiet cluster does not fill a chart. */
 const charts: { figure: keyof Figures; title: string; about: string; y: Axis }[] = [
-  { figure: "requests", title: "Request rate", about: "per second", y: { from: 0, to: 4, format: digits } },
   {
     figure: "propagation",
     title: "Propagation time",

@@ -44,8 +44,8 @@ export function Conflicts({ value: conflicts = [], error }: Loaded<Conflict[]>) 
           <li key={loser.version}>
             <h3 title={key}>{describeKey({ namespace: title, key })}</h3>
             <p>
-              <Value text={describeUpdate(loser)} colour={colourOf(loser)} /> lost to{" "}
-              <Value text={describeUpdate(winner)} colour={colourOf(winner)} />
+              <Value text={describeUpdate(loser)} colour={colourOf(loser, [winner])} /> lost to{" "}
+              <Value text={describeUpdate(winner)} colour={colourOf(winner, [loser])} />
             </p>
             <p class="note">
               <span>{writerOf(winner)}</span> wrote {duration(msBetween(loser.at, winner.at))} after{" "}

@@ -1,20 +1,21 @@
 // The live cluster, on one screen. Every part has a fixed place, and what is needed less often opens in a sheet.
 
 import type { ComponentChildren } from "preact";
-import { useId, useMemo, useState } from "preact/hooks";
+import { useEffect, useId, useMemo, useState } from "preact/hooks";
 import { Card, Problem, Select } from "../controls";
 import { has } from "../features";
 import { messageOf } from "../format";
 import { useLoad } from "../hooks";
 import { Activity, EventLog } from "./Activity";
 import { describeKey, kv, send, type Change, type Key } from "./api";
-import { fetchCluster, isReady, type Cluster } from "./cluster";
+import { fetchCluster, isReady, type Cluster, type Node } from "./cluster";
 import { Conflicts, fetchConflicts } from "./Conflicts";
 import { Data } from "./Data";
 import { Faults, heal } from "./Faults";
 import { observe } from "./history";
 import { LiveMap } from "./LiveMap";
 import { Nodes } from "./Nodes";
+import { read, Read, type Reading } from "./Read";
 import { fetchReplicas, Replicas } from "./Replicas";
 import { firstKey, Spread, WriteForm } from "./Write";
 import "./live.css";
@@ -48,6 +49,9 @@ export function Live() {
   const [choice, choose] = useState<Choice>();
   const [changes, setChanges] = useState(0);
   const [refused, setRefused] = useState<string>();
+  const [bookmark, setBookmark] = useState<string>();
+  const [withBookmark, setWithBookmark] = useState(false);
+  const [reading, setReading] = useState<Reading>();
   const { value, error } = useLoad(
     async () => {
       const cluster = await fetchCluster();
@@ -59,6 +63,9 @@ export function Live() {
   );
   const conflicts = useLoad(fetchConflicts, [value?.cluster.conflicts], conflictPoll);
   const history = useMemo(() => value && observe(value.cluster, conflicts.value), [value, conflicts.value]);
+
+  // An old result would seem to be about the new write or key.
+  useEffect(() => setReading(undefined), [bookmark, JSON.stringify(value?.subject)]);
 
   const change: Change = async (request) => {
     setRefused(await request().then(() => undefined, messageOf));
@@ -76,6 +83,12 @@ export function Live() {
   const silent =
     error && `No response since ${cluster.seen.toLocaleTimeString("en-GB")}. Check that hearsay is running.`;
   const watch = (pinned: boolean) => (key: Key) => choose({ key, pinned, latest: cluster.latest?.version });
+  async function readAt(node: Node) {
+    const waiting = { node: node.name };
+    setReading(waiting);
+    const done = await read(cluster, node, subject!, withBookmark ? bookmark : undefined);
+    setReading((shown) => (shown === waiting ? done : shown)); // a later read may have overtaken this one
+  }
   return (
     <div class="console">
       <div class="diagnosis">
@@ -103,7 +116,7 @@ export function Live() {
           </>
         )}
         <Sheet name="Nodes">
-          <Nodes cluster={cluster} history={history} />
+          <Nodes cluster={cluster} history={history} change={change} />
         </Sheet>
         <Sheet name="Keys">
           <Data cluster={cluster} changes={changes} change={change} watch={watch(true)} />
@@ -120,7 +133,9 @@ export function Live() {
       )}
       <div class="dashboard" inert={Boolean(silent)}>
         <Card title={has("cluster") ? "Write a key, watch it spread" : "Writes at this node"} class="writes">
-          {has("cluster") && <WriteForm cluster={cluster} watch={watch(false)} change={change} />}
+          {has("cluster") && (
+            <WriteForm cluster={cluster} watch={watch(false)} change={change} setBookmark={setBookmark} />
+          )}
           {subject ? (
             <>
               <div class="spread subject">
@@ -140,7 +155,8 @@ export function Live() {
             </button>
           )}
         </Card>
-        <LiveMap cluster={cluster} replicas={replicas} subject={subject} change={change} />
+        <LiveMap cluster={cluster} replicas={replicas} subject={subject} change={change} read={readAt} />
+        <Read reading={reading} withBookmark={bookmark ? withBookmark : undefined} setWithBookmark={setWithBookmark} />
         <Conflicts {...conflicts} />
         <EventLog history={history} />
         <Activity cluster={cluster} history={history} />

@@ -8,7 +8,7 @@ import { Value, WorldMap, type Way } from "../map/WorldMap";
 import type { Change, Key } from "./api";
 import { isCut, isFailing, linkOf, nodesOf, responds, staleness, type Cluster, type Node } from "./cluster";
 import { nodeAction, regionAction } from "./Faults";
-import { colourOf, describeEntry, Held, type ReplicasByNode } from "./Replicas";
+import { colourOf, describeEntry, Held, valuesOf, type ReplicasByNode } from "./Replicas";
 
 const slower = 15; // the slow-motion factor
 
@@ -59,10 +59,20 @@ function useArrivals(cluster: Cluster, replicas: ReplicasByNode, subject?: Key) 
 }
 
 const scissors = "M6 4a2 2 0 1 0 0 .1M6 12a2 2 0 1 0 0 .1M5.6 5.2L14 12M5.6 10.8L14 4";
+const power = "M8 2v6M4.8 4.2a5 5 0 1 0 6.4 0";
 const undo = "M6 2L3 5l3 3M3 5h6a4 4 0 0 1 0 8H5";
 
-/** With more regions than this the labels are smaller, and with more nodes a label shows only their colours. */
-const roomy = { regions: 5, nodes: 4 };
+const Icon = ({ path }: { path: string }) => (
+  <svg viewBox="0 0 16 16" aria-hidden="true">
+    <path d={path} />
+  </svg>
+);
+
+/**
+ * With more regions than this the labels are smaller, and with more nodes a label shows only their colours. Up to
+ * `rows` nodes have a row each, with a button that crashes them.
+ */
+const roomy = { regions: 5, nodes: 4, rows: 2 };
 
 const shortNames: Partial<Record<Node["condition"], string>> = { connected: "up", "not connected": "no link" };
 
@@ -71,11 +81,15 @@ interface Props {
   replicas: ReplicasByNode;
   subject?: Key;
   change: Change;
+  read: (node: Node) => void;
 }
 
-export function LiveMap({ cluster, replicas, subject, change }: Props) {
+export function LiveMap({ cluster, replicas, subject, change, read }: Props) {
   const onMap = (way: Way) => cluster.regions.includes(way.from) && cluster.regions.includes(way.to);
   const flying = useArrivals(cluster, replicas, subject).filter(onMap);
+  const isSilent =
+    Object.keys(cluster.summary.cut_off).length > 0 ||
+    cluster.regions.some((r) => nodesOf(cluster, r).every(isFailing));
   const crowded = cluster.regions.length > roomy.regions;
 
   function heading(region: string) {
@@ -84,9 +98,7 @@ export function LiveMap({ cluster, replicas, subject, change }: Props) {
     return (
       <button class="region" aria-label={action.name} title={action.name} onClick={() => change(action.run)}>
         <b>{region}</b>
-        <svg viewBox="0 0 16 16" aria-hidden="true">
-          <path d={action.heals ? undo : scissors} />
-        </svg>
+        <Icon path={action.heals ? undo : scissors} />
       </button>
     );
   }
@@ -94,23 +106,34 @@ export function LiveMap({ cluster, replicas, subject, change }: Props) {
     const before = responds(node) ? flying.find((a) => a.to === node.region)?.before : undefined;
     const replica = (before ?? replicas).get(node.name);
     const text = replica ? describeEntry(replica.holds) : (shortNames[node.condition] ?? node.condition);
-    const value = replica ? <Held entry={replica.holds} /> : <Value text={text} />;
-    const action = nodeAction(cluster, node);
+    const value = replica ? <Held entry={replica.holds} others={valuesOf(replicas)} /> : <Value text={text} />;
     const look = isFailing(node) ? "failing" : "";
-    return action ? (
+    return replica ? (
       <button
-        key={node.id}
         class={look}
-        aria-label={`${action.name}: ${text}`}
-        title={action.name}
-        onClick={() => change(action.run)}
+        aria-label={`Read at ${node.name}: ${text}`}
+        title={`Read at ${node.name}: ${text}`}
+        onClick={() => read(node)}
       >
         {value}
       </button>
     ) : (
-      <span key={node.id} class={look} title={`${node.name}: ${node.condition}`}>
+      <span class={look} title={`${node.name}: ${node.condition}`}>
         {value}
       </span>
+    );
+  }
+  function row(node: Node) {
+    const action = nodeAction(cluster, node);
+    return (
+      <div key={node.id} class="chips">
+        {chip(node)}
+        {action && (
+          <button class="power" aria-label={action.name} title={action.name} onClick={() => change(action.run)}>
+            <Icon path={action.heals ? undo : power} />
+          </button>
+        )}
+      </div>
     );
   }
   function label(region: string) {
@@ -120,7 +143,11 @@ export function LiveMap({ cluster, replicas, subject, change }: Props) {
     const freshness = running.length > 0 ? staleness(...running.map((n) => n.staleness_seconds)) : "no response";
     return (
       <>
-        <div class={nodes.length > roomy.nodes ? "chips many" : "chips"}>{nodes.map(chip)}</div>
+        {crowded || nodes.length > roomy.rows ? (
+          <div class={nodes.length > roomy.nodes ? "chips many" : "chips"}>{nodes.map(chip)}</div>
+        ) : (
+          nodes.map(row)
+        )}
         <small class={cutOff ? "cut-off" : ""}>{cutOff ?? freshness}</small>
       </>
     );
@@ -134,11 +161,27 @@ export function LiveMap({ cluster, replicas, subject, change }: Props) {
         cuts={cluster.links.filter(isCut).filter(onMap)}
         flights={flying}
       />
-      <p class="note">
-        {has("cluster")
-          ? "Click a region’s name to cut it off, or a node’s value to crash the node. Click again to undo."
-          : `Each box is a region with its nodes, as ${cluster.nodes[0].name} sees them.`}
-      </p>
+      <div class="note">
+        <p>
+          {has("cluster")
+            ? "Click a value to read it there. The scissors cut a region off, and a power button crashes a node."
+            : `Each box is a region with its nodes, as ${cluster.nodes[0].name} sees them.`}
+        </p>
+        <div class="layers">
+          <p class={isSilent || !has("cluster") || reducedMotion() ? "idle" : ""}>
+            The map replays each write in slow motion, so a read can be ahead of it.
+          </p>
+          <p class={isSilent ? "" : "idle"}>
+            Staleness grows everywhere, because a silent region may have new writes
+            {has("lessons") && (
+              <>
+                : <a href="#no-news">lesson 11</a>
+              </>
+            )}
+            .
+          </p>
+        </div>
+      </div>
     </div>
   );
 }

@@ -3,12 +3,15 @@
 import { digits } from "../chart/units";
 import { Scroll } from "../controls";
 import { count } from "../format";
+import type { Change } from "./api";
 import { atMost, isFailing, nodesOf, type Cluster, type Node } from "./cluster";
+import { nodeAction } from "./Faults";
 import { figuresOf, type History } from "./history";
 
-export function Nodes({ cluster, history }: { cluster: Cluster; history: History }) {
+export function Nodes({ cluster, history, change }: { cluster: Cluster; history: History; change: Change }) {
   function row(n: Node) {
     const { requests } = figuresOf(history.samples.at(-1), [n.name]);
+    const action = nodeAction(cluster, n);
     return (
       <tr key={n.id}>
         <th scope="row">{n.name}</th>
@@ -35,6 +38,13 @@ export function Nodes({ cluster, history }: { cluster: Cluster; history: History
             )}
           </small>
         </td>
+        <td>
+          {action && (
+            <button class="small" aria-label={action.name} onClick={() => change(action.run)}>
+              {action.heals ? "Restart" : "Crash"}
+            </button>
+          )}
+        </td>
       </tr>
     );
   }
@@ -55,6 +65,7 @@ export function Nodes({ cluster, history }: { cluster: Cluster; history: History
               <th class="number">Behind</th>
               <th class="number">Requests/s</th>
               <th>Client port</th>
+              <td />
             </tr>
           </thead>
           <tbody>{cluster.regions.flatMap((region) => nodesOf(cluster, region)).map(row)}</tbody>

@@ -1,23 +1,10 @@
 // The replicas of one key: what each node stores, and when it arrived there.
 
-import { useState } from "preact/hooks";
 import { Copy, Scroll } from "../controls";
-import { duration, messageOf } from "../format";
+import { duration } from "../format";
 import { colour, Value } from "../map/WorldMap";
-import {
-  brief,
-  describeKey,
-  excerpt,
-  get,
-  kv,
-  send,
-  writerOf,
-  type Entry,
-  type Key,
-  type Provenance,
-  type Write,
-} from "./api";
-import { msBetween, responds, staleness, type Cluster, type Node } from "./cluster";
+import { brief, byVersion, describeKey, excerpt, get, writerOf, type Entry, type Key, type Provenance } from "./api";
+import { msBetween, responds, type Cluster, type Node } from "./cluster";
 
 /** The entries of one key, by the name of the node. A node that did not respond is left out. */
 export type ReplicasByNode = Map<string, Provenance>;
@@ -30,25 +17,57 @@ export async function fetchReplicas(cluster: Cluster, key?: Key): Promise<Replic
   if (!key) return new Map();
   const ask = async (n: Node) => [n.name, await fetchReplica(n, key)] as const;
   const responses = await Promise.allSettled(cluster.nodes.filter(responds).map(ask));
-  return new Map(responses.filter((a) => a.status === "fulfilled").map((a) => a.value));
+  const replicas = new Map(responses.filter((a) => a.status === "fulfilled").map((a) => a.value));
+  const writes = [...replicas.values()].flatMap((r) => r.holds?.write ?? []).sort(byVersion);
+  for (const write of writes) colourOf(write, writes);
+  return replicas;
 }
 
 const maxVersions = 600;
 const versions = new Map<string, string>();
 
-/** Returns the colour of a version, assigning the next colour to a version that it has not seen before. */
-export function colourOf({ version }: Write): string {
+/** The colours that are easy to tell apart. */
+const palette = [0, 1, 2, 3].map(colour);
+
+/** Returns the colour of a version. A new version gets the next colour that none of those `beside` it has. */
+export function colourOf({ version }: { version: string }, beside: { version: string }[] = []): string {
   if (versions.size > maxVersions) versions.clear();
-  if (!versions.has(version)) versions.set(version, colour(versions.size));
+  if (!versions.has(version)) {
+    const inTurn = palette.map((_, i) => palette[(versions.size + i) % palette.length]);
+    const isFree = (paint: string) => beside.every((other) => versions.get(other.version) !== paint);
+    versions.set(version, inTurn.find(isFree) ?? inTurn[0]);
+  }
   return versions.get(version)!;
 }
 
 export const describeEntry = (entry: Entry | null) =>
   entry?.state === "live" ? excerpt(entry) : (entry?.state ?? "nothing");
 
-export const Held = ({ entry }: { entry: Entry | null }) => (
-  <Value text={describeEntry(entry)} colour={entry?.state === "live" ? colourOf(entry.write) : undefined} />
-);
+/** The number of characters of a value that the narrowest label shows. */
+const visible = 7;
+
+/** Shortens a value so that it begins just before the place where it differs from others that begin alike. */
+export function contrast(text: string, others: string[]): string {
+  const own = [...text];
+  const shared = others
+    .filter((other) => other !== text)
+    .map((other) => {
+      const characters = [...other];
+      const differs = own.findIndex((character, i) => character !== characters[i]);
+      return differs < 0 ? own.length : differs;
+    });
+  const longest = Math.max(0, ...shared);
+  return longest < visible ? text : `…${own.slice(longest - 1).join("")}`;
+}
+
+/** Shows an entry. Of a value, it shows the part that tells it from the `others`. */
+export function Held({ entry, others = [] }: { entry: Entry | null; others?: string[] }) {
+  if (entry?.state !== "live") return <Value text={describeEntry(entry)} />;
+  const part = contrast(entry.begins, others);
+  return <Value text={part === entry.begins ? excerpt(entry) : brief(part)} colour={colourOf(entry.write)} />;
+}
+
+export const valuesOf = (replicas: ReplicasByNode) => [...replicas.values()].flatMap((r) => r.holds?.begins ?? []);
 
 function origin({ write, from, arrived }: Entry): string {
   const writer = writerOf(write);
@@ -56,36 +75,18 @@ function origin({ write, from, arrived }: Entry): string {
   return `from ${writer}${from === writer ? "" : ` through ${from}`}, after ${duration(msBetween(write.at, arrived))}`;
 }
 
-async function read(node: Node, namespace: string, key: string): Promise<string> {
-  if (!namespace) return "no such namespace";
-  const response = await send("POST", `${node.admin}${kv}/namespaces/${namespace}/bulk/get`, { keys: [key] });
-  const value: string | null = (await response.json()).result.values[key];
-  const text = value === null ? "not found" : `“${brief(value)}”`;
-  return `${text}, ${staleness(parseFloat(response.headers.get("Hearsay-Staleness") ?? ""))}`;
-}
-
 const quoted = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
 
 export function Replicas({ cluster, replicas, subject }: { cluster: Cluster; replicas: ReplicasByNode; subject: Key }) {
-  const [reads, setReads] = useState<{ at: Date; results: Map<string, string> }>();
   const nodes = cluster.nodes.filter((n) => replicas.has(n.name));
   const api = nodes.at(-1)?.api;
   const header = quoted(`X-KV-Namespace: ${subject.namespace}`);
   const url = quoted(`${api}/${encodeURIComponent(subject.key)}`);
 
-  async function readAll() {
-    const ask = async (n: Node) =>
-      [n.name, await read(n, replicas.get(n.name)!.namespace, subject.key).catch(messageOf)] as const;
-    setReads({ at: new Date(), results: new Map(await Promise.all(nodes.map(ask))) });
-  }
-
   return (
     <>
-      <p class="spread">
+      <p>
         What each node stores for {describeKey(subject)}. Depending on the profile, a read can return an older value.
-        <button class="small" onClick={readAll}>
-          Read it as a client
-        </button>
       </p>
       {api && <Copy label="Command that reads the key" text={`curl -H ${header} ${url}`} />}
       <Scroll>
@@ -95,7 +96,6 @@ export function Replicas({ cluster, replicas, subject }: { cluster: Cluster; rep
               <th>Node</th>
               <th>Value</th>
               <th>Source</th>
-              {reads && <th>Read at {reads.at.toLocaleTimeString("en-GB")}</th>}
             </tr>
           </thead>
           <tbody>
@@ -108,7 +108,6 @@ export function Replicas({ cluster, replicas, subject }: { cluster: Cluster; rep
                     <Held entry={entry} />
                   </td>
                   <td class="note">{entry ? origin(entry) : "it has received no write for this key"}</td>
-                  {reads && <td>{reads.results.get(n.name)}</td>}
                 </tr>
               );
             })}

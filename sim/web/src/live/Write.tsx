@@ -4,14 +4,14 @@ import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
 import { has } from "../features";
 import { duration, plural } from "../format";
-import { byVersion, kv, send, writeKey, writerOf, type Change, type Key } from "./api";
+import { kv, newestOf, send, writeKey, writerOf, type Change, type Key } from "./api";
 import { isReady, linkOf, msBetween, nodesOf, responds, type Cluster, type Node } from "./cluster";
-import { colourOf, fetchReplica, Held, type ReplicasByNode } from "./Replicas";
+import { colourOf, fetchReplica, Held, valuesOf, type ReplicasByNode } from "./Replicas";
 
 /** The key that `hearsay dev` suggests for curl. The form always writes to its namespace. */
 export const firstKey: Key = { namespace: "notes", key: "hello" };
 
-/** Writes through the REST API of a node, as any client would. It creates the namespace if the node lacks it. */
+/** Writes through the REST API of a node, as any client would. It creates the namespace if the node lacks it, and returns the bookmark. */
 async function write(node: Node, key: Key, value: string) {
   const namespaces = `${node.admin}${kv}/namespaces`;
   let id = (await fetchReplica(node, key)).namespace;
@@ -19,10 +19,17 @@ async function write(node: Node, key: Key, value: string) {
     const created = await send("POST", namespaces, { title: key.namespace });
     id = (await created.json()).result.id;
   }
-  await writeKey("PUT", `${namespaces}/${id}`, { key: key.key, value });
+  return writeKey("PUT", `${namespaces}/${id}`, { key: key.key, value });
 }
 
-export function WriteForm({ cluster, watch, change }: { cluster: Cluster; watch: (key: Key) => void; change: Change }) {
+interface Props {
+  cluster: Cluster;
+  watch: (key: Key) => void;
+  change: Change;
+  setBookmark: (bookmark?: string) => void;
+}
+
+export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
   const [key, setKey] = useState(firstKey.key);
   const [value, setValue] = useState("world");
   const [region, setRegion] = useState(cluster.regions[0]);
@@ -36,7 +43,7 @@ export function WriteForm({ cluster, watch, change }: { cluster: Cluster; watch:
     const node = nodesOf(cluster, region).find(isReady);
     if (!node) throw new Error(`no node in ${region} is ready. Heal its faults, or write in another region.`);
     watch({ ...firstKey, key });
-    await write(node, { ...firstKey, key }, value);
+    setBookmark(await write(node, { ...firstKey, key }, value));
   }
   return (
     <Form submit={() => change(submit)}>
@@ -52,10 +59,7 @@ export function WriteForm({ cluster, watch, change }: { cluster: Cluster; watch:
 export function Spread({ cluster, replicas }: { cluster: Cluster; replicas: ReplicasByNode }) {
   const members = cluster.nodes.filter((n) => n.admin !== undefined && n.condition !== "left");
   const entryOf = (node: Node) => replicas.get(node.name)?.holds;
-  const newest = members
-    .flatMap((n) => entryOf(n)?.write ?? [])
-    .sort(byVersion)
-    .at(-1);
+  const newest = newestOf(members.map(entryOf))?.write;
   // Nothing is known about the replica of a node that is down, which may well have the write.
   const up = members.filter(responds);
   const someDown = up.length < members.length;
@@ -91,7 +95,7 @@ export function Spread({ cluster, replicas }: { cluster: Cluster; replicas: Repl
         <p>
           {newest ? (
             <>
-              <Held entry={entryOf(informed[0])!} /> from {writerOf(newest)}
+              <Held entry={entryOf(informed[0])!} others={valuesOf(replicas)} /> from {writerOf(newest)}
             </>
           ) : (
             absence

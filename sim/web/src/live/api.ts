@@ -7,15 +7,22 @@ export const faults = "admin/v1/chaos/faults";
 
 const timeout = 30_000; // ms
 
+export const request = (path: string, init: RequestInit) =>
+  fetch(path, { signal: AbortSignal.timeout(timeout), cache: "no-store", ...init });
+
+/** Returns the error of a response. Only the REST API has codes. */
+export async function failureOf(response: Response): Promise<{ code: number; message: string }> {
+  if (!response.headers.get("Content-Type")?.includes("json")) return { code: 0, message: await response.text() };
+  const { error, errors } = await response.json();
+  return error ? { code: 0, message: error } : errors[0];
+}
+
 /** Sends a request with body as JSON. If the request fails, it throws the server's error message. */
 export async function send(method: string, path: string, body?: unknown): Promise<Response> {
-  const signal = AbortSignal.timeout(timeout);
   const json = body !== undefined && { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
-  const response = await fetch(path, { method, signal, cache: "no-store", ...json });
-  if (response.ok) return response;
-  if (!response.headers.get("Content-Type")?.includes("json")) throw new Error(await response.text());
-  const { error, errors } = await response.json();
-  throw new Error(error ?? errors[0].message);
+  const response = await request(path, { method, ...json });
+  if (!response.ok) throw new Error((await failureOf(response)).message);
+  return response;
 }
 
 export const get = async <T>(path: string): Promise<T> => (await send("GET", path)).json();
@@ -23,11 +30,13 @@ export const get = async <T>(path: string): Promise<T> => (await send("GET", pat
 /**
  * Writes or deletes one key in the namespace at `path`. The bulk endpoint takes the value, the metadata and the
  * expiration in a single request, and also keys such as "..", which a browser would remove from a path.
+ * It returns the bookmark of the write.
  */
 export async function writeKey(method: "PUT" | "DELETE", path: string, item: { key: string; value?: string }) {
   const response = await send(method, `${path}/bulk`, [method === "PUT" ? item : item.key]);
   const { result } = await response.json();
   if (result.successful_key_count !== 1) throw new Error(`“${item.key}” was not written. Try again.`);
+  return response.headers.get("Hearsay-Bookmark") ?? undefined;
 }
 
 /** A key. `namespace` is the title of its namespace, not the id. */
@@ -141,6 +150,12 @@ export const writerOf = (write: Write) => write.name || write.node;
 
 /** Compares two writes by age, for sorting. */
 export const byVersion = (a: { version: string }, b: { version: string }) => (a.version < b.version ? -1 : 1);
+
+export const newestOf = (entries: Iterable<Entry | null | undefined>) =>
+  [...entries]
+    .flatMap((entry) => entry ?? [])
+    .sort((a, b) => byVersion(a.write, b.write))
+    .at(-1);
 
 export function describeFault(f: Fault): string {
   if (f.groups) return `${f.do} between ${f.groups.map((names) => `(${names})`).join(" and ")}`;

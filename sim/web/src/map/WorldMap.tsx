@@ -54,12 +54,14 @@ interface Props {
   label: (region: string) => ComponentChildren;
   /** The cards are measured again whenever this is another function. */
   forecast?: Forecast;
+  /** Draws the links between the regions instead of the land. */
+  schematic?: boolean;
   flights: Flight[];
   cuts: Way[];
   children?: ComponentChildren;
 }
 
-export function WorldMap({ regions, heading, label, forecast, flights, cuts, children }: Props) {
+export function WorldMap({ regions, heading, label, forecast, schematic, flights, cuts, children }: Props) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const list = useRef<HTMLUListElement>(null);
   const plan = usePlan(list, regions, forecast);
@@ -71,9 +73,11 @@ export function WorldMap({ regions, heading, label, forecast, flights, cuts, chi
   useLayoutEffect(() => draw(canvas.current!.getContext("2d")!, plan, pinOf, flights, placedCuts));
 
   return (
-    <div class="map" style={{ "--across": regions.length > 4 ? 3 : 2 }}>
+    <div class={schematic ? "map schematic" : "map"} style={{ "--across": regions.length > 4 ? 3 : 2 }}>
       <svg aria-hidden="true">
-        {regions.every(isKnown) && (
+        {schematic &&
+          plan.pins.flatMap((from) => plan.pins.map((to) => from.x < to.x && <polyline points={arc(from, to)} />))}
+        {!schematic && regions.every(isKnown) && (
           <g transform={transform}>
             <path id="land" d={land} />
             <use href="#land" x="-360" />
@@ -110,6 +114,14 @@ export function WorldMap({ regions, heading, label, forecast, flights, cuts, chi
   );
 }
 
+/** The number of straight lines that make up a curved route. */
+const segments = 24;
+
+function arc(from: Point, to: Point): string {
+  const points = Array.from({ length: segments + 1 }, (_, i) => along(from, to, i / segments));
+  return points.map(({ x, y }) => `${x},${y}`).join(" ");
+}
+
 function draw(
   pen: CanvasRenderingContext2D,
   plan: Placed,
@@ -126,7 +138,6 @@ function draw(
     return flight.lost ? routeToCross(from, to, plan, cuts) : (share: number) => along(from, to, share);
   }
   function trail(route: (share: number) => Point, share: number, dashes: number[]) {
-    const segments = 24;
     pen.beginPath();
     for (let i = 0; i <= segments; i++) {
       const { x, y } = route((share * i) / segments);

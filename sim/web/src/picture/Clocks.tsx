@@ -9,7 +9,7 @@ import { Curve, Key, Mark, Plot, type Point } from "./Plot";
 const maxListed = 3;
 
 const exact = (ms: number) => `${ms.toFixed(0)}\u00a0ms`;
-const stampText = ({ wall, logical }: Timestamp) => exact(wall) + (logical > 0 ? `\u00a0+${logical}` : "");
+const stampText = ({ wall, logical }: Timestamp) => `(${Math.round(wall)},\u00a0${logical})`;
 
 /** Returns the course of a clock that follows the wall clock, but is never below the floor of the latest reading. */
 function courseOf(readings: Reading[], end: number, floorOf: (r: Reading) => number | undefined): Point[] {

@@ -38,7 +38,7 @@ export function Staleness({ run, time }: PictureProps) {
     <div class="mechanism">
       <div class="state">
         <p class="heading">Age of each node’s last promise</p>
-        <small>Each status promises {here}: “You have all my writes until this time.”</small>
+        <small>Each status promises {here}: “All my future writes will be stamped later than this time.”</small>
         <dl class="sum">
           {lesson.nodes.map(({ name }, node) => (
             <>

@@ -1,0 +1,117 @@
+// Reads a key at one node, as a client would, and says whether the result is stale.
+
+import { Card } from "../controls";
+import { has } from "../features";
+import { messageOf } from "../format";
+import { Value } from "../map/WorldMap";
+import { brief, failureOf, kv, newestOf, request, writerOf, type Entry, type Key } from "./api";
+import { staleness, type Cluster, type Node } from "./cluster";
+import { colourOf, contrast, fetchReplicas, Held } from "./Replicas";
+
+/** The codes of the REST API for a key or a namespace that does not exist, and for a bookmark that the node cannot honour in time. */
+const notFound = [10009, 10013];
+const behindBookmark = 19002;
+
+/** The number of characters of a value that a reading keeps. */
+const maxValue = 1024;
+
+/** A read. It has neither `result` nor `error` while it waits for the response. */
+export interface Reading {
+  node: string;
+  result?: {
+    /** The value, or undefined if the key was not found. */
+    text?: string;
+    version: string;
+    /** The node's own bound, in seconds. */
+    staleness: number;
+    /** A later write, which a running node had before the read began. */
+    missed?: Entry;
+  };
+  error?: string;
+}
+
+export async function read(cluster: Cluster, node: Node, subject: Key, bookmark?: string): Promise<Reading> {
+  const { key } = subject;
+  if (key === "." || key === "..") return { node: node.name, error: "cannot be asked for this key by a browser." };
+  const replicas = await fetchReplicas(cluster, subject);
+  const all = [...replicas.values()];
+  // A node that is cut off may not even have the namespace.
+  const namespace = replicas.get(node.name)?.namespace || all.find((r) => r.namespace)?.namespace;
+  if (!namespace) return { node: node.name, error: "has nothing to read yet. Write a key first." };
+  try {
+    const path = `${node.admin}${kv}/namespaces/${namespace}/values/${encodeURIComponent(key)}`;
+    const response = await request(path, { headers: bookmark ? { "Hearsay-Bookmark": bookmark } : {} });
+    const failure = response.ok ? undefined : await failureOf(response);
+    if (failure?.code === behindBookmark)
+      return { node: node.name, error: "lacks your last write. It waited, and then refused instead of being stale." };
+    if (failure && !notFound.includes(failure.code)) throw new Error(failure.message);
+
+    const text = response.ok ? (await response.text()).slice(0, maxValue) : undefined;
+    const version = response.headers.get("Hearsay-Version") ?? "";
+    const newest = newestOf(all.map((r) => r.holds));
+    const isMissed = newest && newest.write.version > version && (response.ok || newest.state === "live");
+    const staleness = parseFloat(response.headers.get("Hearsay-Staleness") ?? "");
+    return { node: node.name, result: { text, version, staleness, missed: isMissed ? newest : undefined } };
+  } catch (e) {
+    return { node: node.name, error: `failed: ${messageOf(e)}` };
+  }
+}
+
+interface Props {
+  reading?: Reading;
+  /** Whether reads carry the bookmark of the page's last write. It is undefined before the first write. */
+  withBookmark?: boolean;
+  setWithBookmark: (on: boolean) => void;
+}
+
+export function Read({ reading, withBookmark, setWithBookmark }: Props) {
+  return (
+    <Card title="Read it" class="reads">
+      {has("cluster") && (
+        <label class="check">
+          <input
+            type="checkbox"
+            disabled={withBookmark === undefined}
+            checked={withBookmark}
+            onChange={(e) => setWithBookmark(e.currentTarget.checked)}
+          />{" "}
+          Send the bookmark of my last write
+        </label>
+      )}
+      <div role="status" tabIndex={0}>
+        {reading ? (
+          <Outcome {...reading} />
+        ) : (
+          <p class="note">
+            Click a value on the map to read it there. With a bookmark, the node waits until it has your write.
+          </p>
+        )}
+      </div>
+    </Card>
+  );
+}
+
+function Outcome({ node, result, error }: Reading) {
+  if (error) return <p>{`${node} ${error}`}</p>;
+  if (!result) return <p>Waiting for {node} …</p>;
+  const { text, missed } = result;
+  return (
+    <>
+      <p>
+        {node} returned{" "}
+        {text === undefined ? (
+          <Value text="not found" />
+        ) : (
+          <Value text={brief(contrast(text, missed ? [missed.begins] : []))} colour={colourOf(result)} />
+        )}
+      </p>
+      {missed && (
+        <p>
+          <b class="bad">Stale:</b> it missed <Held entry={missed} others={[text ?? ""]} /> from{" "}
+          <span class="name">{writerOf(missed.write)}.</span>
+        </p>
+      )}
+      <p class="note">The response says: {staleness(result.staleness)}.</p>
+    </>
+  );
+}
