@@ -165,7 +165,9 @@ func (c *checker) verifyAnomaly(id string, without *play.Recording, fixed []*pla
 // hasBlindPut reports whether somebody puts a key during the scene without having read it.
 func hasBlindPut(r *play.Recording) bool {
 	for i, op := range r.Operations {
-		reads := func(o play.Operation) bool { return o.Do == consistency.Get && o.Person == op.Person && o.Key == op.Key }
+		reads := func(o play.Operation) bool {
+			return o.Do == consistency.Get && o.Person == op.Person && o.Key == op.Key
+		}
 		if op.Do == consistency.Put && op.Invoked >= 0 && !slices.ContainsFunc(r.Operations[:i], reads) {
 			return true
 		}

@@ -381,7 +381,10 @@ var fakeSuites = map[string][]struct {
 		{"has no use for KV", func(*client) bool { return true }},
 	},
 	"rewrites": {
-		{"checked", func(c *client) bool { return c.call("POST /hit", count1) == c.call("POST /hit", count1) }},
+		{"checked", func(c *client) bool {
+			first := c.call("POST /hit", count1)
+			return c.call("POST /hit", count1) == first
+		}},
 		{"the same key elsewhere", func(c *client) bool {
 			return c.call("POST /bonus", do(func(c *client) { c.put("hits:2", c.get("hits:2")+"0") })) == 200
 		}},
