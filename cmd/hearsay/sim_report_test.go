@@ -132,8 +132,8 @@ assert: [{measure: availability}, {measure: latency}, {measure: propagation}, {m
 		t.Fatalf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
 	}
 	b := startBrowser(t)
-	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": 1280, "height": 720, "deviceScaleFactor": 1, "mobile": false}, nil)
 	b.open(t, "file://"+page)
+	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": 1280, "height": 720, "deviceScaleFactor": 1, "mobile": false}, nil)
 	b.await(t, "results", "more plots")
 	const screens = `Promise.all([...document.images].map((i) => i.decode())).then(() => document.documentElement.scrollHeight / 720)`
 	if got := b.eval(t, screens+`.then((n) => n <= 3 ? "" : String(n))`); got != "" {
