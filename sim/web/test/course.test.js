@@ -64,7 +64,7 @@ const players = {
         const { choices, answer, explanation } = questions.find((q) => q.text === asked);
         await mode.use(button(open, choices[mode.right ? answer : (answer + 1) % choices.length].text), step === 1 ? undefined : nearby);
         await sees(conclusion, mode.right ? "You were right." : "Not this time.");
-        await sees(conclusion, explanation);
+        for (const paragraph of explanation.split("\n")) await sees(conclusion, paragraph);
       }
       if (await conclusion.locator(".cost").isVisible()) {
         await sees(conclusion.locator(".cost"), /before\d/);
@@ -77,7 +77,8 @@ const players = {
       if (await onward(page).isVisible()) break;
       await mode.use(conclusion.locator(".primary"), nearby);
     }
-    for (const text of [lesson.story, lesson.cost?.text, ...[...questions, ...others].map((part) => part.explanation)].filter(Boolean)) {
+    const paragraphs = [...questions, ...others].flatMap((part) => part.explanation.split("\n"));
+    for (const text of [lesson.story, lesson.cost?.text, ...paragraphs].filter(Boolean)) {
       assert(read.includes(text), `${lesson.id} never showed "${text}"`);
     }
   },
