@@ -38,7 +38,7 @@ test("a bookmark lifts a timestamp above a wrong clock", async (t) => {
   assert.deepEqual(await highlighted(page, "day"), [true, false, false]);
   assert.deepEqual(await cells(page, "Ann’s"), ["has “Monday”", "lacks “Monday”", "lacks “Monday”"]);
   assert.match((await cells(page, "Wall clock"))[0], /^42\d\.\d ms 400 ms ahead$/);
-  await sees(page.locator(".spacetime .stamp"), "420 ms");
+  await sees(page.locator(".spacetime .stamp"), "(420, 0)");
 
   await press(page, "Step forward");
   assert.equal((await highlighted(page, "day"))[0], false);
