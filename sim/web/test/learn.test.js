@@ -94,7 +94,7 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await page.getByText("Compare all models").click();
   for (const name of [/^Slowest write/, /^Slowest read/]) await sees(page.getByRole("row", { name }), /^2\ss, failed$/);
   const states = (name) => page.getByRole("row", { name }).getByRole("img").evaluateAll((marks) => marks.map((m) => m.ariaLabel));
-  assert.deepEqual(await states(/^No edit of a value/), Array(6).fill("violated"));
+  assert.deepEqual(await states(/^No edit replaces/), Array(6).fill("violated"));
   assert.deepEqual(await states(/^The later write wins/), Array(6).fill("happened to hold"));
   assert.deepEqual(await states(/^You see your own/), ["violated", "violated", "guaranteed", "guaranteed", "violated", "guaranteed"]);
   await look(page, "comparison");
