@@ -16,7 +16,7 @@ test("the slider works by keyboard, and keeps the figures of each setting", asyn
 
   await press(page, "Try other settings");
   const slider = field(page, "The scene");
-  await sees(page, "the counter is not needed");
+  await sees(page, "the counter stays 0");
   assert.deepEqual(await cells(page, "Later").allTextContents(), ["“Friday”", "“Friday”", "“Friday”"]);
   assert.deepEqual(await page.locator(".tried tbody td:first-of-type").allTextContents(), ["220\u00a0ms", "0\u00a0ms"]);
   await look(page, "slider");
