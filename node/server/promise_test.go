@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
@@ -65,6 +66,13 @@ func (c *keptClient) close() {
 	}
 }
 
+const maxConnectionsWithRace = 400
+
+func hasRaceDetector() bool {
+	info, ok := debug.ReadBuildInfo()
+	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+}
+
 // These are the figures that docs/overload.md promises.
 func TestNodeKeepsItsPromise(t *testing.T) {
 	if testing.Short() {
@@ -78,6 +86,9 @@ func TestNodeKeepsItsPromise(t *testing.T) {
 		{memory: 256 << 20, cache: 64 << 20, connections: 400, newAtOnce: 200, calls: 80},
 	} {
 		t.Run(fmt.Sprint(tt.memory>>20, " MiB"), func(t *testing.T) {
+			if tt.connections > maxConnectionsWithRace && hasRaceDetector() {
+				t.Skip("the race detector makes this many handshakes outlast the wait of a request")
+			}
 			n := newGuardedNode(t, func(cfg *server.Config) {
 				cfg.MemoryLimit = tt.memory
 				cfg.FileLimit = 4096
