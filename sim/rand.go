@@ -94,14 +94,17 @@ func (t Distribution) valid() bool {
 			return false
 		}
 	}
-	return t == nil || len(t) > 1 && t[0].Below == 0 && t[len(t)-1].Below == 65536
+	return t == nil || (len(t) > 1 && t[0].Below == 0 && t[len(t)-1].Below == Certain)
 }
 
 // wantTable says what valid requires.
 const wantTable = "a table from below: 0 to below: 65536, without negative values"
 
-// A Quantile says that the fraction Below/65536 of all outcomes is less than Value. A table starts
-// with the minimum at 0, and ends with the maximum at 65536.
+// Certain is the probability 1 in the unit of Quantile.Below.
+const Certain = 1 << 16
+
+// A Quantile says that the fraction Below/Certain of all outcomes is less than Value. A table starts
+// with the minimum at 0, and ends with the maximum at Certain.
 type Quantile struct {
 	Below uint64
 	Value int64

@@ -72,7 +72,7 @@ const zoneDelay = 380 * time.Microsecond
 
 // cloudJitter is the jitter of cloud networks. Up to the 99th percentile it follows the worst tenth
 // of Azure's pairs of regions in 2026, and above that it follows AWS in 2013.
-var cloudJitter = Distribution{{0, 0}, {32768, 20}, {58982, 190}, {62259, 250}, {64881, 400}, {65470, 1500}, {65536, 4000}}
+var cloudJitter = Distribution{{0, 0}, {32768, 20}, {58982, 190}, {62259, 250}, {64881, 400}, {65470, 1500}, {Certain, 4000}}
 
 // defaultTopology assigns the machines to the default regions round-robin.
 func defaultTopology(nodes, regions int) *Topology {

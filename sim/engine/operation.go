@@ -145,7 +145,7 @@ var valueSizes = sim.Distribution{
 	{Below: 32768, Value: 64},
 	{Below: 58982, Value: 512},
 	{Below: 64881, Value: 8 << 10},
-	{Below: 65536, Value: 64 << 10},
+	{Below: sim.Certain, Value: 64 << 10},
 }
 
 // value returns the value that an operation puts, which is unique to that operation.

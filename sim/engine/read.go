@@ -45,7 +45,7 @@ var readDelay = sim.Distribution{
 	{Below: 0, Value: 0},
 	{Below: 49152, Value: 0},
 	{Below: 62259, Value: 2_000_000},
-	{Below: 65536, Value: 40_000_000},
+	{Below: sim.Certain, Value: 40_000_000},
 }
 
 // beginGet begins a read at m. It runs concurrently with any step that m has in progress. If the read

@@ -37,6 +37,12 @@ const (
 	maxKeys   = 8
 	maxEvents = 1200 // per key
 	maxLanes  = 12   // nodes per key
+
+	// minBusyKeys is the number of keys that are chosen for their writes, however many keys have violations.
+	minBusyKeys = 2
+	// defaultSpan is the number of seconds that the report shows first, and witnessZoom leaves a margin around a violation.
+	defaultSpan = 0.9
+	witnessZoom = 1.2
 )
 
 // keys returns the histories of the keys that are involved in violations, followed by those of the
@@ -44,11 +50,13 @@ const (
 func (w *analyzedRun) keys() []Key {
 	h := w.History
 	var picked []uint32
-	violated, witness := map[uint32]*consistency.Finding{}, map[uint32]bool{}
+	violated := map[uint32]*consistency.Finding{}
+	witness := map[uint32]bool{}
 	if v := w.Result.Violation; v != nil && v.Missing != nil {
 		for key := range uint32(h.Keys()) {
 			if h.KeyName(key) == v.Missing.Key.Name {
-				violated[key], picked = &consistency.Finding{Property: consistency.Property(v.Invariant)}, append(picked, key)
+				violated[key] = &consistency.Finding{Property: consistency.Property(v.Invariant)}
+				picked = append(picked, key)
 			}
 		}
 	}
@@ -57,7 +65,7 @@ func (w *analyzedRun) keys() []Key {
 			continue
 		}
 		key := h.Key(h.Op(f.Witness[len(f.Witness)-1]).Key)
-		if violated[key] == nil && len(picked) < maxKeys-2 {
+		if violated[key] == nil && len(picked) < maxKeys-minBusyKeys {
 			violated[key] = f
 			picked = append(picked, key)
 			for _, op := range f.Witness {
@@ -81,7 +89,8 @@ func (w *analyzedRun) keys() []Key {
 		if len(k.Events) == 0 {
 			continue
 		}
-		k.At, k.Span = k.Events[len(k.Events)/2].At, 0.9
+		k.At = k.Events[len(k.Events)/2].At
+		k.Span = defaultSpan
 		if f := violated[key]; f != nil {
 			k.Violates = string(f.Property)
 			if len(f.Witness) > 0 {
@@ -126,7 +135,8 @@ func (k *Key) showWitness() {
 			from, to = min(from, e.At), max(to, e.Until)
 		}
 	}
-	k.At, k.Span = (from+to)/2, (to-from)*1.2
+	k.At = (from + to) / 2
+	k.Span = (to - from) * witnessZoom
 }
 
 // events returns the history of a key in order of time.
@@ -136,8 +146,14 @@ func (w *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32
 	for i, number := range history.Ops {
 		op := w.History.Op(number)
 		e := KeyEvent{
-			Node: nodes[op.Node], Kind: op.Kind.String(), At: w.since(int64(op.Invoked)), Until: w.since(int64(op.Returned)),
-			Version: history.Ranks[i], Session: op.Session, Deleted: op.Tombstone, InWitness: witness[number],
+			Node:      nodes[op.Node],
+			Kind:      op.Kind.String(),
+			At:        w.since(int64(op.Invoked)),
+			Until:     w.since(int64(op.Returned)),
+			Version:   history.Ranks[i],
+			Session:   op.Session,
+			Deleted:   op.Tombstone,
+			InWitness: witness[number],
 		}
 		if op.Outcome != consistency.OK {
 			e.Until = e.At

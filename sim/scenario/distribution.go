@@ -14,21 +14,21 @@ func table(value func(u float64) float64) sim.Distribution {
 	add := func(below uint64, u float64) {
 		t = append(t, sim.Quantile{Below: below, Value: int64(min(value(u), unbounded))})
 	}
-	for below := uint64(0); below < 65536; {
-		add(below, max(float64(below)/65536, 1.0/131072))
-		switch left := 65536 - below; {
+	for below := uint64(0); below < sim.Certain; {
+		add(below, max(float64(below)/sim.Certain, 0.5/sim.Certain))
+		switch left := sim.Certain - below; {
 		case left > step:
 			below += step
 		default:
 			below += max(left/4, 1)
 		}
 	}
-	add(65536, 131071.0/131072)
+	add(sim.Certain, 1-0.5/sim.Certain)
 	return t
 }
 
 func constant(v int64) sim.Distribution {
-	return sim.Distribution{{Below: 0, Value: v}, {Below: 65536, Value: v}}
+	return sim.Distribution{{Below: 0, Value: v}, {Below: sim.Certain, Value: v}}
 }
 
 // exponential returns the distribution of the time between independent events.
@@ -63,7 +63,7 @@ func (r *reader) distribution(n distribution, u unit, most int64, otherwise sim.
 		if low > high {
 			r.reject(n, "is %s, want the smaller value first", text)
 		}
-		return sim.Distribution{{Below: 0, Value: low}, {Below: 65536, Value: high}}
+		return sim.Distribution{{Below: 0, Value: low}, {Below: sim.Certain, Value: high}}
 	}
 	if of, ok := call(text, "exp"); ok {
 		return exponential(number(of))

@@ -138,7 +138,7 @@ func (g *geo) path(a, b place) sim.Path {
 		k = g.factors[[2]string{a.zone, b.zone}]
 	}
 	first, second := min(a.code, b.code), max(a.code, b.code)
-	u := (float64(sim.Rand(0, "pair of "+first+" and "+second)>>48) + 0.5) / 65536
+	u := (float64(sim.Rand(0, "pair of "+first+" and "+second)>>48) + 0.5) / sim.Certain
 	// The access networks add 5 ms to a round trip.
 	delay := max(float64((2.5+float64(k*light))*exp(float64(0.15*normalQuantile(u)))), light)
 	least := time.Duration(delay*1000) * time.Microsecond
@@ -149,7 +149,7 @@ func (g *geo) path(a, b place) sim.Path {
 // follows the median pair of Azure's regions in 2026, and above that it follows AWS in 2013.
 func backbone() sim.Distribution {
 	return sim.Distribution{{Below: 0, Value: 0}, {Below: 32768, Value: 10}, {Below: 62259, Value: 60},
-		{Below: 64881, Value: 250}, {Below: 65470, Value: 1000}, {Below: 65536, Value: 3000}}
+		{Below: 64881, Value: 250}, {Below: 65470, Value: 1000}, {Below: sim.Certain, Value: 3000}}
 }
 
 // percentiles describes a distribution of round-trip times.
@@ -163,7 +163,7 @@ func (p percentiles) path() sim.Path {
 	over := func(rtt time.Duration) int64 { return int64(max(rtt/2-least, 0) * 1000 / max(least, 1)) }
 	return sim.Path{Least: least, Jitter: sim.Distribution{
 		{Below: 0, Value: 0}, {Below: 32768, Value: over(p.p50)}, {Below: 64881, Value: over(p.p99)},
-		{Below: 65470, Value: over(p.p999)}, {Below: 65536, Value: over(p.most)},
+		{Below: 65470, Value: over(p.p999)}, {Below: sim.Certain, Value: over(p.most)},
 	}}
 }
 

@@ -23,8 +23,29 @@ type region struct {
 
 const maxRegions = 400
 
+// The reader returns fractions as integers in these units.
+const (
+	thousand = 1_000
+	million  = 1_000_000
+)
+
+// Bounds and defaults of a network.
+const (
+	minBandwidth     = 1000     // bytes per second
+	maxBandwidth     = 1e12 / 8 // bytes per second
+	defaultQueue     = 256 << 10
+	maxQueue         = 1 << 30
+	lightInFibre     = 199_860 // metres per millisecond
+	lightInVacuum    = 300_000 // metres per millisecond
+	maxInflation     = 10
+	maxMatrixRTT     = time.Minute
+	halfOfEquator    = 20_038 // kilometres
+	sameSiteDistance = 300    // kilometres
+)
+
 func (r *reader) topology(n object[topologySpec]) []region {
-	all, nodes := r.regions(n), 0
+	all := r.regions(n)
+	nodes := 0
 	for _, region := range all {
 		nodes += region.nodes
 	}
@@ -67,7 +88,8 @@ func (r *reader) region(n object[regionSpec]) region {
 		r.fail(n, "a region needs an id")
 	}
 	if at := r.nonEmpty(s.At); len(at) == 2 {
-		p.latitude, p.longitude = r.degrees(at[0], "latitude", 90), r.degrees(at[1], "longitude", 180)
+		p.latitude = r.degrees(at[0], "latitude", 90)
+		p.longitude = r.degrees(at[1], "longitude", 180)
 	} else if len(at) > 0 {
 		r.fail(at[0], "a place has %d numbers, want latitude and longitude, for example [38.9, -77.5]", len(at))
 	}
@@ -75,7 +97,13 @@ func (r *reader) region(n object[regionSpec]) region {
 	if s.At == nil {
 		p, named = placeNamed(p.code)
 	}
-	return region{place: p, node: n, known: s.At != nil || named, named: named, nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes))}
+	return region{
+		place: p,
+		node:  n,
+		known: s.At != nil || named,
+		named: named,
+		nodes: int(r.number(s.Nodes, whole, 1, 1, sim.MaxNodes)),
+	}
 }
 
 // degrees reads a coordinate. It uses name in place of the value's path in the file, both in errors
@@ -83,13 +111,14 @@ func (r *reader) region(n object[regionSpec]) region {
 func (r *reader) degrees(n number, name string, most int64) float64 {
 	named := ast.String(n.GetToken())
 	named.SetPath(name)
-	return float64(r.number(named, thousandths, 0, -1000*most, 1000*most)) / 1000
+	return float64(r.number(named, thousandths, 0, -thousand*most, thousand*most)) / thousand
 }
 
 // generated returns regions in cities around the world. With zipf, the first cities get the most
 // nodes.
 func (r *reader) generated(n object[generateSpec]) []region {
-	s, cities := decode[generateSpec](r, n), allCities()
+	s := decode[generateSpec](r, n)
+	cities := allCities()
 	regions := int(r.number(s.Regions, whole, 5, 1, int64(len(cities))))
 	nodes := int(r.number(s.Nodes, whole, int64(regions), int64(regions), sim.MaxNodes))
 	sums := r.popularity(s.PerRegion, regions)
@@ -98,7 +127,8 @@ func (r *reader) generated(n object[generateSpec]) []region {
 			return nodes*(i+1)/regions - nodes*i/regions
 		}
 		// Each region has at least one node.
-		spare, all := uint64(nodes-regions), sums[regions-1]
+		spare := uint64(nodes - regions)
+		all := sums[regions-1]
 		before := uint64(0)
 		if i > 0 {
 			before = sums[i-1]
@@ -140,10 +170,12 @@ func (r *reader) hardware(s *machinesSpec, cfg *sim.Config) {
 var within = percentiles{p50: 400 * time.Microsecond, p99: 4 * time.Millisecond, p999: 15 * time.Millisecond, most: 60 * time.Millisecond}
 
 func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Network, sim.Links) {
-	between, inside := r.between(s, regions, r.jitter(s.Jitter, noise)), r.intraRegion(s.IntraRegion, noise)
+	between := r.between(s, regions, r.jitter(s.Jitter, noise))
+	inside := r.intraRegion(s.IntraRegion, noise)
 	n := &sim.Network{
 		Losses: r.losses(s.Loss),
-		Rate:   r.number(s.Bandwidth.InterRegion, rate, 0, 1000, 1e12/8), Queue: r.number(s.Bandwidth.Queue, size, 256<<10, 0, 1<<30),
+		Rate:   r.number(s.Bandwidth.InterRegion, rate, 0, minBandwidth, maxBandwidth),
+		Queue:  r.number(s.Bandwidth.Queue, size, defaultQueue, 0, maxQueue),
 	}
 	for i, from := range regions {
 		var paths []sim.Path
@@ -173,9 +205,11 @@ func (r *reader) between(s *networkSpec, regions []region, jitter sim.Distributi
 		findZones(regions)
 	}
 	g := geo{
-		perMillisecond: float64(r.number(s.Geo.KmPerMs, thousandths, 199_860, 1000, 300_000)) / 1000,
-		inflation:      float64(r.number(s.Geo.Inflation, thousandths, 0, 0, 10_000)) / 1000,
-		minDelay:       r.duration(s.Geo.Floor, 0), jitter: jitter, factors: inflationFactors(),
+		perMillisecond: float64(r.number(s.Geo.KmPerMs, thousandths, lightInFibre, thousand, lightInVacuum)) / thousand,
+		inflation:      float64(r.number(s.Geo.Inflation, thousandths, 0, 0, maxInflation*thousand)) / thousand,
+		minDelay:       r.duration(s.Geo.Floor, 0),
+		jitter:         jitter,
+		factors:        inflationFactors(),
 	}
 	return func(from, to region) sim.Path {
 		if p, ok := matrix[[2]string{from.code, to.code}]; ok {
@@ -210,13 +244,14 @@ func findZones(regions []region) {
 	cities := allCities()
 	for i, r := range regions {
 		if r.known && r.zone == "" {
-			regions[i].zone = closest(r.place, cities, 20_038).zone
+			regions[i].zone = closest(r.place, cities, halfOfEquator).zone
 		}
 	}
 }
 
 func (r *reader) path2013(from, to region) sim.Path {
-	a, b := closest(from.place, sites2013, 300), closest(to.place, sites2013, 300)
+	a := closest(from.place, sites2013, sameSiteDistance)
+	b := closest(to.place, sites2013, sameSiteDistance)
 	if a.code == "" || b.code == "" || !from.known || !to.known {
 		r.fail(from.node,
 			"wan/aws-2013 does not have both %s and %s, only Virginia, Oregon, California, Ireland, Singapore, Tokyo, Sydney and Sao Paulo",
@@ -224,7 +259,7 @@ func (r *reader) path2013(from, to region) sim.Path {
 		return sim.Path{}
 	}
 	for _, row := range aws2013 {
-		if row.a == a.code && row.b == b.code || row.a == b.code && row.b == a.code {
+		if (row.a == a.code && row.b == b.code) || (row.a == b.code && row.b == a.code) {
 			ms := func(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 			return percentiles{p50: ms(row.p50), p99: ms(row.p99), p999: ms(row.p999), most: ms(row.most)}.path()
 		}
@@ -269,7 +304,8 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 				continue
 			}
 			ms := func(i int) time.Duration {
-				return time.Duration(r.number(given[min(i, len(given)-1)], milliseconds, 0, 0, 60_000_000)) * time.Microsecond
+				micros := r.number(given[min(i, len(given)-1)], milliseconds, 0, 0, maxMatrixRTT.Microseconds())
+				return time.Duration(micros) * time.Microsecond
 			}
 			p := r.ascending(given[0], ms(0), ms(1), ms(2))
 			m[[2]string{a.code, b.code}] = p
@@ -289,12 +325,12 @@ func (r *reader) jitter(n object[jitterSpec], noise bool) sim.Distribution {
 		return backbone()
 	}
 	permille := func(n share, otherwise int64) int64 {
-		return r.number(n, millionths, 1000*otherwise, 0, 100_000_000) / 1000
+		return r.number(n, millionths, thousand*otherwise, 0, 100*million) / thousand
 	}
 	s := decode[jitterSpec](r, n)
 	median := permille(s.Median, 0)
 	t := constant(median)
-	if sigma := r.number(s.Sigma, thousandths, 0, 0, 3000); sigma > 0 {
+	if sigma := r.number(s.Sigma, thousandths, 0, 0, 3*thousand); sigma > 0 {
 		r.require(n, "median", "10%")
 		t = lognormal(median, sigma)
 	}
@@ -302,10 +338,16 @@ func (r *reader) jitter(n object[jitterSpec], noise bool) sim.Distribution {
 		return t
 	}
 	tail := decode[tailSpec](r, s.Tail)
-	from := uint64(65536 - 65536*r.share(tail.P, 1000)/1_000_000)
-	start := sim.Quantile{Below: from, Value: t.Sample(min(from, 65535) << 48)}
+	const (
+		defaultShare = million / 1000
+		defaultUpTo  = 4 * thousand
+	)
+	from := uint64(sim.Certain - sim.Certain*r.share(tail.P, defaultShare)/million)
+	draw := min(from, sim.Certain-1) << 48 // Sample uses the top 16 bits
+	start := sim.Quantile{Below: from, Value: t.Sample(draw)}
+	end := sim.Quantile{Below: sim.Certain, Value: permille(tail.UpTo, defaultUpTo)}
 	t = slices.DeleteFunc(t, func(q sim.Quantile) bool { return q.Below >= from })
-	return append(t, start, sim.Quantile{Below: 65536, Value: permille(tail.UpTo, 4000)})
+	return append(t, start, end)
 }
 
 // losses reads either independent losses, or bursts according to the Gilbert-Elliott model. It
@@ -317,6 +359,10 @@ func (r *reader) losses(n object[lossSpec]) sim.Losses {
 		return sim.Losses{PerMillion: int(r.share(s.P, 0))}
 	}
 	r.only(n, "model", "p_bad", "p_recover", "loss_bad")
-	bad, recover := r.share(s.PBad, 0), r.share(s.PRecover, 200_000)
-	return sim.Losses{Bad: int(bad * 1_000_000 / max(bad+recover, 1)), BadPerMillion: int(r.share(s.LossBad, 500_000))}
+	bad := r.share(s.PBad, 0)
+	recovers := r.share(s.PRecover, million/5)
+	return sim.Losses{
+		Bad:           int(bad * million / max(bad+recovers, 1)),
+		BadPerMillion: int(r.share(s.LossBad, million/2)),
+	}
 }

@@ -101,7 +101,8 @@ func (r *recorder) sent(s sim.Step) {
 		return // only its strategy knows what it means
 	}
 	if s.Kind == sim.Lost {
-		s.Delay = r.cfg.Network.Paths[r.cfg.Topology.Home[s.Machine]][r.cfg.Topology.Home[s.Other]].Least
+		home := r.cfg.Topology.Home
+		s.Delay = r.cfg.Network.Paths[home[s.Machine]][home[s.Other]].Least
 	}
 	m := Message{
 		From:    s.Machine,
@@ -122,7 +123,7 @@ func (r *recorder) sent(s sim.Step) {
 	}
 	for _, e := range entries {
 		m.Writes = append(m.Writes, r.writers[e.Version])
-		way := route{e.Version, m.To}
+		way := route{version: e.Version, to: m.To}
 		r.routes[way] = append(r.routes[way], len(r.out.Messages))
 	}
 	m.Content = r.content(payload)
@@ -144,7 +145,8 @@ func (r *recorder) classify(payload gossip.Message, m *Message) (kind MessageKin
 		return Forward, false
 	case *gossip.Status:
 		link := [2]int{m.From, m.To}
-		told, news := r.traffic.told[link], false
+		told := r.traffic.told[link]
+		news := false
 		for _, dot := range p.Vector {
 			if dot.Seq > told.At(dot.Origin) {
 				news = true
@@ -173,17 +175,21 @@ func (r *recorder) classify(payload gossip.Message, m *Message) (kind MessageKin
 // addProtocol records a message that carries no write, unless it is routine and nothing else happens
 // around that time.
 func (r *recorder) addProtocol(m Message, payload gossip.Message) {
-	switch {
-	case m.Sent < 0 || m.Routine && !r.eventful():
-	case len(r.out.Protocol) < MaxProtocol:
-		m.Content = r.content(payload)
-		if status, ok := payload.(*gossip.Status); ok && m.Kind == Status && !m.Routine && !m.Lost {
-			r.traffic.flying[landing{from: m.From, to: m.To, at: m.Arrives}] = report{index: len(r.out.Protocol), vector: status.Vector}
-		}
-		r.out.Protocol = append(r.out.Protocol, m)
-	case r.out.ProtocolEnds == nil:
-		r.out.ProtocolEnds = new(m.Sent)
+	if m.Sent < 0 || (m.Routine && !r.eventful()) {
+		return
 	}
+	if len(r.out.Protocol) >= MaxProtocol {
+		if r.out.ProtocolEnds == nil {
+			r.out.ProtocolEnds = new(m.Sent)
+		}
+		return
+	}
+	m.Content = r.content(payload)
+	if status, ok := payload.(*gossip.Status); ok && m.Kind == Status && !m.Routine && !m.Lost {
+		at := landing{from: m.From, to: m.To, at: m.Arrives}
+		r.traffic.flying[at] = report{index: len(r.out.Protocol), vector: status.Vector}
+	}
+	r.out.Protocol = append(r.out.Protocol, m)
 }
 
 // eventful reports whether the present is within routineWindow of an event.
