@@ -14,7 +14,7 @@ builds:
     goos: [linux, darwin]
     goarch: [amd64, arm64]
     flags: [-trimpath]
-    ldflags: ["-s -w -X hearsay/node/version.commit={{ .Env.COMMIT }}"]
+    ldflags: ["-s -w -X hearsay/node/server/version.commit={{ .Env.COMMIT }}"]
 
 archives:
   - wrap_in_directory: true

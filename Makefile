@@ -17,11 +17,11 @@ ARGS     ?=
 DIRS     ?= clock cmd gossip node sim store
 PREFIX   ?= /usr/local
 
-PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/bookmark ./node/fault ./node/kv ./node/profile ./sim/...
+PURE := ./clock ./store ./store/memstore ./gossip/... ./node ./node/kv/bookmark ./node/fault ./node/kv ./node/kv/profile ./sim/...
 # The packages that run goroutines, or that goroutines share.
 RACE = ./store/entrycache ./store/pebblestore $(filter-out $(PURE:./%=hearsay/%),$(shell go list ./node/...))
 # The packages that encode or compute numbers, where the size of an int could matter.
-ENCODINGS := ./clock ./store ./store/msgpack ./gossip/wire ./node/bookmark ./node/kv
+ENCODINGS := ./clock ./store ./store/msgpack ./gossip/wire ./node/kv/bookmark ./node/kv
 
 # gotestsum runs 'go test', and ends with the failures and a count of the tests. It does not vet,
 # because 'make lint' does. Four packages run at once, because many tests wait for real nodes.
@@ -75,14 +75,14 @@ ENGINE := sim/web/dist
 .PHONY: engine lessons
 engine: ## the simulator for browsers, and its lessons, into ENGINE=sim/web/dist
 	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -gcflags=all=-l -ldflags='-s -w' -o $(ENGINE)/engine.wasm ./sim/lesson/play/wasm
-	go run ./sim/lesson/compile $(ENGINE)
+	go run ./sim/lesson/bundle $(ENGINE)
 
 install: build ## the binary and its bash completion, below PREFIX=/usr/local
 	install -D bin/hearsay $(DESTDIR)$(PREFIX)/bin/hearsay
 	mkdir -p $(DESTDIR)$(PREFIX)/share/bash-completion/completions
 	bin/hearsay completion bash > $(DESTDIR)$(PREFIX)/share/bash-completion/completions/hearsay
 
-VERSION = $(shell sed -n 's/^[[:space:]]*number = "\(.*\)".*/\1/p' node/version/version.go)
+VERSION = $(shell sed -n 's/^[[:space:]]*number = "\(.*\)".*/\1/p' node/server/version/version.go)
 COMMIT  = $(shell git describe --always --abbrev=8 --dirty=.dirty --exclude='*')
 .PHONY: release release-fixtures vulncheck
 
@@ -194,7 +194,7 @@ monitoring-test: ## five faults fire their alerts in a real Prometheus, and the 
 
 # The slowest packages start first, so that the others run beside them. Most tests allocate much and keep
 # little, so a higher GOGC saves them a fifth of their time.
-SLOWEST := ./sim/engine ./cmd/internal/e2e/cluster ./node/server ./cmd/hearsay ./sim/lesson ./sim/scenario ./node/internal/transport
+SLOWEST := ./sim/engine ./cmd/internal/e2e/cluster ./node/server ./cmd/hearsay ./sim/lesson ./sim/scenario ./node/server/internal/transport
 test: $(GOTESTSUM) ## the quick tests, which need only Go; ARGS="-run TestName"
 	GOGC=400 $(TEST) -short $(SLOWEST) ./... $(ARGS)
 
@@ -232,10 +232,10 @@ lessons: $(WEB_MODULES) site ## check each lesson on SEEDS=200 seeds, and play i
 	SITE=$(SITE) MODES=all node --test --test-concurrency=1 --test-reporter=spec sim/web/test/course.test.js sim/web/test/layout.test.js
 
 # The exit code that the scenario in the shell variable file must have.
-EXPECTED_EXIT = $$([ "$$file" = sim/scenarios/fails-on-purpose.yaml ] && echo 10 || echo 0)
+EXPECTED_EXIT = $$([ "$$file" = sim/examples/fails-on-purpose.yaml ] && echo 10 || echo 0)
 
-scenarios: build ## every scenario in sim/scenarios, with all its seeds
-	@for file in sim/scenarios/*.yaml; do \
+scenarios: build ## every scenario in sim/examples, with all its seeds
+	@for file in sim/examples/*.yaml; do \
 		echo "$$file"; \
 		bin/hearsay sim run "$$file" --report none >/dev/null; \
 		[ $$? = $(EXPECTED_EXIT) ] || { echo "$$file has an unexpected exit code" >&2; exit 1; }; \
@@ -255,7 +255,7 @@ validity: ## compare the metrics with theory, and the simulator with real nodes:
 	go test -vet=off ./cmd/internal/e2e -run '^TestSimulatorMatchesRealNodes$$' -count=1 -timeout $(TIMEOUT) -v -validity
 
 live: build ## one seed of each scenario that real nodes can run, on this machine: an hour
-	@for file in sim/scenarios/*.yaml; do \
+	@for file in sim/examples/*.yaml; do \
 		if ! why=$$(bin/hearsay chaos run "$$file" --dry-run 2>&1 >/dev/null); then \
 			echo "not run: $$why"; \
 			case "$$why" in *"real nodes cannot run"*) ;; *) failed=1 ;; esac; \

@@ -9,7 +9,7 @@ COPY . .
 ENV CGO_ENABLED=0
 # The commit that 'hearsay version' prints. The build context has no .git.
 ARG COMMIT
-ENV GOFLAGS="-trimpath ${GOFLAGS} -ldflags=-X=hearsay/node/version.commit=${COMMIT}"
+ENV GOFLAGS="-trimpath ${GOFLAGS} -ldflags=-X=hearsay/node/server/version.commit=${COMMIT}"
 RUN ["go", "build", "-o", "/hearsay", "./cmd/hearsay"]
 
 FROM scratch

@@ -9,7 +9,7 @@ import (
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // A Result is the outcome of a run.

@@ -22,7 +22,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim/strategy"
 	"hearsay/store"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"

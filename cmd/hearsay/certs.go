@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/certs"
+	"hearsay/node/security/certs"
 )
 
 func newCerts() *cobra.Command {

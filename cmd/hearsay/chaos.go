@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/fault"
+	"hearsay/node/server/chaos"
 )
 
 func newChaos() *cobra.Command {

@@ -41,10 +41,10 @@ and resets become nftables rules in the containers, and crashes and pauses becom
 the faults, and if this command is killed, its next run does.
 
 ` + commandHelp + "\n\n" + simExits,
-		Example: `  hearsay chaos run sim/scenarios/region-loses-power.yaml
-  hearsay chaos run sim/scenarios/region-has-wrong-time.yaml --target compose --report out/report.html
-  sudo hearsay chaos run sim/scenarios/one-bad-day.yaml --target compose --real-faults
-  hearsay chaos run sim/scenarios/random-faults.yaml --seed 9
+		Example: `  hearsay chaos run sim/examples/region-loses-power.yaml
+  hearsay chaos run sim/examples/region-has-wrong-time.yaml --target compose --report out/report.html
+  sudo hearsay chaos run sim/examples/one-bad-day.yaml --target compose --real-faults
+  hearsay chaos run sim/examples/random-faults.yaml --seed 9
   hearsay chaos run docs/examples/chaos-counter/scenario.yaml -- node docs/examples/chaos-counter/broken.js`,
 	}
 	target := &live.Target{}

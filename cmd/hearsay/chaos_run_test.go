@@ -113,7 +113,7 @@ func TestChaosRunOnDev(t *testing.T) {
 	if !strings.Contains(r.stderr, "a-1 for 2s") {
 		t.Errorf("the progress is\n%swant the crash of a-1", r.stderr)
 	}
-	r = hearsay(t, "chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--target", "dev", "--admin", page)
+	r = hearsay(t, "chaos", "run", "../../sim/examples/one-bad-day.yaml", "--target", "dev", "--admin", page)
 	if r.code == exitOK || !strings.Contains(r.stderr, "proc.pause") {
 		t.Errorf("a pause has exit code %d and %q, want a refusal", r.code, r.stderr)
 	}
@@ -209,7 +209,7 @@ func TestChaosDryRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("plans every shipped scenario")
 	}
-	files, err := filepath.Glob("../../sim/scenarios/*.yaml")
+	files, err := filepath.Glob("../../sim/examples/*.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestDryRunRefusesWhatARunWould(t *testing.T) {
 		{"--target nonsense", "--target is", exitUsage},
 		{"--target dev", "one process", exitFailed},
 	} {
-		r := hearsay(t, strings.Fields("chaos run ../../sim/scenarios/one-bad-day.yaml --dry-run "+tt.flags)...)
+		r := hearsay(t, strings.Fields("chaos run ../../sim/examples/one-bad-day.yaml --dry-run "+tt.flags)...)
 		if r.code != tt.code || !strings.Contains(r.stderr, tt.want) {
 			t.Errorf("%s: exit code %d, %s; want %d with %q", tt.flags, r.code, r.stderr, tt.code, tt.want)
 		}
@@ -255,7 +255,7 @@ func TestDryRunRefusesWhatARunWould(t *testing.T) {
 
 // Each seed of the shipped scenario draws other faults, and real nodes can run them.
 func TestRandomFaults(t *testing.T) {
-	const path = "../../sim/scenarios/random-faults.yaml"
+	const path = "../../sim/examples/random-faults.yaml"
 	one, other := must(t, "chaos", "run", path, "--seed", "5", "--dry-run"), must(t, "chaos", "run", path, "--seed", "7", "--dry-run")
 	if one == other || strings.Contains("\n"+one, "\n-") {
 		t.Errorf("want different faults, and none in the warmup:\n%s\n%s", one, other)

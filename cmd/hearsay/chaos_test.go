@@ -30,7 +30,7 @@ func TestChaosPartition(t *testing.T) {
 
 // deploy/cluster-test injects the real faults.
 func TestChaosRunListsRealFaults(t *testing.T) {
-	args := []string{"chaos", "run", "../../sim/scenarios/one-bad-day.yaml", "--real-faults", "--dry-run"}
+	args := []string{"chaos", "run", "../../sim/examples/one-bad-day.yaml", "--real-faults", "--dry-run"}
 	if r := hearsay(t, args...); r.code != exitUsage || !strings.Contains(r.stderr, "needs --target compose") {
 		t.Errorf("without containers: exit code %d, %s; want %d", r.code, r.stderr, exitUsage)
 	}

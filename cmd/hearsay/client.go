@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node"
-	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
+	"hearsay/node/security/bounded"
 )
 
 // defaultAPI is the client port of the first node of 'hearsay dev'.

@@ -11,7 +11,7 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 	"hearsay/store"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"hearsay/node/bounded"
 	"hearsay/node/client"
-	"hearsay/node/secret"
+	"hearsay/node/security/bounded"
+	"hearsay/node/security/secret"
 )
 
 // credentials are the flags with which a command and a node recognize each other.

@@ -19,8 +19,8 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/client"
+	"hearsay/node/kv/profile"
 	"hearsay/node/nodetest"
-	"hearsay/node/profile"
 	"hearsay/node/wan"
 	"hearsay/sim/web"
 )

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"hearsay/node/secret"
+	"hearsay/node/security/secret"
 )
 
 // An escaper keeps text from data, such as a key or a server's error, from sending commands to a

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 const hostileText = "a\x1b]0;title\a\r\u009b2J\x7f"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/bounded"
 	"hearsay/node/client"
+	"hearsay/node/security/bounded"
 )
 
 func newKV() *cobra.Command {

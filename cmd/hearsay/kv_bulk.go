@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/migrate"
-	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
+	"hearsay/node/security/bounded"
 )
 
 const (

@@ -16,9 +16,9 @@ import (
 
 	"hearsay/clock"
 	"hearsay/cmd/internal/operate"
-	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
+	"hearsay/node/security/bounded"
 )
 
 func newKey(c *kvFlags) *cobra.Command {

@@ -15,7 +15,7 @@ import (
 
 	"hearsay/cmd/internal/migrate"
 	"hearsay/node/client"
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 )
 
 const copyHelp = `

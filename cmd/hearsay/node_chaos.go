@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/daemon"
-	"hearsay/node/chaos"
 	"hearsay/node/fault"
 	"hearsay/node/nodetest"
 	"hearsay/node/server"
+	"hearsay/node/server/chaos"
 	"hearsay/node/wan"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"hearsay/cmd/internal/command"
-	"hearsay/node/bounded"
-	"hearsay/node/secret"
+	"hearsay/node/security/bounded"
+	"hearsay/node/security/secret"
 )
 
 // A choice is a flag with a fixed set of values.

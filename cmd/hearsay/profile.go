@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/node/client"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // addProfileFlags adds --profile and its related flags to a command that runs

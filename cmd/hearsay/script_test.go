@@ -24,7 +24,7 @@ func TestSimulatorScripts(t *testing.T) {
 }
 
 func runScripts(t *testing.T, dir string) {
-	scenarios, err := filepath.Abs("../../sim/scenarios")
+	scenarios, err := filepath.Abs("../../sim/examples")
 	if err != nil {
 		t.Fatal(err)
 	}

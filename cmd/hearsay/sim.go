@@ -71,7 +71,7 @@ func newSimRun() *cobra.Command {
 		Long: `Run a SCENARIO, which is a YAML file, and print the answer to its question: each metric's mean
 over the seeds with its 95 % confidence interval, the result of each assertion, and the verdict.
 Every variant of the scenario (each combination of the values under "vary") runs with each of its
-seeds. 'hearsay sim init' writes a scenario to start from, sim/scenarios has more examples, and
+seeds. 'hearsay sim init' writes a scenario to start from, sim/examples has more examples, and
 docs/scenarios.md describes the format.
 
 Without a file, the command runs one seed. The simulator injects random faults while clients
@@ -94,11 +94,11 @@ action. --until stops at a time or after an event number, and prints the last 20
 number to step forward. With --output json, each step is one line of JSON.
 
 ` + shardHelp + "\n\n" + simExits,
-		Example: `  hearsay sim run sim/scenarios/users-move-between-regions.yaml
+		Example: `  hearsay sim run sim/examples/users-move-between-regions.yaml
   hearsay sim run --seed 1 --verbose
   hearsay sim run --seed 7 --nodes 100 --for 30s --output json
-  hearsay sim run sim/scenarios/region-hears-but-cannot-speak.yaml --seed 100 --variant token=none
-  hearsay sim run sim/scenarios/both-sides-of-a-cut-write.yaml --report out/report.html
+  hearsay sim run sim/examples/region-hears-but-cannot-speak.yaml --seed 100 --variant token=none
+  hearsay sim run sim/examples/both-sides-of-a-cut-write.yaml --report out/report.html
   hearsay sim run --seed 7 --report out/seven.html
   hearsay sim run out/seven-data/plan.yaml --trace node:us-east-1 --trace key:s4
   hearsay sim run out/seven-data/plan.yaml --until 4.12s`,

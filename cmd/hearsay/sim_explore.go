@@ -38,7 +38,7 @@ checked; use 'hearsay sim run' for those.
 		Example: `  hearsay sim explore --seeds 200
   hearsay sim explore --seeds 200 --strategy epidemic
   hearsay sim explore --seeds 1000 --failures 10 --expect-event snapshot_installed
-  hearsay sim explore sim/scenarios/fails-on-purpose.yaml
+  hearsay sim explore sim/examples/fails-on-purpose.yaml
   hearsay sim explore --seeds 100000 --shard 0/50 > shard-0.txt`,
 	}
 	var o explore.Options

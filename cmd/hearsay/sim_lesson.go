@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 	"hearsay/sim/lesson"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/scenario"

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
-	"hearsay/node/bounded"
-	"hearsay/node/version"
+	"hearsay/node/security/bounded"
+	"hearsay/node/server/version"
 	"hearsay/sim/explore"
 )
 

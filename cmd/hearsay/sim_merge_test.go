@@ -198,7 +198,7 @@ func TestSweepManifest(t *testing.T) {
 
 // The scenario that fails on purpose is shrunk to the one fault that matters.
 func TestFailsOnPurpose(t *testing.T) {
-	r := hearsay(t, "sim", "run", "../../sim/scenarios/fails-on-purpose.yaml", "--report", filepath.Join(t.TempDir(), "report.html"))
+	r := hearsay(t, "sim", "run", "../../sim/examples/fails-on-purpose.yaml", "--report", filepath.Join(t.TempDir(), "report.html"))
 	text := strings.Join(strings.Fields(r.stdout), " ")
 	if r.code != int(scenario.Safety) || !strings.Contains(text, "shrunk to 1 fault, 2 operations") || !strings.Contains(text, `because of the fault "net.cut"`) {
 		t.Errorf("exit code %d, want %d and the partition as the cause:\n%s%s", r.code, scenario.Safety, r.stdout, r.stderr)

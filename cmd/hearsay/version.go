@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"hearsay/node/version"
+	"hearsay/node/server/version"
 )
 
 type versionInfo struct {

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/worker"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 func newWorker() *cobra.Command {

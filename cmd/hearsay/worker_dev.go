@@ -21,8 +21,8 @@ import (
 	"hearsay/cmd/internal/daemon"
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
+	"hearsay/node/kv/profile"
 	"hearsay/node/nodetest"
-	"hearsay/node/profile"
 )
 
 // urlHintAfter is how long the user's development server may run without

@@ -18,8 +18,8 @@ import (
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/cmd/internal/worker/suite"
-	"hearsay/node/profile"
-	"hearsay/node/version"
+	"hearsay/node/kv/profile"
+	"hearsay/node/server/version"
 	"hearsay/node/wan"
 )
 

@@ -7,7 +7,7 @@ on:
     inputs:
       scenario:
         description: Path of the scenario in the repository
-        default: sim/scenarios/packet-loss.yaml
+        default: sim/examples/packet-loss.yaml
         required: true
 
 permissions:

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 	"hearsay/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hearsay/node/kv"
-	"hearsay/node/secret"
+	"hearsay/node/security/secret"
 )
 
 // An [*Error] matches these sentinels under [errors.Is].

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"hearsay/node/bounded"
-	"hearsay/node/secret"
+	"hearsay/node/security/bounded"
+	"hearsay/node/security/secret"
 )
 
 // A hostileServer responds to every request with its body, or never if that is nil.

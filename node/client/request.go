@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"sync/atomic"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 // maxResponse is the largest response body that is read into memory, in bytes.

@@ -4,7 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 
-	"hearsay/node/certs"
+	"hearsay/node/security/certs"
 )
 
 // TLSConfig returns a configuration that trusts only the CAs in ca, which is the content of a PEM

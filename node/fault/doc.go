@@ -7,7 +7,7 @@
 //	fault.Fault{For: time.Minute, On: []string{"eu-west"}, Spec: fault.NetLoss{Probability: 0.05}}
 //
 // The package only describes faults. Package sim/engine implements them for the simulator, and
-// package node/chaos implements those that real nodes can emulate. The faults between an application
+// package node/server/chaos implements those that real nodes can emulate. The faults between an application
 // and a node are the exception (see [Kind.IsClient]): cmd/internal/proxy implements them, and
 // cmd/internal/worker injects some of them into the KV calls of a Worker.
 //
@@ -21,6 +21,6 @@
 //	default  the value if none is given; without this tag a parameter is required, unless it is a bool
 //	help     a description for --help and for the reference
 //
-// Then implement the fault in sim/engine and, if possible, in node/chaos. A test of node/chaos
+// Then implement the fault in sim/engine and, if possible, in node/server/chaos. A test of node/server/chaos
 // regenerates the tables in docs/faults.md and sim/DESIGN.md when it is run with -update.
 package fault

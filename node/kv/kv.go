@@ -10,7 +10,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

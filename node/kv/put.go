@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

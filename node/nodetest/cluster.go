@@ -19,9 +19,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"hearsay/node"
-	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/server"
+	"hearsay/node/server/chaos"
 	"hearsay/node/wan"
 )
 

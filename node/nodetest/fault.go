@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"slices"
 
-	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/server"
+	"hearsay/node/server/chaos"
 	"hearsay/node/wan"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/diagnosis"
-	"hearsay/node/profile"
+	"hearsay/node/client/diagnosis"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server"
 	"hearsay/node/server/api"
 	"hearsay/node/server/monitor"

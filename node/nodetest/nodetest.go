@@ -22,7 +22,7 @@ import (
 	"net/http"
 	"testing"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server"
 	"hearsay/node/wan"
 )

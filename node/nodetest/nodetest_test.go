@@ -10,7 +10,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 func TestSettleNamesTheNodeThatIsBehind(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/bounded"
-	"hearsay/node/certs"
 	"hearsay/node/client"
+	"hearsay/node/security/bounded"
+	"hearsay/node/security/certs"
 	"hearsay/node/server"
 )
 

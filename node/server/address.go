@@ -8,7 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"hearsay/node"
-	"hearsay/node/internal/transport"
+	"hearsay/node/server/internal/transport"
 	"hearsay/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/node/internal/transport"
+	"hearsay/node/server/internal/transport"
 	"hearsay/store/memstore"
 )
 

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
+	"hearsay/node/server/internal/budget"
 )
 
 // HeapRatio is the fraction of Config.MemoryLimit that the Go runtime should be

@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"hearsay/node"
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/server"
 	"hearsay/node/server/auth"
+	"hearsay/node/server/internal/budget"
 	"hearsay/store"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
-	"hearsay/node/internal/transport"
 	"hearsay/node/kv"
-	"hearsay/node/version"
+	"hearsay/node/server/internal/transport"
+	"hearsay/node/server/version"
 	"hearsay/store"
 	"hearsay/store/entrycache"
 	"hearsay/store/pebblestore"

@@ -13,8 +13,8 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/fault"
-	"hearsay/node/internal/transport"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
+	"hearsay/node/server/internal/transport"
 	"hearsay/store/pebblestore"
 )
 

@@ -15,8 +15,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"hearsay/node/bounded"
-	"hearsay/node/version"
+	"hearsay/node/security/bounded"
+	"hearsay/node/server/version"
 	"hearsay/store"
 	"hearsay/store/pebblestore"
 )

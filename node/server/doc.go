@@ -22,8 +22,8 @@
 //   - admin serves status and commands for operators.
 //   - monitor serves probes and metrics.
 //   - backup reads and writes backup files.
-//   - node/internal/budget divides memory and connections among clients.
-//   - node/internal/transport runs memberlist and the streams to peers.
+//   - node/server/internal/budget divides memory and connections among clients.
+//   - node/server/internal/transport runs memberlist and the streams to peers.
 //
 // # Invariants
 //

@@ -1,6 +1,6 @@
 package server
 
-import "hearsay/node/internal/budget"
+import "hearsay/node/server/internal/budget"
 
 // AdminRoutes and MonitorRoutes return the patterns that the ports have registered.
 func (s *Server) AdminRoutes() []string   { return s.adminRoutes().Routes() }

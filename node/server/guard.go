@@ -7,9 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/guard"
+	"hearsay/node/server/internal/budget"
 	"hearsay/node/server/monitor"
 )
 

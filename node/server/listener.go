@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/node/internal/budget"
+	"hearsay/node/server/internal/budget"
 )
 
 // An httpListener accepts the connections of an HTTP port into a budget. It hides

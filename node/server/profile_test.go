@@ -12,7 +12,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server"
 	"hearsay/store"
 )

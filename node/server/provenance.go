@@ -8,7 +8,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server/api"
 	"hearsay/store"
 )

@@ -22,7 +22,7 @@ import (
 	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/node/server"
-	"hearsay/node/version"
+	"hearsay/node/server/version"
 	"hearsay/store/pebblestore"
 )
 
@@ -172,7 +172,7 @@ func (c lastYear) Read() clock.Reading {
 
 func writeFixtures(t *testing.T, path string) {
 	if _, err := os.Stat(path); err == nil {
-		t.Fatalf("%s exists, and the fixtures of a release never change: raise the number in node/version first", path)
+		t.Fatalf("%s exists, and the fixtures of a release never change: raise the number in node/server/version first", path)
 	}
 	dir := t.TempDir()
 	save := func(name string, data []byte) {

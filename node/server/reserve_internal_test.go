@@ -21,8 +21,8 @@ import (
 
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
-	"hearsay/node/internal/budget"
-	"hearsay/node/internal/budget/budgettest"
+	"hearsay/node/server/internal/budget"
+	"hearsay/node/server/internal/budget/budgettest"
 	"hearsay/node/server/monitor"
 	"hearsay/store"
 )

@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
-	"hearsay/node/bookmark"
-	"hearsay/node/certs"
-	"hearsay/node/internal/transport"
+	"hearsay/node/kv/bookmark"
+	"hearsay/node/security/certs"
+	"hearsay/node/server/internal/transport"
 	"hearsay/node/server/reload"
 )
 

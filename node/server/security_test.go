@@ -23,11 +23,11 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"hearsay/node/certs"
 	"hearsay/node/client"
-	"hearsay/node/internal/transport"
 	"hearsay/node/nodetest"
+	"hearsay/node/security/certs"
 	"hearsay/node/server"
+	"hearsay/node/server/internal/transport"
 )
 
 // surely returns v, for calls that fail only if the test is broken.

@@ -11,12 +11,12 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/internal/budget"
-	"hearsay/node/internal/transport"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/binding"
+	"hearsay/node/server/internal/budget"
+	"hearsay/node/server/internal/transport"
 	"hearsay/node/server/monitor"
 	"hearsay/node/server/rest"
 )

@@ -16,8 +16,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/server/auth"
+	"hearsay/node/server/internal/budget"
 )
 
 // pipes is a listener with in-memory connections, so that time in a synctest

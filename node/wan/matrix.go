@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 	"hearsay/node/wan/latency"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/node/bookmark"
+	"hearsay/node/kv/bookmark"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"

@@ -6,7 +6,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/bookmark"
+	"hearsay/node/kv/bookmark"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"

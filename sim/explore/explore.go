@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/explore/shrink"
 	"hearsay/sim/internal/parallel"

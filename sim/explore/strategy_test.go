@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim/explore"
 	"hearsay/sim/scenario"
 )

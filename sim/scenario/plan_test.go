@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -52,7 +52,7 @@ func TestPlanReplay(t *testing.T) {
 }
 
 func TestPlanReplayOfScenario(t *testing.T) {
-	text, err := os.ReadFile("../scenarios/answer-before-question.yaml")
+	text, err := os.ReadFile("../examples/answer-before-question.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

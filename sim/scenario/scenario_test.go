@@ -595,11 +595,11 @@ func TestRecordingChangesNothing(t *testing.T) {
 
 // All shipped scenarios are valid, and README.md lists them.
 func TestShipped(t *testing.T) {
-	files, err := filepath.Glob("../scenarios/*.yaml")
+	files, err := filepath.Glob("../examples/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d scenarios: %v", len(files), err)
 	}
-	index, err := os.ReadFile("../scenarios/README.md")
+	index, err := os.ReadFile("../examples/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -617,7 +617,7 @@ func TestShipped(t *testing.T) {
 			t.Errorf("%s has the name %s and the doc %q, want the file's name and a question", file, f.Name, f.Doc)
 		}
 		if line := fmt.Sprintf("\n| [%s](%s.yaml) | %s |\n", f.Name, f.Name, f.Doc); !strings.Contains(string(index), line) {
-			t.Errorf("missing line in sim/scenarios/README.md:%s", line)
+			t.Errorf("missing line in sim/examples/README.md:%s", line)
 		}
 	}
 }

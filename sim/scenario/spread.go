@@ -7,7 +7,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/strategy"
 )

@@ -87,7 +87,7 @@ func TestResidueMatchesTheory(t *testing.T) {
 
 // The limits that the shipped scenario has for 100 nodes are those of the formula.
 func TestShippedResidueLimits(t *testing.T) {
-	text, err := os.ReadFile("../scenarios/epidemic-fanout.yaml")
+	text, err := os.ReadFile("../examples/epidemic-fanout.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

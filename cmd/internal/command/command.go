@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"hearsay/node/secret"
+	"hearsay/node/security/secret"
 )
 
 const (

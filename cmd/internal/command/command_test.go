@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/secret"
+	"hearsay/node/security/secret"
 )
 
 func TestCommandEndsItsDescendants(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/worker/suite"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // test runs 'hearsay worker test', and checks that its exit code agrees with its report.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 	"hearsay/sim"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"

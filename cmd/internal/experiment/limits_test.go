@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 func writeFile(t *testing.T, dir, name, text string) string {

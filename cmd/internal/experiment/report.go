@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/jsonl"
 	"hearsay/sim/explore"

@@ -9,7 +9,7 @@ import (
 
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/live"
-	"hearsay/node/version"
+	"hearsay/node/server/version"
 	"hearsay/sim"
 	"hearsay/sim/explore"
 	"hearsay/sim/report"

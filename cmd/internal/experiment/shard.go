@@ -15,7 +15,7 @@ import (
 	"strconv"
 	"strings"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 // A Shard is one of Count consecutive parts of a job's runs. Index counts from 0, like the

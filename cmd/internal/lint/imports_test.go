@@ -69,54 +69,53 @@ var mayImport = map[string]importRule{
 	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/compare"}},
 
 	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
-	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/profile"}},
+	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/kv/profile"}},
 
 	"node/fault":       {pure: true},
 	"node/wan/latency": {pure: true},
-	"node/profile":     {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
-	"node/bookmark":    {pure: true, internal: []string{"store", "store/msgpack"}},
+	"node/kv/profile":  {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "node"}},
+	"node/kv/bookmark": {pure: true, internal: []string{"store", "store/msgpack"}},
 
-	"node/version": {},
-	"node/bounded": {external: []string{"golang.org/x/text"}},
-	"node/secret":  {},
-	"node/english": {},
+	"node/server/version":   {},
+	"node/security/bounded": {external: []string{"golang.org/x/text"}},
+	"node/security/secret":  {},
 
-	"node/certs":  {internal: []string{"node/bounded", "node/secret"}},
-	"node/client": {internal: []string{"node/secret", "node/certs", "store", "node", "node/kv", "node/fault", "node/bounded"}},
+	"node/security/certs": {internal: []string{"node/security/bounded", "node/security/secret"}},
+	"node/client":         {internal: []string{"node/security/secret", "node/security/certs", "store", "node", "node/kv", "node/fault", "node/security/bounded"}},
 
-	"node/diagnosis": {internal: []string{"store", "node", "node/client", "node/english"}},
+	"node/client/diagnosis": {internal: []string{"store", "node", "node/client"}},
 
 	// The HTTP front ends know neither gossip nor the server.
-	"node/server/api":         {internal: []string{"clock", "store", "node", "node/profile", "node/kv", "node/bookmark", "node/internal/budget", "node/server/api/rawjson"}},
-	"node/server/api/rawjson": {},
-	"node/internal/budget":    {external: []string{zap, "golang.org/x/sys"}},
-	"node/server/api/apitest": {internal: []string{"clock", "store", "store/memstore", "node", "node/profile", "node/kv", "node/bookmark", "node/server/api"}},
-	"node/server/backup":      {internal: []string{"node/internal/budget", "clock", "store", "node", "node/kv", "node/client", "node/server/api", "node/bounded"}},
-	"node/server/auth":        {internal: []string{"node/secret", "node/kv", "node/server/api", "node/server/reload", "node/bounded"}, external: []string{zap}},
-	"node/server/guard":       {internal: []string{"node/kv", "node/server/api"}},
-	"node/server/rest":        {internal: []string{"node/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/profile", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/binding":     {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/admin":       {internal: []string{"node/diagnosis", "node/client", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/monitor":     {internal: []string{"node/server/api", "node/server/auth"}, external: []string{prometheus}},
+	"node/server/api":             {internal: []string{"clock", "store", "node", "node/kv/profile", "node/kv", "node/kv/bookmark", "node/server/internal/budget", "node/server/api/rawjson"}},
+	"node/server/api/rawjson":     {},
+	"node/server/internal/budget": {external: []string{zap, "golang.org/x/sys"}},
+	"node/server/api/apitest":     {internal: []string{"clock", "store", "store/memstore", "node", "node/kv/profile", "node/kv", "node/kv/bookmark", "node/server/api"}},
+	"node/server/backup":          {internal: []string{"node/server/internal/budget", "clock", "store", "node", "node/kv", "node/client", "node/server/api", "node/security/bounded"}},
+	"node/server/auth":            {internal: []string{"node/security/secret", "node/kv", "node/server/api", "node/server/reload", "node/security/bounded"}, external: []string{zap}},
+	"node/server/guard":           {internal: []string{"node/kv", "node/server/api"}},
+	"node/server/rest":            {internal: []string{"node/server/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/kv/profile", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/binding":         {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/admin":           {internal: []string{"node/client/diagnosis", "node/client", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/monitor":         {internal: []string{"node/server/api", "node/server/auth"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
-	"node/wan":           {internal: []string{"node/wan/latency", "node/bounded"}},
-	"node/server/reload": {internal: []string{"node/bounded"}},
-	"node/chaos":         {internal: []string{"node/server/guard", "clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
-	"node/internal/transport": {
-		internal: []string{"node/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/certs", "node/wan"},
+	"node/wan":           {internal: []string{"node/wan/latency", "node/security/bounded"}},
+	"node/server/reload": {internal: []string{"node/security/bounded"}},
+	"node/server/chaos":  {internal: []string{"node/server/guard", "clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
+	"node/server/internal/transport": {
+		internal: []string{"node/server/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/security/certs", "node/wan"},
 		external: []string{"github.com/klauspost/compress/zstd", memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
-		internal: []string{"node/internal/budget", "clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/internal/transport", "node/wan", "node/version", "node/server/reload", "node/certs", "node/server/auth", "node/server/guard", "node/bounded"},
+		internal: []string{"node/server/internal/budget", "clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/kv/profile", "node/kv", "node/kv/bookmark",
+			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/server/internal/transport", "node/wan", "node/server/version", "node/server/reload", "node/security/certs", "node/server/auth", "node/server/guard", "node/security/bounded"},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
-	"node/internal/budget/budgettest": {internal: []string{"node/internal/budget"}, external: []string{zap}},
+	"node/server/internal/budget/budgettest": {internal: []string{"node/server/internal/budget"}, external: []string{zap}},
 
 	"node/nodetest": {
-		internal: []string{"node/diagnosis", "store", "node", "node/certs", "node/chaos", "node/client", "node/fault", "node/kv", "node/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan", "node/bounded"},
+		internal: []string{"node/client/diagnosis", "store", "node", "node/security/certs", "node/server/chaos", "node/client", "node/fault", "node/kv", "node/kv/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan", "node/security/bounded"},
 		external: []string{pebble, xsync},
 	},
 
@@ -127,10 +126,10 @@ var mayImport = map[string]importRule{
 	// Not pure, because it has a registry and a watchdog. It checks at run time that strategies are deterministic.
 	"sim/strategy": {internal: []string{"store", "gossip"}},
 
-	"sim": {pure: true, internal: []string{"sim/strategy", "node/fault", "node/wan/latency", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/profile", "sim/consistency"}},
+	"sim": {pure: true, internal: []string{"sim/strategy", "node/fault", "node/wan/latency", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/kv/profile", "sim/consistency"}},
 
 	// What runs the nodes and what checks the run know nothing of each other.
-	"sim/engine":    {pure: true, internal: []string{"sim/strategy", "node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/profile", "node/kv", "node/bookmark", "node/wan/latency", "sim", "sim/consistency"}},
+	"sim/engine":    {pure: true, internal: []string{"sim/strategy", "node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/kv/profile", "node/kv", "node/kv/bookmark", "node/wan/latency", "sim", "sim/consistency"}},
 	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"}, external: []string{btree}},
 
 	"sim/consistency/application": {internal: []string{"store", "sim/consistency"}},
@@ -141,12 +140,12 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs":     {},
 
 	"sim/scenario": {
-		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/engine/pebbledisk"},
+		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/kv/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/engine/pebbledisk"},
 		external: []string{yaml},
 	},
 
 	"sim/explore/explain":   {internal: []string{"node/fault", "clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/report", "sim/scenario", "sim/engine/trace", "sim/engine/pebbledisk"}},
-	"sim/explore":           {internal: []string{"sim/strategy", "gossip", "node/profile", "sim", "sim/internal/parallel", "sim/scenario", "sim/explore/shrink"}},
+	"sim/explore":           {internal: []string{"sim/strategy", "gossip", "node/kv/profile", "sim", "sim/internal/parallel", "sim/scenario", "sim/explore/shrink"}},
 	"sim/engine/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
 
 	"sim/internal/parallel": {},
@@ -156,43 +155,43 @@ var mayImport = map[string]importRule{
 	"sim/engine/trace":      {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
 
 	// The browser runs sim/lesson/play, so it must not import a YAML parser.
-	"sim/lesson/play":      {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "gossip/progress", "gossip/compare", "node", "node/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/engine/trace"}},
+	"sim/lesson/play":      {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "gossip/progress", "gossip/compare", "node", "node/kv/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/engine/trace"}},
 	"sim/lesson/play/wasm": {internal: []string{"sim", "sim/lesson/play"}},
 	"sim/lesson":           {internal: []string{"node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/scenario", "sim/lesson/play"}, external: []string{yaml}},
-	"sim/lesson/compile":   {internal: []string{"sim/lesson"}},
+	"sim/lesson/bundle":    {internal: []string{"sim/lesson"}},
 
 	"sim/internal/mutants": {}, // tests alone
 
 	// Models of the protocol, without its code. They hash states with a random seed.
 	"sim/internal/spec": {},
 
-	"cmd/internal/command": {internal: []string{"node/secret"}},
+	"cmd/internal/command": {internal: []string{"node/security/secret"}},
 	"cmd/internal/proxy":   {internal: []string{"node/server/guard", "store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
 
-	"cmd/internal/worker/hook": {internal: []string{"node/bounded"}, external: []string{"github.com/go-sourcemap/sourcemap"}},
+	"cmd/internal/worker/hook": {internal: []string{"node/security/bounded"}, external: []string{"github.com/go-sourcemap/sourcemap"}},
 	"cmd/internal/worker": {
-		internal: []string{"node/server/guard", "node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/bounded"},
+		internal: []string{"node/server/guard", "node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/kv/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/security/bounded"},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
-		internal: []string{"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/fault", "node/bookmark", "node/kv", "node/profile", "node/server/api", "node/server/binding", "node/bounded", "sim/consistency", "sim/scenario"},
+		internal: []string{"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/fault", "node/kv/bookmark", "node/kv", "node/kv/profile", "node/server/api", "node/server/binding", "node/security/bounded", "sim/consistency", "sim/scenario"},
 		external: []string{"github.com/tidwall/btree", "github.com/tidwall/match"},
 	},
 
-	"cmd/internal/migrate": {internal: []string{"node/server/api/rawjson", "store", "node", "node/kv", "node/client", "node/bounded"}, external: []string{sqlite}},
+	"cmd/internal/migrate": {internal: []string{"node/server/api/rawjson", "store", "node", "node/kv", "node/client", "node/security/bounded"}, external: []string{sqlite}},
 
-	"cmd/internal/experiment": {internal: []string{"cmd/internal/command", "cmd/internal/live", "node/version", "gossip", "node/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explore/explain", "sim/explore", "sim/report", "sim/report/plot", "sim/scenario", "sim/web", "node/bounded"}},
+	"cmd/internal/experiment": {internal: []string{"cmd/internal/command", "cmd/internal/live", "node/server/version", "gossip", "node/kv/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explore/explain", "sim/explore", "sim/report", "sim/report/plot", "sim/scenario", "sim/web", "node/security/bounded"}},
 
-	"cmd/internal/operate": {internal: []string{"node/diagnosis", "node/english", "cmd/internal/migrate", "store", "node", "node/client", "node/server/backup", "node/bounded"}},
+	"cmd/internal/operate": {internal: []string{"node/client/diagnosis", "cmd/internal/migrate", "store", "node", "node/client", "node/server/backup", "node/security/bounded"}},
 	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, "github.com/coreos/go-systemd/v22", zap}},
 	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
 
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
-		internal: []string{"node/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/profile", "node/bookmark", "node/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency", "node/bounded"},
+		internal: []string{"node/security/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/kv/profile", "node/kv/bookmark", "node/server/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency", "node/security/bounded"},
 	},
 	"cmd/hearsay": {
-		internal: []string{"node/diagnosis", "node/server/guard", "node/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/profile", "node/chaos", "node/fault", "node/kv", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/certs", "node/client", "node/nodetest", "node/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/bounded"},
+		internal: []string{"node/client/diagnosis", "node/server/guard", "node/security/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/kv/profile", "node/server/chaos", "node/fault", "node/kv", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/security/certs", "node/client", "node/nodetest", "node/server/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/security/bounded"},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	// A module of its own, which uses hearsay only as a program.
@@ -206,7 +205,7 @@ var mayImport = map[string]importRule{
 	"cmd/internal/e2e":          {}, // tests alone
 	"cmd/internal/e2e/cluster":  {}, // tests alone
 	"cmd/internal/e2e/overload": {}, // tests alone
-	"cmd/internal/e2e/harness":  {internal: []string{"node/diagnosis", "node/nodetest", "node/server/backup", "node/wan", "sim/web"}},
+	"cmd/internal/e2e/harness":  {internal: []string{"node/client/diagnosis", "node/nodetest", "node/server/backup", "node/wan", "sim/web"}},
 
 	"cmd/internal/lint": {}, // these tests
 }

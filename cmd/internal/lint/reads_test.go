@@ -9,14 +9,14 @@ import (
 )
 
 // ownInput lists the packages that read only what we or the kernel wrote.
-var ownInput = []string{"cmd/internal/benchreport", "cmd/internal/containers", "cmd/internal/e2e/harness", "sim/lesson/compile", "sim/web"}
+var ownInput = []string{"cmd/internal/benchreport", "cmd/internal/containers", "cmd/internal/e2e/harness", "sim/lesson/bundle", "sim/web"}
 
 // TestReadsAreBounded checks that nothing reads a whole file or stream without a limit.
 func TestReadsAreBounded(t *testing.T) {
 	wholeRead := regexp.MustCompile(`\b(os\.ReadFile|io\.ReadAll)\(`)
 	limited := regexp.MustCompile(`ReadAll\((io\.LimitReader|http\.MaxBytesReader)\(`)
 	for dir, files := range sources(t) {
-		if dir == "node/bounded" || slices.Contains(ownInput, dir) {
+		if dir == "node/security/bounded" || slices.Contains(ownInput, dir) {
 			continue
 		}
 		for _, file := range files {
@@ -26,7 +26,7 @@ func TestReadsAreBounded(t *testing.T) {
 			}
 			for i, line := range strings.Split(string(text), "\n") {
 				if wholeRead.MatchString(line) && !limited.MatchString(line) {
-					t.Errorf("%s:%d reads without a limit: use node/bounded, and list the limit in docs/security.md", file, i+1)
+					t.Errorf("%s:%d reads without a limit: use node/security/bounded, and list the limit in docs/security.md", file, i+1)
 				}
 			}
 		}

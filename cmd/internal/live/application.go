@@ -15,7 +15,7 @@ import (
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/proxy"
 	"hearsay/node"
-	"hearsay/node/chaos"
+	"hearsay/node/server/chaos"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/consistency/application"

@@ -9,8 +9,8 @@ import (
 
 	"hearsay/clock"
 	"hearsay/cmd/internal/bench"
-	"hearsay/node/bookmark"
 	"hearsay/node/client"
+	"hearsay/node/kv/bookmark"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"

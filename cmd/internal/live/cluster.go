@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/containers"
-	"hearsay/node/bounded"
 	"hearsay/node/client"
-	"hearsay/node/profile"
-	"hearsay/node/secret"
+	"hearsay/node/kv/profile"
+	"hearsay/node/security/bounded"
+	"hearsay/node/security/secret"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )

@@ -13,8 +13,8 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/bounded"
 	"hearsay/node/client"
+	"hearsay/node/security/bounded"
 	"hearsay/node/server/backup"
 	"hearsay/sim"
 	"hearsay/sim/scenario"

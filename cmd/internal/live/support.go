@@ -8,9 +8,9 @@ import (
 
 	"hearsay/cmd/internal/containers"
 	"hearsay/node"
-	"hearsay/node/chaos"
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
+	"hearsay/node/server/chaos"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )

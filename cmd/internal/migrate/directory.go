@@ -12,7 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 // A Directory is the path of a new directory to export to. Each namespace becomes one file in the

@@ -19,7 +19,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 // maxItem is the maximum size in bytes of one JSON item. It is enough for the largest value even if

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 func TestStateLimits(t *testing.T) {

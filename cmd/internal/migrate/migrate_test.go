@@ -16,9 +16,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hearsay/node/bounded"
 	"hearsay/node/client"
 	"hearsay/node/kv"
+	"hearsay/node/security/bounded"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/rest"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"hearsay/node"
-	"hearsay/node/bounded"
 	"hearsay/node/kv"
+	"hearsay/node/security/bounded"
 )
 
 // indexDir is the directory in which Miniflare stores the keys of each namespace, as HASH.sqlite.

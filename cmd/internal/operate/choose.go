@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"hearsay/node/client"
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 )
 
 // A Choice is the node for a procedure that needs only one.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"hearsay/node/bounded"
 	"hearsay/node/client"
+	"hearsay/node/security/bounded"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"hearsay/node/bounded"
 	"hearsay/node/client"
+	"hearsay/node/security/bounded"
 )
 
 func TestListingLimit(t *testing.T) {

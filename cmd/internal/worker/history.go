@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim/consistency"
 	"hearsay/store"
 )

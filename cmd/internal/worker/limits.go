@@ -7,7 +7,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

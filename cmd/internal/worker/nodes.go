@@ -10,8 +10,8 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/kv/profile"
 	"hearsay/node/nodetest"
-	"hearsay/node/profile"
 	"hearsay/node/server"
 	"hearsay/node/server/api"
 	"hearsay/node/server/binding"

@@ -19,7 +19,7 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"hearsay/cmd/internal/worker/hook"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server/api"
 )
 

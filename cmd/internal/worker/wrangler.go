@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/command"
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 // pinnedWranglers are the versions of wrangler that hearsay installs for a

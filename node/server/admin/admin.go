@@ -33,7 +33,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/auth"

@@ -12,13 +12,13 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/wire"
 	core "hearsay/node"
-	"hearsay/node/chaos"
 	"hearsay/node/client"
 	"hearsay/node/fault"
-	"hearsay/node/internal/budget/budgettest"
 	"hearsay/node/kv"
 	"hearsay/node/server/admin"
 	"hearsay/node/server/api/apitest"
+	"hearsay/node/server/chaos"
+	"hearsay/node/server/internal/budget/budgettest"
 	"hearsay/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"errors"
 
 	"hearsay/node"
-	"hearsay/node/bookmark"
 	"hearsay/node/kv"
+	"hearsay/node/kv/bookmark"
 	"hearsay/store"
 )
 

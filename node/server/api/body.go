@@ -9,8 +9,8 @@ import (
 	"net/http"
 	"slices"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
+	"hearsay/node/server/internal/budget"
 )
 
 // maxDiscard is the most that the server reads and discards of an unwanted

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/server/api/rawjson"
+	"hearsay/node/server/internal/budget"
 	"hearsay/store"
 )
 

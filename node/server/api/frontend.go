@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"hearsay/node"
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
+	"hearsay/node/server/internal/budget"
 	"hearsay/store"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"hearsay/node"
-	"hearsay/node/bookmark"
 	"hearsay/node/kv"
+	"hearsay/node/kv/bookmark"
 	"hearsay/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // ClientPort returns a handler that routes requests to the two front ends. It

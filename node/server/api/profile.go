@@ -9,7 +9,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"hearsay/node/internal/budget"
+	"hearsay/node/server/internal/budget"
 )
 
 // maxLoads is how often load tries. The size of a result changes only under a profile.

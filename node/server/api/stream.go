@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
+	"hearsay/node/server/internal/budget"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"slices"
 	"syscall"
 
-	"hearsay/node/bounded"
-	"hearsay/node/secret"
+	"hearsay/node/security/bounded"
+	"hearsay/node/security/secret"
 )
 
 type hash [sha256.Size]byte

@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 const readBytes = 64 << 10

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
+	"hearsay/node/server/internal/budget"
 	"hearsay/store"
 )
 

@@ -16,11 +16,11 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/client"
-	"hearsay/node/internal/budget"
-	"hearsay/node/internal/budget/budgettest"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/backup"
+	"hearsay/node/server/internal/budget"
+	"hearsay/node/server/internal/budget/budgettest"
 	"hearsay/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 )

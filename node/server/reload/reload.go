@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 func number(contents [][]byte) (int, error) { return strconv.Atoi(string(contents[0])) }

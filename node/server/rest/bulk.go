@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"hearsay/node"
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/rawjson"
+	"hearsay/node/server/internal/budget"
 	"hearsay/store"
 )
 

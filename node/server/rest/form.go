@@ -9,8 +9,8 @@ import (
 	"mime/multipart"
 	"strings"
 
-	"hearsay/node/internal/budget"
 	"hearsay/node/server/api"
+	"hearsay/node/server/internal/budget"
 )
 
 const (

@@ -8,10 +8,10 @@ import (
 	"strconv"
 
 	"hearsay/node"
-	"hearsay/node/internal/budget"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
+	"hearsay/node/server/internal/budget"
 )
 
 // maxTitleBody is the maximum size of a body with a title. It fits the longest

@@ -3,7 +3,7 @@ package rest
 import (
 	"hearsay/node"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server/api"
 	"hearsay/node/server/auth"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/rest"

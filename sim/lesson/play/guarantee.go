@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )

@@ -9,7 +9,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/node/wan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"hearsay/cmd/internal/e2e/harness"
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 	"hearsay/node/nodetest"
 	"hearsay/node/server"
 	"hearsay/node/wan"

@@ -10,7 +10,7 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 )
 
 // readAt returns the status line, and the staleness in seconds.

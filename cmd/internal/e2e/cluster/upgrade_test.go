@@ -19,7 +19,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
-	"hearsay/node/version"
+	"hearsay/node/server/version"
 )
 
 const nextVersion = "99.0.0"
@@ -38,7 +38,7 @@ var nextRelease = []struct{ file, anchor, insert string }{
 	{"gossip/wire/wire.go", `type Encoder struct{ c codec }`, `
 		type News struct{ Text string }
 		func (*News) GossipMessage() {}`},
-	{"node/internal/transport/members.go", `type meta struct {`, `
+	{"node/server/internal/transport/members.go", `type meta struct {`, `
 		Zone string`},
 	{"node/server/server.go", `"hearsay/gossip"`, `
 		nextwire "hearsay/gossip/wire"`},
@@ -78,7 +78,7 @@ func buildNextRelease(t *testing.T) string {
 		t.Fatal(err)
 	}
 	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay, "-buildvcs=false",
-		"-ldflags", "-s -w -X hearsay/node/version.number="+nextVersion, "-o", binary, "hearsay/cmd/hearsay")
+		"-ldflags", "-s -w -X hearsay/node/server/version.number="+nextVersion, "-o", binary, "hearsay/cmd/hearsay")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the next release: %v\n%s", err, out)
 	}

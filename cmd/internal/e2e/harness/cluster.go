@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node/diagnosis"
+	"hearsay/node/client/diagnosis"
 	"hearsay/node/nodetest"
 	"hearsay/node/wan"
 	"hearsay/sim/web"

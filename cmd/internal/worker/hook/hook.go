@@ -23,7 +23,7 @@ import (
 	"strconv"
 	"strings"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 )
 
 //go:embed *.cjs *.mjs

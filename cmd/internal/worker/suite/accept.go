@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"hearsay/node/bounded"
+	"hearsay/node/security/bounded"
 	"hearsay/sim/scenario"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // A Cause stands for all stale reads of one kind of key that do the same kind of harm, in any test.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/worker"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 const (

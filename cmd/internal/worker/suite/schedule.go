@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // A Target identifies a request by its test and its position. Number counts

@@ -25,7 +25,7 @@ import (
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node/fault"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 )
 
 // A Search runs the tests of the project in the current directory.

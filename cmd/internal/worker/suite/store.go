@@ -14,7 +14,7 @@ import (
 	"hearsay/clock"
 	"hearsay/cmd/internal/worker"
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

@@ -20,7 +20,7 @@ import (
 	"hearsay/cmd/internal/worker"
 	"hearsay/cmd/internal/worker/hook"
 	"hearsay/node"
-	"hearsay/node/profile"
+	"hearsay/node/kv/profile"
 	"hearsay/store"
 )
 

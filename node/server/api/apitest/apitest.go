@@ -13,9 +13,9 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node"
-	"hearsay/node/bookmark"
 	"hearsay/node/kv"
-	"hearsay/node/profile"
+	"hearsay/node/kv/bookmark"
+	"hearsay/node/kv/profile"
 	"hearsay/node/server/api"
 	"hearsay/store"
 	"hearsay/store/memstore"

@@ -48,7 +48,7 @@ export interface Key {
 /** Runs a request that changes something, shows its error if it fails, and reloads the cluster. */
 export type Change = (request: () => Promise<unknown>) => void;
 
-// These mirror node/diagnosis, node/client and node/fault.
+// These mirror node/client/diagnosis, node/client and node/fault.
 
 export interface Summary {
   line: string;

@@ -1,0 +1,180 @@
+package diagnosis
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"hearsay/node/client"
+)
+
+// A Cut is a direction between two regions in which all messages are lost.
+type Cut struct{ From, To string }
+
+// An Isolation says how a region is separated from the largest part of its cluster.
+type Isolation string
+
+// The kinds of Isolation.
+const (
+	CutOff        Isolation = "cut off"
+	CannotSend    Isolation = "cannot send"
+	CannotReceive Isolation = "cannot receive"
+)
+
+// A network is the regions that have a running node, and the cuts between them. Staleness cannot show which
+// of them are cut off, because both sides of a partition are equally stale.
+type network struct {
+	regions []string       // sorted
+	sizes   map[string]int // running nodes by region
+	cuts    []Cut
+}
+
+func newNetwork(running []client.Status, cuts []Cut) network {
+	sizes := make(map[string]int)
+	for _, s := range running {
+		sizes[s.Region]++
+	}
+	return network{
+		regions: slices.Sorted(maps.Keys(sizes)),
+		sizes:   sizes,
+		cuts:    slices.DeleteFunc(slices.Clone(cuts), func(c Cut) bool { return sizes[c.From] == 0 || sizes[c.To] == 0 }),
+	}
+}
+
+func (n network) open(from, to string) bool { return !slices.Contains(n.cuts, Cut{From: from, To: to}) }
+
+// reach returns start and the regions to which a series of usable hops leads from there.
+func (n network) reach(start string, usable func(from, to string) bool) []string {
+	found := []string{start}
+	for i := 0; i < len(found); i++ {
+		for _, to := range n.regions {
+			if !slices.Contains(found, to) && usable(found[i], to) {
+				found = append(found, to)
+			}
+		}
+	}
+	return found
+}
+
+// hasDetour reports whether writes get around c. The writer pushes them, but each further hop is a fetch,
+// which needs both directions.
+func (n network) hasDetour(c Cut) bool {
+	carries := func(from, to string) bool { return n.open(from, to) && (from == c.From || n.open(to, from)) }
+	return slices.Contains(n.reach(c.From, carries), c.To)
+}
+
+// parts groups the regions that can exchange messages in both directions, if necessary through other regions.
+func (n network) parts() (parts [][]string) {
+	for _, region := range n.regions {
+		senders := n.reach(region, func(to, from string) bool { return n.open(from, to) })
+		part := slices.DeleteFunc(n.reach(region, n.open), func(other string) bool { return !slices.Contains(senders, other) })
+		slices.Sort(part)
+		if part[0] == region {
+			parts = append(parts, part)
+		}
+	}
+	return parts
+}
+
+// cutOff returns the regions that cannot exchange messages with the largest part of the cluster, not even
+// through other regions. Parts that tie for the largest are all cut off.
+func (n network) cutOff() map[string]Isolation {
+	reached := make(map[string][]string)
+	for _, region := range n.regions {
+		reached[region] = n.reach(region, n.open)
+	}
+	partSize, largest := make(map[string]int), 0
+	for _, part := range n.parts() {
+		for _, region := range part {
+			for _, other := range part {
+				partSize[region] += n.sizes[other]
+			}
+			largest = max(largest, partSize[region])
+		}
+	}
+
+	found := make(map[string]Isolation)
+	for _, region := range n.regions {
+		sends, receives := true, true
+		for _, other := range n.regions {
+			if partSize[other] == largest {
+				sends = sends && slices.Contains(reached[region], other)
+				receives = receives && slices.Contains(reached[other], region)
+			}
+		}
+		switch {
+		case !sends && !receives:
+			found[region] = CutOff
+		case !sends:
+			found[region] = CannotSend
+		case !receives:
+			found[region] = CannotReceive
+		}
+	}
+	return found
+}
+
+// innerCuts returns the cuts between regions that are not cut off.
+func (n network) innerCuts() []Cut {
+	cutOff := n.cutOff()
+	return slices.DeleteFunc(slices.Clone(n.cuts), func(c Cut) bool { return cutOff[c.From] != "" || cutOff[c.To] != "" })
+}
+
+// describe returns one short sentence about all cuts, or "" if there are none.
+func (n network) describe() string {
+	if len(n.cuts) == 0 {
+		return ""
+	}
+	var clauses []string
+	cutOff := n.cutOff()
+	for _, kind := range []Isolation{CutOff, CannotSend, CannotReceive} {
+		regions := slices.DeleteFunc(slices.Clone(n.regions), func(region string) bool { return cutOff[region] != kind })
+		switch {
+		case len(regions) == 0:
+		case kind == CutOff && len(regions) == len(n.regions):
+			clauses = append(clauses, fmt.Sprintf("The cluster is split into %d sides", len(n.parts())))
+		case kind == CutOff:
+			clauses = append(clauses, subjectIs(regions, "regions")+" cut off")
+		default:
+			clauses = append(clauses, fmt.Sprintf("%s %s", subject(regions, "regions"), kind))
+		}
+	}
+
+	var links []string
+	outcome := "but writes take a detour"
+	for _, c := range n.innerCuts() {
+		if n.open(c.To, c.From) {
+			links = append(links, c.From+" → "+c.To)
+		} else if c.From < c.To {
+			links = append(links, c.From+" ↔ "+c.To)
+		}
+		if !n.hasDetour(c) {
+			outcome = "and some writes have no detour"
+		}
+	}
+	if len(links) > 0 {
+		clauses = append(clauses, subjectIs(links, "links")+" cut, "+outcome)
+	}
+	return strings.Join(clauses, "; ") + "."
+}
+
+// explain returns the details that describe leaves out.
+func (n network) explain() (sentences []string) {
+	if parts := n.parts(); len(parts) > 1 {
+		var sides []string
+		for _, part := range parts {
+			sides = append(sides, "("+strings.Join(part, ", ")+")")
+		}
+		sentences = append(sentences, "The sides are "+List(sides)+".")
+		sentences = append(sentences, "Each side of the partition still serves reads and accepts writes. "+
+			"If both sides write the same key, the earlier write is lost when the partition heals.")
+	}
+	for _, c := range n.innerCuts() {
+		if !n.hasDetour(c) {
+			sentences = append(sentences, fmt.Sprintf("%s → %s has no detour, "+
+				"because a node passes on the writes of others only when it can be asked for them.", c.From, c.To))
+		}
+	}
+	return sentences
+}

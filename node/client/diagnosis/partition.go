@@ -1,0 +1,194 @@
+package diagnosis
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/node/client"
+)
+
+// A side is a group of nodes for which the same set of members is unreachable,
+// such as one side of a partition.
+type side struct {
+	nodes []string
+	view  client.Freshness // the cluster as the first of the nodes sees it
+}
+
+// sides groups the nodes that responded by the members that they cannot reach.
+func (c Status) sides() []side {
+	var sides []side
+	for _, n := range c.Nodes {
+		if !n.knowsCluster() || len(n.Status.Freshness.Unreachable()) == 0 {
+			continue
+		}
+		view := n.Status.Freshness
+		i := slices.IndexFunc(sides, func(s side) bool {
+			return slices.EqualFunc(s.view.Unreachable(), view.Unreachable(), func(a, b client.Member) bool { return a.ID == b.ID })
+		})
+		if i < 0 {
+			i, sides = len(sides), append(sides, side{view: view})
+		}
+		sides[i].nodes = append(sides[i].nodes, c.label(n))
+	}
+	return sides
+}
+
+// explainSides explains each side, and says once that there is a partition if unreachable members have responded.
+func (c Status) explainSides() (lines []string) {
+	var running []string
+	for _, s := range c.sides() {
+		explanation, responded := c.explain(s)
+		lines = append(lines, explanation...)
+		running = append(running, responded...)
+	}
+	if len(running) == 0 {
+		return lines
+	}
+	slices.Sort(running)
+	running = slices.Compact(running)
+	return append(lines, fmt.Sprintf("%s %s running, so the network is partitioned. Replication resumes by itself once that is repaired.",
+		c.list(running), Agree(running, "is", "are")))
+}
+
+// explain returns sentences that say which members s cannot reach, what that prevents, and what to
+// do. A node cannot tell a partition from members that are down, so the advice also depends on which
+// of those members responded to this command. It returns their names too.
+func (c Status) explain(s side) (lines, running []string) {
+	who := c.list(s.nodes)
+	lines = []string{fmt.Sprintf("%s %s not reached %s.", who, Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
+	if !s.view.ReachesMajority() {
+		lines = append(lines, fmt.Sprintf("%s %s %s.", who, Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
+	}
+	var silent, departed []string
+	for _, m := range s.view.Unreachable() {
+		switch i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == m.ID }); {
+		case i >= 0 && c.Nodes[i].Foreign:
+			departed = append(departed, m.Label())
+		case i >= 0 && c.Nodes[i].Status != nil:
+			running = append(running, m.Label())
+		default:
+			silent = append(silent, m.Label())
+		}
+	}
+	if len(departed) > 0 {
+		lines = append(lines, List(departed)+" left this cluster in a recovery, and will not return.")
+	}
+	subject, they := List(silent)+" "+Agree(silent, "is", "are"), Agree(silent, "it is", "they are")
+	switch {
+	case len(silent) == 0:
+	case s.view.ReachesMajority():
+		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. "+
+			"If %s permanently lost, run 'hearsay cluster forget %s' with --admin set to a member.",
+			subject, they, strings.Join(silent, " ")))
+	case len(s.view.Members)-len(silent) < s.view.Majority(): // otherwise repairing the network restores the majority
+		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. "+
+			"Only if %s permanently lost, run 'hearsay cluster recover --lost %s' with --admin set to a survivor, "+
+			"which builds a new cluster from the data of the surviving members.",
+			subject, they, strings.Join(silent, ",")))
+	}
+	return lines, running
+}
+
+// maxListed is the number of nodes that a sentence names.
+const maxListed = 4
+
+// list names the nodes with the given labels or, if they are many, their regions, as in "6 nodes in eu-west and us-east".
+func (c Status) list(labels []string) string {
+	if len(labels) <= maxListed {
+		return List(labels)
+	}
+	var regions []string
+	for _, n := range c.Nodes {
+		if slices.Contains(labels, c.label(n)) && !slices.Contains(regions, n.Region) {
+			regions = append(regions, n.Region)
+		}
+	}
+	return fmt.Sprintf("%d nodes in %s", len(labels), List(regions))
+}
+
+// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster, once it has left its
+// region. A longer delay is the first sign of a partition, because nodes need some seconds more to notice that their
+// connections are broken.
+const UsualDelay = 5 * time.Second
+
+// A Timeliness says whether writes arrive within the propagation bound.
+type Timeliness string
+
+// The values of Timeliness.
+const (
+	OnTime  Timeliness = "on time"
+	Delayed Timeliness = "delayed" // slower than usual or unknown, but not known to exceed the bound
+	Late    Timeliness = "late"    // the bound is exceeded
+)
+
+// DescribeBound says whether writes arrive within the propagation bound. It
+// says that writes arrive in time only if every node whose staleness is known
+// confirms it.
+func (c Status) DescribeBound() string {
+	_, text := c.timeliness()
+	return text
+}
+
+func (c Status) timeliness() (Timeliness, string) {
+	var exceeded, unknown []string
+	var first *client.Freshness // status of the node that exceeded the bound first
+	var worst float64           // age of the oldest write that a node may lack
+	for _, n := range c.Nodes {
+		if n.Foreign || n.Removed {
+			continue
+		}
+		if n.Status == nil {
+			if n.Member && n.Staleness != nil { // as it has told the SeenBy node, up to an interval ago
+				worst = max(worst, *n.Staleness-c.maxSkew-c.exchangeInterval)
+			}
+			continue
+		}
+		switch f := &n.Status.Freshness; {
+		case !f.ExceededSince.IsZero():
+			exceeded = append(exceeded, c.label(n))
+			if first == nil || f.ExceededSince.Before(first.ExceededSince) {
+				first = f
+			}
+		case f.Staleness == nil:
+			unknown = append(unknown, c.label(n))
+		default:
+			worst = max(worst, *f.Staleness-f.MaxSkew)
+		}
+	}
+	switch {
+	case first != nil:
+		return Late, fmt.Sprintf("writes exceed the bound of %v s since %s at %s",
+			first.PropagationBound, first.ExceededSince.Format(time.RFC3339), c.list(exceeded))
+	case worst > c.PropagationBound: // a node that has just started does not yet say that it exceeds the bound
+		return Late, fmt.Sprintf("writes exceed the bound of %v s, and those of the last %.0f s may be missing",
+			c.PropagationBound, worst)
+	case len(unknown) > 0:
+		return Delayed, fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows",
+			c.list(unknown), c.PropagationBound)
+	case len(c.sides()) > 0, worst > UsualDelay.Seconds()+c.exchangeInterval:
+		return Delayed, fmt.Sprintf("writes of the last %.0f s may be missing; the bound of %v s is not exceeded so far",
+			math.Ceil(worst), c.PropagationBound)
+	}
+	text := fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
+	if c.exchangeInterval > 0 {
+		text += fmt.Sprintf(", in batches every %v s", c.exchangeInterval)
+	}
+	return OnTime, text
+}
+
+// label returns the name of n for a sentence. If n is not a member but has the name of one, label adds
+// how the two differ.
+func (c Status) label(n NodeStatus) string {
+	switch {
+	case n.Member || !slices.ContainsFunc(c.Nodes, func(m NodeStatus) bool { return m.Member && m.Name == n.Name }):
+		return n.Name
+	case n.Foreign:
+		return n.Name + " (other cluster)"
+	case n.Removed:
+		return n.Name + " (removed)"
+	}
+	return n.Name + " (new)"
+}

@@ -1,0 +1,277 @@
+package chaos_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+
+	"hearsay/node/client"
+	"hearsay/node/fault"
+	"hearsay/node/server/chaos"
+	"hearsay/node/wan"
+)
+
+// asParent in the environment makes the test binary the parent of a node with this
+// data folder.
+const asParent = "CHAOS_TEST_PARENT"
+
+func TestMain(m *testing.M) {
+	if c := chaos.InChild(); c != nil {
+		runNode(c, os.Args[1])
+	}
+	if dir := os.Getenv(asParent); dir != "" {
+		fmt.Println(start(dir).url)
+		select {}
+	}
+	os.Exit(m.Run())
+}
+
+// runNode is a small node. It serves its number of faults, and ends by SIGTERM or
+// with the code of /exit.
+func runNode(c *chaos.Child, dir string) {
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	var faults atomic.Int64
+	l, err := c.ListenAdmin()
+	if err == nil {
+		err = c.Follow(func(all []fault.Fault) { faults.Store(int64(len(all))) })
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(9)
+	}
+	http.HandleFunc("/faults", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, faults.Load()) })
+	http.HandleFunc("/data", func(w http.ResponseWriter, _ *http.Request) {
+		_, err := os.Stat(filepath.Join(dir, "store"))
+		fmt.Fprint(w, err == nil)
+		_ = os.MkdirAll(filepath.Join(dir, "store"), 0o700)
+	})
+	http.HandleFunc("/exit", func(_ http.ResponseWriter, r *http.Request) {
+		code, _ := strconv.Atoi(r.URL.Query().Get("code"))
+		os.Exit(code)
+	})
+	go func() { _ = http.Serve(l, nil) }() // until the process ends
+	<-stop
+	os.Exit(0)
+}
+
+// A parent runs a Process.
+type parent struct {
+	url  string
+	stop context.CancelFunc
+	exit chan string // result of Run
+}
+
+func start(dir string) *parent {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		panic(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	p := &parent{"http://" + l.Addr().String(), stop, make(chan string, 1)}
+	process := chaos.Process{Node: wan.Node{Region: "eu", Name: "a"}, Dir: dir, Args: []string{dir}, Admin: l.Addr().String(), Log: zap.NewNop()}
+	go func() {
+		exit, err := process.Run(ctx, func(h http.Handler) (io.Closer, error) {
+			s := &http.Server{Handler: h}
+			go func() { _ = s.Serve(l) }() // until Close
+			return s, nil
+		})
+		p.exit <- fmt.Sprint(exit, err)
+	}()
+	return p
+}
+
+func run(t *testing.T) *parent {
+	p := start(filepath.Join(t.TempDir(), "data"))
+	t.Cleanup(p.stop)
+	p.await(t, "/faults", "0")
+	return p
+}
+
+// await waits for the node's answer want, or for the parent's word that the node is in that state.
+func (p *parent) await(t *testing.T, path, want string) {
+	t.Helper()
+	got := ""
+	for range 6000 {
+		if r, err := http.Get(p.url + path); err == nil {
+			body, _ := io.ReadAll(r.Body)
+			r.Body.Close()
+			if got = string(body); got == want || strings.Contains(got, "the node is "+want) {
+				return
+			}
+		}
+		<-time.After(10 * time.Millisecond)
+	}
+	t.Fatalf("GET %s = %s, want %s", path, got, want)
+}
+
+func (p *parent) begin(t *testing.T, id string, spec fault.Spec, d time.Duration) {
+	t.Helper()
+	body, err := json.Marshal(fault.Fault{ID: id, Spec: spec, On: []string{"eu"}, For: d})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := http.Post(p.url+client.FaultsPath, "", bytes.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Body.Close()
+	if r.StatusCode != http.StatusOK {
+		t.Fatalf("begin %s: %s", fault.Describe(spec), r.Status)
+	}
+}
+
+func (p *parent) heal(t *testing.T, id string) {
+	t.Helper()
+	r, err := http.NewRequest(http.MethodDelete, p.url+client.FaultsPath+"?id="+id, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer.Body.Close()
+}
+
+func (p *parent) wantExit(t *testing.T, want string) {
+	t.Helper()
+	select {
+	case got := <-p.exit:
+		if got != want {
+			t.Errorf("Run returns %s, want %s", got, want)
+		}
+	case <-time.After(time.Minute):
+		t.Fatalf("Run does not return, want %s", want)
+	}
+}
+
+// Faults that overlap: each of them keeps its effect until it ends.
+func TestProcessFaultsOverlap(t *testing.T) {
+	p := run(t)
+	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
+	p.await(t, "/", "paused by a fault")
+	p.begin(t, "kill", fault.ProcCrash{}, time.Hour)
+	p.begin(t, "kill again", fault.ProcCrash{}, time.Hour)
+	p.await(t, "/", "down by a fault")
+	p.heal(t, "kill")
+	p.await(t, "/", "down by a fault")
+	p.heal(t, "kill%20again")
+	p.await(t, "/", "paused by a fault") // from its start
+	p.heal(t, "pause")
+	p.await(t, "/faults", "0")
+}
+
+// A wipe that begins while the node is down counts too, and one that is over at once.
+func TestProcessWipe(t *testing.T) {
+	p := run(t)
+	p.begin(t, "early", fault.ProcWipe{}, time.Nanosecond) // before there are data
+	p.await(t, "/data", "false")
+	p.await(t, "/data", "true")
+	p.begin(t, "kill", fault.ProcCrash{}, time.Hour)
+	p.begin(t, "wipe", fault.ProcWipe{}, time.Nanosecond)
+	p.heal(t, "kill")
+	p.await(t, "/data", "false")
+	p.await(t, "/data", "true")
+	p.begin(t, "kill", fault.ProcCrash{}, time.Nanosecond)
+	p.await(t, "/data", "true")
+}
+
+func TestProcessEndsByItself(t *testing.T) {
+	for _, code := range []string{"0", "1"} {
+		p := run(t)
+		p.begin(t, "sync", fault.DiskFsyncFail{}, time.Hour) // this is not why it ends
+		p.await(t, "/faults", "1")
+		_, _ = http.Get(p.url + "/exit?code=" + code)
+		p.wantExit(t, code+" <nil>")
+	}
+}
+
+func TestProcessStartsAgainAfterFailedSync(t *testing.T) {
+	p := run(t)
+	p.begin(t, "sync", fault.DiskFsyncFail{}, time.Hour)
+	_, _ = http.Get(fmt.Sprint(p.url, "/exit?code=", chaos.ExitSyncFailed))
+	p.await(t, "/", "down by a fault")
+	p.heal(t, "sync")
+	p.await(t, "/faults", "0")
+	_, _ = http.Get(fmt.Sprint(p.url, "/exit?code=", chaos.ExitSyncFailed)) // the fault ended meanwhile
+	p.await(t, "/faults", "0")
+}
+
+func TestProcessStartsAgainAfterLeave(t *testing.T) {
+	p := run(t)
+	p.begin(t, "leave", fault.MemberLeave{}, time.Hour)
+	_, _ = http.Post(p.url+"/exit?code=0", "", nil)
+	p.await(t, "/", "down by a fault")
+	p.heal(t, "leave")
+	p.await(t, "/faults", "0")
+	p.begin(t, "leave", fault.MemberLeave{}, time.Hour)
+	p.heal(t, "leave")
+	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // the drain outlasts the fault
+	p.await(t, "/faults", "0")
+	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // an operator's drain
+	p.wantExit(t, "0 <nil>")
+}
+
+func TestProcessStops(t *testing.T) {
+	for _, do := range []fault.Spec{fault.ProcPause{}, fault.ProcCrash{}, fault.ProcWipe{}, fault.DiskFull{}} {
+		p := run(t)
+		p.begin(t, "f", do, time.Hour)
+		p.stop()
+		p.wantExit(t, "0 <nil>")
+	}
+}
+
+// The maximum of faults is more than a pipe holds. A node that is paused meanwhile
+// gets the last list.
+func TestProcessGetsManyFaults(t *testing.T) {
+	p := run(t)
+	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
+	for i := range chaos.MaxFaults - 1 {
+		p.begin(t, fmt.Sprint(strings.Repeat("x", 60), i), fault.DiskFull{}, time.Hour)
+	}
+	p.heal(t, "pause")
+	p.await(t, "/faults", fmt.Sprint(chaos.MaxFaults-1))
+}
+
+// A node ends with its parent, also if it is paused.
+func TestProcessEndsWithParent(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Env = append(os.Environ(), asParent+"="+t.TempDir())
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	p := &parent{}
+	if _, err := fmt.Fscan(out, &p.url); err != nil {
+		t.Fatal(err)
+	}
+	p.await(t, "/faults", "0")
+	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
+	if err := cmd.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadAll(out); err != nil { // both processes have the pipe
+		t.Error(err)
+	}
+	_ = cmd.Wait()
+}

@@ -1,0 +1,225 @@
+package transport_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"hearsay/node/server/internal/transport"
+	"hearsay/store"
+)
+
+// Two nodes change their addresses while they run, and messages pass again both
+// ways.
+func TestAddressChanges(t *testing.T) {
+	quick := func(id store.NodeID, seeds ...string) transport.Config {
+		cfg := config(id, seeds...)
+		cfg.Bind, cfg.Advertise = "0.0.0.0:0", "127.0.0.1:0"
+		cfg.ProbeInterval, cfg.ProbeTimeout = 300*time.Millisecond, 150*time.Millisecond
+		cfg.ReconnectInterval = time.Hour // the name still has the former address
+		return cfg
+	}
+	a := open(t, quick("a"))
+	b, c := open(t, quick("b", a.Addr())), open(t, quick("c", a.Addr()))
+	nodes := []*node{a, b, c}
+	for _, n := range nodes {
+		n.await(t, "two streams", func() bool { return len(n.up) == 2 })
+	}
+	to := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.2"), netip.MustParseAddrPort(b.Addr()).Port())
+	if err := transport.Move(b.Transport, to); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range []*node{a, c} {
+		awaitAt(t, n, "b", to.String())
+		n.awaitUp(t, "b")
+		n.send("b", pull(0))
+		b.awaitMessages(t, n.id, 1)
+		awaitAt(t, b, n.id, n.Addr())
+		b.awaitUp(t, n.id)
+		b.send(n.id, pull(0))
+		n.awaitMessages(t, "b", 1)
+	}
+}
+
+// The timers of a memberlist instance outlive it. A peer that the old instance
+// suspected must remain a member after the address change.
+func TestSuspicionEndsWithTheAddress(t *testing.T) {
+	log, logs := observed()
+	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
+		cfg.Bind, cfg.Advertise = "0.0.0.0:0", "127.0.0.1:0"
+		cfg.ReconnectInterval = time.Hour // the name still has the former address
+		if cfg.ID == "b" {
+			cfg.Log = log
+		}
+	})
+	awaitLine := func(line string) {
+		t.Helper()
+		tick := time.NewTicker(50 * time.Millisecond)
+		defer tick.Stop()
+		for late := time.After(patience); !hasLine(logs, line); {
+			select {
+			case <-tick.C:
+			case <-late:
+				t.Fatalf("b does not log %q", line)
+			}
+		}
+	}
+	cut(network, "east", "west")
+	awaitLine("Suspect a has failed")
+	to := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.2"), netip.MustParseAddrPort(b.Addr()).Port())
+	if err := transport.Move(b.Transport, to); err != nil {
+		t.Fatal(err)
+	}
+	network.SetFaults(nil)
+	if err := b.Join(a.Addr()); err != nil {
+		t.Fatal(err)
+	}
+	awaitLine("Marking a as failed")
+	awaitAt(t, b, "a", a.Addr())
+}
+
+// Two nodes swap addresses, like containers that are reconnected to a network.
+// Their names are resolved again, and messages pass.
+func TestAddressesSwapped(t *testing.T) {
+	names := serveNames(t)
+	names.Store(&map[byte]byte{'b': 2, 'c': 3})
+	first := startLossyProxy(t, "127.0.0.2:0")
+	port := first.portOf(t)
+	second := startLossyProxy(t, net.JoinHostPort("127.0.0.3", port))
+	atB, atC := net.JoinHostPort("127.0.0.4", port), net.JoinHostPort("127.0.0.5", port)
+	first.to.Store(&atB)
+	second.to.Store(&atC)
+
+	quick := func(id store.NodeID, seeds ...string) transport.Config {
+		cfg := config(id, seeds...)
+		cfg.ProbeInterval, cfg.ProbeTimeout = 300*time.Millisecond, 150*time.Millisecond
+		return cfg
+	}
+	a := open(t, quick("a"))
+	cfg := quick("b", a.Addr())
+	cfg.Bind, cfg.Advertise = atB, net.JoinHostPort("b.lab", port)
+	b := open(t, cfg)
+	cfg = quick("c", a.Addr())
+	cfg.Bind, cfg.Advertise = atC, net.JoinHostPort("c.lab", port)
+	c := open(t, cfg)
+	nodes := []*node{a, b, c}
+	for _, n := range nodes {
+		n.await(t, "two streams", func() bool { return len(n.up) == 2 })
+	}
+
+	first.to.Store(&atC)
+	second.to.Store(&atB)
+	names.Store(&map[byte]byte{'b': 3, 'c': 2})
+	for _, n := range nodes {
+		for _, to := range nodes {
+			if addr := map[*node]string{a: a.Addr(), b: second.addr, c: first.addr}[to]; n != to {
+				awaitAt(t, n, to.id, addr)
+				awaitDelivery(t, n, to)
+			}
+		}
+	}
+}
+
+// awaitDelivery sends until a message arrives, because a stream may break while
+// a node moves.
+func awaitDelivery(t *testing.T, from, to *node) {
+	t.Helper()
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for late := time.After(patience); len(to.messages(from.id)) == 0; {
+		select {
+		case <-tick.C:
+			from.send(to.id, pull(0))
+		case <-late:
+			t.Fatalf("no message from %s reaches %s", from.id, to.id)
+		}
+	}
+}
+
+// serveNames responds to all DNS lookups until the test ends. The first letter
+// of a name selects the last byte of an address 127.0.0.x. Call it before any
+// lookup.
+func serveNames(t *testing.T) *atomic.Pointer[map[byte]byte] {
+	t.Helper()
+	var names atomic.Pointer[map[byte]byte]
+	system := net.DefaultResolver
+	t.Cleanup(func() { net.DefaultResolver = system })
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		near, far := net.Pipe()
+		go func() {
+			defer far.Close()
+			question := make([]byte, 512)
+			n, err := far.Read(question) // preceded by its length, like any DNS stream
+			if err != nil {
+				return
+			}
+			end := bytes.IndexByte(question[14:n], 0) + 14 + 5 // end of the question's name, type and class
+			answer := append([]byte{0, 0}, question[2:end]...)
+			copy(answer[4:], []byte{0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0})
+			if question[end-3] == 1 { // a query for an IPv4 address
+				answer[9] = 1
+				answer = append(answer, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, (*names.Load())[question[15]])
+			}
+			answer[1] = byte(len(answer) - 2)
+			far.Write(answer) //nolint:errcheck // a failure shows up in the lookup
+		}()
+		return near, nil
+	}}
+	return &names
+}
+
+// A node remembers the addresses of others, and finds them without seeds after
+// a restart.
+func TestAddressesAreRemembered(t *testing.T) {
+	saved := make(chan []transport.Member, 16)
+	a, b := open(t, config("a")), open(t, config("b"))
+	cfg := config("c", a.Addr(), b.Addr())
+	cfg.SavePeers = func(known []transport.Member) { saved <- known }
+	c := open(t, cfg)
+	var known []transport.Member
+	for len(known) < 2 {
+		select {
+		case known = <-saved:
+		case <-time.After(patience):
+			t.Fatalf("c remembers %v, want a and b", known)
+		}
+	}
+	for _, n := range []*node{a, b} {
+		if !slices.Contains(known, transport.Member{ID: n.id, Addr: n.Addr()}) {
+			t.Errorf("c remembers %v, want %s at %s", known, n.id, n.Addr())
+		}
+	}
+	if err := c.Close(); err != nil {
+		t.Fatal(err)
+	}
+	cfg = config("c")
+	cfg.KnownPeers = known
+	open(t, cfg).awaitUp(t, "a", "b")
+}
+
+// Beyond MaxPeers, the oldest peers are forgotten.
+func TestRememberedAddressesAreBounded(t *testing.T) {
+	saved := make(chan []transport.Member, 16)
+	cfg := config("a")
+	cfg.MaxPeers = 2
+	for i := range 2 {
+		cfg.KnownPeers = append(cfg.KnownPeers, transport.Member{ID: store.NodeID(fmt.Sprint("old", i)), Addr: fmt.Sprint("127.0.0.1:", i+1)})
+	}
+	cfg.SavePeers = func(known []transport.Member) { saved <- known }
+	a := open(t, cfg)
+	b := open(t, config("b", a.Addr()))
+	select {
+	case known := <-saved:
+		if want := []transport.Member{cfg.KnownPeers[1], {ID: "b", Addr: b.Addr()}}; !slices.Equal(known, want) {
+			t.Errorf("a remembers %v, want %v", known, want)
+		}
+	case <-time.After(patience):
+		t.Error("a remembers no peer")
+	}
+}

@@ -1,0 +1,107 @@
+package transport_test
+
+import (
+	"crypto/sha256"
+	"reflect"
+	"testing"
+	"time"
+
+	"hearsay/gossip"
+	"hearsay/node/server/internal/transport"
+	"hearsay/store"
+)
+
+func piece(i int) gossip.Piece {
+	return gossip.Piece{Upload: store.Upload{Boot: 1, Number: 2}, Offset: int64(i) << 20, Size: 1 << 20, Hash: sha256.Sum256([]byte{byte(i)})}
+}
+
+// loaded sets a LoadChunk that fills chunks with data, and reports the fourth
+// as missing.
+func loaded(cfg *transport.Config) {
+	cfg.LoadChunk = func(c *gossip.Chunk) *gossip.Chunk {
+		if c.Offset == 3<<20 {
+			return &gossip.Chunk{Piece: c.Piece, Missing: true}
+		}
+		return &gossip.Chunk{Piece: c.Piece, Data: make([]byte, c.Size)}
+	}
+}
+
+func TestChunksArrive(t *testing.T) {
+	a, b := pair(t, loaded)
+	const n = 10
+	for i := range n {
+		a.send("b", &gossip.Chunk{Piece: piece(i)})
+	}
+	got := b.awaitMessages(t, "a", n)
+	for i := range n {
+		c, ok := got[i].(*gossip.Chunk)
+		if !ok || c.Piece != piece(i) || c.Missing != (i == 3) || !c.Missing && len(c.Data) != 1<<20 {
+			t.Errorf("message %d is a %T, want chunk %d", i, got[i], i)
+		}
+	}
+}
+
+// Small messages overtake chunks.
+func TestChunksDoNotHoldUpMessages(t *testing.T) {
+	a, b, _ := delayedPair(t, 2*time.Millisecond, loaded)
+	held := make(chan struct{})
+	b.hold = held
+	for i := range 8 {
+		a.send("b", &gossip.Chunk{Piece: piece(i)})
+	}
+	a.send("b", pull(0))
+	b.await(t, "a message past chunks that are held up", func() bool { return len(b.got["a"]) == 1 })
+	close(held)
+	b.await(t, "the chunks", func() bool { return len(b.got["a"]) == 9 })
+}
+
+// The echo of a mark that overtook its chunks would open the window too early.
+func TestBulkMarksStayBehindTheirChunks(t *testing.T) {
+	a, b := pair(t, loaded)
+	held := make(chan struct{})
+	b.hold = held
+	bulk := []gossip.Message{
+		&gossip.Chunk{Piece: piece(0)}, &gossip.Chunk{Piece: piece(1)}, &gossip.Mark{Serial: 1, Bulk: true},
+		&gossip.Chunk{Piece: piece(2)}, &gossip.Mark{Serial: 2, Bulk: true},
+	}
+	ordinary := &gossip.Mark{Serial: 3}
+	a.send("b", append(bulk, ordinary)...)
+	b.await(t, "a mark past chunks that are held up", func() bool { return len(b.got["a"]) > 0 })
+	close(held)
+
+	got := b.awaitMessages(t, "a", 1+len(bulk))
+	for i, want := range append([]gossip.Message{ordinary}, bulk...) {
+		if c, ok := got[i].(*gossip.Chunk); ok {
+			c.Data = nil
+		}
+		if !reflect.DeepEqual(got[i], want) {
+			t.Errorf("message %d is %+v, want %+v", i, got[i], want)
+		}
+	}
+}
+
+// Chunks that do not fit in the queue are dropped, and the stream stays up.
+func TestChunksAreBounded(t *testing.T) {
+	a, b := pair(t, loaded)
+	held := make(chan struct{})
+	b.hold = held
+	const most = transport.MaxBulk
+	for i := range 2 * most {
+		p := piece(i % 2)
+		p.Size = 4 * store.ChunkBytes
+		a.send("b", &gossip.Chunk{Piece: p})
+	}
+	if got := a.Stats().Undelivered.Load(); got == 0 || got > most {
+		t.Errorf("of %d chunks to a peer that takes none %d were dropped, want some of the last %d", 2*most, got, most)
+	}
+	close(held)
+	a.send("b", pull(0))
+	b.await(t, "the chunks that were not dropped", func() bool {
+		return len(b.got["a"]) == 2*most+1-int(a.Stats().Undelivered.Load())
+	})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.downs != 0 {
+		t.Errorf("the stream broke %d times", a.downs)
+	}
+}

@@ -1,0 +1,321 @@
+package transport_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"hearsay/gossip"
+	"hearsay/gossip/wire"
+	"hearsay/node/server/internal/budget"
+	"hearsay/store"
+)
+
+const magic = "hearsay\n"
+
+// hello returns the magic followed by the hello of node id.
+func hello(t *testing.T, cluster string, id store.NodeID) []byte {
+	t.Helper()
+	b, err := wire.NewEncoder().AppendHello([]byte(magic), wire.Hello{Cluster: cluster, Node: id, Region: "here"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func observed() (*zap.Logger, *observer.ObservedLogs) {
+	core, logs := observer.New(zap.DebugLevel)
+	return zap.New(core), logs
+}
+
+// hasLine reports whether logs have a line that contains text, fields included.
+func hasLine(logs *observer.ObservedLogs, text string) bool {
+	for _, e := range logs.All() {
+		if strings.Contains(fmt.Sprint(e.Message, e.ContextMap()), text) {
+			return true
+		}
+	}
+	return false
+}
+
+func awaitLine(t *testing.T, logs *observer.ObservedLogs, text string) {
+	t.Helper()
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for late := time.After(patience); !hasLine(logs, text); {
+		select {
+		case <-tick.C:
+		case <-late:
+			t.Fatalf("no log line with %q in %v", text, logs.All())
+		}
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	future := hello(t, "c", "x")
+	future[len(magic)+4] = 99
+	versions := fmt.Sprintf("another version of the format: %d here, 99 there", wire.Version)
+	message, err := wire.NewEncoder().Append([]byte(magic), &gossip.LogTruncated{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests := []struct {
+		name    string
+		opening []byte
+		answer  string // substring of the response to the dialer
+		logged  string
+	}{
+		{"other cluster", hello(t, "d", "x"), `the peer belongs to cluster "d", this node to "c"`, `the peer belongs to cluster "d"`},
+		{"own id", hello(t, "c", "a"), "this node's id", "this node's id"},
+		{"other version", future, versions, versions},
+		{"bad magic", []byte("hearsaX\n"), "", "unknown protocol"},
+		{"no hello", message, "where a hello belongs", "where a hello belongs"},
+		{"large hello", append([]byte(magic+"\x00\x40\x00\x00"), make([]byte, 2000)...), "", "too much"},
+		{"of no protocol", []byte("GET / HTTP/1.1\r\n\r\n"), "", "memberlist"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			log, logs := observed()
+			cfg := config("a")
+			logTo(log)(&cfg)
+			a := open(t, cfg)
+			conn := dial(t, a.Addr())
+			defer conn.Close()
+			if _, err := conn.Write(tt.opening); err != nil {
+				t.Fatal(err)
+			}
+			answer, err := io.ReadAll(conn)
+			if tt.answer != "" && (err != nil || len(answer) < 2 || answer[0] != 0 || int(answer[1]) != len(answer)-2) {
+				t.Fatalf("answer %q (%v), want a refusal", answer, err)
+			}
+			if !strings.Contains(string(answer), tt.answer) {
+				t.Errorf("answer %q, want one with %q", answer, tt.answer)
+			}
+			if !hasLine(logs, tt.logged) {
+				t.Errorf("no log line with %q in %v", tt.logged, logs.All())
+			}
+		})
+	}
+}
+
+// Repeated rejections of unknown dialers produce only one log line.
+func TestRefusalsFillNoDisk(t *testing.T) {
+	log, logs := observed()
+	cfg := config("a")
+	logTo(log)(&cfg)
+	a := open(t, cfg)
+	for what, opening := range map[string][]byte{
+		"rejected a connection": []byte("hearsaX\n"),
+		"rejected a stream":     hello(t, "d", "x"),
+		"closed a stream":       append(hello(t, "c", "x"), 0, 0, 0, 1, 99),
+	} {
+		for range 5 {
+			conn := dial(t, a.Addr())
+			if _, err := conn.Write(opening); err != nil {
+				t.Fatal(err)
+			}
+			_, _ = io.Copy(io.Discard, conn) // until the node closes the connection
+			conn.Close()
+		}
+		lines := logs.Filter(func(e observer.LoggedEntry) bool { return strings.HasPrefix(e.Message, what) }).All()
+		if len(lines) != 1 || lines[0].ContextMap()["since_start"] == nil {
+			t.Errorf("%q is logged as %v after 5 times, want one line with a count", what, lines)
+		}
+	}
+	if s := a.Stats(); s.Refused.Load() != 10 || s.Malformed.Load() != 5 {
+		t.Errorf("%d refused and %d malformed, want 10 and 5", s.Refused.Load(), s.Malformed.Load())
+	}
+}
+
+func TestOtherClusterNeverMerges(t *testing.T) {
+	log, logs := observed()
+	cfg := config("a")
+	logTo(log)(&cfg)
+	a := open(t, cfg)
+	cfg = config("x", a.Addr())
+	cfg.Cluster = "d"
+	x := open(t, cfg)
+	b := open(t, config("b", a.Addr(), x.Addr()))
+	a.awaitUp(t, "b")
+	b.awaitUp(t, "a")
+	awaitLine(t, logs, `unacceptable label "d"`)
+	if got := x.Members(); len(got) != 0 {
+		t.Errorf("the node of another cluster has members %+v", got)
+	}
+	if got := b.Members(); len(got) != 1 || got[0].ID != "a" {
+		t.Errorf("b has members %+v, want a", got)
+	}
+}
+
+// join opens an inbound stream to n as node id.
+func join(t *testing.T, n *node, id store.NodeID) net.Conn {
+	t.Helper()
+	conn := dial(t, n.Addr())
+	if _, err := conn.Write(hello(t, "c", id)); err != nil {
+		t.Fatal(err)
+	}
+	var verdict [1]byte
+	if _, err := io.ReadFull(conn, verdict[:]); err != nil {
+		t.Fatalf("read answer: %v", err)
+	}
+	if verdict[0] != 1 {
+		t.Fatalf("verdict %d, want 1, accept", verdict[0])
+	}
+	answer, err := wire.NewReader(conn).Next()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h, err := wire.DecodeHello(answer); err != nil || h.Node != n.id || h.Cluster != "c" {
+		t.Fatalf("hello %+v, %v, want that of %s", h, err, n.id)
+	}
+	return conn
+}
+
+func encode(t *testing.T, m gossip.Message) []byte {
+	t.Helper()
+	b, err := wire.NewEncoder().Append(nil, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func TestMalformedFrameCloses(t *testing.T) {
+	tests := []struct {
+		name  string
+		bytes string
+	}{
+		{"no checksum", "\x00\x00\x00\x02\x01\x09"},
+		{"other version", "\x00\x00\x00\x02\x63\x04"},
+		{"no message", "\x00\x00\x00\x00"},
+		{"too large", "\xff\xff\xff\xff"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			a := open(t, config("a"))
+			conn := join(t, a, "x")
+			defer conn.Close()
+			if _, err := conn.Write(append(encode(t, pull(0)), tt.bytes...)); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := io.Copy(io.Discard, conn); err != nil {
+				t.Fatalf("wait for the close: %v", err)
+			}
+			wantOrder(t, a.awaitMessages(t, "x", 1))
+			if got := a.Stats().Malformed.Load(); got != 1 {
+				t.Errorf("%d malformed, want 1", got)
+			}
+		})
+	}
+}
+
+func TestSecondStreamReplacesFirst(t *testing.T) {
+	a := open(t, config("a"))
+	first := join(t, a, "x")
+	defer first.Close()
+	second := join(t, a, "x")
+	defer second.Close()
+	if _, err := io.Copy(io.Discard, first); err != nil {
+		t.Fatalf("wait for the first stream's close: %v", err)
+	}
+	if _, err := second.Write(encode(t, pull(0))); err != nil {
+		t.Fatal(err)
+	}
+	wantOrder(t, a.awaitMessages(t, "x", 1))
+}
+
+func TestInboundBound(t *testing.T) {
+	cfg := config("a")
+	cfg.MaxPeers = 1
+	a := open(t, cfg)
+	first := join(t, a, "x")
+	conn := dial(t, a.Addr())
+	defer conn.Close()
+	if _, err := conn.Write(hello(t, "c", "y")); err != nil {
+		t.Fatal(err)
+	}
+	answer, err := io.ReadAll(conn)
+	if err != nil || !strings.Contains(string(answer), "the maximum") {
+		t.Fatalf("answer to a second peer: %q (%v), want a refusal", answer, err)
+	}
+	first.Close()
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for late := time.After(patience); a.Stats().Refused.Load() > 0; {
+		conn := dial(t, a.Addr())
+		if _, err := conn.Write(hello(t, "c", "y")); err != nil {
+			t.Fatal(err)
+		}
+		var verdict [1]byte
+		if _, err := io.ReadFull(conn, verdict[:]); err != nil {
+			t.Fatal(err)
+		}
+		conn.Close()
+		if verdict[0] == 1 {
+			return
+		}
+		select {
+		case <-tick.C:
+		case <-late:
+			t.Fatal("the place of a closed stream stays taken")
+		}
+	}
+}
+
+func TestMembersShowDialErrors(t *testing.T) {
+	cfg := config("a")
+	cfg.MaxPeers = 1
+	a := open(t, cfg)
+	defer join(t, a, "x").Close()
+	b := open(t, config("b", a.Addr()))
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for late := time.After(patience); ; {
+		members := b.Members()
+		if len(members) == 1 && !members[0].Connected && strings.Contains(members[0].DialError, "the maximum") {
+			return
+		}
+		select {
+		case <-tick.C:
+		case <-late:
+			t.Fatalf("members are %+v, want the one that rejects, with its reason", members)
+		}
+	}
+}
+
+// At the limit, a new connection evicts the oldest silent one. The others are
+// closed when they time out.
+func TestSilentConnectionsBound(t *testing.T) {
+	cfg := config("a")
+	cfg.DialTimeout = patience
+	const limit = 8
+	cfg.Budget = budget.New(budget.Limits{Conns: 4 * (limit + 1)}, cfg.Log) // one seat is spare
+	a := open(t, cfg)
+	conns := make([]net.Conn, limit+1)
+	for i := range conns {
+		conns[i] = dial(t, a.Addr())
+		defer conns[i].Close()
+	}
+	if _, err := io.Copy(io.Discard, conns[0]); !errors.Is(err, syscall.ECONNRESET) {
+		t.Fatalf("wait for the close of the oldest connection: %v", err)
+	}
+	if got := cfg.Budget.Stats().Shed[budget.Cause{Token: budget.Strangers, Reason: budget.Evicted}]; got != 1 {
+		t.Errorf("%d connections of %d evicted, want 1", got, limit+1)
+	}
+	join(t, a, "x").Close()
+
+	cfg.DialTimeout, cfg.Budget = 50*time.Millisecond, nil
+	silent := dial(t, open(t, cfg).Addr())
+	defer silent.Close()
+	if _, err := io.Copy(io.Discard, silent); err != nil {
+		t.Fatalf("wait for the close of a silent connection: %v", err)
+	}
+}

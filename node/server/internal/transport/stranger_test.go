@@ -1,0 +1,163 @@
+package transport_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"testing"
+	"time"
+
+	"hearsay/gossip/bootcheck"
+	"hearsay/node/server/internal/transport"
+	"hearsay/store"
+)
+
+const production, staging = 0xa1, 0xb2
+
+// member opens a node of the given cluster.
+func member(t *testing.T, id store.NodeID, cluster uint64, seeds ...string) *node {
+	t.Helper()
+	cfg := config(id, seeds...)
+	cfg.BootHistory.Cluster = cluster
+	cfg.RivalTimeout = 100 * time.Millisecond
+	return open(t, cfg)
+}
+
+// remembering returns the config of a node that dials the address of to without having it as a seed, as it
+// would for a dead member that had that address.
+func remembering(to *node, id store.NodeID, cluster uint64, seeds ...string) transport.Config {
+	cfg := config(id, seeds...)
+	cfg.BootHistory.Cluster = cluster
+	cfg.KnownPeers = []transport.Member{{ID: "dead", Addr: to.Addr()}}
+	return cfg
+}
+
+// deadSeed returns an address that accepts connections and never responds.
+func deadSeed(t *testing.T) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	return l.Addr().String()
+}
+
+// wantApart waits until each node has dialed the other, and checks that both dials have failed.
+func wantApart(t *testing.T, a, b *node) {
+	t.Helper()
+	late := time.After(patience)
+	for _, dial := range [][2]*node{{a, b}, {b, a}} {
+		from, to := dial[0], dial[1]
+		for failed, tick := false, time.Tick(time.Millisecond); !failed; {
+			for _, m := range from.Members() {
+				if m.ID == to.id && m.Connected {
+					t.Fatalf("%s has a stream to %s", from.id, to.id)
+				}
+				failed = failed || m.ID == to.id && m.DialError != ""
+			}
+			select {
+			case <-tick:
+			case <-late:
+				t.Fatalf("%s has not dialed %s", from.id, to.id)
+			}
+		}
+	}
+}
+
+func TestEmptyNodeRefusesStrangers(t *testing.T) {
+	for name, tt := range map[string]struct{ atSeed, stranger uint64 }{
+		"a member of another cluster":              {atSeed: staging, stranger: production},
+		"a member, while the seed has no cluster":  {stranger: production},
+		"an empty node, which may join one later":  {atSeed: staging},
+		"an empty node, which may create one here": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			seed := member(t, "seed", tt.atSeed)
+			empty := member(t, "empty", 0, seed.Addr())
+			stranger := open(t, remembering(empty, "stranger", tt.stranger))
+			wantApart(t, empty, stranger)
+			empty.awaitUp(t, "seed")
+			seed.awaitUp(t, "empty")
+
+			got, refused := empty.Stranger()
+			if refused != (tt.stranger != 0) || refused && (got.Cluster != tt.stranger || got.Name != "name-stranger") {
+				t.Errorf("Stranger() = %+v, %v, want the node of cluster %x", got, refused, tt.stranger)
+			}
+			stranger.change(func() {
+				if stranger.deferred > 0 {
+					t.Error("the stranger was rejected, which suspends its lease grants")
+				}
+			})
+		})
+	}
+}
+
+func TestSeedOfItselfAloneLeadsNowhere(t *testing.T) {
+	empty := member(t, "empty", 0)
+	if err := empty.Join(empty.Addr()); err != nil {
+		t.Fatal(err)
+	}
+	wantApart(t, empty, open(t, remembering(empty, "stranger", production, empty.Addr(), deadSeed(t))))
+}
+
+func TestEmptyNodeAcceptsWhereItsSeedsLead(t *testing.T) {
+	for name, start := range map[string]func(t *testing.T) (empty, peer *node){
+		"a member of the seed's cluster, although another seed hangs": func(t *testing.T) (empty, peer *node) {
+			empty = member(t, "empty", 0, deadSeed(t), member(t, "seed", staging).Addr())
+			return empty, open(t, remembering(empty, "peer", staging))
+		},
+		"a stranger, once a seed has joined its cluster": func(t *testing.T) (empty, peer *node) {
+			seed := member(t, "seed", 0)
+			empty = member(t, "empty", 0, seed.Addr())
+			peer = open(t, remembering(empty, "peer", staging))
+			wantApart(t, empty, peer)
+			seed.SetBootHistory(bootcheck.History{Cluster: staging})
+			return empty, peer
+		},
+		"a node with the same seeds in another order": func(t *testing.T) (empty, peer *node) {
+			empty = member(t, "empty", 0, "127.0.0.1:1", "127.0.0.1:2")
+			return empty, open(t, remembering(empty, "peer", staging, "127.0.0.1:2", "127.0.0.1:1"))
+		},
+		"one of two clusters, once the other is switched off": func(t *testing.T) (empty, peer *node) {
+			other := member(t, "other", production)
+			peer = member(t, "peer", staging)
+			empty = member(t, "empty", 0, other.Addr(), peer.Addr())
+			wantApart(t, empty, other)
+			wantApart(t, empty, peer)
+			other.Close()
+			return empty, peer
+		},
+		"its previous cluster": func(t *testing.T) (empty, peer *node) {
+			cfg := config("empty", "127.0.0.1:1")
+			cfg.BootHistory.Cluster, cfg.PreviousCluster = 0, staging
+			empty = open(t, cfg)
+			wantApart(t, empty, open(t, remembering(empty, "stranger", production)))
+			return empty, open(t, remembering(empty, "peer", staging))
+		},
+		"any cluster, without seeds": func(t *testing.T) (empty, peer *node) {
+			empty = member(t, "empty", 0)
+			return empty, open(t, remembering(empty, "peer", production))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			empty, peer := start(t)
+			empty.awaitUp(t, "peer")
+			peer.awaitUp(t, "empty")
+		})
+	}
+}
+
+// While DNS does not respond, a node reaches its saved peers and the seeds that are IP addresses.
+func TestLookupsDelayNoOtherAddress(t *testing.T) {
+	system := net.DefaultResolver
+	t.Cleanup(func() { net.DefaultResolver = system })
+	released := make(chan struct{})
+	defer close(released)
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		<-released
+		return nil, errors.New("DNS is down")
+	}}
+	saved, seed := member(t, "saved", staging), member(t, "seed", staging)
+	open(t, remembering(saved, "a", staging, "a.kv.example:8702", seed.Addr())).awaitUp(t, "saved", "seed")
+}

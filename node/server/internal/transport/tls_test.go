@@ -1,0 +1,460 @@
+package transport_test
+
+import (
+	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+
+	"hearsay/node/security/certs"
+	"hearsay/node/server/internal/transport"
+)
+
+// secretName is the cluster's name, which no stranger may see.
+const secretName = "top-secret-cluster"
+
+// A ca is a directory with a CA and the certificate "node".
+type ca struct{ certs.Dir }
+
+func newCA(t *testing.T) ca {
+	t.Helper()
+	dir, until := certs.Dir(t.TempDir()), time.Now().Add(time.Hour)
+	if err := dir.CreateCA(until); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := dir.CreateNode("node", nil, until); err != nil {
+		t.Fatal(err)
+	}
+	return ca{dir}
+}
+
+// identity returns the identity of a node that trusts c and the others.
+func (c ca) identity(t *testing.T, others ...ca) *certs.Identity {
+	t.Helper()
+	read := func(path string) []byte {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	bundle := read(c.CAFile())
+	for _, other := range others {
+		bundle = append(bundle, read(other.CAFile())...)
+	}
+	id, err := certs.ParseIdentity(read(c.CertFile("node")), read(c.KeyFile("node")), bundle)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id
+}
+
+// issue returns a certificate for name that expires at the given time.
+func (c ca) issue(t *testing.T, name string, until time.Time) *tls.Certificate {
+	t.Helper()
+	parent, err := tls.LoadX509KeyPair(c.CAFile(), c.CAKeyFile())
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	template := &x509.Certificate{DNSNames: []string{name}, NotBefore: parent.Leaf.NotBefore, NotAfter: until}
+	der, err := x509.CreateCertificate(rand.Reader, template, parent.Leaf, key.Public(), parent.PrivateKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
+}
+
+func packetKey(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
+
+func secured(id *certs.Identity) func(*transport.Config) {
+	return func(cfg *transport.Config) {
+		cfg.Cluster, cfg.Keys = secretName, [][]byte{packetKey(1)}
+		cfg.Identity = func() *certs.Identity { return id }
+	}
+}
+
+// presenting returns the configuration of a TLS endpoint that shows cert and
+// trusts everyone.
+func presenting(cert *tls.Certificate) *tls.Config {
+	return &tls.Config{
+		InsecureSkipVerify:   true,
+		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return cert, nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert, nil },
+	}
+}
+
+// exchange sends request, and returns all that arrives until conn is closed.
+func exchange(t *testing.T, conn net.Conn, request []byte) []byte {
+	t.Helper()
+	defer conn.Close()
+	_, _ = conn.Write(request) // the node may have closed the connection already
+	response, err := io.ReadAll(conn)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatal("the node kept the connection open")
+	}
+	return response
+}
+
+func TestStrangerLearnsNothingOverTCP(t *testing.T) {
+	own := newCA(t)
+	id, later := own.identity(t), time.Now().Add(time.Hour)
+	log, logs := observed()
+	cfg := config("a")
+	secured(id)(&cfg)
+	cfg.Log = log
+	a := open(t, cfg)
+
+	if got := exchange(t, tls.Client(dial(t, a.Addr()), id.Dial), []byte("hearsay?")); !bytes.Contains(got, []byte(secretName)) {
+		t.Fatalf("a peer that asks for the hello gets %q, want the cluster's name", got)
+	}
+	requests := [][]byte{hello(t, secretName, "x"), hello(t, "guess", "x"), []byte("hearsay?"), {244, 1, 'c', 6, 0, 0}}
+	for _, stranger := range []struct {
+		cert            *tls.Certificate // nil for no TLS
+		message, detail string
+	}{
+		{nil, "rejected a connection without TLS", "--tls-cert-file"},
+		{&tls.Certificate{}, "a TLS handshake on the peer port failed", "didn't provide a certificate"},
+		{newCA(t).issue(t, certs.PeerName, later), "rejected a peer whose certificate is from another CA", "its issuer is"},
+		{own.issue(t, certs.PeerName, time.Now().Add(-time.Minute)), "rejected a peer whose certificate has expired or is not valid yet", "it expired at"},
+		{own.issue(t, "web.example.com", later), "rejected a peer whose certificate is not that of a node", certs.PeerName},
+	} {
+		for _, request := range requests {
+			conn := dial(t, a.Addr())
+			if stranger.cert != nil {
+				conn = tls.Client(conn, presenting(stranger.cert))
+			}
+			if got := exchange(t, conn, request); len(got) > 0 {
+				t.Errorf("%s: the response to %q is %q, want none", stranger.message, request, got)
+			}
+		}
+		awaitLine(t, logs, stranger.message)
+		if lines := logs.FilterMessage(stranger.message); lines.Len() != 1 || !hasLine(lines, stranger.detail) {
+			t.Errorf("logged %v, want one line with %q", lines.All(), stranger.detail)
+		}
+	}
+	if members := a.Members(); len(members) > 0 {
+		t.Errorf("members are %v, want none", members)
+	}
+}
+
+// A node that dials an impostor sends nothing after the handshake.
+func TestDialerRejectsImpostors(t *testing.T) {
+	own := newCA(t)
+	later := time.Now().Add(time.Hour)
+	for message, cert := range map[string]*tls.Certificate{
+		"certificate is from another CA":    newCA(t).issue(t, certs.PeerName, later),
+		"certificate has expired":           own.issue(t, certs.PeerName, time.Now().Add(-time.Minute)),
+		"certificate is not that of a node": own.issue(t, "localhost", later),
+	} {
+		impostor, err := tls.Listen("tcp", "127.0.0.1:0", presenting(cert))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer impostor.Close()
+		log, logs := observed()
+		cfg := config("a", impostor.Addr().String())
+		secured(own.identity(t))(&cfg)
+		cfg.Log, cfg.DialTimeout = log, patience
+		a := open(t, cfg)
+		conn, err := impostor.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := exchange(t, conn, nil); len(got) > 0 {
+			t.Errorf("%s: the node sent %q", message, got)
+		}
+		awaitLine(t, logs, message)
+		a.Close()
+	}
+}
+
+func TestStrangerLearnsNothingOverUDP(t *testing.T) {
+	log, logs := observed()
+	id := newCA(t).identity(t)
+	cfg := config("a")
+	secured(id)(&cfg)
+	cfg.Log = log
+	a := open(t, cfg)
+	addr, err := net.ResolveUDPAddr("udp", a.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	// ping reports whether a responds to a real memberlist with these settings.
+	ping := func(label string, key []byte, wait time.Duration) bool {
+		c := memberlist.DefaultLocalConfig()
+		c.Name, c.BindAddr, c.BindPort, c.LogOutput = "stranger", "127.0.0.1", 0, io.Discard
+		c.Label, c.SecretKey, c.ProbeTimeout, c.ProbeInterval = label, key, wait, 2*patience
+		list, err := memberlist.Create(c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer list.Shutdown() //nolint:errcheck // it cannot fail
+		_, err = list.Ping("a", addr)
+		return err == nil
+	}
+	if !ping("", packetKey(1), patience) {
+		t.Fatal("no response to a ping with the right key")
+	}
+	for _, stranger := range []struct {
+		label string
+		key   []byte
+	}{{"", nil}, {secretName, nil}, {"", packetKey(2)}} {
+		if ping(stranger.label, stranger.key, 100*time.Millisecond) {
+			t.Errorf("the node responded to a ping with label %q and key %x", stranger.label, stranger.key)
+		}
+	}
+	awaitLine(t, logs, "no installed keys could decrypt")
+
+	// A stranger who takes over the address of a peer receives its probes.
+	cfg = config("b", a.Addr())
+	secured(id)(&cfg)
+	b := open(t, cfg)
+	a.awaitUp(t, "b")
+	b.Close()
+	heir, err := net.ListenPacket("udp", b.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer heir.Close()
+	if err := heir.SetDeadline(time.Now().Add(patience)); err != nil {
+		t.Fatal(err)
+	}
+	packet := make([]byte, 64<<10)
+	n, _, err := heir.ReadFrom(packet)
+	if err != nil || bytes.Contains(packet[:n], []byte(secretName)) || bytes.Contains(packet[:n], []byte("SeqNo")) {
+		t.Errorf("received %q, %v; want an encrypted packet", packet[:n], err)
+	}
+}
+
+func TestStreamEndsWhenItsCertificateExpires(t *testing.T) {
+	own := newCA(t)
+	id := own.identity(t)
+	id.Accept.Time = func() time.Time { return time.Now().Add(-10 * time.Minute) } // the handshake took place in time
+	log, logs := observed()
+	cfg := config("a")
+	secured(id)(&cfg)
+	cfg.Log, cfg.IdleTimeout = log, 2*patience
+	a := open(t, cfg)
+	conn := tls.Client(dial(t, a.Addr()), presenting(own.issue(t, certs.PeerName, time.Now().Add(-time.Minute))))
+	exchange(t, conn, hello(t, secretName, "x"))
+	if lines := logs.FilterMessageSnippet("closed a stream"); !hasLine(lines, "it expired at") {
+		t.Errorf("logged %v, want that the stream was closed because of the expiry", logs.All())
+	}
+}
+
+func TestNodeReportsItsOwnExpiry(t *testing.T) {
+	id := newCA(t).identity(t)
+	id.Expires = time.Now()
+	log, logs := observed()
+	cfg := config("a")
+	secured(id)(&cfg)
+	cfg.Log, cfg.ProbeInterval = log, 10*time.Millisecond
+	a := open(t, cfg)
+	awaitLine(t, logs, "this node's certificate or its CA has expired")
+
+	exchange(t, tls.Client(dial(t, a.Addr()), newCA(t).identity(t).Dial), nil)
+	awaitLine(t, logs, "rejected this node")
+}
+
+func TestStreamsEndWhenTheirCAIsRemoved(t *testing.T) {
+	previous, next := newCA(t), newCA(t)
+	var ids [2]atomic.Pointer[certs.Identity]
+	ids[0].Store(next.identity(t, previous))
+	ids[1].Store(previous.identity(t, next))
+	a, b := pair(t, func(cfg *transport.Config) {
+		secured(nil)(cfg)
+		cfg.Identity, cfg.IdleTimeout = ids[cfg.ID[0]-'a'].Load, 2*patience
+	})
+	ids[0].Store(next.identity(t))
+	for _, n := range []*node{a, b} {
+		n.await(t, "the stream to close", func() bool { return len(n.up) == 0 })
+	}
+	ids[1].Store(next.identity(t))
+	a.awaitUp(t, "b")
+	b.awaitUp(t, "a")
+	b.send("a", pull(0), logBatch(1<<20))
+	a.awaitMessages(t, "b", 2)
+}
+
+func TestSessionsAreNotResumed(t *testing.T) {
+	id := newCA(t).identity(t)
+	cfg := config("a")
+	secured(id)(&cfg)
+	a := open(t, cfg)
+	eager := id.Dial.Clone()
+	eager.ClientSessionCache = tls.NewLRUClientSessionCache(1)
+	exchange(t, tls.Client(dial(t, a.Addr()), eager), []byte("hearsay?"))
+	if _, ok := eager.ClientSessionCache.Get(certs.PeerName); ok {
+		t.Error("the node issued a session ticket")
+	}
+}
+
+// longHello returns size bytes of TLS records that start a ClientHello of
+// 65,535 bytes.
+func longHello(size int) []byte {
+	var records []byte
+	for piece := range slices.Chunk(append([]byte{1, 0, 0xff, 0xff}, make([]byte, size)...), 1<<10) {
+		records = append(append(records, 22, 3, 1, byte(len(piece)>>8), byte(len(piece))), piece...)
+	}
+	return records[:size]
+}
+
+func TestHandshakeBound(t *testing.T) {
+	id := newCA(t).identity(t)
+	id.Accept.CurvePreferences = []tls.CurveID{tls.CurveP256} // clients have to send a second ClientHello
+	start := func(want string) net.Conn {
+		log, logs := observed()
+		cfg := config("a")
+		secured(id)(&cfg)
+		cfg.Log, cfg.DialTimeout = log, 2*patience
+		conn := dial(t, open(t, cfg).Addr())
+		t.Cleanup(func() { awaitLine(t, logs, want) })
+		return conn
+	}
+	exchange(t, start("longer than 8 KiB"), longHello(8<<10))
+
+	twice := id.Dial.Clone()
+	twice.NextProtos = slices.Repeat([]string{"x"}, 2<<10)
+	_ = tls.Client(start("longer than 8 KiB"), twice).Handshake()
+
+	long := *id.Certificate
+	long.Certificate = [][]byte{long.Certificate[0], make([]byte, 32<<10)}
+	_ = tls.Client(start("longer than 32 KiB"), presenting(&long)).Handshake()
+}
+
+// clientHello returns the first message of a real TLS client.
+func clientHello(t *testing.T) []byte {
+	t.Helper()
+	near, far := net.Pipe()
+	defer far.Close()
+	go tls.Client(near, presenting(nil)).Handshake() //nolint:errcheck // it ends when far is closed
+	hello := make([]byte, 16<<10)
+	n, err := far.Read(hello)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return hello[:n]
+}
+
+// The flood comes from the peer's own address, and goes on while the peer
+// restarts.
+func TestPeerConnectsDuringFlood(t *testing.T) {
+	if testing.Short() {
+		t.Skip("opens 15,000 connections")
+	}
+	const idle, slow = 10_000, 5_000
+	secure := secured(newCA(t).identity(t))
+	a, b := pair(t, func(cfg *transport.Config) {
+		secure(cfg)
+		cfg.DialTimeout = patience // so that timeouts do not help
+	})
+	inUse := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc + m.StackInuse)
+	}
+	before := inUse()
+
+	// Of six connections, four are silent, one stops just short of the limit of a
+	// handshake, and one stops after a valid ClientHello.
+	openings := [][]byte{nil, nil, longHello(31 << 10), nil, nil, clientHello(t)}
+	conns := make([]net.Conn, idle+slow)
+	defer func() {
+		for _, conn := range conns {
+			if conn != nil {
+				conn.Close()
+			}
+		}
+	}()
+	connect := func(i int) bool {
+		if conns[i] != nil {
+			conns[i].Close()
+		}
+		var err error
+		if conns[i], err = net.Dial("tcp", a.Addr()); err != nil {
+			t.Errorf("connection %d: %v", i, err)
+			return false
+		}
+		_, _ = conns[i].Write(openings[i%len(openings)]) // it may have been evicted already
+		return true
+	}
+	for i := range conns {
+		if !connect(i) {
+			return
+		}
+	}
+	grown := inUse() - before // includes the flood's own ends of the connections
+	t.Logf("%d connections take %d MiB", len(conns), grown>>20)
+	if grown > 64<<20 {
+		t.Errorf("memory grew by %d MiB, want at most 64", grown>>20)
+	}
+	a.wantDowns(t, 0)
+
+	var flood sync.WaitGroup
+	var over atomic.Bool
+	defer flood.Wait()
+	defer over.Store(true)
+	flood.Go(func() {
+		for i := 0; i < len(conns) && !over.Load() && connect(i); i++ {
+		}
+	})
+	b.Close()
+	a.await(t, "the stream to b to close", func() bool { return !a.up["b"] })
+	cfg := config("b", a.Addr())
+	secure(&cfg)
+	cfg.Bind = b.Addr()
+	begun := time.Now()
+	b = open(t, cfg)
+	b.awaitUp(t, "a")
+	a.awaitUp(t, "b")
+	t.Logf("the peer connected after %v", time.Since(begun))
+	b.send("a", pull(0))
+	a.awaitMessages(t, "b", 1)
+}
+
+// The first byte of a packet names its format, and a stranger can change that byte without the key.
+func TestReplayedPacketInAnotherFormat(t *testing.T) {
+	log, logs := observed()
+	cfg := config("a")
+	secured(newCA(t).identity(t))(&cfg)
+	cfg.Log = log
+	conn, err := net.Dial("udp", open(t, cfg).Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	block, err := aes.NewCipher(packetKey(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	gcm, err := cipher.NewGCMWithRandomNonce(block)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Like an acknowledgement, the message ends with a byte that exceeds its length.
+	replayed := gcm.Seal([]byte{0}, nil, bytes.Repeat([]byte{0xc0}, 18), nil)
+	garbage := bytes.Repeat([]byte{1}, len(replayed))
+	for _, packet := range [][]byte{replayed, garbage} {
+		if _, err := conn.Write(packet); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitLine(t, logs, "no installed keys could decrypt") // the node has survived the first packet
+}
