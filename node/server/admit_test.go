@@ -166,7 +166,8 @@ func TestRequestsStayWithinTheirReservations(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var used, reserved int64
-			for range 3 { // the store's cache and background work can add to a measurement
+			for range 3 { // the first request that reads a table also fills the store's cache
+				await(t, "the end of compactions, whose buffers would be measured too", s.StoreIsIdle)
 				used = 0
 				before := memory()
 				client := &stalledClient{ResponseRecorder: httptest.NewRecorder(), stalled: func() {

@@ -11,3 +11,9 @@ func (s *Server) Budget() *budget.Budget { return s.gate.budget }
 
 // Allowance returns the bytes that the only request of a node may hold.
 func (s *Server) Allowance() int64 { return s.Budget().Reserved() + budget.CallBytes }
+
+// StoreIsIdle reports whether Pebble is neither flushing nor compacting.
+func (s *Server) StoreIsIdle() bool {
+	stats, err := s.store.Stats()
+	return err == nil && stats.Pebble.Flush.NumInProgress == 0 && stats.Pebble.Compact.NumInProgress == 0
+}
