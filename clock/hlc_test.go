@@ -130,7 +130,8 @@ func TestClockNeverGoesBack(t *testing.T) {
 		var highest clock.Timestamp // given or accepted so far
 		t.Repeat(map[string]func(*rapid.T){
 			"now": func(t *rapid.T) {
-				wall, above := walls.Draw(t, "wall"), stamps.Draw(t, "above")
+				wall := walls.Draw(t, "wall")
+				above := stamps.Draw(t, "above")
 				got := c.Now(wall, above)
 				if got.Compare(highest) <= 0 || got.Compare(above) <= 0 || got.Wall < wall {
 					t.Fatalf("Now(%d, %v) = %v after %v", wall, above, got, highest)
@@ -138,7 +139,8 @@ func TestClockNeverGoesBack(t *testing.T) {
 				highest = got
 			},
 			"observe": func(t *rapid.T) {
-				remote, wall := stamps.Draw(t, "remote"), walls.Draw(t, "wall")
+				remote := stamps.Draw(t, "remote")
+				wall := walls.Draw(t, "wall")
 				err := c.Observe(remote, wall)
 				if refused := remote.Wall-wall > int64(maxSkew); refused != (err != nil) {
 					t.Fatalf("Observe(%v, %d) = %v, want an error: %v", remote, wall, err, refused)

@@ -117,7 +117,8 @@ func (a *appliedRows) ForgetOrigins(match func(store.Origin) bool) {
 // the last applied row of each origin that was ahead of the vector.
 func (a *appliedRows) Reset() store.VersionVector {
 	dropped := a.vector
-	a.vector, a.waits = nil, nil
+	a.vector = nil
+	a.waits = nil
 	clear(a.outOfOrder)
 	return dropped
 }

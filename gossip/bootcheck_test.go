@@ -39,7 +39,9 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 
 	// Copy only what the backup's version vector covers: a has lost the rest.
 	restored := newReplica(n)
-	restored.vector, restored.hardState, restored.last = vector, a.replica.hardState, a.replica.last
+	restored.vector = vector
+	restored.hardState = a.replica.hardState
+	restored.last = a.replica.last
 	for _, dot := range restored.vector {
 		for seq := range dot.Seq {
 			row := a.replica.rows[dot.Origin][seq+1]

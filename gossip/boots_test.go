@@ -183,7 +183,8 @@ func TestRemovedNodeHoldsNoLease(t *testing.T) {
 	decide := func(change func(*membership.Epoch)) {
 		next := *a.Membership().Epoch()
 		next.Number++
-		next.Members, next.GrantorSets = slices.Clone(next.Members), slices.Clone(next.GrantorSets)
+		next.Members = slices.Clone(next.Members)
+		next.GrantorSets = slices.Clone(next.GrantorSets)
 		change(&next)
 		n.deliver("b1", a.peer.ID, &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}})
 	}
@@ -319,8 +320,12 @@ func TestTwoCopiesKeepResolvedCorrect(t *testing.T) {
 		w.sites = w.sites[1:]
 		for i := range w.both {
 			r := newReplica(w.net)
-			r.vector, r.hardState, r.last, r.progress = a.replica.vector.Clone(), a.replica.hardState, a.replica.last, a.replica.progress
-			r.rows, r.entries = cloneRows(a.replica.rows), maps.Clone(a.replica.entries)
+			r.vector = a.replica.vector.Clone()
+			r.hardState = a.replica.hardState
+			r.last = a.replica.last
+			r.progress = a.replica.progress
+			r.rows = cloneRows(a.replica.rows)
+			r.entries = maps.Clone(a.replica.entries)
 			w.both[i] = &site{replica: r, peer: a.peer}
 			w.both[i].origin.Incarnation.Nonce = uint32(100 * (i + 1))
 			w.net.start(w.both[i])

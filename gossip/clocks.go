@@ -83,8 +83,10 @@ func (c *clocks) WithoutFutureClaims(status *Status) *Status {
 		return status
 	}
 	stripped := *status
-	stripped.Facts.Resolved, stripped.Facts.Stable = clock.Timestamp{}, clock.Timestamp{}
-	stripped.Progress, stripped.StableVotes = nil, nil
+	stripped.Facts.Resolved = clock.Timestamp{}
+	stripped.Facts.Stable = clock.Timestamp{}
+	stripped.Progress = nil
+	stripped.StableVotes = nil
 	return &stripped
 }
 

@@ -96,7 +96,8 @@ func TestKnownClocksAreThoseInTheTable(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3", "b1")
 	random := rand.New(rand.NewPCG(1, 0))
 	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return random.IntN(3) == 0 }
-	s, seen := n.sites[0], map[bool]int{}
+	s := n.sites[0]
+	seen := map[bool]int{}
 	for step := range 1000 {
 		switch other := n.sites[1+random.IntN(3)].peer; random.IntN(6) {
 		case 0:

@@ -45,7 +45,8 @@ func (n *net) countEvents(event string) (count int) {
 // The nodes report a lost entry and leave it lost, because they cannot tell it from a collected one.
 func TestLostEntryIsReported(t *testing.T) {
 	n := newComparing(t, 300, "a1", "b1")
-	e, damaged := n.wrote[123], n.sites[1]
+	e := n.wrote[123]
+	damaged := n.sites[1]
 	delete(damaged.replica.entries, e.Key)
 	n.run(2 * time.Second)
 	for _, s := range n.sites {
@@ -94,7 +95,8 @@ func TestComparisonNeedsEqualScope(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			m := tt.message
-			m.Step, m.Sums = compare.Sums, make([]uint64, 16)
+			m.Step = compare.Sums
+			m.Sums = make([]uint64, 16)
 			n.sent = nil
 			n.deliver("b1", "a1", &m)
 			n.settle()

@@ -167,7 +167,8 @@ func (c Config) Validate() error {
 func checkPositive(prefix string, config any) error {
 	fields := reflect.ValueOf(config)
 	for i := range fields.NumField() {
-		name, f := fields.Type().Field(i).Name, fields.Field(i)
+		name := fields.Type().Field(i).Name
+		f := fields.Field(i)
 		if f.CanInt() && f.Int() <= 0 && name != "ExchangeInterval" {
 			return fmt.Errorf("gossip: %s%s is %v, must be positive", prefix, name, f)
 		}

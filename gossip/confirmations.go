@@ -150,7 +150,9 @@ type backoff struct {
 // node's writes that the peer has confirmed.
 func (b *backoff) shouldRequest(now time.Duration, have uint64, roundTrip time.Duration) bool {
 	if have != b.have {
-		b.have, b.rounds, b.requests = have, 0, 0
+		b.have = have
+		b.rounds = 0
+		b.requests = 0
 	}
 	b.rounds++
 	if now < b.answerDue || b.requests >= eagerRequests && b.rounds%backoffRounds != 0 {

@@ -151,7 +151,8 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 	}
 	last := late[more-1]
 	batch := logBatch(last)
-	batch.From, batch.Rows = late[0].Seq-1, nil
+	batch.From = late[0].Seq - 1
+	batch.Rows = nil
 	for _, entry := range late {
 		batch.Rows = append(batch.Rows, gossip.BatchRow{Timestamp: entry.Version.Timestamp})
 	}

@@ -431,7 +431,8 @@ func TestConfigValidate(t *testing.T) {
 	}
 	for i := range reflect.TypeFor[gossip.Config]().NumField() {
 		bad := gossip.DefaultConfig()
-		field, name := reflect.ValueOf(&bad).Elem().Field(i), reflect.TypeFor[gossip.Config]().Field(i).Name
+		field := reflect.ValueOf(&bad).Elem().Field(i)
+		name := reflect.TypeFor[gossip.Config]().Field(i).Name
 		if !field.CanInt() {
 			continue // it has its own test
 		}

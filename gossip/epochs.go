@@ -29,7 +29,9 @@ type epochCopy struct{ sentAt, wait time.Duration }
 // Follow records the number of the current epoch.
 func (r *epochRepeats) Follow(now time.Duration, epoch uint64) {
 	if epoch != r.epoch {
-		r.epoch, r.adoptedAt, r.last = epoch, now, nil
+		r.epoch = epoch
+		r.adoptedAt = now
+		r.last = nil
 	}
 }
 

@@ -94,7 +94,8 @@ func TestNewMembersOfTwoClustersSeparate(t *testing.T) {
 // accept that node's messages.
 func TestForeignNodesAreBounded(t *testing.T) {
 	n := newCluster(t, "a1")
-	a, most := n.sites[0], gossip.DefaultConfig().Membership.MaxMembers
+	a := n.sites[0]
+	most := gossip.DefaultConfig().Membership.MaxMembers
 	history := bootcheck.History{Cluster: 7}
 	for i := range most {
 		if err := a.VerifyDisk(store.NodeID(fmt.Sprint("b", i)), history); err != nil {

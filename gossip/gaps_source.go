@@ -67,7 +67,9 @@ func (g *gaps) noteOtherSender(now clock.Reading, gap *gap, p *peer, batch *LogB
 	switch {
 	case gap != nil && replaces && batch.From <= applied && g.importer(gap) == "" && now.Mono >= gap.pausedUntil:
 		g.leaveSource(now, gap)
-		gap.source, gap.repeatAt, gap.detourAt = p.ID, now.Mono+repeatInterval, now.Mono+detourAfter
+		gap.source = p.ID
+		gap.repeatAt = now.Mono + repeatInterval
+		gap.detourAt = now.Mono + detourAfter
 	case pulled && (source != nil || batch.Through() <= applied):
 		g.out.Send(p.ID, &Cancel{Origin: batch.Origin})
 	}
@@ -96,7 +98,8 @@ func (g *gaps) importer(missing *gap) store.NodeID {
 // mustYield reports whether this node and another one of its region are receiving the same rows from other
 // regions, and the other has precedence.
 func (g *gaps) mustYield(missing *gap) bool {
-	source, other := g.peers.Get(missing.source), g.importer(missing)
+	source := g.peers.Get(missing.source)
+	other := g.importer(missing)
 	return source != nil && source.far && other != "" && g.imports.Precedes(other, g.routes.self.ID, missing.origin)
 }
 

@@ -131,7 +131,8 @@ func (c *collector) enforceMaxRows() {
 	length := 0
 	for _, dot := range c.replica.VersionVector() {
 		if n := c.logLength(dot.Origin, dot.Seq); n > length {
-			longest, length = dot, n
+			longest = dot
+			length = n
 		}
 	}
 	// Trim a little more than necessary, so that this search does not run in every step.

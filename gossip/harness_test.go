@@ -179,7 +179,8 @@ func (r *replica) Apply(_ clock.Reading, batch *gossip.LogBatch, via gossip.Via)
 	for i, row := range batch.Rows {
 		seq := batch.From + 1 + uint64(i)
 		if r.horizon > 0 && row.Timestamp.Wall > r.horizon {
-			done.Through, done.Pause = seq-1, time.Duration(row.Timestamp.Wall-r.horizon)
+			done.Through = seq - 1
+			done.Pause = time.Duration(row.Timestamp.Wall - r.horizon)
 			return done
 		}
 		e := batch.Entries[row.Entry]

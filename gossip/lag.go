@@ -31,7 +31,8 @@ func peerLags(now time.Duration, peers []*peer, coverage *coverage) []PeerLag {
 		if p.holdings == nil || now >= p.holdings.knownUntil {
 			continue
 		}
-		lag.Known, lag.AckedThrough = true, p.holdings.ackedThrough
+		lag.Known = true
+		lag.AckedThrough = p.holdings.ackedThrough
 		for _, dot := range coverage.Missing(p.Vector()) {
 			lag.MissingHere += dot.Seq - own.At(dot.Origin)
 		}

@@ -111,7 +111,8 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 			t.Errorf("%s does not show the value when its relay had time to fetch it", s.peer.ID)
 		}
 	}
-	first, second := min(crossed["b1"], crossed["b2"]), max(crossed["b1"], crossed["b2"])
+	first := min(crossed["b1"], crossed["b2"])
+	second := max(crossed["b1"], crossed["b2"])
 	if second != chunks || first == 0 || first == chunks {
 		t.Errorf("%d and %d of %d chunks crossed regions, want all once and some twice", second, first, chunks)
 	}

@@ -26,7 +26,9 @@ func (o *leaseOwner) EverResolved() clock.Timestamp { return o.resolved }
 // Each lease group keeps a copy of its GrantorSet.MinResolved. The latest epoch must decide whether the
 // node grants leases, both before and after the Tick that reconfigures the groups for that epoch.
 func TestGrantsWaitForMinResolvedOfLatestEpoch(t *testing.T) {
-	cfg, self, owner := DefaultConfig(), Peer{ID: "a1", Region: "a"}, &leaseOwner{}
+	cfg := DefaultConfig()
+	self := Peer{ID: "a1", Region: "a"}
+	owner := &leaseOwner{}
 	l := &leases{
 		self: self, cfg: &cfg, rand: func(string, uint64, uint64) uint64 { return 0 },
 		membership: owner, peers: newPeerSet(self, &cfg, nil), own: &ownWrites{}, progress: owner,

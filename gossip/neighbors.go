@@ -25,7 +25,8 @@ type Layout struct {
 // at each hop. A test in package sim/engine confirms that the estimate errs on the high side, for
 // latencies of up to 600ms.
 func (l Layout) ProgressDelay(statusInterval time.Duration) time.Duration {
-	wan, local := hops(l.Regions-1, maxNeighborRegions), hops(l.RegionSize-1, maxLocalNeighbors)
+	wan := hops(l.Regions-1, maxNeighborRegions)
+	local := hops(l.RegionSize-1, maxLocalNeighbors)
 	delay := wan*(statusInterval+l.Latency) + local*statusInterval
 	// A progress.Report rounds short lags up to eighths of a second, and longer ones by about a third.
 	return delay + max(250*time.Millisecond, delay/3)

@@ -37,6 +37,7 @@ func (o *outbox) SendFirst(envelopes []Envelope) { o.queue = slices.Insert(o.que
 // Take returns the queued messages and empties the queue.
 func (o *outbox) Take() []Envelope {
 	queue := o.queue
-	o.queue, o.urgent = nil, false
+	o.queue = nil
+	o.urgent = false
 	return queue
 }

@@ -17,6 +17,7 @@ func (w *ownWrites) Last() uint64 { return w.last }
 // Record records a write, and reports whether its origin differs from that of the previous write.
 func (w *ownWrites) Record(origin store.Origin, seq uint64) (newOrigin bool) {
 	newOrigin = origin != w.origin
-	w.origin, w.last = origin, seq
+	w.origin = origin
+	w.last = seq
 	return newOrigin
 }

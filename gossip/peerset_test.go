@@ -14,12 +14,16 @@ import (
 func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 	const last = 4 // this node's last write
 	members := []membership.Member{{Node: "a"}, {Node: "b"}, {Node: "c"}, {Node: "d"}}
-	cfg, self, origin := DefaultConfig(), Peer{ID: "b"}, store.Origin{Node: "b"}
-	peers, own := newPeerSet(self, &cfg, nil), &ownWrites{}
+	cfg := DefaultConfig()
+	self := Peer{ID: "b"}
+	origin := store.Origin{Node: "b"}
+	peers := newPeerSet(self, &cfg, nil)
+	own := &ownWrites{}
 	own.Record(origin, last)
 	c := &confirmations{self: self.ID, peers: peers, own: own}
 
-	random, confirmed := rand.New(rand.NewPCG(1, 0)), 0
+	random := rand.New(rand.NewPCG(1, 0))
+	confirmed := 0
 	for step := range 2000 {
 		id := []store.NodeID{"a", "c", "d", "not a member"}[random.IntN(4)]
 		switch p, action := peers.Get(id), random.IntN(12); {

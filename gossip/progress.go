@@ -85,7 +85,8 @@ func (t *progressTracker) IsMember() bool { return t.Self() >= 0 }
 // SetEpoch moves the tracker to a new epoch.
 func (t *progressTracker) SetEpoch(epoch *membership.Epoch) {
 	t.SetMembers(epoch.Members, t.self)
-	t.epoch, t.cutoffsReached = epoch.Number, len(epoch.Removed) == 0
+	t.epoch = epoch.Number
+	t.cutoffsReached = len(epoch.Removed) == 0
 	if len(epoch.Removed) > 0 {
 		t.pending = nil // they may be waiting for writes that are now discarded
 	}
@@ -251,7 +252,8 @@ func (t *progressTracker) AdvanceStable(now clock.Reading, mode mode) bool {
 // at which a recovery of the cluster is complete.
 func (t *progressTracker) Save(mode mode) {
 	current := SavedProgress{Resolved: t.Resolved(), Stable: t.Stable(), NeedsSnapshot: mode.needsSnapshot}
-	recovery, step := t.membership.Epoch().Recovery.Timestamp, int64(t.cfg.GCStep)
+	recovery := t.membership.Epoch().Recovery.Timestamp
+	step := int64(t.cfg.GCStep)
 	recovered := t.saved.Resolved.Compare(recovery) < 0 && current.Resolved.Compare(recovery) >= 0
 	crossedStep := current.Resolved.Wall/step != t.saved.Resolved.Wall/step
 	if recovered || crossedStep || current.Stable != t.saved.Stable || current.NeedsSnapshot != t.saved.NeedsSnapshot {

@@ -288,7 +288,8 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 		n.run(10 * time.Millisecond)
 	}
 	n.run(time.Second)
-	n.lose, n.sent = nil, nil
+	n.lose = nil
+	n.sent = nil
 	n.delay = wanDelay(150 * time.Millisecond)
 	n.run(10 * time.Second)
 	crossed, passed := 0, 0

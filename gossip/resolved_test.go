@@ -445,7 +445,8 @@ func chaos(t *testing.T, seed uint64) {
 	n.sites[0].Membership().Bootstrap()
 	n.settle()
 	names := []string{"a2", "b1", "b2", "c1"}[:2+rng.IntN(3)]
-	loss, slow := 0.0, time.Duration(0)
+	loss := 0.0
+	slow := time.Duration(0)
 	var apart map[[2]store.NodeID]bool
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
 		return rng.Float64() < loss || apart[[2]store.NodeID{from, to}]
@@ -465,7 +466,8 @@ func chaos(t *testing.T, seed uint64) {
 			loss, slow = []float64{0, 0.1, 0.5}[rng.IntN(3)], []time.Duration{0, 50, 400}[rng.IntN(3)]*time.Millisecond
 			apart = map[[2]store.NodeID]bool{}
 			for range rng.IntN(3) {
-				from, to := n.sites[rng.IntN(len(n.sites))], n.sites[rng.IntN(len(n.sites))]
+				from := n.sites[rng.IntN(len(n.sites))]
+				to := n.sites[rng.IntN(len(n.sites))]
 				apart[[2]store.NodeID{from.peer.ID, to.peer.ID}] = true
 			}
 		}
@@ -480,7 +482,9 @@ func chaos(t *testing.T, seed uint64) {
 		n.run(10 * time.Millisecond)
 		n.checkResolved()
 	}
-	loss, slow, apart = 0, 0, nil
+	loss = 0
+	slow = 0
+	apart = nil
 	for _, name := range names {
 		n.join(name)
 	}

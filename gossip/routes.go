@@ -36,10 +36,12 @@ func (r *routes) RelayOf(writer store.NodeID) store.NodeID {
 		return tiebreaker
 	}
 	hash := hashText(string(writer))
-	best, highest := r.self.ID, relayRank(hash, ringPosition(string(r.self.ID)))
+	best := r.self.ID
+	highest := relayRank(hash, ringPosition(string(r.self.ID)))
 	for _, p := range r.peers.Local() {
 		if rank := relayRank(hash, p.ringPos); rank > highest {
-			best, highest = p.ID, rank
+			best = p.ID
+			highest = rank
 		}
 	}
 	return best

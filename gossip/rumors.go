@@ -32,7 +32,8 @@ func newRumors(self Peer, cfg *Config, rand Rand, out *outbox, peers *peerSet, w
 // Spreader pushes it to one of them at once, a single message serves both purposes.
 func (r *rumors) Start(now time.Duration, batch *LogBatch, confirmers []*peer) {
 	r.hear(now, batch.Origin.Node, batch)
-	id, sends := rumorOf(batch), r.spreader.TakeSends()
+	id := rumorOf(batch)
+	sends := r.spreader.TakeSends()
 	for _, p := range confirmers {
 		i := slices.IndexFunc(sends, func(s Send) bool { return s.To == p.ID && s.Rumor == id })
 		if i < 0 {

@@ -43,7 +43,8 @@ func (n *net) delete(s *site, name string) {
 func (n *net) pages(to store.NodeID) (pages []*gossip.SnapshotPage, from []store.NodeID) {
 	for _, m := range n.sent {
 		if p, ok := m.Message.(*gossip.SnapshotPage); ok && m.To == to {
-			pages, from = append(pages, p), append(from, m.From)
+			pages = append(pages, p)
+			from = append(from, m.From)
 		}
 	}
 	return pages, from
@@ -374,7 +375,9 @@ func TestPagesOfTwoReadingsAreNotMixed(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxBatchRows = 16
 	n := newCollected(t, cfg, 40, "a1", "b1")
-	start, firsts, wrote := n.now.Mono, 0, len(n.wrote)
+	start := n.now.Mono
+	firsts := 0
+	wrote := len(n.wrote)
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		p, page := m.(*gossip.SnapshotPage)
 		if page && p.From == (store.Key{}) {
@@ -402,7 +405,9 @@ func TestPagesOfTwoReadingsAreNotMixed(t *testing.T) {
 // The pages in flight or waiting never exceed the limit of a request.
 func TestPagesAreBounded(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxBatchRows, cfg.MaxBatchBytes, cfg.MaxWindow = 64, 2000, 10_000
+	cfg.MaxBatchRows = 64
+	cfg.MaxBatchBytes = 2000
+	cfg.MaxWindow = 10_000
 	n := newCollected(t, cfg, 400, "a1", "b1")
 	c := n.join("b2")
 	flying, most := 0, 0
@@ -561,7 +566,8 @@ func TestSnapshotRestartsPastStable(t *testing.T) {
 // the meantime, because all of its data is valid.
 func TestNodeBehindTrimmedLogsTakesASnapshot(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxRows, cfg.GCMinAge = 50, time.Hour
+	cfg.MaxRows = 50
+	cfg.GCMinAge = time.Hour
 	n := newUnclustered(t, cfg, "a1", "b1", "b2")
 	n.sites[0].Membership().Bootstrap()
 	n.awaitAdmission()
@@ -595,7 +601,8 @@ func TestNodeBehindTrimmedLogsTakesASnapshot(t *testing.T) {
 // remain, and need another snapshot.
 func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxRows, cfg.GCMinAge = 50, time.Hour
+	cfg.MaxRows = 50
+	cfg.GCMinAge = time.Hour
 	n := newUnclustered(t, cfg, "a1", "a2", "b1", "b2")
 	n.sites[0].Membership().Bootstrap()
 	n.awaitAdmission()
@@ -632,7 +639,8 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 // unsuccessful pulls instead of asking every member of a large cluster.
 func TestFewLogsAreAskedBeforeASnapshot(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxRows, cfg.GCMinAge = 50, time.Hour
+	cfg.MaxRows = 50
+	cfg.GCMinAge = time.Hour
 	names := []string{"a1"}
 	for region := 'b'; region <= 'p'; region++ {
 		names = append(names, string(region)+"1")
@@ -648,7 +656,8 @@ func TestFewLogsAreAskedBeforeASnapshot(t *testing.T) {
 		n.write(n.sites[0], fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
 	}
-	n.lose, n.sent = nil, nil
+	n.lose = nil
+	n.sent = nil
 	n.delay = func(_, _ store.NodeID, _ gossip.Message) time.Duration { return 100 * time.Millisecond }
 	n.until("it takes a snapshot", func() bool { return last.replica.count("snapshot_needed") > 0 })
 	answers := 0
@@ -667,7 +676,8 @@ func TestFewLogsAreAskedBeforeASnapshot(t *testing.T) {
 // that rows wait for, so these rows must arrive again.
 func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxRows, cfg.GCMinAge = 50, time.Hour
+	cfg.MaxRows = 50
+	cfg.GCMinAge = time.Hour
 	cfg.FetchTimeout, cfg.FetchPatience = time.Second, time.Second
 	n := newUnclustered(t, cfg, "a1", "b1", "b2")
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]

@@ -150,7 +150,8 @@ func (s *snapshots) Require(now time.Duration) {
 	if s.current == nil {
 		s.current = &snapshotInstall{startedAt: now}
 	}
-	s.current.required, s.current.truncated = true, store.Dot{}
+	s.current.required = true
+	s.current.truncated = store.Dot{}
 }
 
 // Restart makes the snapshot in progress, if any, begin again at the first key. The entries that it has
@@ -264,7 +265,8 @@ func (s *snapshots) ChooseDonor(now clock.Reading) {
 		install.donor = ""
 		return
 	}
-	install.donor, install.tries = donor.ID, 0
+	install.donor = donor.ID
+	install.tries = 0
 	s.renumber(now)
 	s.request(now, donor)
 }
@@ -279,7 +281,8 @@ func (s *snapshots) canDonate(p *peer) bool {
 // nearestDonor returns the nearest peer that can send the rest of the snapshot, or nil. A member that
 // has stopped because of a wrong clock is chosen only if no other node has the data.
 func (s *snapshots) nearestDonor() *peer {
-	tiebreak, failed := store.Origin{Node: s.self}, s.current.donor
+	tiebreak := store.Origin{Node: s.self}
+	failed := s.current.donor
 	donors := peersWhere(s.peers.All(), s.canDonate)
 	if p := s.peers.Nearest(peersWhere(donors, func(p *peer) bool { return !p.stopped }), tiebreak, failed); p != nil {
 		return p
@@ -367,7 +370,8 @@ func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 		}
 	}
 	install.pages.Merged()
-	install.loaded, install.due = false, now.Mono
+	install.loaded = false
+	install.due = now.Mono
 	if donor := s.peers.Get(install.donor); donor != nil {
 		if install.pages.NeedsRequest(s.cfg.MaxWindow) {
 			s.out.Send(donor.ID, install.pages.Request(s.cfg.MaxWindow))
@@ -402,7 +406,8 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 		}
 	}
 	install.entries += uint64(len(page.Entries))
-	install.loaded, install.cleared = true, page.From
+	install.loaded = true
+	install.cleared = page.From
 	return true
 }
 

@@ -20,7 +20,9 @@ func newGCCluster(t *testing.T, names ...string) *net {
 
 func gcConfig() gossip.Config {
 	cfg := gossip.DefaultConfig()
-	cfg.GCMinAge, cfg.GCStep, cfg.Sweep = time.Second, 100*time.Millisecond, 512
+	cfg.GCMinAge = time.Second
+	cfg.GCStep = 100 * time.Millisecond
+	cfg.Sweep = 512
 	return cfg
 }
 

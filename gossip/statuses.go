@@ -137,7 +137,8 @@ func (s *statuses) Tick(now clock.Reading) bool {
 	if now.Mono < s.nextRound {
 		return false
 	}
-	s.roundDue, s.nextRound = true, now.Mono+s.cfg.StatusInterval
+	s.roundDue = true
+	s.nextRound = now.Mono + s.cfg.StatusInterval
 	if s.cfg.AlignRounds {
 		s.nextRound = s.nextRound.Truncate(s.cfg.StatusInterval / roundPhases)
 	}

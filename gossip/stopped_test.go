@@ -106,7 +106,9 @@ func TestMajorityStopped(t *testing.T) {
 // All members ask each other whether they have stopped too, so the responses must be short.
 func TestOnlyStoppedMemberIsAskedForFullStatus(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
-	asker, running, stopped := n.sites[0], n.sites[1], n.sites[2]
+	asker := n.sites[0]
+	running := n.sites[1]
+	stopped := n.sites[2]
 	stopped.SetStopped(true)
 	n.sent = nil
 	n.run(n.cfg.Membership.Silence)

@@ -89,7 +89,8 @@ func (s *stops) DueForRemoval(
 	}) {
 		s.since = now.Mono
 	}
-	s.waiting, s.epoch = stopped, epoch
+	s.waiting = stopped
+	s.epoch = epoch
 	for _, p := range s.peers.All() {
 		if p.stopped {
 			s.statuses.RequestFull(p) // FetchedAllFrom needs its version vector

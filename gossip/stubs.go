@@ -80,7 +80,8 @@ func fillStubs(batch *LogBatch, replica BatchApplier) (*LogBatch, bool) {
 		return batch, true
 	}
 	filled := *batch
-	filled.Entries, filled.Stubs = slices.Clone(batch.Entries), nil
+	filled.Entries = slices.Clone(batch.Entries)
+	filled.Stubs = nil
 	for _, i := range batch.Stubs {
 		stub := batch.Entries[i]
 		own := replica.Current(stub.Key)

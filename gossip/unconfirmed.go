@@ -39,10 +39,12 @@ func (u *unconfirmedPushes) Add(now time.Duration, rows Span) {
 // trip that the last of them has taken, or 0 if it had to wait for other rows.
 func (u *unconfirmedPushes) Confirm(now time.Duration, applied uint64) (rtt time.Duration, confirmed bool) {
 	if applied > u.applied {
-		u.applied, u.progressAt = applied, now
+		u.applied = applied
+		u.progressAt = now
 	}
 	for len(u.batches) > 0 && u.batches[0].rows.Through <= applied {
-		rtt, confirmed = 0, true
+		rtt = 0
+		confirmed = true
 		if u.batches[0].timed {
 			rtt = now - u.batches[0].sentAt
 		}

@@ -71,7 +71,8 @@ func TestBacklogCrossesOnce(t *testing.T) {
 			n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from[0] != to[0] }
 			n.burst(a, 640, backlog/640)
 			n.run(10 * time.Second)
-			n.lose, n.sent = nil, nil
+			n.lose = nil
+			n.sent = nil
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -169,7 +169,8 @@ func (a Abandoned) apply(n *Node, now clock.Reading) {
 		if !a.has(p.reply.Ticket) {
 			return false
 		}
-		p.reply.Ack, p.reply.Err = AckLocal, ErrAbandoned
+		p.reply.Ack = AckLocal
+		p.reply.Err = ErrAbandoned
 		n.reply(p.reply)
 		return true
 	}

@@ -179,7 +179,8 @@ func TestWriteLevels(t *testing.T) {
 				p.run(2 * time.Second)
 			}
 			w := put("k", "v")
-			w.Ack, w.AckTimeout = tt.level, tt.timeout
+			w.Ack = tt.level
+			w.AckTimeout = tt.timeout
 			ticket := p.write("a", w)
 			if p.run(tt.waits); p.outcome(ticket) != "waiting" {
 				t.Fatalf("after %v the write is %s, want it to wait", tt.waits, p.outcome(ticket))
@@ -211,7 +212,11 @@ func TestRetryOfUnconfirmedWriteSucceedsAtAnyNode(t *testing.T) {
 				p := formedPair(t)
 				p.partitioned = true
 				w := put("k", "v")
-				w.Ack, w.AckTimeout, w.Request, w.TTL, w.Expires = level, time.Second, "id", 100, 1000
+				w.Ack = level
+				w.AckTimeout = time.Second
+				w.Request = "id"
+				w.TTL = 100
+				w.Expires = 1000
 				first := p.write("a", w)
 				if p.run(1100 * time.Millisecond); !strings.HasPrefix(p.outcome(first), "unconfirmed") {
 					t.Fatalf("the first try is %s, want unconfirmed", p.outcome(first))
@@ -269,7 +274,8 @@ func TestRequestIDIsNotReused(t *testing.T) {
 	large := func(hash byte) func(*node.Write) {
 		return func(w *node.Write) {
 			w.Value, w.Manifest = nil, manifest(store.MaxInline+1)
-			w.Manifest.Upload, w.Manifest.Hashes[0][0] = store.Upload{Boot: 1, Number: uint64(hash)}, hash
+			w.Manifest.Upload = store.Upload{Boot: 1, Number: uint64(hash)}
+			w.Manifest.Hashes[0][0] = hash
 		}
 	}
 	same := func(*node.Write) {}
@@ -340,8 +346,10 @@ func TestAbandonedWritesStopWaiting(t *testing.T) {
 		w.Ack = level
 		return p.write("a", w)
 	}
-	region, all := write(put("k", "v"), node.AckPreferRegion), write(put("k", "v"), node.AckAll)
-	kept, offered := write(put("k", "v"), node.AckAll), write(large("l"), node.AckAll)
+	region := write(put("k", "v"), node.AckPreferRegion)
+	all := write(put("k", "v"), node.AckAll)
+	kept := write(put("k", "v"), node.AckAll)
+	offered := write(large("l"), node.AckAll)
 	p.run(10 * time.Millisecond)
 	p.nodes["a"].Apply(p.now, node.Abandoned{Tickets: []node.Ticket{region, all, offered}})
 	p.run(10 * time.Millisecond)

@@ -25,7 +25,8 @@ type testNode struct {
 // newTestNodes returns nodes with these names and new stores.
 func newTestNodes(t *testing.T, ids ...store.NodeID) map[store.NodeID]*testNode {
 	t.Helper()
-	sent, names := map[string]*gossip.LogBatch{}, map[store.Version]string{}
+	sent := map[string]*gossip.LogBatch{}
+	names := map[store.Version]string{}
 	all := map[store.NodeID]*testNode{}
 	for _, id := range ids {
 		n := &testNode{sent: sent, names: names}
@@ -38,7 +39,9 @@ func newTestNodes(t *testing.T, ids ...store.NodeID) map[store.NodeID]*testNode 
 func (n *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	t.Helper()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap = id, "r", true
+	cfg.ID = id
+	cfg.Region = "r"
+	cfg.Bootstrap = true
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		n.events = append(n.events, e.EventName())

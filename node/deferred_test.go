@@ -12,7 +12,8 @@ import (
 // later returns the reading d after at(s).
 func later(s int64, d time.Duration) clock.Reading {
 	now := at(s)
-	now.Wall, now.Mono = now.Wall+int64(d), now.Mono+d
+	now.Wall = now.Wall + int64(d)
+	now.Mono = now.Mono + d
 	return now
 }
 

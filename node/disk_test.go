@@ -53,7 +53,9 @@ func TestSyncInterval(t *testing.T) {
 	start := func() (*node.Node, *memstore.Store) {
 		st := bootstrapped(t, "a")
 		cfg := node.DefaultConfig()
-		cfg.ID, cfg.Region, cfg.SyncInterval = "a", "r", 100*time.Millisecond
+		cfg.ID = "a"
+		cfg.Region = "r"
+		cfg.SyncInterval = 100 * time.Millisecond
 		cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 		n, err := node.New(cfg, st)
 		if err != nil {
@@ -63,7 +65,8 @@ func TestSyncInterval(t *testing.T) {
 		n.Prepare(at(100), nil)
 		flush(t, n)
 		w := put("k", "v")
-		w.Ack, w.Request = node.AckLocal, "first"
+		w.Ack = node.AckLocal
+		w.Request = "first"
 		out := write(t, n, at(100), w)
 		if len(out.Replies) != 1 || value(t, at(100), out.ReadView, "k") != "v" {
 			t.Fatalf("a local write has %d replies and shows %q, want both at once", len(out.Replies), value(t, at(100), out.ReadView, "k"))
@@ -104,7 +107,9 @@ func TestSyncInterval(t *testing.T) {
 		n.Prepare(later(100*time.Millisecond), nil)
 		flush(t, n)
 		news, again := put("other", "w"), put("k", "v")
-		news.Ack, again.Ack, again.Request = node.AckAll, node.AckAll, "first"
+		news.Ack = node.AckAll
+		again.Ack = node.AckAll
+		again.Request = "first"
 		for _, w := range []node.Write{news, again} {
 			if err := n.Write(later(100*time.Millisecond), 1, w); err != nil {
 				t.Fatal(err)
@@ -128,7 +133,8 @@ func TestSyncInterval(t *testing.T) {
 // has already synced it. This node confirms the entry only after its own sync,
 // which follows immediately.
 func TestRemoteEntriesAreVisibleBeforeSync(t *testing.T) {
-	a, st := open(t, "a", bootstrapped(t, "a")), bootstrapped(t, "b")
+	a := open(t, "a", bootstrapped(t, "a"))
+	st := bootstrapped(t, "b")
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	batch := logBatches(write(t, a, at(10), put("k", "v")))[0]
 	b := open(t, "b", st)

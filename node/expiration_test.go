@@ -15,7 +15,8 @@ func TestCorrectedClockIsBelieved(t *testing.T) {
 	disk := bootstrapped(t, "a")
 	n := open(t, "a", disk)
 	w := put("k", "v")
-	w.Expires, w.MinInterval = 3600, time.Second
+	w.Expires = 3600
+	w.MinInterval = time.Second
 	ahead := at(10)
 	ahead.Wall += int64(24 * time.Hour)
 	write(t, n, ahead, w)

@@ -96,7 +96,8 @@ var (
 		}
 		if len(f.Rows) == 1 && rapid.Bool().Draw(t, "own") { // an entry of the batch's own origin
 			e := f.Entries[0]
-			e.Version.Origin, e.Seq = f.Origin, f.From+1
+			e.Version.Origin = f.Origin
+			e.Seq = f.From + 1
 		}
 		return f
 	})
@@ -123,7 +124,8 @@ var (
 			m.Sums = rapid.SliceOfN(someNumbers, 16, 16).Draw(t, "sums")
 			return m
 		}
-		m.Prefix, m.Depth = uint16(someEntries.Draw(t, "entry").Key.Bucket()), compare.BucketDepth
+		m.Prefix = uint16(someEntries.Draw(t, "entry").Key.Bucket())
+		m.Depth = compare.BucketDepth
 		m.Sums, m.Settled = []uint64{someNumbers.Draw(t, "sum")}, rapid.Bool().Draw(t, "settled")
 		return m
 	})
@@ -254,7 +256,9 @@ func TestNoMessageStopsANode(t *testing.T) {
 		cfg.ID, cfg.Region, cfg.Bootstrap = "a", "r", rapid.Bool().Draw(t, "founder")
 		cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 		if rapid.Bool().Draw(t, "sweeps") {
-			cfg.Gossip.Sweep, cfg.Gossip.GCMinAge, cfg.Gossip.GCStep = 2, time.Second, time.Second
+			cfg.Gossip.Sweep = 2
+			cfg.Gossip.GCMinAge = time.Second
+			cfg.Gossip.GCStep = time.Second
 		}
 		n, err := node.New(cfg, memstore.New())
 		if err != nil {

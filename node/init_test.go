@@ -12,7 +12,8 @@ import (
 
 func TestInit(t *testing.T) {
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region = "a", "r"
+	cfg.ID = "a"
+	cfg.Region = "r"
 	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
 	n, err := node.New(cfg, memstore.New())
 	if err != nil {
@@ -50,7 +51,8 @@ func TestInit(t *testing.T) {
 // 1970, although it has no peer to compare its clock with.
 func TestInitRightAfterTheStart(t *testing.T) {
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region = "a", "r"
+	cfg.ID = "a"
+	cfg.Region = "r"
 	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
 	n, err := node.New(cfg, memstore.New())
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 // Value, metadata, expiration and deletion win or lose together, in whatever order entries arrive.
 func TestOlderWriteNeverShowsThrough(t *testing.T) {
 	older := put("k", "older")
-	older.Metadata, older.Expires = []byte("{}"), 300
+	older.Metadata = []byte("{}")
+	older.Expires = 300
 	for _, tt := range []struct {
 		name  string
 		newer func(w *node.Write)
@@ -29,10 +30,12 @@ func TestOlderWriteNeverShowsThrough(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			newer := put("k", "newer")
 			tt.newer(&newer)
-			a, b := open(t, "a", bootstrapped(t, "a")), open(t, "b", bootstrapped(t, "b"))
+			a := open(t, "a", bootstrapped(t, "a"))
+			b := open(t, "b", bootstrapped(t, "b"))
 			a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "x"}})
 			b.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "x"}})
-			first, second := logBatches(write(t, a, at(10), older))[0], logBatches(write(t, b, at(20), newer))[0]
+			first := logBatches(write(t, a, at(10), older))[0]
+			second := logBatches(write(t, b, at(20), newer))[0]
 			for _, late := range [][]*gossip.LogBatch{{first, second}, {second, first}, {first, second, first}} {
 				c := open(t, "c", bootstrapped(t, "c"))
 				c.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "x"}})
@@ -89,8 +92,12 @@ func TestRestartWaitsForClockBound(t *testing.T) {
 func TestLateEntryBelowStableIsDropped(t *testing.T) {
 	var dropped int
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap = "a", "r", true
-	cfg.Gossip.Sweep, cfg.Gossip.GCMinAge, cfg.Gossip.GCStep = 100, 10*time.Second, time.Second
+	cfg.ID = "a"
+	cfg.Region = "r"
+	cfg.Bootstrap = true
+	cfg.Gossip.Sweep = 100
+	cfg.Gossip.GCMinAge = 10 * time.Second
+	cfg.Gossip.GCStep = time.Second
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		if _, late := e.(node.LateEntryDropped); late {
@@ -139,7 +146,8 @@ func TestLateEntryBelowStableIsDropped(t *testing.T) {
 
 func TestViewsListChangesOfSystemEntries(t *testing.T) {
 	system := store.Key{Namespace: store.SystemPrefix + "namespaces", Name: "id"}
-	a, b := open(t, "a", bootstrapped(t, "a")), open(t, "b", bootstrapped(t, "b"))
+	a := open(t, "a", bootstrapped(t, "a"))
+	b := open(t, "b", bootstrapped(t, "b"))
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
 	for i, tt := range []struct {
 		write node.Write
@@ -153,7 +161,8 @@ func TestViewsListChangesOfSystemEntries(t *testing.T) {
 		now := at(10 + int64(i))
 		out := write(t, a, now, tt.write)
 		b.Apply(now, node.Received{From: "a", Message: logBatches(out)[0]})
-		writer, peer := out.ReadView.SystemChanges, flush(t, b).ReadView.SystemChanges
+		writer := out.ReadView.SystemChanges
+		peer := flush(t, b).ReadView.SystemChanges
 		if !slices.Equal(writer, tt.want) || !slices.Equal(peer, tt.want) {
 			t.Errorf("after write %d the writer lists the changes %v and its peer %v, want %v", i, writer, peer, tt.want)
 		}

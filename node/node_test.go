@@ -31,7 +31,8 @@ func put(name, value string) node.Write {
 func open(t *testing.T, id store.NodeID, st store.Store, changes ...func(*node.Config)) *node.Node {
 	t.Helper()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region = id, "r"
+	cfg.ID = id
+	cfg.Region = "r"
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Bootstrap = true
 	for _, change := range changes {
@@ -229,7 +230,8 @@ func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
 			n := open(t, "a", st)
 			n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
 			flush(t, n)
-			st.method, st.commits = method, 0
+			st.method = method
+			st.commits = 0
 			for _, step := range [][]node.Input{{in}, nil} {
 				out, err := n.Step(at(5), step)
 				if !errors.Is(err, errDisk) || st.commits > 0 || len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil {

@@ -28,7 +28,10 @@ func newBoundWatcherOn(t *testing.T, found bool, st *memstore.Store) *boundWatch
 	t.Helper()
 	w := &boundWatcher{}
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap, cfg.PropagationBound = "a", "r", found, 10*time.Second
+	cfg.ID = "a"
+	cfg.Region = "r"
+	cfg.Bootstrap = found
+	cfg.PropagationBound = 10 * time.Second
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		switch e := e.(type) {

@@ -19,7 +19,9 @@ import (
 // installEpoch tells n of the next epoch, which has these members.
 func installEpoch(n *node.Node, now clock.Reading, removed []membership.Removed, members ...store.NodeID) {
 	next := *n.Epoch()
-	next.Number, next.Members, next.Removed = next.Number+1, nil, removed
+	next.Number = next.Number + 1
+	next.Members = nil
+	next.Removed = removed
 	for _, id := range members {
 		next.Members = append(next.Members, membership.Member{Node: id, Region: "r"})
 	}
@@ -42,7 +44,9 @@ func TestRemovedNodeEnds(t *testing.T) {
 	}
 	disk.Crash()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Rand = "b", "r", func(string, uint64, uint64) uint64 { return 0 }
+	cfg.ID = "b"
+	cfg.Region = "r"
+	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
 	if _, err := node.New(cfg, disk); !errors.Is(err, node.ErrRemoved) {
 		t.Errorf("New on the disk of a removed node = %v, want %v", err, node.ErrRemoved)
 	}
@@ -75,7 +79,9 @@ func TestDrainedNodeGoesOn(t *testing.T) {
 // it has to report why.
 func TestNodeSaysThatItsNameIsTaken(t *testing.T) {
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Name = "c", "r", "one"
+	cfg.ID = "c"
+	cfg.Region = "r"
+	cfg.Name = "one"
 	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
 	n, err := node.New(cfg, memstore.New())
 	if err != nil {
@@ -205,7 +211,8 @@ func TestSavedMembershipIsPlainJSON(t *testing.T) {
 		flush(t, n)
 		saved, err := node.ReadSavedState(disk)
 		got, metaErr := disk.Meta("membership")
-		saved.Membership.Epoch, saved.Membership.Promised.Round = *n.Epoch(), promised
+		saved.Membership.Epoch = *n.Epoch()
+		saved.Membership.Promised.Round = promised
 		want, jsonErr := json.Marshal(saved.Membership)
 		if err := errors.Join(err, metaErr, jsonErr); err != nil || string(got) != string(want) {
 			t.Errorf("after %s the disk has %s, %v, want %s", after, got, err, want)

@@ -70,7 +70,8 @@ func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via
 		seq := batch.From + 1 + uint64(i)
 		e := batch.Entries[row.Entry]
 		if pause := r.skewDelay(now, e); pause > 0 {
-			done.Through, done.Pause = seq-1, pause
+			done.Through = seq - 1
+			done.Pause = pause
 			return done
 		}
 		if !merged[row.Entry] {

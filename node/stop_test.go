@@ -88,7 +88,9 @@ func newClockedNode(t *testing.T) *clockedNode {
 func (c *clockedNode) start() {
 	c.t.Helper()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap = "a", "r", true
+	cfg.ID = "a"
+	cfg.Region = "r"
+	cfg.Bootstrap = true
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		if _, ahead := e.(node.ClockAhead); ahead {
@@ -99,7 +101,8 @@ func (c *clockedNode) start() {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.Node, c.now.Mono = n, 0
+	c.Node = n
+	c.now.Mono = 0
 	if c.b {
 		n.Apply(c.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	}
@@ -128,7 +131,8 @@ func (c *clockedNode) run(d time.Duration) {
 // other members are going to remove it.
 func TestNodeWithTimestampsAheadStops(t *testing.T) {
 	c := newClockedNode(t)
-	c.b, c.now.Wall = true, 10*second
+	c.b = true
+	c.now.Wall = 10 * second
 	c.start()
 	c.run(20 * time.Second)
 	if !c.stopped || c.reports != 1 {

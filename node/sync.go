@@ -33,7 +33,9 @@ func (n *Node) commitBatch() (synced bool, err error) {
 	}
 	err = n.openBatch().Commit(sync)
 	err = errors.Join(err, n.step.batch.Close())
-	n.step.batch, n.step.mustSync, n.step.logged = nil, false, n.step.logged[:0]
+	n.step.batch = nil
+	n.step.mustSync = false
+	n.step.logged = n.step.logged[:0]
 	switch {
 	case sync:
 		n.unsynced = unsynced{}

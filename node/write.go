@@ -149,7 +149,8 @@ func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 		}
 		// The new entry is a copy of the first attempt, so it keeps that expiration
 		// and does not count as a conflict.
-		w.Expires, w.Hidden = old.Expires, store.Version{}
+		w.Expires = old.Expires
+		w.Hidden = store.Version{}
 	}
 	e := n.newEntry(now, w, old)
 	n.append(now, e, old)
@@ -189,7 +190,10 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 	if w.Delete {
 		e.Tombstone = true
 	} else {
-		e.Value, e.Manifest, e.Metadata, e.Expires = w.Value, w.Manifest, w.Metadata, w.Expires
+		e.Value = w.Value
+		e.Manifest = w.Manifest
+		e.Metadata = w.Metadata
+		e.Expires = w.Expires
 	}
 	return e
 }

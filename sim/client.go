@@ -128,7 +128,8 @@ func (cfg Config) Clients() []*Client {
 	}
 	var all []*Client
 	for i := range cfg.Workloads {
-		w, placed := &cfg.Workloads[i], make([]int, cfg.Regions)
+		w := &cfg.Workloads[i]
+		placed := make([]int, cfg.Regions)
 		first := int(Below(Rand(cfg.Seed, "first region", uint64(i)), uint64(cfg.Regions)))
 		for range w.Sessions {
 			region := nextRegion(w.Weights, placed, first)

@@ -249,7 +249,9 @@ func (v *Votes) Note(m gossip.Message) bool {
 			return false
 		}
 		if m.Number > v.Epoch {
-			v.Epoch, v.Promised, v.Accepted = m.Number, membership.Ballot{}, membership.Ballot{}
+			v.Epoch = m.Number
+			v.Promised = membership.Ballot{}
+			v.Accepted = membership.Ballot{}
 		}
 		last := &v.Promised
 		if m.Step == membership.Accepted {

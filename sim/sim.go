@@ -226,7 +226,8 @@ func (cfg Config) Complete() Config {
 	setDefault(&cfg.Disk, MemoryDisk)
 	switch {
 	case cfg.Script != nil:
-		cfg.Workloads, cfg.Sessions = []Workload{}, 1
+		cfg.Workloads = []Workload{}
+		cfg.Sessions = 1
 		for _, a := range cfg.Script {
 			cfg.Sessions = max(cfg.Sessions, a.Session+1)
 		}

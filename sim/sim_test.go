@@ -205,7 +205,8 @@ func TestPlanFollowsSeed(t *testing.T) {
 			t.Errorf("%v: does not lie within %v", &f, cfg.For)
 		}
 	}
-	drawn, given := engine.Run(cfg, invariant.All()), cfg
+	drawn := engine.Run(cfg, invariant.All())
+	given := cfg
 	given.Faults = cfg.Plan()
 	if d := drawn.Compare(engine.Run(given, invariant.All())); d != nil {
 		t.Errorf("a run of the seed's plan is not the run of the seed: %v", d)
@@ -353,7 +354,8 @@ func TestTopologyIsValidated(t *testing.T) {
 // runTwice runs cfg twice, which must be the same run.
 func runTwice(t *testing.T, cfg sim.Config) *sim.Result {
 	t.Helper()
-	a, b := engine.Run(cfg, invariant.All()), engine.Run(cfg, invariant.All())
+	a := engine.Run(cfg, invariant.All())
+	b := engine.Run(cfg, invariant.All())
 	if d := a.Compare(b); d != nil {
 		t.Errorf("%v\nreplay: %s", d, a.Command())
 	}

@@ -150,7 +150,8 @@ func (cfg Config) randomFault(class fault.Spec, id uint64, from time.Duration) F
 	case fault.MemberSuspect:
 		f.By = machines("fault observers", cfg.Nodes-1)
 	case fault.ProcCrashOnVote, fault.ProcCrashOnSnapshot: // it may take a while until a machine sends such a message
-		f.On, f.For = machines("fault machines", 1+cfg.Nodes/2), min(2*faultInterval, cfg.For-f.At)
+		f.On = machines("fault machines", 1+cfg.Nodes/2)
+		f.For = min(2*faultInterval, cfg.For-f.At)
 	case fault.ProcWipe, fault.ProcRestore, fault.ProcClone, fault.MemberLeave, fault.MemberInterruptDrain, fault.ClusterRestoreBackup:
 		f.On = machines("fault machines", 1)
 	case fault.MemberForget:
@@ -299,7 +300,8 @@ func (cfg Config) flapping(id uint64, from time.Duration) []Fault {
 // blackout crashes all machines. The first one restarts last, possibly on an empty disk.
 func (cfg Config) blackout(id uint64, from time.Duration) []Fault {
 	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
-	first, spec := []int{0}, fault.Spec(fault.ProcCrash{})
+	first := []int{0}
+	spec := fault.Spec(fault.ProcCrash{})
 	if Happens(rand("blackout takes a disk"), 500) {
 		spec = fault.ProcWipe{}
 	}

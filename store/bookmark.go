@@ -44,7 +44,8 @@ func (b Bookmark) WithWrite(v Version, seq uint64) Bookmark {
 
 // Merge returns the union of b and c.
 func (b Bookmark) Merge(c Bookmark) Bookmark {
-	b.Through, b.Stable = clock.Later(b.Through, c.Through), clock.Later(b.Stable, c.Stable)
+	b.Through = clock.Later(b.Through, c.Through)
+	b.Stable = clock.Later(b.Stable, c.Stable)
 	for _, s := range c.Dots {
 		b = b.addWrite(s)
 	}
@@ -56,7 +57,8 @@ func (b Bookmark) Merge(c Bookmark) Bookmark {
 // the cluster rejected it.
 func (b Bookmark) Above(stable clock.Timestamp, replicated func(SeenWrite) bool) Bookmark {
 	if b.Through.Compare(stable) <= 0 {
-		b.Stable, b.Through = clock.Later(b.Stable, b.Through), clock.Timestamp{}
+		b.Stable = clock.Later(b.Stable, b.Through)
+		b.Through = clock.Timestamp{}
 	}
 	everywhere := func(s SeenWrite) bool { return s.Timestamp.Compare(stable) <= 0 && replicated(s) }
 	for _, s := range b.Dots {

@@ -64,13 +64,19 @@ func mergeVersions(all, v, w []Version) []Version {
 	for len(v) > 0 && len(w) > 0 {
 		switch c := v[0].Origin.Compare(w[0].Origin); {
 		case c < 0:
-			all, v = append(all, v[0]), v[1:]
+			all = append(all, v[0])
+			v = v[1:]
 		case c > 0:
-			all, w = append(all, w[0]), w[1:]
+			all = append(all, w[0])
+			w = w[1:]
 		case v[0].Timestamp.Compare(w[0].Timestamp) < 0:
-			all, v, w = append(all, w[0]), v[1:], w[1:]
+			all = append(all, w[0])
+			v = v[1:]
+			w = w[1:]
 		default:
-			all, v, w = append(all, v[0]), v[1:], w[1:]
+			all = append(all, v[0])
+			v = v[1:]
+			w = w[1:]
 		}
 	}
 	return append(append(all, v...), w...)

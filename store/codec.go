@@ -32,7 +32,8 @@ func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 	if implied.Seq == 0 || !c.Null(e.Seq == implied.Seq && e.Version == implied.Version) {
 		c.write("version", &e.Version.Origin, &e.Seq, 1, &e.Version.Timestamp)
 	} else if c.Reading() {
-		e.Version, e.Seq = implied.Version, implied.Seq
+		e.Version = implied.Version
+		e.Seq = implied.Seq
 	}
 	if !c.omitted(&e.Key.Namespace, implied.HasNamespace, implied.Key.Namespace) {
 		c.Label("namespace", &e.Key.Namespace, 0, MaxNamespace)
@@ -202,11 +203,13 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 // large.
 func (c *Codec) ForgetOrigins() {
 	if len(c.Origins) > 1024 { // clearing a map takes time proportional to its capacity
-		c.Origins, c.indexes = nil, nil
+		c.Origins = nil
+		c.indexes = nil
 	}
 	clear(c.Origins)
 	clear(c.indexes)
-	c.Origins, c.tabled = c.Origins[:0], false
+	c.Origins = c.Origins[:0]
+	c.tabled = false
 }
 
 // originIndex returns the index of o in the table, adding o if it is missing.

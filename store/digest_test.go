@@ -44,10 +44,12 @@ func TestFingerprintTellsEveryPart(t *testing.T) {
 		"original":          func(e *store.Entry) { e.Restored = &store.Restoration{Original: e.Version} },
 		"placeholder":       func(e *store.Entry) { e.Restored = &store.Restoration{Placeholder: true} },
 		"manifest": func(e *store.Entry) {
-			e.Value, e.Manifest = nil, &store.Manifest{Size: 1, ChunkBytes: 1, Hashes: make([]store.Hash, 1)}
+			e.Value = nil
+			e.Manifest = &store.Manifest{Size: 1, ChunkBytes: 1, Hashes: make([]store.Hash, 1)}
 		},
 		"chunk": func(e *store.Entry) {
-			e.Value, e.Manifest = nil, &store.Manifest{Size: 1, ChunkBytes: 1, Hashes: []store.Hash{{1}}}
+			e.Value = nil
+			e.Manifest = &store.Manifest{Size: 1, ChunkBytes: 1, Hashes: []store.Hash{{1}}}
 		},
 	}
 	seen := map[store.Fingerprint]string{}

@@ -108,7 +108,8 @@ func ParseVersion(text string) (v Version, err error) {
 	node, incarnation, _ := strings.Cut(origin, "/")
 	start, nonce, _ := strings.Cut(incarnation, "/")
 	n, err := strconv.ParseUint(nonce, 16, 32)
-	v.Origin.Node, v.Origin.Incarnation.Nonce = NodeID(node), uint32(n)
+	v.Origin.Node = NodeID(node)
+	v.Origin.Incarnation.Nonce = uint32(n)
 	if err == nil {
 		v.Timestamp, err = clock.ParseTimestamp(written)
 	}

@@ -67,7 +67,9 @@ func TestVersionCompare(t *testing.T) {
 
 func TestMergeLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a, b, c := entries.Draw(t, "a"), entries.Draw(t, "b"), entries.Draw(t, "c")
+		a := entries.Draw(t, "a")
+		b := entries.Draw(t, "b")
+		c := entries.Draw(t, "c")
 		if got := merge(nil, a); got != a {
 			t.Fatalf("merge of nothing and %v = %v", a.Version, got.Version)
 		}

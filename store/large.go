@@ -134,7 +134,8 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 			start, size := m.Chunk(i)
 			n := min(int64(len(rest)), start+size-offset)
 			hash.Write(rest[:n]) // never fails
-			rest, offset = rest[n:], offset+n
+			rest = rest[n:]
+			offset = offset + n
 			if offset < start+size {
 				break // the chunk continues in the next piece
 			}

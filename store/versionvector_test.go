@@ -88,12 +88,14 @@ func TestVersionVectorIsASortedMap(t *testing.T) {
 		})
 		t.Repeat(map[string]func(*rapid.T){
 			"set": func(t *rapid.T) {
-				o, seq := origins.Draw(t, "origin"), rapid.Uint64().Draw(t, "seq")
+				o := origins.Draw(t, "origin")
+				seq := rapid.Uint64().Draw(t, "seq")
 				w.Set(o, seq)
 				want[o] = seq
 			},
 			"raise": func(t *rapid.T) {
-				o, seq := origins.Draw(t, "origin"), rapid.Uint64().Draw(t, "seq")
+				o := origins.Draw(t, "origin")
+				seq := rapid.Uint64().Draw(t, "seq")
 				if moved := w.Raise(o, seq); moved != (seq > want[o]) {
 					t.Fatalf("Raise(%v, %d) from %d = %v", o, seq, want[o], moved)
 				} else if moved {
@@ -101,7 +103,8 @@ func TestVersionVectorIsASortedMap(t *testing.T) {
 				}
 			},
 			"reset": func(t *rapid.T) {
-				o, seq := origins.Draw(t, "origin"), rapid.Uint64Max(2).Draw(t, "seq")
+				o := origins.Draw(t, "origin")
+				seq := rapid.Uint64Max(2).Draw(t, "seq")
 				w.Reset(o, seq)
 				want[o] = seq
 				if seq == 0 {

@@ -51,7 +51,8 @@ but exits with an error if any request failed or if the run was interrupted.`,
 	level := addChoice(cmd, "write", "", writeLevelUsage, node.AckNames()...)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c.Nodes, c.Level, c.Seed = nodes.api.urls(), client.Level(*level), rand.Uint64()
-		c.Token, c.TLS = nodes.api.token, nodes.api.tls
+		c.Token = nodes.api.token
+		c.TLS = nodes.api.tls
 		if c.Namespace == "" {
 			return usageError("--namespace is required; 'hearsay kv namespace create' creates one")
 		}
@@ -68,7 +69,8 @@ but exits with an error if any request failed or if the run was interrupted.`,
 		if err := printResult(cmd, newBenchResult(result)); err != nil {
 			return err
 		}
-		succeeded, failed := uint64(result.Gets.TotalCount()+result.Puts.TotalCount()), result.Gets.Errors+result.Puts.Errors
+		succeeded := uint64(result.Gets.TotalCount() + result.Puts.TotalCount())
+		failed := result.Gets.Errors + result.Puts.Errors
 		switch {
 		case ctx.Err() != nil:
 			return &exitError{
@@ -156,7 +158,8 @@ func (r benchResult) String() string {
 	for _, p := range benchPercentiles {
 		head = append(head, strings.ToUpper(percentileName(p))+" ms")
 	}
-	rows, reasons := []string{row(head...)}, ""
+	rows := []string{row(head...)}
+	reasons := ""
 	for _, o := range r.Operations {
 		cells := []any{o.Name, o.Answered, fmt.Sprintf("%.0f", float64(o.Answered)/r.Took), o.Errors}
 		for _, p := range benchPercentiles {

@@ -61,7 +61,8 @@ To replace the CA without downtime, finish each of these steps everywhere before
 			r.Next = "Give ca.crt to all nodes and clients, and only then renew the certificates of the nodes."
 		case "retire":
 			r.Expires, err = dir.RetireCA()
-			r.Files, r.Next = r.Files[:1], "Give ca.crt to all nodes and clients."
+			r.Files = r.Files[:1]
+			r.Next = "Give ca.crt to all nodes and clients."
 		default:
 			return usageError("--rotate is %q, want add or retire", *step)
 		}
@@ -104,7 +105,8 @@ that other clients use with --host. Anyone who can connect to the node can read 
 		r := certsResult{Files: []string{dir.CertFile(name), dir.KeyFile(name)}}
 		cert, err := issue(name, *hosts, end)
 		if err == nil {
-			r.Hosts, r.Expires = certs.Hosts(cert), cert.NotAfter
+			r.Hosts = certs.Hosts(cert)
+			r.Expires = cert.NotAfter
 		}
 		return r.print(cmd, err, "--renew")
 	}

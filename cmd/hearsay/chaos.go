@@ -150,7 +150,8 @@ each other. A node that is in no group reaches all groups, and relays writes bet
 // addParamFlags adds a flag for each parameter of spec, and adds the required ones to the command's
 // example. The returned function builds a spec from the flags.
 func addParamFlags(cmd *cobra.Command, spec fault.Spec) func() (fault.Spec, error) {
-	flags, params := cmd.Flags(), fault.Params(spec)
+	flags := cmd.Flags()
+	params := fault.Params(spec)
 	for _, p := range params {
 		switch usage := p.Help + "; a `value` from " + p.Range(); {
 		case p.Unit == fault.UnitBool:
@@ -239,7 +240,8 @@ func listFaults(cmd *cobra.Command, ports *address) (all faultList, answered int
 	lists, _, err := askAll(cmd, ports, (*client.Admin).Faults)
 	all.Faults = []fault.Fault{}
 	for _, l := range lists {
-		all.Nodes, all.Regions = append(all.Nodes, l.Nodes...), append(all.Regions, l.Regions...)
+		all.Nodes = append(all.Nodes, l.Nodes...)
+		all.Regions = append(all.Regions, l.Regions...)
 		for _, f := range l.Faults {
 			if !slices.ContainsFunc(all.Faults, func(other fault.Fault) bool { return other.ID == f.ID }) {
 				all.Faults = append(all.Faults, f)
@@ -328,7 +330,8 @@ func checkPlaces(cmd *cobra.Command, ports *address, names []string) error {
 	}
 	nodes, regions := listPlaces(cmd.Context(), ports)
 	if nodes == nil { // faults have stopped all nodes
-		nodes, regions = slices.Compact(slices.Sorted(slices.Values(l.Nodes))), slices.Compact(slices.Sorted(slices.Values(l.Regions)))
+		nodes = slices.Compact(slices.Sorted(slices.Values(l.Nodes)))
+		regions = slices.Compact(slices.Sorted(slices.Values(l.Regions)))
 	}
 	for _, name := range names {
 		if !slices.Contains(nodes, name) && !slices.Contains(regions, name) {

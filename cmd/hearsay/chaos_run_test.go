@@ -256,7 +256,8 @@ func TestDryRunRefusesWhatARunWould(t *testing.T) {
 // Each seed of the shipped scenario draws other faults, and real nodes can run them.
 func TestRandomFaults(t *testing.T) {
 	const path = "../../sim/examples/random-faults.yaml"
-	one, other := must(t, "chaos", "run", path, "--seed", "5", "--dry-run"), must(t, "chaos", "run", path, "--seed", "7", "--dry-run")
+	one := must(t, "chaos", "run", path, "--seed", "5", "--dry-run")
+	other := must(t, "chaos", "run", path, "--seed", "7", "--dry-run")
 	if one == other || strings.Contains("\n"+one, "\n-") {
 		t.Errorf("want different faults, and none in the warmup:\n%s\n%s", one, other)
 	}

@@ -12,7 +12,8 @@ import (
 // The health check of a container shows why its node is not ready.
 func TestClusterReadySaysWhy(t *testing.T) {
 	c := startDev(t, 2, 1)
-	port, h := c.URL()+client.NodesPath+"eu-west-1", c.Nodes()[1]
+	port := c.URL() + client.NodesPath + "eu-west-1"
+	h := c.Nodes()[1]
 	must(t, "cluster", "ready", "--admin", port, "--wait", "1m")
 	if err := h.Close(); err != nil {
 		t.Fatal(err)

@@ -153,7 +153,8 @@ func (r restoreReport) String() string {
 	if r.DryRun {
 		text = fmt.Sprintf("%s%s: dry run; a restore writes %s and deletes %d", r.preview(), r.File, plural(r.Written, "key"), r.Deleted)
 	}
-	kept, expired := "unchanged, because the cluster has the same write, or a later write or deletion", "restored as deleted"
+	kept := "unchanged, because the cluster has the same write, or a later write or deletion"
+	expired := "restored as deleted"
 	if r.undo {
 		kept, expired = "unchanged", "left out"
 	}

@@ -134,7 +134,8 @@ func TestClusterStatusBound(t *testing.T) {
 		{func(f *client.Freshness) { f.Staleness = new(3600.5) }, "writes exceed the bound of 60 s, and those of the last 3600 s may be missing."},
 		{func(f *client.Freshness) { f.ExceededSince = time.Unix(0, 0).UTC() }, "writes exceed the bound of 60 s since 1970-01-01T00:00:00Z at b."},
 		{func(f *client.Freshness) {
-			f.Staleness, f.Members = new(21.5), []client.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
+			f.Staleness = new(21.5)
+			f.Members = []client.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
 		}, "writes of the last 21 s may be missing; the bound of 60 s is not exceeded so far."},
 	} {
 		second := client.Status{ID: "b", Name: "b", Freshness: fresh}

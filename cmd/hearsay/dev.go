@@ -87,7 +87,9 @@ func (f devFlags) config() (nodetest.Config, error) {
 	if cfg.NodesPerRegion < 1 || cfg.NodesPerRegion > maxNodesPerRegion {
 		return cfg, usageError("--nodes-per-region is %d, want 1 to %d", cfg.NodesPerRegion, maxNodesPerRegion)
 	}
-	cfg.Regions, cfg.Network, cfg.UI = known[:f.regions], nodetest.NewNetwork(delays), web.Handler(web.Cluster)
+	cfg.Regions = known[:f.regions]
+	cfg.Network = nodetest.NewNetwork(delays)
+	cfg.UI = web.Handler(web.Cluster)
 	for _, name := range cfg.Regions {
 		if !regionName.MatchString(name) {
 			return cfg, fmt.Errorf("--wan: invalid region name %q; use up to 32 characters from a-z, 0-9 and -, starting with a letter",
@@ -211,7 +213,8 @@ func (e endpoints) String() string {
 			rows = append(rows, row(r.Name, n.ID, n.API))
 		}
 	}
-	first, last := e.Regions[0].Nodes[0], e.Regions[len(e.Regions)-1].Nodes[0]
+	first := e.Regions[0].Nodes[0]
+	last := e.Regions[len(e.Regions)-1].Nodes[0]
 	export := "" // needed if the other commands would not find this cluster by default
 	if e.Gateway != defaultGateway {
 		export = fmt.Sprintf("  export HEARSAY_API=%s HEARSAY_ADMIN=%s\n", first.API, e.Gateway)

@@ -312,7 +312,8 @@ func TestDevNamesAStoppedNode(t *testing.T) {
 		}
 		return c.Close()
 	}
-	data, old := filepath.Join(f.cluster.Dir, "us-east-1"), filepath.Join(t.TempDir(), "old")
+	data := filepath.Join(f.cluster.Dir, "us-east-1")
+	old := filepath.Join(t.TempDir(), "old")
 	for _, step := range []func() error{
 		start,
 		func() error { return os.CopyFS(old, os.DirFS(data)) },

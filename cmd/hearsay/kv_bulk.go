@@ -90,7 +90,8 @@ are null.`,
 		if err != nil {
 			return err
 		}
-		all, held := values{}, bounded.Total{Limit: maxBulkFile}
+		all := values{}
+		held := bounded.Total{Limit: maxBulkFile}
 		err = sendBulk(cmd, from, keys, kv.MaxBulkKeys, func(account *client.Account, part []string) error {
 			found, err := account.GetBulk(cmd.Context(), from.id, part, false)
 			return cmp.Or(err, all.add(found, &held))

@@ -19,7 +19,8 @@ func TestGetWaitsForANewValue(t *testing.T) {
 	c := startDev(t, 2, 1)
 	t.Setenv("HEARSAY_ADMIN", c.URL())
 	t.Setenv("HEARSAY_NAMESPACE", "notes")
-	near, far := c.Endpoints().Regions[0].Nodes[0], c.Endpoints().Regions[1].Nodes[0]
+	near := c.Endpoints().Regions[0].Nodes[0]
+	far := c.Endpoints().Regions[1].Nodes[0]
 	must(t, "kv", "namespace", "create", "notes", "--api", near.API)
 	put := func(value string) (written writeReport) {
 		t.Helper()
@@ -89,7 +90,8 @@ func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 // A node delays a read while it lacks the writes of a bookmark. That time counts towards --wait.
 func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	c := startDev(t, 2, 1)
-	near, far := c.Endpoints().Regions[0].Nodes[0], c.Endpoints().Regions[1].Nodes[0]
+	near := c.Endpoints().Regions[0].Nodes[0]
+	far := c.Endpoints().Regions[1].Nodes[0]
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes", "--api", near.API))
 	bookmark := filepath.Join(t.TempDir(), "seen")
 	must(t, "chaos", "cut", regionOf(near), regionOf(far), "--admin", c.URL())

@@ -333,7 +333,8 @@ func newResponseReport(info client.Info) responseReport {
 func newReadReport(key string, e client.Entry) *readReport {
 	r := &readReport{Key: key, Value: string(e.Value), responseReport: newResponseReport(e.Info)}
 	if !utf8.Valid(e.Value) {
-		r.Value, r.Base64 = base64.StdEncoding.EncodeToString(e.Value), true
+		r.Value = base64.StdEncoding.EncodeToString(e.Value)
+		r.Base64 = true
 	}
 	if e.Staleness != client.UnknownStaleness {
 		r.Staleness = new(float64(e.Staleness.Milliseconds()) / 1e3)

@@ -93,7 +93,8 @@ func newExport(c *kvFlags) *cobra.Command {
 		}
 		awaitBatches(cmd.Context(), *node)
 		node.MaxStaleness = 7 * 24 * time.Hour // with any limit on staleness, a node bypasses the namespace's profile
-		onResponse, warned := node.OnResponse, false
+		onResponse := node.OnResponse
+		warned := false
 		node.OnResponse = func(info client.Info) error {
 			warned = warned || warnIfStale(c.stderr(), info.Staleness)
 			return onResponse(info)

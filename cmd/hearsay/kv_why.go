@@ -89,7 +89,8 @@ func (p provenances) String() string {
 		versions[h.Write.Version] = true
 		after, path := "-", cmp.Or(h.Path, "forgotten")
 		if h.From != "" {
-			after, path = fmt.Sprintf("%.1f ms", milliseconds(h.Arrived.Sub(h.Write.At))), path+" from "+h.From
+			after = fmt.Sprintf("%.1f ms", milliseconds(h.Arrived.Sub(h.Write.At)))
+			path = path + " from " + h.From
 		}
 		if h.OutOfOrder {
 			path += ", early"

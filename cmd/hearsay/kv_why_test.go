@@ -102,7 +102,9 @@ func TestDescribeReplaced(t *testing.T) {
 		{through: clock.Timestamp{Wall: 100e9}.String(), want: "any over 0.5 s older"},
 		{clock.Timestamp{Wall: 99e9}.String(), true, []client.Write{{Name: "a"}, {Node: "b"}}, "any over 1.5 s older, a, b, perhaps others"},
 	} {
-		h.Through, h.Doubtful, h.Replaced = tt.through, tt.doubtful, tt.replaced
+		h.Through = tt.through
+		h.Doubtful = tt.doubtful
+		h.Replaced = tt.replaced
 		if got := describeReplaced(&h); got != tt.want {
 			t.Errorf("seen(%+v) = %q, want %q", h, got, tt.want)
 		}

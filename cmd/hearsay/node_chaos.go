@@ -53,7 +53,9 @@ func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 	cfg.ListenAdmin = child.ListenAdmin
 	cfg.Clock, cfg.Store.FS, cfg.Transport.WAN = machine.Clock(), machine.FS(), network
 	arrivals := &chaos.Arrivals{}
-	cfg.Chaos, cfg.Arrivals, cfg.Faults = arrivals, arrivals, machine.Faults
+	cfg.Chaos = arrivals
+	cfg.Arrivals = arrivals
+	cfg.Faults = machine.Faults
 	if err := child.Follow(func(faults []fault.Fault) {
 		network.SetFaults(chaos.NetFaults(faults))
 		machine.Apply(faults)

@@ -66,13 +66,16 @@ func (p *progress) set(done int64, detail string) {
 		_ = p.bar.Set64(done) // a broken display must not fail the command
 		return
 	}
-	total, unit := p.total, p.unit
+	total := p.total
+	unit := p.unit
 	if unit == "seconds" { // the caller reports once a second, so p.tick would drop some lines
 		fmt.Fprintf(p.out, "%s: %d of %d %s%s\n", p.label, done, total, unit, detail)
 		return
 	}
 	if unit == "bytes" {
-		done, total, unit = done>>20, total>>20, "MiB"
+		done = done >> 20
+		total = total >> 20
+		unit = "MiB"
 	}
 	if p.total == unknownTotal {
 		p.tick("%s: %d %s%s", p.label, done, unit, detail)

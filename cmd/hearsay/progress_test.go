@@ -15,7 +15,8 @@ func TestProgressWithoutTerminal(t *testing.T) {
 		var stderr strings.Builder
 		cmd := new(cobra.Command)
 		cmd.SetErr(&stderr)
-		bytes, keys := newProgress(cmd, "restore", 8<<20, "bytes"), newProgress(cmd, "import", unknownTotal, "keys")
+		bytes := newProgress(cmd, "restore", 8<<20, "bytes")
+		keys := newProgress(cmd, "import", unknownTotal, "keys")
 		for range 2 {
 			_, _ = bytes.Write(make([]byte, 1<<20))
 			keys.set(keys.done+10, "at notes/k")

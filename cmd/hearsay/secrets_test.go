@@ -232,7 +232,8 @@ func TestLogsHideSecrets(t *testing.T) {
 	samples := newSamples(t)
 	for _, format := range []string{"console", "json"} {
 		var log bytes.Buffer
-		cmd, cfg := &cobra.Command{}, server.DefaultConfig()
+		cmd := &cobra.Command{}
+		cfg := server.DefaultConfig()
 		cmd.SetErr(&log)
 		finish := addNodeFlags(cmd, &cfg, "info")
 		if err := cmd.Flags().Set("log-format", format); err != nil {

@@ -110,7 +110,9 @@ number to step forward. With --output json, each step is one line of JSON.
 	addStrategyFlag(cmd, &cfg.Strategy, "default relay")
 	disk := addChoice(cmd, "disk", "", "storage engine of the simulated nodes; pebble is what real nodes use, but is slower",
 		experiment.Disks...)
-	flags, shard, steps := addRunFlags(cmd), addShard(cmd), addStepFlags(cmd)
+	flags := addRunFlags(cmd)
+	shard := addShard(cmd)
+	steps := addStepFlags(cmd)
 	jobs := cmd.Flags().Int("jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		isPlan := len(files) == 1 && experiment.IsPlan(files[0])

@@ -55,7 +55,8 @@ checked; use 'hearsay sim run' for those.
 		"require a node to report this `EVENT` in at least one run; only without a SCENARIO")
 	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
 	cmd.Flags().IntVar(&job.Failures, "failures", 1, "stop after this many distinct failures; seeds that fail in the same way count once")
-	keep, shard := addShrinking(cmd, &o), addShard(cmd)
+	keep := addShrinking(cmd, &o)
+	shard := addShard(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		if job.Seeds.Count < 1 || job.Config.For == 0 || o.Jobs < 1 || job.Failures < 1 || o.Shrink < 0 {
 			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
@@ -114,7 +115,8 @@ func prepareExploration(
 		fmt.Fprintln(cmd.ErrOrStderr(), "not checked: the metrics that the scenario expects; 'hearsay sim run' checks them")
 	}
 	from, to := shard.Range(space.Len())
-	tick, start := newTicker(cmd), time.Now()
+	tick := newTicker(cmd)
+	start := time.Now()
 	o.Failures, o.Stop = job.Failures, func() bool { return ctx.Err() != nil }
 	o.Progress = func(p explore.Progress) {
 		if p.Shrinking {

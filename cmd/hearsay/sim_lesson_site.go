@@ -75,7 +75,8 @@ game instead. It never replaces an existing file.`,
 	from := cmd.Flags().String("from", "", "copy the built-in lesson with this `NAME`")
 	completeFlag(cmd, "from", completeLesson)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		path, text := append(files, "lesson.yaml")[0], lesson.Template
+		path := append(files, "lesson.yaml")[0]
+		text := lesson.Template
 		if *from != "" {
 			l, err := builtInLesson(*from)
 			if err != nil {
@@ -193,7 +194,8 @@ func (d *drafts) current() web.Draft {
 		d.last.Lessons, err = lesson.Encode(all, d.course)
 	}
 	if err != nil {
-		d.last.Error, d.last.Lessons = err.Error(), []byte("[]")
+		d.last.Error = err.Error()
+		d.last.Lessons = []byte("[]")
 	}
 	fmt.Fprintln(d.log, cmp.Or(d.last.Error, "Compiled "+plural(len(all), "lesson")+"."))
 	return d.last

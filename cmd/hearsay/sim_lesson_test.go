@@ -76,7 +76,8 @@ func TestDraftsFollowTheFile(t *testing.T) {
 		d.current()
 		return d.current()
 	}
-	broken, fixed := save("answer: 1", "answer: 0"), save("The exam room", "My title")
+	broken := save("answer: 1", "answer: 0")
+	fixed := save("The exam room", "My title")
 	if !strings.HasPrefix(broken.Error, file+":") || fixed.Error != "" || fixed.Version == broken.Version || !strings.Contains(string(fixed.Lessons), `"title":"My title"`) {
 		t.Errorf("got the errors %q and %q, and the versions %s and %s", broken.Error, fixed.Error, broken.Version, fixed.Version)
 	}

@@ -138,7 +138,8 @@ func TestSummary(t *testing.T) {
 	if err := json.Unmarshal([]byte(must(t, "sim", "run", "my.yaml", "-o", "json", "--report", "my.html", "--jobs", "3")), &got); err != nil {
 		t.Fatal(err)
 	}
-	e, sum := got.Metrics[1].Estimates[0], 0.0
+	e := got.Metrics[1].Estimates[0]
+	sum := 0.0
 	for seed := range 3 {
 		var one experiment.Answer
 		if err := json.Unmarshal([]byte(must(t, "sim", "run", "my.yaml", "-o", "json", "--variant", "token=rw", "--seed", fmt.Sprint(1+seed))), &one); err != nil {

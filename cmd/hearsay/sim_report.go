@@ -83,7 +83,8 @@ func (f *runFlags) job(path string) (*experiment.Job, error) {
 	}
 	job := &experiment.Job{Path: path, Scenario: file.Text, Seeds: file.Seeds, Variant: f.variant}
 	if f.cmd.Flags().Changed("seed") {
-		job.OneSeed, job.Seeds = true, scenario.Seeds{From: f.seed, Count: 1}
+		job.OneSeed = true
+		job.Seeds = scenario.Seeds{From: f.seed, Count: 1}
 	}
 	return job, nil
 }

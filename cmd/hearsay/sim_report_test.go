@@ -31,7 +31,8 @@ func TestReportInBrowser(t *testing.T) {
 		t.Skip("needs Chromium")
 	}
 	dir := t.TempDir()
-	path, page := filepath.Join(dir, "reported.yaml"), filepath.Join(dir, "out", "report.html")
+	path := filepath.Join(dir, "reported.yaml")
+	page := filepath.Join(dir, "out", "report.html")
 	if err := os.WriteFile(path, []byte(reported), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +115,8 @@ func TestSweepReportInBrowser(t *testing.T) {
 		t.Skip("needs Chromium")
 	}
 	dir := t.TempDir()
-	path, page := filepath.Join(dir, "sweep.yaml"), filepath.Join(dir, "sweep.html")
+	path := filepath.Join(dir, "sweep.yaml")
+	page := filepath.Join(dir, "sweep.html")
 	const text = `scenario: v1
 name: sweep
 vary: {rate: [10/s, 20/s, 40/s, 80/s], bytes: [20, 200, 2000, 20000]}

@@ -91,7 +91,8 @@ assert: [{always: read_your_writes}]
 // A failure is found, shrunk and saved, and fails again in a replay.
 func TestSimExplore(t *testing.T) {
 	dir := t.TempDir()
-	path, keep := filepath.Join(dir, "stale.yaml"), filepath.Join(dir, "failures")
+	path := filepath.Join(dir, "stale.yaml")
+	keep := filepath.Join(dir, "failures")
 	if err := os.WriteFile(path, []byte(stale), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,8 @@ each request, and a token with the scope write may create that namespace.`,
 	namespaces := cmd.Flags().StringSlice("namespaces", nil,
 		"ids or titles of the only namespaces that the token may use, separated by commas (default all)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		t, created := auth.Token{Name: args[0]}, tokenSecret{Name: args[0]}
+		t := auth.Token{Name: args[0]}
+		created := tokenSecret{Name: args[0]}
 		for _, s := range *scopes {
 			t.Scopes = append(t.Scopes, auth.Scope(s))
 		}

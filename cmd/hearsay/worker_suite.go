@@ -193,7 +193,8 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 		s.Serve = append(s.Serve, "--port", "0", "--inspector-port", "0")
 	}
 	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
-	s.Progress, s.Output = func(line string) { fmt.Fprintln(stderr, line) }, io.Discard
+	s.Progress = func(line string) { fmt.Fprintln(stderr, line) }
+	s.Output = io.Discard
 	if f.verbose {
 		s.Output = unescaped(stderr)
 		s.WarnOfWriteRate = true

@@ -133,7 +133,8 @@ func (c *Comparer) Begin(n Node, peer store.NodeID, epoch uint64, stable, resolv
 	whole := &Message{Epoch: epoch, Stable: stable, Through: clock.Timestamp{Wall: resolved.Wall - int64(settleTime)}}
 	for _, d := range c.differences {
 		m := whole.scope(Check)
-		m.Prefix, m.Depth = uint16(d.Bucket), BucketDepth
+		m.Prefix = uint16(d.Bucket)
+		m.Depth = BucketDepth
 		if err := send(n, d.Peer, m); err != nil {
 			return err
 		}
@@ -219,7 +220,8 @@ func descend(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	// Choose at random, because a part that is being written to could otherwise hide the others.
 	part := differ[n.Rand("repair part", uint64(now.Mono), uint64(m.Depth))%uint64(len(differ))]
 	next := m.scope(Sums)
-	next.Prefix, next.Depth = m.Prefix*Parts+uint16(part), m.Depth+1
+	next.Prefix = m.Prefix*Parts + uint16(part)
+	next.Depth = m.Depth + 1
 	if buckets {
 		next.Step = Check
 	}

@@ -7,14 +7,17 @@ func (w *net) fault() {
 	some := func() *site { return w.sites[w.rng.IntN(len(w.sites))] }
 	ticks := func(d time.Duration) int { return 1 + w.rng.IntN(1+int(d/w.tick)) }
 	if w.rng.IntN(300) == 0 { // one link, perhaps in one direction
-		a, b, until := some().i, some().i, w.now+ticks(2*time.Second)
+		a := some().i
+		b := some().i
+		until := w.now + ticks(2*time.Second)
 		w.cut[[2]int{a, b}] = until
 		if w.rng.IntN(3) > 0 {
 			w.cut[[2]int{b, a}] = until
 		}
 	}
 	if w.rng.IntN(1500) == 0 { // a partition
-		side, until := w.rng.Uint32(), w.now+ticks(4*time.Second)
+		side := w.rng.Uint32()
+		until := w.now + ticks(4*time.Second)
 		for a := range w.sites {
 			for b := range w.sites {
 				if side>>a&1 != side>>b&1 {
@@ -24,7 +27,9 @@ func (w *net) fault() {
 		}
 	}
 	if w.rng.IntN(1000) == 0 { // one node loses its network, and it or all others lose power
-		one, others, until := some(), w.rng.IntN(2) == 0, w.now+ticks(3*time.Second)
+		one := some()
+		others := w.rng.IntN(2) == 0
+		until := w.now + ticks(3*time.Second)
 		for _, s := range w.sites {
 			w.cut[[2]int{one.i, s.i}], w.cut[[2]int{s.i, one.i}] = until, until
 			if s.started && (s != one) == others {

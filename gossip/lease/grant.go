@@ -36,13 +36,15 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 	if g.silent(p.lastRequest) {
 		g.nextCheck = g.now.Mono
 	}
-	p.lastRequest, p.unreachable = g.now.Mono, m.Unreachable
+	p.lastRequest = g.now.Mono
+	p.unreachable = m.Unreachable
 	if m.Holders.Compare(g.hardState.Granted) > 0 {
 		p.grantedUntil = g.now.Mono // by requesting a higher set, p has given up its lease
 	}
 	reply := Message{Step: Reply, Round: m.Round, Granted: m.GrantorEpoch >= g.grantorEpoch && g.tryGrant(p, m.Holders.ID), Known: m.Known}
 	if p.id == g.self {
-		reply.Holders, reply.Known = g.hardState.Holders, false
+		reply.Holders = g.hardState.Holders
+		reply.Known = false
 		g.receiveReply(p, &reply)
 		return
 	}
@@ -87,7 +89,8 @@ func (g *Group) receiveReply(p *peer, m *Message) {
 	if g.silent(p.lastReply) {
 		g.nextCheck = g.now.Mono
 	}
-	p.lastReply, p.unreachable = max(p.lastReply, requestedAt.Mono), m.Unreachable
+	p.lastReply = max(p.lastReply, requestedAt.Mono)
+	p.unreachable = m.Unreachable
 	if !m.Granted || !p.grantor || m.Holders.ID != g.hardState.Holders.ID {
 		return
 	}
@@ -125,7 +128,8 @@ func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 			continue
 		}
 		if !granted.covered && covers(granted.vector) {
-			granted.covered, granted.vector = true, nil
+			granted.covered = true
+			granted.vector = nil
 		}
 		if granted.covered && !g.suspended(granted.requestedAt) {
 			requests = append(requests, granted.requestedAt.Mono)

@@ -105,7 +105,9 @@ func TestGrantorsChange(t *testing.T) {
 	for seed := range uint64(seeds / 5) {
 		sh := shapes[3+seed%3]
 		w := runGrantorChanges(seed, sh, "")
-		acks, fresh, changes = acks+w.acks, fresh+w.fresh, changes+len(w.grantorSets)-1
+		acks = acks + w.acks
+		fresh = fresh + w.fresh
+		changes = changes + len(w.grantorSets) - 1
 		if w.failure != "" {
 			t.Fatalf("seed %d, %v: %s", seed, sh, w.failure)
 		}
@@ -137,7 +139,9 @@ func TestGrantorChangeNeedsEachRule(t *testing.T) {
 // runGrantorChanges is runFaults with changes of grantors.
 func runGrantorChanges(seed uint64, sh shape, b breach) *net {
 	w := newNet(seed, sh, 5*time.Millisecond)
-	w.breach, w.loss, w.lazy = b, 50, 30
+	w.breach = b
+	w.loss = 50
+	w.lazy = 30
 	w.writes = []int{30, 100, 300, 1000}[seed/uint64(len(shapes))%4]
 	w.grantorSets = [][]int{{0}}
 	if sh.grantors > 1 && seed%2 == 0 {
@@ -176,7 +180,8 @@ func TestNewGrantorsSendTheirVectors(t *testing.T) {
 	g.Tick(clock.Reading{})
 	request := g.TakeMessages(nil, coversNothing)[0].Message
 	reply := request
-	reply.Step, reply.Granted = lease.Reply, true
+	reply.Step = lease.Reply
+	reply.Granted = true
 	g.Receive(clock.Reading{}, "b", &reply)
 	g.TakeMessages(nil, coversNothing)
 	if !g.Lease().Valid(clock.Reading{}) {

@@ -98,8 +98,11 @@ func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, 
 // Configure sets the nodes of the region and its grantors, which package membership chooses. The same
 // grantorEpoch must always come with the same grantors.
 func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
-	old, grantorsChanged := g.peers, grantorEpoch != g.grantorEpoch
-	g.peers, g.grantors, g.grantorEpoch = nil, nil, grantorEpoch
+	old := g.peers
+	grantorsChanged := grantorEpoch != g.grantorEpoch
+	g.peers = nil
+	g.grantors = nil
+	g.grantorEpoch = grantorEpoch
 	ids := slices.Concat(nodes, grantors)
 	slices.Sort(ids)
 	byID := make(map[store.NodeID]*peer, len(ids))
@@ -113,13 +116,17 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			// new grantors, so start over.
 			p.grant = grant{}
 		}
-		p.inRegion, p.grantor = slices.Contains(nodes, id), slices.Contains(grantors, id)
-		g.peers, byID[id] = append(g.peers, p), p
+		p.inRegion = slices.Contains(nodes, id)
+		p.grantor = slices.Contains(grantors, id)
+		g.peers = append(g.peers, p)
+		byID[id] = p
 		if p.grantor {
 			g.grantors = append(g.grantors, p)
 		}
 	}
-	g.byID, g.own, g.reachableUntil = byID, byID[g.self], longAgo
+	g.byID = byID
+	g.own = byID[g.self]
+	g.reachableUntil = longAgo
 	for _, p := range old {
 		if g.peer(p.id) == nil {
 			g.grantsFrom = max(g.grantsFrom, p.grantedUntil) // it may still hold a lease

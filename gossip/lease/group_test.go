@@ -92,7 +92,8 @@ func TestStoppingNodeCostsNoLease(t *testing.T) {
 				w.step()
 			}
 			i := w.rng.IntN(sh.nodes)
-			stopping, left := w.sites[i], slices.Delete(slices.Clone(w.nodes()), i, i+1)
+			stopping := w.sites[i]
+			left := slices.Delete(slices.Clone(w.nodes()), i, i+1)
 			stopping.group.Release()
 			stopping.step(false)
 			if stopping.readView.lease.Valid(stopping.reading()) {
@@ -361,7 +362,8 @@ func leasedPair(t *testing.T) (*lease.Group, clock.Reading) {
 	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(now)
 	reply := g.TakeMessages(nil, coversNothing)[0].Message
-	reply.Step, reply.Granted = lease.Reply, true
+	reply.Step = lease.Reply
+	reply.Granted = true
 	g.Receive(now, "b", &reply)
 	if g.TakeMessages(nil, coversNothing); !g.Lease().Valid(now) {
 		t.Fatal("a has no lease, though b granted it")
@@ -381,7 +383,8 @@ func TestReplyToAFormerBootIsIgnored(t *testing.T) {
 		t.Fatalf("%d messages, want one request", len(requests))
 	}
 	reply := requests[0].Message
-	reply.Step, reply.Granted = lease.Reply, true
+	reply.Step = lease.Reply
+	reply.Granted = true
 	for _, tt := range []struct {
 		name  string
 		nonce uint64
@@ -407,7 +410,9 @@ func TestGrantCountsOnceItsVectorIsCovered(t *testing.T) {
 	g.Tick(now)
 	reply := g.TakeMessages(nil, coversNothing)[0].Message
 	vector := store.VersionVector{{Origin: store.Origin{Node: "b"}, Seq: 1}}
-	reply.Step, reply.Granted, reply.Vector = lease.Reply, true, vector
+	reply.Step = lease.Reply
+	reply.Granted = true
+	reply.Vector = vector
 	g.Receive(now, "b", &reply)
 	if g.TakeMessages(nil, coversNothing); g.Lease().Valid(now) {
 		t.Error("a has a lease, though it lacks a write that its grantor has")
@@ -463,7 +468,8 @@ func TestRestartedGrantorWaits(t *testing.T) {
 // A node that leaves the region may answer `region` until its lease expires.
 func TestRemovedNodeKeepsItsLease(t *testing.T) {
 	w := healthyNet(t, 1, shape{4, 3})
-	left, gone := w.sites[:3], w.sites[3]
+	left := w.sites[:3]
+	gone := w.sites[3]
 	for _, s := range left {
 		s.group.Configure(2, ids(left), ids(left))
 	}
@@ -525,7 +531,8 @@ func BenchmarkWriteWithFiveHolders(b *testing.B) {
 		b.Fatal("no holder set")
 	}
 	s := w.sites[0]
-	now, tag := s.reading(), s.group.Tag()
+	now := s.reading()
+	tag := s.group.Tag()
 	b.ReportAllocs()
 	for b.Loop() {
 		s.own.Seq++

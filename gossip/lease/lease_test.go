@@ -10,7 +10,9 @@ const seeds = 500
 // runFaults runs a region with all faults.
 func runFaults(seed uint64, sh shape, b breach) *net {
 	w := newNet(seed, sh, 5*time.Millisecond)
-	w.breach, w.loss, w.lazy = b, 50, 30
+	w.breach = b
+	w.loss = 50
+	w.lazy = 30
 	w.writes = []int{30, 100, 300, 1000}[seed/uint64(len(shapes))%4] // with rare writes, fewer losses are hidden by later ones
 	if b == reportUnsynced {
 		w.lazy = 400 // with rare syncs, more writes are at risk
@@ -27,7 +29,9 @@ func TestRegionReadsItsWrites(t *testing.T) {
 	for seed := range uint64(seeds) {
 		sh := shapes[seed%uint64(len(shapes))]
 		w := runFaults(seed, sh, "")
-		acks, reads, fresh = acks+w.acks, reads+w.reads, fresh+w.fresh
+		acks = acks + w.acks
+		reads = reads + w.reads
+		fresh = fresh + w.fresh
 		w.heal()
 		took, ok := w.until(5*time.Second, func() bool { return allHold(w.nodes()) })
 		if w.failure != "" {

@@ -171,7 +171,8 @@ func (g *Group) unreachable() []store.NodeID {
 // waitingSince returns the Reading.Mono since which this node has been waiting for a reply, a request or
 // an acknowledgement from p. It returns the current time if this node expects none of them.
 func (g *Group) waitingSince(p *peer) time.Duration {
-	self, since := g.own, g.now.Mono
+	self := g.own
+	since := g.now.Mono
 	if !self.inRegion && slices.Contains(p.unreachable, g.self) {
 		return longAgo // a tiebreaker sends no requests, so it relies on what p reports
 	}

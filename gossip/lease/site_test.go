@@ -86,7 +86,11 @@ func (s *site) boot() {
 	s.booted, s.slept = w.elapsed(), 0
 	s.own = store.Dot{Origin: store.Origin{Node: s.id, Incarnation: store.Incarnation{
 		Start: clock.Timestamp{Wall: int64(w.now)}, Nonce: uint32(s.boots)}}}
-	s.waiting, s.inbox, s.reads, s.readView, s.pushed = nil, nil, nil, readView{}, 0
+	s.waiting = nil
+	s.inbox = nil
+	s.reads = nil
+	s.readView = readView{}
+	s.pushed = 0
 	s.latest = s.top()
 	switch w.breach {
 	case forgetHardState:
@@ -107,7 +111,9 @@ func (s *site) boot() {
 }
 
 func (s *site) crash(ticks int) {
-	s.started, s.down, s.exitsAt = false, s.net.now+ticks, 0
+	s.started = false
+	s.down = s.net.now + ticks
+	s.exitsAt = 0
 	for o, l := range s.log {
 		s.log[o] = l[:s.synced.At(o)]
 	}
@@ -163,7 +169,8 @@ func (s *site) write(now clock.Reading) {
 
 // step reads inputs, then calls Tick and TakeMessages, then sends.
 func (s *site) step(writes bool) {
-	w, now := s.net, s.reading()
+	w := s.net
+	now := s.reading()
 	in := s.inbox
 	s.inbox = nil
 	for _, f := range in {
@@ -220,7 +227,8 @@ func (s *site) publish() {
 
 // checkMessage compares a message with those sent before.
 func (s *site) checkMessage(m *lease.Message) {
-	w, v := s.net, m.Holders
+	w := s.net
+	v := m.Holders
 	if m.Step == lease.Request && v.Compare(s.requested) < 0 {
 		w.fail("%s asks for %v again, though it asked for %v", s.id, v.ID, s.requested)
 	}
@@ -274,13 +282,16 @@ func (s *site) broadcast(vector store.VersionVector) {
 		}
 	}
 	if news {
-		s.moved, s.sentTag, s.next = false, tag, w.now+int(200*time.Millisecond/w.tick)
+		s.moved = false
+		s.sentTag = tag
+		s.next = w.now + int(200*time.Millisecond/w.tick)
 	}
 }
 
 // read starts reads, and finishes earlier ones.
 func (s *site) read() {
-	w, now := s.net, s.reading()
+	w := s.net
+	now := s.reading()
 	if s.asleep == w.now || w.rng.IntN(4) == 0 {
 		wait := 0
 		if w.rng.IntN(4) == 0 {
@@ -294,7 +305,8 @@ func (s *site) read() {
 		}
 		f := s.readView
 		if w.breach == storeFirst {
-			r.taken, f.latest = now, r.readView.latest
+			r.taken = now
+			f.latest = r.readView.latest
 		}
 		w.reads++
 		if !f.lease.Valid(r.taken) {

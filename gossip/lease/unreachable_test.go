@@ -22,17 +22,20 @@ func unreachableByDefinition(g *Group) (ids []store.NodeID) {
 
 // The shortcut must never hide a peer, whichever role the node has and however that role changes.
 func TestUnreachableAgreesWithItsDefinition(t *testing.T) {
-	cfg, origin := DefaultConfig(), store.Origin{Node: "a"}
+	cfg := DefaultConfig()
+	origin := store.Origin{Node: "a"}
 	regions := [][]store.NodeID{{"a", "b"}, {"a", "b", "c"}, {"b", "c"}}
 	grantors := [][]store.NodeID{{"a", "b", "c"}, {"a", "b"}, {"a"}}
-	random, now := rand.New(rand.NewPCG(1, 0)), clock.Reading{}
+	random := rand.New(rand.NewPCG(1, 0))
+	now := clock.Reading{}
 	g := New("a", cfg, HardState{}, now, func(string, uint64, uint64) uint64 { return 0 })
 	g.Configure(1, regions[0], grantors[0])
 	var written uint64
 	shortcuts, nonEmpty := 0, 0
 	for step := range 20_000 {
 		now.Mono += time.Duration(random.Int64N(int64(cfg.Silence / 10)))
-		from, m := []store.NodeID{"b", "c"}[random.IntN(2)], Message{Step: Request}
+		from := []store.NodeID{"b", "c"}[random.IntN(2)]
+		m := Message{Step: Request}
 		if random.IntN(10) == 0 {
 			m.Unreachable = []store.NodeID{"a"}
 		}
@@ -49,7 +52,8 @@ func TestUnreachableAgreesWithItsDefinition(t *testing.T) {
 		case action < 45:
 			g.Tick(now)
 		case action < 75:
-			m.Step, m.Round = Reply, g.round
+			m.Step = Reply
+			m.Round = g.round
 			fallthrough
 		default:
 			g.Receive(now, from, &m)

@@ -28,7 +28,8 @@ func (g *Group) RecordWrite(now clock.Reading, dot store.Dot) {
 	if dot.Origin != g.lastWrite.Origin {
 		g.confirmed = 0
 		for _, p := range g.peers {
-			p.ack, p.pendingAck = ack{tag: p.ack.tag}, pendingAck{}
+			p.ack = ack{tag: p.ack.tag}
+			p.pendingAck = pendingAck{}
 		}
 	}
 	g.lastWrite = dot

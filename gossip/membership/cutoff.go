@@ -111,7 +111,8 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal, horizon time.Duratio
 	remaining := p.remainingReports()
 	var resolved, maxTimestamp clock.Timestamp
 	for _, report := range remaining {
-		resolved, maxTimestamp = clock.Later(resolved, report.resolved), clock.Later(maxTimestamp, report.maxTimestamp)
+		resolved = clock.Later(resolved, report.resolved)
+		maxTimestamp = clock.Later(maxTimestamp, report.maxTimestamp)
 	}
 	for i := range e.Removed {
 		r := &e.Removed[i]

@@ -206,7 +206,8 @@ func TestNewcomerSetsNoCutoffForCollectedOrigins(t *testing.T) {
 // A remaining member may have applied a write that is far ahead.
 func TestMaxTimestampIsAboveAllThatCounts(t *testing.T) {
 	w := grownNet(t, 1, 4)
-	gone, high := w.sites[3], clock.Timestamp{Wall: int64(time.Hour)}
+	gone := w.sites[3]
+	high := clock.Timestamp{Wall: int64(time.Hour)}
 	w.sites[2].lastTimestamp = high
 	removed := w.remove(t, gone)
 	if removed.MaxTimestamp.Compare(high) <= 0 {
@@ -248,7 +249,9 @@ func TestReportWaitsForTheSnapshot(t *testing.T) {
 
 func TestReporterRejectsWritesUntilTheNextEpoch(t *testing.T) {
 	w := grownNet(t, 1, 6)
-	earlier, gone, reporter := w.sites[5], w.sites[4], w.sites[1]
+	earlier := w.sites[5]
+	gone := w.sites[4]
+	reporter := w.sites[1]
 	w.remove(t, earlier)
 	earlier.down, gone.down = true, true
 	w.until(5*time.Second, func() bool { return false })
@@ -396,7 +399,8 @@ func TestStopHoldsForOneEpoch(t *testing.T) {
 	w := grownNet(t, 1, 3)
 	w.until(time.Minute, func() bool { return false }) // the grantors settle
 	site := w.sites[2]
-	m, epoch := site.membership, site.disk.Epoch
+	m := site.membership
+	epoch := site.disk.Epoch
 	m.SetStopped(true)
 	epoch.Number++
 	m.Receive(w.now, w.sites[0].id, &membership.Message{Step: membership.Decided, Value: epoch})

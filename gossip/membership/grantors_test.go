@@ -52,7 +52,8 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	w := grownNet(t, 1, 6)
 	w.sites[2].down, w.sites[4].down = true, true
 	w.run(6 * time.Second)
-	a, ids := w.sites[0].membership, []store.NodeID{"n2", "n4"}
+	a := w.sites[0].membership
+	ids := []store.NodeID{"n2", "n4"}
 	if err := a.Forget(w.now, ids, false); err == nil || !strings.Contains(err.Error(), "--switched-off") {
 		t.Fatalf("Forget = %v, want a rejection that names --switched-off", err)
 	}

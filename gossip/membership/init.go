@@ -176,7 +176,9 @@ func (m *Membership) yieldTo(rival store.NodeID) {
 		attempt.rival = rival
 	}
 	if rival < m.self.Node {
-		attempt.claim, attempt.granted, attempt.nextRound = Ballot{}, nil, m.now+m.cfg.RetryTimeout
+		attempt.claim = Ballot{}
+		attempt.granted = nil
+		attempt.nextRound = m.now + m.cfg.RetryTimeout
 	}
 }
 
@@ -198,7 +200,8 @@ func (m *Membership) receiveClaimStep(from store.NodeID, msg *Message) {
 	case msg.Step == ClaimRefused && current:
 		m.yieldTo(msg.Accepted.Node)
 	case msg.Step == ClaimReleased && msg.Ballot == m.hardState.Claim && msg.Ballot.Node == from:
-		m.hardState.Claim, m.dirty = Ballot{}, true
+		m.hardState.Claim = Ballot{}
+		m.dirty = true
 	}
 }
 
@@ -214,6 +217,7 @@ func (m *Membership) receiveClaim(from store.NodeID, claim Ballot) {
 		m.send(Message{Step: ClaimRefused, Ballot: claim, Accepted: holder}, from)
 		return
 	}
-	m.hardState.Claim, m.dirty = claim, true
+	m.hardState.Claim = claim
+	m.dirty = true
 	m.due = m.now // tickInit sends the grant
 }

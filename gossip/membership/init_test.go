@@ -68,7 +68,10 @@ func TestConcurrentInits(t *testing.T) {
 // nor ends with a restart of the grantor. It ends when the claimant says that it created nothing.
 func TestClaimOutlivesItsClaimant(t *testing.T) {
 	w, ids := newEmptyNet(1, 4)
-	first, second, common, silent := w.sites[0], w.sites[1], w.sites[2], w.sites[3]
+	first := w.sites[0]
+	second := w.sites[1]
+	common := w.sites[2]
+	silent := w.sites[3]
 	silent.down = true
 	first.membership.Init(w.now, ids[2:])
 	for common.disk.Claim.Node == "" {

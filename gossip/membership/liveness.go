@@ -26,7 +26,8 @@ func (m *Membership) markSeen(id store.NodeID) {
 
 // markAllSeen calls markSeen for each of ids. It needs no search where ids lists consecutive members.
 func (m *Membership) markAllSeen(ids []store.NodeID) {
-	members, next := m.hardState.Epoch.Members, 0
+	members := m.hardState.Epoch.Members
+	next := 0
 	for _, id := range ids {
 		if next == len(members) || members[next].Node != id {
 			var isMember bool

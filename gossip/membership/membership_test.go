@@ -200,7 +200,8 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 	cfg := membership.DefaultConfig()
 	rand := func(string, uint64, uint64) uint64 { return 0 }
 	a := membership.New(nodeA, cfg, hardState, stubOwner(timestamp), rand)
-	mine, theirs := membership.Ballot{Round: 1, Node: "a"}, membership.Ballot{Round: 1, Node: "c"}
+	mine := membership.Ballot{Round: 1, Node: "a"}
+	theirs := membership.Ballot{Round: 1, Node: "c"}
 
 	a.Receive(0, "f", &membership.Message{Step: membership.JoinRequest})
 	a.Tick(cfg.BatchDelay, noPeers)
@@ -247,7 +248,8 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 	}
 	holds("after a proposed again")
 	other := proposed
-	other.Proposer, other.MinTimestamp = "c", clock.Timestamp{Wall: 1000}
+	other.Proposer = "c"
+	other.MinTimestamp = clock.Timestamp{Wall: 1000}
 	a.Receive(0, "c", &membership.Message{Step: membership.Accept, Number: 2, Ballot: membership.Ballot{Round: 3, Node: "c"}, Value: other})
 	holds("after a accepted another proposal")
 	saved, _ = a.Save()
@@ -298,7 +300,8 @@ func TestEpochOfOthersLeavesNoRoom(t *testing.T) {
 		r.Receive(0, id, &membership.Message{Step: membership.JoinRequest})
 	}
 	next := hardState.Epoch
-	next.Number, next.Members = 2, []membership.Member{{Node: "a"}, {Node: "b"}}
+	next.Number = 2
+	next.Members = []membership.Member{{Node: "a"}, {Node: "b"}}
 	r.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: next})
 	r.Tick(time.Second, noPeers)
 	r.Receive(time.Second, "b", &membership.Message{Step: membership.Promise, Number: 3, Ballot: membership.Ballot{Round: 1, Node: "a"}})

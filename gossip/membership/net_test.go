@@ -231,7 +231,8 @@ func (w *net) checkGrantors() {
 }
 
 func (w *net) compareGrantors(a, b *site) {
-	s, t := a.disk.Epoch.GrantorSet(a.region).Grantors, b.disk.Epoch.GrantorSet(a.region).Grantors
+	s := a.disk.Epoch.GrantorSet(a.region).Grantors
+	t := b.disk.Epoch.GrantorSet(a.region).Grantors
 	var onlyS, onlyT, both int
 	for _, g := range w.sites {
 		inS := slices.Contains(s, g.id) && w.grantedUntil[[2]store.NodeID{a.id, g.id}] > w.now

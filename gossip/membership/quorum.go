@@ -33,12 +33,14 @@ const (
 // HasQuorum reports whether a majority has responded within half of Config.Horizon. It checks the
 // wall clock too, because the monotonic clock stops while the machine is suspended.
 func (m *Membership) HasQuorum(now clock.Reading) bool {
-	since, half := m.quorum.since, m.cfg.Horizon/2
+	since := m.quorum.since
+	half := m.cfg.Horizon / 2
 	return since.Wall > 0 && now.Mono-max(since.Mono, m.startedAt) < half && time.Duration(now.Wall-since.Wall).Abs() < half
 }
 
 func (m *Membership) checkQuorum(peers func() []store.NodeID) {
-	q, now := &m.quorum, clock.Reading{Wall: m.owner.Wall(), Mono: m.now}
+	q := &m.quorum
+	now := clock.Reading{Wall: m.owner.Wall(), Mono: m.now}
 	if m.now < q.round && !m.HasQuorum(now) { // it has lapsed by the wall clock, as after a long sleep
 		q.round, q.due = m.now, m.now
 	}
@@ -49,7 +51,8 @@ func (m *Membership) checkQuorum(peers func() []store.NodeID) {
 		q.due = never // until the next epoch
 		return
 	case q.answered == nil:
-		q.answered, q.round = map[store.NodeID]clock.Reading{}, m.now
+		q.answered = map[store.NodeID]clock.Reading{}
+		q.round = m.now
 		q.nonce = m.rand("quorum life", uint64(now.Wall), uint64(now.Mono)) >> 1 // so that it never overflows
 	}
 	q.due = m.now + quorumRetry
@@ -110,7 +113,8 @@ func (m *Membership) receiveQuorumAck(from store.NodeID, msg *Message) {
 
 // countQuorum updates the time since which a majority has responded.
 func (m *Membership) countQuorum() {
-	q, e := &m.quorum, &m.hardState.Epoch
+	q := &m.quorum
+	e := &m.hardState.Epoch
 	if len(q.answered) < e.majority() { // answered contains only members
 		return
 	}
@@ -122,7 +126,8 @@ func (m *Membership) countQuorum() {
 	}
 	sort.SliceStable(requestedAt, func(i, j int) bool { return requestedAt[i].Mono > requestedAt[j].Mono })
 	q.since = requestedAt[e.majority()-1]
-	m.hardState.QuorumAt, m.dirty = q.since.Wall, true
+	m.hardState.QuorumAt = q.since.Wall
+	m.dirty = true
 	if q.since.Mono >= q.round {
 		q.round = q.since.Mono + m.cfg.Horizon/quorumRounds
 		q.due = q.round
@@ -134,7 +139,9 @@ func (m *Membership) countQuorum() {
 func (m *Membership) resetQuorum() {
 	q := &m.quorum
 	maps.DeleteFunc(q.answered, func(id store.NodeID, _ clock.Reading) bool { return !m.hardState.Epoch.hasMember(id) })
-	q.since, q.round, q.due = clock.Reading{}, m.startedAt, m.now
+	q.since = clock.Reading{}
+	q.round = m.startedAt
+	q.due = m.now
 	m.hardState.QuorumAt = 0
 	m.countQuorum()
 }

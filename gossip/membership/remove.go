@@ -133,7 +133,8 @@ func (m *Membership) endOutdatedForgets() {
 func (m *Membership) Leave(now time.Duration) {
 	m.advanceTo(now)
 	if !m.leaving && m.IsMember() {
-		m.leaving, m.due = true, m.now
+		m.leaving = true
+		m.due = m.now
 		m.hardState.LeaveRequested, m.dirty = true, true
 	}
 }
@@ -141,7 +142,8 @@ func (m *Membership) Leave(now time.Duration) {
 // Stay undoes Leave as far as possible; see LeavePending. This node must be a member.
 func (m *Membership) Stay(now time.Duration) {
 	m.advanceTo(now)
-	m.leaving, m.due = false, m.now
+	m.leaving = false
+	m.due = m.now
 }
 
 // LeavePending reports whether another member may still remove this node at the node's own request,
@@ -272,7 +274,8 @@ func (m *Membership) countFailedRemoval() {
 	if m.removal.failures < maxFailedRemovals {
 		return
 	}
-	m.removal.failures, m.removal.notBefore = 0, m.now+removalPause*m.cfg.RetryTimeout
+	m.removal.failures = 0
+	m.removal.notBefore = m.now + removalPause*m.cfg.RetryTimeout
 }
 
 const (

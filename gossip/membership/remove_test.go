@@ -62,7 +62,8 @@ func TestLeavingNodeWaitsForItsOwnerInEachEpoch(t *testing.T) {
 	if !asksToLeave(0) {
 		t.Fatal("a does not ask to be removed after Leave")
 	}
-	epoch.Number, epoch.Members = 2, []membership.Member{{Node: "a"}, {Node: "c"}}
+	epoch.Number = 2
+	epoch.Members = []membership.Member{{Node: "a"}, {Node: "c"}}
 	r.Receive(time.Second, "b", &membership.Message{Step: membership.Decided, Value: epoch})
 	if asksToLeave(2 * time.Second) {
 		t.Error("a asks c to remove it, but has handed no writes to c")

@@ -14,7 +14,8 @@ import "hearsay/clock"
 // least one node of that majority is counted here by its own closed timestamp, which keeps the result
 // below the new member's writes.
 func (t *Table) leastAcked() clock.Timestamp {
-	least, majority := t.acked.least(), len(t.members)/2+1
+	least := t.acked.least()
+	majority := len(t.members)/2 + 1
 	if t.complete.countBelow(least) < majority {
 		return least
 	}

@@ -34,7 +34,8 @@ func (m *marks) raise(i int, c clock.Timestamp) bool {
 	if c.Compare(m.at(i)) <= 0 {
 		return false
 	}
-	m.units[i], m.exact[i] = c.Wall/lagUnit, c
+	m.units[i] = c.Wall / lagUnit
+	m.exact[i] = c
 	return true
 }
 
@@ -86,7 +87,8 @@ func (m *marks) least() clock.Timestamp {
 	m.lowest = m.at(m.laggard)
 	for i := 0; i < len(m.units) && m.lowest != floor; i++ {
 		if m.units[i] == lowestUnits && m.at(i).Compare(m.lowest) < 0 {
-			m.lowest, m.laggard = m.at(i), i
+			m.lowest = m.at(i)
+			m.laggard = i
 		}
 	}
 	return m.lowest

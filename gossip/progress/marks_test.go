@@ -14,19 +14,23 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		n := 1 + random.IntN(7)
-		m, plain := newMarks(n), make([]clock.Timestamp, n)
+		m := newMarks(n)
+		plain := make([]clock.Timestamp, n)
 		for round := range int64(50) {
 			c := clock.Timestamp{Wall: (round/4+random.Int64N(3))*lagUnit + random.Int64N(3), Logical: random.Uint32N(2)}
-			before, want := marks{units: slices.Clone(m.units), exact: slices.Clone(m.exact)}, slices.Clone(plain)
+			before := marks{units: slices.Clone(m.units), exact: slices.Clone(m.exact)}
+			want := slices.Clone(plain)
 			var rose bool
 			if from := random.IntN(n); random.IntN(2) == 0 {
-				rose, want[from] = m.raise(from, c), clock.Later(want[from], c)
+				rose = m.raise(from, c)
+				want[from] = clock.Later(want[from], c)
 			} else {
 				r := Report{Closed: c, Lags: make([]byte, LagBytes(n))}
 				for i := range r.Lags {
 					r.Lags[i] = byte(random.Uint32()) & 0x3f
 				}
-				to, units := from+random.IntN(n-from+1), r.units()
+				to := from + random.IntN(n-from+1)
+				units := r.units()
 				for i := from; i < to; i++ {
 					want[i] = clock.Later(want[i], clock.Timestamp{Wall: units[lag(r.Lags, i)] * lagUnit})
 				}

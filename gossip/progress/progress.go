@@ -53,7 +53,9 @@ func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 		t.complete.raise(i, complete)
 		t.acked.raise(i, acked)
 	}
-	t.self, t.votes, t.changed = t.Index(self), nil, true
+	t.self = t.Index(self)
+	t.votes = nil
+	t.changed = true
 }
 
 // Members returns the members of the epoch, sorted by node. The caller must not modify them.
@@ -127,7 +129,8 @@ func (t *Table) AckedThrough() clock.Timestamp { return t.ownAcked }
 
 // Install raises the resolved timestamp to that of an installed snapshot.
 func (t *Table) Install(resolved clock.Timestamp) {
-	t.own, t.changed = clock.Later(t.own, resolved), true
+	t.own = clock.Later(t.own, resolved)
+	t.changed = true
 	t.ownAcked = clock.Later(t.ownAcked, t.own)
 }
 

@@ -114,7 +114,8 @@ type Claim struct {
 // timestamp too. epoch is this node's epoch.
 func (t *Table) Merge(c *Claim, epoch uint64) {
 	if len(c.Missing) == 0 && c.Resolved.Compare(t.reported) > 0 {
-		t.reported, t.changed = c.Resolved, true
+		t.reported = c.Resolved
+		t.changed = true
 	}
 	r := c.Report // the lags are in the order of the members of the peer's epoch
 	if r == nil || c.Epoch != epoch || len(r.Lags) != LagBytes(len(t.members)) || len(r.Acked) > 0 && len(r.Acked) != len(r.Lags) {
@@ -132,7 +133,8 @@ func (t *Table) Merge(c *Claim, epoch uint64) {
 
 // mergeMembers adopts what a peer claims about the members in [from, to).
 func (t *Table) mergeMembers(c *Claim, from, to int) {
-	r, units := c.Report, c.Report.units()
+	r := c.Report
+	units := c.Report.units()
 	if from <= c.Sender && c.Sender < to && lag(r.Lags, c.Sender) == 0 {
 		t.raise(c.Sender, r.Closed)
 	}

@@ -64,7 +64,8 @@ func TestReportPromisesOnlyWhatIsClosed(t *testing.T) {
 	}
 	for _, tt := range tests {
 		table := tableOf([]int64{closed.Wall, 0}, []int64{0, 0})
-		table.closed, table.self = closed, 1
+		table.closed = closed
+		table.self = 1
 		table.raise(1, tt.complete)
 		if got := lag(table.Report().Lags, 1); got != tt.want {
 			t.Errorf("%s: own lag is step %d, want %d", tt.name, got, tt.want)

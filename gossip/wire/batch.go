@@ -28,7 +28,9 @@ func (c *codec) resetTable() {
 		c.table = table{}
 	}
 	clear(c.keys)
-	c.batch, c.entries, c.namespace = nil, 0, ""
+	c.batch = nil
+	c.entries = 0
+	c.namespace = ""
 	c.ForgetOrigins()
 }
 
@@ -126,9 +128,11 @@ func (c *codec) entry(what string, p **store.Entry) {
 		if len(c.lastRows) > 0 {
 			row = c.lastRows[c.entries]
 		}
-		implied.Version, implied.Seq = store.Version{Timestamp: b.Rows[row-1].Timestamp, Origin: b.Origin}, b.From+uint64(row)
+		implied.Version = store.Version{Timestamp: b.Rows[row-1].Timestamp, Origin: b.Origin}
+		implied.Seq = b.From + uint64(row)
 	}
 	e := msgpack.Allocated(&c.Cursor, p)
 	c.Entry(what, e, &implied)
-	c.entries, c.namespace = c.entries+1, e.Key.Namespace
+	c.entries = c.entries + 1
+	c.namespace = e.Key.Namespace
 }

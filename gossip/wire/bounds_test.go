@@ -254,7 +254,8 @@ func TestAppendAtBounds(t *testing.T) {
 		}},
 		{"rows", 1, 0, func(n int) gossip.Message {
 			f := singleWrite()
-			f.Rows, f.Entries = f.Rows[:n], f.Entries[:n]
+			f.Rows = f.Rows[:n]
+			f.Entries = f.Entries[:n]
 			return f
 		}},
 		{"numbers left for the rows", 1, 0, func(n int) gossip.Message {
@@ -274,7 +275,8 @@ func TestAppendAtBounds(t *testing.T) {
 		}},
 		{"entries for the rows", 2, 3, func(n int) gossip.Message {
 			f := batchOf(3)
-			f.Rows, f.Entries = f.Rows[:2], f.Entries[:n]
+			f.Rows = f.Rows[:2]
+			f.Entries = f.Entries[:n]
 			return f
 		}},
 		{"entries of one key", 1, 2, func(n int) gossip.Message {
@@ -317,7 +319,8 @@ func TestAppendAtBounds(t *testing.T) {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
 		{"step", int(membership.Introduction), int(membership.Introduction) + 1, decision(func(m *membership.Message, n int) {
-			m.Step, m.Cluster = membership.Step(n), 1
+			m.Step = membership.Step(n)
+			m.Cluster = 1
 		})},
 		{"step without an epoch", int(membership.Accepted), int(membership.Decided), func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
@@ -485,7 +488,9 @@ func TestMemoryInProportion(t *testing.T) {
 	for i := range entries {
 		f.Rows = append(f.Rows, gossip.BatchRow{Entry: i})
 		e := ownEntry(f.Origin, uint64(i)+1, f.Rows[i].Timestamp, string([]byte{byte(i >> 8), byte(i)}))
-		e.Key.Namespace, e.Value, e.Tombstone = "", nil, true
+		e.Key.Namespace = ""
+		e.Value = nil
+		e.Tombstone = true
 		f.Entries = append(f.Entries, e)
 	}
 	frame := encode(t, f)

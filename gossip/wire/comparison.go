@@ -14,7 +14,9 @@ func (c *codec) comparison(what string, m *gossip.Comparison) {
 	var minDepth, maxDepth uint8 = compare.BucketDepth, compare.BucketDepth
 	sums := 1
 	if m.Step == compare.Sums {
-		minDepth, maxDepth, sums = 0, compare.BucketDepth-1, compare.Parts
+		minDepth = 0
+		maxDepth = compare.BucketDepth - 1
+		sums = compare.Parts
 	}
 	c.Timestamp("stable", &m.Stable)
 	c.Timestamp("through", &m.Through)

@@ -24,7 +24,9 @@ func (c *codec) leaseStep(what string, m *lease.Message) {
 	n := uint64(m.Step)<<2 | bit(m.Known)<<1 | bit(m.Granted)
 	msgpack.Number(&c.Cursor, what, &n, uint64(lease.Request)<<2, uint64(lease.Reply)<<2|3)
 	if c.Reading() {
-		m.Step, m.Known, m.Granted = lease.Step(n>>2), n&2 != 0, n&1 != 0
+		m.Step = lease.Step(n >> 2)
+		m.Known = n&2 != 0
+		m.Granted = n&1 != 0
 	}
 }
 

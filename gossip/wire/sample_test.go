@@ -144,7 +144,9 @@ func manifest(n int) *store.Manifest {
 
 // samples are the messages of the golden frames, by file name.
 func samples() map[string]gossip.Message {
-	a, b, c := origin("node-a"), origin("node-b"), origin("node-c")
+	a := origin("node-a")
+	b := origin("node-b")
+	c := origin("node-c")
 
 	deleted := singleWrite()
 	deleted.Entries[0].Value = nil
@@ -193,7 +195,9 @@ func samples() map[string]gossip.Message {
 	pulled := singleWrite()
 	pulled.Kind = gossip.PulledBatch
 	rumor := *pulled
-	rumor.Kind, rumor.IsRumor, rumor.Tag = gossip.OutOfOrderBatch, true, 7
+	rumor.Kind = gossip.OutOfOrderBatch
+	rumor.IsRumor = true
+	rumor.Tag = 7
 	stubs := *pulled
 	stubs.Stubs = []int{0}
 
@@ -203,12 +207,17 @@ func samples() map[string]gossip.Message {
 	offset, size := manifest(3).Chunk(2)
 	piece := gossip.Piece{Upload: manifest(3).Upload, Offset: offset, Size: size, Hash: manifest(3).Hashes[2]}
 
-	ballot, lower := membership.Ballot{Round: 300, Node: "node-0001"}, membership.Ballot{Round: 299, Node: "node-0002"}
+	ballot := membership.Ballot{Round: 300, Node: "node-0001"}
+	lower := membership.Ballot{Round: 299, Node: "node-0002"}
 
 	promise := decided(3)
 	promise.Step, promise.Ballot, promise.GrantsExpired, promise.Resolved, promise.Timestamp, promise.Tiebreaker = membership.Promise, ballot, at(7, 0), at(6, 1), at(8, 0), "node-0002"
 	again := leaseReply()
-	again.Step, again.Holders.Nodes, again.Granted, again.Known, again.Vector = lease.Request, nil, false, true, nil
+	again.Step = lease.Request
+	again.Holders.Nodes = nil
+	again.Granted = false
+	again.Known = true
+	again.Vector = nil
 	return map[string]gossip.Message{
 		"comparison-sums": &gossip.Comparison{
 			Step: compare.Sums, Epoch: 7, Stable: at(1, 0), Through: at(2, 0), Prefix: 0xab, Depth: 2, Sums: sums(),

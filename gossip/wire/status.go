@@ -36,7 +36,9 @@ func (c *codec) statusFlags(what string, s *gossip.Status) {
 	flags := bit(s.Full) | bit(s.RequestFull)<<1 | bit(s.RequestAnswer)<<2
 	msgpack.Number(&c.Cursor, what, &flags, 0, 7)
 	if c.Reading() {
-		s.Full, s.RequestFull, s.RequestAnswer = flags&1 != 0, flags&2 != 0, flags&4 != 0
+		s.Full = flags&1 != 0
+		s.RequestFull = flags&2 != 0
+		s.RequestAnswer = flags&4 != 0
 	}
 }
 

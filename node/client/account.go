@@ -55,7 +55,8 @@ func (a *Account) Namespaces(ctx context.Context) ([]Namespace, error) {
 // namespaces fails if all pages together have more than limit bytes.
 func (a *Account) namespaces(ctx context.Context, limit int64) ([]Namespace, error) {
 	const perPage = 100
-	all, held := []Namespace{}, bounded.Total{Limit: limit}
+	all := []Namespace{}
+	held := bounded.Total{Limit: limit}
 	for page := 1; ; page++ {
 		r := a.request(http.MethodGet, "namespaces")
 		r.query = url.Values{"per_page": {strconv.Itoa(perPage)}, "page": {strconv.Itoa(page)}, "order": {"title"}, "direction": {"asc"}}
@@ -170,8 +171,10 @@ func nilIfNull(text []byte) json.RawMessage {
 
 // Put writes a key.
 func (a *Account) Put(ctx context.Context, id, key string, value []byte, opts ...WriteOption) (Info, error) {
-	r, o := a.request(http.MethodPut, "namespaces", id, "values", key), collect(opts)
-	r.body, r.query = bytes.NewReader(value), o.query
+	r := a.request(http.MethodPut, "namespaces", id, "values", key)
+	o := collect(opts)
+	r.body = bytes.NewReader(value)
+	r.query = o.query
 	r.setHeader(headerRequestID, o.requestID)
 	if o.metadata != nil {
 		var body bytes.Buffer // writes to it never fail
@@ -214,7 +217,8 @@ func (a *Account) GetBulk(ctx context.Context, id string, keys []string, withMet
 		return nil, err
 	}
 	r := a.request(http.MethodPost, "namespaces", id, "bulk", "get")
-	r.json, r.write = map[string]any{"keys": keys, "withMetadata": withMetadata}, false
+	r.json = map[string]any{"keys": keys, "withMetadata": withMetadata}
+	r.write = false
 	var result struct{ Values map[string]json.RawMessage }
 	_, err := a.call(ctx, r, &result)
 	return result.Values, err

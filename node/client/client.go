@@ -205,8 +205,10 @@ func (c *Client) GetTo(ctx context.Context, namespace, key string, w io.Writer) 
 
 // Put writes a key.
 func (c *Client) Put(ctx context.Context, namespace, key string, value []byte, opts ...WriteOption) (Info, error) {
-	r, o := c.binding(http.MethodPut, namespace, key), collect(opts)
-	r.body, r.query = bytes.NewReader(value), o.query
+	r := c.binding(http.MethodPut, namespace, key)
+	o := collect(opts)
+	r.body = bytes.NewReader(value)
+	r.query = o.query
 	r.setHeader(headerRequestID, o.requestID)
 	if o.metadata != nil {
 		var line bytes.Buffer // a header cannot contain line breaks

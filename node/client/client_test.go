@@ -37,7 +37,8 @@ type keyAPI interface {
 }
 
 func TestKeys(t *testing.T) {
-	c, ctx := newNode(t), t.Context()
+	c := newNode(t)
+	ctx := t.Context()
 	ns, err := c.Account().CreateNamespace(ctx, "notes")
 	if err != nil {
 		t.Fatal(err)
@@ -85,8 +86,10 @@ func TestStatusesMatchSentinels(t *testing.T) {
 
 // Any web server can respond with status 200, so that alone confirms nothing.
 func TestOtherServersConfirmNothing(t *testing.T) {
-	url, ctx := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") }), t.Context()
-	c, admin := client.New(url), client.NewAdmin(url)
+	url := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") })
+	ctx := t.Context()
+	c := client.New(url)
+	admin := client.NewAdmin(url)
 	second := func(_ any, err error) error { return err }
 	for name, err := range map[string]error{
 		"Get":         second(c.Get(ctx, "n", "k")),

@@ -51,7 +51,8 @@ func (f Fault) Validate() error {
 	if f.Spec == nil || reflect.TypeOf(f.Spec) != reflect.TypeOf(Lookup(f.Spec.Kind().Name)) {
 		return errors.New("the Spec of a fault must be a struct of package fault, such as fault.NetCut{}")
 	}
-	kind, hasLink := f.Spec.Kind(), len(f.From)+len(f.To) > 0
+	kind := f.Spec.Kind()
+	hasLink := len(f.From)+len(f.To) > 0
 	switch {
 	case f.At < 0 || f.For < 0:
 		return fmt.Errorf("%s: at is %v and for is %v, but neither may be negative", kind.Name, f.At, f.For)
@@ -100,7 +101,8 @@ func (f Fault) Where() string {
 		if len(group) > 1 {
 			names = "(" + names + ")"
 		}
-		words, word = append(words, word, names), "and"
+		words = append(words, word, names)
+		word = "and"
 	}
 	if words == nil {
 		return "on all links"

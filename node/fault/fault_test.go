@@ -68,7 +68,8 @@ func TestRoundTrip(t *testing.T) {
 				want.By = []string{"c"}
 			}
 			if s.Kind().Target == fault.Groups {
-				want.On, want.Groups = nil, [][]string{{"a", "b"}, {"c"}}
+				want.On = nil
+				want.Groups = [][]string{{"a", "b"}, {"c"}}
 			}
 			var got fault.Fault
 			text, err := json.Marshal(want)

@@ -87,7 +87,8 @@ func (x *Index) load(v *View, id string) error {
 	i, found := x.searchID(id)
 	if found {
 		j, _ := slices.BinarySearchFunc(x.byTitle, x.byID[i], compareTitles)
-		x.byID, x.byTitle = slices.Delete(x.byID, i, i+1), slices.Delete(x.byTitle, j, j+1)
+		x.byID = slices.Delete(x.byID, i, i+1)
+		x.byTitle = slices.Delete(x.byTitle, j, j+1)
 	}
 	e, err := v.decidingEntry(id)
 	if e == nil {
@@ -102,7 +103,8 @@ func (x *Index) load(v *View, id string) error {
 		return err
 	}
 	j, _ := slices.BinarySearchFunc(x.byTitle, &n, compareTitles)
-	x.byID, x.byTitle = slices.Insert(x.byID, i, &n), slices.Insert(x.byTitle, j, &n)
+	x.byID = slices.Insert(x.byID, i, &n)
+	x.byTitle = slices.Insert(x.byTitle, j, &n)
 	return nil
 }
 

@@ -38,7 +38,8 @@ func indexed(t *testing.T, b *apitest.Backend) (*kv.View, *counted) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	view, entries := *v.ReadView, &counted{Snapshot: v.ReadView.Entries}
+	view := *v.ReadView
+	entries := &counted{Snapshot: v.ReadView.Entries}
 	view.Entries, v.ReadView, v.Index = entries, &view, index
 	return v, entries
 }

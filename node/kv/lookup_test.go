@@ -53,7 +53,8 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 
 // Clients choose the names, so caching failures would let them fill the memory.
 func TestFailedLookupsAreNotCached(t *testing.T) {
-	v, cache := look(t, apitest.New(t)), new(sync.Map)
+	v := look(t, apitest.New(t))
+	cache := new(sync.Map)
 	v.Lookups = cache
 	for name, lookUp := range lookups {
 		for i := range 3 {

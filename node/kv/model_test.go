@@ -59,7 +59,10 @@ func (r replica) view(t *testing.T, now int) *kv.View {
 // expect returns what the clients' actions mean for r: the title of each live ID, and which IDs have been
 // renamed or deleted. settled is false while r has only a part of some action.
 func (r replica) expect(history []action) (titles map[string]string, renamed, deleted map[string]bool, settled bool) {
-	titles, renamed, deleted, settled = map[string]string{}, map[string]bool{}, map[string]bool{}, true
+	titles = map[string]string{}
+	renamed = map[string]bool{}
+	deleted = map[string]bool{}
+	settled = true
 	for _, a := range history {
 		if slices.ContainsFunc(a.entries, func(e *store.Entry) bool { return !r.received[e] }) {
 			settled = settled && !slices.ContainsFunc(a.entries, func(e *store.Entry) bool { return r.received[e] })
@@ -71,7 +74,8 @@ func (r replica) expect(history []action) (titles map[string]string, renamed, de
 			deleted[a.id] = true
 			delete(titles, a.id)
 		case a.verb == "rename":
-			titles[a.id], renamed[a.id] = a.title, true
+			titles[a.id] = a.title
+			renamed[a.id] = true
 		case !renamed[a.id]:
 			titles[a.id] = a.title
 		}
@@ -159,7 +163,8 @@ func TestNamespacesAgainstModel(t *testing.T) {
 				if len(entries) > 0 && rng.IntN(3) > 0 {
 					r.receive(t, entries[rng.IntN(len(entries))])
 				} else if a, ok := r.act(t, rng, history, now); ok {
-					history, entries = append(history, a), append(entries, a.entries...)
+					history = append(history, a)
+					entries = append(entries, a.entries...)
 					for _, e := range a.entries {
 						r.receive(t, e)
 					}

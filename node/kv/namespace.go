@@ -310,7 +310,8 @@ func (v *View) RenameNamespace(id, title string) (Namespace, []node.Write, error
 	if err := v.checkNotReused(id, systemTitles); err != nil {
 		return Namespace{}, nil, err
 	}
-	n.Title, n.Renamed = title, true
+	n.Title = title
+	n.Renamed = true
 	return n, n.Retitle(), nil
 }
 

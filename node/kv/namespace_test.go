@@ -206,7 +206,9 @@ func TestTwoUnderOneTitle(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			here, there, both := apitest.New(t), apitest.New(t), apitest.New(t)
+			here := apitest.New(t)
+			there := apitest.New(t)
+			both := apitest.New(t)
 			there.Advance(time.Second)
 			run := func(b *apitest.Backend, f func(*testing.T, *apitest.Backend, func(...node.Write))) {
 				f(t, b, func(ws ...node.Write) {

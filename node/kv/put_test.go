@@ -116,7 +116,8 @@ func TestTTLCountsFromTheClock(t *testing.T) {
 	}
 	// The view was made while the clock was a day ahead.
 	view := *v.ReadView
-	view.Wall, view.Clock = v.Now.Wall+int64(24*time.Hour), v.Now
+	view.Wall = v.Now.Wall + int64(24*time.Hour)
+	view.Clock = v.Now
 	w, err = (&kv.View{Now: v.Now, ReadView: &view}).Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
 	if err != nil || w.Expires != epoch+120 {
 		t.Errorf("Put(k) after the clock was corrected expires %d, %v, want %d", w.Expires, err, epoch+120)
@@ -124,7 +125,8 @@ func TestTTLCountsFromTheClock(t *testing.T) {
 	// The clock is known to be a day ahead, so the node will reject the write, but its expiration is valid.
 	ahead := v.Now
 	ahead.Wall += int64(24 * time.Hour)
-	view.Wall, view.ClockSkewed = v.Now.Wall, true
+	view.Wall = v.Now.Wall
+	view.ClockSkewed = true
 	if _, err := (&kv.View{Now: ahead, ReadView: &view}).Put(kv.Put{Namespace: ns, Key: "k", Expiration: fmt.Sprint(epoch + 3600)}); err != nil {
 		t.Errorf("Put(k) that expires in an hour, with a wrong clock: %v", err)
 	}

@@ -127,11 +127,14 @@ func (cfg Config) nodeConfigs() ([]server.Config, error) {
 			}
 			n := cfg.Node
 			n.API = net.JoinHostPort(host, strconv.FormatUint(port, 10))
-			n.Cluster, n.Region, n.Name = "dev", region, fmt.Sprintf("%s-%d", region, i+1)
+			n.Cluster = "dev"
+			n.Region = region
+			n.Name = fmt.Sprintf("%s-%d", region, i+1)
 			n.Dir = filepath.Join(cfg.Dir, n.Name)
 			n.CreateNamespaces = true
 			n.StopWait = stopWait
-			n.Transport.ReconnectInterval, n.Transport.WAN = reconnectInterval, cfg.Network
+			n.Transport.ReconnectInterval = reconnectInterval
+			n.Transport.WAN = cfg.Network
 			n.Store.MemTableBytes = memTableBytes
 			n.EntryCacheBytes /= int64(len(cfg.Regions) * cfg.NodesPerRegion)
 			all = append(all, n)

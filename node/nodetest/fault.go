@@ -57,14 +57,16 @@ func Supported(f fault.Fault) error {
 func (c *Cluster) enableFaults(configs []server.Config) {
 	var names, regions []string
 	for _, cfg := range configs {
-		names, regions = append(names, cfg.Name), append(regions, cfg.Region)
+		names = append(names, cfg.Name)
+		regions = append(regions, cfg.Region)
 	}
 	c.faults = chaos.NewController(names, regions, Supported, c.applyFaults)
 	for i := range configs {
 		cfg := &configs[i]
 		m := chaos.NewMachine(wan.Node{Region: cfg.Region, Name: cfg.Name}, server.NewSystemClock())
 		c.machines = append(c.machines, m)
-		arrivals, port := &chaos.Arrivals{}, http.NewServeMux()
+		arrivals := &chaos.Arrivals{}
+		port := http.NewServeMux()
 		port.Handle(client.FaultsPath, c.faults)
 		port.Handle(client.ArrivalsPath, arrivals)
 		cfg.Clock, cfg.Store.FS, cfg.Chaos, cfg.Arrivals = m.Clock(), m.FS(), port, arrivals

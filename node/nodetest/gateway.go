@@ -74,7 +74,8 @@ func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (g *gateway) routes(nodes []*server.Server) http.Handler {
-	c, mux := g.cluster, http.NewServeMux()
+	c := g.cluster
+	mux := http.NewServeMux()
 	if g.ui != nil {
 		mux.Handle("/", g.ui)
 	}

@@ -12,7 +12,8 @@ import (
 
 // None of these calls may succeed, because each would do something other than what it says.
 func TestMisuseFails(t *testing.T) {
-	c, ctx := nodetest.NewCluster(t, nodetest.Regions(2)), t.Context()
+	c := nodetest.NewCluster(t, nodetest.Regions(2))
+	ctx := t.Context()
 	us := c.Client("us-east")
 	if c.Inject(fault.Fault{Spec: fault.NetIsolate{}, On: []string{"eu-wset"}, For: time.Hour}) == nil {
 		t.Error("a fault in an unknown region was injected")
@@ -29,7 +30,8 @@ func TestMisuseFails(t *testing.T) {
 }
 
 func TestSettleWaitsForACrashedNode(t *testing.T) {
-	c, ctx := nodetest.NewCluster(t, nodetest.Regions(2)), t.Context()
+	c := nodetest.NewCluster(t, nodetest.Regions(2))
+	ctx := t.Context()
 	crashing := c.NodesOf("eu-west")[0]
 	if err := c.Inject(fault.Fault{Spec: fault.ProcCrash{}, On: []string{"eu-west"}, For: time.Hour}); err != nil {
 		t.Fatal(err)

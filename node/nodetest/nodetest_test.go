@@ -27,7 +27,8 @@ func TestSettleNamesTheNodeThatIsBehind(t *testing.T) {
 }
 
 func TestSettleExpiresCachedReads(t *testing.T) {
-	c, ctx := NewCluster(t, Profile(profile.WorkersKV)), t.Context()
+	c := NewCluster(t, Profile(profile.WorkersKV))
+	ctx := t.Context()
 	us, eu := c.Client("us-east"), c.Client("eu-west")
 	if _, err := eu.Get(ctx, "notes", "k"); !errors.Is(err, client.ErrNotFound) {
 		t.Fatalf("first Get: %v, want ErrNotFound", err)
@@ -48,7 +49,8 @@ func TestSettleExpiresCachedReads(t *testing.T) {
 }
 
 func TestSettleWaitsForACrashedNode(t *testing.T) {
-	c, ctx := NewCluster(t), t.Context()
+	c := NewCluster(t)
+	ctx := t.Context()
 	crashed := c.Nodes()[1]
 	if err := c.Inject(fault.Fault{Spec: fault.ProcCrash{}, On: []string{"eu-west"}, For: time.Hour}); err != nil {
 		t.Fatal(err)

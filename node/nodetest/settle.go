@@ -45,7 +45,8 @@ func (c *Cluster) Settle(ctx context.Context) error {
 // AwaitWritesOf waits until every node has all writes that source has now. It fails like Settle.
 func (c *Cluster) AwaitWritesOf(ctx context.Context, source *server.Server) error {
 	v := source.View()
-	vector, now := v.ReadView.Vector, v.Now.Wall
+	vector := v.ReadView.Vector
+	now := v.Now.Wall
 	v.Close()
 	return c.await(ctx, "lacks writes of "+source.Identity().Name, func(v *kv.View) bool {
 		// Comparing version vectors succeeds sooner than waiting for the resolved
@@ -73,7 +74,8 @@ func (c *Cluster) await(ctx context.Context, problem string, done func(*kv.View)
 		for {
 			powered := (*c.powered[i].Load()).Err() == nil // a crashed node takes a moment to stop
 			n := c.running[i].Load()
-			changed, v := n.ViewChanged(), n.View()
+			changed := n.ViewChanged()
+			v := n.View()
 			ok := powered && changed != nil && done(v) // the channel is nil once the node has stopped
 			v.Close()
 			if ok {

@@ -14,7 +14,8 @@ import (
 // NewCerts creates a CA, a cluster key and a certificate named "node" in a temporary directory.
 func NewCerts(t testing.TB) certs.Dir {
 	t.Helper()
-	dir, until := certs.Dir(t.TempDir()), time.Now().AddDate(1, 0, 0)
+	dir := certs.Dir(t.TempDir())
+	until := time.Now().AddDate(1, 0, 0)
 	err := dir.CreateCA(until)
 	if err == nil {
 		_, err = dir.CreateKey()

@@ -18,7 +18,9 @@ import (
 func TestAddressesAreRecalled(t *testing.T) {
 	start := func(found bool) *node.Node {
 		cfg := node.DefaultConfig()
-		cfg.ID, cfg.Region, cfg.Bootstrap = "own", "here", found
+		cfg.ID = "own"
+		cfg.Region = "here"
+		cfg.Bootstrap = found
 		cfg.InitialMembers = node.NewInitialMembers([]gossip.Peer{{ID: "own"}, {ID: "b"}}, clock.Timestamp{Wall: 1})
 		cfg.Rand = newRand()
 		n, err := node.New(cfg, memstore.New())
@@ -32,7 +34,8 @@ func TestAddressesAreRecalled(t *testing.T) {
 	if got := s.knownMembers(start(false)); len(got) > 0 {
 		t.Errorf("a new node recalls %v, want no node", got)
 	}
-	a, b := transport.Member{ID: "a", Addr: "10.0.0.1:8702"}, transport.Member{ID: "b", Addr: "[::1]:8702"}
+	a := transport.Member{ID: "a", Addr: "10.0.0.1:8702"}
+	b := transport.Member{ID: "b", Addr: "[::1]:8702"}
 	s.writeAddresses([]transport.Member{a, {ID: "own", Addr: "10.0.0.3:8702"}, b, {ID: "broken", Addr: "8702"}, {}})
 	if got := s.knownMembers(start(true)); !slices.Equal(got, []transport.Member{b}) {
 		t.Errorf("a member recalls %v, want %v", got, b)

@@ -65,7 +65,8 @@ func mustServe(t *testing.T, s *server.Server, request, body string) []byte {
 func openWithNamespace(t *testing.T, memory int64) (s *server.Server, path string) {
 	t.Helper()
 	cfg := config(t.TempDir())
-	cfg.MemoryLimit, cfg.FileLimit = memory, 1<<20
+	cfg.MemoryLimit = memory
+	cfg.FileLimit = 1 << 20
 	cfg.Store.CacheBytes, cfg.EntryCacheBytes = 64<<20, 0 // so that requests share no entries
 	s = open(t, cfg)
 	awaitReady(t, s)
@@ -219,7 +220,8 @@ func TestBodiesReserveMemoryUnlessRefused(t *testing.T) {
 		"PUT " + namespacesPath + "/other/values/k": 404,
 		"PUT " + namespacesPath + "/other/bulk":     404,
 	} {
-		w, reserved := httptest.NewRecorder(), false
+		w := httptest.NewRecorder()
+		reserved := false
 		body := watchedBody{Reader: strings.NewReader("[]" + strings.Repeat(" ", 1<<20)), read: func() {
 			reserved = reserved || s.Allowance() > budget.CallBytes
 		}}

@@ -99,7 +99,8 @@ func (b ballast) create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	random, chunk := rand.NewChaCha8([32]byte{}), make([]byte, ballastChunk)
+	random := rand.NewChaCha8([32]byte{})
+	chunk := make([]byte, ballastChunk)
 	for left := b.size; left > 0 && err == nil; left -= ballastChunk {
 		if err = ctx.Err(); err != nil {
 			break

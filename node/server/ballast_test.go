@@ -60,7 +60,8 @@ func (d *fillableDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 func TestNodeStartsOnAFullDisk(t *testing.T) {
 	cfg := loneConfig(t)
 	disk := newFillableDisk(cfg.Dir)
-	cfg.Store.FS, cfg.Ballast = disk, testBallast
+	cfg.Store.FS = disk
+	cfg.Ballast = testBallast
 	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)

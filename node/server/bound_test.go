@@ -13,7 +13,9 @@ func TestWarnsAboutUnprovableBound(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
 	warnings := func() int { return logs.FilterMessageSnippet("too short to prove").Len() }
 	cfg := config(t.TempDir())
-	cfg.Log, cfg.Node.PropagationBound, cfg.Node.Gossip.StatusInterval = zap.New(core), time.Second, 300*time.Millisecond
+	cfg.Log = zap.New(core)
+	cfg.Node.PropagationBound = time.Second
+	cfg.Node.Gossip.StatusInterval = 300 * time.Millisecond
 	first := open(t, cfg)
 	awaitReady(t, first)
 	if n := warnings(); n != 0 {
@@ -21,7 +23,8 @@ func TestWarnsAboutUnprovableBound(t *testing.T) {
 	}
 
 	other := config(t.TempDir(), first.PeerAddr())
-	other.Region, other.Node.Gossip.StatusInterval = "elsewhere", cfg.Node.Gossip.StatusInterval
+	other.Region = "elsewhere"
+	other.Node.Gossip.StatusInterval = cfg.Node.Gossip.StatusInterval
 	second := open(t, other)
 	await(t, "the warning", func() bool { return warnings() > 0 })
 	awaitReady(t, second)

@@ -244,7 +244,8 @@ func (w metricWriter) disk(d client.Disk) {
 }
 
 func (w metricWriter) store(s pebblestore.Stats) {
-	p, levels := s.Pebble, s.Pebble.Total()
+	p := s.Pebble
+	levels := s.Pebble.Total()
 	w.gauge("store_entries", "Keys in the replica, including deleted and expired ones that have not been collected yet.",
 		float64(s.Entries), nil)
 	w.gauge("store_size_bytes", "Disk space that Pebble uses.", float64(p.DiskSpaceUsage()), nil)
@@ -338,5 +339,6 @@ func (s *sampler[T]) refresh() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.done)
-	s.latest, s.done = value, nil
+	s.latest = value
+	s.done = nil
 }

@@ -42,7 +42,9 @@ func TestConfigValidate(t *testing.T) {
 		{"no name", func(c *server.Config) { c.AllowHosts = []string{""} }, "--allow-host"},
 		{"TLS without tokens", func(c *server.Config) { c.API, c.Security = ":80", server.SecurityIn("certs", "n") }, "set --tokens-file,"},
 		{"secured", func(c *server.Config) {
-			c.API, c.Security, c.TokensFile = ":80", server.SecurityIn("certs", "n"), "tokens.json"
+			c.API = ":80"
+			c.Security = server.SecurityIn("certs", "n")
+			c.TokensFile = "tokens.json"
 		}, ""},
 		{"insecure", func(c *server.Config) { c.API, c.Insecure = ":80", true }, ""},
 	}

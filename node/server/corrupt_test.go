@@ -70,7 +70,8 @@ func (d filledDirectory) clone(t *testing.T) filledDirectory {
 // creates before anything else.
 func (d filledDirectory) files(t *testing.T) map[string]string {
 	t.Helper()
-	files, root := map[string]string{}, os.DirFS(d.cfg.Dir)
+	files := map[string]string{}
+	root := os.DirFS(d.cfg.Dir)
 	err := fs.WalkDir(root, ".", func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || e.Name() == lockFile {
 			return err

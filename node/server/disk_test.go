@@ -59,14 +59,19 @@ func TestServerOnAFullDisk(t *testing.T) {
 	setFree := func(free uint64) { disk.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: free, TotalBytes: 1 << 40}) }
 	setFree(1 << 30)
 	cfg := DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap, cfg.CreateNamespaces = t.TempDir(), "test", "here", true, true
+	cfg.Dir = t.TempDir()
+	cfg.Cluster = "test"
+	cfg.Region = "here"
+	cfg.Node.Bootstrap = true
+	cfg.CreateNamespaces = true
 	cfg.Store.FS = disk
 	s, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	client, admin := httptest.NewServer(s.ClientHandler()), httptest.NewServer(s.AdminHandler())
+	client := httptest.NewServer(s.ClientHandler())
+	admin := httptest.NewServer(s.AdminHandler())
 	defer client.Close()
 	defer admin.Close()
 	ask := func(method, url, body string) (int, string, http.Header) {
@@ -147,7 +152,11 @@ func TestServerOnAFullDisk(t *testing.T) {
 func TestServerOnAFailedDisk(t *testing.T) {
 	var broken atomic.Bool
 	cfg := DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap, cfg.StopWait = t.TempDir(), "test", "here", true, time.Second
+	cfg.Dir = t.TempDir()
+	cfg.Cluster = "test"
+	cfg.Region = "here"
+	cfg.Node.Bootstrap = true
+	cfg.StopWait = time.Second
 	cfg.Store.MemTableBytes = 256 << 10
 	cfg.Store.FS = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if broken.Load() && op.Kind == errorfs.OpFileWrite && strings.Contains(op.Path, "MANIFEST") {
@@ -195,7 +204,10 @@ func BenchmarkLocalWrites(b *testing.B) {
 	var servers [2]*Server
 	for i, interval := range []time.Duration{0, 100 * time.Millisecond} {
 		cfg := DefaultConfig()
-		cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap = b.TempDir(), "bench", "here", true
+		cfg.Dir = b.TempDir()
+		cfg.Cluster = "bench"
+		cfg.Region = "here"
+		cfg.Node.Bootstrap = true
 		cfg.Node.SyncInterval = interval
 		s, err := Open(cfg)
 		if err != nil {

@@ -138,7 +138,8 @@ func (q *inbox) withdraw(w *waiter) bool {
 func (q *inbox) take(buf []item, maxBytes int64) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	n, size := 0, int64(0)
+	n := 0
+	size := int64(0)
 	for n < len(q.queue) && (n == 0 || size+q.queue[n].size <= maxBytes) {
 		size += q.queue[n].size
 		n++

@@ -153,7 +153,8 @@ func TestInboxPatience(t *testing.T) {
 	}
 	t.Run("ends", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			q, begun := full(t), time.Now()
+			q := full(t)
+			begun := time.Now()
 			err := q.put(t.Context(), q.client("x", 1), 2*time.Second, errTimeout)
 			if waited := time.Since(begun); !errors.Is(err, errTimeout) || waited != 2*time.Second {
 				t.Errorf("put = %v after %v, want %v after 2s", err, waited, errTimeout)

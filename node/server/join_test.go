@@ -17,7 +17,8 @@ const deadAddress = "127.0.0.1:1"
 // named returns the config of a node on an empty directory that waits for a cluster.
 func named(t *testing.T, name string, seeds ...string) server.Config {
 	cfg := config(t.TempDir(), seeds...)
-	cfg.Name, cfg.Node.Bootstrap = name, false
+	cfg.Name = name
+	cfg.Node.Bootstrap = false
 	return cfg
 }
 
@@ -68,7 +69,8 @@ func TestEmptyNodeJoinsOnlyTheClusterOfItsSeeds(t *testing.T) {
 }
 
 func TestEmptyNodeBetweenTwoClusters(t *testing.T) {
-	kept, other := open(t, config(t.TempDir())), open(t, config(t.TempDir()))
+	kept := open(t, config(t.TempDir()))
+	other := open(t, config(t.TempDir()))
 	write(t, kept, "owner", "kept")
 	write(t, other, "owner", "other")
 	namesBoth := func(text string) bool {
@@ -145,7 +147,8 @@ func TestInitFailsWithoutAMember(t *testing.T) {
 		t.Skip("init waits five seconds for a member")
 	}
 	cfg := config(t.TempDir())
-	cfg.Name, cfg.Node.Gossip.Membership.MaxMembers = "only", 1
+	cfg.Name = "only"
+	cfg.Node.Gossip.Membership.MaxMembers = 1
 	only := open(t, cfg)
 	waiting := open(t, named(t, "waiting", only.PeerAddr()))
 	await(t, "the epoch", func() bool { return waiting.Status().ClusterID != "" })

@@ -72,7 +72,9 @@ func (h *linkHistory) observe(now time.Duration, peers []gossip.Link, written ui
 	for _, p := range peers {
 		delivered += p.Delivered
 		if p.Delivered > most {
-			most, h.busiest, h.deliveredAt = p.Delivered, p.Peer, now
+			most = p.Delivered
+			h.busiest = p.Peer
+			h.deliveredAt = now
 		}
 		link.Backlog.Add(client.Backlog{Writes: p.Backlog.Writes, Chunks: p.Backlog.Chunks})
 		if p.Backlog.Snapshot {

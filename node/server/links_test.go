@@ -44,7 +44,9 @@ func TestLinkSaturation(t *testing.T) {
 	} {
 		for _, backlog := range []gossip.Backlog{{Writes: 1}, {Chunks: 1}, {Snapshot: true}} {
 			var meter linkMeter
-			link, names, got := gossip.Link{Peer: "a"}, newNodeNames(), ""
+			link := gossip.Link{Peer: "a"}
+			names := newNodeNames()
+			got := ""
 			for i, state := range tt.link {
 				link.Backlog = gossip.Backlog{}
 				if state == '#' || state == 'x' {

@@ -274,7 +274,8 @@ func (l *loop) end(err error) {
 		open[p.call] = true
 	}
 	for c := range open {
-		c.replies, c.err = nil, err
+		c.replies = nil
+		c.err = err
 		l.complete(c)
 	}
 	l.pending = nil
@@ -293,10 +294,12 @@ func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration
 		c := newCall(n, func(first node.Ticket) node.Input {
 			return node.WriteRequest{Ticket: first, Writes: cloneWrites(batch)}
 		})
-		c.size, c.queueLimit = size, &l.inbox.clients
+		c.size = size
+		c.queueLimit = &l.inbox.clients
 		wait := timeout
 		if n > 1 && size > maxSmallBatch {
-			c.queueLimit, wait = &l.inbox.bulk, bulkWait
+			c.queueLimit = &l.inbox.bulk
+			wait = bulkWait
 		}
 		if err := l.inbox.put(ctx, c.item, wait, api.ErrOverloaded); err != nil {
 			return replies, err
@@ -327,7 +330,9 @@ func cloneWrites(ws []node.Write) []node.Write {
 	for i := range ws {
 		w := &ws[i]
 		w.Key = store.Key{Namespace: strings.Clone(w.Key.Namespace), Name: strings.Clone(w.Key.Name)}
-		w.Value, w.Metadata, w.Request = slices.Clone(w.Value), slices.Clone(w.Metadata), strings.Clone(w.Request)
+		w.Value = slices.Clone(w.Value)
+		w.Metadata = slices.Clone(w.Metadata)
+		w.Request = strings.Clone(w.Request)
 	}
 	return ws
 }

@@ -175,7 +175,8 @@ func (v *visibility) published(wall int64) {
 	for _, w := range v.arrived {
 		seconds := time.Duration(max(wall-w.written, 0)).Seconds() // the writer's clock may be ahead
 		w.histogram.Observe(seconds)
-		v.writes, v.seconds = v.writes+1, v.seconds+seconds
+		v.writes = v.writes + 1
+		v.seconds = v.seconds + seconds
 	}
 	v.arrived = v.arrived[:0]
 }

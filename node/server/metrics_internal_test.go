@@ -52,7 +52,8 @@ func TestVisibilityByRegion(t *testing.T) {
 
 func TestSamplerDoesNotWaitForAStuckRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		values, reads := make(chan int, 1), 0
+		values := make(chan int, 1)
+		reads := 0
 		s := sampler[int]{read: func() *int {
 			reads++
 			return new(<-values)

@@ -14,7 +14,8 @@ import (
 
 func TestLoosePermissionsAreLogged(t *testing.T) {
 	// Kubernetes mounts each file of a Secret as a symbolic link, whose own mode is 0777.
-	target, path := filepath.Join(t.TempDir(), "target"), filepath.Join(t.TempDir(), "link")
+	target := filepath.Join(t.TempDir(), "target")
+	path := filepath.Join(t.TempDir(), "link")
 	if err := os.WriteFile(target, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,8 @@ func createNamespace(t *testing.T, s *server.Server) (path string) {
 func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 	here := open(t, config(t.TempDir()))
 	cfg := config(t.TempDir(), here.PeerAddr())
-	cfg.Region, cfg.Node.PropagationBound = "there", time.Hour
+	cfg.Region = "there"
+	cfg.Node.PropagationBound = time.Hour
 	there := open(t, cfg)
 	awaitReady(t, there)
 	awaitReady(t, here)
@@ -71,7 +72,8 @@ func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 func TestListLagsInTheOnlyRegion(t *testing.T) {
 	start := func(seeds ...string) *server.Server {
 		cfg := config(t.TempDir(), seeds...)
-		cfg.Profile.Default, cfg.Node.PropagationBound = profile.Adversarial, time.Hour
+		cfg.Profile.Default = profile.Adversarial
+		cfg.Node.PropagationBound = time.Hour
 		srv := open(t, cfg)
 		awaitReady(t, srv)
 		return srv

@@ -140,7 +140,8 @@ func (c *catchUp) observe(now time.Duration, lags []gossip.PeerLag) {
 	var backlog uint64
 	known := false
 	for _, lag := range lags {
-		backlog, known = max(backlog, lag.MissingHere), known || lag.Known
+		backlog = max(backlog, lag.MissingHere)
+		known = known || lag.Known
 	}
 	if !known || backlog >= c.backlog {
 		return
@@ -161,6 +162,7 @@ type latestWrite struct {
 
 func (l *latestWrite) observe(key store.Key, version store.Version) {
 	if version.Compare(l.version) > 0 && !strings.HasPrefix(key.Namespace, store.SystemPrefix) {
-		l.key, l.version = key, version
+		l.key = key
+		l.version = version
 	}
 }

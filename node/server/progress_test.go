@@ -47,7 +47,10 @@ func eventually(t *testing.T, what string, ok func() bool) {
 func loneConfig(t *testing.T) Config {
 	t.Helper()
 	cfg := DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Node.Bootstrap = t.TempDir(), "test", "here", true
+	cfg.Dir = t.TempDir()
+	cfg.Cluster = "test"
+	cfg.Region = "here"
+	cfg.Node.Bootstrap = true
 	return cfg
 }
 

@@ -31,7 +31,8 @@ func (c *keptClient) put(inCall func()) error {
 		if err != nil {
 			return err
 		}
-		c.conn, c.responses = conn, bufio.NewReader(conn)
+		c.conn = conn
+		c.responses = bufio.NewReader(conn)
 	}
 	_ = c.conn.SetDeadline(time.Now().Add(patience))
 	fmt.Fprintf(c.conn, "PUT /k HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: notes\r\n%s\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n",

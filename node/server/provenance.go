@@ -69,7 +69,8 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 		held.Replaced[i] = s.describeWrite(r)
 	}
 	if e.Version.Origin.Node == s.identity.Node {
-		held.Path, held.Arrived = client.WrittenHere, held.Write.At
+		held.Path = client.WrittenHere
+		held.Arrived = held.Write.At
 		return held
 	}
 	if a, known := s.arrivals.Get(e.Key); known && a.Version == e.Version {

@@ -15,9 +15,11 @@ import (
 func TestReaperTakesAllPagesAndLateWrites(t *testing.T) {
 	cfg := loneConfig(t)
 	cfg.Ballast = 0
-	cfg.Node.Gossip.GCMinAge, cfg.Node.Gossip.GCStep = 2*time.Second, 100*time.Millisecond
+	cfg.Node.Gossip.GCMinAge = 2 * time.Second
+	cfg.Node.Gossip.GCStep = 100 * time.Millisecond
 	s := openReady(t, cfg)
-	doomed, kept := createNamespace(t, s, "doomed"), createNamespace(t, s, "kept")
+	doomed := createNamespace(t, s, "doomed")
+	kept := createNamespace(t, s, "kept")
 	fill := func(id string, keys int) {
 		submit(t, s, func(*kv.View) (ws []node.Write, _ error) {
 			for i := range keys {
@@ -56,7 +58,8 @@ func TestReaperTakesAllPagesAndLateWrites(t *testing.T) {
 func TestReaperTakesAllDeletedNamespaces(t *testing.T) {
 	cfg := loneConfig(t)
 	cfg.Ballast = 0
-	cfg.Node.Gossip.GCMinAge, cfg.Node.Gossip.GCStep = 2*time.Second, 100*time.Millisecond
+	cfg.Node.Gossip.GCMinAge = 2 * time.Second
+	cfg.Node.Gossip.GCStep = 100 * time.Millisecond
 	s := openReady(t, cfg)
 	var keys []store.Key
 	submit(t, s, func(v *kv.View) (all []node.Write, _ error) {

@@ -38,8 +38,10 @@ func TestDeletedNamespaceLeavesTheDisks(t *testing.T) {
 	var seeds []string
 	for i := range 3 {
 		cfg := config(t.TempDir(), seeds...)
-		cfg.Ballast, cfg.Node.KeepSuperseded = 0, time.Second
-		cfg.Node.Gossip.GCMinAge, cfg.Node.Gossip.GCStep = 2*time.Second, 500*time.Millisecond
+		cfg.Ballast = 0
+		cfg.Node.KeepSuperseded = time.Second
+		cfg.Node.Gossip.GCMinAge = 2 * time.Second
+		cfg.Node.Gossip.GCStep = 500 * time.Millisecond
 		nodes = append(nodes, open(t, cfg))
 		awaitReady(t, nodes[i])
 		cfg.Transport.Bind = nodes[i].PeerAddr()

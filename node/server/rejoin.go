@@ -20,7 +20,8 @@ func (c *Config) PrepareRejoin(cause error) error {
 	if err != nil {
 		return err
 	}
-	c.Node.Bootstrap, c.Node.InitialMembers = false, nil
+	c.Node.Bootstrap = false
+	c.Node.InitialMembers = nil
 	c.Log.Warn("the node restarts as a new member; its old data has been archived", zap.String("dir", archive.Folder))
 	if archive.Backup != "" {
 		c.Log.Warn("writes that no other node had are in a backup file; inspect it with 'hearsay cluster restore FILE --dry-run'",

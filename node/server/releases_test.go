@@ -237,7 +237,9 @@ func openFixtureNodes(t *testing.T, dir string, c server.Clock) (first, second *
 	t.Helper()
 	start := func(name string, seeds ...string) *server.Server {
 		cfg := config(filepath.Join(dir, name), seeds...)
-		cfg.Cluster, cfg.Name, cfg.Clock = fixtureCluster, name, c
+		cfg.Cluster = fixtureCluster
+		cfg.Name = name
+		cfg.Clock = c
 		cfg.Security.ClusterKey = filepath.Join(dir, fixtureKey)
 		// Only the writer of the fixtures may create a cluster.
 		_, writing := c.(lastYear)

@@ -72,7 +72,8 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			defer debug.SetGCPercent(debug.SetGCPercent(-1)) // so that stacks keep the size that the handshake needed
 			synctest.Test(t, func(t *testing.T) {
-				b, config := budget.New(budget.Limits{Conns: 1024}, zap.NewNop()), selfSigned(t)
+				b := budget.New(budget.Limits{Conns: 1024}, zap.NewNop())
+				config := selfSigned(t)
 				s := httpServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }), zap.NewNop())
 				defer s.Close()
 				p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
@@ -115,7 +116,9 @@ func (largeCluster) Describe(chan<- *prometheus.Desc) {}
 func (c largeCluster) Collect(metrics chan<- prometheus.Metric) {
 	var s client.Status
 	for i := range c.nodes {
-		id, label, lag := store.NodeID(fmt.Sprintf("%032d", i)), fmt.Sprintf("%0*d", wire.MaxLabel, i), new(uint64)
+		id := store.NodeID(fmt.Sprintf("%032d", i))
+		label := fmt.Sprintf("%0*d", wire.MaxLabel, i)
+		lag := new(uint64)
 		s.Freshness.Members = append(s.Freshness.Members, client.Member{ID: id, Name: label, Region: label, Unreachable: new(1.0)})
 		s.Peers = append(s.Peers, client.Peer{ID: id, Name: label, Region: label, MissingHere: lag, MissingThere: lag})
 		s.Links = append(s.Links, client.Link{Region: label})

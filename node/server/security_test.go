@@ -62,7 +62,9 @@ func openSecured(t *testing.T, cfg server.Config, dir certs.Dir) securedNode {
 	files := server.SecurityIn(certs.Dir(own), "node")
 	files.APICert, files.APIKey = cfg.Security.APICert, cfg.Security.APIKey
 	core, logs := observer.New(zap.InfoLevel)
-	cfg.Security, cfg.Log, cfg.CreateNamespaces = files, zap.New(core), true
+	cfg.Security = files
+	cfg.Log = zap.New(core)
+	cfg.CreateNamespaces = true
 	s := open(t, cfg)
 	served := make(chan error)
 	go func() { served <- s.Serve(t.Context()) }()
@@ -228,7 +230,8 @@ func TestHTTPPortsUseTLS(t *testing.T) {
 			{"kv.example.com", public, addr == n.APIAddr()},
 		} {
 			c := trusting(tt.ca).TLSClientConfig
-			c.ServerName, c.NextProtos = tt.name, []string{"h2", "http/1.1"}
+			c.ServerName = tt.name
+			c.NextProtos = []string{"h2", "http/1.1"}
 			conn, err := tls.Dial("tcp", addr, c)
 			if (err == nil) != tt.ok {
 				t.Errorf("%s as %s: %v, want success %t", addr, tt.name, err, tt.ok)
@@ -269,7 +272,8 @@ func TestClusterMovesToTLS(t *testing.T) {
 }
 
 func TestKeysAreNotWrittenAnywhere(t *testing.T) {
-	dir, cfg := nodetest.NewCerts(t), config(t.TempDir())
+	dir := nodetest.NewCerts(t)
+	cfg := config(t.TempDir())
 	n := openSecured(t, cfg, dir)
 	awaitReady(t, n.Server)
 	const value = "a value that must be found"
@@ -296,7 +300,8 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	}
 	written["the log"] = fmt.Append(nil, n.logs.All())
 
-	clusterKey, keyPEM := bytes.TrimSpace(surely(os.ReadFile(dir.ClusterKeyFile()))), surely(os.ReadFile(dir.KeyFile("node")))
+	clusterKey := bytes.TrimSpace(surely(os.ReadFile(dir.ClusterKeyFile())))
+	keyPEM := surely(os.ReadFile(dir.KeyFile("node")))
 	keys := surely(certs.ParseKeys(clusterKey))
 	block, _ := pem.Decode(keyPEM)
 	for what, data := range written {

@@ -348,7 +348,8 @@ func TestLargeHeaderIsRejected(t *testing.T) {
 // The limits on a header apply to each request, and not to its body.
 func TestHeaderAtItsLimits(t *testing.T) {
 	withConnection(t, 1, func(t *testing.T, conn net.Conn) {
-		body, responses := strings.Repeat("\n", 64<<10), bufio.NewReader(conn)
+		body := strings.Repeat("\n", 64<<10)
+		responses := bufio.NewReader(conn)
 		large := strings.Repeat("X: "+strings.Repeat("a", 250)+"\r\n", maxHeaderLines-3)
 		for _, fields := range []string{large, "", large} {
 			send(t, conn, fmt.Sprintf("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n%s\r\n%s", len(body), fields, body))
@@ -372,12 +373,14 @@ func (c stuckConn) Close() error {
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit, closing = 56, 8 // in a lobby for a quarter of 256
-		p, release := &pipes{conns: make(chan net.Conn, 2*limit), closed: make(chan struct{})}, make(chan struct{})
+		p := &pipes{conns: make(chan net.Conn, 2*limit), closed: make(chan struct{})}
+		release := make(chan struct{})
 		for range cap(p.conns) {
 			conn, _ := net.Pipe()
 			p.conns <- stuckConn{conn, release}
 		}
-		l, accepted := httpListener{Listener: p, budget: budget.New(budget.Limits{Bytes: 1 << 30, Conns: 256}, zap.NewNop())}, make(chan net.Conn, cap(p.conns))
+		l := httpListener{Listener: p, budget: budget.New(budget.Limits{Bytes: 1 << 30, Conns: 256}, zap.NewNop())}
+		accepted := make(chan net.Conn, cap(p.conns))
 		go func() {
 			for range cap(accepted) {
 				conn, _ := l.Accept() // fails only after Close
@@ -403,7 +406,8 @@ func TestEvictionDoesNotDelayAccept(t *testing.T) {
 
 func TestHeaderIsTrimmed(t *testing.T) {
 	for lines, want := range map[int]int{maxHeaderLines: http.StatusOK, maxHeaderLines + 1: http.StatusBadRequest} {
-		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil)
+		w := httptest.NewRecorder()
+		r := httptest.NewRequest("GET", "/", nil)
 		for i := range lines {
 			r.Header.Set(fmt.Sprint(i), "")
 		}

@@ -246,7 +246,8 @@ func TestDirectoryKeepsItsCluster(t *testing.T) {
 	dir := t.TempDir()
 	start := func(cluster string, found bool) error {
 		cfg := config(dir)
-		cfg.Cluster, cfg.Node.Bootstrap = cluster, found
+		cfg.Cluster = cluster
+		cfg.Node.Bootstrap = found
 		s, err := server.Open(cfg)
 		if err != nil {
 			return err
@@ -369,7 +370,8 @@ func TestReady(t *testing.T) {
 		}
 		fast := &fastClock{SystemClock: server.NewSystemClock()}
 		cfg := config(dir, first.PeerAddr())
-		cfg.StartWait, cfg.Clock = time.Hour, fast
+		cfg.StartWait = time.Hour
+		cfg.Clock = fast
 		fast.by.Store(int64(time.Minute)) // makes its view stale
 		s := open(t, cfg)
 		await(t, "the start to be over", func() bool {
@@ -449,7 +451,9 @@ func TestServe(t *testing.T) {
 		}
 		return fmt.Sprintf("%d %s", res.StatusCode, text)
 	}
-	clients, operators, probes := "http://"+s.APIAddr(), "http://"+s.AdminAddr(), "http://"+s.MonitorAddr()
+	clients := "http://" + s.APIAddr()
+	operators := "http://" + s.AdminAddr()
+	probes := "http://" + s.MonitorAddr()
 	if got := ask("PUT", clients+"/k?urlencoded=true", "v"); !strings.HasPrefix(got, "2") {
 		t.Errorf("PUT = %q, want it to succeed", got)
 	}

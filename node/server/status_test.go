@@ -160,7 +160,8 @@ func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 1 << 40})
 	cfg := config(t.TempDir(), "127.0.0.1:1") // no listener
-	cfg.Store.FS, cfg.StartWait = disk, 0
+	cfg.Store.FS = disk
+	cfg.StartWait = 0
 	awaitPath(t, open(t, cfg), "/readyz", 503, "disk is full")
 }
 
@@ -180,7 +181,8 @@ func TestStoppedNodeDoesNotLookHealthy(t *testing.T) {
 func TestStoppedPeerKeepsItsName(t *testing.T) {
 	core, logs := observer.New(zap.InfoLevel)
 	cfg := namedConfig(t, "n1")
-	cfg.Log, cfg.CreateNamespaces = zap.New(core), true
+	cfg.Log = zap.New(core)
+	cfg.CreateNamespaces = true
 	n1 := open(t, cfg)
 	cfg2 := namedConfig(t, "n2", n1.PeerAddr())
 	cfg2.CreateNamespaces = true

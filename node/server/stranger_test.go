@@ -53,7 +53,8 @@ func newGuardedNode(t testing.TB, changes ...func(*server.Config)) *guardedNode 
 		change(&n.cfg)
 	}
 	core, log := observer.New(zap.InfoLevel)
-	n.cfg.Log, n.log = zap.New(core), log
+	n.cfg.Log = zap.New(core)
+	n.log = log
 	for _, scope := range auth.Scopes() {
 		n.create(t, string(scope), []auth.Scope{scope})
 	}
@@ -289,7 +290,8 @@ func TestStranger(t *testing.T) {
 					namespace = "missing"
 				}
 				request, header := port.wrap(requestFor(route, namespace))
-				isProbe, want := route == "GET /healthz" || route == "GET /readyz", refusal
+				isProbe := route == "GET /healthz" || route == "GET /readyz"
+				want := refusal
 				if isProbe {
 					want = statusOnly
 				}

@@ -33,7 +33,8 @@ func validBody(route string) string {
 
 // A limited token gets the same refusal for another namespace as for one that does not exist.
 func TestOtherNamespacesAreInvisible(t *testing.T) {
-	n, ctx := newGuardedNode(t), t.Context()
+	n := newGuardedNode(t)
+	ctx := t.Context()
 	other := n.createNamespace(t, "admin", "other")
 	_, err := n.client("admin").Put(ctx, other, "k", []byte("private"))
 	if err == nil {
@@ -99,7 +100,8 @@ func TestOtherNamespacesAreInvisible(t *testing.T) {
 
 // An ID follows its namespace, and a title follows whichever namespace has it.
 func TestLimitsAfterARename(t *testing.T) {
-	n, ctx := newGuardedNode(t), t.Context()
+	n := newGuardedNode(t)
+	ctx := t.Context()
 	owner := n.client("admin").Account()
 	n.create(t, "by-id", readWrite, n.notes)
 	want := func(token, namespace string, want error) {
@@ -166,7 +168,8 @@ func TestTokenFileIsReloaded(t *testing.T) {
 }
 
 func TestAdminActionsAreLogged(t *testing.T) {
-	n, ctx := newGuardedNode(t), t.Context()
+	n := newGuardedNode(t)
+	ctx := t.Context()
 	_, status := n.admin("admin").Status(ctx)
 	_, put := n.client("admin").Put(ctx, "notes", "k", nil)
 	backup := n.ask(t, n.AdminAddr(), "GET "+client.BackupPath, "", n.bearer("admin"))
@@ -196,7 +199,8 @@ func TestProbeNeedsNoToken(t *testing.T) {
 		t.Errorf("Probe of a ready node = %v", err)
 	}
 	cfg := config(t.TempDir())
-	cfg.Node.Bootstrap, cfg.TokensFile = false, n.cfg.TokensFile
+	cfg.Node.Bootstrap = false
+	cfg.TokensFile = n.cfg.TokensFile
 	waiting := httptest.NewServer(open(t, cfg).MonitorHandler())
 	defer waiting.Close()
 	for token, wantReason := range map[string]bool{"": false, "read": false, "metrics": true} {

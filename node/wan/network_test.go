@@ -185,7 +185,9 @@ func delay(n *wan.Network, from, to wan.Node, bytes int) time.Duration {
 func at(region string) wan.Node { return wan.Node{Region: region, Name: region + "-1"} }
 
 func TestFaultsStrikeWhatTheyName(t *testing.T) {
-	us, eu, second := at("us-east"), at("eu-west"), wan.Node{Region: "us-east", Name: "us-east-2"}
+	us := at("us-east")
+	eu := at("eu-west")
+	second := wan.Node{Region: "us-east", Name: "us-east-2"}
 	tests := []struct {
 		name     string
 		fault    wan.Fault

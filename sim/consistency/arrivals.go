@@ -31,7 +31,8 @@ type spreadWrite struct {
 // number of writes times the number of nodes.
 func (x *Index) arrivals(key uint32) *arrivalTable {
 	t := &arrivalTable{}
-	nodes, first := len(x.h.nodes.values), x.base[key]
+	nodes := len(x.h.nodes.values)
+	first := x.base[key]
 	bySlot := make([]*spreadWrite, x.base[key+1]-first)
 	var writers numbering[[2]uint32]
 	for slot := first + 1; slot < x.base[key+1]; slot++ {

@@ -40,7 +40,8 @@ type Refusal struct {
 // groups the others by reason, with the most frequent first. The finding holds if every operation
 // succeeded in time.
 func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
-	h, f := x.h, Finding{Property: Availability}
+	h := x.h
+	f := Finding{Property: Availability}
 	var shares []RegionAvailability
 	for _, region := range h.regions.values {
 		for kind := range kinds {
@@ -107,7 +108,8 @@ func (x *Index) Readiness() *Samples {
 	nodes := slices.Repeat([]node{{firstAsked: never, answered: never}}, len(x.h.regionOf))
 	for _, op := range x.requests {
 		n := &nodes[op.Node]
-		n.firstAsked, n.lastAsked = min(n.firstAsked, op.scheduled()), max(n.lastAsked, op.Invoked)
+		n.firstAsked = min(n.firstAsked, op.scheduled())
+		n.lastAsked = max(n.lastAsked, op.Invoked)
 		if op.Outcome == OK {
 			n.answered = min(n.answered, op.Returned)
 		}

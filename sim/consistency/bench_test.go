@@ -57,7 +57,8 @@ func (l workload) history() *consistency.History {
 		if l.roam {
 			at = rng.IntN(workloadNodes)
 		}
-		region, key := at%workloadRegions, popular.Uint64()
+		region := at % workloadRegions
+		key := popular.Uint64()
 		op := consistency.Op{Session: session, Node: nodes[at], Key: h.KeyName(uint32(key)), Invoked: time.Duration(max(now, free[session]+1))}
 		op.Returned = op.Invoked + 1 + time.Duration(rng.Int64N(int64(2*time.Millisecond)))
 		free[session] = int64(op.Returned)
@@ -86,7 +87,9 @@ func (l workload) history() *consistency.History {
 			written := keys[key]
 			for j := len(written) - 1; j >= 0; j-- {
 				if w := written[j]; w.visibleAt[region] <= int64(op.Invoked) && w.version.Compare(op.Version) > 0 {
-					op.Version, op.Tombstone, op.Hash = w.version, w.deleted, uint64(w.version.Timestamp.Logical)
+					op.Version = w.version
+					op.Tombstone = w.deleted
+					op.Hash = uint64(w.version.Timestamp.Logical)
 				}
 				if j < len(written)-20 {
 					break

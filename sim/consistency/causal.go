@@ -73,7 +73,9 @@ const (
 
 func newCausality(g *guarantees) *causality {
 	x := g.x
-	sessions, keys, slots := len(x.sessions), len(x.h.keys.values), len(x.writer)
+	sessions := len(x.sessions)
+	keys := len(x.h.keys.values)
+	slots := len(x.writer)
 	c := &causality{
 		guarantees: g,
 		ops:        slices.Concat(x.sessions...),
@@ -136,7 +138,9 @@ func (c *causality) buildSessionKeys() {
 		first := len(c.sessionKeys)
 		c.first = append(c.first, uint32(first))
 		for _, position := range positions {
-			i, op, st := uint32(len(c.steps)), c.ops[position], step{position: position}
+			i := uint32(len(c.steps))
+			op := c.ops[position]
+			st := step{position: position}
 			column := c.column[x.session[op]]
 			if n := len(c.sessionKeys); n == first || c.sessionKeys[n-1].column != column {
 				c.sessionKeys = append(c.sessionKeys, sessionKey{column: column, from: i, reached: i})
@@ -238,7 +242,9 @@ func (c *causality) mayRead(s uint32, ops []uint32) bool {
 }
 
 func (c *causality) check(s, op uint32) {
-	x, key, slot := c.x, c.x.h.ops[op].Key, c.x.slot[op]
+	x := c.x
+	key := c.x.h.ops[op].Key
+	slot := c.x.slot[op]
 	if !x.inScope(op) {
 		return
 	}
@@ -298,7 +304,8 @@ func (r *requirement) raise(s step, kind int, before uint32) {
 // operation in which another session wrote or read that version, a later write of that other
 // session, and the operation in which s read that later write.
 func (c *causality) reading(s uint32, r requirement) []uint32 {
-	x, w := c.x, c.ops[r.write]
+	x := c.x
+	w := c.ops[r.write]
 	read := slices.IndexFunc(x.sessions[s], func(op uint32) bool { return x.slot[op] == x.slot[w] && !x.h.ops[op].Kind.IsWrite() })
 	return []uint32{c.ops[r.position], w, x.sessions[s][read]}
 }
@@ -331,7 +338,8 @@ func (c *causality) source(s, position uint32) (read, written uint32) {
 // showsEffect reports whether op read a write that is, or depends on, the operation at position.
 // That operation must belong to a followed session.
 func (c *causality) showsEffect(op, position uint32) bool {
-	x, slot := c.x, c.x.slot[op]
+	x := c.x
+	slot := c.x.slot[op]
 	if x.h.ops[op].Kind.IsWrite() || !x.h.ops[op].found() || c.position[slot] == none {
 		return false
 	}
@@ -341,7 +349,9 @@ func (c *causality) showsEffect(op, position uint32) bool {
 }
 
 func (c *causality) learn(s, op, position uint32) {
-	x, key, slot := c.x, c.x.h.ops[op].Key, c.x.slot[op]
+	x := c.x
+	key := c.x.h.ops[op].Key
+	slot := c.x.slot[op]
 	c.newest[key] = max(c.newest[key], slot)
 	if column := c.column[s]; column != none {
 		c.advanceKey(key, column)
@@ -383,7 +393,8 @@ func (c *causality) learnRead(s, slot, w uint32) {
 	if column == none {
 		return
 	}
-	position, last := c.position[slot], &c.lastRead[row+int(column)]
+	position := c.position[slot]
+	last := &c.lastRead[row+int(column)]
 	past[column], *last = max(past[column], position+1), max(*last, position)
 }
 

@@ -12,7 +12,8 @@ import (
 // acknowledged.
 func (x *Index) ResponseClaims() []Finding {
 	h := x.h
-	region, honest := Finding{Property: RegionReadYourWrites}, Finding{Property: HonestStaleness}
+	region := Finding{Property: RegionReadYourWrites}
+	honest := Finding{Property: HonestStaleness}
 	supersededBy := x.successors(func(w *operation) bool { return !w.Local })
 	newest := make([]uint32, len(h.regions.values)) // by region: the slot of the newest version that it has acknowledged
 	for key := range uint32(len(h.keys.values)) {
@@ -21,7 +22,8 @@ func (x *Index) ResponseClaims() []Finding {
 		}
 		ended := x.returned[key]
 		for _, op := range x.invoked[key] {
-			began, slot := h.ops[op].Invoked, x.slot[op]
+			began := h.ops[op].Invoked
+			slot := x.slot[op]
 			if h.ops[op].Kind.IsWrite() {
 				continue
 			}
@@ -43,7 +45,8 @@ func (x *Index) ResponseClaims() []Finding {
 			// The guarantee does not hold if clocks exceed the maximum skew.
 			if h.ops[op].Staleness > 0 && len(x.o.SkewedNodes) == 0 {
 				honest.Checked++
-				by, claimed := supersededBy[slot], h.ops[op].Staleness
+				by := supersededBy[slot]
+				claimed := h.ops[op].Staleness
 				if stale := began - x.ackedAt(by); stale > claimed && x.addViolation(&honest, op, by, ackedBefore, nil) {
 					honest.Message += "; the response claims a staleness of at most " +
 						formatDuration(claimed) + " but is " + formatDuration(stale) + " stale"

@@ -89,12 +89,15 @@ func TestLevel(t *testing.T) {
 func TestCurve(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for range 30 {
-		n, share := 1+rng.IntN(500), rng.Float64()
+		n := 1 + rng.IntN(500)
+		share := rng.Float64()
 		if rng.IntN(5) == 0 {
 			share = float64(rng.IntN(2))
 		}
 		h := &consistency.History{}
-		near, far, key := h.Node("near", "here"), h.Node("far", "there"), "k"
+		near := h.Node("near", "here")
+		far := h.Node("far", "there")
+		key := "k"
 		v := store.Version{Timestamp: clock.Timestamp{Wall: 1}}
 		h.Add(consistency.Op{Node: near, Key: key, Returned: 1, Version: v})
 		fresh := 0
@@ -114,7 +117,8 @@ func TestCurve(t *testing.T) {
 		const z = 1.96
 		p := s.Pairs[0].Curve()[0]
 		k, m := float64(fresh), float64(n)
-		middle, spread := (k+z*z/2)/(m+z*z), z/(m+z*z)*math.Sqrt(k*(m-k)/m+z*z/4)
+		middle := (k + z*z/2) / (m + z*z)
+		spread := z / (m + z*z) * math.Sqrt(k*(m-k)/m+z*z/4)
 		if off := max(math.Abs(float64(p.Low)-1e6*max(middle-spread, 0)), math.Abs(float64(p.High)-1e6*min(middle+spread, 1))); off > 2 ||
 			p.Reads != uint64(n) || p.Fresh != uint64(fresh) {
 			t.Errorf("%d of %d are %+v, want bounds of %.0f and %.0f", fresh, n, p, 1e6*(middle-spread), 1e6*(middle+spread))
@@ -127,7 +131,9 @@ func TestCurve(t *testing.T) {
 
 func TestAvailability(t *testing.T) {
 	h := &consistency.History{}
-	a, b, key := h.Node("a", "east"), h.Node("b", "west"), "k"
+	a := h.Node("a", "east")
+	b := h.Node("b", "west")
+	key := "k"
 	for i := range int64(10) {
 		h.Add(consistency.Op{Session: consistency.NoSession, Node: a, Key: key, Kind: consistency.Get, Invoked: time.Duration(i), Returned: time.Duration(i + i%3)})
 		h.Add(consistency.Op{Session: consistency.NoSession, Node: b, Key: key, Kind: consistency.Get, Invoked: time.Duration(i), Returned: time.Duration(i), Outcome: consistency.Outcome(i % 2)})
@@ -148,12 +154,15 @@ func TestAvailability(t *testing.T) {
 // Operations that got no response are counted by reason.
 func TestRefusals(t *testing.T) {
 	h := &consistency.History{}
-	a, key := h.Node("a", "east"), "k"
+	a := h.Node("a", "east")
+	key := "k"
 	for i, op := range []consistency.Op{
 		{Returned: 1}, {Returned: 9}, {Outcome: consistency.Info},
 		{Outcome: consistency.Fail, Refusal: "disk full"}, {Outcome: consistency.Fail, Refusal: "disk full"}, {Outcome: consistency.Fail},
 	} {
-		op.Node, op.Key, op.Session = a, key, i
+		op.Node = a
+		op.Key = key
+		op.Session = i
 		h.Add(op)
 	}
 	want := []consistency.Refusal{
@@ -170,7 +179,9 @@ func TestRefusals(t *testing.T) {
 // Checked counts only the reads after a delete that must stay visible.
 func TestResurrectionCountsOnlyCheckedReads(t *testing.T) {
 	h := &consistency.History{}
-	a, kept, deleted := h.Node("a", "a"), "kept", "deleted"
+	a := h.Node("a", "a")
+	kept := "kept"
+	deleted := "deleted"
 	h.Add(consistency.Op{Node: a, Key: deleted, Kind: consistency.Delete, Tombstone: true, Invoked: 1, Returned: 2, Version: store.Version{Timestamp: clock.Timestamp{Wall: 1}, Origin: store.Origin{Node: "a"}}})
 	for began := range int64(10) {
 		for _, key := range []string{kept, deleted} {

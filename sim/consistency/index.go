@@ -146,7 +146,8 @@ func (x *Index) Within(s Scope) *Index {
 }
 
 func (x *Index) inScope(op uint32) bool {
-	s, began := &x.o.Scope, x.h.ops[op].scheduled()
+	s := &x.o.Scope
+	began := x.h.ops[op].scheduled()
 	if s.Sessions != nil {
 		if _, selected := slices.BinarySearch(s.Sessions, x.h.ops[op].Session); !selected {
 			return false
@@ -169,7 +170,8 @@ type write struct {
 // versions need slots too, so the caller then builds a new Index and passes them in the argument
 // others.
 func (x *Index) assignSlots(others []write) (unwritten []write) {
-	h, writes := x.h, others
+	h := x.h
+	writes := others
 	for i := range h.ops {
 		if op := &h.ops[i]; op.Kind.IsWrite() && op.Outcome != Fail && op.found() {
 			writes = append(writes, write{version: op.Version, key: op.Key, op: uint32(i)})
@@ -183,7 +185,8 @@ func (x *Index) assignSlots(others []write) (unwritten []write) {
 	})
 	x.slot = slices.Repeat([]uint32{none}, len(h.ops))
 	slots := len(writes) + len(h.keys.values)
-	x.versions, x.writer = make([]version, 0, slots), make([]uint32, 0, slots)
+	x.versions = make([]version, 0, slots)
+	x.writer = make([]uint32, 0, slots)
 	x.began, x.acked = make([]int64, 0, slots), make([]int64, 0, slots)
 	for key := range h.keys.values {
 		x.base = append(x.base, uint32(len(x.writer)))
@@ -247,7 +250,8 @@ func (x *Index) addWrite(w write) {
 		}
 		return
 	}
-	op, acked := &x.h.ops[w.op], int64(never)
+	op := &x.h.ops[w.op]
+	acked := int64(never)
 	if op.Outcome == OK {
 		acked = op.Returned
 	}
@@ -258,7 +262,8 @@ func (x *Index) addWrite(w write) {
 		if first := x.write(uint32(last)); first.Hash != op.Hash || first.Session != op.Session || first.Tombstone != op.Tombstone {
 			x.duplicates = append(x.duplicates, [2]uint32{x.writer[last], w.op})
 		}
-		x.began[last], x.acked[last] = min(x.began[last], op.Invoked), min(x.acked[last], acked)
+		x.began[last] = min(x.began[last], op.Invoked)
+		x.acked[last] = min(x.acked[last], acked)
 	}
 	x.slot[w.op] = uint32(last)
 }
@@ -343,13 +348,15 @@ func (x *Index) dropUnseen() {
 	}
 	for op, slot := range x.slot {
 		if x.h.ops[op].Outcome == Info && slot != none && !seen[slot] && x.acked[slot] == never {
-			x.slot[op], x.began[slot] = none, never
+			x.slot[op] = none
+			x.began[slot] = never
 		}
 	}
 }
 
 func (x *Index) sort() {
-	ops, keys := x.h.ops, len(x.h.keys.values)
+	ops := x.h.ops
+	keys := len(x.h.keys.values)
 	x.byInvoked = make([]uint32, 0, len(ops))
 	for op, slot := range x.slot {
 		if slot != none {
@@ -373,7 +380,8 @@ func (x *Index) sort() {
 // splitSessions returns the session of each operation, where a client that has lost its bookmark
 // continues as a new session, and an unordered operation has none.
 func (h *History) splitSessions() []uint32 {
-	sessions, next := make([]uint32, len(h.ops)), uint32(0)
+	sessions := make([]uint32, len(h.ops))
+	next := uint32(0)
 	losses := map[uint32][]int64{} // by session
 	for _, op := range h.ops {
 		if op.Session == none {
@@ -441,7 +449,8 @@ func byTime(numbers []uint32, at func(uint32) int64) {
 // groupBy partitions numbers by the result of group, preserving their order. It returns at least n
 // groups, and omits the numbers whose group is none.
 func groupBy(numbers []uint32, n int, group func(uint32) uint32) [][]uint32 {
-	sizes, total := make([]uint32, n), 0
+	sizes := make([]uint32, n)
+	total := 0
 	for _, i := range numbers {
 		g := group(i)
 		for g != none && int(g) >= len(sizes) {
@@ -452,7 +461,8 @@ func groupBy(numbers []uint32, n int, group func(uint32) uint32) [][]uint32 {
 			total++
 		}
 	}
-	groups, all := make([][]uint32, len(sizes)), make([]uint32, total)
+	groups := make([][]uint32, len(sizes))
+	all := make([]uint32, total)
 	for g, size := range sizes {
 		groups[g], all = all[:0:size], all[size:]
 	}

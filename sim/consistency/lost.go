@@ -65,14 +65,17 @@ func (x *Index) LostUpdates() (all []LostUpdate, f Finding) {
 			x.addViolation(&f, u.put, replaced, "it was based on a read that had not seen %s, which it replaced", read)
 		}
 	}
-	f.Undecided, f.Message = possible.Violations, cmp.Or(f.Message, possible.Message)
+	f.Undecided = possible.Violations
+	f.Message = cmp.Or(f.Message, possible.Message)
 	return all, f
 }
 
 // isHarmless reports whether nothing was lost when u replaced the version in the given slot, although
 // it had read an older one.
 func (x *Index) isHarmless(u update, slot uint32) bool {
-	read, put, replaced := &x.h.ops[u.read], &x.h.ops[u.put], x.write(slot)
+	read := &x.h.ops[u.read]
+	put := &x.h.ops[u.put]
+	replaced := x.write(slot)
 	replacedHas := func(hash uint64) bool { return hash != 0 && !replaced.Tombstone && replaced.Hash == hash }
 	switch {
 	case x.writer[slot] == none:

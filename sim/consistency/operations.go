@@ -5,7 +5,8 @@ import "slices"
 // ThinAir checks NoThinAirReads: every read must return the version and content of a write that had
 // already been invoked.
 func (x *Index) ThinAir() Finding {
-	f, h := Finding{Property: NoThinAirReads}, x.h
+	f := Finding{Property: NoThinAirReads}
+	h := x.h
 	for op, slot := range x.slot {
 		if slot == none || h.ops[op].Kind.IsWrite() || h.ops[op].MaybeCollected || !x.inScope(uint32(op)) {
 			continue
@@ -47,7 +48,8 @@ func (x *Index) isThinAir(op uint32) bool {
 // exceed every timestamp that its node has issued or applied. HLCBounded requires that no timestamp
 // is more than Options.MaxOffset ahead of the true time.
 func (x *Index) Clock() []Finding {
-	monotone, ahead := Finding{Property: HLCMonotone}, Finding{Property: HLCBounded}
+	monotone := Finding{Property: HLCMonotone}
+	ahead := Finding{Property: HLCBounded}
 	h := x.h
 	// Process all nodes in a single pass, because a separate pass for each node would miss the CPU
 	// cache.

@@ -4,10 +4,12 @@ package consistency
 // loses to a write that completed before it began. Linearizable requires the operations on each key
 // to be linearizable in version order.
 func (x *Index) Order() []Finding {
-	inversion, linear := Finding{Property: LWWInversion}, Finding{Property: Linearizable}
+	inversion := Finding{Property: LWWInversion}
+	linear := Finding{Property: Linearizable}
 	h := x.h
 	for key := range uint32(len(h.keys.values)) {
-		newest, ended := x.base[key], x.returned[key]
+		newest := x.base[key]
+		ended := x.returned[key]
 		by := uint32(none) // the first completed operation that wrote or read the version in slot newest
 		via := func() []uint32 { return []uint32{by} }
 		for _, op := range x.invoked[key] {

@@ -12,7 +12,8 @@ type delivery struct {
 // deliveries yields each write in scope that took effect, with its deliveries to the nodes that it had to
 // reach. Scope.Nodes selects those nodes instead of the writers. The slice is reused.
 func (x *Index) deliveries(yield func(*operation, []delivery) bool) {
-	receivers, anyWriter := x.o.Scope.Nodes, x.o.Scope
+	receivers := x.o.Scope.Nodes
+	anyWriter := x.o.Scope
 	anyWriter.Nodes = nil
 	if receivers == nil {
 		receivers = indices(len(x.h.nodes.values))
@@ -94,7 +95,8 @@ type RegionPropagation struct {
 
 // PropagationByRegions returns the propagation for every pair of regions that has any samples.
 func (x *Index) PropagationByRegions() []RegionPropagation {
-	h, regions := x.h, x.h.regions.values
+	h := x.h
+	regions := x.h.regions.values
 	var pairs []RegionPropagation
 	for _, from := range regions {
 		for _, to := range regions {

@@ -14,7 +14,9 @@ import (
 // Two writes of one key reach three nodes. A node with the second write counts for the first.
 func TestPropagation(t *testing.T) {
 	var h consistency.History
-	a, b, c := h.Node("a", "here"), h.Node("b", "here"), h.Node("c", "there")
+	a := h.Node("a", "here")
+	b := h.Node("b", "here")
+	c := h.Node("c", "there")
 	key := h.Key("k")
 	version := func(wall int64) store.Version {
 		return store.Version{Timestamp: clock.Timestamp{Wall: wall}, Origin: store.Origin{Node: "a"}}
@@ -73,7 +75,8 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 		var has [nodes]uint64
 		var want []int64 // the times of the writes that have reached all nodes
 		for now := int64(1); now <= steps; now++ {
-			node, before := rng.Uint32N(nodes), has[0]&has[1]&has[2]&has[3]
+			node := rng.Uint32N(nodes)
+			before := has[0] & has[1] & has[2] & has[3]
 			i := len(writes)
 			if i > 0 && rng.IntN(4) > 0 {
 				i = rng.IntN(i)
@@ -93,7 +96,8 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 		slices.Sort(want)
 
 		x := h.Index(consistency.Options{End: steps})
-		times, losers := x.Propagation("", consistency.Million), uint64(0)
+		times := x.Propagation("", consistency.Million)
+		losers := uint64(0)
 		for i := range writes {
 			got := times.Quantile(int64((i + 1) * consistency.Million / len(writes)))
 			if got.Censored != (i >= len(want)) || !got.Censored && got.Value != want[i] {

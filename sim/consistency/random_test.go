@@ -68,7 +68,9 @@ func randomOf(rng *rand.Rand, operations int) *record {
 		for _, w := range ops {
 			ordinary := w.Invoked <= read.Returned && w.Outcome != consistency.Fail
 			if w.Kind <= consistency.Delete && w.Key == read.Key && (ordinary && rng.IntN(2) == 0 || rng.IntN(60) == 0) {
-				read.Version, read.Hash, read.Tombstone = w.Version, w.Hash, w.Tombstone
+				read.Version = w.Version
+				read.Hash = w.Hash
+				read.Tombstone = w.Tombstone
 			}
 		}
 		if rng.IntN(60) == 0 {
@@ -97,7 +99,8 @@ func TestAgainstDefinitions(t *testing.T) {
 	verdicts := map[consistency.Property][2]int{} // how often it held, and how often not
 	for seed := range uint64(*histories) {
 		r := random(seed)
-		report, b := consistency.Check(&r.h, r.options), newBrute(r)
+		report := consistency.Check(&r.h, r.options)
+		b := newBrute(r)
 		fail := func(format string, args ...any) {
 			t.Helper()
 			t.Fatalf("seed %d: "+format+"\n%s", append(append([]any{seed}, args...), r.text())...)
@@ -129,7 +132,8 @@ func (b *brute) checkOperations(report *consistency.Report, tally func(consisten
 	}
 	want := b.violations()
 	for _, p := range slices.Sorted(maps.Keys(want)) {
-		f, ids := report.Finding(p), want[p]
+		f := report.Finding(p)
+		ids := want[p]
 		tally(p, len(ids) > 0)
 		if cyclic && slices.Contains([]consistency.Property{consistency.Causal, consistency.MonotonicWrites, consistency.WritesFollowReads}, p) {
 			continue // not checked: the session waits forever

@@ -10,7 +10,8 @@ import (
 // in a backup file. A write also counts as present if its content is stored under another version.
 func (x *Index) Replicas() []Finding {
 	h := x.h
-	converged, kept := Finding{Property: Convergence}, Finding{Property: NoLostAckedWrite}
+	converged := Finding{Property: Convergence}
+	kept := Finding{Property: NoLostAckedWrite}
 	if len(h.finalNodes) == 0 {
 		return []Finding{converged, kept}
 	}
@@ -69,7 +70,8 @@ func (x *Index) shown(final uint32) shownVersion {
 // h.finalVersions[final]. That write may have another version than the one that the node stores, if
 // the same content was written more than once.
 func (x *Index) newestKept(final uint32) uint32 {
-	held, own := &x.h.finalVersions[final], x.finalSlots[final]
+	held := &x.h.finalVersions[final]
+	own := x.finalSlots[final]
 	for slot := x.base[held.Key+1] - 1; slot > x.base[held.Key]; slot-- {
 		if w := x.write(slot); x.writer[slot] != none && (slot == own || held.Hash == contentHash(w.Tombstone, w.Hash)) {
 			return slot
@@ -102,7 +104,8 @@ func (x *Index) checkLost(f *Finding, key, newest uint32) {
 			lost = s
 		}
 	}
-	name, unwritten := x.h.keys.values[key], !x.o.Incomplete && x.writer[newest] == none && newest > x.base[key]
+	name := x.h.keys.values[key]
+	unwritten := !x.o.Incomplete && x.writer[newest] == none && newest > x.base[key]
 	if acked || unwritten {
 		f.Checked++
 	}
@@ -120,7 +123,8 @@ func (x *Index) checkLost(f *Finding, key, newest uint32) {
 // known to have spread. That is the case after Options.ConvergedAt, or when Options.Grace has
 // passed since the delete was acknowledged.
 func (x *Index) Resurrection() Finding {
-	f, h := Finding{Property: NoResurrection}, x.h
+	f := Finding{Property: NoResurrection}
+	h := x.h
 	if x.o.Grace == 0 && x.o.ConvergedAt == 0 {
 		return f
 	}

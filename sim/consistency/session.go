@@ -67,7 +67,8 @@ func (g *guarantees) checkOwnOperations() {
 				g.checkOperation(op, k)
 			}
 			for _, op := range ops[:step] {
-				k, slot := &keys[x.h.ops[op].Key], x.slot[op]
+				k := &keys[x.h.ops[op].Key]
+				slot := x.slot[op]
 				switch {
 				case !x.h.ops[op].Kind.IsWrite():
 					k.read = max(k.read, slot)
@@ -90,7 +91,9 @@ func (x *Index) step(ops []uint32) int {
 }
 
 func (g *guarantees) checkOperation(op uint32, k *lastSeen) {
-	x, slot, f := g.x, g.x.slot[op], &g.findings
+	x := g.x
+	slot := g.x.slot[op]
+	f := &g.findings
 	if !x.inScope(op) {
 		return
 	}

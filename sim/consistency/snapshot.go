@@ -20,7 +20,8 @@ func (c *causality) checkSnapshots(ops []uint32) {
 // checkSnapshot counts one violation if the list returns a write, and shows another key in an older version than
 // the causal past of that write has.
 func (c *causality) checkSnapshot(list []uint32) {
-	x, finding := c.x, &c.findings[snapshot]
+	x := c.x
+	finding := &c.findings[snapshot]
 	finding.Checked++
 	for _, op := range list {
 		key, slot := x.h.ops[op].Key, x.slot[op]

@@ -11,12 +11,15 @@ import (
 
 // randomLists returns a history in which reads return any earlier write, and lists have three keys.
 func randomLists(seed uint64) *record {
-	rng, r, keys := rand.New(rand.NewPCG(seed, 5)), &record{}, []string{"x", "y", "z"}
+	rng := rand.New(rand.NewPCG(seed, 5))
+	r := &record{}
+	keys := []string{"x", "y", "z"}
 	r.h.Node("a", "a")
 	read := func(op consistency.Op) {
 		for _, w := range r.ops {
 			if w.Kind.IsWrite() && w.Key == op.Key && rng.IntN(3) > 0 {
-				op.Version, op.Tombstone = w.Version, w.Tombstone
+				op.Version = w.Version
+				op.Tombstone = w.Tombstone
 			}
 		}
 		r.add(op)
@@ -28,11 +31,13 @@ func randomLists(seed uint64) *record {
 			read(op)
 		case consistency.List:
 			for i, key := range keys {
-				op.Key, op.Continues = key, i > 0
+				op.Key = key
+				op.Continues = i > 0
 				read(op)
 			}
 		default:
-			op.Version.Timestamp.Wall, op.Version.Timestamp.Logical = 1+int64(at)+rng.Int64N(4), uint32(at)
+			op.Version.Timestamp.Wall = 1 + int64(at) + rng.Int64N(4)
+			op.Version.Timestamp.Logical = uint32(at)
 			op.Tombstone = op.Kind == consistency.Delete
 			if rng.IntN(6) == 0 {
 				op.Outcome = consistency.Info
@@ -65,11 +70,13 @@ func TestListsAgainstDefinitions(t *testing.T) {
 	violated := 0
 	for seed := range uint64(seeds) {
 		r := randomLists(seed)
-		report, b := consistency.Check(&r.h, r.options), newBrute(r)
+		report := consistency.Check(&r.h, r.options)
+		b := newBrute(r)
 		if got, want := report.Finding(consistency.Causal).Violations, b.violations()[consistency.Causal]; int(got) != len(want) {
 			t.Fatalf("seed %d: causal has %d violations, want operations %v\n%s", seed, got, want, r.text())
 		}
-		f, want := report.Finding(consistency.CausalSnapshot), b.brokenSnapshots()
+		f := report.Finding(consistency.CausalSnapshot)
+		want := b.brokenSnapshots()
 		if int(f.Violations) != len(want) {
 			t.Fatalf("seed %d: causal_snapshot has %d violations, want the lists %v\n%s", seed, f.Violations, want, r.text())
 		}

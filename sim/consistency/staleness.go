@@ -125,7 +125,8 @@ func wilson(k, n uint64) (low, high uint64) {
 // IsStale reports whether an operation is a successful read that missed a write which was
 // acknowledged before the read began.
 func (x *Index) IsStale(op uint32) bool {
-	o, slot := &x.h.ops[op], x.slot[op]
+	o := &x.h.ops[op]
+	slot := x.slot[op]
 	return !o.Kind.IsWrite() && slot != none && x.ackedAt(x.supersededBy[slot]) < o.Invoked
 }
 
@@ -145,9 +146,11 @@ func (x *Index) Staleness() (Staleness, Finding) {
 		ended := x.returned[key]
 		// acked has the slots of the key's acknowledged versions in ascending order, and latest is
 		// the slot of the version that was acknowledged last.
-		acked, latest := []uint32{}, uint32(none)
+		acked := []uint32{}
+		latest := uint32(none)
 		for _, op := range x.invoked[key] {
-			began, slot := h.ops[op].Invoked, x.slot[op]
+			began := h.ops[op].Invoked
+			slot := x.slot[op]
 			if h.ops[op].Kind.IsWrite() {
 				continue
 			}
@@ -174,7 +177,8 @@ func (x *Index) Staleness() (Staleness, Finding) {
 				lags[request] = lag{time: max(lags[request].time, stale), missed: lags[request].missed + missed}
 			}
 			if latest != none {
-				from, to := h.regionOf[h.ops[x.writer[latest]].Node], h.regionOf[h.ops[op].Node]
+				from := h.regionOf[h.ops[x.writer[latest]].Node]
+				to := h.regionOf[h.ops[op].Node]
 				pair := &pairs[int(from)*regions+int(to)]
 				if *pair == nil {
 					*pair = &Visibility{From: h.regions.values[from], To: h.regions.values[to]}

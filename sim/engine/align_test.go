@@ -12,7 +12,8 @@ func TestSomeSeedsAlignTheirTimers(t *testing.T) {
 	const seeds = 20
 	aligned := func(cfg sim.Config) (count int) {
 		for seed := range uint64(seeds) {
-			cfg.Seed, cfg.Nodes = seed, 3
+			cfg.Seed = seed
+			cfg.Nodes = 3
 			var c gossip.Config
 			if newWorld(cfg).cfg.timerConfig(&c); c.AlignRounds && c.Lease.AlignTimers {
 				count++

@@ -68,7 +68,8 @@ func (fo *founders) holdBackJoining() {
 // replaced disk never does.
 func (fo *founders) bootstrapConfig(m *machine, cfg *node.Config) {
 	if m.lineage.disksLost == 0 && !fo.startsByInit() {
-		cfg.Bootstrap, cfg.InitialMembers = fo.bootstraps(m), fo.initialMembers
+		cfg.Bootstrap = fo.bootstraps(m)
+		cfg.InitialMembers = fo.initialMembers
 	}
 }
 

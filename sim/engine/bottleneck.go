@@ -107,7 +107,9 @@ func (b *bottleneck) fill(now time.Duration, entered func(o outgoing, queued tim
 			s.entered += part
 			if s.entered == o.packet.size {
 				s.messages[0] = outgoing{}
-				s.messages, s.bytes, s.entered = s.messages[1:], s.bytes-o.packet.size, 0
+				s.messages = s.messages[1:]
+				s.bytes = s.bytes - o.packet.size
+				s.entered = 0
 				entered(o, queued)
 			}
 		}

@@ -16,7 +16,8 @@ import (
 // evenCluster returns a run without faults, in which all regions have the same size and are equally far
 // apart. Each node has a client that writes now and then.
 func evenCluster(l gossip.Layout) sim.Config {
-	topology, network := &sim.Topology{}, &sim.Network{Paths: make([][]sim.Path, l.Regions)}
+	topology := &sim.Topology{}
+	network := &sim.Network{Paths: make([][]sim.Path, l.Regions)}
 	jitter := sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 50}}
 	for region := range l.Regions {
 		topology.Regions = append(topology.Regions, fmt.Sprint("r", region))
@@ -54,7 +55,9 @@ func TestProvableBound(t *testing.T) {
 			c.Gossip.StatusInterval, c.MaxSkew = tt.interval, tt.skew
 			provable := c.ProvableBound(tt.layout)
 			cfg := evenCluster(tt.layout)
-			cfg.StatusInterval, cfg.MaxSkew, cfg.MeasureBound = tt.interval, tt.skew, true
+			cfg.StatusInterval = tt.interval
+			cfg.MaxSkew = tt.skew
+			cfg.MeasureBound = true
 			cfg.Warmup, cfg.For = 5*provable, 8*provable
 			for _, bound := range []time.Duration{provable + ms, max(provable*2/5, node.MinPropagationBound)} {
 				cfg.PropagationBound = bound
@@ -79,7 +82,11 @@ func TestProvableBound(t *testing.T) {
 func TestLateWritesAndAlarms(t *testing.T) {
 	const s = time.Second
 	cfg := evenCluster(gossip.Layout{Regions: 3, RegionSize: 1, Latency: 50 * time.Millisecond})
-	cfg.Pace, cfg.MaxSkew, cfg.PropagationBound, cfg.Warmup, cfg.For = 50*time.Millisecond, time.Millisecond, 2*s, 3*s, 15*s
+	cfg.Pace = 50 * time.Millisecond
+	cfg.MaxSkew = time.Millisecond
+	cfg.PropagationBound = 2 * s
+	cfg.Warmup = 3 * s
+	cfg.For = 15 * s
 	if got, times := propagation(t, cfg); times.Above(int64(2*s)) > 0 || got.AlarmTime != 0 {
 		t.Errorf("without faults, %d writes were late and alarms lasted %v", times.Above(int64(2*s)), got.AlarmTime)
 	}

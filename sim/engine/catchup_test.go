@@ -77,7 +77,8 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 	} {
 		cfg := catchUp(tt.home)
 		if tt.logs > 0 {
-			cfg.GCMinAge, cfg.MaxLogRows = sim.ShortGCAge, tt.logs
+			cfg.GCMinAge = sim.ShortGCAge
+			cfg.MaxLogRows = tt.logs
 		}
 		var fresh []consistency.Op // since the streams are there again, not shown everywhere yet
 		var hooks sim.Hooks
@@ -102,7 +103,8 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 			}
 			return true
 		}
-		seen, worst := 0, time.Duration(0)
+		seen := 0
+		worst := time.Duration(0)
 		for !everywhere(func(m *machine) bool { return m.node.VersionVector().Covers(all) }) && w.Step() {
 			fresh = slices.DeleteFunc(fresh, func(r consistency.Op) bool {
 				if !everywhere(func(m *machine) bool {
@@ -111,7 +113,8 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 				}) {
 					return false
 				}
-				seen, worst = seen+1, max(worst, w.now-r.Returned)
+				seen = seen + 1
+				worst = max(worst, w.now-r.Returned)
 				return true
 			})
 		}

@@ -97,7 +97,9 @@ func (c *clocks) changeRate(now, by time.Duration) {
 // boot restarts the monotonic clock.
 func (c *clocks) boot(now time.Duration) {
 	c.accumulate(now)
-	c.booted, c.monoError, c.suspended = now, 0, 0
+	c.booted = now
+	c.monoError = 0
+	c.suspended = 0
 }
 
 // sleep stops the monotonic clock until wake.

@@ -34,7 +34,8 @@ func TestVoteCrash(t *testing.T) {
 	crashes := 0
 	for id := range uint64(8) {
 		w := newWorld(sim.Config{Seed: id, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{{ID: id, Spec: fault.ProcCrashOnVote{}, For: 8 * time.Second, On: []int{1}}}})
-		times, off := 0, false
+		times := 0
+		off := false
 		for w.Step() {
 			now := w.fleet.machines[1].node == nil
 			if now && !off {

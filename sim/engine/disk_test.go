@@ -46,7 +46,9 @@ func TestSlowDisk(t *testing.T) {
 func TestFailedSync(t *testing.T) {
 	for seed := range uint64(3) {
 		cfg := threeGrantors(fault.DiskFsyncFail{})
-		cfg.Seed, cfg.For, cfg.Faults[0].For = seed, 24*time.Second, 3*time.Second
+		cfg.Seed = seed
+		cfg.For = 24 * time.Second
+		cfg.Faults[0].For = 3 * time.Second
 		if r := runPassing(t, cfg); r.Stats.FailedSyncs != 1 {
 			t.Errorf("seed %d: %d nodes ended with a failed commit, want 1", seed, r.Stats.FailedSyncs)
 		}

@@ -48,7 +48,8 @@ func clockErrors(cfg sim.Config, at ...time.Duration) (looks [][]time.Duration) 
 	w := engine.New(cfg, invariant.All(), sim.Hooks{})
 	for w.Step() && len(at) > 0 {
 		if w.Now() >= at[0] {
-			looks, at = append(looks, w.ClockErrors()), at[1:]
+			looks = append(looks, w.ClockErrors())
+			at = at[1:]
 		}
 	}
 	return looks

@@ -17,7 +17,8 @@ func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
 	cfg := sim.Config{Seed: 0, Nodes: 6, Regions: 2, For: 54 * time.Second, Pace: 200 * time.Millisecond, Sessions: 1, SyncInterval: sim.SyncAlways}
 	cfg.Faults = apart(6, 30*time.Second, 22*time.Second, 2, 4)
 	w := newWorld(cfg)
-	next, refused := 33*time.Second, 0
+	next := 33 * time.Second
+	refused := 0
 	for w.Step() {
 		if m := w.fleet.machines[0]; w.now > next && w.now < cfg.For && !m.step.open {
 			next += time.Second / 2

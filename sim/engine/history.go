@@ -26,9 +26,14 @@ func (h *history) record(op operation, r consistency.Op) {
 	if h.hooks.Record == nil {
 		return
 	}
-	r.Session, r.Ordinal, r.Node, r.Kind = consistency.NoSession, op.ordinal, uint32(op.machine), op.kind
+	r.Session = consistency.NoSession
+	r.Ordinal = op.ordinal
+	r.Node = uint32(op.machine)
+	r.Kind = op.kind
 	r.Key = cmp.Or(r.Key, op.key.Name)
-	r.Queued, r.Invoked, r.Returned = op.queued, op.askedAt, h.now
+	r.Queued = op.queued
+	r.Invoked = op.askedAt
+	r.Returned = h.now
 	r.Expires = op.ttl > 0
 	if r.Kind == consistency.Put {
 		r.Hash = sim.HashBytes(0, h.cfg.value(op.author, op.ordinal))

@@ -68,7 +68,8 @@ func (ls *links) discardBuffered(l link) {
 
 // transmit sends a message on its way. The argument queued is the time that it spends in the queue of a bottleneck.
 func (ls *links) transmit(o outgoing, queued time.Duration) {
-	l, sent := o.link, o.packet
+	l := o.link
+	sent := o.packet
 	ls.countTraffic(l, o.message, sent.size)
 	ls.spread.countData(l, o.message, sent.size)
 	id := messageID(o.message, ls.now)

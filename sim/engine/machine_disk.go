@@ -29,7 +29,9 @@ func (m *machine) image(f *sim.Fault) diskImage {
 
 // installEmpty gives m an empty disk, and therefore a new node ID. The machine must be off.
 func (m *machine) installEmpty(disk sim.Disk) {
-	m.disk, m.bootHistory, m.votes = disk, bootcheck.History{}, sim.Votes{}
+	m.disk = disk
+	m.bootHistory = bootcheck.History{}
+	m.votes = sim.Votes{}
 	m.lineage.markEmptied()
 	m.peer.Name = string(m.cfg.Topology.NodeID(m.index))
 	m.peer.ID = store.NodeID(fmt.Sprintf("%s.%d", m.peer.Name, m.lineage.disksLost))
@@ -39,14 +41,18 @@ func (m *machine) installEmpty(disk sim.Disk) {
 
 // installImage rolls the disk of m back to an image. The machine must be off.
 func (m *machine) installImage(image diskImage) {
-	m.disk, m.bootHistory, m.votes = image.disk, image.bootHistory, sim.Votes{}
+	m.disk = image.disk
+	m.bootHistory = image.bootHistory
+	m.votes = sim.Votes{}
 	m.lineage.markRolledBack(image.fault)
 	m.observer.DiskReplaced(m)
 }
 
 // installCopy replaces the empty disk of m by an image of the disk of original.
 func (m *machine) installCopy(image diskImage, original gossip.Peer) {
-	m.disk, m.bootHistory, m.peer = image.disk, image.bootHistory, original
+	m.disk = image.disk
+	m.bootHistory = image.bootHistory
+	m.peer = original
 	m.lineage.markOutdated(image.fault)
 	m.directory.registerCopy(m.index, m.peer.ID)
 	m.observer.DiskReplaced(m)
@@ -113,7 +119,8 @@ func (m *machine) stage(write node.Write) node.Write {
 		m.violated("store", "stage a value: %v", err)
 	}
 	m.stats.LargeValues++
-	write.Value, write.Manifest = nil, up
+	write.Value = nil
+	write.Manifest = up
 	return write
 }
 

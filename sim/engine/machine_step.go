@@ -9,7 +9,8 @@ import (
 
 // attach makes n the node of m. The random choices for this start are derived from cause.
 func (m *machine) attach(n *node.Node, cfg node.Config, cause uint64) {
-	m.node, m.nodeConfig = n, cfg
+	m.node = n
+	m.nodeConfig = cfg
 	m.uploads = newUploads(m.rand("life", uint64(m.index), cause))
 	m.clocks.boot(m.now)
 }
@@ -24,7 +25,10 @@ func (m *machine) halt(f *sim.Fault) (unanswered []*pendingWrite) {
 	if m.node != nil && m.node.ExceedsBound() {
 		m.stats.AlarmTime -= m.measuredTimeLeft()
 	}
-	m.node, m.inbox, m.step, m.uploads = nil, inbox{}, step{}, uploads{}
+	m.node = nil
+	m.inbox = inbox{}
+	m.step = step{}
+	m.uploads = uploads{}
 	m.timer.cancel()
 	if m.departure.leave != nil {
 		m.departure.drainInterrupted(m.latest.epoch.Number)

@@ -116,7 +116,8 @@ func TestFilesDependDownward(t *testing.T) {
 	positions, _, pkg, info := checkPackage()
 	uses := map[string]map[string]string{} // uses[a][b] is a name that file a takes from file b
 	for name, object := range info.Uses {
-		from, to := positions.Position(name.Pos()).Filename, positions.Position(object.Pos()).Filename
+		from := positions.Position(name.Pos()).Filename
+		to := positions.Position(object.Pos()).Filename
 		if object.Pkg() != pkg || from == to {
 			continue
 		}

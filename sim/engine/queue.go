@@ -68,7 +68,8 @@ func (q *queue) push(e event) {
 	added := queued{at: e.at, event: q.spare[last]}
 	q.spare = q.spare[:last]
 	q.pushed++
-	*added.event, added.event.order = e, q.pushed
+	*added.event = e
+	added.event.order = q.pushed
 
 	hole := len(q.heap)
 	q.heap = append(q.heap, added)
@@ -77,15 +78,18 @@ func (q *queue) push(e event) {
 		if !added.before(q.heap[parent]) {
 			break
 		}
-		q.heap[hole], hole = q.heap[parent], parent
+		q.heap[hole] = q.heap[parent]
+		hole = parent
 	}
 	q.heap[hole] = added
 }
 
 // pop removes the earliest event. The queue must not be empty.
 func (q *queue) pop() event {
-	first, size := q.heap[0].event, len(q.heap)-1
-	moved, hole := q.heap[size], 0
+	first := q.heap[0].event
+	size := len(q.heap) - 1
+	moved := q.heap[size]
+	hole := 0
 	for {
 		child := hole*heapChildren + 1
 		if child >= size {
@@ -99,9 +103,11 @@ func (q *queue) pop() event {
 		if !q.heap[child].before(moved) {
 			break
 		}
-		q.heap[hole], hole = q.heap[child], child
+		q.heap[hole] = q.heap[child]
+		hole = child
 	}
 	q.heap[hole] = moved
-	q.heap, q.spare = q.heap[:size], append(q.spare, first)
+	q.heap = q.heap[:size]
+	q.spare = append(q.spare, first)
 	return *first
 }

@@ -180,7 +180,8 @@ func (rd *reader) readRecords(m *machine, op operation, got shown) []consistency
 	records := make([]consistency.Op, len(entries))
 	for i, e := range entries {
 		records[i] = m.readRecord(got.now, got.claims, e)
-		records[i].Key, records[i].Continues = op.key.Name, i > 0
+		records[i].Key = op.key.Name
+		records[i].Continues = i > 0
 		if e != nil {
 			records[i].Key = e.Key.Name
 		}
@@ -197,7 +198,9 @@ func (rd *reader) readRecords(m *machine, op operation, got shown) []consistency
 			break
 		}
 		omitted := m.readRecord(got.now, got.claims, nil)
-		omitted.Key, omitted.Continues, omitted.Omitted = key, true, true
+		omitted.Key = key
+		omitted.Continues = true
+		omitted.Omitted = true
 		records = append(records, omitted)
 	}
 	return records
@@ -243,7 +246,10 @@ func (rd *reader) throughProfile(m *machine, op operation, now clock.Reading, he
 	reader.Amend(s.claims)
 	rd.stats.StaleReads += uint64(len(reader.Stale))
 	for _, a := range answers {
-		a.Now, a.Claims, a.CacheStatus, a.CacheTTL = now, s.claims, reader.CacheStatus, reader.CacheTTL
+		a.Now = now
+		a.Claims = s.claims
+		a.CacheStatus = reader.CacheStatus
+		a.CacheTTL = reader.CacheTTL
 		rd.observer.Answered(m, &a)
 		if a.Entry != nil {
 			rd.digest.add(uint64(a.Entry.Version.Timestamp.Wall))

@@ -91,7 +91,9 @@ func TestIsolatedRelay(t *testing.T) {
 // withoutJitter returns five regions of four nodes on links with their median delays.
 func withoutJitter(faults ...sim.Fault) sim.Config {
 	cfg := fiveRegions(faults...)
-	cfg.NoJitter, cfg.For, cfg.Pace = true, 30*time.Second, 500*time.Millisecond
+	cfg.NoJitter = true
+	cfg.For = 30 * time.Second
+	cfg.Pace = 500 * time.Millisecond
 	return cfg
 }
 

@@ -26,7 +26,8 @@ type sentMessage struct {
 
 // trace runs cfg. It returns how long each message took, and when clients came.
 func trace(cfg sim.Config) (sent map[sentMessage]time.Duration, asked map[sentMessage]bool) {
-	sent, asked = map[sentMessage]time.Duration{}, map[sentMessage]bool{}
+	sent = map[sentMessage]time.Duration{}
+	asked = map[sentMessage]bool{}
 	var hooks sim.Hooks
 	hooks.Trace = func(s sim.Step) {
 		key := sentMessage{s.Machine, s.Other, s.ID, s.At}
@@ -89,7 +90,8 @@ func TestCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	planted, overlay := filepath.Join(t.TempDir(), "transport.go"), filepath.Join(t.TempDir(), "overlay.json")
+	planted := filepath.Join(t.TempDir(), "transport.go")
+	overlay := filepath.Join(t.TempDir(), "overlay.json")
 	if err := errors.Join(
 		os.WriteFile(planted, bytes.Replace(source, []byte(inOrder), []byte(mixed), 1), 0o600),
 		os.WriteFile(overlay, fmt.Appendf(nil, `{"Replace": {"transport.go": %q}}`, planted), 0o600),

@@ -50,9 +50,13 @@ const operationGap = time.Microsecond
 
 // beginOp makes op the current operation of s.
 func (s *session) beginOp(op operation) {
-	op.author, op.askedAt = s.author(), s.now
-	op.inSession, op.session, op.workload = true, s.number, s.workload
-	s.op, s.waiting = op, true
+	op.author = s.author()
+	op.askedAt = s.now
+	op.inSession = true
+	op.session = s.number
+	op.workload = s.workload
+	s.op = op
+	s.waiting = true
 }
 
 // author returns the number of s among all clients.

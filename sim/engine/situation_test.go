@@ -22,7 +22,8 @@ func reachesState(t *testing.T, matches func(sim.Fault) bool, state func(*World)
 			continue
 		}
 		runs++
-		w, reached := newWorld(cfg), false
+		w := newWorld(cfg)
+		reached := false
 		for w.Step() {
 			reached = reached || state(w)
 		}

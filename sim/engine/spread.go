@@ -54,7 +54,8 @@ func newSpreadMeter(e *env, fleet *fleet) *spreadMeter {
 
 // countWrite begins to follow a write that a machine has just accepted.
 func (sm *spreadMeter) countWrite(writer *machine, dot store.Dot) {
-	at, nodes := make([]receipt, sm.cfg.Nodes), 1
+	at := make([]receipt, sm.cfg.Nodes)
+	nodes := 1
 	at[writer.index] = receipt{live: true, received: true, pushed: true}
 	for _, m := range sm.fleet.present {
 		if m != writer && m.canAnswer() {
@@ -87,7 +88,8 @@ func (sm *spreadMeter) countDelivery(l link, batch *gossip.LogBatch) {
 
 // countData counts a message that is sent over l, if it carries writes or belongs to a strategy.
 func (sm *spreadMeter) countData(l link, m gossip.Message, bytes int) {
-	spread, rows := &sm.stats.Spread, 0
+	spread := &sm.stats.Spread
+	rows := 0
 	switch m := m.(type) {
 	case *gossip.LogBatch:
 		spread.Messages++

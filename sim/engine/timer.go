@@ -16,7 +16,8 @@ func (t *timer) arm(at time.Duration) (id uint64, changed bool) {
 	if t.armed && t.at <= at {
 		return 0, false
 	}
-	t.at, t.armed = at, true
+	t.at = at
+	t.armed = true
 	t.id++
 	return t.id, true
 }

@@ -44,7 +44,9 @@ func TestLosses(t *testing.T) {
 func TestLossesComeInBursts(t *testing.T) {
 	n := twoRegions()
 	n.Losses = sim.Losses{Bad: 100_000, BadPerMillion: 900_000}
-	lost, again, before := 0, 0, false
+	lost := 0
+	again := 0
+	before := false
 	for id := range uint64(messages) {
 		now := time.Duration(id) * time.Millisecond
 		gone := n.randomDelivery(link{0, 1}, sim.Mix(id), now, 0).copies == 0

@@ -14,7 +14,8 @@ type verdict struct {
 // checkObserver ends the run if the observer has found a violation.
 func (v *verdict) checkObserver() {
 	if found := v.observer.Violation(); found != nil && v.violation == nil {
-		v.violation, v.done = found, true
+		v.violation = found
+		v.done = true
 	}
 }
 

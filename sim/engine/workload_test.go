@@ -73,7 +73,8 @@ func TestWorkload(t *testing.T) {
 // What one workload writes is what another reads: the first key of each is the same one.
 func TestWorkloadsShareKeys(t *testing.T) {
 	writers, readers := testWorkload(), testWorkload()
-	writers.Mix, readers.Mix = sim.OperationMix{Put: 1000}, sim.OperationMix{Get: 1000}
+	writers.Mix = sim.OperationMix{Put: 1000}
+	readers.Mix = sim.OperationMix{Get: 1000}
 	read, found := 0, 0
 	for _, r := range runWorkloads(t, writers, readers) {
 		if r.Kind == consistency.Get && r.Outcome == consistency.OK {
@@ -112,7 +113,8 @@ func TestBookmarkKeepsOwnWrites(t *testing.T) {
 	workload := testWorkload()
 	workload.Weights = []int{1, 1}
 	workload.Roam = uniform(int64(100*time.Millisecond), int64(500*time.Millisecond))
-	workload.Interval, workload.Sessions = uniform(0, int64(20*time.Millisecond)), 4
+	workload.Interval = uniform(0, int64(20*time.Millisecond))
+	workload.Sessions = 4
 	if n := countStaleReads(runWorkloads(t, workload)); n == 0 {
 		t.Error("without bookmarks every session saw its own writes, which in 10 s of roaming it should not")
 	}
@@ -152,7 +154,9 @@ func TestRoamNear(t *testing.T) {
 // A session in a closed loop thinks after each answer, and goes on where none came.
 func TestClosedLoopWorkload(t *testing.T) {
 	workload := testWorkload()
-	workload.ClosedLoop, workload.Sticky, workload.Sessions = true, true, 6
+	workload.ClosedLoop = true
+	workload.Sticky = true
+	workload.Sessions = 6
 	workload.Interval = uniform(int64(100*time.Millisecond), int64(100*time.Millisecond))
 	all := runWorkloads(t, workload)
 	for i := 1; i < len(all); i++ {

@@ -29,13 +29,15 @@ func (wr *writer) submit(m *machine, op *operation) {
 
 // applyInput adds a client's write to the open step of a machine.
 func (wr *writer) applyInput(machine int, in *input) {
-	m, op := wr.fleet.machines[machine], *in.op
+	m := wr.fleet.machines[machine]
+	op := *in.op
 	now := m.Clock()
 	write := wr.writeOf(now, op)
 	if op.condition == nil {
 		write = m.admit(now, write)
 	} else { // a restore bypasses profiles
-		write.Condition, write.Ack = op.condition, node.AckPreferRegion
+		write.Condition = op.condition
+		write.Ack = node.AckPreferRegion
 	}
 	staged := m.stage(write)
 	p := &pendingWrite{
@@ -86,7 +88,8 @@ func (wr *writer) writeVersioned(m *machine, t node.Ticket, v store.Version, ret
 		m.violated("reply", "assigned a version to ticket %d, which was not waiting for one", t)
 		return
 	}
-	p.Version, p.Retry = v, retry
+	p.Version = v
+	p.Retry = retry
 	wr.stats.Writes++
 	if retry {
 		wr.stats.Deduplicated++

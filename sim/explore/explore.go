@@ -123,9 +123,12 @@ type FailedCase struct {
 // Merge adds the findings from another part of the same space.
 func (f *Findings) Merge(other *Findings) {
 	if f.Asserts == nil {
-		f.Asserts, f.Held = map[string]scenario.Verb{}, map[string]bool{}
+		f.Asserts = map[string]scenario.Verb{}
+		f.Held = map[string]bool{}
 	}
-	f.Runs, f.Events, f.Skipped = f.Runs+other.Runs, f.Events+other.Events, f.Skipped+other.Skipped
+	f.Runs = f.Runs + other.Runs
+	f.Events = f.Events + other.Events
+	f.Skipped = f.Skipped + other.Skipped
 	f.Failed = append(f.Failed, other.Failed...)
 	maps.Copy(f.Asserts, other.Asserts)
 	maps.Copy(f.Held, other.Held)
@@ -263,7 +266,9 @@ func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 		KnownFailure: shrink.KnownFailure{Failure: first.Failure, At: first.At, Witness: first.Witness},
 		Progress: func(runs int, size shrink.Size) {
 			if e.Progress != nil {
-				e.progress.Shrinking, e.progress.Shrunk, e.progress.Size = true, runs, size
+				e.progress.Shrinking = true
+				e.progress.Shrunk = runs
+				e.progress.Size = size
 				e.Progress(e.progress)
 			}
 		},
@@ -273,7 +278,9 @@ func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 	}
 	shrunk := c.Check(f.Shrunk.Config)
 	f.Plan = scenario.NewPlan(f.Shrunk.Config, e.Scenario, c.Variant)
-	f.Plan.Failure, f.Plan.Digest, f.Plan.Message = f.Shrunk.Failure, shrunk.Digest, shrunk.Message
+	f.Plan.Failure = f.Shrunk.Failure
+	f.Plan.Digest = shrunk.Digest
+	f.Plan.Message = shrunk.Message
 	return f, nil
 }
 

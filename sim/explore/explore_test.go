@@ -97,8 +97,10 @@ func TestExploreShrinksTheLeast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	space, others := explore.ScenarioSpace(f, ""), make(chan struct{})
-	read, release := space.Case, sync.OnceFunc(func() { close(others) })
+	space := explore.ScenarioSpace(f, "")
+	others := make(chan struct{})
+	read := space.Case
+	release := sync.OnceFunc(func() { close(others) })
 	space.Case = func(seed uint64, n int) (*scenario.Case, error) {
 		if seed == space.First {
 			<-others

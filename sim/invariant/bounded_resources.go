@@ -25,7 +25,8 @@ func (c *checker) checkIdle(m sim.Machine) {
 	}
 	idle := &c.state[m.Index()].idle
 	if c.cluster.Now()-idle.since > idleWindow {
-		idle.since, idle.steps = c.cluster.Now(), 0
+		idle.since = c.cluster.Now()
+		idle.steps = 0
 	}
 	idle.steps++
 	if idle.steps > maxIdleSteps {

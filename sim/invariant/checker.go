@@ -180,7 +180,8 @@ func (c *checker) StepEnded(m sim.Machine, published bool) {
 }
 
 func (c *checker) published(m sim.Machine) {
-	state, view := &c.state[m.Index()], m.ReadView()
+	state := &c.state[m.Index()]
+	view := m.ReadView()
 	c.checkEpoch(m)
 	c.checkStopped(m)
 	c.checkStable(m)
@@ -290,9 +291,13 @@ func (c *checker) ReadEnded(m sim.Machine, r *sim.ClientRead, shown *store.Entry
 func (c *checker) Crashed(m sim.Machine) {
 	c.learn(m, allTickets)
 	state := &c.state[m.Index()]
-	state.conflicts.fresh, state.collected = nil, nil
-	state.resolved, state.clock.step = clock.Timestamp{}, clock.Reading{}
-	state.coveredAcks, state.shownAcks, state.firstWall = 0, 0, 0
+	state.conflicts.fresh = nil
+	state.collected = nil
+	state.resolved = clock.Timestamp{}
+	state.clock.step = clock.Reading{}
+	state.coveredAcks = 0
+	state.shownAcks = 0
+	state.firstWall = 0
 	clear(state.gets)
 	c.rollBack(m)
 	c.checkKeepsVotes(m)

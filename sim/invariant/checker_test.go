@@ -54,7 +54,8 @@ func (c laterCluster) Now() time.Duration { return c.Cluster.Now() + c.by }
 func restartNode(t *testing.T, m *harmedMachine) *node.Node {
 	t.Helper()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Rand = m.ID(), func(string, uint64, uint64) uint64 { return 0 }
+	cfg.ID = m.ID()
+	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
 	n, err := node.New(cfg, m.disk)
 	if err != nil {
 		t.Fatal(err)
@@ -214,7 +215,8 @@ func passOn(c *checker, m sim.Machine, writer, reader int) {
 func successor(e *store.Entry, of store.NodeID) *store.Entry {
 	next := *e
 	next.Version.Timestamp.Wall++
-	next.Version.Origin.Node, next.Seq = of, 1
+	next.Version.Origin.Node = of
+	next.Seq = 1
 	return &next
 }
 
@@ -246,7 +248,8 @@ func hideAcked(t *testing.T, c *checker, m *harmedMachine) {
 	if len(c.regionAcks) == 0 {
 		t.Fatal("no region has acknowledged anything")
 	}
-	m.ReadView().Vector, m.disk = nil, memstore.New()
+	m.ReadView().Vector = nil
+	m.disk = memstore.New()
 	m.ReadView().Stable, c.state[m.Index()].stable = clock.Timestamp{}, clock.Timestamp{} // nothing was collected
 	c.state[m.Index()].shownAcks = 0
 }
@@ -257,7 +260,8 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	c := healthyRun(t, 3*time.Second)
 	m := c.cluster.Machines()[0]
 	held, dead := twoEntries(t, m)
-	dead.Tombstone, dead.Expires = true, 0
+	dead.Tombstone = true
+	dead.Expires = 0
 	c.keyHistory(held.Key).insert(writeID{dead.Version, dead.Seq})
 	c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
 	b := m.Disk().NewBatch()
@@ -276,7 +280,8 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	again := *dead
 	again.Version.Timestamp.Wall++
 	c.keyHistory(held.Key).insert(writeID{again.Version, again.Seq + 1})
-	c.state[m.Index()].stable, c.state[m.Index()].needsSnapshot = dead.Version.Timestamp, true
+	c.state[m.Index()].stable = dead.Version.Timestamp
+	c.state[m.Index()].needsSnapshot = true
 	c.timeline.stable = again.Version.Timestamp
 	if _, holds := c.holds(m, held.Key, held.Version); !holds {
 		t.Error("what the machine had collected itself before it was fenced is said to be lost")
@@ -437,7 +442,8 @@ func TestCheckerNotices(t *testing.T) {
 			e := *held
 			e.Version = store.Version{Timestamp: held.Version.Timestamp, Origin: store.Origin{Node: "\xff"}}
 			c.contexts[e.Version] = writeContext{}
-			reported, h := &c.state[m.Index()].conflicts, c.keyHistory(e.Key)
+			reported := &c.state[m.Index()].conflicts
+			h := c.keyHistory(e.Key)
 			reported.lost = map[store.Version]bool{}
 			reported.context(h).held = held
 			c.timeline.stable = clock.Timestamp{} // conflicts below it need not be reported
@@ -470,7 +476,8 @@ func TestCheckerNotices(t *testing.T) {
 		}, "SessionOrder"},
 		{"a session shown what was deleted where it read nothing", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, dead := twoEntries(t, m)
-			m.ReadView().Stable, dead.Tombstone = dead.Version.Timestamp, true
+			m.ReadView().Stable = dead.Version.Timestamp
+			dead.Tombstone = true
 			sessionWrites(c, m, 1, dead)
 			c.keyHistory(dead.Key).insert(writeID{dead.Version, dead.Seq})
 			c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
@@ -571,8 +578,10 @@ func TestCheckerNotices(t *testing.T) {
 			c.ReadEnded(m, &sim.ClientRead{Key: held.Key, At: c.cluster.Now(), Now: m.Clock()}, held)
 		}, "HonestStaleness"},
 		{"a write acknowledged all that another does not hold", func(t *testing.T, c *checker, m *harmedMachine) {
-			l, last := &c.state[1], c.state[m.Index()].syncedVector.Of(m.ID())[0]
-			l.stable, l.syncedVector = clock.Timestamp{}, nil
+			l := &c.state[1]
+			last := c.state[m.Index()].syncedVector.Of(m.ID())[0]
+			l.stable = clock.Timestamp{}
+			l.syncedVector = nil
 			c.checkAck(m, node.Reply{Version: store.Version{Origin: last.Origin}, Seq: last.Seq, Ack: node.AckAll})
 		}, "Durability"},
 		{"a stable timestamp that went back", func(t *testing.T, c *checker, m *harmedMachine) {
@@ -586,7 +595,8 @@ func TestCheckerNotices(t *testing.T) {
 		{"a stable timestamp that another does not cover", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			l := &c.state[1]
-			l.stable, l.syncedVector = clock.Timestamp{}, nil
+			l.stable = clock.Timestamp{}
+			l.syncedVector = nil
 			c.timeline.stable = clock.Timestamp{}
 			m.ReadView().Stable = held.Version.Timestamp
 			c.checkStableEverywhere(m)
@@ -611,7 +621,8 @@ func TestCheckerNotices(t *testing.T) {
 			held, dead := twoEntries(t, m)
 			h := c.keyHistory(held.Key)
 			h.insert(writeID{dead.Version, dead.Seq})
-			dead.Tombstone, dead.Expires = true, 0
+			dead.Tombstone = true
+			dead.Expires = 0
 			c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
 			c.expire(dead.Version.Timestamp)
 			m.ReadView().Resolved = dead.Version.Timestamp

@@ -60,12 +60,14 @@ func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consisten
 // response misses a write that it was required to show. Most responses miss nothing and are not
 // recorded at all.
 func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began time.Duration, region bool, stale time.Duration) {
-	h, shown := c.keyHistory(key), versionOf(e)
+	h := c.keyHistory(key)
+	shown := versionOf(e)
 	if e == nil {
 		shown = c.collectable(h, m.ReadView().Stable)
 	}
 	op := c.readOp(m, h, e)
-	op.Invoked, op.CollectedThrough = began, shown.Timestamp
+	op.Invoked = began
+	op.CollectedThrough = shown.Timestamp
 	for _, a := range slices.Backward(h.regionAcks) {
 		if a.Compare(shown) <= 0 {
 			break
@@ -108,7 +110,8 @@ func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 	}
 	if asked, ok := c.clients.asked[w.ID]; ok {
 		delete(c.clients.asked, w.ID)
-		op.Session, op.Invoked = asked.session, asked.at
+		op.Session = asked.session
+		op.Invoked = asked.at
 	}
 	c.writes[w.Version] = &clientWrite{Op: op, id: w.ID, bookmark: w.Bookmark}
 	c.clients.writes = append(c.clients.writes, c.writes[w.Version])
@@ -123,7 +126,8 @@ func (h *clientHistory) addWrites() {
 		op := w.Op
 		if op.Session != consistency.NoSession && !w.heard {
 			unknown := op
-			unknown.Outcome, op.Session = consistency.Info, consistency.NoSession
+			unknown.Outcome = consistency.Info
+			op.Session = consistency.NoSession
 			h.Add(unknown)
 			h.AddApplied(op.Node, h.Key(op.Key), op.Version, int64(op.Returned))
 		}
@@ -135,7 +139,8 @@ func (h *clientHistory) addWrites() {
 // checkClients checks the clients' history at the end of the run. The earliest violation in that
 // history replaces any other violation, because it happened first.
 func (c *checker) checkClients() {
-	h, topology := &c.clients, c.cfg.Topology
+	h := &c.clients
+	topology := c.cfg.Topology
 	for machine, region := range topology.Home {
 		h.Node(string(topology.NodeID(machine)), topology.Regions[region])
 	}

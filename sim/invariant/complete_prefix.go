@@ -15,11 +15,18 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 		var from, to store.Dot
 		switch {
 		case len(old) > 0 && len(rest) > 0 && old[0].Origin == rest[0].Origin: // the common case
-			from, to, old, rest = old[0], rest[0], old[1:], rest[1:]
+			from = old[0]
+			to = rest[0]
+			old = old[1:]
+			rest = rest[1:]
 		case len(rest) == 0 || len(old) > 0 && old[0].Origin.Compare(rest[0].Origin) < 0:
-			from, to, old = old[0], store.Dot{Origin: old[0].Origin}, old[1:]
+			from = old[0]
+			to = store.Dot{Origin: old[0].Origin}
+			old = old[1:]
 		default:
-			from, to, rest = store.Dot{Origin: rest[0].Origin}, rest[0], rest[1:]
+			from = store.Dot{Origin: rest[0].Origin}
+			to = rest[0]
+			rest = rest[1:]
 		}
 		switch {
 		case from.Seq < to.Seq:
@@ -72,7 +79,8 @@ func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 		c.violated(sim.CompletePrefix, m, "covers write %d of %v, which is not durable at its origin", seq, origin)
 		return
 	}
-	key, v := known.key.key, store.Version{Timestamp: known.timestamp, Origin: origin}
+	key := known.key.key
+	v := store.Version{Timestamp: known.timestamp, Origin: origin}
 	e, ok := c.holds(m, key, v)
 	if !ok {
 		c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, v, e), "covers write %d of %v to %v at %v, but holds %s",

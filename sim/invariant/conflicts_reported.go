@@ -45,9 +45,11 @@ func (h *causalHistory) merge(other *causalHistory) *causalHistory {
 	for len(a) > 0 && len(b) > 0 {
 		switch {
 		case a[0].origin < b[0].origin:
-			both, a = append(both, a[0]), a[1:]
+			both = append(both, a[0])
+			a = a[1:]
 		case a[0].origin > b[0].origin:
-			both, b = append(both, b[0]), b[1:]
+			both = append(both, b[0])
+			b = b[1:]
 		default:
 			both = append(both, originSeq{origin: a[0].origin, seq: max(a[0].seq, b[0].seq)})
 			a, b = a[1:], b[1:]
@@ -176,8 +178,11 @@ func (c *checker) learn(m sim.Machine, before node.Ticket) {
 // noteContext records which writes to key m had seen when it created version v. The argument vector
 // is the version vector of m at that point, including v.
 func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Version, vector store.VersionVector) {
-	conflicts, h := &c.state[m.Index()].conflicts, c.keyHistory(key)
-	known, origin, seq := conflicts.context(h), c.originNumber(v.Origin), vector.At(v.Origin)
+	conflicts := &c.state[m.Index()].conflicts
+	h := c.keyHistory(key)
+	known := conflicts.context(h)
+	origin := c.originNumber(v.Origin)
+	seq := vector.At(v.Origin)
 	if i, wrote := slices.BinarySearch(h.origins, origin); !wrote {
 		h.origins = slices.Insert(h.origins, i, origin)
 	}
@@ -255,7 +260,8 @@ func (c *checker) isConflict(m sim.Machine, old, now *store.Entry) bool {
 	if old.Version.Timestamp.Compare(c.timeline.stable) <= 0 {
 		return false // every member had it, so causal contexts need not list it
 	}
-	origin, h := c.originNumber(old.Version.Origin), c.keyHistory(old.Key)
+	origin := c.originNumber(old.Version.Origin)
+	h := c.keyHistory(old.Key)
 	for _, n := range h.versions[h.after(old.Version):] {
 		if n.Version.Compare(now.Version) > 0 {
 			break
@@ -283,7 +289,8 @@ func (c *checker) resetContexts(m sim.Machine) {
 		if known.held == nil || now != nil && sameEntry(now, known.held) {
 			continue
 		}
-		known.held, known.certain = now, nil
+		known.held = now
+		known.certain = nil
 		if now != nil {
 			known.certain = c.contexts[now.Version].shown
 		}

@@ -19,7 +19,8 @@ func (c *checker) Probe(late bool) sim.Agreement {
 	c.checkBuckets()
 	c.noteLeases()
 	allMachines := c.cfg.Core == nil
-	d, agreement := c.difference(), sim.Different
+	d := c.difference()
+	agreement := sim.Different
 	if d == nil {
 		agreement = sim.Equal
 		if !c.converged && allMachines {
@@ -79,7 +80,8 @@ func (c *checker) haveEqualData() bool {
 func (c *checker) noteLeases() {
 	lossy := c.cfg.Network.Losses.PerMillion > 0 || c.cfg.Network.Losses.Bad > 0
 	for _, m := range c.cluster.Machines() {
-		state, view := &c.state[m.Index()], m.ReadView()
+		state := &c.state[m.Index()]
+		view := m.ReadView()
 		state.leased = lossy && state.leased || view != nil && view.LeaseValid(m.Clock())
 	}
 }
@@ -183,7 +185,8 @@ func (c *checker) vectorDifference(a, b sim.Machine) *difference {
 // nil if there is none.
 func (c *checker) entryDifference(m, other sim.Machine) *difference {
 	// A nil marks the end of each list.
-	a, b := append(c.live(m), nil), append(c.live(other), nil)
+	a := append(c.live(m), nil)
+	b := append(c.live(other), nil)
 	for i := 0; a[i] != nil || b[i] != nil; i++ {
 		if x, y := a[i], b[i]; x == nil || y == nil || !sameEntry(x, y) {
 			return c.differs(m, "shows %s where %s shows %s", c.describe(x), other.ID(), c.describe(y))

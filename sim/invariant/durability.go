@@ -24,7 +24,8 @@ type ackedWrite struct {
 
 // noteAck records an acknowledged write, which m, and possibly its region, must keep from now on.
 func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
-	state, h := &c.state[m.Index()], c.keyHistory(key)
+	state := &c.state[m.Index()]
+	h := c.keyHistory(key)
 	state.acked = append(state.acked, ackedWrite{key: key, version: r.Version, local: r.Ack == node.AckLocal})
 	h.acks = append(h.acks, r.Version)
 	h.maxAcked = later(h.maxAcked, r.Version)

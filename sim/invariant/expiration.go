@@ -53,7 +53,8 @@ func (c *checker) tolerance() time.Duration { return max(expirationTolerance, 3*
 
 // noteClock records the true errors of the clocks of m, which begins a step at now.
 func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
-	d, at := &c.state[m.Index()].clock, c.cluster.Now()
+	d := &c.state[m.Index()].clock
+	at := c.cluster.Now()
 	off := trueTime(now.Wall) - at
 	if d.step == (clock.Reading{}) {
 		d.behind = max(0, -off) // only the wall clock can tell a node how long it was down
@@ -66,7 +67,9 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 		off = 0
 	}
 	d.behind = max(d.behind, -off)
-	d.stepAt, d.step, d.accepted = at, now, false
+	d.stepAt = at
+	d.step = now
+	d.accepted = false
 }
 
 // peersSeeClock reports whether m hears at least two other members, and all of their clocks are
@@ -102,7 +105,8 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	if !ok {
 		return
 	}
-	d, off := &c.state[m.Index()].clock, trueTime(now.Wall)-at
+	d := &c.state[m.Index()].clock
+	off := trueTime(now.Wall) - at
 	gained := (now.Mono - d.step.Mono) - (at - d.stepAt)
 	latest := at + max(off, d.ahead+max(0, gained)) + clockDrift
 	earliest := at - min(max(0, -off), d.behind+max(0, -gained)) - clockDrift

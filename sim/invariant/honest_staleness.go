@@ -43,7 +43,8 @@ func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 // what the clock of m showed when the true time was at. The second result is false if that clock
 // was wrong.
 func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
-	view, off := m.ReadView(), time.Duration(wall-sim.RunStart)-at
+	view := m.ReadView()
+	off := time.Duration(wall-sim.RunStart) - at
 	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2
 }
 

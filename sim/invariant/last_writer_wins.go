@@ -43,7 +43,8 @@ func (c *checker) checkRequested(m sim.Machine, key store.Key, v store.Version) 
 // allow for that lead, so without this one a wrong timestamp would excuse itself.
 func (c *checker) checkTimestamp(m sim.Machine, v store.Version) {
 	now := c.cluster.Now()
-	ahead, own := trueTime(v.Timestamp.Wall)-now, trueTime(c.state[m.Index()].stepWall)-now
+	ahead := trueTime(v.Timestamp.Wall) - now
+	own := trueTime(c.state[m.Index()].stepWall) - now
 	if ahead < own || ahead > c.clockErrors.ahead+c.tolerance() {
 		c.violated(sim.LastWriterWins, m,
 			"assigns a timestamp that is off by %v, although its clock is off by %v and no clock has been more than %v ahead",

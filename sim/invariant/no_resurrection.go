@@ -51,7 +51,8 @@ func (c *checker) expire(stable clock.Timestamp) {
 		c.expiries = c.expiries[1:]
 		h := c.keyHistory(x.key)
 		if w := h.id(x.version); w.seq > 0 && !c.isDiscarded(w) && x.version.Compare(h.expired) > 0 {
-			h.expired, h.expiredAt = x.version, stable
+			h.expired = x.version
+			h.expiredAt = stable
 		}
 	}
 }
@@ -59,7 +60,8 @@ func (c *checker) expire(stable clock.Timestamp) {
 // checkResurrection checks that e, which m has begun to show, is not older than a delete or an
 // expired write that may already have been garbage collected.
 func (c *checker) checkResurrection(m sim.Machine, e *store.Entry) {
-	h, view := c.keyHistory(e.Key), m.ReadView()
+	h := c.keyHistory(e.Key)
+	view := m.ReadView()
 	if e.Version.Compare(h.expired) < 0 && view.Resolved.Compare(h.expiredAt) >= 0 && !view.NeedsSnapshot {
 		c.violated(sim.NoResurrection, m, "shows %s again, although it was superseded by %v, which may have been garbage collected",
 			c.describe(e), h.expired)

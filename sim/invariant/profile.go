@@ -99,7 +99,8 @@ func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
 	if first := c.writes[w.Shown]; first != nil && first.id == w.ID {
 		return // a retry is not limited by its own first attempt
 	}
-	least, age := c.cfg.Profile.WriteInterval(), time.Duration(c.state[m.Index()].stepWall-w.Shown.Timestamp.Wall)
+	least := c.cfg.Profile.WriteInterval()
+	age := time.Duration(c.state[m.Index()].stepWall - w.Shown.Timestamp.Wall)
 	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && age >= -2*c.cfg.MaxSkew && !w.Large && !collectable {
 		c.violated(profileRule, m, "accepts a write to %v only %v after %v", w.Key, age, w.Shown)
 	}

@@ -25,7 +25,9 @@ import (
 // notice. For a node that has just started or installed a snapshot, the bound runs from that
 // moment.
 func (c *checker) checkPropagation(m sim.Machine) {
-	state, now, bound := &c.state[m.Index()], c.cluster.Now(), c.cfg.PropagationBound
+	state := &c.state[m.Index()]
+	now := c.cluster.Now()
+	bound := c.cfg.PropagationBound
 	if state.firstWall == 0 {
 		state.firstWall = state.stepWall
 	}
@@ -79,7 +81,8 @@ type coverage struct {
 
 func (c *checker) noteCoverage(m sim.Machine) {
 	if c.cfg.Network.Rate > 0 {
-		b, view := &c.state[m.Index()].backlog, m.ReadView()
+		b := &c.state[m.Index()].backlog
+		view := m.ReadView()
 		b.history = append(b.history, coverage{at: c.cluster.Now(), vector: view.Vector, stable: view.Stable})
 	}
 }
@@ -88,7 +91,8 @@ func (c *checker) noteCoverage(m sim.Machine) {
 // time that the busiest link needs for the writes that m lacked then. Each write counts once, whatever the nodes have
 // sent, so congestion of their own making is no excuse.
 func (c *checker) waitsForLink(m sim.Machine, since, bound time.Duration) bool {
-	b, rate := &c.state[m.Index()].backlog, c.cfg.Network.Rate
+	b := &c.state[m.Index()].backlog
+	rate := c.cfg.Network.Rate
 	if rate > 0 && c.cluster.Now() > b.excusedUntil {
 		b.excusedUntil = since + bound + time.Duration(c.lackedBytes(m, since)*1000/rate)*time.Millisecond
 	}
@@ -97,7 +101,8 @@ func (c *checker) waitsForLink(m sim.Machine, since, bound time.Duration) bool {
 
 // lackedBytes returns the size of the writes that m lacked at the time at, from the other region for which that is largest.
 func (c *checker) lackedBytes(m sim.Machine, at time.Duration) int64 {
-	history, home := c.state[m.Index()].backlog.history, c.cfg.Topology.Home
+	history := c.state[m.Index()].backlog.history
+	home := c.cfg.Topology.Home
 	var had coverage
 	if i := sort.Search(len(history), func(i int) bool { return history[i].at > at }); i > 0 {
 		had = history[i-1]
@@ -138,5 +143,6 @@ func (c *checker) clockRead(m sim.Machine, wall int64) {
 	c.state[m.Index()].stepWall = wall
 	off := trueTime(wall) - c.cluster.Now()
 	c.maxClockLead = max(c.maxClockLead, off)
-	c.clockErrors.ahead, c.clockErrors.behind = max(c.clockErrors.ahead, off), max(c.clockErrors.behind, -off)
+	c.clockErrors.ahead = max(c.clockErrors.ahead, off)
+	c.clockErrors.behind = max(c.clockErrors.behind, -off)
 }

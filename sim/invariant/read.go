@@ -47,7 +47,8 @@ func (c *checker) Listed(m sim.Machine, now clock.Reading, live, held []*store.E
 	for _, e := range held {
 		var shown *store.Entry
 		if len(live) > 0 && live[0].Key == e.Key {
-			shown, live = live[0], live[1:]
+			shown = live[0]
+			live = live[1:]
 		}
 		c.checkRead(m, &sim.ClientRead{Key: e.Key, At: c.cluster.Now(), Now: now}, shown)
 		c.noteRegionRead(m, c.cluster.Now(), now, e.Key)

@@ -72,7 +72,8 @@ func (c *checker) checkOneHolderSet(m sim.Machine) {
 		return
 	}
 	home := c.cfg.Topology.Home
-	region, state := c.cfg.Topology.Regions[home[m.Index()]], &c.state[m.Index()]
+	region := c.cfg.Topology.Regions[home[m.Index()]]
+	state := &c.state[m.Index()]
 	holders := m.Votes().Holders(region)
 	if holders == state.leasedIn {
 		return
@@ -129,7 +130,8 @@ func grantorsOf(m sim.Machine) membership.GrantorSet {
 // grantor has last granted leases, so that checkGrantorsHold can tell whether the grantor had moved
 // on before it received v.
 func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
-	w, set := c.writes[v], grantorsOf(m)
+	w := c.writes[v]
+	set := grantorsOf(m)
 	for _, id := range set.Grantors {
 		if grantor := c.cluster.Machine(id); grantor.Votes().Holders(set.Region).Compare(m.Votes().Holders(set.Region)) > 0 {
 			if w.grantsAhead == nil {
@@ -151,7 +153,9 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 	}
 	c.writes[v].grantsAhead = nil
 	set := grantorsOf(m)
-	holders, inTime, late := savedLease(m, set.Region).Holders.ID, 0, 0
+	holders := savedLease(m, set.Region).Holders.ID
+	inTime := 0
+	late := 0
 	for _, id := range set.Grantors {
 		grantor := c.cluster.Machine(id)
 		switch {

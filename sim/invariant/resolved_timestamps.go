@@ -16,7 +16,8 @@ import (
 // checkResolved checks that the version vector in the new read view of m includes all writes up to
 // its resolved timestamp.
 func (c *checker) checkResolved(m sim.Machine) {
-	state, resolved := &c.state[m.Index()], m.ReadView().Resolved
+	state := &c.state[m.Index()]
+	resolved := m.ReadView().Resolved
 	if resolved.Compare(state.resolved) < 0 {
 		c.violated(sim.UniqueWrites, m, "resolved timestamp went back from %v to %v", state.resolved, resolved)
 		return

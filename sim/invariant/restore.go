@@ -61,7 +61,8 @@ func (h *restoreHistory) isLater(v store.Version, s *sim.Source) bool {
 
 // hadReceived reports whether the node that made the restored write r had received version v of key.
 func (c *checker) hadReceived(r store.Version, key store.Key, v store.Version) bool {
-	id, restored := c.keyHistory(key).id(v), c.restores.restored[r]
+	id := c.keyHistory(key).id(v)
+	restored := c.restores.restored[r]
 	return v.Origin == r.Origin || id.seq > 0 && c.covers(restored.vector, restored.stable, v.Origin, id.seq)
 }
 

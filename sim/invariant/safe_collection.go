@@ -15,7 +15,8 @@ import (
 // checkStable checks that the stable timestamp in the new read view of m has not gone backwards and
 // does not exceed the resolved timestamp.
 func (c *checker) checkStable(m sim.Machine) {
-	state, view := &c.state[m.Index()], m.ReadView()
+	state := &c.state[m.Index()]
+	view := m.ReadView()
 	switch {
 	case view.Stable.Compare(state.stable) < 0:
 		c.violated(sim.UniqueWrites, m, "stable timestamp went back from %v to %v", state.stable, view.Stable)
@@ -25,7 +26,8 @@ func (c *checker) checkStable(m sim.Machine) {
 	if state.needsSnapshot && !view.NeedsSnapshot {
 		c.checkAfterSnapshot(m)
 	}
-	state.stable, state.needsSnapshot = view.Stable, view.NeedsSnapshot
+	state.stable = view.Stable
+	state.needsSnapshot = view.NeedsSnapshot
 }
 
 // checkStableEverywhere checks that all members have synced the writes at or below a new stable
@@ -79,7 +81,8 @@ func (c *checker) originCollected(o store.Origin, vector store.VersionVector, st
 // its entries to nobody. So is a member that joined after the stable timestamp, because it will
 // need a snapshot as soon as it learns of that timestamp.
 func (c *checker) checkCollected(m sim.Machine) {
-	state, stable := &c.state[m.Index()], m.ReadView().Stable
+	state := &c.state[m.Index()]
+	stable := m.ReadView().Stable
 	for _, e := range state.collected {
 		if !c.isCollectable(e.Version, stable) {
 			c.violated(sim.SafeCollection, m, "collects %s, although its stable timestamp is only %v", c.describe(e), stable)

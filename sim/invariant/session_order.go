@@ -49,7 +49,8 @@ func (c *checker) SessionServed(m sim.Machine, session int, b store.Bookmark) {
 // the key is missing because m garbage collected a tombstone, no other machine may later show this
 // session the value that was deleted.
 func (c *checker) SessionRead(m sim.Machine, session int, key store.Key, held *store.Entry) {
-	s, h := &c.sessions[session], c.keyHistory(key)
+	s := &c.sessions[session]
+	h := c.keyHistory(key)
 	op := c.readOp(m, h, held)
 	op.Session = s.number
 	if held == nil {
@@ -109,7 +110,8 @@ func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 			c.violated(sim.SessionOrder, m, "gives session %d a bookmark that does not cover %v, which the session has seen", session, seen)
 		}
 	}
-	s.given, s.shown = b, s.shown[:0]
+	s.given = b
+	s.shown = s.shown[:0]
 }
 
 // releaseSessions handles writes that a crash rolled back. A session that may have seen one of them
@@ -134,7 +136,9 @@ func (c *checker) releaseSessions(lost []writeID) {
 	readAgain := func(op consistency.Op) {
 		if number, ok := restarted[op.Session]; ok && c.keyHistory(keyOf(op)).id(op.Version).seq > 0 &&
 			!c.isRolledBack(c.writes[op.Version].bookmark) {
-			op.Session, op.Kind, op.Invoked = number, consistency.Get, op.Returned
+			op.Session = number
+			op.Kind = consistency.Get
+			op.Invoked = op.Returned
 			c.clients.Add(op)
 		}
 	}

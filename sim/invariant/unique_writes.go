@@ -15,7 +15,8 @@ import (
 // checkKeepsVector checks that a crash has not moved the version vector of m backwards. It returns
 // false if it has.
 func (c *checker) checkKeepsVector(m sim.Machine) bool {
-	vector, stable := m.Node().VersionVector(), savedState(m).Progress.Stable
+	vector := m.Node().VersionVector()
+	stable := savedState(m).Progress.Stable
 	for _, old := range c.state[m.Index()].vector {
 		if now := vector.At(old.Origin); now < old.Seq && (now > 0 || !c.originCollected(old.Origin, vector, stable)) {
 			c.violated(sim.UniqueWrites, m, "covers %v only up to %d after a crash, but up to %d before", old.Origin, now, old.Seq)
@@ -45,7 +46,8 @@ func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 		}
 	}
 	for i, row := range b.Rows {
-		seq, e := b.From+1+uint64(i), b.Entries[row.Entry]
+		seq := b.From + 1 + uint64(i)
+		e := b.Entries[row.Entry]
 		if c.epoch.IsDiscarded(b.Origin, seq) {
 			continue
 		}

@@ -87,7 +87,9 @@ func runDriver(t *testing.T, calls, result any) {
 		t.Fatal(err, built.Errors)
 	}
 	node := exec.CommandContext(t.Context(), "node", "driver.mjs")
-	node.Dir, node.Stdin, node.Stderr = dir, bytes.NewReader(in), os.Stderr
+	node.Dir = dir
+	node.Stdin = bytes.NewReader(in)
+	node.Stderr = os.Stderr
 	out, err := node.Output()
 	if err != nil {
 		t.Fatalf("node: %v", err)

@@ -387,7 +387,8 @@ func (c *checker) checkEffort(l *Lesson) {
 
 func (l *Lesson) addScene(s *play.Setting, c *scenario.Case) {
 	cfg := c.Config
-	s.Config, s.Model = cfg, c.Model
+	s.Config = cfg
+	s.Model = c.Model
 	if len(c.People) > len(l.People) {
 		l.People = c.People
 	}

@@ -79,7 +79,9 @@ func TestCaptionOfCounterFollowsChecker(t *testing.T) {
 
 func TestFixCostAndCheckAreOptional(t *testing.T) {
 	t.Parallel()
-	fix, cost, check := strings.Index(Template, "    - id: all"), strings.Index(Template, "  cost:"), strings.Index(Template, "  check:")
+	fix := strings.Index(Template, "    - id: all")
+	cost := strings.Index(Template, "  cost:")
+	check := strings.Index(Template, "  check:")
 	for _, start := range []string{Template[:fix], Template[:cost], Template[:check]} {
 		for _, text := range []string{start, start + Template[check:]} {
 			if err := compileAndVerify(text); err != nil {

@@ -100,7 +100,8 @@ func TestSeedsOfWhoKnewWhat(t *testing.T) {
 		for id, pairs := range map[string]play.Millis{"soon": 1, "late": 0, "partitioned": 2} {
 			s := scenes[id]
 			s.claim(s.cost("concurrent") == pairs, "%.0f pairs are concurrent", pairs)
-			pasta, sushi := s.stored(frankfurt, s.write("pasta")), s.stored(tokyo, s.write("sushi"))
+			pasta := s.stored(frankfurt, s.write("pasta"))
+			sushi := s.stored(tokyo, s.write("sushi"))
 			s.claim(pasta.Timestamp.Wall < sushi.Timestamp.Wall, "sushi has the latest timestamp")
 		}
 		s := scenes["check"]

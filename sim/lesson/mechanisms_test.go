@@ -114,7 +114,8 @@ func (s scene) versionVector(node int) (v [3]uint64) {
 
 // checkDeliveries compares the curve of informed nodes with the messages and the replicas, and counts the effects.
 func (s scene) checkDeliveries() map[play.Effect]int {
-	write, effects := s.write("Snow!"), map[play.Effect]int{}
+	write := s.write("Snow!")
+	effects := map[play.Effect]int{}
 	for _, d := range s.Spread.Deliveries {
 		m := s.Messages[d.Message]
 		effects[d.Effect]++
@@ -242,7 +243,8 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 			if len(pulls) == 0 || len(resends) == 0 {
 				t.Fatalf("%s: nobody pulls", s.Commands.Native)
 			}
-			pull, repaired := pulls[0], s.stored(tokyo, write).At
+			pull := pulls[0]
+			repaired := s.stored(tokyo, write).At
 			s.claim(pull.From == tokyo && pull.Arrives <= resends[0].Sent && resends[0].Arrives <= repaired, "Tokyo pulls the write")
 			mean[id] += s.cost("repaired") / play.Millis(*seeds)
 			s.claim(s.versionVector(tokyo) == [3]uint64{1, 4, 3} && s.Decisive.At < repaired, "playback stops while Tokyo has the gap")
@@ -283,7 +285,8 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 func TestSeedsOfTwoClocks(t *testing.T) {
 	eachSeed(t, "two-clocks", func(scenes map[string]scene) {
 		for id, s := range scenes {
-			monday, friday := s.stored(virginia, s.write("Monday")).Timestamp, s.stored(frankfurt, s.write("Friday"))
+			monday := s.stored(virginia, s.write("Monday")).Timestamp
+			friday := s.stored(frankfurt, s.write("Friday"))
 			seen := s.stored(frankfurt, s.write("Monday")).At < friday.At
 			s.claim(seen == (id != "check" && id != "overtaken"), "Frankfurt has seen the proposal, unless it is late and in no bookmark")
 			s.claim(id == "check" || id == "own" || s.Operations[1].Value == "Monday", "Ben reads the proposal")
@@ -308,7 +311,8 @@ func TestSeedsOfTwoClocks(t *testing.T) {
 			for node := range s.NodeStates {
 				s.claim(s.holds(node) == s.Ordering.Winner, "node %d has the winner when playback stops", node)
 			}
-			waits, reply := id == "bookmark" || id == "own", s.Ordering.Writes[1]
+			waits := id == "bookmark" || id == "own"
+			reply := s.Ordering.Writes[1]
 			s.claim(waits == strings.Contains(s.Decisive.Text, "bookmark"), "only a wait is put down to a bookmark: %s", s.Decisive.Text)
 			s.claim(!waits || s.cost("wait") > 80 && reply.At > 280, "the reply waits for the proposal")
 			s.claim(math.Abs(float64(reply.Wall-reply.At)) < 0.01, "Frankfurt's wall clock is drawn at the true time: %+v", reply)
@@ -367,7 +371,8 @@ func TestSeedsOfNoNews(t *testing.T) {
 					heard = reading.Heard
 				}
 			}
-			stated, oldest := s.cost("stated"), min(*heard[virginia], *heard[frankfurt], *heard[tokyo])
+			stated := s.cost("stated")
+			oldest := min(*heard[virginia], *heard[frankfurt], *heard[tokyo])
 			s.claim(read.Returned-oldest+500 == stated, "%v is the age of the oldest promise, %v, plus 500 ms", stated, oldest)
 			s.claim(stated > s.cost("actual") && (s.cost("actual") > 0) == (id == "writing"), "Frankfurt lacks a write only if Tokyo makes one, and never understates")
 			s.says("at most %.0f ms stale", stated)

@@ -117,7 +117,8 @@ func TestNameTheGuarantee(t *testing.T) {
 	counts := make([]int, len(l.Question.Choices))
 	for round := range rounds {
 		r := mustPlay(t, l, play.Request{Seed: uint64(round + 1), Setting: l.Settings[round%len(l.Settings)].ID})
-		latest, seen := "", map[int]string{}
+		latest := ""
+		seen := map[int]string{}
 		fresh, own, forward := true, true, true
 		for _, op := range r.Operations {
 			if op.Do.IsWrite() {

@@ -79,7 +79,8 @@ func fasterThanLight(l *Lesson, r *play.Recording) (trip string) {
 func lightTime(l *Lesson, from, to int) play.Millis {
 	const earthRadius, speedOfLight = 6371, 299.792458 // km, and km per ms
 	const degree = math.Pi / 180
-	a, b := l.Regions[l.Nodes[from].Region].At, l.Regions[l.Nodes[to].Region].At
+	a := l.Regions[l.Nodes[from].Region].At
+	b := l.Regions[l.Nodes[to].Region].At
 	haversine := func(degrees float64) float64 { return (1 - math.Cos(degrees*degree)) / 2 }
 	h := haversine(b[0]-a[0]) + math.Cos(a[0]*degree)*math.Cos(b[0]*degree)*haversine(b[1]-a[1])
 	return play.Millis(2 * earthRadius * math.Asin(math.Sqrt(h)) / speedOfLight)

@@ -65,7 +65,8 @@ func curve(v *consistency.Visibility) Curve {
 	var fresh, reads []float64
 	for _, p := range v.Curve() {
 		c.Reads += p.Reads
-		fresh, reads = append(fresh, float64(p.Fresh)), append(reads, float64(p.Reads))
+		fresh = append(fresh, float64(p.Fresh))
+		reads = append(reads, float64(p.Reads))
 		c.Points = append(c.Points, FreshnessPoint{After: seconds(time.Duration(p.After)), Reads: p.Reads, Fresh: p.Fresh,
 			Low: float64(p.Low) / 1e6, High: float64(p.High) / 1e6})
 	}

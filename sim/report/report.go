@@ -267,7 +267,9 @@ func verdict(v *scenario.Verdict) Verdict {
 		Note:      v.Note,
 	}
 	if f := v.Finding; f != nil {
-		result.Checked, result.Broken, result.First = f.Checked, f.Violations, f.Message
+		result.Checked = f.Checked
+		result.Broken = f.Violations
+		result.First = f.Message
 	}
 	for _, part := range v.Parts {
 		if f := part.Finding; f != nil && f != v.Finding {

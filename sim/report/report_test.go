@@ -73,7 +73,8 @@ func TestMeasurements(t *testing.T) {
 	if err := json.Unmarshal(text, &read); err != nil {
 		t.Fatal(err)
 	}
-	got, stats := read.Runs[0], &r.Result.Stats
+	got := read.Runs[0]
+	stats := &r.Result.Stats
 	if got.Outcome != "passed" || got.Digest != r.Result.Digest.String() || len(got.Verdicts) != 3 {
 		t.Errorf("outcome %s, digest %s, %d verdicts; want passed, %v, 3", got.Outcome, got.Digest, len(got.Verdicts), r.Result.Digest)
 	}

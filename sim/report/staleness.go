@@ -18,7 +18,8 @@ func (w *analyzedRun) staleness() *Staleness {
 	found := &w.Report.Staleness
 	s := &Staleness{Reads: found.Reads, Ages: []float64{}, Older: []uint64{}}
 	for age, left := time.Duration(0), found.Stale; left > 0; left = found.Time.Above(int64(age)) {
-		s.Ages, s.Older = append(s.Ages, seconds(age)), append(s.Older, left)
+		s.Ages = append(s.Ages, seconds(age))
+		s.Older = append(s.Older, left)
 		age = max(age+age/8, 100*time.Microsecond)
 	}
 	for _, writes := range [...]int64{1, 2, 3, 4, 5, 10, 20, 50, 100, 1000} {

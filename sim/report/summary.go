@@ -197,7 +197,8 @@ func (t *tally) add(run *Run) {
 		}
 		i := slices.IndexFunc(t.checks, func(c *checkTally) bool { return c.first.Text == v.Text })
 		if i < 0 {
-			i, t.checks = len(t.checks), append(t.checks, &checkTally{first: v})
+			i = len(t.checks)
+			t.checks = append(t.checks, &checkTally{first: v})
 		}
 		t.checks[i].add(&v, run)
 	}
@@ -264,7 +265,8 @@ func (r *Report) Summarize() *Summary {
 	case t.worst != nil:
 		s.Outcome, s.Code, s.Failure = t.worst.Outcome, t.worst.Code, newFailedRun(t.worst)
 	case missing:
-		s.Outcome, s.Code = "missing", scenario.Coverage
+		s.Outcome = "missing"
+		s.Code = scenario.Coverage
 	case !asserts && (measures || len(s.Checks) == 0):
 		s.Outcome = "measured"
 	default:
@@ -287,7 +289,9 @@ func newFailedRun(run *Run) *FailedRun {
 		}
 	}
 	if e := run.Failure; e != nil && !e.Expected {
-		f.Explanation, f.Size, f.ReplayShrunk = e.Sentence, e.Size, e.Replay
+		f.Explanation = e.Sentence
+		f.Size = e.Size
+		f.ReplayShrunk = e.Replay
 	}
 	return f
 }
@@ -362,7 +366,8 @@ func (t *metricTallies) add(label string, m scenario.Measurement, variant, run i
 	known := one.limits[variant]
 	one.limits[variant] = scenario.Limits{Least: cmp.Or(known.Least, m.Least), Most: cmp.Or(known.Most, m.Most)}
 	if m.Of > 0 && one.lastRun != run {
-		one.samples[variant], one.lastRun = one.samples[variant].with(m), run
+		one.samples[variant] = one.samples[variant].with(m)
+		one.lastRun = run
 	}
 }
 
@@ -451,7 +456,9 @@ type checkTally struct {
 
 func (c *checkTally) add(v *Verdict, run *Run) {
 	c.runs++
-	c.cases, c.violations, c.firstViolation = c.cases+v.Checked, c.violations+v.Broken, cmp.Or(c.firstViolation, v.First)
+	c.cases = c.cases + v.Checked
+	c.violations = c.violations + v.Broken
+	c.firstViolation = cmp.Or(c.firstViolation, v.First)
 	variant := run.Variant.String()
 	if !slices.Contains(c.variants, variant) {
 		c.variants = append(c.variants, variant)
@@ -474,7 +481,8 @@ func (c *checkTally) result() Check {
 	check := Check{Label: c.first.Label, Assertion: c.first.Text, Status: Holds}
 	switch {
 	case c.violations > 0:
-		check.Result, check.First = fmt.Sprintf("violated in %d of %d cases", c.violations, c.cases), c.firstViolation
+		check.Result = fmt.Sprintf("violated in %d of %d cases", c.violations, c.cases)
+		check.First = c.firstViolation
 	case c.cases > 0:
 		check.Result = fmt.Sprintf("no violation in %d cases", c.cases)
 	}
@@ -484,9 +492,11 @@ func (c *checkTally) result() Check {
 			check.Result = fmt.Sprintf("in %d of %d runs", c.held, c.runs)
 		}
 	case sometimes && c.failed > 0:
-		check.Status, check.Result = NotSeen, "did not happen"
+		check.Status = NotSeen
+		check.Result = "did not happen"
 	case c.failed > 0:
-		check.Status, check.Note = Fails, c.failure.Note
+		check.Status = Fails
+		check.Note = c.failure.Note
 		if c.failure.Broken == 0 {
 			check.Result = strings.TrimSuffix(c.failure.Message, "; "+c.failure.Note)
 		}
@@ -497,7 +507,8 @@ func (c *checkTally) result() Check {
 			check.FailsIn = c.failsIn
 		}
 	case c.unchecked != nil:
-		check.Status, check.Result = NotChecked, "not checked: "+c.unchecked.Message
+		check.Status = NotChecked
+		check.Result = "not checked: " + c.unchecked.Message
 		if c.held > 0 {
 			check.Result = fmt.Sprintf("not checked in %d of %d runs: %s", c.runs-c.held, c.runs, c.unchecked.Message)
 		}

@@ -17,7 +17,8 @@ func TestConfidenceInterval(t *testing.T) {
 			s = s.with(scenario.Measurement{Value: 1e6 + float64(i)})
 		}
 		// The sample variance of n consecutive integers is n(n+1)/12.
-		e, standardError := s.estimate(""), math.Sqrt(float64(n+1)/12)
+		e := s.estimate("")
+		standardError := math.Sqrt(float64(n+1) / 12)
 		margin := (e.Interval.High - e.Interval.Low) / 2
 		if math.Abs(e.Mean-1e6-float64(n-1)/2) > 1e-6 || math.Abs(margin/standardError-quantile) > 0.001 {
 			t.Errorf("%d values: %v ± %v standard errors, want ± %v", n, e.Mean, margin/standardError, quantile)
@@ -72,9 +73,14 @@ func TestSummaryText(t *testing.T) {
 			}
 			measure := Verdict{Verb: "measure", Metric: "Time until a write is on every node", Holds: true, Measurements: []scenario.Measurement{m}}
 			expect := measure // of the same metric, which must not count twice
-			expect.Verb, expect.Text, expect.Label, expect.Holds, expect.Message = "expect", "e", "Time: at most 130ms", m.Value < 0.13, "140ms"
+			expect.Verb = "expect"
+			expect.Text = "e"
+			expect.Label = "Time: at most 130ms"
+			expect.Holds = m.Value < 0.13
+			expect.Message = "140ms"
 			if run.Verdicts = []Verdict{measure, expect}; !expect.Holds {
-				run.Outcome, run.Code = "expectation", scenario.Expectation
+				run.Outcome = "expectation"
+				run.Code = scenario.Expectation
 			}
 			r.Add(run)
 		}
@@ -114,7 +120,8 @@ func TestWideTable(t *testing.T) {
 // Wherever a shard begins, it keeps the details of every run for which the whole report does.
 func TestShardsKeepEnoughDetails(t *testing.T) {
 	hasDetails := func(from int) map[int]bool {
-		r, has := &Report{Detailed: max(MaxDetailed-from, 0)}, map[int]bool{}
+		r := &Report{Detailed: max(MaxDetailed-from, 0)}
+		has := map[int]bool{}
 		for i := from; i < 100; i++ {
 			run := &Run{Details: Details{Keys: []Key{{Name: strings.Repeat("k", maxDetail/400*(i%40))}}}}
 			if i%13 == 12 {

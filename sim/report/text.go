@@ -152,7 +152,8 @@ func (s *Summary) rangeOf(series *Metric, variant int) *Estimate {
 		return formatEstimate(e.Mean, nil, series.Unit)
 	}
 	byMean := func(a, b *Estimate) int { return cmp.Compare(a.Mean, b.Mean) }
-	lowest, highest := text(slices.MinFunc(periods, byMean)), text(slices.MaxFunc(periods, byMean))
+	lowest := text(slices.MinFunc(periods, byMean))
+	highest := text(slices.MaxFunc(periods, byMean))
 	if lowest == highest {
 		return &Estimate{Text: "always " + lowest}
 	}
@@ -234,7 +235,9 @@ func fit(rows [][]string, keys int) (tables [][]string) {
 				break
 			}
 			if i < keys || i >= next {
-				picked, used, height = append(picked, i), used+widths[i]+columnGap, max(height, len(columns[i]))
+				picked = append(picked, i)
+				used = used + widths[i] + columnGap
+				height = max(height, len(columns[i]))
 			}
 		}
 		next = picked[len(picked)-1] + 1
@@ -309,7 +312,8 @@ func Scale(value float64, unit string) (name string, factor float64) {
 // instead of the margin. margin may be nil.
 func formatEstimate(mean float64, margin *float64, unit string) string {
 	name, factor := Scale(mean, unit)
-	scaled, decimals := mean*factor, 0
+	scaled := mean * factor
+	decimals := 0
 	if scaled > 0 {
 		decimals = min(max(2-int(math.Floor(math.Log10(scaled))), 0), 4)
 	}

@@ -68,7 +68,8 @@ const (
 )
 
 func (w *analyzedRun) timeline() *Timeline {
-	h, healed := w.History, w.Result.Config.For
+	h := w.History
+	healed := w.Result.Config.For
 	span := max(min(healed, w.Result.At)-w.workloadStart, time.Millisecond)
 	buckets := min(max(h.Len()/60, 10), maxBuckets) // aim for at least 60 operations in each bucket, so that quantiles are meaningful
 	t := &Timeline{
@@ -116,8 +117,10 @@ func (w *analyzedRun) timeline() *Timeline {
 // buckets distributes the operations and samples of a region over n buckets, or those of all regions
 // if region is empty.
 func (w *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples []scenario.Sample, region string) []Bucket {
-	h, topology := w.History, w.Result.Config.Topology
-	buckets, writes := make([]Bucket, n), make([]consistency.Samples, n)
+	h := w.History
+	topology := w.Result.Config.Topology
+	buckets := make([]Bucket, n)
+	writes := make([]consistency.Samples, n)
 	for i := range uint32(h.Len()) {
 		op := h.Op(i)
 		if op.Continues || region != "" && h.Region(op.Node) != region {
@@ -197,7 +200,10 @@ func (w *analyzedRun) faults() []Fault {
 		}
 		// A scenario expands "A <-> B" into a fault for each direction. List the two as one.
 		if len(rest) > 1 && isReverse(f, rest[1]) {
-			f.Groups, f.From, f.To, rest = [][]int{f.From, f.To}, nil, nil, rest[1:]
+			f.Groups = [][]int{f.From, f.To}
+			f.From = nil
+			f.To = nil
+			rest = rest[1:]
 			if fault.Is[fault.NetCut](f.Spec) {
 				f.Spec = fault.NetPartition{}
 			}

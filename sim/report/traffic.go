@@ -28,7 +28,8 @@ func (w *analyzedRun) traffic() *Traffic {
 	if w.Live { // the traffic of real nodes is not recorded
 		return nil
 	}
-	s, regions := &w.Result.Stats, w.Result.Config.Topology.Regions
+	s := &w.Result.Stats
+	regions := w.Result.Config.Topology.Regions
 	t := &Traffic{Writes: s.Writes, ByClass: []Flow{}, ByRegions: []Flow{}}
 	for class, f := range s.ByClass {
 		if f.Messages > 0 {

@@ -215,7 +215,8 @@ func (d *Decoder) decodeStruct(f Field, v reflect.Value) {
 		return
 	}
 	for _, child := range f.Children() {
-		name, atKey := child.Name(), Field{Path: f.Path, Key: child.Key}
+		name := child.Name()
+		atKey := Field{Path: f.Path, Key: child.Key}
 		switch {
 		case slices.Contains(names, name):
 			d.decode(child, values[name])

@@ -81,7 +81,8 @@ func (r *Run) Code() Code {
 // skipped. A run on real nodes can pass without the assertions that need the simulator, as long as
 // it has others.
 func (r *Run) Unchecked() string {
-	checked, simulatorOnly := false, ""
+	checked := false
+	simulatorOnly := ""
 	for _, v := range r.Verdicts {
 		switch verb := v.Assertion.Verb; {
 		case verb == Sometimes || verb == Measure:

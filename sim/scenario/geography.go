@@ -124,7 +124,8 @@ func inflationFactors() map[[2]string]float64 {
 	factors := map[[2]string]float64{}
 	for _, row := range rows(inflation) {
 		k := degrees(row[2])
-		factors[[2]string{row[0], row[1]}], factors[[2]string{row[1], row[0]}] = k, k
+		factors[[2]string{row[0], row[1]}] = k
+		factors[[2]string{row[1], row[0]}] = k
 	}
 	return factors
 }
@@ -201,7 +202,8 @@ var sites2013 = []place{
 func closest(p place, places []place, within float64) (best place) {
 	for _, q := range places {
 		if d := kilometres(p, q); d < within {
-			best, within = q, d
+			best = q
+			within = d
 		}
 	}
 	return best

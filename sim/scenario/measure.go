@@ -129,7 +129,8 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 		text := m.describe(s)
 		switch {
 		case s.Of == 0:
-			open, text = true, result.NotMeasured
+			open = true
+			text = result.NotMeasured
 		case a.Verb == Measure:
 		case s.Censored && !a.allows(s.Worst), !s.Censored && !a.allows(s.Value):
 			violated = true
@@ -169,7 +170,8 @@ func (a *Assertion) points(yield func(Variant, *Assertion) bool) {
 	for i, at := range a.At {
 		for _, permille := range quantiles {
 			one := *a
-			one.At, one.Permille = a.At[i:i+1], permille
+			one.At = a.At[i : i+1]
+			one.Permille = permille
 			var part Variant
 			if len(a.At) > 1 {
 				part = append(part, Setting{Name: "time after the write", Value: fault.FormatDuration(at)})

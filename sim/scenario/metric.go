@@ -207,7 +207,8 @@ func violations(p consistency.Property) func(*Run, *Assertion) consistency.Stati
 		}
 		f := r.Report.Finding(p)
 		s := consistency.Fraction(f.Violations, f.Checked)
-		s.Missing, s.Worst = f.Undecided, consistency.Fraction(f.Violations+f.Undecided, f.Checked).Value
+		s.Missing = f.Undecided
+		s.Worst = consistency.Fraction(f.Violations+f.Undecided, f.Checked).Value
 		return s
 	}
 }

@@ -35,7 +35,8 @@ workload: {keys: {count: 10}, counter: true, `+workload+"}\n")
 }
 
 func TestTrafficExcludesWarmup(t *testing.T) {
-	short, long := run(t, small+"time: {warmup: 5s, run: 5s}\n"), run(t, small+"time: {warmup: 60s, run: 5s}\n")
+	short := run(t, small+"time: {warmup: 5s, run: 5s}\n")
+	long := run(t, small+"time: {warmup: 60s, run: 5s}\n")
 	for _, metric := range []string{"messages_per_write", "bytes_per_write", "messages_per_second"} {
 		if a, b := short.Metric(metric, 0).Value, long.Metric(metric, 0).Value; a == 0 || b < 0.9*a || b > 1.1*a {
 			t.Errorf("%s is %v after a short warmup and %v after a long one, want the same within 10 %%", metric, a, b)

@@ -75,7 +75,8 @@ func TestClockError(t *testing.T) {
 		"machines: {clock_error: 250ms}":                       250 * time.Millisecond,
 	} {
 		r := mustHold(t, cluster+text+"\nassert: [{always: contract}, {always: hlc_bounded}, {always: availability}]")
-		first, last := r.Samples[0].ClockErrors, r.Samples[len(r.Samples)-1].ClockErrors
+		first := r.Samples[0].ClockErrors
+		last := r.Samples[len(r.Samples)-1].ClockErrors
 		if worst := max(slices.Max(last), -slices.Min(last)); worst > limit || worst < limit/2 || !slices.Equal(first, last) {
 			t.Errorf("%s: the errors go from %v to %v, want constant ones of up to %v", text, first, last, limit)
 		}
@@ -98,7 +99,8 @@ func TestJitterIsWhatTheFileSays(t *testing.T) {
 	} {
 		paths := firstCase(t, small+"network: {"+network+"}").Config.Network.Paths[0]
 		for i, random := range []uint64{0, 1 << 63, 7 << 61, 1<<64 - 1} {
-			inside, between := paths[0].Delay(random), paths[1].Delay(random).Round(ms)
+			inside := paths[0].Delay(random)
+			between := paths[1].Delay(random).Round(ms)
 			if inside != ms/5 || between != want[i] {
 				t.Errorf("%s: delay %d is %v within a region and %v between two, want 200µs and %v", network, i, inside, between, want[i])
 			}

@@ -16,7 +16,8 @@ workload: {arrival: {rate: 200/s}}
 func TestPeriodsEqualScopes(t *testing.T) {
 	for _, metric := range []string{"availability, on: b", "stale_reads", "propagation", "bytes_per_second", "event.write_accepted"} {
 		r := run(t, outage+"assert: [{measure: "+metric+", after: 1s, every: 4s}, {measure: "+metric+", after: 5s, within: 4s}]")
-		periods, want := r.Verdicts[0].Measurements, r.Verdicts[1].Measurements[0]
+		periods := r.Verdicts[0].Measurements
+		want := r.Verdicts[1].Measurements[0]
 		if len(periods) != 3 || periods[2].Period != (scenario.Period{From: 9, To: 10}) {
 			t.Fatalf("%s has the periods %+v, want three of which the last is shorter", metric, periods)
 		}

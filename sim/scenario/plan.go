@@ -74,7 +74,9 @@ func (p *Plan) Case() (*Case, error) {
 	// fails.
 	for i := range c.Asserts {
 		if a := &c.Asserts[i]; a.Subject == p.Failure+".violated" {
-			a.Verb, a.Subject, a.Text = Always, p.Failure, fmt.Sprintf("{always: %s}", p.Failure)
+			a.Verb = Always
+			a.Subject = p.Failure
+			a.Text = fmt.Sprintf("{always: %s}", p.Failure)
 		}
 	}
 	return c, nil
@@ -112,7 +114,8 @@ func (p *Plan) Text() ([]byte, error) {
 		name, _ := FieldName(member)
 		text = append(text, encodeField(name, reflect.ValueOf(p.Config).FieldByIndex(member.Index).Interface())...)
 	}
-	faults, names := []fault.Fault{}, p.NodeIDs()
+	faults := []fault.Fault{}
+	names := p.NodeIDs()
 	for _, f := range p.Faults {
 		faults = append(faults, f.Named(names))
 	}
@@ -203,7 +206,8 @@ func configError(root ast.Node, err error) *Error {
 	if !ok {
 		return errorAt(nil, "%v", err)
 	}
-	at, names := root, []string{}
+	at := root
+	names := []string{}
 	for name := range strings.SplitSeq(invalid.Field, ".") {
 		names = append(names, snakeCase(name))
 		path, err := yaml.PathString("$." + strings.Join(names, "."))

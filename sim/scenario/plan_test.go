@@ -43,7 +43,10 @@ func TestPlanReplay(t *testing.T) {
 			t.Errorf("seed %d: the plan's run differs: %v", seed, d)
 		}
 		cfg.Faults = cfg.Plan()
-		cfg.Absent, cfg.NoJitter, cfg.MaxLogRows, cfg.MaxBatchRows = []int{4}, true, 3, 2
+		cfg.Absent = []int{4}
+		cfg.NoJitter = true
+		cfg.MaxLogRows = 3
+		cfg.MaxBatchRows = 2
 		cfg.Only = engine.ListOperations(cfg, invariant.All(), sim.Hooks{})[:10]
 		if d := engine.Run(cfg, invariant.All()).Compare(engine.Run(roundTrip(t, cfg, "", nil).Config, invariant.All())); d != nil {
 			t.Errorf("seed %d, reduced: the plan's run differs: %v", seed, d)

@@ -60,7 +60,8 @@ func (r *Run) pushRedundancy(a *Assertion) consistency.Statistic {
 	}
 	s := consistency.Exactly(repeats*1000/max(useful, 1), uint64(useful))
 	if r.Result.StillPushing {
-		s.Censored, s.Worst = true, consistency.Infinite
+		s.Censored = true
+		s.Worst = consistency.Infinite
 	}
 	return s
 }

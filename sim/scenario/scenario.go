@@ -252,7 +252,8 @@ func (r *reader) compile(s *fileSpec) *Case {
 	r.hardware(&s.Machines, &c.Config)
 	switch {
 	case s.Script == nil:
-		c.Config.Workloads, c.defaultWorkload = r.workloads(s.Workload, regions, &c.Config), s.Workload == nil
+		c.Config.Workloads = r.workloads(s.Workload, regions, &c.Config)
+		c.defaultWorkload = s.Workload == nil
 	case s.Workload != nil:
 		r.fail(s.Script, "the file has both script and workload, want one")
 	default:

@@ -243,7 +243,9 @@ func TestPathsKeyDraws(t *testing.T) {
 
 func TestSwarmIsDrawnBySeed(t *testing.T) {
 	f := parse(t, small+"network: {loss: {p: \"swarm(0..30%)\"}}\nworkload: {keys: {count: \"swarm(10..500)\", popularity: \"swarm(uniform|zipf(0.8..1.3))\"}}\n")
-	losses, keys, popular := map[int]bool{}, map[int]bool{}, 0
+	losses := map[int]bool{}
+	keys := map[int]bool{}
+	popular := 0
 	for seed := range uint64(50) {
 		c, err := f.Case(nil, seed)
 		if err != nil {
@@ -295,7 +297,8 @@ topology:
     - {id: sydney, at: [-33.87, 151.21], nodes: 1}
 `)
 	// The distance is 9,340 km. AWS measured 234 ms.
-	there, back := c.Config.Network.Paths[0][1], c.Config.Network.Paths[1][0]
+	there := c.Config.Network.Paths[0][1]
+	back := c.Config.Network.Paths[1][0]
 	if least, most := 150*time.Millisecond, 280*time.Millisecond; there.Least+back.Least < least || there.Least+back.Least > most {
 		t.Errorf("Frankfurt to Tokyo and back takes %v, want %v to %v", there.Least+back.Least, least, most)
 	}
@@ -431,7 +434,8 @@ swarm:
     - {do: proc.crash, count: 1..20, restart_after: 1s..60s}
     - {do: clock.step, count: 0..5, by: -5s..5s}
 `)
-	with, plans := map[string]int{}, map[string]bool{}
+	with := map[string]int{}
+	plans := map[string]bool{}
 	for seed := range uint64(60) {
 		c, err := f.Case(nil, seed)
 		if err != nil {
@@ -697,7 +701,8 @@ assert: [{always: hlc_bounded}]
 // Clients always have the guarantees that their answers state. A session that lost its bookmark
 // starts without any.
 func TestGuaranteesInChaos(t *testing.T) {
-	lost, checked := uint64(0), map[consistency.Property]uint64{}
+	lost := uint64(0)
+	checked := map[consistency.Property]uint64{}
 	for seed := uint64(0); seed < 12 || lost == 0 && seed < 200; seed++ { // few seeds lose a bookmark
 		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 6, For: 20 * time.Second}}
 		r, err := c.Run(nil)
@@ -812,7 +817,8 @@ faults:
 		if err != nil || r.Result.Violation != nil {
 			t.Fatalf("%s: %v, %v", fault, err, r.Result.Violation)
 		}
-		epochs, before := r.Result.Stats.Count("epoch_adopted"), baseline.Result.Stats.Count("epoch_adopted")
+		epochs := r.Result.Stats.Count("epoch_adopted")
+		before := baseline.Result.Stats.Count("epoch_adopted")
 		if (epochs > before) != (want == "") {
 			t.Errorf("%s: %d epochs were adopted, %d without the fault", fault, epochs, before)
 		}
@@ -850,9 +856,13 @@ workload: [{until: 2s, mix: {put: 100%}}, {from: 4s, mix: {get: 100%}}]
 	var count [2]int
 	for i := range r.History.Len() {
 		op := r.History.Op(uint32(i))
-		workload, least, most := 0, time.Second, 3*time.Second
+		workload := 0
+		least := time.Second
+		most := 3 * time.Second
 		if op.Kind == consistency.Get {
-			workload, least, most = 1, 5*time.Second, 7*time.Second
+			workload = 1
+			least = 5 * time.Second
+			most = 7 * time.Second
 		}
 		count[workload]++
 		if at := time.Duration(op.Invoked); at < least || at >= most {

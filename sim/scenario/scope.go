@@ -71,9 +71,11 @@ func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) 
 		}
 		var parts []Assertion
 		for _, name := range p.workloadNames {
-			part, s := *a, s
+			part := *a
+			s := s
 			s.Sessions = p.sessionsOf(spec.By, name, c)
-			part.Part, part.Scope = name, &s
+			part.Part = name
+			part.Scope = &s
 			parts = append(parts, part)
 		}
 		a.Parts = parts
@@ -112,9 +114,11 @@ func (p *planner) parts(a Assertion, s consistency.Scope, nodes []int, by string
 		if len(in) == 0 {
 			return
 		}
-		part, s := a, s
+		part := a
+		s := s
 		s.Nodes = numbers(in)
-		part.Part, part.Scope = name, &s
+		part.Part = name
+		part.Scope = &s
 		if by != "region_pair" {
 			if m := metricOf(a.Subject); m.needs == arrivals && m.has("from") {
 				part.Part = "to " + name

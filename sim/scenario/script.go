@@ -48,7 +48,8 @@ func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) 
 		r.reject(s.Value, "has %d bytes, want at most %d", len(a.Value), sim.MaxActionText)
 	}
 	if !a.Follows {
-		at, warmup := r.durationIn(s.At, 0, -sim.MaxFor, sim.MaxFor), c.Config.Warmup
+		at := r.durationIn(s.At, 0, -sim.MaxFor, sim.MaxFor)
+		warmup := c.Config.Warmup
 		a.At = warmup + at
 		if a.At < 0 {
 			r.reject(s.At, "is %v, but the warmup begins at %v: make time.warmup longer", at, -warmup)
@@ -76,7 +77,8 @@ func (r *Run) Transcript() (lines []string) {
 	if c.Config.Script == nil {
 		return nil
 	}
-	ops, names := r.History.Ops(), r.History.Nodes()
+	ops := r.History.Ops()
+	names := r.History.Nodes()
 	values := map[uint64]string{} // the value of each put, by the hash of its content
 	for _, o := range ops {
 		if o.Kind == consistency.Put {

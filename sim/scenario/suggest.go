@@ -13,15 +13,18 @@ func Suggest(name string, known []string) string {
 
 // didYouMean suggests a similar name, or returns "".
 func didYouMean(name string, known []string) string {
-	best, least := "", min(len(name)/3+1, 3)
+	best := ""
+	least := min(len(name)/3+1, 3)
 	for _, word := range known {
 		// With two edits and a different first letter it is probably another word, such as session
 		// and lesson.
 		if d := distance(name, word); d < least && (d < 2 || name[0] == word[0]) {
-			best, least = word, d
+			best = word
+			least = d
 		}
 		if strings.HasSuffix(word, "."+name) {
-			best, least = word, 0
+			best = word
+			least = 0
 		}
 	}
 	if best != "" {
@@ -32,7 +35,9 @@ func didYouMean(name string, known []string) string {
 
 // distance returns the edit distance, in which swapping two adjacent letters counts as one edit.
 func distance(a, b string) int {
-	older, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	older := make([]int, len(b)+1)
+	last := make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}

@@ -23,7 +23,8 @@ func (p *planner) swarm(s *swarmSpec, c *Case) {
 // expandEntry adds the faults that this seed draws for an entry. Even if the entry is disabled, it
 // is read once in order to find errors.
 func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
-	seed, before := p.seed, len(p.plan)
+	seed := p.seed
+	before := len(p.plan)
 	p.inSwarm = true
 	defer func() { p.seed, p.inSwarm = seed, false }()
 	item := &faultItem{faultSpec: decodeKnown[faultSpec](p.reader, n), node: n}

@@ -57,7 +57,8 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 			return nil
 		}
 	}
-	from, to := p.pick(item.node, "link", strings.TrimSpace(a), id), p.pick(item.node, "link", strings.TrimSpace(b), id+1)
+	from := p.pick(item.node, "link", strings.TrimSpace(a), id)
+	to := p.pick(item.node, "link", strings.TrimSpace(b), id+1)
 	// A machine that is on both sides belongs to the first, unless that would leave the second side
 	// empty.
 	if rest := without(to, from); len(rest) > 0 {

@@ -119,7 +119,8 @@ func occurrences(event string) func(*Run, *Assertion) consistency.Statistic {
 
 // alarmTime returns the mean fraction of the time for which a node reported that it exceeds the bound.
 func (r *Run) alarmTime(a *Assertion) consistency.Statistic {
-	nodes, lasted := uint64(r.Result.Config.Nodes), r.lasted(a, r.Result.Config.For).Microseconds()
+	nodes := uint64(r.Result.Config.Nodes)
+	lasted := r.lasted(a, r.Result.Config.For).Microseconds()
 	if lasted == 0 {
 		return consistency.Statistic{}
 	}

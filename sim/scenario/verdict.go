@@ -32,7 +32,9 @@ type Verdict struct {
 func (v *Verdict) Fails() bool { return !v.Holds && !v.Unchecked }
 
 func (v *Verdict) notChecked(reason string) {
-	v.Holds, v.Unchecked, v.Message = false, true, reason
+	v.Holds = false
+	v.Unchecked = true
+	v.Message = reason
 }
 
 // require makes v depend on the verdict of one of its parts, and reports whether that part now decides it. The
@@ -112,7 +114,8 @@ func (r *Run) verdict(a Assertion) Verdict {
 	case a.Verb == Expect || a.Verb == Measure:
 		r.measure(a, &v)
 	case subject == Contract:
-		v.Holds, v.Message = r.Result.Violation == nil, "no violation"
+		v.Holds = r.Result.Violation == nil
+		v.Message = "no violation"
 		if !v.Holds {
 			v.Message = r.Result.Violation.Error()
 		} else if r.Result.Idle() {
@@ -120,7 +123,8 @@ func (r *Run) verdict(a Assertion) Verdict {
 		}
 	case strings.HasPrefix(subject, "event."):
 		n := r.Result.Stats.Count(strings.TrimPrefix(subject, "event."))
-		v.Holds, v.Message = n > 0, fmt.Sprintf("occurred %d times", n)
+		v.Holds = n > 0
+		v.Message = fmt.Sprintf("occurred %d times", n)
 		v.Measurements = []Measurement{{Value: float64(n), Of: 1}}
 	default:
 		f := r.checked().Finding(consistency.Property(subject))

@@ -124,7 +124,8 @@ func (r *reader) weights(s *workloadSpec, regions []region) (all []int) {
 		case place == "by-node":
 			weight = region.nodes
 		}
-		all, names = append(all, weight), append(names, region.code)
+		all = append(all, weight)
+		names = append(names, region.code)
 	}
 	r.only(s.Weights, names...)
 	if slices.Max(all) == 0 {

@@ -25,7 +25,8 @@ func (b *budget) addRumor(peers int) { b.earned += int64(actionsPerRumor + actio
 // spend reports whether the budget covers that many more actions.
 func (b *budget) spend(now time.Duration, actions int) bool {
 	if now >= b.renewal {
-		b.renewal, b.free = now+time.Second, actionsPerSecond
+		b.renewal = now + time.Second
+		b.free = actionsPerSecond
 	}
 	free := min(actions, b.free)
 	b.free -= free

@@ -89,7 +89,8 @@ func (n *Node) Now() time.Duration { return n.view.now }
 func (n *Node) After(d time.Duration, f func()) {
 	const longest = 365 * 24 * time.Hour // outlasts any run, and cannot overflow
 	d = min(d, longest)
-	due, i := n.Now()+d, len(n.timers)
+	due := n.Now() + d
+	i := len(n.timers)
 	for i > 0 && n.timers[i-1].due > due {
 		i--
 	}
@@ -124,8 +125,10 @@ func (n *Node) checkActions() {
 
 // takeActions returns the messages and the timers that the strategy has asked for since the last call.
 func (n *Node) takeActions() (sends []gossip.Send, waits []time.Duration) {
-	sends, waits = n.sends, n.waits
-	n.sends, n.waits = nil, nil
+	sends = n.sends
+	waits = n.waits
+	n.sends = nil
+	n.waits = nil
 	return sends, waits
 }
 

@@ -53,9 +53,11 @@ func assetOf(data []byte) *asset {
 // serve responds with the asset, or with 304 if the browser already has it. File names are the same
 // in every version, so the browser must ask each time.
 func (a *asset) serve(w http.ResponseWriter, r *http.Request, name string) {
-	form, encoding := a.plain, "identity"
+	form := a.plain
+	encoding := "identity"
 	if acceptsGzip(r) {
-		form, encoding = a.compressed, "gzip"
+		form = a.compressed
+		encoding = "gzip"
 	}
 	data, err := form()
 	if err != nil {

@@ -25,14 +25,16 @@ func testSite(t *testing.T, withEngine bool) site {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files["engine.wasm.gz"], files["lessons.json"] = &fstest.MapFile{Data: compressed}, &fstest.MapFile{Data: []byte(`["built in"]`)}
+		files["engine.wasm.gz"] = &fstest.MapFile{Data: compressed}
+		files["lessons.json"] = &fstest.MapFile{Data: []byte(`["built in"]`)}
 	}
 	return newSite(files)
 }
 
 // get requests a path, with headers given as names and values.
 func get(h http.Handler, path string, headers ...string) *httptest.ResponseRecorder {
-	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, path, nil)
+	w := httptest.NewRecorder()
+	r := httptest.NewRequest(http.MethodGet, path, nil)
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
@@ -45,7 +47,8 @@ func TestEngineIsCompressedAndCacheable(t *testing.T) {
 	tags := map[string]string{}
 	for accept, want := range map[string]string{"gzip, deflate, br": "gzip", "br, GZIP;q=0.5": "gzip", "": "", "br": "", "gzip; q=0": ""} {
 		w := get(h, "/engine.wasm", "Accept-Encoding", accept)
-		body, header := w.Body.Bytes(), w.Header()
+		body := w.Body.Bytes()
+		header := w.Header()
 		if want == "gzip" {
 			body, _ = decompress(body) // the comparison below fails after an error
 		}

@@ -90,7 +90,8 @@ func (s yieldingSnapshot) Get(key store.Key) (*store.Entry, error) {
 func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	const keys, readers, commits = 8, 4, 1500
 	opt := pebblestore.DefaultOptions() // memstore is not safe for concurrent use
-	opt.FS, opt.MemTableBytes = vfs.NewMem(), 256<<10
+	opt.FS = vfs.NewMem()
+	opt.MemTableBytes = 256 << 10
 	disk, err := pebblestore.Open("store", opt)
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +119,8 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 				_, _, err := b.Collect(e.Version.Timestamp, keys)
 				return err
 			case 2:
-				e.Value, e.Tombstone = nil, true
+				e.Value = nil
+				e.Tombstone = true
 			}
 			return b.Put(e)
 		})

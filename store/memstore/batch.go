@@ -166,7 +166,9 @@ func (b *batch) Commit(sync bool) error {
 }
 
 func (b *batch) Close() error {
-	b.done, b.entries, b.changes = true, nil, nil
+	b.done = true
+	b.entries = nil
+	b.changes = nil
 	return nil
 }
 

@@ -27,7 +27,8 @@ func (l *log) end() uint64 { return l.base + uint64(len(l.lines)) }
 func (l *log) row(seq uint64) (store.Row, bool) {
 	at, ok := l.ahead[seq]
 	if seq > l.base && seq <= l.end() {
-		at, ok = l.lines[seq-l.base-1], true
+		at = l.lines[seq-l.base-1]
+		ok = true
 	}
 	return store.Row{Seq: seq, Key: at.key, Timestamp: at.timestamp}, ok
 }
@@ -87,7 +88,8 @@ func (l *log) trim(seq uint64) {
 	}
 	n := min(seq-l.base, uint64(len(l.lines)))
 	// A copy frees the memory of the trimmed rows.
-	l.lines, l.base = slices.Clone(l.lines[n:]), seq
+	l.lines = slices.Clone(l.lines[n:])
+	l.base = seq
 	maps.DeleteFunc(l.ahead, func(s uint64, _ line) bool { return s <= seq })
 	l.join()
 }

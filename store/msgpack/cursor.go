@@ -66,7 +66,9 @@ func Reader(b []byte, mode Mode) Cursor {
 // Reset makes c start again with b, as if it had just been returned by Writer or Reader, but without
 // allocating. It keeps the direction and the mode of c.
 func (c *Cursor) Reset(b []byte) {
-	*c.buf, c.fields, c.err = *bytes.NewBuffer(b), 0, nil
+	*c.buf = *bytes.NewBuffer(b)
+	c.fields = 0
+	c.err = nil
 	if c.Reading() {
 		c.fields = math.MaxInt
 	}

@@ -166,7 +166,8 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 				return false, nil
 			}
 			key, err := parseKey(gcPrefix, k)
-			keys, last = append(keys, key), append(last[:0], k...)
+			keys = append(keys, key)
+			last = append(last[:0], k...)
 			return true, err
 		})
 	})
@@ -234,7 +235,8 @@ func (b *batch) RemoveOrigin(origin store.Origin) error {
 	b.trimmed.Reset(origin, 0)
 	b.deleteRange(rowKey(origin, 0), rowKey(origin, math.MaxUint64))
 	b.delete(originKey(kindTrimmed, origin))
-	b.seqs[origin], b.removed = 0, append(b.removed, origin)
+	b.seqs[origin] = 0
+	b.removed = append(b.removed, origin)
 	return nil
 }
 
@@ -253,7 +255,8 @@ func (b *batch) Commit(sync bool) error {
 		return err
 	}
 	b.done = true
-	s, start := b.store, time.Now()
+	s := b.store
+	start := time.Now()
 	s.finder.reset()
 	err := b.write(sync)
 	if sync && err == nil {
@@ -337,7 +340,9 @@ func (b *batch) Close() error {
 		return nil
 	}
 	b.release()
-	b.done, b.writes, b.workspace = true, nil, nil
+	b.done = true
+	b.writes = nil
+	b.workspace = nil
 	b.store.closeMu.RLock()
 	defer b.store.closeMu.RUnlock()
 	if b.store.usable() != nil {

@@ -87,7 +87,8 @@ func (s *Store) reportCorruption(err error) {
 func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err error) {
 	fatal := newFatalHandler(nil)
 	po := opt.pebble(fatal, func(error) {})
-	po.Lock, po.ReadOnly = lock, true
+	po.Lock = lock
+	po.ReadOnly = true
 	db, abandoned, err := fatal.openPebble(dir, po)
 	if errors.Is(err, pebble.ErrDBDoesNotExist) {
 		return false, verifyUnused(dir, opt)

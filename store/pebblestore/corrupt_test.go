@@ -41,7 +41,9 @@ func (d disk) must(errs ...error) {
 
 func (d disk) options() Options {
 	opt := DefaultOptions()
-	opt.FS, opt.CacheBytes, opt.MemTableBytes = d.MemFS, 0, 256<<10
+	opt.FS = d.MemFS
+	opt.CacheBytes = 0
+	opt.MemTableBytes = 256 << 10
 	return opt
 }
 
@@ -225,7 +227,8 @@ func TestVerificationIsBounded(t *testing.T) {
 	d.wantRefusal(opt, "wrong checksum")
 
 	var reported error
-	opt.VerifyBytes, opt.Corrupt = first.Manifest.Size, func(err error) { reported = err }
+	opt.VerifyBytes = first.Manifest.Size
+	opt.Corrupt = func(err error) { reported = err }
 	s, err := Open(testDir, opt)
 	d.must(err)
 	err = store.ReadLarge(s, second.Manifest, func([]byte) error { return nil })

@@ -51,7 +51,9 @@ func TestDiskThatFails(t *testing.T) {
 			}))
 			reported := make(chan error, 100)
 			opt := pebblestore.DefaultOptions()
-			opt.MemTableBytes, opt.CacheBytes, opt.FS = 256<<10, 1<<20, fs
+			opt.MemTableBytes = 256 << 10
+			opt.CacheBytes = 1 << 20
+			opt.FS = fs
 			opt.Fatal = func(err error) {
 				reported <- err
 				select {} // as Options.Fatal requires

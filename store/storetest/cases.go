@@ -117,7 +117,8 @@ var cases = []testCase{
 		if vector[0].Seq != 1 || all[0].Seq != 1 {
 			t.Errorf("returned data changed: %v %s", vector, show(all[0]))
 		}
-		vector[0].Seq, all[0] = 99, nil
+		vector[0].Seq = 99
+		all[0] = nil
 		if vector, err := s.VersionVector(); err != nil || vector.At(fra) != 2 {
 			t.Errorf("VersionVector after a change of its result = %v, %v, want 2", vector, err)
 		}
@@ -142,7 +143,8 @@ var cases = []testCase{
 	}},
 
 	{"staging is written in any order and read within its length", func(t *testing.T, s store.Store, _ func() store.Store) store.Store {
-		u, data := upload(1), []byte("ghi")
+		u := upload(1)
+		data := []byte("ghi")
 		must(t, s.Drop(u))
 		must(t, s.Stage(u, 6, data))
 		data[0] = 'x'
@@ -157,7 +159,10 @@ var cases = []testCase{
 	}},
 
 	{"an upload is retained while an entry refers to it", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
-		kept, released, discarded, loose := upload(1), upload(2), upload(3), upload(4)
+		kept := upload(1)
+		released := upload(2)
+		discarded := upload(3)
+		loose := upload(4)
 		for _, u := range []store.Upload{kept, released, discarded} {
 			stage(t, s, u, "abc")
 		}
@@ -249,7 +254,8 @@ func upload(number uint64) store.Upload { return store.Upload{Boot: 1 << 63, Num
 // large returns an entry with a value of three bytes in u.
 func large(name string, u store.Upload) *store.Entry {
 	e := put(name, "", 1)
-	e.Value, e.Manifest = nil, &store.Manifest{Upload: u, Size: 3, ChunkBytes: 3, Hashes: make([]store.Hash, 1)}
+	e.Value = nil
+	e.Manifest = &store.Manifest{Upload: u, Size: 3, ChunkBytes: 3, Hashes: make([]store.Hash, 1)}
 	return e
 }
 

@@ -81,7 +81,8 @@ func (m *model) write(t *rapid.T, b store.Batch) {
 		m.trimmed.Raise(o, seq)
 		maps.DeleteFunc(m.rows, func(d store.Dot, _ store.Row) bool { return d.Origin == o && d.Seq <= seq })
 	case "meta":
-		name, value := rapid.SampledFrom(someMetas).Draw(t, "name"), rapid.String().Draw(t, "value")
+		name := rapid.SampledFrom(someMetas).Draw(t, "name")
+		value := rapid.String().Draw(t, "value")
 		must(t, b.SetMeta(name, []byte(value)))
 		m.metas[name] = value
 	}
@@ -229,7 +230,9 @@ func (m *model) compareGet(t *rapid.T, r getter) {
 
 func (m *model) compareReads(t *rapid.T, r store.Reader) {
 	m.compareGet(t, r)
-	start, end, limit := someKeys.Draw(t, "start"), someKeys.Draw(t, "end"), rapid.IntRange(-1, 60).Draw(t, "limit")
+	start := someKeys.Draw(t, "start")
+	end := someKeys.Draw(t, "end")
+	limit := rapid.IntRange(-1, 60).Draw(t, "limit")
 	if got, err := r.Scan(start, end, limit); err != nil || !slices.EqualFunc(got, m.scan(start, end, limit), equal) {
 		t.Fatalf("Scan(%q, %q, %d) = %s, %v, want %s", start, end, limit, showAll(got), err, showAll(m.scan(start, end, limit)))
 	}
@@ -250,7 +253,8 @@ type view struct {
 
 // commit fills a batch, and then randomly commits or discards it.
 func (r *run) commit(t *rapid.T, fill func(store.Batch, *model)) {
-	b, next := r.store.NewBatch(), r.model.clone()
+	b := r.store.NewBatch()
+	next := r.model.clone()
 	defer b.Close()
 	fill(b, next)
 	next.compareGet(t, b)
@@ -265,7 +269,8 @@ func (r *run) commit(t *rapid.T, fill func(store.Batch, *model)) {
 	if sync {
 		r.unsynced = nil
 	}
-	r.model, r.unsynced = next, append(r.unsynced, next)
+	r.model = next
+	r.unsynced = append(r.unsynced, next)
 }
 
 func (r *run) closeViews(t *rapid.T) {
@@ -278,7 +283,8 @@ func (r *run) closeViews(t *rapid.T) {
 
 // collect garbage collects with a small limit, so that it sometimes needs several batches.
 func (r *run) collect(t *rapid.T) {
-	stable, limit := someTimestamps.Draw(t, "stable"), rapid.IntRange(1, 3).Draw(t, "limit")
+	stable := someTimestamps.Draw(t, "stable")
+	limit := rapid.IntRange(1, 3).Draw(t, "limit")
 	var got []*store.Entry
 	for more := true; more; {
 		commit(t, r.store, true, func(b store.Batch) (err error) {

@@ -54,11 +54,15 @@ var (
 		e := anyEntries.Draw(t, "entry")
 		switch rapid.IntRange(0, 2).Draw(t, "kind") {
 		case 0:
-			e.Tombstone, e.Value, e.Manifest = true, nil, nil
+			e.Tombstone = true
+			e.Value = nil
+			e.Manifest = nil
 		case 1:
-			e.Tombstone, e.Value = false, nil
+			e.Tombstone = false
+			e.Value = nil
 		case 2:
-			e.Tombstone, e.Manifest = false, nil
+			e.Tombstone = false
+			e.Manifest = nil
 		}
 		return &e
 	})

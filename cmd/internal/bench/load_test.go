@@ -64,7 +64,10 @@ func TestMix(t *testing.T) {
 			return http.StatusNotFound, 0
 		})
 		c := thousandGets()
-		c.Puts, c.Skew, c.Size, c.Level = 0.25, 2, 7, "all"
+		c.Puts = 0.25
+		c.Skew = 2
+		c.Size = 7
+		c.Level = "all"
 		r := run(t.Context(), c, node, nil)
 		for what, want := range map[string]int{"a": 500, "b": 500, "GET0": 750, "PUT7all": 250, "/key-0": 608, "/key-1": 152} {
 			if got := seen[what]; got < want-40 || got > want+40 {

@@ -88,7 +88,8 @@ func (c Line) Run(ctx context.Context, out io.Writer, line func(string)) error {
 	cmd.Env = append(os.Environ(), c.Env...)
 	// Run the command in its own process group and signal the whole group,
 	// because npm does not forward signals to all its descendants.
-	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, stopWait
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.WaitDelay = stopWait
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	output, theirs, err := os.Pipe()
 	if err != nil {

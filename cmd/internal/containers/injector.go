@@ -189,7 +189,8 @@ func (in *Injector) restore() error {
 	in.active = nil
 	return errors.Join(in.refresh(), in.start(), in.resume(), in.each(func(_ int, c *container) error {
 		err := errors.Join(in.collect(c), c.write(removeTable))
-		c.rules, c.emulated = "", nil
+		c.rules = ""
+		c.emulated = nil
 		return err
 	}))
 }
@@ -318,7 +319,8 @@ func (in *Injector) sendEmulated() error {
 				}
 				return fmt.Errorf("%s: %w", f.Spec.Kind().Name, err)
 			}
-			c.emulated, c.starting = append(c.emulated, f), false
+			c.emulated = append(c.emulated, f)
+			c.starting = false
 		}
 		return nil
 	})

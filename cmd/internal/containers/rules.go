@@ -66,7 +66,8 @@ func script(faults []*active, self int, addresses [][]string) string {
 			continue
 		}
 		counters = append(counters, f.counter)
-		match, count := until+" ip saddr "+set(senders), "counter name "+f.counter
+		match := until + " ip saddr " + set(senders)
+		count := "counter name " + f.counter
 		switch s := f.Spec.(type) {
 		case fault.NetLoss:
 			const million = 1_000_000

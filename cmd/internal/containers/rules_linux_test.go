@@ -62,7 +62,8 @@ func TestRules(t *testing.T) {
 		}
 	}
 
-	cut, other := begin("cut", time.Hour, fault.NetCut{}, 1, 0), begin("other", time.Hour, fault.NetCut{}, 2, 0)
+	cut := begin("cut", time.Hour, fault.NetCut{}, 1, 0)
+	other := begin("other", time.Hour, fault.NetCut{}, 2, 0)
 	apply(cut)
 	expect("one cut", peer, map[string]int{one: 0, two: 1, stranger: 0})
 	expect("one cut", client, map[string]int{one: 1, stranger: 1})

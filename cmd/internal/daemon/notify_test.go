@@ -41,9 +41,13 @@ func TestNotifySystemd(t *testing.T) {
 	}
 
 	cfg := server.DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Admin = t.TempDir(), "test", "here", "127.0.0.1:0"
+	cfg.Dir = t.TempDir()
+	cfg.Cluster = "test"
+	cfg.Region = "here"
+	cfg.Admin = "127.0.0.1:0"
 	ctx, stop := context.WithCancel(t.Context())
-	admin, ended := make(chan string, 1), make(chan error, 1)
+	admin := make(chan string, 1)
+	ended := make(chan error, 1)
 	go func() {
 		ended <- Run(ctx, cfg, Hooks{
 			Uninitialized: func(n *server.Server) { admin <- n.AdminAddr() },

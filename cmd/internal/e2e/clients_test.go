@@ -160,7 +160,8 @@ func nextLine(t testing.TB, cmd *exec.Cmd, lines *bufio.Scanner) []byte {
 func start(t testing.TB, cmd *exec.Cmd, pipe *os.File) {
 	t.Helper()
 	var stderr bytes.Buffer
-	cmd.Stderr, cmd.WaitDelay = &stderr, stopTime
+	cmd.Stderr = &stderr
+	cmd.WaitDelay = stopTime
 	err := cmd.Start()
 	pipe.Close()
 	if err != nil {

@@ -45,7 +45,8 @@ func BenchmarkFlood(b *testing.B) {
 				}[kind]
 				var took []time.Duration
 				for b.Loop() {
-					done, measured := make(chan struct{}), make(chan []time.Duration)
+					done := make(chan struct{})
+					measured := make(chan []time.Duration)
 					go func() { measured <- n.measure(b, secure, done) }()
 					conns := flood(b, addr, idle, func(net.Conn) {})
 					conns = append(conns, flood(b, addr, slow, func(conn net.Conn) {
@@ -98,9 +99,11 @@ func flood(b *testing.B, addr string, count int, begin func(net.Conn)) []net.Con
 
 // measure makes requests on new connections until done is closed, and returns their durations.
 func (n *securedNode) measure(b *testing.B, secure *tls.Config, done <-chan struct{}) (took []time.Duration) {
-	ctx, transport := b.Context(), &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}
+	ctx := b.Context()
+	transport := &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}
 	c := &client.Client{URL: n.API, Token: n.app, Transport: transport}
-	admin, monitor := &client.Admin{URL: n.Admin, Token: n.ops, Transport: transport}, &client.Admin{URL: n.Monitor, Transport: transport}
+	admin := &client.Admin{URL: n.Admin, Token: n.ops, Transport: transport}
+	monitor := &client.Admin{URL: n.Monitor, Transport: transport}
 	for {
 		for _, request := range []func() error{
 			func() error { _, err := c.Put(ctx, "workers", "new", []byte("v")); return err },

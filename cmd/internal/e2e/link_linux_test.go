@@ -49,15 +49,21 @@ func TestThinLink(t *testing.T) {
 			if !inOwnNetwork(t) {
 				return
 			}
-			kbit, count, size := cmp.Or(*linkKbit, tt.kbit), cmp.Or(*linkValues, tt.values), cmp.Or(*linkBytes, tt.bytes)
+			kbit := cmp.Or(*linkKbit, tt.kbit)
+			count := cmp.Or(*linkValues, tt.values)
+			size := cmp.Or(*linkBytes, tt.bytes)
 			shapeLink(t, kbit)
 			sender.start(t)
 			system(t, "hearsay cluster init --wait 2m --admin "+sender.address(adminPort))
 			system(t, "hearsay kv namespace create data --api "+sender.client().URL)
 
-			makeValue, least, most := randomBytes, 1.0, *linkRatio
+			makeValue := randomBytes
+			least := 1.0
+			most := *linkRatio
 			if tt.json {
-				makeValue, least, most = shoppingCart, 0.1, 0.5
+				makeValue = shoppingCart
+				least = 0.1
+				most = 0.5
 			}
 			var values [][]byte
 			var tr *transfer
@@ -150,7 +156,8 @@ func (n linkEnd) start(t *testing.T) {
 		"--api", n.address(apiPort), "--peer", n.address(peerPort), "--admin", n.address(adminPort), "--monitor", n.address(monitorPort),
 		"--name", n.region+"-1", "--join", sender.address(peerPort), "--chaos", "--wan", *linkWAN)
 	_, stdout := newPipe(t)
-	cmd.Stdout, cmd.Env = stdout, []string{}
+	cmd.Stdout = stdout
+	cmd.Env = []string{}
 	start(t, cmd, stdout)
 }
 

@@ -50,7 +50,9 @@ func newProject(t testing.TB, modules, api string) *project {
 
 func (p *project) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "env", args...) // env searches the project's PATH
-	cmd.Dir, cmd.Env, cmd.WaitDelay = p.dir, p.env, stopTime
+	cmd.Dir = p.dir
+	cmd.Env = p.env
+	cmd.WaitDelay = stopTime
 	return cmd
 }
 

@@ -43,7 +43,8 @@ func startSecuredNode(t testing.TB) *securedNode {
 		--tls-cert-file certs/n.crt --tls-key-file certs/n.key --tls-ca-file certs/ca.crt --cluster-key-file certs/cluster.key --tokens-file tokens.json
 		--api 127.0.0.1:0 --peer 127.0.0.1:0 --monitor 127.0.0.1:0 --admin `+admin)...)
 	lines, stdout := newPipe(t)
-	cmd.Dir, cmd.Stdout = operator.dir, stdout
+	cmd.Dir = operator.dir
+	cmd.Stdout = stdout
 	start(t, cmd, stdout)
 	operator.env = append(operator.env, "HEARSAY_TLS_CA_FILE="+n.ca, "HEARSAY_TOKEN="+n.ops)
 	hearsay("cluster init --wait 2m --admin " + admin)
@@ -85,7 +86,9 @@ func TestSecuredNode(t *testing.T) {
 	t.Parallel()
 	modules := pinned.install(t)
 	n := startSecuredNode(t)
-	app, reader, stranger := n.project(t, modules, n.app), n.project(t, modules, n.reader), n.project(t, modules, "wrong")
+	app := n.project(t, modules, n.app)
+	reader := n.project(t, modules, n.reader)
+	stranger := n.project(t, modules, "wrong")
 	t.Run("npm-sdk", func(t *testing.T) { testNpmSDK(t, app) })
 	t.Run("wrangler", func(t *testing.T) {
 		app.run(t, "wrangler", "kv", "namespace", "create", "private")
@@ -119,7 +122,8 @@ func TestSecuredNode(t *testing.T) {
 		line := func(format string, args ...any) []string {
 			return strings.Fields("hearsay " + fmt.Sprintf(format, args...))
 		}
-		ops, anonymous := n.project(t, modules, n.ops), n.project(t, modules, "")
+		ops := n.project(t, modules, n.ops)
+		anonymous := n.project(t, modules, "")
 		app.run(t, line("kv key put c v --namespace workers")...)
 		app.run(t, line("bench --namespace workers --for 1s --rate 5")...)
 		anonymous.run(t, line("kv why c --namespace workers --admin %s --token-file %s", n.Admin, anonymous.file(t, "token", n.reader+"\n"))...)

@@ -26,7 +26,8 @@ func TestSimulatorMatchesRealNodes(t *testing.T) {
 	for _, name := range []string{"partition", "crash", "overload", "clock", "region"} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join("testdata", "validity", name+".yaml")
-			simulated, live := summarize(t, "sim", file), summarize(t, "chaos", file)
+			simulated := summarize(t, "sim", file)
+			live := summarize(t, "chaos", file)
 			if simulated.Verdict != live.Verdict {
 				t.Errorf("the simulator says %q, and real nodes say %q: %+v", simulated.Verdict, live.Verdict, live.Failure)
 			}

@@ -151,7 +151,9 @@ func (s devServer) testOverlappingRequests(t *testing.T) {
 	}
 	for i := range 45 {
 		requests.Go(func() {
-			region, owner, want := i%3, i/3%3, "null"
+			region := i % 3
+			owner := i / 3 % 3
+			want := "null"
 			if region == owner {
 				want = "here"
 			}
@@ -206,7 +208,8 @@ func TestWorkerDevMakesEveryCall(t *testing.T) {
 	p := newProject(t, pinned.install(t), "")
 	p.file(t, "wrangler.json", plainConfig)
 	s := p.dev(t, "fast", append([]string{"wrangler", "dev"}, freePorts...)...)
-	here, there := worker(s.Regions[virginia].URL), worker(s.Regions[tokyo].URL)
+	here := worker(s.Regions[virginia].URL)
+	there := worker(s.Regions[tokyo].URL)
 	testWorkers(t, here, there)
 
 	longest := strings.Repeat("é", 256)

@@ -172,9 +172,11 @@ func TestWorkerHookTraces(t *testing.T) {
 				want = slices.DeleteFunc(want, func(step string) bool { return strings.Contains(step, " D1 ") })
 			}
 			h, g := newHookTrace(t)
-			run, args := h.runTests, c.tests
+			run := h.runTests
+			args := c.tests
 			if c.server != nil {
-				run, args = h.runServer, c.server
+				run = h.runServer
+				args = c.server
 			}
 			log, err := run(t, p, g.HookSettings(), args)
 			if err != nil {

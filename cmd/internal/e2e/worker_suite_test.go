@@ -313,7 +313,10 @@ func TestWorkerReadme(t *testing.T) {
 	if len(blocks) < 4 {
 		t.Fatal("the guide's first example lacks its four blocks")
 	}
-	create, curls, test, shown := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1]
+	create := blocks[0][1]
+	curls := blocks[1][1]
+	test := blocks[2][1]
+	shown := blocks[3][1]
 	if !strings.Contains(readFile(t, "../../../README.md"), shown) {
 		t.Errorf("the README does not quote the guide's result:\n%s", shown)
 	}

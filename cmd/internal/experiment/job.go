@@ -156,7 +156,8 @@ func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
 		if one.Panic != nil {
 			return Errorf(one.Panic.Code, "%s", one.Panic.Message)
 		}
-		result, n := &one.Run, added
+		result := &one.Run
+		n := added
 		added++
 		if n >= sweep.Len() {
 			return nil

@@ -135,18 +135,21 @@ func head(path string) []byte {
 func (r *Report) add(result *report.Run, from source) error {
 	f := failure{name: result.Violated, result: result, load: from.load}
 	if f.name == "" {
-		f.name, f.expected = expectedViolation(result), true
+		f.name = expectedViolation(result)
+		f.expected = true
 	}
 	rank := rankPassed
 	isNew := !slices.ContainsFunc(r.failures, func(old failure) bool { return old.name == f.name && (f.expected || !old.expected) })
 	if r.Path != "" && !r.Data.Live && f.name != "" && isNew && len(r.failures) < maxExplained {
-		r.failures, rank = append(r.failures, f), rankExplained
+		r.failures = append(r.failures, f)
+		rank = rankExplained
 	}
 	if result.Code != scenario.Passed {
 		rank = rankFailed
 	}
 	if r.Path != "" && rank > r.rank {
-		r.shown, r.rank = from, rank
+		r.shown = from
+		r.rank = rank
 	}
 	r.Data.Add(result)
 	if r.Added != nil {
@@ -193,13 +196,15 @@ func (r *Report) explainFailure(ctx context.Context, f failure) error {
 	if f.expected {
 		// The run passed, and only failing runs can be shrunk. So assert that the property always
 		// holds, which turns its expected violation into a failure.
-		timeout, c.Asserts = exampleTime, []scenario.Assertion{{Verb: scenario.Always, Subject: f.name, Text: "always: " + f.name}}
+		timeout = exampleTime
+		c.Asserts = []scenario.Assertion{{Verb: scenario.Always, Subject: f.name, Text: "always: " + f.name}}
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	f.result.Failure, err = r.explain(ctx, c)
 	if f.result.Failure != nil {
-		f.result.Failure.Violated, f.result.Failure.Expected = f.name, f.expected
+		f.result.Failure.Violated = f.name
+		f.result.Failure.Expected = f.expected
 	}
 	return err
 }
@@ -228,7 +233,8 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 	if e == nil {
 		return failure, nil
 	}
-	failure.Sentence, failure.Diagram = e.Sentence, e.Diagram
+	failure.Sentence = e.Sentence
+	failure.Diagram = e.Diagram
 	chances := explain.FailureChances(&saved.shrunk, e, o)
 	if chances == nil { // ctx ended first
 		return failure, nil
@@ -289,7 +295,8 @@ func (r *Report) write() error {
 		files[filepath.Join(dir, tablePrefix+table.Name+".csv")] = table.CSV()
 	}
 	for i, path := range r.PlotFiles() {
-		files[path], files[strings.TrimSuffix(path, ".svg")+".csv"] = []byte(r.Data.Plots[i].SVG), []byte(r.Data.Plots[i].CSV)
+		files[path] = []byte(r.Data.Plots[i].SVG)
+		files[strings.TrimSuffix(path, ".svg")+".csv"] = []byte(r.Data.Plots[i].CSV)
 	}
 	for path, content := range files {
 		err = errors.Join(err, os.WriteFile(path, content, 0o644))

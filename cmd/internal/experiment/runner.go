@@ -230,7 +230,8 @@ func (r *Runner) newReport(path string, data report.Report) *Report {
 	data.Format, data.Program = report.Format, version.String()
 	all := &Report{Data: data, Arrivals: r.Arrivals, ReplayCommand: r.commandFor, Shrinking: r.Display.Shrinking}
 	if path != "" && path != NoReport {
-		all.Path, all.Data.Detailed = path, report.MaxDetailed
+		all.Path = path
+		all.Data.Detailed = report.MaxDetailed
 	}
 	return all
 }

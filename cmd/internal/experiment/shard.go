@@ -109,7 +109,9 @@ func (w *ShardWriter) WriteTo(out io.Writer) (written int64, err error) {
 	}
 	pieces := slices.Collect(slices.Chunk(w.packed.Bytes(), pieceSize))
 	for i, piece := range pieces {
-		w.line.Line, w.line.Lines, w.line.Data = i, len(pieces), piece
+		w.line.Line = i
+		w.line.Lines = len(pieces)
+		w.line.Data = piece
 		text, err := json.Marshal(w.line)
 		if err != nil {
 			return written, err
@@ -147,7 +149,8 @@ func ReadShards(in io.Reader) (*Shards, error) {
 			"they are the output of 'hearsay sim run --shard I/N' or 'hearsay sim explore --shard I/N'")
 	}
 	slices.SortStableFunc(found, func(a, b *shardResults) int { return cmp.Compare(a.Index, b.Index) })
-	s, first := &Shards{all: found}, found[0]
+	s := &Shards{all: found}
+	first := found[0]
 	if err := s.checkExpansion(); err != nil {
 		return nil, err
 	}
@@ -216,7 +219,8 @@ func scanShards(in io.Reader, limit int64) (found []*shardResults, err error) {
 		one := byKey[key{l.Job, l.Shard}]
 		if one == nil {
 			one = &shardResults{Shard: l.Shard, lines: l.Lines, pieces: map[int][]byte{}}
-			byKey[key{l.Job, l.Shard}], found = one, append(found, one)
+			byKey[key{l.Job, l.Shard}] = one
+			found = append(found, one)
 		}
 		if _, seen := one.pieces[l.Line]; seen || l.Lines != one.lines {
 			return nil, duplicated(l.Shard)
@@ -279,7 +283,8 @@ func (s *shardResults) open() (*Job, *bufio.Scanner, error) {
 	if err != nil {
 		return nil, nil, s.damaged(err)
 	}
-	job, results := &Job{}, bufio.NewScanner(unpacked)
+	job := &Job{}
+	results := bufio.NewScanner(unpacked)
 	results.Buffer(nil, maxResult)
 	if err := decodeResult(results, job); err != nil {
 		return nil, nil, s.damaged(err)

@@ -27,7 +27,8 @@ func (r *Runner) execute(ctx context.Context, c *scenario.Case, replay string) (
 		}
 	}()
 	start := time.Now()
-	e.original, e.replay = *c, replay
+	e.original = *c
+	e.replay = replay
 	if e.run, e.err = r.runCase(ctx, c); e.err != nil && ctx.Err() != nil {
 		e.err = fmt.Errorf("interrupted during seed %d: %w", c.Config.Seed, e.err)
 	}
@@ -107,7 +108,8 @@ func (r *Runner) runSweep(ctx context.Context, all *Report, s *Sweep, shard Shar
 			if err != nil {
 				return err
 			}
-			done, replay := make(chan execution, 1), s.Replay(s.at(next))
+			done := make(chan execution, 1)
+			replay := s.Replay(s.at(next))
 			queue = append(queue, done)
 			running.Go(func() { done <- r.execute(ctx, c, replay) })
 		}

@@ -24,7 +24,9 @@ func TestAlerts(t *testing.T) {
 	if err := goyaml.Unmarshal([]byte(readFile(t, "deploy/monitoring/alerts.yaml")), &file); err != nil {
 		t.Fatal(err)
 	}
-	entries, text, tests := anchors(t, runbook), readFile(t, runbook), readFile(t, "deploy/monitoring/alerts_test.yaml")
+	entries := anchors(t, runbook)
+	text := readFile(t, runbook)
+	tests := readFile(t, "deploy/monitoring/alerts_test.yaml")
 	var alerts []string
 	for _, group := range file.Groups {
 		for _, rule := range group.Rules {

@@ -69,7 +69,9 @@ func (c *recorder) do(ctx context.Context, kind consistency.Kind, op request) (c
 		r.Hash = sim.HashBytes(0, op.Value)
 	}
 	if op.Timeout <= 0 {
-		r.Outcome, r.Returned, r.Refusal = consistency.Fail, r.Invoked, sim.Refusal(sim.ErrQueueTimeout)
+		r.Outcome = consistency.Fail
+		r.Returned = r.Invoked
+		r.Refusal = sim.Refusal(sim.ErrQueueTimeout)
 		return r, op.Bookmark
 	}
 	e, next, err := c.send(ctx, kind, op)
@@ -88,7 +90,8 @@ func (c *recorder) do(ctx context.Context, kind consistency.Kind, op request) (c
 		}
 		r.Outcome = consistency.Info
 	case errors.Is(err, client.ErrBookmarkLost):
-		r.Outcome, r.Bookmark = consistency.Fail, consistency.BookmarkLost
+		r.Outcome = consistency.Fail
+		r.Bookmark = consistency.BookmarkLost
 		return r, ""
 	case errors.Is(err, bench.ErrDown), rejected && rejection.Status < http.StatusInternalServerError:
 		r.Outcome = consistency.Fail

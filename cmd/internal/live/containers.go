@@ -44,7 +44,8 @@ func ConnectContainers(ctx context.Context, nodes []Node, realFaults bool, clean
 	if err != nil || !realFaults {
 		return c, errors.Join(err, injector.Close())
 	}
-	c.containers, c.stop = injector, injector.Close
+	c.containers = injector
+	c.stop = injector.Close
 	return c, nil
 }
 

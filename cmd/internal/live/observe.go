@@ -68,9 +68,11 @@ func (r *run) poll(ctx context.Context, machine int) {
 	case n.started.IsZero():
 		n.events = s.Events // the first poll is the baseline, so earlier events do not count
 	case !n.started.Equal(s.Started):
-		n.events, n.next = nil, 0
+		n.events = nil
+		n.next = 0
 	}
-	n.started, n.backups = s.Started, s.RemovedBackups
+	n.started = s.Started
+	n.backups = s.RemovedBackups
 	if resolved, err := clock.ParseTimestamp(s.Freshness.Resolved); err == nil {
 		n.lag.Store(max(time.Now().UnixNano()-resolved.Wall, 1))
 	}
@@ -109,7 +111,8 @@ func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 			continue
 		}
 		w := r.arrivals.add(machine, a.Key, r.client.since(v), at)
-		w.seq, w.tombstone = a.Seq, a.Tombstone
+		w.seq = a.Seq
+		w.tombstone = a.Tombstone
 		if a.Own {
 			w.writer = machine
 		}

@@ -85,7 +85,9 @@ func joinDirections(faults []sim.Fault) (joined []sim.Fault) {
 		if len(joined) > 0 && len(f.From) > 0 {
 			g := &joined[len(joined)-1]
 			if g.Spec == f.Spec && g.At == f.At && g.For == f.For && slices.Equal(g.From, f.To) && slices.Equal(g.To, f.From) {
-				g.Groups, g.From, g.To = [][]int{g.From, g.To}, nil, nil
+				g.Groups = [][]int{g.From, g.To}
+				g.From = nil
+				g.To = nil
 				continue
 			}
 		}

@@ -300,7 +300,8 @@ func (r *run) identifyByContent(o *consistency.Op) bool {
 		w := r.arrivals.writes[v]
 		elsewhere := w != nil && w.writer >= 0 && w.writer != int(o.Node) // all deletes have the same content
 		if v.Timestamp.Wall >= begun && !r.written[v] && !elsewhere {
-			o.Version, r.written[v] = v, true
+			o.Version = v
+			r.written[v] = true
 			return true
 		}
 	}
@@ -332,7 +333,8 @@ func (r *run) observation() *scenario.Observation {
 	}
 	r.result.Config, r.result.At = r.cfg, r.now()
 	r.result.Config.For, r.result.Config.Faults = r.healed, faultsBefore(r.cfg, r.healed)
-	r.result.Finished, r.result.Converged = r.result.Violation == nil, r.converged
+	r.result.Finished = r.result.Violation == nil
+	r.result.Converged = r.converged
 	return &scenario.Observation{
 		Result: &r.result, Samples: r.samples, Totals: r.totals, Replicas: r.replicas, Backups: backups,
 		Live: true, Notes: notes, Application: app,

@@ -20,7 +20,8 @@ type person struct {
 
 // script runs all actions of the script, and returns when they have ended.
 func (r *run) script(ctx context.Context) {
-	script, people := r.cfg.Script, make([]person, r.cfg.Sessions)
+	script := r.cfg.Script
+	people := make([]person, r.cfg.Sessions)
 	var chains sync.WaitGroup
 	var firsts []int // the actions that have a time of their own
 	for i, a := range script {
@@ -61,9 +62,11 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, due time.Duration
 	p.Lock()
 	defer p.Unlock()
 	queued := r.now() - due
-	a, machine := &r.cfg.Script[ordinal], r.cfg.ActionMachine(ordinal)
+	a := &r.cfg.Script[ordinal]
+	machine := r.cfg.ActionMachine(ordinal)
 	op := request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: sim.Timeout}
-	kind, keys := a.Operation, []string{a.Key}
+	kind := a.Operation
+	keys := []string{a.Key}
 	switch a.Operation {
 	case consistency.Put: // make the value unique to this action
 		op.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
@@ -83,7 +86,9 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, due time.Duration
 		} else {
 			record.Bookmark = consistency.NoBookmark
 		}
-		record.Session, record.Ordinal, record.Node = a.Session, uint64(ordinal), uint32(machine)
+		record.Session = a.Session
+		record.Ordinal = uint64(ordinal)
+		record.Node = uint32(machine)
 		record.Queued = queued
 		r.record(record, late)
 	}

@@ -44,7 +44,9 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		join = append(join, ports[3*i+1])
 	}
 	for i, name := range cfg.NodeIDs() {
-		api, peer, adminPort := ports[3*i], ports[3*i+1], ports[3*i+2]
+		api := ports[3*i]
+		peer := ports[3*i+1]
+		adminPort := ports[3*i+2]
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
 		args := []string{"node", "--chaos", "--ballast", "0",
 			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),

@@ -92,7 +92,8 @@ type Copy struct {
 // Run copies the sources in order. It overwrites existing keys but never deletes any. If a local
 // source contains an invalid pair, Run writes nothing.
 func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
-	all, resume := from, c.At != Position{}
+	all := from
+	resume := c.At != Position{}
 	if resume {
 		i := slices.IndexFunc(from, func(s Source) bool { return s.Title == c.At.title })
 		if i < 0 {
@@ -141,7 +142,8 @@ func (c *Copy) namespace(ctx context.Context, to Destination, from Source, resum
 		c.At.key = batch[len(batch)-1].Key
 		c.Keys += n
 		c.Expired += len(batch) - n
-		batch, size = nil, 0
+		batch = nil
+		size = 0
 		if c.Progress != nil {
 			c.Progress()
 		}

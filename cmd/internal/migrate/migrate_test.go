@@ -165,7 +165,8 @@ func TestLongestValue(t *testing.T) {
 		`{"key":"a","value":"`+strings.Repeat("AAAA", kv.MaxValue/3)+`AA==","base64":true}`,
 		`{"key":"b","value":"v","expiration":4000000000,"metadata":"<"}`,
 	)
-	a, batches := newAccount(t), 0
+	a := newAccount(t)
+	batches := 0
 	c := Copy{Progress: func() { batches++ }}
 	if err := c.Run(t.Context(), a, source(t, "n", content)); err != nil || batches != 2 {
 		t.Fatalf("%d batches, %v; want 2", batches, err)
@@ -210,7 +211,8 @@ func TestListingMustFitValues(t *testing.T) {
 // A key is overwritten after each of the export's requests in turn.
 func TestExportHasOneWriteOfEachKey(t *testing.T) {
 	for _, values := range [][2]string{{`"trial"`, `"paid"`}, {`"/wA=","base64":true`, `"/gA=","base64":true`}} {
-		with, without := array(`{"key":"k","value":`+values[0]+`,"expiration":4000000000,"metadata":1}`), array(`{"key":"k","value":`+values[1]+`}`)
+		with := array(`{"key":"k","value":` + values[0] + `,"expiration":4000000000,"metadata":1}`)
+		without := array(`{"key":"k","value":` + values[1] + `}`)
 		for _, writes := range [][2]string{{with, without}, {without, with}} {
 			for _, cloudflare := range []bool{false, true} {
 				for after := 1; after <= 5; after++ {
@@ -237,7 +239,8 @@ func TestExportHasOneWriteOfEachKey(t *testing.T) {
 }
 
 func TestExportGivesUpOnKeyThatKeepsChanging(t *testing.T) {
-	a, writes := newAccount(t), 0
+	a := newAccount(t)
+	writes := 0
 	write := func() {
 		writes++
 		run(t, a, source(t, "n", fmt.Sprintf(`[{"key":"k","value":"/wA=","base64":true,"metadata":%d}]`, writes)))
@@ -253,7 +256,8 @@ func TestExportGivesUpOnKeyThatKeepsChanging(t *testing.T) {
 }
 
 func TestBadFileWritesNothing(t *testing.T) {
-	a, good := newAccount(t), source(t, "good", numbered(1))
+	a := newAccount(t)
+	good := source(t, "good", numbered(1))
 	for _, tt := range [][2]string{
 		{``, "invalid after byte 0"},
 		{`{1: 2}`, "invalid after byte 1"},
@@ -288,7 +292,8 @@ func TestBadFileWritesNothing(t *testing.T) {
 
 func TestExpiringKeysAreLeftOut(t *testing.T) {
 	const stays = `{"key":"c","value":"v"}`
-	a, soon := newAccount(t), fmt.Sprintf(`{"key":"b","value":"v","expiration":%d}`, time.Now().Unix()+kv.MinTTL)
+	a := newAccount(t)
+	soon := fmt.Sprintf(`{"key":"b","value":"v","expiration":%d}`, time.Now().Unix()+kv.MinTTL)
 	if c := run(t, a, source(t, "n", array(`{"key":"a","value":"v","expiration":1}`, soon, stays))); c.Keys != 1 || c.Expired != 2 {
 		t.Errorf("got %+v, want 1 key and 2 expired ones", c)
 	}
@@ -338,7 +343,9 @@ func TestResumeAfterEachRequest(t *testing.T) {
 }
 
 func TestPositionMustFit(t *testing.T) {
-	from, filled, torn := source(t, "n", `{"a":"1","b":"2"}`), newAccount(t), newDirectory(t)
+	from := source(t, "n", `{"a":"1","b":"2"}`)
+	filled := newAccount(t)
+	torn := newDirectory(t)
 	run(t, filled, from)
 	must(0, os.Rename(filepath.Dir(file(t, "n.json", `[{"key":"a"`)), torn.partial()))
 	for name, tt := range map[string]struct {

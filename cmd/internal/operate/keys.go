@@ -24,7 +24,8 @@ func ListAll(ctx context.Context, account *client.Account, id, prefix string) ([
 }
 
 func collectKeys(list func(cursor string) (page []client.Key, next string, err error)) ([]client.Key, error) {
-	all, held := []client.Key{}, bounded.Total{Limit: maxListing}
+	all := []client.Key{}
+	held := bounded.Total{Limit: maxListing}
 	for cursor := ""; ; {
 		page, next, err := list(cursor)
 		if err != nil {
@@ -37,7 +38,8 @@ func collectKeys(list func(cursor string) (page []client.Key, next string, err e
 		if err != nil {
 			return nil, fmt.Errorf("%w; use --prefix, or 'hearsay kv export'", err)
 		}
-		all, cursor = append(all, page...), next
+		all = append(all, page...)
+		cursor = next
 		if cursor == "" {
 			return all, nil
 		}
@@ -77,7 +79,8 @@ func AwaitEntry(
 		if nextErr != nil && ctx.Err() != nil {
 			return e, true, err
 		}
-		e, err = next, nextErr
+		e = next
+		err = nextErr
 	}
 	return e, false, err
 }

@@ -43,16 +43,20 @@ func parseRequest(r *http.Request) request {
 		call.target = oneKey
 	case "PUT values/{key}":
 		query, _ := api.Query(inner) // the node rejects a malformed query
-		call.Kind, call.target = consistency.Put, oneKey
+		call.Kind = consistency.Put
+		call.target = oneKey
 		call.Expires = query.Has("expiration") || query.Has("expiration_ttl")
 	case "DELETE values/{key}":
-		call.Kind, call.target = consistency.Delete, oneKey
+		call.Kind = consistency.Delete
+		call.target = oneKey
 	case "GET keys":
-		call.Kind, call.target = consistency.List, manyKeys
+		call.Kind = consistency.List
+		call.target = manyKeys
 	case "POST bulk/get":
 		call.target = manyKeys
 	case "PUT bulk", "DELETE bulk", "POST bulk/delete":
-		call.Kind, call.target = consistency.Put, manyKeys
+		call.Kind = consistency.Put
+		call.target = manyKeys
 	}
 	return call
 }
@@ -116,7 +120,8 @@ func hashValue(r *http.Request, salt maphash.Seed) (hash uint64, integer bool) {
 	metadata := []byte(inner.Header.Get("CF-KV-Metadata"))
 	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if namespace == "" && kind == "multipart/form-data" { // the boundary differs between equal puts
-		parts, form := map[string][]byte{}, multipart.NewReader(bytes.NewReader(value), params["boundary"])
+		parts := map[string][]byte{}
+		form := multipart.NewReader(bytes.NewReader(value), params["boundary"])
 		for part, err := form.NextRawPart(); err == nil; part, err = form.NextRawPart() {
 			parts[part.FormName()], _ = io.ReadAll(io.LimitReader(part, store.MaxInline)) // the node rejects a malformed form
 		}

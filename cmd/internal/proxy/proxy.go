@@ -118,7 +118,8 @@ func (p *Proxy) listen(machine int, node string) error {
 	serve := func(w http.ResponseWriter, r *http.Request) { p.serve(w, r, machine, target) }
 	s, addr, err := Listen(0, guard.Policy{Kind: guard.Proxy}, http.HandlerFunc(serve))
 	if err == nil {
-		p.servers, p.URLs = append(p.servers, s), append(p.URLs, "http://"+addr)
+		p.servers = append(p.servers, s)
+		p.URLs = append(p.URLs, "http://"+addr)
 	}
 	return err
 }
@@ -191,7 +192,8 @@ func (p *Proxy) begin(call request, machine int) *exchange {
 		call.namespace = ""
 	}
 	// The texts are parts of the request's header, which must not stay in memory with them.
-	call.namespace, call.Key = strings.Clone(call.namespace), strings.Clone(call.Key)
+	call.namespace = strings.Clone(call.namespace)
+	call.Key = strings.Clone(call.Key)
 	call.Node, call.Outcome, call.Refusal = uint32(machine), unanswered(call.Kind), "no response"
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -220,7 +222,9 @@ func unanswered(kind consistency.Kind) consistency.Outcome {
 // client's next request begins later.
 func (e *exchange) end(outcome consistency.Outcome, err error) {
 	p := e.proxy
-	e.call.Returned, e.call.Outcome, e.call.Refusal = p.now(), outcome, ""
+	e.call.Returned = p.now()
+	e.call.Outcome = outcome
+	e.call.Refusal = ""
 	if err != nil {
 		e.call.Refusal = fmt.Sprintf("%.*s", maxError, sim.Refusal(err))
 	}

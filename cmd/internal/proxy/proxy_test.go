@@ -37,7 +37,8 @@ type fixture struct {
 func start(t *testing.T, lasts time.Duration, specs ...fault.Spec) *fixture {
 	t.Helper()
 	f := &fixture{t: t}
-	b, opt := apitest.New(t), api.Options{CreateNamespaces: true}
+	b := apitest.New(t)
+	opt := api.Options{CreateNamespaces: true}
 	port := api.ClientPort(rest.New(b, opt), binding.New(b, opt))
 	f.node = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f.hold != nil {
@@ -208,7 +209,8 @@ func TestFaultsThatBreakConnections(t *testing.T) {
 		{fault.ClientReset{Probability: 1}, false},
 		{fault.ClientLostResponse{Probability: 1}, true},
 	} {
-		f, name := start(t, time.Hour, c.spec), c.spec.Kind().Name
+		f := start(t, time.Hour, c.spec)
+		name := c.spec.Kind().Name
 		if _, _, err := f.send(t.Context(), 1, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%s: the put ends with %v, want a reset", name, err)
 		}
@@ -348,7 +350,8 @@ func TestProxyRefusesWebPages(t *testing.T) {
 		{site: "cross-site", want: 403},
 	} {
 		r, _ := http.NewRequest("GET", p.URLs[0]+"/k", nil)
-		r.Host, r.Header = c.host, http.Header{"Sec-Fetch-Site": {c.site}}
+		r.Host = c.host
+		r.Header = http.Header{"Sec-Fetch-Site": {c.site}}
 		resp, err := http.DefaultClient.Do(r)
 		if err != nil {
 			t.Fatal(err)

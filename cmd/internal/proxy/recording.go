@@ -143,7 +143,8 @@ func checkable(requests []request, collectAfter time.Duration) (kept []request, 
 				removed[one.key] = r.Invoked
 			}
 		case r.target == manyKeys, !r.hasVersion() && (mayBeCollected(one.key) || mayBeCollected(bulk.key)):
-			keep, lastDropped[one] = false, r.Invoked
+			keep = false
+			lastDropped[one] = r.Invoked
 		default:
 			lastKept[one] = r.Invoked
 		}
@@ -159,11 +160,13 @@ func checkable(requests []request, collectAfter time.Duration) (kept []request, 
 // numberSessions sets the Session of each request, and returns the names of the sessions. It marks and counts
 // the requests that overlap an earlier one of their session.
 func numberSessions(requests []request) (names []string, overlapping int) {
-	numbers, busyUntil := map[string]int{"": consistency.NoSession}, map[string]time.Duration{}
+	numbers := map[string]int{"": consistency.NoSession}
+	busyUntil := map[string]time.Duration{}
 	for i := range requests {
 		r := &requests[i]
 		if _, known := numbers[r.session]; !known {
-			numbers[r.session], names = len(names), append(names, r.session)
+			numbers[r.session] = len(names)
+			names = append(names, r.session)
 		}
 		r.Session = numbers[r.session]
 		if until, busy := busyUntil[r.session]; busy && r.Invoked <= until {
@@ -197,7 +200,8 @@ func matchWrites(requests []request) {
 		if w := first[writeOf(r)]; w != nil && w != r {
 			r.Hash = w.Hash
 			if r.Kind.IsWrite() {
-				r.Session, r.Unordered = w.Session, true
+				r.Session = w.Session
+				r.Unordered = true
 			}
 		}
 	}

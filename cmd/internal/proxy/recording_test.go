@@ -76,7 +76,8 @@ func parse(t *testing.T, text string) (all []request) {
 		r := request{Op: consistency.Op{Key: "k", Invoked: now, Returned: now + time.Second/2}, session: strings.Trim(words[0], "-")}
 		r.Kind, _ = consistency.ParseKind(kind)
 		if bulk {
-			r.Key, r.target = "", manyKeys
+			r.Key = ""
+			r.target = manyKeys
 		}
 		if number > 0 {
 			r.Version, r.Tombstone = version(number), has("missing")
@@ -190,7 +191,9 @@ func TestRetryWithoutASessionIsNotCertain(t *testing.T) {
 }
 
 func TestExposure(t *testing.T) {
-	cut, reset, hit := fault.NetCut{}, fault.ClientReset{}, []string{"client.reset"}
+	cut := fault.NetCut{}
+	reset := fault.ClientReset{}
+	hit := []string{"client.reset"}
 	during := consistency.Op{Invoked: 12, Returned: 13}
 	for _, c := range []struct {
 		name    string

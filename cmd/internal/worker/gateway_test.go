@@ -47,14 +47,16 @@ func startGateway(t *testing.T, s Store, report func(Anomaly)) *Gateway {
 }
 
 func callGateway(g *Gateway, secret, method, path, body string) *httptest.ResponseRecorder {
-	r, w := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
+	r := httptest.NewRequest(method, path, strings.NewReader(body))
+	w := httptest.NewRecorder()
 	r.Header = http.Header{"Authorization": {"Bearer " + secret}, "X-Kv-Namespace": {"NS"}}
 	g.server.Handler.ServeHTTP(w, r)
 	return w
 }
 
 func TestGatewayRequiresTheSecretOfItsRun(t *testing.T) {
-	g, other := startGateway(t, new(seedCounter), func(Anomaly) {}), startGateway(t, nil, nil)
+	g := startGateway(t, new(seedCounter), func(Anomaly) {})
+	other := startGateway(t, nil, nil)
 	for secret, want := range map[string]int{g.secret: 200, "": 401, other.secret: 401, g.secret + "x": 401, g.tickets.reserved: 401} {
 		for _, path := range []string{"/key", "/" + g.tickets.reserved} {
 			w := callGateway(g, secret, "GET", path, "{}")
@@ -143,7 +145,8 @@ func TestGatewayReadsOnlyItsProject(t *testing.T) {
 		own + "/database":         {gaps: 1},
 		own + "/value":            {gaps: 1},
 	} {
-		seeds, gaps := new(seedCounter), 0
+		seeds := new(seedCounter)
+		gaps := 0
 		must(t, startGateway(t, seeds, func(Anomaly) { gaps++ }).open(t.Context(), dir+"#1"))
 		if got := (result{keys: seeds.keys, gaps: gaps}); got != want {
 			t.Errorf("%s gives %+v, want %+v", dir, got, want)
@@ -192,7 +195,8 @@ func TestFrontGuardsWithoutBreakingTheApplication(t *testing.T) {
 	} {
 		r, err := http.NewRequest("POST", base+c.path, nil)
 		must(t, err)
-		r.Host, r.Header = c.host, http.Header{"Origin": {"https://other.example"}, "Sec-Fetch-Site": {c.site}}
+		r.Host = c.host
+		r.Header = http.Header{"Origin": {"https://other.example"}, "Sec-Fetch-Site": {c.site}}
 		resp, err := http.DefaultClient.Do(r)
 		must(t, err)
 		body, _ := io.ReadAll(resp.Body)

@@ -89,7 +89,8 @@ func (h *history) activity(r *Request) *activity {
 // report fills in the test, the request and the region of the anomaly a from
 // the call c, and delivers a.
 func (h *history) report(c *Call, a Anomaly) {
-	a.Call, a.Test = c, c.Test
+	a.Call = c
+	a.Test = c.Test
 	if c.Request != nil {
 		a.Request, a.Region = c.Request.Label, c.Request.Region
 	}
@@ -173,7 +174,8 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 }
 
 func (h *history) describeGet(c *Call, r Read) (text, advice string) {
-	result, change := quote(r.Shown, r.Newest), "written "+quote(r.Newest, r.Shown)
+	result := quote(r.Shown, r.Newest)
+	change := "written " + quote(r.Newest, r.Shown)
 	switch {
 	case !Live(r.Newest):
 		change, advice = "deleted the key", adviceDeleted
@@ -208,7 +210,8 @@ func (h *history) describeList(c *Call, r Read) string {
 // key, so a write without a preceding read is never reported as one.
 func (h *history) write(c *Call, replaced, written *store.Entry) {
 	h.writers.Add(written.Version, writer{request: c.Request, test: c.Test, at: time.Now()})
-	a, key := h.activity(c.Request), namespacedKey{namespace: c.Namespace, key: c.Keys[0]}
+	a := h.activity(c.Request)
+	key := namespacedKey{namespace: c.Namespace, key: c.Keys[0]}
 	read, wasRead := a.seen[key]
 	if !fault.Is[fault.ClientLostResponse](c.fault) { // otherwise a retry is based on the same read
 		delete(a.seen, key)
@@ -327,5 +330,6 @@ func (h *history) end(r *Request, outcome string) {
 			Text: fmt.Sprintf("%s. The Worker %s.", f.call.describeFault(), strings.TrimSuffix(reaction, ".")),
 		})
 	}
-	a.faults, a.outcome = nil, outcome
+	a.faults = nil
+	a.outcome = outcome
 }

@@ -78,8 +78,10 @@ func findLostUpdates(steps string) (online, offline []int64) {
 			entries = append(entries, e)
 		}
 		if e != nil {
-			op.Version, op.Tombstone = e.Version, e.Tombstone
-			op.Hash, op.Integer = uint64(crc32.ChecksumIEEE(e.Value)), consistency.IsInteger(e.Value)
+			op.Version = e.Version
+			op.Tombstone = e.Tombstone
+			op.Hash = uint64(crc32.ChecksumIEEE(e.Value))
+			op.Integer = consistency.IsInteger(e.Value)
 		}
 		recorded.Add(op)
 	}

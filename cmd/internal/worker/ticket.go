@@ -134,7 +134,9 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 		}
 	case c.Op == Get || c.Op.Writes():
 		if a, err = t.await(r.Context(), strings.TrimPrefix(r.URL.Path, "/")); err == nil {
-			c.Keys, r.URL.Path, r.URL.RawPath = []string{a.Key}, "/"+a.Key, "/"+url.PathEscape(a.Key)
+			c.Keys = []string{a.Key}
+			r.URL.Path = "/" + a.Key
+			r.URL.RawPath = "/" + url.PathEscape(a.Key)
 		}
 	default:
 		return nil, nil, api.Invalid("hearsay does not know the KV operation %s %s.", r.Method, r.URL.EscapedPath())
@@ -143,7 +145,11 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 		return nil, nil, err
 	}
 	r.Header.Set(api.HeaderNamespace, c.Namespace)
-	c.Binding, c.Request, c.Number, c.Test, c.Setup = cmp.Or(a.Binding, c.Namespace), a.Request, a.Number, a.Test, a.Setup
+	c.Binding = cmp.Or(a.Binding, c.Namespace)
+	c.Request = a.Request
+	c.Number = a.Number
+	c.Test = a.Test
+	c.Setup = a.Setup
 	c.Stack = a.Stack
 	if c.Request != nil {
 		c.Test = c.Request.Test
@@ -174,7 +180,8 @@ func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 		return nil, fmt.Errorf("encode a bulk read: %w", err)
 	}
 	c.Op, c.Keys, c.CacheTTL = Get, body.Keys, parseCacheTTL(body.CacheTTL)
-	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(text)), int64(len(text))
+	r.Body = io.NopCloser(bytes.NewReader(text))
+	r.ContentLength = int64(len(text))
 	return a, nil
 }
 

@@ -83,7 +83,8 @@ func TestFrontAddsOnlyItsRegion(t *testing.T) {
 	defer server.Close()
 	upstream := func(context.Context) (*url.URL, error) { return url.Parse(server.URL) }
 	for named, want := range map[string]string{"": "eu-west", "sa-east": "sa-east"} {
-		r, w := httptest.NewRequest(http.MethodGet, "http://front:8801//a/../b%2F?x=;", nil), httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodGet, "http://front:8801//a/../b%2F?x=;", nil)
+		w := httptest.NewRecorder()
 		r.Header.Set(headerRegion, named)
 		newFront("eu-west", nil, upstream, nil).ServeHTTP(w, r)
 		if want := "front:8801 //a/../b%2F?x=; " + want + " []"; w.Body.String() != want {

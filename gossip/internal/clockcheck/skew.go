@@ -66,7 +66,8 @@ func (t *Table) Add(now clock.Reading, id store.NodeID, wall int64) {
 // Remove forgets the readings of a peer.
 func (t *Table) Remove(id store.NodeID) {
 	if i, known := t.find(id); known {
-		t.clocks, t.agreement = slices.Delete(t.clocks, i, i+1), agreement{}
+		t.clocks = slices.Delete(t.clocks, i, i+1)
+		t.agreement = agreement{}
 	}
 }
 
@@ -85,9 +86,11 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 	shown := wall - int64(now.Mono)
 	switch {
 	case c.readings == 0:
-		c.latest, c.since = [2]int64{shown, shown}, now.Mono
+		c.latest = [2]int64{shown, shown}
+		c.since = now.Mono
 	case now.Mono-c.since >= window:
-		c.latest, c.since = [2]int64{shown, c.latest[0]}, now.Mono
+		c.latest = [2]int64{shown, c.latest[0]}
+		c.since = now.Mono
 	default:
 		c.latest[0] = max(c.latest[0], shown)
 	}

@@ -198,7 +198,8 @@ func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after 
 		}
 	}
 	if 2*w.inFlight.bytes >= w.size {
-		w.usedSerial, w.usedAt = w.serial, now
+		w.usedSerial = w.serial
+		w.usedAt = now
 	}
 	return before, after
 }
@@ -216,7 +217,8 @@ func (w *Window) Ping(now time.Duration) *Mark { return w.mark(sentMark{at: now}
 
 func (w *Window) mark(m sentMark, patience time.Duration) *Mark {
 	w.serial++
-	m.serial, m.inFlight = w.serial, w.inFlight.bytes
+	m.serial = w.serial
+	m.inFlight = w.inFlight.bytes
 	if !m.bulk {
 		m.amount, w.unmarked = w.unmarked, amount{}
 	}
@@ -261,7 +263,8 @@ func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
 		}
 		return confirmed
 	})
-	w.echoedAt, w.probes = now, 0
+	w.echoedAt = now
+	w.probes = 0
 	w.rtt = cmp.Or(w.rtt, receipt.RTT)
 	w.rtt += (receipt.RTT - w.rtt) / 4
 	w.rtt = min(w.rtt, 2*receipt.RTT+initialRTT) // forget an outage at once
@@ -293,7 +296,9 @@ func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
 // resize adapts the window to the queueing delay. The window grows only if it was used, because the delay
 // otherwise says nothing about a larger one.
 func (w *Window) resize(r Receipt, mark sentMark, used bool) {
-	size, arrived, target := int64(w.size), int64(r.Bytes), w.cfg.Target
+	size := int64(w.size)
+	arrived := int64(r.Bytes)
+	target := w.cfg.Target
 	var change int64
 	switch {
 	case w.delay.base == (sample{}):

@@ -59,7 +59,8 @@ func (p *Pages) Restart() { *p = Pages{number: p.number + 1} }
 // Renew changes the number of future requests, which makes the donor start again at the next expected
 // page.
 func (p *Pages) Renew(number uint64) {
-	p.number, p.early = number, nil
+	p.number = number
+	p.early = nil
 	p.received, p.limit = 0, 0
 }
 
@@ -112,7 +113,10 @@ func (p *Pages) NextEarly() *Page {
 // otherwise miss those deletions.
 func (p *Pages) Accept(page *Page) bool {
 	if !p.begun {
-		p.begun, p.vector, p.resolved, p.total = true, page.Vector, page.Facts.Resolved, page.Total
+		p.begun = true
+		p.vector = page.Vector
+		p.resolved = page.Facts.Resolved
+		p.total = page.Total
 	}
 	p.stable = clock.Later(p.stable, page.Facts.Stable)
 	if p.stable.Compare(p.resolved) > 0 {
@@ -121,7 +125,8 @@ func (p *Pages) Accept(page *Page) bool {
 	p.queue = append(p.queue, page)
 	p.queued += page.Size()
 	p.received += uint64(page.Size())
-	p.next, p.complete = page.Next, page.Next == store.Key{}
+	p.next = page.Next
+	p.complete = page.Next == store.Key{}
 	return true
 }
 
@@ -141,6 +146,8 @@ func (p *Pages) Merged() {
 
 // Rewind drops the queue. Its pages have to be requested again.
 func (p *Pages) Rewind() {
-	p.next, p.complete = p.queue[0].From, false
-	p.queue, p.queued = nil, 0
+	p.next = p.queue[0].From
+	p.complete = false
+	p.queue = nil
+	p.queued = 0
 }

@@ -52,7 +52,8 @@ func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int)
 	if err := p.fill(r, maxEntries, maxBytes); err != nil {
 		return nil, err
 	}
-	c.next, c.open = p.Next, p.Next != store.Key{}
+	c.next = p.Next
+	c.open = p.Next != store.Key{}
 	c.sent += uint64(p.Size())
 	return p, nil
 }

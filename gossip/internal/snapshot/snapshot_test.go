@@ -61,7 +61,8 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 	const entries = 95
 	r := newReplica(entries)
 	deleted := *r[3] // at or below the stable timestamp: a node may have collected it
-	deleted.Value, deleted.Tombstone = nil, true
+	deleted.Value = nil
+	deleted.Tombstone = true
 	r[3] = &deleted
 	var pages snapshot.Pages
 	pages.Renew(7)

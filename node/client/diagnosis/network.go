@@ -84,7 +84,8 @@ func (n network) cutOff() map[string]Isolation {
 	for _, region := range n.regions {
 		reached[region] = n.reach(region, n.open)
 	}
-	partSize, largest := make(map[string]int), 0
+	partSize := make(map[string]int)
+	largest := 0
 	for _, part := range n.parts() {
 		for _, region := range part {
 			for _, other := range part {

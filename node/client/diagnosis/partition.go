@@ -29,7 +29,8 @@ func (c Status) sides() []side {
 			return slices.EqualFunc(s.view.Unreachable(), view.Unreachable(), func(a, b client.Member) bool { return a.ID == b.ID })
 		})
 		if i < 0 {
-			i, sides = len(sides), append(sides, side{view: view})
+			i = len(sides)
+			sides = append(sides, side{view: view})
 		}
 		sides[i].nodes = append(sides[i].nodes, c.label(n))
 	}
@@ -76,7 +77,8 @@ func (c Status) explain(s side) (lines, running []string) {
 	if len(departed) > 0 {
 		lines = append(lines, List(departed)+" left this cluster in a recovery, and will not return.")
 	}
-	subject, they := List(silent)+" "+Agree(silent, "is", "are"), Agree(silent, "it is", "they are")
+	subject := List(silent) + " " + Agree(silent, "is", "are")
+	they := Agree(silent, "it is", "they are")
 	switch {
 	case len(silent) == 0:
 	case s.view.ReachesMajority():

@@ -74,7 +74,8 @@ func MergeStatus(statuses []client.Status) Status {
 			i = len(c.Nodes)
 			c.Nodes = append(c.Nodes, NodeStatus{ID: m.ID, Name: cmp.Or(m.Name, string(m.ID)), Region: m.Region})
 		}
-		c.Nodes[i].Member, c.Nodes[i].CompleteAge = true, m.CompleteAge
+		c.Nodes[i].Member = true
+		c.Nodes[i].CompleteAge = m.CompleteAge
 	}
 	for _, own := range statuses {
 		c.exchangeInterval = max(c.exchangeInterval, own.Freshness.ExchangeInterval)
@@ -90,7 +91,9 @@ func MergeStatus(statuses []client.Status) Status {
 			n.Missing = new(MissingWrites(own.Vector, s.Vector))
 			n.Removed = !n.Member && own.IsMember() && own.Freshness.Epoch < f.Epoch
 		}
-		n.Version, n.Staleness, n.Status = own.Version, own.Freshness.Staleness, &own
+		n.Version = own.Version
+		n.Staleness = own.Freshness.Staleness
+		n.Status = &own
 	}
 	slices.SortFunc(c.Nodes, func(a, b NodeStatus) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))

@@ -76,7 +76,8 @@ func Summarize(statuses []client.Status, cuts []Cut) Summary {
 		return s
 	}
 
-	merged, network := MergeStatus(running), newNetwork(running, cuts)
+	merged := MergeStatus(running)
+	network := newNetwork(running, cuts)
 	s.addPeers(merged)
 	s.CutOff = network.cutOff()
 	s.Partition = network.describe()
@@ -119,7 +120,9 @@ func (s *Summary) addPeers(merged Status) {
 		}
 		peer := NodeSummary{ID: n.ID, Name: cmp.Or(n.Name, string(n.ID)), Region: n.Region, Condition: NotConnected}
 		if n.Connected {
-			peer.Condition, peer.Staleness, peer.Behind = Connected, n.Staleness, n.Missing
+			peer.Condition = Connected
+			peer.Staleness = n.Staleness
+			peer.Behind = n.Missing
 		}
 		s.Nodes = append(s.Nodes, peer)
 	}
@@ -160,7 +163,8 @@ func (s *Summary) trouble(merged Status) (sentences []string) {
 }
 
 func (s *Summary) countNodes() string {
-	asked, peers := s.names(Ready, NotReady, Down), s.names(Connected, NotConnected)
+	asked := s.names(Ready, NotReady, Down)
+	peers := s.names(Connected, NotConnected)
 	if len(asked) == 1 && len(peers) > 0 {
 		noun := Agree(peers, "peer", "peers")
 		return fmt.Sprintf("%s is connected to %d of %d %s.", asked[0], len(s.names(Connected)), len(peers), noun)

@@ -146,7 +146,8 @@ func TestSealerAgreesWithSeal(t *testing.T) {
 		few := append(rapid.SliceOfN(bookmarks, 2, 2).Draw(t, "bookmarks"), store.Bookmark{})
 		var sealer bookmark.Sealer
 		for range 12 {
-			k, b := rapid.SampledFrom(keys).Draw(t, "key"), rapid.SampledFrom(few).Draw(t, "next")
+			k := rapid.SampledFrom(keys).Draw(t, "key")
+			b := rapid.SampledFrom(few).Draw(t, "next")
 			if got, want := sealer.Seal(k, b), k.Seal(b); got != want {
 				t.Fatalf("the sealer returned %q for %+v, want %q", got, b, want)
 			}

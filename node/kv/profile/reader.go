@@ -145,7 +145,8 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 			return nil, err
 		}
 	}
-	r.listed, r.stable = true, t.view.Stable
+	r.listed = true
+	r.stable = t.view.Stable
 	entries, err := t.view.Entries.Scan(start, end, limit)
 	if r.region {
 		return entries, err

@@ -51,7 +51,8 @@ func (s *Settings) Of(scope string) Profile {
 
 func loadSettings(cfg Config, view *node.ReadView) (*Settings, error) {
 	s := &Settings{Config: cfg, scopes: make(map[string]Profile)}
-	next, end := store.Key{Namespace: systemProfiles}, store.Key{Namespace: systemProfiles, Name: "\xff"}
+	next := store.Key{Namespace: systemProfiles}
+	end := store.Key{Namespace: systemProfiles, Name: "\xff"}
 	for next != (store.Key{}) {
 		live, after, err := node.Scan(view.Clock, view, next, end, pageSize)
 		if err != nil {

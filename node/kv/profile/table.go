@@ -78,8 +78,10 @@ func (t *Table) Observe(e node.Event) {
 // stay open until the next call has returned. An error comes from the store,
 // and is fatal to the node.
 func (t *Table) Advance(view *node.ReadView) error {
-	before, arrivals := t.view, t.arrivals
-	t.view, t.arrivals = view, t.arrivals[:0]
+	before := t.view
+	arrivals := t.arrivals
+	t.view = view
+	t.arrivals = t.arrivals[:0]
 	if err := t.updateSettings(); err != nil {
 		return err
 	}
@@ -155,7 +157,8 @@ func (t *Table) updateSettings() error {
 	t.cached.removeIf(changed)
 	t.hidden.removeIf(changed)
 	t.unlisted.removeIf(changed)
-	t.settings, t.newSettings = next, false
+	t.settings = next
+	t.newSettings = false
 	return nil
 }
 

@@ -46,7 +46,8 @@ func (r *replica) check(errs ...error) {
 
 // wait lets d pass, and publishes a view.
 func (r *replica) wait(d time.Duration) {
-	r.now.Wall, r.now.Mono = r.now.Wall+int64(d), r.now.Mono+d
+	r.now.Wall = r.now.Wall + int64(d)
+	r.now.Mono = r.now.Mono + d
 	entries, err := r.disk.Snapshot()
 	vector, vectorErr := r.disk.VersionVector()
 	resolved := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
@@ -103,7 +104,8 @@ func (r *replica) want(name, value string) {
 // wantList lists the namespace in pages of one key, and compares the concatenated names.
 func (r *replica) wantList(want string) {
 	r.t.Helper()
-	view, got := r.view, ""
+	view := r.view
+	got := ""
 	view.Entries = r.reader()
 	for next := key(""); next != (store.Key{}); {
 		live, after, err := node.Scan(r.now, &view, next, key("z"), 1)
@@ -129,7 +131,8 @@ func TestAnswerStatesTheAgeOfItsPin(t *testing.T) {
 		r.want("k", "")
 		r.receive(far, 0, put("k", "new"))
 		r.wait(29*time.Second - 1)
-		reader, view := r.reader(), r.view
+		reader := r.reader()
+		view := r.view
 		got := r.get(reader, "k")
 		reader.Amend(&view)
 		if stale, _ := view.Staleness(r.now); got != "" || stale != 29*time.Second || len(reader.Stale) != 1 {
@@ -198,7 +201,8 @@ func TestOwnWritesWithoutLogRevealAllGets(t *testing.T) {
 	eachProfile(t, func(_ *testing.T, r *replica) {
 		r.want("k", "")
 		r.receive(far, 0, put("k", "new"))
-		b, origin := r.disk.NewBatch(), store.Origin{Node: near}
+		b := r.disk.NewBatch()
+		origin := store.Origin{Node: near}
 		r.check(b.Trim(origin, 5), b.SetSeq(origin, 5), b.Commit(true), b.Close())
 		r.wait(0)
 		r.want("k", "new")
@@ -327,7 +331,8 @@ func TestFirstReadThatMissesAWriteIsCached(t *testing.T) {
 	r.receive(far, 0, put("k", "new"))
 	r.want("k", "old")
 	r.wait(time.Minute - 1)
-	reader, view := r.reader(), r.view
+	reader := r.reader()
+	view := r.view
 	got := r.get(reader, "k")
 	reader.Amend(&view)
 	if stale, _ := view.Staleness(r.now); got != "old" || reader.CacheStatus != "HIT" || stale != 65*time.Second {
@@ -377,7 +382,9 @@ func TestFullTableEvictsTheOldest(t *testing.T) {
 // docs/guarantees.md describes this: each value stays for 30 to 60 s, and is then replaced by the newest one.
 func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
 	r := newReplica(t, profile.Config{Default: profile.Adversarial})
-	shown, since, jumps := "", 0, 0
+	shown := ""
+	since := 0
+	jumps := 0
 	for second := range 200 {
 		newest := fmt.Sprint(second)
 		r.receive(far, 0, put("k", newest))
@@ -386,7 +393,9 @@ func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
 			if lasted := second + 1 - since; got != newest || lasted < 30 || lasted > 60 {
 				t.Errorf("after %d s the key jumps to %s, want the newest value %s after 30 to 60 s", lasted, got, newest)
 			}
-			shown, since, jumps = got, second+1, jumps+1
+			shown = got
+			since = second + 1
+			jumps = jumps + 1
 		}
 	}
 	if jumps < 3 {

@@ -77,7 +77,8 @@ func TestFilesArePrivateAndNotOverwritten(t *testing.T) {
 }
 
 func TestReplacedFilesKeepTheirReaders(t *testing.T) {
-	d, target := newDir(t), filepath.Join(t.TempDir(), "installed.key")
+	d := newDir(t)
+	target := filepath.Join(t.TempDir(), "installed.key")
 	owner := cmp.Or(os.Getuid(), 1234) // only root can give a file away
 	if err := errors.Join(os.Rename(d.KeyFile("n"), target), os.Symlink(target, d.KeyFile("n")), os.Chmod(target, 0o644), os.Chown(target, owner, -1)); err != nil {
 		t.Fatal(err)
@@ -183,7 +184,9 @@ func TestParseKeys(t *testing.T) {
 func TestUnusableIdentities(t *testing.T) {
 	d, other := newDir(t), newDir(t)
 	must(d.CreateNode("expired", nil, time.Now().Add(-time.Minute)))
-	cert, key, ca := read(d.CertFile("n")), read(d.KeyFile("n")), read(d.CAFile())
+	cert := read(d.CertFile("n"))
+	key := read(d.KeyFile("n"))
+	ca := read(d.CAFile())
 	for want, files := range map[string][3][]byte{
 		"it expired at":                       {read(d.CertFile("expired")), read(d.KeyFile("expired")), ca},
 		`its issuer is "CN=hearsay CA`:        {cert, key, read(other.CAFile())},

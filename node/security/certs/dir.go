@@ -273,10 +273,13 @@ func issue(template *x509.Certificate, ca *tls.Certificate) (cert, key []byte, e
 	if err != nil {
 		return nil, nil, err
 	}
-	template.NotBefore, template.BasicConstraintsValid = time.Now().Add(-backdate), true
-	parent, signer := template, crypto.PrivateKey(private)
+	template.NotBefore = time.Now().Add(-backdate)
+	template.BasicConstraintsValid = true
+	parent := template
+	signer := crypto.PrivateKey(private)
 	if ca != nil {
-		parent, signer = ca.Leaf, ca.PrivateKey
+		parent = ca.Leaf
+		signer = ca.PrivateKey
 	}
 	if cert, err = x509.CreateCertificate(rand.Reader, template, parent, private.Public(), signer); err != nil {
 		return nil, nil, err

@@ -92,7 +92,8 @@ const (
 
 // New returns the routes of the admin port.
 func New(s Source, opt Options) *auth.Mux {
-	h, mux := handlers{s}, new(auth.Mux)
+	h := handlers{s}
+	mux := new(auth.Mux)
 	mux.HandleFunc("GET "+client.StatusPath, auth.NeedMetrics, h.reserving(0, h.status))
 	mux.HandleFunc("GET /admin/v1/summary", auth.NeedMetrics, h.reserving(0, h.summary))
 	mux.HandleFunc("GET "+client.ConflictsPath, auth.NeedRead, h.reserving(listBytes, h.conflicts))

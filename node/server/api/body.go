@@ -23,13 +23,15 @@ const maxDiscard = 256 << 20
 // A long body of unknown size costs as much as the largest one.
 func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte, error) {
 	tooLong := &kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: fmt.Sprintf("the body must be at most %d bytes", limit)}
-	body, size := io.Reader(r.Body), r.ContentLength
+	body := io.Reader(r.Body)
+	size := r.ContentLength
 	if size < 0 {
 		start, more, err := readFull(body, make([]byte, 0, initialSize))
 		if err != nil {
 			return nil, err
 		}
-		body, size = io.MultiReader(bytes.NewReader(start), body), int64(len(start))
+		body = io.MultiReader(bytes.NewReader(start), body)
+		size = int64(len(start))
 		if more {
 			size = limit
 		}

@@ -117,7 +117,9 @@ func (f *Frontend) CheckPutEarly(r *http.Request, ns Namespace, p kv.Put) error 
 // Put stores value, taking the key and the options from p. If the request is
 // rejected, it discards the staged value.
 func (f *Frontend) Put(w http.ResponseWriter, r *http.Request, ns Namespace, value Value, p kv.Put) error {
-	p.Value, p.Manifest, p.Excess = value.Value, value.Manifest, value.Excess
+	p.Value = value.Value
+	p.Manifest = value.Manifest
+	p.Excess = value.Excess
 	accepted := false
 	defer func() {
 		if !accepted {
@@ -193,7 +195,10 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 		return nil, bookmark, err
 	}
 	for i := range ws {
-		ws[i].Bookmark, ws[i].Request, ws[i].Ack, ws[i].AckTimeout = bookmark, id, ack, wait
+		ws[i].Bookmark = bookmark
+		ws[i].Request = id
+		ws[i].Ack = ack
+		ws[i].AckTimeout = wait
 	}
 	if err := f.Backend.Profiles().admit(v, ws); err != nil {
 		for _, w := range ws {

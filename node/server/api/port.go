@@ -46,7 +46,8 @@ func forREST(r *http.Request) bool { return strings.HasPrefix(r.URL.EscapedPath(
 // Identify wraps h to add the node's name, its region and the cluster's profile
 // to every response.
 func Identify(b Backend, h http.Handler) http.Handler {
-	region, name := []string{b.Identity().Region}, []string{b.Identity().Name}
+	region := []string{b.Identity().Region}
+	name := []string{b.Identity().Name}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header()[headerRegion], w.Header()[headerNode] = region, name
 		b.Profiles().SetHeader(w.Header(), profile.Cluster)
@@ -65,7 +66,8 @@ type Answered struct {
 // Measure wraps the handler of a client port to call done after each request.
 func Measure(port http.Handler, done func(r *http.Request, a Answered, took time.Duration)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		start, answer := time.Now(), &statusWriter{ResponseWriter: w, status: http.StatusOK}
+		start := time.Now()
+		answer := &statusWriter{ResponseWriter: w, status: http.StatusOK}
 		port.ServeHTTP(answer, r)
 		a := Answered{API: "other", Method: "other", Status: answer.status}
 		switch {

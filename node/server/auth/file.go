@@ -47,7 +47,8 @@ func Parse(text []byte) (f File, err error) {
 
 // index returns the tokens by hash, or an error if one of them is invalid.
 func (f File) index() (map[hash]*Token, error) {
-	byHash, names := make(map[hash]*Token), make(map[string]bool)
+	byHash := make(map[hash]*Token)
+	names := make(map[string]bool)
 	for _, t := range f.Tokens {
 		switch h, err := t.hash(); {
 		case err != nil:
@@ -57,7 +58,8 @@ func (f File) index() (map[hash]*Token, error) {
 		case byHash[h] != nil:
 			return nil, fmt.Errorf("tokens %q and %q have the same secret", byHash[h].Name, t.Name)
 		default:
-			byHash[h], names[t.Name] = &t, true
+			byHash[h] = &t
+			names[t.Name] = true
 		}
 	}
 	return byHash, nil

@@ -74,7 +74,8 @@ func TestHandwrittenFile(t *testing.T) {
 		{"/", "Bearer abc", 200}, {"/", "bearer  abc", 200}, {"/", "Bearer " + hashOfABC, 401}, {"/", "Bearer ", 401}, {"/", "", 401},
 		{"/no-rule", "Bearer abc", 403},
 	} {
-		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", tt.path, nil)
+		w := httptest.NewRecorder()
+		r := httptest.NewRequest("GET", tt.path, nil)
 		r.Header.Set("Authorization", tt.header)
 		if g.Protect(auth.Port{}, &mux).ServeHTTP(w, r); w.Code != tt.want {
 			t.Errorf("%s with %q gets %d, want %d", tt.path, tt.header, w.Code, tt.want)
@@ -90,7 +91,8 @@ func create(path, name string) error {
 }
 
 func TestConcurrentUpdatesLoseNothing(t *testing.T) {
-	path, errs := filepath.Join(t.TempDir(), "tokens.json"), make([]error, 16)
+	path := filepath.Join(t.TempDir(), "tokens.json")
+	errs := make([]error, 16)
 	var updates sync.WaitGroup
 	for i := range errs {
 		updates.Go(func() { errs[i] = create(path, fmt.Sprint(i)) })
@@ -103,7 +105,8 @@ func TestConcurrentUpdatesLoseNothing(t *testing.T) {
 
 // The node must still be able to read the file, and to find it through a link.
 func TestUpdateKeepsModeAndLink(t *testing.T) {
-	path, link := filepath.Join(t.TempDir(), "tokens.json"), filepath.Join(t.TempDir(), "link")
+	path := filepath.Join(t.TempDir(), "tokens.json")
+	link := filepath.Join(t.TempDir(), "link")
 	revoke := func(f *auth.File) error { return f.Revoke("a") }
 	if err := errors.Join(create(path, "a"), os.Chmod(path, 0o640), os.Symlink(path, link), auth.UpdateFile(link, revoke)); err != nil {
 		t.Fatal(err)

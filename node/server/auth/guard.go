@@ -109,7 +109,8 @@ func (g *Guard) Protect(port Port, next http.Handler) http.Handler {
 		switch {
 		case port.IsProbe(r) && (token == nil || !token.Has(Metrics)):
 			api.HangUp(w, r)
-			w, token = &statusOnly{w: w, header: make(http.Header)}, prober
+			w = &statusOnly{w: w, header: make(http.Header)}
+			token = prober
 		case token == nil:
 			if secret != "" {
 				g.sampled.Warn("request with an unknown token", describe(r)...)

@@ -46,9 +46,11 @@ func entry(name, value string) item {
 // sampleItems are entries of every kind except long values.
 func sampleItems() []item {
 	rich := entry("\x00\xff/ü\n", "some value")
-	rich.Metadata, rich.Expires = []byte(`{"a":"<&>"}`), 99
+	rich.Metadata = []byte(`{"a":"<&>"}`)
+	rich.Expires = 99
 	gone := entry("gone", "")
-	gone.Tombstone, gone.Original = true, &store.Version{Timestamp: clock.Timestamp{Wall: 3}, Origin: origin}
+	gone.Tombstone = true
+	gone.Original = &store.Version{Timestamp: clock.Timestamp{Wall: 3}, Origin: origin}
 	return []item{rich, gone, entry("empty", "")}
 }
 
@@ -138,7 +140,8 @@ func pieces(whole []byte) (first []byte, all [][]byte) {
 	first, rest := whole[:n], whole[n:]
 	for len(rest) > 0 {
 		n := 9 + binary.BigEndian.Uint32(rest[1:])
-		all, rest = append(all, rest[:n]), rest[n:]
+		all = append(all, rest[:n])
+		rest = rest[n:]
 	}
 	return first, all
 }

@@ -127,7 +127,8 @@ func (r *Reader) Read(p []byte) (int, error) {
 			r.err = err
 			return 0, err
 		}
-		r.value, r.left = payload, r.left-int64(len(payload))
+		r.value = payload
+		r.left = r.left - int64(len(payload))
 	}
 	n := copy(p, r.value)
 	r.value = r.value[n:]

@@ -63,7 +63,8 @@ func (s probedSnapshot) Scan(start, end store.Key, limit int) (copies []*store.E
 	entries, err := s.Snapshot.Scan(start, end, limit)
 	for _, e := range entries {
 		c := *e
-		c.Key.Name, c.Value = strings.Clone(e.Key.Name), bytes.Clone(e.Value)
+		c.Key.Name = strings.Clone(e.Key.Name)
+		c.Value = bytes.Clone(e.Value)
 		copies = append(copies, &c)
 	}
 	return copies, err
@@ -128,7 +129,8 @@ func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 func measureRestore(t *testing.T, file []byte, to target) {
 	t.Helper()
 	budgettest.Measure(t, func(ctx context.Context, check func()) {
-		through, opt := &probed{target: to, check: check}, client.RestoreOptions{Revive: true}
+		through := &probed{target: to, check: check}
+		opt := client.RestoreOptions{Revive: true}
 		if _, err := backup.Restore(ctx, bytes.NewReader(file), through, api.NewUploads(to.Staging()), opt); err != nil {
 			t.Error(err)
 		}
@@ -174,7 +176,8 @@ func TestEntriesAreBounded(t *testing.T) {
 		{length: 64<<10 + 1},
 	} {
 		e := backup.Entry{Namespace: "n", Name: []byte("k"), Metadata: make([]byte, tt.metadata)}
-		e.Version.Timestamp.Wall, e.Version.Origin.Node = 1, "n"
+		e.Version.Timestamp.Wall = 1
+		e.Version.Origin.Node = "n"
 		text, _ := json.Marshal(e)
 		file := "hearsay backup 1\n" + rawPiece('h', "{}") + rawPiece('e', fmt.Sprintf("%*s", tt.length, text))
 		r, err := backup.NewReader(strings.NewReader(file))

@@ -47,7 +47,8 @@ func save(out io.Writer, v *kv.View, h Header, only func(*store.Entry) bool) (To
 			return Totals{}, fmt.Errorf("save %v: %w", e.Key, err)
 		}
 	}
-	system, beyond := store.Key{Namespace: store.SystemPrefix}, store.Key{Namespace: store.SystemPrefix + "\xff"}
+	system := store.Key{Namespace: store.SystemPrefix}
+	beyond := store.Key{Namespace: store.SystemPrefix + "\xff"}
 	for _, part := range []struct{ start, end store.Key }{{store.Key{}, system}, {beyond, store.Key{}}} {
 		if err := s.scan(part.start, part.end); err != nil {
 			return Totals{}, err

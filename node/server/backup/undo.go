@@ -153,7 +153,8 @@ func (u *undoer) entry(e *Entry) error {
 	}
 	var held *store.Entry
 	if len(u.page) > 0 && u.page[0].Key == key {
-		held, u.page = u.page[0], u.page[1:]
+		held = u.page[0]
+		u.page = u.page[1:]
 	}
 	return u.put(key, e, held)
 }
@@ -203,7 +204,8 @@ func (u *undoer) readPage() (err error) {
 	defer v.Close()
 	u.page, u.nextPage, err = node.Scan(v.Now, v.ReadView, u.nextPage, store.Key{Namespace: u.target + "\x00"}, scanStep)
 	if end := slices.IndexFunc(u.page, func(e *store.Entry) bool { return !strings.HasPrefix(e.Key.Name, u.Prefix) }); end >= 0 {
-		u.page, u.nextPage = u.page[:end], store.Key{}
+		u.page = u.page[:end]
+		u.nextPage = store.Key{}
 	}
 	return cmp.Or(err, u.ctx.Err())
 }

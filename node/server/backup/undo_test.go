@@ -25,7 +25,8 @@ func (b target) scramble(t *testing.T, ns string, random *rand.Rand) {
 		w := node.Write{Key: store.Key{Namespace: ns, Name: fmt.Sprintf("%c/%d", 'a'+i%3, i)}, Value: fmt.Append(nil, random.IntN(2))}
 		switch n := random.IntN(100); {
 		case n < 30:
-			w.Value, w.Delete = nil, true
+			w.Value = nil
+			w.Delete = true
 		case n < 40:
 			w.Metadata = []byte("1")
 		case n < 50:
@@ -103,7 +104,8 @@ func TestInterruptedUndoCanBeRepeated(t *testing.T) {
 		b := newTarget(t)
 		ns := b.create(t, "n")
 		b.scramble(t, ns, random)
-		whole, want := b.savedHere(t), b.shows(t, ns)
+		whole := b.savedHere(t)
+		want := b.shows(t, ns)
 		b.scramble(t, ns, random)
 		if deleted {
 			b.deleteNamespace(t, ns)

@@ -188,7 +188,9 @@ func TestPartitionCutsBetweenGroups(t *testing.T) {
 
 func TestIsolateCutsBothWays(t *testing.T) {
 	n := wan.New(wan.AWS(), func(string, uint64, uint64) uint64 { return 0 })
-	a, near, far := wan.Node{Region: "us", Name: "a"}, wan.Node{Region: "us", Name: "b"}, wan.Node{Region: "eu", Name: "c"}
+	a := wan.Node{Region: "us", Name: "a"}
+	near := wan.Node{Region: "us", Name: "b"}
+	far := wan.Node{Region: "eu", Name: "c"}
 	n.SetFaults(chaos.NetFaults([]fault.Fault{{Spec: fault.NetIsolate{}, On: []string{"us"}}, {Spec: fault.ProcCrash{}, On: []string{"a"}}}))
 	if !n.IsCut(a, far) || !n.IsCut(far, a) || n.IsCut(a, near) {
 		t.Errorf("an isolated region: out %t, in %t, within %t, want true, true, false", n.IsCut(a, far), n.IsCut(far, a), n.IsCut(a, near))

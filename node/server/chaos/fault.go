@@ -50,7 +50,8 @@ func Validate(f fault.Fault) error {
 	if err := f.Validate(); err != nil {
 		return err
 	}
-	name, names := f.Spec.Kind().Name, len(f.Names())
+	name := f.Spec.Kind().Name
+	names := len(f.Names())
 	switch {
 	case len(f.ID) > maxID:
 		return fmt.Errorf("%s: the id has %d bytes, want at most %d bytes", name, len(f.ID), maxID)
@@ -82,7 +83,9 @@ func NetFaults(all []fault.Fault) []wan.Fault {
 			continue
 		}
 		add := func(from, to []string) {
-			rule.ID, rule.From, rule.To = f.ID, from, to
+			rule.ID = f.ID
+			rule.From = from
+			rule.To = to
 			rules = append(rules, rule)
 		}
 		switch {

@@ -125,7 +125,10 @@ func (c *Clock) set(offset time.Duration, ppm fault.PPM) {
 	}
 	now := c.base.Read().Mono
 	drift := c.drift(now)
-	c.gained, c.ahead, c.since, c.ppm = c.gained+drift, c.ahead+drift, now, ppm
+	c.gained = c.gained + drift
+	c.ahead = c.ahead + drift
+	c.since = now
+	c.ppm = ppm
 	if ppm == 0 {
 		c.ahead = 0
 	}

@@ -42,7 +42,8 @@ func (p *Power) Set(on bool) {
 func (p *Power) Await(ctx context.Context) (life context.Context, err error) {
 	for ctx.Err() == nil {
 		p.mu.Lock()
-		life, on := p.life, p.on
+		life := p.life
+		on := p.on
 		p.mu.Unlock()
 		if life.Err() == nil {
 			return life, nil

@@ -162,7 +162,8 @@ func exitCode(s *os.ProcessState) int {
 func (p *Process) began(process *os.Process, admin string, faults io.Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.endedBy, p.leaves = nil, false
+	p.endedBy = nil
+	p.leaves = false
 	p.child = &child{process: process, admin: p.proxy(admin), changed: make(chan struct{}, 1)}
 	go p.inform(p.child.changed, faults)
 	p.update()

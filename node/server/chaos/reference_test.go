@@ -59,7 +59,8 @@ func referenceTable(internal bool) string {
 			}
 			params = append(params, fmt.Sprintf("`%s`: %s (%s)", p.Name, p.Help, values))
 		}
-		kind, onRealNodes := spec.Kind(), "no"
+		kind := spec.Kind()
+		onRealNodes := "no"
 		if chaos.Supports(spec) == nil {
 			onRealNodes = "yes"
 		} else if fault.Is[fault.NetReset](spec) {

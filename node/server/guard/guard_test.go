@@ -100,7 +100,8 @@ func TestRefusalQuotesABoundedName(t *testing.T) {
 func TestAcceptingDoesNotAllocate(t *testing.T) {
 	handler := Policy{Hosts: []string{"kv.example.com"}}.Protect(accept)
 	for _, host := range []string{"127.0.0.1:8701", "[::1]:8701", "fake-host", "kv.team.svc", "kv.example.com:8701"} {
-		r, w := httptest.NewRequest("GET", "http://"+host+"/k", nil), httptest.NewRecorder()
+		r := httptest.NewRequest("GET", "http://"+host+"/k", nil)
+		w := httptest.NewRecorder()
 		if n := testing.AllocsPerRun(100, func() { handler.ServeHTTP(w, r) }); n > 0 {
 			t.Errorf("a request for %s makes %v allocations", host, n)
 		}

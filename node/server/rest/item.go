@@ -112,7 +112,8 @@ func parsePair(v rawjson.Value) (i item, err error) {
 	i.value = value.Unquote()
 	if isBase64 {
 		n, err := base64.StdEncoding.Decode(i.value, i.value) // the output never overtakes the input
-		i.value, i.notBase64 = i.value[:n], err != nil
+		i.value = i.value[:n]
+		i.notBase64 = err != nil
 	}
 	return i, nil
 }

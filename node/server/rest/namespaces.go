@@ -58,7 +58,8 @@ func (req request) listNamespaces() (any, error) {
 	if err := budget.Reserve(req.r.Context(), int64(min(perPage, index.Len()))*listedBytes); err != nil {
 		return nil, err
 	}
-	total, at := index.Len(), index.InIDOrder
+	total := index.Len()
+	at := index.InIDOrder
 	compare := func(a, b kv.Namespace) int { return cmp.Compare(a.ID, b.ID) }
 	switch q.Get("order") {
 	case "", "id":
@@ -70,7 +71,8 @@ func (req request) listNamespaces() (any, error) {
 	}
 	if token := auth.TokenOf(req.r); token.Limited() {
 		own := slices.Compact(slices.SortedFunc(token.Listed(index), compare)) // a token may list both the ID and the title
-		total, at = len(own), func(i int) kv.Namespace { return own[i] }
+		total = len(own)
+		at = func(i int) kv.Namespace { return own[i] }
 	}
 	switch q.Get("direction") {
 	case "", "asc":

@@ -156,7 +156,8 @@ func (r *Result) step(op consistency.Op) (s Step) {
 	if op.Version != (store.Version{}) {
 		s.Version = op.Version.String()
 	}
-	who, did := "a client", [...]string{consistency.Get: "read", consistency.Put: "wrote", consistency.Delete: "deleted"}[op.Kind]
+	who := "a client"
+	did := [...]string{consistency.Get: "read", consistency.Put: "wrote", consistency.Delete: "deleted"}[op.Kind]
 	if op.Session != consistency.NoSession {
 		s.Session = r.Sessions[op.Session]
 		who = fmt.Sprintf("session %q", s.Session)

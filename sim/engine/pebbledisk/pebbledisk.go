@@ -44,7 +44,10 @@ func New() sim.Disk {
 func (d *Disk) open() {
 	opt := pebblestore.DefaultOptions()
 	opt.VerifyBytes = 0 // the invariants check large values, and storetest makes up their manifests
-	opt.FS, opt.CacheBytes, opt.MemTableBytes, opt.Compactions = d.fs, 1<<20, 256<<10, 1
+	opt.FS = d.fs
+	opt.CacheBytes = 1 << 20
+	opt.MemTableBytes = 256 << 10
+	opt.Compactions = 1
 	s, err := pebblestore.Open("data", opt)
 	must(err)
 	d.Store = s
@@ -54,7 +57,9 @@ func (d *Disk) open() {
 func (d *Disk) Crash() {
 	left := d.fs.CrashClone(vfs.CrashCloneCfg{})
 	must(d.Close())
-	d.fs, d.unsynced, d.failing = left, false, failing{}
+	d.fs = left
+	d.unsynced = false
+	d.failing = failing{}
 	d.open()
 }
 

@@ -33,7 +33,9 @@ func lines(t *testing.T, about ...string) []string {
 }
 
 func TestTracer(t *testing.T) {
-	all, node, key := lines(t), lines(t, "node:us-east-2"), lines(t, "key:k1")
+	all := lines(t)
+	node := lines(t, "node:us-east-2")
+	key := lines(t, "key:k1")
 	if len(key) == 0 || len(node) <= len(key) || len(all) <= len(node) {
 		t.Errorf("%d lines for a key, %d for a node, %d in total", len(key), len(node), len(all))
 	}

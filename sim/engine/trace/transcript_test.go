@@ -99,10 +99,12 @@ func (p *printer) step(s sim.Step) {
 		}
 	case sim.NodeEvent:
 		if text := event(s.Payload.(node.Event)); text != "" {
-			p.lines, p.last = append(p.lines, at+text), ""
+			p.lines = append(p.lines, at+text)
+			p.last = ""
 		}
 	case sim.FaultBegan, sim.FaultEnded:
-		p.lines, p.last = append(p.lines, fmt.Sprintf("%7.1f ms  %v", float64(s.At-p.from)/float64(time.Millisecond), s.Kind)), ""
+		p.lines = append(p.lines, fmt.Sprintf("%7.1f ms  %v", float64(s.At-p.from)/float64(time.Millisecond), s.Kind))
+		p.last = ""
 	}
 }
 
@@ -115,7 +117,8 @@ func (p *printer) send(line, to string, lost bool) {
 		p.lines[len(p.lines)-1] += ", " + to
 		return
 	}
-	p.lines, p.last = append(p.lines, line+" → "+to), line
+	p.lines = append(p.lines, line+" → "+to)
+	p.last = line
 }
 
 var steps = map[membership.Step]string{

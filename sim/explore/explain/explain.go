@@ -101,7 +101,11 @@ func findFailure(c *scenario.Case) (*failure, error) {
 
 // fromViolation fills in f from a violated invariant. ids lists the node ID of each machine.
 func (f *failure) fromViolation(v *sim.Violation, ids []string) {
-	f.violated, f.message, f.at, f.since, f.missing = v.Invariant, v.Message, v.At, v.At, v.Missing
+	f.violated = v.Invariant
+	f.message = v.Message
+	f.at = v.At
+	f.since = v.At
+	f.missing = v.Missing
 	for i, id := range ids {
 		// A machine that has lost its disk gets a new node ID, such as name.1.
 		if node := string(v.Machine); node == id || strings.HasPrefix(node, id+".") {
@@ -118,7 +122,8 @@ func (f *failure) fromViolation(v *sim.Violation, ids []string) {
 // operations that prove the violation. The last of them is the violating operation.
 func (f *failure) fromFinding(found *consistency.Finding) {
 	witness := found.Witness
-	last, before := &f.records[witness[len(witness)-1]], witness[:len(witness)-1]
+	last := &f.records[witness[len(witness)-1]]
+	before := witness[:len(witness)-1]
 	f.machine = int(last.Node)
 	newest := store.Version{} // the newest version of the key in the earlier operations
 	for _, op := range before {

@@ -58,7 +58,8 @@ func TestExplain(t *testing.T) {
 	if len(d.Nodes) < 1 || len(d.Nodes) > 5 || len(d.Messages) > 30 || notes["wrong"] != 1 || notes["wrote"] != 1 {
 		t.Fatalf("the diagram is %+v, want 1 to 5 nodes, at most 30 messages, one write and one failure", d)
 	}
-	write, failure := d.Notes[0], d.Notes[slices.IndexFunc(d.Notes, func(n report.DiagramNote) bool { return n.Kind == "wrong" })]
+	write := d.Notes[0]
+	failure := d.Notes[slices.IndexFunc(d.Notes, func(n report.DiagramNote) bool { return n.Kind == "wrong" })]
 	late := slices.ContainsFunc(d.Messages, func(m report.DiagramMessage) bool { return m.To == failure.Node && m.Arrives > failure.At })
 	if write.Kind != "wrote" || write.Client == "" || failure.Client != write.Client || !late {
 		t.Errorf("the diagram is %+v, want a session that reads before its write arrives", d)

@@ -192,7 +192,8 @@ func (t *story) whyNotApplied(l *delivery) string {
 func (t *story) chunks() (had int, last time.Duration) {
 	for _, c := range t.deliveries {
 		if c.chunk && c.to == t.machine && !c.lost() && c.arrives <= t.at {
-			had, last = had+1, max(last, c.arrives)
+			had = had + 1
+			last = max(last, c.arrives)
 		}
 	}
 	return had, last

@@ -77,7 +77,8 @@ func watch(cfg sim.Config, f *failure) *story {
 	if f.missing == nil {
 		return t
 	}
-	uploads, last := map[store.Upload]bool{}, 0
+	uploads := map[store.Upload]bool{}
+	last := 0
 	hooks := sim.Hooks{NewPebble: pebbledisk.New}
 	hooks.Trace = func(s sim.Step) {
 		last = s.Machine

@@ -176,7 +176,8 @@ func (s *shrinker) try(candidates ...sim.Config) int {
 	s.runs += len(candidates)
 	first := slices.IndexFunc(verdicts, func(v verdict) bool { return v.failure == s.failure })
 	if first >= 0 {
-		s.best, s.at = candidates[first], verdicts[first].at
+		s.best = candidates[first]
+		s.at = verdicts[first].at
 	}
 	if s.Progress != nil {
 		s.Progress(s.runs, s.size())
@@ -375,14 +376,16 @@ func minimize[T any](s *shrinker, items []T, least int, apply func(cfg *sim.Conf
 				left := slices.Concat(items[:at], items[min(at+size, len(items)):])
 				cfg := s.best
 				apply(&cfg, nonNil(left))
-				candidates, lefts = append(candidates, cfg), append(lefts, left)
+				candidates = append(candidates, cfg)
+				lefts = append(lefts, left)
 			}
 			first := s.try(candidates...)
 			if first < 0 {
 				from += len(candidates) * size
 				continue
 			}
-			items, taken = lefts[first], true
+			items = lefts[first]
+			taken = true
 			from += first * size
 		}
 		if size == 1 {

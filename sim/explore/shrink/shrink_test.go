@@ -174,7 +174,8 @@ func TestShrinkARun(t *testing.T) {
 		var hooks sim.Hooks
 		hooks.Trace = func(s sim.Step) {
 			if s.Kind == sim.Lost && failure == "" && len(c.Only) > 0 {
-				failure, at = "lost", s.At
+				failure = "lost"
+				at = s.At
 			}
 		}
 		engine.New(c, invariant.All(), hooks).Run()

@@ -49,7 +49,8 @@ func (m *Meter) closeRemainingGaps(w *write, end time.Duration) {
 
 // outages returns the periods in which no running machine of one region was connected to a running machine of the other.
 func (m *Meter) outages(from, to int) (all []period) {
-	senders, receivers := m.cfg.Topology.Machines(from), m.cfg.Topology.Machines(to)
+	senders := m.cfg.Topology.Machines(from)
+	receivers := m.cfg.Topology.Machines(to)
 	changes := []time.Duration{0, m.cfg.For}
 	for _, f := range m.cfg.Faults {
 		changes = append(changes, f.At, f.At+f.For)

@@ -99,7 +99,8 @@ func (m *Meter) WriteAccepted(at sim.Machine, w *sim.ClientWrite, covered store.
 // DiskReplaced implements sim.Observer. The writes that the region has lost with the disk must cross again.
 func (m *Meter) DiskReplaced(at sim.Machine) {
 	m.Observer.DiskReplaced(at)
-	state, to := &m.machines[at.Index()], m.regionOf(at)
+	state := &m.machines[at.Index()]
+	to := m.regionOf(at)
 	for _, w := range m.writes {
 		lacked := slices.ContainsFunc(state.gaps[w.key], func(g gap) bool { return g.write == w })
 		if lacked || w.overwritten != never || holds(at.Disk(), w.key, w.version) {
@@ -122,7 +123,8 @@ func (m *Meter) applied(machine int, key store.Key, v store.Version) {
 
 // addWrite records a write that has just become durable, and a gap at each machine that lacks it.
 func (m *Meter) addWrite(key store.Key, v store.Version) {
-	now, writer := m.cluster.Now(), m.cluster.Machine(v.Origin.Node)
+	now := m.cluster.Now()
+	writer := m.cluster.Machine(v.Origin.Node)
 	w := &write{key: key, version: v, overwritten: never}
 	if e, err := writer.Disk().Get(key); err == nil && e.Version == v {
 		w.bytes = m.size(e)
@@ -133,7 +135,8 @@ func (m *Meter) addWrite(key store.Key, v store.Version) {
 	case old == nil:
 		m.newest[key] = w
 	case old.version.Compare(v) < 0:
-		m.newest[key], old.overwritten = w, now
+		m.newest[key] = w
+		old.overwritten = now
 	default:
 		w.overwritten = now
 	}
@@ -198,7 +201,8 @@ func (m *Meter) nearestHolder(w *write, to int) (nearest int, ok bool) {
 		case from == to:
 			return to, true
 		case !ok || paths[from][to].Least < paths[nearest][to].Least:
-			nearest, ok = from, true
+			nearest = from
+			ok = true
 		}
 	}
 	return nearest, ok

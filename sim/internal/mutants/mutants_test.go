@@ -41,7 +41,8 @@ func TestMutants(t *testing.T) {
 		profile string
 	}
 	var mu sync.Mutex
-	runs, table := map[run]bool{}, maps.Clone(recorded)
+	runs := map[run]bool{}
+	table := maps.Clone(recorded)
 	rewrite := *reseed || *update
 	t.Run("bugs", func(t *testing.T) {
 		for _, b := range mutants {

@@ -50,7 +50,9 @@ func path(delays [][2]int64) sim.Path {
 func TestPublishedStaleness(t *testing.T) {
 	disk := quorum{Replicas: 3, Read: 1, Write: 1, W: linkedInDisk, A: linkedInSSD, R: linkedInSSD, S: linkedInSSD}
 	two, ten, apart := disk, disk, disk
-	two.Replicas, ten.Replicas, apart.SiteDelay = 2, 10, 75*time.Millisecond
+	two.Replicas = 2
+	ten.Replicas = 10
+	apart.SiteDelay = 75 * time.Millisecond
 	for _, tt := range []struct {
 		name      string
 		store     quorum

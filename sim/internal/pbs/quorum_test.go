@@ -29,7 +29,8 @@ const spacing = time.Hour
 // time.
 func (q quorum) history(seed uint64, writes int, after time.Duration) *consistency.History {
 	h := &consistency.History{}
-	node, key := h.Node("coordinator", "site"), "key"
+	node := h.Node("coordinator", "site")
+	key := "key"
 	origin := store.Origin{Node: "coordinator"}
 	var held store.Version
 	for i := range uint64(writes) {
@@ -40,13 +41,16 @@ func (q quorum) history(seed uint64, writes int, after time.Duration) *consisten
 		op.Invoked, op.Returned = asked, asked+acked
 		h.Add(op)
 
-		found, answered := held, time.Duration(0)
+		found := held
+		answered := time.Duration(0)
 		if saw, at := q.read(seed, i, arrived, acked+after); saw {
-			found, answered = written, at
+			found = written
+			answered = at
 		} else {
 			answered = at
 		}
-		op.Kind, op.Version = consistency.Get, found
+		op.Kind = consistency.Get
+		op.Version = found
 		if found != written {
 			op.Hash = i - 1
 		}

@@ -258,7 +258,12 @@ func (m Ahead) Steps(s *AheadState, found func(*AheadState, Step)) {
 }
 
 func (s *AheadState) endBallot() {
-	s.running, s.clock, s.removing, s.reported, s.vote, s.cutoff = false, 0, 0, 0, 0, 0
+	s.running = false
+	s.clock = 0
+	s.removing = 0
+	s.reported = 0
+	s.vote = 0
+	s.cutoff = 0
 }
 
 func (m Ahead) clockSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
@@ -276,7 +281,8 @@ func (m Ahead) clockSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 	if int(s.jumps) < m.Bounds.Ahead && !s.passed {
 		next := *s
 		next.jumps++
-		next.nodes[n].clock, next.nodes[n].marked = clockAhead, true
+		next.nodes[n].clock = clockAhead
+		next.nodes[n].marked = true
 		yield(&next, Step{Text: "the clock of {node} jumps an hour ahead", Node: n, External: true})
 	}
 	if int(s.lags) < m.Bounds.Behind {
@@ -352,7 +358,10 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 			if m.has(RemovedKeepArchive) {
 				own.archive |= own.has
 			}
-			own.has, own.shows, own.needsSnapshot, own.stopCause = 0, 0, true, 0
+			own.has = 0
+			own.shows = 0
+			own.needsSnapshot = true
+			own.stopCause = 0
 			own.marked = own.clock == clockAhead
 		}
 		yield(&next, Step{Text: "{node} adopts epoch {arg}", Node: n, Arg: own.epoch})
@@ -367,7 +376,10 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 			}
 			next := *s
 			own := &next.nodes[n]
-			own.needsSnapshot, own.has, own.shows, own.marked = false, peer.has, peer.shows, peer.marked
+			own.needsSnapshot = false
+			own.has = peer.has
+			own.shows = peer.shows
+			own.marked = peer.marked
 			next.members |= 1 << n
 			yield(&next, Step{Text: "{node} returns as a new member, with a snapshot from {peer}", Node: n, Peer: p})
 		}
@@ -382,7 +394,8 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 	if stopped != 0 && stopped == s.members && s.passed && s.clocksRight() && m.has(AllGoOn) {
 		next := *s
 		for k := range next.nodes {
-			next.nodes[k].marked, next.nodes[k].stopCause = false, 0
+			next.nodes[k].marked = false
+			next.nodes[k].stopCause = 0
 		}
 		next.endBallot()
 		yield(&next, Step{Text: "all members resume"})
@@ -400,7 +413,9 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 			next := *s
 			next.endBallot()
 			next.ballots++
-			next.running, next.removing, next.clock = true, removing, node.clock
+			next.running = true
+			next.removing = removing
+			next.clock = node.clock
 			yield(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removing})
 		}
 	}

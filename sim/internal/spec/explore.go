@@ -122,7 +122,8 @@ func (x *explorer[S]) add(s *S, parent int) {
 func (x *explorer[S]) trace(at int) []string {
 	var lines []string
 	for ; x.parents[at] >= 0; at = int(x.parents[at]) {
-		from, line := x.states[x.parents[at]], ""
+		from := x.states[x.parents[at]]
+		line := ""
 		x.sys.Steps(&from, func(next *S, step Step) {
 			if *next == x.states[at] {
 				line = x.sys.Describe(&from, next, step)

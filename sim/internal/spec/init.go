@@ -71,7 +71,8 @@ func (m Init) Steps(s *InitState, yield func(*InitState, Step)) {
 		switch {
 		case c.running:
 			step("{node} ends round {arg} without a cluster", n, c.round, func(_ *InitState, c *claimant) {
-				c.running, c.released = false, c.released|1<<c.round
+				c.running = false
+				c.released = c.released | 1<<c.round
 			})
 			if c.granted>>c.round&1 != 0 || !m.has(GrantNamesRound) && c.granted != 0 || !m.has(AwaitGrant) {
 				step("{node} creates a cluster", n, 0, func(_ *InitState, c *claimant) { c.running, c.created = false, true })

@@ -5,7 +5,8 @@ import "math/bits"
 // membership yields the steps in which node n proposes an epoch, says which writes it has of the
 // members that are being removed, or adopts an epoch.
 func (x *replicationSteps) membership(n uint8) {
-	s, node := x.s, &x.s.nodes[n]
+	s := x.s
+	node := &x.s.nodes[n]
 	p := &s.proposal
 	if node.epoch < s.epoch {
 		next := *s
@@ -55,7 +56,8 @@ func (x *replicationSteps) membership(n uint8) {
 // report makes node n tell the proposer of a removal which writes of the removed members it has.
 // From then on, n rejects further writes of those members.
 func (x *replicationSteps) report(s *ReplicationState, n uint8) {
-	node, p := &s.nodes[n], &s.proposal
+	node := &s.nodes[n]
+	p := &s.proposal
 	if x.has(ReportSynced) {
 		node.disk = node.memory
 	}
@@ -123,7 +125,8 @@ func (x *replicationSteps) leave(s *ReplicationState, n uint8) {
 	}
 	node.incarnation++
 	if x.has(StartEmpty) {
-		node.memory, node.last = replica{}, 0
+		node.memory = replica{}
+		node.last = 0
 	}
 	node.disk = node.memory
 }

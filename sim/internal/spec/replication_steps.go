@@ -56,7 +56,8 @@ func (x *replicationSteps) hasRoom() bool { return x.s.count < maxEvents }
 // writeAndClose yields the steps in which node n accepts a write or issues a closed timestamp. Both
 // steps also sync all of the node's earlier changes.
 func (x *replicationSteps) writeAndClose(n uint8) {
-	s, node := x.s, &x.s.nodes[n]
+	s := x.s
+	node := &x.s.nodes[n]
 	if !x.hasRoom() || !s.member(node.epoch, n) {
 		return
 	}
@@ -110,7 +111,8 @@ func (s *ReplicationState) write(n, rank, key uint8, k kind) {
 }
 
 func (x *replicationSteps) restart(n uint8) {
-	s, node := x.s, &x.s.nodes[n]
+	s := x.s
+	node := &x.s.nodes[n]
 	if x.Bounds.Unsynced && node.memory != node.disk {
 		next := *s
 		next.nodes[n].disk = node.memory
@@ -174,7 +176,8 @@ func (s *ReplicationState) markLost() {
 // receiveCopy yields the step in which node n receives a copy of a write, which may be arbitrarily
 // late.
 func (x *replicationSteps) receiveCopy(n, rank uint8) {
-	s, node := x.s, &x.s.nodes[n]
+	s := x.s
+	node := &x.s.nodes[n]
 	e := s.at(rank)
 	if !e.write() || e.lost || e.node == n && e.incarnation == node.incarnation || x.rejects(s, n, rank) {
 		return
@@ -201,7 +204,9 @@ func (x *replicationSteps) receiveClosed(n, rank uint8) {
 }
 
 func (x *replicationSteps) exchange(n, peer uint8) {
-	s, node, other := x.s, &x.s.nodes[n], &x.s.nodes[peer]
+	s := x.s
+	node := &x.s.nodes[n]
+	other := &x.s.nodes[peer]
 	switch {
 	case node.status == needsSnapshot:
 		if !s.scan.running && s.member(node.epoch, n) {
@@ -250,7 +255,9 @@ func (x *replicationSteps) exchange(n, peer uint8) {
 // pull yields the step in which node n receives a log batch from peer that contains only the write
 // with the given rank.
 func (x *replicationSteps) pull(n, peer, rank uint8) {
-	s, node, other := x.s, &x.s.nodes[n], &x.s.nodes[peer]
+	s := x.s
+	node := &x.s.nodes[n]
+	other := &x.s.nodes[peer]
 	e := s.at(rank)
 	has := other.memory.covered
 	if s.writerRemoved(rank, node.epoch) {
@@ -278,7 +285,8 @@ func (x *replicationSteps) pull(n, peer, rank uint8) {
 // advanceStable yields a step for each stable timestamp that node n may set, given the members'
 // progress.
 func (x *replicationSteps) advanceStable(n uint8) {
-	s, node := x.s, &x.s.nodes[n]
+	s := x.s
+	node := &x.s.nodes[n]
 	if node.status != ready || !s.member(node.epoch, n) {
 		return
 	}

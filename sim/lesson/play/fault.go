@@ -140,7 +140,11 @@ func (r *recorder) listFaults() {
 		// A scenario isolates a node with two faults, one for each direction.
 		if fault.Is[fault.NetCut](f.Spec) && len(f.To) == len(r.lesson.Nodes)-1 &&
 			len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].From, f.To) {
-			f.Spec, f.On, f.From, f.To, rest = fault.NetIsolate{}, f.From, nil, nil, rest[1:]
+			f.Spec = fault.NetIsolate{}
+			f.On = f.From
+			f.From = nil
+			f.To = nil
+			rest = rest[1:]
 		}
 		r.out.Faults = append(r.out.Faults, r.describeFault(f)...)
 	}
@@ -163,7 +167,9 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 		a.By = millis(s.By)
 	}
 	if k.message {
-		a.At, a.For, a.By = r.since(f.At+instant/2), new(a.By), 0
+		a.At = r.since(f.At + instant/2)
+		a.For = new(a.By)
+		a.By = 0
 	}
 	if k.do == "drop" {
 		*a.For = 0

@@ -136,11 +136,15 @@ func (r *recorder) history(final []sim.Replica) *consistency.History {
 // that write.
 func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	b := &Breach{Operations: []int{r.steps[witness[0]].index, r.steps[witness[len(witness)-1]].index}}
-	write, op := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[1]]
+	write := r.out.Operations[b.Operations[0]]
+	op := r.out.Operations[b.Operations[1]]
 	seen, hasSeen := r.earlierRead(op, witness[0])
-	who, writer, value := r.lesson.People[op.Person], r.person(witness[0]), r.mention(witness[0])
+	who := r.lesson.People[op.Person]
+	writer := r.person(witness[0])
+	value := r.mention(witness[0])
 	byOthers := p == consistency.Causal && write.Person != op.Person
-	b.At, b.Text = op.Returned, op.Text+" "
+	b.At = op.Returned
+	b.Text = op.Text + " "
 	switch {
 	case p == consistency.NoLostAckedWrite && r.nextPowerCut(op) == r.out.Duration:
 		b.At = r.out.Duration

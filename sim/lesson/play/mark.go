@@ -20,7 +20,8 @@ type Verdict struct {
 // mark determines the correct answer to the question from what happened in the run, and the verdicts
 // on a game or on tasks.
 func (r *recorder) mark(q Request) {
-	question, outcome := r.lesson.Question, r.outcome()
+	question := r.lesson.Question
+	outcome := r.outcome()
 	switch {
 	case q.Check:
 		question = &r.lesson.Check.Question
@@ -69,7 +70,8 @@ func (r *Recording) strongest() (string, *Verdict) {
 	var named []int
 	for _, p := range [...]consistency.Property{consistency.ReadYourWrites, consistency.MonotonicReads} {
 		if b := r.Breach(string(p)); b != nil {
-			reasons, named = append(reasons, b.Text), append(named, b.Operations...)
+			reasons = append(reasons, b.Text)
+			named = append(named, b.Operations...)
 		} else {
 			intact = append(intact, string(p))
 		}
@@ -89,7 +91,8 @@ func (r *Recording) strongest() (string, *Verdict) {
 }
 
 func (r *recorder) checkGame(actions []Action) *Verdict {
-	rules, breach := r.lesson.Rules, r.out.Breach(r.lesson.Anomaly)
+	rules := r.lesson.Rules
+	breach := r.out.Breach(r.lesson.Anomaly)
 	for _, a := range actions {
 		if !slices.Contains(rules.Allowed, a.Do) {
 			return &Verdict{Text: fmt.Sprintf("The rules do not allow %s, only %s.", a.Do, strings.Join(rules.Allowed, ", "))}

@@ -136,7 +136,8 @@ func (r *recorder) wall(unix int64) Millis { return r.since(time.Duration(unix -
 
 func (in *inspector) Start(c sim.Cluster, stats *sim.Stats) {
 	in.Observer.Start(c, stats)
-	in.cluster, in.r.out.Bookmarks = c, []Bookmark{}
+	in.cluster = c
+	in.r.out.Bookmarks = []Bookmark{}
 	for range in.r.lesson.Nodes {
 		in.nodes = append(in.nodes, inspected{entries: map[store.Key]Entry{}})
 		in.r.out.NodeStates = append(in.r.out.NodeStates, NodeState{
@@ -179,7 +180,8 @@ func (in *inspector) inspect(m sim.Machine, wrote bool) {
 	if in.r.now >= in.r.cfg.For {
 		return
 	}
-	out, last := &in.r.out.NodeStates[m.Index()], &in.nodes[m.Index()]
+	out := &in.r.out.NodeStates[m.Index()]
+	last := &in.nodes[m.Index()]
 	before := len(out.Entries) + len(out.Vector)
 	if wrote {
 		in.readEntries(m, out, last)
@@ -201,7 +203,8 @@ func (in *inspector) readEntries(m sim.Machine, out *NodeState, last *inspected)
 			next.Unsynced = last.unsynced && (!had || old.Write != next.Write || old.Unsynced)
 		}
 		if had && (old.Write != next.Write || old.Unsynced != next.Unsynced) || !had && next.Write >= 0 {
-			last.entries[key], out.Entries = next, append(out.Entries, next)
+			last.entries[key] = next
+			out.Entries = append(out.Entries, next)
 		}
 	}
 }
@@ -273,7 +276,8 @@ func findCached(cache []CachedRead, key string) *CachedRead {
 // readClocks records the node's clocks and progress if they have changed. dataChanged says that the node's
 // entries or its vector have just changed, in which case its clocks must not be shown behind them.
 func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, dataChanged bool) {
-	now, count := m.Clock(), len(out.Readings)
+	now := m.Clock()
+	count := len(out.Readings)
 	next := Reading{At: in.r.since(in.r.now), Wall: in.r.wall(now.Wall)}
 	running := m.ReadView() != nil
 	always := dataChanged || count == 0 || running != last.running || next.jumpedSince(&out.Readings[count-1])
@@ -290,13 +294,17 @@ func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, 
 	)
 	if view := m.ReadView(); view != nil {
 		all := m.Node().Progress()
-		p.hybrid, p.stable, members = all.Clock, view.Stable, all.Members
+		p.hybrid = all.Clock
+		p.stable = view.Stable
+		members = all.Members
 		staleness, p.bounded = view.Staleness(now)
 	}
 	if !always && p == last.clocks && slices.Equal(members, last.members) {
 		return
 	}
-	last.running, last.clocks, last.members = running, p, members
+	last.running = running
+	last.clocks = p
+	last.members = members
 	next.Hybrid, next.Stable, next.Heard = in.known(p.hybrid), in.known(p.stable), in.heard(members)
 	if p.bounded {
 		next.Staleness = new(millis(staleness))
@@ -325,7 +333,8 @@ func (in *inspector) heard(members []gossip.MemberProgress) []*Millis {
 	if len(members) == 0 {
 		return nil
 	}
-	heard, times := make([]*Millis, len(in.nodes)), make([]Millis, len(in.nodes))
+	heard := make([]*Millis, len(in.nodes))
+	times := make([]Millis, len(in.nodes))
 	for _, m := range members {
 		i := in.cluster.Machine(m.Node).Index()
 		if !m.AckedThrough.IsZero() {

@@ -102,10 +102,12 @@ func TestCrashLosesTheUnsyncedEntry(t *testing.T) {
 func TestTombstoneStaysUntilItIsStable(t *testing.T) {
 	l := *loadLesson("break-it")
 	l.Settings = slices.Clone(l.Settings)
-	l.Settings[0].Config.GCMinAge, l.Settings[0].Config.Timing.GCStep = 500*time.Millisecond, 500*time.Millisecond
+	l.Settings[0].Config.GCMinAge = 500 * time.Millisecond
+	l.Settings[0].Config.Timing.GCStep = 500 * time.Millisecond
 	key := l.Keys[0]
 	r := playIn(t, &l, play.Request{Seed: 1, Actions: []play.Action{{Do: "delete", At: 500, Key: key}}})
-	tombstone, gone := entryAt(r, tokyo, key, 800), entryAt(r, tokyo, key, r.Duration)
+	tombstone := entryAt(r, tokyo, key, 800)
+	gone := entryAt(r, tokyo, key, r.Duration)
 	if !tombstone.Tombstone || readingAt(r, tokyo, 800).Stable.Wall >= tombstone.Timestamp.Wall {
 		t.Errorf("at first Tokyo has %+v", tombstone)
 	}

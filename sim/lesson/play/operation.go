@@ -129,7 +129,8 @@ func (r *recorder) record(o consistency.Op) {
 
 // whyShown explains the result of a read, and reports whether the explanation mentions a conflict.
 func (r *recorder) whyShown(o consistency.Op) (why string, conflictShown bool) {
-	copies, here := r.copies[o.Key], r.name(int(o.Node))
+	copies := r.copies[o.Key]
+	here := r.name(int(o.Node))
 	if copies == nil || copies[o.Node].why == "" {
 		return r.source(o.Key, &replica{}, int(o.Node)), false
 	}
@@ -231,7 +232,9 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 		}
 		op.Stale = op.Stale || r.isStale(o)
 	}
-	op.Value, op.Why, op.Lost = strings.Join(values, ", "), strings.Join(s.why, " "), s.lost
+	op.Value = strings.Join(values, ", ")
+	op.Why = strings.Join(s.why, " ")
+	op.Lost = s.lost
 	if op.Returned > op.Invoked {
 		op.Why = fmt.Sprintf("The read waited %v for %s to catch up. %s", op.Returned-op.Invoked, r.name(op.Node), op.Why)
 	}
@@ -298,18 +301,21 @@ type Cost struct {
 }
 
 func (r *recorder) costs() []Cost {
-	write, read := Cost{ID: "write", Label: "Slowest write", Unit: "ms"}, Cost{ID: "read", Label: "Slowest read", Unit: "ms"}
+	write := Cost{ID: "write", Label: "Slowest write", Unit: "ms"}
+	read := Cost{ID: "read", Label: "Slowest read", Unit: "ms"}
 	failed, fetched := 0, -r.cacheHits
 	for _, s := range r.steps {
 		if s.records == nil || r.out.Operations[s.index].Invoked < 0 {
 			continue
 		}
-		op, slowest := r.out.Operations[s.index], &read
+		op := r.out.Operations[s.index]
+		slowest := &read
 		if op.Do.IsWrite() {
 			slowest = &write
 		}
 		if waited := float64(op.Returned - op.Invoked); waited > slowest.Value {
-			slowest.Value, slowest.Failed = waited, op.Outcome != succeeded
+			slowest.Value = waited
+			slowest.Failed = op.Outcome != succeeded
 		}
 		if op.Outcome != succeeded {
 			failed++

@@ -79,7 +79,8 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 			Commands:   l.commands(s, q, cfg.Faults),
 		},
 	}
-	r.out.Protocol, r.out.Contents = []Message{}, []Content{}
+	r.out.Protocol = []Message{}
+	r.out.Contents = []Content{}
 	r.traffic = traffic{told: map[[2]int]store.VersionVector{}, flying: map[landing]report{}}
 	r.inspector = &inspector{Observer: invariant.All(), r: r}
 	r.Observer = r.inspector

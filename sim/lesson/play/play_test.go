@@ -97,7 +97,8 @@ func TestVerdictNamesBothReads(t *testing.T) {
 			continue
 		}
 		named := r.Verdict.Operations
-		first, second := r.Operations[named[len(named)-2]], r.Operations[named[len(named)-1]]
+		first := r.Operations[named[len(named)-2]]
+		second := r.Operations[named[len(named)-1]]
 		if first.Do != consistency.Get || second.Do != consistency.Get || first.Person != second.Person || first.Value <= second.Value {
 			t.Errorf("%q names %q and %q, want two reads that go back", r.Verdict.Text, first.Text, second.Text)
 		}
@@ -237,7 +238,8 @@ func TestRandomLearners(t *testing.T) {
 		l := all[seed%uint64(len(all))]
 		actions := randomActions(l, seed)
 		half := len(actions) / 2
-		before, after := playIn(t, l, play.Request{Seed: seed, Actions: actions[:half]}), playIn(t, l, play.Request{Seed: seed, Actions: actions})
+		before := playIn(t, l, play.Request{Seed: seed, Actions: actions[:half]})
+		after := playIn(t, l, play.Request{Seed: seed, Actions: actions})
 		if a, b := past(before, actions[half].At), past(after, actions[half].At); !slices.Equal(a, b) {
 			t.Errorf("%s changes the past from\n%q to\n%q", after.Commands.Native, a, b)
 		}

@@ -191,7 +191,8 @@ func (r *recorder) source(key string, c *replica, at int) string {
 	if len(c.path) == 0 {
 		return text
 	}
-	first, last := r.out.Messages[c.path[0]], r.out.Messages[c.path[len(c.path)-1]]
+	first := r.out.Messages[c.path[0]]
+	last := r.out.Messages[c.path[len(c.path)-1]]
 	text += fmt.Sprintf(" The write travelled to %s in %v", r.name(at), last.Arrives-first.Sent)
 	if len(c.path) > 1 {
 		text += ", by way of " + r.name(last.From)

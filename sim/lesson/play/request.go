@@ -96,7 +96,8 @@ func (l *Lesson) Setting(q Request) (*Setting, error) {
 func (l *Lesson) Config(s *Setting, q Request) (sim.Config, error) {
 	cfg := s.Config
 	cfg.Seed = q.Seed
-	cfg.Script, cfg.Faults = slices.Clone(cfg.Script), slices.Clone(cfg.Faults)
+	cfg.Script = slices.Clone(cfg.Script)
+	cfg.Faults = slices.Clone(cfg.Faults)
 	if len(q.Actions) > MaxActions {
 		return cfg, fmt.Errorf("the run has %d actions, want at most %d", len(q.Actions), MaxActions)
 	}

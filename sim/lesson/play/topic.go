@@ -157,7 +157,8 @@ func (r *Recording) stored(node, write int) Entry {
 
 // received returns when node first had a write, whether it stored the write or discarded it as older.
 func (r *recorder) received(node, write int) Millis {
-	at, entry := r.out.stored(node, write).At, r.stepOf(write).entry
+	at := r.out.stored(node, write).At
+	entry := r.stepOf(write).entry
 	if entry == nil {
 		return never
 	}

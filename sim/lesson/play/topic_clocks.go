@@ -37,7 +37,9 @@ func (r *recorder) analyzeClocks() {
 		Columns: []string{"Write", "True time", "Hybrid clock", "What if: wall clock"},
 		WhatIf:  "The last column orders the same writes by what their nodes’ wall clocks showed.",
 	}
-	last, byHybrid, byWall := writes[len(writes)-1], writes[0], writes[0]
+	last := writes[len(writes)-1]
+	byHybrid := writes[0]
+	byWall := writes[0]
 	var lead Millis
 	for _, w := range writes {
 		table.Rows = append(table.Rows, []string{r.quoteWrite(w.Write), w.At.exact(), w.Timestamp.String(), w.Wall.exact()})

@@ -153,7 +153,8 @@ func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool)
 func (r *recorder) describeLosses(read Operation) string {
 	keys := r.out.Composite.Keys
 	if b := r.out.Breach(string(consistency.NoLostUpdates)); b != nil && b.At <= read.Returned {
-		lost, put := r.out.Operations[b.Operations[0]], r.out.Operations[b.Operations[1]]
+		lost := r.out.Operations[b.Operations[0]]
+		put := r.out.Operations[b.Operations[1]]
 		if slices.Contains(keys, put.Key) {
 			return fmt.Sprintf("%s’s update is lost: %s replaced it without having read it.",
 				r.lesson.People[lost.Person], r.lesson.People[put.Person])

@@ -38,7 +38,9 @@ func (r *recorder) analyzeRepair() {
 	lost := r.out.Messages[i]
 	write, node := lost.Writes[0], lost.To
 	writer := r.out.Operations[write].Node
-	here, there, seq := r.name(node), r.name(writer), r.out.seqOf(write)
+	here := r.name(node)
+	there := r.name(writer)
+	seq := r.out.seqOf(write)
 	repair := &Repair{Write: write, Node: node, Numbers: make([]uint64, len(r.out.Operations))}
 	for i, op := range r.out.Operations {
 		if r.out.stored(op.Node, i).At != never {
@@ -76,7 +78,8 @@ func (r *recorder) analyzeRepair() {
 // noteStatus narrates the first status that tells the node of the missing write before the time
 // repaired, and returns when that status arrives.
 func (r *recorder) noteStatus(p *Repair, repaired Millis) Millis {
-	writer, seq := r.out.Operations[p.Write].Node, p.Numbers[p.Write]
+	writer := r.out.Operations[p.Write].Node
+	seq := p.Numbers[p.Write]
 	first := Message{Arrives: repaired}
 	for _, m := range r.out.Protocol {
 		if m.Kind == Status && m.To == p.Node && !m.Routine && !m.Lost && m.Arrives < first.Arrives &&
@@ -99,7 +102,8 @@ func (r *recorder) noteStatus(p *Repair, repaired Millis) Millis {
 // noteGap narrates the first later write of the same writer that the node stores before the time
 // repaired, and returns the time of that.
 func (r *recorder) noteGap(p *Repair, repaired Millis) Millis {
-	writer, seq := r.out.Operations[p.Write].Node, p.Numbers[p.Write]
+	writer := r.out.Operations[p.Write].Node
+	seq := p.Numbers[p.Write]
 	for _, e := range r.out.NodeStates[p.Node].Entries {
 		if e.At >= repaired || e.Write < 0 || r.out.Operations[e.Write].Node != writer || p.Numbers[e.Write] <= seq {
 			continue
@@ -118,12 +122,14 @@ func (r *recorder) noteGap(p *Repair, repaired Millis) Millis {
 
 // notePull narrates the node's first pull after the loss, and adds it and the response to p.
 func (r *recorder) notePull(p *Repair, noticed, repaired Millis) {
-	writer, lost := r.out.Operations[p.Write].Node, p.Steps[0].Message
+	writer := r.out.Operations[p.Write].Node
+	lost := p.Steps[0].Message
 	i := slices.IndexFunc(r.out.Protocol, func(m Message) bool {
 		return m.Kind == Pull && m.From == p.Node && lost.Sent < m.Sent && m.Sent < repaired
 	})
 	if i >= 0 {
-		m, waited := r.out.Protocol[i], ""
+		m := r.out.Protocol[i]
+		waited := ""
 		if m.Sent-noticed > millis(gossip.DefaultConfig().Grace)/2 {
 			waited = " has waited in case the write was still on its way. Now it"
 		}

@@ -136,7 +136,8 @@ func (r *recorder) deliveries(write int) (all []Delivery, lastPush Millis) {
 		}
 		if m.Kind != Resend && pushed[m.From] <= m.Sent {
 			d.Effect = Pushed
-			pushed[m.To], lastPush = min(pushed[m.To], m.Arrives), max(lastPush, d.At)
+			pushed[m.To] = min(pushed[m.To], m.Arrives)
+			lastPush = max(lastPush, d.At)
 		}
 		if rival, ok := first[m.To]; !ok || m.Arrives < r.out.Messages[all[rival].Message].Arrives {
 			first[m.To] = len(all)
@@ -161,7 +162,9 @@ func (r *recorder) noteNewRelay(write int) (replaced string) {
 		}
 		region := r.lesson.Nodes[m.To].Region
 		if earlier, ok := told[region]; ok && m.Sent > earlier.Sent+longWait {
-			origin, old, next := r.name(m.From), r.name(earlier.To), r.name(m.To)
+			origin := r.name(m.From)
+			old := r.name(earlier.To)
+			next := r.name(m.To)
 			r.note(m.Sent, "%s has no ack from %s, so it sends the write to %s instead.", origin, old, next)
 			if r.received(earlier.To, write) == never {
 				replaced = fmt.Sprintf("The relay %s sent no ack for %v, so %s suspected a failure and pushed %s to %s instead.",

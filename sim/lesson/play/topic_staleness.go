@@ -29,8 +29,11 @@ func (r *recorder) analyzeStaleness() {
 		return
 	}
 	// Reading.Heard is rounded down, so the bound has to be rounded up for the caption to add up.
-	read, stated := r.out.Operations[last.index], Millis(math.Ceil(float64(millis(last.records[0].Staleness))))
-	node, now, here := read.Node, read.Returned, r.name(read.Node)
+	read := r.out.Operations[last.index]
+	stated := Millis(math.Ceil(float64(millis(last.records[0].Staleness))))
+	node := read.Node
+	now := read.Returned
+	here := r.name(read.Node)
 	reading := r.out.readingAt(node, now)
 
 	bound := &Bound{Read: last.index, Margin: millis(r.cfg.Complete().MaxSkew), Lags: []Lag{}}

@@ -28,9 +28,19 @@ func TestTopicsOnlyObserve(t *testing.T) {
 				t.Errorf("%s: the note %q is at %v, outside the run", r.Commands.Native, n.Text, n.At)
 			}
 		}
-		r.Notes, r.Table, r.Costs, r.Outcomes = nil, nil, plain.Costs, plain.Outcomes
-		r.Stamps, r.Decisive, r.Graph, r.Composite = nil, plain.Decisive, nil, nil
-		r.Spread, r.Repair, r.Ordering, r.Deletion, r.Bound = nil, nil, nil, nil, nil
+		r.Notes = nil
+		r.Table = nil
+		r.Costs = plain.Costs
+		r.Outcomes = plain.Outcomes
+		r.Stamps = nil
+		r.Decisive = plain.Decisive
+		r.Graph = nil
+		r.Composite = nil
+		r.Spread = nil
+		r.Repair = nil
+		r.Ordering = nil
+		r.Deletion = nil
+		r.Bound = nil
 		if !reflect.DeepEqual(r, plain) {
 			t.Errorf("%s: the topic %s changes the recording", r.Commands.Native, l.Topic)
 		}

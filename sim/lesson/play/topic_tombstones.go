@@ -34,7 +34,8 @@ func (r *recorder) analyzeTombstones() {
 	deletion := &Deletion{Write: write, MinAge: minAge.age(), OldEnough: made.Timestamp.Wall + minAge}
 	var slowest int
 	var lastRemoved Millis
-	removed, left := Millis(never), 0
+	removed := Millis(never)
+	left := 0
 	for node, state := range r.out.NodeStates {
 		before := Entry{Write: -1}
 		for _, e := range state.Entries {
@@ -59,7 +60,8 @@ func (r *recorder) analyzeTombstones() {
 			left++
 		}
 		if at := r.received(node, write); at > deletion.Everywhere {
-			slowest, deletion.Everywhere = node, at
+			slowest = node
+			deletion.Everywhere = at
 		}
 	}
 	r.out.Deletion = deletion

@@ -138,7 +138,8 @@ func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth floa
 		return nil, err
 	}
 	hue := colors[i%len(colors)]
-	line.Color, line.Width = hue, 1.4
+	line.Color = hue
+	line.Width = 1.4
 	dots.GlyphStyle = draw.GlyphStyle{Color: hue, Radius: 2.8, Shape: shapes[i%len(shapes)]}
 	thumbnails := []plot.Thumbnailer{dots}
 	if joined {
@@ -151,7 +152,8 @@ func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth floa
 			if err != nil {
 				return nil, err
 			}
-			bar.Color, bar.LineStyle.Width = color.NRGBA{hue.R, hue.G, hue.B, 0x55}, 0
+			bar.Color = color.NRGBA{hue.R, hue.G, hue.B, 0x55}
+			bar.LineStyle.Width = 0
 			p.Add(bar)
 			thumbnails = []plot.Thumbnailer{bar, dots}
 		}
@@ -186,7 +188,8 @@ func addLabels(p *plot.Plot, data errorPoints) error {
 		if err != nil {
 			return err
 		}
-		label.TextStyle[0].Font, label.TextStyle[0].XAlign = sans(8), draw.XCenter
+		label.TextStyle[0].Font = sans(8)
+		label.TextStyle[0].XAlign = draw.XCenter
 		label.Offset.Y = 5
 		p.Add(label)
 	}
@@ -268,7 +271,8 @@ func logPositions(numbers []float64) (logs []float64) {
 	if len(positive) < 3 || slices.Min(numbers) < 0 || slices.Max(positive) < logRatioX*slices.Min(positive) {
 		return nil
 	}
-	first, last := math.Log(slices.Min(positive)), math.Log(slices.Max(positive))
+	first := math.Log(slices.Min(positive))
+	last := math.Log(slices.Max(positive))
 	zero := first - (last-first)/float64(len(positive)-1)
 	for _, v := range numbers {
 		logs = append(logs, max(math.Log(v), zero))
@@ -281,7 +285,8 @@ func logPositions(numbers []float64) (logs []float64) {
 
 // narrowestGap returns the least distance between two positions, as a fraction of their range.
 func narrowestGap(positions []float64) float64 {
-	sorted, gap := slices.Sorted(slices.Values(positions)), math.Inf(1)
+	sorted := slices.Sorted(slices.Values(positions))
+	gap := math.Inf(1)
 	for i, next := range sorted[1:] {
 		gap = min(gap, next-sorted[i])
 	}
@@ -303,12 +308,15 @@ func (x xAxis) apply(a *plot.Axis, length vg.Length) {
 	}
 	end := vg.Length(math.Inf(-1)) // of the previous label
 	for i, t := range ticks {
-		at, half := length*vg.Length(a.Norm(t.Value)), widerFont*a.Tick.Label.Width(t.Label)/2+2
+		at := length * vg.Length(a.Norm(t.Value))
+		half := widerFont*a.Tick.Label.Width(t.Label)/2 + 2
 		switch {
 		case at-half >= end:
 			end = at + half
 		case x.named:
-			a.Tick.Label.Rotation, a.Tick.Label.XAlign, a.Tick.Label.YAlign = math.Pi/4, draw.XRight, draw.YCenter
+			a.Tick.Label.Rotation = math.Pi / 4
+			a.Tick.Label.XAlign = draw.XRight
+			a.Tick.Label.YAlign = draw.YCenter
 		default:
 			ticks[i].Label = ""
 		}
@@ -326,9 +334,13 @@ type valueAxis struct {
 
 // valueAxis returns an axis that is logarithmic if the values span at least logRatio.
 func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
-	least, most, intervals := math.Inf(1), 0.0, false
+	least := math.Inf(1)
+	most := 0.0
+	intervals := false
 	for _, p := range f.points {
-		least, most, intervals = min(least, p.Mean), max(most, p.Mean), intervals || p.Interval != nil
+		least = min(least, p.Mean)
+		most = max(most, p.Mean)
+		intervals = intervals || p.Interval != nil
 	}
 	y := valueAxis{startsAtZero: true, intervals: intervals}
 	y.unit, y.factor = report.Scale(most, f.unit)
@@ -339,7 +351,9 @@ func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 	}
 	switch {
 	case least > 0 && most >= logRatio*least:
-		y.log, y.startsAtZero, y.floor = true, false, least*y.factor/2
+		y.log = true
+		y.startsAtZero = false
+		y.floor = least * y.factor / 2
 		y.runsOff = slices.ContainsFunc(f.points, func(p point) bool { return p.Interval != nil && p.Interval.Low < least/2 })
 		remarks = append(remarks, "log scale")
 	case !bars && f.unit == "share" && least > 0.8 && least < most: // such as an availability
@@ -395,7 +409,8 @@ func (y valueAxis) apply(a *plot.Axis) {
 	for i := range ticks {
 		ticks[i].Label += " " // a gap before the mark
 	}
-	a.Min, a.Max = min(a.Min, ticks[0].Value), max(a.Max, ticks[len(ticks)-1].Value)
+	a.Min = min(a.Min, ticks[0].Value)
+	a.Max = max(a.Max, ticks[len(ticks)-1].Value)
 	a.Tick.Marker = plot.ConstantTicks(ticks)
 }
 

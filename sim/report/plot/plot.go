@@ -125,14 +125,16 @@ func layOut(s *report.Summary, metrics []report.Metric) (figures []*figure) {
 		}
 	}
 	dimensions = slices.DeleteFunc(dimensions, func(d string) bool { return len(values(points, d)) < 2 })
-	x, rest := "", dimensions
+	x := ""
+	rest := dimensions
 	switch {
 	case len(points) > 0 && !metrics[0].Period.IsZero():
 	case len(dimensions) == 0:
 		return nil
 	default:
 		i := max(slices.IndexFunc(dimensions, func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }), 0)
-		x, rest = dimensions[i], slices.Concat(dimensions[:i], dimensions[i+1:])
+		x = dimensions[i]
+		rest = slices.Concat(dimensions[:i], dimensions[i+1:])
 	}
 	n := len(rest) // the first n of the remaining dimensions form series, and the others figures
 	for n > 1 && len(split(points, rest[:n])) > len(colors) {
@@ -177,7 +179,8 @@ func groupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	for _, item := range items {
 		i, known := index[key(item)]
 		if !known {
-			i, groups = len(groups), append(groups, nil)
+			i = len(groups)
+			groups = append(groups, nil)
 			index[key(item)] = i
 		}
 		groups[i] = append(groups[i], item)

@@ -29,17 +29,23 @@ type legendEntry struct {
 func newSheet(height vg.Length) *sheet {
 	p := plot.New()
 	p.BackgroundColor = nil
-	p.Title.TextStyle.Font, p.Title.TextStyle.Color, p.Title.Padding = sans(12), ink, 10
+	p.Title.TextStyle.Font = sans(12)
+	p.Title.TextStyle.Color = ink
+	p.Title.Padding = 10
 	for _, a := range []*plot.Axis{&p.X, &p.Y} {
 		a.Label.TextStyle.Font, a.Tick.Label.Font = sans(10), sans(9)
-		a.Label.TextStyle.Color, a.Tick.Label.Color, a.Color, a.Tick.Color = ink, soft, soft, soft
+		a.Label.TextStyle.Color = ink
+		a.Tick.Label.Color = soft
+		a.Color = soft
+		a.Tick.Color = soft
 		a.Tick.Length, a.Label.Padding = 4, 5
 	}
 	grid := plotter.NewGrid()
 	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{Y: 0xdc}
 	p.Add(grid)
 
-	p.Legend.TextStyle.Font, p.Legend.TextStyle.Color = sans(9), ink
+	p.Legend.TextStyle.Font = sans(9)
+	p.Legend.TextStyle.Color = ink
 	p.Legend.Top, p.Legend.Left = true, true
 	p.Legend.Padding, p.Legend.ThumbnailWidth = 4, 16
 
@@ -63,7 +69,9 @@ func (s *sheet) drawLabels(title string, yLabel ...string) {
 
 	_, height := s.canvas.Size()
 	style := s.Y.Label.TextStyle
-	style.Rotation, style.XAlign, style.YAlign = math.Pi/2, draw.XCenter, draw.YTop
+	style.Rotation = math.Pi / 2
+	style.XAlign = draw.XCenter
+	style.YAlign = draw.YTop
 	for _, part := range yLabel {
 		for line := range strings.SplitSeq(wrap(part, style, height), "\n") {
 			s.area.FillText(style, vg.Point{X: s.area.Min.X, Y: height / 2}, line)

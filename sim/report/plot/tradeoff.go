@@ -55,7 +55,8 @@ func (t *tradeoff) metrics() []report.Metric {
 
 func (t *tradeoff) svg() (string, error) {
 	sheet := newSheet(tradeoffHeight)
-	x, y := t.cost.valueAxis(false, logRatioX), t.time.valueAxis(false, logRatioY)
+	x := t.cost.valueAxis(false, logRatioX)
+	y := t.time.valueAxis(false, logRatioY)
 	var dots namedDots
 	for i, time := range t.time.points {
 		cost := t.cost.points[i]
@@ -94,18 +95,21 @@ func (dots namedDots) Plot(c draw.Canvas, p *plot.Plot) {
 	var centers []vg.Point
 	var taken []vg.Rectangle
 	for _, dot := range dots {
-		center, corner := vg.Point{X: toX(dot.x), Y: toY(dot.y)}, vg.Point{X: dotRadius, Y: dotRadius}
+		center := vg.Point{X: toX(dot.x), Y: toY(dot.y)}
+		corner := vg.Point{X: dotRadius, Y: dotRadius}
 		centers = append(centers, center)
 		taken = append(taken, vg.Rectangle{Min: center.Sub(corner), Max: center.Add(corner)})
 	}
 	for i, center := range centers {
-		name, hue := dots[i].name, colors[i%len(colors)]
+		name := dots[i].name
+		hue := colors[i%len(colors)]
 		style := draw.TextStyle{Color: hue, Font: sans(9), YAlign: draw.YCenter, Handler: p.TextHandler}
 		box := placeName(center, vg.Point{X: widerFont * style.Width(name), Y: style.Height(name) + 2}, c.Rectangle, taken)
 		taken = append(taken, box)
 		anchor := vg.Point{X: box.Min.X, Y: (box.Min.Y + box.Max.Y) / 2}
 		if anchor.X < center.X {
-			anchor.X, style.XAlign = box.Max.X, draw.XRight
+			anchor.X = box.Max.X
+			style.XAlign = draw.XRight
 		}
 		c.FillText(style, anchor, name)
 		c.StrokeLine2(draw.LineStyle{Color: hue, Width: 0.5}, center.X, center.Y, anchor.X-(anchor.X-center.X)/5, anchor.Y)

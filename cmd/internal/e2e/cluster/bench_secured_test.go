@@ -58,7 +58,8 @@ func benchSecuredRead(b *testing.B, namespaces []string) {
 		maps.Copy(w.Header(), header)
 		w.Write(value)
 	})
-	bare, bareTLS := httptest.NewServer(handler), httptest.NewTLSServer(handler)
+	bare := httptest.NewServer(handler)
+	bareTLS := httptest.NewTLSServer(handler)
 	b.Cleanup(bare.Close)
 	b.Cleanup(bareTLS.Close)
 
@@ -97,7 +98,8 @@ func timeReads(b *testing.B, addr string, useTLS bool, path, header string, size
 		conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
 	}
 	b.Cleanup(func() { conn.Close() })
-	request, in := fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", path, addr, header), bufio.NewReader(conn)
+	request := fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: %s\r\n%s\r\n", path, addr, header)
+	in := bufio.NewReader(conn)
 	read := func() error {
 		if _, err := conn.Write(request); err != nil {
 			return err

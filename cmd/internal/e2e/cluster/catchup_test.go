@@ -62,7 +62,9 @@ func TestCatchUp(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	writer, off, other := c.Nodes()[0], c.Nodes()[1], c.Nodes()[2]
+	writer := c.Nodes()[0]
+	off := c.Nodes()[1]
+	other := c.Nodes()[2]
 	ns, err := nodetest.EnsureNamespace(t.Context(), writer, "load")
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +122,8 @@ func TestCatchUp(t *testing.T) {
 	for _, f := range fresh {
 		worst = max(worst, f.took)
 		if f.took > freshWithin {
-			late, lastLate = late+1, max(lastLate, f.at)
+			late = late + 1
+			lastLate = max(lastLate, f.at)
 		}
 	}
 	t.Logf("%d fresh writes meanwhile: %d took longer than %v, the last of them %v after the healing. The slowest took %v",

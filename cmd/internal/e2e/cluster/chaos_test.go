@@ -40,7 +40,8 @@ func TestChaosNodes(t *testing.T) {
 		if err := json.Unmarshal(line, &ready); err != nil {
 			t.Fatal(err)
 		}
-		nodes, processes = append(nodes, ready), append(processes, cmd)
+		nodes = append(nodes, ready)
+		processes = append(processes, cmd)
 	}
 	start("a", "--admin", first)
 	start("b", "--join", nodes[0].Peer)

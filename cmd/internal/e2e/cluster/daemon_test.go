@@ -41,7 +41,9 @@ func TestNodeOutlivesTheReaderOfItsLog(t *testing.T) {
 		if reader == "has exited" {
 			r.Close()
 		}
-		api, admin, monitor := harness.ReservedAddr(t), harness.ReservedAddr(t), harness.ReservedAddr(t)
+		api := harness.ReservedAddr(t)
+		admin := harness.ReservedAddr(t)
+		monitor := harness.ReservedAddr(t)
 		cmd := process(t.Context(), t, "node", "--cluster", "c", "--region", "r", "--data", filepath.Join(t.TempDir(), "d"), "--ballast", "0",
 			"--api", api, "--admin", admin, "--monitor", monitor, "--peer", harness.ReservedAddr(t), "--access-log")
 		cmd.Stdout, cmd.Stderr = w, w

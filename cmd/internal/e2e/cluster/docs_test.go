@@ -38,7 +38,8 @@ func TestDocumentedCommands(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sh, commands := newDocShell(t), 0
+			sh := newDocShell(t)
+			commands := 0
 			for _, block := range docBlock.FindAllStringSubmatch(string(text), -1) {
 				file, body := block[1], block[2]
 				if file != "" {
@@ -117,7 +118,8 @@ func (sh docShell) run(t *testing.T, command, shown string) {
 		attempt = func() ([]byte, error) { return sh.execute(t.Context(), command) }
 	}
 	// A reader types more slowly than a write travels, so the command is repeated until its output fits.
-	want, deadline := outputPattern(shown), time.After(harness.Patience)
+	want := outputPattern(shown)
+	deadline := time.After(harness.Patience)
 	var first string
 	for tick := time.Tick(200 * time.Millisecond); ; {
 		output, err := attempt()

@@ -55,7 +55,8 @@ func TestConcurrentInits(t *testing.T) {
 func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
-	first, join := nodes[0], nodes[0].join
+	first := nodes[0]
+	join := nodes[0].join
 	first.join = ""
 	initProcesses(t, first)
 	id := first.clusterID(t)

@@ -90,7 +90,8 @@ func TestNodesLeave(t *testing.T) {
 func TestDrainCanBeCancelled(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 2, 1)
-	page, region := c.URL(), c.Endpoints().Regions[1]
+	page := c.URL()
+	region := c.Endpoints().Regions[1]
 	name, api := region.Nodes[0].ID, region.Nodes[0].API
 	must(t, "kv", "namespace", "create", "notes", "--api", api)
 	must(t, "chaos", "isolate", c.Nodes()[1].Identity().Region, "--admin", page)

@@ -90,7 +90,8 @@ func checkDashboard(t *testing.T, p *prometheus) {
 		t.Fatal(err)
 	}
 	expand := strings.NewReplacer("$cluster", "shop", "$job", ".*", "$namespace", ".*", "$__rate_interval", "1m").Replace
-	labelValues, legendLabel := regexp.MustCompile(`^label_values\((.*), (\w+)\)$`), regexp.MustCompile(`{{(\w+)}}`)
+	labelValues := regexp.MustCompile(`^label_values\((.*), (\w+)\)$`)
+	legendLabel := regexp.MustCompile(`{{(\w+)}}`)
 	for _, v := range dashboard.Templating.List {
 		if v.Type != "query" {
 			continue
@@ -169,7 +170,8 @@ func startPrometheus(t *testing.T, dir, config, rules string) *prometheus {
 	addr := harness.ReservedAddr(t)
 	var log bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), "prometheus", "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb", "--web.listen-address="+addr)
-	cmd.Dir, cmd.Stderr = dir, &log
+	cmd.Dir = dir
+	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
 		t.Fatalf("%v; 'make test-programs' installs it", err)
 	}

@@ -165,7 +165,8 @@ func newProcesses(t *testing.T, names ...string) []*nodeProcess {
 				t.Logf("the log of %s:\n%s", name, v.stderr)
 			}
 		})
-		nodes, join = append(nodes, v), append(join, v.ready.Peer)
+		nodes = append(nodes, v)
+		join = append(join, v.ready.Peer)
 	}
 	for _, v := range nodes {
 		v.join = strings.Join(join, ",")

@@ -90,8 +90,11 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	c := startDevOn(t, data, 3, 1)
-	page, off := c.URL(), c.Nodes()[1]
-	name, api, dir := off.Identity().Name, "http://"+off.APIAddr(), filepath.Join(data, off.Identity().Name)
+	page := c.URL()
+	off := c.Nodes()[1]
+	name := off.Identity().Name
+	api := "http://" + off.APIAddr()
+	dir := filepath.Join(data, off.Identity().Name)
 	must(t, "kv", "namespace", "create", "notes", "--api", page)
 	must(t, "kv", "key", "put", "shared", "old", "-n", "notes", "--api", page)
 	id := off.Identity().Node

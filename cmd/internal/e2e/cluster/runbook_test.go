@@ -84,7 +84,8 @@ func startDrill(t *testing.T) *drill {
 	var admin, targets []string
 	for _, v := range d.nodes {
 		v.args = append(v.args, "--chaos", "--disk-reserve", "1")
-		admin, targets = append(admin, v.ready.Admin), append(targets, strings.TrimPrefix(v.ready.Monitor, "http://"))
+		admin = append(admin, v.ready.Admin)
+		targets = append(targets, strings.TrimPrefix(v.ready.Monitor, "http://"))
 	}
 	d.sh.env = []string{"HEARSAY_ADMIN=" + strings.Join(admin, ",")}
 	initProcesses(t, d.nodes...)

@@ -63,7 +63,10 @@ func TestClusterStatusNamesALostMajority(t *testing.T) {
 	survivor := c.Nodes()[0]
 	must(t, "chaos", "kill", "us-east-2", "--admin", c.URL())
 	cfg := server.DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region, cfg.Name = t.TempDir(), "dev", "us-east", "us-east-2"
+	cfg.Dir = t.TempDir()
+	cfg.Cluster = "dev"
+	cfg.Region = "us-east"
+	cfg.Name = "us-east-2"
 	cfg.Transport.Seeds = []string{survivor.PeerAddr()}
 	replacement, err := server.Open(cfg)
 	if err != nil {

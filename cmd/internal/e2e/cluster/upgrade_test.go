@@ -53,12 +53,14 @@ func buildNextRelease(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, replace := t.TempDir(), map[string]string{}
+	dir := t.TempDir()
+	replace := map[string]string{}
 	for _, change := range nextRelease {
 		original := filepath.Join(root, change.file)
 		from, changed := replace[original]
 		if !changed {
-			from, replace[original] = original, filepath.Join(dir, strings.ReplaceAll(change.file, "/", "-"))
+			from = original
+			replace[original] = filepath.Join(dir, strings.ReplaceAll(change.file, "/", "-"))
 		}
 		source, err := os.ReadFile(from)
 		if err != nil {
@@ -73,7 +75,8 @@ func buildNextRelease(t *testing.T) string {
 		}
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replace})
-	overlay, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "hearsay")
+	overlay := filepath.Join(dir, "overlay.json")
+	binary := filepath.Join(dir, "hearsay")
 	if err := errors.Join(err, os.WriteFile(overlay, text, 0o644)); err != nil {
 		t.Fatal(err)
 	}

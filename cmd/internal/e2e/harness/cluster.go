@@ -16,7 +16,9 @@ const PropagationBound = 2 * time.Second
 // DevConfig describes a cluster like that of 'hearsay dev', in the first regions of delays.
 func DevConfig(regions, nodesPerRegion int, delays wan.Matrix, dir string) nodetest.Config {
 	cfg := nodetest.DefaultConfig(nodetest.NodesPerRegion(nodesPerRegion), nodetest.Latency(delays))
-	cfg.Regions, cfg.Dir, cfg.UI = delays.Regions()[:regions], dir, web.Handler(web.Cluster)
+	cfg.Regions = delays.Regions()[:regions]
+	cfg.Dir = dir
+	cfg.UI = web.Handler(web.Cluster)
 	cfg.Node.Node.PropagationBound = PropagationBound
 	return cfg
 }

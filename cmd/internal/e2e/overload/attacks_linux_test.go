@@ -65,7 +65,8 @@ func (c *cluster) hoarding(t *testing.T) []attack {
 		_, err := c.target.call(api, c.operator, r)
 		check(t, err)
 	}
-	tokens, padding := slices.Concat(c.readers, c.writers), "?x="+strings.Repeat("a", 30<<10)
+	tokens := slices.Concat(c.readers, c.writers)
+	padding := "?x=" + strings.Repeat("a", 30<<10)
 	return []attack{
 		{name: "hoard/lists", tokens: tokens, conns: 500, rate: 30, play: unread(8, get(ns+"/keys"+padding))},
 		{name: "hoard/values", tokens: tokens, conns: 3000, rate: 170, play: unread(8, get(ns+"/values/small"+padding))},

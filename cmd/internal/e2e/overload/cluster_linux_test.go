@@ -99,7 +99,8 @@ func (c *cluster) run(t *testing.T, format string, args ...any) string {
 	t.Helper()
 	var stderr strings.Builder
 	cmd := exec.Command(*program, strings.Fields(fmt.Sprintf(format, args...))...)
-	cmd.Dir, cmd.Stderr = c.dir, &stderr
+	cmd.Dir = c.dir
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, &stderr)
@@ -127,7 +128,8 @@ func (c *cluster) start(t *testing.T, n *node, seeds []string) {
 	defer log.Close()
 
 	n.cmd = exec.CommandContext(t.Context(), args[0], args[1:]...)
-	n.cmd.Dir, n.cmd.Stderr = c.dir, log
+	n.cmd.Dir = c.dir
+	n.cmd.Stderr = log
 	n.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	check(t, n.cmd.Start())
 	go func() {

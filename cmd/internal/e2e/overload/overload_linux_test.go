@@ -85,7 +85,8 @@ func (c *cluster) besiege(t *testing.T, duration time.Duration, attacks []attack
 	for _, u := range users {
 		all.Go(func() { u.run(ctx) })
 	}
-	ownTime, targetTime := processorTime(t, os.Getpid()), processorTime(t, c.target.cmd.Process.Pid)
+	ownTime := processorTime(t, os.Getpid())
+	targetTime := processorTime(t, c.target.cmd.Process.Pid)
 	survived = c.watch(t, duration)
 	if survived {
 		t.Logf("processor time: %v for the clients, %v for the node",
@@ -108,7 +109,8 @@ func (c *cluster) watch(t *testing.T, duration time.Duration) bool {
 			time.Since(start).Seconds(), peakAnonymous>>20, peakSockets>>20, peakSum>>20)
 	}
 	defer logPeaks()
-	sample, progress := time.Tick(20*time.Millisecond), time.Tick(30*time.Second)
+	sample := time.Tick(20 * time.Millisecond)
+	progress := time.Tick(30 * time.Second)
 	halfway, end := time.After(duration/2), time.After(duration)
 	for peakSum <= memoryLimit {
 		select {

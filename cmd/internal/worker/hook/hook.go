@@ -220,7 +220,8 @@ func (l *Log) addGap(gap string) {
 
 // Merge adds the log of another hook to l, except for other.Results.
 func (l *Log) Merge(other Log) {
-	l.Attached, l.Failure = l.Attached || other.Attached, cmp.Or(l.Failure, other.Failure)
+	l.Attached = l.Attached || other.Attached
+	l.Failure = cmp.Or(l.Failure, other.Failure)
 	maps.Copy(l.Namespaces, other.Namespaces)
 	for _, gap := range other.Gaps {
 		l.addGap(gap)

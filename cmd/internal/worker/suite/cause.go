@@ -151,7 +151,8 @@ const maxCauses = 1000
 // addCause merges c into the cause with the same harm and the same kind of key, or adds it.
 func (r *Report) addCause(c Cause) {
 	if len(r.Causes) >= maxCauses {
-		c.Key, c.site = "*", site{}
+		c.Key = "*"
+		c.site = site{}
 	}
 	r.Causes = slices.DeleteFunc(r.Causes, func(other Cause) bool {
 		same := c.sameAs(other)
@@ -229,7 +230,8 @@ func (s *Search) judge(r *run, c *comparison) {
 	byKey := make(map[boundKey]*Cause)
 	grave := make(map[boundKey]bool)
 	for _, f := range found {
-		key, harm := boundKey{binding: f.read.call.Binding, key: f.key()}, f.symptom.harm()
+		key := boundKey{binding: f.read.call.Binding, key: f.key()}
+		harm := f.symptom.harm()
 		if harm == Note && grave[key] {
 			continue
 		}
@@ -271,7 +273,8 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 		example.Write = r.log.Locate(f.write.call.Stack)
 	}
 	if failure := r.failureOf(c.test); failure != nil {
-		example.Failed, example.Error = true, failure.Error
+		example.Failed = true
+		example.Error = failure.Error
 	}
 	var flags []string
 	lags := r.trialsThatReach(c.test)

@@ -33,7 +33,8 @@ func keyPrefix(key string) string {
 // run, and siblings has other keys that the same line of code has read. A segment becomes * if it is not a word, if
 // it differs in twin, or if it is the first in which a sibling differs.
 func proposeGlob(key, twin string, siblings []string) string {
-	segments, twins := segment.FindAllString(key, -1), segment.FindAllString(twin, -1)
+	segments := segment.FindAllString(key, -1)
+	twins := segment.FindAllString(twin, -1)
 	constant := make([]int, len(segments)) // the length of each segment's constant beginning
 	for i, s := range segments {
 		constant[i] = len(s)

@@ -230,7 +230,8 @@ func TestHarm(t *testing.T) {
 			if c.second == nil {
 				c.second = c.first
 			}
-			control, lagged := newRun(plan{}, sameName), newRun(lagging(1, profile.Adversarial), sameName)
+			control := newRun(plan{}, sameName)
+			lagged := newRun(lagging(1, profile.Adversarial), sameName)
 			for _, r := range []*run{control, lagged} {
 				test := connect(t, r, worker.Limits{})
 				test.put("old", "1")
@@ -259,7 +260,8 @@ func TestHarm(t *testing.T) {
 
 // A test that is told that its order is missing places it again, so the extra write is the test's own choice.
 func TestOnlyOverwritesCountAfterATestDiverges(t *testing.T) {
-	control, lagged := newRun(plan{}, sameName), newRun(lagging(1, profile.Adversarial), sameName)
+	control := newRun(plan{}, sameName)
+	lagged := newRun(lagging(1, profile.Adversarial), sameName)
 	for _, r := range []*run{control, lagged} {
 		test := connect(t, r, worker.Limits{})
 		test.call("POST /order", sequence(set("order", ""), increment("hits", 200)))

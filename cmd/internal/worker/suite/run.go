@@ -278,7 +278,8 @@ func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c co
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	began, done := time.Now(), make(chan error)
+	began := time.Now()
+	done := make(chan error)
 	go func() { done <- c.Run(ctx, s.Output, r.tail.add) }()
 	for tick := time.Tick(progressInterval); ; {
 		select {
@@ -306,7 +307,8 @@ func (r *run) takeResults() {
 		i, known := index[result.Test]
 		switch {
 		case !known:
-			index[result.Test], r.results = len(r.results), append(r.results, result)
+			index[result.Test] = len(r.results)
+			r.results = append(r.results, result)
 		case r.results[i].State != hook.Failed && (result.State == hook.Failed || result.State == hook.Passed):
 			r.results[i] = result
 		}
@@ -430,7 +432,8 @@ func (l *lazyServer) seal() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.started {
-		l.started, l.err = true, errOver
+		l.started = true
+		l.err = errOver
 		close(l.ready)
 	}
 	<-l.ready

@@ -94,7 +94,8 @@ func newSchedule(control *run, profiles []profile.Profile) *schedule {
 		for _, p := range profiles {
 			missed[p] = w.missed[p]
 		}
-		whenCached, whenLate := missed[profile.WorkersKV], missed[profile.Adversarial]
+		whenCached := missed[profile.WorkersKV]
+		whenLate := missed[profile.Adversarial]
 		situation := s.situation(w)
 		switch {
 		case whenCached+whenLate == 0:
@@ -156,12 +157,14 @@ func (s *schedule) learn(r *run) (met map[Target]bool) {
 // next returns the plan of the next run, and an estimate of the runs that are left.
 func (s *schedule) next() (p plan, runs int) {
 	p.trials = make(map[Target]trial)
-	taken, counts := make(map[string]bool), make(map[string]int)
+	taken := make(map[string]bool)
+	counts := make(map[string]int)
 	for _, t := range s.pending {
 		free := true
 		for test := range s.reaches[t.Target] {
 			counts[test]++
-			free, runs = free && !taken[test], max(runs, counts[test])
+			free = free && !taken[test]
+			runs = max(runs, counts[test])
 		}
 		if free {
 			p.trials[t.Target] = t

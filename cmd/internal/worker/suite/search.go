@@ -95,7 +95,8 @@ func (s *Search) Run(ctx context.Context) (*Report, error) {
 	}
 	s.checkedRewrites = make(map[site]bool)
 	s.report = newReport(s.control, s.WarnOfWriteRate)
-	s.report.Strict, s.report.AcceptFile = s.Strict, s.AcceptFile
+	s.report.Strict = s.Strict
+	s.report.AcceptFile = s.AcceptFile
 	s.report.Accepted = append(s.report.Accepted, s.Accepted...)
 	if s.report.Directory, err = worker.PathInProject(); err != nil {
 		return nil, err

@@ -197,7 +197,8 @@ func (s *lagStore) Apply(_ context.Context, a worker.Action, dir string) error {
 	case a == worker.Push:
 		st.saved = append(st.saved, state{keys: st.keys.Copy(), cached: maps.Clone(st.cached), minute: st.minute})
 	case a == worker.Pop && last >= 0:
-		st.state, st.saved = st.saved[last], st.saved[:last]
+		st.state = st.saved[last]
+		st.saved = st.saved[:last]
 	default:
 		return fmt.Errorf("cannot apply the action %q to the storage directory", a)
 	}
@@ -221,8 +222,10 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 		}
 		w = &writer{trial: s.plan.trials[target], request: c.Request.ID, place: place(c.Request)}
 		w.Target = target
-		w.missed, w.reaches = make(map[profile.Profile]int), map[string]bool{a.test: true}
-		s.writers[c.Request.ID], s.order = w, append(s.order, w)
+		w.missed = make(map[profile.Profile]int)
+		w.reaches = map[string]bool{a.test: true}
+		s.writers[c.Request.ID] = w
+		s.order = append(s.order, w)
 	}
 	return w
 }
@@ -245,7 +248,8 @@ func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
 		return store.Version{}, s.err
 	}
 	s.lastSeq++
-	st, index := s.storage(c.Storage), indexKey(c.Namespace, w.Key.Name)
+	st := s.storage(c.Storage)
+	index := indexKey(c.Namespace, w.Key.Name)
 	v := &version{writer: s.writerOf(c), minute: st.minute, entry: &store.Entry{
 		Key: store.Key{Name: w.Key.Name}, Value: w.Value, Metadata: w.Metadata, Expires: w.Expires, Tombstone: w.Delete,
 		Version: store.Version{Timestamp: clock.Timestamp{Wall: s.lastSeq}, Origin: store.Origin{Node: "test"}}, Seq: uint64(s.lastSeq),
@@ -276,7 +280,8 @@ func (st *state) entry(v *version) *store.Entry {
 func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st, r := s.storage(c.Storage), s.readerOf(c)
+	st := s.storage(c.Storage)
+	r := s.readerOf(c)
 	index := indexKey(c.Namespace, key)
 	newest, _ := st.keys.Get(index)
 	if r == nil {
@@ -313,7 +318,8 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Read) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st, r := s.storage(c.Storage), s.readerOf(c)
+	st := s.storage(c.Storage)
+	r := s.readerOf(c)
 	st.keys.Ascend(indexKey(c.Namespace, start), func(index string, newest *version) bool {
 		if index >= indexKey(c.Namespace, end) {
 			return false

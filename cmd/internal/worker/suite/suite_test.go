@@ -441,7 +441,8 @@ func runFakeSuite(name string) (failure error) {
 	for _, test := range fakeSuites[name] {
 		state := hook.Passed
 		if !test.run(&client{hook: settings, test: "file > " + test.name}) {
-			state, failure = hook.Failed, fmt.Errorf("%s has failed", test.name)
+			state = hook.Failed
+			failure = fmt.Errorf("%s has failed", test.name)
 		}
 		log += fmt.Sprintf(`{"result": {"test": "file > %s", "state": %q}}`+"\n", test.name, state)
 	}

@@ -345,6 +345,7 @@ func (ts *traces) end(r *worker.Request, o worker.Outcome) {
 	ts.steps++
 	if ts.steps <= maxSteps {
 		t := ts.of(r)
-		t.outcome, t.ended = o, true
+		t.outcome = o
+		t.ended = true
 	}
 }

@@ -55,7 +55,9 @@ func New(t testing.TB) *Backend {
 func NewWithProfile(t testing.TB, profiles profile.Config) *Backend {
 	t.Helper()
 	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap = "n1", "fra", true
+	cfg.ID = "n1"
+	cfg.Region = "fra"
+	cfg.Bootstrap = true
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	disk := memstore.New()
 	table := profile.NewTable(profiles, cfg, disk)
@@ -120,7 +122,8 @@ func (b *Backend) advance(d time.Duration) {
 func (b *Backend) FailAfter(n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.callsUntilFail, b.fail = n, err
+	b.callsUntilFail = n
+	b.fail = err
 }
 
 // Writes returns the number of writes in each call to Write so far.

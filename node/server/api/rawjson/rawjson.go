@@ -95,7 +95,8 @@ func (v Value) Members() iter.Seq2[Value, Value] {
 // separator returns the index of the comma or colon after the first value in
 // text, or the length of text if there is none.
 func separator(text []byte) int {
-	depth, inString := 0, false
+	depth := 0
+	inString := false
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\\':

@@ -237,7 +237,8 @@ func TestGrantsNeverExceedTheBudget(t *testing.T) {
 				for range 10 {
 					c := w.Track(t.Context(), "")
 					for range 3 {
-						token, bytes := fmt.Sprint(random.IntN(100)), int64(2*CallBytes)<<random.IntN(10)
+						token := fmt.Sprint(random.IntN(100))
+						bytes := int64(2*CallBytes) << random.IntN(10)
 						if begin(c, token, bytes) == nil {
 							if sum := held.Add(bytes); sum > 256*mib {
 								t.Errorf("%d bytes are held", sum)

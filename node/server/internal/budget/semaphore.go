@@ -136,7 +136,8 @@ func (s *semaphore) grant() {
 				continue
 			}
 			if i := slices.IndexFunc(sh.queue, func(cl *claim) bool { return sh.fits(cl.n) }); i >= 0 {
-				next, position = sh, i
+				next = sh
+				position = i
 			}
 		}
 		if next == nil {

@@ -70,7 +70,8 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
 	for _, full := range []bool{false, true} {
 		client, server := connect(t)
-		c, initial := server.conn, server.in.paidFor
+		c := server.conn
+		initial := server.in.paidFor
 		if full && !c.chargeBuffer(c.budget.memory.size/8) {
 			t.Fatal("buffers do not get their eighth")
 		}

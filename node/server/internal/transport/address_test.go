@@ -21,7 +21,8 @@ func TestAddressChanges(t *testing.T) {
 	quick := func(id store.NodeID, seeds ...string) transport.Config {
 		cfg := config(id, seeds...)
 		cfg.Bind, cfg.Advertise = "0.0.0.0:0", "127.0.0.1:0"
-		cfg.ProbeInterval, cfg.ProbeTimeout = 300*time.Millisecond, 150*time.Millisecond
+		cfg.ProbeInterval = 300 * time.Millisecond
+		cfg.ProbeTimeout = 150 * time.Millisecond
 		cfg.ReconnectInterval = time.Hour // the name still has the former address
 		return cfg
 	}
@@ -92,13 +93,15 @@ func TestAddressesSwapped(t *testing.T) {
 	first := startLossyProxy(t, "127.0.0.2:0")
 	port := first.portOf(t)
 	second := startLossyProxy(t, net.JoinHostPort("127.0.0.3", port))
-	atB, atC := net.JoinHostPort("127.0.0.4", port), net.JoinHostPort("127.0.0.5", port)
+	atB := net.JoinHostPort("127.0.0.4", port)
+	atC := net.JoinHostPort("127.0.0.5", port)
 	first.to.Store(&atB)
 	second.to.Store(&atC)
 
 	quick := func(id store.NodeID, seeds ...string) transport.Config {
 		cfg := config(id, seeds...)
-		cfg.ProbeInterval, cfg.ProbeTimeout = 300*time.Millisecond, 150*time.Millisecond
+		cfg.ProbeInterval = 300 * time.Millisecond
+		cfg.ProbeTimeout = 150 * time.Millisecond
 		return cfg
 	}
 	a := open(t, quick("a"))

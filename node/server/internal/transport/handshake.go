@@ -194,7 +194,8 @@ func readReject(r io.Reader) (string, error) {
 }
 
 func encodeReject(why error) []byte {
-	verdict, reason := byte(reject), why.Error()
+	verdict := byte(reject)
+	reason := why.Error()
 	if isFatal(why) {
 		verdict = rejectFatal
 	}

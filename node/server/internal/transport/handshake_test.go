@@ -312,7 +312,8 @@ func TestSilentConnectionsBound(t *testing.T) {
 	}
 	join(t, a, "x").Close()
 
-	cfg.DialTimeout, cfg.Budget = 50*time.Millisecond, nil
+	cfg.DialTimeout = 50 * time.Millisecond
+	cfg.Budget = nil
 	silent := dial(t, open(t, cfg).Addr())
 	defer silent.Close()
 	if _, err := io.Copy(io.Discard, silent); err != nil {

@@ -59,7 +59,8 @@ func (in *inbox) change(f func()) {
 
 func (in *inbox) PeerUp(p gossip.Peer) {
 	in.change(func() {
-		in.up[p.ID], in.regions[p.ID] = true, p.Region
+		in.up[p.ID] = true
+		in.regions[p.ID] = p.Region
 		in.ups++
 	})
 }
@@ -103,7 +104,8 @@ func (in *inbox) await(t testing.TB, what string, ok func() bool) {
 	late := time.After(patience)
 	for {
 		in.mu.Lock()
-		holds, changed := ok(), in.changed
+		holds := ok()
+		changed := in.changed
 		in.mu.Unlock()
 		if holds {
 			return
@@ -200,7 +202,8 @@ func delayedPair(t testing.TB, rtt time.Duration, change func(cfg *transport.Con
 	t.Helper()
 	network = twoRegions(t, rtt)
 	a, b = pair(t, func(cfg *transport.Config) {
-		cfg.WAN, cfg.Region = network, "east"
+		cfg.WAN = network
+		cfg.Region = "east"
 		if cfg.ID == "b" {
 			cfg.Region = "west"
 		}

@@ -35,7 +35,8 @@ func (t *Transport) serveIdentify(conn net.Conn) {
 func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
 	signal(t.joining) // the caller is about to need streams to the seeds
 	seeds := t.seedList()
-	hellos, errs := make([][]wire.Hello, len(seeds)), make([]error, len(seeds))
+	hellos := make([][]wire.Hello, len(seeds))
+	errs := make([]error, len(seeds))
 	var calls sync.WaitGroup
 	for i, seed := range seeds {
 		calls.Go(func() {
@@ -56,7 +57,8 @@ func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello
 	if err != nil {
 		return nil, err
 	}
-	hellos, errs := make([]wire.Hello, len(addrs)), make([]error, len(addrs))
+	hellos := make([]wire.Hello, len(addrs))
+	errs := make([]error, len(addrs))
 	var calls sync.WaitGroup
 	for i, addr := range addrs {
 		calls.Go(func() { hellos[i], errs[i] = t.identify(ctx, addr) })

@@ -38,9 +38,11 @@ func TestLeftNodeReturns(t *testing.T) {
 func TestLeftNodeIsNotDialed(t *testing.T) {
 	cfg := config("a")
 	cfg.ReconnectInterval = 50 * time.Millisecond
-	cfg.ProbeInterval, cfg.ProbeTimeout = 100*time.Millisecond, 50*time.Millisecond
+	cfg.ProbeInterval = 100 * time.Millisecond
+	cfg.ProbeTimeout = 50 * time.Millisecond
 	a := open(t, cfg)
-	left, died := open(t, config("b", a.Addr())), open(t, config("c", a.Addr()))
+	left := open(t, config("b", a.Addr()))
+	died := open(t, config("c", a.Addr()))
 	for _, n := range []*node{left, died} {
 		a.awaitUp(t, n.id)
 		n.awaitUp(t, "a")

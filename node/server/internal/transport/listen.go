@@ -67,7 +67,8 @@ func (t *Transport) bind(at *net.TCPAddr) error {
 		tcp.Close()
 		return err
 	}
-	t.port.tcp, t.port.udp = tcp, udp
+	t.port.tcp = tcp
+	t.port.udp = udp
 	return nil
 }
 

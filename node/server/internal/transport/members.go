@@ -87,7 +87,8 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.Logger = memberlistLog(t.log)
 	c.EnableCompression = false
 	c.TCPTimeout = t.cfg.handshakeTimeout()
-	c.ProbeInterval, c.ProbeTimeout = t.cfg.ProbeInterval, t.cfg.ProbeTimeout
+	c.ProbeInterval = t.cfg.ProbeInterval
+	c.ProbeTimeout = t.cfg.ProbeTimeout
 	c.GossipInterval = t.cfg.GossipInterval
 	// An unresponsive node is declared dead after three probe intervals if other
 	// nodes confirm the suspicion, and otherwise after six.
@@ -100,7 +101,9 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	// Let a dead node return at a different address immediately.
 	c.DeadNodeReclaimTime = time.Nanosecond
 	d := delegate{owner: t, ctx: transport.ctx}
-	c.Delegate, c.Events, c.Alive = d, d, d
+	c.Delegate = d
+	c.Events = d
+	c.Alive = d
 	return c
 }
 
@@ -154,7 +157,8 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 		if p.cancel != nil && p.member.Addr != m.Addr {
 			p.cancel(errPeerReaddressed)
 		}
-		p.member, p.alive = m, true
+		p.member = m
+		p.alive = true
 		p.nudge()
 		return
 	}

@@ -165,7 +165,8 @@ func TestSlowStrangerIsDisconnected(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, change := &link{rate: 1 << 30}, noChange
+				l := &link{rate: 1 << 30}
+				change := noChange
 				if tt.tls {
 					change = secured(newCA(t).identity(t))
 				}

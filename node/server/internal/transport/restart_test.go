@@ -35,7 +35,9 @@ func TestRestartElsewhere(t *testing.T) {
 				return cfg
 			}
 			a := open(t, quick("a"))
-			b, c, d := open(t, quick("b", a.Addr())), open(t, quick("c", a.Addr())), open(t, quick("d", a.Addr()))
+			b := open(t, quick("b", a.Addr()))
+			c := open(t, quick("c", a.Addr()))
+			d := open(t, quick("d", a.Addr()))
 			stay := []*node{a, b, c}
 			for _, n := range []*node{a, b, c, d} {
 				n.await(t, "three streams", func() bool { return len(n.up) == 3 })

@@ -97,9 +97,11 @@ func (c *handshakeConn) Write(p []byte) (int, error) {
 }
 
 func (c *handshakeConn) Read(p []byte) (int, error) {
-	left, tooLong := c.left, errHandshakeTooLong
+	left := c.left
+	tooLong := errHandshakeTooLong
 	if !c.pastHello.Load() {
-		left, tooLong = c.left-(maxHandshake-maxClientHello), errClientHelloTooLong
+		left = c.left - (maxHandshake - maxClientHello)
+		tooLong = errClientHelloTooLong
 	}
 	if left == 0 {
 		return 0, tooLong
@@ -169,7 +171,8 @@ func (t *Transport) logHandshake(conn net.Conn, err error) {
 	case op != nil && op.Op == "remote error": // a TLS alert
 		message = "the other end of a peer connection rejected this node; its log says why"
 	case plain:
-		message, err = "rejected a connection without TLS", errNoTLS
+		message = "rejected a connection without TLS"
+		err = errNoTLS
 	}
 	t.limitedLog.Warn(message, zap.Stringer("addr", conn.RemoteAddr()), zap.Error(err), zap.Uint64("since_start", t.count.Refused.Add(1)))
 }
@@ -196,7 +199,8 @@ func (t *Transport) closeWhenDistrusted(conn net.Conn) (stop func()) {
 // checkTrust implements closeWhenDistrusted. It also reports that this node's
 // own certificate has expired, because otherwise only its peers could say so.
 func (t *Transport) checkTrust() {
-	id, now := t.cfg.Identity(), time.Now()
+	id := t.cfg.Identity()
+	now := time.Now()
 	if now.After(id.Expires) || now.After(id.CAExpires) {
 		t.limitedLog.Error("this node's certificate or its CA has expired, so peers and clients reject it: renew it",
 			zap.Time("expires", id.Expires), zap.Time("ca_expires", id.CAExpires))

@@ -33,7 +33,8 @@ type ca struct{ certs.Dir }
 
 func newCA(t *testing.T) ca {
 	t.Helper()
-	dir, until := certs.Dir(t.TempDir()), time.Now().Add(time.Hour)
+	dir := certs.Dir(t.TempDir())
+	until := time.Now().Add(time.Hour)
 	if err := dir.CreateCA(until); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +114,8 @@ func exchange(t *testing.T, conn net.Conn, request []byte) []byte {
 
 func TestStrangerLearnsNothingOverTCP(t *testing.T) {
 	own := newCA(t)
-	id, later := own.identity(t), time.Now().Add(time.Hour)
+	id := own.identity(t)
+	later := time.Now().Add(time.Hour)
 	log, logs := observed()
 	cfg := config("a")
 	secured(id)(&cfg)
@@ -170,7 +172,8 @@ func TestDialerRejectsImpostors(t *testing.T) {
 		log, logs := observed()
 		cfg := config("a", impostor.Addr().String())
 		secured(own.identity(t))(&cfg)
-		cfg.Log, cfg.DialTimeout = log, patience
+		cfg.Log = log
+		cfg.DialTimeout = patience
 		a := open(t, cfg)
 		conn, err := impostor.Accept()
 		if err != nil {
@@ -198,8 +201,14 @@ func TestStrangerLearnsNothingOverUDP(t *testing.T) {
 	// ping reports whether a responds to a real memberlist with these settings.
 	ping := func(label string, key []byte, wait time.Duration) bool {
 		c := memberlist.DefaultLocalConfig()
-		c.Name, c.BindAddr, c.BindPort, c.LogOutput = "stranger", "127.0.0.1", 0, io.Discard
-		c.Label, c.SecretKey, c.ProbeTimeout, c.ProbeInterval = label, key, wait, 2*patience
+		c.Name = "stranger"
+		c.BindAddr = "127.0.0.1"
+		c.BindPort = 0
+		c.LogOutput = io.Discard
+		c.Label = label
+		c.SecretKey = key
+		c.ProbeTimeout = wait
+		c.ProbeInterval = 2 * patience
 		list, err := memberlist.Create(c)
 		if err != nil {
 			t.Fatal(err)
@@ -249,7 +258,8 @@ func TestStreamEndsWhenItsCertificateExpires(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
 	secured(id)(&cfg)
-	cfg.Log, cfg.IdleTimeout = log, 2*patience
+	cfg.Log = log
+	cfg.IdleTimeout = 2 * patience
 	a := open(t, cfg)
 	conn := tls.Client(dial(t, a.Addr()), presenting(own.issue(t, certs.PeerName, time.Now().Add(-time.Minute))))
 	exchange(t, conn, hello(t, secretName, "x"))
@@ -264,7 +274,8 @@ func TestNodeReportsItsOwnExpiry(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
 	secured(id)(&cfg)
-	cfg.Log, cfg.ProbeInterval = log, 10*time.Millisecond
+	cfg.Log = log
+	cfg.ProbeInterval = 10 * time.Millisecond
 	a := open(t, cfg)
 	awaitLine(t, logs, "this node's certificate or its CA has expired")
 
@@ -279,7 +290,8 @@ func TestStreamsEndWhenTheirCAIsRemoved(t *testing.T) {
 	ids[1].Store(previous.identity(t, next))
 	a, b := pair(t, func(cfg *transport.Config) {
 		secured(nil)(cfg)
-		cfg.Identity, cfg.IdleTimeout = ids[cfg.ID[0]-'a'].Load, 2*patience
+		cfg.Identity = ids[cfg.ID[0]-'a'].Load
+		cfg.IdleTimeout = 2 * patience
 	})
 	ids[0].Store(next.identity(t))
 	for _, n := range []*node{a, b} {
@@ -322,7 +334,8 @@ func TestHandshakeBound(t *testing.T) {
 		log, logs := observed()
 		cfg := config("a")
 		secured(id)(&cfg)
-		cfg.Log, cfg.DialTimeout = log, 2*patience
+		cfg.Log = log
+		cfg.DialTimeout = 2 * patience
 		conn := dial(t, open(t, cfg).Addr())
 		t.Cleanup(func() { awaitLine(t, logs, want) })
 		return conn

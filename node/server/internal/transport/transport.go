@@ -225,7 +225,8 @@ func (t *Transport) Members() []Member {
 	for _, p := range t.peers {
 		if t.isPresent(p) {
 			m := p.member
-			m.Connected, m.DialError = p.connected(), p.dialError
+			m.Connected = p.connected()
+			m.DialError = p.dialError
 			m.Lossy = m.Connected && p.outbound.lossy.Load()
 			members = append(members, m)
 		}

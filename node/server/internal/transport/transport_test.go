@@ -261,7 +261,8 @@ func TestAdvertise(t *testing.T) {
 func TestMemberBound(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
-	cfg.MaxPeers, cfg.Log = 1, log
+	cfg.MaxPeers = 1
+	cfg.Log = log
 	a := open(t, cfg)
 	b := open(t, config("b", a.Addr()))
 	a.awaitUp(t, "b")

@@ -80,7 +80,8 @@ func TestHeartbeats(t *testing.T) {
 func awaitHeartbeats(t *testing.T, n *node, count uint64) {
 	t.Helper()
 	const heartbeat = 15 // bytes
-	begun, tick := n.Stats().BytesIn.Load(), time.NewTicker(10*time.Millisecond)
+	begun := n.Stats().BytesIn.Load()
+	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for late := time.After(patience); n.Stats().BytesIn.Load()-begun < count*heartbeat; {
 		select {
@@ -144,9 +145,12 @@ func TestHealedPartition(t *testing.T) {
 	network := twoRegions(t, 2*time.Millisecond)
 	openIn := func(id store.NodeID, region string, seeds ...string) *node {
 		cfg := config(id, seeds...)
-		cfg.WAN, cfg.Region = network, region
-		cfg.ProbeInterval, cfg.ProbeTimeout = 100*time.Millisecond, 50*time.Millisecond
-		cfg.DialTimeout, cfg.IdleTimeout = 500*time.Millisecond, 500*time.Millisecond
+		cfg.WAN = network
+		cfg.Region = region
+		cfg.ProbeInterval = 100 * time.Millisecond
+		cfg.ProbeTimeout = 50 * time.Millisecond
+		cfg.DialTimeout = 500 * time.Millisecond
+		cfg.IdleTimeout = 500 * time.Millisecond
 		cfg.ReconnectInterval = time.Second
 		return open(t, cfg)
 	}
