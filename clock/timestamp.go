@@ -39,7 +39,7 @@ func (t Timestamp) Compare(u Timestamp) int {
 }
 
 func (t Timestamp) before(u Timestamp) bool {
-	return t.Wall < u.Wall || t.Wall == u.Wall && t.Logical < u.Logical
+	return t.Wall < u.Wall || (t.Wall == u.Wall && t.Logical < u.Logical)
 }
 
 // Later returns the greater of t and u.

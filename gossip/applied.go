@@ -80,7 +80,7 @@ func (a *appliedRows) OutOfOrder(origin store.Origin) spanSet { return a.outOfOr
 // then pulled again in order.
 func (a *appliedRows) AddOutOfOrder(origin store.Origin, s Span) {
 	spans, known := a.outOfOrder[origin]
-	if s.Through <= s.From || !known && len(a.outOfOrder) >= a.cfg.MaxOrigins {
+	if s.Through <= s.From || (!known && len(a.outOfOrder) >= a.cfg.MaxOrigins) {
 		return
 	}
 	spans.Add(s)

@@ -75,7 +75,7 @@ func (b *boots) MayHandle(from store.NodeID, m Message) bool {
 	case *LeaseMessage:
 		return b.check.Trusts(from)
 	case *MembershipMessage:
-		return m.Step != membership.Prepare && m.Step != membership.Accept && m.Step != membership.CheckQuorum || b.check.Trusts(from)
+		return (m.Step != membership.Prepare && m.Step != membership.Accept && m.Step != membership.CheckQuorum) || b.check.Trusts(from)
 	}
 	return true
 }

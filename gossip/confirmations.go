@@ -155,7 +155,7 @@ func (b *backoff) shouldRequest(now time.Duration, have uint64, roundTrip time.D
 		b.requests = 0
 	}
 	b.rounds++
-	if now < b.answerDue || b.requests >= eagerRequests && b.rounds%backoffRounds != 0 {
+	if now < b.answerDue || (b.requests >= eagerRequests && b.rounds%backoffRounds != 0) {
 		return false
 	}
 	b.requests++

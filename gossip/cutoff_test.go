@@ -97,7 +97,7 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 	during := n.write(gone, "during", 10)
 	cut := n.lose
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-		return cut(from, to, m) || from == "a1" && to == b.peer.ID
+		return cut(from, to, m) || (from == "a1" && to == b.peer.ID)
 	}
 	n.deliver(gone.peer.ID, b.peer.ID, &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: b.Resolved().Next(), Epoch: b.Membership().Epoch().Number}})
 	if !b.NeedsSnapshot() {
@@ -290,7 +290,7 @@ func TestVectorAdvancesAfterABallot(t *testing.T) {
 		n.run(5 * time.Second) // grantors change
 		n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
 			_, chunk := m.(*gossip.Chunk)
-			return chunk || isMembership(m) && from == b.peer.ID
+			return chunk || (isMembership(m) && from == b.peer.ID)
 		}
 		n.large(writer, "large", 1)
 		n.run(time.Second)
@@ -401,7 +401,7 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
 		batch, isBatch := m.(*gossip.LogBatch)
 		_, chunk := m.(*gossip.Chunk)
-		return to == b.peer.ID && (chunk || isBatch && batch.Origin == a.origin && batch.From == 1)
+		return to == b.peer.ID && (chunk || (isBatch && batch.Origin == a.origin && batch.From == 1))
 	}
 	gap := n.write(a, "gap", 10)
 	n.run(20 * time.Millisecond)

@@ -139,7 +139,7 @@ func (e *Engine) WithdrawOffers() { e.offers.Clear() }
 // (see bootcheck.Check). That disk could be an old copy, and the members would never tell a non-member
 // so.
 func (e *Engine) Lease() lease.Lease {
-	if mode := e.mode(); mode.needsSnapshot || mode.joining && e.boots.Pending() {
+	if mode := e.mode(); mode.needsSnapshot || (mode.joining && e.boots.Pending()) {
 		return lease.Lease{}
 	}
 	return e.leases.Lease()
@@ -284,5 +284,5 @@ func (e *Engine) CheckRecovery(lost []store.NodeID) error {
 // Recovering reports whether the cluster is being recovered and this node may still lack writes that a
 // survivor had.
 func (e *Engine) Recovering() bool {
-	return e.membership.Recovering() || e.membership.IsMember() && e.Resolved().Compare(e.membership.Epoch().Recovery.Timestamp) < 0
+	return e.membership.Recovering() || (e.membership.IsMember() && e.Resolved().Compare(e.membership.Epoch().Recovery.Timestamp) < 0)
 }

@@ -34,7 +34,7 @@ func (g *gaps) chooseSource(now clock.Reading, missing *gap) *peer {
 	}
 	nearest := g.peers.Nearest(sources, origin, "")
 	writer := g.peers.Get(origin.Node)
-	if nearest == nil || !nearest.far || writer == nil || !isPushing(now, writer, origin) && !g.isBacklog(missing, nearest) {
+	if nearest == nil || !nearest.far || writer == nil || (!isPushing(now, writer, origin) && !g.isBacklog(missing, nearest)) {
 		return nearest
 	}
 	if slices.Contains(sources, writer) {
@@ -63,7 +63,7 @@ func (g *gaps) noteOtherSender(now clock.Reading, gap *gap, p *peer, batch *LogB
 	if gap != nil {
 		source = g.peers.Get(gap.source)
 	}
-	replaces := source == nil || !pulled && source.Region == p.Region
+	replaces := source == nil || (!pulled && source.Region == p.Region)
 	switch {
 	case gap != nil && replaces && batch.From <= applied && g.importer(gap) == "" && now.Mono >= gap.pausedUntil:
 		g.leaveSource(now, gap)

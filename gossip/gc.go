@@ -61,7 +61,7 @@ func newCollector(
 // are comparable only after both finish sweeping.
 func (c *collector) HasWork() bool {
 	stable := c.progress.Stable()
-	return !stable.IsZero() && (c.sweep.stable != stable || !c.sweep.done) || c.rows > c.cfg.MaxRows
+	return (!stable.IsZero() && (c.sweep.stable != stable || !c.sweep.done)) || c.rows > c.cfg.MaxRows
 }
 
 // Tick collects a bounded amount of garbage.

@@ -65,7 +65,7 @@ func TestNeighborsConnectARegion(t *testing.T) {
 				to := n.neighbors()
 				for _, s := range n.sites {
 					id := s.peer.ID
-					if got, want := len(to[id]), min(len(n.sites)-1, 6); got > want || len(n.sites) <= 7 && got < want {
+					if got, want := len(to[id]), min(len(n.sites)-1, 6); got > want || (len(n.sites) <= 7 && got < want) {
 						t.Fatalf("of %d sites %s sends its status to %d others, want %d", len(n.sites), id, got, want)
 					}
 					if got := countReached(to, id); got != len(n.sites) {
@@ -166,7 +166,7 @@ func TestResolvedSpreadsThroughOthers(t *testing.T) {
 func TestStatusCrossesAThirdRegion(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "b1", "b2", "c1", "c2")
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
-		return from[0] == 'a' && to[0] == 'c' || from[0] == 'c' && to[0] == 'a'
+		return (from[0] == 'a' && to[0] == 'c') || (from[0] == 'c' && to[0] == 'a')
 	}
 	for i := range 200 {
 		n.write(n.sites[i%len(n.sites)], fmt.Sprint(i), 10)

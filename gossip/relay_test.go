@@ -369,7 +369,7 @@ func TestRelayKeepsToMaxWindow(t *testing.T) {
 		slow = n.sites[2]
 	}
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
-		return from == slow.peer.ID || to == slow.peer.ID && from == "a1"
+		return from == slow.peer.ID || (to == slow.peer.ID && from == "a1")
 	}
 	n.sent = nil
 	for i := range 100 {
@@ -446,7 +446,7 @@ func TestPullFromPeerThatIsBehindDoesNotTimeOut(t *testing.T) {
 	n.write(a, "k", 10)
 	n.settle()
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-		return from == "a1" && isLogBatch(m) || from == relay.peer.ID && to == "a1"
+		return (from == "a1" && isLogBatch(m)) || (from == relay.peer.ID && to == "a1")
 	}
 	n.write(a, "k", 10) // only a has it, and all know that
 	n.run(cfg.StatusInterval)

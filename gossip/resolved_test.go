@@ -88,7 +88,7 @@ func isStatus(m gossip.Message) bool     { _, ok := m.(*gossip.Status); return o
 // partition loses all messages between two sites.
 func partition(a, b store.NodeID) func(from, to store.NodeID, m gossip.Message) bool {
 	return func(from, to store.NodeID, _ gossip.Message) bool {
-		return from == a && to == b || from == b && to == a
+		return (from == a && to == b) || (from == b && to == a)
 	}
 }
 
@@ -262,7 +262,7 @@ func TestNothingIsClosedWhileAdmitting(t *testing.T) {
 		if from == "a1" && r.Step == membership.Accept && minTimestamp.IsZero() {
 			minTimestamp = r.Value.MinTimestamp
 		}
-		return r.Step == membership.Accepted || r.Step == membership.Prepare && from != "a1"
+		return r.Step == membership.Accepted || (r.Step == membership.Prepare && from != "a1")
 	}
 	n.join("d1")
 	was := a.Membership().Epoch().Number
@@ -401,7 +401,7 @@ func TestClosedCountsDespiteLaterWrites(t *testing.T) {
 			n := newCluster(t, "a1", "b1", "c1")
 			a, b := n.sites[0], n.sites[1]
 			n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-				return to == "b1" && isLogBatch(m) || from == "a1" && to == "c1" && isStatus(m)
+				return (to == "b1" && isLogBatch(m)) || (from == "a1" && to == "c1" && isStatus(m))
 			}
 			n.write(a, "before", 10)
 			former := a.origin

@@ -56,7 +56,7 @@ func (r *routes) localTiebreakerOf(writer store.NodeID) store.NodeID {
 		return ""
 	}
 	for _, id := range epoch.GrantorSet(w.Region).Grantors {
-		if p := r.peers.Get(id); id == r.self.ID || p != nil && !p.far {
+		if p := r.peers.Get(id); id == r.self.ID || (p != nil && !p.far) {
 			return id
 		}
 	}

@@ -254,7 +254,7 @@ func TestSnapshotGoesOnWithAnotherDonor(t *testing.T) {
 	donor := progress().Donor
 	c.PeerDown(n.now, donor)
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
-		return from == donor && to == "b3" || from == "b3" && to == donor
+		return (from == donor && to == "b3") || (from == "b3" && to == donor)
 	}
 	n.until("the snapshot is installed", c.hasSnapshot)
 	n.lose = nil

@@ -121,7 +121,7 @@ func (s *snapshots) WillCover(origin store.Origin, seq uint64) bool {
 		return false
 	}
 	covered, found := s.current.pages.Vector().Find(origin)
-	return seq <= covered || !found && beganBelow(origin, s.current.pages.Stable())
+	return seq <= covered || (!found && beganBelow(origin, s.current.pages.Stable()))
 }
 
 // CheckRecovery returns an error if a snapshot is in progress, because the replica is then incomplete.

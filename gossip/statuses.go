@@ -418,7 +418,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 func (s *statuses) scheduleExchange(now clock.Reading) {
 	exchange, request := s.exchanges.nextRound(now, s.cfg.ExchangeInterval)
 	for _, p := range s.neighbors {
-		if s.batchesFor(p) && exchange || p.far && p.batches && request {
+		if (s.batchesFor(p) && exchange) || (p.far && p.batches && request) {
 			next := s.schedule(p)
 			next.full = true
 			next.requestFull = next.requestFull || request

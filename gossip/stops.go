@@ -60,7 +60,7 @@ func (s *stops) IsMajority(mode mode, members []membership.Member) bool {
 
 func (s *stops) hasStopped(mode mode, id store.NodeID) bool {
 	p := s.peers.Get(id)
-	return id == s.self && mode.stopped || p != nil && p.stopped
+	return (id == s.self && mode.stopped) || (p != nil && p.stopped)
 }
 
 // DueForRemoval returns the stopped members that should be removed now. A member that stopped only

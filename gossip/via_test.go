@@ -44,7 +44,7 @@ func TestBatchesHaveVia(t *testing.T) {
 	n.settle()
 	var ahead bool
 	for _, via := range a2.replica.vias {
-		ahead = ahead || via.OutOfOrder && via.Path == gossip.PathFresh
+		ahead = ahead || (via.OutOfOrder && via.Path == gossip.PathFresh)
 	}
 	if !ahead {
 		t.Errorf("batches came to a2 as %+v, want one ahead of what was lost", a2.replica.vias)

@@ -84,7 +84,7 @@ func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
 func (n *Node) scheduleReply(r Reply, of Write) {
 	if of.Ack == AckLocal {
 		// A retry may have matched an unsynced entry from a peer.
-		n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0 && n.unsynced.any
+		n.step.mustSync = n.step.mustSync || (n.cfg.SyncInterval == 0 && n.unsynced.any)
 		r.Ack = AckLocal
 		n.reply(r)
 		return

@@ -313,7 +313,7 @@ func TestRequestIDIsNotReused(t *testing.T) {
 				t.Fatalf("Step = %+v, %v, want two replies", out.Replies, err)
 			}
 			slices.SortFunc(out.Replies, func(a, b node.Reply) int { return cmp.Compare(a.Ticket, b.Ticket) })
-			if a, b := out.Replies[0], out.Replies[1]; a.Err != nil || !errors.Is(b.Err, tt.want) || b.Err == nil && a.Version != b.Version {
+			if a, b := out.Replies[0], out.Replies[1]; a.Err != nil || !errors.Is(b.Err, tt.want) || (b.Err == nil && a.Version != b.Version) {
 				t.Errorf("the replies are %+v and %+v, want the second to have the error %v or the first one's version", a, b, tt.want)
 			}
 		})

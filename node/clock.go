@@ -58,7 +58,7 @@ func (n *Node) awaitingClocks(now clock.Reading) bool {
 	members := len(n.Epoch().Members)
 	n.clocks.compared = n.clocks.compared || n.engine.ClocksCompared() >= max(1, min(2, members-1)) ||
 		now.Mono-n.clocks.waitsSince > clockWait
-	return !n.clocks.compared && members != 1 && (members > 0 || !n.cfg.Bootstrap && n.membership.init == nil)
+	return !n.clocks.compared && members != 1 && (members > 0 || (!n.cfg.Bootstrap && n.membership.init == nil))
 }
 
 // watchClock emits an event when the clock becomes skewed and when it recovers.

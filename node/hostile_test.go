@@ -112,7 +112,7 @@ var (
 			s.Progress = &progress.Report{Closed: someTimestamps.Draw(t, "C"), Lags: someBytes.Draw(t, "lags")}
 			s.StableVotes = &progress.Votes{At: someTimestamps.Draw(t, "tally"), Have: someBytes.Draw(t, "have")}
 		}
-		if s.Full || s.Hash != 0 && rapid.Bool().Draw(t, "true") {
+		if s.Full || (s.Hash != 0 && rapid.Bool().Draw(t, "true")) {
 			s.Hash = gossip.HashVector(s.Vector)
 		}
 		return s

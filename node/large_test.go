@@ -127,7 +127,7 @@ func TestDrainAcceptsWhatWasOffered(t *testing.T) {
 			replies = append(replies, out.Replies...)
 			for _, env := range out.Messages {
 				m, ok := env.Message.(*gossip.MembershipMessage)
-				leaves = leaves || ok && m.Step == membership.LeaveRequest
+				leaves = leaves || (ok && m.Step == membership.LeaveRequest)
 			}
 		}
 		return leaves

@@ -460,7 +460,7 @@ func TestWritesOutOfBounds(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			err := n.Write(at(1), 1, tt.w)
-			if tt.ok != (err == nil) || err != nil && !errors.Is(err, node.ErrWrite) {
+			if tt.ok != (err == nil) || (err != nil && !errors.Is(err, node.ErrWrite)) {
 				t.Errorf("Write = %v, want accepted: %v", err, tt.ok)
 			}
 			flush(t, n)
@@ -483,7 +483,7 @@ func TestConfigValidate(t *testing.T) {
 			cfg := node.DefaultConfig()
 			tt.edit(&cfg)
 			err := cfg.Validate()
-			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+			if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("Validate = %v, want %q", err, tt.want)
 			}
 		})

@@ -50,7 +50,7 @@ func (n *Node) commitBatch() (synced bool, err error) {
 // changes that must survive a crash, if a client is waiting for confirmation
 // from other nodes, or if the sync of an earlier commit is due.
 func (n *Node) WillSync() bool {
-	return n.step.mustSync || n.unsynced.any && n.step.now.Mono >= n.syncDue()
+	return n.step.mustSync || (n.unsynced.any && n.step.now.Mono >= n.syncDue())
 }
 
 // syncDue returns the monotonic time at which the next sync is due.

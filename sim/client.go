@@ -67,9 +67,9 @@ func (w *Workload) validate(regions int) error {
 		return errors.New("needs for each distribution " + wantTable)
 	case w.Begin < 0 || w.End < 0 || w.Failback < 0:
 		return errors.New("has a negative begin, end or failback")
-	case len(w.Interval) == 0 || w.Sessions > 0 && w.Interval[len(w.Interval)-1].Value == 0:
+	case len(w.Interval) == 0 || (w.Sessions > 0 && w.Interval[len(w.Interval)-1].Value == 0):
 		return errors.New("needs an interval")
-	case w.Keys < 1 || w.Popularity != nil && len(w.Popularity) != w.Keys:
+	case w.Keys < 1 || (w.Popularity != nil && len(w.Popularity) != w.Keys):
 		return errors.New("needs at least one key, and a popularity for all keys or for none")
 	case !w.Counter && w.Mix == OperationMix{}:
 		return errors.New("needs a mix or a counter")
@@ -303,7 +303,7 @@ func (c *Client) switchTo(region int) {
 // start of the run, leaves the client where it is.
 func (c *Client) move() {
 	switch others := uint64(len(c.regions[c.region]) - 1); {
-	case c.moves == 0 || c.Near && others == 0:
+	case c.moves == 0 || (c.Near && others == 0):
 	case c.Near:
 		c.steps += 1 + Below(c.rand("given step", c.moves), others)
 	default:

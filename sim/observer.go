@@ -245,7 +245,7 @@ func (v *Votes) Note(m gossip.Message) bool {
 		if m.Step == membership.LeaveRequest {
 			v.Leave = m.Number
 		}
-		if m.Step != membership.Promise && m.Step != membership.Accepted || m.Number < v.Epoch {
+		if (m.Step != membership.Promise && m.Step != membership.Accepted) || m.Number < v.Epoch {
 			return false
 		}
 		if m.Number > v.Epoch {

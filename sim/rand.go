@@ -90,7 +90,7 @@ type Distribution []Quantile
 // valid reports whether t is absent, or a complete table without negative values.
 func (t Distribution) valid() bool {
 	for i, q := range t {
-		if q.Value < 0 || i > 0 && q.Below < t[i-1].Below {
+		if q.Value < 0 || (i > 0 && q.Below < t[i-1].Below) {
 			return false
 		}
 	}

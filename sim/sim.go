@@ -381,7 +381,7 @@ func (cfg Config) Validate() error {
 		machines []int
 	}{{"Absent", cfg.Absent}, {"Core", cfg.Core}} {
 		for i, machine := range set.machines {
-			if machine < 0 || machine >= cfg.Nodes || i > 0 && machine <= set.machines[i-1] {
+			if machine < 0 || machine >= cfg.Nodes || (i > 0 && machine <= set.machines[i-1]) {
 				return invalid(set.name, "is %v, must list machine numbers below %d in ascending order", set.machines, cfg.Nodes)
 			}
 		}

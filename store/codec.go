@@ -42,7 +42,7 @@ func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 		c.Text("name", &e.Key.Name, 0, MaxName)
 	}
 	c.content(e)
-	if !c.Null(e.Metadata == nil || len(e.Metadata) == 0 && !c.Lenient()) {
+	if !c.Null(e.Metadata == nil || (len(e.Metadata) == 0 && !c.Lenient())) {
 		c.Bytes("metadata", &e.Metadata, 1, MaxMetadata)
 	}
 	msgpack.Number(&c.Cursor, "expires", &e.Expires, 0, math.MaxInt64)
@@ -98,7 +98,7 @@ func (c *Codec) content(e *Entry) {
 	default:
 		c.Bytes("value", &e.Value, 0, MaxInline)
 	}
-	if e.Tombstone && e.Manifest != nil || (e.Tombstone || e.Manifest != nil) && len(e.Value) > 0 {
+	if (e.Tombstone && e.Manifest != nil) || ((e.Tombstone || e.Manifest != nil) && len(e.Value) > 0) {
 		c.Fail("value", "a tombstone, a manifest and an inline value are mutually exclusive")
 	}
 }

@@ -43,7 +43,7 @@ func (a *address) Set(s string) error {
 	}
 	for i, part := range parts {
 		u, err := url.Parse(a.url(part))
-		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || i > 0 && !a.several {
+		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || (i > 0 && !a.several) {
 			return fmt.Errorf("want an address like 127.0.0.1:8701")
 		}
 		parts[i] = strings.TrimSuffix(part, "/")

@@ -231,7 +231,7 @@ func TestChaosDryRun(t *testing.T) {
 		"replace-every-node":            "",
 		"region-hears-but-cannot-speak": "",
 	} {
-		if got := refused[name]; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := refused[name]; !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s is refused with %q, want %q", name, got, want)
 		}
 	}

@@ -97,7 +97,7 @@ func TestHelmChart(t *testing.T) {
 					t.Fatalf("%s has %d containers, want 1", name, len(pod.Containers))
 				}
 				checkFlagsExist(t, pod.Containers[0].Args)
-				if secured := values == "insecure=false"; secured != (len(pod.Volumes) > 0) || secured && slices.Contains(pod.Containers[0].Args, "--insecure") {
+				if secured := values == "insecure=false"; secured != (len(pod.Volumes) > 0) || (secured && slices.Contains(pod.Containers[0].Args, "--insecure")) {
 					t.Errorf("%s has the arguments %q and the volumes %v", name, pod.Containers[0].Args, pod.Volumes)
 				}
 			}

@@ -38,7 +38,7 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 	other := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startDev(t, 1, 1).Nodes()[0].APIAddr()})
 	var refused atomic.Bool
 	cloudflare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer secret" || r.Method == http.MethodPut && !refused.Swap(true) {
+		if r.Header.Get("Authorization") != "Bearer secret" || (r.Method == http.MethodPut && !refused.Swap(true)) {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}

@@ -118,7 +118,7 @@ number to step forward. With --output json, each step is one line of JSON.
 		isPlan := len(files) == 1 && experiment.IsPlan(files[0])
 		isScenario := len(files) == 1 && !isPlan
 		switch {
-		case shard.Count > 0 && (!isScenario || flags.report != "" && flags.report != experiment.NoReport):
+		case shard.Count > 0 && (!isScenario || (flags.report != "" && flags.report != experiment.NoReport)):
 			return usageError("--shard needs a SCENARIO, and leaves --report to 'hearsay sim merge'")
 		case steps.wanted() && !isPlan:
 			return usageError("--trace and --until need a PLAN, such as the plan.yaml in the data of a report")

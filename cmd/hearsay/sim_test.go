@@ -196,7 +196,7 @@ func TestSimJSON(t *testing.T) {
 				}
 			}
 		}
-		if documents == 0 || documents > 1 && !steps {
+		if documents == 0 || (documents > 1 && !steps) {
 			t.Errorf("%s: %d documents, want one, or one for each step: %s", command, documents, asJSON.stdout)
 		}
 	}

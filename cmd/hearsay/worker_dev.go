@@ -111,7 +111,7 @@ func (f *workerDevFlags) check() (*url.URL, error) {
 		return nil, nil
 	}
 	u, err := url.Parse(f.upstream)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Port() == "" {
 		return nil, usageError("--upstream is %q, want a URL like http://localhost:3000", f.upstream)
 	}
 	return u, nil

@@ -27,7 +27,7 @@ func (g *Group) requestLease() {
 		}
 	}
 	g.nextRequest = g.now.Mono + g.cfg.Retry
-	if g.lease.Valid(g.now) || len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder { // the set is full
+	if g.lease.Valid(g.now) || (len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder) { // the set is full
 		g.nextRequest = g.nextPeriod(g.cfg.Renew)
 	}
 }

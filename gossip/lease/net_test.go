@@ -110,7 +110,7 @@ func (w *net) send(from, to int, message any) { w.network.Send(w.elapsed(), from
 
 // delays loses, delays and duplicates messages at random.
 func (w *net) delays(p packet) (delays []time.Duration) {
-	if w.cut[[2]int{p.From, p.To}] > w.now || w.loss > 0 && w.rng.IntN(w.loss) == 0 {
+	if w.cut[[2]int{p.From, p.To}] > w.now || (w.loss > 0 && w.rng.IntN(w.loss) == 0) {
 		return nil
 	}
 	for copies := 1; copies > 0; copies-- {

@@ -128,7 +128,7 @@ func (g *Group) candidates() []candidate {
 func (g *Group) countSupporters(p *peer) int {
 	n := 0
 	for _, q := range g.peers {
-		if q.grantor && q.id != g.self && (q == p || !g.silent(q.lastReply) && !slices.Contains(q.unreachable, p.id)) {
+		if q.grantor && q.id != g.self && (q == p || (!g.silent(q.lastReply) && !slices.Contains(q.unreachable, p.id))) {
 			n++
 		}
 	}

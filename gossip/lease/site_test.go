@@ -137,7 +137,7 @@ func (s *site) top() int64 {
 }
 
 func (s *site) apply(x write) {
-	if s.stuck && x.dot.Origin != s.own.Origin || uint64(len(s.log[x.dot.Origin]))+1 != x.dot.Seq {
+	if (s.stuck && x.dot.Origin != s.own.Origin) || uint64(len(s.log[x.dot.Origin]))+1 != x.dot.Seq {
 		return // known already, or above a gap
 	}
 	s.log[x.dot.Origin] = append(s.log[x.dot.Origin], x.timestamp)
@@ -269,7 +269,7 @@ func (s *site) broadcast(vector store.VersionVector) {
 	}
 	s.pushed = s.own.Seq
 	tag := s.group.Tag()
-	news := s.moved && vector.Covers(s.vector) || tag != s.sentTag || w.now >= s.next
+	news := (s.moved && vector.Covers(s.vector)) || tag != s.sentTag || w.now >= s.next
 	for _, peer := range w.sites {
 		if peer == s {
 			continue

@@ -143,7 +143,7 @@ func (w *net) step() {
 // nearest returns the first site of another region, or the last one if distances are reversed for
 // s.
 func (w *net) nearest(s *site) (nearest store.NodeID) {
-	turned := w.nearestReversed || w.nearestDiffers && slices.Index(w.sites, s) >= len(w.sites)/2
+	turned := w.nearestReversed || (w.nearestDiffers && slices.Index(w.sites, s) >= len(w.sites)/2)
 	for _, other := range w.sites {
 		if other.region != s.region && (nearest == "" || turned) {
 			nearest = other.id
@@ -261,7 +261,7 @@ func (w *net) hasExpectedGrantors() bool {
 		}
 		want := min(len(own), membership.MaxGrantors)
 		has := e.GrantorSet(s.region).Grantors
-		if len(has) != want || len(own) <= want && slices.ContainsFunc(own, func(id store.NodeID) bool { return !slices.Contains(has, id) }) {
+		if len(has) != want || (len(own) <= want && slices.ContainsFunc(own, func(id store.NodeID) bool { return !slices.Contains(has, id) })) {
 			return false
 		}
 	}

@@ -171,7 +171,7 @@ func (m *Membership) WasStopped() bool { return m.hardState.WasStopped }
 
 // staying reports whether this node needs a new epoch, to be sure that it remains a member.
 func (m *Membership) staying() bool {
-	return (m.LeavePending() || m.WasStopped() && !m.stopped) && !m.leaving
+	return (m.LeavePending() || (m.WasStopped() && !m.stopped)) && !m.leaving
 }
 
 // Left reports whether this node was removed after Leave.
@@ -237,7 +237,7 @@ func (m *Membership) removable() (removable []store.NodeID) {
 	forget := m.Forgetting()
 	for i := range m.hardState.Epoch.Members {
 		id := m.hardState.Epoch.Members[i].Node
-		if (slices.Contains(forget, id) || slices.Contains(m.removal.leave, id) && m.mayConsent() || m.isGone(i)) && id != m.self.Node {
+		if (slices.Contains(forget, id) || (slices.Contains(m.removal.leave, id) && m.mayConsent()) || m.isGone(i)) && id != m.self.Node {
 			removable = append(removable, id)
 		}
 	}
@@ -255,8 +255,8 @@ func (m *Membership) mayConsent() bool {
 // isGone reports whether member i has been disconnected for too long, or has been replaced.
 func (m *Membership) isGone(i int) bool {
 	silence := m.silenceSince(m.lastSeen[i])
-	return silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt ||
-		silence >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i])
+	return (silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt) ||
+		(silence >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i]))
 }
 
 func (m *Membership) isReplaced(member Member) bool {

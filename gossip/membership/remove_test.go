@@ -142,7 +142,7 @@ func TestForgetExplainsRejection(t *testing.T) {
 	}
 	for _, tt := range tests {
 		err := a.Forget(w.now, tt.names, tt.force)
-		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+		if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
 			t.Errorf("Forget(%v, force %v) = %v, want %q", tt.names, tt.force, err, tt.want)
 		}
 	}

@@ -99,7 +99,7 @@ func (m *marks) countBelow(c clock.Timestamp) (count int) {
 	limit := c.Wall / lagUnit
 	wholeUnits := c == clock.Timestamp{Wall: limit * lagUnit}
 	for i, units := range m.units {
-		if units < limit || !wholeUnits && units == limit && m.at(i).Compare(c) < 0 {
+		if units < limit || (!wholeUnits && units == limit && m.at(i).Compare(c) < 0) {
 			count++
 		}
 	}

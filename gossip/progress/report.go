@@ -118,7 +118,7 @@ func (t *Table) Merge(c *Claim, epoch uint64) {
 		t.changed = true
 	}
 	r := c.Report // the lags are in the order of the members of the peer's epoch
-	if r == nil || c.Epoch != epoch || len(r.Lags) != LagBytes(len(t.members)) || len(r.Acked) > 0 && len(r.Acked) != len(r.Lags) {
+	if r == nil || c.Epoch != epoch || len(r.Lags) != LagBytes(len(t.members)) || (len(r.Acked) > 0 && len(r.Acked) != len(r.Lags)) {
 		return
 	}
 	from := 0

@@ -138,7 +138,7 @@ func (a *Account) Get(ctx context.Context, id, key string) (e Entry, err error) 
 	r := a.request(http.MethodGet, "namespaces", id, "values", key)
 	r.setHeader(headerMetadata, "true")
 	e.Info, err = a.client.call(ctx, r, func(resp *http.Response) (err error) {
-		if resp.StatusCode != http.StatusOK || a.endpoint == ClientPort && resp.Header.Get("Hearsay-Version") == "" {
+		if resp.StatusCode != http.StatusOK || (a.endpoint == ClientPort && resp.Header.Get("Hearsay-Version") == "") {
 			env, err := r.readEnvelope(resp)
 			return cmp.Or(err, env.failure(r, resp))
 		}

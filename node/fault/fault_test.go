@@ -56,7 +56,7 @@ func TestRoundTrip(t *testing.T) {
 			func(p fault.Param) int64 { return p.Max },
 		} {
 			for _, p := range fault.Params(s) {
-				if p.Name == "" || p.Help == "" || p.Min >= p.Max || !p.Required && (p.Default < p.Min || p.Default > p.Max) {
+				if p.Name == "" || p.Help == "" || p.Min >= p.Max || (!p.Required && (p.Default < p.Min || p.Default > p.Max)) {
 					t.Fatalf("%T has a parameter with a missing or malformed tag: %+v", s, p)
 				}
 				if s = p.With(s, choose(p)); p.Get(s) != choose(p) {

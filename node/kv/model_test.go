@@ -109,7 +109,7 @@ func (r replica) check(t *testing.T, history []action) []kv.Namespace {
 			want += " (" + n.ID + ")"
 		}
 		shown, titleErr := v.Title(n.ID)
-		if err != nil || titleErr != nil || n.Title != want || shown != want || titles[holder] != titles[n.ID] || renamed[n.ID] && !renamed[holder] {
+		if err != nil || titleErr != nil || n.Title != want || shown != want || titles[holder] != titles[n.ID] || (renamed[n.ID] && !renamed[holder]) {
 			t.Fatalf("%s is listed as %q and shown as %q, %v, want %q, and %q resolves to %s, %v; history: %v",
 				n.ID, n.Title, shown, titleErr, want, titles[n.ID], holder, err, history)
 		}

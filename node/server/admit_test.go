@@ -85,7 +85,7 @@ type stalledClient struct {
 }
 
 func (c *stalledClient) Write(p []byte) (int, error) {
-	if c.bytes == 0 || c.bytes <= 1<<20 && c.bytes+len(p) > 1<<20 {
+	if c.bytes == 0 || (c.bytes <= 1<<20 && c.bytes+len(p) > 1<<20) {
 		c.stalled()
 	}
 	runtime.KeepAlive(p) // a socket would still need it
@@ -186,7 +186,7 @@ func TestRequestsStayWithinTheirReservations(t *testing.T) {
 					body = io.MultiReader(io.LimitReader(body, int64(len(tt.body)-1)), last)
 				}
 				serveDirectly(s, client, tt.request, body, tt.header)
-				if client.Code != cmp.Or(tt.status, 200) || tt.status != 0 && client.bytes > 2<<10 {
+				if client.Code != cmp.Or(tt.status, 200) || (tt.status != 0 && client.bytes > 2<<10) {
 					t.Fatalf("status %d with %d bytes", client.Code, client.bytes)
 				}
 				if used <= reserved {

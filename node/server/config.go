@@ -225,7 +225,7 @@ func (c Config) validatePorts() error {
 
 func loopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
+	return host == "localhost" || (err == nil && ip.IsLoopback())
 }
 
 // An ArrivalRecorder measures when writes reach a node. The node's loop calls it, so it must not block.

@@ -229,7 +229,7 @@ func (q *inbox) status(name string, l *queueLimit) client.Queue {
 }
 
 func (l *queueLimit) fits(size int64) bool {
-	return l.count == 0 || l.count < l.limit.count && l.bytes+size <= l.limit.bytes
+	return l.count == 0 || (l.count < l.limit.count && l.bytes+size <= l.limit.bytes)
 }
 
 func (q *inbox) enqueueWaiters(l *queueLimit) {

@@ -201,7 +201,7 @@ func TestStoppedPeerKeepsItsName(t *testing.T) {
 	wantName := func(s *server.Server) {
 		t.Helper()
 		p, err := s.Provenance(func(v *kv.View) (string, error) { return v.Resolve("notes") }, "hello")
-		if err != nil || p.Entry.Write.Name != "n2" || p.Entry.Write.Region != "here" || p.Entry.From != "" && p.Entry.From != "n2" {
+		if err != nil || p.Entry.Write.Name != "n2" || p.Entry.Write.Region != "here" || (p.Entry.From != "" && p.Entry.From != "n2") {
 			t.Errorf("Provenance = %+v, %v, want the name and the region of n2", p.Entry, err)
 		}
 	}

@@ -303,7 +303,7 @@ func TestStranger(t *testing.T) {
 				for token := range n.secrets {
 					switch got := n.ask(t, port.addr, request, "", header, n.bearer(token)); {
 					case token == "admin" || slices.Contains(strings.Fields(allowed), token):
-						if got.status == http.StatusUnauthorized || got.status == http.StatusForbidden || isProbe && got.body == "" {
+						if got.status == http.StatusUnauthorized || got.status == http.StatusForbidden || (isProbe && got.body == "") {
 							t.Errorf("%s with the token %s gets %v, want it to be served", request, token, got)
 						}
 					case isProbe:

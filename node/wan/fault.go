@@ -33,7 +33,7 @@ func (f *Fault) affects(from, to Node) bool {
 }
 
 func names(list []string, n Node) bool {
-	return slices.Contains(list, n.Region) || n.Name != "" && slices.Contains(list, n.Name)
+	return slices.Contains(list, n.Region) || (n.Name != "" && slices.Contains(list, n.Name))
 }
 
 // faults is the list of rules from one call to SetFaults. The rules never

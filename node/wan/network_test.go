@@ -324,7 +324,7 @@ func TestPacketDelay(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			n := wan.New(wan.AWS(), constant(tt.bits))
 			n.SetFaults([]wan.Fault{tt.fault})
-			if d, arrives := n.PacketDelay(at("us-east"), at("eu-west"), 1000); arrives != tt.arrives || arrives && d.Round(time.Millisecond) != tt.want.Round(time.Millisecond) {
+			if d, arrives := n.PacketDelay(at("us-east"), at("eu-west"), 1000); arrives != tt.arrives || (arrives && d.Round(time.Millisecond) != tt.want.Round(time.Millisecond)) {
 				t.Errorf("PacketDelay = %v, %t, want %v, %t", d, arrives, tt.want, tt.arrives)
 			}
 		})

@@ -32,7 +32,7 @@ func newBrute(r *record) *brute {
 		if op.Outcome == consistency.Info {
 			returned = never
 		}
-		counts := op.Outcome == consistency.OK || op.Outcome == consistency.Info && write && op.Version != (store.Version{}) && r.seen(op)
+		counts := op.Outcome == consistency.OK || (op.Outcome == consistency.Info && write && op.Version != (store.Version{}) && r.seen(op))
 		if counts {
 			b.ops = append(b.ops, bruteOp{op, i, write, int64(op.Invoked), returned})
 		}
@@ -90,8 +90,8 @@ func (b *brute) violations() map[consistency.Property][]int {
 	}
 	mw := func(op bruteOp) bool {
 		return sees(op, func(w1 bruteOp) bool {
-			return acked(w1) && (op.write && inSession(w1, op) ||
-				!op.write && afterReading(op, func(w2 bruteOp) bool { return inSession(w1, w2) }))
+			return acked(w1) && ((op.write && inSession(w1, op)) ||
+				(!op.write && afterReading(op, func(w2 bruteOp) bool { return inSession(w1, w2) })))
 		})
 	}
 	wfr := func(r bruteOp) bool {
@@ -107,7 +107,7 @@ func (b *brute) violations() map[consistency.Property][]int {
 	}
 	isCausal := func(op bruteOp) bool {
 		return op.Session != consistency.NoSession && (ryw(op) || mr(op) || mw(op) || wfr(op) ||
-			op.write && sees(op, func(r bruteOp) bool { return !r.write && inSession(r, op) }) ||
+			(op.write && sees(op, func(r bruteOp) bool { return !r.write && inSession(r, op) })) ||
 			sees(op, func(p bruteOp) bool {
 				return (acked(p) || !p.write) && p.Session != consistency.NoSession && knew(op, p)
 			}))
@@ -117,7 +117,7 @@ func (b *brute) violations() map[consistency.Property][]int {
 	}
 	thin := func(r bruteOp) bool {
 		return unwritten(r) || b.any(func(w bruteOp) bool {
-			return readsFrom(r, w) && (r.returned < w.invoked || !w.Tombstone && r.Hash != w.Hash)
+			return readsFrom(r, w) && (r.returned < w.invoked || (!w.Tombstone && r.Hash != w.Hash))
 		})
 	}
 	inversion := func(w bruteOp) bool {
@@ -126,7 +126,7 @@ func (b *brute) violations() map[consistency.Property][]int {
 	resurrected := func(r bruteOp) bool {
 		return !r.write && !r.Tombstone && r.Version != (store.Version{}) && sees(r, func(d bruteOp) bool {
 			return acked(d) && d.Kind == consistency.Delete &&
-				(o.Grace > 0 && d.returned+int64(o.Grace) < r.invoked || o.ConvergedAt > 0 && d.returned <= o.ConvergedAt && o.ConvergedAt < r.invoked)
+				((o.Grace > 0 && d.returned+int64(o.Grace) < r.invoked) || (o.ConvergedAt > 0 && d.returned <= o.ConvergedAt && o.ConvergedAt < r.invoked))
 		})
 	}
 	behind := func(w bruteOp) bool {
@@ -178,13 +178,13 @@ func (b *brute) past() map[[2]int]bool {
 	past := map[[2]int]bool{}
 	for _, x := range b.ops {
 		for _, y := range b.ops {
-			past[[2]int{x.id, y.id}] = inSession(x, y) && (!x.write || acked(x)) || readsFrom(y, x)
+			past[[2]int{x.id, y.id}] = (inSession(x, y) && (!x.write || acked(x))) || readsFrom(y, x)
 		}
 	}
 	for _, via := range b.ops {
 		for _, x := range b.ops {
 			for _, y := range b.ops {
-				past[[2]int{x.id, y.id}] = past[[2]int{x.id, y.id}] || past[[2]int{x.id, via.id}] && past[[2]int{via.id, y.id}]
+				past[[2]int{x.id, y.id}] = past[[2]int{x.id, y.id}] || (past[[2]int{x.id, via.id}] && past[[2]int{via.id, y.id}])
 			}
 		}
 	}
@@ -217,9 +217,9 @@ func (b *brute) explained(key string) bool {
 		for i, op := range ops {
 			blocked := s.done&(1<<i) != 0
 			for j, other := range ops {
-				blocked = blocked || s.done&(1<<j) == 0 && other.returned < op.invoked
+				blocked = blocked || (s.done&(1<<j) == 0 && other.returned < op.invoked)
 			}
-			if blocked || !op.write && op.Version != s.value || op.write && op.Version.Compare(s.value) < 0 {
+			if blocked || (!op.write && op.Version != s.value) || (op.write && op.Version.Compare(s.value) < 0) {
 				continue
 			}
 			if from(state{s.done | 1<<i, op.Version}) {

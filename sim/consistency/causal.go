@@ -344,8 +344,8 @@ func (c *causality) showsEffect(op, position uint32) bool {
 		return false
 	}
 	from, at := x.session[c.ops[position]], c.writerPast[slot]
-	return x.session[x.writer[slot]] == from && c.position[slot] >= position ||
-		at != none && c.pasts[int(at)*c.width+int(c.column[from])] > position
+	return (x.session[x.writer[slot]] == from && c.position[slot] >= position) ||
+		(at != none && c.pasts[int(at)*c.width+int(c.column[from])] > position)
 }
 
 func (c *causality) learn(s, op, position uint32) {
@@ -380,7 +380,7 @@ func (c *causality) learn(s, op, position uint32) {
 // learnRead adds the write w, which has the given slot, to the causal past of session s.
 func (c *causality) learnRead(s, slot, w uint32) {
 	column := c.column[c.x.session[w]]
-	if len(c.x.sessions[s]) == 1 || column == none && c.writerPast[slot] == none {
+	if len(c.x.sessions[s]) == 1 || (column == none && c.writerPast[slot] == none) {
 		return
 	}
 	row := c.rowOf(s) * c.width

@@ -308,7 +308,7 @@ func (x *Index) ackedAt(slot uint32) int64 {
 func (x *Index) find(key uint32, v version) uint32 {
 	versions := x.versions[x.base[key]:x.base[key+1]]
 	i := sort.Search(len(versions), func(i int) bool {
-		return versions[i].Wall > v.Wall || versions[i].Wall == v.Wall && x.h.compare(versions[i], v) >= 0
+		return versions[i].Wall > v.Wall || (versions[i].Wall == v.Wall && x.h.compare(versions[i], v) >= 0)
 	})
 	if i == len(versions) || versions[i] != v {
 		return none

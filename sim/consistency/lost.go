@@ -55,7 +55,7 @@ func (x *Index) LostUpdates() (all []LostUpdate, f Finding) {
 		}
 		lost := LostUpdate{
 			Read: u.read, Put: u.put, Replaced: x.h.storeVersion(x.versions[replaced]),
-			Possible: put.Session == none || u.attempted && x.writer[replaced] == none,
+			Possible: put.Session == none || (u.attempted && x.writer[replaced] == none),
 		}
 		all = append(all, lost)
 		if lost.Possible {
@@ -86,7 +86,7 @@ func (x *Index) isHarmless(u update, slot uint32) bool {
 		return replacedHas(read.Hash) // a fresh read would have returned the same value
 	}
 	// A fresh read would have found nothing either, or both clients filled a cache.
-	return replaced.Tombstone || replacedHas(put.Hash) && !put.Integer
+	return replaced.Tombstone || (replacedHas(put.Hash) && !put.Integer)
 }
 
 // An update is a read together with a put that is based on it.
@@ -152,7 +152,7 @@ func (x *Index) basis(w *operation, reads []update) int {
 func (x *Index) readsBeforeWrites() []uint32 {
 	ops := x.h.ops
 	order := slices.DeleteFunc(indices(len(ops)), func(op uint32) bool {
-		return ops[op].Outcome == Fail || ops[op].Outcome == Info && !ops[op].Kind.IsWrite()
+		return ops[op].Outcome == Fail || (ops[op].Outcome == Info && !ops[op].Kind.IsWrite())
 	})
 	slices.SortFunc(order, func(i, j uint32) int {
 		a, b := &ops[i], &ops[j]

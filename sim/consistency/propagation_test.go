@@ -100,7 +100,7 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 		losers := uint64(0)
 		for i := range writes {
 			got := times.Quantile(int64((i + 1) * consistency.Million / len(writes)))
-			if got.Censored != (i >= len(want)) || !got.Censored && got.Value != want[i] {
+			if got.Censored != (i >= len(want)) || (!got.Censored && got.Value != want[i]) {
 				t.Fatalf("seed %d: sample %d is %+v, want those in %v and then missing ones", seed, i, got, want)
 			}
 			if slices.ContainsFunc(writes[i:], func(w write) bool { return w.past>>i&1 == 0 }) {

@@ -67,7 +67,7 @@ func randomOf(rng *rand.Rand, operations int) *record {
 		}
 		for _, w := range ops {
 			ordinary := w.Invoked <= read.Returned && w.Outcome != consistency.Fail
-			if w.Kind <= consistency.Delete && w.Key == read.Key && (ordinary && rng.IntN(2) == 0 || rng.IntN(60) == 0) {
+			if w.Kind <= consistency.Delete && w.Key == read.Key && ((ordinary && rng.IntN(2) == 0) || rng.IntN(60) == 0) {
 				read.Version = w.Version
 				read.Hash = w.Hash
 				read.Tombstone = w.Tombstone

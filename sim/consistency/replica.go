@@ -96,7 +96,7 @@ func (x *Index) checkLost(f *Finding, key, newest uint32) {
 	lost := uint32(none) // the lost write that was acknowledged earliest
 	acked := false
 	for s := x.base[key] + 1; s < x.base[key+1]; s++ {
-		if x.acked[s] == never || x.o.Scope.ReplicatedOnly && x.write(s).Local {
+		if x.acked[s] == never || (x.o.Scope.ReplicatedOnly && x.write(s).Local) {
 			continue
 		}
 		acked = true
@@ -145,5 +145,5 @@ func (x *Index) Resurrection() Finding {
 // than the version in slot.
 func (x *Index) isDeleted(slot uint32, began int64) bool {
 	deleted := x.ackedAt(x.deletedBy[slot])
-	return x.o.Grace > 0 && deleted+int64(x.o.Grace) < began || deleted <= x.o.ConvergedAt && x.o.ConvergedAt < began
+	return (x.o.Grace > 0 && deleted+int64(x.o.Grace) < began) || (deleted <= x.o.ConvergedAt && x.o.ConvergedAt < began)
 }

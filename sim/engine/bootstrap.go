@@ -36,7 +36,7 @@ func (fo *founders) setInitialMembers() {
 
 // bootstraps reports whether the node of m creates the cluster, alone or with others.
 func (fo *founders) bootstraps(m *machine) bool {
-	return m == fo.bootstrapMachine() || fo.cfg.Start == sim.StartAsMembers && !fo.isNewcomer(m)
+	return m == fo.bootstrapMachine() || (fo.cfg.Start == sim.StartAsMembers && !fo.isNewcomer(m))
 }
 
 // bootstrapMachine returns the machine that creates the cluster, which is the first one that is

@@ -40,7 +40,7 @@ func TestBitRotIsReported(t *testing.T) {
 			damaged := w.fleet.machines[damagedMachine]
 			for _, m := range w.fleet.machines {
 				p := m.node.Progress()
-				if p.Damaged != (m == damaged) || m == damaged && len(p.Mismatches) == 0 {
+				if p.Damaged != (m == damaged) || (m == damaged && len(p.Mismatches) == 0) {
 					t.Errorf("%s reports damage: %v, and the mismatches %+v", m.peer.ID, p.Damaged, p.Mismatches)
 				}
 			}

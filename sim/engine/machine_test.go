@@ -35,7 +35,7 @@ func TestCrashInOpenTurn(t *testing.T) {
 	for id := range uint64(40) {
 		w := healthyWorld(1)
 		replied := map[uint64]bool{} // by ticket
-		w.hooks.Trace = func(s sim.Step) { replied[s.ID] = replied[s.ID] || s.Kind == sim.Replied && s.Machine == 0 }
+		w.hooks.Trace = func(s sim.Step) { replied[s.ID] = replied[s.ID] || (s.Kind == sim.Replied && s.Machine == 0) }
 		untilWritten(t, w)
 		m := w.fleet.machines[0]
 		ticket := m.tickets.last

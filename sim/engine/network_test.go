@@ -120,7 +120,7 @@ func TestStreamsKeepOrder(t *testing.T) {
 	for i, f := range deliveries(n, link{0, 1}) {
 		alone := time.Duration(i)*20*time.Millisecond + f.delays[0]
 		at := n.arrival(link{0, 1}, alone)
-		if at <= last && i > 0 || at < alone {
+		if (at <= last && i > 0) || at < alone {
 			t.Fatalf("message %d arrives at %v, the one before it at %v, alone at %v", i, at, last, alone)
 		}
 		last = at

@@ -59,7 +59,7 @@ func (op *operation) hasBookmark() bool {
 
 // sendsBookmark reports whether the session of op sends its bookmark, even if it ignores the one in the response.
 func (op *operation) sendsBookmark() bool {
-	return op.hasBookmark() || op.action != nil && op.action.SendsBookmark()
+	return op.hasBookmark() || (op.action != nil && op.action.SendsBookmark())
 }
 
 // timeout returns how long the session of op waits for a response.

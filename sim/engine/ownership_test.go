@@ -87,7 +87,7 @@ func mayChange(f *ast.FuncDecl, owner string) bool {
 		return true
 	}
 	if f.Recv == nil {
-		return strings.EqualFold(f.Name.Name, "new"+owner) || f.Name.Name == "New" && owner == "World"
+		return strings.EqualFold(f.Name.Name, "new"+owner) || (f.Name.Name == "New" && owner == "World")
 	}
 	receiver := strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*")
 	return receiver == owner || receiver == keptBy[owner]

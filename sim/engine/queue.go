@@ -53,11 +53,11 @@ type queued struct {
 }
 
 func (a queued) before(b queued) bool {
-	return a.at < b.at || a.at == b.at && a.event.winsTie(b.event)
+	return a.at < b.at || (a.at == b.at && a.event.winsTie(b.event))
 }
 
 func (e *event) winsTie(other *event) bool {
-	return e.tiebreak < other.tiebreak || e.tiebreak == other.tiebreak && e.order < other.order
+	return e.tiebreak < other.tiebreak || (e.tiebreak == other.tiebreak && e.order < other.order)
 }
 
 func (q *queue) push(e event) {

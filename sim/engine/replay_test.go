@@ -63,7 +63,7 @@ func TestRemovingAFaultChangesNoOtherDraw(t *testing.T) {
 		common := 0
 		for key, fared := range whole {
 			now, ok := without[key]
-			if !ok || key.at >= gone.At && key.at <= gone.At+gone.For {
+			if !ok || (key.at >= gone.At && key.at <= gone.At+gone.For) {
 				continue
 			}
 			common++

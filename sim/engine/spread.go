@@ -70,7 +70,7 @@ func (sm *spreadMeter) countWrite(writer *machine, dot store.Dot) {
 
 // countDelivery counts the writes of a batch that has arrived over l.
 func (sm *spreadMeter) countDelivery(l link, batch *gossip.LogBatch) {
-	isPush := batch.IsRumor || batch.Kind != gossip.PulledBatch && sm.cfg.Strategy.IsRelay()
+	isPush := batch.IsRumor || (batch.Kind != gossip.PulledBatch && sm.cfg.Strategy.IsRelay())
 	for seq := batch.From + 1; seq <= batch.Through(); seq++ {
 		r, known := sm.receipts[store.Dot{Origin: batch.Origin, Seq: seq}]
 		if !known {

@@ -42,7 +42,7 @@ func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 		bytes += max(e.Size(), len(e.Key.Name)+len(e.Value)+len(e.Metadata))
 	}
 	maxRows, maxBytes := c.cluster.MaxBatch()
-	if len(b.Rows) > maxRows || len(b.Entries) > 1 && bytes > maxBytes {
+	if len(b.Rows) > maxRows || (len(b.Entries) > 1 && bytes > maxBytes) {
 		c.violated(sim.BoundedResources, m, "receives a batch of %d rows and %d bytes", len(b.Rows), bytes)
 	}
 }

@@ -19,7 +19,7 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 			to = rest[0]
 			old = old[1:]
 			rest = rest[1:]
-		case len(rest) == 0 || len(old) > 0 && old[0].Origin.Compare(rest[0].Origin) < 0:
+		case len(rest) == 0 || (len(old) > 0 && old[0].Origin.Compare(rest[0].Origin) < 0):
 			from = old[0]
 			to = store.Dot{Origin: old[0].Origin}
 			old = old[1:]

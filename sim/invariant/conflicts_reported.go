@@ -286,7 +286,7 @@ func (c *checker) resetContexts(m sim.Machine) {
 	for _, h := range c.histories {
 		known := conflicts.context(h)
 		now := entryOf(m.Disk(), h.key)
-		if known.held == nil || now != nil && sameEntry(now, known.held) {
+		if known.held == nil || (now != nil && sameEntry(now, known.held)) {
 			continue
 		}
 		known.held = now

@@ -82,7 +82,7 @@ func (c *checker) noteLeases() {
 	for _, m := range c.cluster.Machines() {
 		state := &c.state[m.Index()]
 		view := m.ReadView()
-		state.leased = lossy && state.leased || view != nil && view.LeaseValid(m.Clock())
+		state.leased = (lossy && state.leased) || (view != nil && view.LeaseValid(m.Clock()))
 	}
 }
 
@@ -199,7 +199,7 @@ func (c *checker) entryDifference(m, other sim.Machine) *difference {
 func (c *checker) live(m sim.Machine) []*store.Entry {
 	return slices.DeleteFunc(c.entries(m.ReadView().Entries), func(e *store.Entry) bool {
 		at, expires := expiresAt(e)
-		return e.Tombstone || expires && at <= c.cluster.Now()
+		return e.Tombstone || (expires && at <= c.cluster.Now())
 	})
 }
 

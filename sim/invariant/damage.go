@@ -53,7 +53,7 @@ func (c *checker) misreportedDamage(machines []sim.Machine) *difference {
 		}
 	}
 	for _, m := range machines {
-		if !c.isDamaged(m) || reports[m.ID()] && reported[m.ID()] {
+		if !c.isDamaged(m) || (reports[m.ID()] && reported[m.ID()]) {
 			continue
 		}
 		for _, other := range machines {

@@ -155,7 +155,7 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 				shown, held = shown || shows, held || has
 			}
 		}
-		if discarded := c.isDiscarded(w); discarded && shown || !discarded && !held && !lost {
+		if discarded := c.isDiscarded(w); (discarded && shown) || (!discarded && !held && !lost) {
 			c.violated(sim.Durability, m,
 				"adopts epoch %d, whose cutoff is wrong for write %d of %v (discarded: %v, held by a remaining member: %v)",
 				c.epoch.Number, w.seq, w.Origin, discarded, held)

@@ -86,7 +86,7 @@ func (c *checker) settleClock(m sim.Machine, published bool) {
 	off := trueTime(d.step.Wall) - d.stepAt
 	if published && off.Abs() <= c.cfg.MaxSkew/2 {
 		unsettled := max(d.ahead, d.behind) > c.cfg.MaxSkew
-		if d.accepted || unsettled && c.cluster.HealthySince(c.cluster.Now()-clockMemory) {
+		if d.accepted || (unsettled && c.cluster.HealthySince(c.cluster.Now()-clockMemory)) {
 			d.ahead, d.behind = max(0, off), max(0, -off)
 		}
 		if d.accepted && !m.Disk().Unsynced() {

@@ -152,7 +152,7 @@ func sameVector(a, b store.VersionVector) bool {
 // timestamp.
 func (c *checker) covers(vector store.VersionVector, stable clock.Timestamp, origin store.Origin, seq uint64) bool {
 	at := vector.At(origin)
-	return at >= seq || at == 0 && origin.Incarnation.Start.Compare(stable) <= 0
+	return at >= seq || (at == 0 && origin.Incarnation.Start.Compare(stable) <= 0)
 }
 
 // coveredBy reports whether the version vector in the current read view of m includes write seq of
@@ -177,7 +177,7 @@ func (c *checker) holds(m sim.Machine, key store.Key, v store.Version) (*store.E
 		return e, ok
 	}
 	state := &c.state[m.Index()]
-	return nil, c.isCollected(key, v, state.stable) || state.needsSnapshot && c.isCollected(key, v, c.timeline.stable)
+	return nil, c.isCollected(key, v, state.stable) || (state.needsSnapshot && c.isCollected(key, v, c.timeline.stable))
 }
 
 // holdsOnDisk returns the entry that m stores for key, or nil, and reports whether its version is

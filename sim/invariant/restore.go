@@ -56,14 +56,14 @@ func (h *restoreHistory) writtenIn(s *sim.Source) store.Version {
 // client's write is also later if the content of s already existed when the client wrote.
 func (h *restoreHistory) isLater(v store.Version, s *sim.Source) bool {
 	existed := v.Compare(s.Version) > 0 || v.Timestamp.Wall >= s.Began
-	return h.written(v).Compare(h.writtenIn(s)) > 0 || h.restored[v] == nil && existed
+	return h.written(v).Compare(h.writtenIn(s)) > 0 || (h.restored[v] == nil && existed)
 }
 
 // hadReceived reports whether the node that made the restored write r had received version v of key.
 func (c *checker) hadReceived(r store.Version, key store.Key, v store.Version) bool {
 	id := c.keyHistory(key).id(v)
 	restored := c.restores.restored[r]
-	return v.Origin == r.Origin || id.seq > 0 && c.covers(restored.vector, restored.stable, v.Origin, id.seq)
+	return v.Origin == r.Origin || (id.seq > 0 && c.covers(restored.vector, restored.stable, v.Origin, id.seq))
 }
 
 // isForgotten reports whether garbage collection may have removed every trace of version v of key.
@@ -112,7 +112,7 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 		}
 		// Once the cluster may have forgotten a deletion, the operator can revive the key, and deleting
 		// it again is harmless. Nor does the cluster remember that a restored deletion came from the future.
-		if c.isForgotten(w.Key, v) && (w.Source.Revive || w.Delete || v.Compare(written) < 0) || c.wasOverruled(v, w) {
+		if (c.isForgotten(w.Key, v) && (w.Source.Revive || w.Delete || v.Compare(written) < 0)) || c.wasOverruled(v, w) {
 			continue
 		}
 		guarantee := sim.LastWriterWins
@@ -133,7 +133,7 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 		stable := savedState(m).Progress.Stable
 		old := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
 		held := entryOf(m.Disk(), w.Key)
-		if !old || w.Source.Revive || held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0 {
+		if !old || w.Source.Revive || (held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0) {
 			c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although no later deletion can have been forgotten",
 				written, w.Key)
 		}

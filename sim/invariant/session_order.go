@@ -155,7 +155,7 @@ func (c *checker) releaseSessions(lost []writeID) {
 // BookmarkLost checks that a bookmark which m rejects as lost really refers to a write that was
 // discarded or rolled back.
 func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why error) {
-	if !errors.Is(why, node.ErrBookmarkLost) || !c.namesDiscarded(b) && !c.isRolledBack(b) {
+	if !errors.Is(why, node.ErrBookmarkLost) || (!c.namesDiscarded(b) && !c.isRolledBack(b)) {
 		c.violated(sim.SessionOrder, m, "wrongly tells session %d that its bookmark is lost: %v", session, why)
 	}
 	c.restartSession(&c.sessions[session])

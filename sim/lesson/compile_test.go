@@ -185,7 +185,7 @@ func TestWarnings(t *testing.T) {
 		}
 		if err != nil {
 			t.Errorf("with %q: %v", edits, err)
-		} else if got := strings.Join(l.Warnings(), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+		} else if got := strings.Join(l.Warnings(), "\n"); !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("with %q: got %q, want %q", edits, got, want)
 		}
 	}

@@ -128,7 +128,7 @@ func (s scene) checkDeliveries() map[play.Effect]int {
 			return pull.Sent < m.Sent && (pull.From == m.To || pull.From == m.From)
 		})
 		s.claim(d.Effect != play.Fetched || pulled, "a fetch follows a pull: %+v", d)
-		s.claim(d.Effect != play.Pushed || m.Kind != play.Resend && d.At <= s.Decisive.At, "the pushes are over: %+v", d)
+		s.claim(d.Effect != play.Pushed || (m.Kind != play.Resend && d.At <= s.Decisive.At), "the pushes are over: %+v", d)
 	}
 	return effects
 }
@@ -175,7 +175,7 @@ func TestSeedsOfPassItOn(t *testing.T) {
 			for node, n := range passedOn {
 				// A node that pulls the write from another city also forwards it to some of its neighbors.
 				pulled := slices.ContainsFunc(s.messages(play.Resend), func(m play.Message) bool { return m.To == node && m.From/perCity != node/perCity })
-				s.claim(n == 0 || n == fanout || pulled && n < fanout+perCity, "node %d passes the write on once, not to %d nodes", node, n)
+				s.claim(n == 0 || n == fanout || (pulled && n < fanout+perCity), "node %d passes the write on once, not to %d nodes", node, n)
 				if n >= fanout && node >= perCity {
 					spreaders++
 				}
@@ -260,7 +260,7 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 				third := s.stored(tokyo, s.write("Noon")).At
 				s.claim(third < repaired && pull.Sent < third+100, "Tokyo stores #3 above the gap, and does not wait with its pull")
 				for _, d := range s.NodeStates[tokyo].Vector {
-					s.claim(d.At < 0 || d.Seq == 3 && d.At == repaired, "the vector stays at 1 until #2 is there: %+v", d)
+					s.claim(d.At < 0 || (d.Seq == 3 && d.At == repaired), "the vector stays at 1 until #2 is there: %+v", d)
 				}
 				continue
 			}
@@ -314,7 +314,7 @@ func TestSeedsOfTwoClocks(t *testing.T) {
 			waits := id == "bookmark" || id == "own"
 			reply := s.Ordering.Writes[1]
 			s.claim(waits == strings.Contains(s.Decisive.Text, "bookmark"), "only a wait is put down to a bookmark: %s", s.Decisive.Text)
-			s.claim(!waits || s.cost("wait") > 80 && reply.At > 280, "the reply waits for the proposal")
+			s.claim(!waits || (s.cost("wait") > 80 && reply.At > 280), "the reply waits for the proposal")
 			s.claim(math.Abs(float64(reply.Wall-reply.At)) < 0.01, "Frankfurt's wall clock is drawn at the true time: %+v", reply)
 			s.claim(len(s.Stamps) == 2 && s.Stamps[0].Text == monday.String() && s.Stamps[1].Text == friday.Timestamp.String(),
 				"the diagram has both timestamps: %v", s.Stamps)
@@ -385,7 +385,7 @@ func TestSeedsOfNoNews(t *testing.T) {
 					s.claim(reading.At >= lag.To || reading.At-lag.From < *reading.Staleness, "the bound is above the staleness at %v", reading.At)
 				}
 			}
-			s.claim(id != "healed" || peak > 2000 && stated < 1200, "the bound grows to %v, and shrinks to %v", peak, stated)
+			s.claim(id != "healed" || (peak > 2000 && stated < 1200), "the bound grows to %v, and shrinks to %v", peak, stated)
 			cutOff := id == "idle" || id == "writing"
 			s.claim(cutOff == (*heard[tokyo] <= 300), "promises from Tokyo stop only if it is cut off")
 			s.claim(cutOff == (stated > 2000), "the staleness exceeds 2 s only if Tokyo is cut off")

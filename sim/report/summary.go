@@ -183,7 +183,7 @@ func (t *tally) add(run *Run) {
 	}
 	if run.Code != scenario.Passed {
 		t.failed++
-		if t.worst == nil || run.Code < t.worst.Code || run.Outcome == "safety" && t.worst.Outcome != "safety" {
+		if t.worst == nil || run.Code < t.worst.Code || (run.Outcome == "safety" && t.worst.Outcome != "safety") {
 			t.worst = run
 		}
 	}

@@ -123,7 +123,7 @@ func (w *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples [
 	writes := make([]consistency.Samples, n)
 	for i := range uint32(h.Len()) {
 		op := h.Op(i)
-		if op.Continues || region != "" && h.Region(op.Node) != region {
+		if op.Continues || (region != "" && h.Region(op.Node) != region) {
 			continue
 		}
 		b := bucketOf(op.Invoked - op.Queued)

@@ -141,7 +141,7 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 		v.Measurements = append(v.Measurements, result)
 		texts = append(texts, strings.TrimSpace(result.Name+" "+text))
 	}
-	v.Holds = a.Verb == Measure || !violated && !open
+	v.Holds = a.Verb == Measure || (!violated && !open)
 	v.Unchecked = !v.Holds && !violated
 	v.SimulatorOnly = r.Live && m.needs >= messages
 	v.Message = strings.Join(texts, "; ")

@@ -54,7 +54,7 @@ func roundedTime(v int64) string { return time.Duration(v).Round(10 * time.Micro
 
 // percent formats millionths with two decimal places. It never rounds to 0.00 % or 100.00 %.
 func percent(v int64) string {
-	if near := (v + 50) / 100; v%1_000_000 == 0 || near > 0 && near < 10_000 {
+	if near := (v + 50) / 100; v%1_000_000 == 0 || (near > 0 && near < 10_000) {
 		return fmt.Sprintf("%d.%02d %%", near/100, near%100)
 	}
 	return fmt.Sprintf("%d.%04d %%", v/10_000, v%10_000)

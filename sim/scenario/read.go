@@ -69,7 +69,7 @@ func (r *reader) text(n text) string {
 	if n == nil {
 		return ""
 	}
-	if all := items(n); len(all) == 1 || len(all) > 1 && r.inSwarm {
+	if all := items(n); len(all) == 1 || (len(all) > 1 && r.inSwarm) {
 		n = all[r.rand(n.GetPath(), uint64(len(all)))]
 	}
 	s := n.GetToken().Value

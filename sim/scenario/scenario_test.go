@@ -444,7 +444,7 @@ swarm:
 		kinds := map[string]bool{}
 		for _, f := range c.Config.Faults {
 			kinds[f.Spec.Kind().Name] = true
-			if f.At < 10*time.Second || f.At > 50*time.Second || fault.Is[fault.ClockStep](f.Spec) && f.Spec.(fault.ClockStep).By.Abs() > 5*time.Second {
+			if f.At < 10*time.Second || f.At > 50*time.Second || (fault.Is[fault.ClockStep](f.Spec) && f.Spec.(fault.ClockStep).By.Abs() > 5*time.Second) {
 				t.Errorf("seed %d has %v, outside its ranges", seed, &f)
 			}
 		}
@@ -703,7 +703,7 @@ assert: [{always: hlc_bounded}]
 func TestGuaranteesInChaos(t *testing.T) {
 	lost := uint64(0)
 	checked := map[consistency.Property]uint64{}
-	for seed := uint64(0); seed < 12 || lost == 0 && seed < 200; seed++ { // few seeds lose a bookmark
+	for seed := uint64(0); seed < 12 || (lost == 0 && seed < 200); seed++ { // few seeds lose a bookmark
 		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 6, For: 20 * time.Second}}
 		r, err := c.Run(nil)
 		if err != nil || r.Result.Violation != nil {
@@ -822,7 +822,7 @@ faults:
 		if (epochs > before) != (want == "") {
 			t.Errorf("%s: %d epochs were adopted, %d without the fault", fault, epochs, before)
 		}
-		if got := r.Summary(); !strings.Contains(got, want) || want == "" && strings.Contains(got, "refused") {
+		if got := r.Summary(); !strings.Contains(got, want) || (want == "" && strings.Contains(got, "refused")) {
 			t.Errorf("%s: summary\n%s\nwant %q", fault, got, want)
 		}
 	}

@@ -176,7 +176,7 @@ func TestNotesAboutSettingsWithoutEffect(t *testing.T) {
 		bounds + "assert: [{measure: late_writes}]": "",
 	} {
 		notes := parse(t, small+text).Notes
-		if got := fmt.Sprint(notes); !strings.Contains(got, want) || want == "" && len(notes) > 0 {
+		if got := fmt.Sprint(notes); !strings.Contains(got, want) || (want == "" && len(notes) > 0) {
 			t.Errorf("the notes are %s, want %q, of\n%s", got, want, text)
 		}
 	}

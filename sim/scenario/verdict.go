@@ -143,7 +143,7 @@ func (r *Run) verdict(a Assertion) Verdict {
 			v.Holds, v.Message = false, "took "+roundedTime(int64(took))
 		}
 	}
-	if (a.Verb == Never || a.Verb == Sometimes && violated) && !v.Unchecked {
+	if (a.Verb == Never || (a.Verb == Sometimes && violated)) && !v.Unchecked {
 		v.Holds = !v.Holds
 	}
 	return v

@@ -82,7 +82,7 @@ func TestLengthMatchesTheBody(t *testing.T) {
 		{"If-None-Match", `"older"`, http.StatusOK},
 	} {
 		w := get(h, "/engine.wasm", "Accept-Encoding", "gzip", c.header, c.value)
-		if length := w.Header().Get("Content-Length"); w.Code != c.status || length != "" && length != strconv.Itoa(w.Body.Len()) {
+		if length := w.Header().Get("Content-Length"); w.Code != c.status || (length != "" && length != strconv.Itoa(w.Body.Len())) {
 			t.Errorf("%s %s: got status %d and %d bytes with the length %q, want status %d", c.header, c.value, w.Code, w.Body.Len(), length, c.status)
 		}
 	}

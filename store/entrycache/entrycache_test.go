@@ -109,7 +109,7 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	}
 	defer reading.Wait()
 	defer done.Store(true)
-	for seq := uint64(1); seq <= commits || s.Stats().Hits < commits && seq < 1000*commits; seq++ {
+	for seq := uint64(1); seq <= commits || (s.Stats().Hits < commits && seq < 1000*commits); seq++ {
 		commit(t, s, func(b store.Batch) error {
 			e := entry(rand.IntN(keys), seq, 0)
 			switch rand.IntN(5) {

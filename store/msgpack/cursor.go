@@ -97,7 +97,7 @@ func (c *Cursor) Done() error {
 // Fail records an error in the named field. It does nothing if c already has an error, or if c
 // encodes in Lenient mode.
 func (c *Cursor) Fail(name, format string, args ...any) {
-	if c.err != nil || !c.Reading() && c.Lenient() {
+	if c.err != nil || (!c.Reading() && c.Lenient()) {
 		return
 	}
 	c.err = fmt.Errorf(format, args...)
@@ -194,7 +194,7 @@ func (c *Cursor) AtArray() bool { return c.Reading() && c.peek() == kindArray }
 func Number[T ~int | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64](c *Cursor, name string, v *T, lo, hi T) {
 	if !c.Reading() {
 		_ = c.nextField().EncodeUint(uint64(*v))
-	} else if n := c.readUint(name); n <= uint64(hi) || c.Lenient() && uint64(T(n)) == n {
+	} else if n := c.readUint(name); n <= uint64(hi) || (c.Lenient() && uint64(T(n)) == n) {
 		*v = T(n)
 	} else {
 		c.Fail(name, "%d exceeds the maximum of %d", n, hi)

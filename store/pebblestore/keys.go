@@ -148,7 +148,7 @@ func appendText(b []byte, s string) []byte {
 func cutText(s string) (text, rest string, err error) {
 	text, rest, found := strings.Cut(s, textEnd)
 	zeros := strings.Count(text, "\x00")
-	if !found || zeros > 0 && zeros != strings.Count(text, textZero) {
+	if !found || (zeros > 0 && zeros != strings.Count(text, textZero)) {
 		return "", "", errCorrupt
 	}
 	return strings.Replace(text, textZero, "\x00", zeros), rest, nil

@@ -223,7 +223,7 @@ type getter interface {
 func (m *model) compareGet(t *rapid.T, r getter) {
 	k := someKeys.Draw(t, "key")
 	got, err := r.Get(k)
-	if want := m.entries[k]; want == nil && !errors.Is(err, store.ErrNotFound) || want != nil && (err != nil || !equal(got, want)) {
+	if want := m.entries[k]; (want == nil && !errors.Is(err, store.ErrNotFound)) || (want != nil && (err != nil || !equal(got, want))) {
 		t.Fatalf("Get(%q) = %s, %v, want %s", k, show(got), err, show(want))
 	}
 }

@@ -19,7 +19,7 @@ func TestOnlyKilledContainersAreStarted(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := publishers(all, []string{"8721"})
-		if (err == nil) != (wantErr == "") || err != nil && !strings.Contains(err.Error(), wantErr) {
+		if (err == nil) != (wantErr == "") || (err != nil && !strings.Contains(err.Error(), wantErr)) {
 			t.Errorf("%s: error = %v, want %q", state, err, wantErr)
 		}
 	}

@@ -54,7 +54,7 @@ func script(faults []*active, self int, addresses [][]string) string {
 			if other != self && f.AffectsLink(other, self) {
 				senders = append(senders, addresses[other]...)
 			}
-			involved = involved || other != self && (f.AffectsLink(other, self) || f.AffectsLink(self, other))
+			involved = involved || (other != self && (f.AffectsLink(other, self) || f.AffectsLink(self, other)))
 		}
 		until := fmt.Sprintf("meta time < %d", f.ends.Add(grace).Unix())
 		if involved && f.blocks() {

@@ -75,5 +75,5 @@ func agree(a, b *report.Estimate) bool {
 	if a.Censored || b.Censored {
 		return a.Censored == b.Censored
 	}
-	return math.Abs(a.Mean-b.Mean) <= 0.1*b.Mean || a.Interval.Low <= b.Interval.High && b.Interval.Low <= a.Interval.High
+	return math.Abs(a.Mean-b.Mean) <= 0.1*b.Mean || (a.Interval.Low <= b.Interval.High && b.Interval.Low <= a.Interval.High)
 }

@@ -127,7 +127,7 @@ func TestWorkerReports(t *testing.T) {
 			continue
 		}
 		text := (&suite.Report{Causes: r.Causes[i : i+1], Strict: true}).String()
-		if r.Causes[i].Harm != want.harm || want.harm == suite.Lasting && strings.Contains(text, "about a minute") ||
+		if r.Causes[i].Harm != want.harm || (want.harm == suite.Lasting && strings.Contains(text, "about a minute")) ||
 			slices.ContainsFunc(want.says, func(s string) bool { return !strings.Contains(text, s) }) {
 			t.Errorf("got%s\nwant %+v", text, want)
 		}

@@ -104,7 +104,7 @@ func TestShardsCoverEveryRunOnce(t *testing.T) {
 
 func TestParseShard(t *testing.T) {
 	for text, valid := range map[string]bool{"0/1": true, "99999/100000": true, "4/4": false, "-1/4": false, "0/0": false, "0/100001": false, "1": false, "$(INDEX)/4": false} {
-		if s, err := ParseShard(text); (err == nil) != valid || valid && s.String() != text {
+		if s, err := ParseShard(text); (err == nil) != valid || (valid && s.String() != text) {
 			t.Errorf("ParseShard(%q) = %v, %v", text, s, err)
 		}
 	}

@@ -38,7 +38,7 @@ func TestForbiddenImports(t *testing.T) {
 	}
 	for _, tt := range tests {
 		got := strings.Join(forbiddenImports(tt.dir, mayImport[tt.dir], []string{tt.imp}), "\n")
-		if tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+		if (tt.want == "" && got != "") || !strings.Contains(got, tt.want) {
 			t.Errorf("forbiddenImports(%s, %s) = %q, want %q", tt.dir, tt.imp, got, tt.want)
 		}
 	}

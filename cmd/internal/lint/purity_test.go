@@ -147,7 +147,7 @@ func (c *checker) declaration(d ast.Decl, changeable map[types.Object]bool) {
 		spec := s.(*ast.ValueSpec)
 		for i, name := range spec.Names {
 			isTable := isTable(c.info.TypeOf(name)) && !name.IsExported() && !changeable[c.info.Defs[name]]
-			if name.Name == "_" || isTable || i < len(spec.Values) && c.isSentinel(spec.Values[i]) {
+			if name.Name == "_" || isTable || (i < len(spec.Values) && c.isSentinel(spec.Values[i])) {
 				continue
 			}
 			full := c.dir + "." + name.Name
@@ -218,8 +218,8 @@ func (c *checker) call(n *ast.CallExpr) {
 	if !ok {
 		return
 	}
-	if c.isFunc(n.Fun, "slices", "Sorted") && c.isFunc(inner.Fun, "maps", "Keys", "Values") ||
-		c.isFunc(n.Fun, "slices", "SortedFunc") && c.isFunc(inner.Fun, "maps", "Keys") {
+	if (c.isFunc(n.Fun, "slices", "Sorted") && c.isFunc(inner.Fun, "maps", "Keys", "Values")) ||
+		(c.isFunc(n.Fun, "slices", "SortedFunc") && c.isFunc(inner.Fun, "maps", "Keys")) {
 		c.sorted[lastIdent(inner.Fun)] = true
 	}
 }

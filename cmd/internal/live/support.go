@@ -31,7 +31,7 @@ type Setup struct {
 }
 
 func (s Setup) injects(spec fault.Spec) bool {
-	return s.Application && spec.Kind().IsClient() || s.RealFaults && containers.Mechanism(spec) != ""
+	return (s.Application && spec.Kind().IsClient()) || (s.RealFaults && containers.Mechanism(spec) != "")
 }
 
 // Check returns how well real nodes can run cfg.

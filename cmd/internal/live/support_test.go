@@ -27,7 +27,7 @@ func TestScenarioReachesRealNodes(t *testing.T) {
 		f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntopology: {regions: [fra, nyc, tokyo]}\n" + tt.text)))
 		cfg := sim.Must(f.Case(nil, 1)).Config.Complete()
 		check := func(what string, got []string, want string) {
-			if !strings.Contains(fmt.Sprint(got), want) || want == "" && got != nil {
+			if !strings.Contains(fmt.Sprint(got), want) || (want == "" && got != nil) {
 				t.Errorf("%s: the %s are %q, want %q", tt.text, what, got, want)
 			}
 		}

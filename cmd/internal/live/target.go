@@ -104,7 +104,7 @@ func (t *Target) start(ctx context.Context, c *scenario.Case) (*Cluster, func(pa
 	}
 	return cluster, func(passed bool) error {
 		err := cluster.Close()
-		if err == nil && passed || ctx.Err() != nil {
+		if (err == nil && passed) || ctx.Err() != nil {
 			return errors.Join(err, os.RemoveAll(dir))
 		}
 		fmt.Fprintf(t.Log, "The data and logs of the nodes are in %s.\n", dir)

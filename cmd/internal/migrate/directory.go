@@ -35,7 +35,7 @@ func (d Directory) file(title string) string { return filepath.Join(d.partial(),
 func fileName(title string) string {
 	var name []byte
 	for _, b := range []byte(title) {
-		if b < ' ' || strings.IndexByte(`%/\:*?"<>|`, b) >= 0 || b >= utf8.RuneSelf && !utf8.ValidString(title) {
+		if b < ' ' || strings.IndexByte(`%/\:*?"<>|`, b) >= 0 || (b >= utf8.RuneSelf && !utf8.ValidString(title)) {
 			name = fmt.Appendf(name, "%%%02X", b)
 		} else {
 			name = append(name, b)

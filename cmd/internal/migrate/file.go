@@ -271,7 +271,7 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 	rest, err := bounded.ReadAll(io.MultiReader(d.Buffered(), in), maxItem)
 	// Tolerate "Success!" after the JSON, because wrangler 4.86 prints it after
 	// a bulk read.
-	if text := strings.TrimSpace(string(rest)); closeErr != nil || text != "" && text != "Success!" {
+	if text := strings.TrimSpace(string(rest)); closeErr != nil || (text != "" && text != "Success!") {
 		return invalid()
 	}
 	return err

@@ -63,7 +63,7 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 
 // serves reports whether the node is ready, or only refuses writes because its disk is full.
 func (c Choice) serves() bool {
-	return c.status.NotReady == "" || c.status.Disk.Full && c.status.IsMember() && c.status.Freshness.Snapshot == nil
+	return c.status.NotReady == "" || (c.status.Disk.Full && c.status.IsMember() && c.status.Freshness.Snapshot == nil)
 }
 
 func (c Choice) isAmong(names []string) bool {

@@ -70,7 +70,7 @@ func AwaitEntry(
 	e, err = get(ctx)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	for err == nil && !wanted(e) || IsMissing(err) || errors.Is(err, client.ErrUnavailable) {
+	for (err == nil && !wanted(e)) || IsMissing(err) || errors.Is(err, client.ErrUnavailable) {
 		select {
 		case <-time.After(readPoll):
 		case <-ctx.Done():

@@ -378,7 +378,7 @@ func (r *response) Write(p []byte) (int, error) { return r.body.Write(p) }
 // err returns the error with which the store refused the call c, or nil if the
 // call succeeded. A missing key is not an error.
 func (r *response) err(c *Call) error {
-	if r.status < http.StatusBadRequest || r.status == http.StatusNotFound && c.Op == Get {
+	if r.status < http.StatusBadRequest || (r.status == http.StatusNotFound && c.Op == Get) {
 		return nil
 	}
 	return proxy.ParseError(r.status, r.body.Bytes())

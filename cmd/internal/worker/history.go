@@ -127,7 +127,7 @@ func (h *history) begin(c *Call, untraced bool) {
 			"Vitest does not say which of several concurrent tests sends a request, so their requests count for their group.")
 	}
 	for _, f := range h.activity(c.Request).faults {
-		f.retried = f.retried || f.call.Op == c.Op && f.call.Namespace == c.Namespace && slices.Equal(f.call.Keys, c.Keys)
+		f.retried = f.retried || (f.call.Op == c.Op && f.call.Namespace == c.Namespace && slices.Equal(f.call.Keys, c.Keys))
 	}
 }
 
@@ -222,7 +222,7 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 		missed = versionOf(read.Newest) == versionOf(replaced) // otherwise the request wrote that version after its read
 	}
 	switch {
-	case c.Op == Delete || missed && filledTwice(seen, replaced, written):
+	case c.Op == Delete || (missed && filledTwice(seen, replaced, written)):
 		// The key ends up as it would have after a fresh read.
 	case missed && Live(replaced):
 		h.report(c, Anomaly{Kind: LostUpdate, Key: key.key, Missed: h.request(replaced), Advice: AdviceLost, Text: fmt.Sprintf(
@@ -285,7 +285,7 @@ func (h *history) request(e *store.Entry) *Request {
 func (h *history) writer(c *Call, e *store.Entry) string {
 	w, known := h.writers.Get(versionOf(e))
 	switch {
-	case !known || w.request == nil && w.test == "":
+	case !known || (w.request == nil && w.test == ""):
 		return "another client"
 	case w.request == nil && w.test == c.Test:
 		return "the test"

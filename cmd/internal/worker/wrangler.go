@@ -66,7 +66,7 @@ func DevArgs() []string {
 	m := readManifest()
 	for _, name := range []string{"dev", "start"} {
 		script := m.Scripts[name]
-		if (wranglerDev.MatchString(script) || frameworkDev.MatchString(script) && slices.ContainsFunc(adapters, m.uses)) &&
+		if (wranglerDev.MatchString(script) || (frameworkDev.MatchString(script) && slices.ContainsFunc(adapters, m.uses))) &&
 			!remoteFlag.MatchString(script) && !strings.Contains(script, "hearsay worker") {
 			return []string{"npm", "run", name}
 		}

@@ -171,7 +171,7 @@ func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after 
 	// A message that cannot be split may take longer to transmit than the target allows. The queue is then
 	// measured ahead of the message, and so is the base delay of a new window.
 	oversized := bytes > max(w.size/8, 4*quantum)
-	if oversized || bytes >= w.markInterval() && w.rtt == 0 && len(w.marks) == 0 {
+	if oversized || (bytes >= w.markInterval() && w.rtt == 0 && len(w.marks) == 0) {
 		before = w.mark(mark, w.patience(bytes))
 	}
 
@@ -206,7 +206,7 @@ func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after 
 
 // needsMark reports whether the unmarked data must be followed by a mark. A full window always has one.
 func (w *Window) needsMark() bool {
-	return w.unmarked.bytes >= w.markInterval() || w.unmarked.urgent > 0 && !w.HasUrgentRoom()
+	return w.unmarked.bytes >= w.markInterval() || (w.unmarked.urgent > 0 && !w.HasUrgentRoom())
 }
 
 // markInterval returns how many bytes are followed by a mark.

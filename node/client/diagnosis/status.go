@@ -86,7 +86,7 @@ func MergeStatus(statuses []client.Status) Status {
 			c.Nodes = append(c.Nodes, NodeStatus{ID: own.ID, Name: own.Name, Region: own.Region})
 		}
 		n := &c.Nodes[i]
-		n.Foreign = n.Foreign || own.ClusterID != "" && s.ClusterID != "" && own.ClusterID != s.ClusterID
+		n.Foreign = n.Foreign || (own.ClusterID != "" && s.ClusterID != "" && own.ClusterID != s.ClusterID)
 		if !n.Foreign {
 			n.Missing = new(MissingWrites(own.Vector, s.Vector))
 			n.Removed = !n.Member && own.IsMember() && own.Freshness.Epoch < f.Epoch

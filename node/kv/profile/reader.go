@@ -71,7 +71,7 @@ type Reader struct {
 func (s *Settings) NewReader(access Access, q Request) *Reader {
 	p := s.Of(q.Namespace)
 	unpromised := p == WorkersKV && s.OwnWrites == Unpromised
-	if p == Fast || q.Bookmark || q.MaxStaleness || q.Region && unpromised {
+	if p == Fast || q.Bookmark || q.MaxStaleness || (q.Region && unpromised) {
 		return nil
 	}
 	return &Reader{Profile: p, CacheTTL: DefaultCacheTTL, access: access, now: q.Now, region: q.Region, markStale: unpromised}

@@ -434,7 +434,7 @@ func TestFlags(t *testing.T) {
 		{new(profile.Quota), "reads=0", ""},
 		{new(profile.Quota), "gets=1", ""},
 	} {
-		if err := tt.flag.Set(tt.text); (err != nil) != (tt.want == "") || err == nil && tt.flag.String() != tt.want {
+		if err := tt.flag.Set(tt.text); (err != nil) != (tt.want == "") || (err == nil && tt.flag.String() != tt.want) {
 			t.Errorf("Set(%q) gives %v, %v, want %q", tt.text, tt.flag, err, tt.want)
 		}
 	}

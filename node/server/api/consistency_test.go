@@ -35,7 +35,7 @@ func TestParseAck(t *testing.T) {
 		{[]string{"local", "all"}, nil, 0, 0, false},
 	} {
 		ack, timeout, err := api.ParseAck(http.Header{"Hearsay-Write": tt.sent, "Hearsay-Wait": tt.wait})
-		if (err == nil) != tt.ok || err == nil && (ack != tt.want || timeout != tt.patience) {
+		if (err == nil) != tt.ok || (err == nil && (ack != tt.want || timeout != tt.patience)) {
 			t.Errorf("ParseAck(%q, %q) = %v within %v, %v, want %v within %v, accepted: %v", tt.sent, tt.wait, ack, timeout, err, tt.want, tt.patience, tt.ok)
 		}
 	}

@@ -38,7 +38,7 @@ func ForClientPort(r *http.Request) bool { return forBinding(r) || forREST(r) }
 
 func forBinding(r *http.Request) bool {
 	const prefix = "/mf/"
-	return NamespaceOf(r) != "" || strings.HasPrefix(r.URL.Path, prefix) && strings.HasPrefix(r.URL.EscapedPath(), prefix) // escaping is slow
+	return NamespaceOf(r) != "" || (strings.HasPrefix(r.URL.Path, prefix) && strings.HasPrefix(r.URL.EscapedPath(), prefix)) // escaping is slow
 }
 
 func forREST(r *http.Request) bool { return strings.HasPrefix(r.URL.EscapedPath(), "/client/v4/") }

@@ -150,7 +150,7 @@ func secretOf(r *http.Request, browsers bool) string {
 	// A browser also attaches the password to requests that other sites cause,
 	// for example with an <img> that tells whether a key exists. Those sites may
 	// only link to the start page.
-	if site := r.Header.Get("Sec-Fetch-Site"); !browsers || strings.HasSuffix(site, "-site") && r.URL.Path != "/" {
+	if site := r.Header.Get("Sec-Fetch-Site"); !browsers || (strings.HasSuffix(site, "-site") && r.URL.Path != "/") {
 		return ""
 	}
 	_, password, _ := r.BasicAuth()

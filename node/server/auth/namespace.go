@@ -20,7 +20,7 @@ func CheckNamespace(r *http.Request, v *kv.View, id string) error {
 		return err
 	}
 	title, err := v.Title(id)
-	if isMissing(err) || err == nil && !token.Covers(id, title) {
+	if isMissing(err) || (err == nil && !token.Covers(id, title)) {
 		return ForbidNamespace(r)
 	}
 	return err

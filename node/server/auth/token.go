@@ -61,7 +61,7 @@ func (t *Token) Covers(id, title string) bool {
 	}
 	// Anybody who can create namespaces can choose a title that looks like an
 	// ID, so an element is never compared with both.
-	return slices.Contains(t.Namespaces, id) && isID(id) || slices.Contains(t.Namespaces, title) && !isID(title)
+	return (slices.Contains(t.Namespaces, id) && isID(id)) || (slices.Contains(t.Namespaces, title) && !isID(title))
 }
 
 // isID reports whether s has the form of a namespace ID.

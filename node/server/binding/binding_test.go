@@ -73,7 +73,7 @@ func (c testClient) do(method, path, body string, header ...string) answer {
 func (c testClient) want(status, wantBody, method, path, body string, header ...string) answer {
 	c.t.Helper()
 	got := c.do(method, path, body, header...)
-	if got.status != status || !strings.HasPrefix(status, "4") && got.body != wantBody {
+	if got.status != status || (!strings.HasPrefix(status, "4") && got.body != wantBody) {
 		c.t.Errorf("%s %s: %q with body %q, want %q, %q", method, path, got.status, got.body, status, wantBody)
 	}
 	return got

@@ -167,7 +167,7 @@ func TestValidate(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"for":"1h",`+tt.fault[1:]), &f); err != nil {
 			t.Fatal(err)
 		}
-		if err := chaos.Validate(f); fmt.Sprint(err) != "<nil>" && tt.want == "" || !strings.Contains(fmt.Sprint(err), tt.want) {
+		if err := chaos.Validate(f); (fmt.Sprint(err) != "<nil>" && tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%.80s: %v, want %q", tt.fault, err, tt.want)
 		}
 	}

@@ -96,7 +96,7 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) (io.Closer, 
 		}
 		exit, err := p.runChild(ctx, life)
 		killed := life.Err() != nil
-		if err != nil || !killed && p.endedBy == nil {
+		if err != nil || (!killed && p.endedBy == nil) {
 			return exit, err
 		}
 		p.Log.Warn("a fault has stopped the node; it restarts when the fault ends")

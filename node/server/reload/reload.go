@@ -73,7 +73,7 @@ func (v *Value[T]) poll(report func(error)) {
 	contents, err := readAll(v.paths)
 	settled := equal(contents, v.polled)
 	v.polled = contents
-	if !settled || equal(contents, v.loaded) && !v.Failing() {
+	if !settled || (equal(contents, v.loaded) && !v.Failing()) {
 		return
 	}
 	if err == nil {

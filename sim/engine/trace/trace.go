@@ -107,7 +107,7 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 		f := &t.faults[slices.IndexFunc(t.faults, func(f sim.Fault) bool { return f.ID == s.ID })]
 		l.Where, l.What = "", l.What+": "+f.Describe(t.names)
 		machines := f.Machines()
-		selected = len(machines) == 0 && len(t.nodes) > 0 || slices.ContainsFunc(machines, t.selects)
+		selected = (len(machines) == 0 && len(t.nodes) > 0) || slices.ContainsFunc(machines, t.selects)
 	case sim.Healed, sim.Probed:
 		l.Where = ""
 	case sim.SessionRequest, sim.SessionRetry:

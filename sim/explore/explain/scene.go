@@ -162,12 +162,12 @@ func (t *story) chooseArrows(s *scene) {
 		l := &t.deliveries[i]
 		first := l == t.firstDelivery(l.to)
 		late := l.to == t.machine && l.sent <= t.at && (l.lost() || l.chunk)
-		if !first && !late || !slices.Contains(s.lanes, l.from) || !slices.Contains(s.lanes, l.to) || len(s.arrows) == maxArrows {
+		if (!first && !late) || !slices.Contains(s.lanes, l.from) || !slices.Contains(s.lanes, l.to) || len(s.arrows) == maxArrows {
 			continue
 		}
 		s.arrows = append(s.arrows, *l)
 		switch {
-		case l.to != t.machine || l.chunk || l.lost() && lost:
+		case l.to != t.machine || l.chunk || (l.lost() && lost):
 		case l.lost():
 			lost = true
 			s.note(l.sent, all, plain, "the message with the write is lost%s", t.because(" to", t.lossCause(l)))

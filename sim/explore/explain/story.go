@@ -88,7 +88,7 @@ func watch(cfg sim.Config, f *failure) *story {
 		case sim.Sent, sim.Lost:
 			t.recordDelivery(&s, uploads)
 		case sim.Read:
-			t.read = t.read || s.At == t.at && s.Machine == t.machine && s.Key == t.missing.Key
+			t.read = t.read || (s.At == t.at && s.Machine == t.machine && s.Key == t.missing.Key)
 		case sim.Synced:
 			if s.Machine == t.machine && s.At <= t.at {
 				t.synced = s.At

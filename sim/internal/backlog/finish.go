@@ -37,7 +37,7 @@ func (m *Meter) closeRemainingGaps(w *write, end time.Duration) {
 	for _, at := range m.cluster.Machines() {
 		state := &m.machines[at.Index()]
 		for _, g := range state.gaps[w.key] {
-			if g.write != w || at.Node() == nil && m.Violation() == nil {
+			if g.write != w || (at.Node() == nil && m.Violation() == nil) {
 				continue
 			}
 			if _, exists := m.nearestHolder(w, m.regionOf(at)); exists {

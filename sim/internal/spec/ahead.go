@@ -184,7 +184,7 @@ func (s *AheadState) writesFromAhead() uint8 {
 
 func (m Ahead) rejects(s *AheadState, n, w uint8) bool {
 	node := &s.nodes[n]
-	return node.rejects>>s.writes[w-1].node&1 != 0 || node.rejects != 0 && s.writerRemoved(w, node.epoch) || s.isDiscarded(w, node.epoch)
+	return node.rejects>>s.writes[w-1].node&1 != 0 || (node.rejects != 0 && s.writerRemoved(w, node.epoch)) || s.isDiscarded(w, node.epoch)
 }
 
 func (s *AheadState) clocksAgree() bool {
@@ -212,7 +212,7 @@ func (m Ahead) updateStop(s *AheadState, n uint8) {
 	if node.needsSnapshot {
 		return
 	}
-	if node.clock == clockRight && (node.stopCause == 2 && m.has(MarkEnds) || node.stopCause != 0 && s.passed && !m.has(StayStopped)) {
+	if node.clock == clockRight && ((node.stopCause == 2 && m.has(MarkEnds)) || (node.stopCause != 0 && s.passed && !m.has(StayStopped))) {
 		node.stopCause = 0
 	}
 	switch {
@@ -249,8 +249,8 @@ func (m Ahead) Steps(s *AheadState, found func(*AheadState, Step)) {
 		next.epochs[next.epoch] = aheadEpoch{removed: s.removing, cutoff: s.cutoff}
 		next.members &^= s.removing
 		for n := range uint8(aheadNodes) {
-			next.wrongRemoval = next.wrongRemoval || s.removing>>n&1 != 0 && !s.nodes[n].marked
-			next.lostValid = next.lostValid || !m.Bounds.Again && s.removing>>n&1 != 0 && s.validWrite(n)&^s.heldByRemaining() != 0
+			next.wrongRemoval = next.wrongRemoval || (s.removing>>n&1 != 0 && !s.nodes[n].marked)
+			next.lostValid = next.lostValid || (!m.Bounds.Again && s.removing>>n&1 != 0 && s.validWrite(n)&^s.heldByRemaining() != 0)
 		}
 		next.endBallot()
 		yield(&next, Step{Text: "the removal of {set} is decided", Arg: s.removing})
@@ -304,7 +304,7 @@ func (s *AheadState) updateShown(n uint8) {
 }
 
 func (m Ahead) stopped(s *AheadState, n uint8) bool {
-	return s.nodes[n].needsSnapshot || s.nodes[n].stopCause != 0 && m.has(StopAhead)
+	return s.nodes[n].needsSnapshot || (s.nodes[n].stopCause != 0 && m.has(StopAhead))
 }
 
 func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
@@ -325,19 +325,19 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 			continue
 		}
 		x := &s.writes[w-1]
-		ahead := node.clock == clockBehind || node.clock == clockRight && x.fromAhead && !s.passed
-		if m.rejects(s, n, w) || m.has(RejectAhead) && ahead {
+		ahead := node.clock == clockBehind || (node.clock == clockRight && x.fromAhead && !s.passed)
+		if m.rejects(s, n, w) || (m.has(RejectAhead) && ahead) {
 			continue
 		}
 		for p := range uint8(aheadNodes) {
 			peer := &s.nodes[p]
-			if p == n || peer.needsSnapshot || peer.has&bit(w) == 0 || peer.stopCause != 0 && x.fromAhead && m.has(QuietAhead) {
+			if p == n || peer.needsSnapshot || peer.has&bit(w) == 0 || (peer.stopCause != 0 && x.fromAhead && m.has(QuietAhead)) {
 				continue
 			}
 			next := *s
 			own := &next.nodes[n]
 			own.has |= bit(w)
-			own.marked = own.marked || x.fromAhead && !s.passed
+			own.marked = own.marked || (x.fromAhead && !s.passed)
 			next.updateShown(n)
 			yield(&next, Step{Text: "{node} gets write {arg} from {peer}", Node: n, Peer: p, Arg: w})
 			break
@@ -371,7 +371,7 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 		for p := range uint8(aheadNodes) {
 			peer := &s.nodes[p]
 			if p == n || peer.needsSnapshot || s.running || s.members>>p&1 == 0 || peer.epoch != s.epoch ||
-				peer.stopCause != 0 && m.has(CleanDonor) || node.clock != clockRight {
+				(peer.stopCause != 0 && m.has(CleanDonor)) || node.clock != clockRight {
 				continue
 			}
 			next := *s
@@ -405,9 +405,9 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 	}
 	if int(s.ballots) < m.Bounds.Ballots && int(s.epoch) < m.Bounds.Removes && (s.clocksAgree() || !m.has(SameClock)) {
 		for removing := uint8(1); removing <= stopped; removing++ {
-			if removing&^stopped != 0 || m.has(AllTogether) && removing != stopped ||
-				!m.has(AllTogether) && bits.OnesCount8(removing) != 1 ||
-				removing == s.members && m.has(LeaveOne) || s.running && s.removing == removing && s.clock == node.clock {
+			if removing&^stopped != 0 || (m.has(AllTogether) && removing != stopped) ||
+				(!m.has(AllTogether) && bits.OnesCount8(removing) != 1) ||
+				(removing == s.members && m.has(LeaveOne)) || (s.running && s.removing == removing && s.clock == node.clock) {
 				continue
 			}
 			next := *s
@@ -419,7 +419,7 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 			yield(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removing})
 		}
 	}
-	if !s.running || (s.reported|s.vote)>>n&1 != 0 || m.has(SameClock) && !s.clocksAgree() {
+	if !s.running || (s.reported|s.vote)>>n&1 != 0 || (m.has(SameClock) && !s.clocksAgree()) {
 		return
 	}
 	next := *s
@@ -457,7 +457,7 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 		node := &s.nodes[n]
 		held |= node.has | node.archive
 		marked = marked || node.stopCause != 0 || node.needsSnapshot
-		clean = clean || node.stopCause == 0 && !node.needsSnapshot
+		clean = clean || (node.stopCause == 0 && !node.needsSnapshot)
 		if m.stopped(s, n) {
 			continue
 		}

@@ -74,7 +74,7 @@ func (m Init) Steps(s *InitState, yield func(*InitState, Step)) {
 				c.running = false
 				c.released = c.released | 1<<c.round
 			})
-			if c.granted>>c.round&1 != 0 || !m.has(GrantNamesRound) && c.granted != 0 || !m.has(AwaitGrant) {
+			if c.granted>>c.round&1 != 0 || (!m.has(GrantNamesRound) && c.granted != 0) || !m.has(AwaitGrant) {
 				step("{node} creates a cluster", n, 0, func(_ *InitState, c *claimant) { c.running, c.created = false, true })
 			}
 		case !c.created && int(c.round) < m.Rounds:

@@ -119,7 +119,7 @@ func (m Leases) acknowledge(s *LeaseState) {
 			if !m.has(AckSynced) {
 				held = node.has
 			}
-			if m.has(ReportBehind) && node.grantorEpoch > s.nodes[writer].grantorEpoch || m.has(SilentReport) && node.silent {
+			if (m.has(ReportBehind) && node.grantorEpoch > s.nodes[writer].grantorEpoch) || (m.has(SilentReport) && node.silent) {
 				continue
 			}
 			if held>>w&1 != 0 && (node.granted == granted || !m.has(AckTagged)) {
@@ -128,8 +128,8 @@ func (m Leases) acknowledge(s *LeaseState) {
 		}
 		members := s.holderSets[granted]
 		if members>>writer&1 == 0 ||
-			m.has(AckAllHolders) && members&^s.ackedBy[w] != 0 ||
-			m.has(AckMajority) && !isMajority(s.ackedBy[w], s.grantorSets[s.nodes[writer].grantorEpoch]) {
+			(m.has(AckAllHolders) && members&^s.ackedBy[w] != 0) ||
+			(m.has(AckMajority) && !isMajority(s.ackedBy[w], s.grantorSets[s.nodes[writer].grantorEpoch])) {
 			continue
 		}
 		s.acked |= 1 << w
@@ -374,7 +374,7 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 		}
 		switch {
 		case consent>>n&1 != 0:
-			if m.has(ConsentKnown) && node.grantorEpoch != s.grantorEpoch || m.has(ConsentHeld) && held&^node.has != 0 {
+			if (m.has(ConsentKnown) && node.grantorEpoch != s.grantorEpoch) || (m.has(ConsentHeld) && held&^node.has != 0) {
 				return
 			}
 			if m.has(ConsentFree) {

@@ -447,7 +447,7 @@ func (s *ReplicationState) ownWrites(n, below uint8, alone bool) uint8 {
 
 // merge applies the write if it wins and is above the stable timestamp.
 func (m Replication) merge(s *ReplicationState, r *replica, rank uint8) {
-	if rank == 0 || m.has(RejectBelowStable) && rank <= r.stable {
+	if rank == 0 || (m.has(RejectBelowStable) && rank <= r.stable) {
 		return
 	}
 	key := s.at(rank).key

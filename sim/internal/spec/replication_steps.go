@@ -79,7 +79,7 @@ func (x *replicationSteps) writeAndClose(n uint8) {
 			}
 		}
 	}
-	if s.countEvents(n, closing, closing) == x.Bounds.Closes || x.has(StartupCheck) && node.startupCheck&s.epochs[node.epoch].members != 0 {
+	if s.countEvents(n, closing, closing) == x.Bounds.Closes || (x.has(StartupCheck) && node.startupCheck&s.epochs[node.epoch].members != 0) {
 		return
 	}
 	// While a node waits for an admission that it has proposed, its closed timestamp must stay
@@ -179,7 +179,7 @@ func (x *replicationSteps) receiveCopy(n, rank uint8) {
 	s := x.s
 	node := &x.s.nodes[n]
 	e := s.at(rank)
-	if !e.write() || e.lost || e.node == n && e.incarnation == node.incarnation || x.rejects(s, n, rank) {
+	if !e.write() || e.lost || (e.node == n && e.incarnation == node.incarnation) || x.rejects(s, n, rank) {
 		return
 	}
 	next := *s
@@ -264,7 +264,7 @@ func (x *replicationSteps) pull(n, peer, rank uint8) {
 		has |= other.memory.rows // the writer is gone, so a copy that arrived out of order may be the only one left
 	}
 	logged := other.memory.rows&bit(rank) != 0
-	if has&bit(rank) == 0 || x.rejects(s, n, rank) || x.has(NoGaps) && !logged {
+	if has&bit(rank) == 0 || x.rejects(s, n, rank) || (x.has(NoGaps) && !logged) {
 		return
 	}
 	next := *s
@@ -293,7 +293,7 @@ func (x *replicationSteps) advanceStable(n uint8) {
 	limit := s.count
 	for k := range uint8(nodes) {
 		other := &s.nodes[k]
-		if !s.member(node.epoch, k) || !x.has(StableAllMembers) && k != n {
+		if !s.member(node.epoch, k) || (!x.has(StableAllMembers) && k != n) {
 			continue
 		}
 		r := &other.disk

@@ -52,7 +52,7 @@ func TestExtract(t *testing.T) {
 	}
 	for name, want := range map[string]string{"a/b.T.Do": method, "a/b.Do": function, "a/b.T.Gone": "", "a/b.Helper": "", "gone.Do": ""} {
 		path, code, err := extract(name, root)
-		if code != want || (err != nil) != (want == "") || err == nil && path != "a/b/two.go" {
+		if code != want || (err != nil) != (want == "") || (err == nil && path != "a/b/two.go") {
 			t.Errorf("%s: got %q from %q and error %v, want %q", name, code, path, err, want)
 		}
 	}

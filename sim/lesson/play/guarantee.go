@@ -75,7 +75,7 @@ func isGuaranteed(p consistency.Property, cfg *sim.Config) bool {
 	case consistency.MonotonicReads:
 		return only(sim.Causal, sim.MonotonicReads)
 	case consistency.BoundedStaleness:
-		return only(sim.BoundedStaleness) && !wrongClock || shownEverywhere
+		return (only(sim.BoundedStaleness) && !wrongClock) || shownEverywhere
 	case consistency.NoLostAckedWrite:
 		if wrongClock {
 			return false // the cluster rejects a write from too far in the future

@@ -202,7 +202,7 @@ func (in *inspector) readEntries(m sim.Machine, out *NodeState, last *inspected)
 			// A sync covers all earlier commits, so an entry that was synced once stays synced.
 			next.Unsynced = last.unsynced && (!had || old.Write != next.Write || old.Unsynced)
 		}
-		if had && (old.Write != next.Write || old.Unsynced != next.Unsynced) || !had && next.Write >= 0 {
+		if (had && (old.Write != next.Write || old.Unsynced != next.Unsynced)) || (!had && next.Write >= 0) {
 			last.entries[key] = next
 			out.Entries = append(out.Entries, next)
 		}

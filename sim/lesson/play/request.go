@@ -132,7 +132,7 @@ func (l *Lesson) validate(a Action) error {
 	case !isFault && !slices.Contains(consistency.KindNames(), a.Do):
 		return fmt.Errorf("do is %q, want get, put, delete, list, net.cut, net.half_open, "+
 			"net.delay, net.isolate, proc.pause, proc.crash, clock.step, hold or drop", a.Do)
-	case !isTime(a.At) || a.For != nil && !isTime(*a.For) || !isTime(a.By) && (a.Do != "clock.step" || !isTime(-a.By)):
+	case !isTime(a.At) || (a.For != nil && !isTime(*a.For)) || (!isTime(a.By) && (a.Do != "clock.step" || !isTime(-a.By))):
 		return fmt.Errorf("times must be from 0 to %v", MaxTime)
 	case !isNode(a.Node):
 		return fmt.Errorf("node is %d, want 0 to %d", a.Node, len(l.Nodes)-1)

@@ -226,5 +226,5 @@ func (m Millis) exact() string { return fmt.Sprintf("%.0f ms", m) }
 func (t Timestamp) String() string { return fmt.Sprintf("(%.0f, %d)", t.Wall, t.Logical) }
 
 func (t Timestamp) after(other Timestamp) bool {
-	return t.Wall > other.Wall || t.Wall == other.Wall && t.Logical > other.Logical
+	return t.Wall > other.Wall || (t.Wall == other.Wall && t.Logical > other.Logical)
 }

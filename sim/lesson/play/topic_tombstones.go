@@ -127,7 +127,7 @@ func (r *recorder) mergeWithoutTombstones(key string, before Millis) {
 		return fmt.Sprint(r.quoteWrite(e.Write), " from ", e.Timestamp)
 	}
 	merge := func(a, b Entry) Entry {
-		if a.Write < 0 || b.Write >= 0 && b.Timestamp.after(a.Timestamp) {
+		if a.Write < 0 || (b.Write >= 0 && b.Timestamp.after(a.Timestamp)) {
 			return b
 		}
 		return a

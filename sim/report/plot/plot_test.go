@@ -241,7 +241,7 @@ func TestNamesOfEqualDotsDoNotOverlap(t *testing.T) {
 	var taken []vg.Rectangle
 	for i := range maxDots {
 		box := placeName(area.Max, vg.Point{X: 80, Y: 12}, area, taken)
-		if box.Max.X > area.Max.X || box.Max.Y > area.Max.Y || i > 0 && box.Max.Y > taken[i-1].Min.Y {
+		if box.Max.X > area.Max.X || box.Max.Y > area.Max.Y || (i > 0 && box.Max.Y > taken[i-1].Min.Y) {
 			t.Errorf("name %d is at %v, want it within %v and below %v", i, box, area, taken)
 		}
 		taken = append(taken, box)

@@ -100,7 +100,7 @@ func askBinding(b *testing.B, method, url, body, ack string) string {
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound {
+	if err != nil || (resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound) {
 		b.Errorf("%s %s: %s, %v", method, url, resp.Status, err)
 	}
 	return string(text)

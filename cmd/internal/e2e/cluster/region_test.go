@@ -76,7 +76,7 @@ func (l *regionAcks) get(ctx context.Context, web *http.Client, key, url string)
 	acknowledged := l.acknowledged(key)
 	resp, err := send(ctx, web, http.MethodGet, url, "")
 	switch {
-	case err != nil || resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound:
+	case err != nil || (resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound):
 		l.failed.Add(1)
 		return
 	case resp.Header.Get("Hearsay-Consistency") != "region":

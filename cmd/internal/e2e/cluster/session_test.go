@@ -79,7 +79,7 @@ func TestSessionRoamsOverACut(t *testing.T) {
 			for other, api := range apis {
 				status, got := client.ask(t, "GET", api, "", "0.02")
 				late := strings.HasPrefix(status, "503 The node does not have all writes of the bookmark yet")
-				if other == isolated && !late || !late && (status != "200 OK" || got != last) {
+				if (other == isolated && !late) || (!late && (status != "200 OK" || got != last)) {
 					t.Errorf("get at %s of what was put at %s: %s %q, want %q, or at %s a 503", other, name, status, got, last, isolated)
 				}
 			}

@@ -121,7 +121,7 @@ func (f finding) key() string {
 
 // evidence describes the finding f of the request.
 func (c *comparison) evidence(f finding) (sentences []string) {
-	overwrites := f.symptom <= lostUpdate && f.write.anomaly != nil || f.read.anomaly == nil
+	overwrites := (f.symptom <= lostUpdate && f.write.anomaly != nil) || f.read.anomaly == nil
 	if overwrites {
 		sentences = append(sentences, f.write.anomaly.Text)
 	} else {

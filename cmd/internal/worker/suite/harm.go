@@ -147,7 +147,7 @@ func (s *step) deletesNothing() bool { return s.site.op == worker.Delete && !s.e
 // mayFill reports whether s is a put that may fill a cache: the request has looked for the key, and then it has
 // either asked another source, or it stores the missing value only for a while. A lone integer is probably a counter.
 func (s *step) mayFill() bool {
-	return s.site.op == worker.Put && s.basis != nil && (s.sourced || s.expires && !s.basis.found && !s.integer)
+	return s.site.op == worker.Put && s.basis != nil && (s.sourced || (s.expires && !s.basis.found && !s.integer))
 }
 
 // fillsCache guesses whether the request's write s only fills a cache.
@@ -163,7 +163,7 @@ func (c *comparison) fillsCache(s *step) bool {
 		return false
 	}
 	// A test of a cache may well insist on a hit, but so does a test of a secret that is minted on first use.
-	return !c.failsTest || s.sourced && (s.expires || c.method() == http.MethodGet)
+	return !c.failsTest || (s.sourced && (s.expires || c.method() == http.MethodGet))
 }
 
 // sameAsTwin reports whether the twin has written the very same value, so that the stale read has not changed it.
@@ -226,7 +226,7 @@ func (c *comparison) overwrites() (found []finding) {
 			continue
 		}
 		// The gateway takes the same first value written twice for harmless, but the twin can show that it is not.
-		if s.anomaly == nil && (c.diverged || !s.basis.stale()) || s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey {
+		if (s.anomaly == nil && (c.diverged || !s.basis.stale())) || (s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey) {
 			continue
 		}
 		f := finding{symptom: lostUpdate, read: s.basis, write: s}
@@ -260,7 +260,7 @@ func (c *comparison) differences() (found []finding) {
 	// A request that uses a key up for the second time does the harm with its other writes, if it has any.
 	others := slices.DeleteFunc(slices.Clone(c.extra), (*step).deletesNothing)
 	for _, s := range slices.Concat(others, c.extra) {
-		if c.fillsCache(s) || !success && !c.repeatsBeforeCrash(s) {
+		if c.fillsCache(s) || (!success && !c.repeatsBeforeCrash(s)) {
 			continue
 		}
 		symptom := extraWrite
@@ -275,7 +275,7 @@ func (c *comparison) differences() (found []finding) {
 		}
 	}
 	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.basis.found })
-	if skipped >= 0 && (sameSuccess || success && max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices) {
+	if skipped >= 0 && (sameSuccess || (success && max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices)) {
 		last := c.skipped[len(c.skipped)-1]
 		for i, read := range c.suspects(nil) {
 			if i > 0 && c.counterpart(read, c.twin).index > last.index {
@@ -306,7 +306,7 @@ func (c *comparison) laterWrite() *step {
 		return nil
 	}
 	for _, s := range slices.Backward(c.steps[c.stale[0].index:]) {
-		if s.writes && s.site.op != worker.Delete && !s.mayFill() && (s.basis == nil || !s.basis.found && !s.basis.stale()) &&
+		if s.writes && s.site.op != worker.Delete && !s.mayFill() && (s.basis == nil || (!s.basis.found && !s.basis.stale())) &&
 			!c.sameAsTwin(s) {
 			return s
 		}

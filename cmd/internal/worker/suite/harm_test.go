@@ -251,7 +251,7 @@ func TestHarm(t *testing.T) {
 				got, keys = append(got, f.symptom), append(keys, f.key())
 				t.Log(titles[f.symptom], comparisons[0].evidence(f), f.advice())
 			}
-			if !slices.Equal(got, c.want) || c.keys != "" && strings.Join(keys, " ") != c.keys {
+			if !slices.Equal(got, c.want) || (c.keys != "" && strings.Join(keys, " ") != c.keys) {
 				t.Errorf("got the symptoms %v of %v, want %v %s", got, keys, c.want, c.keys)
 			}
 		})

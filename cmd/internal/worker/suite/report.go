@@ -187,10 +187,10 @@ func anyConcerned(failures []Failure, a worker.Anomaly) bool {
 func (r *run) sentRequests(test string) bool {
 	named := false
 	for name, a := range r.tests {
-		if a.requests && (name == test || test == "" || a.concurrent && concerns(name, test)) {
+		if a.requests && (name == test || test == "" || (a.concurrent && concerns(name, test))) {
 			return true
 		}
-		named = named || a.requests && name != ""
+		named = named || (a.requests && name != "")
 	}
 	return !named && r.activity("").calls > 0
 }
@@ -222,7 +222,7 @@ func (r *run) failuresSince(control *run) (failures []Failure) {
 			continue
 		}
 		// A runner skips the tests whose setup has failed.
-		if result.State == hook.Failed || !r.passed && len(r.results) > 0 && r.missedWrites(before.Test) {
+		if result.State == hook.Failed || (!r.passed && len(r.results) > 0 && r.missedWrites(before.Test)) {
 			failures = append(failures, Failure{Test: before.Test, Error: result.Error})
 		}
 	}

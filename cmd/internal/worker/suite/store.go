@@ -78,7 +78,7 @@ func (w *writer) lags() bool { return w.profile != profile.Fast }
 // spares reports whether r is one of the first readers, who see the writes despite the lag, or in the place of one.
 func (w *writer) spares(r reader) bool {
 	return slices.ContainsFunc(w.readers[:min(len(w.readers), w.Spared)], func(first reader) bool {
-		return first == r || r.place != "" && first.place == r.place
+		return first == r || (r.place != "" && first.place == r.place)
 	})
 }
 
@@ -293,10 +293,10 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	hit = hit && time.Duration(st.minute-cache.minute)*time.Minute < cache.ttl
 	own := func(v *version) bool { return v != nil && v.writer != nil && v.writer == s.writers[r.request] }
 	shown, read := st.read(worker.Get, r, newest, func(v *version, lag profile.Profile) bool {
-		if own(v) || r.place != "" && v.writer.place == r.place {
+		if own(v) || (r.place != "" && v.writer.place == r.place) {
 			return false
 		}
-		return hit && cache.seq < v.seq() || lag == profile.Adversarial && v.minute == st.minute
+		return (hit && cache.seq < v.seq()) || (lag == profile.Adversarial && v.minute == st.minute)
 	})
 	read.Key = key
 	if !hit {

@@ -35,7 +35,7 @@ func TestChunksArrive(t *testing.T) {
 	got := b.awaitMessages(t, "a", n)
 	for i := range n {
 		c, ok := got[i].(*gossip.Chunk)
-		if !ok || c.Piece != piece(i) || c.Missing != (i == 3) || !c.Missing && len(c.Data) != 1<<20 {
+		if !ok || c.Piece != piece(i) || c.Missing != (i == 3) || (!c.Missing && len(c.Data) != 1<<20) {
 			t.Errorf("message %d is a %T, want chunk %d", i, got[i], i)
 		}
 	}

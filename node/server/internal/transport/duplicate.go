@@ -36,7 +36,7 @@ func (e *duplicateError) Error() string {
 // rejected node.
 func isFatal(err error) bool {
 	var duplicate *duplicateError
-	return errors.As(err, &duplicate) && duplicate.final || errors.Is(err, bootcheck.ErrOtherDisk)
+	return (errors.As(err, &duplicate) && duplicate.final) || errors.Is(err, bootcheck.ErrOtherDisk)
 }
 
 // checkDuplicate returns a *duplicateError if another process with the same

@@ -86,7 +86,7 @@ func (p *lossyProxy) forward(far, near net.Conn) {
 		if err != nil {
 			return
 		}
-		blocked = blocked || p.dropLarge.Load() && n > minMTU
+		blocked = blocked || (p.dropLarge.Load() && n > minMTU)
 		if !blocked {
 			far.Write(data[:n]) //nolint:errcheck // the next read fails
 		}

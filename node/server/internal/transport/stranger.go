@@ -128,7 +128,7 @@ func (a *seedAnswers) leadTo(peer wire.Hello) bool {
 	cluster := peer.BootHistory.Cluster
 	for _, answer := range a.bySeed {
 		for _, h := range answer.nodes {
-			if h.Node == peer.Node || cluster != 0 && h.BootHistory.Cluster == cluster {
+			if h.Node == peer.Node || (cluster != 0 && h.BootHistory.Cluster == cluster) {
 				return true
 			}
 		}
@@ -177,8 +177,8 @@ func (t *Transport) recognizes(peer wire.Hello) bool {
 	cluster := peer.BootHistory.Cluster
 	return t.bootHistory.Load().Cluster != 0 ||
 		len(t.seedList()) == 0 ||
-		cluster != 0 && cluster == t.cfg.PreviousCluster ||
-		peer.Seeds != 0 && peer.Seeds == t.seedDigest.Load() ||
+		(cluster != 0 && cluster == t.cfg.PreviousCluster) ||
+		(peer.Seeds != 0 && peer.Seeds == t.seedDigest.Load()) ||
 		t.seedAnswers.leadTo(peer)
 }
 

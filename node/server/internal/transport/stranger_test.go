@@ -54,7 +54,7 @@ func wantApart(t *testing.T, a, b *node) {
 				if m.ID == to.id && m.Connected {
 					t.Fatalf("%s has a stream to %s", from.id, to.id)
 				}
-				failed = failed || m.ID == to.id && m.DialError != ""
+				failed = failed || (m.ID == to.id && m.DialError != "")
 			}
 			select {
 			case <-tick:
@@ -81,7 +81,7 @@ func TestEmptyNodeRefusesStrangers(t *testing.T) {
 			seed.awaitUp(t, "empty")
 
 			got, refused := empty.Stranger()
-			if refused != (tt.stranger != 0) || refused && (got.Cluster != tt.stranger || got.Name != "name-stranger") {
+			if refused != (tt.stranger != 0) || (refused && (got.Cluster != tt.stranger || got.Name != "name-stranger")) {
 				t.Errorf("Stranger() = %+v, %v, want the node of cluster %x", got, refused, tt.stranger)
 			}
 			stranger.change(func() {
