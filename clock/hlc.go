@@ -17,8 +17,7 @@ type HLC struct {
 	maxSkew time.Duration
 }
 
-// NewHLC returns a clock that rejects timestamps more than maxSkew ahead of the
-// physical clock.
+// NewHLC returns a clock that rejects timestamps more than maxSkew ahead of the physical clock.
 func NewHLC(maxSkew time.Duration) *HLC { return &HLC{maxSkew: maxSkew} }
 
 // Now returns a new timestamp that is greater than every timestamp this clock has returned or

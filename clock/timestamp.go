@@ -21,9 +21,10 @@ type Timestamp struct {
 // Timestamp.String.
 var ErrTimestamp = errors.New("clock: not a timestamp")
 
+// These are the widths of a timestamp's text.
 const (
-	wallDigits    = 19 // math.MaxInt64
-	logicalDigits = 10 // math.MaxUint32
+	wallDigits    = 19 // enough for math.MaxInt64
+	logicalDigits = 10 // enough for math.MaxUint32
 	textLen       = wallDigits + 1 + logicalDigits
 )
 
@@ -75,7 +76,8 @@ func (t Timestamp) String() string { return string(t.Append(make([]byte, 0, text
 
 // Append appends t to b in the format of String.
 func (t Timestamp) Append(b []byte) []byte {
-	b = append(appendPadded(b, t.Wall, wallDigits), '.')
+	b = appendPadded(b, t.Wall, wallDigits)
+	b = append(b, '.')
 	return appendPadded(b, int64(t.Logical), logicalDigits)
 }
 

@@ -20,7 +20,7 @@ type appliedRows struct {
 
 	// vector has the last applied row of each origin whose applied rows go beyond the version vector.
 	vector     store.VersionVector
-	outOfOrder map[store.Origin]spanSet // rows that were applied above a gap
+	outOfOrder map[store.Origin]spanSet // the rows that were applied above a gap
 	waits      []valueWait              // sorted by origin and sequence number
 	// visible queues the entries that have just become current, until the Engine processes them.
 	visible []*store.Entry
@@ -59,7 +59,8 @@ func (a *appliedRows) Mark(origin store.Origin, through uint64) {
 // AdvanceVector advances the version vector of origin over the applied rows, and stops before the
 // first row that waits for a large value. The vector has moved if seq is greater than old.
 func (a *appliedRows) AdvanceVector(origin store.Origin) (old, seq uint64) {
-	old, seq = a.replica.VersionVector().At(origin), a.Through(origin)
+	old = a.replica.VersionVector().At(origin)
+	seq = a.Through(origin)
 	if first, waits := a.firstWait(origin); waits {
 		seq = min(seq, first-1)
 	}

@@ -33,9 +33,11 @@ func newBoots(
 	closedBound clock.Timestamp,
 ) *boots {
 	return &boots{
-		self: self, membership: membership, coverage: coverage,
-		check: bootcheck.NewCheck(self, closedBound, membership.Epoch().Number > 0),
-		disks: bootcheck.NewDisks(known, cfg.Membership.MaxMembers),
+		self:       self,
+		membership: membership,
+		coverage:   coverage,
+		check:      bootcheck.NewCheck(self, closedBound, membership.Epoch().Number > 0),
+		disks:      bootcheck.NewDisks(known, cfg.Membership.MaxMembers),
 	}
 }
 
@@ -75,7 +77,8 @@ func (b *boots) MayHandle(from store.NodeID, m Message) bool {
 	case *LeaseMessage:
 		return b.check.Trusts(from)
 	case *MembershipMessage:
-		return (m.Step != membership.Prepare && m.Step != membership.Accept && m.Step != membership.CheckQuorum) || b.check.Trusts(from)
+		asksForPromise := m.Step == membership.Prepare || m.Step == membership.Accept || m.Step == membership.CheckQuorum
+		return !asksForPromise || b.check.Trusts(from)
 	}
 	return true
 }

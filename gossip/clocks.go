@@ -57,9 +57,8 @@ func (c *clocks) Median(now clock.Reading) time.Duration {
 	return median
 }
 
-// Agree reports whether two things are close enough to the local wall clock: the wall clock of the node
-// id, and closed, which is this node's closed timestamp. If the other node's clock is not known yet,
-// only closed is checked.
+// Agree reports whether both the wall clock of the node id and this node's closed timestamp are close
+// enough to the local wall clock. If the other node's clock is not known yet, only closed is checked.
 func (c *clocks) Agree(now clock.Reading, id store.NodeID, closed clock.Timestamp) bool {
 	if c.local.IsTooFarAhead(closed) {
 		return false

@@ -21,7 +21,7 @@ type comparisons struct {
 
 // newComparisons gives each node a random phase, to spread the comparisons of a cluster over time.
 //
-// The purposes of the random draws say "repair". Renaming them would change the run of every seed.
+// The purposes of the random draws are called "repair". Renaming them would change the run of every seed.
 func newComparisons(
 	self store.NodeID,
 	cfg *Config,
@@ -29,11 +29,11 @@ func newComparisons(
 	out *outbox,
 	replica compare.Replica,
 	peers *peerSet,
-	m epochSource,
+	membership epochSource,
 ) *comparisons {
 	phase := rand("repair phase", hashText(string(self)), 0) % uint64(cfg.CompareInterval)
 	comparer := compare.New(compare.Config{Interval: cfg.CompareInterval, Scrub: cfg.Scrub}, time.Duration(phase))
-	return &comparisons{Replica: replica, rand: rand, out: out, peers: peers, membership: m, comparer: comparer}
+	return &comparisons{Replica: replica, rand: rand, out: out, peers: peers, membership: membership, comparer: comparer}
 }
 
 // NextTick returns when Tick must be called.
@@ -41,9 +41,12 @@ func (c *comparisons) NextTick() time.Duration { return c.comparer.NextTick() }
 
 // Tick scrubs part of the replica and, if canCompare is set, starts a comparison with a peer.
 func (c *comparisons) Tick(now clock.Reading, facts Facts, canCompare bool) error {
-	peers := c.peers.All()
-	if err := c.comparer.Tick(now, c); err != nil || len(peers) == 0 || !canCompare {
+	if err := c.comparer.Tick(now, c); err != nil {
 		return err
+	}
+	peers := c.peers.All()
+	if len(peers) == 0 || !canCompare {
+		return nil
 	}
 	p := peers[c.rand("repair", uint64(now.Mono), 0)%uint64(len(peers))]
 	return c.comparer.Begin(c, p.ID, facts.Epoch, facts.Stable, facts.Resolved)

@@ -30,13 +30,20 @@ type confirmations struct {
 }
 
 // BeginOrigin forgets the awaited writes of the previous origin.
-func (c *confirmations) BeginOrigin() { c.awaitLocal, c.awaitAll, c.settled = 0, 0, false }
+func (c *confirmations) BeginOrigin() {
+	c.awaitLocal = 0
+	c.awaitAll = 0
+	c.settled = false
+}
 
 // Recheck makes the next RequestMissing check all peers, after a write or a change of peers or grantors.
 func (c *confirmations) Recheck() { c.settled = false }
 
 // AwaitAll records that a client is waiting until all members have this node's write number seq.
-func (c *confirmations) AwaitAll(seq uint64) { c.awaitAll, c.settled = max(c.awaitAll, seq), false }
+func (c *confirmations) AwaitAll(seq uint64) {
+	c.awaitAll = max(c.awaitAll, seq)
+	c.settled = false
+}
 
 // RemovePeer drops the state of a peer whose connection broke.
 func (c *confirmations) RemovePeer(p *peer) { delete(c.backoffs, p) }
@@ -88,13 +95,21 @@ func (c *confirmations) HeldByAll(epoch *membership.Epoch, oldest uint64) uint64
 // HeldByAllRegions reports whether some peer in each other region has all writes of this node's current origin.
 func (c *confirmations) HeldByAllRegions() bool {
 	holds := func(p *peer) bool { return !p.far || p.Vector().At(c.own.Origin()) >= c.own.Last() }
-	return !slices.ContainsFunc(c.peers.Regions(), func(r *region) bool { return !slices.ContainsFunc(r.peers, holds) })
+	for _, r := range c.peers.Regions() {
+		if !slices.ContainsFunc(r.peers, holds) {
+			return false
+		}
+	}
+	return true
 }
+
+// handoverCopies is how many other members must have the writes of a node before it leaves.
+const handoverCopies = 2
 
 // HandedOver reports whether enough other members have the writes in this node's version vector for this
 // node to leave without losing data. Engine.HandedOver gives the rule.
 func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool {
-	need := min(2, members-1)
+	need := min(handoverCopies, members-1)
 	if need < 1 {
 		return false // this node is the only member
 	}
@@ -140,7 +155,7 @@ const (
 
 // A backoff spaces the requests for one peer's confirmation.
 type backoff struct {
-	have      uint64
+	have      uint64        // the last of this node's writes that the peer has confirmed
 	rounds    int           // the rounds since the peer last made progress with this node's writes
 	requests  int           // the requests in those rounds
 	answerDue time.Duration // the Reading.Mono by which the last request should have been answered
@@ -155,7 +170,8 @@ func (b *backoff) shouldRequest(now time.Duration, have uint64, roundTrip time.D
 		b.requests = 0
 	}
 	b.rounds++
-	if now < b.answerDue || (b.requests >= eagerRequests && b.rounds%backoffRounds != 0) {
+	backingOff := b.requests >= eagerRequests && b.rounds%backoffRounds != 0
+	if now < b.answerDue || backingOff {
 		return false
 	}
 	b.requests++

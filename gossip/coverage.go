@@ -42,7 +42,8 @@ func (c *coverage) Missing(vector store.VersionVector) store.VersionVector {
 		for len(own) > 0 && own[0].Origin.Compare(dot.Origin) < 0 {
 			own = own[1:]
 		}
-		if known := len(own) > 0 && own[0].Origin == dot.Origin; (known && own[0].Seq < dot.Seq) || (!known && !c.OriginRemoved(dot.Origin)) {
+		known := len(own) > 0 && own[0].Origin == dot.Origin
+		if (known && own[0].Seq < dot.Seq) || (!known && !c.OriginRemoved(dot.Origin)) {
 			missing = append(missing, dot)
 		}
 	}

@@ -114,9 +114,11 @@ func (c *cutoffs) FillLog(seqs membership.SeqRange) (through uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
-	if rows, err = c.visiblePrefix(seqs.Origin, rows); err != nil || len(rows) == 0 {
+	rows, err = c.visiblePrefix(seqs.Origin, rows)
+	if err != nil || len(rows) == 0 {
 		return 0, err
 	}
+
 	through = rows[len(rows)-1].Seq
 	if covered < seqs.From {
 		through = min(seqs.From, covered+uint64(c.cfg.MaxBatchRows)) // the next call continues
@@ -144,7 +146,8 @@ func (c *cutoffs) visiblePrefix(origin store.Origin, rows []store.Row) ([]store.
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return nil, fmt.Errorf("get %v: %w", row.Key, err)
 		}
-		if err != nil || stored.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: origin}) < 0 {
+		wrote := store.Version{Timestamp: row.Timestamp, Origin: origin}
+		if err != nil || stored.Version.Compare(wrote) < 0 {
 			return rows[:i], nil
 		}
 	}

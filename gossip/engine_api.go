@@ -170,10 +170,11 @@ func (e *Engine) Hurry() {
 	}
 }
 
-// Exchanged reports whether each region that would get this node's writes in a later batch has them already. It
-// ignores the regions to which the node has no connection.
+// Exchanged reports whether the other regions have all writes of this node's current origin, so that none of them
+// waits for the next exchange. It ignores the regions to which the node has no connection, and is always true if
+// the node does not batch.
 func (e *Engine) Exchanged() bool {
-	if !e.statuses.cfg.batches() {
+	if !e.cfg.batches() {
 		return true
 	}
 	return e.confirmations.HeldByAllRegions()
@@ -284,5 +285,6 @@ func (e *Engine) CheckRecovery(lost []store.NodeID) error {
 // Recovering reports whether the cluster is being recovered and this node may still lack writes that a
 // survivor had.
 func (e *Engine) Recovering() bool {
-	return e.membership.Recovering() || (e.membership.IsMember() && e.Resolved().Compare(e.membership.Epoch().Recovery.Timestamp) < 0)
+	lacksSurvivorWrites := e.Resolved().Compare(e.membership.Epoch().Recovery.Timestamp) < 0
+	return e.membership.Recovering() || (e.membership.IsMember() && lacksSurvivorWrites)
 }

@@ -10,14 +10,15 @@ import (
 // membership waits until the members have resolved the time at which the old leases expired.
 const hurryAfterEpoch = 5 * time.Second
 
-// hurryPulls is how long a waiting request affects the node's pulls. That covers the exchange which it causes.
+// hurryPulls is how long after a call of Engine.Hurry the node pulls from other regions itself instead of waiting
+// for its relay. That is long enough for the exchange which the call causes.
 const hurryPulls = time.Second
 
 // An exchangeSchedule decides in which rounds a node that batches sends statuses to other regions; see
 // Config.ExchangeInterval. Such a round is called an exchange. Its statuses are full, and their receivers pull
 // what they lack.
 type exchangeSchedule struct {
-	period     int64         // of the last round, in intervals since the Unix epoch
+	period     int64         // the wall time of the last round, in whole intervals since the Unix epoch
 	hurried    bool          // somebody has been waiting since the last round
 	hurryUntil time.Duration // every round before this Reading.Mono is hurried
 	requested  bool          // the last round asked for statuses in return

@@ -34,14 +34,17 @@ func (g *gaps) chooseSource(now clock.Reading, missing *gap) *peer {
 	}
 	nearest := g.peers.Nearest(sources, origin, "")
 	writer := g.peers.Get(origin.Node)
-	if nearest == nil || !nearest.far || writer == nil || (!isPushing(now, writer, origin) && !g.isBacklog(missing, nearest)) {
+	if nearest == nil || !nearest.far || writer == nil {
+		return nearest
+	}
+	if !isPushing(now, writer, origin) && !g.isBacklog(missing, nearest) {
 		return nearest
 	}
 	if slices.Contains(sources, writer) {
 		return writer
 	}
-	beside := peersWhere(sources, func(p *peer) bool { return p.Region == writer.Region })
-	return cmp.Or(g.peers.Nearest(beside, origin, ""), nearest)
+	nearWriter := peersWhere(sources, func(p *peer) bool { return p.Region == writer.Region })
+	return cmp.Or(g.peers.Nearest(nearWriter, origin, ""), nearest)
 }
 
 // detour returns a peer that has all rows of a gap and is behind an idle link, if the current source has
@@ -63,9 +66,10 @@ func (g *gaps) noteOtherSender(now clock.Reading, gap *gap, p *peer, batch *LogB
 	if gap != nil {
 		source = g.peers.Get(gap.source)
 	}
-	replaces := source == nil || (!pulled && source.Region == p.Region)
+	replacesSource := source == nil || (!pulled && source.Region == p.Region)
+	inOrder := batch.From <= applied
 	switch {
-	case gap != nil && replaces && batch.From <= applied && g.importer(gap) == "" && now.Mono >= gap.pausedUntil:
+	case gap != nil && replacesSource && inOrder && g.importer(gap) == "" && now.Mono >= gap.pausedUntil:
 		g.leaveSource(now, gap)
 		gap.source = p.ID
 		gap.repeatAt = now.Mono + repeatInterval

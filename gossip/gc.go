@@ -61,7 +61,8 @@ func newCollector(
 // are comparable only after both finish sweeping.
 func (c *collector) HasWork() bool {
 	stable := c.progress.Stable()
-	return (!stable.IsZero() && (c.sweep.stable != stable || !c.sweep.done)) || c.rows > c.cfg.MaxRows
+	swept := stable.IsZero() || (c.sweep.stable == stable && c.sweep.done)
+	return !swept || c.rows > c.cfg.MaxRows
 }
 
 // Tick collects a bounded amount of garbage.
@@ -121,6 +122,10 @@ func (c *collector) lastStableRow(dot store.Dot) (uint64, error) {
 	return trimmed + uint64(n), failed
 }
 
+// trimMarginDivisor sets how much enforceMaxRows trims beyond the excess, as a fraction of Config.MaxRows.
+// Without that margin, its search for the longest log would run in every step.
+const trimMarginDivisor = 64
+
 // enforceMaxRows trims the longest log if the logs together exceed Config.MaxRows.
 func (c *collector) enforceMaxRows() {
 	excess := c.rows - c.cfg.MaxRows
@@ -135,8 +140,7 @@ func (c *collector) enforceMaxRows() {
 			length = n
 		}
 	}
-	// Trim a little more than necessary, so that this search does not run in every step.
-	keep := length - min(length, excess+c.cfg.MaxRows/64)
+	keep := length - min(length, excess+c.cfg.MaxRows/trimMarginDivisor)
 	c.Trim(longest.Origin, c.relays.LimitTrim(longest.Origin, longest.Seq-uint64(keep)))
 }
 

@@ -18,8 +18,8 @@ func HashDot(o store.Origin, seq uint64) uint64 {
 // HashVector returns the hash of a version vector. The hash of the empty vector is not 0.
 func HashVector(vector store.VersionVector) uint64 {
 	h := uint64(1)
-	for _, m := range vector {
-		h += HashDot(m.Origin, m.Seq)
+	for _, dot := range vector {
+		h += HashDot(dot.Origin, dot.Seq)
 	}
 	return h
 }
@@ -41,11 +41,15 @@ func hashOrigin(o store.Origin) uint64 {
 	return mix(h + uint64(o.Incarnation.Nonce))
 }
 
-// hashText is FNV-1a.
+// hashText returns the 64-bit FNV-1a hash of s.
 func hashText(s string) uint64 {
-	h := uint64(14695981039346656037)
+	const (
+		offsetBasis = 14695981039346656037
+		prime       = 1099511628211
+	)
+	h := uint64(offsetBasis)
 	for i := range len(s) {
-		h = (h ^ uint64(s[i])) * 1099511628211
+		h = (h ^ uint64(s[i])) * prime
 	}
 	return h
 }

@@ -49,7 +49,10 @@ func (im *imports) Receive(now time.Duration, p *peer, m *Importing) {
 	}
 	for _, dot := range m.Writes {
 		old, known := im.byOthers[dot.Origin]
-		if (known && !im.Precedes(old.id, p.ID, dot.Origin)) || (!known && len(im.byOthers) < im.cfg.MaxOrigins) {
+		if known && im.Precedes(old.id, p.ID, dot.Origin) {
+			continue
+		}
+		if known || len(im.byOthers) < im.cfg.MaxOrigins {
 			im.byOthers[dot.Origin] = importer{id: p.ID, through: dot.Seq, until: now + importRounds*im.cfg.StatusInterval}
 		}
 	}

@@ -21,27 +21,28 @@ type Layout struct {
 }
 
 // ProgressDelay estimates how old a node's knowledge of the other members' progress gets in a healthy
-// cluster under Relay. That knowledge travels from neighbor to neighbor, and waits up to statusInterval
+// cluster that uses relays. That knowledge travels from neighbor to neighbor, and waits up to statusInterval
 // at each hop. A test in package sim/engine confirms that the estimate errs on the high side, for
 // latencies of up to 600ms.
 func (l Layout) ProgressDelay(statusInterval time.Duration) time.Duration {
 	wan := hops(l.Regions-1, maxNeighborRegions)
 	local := hops(l.RegionSize-1, maxLocalNeighbors)
-	delay := wan*(statusInterval+l.Latency) + local*statusInterval
+	delay := time.Duration(wan)*(statusInterval+l.Latency) + time.Duration(local)*statusInterval
 	// A progress.Report rounds short lags up to eighths of a second, and longer ones by about a third.
-	return delay + max(250*time.Millisecond, delay/3)
+	const minRounding = 250 * time.Millisecond
+	return delay + max(minRounding, delay/3)
 }
 
 // hops returns about how many rounds a status needs to reach a number of other nodes or regions, if all
 // of them are neighbors up to the given limit; see ringNeighbors.
-func hops(others, limit int) time.Duration {
+func hops(others, limit int) int {
 	switch {
 	case others <= 0:
 		return 0
 	case others <= limit:
 		return 1
 	}
-	return time.Duration(max(3, cubeRoot(others+1)))
+	return max(3, cubeRoot(others+1))
 }
 
 // cubeRoot returns the cube root of n, rounded down. n must be positive.

@@ -14,10 +14,13 @@ type outbox struct {
 	urgent bool
 }
 
+// usualMessages is the initial capacity of the queue, which is enough for most steps.
+const usualMessages = 8
+
 // Send queues m for the node to.
 func (o *outbox) Send(to store.NodeID, m Message) {
 	if o.queue == nil {
-		o.queue = make([]Envelope, 0, 8) // enough for most steps
+		o.queue = make([]Envelope, 0, usualMessages)
 	}
 	o.queue = append(o.queue, Envelope{To: to, Message: m})
 }

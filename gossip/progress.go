@@ -256,7 +256,8 @@ func (t *progressTracker) Save(mode mode) {
 	step := int64(t.cfg.GCStep)
 	recovered := t.saved.Resolved.Compare(recovery) < 0 && current.Resolved.Compare(recovery) >= 0
 	crossedStep := current.Resolved.Wall/step != t.saved.Resolved.Wall/step
-	if recovered || crossedStep || current.Stable != t.saved.Stable || current.NeedsSnapshot != t.saved.NeedsSnapshot {
+	changed := current.Stable != t.saved.Stable || current.NeedsSnapshot != t.saved.NeedsSnapshot
+	if recovered || crossedStep || changed {
 		t.saved = current
 		t.replica.SaveProgress(current)
 	}

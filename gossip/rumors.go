@@ -101,8 +101,8 @@ func (r *rumors) Send(now time.Duration, mode mode) {
 	}
 }
 
-// send skips unknown peers and rumors. Rumors on different paths overtake each other, so they travel as
-// OutOfOrderBatch, which does not make the receiver pull the earlier rows at once.
+// send carries out sends, except those for unknown peers or rumors. Rumors on different paths overtake each other,
+// so they travel as OutOfOrderBatch, which does not make the receiver pull the earlier rows at once.
 func (r *rumors) send(now time.Duration, sends []Send) {
 	for _, s := range sends {
 		switch p := r.peers.Get(s.To); {
@@ -147,7 +147,8 @@ func (t *rumorTable) Add(id Rumor, batch *LogBatch) bool {
 	if t.batches == nil {
 		t.batches = map[Rumor]*LogBatch{}
 	}
-	i, _ := slices.BinarySearchFunc(t.byAge, batch, func(a, b *LogBatch) int { return a.Rows[0].Timestamp.Compare(b.Rows[0].Timestamp) })
+	byTimestamp := func(a, b *LogBatch) int { return a.Rows[0].Timestamp.Compare(b.Rows[0].Timestamp) }
+	i, _ := slices.BinarySearchFunc(t.byAge, batch, byTimestamp)
 	t.byAge = slices.Insert(t.byAge, i, batch)
 	t.batches[id] = batch
 	if len(t.byAge) > MaxRumors {

@@ -284,7 +284,8 @@ func (s *snapshots) nearestDonor() *peer {
 	tiebreak := store.Origin{Node: s.self}
 	failed := s.current.donor
 	donors := peersWhere(s.peers.All(), s.canDonate)
-	if p := s.peers.Nearest(peersWhere(donors, func(p *peer) bool { return !p.stopped }), tiebreak, failed); p != nil {
+	running := peersWhere(donors, func(p *peer) bool { return !p.stopped })
+	if p := s.peers.Nearest(running, tiebreak, failed); p != nil {
 		return p
 	}
 	return s.peers.Nearest(donors, tiebreak, failed)
@@ -348,7 +349,8 @@ func (s *snapshots) acceptPage(now clock.Reading, donor *peer, page *SnapshotPag
 		install.due = now.Mono + s.cfg.StatusInterval
 		return
 	}
-	install.tries, install.due = 0, now.Mono+s.peers.Timeout(donor)
+	install.tries = 0
+	install.due = now.Mono + s.peers.Timeout(donor)
 	install.progressAt = now.Mono
 }
 
@@ -369,6 +371,7 @@ func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 			return snapshotContinues
 		}
 	}
+
 	install.pages.Merged()
 	install.loaded = false
 	install.due = now.Mono
@@ -399,6 +402,7 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 		install.due = now.Mono + min(pause, maxPause)
 		return false
 	}
+
 	for i, entry := range page.Entries {
 		if incomplete[i] {
 			s.applied.AwaitSnapshotValue(entry)

@@ -53,7 +53,10 @@ type Signal struct {
 }
 
 // size returns the approximate size of the signal in bytes, for flow control.
-func (s *Signal) size() int { return 16 + 9*len(s.Rumors) }
+func (s *Signal) size() int {
+	const headerBytes, rumorBytes = 16, 9
+	return headerBytes + rumorBytes*len(s.Rumors)
+}
 
 // A Send asks for a message to a peer: Signal if that is not nil, and otherwise the writes of Rumor with Tag.
 type Send struct {

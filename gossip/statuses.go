@@ -16,6 +16,8 @@ const (
 	// stableEvery is the number of rounds between statuses that carry the stable timestamp and the votes
 	// for the next one.
 	stableEvery = 15
+	// stableNewsRounds is the number of rounds in which all statuses carry a stable timestamp that has just advanced.
+	stableNewsRounds = 2
 	// wallEvery is the number of rounds between statuses that carry the sender's wall clock.
 	wallEvery = 15
 	// answerEvery is the largest number of rounds that a relay lets pass before it answers a writer's
@@ -127,8 +129,16 @@ func newStatuses(
 ) *statuses {
 	phase := rand("status phase", hashText(string(self.ID)), 0) % uint64(cfg.StatusInterval)
 	return &statuses{
-		self: self, cfg: cfg, out: out, replica: replica, peers: peers, applied: applied, progress: progress, leases: leases,
-		nextRound: time.Duration(phase), vectorHash: HashVector(replica.VersionVector()),
+		self:       self,
+		cfg:        cfg,
+		out:        out,
+		replica:    replica,
+		peers:      peers,
+		applied:    applied,
+		progress:   progress,
+		leases:     leases,
+		nextRound:  time.Duration(phase),
+		vectorHash: HashVector(replica.VersionVector()),
 	}
 }
 
@@ -188,7 +198,9 @@ func (s *statuses) RemoveOrigin(dot store.Dot) {
 
 // RemovePeer drops the state of a peer whose connection broke.
 func (s *statuses) RemovePeer(p *peer) {
-	s.queue, s.owed, s.neighbors = withoutPeer(s.queue, p), withoutPeer(s.owed, p), withoutPeer(s.neighbors, p)
+	s.queue = withoutPeer(s.queue, p)
+	s.owed = withoutPeer(s.owed, p)
+	s.neighbors = withoutPeer(s.neighbors, p)
 	p.exchange = nil
 }
 
@@ -198,7 +210,8 @@ func (s *statuses) NoteBatch(p *peer, batch *LogBatch) {
 	next := s.owe(p)
 	next.unconfirmed = true
 	next.received.Set(batch.Origin, batch.Through())
-	if p.far && p.ID == batch.Origin.Node && (batch.Kind == FreshBatch || batch.Size() <= smallBatch) {
+	remoteWriter := p.far && p.ID == batch.Origin.Node
+	if remoteWriter && (batch.Kind == FreshBatch || batch.Size() <= smallBatch) {
 		s.schedule(p)
 	}
 }
@@ -268,10 +281,12 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 	case status.isAnswer():
 		// A full status is answered immediately, which yields a first round-trip time.
 		took := now.Mono - exchange.fullSentAt
-		if p.far && !measured && p.rtt == 0 && exchange.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval {
+		answersFull := exchange.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval
+		if answersFull && p.far && !measured && p.rtt == 0 {
 			s.peers.SampleRTT(p, took)
 		}
-		exchange.fullSentAt, exchange.answeredAt = 0, now.Mono
+		exchange.fullSentAt = 0
+		exchange.answeredAt = now.Mono
 	case p.far && (status.Full || now.Mono >= exchange.answerDue):
 		// p uses this node as a relay. An occasional answer tells it that the connection works and which
 		// of its writes have arrived.
@@ -339,6 +354,7 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 	if s.roundDue {
 		s.scheduleRound(now)
 	}
+
 	var lastVariant statusVariant
 	var last *Status
 	var report *progress.Report
@@ -349,7 +365,8 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 				if report == nil {
 					report = s.progress.Report()
 				}
-				lastVariant, last = variant, s.build(now, facts, report, variant)
+				last = s.build(now, facts, report, variant)
+				lastVariant = variant
 			}
 			if exchange.next.full && !exchange.next.requestFull && exchange.fullSentAt == 0 {
 				exchange.fullSentAt = now.Mono
@@ -361,9 +378,11 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 		}
 		exchange.next = nextStatus{received: exchange.next.received[:0]}
 	}
+
 	s.queue = s.queue[:0]
 	if s.roundDue {
-		s.roundDue, s.moved, s.movedBefore = false, s.movedBefore[:0], s.moved
+		s.roundDue = false
+		s.moved, s.movedBefore = s.movedBefore[:0], s.moved
 	}
 }
 
@@ -376,7 +395,8 @@ func (s *statuses) updateNeighbors(now clock.Reading) {
 			exchangeWith(p).answeredAt = now.Mono
 		}
 	}
-	s.neighbors, s.generation = chosen, s.peers.Generation()
+	s.neighbors = chosen
+	s.generation = s.peers.Generation()
 }
 
 // scheduleRound queues the statuses of a round.
@@ -388,6 +408,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 			s.Acknowledge(p, dot)
 		}
 	}
+
 	// In a large region an update has many paths, so each round goes to only half of the neighbors.
 	s.round++
 	everyRound := len(s.peers.Local()) <= maxLocalNeighbors
@@ -402,6 +423,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 		}
 	}
 	s.scheduleExchange(now)
+
 	slices.SortFunc(s.owed, comparePeers)
 	for _, p := range s.owed {
 		exchange := p.exchange
@@ -451,15 +473,23 @@ func (s *statuses) variantFor(p *peer, next *nextStatus) statusVariant {
 // build returns a regular or full status.
 func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report, variant statusVariant) *Status {
 	status := &Status{
-		Full: variant.full, RequestFull: variant.requestFull, RequestAnswer: variant.requestAnswer,
-		Tag: variant.tag, ReceiverClosed: variant.receiverClosed,
-		Applied: s.applied.PastVector().Clone(), Hash: s.Hash(), Facts: facts,
-		Progress: report, StableVotes: s.progress.Votes(), Wall: now.Wall,
+		Full:           variant.full,
+		RequestFull:    variant.requestFull,
+		RequestAnswer:  variant.requestAnswer,
+		Tag:            variant.tag,
+		ReceiverClosed: variant.receiverClosed,
+		Applied:        s.applied.PastVector().Clone(),
+		Hash:           s.Hash(),
+		Facts:          facts,
+		Progress:       report,
+		StableVotes:    s.progress.Votes(),
+		Wall:           now.Wall,
 	}
 	if variant.full {
 		status.Vector = s.replica.VersionVector().Clone()
 		return status
 	}
+
 	// The changes of the previous round are repeated, because some neighbors skipped or lost it.
 	status.Vector = s.moved.Clone()
 	for _, dot := range s.movedBefore {
@@ -467,7 +497,7 @@ func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report
 	}
 	if s.round%stableEvery != 0 {
 		status.StableVotes = nil
-		if s.round > s.stableRound+2 {
+		if s.round > s.stableRound+stableNewsRounds {
 			status.Facts.Stable = clock.Timestamp{}
 		}
 	}
@@ -481,8 +511,10 @@ func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report
 // include the wall clock, because p may be waiting to compare clocks and may get no other status from this node.
 func (s *statuses) buildAnswer(now clock.Reading, facts Facts, p *peer, exchange *statusExchange) *Status {
 	status := &Status{
-		RequestFull: exchange.next.requestFull, RequestAnswer: exchange.next.requestAnswer,
-		Facts: facts, Tag: s.leases.Tag(p.Region),
+		RequestFull:   exchange.next.requestFull,
+		RequestAnswer: exchange.next.requestAnswer,
+		Facts:         facts,
+		Tag:           s.leases.Tag(p.Region),
 	}
 	if exchange.answerDue == 0 || exchange.next.requested {
 		status.Wall = now.Wall

@@ -38,10 +38,9 @@ type stops struct {
 	gaps     blockedOrigins
 	statuses statusRequester
 
-	// The members in waiting have been removable since the Reading.Mono since, in the given epoch.
-	waiting []store.NodeID
-	since   time.Duration
-	epoch   uint64
+	waiting []store.NodeID // the stopped members that are waiting to be removed
+	since   time.Duration  // the Reading.Mono at which that wait began
+	epoch   uint64         // the epoch to which the wait applies
 }
 
 // IsMajority reports whether a majority of the members has stopped and all others are disconnected.
@@ -84,13 +83,16 @@ func (s *stops) DueForRemoval(
 		s.waiting = nil
 		return nil
 	}
-	if epoch != s.epoch || slices.ContainsFunc(stopped, func(id store.NodeID) bool {
+
+	restartsWait := func(id store.NodeID) bool {
 		return !slices.Contains(s.waiting, id) || s.peers.Get(id).holdings.stoppedIn != epoch
-	}) {
+	}
+	if epoch != s.epoch || slices.ContainsFunc(stopped, restartsWait) {
 		s.since = now.Mono
 	}
 	s.waiting = stopped
 	s.epoch = epoch
+
 	for _, p := range s.peers.All() {
 		if p.stopped {
 			s.statuses.RequestFull(p) // FetchedAllFrom needs its version vector
@@ -138,7 +140,10 @@ func (s *stops) candidates(now clock.Reading, mode mode, progress closedProgress
 // a snapshot, because it then sends nothing; its writes go into its backup file instead.
 func (s *stops) FetchedAllFrom(id store.NodeID) bool {
 	p := s.peers.Get(id)
-	return p == nil || !p.stopped || p.needsSnapshot || !slices.ContainsFunc(p.Vector(), func(dot store.Dot) bool {
+	if p == nil || !p.stopped || p.needsSnapshot {
+		return true
+	}
+	return !slices.ContainsFunc(p.Vector(), func(dot store.Dot) bool {
 		return !s.coverage.Holds(dot.Origin, dot.Seq) && !s.gaps.BlockedByClock(dot.Origin)
 	})
 }

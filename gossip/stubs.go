@@ -25,9 +25,10 @@ type earlyEntries struct {
 	usedAt time.Duration
 }
 
+// An earlyEntry is an entry that was sent before the row of its own write.
 type earlyEntry struct {
 	version  store.Version
-	sentWith store.Dot
+	sentWith store.Dot // the row that carried the entry
 }
 
 // Abridge returns batch with stubs for the entries that the peer does not need, and remembers the others.
@@ -36,12 +37,15 @@ func (ee *earlyEntries) Abridge(now time.Duration, batch *LogBatch) *LogBatch {
 	for i, row := range batch.Rows {
 		lastRows[row.Entry] = i
 	}
+
 	abridged := batch
 	for i, entry := range batch.Entries {
 		row := store.Dot{Origin: batch.Origin, Seq: batch.From + 1 + uint64(lastRows[i])}
 		wrote := store.Version{Timestamp: batch.Rows[lastRows[i]].Timestamp, Origin: batch.Origin}
 		early, known := ee.byKey[entry.Key]
-		resent := early.sentWith.Origin == batch.Origin && early.sentWith.Seq > batch.From // so it may have been lost
+		// If the row that carried the entry is being sent again, the entry may have been lost.
+		resent := early.sentWith.Origin == batch.Origin && early.sentWith.Seq > batch.From
+		hasRoom := known || len(ee.byKey) < maxEarlyEntries
 		switch {
 		case known && !resent && early.version.Compare(wrote) >= 0:
 			if abridged == batch {
@@ -54,7 +58,7 @@ func (ee *earlyEntries) Abridge(now time.Duration, batch *LogBatch) *LogBatch {
 			if early.version == wrote {
 				delete(ee.byKey, entry.Key)
 			}
-		case entry.Version != wrote && entry.Manifest == nil && (known || len(ee.byKey) < maxEarlyEntries):
+		case entry.Version != wrote && entry.Manifest == nil && hasRoom:
 			if ee.byKey == nil {
 				ee.byKey = map[store.Key]earlyEntry{}
 			}

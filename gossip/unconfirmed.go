@@ -13,6 +13,7 @@ type unconfirmedPushes struct {
 	progressAt time.Duration // when applied last advanced
 }
 
+// A pushedBatch is a batch that awaits the relay's confirmation.
 type pushedBatch struct {
 	rows   Span
 	sentAt time.Duration

@@ -14,7 +14,7 @@ import (
 // A KnownBoot is the last boot of a member that this node has accepted. It survives a restart.
 type KnownBoot struct {
 	Node  store.NodeID
-	Since clock.Timestamp // when the member was admitted; the record is void for any other admission
+	Since clock.Timestamp // when the member was admitted; the record applies to no other admission
 	Boot  Boot
 }
 
@@ -26,6 +26,7 @@ type Disks struct {
 	limit      int // the maximum size of nonMembers
 }
 
+// A nonMember describes the disk of a node that has connected without being a member.
 type nonMember struct {
 	boot    Boot
 	cluster uint64 // the cluster that its disk belongs to, or 0
@@ -62,7 +63,7 @@ func (d *Disks) IsForeign(own uint64, id store.NodeID) bool {
 
 // SetCluster records the cluster of the node id, which must not be a member of the cluster own.
 func (d *Disks) SetCluster(own uint64, id store.NodeID, cluster uint64) error {
-	return d.addNonMember(own, id, nonMember{d.nonMembers[id].boot, cluster})
+	return d.addNonMember(own, id, nonMember{boot: d.nonMembers[id].boot, cluster: cluster})
 }
 
 // addNonMember records a non-member, and evicts others if the table is full. It never evicts a node

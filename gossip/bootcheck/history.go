@@ -40,5 +40,9 @@ func (h History) Last() Boot { return Boot{Number: h.Boots, Nonce: h.Nonces[h.Bo
 // Contains reports whether boot happened on this disk. It assumes so for a boot that is too old to be
 // remembered.
 func (h History) Contains(boot Boot) bool {
-	return h.Boots >= boot.Number && (h.Boots-boot.Number >= MaxBoots || h.Nonces[boot.Number%MaxBoots] == boot.Nonce)
+	if boot.Number > h.Boots {
+		return false
+	}
+	forgotten := h.Boots-boot.Number >= MaxBoots
+	return forgotten || h.Nonces[boot.Number%MaxBoots] == boot.Nonce
 }

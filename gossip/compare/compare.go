@@ -88,6 +88,7 @@ func (c *Comparer) Tick(now clock.Reading, n Node) error {
 	return c.scrub(n)
 }
 
+// scrub rereads the next Config.Scrub buckets that are not empty, and corrects the digests that contradict them.
 func (c *Comparer) scrub(n Node) error {
 	digest, err := n.Digest()
 	if err != nil {
@@ -130,7 +131,8 @@ func (c *Comparer) Begin(n Node, peer store.NodeID, epoch uint64, stable, resolv
 	if resolved.Wall <= int64(settleTime) {
 		return nil
 	}
-	whole := &Message{Epoch: epoch, Stable: stable, Through: clock.Timestamp{Wall: resolved.Wall - int64(settleTime)}}
+	through := clock.Timestamp{Wall: resolved.Wall - int64(settleTime)}
+	whole := &Message{Epoch: epoch, Stable: stable, Through: through}
 	for _, d := range c.differences {
 		m := whole.scope(Check)
 		m.Prefix = uint16(d.Bucket)
@@ -154,6 +156,7 @@ func (c *Comparer) Receive(now clock.Reading, n Node, from store.NodeID, m *Mess
 	return nil
 }
 
+// send describes this replica in the empty message m, and sends it.
 func send(n Node, to store.NodeID, m *Message) error {
 	if err := describe(n, m); err != nil {
 		return err
@@ -174,22 +177,27 @@ func describe(n Node, m *Message) error {
 	}
 	// A check reads the entries, so that a digest which the scrub has not corrected yet raises no alarm.
 	counted, err := recount(n, digest, int(m.Prefix))
-	m.Sums, m.Settled = []uint64{counted.Sum[0]}, counted.Newest.Compare(m.Through) <= 0
+	if err != nil {
+		return err
+	}
+	m.Sums = []uint64{counted.Sum[0]}
+	m.Settled = counted.Newest.Compare(m.Through) <= 0
 	for _, b := range digest {
 		m.Entries += b.Count
 	}
-	return err
+	return nil
 }
 
 // sums returns the checksums of the parts of m's prefix.
 func sums(digest []store.Bucket, m *Message) []uint64 {
 	sums := make([]uint64, Parts)
-	within := len(digest) >> (4 * (m.Depth + 1)) // the number of buckets in each part
-	first := int(m.Prefix) * within * Parts
+	bucketsPerPart := len(digest) >> (partBits * (m.Depth + 1))
+	first := int(m.Prefix) * bucketsPerPart * Parts
 	for i := range Parts {
-		for _, b := range digest[first+i*within : first+(i+1)*within] {
+		start := first + i*bucketsPerPart
+		for _, b := range digest[start : start+bucketsPerPart] {
 			if b.Newest.Compare(m.Through) > 0 {
-				if within == 1 {
+				if bucketsPerPart == 1 {
 					continue
 				}
 				b = store.Bucket{}
@@ -206,10 +214,10 @@ func descend(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	if err := describe(n, own); err != nil {
 		return err
 	}
-	buckets := m.Depth == BucketDepth-1
+	partsAreBuckets := m.Depth == BucketDepth-1
 	var differ []int
 	for i, sum := range m.Sums {
-		skipped := buckets && (sum == 0 || own.Sums[i] == 0)
+		skipped := partsAreBuckets && (sum == 0 || own.Sums[i] == 0)
 		if !skipped && sum != own.Sums[i] {
 			differ = append(differ, i)
 		}
@@ -222,7 +230,7 @@ func descend(now clock.Reading, n Node, from store.NodeID, m *Message) error {
 	next := m.scope(Sums)
 	next.Prefix = m.Prefix*Parts + uint16(part)
 	next.Depth = m.Depth + 1
-	if buckets {
+	if partsAreBuckets {
 		next.Step = Check
 	}
 	return send(n, from, next)
@@ -238,15 +246,18 @@ func (c *Comparer) check(now clock.Reading, n Node, from store.NodeID, m *Messag
 	if m.Step == Check {
 		n.Send(from, own)
 	}
+
 	found := Mismatch{Peer: from, Bucket: int(m.Prefix), Here: own.Entries, There: m.Entries}
 	i, known := slices.BinarySearchFunc(c.differences, from, func(d difference, id store.NodeID) int { return cmp.Compare(d.Peer, id) })
 	switch {
-	case known && c.differences[i].Bucket != found.Bucket: // one bucket is evidence enough
+	case known && c.differences[i].Bucket != found.Bucket:
+		// One differing bucket for each peer is evidence enough.
 	case slices.Equal(own.Sums, m.Sums):
 		if known {
 			c.forget(n, i)
 		}
 	case !own.Settled || !m.Settled:
+		// A write in flight may explain the difference.
 	case known:
 		c.confirm(now, n, &c.differences[i], found)
 	case n.IsMember(from):
@@ -264,6 +275,7 @@ func (c *Comparer) confirm(now clock.Reading, n Node, d *difference, found Misma
 	}
 }
 
+// forget drops difference i, and reports its end if it had been reported.
 func (c *Comparer) forget(n Node, i int) {
 	if d := c.differences[i]; d.lasting {
 		n.Observe(ReplicaMismatchEnded{Peer: d.Peer})

@@ -43,6 +43,8 @@ const (
 const (
 	// Parts is the number of parts into which each step divides a range of buckets.
 	Parts = 16
+	// partBits is the number of bits that each step adds to the prefix, to select one of the Parts.
+	partBits = 4
 	// BucketDepth is the depth at which a prefix is a single bucket.
 	BucketDepth = 3
 )

@@ -26,8 +26,10 @@ func (g *Group) requestLease() {
 			g.send(p, m)
 		}
 	}
+
 	g.nextRequest = g.now.Mono + g.cfg.Retry
-	if g.lease.Valid(g.now) || (len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder) { // the set is full
+	noRoom := len(g.hardState.Holders.Nodes) == g.cfg.MaxNodes && !g.isHolder
+	if g.lease.Valid(g.now) || noRoom {
 		g.nextRequest = g.nextPeriod(g.cfg.Renew)
 	}
 }
@@ -41,7 +43,9 @@ func (g *Group) receiveRequest(p *peer, m *Message) {
 	if m.Holders.Compare(g.hardState.Granted) > 0 {
 		p.grantedUntil = g.now.Mono // by requesting a higher set, p has given up its lease
 	}
-	reply := Message{Step: Reply, Round: m.Round, Granted: m.GrantorEpoch >= g.grantorEpoch && g.tryGrant(p, m.Holders.ID), Known: m.Known}
+
+	granted := m.GrantorEpoch >= g.grantorEpoch && g.tryGrant(p, m.Holders.ID)
+	reply := Message{Step: Reply, Round: m.Round, Granted: granted, Known: m.Known}
 	if p.id == g.self {
 		reply.Holders = g.hardState.Holders
 		reply.Known = false
@@ -97,7 +101,7 @@ func (g *Group) receiveReply(p *peer, m *Message) {
 	granted := &p.grant
 	switch {
 	case !granted.received && m.Known:
-		return
+		return // the first grant counts only with a version vector
 	case !granted.received:
 		*granted = grant{received: true, vector: m.Vector, requestedAt: requestedAt}
 	case requestedAt.Mono > granted.requestedAt.Mono:
@@ -145,6 +149,7 @@ func (g *Group) updateLease(covers func(store.VersionVector) bool) {
 // until a read uses the lease.
 func (g *Group) drift() time.Duration { return g.cfg.Slack / 4 }
 
+// suspended reports whether the machine seems to have been suspended since then.
 func (g *Group) suspended(then clock.Reading) bool {
 	return (clockOffset(g.now) - clockOffset(then)).Abs() > g.drift()
 }

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -28,7 +29,7 @@ type Group struct {
 	peers        []*peer // sorted by ID, including this node
 	byID         map[store.NodeID]*peer
 	own          *peer   // this node, or nil if it is not in the group
-	grantors     []*peer // sorted by id
+	grantors     []*peer // sorted by ID
 	grantorEpoch uint64
 
 	now         clock.Reading // the time of the last input
@@ -79,16 +80,26 @@ type grant struct {
 }
 
 const (
-	never   = time.Duration(1<<63 - 1)
+	never   = time.Duration(math.MaxInt64)
 	longAgo = -never / 2
 )
 
 // New returns a Group with the given hard state, which is zero on the first start. The Group does
 // nothing until Configure is called.
 func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, rand func(purpose string, a, b uint64) uint64) *Group {
-	g := &Group{self: self, cfg: cfg, rand: rand, hardState: hardState, now: now, nextRequest: now.Mono, nextCheck: now.Mono}
-	g.firstRound = rand("view life", uint64(now.Wall), uint64(now.Mono)) >> 1 // so that it never overflows
-	g.round, g.isHolder = g.firstRound, hardState.Holders.Has(self)
+	firstRound := rand("view life", uint64(now.Wall), uint64(now.Mono)) >> 1 // halved so that round never overflows
+	g := &Group{
+		self:        self,
+		cfg:         cfg,
+		rand:        rand,
+		firstRound:  firstRound,
+		round:       firstRound,
+		hardState:   hardState,
+		isHolder:    hardState.Holders.Has(self),
+		now:         now,
+		nextRequest: now.Mono,
+		nextCheck:   now.Mono,
+	}
 	if hardState.Granted.Number > 0 {
 		g.grantsFrom = now.Mono + cfg.Lease + cfg.Slack
 	}
@@ -103,6 +114,7 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	g.peers = nil
 	g.grantors = nil
 	g.grantorEpoch = grantorEpoch
+
 	ids := slices.Concat(nodes, grantors)
 	slices.Sort(ids)
 	byID := make(map[store.NodeID]*peer, len(ids))
@@ -126,6 +138,7 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	}
 	g.byID = byID
 	g.own = byID[g.self]
+
 	g.reachableUntil = longAgo
 	for _, p := range old {
 		if g.peer(p.id) == nil {
@@ -135,7 +148,8 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	if grantorsChanged {
 		g.lease = Lease{}
 	}
-	g.nextRequest, g.nextCheck = g.now.Mono, g.now.Mono
+	g.nextRequest = g.now.Mono
+	g.nextCheck = g.now.Mono
 }
 
 func (g *Group) peer(id store.NodeID) *peer { return g.byID[id] }
@@ -156,7 +170,10 @@ func (g *Group) SetReadOnly(readOnly bool) { g.readOnly = readOnly }
 // holder set without this node, so that the region's writes need not wait for the lease to expire. The
 // node stays out of later sets until it restarts, but it continues to grant leases. If it is the only
 // holder, no write waits for it, and it keeps its lease.
-func (g *Group) Release() { g.stopping, g.nextCheck = true, g.now.Mono }
+func (g *Group) Release() {
+	g.stopping = true
+	g.nextCheck = g.now.Mono
+}
 
 // PauseGrants sets whether this node refuses all requests.
 func (g *Group) PauseGrants(paused bool) { g.grantsPaused = paused }
@@ -203,7 +220,7 @@ func (g *Group) adoptHolders(next HolderSet) {
 	}
 	g.nextRequest = g.now.Mono
 	if g.stopping {
-		g.nextCheck = g.now.Mono // the proposer may not have known that yet
+		g.nextCheck = g.now.Mono // the proposer may not have known that this node is stopping
 	}
 }
 
@@ -255,6 +272,7 @@ func (g *Group) TakeMessages(vector store.VersionVector, covers func(store.Versi
 	return out
 }
 
+// send queues m for p, together with the current holder set. It omits the nodes of a set that p already knows.
 func (g *Group) send(p *peer, m Message) {
 	m.Holders = g.hardState.Holders
 	if p.knownHolders == m.Holders.ID {

@@ -3,11 +3,13 @@ package lease
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"hearsay/store"
 )
+
+// checksPerSilence is how often a grantor checks the holder set within Config.Silence.
+const checksPerSilence = 4
 
 // checkHolders works out which nodes should hold leases. If that differs from the current holder set and
 // stays the same for Config.Settle, it proposes the new set. Only grantors that belong to the region
@@ -20,18 +22,21 @@ func (g *Group) checkHolders() {
 	if g.own == nil || !g.own.inRegion || !g.own.grantor || g.stopping {
 		return
 	}
+
 	set := g.bestHolders()
 	if slices.Equal(set, g.hardState.Holders.Nodes) || !slices.Contains(set, g.self) {
 		set = nil
 	}
 	if !slices.Equal(set, g.nextHolders) {
-		g.nextHolders, g.proposeAt = set, g.now.Mono+g.proposalDelay()
+		g.nextHolders = set
+		g.proposeAt = g.now.Mono + g.proposalDelay()
 	}
 	if g.nextHolders != nil && g.now.Mono >= g.proposeAt {
 		g.propose(g.nextHolders)
 		g.nextHolders = nil
 	}
-	g.nextCheck = g.nextPeriod(g.cfg.Silence / 4)
+
+	g.nextCheck = g.nextPeriod(g.cfg.Silence / checksPerSilence)
 	if g.nextHolders != nil {
 		g.nextCheck = min(g.nextCheck, g.proposeAt)
 	}
@@ -42,6 +47,7 @@ func (g *Group) checkHolders() {
 	}
 }
 
+// propose adopts set as the next holder set, and announces it to all peers.
 func (g *Group) propose(set []store.NodeID) {
 	g.adoptHolders(HolderSet{ID: ID{Number: g.hardState.Holders.Number + 1, Proposer: g.self}, Nodes: set})
 	for _, p := range g.peers {
@@ -73,27 +79,30 @@ type candidate struct {
 // choice is deterministic, so that grantors do not keep replacing each other's sets.
 func (g *Group) bestHolders() []store.NodeID {
 	all := g.candidates()
+	compareID := func(c candidate, id store.NodeID) int { return cmp.Compare(c.id, id) }
 	for _, c := range all {
 		for _, id := range c.unreachable {
-			if i, is := slices.BinarySearchFunc(all, id, func(c candidate, id store.NodeID) int { return cmp.Compare(c.id, id) }); is {
+			if i, found := slices.BinarySearchFunc(all, id, compareID); found {
 				all[i].complaints++
 			}
 		}
 	}
+
 	// The candidates are in the order of their IDs, which therefore breaks ties.
-	sort.SliceStable(all, func(i, j int) bool { return all[i].complaints < all[j].complaints })
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(a.complaints, b.complaints) })
 	chosen := all[:0]
 	for _, c := range all {
 		fits := len(chosen) < g.cfg.MaxNodes
 		if len(c.unreachable) > 0 || c.complaints > 0 {
-			for _, d := range chosen {
-				fits = fits && !slices.Contains(c.unreachable, d.id) && !slices.Contains(d.unreachable, c.id)
+			for _, other := range chosen {
+				fits = fits && !slices.Contains(c.unreachable, other.id) && !slices.Contains(other.unreachable, c.id)
 			}
 		}
 		if fits {
 			chosen = append(chosen, c)
 		}
 	}
+
 	set := make([]store.NodeID, len(chosen))
 	for i, c := range chosen {
 		set[i] = c.id
@@ -102,6 +111,7 @@ func (g *Group) bestHolders() []store.NodeID {
 	return set
 }
 
+// candidates returns the nodes of the region that can reach a majority of the grantors, sorted by ID.
 func (g *Group) candidates() []candidate {
 	all := make([]candidate, 0, len(g.peers))
 	for _, p := range g.peers {
@@ -128,13 +138,17 @@ func (g *Group) candidates() []candidate {
 func (g *Group) countSupporters(p *peer) int {
 	n := 0
 	for _, q := range g.peers {
-		if q.grantor && q.id != g.self && (q == p || (!g.silent(q.lastReply) && !slices.Contains(q.unreachable, p.id))) {
+		if !q.grantor || q.id == g.self {
+			continue
+		}
+		if q == p || (!g.silent(q.lastReply) && !slices.Contains(q.unreachable, p.id)) {
 			n++
 		}
 	}
 	return n
 }
 
+// countReachable returns how many grantors are not in unreachable.
 func (g *Group) countReachable(unreachable []store.NodeID) int {
 	n := 0
 	for _, p := range g.peers {

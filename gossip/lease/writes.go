@@ -55,6 +55,7 @@ func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, t
 	p.expectAck(g.lastWrite.Seq, now.Mono)
 }
 
+// expectAck starts to wait for p's confirmation of write seq, unless an earlier confirmation is still outstanding.
 func (p *peer) expectAck(seq uint64, now time.Duration) {
 	if p.ack.seq >= p.pendingAck.seq {
 		p.pendingAck = pendingAck{seq: seq, since: now}
@@ -71,12 +72,13 @@ func (g *Group) updateConfirmed() {
 		return
 	}
 	holders := &g.hardState.Holders
-	low := g.lastWrite.Seq
+	heldByAll := g.lastWrite.Seq
 	for _, id := range holders.Nodes {
 		if id != g.self {
-			low = min(low, g.ackedBy(id))
+			heldByAll = min(heldByAll, g.ackedBy(id))
 		}
 	}
+
 	tagged := make([]uint64, 0, usualGrantors)
 	for _, p := range g.grantors {
 		switch {
@@ -87,7 +89,7 @@ func (g *Group) updateConfirmed() {
 		}
 	}
 	if seq, ok := nthGreatest(tagged, g.majority()); ok && len(holders.Nodes) > 0 {
-		g.confirmed = max(g.confirmed, min(low, seq))
+		g.confirmed = max(g.confirmed, min(heldByAll, seq))
 	}
 }
 

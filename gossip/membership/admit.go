@@ -82,7 +82,10 @@ func (m *Membership) admissible(removals []store.NodeID) []Member {
 	var admit []Member
 	for _, n := range m.newcomers {
 		taken := func(member Member) bool { return member.Node == n.Node || n.replaces(member) }
-		if !m.silent(n.Node) && m.owner.ClocksAgree(n.Node) && !slices.ContainsFunc(members, taken) && !slices.ContainsFunc(admit, taken) {
+		if m.silent(n.Node) || !m.owner.ClocksAgree(n.Node) {
+			continue
+		}
+		if !slices.ContainsFunc(members, taken) && !slices.ContainsFunc(admit, taken) {
 			admit = append(admit, n.Member)
 		}
 	}
@@ -99,6 +102,7 @@ func (e *Epoch) Namesake(member Member) (Member, bool) {
 	return e.Members[i], true
 }
 
+// replaces reports whether member has the name and region of other, so that both cannot be members at once.
 func (member Member) replaces(other Member) bool {
 	return member.Name != "" && member.Name == other.Name && member.Region == other.Region
 }

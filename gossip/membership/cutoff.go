@@ -3,7 +3,6 @@ package membership
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"hearsay/clock"
@@ -114,19 +113,31 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal, horizon time.Duratio
 		resolved = clock.Later(resolved, report.resolved)
 		maxTimestamp = clock.Later(maxTimestamp, report.maxTimestamp)
 	}
+
 	for i := range e.Removed {
 		r := &e.Removed[i]
-		kept := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool { return !isCollected(remaining, seqRange.Origin) })
-		r.Ranges = Union(append(kept, intersect(r.Ranges, reportedRanges(remaining, r.Node))...))
+		collected := slices.DeleteFunc(slices.Clone(r.Ranges), func(seqRange SeqRange) bool {
+			return !isCollected(remaining, seqRange.Origin)
+		})
+		stillHeld := intersect(r.Ranges, reportedRanges(remaining, r.Node))
+		r.Ranges = Union(append(collected, stillHeld...))
 	}
+
 	for _, id := range p.removals {
 		member, _ := current.Member(id)
 		i, _ := e.findRemoved(id)
 		e.Removed = slices.Insert(e.Removed, i, Removed{
-			Node: id, Region: member.Region, Name: member.Name, Epoch: e.Number,
-			Resolved: resolved, MaxTimestamp: maxTimestamp, Offline: p.isOffline(id, horizon), Ranges: Union(reportedRanges(remaining, id)),
+			Node:         id,
+			Region:       member.Region,
+			Name:         member.Name,
+			Epoch:        e.Number,
+			Resolved:     resolved,
+			MaxTimestamp: maxTimestamp,
+			Offline:      p.isOffline(id, horizon),
+			Ranges:       Union(reportedRanges(remaining, id)),
 		})
 	}
+
 	for len(e.Removed) > MaxRemoved {
 		oldest := slices.MinFunc(e.Removed, func(a, b Removed) int { return cmp.Compare(a.Epoch, b.Epoch) })
 		i, _ := e.findRemoved(oldest.Node)
@@ -142,10 +153,13 @@ func (e *Epoch) countRanges() int {
 	return n
 }
 
+// remainingReports returns the reports of the members that p does not remove.
 func (p *proposal) remainingReports() []memberReport {
 	return slices.DeleteFunc(slices.Clone(p.reports), func(report memberReport) bool { return slices.Contains(p.removals, report.node) })
 }
 
+// reportedRanges returns the writes of the node id that the remaining members have, except those of garbage
+// collected origins. The ranges may overlap.
 func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 	var ranges []SeqRange
 	for _, report := range remaining {
@@ -174,7 +188,8 @@ func intersect(a, b []SeqRange) []SeqRange {
 	var all []SeqRange
 	for _, x := range a {
 		for _, y := range b {
-			if from, through := max(x.From, y.From), min(x.Through, y.Through); x.Origin == y.Origin && from < through {
+			from, through := max(x.From, y.From), min(x.Through, y.Through)
+			if x.Origin == y.Origin && from < through {
 				all = append(all, SeqRange{Origin: x.Origin, From: from, Through: through})
 			}
 		}
@@ -184,9 +199,8 @@ func intersect(a, b []SeqRange) []SeqRange {
 
 // Union merges and sorts ranges. It may reorder its argument.
 func Union(ranges []SeqRange) []SeqRange {
-	sort.SliceStable(ranges, func(i, j int) bool {
-		a, b := ranges[i], ranges[j]
-		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.From, b.From)) < 0
+	slices.SortStableFunc(ranges, func(a, b SeqRange) int {
+		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.From, b.From))
 	})
 	var all []SeqRange
 	for _, seqRange := range ranges {

@@ -48,6 +48,16 @@ type memberReport struct {
 	maxTimestamp clock.Timestamp
 }
 
+func newMemberReport(from store.NodeID, promise *Message) memberReport {
+	return memberReport{
+		node:          from,
+		grantsExpired: promise.GrantsExpired,
+		resolved:      promise.Resolved,
+		held:          promise.Held,
+		maxTimestamp:  promise.Timestamp,
+	}
+}
+
 // GrantorSet returns the grantors of a region, if any. The caller must not change them.
 func (e *Epoch) GrantorSet(name string) GrantorSet {
 	if i, has := e.findGrantorSet(name); has {
@@ -80,8 +90,8 @@ func (e *Epoch) regions() []string {
 func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) bool {
 	e.GrantorSets = nil
 	for _, name := range e.regions() {
-		i, old := current.findGrantorSet(name)
-		if !old || !slices.ContainsFunc(current.Nodes(name), e.hasMember) {
+		i, existed := current.findGrantorSet(name)
+		if !existed || !slices.ContainsFunc(current.Nodes(name), e.hasMember) {
 			// No remaining member has ever served `region` reads in this region.
 			e.GrantorSets = append(e.GrantorSets, GrantorSet{Region: name, Grantors: e.firstGrantors(name), Epoch: e.Number})
 			continue
@@ -111,10 +121,11 @@ func (e *Epoch) firstGrantors(region string) []store.NodeID {
 	return slices.Clone(own[:min(len(own), MaxGrantors)]) // a copy, so that the epoch does not retain the rest
 }
 
-func (set *GrantorSet) hasMajority(is func(store.NodeID) bool) bool {
+// hasMajority reports whether a majority of the grantors match.
+func (set *GrantorSet) hasMajority(match func(store.NodeID) bool) bool {
 	n := 0
 	for _, id := range set.Grantors {
-		if is(id) {
+		if match(id) {
 			n++
 		}
 	}
@@ -129,11 +140,13 @@ func (p *proposal) grantorsConsent(set *GrantorSet) bool {
 		latest := p.reportOf(id).grantsExpired
 		return set.hasMajority(func(id store.NodeID) bool {
 			report := p.reportOf(id)
-			return !report.grantsExpired.IsZero() && report.grantsExpired.Compare(latest) <= 0 && report.resolved.Compare(latest) >= 0
+			expired := !report.grantsExpired.IsZero() && report.grantsExpired.Compare(latest) <= 0
+			return expired && report.resolved.Compare(latest) >= 0
 		})
 	})
 }
 
+// reportOf returns the report of the member id, or the zero report if it has sent none.
 func (p *proposal) reportOf(id store.NodeID) memberReport {
 	if i := slices.IndexFunc(p.reports, func(report memberReport) bool { return report.node == id }); i >= 0 {
 		return p.reports[i]
@@ -173,12 +186,15 @@ func (p *proposal) isOffline(id store.NodeID, horizon time.Duration) bool {
 // been removed in turn.
 func (e *Epoch) wasOffline(id store.NodeID) bool {
 	was, removed := e.WasRemoved(id)
+	if !removed {
+		return false
+	}
 	place := Member{Region: was.Region, Name: was.Name}
-	return removed && (was.Offline ||
-		slices.ContainsFunc(e.Members, func(member Member) bool { return member.replaces(place) }) ||
-		slices.ContainsFunc(e.Removed, func(r Removed) bool {
-			return r.Epoch > was.Epoch && Member{Region: r.Region, Name: r.Name}.replaces(place)
-		}))
+	replacedByMember := slices.ContainsFunc(e.Members, func(member Member) bool { return member.replaces(place) })
+	replacedByRemoved := slices.ContainsFunc(e.Removed, func(r Removed) bool {
+		return r.Epoch > was.Epoch && Member{Region: r.Region, Name: r.Name}.replaces(place)
+	})
+	return was.Offline || replacedByMember || replacedByRemoved
 }
 
 // changeOne returns the set with one grantor added or removed, if the members of e call for a change. It
@@ -189,6 +205,7 @@ func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []st
 	if i := slices.IndexFunc(set.Grantors, func(id store.NodeID) bool { return !e.hasMember(id) }); i >= 0 && len(set.Grantors) > 1 {
 		return set.without(i, e)
 	}
+
 	if len(set.Grantors) < MaxGrantors {
 		others := slices.DeleteFunc(slices.Clone(own), func(id store.NodeID) bool { return slices.Contains(set.Grantors, id) })
 		if i := slices.IndexFunc(others, func(id store.NodeID) bool { return !slices.Contains(outgoing, id) }); i >= 0 {
@@ -198,6 +215,8 @@ func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []st
 			return set
 		}
 	}
+
+	// A region of two nodes has a tiebreaker, and no other region does.
 	isTiebreaker := func(id store.NodeID) bool { return !slices.Contains(own, id) }
 	spare := slices.IndexFunc(set.Grantors, func(id store.NodeID) bool { return isTiebreaker(id) && id != tiebreaker })
 	switch {
@@ -206,7 +225,7 @@ func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []st
 			return set.without(i, e)
 		}
 	case tiebreaker == "": // no tiebreaker was suggested
-	case len(set.Grantors) > 3:
+	case len(set.Grantors) > len(own)+1: // the previous tiebreaker is still a grantor
 		return set.without(spare, e)
 	case !slices.Contains(set.Grantors, tiebreaker):
 		return set.with(tiebreaker, e) // the first tiebreaker, or a nearer one
@@ -215,7 +234,12 @@ func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []st
 }
 
 func (set GrantorSet) with(id store.NodeID, e *Epoch) GrantorSet {
-	return GrantorSet{Region: set.Region, Grantors: insert(slices.Clone(set.Grantors), id), Epoch: e.Number, MinResolved: set.MinResolved}
+	return GrantorSet{
+		Region:      set.Region,
+		Grantors:    insert(slices.Clone(set.Grantors), id),
+		Epoch:       e.Number,
+		MinResolved: set.MinResolved,
+	}
 }
 
 func (set GrantorSet) without(i int, e *Epoch) GrantorSet {
@@ -240,7 +264,12 @@ func (m *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
 		}
 	}
 	i, has := e.findGrantorSet(m.self.Region)
-	return has && !slices.Equal(e.GrantorSets[i].changeOne(e, m.owner.Tiebreaker(), m.outgoing()).Grantors, e.GrantorSets[i].Grantors)
+	if !has {
+		return false
+	}
+	current := e.GrantorSets[i]
+	next := current.changeOne(e, m.owner.Tiebreaker(), m.outgoing())
+	return !slices.Equal(next.Grantors, current.Grantors)
 }
 
 // SetSwitchedOff sets the members that an operator has declared to be switched off. A message from
@@ -254,33 +283,34 @@ func (m *Membership) isOff(id store.NodeID) bool {
 }
 
 // findOffline returns the nodes among ids that can no longer be granting leases. That is so if isOff
-// says so, if the node is disconnected and a newcomer has its name, or if
-// it stopped because of a wrong clock and its grants have had time to expire.
+// says so, if the node is disconnected and a newcomer has its name, or if it stopped because of a wrong
+// clock and its grants have had time to expire.
 func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
 	stopped := m.owner.Stopped(m.removable())
 	return slices.DeleteFunc(slices.Clone(ids), func(id store.NodeID) bool {
 		member, _ := m.hardState.Epoch.Member(id)
-		return !m.isOff(id) && !slices.Contains(stopped, id) && !(m.silent(id) && m.isReplaced(member))
+		replaced := m.silent(id) && m.isReplaced(member)
+		return !m.isOff(id) && !slices.Contains(stopped, id) && !replaced
 	})
 }
 
 // checkGrantorsRemain returns an error if ids includes a majority of some region's grantors, and
 // those could still be granting leases.
 func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
+	mayStillGrant := func(id store.NodeID) bool {
+		return slices.Contains(ids, id) && m.silent(id) && !m.isOff(id) && m.silence(id) < m.cfg.Horizon
+	}
+	remains := func(id store.NodeID) bool { return !slices.Contains(ids, id) }
 	e := &m.hardState.Epoch
 	for i := range e.GrantorSets {
 		set := &e.GrantorSets[i]
-		goesOn := func(id store.NodeID) bool {
-			return slices.Contains(ids, id) && m.silent(id) && !m.isOff(id) && m.silence(id) < m.cfg.Horizon
-		}
-		if !set.hasMajority(goesOn) ||
-			!slices.ContainsFunc(e.Nodes(set.Region), func(id store.NodeID) bool { return !slices.Contains(ids, id) }) {
+		if !set.hasMajority(mayStillGrant) || !slices.ContainsFunc(e.Nodes(set.Region), remains) {
 			continue
 		}
 		var names []string
 		for _, id := range set.Grantors {
 			member, _ := e.Member(id)
-			if goesOn(id) {
+			if mayStillGrant(id) {
 				names = append(names, member.label())
 			}
 		}
@@ -300,11 +330,11 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 // removal until it rises.
 func (m *Membership) removeFewer(p *proposal) {
 	stopped := m.owner.Stopped(m.removable())
+	remains := func(id store.NodeID) bool { return !slices.Contains(p.removals, id) }
 	switch {
 	case len(stopped) == 0:
 		p.removals = p.removals[:len(p.removals)-1]
-	case len(stopped) < len(p.removals) &&
-		!slices.ContainsFunc(stopped, func(id store.NodeID) bool { return !slices.Contains(p.removals, id) }):
+	case len(stopped) < len(p.removals) && !slices.ContainsFunc(stopped, remains):
 		p.removals = stopped
 	default:
 		p.removals = nil
@@ -312,6 +342,7 @@ func (m *Membership) removeFewer(p *proposal) {
 	if len(p.removals) > 0 && !p.awaitsReports(&m.hardState.Epoch) {
 		return
 	}
+
 	p.removals = nil
 	m.removal.notBefore = m.now + removalPause*m.cfg.RetryTimeout
 	if p.silence < m.cfg.Horizon {
@@ -322,6 +353,7 @@ func (m *Membership) removeFewer(p *proposal) {
 	}
 }
 
+// same reports whether e and other have the same members and grantors.
 func (e *Epoch) same(other *Epoch) bool {
 	return slices.Equal(e.Members, other.Members) && slices.EqualFunc(e.GrantorSets, other.GrantorSets, func(a, b GrantorSet) bool {
 		return a.Region == b.Region && slices.Equal(a.Grantors, b.Grantors)

@@ -52,8 +52,8 @@ type initAttempt struct {
 // before then.
 func (m *Membership) Init(now time.Duration, nodes []store.NodeID) {
 	m.advanceTo(now)
-	others := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(nodes))),
-		func(id store.NodeID) bool { return id == m.self.Node })
+	others := slices.Compact(slices.Sorted(slices.Values(nodes)))
+	others = slices.DeleteFunc(others, func(id store.NodeID) bool { return id == m.self.Node })
 	m.init = &initAttempt{nodes: others, deadline: now + m.cfg.InitTimeout}
 	if m.hardState.Epoch.Number > 0 {
 		m.finishInit(ErrClusterExists)
@@ -140,10 +140,12 @@ func (m *Membership) tickInit() {
 	m.createIfGranted()
 }
 
+// missing returns the nodes that have not granted the claim of this round.
 func (attempt *initAttempt) missing() []store.NodeID {
 	return slices.DeleteFunc(slices.Clone(attempt.nodes), func(id store.NodeID) bool { return slices.Contains(attempt.granted, id) })
 }
 
+// failure returns the result of an attempt that has timed out.
 func (attempt *initAttempt) failure() error {
 	if attempt.rival != "" {
 		return fmt.Errorf("%w: an init on node %s has claimed some of the nodes, and may have created the cluster: "+

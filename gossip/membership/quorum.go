@@ -1,9 +1,9 @@
 package membership
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"sort"
 	"time"
 
 	"hearsay/clock"
@@ -15,6 +15,7 @@ import (
 // responded within half of Config.Horizon. The others replace it only after the whole of that time. Once
 // a member has promised a ballot that removes the grantor, it no longer responds.
 
+// A quorum records when a majority last confirmed that there is no later epoch.
 type quorum struct {
 	nonce    uint64                         // random, so that responses to an earlier process are ignored
 	answered map[store.NodeID]clock.Reading // for each member, the time of the last request that it answered
@@ -38,11 +39,13 @@ func (m *Membership) HasQuorum(now clock.Reading) bool {
 	return since.Wall > 0 && now.Mono-max(since.Mono, m.startedAt) < half && time.Duration(now.Wall-since.Wall).Abs() < half
 }
 
+// checkQuorum asks the members that have not answered in this round, if this node is a grantor and a request is due.
 func (m *Membership) checkQuorum(peers func() []store.NodeID) {
 	q := &m.quorum
 	now := clock.Reading{Wall: m.owner.Wall(), Mono: m.now}
-	if m.now < q.round && !m.HasQuorum(now) { // it has lapsed by the wall clock, as after a long sleep
-		q.round, q.due = m.now, m.now
+	if m.now < q.round && !m.HasQuorum(now) { // the quorum has lapsed by the wall clock, as after a long sleep
+		q.round = m.now
+		q.due = m.now
 	}
 	switch {
 	case m.now < q.due:
@@ -53,8 +56,9 @@ func (m *Membership) checkQuorum(peers func() []store.NodeID) {
 	case q.answered == nil:
 		q.answered = map[store.NodeID]clock.Reading{}
 		q.round = m.now
-		q.nonce = m.rand("quorum life", uint64(now.Wall), uint64(now.Mono)) >> 1 // so that it never overflows
+		q.nonce = m.rand("quorum life", uint64(now.Wall), uint64(now.Mono)) >> 1 // halved so that a ballot's round never overflows
 	}
+
 	q.due = m.now + quorumRetry
 	msg := Message{
 		Step:      CheckQuorum,
@@ -101,8 +105,9 @@ func (m *Membership) receiveCheckQuorum(from store.NodeID, msg *Message) {
 func (m *Membership) receiveQuorumAck(from store.NodeID, msg *Message) {
 	q := &m.quorum
 	requestedAt := clock.Reading{Wall: msg.Timestamp.Wall, Mono: time.Duration(msg.Ballot.Round - q.nonce)}
-	if q.answered == nil || !m.hardState.Epoch.hasMember(from) || requestedAt.Mono < m.startedAt ||
-		requestedAt.Mono > m.now || requestedAt.Mono < q.answered[from].Mono {
+	sentByThisProcess := m.startedAt <= requestedAt.Mono && requestedAt.Mono <= m.now
+	outdated := requestedAt.Mono < q.answered[from].Mono
+	if q.answered == nil || !m.hardState.Epoch.hasMember(from) || !sentByThisProcess || outdated {
 		return
 	}
 	q.answered[from] = requestedAt
@@ -124,7 +129,7 @@ func (m *Membership) countQuorum() {
 			requestedAt = append(requestedAt, at)
 		}
 	}
-	sort.SliceStable(requestedAt, func(i, j int) bool { return requestedAt[i].Mono > requestedAt[j].Mono })
+	slices.SortStableFunc(requestedAt, func(a, b clock.Reading) int { return cmp.Compare(b.Mono, a.Mono) }) // newest first
 	q.since = requestedAt[e.majority()-1]
 	m.hardState.QuorumAt = q.since.Wall
 	m.dirty = true

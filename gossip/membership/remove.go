@@ -21,8 +21,8 @@ import (
 type removal struct {
 	forget    []forgetRequest // at most one for each member
 	leave     []store.NodeID  // members that asked to leave in this epoch, sorted
-	notBefore time.Duration
-	failures  int // the number of consecutive failed ballots
+	notBefore time.Duration   // no ballot for a removal starts before this time
+	failures  int             // the number of consecutive failed ballots
 	// silentForAllAt is the earliest time at which all members will have been out of touch with the
 	// disconnected members for Config.Horizon. Those are not removed automatically before then.
 	silentForAllAt time.Duration
@@ -69,7 +69,8 @@ func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 	if !m.IsMember() {
 		return fmt.Errorf("%w: this node is not a member: ask a member", ErrForget)
 	}
-	up := 1
+
+	up := 1 // this node
 	var silent []string
 	for _, member := range e.Members {
 		forgotten := slices.Contains(ids, member.Node)
@@ -100,11 +101,13 @@ func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 	if err := m.checkGrantorsRemain(ids); err != nil {
 		return err
 	}
+
 	for _, id := range ids {
 		m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return r.node == id })
 		m.removal.forget = append(m.removal.forget, forgetRequest{node: id, force: force})
 	}
-	m.removal.notBefore, m.due = 0, m.now
+	m.removal.notBefore = 0
+	m.due = m.now
 	return nil
 }
 
@@ -135,7 +138,8 @@ func (m *Membership) Leave(now time.Duration) {
 	if !m.leaving && m.IsMember() {
 		m.leaving = true
 		m.due = m.now
-		m.hardState.LeaveRequested, m.dirty = true, true
+		m.hardState.LeaveRequested = true
+		m.dirty = true
 	}
 }
 
@@ -156,7 +160,8 @@ func (m *Membership) LeavePending() bool { return m.hardState.LeaveRequested }
 // clocks. The HardState must be durable before the node tells anyone that it has stopped.
 func (m *Membership) SetStopped(stopped bool) {
 	if stopped && !m.hardState.WasStopped {
-		m.hardState.WasStopped, m.dirty = true, true
+		m.hardState.WasStopped = true
+		m.dirty = true
 	}
 	if m.stopped && !stopped {
 		m.due = m.now
@@ -171,12 +176,14 @@ func (m *Membership) WasStopped() bool { return m.hardState.WasStopped }
 
 // staying reports whether this node needs a new epoch, to be sure that it remains a member.
 func (m *Membership) staying() bool {
-	return (m.LeavePending() || (m.WasStopped() && !m.stopped)) && !m.leaving
+	resumed := m.WasStopped() && !m.stopped
+	return (m.LeavePending() || resumed) && !m.leaving
 }
 
 // Left reports whether this node was removed after Leave.
 func (m *Membership) Left() bool { return m.leaving && !m.IsMember() }
 
+// requestLeave asks the first connected member to remove this node.
 func (m *Membership) requestLeave() {
 	for _, member := range m.hardState.Epoch.Members {
 		if member.Node != m.self.Node && !m.silent(member.Node) {
@@ -209,6 +216,7 @@ func (m *Membership) RejectsWrites(id store.NodeID) bool {
 	return rejected || removed
 }
 
+// label returns what an error message calls the member.
 func (member Member) label() string { return cmp.Or(member.Name, string(member.Node)) }
 
 // nextRemovals returns the members to remove. It returns none while a member that would remain is
@@ -237,7 +245,11 @@ func (m *Membership) removable() (removable []store.NodeID) {
 	forget := m.Forgetting()
 	for i := range m.hardState.Epoch.Members {
 		id := m.hardState.Epoch.Members[i].Node
-		if (slices.Contains(forget, id) || (slices.Contains(m.removal.leave, id) && m.mayConsent()) || m.isGone(i)) && id != m.self.Node {
+		if id == m.self.Node {
+			continue
+		}
+		leaves := slices.Contains(m.removal.leave, id) && m.mayConsent()
+		if slices.Contains(forget, id) || leaves || m.isGone(i) {
 			removable = append(removable, id)
 		}
 	}
@@ -255,10 +267,11 @@ func (m *Membership) mayConsent() bool {
 // isGone reports whether member i has been disconnected for too long, or has been replaced.
 func (m *Membership) isGone(i int) bool {
 	silence := m.silenceSince(m.lastSeen[i])
-	return (silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt) ||
-		(silence >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i]))
+	pastHorizon := silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt
+	return pastHorizon || (silence >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i]))
 }
 
+// isReplaced reports whether a connected newcomer has the name and region of member.
 func (m *Membership) isReplaced(member Member) bool {
 	return slices.ContainsFunc(m.newcomers, func(n newcomer) bool { return n.replaces(member) && !m.silent(n.Node) })
 }
@@ -296,11 +309,11 @@ func (m *Membership) outgoing() []store.NodeID {
 // removed earlier. From then on it rejects further writes of those members. It returns false if the node
 // cannot tell yet.
 func (m *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bool) {
-	of := slices.Clone(removals)
+	ids := slices.Clone(removals)
 	for _, removed := range m.hardState.Epoch.Removed {
-		of = insert(of, removed.Node)
+		ids = insert(ids, removed.Node)
 	}
-	for _, id := range of {
+	for _, id := range ids {
 		ranges, ok := m.owner.Held(id)
 		held = append(held, ranges...)
 		if !ok || len(held) > MaxRanges {
@@ -313,6 +326,7 @@ func (m *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bo
 	return held, true
 }
 
+// awaitsReports reports whether p removes members, and a remaining member of e has yet to list their writes.
 func (p *proposal) awaitsReports(e *Epoch) bool {
 	return len(p.removals) > 0 && slices.ContainsFunc(e.Members, func(member Member) bool {
 		return !slices.Contains(p.removals, member.Node) && p.reportOf(member.Node).maxTimestamp.IsZero()

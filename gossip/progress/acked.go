@@ -30,14 +30,14 @@ func (r *Report) AckedThrough(members int) clock.Timestamp {
 	}
 	var most byte
 	for _, pair := range r.Acked { // an unused half of the last byte is 0
-		most = max(most, pair&15, pair>>4)
+		most = max(most, pair&lagMask, pair>>lagBits)
 	}
 	behind := 0 // counts the members for which the sender relies on vouching; see leastAcked
 	for _, pair := range r.Lags {
-		if pair&15 > most {
+		if pair&lagMask > most {
 			behind++
 		}
-		if pair>>4 > most {
+		if pair>>lagBits > most {
 			behind++
 		}
 	}

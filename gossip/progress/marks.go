@@ -41,11 +41,11 @@ func (m *marks) raise(i int, c clock.Timestamp) bool {
 
 // raiseToLags raises the timestamps of the members in [from, to) to those that lags encodes, and reports
 // whether any rose. units is the result of Report.units.
-func (m *marks) raiseToLags(from, to int, lags []byte, units *[16]int64) bool {
+func (m *marks) raiseToLags(from, to int, lags []byte, units *[lagCodes]int64) bool {
 	var rise int64
 	raise := func(own *int64, step byte) {
 		// This has no branches, because whether a timestamp rises is unpredictable.
-		by := max(0, units[step&15]-*own)
+		by := max(0, units[step&lagMask]-*own)
 		*own += by
 		rise |= by
 	}
@@ -56,7 +56,7 @@ func (m *marks) raiseToLags(from, to int, lags []byte, units *[16]int64) bool {
 	}
 	own := m.units[from:to]
 	for _, pair := range lags[from/2 : to/2] {
-		raise(&own[1], pair>>4)
+		raise(&own[1], pair>>lagBits)
 		raise(&own[0], pair)
 		own = own[2:]
 	}
@@ -71,8 +71,8 @@ func (m *marks) lags(closed clock.Timestamp) []byte {
 	lags := make([]byte, LagBytes(len(m.units)))
 	closedUnits := closed.Wall / lagUnit
 	for i, units := range m.units {
-		step := stepOf[min(max(0, closedUnits-units), int64(len(stepOf)-1))]
-		lags[i>>1] |= step << (i & 1 * 4)
+		behind := min(max(0, closedUnits-units), int64(len(stepOf)-1))
+		lags[i>>1] |= stepOf[behind] << lagShift(i)
 	}
 	return lags
 }

@@ -44,11 +44,15 @@ func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	old := *t
 	n := len(members)
 	t.members = members
-	t.complete, t.acked, t.resolved = newMarks(n), newMarks(n), make([]clock.Timestamp, n)
+	t.complete = newMarks(n)
+	t.acked = newMarks(n)
+	t.resolved = make([]clock.Timestamp, n)
 	for i, m := range members {
 		complete, acked := m.Since, m.Since
 		if j := old.Index(m.Node); j >= 0 {
-			complete, acked, t.resolved[i] = old.complete.at(j), old.acked.at(j), old.resolved[j]
+			complete = old.complete.at(j)
+			acked = old.acked.at(j)
+			t.resolved[i] = old.resolved[j]
 		}
 		t.complete.raise(i, complete)
 		t.acked.raise(i, acked)
@@ -83,11 +87,11 @@ func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked.at(i),
 // Closed returns the highest timestamp that was passed to Close.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
 
-// Close records this node's promise to make no more writes at or below c. If may is false, the node
+// Close records this node's promise to make no more writes at or below c. If promise is false, the node
 // makes no such promise, and c is only the base from which its progress reports measure lag.
-func (t *Table) Close(c clock.Timestamp, may bool) {
+func (t *Table) Close(c clock.Timestamp, promise bool) {
 	t.closed = clock.Later(t.closed, c)
-	if may {
+	if promise {
 		t.raise(t.self, c)
 	}
 }
@@ -113,8 +117,10 @@ func (t *Table) Vouch(region string) {
 	limit := t.closed.Wall - int64(vouchAfter)
 	for i, units := range t.complete.units {
 		// The first condition follows from the last one, but it is cheaper and rules out most members.
-		if units*lagUnit < limit && t.members[i].Region == region && t.complete.at(i).Wall < limit && t.acked.raise(i, t.closed) {
-			t.apart, t.changed = true, true
+		silent := units*lagUnit < limit && t.members[i].Region == region && t.complete.at(i).Wall < limit
+		if silent && t.acked.raise(i, t.closed) {
+			t.apart = true
+			t.changed = true
 		}
 	}
 }
@@ -130,8 +136,8 @@ func (t *Table) AckedThrough() clock.Timestamp { return t.ownAcked }
 // Install raises the resolved timestamp to that of an installed snapshot.
 func (t *Table) Install(resolved clock.Timestamp) {
 	t.own = clock.Later(t.own, resolved)
-	t.changed = true
 	t.ownAcked = clock.Later(t.ownAcked, t.own)
+	t.changed = true
 }
 
 // Recheck forces the next Resolve to recompute its result, because its argument may have changed.

@@ -44,13 +44,24 @@ const lagUnit = int64(125 * time.Millisecond)
 // lagSteps are the lags that a report can express, in units of lagUnit. Any longer lag is reported as
 // lagUnknown. The fine steps cover information that is a few hops old, and the coarse ones cover
 // large clusters and slow paths.
-var lagSteps = [...]int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 13, 17, 23, 32, 64}
+var lagSteps = [...]int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 13, 17, 23, 32, longestLag}
 
+// lagUnknown is the index that stands for a lag beyond the last of lagSteps.
 const lagUnknown = byte(len(lagSteps))
+
+// A lag is encoded in half a byte.
+const (
+	lagBits  = 4
+	lagCodes = 1 << lagBits
+	lagMask  = lagCodes - 1
+)
+
+// longestLag is the last of lagSteps.
+const longestLag = 64
 
 // stepOf maps a lag, in units of lagUnit, to the smallest step that is at least as long. The last
 // element stands for all lags beyond the last step.
-var stepOf = func() (steps [66]byte) {
+var stepOf = func() (steps [longestLag + 2]byte) {
 	step := byte(0)
 	for units := range steps {
 		for step < lagUnknown && lagSteps[step] < int64(units) {
@@ -65,11 +76,14 @@ var stepOf = func() (steps [66]byte) {
 func LagBytes(members int) int { return (members + 1) / 2 }
 
 // lag returns the lag of member i, as an index into lagSteps.
-func lag(lags []byte, i int) byte { return lags[i>>1] >> (i & 1 * 4) & 15 }
+func lag(lags []byte, i int) byte { return (lags[i>>1] >> lagShift(i)) & lagMask }
+
+// lagShift returns the position of member i's lag within its byte.
+func lagShift(i int) int { return (i & 1) * lagBits }
 
 // units returns, for each index into lagSteps, the wall time that lies that far behind r.Closed, in
 // lagUnits. The element for lagUnknown is 0.
-func (r *Report) units() (units [16]int64) {
+func (r *Report) units() (units [lagCodes]int64) {
 	for step, lag := range lagSteps {
 		units[step] = r.Closed.Wall/lagUnit - lag
 	}
@@ -89,7 +103,7 @@ func (t *Table) Report() *Report {
 	}
 	r := &Report{Closed: t.closed, Lags: t.complete.lags(t.closed)}
 	if i := t.self; i >= 0 && t.complete.at(i).Compare(t.closed) < 0 {
-		r.Lags[i/2] |= lagUnknown << (i % 2 * 4) // an unknown lag tells peers that Closed is not a promise
+		r.Lags[i/2] |= lagUnknown << lagShift(i) // an unknown lag tells peers that Closed is not a promise
 	}
 	if t.apart {
 		r.Acked = t.acked.lags(t.closed)
@@ -117,8 +131,12 @@ func (t *Table) Merge(c *Claim, epoch uint64) {
 		t.reported = c.Resolved
 		t.changed = true
 	}
-	r := c.Report // the lags are in the order of the members of the peer's epoch
-	if r == nil || c.Epoch != epoch || len(r.Lags) != LagBytes(len(t.members)) || (len(r.Acked) > 0 && len(r.Acked) != len(r.Lags)) {
+
+	r := c.Report
+	if r == nil || c.Epoch != epoch {
+		return // the lags are in the order of the members of the peer's epoch
+	}
+	if len(r.Lags) != LagBytes(len(t.members)) || (len(r.Acked) > 0 && len(r.Acked) != len(r.Lags)) {
 		return
 	}
 	from := 0
@@ -134,7 +152,7 @@ func (t *Table) Merge(c *Claim, epoch uint64) {
 // mergeMembers adopts what a peer claims about the members in [from, to).
 func (t *Table) mergeMembers(c *Claim, from, to int) {
 	r := c.Report
-	units := c.Report.units()
+	units := r.units()
 	if from <= c.Sender && c.Sender < to && lag(r.Lags, c.Sender) == 0 {
 		t.raise(c.Sender, r.Closed)
 	}
@@ -143,6 +161,7 @@ func (t *Table) mergeMembers(c *Claim, from, to int) {
 		t.changed = true
 	}
 	if len(r.Acked) > 0 && t.acked.raiseToLags(from, to, r.Acked, &units) {
-		t.apart, t.changed = true, true
+		t.apart = true
+		t.changed = true
 	}
 }

@@ -37,7 +37,7 @@ func (t *Table) Count(v *Votes) {
 		return
 	}
 	for i := range t.members {
-		if v.Have[i/8]>>(i%8)&1 == 1 {
+		if v.Have[i/8]&(1<<(i%8)) != 0 {
 			t.HasResolved(i, v.At)
 		}
 	}
@@ -73,6 +73,7 @@ func (t *Table) SetStable(c clock.Timestamp) bool {
 	return true
 }
 
+// vote returns the votes of the members that are known to have resolved at.
 func (t *Table) vote(at clock.Timestamp) *Votes {
 	v := &Votes{At: at, Have: make([]byte, VoteBytes(len(t.members)))}
 	for i, c := range t.resolved {

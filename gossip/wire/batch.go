@@ -20,11 +20,14 @@ type table struct {
 	keys      map[store.Key]struct{}
 }
 
+// maxKeptTable is the largest number of keys or rows for which a table keeps its memory between messages.
+const maxKeptTable = 1024
+
 // resetTable drops all references to the current message.
 func (c *codec) resetTable() {
 	// Large tables are freed, because a codec lives as long as its stream, and because clearing a map
 	// takes time in proportion to its capacity.
-	if max(len(c.keys), len(c.lastRows)) > 1024 {
+	if max(len(c.keys), len(c.lastRows)) > maxKeptTable {
 		c.table = table{}
 	}
 	clear(c.keys)
@@ -49,10 +52,12 @@ func (c *codec) logBatch(what string, b *gossip.LogBatch) {
 	if b.From > math.MaxUint64-uint64(len(b.Rows)) {
 		c.Fail("from", "%d rows after number %d", len(b.Rows), b.From)
 	}
+
 	c.batch = b
 	entries := c.findLastRows(b.Rows)
 	msgpack.List(&c.Cursor, "entry", &b.Entries, entries, entries, c.entry)
 	c.checkKeys(b.Entries)
+
 	if c.More(b.Kind != gossip.FreshBatch || len(b.Stubs) > 0 || b.IsRumor) {
 		msgpack.Number(&c.Cursor, "kind", &b.Kind, gossip.FreshBatch, gossip.OutOfOrderBatch)
 	}
@@ -103,6 +108,7 @@ func (c *codec) findLastRows(rows []gossip.BatchRow) int {
 	return entries
 }
 
+// checkKeys fails if two entries have the same key.
 func (c *codec) checkKeys(entries []*store.Entry) {
 	if len(entries) == 1 || c.Err() != nil {
 		return // as in most batches
@@ -133,6 +139,6 @@ func (c *codec) entry(what string, p **store.Entry) {
 	}
 	e := msgpack.Allocated(&c.Cursor, p)
 	c.Entry(what, e, &implied)
-	c.entries = c.entries + 1
+	c.entries++
 	c.namespace = e.Key.Namespace
 }

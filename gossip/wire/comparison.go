@@ -8,6 +8,9 @@ import (
 	"hearsay/store/msgpack"
 )
 
+// prefixBitsPerDepth is the number of bits that select one of the compare.Parts.
+const prefixBitsPerDepth = 4
+
 func (c *codec) comparison(what string, m *gossip.Comparison) {
 	defer c.End(c.Begin(what))
 	msgpack.Number(&c.Cursor, "step", &m.Step, compare.Sums, compare.CheckReply)
@@ -22,7 +25,7 @@ func (c *codec) comparison(what string, m *gossip.Comparison) {
 	c.Timestamp("through", &m.Through)
 	msgpack.Number(&c.Cursor, "prefix", &m.Prefix, 0, math.MaxUint16)
 	msgpack.Number(&c.Cursor, "depth", &m.Depth, minDepth, maxDepth)
-	if m.Prefix>>(4*m.Depth) != 0 {
+	if m.Prefix>>(prefixBitsPerDepth*m.Depth) != 0 {
 		c.Fail("prefix", "%#x at depth %d", m.Prefix, m.Depth)
 	}
 	msgpack.List(&c.Cursor, "sum", &m.Sums, sums, sums, c.Uint)

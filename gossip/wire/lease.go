@@ -20,13 +20,24 @@ func (c *codec) lease(what string, m *gossip.LeaseMessage) {
 	}
 }
 
+// The step of a lease message shares one number with two flags.
+const (
+	flagGranted = 1 << 0
+	flagKnown   = 1 << 1
+	stepShift   = 2
+)
+
 func (c *codec) leaseStep(what string, m *lease.Message) {
-	n := uint64(m.Step)<<2 | bit(m.Known)<<1 | bit(m.Granted)
-	msgpack.Number(&c.Cursor, what, &n, uint64(lease.Request)<<2, uint64(lease.Reply)<<2|3)
+	const (
+		least = uint64(lease.Request) << stepShift
+		most  = uint64(lease.Reply)<<stepShift | flagKnown | flagGranted
+	)
+	n := uint64(m.Step)<<stepShift | flagIf(m.Known, flagKnown) | flagIf(m.Granted, flagGranted)
+	msgpack.Number(&c.Cursor, what, &n, least, most)
 	if c.Reading() {
-		m.Step = lease.Step(n >> 2)
-		m.Known = n&2 != 0
-		m.Granted = n&1 != 0
+		m.Step = lease.Step(n >> stepShift)
+		m.Known = n&flagKnown != 0
+		m.Granted = n&flagGranted != 0
 	}
 }
 

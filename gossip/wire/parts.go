@@ -9,7 +9,8 @@ import (
 )
 
 func (c *codec) vector(what string, v *store.VersionVector) {
-	msgpack.Set(&c.Cursor, what, (*[]store.Dot)(v), 0, MaxFrame, c.dot, func(a, b store.Dot) int { return a.Origin.Compare(b.Origin) })
+	byOrigin := func(a, b store.Dot) int { return a.Origin.Compare(b.Origin) }
+	msgpack.Set(&c.Cursor, what, (*[]store.Dot)(v), 0, MaxFrame, c.dot, byOrigin)
 }
 
 func (c *codec) dot(what string, d *store.Dot) {
@@ -30,9 +31,10 @@ func (c *codec) optionalNode(what string, id *store.NodeID) {
 
 func (c *codec) label(what string, s *string) { c.Label(what, s, 0, MaxLabel) }
 
-func bit(b bool) uint64 {
-	if b {
-		return 1
+// flagIf returns flag if set is true, and 0 otherwise.
+func flagIf(set bool, flag uint64) uint64 {
+	if set {
+		return flag
 	}
 	return 0
 }

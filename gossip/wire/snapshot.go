@@ -32,7 +32,10 @@ func (c *codec) snapshotPage(what string, p *gossip.SnapshotPage) {
 		c.Fail("next", "not after from")
 	}
 	for i, e := range p.Entries {
-		if c.Err() == nil && (e.Key.Compare(p.From) < 0 || (!last && e.Key.Compare(p.Next) >= 0)) {
+		if c.Err() != nil {
+			return
+		}
+		if e.Key.Compare(p.From) < 0 || (!last && e.Key.Compare(p.Next) >= 0) {
 			c.Fail(fmt.Sprint("entry ", i), "its key is outside the page")
 		}
 	}

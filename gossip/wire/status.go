@@ -32,13 +32,20 @@ func (c *codec) status(what string, s *gossip.Status) {
 	}
 }
 
+// These are the flags of a status.
+const (
+	flagFull = 1 << iota
+	flagRequestFull
+	flagRequestAnswer
+)
+
 func (c *codec) statusFlags(what string, s *gossip.Status) {
-	flags := bit(s.Full) | bit(s.RequestFull)<<1 | bit(s.RequestAnswer)<<2
-	msgpack.Number(&c.Cursor, what, &flags, 0, 7)
+	flags := flagIf(s.Full, flagFull) | flagIf(s.RequestFull, flagRequestFull) | flagIf(s.RequestAnswer, flagRequestAnswer)
+	msgpack.Number(&c.Cursor, what, &flags, 0, flagFull|flagRequestFull|flagRequestAnswer)
 	if c.Reading() {
-		s.Full = flags&1 != 0
-		s.RequestFull = flags&2 != 0
-		s.RequestAnswer = flags&4 != 0
+		s.Full = flags&flagFull != 0
+		s.RequestFull = flags&flagRequestFull != 0
+		s.RequestAnswer = flags&flagRequestAnswer != 0
 	}
 }
 
@@ -71,7 +78,7 @@ const (
 func (c *codec) progress(what string, r *progress.Report, resolved clock.Timestamp) {
 	defer c.End(c.Begin(what))
 	offset := r.Closed.Wall - resolved.Wall
-	zigzag := uint64(offset<<1 ^ offset>>63)
+	zigzag := uint64((offset << 1) ^ (offset >> 63)) // as in Protocol Buffers, so that a small negative offset is short too
 	c.Uint("closed", &zigzag)
 	if c.Reading() {
 		r.Closed.Wall = resolved.Wall + (int64(zigzag>>1) ^ -int64(zigzag&1))

@@ -39,7 +39,8 @@ func (r *Rejections) Add(now clock.Reading, id store.NodeID, ahead time.Duration
 		}
 		r.list = slices.Insert(r.list, i, Rejection{Node: id, Since: now.Mono})
 	}
-	r.list[i].Ahead, r.list[i].last = ahead, now.Mono
+	r.list[i].Ahead = ahead
+	r.list[i].last = now.Mono
 	return !known
 }
 

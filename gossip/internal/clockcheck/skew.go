@@ -24,6 +24,10 @@ const (
 	farSkew     = 30 * time.Second
 )
 
+// usualClocks is the initial capacity of a list with an element for each clock. A constant capacity keeps
+// the list on the stack unless the cluster is larger.
+const usualClocks = 64
+
 // An RTT returns the round-trip time to a peer, or 0 if it has not been measured.
 type RTT func(store.NodeID) time.Duration
 
@@ -38,6 +42,7 @@ type Table struct {
 // NewTable returns an empty table. It assumes that every round trip may take at least unknownRTT.
 func NewTable(unknownRTT time.Duration) *Table { return &Table{unknownRTT: unknownRTT} }
 
+// A peerClock has the recent readings of one peer's wall clock.
 type peerClock struct {
 	node store.NodeID
 	// latest has the best reading of this window and of the previous one. Each is stored as the peer's
@@ -147,7 +152,7 @@ func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Dura
 // overrule this node. until is the Reading.Mono at which the first peer's readings expire.
 func (t *Table) Median(now clock.Reading, rtt RTT) (skew, until time.Duration) {
 	until = math.MaxInt64
-	offsets := make([]time.Duration, 1, 64) // stays on the stack unless many peers have readings
+	offsets := make([]time.Duration, 1, usualClocks) // the first offset is that of the local clock
 	for i := range t.clocks {
 		c := &t.clocks[i]
 		if offset, known := t.offset(c, max(c.latest[0], c.latest[1]), now, rtt); known {
@@ -158,11 +163,11 @@ func (t *Table) Median(now clock.Reading, rtt RTT) (skew, until time.Duration) {
 		}
 	}
 	slices.Sort(offsets)
-	skew, high := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]
-	if high.Abs() <= skew.Abs() {
-		skew = high
+	low, high := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]
+	if high.Abs() <= low.Abs() {
+		return high, until
 	}
-	return skew, until
+	return low, until
 }
 
 // An agreement caches the fact that Skew is 0, until the table or the local clock changes. A node

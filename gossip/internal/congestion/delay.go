@@ -32,6 +32,7 @@ func (f *delayFilter) lower(s sample) {
 	f.lowestRTT = min(cmp.Or(f.lowestRTT, s.roundTrip), s.roundTrip)
 }
 
+// add takes a sample into account for both the base delay and the queueing delay.
 func (f *delayFilter) add(now time.Duration, s sample, target time.Duration) {
 	if f.base == (sample{}) {
 		// Other senders may have filled the queues already, in either direction.

@@ -10,11 +10,11 @@ const pauseInterval = 10 * time.Second
 const maxPause = 3 * time.Second
 
 // A pause is a time in which a busy window sends no data, so that the queue drains and the base delay can
-// be measured again. Otherwise a path that has become longer would look congested for ever.
+// be measured again. Otherwise a path that has become longer would look congested forever.
 type pause struct {
 	from, until time.Duration
 	pings       int    // how many of its two marks are yet to be sent
-	first       sample // of the first mark, or zero
+	first       sample // the sample of the first mark, or zero
 }
 
 func (p *pause) covers(now time.Duration) bool { return p.from <= now && now < p.until }
@@ -37,5 +37,6 @@ func (p *pause) measure(s sample) (base sample, ok bool) {
 		p.first = s
 		return sample{}, false
 	}
-	return s.least(p.first), s.roundTrip > p.first.roundTrip-p.step()/2
+	drained := s.roundTrip > p.first.roundTrip-p.step()/2
+	return s.least(p.first), drained
 }

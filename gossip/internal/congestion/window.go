@@ -31,7 +31,7 @@ const (
 )
 
 const (
-	// quantum is the least amount of data that is worth a mark, and what a window gains in two round trips
+	// quantum is the least number of bytes that is worth a mark, and what a window gains in two round trips
 	// regardless of its size. That gain makes the windows that share a link converge.
 	quantum = 2 << 10
 	// maxUnmarked limits the data between two marks, unless it is a single message.
@@ -44,6 +44,8 @@ const (
 	initialRTT = time.Second
 	// maxProbeInterval limits the backoff of probes, and so the time that a window stays shut after an outage.
 	maxProbeInterval = time.Second
+	// maxProbeDoublings limits how often the interval between probes is doubled.
+	maxProbeDoublings = 4
 	// halfLife is the time after which a window that is not used is halved (RFC 7661, section 4.4.3).
 	halfLife = 10 * time.Second
 )
@@ -58,7 +60,7 @@ type Window struct {
 	inFlight amount
 	unmarked amount     // the part of inFlight that no mark follows yet
 	marks    []sentMark // the marks that wait for an echo, oldest first
-	serial   uint64     // of the last mark
+	serial   uint64     // the serial number of the last mark
 
 	delay    delayFilter
 	pause    pause
@@ -77,10 +79,10 @@ type Window struct {
 // it fills the window by itself. Waiting for its echo would leave the link idle for a round trip, so the
 // next message may follow once this one should have left the queue.
 type oversizedMessage struct {
-	bytes    int    // the size of the last one, or 0 once it is confirmed
-	serial   uint64 // of the mark that follows it
-	leavesAt time.Duration
-	left     bool
+	bytes    int           // the size of the last one, or 0 once it is confirmed
+	serial   uint64        // the serial number of the mark that follows it
+	leavesAt time.Duration // when it should have left the queue
+	left     bool          // leavesAt has passed
 	took     time.Duration // how long the last confirmed one took to leave the queue, or 0
 }
 
@@ -162,8 +164,8 @@ func (w *Window) HasUrgentRoom() bool {
 
 // Send records a message. It returns the marks to send before and after it, either of which may be nil.
 func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after *Mark) {
-	if idle := (now - w.usedAt) / halfLife; idle > 0 && w.size > w.cfg.Initial {
-		w.size = max(w.size>>idle, w.cfg.Initial)
+	if halvings := (now - w.usedAt) / halfLife; halvings > 0 && w.size > w.cfg.Initial {
+		w.size = max(w.size>>halvings, w.cfg.Initial)
 		w.usedAt = now
 	}
 	mark := sentMark{at: now, bulk: class == Bulk}
@@ -171,7 +173,8 @@ func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after 
 	// A message that cannot be split may take longer to transmit than the target allows. The queue is then
 	// measured ahead of the message, and so is the base delay of a new window.
 	oversized := bytes > max(w.size/8, 4*quantum)
-	if oversized || (bytes >= w.markInterval() && w.rtt == 0 && len(w.marks) == 0) {
+	unmeasured := w.rtt == 0 && len(w.marks) == 0
+	if oversized || (unmeasured && bytes >= w.markInterval()) {
 		before = w.mark(mark, w.patience(bytes))
 	}
 
@@ -215,12 +218,14 @@ func (w *Window) markInterval() int { return min(max(w.size/16, quantum), maxUnm
 // Ping returns a mark that only measures the round-trip time.
 func (w *Window) Ping(now time.Duration) *Mark { return w.mark(sentMark{at: now}, 0) }
 
+// mark numbers m, assigns the unmarked data to it unless it is bulk, and returns the Mark to send.
 func (w *Window) mark(m sentMark, patience time.Duration) *Mark {
 	w.serial++
 	m.serial = w.serial
 	m.inFlight = w.inFlight.bytes
 	if !m.bulk {
-		m.amount, w.unmarked = w.unmarked, amount{}
+		m.amount = w.unmarked
+		w.unmarked = amount{}
 	}
 	if len(w.marks) >= maxMarks {
 		// The new mark takes over from the previous one on its connection.
@@ -263,6 +268,7 @@ func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
 		}
 		return confirmed
 	})
+
 	w.echoedAt = now
 	w.probes = 0
 	w.rtt = cmp.Or(w.rtt, receipt.RTT)
@@ -299,10 +305,13 @@ func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 	size := int64(w.size)
 	arrived := int64(r.Bytes)
 	target := w.cfg.Target
+	transmission := r.RTT - w.delay.last.roundTrip // meaningful only after an oversized message
+
 	var change int64
 	switch {
 	case w.delay.base == (sample{}):
-	case mark.kind == afterOversized && r.RTT-w.delay.last.roundTrip > max(target/2, w.delay.base.roundTrip*9/10):
+	// No delay has been measured yet.
+	case mark.kind == afterOversized && transmission > max(target/2, w.delay.base.roundTrip*9/10):
 		change = -arrived / 2 // a message that takes a round trip to transmit keeps the link busy by itself
 	case w.delay.queued(target) > 4*target && mark.kind == regular && arrived > 0:
 		// The link has become much slower. Go straight to twice the window that its rate calls for.
@@ -312,7 +321,9 @@ func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 		change = arrived // doubles the window in each round trip
 	default:
 		// Over two round trips, this adds the bytes that the queue lacks, or removes its excess.
-		change = (arrived*int64(target-w.delay.queued(target))/int64(r.RTT) + arrived*quantum/size) / 2
+		towardsTarget := arrived * int64(target-w.delay.queued(target)) / int64(r.RTT)
+		gain := arrived * quantum / size
+		change = (towardsTarget + gain) / 2
 		change = max(min(change, arrived), -arrived/2)
 	}
 	if change < 0 || used {
@@ -325,8 +336,10 @@ func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 // collapsed without lowering the delay, the path has probably changed, and the pause starts at once.
 func (w *Window) planPause(now clock.Reading) {
 	wait := pauseInterval - time.Duration(now.Wall)%pauseInterval
+	collapsed := w.peak > 2*w.cfg.Initial && w.size < w.peak/3
+	delayPersists := now.Mono > w.delay.onTargetAt+2*w.rtt
 	switch {
-	case w.peak > 2*w.cfg.Initial && w.size < w.peak/3 && now.Mono > w.delay.onTargetAt+2*w.rtt:
+	case collapsed && delayPersists:
 		wait = 0
 	case wait > w.rtt || w.delay.queued(w.cfg.Target) < w.cfg.Target/4:
 		return
@@ -340,11 +353,13 @@ func (w *Window) planPause(now clock.Reading) {
 // that has become four times slower than the window suggests.
 func (w *Window) patience(bytes int) time.Duration {
 	rtt := cmp.Or(w.rtt, initialRTT)
-	rate := int64(slowestRate)
+	rate := int64(slowestRate) // in bytes per second
 	if bytes <= w.size/8 {
-		rate = max(rate, int64(w.size)*int64(time.Second)/int64(rtt+w.cfg.Target)/4)
+		windowRate := int64(w.size) * int64(time.Second) / int64(rtt+w.cfg.Target)
+		rate = max(rate, windowRate/4)
 	}
-	return min(2*rtt+time.Duration(int64(bytes)*int64(time.Second)/rate), MaxPatience)
+	transmission := time.Duration(int64(bytes) * int64(time.Second) / rate)
+	return min(2*rtt+transmission, MaxPatience)
 }
 
 // AwaitsEcho reports whether marked data is in flight.
@@ -401,7 +416,7 @@ func (w *Window) probeDue(bulk bool) time.Duration {
 		}
 		markedAt = max(markedAt, m.at)
 		if m.bytes > 0 {
-			interval := (w.rtt*3/2 + w.cfg.Target/2) << min(w.probes, 4)
+			interval := (w.rtt*3/2 + w.cfg.Target/2) << min(w.probes, maxProbeDoublings)
 			return markedAt + min(interval, maxProbeInterval)
 		}
 	}

@@ -81,21 +81,21 @@ type Reminder struct {
 // patience. It returns the offers to send now, and repeats each of them after interval.
 func (o *Offers) Tick(now, patience, interval time.Duration, isUp func(store.NodeID) bool) (due []Reminder) {
 	for i := range o.list {
-		of := &o.list[i]
-		hadWaiting := len(of.waiting) > 0
-		of.waiting = slices.DeleteFunc(of.waiting, func(w waiting) bool {
+		open := &o.list[i]
+		hadWaiting := len(open.waiting) > 0
+		open.waiting = slices.DeleteFunc(open.waiting, func(w waiting) bool {
 			return !isUp(w.peer) || now >= w.lastFetch+patience
 		})
-		if hadWaiting && len(of.waiting) == 0 {
-			of.repeatAt = now // request another step, in which the write can proceed
+		if hadWaiting && len(open.waiting) == 0 {
+			open.repeatAt = now // request another step, in which the write can proceed
 			continue
 		}
-		if now < of.repeatAt {
+		if now < open.repeatAt {
 			continue
 		}
-		of.repeatAt = now + interval
-		for _, w := range of.waiting {
-			due = append(due, Reminder{To: w.peer, Manifest: of.manifest})
+		open.repeatAt = now + interval
+		for _, w := range open.waiting {
+			due = append(due, Reminder{To: w.peer, Manifest: open.manifest})
 		}
 	}
 	return due

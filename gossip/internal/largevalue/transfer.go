@@ -26,6 +26,7 @@ type Transfer struct {
 	probe     uint8 // the number of the latest probe
 }
 
+// A state says how far the download of one chunk has come.
 type state byte
 
 const (

@@ -38,7 +38,7 @@ func (*Request) GossipMessage() {}
 // GossipMessage implements gossip.Message.
 func (*Page) GossipMessage() {}
 
-// These are the approximate encoded sizes of a page's header and of a dot.
+// These are the approximate encoded sizes of a page's header and of a dot, in bytes.
 const (
 	pageOverhead = 12
 	dotOverhead  = 40

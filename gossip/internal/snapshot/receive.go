@@ -61,7 +61,8 @@ func (p *Pages) Restart() { *p = Pages{number: p.number + 1} }
 func (p *Pages) Renew(number uint64) {
 	p.number = number
 	p.early = nil
-	p.received, p.limit = 0, 0
+	p.received = 0
+	p.limit = 0
 }
 
 // Number returns the number of the current request.
@@ -130,7 +131,7 @@ func (p *Pages) Accept(page *Page) bool {
 	return true
 }
 
-// First returns the first page that is not merged yet, nil if there is none.
+// First returns the first page that is not merged yet, or nil if there is none.
 func (p *Pages) First() *Page {
 	if len(p.queue) == 0 {
 		return nil

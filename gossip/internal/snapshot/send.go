@@ -62,9 +62,11 @@ func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int)
 // once, and the first one may already fill the page.
 const scanStep = 32
 
+// fill reads entries from p.From onwards until the page is full, and sets p.Next to the first key that it left out.
 func (p *Page) fill(r Replica, maxEntries, maxBytes int) error {
-	bytes, read := 0, 0
-	for p.Next = p.From; ; {
+	var bytes, read int
+	p.Next = p.From
+	for {
 		entries, err := r.Scan(p.Next, store.Key{}, scanStep)
 		if err != nil {
 			return err

@@ -41,7 +41,8 @@ func (n *Network[A, M]) Send(now time.Duration, from, to A, message M) {
 // packets that receive sends wait for a later call.
 func (n *Network[A, M]) Deliver(now time.Duration, receive func(Packet[A, M])) (delivered bool) {
 	packets := n.InFlight
-	n.InFlight, n.spare = n.spare[:0], nil
+	n.InFlight = n.spare[:0]
+	n.spare = nil
 	for _, p := range packets {
 		if p.Arrives > now {
 			n.InFlight = append(n.InFlight, p)
