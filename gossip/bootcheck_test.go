@@ -12,8 +12,8 @@ import (
 // A node restarts from a backup without its last write, which one other node holds. No node's
 // resolved timestamp may pass that write before the node holds it.
 func TestRestoredBackupClosesNothingTooEarly(t *testing.T) {
-	t.Run("of a member", func(t *testing.T) { closesAboveLostWrites(t, func(*membership.Epoch) {}) })
-	t.Run("from before it was admitted again", func(t *testing.T) {
+	t.Run("a backup of a member", func(t *testing.T) { closesAboveLostWrites(t, func(*membership.Epoch) {}) })
+	t.Run("a backup from before its admission", func(t *testing.T) {
 		closesAboveLostWrites(t, func(e *membership.Epoch) {
 			e.Number--
 			e.Members = e.Members[1:]
@@ -27,11 +27,11 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]
 	n.write(a, "old", 10)
 	n.run(2 * time.Second)
-	vector := a.replica.vector.Clone() // of the backup
+	vector := a.replica.vector.Clone() // the version vector of the backup
 
 	// Only b gets the write. All nodes get the timestamps that others close after it.
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return to == c.peer.ID && isLogBatch(m) }
-	w := n.write(a, "lost", 10)
+	lost := n.write(a, "lost", 10)
 	former := a.origin
 	n.run(time.Second)
 	n.covers(b, former, 2)
@@ -45,13 +45,14 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	for _, dot := range restored.vector {
 		for seq := range dot.Seq {
 			row := a.replica.rows[dot.Origin][seq+1]
-			restored.log(dot.Origin, row)
+			restored.Log(dot.Origin, row)
 			restored.entries[row.Key] = a.replica.entries[row.Key]
 		}
 	}
 	change(&restored.hardState.Epoch)
 	a.replica = restored
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == b.peer.ID || to == b.peer.ID }
+
+	n.lose = around(b.peer.ID)
 	n.restart(a)
 	for range 30 {
 		n.run(100 * time.Millisecond)
@@ -61,8 +62,8 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	n.run(3 * time.Second)
 	for _, s := range n.sites {
 		n.covers(s, former, 2)
-		if got := s.Resolved(); got.Compare(w.Version.Timestamp) < 0 {
-			t.Errorf("Resolved of %s is %v, want it past %v once all members have reported", s.peer.ID, got, w.Version.Timestamp)
+		if got := s.Resolved(); got.Compare(lost.Version.Timestamp) < 0 {
+			t.Errorf("Resolved of %s is %v, want it past %v once all members have reported", s.peer.ID, got, lost.Version.Timestamp)
 		}
 	}
 }
@@ -70,7 +71,7 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 // A node that is alone in its region may report acknowledged writes before it closes timestamps
 // again. It must not do so until others have checked its disk, because an old disk may lack such
 // writes.
-func TestNoAckForOthersBeforeBootCheck(t *testing.T) {
+func TestNoVouchingBeforeBootCheck(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "b2")
 	a, b := n.sites[0], n.sites[1]
 	n.run(2 * time.Second)

@@ -16,11 +16,12 @@ import (
 	"hearsay/store"
 )
 
-func historyOf(nonces ...uint64) (l bootcheck.History) {
-	for _, n := range nonces {
-		l = l.Next(n)
+// historyOf returns the history of a disk whose boots had the given nonces.
+func historyOf(nonces ...uint64) (history bootcheck.History) {
+	for _, nonce := range nonces {
+		history = history.Next(nonce)
 	}
-	return l
+	return history
 }
 
 // A peer remembers a member's disk until an epoch removes the member, even if the peer restarts.
@@ -46,11 +47,12 @@ func TestCopyIsRejected(t *testing.T) {
 			t.Errorf("VerifyDisk of the next boot: %v", err)
 		}
 	}
+
 	if _, err := n.sites[2].Membership().Epoch().Find("a1"); err != nil {
 		t.Fatal(err)
 	}
 	n.run(time.Second)
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "a1" || to == "a1" }
+	n.lose = around("a1")
 	n.run(time.Second)
 	p.Membership().SetSwitchedOff([]store.NodeID{"a1"})
 	if err := p.Membership().Forget(n.now.Mono, []store.NodeID{"a1"}, true); err != nil {
@@ -106,11 +108,11 @@ func TestNonMembersAreBounded(t *testing.T) {
 func TestOldDiskIsDetected(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		back int64 // age of the disk
+		back int64 // the age of the disk, in nanoseconds
 		want error
 	}{
-		{"as it was", 0, nil},
-		{"an hour old", int64(time.Hour), bootcheck.ErrOtherDisk},
+		{"the current disk is accepted", 0, nil},
+		{"a disk that is an hour old is refused", int64(time.Hour), bootcheck.ErrOtherDisk},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newCluster(t, "a1", "a2", "b1")
@@ -141,7 +143,7 @@ func TestNoPromiseBeforeBootCheck(t *testing.T) {
 	a := n.sites[0]
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return to == a.peer.ID && isStatus(m) }
 	n.restart(a)
-	promised := func() (kinds int) {
+	promised := func() (granted, voted bool) {
 		for _, s := range n.sent {
 			if s.From != a.peer.ID {
 				continue
@@ -149,15 +151,15 @@ func TestNoPromiseBeforeBootCheck(t *testing.T) {
 			switch m := s.Message.(type) {
 			case *gossip.LeaseMessage:
 				if m.Step == lease.Reply && m.Granted {
-					kinds |= 1
+					granted = true
 				}
 			case *gossip.MembershipMessage:
 				if m.Step == membership.Promise || m.Step == membership.Accepted {
-					kinds |= 2
+					voted = true
 				}
 			}
 		}
-		return kinds
+		return granted, voted
 	}
 	n.sent = nil
 	n.run(4 * time.Second)
@@ -165,13 +167,13 @@ func TestNoPromiseBeforeBootCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.run(time.Second)
-	if got := promised(); got != 0 {
-		t.Errorf("a node made promises before its boot check: %b, want none", got)
+	if granted, voted := promised(); granted || voted {
+		t.Errorf("before its boot check, the node granted a lease: %v, and voted: %v; want neither", granted, voted)
 	}
 	n.lose = nil
 	n.run(10 * time.Second)
-	if got := promised(); got != 3 {
-		t.Errorf("a node made promises after its boot check: %b, want grants and votes", got)
+	if granted, voted := promised(); !granted || !voted {
+		t.Errorf("after its boot check, the node granted a lease: %v, and voted: %v; want both", granted, voted)
 	}
 }
 
@@ -186,31 +188,31 @@ func TestRemovedNodeHoldsNoLease(t *testing.T) {
 		next.Members = slices.Clone(next.Members)
 		next.GrantorSets = slices.Clone(next.GrantorSets)
 		change(&next)
-		n.deliver("b1", a.peer.ID, &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}})
+		n.deliver("b1", a.peer.ID, decided(next))
 	}
 	decide(func(e *membership.Epoch) {
 		e.GrantorSets[0] = membership.GrantorSet{Region: a.peer.Region, Grantors: []store.NodeID{a.peer.ID}, Epoch: e.Number}
 	})
-	n.until("it holds its region's lease", func() bool { return a.Lease().Valid(n.now) })
-	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return true }
+	n.until("a1 holds its region's lease", func() bool { return a.Lease().Valid(n.now) })
+	n.lose = loseAll
 	n.restart(a)
-	n.until("it holds its region's lease again", func() bool { return a.Lease().Valid(n.now) })
+	n.until("a1 holds its region's lease again", func() bool { return a.Lease().Valid(n.now) })
 	decide(func(e *membership.Epoch) { e.Members = e.Members[1:] })
 	n.run(20 * time.Millisecond)
 	if a.Membership().IsMember() || a.Lease().Valid(n.now) {
-		t.Errorf("it is a member: %v; it holds a lease: %v; want neither", a.Membership().IsMember(), a.Lease().Valid(n.now))
+		t.Errorf("a1 is a member: %v, and holds a lease: %v; want neither", a.Membership().IsMember(), a.Lease().Valid(n.now))
 	}
 }
 
-// duplicates are two nodes on copies of one disk. Each other site has a stream to one of them.
+// duplicates are two nodes on copies of one disk. Each other site is connected to one of them.
 type duplicates struct {
 	*net
 	t           *testing.T
 	both        [2]*site
-	ended       [2]bool
+	ended       [2]bool // the duplicate has been refused and has shut down
 	histories   [2]bootcheck.History
-	streams     map[store.NodeID]int
-	partitioned bool // the others do not reach each other
+	connected   map[store.NodeID]int // for each other site, the index of the duplicate that it is connected to
+	partitioned bool                 // the other sites cannot reach each other
 }
 
 // connectTo connects peer to a duplicate in place of the other one, if peer accepts its disk.
@@ -222,7 +224,7 @@ func (w *duplicates) connectTo(peer *site, i int) {
 		w.ended[i] = true
 		return
 	}
-	w.streams[peer.peer.ID] = i
+	w.connected[peer.peer.ID] = i
 	peer.PeerUp(w.now, w.both[i].peer)
 	w.both[i].PeerUp(w.now, peer.peer)
 }
@@ -230,8 +232,7 @@ func (w *duplicates) connectTo(peer *site, i int) {
 func (w *duplicates) run(d time.Duration) {
 	w.t.Helper()
 	for end := w.now.Mono + d; w.now.Mono < end; {
-		w.now.Mono += 10 * time.Millisecond
-		w.now.Wall += int64(10 * time.Millisecond)
+		w.advanceClocks()
 		for w.deliver() {
 		}
 		w.check()
@@ -241,8 +242,8 @@ func (w *duplicates) run(d time.Duration) {
 // deliver makes each site send once, and reports whether anything arrived.
 func (w *duplicates) deliver() bool {
 	w.t.Helper()
-	any := false
-	send := func(s *site, allowed func(to store.NodeID) *site) {
+	arrived := false
+	send := func(s *site, route func(to store.NodeID) *site) {
 		if err := s.Tick(w.now); err != nil {
 			w.t.Fatal(err)
 		}
@@ -252,11 +253,11 @@ func (w *duplicates) deliver() bool {
 			w.t.Fatal(err)
 		}
 		for _, env := range out {
-			to := allowed(env.To)
+			to := route(env.To)
 			if to == nil {
 				continue
 			}
-			any = true
+			arrived = true
 			if err := to.Receive(w.now, s.peer.ID, env.Message); errors.Is(err, bootcheck.ErrOtherDisk) {
 				w.ended[slices.Index(w.both[:], to)] = true
 			} else if err != nil {
@@ -267,7 +268,7 @@ func (w *duplicates) deliver() bool {
 	for i, s := range w.both {
 		if !w.ended[i] {
 			send(s, func(to store.NodeID) *site {
-				if j, up := w.streams[to]; !up || j != i {
+				if j, up := w.connected[to]; !up || j != i {
 					return nil
 				}
 				return w.site(to)
@@ -276,7 +277,7 @@ func (w *duplicates) deliver() bool {
 	}
 	for _, s := range w.sites {
 		send(s, func(to store.NodeID) *site {
-			i, up := w.streams[s.peer.ID]
+			i, up := w.connected[s.peer.ID]
 			switch {
 			case to != w.both[0].peer.ID && !w.partitioned:
 				return w.site(to)
@@ -286,7 +287,7 @@ func (w *duplicates) deliver() bool {
 			return w.both[i]
 		})
 	}
-	return any
+	return arrived
 }
 
 // check fails the test if a site's resolved timestamp passes a write that only another site holds.
@@ -296,7 +297,8 @@ func (w *duplicates) check() {
 		for _, e := range w.wrote {
 			held := func(s *site) bool { return s.replica.vector.At(e.Version.Origin) >= e.Seq }
 			if e.Version.Timestamp.Compare(s.Resolved()) <= 0 && !held(s) && slices.ContainsFunc(w.sites, held) {
-				w.t.Fatalf("at %v Resolved of %s is %v and passes write %d of %v, stamped %v", w.now.Mono, s.peer.ID, s.Resolved(), e.Seq, e.Version.Origin, e.Version.Timestamp)
+				w.t.Fatalf("at %v Resolved of %s is %v and passes write %d of %v, stamped %v",
+					w.now.Mono, s.peer.ID, s.Resolved(), e.Seq, e.Version.Origin, e.Version.Timestamp)
 			}
 		}
 	}
@@ -306,8 +308,8 @@ func (w *duplicates) check() {
 // which other members meet them.
 func TestTwoCopiesKeepResolvedCorrect(t *testing.T) {
 	for script := range 1 << 6 {
-		bit := func(i int) int { return script >> i & 1 }
-		w := &duplicates{net: newCluster(t, "a1", "a2", "b1"), t: t, streams: map[store.NodeID]int{}, partitioned: bit(5) == 1}
+		bit := func(i int) int { return (script >> i) & 1 }
+		w := &duplicates{net: newCluster(t, "a1", "a2", "b1"), t: t, connected: map[store.NodeID]int{}, partitioned: bit(5) == 1}
 		a, p, q := w.sites[0], w.sites[1], w.sites[2]
 		w.net.write(a, "before", 10)
 		w.net.run(2 * time.Second)
@@ -318,6 +320,7 @@ func TestTwoCopiesKeepResolvedCorrect(t *testing.T) {
 			s.PeerDown(w.now, a.peer.ID)
 		}
 		w.sites = w.sites[1:]
+
 		for i := range w.both {
 			r := newReplica(w.net)
 			r.vector = a.replica.vector.Clone()
@@ -331,6 +334,7 @@ func TestTwoCopiesKeepResolvedCorrect(t *testing.T) {
 			w.net.start(w.both[i])
 			w.histories[i] = historyOf(1, uint64(100+i))
 		}
+
 		steps := []func(){
 			func() { w.connectTo(p, bit(0)) },
 			func() { w.connectTo(q, bit(1)) },
@@ -367,12 +371,13 @@ func cloneRows(rows map[store.Origin]map[uint64]store.Row) map[store.Origin]map[
 
 // A disk was copied while its node ran. The timestamps that the node has closed since reveal the
 // copy.
-func TestCopyOfRunningNodeEnds(t *testing.T) {
+func TestCopyOfRunningNodeIsDetected(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "b1")
 	a, p := n.sites[0], n.sites[1]
 	bound := a.replica.last
 	n.run(2 * time.Second)
-	copied := gossip.NewEngine(a.peer, n.cfg, fixedRand, newReplica(n), gossip.SavedState{Membership: a.replica.hardState, ClosedBound: clock.Timestamp{Wall: bound}})
+	saved := gossip.SavedState{Membership: a.replica.hardState, ClosedBound: clock.Timestamp{Wall: bound}}
+	copied := gossip.NewEngine(a.peer, n.cfg, fixedRand, newReplica(n), saved)
 	copied.PeerUp(n.now, p.peer)
 	var status *gossip.Status
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
@@ -384,7 +389,7 @@ func TestCopyOfRunningNodeEnds(t *testing.T) {
 	p.PeerUp(n.now, a.peer)
 	n.settle()
 	if status == nil {
-		t.Fatal("p sent no full status")
+		t.Fatal("a2 sent no full status")
 	}
 	if err := copied.Receive(n.now, p.peer.ID, status); !errors.Is(err, bootcheck.ErrOtherDisk) {
 		t.Errorf("Receive at a copy of a running node = %v, want ErrOtherDisk", err)
@@ -396,13 +401,13 @@ func TestCopyOfRunningNodeEnds(t *testing.T) {
 func TestDeferredNodeHoldsNoLease(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "b2")
 	a := n.sites[0]
-	n.until("it holds its region's lease", func() bool { return a.Lease().Valid(n.now) })
+	n.until("a1 holds its region's lease", func() bool { return a.Lease().Valid(n.now) })
 	for range 3 {
 		a.Deferred(n.now)
 		n.run(2 * time.Second)
 		if a.Lease().Valid(n.now) {
-			t.Fatal("it holds its region's lease 2 s after a peer rejected it")
+			t.Fatal("a1 holds its region's lease 2 s after a peer rejected it")
 		}
 	}
-	n.until("it holds its region's lease again", func() bool { return a.Lease().Valid(n.now) })
+	n.until("a1 holds its region's lease again", func() bool { return a.Lease().Valid(n.now) })
 }

@@ -20,7 +20,9 @@ func TestClockRejectionIsReportedOnce(t *testing.T) {
 	if got := a.ClockRejections(); len(got) != 1 || got[0].Node != "a2" || got[0].Ahead != time.Hour {
 		t.Errorf("ClockRejections() = %v, want one of a2, an hour ahead", got)
 	}
-	if rejected, accepted := a.replica.count("timestamps_rejected"), a.replica.count("timestamps_accepted"); rejected != 1 || accepted != 0 {
+	rejected := a.replica.count("timestamps_rejected")
+	accepted := a.replica.count("timestamps_accepted")
+	if rejected != 1 || accepted != 0 {
 		t.Errorf("%d events of rejection and %d of its end, want 1 and 0", rejected, accepted)
 	}
 	n.run(10 * time.Second)
@@ -49,13 +51,13 @@ func TestNodeFarAheadIsNotAdmitted(t *testing.T) {
 		name         string
 		apart        time.Duration // lead of the new node's clock over the proposer's
 		stampedAhead time.Duration // lead of the proposer's timestamps over its clock
-		want         int
+		want         int           // the number of members
 	}{
-		{"right clocks", 0, 0, 2},
-		{"apart within bounds", 900 * time.Millisecond, 0, 2},
-		{"the new node's is ahead", time.Minute, 0, 1},
-		{"the proposer's is ahead", -time.Minute, 0, 1},
-		{"the proposer's was ahead", 0, time.Minute, 1},
+		{"both clocks are correct", 0, 0, 2},
+		{"the clocks differ within the limit", 900 * time.Millisecond, 0, 2},
+		{"the new node's clock is ahead", time.Minute, 0, 1},
+		{"the proposer's clock is ahead", -time.Minute, 0, 1},
+		{"the proposer's timestamps are ahead", 0, time.Minute, 1},
 	}
 	for _, tt := range tests {
 		n := newUnclustered(t, gossip.DefaultConfig(), "a1")

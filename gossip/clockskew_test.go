@@ -11,7 +11,7 @@ import (
 
 func TestClockSkew(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	late := cfg.UnknownRTT + 1250*time.Millisecond
+	late := cfg.UnknownRTT + 1250*time.Millisecond // the delay of a reading that clockcheck allows for
 	tests := []struct {
 		name  string
 		sites []string
@@ -19,27 +19,27 @@ func TestClockSkew(t *testing.T) {
 		quiet time.Duration // time without messages
 		want  time.Duration
 	}{
-		{"right", []string{"a1", "a2", "a3"}, 0, 0, 0},
-		{"behind", []string{"a1", "a2", "a3"}, -time.Second, 0, time.Second},
-		{"ahead", []string{"a1", "a2", "a3"}, 2 * time.Second, 0, late - 2*time.Second},
-		{"ahead by no more than readings may be late", []string{"a1", "a2", "a3"}, late, 0, 0},
-		{"against one peer", []string{"a1", "a2"}, -time.Second, 0, 0},
-		{"against no peer", []string{"a1"}, -time.Second, 0, 0},
-		{"against other regions", []string{"a1", "b1", "c1"}, -time.Second, 0, time.Second},
-		{"no message for a while", []string{"a1", "a2", "a3"}, -time.Second, 5 * time.Second, time.Second},
-		{"no message for long", []string{"a1", "a2", "a3"}, -time.Second, 21 * time.Second, 0},
+		{"a correct clock", []string{"a1", "a2", "a3"}, 0, 0, 0},
+		{"a clock that is behind", []string{"a1", "a2", "a3"}, -time.Second, 0, time.Second},
+		{"a clock that is ahead", []string{"a1", "a2", "a3"}, 2 * time.Second, 0, late - 2*time.Second},
+		{"a lead that network delay explains", []string{"a1", "a2", "a3"}, late, 0, 0},
+		{"one peer cannot overrule the node", []string{"a1", "a2"}, -time.Second, 0, 0},
+		{"a node without peers", []string{"a1"}, -time.Second, 0, 0},
+		{"peers in other regions count", []string{"a1", "b1", "c1"}, -time.Second, 0, time.Second},
+		{"readings outlast a short silence", []string{"a1", "a2", "a3"}, -time.Second, 5 * time.Second, time.Second},
+		{"readings expire in a long silence", []string{"a1", "a2", "a3"}, -time.Second, 21 * time.Second, 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newNet(t, cfg, tt.sites...)
 			n.run(9 * time.Second)
 			if tt.quiet > 0 {
-				n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+				n.lose = loseAll
 				n.run(tt.quiet)
 			}
 			now := n.now
 			if got := n.sites[0].ClockSkew(now, 0); got != 0 {
-				t.Errorf("ClockSkew of a clock that is right = %v, want 0", got)
+				t.Errorf("ClockSkew of a correct clock = %v, want 0", got)
 			}
 			now.Wall += int64(tt.by)
 			if got := n.sites[0].ClockSkew(now, 0); got < tt.want-50*time.Millisecond || got > tt.want {
@@ -58,17 +58,17 @@ func TestClocksAreKnownAtOnce(t *testing.T) {
 			cfg := gossip.DefaultConfig()
 			n := newNet(t, cfg, sites...)
 			s := n.sites[i]
-			late := map[store.NodeID]bool{}
+			lostOne := map[store.NodeID]bool{}
 			n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-				status, is := m.(*gossip.Status)
-				first := is && status.Full && to == s.peer.ID && from[0] == to[0] && !late[from]
-				late[from] = late[from] || first
+				status, ok := m.(*gossip.Status)
+				first := ok && status.Full && to == s.peer.ID && from[0] == to[0] && !lostOne[from]
+				lostOne[from] = lostOne[from] || first
 				return first
 			}
 			n.restart(s)
 			n.run(3 * cfg.StatusInterval)
 			if got := s.ClocksCompared(); got < 2 {
-				t.Errorf("of %v %s compared %d clocks, want 2", sites, s.peer.ID, got)
+				t.Errorf("in the cluster %v, %s compared %d clocks, want at least 2", sites, s.peer.ID, got)
 			}
 		}
 	}

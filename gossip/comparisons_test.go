@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// newComparing returns a cluster that compares replicas often. Every site holds that many entries.
+// newComparing returns a cluster that compares replicas often. Every site holds the given number of entries.
 func newComparing(t *testing.T, entries int, names ...string) *net {
 	t.Helper()
 	cfg := gossip.DefaultConfig()
@@ -55,7 +55,7 @@ func TestLostEntryIsReported(t *testing.T) {
 		}
 	}
 	if damaged.replica.entries[e.Key] != nil {
-		t.Error("the entry is back")
+		t.Error("the lost entry was copied back, want it only reported")
 	}
 	n.write(n.sites[0], e.Key.Name, 10)
 	n.run(2 * time.Second)
@@ -88,7 +88,7 @@ func TestComparisonNeedsEqualScope(t *testing.T) {
 		message  gossip.Comparison
 		answered bool
 	}{
-		{"equal", gossip.Comparison{Epoch: epoch, Stable: a.Stable(), Through: a.Resolved()}, true},
+		{"the same scope", gossip.Comparison{Epoch: epoch, Stable: a.Stable(), Through: a.Resolved()}, true},
 		{"another epoch", gossip.Comparison{Epoch: epoch + 1, Stable: a.Stable(), Through: a.Resolved()}, false},
 		{"another stable timestamp", gossip.Comparison{Epoch: epoch, Stable: clock.Timestamp{Wall: 1}, Through: a.Resolved()}, false},
 		{"beyond its resolved timestamp", gossip.Comparison{Epoch: epoch, Stable: a.Stable(), Through: a.Resolved().Next()}, false},
@@ -96,7 +96,7 @@ func TestComparisonNeedsEqualScope(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			m := tt.message
 			m.Step = compare.Sums
-			m.Sums = make([]uint64, 16)
+			m.Sums = make([]uint64, compare.Parts)
 			n.sent = nil
 			n.deliver("b1", "a1", &m)
 			n.settle()

@@ -48,7 +48,7 @@ func TestConfirmationNeedsNoFullStatus(t *testing.T) {
 		t.Error("the write was not confirmed")
 	}
 	if got := n.countStatuses(remote, writer, func(s *gossip.Status) bool { return s.Full }); got > 0 {
-		t.Errorf("the confirmation took %d full statuses", got)
+		t.Errorf("the confirmation took %d full statuses, want none", got)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestConfirmationIsRequestedOncePerRoundTrip(t *testing.T) {
 	}
 	n.run(6 * n.cfg.StatusInterval) // an unmeasured round trip counts as three rounds
 	if got := n.countStatuses(writer, remote, func(s *gossip.Status) bool { return s.RequestAnswer }); got != 2 {
-		t.Errorf("the writer asked %d times in two round trips", got)
+		t.Errorf("the writer asked %d times in two round trips, want 2", got)
 	}
 	n.lose = nil
 	n.run(3 * n.cfg.StatusInterval)

@@ -32,13 +32,18 @@ func beginRemoval(t *testing.T) (n *net, reporter, gone *site) {
 }
 
 // adoptRemoval gives s the next epoch, which removes gone and keeps the given ranges of its writes.
-func (n *net) adoptRemoval(s *site, gone *site, counts ...membership.SeqRange) {
+func (n *net) adoptRemoval(s *site, gone *site, surviving ...membership.SeqRange) {
 	n.t.Helper()
 	next := *s.Membership().Epoch()
 	next.Number++
 	next.Members = slices.DeleteFunc(slices.Clone(next.Members), func(m membership.Member) bool { return m.Node == gone.peer.ID })
-	next.Removed = []membership.Removed{{Node: gone.peer.ID, Epoch: next.Number, MaxTimestamp: gone.replica.NextTimestamp(), Ranges: counts}}
-	n.deliver(n.sites[0].peer.ID, s.peer.ID, &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}})
+	next.Removed = []membership.Removed{{
+		Node:         gone.peer.ID,
+		Epoch:        next.Number,
+		MaxTimestamp: gone.replica.NextTimestamp(),
+		Ranges:       surviving,
+	}}
+	n.deliver(n.sites[0].peer.ID, s.peer.ID, decided(next))
 }
 
 // logBatch returns consecutive entries of one log as a batch.
@@ -64,7 +69,10 @@ func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 		carried := *n.write(gone, "carried", 10)
 		row := n.write(a, "carried", 10)
 		n.deliver(gone.peer.ID, b.peer.ID, &gossip.LogBatch{
-			Origin: a.origin, From: row.Seq - 1, Rows: []gossip.BatchRow{{Timestamp: row.Version.Timestamp}}, Entries: []*store.Entry{&carried},
+			Origin:  a.origin,
+			From:    row.Seq - 1,
+			Rows:    []gossip.BatchRow{{Timestamp: row.Version.Timestamp}},
+			Entries: []*store.Entry{&carried},
 		})
 
 		if b.replica.entries[carried.Key] != nil {
@@ -80,12 +88,12 @@ func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 		n.lose = nil
 		n.run(10 * time.Second)
 		// A failed ballot ends the rejection, so later writes may survive too.
-		counted, ended := a.Membership().Epoch().Cutoff(gone.origin)
-		if !ended || counted == 0 {
-			t.Fatalf("restarted: %v: the cutoff of the removed node is %d, %v, want at least 1", restarted, counted, ended)
+		cutoff, hasCutoff := a.Membership().Epoch().Cutoff(gone.origin)
+		if !hasCutoff || cutoff == 0 {
+			t.Fatalf("restarted: %v: the cutoff of the removed node is %d, %v, want at least 1", restarted, cutoff, hasCutoff)
 		}
 		for _, s := range []*site{a, b} {
-			n.covers(s, gone.origin, counted)
+			n.covers(s, gone.origin, cutoff)
 			n.checkLag(s, time.Second)
 		}
 	}
@@ -99,9 +107,9 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
 		return cut(from, to, m) || (from == "a1" && to == b.peer.ID)
 	}
-	n.deliver(gone.peer.ID, b.peer.ID, &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: b.Resolved().Next(), Epoch: b.Membership().Epoch().Number}})
+	n.deliver(gone.peer.ID, b.peer.ID, stableAboveResolved(b))
 	if !b.NeedsSnapshot() {
-		t.Fatal("b needs no snapshot")
+		t.Fatal("NeedsSnapshot of b = false, want true")
 	}
 	n.run(3 * time.Second)
 	if pages, _ := n.pages(b.peer.ID); len(pages) == 0 {
@@ -118,8 +126,10 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 func (n *net) reported(s, gone *site) (held []membership.SeqRange, ok bool) {
 	n.t.Helper()
 	m := membership.Message{
-		Step: membership.Prepare, Number: s.Membership().Epoch().Number + 1, Removals: []store.NodeID{gone.peer.ID},
-		Ballot: membership.Ballot{Round: s.replica.hardState.Promised.Round + 99, Node: "a1"},
+		Step:     membership.Prepare,
+		Number:   s.Membership().Epoch().Number + 1,
+		Removals: []store.NodeID{gone.peer.ID},
+		Ballot:   membership.Ballot{Round: s.replica.hardState.Promised.Round + 99, Node: "a1"},
 	}
 	if err := s.Receive(n.now, "a1", &gossip.MembershipMessage{Message: m}); err != nil {
 		n.t.Fatal(err)
@@ -142,7 +152,7 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 	b, gone := n.sites[1], n.sites[2]
 	n.write(gone, "before", 10)
 	n.run(time.Second)
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == gone.peer.ID || to == gone.peer.ID }
+	n.lose = around(gone.peer.ID)
 	n.write(gone, "lost", 10)
 	const more = 2 * membership.MaxRanges
 	var late []*store.Entry
@@ -160,7 +170,7 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 	held, ok := n.reported(b, gone)
 	want := []membership.SeqRange{{Origin: gone.origin, Through: 1}, {Origin: gone.origin, From: 2, Through: 2 + more}}
 	if !ok || !slices.Equal(held, want) {
-		t.Errorf("it reports %d ranges, %v; want %v", len(held), ok, want)
+		t.Errorf("b reports %d ranges, and has a report: %v; want %v", len(held), ok, want)
 	}
 }
 
@@ -169,9 +179,9 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
 	n.lose = func(_, to store.NodeID, _ gossip.Message) bool { return to == b.peer.ID }
-	n.deliver("a1", b.peer.ID, &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: b.Resolved().Next(), Epoch: b.Membership().Epoch().Number}})
+	n.deliver("a1", b.peer.ID, stableAboveResolved(b))
 	if held, ok := n.reported(b, gone); ok || !b.NeedsSnapshot() {
-		t.Errorf("NeedsSnapshot: %v, it reports %v; want no report", b.NeedsSnapshot(), held)
+		t.Errorf("NeedsSnapshot = %v, and b reports %v; want true and no report", b.NeedsSnapshot(), held)
 	}
 }
 
@@ -189,7 +199,7 @@ func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
 		n.deliver(a.peer.ID, b.peer.ID, logBatch(n.write(a, "above the gap", 10)))
 		n.deliver(a.peer.ID, b.peer.ID, &gossip.LogTruncated{Vector: a.replica.vector.Clone()})
 		if _, ok := n.reported(b, gone); ok != reportedBefore {
-			t.Errorf("reported before the snapshot: %t, and during it: %t", reportedBefore, ok)
+			t.Errorf("reported before the snapshot: %t, and during it: %t; want the same answer", reportedBefore, ok)
 		}
 	}
 }
@@ -207,7 +217,7 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 		n.write(gone, "first", 10)
 	}
 	n.run(time.Second)
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == gone.peer.ID || to == gone.peer.ID }
+	n.lose = around(gone.peer.ID)
 	const discarded = 100
 	for range discarded {
 		n.write(gone, "lost", 10)
@@ -231,8 +241,9 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 		if now == covered || now > covered+16 {
 			t.Fatalf("in one interval the version vector went from %d to %d, want at most 16 and more than 0", covered, now)
 		}
-		if covered = now; covered < 5+discarded && b.Resolved().Compare(kept[1].Version.Timestamp) >= 0 {
-			t.Fatalf("Resolved has passed the last write that counts, with %d of %d numbers covered", covered, 5+discarded)
+		covered = now
+		if covered < 5+discarded && b.Resolved().Compare(kept[1].Version.Timestamp) >= 0 {
+			t.Fatalf("Resolved has passed the last surviving write, with %d of %d numbers covered", covered, 5+discarded)
 		}
 	}
 	n.run(2 * time.Second)
@@ -241,7 +252,7 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 		n.checkLag(s, time.Second)
 		for _, entry := range kept {
 			if s.replica.entries[entry.Key] != entry {
-				t.Errorf("%s does not show %v, which counts", s.peer.ID, entry.Key)
+				t.Errorf("%s does not show the surviving write of %v", s.peer.ID, entry.Key)
 			}
 		}
 		if s.replica.entries[store.Key{Namespace: "n", Name: "lost"}] != nil {
@@ -255,7 +266,7 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 func TestFailedReadOfRemovedWriteIsReturned(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
-	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+	n.lose = loseAll
 	n.write(gone, "lost", 10)
 	n.deliver(gone.peer.ID, b.peer.ID, logBatch(n.write(gone, "kept", 10)))
 	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, From: 1, Through: 2})
@@ -275,19 +286,19 @@ func TestFailedReadOfRemovedWriteIsReturned(t *testing.T) {
 // forever.
 func TestVectorAdvancesAfterABallot(t *testing.T) {
 	for _, tt := range []struct {
-		name    string
-		removed bool
-		counts  []membership.SeqRange
-		covered uint64
+		name      string
+		removed   bool
+		surviving []membership.SeqRange
+		covered   uint64
 	}{
 		{name: "the writer stays", covered: 2},
-		{name: "the value counts", removed: true, counts: []membership.SeqRange{{Through: 2}}, covered: 2},
-		{name: "the value is discarded", removed: true, counts: []membership.SeqRange{{Through: 1}}, covered: 1},
+		{name: "the value survives", removed: true, surviving: []membership.SeqRange{{Through: 2}}, covered: 2},
+		{name: "the value is discarded", removed: true, surviving: []membership.SeqRange{{Through: 1}}, covered: 1},
 	} {
 		n := newCluster(t, "a1", "a2", "a3")
 		a, b, writer := n.sites[0], n.sites[1], n.sites[2]
 		n.write(writer, "before", 10)
-		n.run(5 * time.Second) // grantors change
+		n.run(5 * time.Second) // let the grantors settle
 		n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
 			_, chunk := m.(*gossip.Chunk)
 			return chunk || (isMembership(m) && from == b.peer.ID)
@@ -305,14 +316,14 @@ func TestVectorAdvancesAfterABallot(t *testing.T) {
 		n.run(100 * time.Millisecond)
 		n.now.Mono += n.cfg.StatusInterval // a tick is due when the epoch comes
 		if tt.removed {
-			for i := range tt.counts {
-				tt.counts[i].Origin = writer.origin
+			for i := range tt.surviving {
+				tt.surviving[i].Origin = writer.origin
 			}
-			n.adoptRemoval(b, writer, tt.counts...)
+			n.adoptRemoval(b, writer, tt.surviving...)
 		} else {
 			next := *b.Membership().Epoch()
 			next.Number++
-			n.deliver("a1", "a2", &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}})
+			n.deliver("a1", "a2", decided(next))
 		}
 		n.run(time.Second)
 		if got := b.replica.vector.At(writer.origin); got != tt.covered {
@@ -325,7 +336,7 @@ func TestVectorAdvancesAfterABallot(t *testing.T) {
 func TestWriteComesWithTheEpoch(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	b, gone := n.sites[1], n.sites[2]
-	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return true }
+	n.lose = loseAll
 	late := n.write(gone, "late", 10)
 	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, Through: 1})
 	n.deliver("a1", b.peer.ID, logBatch(late))
@@ -341,13 +352,13 @@ func TestLargeValueOfRemovedMemberWaitsForEpoch(t *testing.T) {
 		through        uint64
 	}{
 		{"the member stays", false, true, 2},
-		{"the value counts", true, true, 2},
+		{"the value survives", true, true, 2},
 		{"the value is discarded", true, false, 1},
 	} {
 		n := newCluster(t, "a1", "a2", "a3")
 		a, b, gone := n.sites[0], n.sites[1], n.sites[2]
 		n.write(gone, "before", 10)
-		n.run(5 * time.Second) // grantors change
+		n.run(5 * time.Second) // let the grantors settle
 		n.lose = func(from, _ store.NodeID, m gossip.Message) bool { return isMembership(m) && from == b.peer.ID }
 		n.delay = func(_, _ store.NodeID, m gossip.Message) time.Duration {
 			if _, chunk := m.(*gossip.Chunk); chunk {
@@ -376,15 +387,15 @@ func TestLargeValueOfRemovedMemberWaitsForEpoch(t *testing.T) {
 		} else {
 			next := *b.Membership().Epoch()
 			next.Number++
-			n.deliver("a1", "a2", &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}})
+			n.deliver("a1", "a2", decided(next))
 		}
 		n.run(time.Second)
 		n.covers(b, gone.origin, tt.through)
 		if shows := b.replica.entries[large.Key] == large; shows != tt.shows {
-			t.Errorf("%s: b shows it: %v, want %v", tt.name, shows, tt.shows)
+			t.Errorf("%s: b shows the value: %v, want %v", tt.name, shows, tt.shows)
 		}
 		if b.Downloading(large.Manifest.Upload) {
-			t.Errorf("%s: b still downloads it", tt.name)
+			t.Errorf("%s: b is still downloading the value", tt.name)
 		}
 	}
 }
@@ -395,7 +406,7 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	a, b, gone := n.sites[0], n.sites[1], n.sites[2]
 	n.write(a, "first", 10)
-	n.write(gone, "counts", 10)
+	n.write(gone, "survives", 10)
 	n.run(time.Second)
 
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
@@ -406,7 +417,7 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	gap := n.write(a, "gap", 10)
 	n.run(20 * time.Millisecond)
 	large := n.large(a, "large", 1)
-	n.large(gone, "does not count", 1)
+	n.large(gone, "discarded", 1)
 	n.run(20 * time.Millisecond)
 	if !b.Downloading(large.Manifest.Upload) {
 		t.Fatal("b does not download the large value above the gap")
@@ -423,7 +434,7 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 // A leaving node also hands over the writes of an absent member that only it has.
 func TestHandedOverIncludesWritesOfGoneMembers(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "b1")
-	gone, last := n.sites[0], n.sites[1]
+	gone, leaver := n.sites[0], n.sites[1]
 	isData := func(m gossip.Message) bool {
 		switch m.(type) {
 		case *gossip.LogBatch, *gossip.Pull:
@@ -431,15 +442,14 @@ func TestHandedOverIncludesWritesOfGoneMembers(t *testing.T) {
 		}
 		return false
 	}
-	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-		return isData(m) && to != last.peer.ID
-	}
+	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return isData(m) && to != leaver.peer.ID }
 	n.write(gone, "k", 10)
 	n.run(time.Second)
-	n.covers(last, gone.origin, 1)
-	if !last.HandedOver() {
-		t.Error("a write is not handed over, though its writer is up")
+	n.covers(leaver, gone.origin, 1)
+	if !leaver.HandedOver() {
+		t.Error("HandedOver = false while the writer is connected, want true")
 	}
+
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
 		return isData(m) || from == gone.peer.ID || to == gone.peer.ID
 	}
@@ -447,18 +457,19 @@ func TestHandedOverIncludesWritesOfGoneMembers(t *testing.T) {
 		s.PeerDown(n.now, gone.peer.ID)
 	}
 	n.run(time.Second)
-	if last.HandedOver() {
-		t.Error("a write is handed over, though no other node has it")
+	if leaver.HandedOver() {
+		t.Error("HandedOver = true while no other node has the write, want false")
 	}
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == gone.peer.ID || to == gone.peer.ID }
+
+	n.lose = around(gone.peer.ID)
 	n.run(15 * time.Second)
 	for _, s := range n.sites[1:] {
 		n.covers(s, gone.origin, 1)
 	}
-	last.HandedOver() // asks the other region, which sends no status by itself
+	leaver.HandedOver() // asks the other region, which sends no status by itself
 	n.run(time.Second)
-	if !last.HandedOver() {
-		t.Error("a write is not handed over, though others have fetched it")
+	if !leaver.HandedOver() {
+		t.Error("HandedOver = false after the others have fetched the write, want true")
 	}
 }
 
@@ -474,7 +485,7 @@ func TestReachableNodeIsNotForgotten(t *testing.T) {
 	for range 30 {
 		n.run(100 * time.Millisecond)
 		if err := a.Forget(n.now, []store.NodeID{b.peer.ID}, false); err == nil || !strings.Contains(err.Error(), "was up") {
-			t.Fatalf("Forget of a member that is up = %v", err)
+			t.Fatalf("Forget of a connected member = %v, want an error that says that it was up", err)
 		}
 	}
 }
@@ -492,7 +503,7 @@ func TestHandedOverCountsCurrentMembers(t *testing.T) {
 			for _, s := range members {
 				next.Members = append(next.Members, membership.Member{Node: s.peer.ID, Region: s.peer.Region})
 			}
-			n.deliver(gone.peer.ID, leaver.peer.ID, &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}})
+			n.deliver(gone.peer.ID, leaver.peer.ID, decided(next))
 		}
 		n.lose = func(_, to store.NodeID, m gossip.Message) bool {
 			return (isLogBatch(m) || isMembership(m)) && to == newcomer.peer.ID // so it is not admitted either
@@ -516,11 +527,11 @@ func TestHandedOverNeedsAnotherMember(t *testing.T) {
 	alone.Membership().Bootstrap()
 	alone.replica.net.run(time.Second)
 	if alone.HandedOver() {
-		t.Error("the only member has handed everything over")
+		t.Error("HandedOver of the only member = true, want false")
 	}
 	n := newCluster(t, "a1", "b1")
 	writer := n.sites[0]
-	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return true }
+	n.lose = loseAll
 	n.write(writer, "k", 1)
 	n.restart(writer)
 	if writer.HandedOver() {
@@ -537,7 +548,8 @@ func TestHandedOverWaitsForFullStatus(t *testing.T) {
 	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return lost }
 	n.write(writer, "new", 1)
 	n.connect(writer) // forgets what b1 holds
-	n.deliver(other.peer.ID, writer.peer.ID, &gossip.Status{Facts: gossip.Facts{Resolved: other.Resolved(), Stable: other.Stable(), Epoch: other.Membership().Epoch().Number}})
+	facts := gossip.Facts{Resolved: other.Resolved(), Stable: other.Stable(), Epoch: other.Membership().Epoch().Number}
+	n.deliver(other.peer.ID, writer.peer.ID, &gossip.Status{Facts: facts})
 	if writer.HandedOver() {
 		t.Fatal("b1 sent only its stable timestamp, and counts as holding a lost write")
 	}
@@ -559,12 +571,12 @@ func TestLeavingNodeWaitsForMajority(t *testing.T) {
 	leaver.Membership().Leave(n.now.Mono)
 	n.run(20 * time.Second)
 	if leaver.Membership().IsMember() || leaver.Left() {
-		t.Errorf("it is a member: %v, and has left: %v; want neither", leaver.Membership().IsMember(), leaver.Left())
+		t.Errorf("a4 is a member: %v, and has left: %v; want neither", leaver.Membership().IsMember(), leaver.Left())
 	}
 	n.lose = nil
 	n.run(5 * time.Second)
 	if !leaver.Left() {
-		t.Error("it has not left, though all others know that it is no member")
+		t.Error("a4 has not left, although all others know of its removal")
 	}
 }
 
@@ -579,7 +591,7 @@ func TestNewMemberOfAbandonedRegionWaits(t *testing.T) {
 	gone, b := n.sites[0], n.sites[1]
 	n.write(gone, "k", 10)
 	n.run(time.Second)
-	cut := func(from, to store.NodeID, _ gossip.Message) bool { return from == gone.peer.ID || to == gone.peer.ID }
+	cut := around(gone.peer.ID)
 	n.lose = cut
 	if err := b.Membership().Forget(n.now.Mono, []store.NodeID{gone.peer.ID}, true); err != nil {
 		t.Fatal(err)
@@ -588,13 +600,13 @@ func TestNewMemberOfAbandonedRegionWaits(t *testing.T) {
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return isLogBatch(m) || cut(from, to, m) }
 	a := n.join("a2")
 	n.run(5 * time.Second)
-	if !a.Membership().IsMember() || a.Lease().Valid(n.now) {
-		t.Errorf("it is a member: %v, and holds a lease: %v; want a member without a lease", a.Membership().IsMember(), a.Lease().Valid(n.now))
+	if member, hasLease := a.Membership().IsMember(), a.Lease().Valid(n.now); !member || hasLease {
+		t.Errorf("a2 is a member: %v, and holds a lease: %v; want a member without a lease", member, hasLease)
 	}
 	n.lose = cut
 	n.run(5 * time.Second)
 	n.covers(a, gone.origin, 1)
 	if !a.Lease().Valid(n.now) {
-		t.Error("it holds no lease, though it misses nothing")
+		t.Error("a2 holds no lease, although it has every write")
 	}
 }

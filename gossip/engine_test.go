@@ -13,7 +13,10 @@ import (
 	"hearsay/store"
 )
 
-func isLogBatch(m gossip.Message) bool { _, ok := m.(*gossip.LogBatch); return ok }
+func isLogBatch(m gossip.Message) bool {
+	_, ok := m.(*gossip.LogBatch)
+	return ok
+}
 
 func TestFreshEntriesReachEveryPeerInOneStep(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
@@ -74,7 +77,10 @@ func TestOutOfOrderRowsAreNotSentAgain(t *testing.T) {
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
 	n.write(a, "k1", 10)
 	n.settle()
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { _, pull := m.(*gossip.Pull); return pull }
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
+		_, pull := m.(*gossip.Pull)
+		return pull
+	}
 	n.write(a, "k2", 10)
 	n.settle()
 	n.write(a, "k3", 10)
@@ -197,6 +203,7 @@ func TestPullGoesToNearestHolderAndThenToAnother(t *testing.T) {
 	n.covers(b2, a.origin, 1)
 }
 
+// pulls returns the receivers of the pulls that from has sent, in order.
 func pulls(n *net, from store.NodeID) []store.NodeID {
 	var to []store.NodeID
 	for _, m := range n.sent {
@@ -242,9 +249,9 @@ func TestLogBatchBounds(t *testing.T) {
 		sizes []int
 		want  []int // rows of each batch
 	}{
-		{"rows", []int{1, 1, 1, 1, 1}, []int{4, 1}},
-		{"bytes", []int{300, 300, 300, 300}, []int{2, 2}},
-		{"a larger entry alone", []int{1, 5000, 1}, []int{1, 1, 1}},
+		{"the limit on rows", []int{1, 1, 1, 1, 1}, []int{4, 1}},
+		{"the limit on bytes", []int{300, 300, 300, 300}, []int{2, 2}},
+		{"an entry above the limit is sent alone", []int{1, 5000, 1}, []int{1, 1, 1}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -261,7 +268,7 @@ func TestLogBatchBounds(t *testing.T) {
 					got = append(got, len(batch.Rows))
 				}
 			}
-			if fmt.Sprint(got) != fmt.Sprint(tt.want) {
+			if !slices.Equal(got, tt.want) {
 				t.Errorf("batches have %v rows, want %v", got, tt.want)
 			}
 			n.covers(b, a.origin, uint64(len(tt.sizes)))
@@ -282,7 +289,7 @@ func TestWindowBoundsBytesInFlight(t *testing.T) {
 		n.settle()
 	}
 	n.sent = nil
-	inFlight, most := 0, 0
+	var inFlight, most int
 	n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
 		switch m := m.(type) {
 		case *gossip.LogBatch:
@@ -333,7 +340,7 @@ func TestOriginAheadOfClockIsPaused(t *testing.T) {
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.write(a, "k1", 10)
-	b.replica.horizon = a.replica.last
+	b.replica.maxWall = a.replica.last
 	n.write(a, "k2", 10)
 	n.write(a, "k3", 10)
 	n.settle()
@@ -345,7 +352,7 @@ func TestOriginAheadOfClockIsPaused(t *testing.T) {
 	if got := b.replica.count("pull_sent"); got > 2 {
 		t.Errorf("the paused origin was pulled %d times without time passing, want at most 2", got)
 	}
-	b.replica.horizon = 0
+	b.replica.maxWall = 0
 	n.run(time.Second)
 	n.covers(b, a.origin, 23)
 }
@@ -366,7 +373,7 @@ func TestReconnectLosesNothing(t *testing.T) {
 	n.covers(b, a.origin, 10)
 }
 
-func TestBatchOfUnknownSenderCounts(t *testing.T) {
+func TestBatchOfUnknownSenderIsApplied(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	b.PeerDown(n.now, "a1") // b cannot send to a, but receives from it
@@ -375,13 +382,13 @@ func TestBatchOfUnknownSenderCounts(t *testing.T) {
 	n.covers(b, a.origin, 1)
 }
 
-func TestOwnStreamCannotComeFromElsewhere(t *testing.T) {
+func TestOwnWritesFromAPeerAreRefused(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a := n.sites[0]
 	e := n.write(a, "k", 10)
 	n.settle()
-	clone := &gossip.LogBatch{Origin: a.origin, From: 1, Rows: []gossip.BatchRow{{}}, Entries: []*store.Entry{e}}
-	n.deliver("b1", "a1", clone)
+	forged := &gossip.LogBatch{Origin: a.origin, From: 1, Rows: []gossip.BatchRow{{}}, Entries: []*store.Entry{e}}
+	n.deliver("b1", "a1", forged)
 	n.covers(a, a.origin, 1)
 	if got := a.replica.count("message_refused"); got != 1 {
 		t.Errorf("a refused %d messages, want 1", got)
@@ -441,7 +448,7 @@ func TestConfigValidate(t *testing.T) {
 			field.SetInt(int64(gossip.MaxExchangeInterval + 1))
 		}
 		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "gossip: "+name+" is ") {
-			t.Errorf("Validate with %s = 0: %v, want an error that names it", name, err)
+			t.Errorf("Validate with %s = %d: %v, want an error that names the field", name, field.Int(), err)
 		}
 	}
 }
@@ -450,8 +457,9 @@ func TestHashDotTellsDotsApart(t *testing.T) {
 	seen := map[uint64]string{}
 	for node := range 10 {
 		for nonce := range uint32(10) {
+			incarnation := store.Incarnation{Start: clock.Timestamp{Wall: 1}, Nonce: nonce}
+			o := store.Origin{Node: store.NodeID(fmt.Sprint(node)), Incarnation: incarnation}
 			for seq := range uint64(100) {
-				o := store.Origin{Node: store.NodeID(fmt.Sprint(node)), Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: 1}, Nonce: nonce}}
 				h := gossip.HashDot(o, seq)
 				if seq == 0 {
 					if h != 0 {

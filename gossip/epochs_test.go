@@ -32,7 +32,7 @@ func TestEpochIsRepeatedWithBackoff(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1")
-			n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return true }
+			n.lose = loseAll
 			n.join("c1")
 			n.settle()
 			var got []int64
@@ -54,7 +54,7 @@ func TestEpochIsRepeatedWithBackoff(t *testing.T) {
 
 func TestNewcomerGetsOneEpochFromEachRegion(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "b1", "b2", "b3")
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "c1" || to == "c1" }
+	n.lose = around("c1")
 	n.sent = nil
 	newcomer := n.join("c1")
 	n.settle()

@@ -25,9 +25,9 @@ func TestForeignClusterIsNotBelieved(t *testing.T) {
 	a, away := n.sites[0], n.sites[2]
 	n.write(a, "ours", 10)
 	n.run(5 * time.Second) // both clusters reach the same epoch number
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "a3" || to == "a3" }
+	n.lose = around("a3")
 	missing := n.write(away, "missing", 10)
-	misses := func(s *site) {
+	checkStillMissing := func(s *site) {
 		t.Helper()
 		if resolved := s.Resolved(); resolved.Compare(missing.Version.Timestamp) >= 0 {
 			t.Errorf("Resolved of %s is %v, but it lacks a write at %v", s.peer.ID, resolved, missing.Version.Timestamp)
@@ -46,7 +46,7 @@ func TestForeignClusterIsNotBelieved(t *testing.T) {
 		n.connectBoth(n.sites[1], s)
 	}
 	n.run(2 * time.Second)
-	misses(a)
+	checkStillMissing(a)
 	n.write(b, "theirs", 10)
 	n.run(2 * time.Second)
 	for s, key := range map[*site]string{a: "theirs", b: "ours"} {
@@ -61,10 +61,10 @@ func TestForeignClusterIsNotBelieved(t *testing.T) {
 	}
 	n.restart(n.sites[1])
 	n.run(2 * time.Second)
-	misses(n.sites[1])
+	checkStillMissing(n.sites[1])
 	a.PeerDown(n.now, b.peer.ID)
 	if got := a.Foreign(); !slices.Equal(got, []gossip.Peer{c.peer}) {
-		t.Errorf("without a stream to b1, Foreign of a = %v, want b2 alone", got)
+		t.Errorf("after b1 has disconnected, Foreign of a = %v, want b2 alone", got)
 	}
 }
 
@@ -81,7 +81,7 @@ func TestNewMembersOfTwoClustersSeparate(t *testing.T) {
 	n.connectBoth(b, y)
 	n.run(5 * time.Second)
 	if x.Membership().Epoch().Cluster == y.Membership().Epoch().Cluster {
-		t.Fatal("both joined one cluster")
+		t.Fatal("x1 and y1 joined the same cluster, want different ones")
 	}
 	for _, s := range []*site{x, y} {
 		if got := s.Foreign(); len(got) != 1 {
@@ -115,7 +115,7 @@ func TestForeignNodesAreBounded(t *testing.T) {
 func TestStatusCarriesAckedThrough(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	n.run(5 * time.Second)
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "a3" || to == "a3" }
+	n.lose = around("a3")
 	for _, s := range n.sites[:2] {
 		s.PeerDown(n.now, "a3")
 	}
@@ -129,14 +129,18 @@ func TestStatusCarriesAckedThrough(t *testing.T) {
 			continue
 		}
 		statuses++
-		if got := s.AckedThrough(3); got.Compare(n.sites[1].AckedThrough()) > 0 || got.Compare(s.Facts.Resolved) <= 0 {
-			t.Errorf("AckedThrough of a status of a2 = %v, want more than its Resolved, %v, and at most %v", got, s.Facts.Resolved, n.sites[1].AckedThrough())
+		most := n.sites[1].AckedThrough()
+		if got := s.AckedThrough(3); got.Compare(most) > 0 || got.Compare(s.Facts.Resolved) <= 0 {
+			t.Errorf("AckedThrough of a status of a2 = %v, want more than its Resolved, %v, and at most %v", got, s.Facts.Resolved, most)
 		}
 	}
 	if statuses == 0 {
-		t.Error("a2 sent a1 no full status")
+		t.Error("a2 sent no regular status")
 	}
-	if got, resolved := (&gossip.Status{Facts: gossip.Facts{Resolved: n.sites[0].Resolved()}}).AckedThrough(3), n.sites[0].Resolved(); got != resolved {
+
+	resolved := n.sites[0].Resolved()
+	withoutReport := &gossip.Status{Facts: gossip.Facts{Resolved: resolved}}
+	if got := withoutReport.AckedThrough(3); got != resolved {
 		t.Errorf("AckedThrough of a status without a report = %v, want Resolved, %v", got, resolved)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// rowsOf returns the number of rows in all logs of s.
-func (s *site) rowsOf() int {
+// logRows returns the number of rows in all logs of s.
+func (s *site) logRows() int {
 	n := 0
 	for _, dot := range s.replica.vector {
 		n += int(dot.Seq - s.replica.trimmed.At(dot.Origin))
@@ -43,8 +43,8 @@ func TestLogsAreTrimmedAtStable(t *testing.T) {
 				kept++
 			}
 		}
-		if got := s.rowsOf(); got != kept || kept == 0 || kept == 20 {
-			t.Errorf("%s keeps %d rows, want the %d above its stable timestamp, which is some of 20", s.peer.ID, got, kept)
+		if got := s.logRows(); got != kept || kept == 0 || kept == 20 {
+			t.Errorf("%s keeps %d rows, want the %d above its stable timestamp, which must be 1 to 19", s.peer.ID, got, kept)
 		}
 	}
 }
@@ -52,11 +52,10 @@ func TestLogsAreTrimmedAtStable(t *testing.T) {
 func TestTombstonesAreCollectedAtStable(t *testing.T) {
 	n := newGCCluster(t, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	dead := n.write(a, "k", 0)
-	*dead = store.Entry{Key: dead.Key, Version: dead.Version, Seq: dead.Seq, Tombstone: true}
+	n.delete(a, "k")
 	n.run(n.cfg.GCMinAge / 2)
-	if len(a.replica.entries) != 1 || len(b.replica.entries) != 1 {
-		t.Fatalf("a and b hold %d and %d entries, want the tombstone: it is above the stable timestamp", len(a.replica.entries), len(b.replica.entries))
+	if atA, atB := len(a.replica.entries), len(b.replica.entries); atA != 1 || atB != 1 {
+		t.Fatalf("a and b hold %d and %d entries, want the tombstone, which is above the stable timestamp", atA, atB)
 	}
 	n.run(2 * n.cfg.GCMinAge)
 	for _, s := range n.sites {
@@ -75,14 +74,12 @@ func TestSweepIsBounded(t *testing.T) {
 	a.Membership().Bootstrap()
 	n.run(time.Second)
 	for i := range 10 {
-		e := n.write(a, fmt.Sprint("k", i), 0)
-		*e = store.Entry{Key: e.Key, Version: e.Version, Seq: e.Seq, Tombstone: true}
+		n.delete(a, fmt.Sprint("k", i))
 	}
 	n.run(cfg.GCMinAge)
 	most := 0
 	for len(a.replica.entries) > 0 {
-		n.now.Mono += 10 * time.Millisecond
-		n.now.Wall += int64(10 * time.Millisecond)
+		n.advanceClocks()
 		was := len(a.replica.entries)
 		if err := a.Tick(n.now); err != nil {
 			t.Fatal(err)
@@ -102,7 +99,8 @@ func TestSweepIsBounded(t *testing.T) {
 
 func TestRowsAreBounded(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.MaxRows, cfg.Sweep = 100, 512
+	cfg.MaxRows = 100
+	cfg.Sweep = 512
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.write(b, "b", 10)
@@ -110,7 +108,7 @@ func TestRowsAreBounded(t *testing.T) {
 		n.write(a, fmt.Sprint("k", i), 10)
 		n.settle()
 		for _, s := range n.sites {
-			if got := s.rowsOf(); got > cfg.MaxRows {
+			if got := s.logRows(); got > cfg.MaxRows {
 				t.Fatalf("%s keeps %d rows, want at most %d", s.peer.ID, got, cfg.MaxRows)
 			}
 		}
@@ -122,9 +120,10 @@ func TestRowsAreBounded(t *testing.T) {
 }
 
 // One step writes more rows than a log may keep. They are sent before they are trimmed.
-func TestRowsAreSentBeforeTheyGo(t *testing.T) {
+func TestRowsAreSentBeforeTheyAreTrimmed(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.MaxRows, cfg.Sweep = 100, 512
+	cfg.MaxRows = 100
+	cfg.Sweep = 512
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	for i := range 250 {
@@ -134,7 +133,7 @@ func TestRowsAreSentBeforeTheyGo(t *testing.T) {
 	if len(b.replica.entries) != 250 || b.replica.vector.At(a.origin) != 250 {
 		t.Errorf("b holds %d entries and covers %d, want all 250", len(b.replica.entries), b.replica.vector.At(a.origin))
 	}
-	if got := a.rowsOf(); got > cfg.MaxRows {
+	if got := a.logRows(); got > cfg.MaxRows {
 		t.Errorf("a keeps %d rows, want at most %d", got, cfg.MaxRows)
 	}
 }

@@ -21,18 +21,18 @@ type replica struct {
 	trimmed   store.VersionVector
 	rows      map[store.Origin]map[uint64]store.Row
 	entries   map[store.Key]*store.Entry
-	horizon   int64 // rows with a later wall time pause their origin; 0 is none
+	maxWall   int64 // rows with a later wall time pause their origin; 0 means no limit
 	events    []gossip.Event
-	net       *net  // has the time
-	skew      int64 // of its clock, in nanoseconds
-	last      int64 // wall time of the last timestamp given
+	net       *net  // supplies the time
+	skew      int64 // the error of the node's clock, in nanoseconds
+	last      int64 // the wall time of the last timestamp that was assigned
 	hardState membership.HardState
 	ahead     *store.Entry // Load delays pages with this entry
-	getErr    error        // every Get fails with it
+	getErr    error        // if set, every Get fails with it
 	progress  gossip.SavedProgress
 	leases    []gossip.LeaseState
 	boots     []bootcheck.KnownBoot
-	vias      []gossip.Via // of all that was applied
+	vias      []gossip.Via // how each batch and each entry of a snapshot arrived
 	engine    *gossip.Engine
 }
 
@@ -69,32 +69,35 @@ func (r *replica) Rows(o store.Origin, after uint64, limit int) ([]store.Row, er
 
 func (r *replica) Advance(o store.Origin, seq uint64) {
 	if old := r.vector.At(o); seq <= old {
-		r.net.t.Fatalf("raised %v from %d to %d", o, old, seq)
+		r.net.t.Fatalf("the version vector of %v was advanced from %d to %d, want a higher number", o, old, seq)
 	}
 	for s := max(r.vector.At(o), r.trimmed.At(o)) + 1; s <= seq; s++ {
 		if _, ok := r.rows[o][s]; !ok {
-			r.net.t.Fatalf("raised %v to %d without row %d", o, seq, s)
+			r.net.t.Fatalf("the version vector of %v was advanced to %d, but row %d is missing", o, seq, s)
 		}
 	}
 	r.vector.Set(o, seq)
 }
 
 func (r *replica) Log(o store.Origin, row store.Row) {
-	r.log(o, row)
+	if r.rows[o] == nil {
+		r.rows[o] = map[uint64]store.Row{}
+	}
+	r.rows[o][row.Seq] = row
 }
 
-func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (early []store.LogRow) {
+func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (above []store.LogRow) {
 	for _, o := range slices.SortedFunc(maps.Keys(r.rows), store.Origin.Compare) {
 		for _, seq := range slices.Sorted(maps.Keys(r.rows[o])) {
 			row := r.rows[o][seq]
-			shown := r.entries[row.Key]
-			if o.Node == node && seq > r.vector.At(o) && len(early) < limit &&
-				shown != nil && shown.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: o}) >= 0 {
-				early = append(early, store.LogRow{Origin: o, Row: row})
+			stored := r.entries[row.Key]
+			held := stored != nil && stored.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: o}) >= 0
+			if held && o.Node == node && seq > r.vector.At(o) && len(above) < limit {
+				above = append(above, store.LogRow{Origin: o, Row: row})
 			}
 		}
 	}
-	return early
+	return above
 }
 
 func (r *replica) NextTimestamp() clock.Timestamp {
@@ -122,9 +125,10 @@ func (r *replica) Collect(stable clock.Timestamp, limit int) bool {
 		if !e.CanCollect(stable) {
 			continue
 		}
-		if limit--; limit < 0 {
+		if limit == 0 {
 			return true
 		}
+		limit--
 		delete(r.entries, k)
 	}
 	return false
@@ -157,8 +161,8 @@ func (r *replica) Load(_ clock.Reading, entries []*store.Entry, via gossip.Via) 
 func (r *replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.Timestamp, limit int) store.Key {
 	held, _ := r.Scan(start, p.Next, limit)
 	for _, old := range held {
-		given := slices.ContainsFunc(p.Entries, func(e *store.Entry) bool { return e.Key == old.Key })
-		if !given && old.Version.Timestamp.Compare(resolved) <= 0 {
+		inPage := slices.ContainsFunc(p.Entries, func(e *store.Entry) bool { return e.Key == old.Key })
+		if !inPage && old.Version.Timestamp.Compare(resolved) <= 0 {
 			delete(r.entries, old.Key)
 		}
 	}
@@ -175,22 +179,22 @@ func (r *replica) Close() clock.Timestamp { return r.NextTimestamp() }
 
 func (r *replica) Apply(_ clock.Reading, batch *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
 	r.vias = append(r.vias, via)
-	done := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
+	result := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
 	for i, row := range batch.Rows {
 		seq := batch.From + 1 + uint64(i)
-		if r.horizon > 0 && row.Timestamp.Wall > r.horizon {
-			done.Through = seq - 1
-			done.Pause = time.Duration(row.Timestamp.Wall - r.horizon)
-			return done
+		if r.maxWall > 0 && row.Timestamp.Wall > r.maxWall {
+			result.Through = seq - 1
+			result.Pause = time.Duration(row.Timestamp.Wall - r.maxWall)
+			return result
 		}
 		e := batch.Entries[row.Entry]
-		done.Incomplete[row.Entry] = r.merge(e)
-		r.log(batch.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
+		result.Incomplete[row.Entry] = r.merge(e)
+		r.Log(batch.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
 	}
-	return done
+	return result
 }
 
-// merge reports whether e supersedes the entry here but lacks chunks.
+// merge stores e if it supersedes the current entry. It reports true instead if e's large value is incomplete.
 func (r *replica) merge(e *store.Entry) (incomplete bool) {
 	if !e.Supersedes(r.entries[e.Key]) {
 		return false
@@ -201,7 +205,7 @@ func (r *replica) merge(e *store.Entry) (incomplete bool) {
 	r.entries[e.Key] = e
 	r.engine.BecameVisible(e)
 	if o := e.Version.Origin; e.Seq > r.vector.At(o) {
-		r.log(o, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})
+		r.Log(o, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})
 	}
 	return false
 }
@@ -215,6 +219,27 @@ func (r *replica) Adopt(_ clock.Reading, e *store.Entry, _ gossip.Via) {
 }
 
 func (r *replica) RecordConflict(_, _ *store.Entry) {}
+
+func (r *replica) Digest() ([]store.Bucket, error) {
+	digest := make([]store.Bucket, store.Buckets)
+	for key, e := range r.entries {
+		digest[key.Bucket()].Replace(nil, e)
+	}
+	return digest, nil
+}
+
+func (r *replica) Bucket(i int) ([]*store.Entry, error) {
+	var found []*store.Entry
+	for key, e := range r.entries {
+		if key.Bucket() == i {
+			found = append(found, e)
+		}
+	}
+	slices.SortFunc(found, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Hash(), b.Key.Hash()) })
+	return found, nil
+}
+
+func (r *replica) SetBucket(int, store.Bucket) bool { return true }
 
 // save persists the engine's state, and makes a new member write above the timestamp of its
 // admission.
@@ -231,13 +256,7 @@ func (r *replica) save(id store.NodeID, e *gossip.Engine) {
 	r.last = max(r.last, m.Since.Wall)
 }
 
-func (r *replica) log(o store.Origin, row store.Row) {
-	if r.rows[o] == nil {
-		r.rows[o] = map[uint64]store.Row{}
-	}
-	r.rows[o][row.Seq] = row
-}
-
+// count returns how many events of the given name the engine has reported.
 func (r *replica) count(name string) int {
 	n := 0
 	for _, e := range r.events {
@@ -270,10 +289,11 @@ type net struct {
 	wrote   []*store.Entry
 }
 
+// A sent is a message with its sender and receiver.
 type sent = testnet.Packet[store.NodeID, gossip.Message]
 
 // fixedRand is a gossip.Rand that ignores the purpose.
-func fixedRand(purpose string, a, b uint64) uint64 { return (a ^ b) * 0x9e3779b97f4a7c15 >> 3 }
+func fixedRand(_ string, a, b uint64) uint64 { return ((a ^ b) * 0x9e3779b97f4a7c15) >> 3 }
 
 // newNet returns sites that are peers and members of one cluster. The first letter of a name is its
 // region.
@@ -290,7 +310,7 @@ func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	return n
 }
 
-// newUnclustered is newNet without a cluster.
+// newUnclustered returns sites that are peers, but belong to no cluster yet.
 func newUnclustered(t testing.TB, cfg gossip.Config, names ...string) *net {
 	t.Helper()
 	n := &net{t: t, cfg: cfg, now: clock.Reading{Wall: 1e18}}
@@ -316,7 +336,11 @@ func (n *net) add(name string) *site {
 // start boots s on what its replica holds, with a new origin.
 func (n *net) start(s *site) {
 	s.Engine = gossip.NewEngine(s.peer, n.cfg, fixedRand, s.replica, gossip.SavedState{
-		Membership: s.replica.hardState, Progress: s.replica.progress, Leases: s.replica.leases, Boots: s.replica.boots, ClosedBound: clock.Timestamp{Wall: s.replica.last},
+		Membership:  s.replica.hardState,
+		Progress:    s.replica.progress,
+		Leases:      s.replica.leases,
+		Boots:       s.replica.boots,
+		ClosedBound: clock.Timestamp{Wall: s.replica.last},
 	})
 	s.replica.engine = s.Engine
 	s.origin = store.Origin{Node: s.peer.ID, Incarnation: store.Incarnation{Nonce: s.origin.Incarnation.Nonce + 1}}
@@ -379,7 +403,7 @@ func (n *net) write(s *site, name string, size int) *store.Entry {
 		Seq:     seq,
 	}
 	s.replica.entries[e.Key] = e
-	s.replica.log(s.origin, store.Row{Seq: seq, Key: e.Key, Timestamp: e.Version.Timestamp})
+	s.replica.Log(s.origin, store.Row{Seq: seq, Key: e.Key, Timestamp: e.Version.Timestamp})
 	s.replica.vector.Set(s.origin, seq)
 	s.Wrote(n.now, s.origin, seq)
 	n.wrote = append(n.wrote, e)
@@ -390,7 +414,7 @@ func (n *net) write(s *site, name string, size int) *store.Entry {
 func (n *net) settle() {
 	n.t.Helper()
 	for range 1000 {
-		landed := n.deliverDue()
+		delivered := n.deliverDue()
 		var out []sent
 		for _, s := range n.sites {
 			if err := s.Tick(n.now); err != nil {
@@ -405,7 +429,7 @@ func (n *net) settle() {
 				out = append(out, sent{From: s.peer.ID, To: env.To, Message: env.Message})
 			}
 		}
-		if len(out) == 0 && !landed {
+		if len(out) == 0 && !delivered {
 			return
 		}
 		n.sent = append(n.sent, out...)
@@ -440,12 +464,20 @@ func (n *net) deliver(from, to store.NodeID, m gossip.Message) {
 	}
 }
 
-// run advances the time by d in steps of 10 ms.
+// timeStep is the resolution of a net's time.
+const timeStep = 10 * time.Millisecond
+
+// advanceClocks advances the time by one timeStep, without running any site.
+func (n *net) advanceClocks() {
+	n.now.Mono += timeStep
+	n.now.Wall += int64(timeStep)
+}
+
+// run advances the time by d, and lets the sites settle after each timeStep.
 func (n *net) run(d time.Duration) {
 	n.t.Helper()
 	for end := n.now.Mono + d; n.now.Mono < end; {
-		n.now.Mono += 10 * time.Millisecond
-		n.now.Wall += int64(10 * time.Millisecond)
+		n.advanceClocks()
 		n.settle()
 	}
 }
@@ -458,23 +490,33 @@ func (n *net) covers(s *site, origin store.Origin, seq uint64) {
 	}
 }
 
-func (r *replica) Digest() ([]store.Bucket, error) {
-	digest := make([]store.Bucket, store.Buckets)
-	for key, e := range r.entries {
-		digest[key.Bucket()].Replace(nil, e)
-	}
-	return digest, nil
+// loseAll is a net.lose that drops every message.
+func loseAll(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+
+// losePages is a net.lose that drops every snapshot page.
+func losePages(_, _ store.NodeID, m gossip.Message) bool {
+	_, isPage := m.(*gossip.SnapshotPage)
+	return isPage
 }
 
-func (r *replica) Bucket(i int) ([]*store.Entry, error) {
-	var found []*store.Entry
-	for key, e := range r.entries {
-		if key.Bucket() == i {
-			found = append(found, e)
-		}
-	}
-	slices.SortFunc(found, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Hash(), b.Key.Hash()) })
-	return found, nil
+// around returns a net.lose that drops all messages from and to a site.
+func around(id store.NodeID) func(from, to store.NodeID, _ gossip.Message) bool {
+	return func(from, to store.NodeID, _ gossip.Message) bool { return from == id || to == id }
 }
 
-func (r *replica) SetBucket(int, store.Bucket) bool { return true }
+// partition returns a net.lose that drops all messages between two sites.
+func partition(a, b store.NodeID) func(from, to store.NodeID, _ gossip.Message) bool {
+	return func(from, to store.NodeID, _ gossip.Message) bool {
+		return (from == a && to == b) || (from == b && to == a)
+	}
+}
+
+// decided returns the message that announces an epoch.
+func decided(epoch membership.Epoch) *gossip.MembershipMessage {
+	return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: epoch}}
+}
+
+// stableAboveResolved returns a status whose stable timestamp makes s need a snapshot.
+func stableAboveResolved(s *site) *gossip.Status {
+	return &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: s.Resolved().Next(), Epoch: s.Membership().Epoch().Number}}
+}

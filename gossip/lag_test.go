@@ -8,9 +8,11 @@ import (
 	"hearsay/store"
 )
 
+// wantLag fails the test unless s reports the given lag of its first peer.
 func wantLag(t *testing.T, s *site, known bool, here, there uint64) {
 	t.Helper()
-	if got := s.PeerLags()[0]; got.Known != known || got.MissingHere != here || got.MissingThere != there || got.AckedThrough.IsZero() == known {
+	got := s.PeerLags()[0]
+	if got.Known != known || got.MissingHere != here || got.MissingThere != there || got.AckedThrough.IsZero() == known {
 		t.Errorf("the lag at %s is %+v, want known %v, %d writes missing here and %d there", s.peer.ID, got, known, here, there)
 	}
 }
@@ -19,10 +21,7 @@ func TestPeerLagCountsMissingWrites(t *testing.T) {
 	n := newCluster(t, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.run(time.Second)
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
-		_, isBatch := m.(*gossip.LogBatch)
-		return isBatch
-	}
+	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
 	n.write(a, "x", 1)
 	n.write(a, "y", 1)
 	n.write(b, "z", 1)
@@ -40,7 +39,7 @@ func TestPeerLagCountsMissingWrites(t *testing.T) {
 }
 
 // A status usually names only the origins that have moved. Without the full status that begins a
-// stream, a peer that has every write would seem to lack the older ones.
+// connection, a peer that has every write would seem to lack the older ones.
 func TestPeerLagNeedsTheWholeVector(t *testing.T) {
 	n := newCluster(t, "a1", "a2")
 	a := n.sites[0]

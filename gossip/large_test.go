@@ -13,7 +13,10 @@ func (n *net) large(s *site, name string, chunks int) *store.Entry {
 	e := n.write(s, name, 0)
 	e.Value = nil
 	e.Manifest = &store.Manifest{
-		Upload: store.Upload{Boot: 7, Number: uint64(len(n.wrote))}, Size: int64(chunks) * store.ChunkBytes, ChunkBytes: store.ChunkBytes, Hashes: make([]store.Hash, chunks),
+		Upload:     store.Upload{Boot: 7, Number: uint64(len(n.wrote))},
+		Size:       int64(chunks) * store.ChunkBytes,
+		ChunkBytes: store.ChunkBytes,
+		Hashes:     make([]store.Hash, chunks),
 	}
 	for i := range e.Manifest.Hashes {
 		e.Manifest.Hashes[i][0] = byte(i)
@@ -21,6 +24,7 @@ func (n *net) large(s *site, name string, chunks int) *store.Entry {
 	return e
 }
 
+// loseChunks drops all chunks from now on, and counts in lost those that are not probes.
 func (n *net) loseChunks(lost *int) {
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		c, chunk := m.(*gossip.Chunk)
@@ -43,16 +47,20 @@ func TestLargeValueHoldsBackOnlyTheVector(t *testing.T) {
 	if got := b.replica.vector.At(a.origin); got != 0 {
 		t.Errorf("the version vector has %d writes with an incomplete value, want 0", got)
 	}
-	if b.replica.entries[small.Key] != small || b.replica.entries[value.Key] != nil {
-		t.Errorf("small shown: %v, large shown: %v, want only the former", b.replica.entries[small.Key] == small, b.replica.entries[value.Key] != nil)
+	if b.replica.entries[small.Key] != small {
+		t.Error("b does not show the small write that follows the incomplete value")
+	}
+	if b.replica.entries[value.Key] != nil {
+		t.Error("b shows the incomplete value")
 	}
 	if late := a.replica.count("relay_timed_out"); late > 0 {
 		t.Errorf("the relay timed out %d times for a value in flight", late)
 	}
 	n.lose = nil
 	n.run(30 * time.Second)
-	if got := b.replica.vector.At(a.origin); got != 2 || b.replica.entries[value.Key] != value {
-		t.Errorf("the version vector has %d writes and large shown: %v once chunks come, want 2 and true", got, b.replica.entries[value.Key] == value)
+	n.covers(b, a.origin, 2)
+	if b.replica.entries[value.Key] != value {
+		t.Error("b does not show the large value after its chunks have arrived")
 	}
 }
 
@@ -61,25 +69,30 @@ func TestLargeValueHoldsBackOnlyTheVector(t *testing.T) {
 func TestChunksOfAnOlderValueAreDropped(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return true }
+	n.lose = loseAll
 	values := []*store.Entry{n.large(a, "k", 2), n.large(a, "k", 2)}
-	chunks := func(i int) {
+	deliverChunk := func(i int) {
 		for _, e := range values {
-			n.deliver("a1", "a2", &gossip.Chunk{Piece: gossip.Piece{Upload: e.Manifest.Upload, Offset: int64(i) * store.ChunkBytes, Size: store.ChunkBytes, Hash: e.Manifest.Hashes[i]}})
+			offset, size := e.Manifest.Chunk(i)
+			piece := gossip.Piece{Upload: e.Manifest.Upload, Offset: offset, Size: size, Hash: e.Manifest.Hashes[i]}
+			n.deliver("a1", "a2", &gossip.Chunk{Piece: piece})
 		}
 	}
 	for _, e := range []*store.Entry{values[1], values[0]} {
 		n.deliver("a1", "a2", &gossip.Offer{Manifest: e.Manifest})
 	}
-	chunks(0)
-	for i, e := range values {
-		row := gossip.BatchRow{Timestamp: e.Version.Timestamp}
-		n.deliver("a1", "a2", &gossip.LogBatch{Origin: a.origin, From: uint64(i), Rows: []gossip.BatchRow{row}, Entries: []*store.Entry{e}})
+	deliverChunk(0)
+	for _, e := range values {
+		n.deliver("a1", "a2", logBatch(e))
 	}
-	chunks(1)
+	deliverChunk(1)
 	n.settle()
-	if got := b.UnusedUploads(); len(got) != 1 || got[0] != values[0].Manifest.Upload || b.replica.entries[values[1].Key] != values[1] {
-		t.Errorf("it drops %v, want %v alone, and shows %v", got, values[0].Manifest.Upload, b.replica.entries[values[1].Key])
+	older, newer := values[0], values[1]
+	if got := b.UnusedUploads(); len(got) != 1 || got[0] != older.Manifest.Upload {
+		t.Errorf("UnusedUploads = %v, want only %v", got, older.Manifest.Upload)
+	}
+	if got := b.replica.entries[newer.Key]; got != newer {
+		t.Errorf("b shows %v, want the newer value", got)
 	}
 }
 
@@ -111,10 +124,10 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 			t.Errorf("%s does not show the value when its relay had time to fetch it", s.peer.ID)
 		}
 	}
-	first := min(crossed["b1"], crossed["b2"])
-	second := max(crossed["b1"], crossed["b2"])
-	if second != chunks || first == 0 || first == chunks {
-		t.Errorf("%d and %d of %d chunks crossed regions, want all once and some twice", second, first, chunks)
+	fewer := min(crossed["b1"], crossed["b2"])
+	more := max(crossed["b1"], crossed["b2"])
+	if more != chunks || fewer == 0 || fewer == chunks {
+		t.Errorf("the two nodes fetched %d and %d of %d chunks from the other region, want all and only some", more, fewer, chunks)
 	}
 }
 
@@ -136,7 +149,8 @@ func TestFetchesAreBounded(t *testing.T) {
 // A node downloads at most MaxDownloads values at once, and the rest later.
 func TestDownloadsAreBounded(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.MaxDownloads, cfg.MaxBatchRows = 3, 1
+	cfg.MaxDownloads = 3
+	cfg.MaxBatchRows = 1
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	var lost int
@@ -167,18 +181,17 @@ func TestValueThatComesTwiceIsDownloadedOnce(t *testing.T) {
 	cfg.MaxDownloads = 2
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return true }
+	n.lose = loseAll
 	n.write(a, "small", 10)
-	for seq, name := range []string{"first", "first", "second"} {
+	for i, name := range []string{"first", "first", "second"} {
 		e := n.wrote[len(n.wrote)-1]
 		if name != e.Key.Name {
 			e = n.large(a, name, 2)
 		}
-		row := gossip.BatchRow{Timestamp: e.Version.Timestamp}
-		n.deliver("a1", "b1", &gossip.LogBatch{Origin: a.origin, From: e.Seq - 1, Rows: []gossip.BatchRow{row}, Entries: []*store.Entry{e}})
+		n.deliver("a1", "b1", logBatch(e))
 		n.settle()
 		if !b.Downloading(e.Manifest.Upload) {
-			t.Errorf("batch %d: %s is not downloading, though there is room", seq, name)
+			t.Errorf("batch %d: %s is not downloading, though there is room", i, name)
 		}
 	}
 }
@@ -191,7 +204,7 @@ func TestOneUploadUnderTwoKeys(t *testing.T) {
 	n.loseChunks(&lost)
 	first, second := n.large(a, "first", 1), n.large(a, "second", 1)
 	second.Manifest = first.Manifest
-	n.run(time.Second) // a relay passes both on
+	n.run(time.Second) // a relay forwards both rows
 	n.lose = nil
 	n.run(30 * time.Second)
 	for _, s := range n.sites[1:] {
@@ -203,7 +216,8 @@ func TestOneUploadUnderTwoKeys(t *testing.T) {
 // them.
 func TestDownloadsWithoutSourceAreAbandoned(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	cfg.MaxDownloads, cfg.MaxBatchRows = 3, 1
+	cfg.MaxDownloads = 3
+	cfg.MaxBatchRows = 1
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	var lost int
@@ -240,42 +254,55 @@ func TestOfferReachesTheRegion(t *testing.T) {
 	m := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 1}, Size: 5 << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 5)}
 	a.Offer(n.now, m)
 	if a.Offered(m.Upload) {
-		t.Error("Offered before any node has a chunk")
+		t.Error("Offered = true before any node has a chunk, want false")
 	}
 	n.run(100 * time.Millisecond)
 	if next := a.NextTick(); next <= n.now.Mono {
 		t.Errorf("NextTick = %v at %v: the writer never sleeps while it waits", next, n.now.Mono)
 	}
-	if !a.Offered(m.Upload) || !n.sites[1].IsStaged(m) || !n.sites[2].IsStaged(m) || n.sites[3].IsStaged(m) {
-		t.Errorf("offered: %v, complete at a2 %v, a3 %v, b1 %v; want the region to have it", a.Offered(m.Upload), n.sites[1].IsStaged(m), n.sites[2].IsStaged(m), n.sites[3].IsStaged(m))
+	if !a.Offered(m.Upload) {
+		t.Error("Offered = false after the region had time to fetch the value, want true")
 	}
+	for _, s := range n.sites[1:] {
+		if got, want := s.IsStaged(m), s.peer.Region == a.peer.Region; got != want {
+			t.Errorf("IsStaged at %s = %v, want %v", s.peer.ID, got, want)
+		}
+	}
+
 	unreachable = true
 	second := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 2}, Size: 5 << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 5)}
 	a.Offer(n.now, second)
 	n.run(500 * time.Millisecond)
 	if a.Offered(second.Upload) {
-		t.Error("Offered while a node may still fetch")
+		t.Error("Offered = true while a node may still fetch the value, want false")
 	}
 	n.run(time.Second)
 	if !a.Offered(second.Upload) {
-		t.Error("not Offered, though the node that lacks it asks for nothing")
+		t.Error("Offered = false although the node that lacks the value requests nothing, want true")
 	}
 }
 
 // A lost chunk or a lost request is noticed long before FetchTimeout, and only what was lost is sent again.
 func TestLostChunkIsRequestedAgain(t *testing.T) {
 	const chunks = 6
+	isChunk := func(i int64) func(gossip.Message) bool {
+		return func(m gossip.Message) bool {
+			c, ok := m.(*gossip.Chunk)
+			return ok && c.Offset == i*store.ChunkBytes
+		}
+	}
+	isFetch := func(m gossip.Message) bool {
+		_, ok := m.(*gossip.Fetch)
+		return ok
+	}
 	for _, tt := range []struct {
 		name   string
 		lose   func(gossip.Message) bool
 		resent int
 	}{
-		{"first chunk", func(m gossip.Message) bool { c, ok := m.(*gossip.Chunk); return ok && c.Offset == 0 }, 1},
-		{"last chunk", func(m gossip.Message) bool {
-			c, ok := m.(*gossip.Chunk)
-			return ok && c.Offset == (chunks-1)*store.ChunkBytes
-		}, 1},
-		{"request", func(m gossip.Message) bool { _, ok := m.(*gossip.Fetch); return ok }, 0},
+		{"the first chunk", isChunk(0), 1},
+		{"the last chunk", isChunk(chunks - 1), 1},
+		{"the request", isFetch, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newNet(t, gossip.DefaultConfig(), "a1", "b1")

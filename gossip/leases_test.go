@@ -30,8 +30,13 @@ func TestGrantsWaitForMinResolvedOfLatestEpoch(t *testing.T) {
 	self := Peer{ID: "a1", Region: "a"}
 	owner := &leaseOwner{}
 	l := &leases{
-		self: self, cfg: &cfg, rand: func(string, uint64, uint64) uint64 { return 0 },
-		membership: owner, peers: newPeerSet(self, &cfg, nil), own: &ownWrites{}, progress: owner,
+		self:       self,
+		cfg:        &cfg,
+		rand:       func(string, uint64, uint64) uint64 { return 0 },
+		membership: owner,
+		peers:      newPeerSet(self, &cfg, nil),
+		own:        &ownWrites{},
+		progress:   owner,
 	}
 	random := rand.New(rand.NewPCG(1, 0))
 	timestamp := func() clock.Timestamp { return clock.Timestamp{Wall: random.Int64N(4)} }
@@ -55,7 +60,8 @@ func TestGrantsWaitForMinResolvedOfLatestEpoch(t *testing.T) {
 		for _, group := range l.groups {
 			minResolved := owner.epoch.GrantorSet(group.region).MinResolved
 			if got, want := l.mustNotGrant(clock.Reading{}, group), owner.resolved.Compare(minResolved) < 0; got != want {
-				t.Fatalf("step %d: mustNotGrant in %s = %v, with %v resolved and a minimum of %v", step, group.region, got, owner.resolved, minResolved)
+				t.Fatalf("step %d: mustNotGrant in %s = %v, want %v with %v resolved and a minimum of %v",
+					step, group.region, got, want, owner.resolved, minResolved)
 			}
 		}
 	}

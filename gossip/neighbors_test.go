@@ -13,27 +13,27 @@ import (
 	"hearsay/store"
 )
 
-// isFullStatus reports whether m has the hash of its sender's whole version vector.
-func isFullStatus(m gossip.Message) bool {
+// isRegularOrFull reports whether m is a status other than an answer.
+func isRegularOrFull(m gossip.Message) bool {
 	s, ok := m.(*gossip.Status)
 	return ok && s.Hash != 0
 }
 
-// neighbors runs one status interval, and returns the sites to which each site sent a full status.
+// neighbors runs one status interval, and returns the sites to which each site sent a regular or full status.
 func (n *net) neighbors() map[store.NodeID][]store.NodeID {
 	n.t.Helper()
 	n.sent = nil
 	n.run(n.cfg.StatusInterval)
 	to := map[store.NodeID][]store.NodeID{}
 	for _, m := range n.sent {
-		if isFullStatus(m.Message) && !slices.Contains(to[m.From], m.To) {
+		if isRegularOrFull(m.Message) && !slices.Contains(to[m.From], m.To) {
 			to[m.From] = append(to[m.From], m.To)
 		}
 	}
 	return to
 }
 
-// region returns size names in region a.
+// region returns the given number of names in region a.
 func region(size int) []string {
 	names := make([]string, size)
 	for i := range names {
@@ -92,11 +92,12 @@ func TestNeighborsConnectARegion(t *testing.T) {
 // version vector.
 func TestHalfOfNeighborsAtATime(t *testing.T) {
 	n := newCluster(t, region(20)...)
-	n.run(3 * time.Second) // grantors change
+	n.run(3 * time.Second) // let the grantors settle
 	now, next := n.neighbors(), n.neighbors()
 	for _, s := range n.sites {
 		id := s.peer.ID
-		if both := slices.Concat(now[id], next[id]); len(now[id]) != 3 || len(next[id]) != 3 || countReached(map[store.NodeID][]store.NodeID{id: both}, id) != 7 {
+		both := map[store.NodeID][]store.NodeID{id: slices.Concat(now[id], next[id])}
+		if len(now[id]) != 3 || len(next[id]) != 3 || countReached(both, id) != 7 {
 			t.Errorf("%s sends its status to %v and then %v, want six others, three at a time", id, now[id], next[id])
 		}
 	}
@@ -213,7 +214,6 @@ func TestLagsOfOtherLengthAreNotUsed(t *testing.T) {
 			Facts:    gossip.Facts{Epoch: a.Membership().Epoch().Number},
 			Progress: &progress.Report{Closed: a.Resolved().Next(), Lags: make([]byte, size)},
 		})
-
 		if got := a.Progress(); !slices.Equal(got, before) {
 			t.Errorf("%d bytes of lags for 3 members changed the progress from %v to %v", size, before, got)
 		}

@@ -41,7 +41,9 @@ func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 		if want := peersWhere(peers.All(), func(p *peer) bool { return p.holdings != nil }); !slices.Equal(peers.WithHoldings(), want) {
 			t.Fatalf("step %d: WithHoldings = %v, want %v", step, peers.WithHoldings(), want)
 		}
-		want, oldest := uint64(last), 1+random.Uint64N(last)
+
+		oldest := 1 + random.Uint64N(last)
+		want := uint64(last)
 		for _, id := range []store.NodeID{"a", "c", "d"} {
 			if p := peers.Get(id); p == nil || p.Vector().At(origin) < oldest {
 				want = 0

@@ -11,9 +11,9 @@ import (
 // memberProgress returns the progress of member as s knows it.
 func memberProgress(t *testing.T, s *site, member store.NodeID) gossip.MemberProgress {
 	t.Helper()
-	for _, st := range s.Progress() {
-		if st.Node == member {
-			return st
+	for _, progress := range s.Progress() {
+		if progress.Node == member {
+			return progress
 		}
 	}
 	t.Fatalf("%s has no progress of %s", s.peer.ID, member)
@@ -22,7 +22,7 @@ func memberProgress(t *testing.T, s *site, member store.NodeID) gossip.MemberPro
 
 func TestProgressShowsSlowestMember(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "c1")
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "c1" || to == "c1" }
+	n.lose = around("c1")
 	a := n.sites[0]
 	n.run(2 * time.Second)
 	if got := len(a.Progress()); got != 3 {
@@ -34,7 +34,8 @@ func TestProgressShowsSlowestMember(t *testing.T) {
 		}
 	}
 	if progress := memberProgress(t, a, "c1"); progress.AckedThrough != a.Resolved() || progress.Region != "c" {
-		t.Errorf("AckedThrough of c, cut off, = %v in region %q, want Resolved, which is %v, and region c", progress.AckedThrough, progress.Region, a.Resolved())
+		t.Errorf("AckedThrough of the partitioned c1 = %v in region %q, want Resolved, which is %v, and region c",
+			progress.AckedThrough, progress.Region, a.Resolved())
 	}
 }
 

@@ -52,7 +52,8 @@ func TestReadOnlyNodeIsAskedRarely(t *testing.T) {
 	n.sent = nil
 	const span = time.Minute
 	n.run(span)
-	asked, most := 0, len(n.sites)*int(span/(32*n.cfg.StatusInterval))
+	asked := 0
+	most := len(n.sites) * int(span/(32*n.cfg.StatusInterval))
 	for _, m := range n.sent {
 		if s, ok := m.Message.(*gossip.Status); ok && s.RequestAnswer && m.To == readOnly.peer.ID {
 			asked++
@@ -68,7 +69,8 @@ func TestReadOnlyNodeFetchesNothing(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2")
 	readOnly := n.sites[1]
 	readOnly.SetReadOnly(true)
-	offer := &gossip.Offer{Manifest: &store.Manifest{Upload: store.Upload{Boot: 1, Number: 1}, Size: 10, ChunkBytes: 10, Hashes: make([]store.Hash, 1)}}
+	manifest := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 1}, Size: 10, ChunkBytes: 10, Hashes: make([]store.Hash, 1)}
+	offer := &gossip.Offer{Manifest: manifest}
 	n.deliver("a1", "a2", offer)
 	n.sent = nil
 	n.run(time.Second)

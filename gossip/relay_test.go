@@ -10,7 +10,7 @@ import (
 	"hearsay/store"
 )
 
-// batchesFrom returns the receivers of log batches of from, in order.
+// batchesFrom returns the receivers of the log batches that from has sent, in order.
 func batchesFrom(n *net, from store.NodeID) []store.NodeID {
 	var to []store.NodeID
 	for _, m := range n.sent {
@@ -32,7 +32,7 @@ func inRegion(ids []store.NodeID, name string) []store.NodeID {
 	return in
 }
 
-// relayOf makes a write, and returns the site that relayed it in region b.
+// relayOf makes the site a write a key, and returns the site that relayed the write in region b.
 func relayOf(n *net, a *site) *site {
 	n.t.Helper()
 	n.sent = nil
@@ -69,12 +69,12 @@ func TestBatchCrossesOnceToEachRegion(t *testing.T) {
 		if len(relay) != 1 {
 			t.Fatalf("a1 sent batches to %v of region %s, want to one", relay, region)
 		}
-		if on := batchesFrom(n, relay[0]); len(on) != 2 || len(inRegion(on, region)) != 2 {
-			t.Errorf("%s passed the batch on to %v, want to the other two of region %s", relay[0], on, region)
+		if forwarded := batchesFrom(n, relay[0]); len(forwarded) != 2 || len(inRegion(forwarded, region)) != 2 {
+			t.Errorf("%s forwarded the batch to %v, want to the other two nodes of region %s", relay[0], forwarded, region)
 		}
 	}
 	if got := batchesFrom(n, "a2"); len(got) != 0 {
-		t.Errorf("a2 passed on to %v what came from its own region", got)
+		t.Errorf("a2 forwarded a batch from its own region to %v, want no forwarding", got)
 	}
 	if got := a.replica.count("wan_batch_sent"); got != 2 {
 		t.Errorf("a1 counted %d batches to other regions, want 2", got)
@@ -94,7 +94,7 @@ func TestWritersShareRelays(t *testing.T) {
 	}
 }
 
-func TestRelayStaysWhenAnotherComes(t *testing.T) {
+func TestRelayStaysWhenAnotherNodeJoins(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3", "a4", "a5", "a6", "b1", "b2", "b3")
 	before := map[store.NodeID]store.NodeID{}
 	for _, a := range n.sites[:6] {
@@ -104,7 +104,7 @@ func TestRelayStaysWhenAnotherComes(t *testing.T) {
 	n.settle()
 	for _, a := range n.sites[:6] {
 		if now := relayOf(n, a).peer.ID; now != before[a.peer.ID] && now != "b4" {
-			t.Errorf("relay of %s went from %s to %s when b4 came", a.peer.ID, before[a.peer.ID], now)
+			t.Errorf("relay of %s went from %s to %s when b4 joined, want it unchanged or b4", a.peer.ID, before[a.peer.ID], now)
 		}
 	}
 }
@@ -117,11 +117,6 @@ func wanDelay(oneWay time.Duration) func(from, to store.NodeID, _ gossip.Message
 		}
 		return 0
 	}
-}
-
-// around drops all messages from and to a site.
-func around(id store.NodeID) func(from, to store.NodeID, _ gossip.Message) bool {
-	return func(from, to store.NodeID, _ gossip.Message) bool { return from == id || to == id }
 }
 
 func TestSilentRelayIsHedged(t *testing.T) {
@@ -140,7 +135,7 @@ func TestSilentRelayIsHedged(t *testing.T) {
 	n.settle()
 	n.run(2*oneWay*3/2 + cfg.Hedge - 10*time.Millisecond)
 	if got := batchesFrom(n, "a1"); len(got) != 1 {
-		t.Fatalf("batches went to %v before the relay was late, want to it alone", got)
+		t.Fatalf("batches went to %v before the relay timed out, want only to the relay", got)
 	}
 	n.run(20*time.Millisecond + oneWay)
 	for _, s := range n.sites[1:] {
@@ -149,16 +144,18 @@ func TestSilentRelayIsHedged(t *testing.T) {
 		}
 	}
 	if late, hedges := a.replica.count("relay_timed_out"), a.replica.count("wan_hedge_sent"); late != 1 || hedges != 1 {
-		t.Errorf("%d relays were late and %d batches were hedged, want 1 and 1", late, hedges)
+		t.Errorf("%d relays timed out and %d batches were hedged, want 1 and 1", late, hedges)
 	}
-	// No write waits for it again while it is silent.
+
+	// No write waits for that relay again while it is silent.
 	n.sent = nil
 	n.write(a, "k", 10)
 	n.settle()
 	n.run(oneWay)
 	if got := batchesFrom(n, "a1"); len(got) != 1 || got[0] == silent.peer.ID {
-		t.Errorf("with %s late, batches went to %v, want to one other", silent.peer.ID, got)
+		t.Errorf("after %s timed out, batches went to %v, want to one other node", silent.peer.ID, got)
 	}
+
 	n.lose = nil
 	n.run(2 * time.Second)
 	n.covers(silent, a.origin, 3)
@@ -166,12 +163,12 @@ func TestSilentRelayIsHedged(t *testing.T) {
 	n.write(a, "k", 10)
 	n.settle()
 	if got := batchesFrom(n, "a1"); len(got) != 1 || got[0] != silent.peer.ID {
-		t.Errorf("with %s back, batches went to %v, want to it as before", silent.peer.ID, got)
+		t.Errorf("with %s back, batches went to %v, want only to that node, as before", silent.peer.ID, got)
 	}
 }
 
-// An overloaded relay that makes progress is not late. Hedges would only add work.
-func TestSlowRelayIsNotLate(t *testing.T) {
+// An overloaded relay that makes progress does not time out, because hedges would only add work.
+func TestSlowRelayDoesNotTimeOut(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2")
 	a := n.sites[0]
 	answer := 10 * time.Millisecond
@@ -188,7 +185,7 @@ func TestSlowRelayIsNotLate(t *testing.T) {
 		answer += 10 * time.Millisecond
 	}
 	if got := a.replica.count("relay_timed_out"); got != 0 {
-		t.Errorf("%d relays were late while they confirmed something every 20 ms, want 0", got)
+		t.Errorf("%d relays timed out while they confirmed something every 20 ms, want 0", got)
 	}
 	n.run(time.Second)
 	n.coversAll(a.origin, 40)
@@ -203,7 +200,7 @@ func TestNoHedgeForReceivedRows(t *testing.T) {
 	n.settle()
 	n.run(time.Second) // the other node's status names the write
 	if late, hedges := a.replica.count("relay_timed_out"), a.replica.count("wan_hedge_sent"); late != 1 || hedges != 0 {
-		t.Errorf("%d relays were late and %d batches were hedged, want 1 and 0: region b has it all", late, hedges)
+		t.Errorf("%d relays timed out and %d batches were hedged, want 1 and 0: region b has it all", late, hedges)
 	}
 }
 
@@ -222,11 +219,11 @@ func TestRelayDoesNotSendWhatAPeerHas(t *testing.T) {
 	n.sent = nil
 	n.run(60 * time.Millisecond)
 	if got := batchesFrom(n, relay.peer.ID); len(got) != 1 || got[0] == holder.peer.ID {
-		t.Errorf("%s passed on to %v, want to the one beside %s, whose status names the write", relay.peer.ID, got, holder.peer.ID)
+		t.Errorf("%s forwarded the batch to %v, want one node other than %s, which has the write", relay.peer.ID, got, holder.peer.ID)
 	}
 }
 
-func TestBrokenStreamOfRelayIsHedgedAtOnce(t *testing.T) {
+func TestDisconnectedRelayIsHedgedAtOnce(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "b3")
 	a := n.sites[0]
 	relay := relayOf(n, a)
@@ -243,7 +240,7 @@ func TestBrokenStreamOfRelayIsHedgedAtOnce(t *testing.T) {
 		}
 	}
 	if got := a.replica.count("wan_hedge_sent"); got != 1 {
-		t.Errorf("3 batches were hedged in %d, want 1: their rows are consecutive", got)
+		t.Errorf("the hedge of 3 batches took %d messages, want 1 because their rows are consecutive", got)
 	}
 }
 
@@ -275,7 +272,8 @@ func TestGapAtRelayIsFilledForItsRegion(t *testing.T) {
 func TestHealedRegionPullsOnce(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchBytes = 2000
-	cfg.MaxWindow = 10_000                                                // so that it takes a while
+	cfg.MaxWindow = 10_000 // so that catching up takes a while
+
 	n := newUnclustered(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "b4") // no region needs a tiebreaker
 	n.sites[0].Membership().Bootstrap()
 	n.awaitAdmission()
@@ -292,14 +290,15 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	n.sent = nil
 	n.delay = wanDelay(150 * time.Millisecond)
 	n.run(10 * time.Second)
-	crossed, passed := 0, 0
+
+	var crossed, forwarded int
 	for _, m := range n.sent {
 		batch, ok := m.Message.(*gossip.LogBatch)
 		switch {
 		case ok && m.From[0] != m.To[0]:
 			crossed += len(batch.Rows)
 		case ok:
-			passed += len(batch.Rows)
+			forwarded += len(batch.Rows)
 		}
 	}
 	for _, a := range n.sites[:2] {
@@ -308,8 +307,8 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	if crossed != 2*rows {
 		t.Errorf("%d rows crossed to region b, want each of %d once", crossed, 2*rows)
 	}
-	if want := 3 * 2 * rows; passed != want {
-		t.Errorf("%d rows went around in region b, want %d: each once to 3 nodes", passed, want)
+	if want := 3 * 2 * rows; forwarded != want {
+		t.Errorf("%d rows were forwarded in region b, want %d: each row once to 3 nodes", forwarded, want)
 	}
 }
 
@@ -349,7 +348,9 @@ func TestAnswerNamesOnlyReceivedOrigins(t *testing.T) {
 			continue
 		}
 		answers++
-		if m.To != "a1" || len(s.Vector) != 1 || s.Vector.At(a.origin) != 1 || s.Progress != nil || s.RequestFull || s.RequestAnswer || s.Full {
+		onlyTheDot := len(s.Vector) == 1 && s.Vector.At(a.origin) == 1
+		hasMore := s.Progress != nil || s.RequestFull || s.RequestAnswer || s.Full
+		if m.To != "a1" || !onlyTheDot || hasMore {
 			t.Errorf("%s answered %s with %+v, want only the dot of the batch", m.From, m.To, s)
 		}
 	}
@@ -383,7 +384,7 @@ func TestRelayKeepsToMaxWindow(t *testing.T) {
 		}
 	}
 	if limit := cfg.MaxWindow + 2000; bytes > limit || bytes < cfg.MaxWindow/2 {
-		t.Errorf("%d bytes passed on unconfirmed, want some and at most %d", bytes, limit)
+		t.Errorf("%d bytes were forwarded without a confirmation, want %d to %d", bytes, cfg.MaxWindow/2, limit)
 	}
 	n.lose = nil
 	n.run(2 * time.Second)
@@ -408,14 +409,14 @@ func TestRelayedOriginsAreBounded(t *testing.T) {
 		n.deliver(a.peer.ID, "b1", row(1, a.origin))
 	}
 	n.settle()
-	// b1 passed on the rows above each gap at once.
+	// b1 forwarded the rows above each gap at once.
 	if got := b.replica.count("batch_relayed") - 3; got != cfg.MaxOrigins {
-		t.Errorf("b1 passed on %d of 3 filled gaps, want %d, the most that it remembers", got, cfg.MaxOrigins)
+		t.Errorf("b1 forwarded %d of 3 filled gaps, want %d, the most that it remembers", got, cfg.MaxOrigins)
 	}
 }
 
-// A relay passes on the rows that it pulls, whatever peer they come from.
-func TestRelayPassesOnWhatItPulls(t *testing.T) {
+// A relay forwards the rows that it pulls, whatever peer they come from.
+func TestRelayForwardsWhatItPulls(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "a2", "a3", "a4", "b1", "b2", "b3")
 	a := n.sites[0]
@@ -428,7 +429,7 @@ func TestRelayPassesOnWhatItPulls(t *testing.T) {
 	n.run(cfg.Grace)
 	n.coversAll(a.origin, 2)
 	if got := batchesFrom(n, relay.peer.ID); len(got) != 2 {
-		t.Errorf("%s passed what it pulled on to %v, want to the two others of region b", relay.peer.ID, got)
+		t.Errorf("%s forwarded the pulled rows to %v, want to the other two nodes of region b", relay.peer.ID, got)
 	}
 }
 
@@ -457,7 +458,7 @@ func TestPullFromPeerThatIsBehindDoesNotTimeOut(t *testing.T) {
 	}
 }
 
-func TestEngineWakesWhenRelayIsLate(t *testing.T) {
+func TestEngineWakesWhenRelayTimesOut(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "b1", "b2")
 	const oneWay = 10 * time.Millisecond
@@ -476,7 +477,7 @@ func TestEngineWakesWhenRelayIsLate(t *testing.T) {
 		}
 		n.run(max(next-n.now.Mono, time.Millisecond)) // a status is due first
 	}
-	t.Errorf("at no time was NextTick %v, when the relay is late", late)
+	t.Errorf("NextTick never returned %v, the time at which the relay times out", late)
 }
 
 // A region that was unreachable gets the most recent writes together with the next one. If it pulled
@@ -484,8 +485,11 @@ func TestEngineWakesWhenRelayIsLate(t *testing.T) {
 func TestLatestWritesGoFirst(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		cut  bool // the streams break, else the window is full
-	}{{"streams broke", true}, {"window was full", false}} {
+		cut  bool // the connection breaks; otherwise the window fills up
+	}{
+		{"the connection broke", true},
+		{"the window was full", false},
+	} {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 			a, b := n.sites[0], n.sites[1]

@@ -36,7 +36,8 @@ func (n *net) awaitAdmission() {
 		return true
 	}
 	for range 1000 {
-		if n.run(n.cfg.StatusInterval); agreed() {
+		n.run(n.cfg.StatusInterval)
+		if agreed() {
 			n.run(2 * n.cfg.StatusInterval)
 			return
 		}
@@ -44,7 +45,7 @@ func (n *net) awaitAdmission() {
 	n.t.Fatal("the sites were not admitted in 200 s")
 }
 
-// lag returns how far Resolved of s is behind this time.
+// lag returns how far the resolved timestamp of s is behind the current time.
 func (n *net) lag(s *site) time.Duration { return time.Duration(n.now.Wall - s.Resolved().Wall) }
 
 // checkResolved fails the test if a site's resolved timestamp passes a write that the site lacks.
@@ -72,7 +73,8 @@ func (n *net) checkLag(s *site, limit time.Duration) {
 	}
 }
 
-func closedOf(m gossip.Message) *progress.Report {
+// reportIn returns the progress report in m, or nil if there is none.
+func reportIn(m gossip.Message) *progress.Report {
 	if s, ok := m.(*gossip.Status); ok {
 		return s.Progress
 	}
@@ -80,23 +82,26 @@ func closedOf(m gossip.Message) *progress.Report {
 }
 
 // closedItself reports whether the report contains a promise by the member at the given index.
-func closedItself(c *progress.Report, member int) bool { return c.Lags[member/2]>>(member%2*4)&15 == 0 }
+func closedItself(report *progress.Report, member int) bool {
+	lag := (report.Lags[member/2] >> (member % 2 * 4)) & 0xf // each lag takes half a byte
+	return lag == 0
+}
 
-func isMembership(m gossip.Message) bool { _, ok := m.(*gossip.MembershipMessage); return ok }
-func isStatus(m gossip.Message) bool     { _, ok := m.(*gossip.Status); return ok }
+func isMembership(m gossip.Message) bool {
+	_, ok := m.(*gossip.MembershipMessage)
+	return ok
+}
 
-// partition loses all messages between two sites.
-func partition(a, b store.NodeID) func(from, to store.NodeID, m gossip.Message) bool {
-	return func(from, to store.NodeID, _ gossip.Message) bool {
-		return (from == a && to == b) || (from == b && to == a)
-	}
+func isStatus(m gossip.Message) bool {
+	_, ok := m.(*gossip.Status)
+	return ok
 }
 
 func TestResolvedIsUnknownOutsideACluster(t *testing.T) {
 	n := newUnclustered(t, gossip.DefaultConfig(), "a1", "b1")
 	n.run(time.Second)
 	for _, m := range n.sent {
-		if c := closedOf(m.Message); c != nil {
+		if c := reportIn(m.Message); c != nil {
 			t.Fatalf("%s, which belongs to no cluster, closed %v", m.From, c.Closed)
 		}
 	}
@@ -141,7 +146,7 @@ func TestResolvedStaysBelowALostWrite(t *testing.T) {
 
 func TestResolvedOfPartitionedNodeStops(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "c1")
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "c1" || to == "c1" }
+	n.lose = around("c1")
 	was := n.sites[2].Resolved()
 	n.run(2 * time.Second)
 	if got := n.sites[2].Resolved(); got != was {
@@ -209,15 +214,16 @@ func TestResolvedNeedsEveryStatus(t *testing.T) {
 func TestResolvedOfUnknownEpochIsIgnored(t *testing.T) {
 	n := newCluster(t, "a1", "b1")
 	b := n.sites[1]
-	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+	n.lose = loseAll
 	n.write(b, "more than a holds", 10)
 	known := b.Membership().Epoch().Number
-	was, next := b.Resolved(), b.Resolved().Next()
+	was := b.Resolved()
+	next := was.Next()
 	hash := gossip.HashVector(nil) + gossip.HashStable(n.sites[0].Stable())
 	n.deliver("a1", "b1", &gossip.Status{Hash: hash, Facts: gossip.Facts{Resolved: next, Epoch: known + 1}})
 	n.settle()
 	if got := b.Resolved(); got != was {
-		t.Errorf("Resolved = %v, want %v: the epoch of the other is not adopted", got, was)
+		t.Errorf("Resolved = %v, want %v: b has not adopted the epoch of the status", got, was)
 	}
 	n.deliver("a1", "b1", &gossip.Status{Hash: hash, Facts: gossip.Facts{Resolved: next, Epoch: known}})
 	n.settle()
@@ -235,8 +241,8 @@ func TestClosedOfUnknownEpochIsIgnored(t *testing.T) {
 	}
 	d := n.join("d1")
 	n.run(time.Second)
-	if !d.Membership().IsMember() || len(b.Membership().Epoch().Members) != 3 {
-		t.Fatalf("d is admitted: %v, and b knows of %d members; want true and 3", d.Membership().IsMember(), len(b.Membership().Epoch().Members))
+	if known := len(b.Membership().Epoch().Members); !d.Membership().IsMember() || known != 3 {
+		t.Fatalf("d is admitted: %v, and b knows of %d members; want true and 3", d.Membership().IsMember(), known)
 	}
 	n.write(d, "hidden", 10)
 	for range 20 {
@@ -271,23 +277,25 @@ func TestNothingIsClosedWhileAdmitting(t *testing.T) {
 	n.run(time.Second)
 	n.restart(a)
 	n.run(time.Second)
-	if minTimestamp.IsZero() || a.Membership().Epoch().Number != was {
-		t.Fatalf("MinTimestamp = %v and epoch %d became %d, want a proposal and no decision", minTimestamp, was, a.Membership().Epoch().Number)
+	if now := a.Membership().Epoch().Number; minTimestamp.IsZero() || now != was {
+		t.Fatalf("MinTimestamp = %v and epoch %d became %d, want a proposal and no decision", minTimestamp, was, now)
 	}
-	closed := map[store.NodeID]bool{}
+
+	reported := map[store.NodeID]bool{}
 	for _, m := range n.sent {
-		c := closedOf(m.Message)
-		if c == nil {
+		report := reportIn(m.Message)
+		if report == nil {
 			continue
 		}
-		closed[m.From] = true
-		if memberIndex := slices.Index([]store.NodeID{"a1", "b1", "c1"}, m.From); closedItself(c, memberIndex) {
-			t.Fatalf("%s closed %v, though it had accepted a new member above %v", m.From, c.Closed, minTimestamp)
+		reported[m.From] = true
+		if memberIndex := slices.Index([]store.NodeID{"a1", "b1", "c1"}, m.From); closedItself(report, memberIndex) {
+			t.Fatalf("%s closed %v, though it had accepted a new member above %v", m.From, report.Closed, minTimestamp)
 		}
 	}
-	if len(closed) != 3 {
-		t.Errorf("%d nodes reported their progress, want 3", len(closed))
+	if len(reported) != 3 {
+		t.Errorf("%d nodes reported their progress, want 3", len(reported))
 	}
+
 	n.lose = nil
 	n.run(5 * time.Second)
 	for _, s := range n.sites {
@@ -352,15 +360,15 @@ func TestProgressSurvivesAnEpoch(t *testing.T) {
 	}
 }
 
-// lastClosed returns the last report that one site sent another.
-func (n *net) lastClosed(from, to store.NodeID) *progress.Report {
+// lastReport returns the last report that one site sent another.
+func (n *net) lastReport(from, to store.NodeID) *progress.Report {
 	n.t.Helper()
 	for _, m := range slices.Backward(n.sent) {
-		if c := closedOf(m.Message); c != nil && m.From == from && m.To == to {
+		if c := reportIn(m.Message); c != nil && m.From == from && m.To == to {
 			return c
 		}
 	}
-	n.t.Fatalf("%s sent %s no closed timestamp", from, to)
+	n.t.Fatalf("%s sent %s no progress report", from, to)
 	return nil
 }
 
@@ -394,7 +402,7 @@ func TestClosedCountsDespiteLaterWrites(t *testing.T) {
 		restart bool
 	}{
 		{"in the same incarnation", false},
-		{"in a new one", true},
+		{"in a new incarnation", true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -407,7 +415,7 @@ func TestClosedCountsDespiteLaterWrites(t *testing.T) {
 			former := a.origin
 			n.sent = nil
 			n.run(2 * n.cfg.StatusInterval)
-			closed := n.lastClosed("a1", "b1")
+			closed := n.lastReport("a1", "b1")
 			n.lose = func(from, _ store.NodeID, m gossip.Message) bool { return from == "a1" && isStatus(m) }
 			if tt.restart {
 				n.restart(a)
@@ -436,6 +444,7 @@ func TestResolvedHoldsInChaos(t *testing.T) {
 	}
 }
 
+// chaos runs one seed of TestResolvedHoldsInChaos.
 func chaos(t *testing.T, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	upTo := func(d time.Duration) time.Duration { return time.Duration(rng.Int64N(int64(d))) }
@@ -457,13 +466,15 @@ func chaos(t *testing.T, seed uint64) {
 		}
 		return upTo(slow)
 	}
+
 	for range 1000 {
 		if len(names) > 0 && rng.IntN(60) == 0 {
 			n.join(names[0]).replica.skew = int64(upTo(2*skew) - skew)
 			names = names[1:]
 		}
 		if rng.IntN(50) == 0 { // the network changes
-			loss, slow = []float64{0, 0.1, 0.5}[rng.IntN(3)], []time.Duration{0, 50, 400}[rng.IntN(3)]*time.Millisecond
+			loss = []float64{0, 0.1, 0.5}[rng.IntN(3)]
+			slow = []time.Duration{0, 50, 400}[rng.IntN(3)] * time.Millisecond
 			apart = map[[2]store.NodeID]bool{}
 			for range rng.IntN(3) {
 				from := n.sites[rng.IntN(len(n.sites))]
@@ -482,6 +493,7 @@ func chaos(t *testing.T, seed uint64) {
 		n.run(10 * time.Millisecond)
 		n.checkResolved()
 	}
+
 	loss = 0
 	slow = 0
 	apart = nil
@@ -501,13 +513,14 @@ func chaos(t *testing.T, seed uint64) {
 func TestResolvedNeedsEqualStable(t *testing.T) {
 	n := newCluster(t, "a1", "b1")
 	b := n.sites[1]
-	n.lose = func(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+	n.lose = loseAll
 	n.write(b, "more than a holds", 10)
-	was, next := b.Resolved(), b.Resolved().Next()
+	was := b.Resolved()
+	next := was.Next()
 	hash := gossip.HashVector(nil) + gossip.HashStable(next) // b does not know this stable timestamp
 	n.deliver("a1", "b1", &gossip.Status{Hash: hash, Facts: gossip.Facts{Resolved: next, Epoch: b.Membership().Epoch().Number}})
 	n.settle()
 	if got := b.Resolved(); got != was {
-		t.Errorf("Resolved = %v, want %v: the other's stable timestamp is not known", got, was)
+		t.Errorf("Resolved = %v, want %v: b does not know the sender's stable timestamp", got, was)
 	}
 }

@@ -27,13 +27,14 @@ func newCollected(t *testing.T, cfg gossip.Config, count int, names ...string) *
 	n.delete(n.sites[0], "dead")
 	n.run(3 * cfg.GCMinAge)
 	for _, s := range n.sites {
-		if got := len(s.replica.entries); got != count || s.rowsOf() > 0 {
-			t.Fatalf("%s holds %d entries and %d rows, want %d and none", s.peer.ID, got, s.rowsOf(), count)
+		if got := len(s.replica.entries); got != count || s.logRows() > 0 {
+			t.Fatalf("%s holds %d entries and %d rows, want %d and none", s.peer.ID, got, s.logRows(), count)
 		}
 	}
 	return n
 }
 
+// delete makes s write a tombstone under name.
 func (n *net) delete(s *site, name string) {
 	dead := n.write(s, name, 0)
 	*dead = store.Entry{Key: dead.Key, Version: dead.Version, Seq: dead.Seq, Tombstone: true}
@@ -59,12 +60,13 @@ func (n *net) until(what string, done func() bool) {
 		}
 		n.run(10 * time.Millisecond)
 	}
-	n.t.Fatalf("not after 10 s: %s", what)
+	n.t.Fatalf("timed out after 10 s, waiting until %s", what)
 }
 
+// hasSnapshot reports whether s has installed a snapshot and is not taking another one.
 func (s *site) hasSnapshot() bool {
-	_, catching := s.SnapshotProgress()
-	return !catching && s.replica.count("snapshot_installed") > 0
+	_, inProgress := s.SnapshotProgress()
+	return !inProgress && s.replica.count("snapshot_installed") > 0
 }
 
 // checkEqual fails the test unless s has caught up with other: entries, version vector and stable
@@ -114,11 +116,11 @@ func TestNewcomerTakesASnapshot(t *testing.T) {
 			n.checkLag(n.sites[0], 2*time.Second)
 		}
 		if age := n.stableAge(n.sites[0]); c.NeedsSnapshot() && n.sites[0].Stable().Compare(c.Resolved()) <= 0 {
-			t.Fatalf("Stable is %v old, and the new member needs a snapshot all the same", age)
+			t.Fatalf("the new member needs a snapshot although it has resolved the stable timestamp, which is %v old", age)
 		}
 	}
 	if !required || !c.NeedsSnapshot() {
-		t.Fatal("the new member needs no snapshot, though no page came")
+		t.Fatal("NeedsSnapshot of the new member = false before any page has arrived, want true")
 	}
 	before := n.sites[0].Stable()
 	n.run(2 * n.cfg.GCMinAge)
@@ -182,7 +184,7 @@ func TestSnapshotRetriesFutureEntries(t *testing.T) {
 		t.Fatal("the new member has a snapshot without the key that is ahead")
 	}
 	if pages, _ := n.pages("b3"); len(pages) > 200 {
-		t.Errorf("it got %d pages meanwhile, want each about once a second", len(pages))
+		t.Errorf("the new member got %d pages in the meantime, want each page about once a second", len(pages))
 	}
 	n.write(b, "ahead", 10)
 	n.until("the snapshot is installed", c.hasSnapshot)
@@ -196,13 +198,20 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 	a, b := n.sites[0], n.sites[1]
 	n.write(b, "k", 10)
 	n.run(3 * time.Second)
-	asks := []struct {
+	comparison := &gossip.Comparison{
+		Step:    compare.Sums,
+		Epoch:   a.Membership().Epoch().Number,
+		Stable:  b.Stable(),
+		Through: b.Resolved(),
+		Sums:    make([]uint64, compare.Parts),
+	}
+	requests := []struct {
 		name    string
 		message gossip.Message
 	}{
 		{"pull", &gossip.Pull{From: store.VersionVector{{Origin: b.origin}}}},
 		{"snapshot request", &gossip.SnapshotRequest{Number: 1, Limit: 1 << 20}},
-		{"comparison", &gossip.Comparison{Step: compare.Sums, Epoch: a.Membership().Epoch().Number, Stable: b.Stable(), Through: b.Resolved(), Sums: make([]uint64, 16)}},
+		{"comparison", comparison},
 	}
 	answers := func(m gossip.Message) bool {
 		n.sent = nil
@@ -221,41 +230,43 @@ func TestNodeNeedingSnapshotServesNothing(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		if required {
 			n.lose = func(from, _ store.NodeID, _ gossip.Message) bool { return from == "a1" } // so it gets no snapshot
-			n.deliver("a1", "b1", &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: b.Resolved().Next(), Epoch: a.Membership().Epoch().Number}})
+			n.deliver("a1", "b1", stableAboveResolved(b))
 		}
 		if b.NeedsSnapshot() != required {
 			t.Fatalf("NeedsSnapshot of b = %v, want %v", b.NeedsSnapshot(), required)
 		}
-		for _, ask := range asks {
-			if got := answers(ask.message); got == required {
-				t.Errorf("NeedsSnapshot: %v, a %s is answered: %v", required, ask.name, got)
+		for _, request := range requests {
+			if got := answers(request.message); got == required {
+				t.Errorf("with NeedsSnapshot = %v, a %s is answered: %v, want %v", required, request.name, got, !required)
 			}
 		}
 	}
 }
 
 // A snapshot continues from another donor at the key where the previous donor stopped.
-func TestSnapshotGoesOnWithAnotherDonor(t *testing.T) {
+func TestSnapshotContinuesWithAnotherDonor(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxBatchRows, cfg.MaxWindow = 16, 8000
+	cfg.MaxBatchRows = 16
+	cfg.MaxWindow = 8000
 	n := newCollected(t, cfg, 500, "a1", "b1", "b2")
 	c := n.join("b3")
-	progress := func() gossip.SnapshotProgress { p, _ := c.SnapshotProgress(); return p }
+	progress := func() gossip.SnapshotProgress {
+		p, _ := c.SnapshotProgress()
+		return p
+	}
 	n.delay = func(_, to store.NodeID, m gossip.Message) time.Duration {
 		if _, page := m.(*gossip.SnapshotPage); page {
 			return 20 * time.Millisecond
 		}
 		return 0
 	}
-	n.until("a third has come", func() bool { return progress().Entries > 150 })
+	n.until("a third of the entries has arrived", func() bool { return progress().Entries > 150 })
 	if p := progress(); p.Total != 500 {
 		t.Errorf("Total = %d, want the 500 entries of the donor", p.Total)
 	}
 	donor := progress().Donor
 	c.PeerDown(n.now, donor)
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
-		return (from == donor && to == "b3") || (from == "b3" && to == donor)
-	}
+	n.lose = partition(donor, "b3")
 	n.until("the snapshot is installed", c.hasSnapshot)
 	n.lose = nil
 	c.PeerUp(n.now, n.site(donor).peer)
@@ -322,17 +333,14 @@ func TestPagesComeInAnyOrder(t *testing.T) {
 // if the remaining members have nothing that it lacks.
 func TestNodeNeedingSnapshotKeepsResolved(t *testing.T) {
 	n := newCollected(t, gcConfig(), 10, "a1", "b1")
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
-		_, page := m.(*gossip.SnapshotPage)
-		return page
-	}
+	n.lose = losePages
 	c := n.join("b2")
-	n.until("it needs a snapshot", func() bool { return c.NeedsSnapshot() && c.Membership().IsMember() })
+	n.until("b2 needs a snapshot", func() bool { return c.NeedsSnapshot() && c.Membership().IsMember() })
 	was := c.Resolved()
 	next := *c.Membership().Epoch()
 	next.Number++
 	next.Members = slices.DeleteFunc(slices.Clone(next.Members), func(m membership.Member) bool { return m.Node != c.peer.ID })
-	n.deliver("a1", "b2", &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Number: next.Number, Value: next}})
+	n.deliver("a1", "b2", decided(next))
 	if err := c.Tick(n.now); err != nil {
 		t.Fatal(err)
 	}
@@ -365,13 +373,13 @@ func TestNodeNeedingSnapshotSleeps(t *testing.T) {
 		}
 	}
 	if a.NextTick() <= n.now.Mono {
-		t.Error("after ten steps it is still due at once")
+		t.Error("NextTick is still due at once after ten steps, want it later")
 	}
 }
 
 // The first page has the version vector for all pages of a scan. If it is lost, the other pages of
 // that scan cannot be combined with a new first page, because they lack the writes made in between.
-func TestPagesOfTwoReadingsAreNotMixed(t *testing.T) {
+func TestPagesOfTwoScansAreNotMixed(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxBatchRows = 16
 	n := newCollected(t, cfg, 40, "a1", "b1")
@@ -410,7 +418,7 @@ func TestPagesAreBounded(t *testing.T) {
 	cfg.MaxWindow = 10_000
 	n := newCollected(t, cfg, 400, "a1", "b1")
 	c := n.join("b2")
-	flying, most := 0, 0
+	most := 0
 	n.delay = func(_, _ store.NodeID, m gossip.Message) time.Duration {
 		p, page := m.(*gossip.SnapshotPage)
 		if !page {
@@ -423,15 +431,13 @@ func TestPagesAreBounded(t *testing.T) {
 	}
 	for range 50 {
 		n.run(100 * time.Millisecond)
-		flying = 0
-		numbers := map[uint64]int{}
+		bytesByScan := map[uint64]int{}
 		for _, f := range n.network.InFlight {
 			if p, page := f.Message.(*gossip.SnapshotPage); page {
-				numbers[p.Number] += p.Size()
-				flying = max(flying, numbers[p.Number])
+				bytesByScan[p.Number] += p.Size()
+				most = max(most, bytesByScan[p.Number])
 			}
 		}
-		most = max(most, flying)
 	}
 	if c.hasSnapshot() || most == 0 {
 		t.Fatalf("%d bytes of pages are in flight, want some", most)
@@ -455,10 +461,13 @@ func TestSnapshotNeedSurvivesRestart(t *testing.T) {
 		}
 		return false
 	}
-	n.until("some of it has come", func() bool { p, _ := c.SnapshotProgress(); return p.Entries >= 80 })
+	n.until("part of the snapshot has arrived", func() bool {
+		p, _ := c.SnapshotProgress()
+		return p.Entries >= 80
+	})
 	n.restart(c)
 	if !c.NeedsSnapshot() {
-		t.Error("it needs no snapshot after a restart in the middle of a snapshot")
+		t.Error("NeedsSnapshot = false after a restart in the middle of a snapshot, want true")
 	}
 	n.lose = nil
 	n.until("the snapshot is installed", c.hasSnapshot)
@@ -469,7 +478,8 @@ func TestSnapshotNeedSurvivesRestart(t *testing.T) {
 // A snapshot is installed once its large values are complete.
 func TestSnapshotWaitsForLargeValues(t *testing.T) {
 	cfg := gcConfig()
-	cfg.FetchTimeout, cfg.FetchPatience = time.Second, time.Second
+	cfg.FetchTimeout = time.Second
+	cfg.FetchPatience = time.Second
 	n := newUnclustered(t, cfg, "a1", "b1")
 	a := n.sites[0]
 	a.Membership().Bootstrap()
@@ -480,11 +490,11 @@ func TestSnapshotWaitsForLargeValues(t *testing.T) {
 	var lost int
 	n.loseChunks(&lost)
 	n.run(5 * time.Second)
-	if !c.NeedsSnapshot() || c.replica.vector.At(a.origin) > 0 {
-		t.Errorf("NeedsSnapshot: %v, %d writes covered without the chunks, want true and 0", c.NeedsSnapshot(), c.replica.vector.At(a.origin))
+	if covered := c.replica.vector.At(a.origin); !c.NeedsSnapshot() || covered > 0 {
+		t.Errorf("without the chunks, NeedsSnapshot = %v and %d writes are covered, want true and 0", c.NeedsSnapshot(), covered)
 	}
 	n.lose = nil
-	n.until("it has the value", func() bool { return c.hasSnapshot() && c.replica.entries[value.Key] == value })
+	n.until("b2 has the value", func() bool { return c.hasSnapshot() && c.replica.entries[value.Key] == value })
 	n.run(time.Second)
 	n.checkEqual(c, a)
 }
@@ -493,7 +503,8 @@ func TestSnapshotWaitsForLargeValues(t *testing.T) {
 // reveals that it has the value.
 func TestSnapshotFetchesFromItsDonor(t *testing.T) {
 	cfg := gcConfig()
-	cfg.FetchTimeout, cfg.FetchPatience = time.Second, time.Second
+	cfg.FetchTimeout = time.Second
+	cfg.FetchPatience = time.Second
 	n := newUnclustered(t, cfg, "a1", "b1")
 	a := n.sites[0]
 	a.Membership().Bootstrap()
@@ -501,19 +512,21 @@ func TestSnapshotFetchesFromItsDonor(t *testing.T) {
 	value := n.large(a, "large", 3)
 	n.run(3 * time.Second)
 	ahead := *value
-	ahead.Version.Origin = store.Origin{Node: "gone", Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: n.now.Wall + int64(time.Hour)}}}
+	start := clock.Timestamp{Wall: n.now.Wall + int64(time.Hour)}
+	ahead.Version.Origin = store.Origin{Node: "gone", Incarnation: store.Incarnation{Start: start}}
 	for _, s := range n.sites {
 		s.replica.entries[value.Key] = &ahead
 	}
 	c := n.join("b2")
-	n.until("it has the value", func() bool { return c.hasSnapshot() && c.replica.entries[value.Key] == &ahead })
+	n.until("b2 has the value", func() bool { return c.hasSnapshot() && c.replica.entries[value.Key] == &ahead })
 }
 
 // A large value may be superseded after its page was sent, so that no node has it any more. The
-// snapshot must not wait for ever.
+// snapshot must not wait forever.
 func TestSnapshotGivesUpValueWithoutSource(t *testing.T) {
 	cfg := gcConfig()
-	cfg.FetchTimeout, cfg.FetchPatience = time.Second, time.Second
+	cfg.FetchTimeout = time.Second
+	cfg.FetchPatience = time.Second
 	n := newUnclustered(t, cfg, "a1", "b1")
 	a := n.sites[0]
 	a.Membership().Bootstrap()
@@ -523,7 +536,7 @@ func TestSnapshotGivesUpValueWithoutSource(t *testing.T) {
 	c := n.join("b2")
 	var lost int
 	n.loseChunks(&lost)
-	n.until("it waits for chunks", func() bool { return lost > 0 && c.NeedsSnapshot() })
+	n.until("b2 waits for chunks", func() bool { return lost > 0 && c.NeedsSnapshot() })
 	n.write(a, "large", 10)
 	n.until("the snapshot is installed", c.hasSnapshot)
 	n.run(time.Second)
@@ -540,8 +553,11 @@ func TestSnapshotRestartsPastStable(t *testing.T) {
 	cfg.MaxBatchRows = 16
 	n := newCollected(t, cfg, 200, "a1", "b1")
 	c := n.join("b2")
-	n.lose = func(_, to store.NodeID, m gossip.Message) bool { _, page := m.(*gossip.SnapshotPage); return page }
-	n.until("a page was sent", func() bool { pages, _ := n.pages("b2"); return len(pages) > 0 })
+	n.lose = losePages
+	n.until("a page was sent", func() bool {
+		pages, _ := n.pages("b2")
+		return len(pages) > 0
+	})
 	pages, from := n.pages("b2")
 	for i, p := range pages[:3] {
 		changed := *p
@@ -579,15 +595,15 @@ func TestNodeBehindTrimmedLogsTakesASnapshot(t *testing.T) {
 	}
 	mine := n.write(c, "mine", 10)
 	n.run(time.Second)
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { _, page := m.(*gossip.SnapshotPage); return page }
+	n.lose = losePages
 	n.run(3 * time.Second)
-	if _, catching := c.SnapshotProgress(); !catching || c.NeedsSnapshot() {
-		t.Fatalf("it takes a snapshot: %v, NeedsSnapshot: %v, want true and false", catching, c.NeedsSnapshot())
+	if _, inProgress := c.SnapshotProgress(); !inProgress || c.NeedsSnapshot() {
+		t.Fatalf("b2 takes a snapshot: %v, NeedsSnapshot: %v, want true and false", inProgress, c.NeedsSnapshot())
 	}
 	fresh := n.write(a, "fresh", 10)
 	n.run(time.Second)
 	if a.replica.entries[mine.Key] != mine || c.replica.entries[fresh.Key] != fresh {
-		t.Errorf("what it wrote is elsewhere: %v, what others write is here: %v, want both",
+		t.Errorf("a1 has the write of b2: %v, and b2 has the new write of a1: %v; want both",
 			a.replica.entries[mine.Key] == mine, c.replica.entries[fresh.Key] == fresh)
 	}
 	n.lose = nil
@@ -612,10 +628,10 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 		n.write(n.sites[i%2], fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
 	}
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { _, page := m.(*gossip.SnapshotPage); return page }
+	n.lose = losePages
 	n.run(3 * time.Second)
-	if _, catching := c.SnapshotProgress(); !catching {
-		t.Fatal("it takes no snapshot")
+	if _, inProgress := c.SnapshotProgress(); !inProgress {
+		t.Fatal("b2 takes no snapshot")
 	}
 	for _, w := range n.sites[:2] {
 		for _, batch := range n.logBatches(w.origin) {
@@ -624,7 +640,7 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 			}
 		}
 		n.run(time.Second)
-		if _, catching := c.SnapshotProgress(); !catching {
+		if _, inProgress := c.SnapshotProgress(); !inProgress {
 			break
 		}
 	}
@@ -659,15 +675,15 @@ func TestFewLogsAreAskedBeforeASnapshot(t *testing.T) {
 	n.lose = nil
 	n.sent = nil
 	n.delay = func(_, _ store.NodeID, _ gossip.Message) time.Duration { return 100 * time.Millisecond }
-	n.until("it takes a snapshot", func() bool { return last.replica.count("snapshot_needed") > 0 })
+	n.until("the partitioned node takes a snapshot", func() bool { return last.replica.count("snapshot_needed") > 0 })
 	answers := 0
 	for _, m := range n.sent {
-		if _, gone := m.Message.(*gossip.LogTruncated); gone {
+		if _, truncated := m.Message.(*gossip.LogTruncated); truncated {
 			answers++
 		}
 	}
 	if answers > 4 {
-		t.Errorf("%d peers said that their logs do not reach back, want a few", answers)
+		t.Errorf("%d peers said that their logs are trimmed, want at most 4", answers)
 	}
 	n.until("the snapshot is installed", last.hasSnapshot)
 }
@@ -678,27 +694,28 @@ func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxRows = 50
 	cfg.GCMinAge = time.Hour
-	cfg.FetchTimeout, cfg.FetchPatience = time.Second, time.Second
+	cfg.FetchTimeout = time.Second
+	cfg.FetchPatience = time.Second
 	n := newUnclustered(t, cfg, "a1", "b1", "b2")
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]
 	a.Membership().Bootstrap()
 	n.awaitAdmission()
-	alone := func(id store.NodeID) {
+	isolate := func(id store.NodeID) {
 		n.lose = func(from, to store.NodeID, m gossip.Message) bool {
 			_, chunk := m.(*gossip.Chunk)
 			return chunk || (from == id) != (to == id)
 		}
 	}
-	alone("b2")
+	isolate("b2")
 	n.large(a, "large", 1)
 	for i := range 200 {
 		n.write(a, fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
 	}
-	alone("b1")
+	isolate("b1")
 	value := n.large(a, "other", 1)
-	n.until("b2 gave up", func() bool { return c.replica.count("snapshot_restarted") > 0 })
-	alone("a1")
+	n.until("b2 has restarted its snapshot", func() bool { return c.replica.count("snapshot_restarted") > 0 })
+	isolate("a1")
 	n.run(time.Second) // b1 pulls the rows that b2 has
 	n.lose = nil
 	n.run(10 * time.Second)
@@ -712,7 +729,7 @@ func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 
 // No peer pulls from a node that needs a snapshot. After the snapshot they do, even if its status has
 // nothing new.
-func TestInstalledSnapshotMakesASource(t *testing.T) {
+func TestNodeServesPullsAgainAfterItsSnapshot(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a := n.sites[0]
 	n.lose = func(from, _ store.NodeID, _ gossip.Message) bool { return from == "a1" }
@@ -737,7 +754,8 @@ func TestInstalledSnapshotMakesASource(t *testing.T) {
 // A donor that lacks a write of the first donor's version vector cannot continue that snapshot.
 func TestDonorThatIsBehindStartsOver(t *testing.T) {
 	cfg := gcConfig()
-	cfg.MaxBatchRows, cfg.MaxWindow = 16, 8000
+	cfg.MaxBatchRows = 16
+	cfg.MaxWindow = 8000
 	n := newCollected(t, cfg, 500, "a1", "b1")
 	a := n.sites[0]
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }

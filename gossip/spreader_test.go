@@ -12,6 +12,7 @@ import (
 
 // newStrategyNet returns three regions of three nodes that have finished forming a cluster.
 func newStrategyNet(t *testing.T, spec strategy.Spec) *net {
+	t.Helper()
 	cfg := gossip.DefaultConfig()
 	strategy.NewCluster(spec, 0).Configure(&cfg)
 	n := newNet(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "c1", "c2", "c3")
@@ -35,7 +36,8 @@ func TestWhoPushesAWrite(t *testing.T) {
 		a := n.sites[0]
 		n.write(a, "k", 10)
 		n.settle()
-		writer, others := len(batchesFrom(n, "a1")), 0
+		writer := len(batchesFrom(n, "a1"))
+		others := 0
 		for _, s := range n.sites[1:] {
 			others += len(batchesFrom(n, s.peer.ID))
 		}

@@ -37,8 +37,8 @@ func TestStableAdvancesInGCSteps(t *testing.T) {
 			if age := n.stableAge(s); age < n.cfg.GCMinAge || age > n.cfg.GCMinAge+n.cfg.GCStep+3*n.cfg.StatusInterval {
 				t.Fatalf("Stable of %s is %v old, want little more than %v", s.peer.ID, age, n.cfg.GCMinAge)
 			}
-			if f := s.Stable(); f.Wall%int64(n.cfg.GCStep) != 0 || f.Logical != 0 {
-				t.Fatalf("Stable of %s = %v, want a multiple of %v", s.peer.ID, f, n.cfg.GCStep)
+			if stable := s.Stable(); stable.Wall%int64(n.cfg.GCStep) != 0 || stable.Logical != 0 {
+				t.Fatalf("Stable of %s = %v, want a multiple of %v", s.peer.ID, stable, n.cfg.GCStep)
 			}
 		}
 	}
@@ -104,10 +104,10 @@ func TestStableAndResolvedSurviveRestart(t *testing.T) {
 	}
 	n.restart(b)
 	if b.Stable() != stable {
-		t.Errorf("Stable = %v after a restart, was %v", b.Stable(), stable)
+		t.Errorf("Stable = %v after a restart, want %v", b.Stable(), stable)
 	}
 	if step := int64(n.cfg.GCStep); b.Resolved().Wall/step != resolved.Wall/step {
-		t.Errorf("Resolved = %v after a restart, was %v: others may have made the step below it their stable timestamp", b.Resolved(), resolved)
+		t.Errorf("Resolved = %v after a restart, want it in the same GCStep as %v", b.Resolved(), resolved)
 	}
 }
 
@@ -116,17 +116,19 @@ func TestStableAndResolvedSurviveRestart(t *testing.T) {
 // waits for that.
 func TestStableCountsIndirectMembers(t *testing.T) {
 	cfg := gcConfig()
-	cfg.GCMinAge, cfg.GCStep = 4*time.Second, 2*time.Second
+	cfg.GCMinAge = 4 * time.Second
+	cfg.GCStep = 2 * time.Second
 	n := newUnclustered(t, cfg, region(20)...)
 	n.sites[0].Membership().Bootstrap()
 	n.awaitAdmission()
 	n.run(20 * time.Second)
-	delay := 3 * 30 * cfg.StatusInterval
+	const hops, roundsPerHop = 3, 30
+	most := cfg.GCMinAge + cfg.GCStep + hops*roundsPerHop*cfg.StatusInterval
 	for range 25 {
 		n.run(time.Second)
 		for _, s := range n.sites {
-			if age := n.stableAge(s); age > cfg.GCMinAge+cfg.GCStep+delay {
-				t.Fatalf("Stable of %s is %v old, want %v, a step and the time to hear of all at most", s.peer.ID, age, cfg.GCMinAge)
+			if age := n.stableAge(s); age > most {
+				t.Fatalf("Stable of %s is %v old, want at most %v", s.peer.ID, age, most)
 			}
 		}
 	}

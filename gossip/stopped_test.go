@@ -17,8 +17,9 @@ func TestFutureClaimsAreIgnored(t *testing.T) {
 		"stable":   func(s *gossip.Status, ahead clock.Timestamp) { s.Facts.Stable = ahead },
 		"closed": func(s *gossip.Status, ahead clock.Timestamp) {
 			if s.Progress != nil {
-				closed := *s.Progress
-				closed.Closed, s.Progress = ahead, &closed
+				report := *s.Progress
+				report.Closed = ahead
+				s.Progress = &report
 			}
 		},
 	} {
@@ -42,7 +43,7 @@ func TestFutureClaimsAreIgnored(t *testing.T) {
 	}
 }
 
-// disconnect breaks the streams between id and all others.
+// disconnect breaks the connections between id and all others.
 func (n *net) disconnect(id store.NodeID) {
 	for _, s := range n.sites {
 		if s.peer.ID != id {
@@ -54,10 +55,13 @@ func (n *net) disconnect(id store.NodeID) {
 
 // A stopped member is removed once all members have been up for a while. An absent member may hold
 // writes that the stopped one made before its clock ran ahead.
-func TestStoppedMemberIsRemovedAmongAll(t *testing.T) {
+func TestStoppedMemberIsRemovedOnceAllAreConnected(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "a4")
 	a := n.sites[0]
-	removed := func() bool { _, removed := a.Membership().Epoch().WasRemoved("a4"); return removed }
+	removed := func() bool {
+		_, removed := a.Membership().Epoch().WasRemoved("a4")
+		return removed
+	}
 	n.disconnect("a3")
 	n.site("a4").SetStopped(true)
 	n.run(30 * time.Second)
@@ -117,6 +121,6 @@ func TestOnlyStoppedMemberIsAskedForFullStatus(t *testing.T) {
 		t.Error("the stopped member sent no full status")
 	}
 	if got := n.countStatuses(running, asker, isFull); got > 0 {
-		t.Errorf("a running member sent %d full statuses", got)
+		t.Errorf("a running member sent %d full statuses, want none", got)
 	}
 }

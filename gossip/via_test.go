@@ -26,13 +26,13 @@ func TestBatchesHaveVia(t *testing.T) {
 		other = n.site("b2")
 	}
 	if got, want := n.site("a2").lastVia(t), (gossip.Via{From: "a1", Path: gossip.PathFresh}); got != want {
-		t.Errorf("in the writer's region it came as %+v, want %+v", got, want)
+		t.Errorf("in the writer's region, the batch arrived as %+v, want %+v", got, want)
 	}
 	if got, want := relay.lastVia(t), (gossip.Via{From: "a1", Path: gossip.PathFresh}); got != want {
-		t.Errorf("to the relay it came as %+v, want %+v", got, want)
+		t.Errorf("at the relay, the batch arrived as %+v, want %+v", got, want)
 	}
 	if got, want := other.lastVia(t), (gossip.Via{From: relay.peer.ID, Path: gossip.PathRelay}); got != want {
-		t.Errorf("from the relay it came as %+v, want %+v", got, want)
+		t.Errorf("in the relay's region, the batch arrived as %+v, want %+v", got, want)
 	}
 
 	a2 := n.site("a2")
@@ -47,11 +47,11 @@ func TestBatchesHaveVia(t *testing.T) {
 		ahead = ahead || (via.OutOfOrder && via.Path == gossip.PathFresh)
 	}
 	if !ahead {
-		t.Errorf("batches came to a2 as %+v, want one ahead of what was lost", a2.replica.vias)
+		t.Errorf("batches arrived at a2 as %+v, want one push above the gap", a2.replica.vias)
 	}
 	n.run(time.Second)
 	n.covers(a2, a.origin, 3)
 	if got := a2.lastVia(t); got.Path != gossip.PathPull || got.OutOfOrder {
-		t.Errorf("what was lost came to a2 as %+v, want it pulled", got)
+		t.Errorf("the lost write arrived at a2 as %+v, want it pulled", got)
 	}
 }

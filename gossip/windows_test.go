@@ -17,11 +17,13 @@ func (n *net) shape(rate func(from, to byte) int) {
 			return 0
 		}
 		link := [2]byte{from[0], to[0]}
-		emptyAt[link] = max(emptyAt[link], n.now.Mono) + time.Duration(dataBytes(m))*time.Second/time.Duration(rate(from[0], to[0]))
+		transmission := time.Duration(dataBytes(m)) * time.Second / time.Duration(rate(from[0], to[0]))
+		emptyAt[link] = max(emptyAt[link], n.now.Mono) + transmission
 		return emptyAt[link] - n.now.Mono + 50*time.Millisecond
 	}
 }
 
+// thinRate is the throughput of a thin link, in bytes per second.
 const thinRate = 64_000
 
 func thin(_, _ byte) int { return thinRate }
@@ -53,6 +55,7 @@ func (n *net) crossed() (bytes int) {
 	return bytes
 }
 
+// burst makes s write count keys with values of size bytes in one step.
 func (n *net) burst(s *site, count, size int) {
 	for i := range count {
 		n.write(s, fmt.Sprint("burst", i), size)
@@ -110,7 +113,7 @@ func TestOnlyLostBatchesAreSentAgain(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a := n.sites[0]
 	n.shape(thin)
-	batches, lost := 0, 0
+	var batches, lost int
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		if !isLogBatch(m) {
 			return false
@@ -174,7 +177,10 @@ func TestCancelEmptiesTheBacklog(t *testing.T) {
 	for i := range int64(3 * gossip.MaxPieces) {
 		n.deliver("b1", "a1", &gossip.Fetch{Pieces: []gossip.Piece{{Upload: upload, Offset: i, Size: 1}}})
 	}
-	n.deliver("b1", "a1", &gossip.Pull{From: store.VersionVector{{Origin: a.origin, Seq: 10}}, Held: [][]gossip.Span{{{From: 20, Through: 50}}}})
+	n.deliver("b1", "a1", &gossip.Pull{
+		From: store.VersionVector{{Origin: a.origin, Seq: 10}},
+		Held: [][]gossip.Span{{{From: 20, Through: 50}}},
+	})
 	n.deliver("b1", "a1", &gossip.SnapshotRequest{Number: 7, Limit: 1 << 20})
 	if got, want := a.Links()[0].Backlog, (gossip.Backlog{Writes: 60, Chunks: 2 * gossip.MaxPieces, Snapshot: true}); got != want {
 		t.Errorf("the backlog is %+v, want %+v", got, want)
@@ -239,10 +245,12 @@ func TestStubIsNeverStored(t *testing.T) {
 	n.settle()
 	e := n.write(a, "k", 10)
 	n.deliver("a1", "b1", &gossip.LogBatch{
-		Origin: a.origin, From: 1, Rows: []gossip.BatchRow{{Timestamp: e.Version.Timestamp}},
-		Entries: []*store.Entry{{Key: e.Key, Version: e.Version, Seq: 2}}, Stubs: []int{0},
+		Origin:  a.origin,
+		From:    1,
+		Rows:    []gossip.BatchRow{{Timestamp: e.Version.Timestamp}},
+		Entries: []*store.Entry{{Key: e.Key, Version: e.Version, Seq: 2}},
+		Stubs:   []int{0},
 	})
-
 	n.covers(b, a.origin, 1)
 	if got := b.replica.entries[e.Key]; got != old {
 		t.Errorf("b1 has %v after a stub for a write that it lacks, want %v", got, old)
