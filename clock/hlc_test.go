@@ -55,7 +55,7 @@ func TestObserve(t *testing.T) {
 	tests := []struct {
 		name   string
 		remote clock.Timestamp
-		want   clock.Timestamp // Last afterwards, from at(wall, 1) before
+		want   clock.Timestamp // the result of Last afterwards; it is at(wall, 1) before
 		err    error
 	}{
 		{"behind", at(wall-1, 9), at(wall, 1), nil},
@@ -127,14 +127,14 @@ func TestClockNeverGoesBack(t *testing.T) {
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		c := clock.NewHLC(maxSkew)
-		var highest clock.Timestamp // given or accepted so far
+		var highest clock.Timestamp // the highest timestamp that the clock has returned or accepted
 		t.Repeat(map[string]func(*rapid.T){
 			"now": func(t *rapid.T) {
 				wall := walls.Draw(t, "wall")
 				above := stamps.Draw(t, "above")
 				got := c.Now(wall, above)
 				if got.Compare(highest) <= 0 || got.Compare(above) <= 0 || got.Wall < wall {
-					t.Fatalf("Now(%d, %v) = %v after %v", wall, above, got, highest)
+					t.Fatalf("Now(%d, %v) = %v, want it above both arguments and above %v", wall, above, got, highest)
 				}
 				highest = got
 			},

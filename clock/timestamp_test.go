@@ -30,7 +30,7 @@ func TestTimestampOrder(t *testing.T) {
 			}
 		}
 		if got := u.IsZero(); got != (i == 0) {
-			t.Errorf("%v.IsZero() = %v", u, got)
+			t.Errorf("%v.IsZero() = %v, want %v", u, got, !got)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func TestNext(t *testing.T) {
 		}
 	})
 	if got, want := at(7, math.MaxUint32).Next(), at(8, 0); got != want {
-		t.Errorf("Next of a spent logical part = %v, want %v", got, want)
+		t.Errorf("Next of the largest logical part = %v, want %v", got, want)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestTimestampText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		u, v := timestamps.Draw(t, "u"), timestamps.Draw(t, "v")
 		if got, err := clock.ParseTimestamp(u.String()); err != nil || got != u {
-			t.Fatalf("ParseTimestamp(%q) = %v, %v", u.String(), got, err)
+			t.Fatalf("ParseTimestamp(%q) = %v, %v, want %v", u.String(), got, err, u)
 		}
 		if got, want := strings.Compare(u.String(), v.String()), u.Compare(v); got != want {
 			t.Fatalf("text %q and %q compare as %d, want %d", u, v, got, want)

@@ -38,15 +38,15 @@ func TestHistoryContainsItsBoots(t *testing.T) {
 		boot    bootcheck.Boot
 		want    bool
 	}{
-		{"its last", historyOf(7, 8), bootcheck.Boot{Number: 2, Nonce: 8}, true},
-		{"an earlier one", historyOf(7, 8), bootcheck.Boot{Number: 1, Nonce: 7}, true},
-		{"one of a copy", historyOf(7, 8), bootcheck.Boot{Number: 2, Nonce: 9}, false},
-		{"a later one of a copy that fell behind", historyOf(7, 8, 9), bootcheck.Boot{Number: 2, Nonce: 9}, false},
-		{"one that is not yet", historyOf(7, 8), bootcheck.Boot{Number: 3, Nonce: 9}, false},
-		{"the first that is remembered", long, bootcheck.Boot{Number: 9, Nonce: 108}, true},
-		{"the same of a copy", long, bootcheck.Boot{Number: 9, Nonce: 1}, false},
-		{"one that is forgotten", long, bootcheck.Boot{Number: 8, Nonce: 1}, true},
-		{"none", historyOf(7), bootcheck.Boot{}, true},
+		{"the last boot", historyOf(7, 8), bootcheck.Boot{Number: 2, Nonce: 8}, true},
+		{"an earlier boot", historyOf(7, 8), bootcheck.Boot{Number: 1, Nonce: 7}, true},
+		{"the last boot of a copy", historyOf(7, 8), bootcheck.Boot{Number: 2, Nonce: 9}, false},
+		{"a boot of a copy that has fallen behind", historyOf(7, 8, 9), bootcheck.Boot{Number: 2, Nonce: 9}, false},
+		{"a boot after the last one", historyOf(7, 8), bootcheck.Boot{Number: 3, Nonce: 9}, false},
+		{"the oldest boot that is remembered", long, bootcheck.Boot{Number: 9, Nonce: 108}, true},
+		{"an equally old boot of a copy", long, bootcheck.Boot{Number: 9, Nonce: 1}, false},
+		{"a boot that is too old to be remembered", long, bootcheck.Boot{Number: 8, Nonce: 1}, true},
+		{"the zero boot", historyOf(7), bootcheck.Boot{}, true},
 	}
 	for _, tt := range tests {
 		if got := tt.history.Contains(tt.boot); got != tt.want {
@@ -68,25 +68,26 @@ func TestCheckNeedsEachMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !c.Trusts("b") || c.Trusts("c") || !c.TrustsMajority(3) {
-		t.Error("b, which has answered, is to be trusted, and c is not")
+		t.Errorf("after b has answered, Trusts(b), Trusts(c) and TrustsMajority are %v, %v and %v, want true, false and true",
+			c.Trusts("b"), c.Trusts("c"), c.TrustsMajority(3))
 	}
 	c.Confirm("b")
 	if got := c.Missing(members); !slices.Equal(got, []store.NodeID{"c"}) {
-		t.Errorf("after b Missing() = %v, want c", got)
+		t.Errorf("after b is confirmed, Missing() = %v, want c", got)
 	}
 	if err := c.Answer("c", clock.Timestamp{}); err != nil {
 		t.Fatal(err)
 	}
 	c.Confirm("c")
 	if got := c.Missing(members); len(got) > 0 || c.Pending() {
-		t.Errorf("after both Missing() = %v, pending: %v; want none, and the end", got, c.Pending())
+		t.Errorf("after both are confirmed, Missing() = %v and Pending() = %v, want none and false", got, c.Pending())
 	}
 	if got := c.Missing(epochOf("a", "b", "c", "d").Members); len(got) > 0 {
-		t.Errorf("a check that is over misses %v of a later epoch", got)
+		t.Errorf("after the check has passed, Missing() for a later epoch = %v, want none", got)
 	}
 }
 
-func TestOldDiskIsFoundOut(t *testing.T) {
+func TestOldDiskFailsTheCheck(t *testing.T) {
 	c := bootcheck.NewCheck("a", clock.Timestamp{Wall: 10}, true)
 	if err := c.Answer("b", clock.Timestamp{Wall: 11}); !errors.Is(err, bootcheck.ErrOtherDisk) {
 		t.Errorf("Answer past the bound = %v, want ErrOtherDisk", err)
@@ -106,14 +107,14 @@ func TestCopyOfMemberIsRejected(t *testing.T) {
 	}
 	known, changed := d.Save()
 	if !changed || len(known) != 1 || known[0].Boot != historyOf(1, 2).Last() {
-		t.Fatalf("Save() = %v, %v, want the start that was accepted", known, changed)
+		t.Fatalf("Save() = %v, %v, want the boot that was accepted", known, changed)
 	}
 	d = bootcheck.NewDisks(known, 3) // after a restart
 	if err := d.Verify(epoch, "b", historyOf(1, 3)); !errors.Is(err, bootcheck.ErrOtherDisk) {
 		t.Errorf("Verify of a copy = %v, want ErrOtherDisk", err)
 	}
 	if err := d.Verify(epoch, "b", historyOf(1, 2, 4)); err != nil {
-		t.Errorf("Verify of the next start = %v, want nil", err)
+		t.Errorf("Verify of the next boot = %v, want nil", err)
 	}
 	d.SetEpoch(epochOf("a"))
 	if err := d.Verify(epochOf("a"), "b", historyOf(1, 3)); err != nil {
@@ -137,18 +138,18 @@ func TestForeignNodesAreBounded(t *testing.T) {
 	epoch := epochOf("a")
 	d := bootcheck.NewDisks(nil, 2)
 	for i := range 4 {
-		if err := d.Verify(epoch, store.NodeID(fmt.Sprint("guest", i)), historyOf(1)); err != nil {
-			t.Fatalf("guest %d: %v", i, err)
+		if err := d.Verify(epoch, store.NodeID(fmt.Sprint("newcomer", i)), historyOf(1)); err != nil {
+			t.Fatalf("Verify of newcomer %d: %v", i, err)
 		}
 	}
 	for i := range 3 {
 		id := store.NodeID(fmt.Sprint("foreign", i))
 		err := d.SetCluster(epoch.Cluster, id, 8)
 		if known := d.IsForeign(epoch.Cluster, id); (err == nil) != (i < 2) || known != (i < 2) {
-			t.Errorf("foreign node %d: SetCluster = %v, IsForeign = %v; want two nodes", i, err, known)
+			t.Errorf("foreign node %d: SetCluster = %v, IsForeign = %v; want only the first two recorded", i, err, known)
 		}
 	}
 	if d.IsForeign(0, "foreign0") {
-		t.Error("a node without a cluster takes another one's node for foreign")
+		t.Error("IsForeign = true at a node without a cluster, want false")
 	}
 }

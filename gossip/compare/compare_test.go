@@ -140,7 +140,7 @@ func (n *node) IsMember(store.NodeID) bool        { return !n.peer().removed }
 func (n *node) Rand(_ string, a, b uint64) uint64 { return a ^ b }
 func (n *node) Observe(e compare.Event)           { n.events = append(n.events, e) }
 
-func TestEqualReplicasSayLittle(t *testing.T) {
+func TestEqualReplicasNeedOneMessage(t *testing.T) {
 	n := newNet(t)
 	n.round()
 	n.round()
@@ -157,10 +157,10 @@ func TestLastingDifferenceIsReportedByBoth(t *testing.T) {
 		entries uint64
 		damaged bool // the node's own digest reveals it
 	}{
-		{"lost", func(n *node) { delete(n.entries, key(7)) }, key(7), entries - 1, true},
-		{"changed", func(n *node) { n.entries[key(7)] = entry(7, "wrong", 1) }, key(7), entries, true},
-		{"changed with its digest", func(n *node) { n.put(entry(7, "wrong", 1)) }, key(7), entries, false},
-		{"only on one node", func(n *node) { n.put(entry(entries, "right", 1)) }, key(entries), entries + 1, false},
+		{"an entry is lost", func(n *node) { delete(n.entries, key(7)) }, key(7), entries - 1, true},
+		{"an entry is changed", func(n *node) { n.entries[key(7)] = entry(7, "wrong", 1) }, key(7), entries, true},
+		{"an entry and its digest are changed", func(n *node) { n.put(entry(7, "wrong", 1)) }, key(7), entries, false},
+		{"one node has an extra entry", func(n *node) { n.put(entry(entries, "right", 1)) }, key(entries), entries + 1, false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

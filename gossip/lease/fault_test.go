@@ -10,9 +10,9 @@ func (w *net) fault() {
 		a := some().i
 		b := some().i
 		until := w.now + ticks(2*time.Second)
-		w.cut[[2]int{a, b}] = until
+		w.cut[link{a, b}] = until
 		if w.rng.IntN(3) > 0 {
-			w.cut[[2]int{b, a}] = until
+			w.cut[link{b, a}] = until
 		}
 	}
 	if w.rng.IntN(1500) == 0 { // a partition
@@ -20,8 +20,8 @@ func (w *net) fault() {
 		until := w.now + ticks(4*time.Second)
 		for a := range w.sites {
 			for b := range w.sites {
-				if side>>a&1 != side>>b&1 {
-					w.cut[[2]int{a, b}] = until
+				if (side>>a)&1 != (side>>b)&1 {
+					w.cut[link{a, b}] = until
 				}
 			}
 		}
@@ -31,7 +31,7 @@ func (w *net) fault() {
 		others := w.rng.IntN(2) == 0
 		until := w.now + ticks(3*time.Second)
 		for _, s := range w.sites {
-			w.cut[[2]int{one.i, s.i}], w.cut[[2]int{s.i, one.i}] = until, until
+			w.cutBoth(one.i, s.i, until)
 			if s.started && (s != one) == others {
 				s.crash(ticks(300 * time.Millisecond))
 			}
@@ -42,13 +42,13 @@ func (w *net) fault() {
 			}
 		}
 	}
-	if w.rng.IntN(1000) == 0 {
+	if w.rng.IntN(1000) == 0 { // a process is paused
 		some().paused = w.now + ticks(3*time.Second)
 	}
-	if w.rng.IntN(500) == 0 {
+	if w.rng.IntN(500) == 0 { // a machine is suspended
 		some().asleep = w.now + ticks([]time.Duration{10 * time.Millisecond, 600 * time.Millisecond, 3 * time.Second}[w.rng.IntN(3)])
 	}
-	if w.rng.IntN(2000) == 0 {
+	if w.rng.IntN(2000) == 0 { // a wall clock jumps
 		some().skew += time.Duration(w.rng.IntN(600)-300) * time.Millisecond
 	}
 	// Each graceful stop ends all leases of the region, which would hide most breaches.
@@ -57,7 +57,7 @@ func (w *net) fault() {
 			s.stop(ticks(time.Second))
 		}
 	}
-	if w.rng.IntN(800) == 0 { // sometimes several or all at once
+	if w.rng.IntN(800) == 0 { // nodes crash, sometimes several or all at once
 		for _, i := range w.rng.Perm(len(w.sites))[:min(1+w.rng.IntN(len(w.sites)+1), len(w.sites))] {
 			if s := w.sites[i]; s.started {
 				s.crash(ticks(time.Duration(1+w.rng.IntN(2000)) * time.Millisecond))
@@ -66,11 +66,19 @@ func (w *net) fault() {
 	}
 }
 
+// cutBoth drops the messages between two sites in both directions, until the given tick.
+func (w *net) cutBoth(a, b, until int) {
+	w.cut[link{a, b}] = until
+	w.cut[link{b, a}] = until
+}
+
 // heal ends all faults.
 func (w *net) heal() {
 	w.loss = 0
 	clear(w.cut)
 	for _, s := range w.sites {
-		s.down, s.paused, s.asleep = 0, 0, 0
+		s.down = 0
+		s.paused = 0
+		s.asleep = 0
 	}
 }

@@ -50,6 +50,7 @@ func (w *net) changeGrantors() {
 	w.grantorSets = append(w.grantorSets, next)
 }
 
+// extraChange returns how many grantors change at once in addition to the one that the rules allow.
 func (w *net) extraChange() int {
 	if w.breach == changeTwo {
 		return 1
@@ -105,16 +106,17 @@ func TestGrantorsChange(t *testing.T) {
 	for seed := range uint64(seeds / 5) {
 		sh := shapes[3+seed%3]
 		w := runGrantorChanges(seed, sh, "")
-		acks = acks + w.acks
-		fresh = fresh + w.fresh
-		changes = changes + len(w.grantorSets) - 1
+		acks += w.acks
+		fresh += w.fresh
+		changes += len(w.grantorSets) - 1
 		if w.failure != "" {
 			t.Fatalf("seed %d, %v: %s", seed, sh, w.failure)
 		}
 	}
 	t.Logf("%d writes acknowledged region, %d reads answered region, %d changes of grantors", acks, fresh, changes)
 	if acks == 0 || fresh == 0 || changes < seeds/5 {
-		t.Errorf("%d writes acknowledged region, %d reads answered region, %d changes of grantors: too few to mean anything", acks, fresh, changes)
+		t.Errorf("%d writes acknowledged region, %d reads answered region, %d changes of grantors: too few to mean anything",
+			acks, fresh, changes)
 	}
 }
 
@@ -131,7 +133,7 @@ func TestGrantorChangeNeedsEachRule(t *testing.T) {
 					return
 				}
 			}
-			t.Error("no seed notices")
+			t.Error("no seed detects the broken rule")
 		})
 	}
 }
@@ -164,9 +166,10 @@ func TestGrantorRejectsStaleGrantorEpoch(t *testing.T) {
 		grantorEpoch uint64
 		want         bool
 	}{{6, false}, {7, true}, {8, true}} {
-		g := lease.New("g", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+		g := lease.New("g", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, zeroRand)
 		g.Configure(7, []store.NodeID{"a", "b"}, []store.NodeID{"b", "g"})
-		request := lease.Message{Step: lease.Request, Holders: lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "a"}, Nodes: []store.NodeID{"a"}}, GrantorEpoch: tt.grantorEpoch}
+		holders := lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "a"}, Nodes: []store.NodeID{"a"}}
+		request := lease.Message{Step: lease.Request, Holders: holders, GrantorEpoch: tt.grantorEpoch}
 		g.Receive(clock.Reading{}, "a", &request)
 		if out := g.TakeMessages(nil, coversNothing); len(out) != 1 || out[0].Message.Granted != tt.want {
 			t.Errorf("g knows grantor epoch 7 and a knows %d: reply %+v, want granted = %v", tt.grantorEpoch, out, tt.want)

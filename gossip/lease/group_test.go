@@ -11,6 +11,7 @@ import (
 	"hearsay/store"
 )
 
+// healthyNet returns a region whose nodes all have leases.
 func healthyNet(t *testing.T, seed uint64, sh shape) *net {
 	t.Helper()
 	w := newNet(seed, sh, time.Millisecond)
@@ -45,7 +46,8 @@ func recovers(t *testing.T, w *net, d time.Duration, sites []*site) time.Duratio
 	}
 	if !ok {
 		for _, s := range sites {
-			t.Logf("%s: holders %v, lease %v at %v, confirmed %v of %v", s.id, s.group.Holders(), s.group.Lease(), s.reading(), s.group.Confirmed(), s.own)
+			t.Logf("%s: holders %v, lease %v at %v, confirmed %v of %v",
+				s.id, s.group.Holders(), s.group.Lease(), s.reading(), s.group.Confirmed(), s.own)
 		}
 		t.Fatalf("%v: %v do not answer region after %v", w.shape, ids(sites), took)
 	}
@@ -71,7 +73,7 @@ func TestDeadNodeCostsOneLease(t *testing.T) {
 				w.step()
 			}
 			dead := w.rng.IntN(sh.nodes)
-			w.sites[dead].crash(1 << 30)
+			w.sites[dead].crash(forever)
 			left := slices.Delete(slices.Clone(w.nodes()), dead, dead+1)
 			worst = max(worst, recovers(t, w, 1300*time.Millisecond, left))
 
@@ -100,7 +102,7 @@ func TestStoppingNodeCostsNoLease(t *testing.T) {
 				t.Fatalf("%v: %s has a lease after the step in which it handed it back", sh, stopping.id)
 			}
 			if seed%2 == 0 {
-				stopping.crash(1 << 30)
+				stopping.crash(forever)
 			}
 			worst = max(worst, recovers(t, w, 400*time.Millisecond, left))
 			if after, lost := w.until(2*time.Second, func() bool { return !allHold(left) }); lost {
@@ -118,11 +120,12 @@ func TestStoppingNodeCostsNoLease(t *testing.T) {
 // A stopping node also leaves a set that another node proposed before it knew of the stop.
 func TestStoppingNodeLeavesLaterSet(t *testing.T) {
 	all := []store.NodeID{"a", "b", "c"}
-	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(1, all, all)
 	g.Release()
 	g.Tick(clock.Reading{})
-	g.Receive(clock.Reading{}, "b", &lease.Message{Step: lease.Reply, Holders: lease.HolderSet{ID: lease.ID{Number: 7, Proposer: "b"}, Nodes: all}})
+	later := lease.HolderSet{ID: lease.ID{Number: 7, Proposer: "b"}, Nodes: all}
+	g.Receive(clock.Reading{}, "b", &lease.Message{Step: lease.Reply, Holders: later})
 	g.Tick(clock.Reading{})
 	if got, dirty := g.Save(); !dirty || got.Holders.Number != 8 || !slices.Equal(got.Holders.Nodes, all[1:]) {
 		t.Errorf("Save = %v, %v, want set 8 of b and c to be made durable", got, dirty)
@@ -147,7 +150,7 @@ func TestStuckNodeCostsOneLease(t *testing.T) {
 
 func TestReturningNodeCostsNoLease(t *testing.T) {
 	w := healthyNet(t, 1, shape{5, 5})
-	w.sites[4].crash(1 << 30)
+	w.sites[4].crash(forever)
 	recovers(t, w, 1300*time.Millisecond, w.nodes()[:4])
 	w.sites[4].down = 0
 	gaps := 0
@@ -164,12 +167,12 @@ func TestReturningNodeCostsNoLease(t *testing.T) {
 
 func TestPartition(t *testing.T) {
 	tests := []struct {
-		name        string
-		shape       shape
-		cut         [][2]int // in both directions
-		holders     []int    // the set that forms, nil for none
-		out         []int    // nodes that answer `stale`
-		unreachable []int    // messages from the first do not reach the second
+		name    string
+		shape   shape
+		cut     [][2]int // in both directions
+		holders []int    // the set that forms, nil for none
+		out     []int    // nodes that answer `stale`
+		oneWay  []int    // messages from the first do not reach the second
 	}{
 		{"one of three", shape{3, 3}, [][2]int{{0, 2}, {1, 2}}, []int{0, 1}, []int{2}, nil},
 		{"two of five", shape{5, 5}, [][2]int{{0, 2}, {0, 3}, {0, 4}, {1, 2}, {1, 3}, {1, 4}}, []int{2, 3, 4}, []int{0, 1}, nil},
@@ -186,11 +189,11 @@ func TestPartition(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w := healthyNet(t, 1, tt.shape)
 			for _, c := range tt.cut {
-				w.cut[c], w.cut[[2]int{c[1], c[0]}] = 1<<30, 1<<30
+				w.cutBoth(c[0], c[1], forever)
 			}
 			within := 1500 * time.Millisecond
-			if tt.unreachable != nil {
-				w.cut[[2]int{tt.unreachable[0], tt.unreachable[1]}] = 1 << 30
+			if tt.oneWay != nil {
+				w.cut[link{tt.oneWay[0], tt.oneWay[1]}] = forever
 				within += time.Second // a node without answers has to notice first, and keeps asking
 			}
 			if tt.holders != nil {
@@ -218,24 +221,24 @@ func TestPartition(t *testing.T) {
 func TestVectorIsSentOnce(t *testing.T) {
 	w := healthyNet(t, 1, shape{3, 3})
 	recovers(t, w, time.Second, w.nodes()) // no node still learns the set
-	named := 0
+	long := 0
 	for range 3000 {
 		w.step()
 		for _, f := range w.network.InFlight {
 			if m, ok := f.Message.(lease.Message); ok && (len(m.Vector) > 0 || len(m.Holders.Nodes) > 0) {
-				named++
+				long++
 			}
 		}
 	}
-	if named > 0 {
-		t.Errorf("%d messages have vectors or nodes while nothing changes, want 0", named)
+	if long > 0 {
+		t.Errorf("%d messages have vectors or nodes while nothing changes, want 0", long)
 	}
 }
 
 func TestGroupIsBounded(t *testing.T) {
 	cfg := lease.DefaultConfig()
 	cfg.MaxNodes = 2
-	g := lease.New("a", cfg, lease.HardState{}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g := lease.New("a", cfg, lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(1, []store.NodeID{"a", "b", "c"}, []store.NodeID{"a"})
 	g.Tick(clock.Reading{})
 	nodes := func(ids ...store.NodeID) lease.HolderSet {
@@ -246,13 +249,13 @@ func TestGroupIsBounded(t *testing.T) {
 		from store.NodeID
 		m    lease.Message
 	}{
-		{"no nodes", "b", lease.Message{Step: lease.Request, Holders: nodes()}},
-		{"stranger", "x", lease.Message{Step: lease.Request, Holders: nodes("a", "b")}},
+		{"a set without nodes", "b", lease.Message{Step: lease.Request, Holders: nodes()}},
+		{"a set from a node outside the group", "x", lease.Message{Step: lease.Request, Holders: nodes("a", "b")}},
 	}
 	for _, tt := range tests {
 		g.Receive(clock.Reading{}, tt.from, &tt.m)
-		if v := g.Holders(); v.Number != 0 {
-			t.Errorf("%s: accepted as %v, want it ignored", tt.name, v)
+		if got := g.Holders(); got.Number != 0 {
+			t.Errorf("%s: accepted as %v, want it ignored", tt.name, got)
 		}
 	}
 	at := func(d time.Duration) clock.Reading { return clock.Reading{Wall: int64(d), Mono: d} }
@@ -273,7 +276,7 @@ func TestFullHolderSetIsAskedSeldom(t *testing.T) {
 	cfg := lease.DefaultConfig()
 	cfg.MaxNodes = 2
 	full := lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "b"}, Nodes: []store.NodeID{"b", "c"}}
-	g := lease.New("a", cfg, lease.HardState{Holders: full}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g := lease.New("a", cfg, lease.HardState{Holders: full}, clock.Reading{}, zeroRand)
 	g.Configure(1, []store.NodeID{"a", "b", "c"}, []store.NodeID{"b"})
 	asked := 0
 	for d := time.Duration(0); d < 3*time.Second; d += 10 * time.Millisecond {
@@ -286,7 +289,7 @@ func TestFullHolderSetIsAskedSeldom(t *testing.T) {
 }
 
 func TestLease(t *testing.T) {
-	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(1, []store.NodeID{"a"}, []store.NodeID{"a"})
 	at := func(mono, ahead time.Duration) clock.Reading {
 		return clock.Reading{Wall: int64(time.Hour + mono + ahead), Mono: mono}
@@ -321,11 +324,11 @@ func TestLease(t *testing.T) {
 // may be slow.
 func TestGrantorOutlastsHolder(t *testing.T) {
 	cfg := lease.DefaultConfig()
-	g := lease.New("g", cfg, lease.HardState{}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g := lease.New("g", cfg, lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(0, []store.NodeID{"a", "b"}, []store.NodeID{"a", "b", "g"})
 	request := func(at time.Duration, from store.NodeID, number uint64) bool {
-		v := lease.HolderSet{ID: lease.ID{Number: number, Proposer: from}, Nodes: []store.NodeID{from}}
-		g.Receive(clock.Reading{Mono: at}, from, &lease.Message{Step: lease.Request, Holders: v})
+		holders := lease.HolderSet{ID: lease.ID{Number: number, Proposer: from}, Nodes: []store.NodeID{from}}
+		g.Receive(clock.Reading{Mono: at}, from, &lease.Message{Step: lease.Request, Holders: holders})
 		out := g.TakeMessages(nil, coversNothing)
 		return len(out) == 1 && out[0].To == from && out[0].Message.Granted
 	}
@@ -365,7 +368,8 @@ func leasedPair(t *testing.T) (*lease.Group, clock.Reading) {
 	reply.Step = lease.Reply
 	reply.Granted = true
 	g.Receive(now, "b", &reply)
-	if g.TakeMessages(nil, coversNothing); !g.Lease().Valid(now) {
+	g.TakeMessages(nil, coversNothing)
+	if !g.Lease().Valid(now) {
 		t.Fatal("a has no lease, though b granted it")
 	}
 	return g, now
@@ -414,10 +418,12 @@ func TestGrantCountsOnceItsVectorIsCovered(t *testing.T) {
 	reply.Granted = true
 	reply.Vector = vector
 	g.Receive(now, "b", &reply)
-	if g.TakeMessages(nil, coversNothing); g.Lease().Valid(now) {
+	g.TakeMessages(nil, coversNothing)
+	if g.Lease().Valid(now) {
 		t.Error("a has a lease, though it lacks a write that its grantor has")
 	}
-	if g.TakeMessages(vector, vector.Covers); !g.Lease().Valid(now) {
+	g.TakeMessages(vector, vector.Covers)
+	if !g.Lease().Valid(now) {
 		t.Error("a has no lease, though it has all writes of its grantor")
 	}
 }
@@ -432,8 +438,8 @@ func TestLateAckConfirmsNothing(t *testing.T) {
 		tag  lease.ID
 		want uint64
 	}{
-		{"while in another set", 5, lease.ID{Number: 2, Proposer: "b"}, 0},
-		{"late, from a time when it held less", 3, firstHolders.ID, 0},
+		{"an acknowledgment under another holder set", 5, lease.ID{Number: 2, Proposer: "b"}, 0},
+		{"a delayed acknowledgment under this set", 3, firstHolders.ID, 0},
 	}
 	for _, tt := range reports {
 		g.RecordAck(now, "b", store.Dot{Origin: own, Seq: tt.seq}, lease.Tag{Granted: tt.tag})
@@ -442,14 +448,21 @@ func TestLateAckConfirmsNothing(t *testing.T) {
 			t.Errorf("%s: confirmed %d, want %d", tt.name, got, tt.want)
 		}
 	}
+
 	g, now = leasedPair(t)
 	g.RecordWrite(now, store.Dot{Origin: own, Seq: 5})
-	for i, from := range []store.NodeID{"b", "b"} {
-		dot := store.Dot{Origin: store.Origin{Node: []store.NodeID{"x", "a"}[i]}, Seq: 4}
-		g.RecordAck(now, from, dot, lease.Tag{Granted: firstHolders.ID})
+	for _, tt := range []struct {
+		origin store.Origin
+		want   uint64
+	}{
+		{store.Origin{Node: "x"}, 0},
+		{own, 4},
+	} {
+		dot := store.Dot{Origin: tt.origin, Seq: 4}
+		g.RecordAck(now, "b", dot, lease.Tag{Granted: firstHolders.ID})
 		g.TakeMessages(nil, coversNothing)
-		if got, want := g.Confirmed().Seq, uint64(4*i); got != want {
-			t.Errorf("b holds %v: confirmed %d, want %d", dot, got, want)
+		if got := g.Confirmed().Seq; got != tt.want {
+			t.Errorf("b holds %v: confirmed %d, want %d", dot, got, tt.want)
 		}
 	}
 }
@@ -473,7 +486,7 @@ func TestRemovedNodeKeepsItsLease(t *testing.T) {
 	for _, s := range left {
 		s.group.Configure(2, ids(left), ids(left))
 	}
-	gone.paused = 1 << 30
+	gone.paused = forever
 	_, ok := w.until(2*time.Second, func() bool {
 		if !gone.readView.lease.Valid(gone.reading()) {
 			return true
@@ -484,7 +497,7 @@ func TestRemovedNodeKeepsItsLease(t *testing.T) {
 		return false
 	})
 	if !ok {
-		t.Fatalf("%s has a lease for ever", gone.id)
+		t.Fatalf("the lease of %s does not expire", gone.id)
 	}
 	recovers(t, w, time.Second, left)
 }
@@ -500,7 +513,7 @@ func TestSuspendedNodeRenewsItsLease(t *testing.T) {
 		t.Error("a machine that was suspended uses earlier grants")
 	}
 	if took, ok := w.until(time.Second, func() bool { return allHold(w.nodes()) }); !ok || took > 20*time.Millisecond {
-		t.Errorf("a lease again after %v, %v; want it after one round trip", took, ok)
+		t.Errorf("all nodes have leases again: %v, after %v; want them after one round trip", ok, took)
 	}
 }
 
@@ -562,7 +575,8 @@ func TestReadOnlyNodeCostsOneLease(t *testing.T) {
 		full.stuck = true
 		recovers(t, w, 1300*time.Millisecond, left)
 		for range 3000 {
-			if w.step(); full.group.Lease().Valid(full.reading()) {
+			w.step()
+			if full.group.Lease().Valid(full.reading()) {
 				t.Fatalf("%v: the read-only node answers region again", sh)
 			}
 		}
@@ -578,7 +592,7 @@ func TestStoppingGrantorDoesNotReturn(t *testing.T) {
 	all := []store.NodeID{"a", "b"}
 	cfg := lease.DefaultConfig()
 	holders := lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "a"}, Nodes: all}
-	g := lease.New("a", cfg, lease.HardState{Holders: holders}, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+	g := lease.New("a", cfg, lease.HardState{Holders: holders}, clock.Reading{}, zeroRand)
 	g.Configure(1, all, all[:1])
 	g.Release()
 	for now := (clock.Reading{}); now.Mono < 4*cfg.Settle; now.Mono += cfg.Settle / 4 {
@@ -599,14 +613,14 @@ func TestStoppingNodeProposesNoNeedlessSet(t *testing.T) {
 	}
 	for name, tt := range tests {
 		state := lease.HardState{Holders: lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "b"}, Nodes: tt.holders}}
-		g := lease.New("a", lease.DefaultConfig(), state, clock.Reading{}, func(string, uint64, uint64) uint64 { return 0 })
+		g := lease.New("a", lease.DefaultConfig(), state, clock.Reading{}, zeroRand)
 		g.Configure(1, tt.region, tt.region)
 		g.Release()
 		g.Tick(clock.Reading{})
 		sent := g.TakeMessages(nil, func(store.VersionVector) bool { return true })
 		announced := slices.ContainsFunc(sent, func(e lease.Envelope) bool { return e.Message.Step == lease.Reply })
 		if got, _ := g.Save(); got.Holders.Number != 1 || announced {
-			t.Errorf("%s: the set is %v, and the node sends %v", name, got.Holders, sent)
+			t.Errorf("%s: the set is %v, and the node sends %v; want set 1 and no announcement", name, got.Holders, sent)
 		}
 	}
 }

@@ -13,7 +13,8 @@ func runFaults(seed uint64, sh shape, b breach) *net {
 	w.breach = b
 	w.loss = 50
 	w.lazy = 30
-	w.writes = []int{30, 100, 300, 1000}[seed/uint64(len(shapes))%4] // with rare writes, fewer losses are hidden by later ones
+	// With rare writes, fewer losses are hidden by later writes.
+	w.writes = []int{30, 100, 300, 1000}[seed/uint64(len(shapes))%4]
 	if b == reportUnsynced {
 		w.lazy = 400 // with rare syncs, more writes are at risk
 	}
@@ -29,9 +30,9 @@ func TestRegionReadsItsWrites(t *testing.T) {
 	for seed := range uint64(seeds) {
 		sh := shapes[seed%uint64(len(shapes))]
 		w := runFaults(seed, sh, "")
-		acks = acks + w.acks
-		reads = reads + w.reads
-		fresh = fresh + w.fresh
+		acks += w.acks
+		reads += w.reads
+		fresh += w.fresh
 		w.heal()
 		took, ok := w.until(5*time.Second, func() bool { return allHold(w.nodes()) })
 		if w.failure != "" {
@@ -51,7 +52,7 @@ func TestOwnerDutiesAreNeeded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("searches hundreds of seeds for each neglected duty")
 	}
-	for _, b := range []breach{reportUnsynced, storeFirst, readViewLate, forgetHardState, forgetHolders} {
+	for _, b := range []breach{reportUnsynced, readViewFirst, readViewLate, forgetHardState, forgetHolders} {
 		t.Run(string(b), func(t *testing.T) {
 			for seed := range uint64(seeds) {
 				sh := shapes[seed%uint64(len(shapes))]
@@ -60,7 +61,7 @@ func TestOwnerDutiesAreNeeded(t *testing.T) {
 					return
 				}
 			}
-			t.Error("no seed notices")
+			t.Error("no seed detects the neglected duty")
 		})
 	}
 }

@@ -40,7 +40,7 @@ func TestIsHolderFollowsTheHolderSet(t *testing.T) {
 	rand := func(string, uint64, uint64) uint64 { return 0 }
 	g := New("a", DefaultConfig(), HardState{}, clock.Reading{}, rand)
 	for i, nodes := range [][]store.NodeID{{"a", "b"}, {"b"}, {"a"}} {
-		g.adoptHolders(HolderSet{ID{Number: uint64(i + 1)}, nodes})
+		g.adoptHolders(HolderSet{ID: ID{Number: uint64(i + 1)}, Nodes: nodes})
 		restarted := New("a", DefaultConfig(), g.hardState, clock.Reading{}, rand)
 		if want := g.Holders().Has("a"); g.isHolder != want || restarted.isHolder != want {
 			t.Errorf("in %v: isHolder = %v, and %v after a restart, want %v", nodes, g.isHolder, restarted.isHolder, want)

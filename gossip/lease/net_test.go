@@ -26,7 +26,7 @@ type breach string
 
 const (
 	reportUnsynced  breach = "writes are reported before they are synced"
-	storeFirst      breach = "a read takes the read view before the clock"
+	readViewFirst   breach = "a read takes the read view before the clock"
 	readViewLate    breach = "messages leave before the read view is shown"
 	forgetHardState breach = "HardState is not kept"
 	forgetHolders   breach = "only Granted of HardState is kept"
@@ -41,9 +41,9 @@ type net struct {
 	shape   shape
 	sites   []*site
 	network testnet.Network[int, any]
-	cut     map[[2]int]int // link to the tick at which it works again
-	loss    int            // one message in so many is lost, 0 for none
-	lazy    int            // one step in so many syncs other nodes' writes
+	cut     map[link]int // the tick at which each link works again
+	loss    int          // one message in so many is lost, 0 for none
+	lazy    int          // one step in so many syncs other nodes' writes
 	// grantorSets are all sets so far, nil if they never change.
 	grantorSets [][]int
 	writes      int // ticks between client writes at a site, 0 for none
@@ -54,6 +54,15 @@ type net struct {
 	reads, fresh int // fresh ones were answered `region`
 	failure      string
 }
+
+// A link is one direction between two sites, given by their indexes.
+type link struct{ from, to int }
+
+// forever is a number of ticks that no test reaches.
+const forever = 1 << 30
+
+// zeroRand is a source of random numbers for tests that need none.
+func zeroRand(string, uint64, uint64) uint64 { return 0 }
 
 // A packet carries a lease.Message, a status or a []write between the sites with two indexes.
 type packet = testnet.Packet[int, any]
@@ -70,7 +79,7 @@ func newNet(seed uint64, sh shape, tick time.Duration) *net {
 		tick:       tick,
 		lazy:       1,
 		shape:      sh,
-		cut:        map[[2]int]int{},
+		cut:        map[link]int{},
 		holderSets: map[lease.ID][]store.NodeID{},
 	}
 	w.network.Delays = w.delays
@@ -110,7 +119,7 @@ func (w *net) send(from, to int, message any) { w.network.Send(w.elapsed(), from
 
 // delays loses, delays and duplicates messages at random.
 func (w *net) delays(p packet) (delays []time.Duration) {
-	if w.cut[[2]int{p.From, p.To}] > w.now || (w.loss > 0 && w.rng.IntN(w.loss) == 0) {
+	if w.cut[link{p.From, p.To}] > w.now || (w.loss > 0 && w.rng.IntN(w.loss) == 0) {
 		return nil
 	}
 	for copies := 1; copies > 0; copies-- {
@@ -129,6 +138,7 @@ func (w *net) delays(p packet) (delays []time.Duration) {
 	return delays
 }
 
+// step advances the time by one tick.
 func (w *net) step() {
 	w.now++
 	w.network.Deliver(w.elapsed(), func(p packet) {
@@ -141,6 +151,7 @@ func (w *net) step() {
 	}
 }
 
+// run lets s do what its machine does in this tick.
 func (w *net) run(s *site) {
 	switch {
 	case s.asleep > w.now:

@@ -15,28 +15,28 @@ type readView struct {
 	lease  lease.Lease
 }
 
-// read reads the clock, and some ticks later the read view.
+// A read takes the clock, and some ticks later the read view.
 type read struct {
-	at       int
-	mustSee  int64
+	at       int   // the tick at which it takes the read view
+	mustSee  int64 // the greatest timestamp that was acknowledged before it began
 	taken    clock.Reading
-	readView readView // for the breach storeFirst
+	readView readView // for the breach readViewFirst
 }
 
-// write is number seq of its origin. Its timestamp is above all that its site had seen.
+// A write has a dot and a timestamp. Its timestamp is above all that its site had seen.
 type write struct {
 	dot       store.Dot
 	timestamp int64
 }
 
-// site is a node of the region or a grantor, with a machine, a disk and clients.
+// A site is a node of the region or a grantor, with a machine, a disk and clients.
 type site struct {
 	net *net
 	i   int
 	id  store.NodeID
 
-	rate   int64         // of its clocks, in millionths
-	skew   time.Duration // of the wall clock
+	rate   int64         // the speed of its clocks, in millionths
+	skew   time.Duration // the error of the wall clock
 	booted time.Duration // when the monotonic clock was 0
 	slept  time.Duration // how long the monotonic clock stood still
 
@@ -45,11 +45,11 @@ type site struct {
 	started              bool
 	stuck                bool // applies no writes of others
 
-	grantorSet int // index of the latest that it knows
+	grantorSet int // the index of the latest grantors that it knows
 	adopted    int // the tick at which this process learned that
 
-	log     map[store.Origin][]int64 // timestamps, applied
-	vector  store.VersionVector      // applied
+	log     map[store.Origin][]int64 // the timestamps of the applied writes
+	vector  store.VersionVector      // the applied writes
 	synced  store.VersionVector
 	disk    lease.HardState
 	group   *lease.Group
@@ -64,7 +64,7 @@ type site struct {
 
 	next    int       // tick of the next status
 	sentTag lease.Tag // in the last status
-	moved   bool      // applied something since
+	moved   bool      // it has applied a write since the last status
 	pushed  uint64    // how far own writes were sent
 
 	requested, granted lease.ID // the highest ever sent, for checkMessage
@@ -83,15 +83,16 @@ func (s *site) boot() {
 	w := s.net
 	s.started = true
 	s.boots++
-	s.booted, s.slept = w.elapsed(), 0
-	s.own = store.Dot{Origin: store.Origin{Node: s.id, Incarnation: store.Incarnation{
-		Start: clock.Timestamp{Wall: int64(w.now)}, Nonce: uint32(s.boots)}}}
+	s.booted = w.elapsed()
+	s.slept = 0
+	incarnation := store.Incarnation{Start: clock.Timestamp{Wall: int64(w.now)}, Nonce: uint32(s.boots)}
+	s.own = store.Dot{Origin: store.Origin{Node: s.id, Incarnation: incarnation}}
 	s.waiting = nil
 	s.inbox = nil
 	s.reads = nil
 	s.readView = readView{}
 	s.pushed = 0
-	s.latest = s.top()
+	s.latest = s.latestInLog()
 	switch w.breach {
 	case forgetHardState:
 		s.disk = lease.HardState{Granted: lease.ID{Number: min(1, s.disk.Granted.Number)}} // it still waits for old leases
@@ -110,6 +111,7 @@ func (s *site) boot() {
 	s.configure()
 }
 
+// crash stops the process for the given number of ticks, and loses the writes that are not synced.
 func (s *site) crash(ticks int) {
 	s.started = false
 	s.down = s.net.now + ticks
@@ -126,14 +128,13 @@ func (s *site) stop(ticks int) {
 	s.exitsAt = s.net.now + ticks
 }
 
-func (s *site) top() int64 {
-	var top int64
-	for _, l := range s.log {
-		for _, timestamp := range l {
-			top = max(top, timestamp)
+func (s *site) latestInLog() (latest int64) {
+	for _, timestamps := range s.log {
+		for _, timestamp := range timestamps {
+			latest = max(latest, timestamp)
 		}
 	}
-	return top
+	return latest
 }
 
 func (s *site) apply(x write) {
@@ -149,9 +150,11 @@ func (s *site) apply(x write) {
 // missing returns some writes of each origin that vector does not cover.
 func (s *site) missing(vector store.VersionVector) []write {
 	var list []write
-	for _, m := range s.vector {
-		for seq := vector.At(m.Origin) + 1; seq <= min(m.Seq, vector.At(m.Origin)+8); seq++ {
-			list = append(list, write{store.Dot{Origin: m.Origin, Seq: seq}, s.log[m.Origin][seq-1]})
+	const most = 8
+	for _, dot := range s.vector {
+		have := vector.At(dot.Origin)
+		for seq := have + 1; seq <= min(dot.Seq, have+most); seq++ {
+			list = append(list, write{dot: store.Dot{Origin: dot.Origin, Seq: seq}, timestamp: s.log[dot.Origin][seq-1]})
 		}
 	}
 	return list
@@ -161,7 +164,9 @@ func (s *site) missing(vector store.VersionVector) []write {
 func (s *site) write(now clock.Reading) {
 	w := s.net
 	s.own.Seq++
-	x := write{s.own, (max(s.latest>>4, int64(w.now))+1)<<4 | int64(s.i)}
+	const siteBits = 4 // the low bits of a timestamp have the writer's index, which makes it unique
+	tick := max(s.latest>>siteBits, int64(w.now)) + 1
+	x := write{dot: s.own, timestamp: tick<<siteBits | int64(s.i)}
 	s.apply(x)
 	s.group.RecordWrite(now, s.own)
 	s.waiting = append(s.waiting, x)
@@ -222,39 +227,41 @@ func (s *site) publish() {
 	if s.net.breach == readViewLate && s.net.rng.IntN(4) > 0 {
 		return // the next step will
 	}
-	s.readView = readView{s.latest, s.group.Lease()}
+	s.readView = readView{latest: s.latest, lease: s.group.Lease()}
 }
 
 // checkMessage compares a message with those sent before.
 func (s *site) checkMessage(m *lease.Message) {
 	w := s.net
-	v := m.Holders
-	if m.Step == lease.Request && v.Compare(s.requested) < 0 {
-		w.fail("%s asks for %v again, though it asked for %v", s.id, v.ID, s.requested)
-	}
+	set := m.Holders
 	if m.Step == lease.Request {
-		s.requested = v.ID
-	}
-	if m.Granted && v.Compare(s.granted) < 0 {
-		w.fail("%s grants %v again, though it granted %v", s.id, v.ID, s.granted)
+		if set.Compare(s.requested) < 0 {
+			w.fail("%s asks for %v again, though it asked for %v", s.id, set.ID, s.requested)
+		}
+		s.requested = set.ID
 	}
 	if m.Granted {
-		s.granted = v.ID
+		if set.Compare(s.granted) < 0 {
+			w.fail("%s grants %v again, though it granted %v", s.id, set.ID, s.granted)
+		}
+		s.granted = set.ID
 	}
-	if len(v.Nodes) == 0 {
+	if len(set.Nodes) == 0 {
 		return
 	}
-	if old, known := w.holderSets[v.ID]; known && !slices.Equal(old, v.Nodes) {
-		w.fail("holder set %v has nodes %v and %v", v.ID, old, v.Nodes)
+	if old, known := w.holderSets[set.ID]; known && !slices.Equal(old, set.Nodes) {
+		w.fail("holder set %v has nodes %v and %v", set.ID, old, set.Nodes)
 	}
-	w.holderSets[v.ID] = v.Nodes
+	w.holderSets[set.ID] = set.Nodes
 }
 
 // acknowledge replies to clients.
 func (s *site) acknowledge() {
-	for confirmed := s.group.Confirmed(); len(s.waiting) > 0 && s.waiting[0].dot.Seq <= confirmed.Seq; s.waiting = s.waiting[1:] {
+	confirmed := s.group.Confirmed()
+	for len(s.waiting) > 0 && s.waiting[0].dot.Seq <= confirmed.Seq {
 		s.net.acked = max(s.net.acked, s.waiting[0].timestamp)
 		s.net.acks++
+		s.waiting = s.waiting[1:]
 	}
 }
 
@@ -278,7 +285,7 @@ func (s *site) broadcast(vector store.VersionVector) {
 			w.send(s.i, peer.i, fresh)
 		}
 		if news {
-			w.send(s.i, peer.i, status{vector, tag})
+			w.send(s.i, peer.i, status{vector: vector, tag: tag})
 		}
 	}
 	if news {
@@ -297,24 +304,24 @@ func (s *site) read() {
 		if w.rng.IntN(4) == 0 {
 			wait = w.rng.IntN(30)
 		}
-		s.reads = append(s.reads, read{w.now + wait, w.acked, now, s.readView})
+		s.reads = append(s.reads, read{at: w.now + wait, mustSee: w.acked, taken: now, readView: s.readView})
 	}
 	s.reads = slices.DeleteFunc(s.reads, func(r read) bool {
 		if r.at > w.now {
 			return false
 		}
-		f := s.readView
-		if w.breach == storeFirst {
+		view := s.readView
+		if w.breach == readViewFirst {
 			r.taken = now
-			f.latest = r.readView.latest
+			view.latest = r.readView.latest
 		}
 		w.reads++
-		if !f.lease.Valid(r.taken) {
+		if !view.lease.Valid(r.taken) {
 			return true
 		}
 		w.fresh++
-		if f.latest < r.mustSee {
-			w.fail("C1: a read at %s answers region and %d, though %d was acknowledged before it began", s.id, f.latest, r.mustSee)
+		if view.latest < r.mustSee {
+			w.fail("a `region` read at %s returns %d, though %d was acknowledged before it began", s.id, view.latest, r.mustSee)
 		}
 		return true
 	})

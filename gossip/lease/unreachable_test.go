@@ -31,7 +31,7 @@ func TestUnreachableAgreesWithItsDefinition(t *testing.T) {
 	g := New("a", cfg, HardState{}, now, func(string, uint64, uint64) uint64 { return 0 })
 	g.Configure(1, regions[0], grantors[0])
 	var written uint64
-	shortcuts, nonEmpty := 0, 0
+	var shortcuts, nonEmpty int
 	for step := range 20_000 {
 		now.Mono += time.Duration(random.Int64N(int64(cfg.Silence / 10)))
 		from := []store.NodeID{"b", "c"}[random.IntN(2)]

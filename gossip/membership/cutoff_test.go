@@ -39,6 +39,7 @@ func (w *net) removed(id store.NodeID) bool {
 	return removed
 }
 
+// ranges returns a range of the origin for each pair of bounds, which are its From and Through.
 func ranges(of store.Origin, bounds ...uint64) (ranges []membership.SeqRange) {
 	for b := range slices.Chunk(bounds, 2) {
 		ranges = append(ranges, membership.SeqRange{Origin: of, From: b[0], Through: b[1]})
@@ -77,7 +78,7 @@ func TestUnionOfReportsCounts(t *testing.T) {
 			}
 		}
 		if want := []uint64{7, 13, 14, 16}; !slices.Equal(discarded, want) {
-			t.Errorf("seed %d: the void numbers are %v, want %v", seed, discarded, want)
+			t.Errorf("seed %d: the discarded writes are %v, want %v", seed, discarded, want)
 		}
 		if last, hasCutoff := e.Cutoff(first); last != 15 || !hasCutoff {
 			t.Errorf("seed %d: Cutoff = %d, %v, want 15", seed, last, hasCutoff)
@@ -102,14 +103,14 @@ func TestBookmarkPastADiscardedWriteIsLost(t *testing.T) {
 		seq    uint64
 		want   bool
 	}{
-		{"before the void number", gap, 3, false},
-		{"the void number", gap, 4, true},
-		{"a write that counts, past it", gap, 5, true},
-		{"past the last one that counts", gap, 7, true},
-		{"with nothing before it that counts", tail, 3, true},
-		{"of a collected origin", originFrom("gap", 5), 9, false},
-		{"of an origin that nobody held", originFrom("gap", 6), 1, true},
-		{"of a member", originOf("member"), 9, false},
+		{"a write before the discarded one", gap, 3, false},
+		{"the discarded write", gap, 4, true},
+		{"a surviving write after the discarded one", gap, 5, true},
+		{"a write after the cutoff", gap, 7, true},
+		{"a surviving write of a log whose start is discarded", tail, 3, true},
+		{"a write of a garbage collected origin", originFrom("gap", 5), 9, false},
+		{"a write of an origin that no member had", originFrom("gap", 6), 1, true},
+		{"a write of a member", originOf("member"), 9, false},
 	} {
 		if got := e.DiscardsAny(tt.origin, tt.seq); got != tt.want {
 			t.Errorf("%s: DiscardsAny(%v, %d) = %v, want %v", tt.name, tt.origin, tt.seq, got, tt.want)
@@ -159,7 +160,7 @@ func TestRemovedTogetherHoldNothingOfEachOther(t *testing.T) {
 // An origin is absent from all reports either because it was garbage collected, and then all of it
 // survives, or because no member has it, and then it is discarded. The highest resolved timestamp
 // distinguishes the two cases.
-func TestCollectedOriginsCountWhole(t *testing.T) {
+func TestCollectedOriginsSurviveInFull(t *testing.T) {
 	for seed := range uint64(10) {
 		w := grownNet(t, seed, 5)
 		for i, s := range w.sites {
@@ -204,7 +205,7 @@ func TestNewcomerSetsNoCutoffForCollectedOrigins(t *testing.T) {
 }
 
 // A remaining member may have applied a write that is far ahead.
-func TestMaxTimestampIsAboveAllThatCounts(t *testing.T) {
+func TestMaxTimestampIsAboveAllSurvivingWrites(t *testing.T) {
 	w := grownNet(t, 1, 4)
 	gone := w.sites[3]
 	high := clock.Timestamp{Wall: int64(time.Hour)}
@@ -231,7 +232,8 @@ func TestMaxTimestampIsAboveAllThatCounts(t *testing.T) {
 func TestReportWaitsForTheSnapshot(t *testing.T) {
 	w := grownNet(t, 1, 5)
 	gone, busy := w.sites[4], w.sites[3]
-	gone.down, busy.inSnapshot = true, true
+	gone.down = true
+	busy.inSnapshot = true
 	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, true); err != nil {
 		t.Fatal(err)
 	}
@@ -253,8 +255,9 @@ func TestReporterRejectsWritesUntilTheNextEpoch(t *testing.T) {
 	gone := w.sites[4]
 	reporter := w.sites[1]
 	w.remove(t, earlier)
-	earlier.down, gone.down = true, true
-	w.until(5*time.Second, func() bool { return false })
+	earlier.down = true
+	gone.down = true
+	w.run(5 * time.Second)
 	if reporter.membership.RejectsWrites(earlier.id) {
 		t.Fatalf("%s rejects writes of %s without an open ballot", reporter.id, earlier.id)
 	}
@@ -288,14 +291,14 @@ func TestStoppedMembersAreRemovedTogether(t *testing.T) {
 	w := grownNet(t, 1, 5)
 	w.stopped = []store.NodeID{w.sites[2].id, w.sites[3].id, w.sites[4].id}
 	if !w.until(30*time.Second, func() bool { return w.removed(w.stopped[0]) }) {
-		t.Fatal("they are still members")
+		t.Fatal("the stopped nodes are still members")
 	}
 	e := &w.sites[0].disk.Epoch
 	if len(e.Removed) != 3 || e.Removed[0].Epoch != e.Removed[2].Epoch {
 		t.Errorf("Removed = %+v, want 3 in one epoch", e.Removed)
 	}
 	if last, _ := e.Cutoff(originOf(w.stopped[0])); last != 2 {
-		t.Errorf("%d writes count, want 2, which a remaining member holds", last)
+		t.Errorf("%d writes survive, want 2, which a remaining member holds", last)
 	}
 }
 
@@ -314,9 +317,9 @@ func TestRangesAreBounded(t *testing.T) {
 		first, second int
 		removed       bool
 	}{
-		{"at the bound", membership.MaxRanges - 1, 1, true},
-		{"a report past it", membership.MaxRanges + 1, 0, false},
-		{"the union past it", membership.MaxRanges, 1, false},
+		{"the union is at the limit", membership.MaxRanges - 1, 1, true},
+		{"one report exceeds the limit", membership.MaxRanges + 1, 0, false},
+		{"the union exceeds the limit", membership.MaxRanges, 1, false},
 	} {
 		w := grownNet(t, 1, 3)
 		gone := w.sites[2]
@@ -347,10 +350,11 @@ func TestRemovedAreBounded(t *testing.T) {
 	for i := range membership.MaxRemoved {
 		e.Removed = append(e.Removed, membership.Removed{Node: store.NodeID(fmt.Sprintf("n%04d", i)), Epoch: uint64(i + 2)})
 	}
-	e.Removed[0].Epoch, e.Removed[7].Epoch = e.Removed[7].Epoch, e.Removed[0].Epoch
+	e.Removed[0].Epoch, e.Removed[7].Epoch = e.Removed[7].Epoch, e.Removed[0].Epoch // the oldest is not the first
 	w := newNet(1, 0, 1)
 	a, b := w.add("a", "", "r"), w.add("b", "", "r")
-	a.disk.Epoch, b.disk.Epoch = e, e
+	a.disk.Epoch = e
+	b.disk.Epoch = e
 	w.boot(a)
 	w.boot(b)
 	w.remove(t, b)
@@ -362,20 +366,20 @@ func TestRemovedAreBounded(t *testing.T) {
 
 func TestRemovedNodeStaysOut(t *testing.T) {
 	w := grownNet(t, 1, 3)
-	leavingSite := w.sites[2]
-	leavingSite.membership.Leave(w.now)
-	if !w.until(20*time.Second, func() bool { return w.allKnow(leavingSite.id, false) }) {
-		t.Fatal("it is still a member")
+	leaver := w.sites[2]
+	leaver.membership.Leave(w.now)
+	if !w.until(20*time.Second, func() bool { return w.allKnow(leaver.id, false) }) {
+		t.Fatal("the leaving node is still a member")
 	}
-	if !leavingSite.membership.Left() {
-		t.Error("Left is false after it left")
+	if !leaver.membership.Left() {
+		t.Error("Left = false after the removal, want true")
 	}
-	w.boot(leavingSite)
-	if w.until(20*time.Second, func() bool { return !w.allKnow(leavingSite.id, false) }) {
-		t.Error("it is a member again")
+	w.boot(leaver)
+	if w.until(20*time.Second, func() bool { return !w.allKnow(leaver.id, false) }) {
+		t.Error("the removed node is a member again")
 	}
-	if _, knows := leavingSite.disk.Epoch.WasRemoved(leavingSite.id); !knows {
-		t.Error("it does not know that it was removed")
+	if _, knows := leaver.disk.Epoch.WasRemoved(leaver.id); !knows {
+		t.Error("the node does not know that it was removed")
 	}
 }
 
@@ -383,7 +387,7 @@ func TestRemovedNodeStaysOut(t *testing.T) {
 // decide one without any change, or it would never know that the request has expired.
 func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
 	w := grownNet(t, 1, 3)
-	w.until(time.Minute, func() bool { return false }) // the grantors settle
+	w.run(time.Minute) // the grantors settle
 	staying := w.sites[2].membership
 	staying.Leave(w.now)
 	staying.Stay(w.now)
@@ -391,13 +395,13 @@ func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
 		t.Fatal("the request is not pending")
 	}
 	if !w.until(20*time.Second, func() bool { return !staying.LeavePending() }) || !staying.IsMember() {
-		t.Errorf("the request is pending: %t, and the node is a member: %t", staying.LeavePending(), staying.IsMember())
+		t.Errorf("LeavePending = %t and IsMember = %t, want false and true", staying.LeavePending(), staying.IsMember())
 	}
 }
 
 func TestStopHoldsForOneEpoch(t *testing.T) {
 	w := grownNet(t, 1, 3)
-	w.until(time.Minute, func() bool { return false }) // the grantors settle
+	w.run(time.Minute) // the grantors settle
 	site := w.sites[2]
 	m := site.membership
 	epoch := site.disk.Epoch
@@ -415,6 +419,6 @@ func TestStopHoldsForOneEpoch(t *testing.T) {
 		t.Fatal("the stop was forgotten before the next epoch")
 	}
 	if !w.until(20*time.Second, func() bool { return !m.WasStopped() }) || !m.IsMember() {
-		t.Errorf("the stop still holds: %t, and the node is a member: %t", m.WasStopped(), m.IsMember())
+		t.Errorf("the stop still holds: %t, and the node is a member: %t; want false and true", m.WasStopped(), m.IsMember())
 	}
 }

@@ -26,6 +26,7 @@ func (w *net) advance(d time.Duration) {
 	}
 }
 
+// run takes steps for d.
 func (w *net) run(d time.Duration) { w.until(d, func() bool { return false }) }
 
 func (w *net) reading() clock.Reading {
@@ -50,7 +51,8 @@ func TestQuorumReturnsAtOnceAfterALongSleep(t *testing.T) {
 // them off, the third grants alone.
 func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	w := grownNet(t, 1, 6)
-	w.sites[2].down, w.sites[4].down = true, true
+	w.sites[2].down = true
+	w.sites[4].down = true
 	w.run(6 * time.Second)
 	a := w.sites[0].membership
 	ids := []store.NodeID{"n2", "n4"}
@@ -58,14 +60,14 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 		t.Fatalf("Forget = %v, want a rejection that names --switched-off", err)
 	}
 	if err := a.Forget(w.now, ids, true); err == nil {
-		t.Fatal("they are removed by force, though they may be cut off")
+		t.Fatal("Forget with force succeeds, want an error because the grantors may only be partitioned")
 	}
 	a.SetSwitchedOff(ids)
 	if err := a.Forget(w.now, ids, false); err != nil {
 		t.Fatal(err)
 	}
 	if !w.until(20*time.Second, func() bool { return w.allKnow("n2", false) && w.allKnow("n4", false) }) {
-		t.Fatal("they are still members")
+		t.Fatal("n2 and n4 are still members")
 	}
 	if r := w.grantors(); !slices.Equal(r.Grantors, []store.NodeID{"n0"}) || r.MinResolved.IsZero() {
 		t.Errorf("the grantors are %v, want n0 alone once it has caught up", r)
@@ -75,15 +77,16 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 func TestWholeRegionIsForgotten(t *testing.T) {
 	w := newNet(1, 6, 3)
 	if !w.until(time.Minute, func() bool { return w.allJoined() && w.hasExpectedGrantors() }) {
-		t.Fatal("six are not members")
+		t.Fatal("the cluster of six does not form")
 	}
-	w.sites[1].down, w.sites[4].down = true, true
+	w.sites[1].down = true
+	w.sites[4].down = true
 	w.run(6 * time.Second)
 	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{"n1", "n4"}, false); err != nil {
 		t.Fatal(err)
 	}
 	if !w.until(20*time.Second, func() bool { return w.allKnow("n1", false) && w.allKnow("n4", false) }) {
-		t.Error("they are still members")
+		t.Error("n1 and n4 are still members")
 	}
 }
 
@@ -106,7 +109,7 @@ func TestNodeSilentForOneMemberStays(t *testing.T) {
 	epoch := w.sites[0].disk.Epoch.Number
 	w.run(30 * time.Second)
 	if now := w.sites[0].disk.Epoch.Number; now != epoch {
-		t.Errorf("there were %d more attempts", now-epoch)
+		t.Errorf("%d more epochs were decided, want no further attempt", now-epoch)
 	}
 	w.advance(horizon / 2)
 	if !w.until(20*time.Second, func() bool { return w.allKnow("n2", false) && w.allKnow("n4", false) && w.allKnow("n6", false) }) {
@@ -114,7 +117,7 @@ func TestNodeSilentForOneMemberStays(t *testing.T) {
 	}
 }
 
-// This holds even if the replacement is removed too.
+// A grantor that a namesake has replaced grants no more leases, even if the replacement is removed too.
 func TestReplacedGrantorIsOffline(t *testing.T) {
 	w := newNet(1, 0, 1)
 	for _, id := range []string{"a", "b", "c"} {
@@ -123,7 +126,7 @@ func TestReplacedGrantorIsOffline(t *testing.T) {
 	w.sites[0].membership.Bootstrap()
 	w.flush(w.sites[0])
 	if !w.until(time.Minute, func() bool { return w.allJoined() && w.hasExpectedGrantors() }) {
-		t.Fatal("three are not members")
+		t.Fatal("the cluster of three does not form")
 	}
 	w.resolvedStuck = true // so no grantor consents to a change
 	if !w.until(time.Minute, func() bool {
@@ -163,7 +166,8 @@ func TestLeavingNodeIsNoTiebreaker(t *testing.T) {
 	}) {
 		t.Fatal("c does not leave")
 	}
-	w.sites[1].down, w.sites[2].down = true, true
+	w.sites[1].down = true
+	w.sites[2].down = true
 	w.add("b2", "b", "r1")
 	if !w.until(2*time.Minute, func() bool { return w.allKnow("b2", true) && w.allKnow("b", false) }) {
 		t.Errorf("b is not replaced: the grantors of its region are %v", w.sites[0].disk.Epoch.GrantorSet("r1").Grantors)
@@ -181,7 +185,7 @@ func TestGrantorsLeaveOneByOne(t *testing.T) {
 		w.sites[4].membership.Leave(w.now)
 		return w.allKnow("n2", false) && w.allKnow("n4", false)
 	}) {
-		t.Fatal("they are still members")
+		t.Fatal("n2 and n4 are still members")
 	}
 	if w.failure != "" {
 		t.Error(w.failure)
@@ -199,7 +203,7 @@ func TestCutOffGrantorStopsAfterHalfTheHorizon(t *testing.T) {
 	}
 	w.run(time.Second)
 	s := w.sites[0]
-	inTouch := func(want bool, when string) {
+	wantQuorum := func(want bool, when string) {
 		t.Helper()
 		if got := s.membership.HasQuorum(w.reading()); got != want {
 			t.Errorf("%s HasQuorum = %v, want %v", when, got, want)
@@ -207,10 +211,10 @@ func TestCutOffGrantorStopsAfterHalfTheHorizon(t *testing.T) {
 	}
 	w.advance(horizon/2 - horizon/8)
 	w.run(time.Second)
-	inTouch(true, "cut off for a while,")
+	wantQuorum(true, "early in the partition,")
 	w.boot(s)
 	w.run(time.Second)
-	inTouch(true, "after a restart")
+	wantQuorum(true, "after a restart,")
 	asleep := w.reading()
 	asleep.Wall += int64(horizon / 2)
 	if s.membership.HasQuorum(asleep) {
@@ -218,12 +222,12 @@ func TestCutOffGrantorStopsAfterHalfTheHorizon(t *testing.T) {
 	}
 	w.advance(horizon / 4)
 	w.run(time.Second)
-	inTouch(false, "past half the horizon")
+	wantQuorum(false, "after half of the horizon,")
 	for _, other := range w.sites[2:] {
 		w.boot(other)
 	}
 	w.run(time.Second)
-	inTouch(true, "back with the others")
+	wantQuorum(true, "after the partition has healed,")
 }
 
 // A member that accepted an epoch, or reported a grantor's writes, may have helped to replace the
@@ -235,16 +239,16 @@ func TestCheckQuorumIsUnansweredAfterAccept(t *testing.T) {
 		number    uint64
 		want      membership.Step
 	}{
-		{"nothing later known", membership.HardState{}, 5, membership.QuorumAck},
-		{"an epoch more", membership.HardState{}, 4, membership.Decided},
-		{"one accepted", membership.HardState{Value: membership.Epoch{Number: 5}}, 5, 0},
-		{"the asker refused", membership.HardState{RejectedNodes: []store.NodeID{"b"}}, 5, 0},
+		{"no later epoch is known", membership.HardState{}, 5, membership.QuorumAck},
+		{"the grantor is an epoch behind", membership.HardState{}, 4, membership.Decided},
+		{"the next epoch has been accepted", membership.HardState{Value: membership.Epoch{Number: 5}}, 5, 0},
+		{"the grantor's writes are rejected", membership.HardState{RejectedNodes: []store.NodeID{"b"}}, 5, 0},
 	} {
 		tt.hardState.Epoch = membership.Epoch{Number: 4, Cluster: 1, Members: []membership.Member{{Node: "a"}, {Node: "b"}}}
-		r := membership.New(nodeA, membership.DefaultConfig(), tt.hardState, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
-		r.Receive(time.Hour, "b", &membership.Message{Step: membership.CheckQuorum, Number: tt.number})
+		a := newNodeA(membership.DefaultConfig(), tt.hardState)
+		a.Receive(time.Hour, "b", &membership.Message{Step: membership.CheckQuorum, Number: tt.number})
 		var got membership.Step
-		for _, env := range r.TakeMessages() {
+		for _, env := range a.TakeMessages() {
 			got = env.Message.Step
 		}
 		if got != tt.want {

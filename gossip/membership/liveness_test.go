@@ -25,7 +25,8 @@ func TestIndexesFollowTheEpoch(t *testing.T) {
 		if step%5 == 0 {
 			next := Epoch{Number: m.Epoch().Number + 1}
 			for _, id := range some() {
-				if next.Members = append(next.Members, Member{Node: id}); !m.Epoch().hasMember(id) {
+				next.Members = append(next.Members, Member{Node: id})
+				if !m.Epoch().hasMember(id) {
 					seen[id] = m.now
 				}
 			}

@@ -25,7 +25,7 @@ func TestNewcomersAreAdmittedInTwoRoundTrips(t *testing.T) {
 }
 
 // Ballots compete if a newcomer asks twice while its proposer is busy, or if members start ballots
-// during another one. When that happened, 300 nodes needed 20 epochs and a million messages to join.
+// during another one. A cluster of 300 nodes would then need 20 epochs and a million messages to form.
 func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 	for seed := range uint64(5) {
 		w := newNet(seed, 60, 5)
@@ -39,7 +39,8 @@ func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 			}
 		}
 		if !w.allJoined() || len(ballots) > 5 {
-			t.Errorf("seed %d: after %v there are %d of 60 members and were %d ballots, want at most 5", seed, w.now, w.members(), len(ballots))
+			t.Errorf("seed %d: after %v, %d of 60 nodes are members and there were %d ballots, want all after at most 5",
+				seed, w.now, w.members(), len(ballots))
 		}
 	}
 }
@@ -75,7 +76,8 @@ func TestOneEpochIsDecidedOnce(t *testing.T) {
 			t.Fatalf("seed %d: %s", seed, w.failure)
 		}
 		if !w.allJoined() || !w.hasExpectedGrantors() {
-			t.Fatalf("seed %d: a minute after all was healed %d of %d are members, grantors are %v", seed, w.members(), len(w.sites), w.sites[0].disk.Epoch.GrantorSets)
+			t.Fatalf("seed %d: a minute after the last fault, %d of %d nodes are members and the grantors are %v",
+				seed, w.members(), len(w.sites), w.sites[0].disk.Epoch.GrantorSets)
 		}
 	}
 }
@@ -84,20 +86,20 @@ func TestOneEpochIsDecidedOnce(t *testing.T) {
 // grantor all the time.
 func TestNearerTiebreakerReplacesTheFormerOne(t *testing.T) {
 	w := newNet(1, 6, 3)
-	for _, turned := range []bool{false, true, false} {
-		w.nearestReversed = turned
+	for _, reversed := range []bool{false, true, false} {
+		w.nearestReversed = reversed
 		for end := w.now + time.Minute; !(w.allJoined() && w.hasExpectedGrantors()) && w.now < end; {
 			w.step()
 		}
 		if !w.hasExpectedGrantors() || w.failure != "" {
-			t.Fatalf("turned = %v: grantors are %v after a minute; %s", turned, w.sites[0].disk.Epoch.GrantorSets, w.failure)
+			t.Fatalf("reversed = %v: grantors are %v after a minute; %s", reversed, w.sites[0].disk.Epoch.GrantorSets, w.failure)
 		}
 	}
 }
 
 // The two nodes of a region suggest different tiebreakers. The region takes one of them and keeps
 // it.
-func TestNeighboursThatDifferMakeNoEpochs(t *testing.T) {
+func TestDisagreementAboutTiebreakerCausesNoEpochs(t *testing.T) {
 	w := newNet(1, 10, 5)
 	w.nearestDiffers = true
 	run := func() uint64 {
@@ -107,7 +109,7 @@ func TestNeighboursThatDifferMakeNoEpochs(t *testing.T) {
 		return w.sites[0].disk.Epoch.Number
 	}
 	if before, after := run(), run(); !w.allJoined() || after != before {
-		t.Errorf("after 30 s it is epoch %d, and as much later %d", before, after)
+		t.Errorf("the epoch is %d after 30 s and %d after 60 s, want all nodes admitted and no change", before, after)
 	}
 }
 
@@ -144,10 +146,9 @@ func TestMinorityAdmitsNobody(t *testing.T) {
 
 func TestMinTimestampHoldsUntilTheEpochIsDecided(t *testing.T) {
 	w := newNet(3, 3, 1)
-	for range 1000 {
-		w.step()
-	}
-	a, b := w.sites[0], &site{id: "n9", region: "r0"}
+	w.run(10 * time.Second)
+	a := w.sites[0]
+	b := &site{id: "n9", region: "r0"}
 	w.sites = append(w.sites, b)
 	w.boot(b)
 	w.loss = 1
@@ -173,9 +174,7 @@ func TestMinTimestampHoldsUntilTheEpochIsDecided(t *testing.T) {
 			break
 		}
 	}
-	for range 1000 {
-		w.step()
-	}
+	w.run(10 * time.Second)
 	if _, held := a.membership.MinTimestamp(); held || len(a.disk.Epoch.Members) != 4 {
 		t.Errorf("MinTimestamp held is %v with %d members, want false with 4", held, len(a.disk.Epoch.Members))
 	}
@@ -193,13 +192,9 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 		last++
 		return clock.Timestamp{Wall: last}
 	}
-	hardState := membership.HardState{Epoch: membership.Epoch{Number: 1, Cluster: 1, Proposer: "a"}}
-	for _, id := range []store.NodeID{"a", "b", "c", "d", "e"} {
-		hardState.Epoch.Members = append(hardState.Epoch.Members, membership.Member{Node: id})
-	}
+	hardState := membership.HardState{Epoch: epochOf(1, "a", "a", "b", "c", "d", "e")}
 	cfg := membership.DefaultConfig()
-	rand := func(string, uint64, uint64) uint64 { return 0 }
-	a := membership.New(nodeA, cfg, hardState, stubOwner(timestamp), rand)
+	a := membership.New(nodeA, cfg, hardState, stubOwner(timestamp), zeroRand)
 	mine := membership.Ballot{Round: 1, Node: "a"}
 	theirs := membership.Ballot{Round: 1, Node: "c"}
 
@@ -224,10 +219,11 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 			t.Errorf("%s MinTimestamp = %v, %v, want %v: b may have accepted the proposal", when, minTimestamp, held, proposed.MinTimestamp)
 		}
 	}
-	holds("after a joined a greater ballot")
+	holds("after a promised a higher ballot")
 	saved, _ := a.Save()
-	a = membership.New(nodeA, cfg, saved, stubOwner(timestamp), rand)
+	a = membership.New(nodeA, cfg, saved, stubOwner(timestamp), zeroRand)
 	holds("after a restart")
+
 	// Only MinTimestamp reminds a that an epoch is undecided.
 	a.Tick(0, noPeers)
 	for _, id := range []store.NodeID{"d", "e"} {
@@ -247,13 +243,14 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 		t.Error("a does not propose after a restart, though it has a MinTimestamp")
 	}
 	holds("after a proposed again")
+
 	other := proposed
 	other.Proposer = "c"
 	other.MinTimestamp = clock.Timestamp{Wall: 1000}
 	a.Receive(0, "c", &membership.Message{Step: membership.Accept, Number: 2, Ballot: membership.Ballot{Round: 3, Node: "c"}, Value: other})
 	holds("after a accepted another proposal")
 	saved, _ = a.Save()
-	a = membership.New(nodeA, cfg, saved, stubOwner(timestamp), rand)
+	a = membership.New(nodeA, cfg, saved, stubOwner(timestamp), zeroRand)
 	holds("after another restart")
 	a.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: proposed})
 	if minTimestamp, held := a.MinTimestamp(); held {
@@ -262,16 +259,15 @@ func TestMinTimestampOutlivesCompetingProposals(t *testing.T) {
 }
 
 func TestAcceptedBeforeAProposalCountsNothing(t *testing.T) {
-	member := func(id store.NodeID) membership.Member { return membership.Member{Node: id} }
-	hardState := membership.HardState{Epoch: membership.Epoch{Number: 2, Cluster: 1, Proposer: "a", Members: []membership.Member{member("a"), member("b"), member("c")}}}
-	r := membership.New(nodeA, membership.DefaultConfig(), hardState, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
-	r.Receive(0, "d", &membership.Message{Step: membership.JoinRequest})
-	r.Tick(time.Second, noPeers)
-	ballot := r.TakeMessages()[0].Message.Ballot
+	hardState := membership.HardState{Epoch: epochOf(2, "a", "a", "b", "c")}
+	a := newNodeA(membership.DefaultConfig(), hardState)
+	a.Receive(0, "d", &membership.Message{Step: membership.JoinRequest})
+	a.Tick(time.Second, noPeers)
+	ballot := a.TakeMessages()[0].Message.Ballot
 	for _, from := range []store.NodeID{"b", "c"} {
-		r.Receive(time.Second, from, &membership.Message{Step: membership.Accepted, Number: 3, Ballot: ballot})
+		a.Receive(time.Second, from, &membership.Message{Step: membership.Accepted, Number: 3, Ballot: ballot})
 	}
-	if got := r.Epoch().Number; got != 2 {
+	if got := a.Epoch().Number; got != 2 {
 		t.Errorf("epoch %d is adopted, want 2", got)
 	}
 }
@@ -279,13 +275,13 @@ func TestAcceptedBeforeAProposalCountsNothing(t *testing.T) {
 func TestMembershipIsBounded(t *testing.T) {
 	cfg := membership.DefaultConfig()
 	cfg.MaxMembers = 3
-	r := membership.New(nodeA, cfg, membership.HardState{}, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
-	r.Bootstrap()
+	a := newNodeA(cfg, membership.HardState{})
+	a.Bootstrap()
 	for i := range 5 {
-		r.Receive(0, store.NodeID(fmt.Sprint("b", i)), &membership.Message{Step: membership.JoinRequest})
+		a.Receive(0, store.NodeID(fmt.Sprint("b", i)), &membership.Message{Step: membership.JoinRequest})
 	}
-	r.Tick(time.Second, noPeers)
-	if got := len(r.Epoch().Members); got != 3 {
+	a.Tick(time.Second, noPeers)
+	if got := len(a.Epoch().Members); got != 3 {
 		t.Errorf("%d members, want the bound of 3", got)
 	}
 }
@@ -294,25 +290,25 @@ func TestMembershipIsBounded(t *testing.T) {
 func TestEpochOfOthersLeavesNoRoom(t *testing.T) {
 	cfg := membership.DefaultConfig()
 	cfg.MaxMembers = 3
-	hardState := membership.HardState{Epoch: membership.Epoch{Number: 1, Cluster: 1, Proposer: "a", Members: []membership.Member{{Node: "a"}}}}
-	r := membership.New(nodeA, cfg, hardState, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
+	hardState := membership.HardState{Epoch: epochOf(1, "a", "a")}
+	a := newNodeA(cfg, hardState)
 	for _, id := range []store.NodeID{"x", "y"} {
-		r.Receive(0, id, &membership.Message{Step: membership.JoinRequest})
+		a.Receive(0, id, &membership.Message{Step: membership.JoinRequest})
 	}
 	next := hardState.Epoch
 	next.Number = 2
 	next.Members = []membership.Member{{Node: "a"}, {Node: "b"}}
-	r.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: next})
-	r.Tick(time.Second, noPeers)
-	r.Receive(time.Second, "b", &membership.Message{Step: membership.Promise, Number: 3, Ballot: membership.Ballot{Round: 1, Node: "a"}})
-	for _, env := range r.TakeMessages() {
+	a.Receive(0, "b", &membership.Message{Step: membership.Decided, Value: next})
+	a.Tick(time.Second, noPeers)
+	a.Receive(time.Second, "b", &membership.Message{Step: membership.Promise, Number: 3, Ballot: membership.Ballot{Round: 1, Node: "a"}})
+	for _, env := range a.TakeMessages() {
 		if got := len(env.Message.Value.Members); got > cfg.MaxMembers {
 			t.Errorf("%d members proposed, want at most %d", got, cfg.MaxMembers)
 		}
 	}
 }
 
-// A grantor is not known to hold all that it applied under a former epoch.
+// Grantors consent to a change only once their resolved timestamps show that they have each other's writes.
 func TestGrantorsChangeOnlyWhenCaughtUp(t *testing.T) {
 	w := newNet(1, 3, 1)
 	w.resolvedStuck = true
@@ -331,20 +327,19 @@ func TestGrantorsChangeOnlyWhenCaughtUp(t *testing.T) {
 	}
 }
 
-// A member has just adopted an epoch, or has just started.
+// A member reports that its grants have expired only Config.GrantExpiry after its start or a change of grantors.
 func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 	cfg := membership.DefaultConfig()
-	hardState := membership.HardState{Epoch: membership.Epoch{Number: 1, Cluster: 1, Proposer: "b", Members: []membership.Member{{Node: "a"}, {Node: "b"}}}}
-	stamp := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 7} })
+	hardState := membership.HardState{Epoch: epochOf(1, "b", "a", "b")}
 	const start = time.Hour
-	r := membership.New(nodeA, cfg, hardState, stamp, func(string, uint64, uint64) uint64 { return 0 })
+	a := newNodeA(cfg, hardState)
 	round := uint64(0)
 	expired := func(now time.Duration) bool {
 		round++
-		r.Tick(now, func() []store.NodeID { return []store.NodeID{"b"} })
-		m := &membership.Message{Step: membership.Prepare, Number: r.Epoch().Number + 1, Ballot: membership.Ballot{Round: round, Node: "b"}}
-		r.Receive(now, "b", m)
-		for _, env := range r.TakeMessages() {
+		a.Tick(now, func() []store.NodeID { return []store.NodeID{"b"} })
+		m := &membership.Message{Step: membership.Prepare, Number: a.Epoch().Number + 1, Ballot: membership.Ballot{Round: round, Node: "b"}}
+		a.Receive(now, "b", m)
+		for _, env := range a.TakeMessages() {
 			if env.Message.Step == membership.Promise {
 				return !env.Message.GrantsExpired.IsZero()
 			}
@@ -356,7 +351,7 @@ func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 		next := hardState.Epoch
 		next.Number = number
 		next.GrantorSets = []membership.GrantorSet{{Grantors: []store.NodeID{"a", "b"}, Epoch: grantorsOf}}
-		r.Receive(now, "b", &membership.Message{Step: membership.Decided, Value: next})
+		a.Receive(now, "b", &membership.Message{Step: membership.Decided, Value: next})
 	}
 	for _, from := range []time.Duration{start, start + time.Minute} {
 		if expired(from) || expired(from+cfg.GrantExpiry-1) {

@@ -13,14 +13,14 @@ import (
 	"hearsay/store"
 )
 
-// site is a Membership with a disk and a clock.
+// A site is a Membership with a disk and a clock.
 type site struct {
 	id            store.NodeID
 	region        string
 	name          string
 	membership    *membership.Membership
 	disk          membership.HardState
-	lastTimestamp clock.Timestamp // the greatest given
+	lastTimestamp clock.Timestamp // the greatest that it has assigned
 	held          []membership.SeqRange
 	inSnapshot    bool            // it installs a snapshot
 	resolved      clock.Timestamp // zero if it misses nothing
@@ -29,7 +29,24 @@ type site struct {
 
 var nodeA = membership.Member{Node: "a", Region: "r"}
 
-// net is a cluster of sites in virtual time, drawn from one seed.
+// newNodeA returns the Membership of nodeA for a test that passes it messages by hand.
+func newNodeA(cfg membership.Config, saved membership.HardState) *membership.Membership {
+	owner := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
+	return membership.New(nodeA, cfg, saved, owner, zeroRand)
+}
+
+func zeroRand(string, uint64, uint64) uint64 { return 0 }
+
+// epochOf returns an epoch of cluster 1 with the given members, which must be sorted.
+func epochOf(number uint64, proposer store.NodeID, members ...store.NodeID) membership.Epoch {
+	e := membership.Epoch{Number: number, Cluster: 1, Proposer: proposer}
+	for _, id := range members {
+		e.Members = append(e.Members, membership.Member{Node: id})
+	}
+	return e
+}
+
+// A net is a cluster of sites in virtual time, drawn from one seed.
 type net struct {
 	slept   time.Duration // how far the wall clocks have moved while the monotonic ones stood still
 	rng     *rand.Rand
@@ -42,9 +59,8 @@ type net struct {
 	resolvedStuck   bool // no resolved timestamp advances
 	grantedUntil    map[[2]store.NodeID]time.Duration
 	failure         string
-	inadmissible    store.NodeID // may not join
-	nearestReversed bool         // far sites count as near
-	nearestDiffers  bool         // the same for the second half of the sites
+	nearestReversed bool // far sites count as near
+	nearestDiffers  bool // the same for the second half of the sites
 	stopped         []store.NodeID
 }
 
@@ -74,7 +90,7 @@ func (w *net) boot(s *site) {
 	s.down = false
 	rand := func(_ string, _, _ uint64) uint64 { return w.rng.Uint64() }
 	self := membership.Member{Node: s.id, Region: s.region, Name: s.name}
-	s.membership = membership.New(self, membership.DefaultConfig(), s.disk, owner{w, s}, rand)
+	s.membership = membership.New(self, membership.DefaultConfig(), s.disk, owner{net: w, site: s}, rand)
 	for _, other := range w.sites {
 		if other != s {
 			s.membership.ObservePeer(w.now, other.id, other.disk.Epoch.Number)
@@ -143,9 +159,9 @@ func (w *net) step() {
 // nearest returns the first site of another region, or the last one if distances are reversed for
 // s.
 func (w *net) nearest(s *site) (nearest store.NodeID) {
-	turned := w.nearestReversed || (w.nearestDiffers && slices.Index(w.sites, s) >= len(w.sites)/2)
+	reversed := w.nearestReversed || (w.nearestDiffers && slices.Index(w.sites, s) >= len(w.sites)/2)
 	for _, other := range w.sites {
-		if other.region != s.region && (nearest == "" || turned) {
+		if other.region != s.region && (nearest == "" || reversed) {
 			nearest = other.id
 		}
 	}
@@ -204,10 +220,11 @@ func (o owner) Resolved() clock.Timestamp {
 	return clock.Timestamp{Wall: math.MaxInt64}
 }
 
-func (o owner) ClocksAgree(id store.NodeID) bool { return id != o.net.inadmissible }
+func (o owner) ClocksAgree(store.NodeID) bool { return true }
 
 func (o owner) Tiebreaker() store.NodeID { return o.net.nearest(o.site) }
 
+// grantDuration is the default lease with its slack.
 const grantDuration = 1050 * time.Millisecond
 
 // checkGrantors compares all grantor sets in use: any two majorities of a region must share a
@@ -215,8 +232,8 @@ const grantDuration = 1050 * time.Millisecond
 func (w *net) checkGrantors() {
 	for _, a := range w.sites {
 		for _, g := range w.sites {
-			r := g.disk.Epoch.GrantorSet(a.region)
-			if !g.down && slices.Contains(r.Grantors, g.id) && a.disk.Epoch.GrantorSet(a.region).Epoch >= r.Epoch {
+			set := g.disk.Epoch.GrantorSet(a.region)
+			if !g.down && slices.Contains(set.Grantors, g.id) && a.disk.Epoch.GrantorSet(a.region).Epoch >= set.Epoch {
 				w.grantedUntil[[2]store.NodeID{a.id, g.id}] = w.now + grantDuration
 			}
 		}
@@ -230,24 +247,29 @@ func (w *net) checkGrantors() {
 	}
 }
 
+// compareGrantors fails if a and b could each get a lease from a majority of the grantors that they know, without
+// using the same grantor.
 func (w *net) compareGrantors(a, b *site) {
-	s := a.disk.Epoch.GrantorSet(a.region).Grantors
-	t := b.disk.Epoch.GrantorSet(a.region).Grantors
-	var onlyS, onlyT, both int
+	ofA := a.disk.Epoch.GrantorSet(a.region).Grantors
+	ofB := b.disk.Epoch.GrantorSet(a.region).Grantors
+	var onlyA, onlyB, both int
 	for _, g := range w.sites {
-		inS := slices.Contains(s, g.id) && w.grantedUntil[[2]store.NodeID{a.id, g.id}] > w.now
-		inT := slices.Contains(t, g.id) && w.grantedUntil[[2]store.NodeID{b.id, g.id}] > w.now
+		grantsA := slices.Contains(ofA, g.id) && w.grantedUntil[[2]store.NodeID{a.id, g.id}] > w.now
+		grantsB := slices.Contains(ofB, g.id) && w.grantedUntil[[2]store.NodeID{b.id, g.id}] > w.now
 		switch {
-		case inS && inT:
+		case grantsA && grantsB:
 			both++
-		case inS:
-			onlyS++
-		case inT:
-			onlyT++
+		case grantsA:
+			onlyA++
+		case grantsB:
+			onlyB++
 		}
 	}
-	if len(s) > 0 && max(0, len(s)/2+1-onlyS)+max(0, len(t)/2+1-onlyT) <= both {
-		w.failure = fmt.Sprintf("at %v: grantors %v of %s at %s and %v at %s have majorities without a common node", w.now, s, a.region, a.id, t, b.id)
+	neededByA := max(0, len(ofA)/2+1-onlyA)
+	neededByB := max(0, len(ofB)/2+1-onlyB)
+	if len(ofA) > 0 && neededByA+neededByB <= both {
+		w.failure = fmt.Sprintf("at %v: grantors %v of %s at %s and %v at %s have majorities without a common node",
+			w.now, ofA, a.region, a.id, ofB, b.id)
 	}
 }
 
@@ -260,14 +282,16 @@ func (w *net) hasExpectedGrantors() bool {
 			own = append(own, nearest)
 		}
 		want := min(len(own), membership.MaxGrantors)
-		has := e.GrantorSet(s.region).Grantors
-		if len(has) != want || (len(own) <= want && slices.ContainsFunc(own, func(id store.NodeID) bool { return !slices.Contains(has, id) })) {
+		got := e.GrantorSet(s.region).Grantors
+		omitted := func(id store.NodeID) bool { return !slices.Contains(got, id) }
+		if len(got) != want || (len(own) <= want && slices.ContainsFunc(own, omitted)) {
 			return false
 		}
 	}
 	return true
 }
 
+// members returns the size of the largest epoch that any site has.
 func (w *net) members() int {
 	most := 0
 	for _, s := range w.sites {

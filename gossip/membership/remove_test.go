@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
@@ -52,23 +51,24 @@ func (w *net) allKnow(id store.NodeID, member bool) bool {
 // must call Leave again.
 func TestLeavingNodeWaitsForItsOwnerInEachEpoch(t *testing.T) {
 	epoch := membership.Epoch{Number: 1, Cluster: 1, Members: []membership.Member{{Node: "a"}, {Node: "b"}}}
-	r := membership.New(nodeA, membership.DefaultConfig(), membership.HardState{Epoch: epoch}, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
+	a := newNodeA(membership.DefaultConfig(), membership.HardState{Epoch: epoch})
 	up := func() []store.NodeID { return []store.NodeID{"b", "c"} }
 	asksToLeave := func(now time.Duration) bool {
-		r.Tick(now, up)
-		return slices.ContainsFunc(r.TakeMessages(), func(env membership.Envelope) bool { return env.Message.Step == membership.LeaveRequest })
+		a.Tick(now, up)
+		isLeaveRequest := func(env membership.Envelope) bool { return env.Message.Step == membership.LeaveRequest }
+		return slices.ContainsFunc(a.TakeMessages(), isLeaveRequest)
 	}
-	r.Leave(0)
+	a.Leave(0)
 	if !asksToLeave(0) {
 		t.Fatal("a does not ask to be removed after Leave")
 	}
 	epoch.Number = 2
 	epoch.Members = []membership.Member{{Node: "a"}, {Node: "c"}}
-	r.Receive(time.Second, "b", &membership.Message{Step: membership.Decided, Value: epoch})
+	a.Receive(time.Second, "b", &membership.Message{Step: membership.Decided, Value: epoch})
 	if asksToLeave(2 * time.Second) {
 		t.Error("a asks c to remove it, but has handed no writes to c")
 	}
-	r.Leave(3 * time.Second)
+	a.Leave(3 * time.Second)
 	if !asksToLeave(3 * time.Second) {
 		t.Error("a does not ask to be removed after the second Leave")
 	}
@@ -78,17 +78,17 @@ func TestLeavingNodeWaitsForItsOwnerInEachEpoch(t *testing.T) {
 func TestRemovalWaitsUntilFormerGrantsExpire(t *testing.T) {
 	cfg := membership.DefaultConfig()
 	epoch := membership.Epoch{Number: 1, Cluster: 1, Members: []membership.Member{{Node: "a"}, {Node: "b"}, {Node: "c"}}}
-	r := membership.New(nodeA, cfg, membership.HardState{Epoch: epoch}, stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} }), func(string, uint64, uint64) uint64 { return 0 })
+	a := newNodeA(cfg, membership.HardState{Epoch: epoch})
 	next := epoch
 	next.Number = 2
 	const adopted = time.Second
-	r.Receive(adopted, "b", &membership.Message{Step: membership.Decided, Value: next})
-	if err := r.Forget(adopted, []store.NodeID{"c"}, true); err != nil {
+	a.Receive(adopted, "b", &membership.Message{Step: membership.Decided, Value: next})
+	if err := a.Forget(adopted, []store.NodeID{"c"}, true); err != nil {
 		t.Fatal(err)
 	}
 	for now := adopted; now < adopted+cfg.GrantExpiry+cfg.RetryTimeout; now += 10 * time.Millisecond {
-		r.Tick(now, func() []store.NodeID { return []store.NodeID{"b"} })
-		removes := slices.ContainsFunc(r.TakeMessages(), func(env membership.Envelope) bool { return len(env.Message.Removals) > 0 })
+		a.Tick(now, func() []store.NodeID { return []store.NodeID{"b"} })
+		removes := slices.ContainsFunc(a.TakeMessages(), func(env membership.Envelope) bool { return len(env.Message.Removals) > 0 })
 		if removes && now < adopted+cfg.GrantExpiry {
 			t.Fatalf("the ballot starts %v after the epoch, want at least %v", now-adopted, cfg.GrantExpiry)
 		}
@@ -110,29 +110,26 @@ func TestMinorityForgetsNobody(t *testing.T) {
 	if err := a.membership.Forget(w.now, ids, true); err != nil {
 		t.Fatal(err)
 	}
-	for range 3000 {
-		w.step()
-	}
+	w.run(30 * time.Second)
 	if got := w.members(); got != 5 || a.disk.Epoch.Number != w.sites[4].disk.Epoch.Number {
 		t.Errorf("two of five decided epoch %d of %d members", a.disk.Epoch.Number, got)
 	}
 	err := a.membership.Forget(w.now, ids, true)
 	if err == nil || !strings.Contains(err.Error(), "no majority: this node reaches 2 of 5 members and needs 3") {
-		t.Errorf("Forget of the majority = %v, want that there is none", err)
+		t.Errorf("Forget of the majority = %v, want an error that says that there is no majority", err)
 	}
 }
 
 func TestForgetExplainsRejection(t *testing.T) {
 	w := grownNet(t, 1, 5)
-	w.sites[3].down, w.sites[4].down = true, true
-	for range 600 {
-		w.step()
-	}
+	w.sites[3].down = true
+	w.sites[4].down = true
+	w.run(6 * time.Second)
 	a := w.sites[0].membership
 	tests := []struct {
 		names []store.NodeID
 		force bool
-		want  string // empty for none
+		want  string // part of the error, or empty if there must be none
 	}{
 		{[]store.NodeID{"n3"}, false, "also silent: n4"},
 		{[]store.NodeID{"n0"}, true, "n0 is the node that got the request"},
@@ -142,7 +139,7 @@ func TestForgetExplainsRejection(t *testing.T) {
 	}
 	for _, tt := range tests {
 		err := a.Forget(w.now, tt.names, tt.force)
-		if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
+		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("Forget(%v, force %v) = %v, want %q", tt.names, tt.force, err, tt.want)
 		}
 	}
@@ -153,7 +150,13 @@ func TestForgetExplainsRejection(t *testing.T) {
 
 func TestFindByNameOrID(t *testing.T) {
 	e := membership.Epoch{Members: []membership.Member{{Node: "a", Name: "one"}, {Node: "b", Name: "two"}, {Node: "c", Name: "two"}}}
-	for name, want := range map[string]string{"a": "a", "one": "a", "c": "c", "two": "2 members", "three": `no member has the name or id "three"`} {
+	for name, want := range map[string]string{
+		"a":     "a",
+		"one":   "a",
+		"c":     "c",
+		"two":   "2 members",
+		"three": `no member has the name or id "three"`,
+	} {
 		id, err := e.Find(name)
 		if got := fmt.Sprint(id, err); !strings.Contains(got, want) {
 			t.Errorf("Find(%q) = %q, %v, want %s", name, id, err, want)
@@ -165,7 +168,7 @@ func TestNodeSilentPastTheHorizonIsRemoved(t *testing.T) {
 	w := grownNet(t, 1, 4)
 	gone := w.sites[0] // the lowest id, which would start the ballot
 	gone.down = true
-	w.until(time.Second, func() bool { return false }) // so that none of its messages are in flight
+	w.run(time.Second) // so that none of its messages are in flight
 	horizon := membership.DefaultConfig().Horizon
 	w.now += horizon - 10*time.Second
 	for _, s := range w.sites {
@@ -173,12 +176,12 @@ func TestNodeSilentPastTheHorizonIsRemoved(t *testing.T) {
 			s.membership.ObservePeer(w.now, other.id, other.disk.Epoch.Number)
 		}
 	}
-	w.until(5*time.Second, func() bool { return false })
+	w.run(5 * time.Second)
 	if !w.allKnow(gone.id, true) {
-		t.Fatal("removed before the horizon")
+		t.Fatal("the silent node was removed before the horizon")
 	}
 	if !w.until(20*time.Second, func() bool { return w.allKnow(gone.id, false) }) {
-		t.Error("not removed after the horizon")
+		t.Error("the silent node is still a member after the horizon")
 	}
 }
 
@@ -191,11 +194,11 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 	w.sites[0].membership.Bootstrap()
 	w.flush(w.sites[0])
 	if !w.until(20*time.Second, w.allJoined) {
-		t.Fatal("three are not members")
+		t.Fatal("the cluster of three does not form")
 	}
 	w.add("b2", "b", "r")
 	if w.until(10*time.Second, func() bool { return !w.allKnow("b2", false) }) {
-		t.Fatal("admitted while a member with its name is up")
+		t.Fatal("b2 was admitted while a member with its name is connected")
 	}
 	w.sites[1].down = true
 	replaced := func() bool {
@@ -212,9 +215,7 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 	}
 	// Node b was only slow. Now it is a newcomer whose name is taken.
 	w.boot(w.sites[1])
-	for range 1000 {
-		w.step()
-	}
+	w.run(10 * time.Second)
 	if !w.allKnow("b", false) {
 		t.Error("b is a member beside b2, which has its name")
 	}
@@ -251,17 +252,15 @@ func TestManyNewcomersReplaceTheirNamesakes(t *testing.T) {
 // Members of the next epoch may not hold the leaving node's writes.
 func TestLeaveRequestHoldsForOneEpoch(t *testing.T) {
 	w := grownNet(t, 1, 4)
-	leavingSite, proposer := w.sites[3], w.sites[0]
+	leaver, proposer := w.sites[3], w.sites[0]
 	request := membership.Message{Step: membership.LeaveRequest, Number: proposer.disk.Epoch.Number + 1}
-	proposer.membership.Receive(w.now, leavingSite.id, &request)
+	proposer.membership.Receive(w.now, leaver.id, &request)
 	next := proposer.disk.Epoch
 	next.Number++
 	proposer.membership.Receive(w.now, w.sites[1].id, &membership.Message{Step: membership.Decided, Value: next})
-	for range 1000 {
-		w.step()
-	}
-	if !w.allKnow(leavingSite.id, true) {
-		t.Error("it is removed, though it did not ask in the new epoch")
+	w.run(10 * time.Second)
+	if !w.allKnow(leaver.id, true) {
+		t.Error("the node was removed, although it did not ask for that in the new epoch")
 	}
 }
 
@@ -270,13 +269,13 @@ func TestRemovedNodeIsNoGrantor(t *testing.T) {
 	w := grownNet(t, 1, 8)
 	w.until(20*time.Second, func() bool { return len(w.sites[0].disk.Epoch.GrantorSets[0].Grantors) == 4 })
 	gone := w.sites[0].disk.Epoch.GrantorSets[0].Grantors[3]
-	w.until(5*time.Second, func() bool { return false }) // the change of grantors is over
+	w.run(5 * time.Second) // the change of grantors is over
 	w.sites[slices.IndexFunc(w.sites, func(s *site) bool { return s.id == gone })].down = true
 	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone}, true); err != nil {
 		t.Fatal(err)
 	}
 	epoch := &w.sites[0].disk.Epoch
-	if !w.until(20*time.Second, func() bool { _, removed := epoch.WasRemoved(gone); return removed }) {
+	if !w.until(20*time.Second, func() bool { return w.removed(gone) }) {
 		t.Fatal("the node is not removed")
 	}
 	if grantors := epoch.GrantorSets[0].Grantors; len(grantors) != 3 || slices.Contains(grantors, gone) {
@@ -298,7 +297,7 @@ func TestManyMembersRemoveOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		startedAt := w.now
-		if !w.until(20*time.Second, func() bool { _, removed := w.sites[0].disk.Epoch.WasRemoved(gone.id); return removed }) {
+		if !w.until(20*time.Second, func() bool { return w.removed(gone.id) }) {
 			t.Errorf("seed %d: %s is still a member after %v and %d epochs", seed, gone.id, w.now-startedAt, w.sites[0].disk.Epoch.Number)
 		}
 	}
@@ -326,7 +325,7 @@ func TestForgetEndsWhenItsTargetReturns(t *testing.T) {
 		w.until(time.Second, removed)
 		busy.inSnapshot = false
 		if got := w.until(5*time.Minute, removed); got != force {
-			t.Errorf("with force %v, the returned member was removed: %v", force, got)
+			t.Errorf("with force %v, the returned member was removed: %v, want %v", force, got, force)
 		}
 		if got := asked.membership.Forgetting(); len(got) > 0 {
 			t.Errorf("with force %v, Forgetting = %v in the end, want none", force, got)

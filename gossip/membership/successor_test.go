@@ -4,17 +4,15 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
 
 // restart returns node a with the given hard state, after its first input.
 func restart(saved membership.HardState) *membership.Membership {
-	owner := stubOwner(func() clock.Timestamp { return clock.Timestamp{Wall: 1} })
-	r := membership.New(nodeA, membership.DefaultConfig(), saved, owner, func(string, uint64, uint64) uint64 { return 0 })
-	r.Tick(bootedAt, noPeers)
-	return r
+	a := newNodeA(membership.DefaultConfig(), saved)
+	a.Tick(bootedAt, noPeers)
+	return a
 }
 
 // bootedAt is the time of a node's first input, because a monotonic clock may start anywhere.
@@ -58,23 +56,23 @@ func TestForeignEpoch(t *testing.T) {
 		{name: "the node started just before the partition", own: member, theirs: successor, met: "b", want: ignores},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := restart(membership.HardState{Epoch: tt.own})
-			r.ObservePeer(bootedAt, "b", tt.own.Number) // an epoch arrives over a connection
+			a := restart(membership.HardState{Epoch: tt.own})
+			a.ObservePeer(bootedAt, "b", tt.own.Number) // an epoch arrives over a connection
 			if tt.met != "" {
-				r.Meet(tt.met)
+				a.Meet(tt.met)
 			}
-			r.Receive(bootedAt+tt.after, "b", &membership.Message{Step: membership.Decided, Value: tt.theirs})
+			a.Receive(bootedAt+tt.after, "b", &membership.Message{Step: membership.Decided, Value: tt.theirs})
 			got := ignores
 			switch {
-			case r.Yields():
+			case a.Yields():
 				got = yields
-			case r.Epoch().Cluster == tt.theirs.Cluster:
+			case a.Epoch().Cluster == tt.theirs.Cluster:
 				got = adopts
 			}
 			if got != tt.want {
 				t.Errorf("the node %s the epoch, want: it %s it", got, tt.want)
 			}
-			if saved, _ := r.Save(); restart(saved).Yields() {
+			if saved, _ := a.Save(); restart(saved).Yields() {
 				t.Error("the node still yields after a restart")
 			}
 		})

@@ -27,14 +27,14 @@ func TestFewerThanAMajorityAreVouchedFor(t *testing.T) {
 		complete, acked []int64
 		want            int64
 	}{
-		{"none", []int64{5, 6, 7}, []int64{0, 0, 0}, 5},
+		{"no member is vouched for", []int64{5, 6, 7}, []int64{0, 0, 0}, 5},
 		{"one of three", []int64{1, 6, 7}, []int64{5, 0, 0}, 5},
-		{"less than others closed", []int64{1, 3, 7}, []int64{5, 0, 0}, 3},
+		{"another member is further behind", []int64{1, 3, 7}, []int64{5, 0, 0}, 3},
 		{"two of three", []int64{1, 2, 7}, []int64{5, 5, 0}, 2},
 		{"two of four", []int64{1, 8, 2, 7}, []int64{5, 0, 6, 0}, 5},
 		{"three of four", []int64{1, 8, 2, 3}, []int64{5, 0, 6, 7}, 3},
 		{"two of five", []int64{1, 8, 2, 9, 9}, []int64{5, 0, 6, 0, 0}, 5},
-		{"less than it had closed itself", []int64{6, 6, 7}, []int64{5, 0, 0}, 6},
+		{"the member's own closed timestamp is later", []int64{6, 6, 7}, []int64{5, 0, 0}, 6},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

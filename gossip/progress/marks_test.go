@@ -27,7 +27,7 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 			} else {
 				r := Report{Closed: c, Lags: make([]byte, LagBytes(n))}
 				for i := range r.Lags {
-					r.Lags[i] = byte(random.Uint32()) & 0x3f
+					r.Lags[i] = byte(random.Uint32()) & 0x3f // the second lag in each byte stays short
 				}
 				to := from + random.IntN(n-from+1)
 				units := r.units()
@@ -49,7 +49,8 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 			sorted := slices.SortedFunc(slices.Values(plain), clock.Timestamp.Compare)
 			below, _ := slices.BinarySearchFunc(sorted, c, clock.Timestamp.Compare)
 			if m.least() != sorted[0] || m.countBelow(c) != below || !slices.Equal(m.sorted(), sorted) {
-				t.Fatalf("seed %d: of %v: least = %v, countBelow(%v) = %d, sorted = %v", seed, plain, m.least(), c, m.countBelow(c), m.sorted())
+				t.Fatalf("seed %d: of %v: least = %v, countBelow(%v) = %d, sorted = %v",
+					seed, plain, m.least(), c, m.countBelow(c), m.sorted())
 			}
 		}
 	}

@@ -10,40 +10,40 @@ import (
 func TestLagsRoundDown(t *testing.T) {
 	const now = 1000 * lagUnit
 	tests := []struct {
-		name    string
-		best    int64
-		heard   int64 // -1 for nothing
-		hearer2 int64
+		name      string
+		complete  int64 // the true timestamp
+		firstHop  int64 // what the receiver of the report learns, or -1 for nothing
+		secondHop int64 // what the next node learns from that receiver
 	}{
-		{"at once", now, now, now},
+		{"no lag", now, now, now},
 		{"ahead of the sender", now + 5*lagUnit, now, now},
-		{"within the unit", now + 1, now, now},
-		{"just below", now - 1, now - lagUnit, now - lagUnit},
-		{"a unit", now - lagUnit, now - lagUnit, now - lagUnit},
-		{"a second", now - 8*lagUnit, now - 8*lagUnit, now - 8*lagUnit},
+		{"ahead within the same unit", now + 1, now, now},
+		{"a nanosecond behind", now - 1, now - lagUnit, now - lagUnit},
+		{"one unit behind", now - lagUnit, now - lagUnit, now - lagUnit},
+		{"a second behind", now - 8*lagUnit, now - 8*lagUnit, now - 8*lagUnit},
 		{"between coarse steps", now - 9*lagUnit, now - 10*lagUnit, now - 10*lagUnit},
-		{"the most", now - 64*lagUnit, now - 64*lagUnit, now - 64*lagUnit},
-		{"more than that", now - 65*lagUnit, -1, -1},
-		{"nothing known", 0, -1, -1},
+		{"the longest lag", now - 64*lagUnit, now - 64*lagUnit, now - 64*lagUnit},
+		{"beyond the longest lag", now - 65*lagUnit, -1, -1},
+		{"an unknown timestamp", 0, -1, -1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			best := tt.best
-			for i, want := range []int64{tt.heard, tt.hearer2} {
-				table := tableOf([]int64{0, best, 0}, []int64{0, 0, 0})
+			complete := tt.complete
+			for i, want := range []int64{tt.firstHop, tt.secondHop} {
+				table := tableOf([]int64{0, complete, 0}, []int64{0, 0, 0})
 				table.closed.Wall = now
-				c := table.Report()
-				if len(c.Lags) != 2 || lag(c.Lags, 0) != lagUnknown || lag(c.Lags, 2) != lagUnknown {
-					t.Fatalf("lags of 3 members, of whom one is known, are %x", c.Lags)
+				lags := table.Report().Lags
+				if len(lags) != 2 || lag(lags, 0) != lagUnknown || lag(lags, 2) != lagUnknown {
+					t.Fatalf("the lags of 3 members are %x, want 2 bytes in which the first and the last are unknown", lags)
 				}
 				got := int64(-1)
-				if lag := lag(c.Lags, 1); lag != lagUnknown {
-					got = now - lagSteps[lag]*lagUnit
+				if step := lag(lags, 1); step != lagUnknown {
+					got = now - lagSteps[step]*lagUnit
 				}
 				if got != want {
-					t.Fatalf("at telling %d, %d units is heard as %d, want %d", i+1, best/lagUnit, got/lagUnit, want/lagUnit)
+					t.Fatalf("at hop %d, %d units are reported as %d, want %d", i+1, complete/lagUnit, got/lagUnit, want/lagUnit)
 				}
-				best = max(got, 0)
+				complete = max(got, 0)
 			}
 		})
 	}

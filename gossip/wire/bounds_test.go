@@ -45,13 +45,6 @@ func TestDecodeAtBounds(t *testing.T) {
 		}
 		return l
 	}
-	texts := func(n int) any {
-		var l list
-		for i := range n {
-			l = append(l, fmt.Sprintf("%04d", i))
-		}
-		return l
-	}
 	nodes := func(n int) any {
 		var l list
 		for i := range n {
@@ -66,6 +59,8 @@ func TestDecodeAtBounds(t *testing.T) {
 		}
 		return l
 	}
+	manifestWithChunkBytes := func(n int) any { return fields{packedUpload, n, n, packedHash} }
+	manifestWithChunks := func(n int) any { return fields{packedUpload, n, 1, make([]byte, 32*n)} }
 	tests := []struct {
 		name  string
 		limit int
@@ -81,8 +76,8 @@ func TestDecodeAtBounds(t *testing.T) {
 		{"large value", store.MaxValue, func(n int) any {
 			return fields{packedUpload, n, store.MaxChunk, make([]byte, 32*25)}
 		}, kindLogBatch, packedLogBatch, []int{3, 0, 3}},
-		{"chunk bytes", store.MaxChunk, func(n int) any { return fields{packedUpload, n, n, packedHash} }, kindOffer, packedOffer, []int{0}},
-		{"chunks", store.MaxChunks, func(n int) any { return fields{packedUpload, n, 1, make([]byte, 32*n)} }, kindOffer, packedOffer, []int{0}},
+		{"chunk bytes", store.MaxChunk, manifestWithChunkBytes, kindOffer, packedOffer, []int{0}},
+		{"chunks", store.MaxChunks, manifestWithChunks, kindOffer, packedOffer, []int{0}},
 		{"pieces", gossip.MaxPieces, func(n int) any {
 			var l list
 			for range n {
@@ -119,7 +114,7 @@ func TestDecodeAtBounds(t *testing.T) {
 		{"removed members", membership.MaxRemoved, removed, kindMembership, packedMembership, []int{4, 7}},
 		{"ranges of a removed member", membership.MaxRanges, ranges, kindMembership, packedMembership, []int{4, 7, 0, 9}},
 		{"ranges of a report", membership.MaxRanges, ranges, kindMembership, packedMembership, []int{10}},
-		{"removals", wire.MaxMembers, texts, kindMembership, packedMembership, []int{9}},
+		{"removals", wire.MaxMembers, nodes, kindMembership, packedMembership, []int{9}},
 		{"members", wire.MaxMembers, members, kindMembership, packedMembership, []int{4, 2}},
 		{"grantor sets", wire.MaxMembers, regions, kindMembership, packedMembership, []int{4, 6}},
 		{"grantors", membership.MaxGrantors, nodes, kindMembership, packedMembership, []int{4, 6, 0, 1}},
@@ -167,19 +162,19 @@ func TestAppendAtBounds(t *testing.T) {
 	textOf := func(n int) string { return strings.Repeat("x", n) }
 	entry := func(set func(e *store.Entry, n int)) func(int) gossip.Message {
 		return func(n int) gossip.Message {
-			f := singleWrite()
-			set(f.Entries[0], n)
-			return f
+			batch := singleWrite()
+			set(batch.Entries[0], n)
+			return batch
 		}
 	}
-	closed := func(set func(c *progress.Report, n int)) func(int) gossip.Message {
+	report := func(set func(r *progress.Report, n int)) func(int) gossip.Message {
 		return func(n int) gossip.Message {
 			s := &gossip.Status{Progress: &progress.Report{Closed: at(1, 0), Lags: []byte{0}}}
 			set(s.Progress, n)
 			return s
 		}
 	}
-	stableVotes := func(set func(t *progress.Votes, n int)) func(int) gossip.Message {
+	stableVotes := func(set func(v *progress.Votes, n int)) func(int) gossip.Message {
 		return func(n int) gossip.Message {
 			s := &gossip.Status{StableVotes: &progress.Votes{At: at(1, 0), Have: []byte{0}}}
 			set(s.StableVotes, n)
@@ -193,7 +188,7 @@ func TestAppendAtBounds(t *testing.T) {
 			return m
 		}
 	}
-	asked := func(set func(m *lease.Message, n int)) func(int) gossip.Message {
+	reply := func(set func(m *lease.Message, n int)) func(int) gossip.Message {
 		return func(n int) gossip.Message {
 			m := leaseReply()
 			set(&m.Message, n)
@@ -212,19 +207,26 @@ func TestAppendAtBounds(t *testing.T) {
 		bad     int
 		message func(n int) gossip.Message
 	}{
-		{"node id", store.MaxNodeID, store.MaxNodeID + 1, entry(func(e *store.Entry, n int) { e.Version.Origin.Node = store.NodeID(textOf(n)) })},
-		{"least node id", 1, 0, entry(func(e *store.Entry, n int) { e.Version.Origin.Node = store.NodeID(textOf(n)) })},
+		{"node id", store.MaxNodeID, store.MaxNodeID + 1, entry(func(e *store.Entry, n int) {
+			e.Version.Origin.Node = store.NodeID(textOf(n))
+		})},
+		{"minimum of node id", 1, 0, entry(func(e *store.Entry, n int) { e.Version.Origin.Node = store.NodeID(textOf(n)) })},
 		{"namespace", store.MaxNamespace, store.MaxNamespace + 1, entry(func(e *store.Entry, n int) { e.Key.Namespace = textOf(n) })},
 		{"name", store.MaxName, store.MaxName + 1, entry(func(e *store.Entry, n int) { e.Key.Name = textOf(n) })},
 		{"value", store.MaxInline, store.MaxInline + 1, entry(func(e *store.Entry, n int) { e.Value = bytesOf(n) })},
 		{"metadata", store.MaxMetadata, store.MaxMetadata + 1, entry(func(e *store.Entry, n int) { e.Metadata = bytesOf(n) })},
-		{"value of a tombstone", 0, 1, entry(func(e *store.Entry, n int) { e.Tombstone, e.Value = true, bytesOf(n) })},
+		{"value of a tombstone", 0, 1, entry(func(e *store.Entry, n int) {
+			e.Tombstone = true
+			e.Value = bytesOf(n)
+		})},
 		{"expires", 0, -1, entry(func(e *store.Entry, n int) { e.Expires = int64(n) })},
 		{"seq", 1, 0, entry(func(e *store.Entry, n int) { e.Seq = uint64(n) })},
 		{"wall of a version", 0, -1, entry(func(e *store.Entry, n int) { e.Version.Timestamp.Wall = int64(n) })},
 		{"wall of an incarnation", 0, -1, entry(func(e *store.Entry, n int) { e.Version.Origin.Incarnation.Start.Wall = int64(n) })},
 		{"request", store.MaxRequest, store.MaxRequest + 1, entry(func(e *store.Entry, n int) { e.Request = textOf(n) })},
-		{"context versions", store.MaxContextVersions, store.MaxContextVersions + 1, entry(func(e *store.Entry, n int) { e.Context.Versions = versionsOf(n) })},
+		{"context versions", store.MaxContextVersions, store.MaxContextVersions + 1, entry(func(e *store.Entry, n int) {
+			e.Context.Versions = versionsOf(n)
+		})},
 		{"wall of a context version", 0, -1, entry(func(e *store.Entry, n int) {
 			e.Context.Versions = versionsOf(1)
 			e.Context.Versions[0].Timestamp.Wall = int64(n)
@@ -233,7 +235,7 @@ func TestAppendAtBounds(t *testing.T) {
 			e.Restored = &store.Restoration{Original: store.Version{Origin: store.Origin{Node: store.NodeID(textOf(n))}}}
 		})},
 		{"wall of context through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.Through.Wall = int64(n) })},
-		{"wall of context maybe", 0, -1, entry(func(e *store.Entry, n int) { e.Context.MaybeThrough.Wall = int64(n) })},
+		{"wall of context maybe through", 0, -1, entry(func(e *store.Entry, n int) { e.Context.MaybeThrough.Wall = int64(n) })},
 		{"bookmark dots", store.MaxDots, store.MaxDots + 1, entry(func(e *store.Entry, n int) { e.Bookmark.Dots = seenDots(n) })},
 		{"wall of a bookmark dot", 0, -1, entry(func(e *store.Entry, n int) {
 			e.Bookmark.Dots = seenDots(1)
@@ -243,9 +245,9 @@ func TestAppendAtBounds(t *testing.T) {
 		{"wall of bookmark stable", 0, -1, entry(func(e *store.Entry, n int) { e.Bookmark.Stable.Wall = int64(n) })},
 		{"wall clock of a status", 0, -1, func(n int) gossip.Message { return &gossip.Status{Wall: int64(n)} }},
 		{"wall of a row", 0, -1, func(n int) gossip.Message {
-			f := singleWrite()
-			f.Rows[0].Timestamp.Wall = int64(n)
-			return f
+			batch := singleWrite()
+			batch.Rows[0].Timestamp.Wall = int64(n)
+			return batch
 		}},
 		{"wall of a stable timestamp", 0, -1, func(n int) gossip.Message {
 			s := &gossip.Status{}
@@ -253,38 +255,38 @@ func TestAppendAtBounds(t *testing.T) {
 			return s
 		}},
 		{"rows", 1, 0, func(n int) gossip.Message {
-			f := singleWrite()
-			f.Rows = f.Rows[:n]
-			f.Entries = f.Entries[:n]
-			return f
+			batch := singleWrite()
+			batch.Rows = batch.Rows[:n]
+			batch.Entries = batch.Entries[:n]
+			return batch
 		}},
 		{"numbers left for the rows", 1, 0, func(n int) gossip.Message {
-			f := singleWrite()
-			f.From = math.MaxUint64 - uint64(n)
-			return f
+			batch := singleWrite()
+			batch.From = math.MaxUint64 - uint64(n)
+			return batch
 		}},
-		{"least entry of a row", 0, -1, func(n int) gossip.Message {
-			f := batchOf(2)
-			f.Rows = append(f.Rows, gossip.BatchRow{Entry: n})
-			return f
+		{"minimum of entry of a row", 0, -1, func(n int) gossip.Message {
+			batch := batchOf(2)
+			batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: n})
+			return batch
 		}},
 		{"entry of a row", 1, 2, func(n int) gossip.Message {
-			f := batchOf(2)
-			f.Rows = append(f.Rows, gossip.BatchRow{Entry: n})
-			return f
+			batch := batchOf(2)
+			batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: n})
+			return batch
 		}},
 		{"entries for the rows", 2, 3, func(n int) gossip.Message {
-			f := batchOf(3)
-			f.Rows = f.Rows[:2]
-			f.Entries = f.Entries[:n]
-			return f
+			batch := batchOf(3)
+			batch.Rows = batch.Rows[:2]
+			batch.Entries = batch.Entries[:n]
+			return batch
 		}},
 		{"entries of one key", 1, 2, func(n int) gossip.Message {
-			f := batchOf(2)
-			for _, e := range f.Entries[:n] {
+			batch := batchOf(2)
+			for _, e := range batch.Entries[:n] {
 				e.Key.Name = "same"
 			}
-			return f
+			return batch
 		}},
 		{"dots in order", 1, 2, func(n int) gossip.Message {
 			return &gossip.Status{Vector: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bcb"[n]))}}}
@@ -300,7 +302,7 @@ func TestAppendAtBounds(t *testing.T) {
 			return &gossip.Pull{From: vectorOf(2), Held: pullOf(n, 1).Held}
 		}},
 		{"patience", 0, 1, func(n int) gossip.Message { return &gossip.Mark{Patience: gossip.MaxPatience + time.Duration(n)} }},
-		{"least patience", 0, -1, func(n int) gossip.Message { return &gossip.Mark{Patience: time.Duration(n)} }},
+		{"minimum of patience", 0, -1, func(n int) gossip.Message { return &gossip.Mark{Patience: time.Duration(n)} }},
 		{"time of an echo", 0, -1, func(n int) gossip.Message { return &gossip.Echo{At: time.Duration(n)} }},
 		{"node id of a cancel", store.MaxNodeID, store.MaxNodeID + 1, func(n int) gossip.Message {
 			return &gossip.Cancel{Origin: origin(store.NodeID(textOf(n)))}
@@ -308,14 +310,18 @@ func TestAppendAtBounds(t *testing.T) {
 		{"imported dots in order", 1, 0, func(n int) gossip.Message {
 			return &gossip.Importing{Writes: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bc"[n]))}}}
 		}},
-		{"wall of a closed timestamp", 0, -1, closed(func(c *progress.Report, n int) { c.Closed.Wall = int64(n) })},
-		{"lags", (wire.MaxMembers + 1) / 2, (wire.MaxMembers+1)/2 + 1, closed(func(c *progress.Report, n int) { c.Lags = make([]byte, n) })},
-		{"acknowledged by each", 1, 2, closed(func(c *progress.Report, n int) { c.Acked = make([]byte, n) })},
-		{"least lags", 1, 0, closed(func(c *progress.Report, n int) { c.Lags = make([]byte, n) })},
-		{"stable votes", (wire.MaxMembers + 7) / 8, (wire.MaxMembers+7)/8 + 1, stableVotes(func(y *progress.Votes, n int) { y.Have = make([]byte, n) })},
-		{"least stable votes", 1, 0, stableVotes(func(y *progress.Votes, n int) { y.Have = make([]byte, n) })},
-		{"wall of stable votes", 0, -1, stableVotes(func(y *progress.Votes, n int) { y.At.Wall = int64(n) })},
-		{"least step", int(membership.Prepare), 0, func(n int) gossip.Message {
+		{"wall of a closed timestamp", 0, -1, report(func(r *progress.Report, n int) { r.Closed.Wall = int64(n) })},
+		{"lags", (wire.MaxMembers + 1) / 2, (wire.MaxMembers+1)/2 + 1, report(func(r *progress.Report, n int) {
+			r.Lags = make([]byte, n)
+		})},
+		{"acknowledged lags", 1, 2, report(func(r *progress.Report, n int) { r.Acked = make([]byte, n) })},
+		{"minimum of lags", 1, 0, report(func(r *progress.Report, n int) { r.Lags = make([]byte, n) })},
+		{"stable votes", (wire.MaxMembers + 7) / 8, (wire.MaxMembers+7)/8 + 1, stableVotes(func(v *progress.Votes, n int) {
+			v.Have = make([]byte, n)
+		})},
+		{"minimum of stable votes", 1, 0, stableVotes(func(v *progress.Votes, n int) { v.Have = make([]byte, n) })},
+		{"wall of stable votes", 0, -1, stableVotes(func(v *progress.Votes, n int) { v.At.Wall = int64(n) })},
+		{"minimum of step", int(membership.Prepare), 0, func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
 		{"step", int(membership.Introduction), int(membership.Introduction) + 1, decision(func(m *membership.Message, n int) {
@@ -325,10 +331,18 @@ func TestAppendAtBounds(t *testing.T) {
 		{"step without an epoch", int(membership.Accepted), int(membership.Decided), func(n int) gossip.Message {
 			return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Step(n)}}
 		}},
-		{"node id of a ballot", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) { m.Ballot.Node = store.NodeID(textOf(n)) })},
-		{"node id of an accepted ballot", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) { m.Accepted.Node = store.NodeID(textOf(n)) })},
-		{"region of a newcomer", wire.MaxLabel, wire.MaxLabel + 1, func(n int) gossip.Message { return joinRequest(membership.Member{Node: "n", Region: textOf(n)}) }},
-		{"name of a newcomer", wire.MaxLabel, wire.MaxLabel + 1, func(n int) gossip.Message { return joinRequest(membership.Member{Node: "n", Name: textOf(n)}) }},
+		{"node id of a ballot", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) {
+			m.Ballot.Node = store.NodeID(textOf(n))
+		})},
+		{"node id of an accepted ballot", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) {
+			m.Accepted.Node = store.NodeID(textOf(n))
+		})},
+		{"region of a newcomer", wire.MaxLabel, wire.MaxLabel + 1, func(n int) gossip.Message {
+			return joinRequest(membership.Member{Node: "n", Region: textOf(n)})
+		}},
+		{"name of a newcomer", wire.MaxLabel, wire.MaxLabel + 1, func(n int) gossip.Message {
+			return joinRequest(membership.Member{Node: "n", Name: textOf(n)})
+		}},
 		{"removals", wire.MaxMembers, wire.MaxMembers + 1, decision(func(m *membership.Message, n int) {
 			for i := range n {
 				m.Removals = append(m.Removals, store.NodeID(fmt.Sprintf("%05d", i)))
@@ -346,44 +360,71 @@ func TestAppendAtBounds(t *testing.T) {
 		{"ranges of all removed members", membership.MaxRanges - 1, membership.MaxRanges, decision(func(m *membership.Message, n int) {
 			m.Value.Removed = []membership.Removed{{Node: "a", Ranges: rangesOf("a", n)}, {Node: "b", Ranges: rangesOf("b", 1)}}
 		})},
-		{"ranges of a report", membership.MaxRanges, membership.MaxRanges + 1, decision(func(m *membership.Message, n int) { m.Held = rangesOf("a", n) })},
+		{"ranges of a report", membership.MaxRanges, membership.MaxRanges + 1, decision(func(m *membership.Message, n int) {
+			m.Held = rangesOf("a", n)
+		})},
 		{"node of a range", 1, 0, decision(func(m *membership.Message, n int) {
 			m.Value.Removed = []membership.Removed{{Node: "a", Ranges: rangesOf(store.NodeID("ba"[n:n+1]), 1)}}
 		})},
-		{"end of a range", 1, 0, decision(func(m *membership.Message, n int) { m.Held = rangesOf("a", 1); m.Held[0].Through = uint64(n) })},
-		{"wall of a removed member's resolved", 0, -1, decision(func(m *membership.Message, n int) { m.Value.Removed[0].Resolved.Wall = int64(n) })},
-		{"wall of a removed member's maximum", 0, -1, decision(func(m *membership.Message, n int) { m.Value.Removed[0].MaxTimestamp.Wall = int64(n) })},
+		{"end of a range", 1, 0, decision(func(m *membership.Message, n int) {
+			m.Held = rangesOf("a", 1)
+			m.Held[0].Through = uint64(n)
+		})},
+		{"wall of a removed member's resolved", 0, -1, decision(func(m *membership.Message, n int) {
+			m.Value.Removed[0].Resolved.Wall = int64(n)
+		})},
+		{"wall of a removed member's maximum", 0, -1, decision(func(m *membership.Message, n int) {
+			m.Value.Removed[0].MaxTimestamp.Wall = int64(n)
+		})},
 		{"number of an epoch", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Number = uint64(n) })},
 		{"nonce of a cluster", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Cluster = uint64(n) })},
 		{"proposer", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Proposer = store.NodeID(textOf(n)) })},
 		{"wall of a minimum timestamp", 0, -1, decision(func(m *membership.Message, n int) { m.Value.MinTimestamp.Wall = int64(n) })},
 		{"members", wire.MaxMembers, wire.MaxMembers + 1, func(n int) gossip.Message { return decided(n) }},
-		{"least members", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members = m.Value.Members[:n] })},
+		{"minimum of members", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members = m.Value.Members[:n] })},
 		{"members in order", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members[1].Node = m.Value.Members[n].Node })},
 		{"node id of a member", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members[0].Node = store.NodeID("-"[:n]) })},
-		{"region of a member", wire.MaxLabel, wire.MaxLabel + 1, decision(func(m *membership.Message, n int) { m.Value.Members[1].Region = textOf(n) })},
-		{"grantors", membership.MaxGrantors, membership.MaxGrantors + 1, decision(func(m *membership.Message, n int) { m.Value.GrantorSets[0].Grantors = ids(n) })},
-		{"regions in order", 1, 0, decision(func(m *membership.Message, n int) { m.Value.GrantorSets[1].Region = m.Value.GrantorSets[n].Region })},
-		{"name of a region", wire.MaxLabel, wire.MaxLabel + 1, decision(func(m *membership.Message, n int) { m.Value.GrantorSets[2].Region = "z" + textOf(n-1) })},
-		{"tiebreaker", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) { m.Tiebreaker = store.NodeID(textOf(n)) })},
+		{"region of a member", wire.MaxLabel, wire.MaxLabel + 1, decision(func(m *membership.Message, n int) {
+			m.Value.Members[1].Region = textOf(n)
+		})},
+		{"grantors", membership.MaxGrantors, membership.MaxGrantors + 1, decision(func(m *membership.Message, n int) {
+			m.Value.GrantorSets[0].Grantors = ids(n)
+		})},
+		{"regions in order", 1, 0, decision(func(m *membership.Message, n int) {
+			m.Value.GrantorSets[1].Region = m.Value.GrantorSets[n].Region
+		})},
+		{"name of a region", wire.MaxLabel, wire.MaxLabel + 1, decision(func(m *membership.Message, n int) {
+			m.Value.GrantorSets[2].Region = "z" + textOf(n-1)
+		})},
+		{"tiebreaker", store.MaxNodeID, store.MaxNodeID + 1, decision(func(m *membership.Message, n int) {
+			m.Tiebreaker = store.NodeID(textOf(n))
+		})},
 		{"wall of grants expired", 0, -1, decision(func(m *membership.Message, n int) { m.GrantsExpired.Wall = int64(n) })},
-		{"wall of a region's minimum", 0, -1, decision(func(m *membership.Message, n int) { m.Value.GrantorSets[0].MinResolved.Wall = int64(n) })},
+		{"wall of a region's minimum", 0, -1, decision(func(m *membership.Message, n int) {
+			m.Value.GrantorSets[0].MinResolved.Wall = int64(n)
+		})},
 		{"wall of a report", 0, -1, decision(func(m *membership.Message, n int) { m.Timestamp.Wall = int64(n) })},
 		{"wall of a resolved timestamp", 0, -1, decision(func(m *membership.Message, n int) { m.Resolved.Wall = int64(n) })},
 		{"proposer of a tag's holder set", store.MaxNodeID, store.MaxNodeID + 1, func(n int) gossip.Message {
 			return &gossip.Status{Tag: lease.Tag{Granted: lease.ID{Number: 1, Proposer: store.NodeID(textOf(n))}}}
 		}},
-		{"least step of a lease message", 1, 0, asked(func(m *lease.Message, n int) { m.Step = lease.Step(n) })},
-		{"step of a lease message", int(lease.Reply), int(lease.Reply) + 1, asked(func(m *lease.Message, n int) { m.Step = lease.Step(n) })},
+		{"minimum of step of a lease message", 1, 0, reply(func(m *lease.Message, n int) { m.Step = lease.Step(n) })},
+		{"step of a lease message", int(lease.Reply), int(lease.Reply) + 1, reply(func(m *lease.Message, n int) {
+			m.Step = lease.Step(n)
+		})},
 		{"region of a lease message", wire.MaxLabel, wire.MaxLabel + 1, func(n int) gossip.Message {
 			m := leaseReply()
 			m.Region = textOf(n)
 			return m
 		}},
-		{"proposer of a holder set", store.MaxNodeID, store.MaxNodeID + 1, asked(func(m *lease.Message, n int) { m.Holders.Proposer = store.NodeID(textOf(n)) })},
-		{"holders", wire.MaxHolders, wire.MaxHolders + 1, asked(func(m *lease.Message, n int) { m.Holders.Nodes = ids(n) })},
-		{"unreachable nodes", 2 * wire.MaxHolders, 2*wire.MaxHolders + 1, asked(func(m *lease.Message, n int) { m.Unreachable = ids(n) })},
-		{"node id of an unreachable node", 1, 0, asked(func(m *lease.Message, n int) { m.Unreachable = []store.NodeID{store.NodeID(textOf(n))} })},
+		{"proposer of a holder set", store.MaxNodeID, store.MaxNodeID + 1, reply(func(m *lease.Message, n int) {
+			m.Holders.Proposer = store.NodeID(textOf(n))
+		})},
+		{"holders", wire.MaxHolders, wire.MaxHolders + 1, reply(func(m *lease.Message, n int) { m.Holders.Nodes = ids(n) })},
+		{"unreachable nodes", 2 * wire.MaxHolders, 2*wire.MaxHolders + 1, reply(func(m *lease.Message, n int) { m.Unreachable = ids(n) })},
+		{"node id of an unreachable node", 1, 0, reply(func(m *lease.Message, n int) {
+			m.Unreachable = []store.NodeID{store.NodeID(textOf(n))}
+		})},
 		{"wall of a member", 0, -1, decision(func(m *membership.Message, n int) { m.Value.Members[1].Since.Wall = int64(n) })},
 	}
 	for _, tt := range tests {
@@ -419,14 +460,14 @@ func TestAppendAtBounds(t *testing.T) {
 func TestMaxFrame(t *testing.T) {
 	const each = store.MaxInline / 2
 	filled := func(size int) *gossip.LogBatch {
-		f := batchOf(wire.MaxFrame / (each + 100))
-		for _, e := range f.Entries {
+		batch := batchOf(wire.MaxFrame / (each + 100))
+		for _, e := range batch.Entries {
 			e.Value = make([]byte, each)
 		}
-		rest := size - len(encode(t, f))
-		f.Entries[0].Value = make([]byte, each+rest/2)
-		f.Entries[1].Value = make([]byte, each+rest-rest/2)
-		return f
+		rest := size - len(encode(t, batch))
+		batch.Entries[0].Value = make([]byte, each+rest/2)
+		batch.Entries[1].Value = make([]byte, each+rest-rest/2)
+		return batch
 	}
 	frame := encode(t, filled(wire.MaxFrame))
 	if len(frame) != wire.MaxFrame {
@@ -448,6 +489,7 @@ func TestMaxFrame(t *testing.T) {
 	}
 }
 
+// allocated returns how many bytes f allocates.
 func allocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -484,16 +526,16 @@ func TestClaimedLengthsAllocateNothing(t *testing.T) {
 // This frame has the most entries for its size.
 func TestMemoryInProportion(t *testing.T) {
 	const entries = 1 << 16
-	f := &gossip.LogBatch{Origin: origin("a")}
+	batch := &gossip.LogBatch{Origin: origin("a")}
 	for i := range entries {
-		f.Rows = append(f.Rows, gossip.BatchRow{Entry: i})
-		e := ownEntry(f.Origin, uint64(i)+1, f.Rows[i].Timestamp, string([]byte{byte(i >> 8), byte(i)}))
+		batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: i})
+		e := ownEntry(batch.Origin, uint64(i)+1, batch.Rows[i].Timestamp, string([]byte{byte(i >> 8), byte(i)}))
 		e.Key.Namespace = ""
 		e.Value = nil
 		e.Tombstone = true
-		f.Entries = append(f.Entries, e)
+		batch.Entries = append(batch.Entries, e)
 	}
-	frame := encode(t, f)
+	frame := encode(t, batch)
 	got := allocated(func() {
 		if _, err := wire.Decode(frame); err != nil {
 			t.Fatal(err)
@@ -506,7 +548,7 @@ func TestMemoryInProportion(t *testing.T) {
 }
 
 // This epoch has as many members as a frame can hold.
-func TestMembersAreBoundedBeforeTheyAreMade(t *testing.T) {
+func TestMembersAreBoundedBeforeTheyAreAllocated(t *testing.T) {
 	if got, most := membership.DefaultConfig().MaxMembers, wire.MaxMembers; got != most {
 		t.Errorf("DefaultConfig has MaxMembers = %d, want %d as on the wire", got, most)
 	}

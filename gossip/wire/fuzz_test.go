@@ -24,7 +24,7 @@ func FuzzDecode(f *testing.F) {
 		f.Add(withoutChecksum(frame))
 	}
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		frame = withChecksum(frame) // else few frames get past the checksum
+		frame = withChecksum(frame) // otherwise few frames would get past the checksum
 		if h, err := wire.DecodeHello(frame); err == nil {
 			if back, err := wire.DecodeHello(encodeHello(t, h)); err != nil || back != h {
 				t.Errorf("DecodeHello(AppendHello(%+v)) = %+v, %v", h, back, err)

@@ -19,10 +19,12 @@ import (
 
 var update = flag.Bool("update", false, "write the golden frames that wire.Version has none of yet")
 
-const changed = "The previous release must understand version %d, so add a field only at the end, and omit it if it is zero; see docs/upgrades.md."
+// changed is the advice for a frame that differs from its golden file.
+const changed = "The previous release must understand version %d, so add a field only at the end, " +
+	"and omit it if it is zero; see docs/upgrades.md."
 
-// A golden frame is hexadecimal text with 16 bytes a line. Existing ones stay, because running
-// nodes may use that version.
+// writeGolden writes a frame as hexadecimal text with 16 bytes in each line. It keeps an existing file, because
+// running nodes may use that version.
 func writeGolden(t *testing.T, name string, frame []byte) {
 	t.Helper()
 	if _, err := os.Stat(goldenPath(name)); err == nil {

@@ -94,7 +94,7 @@ func extended(body any, more ...any) any {
 	return body
 }
 
-// Valid bodies as trees.
+// These are valid bodies and their parts, which the tests modify with the function with.
 var (
 	packedOrigin   = fields{"a", 1, 0, 0}
 	packedFacts    = fields{0, 0, 0, 0, 0, true, true, true}
@@ -107,33 +107,51 @@ var (
 		list{packedEntry, fields{fields{1, 9, 7, 0}, nil, "two", []byte("2"), []byte("{}"), 0, "r1", packedContext, packedBookmark}},
 		1, list{1},
 	}
-	packedClosed          = fields{8, 0, []byte{0}}
+	packedReport          = fields{8, 0, []byte{0}}
 	packedCheck           = fields{2, 1, 0, 2, 0, 0xabc, 3, list{7}, true, 9, 1}
 	packedKey             = fields{"ns", "one"}
 	packedSnapshotRequest = fields{7, packedKey, 100}
 	packedSnapshotPage    = fields{
 		7, fields{"ns", "a"}, fields{"ns", "z"}, list{packedOrigin, fields{"b", 1, 0, 0}},
-		list{fields{fields{0, 4, 6, 0}, "ns", "one", []byte("1"), nil, 0, nil, nil, nil}, fields{fields{1, 9, 7, 0}, nil, "two", []byte("2"), nil, 0, nil, packedContext, packedBookmark}},
+		list{
+			fields{fields{0, 4, 6, 0}, "ns", "one", []byte("1"), nil, 0, nil, nil, nil},
+			fields{fields{1, 9, 7, 0}, nil, "two", []byte("2"), nil, 0, nil, packedContext, packedBookmark},
+		},
 		list{fields{packedOrigin, 1}}, packedFacts, 9,
 	}
 	packedLogTruncated = fields{list{fields{packedOrigin, 1}}}
 	packedStableVotes  = fields{7, 0, []byte{0}}
-	packedStatus       = fields{list{fields{packedOrigin, 1}, fields{fields{"b", 1, 0, 0}, 1}}, 1, 0, packedFacts, packedClosed, packedTag, packedStableVotes, list{}, 5, 6, 0}
-	packedSpan         = fields{3, 5}
-	packedPull         = fields{list{fields{packedOrigin, 1}}, list{list{packedSpan}}}
-	packedMark         = fields{7, true, 100}
-	packedEcho         = fields{7, 100}
-	packedCancel       = fields{fields{0, 0}, 0, packedOrigin}
-	packedImporting    = fields{list{fields{packedOrigin, 1}}}
-	packedEpoch        = fields{2, 6, list{fields{"a", "r", "one", 1, 0}, fields{"b", "r", "", 5, 0}}, "a", 5, 0, list{packedGrantorSet, fields{"s", list{"c"}, 1, nil}}, list{packedRemoved, fields{"e", "", "", 1, 0, 0, 0, 0, false, list{}}}}
-	packedGrantorSet   = fields{"r", list{"a", "b"}, 2, fields{4, 1}}
-	packedMembership   = fields{int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil, fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 0}
-	packedTag          = fields{3, "a", 2}
-	packedLease        = fields{"r", 4 * int(lease.Request), 3, "a", 5, 2, list{"a", "b"}, list{"c", "d"}, list{fields{packedOrigin, 1}}}
-	packedRemoved      = fields{"d", "r", "four", 2, 6, 1, 7, 0, true, list{packedRange, fields{fields{"d", 1, 0, 0}, 4, 6}}}
-	packedRange        = fields{fields{"d", 1, 0, 0}, 0, 3}
-	packedJoinRequest  = fields{int(membership.JoinRequest), 0, fields{0, ""}, fields{0, ""}, nil, fields{"c", "r", "three", 4, 0}, nil, nil, "", list{}, list{}, nil, 0}
-	packedHello        = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9, 10}
+	packedStatus       = fields{
+		list{fields{packedOrigin, 1}, fields{fields{"b", 1, 0, 0}, 1}},
+		1, 0, packedFacts, packedReport, packedTag, packedStableVotes, list{}, 5, 6, 0,
+	}
+	packedSpan      = fields{3, 5}
+	packedPull      = fields{list{fields{packedOrigin, 1}}, list{list{packedSpan}}}
+	packedMark      = fields{7, true, 100}
+	packedEcho      = fields{7, 100}
+	packedCancel    = fields{fields{0, 0}, 0, packedOrigin}
+	packedImporting = fields{list{fields{packedOrigin, 1}}}
+	packedEpoch     = fields{
+		2, 6,
+		list{fields{"a", "r", "one", 1, 0}, fields{"b", "r", "", 5, 0}},
+		"a", 5, 0,
+		list{packedGrantorSet, fields{"s", list{"c"}, 1, nil}},
+		list{packedRemoved, fields{"e", "", "", 1, 0, 0, 0, 0, false, list{}}},
+	}
+	packedGrantorSet = fields{"r", list{"a", "b"}, 2, fields{4, 1}}
+	packedMembership = fields{
+		int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil,
+		fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 0,
+	}
+	packedTag         = fields{3, "a", 2}
+	packedLease       = fields{"r", 4 * int(lease.Request), 3, "a", 5, 2, list{"a", "b"}, list{"c", "d"}, list{fields{packedOrigin, 1}}}
+	packedRemoved     = fields{"d", "r", "four", 2, 6, 1, 7, 0, true, list{packedRange, fields{fields{"d", 1, 0, 0}, 4, 6}}}
+	packedRange       = fields{fields{"d", 1, 0, 0}, 0, 3}
+	packedJoinRequest = fields{
+		int(membership.JoinRequest), 0, fields{0, ""}, fields{0, ""}, nil, fields{"c", "r", "three", 4, 0},
+		nil, nil, "", list{}, list{}, nil, 0,
+	}
+	packedHello = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9, 10}
 )
 
 const (
@@ -160,6 +178,7 @@ func decodeAny(frame []byte) (any, error) {
 	return wire.Decode(frame)
 }
 
+// valid returns a valid frame of most kinds, by name.
 func valid() map[string][]byte {
 	return map[string][]byte{
 		"hello":            pack(kindHello, packedHello),

@@ -89,9 +89,9 @@ func TestReaderLength(t *testing.T) {
 	}{
 		{"no room for version and kind", 0, wire.ErrMalformed},
 		{"no room for the checksum", 5, wire.ErrMalformed},
-		{"the least", 6, io.ErrUnexpectedEOF},
-		{"the most", wire.MaxFrame, io.ErrUnexpectedEOF},
-		{"one more", wire.MaxFrame + 1, wire.ErrTooLarge},
+		{"the shortest frame", 6, io.ErrUnexpectedEOF},
+		{"the longest frame", wire.MaxFrame, io.ErrUnexpectedEOF},
+		{"one byte too long", wire.MaxFrame + 1, wire.ErrTooLarge},
 		{"negative where int has 32 bits", 1 << 31, wire.ErrTooLarge},
 		{"all ones", 1<<32 - 1, wire.ErrTooLarge},
 	}

@@ -17,7 +17,7 @@ import (
 	"hearsay/store"
 )
 
-const second = 1_760_000_000 // of the Unix epoch
+const second = 1_760_000_000 // the Unix time to which the timestamps of the samples are relative
 
 func at(offset int64, logical uint32) clock.Timestamp {
 	return clock.Timestamp{Wall: second*1e9 + offset, Logical: logical}
@@ -72,42 +72,59 @@ func singleWrite() *gossip.LogBatch {
 // name of 16.
 func batchOf(n int) *gossip.LogBatch {
 	o := origin("3f9c2b7a51d84e60")
-	f := &gossip.LogBatch{Origin: o, From: 100_000}
+	batch := &gossip.LogBatch{Origin: o, From: 100_000}
 	for i := range n {
 		t := at(int64(i)*1000, 0)
-		e := ownEntry(o, f.From+1+uint64(i), t, fmt.Sprintf("user/%011d", i))
+		e := ownEntry(o, batch.From+1+uint64(i), t, fmt.Sprintf("user/%011d", i))
 		e.Value = make([]byte, 256)
-		f.Rows = append(f.Rows, gossip.BatchRow{Entry: i, Timestamp: t})
-		f.Entries = append(f.Entries, e)
+		batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: i, Timestamp: t})
+		batch.Entries = append(batch.Entries, e)
 	}
-	return f
+	return batch
 }
 
 func vectorOf(n int) store.VersionVector {
-	var w store.VersionVector
+	var vector store.VersionVector
 	for i := range n {
-		w = append(w, store.Dot{Origin: origin(store.NodeID(fmt.Sprintf("%016x", i))), Seq: 100_000 + uint64(i)})
+		vector = append(vector, store.Dot{Origin: origin(store.NodeID(fmt.Sprintf("%016x", i))), Seq: 100_000 + uint64(i)})
 	}
-	return w
+	return vector
 }
 
 // epoch returns an epoch of n members. The last one joined last.
 func epoch(n int) membership.Epoch {
-	v := membership.Epoch{Number: 8, Cluster: 0xc1a5, Proposer: "node-0000", MinTimestamp: at(9, 2)}
+	e := membership.Epoch{Number: 8, Cluster: 0xc1a5, Proposer: "node-0000", MinTimestamp: at(9, 2)}
 	for i := range n {
-		v.Members = append(v.Members, membership.Member{
-			Node: store.NodeID(fmt.Sprintf("node-%04d", i)), Region: fmt.Sprint("region-", i%3), Name: fmt.Sprint("n", i), Since: at(int64(i), 0),
+		e.Members = append(e.Members, membership.Member{
+			Node:   store.NodeID(fmt.Sprintf("node-%04d", i)),
+			Region: fmt.Sprint("region-", i%3),
+			Name:   fmt.Sprint("n", i),
+			Since:  at(int64(i), 0),
 		})
 	}
-	v.Members[n-1].Since = v.MinTimestamp
+	e.Members[n-1].Since = e.MinTimestamp
 	for i := range min(n, 3) {
-		v.GrantorSets = append(v.GrantorSets, membership.GrantorSet{
-			Region: fmt.Sprint("region-", i), Grantors: []store.NodeID{v.Members[i].Node}, Epoch: uint64(i),
+		e.GrantorSets = append(e.GrantorSets, membership.GrantorSet{
+			Region:   fmt.Sprint("region-", i),
+			Grantors: []store.NodeID{e.Members[i].Node},
+			Epoch:    uint64(i),
 		})
 	}
-	v.GrantorSets[0].MinResolved = at(8, 2)
-	v.Removed = []membership.Removed{{Node: "node-a", Region: "region-a", Name: "a", Epoch: 7, Resolved: at(8, 3), MaxTimestamp: at(9, 0), Offline: true, Ranges: heldRanges()}, {Node: "node-b", Epoch: 8}}
-	return v
+	e.GrantorSets[0].MinResolved = at(8, 2)
+	e.Removed = []membership.Removed{
+		{
+			Node:         "node-a",
+			Region:       "region-a",
+			Name:         "a",
+			Epoch:        7,
+			Resolved:     at(8, 3),
+			MaxTimestamp: at(9, 0),
+			Offline:      true,
+			Ranges:       heldRanges(),
+		},
+		{Node: "node-b", Epoch: 8},
+	}
+	return e
 }
 
 // heldRanges returns the first 40 writes of a node, and one above a gap.
@@ -115,25 +132,32 @@ func heldRanges() []membership.SeqRange {
 	return []membership.SeqRange{{Origin: origin("node-a"), Through: 40}, {Origin: origin("node-a"), From: 41, Through: 42}}
 }
 
+func membershipMessage(m membership.Message) *gossip.MembershipMessage {
+	return &gossip.MembershipMessage{Message: m}
+}
+
 func joinRequest(member membership.Member) *gossip.MembershipMessage {
-	return &gossip.MembershipMessage{Message: membership.Message{Step: membership.JoinRequest, Newcomer: member}}
+	return membershipMessage(membership.Message{Step: membership.JoinRequest, Newcomer: member})
 }
 
 func decided(n int) *gossip.MembershipMessage {
-	return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: epoch(n)}}
+	return membershipMessage(membership.Message{Step: membership.Decided, Value: epoch(n)})
 }
 
 // leaseReply is a grantor's first reply to a node.
 func leaseReply() *gossip.LeaseMessage {
 	return &gossip.LeaseMessage{Region: "region-1", Message: lease.Message{
-		Step:    lease.Reply,
-		Holders: lease.HolderSet{ID: lease.ID{Number: 4, Proposer: "node-a"}, Nodes: []store.NodeID{"node-a", "node-b"}},
-		Round:   0x0123456789abcdef, GrantorEpoch: 8,
-		Unreachable: []store.NodeID{"node-c"}, Granted: true, Vector: vectorOf(1),
+		Step:         lease.Reply,
+		Holders:      lease.HolderSet{ID: lease.ID{Number: 4, Proposer: "node-a"}, Nodes: []store.NodeID{"node-a", "node-b"}},
+		Round:        0x0123456789abcdef,
+		GrantorEpoch: 8,
+		Unreachable:  []store.NodeID{"node-c"},
+		Granted:      true,
+		Vector:       vectorOf(1),
 	}}
 }
 
-// manifest returns one of n chunks. The last chunk has 10 bytes.
+// manifest returns a manifest with n chunks. The last chunk has 10 bytes.
 func manifest(n int) *store.Manifest {
 	m := &store.Manifest{Upload: store.Upload{Boot: 0xfeedface, Number: 7}, Size: int64(n-1)<<20 + 10, ChunkBytes: 1 << 20}
 	for i := range n {
@@ -211,31 +235,57 @@ func samples() map[string]gossip.Message {
 	lower := membership.Ballot{Round: 299, Node: "node-0002"}
 
 	promise := decided(3)
-	promise.Step, promise.Ballot, promise.GrantsExpired, promise.Resolved, promise.Timestamp, promise.Tiebreaker = membership.Promise, ballot, at(7, 0), at(6, 1), at(8, 0), "node-0002"
-	again := leaseReply()
-	again.Step = lease.Request
-	again.Holders.Nodes = nil
-	again.Granted = false
-	again.Known = true
-	again.Vector = nil
+	promise.Step = membership.Promise
+	promise.Ballot = ballot
+	promise.GrantsExpired = at(7, 0)
+	promise.Resolved = at(6, 1)
+	promise.Timestamp = at(8, 0)
+	promise.Tiebreaker = "node-0002"
+
+	renewal := leaseReply()
+	renewal.Step = lease.Request
+	renewal.Holders.Nodes = nil
+	renewal.Granted = false
+	renewal.Known = true
+	renewal.Vector = nil
+
 	return map[string]gossip.Message{
 		"comparison-sums": &gossip.Comparison{
-			Step: compare.Sums, Epoch: 7, Stable: at(1, 0), Through: at(2, 0), Prefix: 0xab, Depth: 2, Sums: sums(),
+			Step:    compare.Sums,
+			Epoch:   7,
+			Stable:  at(1, 0),
+			Through: at(2, 0),
+			Prefix:  0xab,
+			Depth:   2,
+			Sums:    sums(),
 		},
 		"comparison-check": &gossip.Comparison{
-			Step: compare.Check, Prefix: 0xabc, Depth: 3, Sums: []uint64{math.MaxUint64}, Settled: true, Entries: 3100,
+			Step:    compare.Check,
+			Prefix:  0xabc,
+			Depth:   3,
+			Sums:    []uint64{math.MaxUint64},
+			Settled: true,
+			Entries: 3100,
 		},
-		"snapshot-request": &gossip.SnapshotRequest{Number: math.MaxUint64, From: store.Key{Namespace: "settings", Name: "elsewhere\x00"}, Limit: 3 << 20},
+		"snapshot-request": &gossip.SnapshotRequest{
+			Number: math.MaxUint64,
+			From:   store.Key{Namespace: "settings", Name: "elsewhere\x00"},
+			Limit:  3 << 20,
+		},
 		"snapshot-page": &gossip.SnapshotPage{
-			Number: 7, Next: mixed.Entries[3].Key, Entries: []*store.Entry{large.Entries[0], mixed.Entries[1], mixed.Entries[2]},
-			Vector: vectorOf(2), Total: 1000, Facts: facts(),
+			Number:  7,
+			Next:    mixed.Entries[3].Key,
+			Entries: []*store.Entry{large.Entries[0], mixed.Entries[1], mixed.Entries[2]},
+			Vector:  vectorOf(2),
+			Total:   1000,
+			Facts:   facts(),
 		},
 		"snapshot-page-last":        &gossip.SnapshotPage{Number: 7, From: mixed.Entries[3].Key, Entries: mixed.Entries[3:]},
 		"log-truncated":             &gossip.LogTruncated{Vector: vectorOf(2)},
 		"status-needs-snapshot":     &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0), NeedsSnapshot: true}},
 		"status-stopped":            &gossip.Status{Hash: 1, Facts: gossip.Facts{Resolved: at(3, 0), Stopped: true}},
 		"lease-reply":               leaseReply(),
-		"lease-request":             again,
+		"lease-request":             renewal,
 		"membership-grants-expired": promise,
 		"status-tag":                &gossip.Status{Vector: vectorOf(1), Tag: lease.Tag{Granted: leaseReply().Holders.ID, GrantorEpoch: 8}},
 		"batch-put":                 singleWrite(),
@@ -247,11 +297,19 @@ func samples() map[string]gossip.Message {
 		"batch-largest":             largest,
 		"status-idle":               &gossip.Status{Hash: 0x0123456789abcdef, Facts: gossip.Facts{Resolved: at(3, 0)}},
 		"status-request-answer":     &gossip.Status{RequestAnswer: true, Facts: facts()},
-		"membership-introduction":   &gossip.MembershipMessage{Message: membership.Message{Step: membership.Introduction, Cluster: 7}},
-		"status-full":               &gossip.Status{Vector: vectorOf(3), Full: true, Hash: math.MaxUint64, RequestFull: true, Facts: facts(), Wall: at(2, 0).Wall},
-		"status-receiver-closed":    &gossip.Status{Full: true, Hash: 1, Facts: facts(), ReceiverClosed: at(5, 1)},
+		"membership-introduction":   membershipMessage(membership.Message{Step: membership.Introduction, Cluster: 7}),
+		"status-full": &gossip.Status{
+			Vector:      vectorOf(3),
+			Full:        true,
+			Hash:        math.MaxUint64,
+			RequestFull: true,
+			Facts:       facts(),
+			Wall:        at(2, 0).Wall,
+		},
+		"status-receiver-closed": &gossip.Status{Full: true, Hash: 1, Facts: facts(), ReceiverClosed: at(5, 1)},
 		"status-closed": &gossip.Status{
-			Hash: 1, Facts: facts(),
+			Hash:        1,
+			Facts:       facts(),
 			Progress:    &progress.Report{Closed: at(4, 1), Lags: []byte{0x10, 0x0f}, Acked: []byte{0x10, 0x02}},
 			StableVotes: &progress.Votes{At: at(2, 0), Have: []byte{0x05}},
 		},
@@ -276,21 +334,44 @@ func samples() map[string]gossip.Message {
 		"cancel-snapshot":          &gossip.Cancel{Snapshot: math.MaxUint64},
 		"importing":                &gossip.Importing{Writes: vectorOf(2)},
 		"membership-join-request":  joinRequest(membership.Member{Node: "node-0005", Region: "us-east", Name: "n5", Since: at(4, 1)}),
-		"membership-leave-request": &gossip.MembershipMessage{Message: membership.Message{Step: membership.LeaveRequest}},
-		"membership-prepare":       &gossip.MembershipMessage{Message: membership.Message{Step: membership.Prepare, Number: 8, Ballot: ballot, Removals: []store.NodeID{"node-a"}}},
-		"membership-promise":       &gossip.MembershipMessage{Message: membership.Message{Step: membership.Promise, Number: 8, Ballot: ballot, Accepted: lower, Value: epoch(3), Held: heldRanges(), Silence: 7 * 24 * time.Hour}},
-		"membership-check-quorum":  &gossip.MembershipMessage{Message: membership.Message{Step: membership.CheckQuorum, Number: 8, Ballot: membership.Ballot{Round: 1 << 62}, Timestamp: at(9, 0)}},
-		"membership-reject":        &gossip.MembershipMessage{Message: membership.Message{Step: membership.Reject, Number: 8, Ballot: ballot}},
-		"membership-accept":        &gossip.MembershipMessage{Message: membership.Message{Step: membership.Accept, Number: 8, Ballot: ballot, Value: epoch(3)}},
-		"membership-accepted":      &gossip.MembershipMessage{Message: membership.Message{Step: membership.Accepted, Number: 8, Ballot: ballot}},
-		"membership-decided":       decided(3),
+		"membership-leave-request": membershipMessage(membership.Message{Step: membership.LeaveRequest}),
+		"membership-prepare": membershipMessage(membership.Message{
+			Step:     membership.Prepare,
+			Number:   8,
+			Ballot:   ballot,
+			Removals: []store.NodeID{"node-a"},
+		}),
+		"membership-promise": membershipMessage(membership.Message{
+			Step:     membership.Promise,
+			Number:   8,
+			Ballot:   ballot,
+			Accepted: lower,
+			Value:    epoch(3),
+			Held:     heldRanges(),
+			Silence:  7 * 24 * time.Hour,
+		}),
+		"membership-check-quorum": membershipMessage(membership.Message{
+			Step:      membership.CheckQuorum,
+			Number:    8,
+			Ballot:    membership.Ballot{Round: 1 << 62},
+			Timestamp: at(9, 0),
+		}),
+		"membership-reject": membershipMessage(membership.Message{Step: membership.Reject, Number: 8, Ballot: ballot}),
+		"membership-accept": membershipMessage(membership.Message{
+			Step:   membership.Accept,
+			Number: 8,
+			Ballot: ballot,
+			Value:  epoch(3),
+		}),
+		"membership-accepted": membershipMessage(membership.Message{Step: membership.Accepted, Number: 8, Ballot: ballot}),
+		"membership-decided":  decided(3),
 	}
 }
 
 func bootHistoryOf(cluster uint64) bootcheck.History {
-	l := bootcheck.History{}.Next(0xfeed).Next(0xbeef)
-	l.Cluster = cluster
-	return l
+	history := bootcheck.History{}.Next(0xfeed).Next(0xbeef)
+	history.Cluster = cluster
+	return history
 }
 
 var hello = wire.Hello{Cluster: "c1", Node: "3f9c2b7a51d84e60", Name: "us-east-1", Region: "us-east", BootHistory: bootHistoryOf(0xc1a5)}
@@ -315,7 +396,7 @@ func encodeHello(t testing.TB, h wire.Hello) []byte {
 }
 
 func sums() []uint64 {
-	sums := make([]uint64, 16)
+	sums := make([]uint64, compare.Parts)
 	for i := range sums {
 		sums[i] = uint64(i) << 60
 	}

@@ -36,12 +36,12 @@ func TestSkewIsThatOfTheMedian(t *testing.T) {
 		want  time.Duration
 	}{
 		{"no peer", nil, 0},
-		{"one peer alone", []time.Duration{time.Minute}, 0},
-		{"two of three", []time.Duration{time.Minute, time.Hour}, time.Minute},
-		{"one of three", []time.Duration{0, time.Hour}, 0},
-		{"ahead and behind", []time.Duration{time.Minute, -time.Hour}, 0},
-		{"behind by more than a reading may be late", []time.Duration{-time.Minute, -time.Minute}, late - time.Minute},
-		{"behind by less", []time.Duration{-time.Second, -time.Second}, 0},
+		{"a single peer cannot overrule the node", []time.Duration{time.Minute}, 0},
+		{"two of three clocks are ahead", []time.Duration{time.Minute, time.Hour}, time.Minute},
+		{"one of three clocks is ahead", []time.Duration{0, time.Hour}, 0},
+		{"one peer is ahead and one behind", []time.Duration{time.Minute, -time.Hour}, 0},
+		{"the peers are further behind than delay explains", []time.Duration{-time.Minute, -time.Minute}, late - time.Minute},
+		{"delay explains why the peers seem behind", []time.Duration{-time.Second, -time.Second}, 0},
 	}
 	for _, tt := range tests {
 		now := at(time.Hour)
@@ -58,9 +58,9 @@ func TestAgreementEndsInTime(t *testing.T) {
 	if got := table.Skew(now, time.Second, noRTT); got != 0 {
 		t.Fatalf("Skew of equal clocks = %v, want 0", got)
 	}
-	set := now
-	set.Wall -= int64(time.Minute)
-	if got := table.Skew(set, time.Second, noRTT); got != time.Minute {
+	setBack := now
+	setBack.Wall -= int64(time.Minute)
+	if got := table.Skew(setBack, time.Second, noRTT); got != time.Minute {
 		t.Errorf("Skew after this machine's clock was set back = %v, want 1m", got)
 	}
 	for range 2 {
@@ -87,7 +87,7 @@ func TestRemovedPeerDoesNotCount(t *testing.T) {
 	table := tableOf(now, time.Minute, time.Minute)
 	table.Remove("a")
 	if got := table.Skew(now, 0, noRTT); got != 0 || table.Len() != 1 || table.Has("a") {
-		t.Errorf("Skew without one of two peers = %v, of %d readings; want 0, of 1", got, table.Len())
+		t.Errorf("Skew without one of two peers = %v, with readings of %d peers; want 0, with 1", got, table.Len())
 	}
 }
 

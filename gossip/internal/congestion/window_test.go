@@ -19,10 +19,11 @@ type link struct {
 	senders []*Window
 
 	now, emptyAt time.Duration
-	echoes       []returning // in the order of their arrival
+	echoes       []returningEcho // in the order of their arrival
 }
 
-type returning struct {
+// A returningEcho is an echo on its way back to a sender.
+type returningEcho struct {
 	to   *Window
 	at   time.Duration
 	echo Echo
@@ -37,7 +38,8 @@ func (l *link) sendMark(w *Window, m *Mark) {
 	if m != nil {
 		const clockOffset = time.Hour
 		leaves := max(l.emptyAt, l.now)
-		l.echoes = append(l.echoes, returning{to: w, at: leaves + l.rtt, echo: Echo{Serial: m.Serial, At: leaves + l.rtt/2 + clockOffset}})
+		echo := Echo{Serial: m.Serial, At: leaves + l.rtt/2 + clockOffset}
+		l.echoes = append(l.echoes, returningEcho{to: w, at: leaves + l.rtt, echo: echo})
 	}
 }
 
@@ -45,8 +47,10 @@ func (l *link) sendMark(w *Window, m *Mark) {
 func (l *link) run(d time.Duration) (used float64, queue time.Duration) {
 	var busy time.Duration
 	for end := l.now + d; l.now < end; l.now += ms {
-		for ; len(l.echoes) > 0 && l.echoes[0].at <= l.now; l.echoes = l.echoes[1:] {
-			l.echoes[0].to.Receive(clock.Reading{Mono: l.now, Wall: int64(l.now)}, &l.echoes[0].echo)
+		for len(l.echoes) > 0 && l.echoes[0].at <= l.now {
+			due := l.echoes[0]
+			l.echoes = l.echoes[1:]
+			due.to.Receive(clock.Reading{Mono: l.now, Wall: int64(l.now)}, &due.echo)
 		}
 		for _, w := range l.senders {
 			for _, m := range w.Tick(l.now) {
@@ -68,6 +72,7 @@ func (l *link) run(d time.Duration) (used float64, queue time.Duration) {
 	return busy.Seconds() / d.Seconds(), queue / (d / ms)
 }
 
+// check runs the link for a minute, and fails the test unless it is busy and its mean queue is at most maxQueue.
 func (l *link) check(t *testing.T, maxQueue time.Duration) {
 	t.Helper()
 	if used, queue := l.run(time.Minute); used < 0.85 || queue > maxQueue {
@@ -182,7 +187,12 @@ func TestProbesOutlastAnOutage(t *testing.T) {
 	for _, step := range []struct {
 		serial   uint64
 		inFlight int
-	}{{1 << 40, 25_000}, {last[false], 20_000}, {last[false], 20_000}, {last[true], 0}} {
+	}{
+		{1 << 40, 25_000}, // an unknown mark
+		{last[false], 20_000},
+		{last[false], 20_000}, // a duplicate
+		{last[true], 0},
+	} {
 		w.Receive(clock.Reading{Mono: now}, &Echo{Serial: step.serial})
 		if got := w.InFlight(); got != step.inFlight {
 			t.Errorf("after echo %d, %d bytes are in flight, want %d", step.serial, got, step.inFlight)

@@ -9,8 +9,14 @@ import (
 	"hearsay/store"
 )
 
+// manifestOf returns a manifest with chunks of 1 MiB, of which the last is five bytes short.
 func manifestOf(number uint64, chunks int) *store.Manifest {
-	m := &store.Manifest{Upload: store.Upload{Boot: 7, Number: number}, Size: int64(chunks)<<20 - 5, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, chunks)}
+	m := &store.Manifest{
+		Upload:     store.Upload{Boot: 7, Number: number},
+		Size:       int64(chunks)<<20 - 5,
+		ChunkBytes: 1 << 20,
+		Hashes:     make([]store.Hash, chunks),
+	}
 	for i := range m.Hashes {
 		m.Hashes[i][0] = byte(i)
 	}
@@ -44,11 +50,11 @@ func TestTransferAsksForEachChunkOnce(t *testing.T) {
 		t.Errorf("after the source was gone the chunks %v are missing, want the first and the last", pieces)
 	}
 	transfer.Cancel()
-	for _, p := range pieces { // they come all the same
+	for _, p := range pieces { // the canceled chunks arrive anyway
 		transfer.Receive(p)
 	}
 	if n := transfer.Requested(); !transfer.IsComplete() || n != 0 {
-		t.Errorf("with all chunks complete: %v, requested: %d; want true, 0", transfer.IsComplete(), n)
+		t.Errorf("after all chunks have arrived, IsComplete = %v and Requested = %d, want true and 0", transfer.IsComplete(), n)
 	}
 }
 
@@ -73,7 +79,7 @@ func TestTransferRefusesOtherChunks(t *testing.T) {
 	}
 }
 
-// An offer is over when each peer has the value, is down, or asks for nothing.
+// An offer finishes when each peer has the value, is down, or asks for nothing.
 func TestOfferEnds(t *testing.T) {
 	const patience, interval = time.Second, 200 * time.Millisecond
 	m := manifestOf(1, 2)
@@ -99,11 +105,11 @@ func TestOfferEnds(t *testing.T) {
 	o.Fetches(patience/2, "c", m.Upload)
 	tick(patience, "c") // d has asked for nothing
 	if o.Finish(m.Upload) {
-		t.Error("an offer is over while a peer fetches the value")
+		t.Error("Finish = true while a peer is fetching the value, want false")
 	}
 	o.Holds("c", m.Upload)
 	if !o.Finish(m.Upload) || !o.Finish(store.Upload{Number: 9}) {
-		t.Error("an offer goes on that nobody waits for")
+		t.Error("Finish = false for an offer that waits for no peer, want true")
 	}
 	if got := o.NextTick(time.Hour); got != time.Hour {
 		t.Errorf("without offers NextTick = %v, want the limit", got)

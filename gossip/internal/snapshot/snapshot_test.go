@@ -17,7 +17,11 @@ type replica []*store.Entry
 
 func newReplica(entries int) (r replica) {
 	for i := range entries {
-		r = append(r, &store.Entry{Key: store.Key{Name: fmt.Sprintf("%04d", i)}, Value: make([]byte, 10), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i)}}})
+		r = append(r, &store.Entry{
+			Key:     store.Key{Name: fmt.Sprintf("%04d", i)},
+			Value:   make([]byte, 10),
+			Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i)}},
+		})
 	}
 	return r
 }
@@ -39,7 +43,7 @@ func (r replica) Scan(start, _ store.Key, limit int) ([]*store.Entry, error) {
 	return r[i:min(i+limit, len(r))], nil
 }
 
-// pagesOf returns all pages of a snapshot that pages asks for.
+// pagesOf returns all pages of a snapshot that request asks for, with ten entries in each.
 func pagesOf(t *testing.T, r replica, facts progress.Facts, request *snapshot.Request) (all []*snapshot.Page) {
 	t.Helper()
 	var c snapshot.Cursor
@@ -68,7 +72,7 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 	pages.Renew(7)
 	sent := pagesOf(t, r, facts, pages.Request(1<<20))
 	if len(sent) != 10 || sent[0].Total != entries || sent[1].Vector != nil {
-		t.Fatalf("%d pages, the first of %d entries; want 10, of %d", len(sent), sent[0].Total, entries)
+		t.Fatalf("got %d pages with a Total of %d, want 10 with a Total of %d", len(sent), sent[0].Total, entries)
 	}
 	for _, i := range []int{0, 2, 4, 3, 1, 1, 2, 9, 8, 7, 6, 5} {
 		m := sent[i]
@@ -82,7 +86,8 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 		}
 	}
 	if !pages.Complete() || pages.HasEarly() || pages.Vector().At(store.Origin{Node: "a"}) != entries {
-		t.Fatalf("all pages came, complete: %v, early: %v, vector %v", pages.Complete(), pages.HasEarly(), pages.Vector())
+		t.Fatalf("after all pages, Complete = %v, HasEarly = %v and Vector = %v; want true, false and the donor's vector",
+			pages.Complete(), pages.HasEarly(), pages.Vector())
 	}
 	var merged []string
 	for m := pages.First(); m != nil; m = pages.First() {
@@ -111,7 +116,7 @@ func TestCollectionRestartsSnapshot(t *testing.T) {
 	}
 	pages.Restart()
 	if pages.Begun() || pages.First() != nil || pages.IsDue(sent[0]) {
-		t.Error("pages of before the restart count")
+		t.Error("pages from before the restart still count")
 	}
 }
 
@@ -125,7 +130,7 @@ func TestRewindAsksAgain(t *testing.T) {
 	pages.Merged()
 	pages.Rewind()
 	if got := pages.Request(1 << 20).From; got != sent[1].From || pages.Complete() {
-		t.Errorf("after a rewind the snapshot goes on at %v, want %v", got, sent[1].From)
+		t.Errorf("after a rewind the snapshot continues at %v, want %v", got, sent[1].From)
 	}
 }
 
@@ -141,6 +146,7 @@ func TestCursorStartsOncePerNumber(t *testing.T) {
 	}
 	c.Start(&snapshot.Request{Number: 2, From: first.Next})
 	if p, _ := c.Next(r, facts, 10, 15); p.From != first.Next || len(p.Entries) != 1 {
-		t.Errorf("the first page of a new request begins at %v with %d entries, want %v, and one by its size", p.From, len(p.Entries), first.Next)
+		t.Errorf("the first page of a new request begins at %v with %d entries, want %v and the one entry that fits",
+			p.From, len(p.Entries), first.Next)
 	}
 }
