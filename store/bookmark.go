@@ -95,29 +95,28 @@ func (b Bookmark) Equal(c Bookmark) bool {
 
 // addWrite adds s to the dots. The result may exceed MaxDots, so the caller must trim it.
 func (b Bookmark) addWrite(s SeenWrite) Bookmark {
-	i, ok := slices.BinarySearchFunc(b.Dots, s.Origin, func(s SeenWrite, o Origin) int { return s.Origin.Compare(o) })
-	if ok && b.Dots[i].Seq >= s.Seq {
+	i, found := slices.BinarySearchFunc(b.Dots, s.Origin, func(s SeenWrite, o Origin) int { return s.Origin.Compare(o) })
+	if found && b.Dots[i].Seq >= s.Seq {
 		return b
 	}
-	dots := make([]SeenWrite, 0, len(b.Dots)+1)
-	dots = append(append(dots, b.Dots[:i]...), s)
-	if ok {
-		i++
+	before, after := b.Dots[:i], b.Dots[i:]
+	if found {
+		after = after[1:]
 	}
-	b.Dots = append(dots, b.Dots[i:]...)
+	b.Dots = slices.Concat(before, []SeenWrite{s}, after)
 	return b
 }
 
 // trim removes the dots at or below Through, which are redundant. If there are more than MaxDots, it
 // first raises Through far enough to make the oldest ones redundant.
 func (b Bookmark) trim() Bookmark {
-	if n := len(b.Dots) - MaxDots; n > 0 {
+	if excess := len(b.Dots) - MaxDots; excess > 0 {
 		times := make([]clock.Timestamp, len(b.Dots))
 		for i, dot := range b.Dots {
 			times[i] = dot.Timestamp
 		}
 		slices.SortFunc(times, clock.Timestamp.Compare)
-		b.Through = clock.Later(b.Through, times[n-1])
+		b.Through = clock.Later(b.Through, times[excess-1])
 	}
 	return b.without(func(s SeenWrite) bool { return s.Timestamp.Compare(b.Through) <= 0 })
 }

@@ -23,26 +23,28 @@ func TestBookmarkIsBounded(t *testing.T) {
 		b = b.WithEntry(write(fmt.Sprintf("%02d", i), 1, 100+i, store.Bookmark{}))
 	}
 	if len(b.Dots) != store.MaxDots || !b.Through.IsZero() {
-		t.Fatalf("bookmark of %d origins has %d dots and is through %v, want all and nothing", store.MaxDots, len(b.Dots), b.Through)
+		t.Fatalf("%d origins: got %d dots and Through %v, want all dots and a zero Through", store.MaxDots, len(b.Dots), b.Through)
 	}
 	more := b.WithEntry(write("one more", 7, 200, store.Bookmark{}))
 	if len(more.Dots) != store.MaxDots || more.Through != wall(100) {
-		t.Errorf("bookmark of one origin more has %d dots and is through %v, want %d and %v", len(more.Dots), more.Through, store.MaxDots, wall(100))
+		t.Errorf("one origin too many: got %d dots and Through %v, want %d and %v",
+			len(more.Dots), more.Through, store.MaxDots, wall(100))
 	}
 	// A dot that has the same timestamp as the oldest one is dropped too.
-	sameTime := b.WithEntry(write("a twin", 1, 100, store.Bookmark{}))
+	sameTime := b.WithEntry(write("same time", 1, 100, store.Bookmark{}))
 	if len(sameTime.Dots) != store.MaxDots-1 || sameTime.Through != wall(100) {
-		t.Errorf("bookmark of two oldest has %d dots and is through %v, want %d and %v", len(sameTime.Dots), sameTime.Through, store.MaxDots-1, wall(100))
+		t.Errorf("two oldest dots: got %d dots and Through %v, want %d and %v",
+			len(sameTime.Dots), sameTime.Through, store.MaxDots-1, wall(100))
 	}
 }
 
 func TestBookmarkAbove(t *testing.T) {
 	b := store.Bookmark{Through: wall(10)}.WithEntry(write("a", 1, 20, store.Bookmark{})).WithEntry(write("b", 1, 30, store.Bookmark{}))
 	for _, tt := range []struct {
-		stable  int64
-		through clock.Timestamp
-		dots    int
-		left    clock.Timestamp
+		stable      int64
+		wantThrough clock.Timestamp
+		wantDots    int
+		wantStable  clock.Timestamp
 	}{
 		{9, wall(10), 2, clock.Timestamp{}},
 		{10, clock.Timestamp{}, 2, wall(10)},
@@ -51,11 +53,12 @@ func TestBookmarkAbove(t *testing.T) {
 		{30, clock.Timestamp{}, 0, wall(30)},
 	} {
 		got := b.Above(wall(tt.stable), func(store.SeenWrite) bool { return true })
-		if got.Through != tt.through || len(got.Dots) != tt.dots {
-			t.Errorf("Above(%d) = %+v, want %d dots, through %v", tt.stable, got, tt.dots, tt.through)
+		if got.Through != tt.wantThrough || len(got.Dots) != tt.wantDots || got.Stable != tt.wantStable {
+			t.Errorf("Above(%d) = %+v, want %d dots, Through %v and Stable %v", tt.stable, got, tt.wantDots, tt.wantThrough, tt.wantStable)
 		}
-		if e := write("c", 1, 40, got.WithoutOrigin(version(40, 0, "c", 1, 1).Origin)); got.Stable != tt.left || (store.Bookmark{}).WithEntry(e).Stable != tt.left {
-			t.Errorf("Above(%d) leaves out up to %v, and up to %v for a reader of its holder's next write; want %v", tt.stable, got.Stable, (store.Bookmark{}).WithEntry(e).Stable, tt.left)
+		next := write("c", 1, 40, got.WithoutOrigin(version(40, 0, "c", 1, 1).Origin))
+		if reader := (store.Bookmark{}).WithEntry(next); reader.Stable != tt.wantStable {
+			t.Errorf("Above(%d): a reader of the client's next write has Stable %v, want %v", tt.stable, reader.Stable, tt.wantStable)
 		}
 	}
 	if len(b.Dots) != 2 {
@@ -63,22 +66,22 @@ func TestBookmarkAbove(t *testing.T) {
 	}
 }
 
-func TestBookmarkAboveKeepsWhatDoesNotCount(t *testing.T) {
-	b := store.Bookmark{}.WithEntry(write("ended", 5, 20, store.Bookmark{})).WithEntry(write("retired", 5, 20, store.Bookmark{}))
-	got := b.Above(wall(20), func(s store.SeenWrite) bool { return s.Origin.Node == "retired" })
-	if len(got.Dots) != 1 || got.Dots[0].Origin.Node != "ended" {
-		t.Errorf("Above = %+v, want the write that does not count alone", got)
+func TestBookmarkAboveKeepsUnreplicatedWrites(t *testing.T) {
+	b := store.Bookmark{}.WithEntry(write("discarded", 5, 20, store.Bookmark{})).WithEntry(write("kept", 5, 20, store.Bookmark{}))
+	got := b.Above(wall(20), func(s store.SeenWrite) bool { return s.Origin.Node == "kept" })
+	if len(got.Dots) != 1 || got.Dots[0].Origin.Node != "discarded" {
+		t.Errorf("Above = %+v, want only the discarded write", got)
 	}
 }
 
 func TestBookmarkMaxTimestamp(t *testing.T) {
 	b := store.Bookmark{Through: wall(10)}
 	if got := b.MaxTimestamp(); got != wall(10) {
-		t.Errorf("Time of what is seen through 10 = %v", got)
+		t.Errorf("MaxTimestamp without dots = %v, want Through, 10", got)
 	}
 	b = b.WithEntry(write("b", 1, 30, store.Bookmark{})).WithEntry(write("c", 1, 20, store.Bookmark{}))
 	if got := b.MaxTimestamp(); got != wall(30) {
-		t.Errorf("Time = %v, want that of the last write, 30", got)
+		t.Errorf("MaxTimestamp = %v, want that of the newest write, 30", got)
 	}
 }
 
@@ -92,8 +95,8 @@ func TestBookmarkAgainstSets(t *testing.T) {
 			past map[store.Dot]bool
 		}
 		type client struct {
-			b    store.Bookmark
-			past map[store.Dot]bool
+			bookmark store.Bookmark
+			past     map[store.Dot]bool
 		}
 		nodes := make([]string, 40) // more than MaxDots
 		for i := range nodes {
@@ -104,42 +107,45 @@ func TestBookmarkAgainstSets(t *testing.T) {
 		for i := range clients {
 			clients[i].past = map[store.Dot]bool{}
 		}
+
 		var all []written
 		seqs := map[string]uint64{}
 		for i := range int64(rapid.IntRange(1, 80).Draw(t, "operations")) {
 			c := &clients[rapid.IntRange(0, 2).Draw(t, "client")]
 			if len(all) > 0 && rapid.Bool().Draw(t, "reads") {
 				w := all[rapid.IntRange(0, len(all)-1).Draw(t, "what")]
-				c.b = c.b.WithEntry(w.e)
+				c.bookmark = c.bookmark.WithEntry(w.e)
 				maps.Copy(c.past, w.past)
 				continue
 			}
 			node := rapid.SampledFrom(nodes).Draw(t, "node")
 			seqs[node]++
 			e := write(node, seqs[node], 100+i, store.Bookmark{})
-			e.Bookmark = c.b.WithoutOrigin(e.Version.Origin)
+			e.Bookmark = c.bookmark.WithoutOrigin(e.Version.Origin)
 			c.past[store.Dot{Origin: e.Version.Origin, Seq: e.Seq}] = true
-			c.b = c.b.WithEntry(e)
+			c.bookmark = c.bookmark.WithEntry(e)
 			all = append(all, written{e, maps.Clone(c.past)})
 		}
+
+		byOrigin := func(s, u store.SeenWrite) int { return s.Origin.Compare(u.Origin) }
 		for _, c := range clients {
-			if len(c.b.Dots) > store.MaxDots || !slices.IsSortedFunc(c.b.Dots, func(s, u store.SeenWrite) int { return s.Origin.Compare(u.Origin) }) {
-				t.Fatalf("dots %v are too many, or not sorted", c.b.Dots)
+			if len(c.bookmark.Dots) > store.MaxDots || !slices.IsSortedFunc(c.bookmark.Dots, byOrigin) {
+				t.Fatalf("dots %v are too many, or not sorted", c.bookmark.Dots)
 			}
 			covered := store.VersionVector{}
-			for _, s := range c.b.Dots {
+			for _, s := range c.bookmark.Dots {
 				covered.Set(s.Origin, s.Seq)
 			}
 			for _, w := range all {
 				d := store.Dot{Origin: w.e.Version.Origin, Seq: w.e.Seq}
-				in := covered.At(d.Origin) >= d.Seq || w.e.Version.Timestamp.Compare(c.b.Through) <= 0
+				in := covered.At(d.Origin) >= d.Seq || w.e.Version.Timestamp.Compare(c.bookmark.Through) <= 0
 				if c.past[d] && !in {
-					t.Fatalf("%+v lacks %v, which its holder saw", c.b, d)
+					t.Fatalf("%+v lacks %v, which its client saw", c.bookmark, d)
 				}
 			}
-			for _, s := range c.b.Dots {
+			for _, s := range c.bookmark.Dots {
 				if !c.past[s.Dot] {
-					t.Fatalf("%+v has %v, which its holder did not see", c.b, s.Dot)
+					t.Fatalf("%+v has %v, which its client did not see", c.bookmark, s.Dot)
 				}
 			}
 		}

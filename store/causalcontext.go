@@ -48,8 +48,9 @@ type versionBuffer [2 * MaxContextVersions]Version
 // merge is like Merge, but the result's versions are appended to buffer.
 func (c CausalContext) merge(d CausalContext, buffer []Version) CausalContext {
 	return CausalContext{
-		Through: clock.Later(c.Through, d.Through), MaybeThrough: clock.Later(c.MaybeThrough, d.MaybeThrough),
-		Versions: mergeVersions(buffer, c.Versions, d.Versions),
+		Through:      clock.Later(c.Through, d.Through),
+		MaybeThrough: clock.Later(c.MaybeThrough, d.MaybeThrough),
+		Versions:     mergeVersions(buffer, c.Versions, d.Versions),
 	}.trim()
 }
 
@@ -110,7 +111,7 @@ func (c CausalContext) find(o Origin) (int, bool) {
 // remain, it also removes the oldest and raises MaybeThrough to the newest of those. It modifies
 // c.Versions in place.
 func (c CausalContext) trim() CausalContext {
-	c.Versions = slices.DeleteFunc(c.Versions, c.below)
+	c.Versions = slices.DeleteFunc(c.Versions, c.summarizes)
 	for len(c.Versions) > MaxContextVersions {
 		oldest := slices.MinFunc(c.Versions, Version.Compare)
 		c.MaybeThrough = clock.Later(c.MaybeThrough, oldest.Timestamp)
@@ -125,7 +126,8 @@ func (c CausalContext) trim() CausalContext {
 	return c
 }
 
-func (c CausalContext) below(v Version) bool { return v.Timestamp.Compare(c.Through) <= 0 }
+// summarizes reports whether v counts as known because it is at or below Through.
+func (c CausalContext) summarizes(v Version) bool { return v.Timestamp.Compare(c.Through) <= 0 }
 
 // IsZero reports whether c is empty.
 func (c CausalContext) IsZero() bool {
@@ -140,7 +142,7 @@ func (c CausalContext) Equal(d CausalContext) bool {
 // Saw reports whether the writer of e knew v, an older version of the same key. If sure is false,
 // the context was truncated and the answer is unknown.
 func (e *Entry) Saw(v Version) (saw, sure bool) {
-	if v.Origin == e.Version.Origin || e.Context.below(v) {
+	if v.Origin == e.Version.Origin || e.Context.summarizes(v) {
 		return true, true
 	}
 	if i, ok := e.Context.find(v.Origin); ok && v.Compare(e.Context.Versions[i]) <= 0 {

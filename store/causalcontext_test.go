@@ -28,14 +28,14 @@ func TestSaw(t *testing.T) {
 		v         store.Version
 		saw, sure bool
 	}{
-		{"at the bound", version(5, 0, "x", 1, 1), true, true},
-		{"above it", version(5, 1, "x", 1, 1), false, false},
-		{"its own", version(19, 0, "c", 1, 1), true, true},
-		{"another life's own", version(19, 0, "c", 0, 1), false, true},
+		{"at Through", version(5, 0, "x", 1, 1), true, true},
+		{"just above Through", version(5, 1, "x", 1, 1), false, false},
+		{"from the same origin", version(19, 0, "c", 1, 1), true, true},
+		{"from an earlier incarnation of the same node", version(19, 0, "c", 0, 1), false, true},
 		{"listed", version(10, 0, "a", 1, 1), true, true},
-		{"before one listed", version(9, 0, "a", 1, 1), true, true},
-		{"after one listed", version(13, 0, "a", 1, 1), false, true},
-		{"after one listed, maybe known", version(11, 0, "a", 1, 1), false, false},
+		{"older than a listed version", version(9, 0, "a", 1, 1), true, true},
+		{"newer than a listed version", version(13, 0, "a", 1, 1), false, true},
+		{"newer than a listed version, but below MaybeThrough", version(11, 0, "a", 1, 1), false, false},
 		{"at MaybeThrough", version(12, 0, "x", 1, 1), false, false},
 		{"above MaybeThrough", version(12, 1, "x", 1, 1), false, true},
 	}
@@ -54,29 +54,32 @@ func TestCausalContextIsBounded(t *testing.T) {
 		k = k.WithEntry(wrote(fmt.Sprintf("%02d", i), 100+i, store.CausalContext{}))
 	}
 	if len(k.Versions) != store.MaxContextVersions || !k.MaybeThrough.IsZero() {
-		t.Fatalf("context of %d origins lists %d, maybe through %v, want all and nothing", store.MaxContextVersions, len(k.Versions), k.MaybeThrough)
+		t.Fatalf("%d origins: got %d versions and MaybeThrough %v, want all versions and a zero MaybeThrough",
+			store.MaxContextVersions, len(k.Versions), k.MaybeThrough)
 	}
 	more := k.WithEntry(wrote("one more", 200, store.CausalContext{}))
 	if len(more.Versions) != store.MaxContextVersions || more.MaybeThrough != wall(100) {
-		t.Errorf("context of one origin more lists %d, maybe through %v, want %d and %v", len(more.Versions), more.MaybeThrough, store.MaxContextVersions, wall(100))
+		t.Errorf("one origin too many: got %d versions and MaybeThrough %v, want %d and %v",
+			len(more.Versions), more.MaybeThrough, store.MaxContextVersions, wall(100))
 	}
 	e := wrote("me", 300, more)
 	if saw, sure := e.Saw(version(100, 0, "00", 1, 1)); saw || sure {
-		t.Errorf("Saw(the oldest) = %v, %v, want doubt", saw, sure)
+		t.Errorf("Saw(the dropped version) = %v, %v, want false, false", saw, sure)
 	}
-	if saw, sure := e.Saw(version(150, 0, "a stranger's", 1, 1)); saw || !sure {
-		t.Errorf("Saw(a stranger's) = %v, %v, want a sure no", saw, sure)
+	if saw, sure := e.Saw(version(150, 0, "unknown", 1, 1)); saw || !sure {
+		t.Errorf("Saw(a version of an unknown origin) = %v, %v, want false, true", saw, sure)
 	}
 	covered := more.ForOrigin(version(0, 0, "me", 1, 1).Origin, wall(100))
 	if covered.Through != wall(100) || !covered.MaybeThrough.IsZero() {
-		t.Errorf("with the resolved timestamp at MaybeThrough, Through is %v and MaybeThrough %v, want %v and nothing", covered.Through, covered.MaybeThrough, wall(100))
+		t.Errorf("with the resolved timestamp at MaybeThrough, Through is %v and MaybeThrough %v, want %v and zero",
+			covered.Through, covered.MaybeThrough, wall(100))
 	}
 }
 
 // A causal context agrees with an unbounded set of versions.
 func TestCausalContextAgainstSets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		// Each origin writes the key once, after it read some others' versions.
+		// Before each write to the key, its origin learns a random subset of the earlier versions.
 		type written struct {
 			e    *store.Entry
 			past map[store.Version]bool
@@ -106,11 +109,11 @@ func TestCausalContextAgainstSets(t *testing.T) {
 		}
 		for i, w := range all {
 			if !slices.IsSortedFunc(w.e.Context.Versions, func(v, u store.Version) int { return v.Origin.Compare(u.Origin) }) {
-				t.Fatalf("versions %v are not by origin", w.e.Context.Versions)
+				t.Fatalf("versions %v are not sorted by origin", w.e.Context.Versions)
 			}
 			for _, older := range all[:i] {
 				if saw, sure := w.e.Saw(older.e.Version); saw != w.past[older.e.Version] || !sure {
-					t.Fatalf("%v knew %v: %v, %v, want %v, surely", w.e.Version, older.e.Version, saw, sure, w.past[older.e.Version])
+					t.Fatalf("entry %v: Saw(%v) = %v, %v, want %v, true", w.e.Version, older.e.Version, saw, sure, w.past[older.e.Version])
 				}
 			}
 		}

@@ -30,7 +30,7 @@ type Implied struct {
 func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 	defer c.End(c.Begin(name))
 	if implied.Seq == 0 || !c.Null(e.Seq == implied.Seq && e.Version == implied.Version) {
-		c.write("version", &e.Version.Origin, &e.Seq, 1, &e.Version.Timestamp)
+		c.identity("version", &e.Version.Origin, &e.Seq, 1, &e.Version.Timestamp)
 	} else if c.Reading() {
 		e.Version = implied.Version
 		e.Seq = implied.Seq
@@ -66,8 +66,8 @@ func (c *Codec) restoration(name string, r *Restoration) {
 	c.Bool("placeholder", &r.Placeholder)
 }
 
-// write encodes or decodes the identity of a write: its origin, sequence number and timestamp.
-func (c *Codec) write(name string, o *Origin, seq *uint64, minSeq uint64, t *clock.Timestamp) {
+// identity encodes or decodes what identifies a write: its origin, sequence number and timestamp.
+func (c *Codec) identity(name string, o *Origin, seq *uint64, minSeq uint64, t *clock.Timestamp) {
 	defer c.End(c.Begin(name))
 	c.originAt("origin", o)
 	msgpack.Number(&c.Cursor, "seq", seq, minSeq, math.MaxUint64)
@@ -98,7 +98,9 @@ func (c *Codec) content(e *Entry) {
 	default:
 		c.Bytes("value", &e.Value, 0, MaxInline)
 	}
-	if (e.Tombstone && e.Manifest != nil) || ((e.Tombstone || e.Manifest != nil) && len(e.Value) > 0) {
+	isLarge := e.Manifest != nil
+	isInline := len(e.Value) > 0
+	if (e.Tombstone && isLarge) || (e.Tombstone && isInline) || (isLarge && isInline) {
 		c.Fail("value", "a tombstone, a manifest and an inline value are mutually exclusive")
 	}
 }
@@ -127,7 +129,7 @@ func (c *Codec) Bookmark(name string, b *Bookmark) {
 }
 
 func (c *Codec) seenWrite(name string, s *SeenWrite) {
-	c.write(name, &s.Origin, &s.Seq, 0, &s.Timestamp)
+	c.identity(name, &s.Origin, &s.Seq, 0, &s.Timestamp)
 }
 
 // Manifest encodes or decodes m as an array. The chunk hashes are concatenated into a single field.
@@ -136,17 +138,19 @@ func (c *Codec) Manifest(name string, m *Manifest) {
 	c.Upload("upload", &m.Upload)
 	msgpack.Number(&c.Cursor, "size", &m.Size, 1, MaxValue)
 	msgpack.Number(&c.Cursor, "chunk bytes", &m.ChunkBytes, 1, MaxChunk)
-	const each = len(Hash{})
-	n := c.BytesHead("hashes", len(m.Hashes)*each, 0, MaxChunks*each)
-	if n%each != 0 {
-		c.Fail("hashes", "length %d is not a multiple of %d", n, each)
+
+	const hashBytes = len(Hash{})
+	n := c.BytesHead("hashes", len(m.Hashes)*hashBytes, 0, MaxChunks*hashBytes)
+	if n%hashBytes != 0 {
+		c.Fail("hashes", "length %d is not a multiple of %d", n, hashBytes)
 	}
 	if c.Reading() {
-		m.Hashes = make([]Hash, n/each)
+		m.Hashes = make([]Hash, n/hashBytes)
 	}
 	for i := range m.Hashes {
 		c.Raw(m.Hashes[i][:])
 	}
+
 	if err := m.Validate(); err != nil {
 		c.Fail("", "%w", err)
 	}
@@ -199,10 +203,14 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 	c.tabled = true
 }
 
+// maxReusedOrigins is the size of the largest table whose memory is reused. Clearing a map takes time
+// proportional to its capacity.
+const maxReusedOrigins = 1024
+
 // ForgetOrigins empties the table of origins. It keeps the memory for reuse unless the table was
 // large.
 func (c *Codec) ForgetOrigins() {
-	if len(c.Origins) > 1024 { // clearing a map takes time proportional to its capacity
+	if len(c.Origins) > maxReusedOrigins {
 		c.Origins = nil
 		c.indexes = nil
 	}

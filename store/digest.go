@@ -50,17 +50,25 @@ func (b *Bucket) Replace(old, new *Entry) {
 // Hash returns a 64-bit hash of k. Replicas compare their keys in hash order, and the highest bits
 // select the bucket.
 func (k Key) Hash() uint64 {
-	h := fold(fold(14695981039346656037, k.Namespace), "\xff")
-	h = fold(h, k.Name)
+	h := fnv1a(fnvOffsetBasis, k.Namespace)
+	h = fnv1a(h, "\xff")
+	h = fnv1a(h, k.Name)
 	// FNV-1a mixes the highest bits poorly, so apply the finalizer of splitmix64.
 	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
 	h = (h ^ h>>27) * 0x94d049bb133111eb
 	return h ^ h>>31
 }
 
-func fold(h uint64, s string) uint64 {
+// The parameters of the 64-bit FNV hash.
+const (
+	fnvOffsetBasis = 14695981039346656037
+	fnvPrime       = 1099511628211
+)
+
+// fnv1a adds s to the FNV-1a hash h.
+func fnv1a(h uint64, s string) uint64 {
 	for i := range len(s) {
-		h = (h ^ uint64(s[i])) * 1099511628211
+		h = (h ^ uint64(s[i])) * fnvPrime
 	}
 	return h
 }
@@ -76,19 +84,22 @@ func (e *Entry) Fingerprint() Fingerprint {
 	b = appendVersion(b, e.Version)
 	b = appendNumbers(b, e.Seq, uint64(e.Expires))
 	b = appendField(b, e.Request)
+
 	b = appendTimestamp(b, e.Context.Through)
 	b = appendTimestamp(b, e.Context.MaybeThrough)
 	b = appendNumbers(b, uint64(len(e.Context.Versions)))
 	for _, v := range e.Context.Versions {
 		b = appendVersion(b, v)
 	}
+
 	b = appendTimestamp(b, e.Bookmark.Through)
 	b = appendTimestamp(b, e.Bookmark.Stable)
 	b = appendNumbers(b, uint64(len(e.Bookmark.Dots)))
 	for _, s := range e.Bookmark.Dots {
-		b = appendVersion(b, Version{s.Timestamp, s.Origin})
+		b = appendVersion(b, Version{Timestamp: s.Timestamp, Origin: s.Origin})
 		b = appendNumbers(b, s.Seq)
 	}
+
 	b = appendField(b, string(e.Metadata))
 	if r := e.Restored; r != nil {
 		b = appendVersion(append(b, 'r'), r.Original)
@@ -107,6 +118,7 @@ func (e *Entry) Fingerprint() Fingerprint {
 	default:
 		b = append(append(b, 'v'), e.Value...)
 	}
+
 	sum := sha256.Sum256(b)
 	return Fingerprint{binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:])}
 }

@@ -8,15 +8,14 @@ import (
 	"hearsay/store"
 )
 
-// The fingerprint depends on every field.
-func TestFingerprintTellsEveryPart(t *testing.T) {
+func TestFingerprintDependsOnEveryField(t *testing.T) {
 	o := store.Origin{Node: "n", Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: 1}, Nonce: 2}}
 	whole := func() *store.Entry {
 		return &store.Entry{
 			Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("v"), Metadata: []byte("m"), Expires: 3, Request: "r", Seq: 4,
 			Version:  store.Version{Timestamp: clock.Timestamp{Wall: 5, Logical: 6}, Origin: o},
-			Context:  store.CausalContext{Through: clock.Timestamp{Wall: 7}, MaybeThrough: clock.Timestamp{Wall: 8}, Versions: []store.Version{{Origin: o}}},
-			Bookmark: store.Bookmark{Through: clock.Timestamp{Wall: 9}, Dots: []store.SeenWrite{{Dot: store.Dot{Origin: o, Seq: 1}}}},
+			Context:  store.CausalContext{Through: wall(7), MaybeThrough: wall(8), Versions: []store.Version{{Origin: o}}},
+			Bookmark: store.Bookmark{Through: wall(9), Dots: []store.SeenWrite{{Dot: store.Dot{Origin: o, Seq: 1}}}},
 		}
 	}
 	changes := map[string]func(e *store.Entry){
@@ -27,7 +26,6 @@ func TestFingerprintTellsEveryPart(t *testing.T) {
 		"value to metadata": func(e *store.Entry) { e.Value, e.Metadata = nil, []byte("mv") },
 		"metadata":          func(e *store.Entry) { e.Metadata = nil },
 		"expiration":        func(e *store.Entry) { e.Expires = 0 },
-		"tombstone":         func(e *store.Entry) { e.Tombstone, e.Value = true, nil },
 		"empty value":       func(e *store.Entry) { e.Value = nil },
 		"request":           func(e *store.Entry) { e.Request = "" },
 		"seq":               func(e *store.Entry) { e.Seq++ },
@@ -35,14 +33,18 @@ func TestFingerprintTellsEveryPart(t *testing.T) {
 		"logical":           func(e *store.Entry) { e.Version.Timestamp.Logical++ },
 		"node":              func(e *store.Entry) { e.Version.Origin.Node = "m" },
 		"nonce":             func(e *store.Entry) { e.Version.Origin.Incarnation.Nonce++ },
-		"known through":     func(e *store.Entry) { e.Context.Through.Wall++ },
-		"known maybe":       func(e *store.Entry) { e.Context.MaybeThrough.Wall++ },
-		"known versions":    func(e *store.Entry) { e.Context.Versions = nil },
-		"seen through":      func(e *store.Entry) { e.Bookmark.Through.Wall++ },
-		"seen write":        func(e *store.Entry) { e.Bookmark.Dots[0].Seq++ },
+		"context through":   func(e *store.Entry) { e.Context.Through.Wall++ },
+		"context maybe":     func(e *store.Entry) { e.Context.MaybeThrough.Wall++ },
+		"context versions":  func(e *store.Entry) { e.Context.Versions = nil },
+		"bookmark through":  func(e *store.Entry) { e.Bookmark.Through.Wall++ },
+		"bookmark dot":      func(e *store.Entry) { e.Bookmark.Dots[0].Seq++ },
 		"restored":          func(e *store.Entry) { e.Restored = &store.Restoration{} },
 		"original":          func(e *store.Entry) { e.Restored = &store.Restoration{Original: e.Version} },
 		"placeholder":       func(e *store.Entry) { e.Restored = &store.Restoration{Placeholder: true} },
+		"tombstone": func(e *store.Entry) {
+			e.Tombstone = true
+			e.Value = nil
+		},
 		"manifest": func(e *store.Entry) {
 			e.Value = nil
 			e.Manifest = &store.Manifest{Size: 1, ChunkBytes: 1, Hashes: make([]store.Hash, 1)}
@@ -58,17 +60,16 @@ func TestFingerprintTellsEveryPart(t *testing.T) {
 		change(e)
 		f := e.Fingerprint()
 		if other, has := seen[f]; has {
-			t.Errorf("entries that differ in %q and %q have one fingerprint", name, other)
+			t.Errorf("entries that differ in %q and %q have the same fingerprint", name, other)
 		}
 		seen[f] = name
 	}
 	if e, same := whole(), whole(); e.Fingerprint() != same.Fingerprint() {
-		t.Error("equal entries have two fingerprints")
+		t.Error("equal entries have different fingerprints")
 	}
 }
 
-// Keys spread over the buckets.
-func TestBucketsAreEven(t *testing.T) {
+func TestKeysSpreadEvenlyOverBuckets(t *testing.T) {
 	counts := make([]int, store.Buckets)
 	for i := range 100 * store.Buckets {
 		k := store.Key{Namespace: "ns", Name: fmt.Sprint("user:", i)}

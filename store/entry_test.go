@@ -113,10 +113,10 @@ func TestLive(t *testing.T) {
 		{"never expires", store.Entry{}, 1 << 62, true},
 		{"a tombstone", store.Entry{Tombstone: true}, 0, false},
 		{"a tombstone with an expiration", store.Entry{Tombstone: true, Expires: 100}, 0, false},
-		{"long before", store.Entry{Expires: 100}, 0, true},
-		{"the last nanosecond", store.Entry{Expires: 100}, 100*second - 1, true},
-		{"the very moment", store.Entry{Expires: 100}, 100 * second, false},
-		{"after", store.Entry{Expires: 100}, 101 * second, false},
+		{"long before the expiration", store.Entry{Expires: 100}, 0, true},
+		{"a nanosecond before the expiration", store.Entry{Expires: 100}, 100*second - 1, true},
+		{"at the expiration", store.Entry{Expires: 100}, 100 * second, false},
+		{"after the expiration", store.Entry{Expires: 100}, 101 * second, false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -139,6 +139,6 @@ func TestSizeCountsEveryPart(t *testing.T) {
 		t.Errorf("Size() is %d over an empty entry's, want %d", got, want)
 	}
 	if empty.Size() <= 0 {
-		t.Errorf("Size() of an empty entry = %d: any number of them would fit a budget", empty.Size())
+		t.Errorf("Size() of an empty entry = %d, want a positive size", empty.Size())
 	}
 }

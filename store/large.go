@@ -101,7 +101,7 @@ type Staging interface {
 }
 
 // A Holder is a Staging that can postpone the Drop of an upload until release is called, so that a slow
-// reader gets the whole value even if that is overwritten meanwhile.
+// reader gets the whole value even if its key is overwritten meanwhile.
 type Holder interface {
 	Hold(u Upload) (release func())
 }
@@ -114,6 +114,9 @@ type Verifier interface {
 	Verify(u Upload) error
 }
 
+// pieceBytes is the most that ReadLarge reads at once.
+const pieceBytes = 128 << 10
+
 // ReadLarge reads the value that m describes and passes it to f in pieces, which f must not retain.
 // It verifies the hash of each chunk before passing on the chunk's last piece, so f never receives
 // the whole of a corrupt value. If the value is unreadable and s is a Verifier, ReadLarge lets s find
@@ -122,7 +125,7 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	if h, ok := s.(Holder); ok {
 		defer h.Hold(m.Upload)()
 	}
-	buf := make([]byte, min(m.Size, 128<<10))
+	buf := make([]byte, min(m.Size, pieceBytes))
 	hash := sha256.New()
 	for offset := int64(0); offset < m.Size; {
 		piece := buf[:min(m.Size-offset, int64(len(buf)))]
@@ -135,7 +138,7 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 			n := min(int64(len(rest)), start+size-offset)
 			hash.Write(rest[:n]) // never fails
 			rest = rest[n:]
-			offset = offset + n
+			offset += n
 			if offset < start+size {
 				break // the chunk continues in the next piece
 			}
@@ -151,6 +154,7 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	return nil
 }
 
+// explain returns the damage that s finds in u, or else the error unreadable.
 func explain(s Staging, u Upload, unreadable error) error {
 	if v, ok := s.(Verifier); ok {
 		return cmp.Or(v.Verify(u), unreadable)

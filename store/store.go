@@ -77,7 +77,7 @@ type Batch interface {
 	RemoveOrigin(origin Origin) error
 	// SetBucket overwrites bucket i of the digest. It is needed only to correct the digest of a
 	// damaged store, because Put and Remove keep the digest up to date.
-	SetBucket(i int, c Bucket) error
+	SetBucket(i int, bucket Bucket) error
 	// SetMeta stores a piece of the node's own state under name. The caller must not modify value
 	// afterwards.
 	SetMeta(name string, value []byte) error

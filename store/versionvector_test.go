@@ -28,10 +28,10 @@ func TestVersionVector(t *testing.T) {
 		t.Fatalf("after three Sets: %v, want %v", w, want)
 	}
 	if w.Raise(origin("b", 1), 5) || w.Raise(origin("b", 1), 4) || w.At(origin("b", 1)) != 5 {
-		t.Errorf("Raise to no more than 5 moved it: %v", w)
+		t.Errorf("after Raise to 5 and to 4: %v, want b to stay at 5", w)
 	}
 	if !w.Raise(origin("b", 1), 6) || w.At(origin("b", 1)) != 6 {
-		t.Errorf("Raise to 6 did not move it: %v", w)
+		t.Errorf("after Raise to 6: %v, want b at 6", w)
 	}
 	for _, id := range []store.NodeID{"", "a", "aa", "b", "c"} {
 		var of store.VersionVector
@@ -46,7 +46,7 @@ func TestVersionVector(t *testing.T) {
 	}
 	w.Set(origin("b", 1), 2)
 	if got := w.At(origin("b", 1)); got != 2 {
-		t.Errorf("At after Set to a lower one = %d, want 2", got)
+		t.Errorf("At after Set to a lower number = %d, want 2", got)
 	}
 	w.Reset(origin("c", 1), 0)
 	if w.Raise(origin("c", 1), 0) || len(w) != 3 {
@@ -61,13 +61,13 @@ func TestCovers(t *testing.T) {
 		w, v store.VersionVector
 		want bool
 	}{
-		{"nothing covers nothing", nil, nil, true},
-		{"anything covers nothing", a1b2, nil, true},
-		{"nothing does not cover something", nil, a1b2, false},
-		{"itself", a1b2, a1b2, true},
-		{"behind with one", a1b2, store.VersionVector{{Origin: origin("b", 1), Seq: 3}}, false},
-		{"another incarnation", a1b2, store.VersionVector{{Origin: origin("a", 2), Seq: 1}}, false},
-		{"of 0 nothing is needed", a1b2, store.VersionVector{{Origin: origin("c", 1), Seq: 0}}, true},
+		{"an empty vector covers an empty vector", nil, nil, true},
+		{"any vector covers an empty vector", a1b2, nil, true},
+		{"an empty vector covers no write", nil, a1b2, false},
+		{"a vector covers itself", a1b2, a1b2, true},
+		{"a later write is not covered", a1b2, store.VersionVector{{Origin: origin("b", 1), Seq: 3}}, false},
+		{"another incarnation is not covered", a1b2, store.VersionVector{{Origin: origin("a", 2), Seq: 1}}, false},
+		{"sequence number 0 is always covered", a1b2, store.VersionVector{{Origin: origin("c", 1), Seq: 0}}, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -139,13 +139,14 @@ func TestVersionVectorIsASortedMap(t *testing.T) {
 func TestFindAmongFewAndMany(t *testing.T) {
 	var w store.VersionVector
 	for n := range 100 {
-		origin := store.Origin{Node: store.NodeID(fmt.Sprint(n % 10)), Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: int64(n / 20)}, Nonce: uint32(n / 10 % 2)}}
-		if seq, named := w.Find(origin); named {
-			t.Fatalf("Find(%v) = %d among %d others, want none", origin, seq, n)
+		o := origin(fmt.Sprint(n%10), int64(n/20))
+		o.Incarnation.Nonce = uint32(n / 10 % 2)
+		if seq, found := w.Find(o); found {
+			t.Fatalf("Find(%v) = %d among %d others, want none", o, seq, n)
 		}
-		w.Set(origin, uint64(n+1))
-		if seq, named := w.Find(origin); seq != uint64(n+1) || !named {
-			t.Fatalf("Find(%v) = %d, %t among %d, want %d", origin, seq, named, n+1, n+1)
+		w.Set(o, uint64(n+1))
+		if seq, found := w.Find(o); seq != uint64(n+1) || !found {
+			t.Fatalf("Find(%v) = %d, %t among %d, want %d", o, seq, found, n+1, n+1)
 		}
 	}
 }

@@ -68,7 +68,9 @@ func (c *Store) Stats() (total Stats) {
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		total = Stats{Bytes: total.Bytes + s.Bytes, Hits: total.Hits + s.Hits, Misses: total.Misses + s.Misses}
+		total.Bytes += s.Bytes
+		total.Hits += s.Hits
+		total.Misses += s.Misses
 		s.mu.Unlock()
 	}
 	return total
@@ -200,7 +202,7 @@ func (s *shard) get(key store.Key, commit uint64) (e *store.Entry, cached bool) 
 	return nil, false
 }
 
-// add caches it, unless it is too large or a later commit may have changed its key.
+// add caches an item, unless it is too large or a later commit may have changed its key.
 func (s *shard) add(key store.Key, it item) {
 	size := it.size(key)
 	s.mu.Lock()
@@ -209,7 +211,8 @@ func (s *shard) add(key store.Key, it item) {
 		return
 	}
 	s.items.Add(key, it)
-	for s.Bytes += size; s.Bytes > s.maxBytes; {
+	s.Bytes += size
+	for s.Bytes > s.maxBytes {
 		s.items.RemoveOldest()
 	}
 }

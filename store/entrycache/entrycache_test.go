@@ -36,7 +36,12 @@ func TestContract(t *testing.T) {
 func key(i int) store.Key { return store.Key{Namespace: "ns", Name: strconv.Itoa(i)} }
 
 func entry(i int, seq uint64, valueBytes int) *store.Entry {
-	return &store.Entry{Key: key(i), Value: make([]byte, valueBytes), Seq: seq, Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(seq)}}}
+	return &store.Entry{
+		Key:     key(i),
+		Value:   make([]byte, valueBytes),
+		Seq:     seq,
+		Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(seq)}},
+	}
 }
 
 func commit(t *testing.T, s store.Store, fill func(store.Batch) error) {
@@ -98,6 +103,7 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	}
 	s := entrycache.New(yielding{disk}, ample)
 	defer s.Close()
+
 	var done atomic.Bool
 	var reading sync.WaitGroup
 	for range readers {
@@ -109,6 +115,8 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	}
 	defer reading.Wait()
 	defer done.Store(true)
+
+	// On a busy machine, the readers may need further commits to get enough hits.
 	for seq := uint64(1); seq <= commits || (s.Stats().Hits < commits && seq < 1000*commits); seq++ {
 		commit(t, s, func(b store.Batch) error {
 			e := entry(rand.IntN(keys), seq, 0)

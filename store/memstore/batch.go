@@ -15,7 +15,7 @@ var (
 
 type batch struct {
 	store   *Store
-	crashes int
+	crashes int // Store.crashes when the batch was created
 	done    bool
 	entries map[store.Key]*store.Entry // the entries written by the batch; nil means removed
 	changes []func(*Store)
@@ -55,7 +55,7 @@ func (b *batch) Put(e *store.Entry) error {
 	if err := b.set(e.Key, e); err != nil || e.Manifest == nil {
 		return err
 	}
-	return b.change(func(s *Store) { s.keep(e.Manifest.Upload, true) })
+	return b.change(func(s *Store) { s.retain(e.Manifest.Upload, true) })
 }
 
 func (b *batch) Remove(key store.Key) error { return b.set(key, nil) }
@@ -72,7 +72,7 @@ func (b *batch) set(key store.Key, e *store.Entry) error {
 	return nil
 }
 
-func (b *batch) Release(u store.Upload) error { return b.change(func(s *Store) { s.keep(u, false) }) }
+func (b *batch) Release(u store.Upload) error { return b.change(func(s *Store) { s.retain(u, false) }) }
 
 func (b *batch) Log(origin store.Origin, row store.Row) error {
 	if row.Seq == 0 {
@@ -106,8 +106,8 @@ func (b *batch) RemoveOrigin(origin store.Origin) error {
 	})
 }
 
-func (b *batch) SetBucket(i int, c store.Bucket) error {
-	return b.change(func(s *Store) { s.setBucket(i, c) })
+func (b *batch) SetBucket(i int, bucket store.Bucket) error {
+	return b.change(func(s *Store) { s.setBucket(i, bucket) })
 }
 
 func (b *batch) SetMeta(name string, value []byte) error {
@@ -118,12 +118,12 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 	if err := b.usable(); err != nil {
 		return nil, false, err
 	}
-	b.store.gcIndex.Scan(func(at item) bool {
-		e := at.entry
+	b.store.gcIndex.Scan(func(it item) bool {
+		e := it.entry
 		if !e.CanCollect(stable) {
 			return false
 		}
-		if now, put := b.entries[e.Key]; put && now != e {
+		if current, changed := b.entries[e.Key]; changed && current != e {
 			return true
 		}
 		more = len(removed) >= limit
@@ -147,14 +147,15 @@ func (b *batch) Commit(sync bool) error {
 	}
 	b.done = true
 	s := b.store
-	failure := s.failing.err
-	if failure != nil {
-		s.failing.done = true
-		if !s.failing.durable {
-			return failure
+	err := s.failure.err
+	if err != nil {
+		s.failure.happened = true
+		if !s.failure.durable {
+			return err
 		}
 	}
-	if sync || failure != nil {
+
+	if sync || err != nil {
 		s.undo = nil
 	} else if s.undo == nil {
 		s.startUndo()
@@ -162,7 +163,7 @@ func (b *batch) Commit(sync bool) error {
 	for _, f := range b.changes {
 		f(s)
 	}
-	return failure
+	return err
 }
 
 func (b *batch) Close() error {
@@ -176,8 +177,8 @@ func (b *batch) usable() error {
 	switch {
 	case b.store.usable() != nil, b.crashes != b.store.crashes:
 		return store.ErrClosed
-	case b.store.failing.done:
-		return b.store.failing.err
+	case b.store.failure.happened:
+		return b.store.failure.err
 	case b.done:
 		return errDone
 	}

@@ -19,13 +19,13 @@ func Benchmark(b *testing.B) {
 // shared: 10,000 keys of 1,000 origins.
 func BenchmarkReplicaMemory(b *testing.B) {
 	const keys, origins = 10_000, 1_000
-	world := make([]*store.Entry, keys)
-	for i := range world {
+	entries := make([]*store.Entry, keys)
+	for i := range entries {
 		o := store.Origin{
 			Node:        store.NodeID(fmt.Sprintf("node-%04d", i%origins)),
 			Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: 1}},
 		}
-		world[i] = &store.Entry{
+		entries[i] = &store.Entry{
 			Key:     store.Key{Namespace: "ns", Name: fmt.Sprintf("key-%05d", i*7919%keys)},
 			Value:   make([]byte, 256),
 			Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i + 2)}, Origin: o},
@@ -35,19 +35,19 @@ func BenchmarkReplicaMemory(b *testing.B) {
 	var replicas []*memstore.Store
 	before := heap()
 	for b.Loop() {
-		replicas = append(replicas, replica(b, world))
+		replicas = append(replicas, replica(b, entries))
 	}
 	b.ReportMetric(float64(heap()-before)/float64(len(replicas)), "B/replica")
 	runtime.KeepAlive(replicas)
 }
 
-func replica(b *testing.B, world []*store.Entry) *memstore.Store {
+func replica(b *testing.B, entries []*store.Entry) *memstore.Store {
 	s := memstore.New()
-	for _, e := range world {
-		t := s.NewBatch()
+	for _, e := range entries {
+		batch := s.NewBatch()
 		row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}
 		o := e.Version.Origin
-		for _, err := range []error{t.Put(e), t.Log(o, row), t.SetSeq(o, e.Seq), t.Commit(true), t.Close()} {
+		for _, err := range []error{batch.Put(e), batch.Log(o, row), batch.SetSeq(o, e.Seq), batch.Commit(true), batch.Close()} {
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -15,24 +15,32 @@ func (s *Store) Unsynced() bool { return s.undo != nil }
 // existing batches return store.ErrClosed, but existing snapshots remain readable.
 func (s *Store) Crash() {
 	s.crashes++
-	s.failing = failing{}
+	s.failure = failure{}
 	undo := s.undo
 	s.undo = nil
 	for _, f := range slices.Backward(undo) {
 		f(s)
 	}
-	maps.DeleteFunc(s.staged, func(_ store.Upload, at *staged) bool {
-		at.data = at.synced
-		return at.synced == nil
+	maps.DeleteFunc(s.staged, func(_ store.Upload, upload *staged) bool {
+		upload.data = upload.synced
+		return upload.synced == nil
 	})
 }
 
 // Copy returns an independent store with the state that s would have after a crash.
 func (s *Store) Copy() store.Store {
 	c := &Store{
-		snapshot: snapshot{s.entries.IsoCopy()}, gcIndex: s.gcIndex.IsoCopy(), vector: s.vector.Clone(), trimmed: s.trimmed.Clone(),
-		digest: s.digest.clone(), newest: s.newest, metas: maps.Clone(s.metas), kept: maps.Clone(s.kept),
-		logs: map[store.Origin]*log{}, staged: map[store.Upload]*staged{}, undo: s.undo,
+		snapshot: snapshot{s.entries.IsoCopy()},
+		gcIndex:  s.gcIndex.IsoCopy(),
+		logs:     map[store.Origin]*log{},
+		vector:   s.vector.Clone(),
+		trimmed:  s.trimmed.Clone(),
+		digest:   s.digest.clone(),
+		newest:   s.newest,
+		metas:    maps.Clone(s.metas),
+		staged:   map[store.Upload]*staged{},
+		retained: maps.Clone(s.retained),
+		undo:     s.undo,
 	}
 	for _, o := range slices.SortedFunc(maps.Keys(s.logs), store.Origin.Compare) {
 		c.logs[o] = s.logs[o].copy()
@@ -48,12 +56,13 @@ func (s *Store) Copy() store.Store {
 // Fail makes the next commit return err. All batches then fail until Crash is called. If durable is
 // true, the failed commit is stored nevertheless, as can happen on a real disk. Passing a nil err
 // cancels the failure.
-func (s *Store) Fail(err error, durable bool) { s.failing = failing{err: err, durable: durable} }
+func (s *Store) Fail(err error, durable bool) { s.failure = failure{err: err, durable: durable} }
 
-type failing struct {
-	err     error
-	durable bool
-	done    bool // a commit has failed
+// A failure is the failed commit that Fail has requested.
+type failure struct {
+	err      error
+	durable  bool
+	happened bool // the commit has already failed
 }
 
 // BitRot simulates silent corruption. It replaces the entry of key with e, or removes it if e is
@@ -96,10 +105,10 @@ func (s *Store) setTrimmed(o store.Origin, seq uint64) {
 	s.trimmed.Reset(o, seq)
 }
 
-func (s *Store) setBucket(i int, c store.Bucket) {
+func (s *Store) setBucket(i int, bucket store.Bucket) {
 	old := s.digest.get(i)
 	s.save(func(s *Store) { s.digest.set(i, old) })
-	s.digest.set(i, c)
+	s.digest.set(i, bucket)
 }
 
 func (s *Store) setMeta(name string, value []byte) {
@@ -108,24 +117,26 @@ func (s *Store) setMeta(name string, value []byte) {
 	s.metas[name] = s.shared.intern(name, value)
 }
 
-func (s *Store) keep(u store.Upload, kept bool) {
-	old := s.kept[u]
-	s.save(func(s *Store) { s.keep(u, old) })
-	if kept {
-		s.kept[u] = true
+func (s *Store) retain(u store.Upload, retained bool) {
+	old := s.retained[u]
+	s.save(func(s *Store) { s.retain(u, old) })
+	if retained {
+		s.retained[u] = true
 	} else {
-		delete(s.kept, u)
+		delete(s.retained, u)
 	}
 }
 
 // set stores e under key, or removes the key if e is nil, and updates the digest.
 func (s *Store) set(key store.Key, e *store.Entry) {
 	i := key.Bucket()
-	c := s.digest.get(i)
-	c.Replace(s.replace(key, e), e)
-	s.setBucket(i, c)
+	bucket := s.digest.get(i)
+	old := s.replace(key, e)
+	bucket.Replace(old, e)
+	s.setBucket(i, bucket)
 }
 
+// replace is like set, but leaves the digest alone. It returns the previous entry of key, or nil.
 func (s *Store) replace(key store.Key, e *store.Entry) *store.Entry {
 	s.frozen = nil
 	var replaced item

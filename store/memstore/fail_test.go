@@ -11,9 +11,9 @@ import (
 // the failed commit survives.
 func TestFail(t *testing.T) {
 	broken := errors.New("broken")
-	for _, kept := range []bool{false, true} {
+	for _, durable := range []bool{false, true} {
 		s := memstore.New()
-		s.Fail(broken, kept)
+		s.Fail(broken, durable)
 		b := s.NewBatch()
 		if err := b.SetMeta("m", []byte("v")); err != nil {
 			t.Fatal(err)
@@ -26,8 +26,8 @@ func TestFail(t *testing.T) {
 		}
 		s.Crash()
 		m, err := s.Meta("m")
-		if err != nil || (m != nil) != kept {
-			t.Errorf("kept %v: after the crash Meta is %q (%v)", kept, m, err)
+		if err != nil || (m != nil) != durable {
+			t.Errorf("durable %v: after the crash Meta is %q (%v)", durable, m, err)
 		}
 		if err := s.NewBatch().SetMeta("m", nil); err != nil {
 			t.Errorf("SetMeta after the crash = %v", err)

@@ -25,41 +25,45 @@ type line struct {
 func (l *log) end() uint64 { return l.base + uint64(len(l.lines)) }
 
 func (l *log) row(seq uint64) (store.Row, bool) {
-	at, ok := l.ahead[seq]
+	ln, ok := l.ahead[seq]
 	if seq > l.base && seq <= l.end() {
-		at = l.lines[seq-l.base-1]
+		ln = l.lines[seq-l.base-1]
 		ok = true
 	}
-	return store.Row{Seq: seq, Key: at.key, Timestamp: at.timestamp}, ok
+	return store.Row{Seq: seq, Key: ln.key, Timestamp: ln.timestamp}, ok
 }
 
 func (l *log) add(r store.Row) {
 	next := l.end() + 1
-	at := line{r.Key, r.Timestamp}
+	ln := line{key: r.Key, timestamp: r.Timestamp}
 	switch {
 	case r.Seq <= l.base:
 		return
 	case r.Seq < next:
-		if i := r.Seq - l.base - 1; l.lines[i] != at {
+		if i := r.Seq - l.base - 1; l.lines[i] != ln {
 			l.lines = slices.Clone(l.lines) // an undo function may share the slice
-			l.lines[i] = at
+			l.lines[i] = ln
 		}
 		return
 	case r.Seq > next:
 		if l.ahead == nil {
 			l.ahead = map[uint64]line{}
 		}
-		l.ahead[r.Seq] = at
+		l.ahead[r.Seq] = ln
 		return
 	}
-	l.lines = append(l.lines, at)
+	l.lines = append(l.lines, ln)
 	l.join()
 }
 
 // join moves rows from ahead to lines once the gap before them has closed.
 func (l *log) join() {
-	for at, ok := l.ahead[l.end()+1]; ok; at, ok = l.ahead[l.end()+1] {
-		l.lines = append(l.lines, at)
+	for {
+		next, ok := l.ahead[l.end()+1]
+		if !ok {
+			break
+		}
+		l.lines = append(l.lines, next)
 		delete(l.ahead, l.end())
 	}
 	if len(l.ahead) == 0 {
@@ -67,7 +71,8 @@ func (l *log) join() {
 	}
 }
 
-func (l *log) past(seq uint64) []store.Row {
+// after returns all rows beyond seq in order, including those above gaps.
+func (l *log) after(seq uint64) []store.Row {
 	var rows []store.Row
 	for n := max(seq, l.base) + 1; n <= l.end(); n++ {
 		r, _ := l.row(n)

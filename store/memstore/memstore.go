@@ -30,13 +30,13 @@ type Store struct {
 	metas    map[string][]byte
 	shared   Shared // nil if the store shares nothing
 	staged   map[store.Upload]*staged
-	kept     map[store.Upload]bool
+	retained map[store.Upload]bool
 
 	// undo holds the functions that restore the state of the last synced commit when they are run
 	// in reverse order. It is nil if all commits are synced.
 	undo      []func(*Store)
 	savedLogs []store.Origin // the logs for which undo already has a copy
-	failing   failing
+	failure   failure
 	crashes   int // counts crashes, each of which invalidates the open batches
 }
 
@@ -45,9 +45,12 @@ var _ store.Store = (*Store)(nil)
 // New returns an empty store.
 func New() *Store {
 	return &Store{
-		snapshot: snapshot{newTree(byKey)}, gcIndex: newTree(byGCTimestamp),
-		logs: map[store.Origin]*log{}, metas: map[string][]byte{},
-		staged: map[store.Upload]*staged{}, kept: map[store.Upload]bool{},
+		snapshot: snapshot{newTree(byKey)},
+		gcIndex:  newTree(byGCTimestamp),
+		logs:     map[store.Origin]*log{},
+		metas:    map[string][]byte{},
+		staged:   map[store.Upload]*staged{},
+		retained: map[store.Upload]bool{},
 	}
 }
 
@@ -105,7 +108,7 @@ func (s *Store) RowsAboveGaps(node store.NodeID, limit int) ([]store.LogRow, err
 		if o.Node != node {
 			continue
 		}
-		for _, row := range s.logs[o].past(s.vector.At(o)) {
+		for _, row := range s.logs[o].after(s.vector.At(o)) {
 			if len(found) == limit {
 				return found, nil
 			}
@@ -136,9 +139,9 @@ func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 		return nil, err
 	}
 	var found []*store.Entry
-	s.entries.Scan(func(at item) bool {
-		if at.key.Bucket() == i {
-			found = append(found, at.entry)
+	s.entries.Scan(func(it item) bool {
+		if it.key.Bucket() == i {
+			found = append(found, it.entry)
 		}
 		return true
 	})

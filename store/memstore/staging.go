@@ -17,18 +17,18 @@ func (s *Store) Stage(u store.Upload, offset int64, data []byte) error {
 	if err := s.usable(); err != nil {
 		return err
 	}
-	at := s.staged[u]
-	if at == nil {
-		at = &staged{}
-		s.staged[u] = at
+	upload := s.staged[u]
+	if upload == nil {
+		upload = &staged{}
+		s.staged[u] = upload
 	}
-	if offset < int64(len(at.synced)) {
-		at.data = slices.Clone(at.data) // do not overwrite the synced data
+	if offset < int64(len(upload.synced)) {
+		upload.data = slices.Clone(upload.data) // do not overwrite the synced data
 	}
-	if end := int(offset) + len(data); end > len(at.data) {
-		at.data = append(at.data, make([]byte, end-len(at.data))...)
+	if end := int(offset) + len(data); end > len(upload.data) {
+		upload.data = append(upload.data, make([]byte, end-len(upload.data))...)
 	}
-	copy(at.data[offset:], data)
+	copy(upload.data[offset:], data)
 	return nil
 }
 
@@ -37,11 +37,11 @@ func (s *Store) SyncStaged(u store.Upload) error {
 	if err := s.usable(); err != nil {
 		return err
 	}
-	at := s.staged[u]
-	if at == nil {
+	upload := s.staged[u]
+	if upload == nil {
 		return store.ErrNotFound
 	}
-	at.synced = at.data
+	upload.synced = upload.data
 	return nil
 }
 
@@ -50,11 +50,11 @@ func (s *Store) ReadStaged(u store.Upload, offset int64, buf []byte) error {
 	if err := s.usable(); err != nil {
 		return err
 	}
-	at := s.staged[u]
-	if at == nil || int64(len(at.data)) < offset+int64(len(buf)) {
+	upload := s.staged[u]
+	if upload == nil || int64(len(upload.data)) < offset+int64(len(buf)) {
 		return store.ErrNotFound
 	}
-	copy(buf, at.data[offset:])
+	copy(buf, upload.data[offset:])
 	return nil
 }
 
@@ -63,7 +63,7 @@ func (s *Store) Drop(u store.Upload) error {
 	if err := s.usable(); err != nil {
 		return err
 	}
-	if !s.kept[u] {
+	if !s.retained[u] {
 		delete(s.staged, u)
 	}
 	return nil
@@ -74,7 +74,7 @@ func (s *Store) Sweep() error {
 	if err := s.usable(); err != nil {
 		return err
 	}
-	maps.DeleteFunc(s.staged, func(u store.Upload, _ *staged) bool { return !s.kept[u] })
+	maps.DeleteFunc(s.staged, func(u store.Upload, _ *staged) bool { return !s.retained[u] })
 	return nil
 }
 

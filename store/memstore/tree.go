@@ -37,7 +37,10 @@ func byGCTimestamp(a, b item) bool {
 	return byKey(a, b)
 }
 
-type snapshot struct{ entries *tree } // nil once closed
+// A snapshot implements store.Snapshot, and also the Reader of a Store.
+type snapshot struct {
+	entries *tree // nil once closed
+}
 
 func (s *snapshot) usable() error {
 	if s.entries == nil {
@@ -64,11 +67,11 @@ func (s *snapshot) Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 		return nil, err
 	}
 	var found []*store.Entry
-	s.entries.Ascend(item{key: &start}, func(at item) bool {
-		if end != (store.Key{}) && at.key.Compare(end) >= 0 {
+	s.entries.Ascend(item{key: &start}, func(it item) bool {
+		if end != (store.Key{}) && it.key.Compare(end) >= 0 {
 			return false
 		}
-		found = append(found, at.entry)
+		found = append(found, it.entry)
 		return len(found) < limit
 	})
 	return found, nil

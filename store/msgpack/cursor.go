@@ -125,7 +125,8 @@ type Array struct {
 //
 //	defer c.End(c.Begin(name))
 func (c *Cursor) Begin(name string) Array {
-	header, n := c.buf.Len(), 0
+	header := c.buf.Len()
+	n := 0
 	if c.Reading() {
 		n = c.readLength(name, kindArray)
 	} else {
@@ -225,8 +226,7 @@ func (c *Cursor) Bool(name string, v *bool) {
 // Text encodes or decodes a string of lo to hi bytes.
 func (c *Cursor) Text(name string, s *string, lo, hi int) {
 	if c.Reading() {
-		n := c.checkLength(name, kindString, c.readLength(name, kindString), lo, hi)
-		*s = string(c.buf.Next(n))
+		*s = string(c.readText(name, lo, hi))
 	} else {
 		c.checkLength(name, kindString, len(*s), lo, hi)
 		_ = c.nextField().EncodeString(*s)
@@ -244,7 +244,7 @@ func (c *Cursor) Label(name string, s *string, lo, hi int) {
 		c.Text(name, s, lo, hi)
 		return
 	}
-	text := c.buf.Next(c.checkLength(name, kindString, c.readLength(name, kindString), lo, hi))
+	text := c.readText(name, lo, hi)
 	var hash byte
 	for _, b := range text {
 		hash = hash*31 + b
@@ -324,7 +324,8 @@ func List[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(nam
 	fields := c.fields
 	if c.Reading() && n > 0 {
 		// The sender may have lied about n, so the size of the input limits the allocation.
-		*list = make([]T, 0, min(n, 1+c.buf.Len()/8))
+		const typicalElementBytes = 8
+		*list = make([]T, 0, min(n, 1+c.buf.Len()/typicalElementBytes))
 		c.fields = n
 	}
 	for i := range n {

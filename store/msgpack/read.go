@@ -96,6 +96,12 @@ func (c *Cursor) readBool(name string) bool {
 	return b
 }
 
+// readText reads a string of lo to hi bytes. The result shares memory with the input.
+func (c *Cursor) readText(name string, lo, hi int) []byte {
+	n := c.readLength(name, kindString)
+	return c.buf.Next(c.checkLength(name, kindString, n, lo, hi))
+}
+
 // readLength reads the header of a value of kind k, and returns the number of its bytes or elements.
 // Every element takes at least one byte, so a length that exceeds the rest of the input is an error.
 func (c *Cursor) readLength(name string, k kind) (n int) {

@@ -27,7 +27,7 @@ type batch struct {
 	writes     *pebble.Batch
 	*workspace                     // nil once closed
 	removed    []store.Origin      // the origins whose logs the batch has deleted
-	trimmed    store.VersionVector // how far the batch has trimmed each log since then
+	trimmed    store.VersionVector // how far the batch has trimmed each log, since it last deleted that log
 	newest     clock.Timestamp
 	garbage    garbage // the bytes that the batch has deleted; nil if none
 	compacted  garbage // compaction.done, if the batch records it
@@ -83,6 +83,8 @@ func (b *batch) usable() error {
 
 func (b *batch) set(key, value []byte) { _ = b.writes.Set(key, value, nil) }
 func (b *batch) delete(key []byte)     { _ = b.writes.Delete(key, nil) }
+
+// deleteRange deletes the keys from first to last, inclusive.
 func (b *batch) deleteRange(first, last []byte) {
 	_ = b.writes.DeleteRange(first, append(last, 0), nil)
 }
@@ -174,6 +176,7 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 	if err != nil || len(keys) == 0 {
 		return nil, more, err
 	}
+
 	for _, key := range keys {
 		e, err := b.lookup(key)
 		if err == nil && e != nil && e.CanCollect(stable) {
@@ -184,6 +187,7 @@ func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Ent
 			return nil, false, err
 		}
 	}
+
 	// Delete the scanned part of the index with one range tombstone, so that later scans do not
 	// have to step over many point tombstones.
 	b.deleteRange([]byte{kindGC}, last)
@@ -219,10 +223,13 @@ func (b *batch) SetSeq(origin store.Origin, seq uint64) error {
 }
 
 func (b *batch) Trim(origin store.Origin, seq uint64) error {
-	err := b.usable()
-	if err != nil || seq <= b.store.trimmed.At(origin) || !b.trimmed.Raise(origin, seq) {
+	if err := b.usable(); err != nil {
 		return err
 	}
+	if seq <= b.store.trimmed.At(origin) || seq <= b.trimmed.At(origin) {
+		return nil
+	}
+	b.trimmed.Set(origin, seq)
 	b.deleteRange(rowKey(origin, 0), rowKey(origin, seq))
 	b.set(originKey(kindTrimmed, origin), seqRecord(b.encoder, seq))
 	return nil
@@ -255,6 +262,7 @@ func (b *batch) Commit(sync bool) error {
 		return err
 	}
 	b.done = true
+
 	s := b.store
 	start := time.Now()
 	s.finder.reset()
@@ -262,17 +270,18 @@ func (b *batch) Commit(sync bool) error {
 	if sync && err == nil {
 		s.noteSynced()
 	}
-	if sync && s.synced != nil {
-		s.synced(time.Since(start))
+	if sync && s.onSynced != nil {
+		s.onSynced(time.Since(start))
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {
 		s.err = fmt.Errorf("commit: %w", err)
 		return s.err
 	}
-	for i, c := range b.buckets {
-		s.digest[i] = c
+	for i, bucket := range b.buckets {
+		s.digest[i] = bucket
 	}
 	for origin, seq := range b.seqs {
 		s.vector.Reset(origin, seq)
@@ -302,11 +311,12 @@ func (b *batch) write(sync bool) (err error) {
 			err = cause
 		}
 	}()
+
 	if err := b.writeGarbage(); err != nil {
 		return err
 	}
-	for i, c := range b.buckets {
-		b.set(bucketKey(i), bucketRecord(b.encoder, c))
+	for i, bucket := range b.buckets {
+		b.set(bucketKey(i), bucketRecord(b.encoder, bucket))
 	}
 	for origin, seq := range b.seqs {
 		if seq == 0 {
@@ -318,6 +328,7 @@ func (b *batch) write(sync bool) (err error) {
 	if b.newest.Compare(b.store.newest) > 0 {
 		b.set([]byte{kindNewest}, newestRecord(b.encoder, b.newest))
 	}
+
 	if err := b.sortWrites(); err != nil {
 		return err
 	}
@@ -343,6 +354,7 @@ func (b *batch) Close() error {
 	b.done = true
 	b.writes = nil
 	b.workspace = nil
+
 	b.store.closeMu.RLock()
 	defer b.store.closeMu.RUnlock()
 	if b.store.usable() != nil {

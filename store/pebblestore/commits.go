@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Pebble takes a damaged or truncated MANIFEST or WAL for one that a crash has cut short, and opens
+// Pebble mistakes a damaged or truncated MANIFEST or WAL for one that a crash has cut short, and opens
 // without the commits that it has lost. To notice that, the store counts its commits in three ways:
 //
 //   - Each commit sets the key kindLastCommit to its number.
@@ -23,6 +23,9 @@ import (
 //     after a power failure, and then it proves nothing.
 
 const syncedFile = "synced"
+
+// countBytes is the length of an encoded count.
+const countBytes = 8
 
 func encodeCount(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
@@ -38,7 +41,7 @@ var sumMerger = &pebble.Merger{
 }
 
 func (s *sum) MergeNewer(value []byte) error {
-	if len(value) != 8 {
+	if len(value) != countBytes {
 		return fmt.Errorf("a count has %d bytes", len(value))
 	}
 	*s += sum(binary.BigEndian.Uint64(value))
@@ -59,8 +62,9 @@ func (b *batch) countCommit() {
 // noteSynced records that all commits so far are durable.
 func (s *Store) noteSynced() {
 	count := encodeCount(s.commits)
+	content := binary.BigEndian.AppendUint32(count, crc32.ChecksumIEEE(count))
 	// If this write fails, the file is behind, which is safe.
-	_, _ = s.syncedFile.WriteAt(binary.BigEndian.AppendUint32(count, crc32.ChecksumIEEE(count)), 0)
+	_, _ = s.syncedFile.WriteAt(content, 0)
 }
 
 // readSynced returns the number that noteSynced wrote to the file at path, or 0 if it is not there.
@@ -73,17 +77,20 @@ func readSynced(fsys vfs.FS, path string) (uint64, error) {
 		return 0, err
 	}
 	defer f.Close()
-	var b [8 + 4]byte
-	if _, err := io.ReadFull(f, b[:]); err != nil || crc32.ChecksumIEEE(b[:8]) != binary.BigEndian.Uint32(b[8:]) {
+
+	var content [countBytes + crc32.Size]byte
+	_, err = io.ReadFull(f, content[:])
+	count, checksum := content[:countBytes], content[countBytes:]
+	if err != nil || crc32.ChecksumIEEE(count) != binary.BigEndian.Uint32(checksum) {
 		return 0, nil //nolint:nilerr // a power failure can leave the file in any state
 	}
-	return binary.BigEndian.Uint64(b[:]), nil
+	return binary.BigEndian.Uint64(count), nil
 }
 
 // readCount returns the count in the key of the given kind, or 0 if there is none.
 func readCount(r pebble.Reader, kind byte) (uint64, error) {
 	var s sum
-	err := each(r, []byte{kind}, []byte{kind + 1}, func(_, value []byte) (bool, error) { return true, s.MergeNewer(value) })
+	err := eachOfKind(r, kind, func(_, value []byte) (bool, error) { return true, s.MergeNewer(value) })
 	return uint64(s), err
 }
 

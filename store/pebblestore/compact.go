@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Pebble compacts in response to writes, so an idle store would keep deleted data for ever. The store
+// Pebble compacts in response to writes, so an idle store would keep deleted data forever. The store
 // therefore counts the bytes that it deletes, and Compact requests a compaction where they have become a
 // large share of the data. The counters are on disk, so that a crash forgets no garbage.
 
@@ -124,6 +124,7 @@ func (s *Store) Compact(ctx context.Context) error {
 		if due == nil || s.compactionState().pinning > 0 {
 			return nil
 		}
+
 		for _, p := range slices.Sorted(maps.Keys(due)) {
 			if err := s.compactSpan(ctx, p); err != nil {
 				return fmt.Errorf("compact %q: %w", p, err)
@@ -132,6 +133,7 @@ func (s *Store) Compact(ctx context.Context) error {
 		if err := s.emptyLogs(ctx); err != nil {
 			return fmt.Errorf("empty the recycled logs: %w", err)
 		}
+
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.compaction.done = due
@@ -149,10 +151,10 @@ func (s *Store) compactionState() compaction {
 func (s *Store) dueGarbage() (garbage, error) {
 	due := make(garbage)
 	var total uint64
-	err := each(s.db, []byte{kindGarbage}, []byte{kindGarbage + 1}, func(k, value []byte) (bool, error) {
+	err := eachOfKind(s.db, kindGarbage, func(k, value []byte) (bool, error) {
 		p := span(k[1:])
 		if p == "" {
-			return false, errCorrupt
+			return false, errInvalidKey
 		}
 		bytes, err := parseGarbage(value)
 		if err != nil {
@@ -172,7 +174,7 @@ func (s *Store) dueGarbage() (garbage, error) {
 }
 
 func (s *Store) compactSpan(ctx context.Context, p span) error {
-	cuts, err := s.cut(p)
+	cuts, err := s.cutPoints(p)
 	if err != nil {
 		return err
 	}
@@ -187,9 +189,9 @@ func (s *Store) compactSpan(ctx context.Context, p span) error {
 	return nil
 }
 
-// cut returns keys that divide p into pieces with about compactionBytes in the last level, which has most of
-// the data. The first and last keys are the bounds of p.
-func (s *Store) cut(p span) ([][]byte, error) {
+// cutPoints returns keys that divide p into pieces with about compactionBytes in the last level, which has
+// most of the data. The first and last keys are the bounds of p.
+func (s *Store) cutPoints(p span) ([][]byte, error) {
 	start, end := p.bounds()
 	levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(start, end))
 	if err != nil {

@@ -113,10 +113,10 @@ func TestCompactRemembersGarbageAcrossARestart(t *testing.T) {
 	fs := vfs.NewMem()
 	s := filled(t, fs, map[string]int{"a": 40})
 	change(t, s, "a", 40, putTombstone)
-	cancelled, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := s.Compact(cancelled); !errors.Is(err, context.Canceled) {
-		t.Errorf("Compact with a cancelled context = %v, want %v", err, context.Canceled)
+	if err := s.Compact(canceled); !errors.Is(err, context.Canceled) {
+		t.Errorf("Compact with a canceled context = %v, want %v", err, context.Canceled)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

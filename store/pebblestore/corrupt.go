@@ -83,19 +83,21 @@ func (s *Store) reportCorruption(err error) {
 }
 
 // verify checks the store in dir, and changes no file unless the store is intact. It must precede a normal
-// open, in which Pebble deletes every file that the MANIFEST does not mention.
+// open, in which Pebble deletes every file that the MANIFEST does not mention. If abandoned is true, Pebble
+// may still be running, so the caller must not release the lock.
 func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err error) {
 	fatal := newFatalHandler(nil)
-	po := opt.pebble(fatal, func(error) {})
-	po.Lock = lock
-	po.ReadOnly = true
-	db, abandoned, err := fatal.openPebble(dir, po)
+	pebbleOpt := opt.pebble(fatal, func(error) {})
+	pebbleOpt.Lock = lock
+	pebbleOpt.ReadOnly = true
+	db, abandoned, err := fatal.openPebble(dir, pebbleOpt)
 	if errors.Is(err, pebble.ErrDBDoesNotExist) {
 		return false, verifyUnused(dir, opt)
 	}
 	if err != nil {
 		return abandoned, corrupt(err)
 	}
+
 	v := verifier{db: db, fs: opt.FS, dir: dir, budget: opt.VerifyBytes}
 	suspect := opt.FS.PathJoin(dir, suspectFile)
 	_, err = opt.FS.Stat(suspect)
@@ -103,12 +105,13 @@ func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err err
 	if isSuspect {
 		v.budget = math.MaxInt64
 	}
+
 	err = checkCommits(db, opt.FS, dir)
 	if err == nil {
 		err = checkOwner(db, opt.Owner)
 	}
 	if err == nil {
-		err = v.tables(po)
+		err = v.tables(pebbleOpt)
 	}
 	if err == nil {
 		err = v.uploads()
@@ -120,9 +123,9 @@ func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err err
 	return false, err
 }
 
-// checkOwner returns an error if the database belongs to another node than owner, unless that is empty.
+// checkOwner returns an error if the database belongs to a node other than owner. An empty owner matches any node.
 func checkOwner(db *pebble.DB, owner store.NodeID) error {
-	return each(db, []byte{kindOwner}, []byte{kindOwner + 1}, func(_, found []byte) (bool, error) {
+	return eachOfKind(db, kindOwner, func(_, found []byte) (bool, error) {
 		if owner != "" && store.NodeID(found) != owner {
 			return false, fmt.Errorf("it belongs to node %s and not to node %s, so the files of two nodes have been mixed", found, owner)
 		}
@@ -159,22 +162,22 @@ type verifier struct {
 	db     *pebble.DB
 	fs     vfs.FS
 	dir    string
-	budget int64 // it begins no further file once this many bytes have been read
+	budget int64 // the bytes that may still be read; a file that was begun is read to its end
 }
 
-func (v *verifier) tables(po *pebble.Options) error {
+func (v *verifier) tables(pebbleOpt *pebble.Options) error {
 	levels, err := v.db.SSTables()
 	if err != nil {
 		return err
 	}
-	po.EnsureDefaults()
+	pebbleOpt.EnsureDefaults()
 	for _, table := range slices.Concat(levels...) {
 		if v.budget <= 0 {
 			break
 		}
 		v.budget -= int64(table.Size)
 		name := table.BackingSSTNum.String() + ".sst"
-		if err := v.table(name, po.MakeReaderOptions()); err != nil {
+		if err := v.table(name, pebbleOpt.MakeReaderOptions()); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -198,7 +201,7 @@ func (v *verifier) table(name string, opt sstable.ReaderOptions) error {
 }
 
 func (v *verifier) uploads() error {
-	return each(v.db, []byte{kindUpload}, []byte{kindUpload + 1}, func(k, _ []byte) (bool, error) {
+	return eachOfKind(v.db, kindUpload, func(k, _ []byte) (bool, error) {
 		if v.budget <= 0 {
 			return false, nil
 		}

@@ -156,13 +156,13 @@ func TestLostEndOfTheLogIsFound(t *testing.T) {
 	d.write(log, withoutLast)
 	d.wantRefusal(d.options(), "only 1 of its 2 commits")
 
-	// This is the limit that DESIGN.md states: without the second file, the loss looks like a crash.
+	// This is the limit that DESIGN.md states: without syncedFile, the loss looks like a crash.
 	d.must(d.Remove(d.PathJoin(testDir, syncedFile)))
 	d.must(d.open().Close())
 }
 
 // Some programs that copy directories skip empty files and empty directories.
-func TestLossOfEverythingEmptyIsFound(t *testing.T) {
+func TestLossOfEmptyFilesIsFound(t *testing.T) {
 	d := newDisk(t)
 	s := d.open()
 	d.put(s, small("k"))
@@ -176,7 +176,7 @@ func TestLossOfEverythingEmptyIsFound(t *testing.T) {
 }
 
 // The power may fail at any moment of the first start.
-func TestInterruptedCreationIsNoDamage(t *testing.T) {
+func TestInterruptedCreationIsNotDamage(t *testing.T) {
 	d := newDisk(t)
 	crashes := make(chan *vfs.MemFS, 1000)
 	opt := d.options()
@@ -196,11 +196,12 @@ func TestInterruptedCreationIsNoDamage(t *testing.T) {
 	}
 }
 
-func TestRefusalOfTheSystemIsNoDamage(t *testing.T) {
+func TestRefusalByTheOperatingSystemIsNotDamage(t *testing.T) {
 	d := newDisk(t)
 	d.must(d.open().Close())
 	const needsCleaning = syscall.Errno(117) // EUCLEAN, with which ext4 and XFS report corruption
-	for errno, damage := range map[syscall.Errno]bool{syscall.EACCES: false, syscall.EMFILE: false, syscall.EIO: true, needsCleaning: true} {
+	isDamage := map[syscall.Errno]bool{syscall.EACCES: false, syscall.EMFILE: false, syscall.EIO: true, needsCleaning: true}
+	for errno, damage := range isDamage {
 		opt := d.options()
 		opt.FS = errorfs.Wrap(d.MemFS, errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if strings.Contains(op.Path, "MANIFEST") {
@@ -259,7 +260,7 @@ func TestLostStagingDirectoryIsDamage(t *testing.T) {
 }
 
 // A reader with an old snapshot may ask for a value that is gone.
-func TestDroppedValueIsNoDamage(t *testing.T) {
+func TestDroppedValueIsNotDamage(t *testing.T) {
 	d := newDisk(t)
 	s := d.open()
 	defer s.Close()
@@ -271,6 +272,3 @@ func TestDroppedValueIsNoDamage(t *testing.T) {
 		t.Errorf("ReadLarge = %v, want ErrNotFound", err)
 	}
 }
-
-// SumMerger lets external tests open a store with Pebble itself.
-var SumMerger = sumMerger

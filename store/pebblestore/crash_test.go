@@ -58,10 +58,8 @@ func TestPowerLossAtAnySync(t *testing.T) {
 		case errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo:
 			mu.Lock()
 			defer mu.Unlock()
-			after := acknowledged // read before the clone
-			losses = append(losses, powerLoss{disk.CrashClone(vfs.CrashCloneCfg{
-				UnsyncedDataPercent: 50 * (len(losses) % 2), RNG: rng,
-			}), after})
+			left := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50 * (len(losses) % 2), RNG: rng})
+			losses = append(losses, powerLoss{fs: left, acknowledged: acknowledged})
 		}
 		return nil
 	}))
@@ -89,9 +87,9 @@ func TestPowerLossAtAnySync(t *testing.T) {
 	if len(losses) < commits/3 {
 		t.Fatalf("%d syncs were seen, want at least one per synced commit, %d", len(losses), commits/3)
 	}
-	for i, c := range losses {
-		if err := c.check(t); err != nil {
-			t.Errorf("cut %d of %d, %d commits acknowledged: %v", i, len(losses), c.acknowledged, err)
+	for i, loss := range losses {
+		if err := loss.check(t); err != nil {
+			t.Errorf("power loss %d of %d, %d commits acknowledged: %v", i, len(losses), loss.acknowledged, err)
 		}
 	}
 }
@@ -102,17 +100,19 @@ type powerLoss struct {
 	acknowledged int
 }
 
-func (c powerLoss) check(t *testing.T) error {
-	s := openSmall(t, c.fs)
+// check opens the disk, which must hold a prefix of the commits that includes all acknowledged ones.
+func (loss powerLoss) check(t *testing.T) error {
+	s := openSmall(t, loss.fs)
 	defer s.Close()
 	vector, err := s.VersionVector()
 	if err != nil {
 		return err
 	}
 	through := vector.At(fra)
-	if through < uint64(c.acknowledged) {
+	if through < uint64(loss.acknowledged) {
 		return fmt.Errorf("only %d commits are left", through)
 	}
+
 	rows, err := s.Rows(fra, 0, 1000)
 	if err != nil {
 		return err
@@ -120,18 +120,20 @@ func (c powerLoss) check(t *testing.T) error {
 	if uint64(len(rows)) != through {
 		return fmt.Errorf("%d rows at seq %d", len(rows), through)
 	}
+
 	entries, err := s.Scan(store.Key{}, store.Key{}, 1000)
 	if err != nil {
 		return err
 	}
-	if want := min(through, names); uint64(len(entries)) != want {
+	if want := min(through, keyCount); uint64(len(entries)) != want {
 		return fmt.Errorf("%d entries at seq %d, want %d", len(entries), through, want)
 	}
 	for _, e := range entries {
-		if e.Seq+names <= through || e.Seq > through || !bytes.Equal(e.Value, numbered(e.Seq).Value) {
+		if e.Seq+keyCount <= through || e.Seq > through || !bytes.Equal(e.Value, numbered(e.Seq).Value) {
 			return fmt.Errorf("%v holds write %d at seq %d", e.Key, e.Seq, through)
 		}
 	}
+
 	newest, err := s.Newest()
 	if err != nil {
 		return err
@@ -142,15 +144,15 @@ func (c powerLoss) check(t *testing.T) error {
 	return nil
 }
 
-// names is the number of keys that the writes of fra cycle through.
-const names = 7
+// keyCount is the number of keys that the writes of fra cycle through.
+const keyCount = 7
 
 var fra = store.Origin{Node: "fra", Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: 1}}}
 
 func row(seq uint64) store.Row {
 	return store.Row{
 		Seq:       seq,
-		Key:       store.Key{Namespace: "ns", Name: fmt.Sprint(seq % names)},
+		Key:       store.Key{Namespace: "ns", Name: fmt.Sprint(seq % keyCount)},
 		Timestamp: clock.Timestamp{Wall: int64(seq)},
 	}
 }

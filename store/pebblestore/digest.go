@@ -13,7 +13,8 @@ func (s *Store) Digest() ([]store.Bucket, error) { return s.digest, s.usable() }
 // Bucket implements store.Store. It skips index records whose entry is missing, which can happen
 // only after corruption.
 func (s *Store) Bucket(i int) ([]*store.Entry, error) {
-	bound := func(i int) []byte { return binary.BigEndian.AppendUint64([]byte{kindHash}, uint64(i)<<52) }
+	const hashesPerBucket = (1 << 64) / store.Buckets
+	bound := func(i int) []byte { return binary.BigEndian.AppendUint64([]byte{kindHash}, uint64(i)*hashesPerBucket) }
 	upper := bound(i + 1)
 	if i+1 == store.Buckets {
 		upper = []byte{kindHash + 1}
@@ -37,30 +38,36 @@ func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 
 func (b *batch) updateDigest(key store.Key, old, new *store.Entry) {
 	i := key.Bucket()
-	c, ok := b.buckets[i]
+	bucket, ok := b.buckets[i]
 	if !ok {
-		c = b.store.digest[i]
+		bucket = b.store.digest[i]
 	}
-	c.Replace(old, new)
-	b.buckets[i] = c
+	bucket.Replace(old, new)
+	b.buckets[i] = bucket
 }
 
 // SetBucket implements store.Batch.
-func (b *batch) SetBucket(i int, c store.Bucket) error {
+func (b *batch) SetBucket(i int, bucket store.Bucket) error {
 	err := b.usable()
 	if err == nil {
-		b.buckets[i] = c
+		b.buckets[i] = bucket
 	}
 	return err
 }
 
 func (s *Store) loadDigest() error {
-	return each(s.db, []byte{kindBucket}, []byte{kindBucket + 1}, func(k, value []byte) (bool, error) {
-		if len(k) != 3 || binary.BigEndian.Uint16(k[1:]) >= store.Buckets {
-			return false, errCorrupt
+	return eachOfKind(s.db, kindBucket, func(k, value []byte) (bool, error) {
+		if len(k) != bucketKeyBytes {
+			return false, errInvalidKey
 		}
-		return true, parse(value, func(r *record) { r.bucket(&s.digest[binary.BigEndian.Uint16(k[1:])]) })
+		i := binary.BigEndian.Uint16(k[1:])
+		if i >= store.Buckets {
+			return false, errInvalidKey
+		}
+		return true, parse(value, func(r *record) { r.bucket(&s.digest[i]) })
 	})
 }
+
+const bucketKeyBytes = 1 + 2 // the kind and the index
 
 func bucketKey(i int) []byte { return binary.BigEndian.AppendUint16([]byte{kindBucket}, uint16(i)) }

@@ -60,17 +60,21 @@ func TestRowsSortByOriginThenSeq(t *testing.T) {
 }
 
 func contextOf(n int) store.CausalContext {
-	return store.CausalContext{Through: clock.Timestamp{Wall: 1}, Versions: slices.Repeat([]store.Version{{Origin: store.Origin{Node: "n"}}}, n)}
+	v := store.Version{Origin: store.Origin{Node: "n"}}
+	return store.CausalContext{Through: clock.Timestamp{Wall: 1}, Versions: slices.Repeat([]store.Version{v}, n)}
 }
 
 func bookmarkOf(n int) store.Bookmark {
-	return store.Bookmark{Through: clock.Timestamp{Wall: 1}, Dots: slices.Repeat([]store.SeenWrite{{Dot: store.Dot{Origin: store.Origin{Node: "n"}, Seq: 300}}}, n)}
+	seen := store.SeenWrite{Dot: store.Dot{Origin: store.Origin{Node: "n"}, Seq: 300}}
+	return store.Bookmark{Through: clock.Timestamp{Wall: 1}, Dots: slices.Repeat([]store.SeenWrite{seen}, n)}
 }
 
 func TestParseRefuses(t *testing.T) {
 	whole := entryRecord(newEncoder(), &store.Entry{
-		Metadata: []byte("{}"), Expires: 1, Seq: 1 << 40, Request: "r", Context: contextOf(store.MaxContextVersions), Bookmark: bookmarkOf(store.MaxDots),
-		Version: store.Version{Timestamp: clock.Timestamp{Wall: 1 << 40}, Origin: store.Origin{Node: "fra"}},
+		Metadata: []byte("{}"), Expires: 1, Seq: 1 << 40, Request: "r",
+		Context:  contextOf(store.MaxContextVersions),
+		Bookmark: bookmarkOf(store.MaxDots),
+		Version:  store.Version{Timestamp: clock.Timestamp{Wall: 1 << 40}, Origin: store.Origin{Node: "fra"}},
 	})
 	if _, err := parseEntry(store.Key{}, whole); err != nil {
 		t.Fatalf("parseEntry of a whole record = %v", err)
@@ -80,6 +84,7 @@ func TestParseRefuses(t *testing.T) {
 			t.Errorf("parseEntry of the first %d of %d bytes = %v, want an error", n, len(whole), e)
 		}
 	}
+
 	// entry returns a record with these bytes for its timestamp, and for its key and content.
 	entry := func(timestamp, content string) []byte {
 		return []byte("\x02\x99\x94\x94\xa1n\x01\x00\x00\x01" + timestamp + content + "\xc0\x00\xc0\xc0\xc0")
@@ -91,15 +96,15 @@ func TestParseRefuses(t *testing.T) {
 	entries := map[string][]byte{
 		"unknown format":         append([]byte{recordFormat + 1}, whole[1:]...),
 		"a byte too many":        append(slices.Clone(whole), 0),
-		"too much known":         entryRecord(newEncoder(), &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
-		"too much seen":          entryRecord(newEncoder(), &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
-		"manifest of nothing":    entryRecord(newEncoder(), &store.Entry{Manifest: &store.Manifest{}}),
+		"too many versions":      entryRecord(newEncoder(), &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
+		"too many dots":          entryRecord(newEncoder(), &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
+		"empty manifest":         entryRecord(newEncoder(), &store.Entry{Manifest: &store.Manifest{}}),
 		"another key":            entry(timestamp, "\xc0\xa1k\xc0"),
 		"tombstone with a value": entry(timestamp, tombstone+"\xc4\x01v"),
-		"wall past its bound":    entry("\xcf\x80\x00\x00\x00\x00\x00\x00\x00\x00", tombstone),
-		"logical past its bound": entry("\x01\xcf\x00\x00\x00\x01\x00\x00\x00\x00", tombstone),
+		"wall time too large":    entry("\xcf\x80\x00\x00\x00\x00\x00\x00\x00\x00", tombstone),
+		"logical time too large": entry("\x01\xcf\x00\x00\x00\x01\x00\x00\x00\x00", tombstone),
 		"length past the end":    entry(timestamp, "\xc0\xc0\xc4\x09v"),
-		"length past all memory": entry(timestamp, "\xc0\xc0\xc6\xff\xff\xff\xff"),
+		"length of 4 GiB":        entry(timestamp, "\xc0\xc0\xc6\xff\xff\xff\xff"),
 		"signed number":          entry("\xff\x00", tombstone),
 	}
 	for name, b := range entries {
@@ -107,6 +112,7 @@ func TestParseRefuses(t *testing.T) {
 			t.Errorf("%s: parseEntry = %v, want an error", name, e)
 		}
 	}
+
 	if err := parse([]byte{recordFormat, 1, 1}, func(r *record) { r.Uint("", new(uint64)) }); err == nil {
 		t.Error("parse of a number with a byte too many = nil, want an error")
 	}

@@ -64,14 +64,14 @@ func (h *fatalHandler) Fatalf(format string, args ...any) {
 
 // openPebble opens the database. If a fatal error occurs meanwhile, it abandons the database, and
 // the directory stays locked until the process exits.
-func (h *fatalHandler) openPebble(dir string, po *pebble.Options) (db *pebble.DB, abandoned bool, err error) {
+func (h *fatalHandler) openPebble(dir string, opt *pebble.Options) (db *pebble.DB, abandoned bool, err error) {
 	type result struct {
 		db  *pebble.DB
 		err error
 	}
 	opened := make(chan result, 1)
 	go func() {
-		db, err := pebble.Open(dir, po)
+		db, err := pebble.Open(dir, opt)
 		opened <- result{db, err}
 	}()
 	select {
@@ -82,6 +82,7 @@ func (h *fatalHandler) openPebble(dir string, po *pebble.Options) (db *pebble.DB
 	}
 }
 
+// failOpen makes openPebble return err, unless there was an earlier failure.
 func (h *fatalHandler) failOpen(err error) {
 	select {
 	case h.openErr <- err:
@@ -120,15 +121,15 @@ type logFS struct {
 
 func (f logFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.Create(name, category)
-	return f.watch(name, file, err)
+	return f.wrap(name, file, err)
 }
 
 func (f logFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.ReuseForWrite(oldname, newname, category)
-	return f.watch(newname, file, err)
+	return f.wrap(newname, file, err)
 }
 
-func (f logFS) watch(name string, file vfs.File, err error) (vfs.File, error) {
+func (f logFS) wrap(name string, file vfs.File, err error) (vfs.File, error) {
 	if err != nil || !strings.HasSuffix(name, ".log") {
 		return file, err
 	}

@@ -2,6 +2,7 @@ package pebblestore_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -16,28 +17,22 @@ import (
 
 // When a disk fails, a commit returns the error, or the owner gets it through
 // Options.Fatal. Acknowledged writes are there afterwards.
-func TestDiskThatFails(t *testing.T) {
-	in := func(suffix string, kinds ...errorfs.OpKind) func(errorfs.Op) bool {
-		return func(op errorfs.Op) bool {
-			for _, k := range kinds {
-				if op.Kind == k && strings.Contains(op.Path, suffix) {
-					return true
-				}
-			}
-			return false
-		}
+func TestFailingDisk(t *testing.T) {
+	in := func(file string, kinds ...errorfs.OpKind) func(errorfs.Op) bool {
+		return func(op errorfs.Op) bool { return slices.Contains(kinds, op.Kind) && strings.Contains(op.Path, file) }
 	}
 	writes := []errorfs.OpKind{errorfs.OpFileWrite, errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo}
-	begins := []errorfs.OpKind{errorfs.OpCreate, errorfs.OpReuseForWrite}
+	creates := []errorfs.OpKind{errorfs.OpCreate, errorfs.OpReuseForWrite}
 	tests := []struct {
-		name  string
-		fails func(errorfs.Op) bool
+		name    string
+		fails   func(errorfs.Op) bool
+		mayPass bool // Pebble may not need the operation during the test
 	}{
-		{"no log can be begun", in(".log", begins...)},
-		{"no log can be written", in(".log", writes...)},
-		{"the manifest cannot be written", in("MANIFEST", writes...)},
-		{"no manifest can be begun", in("MANIFEST", begins...)},
-		{"nothing can be written", in("", append(writes, begins...)...)},
+		{name: "a log cannot be created", fails: in(".log", creates...)},
+		{name: "a log cannot be written", fails: in(".log", writes...)},
+		{name: "the manifest cannot be written", fails: in("MANIFEST", writes...)},
+		{name: "a manifest cannot be created", fails: in("MANIFEST", creates...), mayPass: true},
+		{name: "nothing can be written", fails: in("", append(writes, creates...)...)},
 	}
 	for _, tt := range tests {
 		for _, sync := range []bool{true, false} {
@@ -62,6 +57,7 @@ func TestDiskThatFails(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+
 			var acknowledged atomic.Uint64
 			go func() {
 				for i := uint64(1); i < 5000; i++ {
@@ -85,12 +81,13 @@ func TestDiskThatFails(t *testing.T) {
 			}()
 			select {
 			case err := <-reported:
-				if !errors.Is(err, syscall.ENOSPC) && !(err == nil && strings.Contains(tt.name, "manifest can be begun")) {
+				if !errors.Is(err, syscall.ENOSPC) && !(err == nil && tt.mayPass) {
 					t.Errorf("%s, synced %v: Fatal got %v, want a full disk", tt.name, sync, err)
 				}
 			case <-time.After(time.Minute):
 				t.Fatalf("%s, synced %v: Fatal was not called", tt.name, sync)
 			}
+
 			after := acknowledged.Load()
 			left := openSmall(t, disk.CrashClone(vfs.CrashCloneCfg{}))
 			vector, err := left.VersionVector()
@@ -109,7 +106,7 @@ func TestOpenOnAFullDisk(t *testing.T) {
 	disk := vfs.NewCrashableMem()
 	s := open(t, disk)
 	defer s.Close()
-	write(t, s, 1, true) // a start reads it from the log and flushes it
+	write(t, s, 1, true) // Open replays this write from the log and flushes it
 	for name, fails := range map[string]func(errorfs.Op) bool{
 		"create":      func(op errorfs.Op) bool { return op.Kind == errorfs.OpCreate },
 		"write":       func(op errorfs.Op) bool { return op.Kind == errorfs.OpFileWrite },

@@ -21,7 +21,8 @@ type finder struct {
 // find returns the committed entry of key, or nil if there is none.
 func (f *finder) find(db *pebble.DB, key store.Key) (e *store.Entry, err error) {
 	if f.iter == nil {
-		if f.iter, err = db.NewIter(&pebble.IterOptions{UseL6Filters: true}); err != nil {
+		f.iter, err = db.NewIter(&pebble.IterOptions{UseL6Filters: true})
+		if err != nil {
 			return nil, fmt.Errorf("look up %v: %w", key, err)
 		}
 	}

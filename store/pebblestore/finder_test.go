@@ -82,7 +82,7 @@ func TestPagesFindPushedEntries(t *testing.T) {
 	}
 }
 
-func TestDamagedEntryIsNotTakenForANewKey(t *testing.T) {
+func TestDamagedEntryIsNotMistakenForANewKey(t *testing.T) {
 	d := newDisk(t)
 	s := d.open()
 	e := small("k")

@@ -50,7 +50,7 @@ const (
 	kindOwner      = 'o'
 )
 
-var errCorrupt = errors.New("invalid key")
+var errInvalidKey = errors.New("invalid key")
 
 const (
 	textEnd  = "\x00\x01"
@@ -104,7 +104,7 @@ const incarnationSize = 8 + 4 + 4
 func parseOriginKey(b []byte) (o store.Origin, rest []byte, err error) {
 	node, after, err := cutText(string(b[min(1, len(b)):]))
 	if err != nil || len(after) < incarnationSize {
-		return store.Origin{}, nil, errCorrupt
+		return store.Origin{}, nil, errInvalidKey
 	}
 	rest = b[len(b)-len(after):]
 	return store.Origin{
@@ -122,7 +122,7 @@ func parseOriginKey(b []byte) (o store.Origin, rest []byte, err error) {
 func parseRowKey(b []byte) (store.Origin, uint64, error) {
 	o, seq, err := parseOriginKey(b)
 	if err != nil || len(seq) != 8 {
-		return store.Origin{}, 0, errCorrupt
+		return store.Origin{}, 0, errInvalidKey
 	}
 	return o, binary.BigEndian.Uint64(seq), nil
 }
@@ -149,7 +149,7 @@ func cutText(s string) (text, rest string, err error) {
 	text, rest, found := strings.Cut(s, textEnd)
 	zeros := strings.Count(text, "\x00")
 	if !found || (zeros > 0 && zeros != strings.Count(text, textZero)) {
-		return "", "", errCorrupt
+		return "", "", errInvalidKey
 	}
 	return strings.Replace(text, textZero, "\x00", zeros), rest, nil
 }

@@ -27,7 +27,7 @@ type Options struct {
 	// Compactions is the maximum number of concurrent compactions, from 1 to 64. The default is the
 	// number of cores, but at most 4.
 	Compactions int
-	// MaxOpenFiles is about the most files that Pebble keeps open. The default is 1,000.
+	// MaxOpenFiles is the approximate limit on the files that Pebble keeps open. The default is 1,000.
 	MaxOpenFiles int
 	// VerifyBytes limits how much Open reads to verify the checksums of tables and large values. It
 	// begins no further file after that many bytes, so that a large store still opens quickly, unless
@@ -96,10 +96,11 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 	}
 	watchCorruption(&events, onCorrupt)
 	fatal.watchEvents(&events)
+
 	p := &pebble.Options{
 		FormatMajorVersion: format,
 		Merger:             sumMerger,
-		FS:                 logFS{o.FS, fatal},
+		FS:                 logFS{FS: o.FS, fatal: fatal},
 		Cache:              o.SharedCache,
 		CacheSize:          o.CacheBytes,
 		MaxOpenFiles:       o.MaxOpenFiles,
@@ -113,10 +114,13 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 		Logger:                fatal,
 		EventListener:         &events,
 	}
+
 	// Bloom filters speed up the lookup that precedes each write, especially for new keys.
+	const bitsPerKey = 10
 	for i := range p.Levels {
-		p.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		p.Levels[i].FilterPolicy = bloom.FilterPolicy(bitsPerKey)
 	}
+
 	// Entries get tables of their own. Every commit also writes keys on both sides of them, so a shared table
 	// would overlap all older entries even if the new ones ascend, and its compaction would rewrite them.
 	entries := pebble.KeyRange{Start: []byte{kindEntry}, End: []byte{kindEntry + 1}}

@@ -28,14 +28,15 @@ type Store struct {
 	fatal   *fatalHandler
 	lock    *pebble.Lock
 	fs      vfs.FS
-	synced  func(time.Duration) // Options.Synced
 	dir     string
 	staging string // the directory that has one file for each upload
 
-	onCorrupt  func(error) // Options.Corrupt
-	commits    uint64      // the number of the last commit; used only by the goroutine that commits
-	syncedFile vfs.File    // see commits.go
-	finder     finder      // used only by the open batch and by Close
+	onSynced  func(time.Duration) // Options.Synced
+	onCorrupt func(error)         // Options.Corrupt
+
+	commits    uint64   // the number of the last commit; used only by the goroutine that commits
+	syncedFile vfs.File // see commits.go
+	finder     finder   // used only by the open batch and by Close
 
 	closeMu sync.RWMutex // held for reading by every call that uses db, and for writing by Close
 
@@ -82,15 +83,22 @@ func open(dir string, opt Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Store{
-		fatal: newFatalHandler(opt.Fatal), lock: lock, fs: opt.FS, synced: opt.Synced, onCorrupt: opt.Corrupt,
-		dir: dir, staging: opt.FS.PathJoin(dir, stagingDir), digest: make([]store.Bucket, store.Buckets),
+		fatal:     newFatalHandler(opt.Fatal),
+		lock:      lock,
+		fs:        opt.FS,
+		dir:       dir,
+		staging:   opt.FS.PathJoin(dir, stagingDir),
+		onSynced:  opt.Synced,
+		onCorrupt: opt.Corrupt,
+		digest:    make([]store.Bucket, store.Buckets),
 	}
 	abandoned, err := verify(dir, lock, opt)
 	if err == nil {
-		po := opt.pebble(s.fatal, s.reportCorruption)
-		po.Lock = lock
-		s.db, abandoned, err = s.fatal.openPebble(dir, po)
+		pebbleOpt := opt.pebble(s.fatal, s.reportCorruption)
+		pebbleOpt.Lock = lock
+		s.db, abandoned, err = s.fatal.openPebble(dir, pebbleOpt)
 	}
 	if abandoned {
 		return nil, err
@@ -98,8 +106,15 @@ func open(dir string, opt Options) (*Store, error) {
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
+
 	s.fatal.opened.Store(true)
-	err = errors.Join(s.fs.MkdirAll(s.staging, 0o750), s.syncDirectory(dir), s.loadDigest(), s.load(), s.setOwner(opt.Owner))
+	err = errors.Join(
+		s.fs.MkdirAll(s.staging, 0o750),
+		s.syncDirectory(dir),
+		s.loadDigest(),
+		s.load(),
+		s.setOwner(opt.Owner),
+	)
 	if err == nil {
 		s.syncedFile, err = s.fs.OpenReadWrite(s.fs.PathJoin(dir, syncedFile), vfs.WriteCategoryUnspecified)
 	}
@@ -119,12 +134,13 @@ func lockDirectory(dir string, fsys vfs.FS) (*pebble.Lock, error) {
 	return nil, fmt.Errorf("%w (%w)", ErrLocked, err)
 }
 
+// load reads the state that the store keeps in memory, except for the digest.
 func (s *Store) load() (err error) {
 	if s.commits, err = readCount(s.db, kindLastCommit); err != nil {
 		return err
 	}
 	for kind, vector := range map[byte]*store.VersionVector{kindVector: &s.vector, kindTrimmed: &s.trimmed} {
-		err := each(s.db, []byte{kind}, []byte{kind + 1}, func(k, value []byte) (bool, error) {
+		err := eachOfKind(s.db, kind, func(k, value []byte) (bool, error) {
 			origin, _, err := parseOriginKey(k)
 			if err != nil {
 				return false, err
@@ -138,7 +154,7 @@ func (s *Store) load() (err error) {
 			return err
 		}
 	}
-	return each(s.db, []byte{kindNewest}, []byte{kindNewest + 1}, func(_, value []byte) (bool, error) {
+	return eachOfKind(s.db, kindNewest, func(_, value []byte) (bool, error) {
 		return true, parse(value, func(r *record) { r.Timestamp("newest", &s.newest) })
 	})
 }

@@ -135,7 +135,7 @@ func TestCloseRefusesWhileSnapshotsAreOpen(t *testing.T) {
 
 // The test makes the same concurrent calls as a node: one writer, readers of snapshots, reads of
 // the store itself, and finally Close.
-func TestReadersBesideOneWriter(t *testing.T) {
+func TestReadersRunConcurrentlyWithOneWriter(t *testing.T) {
 	s := open(t, vfs.NewMem())
 	var readers sync.WaitGroup
 	for seq := uint64(1); seq <= 100; seq++ {
@@ -171,7 +171,7 @@ func TestReadersBesideOneWriter(t *testing.T) {
 	}
 }
 
-func TestFailedCommitSticks(t *testing.T) {
+func TestFailedCommitFailsEveryLaterCall(t *testing.T) {
 	errDisk := errors.New("the disk is gone")
 	tests := []struct {
 		name   string
@@ -238,14 +238,20 @@ func TestCorruptionIsAnError(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatalf("Close: %v", err)
 	}
-	// A second key with a truncated record.
+
+	// Add an entry and a row with unreadable records, and an entry with an invalid key.
 	db, err := pebble.Open("data", &pebble.Options{
 		FS: disk, Logger: discardLogger{}, FormatMajorVersion: pebble.FormatNewest, Merger: pebblestore.SumMerger,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, k := range []string{"ens\x00\x01cut", "e\x00\x02bad", "lfra\x00\x01\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01"} {
+	const (
+		one      = "\x00\x00\x00\x00\x00\x00\x00\x01"
+		zero     = "\x00\x00\x00\x00"
+		firstRow = "lfra\x00\x01" + one + zero + zero + one // wall time, logical time, nonce and seq
+	)
+	for _, k := range []string{"ens\x00\x01cut", "e\x00\x02bad", firstRow} {
 		if err := db.Set([]byte(k), []byte{1, 0}, pebble.Sync); err != nil {
 			t.Fatal(err)
 		}

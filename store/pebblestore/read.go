@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -27,14 +26,17 @@ func (s *Store) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
 // Rows implements store.Store.
 func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error) {
 	s.mu.Lock()
-	held, base := s.vector.At(origin), s.trimmed.At(origin)
+	held := s.vector.At(origin)
+	trimmed := s.trimmed.At(origin)
 	s.mu.Unlock()
-	if after < base {
-		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, base)
+	if after < trimmed {
+		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, trimmed)
 	}
-	rows, err := read(s, func() ([]store.Row, error) { return rows(s.db, origin, after, held, limit) })
-	if err == nil && len(rows) < limit && after+uint64(len(rows)) < held {
-		err = fmt.Errorf("%w: row %d is missing", store.ErrCorrupt, after+uint64(len(rows))+1)
+
+	rows, err := read(s, func() ([]store.Row, error) { return readRows(s.db, origin, after, held, limit) })
+	last := after + uint64(len(rows))
+	if err == nil && len(rows) < limit && last < held {
+		err = fmt.Errorf("%w: row %d is missing", store.ErrCorrupt, last+1)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read log of %v, which should reach row %d: %w", origin, held, err)
@@ -130,15 +132,22 @@ func each(r pebble.Reader, lower, upper []byte, f func(key, value []byte) (more 
 	if err != nil {
 		return err
 	}
-	for more := it.First(); more; more = more && it.Next() {
-		if more, err = f(it.Key(), it.Value()); err != nil {
-			if !errors.Is(err, store.ErrCorrupt) {
-				err = fmt.Errorf("record %q: %w", it.Key(), err)
-			}
+	for valid := it.First(); valid; valid = it.Next() {
+		var more bool
+		more, err = f(it.Key(), it.Value())
+		if err != nil && !errors.Is(err, store.ErrCorrupt) {
+			err = fmt.Errorf("record %q: %w", it.Key(), err)
+		}
+		if err != nil || !more {
 			break
 		}
 	}
 	return corrupt(errors.Join(err, it.Close()))
+}
+
+// eachOfKind is like each, for all records of one kind.
+func eachOfKind(r pebble.Reader, kind byte, f func(key, value []byte) (more bool, err error)) error {
+	return each(r, []byte{kind}, []byte{kind + 1}, f)
 }
 
 func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entry, err error) {
@@ -161,17 +170,19 @@ func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entr
 	return found, err
 }
 
-// rows reads consecutive rows and stops at the first gap. held is the origin's sequence number in the
+// readRows reads consecutive rows and stops at the first gap. held is the origin's sequence number in the
 // version vector, and is used only to preallocate the result.
-func rows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (found []store.Row, err error) {
+func readRows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (found []store.Row, err error) {
 	if limit <= 0 {
 		return nil, nil
 	}
 	if held > after {
-		found = make([]store.Row, 0, min(held-after, uint64(limit), 1024))
+		const maxPreallocated = 1024
+		found = make([]store.Row, 0, min(held-after, uint64(limit), maxPreallocated))
 	}
 	seq := after + 1
-	err = each(r, rowKey(origin, seq), append(rowKey(origin, math.MaxUint64), 0), func(k, value []byte) (bool, error) {
+	endOfLog := append(rowKey(origin, math.MaxUint64), 0)
+	err = each(r, rowKey(origin, seq), endOfLog, func(k, value []byte) (bool, error) {
 		if binary.BigEndian.Uint64(k[len(k)-8:]) != seq {
 			return false, nil
 		}
@@ -184,9 +195,8 @@ func rows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (
 }
 
 func rowsAboveGaps(r pebble.Reader, node store.NodeID, vector store.VersionVector, limit int) (found []store.LogRow, err error) {
-	logs := appendText([]byte{kindLog}, string(node))
-	end := append(slices.Clone(logs[:len(logs)-1]), textEnd[1]+1)
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: logs, UpperBound: end})
+	start, end := span(appendText([]byte{kindLog}, string(node))).bounds()
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: end})
 	if err != nil {
 		return nil, err
 	}

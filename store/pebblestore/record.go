@@ -26,7 +26,9 @@ type record struct{ store.Codec }
 const recordFormat = 2
 
 // newEncoder returns a record that encodes.
-func newEncoder() *record { return &record{store.Codec{Cursor: msgpack.Writer(nil, msgpack.Lenient)}} }
+func newEncoder() *record {
+	return &record{store.Codec{Cursor: msgpack.Writer(nil, msgpack.Lenient)}}
+}
 
 // create prepares the encoder r for a new record, which overwrites the previous one.
 func (r *record) create() { r.Reset(append(r.Written()[:0], recordFormat)) }
@@ -70,11 +72,11 @@ func (r *record) key(key *store.Key) {
 	r.Text("name", &key.Name, 0, store.MaxName)
 }
 
-func (r *record) bucket(c *store.Bucket) {
-	r.Uint("count", &c.Count)
-	r.Uint("sum", &c.Sum[0])
-	r.Uint("sum", &c.Sum[1])
-	r.Timestamp("newest", &c.Newest)
+func (r *record) bucket(b *store.Bucket) {
+	r.Uint("count", &b.Count)
+	r.Uint("sum", &b.Sum[0])
+	r.Uint("sum", &b.Sum[1])
+	r.Timestamp("newest", &b.Newest)
 }
 
 // The functions below that encode a record take an encoder, and their result is valid until its next
@@ -118,9 +120,9 @@ func parseRow(seq uint64, b []byte) (store.Row, error) {
 	return row, r.done()
 }
 
-func bucketRecord(r *record, c store.Bucket) []byte {
+func bucketRecord(r *record, b store.Bucket) []byte {
 	r.create()
-	r.bucket(&c)
+	r.bucket(&b)
 	return r.Written()
 }
 

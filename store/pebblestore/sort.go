@@ -35,8 +35,8 @@ func (b *batch) sortWrites() error {
 	}
 	slices.SortFunc(writes, func(x, y write) int { return cmp.Or(bytes.Compare(x.key, y.key), x.position-y.position) })
 
-	const countBytes = 32 // room for the records of countCommit
-	b.writes = b.store.db.NewBatchWithSize(unsorted.Len() + countBytes)
+	const spareBytes = 32 // room for the records of countCommit
+	b.writes = b.store.db.NewBatchWithSize(unsorted.Len() + spareBytes)
 	for _, w := range writes {
 		b.set(w.key, w.value)
 	}

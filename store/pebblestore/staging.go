@@ -43,6 +43,7 @@ func (s *Store) SyncStaged(u store.Upload) error {
 	return s.edit(u, func(f vfs.File) error { return errors.Join(f.Sync(), s.syncDirectory(s.staging)) })
 }
 
+// edit calls change with the file of u, which it creates if necessary.
 func (s *Store) edit(u store.Upload, change func(vfs.File) error) error {
 	return s.whileOpen(func() error {
 		f, err := s.fs.OpenReadWrite(s.path(u), stagingWrites)

@@ -18,7 +18,11 @@ func Benchmark(b *testing.B, open func(b *testing.B) store.Store) {
 		name  string
 		count uint64
 		sync  bool
-	}{{"Commit/sync=true", 1, true}, {"Commit/sync=false", 1, false}, {"Commit/entries=100", 100, true}} {
+	}{
+		{"Commit/sync=true", 1, true},
+		{"Commit/sync=false", 1, false},
+		{"Commit/entries=100", 100, true},
+	} {
 		b.Run(c.name, func(b *testing.B) {
 			s := open(b)
 			defer s.Close()
@@ -67,9 +71,10 @@ func Benchmark(b *testing.B, open func(b *testing.B) store.Store) {
 		}, 0},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			for seq := uint64(1); b.Loop(); seq = (seq+7919)%(benchKeys-100) + 1 {
+			const stride = 7919 // a prime, which scatters the reads
+			for seq := uint64(1); b.Loop(); seq = (seq+stride)%(benchKeys-100) + 1 {
 				if found, err := c.read(seq); err != nil || found != c.want {
-					b.Fatal(found, err)
+					b.Fatalf("got %d results and %v, want %d", found, err, c.want)
 				}
 			}
 		})

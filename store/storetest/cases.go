@@ -127,7 +127,8 @@ var cases = []testCase{
 	}},
 
 	{"a batch is used once, and not after a crash", func(t *testing.T, s store.Store, crash func() store.Store) store.Store {
-		b, old := s.NewBatch(), s.NewBatch()
+		b := s.NewBatch()
+		old := s.NewBatch()
 		must(t, b.Commit(true))
 		if b.Put(put("a", "1", 1)) == nil || b.Commit(true) == nil {
 			t.Error("Put or Commit after Commit = nil, want an error")
@@ -162,11 +163,11 @@ var cases = []testCase{
 		kept := upload(1)
 		released := upload(2)
 		discarded := upload(3)
-		loose := upload(4)
+		unsynced := upload(4)
 		for _, u := range []store.Upload{kept, released, discarded} {
 			stage(t, s, u, "abc")
 		}
-		must(t, s.Stage(loose, 0, []byte("abc")))
+		must(t, s.Stage(unsynced, 0, []byte("abc")))
 		b := s.NewBatch()
 		must(t, b.Put(large("b", discarded)))
 		must(t, b.Close())
@@ -183,7 +184,7 @@ var cases = []testCase{
 		s = crash()
 		must(t, s.Sweep())
 		wantStaged(t, s, kept, "abc")
-		for _, u := range []store.Upload{released, discarded, loose} {
+		for _, u := range []store.Upload{released, discarded, unsynced} {
 			wantError(t, "ReadStaged", s.ReadStaged(u, 0, make([]byte, 1)), store.ErrNotFound)
 		}
 		return s
@@ -218,8 +219,13 @@ var cases = []testCase{
 		open := s.NewBatch()
 		must(t, s.Close())
 		calls := map[string]error{
-			"Snapshot.Close": snap.Close(), "Close": s.Close(), "Stage": s.Stage(upload(1), 0, nil), "SyncStaged": s.SyncStaged(upload(1)),
-			"ReadStaged": s.ReadStaged(upload(1), 0, nil), "Drop": s.Drop(upload(1)), "Sweep": s.Sweep(),
+			"Snapshot.Close": snap.Close(),
+			"Close":          s.Close(),
+			"Stage":          s.Stage(upload(1), 0, nil),
+			"SyncStaged":     s.SyncStaged(upload(1)),
+			"ReadStaged":     s.ReadStaged(upload(1), 0, nil),
+			"Drop":           s.Drop(upload(1)),
+			"Sweep":          s.Sweep(),
 		}
 		_, calls["Snapshot.Get"] = snap.Get(key("a"))
 		_, calls["Snapshot.Scan"] = snap.Scan(store.Key{}, store.Key{}, 1)
@@ -234,12 +240,12 @@ var cases = []testCase{
 		_, calls["Digest"] = s.Digest()
 		_, calls["Bucket"] = s.Bucket(0)
 		_, calls["Snapshot"] = s.Snapshot()
-		for _, b := range []store.Batch{open, s.NewBatch()} {
-			_, calls["Batch.Get"] = b.Get(key("a"))
-			_, _, calls["Batch.Collect"] = b.Collect(clock.Timestamp{Wall: 1}, 1)
-			calls["Batch.Put"] = b.Put(put("a", "1", 1))
-			calls["Batch.Remove"] = b.Remove(key("a"))
-			calls["Batch.Commit"] = b.Commit(true)
+		for name, b := range map[string]store.Batch{"an older batch": open, "a new batch": s.NewBatch()} {
+			_, calls["Get of "+name] = b.Get(key("a"))
+			_, _, calls["Collect of "+name] = b.Collect(clock.Timestamp{Wall: 1}, 1)
+			calls["Put of "+name] = b.Put(put("a", "1", 1))
+			calls["Remove of "+name] = b.Remove(key("a"))
+			calls["Commit of "+name] = b.Commit(true)
 			must(t, b.Close())
 		}
 		for call, err := range calls {

@@ -15,12 +15,15 @@ import (
 	"hearsay/store"
 )
 
+// noLimit exceeds the number of entries and rows that the random operations can create.
+const noLimit = 1000
+
 // A model is the simplest possible implementation of a store. The tests compare a real store with
 // it.
 type model struct {
 	entries map[store.Key]*store.Entry
 	touched map[int]clock.Timestamp // the newest timestamp per bucket
-	rows    map[store.Dot]store.Row // by origin and number
+	rows    map[store.Dot]store.Row // by origin and sequence number
 	vector  store.VersionVector
 	trimmed store.VersionVector
 	newest  clock.Timestamp
@@ -52,7 +55,8 @@ func (m *model) clone() *model {
 func (m *model) write(t *rapid.T, b store.Batch) {
 	o := someOrigins.Draw(t, "origin")
 	seq := rapid.Uint64Range(1, 6).Draw(t, "seq")
-	switch rapid.SampledFrom([]string{"put", "put", "log", "log", "log", "vector", "remove", "trim", "meta"}).Draw(t, "operation") {
+	operations := []string{"put", "put", "log", "log", "log", "vector", "remove", "trim", "meta"}
+	switch rapid.SampledFrom(operations).Draw(t, "operation") {
 	case "put":
 		e := someEntries.Draw(t, "entry")
 		must(t, b.Put(e))
@@ -69,7 +73,9 @@ func (m *model) write(t *rapid.T, b store.Batch) {
 		m.rows[store.Dot{Origin: o, Seq: seq}] = r
 		m.newest = clock.Later(m.newest, r.Timestamp)
 	case "vector":
-		seq = min(seq-1, m.trimmed.At(o)+uint64(len(m.rowsAfter(o, m.trimmed.At(o), 10))))
+		trimmed := m.trimmed.At(o)
+		complete := trimmed + uint64(len(m.rowsAfter(o, trimmed, noLimit)))
+		seq = min(seq-1, complete)
 		must(t, b.SetSeq(o, seq))
 		m.vector.Reset(o, seq)
 	case "remove":
@@ -106,7 +112,8 @@ func (m *model) collect(stable clock.Timestamp) (removed []*store.Entry) {
 
 func (m *model) scan(start, end store.Key, limit int) (found []*store.Entry) {
 	for _, k := range slices.SortedFunc(maps.Keys(m.entries), store.Key.Compare) {
-		if len(found) < limit && k.Compare(start) >= 0 && (end == store.Key{} || k.Compare(end) < 0) {
+		inRange := k.Compare(start) >= 0 && (end == store.Key{} || k.Compare(end) < 0)
+		if inRange && len(found) < limit {
 			found = append(found, m.entries[k])
 		}
 	}
@@ -140,8 +147,8 @@ func (m *model) rowsAboveGaps(node store.NodeID) (found []store.LogRow) {
 
 // compare returns the first difference between s and m.
 func (m *model) compare(s store.Store) error {
-	entries, err := s.Scan(store.Key{}, store.Key{}, 1000)
-	if want := m.scan(store.Key{}, store.Key{}, 1000); err != nil || !slices.EqualFunc(entries, want, equal) {
+	entries, err := s.Scan(store.Key{}, store.Key{}, noLimit)
+	if want := m.scan(store.Key{}, store.Key{}, noLimit); err != nil || !slices.EqualFunc(entries, want, equal) {
 		return fmt.Errorf("the store holds %s (%v), want %s", showAll(entries), err, showAll(want))
 	}
 	if got, err := s.VersionVector(); err != nil || !slices.Equal(got, m.vector) {
@@ -159,12 +166,12 @@ func (m *model) compare(s store.Store) error {
 		}
 	}
 	for _, d := range m.vector {
-		if err := m.compareRows(s, d.Origin, m.trimmed.At(d.Origin), 1000); err != nil {
+		if err := m.compareRows(s, d.Origin, m.trimmed.At(d.Origin), noLimit); err != nil {
 			return err
 		}
 	}
 	for _, node := range someNodes {
-		if got, err := s.RowsAboveGaps(node, 1000); err != nil || !slices.Equal(got, m.rowsAboveGaps(node)) {
+		if got, err := s.RowsAboveGaps(node, noLimit); err != nil || !slices.Equal(got, m.rowsAboveGaps(node)) {
 			return fmt.Errorf("RowsAboveGaps(%q) = %v, %v, want %v", node, got, err, m.rowsAboveGaps(node))
 		}
 	}
@@ -223,7 +230,12 @@ type getter interface {
 func (m *model) compareGet(t *rapid.T, r getter) {
 	k := someKeys.Draw(t, "key")
 	got, err := r.Get(k)
-	if want := m.entries[k]; (want == nil && !errors.Is(err, store.ErrNotFound)) || (want != nil && (err != nil || !equal(got, want))) {
+	want := m.entries[k]
+	ok := errors.Is(err, store.ErrNotFound)
+	if want != nil {
+		ok = err == nil && equal(got, want)
+	}
+	if !ok {
 		t.Fatalf("Get(%q) = %s, %v, want %s", k, show(got), err, show(want))
 	}
 }
@@ -240,13 +252,14 @@ func (m *model) compareReads(t *rapid.T, r store.Reader) {
 
 // A run pairs a store with the model of its expected content.
 type run struct {
-	store    store.Store
-	model    *model
-	unsynced []*model // the states that a crash may leave, oldest first
-	views    []view
+	store     store.Store
+	model     *model
+	unsynced  []*model // the states that a crash may leave, oldest first
+	snapshots []modeledSnapshot
 }
 
-type view struct {
+// A modeledSnapshot is an open snapshot with the content that it must keep.
+type modeledSnapshot struct {
 	store.Snapshot
 	model *model
 }
@@ -273,12 +286,12 @@ func (r *run) commit(t *rapid.T, fill func(store.Batch, *model)) {
 	r.unsynced = append(r.unsynced, next)
 }
 
-func (r *run) closeViews(t *rapid.T) {
-	for _, v := range r.views {
+func (r *run) closeSnapshots(t *rapid.T) {
+	for _, v := range r.snapshots {
 		v.model.compareReads(t, v)
 		must(t, v.Close())
 	}
-	r.views = nil
+	r.snapshots = nil
 }
 
 // collect garbage collects with a small limit, so that it sometimes needs several batches.
@@ -345,16 +358,17 @@ func testRandom(t *testing.T, open Opener) {
 			"snapshot": func(t *rapid.T) {
 				snap, err := r.store.Snapshot()
 				must(t, err)
-				r.views = append(r.views, view{Snapshot: snap, model: r.model.clone()})
+				r.snapshots = append(r.snapshots, modeledSnapshot{Snapshot: snap, model: r.model.clone()})
 			},
 			"crash": func(t *rapid.T) {
-				r.closeViews(t)
+				r.closeSnapshots(t)
 				r.store = crash()
 				var diffs []error
 				for _, m := range r.unsynced {
 					err := m.compare(r.store)
 					if err == nil {
-						r.model, r.unsynced = m, []*model{m}
+						r.model = m
+						r.unsynced = []*model{m}
 						return
 					}
 					diffs = append(diffs, err)
@@ -362,7 +376,7 @@ func testRandom(t *testing.T, open Opener) {
 				t.Fatalf("a crash left none of the states since the last sync: %v", errors.Join(diffs...))
 			},
 		})
-		r.closeViews(rt)
+		r.closeSnapshots(rt)
 		must(rt, r.store.Close())
 	})
 }

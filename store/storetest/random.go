@@ -33,8 +33,10 @@ var (
 	someManifests = rapid.Custom(func(t *rapid.T) *store.Manifest {
 		hashes := rapid.SliceOfN(rapid.Make[store.Hash](), 1, 3).Draw(t, "hashes")
 		return &store.Manifest{
-			Upload: rapid.Make[store.Upload]().Draw(t, "upload"),
-			Size:   int64(len(hashes)) * 10, ChunkBytes: 10, Hashes: hashes,
+			Upload:     rapid.Make[store.Upload]().Draw(t, "upload"),
+			Size:       int64(len(hashes)) * 10,
+			ChunkBytes: 10,
+			Hashes:     hashes,
 		}
 	})
 	parts = rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{

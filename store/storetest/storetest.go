@@ -70,10 +70,11 @@ func put(name, value string, wall int64) *store.Entry {
 
 // equal reports whether two entries are equal, treating a nil value like an empty one.
 func equal(a, b *store.Entry) bool {
-	return a.Key == b.Key && a.Expires == b.Expires && a.Tombstone == b.Tombstone &&
-		a.Version == b.Version && a.Seq == b.Seq && a.Request == b.Request && a.Context.Equal(b.Context) && a.Bookmark.Equal(b.Bookmark) &&
-		bytes.Equal(a.Value, b.Value) && a.Manifest.Equal(b.Manifest) && bytes.Equal(a.Metadata, b.Metadata) &&
-		(a.Metadata == nil) == (b.Metadata == nil) && reflect.DeepEqual(a.Restored, b.Restored)
+	sameValue := a.Tombstone == b.Tombstone && bytes.Equal(a.Value, b.Value) && a.Manifest.Equal(b.Manifest)
+	sameMetadata := bytes.Equal(a.Metadata, b.Metadata) && (a.Metadata == nil) == (b.Metadata == nil)
+	sameWrite := a.Version == b.Version && a.Seq == b.Seq && a.Request == b.Request
+	samePast := a.Context.Equal(b.Context) && a.Bookmark.Equal(b.Bookmark) && reflect.DeepEqual(a.Restored, b.Restored)
+	return a.Key == b.Key && a.Expires == b.Expires && sameValue && sameMetadata && sameWrite && samePast
 }
 
 func show(e *store.Entry) string {
