@@ -3,16 +3,15 @@ package node
 import (
 	"cmp"
 	"slices"
-	"sort"
 
 	"hearsay/store"
 )
 
 // A node can receive a write before earlier writes of the same origin, which
-// leaves a gap in its copy of that origin's log. The node still adds a log
-// record (a store.Row) for the write. If the writer is later removed from the
-// cluster, the node tells the other members about the records that follow the
-// gap, so that the removal keeps those writes instead of discarding them.
+// leaves a gap in its copy of that origin's log. The node still adds a row to
+// the log for the write. If the writer is later removed from the cluster, the
+// node tells the other members about the rows above the gap, so that the
+// removal keeps those writes instead of discarding them.
 
 // Log implements gossip.Replica.
 func (r replica) Log(origin store.Origin, row store.Row) {
@@ -23,9 +22,9 @@ func (r replica) Log(origin store.Origin, row store.Row) {
 }
 
 // logEntry records e in the log of the origin that wrote it, if the engine
-// needs that record. An entry normally arrives together with its log record.
-// logEntry is for the exceptions: an entry that arrives in a snapshot, or with
-// the record of an older write to the same key.
+// needs that row. An entry normally arrives together with its row. logEntry is
+// for the exceptions: an entry that arrives in a snapshot, or with the row of
+// an older write to the same key.
 func (r replica) logEntry(e *store.Entry, result outcome) {
 	if result != mergeIncomplete && r.n.engine.NeedsOwnRow(e) {
 		r.Log(e.Version.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})
@@ -42,18 +41,22 @@ func (r replica) RowsAboveGaps(node store.NodeID, limit int) []store.LogRow {
 	if len(found) == limit {
 		return found
 	}
+
 	for _, row := range r.n.step.logged {
 		if row.Origin.Node == node {
 			found = append(found, row)
 		}
 	}
 	found = slices.DeleteFunc(found, func(row store.LogRow) bool {
-		shown := r.n.current(row.Key)
-		wrote := store.Version{Timestamp: row.Timestamp, Origin: row.Origin}
-		return row.Seq <= r.n.vector.At(row.Origin) || shown == nil || shown.Version.Compare(wrote) < 0
+		current := r.n.current(row.Key)
+		written := store.Version{Timestamp: row.Timestamp, Origin: row.Origin}
+		covered := row.Seq <= r.n.vector.At(row.Origin)
+		held := current != nil && current.Version.Compare(written) >= 0
+		return covered || !held
 	})
-	sort.SliceStable(found, func(i, j int) bool {
-		return cmp.Or(found[i].Origin.Compare(found[j].Origin), cmp.Compare(found[i].Seq, found[j].Seq)) < 0
+
+	slices.SortStableFunc(found, func(a, b store.LogRow) int {
+		return cmp.Or(a.Origin.Compare(b.Origin), cmp.Compare(a.Seq, b.Seq))
 	})
 	same := func(a, b store.LogRow) bool { return a.Origin == b.Origin && a.Seq == b.Seq }
 	return slices.CompactFunc(found, same)

@@ -81,21 +81,25 @@ func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
 
 // scheduleReply sends the reply r in this step if its write asks only for
 // AckLocal. Otherwise it queues r until enough nodes have confirmed the write.
-func (n *Node) scheduleReply(r Reply, of Write) {
-	if of.Ack == AckLocal {
-		// A retry may have matched an unsynced entry from a peer.
-		n.step.mustSync = n.step.mustSync || (n.cfg.SyncInterval == 0 && n.unsynced.any)
+func (n *Node) scheduleReply(r Reply, w Write) {
+	if w.Ack == AckLocal {
+		if n.cfg.SyncInterval == 0 && n.unsynced.any {
+			n.step.mustSync = true // a retry may have matched an unsynced entry from a peer
+		}
 		r.Ack = AckLocal
 		n.reply(r)
 		return
 	}
-	n.step.mustSync = n.step.mustSync || n.unsynced.any || n.own.seq > n.own.durable
-	w := pendingReply{reply: r, want: of.Ack, due: n.step.now.Mono + n.ackTimeout(of)}
-	if of.Ack == AckAll {
+
+	if n.unsynced.any || n.own.seq > n.own.durable {
+		n.step.mustSync = true
+	}
+	pending := pendingReply{reply: r, want: w.Ack, due: n.step.now.Mono + n.ackTimeout(w)}
+	if w.Ack == AckAll {
 		n.engine.AwaitAll(r.Seq)
-		n.pendingReplies.all = append(n.pendingReplies.all, w)
+		n.pendingReplies.all = append(n.pendingReplies.all, pending)
 	} else {
-		n.pendingReplies.region = append(n.pendingReplies.region, w)
+		n.pendingReplies.region = append(n.pendingReplies.region, pending)
 	}
 }
 
@@ -162,7 +166,8 @@ func (n *Node) finishWrite(p pendingReply, reached Ack) {
 	n.reply(p.reply)
 }
 
-// apply emits no event, because the cluster has not failed to confirm anything.
+// apply ends the wait of the abandoned writes. It emits no event, because the
+// cluster has not failed to confirm anything.
 func (a Abandoned) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
 	release := func(p pendingReply) bool {

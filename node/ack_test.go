@@ -23,9 +23,9 @@ type pair struct {
 	nodes       map[store.NodeID]*node.Node
 	disks       map[store.NodeID]*memstore.Store
 	batched     bool
-	mixed       bool // b does not batch
-	partitioned bool // drops all messages
-	last        map[store.NodeID]node.Output
+	mixed       bool                         // b does not batch
+	partitioned bool                         // drops all messages
+	last        map[store.NodeID]node.Output // each node's latest output with a read view
 	replies     map[node.Ticket]node.Reply
 	events      map[node.Ticket]string // events about writes that did not reach their level
 	lastTicket  node.Ticket
@@ -33,8 +33,13 @@ type pair struct {
 
 func newPair(t *testing.T, changes ...func(*pair)) *pair {
 	p := &pair{
-		t: t, now: at(100), nodes: map[store.NodeID]*node.Node{}, disks: map[store.NodeID]*memstore.Store{},
-		last: map[store.NodeID]node.Output{}, replies: map[node.Ticket]node.Reply{}, events: map[node.Ticket]string{},
+		t:       t,
+		now:     at(100),
+		nodes:   map[store.NodeID]*node.Node{},
+		disks:   map[store.NodeID]*memstore.Store{},
+		last:    map[store.NodeID]node.Output{},
+		replies: map[node.Ticket]node.Reply{},
+		events:  map[node.Ticket]string{},
 	}
 	for _, change := range changes {
 		change(p)
@@ -62,14 +67,14 @@ func (p *pair) region(id store.NodeID) string {
 // start starts or restarts a node on its disk.
 func (p *pair) start(id store.NodeID) {
 	p.t.Helper()
-	cfg := node.DefaultConfig()
-	cfg.ID, cfg.Region, cfg.Bootstrap = id, p.region(id), id == "a"
+	cfg := config(id)
+	cfg.Region = p.region(id)
+	cfg.Bootstrap = id == "a"
 	cfg.PropagationBound = 5 * time.Second
 	if p.batched && (id == "a" || !p.mixed) {
 		cfg.Propagation = node.Batched
 		cfg.PropagationBound = time.Minute
 	}
-	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		switch e := e.(type) {
 		case node.WriteDowngraded:
@@ -182,10 +187,12 @@ func TestWriteLevels(t *testing.T) {
 			w.Ack = tt.level
 			w.AckTimeout = tt.timeout
 			ticket := p.write("a", w)
-			if p.run(tt.waits); p.outcome(ticket) != "waiting" {
+			p.run(tt.waits)
+			if p.outcome(ticket) != "waiting" {
 				t.Fatalf("after %v the write is %s, want it to wait", tt.waits, p.outcome(ticket))
 			}
-			if p.run(tt.replied - tt.waits); p.outcome(ticket) != tt.want {
+			p.run(tt.replied - tt.waits)
+			if p.outcome(ticket) != tt.want {
 				t.Errorf("after %v the write is %s, want %s", tt.replied, p.outcome(ticket), tt.want)
 			}
 		})
@@ -200,8 +207,10 @@ func TestWritesTimeOutIndependently(t *testing.T) {
 	patient := p.write("a", w)
 	w.AckTimeout = time.Second
 	hasty := p.write("a", w)
-	if p.run(1100 * time.Millisecond); p.outcome(patient) != "waiting" || p.outcome(hasty) == "waiting" {
-		t.Errorf("the write with a timeout of 1 s is %s and the earlier one is %s, want only the earlier one to wait", p.outcome(hasty), p.outcome(patient))
+	p.run(1100 * time.Millisecond)
+	if p.outcome(patient) != "waiting" || p.outcome(hasty) == "waiting" {
+		t.Errorf("the write with a timeout of 1 s is %s and the earlier one is %s, want only the earlier one to wait",
+			p.outcome(hasty), p.outcome(patient))
 	}
 }
 
@@ -218,28 +227,31 @@ func TestRetryOfUnconfirmedWriteSucceedsAtAnyNode(t *testing.T) {
 				w.TTL = 100
 				w.Expires = 1000
 				first := p.write("a", w)
-				if p.run(1100 * time.Millisecond); !strings.HasPrefix(p.outcome(first), "unconfirmed") {
-					t.Fatalf("the first try is %s, want unconfirmed", p.outcome(first))
+				p.run(1100 * time.Millisecond)
+				if !strings.HasPrefix(p.outcome(first), "unconfirmed") {
+					t.Fatalf("the first attempt is %s, want unconfirmed", p.outcome(first))
 				}
 				id, restarted := strings.CutSuffix(where, " restarted")
-				if p.partitioned = false; restarted {
+				p.partitioned = false
+				if restarted {
 					p.start("a")
 					p.connect()
 				}
 				p.run(10 * time.Second)
 				if got := value(t, p.now, p.last["b"].ReadView, "k"); got != "v" {
-					t.Fatalf("b has %q, want the first try", got)
+					t.Fatalf("b has %q, want the first attempt", got)
 				}
 				w.Expires += 11
 				retry := p.write(store.NodeID(id), w)
-				if p.run(time.Second); p.outcome(retry) != level.String() {
+				p.run(time.Second)
+				if p.outcome(retry) != level.String() {
 					t.Errorf("the retry is %s, want %v", p.outcome(retry), level)
 				}
 				if same := p.replies[retry].Version == p.replies[first].Version; same != (where == "a") {
-					t.Errorf("the retry has the version of the first try: %v, want that only in the same log", same)
+					t.Errorf("the retry has the version of the first attempt: %v, want that only in the same log", same)
 				}
 				if e, err := node.Read(p.now, p.last["b"].ReadView, w.Key); err != nil || e.Expires != 1000 {
-					t.Errorf("after the retry b has %+v, %v, want the expiration of the first try", e, err)
+					t.Errorf("after the retry b has %+v, %v, want the expiration of the first attempt", e, err)
 				}
 			})
 		}
@@ -264,7 +276,8 @@ func TestLoneNodeNeverDowngrades(t *testing.T) {
 			p.run(10 * time.Millisecond)
 		}
 		ticket := p.write("a", put("k", "v"))
-		if p.run(10 * time.Millisecond); p.outcome(ticket) != "region" {
+		p.run(10 * time.Millisecond)
+		if p.outcome(ticket) != "region" {
 			t.Errorf("%s the first write is %s, want region", when, p.outcome(ticket))
 		}
 	}
@@ -273,14 +286,20 @@ func TestLoneNodeNeverDowngrades(t *testing.T) {
 func TestRequestIDIsNotReused(t *testing.T) {
 	large := func(hash byte) func(*node.Write) {
 		return func(w *node.Write) {
-			w.Value, w.Manifest = nil, manifest(store.MaxInline+1)
+			w.Value = nil
+			w.Manifest = manifest(store.MaxInline + 1)
 			w.Manifest.Upload = store.Upload{Boot: 1, Number: uint64(hash)}
 			w.Manifest.Hashes[0][0] = hash
 		}
 	}
 	same := func(*node.Write) {}
 	remove := func(w *node.Write) { w.Delete = true }
-	expire := func(ttl, at int64) func(*node.Write) { return func(w *node.Write) { w.TTL, w.Expires = ttl, at } }
+	expire := func(ttl, at int64) func(*node.Write) {
+		return func(w *node.Write) {
+			w.TTL = ttl
+			w.Expires = at
+		}
+	}
 	for _, tt := range []struct {
 		name          string
 		first, second func(*node.Write)
@@ -308,12 +327,16 @@ func TestRequestIDIsNotReused(t *testing.T) {
 			tt.second(&second)
 			// Both writes are in one step, so a large value conflicts with the other
 			// write only after it has been offered.
-			out, err := n.Step(at(10), []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{first}}, node.WriteRequest{Ticket: 2, Writes: []node.Write{second}}})
+			out, err := n.Step(at(10), []node.Input{
+				node.WriteRequest{Ticket: 1, Writes: []node.Write{first}},
+				node.WriteRequest{Ticket: 2, Writes: []node.Write{second}},
+			})
 			if err != nil || len(out.Replies) != 2 {
 				t.Fatalf("Step = %+v, %v, want two replies", out.Replies, err)
 			}
 			slices.SortFunc(out.Replies, func(a, b node.Reply) int { return cmp.Compare(a.Ticket, b.Ticket) })
-			if a, b := out.Replies[0], out.Replies[1]; a.Err != nil || !errors.Is(b.Err, tt.want) || (b.Err == nil && a.Version != b.Version) {
+			a, b := out.Replies[0], out.Replies[1]
+			if a.Err != nil || !errors.Is(b.Err, tt.want) || (b.Err == nil && a.Version != b.Version) {
 				t.Errorf("the replies are %+v and %+v, want the second to have the error %v or the first one's version", a, b, tt.want)
 			}
 		})

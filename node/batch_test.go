@@ -11,7 +11,10 @@ import (
 // betweenBatches returns two regions that have just exchanged a batch, and in which a has made a write since.
 func betweenBatches(t *testing.T, mixed bool) *pair {
 	t.Helper()
-	p := newPair(t, func(p *pair) { p.batched, p.mixed = true, mixed })
+	p := newPair(t, func(p *pair) {
+		p.batched = true
+		p.mixed = mixed
+	})
 	const interval = 15 * time.Second
 	p.run(2*interval - time.Duration(p.now.Wall)%interval + time.Second)
 	p.write("a", put("k", "v"))

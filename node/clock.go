@@ -44,21 +44,35 @@ func (n *Node) clockSkewed(now clock.Reading) bool {
 // behind.
 func (n *Node) ClockOffset(now clock.Reading) time.Duration { return -n.engine.ClockMedian(now) }
 
-// clockWait is the longest that a starting node waits to compare its clock with
-// those of two peers. Two are enough, because they outvote the node if its
-// clock is wrong. The node accepts no writes while it waits, because a
-// timestamp from a wrong clock cannot be revoked. After clockWait it proceeds
-// without the comparison, so that a partitioned node can start.
-const clockWait = 5 * time.Second
+const (
+	// clocksToCompare is the number of peers with which a starting node compares
+	// its clock. Two are enough, because they outvote the node if its clock is
+	// wrong.
+	clocksToCompare = 2
+	// clockWait is the longest that the node waits for that comparison. The node
+	// accepts no writes while it waits, because a timestamp from a wrong clock
+	// cannot be revoked. After clockWait it proceeds without the comparison, so
+	// that a partitioned node can start.
+	clockWait = 5 * time.Second
+)
 
 // awaitingClocks reports whether the node is still waiting to compare its clock
 // with its peers' clocks. A node does not wait if it is the only member or is
 // creating a cluster.
 func (n *Node) awaitingClocks(now clock.Reading) bool {
 	members := len(n.Epoch().Members)
-	n.clocks.compared = n.clocks.compared || n.engine.ClocksCompared() >= max(1, min(2, members-1)) ||
-		now.Mono-n.clocks.waitsSince > clockWait
-	return !n.clocks.compared && members != 1 && (members > 0 || (!n.cfg.Bootstrap && n.membership.init == nil))
+	needed := max(1, min(clocksToCompare, members-1))
+	timedOut := now.Mono-n.clocks.waitsSince > clockWait
+	n.clocks.compared = n.clocks.compared || n.engine.ClocksCompared() >= needed || timedOut
+
+	creatingCluster := members == 0 && (n.cfg.Bootstrap || n.membership.init != nil)
+	return !n.clocks.compared && members != 1 && !creatingCluster
+}
+
+// clockStep returns how far the wall clock was stepped forward between two
+// readings. The result is negative if the clock was set back.
+func clockStep(from, to clock.Reading) time.Duration {
+	return time.Duration(to.Wall-from.Wall) - (to.Mono - from.Mono)
 }
 
 // watchClock emits an event when the clock becomes skewed and when it recovers.

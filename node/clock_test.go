@@ -6,16 +6,14 @@ import (
 	"time"
 
 	"hearsay/clock"
-	"hearsay/gossip"
 	"hearsay/node"
-	"hearsay/store"
 )
 
 // With a wrong clock, the staleness is unknown.
-func TestStalenessNeedsAClock(t *testing.T) {
+func TestStalenessNeedsACorrectClock(t *testing.T) {
 	readView := node.ReadView{AckedThrough: clock.Timestamp{Wall: 98 * second}, Clock: at(100), MaxSkew: 500 * time.Millisecond}
-	off := readView
-	off.ClockSkewed = true
+	skewed := readView
+	skewed.ClockSkewed = true
 	corrected := readView
 	corrected.Wall = 3700 * second
 	allSetBack := readView
@@ -30,19 +28,19 @@ func TestStalenessNeedsAClock(t *testing.T) {
 		readView node.ReadView
 		now      clock.Reading
 		want     time.Duration
-		saw      bool
+		known    bool
 	}{
-		{"right", readView, set(0), 3500 * time.Millisecond, true},
-		{"slewed", readView, set(-250 * time.Millisecond), 3250 * time.Millisecond, true},
-		{"set back since", readView, set(-251 * time.Millisecond), 0, false},
-		{"set ahead since", readView, set(251 * time.Millisecond), 0, false},
-		{"an hour ahead earlier", corrected, set(0), 3500 * time.Millisecond, true},
-		{"known to be off", off, set(0), 0, false},
-		{"all clocks a minute ahead earlier", allSetBack, set(0), 0, false},
+		{"a correct clock", readView, set(0), 3500 * time.Millisecond, true},
+		{"a slightly adjusted clock", readView, set(-250 * time.Millisecond), 3250 * time.Millisecond, true},
+		{"the clock was set back after the view", readView, set(-251 * time.Millisecond), 0, false},
+		{"the clock was set ahead after the view", readView, set(251 * time.Millisecond), 0, false},
+		{"the clock used to be an hour ahead", corrected, set(0), 3500 * time.Millisecond, true},
+		{"the clock is known to be wrong", skewed, set(0), 0, false},
+		{"all clocks used to be a minute ahead", allSetBack, set(0), 0, false},
 	}
 	for _, tt := range tests {
-		if got, known := tt.readView.Staleness(tt.now); got != tt.want || known != tt.saw {
-			t.Errorf("%s: Staleness = %v, %v, want %v, %v", tt.name, got, known, tt.want, tt.saw)
+		if got, known := tt.readView.Staleness(tt.now); got != tt.want || known != tt.known {
+			t.Errorf("%s: Staleness = %v, %v, want %v, %v", tt.name, got, known, tt.want, tt.known)
 		}
 	}
 }
@@ -50,7 +48,7 @@ func TestStalenessNeedsAClock(t *testing.T) {
 // A node that reaches no peer after starting accepts writes after a timeout. If
 // a peer defers it, the timeout restarts, because another process of this node
 // may be connected to that peer.
-func TestDeferredNodeTakesNoWrites(t *testing.T) {
+func TestDeferredNodeAcceptsNoWrites(t *testing.T) {
 	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted
 	p.partitioned = true
@@ -58,13 +56,13 @@ func TestDeferredNodeTakesNoWrites(t *testing.T) {
 	for range 5 {
 		p.run(4 * time.Second)
 		if err := p.nodes["b"].Ready(p.now); !errors.Is(err, node.ErrNotReady) {
-			t.Fatalf("put off a moment ago, b is ready: %v", err)
+			t.Fatalf("Ready within 4 s of a deferral = %v, want ErrNotReady", err)
 		}
 		p.nodes["b"].Apply(p.now, node.Deferred{})
 	}
 	p.run(6 * time.Second)
 	if err := p.nodes["b"].Ready(p.now); err != nil {
-		t.Errorf("with nobody there b takes no writes: %v", err)
+		t.Errorf("Ready 6 s after the last deferral = %v, want nil", err)
 	}
 }
 
@@ -77,19 +75,17 @@ func TestReadsAwaitStatusAfterStart(t *testing.T) {
 	p.partitioned = true
 	p.run(time.Second)
 	if p.last["b"].ReadView.CaughtUp() {
-		t.Error("b has heard nobody for a second since its start, and answers reads")
+		t.Error("b serves reads 1 s after its start without a status, want them to wait")
 	}
 	p.run(time.Second)
 	if !p.last["b"].ReadView.CaughtUp() {
-		t.Error("b is cut off, and refuses reads for longer than they wait by default")
+		t.Error("b still delays reads 2 s after its start, want them served before they time out")
 	}
 	p.start("b")
 	p.partitioned = false
-	for i, id := range []store.NodeID{"a", "b"} {
-		p.nodes[id].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: []store.NodeID{"b", "a"}[i], Region: "r"}})
-	}
+	p.connect()
 	p.run(200 * time.Millisecond)
 	if !p.last["b"].ReadView.CaughtUp() {
-		t.Error("b has heard a, and refuses reads")
+		t.Error("b delays reads after a status from a, want them served")
 	}
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"unicode/utf8"
 
 	"hearsay/store"
@@ -39,7 +40,7 @@ func (c *conflicts) record(loser, winner *store.Entry) (ConflictResolved, bool) 
 	if saw {
 		return ConflictResolved{}, false
 	}
-	if _, old := c.pairs[versionPair{loser: loser.Version, winner: winner.Version}]; old {
+	if _, reported := c.pairs[versionPair{loser: loser.Version, winner: winner.Version}]; reported {
 		return ConflictResolved{}, false
 	}
 	return c.add(loser, winner, sure), true
@@ -48,20 +49,27 @@ func (c *conflicts) record(loser, winner *store.Entry) (ConflictResolved, bool) 
 // add appends a new conflict to the list, evicting the oldest if it is full.
 func (c *conflicts) add(loser, winner *store.Entry, sure bool) ConflictResolved {
 	if len(c.list) == MaxConflicts {
-		c.drop(c.list[0])
+		c.forget(c.list[0])
 		c.list = c.list[1:]
 	}
-	e := ConflictResolved{Key: loser.Key, Loser: loser.Version, Winner: winner.Version, Uncertain: !sure,
-		LoserExcerpt: ExcerptOf(loser), WinnerExcerpt: ExcerptOf(winner)}
+	e := ConflictResolved{
+		Key:           loser.Key,
+		Loser:         loser.Version,
+		Winner:        winner.Version,
+		LoserExcerpt:  ExcerptOf(loser),
+		WinnerExcerpt: ExcerptOf(winner),
+		Uncertain:     !sure,
+	}
 	c.list = append(c.list, e)
-	c.pairs[versionPair{e.Loser, e.Winner}] = struct{}{}
+	c.pairs[versionPair{loser: e.Loser, winner: e.Winner}] = struct{}{}
 	k := c.contexts[e.Key]
 	c.contexts[e.Key] = keyConflicts{context: k.context.WithEntry(loser), pairs: k.pairs + 1}
 	return e
 }
 
-func (c *conflicts) drop(e ConflictResolved) {
-	delete(c.pairs, versionPair{e.Loser, e.Winner})
+// forget removes what the maps know about e, which is being evicted from the list.
+func (c *conflicts) forget(e ConflictResolved) {
+	delete(c.pairs, versionPair{loser: e.Loser, winner: e.Winner})
 	k := c.contexts[e.Key]
 	k.pairs--
 	if k.pairs > 0 {
@@ -73,7 +81,7 @@ func (c *conflicts) drop(e ConflictResolved) {
 }
 
 // recent returns the list. The caller may keep it but must not modify it.
-func (c *conflicts) recent() []ConflictResolved { return c.list[:len(c.list):len(c.list)] }
+func (c *conflicts) recent() []ConflictResolved { return slices.Clip(c.list) }
 
 // contextOf returns the versions of key that the node has seen. old is the
 // key's current entry, or nil if it has none.

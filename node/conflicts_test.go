@@ -15,11 +15,10 @@ import (
 // conflicts that it reports.
 type testNode struct {
 	*node.Node
-	sent   map[string]*gossip.LogBatch
-	names  map[store.Version]string
-	lost   []string
-	listed []node.ConflictResolved
-	events []string
+	sent     map[string]*gossip.LogBatch
+	names    map[store.Version]string // the value of each write
+	reported []string                 // the conflicts in the node's events
+	listed   []node.ConflictResolved  // the conflicts in the node's latest read view
 }
 
 // newTestNodes returns nodes with these names and new stores.
@@ -38,15 +37,11 @@ func newTestNodes(t *testing.T, ids ...store.NodeID) map[store.NodeID]*testNode 
 
 func (n *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	t.Helper()
-	cfg := node.DefaultConfig()
-	cfg.ID = id
-	cfg.Region = "r"
+	cfg := config(id)
 	cfg.Bootstrap = true
-	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
-		n.events = append(n.events, e.EventName())
-		if l, ok := e.(node.ConflictResolved); ok {
-			n.lost = append(n.lost, n.describe(l))
+		if c, ok := e.(node.ConflictResolved); ok {
+			n.reported = append(n.reported, n.describe(c))
 		}
 	}
 	var err error
@@ -56,10 +51,10 @@ func (n *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "all"}})
 }
 
-// describe formats l using the values of its two writes.
-func (n *testNode) describe(l node.ConflictResolved) string {
-	text := fmt.Sprintf("%s<%s", n.names[l.Loser], n.names[l.Winner])
-	if l.Uncertain {
+// describe formats c as "loser<winner", using the values of its two writes. A question mark means uncertain.
+func (n *testNode) describe(c node.ConflictResolved) string {
+	text := fmt.Sprintf("%s<%s", n.names[c.Loser], n.names[c.Winner])
+	if c.Uncertain {
 		text += "?"
 	}
 	return text
@@ -90,19 +85,19 @@ func (n *testNode) receive(t *testing.T, now clock.Reading, values ...string) {
 // wantConflicts checks the conflicts that n has reported, and those that it lists.
 func (n *testNode) wantConflicts(t *testing.T, want string) {
 	t.Helper()
-	if got := strings.Join(n.lost, " "); got != want {
-		t.Errorf("conflicts = %q, want %q", got, want)
+	if got := strings.Join(n.reported, " "); got != want {
+		t.Errorf("reported conflicts = %q, want %q", got, want)
 	}
-	var shown []string
-	for _, l := range n.listed {
-		shown = append(shown, n.describe(l))
+	var listed []string
+	for _, c := range n.listed {
+		listed = append(listed, n.describe(c))
 	}
-	if got := strings.Join(shown, " "); got != want {
-		t.Errorf("conflicts shown = %q, want %q", got, want)
+	if got := strings.Join(listed, " "); got != want {
+		t.Errorf("listed conflicts = %q, want %q", got, want)
 	}
 }
 
-func TestConcurrentWriteIsReportedLost(t *testing.T) {
+func TestConcurrentWriteIsReportedAsConflict(t *testing.T) {
 	nodes := newTestNodes(t, "a", "b", "c", "d")
 	nodes["a"].put(t, at(10), "older")
 	nodes["b"].put(t, at(11), "newer")
@@ -112,7 +107,7 @@ func TestConcurrentWriteIsReportedLost(t *testing.T) {
 	nodes["d"].receive(t, at(12), "newer")
 	// A row from a third origin merges the same two entries again.
 	third := nodes["a"].sent["older"]
-	third = &gossip.LogBatch{Origin: third.Origin, Rows: []gossip.BatchRow{{Timestamp: clock.Timestamp{Wall: 9 * second}}}, Entries: third.Entries}
+	third = &gossip.LogBatch{Origin: third.Origin, Rows: []gossip.BatchRow{{Timestamp: timestamp(9)}}, Entries: third.Entries}
 	third.Origin.Node = "third"
 	nodes["c"].Apply(at(13), node.Received{From: "all", Message: third})
 	flush(t, nodes["c"].Node)
@@ -131,14 +126,14 @@ func TestConflictKeepsBothValues(t *testing.T) {
 	nodes["a"].receive(t, at(12), "B")
 	got := nodes["a"].listed[0]
 	if want := (node.Excerpt{Bytes: 80, Prefix: strings.Repeat("é", 32)}); got.LoserExcerpt != want {
-		t.Errorf("overwritten: %+v, want %+v", got.LoserExcerpt, want)
+		t.Errorf("LoserExcerpt = %+v, want %+v", got.LoserExcerpt, want)
 	}
 	if want := (node.Excerpt{Deleted: true}); got.WinnerExcerpt != want {
-		t.Errorf("by: %+v, want %+v", got.WinnerExcerpt, want)
+		t.Errorf("WinnerExcerpt = %+v, want %+v", got.WinnerExcerpt, want)
 	}
 }
 
-func TestDeletesAreUpdates(t *testing.T) {
+func TestDeletesConflictLikePuts(t *testing.T) {
 	nodes := newTestNodes(t, "a", "b")
 	nodes["a"].put(t, at(10), "DELETE")
 	nodes["b"].put(t, at(11), "put")
@@ -150,26 +145,25 @@ func TestDeletesAreUpdates(t *testing.T) {
 	nodes["b"].wantConflicts(t, "meanwhile<DELETE AGAIN")
 }
 
-// An update is not lost if the winner's origin had seen it, in whatever order the two arrive.
-func TestOverwriteOfSeenWriteIsNotLost(t *testing.T) {
+// Two writes do not conflict if the winner's origin had seen it, in whatever order the two arrive.
+func TestOverwriteOfSeenWriteIsNoConflict(t *testing.T) {
 	tests := []struct {
 		name  string
-		story func(t *testing.T, nodes map[store.NodeID]*testNode)
-		// lost describes the conflicts that d has at the end.
-		lost string
+		steps func(t *testing.T, nodes map[store.NodeID]*testNode)
+		want  string // the conflicts that d has at the end
 	}{
-		{"replaced", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the writer had stored the loser", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["b"].receive(t, at(11), "one")
 			nodes["b"].put(t, at(12), "two")
 			nodes["d"].receive(t, at(13), "one", "two", "one")
 		}, ""},
-		{"of the same origin", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"both writes have the same origin", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["a"].put(t, at(11), "two")
 			nodes["d"].receive(t, at(13), "two", "one", "two")
 		}, ""},
-		{"replaced by one who was replaced", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the writer had stored a write that replaced the loser", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["b"].receive(t, at(11), "one")
 			nodes["b"].put(t, at(12), "two")
@@ -177,21 +171,21 @@ func TestOverwriteOfSeenWriteIsNotLost(t *testing.T) {
 			nodes["c"].put(t, at(14), "three")
 			nodes["d"].receive(t, at(15), "one", "three", "two", "one")
 		}, ""},
-		{"turned away", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the writer had discarded the loser as older", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["b"].put(t, at(11), "two")
 			nodes["b"].receive(t, at(12), "one")
 			nodes["b"].put(t, at(13), "three")
 			nodes["d"].receive(t, at(14), "one", "three")
 		}, ""},
-		{"replaced by one that had not known it", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the writer had resolved a conflict with the loser", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["b"].put(t, at(11), "two")
 			nodes["c"].receive(t, at(12), "one", "two")
 			nodes["c"].put(t, at(13), "three")
 			nodes["d"].receive(t, at(14), "one", "three")
 		}, ""},
-		{"known to what was turned away", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the writer had discarded a write that replaced the loser", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["b"].receive(t, at(11), "one")
 			nodes["b"].put(t, at(12), "two")
@@ -200,14 +194,16 @@ func TestOverwriteOfSeenWriteIsNotLost(t *testing.T) {
 			nodes["c"].put(t, at(15), "four")
 			nodes["d"].receive(t, at(16), "one", "four")
 		}, ""},
-		{"replaced before its value was whole", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the loser's large value never arrived", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			for i, id := range []store.NodeID{"a", "b"} {
 				value := string(id)
 				nodes[id].put(t, at(10+int64(i)), value)
 				large := *nodes[id].sent[value].Entries[0]
-				large.Value, large.Manifest = nil, manifest(1)
+				large.Value = nil
+				large.Manifest = manifest(1)
 				large.Manifest.Upload.Number = uint64(i)
-				nodes[id].sent[value] = &gossip.LogBatch{Origin: large.Version.Origin, Rows: nodes[id].sent[value].Rows, Entries: []*store.Entry{&large}}
+				rows := nodes[id].sent[value].Rows
+				nodes[id].sent[value] = &gossip.LogBatch{Origin: large.Version.Origin, Rows: rows, Entries: []*store.Entry{&large}}
 			}
 			nodes["c"].receive(t, at(12), "a", "b")
 			nodes["c"].put(t, at(13), "three")
@@ -215,7 +211,7 @@ func TestOverwriteOfSeenWriteIsNotLost(t *testing.T) {
 			nodes["d"].Prepare(at(15), nil)
 			nodes["d"].listed = flush(t, nodes["d"].Node).ReadView.Conflicts
 		}, ""},
-		{"another of an origin known for an older one", func(t *testing.T, nodes map[store.NodeID]*testNode) {
+		{"the writer had seen only an earlier write of the loser's origin", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
 			nodes["b"].receive(t, at(11), "one")
 			nodes["a"].put(t, at(12), "two")
@@ -225,9 +221,9 @@ func TestOverwriteOfSeenWriteIsNotLost(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			group := newTestNodes(t, "a", "b", "c", "d")
-			tt.story(t, group)
-			group["d"].wantConflicts(t, tt.lost)
+			nodes := newTestNodes(t, "a", "b", "c", "d")
+			tt.steps(t, nodes)
+			nodes["d"].wantConflicts(t, tt.want)
 		})
 	}
 }
@@ -269,12 +265,12 @@ func TestConflictsAreBounded(t *testing.T) {
 		}
 	}
 	nodes["b"].put(t, at(13), "last")
-	if n := len(nodes["b"].lost); n != node.MaxConflicts+1 {
+	if n := len(nodes["b"].reported); n != node.MaxConflicts+1 {
 		t.Fatalf("%d conflicts were reported, want %d", n, node.MaxConflicts+1)
 	}
-	shown := nodes["b"].listed
-	if n := len(shown); n != node.MaxConflicts || shown[0].Key != key("0") {
-		t.Errorf("%d conflicts are shown from %v on, want the last %d from %v on", n, shown[0].Key, node.MaxConflicts, key("0"))
+	listed := nodes["b"].listed
+	if n := len(listed); n != node.MaxConflicts || listed[0].Key != key("0") {
+		t.Errorf("%d conflicts are listed from %v on, want the last %d from %v on", n, listed[0].Key, node.MaxConflicts, key("0"))
 	}
 	nodes["d"].receive(t, at(14), "first", "last")
 	nodes["d"].wantConflicts(t, "first<last?")
@@ -285,18 +281,18 @@ func TestCausalContextCoversResolved(t *testing.T) {
 	n.Prepare(at(10), nil)
 	write(t, n, at(10), put("k", "one"))
 	n.Prepare(at(20), nil)
-	w := flush(t, n).ReadView.Resolved
+	resolved := flush(t, n).ReadView.Resolved
 	out := write(t, n, at(21), put("k", "two"))
 	e, err := out.ReadView.Entries.Get(key("k"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w.IsZero() || e.Context.Through != w {
-		t.Errorf("entry knows its key through %v, want W, which was %v", e.Context.Through, w)
+	if resolved.IsZero() || e.Context.Through != resolved {
+		t.Errorf("Context.Through = %v, want the resolved timestamp %v", e.Context.Through, resolved)
 	}
 	out = write(t, n, at(21), put("fresh", "one"))
 	if e, err = out.ReadView.Entries.Get(key("fresh")); err != nil || !e.Context.IsZero() {
-		t.Errorf("entry of a fresh key knows %+v (%v), want nothing", e.Context, err)
+		t.Errorf("the entry of a new key has the context %+v (%v), want an empty one", e.Context, err)
 	}
 }
 

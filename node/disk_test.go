@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/store/memstore"
@@ -13,36 +12,36 @@ import (
 
 // A node with a full disk accepts no writes from clients or peers, but still
 // serves reads.
-func TestFullDiskTakesNothing(t *testing.T) {
+func TestFullDiskAcceptsNoWrites(t *testing.T) {
 	a := open(t, "a", bootstrapped(t, "a"))
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
-	frame := logBatches(write(t, a, at(2), put("other", "1")))[0]
+	batch := logBatches(write(t, a, at(2), put("other", "1")))[0]
 
 	n := open(t, "b", bootstrapped(t, "b"))
 	write(t, n, at(3), put("k", "v"))
 	n.Apply(at(4), node.DiskSpace{Full: true})
 	n.Apply(at(4), node.DiskSpace{Full: true})
-	n.Apply(at(4), node.Received{From: "a", Message: frame})
+	n.Apply(at(4), node.Received{From: "a", Message: batch})
 	n.Prepare(at(4), nil)
-	f := flush(t, n).ReadView
-	if !errors.Is(f.NotReady, node.ErrDiskFull) || !errors.Is(f.NotReady, node.ErrNotReady) {
-		t.Errorf("a full node's view refuses writes for %v, want %v", f.NotReady, node.ErrDiskFull)
+	view := flush(t, n).ReadView
+	if !errors.Is(view.NotReady, node.ErrDiskFull) || !errors.Is(view.NotReady, node.ErrNotReady) {
+		t.Errorf("NotReady on a full disk = %v, want %v", view.NotReady, node.ErrDiskFull)
 	}
 	if err := n.Write(at(5), 1, put("k", "w")); !errors.Is(err, node.ErrDiskFull) {
 		t.Errorf("Write on a full disk = %v, want %v", err, node.ErrDiskFull)
 	}
-	if got := value(t, at(5), f, "k"); got != "v" {
-		t.Errorf("k = %q on a full disk, want what was there", got)
+	if got := value(t, at(5), view, "k"); got != "v" {
+		t.Errorf("k = %q on a full disk, want v", got)
 	}
-	if got := value(t, at(5), f, "other"); got != "-" {
-		t.Errorf("other = %q: the full disk took it in", got)
+	if got := value(t, at(5), view, "other"); got != "-" {
+		t.Errorf("other = %q on a full disk, want the peer's write to be ignored", got)
 	}
 
 	n.Apply(at(6), node.DiskSpace{Full: false})
-	n.Apply(at(6), node.Received{From: "a", Message: frame})
+	n.Apply(at(6), node.Received{From: "a", Message: batch})
 	out := write(t, n, at(6), put("k", "w"))
 	if got := value(t, at(6), out.ReadView, "other") + value(t, at(6), out.ReadView, "k"); got != "1w" {
-		t.Errorf("other and k = %q after there was room, want 1w", got)
+		t.Errorf("other and k = %q after space was freed, want 1w", got)
 	}
 }
 
@@ -52,11 +51,8 @@ func TestFullDiskTakesNothing(t *testing.T) {
 func TestSyncInterval(t *testing.T) {
 	start := func() (*node.Node, *memstore.Store) {
 		st := bootstrapped(t, "a")
-		cfg := node.DefaultConfig()
-		cfg.ID = "a"
-		cfg.Region = "r"
+		cfg := config("a")
 		cfg.SyncInterval = 100 * time.Millisecond
-		cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 		n, err := node.New(cfg, st)
 		if err != nil {
 			t.Fatal(err)
@@ -76,22 +72,20 @@ func TestSyncInterval(t *testing.T) {
 		}
 		return n, st
 	}
-	later := func(d time.Duration) clock.Reading {
-		now := at(100)
-		return clock.Reading{Wall: now.Wall + int64(d), Mono: now.Mono + d}
-	}
-	t.Run("due", func(t *testing.T) {
+	syncDue := later(100, 100*time.Millisecond)
+
+	t.Run("the sync is due", func(t *testing.T) {
 		n, st := start()
-		if due := later(100 * time.Millisecond).Mono; n.NextStep() != due {
-			t.Errorf("NextTick = %v, want %v, when the sync is due", n.NextStep(), due)
+		if n.NextStep() != syncDue.Mono {
+			t.Errorf("NextStep = %v, want %v, when the sync is due", n.NextStep(), syncDue.Mono)
 		}
-		n.Prepare(later(100*time.Millisecond-1), nil)
+		n.Prepare(later(100, 100*time.Millisecond-1), nil)
 		if out := flush(t, n); len(out.Messages) > 0 || !st.Unsynced() {
-			t.Errorf("a moment before the sync is due %d messages leave, unsynced = %v", len(out.Messages), st.Unsynced())
+			t.Errorf("just before the sync %d messages are sent, unsynced = %v; want 0 and true", len(out.Messages), st.Unsynced())
 		}
-		n.Prepare(later(100*time.Millisecond), nil)
+		n.Prepare(syncDue, nil)
 		if out := flush(t, n); len(logBatches(out)) != 1 || st.Unsynced() {
-			t.Errorf("when the sync is due %d frames leave, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
+			t.Errorf("when the sync is due %d batches are sent, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
 		}
 	})
 	t.Run("a client waits", func(t *testing.T) {
@@ -99,24 +93,26 @@ func TestSyncInterval(t *testing.T) {
 		w := put("other", "w")
 		w.Ack = node.AckAll
 		if out := write(t, n, at(100), w); len(logBatches(out)) != 1 || st.Unsynced() {
-			t.Errorf("with a write for all %d frames leave, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
+			t.Errorf("after a write at level all %d batches are sent, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
 		}
 	})
-	t.Run("a client waits, and another one for what is synced", func(t *testing.T) {
+	t.Run("a client waits, and another retries a synced write", func(t *testing.T) {
 		n, st := start()
-		n.Prepare(later(100*time.Millisecond), nil)
+		n.Prepare(syncDue, nil)
 		flush(t, n)
-		news, again := put("other", "w"), put("k", "v")
-		news.Ack = node.AckAll
-		again.Ack = node.AckAll
-		again.Request = "first"
-		for _, w := range []node.Write{news, again} {
-			if err := n.Write(later(100*time.Millisecond), 1, w); err != nil {
+		fresh := put("other", "w")
+		fresh.Ack = node.AckAll
+		retry := put("k", "v")
+		retry.Ack = node.AckAll
+		retry.Request = "first"
+		for _, w := range []node.Write{fresh, retry} {
+			if err := n.Write(syncDue, 1, w); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if flush(t, n); st.Unsynced() {
-			t.Error("a write for all is not synced")
+		flush(t, n)
+		if st.Unsynced() {
+			t.Error("a write at level all is not synced")
 		}
 	})
 	t.Run("a peer waits", func(t *testing.T) {
@@ -124,7 +120,7 @@ func TestSyncInterval(t *testing.T) {
 		n.Apply(at(100), node.Received{From: "b", Message: &gossip.Status{RequestFull: true}})
 		n.Prepare(at(100), nil)
 		if out := flush(t, n); len(logBatches(out)) != 1 || st.Unsynced() {
-			t.Errorf("when a peer asks %d frames leave, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
+			t.Errorf("when a peer asks %d batches are sent, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
 		}
 	})
 }
@@ -145,13 +141,15 @@ func TestRemoteEntriesAreVisibleBeforeSync(t *testing.T) {
 	b.Apply(at(10), node.Received{From: "a", Message: batch})
 	out := flush(t, b)
 	if out.ReadView == nil || value(t, at(10), out.ReadView, "k") != "v" || !st.Unsynced() {
-		t.Fatalf("the step that takes the entry in gives the view %+v with unsynced = %v; want one that shows it, and true", out.ReadView, st.Unsynced())
+		t.Fatalf("the step that applies the entry has the view %+v and unsynced = %v; want a view with the entry, and true",
+			out.ReadView, st.Unsynced())
 	}
 	if len(out.Messages) > 0 || b.NextStep() > at(10).Mono {
 		t.Errorf("before the sync %d messages leave, and the next step is at %v; want none, and at once", len(out.Messages), b.NextStep())
 	}
 	b.Prepare(at(10), nil)
-	if flush(t, b); st.Unsynced() {
-		t.Error("the step after that syncs nothing")
+	flush(t, b)
+	if st.Unsynced() {
+		t.Error("the next step does not sync")
 	}
 }

@@ -27,7 +27,7 @@ func (view *ReadView) WallAt(now clock.Reading) int64 {
 // now.
 func (n *Node) advanceWall(now clock.Reading) {
 	if n.step.now == (clock.Reading{}) {
-		// Keeping the lead would add it again with each quick restart.
+		// This is the first step. Keeping the lead would add it again with each quick restart.
 		n.clocks.wall = max(now.Wall, n.clocks.savedWall-int64(savedWallLead))
 		return
 	}
@@ -52,11 +52,11 @@ func (n *Node) adjustWall() {
 // expired values stay expired if the node restarts with its clock behind. It
 // saves early in a step that syncs anyway, so that it rarely causes a sync.
 func (n *Node) saveWall() {
-	least := savedWallLead / 4
+	minLead := savedWallLead / 4
 	if n.step.mustSync {
-		least = savedWallLead * 3 / 4
+		minLead = savedWallLead * 3 / 4
 	}
-	if lead := time.Duration(n.clocks.savedWall - n.clocks.wall); lead < least || lead > savedWallLead {
+	if lead := time.Duration(n.clocks.savedWall - n.clocks.wall); lead < minLead || lead > savedWallLead {
 		n.clocks.savedWall = n.clocks.wall + int64(savedWallLead)
 		n.saveMeta(metaWall, n.clocks.savedWall)
 	}

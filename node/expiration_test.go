@@ -11,7 +11,7 @@ import (
 )
 
 // The clock of a cluster of one is a day ahead for a moment. Once it is corrected, nothing is hidden or limited.
-func TestCorrectedClockIsBelieved(t *testing.T) {
+func TestCorrectedClockIsTrusted(t *testing.T) {
 	disk := bootstrapped(t, "a")
 	n := open(t, "a", disk)
 	w := put("k", "v")

@@ -19,10 +19,13 @@ func (n *Node) Pending() bool { return n.step.dirty }
 // write, it returns the error that the Reply would have.
 func (n *Node) Write(now clock.Reading, t Ticket, w Write) error {
 	n.Apply(now, WriteRequest{Ticket: t, Writes: []Write{w}})
-	if last := len(n.step.replies) - 1; last >= 0 && n.step.replies[last].Ticket == t && n.step.replies[last].Err != nil {
-		err := n.step.replies[last].Err
+	last := len(n.step.replies) - 1
+	if last < 0 {
+		return n.err
+	}
+	if reply := n.step.replies[last]; reply.Ticket == t && reply.Err != nil {
 		n.step.replies = n.step.replies[:last]
-		return err
+		return reply.Err
 	}
 	return n.err
 }

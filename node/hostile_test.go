@@ -26,33 +26,42 @@ import (
 // These generators draw from only a few nodes, keys and times, so that messages
 // often collide. The numbers include the extremes of every range.
 var (
-	someIDs        = rapid.SampledFrom([]store.NodeID{"a", "b", "c", "d"})
-	someNumbers    = rapid.OneOf(rapid.Uint64Range(0, 9), rapid.Just(uint64(math.MaxUint64)), rapid.Just(uint64(math.MaxUint64-1)), rapid.Just(uint64(1)<<63), rapid.Just(uint64(1)<<32))
+	someIDs     = rapid.SampledFrom([]store.NodeID{"a", "b", "c", "d"})
+	someNumbers = rapid.OneOf(
+		rapid.Uint64Range(0, 9),
+		rapid.Just(uint64(math.MaxUint64)),
+		rapid.Just(uint64(math.MaxUint64-1)),
+		rapid.Just(uint64(1)<<63),
+		rapid.Just(uint64(1)<<32),
+	)
 	someTimestamps = rapid.OneOf(
 		rapid.Map(rapid.Int64Range(0, 12), timestamp),
-		rapid.Just(clock.Timestamp{}), rapid.Just(clock.Timestamp{Wall: math.MaxInt64, Logical: math.MaxUint32}))
+		rapid.Just(clock.Timestamp{}),
+		rapid.Just(clock.Timestamp{Wall: math.MaxInt64, Logical: math.MaxUint32}),
+	)
 	someOrigins = rapid.Custom(func(t *rapid.T) store.Origin {
 		return store.Origin{Node: someIDs.Draw(t, "node"), Incarnation: store.Incarnation{Start: someTimestamps.Draw(t, "start")}}
 	})
 	someVectors = rapid.Custom(func(t *rapid.T) store.VersionVector {
 		var vector store.VersionVector
-		for range rapid.IntRange(0, 3).Draw(t, "marks") {
+		for range rapid.IntRange(0, 3).Draw(t, "origins") {
 			vector.Set(someOrigins.Draw(t, "origin"), max(1, someNumbers.Draw(t, "seq")))
 		}
 		return vector
 	})
 	someRanges = rapid.Custom(func(t *rapid.T) []membership.SeqRange {
-		var runs []membership.SeqRange
-		for _, m := range someVectors.Draw(t, "runs") {
-			runs = append(runs, membership.SeqRange{Origin: m.Origin, From: someNumbers.Draw(t, "void") % m.Seq, Through: m.Seq})
+		var ranges []membership.SeqRange
+		for _, m := range someVectors.Draw(t, "ranges") {
+			ranges = append(ranges, membership.SeqRange{Origin: m.Origin, From: someNumbers.Draw(t, "from") % m.Seq, Through: m.Seq})
 		}
-		return runs
+		return ranges
 	})
 	someEntries = rapid.Custom(func(t *rapid.T) *store.Entry {
 		e := &store.Entry{
 			Key:     key(rapid.SampledFrom([]string{"k", "l"}).Draw(t, "key")),
 			Version: store.Version{Timestamp: someTimestamps.Draw(t, "timestamp"), Origin: someOrigins.Draw(t, "origin")},
-			Seq:     max(1, someNumbers.Draw(t, "seq")), Expires: int64(someNumbers.Draw(t, "expires") >> 1),
+			Seq:     max(1, someNumbers.Draw(t, "seq")),
+			Expires: int64(someNumbers.Draw(t, "expires") >> 1),
 		}
 		switch rapid.IntRange(0, 2).Draw(t, "kind") {
 		case 0:
@@ -67,108 +76,153 @@ var (
 	})
 	someUploads = rapid.Map(someNumbers, func(n uint64) store.Upload { return store.Upload{Boot: n, Number: n} })
 	somePieces  = rapid.Custom(func(t *rapid.T) gossip.Piece {
-		return gossip.Piece{Upload: someUploads.Draw(t, "upload"), Offset: int64(someNumbers.Draw(t, "offset") >> 1), Size: int64(someNumbers.Draw(t, "size")%9) + 1}
+		return gossip.Piece{
+			Upload: someUploads.Draw(t, "upload"),
+			Offset: int64(someNumbers.Draw(t, "offset") >> 1),
+			Size:   int64(someNumbers.Draw(t, "size")%9) + 1,
+		}
 	})
 	someBytes = rapid.SliceOfN(rapid.Byte(), 0, 4)
 	someFacts = rapid.Custom(func(t *rapid.T) gossip.Facts {
-		return gossip.Facts{Resolved: someTimestamps.Draw(t, "W"), Stable: someTimestamps.Draw(t, "stable"), Epoch: someNumbers.Draw(t, "epoch")}
+		return gossip.Facts{
+			Resolved: someTimestamps.Draw(t, "resolved"),
+			Stable:   someTimestamps.Draw(t, "stable"),
+			Epoch:    someNumbers.Draw(t, "epoch"),
+		}
 	})
 	someHolderSets = rapid.Custom(func(t *rapid.T) lease.HolderSet {
 		nodes := rapid.SliceOfNDistinct(someIDs, 0, 3, rapid.ID).Draw(t, "nodes")
 		slices.Sort(nodes)
-		return lease.HolderSet{ID: lease.ID{Number: someNumbers.Draw(t, "number"), Proposer: someIDs.Draw(t, "by")}, Nodes: nodes}
+		return lease.HolderSet{ID: lease.ID{Number: someNumbers.Draw(t, "number"), Proposer: someIDs.Draw(t, "proposer")}, Nodes: nodes}
 	})
 	someBallots = rapid.Custom(func(t *rapid.T) membership.Ballot {
 		return membership.Ballot{Round: someNumbers.Draw(t, "round"), Node: someIDs.Draw(t, "node")}
 	})
 	someMembers = rapid.Custom(func(t *rapid.T) membership.Member {
-		return membership.Member{Node: someIDs.Draw(t, "node"), Region: rapid.SampledFrom([]string{"r", "s"}).Draw(t, "region"), Since: someTimestamps.Draw(t, "since")}
+		return membership.Member{
+			Node:   someIDs.Draw(t, "node"),
+			Region: rapid.SampledFrom([]string{"r", "s"}).Draw(t, "region"),
+			Since:  someTimestamps.Draw(t, "since"),
+		}
 	})
 )
 
 var (
 	someLogBatches = rapid.Custom(func(t *rapid.T) gossip.Message {
-		f := &gossip.LogBatch{Origin: someOrigins.Draw(t, "origin"), From: someNumbers.Draw(t, "from")}
+		batch := &gossip.LogBatch{Origin: someOrigins.Draw(t, "origin"), From: someNumbers.Draw(t, "from")}
 		for i := range rapid.IntRange(1, 2).Draw(t, "rows") {
 			e := someEntries.Draw(t, "entry")
-			f.Entries = append(f.Entries, e)
-			f.Rows = append(f.Rows, gossip.BatchRow{Entry: i, Timestamp: e.Version.Timestamp})
+			batch.Entries = append(batch.Entries, e)
+			batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: i, Timestamp: e.Version.Timestamp})
 		}
-		if len(f.Rows) == 1 && rapid.Bool().Draw(t, "own") { // an entry of the batch's own origin
-			e := f.Entries[0]
-			e.Version.Origin = f.Origin
-			e.Seq = f.From + 1
+		if len(batch.Rows) == 1 && rapid.Bool().Draw(t, "own") { // an entry of the batch's own origin
+			e := batch.Entries[0]
+			e.Version.Origin = batch.Origin
+			e.Seq = batch.From + 1
 		}
-		return f
+		return batch
 	})
 	someStatuses = rapid.Custom(func(t *rapid.T) gossip.Message {
 		s := &gossip.Status{
-			Vector: someVectors.Draw(t, "marks"), Full: rapid.Bool().Draw(t, "full"), Hash: someNumbers.Draw(t, "hash"), RequestFull: rapid.Bool().Draw(t, "want"),
+			Vector:        someVectors.Draw(t, "vector"),
+			Full:          rapid.Bool().Draw(t, "full"),
+			Hash:          someNumbers.Draw(t, "hash"),
+			RequestFull:   rapid.Bool().Draw(t, "request full"),
 			RequestAnswer: rapid.Bool().Draw(t, "request answer"),
-			Facts:         someFacts.Draw(t, "facts"), Tag: lease.Tag{Granted: someHolderSets.Draw(t, "tag").ID, GrantorEpoch: someNumbers.Draw(t, "config")},
-			Applied: someVectors.Draw(t, "taken"), Wall: int64(someNumbers.Draw(t, "wall") >> 1),
+			Facts:         someFacts.Draw(t, "facts"),
+			Tag:           lease.Tag{Granted: someHolderSets.Draw(t, "tag").ID, GrantorEpoch: someNumbers.Draw(t, "grantor epoch")},
+			Applied:       someVectors.Draw(t, "applied"),
+			Wall:          int64(someNumbers.Draw(t, "wall") >> 1),
 		}
 		if rapid.Bool().Draw(t, "closed") {
-			s.Progress = &progress.Report{Closed: someTimestamps.Draw(t, "C"), Lags: someBytes.Draw(t, "lags")}
-			s.StableVotes = &progress.Votes{At: someTimestamps.Draw(t, "tally"), Have: someBytes.Draw(t, "have")}
+			s.Progress = &progress.Report{Closed: someTimestamps.Draw(t, "closed"), Lags: someBytes.Draw(t, "lags")}
+			s.StableVotes = &progress.Votes{At: someTimestamps.Draw(t, "candidate"), Have: someBytes.Draw(t, "have")}
 		}
-		if s.Full || (s.Hash != 0 && rapid.Bool().Draw(t, "true")) {
+		if s.Full || (s.Hash != 0 && rapid.Bool().Draw(t, "correct hash")) {
 			s.Hash = gossip.HashVector(s.Vector)
 		}
 		return s
 	})
 	someComparisons = rapid.Custom(func(t *rapid.T) gossip.Message {
-		m := &gossip.Comparison{Step: compare.Step(rapid.IntRange(1, 5).Draw(t, "step")), Epoch: 1, Through: someTimestamps.Draw(t, "through")}
+		m := &gossip.Comparison{
+			Step:    compare.Step(rapid.IntRange(1, 5).Draw(t, "step")),
+			Epoch:   1,
+			Through: someTimestamps.Draw(t, "through"),
+		}
 		if m.Step == compare.Sums {
-			m.Prefix, m.Depth = uint16(someNumbers.Draw(t, "prefix")), uint8(rapid.IntRange(0, 3).Draw(t, "depth"))
+			m.Prefix = uint16(someNumbers.Draw(t, "prefix"))
+			m.Depth = uint8(rapid.IntRange(0, 3).Draw(t, "depth"))
 			m.Sums = rapid.SliceOfN(someNumbers, 16, 16).Draw(t, "sums")
 			return m
 		}
 		m.Prefix = uint16(someEntries.Draw(t, "entry").Key.Bucket())
 		m.Depth = compare.BucketDepth
-		m.Sums, m.Settled = []uint64{someNumbers.Draw(t, "sum")}, rapid.Bool().Draw(t, "settled")
+		m.Sums = []uint64{someNumbers.Draw(t, "sum")}
+		m.Settled = rapid.Bool().Draw(t, "settled")
 		return m
 	})
 	someMembershipMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
 		m := &gossip.MembershipMessage{Message: membership.Message{
-			Step: membership.Step(rapid.IntRange(1, 10).Draw(t, "step")), Number: someNumbers.Draw(t, "number"), Ballot: someBallots.Draw(t, "ballot"),
-			Held: someRanges.Draw(t, "held"), Timestamp: someTimestamps.Draw(t, "stamp"), Tiebreaker: someIDs.Draw(t, "near"),
-			GrantsExpired: someTimestamps.Draw(t, "settled"), Resolved: someTimestamps.Draw(t, "W"),
+			Step:          membership.Step(rapid.IntRange(1, 10).Draw(t, "step")),
+			Number:        someNumbers.Draw(t, "number"),
+			Ballot:        someBallots.Draw(t, "ballot"),
+			Held:          someRanges.Draw(t, "held"),
+			Timestamp:     someTimestamps.Draw(t, "timestamp"),
+			Tiebreaker:    someIDs.Draw(t, "tiebreaker"),
+			GrantsExpired: someTimestamps.Draw(t, "grants expired"),
+			Resolved:      someTimestamps.Draw(t, "resolved"),
 		}}
 		if rapid.Bool().Draw(t, "accepted") {
 			m.Accepted = someBallots.Draw(t, "accepted in")
 		}
-		m.Removals = rapid.SliceOfNDistinct(someIDs, 0, 2, rapid.ID).Draw(t, "drop")
+		m.Removals = rapid.SliceOfNDistinct(someIDs, 0, 2, rapid.ID).Draw(t, "removals")
 		slices.Sort(m.Removals)
 		switch m.Step {
 		case membership.JoinRequest:
-			m.Newcomer = someMembers.Draw(t, "who")
+			m.Newcomer = someMembers.Draw(t, "newcomer")
 		case membership.Promise, membership.Accept, membership.Decided:
 			m.Value = someEpochs.Draw(t, "epoch")
 		}
 		return m
 	})
 	someEpochs = rapid.Custom(func(t *rapid.T) membership.Epoch {
-		e := membership.Epoch{Number: max(1, someNumbers.Draw(t, "number")), Cluster: 1, Proposer: someIDs.Draw(t, "sponsor"), MinTimestamp: someTimestamps.Draw(t, "bar")}
+		e := membership.Epoch{
+			Number:       max(1, someNumbers.Draw(t, "number")),
+			Cluster:      1,
+			Proposer:     someIDs.Draw(t, "proposer"),
+			MinTimestamp: someTimestamps.Draw(t, "min timestamp"),
+		}
 		e.Members = rapid.SliceOfNDistinct(someMembers, 1, 3, func(m membership.Member) store.NodeID { return m.Node }).Draw(t, "members")
 		slices.SortFunc(e.Members, func(m, n membership.Member) int { return cmp.Compare(m.Node, n.Node) })
 		if rapid.Bool().Draw(t, "removes") {
 			r := membership.Removed{ // never a, because a removed node stops
-				Node: rapid.SampledFrom([]store.NodeID{"b", "c", "d"}).Draw(t, "removed"), Epoch: someNumbers.Draw(t, "removed by"),
-				Resolved: someTimestamps.Draw(t, "removed through"), MaxTimestamp: someTimestamps.Draw(t, "last"), Ranges: someRanges.Draw(t, "counts"),
+				Node:         rapid.SampledFrom([]store.NodeID{"b", "c", "d"}).Draw(t, "removed"),
+				Epoch:        someNumbers.Draw(t, "removed by"),
+				Resolved:     someTimestamps.Draw(t, "removed through"),
+				MaxTimestamp: someTimestamps.Draw(t, "last"),
+				Ranges:       someRanges.Draw(t, "ranges"),
 			}
 			r.Ranges = slices.DeleteFunc(r.Ranges, func(run membership.SeqRange) bool { return run.Origin.Node != r.Node })
 			e.Removed = []membership.Removed{r}
 		}
 		for _, name := range []string{"r", "s"}[:rapid.IntRange(0, 2).Draw(t, "regions")] {
-			e.GrantorSets = append(e.GrantorSets, membership.GrantorSet{Region: name, Grantors: someHolderSets.Draw(t, "granters").Nodes, Epoch: someNumbers.Draw(t, "granters since")})
+			e.GrantorSets = append(e.GrantorSets, membership.GrantorSet{
+				Region:   name,
+				Grantors: someHolderSets.Draw(t, "grantors").Nodes,
+				Epoch:    someNumbers.Draw(t, "grantor epoch"),
+			})
 		}
 		return e
 	})
-	someAsks = rapid.Custom(func(t *rapid.T) gossip.Message {
+	someLeaseMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
 		return &gossip.LeaseMessage{Region: rapid.SampledFrom([]string{"r", "s"}).Draw(t, "region"), Message: lease.Message{
-			Step: lease.Step(rapid.IntRange(1, 2).Draw(t, "step")), Holders: someHolderSets.Draw(t, "view"), Round: someNumbers.Draw(t, "round"),
-			GrantorEpoch: someNumbers.Draw(t, "config"), Unreachable: someHolderSets.Draw(t, "deaf").Nodes, Granted: rapid.Bool().Draw(t, "granted"), Vector: someVectors.Draw(t, "marks"),
+			Step:         lease.Step(rapid.IntRange(1, 2).Draw(t, "step")),
+			Holders:      someHolderSets.Draw(t, "holders"),
+			Round:        someNumbers.Draw(t, "round"),
+			GrantorEpoch: someNumbers.Draw(t, "grantor epoch"),
+			Unreachable:  someHolderSets.Draw(t, "unreachable").Nodes,
+			Granted:      rapid.Bool().Draw(t, "granted"),
+			Vector:       someVectors.Draw(t, "vector"),
 		}}
 	})
 	// The spans of these pulls may be empty, reversed, unsorted or overlapping.
@@ -205,11 +259,15 @@ var (
 			p := somePieces.Draw(t, "piece")
 			return &gossip.Chunk{Piece: p, Data: make([]byte, p.Size)}
 		case 4:
-			return &gossip.LogTruncated{Vector: someVectors.Draw(t, "gone")}
+			return &gossip.LogTruncated{Vector: someVectors.Draw(t, "trimmed")}
 		case 5:
-			return &gossip.SnapshotRequest{Number: someNumbers.Draw(t, "scan"), Limit: someNumbers.Draw(t, "limit")}
+			return &gossip.SnapshotRequest{Number: someNumbers.Draw(t, "number"), Limit: someNumbers.Draw(t, "limit")}
 		case 6, 7, 8:
-			p := &gossip.SnapshotPage{Vector: someVectors.Draw(t, "marks"), Total: someNumbers.Draw(t, "total"), Facts: someFacts.Draw(t, "facts")}
+			p := &gossip.SnapshotPage{
+				Vector: someVectors.Draw(t, "vector"),
+				Total:  someNumbers.Draw(t, "total"),
+				Facts:  someFacts.Draw(t, "facts"),
+			}
 			if rapid.Bool().Draw(t, "entries") {
 				p.Entries = append(p.Entries, someEntries.Draw(t, "entry"))
 			}
@@ -235,14 +293,16 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 	}
 	n.Apply(at(3), node.Received{From: "far", Message: batch})
 	if got := flush(t, n).ReadView; got != nil && got.Vector.At(batch.Origin) != 0 {
-		t.Errorf("the row is covered by an older entry")
+		t.Errorf("the version vector is %v, want it not to cover the row", got.Vector)
 	}
 }
 
 // No well-formed message may stop a node, because a relayed message could then
 // stop every node.
 func TestNoMessageStopsANode(t *testing.T) {
-	messages := rapid.OneOf(someLogBatches, someStatuses, someComparisons, someMembershipMessages, someAsks, someCongestionMessages, someOthers)
+	messages := rapid.OneOf(
+		someLogBatches, someStatuses, someComparisons, someMembershipMessages, someLeaseMessages, someCongestionMessages, someOthers,
+	)
 	// Use the same messages in every run, unless a flag sets the seed.
 	if seed := flag.Lookup("rapid.seed"); seed.Value.String() == "0" {
 		defer seed.Value.Set("0") //nolint:errcheck // restores a valid value
@@ -250,11 +310,10 @@ func TestNoMessageStopsANode(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	taken := 0
+	delivered := 0
 	rapid.Check(t, func(t *rapid.T) {
-		cfg := node.DefaultConfig()
-		cfg.ID, cfg.Region, cfg.Bootstrap = "a", "r", rapid.Bool().Draw(t, "founder")
-		cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
+		cfg := config("a")
+		cfg.Bootstrap = rapid.Bool().Draw(t, "bootstrap")
 		if rapid.Bool().Draw(t, "sweeps") {
 			cfg.Gossip.Sweep = 2
 			cfg.Gossip.GCMinAge = time.Second
@@ -265,20 +324,20 @@ func TestNoMessageStopsANode(t *testing.T) {
 			t.Fatal(err)
 		}
 		now := at(3)
-		var scan uint64 // the snapshot scan that the node requested, so that pages match it
+		var snapshot uint64 // the number of the snapshot that the node requested, so that pages match it
 
 		// The last mark to each peer, so that echoes match it.
 		marks := map[store.NodeID]uint64{}
-		turn := func() {
+		step := func() {
 			n.Prepare(now, nil)
 			out, err := n.Commit()
 			if err != nil {
-				t.Fatalf("Flush = %v", err)
+				t.Fatalf("Commit = %v", err)
 			}
 			for _, e := range out.Messages {
 				switch m := e.Message.(type) {
 				case *gossip.SnapshotRequest:
-					scan = m.Number
+					snapshot = m.Number
 				case *gossip.Mark:
 					marks[e.To] = m.Serial
 				}
@@ -286,20 +345,21 @@ func TestNoMessageStopsANode(t *testing.T) {
 			now.Mono += 300 * time.Millisecond
 			now.Wall += int64(300 * time.Millisecond)
 		}
-		turn()
+		step()
 		for _, p := range []gossip.Peer{{ID: "b", Region: "r"}, {ID: "c", Region: "s"}} {
 			n.Apply(now, node.PeerUp{Peer: p})
 		}
+
 		encoder := wire.NewEncoder()
 		for range rapid.IntRange(1, 30).Draw(t, "messages") {
 			from := rapid.SampledFrom([]store.NodeID{"b", "c", "d"}).Draw(t, "from")
 			if frame, err := encoder.Append(nil, messages.Draw(t, "message")); err == nil {
 				m, err := wire.Decode(frame[4:])
 				if err != nil {
-					t.Fatalf("what was encoded cannot be decoded: %v", err)
+					t.Fatalf("Decode of an encoded message: %v", err)
 				}
 				if p, ok := m.(*gossip.SnapshotPage); ok {
-					p.Number = scan
+					p.Number = snapshot
 				}
 				if e, ok := m.(*gossip.Echo); ok {
 					e.Serial = marks[from] - e.Serial
@@ -308,17 +368,17 @@ func TestNoMessageStopsANode(t *testing.T) {
 					r.Value.Cluster = n.Epoch().Cluster // a founding node would stop on meeting another cluster
 				}
 				n.Apply(now, node.Received{From: from, Message: m})
-				taken++
+				delivered++
 			}
 			if rapid.Bool().Draw(t, "write") {
 				value := strings.Repeat("own", rapid.SampledFrom([]int{1, 4000}).Draw(t, "length")) // a mark follows the long one
 
 				_ = n.Write(now, 1, put("k", value)) // a rejection is fine
 			}
-			turn()
+			step()
 		}
 	})
-	if taken < 100 {
-		t.Errorf("only %d messages could be said, too few to mean anything", taken)
+	if delivered < 100 {
+		t.Errorf("only %d messages were valid enough to encode, want at least 100", delivered)
 	}
 }

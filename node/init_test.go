@@ -11,11 +11,7 @@ import (
 )
 
 func TestInit(t *testing.T) {
-	cfg := node.DefaultConfig()
-	cfg.ID = "a"
-	cfg.Region = "r"
-	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
-	n, err := node.New(cfg, memstore.New())
+	n, err := node.New(config("a"), memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +29,8 @@ func TestInit(t *testing.T) {
 		return replies
 	}
 
-	if got := step(1, node.InitRequest{Ticket: 1, Nodes: []store.NodeID{"silent"}}, node.InitRequest{Ticket: 2}); len(got) != 1 || !errors.Is(got[2], membership.ErrInit) {
+	withSilentNode := node.InitRequest{Ticket: 1, Nodes: []store.NodeID{"silent"}}
+	if got := step(1, withSilentNode, node.InitRequest{Ticket: 2}); len(got) != 1 || !errors.Is(got[2], membership.ErrInit) {
 		t.Errorf("two requests at once get %v, want the second refused and the first pending", got)
 	}
 	if got := step(7); !errors.Is(got[1], membership.ErrInit) || n.Epoch().Number != 0 {
@@ -50,11 +47,7 @@ func TestInit(t *testing.T) {
 // The first member timestamps its writes with the current time rather than
 // 1970, although it has no peer to compare its clock with.
 func TestInitRightAfterTheStart(t *testing.T) {
-	cfg := node.DefaultConfig()
-	cfg.ID = "a"
-	cfg.Region = "r"
-	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
-	n, err := node.New(cfg, memstore.New())
+	n, err := node.New(config("a"), memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}

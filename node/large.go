@@ -17,12 +17,11 @@ import (
 // largeWrites tracks the large values that are waiting to be written or
 // dropped.
 type largeWrites struct {
-	offered    []offered          // writes that wait for the region to fetch their chunks, oldest first
-	superseded []supersededUpload // overwritten values that are still kept, oldest first
-	// supersededBytes is the total size of superseded.
-	supersededBytes int64
-	drops           []store.Upload // uploads to list in the next Output.Drop
-	evicted         []store.Upload // uploads to list in the next ReadView.Evicted
+	offered         []offeredWrite     // writes that wait for the region to fetch their chunks, oldest first
+	superseded      []supersededUpload // overwritten values that are still kept, oldest first
+	supersededBytes int64              // the total size of superseded
+	drops           []store.Upload     // uploads to list in the next Output.Drop
+	evicted         []store.Upload     // uploads to list in the next ReadView.Evicted
 }
 
 // MaxSupersededBytes bounds the total size of the overwritten large values that are
@@ -30,8 +29,8 @@ type largeWrites struct {
 // bounds their number too, because a large value has more than store.MaxInline bytes.
 const MaxSupersededBytes = 128 << 20
 
-// An offered is a write that is waiting for the region to fetch its chunks.
-type offered struct {
+// An offeredWrite is a write that is waiting for the region to fetch its chunks.
+type offeredWrite struct {
 	ticket Ticket
 	write  Write
 }
@@ -44,9 +43,10 @@ type supersededUpload struct {
 	until  time.Duration // monotonic time at which the upload is dropped
 }
 
+// offerLarge asks the region to fetch the large value of w, and queues w until it has.
 func (n *Node) offerLarge(now clock.Reading, t Ticket, w Write) {
 	n.engine.Offer(now, w.Manifest)
-	n.large.offered = append(n.large.offered, offered{ticket: t, write: w})
+	n.large.offered = append(n.large.offered, offeredWrite{ticket: t, write: w})
 }
 
 // acceptOffered accepts the offered writes whose chunks the region has fetched.
@@ -64,7 +64,7 @@ func (n *Node) acceptOffered(now clock.Reading) {
 		n.large.offered = nil
 		return
 	}
-	n.large.offered = slices.DeleteFunc(n.large.offered, func(o offered) bool {
+	n.large.offered = slices.DeleteFunc(n.large.offered, func(o offeredWrite) bool {
 		if !n.engine.Offered(o.write.Manifest.Upload) {
 			return false
 		}
@@ -107,6 +107,7 @@ func (n *Node) releaseUpload(old *store.Entry) {
 	if err := n.openBatch().Release(old.Manifest.Upload); err != nil {
 		n.failf("release %v: %w", old.Key, err)
 	}
+
 	l := &n.large
 	l.superseded = append(l.superseded, supersededUpload{
 		upload: old.Manifest.Upload,
@@ -144,7 +145,8 @@ func (n *Node) uploadsToDrop() []store.Upload {
 		n.large.dropOldest()
 	}
 	// A chunk that arrives late makes the engine report its upload again.
-	drops := append(n.large.drops, slices.DeleteFunc(n.engine.UnusedUploads(), n.large.keeps)...)
+	unused := slices.DeleteFunc(n.engine.UnusedUploads(), n.large.keeps)
+	drops := append(n.large.drops, unused...)
 	n.large.drops = nil
 	return slices.DeleteFunc(drops, n.engine.Downloading)
 }

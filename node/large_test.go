@@ -59,17 +59,19 @@ func TestOfferedWriteIsRefused(t *testing.T) {
 	}
 	for _, env := range out.Messages {
 		if _, offer := env.Message.(*gossip.Offer); offer {
-			t.Errorf("it still offers the value to %s", env.To)
+			t.Errorf("the node still offers the value to %s", env.To)
 		}
 	}
 }
 
 func TestOverwrittenLargeValuesAreBoundedInBytes(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
-	const size, kept = 16 << 20, node.MaxSupersededBytes / (16 << 20)
+	const size = 16 << 20
+	const kept = node.MaxSupersededBytes / size
 	for i := range kept + 3 {
 		w := node.Write{Key: key("k"), Ack: node.AckLocal}
-		w.Manifest = &store.Manifest{Size: size, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 16), Upload: store.Upload{Number: uint64(i + 1)}}
+		w.Manifest = manifest(size)
+		w.Manifest.Upload.Number = uint64(i + 1)
 		if err := n.Write(at(100), node.Ticket(i+1), w); err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +81,7 @@ func TestOverwrittenLargeValuesAreBoundedInBytes(t *testing.T) {
 			want = []store.Upload{{Number: uint64(i - kept)}}
 		}
 		if out := flush(t, n); !slices.Equal(out.Drop, want) || !slices.Equal(out.ReadView.Evicted, want) {
-			t.Errorf("after %d overwrites it drops %v and evicts %v, want %v", i, out.Drop, out.ReadView.Evicted, want)
+			t.Errorf("after %d overwrites the node drops %v and evicts %v, want %v", i, out.Drop, out.ReadView.Evicted, want)
 		}
 	}
 }
@@ -101,10 +103,10 @@ func TestLateChunkDoesNotDropAnOverwrittenValue(t *testing.T) {
 	}
 }
 
-// TestDrainAcceptsWhatWasOffered drains a node while its region fetches a large
+// TestDrainCompletesOfferedWrites drains a node while its region fetches a large
 // value. The node completes the write, and remains a member until others have
 // it.
-func TestDrainAcceptsWhatWasOffered(t *testing.T) {
+func TestDrainCompletesOfferedWrites(t *testing.T) {
 	n := newBoundWatcher(t, true)
 	n.step(t, 9, 0, "")
 	epoch := n.admitMember(t, 10)
@@ -120,7 +122,8 @@ func TestDrainAcceptsWhatWasOffered(t *testing.T) {
 	var replies []node.Reply
 	// asksToLeave reports whether n asks to leave once b has the version vector.
 	asksToLeave := func(vector store.VersionVector) (leaves bool) {
-		n.Apply(at(16), node.Received{From: "b", Message: &gossip.Status{Full: true, Vector: vector, Hash: gossip.HashVector(vector), Facts: gossip.Facts{Epoch: epoch}}})
+		status := &gossip.Status{Full: true, Vector: vector, Hash: gossip.HashVector(vector), Facts: gossip.Facts{Epoch: epoch}}
+		n.Apply(at(16), node.Received{From: "b", Message: status})
 		for range 3 {
 			n.Prepare(at(16), nil)
 			out := flush(t, n.Node)
@@ -133,16 +136,16 @@ func TestDrainAcceptsWhatWasOffered(t *testing.T) {
 		return leaves
 	}
 	if asksToLeave(nil) || len(replies) != 0 {
-		t.Fatalf("it leaves, or replies %v, before the region has the chunks", replies)
+		t.Fatalf("the node asks to leave, or replies %v, before the region has the chunks", replies)
 	}
 	n.Apply(at(16), node.Received{From: "b", Message: &gossip.Has{Upload: w.Manifest.Upload}})
 	if asksToLeave(nil) {
-		t.Error("it leaves though nobody else holds the write")
+		t.Error("the node asks to leave although no other member has the write")
 	}
 	if len(replies) != 1 || replies[0].Ticket != ticket || replies[0].Err != nil {
 		t.Fatalf("replies %v once the region has the chunks, want ticket %d done", replies, ticket)
 	}
 	if !asksToLeave(n.VersionVector()) {
-		t.Error("it stays though b holds the write")
+		t.Error("the node does not ask to leave although b has the write")
 	}
 }

@@ -25,7 +25,7 @@ func TestOlderWriteNeverShowsThrough(t *testing.T) {
 	}{
 		{"a put without expiration", func(w *node.Write) { w.Expires = 0 }, "newer"},
 		{"a put that expired", func(w *node.Write) { w.Expires = 100 }, "-"},
-		{"a deletion", func(w *node.Write) { w.Value, w.Expires, w.Delete = nil, 0, true }, "-"},
+		{"a deletion", func(w *node.Write) { *w = node.Write{Key: w.Key, Delete: true} }, "-"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			newer := put("k", "newer")
@@ -36,26 +36,26 @@ func TestOlderWriteNeverShowsThrough(t *testing.T) {
 			b.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "x"}})
 			first := logBatches(write(t, a, at(10), older))[0]
 			second := logBatches(write(t, b, at(20), newer))[0]
-			for _, late := range [][]*gossip.LogBatch{{first, second}, {second, first}, {first, second, first}} {
+			for _, arrivals := range [][]*gossip.LogBatch{{first, second}, {second, first}, {first, second, first}} {
 				c := open(t, "c", bootstrapped(t, "c"))
 				c.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "x"}})
 				flush(t, c)
-				for _, batch := range late {
+				for _, batch := range arrivals {
 					c.Apply(at(100), node.Received{From: batch.Origin.Node, Message: batch})
 				}
-				f := flush(t, c).ReadView
-				if got := value(t, at(100), f, "k"); got != tt.want {
-					t.Errorf("k = %q after %d frames, the first of %s, want %q", got, len(late), late[0].Origin.Node, tt.want)
+				view := flush(t, c).ReadView
+				if got := value(t, at(100), view, "k"); got != tt.want {
+					t.Errorf("k = %q after %d batches, the first of %s, want %q", got, len(arrivals), arrivals[0].Origin.Node, tt.want)
 				}
-				e, err := f.Entries.Get(key("k"))
+				e, err := view.Entries.Get(key("k"))
 				if err != nil || e.Version != second.Entries[0].Version || e.Metadata != nil || e.Expires != newer.Expires {
-					t.Errorf("c holds %+v (%v), want the newer write whole", e, err)
+					t.Errorf("c holds %+v (%v), want every field of the newer write", e, err)
 				}
 				// An expiration is not a write, so nothing is logged or sent.
 				before := c.VersionVector()
 				c.Prepare(at(400), nil)
-				if fs := logBatches(flush(t, c)); len(fs) > 0 || !before.Covers(c.VersionVector()) {
-					t.Errorf("c sends %d frames and holds %v after the expiration, had %v", len(fs), c.VersionVector(), before)
+				if batches := logBatches(flush(t, c)); len(batches) > 0 || !before.Covers(c.VersionVector()) {
+					t.Errorf("c sends %d batches and holds %v after the expiration, had %v", len(batches), c.VersionVector(), before)
 				}
 			}
 		})
@@ -74,7 +74,7 @@ func TestRestartWaitsForClockBound(t *testing.T) {
 	n.Prepare(at(120), nil)
 	closed := flush(t, n).ReadView.Resolved
 	if closed.Compare(timestamp(119)) < 0 {
-		t.Fatalf("W = %v at 120 s, want the node to have closed about that", closed)
+		t.Fatalf("Resolved = %v at 120 s, want at least 119 s", closed)
 	}
 	n = open(t, "a", st)
 	if err := n.Write(at(115), 1, put("k", "v")); !errors.Is(err, node.ErrNotReady) {
@@ -91,14 +91,11 @@ func TestRestartWaitsForClockBound(t *testing.T) {
 // advances the version vector.
 func TestLateEntryBelowStableIsDropped(t *testing.T) {
 	var dropped int
-	cfg := node.DefaultConfig()
-	cfg.ID = "a"
-	cfg.Region = "r"
+	cfg := config("a")
 	cfg.Bootstrap = true
 	cfg.Gossip.Sweep = 100
 	cfg.Gossip.GCMinAge = 10 * time.Second
 	cfg.Gossip.GCStep = time.Second
-	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		if _, late := e.(node.LateEntryDropped); late {
 			dropped++
@@ -109,10 +106,11 @@ func TestLateEntryBelowStableIsDropped(t *testing.T) {
 		t.Fatal(err)
 	}
 	from := store.Origin{Node: "x", Incarnation: store.Incarnation{Start: timestamp(50)}}
-	row := func(seq uint64, stamped clock.Timestamp, name string) *gossip.LogBatch {
-		e := &store.Entry{Key: key(name), Value: []byte(name), Version: store.Version{Timestamp: stamped, Origin: from}, Seq: seq}
-		return &gossip.LogBatch{Origin: from, From: seq - 1, Rows: []gossip.BatchRow{{Timestamp: stamped}}, Entries: []*store.Entry{e}}
+	row := func(seq uint64, written clock.Timestamp, name string) *gossip.LogBatch {
+		e := &store.Entry{Key: key(name), Value: []byte(name), Version: store.Version{Timestamp: written, Origin: from}, Seq: seq}
+		return &gossip.LogBatch{Origin: from, From: seq - 1, Rows: []gossip.BatchRow{{Timestamp: written}}, Entries: []*store.Entry{e}}
 	}
+
 	n.Prepare(at(59), nil)
 	flush(t, n)
 	n.Apply(at(60), node.Received{From: "x", Message: row(1, timestamp(50), "early")})
@@ -121,25 +119,26 @@ func TestLateEntryBelowStableIsDropped(t *testing.T) {
 		flush(t, n)
 	}
 	n.Apply(at(101), node.Received{From: "x", Message: row(2, timestamp(51), "late")})
-	n.Apply(at(101), node.Received{From: "x", Message: row(3, timestamp(100), "young")})
-	f := flush(t, n).ReadView
-	if f.Stable.Compare(timestamp(51)) < 0 || f.Stable.Compare(timestamp(100)) >= 0 {
-		t.Fatalf("the stable timestamp is %v, want it between 51 and 100 s", f.Stable)
+	n.Apply(at(101), node.Received{From: "x", Message: row(3, timestamp(100), "recent")})
+	view := flush(t, n).ReadView
+	if view.Stable.Compare(timestamp(51)) < 0 || view.Stable.Compare(timestamp(100)) >= 0 {
+		t.Fatalf("the stable timestamp is %v, want it between 51 and 100 s", view.Stable)
 	}
-	for name, want := range map[string]string{"early": "early", "late": "-", "young": "young"} {
-		if got := value(t, at(101), f, name); got != want {
-			t.Errorf("%s = %q with the stable timestamp at %v, want %q", name, got, f.Stable, want)
+	for name, want := range map[string]string{"early": "early", "late": "-", "recent": "recent"} {
+		if got := value(t, at(101), view, name); got != want {
+			t.Errorf("%s = %q with the stable timestamp at %v, want %q", name, got, view.Stable, want)
 		}
 	}
-	if got := f.Vector.At(from); got != 3 || dropped != 1 {
-		t.Errorf("applied = %d with %d copies dropped, want 3 with one", got, dropped)
+	if got := view.Vector.At(from); got != 3 || dropped != 1 {
+		t.Errorf("the version vector is at %d and %d entries were dropped, want 3 and 1", got, dropped)
 	}
+
 	// The row has no entry to pass on, so it is not kept either.
 	n.Apply(at(102), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	for seq, want := range map[uint64]int{1: 0, 2: 1} {
 		n.Apply(at(102), node.Received{From: "b", Message: &gossip.Pull{From: store.VersionVector{{Origin: from, Seq: seq}}}})
-		if fs := logBatches(flush(t, n)); len(fs) != want {
-			t.Errorf("%d frames for who lacks rows past %d, want %d", len(fs), seq, want)
+		if batches := logBatches(flush(t, n)); len(batches) != want {
+			t.Errorf("%d batches for a pull of the rows after %d, want %d", len(batches), seq, want)
 		}
 	}
 }

@@ -28,16 +28,20 @@ func put(name, value string) node.Write {
 	return node.Write{Key: key(name), Value: []byte(value)}
 }
 
-func open(t *testing.T, id store.NodeID, st store.Store, changes ...func(*node.Config)) *node.Node {
-	t.Helper()
+// config returns the default configuration for a node in region r.
+func config(id store.NodeID) node.Config {
 	cfg := node.DefaultConfig()
 	cfg.ID = id
 	cfg.Region = "r"
 	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
+	return cfg
+}
+
+// open starts a node on st. The node creates a cluster if st does not belong to one.
+func open(t *testing.T, id store.NodeID, st store.Store) *node.Node {
+	t.Helper()
+	cfg := config(id)
 	cfg.Bootstrap = true
-	for _, change := range changes {
-		change(&cfg)
-	}
 	n, err := node.New(cfg, st)
 	if err != nil {
 		t.Fatalf("New: %v", err)
@@ -59,7 +63,7 @@ func flush(t *testing.T, n *node.Node) node.Output {
 	t.Helper()
 	out, err := n.Commit()
 	if err != nil {
-		t.Fatalf("Flush: %v", err)
+		t.Fatalf("Commit: %v", err)
 	}
 	return out
 }
@@ -87,16 +91,16 @@ func value(t *testing.T, now clock.Reading, view *node.ReadView, name string) st
 
 // logBatches returns the log batches of out.
 func logBatches(out node.Output) []*gossip.LogBatch {
-	var fs []*gossip.LogBatch
+	var batches []*gossip.LogBatch
 	for _, env := range out.Messages {
 		if batch, ok := env.Message.(*gossip.LogBatch); ok {
-			fs = append(fs, batch)
+			batches = append(batches, batch)
 		}
 	}
-	return fs
+	return batches
 }
 
-func TestWriteShowsRepliesAndLeavesTogether(t *testing.T) {
+func TestCommitReleasesViewReplyAndBatchTogether(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
 	before := flush(t, n).ReadView
@@ -107,24 +111,24 @@ func TestWriteShowsRepliesAndLeavesTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := value(t, at(1), before, "k"); got != "-" {
-		t.Errorf("k = %q in the view before the flush, want nothing", got)
+		t.Errorf("k = %q in the view before the commit, want nothing", got)
 	}
 	out := flush(t, n)
 	if got := value(t, at(1), out.ReadView, "k"); got != "v" {
 		t.Errorf("k = %q in the new view, want v", got)
 	}
 	if got := value(t, at(1), before, "k"); got != "-" {
-		t.Errorf("k = %q in the view before, which is immutable", got)
+		t.Errorf("k = %q in the old view after the commit, want nothing", got)
 	}
 	if len(out.Replies) != 1 || out.Replies[0].Ticket != ticket {
 		t.Errorf("replies %v, want one of ticket %d", out.Replies, ticket)
 	}
-	fs := logBatches(out)
-	if len(fs) != 1 || fs[0].Through() != 1 || fs[0].Entries[0].Version != out.Replies[0].Version {
-		t.Errorf("frames %v, want one with the write", fs)
+	batches := logBatches(out)
+	if len(batches) != 1 || batches[0].Through() != 1 || batches[0].Entries[0].Version != out.Replies[0].Version {
+		t.Errorf("batches %v, want one with the write", batches)
 	}
 	if out := flush(t, n); out.ReadView != nil || out.Replies != nil {
-		t.Errorf("flush of an empty step = %+v, want no view and no reply", out)
+		t.Errorf("Commit of an empty step = %+v, want no view and no reply", out)
 	}
 }
 
@@ -147,7 +151,7 @@ func (f *failing) NewBatch() store.Batch {
 
 func (b failingBatch) Commit(sync bool) error { return errDisk }
 
-func TestNothingLeavesWhenTheCommitFails(t *testing.T) {
+func TestFailedCommitReleasesNoOutput(t *testing.T) {
 	st := &failing{Store: bootstrapped(t, "a")}
 	n := open(t, "a", st)
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
@@ -159,10 +163,10 @@ func TestNothingLeavesWhenTheCommitFails(t *testing.T) {
 	for range 2 {
 		out, err := n.Commit()
 		if !errors.Is(err, errDisk) {
-			t.Fatalf("Flush = %v, want %v", err, errDisk)
+			t.Fatalf("Commit = %v, want %v", err, errDisk)
 		}
 		if len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil {
-			t.Errorf("failed Flush released %+v", out)
+			t.Errorf("failed Commit released %+v", out)
 		}
 	}
 	if err := n.Write(at(2), 1, put("k", "w")); !errors.Is(err, errDisk) {
@@ -179,20 +183,20 @@ type faulty struct {
 
 type faultyBatch struct {
 	store.Batch
-	of *faulty
+	store *faulty
 }
 
 func (f *faulty) NewBatch() store.Batch { return faultyBatch{f.Store.NewBatch(), f} }
 
 func (b faultyBatch) result(method string, err error) error {
-	if method == b.of.method {
+	if method == b.store.method {
 		return errDisk
 	}
 	return err
 }
 
 func (b faultyBatch) Get(k store.Key) (*store.Entry, error) {
-	if b.of.method == "Get" {
+	if b.store.method == "Get" {
 		return nil, errDisk
 	}
 	return b.Batch.Get(k)
@@ -213,7 +217,7 @@ func (b faultyBatch) SetMeta(name string, value []byte) error {
 }
 
 func (b faultyBatch) Commit(sync bool) error {
-	b.of.commits++
+	b.store.commits++
 	return b.Batch.Commit(sync)
 }
 
@@ -234,7 +238,8 @@ func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
 			st.commits = 0
 			for _, step := range [][]node.Input{{in}, nil} {
 				out, err := n.Step(at(5), step)
-				if !errors.Is(err, errDisk) || st.commits > 0 || len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil {
+				hasOutput := len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil
+				if !errors.Is(err, errDisk) || st.commits > 0 || hasOutput {
 					t.Errorf("%s, %s fails: Step = %+v, %v after %d commits, want %v alone", name, method, out, err, st.commits, errDisk)
 				}
 				st.method = "" // the failure is fatal even though the store has recovered
@@ -271,7 +276,7 @@ func (b orderBatch) Commit(sync bool) error {
 	return b.Batch.Commit(sync)
 }
 
-func TestTurnIsSyncedBeforeItsMessagesAreMade(t *testing.T) {
+func TestStepIsSyncedBeforeItsMessagesAreMade(t *testing.T) {
 	var calls []string
 	n := open(t, "a", order{bootstrapped(t, "a"), &calls})
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
@@ -298,7 +303,7 @@ func TestRestartBeginsANewOrigin(t *testing.T) {
 	b := write(t, n, at(50), put("another", "2")) // restarted with its clock behind
 	first, second := a.Replies[0].Version, b.Replies[0].Version
 	if first.Origin == second.Origin {
-		t.Errorf("both lives of the node write under %v", first.Origin)
+		t.Errorf("both incarnations of the node have the origin %v", first.Origin)
 	}
 	if second.Compare(first) <= 0 {
 		t.Errorf("write after the restart has %v, want above %v", second, first)
@@ -307,13 +312,13 @@ func TestRestartBeginsANewOrigin(t *testing.T) {
 		t.Errorf("first batch of the new origin is %d to %d, want 0 to 1", batch.From, batch.Through())
 	}
 	if got := b.ReadView.Vector.At(first.Origin); got != 1 {
-		t.Errorf("applied of the former origin = %d, want 1", got)
+		t.Errorf("sequence number of the former origin = %d, want 1", got)
 	}
 }
 
 // If a member crashes before it has closed any timestamp, only its saved epoch
 // records the timestamp at which it was admitted.
-func TestRestartedMemberStampsAboveItsAdmission(t *testing.T) {
+func TestRestartedMemberWritesAboveItsAdmission(t *testing.T) {
 	st := memstore.New()
 	since := clock.Timestamp{Wall: 100 * second}
 	hardState := fmt.Sprintf(`{"Epoch":{"Number":1,"Members":[{"Node":"a","Since":{"Wall":%d}}],"Proposer":"b"}}`, since.Wall)
@@ -342,10 +347,10 @@ func TestLastWriterWinsWhateverTheOrder(t *testing.T) {
 		}
 		out := flush(t, b)
 		if got := value(t, at(20), out.ReadView, "k"); got != "-" {
-			t.Errorf("k = %q after frames %d, want it deleted", got, arrival[0].From)
+			t.Errorf("k = %q when the batch from %d arrives first, want it deleted", got, arrival[0].From)
 		}
 		if got := value(t, at(20), out.ReadView, "other"); got != "last" {
-			t.Errorf("other = %q after frames %d, want last", got, arrival[0].From)
+			t.Errorf("other = %q when the batch from %d arrives first, want last", got, arrival[0].From)
 		}
 	}
 }
@@ -390,14 +395,14 @@ func TestTimestampAheadOfSkewIsPaused(t *testing.T) {
 	b.Apply(at(9), node.Received{From: "a", Message: batch})
 	out := flush(t, b)
 	if got := value(t, at(9), out.ReadView, "k"); got != "-" {
-		t.Errorf("k = %q with a timestamp 1 s ahead, want it held", got)
+		t.Errorf("k = %q with a timestamp 1 s ahead, want it delayed", got)
 	}
 	if got := out.ReadView.Vector.At(batch.Origin); got != 0 {
-		t.Errorf("applied = %d, want 0: a held row is not covered", got)
+		t.Errorf("the version vector is at %d, want 0 while the row is delayed", got)
 	}
 	b.Apply(at(10), node.Received{From: "a", Message: batch})
 	if got := value(t, at(10), flush(t, b).ReadView, "k"); got != "v" {
-		t.Errorf("k = %q once the clock is there, want v", got)
+		t.Errorf("k = %q once the clock has caught up, want v", got)
 	}
 }
 
@@ -447,11 +452,11 @@ func TestWritesOutOfBounds(t *testing.T) {
 		{"no name", put("", ""), false},
 		{"no namespace", node.Write{Key: store.Key{Name: "k"}}, false},
 		{"namespace too long", node.Write{Key: store.Key{Namespace: long(store.MaxNamespace + 1), Name: "k"}}, false},
-		{"largest value of its own", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline)}, true},
-		{"value too large for its entry", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline+1)}, false},
+		{"largest inline value", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline)}, true},
+		{"inline value too large", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline+1)}, false},
 		{"largest value", node.Write{Key: key("k"), Manifest: manifest(node.MaxValue)}, true},
 		{"value too large", node.Write{Key: key("k"), Manifest: manifest(node.MaxValue + 1)}, false},
-		{"manifest beside a value", node.Write{Key: key("k"), Value: []byte{}, Manifest: manifest(1)}, false},
+		{"manifest with a value", node.Write{Key: key("k"), Value: []byte{}, Manifest: manifest(1)}, false},
 		{"delete with a manifest", node.Write{Key: key("k"), Manifest: manifest(1), Delete: true}, false},
 		{"largest metadata", node.Write{Key: key("k"), Metadata: make([]byte, node.MaxMetadata)}, true},
 		{"metadata too large", node.Write{Key: key("k"), Metadata: make([]byte, node.MaxMetadata+1)}, false},
@@ -474,7 +479,7 @@ func TestConfigValidate(t *testing.T) {
 		edit func(*node.Config)
 		want string
 	}{
-		{"ready", func(*node.Config) {}, ""},
+		{"the default", func(*node.Config) {}, ""},
 		{"no skew", func(c *node.Config) { c.MaxSkew = 0 }, "MaxSkew is 0s"},
 		{"gossip", func(c *node.Config) { c.Gossip.Grace = 0 }, "Grace is 0s"},
 	}

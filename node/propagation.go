@@ -15,14 +15,14 @@ import (
 // their progress only a few times per second and may be on another continent.
 const MinPropagationBound = time.Second
 
-// A Propagation is a way in which a node's writes travel to other regions. All guarantees hold for both, also if
-// the nodes of a cluster differ.
+// A Propagation is a way in which a node's writes travel to other regions. All guarantees hold for both values, even
+// if the nodes of a cluster use different ones.
 type Propagation uint8
 
 const (
 	// Immediate pushes each write to all regions.
 	Immediate Propagation = iota
-	// Batched lets the other regions fetch the writes once in Config.ExchangeInterval, or at once if a
+	// Batched lets the other regions fetch the writes once per Config.ExchangeInterval, or at once if a
 	// request is waiting for them. That saves messages, and the values that were overwritten in the meantime.
 	// But a destroyed region loses the writes of its last interval.
 	Batched
@@ -83,11 +83,12 @@ func (c Config) BoundWarning(layout gossip.Layout) string {
 	if c.PropagationBound >= need {
 		return ""
 	}
-	const step = 100 * time.Millisecond
+	const precision = 100 * time.Millisecond
+	roundedUp := (need + precision - 1).Truncate(precision)
 	return fmt.Sprintf("the propagation bound of %v is too short to prove, so nodes may raise alarms although no write is late: "+
 		"a latency of %v, a status interval of %v and a clock skew of up to %v need a bound of about %v; "+
 		"raise the bound or shorten the status interval",
-		c.PropagationBound, layout.Latency.Round(time.Millisecond), c.Gossip.StatusInterval, c.MaxSkew, (need + step - 1).Truncate(step))
+		c.PropagationBound, layout.Latency.Round(time.Millisecond), c.Gossip.StatusInterval, c.MaxSkew, roundedUp)
 }
 
 // Layout describes the cluster as far as the node has measured it.
@@ -134,16 +135,16 @@ type Progress struct {
 // the result.
 func (n *Node) Progress() Progress {
 	var snapshot *gossip.SnapshotProgress
-	if c, ok := n.engine.SnapshotProgress(); ok {
-		snapshot = &c
+	if progress, ok := n.engine.SnapshotProgress(); ok {
+		snapshot = &progress
 	}
 	return Progress{
 		Snapshot:        snapshot,
 		Resolved:        n.engine.Resolved(),
 		Clock:           n.hlc.Last(),
-		Epoch:           n.engine.Membership().Epoch().Number,
+		Epoch:           n.Epoch().Number,
 		Members:         n.engine.Progress(),
-		Grantors:        slices.Clone(n.engine.Membership().Epoch().GrantorSet(n.cfg.Region).Grantors),
+		Grantors:        slices.Clone(n.Epoch().GrantorSet(n.cfg.Region).Grantors),
 		LateSince:       n.propagation.lateSince,
 		ClockRejections: n.engine.ClockRejections(),
 		Foreign:         n.engine.Foreign(),
@@ -170,7 +171,7 @@ func (n *Node) TakingSnapshot() bool {
 func (n *Node) ExceedsBound() bool { return n.propagation.lateSince != 0 }
 
 // propagation tracks whether writes become readable on this node within
-// Config.PropagationBound of their acknowledgement.
+// Config.PropagationBound of their acknowledgment.
 type propagation struct {
 	// startWall is the wall time of the first commit, from which a new node gets
 	// one propagation bound to catch up. It is lowered if the clock steps back.
@@ -192,6 +193,7 @@ func (n *Node) watchPropagationBound() {
 	if n.published == nil || wall < n.propagation.startWall {
 		n.propagation.startWall = wall
 	}
+
 	ackedThrough := n.engine.AckedThrough()
 	due := max(ackedThrough.Wall, n.propagation.startWall) + int64(n.cfg.PropagationBound)
 	switch late := wall > due; {

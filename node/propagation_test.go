@@ -20,28 +20,21 @@ type boundWatcher struct {
 	events []string
 }
 
-func newBoundWatcher(t *testing.T, found bool) *boundWatcher {
-	return newBoundWatcherOn(t, found, memstore.New())
-}
-
-func newBoundWatcherOn(t *testing.T, found bool, st *memstore.Store) *boundWatcher {
+func newBoundWatcher(t *testing.T, bootstrap bool) *boundWatcher {
 	t.Helper()
 	w := &boundWatcher{}
-	cfg := node.DefaultConfig()
-	cfg.ID = "a"
-	cfg.Region = "r"
-	cfg.Bootstrap = found
+	cfg := config("a")
+	cfg.Bootstrap = bootstrap
 	cfg.PropagationBound = 10 * time.Second
-	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		switch e := e.(type) {
 		case node.PropagationBoundExceeded:
 			w.events = append(w.events, fmt.Sprintf("exceeded %v by %s", e.Bound, e.Laggard))
 		case node.PropagationBoundMet:
-			w.events = append(w.events, fmt.Sprintf("kept after %v", e.After))
+			w.events = append(w.events, fmt.Sprintf("met after %v", e.After))
 		}
 	}
-	n, err := node.New(cfg, st)
+	n, err := node.New(cfg, memstore.New())
 	if err != nil {
 		t.Fatalf("New: %v", err)
 	}
@@ -68,7 +61,8 @@ func (w *boundWatcher) step(t *testing.T, s, late int64, events string) {
 func (w *boundWatcher) admitMember(t *testing.T, s int64) uint64 {
 	t.Helper()
 	w.Apply(at(s), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-	w.Apply(at(s), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{Step: membership.JoinRequest, Newcomer: membership.Member{Node: "b", Region: "r"}}}})
+	join := membership.Message{Step: membership.JoinRequest, Newcomer: membership.Member{Node: "b", Region: "r"}}
+	w.Apply(at(s), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: join}})
 	w.Prepare(at(s+1), nil)
 	flush(t, w.Node)
 	p := w.Progress()
@@ -94,9 +88,9 @@ func TestPropagationBoundEvents(t *testing.T) {
 	w.step(t, 114, 113, "exceeded 10s by b")
 	w.step(t, 120, 113, "exceeded 10s by b")
 	w.Apply(at(121), node.Received{From: "b", Message: statusClosing(epoch, 121)})
-	w.step(t, 121, 0, "exceeded 10s by b, kept after 8s")
-	w.step(t, 131, 0, "exceeded 10s by b, kept after 8s")
-	w.step(t, 132, 131, "exceeded 10s by b, kept after 8s, exceeded 10s by b")
+	w.step(t, 121, 0, "exceeded 10s by b, met after 8s")
+	w.step(t, 131, 0, "exceeded 10s by b, met after 8s")
+	w.step(t, 132, 131, "exceeded 10s by b, met after 8s, exceeded 10s by b")
 }
 
 // A node without a cluster does not know its staleness, and exceeds the bound.

@@ -19,17 +19,18 @@ import (
 // installEpoch tells n of the next epoch, which has these members.
 func installEpoch(n *node.Node, now clock.Reading, removed []membership.Removed, members ...store.NodeID) {
 	next := *n.Epoch()
-	next.Number = next.Number + 1
+	next.Number++
 	next.Members = nil
 	next.Removed = removed
 	for _, id := range members {
 		next.Members = append(next.Members, membership.Member{Node: id, Region: "r"})
 	}
-	n.Apply(now, node.Received{From: members[0], Message: &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: next}}})
+	decided := membership.Message{Step: membership.Decided, Value: next}
+	n.Apply(now, node.Received{From: members[0], Message: &gossip.MembershipMessage{Message: decided}})
 }
 
-// A removed node stops, and stops again whenever it is restarted.
-func TestRemovedNodeEnds(t *testing.T) {
+// A removed node fails, and fails again whenever it is restarted.
+func TestRemovedNodeFails(t *testing.T) {
 	disk := bootstrapped(t, "b")
 	n := open(t, "b", disk)
 	installEpoch(n, at(1), nil, "a", "b")
@@ -39,22 +40,18 @@ func TestRemovedNodeEnds(t *testing.T) {
 	n.Prepare(at(2), nil)
 	for range 2 {
 		if out, err := n.Commit(); !errors.Is(err, node.ErrRemoved) || len(out.Messages) > 0 {
-			t.Errorf("Flush of a removed node = %d messages, %v, want %v alone", len(out.Messages), err, node.ErrRemoved)
+			t.Errorf("Commit of a removed node = %d messages, %v, want %v alone", len(out.Messages), err, node.ErrRemoved)
 		}
 	}
 	disk.Crash()
-	cfg := node.DefaultConfig()
-	cfg.ID = "b"
-	cfg.Region = "r"
-	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
-	if _, err := node.New(cfg, disk); !errors.Is(err, node.ErrRemoved) {
+	if _, err := node.New(config("b"), disk); !errors.Is(err, node.ErrRemoved) {
 		t.Errorf("New on the disk of a removed node = %v, want %v", err, node.ErrRemoved)
 	}
 }
 
 // A drained node is removed at its own request, and keeps responding until its
 // process exits.
-func TestDrainedNodeGoesOn(t *testing.T) {
+func TestDrainedNodeKeepsRunning(t *testing.T) {
 	p := newPair(t)
 	p.run(8 * time.Second) // b is admitted
 	b := p.nodes["b"]
@@ -62,7 +59,8 @@ func TestDrainedNodeGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 30 {
-		if p.run(time.Second); b.Drained() {
+		p.run(time.Second)
+		if b.Drained() {
 			break
 		}
 	}
@@ -78,18 +76,16 @@ func TestDrainedNodeGoesOn(t *testing.T) {
 // A node with the name of a live member would wait forever to be admitted, so
 // it has to report why.
 func TestNodeSaysThatItsNameIsTaken(t *testing.T) {
-	cfg := node.DefaultConfig()
-	cfg.ID = "c"
-	cfg.Region = "r"
+	cfg := config("c")
 	cfg.Name = "one"
-	cfg.Rand = func(string, uint64, uint64) uint64 { return 0 }
 	n, err := node.New(cfg, memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
 	e := membership.Epoch{Number: 1, Cluster: 1, Members: []membership.Member{{Node: "b", Region: "r", Name: "one"}}}
 	n.Apply(at(100), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-	n.Apply(at(100), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: e}}})
+	decided := membership.Message{Step: membership.Decided, Value: e}
+	n.Apply(at(100), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: decided}})
 	if err := n.Ready(at(100)); !errors.Is(err, node.ErrNotReady) || !strings.Contains(err.Error(), "another --name") {
 		t.Errorf("Ready = %v, want that its name is taken, and what to do", err)
 	}
@@ -106,35 +102,33 @@ func TestUnreplicated(t *testing.T) {
 		seq          uint64
 		unreplicated bool
 	}{
-		{"what counts", origin("e"), 2, false},
-		{"a void number", origin("e"), 3, true},
-		{"what counts above a void number", origin("e"), 5, false},
-		{"past the last that counts", origin("e"), 7, true},
-		{"of an origin that nobody else holds", late, 1, true},
-		{"of an origin that is collected", collected, 1, false},
-		{"of a member", origin("a"), 9, false},
+		{"a surviving write", origin("e"), 2, false},
+		{"a discarded write", origin("e"), 3, true},
+		{"a surviving write after a discarded one", origin("e"), 5, false},
+		{"a write beyond the cutoff", origin("e"), 7, true},
+		{"a write of an origin that no member has", late, 1, true},
+		{"a write of a garbage collected origin", collected, 1, false},
+		{"a write of a member", origin("a"), 9, false},
 	}
-	of := func(state membership.HardState) func(*store.Entry) bool {
-		text, err := json.Marshal(state)
-		if err != nil {
-			t.Fatal(err)
-		}
-		disk := memstore.New()
-		b := disk.NewBatch()
-		if err := errors.Join(b.SetMeta("membership", text), b.Commit(true), b.Close()); err != nil {
-			t.Fatal(err)
-		}
-		unreplicated, err := node.Unreplicated(disk)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return unreplicated
+
+	hardState, err := json.Marshal(membership.HardState{Epoch: epochWithRemovals()})
+	if err != nil {
+		t.Fatal(err)
 	}
-	ofRemoved := of(membership.HardState{Epoch: epochWithRemovals()})
+	disk := memstore.New()
+	b := disk.NewBatch()
+	if err := errors.Join(b.SetMeta("membership", hardState), b.Commit(true), b.Close()); err != nil {
+		t.Fatal(err)
+	}
+	unreplicated, err := node.Unreplicated(disk)
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	for _, tt := range tests {
 		e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(7), Origin: tt.origin}, Seq: tt.seq}
-		if got := ofRemoved(e); got != tt.unreplicated {
-			t.Errorf("%s: unshared at a removed node: %v, want %v", tt.name, got, tt.unreplicated)
+		if got := unreplicated(e); got != tt.unreplicated {
+			t.Errorf("%s: unreplicated = %v, want %v", tt.name, got, tt.unreplicated)
 		}
 	}
 }
@@ -149,7 +143,8 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 		return &gossip.LogBatch{Origin: from, From: seq - 1, Rows: []gossip.BatchRow{{Timestamp: timestamp(2)}}, Entries: []*store.Entry{e}}
 	}
 	large := row(5, "large")
-	large.Entries[0].Value, large.Entries[0].Manifest = nil, manifest(1)
+	large.Entries[0].Value = nil
+	large.Entries[0].Manifest = manifest(1)
 
 	n := open(t, "a", memstore.New())
 	n.Prepare(at(2), nil)
@@ -162,7 +157,10 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	n.Apply(at(4), node.Received{From: "b", Message: row(7, "same step")})
 	n.Apply(at(4), node.Received{From: "b", Message: large})
 	n.Apply(at(4), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{
-		Step: membership.Prepare, Number: n.Epoch().Number + 1, Ballot: membership.Ballot{Round: 99, Node: "b"}, Removals: []store.NodeID{"x"},
+		Step:     membership.Prepare,
+		Number:   n.Epoch().Number + 1,
+		Ballot:   membership.Ballot{Round: 99, Node: "b"},
+		Removals: []store.NodeID{"x"},
 	}}})
 	var held []membership.SeqRange
 	for _, env := range flush(t, n).Messages {
@@ -176,9 +174,9 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	}
 }
 
-// A node that cannot read its log of a member's writes stops. Otherwise it
+// A node that cannot read its log of a member's writes fails. Otherwise it
 // would silently block that member's removal.
-func TestFailedReadForAPromiseEndsTheNode(t *testing.T) {
+func TestFailedReadForAPromiseIsFatal(t *testing.T) {
 	st := &faulty{Store: memstore.New()}
 	n := open(t, "a", st)
 	n.Prepare(at(2), nil)
@@ -193,7 +191,10 @@ func TestFailedReadForAPromiseEndsTheNode(t *testing.T) {
 
 	st.method = "Get"
 	prepare := membership.Message{
-		Step: membership.Prepare, Number: n.Epoch().Number + 1, Ballot: membership.Ballot{Round: 99, Node: "b"}, Removals: []store.NodeID{"x"},
+		Step:     membership.Prepare,
+		Number:   n.Epoch().Number + 1,
+		Ballot:   membership.Ballot{Round: 99, Node: "b"},
+		Removals: []store.NodeID{"x"},
 	}
 	out, err := n.Step(at(4), []node.Input{node.Received{From: "b", Message: &gossip.MembershipMessage{Message: prepare}}})
 	if !errors.Is(err, errDisk) || len(out.Messages) > 0 {
@@ -263,8 +264,7 @@ func TestInterruptedDrainAcceptsNoWritesUntilDecided(t *testing.T) {
 			}
 			p.start("a") // it forgets the request
 			p.partitioned = false
-			p.nodes["a"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-			p.nodes["b"].Apply(p.now, node.PeerUp{Peer: gossip.Peer{ID: "a", Region: "r"}})
+			p.connect()
 			p.run(20 * time.Second)
 			if state, err := p.nodes["b"].State(p.now); state != node.Active {
 				t.Errorf("after the next epoch b is %v (%v), want active", state, err)

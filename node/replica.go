@@ -15,10 +15,13 @@ type replica struct {
 	n           *Node
 }
 
+// VersionVector implements gossip.Replica.
 func (r replica) VersionVector() store.VersionVector { return r.n.vector }
 
+// Observe implements gossip.Replica.
 func (r replica) Observe(e gossip.Event) { r.n.observe(e) }
 
+// Advance implements gossip.Replica.
 func (r replica) Advance(origin store.Origin, seq uint64) {
 	if seq <= r.n.vector.At(origin) {
 		panic("node: the version vector would go back for " + origin.String())
@@ -56,6 +59,7 @@ func (r replica) Close() clock.Timestamp {
 	return c
 }
 
+// SaveProgress implements gossip.Replica.
 func (r replica) SaveProgress(p gossip.SavedProgress) { r.n.saveMeta(metaProgress, p) }
 
 // Apply merges the writes in batch into the replica, in log order. It stops
@@ -77,12 +81,13 @@ func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via
 		if !merged[row.Entry] {
 			merged[row.Entry] = true
 			r.observeTimestamp(now, e)
-			outcome := r.merge(e)
-			done.Incomplete[row.Entry] = outcome == mergeIncomplete
-			if e.Version.Origin != batch.Origin || e.Seq > batch.Through() {
-				r.logEntry(e, outcome)
+			result := r.merge(e)
+			done.Incomplete[row.Entry] = result == mergeIncomplete
+			ownRowInBatch := e.Version.Origin == batch.Origin && e.Seq <= batch.Through()
+			if !ownRowInBatch {
+				r.logEntry(e, result)
 			}
-			switch outcome {
+			switch result {
 			case mergeWon:
 				r.n.arrived(now, e, via)
 			case mergeLost:
@@ -97,11 +102,13 @@ func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via
 	return done
 }
 
+// Current implements gossip.Replica.
 func (r replica) Current(key store.Key) *store.Entry { return r.n.current(key) }
 
+// Adopt implements gossip.Replica.
 func (r replica) Adopt(now clock.Reading, e *store.Entry, via gossip.Via) { r.adopt(now, e, via) }
 
-// adopt merges an entry that did not arrive together with its own log record,
+// adopt merges an entry that did not arrive together with its own row,
 // for example because it came in a snapshot.
 func (r replica) adopt(now clock.Reading, e *store.Entry, via gossip.Via) outcome {
 	result := r.merge(e)
@@ -123,6 +130,7 @@ func (r replica) skewDelay(now clock.Reading, e *store.Entry) time.Duration {
 	return max(0, ahead-r.n.cfg.MaxSkew)
 }
 
+// IsTooFarAhead implements gossip.Replica.
 func (r replica) IsTooFarAhead(t clock.Timestamp) bool { return r.n.step.now.Ahead(t) > r.n.maxAhead() }
 
 // An outcome is the result of merging an entry.
@@ -175,17 +183,17 @@ func (r replica) lacksValue(old, e *store.Entry) bool {
 // RecordConflict reports a conflict if winner overwrote loser without having
 // seen it. The two may be the same entry.
 func (r replica) RecordConflict(loser, winner *store.Entry) {
-	if e, lost := r.n.conflicts.record(loser, winner); lost {
+	if e, isNew := r.n.conflicts.record(loser, winner); isNew {
 		r.n.observe(e)
 	}
 }
 
 // SetBucket implements gossip.Replica.
-func (r replica) SetBucket(i int, c store.Bucket) bool {
+func (r replica) SetBucket(i int, bucket store.Bucket) bool {
 	if r.n.step.batch != nil {
 		return false
 	}
-	if err := r.n.openBatch().SetBucket(i, c); err != nil {
+	if err := r.n.openBatch().SetBucket(i, bucket); err != nil {
 		r.n.failf("correct bucket %d: %w", i, err)
 	}
 	return true

@@ -15,13 +15,21 @@ import (
 func TestAbsentKeyCountsAsDeletedOnlyIfClusterHadTheWrite(t *testing.T) {
 	epoch := membership.Epoch{
 		Members: []membership.Member{{Node: "a"}, {Node: "b"}},
-		Removed: []membership.Removed{{Node: "e", Ranges: []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 5}}}},
+		Removed: []membership.Removed{{
+			Node:   "e",
+			Ranges: []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 5}},
+		}},
 	}
 	entries, err := memstore.New().Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
-	view := node.ReadView{Entries: entries, Stable: timestamp(10), Epoch: epoch, Vector: store.VersionVector{{Origin: origin("a"), Seq: 3}, {Origin: origin("e"), Seq: 5}}}
+	view := node.ReadView{
+		Entries: entries,
+		Stable:  timestamp(10),
+		Epoch:   epoch,
+		Vector:  store.VersionVector{{Origin: origin("a"), Seq: 3}, {Origin: origin("e"), Seq: 5}},
+	}
 	for _, tt := range []struct {
 		name string
 		node store.NodeID
@@ -31,10 +39,10 @@ func TestAbsentKeyCountsAsDeletedOnlyIfClusterHadTheWrite(t *testing.T) {
 	}{
 		{"a member's write", "a", 3, 10, node.SkipSuperseded},
 		{"a write of a collected origin", "b", 1, 10, node.SkipSuperseded},
-		{"a write that a crash took back", "a", 4, 10, node.SkipMaybeDeleted},
-		{"a removed node's write that counts", "e", 5, 10, node.SkipSuperseded},
-		{"a void write", "e", 3, 10, node.SkipMaybeDeleted},
-		{"a void write whose deletion would still have a tombstone", "e", 6, 11, node.NotSkipped},
+		{"a write that was lost in a crash", "a", 4, 10, node.SkipMaybeDeleted},
+		{"a surviving write of a removed node", "e", 5, 10, node.SkipSuperseded},
+		{"a discarded write", "e", 3, 10, node.SkipMaybeDeleted},
+		{"a discarded write whose deletion would still have a tombstone", "e", 6, 11, node.NotSkipped},
 		{"a write of a node that the epoch has forgotten", "x", 1, 10, node.SkipMaybeDeleted},
 	} {
 		w := put("k", "old")
@@ -86,7 +94,8 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	if restore.MayBegin(p.last["a"].ReadView) {
 		t.Error("the restore may begin before a has heard from b")
 	}
-	if p.run(2 * time.Second); !restore.MayBegin(p.last["a"].ReadView) {
+	p.run(2 * time.Second)
+	if !restore.MayBegin(p.last["a"].ReadView) {
 		t.Error("the restore may not begin, although a has heard from b")
 	}
 	observe()
@@ -96,7 +105,8 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	p.run(100 * time.Millisecond)
 	writes := []node.Write{put("raced", "old"), put("later", "old")}
 	for i := range writes {
-		writes[i].Ack, writes[i].Condition = node.AckLocal, restore.Condition(store.Version{Timestamp: timestamp(1), Origin: origin("x")}, 1)
+		writes[i].Ack = node.AckLocal
+		writes[i].Condition = restore.Condition(store.Version{Timestamp: timestamp(1), Origin: origin("x")}, 1)
 	}
 	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 3, Writes: writes}})
 	if err != nil || len(out.Replies) != 2 {
@@ -107,17 +117,20 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	}
 	p.run(100 * time.Millisecond)
 	p.nodes["b"].Apply(p.now, node.WriteRequest{Ticket: 5, Writes: []node.Write{put("later", "new")}})
-	if p.run(time.Second); observe() {
+	p.run(time.Second)
+	if observe() {
 		t.Error("the restore is complete while b is unreachable")
 	}
-	blind := node.NewRestore(p.now, node.RestorePolicy{}, nil)
-	blind.Wrote(out.Replies[0])
+	withoutLogs := node.NewRestore(p.now, node.RestorePolicy{}, nil)
+	withoutLogs.Wrote(out.Replies[0])
 
 	p.partitioned = false
-	if p.run(10 * time.Second); !observe() || restore.Err() != nil || !slices.Equal(lost, []store.Key{key("raced")}) {
+	p.run(10 * time.Second)
+	if !observe() || restore.Err() != nil || !slices.Equal(lost, []store.Key{key("raced")}) {
 		t.Errorf("the restore reports %v and %v, want it complete with the key raced", lost, restore.Err())
 	}
-	if blind.Observe(p.last["a"].ReadView, memstore.New()); !errors.Is(blind.Err(), node.ErrRestoreUnverified) {
-		t.Errorf("without the logs the restore reports %v, want %v", blind.Err(), node.ErrRestoreUnverified)
+	withoutLogs.Observe(p.last["a"].ReadView, memstore.New())
+	if !errors.Is(withoutLogs.Err(), node.ErrRestoreUnverified) {
+		t.Errorf("without the logs the restore reports %v, want %v", withoutLogs.Err(), node.ErrRestoreUnverified)
 	}
 }

@@ -48,6 +48,7 @@ func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 			return fmt.Errorf("%w: writes up to %v may still be missing here", ErrBookmarkBehind, through)
 		}
 	}
+
 	var behind error
 	for _, s := range b.Dots {
 		switch held := view.Vector.At(s.Origin); {
@@ -75,7 +76,7 @@ func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 // resolved timestamp has reached that timestamp has them all. b must have
 // passed CheckBookmark.
 func (view *ReadView) ShortenBookmark(b store.Bookmark) store.Bookmark {
-	return view.markRecovered(b.Above(view.Stable, counting(view.Vector, &view.Epoch)))
+	return view.markRecovered(b.Above(view.Stable, keptWrites(view.Vector, &view.Epoch)))
 }
 
 // markRecovered marks b as issued after the cluster's last recovery, by raising
@@ -87,18 +88,19 @@ func (view *ReadView) markRecovered(b store.Bookmark) store.Bookmark {
 	return b
 }
 
-// counting returns a function that reports whether the cluster has kept a write
+// keptWrites returns a function that reports whether the cluster has kept a write
 // that a client has seen. The write must be at or below the stable timestamp.
 // It was kept if the version vector includes it or has dropped its origin,
 // unless epoch e discards it. That last case arises if the client saw the write
 // on a node that was then removed.
-func counting(vector store.VersionVector, e *membership.Epoch) func(store.SeenWrite) bool {
+func keptWrites(vector store.VersionVector, e *membership.Epoch) func(store.SeenWrite) bool {
 	return func(s store.SeenWrite) bool {
 		held := vector.At(s.Origin)
 		return (held >= s.Seq || held == 0) && !e.DiscardsAny(s.Origin, s.Seq)
 	}
 }
 
+// checkAhead returns an error that wraps ErrBookmarkAhead if b is more than maxSkew ahead of now.
 func checkAhead(now clock.Reading, b store.Bookmark, maxSkew time.Duration) error {
 	if ahead := now.Ahead(b.MaxTimestamp()); ahead > maxSkew {
 		return fmt.Errorf("%w: by %v", ErrBookmarkAhead, ahead)

@@ -31,8 +31,11 @@ func bookmarkOfFirst(id store.NodeID, s int64) store.Bookmark {
 // epochWithRemovals returns an epoch that removed d and e. All origins of d up
 // to second 5 were garbage collected, and writes 1, 2, 5 and 6 of e were kept.
 func epochWithRemovals() membership.Epoch {
-	counts := []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 6}}
-	return membership.Epoch{Number: 2, Removed: []membership.Removed{{Node: "d", Epoch: 2, Resolved: timestamp(5)}, {Node: "e", Epoch: 2, Ranges: counts}}}
+	kept := []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 6}}
+	return membership.Epoch{Number: 2, Removed: []membership.Removed{
+		{Node: "d", Epoch: 2, Resolved: timestamp(5)},
+		{Node: "e", Epoch: 2, Ranges: kept},
+	}}
 }
 
 // A bookmark keeps discarded writes even below the stable timestamp. A node
@@ -48,20 +51,20 @@ func TestShortenBookmark(t *testing.T) {
 		b    store.Bookmark
 		kept int
 	}{
-		{"what is covered", bookmarkOf("a", 5, 7), 0},
-		{"what is above the stable timestamp", bookmarkOf("a", 5, 8), 1},
-		{"past an end", bookmarkOf("a", 6, 7), 1},
-		{"of an origin that is retired", bookmarkOf("c", 1, 7), 0},
-		{"of an origin that had retired when its node was removed", bookmarkOfFirst("d", 5), 0},
-		{"of an origin of which nothing counts", bookmarkOfFirst("d", 6), 1},
-		{"before a void number", bookmarkOf("e", 2, 6), 0},
-		{"a void number", bookmarkOf("e", 3, 6), 1},
-		{"past a void number", bookmarkOf("e", 5, 6), 1},
+		{"a stable write is dropped", bookmarkOf("a", 5, 7), 0},
+		{"a write above the stable timestamp stays", bookmarkOf("a", 5, 8), 1},
+		{"a write beyond the end of its log stays", bookmarkOf("a", 6, 7), 1},
+		{"a write of a collected origin is dropped", bookmarkOf("c", 1, 7), 0},
+		{"a write of a removed node's collected origin is dropped", bookmarkOfFirst("d", 5), 0},
+		{"a write of a discarded origin stays", bookmarkOfFirst("d", 6), 1},
+		{"a write before a discarded one is dropped", bookmarkOf("e", 2, 6), 0},
+		{"a discarded write stays", bookmarkOf("e", 3, 6), 1},
+		{"a write after a discarded one stays", bookmarkOf("e", 5, 6), 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if got := view.ShortenBookmark(tt.b); len(got.Dots) != tt.kept || got.Stable.IsZero() != (tt.kept > 0) {
-				t.Errorf("Shorten = %+v, want %d marks, and a stable timestamp where one is left out", got, tt.kept)
+				t.Errorf("ShortenBookmark = %+v, want %d dots, and Stable set only if a dot was dropped", got, tt.kept)
 			}
 		})
 	}
@@ -75,43 +78,50 @@ func TestCheckBookmark(t *testing.T) {
 		MaxSkew:  500 * time.Millisecond,
 		Epoch:    epochWithRemovals(),
 	}
+	// aheadBy returns a bookmark with a write that the node has, whose timestamp is d ahead of the node's clock.
+	aheadBy := func(d time.Duration) store.Bookmark {
+		return store.Bookmark{}.WithWrite(store.Version{Timestamp: clock.Timestamp{Wall: later(20, d).Wall}, Origin: origin("b")}, 3)
+	}
 	tests := []struct {
 		name string
 		b    store.Bookmark
 		want error
 	}{
-		{"nothing", store.Bookmark{}, nil},
-		{"what is covered", bookmarkOf("a", 5, 12), nil},
-		{"earlier than what is covered", bookmarkOf("a", 4, 9), nil},
-		{"more than what is covered", bookmarkOf("a", 6, 12), node.ErrBookmarkBehind},
-		{"one of two covered", bookmarkOf("a", 5, 12).Merge(bookmarkOf("b", 4, 13)), node.ErrBookmarkBehind},
-		{"two covered", bookmarkOf("a", 5, 12).Merge(bookmarkOf("b", 3, 13)), nil},
+		{"an empty bookmark", store.Bookmark{}, nil},
+		{"the node's last write of an origin", bookmarkOf("a", 5, 12), nil},
+		{"an earlier write", bookmarkOf("a", 4, 9), nil},
+		{"a write that has not arrived", bookmarkOf("a", 6, 12), node.ErrBookmarkBehind},
+		{"one of two writes has arrived", bookmarkOf("a", 5, 12).Merge(bookmarkOf("b", 4, 13)), node.ErrBookmarkBehind},
+		{"both writes have arrived", bookmarkOf("a", 5, 12).Merge(bookmarkOf("b", 3, 13)), nil},
 		{"an origin that is not known here yet", bookmarkOf("c", 1, 12), node.ErrBookmarkBehind},
-		{"through W", store.Bookmark{Through: timestamp(10)}, nil},
-		{"through more than W", store.Bookmark{Through: timestamp(10).Next()}, node.ErrBookmarkBehind},
-		{"what was left out below a stable timestamp", store.Bookmark{Stable: timestamp(10)}, nil},
-		{"what was left out below a stable timestamp past W", store.Bookmark{Stable: timestamp(10).Next()}, node.ErrBookmarkBehind},
-		{"past an end that W has passed", bookmarkOf("a", 6, 10), node.ErrBookmarkLost},
-		{"of an origin that ended before it began", bookmarkOf("c", 1, 8), node.ErrBookmarkLost},
-		{"of an origin that is retired", bookmarkOf("c", 1, 7), nil},
-		{"of an origin that had retired when its node was removed", bookmarkOfFirst("d", 5), nil},
-		{"of an origin of which nothing counts", bookmarkOfFirst("d", 6), node.ErrBookmarkLost},
-		{"before a void number", bookmarkOf("e", 2, 6), nil},
-		{"a void number", bookmarkOf("e", 3, 6), node.ErrBookmarkLost},
-		{"past a void number", bookmarkOf("e", 5, 6), node.ErrBookmarkLost},
-		{"past a void number, above W", bookmarkOf("e", 5, 12), node.ErrBookmarkLost},
-		{"past an end that the stable timestamp has passed", bookmarkOf("a", 6, 7), node.ErrBookmarkLost},
-		{"lost and behind", bookmarkOf("a", 6, 9).Merge(bookmarkOf("b", 4, 12)), node.ErrBookmarkLost},
-		{"behind and lost", bookmarkOf("a", 6, 12).Merge(bookmarkOf("b", 4, 9)), node.ErrBookmarkLost},
-		{"at the skew", bookmarkOf("a", 5, 20).Merge(store.Bookmark{Dots: []store.SeenWrite{{Dot: store.Dot{Origin: origin("b"), Seq: 3}, Timestamp: clock.Timestamp{Wall: 20*second + second/2}}}}), nil},
-		{"past the skew", store.Bookmark{Dots: []store.SeenWrite{{Dot: store.Dot{Origin: origin("b"), Seq: 3}, Timestamp: clock.Timestamp{Wall: 20*second + second/2 + 1}}}}, node.ErrBookmarkAhead},
-		{"past the skew, and past a void number", bookmarkOf("e", 5, 21), node.ErrBookmarkAhead},
-		{"through what is past the skew", store.Bookmark{Through: timestamp(21)}, node.ErrBookmarkAhead},
+
+		{"Through at the resolved timestamp", store.Bookmark{Through: timestamp(10)}, nil},
+		{"Through above the resolved timestamp", store.Bookmark{Through: timestamp(10).Next()}, node.ErrBookmarkBehind},
+		{"Stable at the resolved timestamp", store.Bookmark{Stable: timestamp(10)}, nil},
+		{"Stable above the resolved timestamp", store.Bookmark{Stable: timestamp(10).Next()}, node.ErrBookmarkBehind},
+
+		{"a missing write at the resolved timestamp", bookmarkOf("a", 6, 10), node.ErrBookmarkLost},
+		{"a missing write at the stable timestamp", bookmarkOf("a", 6, 7), node.ErrBookmarkLost},
+		{"an unknown origin below the resolved timestamp", bookmarkOf("c", 1, 8), node.ErrBookmarkLost},
+		{"a collected origin", bookmarkOf("c", 1, 7), nil},
+		{"a collected origin of a removed node", bookmarkOfFirst("d", 5), nil},
+		{"a discarded origin", bookmarkOfFirst("d", 6), node.ErrBookmarkLost},
+		{"a write before a discarded one", bookmarkOf("e", 2, 6), nil},
+		{"a discarded write", bookmarkOf("e", 3, 6), node.ErrBookmarkLost},
+		{"a write after a discarded one", bookmarkOf("e", 5, 6), node.ErrBookmarkLost},
+		{"an unresolved write after a discarded one", bookmarkOf("e", 5, 12), node.ErrBookmarkLost},
+		{"a lost write, then one that has not arrived", bookmarkOf("a", 6, 9).Merge(bookmarkOf("b", 4, 12)), node.ErrBookmarkLost},
+		{"a write that has not arrived, then a lost one", bookmarkOf("a", 6, 12).Merge(bookmarkOf("b", 4, 9)), node.ErrBookmarkLost},
+
+		{"ahead by the maximum skew", bookmarkOf("a", 5, 20).Merge(aheadBy(view.MaxSkew)), nil},
+		{"ahead by more than the maximum skew", aheadBy(view.MaxSkew + 1), node.ErrBookmarkAhead},
+		{"too far ahead, and after a discarded write", bookmarkOf("e", 5, 21), node.ErrBookmarkAhead},
+		{"Through too far ahead", store.Bookmark{Through: timestamp(21)}, node.ErrBookmarkAhead},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			if err := view.CheckBookmark(at(20), tt.b); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
-				t.Errorf("Serve = %v, want %v", err, tt.want)
+				t.Errorf("CheckBookmark = %v, want %v", err, tt.want)
 			}
 		})
 	}
@@ -122,10 +132,10 @@ func TestCheckBookmark(t *testing.T) {
 func TestNewMemberServesNoBookmark(t *testing.T) {
 	view := &node.ReadView{Vector: store.VersionVector{{Origin: origin("a"), Seq: 5}}, MaxSkew: time.Second}
 	if err := view.CheckBookmark(at(20), bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {
-		t.Errorf("Serve without W = %v, want %v", err, node.ErrBookmarkBehind)
+		t.Errorf("CheckBookmark without a resolved timestamp = %v, want %v", err, node.ErrBookmarkBehind)
 	}
 	if err := view.CheckBookmark(at(20), store.Bookmark{}); err != nil {
-		t.Errorf("Serve of nothing seen = %v", err)
+		t.Errorf("CheckBookmark of an empty bookmark = %v, want nil", err)
 	}
 }
 
@@ -138,7 +148,7 @@ func TestWriteIsAboveItsBookmark(t *testing.T) {
 	out := write(t, n, at(20), w)
 	reply := out.Replies[0]
 	if reply.Version.Timestamp.Compare(bookmark.MaxTimestamp()) <= 0 {
-		t.Errorf("write is stamped %v, want it above the bookmark's %v", reply.Version.Timestamp, bookmark.MaxTimestamp())
+		t.Errorf("the write has the timestamp %v, want it above the bookmark's %v", reply.Version.Timestamp, bookmark.MaxTimestamp())
 	}
 	e, err := out.ReadView.Entries.Get(key("k"))
 	if err != nil || !e.Bookmark.Equal(bookmark) {
@@ -160,10 +170,10 @@ func TestWriteRefusesABookmarkFromTheFuture(t *testing.T) {
 	w := put("k", "v")
 	w.Bookmark = bookmarkOf("b", 1, 21)
 	if err := n.Write(at(20), 1, w); !errors.Is(err, node.ErrBookmarkAhead) {
-		t.Errorf("Write with a bookmark 1 s ahead = %v, want ErrAhead", err)
+		t.Errorf("Write with a bookmark 1 s ahead = %v, want ErrBookmarkAhead", err)
 	}
 	if got := write(t, n, at(20), put("k", "v")).Replies[0].Version.Timestamp; got.Compare(timestamp(21)) >= 0 {
-		t.Errorf("the next write is stamped %v: the bookmark moved the clock", got)
+		t.Errorf("the next write has the timestamp %v, want it below that of the refused bookmark", got)
 	}
 }
 
@@ -180,27 +190,28 @@ func TestTrackReads(t *testing.T) {
 
 	read := func(name string) store.Bookmark {
 		view := *out.ReadView
-		witness := &node.ReadTracker{Snapshot: view.Entries}
-		view.Entries = witness
+		tracker := &node.ReadTracker{Snapshot: view.Entries}
+		view.Entries = tracker
 		value(t, at(4), &view, name)
-		return witness.Bookmark
+		return tracker.Bookmark
 	}
 	if got, want := read("k"), w.Bookmark.WithWrite(first.Version, first.Seq); !got.Equal(want) {
-		t.Errorf("who reads k has seen %+v, want %+v", got, want)
+		t.Errorf("a reader of k has seen %+v, want %+v", got, want)
 	}
 	if got, want := read("gone"), (store.Bookmark{}).WithWrite(second.Version, second.Seq); !got.Equal(want) {
-		t.Errorf("who reads a deleted key has seen %+v, want %+v", got, want)
+		t.Errorf("a reader of a deleted key has seen %+v, want %+v", got, want)
 	}
 	if got := read("never"); !got.IsZero() {
-		t.Errorf("who reads a key that never was has seen %+v, want nothing", got)
+		t.Errorf("a reader of a key that never existed has seen %+v, want nothing", got)
 	}
 	view := *out.ReadView
-	witness := &node.ReadTracker{Snapshot: view.Entries, Bookmark: bookmarkOf("c", 1, 1)}
-	view.Entries = witness
+	tracker := &node.ReadTracker{Snapshot: view.Entries, Bookmark: bookmarkOf("c", 1, 1)}
+	view.Entries = tracker
 	if _, _, err := node.Scan(at(4), &view, store.Key{}, store.Key{}, 10); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := witness.Bookmark, w.Bookmark.WithWrite(second.Version, second.Seq).Merge(bookmarkOf("c", 1, 1)); !got.Equal(want) {
-		t.Errorf("who lists has seen %+v, want %+v", got, want)
+	want := w.Bookmark.WithWrite(second.Version, second.Seq).Merge(bookmarkOf("c", 1, 1))
+	if got := tracker.Bookmark; !got.Equal(want) {
+		t.Errorf("a client that lists has seen %+v, want %+v", got, want)
 	}
 }

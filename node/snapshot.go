@@ -32,9 +32,9 @@ func (r replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.T
 		return start
 	}
 	for _, old := range held {
-		_, given := slices.BinarySearchFunc(p.Entries, old.Key, func(e *store.Entry, k store.Key) int { return e.Key.Compare(k) })
-		if given || old.Version.Timestamp.Compare(resolved) > 0 {
-			// The entry stays. It may lack a log record, if it came in an earlier,
+		_, inPage := slices.BinarySearchFunc(p.Entries, old.Key, func(e *store.Entry, k store.Key) int { return e.Key.Compare(k) })
+		if inPage || old.Version.Timestamp.Compare(resolved) > 0 {
+			// The entry stays. It may lack a row, if it came in an earlier,
 			// abandoned snapshot whose version vector included it.
 			r.logEntry(old, mergeWon)
 		} else {

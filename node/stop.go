@@ -75,8 +75,7 @@ func (n *Node) watchLead(now clock.Reading) {
 // node stopped, by about as much as the timestamps were ahead of it. In that
 // case the timestamps were correct, and the clock was behind.
 func (n *Node) wasBehind(now clock.Reading) bool {
-	set := time.Duration(now.Wall-n.stopped.at.Wall) - (now.Mono - n.stopped.at.Mono)
-	return n.stopped.Lead-set <= n.maxAhead()
+	return n.stopped.Lead-clockStep(n.stopped.at, now) <= n.maxAhead()
 }
 
 // setStopped stops the node, or resumes it if s is nil.

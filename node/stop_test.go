@@ -15,8 +15,8 @@ import (
 // One that is further ahead is rejected and reported.
 func TestFarFutureWriteIsRejected(t *testing.T) {
 	tests := []struct {
-		ahead   time.Duration
-		refused bool
+		ahead    time.Duration
+		rejected bool
 	}{
 		{time.Second, false},
 		{time.Second + time.Nanosecond, true},
@@ -32,13 +32,13 @@ func TestFarFutureWriteIsRejected(t *testing.T) {
 		b.Apply(at(10), node.Received{From: "a", Message: batch})
 		out := flush(t, b)
 		if got := value(t, at(10), out.ReadView, "k"); got != "-" {
-			t.Errorf("k = %q, stamped %v ahead, want it held", got, tt.ahead)
+			t.Errorf("k = %q with a timestamp %v ahead, want it not applied", got, tt.ahead)
 		}
 		switch got := b.Progress().ClockRejections; {
-		case tt.refused && (len(got) != 1 || got[0].Node != "a" || got[0].Ahead != tt.ahead):
-			t.Errorf("%v ahead: Refusals = %v, want one of a", tt.ahead, got)
-		case !tt.refused && len(got) != 0:
-			t.Errorf("%v ahead: Refusals = %v, want none", tt.ahead, got)
+		case tt.rejected && (len(got) != 1 || got[0].Node != "a" || got[0].Ahead != tt.ahead):
+			t.Errorf("%v ahead: ClockRejections = %v, want one of a", tt.ahead, got)
+		case !tt.rejected && len(got) != 0:
+			t.Errorf("%v ahead: ClockRejections = %v, want none", tt.ahead, got)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestSingleNodeMayRunAhead(t *testing.T) {
 	}
 }
 
-// After a restart, that node has to wait for its clock, and names the way out.
+// After a restart, a single node that ran ahead has to wait for its clock, and its error says what to do.
 func TestSingleNodeThatRanAheadSaysWhatToDo(t *testing.T) {
 	disk := bootstrapped(t, "a")
 	n := open(t, "a", disk)
@@ -69,7 +69,7 @@ type clockedNode struct {
 	t       *testing.T
 	disk    *memstore.Store
 	now     clock.Reading
-	b       bool // the other member is up, and its clock shows the same time
+	peerUp  bool // member b is up, and its clock shows the same time
 	stopped bool // according to the last message sent to b
 	reports int  // number of ClockAhead events
 }
@@ -87,11 +87,8 @@ func newClockedNode(t *testing.T) *clockedNode {
 // start starts or restarts the node on its disk.
 func (c *clockedNode) start() {
 	c.t.Helper()
-	cfg := node.DefaultConfig()
-	cfg.ID = "a"
-	cfg.Region = "r"
+	cfg := config("a")
 	cfg.Bootstrap = true
-	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
 	cfg.Observe = func(e node.Event) {
 		if _, ahead := e.(node.ClockAhead); ahead {
 			c.reports++
@@ -103,7 +100,7 @@ func (c *clockedNode) start() {
 	}
 	c.Node = n
 	c.now.Mono = 0
-	if c.b {
+	if c.peerUp {
 		n.Apply(c.now, node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	}
 }
@@ -114,8 +111,13 @@ func (c *clockedNode) run(d time.Duration) {
 	for end := c.now.Mono + d; c.now.Mono < end; {
 		c.now.Mono += time.Second
 		c.now.Wall += second
-		if c.b {
-			c.Apply(c.now, node.Received{From: "b", Message: &gossip.Status{Hash: gossip.HashVector(nil), RequestFull: true, Facts: gossip.Facts{Epoch: c.Epoch().Number}, Wall: c.now.Wall}})
+		if c.peerUp {
+			c.Apply(c.now, node.Received{From: "b", Message: &gossip.Status{
+				Hash:        gossip.HashVector(nil),
+				RequestFull: true,
+				Facts:       gossip.Facts{Epoch: c.Epoch().Number},
+				Wall:        c.now.Wall,
+			}})
 		}
 		c.Prepare(c.now, nil)
 		for _, env := range flush(c.t, c.Node).Messages {
@@ -131,39 +133,40 @@ func (c *clockedNode) run(d time.Duration) {
 // other members are going to remove it.
 func TestNodeWithTimestampsAheadStops(t *testing.T) {
 	c := newClockedNode(t)
-	c.b = true
+	c.peerUp = true
 	c.now.Wall = 10 * second
 	c.start()
 	c.run(20 * time.Second)
 	if !c.stopped || c.reports != 1 {
-		t.Fatalf("an hour ahead it tells others that it has stopped: %v, and says so %d times, want once", c.stopped, c.reports)
+		t.Fatalf("an hour ahead, Facts.Stopped = %v with %d ClockAhead events, want true and 1", c.stopped, c.reports)
 	}
 	c.now.Wall = 3700 * second
 	for _, when := range []string{"after a restart", "after another one"} {
 		c.start()
 		c.run(40 * time.Second)
 		if err := c.Ready(c.now); !c.stopped || !errors.Is(err, node.ErrNotReady) {
-			t.Errorf("%s, with the lead passed, it has stopped: %v, and Ready = %v; want it to stay so", when, c.stopped, err)
+			t.Errorf("%s, with the clock caught up, Facts.Stopped = %v and Ready = %v, want true and ErrNotReady", when, c.stopped, err)
 		}
 	}
 }
 
 // A partitioned node cannot detect that its clock is behind. It resumes once
 // the clock is corrected.
-func TestNodeWhoseClockWasBehindGoesOn(t *testing.T) {
+func TestNodeWhoseClockWasBehindResumes(t *testing.T) {
 	c := newClockedNode(t)
 	c.now.Wall = 10 * second
 	c.start()
-	if c.run(4 * time.Second); c.reports != 0 {
-		t.Error("it stops before others had time to say what their clocks show")
+	c.run(4 * time.Second)
+	if c.reports != 0 {
+		t.Error("the node stops after 4 s, want it to wait 5 s for the clocks of its peers")
 	}
 	c.run(6 * time.Second)
 	if err := c.Ready(c.now); c.reports != 1 || !errors.Is(err, node.ErrNotReady) {
-		t.Fatalf("an hour ahead of its clock Ready = %v, and it was said %d times that it stops; want it to stop", err, c.reports)
+		t.Fatalf("an hour ahead of its clock, Ready = %v with %d ClockAhead events, want ErrNotReady and 1", err, c.reports)
 	}
 	c.now.Wall += 3600 * second
 	c.run(2 * time.Second)
 	if err := c.Ready(c.now); err != nil {
-		t.Errorf("with its clock set right Ready = %v, want nil", err)
+		t.Errorf("with its clock corrected, Ready = %v, want nil", err)
 	}
 }

@@ -89,6 +89,7 @@ func (r WriteRequest) apply(n *Node, now clock.Reading) {
 	}
 }
 
+// refuseWrites rejects writes, whose tickets count up from first, and drops their large values.
 func (n *Node) refuseWrites(first Ticket, writes []Write, reason error) {
 	for i, w := range writes {
 		if w.Manifest != nil {
@@ -130,8 +131,8 @@ func (n *Node) isTooSoon(now clock.Reading, w Write) bool {
 	if old == nil || w.retries(old) {
 		return false
 	}
-	ahead := now.Ahead(old.Version.Timestamp)
-	return -ahead < w.MinInterval && ahead <= n.maxAhead()
+	age := -now.Ahead(old.Version.Timestamp)
+	return -n.maxAhead() <= age && age < w.MinInterval
 }
 
 // accept stores w as a new entry and schedules its reply. It stores nothing if
@@ -152,8 +153,9 @@ func (n *Node) accept(now clock.Reading, t Ticket, w Write) {
 		w.Expires = old.Expires
 		w.Hidden = store.Version{}
 	}
+
 	e := n.newEntry(now, w, old)
-	n.append(now, e, old)
+	n.appendOwn(now, e, old)
 	n.scheduleReply(Reply{Ticket: t, Version: e.Version, Seq: e.Seq}, w)
 	n.observe(WriteAccepted{Ticket: t, Key: w.Key, Version: e.Version, Seq: e.Seq, Delete: w.Delete})
 	if old != nil && old.Version == w.Hidden {
@@ -173,18 +175,20 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 		nonce := n.cfg.Rand("incarnation", uint64(t.Wall), uint64(t.Logical))
 		n.own.origin = store.Origin{Node: n.cfg.ID, Incarnation: store.Incarnation{Start: t, Nonce: uint32(nonce)}}
 	}
+
 	e := &store.Entry{
 		Key:      w.Key,
 		Version:  store.Version{Timestamp: t, Origin: n.own.origin},
 		Seq:      n.own.seq + 1,
 		Request:  w.storedRequest(),
-		Bookmark: w.Bookmark.Above(n.engine.Stable(), counting(n.vector, n.Epoch())).WithoutOrigin(n.own.origin),
+		Bookmark: w.Bookmark.Above(n.engine.Stable(), keptWrites(n.vector, n.Epoch())).WithoutOrigin(n.own.origin),
 		Restored: w.restoration(old),
 	}
 	// Even if the key is absent here, the entry may need a causal context. An
 	// earlier entry of the key may have been garbage collected on this node but
 	// not yet on others, which must not mistake it for a conflict.
-	if context := n.conflicts.contextOf(w.Key, old); old != nil || !context.IsZero() || !n.engine.Stable().IsZero() {
+	context := n.conflicts.contextOf(w.Key, old)
+	if old != nil || !context.IsZero() || !n.engine.Stable().IsZero() {
 		e.Context = context.ForOrigin(n.own.origin, n.engine.Resolved())
 	}
 	if w.Delete {
@@ -198,9 +202,9 @@ func (n *Node) newEntry(now clock.Reading, w Write, old *store.Entry) *store.Ent
 	return e
 }
 
-// append stores e in place of old and appends a record of the write to the
-// node's own log.
-func (n *Node) append(now clock.Reading, e, old *store.Entry) {
+// appendOwn stores e in place of old, and appends the write's row to the node's
+// own log.
+func (n *Node) appendOwn(now clock.Reading, e, old *store.Entry) {
 	n.put(old, e)
 	row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}
 	if err := n.openBatch().Log(n.own.origin, row); err != nil {
@@ -209,6 +213,7 @@ func (n *Node) append(now clock.Reading, e, old *store.Entry) {
 	replica{n: n}.Advance(n.own.origin, e.Seq)
 	n.own.seq = e.Seq
 	n.step.mustSync = n.step.mustSync || n.cfg.SyncInterval == 0
+
 	n.engine.Wrote(now, n.own.origin, n.own.seq)
 	if strings.HasPrefix(e.Key.Namespace, store.SystemPrefix) {
 		n.engine.Hurry() // a client expects to use a new namespace everywhere
