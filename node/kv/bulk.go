@@ -38,12 +38,13 @@ func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
 func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 	switch {
 	case q.Type != "" && q.Type != "text" && q.Type != "json":
-		return nil, refuse(400, CodeInvalid, `"%s" is not a valid type. Use "json" or "text"`, q.Type)
+		return nil, refuse(statusBadRequest, CodeInvalid, `"%s" is not a valid type. Use "json" or "text"`, q.Type)
 	case len(q.Keys) > MaxBulkKeys:
-		return nil, refuse(400, CodeInvalid, "You can request a maximum of %d keys", MaxBulkKeys)
+		return nil, refuse(statusBadRequest, CodeInvalid, "You can request a maximum of %d keys", MaxBulkKeys)
 	case len(q.Keys) == 0:
-		return nil, refuse(400, CodeNoKeys, "You must request a minimum of 1 key")
+		return nil, refuse(statusBadRequest, CodeNoKeys, "You must request a minimum of 1 key")
 	}
+
 	found := make([]Found, 0, len(q.Keys))
 	seen := make(map[string]bool, len(q.Keys))
 	var total int64
@@ -67,7 +68,7 @@ func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 		found = append(found, Found{Key: key, Entry: e})
 	}
 	if total > MaxBulkBytes {
-		return nil, refuse(413, CodeInvalid, "Total size of request exceeds the limit of %dMB", MaxBulkBytes>>20)
+		return nil, refuse(statusTooLarge, CodeInvalid, "Total size of request exceeds the limit of %dMB", MaxBulkBytes>>20)
 	}
 	return found, nil
 }
@@ -98,7 +99,7 @@ func (v *View) LoadBulk(found []Found, q BulkGet) error {
 
 func (q BulkGet) checkType(value []byte) error {
 	if q.Type == "json" && !json.Valid(value) {
-		return refuse(400, CodeInvalid, "At least one of the requested keys corresponds to a non-json value")
+		return refuse(statusBadRequest, CodeInvalid, "At least one of the requested keys corresponds to a non-json value")
 	}
 	return nil
 }

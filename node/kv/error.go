@@ -22,6 +22,14 @@ const (
 	CodeBehindBookmark  = 19002 // the node does not have all writes of the bookmark yet
 )
 
+// The HTTP status codes of an Error.
+const (
+	statusBadRequest = 400
+	statusNotFound   = 404
+	statusTooLarge   = 413
+	statusURITooLong = 414
+)
+
 // An Error is a rejection of a request, worded as Workers KV words it. A
 // rejected request changes nothing.
 type Error struct {

@@ -11,12 +11,12 @@ import (
 // An Index has the live namespaces of a read view in memory, so that no request
 // has to scan them. It is immutable, and therefore safe for concurrent use.
 type Index struct {
-	// Both lists have the stored titles. Among the namespaces with the same title,
-	// the one that keeps it is the first in byTitle.
+	// Both lists have the stored titles, not the displayed ones. Among the
+	// namespaces with the same title, the one that keeps it is the first in byTitle.
 	byID, byTitle []*Namespace
 	// seen has the entries that the index was made from.
 	seen  store.Bookmark
-	epoch uint64
+	epoch uint64 // the number of the view's membership epoch
 	// deleted counts the deleted namespaces. Below MaxDeletedNamespaces it may be
 	// too high, because two nodes can delete the same one.
 	deleted int
@@ -63,7 +63,14 @@ func (x *Index) Next(view *node.ReadView) (*Index, error) {
 	if slices.ContainsFunc(x.seen.Dots, func(s store.SeenWrite) bool { return view.Epoch.DiscardsAny(s.Origin, s.Seq) }) {
 		return NewIndex(view)
 	}
-	next := &Index{byID: slices.Clone(x.byID), byTitle: slices.Clone(x.byTitle), seen: x.seen, epoch: view.Epoch.Number, deleted: x.deleted}
+
+	next := &Index{
+		byID:    slices.Clone(x.byID),
+		byTitle: slices.Clone(x.byTitle),
+		seen:    x.seen,
+		epoch:   view.Epoch.Number,
+		deleted: x.deleted,
+	}
 	v := &View{ReadView: view}
 	for _, key := range view.SystemChanges {
 		if !IsNamespace(key) {
@@ -77,7 +84,7 @@ func (x *Index) Next(view *node.ReadView) (*Index, error) {
 		}
 	}
 	if x.deleted < MaxDeletedNamespaces && next.deleted >= MaxDeletedNamespaces {
-		return next, next.countDeleted(v)
+		return next, next.countDeleted(v) // the count must be exact before it refuses anything
 	}
 	return next, nil
 }
@@ -90,6 +97,7 @@ func (x *Index) load(v *View, id string) error {
 		x.byID = slices.Delete(x.byID, i, i+1)
 		x.byTitle = slices.Delete(x.byTitle, j, j+1)
 	}
+
 	e, err := v.decidingEntry(id)
 	if e == nil {
 		return err
@@ -143,12 +151,14 @@ func (x *Index) ByTitle(title string) (Namespace, bool) {
 		return *x.byTitle[i], true
 	}
 	rest := strings.TrimSuffix(title, ")") // a ConflictTitle ends with the ID in parentheses
-	if n, found := x.ByID(rest[max(0, len(rest)-idLen):]); found && n.Title == title {
+	id := rest[max(0, len(rest)-idLen):]
+	if n, found := x.ByID(id); found && n.Title == title {
 		return n, true
 	}
 	return Namespace{}, false
 }
 
+// displayed returns a namespace with the title that clients see.
 func (x *Index) displayed(stored *Namespace) Namespace {
 	n := *stored
 	if keeper, _ := x.searchTitle(n.Title); x.byTitle[keeper] != stored {

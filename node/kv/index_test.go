@@ -40,7 +40,9 @@ func indexed(t *testing.T, b *apitest.Backend) (*kv.View, *counted) {
 	}
 	view := *v.ReadView
 	entries := &counted{Snapshot: v.ReadView.Entries}
-	view.Entries, v.ReadView, v.Index = entries, &view, index
+	view.Entries = entries
+	v.ReadView = &view
+	v.Index = index
 	return v, entries
 }
 
@@ -65,7 +67,7 @@ func TestNamespacesAreBounded(t *testing.T) {
 	last := create(t, b, "last")
 	_, _, err := look(t, b).CreateNamespace("more")
 	reason := fmt.Sprintf("A cluster may have at most %d namespaces. Please delete one first.", kv.MaxNamespaces)
-	wantRefusal(t, "CreateNamespace", err, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: reason})
+	wantRefusal(t, "CreateNamespace", err, invalid(reason))
 	remove(t, b, last.ID)
 	create(t, b, "more")
 }
@@ -102,7 +104,8 @@ func TestDeletedNamespacesAreBounded(t *testing.T) {
 		t.Errorf("below the limit: %v", err)
 	}
 	deleteIDs(0, 0)
-	for _, v.Index = range []*kv.Index{v.Index, nil} { // without an index, it builds one as after a restart
+	for _, index := range []*kv.Index{v.Index, nil} { // without an index, the view builds one as after a restart
+		v.Index = index
 		if _, _, err := v.CreateNamespace("n"); !strings.Contains(fmt.Sprint(err), "has deleted 100000 namespaces") {
 			t.Errorf("at the limit: %v, want a refusal", err)
 		}

@@ -25,6 +25,13 @@ func (k *JSONKey) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
+// The ranges of the two halves of a UTF-16 surrogate pair.
+const (
+	highSurrogates = 0xd800
+	lowSurrogates  = 0xdc00
+	surrogatesEnd  = 0xe000
+)
+
 // hasLoneSurrogate reports whether a valid JSON string contains an escape for
 // one half of a UTF-16 surrogate pair without the other half.
 func hasLoneSurrogate(text []byte) bool {
@@ -38,10 +45,10 @@ func hasLoneSurrogate(text []byte) bool {
 				i += 4
 			}
 		}
-		if secondHalf := r >= 0xdc00 && r < 0xe000; secondHalf != inPair {
+		if secondHalf := r >= lowSurrogates && r < surrogatesEnd; secondHalf != inPair {
 			return true
 		}
-		inPair = r >= 0xd800 && r < 0xdc00
+		inPair = r >= highSurrogates && r < lowSurrogates
 	}
 	return false // an unfinished pair was caught at the closing quote
 }

@@ -64,7 +64,10 @@ func (v *View) Watch(seen store.Bookmark) {
 
 // Through routes all further reads through the profile reader r. It must be
 // called after Watch, and afterwards only r's namespace may be read.
-func (v *View) Through(r *profile.Reader) { v.reader, v.tracker.Snapshot = r, r }
+func (v *View) Through(r *profile.Reader) {
+	v.reader = r
+	v.tracker.Snapshot = r
+}
 
 // Seen returns the client's updated bookmark, omitting the writes that every
 // member already has. Watch must have been called.
@@ -125,18 +128,18 @@ func (v *View) Wall() int64 { return v.ReadView.WallAt(v.Now) }
 func checkKey(key string) error {
 	switch {
 	case !utf8.ValidString(key):
-		return refuse(400, CodeInvalid, "Could not URL-decode key name")
+		return refuse(statusBadRequest, CodeInvalid, "Could not URL-decode key name")
 	case key == "":
-		return refuse(400, CodeInvalid, "Key names must not be empty")
+		return refuse(statusBadRequest, CodeInvalid, "Key names must not be empty")
 	case key == "." || key == "..":
-		return refuse(400, CodeInvalid, `Illegal key name "%s". Please use a different name.`, key)
+		return refuse(statusBadRequest, CodeInvalid, `Illegal key name "%s". Please use a different name.`, key)
 	}
 	return checkKeyLength(key)
 }
 
 func checkKeyLength(key string) error {
 	if len(key) > MaxKey {
-		return refuse(414, CodeInvalid, "UTF-8 encoded length of %d exceeds key length limit of %d.", len(key), MaxKey)
+		return refuse(statusURITooLong, CodeInvalid, "UTF-8 encoded length of %d exceeds key length limit of %d.", len(key), MaxKey)
 	}
 	return nil
 }

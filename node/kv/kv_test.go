@@ -42,6 +42,11 @@ func put(t testing.TB, b *apitest.Backend, key, value string) {
 	accept(t, b, w)
 }
 
+// invalid returns the most common kind of refusal.
+func invalid(reason string) kv.Error {
+	return kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: reason}
+}
+
 func wantRefusal(t *testing.T, what string, err error, want kv.Error) {
 	t.Helper()
 	var e *kv.Error
@@ -50,7 +55,7 @@ func wantRefusal(t *testing.T, what string, err error, want kv.Error) {
 	}
 }
 
-func TestGetKeepsToItsNamespace(t *testing.T) {
+func TestGetReadsOnlyItsNamespace(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "k", "v")
 	v := look(t, b)
@@ -62,7 +67,7 @@ func TestGetKeepsToItsNamespace(t *testing.T) {
 	}
 }
 
-func TestDeleteNeedsNoKey(t *testing.T) {
+func TestDeleteOfAbsentKeySucceeds(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "k", "v")
 	for _, key := range []string{"k", "k", "never there"} {
@@ -87,7 +92,7 @@ func TestCloseReleasesOnce(t *testing.T) {
 	(&kv.View{}).Close() // without Release
 }
 
-func TestBulkGetAnswersInOrderAndOnce(t *testing.T) {
+func TestBulkGetReturnsEachKeyOnceInOrder(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "a", `{"x":1}`)
 	put(t, b, "b", `2`)
@@ -141,22 +146,56 @@ func TestBulkGetRefuses(t *testing.T) {
 		q    kv.BulkGet
 		want kv.Error
 	}{
-		{"type", kv.BulkGet{Type: "arrayBuffer"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: `"arrayBuffer" is not a valid type. Use "json" or "text"`}},
-		{"too many keys", kv.BulkGet{Keys: make([]string, 101)}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "You can request a maximum of 100 keys"}},
-		{"no keys", kv.BulkGet{}, kv.Error{Status: 400, Code: kv.CodeNoKeys, Reason: "You must request a minimum of 1 key"}},
-		{"empty key, before the cache TTL", kv.BulkGet{Keys: []string{""}, CacheTTL: "1"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Key names must not be empty"}},
-		{"cache TTL, before the value", kv.BulkGet{Keys: []string{"text"}, Type: "json", CacheTTL: "29"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid cache_ttl of 29. Cache TTL must be at least 30."}},
-		{"not json", kv.BulkGet{Keys: []string{"text"}, Type: "json"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "At least one of the requested keys corresponds to a non-json value"}},
 		{
-			name: "a small value, before a later key", q: kv.BulkGet{Keys: []string{"text", ""}, Type: "json"},
-			want: kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "At least one of the requested keys corresponds to a non-json value"},
+			name: "unknown type",
+			q:    kv.BulkGet{Type: "arrayBuffer"},
+			want: invalid(`"arrayBuffer" is not a valid type. Use "json" or "text"`),
 		},
 		{
-			name: "a later key, before a large value is read", q: kv.BulkGet{Keys: []string{"half", ""}, Type: "json"},
-			want: kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Key names must not be empty"},
+			name: "too many keys",
+			q:    kv.BulkGet{Keys: make([]string, 101)},
+			want: invalid("You can request a maximum of 100 keys"),
 		},
-		{"total size", kv.BulkGet{Keys: []string{"half", "other half", "a byte"}}, kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Total size of request exceeds the limit of 25MB"}},
-		{"a bad key, before the total size", kv.BulkGet{Keys: []string{"half", "other half", "a byte", "."}}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: `Illegal key name ".". Please use a different name.`}},
+		{
+			name: "no keys",
+			q:    kv.BulkGet{},
+			want: kv.Error{Status: 400, Code: kv.CodeNoKeys, Reason: "You must request a minimum of 1 key"},
+		},
+		{
+			name: "the key is checked before the cache TTL",
+			q:    kv.BulkGet{Keys: []string{""}, CacheTTL: "1"},
+			want: invalid("Key names must not be empty"),
+		},
+		{
+			name: "the cache TTL is checked before the value",
+			q:    kv.BulkGet{Keys: []string{"text"}, Type: "json", CacheTTL: "29"},
+			want: invalid("Invalid cache_ttl of 29. Cache TTL must be at least 30."),
+		},
+		{
+			name: "a value is not JSON",
+			q:    kv.BulkGet{Keys: []string{"text"}, Type: "json"},
+			want: invalid("At least one of the requested keys corresponds to a non-json value"),
+		},
+		{
+			name: "a small value is checked before a later key",
+			q:    kv.BulkGet{Keys: []string{"text", ""}, Type: "json"},
+			want: invalid("At least one of the requested keys corresponds to a non-json value"),
+		},
+		{
+			name: "a later key is checked before a large value",
+			q:    kv.BulkGet{Keys: []string{"half", ""}, Type: "json"},
+			want: invalid("Key names must not be empty"),
+		},
+		{
+			name: "the values are too large in total",
+			q:    kv.BulkGet{Keys: []string{"half", "other half", "a byte"}},
+			want: kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Total size of request exceeds the limit of 25MB"},
+		},
+		{
+			name: "the keys are checked before the total size",
+			q:    kv.BulkGet{Keys: []string{"half", "other half", "a byte", "."}},
+			want: invalid(`Illegal key name ".". Please use a different name.`),
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -164,8 +203,8 @@ func TestBulkGetRefuses(t *testing.T) {
 			wantRefusal(t, "BulkGet", err, tt.want)
 		})
 	}
-	at := kv.BulkGet{Keys: []string{"half", "other half"}}
-	if _, err := look(t, b).BulkGet(ns, at); err != nil {
+	atLimit := kv.BulkGet{Keys: []string{"half", "other half"}}
+	if _, err := look(t, b).BulkGet(ns, atLimit); err != nil {
 		t.Errorf("BulkGet of exactly %d bytes: %v", kv.MaxBulkBytes, err)
 	}
 }

@@ -3,6 +3,7 @@ package kv
 import (
 	"bytes"
 	"encoding/base64"
+	"strings"
 	"unicode/utf8"
 
 	"hearsay/node"
@@ -33,7 +34,8 @@ type Listed struct {
 	Metadata []byte // JSON text, or nil
 }
 
-// listedBytes is the memory of a Listed in a page that grows, without its texts.
+// listedBytes is the memory of a Listed without its name and metadata. It includes
+// the spare capacity of a growing page.
 const listedBytes = 128
 
 // Bytes returns the memory that p takes.
@@ -86,7 +88,8 @@ func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 		start = next
 		visits += step
 		if visits == maxVisits {
-			page.Cursor = formatCursor(next.Name[:len(next.Name)-1])
+			lastVisited := strings.TrimSuffix(next.Name, "\x00")
+			page.Cursor = formatCursor(lastVisited)
 			return page, nil
 		}
 	}
@@ -102,9 +105,9 @@ func ParseLimit(param, text string) (int, error) {
 	n, ok := leadingInt(text)
 	switch {
 	case !ok || n < 1:
-		return 0, refuse(400, CodeInvalid, "Invalid %s of %s. Please specify an integer greater than 0.", param, text)
+		return 0, refuse(statusBadRequest, CodeInvalid, "Invalid %s of %s. Please specify an integer greater than 0.", param, text)
 	case n > MaxList:
-		return 0, refuse(400, CodeInvalid, "Invalid %s of %s. Please specify an integer less than %d.", param, text, MaxList)
+		return 0, refuse(statusBadRequest, CodeInvalid, "Invalid %s of %s. Please specify an integer less than %d.", param, text, MaxList)
 	}
 	return int(n), nil
 }
@@ -114,7 +117,7 @@ func formatCursor(key string) string { return base64.RawURLEncoding.EncodeToStri
 func parseCursor(cursor string) (key string, err error) {
 	b, err := base64.RawURLEncoding.DecodeString(cursor)
 	if err != nil || len(b) > MaxKey || !utf8.Valid(b) {
-		return "", refuse(400, CodeInvalid,
+		return "", refuse(statusBadRequest, CodeInvalid,
 			"Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.")
 	}
 	return string(b), nil

@@ -37,7 +37,7 @@ func names(t *testing.T, v *kv.View, prefix string, limit int) (all []string, pa
 	}
 }
 
-func TestListIsInOrderOfBytes(t *testing.T) {
+func TestListIsInByteOrder(t *testing.T) {
 	b := apitest.New(t)
 	sorted := []string{"\x00", "!", "%", ", ", "\\", "_", "a", "a/1", "a:1", "a:2", "b", "é", "\uffee", "\U0001f913"}
 	for _, k := range slices.Backward(sorted) {
@@ -65,13 +65,13 @@ func TestListIsInOrderOfBytes(t *testing.T) {
 				t.Errorf("List(%q) by %d = %q, want %q", tt.prefix, limit, got, tt.want)
 			}
 			if want := max(1, (len(tt.want)+limit-1)/limit); pages != want {
-				t.Errorf("List(%q) by %d took %d pages, want %d: the last one must say so", tt.prefix, limit, pages, want)
+				t.Errorf("List(%q) by %d took %d pages, want %d without an empty last page", tt.prefix, limit, pages, want)
 			}
 		}
 	}
 }
 
-func TestListShowsWhatIsLive(t *testing.T) {
+func TestListOmitsDeletedAndExpired(t *testing.T) {
 	b := apitest.New(t)
 	v := look(t, b)
 	for _, p := range []kv.Put{
@@ -97,7 +97,7 @@ func TestListShowsWhatIsLive(t *testing.T) {
 }
 
 // A continued listing shows writes since its last page, if their keys come after the cursor.
-func TestListGoesOnAfterItsCursor(t *testing.T) {
+func TestListContinuesAfterItsCursor(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "b", "")
 	put(t, b, "d", "")
@@ -121,10 +121,10 @@ func TestListGoesOnAfterItsCursor(t *testing.T) {
 	}
 }
 
-func TestListVisitsABoundedNumber(t *testing.T) {
-	const dead = 10_000
+func TestListVisitsABoundedNumberOfTombstones(t *testing.T) {
+	const tombstones = 10_000
 	b := apitest.New(t)
-	ws := make([]node.Write, dead)
+	ws := make([]node.Write, tombstones)
 	for i := range ws {
 		ws[i] = node.Write{Key: store.Key{Namespace: ns, Name: fmt.Sprintf("%06d", i)}, Delete: true}
 	}
@@ -133,7 +133,7 @@ func TestListVisitsABoundedNumber(t *testing.T) {
 	v := look(t, b)
 	page, err := v.List(ns, "", 10, "")
 	if err != nil || len(page.Keys) != 0 || page.Cursor == "" {
-		t.Errorf("List before %d tombstones = %v, %v, want an empty page and a cursor", dead, page, err)
+		t.Errorf("List before %d tombstones = %v, %v, want an empty page and a cursor", tombstones, page, err)
 	}
 	got, pages := names(t, v, "", 10)
 	if !slices.Equal(got, []string{"z"}) || pages != 3 {
@@ -143,15 +143,16 @@ func TestListVisitsABoundedNumber(t *testing.T) {
 
 func TestListRefuses(t *testing.T) {
 	encode := base64.RawURLEncoding.EncodeToString
-	cursor := kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning."}
+	longPrefix := kv.Error{Status: 414, Code: kv.CodeInvalid, Reason: "UTF-8 encoded length of 513 exceeds key length limit of 512."}
+	badCursor := invalid("Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.")
 	tests := []struct {
 		name, prefix, cursor string
 		want                 kv.Error
 	}{
-		{"long prefix", strings.Repeat("p", 513), "", kv.Error{Status: 414, Code: kv.CodeInvalid, Reason: "UTF-8 encoded length of 513 exceeds key length limit of 512."}},
-		{"cursor is not ours", "", "!", cursor},
-		{"cursor is too long", "", encode(make([]byte, 513)), cursor},
-		{"cursor is not UTF-8", "", encode([]byte("\xff")), cursor},
+		{"long prefix", strings.Repeat("p", 513), "", longPrefix},
+		{"cursor is not base64", "", "!", badCursor},
+		{"cursor is too long", "", encode(make([]byte, 513)), badCursor},
+		{"cursor is not UTF-8", "", encode([]byte("\xff")), badCursor},
 	}
 	v := look(t, apitest.New(t))
 	for _, tt := range tests {
@@ -175,6 +176,6 @@ func TestParseLimit(t *testing.T) {
 		"1001": "Invalid key_count_limit of 1001. Please specify an integer less than 1000.",
 	} {
 		_, err := kv.ParseLimit("key_count_limit", text)
-		wantRefusal(t, "ParseLimit("+text+")", err, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: want})
+		wantRefusal(t, "ParseLimit("+text+")", err, invalid(want))
 	}
 }

@@ -41,12 +41,14 @@ func lookUp[Key ~string](v *View, ref Key, find func(v *View, ref string) (strin
 		v.see(result.seen)
 		return result.text, nil
 	}
+
 	// A second tracker collects the reads of this lookup alone.
 	tracker := &node.ReadTracker{Snapshot: v.ReadView.Entries}
 	tracked := *v.ReadView
 	tracked.Entries = tracker
 	owned := strings.Clone(string(ref)) // so that the cache does not retain the request's buffer
-	text, err := find(&View{Now: v.Now, ReadView: &tracked, Cluster: v.Cluster, Index: v.Index, tracker: tracker}, owned)
+	inner := &View{Now: v.Now, ReadView: &tracked, Cluster: v.Cluster, Index: v.Index, tracker: tracker}
+	text, err := find(inner, owned)
 	v.see(tracker.Bookmark)
 	if err == nil {
 		v.Lookups.Store(Key(owned), &lookupResult{text: text, seen: tracker.Bookmark})

@@ -25,7 +25,8 @@ func (unreadable) Get(store.Key) (*store.Entry, error) { return nil, errors.New(
 func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 	b := apitest.New(t)
 	remove(t, b, create(t, b, "notes").ID)
-	notes, renamed := create(t, b, "notes"), create(t, b, "old")
+	notes := create(t, b, "notes")
+	renamed := create(t, b, "old")
 	rename(t, b, renamed.ID, "new")
 	cache := new(sync.Map)
 	for name, lookUp := range lookups {
@@ -38,7 +39,8 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 				v.Lookups = cache
 				if cached {
 					view := *v.ReadView
-					view.Entries, v.ReadView = unreadable{}, &view
+					view.Entries = unreadable{}
+					v.ReadView = &view
 				}
 				v.Watch(store.Bookmark{})
 				got, err := lookUp(v, ref)

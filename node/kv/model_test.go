@@ -83,6 +83,7 @@ func (r replica) expect(history []action) (titles map[string]string, renamed, de
 	return titles, renamed, deleted, settled
 }
 
+// check compares the namespaces of r with the model, and returns them.
 func (r replica) check(t *testing.T, history []action) []kv.Namespace {
 	t.Helper()
 	titles, renamed, deleted, settled := r.expect(history)
@@ -109,7 +110,8 @@ func (r replica) check(t *testing.T, history []action) []kv.Namespace {
 			want += " (" + n.ID + ")"
 		}
 		shown, titleErr := v.Title(n.ID)
-		if err != nil || titleErr != nil || n.Title != want || shown != want || titles[holder] != titles[n.ID] || (renamed[n.ID] && !renamed[holder]) {
+		rightHolder := titles[holder] == titles[n.ID] && (renamed[holder] || !renamed[n.ID])
+		if err != nil || titleErr != nil || n.Title != want || shown != want || !rightHolder {
 			t.Fatalf("%s is listed as %q and shown as %q, %v, want %q, and %q resolves to %s, %v; history: %v",
 				n.ID, n.Title, shown, titleErr, want, titles[n.ID], holder, err, history)
 		}
@@ -123,7 +125,9 @@ func (r replica) act(t *testing.T, rng *rand.Rand, history []action, now int) (a
 	v := r.view(t, now)
 	a := action{verb: "create", title: string(rune('a' + rng.IntN(3)))}
 	if len(history) > 0 {
-		a.verb, a.id = []string{"create", "create", "rename", "delete"}[rng.IntN(4)], history[rng.IntN(len(history))].id
+		verbs := []string{"create", "create", "rename", "delete"}
+		a.verb = verbs[rng.IntN(len(verbs))]
+		a.id = history[rng.IntN(len(history))].id
 	}
 	var ws []node.Write
 	var err error

@@ -34,13 +34,11 @@ const (
 // precedence lists the system namespaces that have the entries of an ID.
 var precedence = [...]string{systemDeleted, systemTitles, systemCreated}
 
-const (
-	// systemRenamed contains the hash of every title that a namespace was ever
-	// renamed to. ByTitle has to search the Index for such a title. It can
-	// look up any other title directly, because a namespace's ID is derived from
-	// its original title.
-	systemRenamed = store.SystemPrefix + "renamed"
-)
+// systemRenamed contains the hash of every title that a namespace was ever
+// renamed to. ByTitle has to search the Index for such a title. It can look up
+// any other title directly, because a namespace's ID is derived from its
+// original title.
+const systemRenamed = store.SystemPrefix + "renamed"
 
 const (
 	// MaxTitle is the maximum length of a title, in characters.
@@ -50,7 +48,7 @@ const (
 	// creations and restores can exceed it.
 	MaxNamespaces = 4000
 	// MaxDeletedNamespaces is the number of deleted namespaces at which a node
-	// refuses to create another. Their records stay for ever, because a late write
+	// refuses to create another. Their records stay forever, because a late write
 	// or a restore could otherwise revive an ID, and a restore must hold them all.
 	MaxDeletedNamespaces = 100_000
 	// idLen is the length of a namespace ID in hexadecimal digits (128 bits).
@@ -86,6 +84,7 @@ func (n Namespace) outranks(m Namespace) bool {
 	return cmp.Or(cmp.Compare(n.Created, m.Created), cmp.Compare(n.ID, m.ID)) < 0
 }
 
+// A record is the value of a namespace's entry in systemCreated or systemTitles.
 type record struct {
 	Title   string `json:"title"`
 	Created int64  `json:"created,string"`
@@ -161,13 +160,14 @@ func (v *View) Title(id string) (string, error) {
 // there is none. It first tries the IDs that are derived from the title, because
 // a result from the Index makes the client's bookmark depend on all namespaces.
 func (v *View) ByTitle(title string) (Namespace, error) {
-	mark, err := v.entry(renamedKey(title))
+	renamed, err := v.entry(renamedKey(title))
 	if err != nil {
 		return Namespace{}, err
 	}
-	if mark != nil {
+	if renamed != nil {
 		return v.searchIndex(title)
 	}
+
 	var keeper Namespace
 	for number := 0; ; number++ {
 		if number == directNumbers {
@@ -227,17 +227,21 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 	case err != nil:
 		return Namespace{}, nil, err
 	}
+
 	index, err := v.PeekIndex()
 	if err != nil {
 		return Namespace{}, nil, err
 	}
 	if index.Len() >= MaxNamespaces {
-		return Namespace{}, nil, refuse(400, CodeInvalid, "A cluster may have at most %d namespaces. Please delete one first.", MaxNamespaces)
+		return Namespace{}, nil, refuse(statusBadRequest, CodeInvalid,
+			"A cluster may have at most %d namespaces. Please delete one first.", MaxNamespaces)
 	}
 	if index.deleted >= MaxDeletedNamespaces {
-		return Namespace{}, nil, refuse(400, CodeInvalid, "This cluster has deleted %d namespaces, and cannot create any more. "+
-			"Please reuse a namespace, or move the data to a new cluster with 'hearsay kv export'.", MaxDeletedNamespaces)
+		return Namespace{}, nil, refuse(statusBadRequest, CodeInvalid,
+			"This cluster has deleted %d namespaces, and cannot create any more. "+
+				"Please reuse a namespace, or move the data to a new cluster with 'hearsay kv export'.", MaxDeletedNamespaces)
 	}
+
 	id, err := v.NewID(title, func(string) bool { return false })
 	if err != nil {
 		return Namespace{}, nil, err
@@ -271,7 +275,8 @@ func (v *View) NewID(title string, reserved func(id string) bool) (string, error
 	if number < maxNumber {
 		return v.id(title, number), nil
 	}
-	return "", refuse(400, CodeInvalid, "Too many namespaces have been created with this title. Please use a different title.")
+	return "", refuse(statusBadRequest, CodeInvalid,
+		"Too many namespaces have been created with this title. Please use a different title.")
 }
 
 // retryCreate handles a request to create a namespace whose title is already in
@@ -334,7 +339,8 @@ func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 // namespace. The node compares request IDs only within one key.
 func (v *View) checkNotReused(id, system string) error {
 	e, err := v.decidingEntry(id)
-	if e != nil && v.Request != "" && e.Request == v.Request && e.Key.Namespace != system {
+	sameRequest := e != nil && v.Request != "" && e.Request == v.Request
+	if sameRequest && e.Key.Namespace != system {
 		return node.ErrRequestReused
 	}
 	return err
@@ -357,11 +363,11 @@ func (v *View) Deletion(id string) ([]node.Write, error) {
 func (v *View) checkTitle(title, self string) error {
 	switch {
 	case title == "":
-		return refuse(400, CodeTitleMissing, "a namespace needs a title")
+		return refuse(statusBadRequest, CodeTitleMissing, "a namespace needs a title")
 	case !utf8.ValidString(title):
-		return refuse(400, CodeInvalid, "a title must be valid UTF-8")
+		return refuse(statusBadRequest, CodeInvalid, "a title must be valid UTF-8")
 	case utf8.RuneCountInString(title) > MaxTitle:
-		return refuse(400, CodeInvalid, "a title may have at most %d characters", MaxTitle)
+		return refuse(statusBadRequest, CodeInvalid, "a title may have at most %d characters", MaxTitle)
 	}
 	n, err := v.ByTitle(title)
 	if isCode(err, CodeNamespaceNotFound) {
@@ -370,7 +376,7 @@ func (v *View) checkTitle(title, self string) error {
 	if err != nil || n.ID == self {
 		return err
 	}
-	return refuse(400, CodeTitleTaken, "a namespace with this account ID and title already exists")
+	return refuse(statusBadRequest, CodeTitleTaken, "a namespace with this account ID and title already exists")
 }
 
 func (v *View) searchIndex(title string) (Namespace, error) {
@@ -488,6 +494,7 @@ func (v *View) entry(key store.Key) (*store.Entry, error) {
 	return e, err
 }
 
+// id derives a namespace ID; see Namespace.ID.
 func (v *View) id(title string, number int) string {
 	return digest(v.Cluster, title, string(binary.BigEndian.AppendUint64(nil, uint64(number))))
 }
@@ -536,7 +543,7 @@ func (n Namespace) ConflictTitle() string {
 }
 
 func errNamespaceNotFound() error {
-	return refuse(404, CodeNamespaceNotFound, "namespace not found")
+	return refuse(statusNotFound, CodeNamespaceNotFound, "namespace not found")
 }
 
 func isCode(err error, code int) bool {

@@ -79,7 +79,7 @@ func wantAll(t *testing.T, b *apitest.Backend, want map[string]string) {
 	}
 }
 
-func TestNamespaceLives(t *testing.T) {
+func TestNamespaceLifecycle(t *testing.T) {
 	b := apitest.New(t)
 	a := create(t, b, "a")
 	if !regexp.MustCompile(`^[0-9a-f]{32}$`).MatchString(a.ID) {
@@ -117,8 +117,8 @@ func TestNamespaceRefuses(t *testing.T) {
 		want  kv.Error
 	}{
 		{"", kv.Error{Status: 400, Code: kv.CodeTitleMissing, Reason: "a namespace needs a title"}},
-		{"\xff", kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "a title must be valid UTF-8"}},
-		{strings.Repeat("é", 513), kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "a title may have at most 512 characters"}},
+		{"\xff", invalid("a title must be valid UTF-8")},
+		{strings.Repeat("é", 513), invalid("a title may have at most 512 characters")},
 		{"other", taken},
 	}
 	for _, tt := range tests {
@@ -161,47 +161,47 @@ func TestOneTitleCreatedTwiceIsOneNamespace(t *testing.T) {
 	}
 }
 
-// Two regions make writes that are valid on their own. Then b receives both.
-func TestTwoUnderOneTitle(t *testing.T) {
+// Two regions make writes that are valid on their own. Then a third node receives both.
+func TestTwoNamespacesWithOneTitle(t *testing.T) {
 	tests := []struct {
 		name string
 		// here and there each run on their own backend. The clock of there is a
 		// second ahead.
-		here, there func(t *testing.T, b *apitest.Backend, made func(...node.Write))
-		want        map[string]string // in the order of creation: first, second
+		here, there func(t *testing.T, b *apitest.Backend, submit func(...node.Write))
+		title       string // the title that the first namespace keeps, and that the second one has with its ID
 	}{
 		{
-			"renamed to what is created elsewhere",
-			func(t *testing.T, b *apitest.Backend, made func(...node.Write)) {
+			"one is renamed to the title with which the other is created",
+			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
 				n, ws, _ := look(t, b).CreateNamespace("old")
-				made(ws...)
+				submit(ws...)
 				_, ws, err := look(t, b).RenameNamespace(n.ID, "n")
 				if err != nil {
 					t.Fatalf("rename: %v", err)
 				}
-				made(ws...)
+				submit(ws...)
 			},
-			func(t *testing.T, b *apitest.Backend, made func(...node.Write)) {
+			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
 				_, ws, _ := look(t, b).CreateNamespace("n")
-				made(ws...)
+				submit(ws...)
 			},
-			map[string]string{"first": "n", "second": "n (%s)"},
+			"n",
 		},
 		{
 			"both renamed to one title",
-			func(t *testing.T, b *apitest.Backend, made func(...node.Write)) {
+			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
 				n, ws, _ := look(t, b).CreateNamespace("n")
-				made(ws...)
+				submit(ws...)
 				_, ws, _ = look(t, b).RenameNamespace(n.ID, "m")
-				made(ws...)
+				submit(ws...)
 			},
-			func(t *testing.T, b *apitest.Backend, made func(...node.Write)) {
+			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
 				n, ws, _ := look(t, b).CreateNamespace("other")
-				made(ws...)
+				submit(ws...)
 				_, ws, _ = look(t, b).RenameNamespace(n.ID, "m")
-				made(ws...)
+				submit(ws...)
 			},
-			map[string]string{"first": "m", "second": "m (%s)"},
+			"m",
 		},
 	}
 	for _, tt := range tests {
@@ -224,8 +224,8 @@ func TestTwoUnderOneTitle(t *testing.T) {
 			}
 			slices.SortFunc(all, func(a, b kv.Namespace) int { return int(a.Created - b.Created) })
 			wantAll(t, both, map[string]string{
-				all[0].ID: tt.want["first"],
-				all[1].ID: fmt.Sprintf(tt.want["second"], all[1].ID),
+				all[0].ID: tt.title,
+				all[1].ID: tt.title + " (" + all[1].ID + ")",
 			})
 		})
 	}
@@ -233,11 +233,11 @@ func TestTwoUnderOneTitle(t *testing.T) {
 
 // A lookup by title visits no other namespace.
 func BenchmarkResolve(b *testing.B) {
-	back := apitest.New(b)
+	backend := apitest.New(b)
 	for i := range 1000 {
-		create(b, back, fmt.Sprint("title ", i))
+		create(b, backend, fmt.Sprint("title ", i))
 	}
-	v := look(b, back)
+	v := look(b, backend)
 	id, err := v.Resolve("title 500")
 	if err != nil {
 		b.Fatal(err)

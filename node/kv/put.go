@@ -47,7 +47,7 @@ func (v *View) Put(p Put) (node.Write, error) {
 		return node.Write{}, err
 	}
 	if n := int64(len(p.Value)) + p.Excess; n > MaxValue {
-		return node.Write{}, refuse(413, CodeInvalid, "Value length of %d exceeds limit of %d.", n, MaxValue)
+		return node.Write{}, refuse(statusTooLarge, CodeInvalid, "Value length of %d exceeds limit of %d.", n, MaxValue)
 	}
 	ttl, _ := leadingInt(p.TTL) // 0 if there is none
 	return node.Write{
@@ -68,39 +68,44 @@ func (v *View) Delete(ns, key string) (node.Write, error) {
 	return node.Write{Key: store.Key{Namespace: ns, Name: key}, Delete: true}, nil
 }
 
+// tooLate ends the message for an expiration beyond store.MaxExpires.
 const tooLate = "Keys must expire before the year 10000. Please specify seconds, not milliseconds."
 
+// expires returns the expiration time of a put in seconds since the Unix epoch, or 0 if it has none.
 func (v *View) expires(ttl, expiration string) (int64, error) {
 	now := v.Now.Wall / int64(time.Second)
 	if v.ReadView.ClockSkewed {
 		// The node will reject the write because of its clock. Do not blame the client's expiration first.
 		now = v.ReadView.Wall / int64(time.Second)
 	}
+
 	if ttl != "" {
 		n, ok := leadingInt(ttl)
 		switch {
 		case !ok || n <= 0:
-			return 0, refuse(400, CodeInvalidTTL, "Invalid expiration_ttl of %s. Please specify integer greater than 0.", ttl)
+			return 0, refuse(statusBadRequest, CodeInvalidTTL, "Invalid expiration_ttl of %s. Please specify integer greater than 0.", ttl)
 		case n < MinTTL:
-			return 0, refuse(400, CodeInvalidTTL, "Invalid expiration_ttl of %s. Expiration TTL must be at least %d.", ttl, MinTTL)
+			return 0, refuse(statusBadRequest, CodeInvalidTTL,
+				"Invalid expiration_ttl of %s. Expiration TTL must be at least %d.", ttl, MinTTL)
 		case now+n > store.MaxExpires:
-			return 0, refuse(400, CodeInvalidTTL, "Invalid expiration_ttl of %s. "+tooLate, ttl)
+			return 0, refuse(statusBadRequest, CodeInvalidTTL, "Invalid expiration_ttl of %s. "+tooLate, ttl)
 		}
 		return now + n, nil
 	}
+
 	if expiration == "" {
 		return 0, nil
 	}
 	n, ok := leadingInt(expiration)
 	switch {
 	case !ok || n <= now:
-		return 0, refuse(400, CodeInvalid,
+		return 0, refuse(statusBadRequest, CodeInvalid,
 			"Invalid expiration of %s. Please specify integer greater than the current number of seconds since the UNIX epoch.", expiration)
 	case n < now+MinTTL:
-		return 0, refuse(400, CodeInvalid, "Invalid expiration of %s. Expiration times must be at least %d seconds in the future.",
-			expiration, MinTTL)
+		return 0, refuse(statusBadRequest, CodeInvalid,
+			"Invalid expiration of %s. Expiration times must be at least %d seconds in the future.", expiration, MinTTL)
 	case n > store.MaxExpires:
-		return 0, refuse(400, CodeInvalid, "Invalid expiration of %s. "+tooLate, expiration)
+		return 0, refuse(statusBadRequest, CodeInvalid, "Invalid expiration of %s. "+tooLate, expiration)
 	}
 	return n, nil
 }
@@ -114,11 +119,11 @@ func checkMetadata(text []byte) ([]byte, error) {
 		return nil, nil
 	}
 	if len(text) > MaxMetadata {
-		return nil, refuse(413, CodeInvalid, "Metadata length of %d exceeds limit of %d.", len(text), MaxMetadata)
+		return nil, refuse(statusTooLarge, CodeInvalid, "Metadata length of %d exceeds limit of %d.", len(text), MaxMetadata)
 	}
 	var line bytes.Buffer
 	if !utf8.Valid(text) || json.Compact(&line, text) != nil {
-		return nil, refuse(400, CodeInvalid, "metadata must be valid json")
+		return nil, refuse(statusBadRequest, CodeInvalid, "metadata must be valid json")
 	}
 	return line.Bytes(), nil
 }
@@ -129,7 +134,7 @@ func parseCacheTTL(text string) (time.Duration, error) {
 	}
 	n, ok := leadingInt(text)
 	if !ok || n < MinCacheTTL {
-		return 0, refuse(400, CodeInvalid, "Invalid cache_ttl of %s. Cache TTL must be at least %d.", text, MinCacheTTL)
+		return 0, refuse(statusBadRequest, CodeInvalid, "Invalid cache_ttl of %s. Cache TTL must be at least %d.", text, MinCacheTTL)
 	}
 	return time.Duration(min(n, math.MaxInt32)) * time.Second, nil
 }

@@ -13,6 +13,11 @@ import (
 )
 
 func TestPutRefuses(t *testing.T) {
+	invalidTTL := func(reason string) kv.Error { return kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: reason} }
+	const (
+		notFuture = "Please specify integer greater than the current number of seconds since the UNIX epoch."
+		tooLate   = "Keys must expire before the year 10000. Please specify seconds, not milliseconds."
+	)
 	long := strings.Repeat("k", 513)
 	value := make([]byte, kv.MaxValue)
 	tests := []struct {
@@ -20,34 +25,132 @@ func TestPutRefuses(t *testing.T) {
 		put  kv.Put
 		want kv.Error
 	}{
-		{"key is empty", kv.Put{}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Key names must not be empty"}},
-		{"key is a dot", kv.Put{Key: "."}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: `Illegal key name ".". Please use a different name.`}},
-		{"key is two dots", kv.Put{Key: ".."}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: `Illegal key name "..". Please use a different name.`}},
-		{"key is too long", kv.Put{Key: long}, kv.Error{Status: 414, Code: kv.CodeInvalid, Reason: "UTF-8 encoded length of 513 exceeds key length limit of 512."}},
-		{"key is not UTF-8", kv.Put{Key: "\xed\xa0\x80"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Could not URL-decode key name"}},
-		{"TTL is no number", kv.Put{Key: "k", TTL: "nan"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: "Invalid expiration_ttl of nan. Please specify integer greater than 0."}},
-		{"TTL is 0", kv.Put{Key: "k", TTL: "0"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: "Invalid expiration_ttl of 0. Please specify integer greater than 0."}},
-		{"TTL is negative", kv.Put{Key: "k", TTL: "-61"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: "Invalid expiration_ttl of -61. Please specify integer greater than 0."}},
-		{"TTL is beyond any number", kv.Put{Key: "k", TTL: "9999999999999999"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: "Invalid expiration_ttl of 9999999999999999. Please specify integer greater than 0."}},
-		{"TTL ends after 9999", kv.Put{Key: "k", TTL: "251602300800"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL,
-			Reason: "Invalid expiration_ttl of 251602300800. Keys must expire before the year 10000. Please specify seconds, not milliseconds."}},
-		{"expiration is after 9999", kv.Put{Key: "k", Expiration: "253402300800"}, kv.Error{Status: 400, Code: kv.CodeInvalid,
-			Reason: "Invalid expiration of 253402300800. Keys must expire before the year 10000. Please specify seconds, not milliseconds."}},
-		{"TTL is short", kv.Put{Key: "k", TTL: "59"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: "Invalid expiration_ttl of 59. Expiration TTL must be at least 60."}},
-		{"expiration is no number", kv.Put{Key: "k", Expiration: "soon"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid expiration of soon. Please specify integer greater than the current number of seconds since the UNIX epoch."}},
-		{"expiration is now", kv.Put{Key: "k", Expiration: "1800000000"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid expiration of 1800000000. Please specify integer greater than the current number of seconds since the UNIX epoch."}},
-		{"expiration is near", kv.Put{Key: "k", Expiration: "1800000059"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid expiration of 1800000059. Expiration times must be at least 60 seconds in the future."}},
-		{"metadata is long", kv.Put{Key: "k", Metadata: []byte(`"` + strings.Repeat("m", 1023) + `"`)}, kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Metadata length of 1025 exceeds limit of 1024."}},
-		{"metadata is no JSON", kv.Put{Key: "k", Metadata: []byte("{")}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "metadata must be valid json"}},
-		{"metadata is empty", kv.Put{Key: "k", Metadata: []byte{}}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "metadata must be valid json"}},
-		{"metadata is blank", kv.Put{Key: "k", Metadata: []byte(" \n")}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "metadata must be valid json"}},
-		{"metadata is not UTF-8", kv.Put{Key: "k", Metadata: []byte("\"\xff\"")}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "metadata must be valid json"}},
-		{"value is long", kv.Put{Key: "k", Value: value, Excess: 1}, kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Value length of 26214401 exceeds limit of 26214400."}},
+		{
+			name: "key is empty",
+			put:  kv.Put{},
+			want: invalid("Key names must not be empty"),
+		},
+		{
+			name: "key is a dot",
+			put:  kv.Put{Key: "."},
+			want: invalid(`Illegal key name ".". Please use a different name.`),
+		},
+		{
+			name: "key is two dots",
+			put:  kv.Put{Key: ".."},
+			want: invalid(`Illegal key name "..". Please use a different name.`),
+		},
+		{
+			name: "key is too long",
+			put:  kv.Put{Key: long},
+			want: kv.Error{Status: 414, Code: kv.CodeInvalid, Reason: "UTF-8 encoded length of 513 exceeds key length limit of 512."},
+		},
+		{
+			name: "key is not UTF-8",
+			put:  kv.Put{Key: "\xed\xa0\x80"},
+			want: invalid("Could not URL-decode key name"),
+		},
+		{
+			name: "TTL is not a number",
+			put:  kv.Put{Key: "k", TTL: "nan"},
+			want: invalidTTL("Invalid expiration_ttl of nan. Please specify integer greater than 0."),
+		},
+		{
+			name: "TTL is 0",
+			put:  kv.Put{Key: "k", TTL: "0"},
+			want: invalidTTL("Invalid expiration_ttl of 0. Please specify integer greater than 0."),
+		},
+		{
+			name: "TTL is negative",
+			put:  kv.Put{Key: "k", TTL: "-61"},
+			want: invalidTTL("Invalid expiration_ttl of -61. Please specify integer greater than 0."),
+		},
+		{
+			name: "TTL has too many digits",
+			put:  kv.Put{Key: "k", TTL: "9999999999999999"},
+			want: invalidTTL("Invalid expiration_ttl of 9999999999999999. Please specify integer greater than 0."),
+		},
+		{
+			name: "TTL ends after 9999",
+			put:  kv.Put{Key: "k", TTL: "251602300800"},
+			want: invalidTTL("Invalid expiration_ttl of 251602300800. " + tooLate),
+		},
+		{
+			name: "expiration is after 9999",
+			put:  kv.Put{Key: "k", Expiration: "253402300800"},
+			want: invalid("Invalid expiration of 253402300800. " + tooLate),
+		},
+		{
+			name: "TTL is short",
+			put:  kv.Put{Key: "k", TTL: "59"},
+			want: invalidTTL("Invalid expiration_ttl of 59. Expiration TTL must be at least 60."),
+		},
+		{
+			name: "expiration is not a number",
+			put:  kv.Put{Key: "k", Expiration: "soon"},
+			want: invalid("Invalid expiration of soon. " + notFuture),
+		},
+		{
+			name: "expiration is now",
+			put:  kv.Put{Key: "k", Expiration: "1800000000"},
+			want: invalid("Invalid expiration of 1800000000. " + notFuture),
+		},
+		{
+			name: "expiration is near",
+			put:  kv.Put{Key: "k", Expiration: "1800000059"},
+			want: invalid("Invalid expiration of 1800000059. Expiration times must be at least 60 seconds in the future."),
+		},
+		{
+			name: "metadata is long",
+			put:  kv.Put{Key: "k", Metadata: []byte(`"` + strings.Repeat("m", 1023) + `"`)},
+			want: kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Metadata length of 1025 exceeds limit of 1024."},
+		},
+		{
+			name: "metadata is not JSON",
+			put:  kv.Put{Key: "k", Metadata: []byte("{")},
+			want: invalid("metadata must be valid json"),
+		},
+		{
+			name: "metadata is empty",
+			put:  kv.Put{Key: "k", Metadata: []byte{}},
+			want: invalid("metadata must be valid json"),
+		},
+		{
+			name: "metadata is blank",
+			put:  kv.Put{Key: "k", Metadata: []byte(" \n")},
+			want: invalid("metadata must be valid json"),
+		},
+		{
+			name: "metadata is not UTF-8",
+			put:  kv.Put{Key: "k", Metadata: []byte("\"\xff\"")},
+			want: invalid("metadata must be valid json"),
+		},
+		{
+			name: "value is long",
+			put:  kv.Put{Key: "k", Value: value, Excess: 1},
+			want: kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: "Value length of 26214401 exceeds limit of 26214400."},
+		},
 
-		{"key before TTL", kv.Put{Key: "..", TTL: "1"}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: `Illegal key name "..". Please use a different name.`}},
-		{"TTL before expiration", kv.Put{Key: "k", TTL: "1", Expiration: "1"}, kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: "Invalid expiration_ttl of 1. Expiration TTL must be at least 60."}},
-		{"expiration before metadata", kv.Put{Key: "k", Expiration: "1", Metadata: make([]byte, 2000)}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "Invalid expiration of 1. Please specify integer greater than the current number of seconds since the UNIX epoch."}},
-		{"metadata before value", kv.Put{Key: "k", Metadata: []byte("{"), Value: value, Excess: 1}, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: "metadata must be valid json"}},
+		{
+			name: "the key is checked before the TTL",
+			put:  kv.Put{Key: "..", TTL: "1"},
+			want: invalid(`Illegal key name "..". Please use a different name.`),
+		},
+		{
+			name: "the TTL is checked before the expiration",
+			put:  kv.Put{Key: "k", TTL: "1", Expiration: "1"},
+			want: invalidTTL("Invalid expiration_ttl of 1. Expiration TTL must be at least 60."),
+		},
+		{
+			name: "the expiration is checked before the metadata",
+			put:  kv.Put{Key: "k", Expiration: "1", Metadata: make([]byte, 2000)},
+			want: invalid("Invalid expiration of 1. " + notFuture),
+		},
+		{
+			name: "the metadata is checked before the value",
+			put:  kv.Put{Key: "k", Metadata: []byte("{"), Value: value, Excess: 1},
+			want: invalid("metadata must be valid json"),
+		},
 	}
 	v := look(t, apitest.New(t))
 	for _, tt := range tests {
@@ -59,6 +162,7 @@ func TestPutRefuses(t *testing.T) {
 }
 
 func TestPutAcceptsWhatIsAtTheLimit(t *testing.T) {
+	longestMetadata := `"` + strings.Repeat("m", 1022) + `"`
 	tests := []struct {
 		name     string
 		put      kv.Put
@@ -76,9 +180,9 @@ func TestPutAcceptsWhatIsAtTheLimit(t *testing.T) {
 		{"greatest expiration", kv.Put{Key: "k", Expiration: "253402300799"}, 253402300799, ""},
 		{"least expiration", kv.Put{Key: "k", Expiration: "1800000060"}, epoch + 60, ""},
 		{"null metadata is none", kv.Put{Key: "k", Metadata: []byte(" null ")}, 0, ""},
-		{"falsy metadata is some", kv.Put{Key: "k", Metadata: []byte("0")}, 0, "0"},
+		{"falsy metadata is kept", kv.Put{Key: "k", Metadata: []byte("0")}, 0, "0"},
 		{"metadata on one line", kv.Put{Key: "k", Metadata: []byte("{\"a\":\n\t\"é\"}")}, 0, `{"a":"é"}`},
-		{"longest metadata", kv.Put{Key: "k", Metadata: []byte(`"` + strings.Repeat("m", 1022) + `"`)}, 0, `"` + strings.Repeat("m", 1022) + `"`},
+		{"longest metadata", kv.Put{Key: "k", Metadata: []byte(longestMetadata)}, 0, longestMetadata},
 	}
 	v := look(t, apitest.New(t))
 	for _, tt := range tests {
@@ -114,6 +218,7 @@ func TestTTLCountsFromTheClock(t *testing.T) {
 	if _, err := v.Get(ns, "k"); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("Get(k) after 60 s: %v, want ErrNotFound", err)
 	}
+
 	// The view was made while the clock was a day ahead.
 	view := *v.ReadView
 	view.Wall = v.Now.Wall + int64(24*time.Hour)
@@ -122,12 +227,14 @@ func TestTTLCountsFromTheClock(t *testing.T) {
 	if err != nil || w.Expires != epoch+120 {
 		t.Errorf("Put(k) after the clock was corrected expires %d, %v, want %d", w.Expires, err, epoch+120)
 	}
+
 	// The clock is known to be a day ahead, so the node will reject the write, but its expiration is valid.
 	ahead := v.Now
 	ahead.Wall += int64(24 * time.Hour)
 	view.Wall = v.Now.Wall
 	view.ClockSkewed = true
-	if _, err := (&kv.View{Now: ahead, ReadView: &view}).Put(kv.Put{Namespace: ns, Key: "k", Expiration: fmt.Sprint(epoch + 3600)}); err != nil {
+	skewed := &kv.View{Now: ahead, ReadView: &view}
+	if _, err := skewed.Put(kv.Put{Namespace: ns, Key: "k", Expiration: fmt.Sprint(epoch + 3600)}); err != nil {
 		t.Errorf("Put(k) that expires in an hour, with a wrong clock: %v", err)
 	}
 }
@@ -153,6 +260,6 @@ func TestGetCached(t *testing.T) {
 			}
 			continue
 		}
-		wantRefusal(t, fmt.Sprintf("GetCached(%q, %q)", tt.key, tt.cacheTTL), err, kv.Error{Status: 400, Code: kv.CodeInvalid, Reason: tt.want})
+		wantRefusal(t, fmt.Sprintf("GetCached(%q, %q)", tt.key, tt.cacheTTL), err, invalid(tt.want))
 	}
 }

@@ -13,7 +13,7 @@ const maxReaped = 1024
 // deletion may not have reached every member, or may yet be discarded with its
 // node, and removing keys would then leave clients with half a namespace.
 //
-// An ID stays in the result for ever, because a write that began before the
+// An ID stays in the result forever, because a write that began before the
 // deletion may add a key at any time.
 //
 // Reapable examines one page of deletions, beginning at the ID start. next is

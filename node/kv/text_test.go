@@ -18,7 +18,7 @@ func TestDecodeText(t *testing.T) {
 		"\xf0\x9f\xa4\xf0\x9f\xa4\x93":   "\uFFFD\U0001F913",
 		"\xed\xa0\x80":                   "\uFFFD\uFFFD\uFFFD",         // half a surrogate pair
 		"\xc0\xaf":                       "\uFFFD\uFFFD",               // overlong
-		"\xe0\x80\x80":                   "\uFFFD\uFFFD\uFFFD",         //
+		"\xe0\x80\x80":                   "\uFFFD\uFFFD\uFFFD",         // overlong
 		"\xf4\x90\x80\x80":               "\uFFFD\uFFFD\uFFFD\uFFFD",   // beyond Unicode
 		"\x80\xbf\xff":                   "\uFFFD\uFFFD\uFFFD",         // without a first byte
 		"\xf1\x80\x80\xe1\x80\xc2b\x80c": "\uFFFD\uFFFD\uFFFDb\uFFFDc", // the example of the Unicode standard

@@ -23,18 +23,25 @@ var ErrInvalid = errors.New("not a bookmark of this cluster")
 // The text is the base64 encoding of a version byte, the bookmark as encoded by
 // store.Codec, and a signature.
 const (
-	version   = 3
-	signature = 16 // length in bytes: an HMAC-SHA256 truncated to half
+	version        = 3
+	signatureBytes = 16 // an HMAC-SHA256 truncated to half
 )
 
-// maxText is an upper bound on the length of an encoded bookmark, in bytes.
-const maxText = (1 + 4*10 + store.MaxDots*(1+store.MaxNodeID+6*10) + signature) * 4 / 3
+// Upper bounds on the lengths of encodings, in bytes.
+const (
+	maxNumber = 10
+	maxDot    = 1 + store.MaxNodeID + 6*maxNumber
+	maxBinary = 1 + 4*maxNumber + store.MaxDots*maxDot + signatureBytes
+	maxText   = maxBinary * 4 / 3
+)
 
 // typicalSize is enough for a signed bookmark with two dots, in bytes.
 const typicalSize = 256
 
 // A Key signs the bookmarks of a cluster.
-type Key struct{ macs [][]byte }
+type Key struct {
+	secrets [][]byte // HMAC keys, each derived from the cluster's name and one of its secrets
+}
 
 // NewKey returns the key of a cluster. It signs with the first secret, which
 // must be given, and accepts the signatures of all. If a secret is empty, anyone
@@ -44,7 +51,7 @@ func NewKey(cluster string, secrets ...[]byte) Key {
 	for _, secret := range secrets {
 		h := hmac.New(sha256.New, secret)
 		h.Write([]byte("hearsay bookmark\x00" + cluster))
-		k.macs = append(k.macs, h.Sum(nil))
+		k.secrets = append(k.secrets, h.Sum(nil))
 	}
 	return k
 }
@@ -69,14 +76,19 @@ type Sealer struct {
 
 // Seal returns k.Seal(b).
 func (s *Sealer) Seal(k Key, b store.Bookmark) string {
-	switch secret := k.macs[0]; {
+	switch secret := k.secrets[0]; {
 	case !hmac.Equal(secret, s.secret):
-		*s = Sealer{secret: secret, mac: hmac.New(sha256.New, secret), codec: store.Codec{Cursor: msgpack.Writer(nil, msgpack.Lenient)}}
+		*s = Sealer{
+			secret: secret,
+			mac:    hmac.New(sha256.New, secret),
+			codec:  store.Codec{Cursor: msgpack.Writer(nil, msgpack.Lenient)},
+		}
 	case b.Equal(s.bookmark):
 		return s.text
 	default:
 		s.mac.Reset()
 	}
+
 	s.bookmark = b
 	s.codec.Reset(append(slices.Grow(s.binary[:0], typicalSize), version))
 	s.codec.Bookmark("", &s.bookmark)
@@ -90,12 +102,12 @@ func (s *Sealer) Seal(k Key, b store.Bookmark) string {
 // Open verifies and decodes text from Seal. For any other text it returns an
 // error that wraps ErrInvalid.
 func (k Key) Open(text string) (store.Bookmark, error) {
-	body, given, err := split(text)
+	body, signature, err := split(text)
 	if err != nil {
 		return store.Bookmark{}, err
 	}
-	for _, mac := range k.macs {
-		if hmac.Equal(given, sign(hmac.New(sha256.New, mac), nil, body)) {
+	for _, secret := range k.secrets {
+		if hmac.Equal(signature, sign(hmac.New(sha256.New, secret), nil, body)) {
 			return parse(body)
 		}
 	}
@@ -112,23 +124,25 @@ func Decode(text string) (store.Bookmark, error) {
 	return parse(body)
 }
 
-func split(text string) (body, given []byte, err error) {
+// split decodes text, and separates the signature from the body.
+func split(text string) (body, signature []byte, err error) {
 	if len(text) > maxText {
 		return nil, nil, fmt.Errorf("%w: %d bytes, the maximum is %d", ErrInvalid, len(text), maxText)
 	}
 	in, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	// Even a strict decoder skips line breaks, so compare the lengths to ensure
 	// that each bookmark has only one valid encoding.
-	if err != nil || len(in) <= signature || base64.RawURLEncoding.EncodedLen(len(in)) != len(text) {
+	if err != nil || len(in) <= signatureBytes || base64.RawURLEncoding.EncodedLen(len(in)) != len(text) {
 		return nil, nil, fmt.Errorf("%w: damaged or truncated", ErrInvalid)
 	}
-	return in[:len(in)-signature], in[len(in)-signature:], nil
+	end := len(in) - signatureBytes
+	return in[:end], in[end:], nil
 }
 
 // sign appends the signature of body to dst.
 func sign(mac hash.Hash, dst, body []byte) []byte {
 	mac.Write(body)
-	return mac.Sum(dst)[:len(dst)+signature]
+	return mac.Sum(dst)[:len(dst)+signatureBytes]
 }
 
 // parse decodes and validates body. A valid signature does not make body

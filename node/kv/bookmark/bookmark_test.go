@@ -28,8 +28,9 @@ var (
 		nodes := rapid.SliceOfNDistinct(rapid.StringN(1, -1, store.MaxNodeID), 0, store.MaxDots, rapid.ID).Draw(t, "nodes")
 		slices.Sort(nodes)
 		for _, n := range nodes {
-			o := store.Origin{Node: store.NodeID(n), Incarnation: store.Incarnation{Start: timestamps.Draw(t, "start"), Nonce: rapid.Uint32().Draw(t, "nonce")}}
-			b.Dots = append(b.Dots, store.SeenWrite{Dot: store.Dot{Origin: o, Seq: rapid.Uint64().Draw(t, "seq")}, Timestamp: timestamps.Draw(t, "timestamp")})
+			incarnation := store.Incarnation{Start: timestamps.Draw(t, "start"), Nonce: rapid.Uint32().Draw(t, "nonce")}
+			dot := store.Dot{Origin: store.Origin{Node: store.NodeID(n), Incarnation: incarnation}, Seq: rapid.Uint64().Draw(t, "seq")}
+			b.Dots = append(b.Dots, store.SeenWrite{Dot: dot, Timestamp: timestamps.Draw(t, "timestamp")})
 		}
 		return b
 	})
@@ -40,7 +41,8 @@ func longest() store.Bookmark {
 	most := clock.Timestamp{Wall: math.MaxInt64, Logical: math.MaxUint32}
 	b := store.Bookmark{Through: most, Stable: most}
 	for i := range store.MaxDots {
-		o := store.Origin{Node: store.NodeID(fmt.Sprintf("%0*d", store.MaxNodeID, i)), Incarnation: store.Incarnation{Start: most, Nonce: math.MaxUint32}}
+		id := store.NodeID(fmt.Sprintf("%0*d", store.MaxNodeID, i))
+		o := store.Origin{Node: id, Incarnation: store.Incarnation{Start: most, Nonce: math.MaxUint32}}
 		b.Dots = append(b.Dots, store.SeenWrite{Dot: store.Dot{Origin: o, Seq: math.MaxUint64}, Timestamp: most})
 	}
 	return b
@@ -71,14 +73,14 @@ func TestOpenRefuses(t *testing.T) {
 		many.Dots = append(many.Dots, store.SeenWrite{Dot: store.Dot{Origin: store.Origin{Node: store.NodeID(fmt.Sprintf("%02d", i))}}})
 	}
 	tests := []struct{ name, text, want string }{
-		{"nothing", "", "damaged or truncated"},
+		{"empty text", "", "damaged or truncated"},
 		{"other text", "hello, world", "damaged or truncated"},
-		{"one cut short", whole[:len(whole)-2], "not a bookmark"},
-		{"one with a line break", whole[:8] + "\n" + whole[8:], "damaged"},
-		{"one of another cluster", bookmark.NewKey("c2", []byte("secret")).Seal(store.Bookmark{}), "signed by another"},
-		{"one under another secret", bookmark.NewKey("c1", nil).Seal(store.Bookmark{}), "signed by another"},
-		{"more than the longest", strings.Repeat("A", 8<<10), "the maximum is"},
-		{"one of an earlier format", "AgAAAAAADRIeClVjsCXsaL7bnSBZ4g", "format version is 2, but this node supports 3"},
+		{"truncated", whole[:len(whole)-2], "not a bookmark"},
+		{"with a line break", whole[:8] + "\n" + whole[8:], "damaged"},
+		{"from another cluster", bookmark.NewKey("c2", []byte("secret")).Seal(store.Bookmark{}), "signed by another"},
+		{"signed with another secret", bookmark.NewKey("c1", nil).Seal(store.Bookmark{}), "signed by another"},
+		{"too long", strings.Repeat("A", 8<<10), "the maximum is"},
+		{"an earlier format", "AgAAAAAADRIeClVjsCXsaL7bnSBZ4g", "format version is 2, but this node supports 3"},
 		{"too many dots", key.Seal(many), "malformed"},
 		{"dots out of order", key.Seal(store.Bookmark{Dots: []store.SeenWrite{longest().Dots[1], longest().Dots[0]}}), "malformed"},
 		{"a dot twice", key.Seal(store.Bookmark{Dots: []store.SeenWrite{longest().Dots[1], longest().Dots[1]}}), "malformed"},
@@ -118,19 +120,19 @@ func FuzzOpen(f *testing.F) {
 // BenchmarkSeal seals the bookmark of a client that has seen writes of five
 // nodes.
 func BenchmarkSeal(b *testing.B) {
-	of := longest()
-	of.Dots = of.Dots[:5]
+	five := longest()
+	five.Dots = five.Dots[:5]
 	b.ReportAllocs()
 	for b.Loop() {
-		key.Seal(of)
+		key.Seal(five)
 	}
-	b.ReportMetric(float64(len(key.Seal(of))), "bytes")
+	b.ReportMetric(float64(len(key.Seal(five))), "bytes")
 }
 
 func BenchmarkOpen(b *testing.B) {
-	of := longest()
-	of.Dots = of.Dots[:5]
-	text := key.Seal(of)
+	five := longest()
+	five.Dots = five.Dots[:5]
+	text := key.Seal(five)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := key.Open(text); err != nil {

@@ -16,9 +16,8 @@ const (
 	// pinOverhead is the approximate size of a pin in bytes, including its map
 	// and list entries.
 	pinOverhead = 320
-	// sweepInterval is how often expired pins (old entries that were kept for
-	// stale reads) are removed. It is long because a sweep visits every pin and
-	// blocks the node meanwhile.
+	// sweepInterval is how often expired pins are removed. It is long because a
+	// sweep visits every pin and blocks the node meanwhile.
 	sweepInterval = 5 * time.Second
 )
 
@@ -37,7 +36,7 @@ func (p *pin) elapsed(now clock.Reading) time.Duration {
 	return max(now.Mono-p.since.Mono, time.Duration(now.Wall-p.since.Wall))
 }
 
-func (p *pin) over(now clock.Reading) bool { return p.elapsed(now) >= p.ttl }
+func (p *pin) expired(now clock.Reading) bool { return p.elapsed(now) >= p.ttl }
 
 func (p *pin) size(key store.Key) int {
 	n := pinOverhead + len(key.Namespace) + len(key.Name)
@@ -70,7 +69,7 @@ func (ps *pins) find(now clock.Reading, key store.Key) *pin {
 		return nil
 	}
 	p := e.Value.(keyedPin).pin
-	if p.over(now) {
+	if p.expired(now) {
 		ps.remove(key)
 		return nil
 	}
@@ -90,7 +89,7 @@ func (ps *pins) add(key store.Key, p *pin) {
 	ps.bytes += p.size(key)
 	for ps.bytes > MaxBytes {
 		oldest := ps.byAge.Front().Value.(keyedPin)
-		if !oldest.over(p.since) {
+		if !oldest.expired(p.since) {
 			ps.evictions++
 		}
 		ps.remove(oldest.key)
@@ -139,7 +138,7 @@ func (ps *pins) removeAll() { *ps = pins{evictions: ps.evictions} }
 
 func (ps *pins) sweep(now clock.Reading) {
 	if now.Mono >= ps.nextSweep {
-		ps.removeIf(func(_ store.Key, p *pin) bool { return p.over(now) })
+		ps.removeIf(func(_ store.Key, p *pin) bool { return p.expired(now) })
 		ps.nextSweep = now.Mono + sweepInterval
 	}
 }

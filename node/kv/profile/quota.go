@@ -87,7 +87,7 @@ func (u *Usage) Charge(now clock.Reading, limits, cost Quota) error {
 	for kind, limit := range limits {
 		used[kind] += cost[kind]
 		if limit > 0 && used[kind] > limit {
-			return QuotaError{kind}
+			return QuotaError{Kind: kind}
 		}
 	}
 	u.used = used

@@ -62,8 +62,8 @@ type Reader struct {
 	markStale bool            // the response may be missing writes from the node's own region
 	oldest    *pin            // source of the stalest old entry returned so far; nil if none
 	stable    clock.Timestamp // stable timestamp of the newest view that was read
-	listed    bool
-	lastKey   store.Key // key of the previous get, so that repeating it counts as one read
+	listed    bool            // Scan has been called
+	lastKey   store.Key       // key of the previous get, so that repeating it counts as one read
 	last      *store.Entry
 }
 
@@ -74,7 +74,14 @@ func (s *Settings) NewReader(access Access, q Request) *Reader {
 	if p == Fast || q.Bookmark || q.MaxStaleness || (q.Region && unpromised) {
 		return nil
 	}
-	return &Reader{Profile: p, CacheTTL: DefaultCacheTTL, access: access, now: q.Now, region: q.Region, markStale: unpromised}
+	return &Reader{
+		Profile:   p,
+		CacheTTL:  DefaultCacheTTL,
+		access:    access,
+		now:       q.Now,
+		region:    q.Region,
+		markStale: unpromised,
+	}
 }
 
 // Get implements store.Reader. It may return a QuotaError.
@@ -104,7 +111,8 @@ func (r *Reader) get(t *Table, key store.Key) error {
 		r.CacheStatus = r.cache(t, key, held)
 	}
 	r.stable = t.view.Stable
-	r.lastKey, r.last = key, r.show(key, held, t.pinned(r.now, key))
+	r.lastKey = key
+	r.last = r.show(key, held, t.pinned(r.now, key))
 	return nil
 }
 
@@ -156,7 +164,7 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 		r.markStale = r.markStale || p != nil
 		entries[i] = r.show(held.Key, held, p)
 		if entries[i] == nil {
-			// Return a tombstone as a placeholder, because the caller would take a
+			// Return a tombstone as a placeholder, because the caller would mistake a
 			// short page for the end of the list.
 			entries[i] = &store.Entry{Key: held.Key, Tombstone: true}
 		}
@@ -175,7 +183,8 @@ func (r *Reader) show(key store.Key, held *store.Entry, p *pin) *store.Entry {
 		r.oldest = p
 	}
 	live := func(e *store.Entry) bool { return e != nil && e.Live(r.now.Wall) }
-	if version(p.entry) != version(held) && (live(p.entry) || live(held)) && len(r.Stale) < MaxStaleReads {
+	differs := version(p.entry) != version(held) && (live(p.entry) || live(held))
+	if differs && len(r.Stale) < MaxStaleReads {
 		r.Stale = append(r.Stale, StaleRead{Key: key, Shown: p.entry, Held: held, Profile: r.Profile, List: r.listed})
 	}
 	return p.entry

@@ -51,7 +51,13 @@ type Table struct {
 // st. The caller must pass the node's arrivals, events and read views to
 // Arrived, Observe and Advance. Reads may begin after the first Advance.
 func NewTable(cfg Config, n node.Config, st store.Store) *Table {
-	return &Table{node: n, store: st, view: &node.ReadView{}, settings: &Settings{Config: cfg}, newSettings: true}
+	return &Table{
+		node:        n,
+		store:       st,
+		view:        &node.ReadView{},
+		settings:    &Settings{Config: cfg},
+		newSettings: true,
+	}
 }
 
 // Settings returns the profile settings as of the latest view.
@@ -89,6 +95,7 @@ func (t *Table) Advance(view *node.ReadView) error {
 		t.reveal() // old entries from a view that is not caught up could resurrect deleted keys
 		return nil
 	}
+
 	t.cached.sweep(view.Clock)
 	t.hidden.sweep(view.Clock)
 	t.unlisted.sweep(view.Clock)
@@ -138,7 +145,7 @@ type CachedRead struct {
 func (t *Table) Cached(now clock.Reading) []CachedRead {
 	var all []CachedRead
 	for e := t.cached.byAge.Front(); e != nil; e = e.Next() {
-		if p := e.Value.(keyedPin); !p.over(now) {
+		if p := e.Value.(keyedPin); !p.expired(now) {
 			all = append(all, CachedRead{Key: p.key, Entry: p.entry, Left: p.ttl - p.elapsed(now)})
 		}
 	}
@@ -173,15 +180,16 @@ func (t *Table) hide(before *node.ReadView, a node.Arrival) error {
 		return err
 	}
 	now := t.view.Clock
-	freeze := func(set *pins, delay time.Duration) {
+	pinFor := func(set *pins, delay time.Duration) {
 		if t.hiding(set, now, a.Key) == nil {
-			set.add(a.Key, t.newPin(now, before, replaced, now.Ahead(a.Version.Timestamp)+delay))
+			ttl := now.Ahead(a.Version.Timestamp) + delay
+			set.add(a.Key, t.newPin(now, before, replaced, ttl))
 		}
 	}
 	get, list := t.delays(a.Key)
-	freeze(&t.unlisted, list)
+	pinFor(&t.unlisted, list)
 	if t.isRemote(a.Version.Origin) {
-		freeze(&t.hidden, get)
+		pinFor(&t.hidden, get)
 	}
 	return nil
 }
@@ -205,6 +213,7 @@ func (t *Table) hiding(set *pins, now clock.Reading, key store.Key) *pin {
 	return p
 }
 
+// bound returns the greatest staleness that hidden and unlisted pins may cause for key.
 func (t *Table) bound(key store.Key) time.Duration {
 	if t.settings.Of(key.Namespace) == WorkersKV {
 		return min(t.node.PropagationBound, maxListLag)
@@ -234,6 +243,7 @@ func replicationDelay(random uint64) time.Duration {
 	return halvings*replicationHalfLife + time.Duration(random>>8)%replicationHalfLife
 }
 
+// isRemote reports whether o belongs to a member of another region.
 func (t *Table) isRemote(o store.Origin) bool {
 	m, ok := t.view.Epoch.Member(o.Node)
 	return ok && m.Region != t.node.Region
@@ -257,13 +267,14 @@ func (t *Table) revealOwnWrites(before store.VersionVector) error {
 	return nil
 }
 
+// revealLog reveals the keys of the rows of last.Origin in the range (after, last.Seq].
 func (t *Table) revealLog(after uint64, last store.Dot) error {
 	trimmed, err := t.store.Trimmed()
 	if err != nil {
 		return err
 	}
 	if trimmed.At(last.Origin) > after {
-		// The log records that name the keys have been trimmed, so assume that
+		// The rows that name the keys have been trimmed, so assume that
 		// every key was written.
 		t.cached.removeAll()
 		t.hidden.removeAll()

@@ -46,14 +46,22 @@ func (r *replica) check(errs ...error) {
 
 // wait lets d pass, and publishes a view.
 func (r *replica) wait(d time.Duration) {
-	r.now.Wall = r.now.Wall + int64(d)
-	r.now.Mono = r.now.Mono + d
+	r.now.Wall += int64(d)
+	r.now.Mono += d
 	entries, err := r.disk.Snapshot()
 	vector, vectorErr := r.disk.VersionVector()
 	resolved := clock.Timestamp{Wall: r.now.Wall - int64(r.lag)}
 	r.view = node.ReadView{
-		Entries: entries, Vector: vector, Resolved: resolved, AckedThrough: resolved, Clock: r.now,
-		Epoch: membership.Epoch{Members: []membership.Member{{Node: far, Region: "there"}, {Node: near, Region: "here"}, {Node: self, Region: "here"}}},
+		Entries:      entries,
+		Vector:       vector,
+		Resolved:     resolved,
+		AckedThrough: resolved,
+		Clock:        r.now,
+		Epoch: membership.Epoch{Members: []membership.Member{
+			{Node: far, Region: "there"},
+			{Node: near, Region: "here"},
+			{Node: self, Region: "here"},
+		}},
 	}
 	r.check(err, vectorErr, r.table.Advance(new(r.view)))
 }
@@ -61,7 +69,14 @@ func (r *replica) wait(d time.Duration) {
 // receive applies a write that was made age ago.
 func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
 	v := store.Version{Timestamp: clock.Timestamp{Wall: r.now.Wall - int64(age)}, Origin: store.Origin{Node: from}}
-	e := &store.Entry{Key: w.Key, Value: w.Value, Manifest: w.Manifest, Tombstone: w.Delete, Version: v, Seq: r.view.Vector.At(v.Origin) + 1}
+	e := &store.Entry{
+		Key:       w.Key,
+		Value:     w.Value,
+		Manifest:  w.Manifest,
+		Tombstone: w.Delete,
+		Version:   v,
+		Seq:       r.view.Vector.At(v.Origin) + 1,
+	}
 	b := r.disk.NewBatch()
 	if old, _ := b.Get(e.Key); e.Supersedes(old) {
 		r.check(b.Put(e))
@@ -71,7 +86,8 @@ func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
 			r.table.Arrived(node.Arrival{Key: e.Key, Version: v})
 		}
 	}
-	r.check(b.Log(v.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: v.Timestamp}), b.SetSeq(v.Origin, e.Seq), b.Commit(true), b.Close())
+	row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: v.Timestamp}
+	r.check(b.Log(v.Origin, row), b.SetSeq(v.Origin, e.Seq), b.Commit(true), b.Close())
 	r.wait(1)
 }
 
@@ -126,7 +142,7 @@ func eachProfile(t *testing.T, test func(*testing.T, *replica)) {
 	}
 }
 
-func TestAnswerStatesTheAgeOfItsPin(t *testing.T) {
+func TestResponseStatesTheAgeOfItsPin(t *testing.T) {
 	eachProfile(t, func(t *testing.T, r *replica) {
 		r.want("k", "")
 		r.receive(far, 0, put("k", "new"))
@@ -162,11 +178,11 @@ func TestCachedListsWhatGetsRepeat(t *testing.T) {
 	r.want("there", "v")
 	got := r.table.Cached(r.now)
 	if len(got) != 2 || got[0] != (profile.CachedRead{Key: key("absent"), Left: 50 * time.Second}) || string(got[1].Entry.Value) != "v" {
-		t.Errorf("the cache has %+v", got)
+		t.Errorf("the cache has %+v, want the absent key with 50 s left, and then the value", got)
 	}
 	later := clock.Reading{Wall: r.now.Wall + int64(50*time.Second), Mono: r.now.Mono + 50*time.Second}
 	if late, again := r.table.Cached(later), r.table.Cached(r.now); len(late) != 1 || len(again) != 2 {
-		t.Errorf("the cache has %+v after 50 s, and then %+v at the earlier time", late, again)
+		t.Errorf("the cache has %+v after 50 s, and then %+v at the earlier time, want 1 and 2 reads", late, again)
 	}
 }
 
@@ -273,24 +289,27 @@ func TestHidingEndsAtThePropagationBound(t *testing.T) {
 	r.want("k", "new")
 }
 
-func TestSeedDecidesTheMoment(t *testing.T) {
-	moment := func(seed uint64, start time.Duration) (seconds int) {
+func TestSeedDecidesHowLongAWriteIsHidden(t *testing.T) {
+	hiddenFor := func(seed uint64, start time.Duration) (seconds int) {
 		r := newReplica(t, profile.Config{Default: profile.Adversarial, Seed: seed})
 		r.wait(start)
-		for r.receive(far, 0, put("k", "v")); r.get(r.reader(), "k") == "" && seconds < 100; seconds++ {
+		r.receive(far, 0, put("k", "v"))
+		for r.get(r.reader(), "k") == "" && seconds < 100 {
 			r.wait(time.Second)
+			seconds++
 		}
 		return seconds
 	}
 	seen := map[int]bool{}
 	for seed := range uint64(50) {
-		first, again := moment(seed, 0), moment(seed, time.Hour)
-		if seen[first] = true; first != again || first < 30 || first > 60 {
+		first, again := hiddenFor(seed, 0), hiddenFor(seed, time.Hour)
+		seen[first] = true
+		if first != again || first < 30 || first > 60 {
 			t.Errorf("seed %d hides for %d s, then %d s; want twice the same, from 30 to 60", seed, first, again)
 		}
 	}
 	if len(seen) < 15 {
-		t.Errorf("50 seeds give %d moments, want at least 15", len(seen))
+		t.Errorf("50 seeds give %d durations, want at least 15", len(seen))
 	}
 }
 
@@ -373,7 +392,8 @@ func TestFullTableEvictsTheOldest(t *testing.T) {
 			r.wait(time.Minute) // makes room
 		}
 		counted := r.table.Evictions()
-		if r.table.Age(time.Minute); r.table.Evictions() != counted {
+		r.table.Age(time.Minute)
+		if r.table.Evictions() != counted {
 			t.Errorf("Age changed the count of evictions from %d to %d", counted, r.table.Evictions())
 		}
 	})
@@ -395,7 +415,7 @@ func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
 			}
 			shown = got
 			since = second + 1
-			jumps = jumps + 1
+			jumps++
 		}
 	}
 	if jumps < 3 {
