@@ -59,7 +59,12 @@ func (a *Account) namespaces(ctx context.Context, limit int64) ([]Namespace, err
 	held := bounded.Total{Limit: limit}
 	for page := 1; ; page++ {
 		r := a.request(http.MethodGet, "namespaces")
-		r.query = url.Values{"per_page": {strconv.Itoa(perPage)}, "page": {strconv.Itoa(page)}, "order": {"title"}, "direction": {"asc"}}
+		r.query = url.Values{
+			"per_page":  {strconv.Itoa(perPage)},
+			"page":      {strconv.Itoa(page)},
+			"order":     {"title"},
+			"direction": {"asc"},
+		}
 		var some []Namespace
 		if _, err := a.call(ctx, r, &some); err != nil {
 			return nil, err
@@ -138,11 +143,13 @@ func (a *Account) Get(ctx context.Context, id, key string) (e Entry, err error) 
 	r := a.request(http.MethodGet, "namespaces", id, "values", key)
 	r.setHeader(headerMetadata, "true")
 	e.Info, err = a.client.call(ctx, r, func(resp *http.Response) (err error) {
-		if resp.StatusCode != http.StatusOK || (a.endpoint == ClientPort && resp.Header.Get("Hearsay-Version") == "") {
+		wrongServer := a.endpoint == ClientPort && resp.Header.Get(headerVersion) == ""
+		if resp.StatusCode != http.StatusOK || wrongServer {
 			env, err := r.readEnvelope(resp)
 			return cmp.Or(err, env.failure(r, resp))
 		}
-		if e.Expiration, err = strconv.ParseInt(cmp.Or(resp.Header.Get("Expiration"), "0"), 10, 64); err != nil {
+		e.Expiration, err = strconv.ParseInt(cmp.Or(resp.Header.Get("Expiration"), "0"), 10, 64)
+		if err != nil {
 			return fmt.Errorf("invalid expiration from %s: %w", r.base, err)
 		}
 		metadata, err := base64.StdEncoding.DecodeString(resp.Header.Get(headerMetadata))
@@ -172,7 +179,7 @@ func nilIfNull(text []byte) json.RawMessage {
 // Put writes a key.
 func (a *Account) Put(ctx context.Context, id, key string, value []byte, opts ...WriteOption) (Info, error) {
 	r := a.request(http.MethodPut, "namespaces", id, "values", key)
-	o := collect(opts)
+	o := applyOptions(opts)
 	r.body = bytes.NewReader(value)
 	r.query = o.query
 	r.setHeader(headerRequestID, o.requestID)
@@ -193,7 +200,7 @@ func (a *Account) Put(ctx context.Context, id, key string, value []byte, opts ..
 // Delete deletes a key, which need not exist.
 func (a *Account) Delete(ctx context.Context, id, key string, opts ...WriteOption) (Info, error) {
 	r := a.request(http.MethodDelete, "namespaces", id, "values", key)
-	r.setHeader(headerRequestID, collect(opts).requestID)
+	r.setHeader(headerRequestID, applyOptions(opts).requestID)
 	env, err := a.call(ctx, r, nil)
 	return env.info, err
 }
@@ -269,7 +276,13 @@ func (a *Account) writeBulk(ctx context.Context, method, id string, items any) (
 
 // request returns a request for a path below …/storage/kv, given as unescaped segments.
 func (a *Account) request(method string, segments ...string) *request {
-	r := &request{base: a.client.URL, endpoint: a.endpoint, method: method, path: a.path + "/storage/kv", write: method != http.MethodGet}
+	r := &request{
+		base:     a.client.URL,
+		endpoint: a.endpoint,
+		method:   method,
+		path:     a.path + "/storage/kv",
+		write:    method != http.MethodGet,
+	}
 	for _, s := range segments {
 		// url.PathEscape would leave characters such as "+", which some servers decode.
 		r.path += "/" + strings.ReplaceAll(url.QueryEscape(s), "+", "%20")
@@ -327,7 +340,8 @@ func (env envelope) failure(r *request, resp *http.Response) error {
 	}
 	message := cmp.Or(env.Errors[0].Message, resp.Status)
 	// The REST API words some errors as "put: 'reason'". The caller knows the operation.
-	if op, quoted, ok := strings.Cut(message, ": '"); ok && !strings.ContainsAny(op, `."`) && strings.HasSuffix(quoted, "'") {
+	op, quoted, ok := strings.Cut(message, ": '")
+	if ok && !strings.ContainsAny(op, `."`) && strings.HasSuffix(quoted, "'") {
 		message = strings.TrimSuffix(quoted, "'")
 	}
 	return r.failure(resp, env.Errors[0].Code, message)

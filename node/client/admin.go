@@ -42,6 +42,9 @@ type Admin struct {
 	Timeout time.Duration
 }
 
+// defaultAdminTimeout is the default of Admin.Timeout.
+const defaultAdminTimeout = 10 * time.Second
+
 // NewAdmin returns an Admin with default settings for the admin port at url.
 func NewAdmin(url string) *Admin { return &Admin{URL: strings.TrimSuffix(url, "/")} }
 
@@ -63,7 +66,8 @@ func (a *Admin) Status(ctx context.Context) (s Status, err error) {
 
 // Hurry is like Status, but also makes the node fetch the writes that wait for a batch in other regions.
 func (a *Admin) Hurry(ctx context.Context) (s Status, err error) {
-	err = a.call(ctx, a.request(http.MethodGet, StatusPath, url.Values{"hurry": {""}}, nil), 0, &s, func() bool { return s.ID != "" })
+	r := a.request(http.MethodGet, StatusPath, url.Values{"hurry": {""}}, nil)
+	err = a.call(ctx, r, 0, &s, func() bool { return s.ID != "" })
 	return s, err
 }
 
@@ -100,7 +104,8 @@ const initWait = 20 * time.Second
 // or a node at its --join addresses, already knows a cluster. It then fails
 // unless the node reaches a member of that cluster. It is safe to repeat.
 func (a *Admin) Init(ctx context.Context) (result InitResponse, err error) {
-	err = a.call(ctx, a.request(http.MethodPost, InitPath, nil, nil), initWait, &result, func() bool { return result.ClusterID != "" })
+	r := a.request(http.MethodPost, InitPath, nil, nil)
+	err = a.call(ctx, r, initWait, &result, func() bool { return result.ClusterID != "" })
 	return result, err
 }
 
@@ -138,7 +143,8 @@ type RecoveryMember struct {
 
 // Recover checks or starts a recovery. Repeat it until the response is Complete.
 func (a *Admin) Recover(ctx context.Context, in RecoverRequest) (result RecoverResponse, err error) {
-	err = a.call(ctx, a.request(http.MethodPost, RecoverPath, nil, in), 0, &result, func() bool { return result.Replaces != "" })
+	r := a.request(http.MethodPost, RecoverPath, nil, in)
+	err = a.call(ctx, r, 0, &result, func() bool { return result.Replaces != "" })
 	return result, err
 }
 
@@ -164,7 +170,8 @@ type ForgetResponse struct {
 // Forget starts to remove members. The removal is complete when Status shows a later epoch without them.
 // Member.Forgetting says whether it is still pending.
 func (a *Admin) Forget(ctx context.Context, in ForgetRequest) (result ForgetResponse, err error) {
-	err = a.call(ctx, a.request(http.MethodPost, ForgetPath, nil, in), 0, &result, func() bool { return len(result.IDs) > 0 })
+	r := a.request(http.MethodPost, ForgetPath, nil, in)
+	err = a.call(ctx, r, 0, &result, func() bool { return len(result.IDs) > 0 })
 	return result, err
 }
 
@@ -189,8 +196,8 @@ func (a *Admin) Drain(ctx context.Context, wait time.Duration) (result DrainResp
 // CancelDrain makes a draining node stay. It fails unless that is certain within wait.
 func (a *Admin) CancelDrain(ctx context.Context, wait time.Duration) error {
 	var result DrainResponse
-	return a.call(ctx, a.request(http.MethodDelete, DrainPath, waitQuery(wait), nil),
-		wait, &result, func() bool { return result.Cancelled })
+	r := a.request(http.MethodDelete, DrainPath, waitQuery(wait), nil)
+	return a.call(ctx, r, wait, &result, func() bool { return result.Cancelled })
 }
 
 func waitQuery(wait time.Duration) url.Values {
@@ -209,7 +216,7 @@ func (a *Admin) request(method, path string, query url.Values, body any) *reques
 // an error, even one from the wrong server, so the function confirmed must
 // check that out has the fields of a real result.
 func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out any, confirmed func() bool) error {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, 10*time.Second)+wait)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, defaultAdminTimeout)+wait)
 	defer cancel()
 	resp, err := a.open(ctx, r)
 	if err != nil {

@@ -108,8 +108,12 @@ const UnknownStaleness time.Duration = math.MaxInt64
 
 func infoOf(h http.Header) Info {
 	info := Info{
-		Node: h.Get("Hearsay-Node"), Region: h.Get("Hearsay-Region"), Version: h.Get("Hearsay-Version"),
-		Consistency: h.Get("Hearsay-Consistency"), Profile: h.Get("Hearsay-Profile"), Hidden: h.Get("Hearsay-Hidden") != "",
+		Node:        h.Get(headerNode),
+		Region:      h.Get("Hearsay-Region"),
+		Version:     h.Get(headerVersion),
+		Consistency: h.Get("Hearsay-Consistency"),
+		Profile:     h.Get("Hearsay-Profile"),
+		Hidden:      h.Get("Hearsay-Hidden") != "",
 	}
 	if text := h.Get("Hearsay-Staleness"); text != "" {
 		var err error
@@ -146,7 +150,7 @@ type writeOptions struct {
 	requestID string
 }
 
-func collect(opts []WriteOption) writeOptions {
+func applyOptions(opts []WriteOption) writeOptions {
 	o := writeOptions{query: url.Values{}}
 	for _, opt := range opts {
 		opt(&o)
@@ -176,6 +180,10 @@ func RequestID(id string) WriteOption {
 }
 
 const (
+	headerNode            = "Hearsay-Node"
+	headerVersion         = "Hearsay-Version"
+	headerWait            = "Hearsay-Wait"
+	headerNamespace       = "X-KV-Namespace"
 	headerBookmark        = "Hearsay-Bookmark"
 	headerBindingMetadata = "CF-KV-Metadata"
 	headerRequestID       = "Hearsay-Request"
@@ -206,16 +214,17 @@ func (c *Client) GetTo(ctx context.Context, namespace, key string, w io.Writer) 
 // Put writes a key.
 func (c *Client) Put(ctx context.Context, namespace, key string, value []byte, opts ...WriteOption) (Info, error) {
 	r := c.binding(http.MethodPut, namespace, key)
-	o := collect(opts)
+	o := applyOptions(opts)
 	r.body = bytes.NewReader(value)
 	r.query = o.query
 	r.setHeader(headerRequestID, o.requestID)
 	if o.metadata != nil {
-		var line bytes.Buffer // a header cannot contain line breaks
+		// A header can contain neither line breaks nor the character DEL.
+		var line bytes.Buffer
 		if err := json.Compact(&line, o.metadata); err != nil {
 			return Info{}, err
 		}
-		r.setHeader(headerBindingMetadata, strings.ReplaceAll(line.String(), "\x7f", `\u007f`)) // nor DEL
+		r.setHeader(headerBindingMetadata, strings.ReplaceAll(line.String(), "\x7f", `\u007f`))
 	}
 	return c.callBinding(ctx, r, nil)
 }
@@ -223,7 +232,7 @@ func (c *Client) Put(ctx context.Context, namespace, key string, value []byte, o
 // Delete deletes a key, which need not exist.
 func (c *Client) Delete(ctx context.Context, namespace, key string, opts ...WriteOption) (Info, error) {
 	r := c.binding(http.MethodDelete, namespace, key)
-	r.setHeader(headerRequestID, collect(opts).requestID)
+	r.setHeader(headerRequestID, applyOptions(opts).requestID)
 	return c.callBinding(ctx, r, nil)
 }
 
@@ -231,7 +240,8 @@ func (c *Client) Delete(ctx context.Context, namespace, key string, opts ...Writ
 // empty for the first page. Pass next to get the following page; it is empty after the last one.
 func (c *Client) List(ctx context.Context, namespace, prefix, cursor string) (keys []Key, next string, err error) {
 	r := c.binding(http.MethodGet, namespace, "")
-	r.path, r.query = "/", listQuery(prefix, cursor)
+	r.path = "/"
+	r.query = listQuery(prefix, cursor)
 	var page struct {
 		Keys []struct {
 			Name, Metadata string
@@ -273,7 +283,7 @@ func (c *Client) binding(method, namespace, key string) *request {
 	if key != "" {
 		r.path = "/" + url.PathEscape(key)
 	}
-	r.setHeader("X-KV-Namespace", namespace)
+	r.setHeader(headerNamespace, namespace)
 	return r
 }
 
@@ -282,7 +292,7 @@ func (c *Client) callBinding(ctx context.Context, r *request, read func(*http.Re
 	invalid := func(message string) (Info, error) {
 		return Info{}, &Error{URL: c.URL, Endpoint: ClientPort, Status: http.StatusBadRequest, Code: kv.CodeInvalid, Message: message}
 	}
-	switch namespace := r.header.Get("X-KV-Namespace"); {
+	switch namespace := r.header.Get(headerNamespace); {
 	case r.path == "": // a GET without a key would return a listing
 		return invalid("the key is empty")
 	case namespace == "" || namespace != strings.TrimSpace(namespace): // HTTP would trim it
@@ -290,8 +300,9 @@ func (c *Client) callBinding(ctx context.Context, r *request, read func(*http.Re
 	case strings.Contains(c.URL, "/client/v4") || strings.Contains(c.URL, "/nodes/"): // the path would become part of the key
 		return invalid("the URL must be that of a client port, without a path")
 	}
+
 	return c.call(ctx, r, func(resp *http.Response) error {
-		fromNode := resp.Header.Get("Hearsay-Node") != ""
+		fromNode := resp.Header.Get(headerNode) != ""
 		switch {
 		case resp.StatusCode == http.StatusOK && fromNode && read != nil:
 			return read(resp)
@@ -319,6 +330,7 @@ func (c *Client) call(ctx context.Context, r *request, handle func(*http.Respons
 		return Info{}, err
 	}
 	defer resp.Body.Close()
+
 	if c.Session != nil {
 		c.Session.Bookmark = cmp.Or(resp.Header.Get(headerBookmark), c.Session.Bookmark)
 	}
@@ -337,10 +349,10 @@ func (c *Client) addSettings(r *request) {
 	}
 	if r.write {
 		r.setHeader("Hearsay-Write", string(c.Level))
-		r.setHeader("Hearsay-Wait", seconds(c.WriteWait))
+		r.setHeader(headerWait, seconds(c.WriteWait))
 		return
 	}
-	r.setHeader("Hearsay-Wait", seconds(c.ReadWait))
+	r.setHeader(headerWait, seconds(c.ReadWait))
 	r.setHeader("Hearsay-Max-Staleness", seconds(c.MaxStaleness))
 	if c.RefuseStale {
 		r.setHeader("Hearsay-On-Stale", "refuse")

@@ -49,10 +49,12 @@ func TestKeys(t *testing.T) {
 		if err != nil || put.Version == "" {
 			t.Fatalf("%s: Put = %+v, %v; want a version", name, put, err)
 		}
-		if e, err := kv.Get(ctx, ns.ID, key); err != nil || string(e.Value) != value || string(e.Metadata) != metadata || e.Version != put.Version {
+		e, err := kv.Get(ctx, ns.ID, key)
+		if err != nil || string(e.Value) != value || string(e.Metadata) != metadata || e.Version != put.Version {
 			t.Errorf("%s: Get = %+v, %v; want what was put", name, e, err)
 		}
-		if keys, next, err := kv.List(ctx, ns.ID, "a/", ""); err != nil || next != "" || len(keys) != 1 || keys[0].Name != key || keys[0].Expiration == 0 || keys[0].Metadata == nil {
+		keys, next, err := kv.List(ctx, ns.ID, "a/", "")
+		if err != nil || next != "" || len(keys) != 1 || keys[0].Name != key || keys[0].Expiration == 0 || keys[0].Metadata == nil {
 			t.Errorf("%s: List = %+v, %q, %v; want the key with its expiration and metadata", name, keys, next, err)
 		}
 		if _, err := kv.Delete(ctx, ns.ID, key); err != nil {
@@ -71,7 +73,12 @@ func TestKeys(t *testing.T) {
 }
 
 func TestStatusesMatchSentinels(t *testing.T) {
-	sentinels := map[int]error{412: client.ErrBookmarkLost, 429: client.ErrRateLimited, 503: client.ErrUnavailable, 504: client.ErrUnconfirmed}
+	sentinels := map[int]error{
+		http.StatusPreconditionFailed: client.ErrBookmarkLost,
+		http.StatusTooManyRequests:    client.ErrRateLimited,
+		http.StatusServiceUnavailable: client.ErrUnavailable,
+		http.StatusGatewayTimeout:     client.ErrUnconfirmed,
+	}
 	for status := range sentinels {
 		_, err := client.New(serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			api.WriteJSON(w, status, api.ErrorEnvelope(10001, "put: 'the reason'"))
@@ -90,17 +97,17 @@ func TestOtherServersConfirmNothing(t *testing.T) {
 	ctx := t.Context()
 	c := client.New(url)
 	admin := client.NewAdmin(url)
-	second := func(_ any, err error) error { return err }
+	errorOf := func(_ any, err error) error { return err }
 	for name, err := range map[string]error{
-		"Get":         second(c.Get(ctx, "n", "k")),
-		"Put":         second(c.Put(ctx, "n", "k", nil)),
-		"Account.Get": second(c.Account().Get(ctx, "n", "k")),
-		"Account.Put": second(c.Account().Put(ctx, "n", "k", nil)),
-		"Ready":       second(admin.Ready(ctx)),
-		"Status":      second(admin.Status(ctx)),
-		"Init":        second(admin.Init(ctx)),
-		"Forget":      second(admin.Forget(ctx, client.ForgetRequest{})),
-		"Drain":       second(admin.Drain(ctx, time.Minute)),
+		"Get":         errorOf(c.Get(ctx, "n", "k")),
+		"Put":         errorOf(c.Put(ctx, "n", "k", nil)),
+		"Account.Get": errorOf(c.Account().Get(ctx, "n", "k")),
+		"Account.Put": errorOf(c.Account().Put(ctx, "n", "k", nil)),
+		"Ready":       errorOf(admin.Ready(ctx)),
+		"Status":      errorOf(admin.Status(ctx)),
+		"Init":        errorOf(admin.Init(ctx)),
+		"Forget":      errorOf(admin.Forget(ctx, client.ForgetRequest{})),
+		"Drain":       errorOf(admin.Drain(ctx, time.Minute)),
 		"CancelDrain": admin.CancelDrain(ctx, time.Minute),
 	} {
 		if !errors.Is(err, client.ErrWrongEndpoint) {
@@ -113,7 +120,8 @@ func TestNoResponseSaysWhetherAWriteMayApply(t *testing.T) {
 	dies := serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	for url, sent := range map[string]bool{dies: true, "http://127.0.0.1:0": false} {
 		_, err := client.New(url).Put(t.Context(), "n", "k", nil)
-		if e, ok := errors.AsType[*client.NoResponseError](err); !ok || e.Sent != sent || strings.Contains(err.Error(), "may still take effect") != sent {
+		e, ok := errors.AsType[*client.NoResponseError](err)
+		if !ok || e.Sent != sent || strings.Contains(err.Error(), "may still take effect") != sent {
 			t.Errorf("Put at %s: %v, want a NoResponseError with Sent = %t", url, err, sent)
 		}
 	}
@@ -144,7 +152,8 @@ func TestUnsentWrite(t *testing.T) {
 		"invalid header":   {t.Context(), client.Client{URL: url, Token: "sword\nfish"}},
 	} {
 		_, err := tt.client.Put(tt.ctx, "notes", "k", nil)
-		if e, ok := errors.AsType[*client.NoResponseError](err); !ok || e.Sent || strings.Contains(err.Error(), "may still") || strings.Contains(err.Error(), "sword") {
+		e, ok := errors.AsType[*client.NoResponseError](err)
+		if !ok || e.Sent || strings.Contains(err.Error(), "may still") || strings.Contains(err.Error(), "sword") {
 			t.Errorf("%s: Put = %v, want an error for a request that was not sent, without the token", name, err)
 		}
 	}
@@ -154,7 +163,7 @@ func TestTokenDoesNotFollowARedirect(t *testing.T) {
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("the client has followed a redirect") })
 	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if got := r.Header.Get("Authorization"); got != "Bearer secret" {
-			t.Errorf("Authorization is %q", got)
+			t.Errorf("Authorization is %q, want the token", got)
 		}
 		http.Redirect(w, r, elsewhere, http.StatusTemporaryRedirect)
 	})

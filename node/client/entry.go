@@ -107,10 +107,15 @@ func MergeConflicts(lists []Conflicts) []MergedConflict {
 		}
 	}
 	order := func(a, b MergedConflict) int {
-		return cmp.Or(cmp.Compare(a.Loser.Version, b.Loser.Version), cmp.Compare(a.Winner.Version, b.Winner.Version),
-			cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Key, b.Key))
+		return cmp.Or(
+			cmp.Compare(a.Loser.Version, b.Loser.Version),
+			cmp.Compare(a.Winner.Version, b.Winner.Version),
+			cmp.Compare(a.Namespace, b.Namespace),
+			cmp.Compare(a.Key, b.Key),
+		)
 	}
 	slices.SortStableFunc(all, order)
+
 	unique := all[:0]
 	for _, c := range all {
 		last := len(unique) - 1

@@ -36,15 +36,16 @@ func (f Freshness) DescribeUnreachable() string {
 	var parts []string
 	for _, region := range slices.Sorted(maps.Keys(byRegion)) {
 		var names []string
-		least := *byRegion[region][0].Unreachable
+		shortest := *byRegion[region][0].Unreachable
 		for _, m := range byRegion[region] {
-			names, least = append(names, m.Label()), min(least, *m.Unreachable)
+			names = append(names, m.Label())
+			shortest = min(shortest, *m.Unreachable)
 		}
 		who := strings.Join(names, ", ")
 		if !slices.ContainsFunc(f.Members, func(m Member) bool { return m.Region == region && m.Unreachable == nil }) {
 			who = fmt.Sprintf("region %s (%s)", region, who)
 		}
-		parts = append(parts, fmt.Sprintf("%s for about %v", who, time.Duration(max(least, 1))*time.Second))
+		parts = append(parts, fmt.Sprintf("%s for about %v", who, time.Duration(max(shortest, 1))*time.Second))
 	}
 	return strings.Join(parts, " and ")
 }

@@ -6,16 +6,21 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"time"
 )
 
 // Probe returns nil if the node serves reads and accepts writes, and otherwise ErrUnavailable. Unlike the
 // other methods, it needs a.URL to be the node's monitor port, and works without a token. The error has
 // the node's reason only if the token has the scope metrics, or if the node has no tokens.
 func (a *Admin) Probe(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, 10*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, defaultAdminTimeout))
 	defer cancel()
-	r := &request{base: a.URL, endpoint: MonitorPort, method: http.MethodGet, path: "/readyz", query: url.Values{"write": {"true"}}}
+	r := &request{
+		base:     a.URL,
+		endpoint: MonitorPort,
+		method:   http.MethodGet,
+		path:     "/readyz",
+		query:    url.Values{"write": {"true"}},
+	}
 	resp, err := r.send(ctx, a.Transport, a.Token)
 	if err != nil {
 		return err
@@ -25,11 +30,12 @@ func (a *Admin) Probe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var result struct {
 		Ready bool
 		Why   string
 	}
-	if len(body) == 0 {
+	if len(body) == 0 { // the node reveals only the status code to this client
 		result.Ready = true
 		if resp.StatusCode == http.StatusServiceUnavailable {
 			result.Why = "the node is not ready; it tells the reason to a token with the scope metrics"

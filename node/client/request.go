@@ -54,6 +54,7 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper, token s
 	if token != "" {
 		r.setHeader("Authorization", "Bearer "+token)
 	}
+
 	// An http.Transport sends nothing before it reports a connection. Any other transport may not
 	// report one, and counts as having sent the request unless it is known to be still connecting.
 	var unsent atomic.Bool
@@ -70,9 +71,13 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper, token s
 	if r.header != nil {
 		req.Header = r.header
 	}
+
 	// Following a redirect would turn a write into a GET, which would seem to succeed, and could
 	// disclose the token.
-	c := http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	c := http.Client{
+		Transport:     transport,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 	resp, err := c.Do(req)
 	if err != nil {
 		return nil, r.noResponse(err, !unsent.Load())

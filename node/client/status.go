@@ -230,7 +230,7 @@ type Disk struct {
 	Damaged bool `json:"damaged,omitempty"`
 	// SyncInterval is how long a write that was acknowledged at level Local may
 	// remain unsynced, so that a crash would lose it. It is 0 if every write is
-	// synced before its acknowledgement.
+	// synced before its acknowledgment.
 	SyncInterval float64 `json:"sync_interval_seconds"`
 }
 
@@ -261,9 +261,9 @@ type Network struct {
 func (n Network) Problems() []string {
 	var all []string
 	if n.Isolated > 0 {
-		lasts := time.Duration(n.Isolated * float64(time.Second)).Round(time.Second)
+		duration := time.Duration(n.Isolated * float64(time.Second)).Round(time.Second)
 		all = append(all,
-			fmt.Sprintf("has reached no other member for %v: either its own network has failed, or all other members are down", lasts))
+			fmt.Sprintf("has reached no other member for %v: either its own network has failed, or all other members are down", duration))
 	}
 	if n.Unreachable != "" {
 		all = append(all,

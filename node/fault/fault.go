@@ -161,6 +161,7 @@ func Decode(object map[string]any) (Fault, error) {
 	times := map[string]*time.Duration{"at": &f.At, "for": &f.For, "ends_in": &f.EndsIn}
 	nodes := map[string]*[]string{"on": &f.On, "from": &f.From, "to": &f.To, "by": &f.By}
 	params := map[string]string{}
+
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		text := fmt.Sprint(object[key])
 		switch list, isList := object[key].([]any); {

@@ -56,10 +56,12 @@ func TestRoundTrip(t *testing.T) {
 			func(p fault.Param) int64 { return p.Max },
 		} {
 			for _, p := range fault.Params(s) {
-				if p.Name == "" || p.Help == "" || p.Min >= p.Max || (!p.Required && (p.Default < p.Min || p.Default > p.Max)) {
+				badDefault := !p.Required && (p.Default < p.Min || p.Default > p.Max)
+				if p.Name == "" || p.Help == "" || p.Min >= p.Max || badDefault {
 					t.Fatalf("%T has a parameter with a missing or malformed tag: %+v", s, p)
 				}
-				if s = p.With(s, choose(p)); p.Get(s) != choose(p) {
+				s = p.With(s, choose(p))
+				if p.Get(s) != choose(p) {
 					t.Errorf("%T.%s is %d, want %d", s, p.Name, p.Get(s), choose(p))
 				}
 			}
@@ -139,7 +141,7 @@ func TestZeroFaultHasAString(t *testing.T) {
 func TestValidateRejectsOtherSpecs(t *testing.T) {
 	for _, s := range []fault.Spec{nil, &fault.NetCut{}, fault.NetLoss{Probability: 2}} {
 		if (fault.Fault{Spec: s}).Validate() == nil {
-			t.Errorf("%#v is valid", s)
+			t.Errorf("Validate of %#v = nil, want an error", s)
 		}
 	}
 }

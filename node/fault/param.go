@@ -66,11 +66,25 @@ type unitInfo struct {
 
 func (u Unit) info() unitInfo {
 	return [...]unitInfo{
-		UnitBool:      {reflect.TypeFor[bool](), "true", 0, nil},
-		UnitDuration:  {reflect.TypeFor[time.Duration](), "50ms", 0, nil},
-		UnitFraction:  {reflect.TypeFor[Fraction](), "5%", 1e6, []suffix{{"%", 1e4}, {"", 1e6}}},
-		UnitBandwidth: {reflect.TypeFor[Bandwidth](), "10Mbit", 0, []suffix{{"Mbit", 1e6 / 8}, {"Kbit", 1e3 / 8}, {"Gbit", 1e9 / 8}}},
-		UnitPPM:       {reflect.TypeFor[PPM](), "500", 1e3, []suffix{{"", 1e3}}},
+		UnitBool:     {goType: reflect.TypeFor[bool](), example: "true"},
+		UnitDuration: {goType: reflect.TypeFor[time.Duration](), example: "50ms"},
+		UnitFraction: {
+			goType:   reflect.TypeFor[Fraction](),
+			example:  "5%",
+			scale:    1e6,
+			suffixes: []suffix{{"%", 1e4}, {"", 1e6}},
+		},
+		UnitBandwidth: {
+			goType:   reflect.TypeFor[Bandwidth](),
+			example:  "10Mbit",
+			suffixes: []suffix{{"Mbit", 1e6 / 8}, {"Kbit", 1e3 / 8}, {"Gbit", 1e9 / 8}},
+		},
+		UnitPPM: {
+			goType:   reflect.TypeFor[PPM](),
+			example:  "500",
+			scale:    1e3,
+			suffixes: []suffix{{"", 1e3}},
+		},
 	}[u]
 }
 
@@ -89,7 +103,8 @@ func (u Unit) Parse(text string) (int64, bool) {
 	}
 	for _, s := range u.info().suffixes {
 		number, ok := strings.CutSuffix(text, s.text)
-		if v, err := strconv.ParseFloat(number, 64); ok && err == nil && math.Abs(v*s.factor) < math.MaxInt64 {
+		v, err := strconv.ParseFloat(number, 64)
+		if ok && err == nil && math.Abs(v*s.factor) < math.MaxInt64 {
 			return int64(math.Round(v * s.factor)), true
 		}
 	}
@@ -114,7 +129,8 @@ type Param struct {
 	Help     string
 	Unit     Unit
 	Required bool
-	// Default, Min and Max are in the scale that Unit defines, such as nanoseconds for a duration. A required parameter has no default.
+	// Default, Min and Max are in the scale that Unit defines, such as nanoseconds for a duration.
+	// A required parameter has no default.
 	Default, Min, Max int64
 
 	field int // index of the parameter's field in the Spec struct

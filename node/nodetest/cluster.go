@@ -47,7 +47,7 @@ type Cluster struct {
 	gateway  *gateway
 	machines []*chaos.Machine                  // clock, disk and power supply of each node
 	running  []atomic.Pointer[server.Server]   // current incarnation of each node, ordered by region
-	powered  []atomic.Pointer[context.Context] // for each of running, ends as soon as a fault crashes it
+	powered  []atomic.Pointer[context.Context] // for each node, a context that ends when a fault crashes it
 	tempDir  string                            // removed by Close; empty if the caller chose the directory
 
 	releaseCache func() // drops the cluster's reference to the nodes' block cache
@@ -94,6 +94,7 @@ func (c *Cluster) start(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
+
 	c.enableFaults(configs)
 	if c.gateway, err = openGateway(c, cfg.Listen, cfg.UI); err != nil {
 		return err
@@ -101,6 +102,7 @@ func (c *Cluster) start(ctx context.Context, cfg Config) (err error) {
 	if err := c.openNodes(configs); err != nil {
 		return err
 	}
+
 	err = c.awaitReady(ctx, cfg.Progress)
 	if errors.Is(err, node.ErrDiskFull) {
 		return fmt.Errorf("%w: %s has less than %d MiB free", node.ErrDiskFull, cfg.Dir, cfg.Node.DiskReserve>>20)
@@ -119,6 +121,7 @@ func (cfg Config) nodeConfigs() ([]server.Config, error) {
 	if err != nil || portErr != nil {
 		return nil, fmt.Errorf("nodetest: Listen is %q, want an address like 127.0.0.1:0", cfg.Listen)
 	}
+
 	var all []server.Config
 	for _, region := range cfg.Regions {
 		for i := range cfg.NodesPerRegion {
@@ -156,6 +159,7 @@ func (c *Cluster) openNodes(configs []server.Config) error {
 	if err := opening.Wait(); err != nil {
 		return err
 	}
+
 	// Connect every pair of nodes now. Otherwise a node may not learn of another until memberlist's next
 	// state exchange, which is seconds away.
 	nodes := c.Nodes()
@@ -228,7 +232,8 @@ func (c *Cluster) rejoin(i int, cfg server.Config, cause error) error {
 func (c *Cluster) awaitReady(ctx context.Context, progress func(error)) error {
 	ctx, cancel := context.WithTimeout(ctx, readyWait)
 	defer cancel()
-	for tick := time.Tick(pollInterval); ; {
+	tick := time.Tick(pollInterval)
+	for {
 		reason := c.Ready()
 		if reason == nil || errors.Is(reason, node.ErrDiskFull) { // waiting frees no space
 			return reason

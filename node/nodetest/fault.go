@@ -15,8 +15,9 @@ import (
 // Isolate partitions a region or a node from all others, in both directions, until Heal. Clients can still
 // reach it. Isolate panics if there is no such node or region.
 func (c *Cluster) Isolate(name string) {
-	c.node(name)
-	if err := c.Inject(fault.Fault{ID: "isolate-" + name, Spec: fault.NetIsolate{}, On: []string{name}, For: chaos.MaxFor}); err != nil {
+	c.node(name) // panics for an unknown name
+	isolation := fault.Fault{ID: "isolate-" + name, Spec: fault.NetIsolate{}, On: []string{name}, For: chaos.MaxFor}
+	if err := c.Inject(isolation); err != nil {
 		panic("nodetest: " + err.Error())
 	}
 }
@@ -69,7 +70,11 @@ func (c *Cluster) enableFaults(configs []server.Config) {
 		port := http.NewServeMux()
 		port.Handle(client.FaultsPath, c.faults)
 		port.Handle(client.ArrivalsPath, arrivals)
-		cfg.Clock, cfg.Store.FS, cfg.Chaos, cfg.Arrivals = m.Clock(), m.FS(), port, arrivals
+
+		cfg.Clock = m.Clock()
+		cfg.Store.FS = m.FS()
+		cfg.Chaos = port
+		cfg.Arrivals = arrivals
 		cfg.Faults = m.Faults
 	}
 }

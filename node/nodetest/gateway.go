@@ -66,7 +66,8 @@ func (g *gateway) close() {
 func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	if nodes := g.cluster.Nodes(); !slices.Equal(nodes, g.nodes) { // a node has restarted
-		g.nodes, g.handler = nodes, g.routes(nodes)
+		g.nodes = nodes
+		g.handler = g.routes(nodes)
 	}
 	handler := g.handler
 	g.mu.Unlock()
@@ -142,5 +143,6 @@ func (c *Cluster) serveConflicts(w http.ResponseWriter, _ *http.Request) {
 		lists = append(lists, client.Conflicts{Node: n.Identity().Name, Conflicts: n.Conflicts()})
 	}
 	all := client.MergeConflicts(lists)
-	api.WriteJSON(w, http.StatusOK, map[string]any{"conflicts": all[max(0, len(all)-maxShownConflicts):]})
+	latest := all[max(0, len(all)-maxShownConflicts):]
+	api.WriteJSON(w, http.StatusOK, map[string]any{"conflicts": latest})
 }

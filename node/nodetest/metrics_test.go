@@ -13,12 +13,17 @@ import (
 	"hearsay/node/nodetest"
 )
 
+// unbounded is an upper bound that no metric reaches.
+const unbounded = 1e9
+
 // awaitMetric waits until a node has a series that begins with the regular expression series, and whose
 // value is from least to most.
 func awaitMetric(t *testing.T, c *nodetest.Cluster, node, series string, least, most float64) {
 	t.Helper()
 	pattern := regexp.MustCompile(`(?m)^hearsay_` + series + `\S* (\S+)$`)
-	for tick, deadline := time.Tick(20*time.Millisecond), time.After(time.Minute); ; {
+	tick := time.Tick(20 * time.Millisecond)
+	deadline := time.After(time.Minute)
+	for {
 		response, err := http.Get(c.URL() + client.NodesPath + node + "/metrics")
 		if err != nil {
 			t.Fatal(err)
@@ -61,7 +66,7 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 	awaitMetric(t, c, "eu-west-1", `writes_total{level="all"}`, 0, 0)
 	awaitMetric(t, c, "eu-west-1", `write_visibility_seconds_count{source_region="us-east"}`, 4, 4) // with the namespace
 	awaitMetric(t, c, "eu-west-1", `store_entries`, 3, 3)
-	awaitMetric(t, c, "eu-west-1", `fsync_seconds_count`, 3, 1e9)
+	awaitMetric(t, c, "eu-west-1", `fsync_seconds_count`, 3, unbounded)
 	awaitMetric(t, c, "eu-west-1", `peer_behind_writes{peer="us-east-1",peer_id="\w+",peer_region="us-east"}`, 0, 0)
 	awaitMetric(t, c, "us-east-1", `link_window_bytes{peer_region="eu-west"}`, 4<<10, 6<<20)
 	awaitMetric(t, c, "us-east-1", `link_backlog_writes{peer_region="eu-west"}`, 0, 0)
@@ -78,20 +83,20 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 		}
 	}
 
-	// Scrapes go on while the node is stuck in a commit.
+	// Scrapes still work while the node is stuck in a commit.
 	inject(fault.DiskStall{}, "us-east-1")
 	written := make(chan error)
 	go func() {
 		_, err := c.Client("us-east").Put(t.Context(), "notes", "c", []byte("v"))
 		written <- err
 	}()
-	awaitMetric(t, c, "us-east-1", `step_running_seconds`, 0.2, 1e9)
+	awaitMetric(t, c, "us-east-1", `step_running_seconds`, 0.2, unbounded)
 	awaitMetric(t, c, "us-east-1", `faults_active{fault="disk.stall"}`, 1, 1)
 	c.Heal()
 	if err := <-written; err != nil {
 		t.Fatal(err)
 	}
-	awaitMetric(t, c, "us-east-1", `fsync_seconds_sum`, 0.1, 1e9)
+	awaitMetric(t, c, "us-east-1", `fsync_seconds_sum`, 0.1, unbounded)
 
 	inject(fault.ClockStep{By: -time.Hour}, "eu-west-1")
 	awaitMetric(t, c, "eu-west-1", `clock_offset_seconds`, -3601, -3540)
@@ -99,7 +104,7 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 	awaitMetric(t, c, "us-east-1", `clock_offset_seconds`, 0, 0)
 
 	inject(fault.ProcCrash{}, "eu-west-1")
-	awaitMetric(t, c, "us-east-1", `member_unreachable_seconds{peer="eu-west-1"`, 0, 1e9)
+	awaitMetric(t, c, "us-east-1", `member_unreachable_seconds{peer="eu-west-1"`, 0, unbounded)
 }
 
 func TestSaturatedLinkIsReported(t *testing.T) {
@@ -129,7 +134,9 @@ func TestSaturatedLinkIsReported(t *testing.T) {
 		t.Fatalf("the status has the links %+v, %v; want one", status.Links, err)
 	}
 	link := status.Links[0]
-	if link.DeliveryRate < rate/2 || link.DeliveryRate > rate*1.3 || link.WriteRate < size/12 || link.WriteRate > size/7 {
+	deliveryOK := rate/2 <= link.DeliveryRate && link.DeliveryRate <= rate*1.3
+	writeOK := size/12 <= link.WriteRate && link.WriteRate <= size/7
+	if !deliveryOK || !writeOK {
 		t.Errorf("the link is %+v, want about %d bytes per second delivered and %d written", link, rate, size/8)
 	}
 }

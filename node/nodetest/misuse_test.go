@@ -25,11 +25,11 @@ func TestMisuseFails(t *testing.T) {
 		t.Error("the spaces around a namespace were dropped")
 	}
 	if _, err := us.Account().DeleteBulk(ctx, "id", []string{"\xff"}); err == nil || !strings.Contains(err.Error(), "UTF-8") {
-		t.Errorf("deleting a key that is not UTF-8 gives %v", err)
+		t.Errorf("deleting a key that is not UTF-8 gives %v, want an error that says so", err)
 	}
 }
 
-func TestSettleWaitsForACrashedNode(t *testing.T) {
+func TestSettleWaitsForANodeThatIsStillCrashing(t *testing.T) {
 	c := nodetest.NewCluster(t, nodetest.Regions(2))
 	ctx := t.Context()
 	crashing := c.NodesOf("eu-west")[0]

@@ -25,14 +25,15 @@ func (f *Fault) affects(from, to Node) bool {
 	case len(f.From) == 0 && len(f.To) == 0:
 		return true
 	case len(f.From) == 0:
-		return names(f.To, to) && !names(f.To, from)
+		return includes(f.To, to) && !includes(f.To, from)
 	case len(f.To) == 0:
-		return names(f.From, from) && !names(f.From, to)
+		return includes(f.From, from) && !includes(f.From, to)
 	}
-	return names(f.From, from) && names(f.To, to)
+	return includes(f.From, from) && includes(f.To, to)
 }
 
-func names(list []string, n Node) bool {
+// includes reports whether list has the name or the region of n.
+func includes(list []string, n Node) bool {
 	return slices.Contains(list, n.Region) || (n.Name != "" && slices.Contains(list, n.Name))
 }
 
@@ -56,13 +57,13 @@ func (n *Network) SetFaults(list []Fault) {
 }
 
 func (f *faults) cut(from, to Node) bool {
-	return slices.ContainsFunc(f.list, func(x Fault) bool { return x.Cut && x.affects(from, to) })
+	return slices.ContainsFunc(f.list, func(rule Fault) bool { return rule.Cut && rule.affects(from, to) })
 }
 
 // remaining returns how much longer a message is in flight, and whether its path is cut.
 func (f *faults) remaining(from, to Node, a Arrival) (d time.Duration, cut bool) {
 	d = a.Path
-	if slices.ContainsFunc(f.list, func(x Fault) bool { return x.affects(from, to) }) {
+	if slices.ContainsFunc(f.list, func(rule Fault) bool { return rule.affects(from, to) }) {
 		d += a.Faults
 	}
 	return time.Until(a.Sent.Add(d)), f.cut(from, to)
@@ -77,8 +78,8 @@ const maxPacketDelay = 5 * time.Second
 // PacketDelay returns how long a datagram takes if it is sent now, or false if it is lost.
 func (n *Network) PacketDelay(from, to Node, bytes int) (d time.Duration, arrives bool) {
 	f := n.faults.Load()
-	for _, x := range f.list {
-		if x.affects(from, to) && (x.Cut || n.draw() < x.Loss) {
+	for _, rule := range f.list {
+		if rule.affects(from, to) && (rule.Cut || n.draw() < rule.Loss) {
 			return 0, false
 		}
 	}
@@ -89,8 +90,9 @@ func (n *Network) PacketDelay(from, to Node, bytes int) (d time.Duration, arrive
 func (n *Network) faultDelay(f *faults, from, to Node, bytes int) (d time.Duration) {
 	now := time.Now()
 	for i := range f.list {
-		if x := &f.list[i]; x.affects(from, to) {
-			d += x.Delay + time.Duration((2*n.draw()-1)*float64(x.Jitter)) + f.queues[i].add(now, bytes)
+		if rule := &f.list[i]; rule.affects(from, to) {
+			jitter := time.Duration((2*n.draw() - 1) * float64(rule.Jitter))
+			d += rule.Delay + jitter + f.queues[i].add(now, bytes)
 		}
 	}
 	return max(d, 0)
@@ -98,8 +100,8 @@ func (n *Network) faultDelay(f *faults, from, to Node, bytes int) (d time.Durati
 
 // resendDelay returns how long a stream takes to retransmit the packets that faults drop.
 func (n *Network) resendDelay(f *faults, from, to Node) (d time.Duration) {
-	for _, x := range f.list {
-		for try := 0; try < latency.MaxResends && x.affects(from, to) && n.draw() < x.Loss; try++ {
+	for _, rule := range f.list {
+		for try := 0; try < latency.MaxResends && rule.affects(from, to) && n.draw() < rule.Loss; try++ {
 			d += latency.ResendTimeout(n.roundTrip(from, to), try)
 		}
 	}
@@ -115,5 +117,7 @@ func (n *Network) roundTrip(from, to Node) time.Duration {
 
 // draw returns a random number in [0, 1).
 func (n *Network) draw() float64 {
-	return float64(n.rand("wan fault", 0, n.draws.Add(1))>>11) / (1 << 53)
+	const mantissaBits = 53
+	random := n.rand("wan fault", 0, n.draws.Add(1))
+	return float64(random>>(64-mantissaBits)) / (1 << mantissaBits)
 }

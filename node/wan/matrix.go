@@ -24,6 +24,7 @@ const (
 	MaxRegions = 64
 	MaxRTT     = time.Minute
 	MaxMbit    = 100_000 // per second
+	minMbit    = 0.01    // per second
 	maxName    = 64      // bytes
 )
 
@@ -91,7 +92,8 @@ func parseMatrix(name string, r io.Reader) (Matrix, error) {
 		}
 		line, _ := rows.FieldPos(0)
 		if header {
-			if columns := []string{"from", "to", "rtt_ms", "mbit_s"}; !slices.Equal(fields, columns[:3]) && !slices.Equal(fields, columns) {
+			columns := []string{"from", "to", "rtt_ms", "mbit_s"}
+			if !slices.Equal(fields, columns[:3]) && !slices.Equal(fields, columns) {
 				return Matrix{}, fmt.Errorf("wan matrix %s: line %d: the header must be from,to,rtt_ms, or from,to,rtt_ms,mbit_s",
 					name, line)
 			}
@@ -115,6 +117,7 @@ func (m *Matrix) add(fields []string) error {
 	if _, ok := m.rows[p]; ok {
 		return fmt.Errorf("duplicate row from %q to %q", p.from, p.to)
 	}
+
 	ms, err := strconv.ParseFloat(fields[2], 64)
 	if err != nil || !(ms >= 0 && ms <= float64(MaxRTT.Milliseconds())) {
 		return fmt.Errorf("rtt_ms is %q: give milliseconds from 0 to %d", fields[2], MaxRTT.Milliseconds())
@@ -122,11 +125,13 @@ func (m *Matrix) add(fields []string) error {
 	r := row{rtt: time.Duration(ms * float64(time.Millisecond)).Round(time.Microsecond)}
 	if len(fields) > 3 && fields[3] != "" {
 		mbit, err := strconv.ParseFloat(fields[3], 64)
-		if err != nil || !(mbit >= 0.01 && mbit <= MaxMbit) {
-			return fmt.Errorf("mbit_s is %q: give megabits per second from 0.01 to %d, or leave it empty for no limit", fields[3], MaxMbit)
+		if err != nil || !(mbit >= minMbit && mbit <= MaxMbit) {
+			return fmt.Errorf("mbit_s is %q: give megabits per second from %v to %d, or leave it empty for no limit",
+				fields[3], minMbit, MaxMbit)
 		}
 		r.rate = int64(mbit * 1e6 / 8)
 	}
+
 	for _, region := range []string{p.from, p.to} {
 		if region == "" || len(region) > maxName {
 			return fmt.Errorf("a region's name must have 1 to %d bytes, not %d", maxName, len(region))

@@ -23,11 +23,12 @@ type Network struct {
 // A Node is one end of a path.
 type Node struct{ Region, Name string }
 
+// A path is one direction between two regions.
 type path struct {
 	queue
-	number  uint64
+	number  uint64        // identifies the path in random draws
 	delay   time.Duration // half the round trip
-	packets atomic.Uint64
+	packets atomic.Uint64 // counts the packets, each of which draws its own jitter
 }
 
 // A queue transmits one packet at a time at a fixed rate.
@@ -125,9 +126,9 @@ func (n *Network) lowestRate(f *faults, from, to Node) (rate int64) {
 	if p := n.paths[pair{from: from.Region, to: to.Region}]; p != nil {
 		rate = p.rate
 	}
-	for _, x := range f.list {
-		if x.Rate > 0 && x.affects(from, to) && (rate == 0 || x.Rate < rate) {
-			rate = x.Rate
+	for _, rule := range f.list {
+		if rule.Rate > 0 && rule.affects(from, to) && (rate == 0 || rule.Rate < rate) {
+			rate = rule.Rate
 		}
 	}
 	return rate
@@ -138,7 +139,9 @@ func (n *Network) pathDelay(from, to Node, bytes int) time.Duration {
 	if p == nil {
 		return 0
 	}
-	return p.add(time.Now(), bytes) + p.delay + Jitter(n.rand("wan jitter", p.number, p.packets.Add(1))%1_000_000)
+	queueing := p.add(time.Now(), bytes)
+	millionths := n.rand("wan jitter", p.number, p.packets.Add(1)) % 1_000_000
+	return queueing + p.delay + Jitter(millionths)
 }
 
 // A Link is the state of one direction between two regions.

@@ -20,6 +20,9 @@ func constant(bits uint64) func(string, uint64, uint64) uint64 {
 	return func(string, uint64, uint64) uint64 { return bits }
 }
 
+// half is the delay from us-east to eu-west.
+const half = 34780 * time.Microsecond
+
 func TestAWS(t *testing.T) {
 	m := wan.AWS()
 	regions := m.Regions()
@@ -62,7 +65,7 @@ func TestLoad(t *testing.T) {
 		{"not finite", header + "a,b,NaN\n", `line 2: rtt_ms is "NaN"`},
 		{"negative", header + "a,b,-1\n", `line 2: rtt_ms is "-1"`},
 		{"too long", header + "a,b,60001\n", "line 2: rtt_ms"},
-		{"twice", header + "a,b,1\n# again\na,b,2\n", "line 4: duplicate row"},
+		{"a duplicate row", header + "a,b,1\n# again\na,b,2\n", "line 4: duplicate row"},
 		{"within a region", header + "a,a,1\n", "line 2:"},
 		{"no name", header + ",a,1\n", "line 2: a region's name"},
 		{"a pair is missing", header + "a,b,1\nb,c,1\n", `no row between "a" and "c"`},
@@ -100,7 +103,6 @@ func TestLoad(t *testing.T) {
 }
 
 func TestDelay(t *testing.T) {
-	const half = 34780 * time.Microsecond // us-east to eu-west
 	tests := []struct {
 		name, from, to string
 		bits           uint64
@@ -147,7 +149,7 @@ func TestBandwidth(t *testing.T) {
 			{"a", "b", 1000, 0, travel + time.Millisecond},
 			{"a", "b", 2000, 0, travel + 3*time.Millisecond},
 			{"a", "b", 0, 0, travel + 3*time.Millisecond},
-			{"b", "a", 1000_000, 0, travel},
+			{"b", "a", 1_000_000, 0, travel},
 			{"a", "b", 1000, 2 * time.Millisecond, travel + 2*time.Millisecond},
 			{"a", "b", 1000, time.Second, travel + time.Millisecond},
 		} {
@@ -184,7 +186,7 @@ func delay(n *wan.Network, from, to wan.Node, bytes int) time.Duration {
 
 func at(region string) wan.Node { return wan.Node{Region: region, Name: region + "-1"} }
 
-func TestFaultsStrikeWhatTheyName(t *testing.T) {
+func TestFaultsAffectOnlyTheNodesThatTheyName(t *testing.T) {
 	us := at("us-east")
 	eu := at("eu-west")
 	second := wan.Node{Region: "us-east", Name: "us-east-2"}
@@ -198,7 +200,7 @@ func TestFaultsStrikeWhatTheyName(t *testing.T) {
 		{"the other way", wan.Fault{From: []string{"us-east"}, To: []string{"eu-west"}}, eu, us, false},
 		{"one node", wan.Fault{From: []string{"us-east-1"}, To: []string{"eu-west"}}, second, eu, false},
 		{"out of a region", wan.Fault{From: []string{"us-east"}}, us, eu, true},
-		{"within it", wan.Fault{From: []string{"us-east"}}, us, second, false},
+		{"within the region", wan.Fault{From: []string{"us-east"}}, us, second, false},
 		{"into a region", wan.Fault{To: []string{"us-east"}}, eu, us, true},
 		{"everything", wan.Fault{}, us, second, true},
 	}
@@ -210,7 +212,8 @@ func TestFaultsStrikeWhatTheyName(t *testing.T) {
 			if got := n.IsCut(tt.from, tt.to); got != tt.want {
 				t.Errorf("IsCut(%v, %v) = %v, want %v", tt.from, tt.to, got, tt.want)
 			}
-			if n.SetFaults(nil); n.IsCut(tt.from, tt.to) {
+			n.SetFaults(nil)
+			if n.IsCut(tt.from, tt.to) {
 				t.Error("still cut without faults")
 			}
 		})
@@ -219,7 +222,6 @@ func TestFaultsStrikeWhatTheyName(t *testing.T) {
 
 func TestFaultsDelay(t *testing.T) {
 	us, eu := at("us-east"), at("eu-west")
-	const half = 34780 * time.Microsecond
 	tests := []struct {
 		name  string
 		bits  uint64
@@ -298,14 +300,13 @@ func TestFaultDelayEndsWithFault(t *testing.T) {
 			}
 		}
 		sent = time.Now()
-		if err := n.Await(t.Context(), us, eu, n.Send(us, eu, 1)); err != nil || time.Since(sent) != 34780*time.Microsecond {
+		if err := n.Await(t.Context(), us, eu, n.Send(us, eu, 1)); err != nil || time.Since(sent) != half {
 			t.Errorf("without a fault it takes %v, %v, want half the round trip", time.Since(sent), err)
 		}
 	})
 }
 
 func TestPacketDelay(t *testing.T) {
-	const half = 34780 * time.Microsecond
 	tests := []struct {
 		name    string
 		bits    uint64
@@ -313,7 +314,7 @@ func TestPacketDelay(t *testing.T) {
 		want    time.Duration
 		arrives bool
 	}{
-		{"no fault for it", 0, wan.Fault{From: []string{"elsewhere"}, Cut: true}, half, true},
+		{"a fault on another path", 0, wan.Fault{From: []string{"elsewhere"}, Cut: true}, half, true},
 		{"cut", 0, wan.Fault{Cut: true}, 0, false},
 		{"lost", 0, wan.Fault{Loss: 0.01}, 0, false},
 		{"not lost, so not sent again either", 1 << 63, wan.Fault{Loss: 0.4}, half, true},
@@ -324,7 +325,8 @@ func TestPacketDelay(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			n := wan.New(wan.AWS(), constant(tt.bits))
 			n.SetFaults([]wan.Fault{tt.fault})
-			if d, arrives := n.PacketDelay(at("us-east"), at("eu-west"), 1000); arrives != tt.arrives || (arrives && d.Round(time.Millisecond) != tt.want.Round(time.Millisecond)) {
+			d, arrives := n.PacketDelay(at("us-east"), at("eu-west"), 1000)
+			if arrives != tt.arrives || (arrives && d.Round(time.Millisecond) != tt.want.Round(time.Millisecond)) {
 				t.Errorf("PacketDelay = %v, %t, want %v, %t", d, arrives, tt.want, tt.arrives)
 			}
 		})

@@ -68,6 +68,7 @@ func (l *regionLink) describe() string {
 }
 
 func describeBacklog(b client.Backlog) string {
+	const chunkKiB = store.ChunkBytes >> 10
 	var parts []string
 	if b.Writes == 1 {
 		parts = append(parts, "1 write")
@@ -75,7 +76,7 @@ func describeBacklog(b client.Backlog) string {
 		parts = append(parts, fmt.Sprintf("%d writes", b.Writes))
 	}
 	if b.Chunks > 0 {
-		parts = append(parts, fmt.Sprintf("%d KiB or more of large values", b.Chunks*(store.ChunkBytes>>10)))
+		parts = append(parts, fmt.Sprintf("%d KiB or more of large values", b.Chunks*chunkKiB))
 	}
 	if b.Snapshots == 1 {
 		parts = append(parts, "the rest of a snapshot")

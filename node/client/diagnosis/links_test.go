@@ -18,7 +18,9 @@ func TestSaturatedLinksAreSummedByRegion(t *testing.T) {
 			{Region: "us", DeliveryRate: 125_000, WriteRate: 475_000, Backlog: client.Backlog{Writes: 50, Chunks: 2}, Saturated: 9},
 		}},
 		{ID: "c", Region: "eu", Links: []client.Link{{Region: "us", DeliveryRate: 25_000, WriteRate: 25_000}}},
-		{ID: "d", Region: "us", Links: []client.Link{{Region: "eu", DeliveryRate: 32_000, Backlog: client.Backlog{Snapshots: 1}, Saturated: 8}}},
+		{ID: "d", Region: "us", Links: []client.Link{
+			{Region: "eu", DeliveryRate: 32_000, Backlog: client.Backlog{Snapshots: 1}, Saturated: 8},
+		}},
 	})
 	want := []string{
 		"The link from eu to us has been saturated for 1m15s: it carries 2.0 Mbit/s, with 750 writes and 32 KiB or more of large values " +

@@ -42,6 +42,7 @@ func newNetwork(running []client.Status, cuts []Cut) network {
 	}
 }
 
+// open reports whether messages get from one region to another directly.
 func (n network) open(from, to string) bool { return !slices.Contains(n.cuts, Cut{From: from, To: to}) }
 
 // reach returns start and the regions to which a series of usable hops leads from there.
@@ -68,9 +69,10 @@ func (n network) hasDetour(c Cut) bool {
 func (n network) parts() (parts [][]string) {
 	for _, region := range n.regions {
 		senders := n.reach(region, func(to, from string) bool { return n.open(from, to) })
-		part := slices.DeleteFunc(n.reach(region, n.open), func(other string) bool { return !slices.Contains(senders, other) })
+		receivers := n.reach(region, n.open)
+		part := slices.DeleteFunc(receivers, func(other string) bool { return !slices.Contains(senders, other) })
 		slices.Sort(part)
-		if part[0] == region {
+		if part[0] == region { // list each part only once
 			parts = append(parts, part)
 		}
 	}
@@ -97,7 +99,8 @@ func (n network) cutOff() map[string]Isolation {
 
 	found := make(map[string]Isolation)
 	for _, region := range n.regions {
-		sends, receives := true, true
+		sends := true
+		receives := true
 		for _, other := range n.regions {
 			if partSize[other] == largest {
 				sends = sends && slices.Contains(reached[region], other)

@@ -63,6 +63,7 @@ func (c Status) explain(s side) (lines, running []string) {
 	if !s.view.ReachesMajority() {
 		lines = append(lines, fmt.Sprintf("%s %s %s.", who, Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
 	}
+
 	var silent, departed []string
 	for _, m := range s.view.Unreachable() {
 		switch i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == m.ID }); {
@@ -77,6 +78,7 @@ func (c Status) explain(s side) (lines, running []string) {
 	if len(departed) > 0 {
 		lines = append(lines, List(departed)+" left this cluster in a recovery, and will not return.")
 	}
+
 	subject := List(silent) + " " + Agree(silent, "is", "are")
 	they := Agree(silent, "it is", "they are")
 	switch {
@@ -143,7 +145,7 @@ func (c Status) timeliness() (Timeliness, string) {
 			continue
 		}
 		if n.Status == nil {
-			if n.Member && n.Staleness != nil { // as it has told the SeenBy node, up to an interval ago
+			if n.Member && n.Staleness != nil { // the node reported this to the SeenBy node, up to an interval ago
 				worst = max(worst, *n.Staleness-c.maxSkew-c.exchangeInterval)
 			}
 			continue
@@ -160,6 +162,7 @@ func (c Status) timeliness() (Timeliness, string) {
 			worst = max(worst, *f.Staleness-f.MaxSkew)
 		}
 	}
+
 	switch {
 	case first != nil:
 		return Late, fmt.Sprintf("writes exceed the bound of %v s since %s at %s",

@@ -53,19 +53,42 @@ type NodeStatus struct {
 // MergeStatus returns the cluster as the first node sees it. Where a node's own status is among statuses,
 // its own figures replace the first node's.
 func MergeStatus(statuses []client.Status) Status {
-	s := statuses[0]
+	c := newStatus(statuses[0])
+	for _, own := range statuses {
+		c.addOwn(own, statuses[0])
+	}
+	slices.SortFunc(c.Nodes, func(a, b NodeStatus) int {
+		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
+	})
+	c.Problems = c.findProblems()
+	return c
+}
+
+// newStatus returns the cluster as far as the status of one node describes it.
+func newStatus(s client.Status) Status {
 	f := s.Freshness
 	c := Status{
-		Cluster: s.Cluster, SeenBy: s.Name, Epoch: f.Epoch,
-		Staleness: f.Staleness, PropagationBound: f.PropagationBound, ExceededSince: f.ExceededSince,
-		Nodes: []NodeStatus{{ID: s.ID, Name: s.Name, Region: s.Region, Version: s.Version, Self: true, Connected: true}},
+		Cluster:          s.Cluster,
+		SeenBy:           s.Name,
+		Epoch:            f.Epoch,
+		Staleness:        f.Staleness,
+		PropagationBound: f.PropagationBound,
+		ExceededSince:    f.ExceededSince,
+		Nodes:            []NodeStatus{{ID: s.ID, Name: s.Name, Region: s.Region, Version: s.Version, Self: true, Connected: true}},
 
 		maxSkew: f.MaxSkew,
 	}
 	for _, p := range s.Peers {
 		c.Nodes = append(c.Nodes, NodeStatus{
-			ID: p.ID, Name: p.Name, Region: p.Region, Version: p.Version,
-			Connected: p.Connected, Foreign: p.Foreign, DialError: p.DialError, Missing: p.MissingThere, Staleness: p.Staleness,
+			ID:        p.ID,
+			Name:      p.Name,
+			Region:    p.Region,
+			Version:   p.Version,
+			Connected: p.Connected,
+			Foreign:   p.Foreign,
+			DialError: p.DialError,
+			Missing:   p.MissingThere,
+			Staleness: p.Staleness,
 		})
 	}
 	for _, m := range f.Members {
@@ -77,29 +100,29 @@ func MergeStatus(statuses []client.Status) Status {
 		c.Nodes[i].Member = true
 		c.Nodes[i].CompleteAge = m.CompleteAge
 	}
-	for _, own := range statuses {
-		c.exchangeInterval = max(c.exchangeInterval, own.Freshness.ExchangeInterval)
-		i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == own.ID })
-		if i < 0 {
-			// The first node does not know this one, which may be new, partitioned, or of another cluster.
-			i = len(c.Nodes)
-			c.Nodes = append(c.Nodes, NodeStatus{ID: own.ID, Name: own.Name, Region: own.Region})
-		}
-		n := &c.Nodes[i]
-		n.Foreign = n.Foreign || (own.ClusterID != "" && s.ClusterID != "" && own.ClusterID != s.ClusterID)
-		if !n.Foreign {
-			n.Missing = new(MissingWrites(own.Vector, s.Vector))
-			n.Removed = !n.Member && own.IsMember() && own.Freshness.Epoch < f.Epoch
-		}
-		n.Version = own.Version
-		n.Staleness = own.Freshness.Staleness
-		n.Status = &own
-	}
-	slices.SortFunc(c.Nodes, func(a, b NodeStatus) int {
-		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
-	})
-	c.Problems = c.findProblems()
 	return c
+}
+
+// addOwn adds what a node says about itself. first is the status of the SeenBy node.
+func (c *Status) addOwn(own, first client.Status) {
+	c.exchangeInterval = max(c.exchangeInterval, own.Freshness.ExchangeInterval)
+	i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == own.ID })
+	if i < 0 {
+		// The first node does not know this one, which may be new, partitioned, or of another cluster.
+		i = len(c.Nodes)
+		c.Nodes = append(c.Nodes, NodeStatus{ID: own.ID, Name: own.Name, Region: own.Region})
+	}
+
+	n := &c.Nodes[i]
+	otherCluster := own.ClusterID != "" && first.ClusterID != "" && own.ClusterID != first.ClusterID
+	n.Foreign = n.Foreign || otherCluster
+	if !n.Foreign {
+		n.Missing = new(MissingWrites(own.Vector, first.Vector))
+		n.Removed = !n.Member && own.IsMember() && own.Freshness.Epoch < first.Freshness.Epoch
+	}
+	n.Version = own.Version
+	n.Staleness = own.Freshness.Staleness
+	n.Status = &own
 }
 
 func (c Status) findProblems() []string {
@@ -109,7 +132,8 @@ func (c Status) findProblems() []string {
 		problems = append(problems, explainLate(c.Nodes[i].Status))
 	}
 	problems = append(problems, c.explainSides()...)
-	seenBy := c.label(c.Nodes[slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.Self })])
+	self := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.Self })
+	seenBy := c.label(c.Nodes[self])
 	for _, n := range c.Nodes {
 		for _, problem := range n.problems(seenBy) {
 			problems = append(problems, fmt.Sprintf("%s %s.", c.label(n), problem))
@@ -126,7 +150,12 @@ func explainLate(s *client.Status) string {
 	if len(s.Freshness.Members) == 0 {
 		return exceeded
 	}
-	age := func(m client.Member) float64 { return *cmp.Or(m.Age, new(math.Inf(1))) }
+	age := func(m client.Member) float64 {
+		if m.Age == nil {
+			return math.Inf(1)
+		}
+		return *m.Age
+	}
 	slowest := slices.MaxFunc(s.Freshness.Members, func(a, b client.Member) int { return cmp.Compare(age(a), age(b)) })
 	return fmt.Sprintf("%s %s has waited longest for the writes of %s.", exceeded, s.Name, slowest.Label())
 }
@@ -137,6 +166,7 @@ func (n NodeStatus) knowsCluster() bool {
 	return n.Status != nil && !n.Foreign && !n.Removed && !n.hasYielded()
 }
 
+// hasYielded reports whether a recovery has replaced the cluster of n, which has therefore stopped serving.
 func (n NodeStatus) hasYielded() bool {
 	return n.Status.State == node.Recovering.String() && len(n.Status.Network.Foreign) > 0
 }
@@ -174,7 +204,8 @@ func missingGrantors(s *client.Status) []string {
 		}
 		unreachable = append(unreachable, name)
 	}
-	if s.Consistency != "stale" || s.State == node.Joining.String() || 2*len(unreachable) < len(s.Freshness.Grantors) {
+	reachesMajority := 2*len(unreachable) < len(s.Freshness.Grantors)
+	if s.Consistency != "stale" || s.State == node.Joining.String() || reachesMajority {
 		return nil
 	}
 	return unreachable
@@ -189,6 +220,7 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	if s == nil {
 		return all
 	}
+
 	all = append(all, s.Network.Problems()...)
 	switch {
 	case n.Removed:
@@ -204,6 +236,7 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 				"which needs every other member to be up and caught up")
 		}
 	}
+
 	// A blocking snapshot is listed below, as the reason why the node is not ready.
 	if snapshot := s.Freshness.Snapshot; snapshot != nil && n.Member && !snapshot.Blocking {
 		all = append(all, "is "+snapshot.String())
@@ -217,6 +250,7 @@ func (n NodeStatus) problems(seenBy string) (all []string) {
 	if s.NotReady != "" {
 		all = append(all, "is "+s.NotReady)
 	}
+
 	if s.Disk.Damaged {
 		all = append(all, "has a store that has lost or changed entries: "+client.ReplaceAdvice)
 	}

@@ -67,7 +67,8 @@ func Summarize(statuses []client.Status, cuts []Cut) Summary {
 	for _, own := range statuses {
 		n := NodeSummary{ID: own.ID, Name: own.Name, Region: own.Region, Condition: conditionOf(own)}
 		if isRunning(own) {
-			n.Staleness, n.Behind = own.Freshness.Staleness, new(behind(own, running))
+			n.Staleness = own.Freshness.Staleness
+			n.Behind = new(behind(own, running))
 		}
 		s.Nodes = append(s.Nodes, n)
 	}
@@ -83,7 +84,8 @@ func Summarize(statuses []client.Status, cuts []Cut) Summary {
 	s.Partition = network.describe()
 	writes, bound := merged.timeliness()
 	s.Writes = writes
-	s.Details = slices.Concat(network.explain(), []string{strings.ToUpper(bound[:1]) + bound[1:] + "."}, merged.Problems)
+	boundSentence := strings.ToUpper(bound[:1]) + bound[1:] + "."
+	s.Details = slices.Concat(network.explain(), []string{boundSentence}, merged.Problems)
 
 	trouble := s.trouble(merged)
 	s.Healthy = len(trouble) == 0

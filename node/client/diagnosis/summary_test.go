@@ -28,22 +28,22 @@ func healthy(names ...string) (all []client.Status) {
 }
 
 func TestOneSentenceDescribesAPartition(t *testing.T) {
-	type marks = map[string]Isolation
+	type isolation = map[string]Isolation
 	for _, tt := range []struct {
 		nodes, down, cuts string
 		want              string
-		cutOff            marks
+		cutOff            isolation
 	}{
 		{nodes: "a b c"},
 		{nodes: "a b c", cuts: "ab", want: "a → b is cut, but writes take a detour."},
 		{nodes: "a b c", cuts: "ab ba", want: "a ↔ b is cut, but writes take a detour."},
 		{nodes: "a b c", cuts: "ab bc", want: "a → b and b → c are cut, and some writes have no detour."},
 		{nodes: "a b c", cuts: "ab bc ca", want: "3 links are cut, and some writes have no detour."},
-		{nodes: "a b c", cuts: "ab ac", want: "a cannot send.", cutOff: marks{"a": CannotSend}},
-		{nodes: "a b1 b2", cuts: "ab ba", want: "a is cut off.", cutOff: marks{"a": CutOff}},
-		{nodes: "a b", cuts: "ab ba", want: "The cluster is split into 2 sides.", cutOff: marks{"a": CutOff, "b": CutOff}},
-		{nodes: "a b", cuts: "ab", want: "a cannot send; b cannot receive.", cutOff: marks{"a": CannotSend, "b": CannotReceive}},
-		{nodes: "a b1 b2 c", down: "c", cuts: "ab ba", want: "a is cut off.", cutOff: marks{"a": CutOff}},
+		{nodes: "a b c", cuts: "ab ac", want: "a cannot send.", cutOff: isolation{"a": CannotSend}},
+		{nodes: "a b1 b2", cuts: "ab ba", want: "a is cut off.", cutOff: isolation{"a": CutOff}},
+		{nodes: "a b", cuts: "ab ba", want: "The cluster is split into 2 sides.", cutOff: isolation{"a": CutOff, "b": CutOff}},
+		{nodes: "a b", cuts: "ab", want: "a cannot send; b cannot receive.", cutOff: isolation{"a": CannotSend, "b": CannotReceive}},
+		{nodes: "a b1 b2 c", down: "c", cuts: "ab ba", want: "a is cut off.", cutOff: isolation{"a": CutOff}},
 		{nodes: "a b c", down: "c", cuts: "ac ca"},
 	} {
 		statuses := healthy(strings.Fields(tt.nodes)...)
@@ -58,7 +58,8 @@ func TestOneSentenceDescribesAPartition(t *testing.T) {
 		}
 		got := Summarize(statuses, cuts)
 		if got.Partition != tt.want || !maps.Equal(got.CutOff, tt.cutOff) || got.Healthy != (tt.cuts == "") {
-			t.Errorf("%+v: got %q and %v, healthy = %v", tt, got.Partition, got.CutOff, got.Healthy)
+			t.Errorf("nodes %q with the cuts %q: got %q and %v with Healthy = %v, want %q and %v",
+				tt.nodes, tt.cuts, got.Partition, got.CutOff, got.Healthy, tt.want, tt.cutOff)
 		}
 	}
 }
@@ -70,7 +71,7 @@ func TestDetailsNameTheSidesOfTwoPartitions(t *testing.T) {
 	}
 	got := Summarize(healthy("a", "b", "c", "d", "e"), cuts)
 	if got.Partition != "The cluster is split into 3 sides." || got.Details[0] != "The sides are (a, c), (b, d) and (e)." {
-		t.Errorf("got %q with the details %q", got.Partition, got.Details)
+		t.Errorf("got %q with the details %q, want 3 sides that the first detail names", got.Partition, got.Details)
 	}
 }
 

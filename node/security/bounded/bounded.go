@@ -44,7 +44,8 @@ func (r *reader) Read(p []byte) (int, error) {
 	if r.read > r.limit {
 		return 0, TooLarge(r.limit)
 	}
-	n, err := r.r.Read(p[:min(int64(len(p)), r.limit-r.read+1)])
+	allowed := r.limit - r.read + 1 // one more byte reveals whether the input goes on
+	n, err := r.r.Read(p[:min(int64(len(p)), allowed)])
 	r.read += int64(n)
 	if r.read > r.limit {
 		return n - 1, TooLarge(r.limit)

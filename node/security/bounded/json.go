@@ -23,7 +23,7 @@ func CheckJSON(text []byte) error {
 	if len(text) <= MaxElements {
 		return nil
 	}
-	elements, parts := 0, 0
+	var elements, parts int
 	for mark, open := range marks(text) {
 		switch {
 		case mark != ',':
@@ -69,7 +69,8 @@ func Indent(text []byte) []byte {
 func marks(text []byte) iter.Seq2[byte, []byte] {
 	return func(yield func(mark byte, open []byte) bool) {
 		var open []byte
-		quoted, more := false, true
+		quoted := false
+		more := true
 		for i := 0; i < len(text) && more; i++ {
 			switch c := text[i]; {
 			case c == '\\':

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Text converts the content of a text file from the habits of Windows. It removes a byte order mark,
+// Text normalizes the content of a text file that may come from Windows. It removes a byte order mark,
 // decodes UTF-16 if there is such a mark, and replaces CRLF by LF. Other content is returned as it is.
 func Text(content []byte) []byte {
 	if len(content) > 0 && content[0] >= 0xef { // every mark begins with such a byte
-		content, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), content) // it replaces what is invalid
+		content, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), content) // it replaces invalid input instead of failing
 	}
 	if bytes.Contains(content, []byte("\r\n")) {
 		content = bytes.ReplaceAll(content, []byte("\r\n"), []byte("\n"))

@@ -58,7 +58,7 @@ func TestFilesArePrivateAndNotOverwritten(t *testing.T) {
 	var before [][]byte
 	for _, path := range keys {
 		if mode := must(os.Stat(path)).Mode(); mode != 0o600 {
-			t.Errorf("%s has mode %v", path, mode)
+			t.Errorf("%s has mode %v, want 0600", path, mode)
 		}
 		before = append(before, read(path))
 	}
@@ -80,7 +80,13 @@ func TestReplacedFilesKeepTheirReaders(t *testing.T) {
 	d := newDir(t)
 	target := filepath.Join(t.TempDir(), "installed.key")
 	owner := cmp.Or(os.Getuid(), 1234) // only root can give a file away
-	if err := errors.Join(os.Rename(d.KeyFile("n"), target), os.Symlink(target, d.KeyFile("n")), os.Chmod(target, 0o644), os.Chown(target, owner, -1)); err != nil {
+	err := errors.Join(
+		os.Rename(d.KeyFile("n"), target),
+		os.Symlink(target, d.KeyFile("n")),
+		os.Chmod(target, 0o644),
+		os.Chown(target, owner, -1),
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	old := read(target)

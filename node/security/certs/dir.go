@@ -60,7 +60,7 @@ const backdate = time.Hour
 // CreateCA creates a CA that is valid until the given time. If one exists, it returns an error that
 // wraps fs.ErrExist.
 func (d Dir) CreateCA(until time.Time) error {
-	if err := os.MkdirAll(filepath.Clean(string(d)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Clean(string(d)), dirMode); err != nil {
 		return err
 	}
 	lock, err := d.lock()
@@ -107,6 +107,7 @@ func (d Dir) RetireCA() (time.Time, error) {
 	if len(trusted) == 1 {
 		return time.Time{}, fmt.Errorf("%s lists only one CA, so there is none to retire", d.CAFile())
 	}
+
 	files, err := os.ReadDir(string(d))
 	if err != nil {
 		return time.Time{}, err
@@ -138,8 +139,11 @@ func (d Dir) validWith(name string, cas ...*x509.Certificate) bool {
 // interrupted.
 func (d Dir) writeCA(until time.Time, previous []byte) error {
 	cert, key, err := issue(&x509.Certificate{
-		Subject:  pkix.Name{CommonName: "hearsay CA " + rand.Text()[:8]}, // tells CAs apart in logs
-		NotAfter: until, IsCA: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
+		Subject:        pkix.Name{CommonName: "hearsay CA " + rand.Text()[:8]}, // tells CAs apart in logs
+		NotAfter:       until,
+		IsCA:           true,
+		MaxPathLenZero: true,
+		KeyUsage:       x509.KeyUsageCertSign,
 	}, nil)
 	if err != nil {
 		return err
@@ -239,9 +243,12 @@ func (d Dir) writeNode(name string, hosts []string, until time.Time) (*x509.Cert
 	if time.Now().After(ca.Leaf.NotAfter) {
 		return nil, fmt.Errorf("the CA in %s expired at %s; rotate it first", d.CAFile(), ca.Leaf.NotAfter.Format(time.RFC3339))
 	}
+
 	// Anyone who connects can read the certificate, so it names neither the node nor the cluster.
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "hearsay node"}, NotAfter: until, KeyUsage: x509.KeyUsageDigitalSignature,
+		Subject:     pkix.Name{CommonName: "hearsay node"},
+		NotAfter:    until,
+		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if until.After(ca.Leaf.NotAfter) {
@@ -256,6 +263,7 @@ func (d Dir) writeNode(name string, hosts []string, until time.Time) (*x509.Cert
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}
+
 	cert, key, err := issue(template, ca)
 	if err != nil {
 		return nil, err
@@ -299,7 +307,7 @@ const (
 
 // CreateKey creates the cluster key. If it exists, CreateKey returns an error that wraps fs.ErrExist.
 func (d Dir) CreateKey() (Keys, error) {
-	if err := os.MkdirAll(filepath.Clean(string(d)), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Clean(string(d)), dirMode); err != nil {
 		return Keys{}, err
 	}
 	lock, err := d.lock()
@@ -366,6 +374,7 @@ func (d Dir) readKeys(step string) ([]keyLine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
+
 	var due string
 	switch {
 	case len(k.lines) == 1:
@@ -384,7 +393,7 @@ func (d Dir) readKeys(step string) ([]keyLine, error) {
 }
 
 func (d Dir) writeKeys(lines ...keyLine) (Keys, error) {
-	k := Keys{lines}
+	k := Keys{lines: lines}
 	return k, write(d.ClusterKeyFile(), k.encode(), secretMode)
 }
 
@@ -404,6 +413,7 @@ func readCertificates(path string) ([]*x509.Certificate, error) {
 	return all, nil
 }
 
+// absent returns an error if any of the files exists.
 func absent(paths ...string) error {
 	for _, path := range paths {
 		if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
@@ -416,6 +426,8 @@ func absent(paths ...string) error {
 const (
 	publicMode = 0o644
 	secretMode = 0o600
+	dirMode    = 0o700
+	groupRead  = 0o040
 )
 
 // write creates or replaces a file atomically. A replaced file keeps its owner, its group and the group's
@@ -430,8 +442,9 @@ func write(path string, data []byte, mode fs.FileMode) error {
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
+
 	if old, err := os.Stat(path); err == nil {
-		mode |= old.Mode() & 0o040
+		mode |= old.Mode() & groupRead
 		owner := old.Sys().(*syscall.Stat_t)
 		if err := f.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
 			return fmt.Errorf("keep the owner of %s: %w", path, err)

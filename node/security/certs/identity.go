@@ -51,18 +51,26 @@ func ParseIdentity(cert, key, ca []byte) (*Identity, error) {
 	if err != nil {
 		return nil, err
 	}
+	withoutCA := verified[:max(1, len(verified)-1)]
+
 	// Sessions are not resumed, so that every connection is checked against the current CAs.
 	return &Identity{
-		Certificate: own, cas: cas,
-		Expires:   firstExpiry(verified[:max(1, len(verified)-1)]),
-		CAExpires: verified[len(verified)-1].NotAfter,
+		Certificate: own,
+		cas:         cas,
+		Expires:     firstExpiry(withoutCA),
+		CAExpires:   verified[len(verified)-1].NotAfter,
 		Accept: &tls.Config{
-			MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*own}, SessionTicketsDisabled: true,
-			ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
-			VerifyConnection: func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(PeerName) },
+			MinVersion:             tls.VersionTLS13,
+			Certificates:           []tls.Certificate{*own},
+			SessionTicketsDisabled: true,
+			ClientAuth:             tls.RequireAndVerifyClientCert,
+			ClientCAs:              roots,
+			VerifyConnection:       func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(PeerName) },
 		},
 		Dial: &tls.Config{
-			MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: PeerName,
+			MinVersion: tls.VersionTLS13,
+			RootCAs:    roots,
+			ServerName: PeerName,
 			// With Certificates, a node would send none if the peer asked for another CA, and the
 			// peer could not log what is wrong.
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil },
@@ -151,7 +159,10 @@ func verifyNode(chain []*x509.Certificate, roots *x509.CertPool) ([]*x509.Certif
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		var err error
 		verified, err = chain[0].Verify(x509.VerifyOptions{
-			DNSName: PeerName, Roots: roots, Intermediates: newPool(chain[1:]), KeyUsages: []x509.ExtKeyUsage{usage},
+			DNSName:       PeerName,
+			Roots:         roots,
+			Intermediates: newPool(chain[1:]),
+			KeyUsages:     []x509.ExtKeyUsage{usage},
 		})
 		if err != nil {
 			return nil, Explain(err)

@@ -14,6 +14,11 @@ const (
 	maxKeys      = 8
 )
 
+const (
+	derivedBytes = 32 // the length of a derived key
+	idBytes      = 4  // the part of a derived key that identifies its secret
+)
+
 // Keys are the secrets in a cluster key file. The first one signs and encrypts, and all of them are
 // accepted, so that a key can be replaced one node at a time.
 type Keys struct{ lines []keyLine }
@@ -31,7 +36,7 @@ func ParseKeys(text []byte) (Keys, error) {
 		if secret == "" {
 			continue
 		}
-		if strings.HasPrefix(secret, "-----") { // this line is no secret, but it would be the first key
+		if strings.HasPrefix(secret, "-----") { // this line is not secret, but it would become the first key
 			return Keys{}, fmt.Errorf("line %d is from a PEM file; 'hearsay certs key' creates a cluster key", i+1)
 		}
 		if len(secret) < minKeyLength {
@@ -51,7 +56,7 @@ func ParseKeys(text []byte) (Keys, error) {
 func (k Keys) Derive(purpose, cluster string) [][]byte {
 	var keys [][]byte
 	for _, line := range k.lines {
-		key, err := hkdf.Key(sha256.New, []byte(line.secret), nil, "hearsay "+purpose+"\x00"+cluster, 32)
+		key, err := hkdf.Key(sha256.New, []byte(line.secret), nil, "hearsay "+purpose+"\x00"+cluster, derivedBytes)
 		if err != nil {
 			panic(err) // only the length of the result can be wrong
 		}
@@ -64,7 +69,7 @@ func (k Keys) Derive(purpose, cluster string) [][]byte {
 func (k Keys) IDs() []string {
 	var ids []string
 	for _, key := range k.Derive("key id", "") {
-		ids = append(ids, hex.EncodeToString(key[:4]))
+		ids = append(ids, hex.EncodeToString(key[:idBytes]))
 	}
 	return ids
 }

@@ -30,7 +30,7 @@ func TestRedact(t *testing.T) {
 	}
 }
 
-func TestOrdinaryTextIsNoSecret(t *testing.T) {
+func TestOrdinaryTextIsNotRedacted(t *testing.T) {
 	for _, text := range []string{
 		"/tmp/TestAVeryLongNameWithManyWordsInIt2718281828/001/certs/node.key",
 		"/var/lib/docker/volumes/" + strings.Repeat("0f", 32) + "/_data",

@@ -8,6 +8,9 @@ const MaxResends = 8
 // ResendTimeout returns how long a stream waits before it retransmits a lost message. The first wait, for
 // which try is 0, is the round trip but at least Linux's minimum. Each further loss doubles it (RFC 6298).
 func ResendTimeout(rtt time.Duration, try int) time.Duration {
-	const least, most = 200 * time.Millisecond, 3 * time.Second
-	return min(max(least, rtt)<<try, most)
+	const (
+		minTimeout = 200 * time.Millisecond
+		maxTimeout = 3 * time.Second
+	)
+	return min(max(minTimeout, rtt)<<try, maxTimeout)
 }
