@@ -22,26 +22,26 @@ var errReaddressed = errors.New("this node's address changed")
 // checkAddress recomputes the advertised address, and switches to it if it has
 // changed.
 func (t *Transport) checkAddress() {
-	now := *t.addr.Load()
-	to, err := t.advertisedAddr(now)
-	if err == nil && to != now {
+	current := *t.addr.Load()
+	to, err := t.advertisedAddr(current)
+	if err == nil && to != current {
 		err = t.changeAddress(to)
 	}
 	if err != nil && t.ctx.Err() == nil {
-		t.log.Warn("cannot determine the advertised address, retrying", zap.Stringer("addr", now), zap.Error(err))
+		t.log.Warn("cannot determine the advertised address, retrying", zap.Stringer("addr", current), zap.Error(err))
 	}
 }
 
-// advertisedAddr returns the address to advertise. The argument now is the
-// current address, which is kept as long as it is still valid.
-func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
+// advertisedAddr returns the address to advertise. It keeps the current address as
+// long as that is still valid.
+func (t *Transport) advertisedAddr(current netip.AddrPort) (netip.AddrPort, error) {
 	switch {
 	case t.cfg.Advertise != "":
-		return t.resolveAdvertise(now)
+		return t.resolveAdvertise(current)
 	case !t.port.bound.Addr().IsUnspecified():
 		return t.port.bound, nil
-	case isOwn(now.Addr()):
-		return now, nil
+	case isOwn(current.Addr()):
+		return current, nil
 	}
 	text, err := sockaddr.GetPrivateIP()
 	if err != nil {
@@ -55,9 +55,8 @@ func (t *Transport) advertisedAddr(now netip.AddrPort) (netip.AddrPort, error) {
 }
 
 // resolveAdvertise resolves Config.Advertise. If there are several addresses,
-// it prefers the current address, which is the argument now, and otherwise an
-// IPv4 address.
-func (t *Transport) resolveAdvertise(now netip.AddrPort) (netip.AddrPort, error) {
+// it prefers the current address, and otherwise an IPv4 address.
+func (t *Transport) resolveAdvertise(current netip.AddrPort) (netip.AddrPort, error) {
 	addrs, err := resolve(t.ctx, t.cfg.Advertise)
 	if err != nil || len(addrs) == 0 || addrs[0].Addr().IsUnspecified() {
 		return netip.AddrPort{}, cmp.Or(err, fmt.Errorf("advertise %q: give the host:port that peers should use", t.cfg.Advertise))
@@ -67,13 +66,14 @@ func (t *Transport) resolveAdvertise(now netip.AddrPort) (netip.AddrPort, error)
 			addrs[i] = netip.AddrPortFrom(a.Addr(), t.port.bound.Port())
 		}
 	}
-	if slices.Contains(addrs, now) {
-		return now, nil
+	if slices.Contains(addrs, current) {
+		return current, nil
 	}
 	first := slices.IndexFunc(addrs, func(a netip.AddrPort) bool { return a.Addr().Is4() })
 	return addrs[max(0, first)], nil
 }
 
+// isOwn reports whether a network interface of this machine has the address ip.
 func isOwn(ip netip.Addr) bool {
 	addrs, err := net.InterfaceAddrs()
 	return err == nil && slices.ContainsFunc(addrs, func(a net.Addr) bool {
@@ -101,6 +101,7 @@ func (t *Transport) changeAddress(to netip.AddrPort) error {
 	if t.cfg.WAN != nil {
 		t.cfg.WAN.Add(to.String(), t.self())
 	}
+
 	old := t.list.Load()
 	if err := old.Leave(leaveRounds * t.cfg.GossipInterval); err != nil {
 		t.log.Debug("address changed before all peers knew", zap.Error(err))
@@ -142,7 +143,8 @@ func (t *Transport) recordPeer(m Member) {
 		return
 	}
 	t.knownPeers = slices.DeleteFunc(t.knownPeers, func(k knownPeer) bool { return k.id == m.ID || k.addr == m.Addr })
-	t.knownPeers = append(t.knownPeers[max(0, len(t.knownPeers)-t.cfg.MaxPeers+1):], at)
+	excess := max(0, len(t.knownPeers)+1-t.cfg.MaxPeers)
+	t.knownPeers = append(t.knownPeers[excess:], at)
 	signal(t.peersChanged)
 }
 

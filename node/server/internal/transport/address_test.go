@@ -59,20 +59,8 @@ func TestSuspicionEndsWithTheAddress(t *testing.T) {
 			cfg.Log = log
 		}
 	})
-	awaitLine := func(line string) {
-		t.Helper()
-		tick := time.NewTicker(50 * time.Millisecond)
-		defer tick.Stop()
-		for late := time.After(patience); !hasLine(logs, line); {
-			select {
-			case <-tick.C:
-			case <-late:
-				t.Fatalf("b does not log %q", line)
-			}
-		}
-	}
 	cut(network, "east", "west")
-	awaitLine("Suspect a has failed")
+	awaitLine(t, logs, "Suspect a has failed")
 	to := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.2"), netip.MustParseAddrPort(b.Addr()).Port())
 	if err := transport.Move(b.Transport, to); err != nil {
 		t.Fatal(err)
@@ -81,7 +69,7 @@ func TestSuspicionEndsWithTheAddress(t *testing.T) {
 	if err := b.Join(a.Addr()); err != nil {
 		t.Fatal(err)
 	}
-	awaitLine("Marking a as failed")
+	awaitLine(t, logs, "Marking a as failed")
 	awaitAt(t, b, "a", a.Addr())
 }
 
@@ -212,7 +200,8 @@ func TestRememberedAddressesAreBounded(t *testing.T) {
 	cfg := config("a")
 	cfg.MaxPeers = 2
 	for i := range 2 {
-		cfg.KnownPeers = append(cfg.KnownPeers, transport.Member{ID: store.NodeID(fmt.Sprint("old", i)), Addr: fmt.Sprint("127.0.0.1:", i+1)})
+		old := transport.Member{ID: store.NodeID(fmt.Sprint("old", i)), Addr: fmt.Sprint("127.0.0.1:", i+1)}
+		cfg.KnownPeers = append(cfg.KnownPeers, old)
 	}
 	cfg.SavePeers = func(known []transport.Member) { saved <- known }
 	a := open(t, cfg)

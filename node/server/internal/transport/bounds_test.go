@@ -13,27 +13,30 @@ import (
 
 func TestKnownPeersAreBounded(t *testing.T) {
 	tr := &Transport{cfg: Config{ID: "self", MaxPeers: 2}}
-	for _, step := range []struct {
-		what string
-		do   func()
-		want []knownPeer
-	}{
-		{"a and b came", func() { tr.recordPeer(Member{ID: "a", Addr: "1"}); tr.recordPeer(Member{ID: "b", Addr: "2"}) }, []knownPeer{{"a", "1", false}, {"b", "2", false}}},
-		{"a came again", func() { tr.recordPeer(Member{ID: "a", Addr: "1"}) }, []knownPeer{{"a", "1", false}, {"b", "2", false}}},
-		{"c came", func() { tr.recordPeer(Member{ID: "c", Addr: "3"}) }, []knownPeer{{"b", "2", false}, {"c", "3", false}}},
-		{"b moved", func() { tr.recordPeer(Member{ID: "b", Addr: "4"}) }, []knownPeer{{"c", "3", false}, {"b", "4", false}}},
-		{"d came where c had been", func() { tr.recordPeer(Member{ID: "d", Addr: "3"}) }, []knownPeer{{"b", "4", false}, {"d", "3", false}}},
-		{"b left", func() { tr.peerLeft("b") }, []knownPeer{{"b", "4", true}, {"d", "3", false}}},
-		{"b returned", func() { tr.recordPeer(Member{ID: "b", Addr: "4"}) }, []knownPeer{{"d", "3", false}, {"b", "4", false}}},
-	} {
-		step.do()
-		if !slices.Equal(tr.knownPeers, step.want) {
-			t.Errorf("after %s remembered %v, want %v", step.what, tr.knownPeers, step.want)
+	want := func(after string, peers ...knownPeer) {
+		t.Helper()
+		if !slices.Equal(tr.knownPeers, peers) {
+			t.Errorf("after %s, the known peers are %v, want %v", after, tr.knownPeers, peers)
 		}
 	}
+	tr.recordPeer(Member{ID: "a", Addr: "1"})
+	tr.recordPeer(Member{ID: "b", Addr: "2"})
+	want("a and b came", knownPeer{id: "a", addr: "1"}, knownPeer{id: "b", addr: "2"})
+	tr.recordPeer(Member{ID: "a", Addr: "1"})
+	want("a came again", knownPeer{id: "a", addr: "1"}, knownPeer{id: "b", addr: "2"})
+	tr.recordPeer(Member{ID: "c", Addr: "3"})
+	want("c came", knownPeer{id: "b", addr: "2"}, knownPeer{id: "c", addr: "3"})
+	tr.recordPeer(Member{ID: "b", Addr: "4"})
+	want("b moved", knownPeer{id: "c", addr: "3"}, knownPeer{id: "b", addr: "4"})
+	tr.recordPeer(Member{ID: "d", Addr: "3"})
+	want("d took the address of c", knownPeer{id: "b", addr: "4"}, knownPeer{id: "d", addr: "3"})
+	tr.peerLeft("b")
+	want("b left", knownPeer{id: "b", addr: "4", left: true}, knownPeer{id: "d", addr: "3"})
+	tr.recordPeer(Member{ID: "b", Addr: "4"})
+	want("b returned", knownPeer{id: "d", addr: "3"}, knownPeer{id: "b", addr: "4"})
 }
 
-func TestIntroductionsBound(t *testing.T) {
+func TestIntroductionsAreBounded(t *testing.T) {
 	tr := &Transport{peers: make(map[store.NodeID]*peer), inbound: make(map[inboundKey]*inbound)}
 	up := &stream{ctx: t.Context()}
 	tr.peers["aware"] = &peer{member: Member{Addr: "aware"}, alive: true, outbound: up}
@@ -41,7 +44,9 @@ func TestIntroductionsBound(t *testing.T) {
 	tr.peers["away"] = &peer{member: Member{Addr: "away"}, alive: true}
 	tr.peers["dead"] = &peer{member: Member{Addr: "dead"}, outbound: up}
 	for n := range maxIntroductions + 2 {
-		if got, want := tr.oneWayPeers(), min(n, maxIntroductions); len(got) != want || slices.ContainsFunc(got, func(addr string) bool { return addr[0] != 'u' }) {
+		got := tr.oneWayPeers()
+		hasOthers := slices.ContainsFunc(got, func(addr string) bool { return addr[0] != 'u' })
+		if want := min(n, maxIntroductions); len(got) != want || hasOthers {
 			t.Errorf("of %d unaware peers %q are to be joined, want %d of them", n, got, want)
 		}
 		addr := fmt.Sprint("u", n)
@@ -49,7 +54,7 @@ func TestIntroductionsBound(t *testing.T) {
 	}
 }
 
-func TestPacketsUnderWayBound(t *testing.T) {
+func TestPacketsInFlightAreBounded(t *testing.T) {
 	network := eastWest(t, 9000)
 	const addr = "127.0.0.1:1"
 	network.Add(addr, wan.Node{Region: "west"})
@@ -111,7 +116,7 @@ func TestMetaRoundTrip(t *testing.T) {
 	}
 }
 
-func TestSeedsBound(t *testing.T) {
+func TestSeedsAreBounded(t *testing.T) {
 	tr := &Transport{joining: make(chan struct{}, 1)}
 	for i := range maxSeeds {
 		if err := tr.Join(fmt.Sprintf("10.0.0.1:%d", i+1)); err != nil {

@@ -19,7 +19,7 @@ import (
 
 const (
 	maxBulk  = 4 * gossip.MaxPieces // maximum number of chunks and marks queued for one peer
-	bulkIdle = 3 * time.Second
+	bulkIdle = 3 * time.Second      // time without chunks after which a bulk stream is closed
 )
 
 type chunkItem struct {
@@ -81,6 +81,7 @@ func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error
 	ended := s.readHeartbeats()
 	defer func() { <-ended }()
 	defer s.fail(net.ErrClosed)
+
 	encoder := wire.NewEncoder()
 	var frame []byte
 	for {

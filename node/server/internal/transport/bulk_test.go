@@ -12,7 +12,12 @@ import (
 )
 
 func piece(i int) gossip.Piece {
-	return gossip.Piece{Upload: store.Upload{Boot: 1, Number: 2}, Offset: int64(i) << 20, Size: 1 << 20, Hash: sha256.Sum256([]byte{byte(i)})}
+	return gossip.Piece{
+		Upload: store.Upload{Boot: 1, Number: 2},
+		Offset: int64(i) << 20,
+		Size:   1 << 20,
+		Hash:   sha256.Sum256([]byte{byte(i)}),
+	}
 }
 
 // loaded sets a LoadChunk that fills chunks with data, and reports the fourth
@@ -99,9 +104,5 @@ func TestChunksAreBounded(t *testing.T) {
 	b.await(t, "the chunks that were not dropped", func() bool {
 		return len(b.got["a"]) == 2*most+1-int(a.Stats().Undelivered.Load())
 	})
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.downs != 0 {
-		t.Errorf("the stream broke %d times", a.downs)
-	}
+	a.wantDowns(t, 0)
 }

@@ -27,9 +27,13 @@ const (
 )
 
 var compressor = sync.OnceValue(func() *zstd.Encoder {
-	// Without the last option, a frame that has no repetitions, such as base64, would stay as it is.
-	return must(zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderCRC(false),
-		zstd.WithWindowSize(maxCompressed), zstd.WithEncoderConcurrency(maxCoders), zstd.WithAllLitEntropyCompression(true)))
+	return must(zstd.NewWriter(nil,
+		zstd.WithEncoderLevel(zstd.SpeedFastest),
+		zstd.WithEncoderCRC(false),
+		zstd.WithWindowSize(maxCompressed),
+		zstd.WithEncoderConcurrency(maxCoders),
+		zstd.WithAllLitEntropyCompression(true), // or a frame without repetitions, such as base64, would stay as it is
+	))
 })
 
 var decompressor = sync.OnceValue(func() *zstd.Decoder {

@@ -122,6 +122,9 @@ func (c Config) withDefaults() Config {
 // than four round trips.
 func (c Config) handshakeTimeout() time.Duration { return 4 * c.DialTimeout }
 
+// heartbeatInterval is how often both ends of an idle stream send a heartbeat.
+func (c Config) heartbeatInterval() time.Duration { return c.IdleTimeout / 3 }
+
 const maxSeeds = 1024
 
 // CheckSeed returns an error unless seed has the form host:port.

@@ -19,7 +19,6 @@ import (
 // temporarily while the earlier one's stream is up. If that stream stays up for
 // longer than IdleTimeout, it cannot be left over from a crash, and the
 // rejection becomes final.
-
 type duplicateError struct {
 	node  store.NodeID
 	final bool
@@ -44,15 +43,16 @@ func isFatal(err error) bool {
 func (t *Transport) checkDuplicate(hello wire.Hello) error {
 	boot := hello.BootHistory.Last()
 	for _, bulk := range []bool{false, true} {
-		s := t.inbound[inboundKey{hello.Node, bulk}]
+		s := t.inbound[inboundKey{node: hello.Node, bulk: bulk}]
 		if s == nil || s.boot == boot {
 			continue
 		}
 		if s.challenged.IsZero() {
 			s.challenged = time.Now()
 		}
-		final := !hello.BootHistory.Contains(s.boot) || time.Since(s.challenged) > t.cfg.IdleTimeout+t.cfg.DialTimeout
-		return &duplicateError{hello.Node, final}
+		diverged := !hello.BootHistory.Contains(s.boot)
+		stillRunning := time.Since(s.challenged) > t.cfg.IdleTimeout+t.cfg.DialTimeout
+		return &duplicateError{node: hello.Node, final: diverged || stillRunning}
 	}
 	if p := t.peers[hello.Node]; p != nil && p.connected() && p.outbound.boot != boot {
 		return &duplicateError{node: hello.Node}

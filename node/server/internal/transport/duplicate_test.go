@@ -36,8 +36,8 @@ func openAs(t *testing.T, n *node, history bootcheck.History) (conn net.Conn, ve
 	if _, err := io.ReadFull(conn, head[:1]); err != nil {
 		t.Fatalf("read verdict: %v", err)
 	}
-	if head[0] == 1 {
-		return conn, 1, ""
+	if head[0] == accept {
+		return conn, accept, ""
 	}
 	reason, err := io.ReadAll(conn)
 	if err != nil || len(reason) == 0 {
@@ -71,23 +71,25 @@ func TestLaterProcessWaitsForTheEarlier(t *testing.T) {
 	first := bootcheck.History{}.Next(1)
 	a := open(t, config("a"))
 	conn, verdict, _ := openAs(t, a, first)
-	if verdict != 1 {
+	if verdict != accept {
 		t.Fatalf("verdict %d on the first process, want accept", verdict)
 	}
-	if _, verdict, reason := openAs(t, a, first.Next(2)); verdict != 0 || !strings.Contains(reason, "still connected") {
+	if _, verdict, reason := openAs(t, a, first.Next(2)); verdict != reject || !strings.Contains(reason, "still connected") {
 		t.Errorf("verdict %d %q on the next boot of its disk, want reject", verdict, reason)
 	}
-	if _, verdict, reason := openAs(t, a, bootcheck.History{}.Next(3)); verdict != 2 || !strings.Contains(reason, "already runs") {
+	_, verdict, reason := openAs(t, a, bootcheck.History{}.Next(3))
+	if verdict != rejectFatal || !strings.Contains(reason, "already runs") {
 		t.Errorf("verdict %d %q on a copy of its disk, want rejectFatal", verdict, reason)
 	}
 	conn.Close()
-	awaitVerdict(t, a, first.Next(2), 1, func() {})
+	awaitVerdict(t, a, first.Next(2), accept, func() {})
 }
 
 // A stream that outlasts IdleTimeout cannot be left over from a crash.
 func TestEarlierProcessThatRunsWins(t *testing.T) {
 	cfg := config("a")
-	cfg.IdleTimeout, cfg.DialTimeout = time.Second, 500*time.Millisecond
+	cfg.IdleTimeout = time.Second
+	cfg.DialTimeout = 500 * time.Millisecond
 	a := open(t, cfg)
 	first := bootcheck.History{}.Next(1)
 	conn, _, _ := openAs(t, a, first)
@@ -95,7 +97,7 @@ func TestEarlierProcessThatRunsWins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	reason := awaitVerdict(t, a, first.Next(2), 2, func() {
+	reason := awaitVerdict(t, a, first.Next(2), rejectFatal, func() {
 		if _, err := conn.Write(heartbeat); err != nil {
 			conn, _, _ = openAs(t, a, first) // this machine paused for longer than IdleTimeout
 		}
@@ -110,12 +112,12 @@ func TestDeferred(t *testing.T) {
 	a := open(t, config("a"))
 	cfg := config("x", a.Addr())
 	cfg.BootHistory = bootcheck.History{}.Next(1)
-	if _, verdict, _ := openAs(t, a, cfg.BootHistory); verdict != 1 {
+	if _, verdict, _ := openAs(t, a, cfg.BootHistory); verdict != accept {
 		t.Fatalf("verdict %d on the first process, want accept", verdict)
 	}
 	cfg.BootHistory = cfg.BootHistory.Next(2)
 	x := open(t, cfg)
-	x.await(t, "that it is put off", func() bool { return x.deferred > 0 })
+	x.await(t, "a temporary rejection", func() bool { return x.deferred > 0 })
 	if len(x.rejectedAsCopy) > 0 {
 		t.Errorf("x is rejected as a copy: %q", x.rejectedAsCopy)
 	}
@@ -134,7 +136,7 @@ func TestOtherDiskIsRejectedForGood(t *testing.T) {
 	}
 	t.Cleanup(func() { tr.Close() })
 	b := open(t, config("b", tr.Addr()))
-	b.await(t, "a refusal for good", func() bool { return len(b.rejectedAsCopy) > 0 })
+	b.await(t, "a final rejection", func() bool { return len(b.rejectedAsCopy) > 0 })
 	if got := b.rejectedAsCopy[0]; !strings.Contains(got, "not the disk") {
 		t.Errorf("b got %q, want the reason", got)
 	}
@@ -150,14 +152,18 @@ func TestOtherDiskIsRejectedForGood(t *testing.T) {
 // A later release may send longer hellos and heartbeats, and unknown messages.
 // They are accepted.
 func TestMessagesOfALaterReleaseAreAccepted(t *testing.T) {
-	const lengthBytes, kind, fields, sumBytes, null = 4, 5, 6, 4, 0xc0
+	const (
+		lengthBytes, sumBytes = 4, 4
+		kind, fields          = 5, 6 // offsets in a frame
+		null                  = 0xc0 // in MessagePack
+	)
 	heartbeat, err := wire.NewEncoder().AppendHello(nil, wire.Hello{Node: "beat", Seeds: 1}) // with every known field
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(heartbeat []byte){
-		"beat with another field":    func(b []byte) { b[fields]++ },
-		"message of an unknown kind": func(b []byte) { b[kind] = 200 },
+		"heartbeat with another field": func(b []byte) { b[fields]++ },
+		"message of an unknown kind":   func(b []byte) { b[kind] = 200 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			frame := append(slices.Clone(heartbeat[:len(heartbeat)-sumBytes]), null)

@@ -39,7 +39,7 @@ const (
 	reject      = 0
 	rejectFatal = 2
 
-	maxReason = 255
+	maxReason = 255  // maximum length of the reason of a rejection, in bytes
 	maxHello  = 1024 // maximum number of bytes read before a peer is identified
 )
 
@@ -68,11 +68,17 @@ func (t *Transport) SetBootHistory(history bootcheck.History) { t.bootHistory.St
 // chunks.
 func (t *Transport) hello(bulk bool) []byte {
 	return encodeHello(wire.Hello{
-		Cluster: t.cfg.Cluster, Node: t.cfg.ID, Name: t.cfg.Name, Region: t.cfg.Region,
-		BootHistory: *t.bootHistory.Load(), Bulk: bulk, Seeds: t.seedDigest.Load(),
+		Cluster:     t.cfg.Cluster,
+		Node:        t.cfg.ID,
+		Name:        t.cfg.Name,
+		Region:      t.cfg.Region,
+		BootHistory: *t.bootHistory.Load(),
+		Bulk:        bulk,
+		Seeds:       t.seedDigest.Load(),
 	})
 }
 
+// A limitedConn counts and limits the bytes that are read from a connection.
 type limitedConn struct {
 	net.Conn
 	count *atomic.Uint64
@@ -119,6 +125,7 @@ func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
 	if _, err := s.conn.Write(append([]byte(magic), own...)); err != nil {
 		return err
 	}
+
 	in := t.limitHello(s.conn)
 	if err := t.readVerdict(in, want); err != nil {
 		return err
@@ -128,6 +135,7 @@ func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
 	if err != nil {
 		return err
 	}
+
 	if hello.Node != want {
 		return fmt.Errorf("the peer is node %q, not %q", hello.Node, want)
 	}
@@ -137,7 +145,8 @@ func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
 	if err := t.inbox.VerifyDisk(hello.Node, hello.BootHistory); err != nil {
 		return err
 	}
-	s.peer, s.boot = gossip.Peer{ID: want, Region: hello.Region, Name: hello.Name}, hello.BootHistory.Last()
+	s.peer = gossip.Peer{ID: want, Region: hello.Region, Name: hello.Name}
+	s.boot = hello.BootHistory.Last()
 	s.compresses = hello.Region != t.cfg.Region && !t.cfg.NoCompression
 	return t.liftLimit(in)
 }

@@ -16,10 +16,17 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/wire"
 	"hearsay/node/server/internal/budget"
+	"hearsay/node/server/internal/transport"
 	"hearsay/store"
 )
 
-const magic = "hearsay\n"
+// The bytes of the handshake are repeated here, because they must never change.
+const (
+	magic       = "hearsay\n"
+	reject      = 0
+	accept      = 1
+	rejectFatal = 2
+)
 
 // hello returns the magic followed by the hello of node id.
 func hello(t *testing.T, cluster string, id store.NodeID) []byte {
@@ -48,14 +55,8 @@ func hasLine(logs *observer.ObservedLogs, text string) bool {
 
 func awaitLine(t *testing.T, logs *observer.ObservedLogs, text string) {
 	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); !hasLine(logs, text); {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("no log line with %q in %v", text, logs.All())
-		}
+	if !eventually(func() bool { return hasLine(logs, text) }) {
+		t.Fatalf("no log line with %q in %v", text, logs.All())
 	}
 }
 
@@ -68,10 +69,10 @@ func TestRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	tests := []struct {
-		name    string
-		opening []byte
-		answer  string // substring of the response to the dialer
-		logged  string
+		name     string
+		opening  []byte
+		response string // substring of the response to the dialer
+		logged   string
 	}{
 		{"other cluster", hello(t, "d", "x"), `the peer belongs to cluster "d", this node to "c"`, `the peer belongs to cluster "d"`},
 		{"own id", hello(t, "c", "a"), "this node's id", "this node's id"},
@@ -79,25 +80,25 @@ func TestRefusals(t *testing.T) {
 		{"bad magic", []byte("hearsaX\n"), "", "unknown protocol"},
 		{"no hello", message, "where a hello belongs", "where a hello belongs"},
 		{"large hello", append([]byte(magic+"\x00\x40\x00\x00"), make([]byte, 2000)...), "", "too much"},
-		{"of no protocol", []byte("GET / HTTP/1.1\r\n\r\n"), "", "memberlist"},
+		{"another protocol", []byte("GET / HTTP/1.1\r\n\r\n"), "", "memberlist"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			log, logs := observed()
 			cfg := config("a")
-			logTo(log)(&cfg)
+			cfg.Log = log
 			a := open(t, cfg)
 			conn := dial(t, a.Addr())
 			defer conn.Close()
 			if _, err := conn.Write(tt.opening); err != nil {
 				t.Fatal(err)
 			}
-			answer, err := io.ReadAll(conn)
-			if tt.answer != "" && (err != nil || len(answer) < 2 || answer[0] != 0 || int(answer[1]) != len(answer)-2) {
-				t.Fatalf("answer %q (%v), want a refusal", answer, err)
+			response, err := io.ReadAll(conn)
+			if tt.response != "" && (err != nil || len(response) < 2 || response[0] != reject || int(response[1]) != len(response)-2) {
+				t.Fatalf("response %q (%v), want a refusal", response, err)
 			}
-			if !strings.Contains(string(answer), tt.answer) {
-				t.Errorf("answer %q, want one with %q", answer, tt.answer)
+			if !strings.Contains(string(response), tt.response) {
+				t.Errorf("response %q, want one with %q", response, tt.response)
 			}
 			if !hasLine(logs, tt.logged) {
 				t.Errorf("no log line with %q in %v", tt.logged, logs.All())
@@ -110,7 +111,7 @@ func TestRefusals(t *testing.T) {
 func TestRefusalsFillNoDisk(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
-	logTo(log)(&cfg)
+	cfg.Log = log
 	a := open(t, cfg)
 	for what, opening := range map[string][]byte{
 		"rejected a connection": []byte("hearsaX\n"),
@@ -138,7 +139,7 @@ func TestRefusalsFillNoDisk(t *testing.T) {
 func TestOtherClusterNeverMerges(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
-	logTo(log)(&cfg)
+	cfg.Log = log
 	a := open(t, cfg)
 	cfg = config("x", a.Addr())
 	cfg.Cluster = "d"
@@ -164,16 +165,16 @@ func join(t *testing.T, n *node, id store.NodeID) net.Conn {
 	}
 	var verdict [1]byte
 	if _, err := io.ReadFull(conn, verdict[:]); err != nil {
-		t.Fatalf("read answer: %v", err)
+		t.Fatalf("read response: %v", err)
 	}
-	if verdict[0] != 1 {
-		t.Fatalf("verdict %d, want 1, accept", verdict[0])
+	if verdict[0] != accept {
+		t.Fatalf("verdict %d, want accept", verdict[0])
 	}
-	answer, err := wire.NewReader(conn).Next()
+	response, err := wire.NewReader(conn).Next()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if h, err := wire.DecodeHello(answer); err != nil || h.Node != n.id || h.Cluster != "c" {
+	if h, err := wire.DecodeHello(response); err != nil || h.Node != n.id || h.Cluster != "c" {
 		t.Fatalf("hello %+v, %v, want that of %s", h, err, n.id)
 	}
 	return conn
@@ -242,9 +243,9 @@ func TestInboundBound(t *testing.T) {
 	if _, err := conn.Write(hello(t, "c", "y")); err != nil {
 		t.Fatal(err)
 	}
-	answer, err := io.ReadAll(conn)
-	if err != nil || !strings.Contains(string(answer), "the maximum") {
-		t.Fatalf("answer to a second peer: %q (%v), want a refusal", answer, err)
+	response, err := io.ReadAll(conn)
+	if err != nil || !strings.Contains(string(response), "the maximum") {
+		t.Fatalf("response to a second peer: %q (%v), want a refusal", response, err)
 	}
 	first.Close()
 	tick := time.NewTicker(5 * time.Millisecond)
@@ -259,7 +260,7 @@ func TestInboundBound(t *testing.T) {
 			t.Fatal(err)
 		}
 		conn.Close()
-		if verdict[0] == 1 {
+		if verdict[0] == accept {
 			return
 		}
 		select {
@@ -276,18 +277,13 @@ func TestMembersShowDialErrors(t *testing.T) {
 	a := open(t, cfg)
 	defer join(t, a, "x").Close()
 	b := open(t, config("b", a.Addr()))
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); ; {
-		members := b.Members()
-		if len(members) == 1 && !members[0].Connected && strings.Contains(members[0].DialError, "the maximum") {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("members are %+v, want the one that rejects, with its reason", members)
-		}
+	var members []transport.Member
+	showsRejection := func() bool {
+		members = b.Members()
+		return len(members) == 1 && !members[0].Connected && strings.Contains(members[0].DialError, "the maximum")
+	}
+	if !eventually(showsRejection) {
+		t.Fatalf("members are %+v, want the one that rejects, with its reason", members)
 	}
 }
 

@@ -22,6 +22,20 @@ import (
 // patience is how long a test waits on a busy machine.
 const patience = 2 * time.Minute
 
+// eventually calls ok every few milliseconds until it returns true. It returns false if that takes longer than patience.
+func eventually(ok func() bool) bool {
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for late := time.After(patience); !ok(); {
+		select {
+		case <-tick.C:
+		case <-late:
+			return false
+		}
+	}
+	return true
+}
+
 // An inbox records its calls.
 type inbox struct {
 	mu      sync.Mutex
@@ -115,7 +129,8 @@ func (in *inbox) await(t testing.TB, what string, ok func() bool) {
 		case <-late:
 			in.mu.Lock()
 			defer in.mu.Unlock()
-			t.Fatalf("waited %v for %s: up %v, %d ups, %d downs, messages of %d peers", patience, what, in.up, in.ups, in.downs, len(in.got))
+			t.Fatalf("waited %v for %s: up %v, %d ups, %d downs, messages of %d peers",
+				patience, what, in.up, in.ups, in.downs, len(in.got))
 		}
 	}
 }
@@ -160,10 +175,16 @@ type node struct {
 // free port, with short intervals.
 func config(id store.NodeID, seeds ...string) transport.Config {
 	return transport.Config{
-		Cluster: "c", ID: id, Name: "name-" + string(id), Region: "here",
-		Bind: "127.0.0.1:0", API: "127.0.0.1:80", Seeds: seeds,
-		BootHistory: bootcheck.History{Cluster: 1},
-		BackoffMin:  5 * time.Millisecond, BackoffMax: 100 * time.Millisecond,
+		Cluster:           "c",
+		ID:                id,
+		Name:              "name-" + string(id),
+		Region:            "here",
+		Bind:              "127.0.0.1:0",
+		API:               "127.0.0.1:80",
+		Seeds:             seeds,
+		BootHistory:       bootcheck.History{Cluster: 1},
+		BackoffMin:        5 * time.Millisecond,
+		BackoffMax:        100 * time.Millisecond,
 		ReconnectInterval: 500 * time.Millisecond,
 		GossipInterval:    20 * time.Millisecond,
 		Log:               zap.NewNop(),
@@ -247,8 +268,10 @@ func logBatch(size int) *gossip.LogBatch {
 		size -= n
 		batch.Rows = append(batch.Rows, gossip.BatchRow{Entry: len(batch.Entries)})
 		batch.Entries = append(batch.Entries, &store.Entry{
-			Key: store.Key{Namespace: "ns", Name: fmt.Sprint("key", len(batch.Entries))}, Value: make([]byte, n),
-			Version: store.Version{Origin: batch.Origin}, Seq: uint64(len(batch.Rows)),
+			Key:     store.Key{Namespace: "ns", Name: fmt.Sprint("key", len(batch.Entries))},
+			Value:   make([]byte, n),
+			Version: store.Version{Origin: batch.Origin},
+			Seq:     uint64(len(batch.Rows)),
 		})
 	}
 	return batch

@@ -65,9 +65,11 @@ func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello
 	}
 	calls.Wait()
 	hellos = slices.DeleteFunc(hellos, func(h wire.Hello) bool { return h.Node == "" })
+
 	failures := map[bool]error{} // keyed by whether the address is IPv4
 	for i, addr := range addrs {
-		failures[addr.Addr().Is4()] = cmp.Or(failures[addr.Addr().Is4()], errs[i])
+		is4 := addr.Addr().Is4()
+		failures[is4] = cmp.Or(failures[is4], errs[i])
 	}
 	for _, failure := range failures {
 		if failure == nil {
@@ -83,7 +85,8 @@ func (t *Transport) identify(ctx context.Context, addr netip.AddrPort) (wire.Hel
 		return wire.Hello{}, err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.SetDeadline(time.Now()) })()
+	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Now()) })
+	defer stop()
 	if _, err := conn.Write([]byte(identifyMagic)); err != nil {
 		return wire.Hello{}, err
 	}

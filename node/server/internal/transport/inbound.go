@@ -47,9 +47,10 @@ func (t *Transport) serve(conn net.Conn) {
 		t.reject(conn, hello, err)
 		return
 	}
+
 	s := &inbound{conn: conn, boot: hello.BootHistory.Last(), done: make(chan struct{}), opened: time.Now()}
 	defer close(s.done)
-	key := inboundKey{hello.Node, hello.Bulk}
+	key := inboundKey{node: hello.Node, bulk: hello.Bulk}
 	older, err := t.acceptConn(key, s, hello)
 	if err != nil {
 		t.reject(conn, hello, err)
@@ -60,6 +61,7 @@ func (t *Transport) serve(conn net.Conn) {
 		older.conn.Close()
 		<-older.done
 	}
+
 	if err := t.checkStranger(hello); err != nil {
 		// Send no verdict, because a rejection makes the dialer suspend its lease grants.
 		t.refuse(conn, "refused a stream", append(peerFields(hello.Node, hello.Name), zap.Error(err))...)
@@ -69,6 +71,7 @@ func (t *Transport) serve(conn net.Conn) {
 		t.reject(conn, hello, err)
 		return
 	}
+
 	back := t.pathTo(hello.Region, hello.Name)
 	if err := t.sendAccept(conn, back); err != nil {
 		return
@@ -77,6 +80,7 @@ func (t *Transport) serve(conn net.Conn) {
 		return
 	}
 	t.nudge(hello.Node)
+
 	err = t.readStream(s, frames, hello.Node, back)
 	if errors.Is(err, wire.ErrMalformed) || errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrVersion) {
 		t.limitedLog.Warn("closed a stream with a malformed message",
@@ -150,7 +154,7 @@ func (t *Transport) readStream(s *inbound, frames *wire.Reader, from store.NodeI
 	progress := func() error {
 		now := time.Now()
 		s.lastRead.Store(int64(now.Sub(s.opened)))
-		if now.Sub(lastHeartbeat) < t.cfg.IdleTimeout/3 || back.cut() {
+		if now.Sub(lastHeartbeat) < t.cfg.heartbeatInterval() || back.cut() {
 			return nil
 		}
 		lastHeartbeat = now
@@ -175,8 +179,8 @@ func (t *Transport) readStream(s *inbound, frames *wire.Reader, from store.NodeI
 
 func (t *Transport) receive(from store.NodeID, decoder *wire.Decoder, frame []byte) error {
 	if wire.IsHello(frame) {
-		signal, err := wire.DecodeHello(frame)
-		if signal.Node == goodbyeID {
+		control, err := wire.DecodeHello(frame) // a heartbeat or a goodbye
+		if control.Node == goodbyeID {
 			t.peerLeft(from)
 		}
 		return err
@@ -187,7 +191,7 @@ func (t *Transport) receive(from store.NodeID, decoder *wire.Decoder, frame []by
 	}
 	m, err := decoder.Decode(frame)
 	switch {
-	case errors.Is(err, wire.ErrKind):
+	case errors.Is(err, wire.ErrKind): // a message of a later release
 		return nil
 	case err != nil:
 		return err

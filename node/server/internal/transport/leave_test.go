@@ -57,7 +57,7 @@ func TestLeftNodeIsNotDialed(t *testing.T) {
 	}
 	a.await(t, "both streams to break", func() bool { return len(a.up) == 0 })
 	awaitMembers(t, a, 0)
-	tried := func(addr string) chan struct{} {
+	watchDials := func(addr string) chan struct{} {
 		l, err := net.Listen("tcp", addr)
 		if err != nil {
 			t.Fatal(err)
@@ -76,15 +76,16 @@ func TestLeftNodeIsNotDialed(t *testing.T) {
 		}()
 		return dials
 	}
-	ofLeft, ofDied := tried(left.Addr()), tried(died.Addr())
+	dialsToLeft := watchDials(left.Addr())
+	dialsToDead := watchDials(died.Addr())
 	for range 3 { // each round tries all missing addresses
 		select {
-		case <-ofDied:
+		case <-dialsToDead:
 		case <-time.After(patience):
 			t.Fatal("no node tries the dead one")
 		}
 	}
-	if n := len(ofLeft); n > 0 {
+	if n := len(dialsToLeft); n > 0 {
 		t.Errorf("the node that left was tried %d times", n)
 	}
 }

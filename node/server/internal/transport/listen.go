@@ -19,6 +19,8 @@ import (
 const (
 	portTries = 16      // attempts to find a port that is free on TCP and UDP
 	udpBuffer = 2 << 20 // size of the UDP receive buffer, for bursts; the kernel may grant less
+	// acceptRetry is the pause after Accept has failed, most likely for lack of file descriptors.
+	acceptRetry = 100 * time.Millisecond
 )
 
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 5 * time.Second, Count: 3}
@@ -41,7 +43,8 @@ func (t *Transport) listen() error {
 		return fmt.Errorf("bind %q: %w", t.cfg.Bind, err)
 	}
 	for range portTries {
-		if err = t.bind(at); at.Port != 0 || !errors.Is(err, syscall.EADDRINUSE) {
+		err = t.bind(at)
+		if at.Port != 0 || !errors.Is(err, syscall.EADDRINUSE) {
 			break
 		}
 	}
@@ -84,7 +87,7 @@ func (t *Transport) accept() {
 		}
 		t.log.Warn("cannot accept connections, retrying", zap.Error(err))
 		select {
-		case <-time.After(100 * time.Millisecond): // most likely out of file descriptors
+		case <-time.After(acceptRetry):
 		case <-t.ctx.Done():
 			return
 		}

@@ -21,6 +21,7 @@ func Sampled(logger *zap.Logger, first int) *zap.Logger {
 	}))
 }
 
+// sampleFirst is how many lines of each kind memberlist may log per minute.
 const sampleFirst = 2
 
 // kindOfLine matches up to four leading words that consist of letters only.
@@ -50,7 +51,7 @@ func memberlistLog(logger *zap.Logger) *log.Logger {
 	return log.New(logWriter{Sampled(logger.WithOptions(zap.WithCaller(false)), sampleFirst)}, "", 0)
 }
 
-type logWriter struct{ z *zap.Logger }
+type logWriter struct{ log *zap.Logger }
 
 var logLevels = map[string]zapcore.Level{
 	"[DEBUG]": zap.DebugLevel,
@@ -74,6 +75,6 @@ func (w logWriter) Write(line []byte) (int, error) {
 	if named {
 		fields = append(fields, zap.String("from", from))
 	}
-	LogByKind(w.z, level, "", text, fields...)
+	LogByKind(w.log, level, "", text, fields...)
 	return len(line), nil
 }

@@ -35,8 +35,14 @@ type memberlistTransport struct {
 var _ memberlist.Transport = (*memberlistTransport)(nil)
 
 func newMemberlistTransport(owner *Transport) *memberlistTransport {
-	ctx, end := context.WithCancel(owner.ctx)
-	return &memberlistTransport{owner: owner, ctx: ctx, cancel: end, packets: make(chan *memberlist.Packet), streams: make(chan net.Conn)}
+	ctx, cancel := context.WithCancel(owner.ctx)
+	return &memberlistTransport{
+		owner:   owner,
+		ctx:     ctx,
+		cancel:  cancel,
+		packets: make(chan *memberlist.Packet),
+		streams: make(chan net.Conn),
+	}
 }
 
 func (t *memberlistTransport) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
@@ -54,6 +60,7 @@ func (t *memberlistTransport) WriteTo(b []byte, addr string) (time.Time, error) 
 		_, err = t.owner.port.udp.WriteToUDPAddrPort(b, to)
 		return time.Now(), err
 	}
+
 	delay, arrives := p.net.PacketDelay(p.from, p.to, len(b))
 	if !arrives {
 		return time.Now(), nil
@@ -144,7 +151,8 @@ func (t *memberlistTransport) Shutdown() error {
 }
 
 func (t *Transport) receivePackets() {
-	buf := make([]byte, 64<<10)
+	const maxPacket = 64 << 10 // the limit of UDP, in bytes
+	buf := make([]byte, maxPacket)
 	for {
 		n, from, err := t.port.udp.ReadFromUDPAddrPort(buf)
 		if errors.Is(err, net.ErrClosed) {

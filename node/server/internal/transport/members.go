@@ -82,17 +82,20 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.ProtocolVersion = memberlist.ProtocolVersionMax
 	c.Transport = transport
 	addr := t.addr.Load()
-	c.BindAddr, c.BindPort = addr.Addr().String(), int(addr.Port())
+	c.BindAddr = addr.Addr().String()
+	c.BindPort = int(addr.Port())
 	c.AdvertisePort = c.BindPort
 	c.Logger = memberlistLog(t.log)
 	c.EnableCompression = false
+
 	c.TCPTimeout = t.cfg.handshakeTimeout()
 	c.ProbeInterval = t.cfg.ProbeInterval
 	c.ProbeTimeout = t.cfg.ProbeTimeout
 	c.GossipInterval = t.cfg.GossipInterval
 	// An unresponsive node is declared dead after three probe intervals if other
 	// nodes confirm the suspicion, and otherwise after six.
-	c.SuspicionMult, c.SuspicionMaxTimeoutMult = 3, 2
+	c.SuspicionMult = 3
+	c.SuspicionMaxTimeoutMult = 2
 	// Gossip about a new node reaches only a few others, so two groups of nodes
 	// rely on full state exchanges to merge.
 	c.PushPullInterval = 10 * t.cfg.ProbeInterval
@@ -100,6 +103,7 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.GossipToTheDeadTime = 3 * t.cfg.ProbeInterval
 	// Let a dead node return at a different address immediately.
 	c.DeadNodeReclaimTime = time.Nanosecond
+
 	d := delegate{owner: t, ctx: transport.ctx}
 	c.Delegate = d
 	c.Events = d
@@ -147,6 +151,8 @@ func (d delegate) notify(f func()) {
 	}
 }
 
+// memberAlive records that memberlist considers n alive, and starts to dial n if it
+// is new. t.mu must be held.
 func (t *Transport) memberAlive(n *memberlist.Node) {
 	m, err := parseMember(n)
 	if err != nil || m.ID == t.cfg.ID {
@@ -175,6 +181,7 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 // memberDead records that memberlist considers id dead, but leaves a working
 // stream open. Unless the peer announced its shutdown, rejoin keeps trying its
 // address, because memberlist by itself never reconnects after a partition.
+// t.mu must be held.
 func (t *Transport) memberDead(id store.NodeID) {
 	if p := t.peers[id]; p != nil {
 		p.alive = false
@@ -189,6 +196,8 @@ func (t *Transport) peerLeft(id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range t.knownPeers {
-		t.knownPeers[i].left = t.knownPeers[i].left || t.knownPeers[i].id == id
+		if t.knownPeers[i].id == id {
+			t.knownPeers[i].left = true
+		}
 	}
 }

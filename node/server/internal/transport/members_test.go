@@ -64,12 +64,24 @@ func TestLeavingNodeIsNotRejoined(t *testing.T) {
 		do   func(tr *Transport)
 		want int
 	}{
-		{"said before", func(tr *Transport) { tr.peerLeft("b"); tr.memberDead("b") }, 0},
-		{"said after", func(tr *Transport) { tr.memberDead("b"); tr.peerLeft("b") }, 0},
-		{"back, and dead", func(tr *Transport) { tr.peerLeft("b"); tr.memberDead("b"); tr.recordPeer(b); tr.memberDead("b") }, 1},
+		{"goodbye, then dead", func(tr *Transport) {
+			tr.peerLeft("b")
+			tr.memberDead("b")
+		}, 0},
+		{"dead, then goodbye", func(tr *Transport) {
+			tr.memberDead("b")
+			tr.peerLeft("b")
+		}, 0},
+		{"returned, then dead", func(tr *Transport) {
+			tr.peerLeft("b")
+			tr.memberDead("b")
+			tr.recordPeer(b)
+			tr.memberDead("b")
+		}, 1},
 		{"dead", func(tr *Transport) { tr.memberDead("b") }, 1},
 	} {
-		tr := &Transport{cfg: Config{ID: "a", MaxPeers: 2}, peers: map[store.NodeID]*peer{"b": {id: "b", member: b, alive: true, wake: make(chan struct{}, 1)}}}
+		p := &peer{id: "b", member: b, alive: true, wake: make(chan struct{}, 1)}
+		tr := &Transport{cfg: Config{ID: "a", MaxPeers: 2}, peers: map[store.NodeID]*peer{"b": p}}
 		tr.addr.Store(new(netip.AddrPort))
 		tr.recordPeer(b)
 		tt.do(tr)

@@ -45,7 +45,7 @@ func (t *Transport) isPresent(p *peer) bool {
 	patience := t.cfg.IdleTimeout / 2 // longer than between two heartbeats
 	lastRead := time.Duration(in.lastRead.Load())
 	if lastRead == 0 {
-		// The peer starts its heartbeats when it has our response to its hello, so the first one is a round trip late.
+		// The peer starts its heartbeats when it has this node's response to its hello, so the first one is a round trip late.
 		patience += t.cfg.DialTimeout
 	}
 	return time.Since(in.opened.Add(lastRead)) < patience
@@ -69,6 +69,7 @@ func (t *Transport) maintain(p *peer) {
 	bulk, stop := context.WithCancel(t.ctx)
 	defer stop()
 	t.work.Go(func() { t.runBulk(bulk, p) })
+
 	wait := t.cfg.BackoffMin
 	lostLarge := 0 // consecutive streams that stalled after a large write
 	for {
@@ -78,6 +79,7 @@ func (t *Transport) maintain(p *peer) {
 			cancel(nil)
 			return
 		}
+
 		log := t.log.With(peerFields(m.ID, m.Name)...)
 		begun := time.Now()
 		s, err := t.dial(ctx, m, false)
@@ -89,11 +91,13 @@ func (t *Transport) maintain(p *peer) {
 			// Two streams in a row that stalled after a large write suggest an MTU
 			// problem. A partition or a hung peer could explain the first stall,
 			// but then the second stream would not have opened.
-			s.lossy.Store(lostBefore > 1)
-			if lostBefore == 2 {
+			const lossyAfter = 2
+			s.lossy.Store(lostBefore >= lossyAfter)
+			if lostBefore == lossyAfter {
 				log.Warn("large messages to a peer are lost, small ones arrive: check the MTU of the path", zap.String("addr", m.Addr))
 			}
-			log.Info("stream to peer is down", zap.Error(t.runStream(p, s)))
+			cause := t.runStream(p, s)
+			log.Info("stream to peer is down", zap.Error(cause))
 			if s.lostLargeWrite() {
 				lostLarge = lostBefore + 1
 			}
@@ -102,6 +106,7 @@ func (t *Transport) maintain(p *peer) {
 			log.Warn("cannot connect to peer, retrying", zap.String("addr", m.Addr), zap.Error(err))
 		}
 		cancel(nil)
+
 		// Reset the backoff if the attempt or the stream lasted long enough.
 		if time.Since(begun) > t.cfg.BackoffMax {
 			wait = t.cfg.BackoffMin
@@ -144,6 +149,7 @@ func (t *Transport) pause(p *peer, d time.Duration) {
 	}
 }
 
+// addJitter shortens d by a random amount of up to half.
 func addJitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2) }
 
 // dial opens a stream to m, which is a bulk stream if bulk is set. The stream
@@ -158,10 +164,14 @@ func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, err
 		return nil, err
 	}
 	s := &stream{
-		conn: conn, path: p,
-		limit: t.cfg.QueueBytes, heartbeatInterval: t.cfg.IdleTimeout / 3,
-		wake: make(chan struct{}, 1), sent: &t.count.BytesOut,
-		opened: time.Now(), lastHeard: time.Now(),
+		conn:              conn,
+		path:              p,
+		limit:             t.cfg.QueueBytes,
+		heartbeatInterval: t.cfg.heartbeatInterval(),
+		wake:              make(chan struct{}, 1),
+		sent:              &t.count.BytesOut,
+		opened:            time.Now(),
+		lastHeard:         time.Now(),
 	}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
 	forget := t.closeWhenDistrusted(conn)

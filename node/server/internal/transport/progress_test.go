@@ -134,7 +134,7 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 // The first heartbeat of a stream arrives a round trip later than the interval between heartbeats suggests.
 func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, _ := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, func(*transport.Config) {})
+		a, _ := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, noChange)
 		for i := range 150 {
 			transport.DeclareDead(a.Transport, "b")
 			if len(a.Members()) != 1 {

@@ -22,6 +22,10 @@ const (
 	// maxIntroductions is the maximum number of joins per call to introduce. A
 	// few are enough, because gossip spreads the result of one success.
 	maxIntroductions = 4
+	// aloneSpeedup is how many times more often a node without peers tries to join.
+	aloneSpeedup = 10
+	// unreachableAfter is the number of probe intervals that Unreachable waits for.
+	unreachableAfter = 10
 )
 
 // rejoin periodically joins the seeds and known peers that memberlist does not
@@ -32,8 +36,8 @@ func (t *Transport) rejoin() {
 		begun := time.Now()
 		err := t.joinMissing()
 		wait := t.cfg.ReconnectInterval
-		if alone := len(t.Members()) == 0; alone {
-			wait /= 10
+		if len(t.Members()) == 0 {
+			wait /= aloneSpeedup
 			if err != nil && !warned && t.ctx.Err() == nil {
 				t.log.Warn("no peer of this cluster responds, retrying: check --join, --cluster and --cluster-key-file (EOF usually means "+
 					"that the node there belongs to another cluster, or expects TLS)", zap.String("cluster", t.cfg.Cluster), zap.Error(err))
@@ -42,8 +46,10 @@ func (t *Transport) rejoin() {
 		} else {
 			warned = false
 		}
+		remaining := addJitter(wait) - time.Since(begun)
+		step := min(wait/10, wakeStep) // so that rounding adds at most a tenth
 		select {
-		case <-time.After(roundUp(addJitter(wait)-time.Since(begun), min(wait/10, wakeStep))):
+		case <-time.After(roundUp(remaining, step)):
 		case <-t.joining:
 		case <-t.ctx.Done():
 			return
@@ -64,6 +70,7 @@ func (t *Transport) introduce() {
 	_ = t.joinAll(t.oneWayPeers()) // retried at the next tick
 }
 
+// countUnreachable updates t.unreachableTicks. It runs once per probe interval.
 func (t *Transport) countUnreachable() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -79,7 +86,7 @@ func (t *Transport) countUnreachable() {
 
 // Unreachable reports whether this node has been connected to others for ten
 // probe intervals without any of them connecting to it.
-func (t *Transport) Unreachable() bool { return t.unreachableTicks.Load() >= 10 }
+func (t *Transport) Unreachable() bool { return t.unreachableTicks.Load() >= unreachableAfter }
 
 // oneWayPeers returns up to maxIntroductions random addresses for introduce.
 func (t *Transport) oneWayPeers() []string {
@@ -146,6 +153,7 @@ func (t *Transport) joinSeeds(skip []string) error {
 			lookups <- lookup{addrs: addrs, err: err}
 		})
 	}
+
 	var joins errgroup.Group
 	joins.SetLimit(maxJoins)
 	var all []netip.AddrPort
@@ -154,7 +162,9 @@ func (t *Transport) joinSeeds(skip []string) error {
 		l := <-lookups
 		unresolved = cmp.Or(unresolved, l.err)
 		for _, addr := range l.addrs {
-			if text := addr.String(); !slices.Contains(all, addr) && !slices.Contains(skip, text) && t.isMissing(text) {
+			text := addr.String()
+			tried := slices.Contains(all, addr) || slices.Contains(skip, text)
+			if !tried && t.isMissing(text) {
 				joins.Go(func() error { return t.join(text) })
 			}
 			all = append(all, addr)

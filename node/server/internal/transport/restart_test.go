@@ -29,9 +29,11 @@ func TestRestartElsewhere(t *testing.T) {
 			const probe = 300 * time.Millisecond
 			quick := func(id store.NodeID, seeds ...string) transport.Config {
 				cfg := config(id, seeds...)
-				cfg.ProbeInterval, cfg.ProbeTimeout = probe, probe/2
+				cfg.ProbeInterval = probe
+				cfg.ProbeTimeout = probe / 2
 				// Disable the other mechanisms that could reconnect the nodes.
-				cfg.ReconnectInterval, cfg.DialTimeout = time.Hour, time.Hour
+				cfg.ReconnectInterval = time.Hour
+				cfg.DialTimeout = time.Hour
 				return cfg
 			}
 			a := open(t, quick("a"))
@@ -118,17 +120,8 @@ func blackHole(t *testing.T, addr string) {
 // awaitAt waits until n lists id at addr and has a stream to it.
 func awaitAt(t *testing.T, n *node, id store.NodeID, addr string) {
 	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); ; {
-		members := n.Members()
-		if slices.ContainsFunc(members, func(m transport.Member) bool { return m.ID == id && m.Addr == addr && m.Connected }) {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("%s does not show %s at %s with a stream, but %+v", n.id, id, addr, members)
-		}
+	isThere := func(m transport.Member) bool { return m.ID == id && m.Addr == addr && m.Connected }
+	if !eventually(func() bool { return slices.ContainsFunc(n.Members(), isThere) }) {
+		t.Fatalf("%s has the members %+v, want %s at %s with a stream", n.id, n.Members(), id, addr)
 	}
 }

@@ -130,7 +130,8 @@ func TestEmptyNodeAcceptsWhereItsSeedsLead(t *testing.T) {
 		},
 		"its previous cluster": func(t *testing.T) (empty, peer *node) {
 			cfg := config("empty", "127.0.0.1:1")
-			cfg.BootHistory.Cluster, cfg.PreviousCluster = 0, staging
+			cfg.BootHistory.Cluster = 0
+			cfg.PreviousCluster = staging
 			empty = open(t, cfg)
 			wantApart(t, empty, open(t, remembering(empty, "stranger", production)))
 			return empty, open(t, remembering(empty, "peer", staging))

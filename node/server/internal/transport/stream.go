@@ -68,6 +68,7 @@ func (s *stream) run() error {
 	return context.Cause(s.ctx)
 }
 
+// readHeartbeats reads the peer's heartbeats in the background, and fails the stream when they stop.
 func (s *stream) readHeartbeats() (ended <-chan struct{}) {
 	over := make(chan struct{})
 	go func() {
@@ -92,7 +93,9 @@ func (s *stream) lostLargeWrite() bool {
 	// Subtract one interval from lastHeard, because the peer may have sent its
 	// last heartbeat before the large write, even though the heartbeat arrived
 	// afterwards.
-	return time.Since(s.lastHeard) > s.heartbeatInterval*3/2 && s.lastLarge.After(s.lastHeard.Add(-s.heartbeatInterval))
+	wroteLarge := s.lastLarge.After(s.lastHeard.Add(-s.heartbeatInterval))
+	missedHeartbeat := time.Since(s.lastHeard) > s.heartbeatInterval*3/2
+	return wroteLarge && missedHeartbeat
 }
 
 // pack returns frame in the form in which s sends it.
@@ -132,10 +135,12 @@ func (s *stream) take(buf []item) (items []item, finishing bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	items, s.items = s.items, buf[:0]
+	items = s.items
+	s.items = buf[:0]
 	return items, s.finishing
 }
 
+// write sends the queued items and heartbeats until the stream fails or has finished.
 func (s *stream) write() error {
 	out := bufio.NewWriterSize(s, writeBuffer)
 	idle := time.NewTimer(s.heartbeatInterval)
@@ -144,25 +149,7 @@ func (s *stream) write() error {
 	var finishing bool
 	for {
 		items, finishing = s.take(items)
-		for i, it := range items {
-			if s.path.blocks(it.arrival) {
-				err := out.Flush()
-				if err != nil {
-					return err
-				}
-				if it.frame, err = s.trickle(it.frame, it.arrival); err != nil {
-					return err
-				}
-				if err := s.awaitFirst(items[i:]); err != nil {
-					return err
-				}
-			}
-			if _, err := out.Write(it.frame); err != nil {
-				return err
-			}
-			items[i] = item{}
-		}
-		if err := out.Flush(); err != nil {
+		if err := s.writeItems(out, items); err != nil {
 			return err
 		}
 		if len(items) > 0 {
@@ -182,6 +169,29 @@ func (s *stream) write() error {
 			return context.Cause(s.ctx)
 		}
 	}
+}
+
+// writeItems writes each item once the emulated network delivers it, and then flushes out.
+func (s *stream) writeItems(out *bufio.Writer, items []item) error {
+	for i, it := range items {
+		if s.path.blocks(it.arrival) {
+			err := out.Flush()
+			if err != nil {
+				return err
+			}
+			if it.frame, err = s.trickle(it.frame, it.arrival); err != nil {
+				return err
+			}
+			if err := s.awaitFirst(items[i:]); err != nil {
+				return err
+			}
+		}
+		if _, err := out.Write(it.frame); err != nil {
+			return err
+		}
+		items[i] = item{}
+	}
+	return out.Flush()
 }
 
 // trickle writes the beginning of a frame that the emulated network takes more

@@ -78,7 +78,8 @@ func (c *TLSConn) Read(p []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *TLSConn) Close() error {
-	defer time.AfterFunc(closeWait, func() { c.raw.Close() }).Stop()
+	timer := time.AfterFunc(closeWait, func() { c.raw.Close() })
+	defer timer.Stop()
 	return c.Conn.Close()
 }
 
@@ -143,7 +144,8 @@ func (t *Transport) dialTLS(ctx context.Context, conn net.Conn) (net.Conn, error
 	}
 	if err != nil {
 		conn.Close()
-		if _, plain := errors.AsType[tls.RecordHeaderError](err); plain || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		_, plain := errors.AsType[tls.RecordHeaderError](err)
+		if plain || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 			err = errors.New("the node there closed the connection, or does not use TLS")
 		}
 		return nil, fmt.Errorf("TLS handshake with %s: %w", conn.RemoteAddr(), err)

@@ -85,7 +85,8 @@ func packetKey(b byte) []byte { return bytes.Repeat([]byte{b}, 32) }
 
 func secured(id *certs.Identity) func(*transport.Config) {
 	return func(cfg *transport.Config) {
-		cfg.Cluster, cfg.Keys = secretName, [][]byte{packetKey(1)}
+		cfg.Cluster = secretName
+		cfg.Keys = [][]byte{packetKey(1)}
 		cfg.Identity = func() *certs.Identity { return id }
 	}
 }
@@ -130,11 +131,23 @@ func TestStrangerLearnsNothingOverTCP(t *testing.T) {
 		cert            *tls.Certificate // nil for no TLS
 		message, detail string
 	}{
-		{nil, "rejected a connection without TLS", "--tls-cert-file"},
-		{&tls.Certificate{}, "a TLS handshake on the peer port failed", "didn't provide a certificate"},
-		{newCA(t).issue(t, certs.PeerName, later), "rejected a peer whose certificate is from another CA", "its issuer is"},
-		{own.issue(t, certs.PeerName, time.Now().Add(-time.Minute)), "rejected a peer whose certificate has expired or is not valid yet", "it expired at"},
-		{own.issue(t, "web.example.com", later), "rejected a peer whose certificate is not that of a node", certs.PeerName},
+		{message: "rejected a connection without TLS", detail: "--tls-cert-file"},
+		{cert: &tls.Certificate{}, message: "a TLS handshake on the peer port failed", detail: "didn't provide a certificate"},
+		{
+			cert:    newCA(t).issue(t, certs.PeerName, later),
+			message: "rejected a peer whose certificate is from another CA",
+			detail:  "its issuer is",
+		},
+		{
+			cert:    own.issue(t, certs.PeerName, time.Now().Add(-time.Minute)),
+			message: "rejected a peer whose certificate has expired or is not valid yet",
+			detail:  "it expired at",
+		},
+		{
+			cert:    own.issue(t, "web.example.com", later),
+			message: "rejected a peer whose certificate is not that of a node",
+			detail:  certs.PeerName,
+		},
 	} {
 		for _, request := range requests {
 			conn := dial(t, a.Addr())

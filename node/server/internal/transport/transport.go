@@ -164,6 +164,7 @@ func (t *Transport) open() error {
 		return err
 	}
 	t.list.Store(list)
+
 	t.work.Go(t.rejoin)
 	t.every(t.cfg.ReconnectInterval, t.checkAddress)
 	t.every(t.cfg.ProbeInterval, t.countUnreachable)
@@ -259,7 +260,8 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 		}
 		if e.Message != last {
 			last = e.Message
-			plain, packed = t.encode(e.Message), nil
+			plain = t.encode(e.Message)
+			packed = nil
 		}
 		frame := plain
 		if s.compresses {
@@ -272,6 +274,7 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 			t.count.Undelivered.Add(1)
 			continue
 		}
+
 		_, status := e.Message.(*gossip.Status)
 		switch {
 		case s.push(frame, isRoutine(e.Message)):
@@ -297,7 +300,8 @@ func (t *Transport) streamTo(id store.NodeID) *stream {
 // encode returns the frame for m. If m cannot be encoded, it logs the error and
 // returns nil.
 func (t *Transport) encode(m gossip.Message) []byte {
-	room := 256
+	const smallFrame = 256 // bytes; enough for most messages, and for the overhead of a batch
+	room := smallFrame
 	if batch, ok := m.(*gossip.LogBatch); ok {
 		room += batch.Size()
 	}
@@ -335,6 +339,7 @@ func (t *Transport) Leave(ctx context.Context) error {
 // three nodes per round, so even a thousand nodes need only six rounds.
 const leaveRounds = 10
 
+// drain says goodbye on every stream, and waits until all of them have ended.
 func (t *Transport) drain(ctx context.Context) error {
 	t.mu.Lock()
 	t.closing = true
@@ -374,6 +379,7 @@ func (t *Transport) close() error {
 	return err
 }
 
+// shut closes the port and tells all goroutines to exit, without waiting for them.
 func (t *Transport) shut() {
 	t.mu.Lock()
 	t.closing = true

@@ -57,14 +57,8 @@ func TestAllKindsArrive(t *testing.T) {
 	}
 	// The receiver may get the message before the sender has updated its
 	// counters.
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); a.Stats().BytesOut.Load() == 0; {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatal("no bytes are counted as sent")
-		}
+	if !eventually(func() bool { return a.Stats().BytesOut.Load() > 0 }) {
+		t.Fatal("no bytes are counted as sent")
 	}
 	if out, in := a.Stats().BytesOut.Load(), b.Stats().BytesIn.Load(); in < out {
 		t.Errorf("%d bytes went out and %d came in", out, in)
@@ -174,7 +168,8 @@ func TestLeaveWhileCut(t *testing.T) {
 func TestCloseEndsAllWork(t *testing.T) {
 	// Disable the timeouts that could end the wait.
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
-		cfg.DialTimeout, cfg.IdleTimeout = time.Hour, time.Hour
+		cfg.DialTimeout = time.Hour
+		cfg.IdleTimeout = time.Hour
 	})
 	var conns []net.Conn
 	for _, opening := range []string{"", "h", "\xf4", magic} {

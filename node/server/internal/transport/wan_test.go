@@ -81,14 +81,8 @@ func awaitHeartbeats(t *testing.T, n *node, count uint64) {
 	t.Helper()
 	const heartbeat = 15 // bytes
 	begun := n.Stats().BytesIn.Load()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); n.Stats().BytesIn.Load()-begun < count*heartbeat; {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatal("no heartbeats")
-		}
+	if !eventually(func() bool { return n.Stats().BytesIn.Load()-begun >= count*heartbeat }) {
+		t.Fatalf("%s has received fewer than %d heartbeats", n.id, count)
 	}
 }
 
@@ -192,13 +186,7 @@ func TestHealedPartition(t *testing.T) {
 
 func awaitMembers(t *testing.T, n *node, want int) {
 	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); len(n.Members()) != want; {
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("%s has %d members, want %d", n.id, len(n.Members()), want)
-		}
+	if !eventually(func() bool { return len(n.Members()) == want }) {
+		t.Fatalf("%s has %d members, want %d", n.id, len(n.Members()), want)
 	}
 }
