@@ -29,13 +29,12 @@ const (
 	kindFooter = 'f'
 
 	prefixBytes = 1 + 4 // kind and length
-	sumBytes    = 4
+	sumBytes    = 4     // CRC-32C
 
-	// These are the maximum lengths in bytes of the JSON of a header, of that of an
-	// entry or a footer, and of each of the pieces into which a value is split.
+	// The maximum payloads of pieces, in bytes.
 	maxHeader = 4 << 20
-	maxEntry  = 64 << 10
-	maxValue  = 256 << 10
+	maxEntry  = 64 << 10  // also for the footer
+	maxValue  = 256 << 10 // a longer value is split into several pieces
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -101,8 +100,14 @@ func (e *Entry) Key() store.Key { return store.Key{Namespace: e.Namespace, Name:
 // describe returns the Entry for e.
 func describe(e *store.Entry) Entry {
 	described := Entry{
-		Namespace: e.Key.Namespace, Name: []byte(e.Key.Name), Metadata: e.Metadata, Expires: e.Expires,
-		Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq, Size: e.ValueSize(),
+		Namespace: e.Key.Namespace,
+		Name:      []byte(e.Key.Name),
+		Metadata:  e.Metadata,
+		Expires:   e.Expires,
+		Tombstone: e.Tombstone,
+		Version:   e.Version,
+		Seq:       e.Seq,
+		Size:      e.ValueSize(),
 	}
 	if e.Restored != nil {
 		described.Original = &e.Restored.Original
@@ -113,7 +118,14 @@ func describe(e *store.Entry) Entry {
 // stored is the inverse of describe. The result has no value, and counts as written
 // no later than latest; see Header.latestWrite.
 func (e *Entry) stored(latest clock.Timestamp) *store.Entry {
-	stored := &store.Entry{Key: e.Key(), Metadata: e.Metadata, Expires: e.Expires, Tombstone: e.Tombstone, Version: e.Version, Seq: e.Seq}
+	stored := &store.Entry{
+		Key:       e.Key(),
+		Metadata:  e.Metadata,
+		Expires:   e.Expires,
+		Tombstone: e.Tombstone,
+		Version:   e.Version,
+		Seq:       e.Seq,
+	}
 	if e.Original != nil {
 		stored.Restored = &store.Restoration{Original: *e.Original}
 	}

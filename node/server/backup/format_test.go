@@ -37,10 +37,14 @@ type item struct {
 }
 
 func entry(name, value string) item {
-	return item{backup.Entry{
-		Namespace: "ns", Name: []byte(name), Version: store.Version{Timestamp: clock.Timestamp{Wall: 8, Logical: 2}, Origin: origin},
-		Seq: 1, Size: int64(len(value)),
-	}, value}
+	e := backup.Entry{
+		Namespace: "ns",
+		Name:      []byte(name),
+		Version:   store.Version{Timestamp: clock.Timestamp{Wall: 8, Logical: 2}, Origin: origin},
+		Seq:       1,
+		Size:      int64(len(value)),
+	}
+	return item{Entry: e, value: value}
 }
 
 // sampleItems are entries of every kind except long values.
@@ -107,7 +111,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-func TestValuesMayBePassedOver(t *testing.T) {
+func TestValuesMayBeSkipped(t *testing.T) {
 	_, totals, err := backup.Check(bytes.NewReader(mustWrite(t, []item{entry("long", strings.Repeat("x", 600_000)), entry("k", "v")})))
 	if want := (backup.Totals{Entries: 2, Bytes: 600_001}); err != nil || totals != want {
 		t.Errorf("Check = %+v, %v, want %+v", totals, err, want)
@@ -139,7 +143,8 @@ func pieces(whole []byte) (first []byte, all [][]byte) {
 	n := bytes.IndexByte(whole, '\n') + 1
 	first, rest := whole[:n], whole[n:]
 	for len(rest) > 0 {
-		n := 9 + binary.BigEndian.Uint32(rest[1:])
+		const framing = 1 + 4 + 4 // kind, length and checksum
+		n := framing + binary.BigEndian.Uint32(rest[1:])
 		all = append(all, rest[:n])
 		rest = rest[n:]
 	}
@@ -170,17 +175,18 @@ func TestInvalidPieceSequences(t *testing.T) {
 		{"something comes after the footer", join(append(all, all[5])...), "after the footer"},
 		{"no header", join(all[1:]...), "instead of"},
 		{"no footer", join(all[:6]...), "truncated"},
-		{"nothing", nil, "truncated"},
-		{"something else", []byte("PK, and more than a line of it"), "does not begin with"},
+		{"an empty file", nil, "truncated"},
+		{"another kind of file", []byte("PK, and more than a line of it"), "does not begin with"},
 		{"a later format", bytes.Replace(join(all...), []byte("backup 1"), []byte("backup 2"), 1), "a later one"},
 		{"a piece of unknown kind", join(all[0], piece('x', "")), "instead of an entry"},
 		{"a piece beyond the bound", join(all[0], []byte{'e', 0x7f, 0xff, 0xff, 0xff}), "the maximum is"},
-		{"an entry that is no JSON", forged("{"), "entry"},
+		{"an entry that is not JSON", forged("{"), "entry"},
 		{"a key too long", forged(`{"namespace":"ns","name":"` + strings.Repeat("AAAA", 171) + `"}`), "key of 513 bytes"},
 		{"no namespace", forged(`{"name":"AAAA"}`), "namespace of 0 bytes"},
 		{"a value too long", forged(`{"namespace":"ns","name":"AAAA","size":26214401}`), "value of 26214401 bytes"},
 		{"no version", forged(`{"namespace":"ns","name":"AAAA"}`), "node ID of 0 bytes"},
-		{"an invalid original", forged(`{"namespace":"ns","name":"AAAA","version":{"Origin":{"Node":"n"}},"original":{}}`), "node ID of 0 bytes"},
+		{"an invalid original", forged(`{"namespace":"ns","name":"AAAA","version":{"Origin":{"Node":"n"}},"original":{}}`),
+			"node ID of 0 bytes"},
 		{"a deleted key with a value", forged(`{"namespace":"ns","name":"AAAA","tombstone":true,"size":1}`), "has a value"},
 	}
 	for _, tt := range tests {

@@ -17,7 +17,7 @@ import (
 	"hearsay/node/security/bounded"
 )
 
-const readBytes = 64 << 10
+const readBytes = 64 << 10 // size of a Reader's buffer
 
 // A Reader reads a backup. Call Next to advance to each entry, and then Read
 // for as much of its value as is needed. Errors either wrap ErrDamaged or come
@@ -120,7 +120,8 @@ func (r *Reader) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		}
 		kind, payload, err := r.piece()
-		if err == nil && (kind != kindValue || len(payload) == 0 || int64(len(payload)) > r.left) {
+		continuesValue := kind == kindValue && len(payload) > 0 && int64(len(payload)) <= r.left
+		if err == nil && !continuesValue {
 			err = r.damaged("found piece %q of %d bytes where a value has %d bytes left", kind, len(payload), r.left)
 		}
 		if err != nil {
@@ -128,7 +129,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 			return 0, err
 		}
 		r.value = payload
-		r.left = r.left - int64(len(payload))
+		r.left -= int64(len(payload))
 	}
 	n := copy(p, r.value)
 	r.value = r.value[n:]
@@ -166,8 +167,8 @@ func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	}
 	kind = r.buf[0]
 	n := int64(binary.BigEndian.Uint32(r.buf[1:]))
-	if most := maxPayload[kind]; n > most {
-		return 0, nil, r.damaged("piece %q of %d bytes, the maximum is %d", kind, n, most)
+	if limit := maxPayload[kind]; n > limit {
+		return 0, nil, r.damaged("piece %q of %d bytes, the maximum is %d", kind, n, limit)
 	}
 	r.buf = slices.Grow(r.buf, int(n)+sumBytes)[:prefixBytes+int(n)+sumBytes]
 	if err := r.fill(r.buf[prefixBytes:]); err != nil {

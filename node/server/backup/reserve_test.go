@@ -3,11 +3,9 @@ package backup_test
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"runtime"
 	"strings"
 	"testing"
@@ -24,14 +22,14 @@ import (
 	"hearsay/store"
 )
 
-// A probed is a node that calls check at every 500th read of a key, and instead of each write.
-type probed struct {
+// A probedTarget is a node that calls check at every 500th read of a key, and instead of each write.
+type probedTarget struct {
 	target
 	check func()
 	reads int
 }
 
-func (p *probed) View() *kv.View {
+func (p *probedTarget) View() *kv.View {
 	v := p.target.View()
 	view := *v.ReadView
 	view.Entries = probedSnapshot{Snapshot: view.Entries, node: p}
@@ -39,7 +37,7 @@ func (p *probed) View() *kv.View {
 	return v
 }
 
-func (p *probed) Write(_ context.Context, ws []node.Write) ([]node.Reply, error) {
+func (p *probedTarget) Write(_ context.Context, ws []node.Write) ([]node.Reply, error) {
 	p.check()
 	runtime.KeepAlive(ws)
 	return make([]node.Reply, len(ws)), nil
@@ -48,7 +46,7 @@ func (p *probed) Write(_ context.Context, ws []node.Write) ([]node.Reply, error)
 // A probedSnapshot also returns copies from a scan, like the store of a real node.
 type probedSnapshot struct {
 	store.Snapshot
-	node *probed
+	node *probedTarget
 }
 
 func (s probedSnapshot) Get(key store.Key) (*store.Entry, error) {
@@ -97,7 +95,7 @@ func withNamespaces(t *testing.T, n int, title string) target {
 }
 
 func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
-	b := &probed{target: withNamespaces(t, 4000, ""), check: func() {}}
+	b := &probedTarget{target: withNamespaces(t, 4000, ""), check: func() {}}
 	v := b.View()
 	defer v.Close()
 	budgettest.Measure(t, func(ctx context.Context, check func()) {
@@ -118,7 +116,8 @@ func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
 func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 	for name, title := range map[string]string{"deleted": "", "short titles": "t", "long titles": strings.Repeat("𝄞", kv.MaxTitle)} {
 		t.Run(name, func(t *testing.T) {
-			many, one := withNamespaces(t, 2000, title), newTarget(t)
+			many := withNamespaces(t, 2000, title)
+			one := newTarget(t)
 			one.create(t, "other")
 			measureRestore(t, many.savedHere(t), one)
 			measureRestore(t, one.savedHere(t), many)
@@ -129,18 +128,12 @@ func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 func measureRestore(t *testing.T, file []byte, to target) {
 	t.Helper()
 	budgettest.Measure(t, func(ctx context.Context, check func()) {
-		through := &probed{target: to, check: check}
+		through := &probedTarget{target: to, check: check}
 		opt := client.RestoreOptions{Revive: true}
 		if _, err := backup.Restore(ctx, bytes.NewReader(file), through, api.NewUploads(to.Staging()), opt); err != nil {
 			t.Error(err)
 		}
 	})
-}
-
-// rawPiece returns a piece of a backup, whatever its payload.
-func rawPiece(kind byte, payload string) string {
-	b := append(binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(payload))), payload...)
-	return string(binary.BigEndian.AppendUint32(b, crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))))
 }
 
 func TestRestoreThatDoesNotFitIsRefused(t *testing.T) {
@@ -160,7 +153,7 @@ func TestRestoreThatDoesNotFitIsRefused(t *testing.T) {
 		_, err := newTarget(t).restore(operator.Context(), file, client.RestoreOptions{})
 		operator.End()
 		if (err == nil) != fits || (err != nil && !strings.Contains(err.Error(), "raise its memory limit")) {
-			t.Errorf("a backup with %d namespaces: %v", namespaces, err)
+			t.Errorf("a backup with %d namespaces: %v, want success %t, or else advice about the memory limit", namespaces, err, fits)
 		}
 	}
 }
@@ -179,7 +172,7 @@ func TestEntriesAreBounded(t *testing.T) {
 		e.Version.Timestamp.Wall = 1
 		e.Version.Origin.Node = "n"
 		text, _ := json.Marshal(e)
-		file := "hearsay backup 1\n" + rawPiece('h', "{}") + rawPiece('e', fmt.Sprintf("%*s", tt.length, text))
+		file := "hearsay backup 1\n" + string(piece('h', "{}")) + string(piece('e', fmt.Sprintf("%*s", tt.length, text)))
 		r, err := backup.NewReader(strings.NewReader(file))
 		if err == nil {
 			_, err = r.Next()

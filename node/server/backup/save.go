@@ -47,12 +47,15 @@ func save(out io.Writer, v *kv.View, h Header, only func(*store.Entry) bool) (To
 			return Totals{}, fmt.Errorf("save %v: %w", e.Key, err)
 		}
 	}
-	system := store.Key{Namespace: store.SystemPrefix}
-	beyond := store.Key{Namespace: store.SystemPrefix + "\xff"}
-	for _, part := range []struct{ start, end store.Key }{{store.Key{}, system}, {beyond, store.Key{}}} {
-		if err := s.scan(part.start, part.end); err != nil {
-			return Totals{}, err
-		}
+
+	// The keys of clients lie before and after the system namespaces.
+	systemStart := store.Key{Namespace: store.SystemPrefix}
+	systemEnd := store.Key{Namespace: store.SystemPrefix + "\xff"}
+	if err := s.scan(store.Key{}, systemStart); err != nil {
+		return Totals{}, err
+	}
+	if err := s.scan(systemEnd, store.Key{}); err != nil {
+		return Totals{}, err
 	}
 	return w.totals, w.Close()
 }
@@ -60,8 +63,14 @@ func save(out io.Writer, v *kv.View, h Header, only func(*store.Entry) bool) (To
 func headerOf(v *kv.View, id api.Identity) Header {
 	view := v.ReadView
 	h := Header{
-		Cluster: id.Cluster, Identity: view.Epoch.Cluster, Replaces: view.Epoch.Recovery.Replaces, Node: id.Node, Name: id.Name,
-		Taken: time.Unix(0, v.Now.Wall).UTC(), Resolved: view.Resolved, Vector: view.Vector,
+		Cluster:  id.Cluster,
+		Identity: view.Epoch.Cluster,
+		Replaces: view.Epoch.Recovery.Replaces,
+		Node:     id.Node,
+		Name:     id.Name,
+		Taken:    time.Unix(0, v.Now.Wall).UTC(),
+		Resolved: view.Resolved,
+		Vector:   view.Vector,
 	}
 	if !view.Stable.IsZero() {
 		h.DeletionsSince = time.Unix(0, view.Stable.Wall).UTC()
@@ -69,12 +78,13 @@ func headerOf(v *kv.View, id api.Identity) Header {
 	return h
 }
 
+// A saver writes the entries of a view to a backup.
 type saver struct {
 	v         *kv.View
 	out       *Writer
 	only      func(*store.Entry) bool
 	namespace string // namespace of the previous entry
-	living    bool   // that namespace exists; otherwise its entries are skipped
+	live      bool   // that namespace exists; otherwise its entries are skipped
 }
 
 func (s *saver) scan(next, end store.Key) error {
@@ -103,11 +113,11 @@ func (s *saver) add(e *store.Entry) error {
 	if ns := e.Key.Namespace; ns != s.namespace {
 		s.namespace = ns
 		var err error
-		if s.living, err = isLiving(s.v, ns); err != nil {
+		if s.live, err = namespaceExists(s.v, ns); err != nil {
 			return err
 		}
 	}
-	if !s.living || !s.only(e) {
+	if !s.live || !s.only(e) {
 		return nil
 	}
 	return s.write(e)
@@ -128,8 +138,8 @@ func (s *saver) write(e *store.Entry) error {
 	return err
 }
 
-// isLiving reports whether namespace exists in v.
-func isLiving(v *kv.View, namespace string) (bool, error) {
+// namespaceExists reports whether namespace exists in v.
+func namespaceExists(v *kv.View, namespace string) (bool, error) {
 	err := v.CheckNamespace(namespace)
 	if isMissing(err) {
 		return false, nil

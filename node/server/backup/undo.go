@@ -39,18 +39,21 @@ func (r *restorer) undo() error {
 	if err := u.chooseNamespaces(namespaces); err != nil {
 		return err
 	}
+
 	u.nextPage = store.Key{Namespace: u.target, Name: u.Prefix}
 	for e := first; e != nil; {
-		if err := u.entry(e); err != nil {
+		if err := u.undoEntry(e); err != nil {
 			return fmt.Errorf("%v: %w", e.Key(), err)
 		}
-		switch *e, err = u.in.Next(); {
+		*e, err = u.in.Next()
+		switch {
 		case errors.Is(err, io.EOF):
 			e = nil
 		case err != nil:
 			return err
 		}
 	}
+
 	if err := u.deleteWhile(func(string) bool { return true }); err != nil {
 		return err
 	}
@@ -83,7 +86,8 @@ func (u *undoer) chooseNamespaces(entries []*store.Entry) error {
 	if err != nil {
 		return err
 	}
-	u.source, u.target = source.ID, target.ID
+	u.source = source.ID
+	u.target = target.ID
 	u.titles = map[string]string{target.ID: target.Title}
 
 	step := namespaceStep{creates: len(writes) > 0, writes: writes}
@@ -93,14 +97,14 @@ func (u *undoer) chooseNamespaces(entries []*store.Entry) error {
 	note := client.NamespaceNote{ID: source.ID, Title: source.Title, HereID: target.ID, HereTitle: target.Title}
 	switch {
 	case step.creates:
-		u.done.Namespaces++
+		u.report.Namespaces++
 		note.Outcome = client.NamespaceCreated
 	case target.ID != source.ID || target.Title != source.Title:
 		note.Outcome = client.NamespaceElsewhere
 	default:
 		return nil
 	}
-	u.done.Notes.Add(note)
+	u.report.Notes.Add(note)
 	return nil
 }
 
@@ -109,11 +113,13 @@ func (u *undoer) chooseNamespaces(entries []*store.Entry) error {
 func (u *undoer) findTarget(source kv.Namespace, saved []kv.Namespace) (kv.Namespace, []node.Write, error) {
 	v := u.to.View()
 	defer v.Close()
-	id, title := source.ID, source.Title
+	id := source.ID
+	title := source.Title
 	switch {
 	case u.As != "":
-		id, title = u.As, u.As
-	case u.done.Foreign:
+		id = u.As
+		title = u.As
+	case u.report.Foreign:
 		id = "" // it may mean a different namespace here
 	}
 	if target, err := v.Namespace(id); !isMissing(err) {
@@ -124,14 +130,15 @@ func (u *undoer) findTarget(source kv.Namespace, saved []kv.Namespace) (kv.Names
 		return v.CreateNamespace(title)
 	}
 	isTarget := func(n kv.Namespace) bool { return n.ID == target.ID }
-	if u.As == "" && !u.done.Foreign && slices.ContainsFunc(saved, isTarget) {
-		return target, nil, fmt.Errorf("namespace %q was deleted, and another one has been renamed to that title; choose a title with --as", title)
+	if u.As == "" && !u.report.Foreign && slices.ContainsFunc(saved, isTarget) {
+		return target, nil, fmt.Errorf("namespace %q was deleted, and another one has been renamed to that title; "+
+			"choose a title with --as", title)
 	}
 	return target, nil, err
 }
 
-// entry restores e, and deletes the keys before it that only the cluster has.
-func (u *undoer) entry(e *Entry) error {
+// undoEntry restores e, and deletes the keys before it that only the cluster has.
+func (u *undoer) undoEntry(e *Entry) error {
 	name := string(e.Name)
 	if e.Namespace != u.source || !strings.HasPrefix(name, u.Prefix) || e.Tombstone {
 		return nil
@@ -140,14 +147,16 @@ func (u *undoer) entry(e *Entry) error {
 		return fmt.Errorf("%w: its keys are not in order", ErrDamaged)
 	}
 	u.previous = name
+
 	v := u.to.View()
 	wall := v.Wall()
 	v.Close()
 	key := store.Key{Namespace: u.target, Name: name}
 	if !e.stored(u.latestWrite).Live(wall) {
-		u.done.Expired.Add(u.keyRef(key))
+		u.report.Expired.Add(u.keyRef(key))
 		return nil
 	}
+
 	if err := u.deleteWhile(func(held string) bool { return held < name }); err != nil {
 		return err
 	}
@@ -164,27 +173,28 @@ func (u *undoer) entry(e *Entry) error {
 func (u *undoer) put(key store.Key, e *Entry, held *store.Entry) error {
 	w := node.Write{Key: key, Metadata: e.Metadata, Expires: e.Expires}
 	same := held != nil && held.Version == e.Version
-	if !same && (e.Size <= store.MaxInline || !u.DryRun) {
+	small := e.Size <= store.MaxInline
+	if !same && (small || !u.DryRun) {
 		if err := u.readValue(&w, e.Size); err != nil {
 			return err
 		}
 	}
-	if !same && held != nil && held.Manifest == nil && e.Size <= store.MaxInline {
+	if !same && held != nil && held.Manifest == nil && small {
 		same = held.Expires == w.Expires && bytes.Equal(held.Metadata, w.Metadata) && bytes.Equal(held.Value, w.Value)
 	}
 	if same {
-		u.done.Kept++
+		u.report.Kept++
 		return nil
 	}
 	return u.write(w, held != nil)
 }
 
-// deleteWhile deletes the cluster's next keys for as long as doomed returns true. Afterwards
+// deleteWhile deletes the cluster's next keys for as long as matches returns true. Afterwards
 // u.page begins with the following key, if there is one.
-func (u *undoer) deleteWhile(doomed func(name string) bool) error {
+func (u *undoer) deleteWhile(matches func(name string) bool) error {
 	for {
 		switch {
-		case len(u.page) > 0 && doomed(u.page[0].Key.Name):
+		case len(u.page) > 0 && matches(u.page[0].Key.Name):
 			if err := u.write(node.Write{Key: u.page[0].Key, Delete: true}, true); err != nil {
 				return err
 			}
@@ -214,7 +224,7 @@ func (u *undoer) readPage() (err error) {
 func (u *undoer) write(w node.Write, replaces bool) error {
 	a := attempt{key: u.keyRef(w.Key), deletes: w.Delete, replaces: replaces, undoes: true}
 	if u.DryRun {
-		a.count(&u.done, node.NotSkipped)
+		a.count(&u.report, node.NotSkipped)
 		return nil
 	}
 	return u.add(w, a)

@@ -51,15 +51,15 @@ func split(shown, prefix string) (with, without string) {
 	return with, without
 }
 
-// An interrupted is a node that stops after some batches.
-type interrupted struct {
+// An interruptedTarget is a node that stops after some batches.
+type interruptedTarget struct {
 	target
 	batches int
 }
 
 var errInterrupted = errors.New("interrupted")
 
-func (i *interrupted) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
+func (i *interruptedTarget) Write(ctx context.Context, ws []node.Write) ([]node.Reply, error) {
 	if i.batches == 0 {
 		return nil, errInterrupted
 	}
@@ -78,7 +78,8 @@ func TestUndoIsExactAndTouchesNothingElse(t *testing.T) {
 		saved, _ := split(b.shows(t, ns), prefix)
 		b.scramble(t, ns, random)
 		b.scramble(t, other, random)
-		before, untouched := b.shows(t, ns), b.shows(t, other)
+		before := b.shows(t, ns)
+		untouched := b.shows(t, other)
 		_, outside := split(before, prefix)
 
 		planned := b.mustRestore(t, whole, client.RestoreOptions{Namespace: "n", Prefix: prefix, DryRun: true})
@@ -111,7 +112,8 @@ func TestInterruptedUndoCanBeRepeated(t *testing.T) {
 			b.deleteNamespace(t, ns)
 		}
 		undo := client.RestoreOptions{Namespace: "n"}
-		if _, err := b.restoreThrough(t.Context(), &interrupted{target: b, batches: 2}, whole, undo); !errors.Is(err, errInterrupted) {
+		_, err := b.restoreThrough(t.Context(), &interruptedTarget{target: b, batches: 2}, whole, undo)
+		if !errors.Is(err, errInterrupted) {
 			t.Fatalf("the first undo = %v, want it interrupted", err)
 		}
 		if done := b.mustRestore(t, whole, undo); done.Kept == 0 || done.Namespaces != 0 {
@@ -141,7 +143,8 @@ func TestUndoListsItsChanges(t *testing.T) {
 	b.delete(t, ns, "deleted")
 	done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{Namespace: "n"})
 	got := strings.ReplaceAll(fmt.Sprint(done.Replaced, done.Added, done.Removed, done.Expired), ` in namespace "n"`, "")
-	if want := (client.Restored{Written: 2, Deleted: 1, Kept: 2}); err != nil || done.Restored != want || got != `"changed" "deleted" "created" "expired"` {
+	want := client.Restored{Written: 2, Deleted: 1, Kept: 2}
+	if err != nil || done.Restored != want || got != `"changed" "deleted" "created" "expired"` {
 		t.Errorf("the undo = %+v, %v and lists %s, want %+v", done.Restored, err, got, want)
 	}
 }
@@ -155,23 +158,49 @@ func TestUndoFindsItsNamespace(t *testing.T) {
 		want    map[string]string
 		refusal string
 	}{
-		{name: "a copy", opt: client.RestoreOptions{Namespace: "a", As: "c"}, want: map[string]string{"a": "new", "b": "new", "c": "old a"}},
-		{name: "over another", opt: client.RestoreOptions{Namespace: "a", As: "b"}, want: map[string]string{"a": "new", "b": "old a"}},
-		{name: "a typo", opt: client.RestoreOptions{Namespace: "x"}, want: map[string]string{"a": "new", "b": "new"}, refusal: `no namespace "x"`},
 		{
-			name:  "swapped titles",
-			since: func(b target, a, other string) { b.rename(t, a, "b"); b.rename(t, other, "a") },
-			opt:   client.RestoreOptions{Namespace: "a"}, want: map[string]string{"a": "new", "b": "old a"},
+			name: "a copy",
+			opt:  client.RestoreOptions{Namespace: "a", As: "c"},
+			want: map[string]string{"a": "new", "b": "new", "c": "old a"},
 		},
 		{
-			name:  "deleted and created again",
-			since: func(b target, a, _ string) { b.deleteNamespace(t, a); b.create(t, "a") },
-			opt:   client.RestoreOptions{Namespace: "a"}, want: map[string]string{"a": "old a", "b": "new"},
+			name: "over another namespace",
+			opt:  client.RestoreOptions{Namespace: "a", As: "b"},
+			want: map[string]string{"a": "new", "b": "old a"},
 		},
 		{
-			name:  "deleted, and another has taken its title",
-			since: func(b target, a, other string) { b.deleteNamespace(t, a); b.rename(t, other, "a") },
-			opt:   client.RestoreOptions{Namespace: "a"}, want: map[string]string{"a": "new"}, refusal: "--as",
+			name:    "a typo",
+			opt:     client.RestoreOptions{Namespace: "x"},
+			want:    map[string]string{"a": "new", "b": "new"},
+			refusal: `no namespace "x"`,
+		},
+		{
+			name: "swapped titles",
+			since: func(b target, a, other string) {
+				b.rename(t, a, "b")
+				b.rename(t, other, "a")
+			},
+			opt:  client.RestoreOptions{Namespace: "a"},
+			want: map[string]string{"a": "new", "b": "old a"},
+		},
+		{
+			name: "deleted and created again",
+			since: func(b target, a, _ string) {
+				b.deleteNamespace(t, a)
+				b.create(t, "a")
+			},
+			opt:  client.RestoreOptions{Namespace: "a"},
+			want: map[string]string{"a": "old a", "b": "new"},
+		},
+		{
+			name: "deleted, and another has taken its title",
+			since: func(b target, a, other string) {
+				b.deleteNamespace(t, a)
+				b.rename(t, other, "a")
+			},
+			opt:     client.RestoreOptions{Namespace: "a"},
+			want:    map[string]string{"a": "new"},
+			refusal: "--as",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -29,20 +29,20 @@ func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	if _, err := io.WriteString(w.out, magic); err != nil {
 		return nil, err
 	}
-	return w, w.json(kindHeader, h)
+	return w, w.writeJSON(kindHeader, h)
 }
 
 // Add writes e. The caller must then Write exactly e.Size bytes.
 func (w *Writer) Add(e Entry) error {
 	if w.left > 0 {
-		return w.short()
+		return w.errShortValue()
 	}
 	if err := e.validate(); err != nil {
 		return fmt.Errorf("entry %v: %w", e.Key(), err)
 	}
 	w.left = e.Size
 	w.totals.add(&e)
-	return w.json(kindEntry, e)
+	return w.writeJSON(kindEntry, e)
 }
 
 // Write writes part of the current entry's value.
@@ -51,7 +51,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 		return 0, fmt.Errorf("value is %d bytes longer than the size in its entry", int64(len(p))-w.left)
 	}
 	for part := range slices.Chunk(p, maxValue) {
-		if err := w.piece(kindValue, part); err != nil {
+		if err := w.writePiece(kindValue, part); err != nil {
 			return n, err
 		}
 		n += len(part)
@@ -63,16 +63,16 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 // Close writes the footer. It does not close the underlying writer.
 func (w *Writer) Close() error {
 	if w.left > 0 {
-		return w.short()
+		return w.errShortValue()
 	}
-	return w.json(kindFooter, footer{Totals: w.totals, SHA256: w.sum.Sum(nil)})
+	return w.writeJSON(kindFooter, footer{Totals: w.totals, SHA256: w.sum.Sum(nil)})
 }
 
-func (w *Writer) short() error {
+func (w *Writer) errShortValue() error {
 	return fmt.Errorf("value is %d bytes shorter than the size in its entry", w.left)
 }
 
-func (w *Writer) json(kind byte, v any) error {
+func (w *Writer) writeJSON(kind byte, v any) error {
 	payload, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -80,10 +80,10 @@ func (w *Writer) json(kind byte, v any) error {
 	if int64(len(payload)) > maxPayload[kind] {
 		return fmt.Errorf("piece %q of %d bytes, the maximum is %d", kind, len(payload), maxPayload[kind])
 	}
-	return w.piece(kind, payload)
+	return w.writePiece(kind, payload)
 }
 
-func (w *Writer) piece(kind byte, payload []byte) error {
+func (w *Writer) writePiece(kind byte, payload []byte) error {
 	b := append(slices.Grow(w.buf[:0], prefixBytes+len(payload)+sumBytes), kind)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(payload)))
 	b = append(b, payload...)

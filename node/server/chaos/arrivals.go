@@ -38,7 +38,11 @@ func (a *Arrivals) Accepted(w node.WriteAccepted) {
 // Arrived notes a write from a peer.
 func (a *Arrivals) Arrived(n node.Arrival) {
 	a.step = append(a.step, client.Arrival{
-		Namespace: n.Key.Namespace, Key: n.Key.Name, Version: n.Version.String(), Seq: n.Seq, Tombstone: n.Tombstone,
+		Namespace: n.Key.Namespace,
+		Key:       n.Key.Name,
+		Version:   n.Version.String(),
+		Seq:       n.Seq,
+		Tombstone: n.Tombstone,
 	})
 }
 
@@ -73,9 +77,8 @@ func (a *Arrivals) Published(v *node.ReadView) {
 func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	from, err := strconv.ParseUint(r.URL.Query().Get("from"), 10, 64)
 	if err != nil {
-		respond(w, http.StatusBadRequest, map[string]string{
-			"error": fmt.Sprintf("from is %.32q, want 0 or the field next of the previous response", r.URL.Query().Get("from")),
-		})
+		respondError(w, http.StatusBadRequest,
+			fmt.Sprintf("from is %.32q, want 0 or the field next of the previous response", r.URL.Query().Get("from")))
 		return
 	}
 	respond(w, http.StatusOK, a.page(from))
@@ -85,10 +88,11 @@ func (a *Arrivals) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (a *Arrivals) page(from uint64) client.ArrivalsPage {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if from > a.count {
+	if from > a.count { // the node has restarted since the client's last request
 		from = 0
 	}
-	p := client.ArrivalsPage{From: max(from, a.count-min(a.count, maxArrivals)), Arrivals: []client.Arrival{}}
+	oldest := a.count - min(a.count, maxArrivals)
+	p := client.ArrivalsPage{From: max(from, oldest), Arrivals: []client.Arrival{}}
 	p.Next = min(p.From+maxArrivalsPage, a.count)
 	for n := p.From; n < p.Next; n++ {
 		p.Arrivals = append(p.Arrivals, a.ring[n%maxArrivals])

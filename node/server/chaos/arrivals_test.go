@@ -47,7 +47,8 @@ func TestArrivalsAreBounded(t *testing.T) {
 	want(0, 1, 1+onPage)
 
 	w := httptest.NewRecorder()
-	if a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, client.ArrivalsPath, nil)); w.Code != http.StatusBadRequest {
+	a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, client.ArrivalsPath, nil))
+	if w.Code != http.StatusBadRequest {
 		t.Errorf("without from: %d, want 400", w.Code)
 	}
 }

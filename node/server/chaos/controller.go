@@ -22,6 +22,9 @@ const MaxFaults = 256
 // maxActiveNames limits the names in all active faults together, because every response lists them.
 const maxActiveNames = 4096
 
+// generatedIDLength is the number of characters in an ID that Begin assigns.
+const generatedIDLength = 8
+
 // A Controller stores the active faults of some nodes and ends each one when its time is up. It is
 // safe for concurrent use.
 type Controller struct {
@@ -65,8 +68,9 @@ func (c *Controller) Begin(f fault.Fault) (fault.Fault, error) {
 		return f, err
 	}
 	if f.ID == "" {
-		f.ID = rand.Text()[:8]
+		f.ID = rand.Text()[:generatedIDLength]
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -85,6 +89,7 @@ func (c *Controller) Begin(f fault.Fault) (fault.Fault, error) {
 	if len(c.active) == MaxFaults {
 		return f, fmt.Errorf("%d faults are already active, which is the maximum; heal some first", MaxFaults)
 	}
+
 	added := &activeFault{Fault: f, ends: time.Now().Add(f.For)}
 	added.timer = time.AfterFunc(f.For, func() { c.end(func(a *activeFault) bool { return a == added }) })
 	c.active = append(c.active, added)
@@ -132,7 +137,7 @@ func (c *Controller) list() []fault.Fault {
 }
 
 const (
-	maxBody = 64 << 10
+	maxBody = 64 << 10 // bytes
 	// maxBrackets limits the objects and arrays in a body. Each becomes a map or a
 	// slice, and each level of nesting takes more than 1 KiB of stack.
 	maxBrackets = 256
@@ -160,17 +165,21 @@ func (c *Controller) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			_, err = c.Begin(f)
 		}
 		if err != nil {
-			respond(w, http.StatusBadRequest, map[string]string{"error": fmt.Sprintf("%.1024v", err)})
+			respondError(w, http.StatusBadRequest, fmt.Sprintf("%.1024v", err))
 			return
 		}
 	case http.MethodDelete:
 		c.Heal(r.URL.Query()["id"]...)
 	default:
 		w.Header().Set("Allow", "GET, POST, DELETE")
-		respond(w, http.StatusMethodNotAllowed, map[string]string{"error": fmt.Sprintf("%.16s is not allowed", r.Method)})
+		respondError(w, http.StatusMethodNotAllowed, fmt.Sprintf("%.16s is not allowed", r.Method))
 		return
 	}
 	respond(w, http.StatusOK, client.FaultList{Nodes: c.nodes, Regions: c.regions, Faults: c.Faults()})
+}
+
+func respondError(w http.ResponseWriter, status int, message string) {
+	respond(w, status, map[string]string{"error": message})
 }
 
 func respond(w http.ResponseWriter, status int, body any) {

@@ -50,11 +50,12 @@ func TestFaultsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r recorder
 		c := newController(&r)
+		start := time.Now()
 		want := func(ids ...string) {
 			t.Helper()
 			synctest.Wait()
 			if !slices.Equal(r.ids(), ids) {
-				t.Errorf("after %v the active faults are %v, want %v", time.Since(time.Unix(946684800, 0)), r.ids(), ids)
+				t.Errorf("after %v the active faults are %v, want %v", time.Since(start), r.ids(), ids)
 			}
 		}
 		for _, f := range []fault.Fault{kill("x", time.Second), kill("y", 2*time.Second), kill("x", 3*time.Second), kill("z", time.Hour)} {
@@ -90,7 +91,7 @@ func TestFaultsAreBounded(t *testing.T) {
 			t.Errorf("one more than the maximum: %v, want what to do", err)
 		}
 		if _, err := c.Begin(kill("7", time.Hour)); err != nil || len(r.ids()) != chaos.MaxFaults {
-			t.Errorf("replacing one of the maximum: %v, %d last", err, len(r.ids()))
+			t.Errorf("replacing one of the maximum: %v with %d active faults, want success and %d", err, len(r.ids()), chaos.MaxFaults)
 		}
 		c.Close()
 	})
@@ -105,7 +106,7 @@ func testControllerOverHTTP(t *testing.T) {
 	for _, tt := range []struct {
 		method, query, body string
 		status              int
-		want                string // part of the answer
+		want                string // part of the response
 	}{
 		{"GET", "", "", http.StatusOK, `{"nodes":["a"],"faults":[]}`},
 		{"POST", "", `{"id":"x","do":"proc.crash","on":["a"],"for":"1h"}`, http.StatusOK, `"id":"x"`},
@@ -167,7 +168,7 @@ func TestValidate(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"for":"1h",`+tt.fault[1:]), &f); err != nil {
 			t.Fatal(err)
 		}
-		if err := chaos.Validate(f); (fmt.Sprint(err) != "<nil>" && tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
+		if err := chaos.Validate(f); (err != nil && tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%.80s: %v, want %q", tt.fault, err, tt.want)
 		}
 	}
@@ -176,10 +177,12 @@ func TestValidate(t *testing.T) {
 func TestPartitionCutsBetweenGroups(t *testing.T) {
 	n := wan.New(wan.AWS(), func(string, uint64, uint64) uint64 { return 0 })
 	n.SetFaults(chaos.NetFaults([]fault.Fault{{Spec: fault.NetPartition{}, Groups: [][]string{{"us", "eu"}, {"ap-1"}, {"sa"}}}}))
-	groups := map[string]int{"us": 1, "eu": 1, "ap": 2, "sa": 3, "af": 0}
+	const noGroup = 0
+	groups := map[string]int{"us": 1, "eu": 1, "ap": 2, "sa": 3, "af": noGroup}
 	for from, a := range groups {
 		for to, b := range groups {
-			if got, want := n.IsCut(wan.Node{Region: from, Name: from + "-1"}, wan.Node{Region: to, Name: to + "-1"}), a != b && a*b != 0; got != want {
+			got := n.IsCut(wan.Node{Region: from, Name: from + "-1"}, wan.Node{Region: to, Name: to + "-1"})
+			if want := a != b && a != noGroup && b != noGroup; got != want {
 				t.Errorf("from %s to %s: cut is %t, want %t", from, to, got, want)
 			}
 		}
@@ -191,7 +194,10 @@ func TestIsolateCutsBothWays(t *testing.T) {
 	a := wan.Node{Region: "us", Name: "a"}
 	near := wan.Node{Region: "us", Name: "b"}
 	far := wan.Node{Region: "eu", Name: "c"}
-	n.SetFaults(chaos.NetFaults([]fault.Fault{{Spec: fault.NetIsolate{}, On: []string{"us"}}, {Spec: fault.ProcCrash{}, On: []string{"a"}}}))
+	n.SetFaults(chaos.NetFaults([]fault.Fault{
+		{Spec: fault.NetIsolate{}, On: []string{"us"}},
+		{Spec: fault.ProcCrash{}, On: []string{"a"}},
+	}))
 	if !n.IsCut(a, far) || !n.IsCut(far, a) || n.IsCut(a, near) {
 		t.Errorf("an isolated region: out %t, in %t, within %t, want true, true, false", n.IsCut(a, far), n.IsCut(far, a), n.IsCut(a, near))
 	}

@@ -125,8 +125,8 @@ func (c *Clock) set(offset time.Duration, ppm fault.PPM) {
 	}
 	now := c.base.Read().Mono
 	drift := c.drift(now)
-	c.gained = c.gained + drift
-	c.ahead = c.ahead + drift
+	c.gained += drift
+	c.ahead += drift
 	c.since = now
 	c.ppm = ppm
 	if ppm == 0 {
@@ -200,7 +200,8 @@ type fileSystem struct {
 func (s *fileSystem) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 	usage, err := s.FS.GetDiskUsage(path)
 	if f, _ := s.disk.get(); f.full {
-		usage.UsedBytes, usage.AvailBytes = usage.TotalBytes, 0
+		usage.UsedBytes = usage.TotalBytes
+		usage.AvailBytes = 0
 	}
 	return usage, err
 }

@@ -70,7 +70,7 @@ func TestClock(t *testing.T) {
 	}
 }
 
-// Readers of all goroutines agree on the order, also while the drift changes.
+// The clock is monotonic across goroutines, even while the drift changes.
 func TestMonotonicClockNeverRunsBack(t *testing.T) {
 	m := newMachine()
 	var mu sync.Mutex
@@ -146,7 +146,8 @@ func TestFullDisk(t *testing.T) {
 	if got := free(); got != 0 {
 		t.Errorf("a full disk has %d free bytes", got)
 	}
-	if m.Apply(nil); free() == 0 {
+	m.Apply(nil)
+	if free() == 0 {
 		t.Error("the disk is full after the fault")
 	}
 }
@@ -161,7 +162,7 @@ func TestPower(t *testing.T) {
 		p.Set(false)
 		p.Set(true) // a short kill counts too
 		if life.Err() == nil {
-			t.Error("the node lives after it was killed")
+			t.Error("the node's context is not canceled after the power was off")
 		}
 		p.Set(false)
 		time.AfterFunc(time.Minute, func() { p.Set(true) })

@@ -86,6 +86,7 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) (io.Closer, 
 		return 0, err
 	}
 	defer admin.Close()
+
 	for {
 		life, stopped := p.power.Await(ctx)
 		if err := p.wipeData(); err != nil {
@@ -107,6 +108,7 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) (io.Closer, 
 func (p *Process) runChild(ctx, life context.Context) (exit int, err error) {
 	runtime.LockOSThread() // Linux kills the child when the thread that started it exits
 	defer runtime.UnlockOSThread()
+
 	// Each child gets a new port, so that it cannot receive requests that were meant for its
 	// predecessor.
 	port, err := net.Listen("tcp", "127.0.0.1:0")
@@ -119,6 +121,7 @@ func (p *Process) runChild(ctx, life context.Context) (exit int, err error) {
 		return 0, fmt.Errorf("listen for the node: %w", err)
 	}
 	defer file.Close()
+
 	self, err := os.Executable()
 	if err != nil {
 		return 0, err
@@ -137,29 +140,32 @@ func (p *Process) runChild(ctx, life context.Context) (exit int, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	if err := cmd.Start(); err != nil {
 		if ctx.Err() != nil {
 			return 0, nil
 		}
 		return 0, fmt.Errorf("start the node: %w", err)
 	}
-	defer context.AfterFunc(life, func() { _ = cmd.Process.Kill() })() // fails only if the child has already exited
+	stopKiller := context.AfterFunc(life, func() { _ = cmd.Process.Kill() }) // fails only if the child has already exited
+	defer stopKiller()
 	file.Close()
-	p.began(cmd.Process, port.Addr().String(), faults)
+	p.childStarted(cmd.Process, port.Addr().String(), faults)
 	_ = cmd.Wait() // only the exit code matters
 	exit = exitCode(cmd.ProcessState)
-	p.ended(exit)
+	p.childExited(exit)
 	return exit, nil
 }
 
 func exitCode(s *os.ProcessState) int {
 	if status, ok := s.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return 128 + int(status.Signal())
+		const signalBase = 128 // as in a shell
+		return signalBase + int(status.Signal())
 	}
 	return s.ExitCode()
 }
 
-func (p *Process) began(process *os.Process, admin string, faults io.Writer) {
+func (p *Process) childStarted(process *os.Process, admin string, faults io.Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.endedBy = nil
@@ -169,7 +175,7 @@ func (p *Process) began(process *os.Process, admin string, faults io.Writer) {
 	p.update()
 }
 
-func (p *Process) ended(exit int) {
+func (p *Process) childExited(exit int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.child.changed)
@@ -216,7 +222,8 @@ func (p *Process) update() {
 // specs. The caller holds mu.
 func (p *Process) isActive(specs ...fault.Spec) bool {
 	return slices.ContainsFunc(p.faults, func(f fault.Fault) bool {
-		return affects(f, p.Node) && slices.ContainsFunc(specs, func(s fault.Spec) bool { return s != nil && s.Kind() == f.Spec.Kind() })
+		sameKind := func(s fault.Spec) bool { return s != nil && s.Kind() == f.Spec.Kind() }
+		return affects(f, p.Node) && slices.ContainsFunc(specs, sameKind)
 	})
 }
 
@@ -257,7 +264,7 @@ func (p *Process) proxy(admin string) http.Handler {
 	to := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: admin})
 	to.ErrorLog = zap.NewStdLog(p.Log)
 	to.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, err error) {
-		respond(w, http.StatusServiceUnavailable, map[string]string{"error": "the node is not responding: " + err.Error()})
+		respondError(w, http.StatusServiceUnavailable, "the node is not responding: "+err.Error())
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		relay := *to
@@ -270,14 +277,16 @@ func (p *Process) proxy(admin string) http.Handler {
 func (p *Process) forward(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	child := p.child
-	down, paused := child == nil, child != nil && child.paused
+	paused := child != nil && child.paused
 	p.mu.Unlock()
-	if down || paused {
-		state := map[bool]string{true: "down", false: "paused"}[down]
-		respond(w, http.StatusServiceUnavailable, map[string]string{"error": "the node is " + state + " by a fault"})
-		return
+	switch {
+	case child == nil:
+		respondError(w, http.StatusServiceUnavailable, "the node is down by a fault")
+	case paused:
+		respondError(w, http.StatusServiceUnavailable, "the node is paused by a fault")
+	default:
+		child.admin.ServeHTTP(w, r)
 	}
-	child.admin.ServeHTTP(w, r)
 }
 
 // A Child is a node's connection to the Process that started it.

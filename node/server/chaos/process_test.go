@@ -28,7 +28,7 @@ import (
 )
 
 // asParent in the environment makes the test binary the parent of a node with this
-// data folder.
+// data directory.
 const asParent = "CHAOS_TEST_PARENT"
 
 func TestMain(m *testing.M) {
@@ -84,8 +84,14 @@ func start(dir string) *parent {
 		panic(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	p := &parent{"http://" + l.Addr().String(), stop, make(chan string, 1)}
-	process := chaos.Process{Node: wan.Node{Region: "eu", Name: "a"}, Dir: dir, Args: []string{dir}, Admin: l.Addr().String(), Log: zap.NewNop()}
+	p := &parent{url: "http://" + l.Addr().String(), stop: stop, exit: make(chan string, 1)}
+	process := chaos.Process{
+		Node:  wan.Node{Region: "eu", Name: "a"},
+		Dir:   dir,
+		Args:  []string{dir},
+		Admin: l.Addr().String(),
+		Log:   zap.NewNop(),
+	}
 	go func() {
 		exit, err := process.Run(ctx, func(h http.Handler) (io.Closer, error) {
 			s := &http.Server{Handler: h}
@@ -104,7 +110,7 @@ func run(t *testing.T) *parent {
 	return p
 }
 
-// await waits for the node's answer want, or for the parent's word that the node is in that state.
+// await waits until the node responds with want, or the parent reports that the node is in that state.
 func (p *parent) await(t *testing.T, path, want string) {
 	t.Helper()
 	got := ""
@@ -143,11 +149,11 @@ func (p *parent) heal(t *testing.T, id string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := http.DefaultClient.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer.Body.Close()
+	resp.Body.Close()
 }
 
 func (p *parent) wantExit(t *testing.T, want string) {
@@ -162,7 +168,7 @@ func (p *parent) wantExit(t *testing.T, want string) {
 	}
 }
 
-// Faults that overlap: each of them keeps its effect until it ends.
+// Each of several overlapping faults keeps its effect until it ends.
 func TestProcessFaultsOverlap(t *testing.T) {
 	p := run(t)
 	p.begin(t, "pause", fault.ProcPause{}, time.Hour)
@@ -178,7 +184,7 @@ func TestProcessFaultsOverlap(t *testing.T) {
 	p.await(t, "/faults", "0")
 }
 
-// A wipe that begins while the node is down counts too, and one that is over at once.
+// A wipe takes effect even if it begins while the node is down, or ends at once.
 func TestProcessWipe(t *testing.T) {
 	p := run(t)
 	p.begin(t, "early", fault.ProcWipe{}, time.Nanosecond) // before there are data
@@ -238,7 +244,7 @@ func TestProcessStops(t *testing.T) {
 	}
 }
 
-// The maximum of faults is more than a pipe holds. A node that is paused meanwhile
+// The longest list of faults is more than a pipe holds. A node that is paused meanwhile
 // gets the last list.
 func TestProcessGetsManyFaults(t *testing.T) {
 	p := run(t)
@@ -250,7 +256,7 @@ func TestProcessGetsManyFaults(t *testing.T) {
 	p.await(t, "/faults", fmt.Sprint(chaos.MaxFaults-1))
 }
 
-// A node ends with its parent, also if it is paused.
+// A node ends with its parent, even if it is paused.
 func TestProcessEndsWithParent(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
 	cmd.Env = append(os.Environ(), asParent+"="+t.TempDir())

@@ -26,7 +26,8 @@ func checkTable(t *testing.T, path, table string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts := regexp.MustCompile(`(?s)^(.*<!-- The table is generated.*?-->\n).*(<!-- End of the table -->.*)$`).FindStringSubmatch(string(text))
+	aroundTable := regexp.MustCompile(`(?s)^(.*<!-- The table is generated.*?-->\n).*(<!-- End of the table -->.*)$`)
+	parts := aroundTable.FindStringSubmatch(string(text))
 	if parts == nil {
 		t.Fatalf("%s lacks the comments that enclose the table", path)
 	}
@@ -68,7 +69,8 @@ func referenceTable(internal bool) string {
 		} else if kind.IsClient() {
 			onRealNodes = "with a [command](chaos.md#faults-between-the-application-and-the-nodes)"
 		}
-		fmt.Fprintf(&table, "| `%s` | %s | %s | %s | %s |\n", kind.Name, kind.Summary, targets[kind.Target], strings.Join(params, "<br>"), onRealNodes)
+		fmt.Fprintf(&table, "| `%s` | %s | %s | %s | %s |\n",
+			kind.Name, kind.Summary, targets[kind.Target], strings.Join(params, "<br>"), onRealNodes)
 	}
 	return table.String()
 }

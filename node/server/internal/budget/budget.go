@@ -66,7 +66,7 @@ type account struct {
 	conns                        map[*Conn]struct{} // protected by Budget.mu
 }
 
-// New returns a budget that logs to log whom it sheds.
+// New returns a budget that writes to log when it sheds a client.
 //
 // Reservations get two fifths of the memory, or up to half on a small node. The rest is
 // for connections and their calls. A quarter of the connections are in the lobby.
@@ -77,12 +77,13 @@ func New(limits Limits, log *zap.Logger) *Budget {
 	conns := min(affordable, int64(max(limits.Conns, minConns)), maxConns)
 	seats := conns / 4
 	processors := int64(runtime.GOMAXPROCS(0))
+	turns := min(processors*4/3+1, bytes/bytesPerTurn) // one token's three quarters can use all processors
 	return &Budget{
 		lobby:    newLobby(int(seats)),
 		places:   semaphore{size: conns - seats},
 		calls:    semaphore{size: int64(callsPerConn * float64(affordable))},
 		memory:   semaphore{size: reservable},
-		turns:    semaphore{size: max(minTurns, min(processors*4/3+1, bytes/bytesPerTurn))},
+		turns:    semaphore{size: max(minTurns, turns)},
 		report:   newReport(log),
 		accounts: make(map[string]*account),
 	}
@@ -136,8 +137,8 @@ func (b *Budget) join(c *Conn, token string) *account {
 	return a
 }
 
-// part undoes join.
-func (b *Budget) part(c *Conn, a *account) {
+// leave undoes join.
+func (b *Budget) leave(c *Conn, a *account) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(a.conns, c)

@@ -197,7 +197,7 @@ func TestRefusalsAreCountedAndLoggedOnce(t *testing.T) {
 		w.want("a", 0, ErrExhausted, MaxWait)
 		synctest.Wait()
 		lines := w.log.FilterField(zap.String("token", "a")).FilterField(zap.String("remote", "192.0.2.1:1")).Len()
-		if n := w.Stats().Shed[Cause{"a", Refused}]; n != 2 || lines != 1 {
+		if n := w.Stats().Shed[Cause{Token: "a", Reason: Refused}]; n != 2 || lines != 1 {
 			t.Errorf("%d refusals in %d lines of the log, want two in one", n, lines)
 		}
 	})
@@ -241,7 +241,7 @@ func TestGrantsNeverExceedTheBudget(t *testing.T) {
 						bytes := int64(2*CallBytes) << random.IntN(10)
 						if begin(c, token, bytes) == nil {
 							if sum := held.Add(bytes); sum > 256*mib {
-								t.Errorf("%d bytes are held", sum)
+								t.Errorf("%d bytes are held, want at most 256 MiB", sum)
 							}
 							<-time.After(time.Duration(random.IntN(2000)) * time.Millisecond)
 							held.Add(-bytes)
@@ -309,7 +309,7 @@ func TestPace(t *testing.T) {
 				return step.bytes, step.err
 			})
 		}
-		if n := w.Stats().Shed[Cause{"a", Slow}]; n != 1 {
+		if n := w.Stats().Shed[Cause{Token: "a", Reason: Slow}]; n != 1 {
 			t.Errorf("%d slow clients are counted, want 1", n)
 		}
 	})

@@ -55,7 +55,7 @@ func ConnOf(ctx context.Context) *Conn {
 	return c
 }
 
-// Greet records that the first bytes of the connection have been read. Meter's result calls it.
+// Greet records that the first bytes of the connection have been read. The connection that Meter returns calls it.
 func (c *Conn) Greet() { c.budget.lobby.hear(c, "") }
 
 // Admit waits until c has a place of token. The context ctx is that of the request, and must
@@ -73,7 +73,7 @@ func (c *Conn) Admit(ctx context.Context, token string) error {
 	if !a.places.tryAcquire(1) {
 		b.lobby.hear(c, token)
 		if err := c.await(ctx, token, &a.places, 1); err != nil {
-			b.part(c, a)
+			b.leave(c, a)
 			return err
 		}
 	}
@@ -151,7 +151,7 @@ func (c *Conn) endCall() {
 func (c *Conn) leavePlace() {
 	if c.account != nil {
 		c.account.places.release(1)
-		c.budget.part(c, c.account)
+		c.budget.leave(c, c.account)
 		c.account = nil
 	}
 }

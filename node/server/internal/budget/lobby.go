@@ -31,14 +31,14 @@ const (
 // stranger until it shows a token.
 //
 // While the lobby is full, the ports stop accepting, and newcomers wait in the kernel's queue.
-// That queue knows no fairness, so a guest that has outstayed the lobby's patience is evicted.
+// That queue is not fair, so a guest that has kept its seat for longer than patience is evicted.
 // In a flood the ports hardly wait, and the largest party displaces itself. Guests with a token go
 // first, because they can be told to retry, and then the silent ones.
 type lobby struct {
 	seats int
 	// spare is how many of the seats are for evicted connections that have not been
-	// released yet, so that a busy node need not close them one at a time. More guests than
-	// that at one stage are many.
+	// released yet, so that a busy node need not close them one at a time. It is also the number
+	// of guests at one stage above which the lobby treats that stage as crowded.
 	spare int
 
 	mu         sync.Mutex
@@ -46,10 +46,10 @@ type lobby struct {
 	guests     []*Conn       // oldest first
 	leaving    int           // spare seats in use
 	parties    map[party]int // the number of guests in each
-	ports      map[int]int
-	stages     [stages]int
-	wasted     []time.Time // the latest times at which a seat was wasted, for half a lobby
-	turnedAway time.Time   // when a guest with a token was last evicted
+	ports      map[int]int   // the number of guests on each
+	stages     [stages]int   // the number of guests at each
+	wasted     []time.Time   // the latest times at which a seat was wasted, for half a lobby
+	turnedAway time.Time     // when a guest with a token was last evicted
 }
 
 // A guest is the lobby's record of a connection.
@@ -76,8 +76,8 @@ type stage int
 
 const (
 	heard  stage = iota // the node has read its first bytes
-	unread              // they were there when it was accepted
-	silent              // there were none, which is rare for a real client; see DeferAccept
+	unread              // its first bytes had arrived when it was accepted, but have not been read
+	silent              // no bytes had arrived, which is rare for a real client; see DeferAccept
 	queued              // it has shown a token, and waits for a place
 	stages
 )
@@ -91,7 +91,8 @@ type party struct {
 func newGuest(socket net.Conn) (g guest) {
 	if remote, ok := socket.RemoteAddr().(*net.TCPAddr); ok {
 		ip := remote.AddrPort().Addr().Unmap()
-		g.party.source = netip.PrefixFrom(ip, min(64, ip.BitLen())).Masked()
+		const hostPrefixBits = 64
+		g.party.source = netip.PrefixFrom(ip, min(hostPrefixBits, ip.BitLen())).Masked()
 	}
 	if local, ok := socket.LocalAddr().(*net.TCPAddr); ok {
 		g.port = local.Port
@@ -195,7 +196,7 @@ func (l *lobby) victim(newcomer guest) (*Conn, time.Duration) {
 	overrun := time.Since(l.turnedAway) < floodTime // a token asks for more than its places can serve
 	var picked *Conn
 	switch {
-	case left <= 0:
+	case left <= 0: // the overdue guest goes
 	case l.stages[unread] > l.spare: // the ports are ahead of the handshakes
 	case (flood || overrun) && l.stages[queued] > l.spare:
 		picked = l.pick(func(p party) bool { return p.token != "" })
@@ -212,7 +213,7 @@ func (l *lobby) victim(newcomer guest) (*Conn, time.Duration) {
 	return picked, (floodPatience - time.Since(picked.guest.arrived) - delay) / 2 // both times grow
 }
 
-// nextOverdue returns the guest with which the lobby will lose patience first, and the time until then.
+// nextOverdue returns the guest whose time in the lobby runs out first, and the time until then.
 func (l *lobby) nextOverdue() (*Conn, time.Duration) {
 	oldest := l.guests[0]
 	left := patience - time.Since(oldest.guest.arrived)

@@ -45,7 +45,7 @@ func from(ip string) func(int) string { return func(int) string { return ip } }
 
 func (w world) wantEvictions(want uint64) {
 	w.t.Helper()
-	if got := w.Stats().Shed[Cause{Strangers, Evicted}]; got != want {
+	if got := w.Stats().Shed[Cause{Token: Strangers, Reason: Evicted}]; got != want {
 		w.t.Errorf("%d strangers were evicted, want %d", got, want)
 	}
 }
@@ -208,7 +208,7 @@ func TestTokenCannotFillTheLobby(t *testing.T) {
 			t.Errorf("another token gets %v after %v, want a call after %v", err, time.Since(start), patience)
 		}
 		w.wantEvictions(0)
-		if w.Stats().Shed[Cause{"greedy", Refused}] == 0 {
+		if w.Stats().Shed[Cause{Token: "greedy", Reason: Refused}] == 0 {
 			t.Error("no refusal was counted")
 		}
 	})

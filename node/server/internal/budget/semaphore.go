@@ -23,6 +23,9 @@ type semaphore struct {
 	waiting []*share // those with a queue; the one that was served last is at the end
 }
 
+// alpha is the parameter α of the dynamic thresholds; see semaphore.
+const alpha = 3
+
 // A share is one token's part of a semaphore, whose mutex protects it.
 type share struct {
 	of    *semaphore
@@ -36,7 +39,7 @@ type claim struct {
 	granted chan struct{}
 }
 
-// headroom is the part of s that is kept for modest tokens.
+// headroom returns the part of s that is kept for tokens that hold little.
 func (s *semaphore) headroom() int64 { return s.size / 8 }
 
 // modest reports whether a token that holds n units may use the headroom.
@@ -52,7 +55,7 @@ func (sh *share) fits(n int64) bool {
 	if s.modest(sh.held + n) {
 		return free >= 0
 	}
-	return 3*free >= sh.held && free >= s.headroom()
+	return alpha*free >= sh.held && free >= s.headroom()
 }
 
 // crowded reports whether the token is close to its limit. The margins are wider than

@@ -131,7 +131,7 @@ func (c *Conn) chargeBuffer(bytes int64) bool {
 
 // Close does not block. If the client has not taken all data yet, the socket
 // stays open and charged for up to MaxPause, because the kernel would keep that data
-// for minutes on nobody's account.
+// for minutes without any token being charged.
 func (s *socket) Close() error {
 	s.closeOnce.Do(func() {
 		if control(s, unacknowledged) == 0 {

@@ -48,9 +48,10 @@ func Measure(t testing.TB, request func(ctx context.Context, check func())) {
 	var held, allowed int64 // at the check with the highest ratio
 	grown := Growth()
 	request(conn.Context(), func() {
-		h, c := grown(), b.Reserved()+budget.CallBytes
-		if h*allowed >= held*c {
-			held, allowed = h, c
+		nowHeld := grown()
+		nowAllowed := b.Reserved() + budget.CallBytes
+		if nowHeld*allowed >= held*nowAllowed {
+			held, allowed = nowHeld, nowAllowed
 		}
 	})
 	runtime.KeepAlive(request) // if its input were freed, that would offset what it holds
