@@ -4,8 +4,8 @@
 // The handlers only translate requests into calls to a Source, which
 // node/server implements. Package node/client defines the paths and the JSON
 // types. Scripts depend on the JSON field names, so those must not change even
-// where they differ from the Go names. An error response has the form {"error":
-// "..."}.
+// where they differ from the Go names. An error response has the form
+// {"error": "..."}.
 //
 // Each route has a rule that says which tokens may use it; see package auth. A
 // request that its token does not allow gets an error in the format of
@@ -108,6 +108,7 @@ func New(s Source, opt Options) *auth.Mux {
 	mux.HandleFunc("GET /debug/pprof/", auth.NeedAdmin, pprof.Index) // also serves the named profiles, such as heap
 	mux.HandleFunc("GET /debug/pprof/profile", auth.NeedAdmin, pprof.Profile)
 	mux.HandleFunc("GET /debug/pprof/trace", auth.NeedAdmin, pprof.Trace)
+
 	if opt.Page != nil {
 		mux.Handle("GET /{$}", auth.NeedToken, opt.Page)
 		mux.Handle("GET /{file}", auth.NeedToken, opt.Page)
@@ -177,7 +178,9 @@ func (h handlers) conflicts(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h handlers) why(w http.ResponseWriter, r *http.Request) {
-	ns, key := r.URL.Query().Get("namespace"), r.URL.Query().Get("key")
+	query := r.URL.Query()
+	ns := query.Get("namespace")
+	key := query.Get("key")
 	if ns == "" || key == "" {
 		writeError(w, http.StatusBadRequest, "no key given, use ?namespace=ID-OR-TITLE&key=KEY")
 		return
@@ -190,11 +193,11 @@ func (h handlers) why(w http.ResponseWriter, r *http.Request) {
 	writeResult(w, found, err, http.StatusServiceUnavailable)
 }
 
-const maxForget = 64 << 10 // maximum body size of a forget or recover request
+const maxCommandBody = 64 << 10 // bytes, for a forget or recover request
 
 func (h handlers) forget(w http.ResponseWriter, r *http.Request) {
 	var in client.ForgetRequest
-	switch err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxForget)).Decode(&in); {
+	switch err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxCommandBody)).Decode(&in); {
 	case err != nil:
 		writeError(w, http.StatusBadRequest, fmt.Sprintf(`body must be {"nodes": ["…"]}: %v`, err))
 	case len(in.Nodes) == 0:
@@ -212,7 +215,8 @@ func (h handlers) drain(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.Method == http.MethodDelete {
-		writeResult(w, client.DrainResponse{Cancelled: true}, h.node.CancelDrain(r.Context(), wait), http.StatusConflict)
+		err := h.node.CancelDrain(r.Context(), wait)
+		writeResult(w, client.DrainResponse{Cancelled: true}, err, http.StatusConflict)
 		return
 	}
 	left, err := h.node.Drain(r.Context(), wait)

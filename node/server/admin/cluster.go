@@ -15,7 +15,7 @@ func (h handlers) init(w http.ResponseWriter, r *http.Request) {
 
 func (h handlers) recover(w http.ResponseWriter, r *http.Request) {
 	var in client.RecoverRequest
-	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxForget)).Decode(&in); err != nil {
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxCommandBody)).Decode(&in); err != nil {
 		writeError(w, http.StatusBadRequest, fmt.Sprintf(`body must be {"lost": ["…"]}: %v`, err))
 		return
 	}

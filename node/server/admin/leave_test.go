@@ -22,7 +22,7 @@ func TestCommands(t *testing.T) {
 		{"forget by force", node{}, "forget", `{"nodes":["a"],"force":true}`, http.StatusOK, "[a]true"},
 		{"forget no node", node{}, "forget", `{"nodes":[]}`, http.StatusBadRequest, "give the names or ids"},
 		{"no body", node{}, "forget", "", http.StatusBadRequest, "body must be"},
-		{"a body beyond the bound", node{}, "forget", `{"nodes":["` + strings.Repeat("x", 64<<10) + `"]}`, http.StatusBadRequest, "body must be"},
+		{"a long body", node{}, "forget", `{"nodes":["` + strings.Repeat("x", 64<<10) + `"]}`, http.StatusBadRequest, "body must be"},
 		{"refused", node{refusal: no}, "forget", `{"nodes":["a"]}`, http.StatusConflict, "no majority"},
 		{"drain", node{}, "drain", "", http.StatusOK, "{}"},
 		{"drain and wait", node{}, "drain?wait=1m", "", http.StatusOK, `"left": true`},

@@ -34,7 +34,8 @@ type largeCluster struct {
 func (c largeCluster) ClusterSize() (nodes, origins int) { return c.nodes, c.origins }
 
 func (c largeCluster) Status() (s client.Status) {
-	label, address := escaped(wire.MaxLabel), strings.Repeat("a", 260)
+	label := escaped(wire.MaxLabel)
+	address := strings.Repeat("a", 260)
 	for i := range c.nodes {
 		id := store.NodeID(fmt.Sprintf("%032d", i))
 		s.Freshness.Members = append(s.Freshness.Members, client.Member{ID: id, Name: label, Region: label, Unreachable: new(1.0)})

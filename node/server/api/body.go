@@ -22,7 +22,11 @@ const maxDiscard = 256 << 20
 // cost(size), the memory for a body of that size and for all that is made from it.
 // A long body of unknown size costs as much as the largest one.
 func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte, error) {
-	tooLong := &kv.Error{Status: 413, Code: kv.CodeInvalid, Reason: fmt.Sprintf("the body must be at most %d bytes", limit)}
+	tooLong := &kv.Error{
+		Status: http.StatusRequestEntityTooLarge,
+		Code:   kv.CodeInvalid,
+		Reason: fmt.Sprintf("the body must be at most %d bytes", limit),
+	}
 	body := io.Reader(r.Body)
 	size := r.ContentLength
 	if size < 0 {
@@ -39,6 +43,7 @@ func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte
 	if size > limit {
 		return nil, tooLong
 	}
+
 	if err := budget.Reserve(r.Context(), cost(size)); err != nil {
 		return nil, err
 	}
@@ -54,8 +59,8 @@ func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte
 const jsonFactor = 16
 
 // ReadJSON decodes a body of at most limit bytes into target, which must have no
-// maps and no slices of unlimited length. The function invalid words the error for
-// a body that cannot be decoded.
+// maps and no slices of unlimited length. If the body cannot be decoded, the function
+// invalid makes the error for the client.
 func ReadJSON(r *http.Request, limit int64, target any, invalid func(error) error) error {
 	data, err := ReadBody(r, limit, func(size int64) int64 { return jsonFactor * size })
 	if err != nil {

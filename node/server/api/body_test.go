@@ -19,10 +19,10 @@ func TestReadAll(t *testing.T) {
 		for _, size := range []int64{int64(n), int64(n) + 10, -1} {
 			data, excess, err := api.ReadAll(iotest.HalfReader(bytes.NewReader(sent)), size, keep)
 			if err != nil || !bytes.Equal(data, sent[:min(n, keep)]) || excess != int64(n-min(n, keep)) {
-				t.Errorf("ReadAll of %d bytes said to be %d: %d bytes and %d excess, %v", n, size, len(data), excess, err)
+				t.Errorf("ReadAll of %d bytes with the size %d: %d bytes and %d excess, %v", n, size, len(data), excess, err)
 			}
 			if cap(data) > 2*len(data)+16 {
-				t.Errorf("ReadAll of %d bytes said to be %d keeps %d", n, size, cap(data))
+				t.Errorf("ReadAll of %d bytes with the size %d keeps %d", n, size, cap(data))
 			}
 		}
 	}

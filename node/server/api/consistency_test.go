@@ -20,7 +20,7 @@ func TestParseAck(t *testing.T) {
 	for _, tt := range []struct {
 		sent, wait []string
 		want       node.Ack
-		patience   time.Duration
+		timeout    time.Duration
 		ok         bool
 	}{
 		{nil, nil, node.AckPreferRegion, 0, true},
@@ -35,8 +35,9 @@ func TestParseAck(t *testing.T) {
 		{[]string{"local", "all"}, nil, 0, 0, false},
 	} {
 		ack, timeout, err := api.ParseAck(http.Header{"Hearsay-Write": tt.sent, "Hearsay-Wait": tt.wait})
-		if (err == nil) != tt.ok || (err == nil && (ack != tt.want || timeout != tt.patience)) {
-			t.Errorf("ParseAck(%q, %q) = %v within %v, %v, want %v within %v, accepted: %v", tt.sent, tt.wait, ack, timeout, err, tt.want, tt.patience, tt.ok)
+		if (err == nil) != tt.ok || (err == nil && (ack != tt.want || timeout != tt.timeout)) {
+			t.Errorf("ParseAck(%q, %q) = %v within %v, %v, want %v within %v, accepted: %v",
+				tt.sent, tt.wait, ack, timeout, err, tt.want, tt.timeout, tt.ok)
 		}
 	}
 }
@@ -59,7 +60,7 @@ func TestSetAckLevelTakesTheWeakest(t *testing.T) {
 		h := http.Header{}
 		api.SetAckLevel(h, replies...)
 		if got := h.Get("Hearsay-Consistency"); got != tt.want {
-			t.Errorf("writes acknowledged %v are said to be %s, want %s", tt.acks, got, tt.want)
+			t.Errorf("writes acknowledged %v have the consistency %s, want %s", tt.acks, got, tt.want)
 		}
 	}
 }
@@ -88,7 +89,7 @@ func TestAwaitViewSetsConsistency(t *testing.T) {
 		_, err := awaitViewOf(t, b, "refuse")
 		var refusal *kv.Error
 		if !errors.As(err, &refusal) || refusal.Status != 503 || time.Since(start) != 2*time.Second {
-			t.Errorf("to a read that refuses stale answers it says %v after %v, want a refusal after 2s", err, time.Since(start))
+			t.Errorf("a read that refuses stale responses gets %v after %v, want a refusal after 2s", err, time.Since(start))
 		}
 		go func() {
 			<-time.After(time.Second)
@@ -96,7 +97,7 @@ func TestAwaitViewSetsConsistency(t *testing.T) {
 		}()
 		start = time.Now()
 		if got, err := awaitViewOf(t, b, "refuse"); got != "region" || err != nil || time.Since(start) != time.Second {
-			t.Errorf("to a read that waits it says %q, %v after %v, want region after 1s, with its lease", got, err, time.Since(start))
+			t.Errorf("a read that waits for the lease gets %q, %v after %v, want region after 1s", got, err, time.Since(start))
 		}
 		if _, err := awaitViewOf(t, b, "sometimes"); err == nil {
 			t.Error("Hearsay-On-Stale: sometimes is accepted")
@@ -131,9 +132,9 @@ func TestOnlyACaughtUpReplicaAnswers(t *testing.T) {
 		"is new to a cluster": func(view *node.ReadView) { view.Resolved = clock.Timestamp{} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := changedView{apitest.New(t), change}
+			b := changedView{Backend: apitest.New(t), change: change}
 			if _, _, _, err := awaitView(t.Context(), b, "Hearsay-On-Stale", "flag"); err != nil {
-				t.Errorf("a read that takes any answer is refused: %v", err)
+				t.Errorf("a read that accepts any response is refused: %v", err)
 			}
 			r := httptest.NewRequestWithContext(t.Context(), "PUT", "/", nil)
 			r.Header.Set("Hearsay-Wait", "0")
@@ -141,7 +142,8 @@ func TestOnlyACaughtUpReplicaAnswers(t *testing.T) {
 			_, _, _, read := awaitView(t.Context(), b, "Hearsay-Wait", "0")
 			for _, err := range []error{write, read} {
 				var refusal *kv.Error
-				if !errors.As(err, &refusal) || refusal.Status != 503 || !strings.Contains(refusal.Reason, "does not have the data of its cluster yet") {
+				const reason = "does not have the data of its cluster yet"
+				if !errors.As(err, &refusal) || refusal.Status != 503 || !strings.Contains(refusal.Reason, reason) {
 					t.Errorf("a node that %s says %v, want a 503", name, err)
 				}
 			}

@@ -59,7 +59,7 @@ func TestWriteErrorWithoutConnection(t *testing.T) {
 	w := httptest.NewRecorder()
 	api.WriteError(w, &kv.Error{Status: 413, Reason: "too long"})
 	if w.Code != 413 || !strings.Contains(w.Body.String(), "too long") {
-		t.Errorf("Refuse answers %d %s", w.Code, w.Body)
+		t.Errorf("WriteError responds with %d %s, want 413 with the reason", w.Code, w.Body)
 	}
 }
 
@@ -140,13 +140,14 @@ func TestClientPortRefusesEndlessBodies(t *testing.T) {
 		defer conn.Close()
 		conn.SetDeadline(time.Now().Add(5 * time.Second))
 		fmt.Fprintf(conn, "PUT %s HTTP/1.1\r\nHost: h\r\nContent-Length: 1000000000000\r\n\r\nv", path)
-		answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		if err != nil {
-			t.Fatalf("PUT %s of 1 TB: %v, want an answer at once", path, err)
+			t.Fatalf("PUT %s of 1 TB: %v, want a response at once", path, err)
 		}
-		body, err := io.ReadAll(answer.Body)
-		if want := `{"code":10012,"message":"A body of 1000000000000 bytes is too long. A value may have at most 26214400 bytes."}`; answer.StatusCode != 413 || !strings.Contains(string(body), want) {
-			t.Errorf("PUT %s of 1 TB = %s %s, %v, want 413 and %s", path, answer.Status, body, err, want)
+		body, err := io.ReadAll(resp.Body)
+		const want = `{"code":10012,"message":"A body of 1000000000000 bytes is too long. A value may have at most 26214400 bytes."}`
+		if resp.StatusCode != 413 || !strings.Contains(string(body), want) {
+			t.Errorf("PUT %s of 1 TB = %s %s, %v, want 413 and %s", path, resp.Status, body, err, want)
 		}
 	}
 }
@@ -157,13 +158,13 @@ func writeBulk(format api.BulkFormat, found []kv.Found) string {
 	return w.Body.String()
 }
 
-// A pieces is a response writer that records the size of its largest write.
-type pieces struct {
+// A pieceRecorder is a response writer that records the size of its largest write.
+type pieceRecorder struct {
 	*httptest.ResponseRecorder
 	longest int
 }
 
-func (p *pieces) Write(b []byte) (int, error) {
+func (p *pieceRecorder) Write(b []byte) (int, error) {
 	p.longest = max(p.longest, len(b))
 	return p.ResponseRecorder.Write(b)
 }
@@ -176,15 +177,17 @@ func TestBulkFormatIsWrittenInPieces(t *testing.T) {
 		"a" + strings.Repeat("\U0001F980", 1<<17), "ab" + strings.Repeat("\U0001F980", 1<<17), "abc" + strings.Repeat("\U0001F980", 1<<17),
 		strings.Repeat("\x80", 1<<18), strings.Repeat("\xff", 1<<18), strings.Repeat("\xf0\x9f\xa4", 1<<17),
 	} {
-		w := &pieces{ResponseRecorder: httptest.NewRecorder()}
-		api.BulkFormat{}.Write(api.NewStream(w, httptest.NewRequest("GET", "/", nil), 200), []kv.Found{{Key: "k", Entry: &store.Entry{Value: []byte(value)}}})
+		w := &pieceRecorder{ResponseRecorder: httptest.NewRecorder()}
+		found := []kv.Found{{Key: "k", Entry: &store.Entry{Value: []byte(value)}}}
+		api.BulkFormat{}.Write(api.NewStream(w, httptest.NewRequest("GET", "/", nil), 200), found)
 		var got map[string]string
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil {
 			t.Fatal(err)
 		}
 		want := string(kv.DecodeText([]byte(value)))
 		if got["k"] != want || w.longest >= 64<<10 {
-			t.Errorf("%d bytes from %q on: got %d in pieces of up to %d, want all in pieces below 64 KiB", len(value), value[:8], len(got["k"]), w.longest)
+			t.Errorf("%d bytes from %q on: got %d in pieces of up to %d, want all in pieces below 64 KiB",
+				len(value), value[:8], len(got["k"]), w.longest)
 		}
 	}
 }
@@ -196,22 +199,29 @@ func TestBulkFormat(t *testing.T) {
 		{Key: "42", Entry: &store.Entry{}},
 	}
 	tests := []struct {
-		shape api.BulkFormat
-		want  string
+		format api.BulkFormat
+		want   string
 	}{
-		{api.BulkFormat{}, `{"<\u0000é\"":"a` + "\ufffd" + `b","absent":null,"42":""}`},
-		{api.BulkFormat{Metadata: true}, `{"<\u0000é\"":{"value":"a` + "\ufffd" + `b","metadata":{"m":"é"}},"absent":null,"42":{"value":"","metadata":null}}`},
-		{api.BulkFormat{Metadata: true, Expiration: true}, `{"<\u0000é\"":{"value":"a` + "\ufffd" + `b","metadata":{"m":"é"},"expiration":9},"absent":null,"42":{"value":"","metadata":null}}`},
+		{format: api.BulkFormat{}, want: `{"<\u0000é\"":"a` + "\ufffd" + `b","absent":null,"42":""}`},
+		{
+			format: api.BulkFormat{Metadata: true},
+			want:   `{"<\u0000é\"":{"value":"a` + "\ufffd" + `b","metadata":{"m":"é"}},"absent":null,"42":{"value":"","metadata":null}}`,
+		},
+		{
+			format: api.BulkFormat{Metadata: true, Expiration: true},
+			want: `{"<\u0000é\"":{"value":"a` + "\ufffd" + `b","metadata":{"m":"é"},"expiration":9},` +
+				`"absent":null,"42":{"value":"","metadata":null}}`,
+		},
 	}
 	for _, tt := range tests {
 		// The replacement character may be escaped or not: both mean the same.
-		got := strings.ReplaceAll(writeBulk(tt.shape, found), `\ufffd`, "\ufffd")
+		got := strings.ReplaceAll(writeBulk(tt.format, found), `\ufffd`, "\ufffd")
 		if got != tt.want {
-			t.Errorf("%+v writes %s, want %s", tt.shape, got, tt.want)
+			t.Errorf("%+v writes %s, want %s", tt.format, got, tt.want)
 		}
 	}
-	json := []kv.Found{{Key: "j", Entry: &store.Entry{Value: []byte(`{"a":[1,2]}`)}}}
-	if got, want := writeBulk(api.BulkFormat{JSON: true}, json), `{"j":{"a":[1,2]}}`; got != want {
+	object := []kv.Found{{Key: "j", Entry: &store.Entry{Value: []byte(`{"a":[1,2]}`)}}}
+	if got, want := writeBulk(api.BulkFormat{JSON: true}, object), `{"j":{"a":[1,2]}}`; got != want {
 		t.Errorf("JSON is written as %s, want %s", got, want)
 	}
 }

@@ -185,6 +185,7 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 	if err != nil {
 		return nil, bookmark, err
 	}
+
 	v, bookmark, err := AwaitWriteView(r, f.Backend)
 	if err != nil {
 		return nil, bookmark, err
@@ -200,6 +201,7 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 		ws[i].Ack = ack
 		ws[i].AckTimeout = wait
 	}
+
 	if err := f.Backend.Profiles().admit(v, ws); err != nil {
 		for _, w := range ws {
 			f.Uploads.Discard(w.Manifest)
@@ -221,11 +223,13 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 	}
 	h := w.Header()
 	SetVersion(h, e.Version)
-	h["Content-Type"], h["Content-Length"] = valueOctetStream, []string{strconv.FormatInt(e.ValueSize(), 10)}
+	h["Content-Type"] = valueOctetStream
+	h["Content-Length"] = []string{strconv.FormatInt(e.ValueSize(), 10)}
 	if e.Manifest == nil {
 		_, _ = w.Write(e.Value) // only the connection can fail
 		return nil
 	}
+
 	var gone error // set if the client has disconnected
 	err := store.ReadLarge(f.Backend.Staging(), e.Manifest, func(piece []byte) error {
 		_, gone = w.Write(piece)

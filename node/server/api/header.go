@@ -110,7 +110,7 @@ func consistency(v *kv.View) []string {
 //   - "flag" accepts all, even from a replica that has not caught up with its
 //     cluster.
 //   - By default, a read accepts stale responses except from such a replica.
-func parseOnStale(h http.Header) (wantRegion, takeAny bool, err error) {
+func parseOnStale(h http.Header) (leaseRequired, allowNotCaughtUp bool, err error) {
 	switch v := strings.Join(h[headerOnStale], ", "); v {
 	case "":
 		return false, false, nil
@@ -200,7 +200,8 @@ func RequestID(h http.Header) (string, error) {
 		return "", nil
 	}
 	id := strings.Join(values, ", ")
-	if id == "" || len(id) > node.MaxRequestID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
+	notVisibleASCII := func(r rune) bool { return r <= ' ' || r > '~' }
+	if id == "" || len(id) > node.MaxRequestID || strings.ContainsFunc(id, notVisibleASCII) {
 		return "", Invalid("Invalid %s. It must be 1 to %d characters of ASCII without spaces, such as a UUID.",
 			headerRequest, node.MaxRequestID)
 	}

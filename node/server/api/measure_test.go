@@ -16,13 +16,13 @@ func TestMeasureSeesErrors(t *testing.T) {
 		fail := func(w http.ResponseWriter, _ *http.Request) { WriteError(w, &kv.Error{Status: 503, Reason: reason}) }
 		port := httptest.NewServer(Measure(http.HandlerFunc(fail), func(_ *http.Request, a Answered, _ time.Duration) { seen <- a }))
 		defer port.Close()
-		answer, err := port.Client().Head(port.URL + "/client/v4/")
+		resp, err := port.Client().Head(port.URL + "/client/v4/")
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer.Body.Close()
-		if got, want := <-seen, (Answered{"rest", "other", 503}); got != want || answer.Status != "503 "+reason {
-			t.Errorf("%q is measured as %v, want %q as %v", answer.Status, got, reason, want)
+		resp.Body.Close()
+		if got, want := <-seen, (Answered{API: "rest", Method: "other", Status: 503}); got != want || resp.Status != "503 "+reason {
+			t.Errorf("%q is measured as %v, want %q as %v", resp.Status, got, reason, want)
 		}
 	}
 }

@@ -38,7 +38,11 @@ func ForClientPort(r *http.Request) bool { return forBinding(r) || forREST(r) }
 
 func forBinding(r *http.Request) bool {
 	const prefix = "/mf/"
-	return NamespaceOf(r) != "" || (strings.HasPrefix(r.URL.Path, prefix) && strings.HasPrefix(r.URL.EscapedPath(), prefix)) // escaping is slow
+	if NamespaceOf(r) != "" {
+		return true
+	}
+	// Path is checked first, because escaping is slow.
+	return strings.HasPrefix(r.URL.Path, prefix) && strings.HasPrefix(r.URL.EscapedPath(), prefix)
 }
 
 func forREST(r *http.Request) bool { return strings.HasPrefix(r.URL.EscapedPath(), "/client/v4/") }
@@ -49,7 +53,8 @@ func Identify(b Backend, h http.Handler) http.Handler {
 	region := []string{b.Identity().Region}
 	name := []string{b.Identity().Name}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header()[headerRegion], w.Header()[headerNode] = region, name
+		w.Header()[headerRegion] = region
+		w.Header()[headerNode] = name
 		b.Profiles().SetHeader(w.Header(), profile.Cluster)
 		h.ServeHTTP(w, r)
 	})
@@ -67,9 +72,9 @@ type Answered struct {
 func Measure(port http.Handler, done func(r *http.Request, a Answered, took time.Duration)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
-		answer := &statusWriter{ResponseWriter: w, status: http.StatusOK}
-		port.ServeHTTP(answer, r)
-		a := Answered{API: "other", Method: "other", Status: answer.status}
+		response := &statusWriter{ResponseWriter: w, status: http.StatusOK}
+		port.ServeHTTP(response, r)
+		a := Answered{API: "other", Method: "other", Status: response.status}
 		switch {
 		case forBinding(r):
 			a.API = "binding"
@@ -84,6 +89,7 @@ func Measure(port http.Handler, done func(r *http.Request, a Answered, took time
 	})
 }
 
+// A statusWriter records the status of a response.
 type statusWriter struct {
 	http.ResponseWriter
 	status int

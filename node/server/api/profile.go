@@ -108,7 +108,8 @@ func (p *Profiles) reader(r *http.Request, v *kv.View, ns string) *profile.Reade
 		return nil
 	}
 	return p.settings.Load().NewReader(p.access, profile.Request{
-		Namespace: ns, Now: v.Now,
+		Namespace:    ns,
+		Now:          v.Now,
 		Bookmark:     r.Header.Get(headerBookmark) != "",
 		MaxStaleness: r.Header.Get(headerMaxStaleness) != "",
 		Region:       r.Header.Get(headerOnStale) == "refuse",

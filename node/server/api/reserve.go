@@ -13,9 +13,9 @@ import (
 // maxLoads is how often load tries. The size of a result changes only under a profile.
 const maxLoads = 3
 
-// load runs find in a turn, and reserves the bytes that find reports for its result. If that needs a
-// wait, it drops the result, and runs find again afterwards. A request thus neither reserves
-// its worst case, nor holds much while it waits.
+// load runs find under budget.Compute, and reserves the bytes that find reports for its result. If the
+// reservation has to wait, load drops the result, and runs find again afterwards. A request thus neither
+// reserves its worst case, nor holds much memory while it waits.
 func load[T any](ctx context.Context, find func() (result T, bytes int64, err error)) (result T, err error) {
 	for range maxLoads {
 		var missing int64

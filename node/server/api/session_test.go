@@ -52,10 +52,10 @@ func TestAwaitViewWaitsForTheBookmark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newSessionBackend(t, 1)
 		b.Advance(time.Second)
-		token := seen(b, 2, 1400*time.Millisecond) // above the resolved timestamp
+		bookmark := seen(b, 2, 1400*time.Millisecond) // above the resolved timestamp
 		found := make(chan error)
 		go func() {
-			_, _, took, err := awaitView(t.Context(), b, "Hearsay-Bookmark", token)
+			_, _, took, err := awaitView(t.Context(), b, "Hearsay-Bookmark", bookmark)
 			if took != 30*time.Millisecond {
 				t.Errorf("AwaitView took %v, want the 30ms until the write came", took)
 			}
@@ -82,26 +82,53 @@ func (b *sessionBackend) put(t *testing.T) {
 
 func TestBookmarkIsRefused(t *testing.T) {
 	tests := []struct {
-		name   string
-		header []string
-		token  func(*sessionBackend) string
-		took   time.Duration
-		status int
-		want   string
+		name     string
+		header   []string
+		bookmark func(*sessionBackend) string
+		took     time.Duration
+		status   int
+		want     string
 	}{
-		{"behind", nil, func(b *sessionBackend) string { return seen(b, 2, time.Second) }, 2 * time.Second, 503,
-			"The node does not have all writes of the bookmark yet (waited 2s). Please try again, ask another node, or allow a longer Hearsay-Wait."},
-		{"behind, without patience", []string{"Hearsay-Wait", "0"}, func(b *sessionBackend) string { return seen(b, 2, time.Second) }, 0, 503, "(waited 0s)."},
-		{"lost, at once", nil, func(b *sessionBackend) string { return seen(b, 2, -time.Second) }, 0, 412, "The bookmark may name a write that was lost with its node. Please start a new session"},
-		{"ahead, at once", nil, func(b *sessionBackend) string { return seen(b, 1, 1501*time.Millisecond) }, 0, 503, "ahead of this node's clock by more than the maximum skew"},
-		{"not one of this cluster", nil, func(*sessionBackend) string { return "aGVsbG8" }, 0, 400, "Invalid Hearsay-Bookmark: not a bookmark of this cluster"},
+		{
+			name:     "a write that has not arrived",
+			bookmark: func(b *sessionBackend) string { return seen(b, 2, time.Second) },
+			took:     2 * time.Second,
+			status:   503,
+			want: "The node does not have all writes of the bookmark yet (waited 2s). " +
+				"Please try again, ask another node, or allow a longer Hearsay-Wait.",
+		},
+		{
+			name:     "a write that has not arrived, without a wait",
+			header:   []string{"Hearsay-Wait", "0"},
+			bookmark: func(b *sessionBackend) string { return seen(b, 2, time.Second) },
+			status:   503,
+			want:     "(waited 0s).",
+		},
+		{
+			name:     "a write that was lost",
+			bookmark: func(b *sessionBackend) string { return seen(b, 2, -time.Second) },
+			status:   412,
+			want:     "The bookmark may name a write that was lost with its node. Please start a new session",
+		},
+		{
+			name:     "a timestamp in the future",
+			bookmark: func(b *sessionBackend) string { return seen(b, 1, 1501*time.Millisecond) },
+			status:   503,
+			want:     "ahead of this node's clock by more than the maximum skew",
+		},
+		{
+			name:     "a bookmark of another cluster",
+			bookmark: func(*sessionBackend) string { return "aGVsbG8" },
+			status:   400,
+			want:     "Invalid Hearsay-Bookmark: not a bookmark of this cluster",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				backend := newSessionBackend(t, 1)
 				backend.Advance(time.Second)
-				header := append([]string{"Hearsay-Bookmark", tt.token(backend)}, tt.header...)
+				header := append([]string{"Hearsay-Bookmark", tt.bookmark(backend)}, tt.header...)
 				_, _, took, err := awaitView(t.Context(), backend, header...)
 				check := func(what string, took time.Duration, err error) {
 					t.Helper()
@@ -134,6 +161,6 @@ func TestAwaitWriteViewReturnsTheBookmark(t *testing.T) {
 	}
 	v.Close()
 	if b.BookmarkKey().Seal(got) != seen(b, 3, 0) {
-		t.Errorf("AwaitWriteView = %+v, want the bookmark that came", got)
+		t.Errorf("AwaitWriteView = %+v, want the bookmark of the request", got)
 	}
 }

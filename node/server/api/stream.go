@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	flushBytes = 16 << 10 // a Stream sends its buffer at this size
-	quoteBytes = 4 << 10  // and escapes this much of a string at a time
+	flushBytes = 16 << 10 // the size at which a Stream sends its buffer
+	quoteBytes = 4 << 10  // how much of a string a Stream escapes at a time
 	// streamBytes is the memory for a Stream, whose buffer grows by doubling.
 	streamBytes = 64 << 10
 )
@@ -87,9 +87,10 @@ func (s *Stream) quote(text []byte) {
 		if s.buf.Len() >= flushBytes {
 			s.Flush()
 		}
-		n, start := wholeRunes(text, quoteBytes), s.buf.Len()
+		n := wholeRunes(text, quoteBytes)
+		start := s.buf.Len()
 		s.Value(string(kv.DecodeText(text[:n])))
-		if s.err == nil {
+		if s.err == nil { // remove the quotes around this piece
 			quoted := s.buf.Bytes()[start:]
 			s.buf.Truncate(start + copy(quoted, quoted[1:len(quoted)-1]))
 		}

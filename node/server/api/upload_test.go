@@ -26,19 +26,26 @@ func uploads(t *testing.T) (*apitest.Backend, *api.Uploads) {
 // is stored.
 func TestUploadOfEveryLength(t *testing.T) {
 	b, u := uploads(t)
-	for _, n := range []int{0, 1, store.MaxInline, store.MaxInline + 1, 128 << 10, 128<<10 + 1, 9 * store.ChunkBytes, 9*store.ChunkBytes + 1, 3<<20 + 7, node.MaxValue} {
+	for _, n := range []int{
+		0, 1,
+		store.MaxInline, store.MaxInline + 1,
+		128 << 10, 128<<10 + 1, // one piece
+		9 * store.ChunkBytes, 9*store.ChunkBytes + 1,
+		3<<20 + 7, node.MaxValue,
+	} {
 		sent := bytes.Repeat([]byte("0123456789abcde"), n/15+1)[:n]
 		for _, size := range []int64{int64(n), -1, int64(n) + 1000} {
 			v, err := u.Read(iotest.HalfReader(bytes.NewReader(sent)), size)
 			if err != nil || v.Excess != 0 || (v.Manifest != nil) != (n > store.MaxInline) {
-				t.Fatalf("Read of %d bytes said to be %d: manifest %v, %d excess, %v", n, size, v.Manifest != nil, v.Excess, err)
+				t.Fatalf("Read of %d bytes with the size %d: manifest %v, %d excess, %v", n, size, v.Manifest != nil, v.Excess, err)
 			}
 			w := httptest.NewRecorder()
-			if err := api.NewFrontend(b, api.Options{}).WriteValue(w, httptest.NewRequest("GET", "/", nil), &store.Entry{Value: v.Value, Manifest: v.Manifest}); err != nil {
+			e := &store.Entry{Value: v.Value, Manifest: v.Manifest}
+			if err := api.NewFrontend(b, api.Options{}).WriteValue(w, httptest.NewRequest("GET", "/", nil), e); err != nil {
 				t.Error(err)
 			}
 			if got := w.Body.Bytes(); !bytes.Equal(got, sent) {
-				t.Errorf("a value of %d bytes said to be %d comes back as %d, want the same", n, size, len(got))
+				t.Errorf("a value of %d bytes with the size %d comes back as %d, want the same", n, size, len(got))
 			}
 			if v.Manifest != nil && v.Manifest.Validate() != nil {
 				t.Errorf("manifest of %d bytes: %v", n, v.Manifest.Validate())
@@ -54,12 +61,13 @@ func TestUploadOfEveryLength(t *testing.T) {
 // A rejected upload leaves no staged data behind.
 func TestUploadsThatFailLeaveNothing(t *testing.T) {
 	b, u := uploads(t)
-	if v, err := u.Read(io.LimitReader(endless{}, node.MaxValue+5), -1); err != nil || v.Excess != node.MaxValue+5 || v.Value != nil || v.Manifest != nil {
+	v, err := u.Read(io.LimitReader(endless{}, node.MaxValue+5), -1)
+	if err != nil || v.Excess != node.MaxValue+5 || v.Value != nil || v.Manifest != nil {
 		t.Errorf("Read of 5 bytes too many = %d excess, manifest %v, %v, want all as excess", v.Excess, v.Manifest, err)
 	}
 	broken := errors.New("broken")
 	var refused *kv.Error
-	_, err := u.Read(io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(broken)), 1<<20)
+	_, err = u.Read(io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(broken)), 1<<20)
 	if !errors.As(err, &refused) || refused.Status != 400 {
 		t.Errorf("Read of a body that breaks off = %v, want a refusal", err)
 	}
@@ -126,7 +134,9 @@ func TestDisconnectedClientIsNotReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	report := func(_ *http.Request, err error) { t.Errorf("reported %v, want nothing", err) }
-	if err := api.NewFrontend(b, api.Options{Report: report}).WriteValue(failingWriter{httptest.NewRecorder()}, httptest.NewRequest("GET", "/", nil), &store.Entry{Manifest: v.Manifest}); err != nil {
+	f := api.NewFrontend(b, api.Options{Report: report})
+	w := failingWriter{httptest.NewRecorder()}
+	if err := f.WriteValue(w, httptest.NewRequest("GET", "/", nil), &store.Entry{Manifest: v.Manifest}); err != nil {
 		t.Error(err)
 	}
 }

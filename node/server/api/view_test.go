@@ -17,7 +17,7 @@ import (
 
 // awaitView reads from b with the given headers. It returns the staleness of
 // the view, the staleness in the response header, and the time it took.
-func awaitView(ctx context.Context, b api.Backend, header ...string) (stale time.Duration, staleness string, took time.Duration, err error) {
+func awaitView(ctx context.Context, b api.Backend, header ...string) (stale time.Duration, stated string, took time.Duration, err error) {
 	r := httptest.NewRequest("GET", "/", nil).WithContext(ctx)
 	for i := 0; i < len(header); i += 2 {
 		r.Header.Add(header[i], header[i+1])
@@ -46,7 +46,8 @@ func TestAwaitViewSetsStaleness(t *testing.T) {
 	if _, stated, _, err := awaitView(t.Context(), b); err != nil || stated != "1.750" {
 		t.Errorf("AwaitView states %q, %v, want 1.750: the clocks may be half a second apart", stated, err)
 	}
-	if _, stated, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "1.75", "Hearsay-Wait", "0"); err != nil || stated != "1.750" {
+	_, stated, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "1.75", "Hearsay-Wait", "0")
+	if err != nil || stated != "1.750" {
 		t.Errorf("AwaitView at its limit states %q, %v, want 1.750", stated, err)
 	}
 	if _, stated, _, err := awaitView(t.Context(), unknownStaleness{b}); err != nil || stated != "unknown" {
@@ -98,13 +99,13 @@ func TestAwaitViewTimesOut(t *testing.T) {
 		took   time.Duration
 		want   string
 	}{
-		{"after 2 s", []string{"Hearsay-Max-Staleness", "5"}, 2 * time.Second,
+		{"after the default wait", []string{"Hearsay-Max-Staleness", "5"}, 2 * time.Second,
 			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 5s (waited 2s)." + more},
-		{"after what is asked", []string{"Hearsay-Max-Staleness", "60.499", "Hearsay-Wait", ".25"}, 250 * time.Millisecond,
+		{"after the requested wait", []string{"Hearsay-Max-Staleness", "60.499", "Hearsay-Wait", ".25"}, 250 * time.Millisecond,
 			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 1m0.499s (waited 250ms)." + more},
 		{"at once", []string{"Hearsay-Max-Staleness", "0", "Hearsay-Wait", "0"}, 0,
 			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 0s (waited 0s)." + more},
-		{"after the most there is", []string{"Hearsay-Max-Staleness", "1", "Hearsay-Wait", "60"}, time.Minute,
+		{"after the longest wait", []string{"Hearsay-Max-Staleness", "1", "Hearsay-Wait", "60"}, time.Minute,
 			"The node may be missing writes from the last 1m0.5s, but Hearsay-Max-Staleness allows 1s (waited 1m0s)." + more},
 	}
 	for _, tt := range tests {
@@ -209,6 +210,6 @@ func TestAwaitViewRejectsBadHeaders(t *testing.T) {
 		}
 	}
 	if _, _, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "9", "Hearsay-Max-Staleness", "1"); err == nil {
-		t.Error("two limits are taken for one, want a refusal")
+		t.Error("a request with two limits is accepted, want a refusal")
 	}
 }

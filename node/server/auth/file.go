@@ -74,7 +74,7 @@ func (f *File) Create(t Token) (string, error) {
 	text := secret.New(secret.TokenPrefix)
 	h := hashOf(text)
 	t.SHA256 = hex.EncodeToString(h[:])
-	next := File{append(slices.Clone(f.Tokens), t)}
+	next := File{Tokens: append(slices.Clone(f.Tokens), t)}
 	if _, err := next.index(); err != nil {
 		return "", err
 	}

@@ -77,7 +77,8 @@ func TestHandwrittenFile(t *testing.T) {
 		w := httptest.NewRecorder()
 		r := httptest.NewRequest("GET", tt.path, nil)
 		r.Header.Set("Authorization", tt.header)
-		if g.Protect(auth.Port{}, &mux).ServeHTTP(w, r); w.Code != tt.want {
+		g.Protect(auth.Port{}, &mux).ServeHTTP(w, r)
+		if w.Code != tt.want {
 			t.Errorf("%s with %q gets %d, want %d", tt.path, tt.header, w.Code, tt.want)
 		}
 	}

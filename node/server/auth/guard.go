@@ -150,7 +150,8 @@ func secretOf(r *http.Request, browsers bool) string {
 	// A browser also attaches the password to requests that other sites cause,
 	// for example with an <img> that tells whether a key exists. Those sites may
 	// only link to the start page.
-	if site := r.Header.Get("Sec-Fetch-Site"); !browsers || (strings.HasSuffix(site, "-site") && r.URL.Path != "/") {
+	fromOtherOrigin := strings.HasSuffix(r.Header.Get("Sec-Fetch-Site"), "-site") // same-site or cross-site
+	if !browsers || (fromOtherOrigin && r.URL.Path != "/") {
 		return ""
 	}
 	_, password, _ := r.BasicAuth()
@@ -159,7 +160,8 @@ func secretOf(r *http.Request, browsers bool) string {
 
 // IsProbe reports whether r asks for one of p.Probes.
 func (p Port) IsProbe(r *http.Request) bool {
-	return slices.Contains(p.Probes, r.URL.Path) && (r.Method == http.MethodGet || r.Method == http.MethodHead) && r.ContentLength == 0
+	isRead := r.Method == http.MethodGet || r.Method == http.MethodHead
+	return isRead && slices.Contains(p.Probes, r.URL.Path) && r.ContentLength == 0
 }
 
 // authenticationError is Cloudflare's message for kv.CodeAuthentication.
@@ -207,15 +209,18 @@ func callerOf(r *http.Request) caller {
 // if the node has no Guard.
 func TokenOf(r *http.Request) *Token { return callerOf(r).token }
 
-// maxLoggedPath limits how much a stranger can write to the log with one
-// request, in bytes.
-const maxLoggedPath = 256
+// These limit how much a stranger can write to the log with one request, in bytes.
+const (
+	maxLoggedMethod = 16
+	maxLoggedPath   = 256
+)
 
 // describe returns the log fields that identify r.
 func describe(r *http.Request) []zap.Field {
 	path := r.URL.EscapedPath()
 	return []zap.Field{
-		zap.String("method", r.Method[:min(len(r.Method), 16)]),
-		zap.String("path", path[:min(len(path), maxLoggedPath)]), zap.String("remote", r.RemoteAddr),
+		zap.String("method", r.Method[:min(len(r.Method), maxLoggedMethod)]),
+		zap.String("path", path[:min(len(path), maxLoggedPath)]),
+		zap.String("remote", r.RemoteAddr),
 	}
 }

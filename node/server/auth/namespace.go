@@ -69,7 +69,7 @@ func checkListed(r *http.Request, v *kv.View, ref string) error {
 	return ForbidNamespace(r)
 }
 
-// Listed yields the live namespace of each element of t.Namespaces that has one.
+// Listed yields the live namespaces that the elements of t.Namespaces name.
 // t must be limited.
 func (t *Token) Listed(index *kv.Index) iter.Seq[kv.Namespace] {
 	return func(yield func(kv.Namespace) bool) {

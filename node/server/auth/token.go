@@ -66,12 +66,13 @@ func (t *Token) Covers(id, title string) bool {
 
 // isID reports whether s has the form of a namespace ID.
 func isID(s string) bool {
+	const digits = 32
 	for _, c := range []byte(s) {
 		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
 			return false
 		}
 	}
-	return len(s) == 32
+	return len(s) == digits
 }
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)

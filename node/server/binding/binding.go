@@ -51,9 +51,12 @@ func (h *handler) serve(w http.ResponseWriter, r *http.Request, ref string) erro
 		h.Backend.Profiles().SetHeader(w.Header(), id)
 		return id, err
 	}
-	i := slices.IndexFunc(routes, func(rt route) bool { return rt.method == r.Method && (rt.path == path || rt.path == anyKey) })
+
+	i := slices.IndexFunc(routes, func(rt route) bool {
+		return rt.method == r.Method && (rt.path == path || rt.path == anyKey)
+	})
 	if i < 0 {
-		return statusError(405, kv.CodeInvalid)
+		return statusError(http.StatusMethodNotAllowed, kv.CodeInvalid)
 	}
 	if err := auth.Authorize(r, routes[i].rule); err != nil {
 		return err
@@ -103,7 +106,7 @@ func (h *handler) get(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 		return e, api.DescribeMissing(w.Header(), v, id, key, err)
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return statusError(404, kv.CodeKeyNotFound)
+		return statusError(http.StatusNotFound, kv.CodeKeyNotFound)
 	}
 	if err != nil {
 		return err
@@ -183,7 +186,9 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 // allows that.
 func (h *handler) resolve(r *http.Request, v *kv.View, ref string) (ns string, err error) {
 	ns, err = auth.Resolve(r, v, ref)
-	if e, ok := errors.AsType[*kv.Error](err); !ok || e.Code != kv.CodeNamespaceNotFound || !h.CreateNamespaces {
+	e, ok := errors.AsType[*kv.Error](err)
+	missing := ok && e.Code == kv.CodeNamespaceNotFound
+	if !missing || !h.CreateNamespaces {
 		return ns, err
 	}
 	if token := auth.TokenOf(r); !token.Has(auth.Write) || !token.Covers("", ref) {

@@ -36,9 +36,10 @@ func startOn(t *testing.T, b *apitest.Backend, opt api.Options) testClient {
 	return testClient{t: t, backend: b, url: srv.URL}
 }
 
+// dev starts a front end that creates namespaces on first use, as hearsay dev does.
 func dev(t *testing.T) testClient { return start(t, api.Options{CreateNamespaces: true}) }
 
-type answer struct {
+type response struct {
 	status string // code and reason phrase
 	body   string
 	header http.Header
@@ -46,7 +47,7 @@ type answer struct {
 
 // do sends a request, in the namespace demo unless its path names one. The header lists names
 // and values.
-func (c testClient) do(method, path, body string, header ...string) answer {
+func (c testClient) do(method, path, body string, header ...string) response {
 	c.t.Helper()
 	req, err := http.NewRequest(method, c.url+path, strings.NewReader(body))
 	if err != nil {
@@ -67,10 +68,10 @@ func (c testClient) do(method, path, body string, header ...string) answer {
 	if err != nil {
 		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
-	return answer{status: resp.Status, body: string(text), header: resp.Header}
+	return response{status: resp.Status, body: string(text), header: resp.Header}
 }
 
-func (c testClient) want(status, wantBody, method, path, body string, header ...string) answer {
+func (c testClient) want(status, wantBody, method, path, body string, header ...string) response {
 	c.t.Helper()
 	got := c.do(method, path, body, header...)
 	if got.status != status || (!strings.HasPrefix(status, "4") && got.body != wantBody) {
@@ -167,7 +168,8 @@ func TestValuesAndMetadata(t *testing.T) {
 	}
 	// A put replaces value, metadata and expiration together.
 	c.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v", "CF-KV-Metadata", "1")
-	c.want("200 OK", fmt.Sprintf(`{"keys":[{"name":"k","expiration":%d,"metadata":"1"}],"list_complete":true}`+"\n", apitest.Epoch+60), "GET", "/?prefix=&cursor=", "")
+	listing := fmt.Sprintf(`{"keys":[{"name":"k","expiration":%d,"metadata":"1"}],"list_complete":true}`+"\n", apitest.Epoch+60)
+	c.want("200 OK", listing, "GET", "/?prefix=&cursor=", "")
 	c.want("200 OK", "", "PUT", "/k", "v")
 	c.want("200 OK", `{"keys":[{"name":"k"}],"list_complete":true}`+"\n", "GET", "/", "")
 	c.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v")
@@ -194,11 +196,14 @@ func TestRefusals(t *testing.T) {
 		{"400 Could not URL-decode key name", "GET", "/%FF?cache_ttl=29", ""},
 		{"400 Invalid expiration_ttl of 0. Please specify integer greater than 0.", "PUT", "/k?expiration_ttl=0", "v"},
 		{"400 Invalid expiration_ttl of 59. Expiration TTL must be at least 60.", "PUT", "/k?expiration=1&expiration_ttl=59", "v"},
-		{"400 Invalid expiration of 100. Please specify integer greater than the current number of seconds since the UNIX epoch.", "PUT", "/k?expiration=100", "v"},
-		{"400 Invalid expiration of 1800000059. Expiration times must be at least 60 seconds in the future.", "PUT", "/k?expiration=1800000059", "v"},
+		{"400 Invalid expiration of 100. Please specify integer greater than the current number of seconds since the UNIX epoch.",
+			"PUT", "/k?expiration=100", "v"},
+		{"400 Invalid expiration of 1800000059. Expiration times must be at least 60 seconds in the future.",
+			"PUT", "/k?expiration=1800000059", "v"},
 		{"400 Invalid key_count_limit of 0. Please specify an integer greater than 0.", "GET", "/?key_count_limit=0", ""},
 		{"400 Invalid key_count_limit of 1001. Please specify an integer less than 1000.", "GET", "/?key_count_limit=1001", ""},
-		{"400 Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.", "GET", "/?cursor=!", ""},
+		{"400 Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.",
+			"GET", "/?cursor=!", ""},
 		{"400 You can request a maximum of 100 keys", "POST", "/bulk/get", `{"keys":` + keys + `}`},
 		{"400 You must request a minimum of 1 key", "POST", "/bulk/get", `{"keys":[]}`},
 		{`400 "arrayBuffer" is not a valid type. Use "json" or "text"`, "POST", "/bulk/get", `{"keys":["k"],"type":"arrayBuffer"}`},
@@ -224,7 +229,13 @@ func TestRefusals(t *testing.T) {
 // TestRefusedUploadIsDropped sends invalid requests with large values.
 func TestRefusedUploadIsDropped(t *testing.T) {
 	c := dev(t)
-	for _, header := range [][2]string{{"Hearsay-Write", "bogus"}, {"Hearsay-Wait", "bogus"}, {"Hearsay-Bookmark", "bogus"}, {"Hearsay-Request", "a b"}, {"CF-KV-Metadata", "{"}} {
+	for _, header := range [][2]string{
+		{"Hearsay-Write", "bogus"},
+		{"Hearsay-Wait", "bogus"},
+		{"Hearsay-Bookmark", "bogus"},
+		{"Hearsay-Request", "a b"},
+		{"CF-KV-Metadata", "{"},
+	} {
 		if got := c.do("PUT", "/k", strings.Repeat("v", store.MaxInline+1), header[0], header[1]); !strings.HasPrefix(got.status, "400") {
 			t.Errorf("PUT with %v = %s, want 400", header, got.status)
 		}
@@ -247,7 +258,7 @@ func TestReadersHoldNoView(t *testing.T) {
 		w := c.backend.NewRecorder()
 		h.ServeHTTP(w, req)
 		if w.Code != 200 || w.Body.Len() == 0 {
-			t.Errorf("%s %s = %d %s, want an answer", req.Method, path, w.Code, w.Body)
+			t.Errorf("%s %s = %d %s, want 200 with a body", req.Method, path, w.Code, w.Body)
 		}
 	}
 }
@@ -261,9 +272,9 @@ func TestBulkGetIsAlwaysText(t *testing.T) {
 		"POST", "/bulk/get", `{"keys":["empty","0"],"type":"text","withMetadata":true,"cacheTtl":30}`)
 }
 
-// TestValuesThatAreNoText checks that a bulk get decodes invalid UTF-8 in the
+// TestBulkGetOfInvalidUTF8 checks that a bulk get decodes invalid UTF-8 in the
 // same way as a Worker decodes a single get.
-func TestValuesThatAreNoText(t *testing.T) {
+func TestBulkGetOfInvalidUTF8(t *testing.T) {
 	c := dev(t)
 	c.want("200 OK", "", "PUT", "/cut", "\xf0\x9f\xa4")
 	c.want("200 OK", "", "PUT", "/mixed", "a\xe2\x82b\xf0\x9fc")
@@ -282,9 +293,9 @@ func TestQueriesAreForms(t *testing.T) {
 		"%ED%A0%BE": "",               // half a surrogate pair
 		"%E2%82":    `{"name":"�"}`,   // half a character
 		"50%":       `{"name":"50%"}`, // not an escape
-		"50%25":     `{"name":"50%"}`, //
-		"a;b":       `{"name":"a;b"}`, //
-		"a%3Bb":     `{"name":"a;b"}`, //
+		"50%25":     `{"name":"50%"}`,
+		"a;b":       `{"name":"a;b"}`,
+		"a%3Bb":     `{"name":"a;b"}`,
 	} {
 		c.want("200 OK", `{"keys":[`+want+`],"list_complete":true}`+"\n", "GET", "/?prefix="+query, "")
 	}
@@ -345,18 +356,15 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 	hijacked := c.want("400 Invalid cache_ttl of 1. Cache TTL must be at least 30.", "", "GET", "/k?cache_ttl=1", "").header
 	for _, h := range []http.Header{put, get, refused, hijacked} {
 		if h.Get("Hearsay-Region") != "fra" || h.Get("Hearsay-Node") != "fra-1" {
-			t.Errorf("an answer came from %q in %q, want fra-1 in fra", h.Get("Hearsay-Node"), h.Get("Hearsay-Region"))
+			t.Errorf("a response came from %q in %q, want fra-1 in fra", h.Get("Hearsay-Node"), h.Get("Hearsay-Region"))
 		}
 	}
 }
 
 func TestRegionWritesAndReads(t *testing.T) {
 	c := dev(t)
-	put := c.want("200 OK", "", "PUT", "/k", "v").header
-	get := c.want("200 OK", "v", "GET", "/k", "").header
-	if put.Get("Hearsay-Consistency") != "region" || get.Get("Hearsay-Consistency") != "region" {
-		t.Errorf("consistency is %q when written and %q when read, want region", put.Get("Hearsay-Consistency"), get.Get("Hearsay-Consistency"))
-	}
+	c.want("200 OK", "", "PUT", "/k", "v").wantHeader(t, "Hearsay-Consistency", "region")
+	c.want("200 OK", "v", "GET", "/k", "").wantHeader(t, "Hearsay-Consistency", "region")
 }
 
 func TestUnconfirmedWriteFails(t *testing.T) {
@@ -365,7 +373,8 @@ func TestUnconfirmedWriteFails(t *testing.T) {
 	c.backend.FailAfter(0, &node.UnconfirmedError{Required: node.AckRegion, Reached: node.AckLocal})
 	for _, method := range []string{"PUT", "DELETE"} {
 		// A Worker sees only the status line.
-		if got := c.do(method, "/k", "", "Hearsay-Write", "region").status; !strings.HasPrefix(got, "504") || !strings.Contains(got, "may still take effect") {
+		got := c.do(method, "/k", "", "Hearsay-Write", "region").status
+		if !strings.HasPrefix(got, "504") || !strings.Contains(got, "may still take effect") {
 			t.Errorf("%s = %q, want 504 and that the write may still take effect", method, got)
 		}
 	}
@@ -403,7 +412,8 @@ func TestRetriedWrite(t *testing.T) {
 		t.Errorf("retry of the put has version %s, want the first one's, %s", again, first)
 	}
 	deleted := c.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version")
-	if again := c.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version"); again != deleted || deleted == first {
+	again := c.want("200 OK", "", "DELETE", "/k", "", "Hearsay-Request", "id-2").header.Get("Hearsay-Version")
+	if again != deleted || deleted == first {
 		t.Errorf("retry of the delete has version %s, want the first one's, %s, and not the put's, %s", again, deleted, first)
 	}
 	if got := c.do("PUT", "/k", "v", "Hearsay-Request", "a b"); !strings.HasPrefix(got.status, "400") {

@@ -6,10 +6,10 @@ import (
 	"hearsay/store"
 )
 
-func TestEveryAnswerHasABookmark(t *testing.T) {
+func TestEveryResponseHasABookmark(t *testing.T) {
 	c := dev(t)
 	key := c.backend.BookmarkKey()
-	token := ""
+	bookmark := ""
 	var had store.Bookmark
 	for _, step := range []struct {
 		method, path, body string
@@ -23,17 +23,17 @@ func TestEveryAnswerHasABookmark(t *testing.T) {
 		{"DELETE", "/k", "", true, "200 OK"},
 		{"GET", "/k", "", false, "404 Not Found"},
 	} {
-		got := c.do(step.method, step.path, step.body, "Hearsay-Bookmark", token)
-		if token == "" {
+		got := c.do(step.method, step.path, step.body, "Hearsay-Bookmark", bookmark)
+		if bookmark == "" {
 			got = c.do(step.method, step.path, step.body)
 		}
-		token = got.header.Get("Hearsay-Bookmark")
-		b, err := key.Open(token)
+		bookmark = got.header.Get("Hearsay-Bookmark")
+		b, err := key.Open(bookmark)
 		if err != nil || got.status != step.status || len(b.Dots) != 1 {
-			t.Fatalf("%s %s: %s with bookmark %+v, %v, want %s with one mark", step.method, step.path, got.status, b, err, step.status)
+			t.Fatalf("%s %s: %s with bookmark %+v, %v, want %s with one dot", step.method, step.path, got.status, b, err, step.status)
 		}
 		if more := b.MaxTimestamp().Compare(had.MaxTimestamp()) > 0; more != step.writes {
-			t.Errorf("%s %s: bookmark %+v after %+v, want more: %v", step.method, step.path, b, had, step.writes)
+			t.Errorf("%s %s: bookmark %+v after %+v, want a later one: %v", step.method, step.path, b, had, step.writes)
 		}
 		had = b
 	}

@@ -27,7 +27,7 @@ func Unwrap(r *http.Request) (inner *http.Request, ref string, err error) {
 		return r, ref, nil
 	}
 	if strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
-		return r, "", statusError(404, kv.CodeInvalid)
+		return r, "", statusError(http.StatusNotFound, kv.CodeInvalid)
 	}
 	text := r.Header.Get(mfURL)
 	u, err := url.Parse(text)

@@ -10,7 +10,7 @@ import (
 func TestMiniflare(t *testing.T) {
 	c := dev(t)
 	const path = "/mf/ns%201?tok=1"
-	send := func(status, want, method, url, body string, header ...string) answer {
+	send := func(status, want, method, url, body string, header ...string) response {
 		t.Helper()
 		return c.want(status, want, method, path, body, append(header, "MF-Binding", "MY_KV", "MF-URL", url)...)
 	}

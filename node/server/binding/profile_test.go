@@ -19,12 +19,12 @@ func workersKV(t *testing.T, cfg profile.Config) testClient {
 	return startOn(t, apitest.NewWithProfile(t, cfg), api.Options{CreateNamespaces: true})
 }
 
-func (a answer) wantHeader(t *testing.T, name, value string) answer {
+func (r response) wantHeader(t *testing.T, name, value string) response {
 	t.Helper()
-	if got := a.header.Get(name); got != value {
+	if got := r.header.Get(name); got != value {
 		t.Errorf("%s is %q, want %q", name, got, value)
 	}
-	return a
+	return r
 }
 
 // A node without peers has stale gets only if its own writes are unpromised.
@@ -114,7 +114,8 @@ func TestOneWriteASecond(t *testing.T) {
 			}
 		})
 	}
-	if writers.Wait(); accepted.Load() != 1 {
+	writers.Wait()
+	if accepted.Load() != 1 {
 		t.Errorf("%d concurrent writes were accepted, want 1", accepted.Load())
 	}
 	c.want("200 OK", "3", "GET", "/k", "")
@@ -122,17 +123,23 @@ func TestOneWriteASecond(t *testing.T) {
 
 func TestQuota(t *testing.T) {
 	c := workersKV(t, profile.Config{Quota: profile.Quota{1, 1, 1, 1}})
-	c.backend.Advance((86400 - apitest.Epoch%86400) * time.Second)
-	requests := [][3]string{{"GET", "/absent", "get"}, {"PUT", "/a", "put"}, {"DELETE", "/b", "delete"}, {"GET", "/", "list"}}
+	c.backend.Advance(24*time.Hour - apitest.Epoch*time.Second%(24*time.Hour)) // to midnight
+	requests := []struct{ method, path, operation string }{
+		{"GET", "/absent", "get"},
+		{"PUT", "/a", "put"},
+		{"DELETE", "/b", "delete"},
+		{"GET", "/", "list"},
+	}
 	for day := range 2 {
 		for _, q := range requests {
-			if got := c.do(q[0], q[1], ""); got.status != "200 OK" && got.status != "404 Not Found" {
+			if got := c.do(q.method, q.path, ""); got.status != "200 OK" && got.status != "404 Not Found" {
 				t.Errorf("day %d: the first %v got %s", day, q, got.status)
 			}
 		}
 		c.backend.Advance(24*time.Hour - 1)
 		for _, q := range requests {
-			if got := c.want("429 KV "+q[2]+"() limit exceeded for the day.", "", q[0], q[1], ""); !strings.Contains(got.body, "10048") {
+			got := c.want("429 KV "+q.operation+"() limit exceeded for the day.", "", q.method, q.path, "")
+			if !strings.Contains(got.body, "10048") {
 				t.Errorf("day %d: the second %v got %s, want code 10048", day, q, got.body)
 			}
 		}

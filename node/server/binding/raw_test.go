@@ -30,7 +30,7 @@ func (c testClient) raw(text string, body io.Reader) string {
 	}
 	line, err := bufio.NewReader(conn).ReadString('\n')
 	if err != nil {
-		c.t.Fatalf("read the answer: %v", err)
+		c.t.Fatalf("read the response: %v", err)
 	}
 	return strings.TrimRight(line, "\r\n")
 }
@@ -81,7 +81,8 @@ func TestHalfABodyIsNotStored(t *testing.T) {
 // Client text that an error quotes cannot break out of the status line.
 func TestErrorsSplitNoResponse(t *testing.T) {
 	c := dev(t)
-	got := c.raw("PUT /k?expiration_ttl=1%0d%0aX:%20y HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: demo\r\nContent-Length: 1\r\n\r\nv", http.NoBody)
+	const request = "PUT /k?expiration_ttl=1%0d%0aX:%20y HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: demo\r\nContent-Length: 1\r\n\r\nv"
+	got := c.raw(request, http.NoBody)
 	if want := "HTTP/1.1 400 Invalid expiration_ttl of 1??X: y. Expiration TTL must be at least 60."; got != want {
 		t.Errorf("status line is %q, want %q", got, want)
 	}

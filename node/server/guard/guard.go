@@ -149,7 +149,8 @@ func (p Policy) checkHost(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := hostname(r.Host)
-		if isPublicName(name) && !slices.Contains(allowed, name) && (p.Kind == Direct || namesOwnPort(r)) {
+		unknown := isPublicName(name) && !slices.Contains(allowed, name)
+		if unknown && (p.Kind == Direct || namesOwnPort(r)) {
 			p.refuseHost(w, r, name)
 			return
 		}
@@ -196,5 +197,6 @@ func (p Policy) refuseHost(w http.ResponseWriter, r *http.Request, name string) 
 	reason := fmt.Sprintf("hearsay does not accept requests for the host name %s. %s.", name, advice)
 	forbidEmbedding(w.Header())
 	api.HangUp(w, r) // limits the time for which PrepareError drains the body
-	api.WriteError(w, api.PrepareError(w, r, nil, &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}))
+	refusal := &kv.Error{Status: http.StatusForbidden, Code: kv.CodeInvalid, Reason: reason}
+	api.WriteError(w, api.PrepareError(w, r, nil, refusal))
 }

@@ -82,7 +82,7 @@ func TestOrigins(t *testing.T) {
 		w := respond(Policy{}, r)
 		h := w.Header()
 		if w.Code != c.want || h.Get("X-Content-Type-Options") != "nosniff" || h.Get("Cross-Origin-Resource-Policy") != "same-origin" {
-			t.Errorf("%+v gets %d %v", c, w.Code, h)
+			t.Errorf("%+v gets %d %v, want its status and the headers that forbid embedding", c, w.Code, h)
 		}
 	}
 }

@@ -56,7 +56,8 @@ func New(s Source, opt Options) *auth.Mux {
 		respond(w, "alive", s.Alive(), map[string]any{})
 	})
 	mux.HandleFunc("GET "+ReadyPath, auth.NeedMetrics, func(w http.ResponseWriter, r *http.Request) {
-		reason, readOnly := s.ReadyForReads(), s.Ready()
+		reason := s.ReadyForReads()
+		readOnly := s.Ready()
 		if r.URL.Query().Has("write") {
 			reason = readOnly
 		}

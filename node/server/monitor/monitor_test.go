@@ -48,13 +48,13 @@ func TestResponses(t *testing.T) {
 		{"stopped", node{alive: errors.New("disk full")}, "/healthz", http.StatusServiceUnavailable, "disk full"},
 		{"ready", node{}, "/readyz", http.StatusOK, `"ready": true`},
 		{"not ready", node{ready: errors.New("no seed reached")}, "/readyz", http.StatusServiceUnavailable, "no seed reached"},
-		{"ready, but isolated", node{problems: []string{"has reached no other member"}}, "/readyz", http.StatusOK, "has reached no other member"},
+		{"ready, but isolated", node{problems: []string{"reaches no member"}}, "/readyz", http.StatusOK, "reaches no member"},
 		{"read-only", node{readOnly: errors.New("disk full")}, "/readyz", http.StatusOK, `"read_only": "disk full"`},
-		{"read-only, asked for writes", node{readOnly: errors.New("disk full")}, "/readyz?write", http.StatusServiceUnavailable, "disk full"},
+		{"not writable", node{readOnly: errors.New("disk full")}, "/readyz?write", http.StatusServiceUnavailable, "disk full"},
 		{"writable", node{}, "/readyz?write", http.StatusOK, `"ready": true`},
 		{"not ready but alive", node{ready: errors.New("no seed reached")}, "/healthz", http.StatusOK, `"alive": true`},
 		{"metrics", node{}, "/metrics", http.StatusOK, "hearsay_test_total 0"},
-		{"nothing there", node{}, "/", http.StatusNotFound, ""},
+		{"an unknown path", node{}, "/", http.StatusNotFound, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

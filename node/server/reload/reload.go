@@ -16,10 +16,8 @@ import (
 	"hearsay/node/security/bounded"
 )
 
-const (
-	// Interval is the time between two polls. A change takes effect within two intervals.
-	Interval = 500 * time.Millisecond
-)
+// Interval is the time between two polls. A change takes effect within two intervals.
+const Interval = 500 * time.Millisecond
 
 // A Value is the result of parsing one or more files that belong together.
 type Value[T any] struct {

@@ -52,7 +52,8 @@ func TestPoll(t *testing.T) {
 		}
 		report := ""
 		v.poll(func(err error) {
-			if report = "ok"; err != nil {
+			report = "ok"
+			if err != nil {
 				report = err.Error()
 			}
 			if v.Failing() != (err != nil) {

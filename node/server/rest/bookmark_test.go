@@ -11,7 +11,7 @@ import (
 
 // Every response has a bookmark that covers what the client has seen, including
 // absent and deleted keys.
-func TestEveryAnswerHasABookmark(t *testing.T) {
+func TestEveryResponseHasABookmark(t *testing.T) {
 	c := start(t, api.Options{})
 	key := c.backend.BookmarkKey()
 	ns := c.create("notes")
@@ -24,7 +24,7 @@ func TestEveryAnswerHasABookmark(t *testing.T) {
 		}
 		b, err := key.Open(got.header.Get("Hearsay-Bookmark"))
 		if err != nil || len(b.Dots) != 1 {
-			t.Fatalf("%s %s: bookmark %+v, %v, want one mark", method, path, b, err)
+			t.Fatalf("%s %s: bookmark %+v, %v, want one dot", method, path, b, err)
 		}
 		return b
 	}

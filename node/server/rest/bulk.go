@@ -15,8 +15,10 @@ import (
 )
 
 const (
+	// These are the limits of Workers KV.
 	maxBulkWrites = 10_000
-	maxBulkBody   = 100_000_000
+	maxBulkBody   = 100_000_000 // bytes
+
 	// A bulk write is submitted to the node in slices of at most this size, so
 	// that it does not delay other writes.
 	maxSliceWrites = 1000
@@ -70,6 +72,7 @@ func (req request) bulkWrite(what string, parse func(rawjson.Value) (item, error
 	if err != nil {
 		return nil, err
 	}
+
 	var items []item
 	var n int
 	err = budget.Compute(req.r.Context(), func() error {
@@ -83,7 +86,8 @@ func (req request) bulkWrite(what string, parse func(rawjson.Value) (item, error
 	case n > maxBulkWrites:
 		return nil, api.Invalid("received %d %s, but max allowed per request is: %d", n, what, maxBulkWrites)
 	}
-	ws, bookmark, err := req.Plan(req.r, func(v *kv.View) ([]node.Write, error) { return req.checkList(v, items, write) })
+
+	ws, bookmark, err := req.Plan(req.r, func(v *kv.View) ([]node.Write, error) { return req.planItems(v, items, write) })
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +121,8 @@ func (req request) failPartly(ws []node.Write, written int, err error) {
 	s.Flush()
 }
 
-func (req request) checkList(v *kv.View, items []item, write itemWriter) (ws []node.Write, err error) {
+// planItems returns the write for each item, or an error that names the first invalid item.
+func (req request) planItems(v *kv.View, items []item, write itemWriter) (ws []node.Write, err error) {
 	if _, err := req.live(v); err != nil {
 		return nil, err
 	}
@@ -140,22 +145,26 @@ func (req request) checkList(v *kv.View, items []item, write itemWriter) (ws []n
 func (req request) writeSlices(ws []node.Write) (replies []node.Reply, err error) {
 	replies = make([]node.Reply, 0, len(ws))
 	for len(replies) < len(ws) {
-		n, size := 0, 0
-		rest := ws[len(replies):]
-		for _, w := range rest[:min(maxSliceWrites, len(rest))] {
-			size += len(w.Key.Name) + len(w.Value) + len(w.Metadata)
-			if n > 0 && size > maxSliceBytes {
-				break
-			}
-			n++
-		}
-		done, err := req.Backend.Write(req.r.Context(), detach(rest[:n]))
+		done, err := req.Backend.Write(req.r.Context(), detach(nextSlice(ws[len(replies):])))
 		replies = append(replies, done...)
 		if err != nil {
 			return replies, err
 		}
 	}
 	return replies, nil
+}
+
+// nextSlice returns the leading writes of ws that fit into one slice, and at least one.
+func nextSlice(ws []node.Write) []node.Write {
+	ws = ws[:min(maxSliceWrites, len(ws))]
+	size := 0
+	for i, w := range ws {
+		size += len(w.Key.Name) + len(w.Value) + len(w.Metadata)
+		if i > 0 && size > maxSliceBytes {
+			return ws[:i]
+		}
+	}
+	return ws
 }
 
 // detach returns a copy of ws whose small values do not point into the body. The

@@ -29,7 +29,8 @@ func TestBulk(t *testing.T) {
 	}
 	c.want(`{"values":{"d":"the last one wins","absent":null,"a":"text"}}`,
 		"POST", ns+"/bulk/get", `{"keys":["d","absent","a","d"]}`)
-	c.want(fmt.Sprintf(`{"values":{"a":{"value":"text","metadata":{"m":1},"expiration":%d},"c":{"value":"1","metadata":null}}}`, apitest.Epoch+60),
+	const withMetadata = `{"values":{"a":{"value":"text","metadata":{"m":1},"expiration":%d},"c":{"value":"1","metadata":null}}}`
+	c.want(fmt.Sprintf(withMetadata, apitest.Epoch+60),
 		"POST", ns+"/bulk/get", `{"keys":["a","c"],"withMetadata":true}`)
 	c.want("null", "PUT", ns+"/values/cut", "a\xe2\x82b\xf0\x9fc")
 	c.want(`{"values":{"cut":"a�b�c"}}`, "POST", ns+"/bulk/get", `{"keys":["cut"]}`)
@@ -51,25 +52,175 @@ func TestBulkRefuses(t *testing.T) {
 		name, message, method, path, body string
 		status, code                      int
 	}{
-		{"one bad item", "bulk put: 'item 1: Invalid expiration_ttl of 1. Expiration TTL must be at least 60.'", "PUT", "/bulk", `[{"key":"k","value":"v"},{"key":"l","value":"v","expiration_ttl":1}]`, 400, 10034},
-		{"no item", "could not parse array of key/value pairs from request body: 'item 1: it is of type string'", "PUT", "/bulk", `[{},"k"]`, 400, 10012},
-		{"no text", "could not parse array of key/value pairs from request body: 'item 0: value is of type number'", "PUT", "/bulk", `[{"key":"k","value":1}]`, 400, 10012},
-		{"no key", "bulk put: 'item 0: Key names must not be empty'", "PUT", "/bulk", `[{"value":"v"}]`, 400, 10012},
-		{"no value", "bulk put: 'item 0: value is missing'", "PUT", "/bulk", `[{"key":"k"}]`, 400, 10012},
-		{"not base64", "bulk put: 'item 0: value is not base64'", "PUT", "/bulk", `[{"key":"k","value":"!","base64":true}]`, 400, 10012},
-		{"long key", "bulk delete: 'item 0: UTF-8 encoded length of 513 exceeds key length limit of 512.'", "DELETE", "/bulk", `["` + strings.Repeat("k", 513) + `"]`, 414, 10012},
-		{"text", "could not parse array of keys from request body: 'invalid character 'a' in literal true (expecting 'r')'", "DELETE", "/bulk", `target:foo`, 400, 10012},
-		{"no list", "could not parse array of keys from request body: 'not a list'", "POST", "/bulk/delete", `{}`, 400, 10012},
-		{"nothing", "could not parse array of key/value pairs from request body: 'unexpected end of JSON input'", "PUT", "/bulk", ``, 400, 10012},
-		{"no end", "could not parse array of keys from request body: 'unexpected end of JSON input'", "DELETE", "/bulk", `["k"`, 400, 10012},
-		{"something after", "could not parse array of keys from request body: 'invalid character 'x' after top-level value'", "DELETE", "/bulk", `["k"]x`, 400, 10012},
-		{"too many puts", "bulk put: 'received 12762 key/value pairs, but max allowed per request is: 10000'", "PUT", "/bulk", "[" + strings.Repeat("{},", 12761) + "{}]", 400, 10012},
-		{"too many deletes", "bulk delete: 'received 10001 keys, but max allowed per request is: 10000'", "DELETE", "/bulk", "[" + strings.Repeat(`"k",`, 10000) + `"k"]`, 400, 10012},
-		{"get no keys", "bulk get keys: 'You must request a minimum of 1 key'", "POST", "/bulk/get", `{"keys":[]}`, 400, 10029},
-		{"get too many", "bulk get keys: 'You can request a maximum of 100 keys'", "POST", "/bulk/get", `{"keys":["k"` + strings.Repeat(`,"k"`, 100) + `]}`, 400, 10012},
-		{"get of a type", `bulk get keys: '"x" is not a valid type. Use "json" or "text"'`, "POST", "/bulk/get", `{"keys":["k"],"type":"x"}`, 400, 10012},
-		{"get of nothing", "bulk get keys: 'could not parse the body: unexpected end of JSON input'", "POST", "/bulk/get", ``, 400, 10012},
-		{"get of very much", "bulk get keys: 'the body must be at most 1048576 bytes'", "POST", "/bulk/get", strings.Repeat("x", 1<<20+1), 413, 10012},
+		{
+			name:    "one bad item",
+			message: "bulk put: 'item 1: Invalid expiration_ttl of 1. Expiration TTL must be at least 60.'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    `[{"key":"k","value":"v"},{"key":"l","value":"v","expiration_ttl":1}]`,
+			status:  400,
+			code:    10034,
+		},
+		{
+			name:    "an item that is not an object",
+			message: "could not parse array of key/value pairs from request body: 'item 1: it is of type string'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    `[{},"k"]`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "a value that is not a string",
+			message: "could not parse array of key/value pairs from request body: 'item 0: value is of type number'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    `[{"key":"k","value":1}]`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "no key",
+			message: "bulk put: 'item 0: Key names must not be empty'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    `[{"value":"v"}]`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "no value",
+			message: "bulk put: 'item 0: value is missing'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    `[{"key":"k"}]`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "not base64",
+			message: "bulk put: 'item 0: value is not base64'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    `[{"key":"k","value":"!","base64":true}]`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "long key",
+			message: "bulk delete: 'item 0: UTF-8 encoded length of 513 exceeds key length limit of 512.'",
+			method:  "DELETE",
+			path:    "/bulk",
+			body:    `["` + strings.Repeat("k", 513) + `"]`,
+			status:  414,
+			code:    10012,
+		},
+		{
+			name:    "not JSON",
+			message: "could not parse array of keys from request body: 'invalid character 'a' in literal true (expecting 'r')'",
+			method:  "DELETE",
+			path:    "/bulk",
+			body:    `target:foo`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "no list",
+			message: "could not parse array of keys from request body: 'not a list'",
+			method:  "POST",
+			path:    "/bulk/delete",
+			body:    `{}`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "an empty body",
+			message: "could not parse array of key/value pairs from request body: 'unexpected end of JSON input'",
+			method:  "PUT",
+			path:    "/bulk",
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "an unfinished list",
+			message: "could not parse array of keys from request body: 'unexpected end of JSON input'",
+			method:  "DELETE",
+			path:    "/bulk",
+			body:    `["k"`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "text after the list",
+			message: "could not parse array of keys from request body: 'invalid character 'x' after top-level value'",
+			method:  "DELETE",
+			path:    "/bulk",
+			body:    `["k"]x`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "too many puts",
+			message: "bulk put: 'received 12762 key/value pairs, but max allowed per request is: 10000'",
+			method:  "PUT",
+			path:    "/bulk",
+			body:    "[" + strings.Repeat("{},", 12761) + "{}]",
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "too many deletes",
+			message: "bulk delete: 'received 10001 keys, but max allowed per request is: 10000'",
+			method:  "DELETE",
+			path:    "/bulk",
+			body:    "[" + strings.Repeat(`"k",`, 10000) + `"k"]`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "get no keys",
+			message: "bulk get keys: 'You must request a minimum of 1 key'",
+			method:  "POST",
+			path:    "/bulk/get",
+			body:    `{"keys":[]}`,
+			status:  400,
+			code:    10029,
+		},
+		{
+			name:    "get too many",
+			message: "bulk get keys: 'You can request a maximum of 100 keys'",
+			method:  "POST",
+			path:    "/bulk/get",
+			body:    `{"keys":["k"` + strings.Repeat(`,"k"`, 100) + `]}`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "get with an unknown type",
+			message: `bulk get keys: '"x" is not a valid type. Use "json" or "text"'`,
+			method:  "POST",
+			path:    "/bulk/get",
+			body:    `{"keys":["k"],"type":"x"}`,
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "get with an empty body",
+			message: "bulk get keys: 'could not parse the body: unexpected end of JSON input'",
+			method:  "POST",
+			path:    "/bulk/get",
+			status:  400,
+			code:    10012,
+		},
+		{
+			name:    "get with a long body",
+			message: "bulk get keys: 'the body must be at most 1048576 bytes'",
+			method:  "POST",
+			path:    "/bulk/get",
+			body:    strings.Repeat("x", 1<<20+1),
+			status:  413,
+			code:    10012,
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -82,7 +233,12 @@ func TestBulkRefuses(t *testing.T) {
 			t.Errorf("bulk delete of %s: %d %s, want 400", body, got.code, got.body)
 		}
 	}
-	for _, body := range []string{`[1]`, `[{"key":1,"value":"v"}]`, `[{"key":"k","value":1}]`, `[{"key":"k","value":"v","expiration_ttl":"soon"}]`} {
+	for _, body := range []string{
+		`[1]`,
+		`[{"key":1,"value":"v"}]`,
+		`[{"key":"k","value":1}]`,
+		`[{"key":"k","value":"v","expiration_ttl":"soon"}]`,
+	} {
 		if got := c.do("PUT", ns+"/bulk", body); got.code != 400 {
 			t.Errorf("bulk put of %s: %d %s, want 400", body, got.code, got.body)
 		}
@@ -155,7 +311,7 @@ func TestBulkListsKeysWrittenBeforeAFailure(t *testing.T) {
 	got := c.do("DELETE", ns+"/bulk", `["a","b","c"]`)
 	got.wantFailure(t, 503, `"result":{"successful_key_count":1,"unsuccessful_keys":["b","c"]}`)
 	if got.header.Get("Hearsay-Bookmark") == "" {
-		t.Error("the answer has no bookmark, want one that names the write")
+		t.Error("the response has no bookmark, want one that names the write")
 	}
 }
 
@@ -179,8 +335,8 @@ func TestIntegersAsFloats(t *testing.T) {
 	c.want("null", "PUT", ns+"/values/b?expiration_ttl=600.0", "v")
 	c.want(`{"successful_key_count":2,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk",
 		`[{"key":"c","value":"v","expiration":1.9E9}, {"key":"d","value":"v","expiration_ttl":60e1}]`)
-	want := fmt.Sprintf(`[{"name":"a","expiration":%d},{"name":"b","expiration":%d},{"name":"c","expiration":%[1]d},{"name":"d","expiration":%[2]d}]`,
-		1900000000, apitest.Epoch+600)
+	want := fmt.Sprintf(`[{"name":"a","expiration":%d},{"name":"b","expiration":%d},`+
+		`{"name":"c","expiration":%[1]d},{"name":"d","expiration":%[2]d}]`, 1900000000, apitest.Epoch+600)
 	c.want(want, "GET", ns+"/keys?limit=10.0", "")
 	c.want("[]", "GET", "?page=2.0&per_page=5.0", "")
 }

@@ -47,6 +47,7 @@ func (req request) parsePut() (value api.Value, metadata []byte, err error) {
 		return value, nil, err
 	}
 	defer budget.TryReserve(r.Context(), 0) // the write may wait for other nodes
+
 	hasValue := false
 	body := &io.LimitedReader{R: r.Body}
 	form := multipart.NewReader(endWithError(body), params["boundary"])

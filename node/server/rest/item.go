@@ -96,6 +96,7 @@ func parsePair(v rawjson.Value) (i item, err error) {
 			i.metadata = field
 		}
 	}
+
 	var isBase64 bool
 	err = cmp.Or(
 		decodeField("key", key, maxKeyText, &i.key),
@@ -147,8 +148,12 @@ func (i item) put(v *kv.View, ns string) (node.Write, error) {
 		return node.Write{}, api.Invalid("value is not base64")
 	}
 	return v.Put(kv.Put{
-		Namespace: ns, Key: string(i.key), Value: i.value, Metadata: i.metadata,
-		TTL: withoutExponent(i.ttl), Expiration: withoutExponent(i.expiration),
+		Namespace:  ns,
+		Key:        string(i.key),
+		Value:      i.value,
+		Metadata:   i.metadata,
+		TTL:        withoutExponent(i.ttl),
+		Expiration: withoutExponent(i.expiration),
 	})
 }
 

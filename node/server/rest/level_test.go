@@ -9,11 +9,11 @@ import (
 	"hearsay/node/server/api"
 )
 
-// wantFailure checks that a is an error with the status, and that its body contains part.
-func (a answer) wantFailure(t *testing.T, status int, part string) {
+// wantFailure checks that r is an error with the status, and that its body contains part.
+func (r response) wantFailure(t *testing.T, status int, part string) {
 	t.Helper()
-	if a.code != status || !strings.Contains(a.body, `"success":false`) || !strings.Contains(a.body, part) {
-		t.Errorf("got %d %.300s, want a failure with status %d and %s", a.code, a.body, status, part)
+	if r.code != status || !strings.Contains(r.body, `"success":false`) || !strings.Contains(r.body, part) {
+		t.Errorf("got %d %.300s, want a failure with status %d and %s", r.code, r.body, status, part)
 	}
 }
 
@@ -34,7 +34,8 @@ func TestUnconfirmedWriteFails(t *testing.T) {
 		{"PUT", ns + "/profile", `{"profile":"fast"}`, 0},
 	} {
 		c.backend.FailAfter(q.confirmed, &node.UnconfirmedError{Required: node.AckAll, Reached: node.AckRegion})
-		c.do(q.method, q.path, q.body, "Hearsay-Write", "all").wantFailure(t, 504, "did not reach the level all in time, but it may still take effect")
+		got := c.do(q.method, q.path, q.body, "Hearsay-Write", "all")
+		got.wantFailure(t, 504, "did not reach the level all in time, but it may still take effect")
 	}
 }
 
@@ -61,7 +62,8 @@ func TestNamespaceOperationsCanBeRetried(t *testing.T) {
 		c.backend.Advance(time.Second)
 		retry := c.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
 		if first.code != 200 || retry.code != 200 || retry.body != first.body {
-			t.Errorf("%s %s is %d %s, and its retry %d %s; want the same success", method, path, first.code, first.body, retry.code, retry.body)
+			t.Errorf("%s %s is %d %s, and its retry %d %s; want the same success",
+				method, path, first.code, first.body, retry.code, retry.body)
 		}
 	}
 	twice("create", "POST", "", `{"title":"new"}`)

@@ -58,6 +58,7 @@ func (req request) listNamespaces() (any, error) {
 	if err := budget.Reserve(req.r.Context(), int64(min(perPage, index.Len()))*listedBytes); err != nil {
 		return nil, err
 	}
+
 	total := index.Len()
 	at := index.InIDOrder
 	compare := func(a, b kv.Namespace) int { return cmp.Compare(a.ID, b.ID) }
@@ -83,11 +84,18 @@ func (req request) listNamespaces() (any, error) {
 	return nil, api.Invalid("direction must be asc or desc")
 }
 
+// The limits of the parameters page and per_page.
+const (
+	maxPage         = 1 << 30
+	defaultPageSize = 20
+	maxPageSize     = 1000
+)
+
 // paginate returns the page that the query q asks for, from a list of total items
 // that at returns by position. Pages past the end are empty, which is how clients
 // detect the end.
 func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
-	page, err := count(q, "page", 1, 1<<30)
+	page, err := parseCount(q, "page", 1, maxPage)
 	if err != nil {
 		return paged{}, err
 	}
@@ -100,25 +108,30 @@ func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
 	for i := range shown {
 		shown[i] = at(first + i)
 	}
-	return paged{count: len(shown), item: func(i int) any { return shown[i] }, info: pages{
-		Page: page, PerPage: perPage, Count: len(shown),
-		TotalCount: total, TotalPages: (total + perPage - 1) / perPage,
-	}}, nil
+	info := pages{
+		Page:       page,
+		PerPage:    perPage,
+		Count:      len(shown),
+		TotalCount: total,
+		TotalPages: (total + perPage - 1) / perPage,
+	}
+	return paged{count: len(shown), item: func(i int) any { return shown[i] }, info: info}, nil
 }
 
-func pageSize(q url.Values) (int, error) { return count(q, "per_page", 20, 1000) }
+func pageSize(q url.Values) (int, error) {
+	return parseCount(q, "per_page", defaultPageSize, maxPageSize)
+}
 
-// count parses the query parameter with the given name as a number between 1
-// and the argument most. If the parameter is absent, count returns the default,
-// which is the argument otherwise.
-func count(q url.Values, name string, otherwise, most int) (int, error) {
+// parseCount parses the query parameter with the given name as a number from 1 to
+// limit. It returns fallback if the parameter is absent.
+func parseCount(q url.Values, name string, fallback, limit int) (int, error) {
 	text := q.Get(name)
 	if text == "" {
-		return otherwise, nil
+		return fallback, nil
 	}
 	n, err := strconv.ParseFloat(text, 64) // Cloudflare's Python SDK sends 5 as 5.0
-	if err != nil || n != math.Trunc(n) || n < 1 || n > float64(most) {
-		return 0, api.Invalid("%s must be a number from 1 to %d", name, most)
+	if err != nil || n != math.Trunc(n) || n < 1 || n > float64(limit) {
+		return 0, api.Invalid("%s must be a number from 1 to %d", name, limit)
 	}
 	return int(n), nil
 }

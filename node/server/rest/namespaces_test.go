@@ -10,7 +10,7 @@ import (
 	"hearsay/node/server/api"
 )
 
-func TestNamespaceLives(t *testing.T) {
+func TestNamespaceLifecycle(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("a <title>")
 	c.refused(400, 10014, "a namespace with this account ID and title already exists", "POST", "", `{"title":"a <title>"}`)
@@ -97,7 +97,9 @@ func (c testClient) titles(query string) (all []string) {
 
 func TestListNamespaces(t *testing.T) {
 	c := start(t, api.Options{})
-	if got, want := c.do("GET", "", "").body, `{"success":true,"errors":[],"messages":[],"result":[],"result_info":{"page":1,"per_page":20,"count":0,"total_count":0,"total_pages":0}}`+"\n"; got != want {
+	const want = `{"success":true,"errors":[],"messages":[],"result":[],` +
+		`"result_info":{"page":1,"per_page":20,"count":0,"total_count":0,"total_pages":0}}` + "\n"
+	if got := c.do("GET", "", "").body; got != want {
 		t.Errorf("empty list is %s, want %s", got, want)
 	}
 	byID := make(map[string]string)

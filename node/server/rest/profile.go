@@ -15,7 +15,7 @@ var profileEndpoints = map[string]endpoint{
 	"DELETE": {rule: auth.NeedAdmin, serve: request.deleteProfile},
 }
 
-const maxProfileBody = 1 << 10
+const maxProfileBody = 1 << 10 // bytes
 
 type profileBody struct {
 	Profile string `json:"profile"`
@@ -66,5 +66,5 @@ func (req request) writeProfile(write func(scope string) node.Write) (any, error
 
 func (req request) showProfile(scope string) profileBody {
 	req.Backend.Profiles().SetHeader(req.w.Header(), scope)
-	return profileBody{req.Backend.Profiles().Of(scope).String()}
+	return profileBody{Profile: req.Backend.Profiles().Of(scope).String()}
 }

@@ -22,6 +22,7 @@ func New(b api.Backend, opt api.Options) http.Handler {
 
 type handler struct{ *api.Frontend }
 
+// A route is the parsed path of a request.
 type route struct {
 	pattern   string // key in endpoints
 	namespace string // namespace ID
@@ -183,11 +184,11 @@ func (req *request) findEndpoint() (e endpoint, err error) {
 	}
 	methods := endpoints[req.pattern]
 	if methods == nil {
-		return e, &kv.Error{Status: 404, Code: codeNoRoute, Reason: "No route for that URI"}
+		return e, &kv.Error{Status: http.StatusNotFound, Code: codeNoRoute, Reason: "No route for that URI"}
 	}
 	e, ok := methods[req.r.Method]
 	if !ok {
-		return e, &kv.Error{Status: 405, Code: codeMethod, Reason: "Method not allowed for this URI"}
+		return e, &kv.Error{Status: http.StatusMethodNotAllowed, Code: codeMethod, Reason: "Method not allowed for this URI"}
 	}
 	return e, auth.Authorize(req.r, e.rule)
 }
@@ -221,6 +222,7 @@ func parseRoute(path string) (route, error) {
 	case below[0] != '/':
 		return route{}, nil
 	}
+
 	ns, below, more := strings.Cut(below[1:], "/")
 	if ns == "" {
 		return route{}, misrouted(path)
@@ -243,7 +245,7 @@ func parseRoute(path string) (route, error) {
 // empty.
 func misrouted(path string) error {
 	return &kv.Error{
-		Status: 400,
+		Status: http.StatusBadRequest,
 		Code:   codeMisrouted,
 		Reason: "Could not route to " + path + ", perhaps your object identifier is invalid?",
 	}

@@ -31,14 +31,14 @@ func start(t *testing.T, opt api.Options) testClient {
 	return testClient{t: t, backend: b, url: srv.URL}
 }
 
-type answer struct {
+type response struct {
 	code   int
 	body   string
 	header http.Header
 }
 
 // do sends a request to path. A relative path is below the account's namespaces.
-func (c testClient) do(method, path, body string, header ...string) answer {
+func (c testClient) do(method, path, body string, header ...string) response {
 	c.t.Helper()
 	if !strings.HasPrefix(path, "/client/") {
 		path = base + path
@@ -60,10 +60,11 @@ func (c testClient) do(method, path, body string, header ...string) answer {
 	if err != nil {
 		c.t.Fatalf("%s %s: %v", method, path, err)
 	}
-	return answer{code: resp.StatusCode, body: string(text), header: resp.Header}
+	return response{code: resp.StatusCode, body: string(text), header: resp.Header}
 }
 
-func (c testClient) want(result, method, path, body string, header ...string) answer {
+// want sends a request, and checks that it succeeds with the given result.
+func (c testClient) want(result, method, path, body string, header ...string) response {
 	c.t.Helper()
 	got := c.do(method, path, body, header...)
 	var env struct {
@@ -79,6 +80,7 @@ func (c testClient) want(result, method, path, body string, header ...string) an
 	return got
 }
 
+// refused sends a request, and checks that it fails with the given status, code and message.
 func (c testClient) refused(status, code int, message, method, path, body string, header ...string) {
 	c.t.Helper()
 	got := c.do(method, path, body, header...)
@@ -92,6 +94,7 @@ func (c testClient) refused(status, code int, message, method, path, body string
 	}
 }
 
+// create returns the relative path of a new namespace.
 func (c testClient) create(title string) string {
 	c.t.Helper()
 	got := c.do("POST", "", fmt.Sprintf(`{"title":%q}`, title))
@@ -108,7 +111,8 @@ func TestRoutes(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
 	for _, path := range []string{
-		"/client/v4", "/client/v4/", "/client/v4/users", "/client/v4/accounts/acct1", "/client/v4/accounts/{account}/storage/kv", "/client/v4/accounts/acct1/storage/kv/namespacesX",
+		"/client/v4", "/client/v4/", "/client/v4/users", "/client/v4/accounts/acct1",
+		"/client/v4/accounts/{account}/storage/kv", "/client/v4/accounts/acct1/storage/kv/namespacesX",
 		ns + "/", ns + "/id", ns + "/{key}", ns + "/keys/more", ns + "/bulk/put", ns + "/bulk/",
 	} {
 		for _, method := range []string{"GET", "DELETE"} {
@@ -144,7 +148,8 @@ func TestEmptyIdentifiers(t *testing.T) {
 		{"PUT", some + "/values/k", "v"},
 		{"POST", some + "/bulk/delete", `["k"]`},
 	} {
-		c.refused(400, 7003, "Could not route to "+request.path+", perhaps your object identifier is invalid?", request.method, request.path, request.body)
+		message := "Could not route to " + request.path + ", perhaps your object identifier is invalid?"
+		c.refused(400, 7003, message, request.method, request.path, request.body)
 	}
 	if got := c.keys(ns, ""); len(got) != 0 {
 		t.Errorf("requests without an account wrote %q", got)
@@ -155,15 +160,16 @@ func TestEmptyIdentifiers(t *testing.T) {
 // TestAccount sends the requests by which wrangler finds its user and accounts.
 func TestAccount(t *testing.T) {
 	c := start(t, api.Options{})
-	const api = "/client/v4"
-	c.want(`[{"id":"local","status":"accepted","account":{"id":"local","name":"local"},"roles":[]}]`, "GET", api+"/memberships?page=1", "")
-	c.want(`[{"id":"local","name":"local"}]`, "GET", api+"/accounts?page=1", "")
-	c.want(`[]`, "GET", api+"/memberships?page=2", "")
-	c.want(`[]`, "GET", api+"/accounts?page=2", "")
-	c.want(`{"id":"local","email":"local@localhost"}`, "GET", api+"/user", "")
-	c.want(`{"id":"local","status":"active"}`, "GET", api+"/user/tokens/verify", "")
-	c.refused(405, 10405, "Method not allowed for this URI", "POST", api+"/accounts", "{}")
-	if got := c.do("GET", api+"/accounts", "").body; !strings.Contains(got, `"result_info":{"page":1,"per_page":20,"count":1,"total_count":1,"total_pages":1}`) {
+	const v4 = "/client/v4"
+	c.want(`[{"id":"local","status":"accepted","account":{"id":"local","name":"local"},"roles":[]}]`, "GET", v4+"/memberships?page=1", "")
+	c.want(`[{"id":"local","name":"local"}]`, "GET", v4+"/accounts?page=1", "")
+	c.want(`[]`, "GET", v4+"/memberships?page=2", "")
+	c.want(`[]`, "GET", v4+"/accounts?page=2", "")
+	c.want(`{"id":"local","email":"local@localhost"}`, "GET", v4+"/user", "")
+	c.want(`{"id":"local","status":"active"}`, "GET", v4+"/user/tokens/verify", "")
+	c.refused(405, 10405, "Method not allowed for this URI", "POST", v4+"/accounts", "{}")
+	const onePage = `"result_info":{"page":1,"per_page":20,"count":1,"total_count":1,"total_pages":1}`
+	if got := c.do("GET", v4+"/accounts", "").body; !strings.Contains(got, onePage) {
 		t.Errorf("accounts = %s, want the count of one page", got)
 	}
 }
@@ -214,6 +220,6 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 		t.Errorf("consistency of a write is %q, want region", put.Get("Hearsay-Consistency"))
 	}
 	if get.Get("Hearsay-Region") != "fra" || get.Get("Hearsay-Node") != "fra-1" {
-		t.Errorf("the answer came from %q in %q, want fra-1 in fra", get.Get("Hearsay-Node"), get.Get("Hearsay-Region"))
+		t.Errorf("the response came from %q in %q, want fra-1 in fra", get.Get("Hearsay-Node"), get.Get("Hearsay-Region"))
 	}
 }

@@ -23,15 +23,19 @@ func TestReadsRespectMaxStaleness(t *testing.T) {
 	}
 	for _, read := range reads {
 		got := c.do(read.method, read.path, read.body, "Hearsay-Max-Staleness", "10", "Hearsay-Wait", "0")
-		if got.code != 503 || !strings.Contains(got.body, "may be missing writes from the last 10.5s") || got.header.Get("Retry-After") == "" {
-			t.Errorf("%s %s 10.5 s stale: %d %s, want a 503 that says so, and when to try again", read.method, read.path, got.code, got.body)
+		const reason = "may be missing writes from the last 10.5s"
+		if got.code != 503 || !strings.Contains(got.body, reason) || got.header.Get("Retry-After") == "" {
+			t.Errorf("%s %s with a limit of 10 s: %d %s, want 503 with the reason and Retry-After",
+				read.method, read.path, got.code, got.body)
 		}
 		got = c.do(read.method, read.path, read.body, "Hearsay-Max-Staleness", "10.5", "Hearsay-Wait", "0")
-		if got.code != 200 || got.header.Get("Hearsay-Staleness") != "10.500" {
-			t.Errorf("%s %s that may be 10.5 s stale: %d %s, stale %q, want 200 and 10.500", read.method, read.path, got.code, got.body, got.header.Get("Hearsay-Staleness"))
+		if staleness := got.header.Get("Hearsay-Staleness"); got.code != 200 || staleness != "10.500" {
+			t.Errorf("%s %s with a limit of 10.5 s: %d %s with staleness %q, want 200 and 10.500",
+				read.method, read.path, got.code, got.body, staleness)
 		}
 	}
-	if got := c.do("GET", ns+"/values/k", "", "Hearsay-Max-Staleness", "2s"); got.code != 400 || !strings.Contains(got.body, "such as 2 or 0.5") {
+	got := c.do("GET", ns+"/values/k", "", "Hearsay-Max-Staleness", "2s")
+	if got.code != 400 || !strings.Contains(got.body, "such as 2 or 0.5") {
 		t.Errorf("get with a bad header: %d %s, want a 400 that says what is wanted", got.code, got.body)
 	}
 	c.want("null", "PUT", ns+"/values/k", "w", "Hearsay-Max-Staleness", "0", "Hearsay-Wait", "0")

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"net/http"
 	"strconv"
 
 	"hearsay/node/kv"
@@ -16,6 +17,7 @@ import (
 // with a separate request could return that of a different write.
 const headerMetadata = "Hearsay-Metadata"
 
+// A listed is a key in a listing.
 type listed struct {
 	Name       string          `json:"name"`
 	Expiration int64           `json:"expiration,omitempty"`
@@ -56,7 +58,7 @@ func (req request) entry() (*store.Entry, error) {
 		return e, api.DescribeMissing(req.w.Header(), v, id, req.key, err)
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return nil, &kv.Error{Status: 404, Code: kv.CodeKeyNotFound, Reason: "key not found"}
+		return nil, &kv.Error{Status: http.StatusNotFound, Code: kv.CodeKeyNotFound, Reason: "key not found"}
 	}
 	return e, err
 }

@@ -84,8 +84,10 @@ func (c testClient) keys(ns, query string) (all []string) {
 func TestListKeys(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
-	if got, want := c.do("GET", ns+"/keys?prefix=", "").body, `{"success":true,"errors":[],"messages":[],"result":[],"result_info":{"count":0,"cursor":"","cursors":{"after":""}}}`+"\n"; got != want {
-		t.Errorf("empty list is %s, want %s", got, want)
+	const empty = `{"success":true,"errors":[],"messages":[],"result":[],` +
+		`"result_info":{"count":0,"cursor":"","cursors":{"after":""}}}` + "\n"
+	if got := c.do("GET", ns+"/keys?prefix=", "").body; got != empty {
+		t.Errorf("empty list is %s, want %s", got, empty)
 	}
 	var want []string
 	for i := range 25 {
@@ -106,7 +108,8 @@ func TestListKeys(t *testing.T) {
 	}
 	c.want(fmt.Sprintf(`[{"name":"b","expiration":%d,"metadata":{"m":[1]}}]`, apitest.Epoch+60), "GET", ns+"/keys?prefix=b", "")
 	c.refused(400, 10012, "list keys: 'Invalid limit of 1001. Please specify an integer less than 1000.'", "GET", ns+"/keys?limit=1001", "")
-	c.refused(400, 10012, "list keys: 'Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning.'", "GET", ns+"/keys?cursor=!", "")
+	const badCursor = "Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning."
+	c.refused(400, 10012, "list keys: '"+badCursor+"'", "GET", ns+"/keys?cursor=!", "")
 }
 
 const formType = "multipart/form-data; boundary=x"
@@ -133,7 +136,7 @@ func TestReadersHoldNoView(t *testing.T) {
 		w := c.backend.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(method, base+path, strings.NewReader(body)))
 		if w.Code != 200 || w.Body.Len() == 0 {
-			t.Errorf("%s %s = %d %s, want an answer", method, path, w.Code, w.Body)
+			t.Errorf("%s %s = %d %s, want 200 with a body", method, path, w.Code, w.Body)
 		}
 	}
 }
@@ -144,25 +147,25 @@ func TestPutAndGet(t *testing.T) {
 	file := "--x\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\nContent-Type: application/octet-stream\r\n" +
 		"Content-Transfer-Encoding: quoted-printable\r\n\r\nfile\x00\xff=41\r\n--x--\r\n"
 	tests := []struct {
-		name, body, kind, value, metadata string
+		name, body, contentType, value, metadata string
 	}{
 		{"plain", "v", "text/plain;charset=UTF-8", "v", "null"},
 		{"without a type", "\x00\xff", "", "\x00\xff", "null"},
 		{"empty", "", "", "", "null"},
-		{"of a type that is none", "v", "multipart", "v", "null"},
+		{"with an invalid type", "v", "multipart", "v", "null"},
 		{"JSON is a value", `{"value":"v"}`, "application/json", `{"value":"v"}`, "null"},
 		{"value first", form("value", "v\r\n", "metadata", `{"a":1}`), formType, "v\r\n", `{"a":1}`},
 		{"metadata first", form("metadata", `{"a":1}`, "value", "v"), formType, "v", `{"a":1}`},
 		{"no line end at the end", strings.TrimSuffix(form("value", "v"), "\r\n"), formType, "v", "null"},
 		{"something after the end", form("value", "v") + "epilogue", formType, "v", "null"},
 		{"metadata null", form("value", "v", "metadata", "null"), formType, "v", "null"},
-		{"metadata that is no text", form("metadata[a]", "1", "value", "v", "metadata.a", "2"), formType, "v", "null"},
+		{"metadata as form fields is ignored", form("metadata[a]", "1", "value", "v", "metadata.a", "2"), formType, "v", "null"},
 		{"empty value", form("value", "", "metadata", "0"), formType, "", "0"},
 		{"a file is not decoded", file, formType, "file\x00\xff=41", "null"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c.want("null", "PUT", ns+"/values/k", tt.body, "Content-Type", tt.kind)
+			c.want("null", "PUT", ns+"/values/k", tt.body, "Content-Type", tt.contentType)
 			got := c.do("GET", ns+"/values/k", "")
 			if got.code != 200 || got.body != tt.value || got.header.Get("Content-Type") != "application/octet-stream" {
 				t.Errorf("value is %d %q of type %q, want %q", got.code, got.body, got.header.Get("Content-Type"), tt.value)
@@ -201,30 +204,154 @@ func TestPutRefuses(t *testing.T) {
 		status, code int
 		message      string
 		path, body   string
-		kind         string
+		contentType  string
 	}{
-		{"TTL", 400, 10034, "put: 'Invalid expiration_ttl of 59. Expiration TTL must be at least 60.'", "k?expiration_ttl=59", "v", ""},
-		{"empty key", 400, 10012, "put: 'Key names must not be empty'", "", "v", ""},
-		{"long key", 414, 10012, "put: 'UTF-8 encoded length of 513 exceeds key length limit of 512.'", strings.Repeat("k", 513), "v", ""},
-		{"key is not UTF-8", 400, 10012, "put: 'Could not URL-decode key name'", "%FF", "v", ""},
-		{"long value", 413, 10012, "put: 'Value length of 31457280 exceeds limit of 26214400.'", "k", huge, ""},
-		{"long value in a form", 413, 10012, "put: 'Value length of 31457280 exceeds limit of 26214400.'", "k", form("metadata", "1", "value", huge), formType},
-		{"long metadata", 413, 10012, "put: 'Metadata length of 1025 exceeds limit of 1024.'", "k", form("value", "v", "metadata", strings.Repeat("1", 1025)), formType},
-		{"very long metadata", 413, 10012, "put: 'Metadata length of 65536 exceeds limit of 1024.'", "k", form("value", "v", "metadata", strings.Repeat("1", 1<<20)), formType},
-		{"metadata is no JSON", 400, 10012, "put: 'metadata must be valid json'", "k", form("value", "v", "metadata", "{"), formType},
-		{"metadata is empty", 400, 10012, "put: 'metadata must be valid json'", "k", form("value", "v", "metadata", ""), formType},
-		{"no value", 400, 10012, "put: 'the form has no part named value'", "k", form("metadata", "1"), formType},
-		{"two values", 400, 10012, "put: 'the form has two parts named value'", "k", form("value", "1", "value", huge), formType},
-		{"too many parts", 400, 10012, "put: 'the form has more than 1000 parts'", "k", form(append(slices.Repeat([]string{"x", ""}, 1000), "value", "v")...), formType},
-		{"no boundary", 400, 10012, "put: 'the form could not be read: multipart: boundary is empty'", "k", form("value", "v"), "multipart/form-data"},
-		{"no second part", 400, 10012, "put: 'the form could not be read: multipart: NextPart: unexpected EOF'", "k", strings.TrimSuffix(form("value", "v"), "--\r\n") + "\r\n", formType},
-		{"half a header", 400, 10012, "put: 'the form could not be read: unexpected EOF'", "k", strings.TrimSuffix(form("value", "v"), "--\r\n") + "\r\nA: b", formType},
-		{"no end", 400, 10012, "put: 'The request body could not be read: unexpected EOF.'", "k", strings.TrimSuffix(form("value", "v"), "--x--\r\n"), formType},
+		{
+			name:    "TTL",
+			status:  400,
+			code:    10034,
+			message: "put: 'Invalid expiration_ttl of 59. Expiration TTL must be at least 60.'",
+			path:    "k?expiration_ttl=59",
+			body:    "v",
+		},
+		{name: "empty key", status: 400, code: 10012, message: "put: 'Key names must not be empty'", body: "v"},
+		{
+			name:    "long key",
+			status:  414,
+			code:    10012,
+			message: "put: 'UTF-8 encoded length of 513 exceeds key length limit of 512.'",
+			path:    strings.Repeat("k", 513),
+			body:    "v",
+		},
+		{
+			name:    "key is not UTF-8",
+			status:  400,
+			code:    10012,
+			message: "put: 'Could not URL-decode key name'",
+			path:    "%FF",
+			body:    "v",
+		},
+		{
+			name:    "long value",
+			status:  413,
+			code:    10012,
+			message: "put: 'Value length of 31457280 exceeds limit of 26214400.'",
+			path:    "k",
+			body:    huge,
+		},
+		{
+			name:        "long value in a form",
+			status:      413,
+			code:        10012,
+			message:     "put: 'Value length of 31457280 exceeds limit of 26214400.'",
+			path:        "k",
+			body:        form("metadata", "1", "value", huge),
+			contentType: formType,
+		},
+		{
+			name:        "long metadata",
+			status:      413,
+			code:        10012,
+			message:     "put: 'Metadata length of 1025 exceeds limit of 1024.'",
+			path:        "k",
+			body:        form("value", "v", "metadata", strings.Repeat("1", 1025)),
+			contentType: formType,
+		},
+		{
+			name:        "very long metadata",
+			status:      413,
+			code:        10012,
+			message:     "put: 'Metadata length of 65536 exceeds limit of 1024.'",
+			path:        "k",
+			body:        form("value", "v", "metadata", strings.Repeat("1", 1<<20)),
+			contentType: formType,
+		},
+		{
+			name:        "metadata is not JSON",
+			status:      400,
+			code:        10012,
+			message:     "put: 'metadata must be valid json'",
+			path:        "k",
+			body:        form("value", "v", "metadata", "{"),
+			contentType: formType,
+		},
+		{
+			name:        "metadata is empty",
+			status:      400,
+			code:        10012,
+			message:     "put: 'metadata must be valid json'",
+			path:        "k",
+			body:        form("value", "v", "metadata", ""),
+			contentType: formType,
+		},
+		{
+			name:        "no value",
+			status:      400,
+			code:        10012,
+			message:     "put: 'the form has no part named value'",
+			path:        "k",
+			body:        form("metadata", "1"),
+			contentType: formType,
+		},
+		{
+			name:        "two values",
+			status:      400,
+			code:        10012,
+			message:     "put: 'the form has two parts named value'",
+			path:        "k",
+			body:        form("value", "1", "value", huge),
+			contentType: formType,
+		},
+		{
+			name:        "too many parts",
+			status:      400,
+			code:        10012,
+			message:     "put: 'the form has more than 1000 parts'",
+			path:        "k",
+			body:        form(append(slices.Repeat([]string{"x", ""}, 1000), "value", "v")...),
+			contentType: formType,
+		},
+		{
+			name:        "no boundary",
+			status:      400,
+			code:        10012,
+			message:     "put: 'the form could not be read: multipart: boundary is empty'",
+			path:        "k",
+			body:        form("value", "v"),
+			contentType: "multipart/form-data",
+		},
+		{
+			name:        "no second part",
+			status:      400,
+			code:        10012,
+			message:     "put: 'the form could not be read: multipart: NextPart: unexpected EOF'",
+			path:        "k",
+			body:        strings.TrimSuffix(form("value", "v"), "--\r\n") + "\r\n",
+			contentType: formType,
+		},
+		{
+			name:        "half a header",
+			status:      400,
+			code:        10012,
+			message:     "put: 'the form could not be read: unexpected EOF'",
+			path:        "k",
+			body:        strings.TrimSuffix(form("value", "v"), "--\r\n") + "\r\nA: b",
+			contentType: formType,
+		},
+		{
+			name:        "no end",
+			status:      400,
+			code:        10012,
+			message:     "put: 'The request body could not be read: unexpected EOF.'",
+			path:        "k",
+			body:        strings.TrimSuffix(form("value", "v"), "--x--\r\n"),
+			contentType: formType,
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			c := testClient{t: t, backend: c.backend, url: c.url}
-			c.refused(tt.status, tt.code, tt.message, "PUT", ns+"/values/"+tt.path, tt.body, "Content-Type", tt.kind)
+			c.refused(tt.status, tt.code, tt.message, "PUT", ns+"/values/"+tt.path, tt.body, "Content-Type", tt.contentType)
 		})
 	}
 	c.refused(404, 10009, "get: 'key not found'", "GET", ns+"/values/k", "")
@@ -241,7 +368,8 @@ func TestRetriedWrite(t *testing.T) {
 			t.Errorf("%s has version %s, its retry %s, another %s; want the first two alike", method, first, again, other)
 		}
 	}
-	if got := c.do("PUT", ns+"/values/k", "v", "Hearsay-Request", "a b"); got.code != 400 || !strings.Contains(got.body, "Hearsay-Request") {
+	got := c.do("PUT", ns+"/values/k", "v", "Hearsay-Request", "a b")
+	if got.code != 400 || !strings.Contains(got.body, "Hearsay-Request") {
 		t.Errorf("put with a bad request id = %d %s, want 400 that names the header", got.code, got.body)
 	}
 	if got := c.do("PUT", ns+"/bulk", `[{"key":"k","value":"v"}]`, "Hearsay-Request", "1"); got.code != 400 {

@@ -34,7 +34,8 @@ func Commit() string {
 }
 
 func commitOf(settings []debug.BuildSetting) string {
-	revision, dirty := unknown, ""
+	revision := unknown
+	dirty := ""
 	for _, s := range settings {
 		switch {
 		case s.Key == "vcs.revision":

@@ -138,11 +138,12 @@ func (b *Backend) View() *kv.View {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.openViews++
-	return &kv.View{Now: b.now, ReadView: b.readView, Cluster: "c1", Staging: staging{b}, Release: func() {
+	release := func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.openViews--
-	}}
+	}
+	return &kv.View{Now: b.now, ReadView: b.readView, Cluster: "c1", Staging: staging{b}, Release: release}
 }
 
 // A Recorder is a response writer that fails the test if it is written to while
@@ -287,9 +288,9 @@ func (b *Backend) AwaitLease() {
 		b.Advance(50 * time.Millisecond)
 		b.Step()
 		v := b.View()
-		region := v.ReadView.LeaseValid(v.Now)
+		hasLease := v.ReadView.LeaseValid(v.Now)
 		v.Close()
-		if region {
+		if hasLease {
 			return
 		}
 	}

@@ -136,15 +136,17 @@ func (v Value) Unquote() []byte {
 // how many bytes it has used.
 func unescape(text []byte) (r rune, n int) {
 	if text[0] != 'u' {
-		return rune("\"\\/\b\f\n\r\t"[strings.IndexByte(`"\/bfnrt`, text[0])]), 1
+		const letters, meanings = `"\/bfnrt`, "\"\\/\b\f\n\r\t"
+		return rune(meanings[strings.IndexByte(letters, text[0])]), 1
 	}
-	r = codeUnit(text[1:5])
-	if bytes.HasPrefix(text[5:], []byte(`\u`)) {
-		if pair := utf16.DecodeRune(r, codeUnit(text[7:11])); pair != utf8.RuneError {
-			return pair, 11
+	const single, double = len(`uXXXX`), len(`uXXXX\uXXXX`)
+	r = codeUnit(text[len(`u`):single])
+	if low, ok := bytes.CutPrefix(text[single:], []byte(`\u`)); ok {
+		if pair := utf16.DecodeRune(r, codeUnit(low[:len(`XXXX`)])); pair != utf8.RuneError {
+			return pair, double
 		}
 	}
-	return r, 5
+	return r, single
 }
 
 func codeUnit(digits []byte) rune {
