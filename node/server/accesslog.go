@@ -24,9 +24,13 @@ func (s *Server) observeRequests() func(*http.Request, api.Answered, time.Durati
 			return
 		}
 		// The query is left out, because it can contain a key's metadata.
-		log.Info("request", zap.String("remote", r.RemoteAddr),
-			zap.String("token", s.gate.tokens.Name(r)), zap.String("method", clip(r.Method)),
-			zap.String("namespace", clip(api.NamespaceOf(r))), zap.String("path", clip(r.URL.EscapedPath())),
-			zap.Int("status", a.Status), zap.Duration("duration", took))
+		log.Info("request",
+			zap.String("remote", r.RemoteAddr),
+			zap.String("token", s.gate.tokens.Name(r)),
+			zap.String("method", clip(r.Method)),
+			zap.String("namespace", clip(api.NamespaceOf(r))),
+			zap.String("path", clip(r.URL.EscapedPath())),
+			zap.Int("status", a.Status),
+			zap.Duration("duration", took))
 	}
 }

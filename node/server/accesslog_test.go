@@ -18,8 +18,12 @@ func TestAccessLog(t *testing.T) {
 	for _, on := range []bool{false, true} {
 		core, logs := observer.New(zap.InfoLevel)
 		cfg := config(t.TempDir())
-		cfg.Log, cfg.AccessLog, cfg.CreateNamespaces, cfg.TokensFile = zap.New(core), on, true, filepath.Join(t.TempDir(), "tokens.json")
-		tokens := fmt.Sprintf(`{"tokens": [{"name": "shop", "sha256": "%x", "scopes": ["read", "write"]}]}`, sha256.Sum256([]byte("the-secret")))
+		cfg.Log = zap.New(core)
+		cfg.AccessLog = on
+		cfg.CreateNamespaces = true
+		cfg.TokensFile = filepath.Join(t.TempDir(), "tokens.json")
+		hash := sha256.Sum256([]byte("the-secret"))
+		tokens := fmt.Sprintf(`{"tokens": [{"name": "shop", "sha256": "%x", "scopes": ["read", "write"]}]}`, hash)
 		if err := os.WriteFile(cfg.TokensFile, []byte(tokens), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +54,11 @@ func TestAccessLog(t *testing.T) {
 
 func TestPprof(t *testing.T) {
 	s := open(t, config(t.TempDir()))
-	for path, want := range map[string]string{"/debug/pprof/": "goroutine", "/debug/pprof/goroutine?debug=1": "server_test.TestPprof", "/debug/pprof/trace?seconds=0.01": " trace"} {
+	for path, want := range map[string]string{
+		"/debug/pprof/":                   "goroutine",
+		"/debug/pprof/goroutine?debug=1":  "server_test.TestPprof",
+		"/debug/pprof/trace?seconds=0.01": " trace",
+	} {
 		w := httptest.NewRecorder()
 		s.AdminHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
 		if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), want) {

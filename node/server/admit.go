@@ -19,8 +19,8 @@ import (
 // up to 128 KiB for each request that waits.
 const HeapRatio = 2.0 / 3
 
-// clientLimits returns the resources for clients and strangers. They get the heap that the
-// caches leave. They also get half of the descriptors, and the store and the peers a quarter each.
+// clientLimits returns the resources for clients and for peers that are not identified yet. They get the
+// heap that the caches leave, and half of the file descriptors. The store and the peers get a quarter each.
 func (c Config) clientLimits() budget.Limits {
 	heap := int64(float64(c.MemoryLimit)*HeapRatio) - c.Store.CacheBytes - c.EntryCacheBytes
 	return budget.Limits{Bytes: heap, Conns: c.FileLimit / 2}
@@ -28,13 +28,18 @@ func (c Config) clientLimits() budget.Limits {
 
 // fileLimit returns the number of files that this process may open.
 func fileLimit() int {
-	limit := syscall.Rlimit{Cur: 1024}
-	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) // on failure, assume the traditional limit
-	return int(min(limit.Cur, 1<<20))
+	const (
+		traditional = 1024
+		highest     = 1 << 20
+	)
+	limit := syscall.Rlimit{Cur: traditional}
+	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) // a failure leaves limit unchanged
+	return int(min(limit.Cur, highest))
 }
 
 // admit wraps a handler whose requests have been authenticated. It makes each request
-// wait for a place and a call of its token, and enforces the minimum rate on its body.
+// wait until its token may have another connection and another call, and enforces
+// the minimum rate on its body.
 func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := api.CheckQuery(r); err != nil {
@@ -46,6 +51,7 @@ func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
+
 		conn := budget.ConnOf(r.Context())
 		if conn == nil { // another server, such as that of hearsay dev, has accepted the connection
 			conn = b.Track(r.Context(), r.RemoteAddr)
@@ -57,6 +63,7 @@ func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
+
 		if err := conn.Admit(r.Context(), accountOf(r)); err != nil {
 			api.TurnAway(w, err)
 			return

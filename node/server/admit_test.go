@@ -67,7 +67,8 @@ func openWithNamespace(t *testing.T, memory int64) (s *server.Server, path strin
 	cfg := config(t.TempDir())
 	cfg.MemoryLimit = memory
 	cfg.FileLimit = 1 << 20
-	cfg.Store.CacheBytes, cfg.EntryCacheBytes = 64<<20, 0 // so that requests share no entries
+	cfg.Store.CacheBytes = 64 << 20
+	cfg.EntryCacheBytes = 0 // so that requests share no entries
 	s = open(t, cfg)
 	awaitReady(t, s)
 	var created struct{ Result struct{ ID string } }
@@ -93,7 +94,7 @@ func (c *stalledClient) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func memory() (m runtime.MemStats) {
+func memStats() (m runtime.MemStats) {
 	runtime.GC()
 	runtime.GC() // empties the pools
 	runtime.ReadMemStats(&m)
@@ -170,9 +171,9 @@ func TestRequestsStayWithinTheirReservations(t *testing.T) {
 			for range 3 { // the first request that reads a table also fills the store's cache
 				await(t, "the end of compactions, whose buffers would be measured too", s.StoreIsIdle)
 				used = 0
-				before := memory()
+				before := memStats()
 				client := &stalledClient{ResponseRecorder: httptest.NewRecorder(), stalled: func() {
-					now := memory()
+					now := memStats()
 					used = max(used, int64(now.HeapAlloc-before.HeapAlloc))
 					if tt.status != 0 {
 						used = int64(now.TotalAlloc - before.TotalAlloc)
@@ -187,7 +188,7 @@ func TestRequestsStayWithinTheirReservations(t *testing.T) {
 				}
 				serveDirectly(s, client, tt.request, body, tt.header)
 				if client.Code != cmp.Or(tt.status, 200) || (tt.status != 0 && client.bytes > 2<<10) {
-					t.Fatalf("status %d with %d bytes", client.Code, client.bytes)
+					t.Fatalf("status %d with %d bytes, want %d and no long error", client.Code, client.bytes, cmp.Or(tt.status, 200))
 				}
 				if used <= reserved {
 					t.Logf("%d KiB of %d KiB", used>>10, reserved>>10)

@@ -62,23 +62,25 @@ func ArchiveData(path string) (Archive, error) {
 }
 
 func (d *directory) archive() (archive Archive, err error) {
-	if archive, err = d.backupUnshared(); err != nil {
+	if archive, err = d.backupUnreplicated(); err != nil {
 		return archive, err
 	}
 	archive.Folder = filepath.Join(d.path, archiveFolder)
-	err = errors.Join(os.RemoveAll(archive.Folder), os.Mkdir(archive.Folder, 0o700))
+	if err := errors.Join(os.RemoveAll(archive.Folder), os.Mkdir(archive.Folder, 0o700)); err != nil {
+		return archive, err
+	}
 	for _, name := range []string{storePath, idFile} { // store first, because a store without an ID cannot be opened
-		if err == nil {
-			err = os.Rename(filepath.Join(d.path, name), filepath.Join(archive.Folder, name))
+		if err := os.Rename(filepath.Join(d.path, name), filepath.Join(archive.Folder, name)); err != nil {
+			return archive, err
 		}
 	}
-	return archive, err
+	return archive, nil
 }
 
-// backupUnshared backs up the entries that no other node has. It writes no file
+// backupUnreplicated backs up the entries that no other node has. It writes no file
 // if there are none. The result has no Folder yet. While the store is open, it
 // also saves the identity of the cluster.
-func (d *directory) backupUnshared() (archive Archive, err error) {
+func (d *directory) backupUnreplicated() (archive Archive, err error) {
 	cluster, _, err := d.readChecked(clusterFile)
 	if err != nil {
 		return Archive{}, err
@@ -88,7 +90,8 @@ func (d *directory) backupUnshared() (archive Archive, err error) {
 		return Archive{}, err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
-	unshared, err := node.Unreplicated(st)
+
+	unreplicated, err := node.Unreplicated(st)
 	if err != nil {
 		return Archive{}, err
 	}
@@ -99,13 +102,14 @@ func (d *directory) backupUnshared() (archive Archive, err error) {
 	if err := d.write(previousClusterFile, formatCluster(saved.Membership.Epoch.Cluster)); err != nil {
 		return Archive{}, err
 	}
+
 	entries, err := st.Snapshot()
 	if err != nil {
 		return Archive{}, err
 	}
 	defer func() { err = errors.Join(err, entries.Close()) }()
-	count := func(e *store.Entry) bool {
-		if !unshared(e) {
+	includeAndCount := func(e *store.Entry) bool {
+		if !unreplicated(e) {
 			return false
 		}
 		archive.Keys++
@@ -121,15 +125,16 @@ func (d *directory) backupUnshared() (archive Archive, err error) {
 		if err != nil {
 			return Archive{}, err
 		}
-		if unshared(e) {
+		if unreplicated(e) {
 			archive.Namespaces++
 		}
 	}
+
 	archive.Backup = filepath.Join(d.path, fmt.Sprintf("removed-%s.backup", d.id))
-	id := api.Identity{Cluster: cluster, Node: d.id, Name: string(d.id[:8])}
+	id := api.Identity{Cluster: cluster, Node: d.id, Name: d.defaultName()}
 	err = writeFile(archive.Backup, func(f *os.File) error {
 		out := bufio.NewWriter(f)
-		_, err := backup.SaveOnly(out, v, id, count)
+		_, err := backup.SaveOnly(out, v, id, includeAndCount)
 		return errors.Join(err, out.Flush())
 	})
 	if err != nil {

@@ -18,17 +18,6 @@ import (
 // A plan returns the writes of a request.
 type plan func(*kv.View) ([]node.Write, error)
 
-func openReady(t *testing.T, cfg Config) *Server {
-	t.Helper()
-	s, err := Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { s.Close() })
-	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
-	return s
-}
-
 func submit(t *testing.T, s *Server, p plan) {
 	t.Helper()
 	v := s.View()
@@ -79,14 +68,20 @@ func TestArchiveSavesChangesOfNamespaces(t *testing.T) {
 	}{
 		"none":     {},
 		"deletion": {change: (*kv.View).DeleteNamespace},
-		"creation": {titles: []string{"new", "old"}, change: func(v *kv.View, _ string) ([]node.Write, error) {
-			_, ws, err := v.CreateNamespace("new")
-			return ws, err
-		}},
-		"rename": {titles: []string{"new"}, change: func(v *kv.View, id string) ([]node.Write, error) {
-			_, ws, err := v.RenameNamespace(id, "new")
-			return ws, err
-		}},
+		"creation": {
+			change: func(v *kv.View, _ string) ([]node.Write, error) {
+				_, ws, err := v.CreateNamespace("new")
+				return ws, err
+			},
+			titles: []string{"new", "old"},
+		},
+		"rename": {
+			change: func(v *kv.View, id string) ([]node.Write, error) {
+				_, ws, err := v.RenameNamespace(id, "new")
+				return ws, err
+			},
+			titles: []string{"new"},
+		},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

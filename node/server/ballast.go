@@ -26,7 +26,7 @@ type ballast struct {
 
 const (
 	ballastFile  = "ballast"
-	ballastChunk = 1 << 20
+	ballastChunk = 1 << 20 // bytes that are written and synced at a time
 	// ballastRetry is how often a node without a ballast checks whether there is room for it.
 	ballastRetry = 10 * time.Second
 )
@@ -95,6 +95,7 @@ func (b ballast) create(ctx context.Context) error {
 	if need := uint64(b.reserve + 2*b.size); usage.AvailBytes < need {
 		return fmt.Errorf("%d MiB are free, but %d MiB are needed", usage.AvailBytes>>20, need>>20)
 	}
+
 	f, err := b.fs.Create(b.path(), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err

@@ -62,11 +62,8 @@ func TestNodeStartsOnAFullDisk(t *testing.T) {
 	disk := newFillableDisk(cfg.Dir)
 	cfg.Store.FS = disk
 	cfg.Ballast = testBallast
-	s, err := Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "a ready node with a ballast", func() bool { return s.Ready() == nil && disk.ballastSize() == testBallast })
+	s := openReady(t, cfg)
+	eventually(t, "the ballast", func() bool { return disk.ballastSize() == testBallast })
 	if _, err := s.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("kept")}}); err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +72,8 @@ func TestNodeStartsOnAFullDisk(t *testing.T) {
 	}
 
 	disk.filled.Store(true)
-	if s, err = Open(cfg); err != nil {
+	s, err := Open(cfg)
+	if err != nil {
 		t.Fatalf("on a full disk: %v", err)
 	}
 	defer s.Close()
@@ -94,9 +92,12 @@ func TestBallastReturnsWhenThereIsRoom(t *testing.T) {
 	dir := t.TempDir()
 	disk := newFillableDisk(dir)
 	disk.filled.Store(true)
-	warned := zap.Hooks(func(zapcore.Entry) error { disk.filled.Store(false); return nil })
+	freeSpaceOnWarning := zap.Hooks(func(zapcore.Entry) error {
+		disk.filled.Store(false)
+		return nil
+	})
 	core, logs := observer.New(zap.WarnLevel)
-	b := ballast{fs: disk, dir: dir, size: testBallast, log: zap.New(core, warned)}
+	b := ballast{fs: disk, dir: dir, size: testBallast, log: zap.New(core, freeSpaceOnWarning)}
 	b.keep(t.Context(), time.Millisecond)
 	if err := b.releaseIfNeeded(); err != nil || disk.ballastSize() != testBallast || logs.Len() != 1 {
 		t.Errorf("the ballast has %d bytes after %d warnings (%v), want %d after one", disk.ballastSize(), logs.Len(), err, testBallast)

@@ -13,7 +13,7 @@ func TestBootstrapTogether(t *testing.T) {
 	nodes := func() []Config {
 		configs := make([]Config, 3)
 		for i, name := range []string{"a", "b", "c"} {
-			configs[i].Name, configs[i].Dir = name, filepath.Join(dir, name)
+			configs[i] = Config{Name: name, Dir: filepath.Join(dir, name)}
 		}
 		if err := BootstrapTogether(configs); err != nil {
 			t.Fatal(err)
@@ -35,7 +35,8 @@ func TestBootstrapTogether(t *testing.T) {
 			}
 		}
 		if !c.Node.Bootstrap || len(c.Node.InitialMembers) != 3 || own != 1 {
-			t.Errorf("%s bootstraps: %v, with %v", c.Name, c.Node.Bootstrap, c.Node.InitialMembers)
+			t.Errorf("%s has Bootstrap %v and the members %v, want true and all three nodes",
+				c.Name, c.Node.Bootstrap, c.Node.InitialMembers)
 		}
 	}
 	if err := os.Mkdir(filepath.Join(dir, "b", "store"), 0o700); err != nil {
@@ -43,7 +44,7 @@ func TestBootstrapTogether(t *testing.T) {
 	}
 	for _, c := range nodes() {
 		if c.Node.Bootstrap {
-			t.Errorf("%s bootstraps a second cluster, b may belong to one", c.Name)
+			t.Errorf("%s bootstraps a second cluster, although b may belong to one", c.Name)
 		}
 	}
 }

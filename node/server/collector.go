@@ -58,8 +58,13 @@ func (s *Server) ScrapeBytes() int64 {
 // scrapeBytes allows for eight series for each node and four for each token. The
 // origins have none, but are part of the status from which the series are made.
 func scrapeBytes(nodes, origins, tokens int) int64 {
-	const fixed, series, origin = 2 << 20, 1 << 10, 128
-	return int64(fixed + (8*nodes+4*tokens)*series + origins*origin)
+	const (
+		fixedBytes     = 2 << 20
+		bytesPerSeries = 1 << 10
+		bytesPerOrigin = 128
+	)
+	series := 8*nodes + 4*tokens
+	return int64(fixedBytes + series*bytesPerSeries + origins*bytesPerOrigin)
 }
 
 // Describe implements prometheus.Collector. It describes nothing, which makes
@@ -198,7 +203,7 @@ func (w metricWriter) peers(peers []client.Peer) {
 	w.gauge("peers", help, float64(len(peers)-connected), prometheus.Labels{"connected": "false"})
 }
 
-// links has series for regions instead of peers, because a cluster would otherwise have them for each pair of nodes.
+// links emits series for regions instead of peers, because a cluster would otherwise have one for each pair of nodes.
 func (w metricWriter) links(links []client.Link) {
 	for _, l := range links {
 		to := prometheus.Labels{"peer_region": l.Region}
@@ -245,7 +250,7 @@ func (w metricWriter) disk(d client.Disk) {
 
 func (w metricWriter) store(s pebblestore.Stats) {
 	p := s.Pebble
-	levels := s.Pebble.Total()
+	levels := p.Total()
 	w.gauge("store_entries", "Keys in the replica, including deleted and expired ones that have not been collected yet.",
 		float64(s.Entries), nil)
 	w.gauge("store_size_bytes", "Disk space that Pebble uses.", float64(p.DiskSpaceUsage()), nil)
@@ -286,12 +291,13 @@ func (w metricWriter) gauge(name, help string, value float64, labels prometheus.
 	w.write(name, help, prometheus.GaugeValue, value, labels)
 }
 
-func (w metricWriter) flag(name, help string, is bool) {
-	value := 0.0
+func (w metricWriter) flag(name, help string, is bool) { w.gauge(name, help, flagValue(is), nil) }
+
+func flagValue(is bool) float64 {
 	if is {
-		value = 1
+		return 1
 	}
-	w.gauge(name, help, value, nil)
+	return 0
 }
 
 func (w metricWriter) write(name, help string, kind prometheus.ValueType, value float64, labels prometheus.Labels) {

@@ -47,6 +47,7 @@ func (s *Server) Backup(w io.Writer) error {
 	if err != nil {
 		return err
 	}
+
 	s.awaitBatches()
 	s.largeValues.pauseDrops()
 	defer s.largeValues.resumeDrops()
@@ -89,13 +90,13 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, opt client.RestoreOpt
 		return client.RestoreReport{}, errBackupRunning
 	}
 	defer s.backupMu.Unlock()
-	done, err := backup.Restore(ctx, r, restoreTarget{Server: s, Log: s.store}, s.uploads, opt)
+	report, err := backup.Restore(ctx, r, restoreTarget{Server: s, Log: s.store}, s.uploads, opt)
 	if !opt.DryRun {
 		s.Hurry() // an operator expects to see the result everywhere
-		s.log.Info("restore ended", zap.Uint64("written", done.Written), zap.Uint64("deleted", done.Deleted),
-			zap.Uint64("kept", done.Kept), zap.Error(err))
+		s.log.Info("restore ended", zap.Uint64("written", report.Written), zap.Uint64("deleted", report.Deleted),
+			zap.Uint64("kept", report.Kept), zap.Error(err))
 	}
-	return done, err
+	return report, err
 }
 
 // A restoreTarget adds access to the store's logs to a Server. The logs are
@@ -158,27 +159,25 @@ func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
 	})
 }
 
-// awaitView waits for a read view that satisfies the callback result. It calls
-// result with each new view until result returns done, and then returns
-// result's error. Once the node has stopped, it calls result one last time with
-// a nil view. If the duration wait elapses first, awaitView returns the error
-// passed as timeout.
+// awaitView calls check with the latest read view and with each new one, until check
+// reports that it is done, and then returns check's error. Once the node has stopped, it
+// calls check one last time with a nil view. If wait elapses first, it returns timeoutErr.
 func (s *Server) awaitView(
 	ctx context.Context,
 	wait time.Duration,
-	timeout error,
-	result func(*node.ReadView) (done bool, err error),
+	timeoutErr error,
+	check func(*node.ReadView) (done bool, err error),
 ) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, wait, timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, wait, timeoutErr)
 	defer cancel()
 	for {
 		changed := s.readViews.viewChanged()
 		view := s.readViews.acquire()
 		if view == nil {
-			_, err := result(nil)
+			_, err := check(nil)
 			return err
 		}
-		done, err := result(&view.ReadView)
+		done, err := check(&view.ReadView)
 		view.release()
 		if done {
 			return err

@@ -82,13 +82,15 @@ type Config struct {
 	// their read views. The default is 5s.
 	StopWait time.Duration
 
-	// Transport configures the peer port. Open sets its Cluster, ID, Name,
-	// Region, API, Identity, Keys, Budget and Log.
+	// Transport configures the peer port. Open sets the fields that describe the node,
+	// its credentials and its saved peers, as well as Budget, LoadChunk and Log.
 	Transport transport.Config
 	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe
 	// and Arrived.
-	Node  node.Config
-	Store pebblestore.Options // Open sets MaxOpenFiles, Events, Fatal and Synced
+	Node node.Config
+	// Store configures Pebble. Open sets its Events, Fatal, Corrupt, Synced, MustExist
+	// and Owner, and lowers MaxOpenFiles to a quarter of FileLimit.
+	Store pebblestore.Options
 	// EntryCacheBytes is the size of the cache of decoded entries, which serves
 	// repeated reads without Pebble. 0 disables it. See SetCacheSize.
 	EntryCacheBytes int64
@@ -109,6 +111,7 @@ type Config struct {
 	// level info.
 	AccessLog bool
 
+	// Clock is the source of the node's time. The default is a SystemClock.
 	Clock Clock
 	// Log is called from the node's loop, so it must not block. DroppedLogLines, if
 	// not nil, returns how many lines it has dropped instead, for the metrics.
@@ -139,7 +142,9 @@ func DefaultConfig() Config {
 		Log:         zap.NewNop(),
 	}
 	c.SetCacheSize(64 << 20)
-	c.Node.Gossip.AlignRounds, c.Node.Gossip.Lease.AlignTimers = true, true // fewer wake-ups while idle
+	// Aligned timers need fewer wake-ups while the node is idle.
+	c.Node.Gossip.AlignRounds = true
+	c.Node.Gossip.Lease.AlignTimers = true
 	return c
 }
 
@@ -210,11 +215,11 @@ func (c Config) validatePorts() error {
 		if p.address == "" && (p.name == "Admin" || p.name == "Monitor") {
 			continue
 		}
-		at, _, err := net.SplitHostPort(p.address)
+		host, _, err := net.SplitHostPort(p.address)
 		if err != nil {
 			return fmt.Errorf("server: %s (--%s) is %q, must be host:port of this machine", p.name, p.flag, p.address)
 		}
-		if missing != nil && !c.Insecure && !loopback(at) {
+		if missing != nil && !c.Insecure && !isLoopback(host) {
 			return fmt.Errorf("server: %s is %s, which other machines can reach without encryption or authentication: "+
 				"set %s, use a loopback address such as 127.0.0.1, or set Insecure (--insecure) on a trusted network",
 				p.name, p.address, strings.Join(missing, ", "))
@@ -223,7 +228,7 @@ func (c Config) validatePorts() error {
 	return nil
 }
 
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || (err == nil && ip.IsLoopback())
 }

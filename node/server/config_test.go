@@ -22,8 +22,12 @@ func TestConfigValidate(t *testing.T) {
 		{"long Cluster", func(c *server.Config) { c.Cluster = long }, "Cluster has 65 bytes"},
 		{"no Region", func(c *server.Config) { c.Region = "" }, "Region"},
 		{"long Name", func(c *server.Config) { c.Name = long }, "Name has 65 bytes, must have 0 to 64"},
-		{"least PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound }, ""},
-		{"PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound - 1 }, "PropagationBound is 999.999999ms, must be at least 1s"},
+		{"shortest PropagationBound", func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound }, ""},
+		{
+			"short PropagationBound",
+			func(c *server.Config) { c.Node.PropagationBound = node.MinPropagationBound - 1 },
+			"PropagationBound is 999.999999ms, must be at least 1s",
+		},
 		{"NewSpreader", func(c *server.Config) { strategy.NewCluster("epidemic", 0).Configure(&c.Node.Gossip) }, "only the simulator"},
 		{"no Admin", func(c *server.Config) { c.Admin = "" }, ""},
 		{"no API", func(c *server.Config) { c.API = "" }, "API"},
@@ -33,25 +37,37 @@ func TestConfigValidate(t *testing.T) {
 		{"all of 127/8", func(c *server.Config) { c.Transport.Bind = "127.1.2.3:0" }, ""},
 		{"every interface", func(c *server.Config) { c.API = ":80" }, "--insecure"},
 		{"any address", func(c *server.Config) { c.Admin = "0.0.0.0:80" }, "Admin"},
-		{"another machine's", func(c *server.Config) { c.Transport.Bind = "10.0.0.1:80" }, "Transport.Bind"},
-		{"a name", func(c *server.Config) { c.API = "localhost.example:80" }, "--insecure"},
+		{"a private address", func(c *server.Config) { c.Transport.Bind = "10.0.0.1:80" }, "Transport.Bind"},
+		{"a name that only begins with localhost", func(c *server.Config) { c.API = "localhost.example:80" }, "--insecure"},
 		{"a host name", func(c *server.Config) { c.AllowHosts = []string{"kv.example.com", "localhost"} }, ""},
-		{"a URL as host name", func(c *server.Config) { c.AllowHosts = []string{"http://kv.example.com"} }, `AllowHosts (--allow-host) has "http://kv.example.com", must be names such as kv.example.com`},
+		{
+			"a URL as host name",
+			func(c *server.Config) { c.AllowHosts = []string{"http://kv.example.com"} },
+			`AllowHosts (--allow-host) has "http://kv.example.com", must be names such as kv.example.com`,
+		},
 		{"a host name with a port", func(c *server.Config) { c.AllowHosts = []string{"kv.example.com:80"} }, "--allow-host"},
-		{"every name", func(c *server.Config) { c.AllowHosts = []string{"*.example.com"} }, "--allow-host"},
-		{"no name", func(c *server.Config) { c.AllowHosts = []string{""} }, "--allow-host"},
-		{"TLS without tokens", func(c *server.Config) { c.API, c.Security = ":80", server.SecurityIn("certs", "n") }, "set --tokens-file,"},
+		{"a wildcard as host name", func(c *server.Config) { c.AllowHosts = []string{"*.example.com"} }, "--allow-host"},
+		{"an empty host name", func(c *server.Config) { c.AllowHosts = []string{""} }, "--allow-host"},
+		{"TLS without tokens", func(c *server.Config) {
+			c.API = ":80"
+			c.Security = server.SecurityIn("certs", "n")
+		}, "set --tokens-file,"},
 		{"secured", func(c *server.Config) {
 			c.API = ":80"
 			c.Security = server.SecurityIn("certs", "n")
 			c.TokensFile = "tokens.json"
 		}, ""},
-		{"insecure", func(c *server.Config) { c.API, c.Insecure = ":80", true }, ""},
+		{"insecure", func(c *server.Config) {
+			c.API = ":80"
+			c.Insecure = true
+		}, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			cfg := server.DefaultConfig()
-			cfg.Dir, cfg.Cluster, cfg.Region = "data", "c", "r"
+			cfg.Dir = "data"
+			cfg.Cluster = "c"
+			cfg.Region = "r"
 			tt.change(&cfg)
 			switch err := cfg.Validate(); {
 			case tt.want == "" && err != nil:

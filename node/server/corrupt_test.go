@@ -30,11 +30,7 @@ func newFilledDirectory(t *testing.T) filledDirectory {
 	d := filledDirectory{cfg: loneConfig(t), values: map[string][]byte{}}
 	d.cfg.SetCacheSize(1)
 	for start := range 2 { // the second start moves the log of the first into a table
-		s, err := Open(d.cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+		s := openReady(t, d.cfg)
 		sizes := slices.Repeat([]int{2 << 10}, 20)
 		if start == 0 {
 			sizes[0] = store.MaxInline + 1
@@ -112,7 +108,8 @@ func (d filledDirectory) read(s *Server) error {
 func (d filledDirectory) wantAdvice(t *testing.T, err error) {
 	t.Helper()
 	got := fmt.Sprint(err)
-	if strings.Count(got, "move "+d.cfg.Dir+" away") != 1 || !strings.HasSuffix(got, "restore a backup") || strings.Contains(got, "carrier") {
+	endsWithAdvice := strings.Count(got, "move "+d.cfg.Dir+" away") == 1 && strings.HasSuffix(got, "restore a backup")
+	if !endsWithAdvice || strings.Contains(got, "carrier") {
 		t.Errorf("the node reports %q, want it to end with the advice to replace the node", got)
 	}
 }
@@ -158,7 +155,8 @@ func TestEveryFileDamagedBeforeTheStart(t *testing.T) {
 			if err != nil {
 				d.wantAdvice(t, err)
 				if after := d.files(t); !maps.Equal(after, before) {
-					t.Errorf("the node changed its files; it had %v and has %v", slices.Sorted(maps.Keys(before)), slices.Sorted(maps.Keys(after)))
+					t.Errorf("the node changed its files; it had %v and has %v",
+						slices.Sorted(maps.Keys(before)), slices.Sorted(maps.Keys(after)))
 				}
 				return
 			}

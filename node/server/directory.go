@@ -71,6 +71,9 @@ func (d *directory) store() string { return filepath.Join(d.path, storePath) }
 
 func (d *directory) close() error { return d.lock.Close() }
 
+// defaultName returns the name of a node that was given none, which is a prefix of its ID.
+func (d *directory) defaultName() string { return string(d.id[:8]) }
+
 // read returns the content of a file in the directory, without the final
 // newline.
 func (d *directory) read(name string) (line string, exists bool, err error) {
@@ -91,7 +94,10 @@ func (d *directory) readEssential(name string) (line string, exists bool, err er
 }
 
 func (d *directory) write(name, line string) error {
-	return writeFile(filepath.Join(d.path, name), func(f *os.File) error { _, err := f.WriteString(line + "\n"); return err })
+	return writeFile(filepath.Join(d.path, name), func(f *os.File) error {
+		_, err := f.WriteString(line + "\n")
+		return err
+	})
 }
 
 // writeChecked is like write, but adds a second line with a checksum.
@@ -178,18 +184,18 @@ func (d *directory) checkFormat() error {
 
 // checkCluster records the name of the cluster. It rejects a change of name
 // once the node is a member, because that would mix the data of two clusters.
-func (d *directory) checkCluster(id string, member bool) error {
+func (d *directory) checkCluster(name string, member bool) error {
 	found, exists, err := d.readChecked(clusterFile)
 	switch {
 	case err != nil:
 		return fmt.Errorf("data directory %s: read cluster id: %w", d.path, err)
-	case exists && found == id:
+	case exists && found == name:
 		return nil
 	case exists && member:
 		return fmt.Errorf("data directory %s belongs to cluster %q, not %q: correct the cluster (--cluster), or choose another directory",
-			d.path, found, id)
+			d.path, found, name)
 	}
-	if err := d.writeChecked(clusterFile, id); err != nil {
+	if err := d.writeChecked(clusterFile, name); err != nil {
 		return fmt.Errorf("data directory %s: write cluster id: %w", d.path, err)
 	}
 	return nil

@@ -48,15 +48,16 @@ func TestDirectoryKeepsItsID(t *testing.T) {
 
 func TestDirectoryRejectsUnreadableFiles(t *testing.T) {
 	tests := []struct {
-		name, id string
-		want     string
+		name string
+		id   string // the content of the file; "-" for a store without the file, and "/" for a directory in its place
+		want string
 	}{
 		{"empty", "", "node-id is damaged"},
 		{"short", "0123", "node-id is damaged"},
 		{"long", strings.Repeat("0", 34), "node-id is damaged"},
 		{"no checksum", strings.Repeat("0", 32) + "\n", "node-id is damaged"},
 		{"no file but a store", "-", "node-id is damaged or missing"},
-		{"no file", "/", "is a directory"},
+		{"a directory", "/", "is a directory"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -115,7 +116,8 @@ func TestDirectoryRefusesAnotherFormat(t *testing.T) {
 		if err := d.write(formatFile, format); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := openDirectory(path); err == nil || !strings.Contains(err.Error(), advice) || !strings.Contains(err.Error(), "To replace the node") {
+		_, err := openDirectory(path)
+		if err == nil || !strings.Contains(err.Error(), advice) || !strings.Contains(err.Error(), "To replace the node") {
 			t.Errorf("a directory of format %s: %v, want the advice %q, or to start empty", format, err, advice)
 		}
 		if kept, _, err := d.read(formatFile); err != nil || kept != format {

@@ -31,12 +31,12 @@ type diskSpace struct {
 const diskCheckInterval = 100 * time.Millisecond
 
 func newDiskSpace(s *pebblestore.Store, reserve int64, log *zap.Logger) *diskSpace {
-	sp := &diskSpace{reserve: uint64(reserve), readFree: s.FreeSpace}
-	if _, err := sp.readFree(); err != nil {
+	space := &diskSpace{reserve: uint64(reserve), readFree: s.FreeSpace}
+	if _, err := space.readFree(); err != nil {
 		log.Warn("cannot read the free disk space, so the disk reserve is not enforced", zap.Error(err))
-		sp.readFree = nil
+		space.readFree = nil
 	}
-	return sp
+	return space
 }
 
 // check measures the free space if a check is due, and reports whether the disk
@@ -56,14 +56,19 @@ func (s *diskSpace) check(now clock.Reading) (full bool) {
 		enough += s.reserve / 8
 	}
 	s.free.Store(free)
-	s.full.Store(free < enough)
-	return free < enough
+	full = free < enough
+	s.full.Store(full)
+	return full
 }
 
 func (s *Server) diskStatus() client.Disk {
 	space := s.diskSpace
-	d := client.Disk{Reserve: space.reserve, Full: space.full.Load(), SyncInterval: s.cfg.Node.SyncInterval.Seconds()}
-	d.Damaged = s.status.progress.Load().Damaged
+	d := client.Disk{
+		Reserve:      space.reserve,
+		Full:         space.full.Load(),
+		SyncInterval: s.cfg.Node.SyncInterval.Seconds(),
+		Damaged:      s.status.progress.Load().Damaged,
+	}
 	if space.readFree != nil {
 		d.Free = new(space.free.Load())
 	}

@@ -58,18 +58,10 @@ func TestServerOnAFullDisk(t *testing.T) {
 	disk := vfs.NewMem()
 	setFree := func(free uint64) { disk.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: free, TotalBytes: 1 << 40}) }
 	setFree(1 << 30)
-	cfg := DefaultConfig()
-	cfg.Dir = t.TempDir()
-	cfg.Cluster = "test"
-	cfg.Region = "here"
-	cfg.Node.Bootstrap = true
+	cfg := loneConfig(t)
 	cfg.CreateNamespaces = true
 	cfg.Store.FS = disk
-	s, err := Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
+	s := openReady(t, cfg)
 	client := httptest.NewServer(s.ClientHandler())
 	admin := httptest.NewServer(s.AdminHandler())
 	defer client.Close()
@@ -92,22 +84,13 @@ func TestServerOnAFullDisk(t *testing.T) {
 		}
 		return res.StatusCode, res.Status + string(text), res.Header
 	}
-	until := func(what string, ok func() bool) {
-		t.Helper()
-		for end := time.Now().Add(2 * time.Minute); !ok(); {
-			if time.Now().After(end) {
-				t.Fatalf("waited 2m for %s", what)
-			}
-			<-time.After(2 * time.Millisecond)
-		}
-	}
-	until("a ready node", func() bool { return s.Ready() == nil })
+
 	if code, text, _ := ask("PUT", client.URL+"/k", "kept"); code != 200 {
 		t.Fatalf("put with free space: %s", text)
 	}
 
 	setFree(1 << 20)
-	until("an unready node", func() bool { return s.Ready() != nil })
+	eventually(t, "an unready node", func() bool { return s.Ready() != nil })
 	for _, size := range []int{10, 1 << 20} {
 		code, text, header := ask("PUT", client.URL+"/k", strings.Repeat("x", size))
 		if code != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "disk is full") {
@@ -141,7 +124,7 @@ func TestServerOnAFullDisk(t *testing.T) {
 	}
 
 	setFree(1 << 30)
-	until("a ready node", func() bool { return s.Ready() == nil })
+	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
 	if code, text, _ := ask("PUT", client.URL+"/k", "more"); code != 200 {
 		t.Errorf("put with free space again: %s", text)
 	}
@@ -151,11 +134,7 @@ func TestServerOnAFullDisk(t *testing.T) {
 // not wait for the store.
 func TestServerOnAFailedDisk(t *testing.T) {
 	var broken atomic.Bool
-	cfg := DefaultConfig()
-	cfg.Dir = t.TempDir()
-	cfg.Cluster = "test"
-	cfg.Region = "here"
-	cfg.Node.Bootstrap = true
+	cfg := loneConfig(t)
 	cfg.StopWait = time.Second
 	cfg.Store.MemTableBytes = 256 << 10
 	cfg.Store.FS = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -168,9 +147,7 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for s.Ready() != nil {
-		<-time.After(time.Millisecond)
-	}
+	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(t.Context()) }()
 	broken.Store(true)
@@ -185,13 +162,13 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	select {
 	case err := <-served:
 		if !errors.Is(err, syscall.ENOSPC) || !errors.Is(err, api.ErrStopped) {
-			t.Errorf("Serve = %v, want that the node is stopping because there is no space", err)
+			t.Errorf("Serve = %v, want ErrStopped because of ENOSPC", err)
 		}
 	case <-time.After(time.Minute):
-		t.Fatal("Serve goes on after a minute")
+		t.Fatal("Serve has not returned after a minute")
 	}
 	if err := s.Alive(); !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("Alive = %v, want what failed", err)
+		t.Errorf("Alive = %v, want ENOSPC", err)
 	}
 	if err := s.Leave(t.Context()); err != nil {
 		t.Errorf("Leave = %v", err)
@@ -199,25 +176,13 @@ func TestServerOnAFailedDisk(t *testing.T) {
 }
 
 // BenchmarkLocalWrites compares synced writes with delayed syncs. It measures writes of 256 bytes with
-// consistency local and 64 writers, on two nodes in alternating slices.
+// level local and 64 writers, on two nodes in alternating slices.
 func BenchmarkLocalWrites(b *testing.B) {
 	var servers [2]*Server
 	for i, interval := range []time.Duration{0, 100 * time.Millisecond} {
-		cfg := DefaultConfig()
-		cfg.Dir = b.TempDir()
-		cfg.Cluster = "bench"
-		cfg.Region = "here"
-		cfg.Node.Bootstrap = true
+		cfg := loneConfig(b)
 		cfg.Node.SyncInterval = interval
-		s, err := Open(cfg)
-		if err != nil {
-			b.Fatal(err)
-		}
-		defer s.Close()
-		for s.Ready() != nil {
-			<-time.After(time.Millisecond)
-		}
-		servers[i] = s
+		servers[i] = openReady(b, cfg)
 	}
 	const writers, slice = 64, 2048
 	var took [2]time.Duration

@@ -32,8 +32,8 @@
 //   - A step publishes its read view before its replies, so a client can read a
 //     write from this node as soon as it is acknowledged.
 //   - Reads never wait for the loop's queue.
-//   - The inbox has separate limits for clients and peers. A write is rejected if
-//     there is no space for it within two seconds.
+//   - The inbox has separate limits for bulk writes, other writes and peers. A write is
+//     rejected if there is no space for it within two seconds, or a bulk write within 30.
 //   - A failed step delivers no output and stops the node. The outcome of the
 //     pending writes is then unknown.
 //   - The store is closed only after the last read view.

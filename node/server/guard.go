@@ -53,7 +53,7 @@ func (g gate) accounts() []string {
 	return g.tokens.Names()
 }
 
-// Describe implements prometheus.Collector. Like statusCollector, it describes
+// Describe implements prometheus.Collector. Like collector, it describes
 // nothing.
 func (gate) Describe(chan<- *prometheus.Desc) {}
 

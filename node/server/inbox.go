@@ -41,17 +41,16 @@ type inbox struct {
 	abandoned []*call
 }
 
-// A queueLimit tracks how much of the inbox is used by one kind of input.
-// An input that awaits replies (a call) is included in the field count until it
-// has all of them. Any other input is included until the end of the step that
-// handles it. The bytes of every input are released at the end of that step.
+// A queueLimit tracks how much of the inbox is used by one kind of input. A call is
+// counted until it has all of its replies, and any other input until the end of the step
+// that handles it. The bytes of every input are released at the end of that step.
 type queueLimit struct {
 	limit   limit
 	count   int
 	bytes   int64
 	waiting []*waiter
-	closed  error // error for new inputs once closed; nil while open
-	drained chan struct{}
+	closed  error         // error for new inputs once closed; nil while open
+	drained chan struct{} // closed once the queue is closed and count is 0
 }
 
 // An item is a queued input: either a notification, which needs no reply, or a
@@ -63,6 +62,7 @@ type item struct {
 	queueLimit   *queueLimit
 }
 
+// A waiter is an item that waits for space in the inbox.
 type waiter struct {
 	item
 	done chan error // receives one value, which is nil if the item was queued

@@ -11,7 +11,10 @@ import (
 	"hearsay/store"
 )
 
-var errTimeout, errClosed = errors.New("late"), errors.New("shut")
+var (
+	errTimeout = errors.New("timed out")
+	errClosed  = errors.New("closed")
+)
 
 // named returns an input that a test can tell from others.
 func named(name string) node.Input { return node.PeerDown{ID: store.NodeID(name)} }
@@ -25,7 +28,7 @@ func (q *inbox) peer(name string, size int64) item {
 }
 
 func smallInbox() *inbox {
-	return newInbox(limit{3, 100}, limit{3, 100})
+	return newInbox(limit{count: 3, bytes: 100}, limit{count: 3, bytes: 100})
 }
 
 // mustPut puts items that fit.
@@ -55,7 +58,7 @@ func TestInboxTake(t *testing.T) {
 	}{
 		{"nothing", nil, []string{""}},
 		{"everything that waits", []int64{10, 10, 10}, []string{"abc", ""}},
-		{"to the brim", []int64{25, 25}, []string{"ab", ""}},
+		{"exactly one step", []int64{25, 25}, []string{"ab", ""}},
 		{"one byte over", []int64{25, 26}, []string{"a", "b", ""}},
 		{"a larger one goes alone", []int64{10, 60, 10}, []string{"a", "b", "c", ""}},
 		{"nothing overtakes", []int64{40, 20, 5}, []string{"a", "bc", ""}},
@@ -83,7 +86,7 @@ func TestInboxWakesForRemainingInputs(t *testing.T) {
 	select {
 	case <-q.wake:
 	default:
-		t.Error("no token for the input that take left behind")
+		t.Error("the loop is not woken for the input that take left behind")
 	}
 }
 
@@ -145,13 +148,13 @@ func TestInboxWaitsInOrder(t *testing.T) {
 	})
 }
 
-func TestInboxPatience(t *testing.T) {
+func TestInboxStopsWaiting(t *testing.T) {
 	full := func(t *testing.T) *inbox {
 		q := smallInbox()
 		mustPut(t, q, q.client("full", 100))
 		return q
 	}
-	t.Run("ends", func(t *testing.T) {
+	t.Run("after the timeout", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			q := full(t)
 			begun := time.Now()
@@ -160,11 +163,11 @@ func TestInboxPatience(t *testing.T) {
 				t.Errorf("put = %v after %v, want %v after 2s", err, waited, errTimeout)
 			}
 			if held := q.status("", &q.clients); held.Waiting != 0 || held.Count != 1 {
-				t.Errorf("%+v after a put that gave up, want nothing of it", held)
+				t.Errorf("the queue has %+v after a put that gave up, want one input and no waiter", held)
 			}
 		})
 	})
-	t.Run("ends with the context", func(t *testing.T) {
+	t.Run("when the context ends", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			q := full(t)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -174,7 +177,7 @@ func TestInboxPatience(t *testing.T) {
 			}
 		})
 	})
-	t.Run("of an earlier waiter", func(t *testing.T) {
+	t.Run("when an earlier waiter gives up", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			q := smallInbox()
 			mustPut(t, q, q.client("a", 50))

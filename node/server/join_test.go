@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -104,7 +105,8 @@ func TestInitCannotClaimAStranger(t *testing.T) {
 	cfg := named(t, "production-1", staging.PeerAddr(), open(t, named(t, "production-2")).PeerAddr())
 	cfg.Node.Gossip.Membership.InitTimeout /= 5
 	_, err := open(t, cfg).Init(t.Context())
-	if !errors.Is(err, membership.ErrInit) || !strings.Contains(err.Error(), "same --join") || !strings.Contains(err.Error(), "--advertise") {
+	advice := fmt.Sprint(err)
+	if !errors.Is(err, membership.ErrInit) || !strings.Contains(advice, "same --join") || !strings.Contains(advice, "--advertise") {
 		t.Errorf("init of production: %v, want a failure with advice", err)
 	}
 	if created, err := staging.Init(t.Context()); err != nil || !created.Created {

@@ -25,7 +25,7 @@ type largeValues struct {
 	log        *zap.Logger
 	names      nodeNames
 	full       func() bool // reports whether the disk is too full to accept more chunks
-	boot       uint64
+	boot       uint64      // random, so that the uploads of this process differ from earlier ones
 	lastUpload atomic.Uint64
 
 	mu           sync.Mutex
@@ -33,8 +33,8 @@ type largeValues struct {
 	arrived      map[store.NodeID]*chunkGroup // see receive
 	dropQueue    []store.Upload
 	dropOverflow sync.Once // logs that dropQueue was full
-	dropping     bool
-	dropPauses   int // number of pauseDrops calls not yet resumed
+	dropping     bool      // dropAll is running
+	dropPauses   int       // number of pauseDrops calls not yet resumed
 	held         map[store.Upload]*hold
 	beingDropped store.Upload
 	dropDone     *sync.Cond // signaled when beingDropped or dropping changes
@@ -51,9 +51,15 @@ var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 const maxExpected = 64 * gossip.MaxPieces
 
 func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeValues, error) {
-	l := &largeValues{Staging: s, full: func() bool { return false }, log: log, names: names, boot: rand.Uint64()}
-	l.arrived = map[store.NodeID]*chunkGroup{}
-	l.held = map[store.Upload]*hold{}
+	l := &largeValues{
+		Staging: s,
+		log:     log,
+		names:   names,
+		full:    func() bool { return false },
+		boot:    rand.Uint64(),
+		arrived: map[store.NodeID]*chunkGroup{},
+		held:    map[store.Upload]*hold{},
+	}
 	l.dropDone = sync.NewCond(&l.mu)
 	return l, s.Sweep()
 }
@@ -100,6 +106,7 @@ func (l *largeValues) NewUpload() store.Upload {
 	return store.Upload{Boot: l.boot, Number: l.lastUpload.Add(1)}
 }
 
+// expectFetched notes which chunks the outgoing messages request, because only those are accepted from peers.
 func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 	for _, e := range envelopes {
 		fetch, ok := e.Message.(*gossip.Fetch)
@@ -132,6 +139,7 @@ func (l *largeValues) cancelDrop(u store.Upload) {
 	}
 }
 
+// readChunk returns c with its data, or marked as missing if the data is gone or damaged.
 func (l *largeValues) readChunk(c *gossip.Chunk) *gossip.Chunk {
 	if c.IsProbe() {
 		return c
@@ -174,7 +182,8 @@ func (l *largeValues) receive(from store.NodeID, m gossip.Message) []gossip.Mess
 	}
 	group.chunks = append(group.chunks, c)
 	group.bytes += len(c.Data)
-	if group.bytes < maxGroupBytes && len(group.chunks) < gossip.MaxPieces && l.keepGroup(from, group) {
+	hasRoom := group.bytes < maxGroupBytes && len(group.chunks) < gossip.MaxPieces
+	if hasRoom && l.keepGroup(from, group) {
 		return nil
 	}
 	return l.stageGroup(from, group)
@@ -261,22 +270,23 @@ func (l *largeValues) takeExpected(p gossip.Piece) bool {
 // at the next start, because waiting for room would stop the node's loop.
 const maxDropQueue = 1 << 18
 
-func (l *largeValues) drop(us []store.Upload) {
-	if len(us) == 0 {
+// drop deletes uploads in the background.
+func (l *largeValues) drop(uploads []store.Upload) {
+	if len(uploads) == 0 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	fit := min(len(us), maxDropQueue-len(l.dropQueue))
-	l.dropQueue = append(l.dropQueue, us[:fit]...)
-	if fit < len(us) {
+	fit := min(len(uploads), maxDropQueue-len(l.dropQueue))
+	l.dropQueue = append(l.dropQueue, uploads[:fit]...)
+	if fit < len(uploads) {
 		l.dropOverflow.Do(func() {
 			l.log.Warn("too many large values wait for their removal; restart the node to free their disk space")
 		})
 	}
 	// Stop expecting the chunks of these uploads. A chunk that was stored after
 	// its upload had been dropped would stay on disk.
-	l.expected = slices.DeleteFunc(l.expected, func(p gossip.Piece) bool { return slices.Contains(us, p.Upload) })
+	l.expected = slices.DeleteFunc(l.expected, func(p gossip.Piece) bool { return slices.Contains(uploads, p.Upload) })
 	l.startDropping()
 }
 
@@ -320,7 +330,8 @@ func (l *largeValues) Hold(u store.Upload) (release func()) {
 	return func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if h.readers--; h.readers > 0 {
+		h.readers--
+		if h.readers > 0 {
 			return
 		}
 		delete(l.held, u)
@@ -354,6 +365,7 @@ func (l *largeValues) dropAll() {
 	l.dropDone.Broadcast()
 }
 
+// close waits for the drops that are running.
 func (l *largeValues) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

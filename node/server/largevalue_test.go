@@ -191,7 +191,8 @@ func TestChunkGroupsAreBounded(t *testing.T) {
 				}
 			}
 			if disk.unsynced[u] || disk.syncs != 2 || len(l.arrived) > 0 {
-				t.Errorf("%d syncs left %v unsynced and %d groups waiting, want 2 syncs and nothing left", disk.syncs, disk.unsynced, len(l.arrived))
+				t.Errorf("%d syncs left %v unsynced and %d groups waiting, want 2 syncs and nothing left",
+					disk.syncs, disk.unsynced, len(l.arrived))
 			}
 		})
 	}
@@ -207,7 +208,7 @@ func TestWaitingGroupsAreBounded(t *testing.T) {
 	for i := range maxGroups + 1 {
 		passed := l.receive(store.NodeID(rune('A'+i)), &gossip.Chunk{Missing: true})
 		if waits := len(passed) == 0; waits != (i < maxGroups) {
-			t.Errorf("the chunk of peer %d waits: %v, want that for the first %d peers", i, waits, maxGroups)
+			t.Errorf("the chunk of peer %d waits: %v, want only those of the first %d peers to wait", i, waits, maxGroups)
 		}
 	}
 }

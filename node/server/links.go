@@ -81,8 +81,12 @@ func (h *linkHistory) observe(now time.Duration, peers []gossip.Link, written ui
 			link.Backlog.Snapshots++
 		}
 	}
-	busiest := peers[max(0, slices.IndexFunc(peers, func(p gossip.Link) bool { return p.Peer == h.busiest }))]
-	link.Window, link.QueueDelay = busiest.Window, seconds(busiest.QueueDelay)
+	busiest := peers[0]
+	if i := slices.IndexFunc(peers, func(p gossip.Link) bool { return p.Peer == h.busiest }); i >= 0 {
+		busiest = peers[i]
+	}
+	link.Window = busiest.Window
+	link.QueueDelay = seconds(busiest.QueueDelay)
 
 	h.addSample(now, delivered, written)
 	link.DeliveryRate, link.WriteRate = h.rates()

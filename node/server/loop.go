@@ -91,6 +91,7 @@ type call struct {
 	done    chan struct{}
 }
 
+// A replySlot is the place of one ticket's reply in call.replies.
 type replySlot struct {
 	call  *call
 	index int
@@ -165,6 +166,7 @@ func (l *loop) stepDuration() time.Duration {
 func (l *loop) step() error {
 	l.stepStart.Store(new(time.Now()))
 	defer l.stepStart.Store(nil)
+
 	l.items = l.inbox.take(l.items, maxStepBytes)
 	now := l.clock.Read()
 	l.inputs = append(l.inputs[:0], node.DiskSpace{Full: l.diskFull(now)})
@@ -177,11 +179,13 @@ func (l *loop) step() error {
 	if tickets := l.abandonedTickets(); len(tickets) > 0 {
 		l.inputs = append(l.inputs, node.Abandoned{Tickets: tickets})
 	}
+
 	out, err := l.node.Step(now, l.inputs)
 	clear(l.inputs)
 	if err != nil {
 		return fmt.Errorf("step: %w", err)
 	}
+
 	// Publish the view before the replies, so that a client can read a write as
 	// soon as it is acknowledged.
 	if out.ReadView != nil {
@@ -229,7 +233,8 @@ func (l *loop) reply(replies []node.Reply) {
 			continue
 		}
 		if i := slices.IndexFunc(c.replies, func(r node.Reply) bool { return r.Err != nil }); i >= 0 {
-			c.replies, c.err = c.replies[:i], c.replies[i].Err
+			c.err = c.replies[i].Err
+			c.replies = c.replies[:i]
 		}
 		l.complete(c)
 	}
@@ -263,6 +268,7 @@ func (l *loop) end(err error) {
 	l.readViews.close()
 	l.inbox.closeWrites(err)
 	l.inbox.closeQueue(&l.inbox.peers, err)
+
 	l.items = l.inbox.take(l.items, math.MaxInt64)
 	open := make(map[*call]bool)
 	for _, it := range l.items {
@@ -345,6 +351,7 @@ func (l *loop) dropUploads(ws []node.Write) {
 	}
 }
 
+// nextBatch returns the number and the size of the leading writes that fit into one step.
 func nextBatch(ws []node.Write) (n int, size int64) {
 	for n < len(ws) {
 		s := writeSize(ws[n])

@@ -22,9 +22,12 @@ import (
 	"hearsay/store"
 )
 
-// A fake is a replica that records its steps. It asks for steps only if every
+// forever is a value of fakeNode.hold that no test outlasts.
+const forever = 1 << 20
+
+// A fakeNode is a replica that records its steps. It asks for steps only if every
 // is set.
-type fake struct {
+type fakeNode struct {
 	t        *testing.T
 	accepted int
 	steps    [][]node.Write
@@ -43,8 +46,11 @@ type fake struct {
 	ticks []time.Duration
 }
 
-func (f *fake) Step(now clock.Reading, inputs []node.Input) (node.Output, error) {
-	out := node.Output{ReadView: &node.ReadView{Entries: &testSnapshot{t: f.t}}, Messages: []gossip.Envelope{{To: "peer", Message: &gossip.Status{}}}}
+func (f *fakeNode) Step(now clock.Reading, inputs []node.Input) (node.Output, error) {
+	out := node.Output{
+		ReadView: &node.ReadView{Entries: &testSnapshot{t: f.t}},
+		Messages: []gossip.Envelope{{To: "peer", Message: &gossip.Status{}}},
+	}
 	var written []node.Write
 	for _, in := range inputs {
 		switch in := in.(type) {
@@ -74,19 +80,21 @@ func (f *fake) Step(now clock.Reading, inputs []node.Input) (node.Output, error)
 		f.hold--
 		return out, nil
 	}
-	out.Replies, f.held = f.held, nil
+	out.Replies = f.held
+	f.held = nil
 	return out, nil
 }
 
-// write replies to the writes of r, and returns the accepted ones.
-func (f *fake) write(r node.WriteRequest, out *node.Output) []node.Write {
+// write replies to the writes of r, and returns all of them.
+func (f *fakeNode) write(r node.WriteRequest, out *node.Output) []node.Write {
 	var refusal error
 	for i, w := range r.Writes {
 		reply := node.Reply{Ticket: r.Ticket + node.Ticket(i)}
 		if f.reject != nil && refusal == nil {
 			refusal = f.reject(w)
 		}
-		if reply.Err = refusal; refusal != nil && w.Manifest != nil {
+		reply.Err = refusal
+		if refusal != nil && w.Manifest != nil {
 			out.Drop = append(out.Drop, w.Manifest.Upload)
 		}
 		if refusal == nil {
@@ -100,16 +108,28 @@ func (f *fake) write(r node.WriteRequest, out *node.Output) []node.Write {
 	return r.Writes
 }
 
-func (f *fake) NextStep() time.Duration {
+func (f *fakeNode) NextStep() time.Duration {
 	if f.every == 0 {
 		return 1000 * time.Hour
 	}
 	return f.next
 }
 
-func newTestLoop(t *testing.T, f *fake) *loop {
+func newTestLoop(t *testing.T, f *fakeNode) *loop {
 	f.t = t
-	return newLoop(f, NewSystemClock(), noClosingError(t), limit{100, 8 << 20}, limit{100, 8 << 20})
+	queue := limit{count: 100, bytes: 8 << 20}
+	return newLoop(f, NewSystemClock(), newTestViews(t), queue, queue)
+}
+
+// pauseCommits makes each commit of f send to entered, and then wait for a value from leave.
+func (f *fakeNode) pauseCommits() (entered, leave chan struct{}) {
+	entered, leave = make(chan struct{}), make(chan struct{})
+	f.commit = func() error {
+		entered <- struct{}{}
+		<-leave
+		return nil
+	}
+	return entered, leave
 }
 
 // start runs l until the test ends.
@@ -122,8 +142,8 @@ func start(t *testing.T, l *loop) {
 			l.halt(true)
 		}
 		<-l.readViews.drained
-		for _, clients := range []*queueLimit{&l.inbox.clients, &l.inbox.bulk, &l.inbox.peers} {
-			if left := l.inbox.status("", clients); left != (client.Queue{}) {
+		for _, queue := range []*queueLimit{&l.inbox.clients, &l.inbox.bulk, &l.inbox.peers} {
+			if left := l.inbox.status("", queue); left != (client.Queue{}) {
 				t.Errorf("a queue ends with %+v, want it empty", left)
 			}
 		}
@@ -136,8 +156,8 @@ func put(name string, size int) node.Write {
 
 func TestLoopWritesShareAStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var entered, leave = make(chan struct{}), make(chan struct{})
-		f := &fake{commit: func() error { entered <- struct{}{}; <-leave; return nil }}
+		f := &fakeNode{}
+		entered, leave := f.pauseCommits()
 		l := newTestLoop(t, f)
 		start(t, l)
 		write := func(name string) {
@@ -176,7 +196,7 @@ func TestLoopWriteSizes(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := &fake{}
+				f := &fakeNode{}
 				l := newTestLoop(t, f)
 				start(t, l)
 				replies, err := l.write(t.Context(), tt.ws, time.Second)
@@ -206,7 +226,7 @@ func TestLoopWriteSizes(t *testing.T) {
 func TestLoopRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
-		f := &fake{reject: func(w node.Write) error {
+		f := &fakeNode{reject: func(w node.Write) error {
 			if w.Key.Name == "bad" {
 				return refused
 			}
@@ -236,7 +256,7 @@ func TestLoopRefusal(t *testing.T) {
 func TestLoopRefusalInAReply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
-		l := newTestLoop(t, &fake{rejectLate: func(w node.Write) error {
+		l := newTestLoop(t, &fakeNode{rejectLate: func(w node.Write) error {
 			if w.Manifest != nil {
 				return refused
 			}
@@ -244,7 +264,7 @@ func TestLoopRefusalInAReply(t *testing.T) {
 		}})
 		l.drop = func(us []store.Upload) {
 			if len(us) > 0 {
-				t.Errorf("drops %v, which is the node's to drop", us)
+				t.Errorf("the loop drops %v, want it to leave that to the node", us)
 			}
 		}
 		start(t, l)
@@ -257,7 +277,7 @@ func TestLoopRefusalInAReply(t *testing.T) {
 
 func TestLoopReplyComesStepsLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{hold: 3, every: time.Second}
+		f := &fakeNode{hold: 3, every: time.Second}
 		l := newTestLoop(t, f)
 		start(t, l)
 		begun := time.Now()
@@ -265,14 +285,14 @@ func TestLoopReplyComesStepsLater(t *testing.T) {
 			t.Fatal(err)
 		}
 		if waited := time.Since(begun); waited < time.Second {
-			t.Errorf("answered after %v, want when the node replied, steps later", waited)
+			t.Errorf("write returned after %v, want it to wait at least 1s for the node's reply", waited)
 		}
 	})
 }
 
 func TestLoopUnansweredWritesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{hold: 1 << 20}
+		f := &fakeNode{hold: forever}
 		l := newTestLoop(t, f)
 		l.inbox.clients.limit.count = 2
 		start(t, l)
@@ -292,7 +312,7 @@ func TestLoopUnansweredWritesAreBounded(t *testing.T) {
 // queue's size in bytes.
 func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{hold: 1 << 20}
+		f := &fakeNode{hold: forever}
 		l := newTestLoop(t, f)
 		w := put("a", 1000)
 		l.inbox.clients.limit.bytes = writeSize(w)
@@ -309,7 +329,7 @@ func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 
 func TestLoopWriterGoesAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{hold: 2, every: time.Minute}
+		f := &fakeNode{hold: 2, every: time.Minute}
 		l := newTestLoop(t, f)
 		f.next = time.Minute
 		start(t, l)
@@ -323,12 +343,12 @@ func TestLoopWriterGoesAway(t *testing.T) {
 			t.Errorf("the node was told %q, want %q", f.calls, want)
 		}
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 1 {
-			t.Errorf("%d writes hold room, want the abandoned one to until the node replies", held.Count)
+			t.Errorf("the queue counts %d writes, want the abandoned one until the node replies", held.Count)
 		}
 		time.Sleep(2 * time.Minute) // virtual time: the reply comes
 		synctest.Wait()
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 0 {
-			t.Errorf("%d writes hold room after the reply, want 0", held.Count)
+			t.Errorf("the queue counts %d writes after the reply, want 0", held.Count)
 		}
 	})
 }
@@ -338,15 +358,18 @@ func TestLoopWriterGoesAway(t *testing.T) {
 func TestLoopDropsRejectedUploads(t *testing.T) {
 	for _, patience := range []time.Duration{time.Hour, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			f := &fake{reject: func(w node.Write) error {
-				if w.Manifest != nil {
-					return errors.New("refused")
-				}
-				return nil
-			}, commit: func() error {
-				time.Sleep(time.Minute) // virtual time
-				return nil
-			}}
+			f := &fakeNode{
+				reject: func(w node.Write) error {
+					if w.Manifest != nil {
+						return errors.New("refused")
+					}
+					return nil
+				},
+				commit: func() error {
+					time.Sleep(time.Minute) // virtual time
+					return nil
+				},
+			}
 			l := newTestLoop(t, f)
 			var mu sync.Mutex
 			var dropped []store.Upload
@@ -375,11 +398,11 @@ func TestLoopDropsRejectedUploads(t *testing.T) {
 	}
 }
 
-func TestLoopFlushFails(t *testing.T) {
+func TestLoopCommitFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("no space left")
 		entered, leave := make(chan struct{}), make(chan struct{})
-		f := &fake{hold: 1 << 20}
+		f := &fakeNode{hold: forever}
 		l := newTestLoop(t, f)
 		start(t, l)
 		results := make(chan error, 10)
@@ -392,7 +415,11 @@ func TestLoopFlushFails(t *testing.T) {
 		}
 		go write() // accepted in an earlier step, never answered
 		synctest.Wait()
-		f.commit = func() error { close(entered); <-leave; return broken }
+		f.commit = func() error {
+			close(entered)
+			<-leave
+			return broken
+		}
 		go write() // in the step that fails
 		<-entered
 		go write() // waits for the next step
@@ -420,7 +447,7 @@ func TestLoopFlushFails(t *testing.T) {
 
 func TestLoopEndsWithWritesWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newTestLoop(t, &fake{hold: 1 << 20})
+		l := newTestLoop(t, &fakeNode{hold: forever})
 		l.inbox.clients.limit.count = 1
 		start(t, l)
 		results := make(chan error)
@@ -445,26 +472,29 @@ func TestLoopEndsWithWritesWaiting(t *testing.T) {
 
 func TestLoopTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{every: 10 * time.Millisecond}
+		f := &fakeNode{every: 10 * time.Millisecond}
 		l := newTestLoop(t, f)
 		start(t, l)
 		time.Sleep(time.Second) // virtual time
 		synctest.Wait()
 		if got := len(f.ticks); got != 101 {
-			t.Errorf("%d ticks in a second at one in 10ms, want 101", got)
+			t.Errorf("%d steps in a second with one every 10ms, want 101", got)
 		}
 	})
 }
 
 func TestLoopOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{}
+		f := &fakeNode{}
 		l := newTestLoop(t, f)
-		flushed, seen := 0, 0
-		f.commit = func() error { flushed++; return nil }
+		committed, sent := 0, 0
+		f.commit = func() error {
+			committed++
+			return nil
+		}
 		l.send = func(envs []gossip.Envelope) {
-			seen++
-			if flushed != seen || len(f.steps) != seen {
+			sent++
+			if committed != sent || len(f.steps) != sent {
 				t.Error("messages were sent before their step was committed")
 			}
 			if l.readViews.acquire() == nil {
@@ -481,7 +511,7 @@ func TestLoopOrder(t *testing.T) {
 		if got, want := fmt.Sprint(f.calls), "[p up p: *gossip.Pull p down]"; got != want {
 			t.Errorf("the node got %s, want %s", got, want)
 		}
-		if seen == 0 {
+		if sent == 0 {
 			t.Error("no messages were sent")
 		}
 	})
@@ -489,15 +519,18 @@ func TestLoopOrder(t *testing.T) {
 
 func TestLoopPeersWaitForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		entered, leave := make(chan struct{}), make(chan struct{})
-		f := &fake{commit: func() error { entered <- struct{}{}; <-leave; return nil }}
+		f := &fakeNode{}
+		entered, leave := f.pauseCommits()
 		l := newTestLoop(t, f)
-		l.inbox.peers.limit = limit{100, 1000}
+		l.inbox.peers.limit = limit{count: 100, bytes: 1000}
 		start(t, l)
 		go l.enqueue(node.Received{From: "p", Message: &gossip.Pull{}}, 1000)
 		<-entered
 		passed := make(chan struct{})
-		go func() { l.enqueue(node.Received{From: "q", Message: &gossip.Pull{}}, 1); close(passed) }()
+		go func() {
+			l.enqueue(node.Received{From: "q", Message: &gossip.Pull{}}, 1)
+			close(passed)
+		}()
 		synctest.Wait()
 		select {
 		case <-passed:
@@ -515,7 +548,7 @@ func TestLoopPeersWaitForRoom(t *testing.T) {
 }
 
 func TestLoopRemovesAbandonedWritesFromTheQueue(t *testing.T) {
-	l := newTestLoop(t, &fake{})
+	l := newTestLoop(t, &fakeNode{})
 	dropped := 0
 	l.drop = func(us []store.Upload) { dropped += len(us) }
 	ctx, cancel := context.WithCancel(t.Context())
@@ -530,7 +563,7 @@ func TestLoopRemovesAbandonedWritesFromTheQueue(t *testing.T) {
 // The fake keeps every write and never replies, so the call stays too.
 func TestLoopRetainsNoMemoryOfARequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newTestLoop(t, &fake{hold: 1 << 20})
+		l := newTestLoop(t, &fakeNode{hold: forever})
 		start(t, l)
 		request := make([]byte, 32<<10)
 		retained := weak.Make(&request[0])
@@ -550,7 +583,7 @@ func TestLoopRetainsNoMemoryOfARequest(t *testing.T) {
 
 func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fake{}
+		f := &fakeNode{}
 		l := newTestLoop(t, f)
 		pair := func(size int) []node.Write {
 			half := put("k", size/2-int(writeSize(put("k", 0))))

@@ -42,8 +42,8 @@ func (c counts) snapshot() map[string]uint64 {
 	return s
 }
 
-// metrics has the node's registry, and the metrics that are updated as things
-// happen. The collector computes all others at each scrape.
+// metrics has the node's registry, and the metrics that are updated with each step,
+// request or write. The collector computes all others at each scrape.
 type metrics struct {
 	registry   *prometheus.Registry
 	steps      prometheus.Histogram
@@ -58,31 +58,31 @@ type metrics struct {
 func newMetrics(s *Server) *metrics {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(newCollector(s), collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	add := promauto.With(registry)
+	factory := promauto.With(registry)
 	m := &metrics{
 		registry: registry,
-		steps: add.NewHistogram(prometheus.HistogramOpts{
+		steps: factory.NewHistogram(prometheus.HistogramOpts{
 			Name:    "hearsay_step_seconds",
 			Help:    "Duration of a node's step, including its commit.",
 			Buckets: prometheus.ExponentialBuckets(50e-6, 2, 16),
 		}),
-		inputs: add.NewCounter(prometheus.CounterOpts{
+		inputs: factory.NewCounter(prometheus.CounterOpts{
 			Name: "hearsay_step_inputs_total",
 			Help: "Inputs processed in steps.",
 		}),
-		syncs: add.NewHistogram(prometheus.HistogramOpts{
+		syncs: factory.NewHistogram(prometheus.HistogramOpts{
 			Name:    "hearsay_fsync_seconds",
 			Help:    "Time to write a commit to the write-ahead log and sync it.",
 			Buckets: []float64{.00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 		}),
-		requests: add.NewHistogramVec(prometheus.HistogramOpts{
+		requests: factory.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "hearsay_http_request_duration_seconds",
 			Help:    "Duration of client requests. Use its count for request and error rates.",
 			Buckets: []float64{.00025, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 		}, []string{"api", "method", "code"}),
-		visibility: newVisibility(add),
+		visibility: newVisibility(factory),
 	}
-	writes := add.NewCounterVec(prometheus.CounterOpts{
+	writes := factory.NewCounterVec(prometheus.CounterOpts{
 		Name: "hearsay_writes_total",
 		Help: "Writes that this node has acknowledged, by the level that they reached.",
 	}, []string{"level"})
@@ -138,9 +138,9 @@ type arrivedWrite struct {
 // own. Further regions, and writers whose region is unknown, share one.
 const maxSourceRegions = 32
 
-func newVisibility(add promauto.Factory) *visibility {
+func newVisibility(factory promauto.Factory) *visibility {
 	return &visibility{
-		histograms: add.NewHistogramVec(prometheus.HistogramOpts{
+		histograms: factory.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "hearsay_write_visibility_seconds",
 			Help:    "Time from the timestamp of another node's write until it is readable on this node, by the writer's region.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .075, .1, .15, .25, .5, 1, 2.5, 10, 60, 600},
@@ -175,8 +175,8 @@ func (v *visibility) published(wall int64) {
 	for _, w := range v.arrived {
 		seconds := time.Duration(max(wall-w.written, 0)).Seconds() // the writer's clock may be ahead
 		w.histogram.Observe(seconds)
-		v.writes = v.writes + 1
-		v.seconds = v.seconds + seconds
+		v.writes++
+		v.seconds += seconds
 	}
 	v.arrived = v.arrived[:0]
 }

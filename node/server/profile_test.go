@@ -17,8 +17,8 @@ import (
 	"hearsay/store"
 )
 
-// rest sends a request below …/storage/kv. A write waits for all nodes.
-func rest(t *testing.T, s *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
+// callREST sends a request below …/storage/kv. A write waits for all nodes.
+func callREST(t *testing.T, s *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(method, "http://localhost/client/v4/accounts/a/storage/kv"+path, strings.NewReader(body))
 	r.Header.Set("Hearsay-Write", "all")
@@ -31,10 +31,11 @@ func rest(t *testing.T, s *server.Server, wantStatus int, wantProfile, method, p
 	return w
 }
 
-func createNamespace(t *testing.T, s *server.Server) (path string) {
+func createNamespace(t *testing.T, s *server.Server, wantProfile string) (path string) {
 	t.Helper()
 	var created struct{ Result struct{ ID string } }
-	if err := json.NewDecoder(rest(t, s, 200, "fast", "POST", "/namespaces", `{"title":"t"}`).Body).Decode(&created); err != nil {
+	w := callREST(t, s, 200, wantProfile, "POST", "/namespaces", `{"title":"t"}`)
+	if err := json.NewDecoder(w.Body).Decode(&created); err != nil {
 		t.Fatal(err)
 	}
 	return "/namespaces/" + created.Result.ID
@@ -49,19 +50,19 @@ func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 	awaitReady(t, there)
 	awaitReady(t, here)
 
-	ns := createNamespace(t, here)
-	old := rest(t, here, 200, "fast", "PUT", ns+"/values/k", "old").Header().Get("Hearsay-Version")
-	rest(t, there, 200, "fast", "GET", ns+"/values/k", "")
-	rest(t, here, 200, "adversarial", "PUT", ns+"/profile", `{"profile":"adversarial"}`)
-	deleted := rest(t, here, 200, "adversarial", "DELETE", ns+"/values/k", "").Header().Get("Hearsay-Version")
-	rest(t, here, 404, "adversarial", "GET", ns+"/values/k", "")
-	got := rest(t, there, 200, "adversarial", "GET", ns+"/values/k", "")
+	ns := createNamespace(t, here, "fast")
+	old := callREST(t, here, 200, "fast", "PUT", ns+"/values/k", "old").Header().Get("Hearsay-Version")
+	callREST(t, there, 200, "fast", "GET", ns+"/values/k", "")
+	callREST(t, here, 200, "adversarial", "PUT", ns+"/profile", `{"profile":"adversarial"}`)
+	deleted := callREST(t, here, 200, "adversarial", "DELETE", ns+"/values/k", "").Header().Get("Hearsay-Version")
+	callREST(t, here, 404, "adversarial", "GET", ns+"/values/k", "")
+	got := callREST(t, there, 200, "adversarial", "GET", ns+"/values/k", "")
 	want := url.Values{"key": {"k"}, "shown": {old}, "held": {deleted}}.Encode()
 	if hidden := got.Header().Get("Hearsay-Hidden"); got.Body.String() != "old" || hidden != want {
 		t.Errorf("got %q, Hearsay-Hidden %q; want old, %q", got.Body, hidden, want)
 	}
 
-	rest(t, there, 200, "adversarial", "PUT", ns+"/values/k", "old, changed")
+	callREST(t, there, 200, "adversarial", "PUT", ns+"/values/k", "old, changed")
 	v := there.View()
 	defer v.Close()
 	if lost := v.ReadView.Conflicts; len(lost) != 1 || lost[0].Loser.String() != deleted {
@@ -79,29 +80,25 @@ func TestListLagsInTheOnlyRegion(t *testing.T) {
 		return srv
 	}
 	first := start()
-	var created struct{ Result struct{ ID string } }
-	if err := json.NewDecoder(rest(t, first, 200, "adversarial", "POST", "/namespaces", `{"title":"t"}`).Body).Decode(&created); err != nil {
-		t.Fatal(err)
-	}
-	ns := "/namespaces/" + created.Result.ID
+	ns := createNamespace(t, first, "adversarial")
 	wantLag := func(s *server.Server, key string) {
 		t.Helper()
-		rest(t, s, 200, "adversarial", "GET", ns+"/values/"+key, "")
-		got := rest(t, s, 200, "adversarial", "GET", ns+"/keys?prefix="+key, "")
+		callREST(t, s, 200, "adversarial", "GET", ns+"/values/"+key, "")
+		got := callREST(t, s, 200, "adversarial", "GET", ns+"/keys?prefix="+key, "")
 		if mark := got.Header().Get("Hearsay-Consistency"); !strings.Contains(got.Body.String(), `"result":[]`) || mark != "stale" {
 			t.Errorf("%s lists %s as %q, want no key and stale", s.Identity().Name, got.Body, mark)
 		}
 	}
-	rest(t, first, 200, "adversarial", "PUT", ns+"/values/alone", "v")
+	callREST(t, first, 200, "adversarial", "PUT", ns+"/values/alone", "v")
 	wantLag(first, "alone")
 
 	second := start(first.PeerAddr())
 	await(t, "the namespace to reach the second node", func() bool {
 		v := second.View()
 		defer v.Close()
-		return v.CheckNamespace(created.Result.ID) == nil
+		return v.CheckNamespace(strings.TrimPrefix(ns, "/namespaces/")) == nil
 	})
-	rest(t, second, 200, "adversarial", "PUT", ns+"/values/joined", "v")
+	callREST(t, second, 200, "adversarial", "PUT", ns+"/values/joined", "v")
 	wantLag(second, "joined")
 	wantLag(first, "joined")
 }
@@ -110,12 +107,12 @@ func TestProfileSettings(t *testing.T) {
 	cfg := config(t.TempDir())
 	s := open(t, cfg)
 	awaitReady(t, s)
-	ns := createNamespace(t, s)
-	rest(t, s, 400, "fast", "PUT", ns+"/profile", `{"profile":"slow"}`)
-	rest(t, s, 404, "fast", "PUT", "/namespaces/cluster/profile", `{"profile":"adversarial"}`)
-	rest(t, s, 200, "workers-kv", "PUT", "/profile", `{"profile":"workers-kv"}`)
-	rest(t, s, 200, "workers-kv", "PUT", ns+"/bulk", `[{"key":"k","value":"1"},{"key":"k","value":"2"}]`)
-	rest(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
+	ns := createNamespace(t, s, "fast")
+	callREST(t, s, 400, "fast", "PUT", ns+"/profile", `{"profile":"slow"}`)
+	callREST(t, s, 404, "fast", "PUT", "/namespaces/cluster/profile", `{"profile":"adversarial"}`)
+	callREST(t, s, 200, "workers-kv", "PUT", "/profile", `{"profile":"workers-kv"}`)
+	callREST(t, s, 200, "workers-kv", "PUT", ns+"/bulk", `[{"key":"k","value":"1"},{"key":"k","value":"2"}]`)
+	callREST(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -123,13 +120,13 @@ func TestProfileSettings(t *testing.T) {
 	cfg.Profile.Default = profile.Adversarial
 	s = open(t, cfg)
 	awaitReady(t, s)
-	rest(t, s, 200, "fast", "GET", ns+"/profile", "")
-	rest(t, s, 200, "workers-kv", "DELETE", ns+"/profile", "")
-	rest(t, s, 200, "adversarial", "DELETE", "/profile", "")
+	callREST(t, s, 200, "fast", "GET", ns+"/profile", "")
+	callREST(t, s, 200, "workers-kv", "DELETE", ns+"/profile", "")
+	callREST(t, s, 200, "adversarial", "DELETE", "/profile", "")
 
-	rest(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
-	rest(t, s, 200, "fast", "DELETE", ns, "")
-	rest(t, s, 404, "adversarial", "GET", ns+"/profile", "")
+	callREST(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
+	callREST(t, s, 200, "fast", "DELETE", ns, "")
+	callREST(t, s, 404, "adversarial", "GET", ns+"/profile", "")
 }
 
 func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
@@ -138,14 +135,14 @@ func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
 	cfg.Log = zap.New(core)
 	s := open(t, cfg)
 	awaitReady(t, s)
-	ns := createNamespace(t, s)
+	ns := createNamespace(t, s, "fast")
 	const keys = profile.MaxBytes / store.MaxInline // with their overhead, these exceed the limit
 	var pairs []string
 	for i := range keys {
 		pairs = append(pairs, fmt.Sprintf(`{"key":"%d","value":"%s"}`, i, strings.Repeat("x", store.MaxInline)))
 	}
-	rest(t, s, 200, "fast", "PUT", ns+"/bulk", "["+strings.Join(pairs, ",")+"]")
-	rest(t, s, 200, "workers-kv", "PUT", ns+"/profile", `{"profile":"workers-kv"}`)
+	callREST(t, s, 200, "fast", "PUT", ns+"/bulk", "["+strings.Join(pairs, ",")+"]")
+	callREST(t, s, 200, "workers-kv", "PUT", ns+"/profile", `{"profile":"workers-kv"}`)
 	for i := range keys {
 		r := httptest.NewRequest("GET", fmt.Sprintf("http://localhost/%d?cache_ttl=86400", i), nil)
 		r.Header.Set("X-KV-Namespace", "t")

@@ -46,29 +46,37 @@ func (s *Server) refreshProgress(n *node.Node) {
 		return
 	}
 	s.status.progressDue = now + progressInterval
+
 	old := s.status.progress.Load()
 	if old == nil {
 		old = &progress{catchUp: newCatchUp(now)}
 	}
 	p := &progress{
-		Progress: n.Progress(), clockOffset: n.ClockOffset(reading), catchUp: old.catchUp, latest: s.status.latest,
-		lags: make(map[store.NodeID]gossip.PeerLag), unreachable: make(map[store.NodeID]time.Duration),
+		Progress:    n.Progress(),
+		clockOffset: n.ClockOffset(reading),
+		lags:        make(map[store.NodeID]gossip.PeerLag),
+		unreachable: make(map[store.NodeID]time.Duration),
+		catchUp:     old.catchUp,
+		latest:      s.status.latest,
+		boundWarned: old.boundWarned,
 	}
 	if p.Epoch != old.Epoch {
 		for _, m := range n.Epoch().Members {
 			s.names.add(gossip.Peer{ID: m.Node, Region: m.Region, Name: m.Name})
 		}
 	}
+
 	// The latency is only known once the node has measured it, so the check cannot be made at startup.
-	p.boundWarned = old.boundWarned
 	if !p.boundWarned {
 		if warning := s.cfg.Node.BoundWarning(n.Layout()); warning != "" {
 			s.cfg.Log.Warn(warning)
 			p.boundWarned = true
 		}
 	}
+
 	p.regionLinks = s.status.links.observe(now, p.Links, p.WrittenBytes, s.names)
 	logSaturation(s.log, old.regionLinks, p.regionLinks)
+
 	lags := n.PeerLags()
 	for _, lag := range lags {
 		p.lags[lag.Peer] = lag
@@ -93,6 +101,7 @@ func (s *Server) refreshProgress(n *node.Node) {
 			p.unreachable[m.Node] = now
 		}
 	}
+
 	if p.member {
 		p.catchUp.observe(now, lags)
 	} else {
@@ -117,7 +126,7 @@ func (p *progress) isolatedFor(now time.Duration) time.Duration {
 	if others == 0 || len(p.unreachable) < others {
 		return 0
 	}
-	var last time.Duration = math.MinInt64
+	last := time.Duration(math.MinInt64)
 	for _, since := range p.unreachable {
 		last = max(last, since)
 	}

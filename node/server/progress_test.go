@@ -27,14 +27,15 @@ func TestCatchUpLastsWhileTheBacklogShrinks(t *testing.T) {
 		{gossip.PeerLag{Known: true}, 2},
 		{gossip.PeerLag{Known: true, MissingHere: 3}, 2}, // new writes are not a backlog
 	} {
-		if c.observe(time.Duration(i), []gossip.PeerLag{step.lag}); c.advancedAt != step.want {
+		c.observe(time.Duration(i), []gossip.PeerLag{step.lag})
+		if c.advancedAt != step.want {
 			t.Errorf("after step %d the wait counts from step %d, want %d", i, c.advancedAt, step.want)
 		}
 	}
 }
 
 // eventually waits until ok returns true.
-func eventually(t *testing.T, what string, ok func() bool) {
+func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	for end, tick := time.Now().Add(2*time.Minute), time.Tick(2*time.Millisecond); !ok(); <-tick {
 		if time.Now().After(end) {
@@ -44,7 +45,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 // loneConfig returns the config of the only node of a cluster.
-func loneConfig(t *testing.T) Config {
+func loneConfig(t testing.TB) Config {
 	t.Helper()
 	cfg := DefaultConfig()
 	cfg.Dir = t.TempDir()
@@ -52,6 +53,18 @@ func loneConfig(t *testing.T) Config {
 	cfg.Region = "here"
 	cfg.Node.Bootstrap = true
 	return cfg
+}
+
+// openReady runs a node until the test ends, and waits until it is ready.
+func openReady(t testing.TB, cfg Config) *Server {
+	t.Helper()
+	s, err := Open(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { s.Close() })
+	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+	return s
 }
 
 func TestStalledDiskAcceptsNoWrites(t *testing.T) {
@@ -64,11 +77,7 @@ func TestStalledDiskAcceptsNoWrites(t *testing.T) {
 		}
 		return nil
 	}))
-	s, err := Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+	s := openReady(t, cfg)
 	s.status.stallLimit = 200 * time.Millisecond
 	stall.Store(true)
 	written := make(chan error, 1)

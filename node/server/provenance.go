@@ -30,6 +30,7 @@ func (s *Server) Provenance(ns api.Namespace, key string) (client.Provenance, er
 	if p := s.profiles.Of(id); p != profile.Fast {
 		result.Profile = p.String()
 	}
+
 	e, err := v.ReadView.Entries.Get(store.Key{Namespace: id, Name: key})
 	switch {
 	case errors.Is(err, store.ErrNotFound):
@@ -68,13 +69,16 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 	for i, r := range e.Context.Versions {
 		held.Replaced[i] = s.describeWrite(r)
 	}
+
 	if e.Version.Origin.Node == s.identity.Node {
 		held.Path = client.WrittenHere
 		held.Arrived = held.Write.At
 		return held
 	}
 	if a, known := s.arrivals.Get(e.Key); known && a.Version == e.Version {
-		held.Path, held.OutOfOrder, held.From = string(a.Via.Path), a.Via.OutOfOrder, s.names.label(a.Via.From)
+		held.Path = string(a.Via.Path)
+		held.OutOfOrder = a.Via.OutOfOrder
+		held.From = s.names.label(a.Via.From)
 		held.Arrived = time.Unix(0, a.Wall).UTC()
 	}
 	return held
@@ -83,8 +87,11 @@ func (s *Server) describeEntry(v *kv.View, e *store.Entry) *client.HeldEntry {
 func (s *Server) describeWrite(v store.Version) client.Write {
 	writer := s.names.lookup(v.Origin.Node)
 	return client.Write{
-		Version: v.String(), Node: writer.ID, Name: writer.Name, Region: writer.Region,
-		At: time.Unix(0, v.Timestamp.Wall).UTC(),
+		Version: v.String(),
+		Node:    writer.ID,
+		Name:    writer.Name,
+		Region:  writer.Region,
+		At:      time.Unix(0, v.Timestamp.Wall).UTC(),
 	}
 }
 
@@ -95,18 +102,20 @@ func (s *Server) Conflicts() []client.Conflict {
 	defer v.Close()
 	titles := make(map[string]string) // by namespace ID
 	conflicts := make([]client.Conflict, len(v.ReadView.Conflicts))
-	for i, l := range v.ReadView.Conflicts {
-		title, known := titles[l.Key.Namespace]
+	for i, c := range v.ReadView.Conflicts {
+		title, known := titles[c.Key.Namespace]
 		if !known {
-			ns, _ := v.Namespace(l.Key.Namespace) // the title is empty if the namespace was deleted
+			ns, _ := v.Namespace(c.Key.Namespace) // the title is empty if the namespace was deleted
 			title = ns.Title
-			titles[l.Key.Namespace] = title
+			titles[c.Key.Namespace] = title
 		}
 		conflicts[i] = client.Conflict{
-			Namespace: l.Key.Namespace, Title: title, Key: l.Key.Name,
-			Loser:    client.Update{Write: s.describeWrite(l.Loser), Excerpt: l.LoserExcerpt},
-			Winner:   client.Update{Write: s.describeWrite(l.Winner), Excerpt: l.WinnerExcerpt},
-			Doubtful: l.Uncertain,
+			Namespace: c.Key.Namespace,
+			Title:     title,
+			Key:       c.Key.Name,
+			Loser:     client.Update{Write: s.describeWrite(c.Loser), Excerpt: c.LoserExcerpt},
+			Winner:    client.Update{Write: s.describeWrite(c.Winner), Excerpt: c.WinnerExcerpt},
+			Doubtful:  c.Uncertain,
 		}
 	}
 	return conflicts

@@ -35,8 +35,8 @@ type readView struct {
 	release func()
 }
 
-func newReadViews(closing func(error)) *readViews {
-	v := &readViews{drained: make(chan struct{}), onCloseError: closing}
+func newReadViews(onCloseError func(error)) *readViews {
+	v := &readViews{drained: make(chan struct{}), onCloseError: onCloseError}
 	v.open.Store(1)
 	return v
 }
@@ -141,8 +141,8 @@ func (v *readView) retain() bool {
 // there is no read view.
 type closedSnapshot struct{ err error }
 
-func (n closedSnapshot) Get(store.Key) (*store.Entry, error) { return nil, n.err }
+func (s closedSnapshot) Get(store.Key) (*store.Entry, error) { return nil, s.err }
 
-func (n closedSnapshot) Scan(_, _ store.Key, _ int) ([]*store.Entry, error) { return nil, n.err }
+func (s closedSnapshot) Scan(_, _ store.Key, _ int) ([]*store.Entry, error) { return nil, s.err }
 
-func (n closedSnapshot) Close() error { return nil }
+func (s closedSnapshot) Close() error { return nil }

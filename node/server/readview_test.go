@@ -36,12 +36,12 @@ func (s *testSnapshot) Close() error {
 	return s.err
 }
 
-func noClosingError(t *testing.T) *readViews {
+func newTestViews(t *testing.T) *readViews {
 	return newReadViews(func(err error) { t.Errorf("closing a snapshot: %v", err) })
 }
 
 func TestReadViewsOneReader(t *testing.T) {
-	views := noClosingError(t)
+	views := newTestViews(t)
 	if got := views.acquire(); got != nil {
 		t.Errorf("acquire before the first view = %v, want nil", got)
 	}
@@ -82,7 +82,7 @@ func TestReadViewsOneReader(t *testing.T) {
 
 func TestReadViewsManyReaders(t *testing.T) {
 	const readers, published = 8, 2000
-	views := noClosingError(t)
+	views := newTestViews(t)
 	all := make([]*testSnapshot, published)
 	for i := range all {
 		all[i] = &testSnapshot{t: t}
@@ -132,7 +132,7 @@ func TestReadViewsReportCloseErrors(t *testing.T) {
 }
 
 func TestReadViewReleasedTooOften(t *testing.T) {
-	views := noClosingError(t)
+	views := newTestViews(t)
 	views.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
 	r := views.acquire()
 	views.close()
@@ -157,14 +157,14 @@ func BenchmarkReadViews(b *testing.B) {
 }
 
 func TestReadViewsSignalEachNewOne(t *testing.T) {
-	views := noClosingError(t)
+	views := newTestViews(t)
 	views.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
 	first := views.viewChanged()
 	views.publish(&node.ReadView{Entries: &testSnapshot{t: t}})
 	select {
 	case <-first:
 	default:
-		t.Error("not signal for a view with equal freshness")
+		t.Error("no signal for a new view")
 	}
 	second := views.viewChanged()
 	views.close()
@@ -174,12 +174,12 @@ func TestReadViewsSignalEachNewOne(t *testing.T) {
 		t.Error("no signal at the end")
 	}
 	if views.viewChanged() != nil {
-		t.Error("after close there is another channel")
+		t.Error("viewChanged returns a channel after close, want nil")
 	}
 }
 
 func TestViewsShareLookupsUntilASystemEntryChanges(t *testing.T) {
-	views := noClosingError(t)
+	views := newTestViews(t)
 	defer views.close()
 	publish := func(systemChanges ...store.Key) *sync.Map {
 		views.publish(&node.ReadView{Entries: &testSnapshot{t: t}, SystemChanges: systemChanges})

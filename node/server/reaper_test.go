@@ -45,7 +45,8 @@ func TestDeletedNamespaceLeavesTheDisks(t *testing.T) {
 		nodes = append(nodes, open(t, cfg))
 		awaitReady(t, nodes[i])
 		cfg.Transport.Bind = nodes[i].PeerAddr()
-		configs, seeds = append(configs, cfg), append(seeds, nodes[i].PeerAddr())
+		configs = append(configs, cfg)
+		seeds = append(seeds, nodes[i].PeerAddr())
 	}
 	request := func(plan func(*kv.View) ([]node.Write, error)) {
 		v := nodes[0].View()

@@ -52,5 +52,5 @@ func (s *Server) Receive(from store.NodeID, m gossip.Message, size int) {
 	}
 }
 
-// bulkReportBytes is what a mark, or a chunk without its data, counts in the inbox.
+// bulkReportBytes is the size that the inbox assumes for a mark, or for a chunk without its data.
 const bulkReportBytes = 128

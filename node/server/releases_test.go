@@ -137,7 +137,7 @@ func readContents(t *testing.T, c *client.Client) map[string]content {
 	contents := map[string]content{}
 	for _, k := range keys {
 		e := noError(c.Get(t.Context(), fixtureNamespace, k.Name))(t)
-		contents[k.Name] = content{e.Value, e.Metadata, k.Expiration}
+		contents[k.Name] = content{Value: e.Value, Metadata: e.Metadata, Expiration: k.Expiration}
 	}
 	return contents
 }
@@ -153,7 +153,8 @@ func checkContents(t *testing.T, c *client.Client, dir string) {
 		t.Errorf("there are %d keys, want %d", len(got), len(want))
 	}
 	for key, w := range want {
-		if g, ok := got[key]; !ok || !bytes.Equal(g.Value, w.Value) || !bytes.Equal(g.Metadata, w.Metadata) || g.Expiration != w.Expiration {
+		g, ok := got[key]
+		if !ok || !bytes.Equal(g.Value, w.Value) || !bytes.Equal(g.Metadata, w.Metadata) || g.Expiration != w.Expiration {
 			t.Errorf("%s (found: %v) is %.40q with metadata %s and expiration %d, want %.40q, %s and %d",
 				key, ok, g.Value, g.Metadata, g.Expiration, w.Value, w.Metadata, w.Expiration)
 		}

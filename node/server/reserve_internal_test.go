@@ -65,7 +65,8 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 		{name: "unfinished line", protocols: mostProtocols, header: start + "X: " + strings.Repeat("a", longest)},
 		{name: "continued line", protocols: mostProtocols, header: start + "X: a\r\n " + strings.Repeat("a", longest) + "\r\n a"},
 		{name: "most lines", protocols: mostProtocols, header: start + lines.String() + "\r\n"},
-		{name: "escaped path", protocols: mostProtocols, header: "GET /%2f" + strings.Repeat("<", longest) + " HTTP/1.1\r\nHost: h\r\n\r\n"},
+		{name: "escaped path", protocols: mostProtocols,
+			header: "GET /%2f" + strings.Repeat("<", longest) + " HTTP/1.1\r\nHost: h\r\n\r\n"},
 		{name: "trailers", protocols: mostProtocols,
 			header: start + "Transfer-Encoding: chunked\r\nTrailer: " + trailers.String() + "\r\n\r\n"},
 	} {
@@ -76,7 +77,7 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 				config := selfSigned(t)
 				s := httpServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }), zap.NewNop())
 				defer s.Close()
-				p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+				p := newPipes(0)
 				secure := func(conn net.Conn) net.Conn { return new(credentials).serveTLS(conn, config) }
 				serveHTTP(s, httpListener{Listener: p, budget: b, secure: secure}, "port", nil)
 				offer := &tls.Config{InsecureSkipVerify: true, NextProtos: append(slices.Repeat([]string{"x"}, tt.protocols), "http/1.1")}

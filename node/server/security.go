@@ -56,11 +56,14 @@ func (c Security) URL(address string) string {
 
 // missing returns the flags that a node lacks to secure all its traffic.
 func (c Security) missing() (flags []string) {
-	for _, f := range [][2]string{
-		{"--tls-cert-file", c.Cert}, {"--tls-key-file", c.Key}, {"--tls-ca-file", c.CA}, {"--cluster-key-file", c.ClusterKey},
+	for _, f := range []struct{ flag, path string }{
+		{"--tls-cert-file", c.Cert},
+		{"--tls-key-file", c.Key},
+		{"--tls-ca-file", c.CA},
+		{"--cluster-key-file", c.ClusterKey},
 	} {
-		if f[1] == "" {
-			flags = append(flags, f[0])
+		if f.path == "" {
+			flags = append(flags, f.flag)
 		}
 	}
 	return flags
@@ -70,7 +73,8 @@ func (c Security) validate() error {
 	if (c.APICert == "") != (c.APIKey == "") {
 		return errors.New("server: Security.APICert (--api-tls-cert-file) and Security.APIKey (--api-tls-key-file) must be set together")
 	}
-	if missing := c.missing(); missing != nil && c.Cert+c.Key+c.CA+c.APICert != "" {
+	wantsTLS := c.Cert != "" || c.Key != "" || c.CA != "" || c.APICert != ""
+	if missing := c.missing(); wantsTLS && missing != nil {
 		return fmt.Errorf("server: TLS also needs %s; 'hearsay certs' creates the files", strings.Join(missing, ", "))
 	}
 	return nil
@@ -182,7 +186,7 @@ func (c *credentials) watch(ctx context.Context, log *zap.Logger, setKeys func([
 	}
 }
 
-// Describe implements prometheus.Collector. Like statusCollector, it describes
+// Describe implements prometheus.Collector. Like collector, it describes
 // nothing.
 func (*credentials) Describe(chan<- *prometheus.Desc) {}
 
@@ -214,21 +218,17 @@ func (c *credentials) Collect(metrics chan<- prometheus.Metric) {
 }
 
 func (w metricWriter) reloadFailing(file string, failing bool) {
-	value := 0.0
-	if failing {
-		value = 1
-	}
 	w.gauge("file_reload_failing", "1 while a file is unusable, so that its previous contents stay in force, else 0.",
-		value, prometheus.Labels{"file": file})
+		flagValue(failing), prometheus.Labels{"file": file})
 }
 
 // A securer adds TLS to a connection.
 type securer func(conn net.Conn) net.Conn
 
-// securer returns nil if the node has no certificate. With clientPort set, the
-// result also offers Security.APICert.
+// securer returns the securer of an HTTP port, or nil if the node has no certificate.
+// With clientPort set, the securer also offers Security.APICert.
 //
-// It speaks only HTTP/1.1. The budget assumes one request on each connection,
+// The ports speak only HTTP/1.1. The budget assumes one request on each connection,
 // whereas HTTP/2 would allow hundreds.
 func (c *credentials) securer(clientPort bool) securer {
 	if c.identity == nil {

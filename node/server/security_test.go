@@ -30,8 +30,8 @@ import (
 	"hearsay/node/server/internal/transport"
 )
 
-// surely returns v, for calls that fail only if the test is broken.
-func surely[T any](v T, err error) T {
+// must returns v, for calls that fail only if the test is broken.
+func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
 	}
@@ -41,7 +41,7 @@ func surely[T any](v T, err error) T {
 // overwrite copies a file in place, which is not atomic.
 func overwrite(t *testing.T, to, from string) {
 	t.Helper()
-	if err := os.WriteFile(to, surely(os.ReadFile(from)), 0o600); err != nil {
+	if err := os.WriteFile(to, must(os.ReadFile(from)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -73,7 +73,7 @@ func openSecured(t *testing.T, cfg server.Config, dir certs.Dir) securedNode {
 			t.Error(err)
 		}
 	})
-	return securedNode{s, files, logs}
+	return securedNode{Server: s, files: files, logs: logs}
 }
 
 // install overwrites one of the node's files, and waits until the node logs message.
@@ -96,7 +96,7 @@ func (n securedNode) wantMetric(t *testing.T, line string) {
 // trusting returns a transport that trusts the current CAs of dir, and opens a connection for each
 // request.
 func trusting(dir certs.Dir) *http.Transport {
-	return &http.Transport{TLSClientConfig: surely(client.TLSConfig(surely(os.ReadFile(dir.CAFile())))), DisableKeepAlives: true}
+	return &http.Transport{TLSClientConfig: must(client.TLSConfig(must(os.ReadFile(dir.CAFile())))), DisableKeepAlives: true}
 }
 
 // Three nodes get a new CA, new certificates and a new cluster key, one node and one file at a time.
@@ -126,7 +126,7 @@ func TestRotationUnderLoad(t *testing.T) {
 		}
 	}
 	var idle client.Session
-	surely(at(0, &idle).Put(t.Context(), "notes", "k", nil))
+	must(at(0, &idle).Put(t.Context(), "notes", "k", nil))
 	readAsIdle := func(i int) error {
 		_, err := at(i, &client.Session{Bookmark: idle.Bookmark}).Get(t.Context(), "notes", "k")
 		return err
@@ -168,28 +168,29 @@ func TestRotationUnderLoad(t *testing.T) {
 	}
 
 	everywhere(installCA)
-	renewed := surely(dir.RenewNode("node", nil, later))
+	renewed := must(dir.RenewNode("node", nil, later))
 	everywhere(func(n securedNode) {
 		n.install(t, n.files.Cert, dir.CertFile("node"), "cannot reload the certificate")
 		n.wantMetric(t, `hearsay_file_reload_failing{file="tls"} 1`)
 		n.install(t, n.files.Key, dir.KeyFile("node"), "reloaded the certificate")
 		n.wantMetric(t, `hearsay_file_reload_failing{file="tls"} 0`)
-		n.wantMetric(t, fmt.Sprintf(`hearsay_tls_certificate_expiry_timestamp_seconds{certificate="node"} %g`, float64(renewed.NotAfter.Unix())))
+		expires := float64(renewed.NotAfter.Unix())
+		n.wantMetric(t, fmt.Sprintf(`hearsay_tls_certificate_expiry_timestamp_seconds{certificate="node"} %g`, expires))
 	})
-	surely(dir.RetireCA())
+	must(dir.RetireCA())
 	everywhere(installCA)
 	await(t, "the streams of the old CA to close", func() bool { return nodes[0].logs.FilterMessageSnippet("closed a stream").Len() > 0 })
 
-	surely(dir.AddKey())
+	must(dir.AddKey())
 	everywhere(installKey)
-	surely(dir.PromoteKey())
+	must(dir.PromoteKey())
 	everywhere(installKey)
 	for i := range nodes {
 		if err := readAsIdle(i); err != nil {
 			t.Errorf("a bookmark of the previous key: %v", err)
 		}
 	}
-	keys := surely(dir.RetireKey())
+	keys := must(dir.RetireKey())
 	everywhere(installKey)
 	if err := readAsIdle(0); err == nil || !strings.Contains(err.Error(), "another key") {
 		t.Errorf("a bookmark of the retired key: %v, want a rejection", err)
@@ -210,9 +211,10 @@ func TestRotationUnderLoad(t *testing.T) {
 
 func TestHTTPPortsUseTLS(t *testing.T) {
 	dir, public := nodetest.NewCerts(t), nodetest.NewCerts(t)
-	surely(public.CreateNode("web", []string{"kv.example.com"}, time.Now().Add(time.Hour)))
+	must(public.CreateNode("web", []string{"kv.example.com"}, time.Now().Add(time.Hour)))
 	cfg := config(t.TempDir())
-	cfg.Monitor, cfg.Security.APICert, cfg.Security.APIKey = "127.0.0.1:0", public.CertFile("web"), public.KeyFile("web")
+	cfg.Monitor = "127.0.0.1:0"
+	cfg.Security.APICert, cfg.Security.APIKey = public.CertFile("web"), public.KeyFile("web")
 	n := openSecured(t, cfg, dir)
 	for _, addr := range []string{n.APIAddr(), n.AdminAddr(), n.MonitorAddr()} {
 		if _, err := client.NewAdmin("http://" + addr).Status(t.Context()); err == nil || !strings.Contains(err.Error(), "requires TLS") {
@@ -238,7 +240,7 @@ func TestHTTPPortsUseTLS(t *testing.T) {
 			}
 			if err == nil {
 				if protocol := conn.ConnectionState().NegotiatedProtocol; protocol != "http/1.1" {
-					t.Errorf("%s speaks %q", addr, protocol)
+					t.Errorf("%s speaks %q, want http/1.1", addr, protocol)
 				}
 				conn.Close()
 			}
@@ -253,14 +255,14 @@ func TestHTTPPortsUseTLS(t *testing.T) {
 func TestClusterMovesToTLS(t *testing.T) {
 	data := t.TempDir()
 	inData := func(cfg *nodetest.Config) { cfg.Dir = data }
-	plain := surely(nodetest.Start(t.Context(), nodetest.DefaultConfig(inData)))
+	plain := must(nodetest.Start(t.Context(), nodetest.DefaultConfig(inData)))
 	_, err := plain.Client("us-east").Put(t.Context(), "notes", "old", []byte("v"))
 	if err := errors.Join(err, plain.Close()); err != nil {
 		t.Fatal(err)
 	}
 	c := nodetest.NewCluster(t, inData, nodetest.TLS(nodetest.NewCerts(t)))
 	large := bytes.Repeat([]byte("v"), 3<<20) // travels on a bulk stream
-	surely(c.Client("us-east").Put(t.Context(), "notes", "new", large))
+	must(c.Client("us-east").Put(t.Context(), "notes", "new", large))
 	if err := c.Settle(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -278,16 +280,16 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	awaitReady(t, n.Server)
 	const value = "a value that must be found"
 	c := &client.Client{URL: "https://" + n.APIAddr(), Transport: trusting(dir), Session: &client.Session{}}
-	surely(c.Put(t.Context(), "notes", "k", []byte(value)))
-	backup := surely((&client.Admin{URL: "https://" + n.AdminAddr(), Transport: c.Transport}).Backup(t.Context()))
+	must(c.Put(t.Context(), "notes", "k", []byte(value)))
+	backup := must((&client.Admin{URL: "https://" + n.AdminAddr(), Transport: c.Transport}).Backup(t.Context()))
 	defer backup.Close()
-	written := map[string][]byte{"the backup": surely(io.ReadAll(backup))}
+	written := map[string][]byte{"the backup": must(io.ReadAll(backup))}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := filepath.WalkDir(cfg.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
-			written["the data directory"] = append(written["the data directory"], surely(os.ReadFile(path))...)
+			written["the data directory"] = append(written["the data directory"], must(os.ReadFile(path))...)
 		}
 		return err
 	}); err != nil {
@@ -300,14 +302,21 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	}
 	written["the log"] = fmt.Append(nil, n.logs.All())
 
-	clusterKey := bytes.TrimSpace(surely(os.ReadFile(dir.ClusterKeyFile())))
-	keyPEM := surely(os.ReadFile(dir.KeyFile("node")))
-	keys := surely(certs.ParseKeys(clusterKey))
+	clusterKey := bytes.TrimSpace(must(os.ReadFile(dir.ClusterKeyFile())))
+	keyPEM := must(os.ReadFile(dir.KeyFile("node")))
+	keys := must(certs.ParseKeys(clusterKey))
 	block, _ := pem.Decode(keyPEM)
+	secrets := map[string][]byte{
+		"the cluster key":       clusterKey,
+		"the key of memberlist": keys.Derive("memberlist", cfg.Cluster)[0],
+		"the key of bookmarks":  keys.Derive("bookmark", cfg.Cluster)[0],
+		"the TLS key as PEM":    keyPEM,
+		"the TLS key as DER":    block.Bytes,
+	}
 	for what, data := range written {
-		for i, secret := range [][]byte{clusterKey, keys.Derive("memberlist", cfg.Cluster)[0], keys.Derive("bookmark", cfg.Cluster)[0], keyPEM, block.Bytes} {
+		for name, secret := range secrets {
 			if bytes.Contains(data, secret) {
-				t.Errorf("%s contains secret %d", what, i)
+				t.Errorf("%s contains %s", what, name)
 			}
 		}
 	}
@@ -328,12 +337,13 @@ func TestMessagesAfterTheHandshakeAreBounded(t *testing.T) {
 			WrapSession:  func(tls.ConnectionState, *tls.SessionState) ([]byte, error) { return make([]byte, size), nil },
 		})
 		go sender.Write([]byte("x")) //nolint:errcheck // the read would fail too
-		conn := transport.NewTLSConn(near, tls.Client, &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(1)})
+		receiver := &tls.Config{InsecureSkipVerify: true, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
+		conn := transport.NewTLSConn(near, tls.Client, receiver)
 		if err := conn.Handshake(); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := conn.Read(make([]byte, 1)); (err == nil) != accepted {
-			t.Errorf("Read after a message of %d bytes: %v", size, err)
+			t.Errorf("Read after a message of %d bytes: %v, want success %t", size, err, accepted)
 		}
 		near.Close()
 	}

@@ -96,16 +96,19 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 	if err != nil {
 		return nil, err
 	}
-	gate, err := c.openGate(budget.Limits{Bytes: 2 * budget.MinBytes, Conns: c.FileLimit / 4}, c.Log) // it only forwards
+	limits := budget.Limits{Bytes: 2 * budget.MinBytes, Conns: c.FileLimit / 4} // small, because the handler mostly forwards
+	gate, err := c.openGate(limits, c.Log)
 	if err != nil {
 		return nil, err
 	}
+
 	mux := new(auth.Mux)
 	admin.HandleFaults(mux, handler)
 	mux.Handle("/", auth.NeedToken, handler)
 	server := httpServer(gate.protect(adminPort, mux), c.Log)
 	listener := httpListener{Listener: l, budget: gate.budget, secure: creds.securer(false)}
 	ended := serveHTTP(server, listener, "admin port", make(chan error, 1))
+
 	ctx, stop := context.WithCancel(context.Background())
 	go creds.watch(ctx, zap.NewNop(), func([][]byte) error { return nil }) // the node logs the same changes
 	go gate.watch(ctx)
@@ -138,7 +141,7 @@ func (s *Server) monitorRoutes() *auth.Mux {
 // done, and an error if the node or a port fails. Requests in flight are given
 // Config.StopWait to finish. Call Serve once, followed by Leave or Close.
 func (s *Server) Serve(ctx context.Context) error {
-	failed := make(chan error, 3)
+	failed := make(chan error, 3) // one for each port
 	serve := func(name string, l net.Listener, secure securer, handler http.Handler) (shutdown func()) {
 		server := httpServer(handler, s.log)
 		ended := serveHTTP(server, httpListener{Listener: l, budget: s.gate.budget, secure: secure}, name, failed)

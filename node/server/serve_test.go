@@ -28,6 +28,10 @@ type pipes struct {
 	once   sync.Once
 }
 
+func newPipes(backlog int) *pipes {
+	return &pipes{conns: make(chan net.Conn, backlog), closed: make(chan struct{})}
+}
+
 func (p *pipes) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
@@ -66,7 +70,7 @@ func withConnections(t *testing.T, reply, limit int, log *zap.Logger, clients fu
 			}
 			_, _ = w.Write(make([]byte, reply)) // the client may be gone
 		})), log)
-		p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+		p := newPipes(0)
 		ended := serveHTTP(s, httpListener{Listener: p, budget: b}, "port", nil)
 		var conns []net.Conn
 		defer func() {
@@ -94,15 +98,15 @@ func send(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// awaitAnswer reads a response, which must have status 200.
-func awaitAnswer(t *testing.T, r *bufio.Reader) {
+// awaitResponse reads a response, which must have status 200.
+func awaitResponse(t *testing.T, r *bufio.Reader) {
 	t.Helper()
 	res, err := http.ReadResponse(r, nil)
 	if err != nil {
-		t.Fatalf("read answer: %v", err)
+		t.Fatalf("read response: %v", err)
 	}
 	if _, err := io.Copy(io.Discard, res.Body); err != nil || res.StatusCode != http.StatusOK {
-		t.Fatalf("answer %d (%v), want 200", res.StatusCode, err)
+		t.Fatalf("response %d (%v), want 200", res.StatusCode, err)
 	}
 }
 
@@ -129,7 +133,7 @@ func TestSlowUpload(t *testing.T) {
 			<-time.After(time.Second)
 			send(t, conn, string(second[:min(left, perSecond)]))
 		}
-		awaitAnswer(t, bufio.NewReader(conn))
+		awaitResponse(t, bufio.NewReader(conn))
 	})
 }
 
@@ -190,8 +194,9 @@ func TestRequestWaitsAndIsThenRefused(t *testing.T) {
 							statuses <- 0
 							return
 						}
-						if res.StatusCode != http.StatusOK && (res.Header.Get("Retry-After") == "" || time.Since(begun) < budget.MaxWait/2) {
-							t.Errorf("after %v, the response is %v", time.Since(begun), res)
+						askedToRetry := res.Header.Get("Retry-After") != "" && time.Since(begun) >= budget.MaxWait/2
+						if res.StatusCode != http.StatusOK && !askedToRetry {
+							t.Errorf("after %v, the response is %v, want 200, or Retry-After after a wait", time.Since(begun), res)
 						}
 						statuses <- res.StatusCode
 					}()
@@ -233,7 +238,7 @@ func TestFloodDisplacesItself(t *testing.T) {
 		ask := func(conn net.Conn) {
 			t.Helper()
 			send(t, conn, fmt.Sprintf(post, 0))
-			awaitAnswer(t, bufio.NewReader(conn))
+			awaitResponse(t, bufio.NewReader(conn))
 			synctest.Wait()
 		}
 		flood := func(n int) {
@@ -256,13 +261,13 @@ func TestFloodDisplacesItself(t *testing.T) {
 }
 
 // A client that does not read its response is cut off.
-func TestUnreadAnswerIsCutOff(t *testing.T) {
+func TestUnreadResponseIsCutOff(t *testing.T) {
 	withConnection(t, 1<<20, func(t *testing.T, conn net.Conn) {
 		send(t, conn, fmt.Sprintf(post, 0))
 		<-time.After(budget.Grace)
 		synctest.Wait()
 		if _, err := http.ReadResponse(bufio.NewReader(conn), nil); err == nil {
-			t.Errorf("the answer still comes after %v", budget.Grace)
+			t.Errorf("the response still comes after %v", budget.Grace)
 		}
 	})
 }
@@ -273,7 +278,7 @@ func TestEachRequestStartsAfresh(t *testing.T) {
 		responses := bufio.NewReader(conn)
 		for range budget.MinBytes / budget.CallBytes {
 			send(t, conn, fmt.Sprintf(post, 0))
-			awaitAnswer(t, responses)
+			awaitResponse(t, responses)
 		}
 		send(t, conn, fmt.Sprintf(post, 2))
 		for range 2 { // only the body of a request that was admitted can earn time
@@ -283,7 +288,7 @@ func TestEachRequestStartsAfresh(t *testing.T) {
 		<-time.After(budget.Grace)
 		synctest.Wait()
 		if _, err := http.ReadResponse(responses, nil); err == nil {
-			t.Errorf("the answer still comes after %v", budget.Grace)
+			t.Errorf("the response still comes after %v", budget.Grace)
 		}
 	})
 }
@@ -297,7 +302,7 @@ func TestSheddingInterruptsARequestOfAnotherServer(t *testing.T) {
 			written <- err
 		}))}
 		defer s.Close()
-		p := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+		p := newPipes(0)
 		go s.Serve(p) //nolint:errcheck // it ends with Close
 		near, far := net.Pipe()
 		p.conns <- far
@@ -318,7 +323,7 @@ func TestIdleConnection(t *testing.T) {
 		for _, rest := range []time.Duration{0, 5 * time.Second, idleTimeout - time.Second} {
 			<-time.After(rest)
 			send(t, conn, fmt.Sprintf(post, 0))
-			awaitAnswer(t, r)
+			awaitResponse(t, r)
 		}
 		wantClosed(t, conn, time.Now(), idleTimeout)
 	})
@@ -353,7 +358,7 @@ func TestHeaderAtItsLimits(t *testing.T) {
 		large := strings.Repeat("X: "+strings.Repeat("a", 250)+"\r\n", maxHeaderLines-3)
 		for _, fields := range []string{large, "", large} {
 			send(t, conn, fmt.Sprintf("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: %d\r\n%s\r\n%s", len(body), fields, body))
-			awaitAnswer(t, responses)
+			awaitResponse(t, responses)
 		}
 	})
 }
@@ -373,7 +378,7 @@ func (c stuckConn) Close() error {
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit, closing = 56, 8 // in a lobby for a quarter of 256
-		p := &pipes{conns: make(chan net.Conn, 2*limit), closed: make(chan struct{})}
+		p := newPipes(2 * limit)
 		release := make(chan struct{})
 		for range cap(p.conns) {
 			conn, _ := net.Pipe()

@@ -46,7 +46,9 @@ func await(t testing.TB, what string, ok func() bool) {
 
 func config(dir string, seeds ...string) server.Config {
 	cfg := server.DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region = dir, "test", "here"
+	cfg.Dir = dir
+	cfg.Cluster = "test"
+	cfg.Region = "here"
 	cfg.Transport.Seeds = seeds
 	cfg.Node.Bootstrap = len(seeds) == 0
 	cfg.Transport.ReconnectInterval = time.Second
@@ -107,7 +109,7 @@ func TestThreeServers(t *testing.T) {
 
 	write(t, first, "a", "1")
 	if got := read(first, "a"); got != "1" {
-		t.Errorf("read at its writer = %q, want %q at once", got, "1")
+		t.Errorf("read at the node of the write = %q, want %q at once", got, "1")
 	}
 	for _, srv := range []*server.Server{second, third} {
 		awaitValue(t, srv, "a", "1")
@@ -125,10 +127,10 @@ func TestThreeServers(t *testing.T) {
 	restarted.Transport.Bind = third.PeerAddr()
 	third = open(t, restarted)
 	if got := third.Identity().Node; got != id {
-		t.Errorf("restarted on its data the node is %s, want %s as before", got, id)
+		t.Errorf("after a restart the node's ID is %s, want %s as before", got, id)
 	}
 	if got := read(third, "a"); got != "1" {
-		t.Errorf("restarted on its data, a = %q, want %q at once", got, "1")
+		t.Errorf("after a restart, a = %q, want %q at once", got, "1")
 	}
 	awaitValue(t, third, "b", "2")
 	write(t, third, "c", "3")
@@ -215,7 +217,7 @@ func TestCloseWaitsForViews(t *testing.T) {
 	}
 }
 
-func TestCloseDoesNotWaitForEver(t *testing.T) {
+func TestCloseDoesNotWaitForever(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.StopWait = 10 * time.Millisecond
 	s, err := server.Open(cfg)
@@ -244,10 +246,10 @@ func TestDirectoryIsLocked(t *testing.T) {
 // never admitted accepts one.
 func TestDirectoryKeepsItsCluster(t *testing.T) {
 	dir := t.TempDir()
-	start := func(cluster string, found bool) error {
+	start := func(cluster string, bootstrap bool) error {
 		cfg := config(dir)
 		cfg.Cluster = cluster
-		cfg.Node.Bootstrap = found
+		cfg.Node.Bootstrap = bootstrap
 		s, err := server.Open(cfg)
 		if err != nil {
 			return err
@@ -265,7 +267,7 @@ func TestDirectoryKeepsItsCluster(t *testing.T) {
 	if err := start("shop", false); err != nil {
 		t.Errorf("started for its own cluster again: %v", err)
 	}
-	// Directories of earlier builds do not name their cluster.
+	// A node that has lost the file records the name again.
 	if err := os.Remove(filepath.Join(dir, "cluster-id")); err != nil {
 		t.Fatal(err)
 	}
@@ -343,7 +345,7 @@ func TestReady(t *testing.T) {
 		}
 		await(t, "the peer to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
 		if err := s.Ready(); err != nil {
-			t.Errorf("Ready = %v after the peer went, want nil still", err)
+			t.Errorf("Ready = %v after the peer stopped, want nil", err)
 		}
 	})
 	t.Run("a new node that no member admits", func(t *testing.T) {
@@ -410,17 +412,17 @@ func TestIsolatedMemberSaysSo(t *testing.T) {
 			return err == nil && res.StatusCode == http.StatusOK && strings.Contains(string(text), what)
 		}
 	}
-	await(t, "no word of isolation beside another member", says("/metrics", "\nhearsay_isolated 0\n"))
+	await(t, "hearsay_isolated to be 0 while the other member runs", says("/metrics", "\nhearsay_isolated 0\n"))
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the other member to be away", func() bool { return s.Status().Events["peer_down"] > 0 })
+	await(t, "the other member to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
 	isolated := says("/metrics", "\nhearsay_isolated 1\n")
 	await(t, "the metric", func() bool {
 		fast.by.Add(int64(time.Second)) // the node allows its peer some time to restart
 		return isolated()
 	})
-	await(t, "a word at /readyz", says("/readyz", "has reached no other member for "))
+	await(t, "/readyz to report the isolation", says("/readyz", "has reached no other member for "))
 }
 
 func TestServe(t *testing.T) {
@@ -489,7 +491,7 @@ func TestServe(t *testing.T) {
 		t.Error("the client port is open after Serve")
 	}
 	if err := s.Ready(); err == nil {
-		t.Error("Ready = nil after Serve, want that the node is leaving")
+		t.Error("Ready = nil after Serve, want an error because the node is leaving")
 	}
 }
 
@@ -541,13 +543,19 @@ func TestUnknownHostNamesAreRejected(t *testing.T) {
 		{"page", "/admin/v1/status", s.Gateway(s.AdminHandler())},
 		{"monitor port", "/metrics", s.MonitorHandler()},
 	}
-	for name, allowed := range map[string]bool{"127.0.0.1:8703": true, "us-east-1": true, "kv.example.com": true, "evil.example:8703": false} {
+	const reason = "hearsay does not accept requests for the host name evil.example. " +
+		"Use its IP address, or start it with --allow-host evil.example."
+	for name, allowed := range map[string]bool{
+		"127.0.0.1:8703":    true,
+		"us-east-1":         true,
+		"kv.example.com":    true,
+		"evil.example:8703": false,
+	} {
 		for _, port := range ports {
 			r := httptest.NewRequest("GET", port.path, nil)
 			r.Host = name
 			w := httptest.NewRecorder()
 			port.handler.ServeHTTP(w, r)
-			const reason = "hearsay does not accept requests for the host name evil.example. Use its IP address, or start it with --allow-host evil.example."
 			switch {
 			case allowed && w.Code != http.StatusOK:
 				t.Errorf("the %s answers %q with %d %s, want 200", port.name, name, w.Code, w.Body)

@@ -26,7 +26,7 @@ import (
 	"hearsay/node/server"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/binding"
-	restapi "hearsay/node/server/rest"
+	"hearsay/node/server/rest"
 )
 
 // A guardedNode is a cluster of one node with TLS and tokens, which has the namespace "notes".
@@ -161,7 +161,7 @@ func (n *guardedNode) ask(t testing.TB, port, request, body string, headers ...s
 	if resp.Header.Get("Hearsay-Staleness") != "" {
 		resp.Header.Set("Hearsay-Staleness", "some")
 	}
-	return reply{resp.StatusCode, fmt.Sprint(resp.Header), string(text)}
+	return reply{status: resp.StatusCode, header: fmt.Sprint(resp.Header), body: string(text)}
 }
 
 // The names of the tokens that may use a route, in addition to the token admin.
@@ -265,14 +265,16 @@ func TestStranger(t *testing.T) {
 		access     map[string]string
 		wrap       func(request string) (wrapped, header string)
 	}{
-		{"REST", n.APIAddr(), restapi.Routes(), restAccess, direct},
+		{"REST", n.APIAddr(), rest.Routes(), restAccess, direct},
 		{"binding", n.APIAddr(), binding.Routes(), bindingAccess, func(r string) (string, string) { return r, "X-KV-Namespace: notes" }},
 		{"Miniflare", n.APIAddr(), binding.Routes(), bindingAccess, func(r string) (string, string) {
 			method, path, _ := strings.Cut(r, " ")
 			return method + " /mf/notes", "MF-URL: https://fake-host" + path
 		}},
 		{"admin", n.AdminAddr(), n.AdminRoutes(), adminAccess, direct},
-		{"REST for the web UI", n.AdminAddr(), restapi.Routes(), restAccess, func(r string) (string, string) { return strings.Replace(r, " ", " /admin/v1", 1), "" }},
+		{"REST for the web UI", n.AdminAddr(), rest.Routes(), restAccess, func(r string) (string, string) {
+			return strings.Replace(r, " ", " /admin/v1", 1), ""
+		}},
 		{"monitor", n.MonitorAddr(), n.MonitorRoutes(), monitorAccess, direct},
 	} {
 		t.Run(port.name, func(t *testing.T) {
@@ -283,7 +285,10 @@ func TestStranger(t *testing.T) {
 			if refusal.status != http.StatusUnauthorized || refusal.body != unauthenticated || strings.Contains(refusal.header, "Hearsay") {
 				t.Fatalf("an unknown route gets %v, want a 401 that says nothing else", refusal)
 			}
-			statusOnly := reply{http.StatusOK, "map[Content-Length:[0] Cross-Origin-Resource-Policy:[same-origin] X-Content-Type-Options:[nosniff]]", ""}
+			statusOnly := reply{
+				status: http.StatusOK,
+				header: "map[Content-Length:[0] Cross-Origin-Resource-Policy:[same-origin] X-Content-Type-Options:[nosniff]]",
+			}
 			for route, allowed := range port.access {
 				namespace := n.notes
 				if route == "DELETE "+oneNamespace {
@@ -301,7 +306,9 @@ func TestStranger(t *testing.T) {
 					}
 				}
 				for token := range n.secrets {
-					switch got := n.ask(t, port.addr, request, "", header, n.bearer(token)); {
+					got := n.ask(t, port.addr, request, "", header, n.bearer(token))
+					forbidden := `"errors":[{"code":10000,"message":"Authentication error: the token ` + token
+					switch {
 					case token == "admin" || slices.Contains(strings.Fields(allowed), token):
 						if got.status == http.StatusUnauthorized || got.status == http.StatusForbidden || (isProbe && got.body == "") {
 							t.Errorf("%s with the token %s gets %v, want it to be served", request, token, got)
@@ -310,7 +317,7 @@ func TestStranger(t *testing.T) {
 						if got != statusOnly {
 							t.Errorf("%s with the token %s gets %v, want only a status code", request, token, got)
 						}
-					case got.status != http.StatusForbidden || !strings.Contains(got.body, `"errors":[{"code":10000,"message":"Authentication error: the token `+token):
+					case got.status != http.StatusForbidden || !strings.Contains(got.body, forbidden):
 						t.Errorf("%s with the token %s gets %v, want 403 with the code 10000", request, token, got)
 					}
 				}
@@ -346,7 +353,12 @@ func TestStrangerCannotTellRequestsApart(t *testing.T) {
 func TestStrangersBodyIsNotRead(t *testing.T) {
 	n := newGuardedNode(t)
 	for _, port := range []string{n.APIAddr(), n.AdminAddr(), n.MonitorAddr()} {
-		for _, framing := range []string{"Content-Length: 10", "Content-Length: 999999999999", "Transfer-Encoding: chunked", "Content-Length: 10\r\nExpect: 100-continue"} {
+		for _, framing := range []string{
+			"Content-Length: 10",
+			"Content-Length: 999999999999",
+			"Transfer-Encoding: chunked",
+			"Content-Length: 10\r\nExpect: 100-continue",
+		} {
 			conn, err := tls.Dial("tcp", port, n.tls)
 			if err != nil {
 				t.Fatal(err)
@@ -416,7 +428,8 @@ func TestBasicAuthentication(t *testing.T) {
 			t.Errorf("%s from %s gets %v, want %d", tt.request, tt.site, got, tt.want)
 		}
 	}
-	if got := n.ask(t, n.AdminAddr(), "POST /admin/v1/init", "", basic, "Origin: https://evil.example"); got.status != http.StatusForbidden {
+	got := n.ask(t, n.AdminAddr(), "POST /admin/v1/init", "", basic, "Origin: https://evil.example")
+	if got.status != http.StatusForbidden {
 		t.Errorf("a write from another site in an old browser gets %v, want 403", got)
 	}
 }

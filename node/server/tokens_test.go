@@ -11,7 +11,7 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/binding"
-	restapi "hearsay/node/server/rest"
+	"hearsay/node/server/rest"
 )
 
 var readWrite = []auth.Scope{auth.Read, auth.Write}
@@ -56,7 +56,7 @@ func TestOtherNamespacesAreInvisible(t *testing.T) {
 				}
 			}
 		}
-		for _, route := range restapi.Routes() {
+		for _, route := range rest.Routes() {
 			if strings.Contains(route, "{id}") {
 				alike(route, func(ns string) reply {
 					return n.ask(t, n.APIAddr(), requestFor(route, ns), validBody(route), n.bearer(token))
@@ -89,7 +89,8 @@ func TestOtherNamespacesAreInvisible(t *testing.T) {
 			}
 		}
 		_, rename := c.Account().RenameNamespace(ctx, n.notes, "mine")
-		if remove := c.Account().DeleteNamespace(ctx, n.notes); !errors.Is(rename, client.ErrForbidden) || !errors.Is(remove, client.ErrForbidden) {
+		remove := c.Account().DeleteNamespace(ctx, n.notes)
+		if !errors.Is(rename, client.ErrForbidden) || !errors.Is(remove, client.ErrForbidden) {
 			t.Errorf("%s: rename = %v and delete = %v, want ErrForbidden", token, rename, remove)
 		}
 	}
@@ -173,7 +174,8 @@ func TestAdminActionsAreLogged(t *testing.T) {
 	_, status := n.admin("admin").Status(ctx)
 	_, put := n.client("admin").Put(ctx, "notes", "k", nil)
 	backup := n.ask(t, n.AdminAddr(), "GET "+client.BackupPath, "", n.bearer("admin"))
-	if err := errors.Join(status, put, n.client("write").Account().DeleteNamespace(ctx, n.notes)); err != nil || backup.status != http.StatusOK {
+	remove := n.client("write").Account().DeleteNamespace(ctx, n.notes)
+	if err := errors.Join(status, put, remove); err != nil || backup.status != http.StatusOK {
 		t.Fatal(err, backup.status)
 	}
 	if _, err := n.admin("write").Restore(ctx, strings.NewReader("x"), client.RestoreOptions{}); !errors.Is(err, client.ErrForbidden) {
@@ -206,7 +208,8 @@ func TestProbeNeedsNoToken(t *testing.T) {
 	for token, wantReason := range map[string]bool{"": false, "read": false, "metrics": true} {
 		err := (&client.Admin{URL: waiting.URL, Token: n.secrets[token]}).Probe(t.Context())
 		if !errors.Is(err, client.ErrUnavailable) || strings.Contains(err.Error(), "scope metrics") == wantReason {
-			t.Errorf("Probe with the token %q of a node without a cluster = %v, want ErrUnavailable; with the reason: %v", token, err, wantReason)
+			t.Errorf("Probe with the token %q of a node without a cluster = %v, want ErrUnavailable; with the reason: %v",
+				token, err, wantReason)
 		}
 	}
 }
