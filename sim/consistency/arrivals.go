@@ -8,7 +8,7 @@ import "slices"
 // newer write that is concurrent does not count. Otherwise the two sides of a partition would seem to
 // receive each other's writes, merely by overwriting the same keys.
 //
-// The writes are grouped by their writer, which is a node between two restarts. Each follows the
+// The writes are grouped by their writer, which is a node between two restarts. Each write follows the
 // previous one of its writer, so a vector with one count for each writer describes what a node has.
 type arrivalTable struct {
 	writes   []*spreadWrite   // oldest version first
@@ -34,13 +34,14 @@ func (x *Index) arrivals(key uint32) *arrivalTable {
 	nodes := len(x.h.nodes.values)
 	first := x.base[key]
 	bySlot := make([]*spreadWrite, x.base[key+1]-first)
-	var writers numbering[[2]uint32]
+	type writer struct{ node, origin uint32 }
+	var writers numbering[writer]
 	for slot := first + 1; slot < x.base[key+1]; slot++ {
 		if x.began[slot] == never {
 			continue
 		}
 		w := &spreadWrite{op: x.writer[slot], node: x.write(slot).Node, arrived: slices.Repeat([]int64{never}, nodes)}
-		w.writer = int(writers.number([2]uint32{w.node, x.versions[slot].Origin}))
+		w.writer = int(writers.number(writer{node: w.node, origin: x.versions[slot].Origin}))
 		if w.writer == len(t.byWriter) {
 			t.byWriter = append(t.byWriter, nil)
 		}
@@ -59,12 +60,14 @@ func (x *Index) arrivals(key uint32) *arrivalTable {
 			t.shared[w.writer] = max(t.shared[w.writer], w.number)
 		}
 	}
+
 	t.has = slices.Collect(slices.Chunk(make([]uint32, nodes*len(t.byWriter)), len(t.byWriter)))
 	losses := x.o.DiskLosses
 	for _, i := range x.appliedKey[key] {
-		losses = t.replaceDisks(losses, x.h.applied[i].At)
+		held := &x.h.applied[i]
+		losses = t.replaceDisks(losses, held.At)
 		if w := bySlot[x.applied[i]-first]; w != nil {
-			t.arrive(w, x.h.applied[i].Node, x.h.applied[i].At)
+			t.arrive(w, held.Node, held.At)
 		}
 	}
 	return t

@@ -48,6 +48,7 @@ func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
 			shares = append(shares, RegionAvailability{Region: region, Kind: kind})
 		}
 	}
+
 	counts := map[Refusal]uint64{}
 	for i, op := range x.requests {
 		share := &shares[int(h.regionOf[op.Node])*int(kinds)+int(op.Kind)]
@@ -60,6 +61,7 @@ func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
 			x.addViolation(&f, i, none, "did not succeed in time: "+reason, nil)
 		}
 	}
+
 	refusals := slices.SortedFunc(maps.Keys(counts), func(a, b Refusal) int {
 		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a.Region, b.Region),
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Reason, b.Reason))
@@ -67,16 +69,19 @@ func (x *Index) Availability() ([]RegionAvailability, []Refusal, Finding) {
 	for i, refusal := range refusals {
 		refusals[i].Count = counts[refusal]
 	}
-	return slices.DeleteFunc(shares, func(s RegionAvailability) bool { return s.Asked == 0 }), refusals, f
+	shares = slices.DeleteFunc(shares, func(s RegionAvailability) bool { return s.Asked == 0 })
+	return shares, refusals, f
 }
 
 // refusal returns the reason why op did not succeed in time, or "" if it did.
 func (x *Index) refusal(op *operation) string {
+	inTime := x.o.Deadline == 0 || op.Returned-op.scheduled() <= int64(x.o.Deadline)
+	stated := x.h.refusals.values[op.Refusal]
 	switch {
-	case op.Outcome == OK && (x.o.Deadline == 0 || op.Returned-op.scheduled() <= int64(x.o.Deadline)):
+	case op.Outcome == OK && inTime:
 		return ""
-	case x.h.refusals.values[op.Refusal] != "":
-		return x.h.refusals.values[op.Refusal]
+	case stated != "":
+		return stated
 	case op.Outcome == OK:
 		return "responded after more than " + formatDuration(int64(x.o.Deadline))
 	case op.Outcome == Info:

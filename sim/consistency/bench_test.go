@@ -15,11 +15,11 @@ import (
 )
 
 // A workload generates the history of a store without faults. Each region sees the writes of the
-// others after up to some 200 ms.
+// others after less than 100 ms.
 type workload struct {
 	operations, sessions, keys int
-	writes                     int // percent of the operations
-	roam                       bool
+	writes                     int  // percent of the operations
+	roam                       bool // each operation goes to a random node
 }
 
 const (
@@ -47,6 +47,7 @@ func (l workload) history() *consistency.History {
 	for i := range keys {
 		h.Key(fmt.Sprint("key-", i))
 	}
+
 	free := make([]int64, l.sessions)
 	var now int64
 	var applies []applied
@@ -59,7 +60,8 @@ func (l workload) history() *consistency.History {
 		}
 		region := at % workloadRegions
 		key := popular.Uint64()
-		op := consistency.Op{Session: session, Node: nodes[at], Key: h.KeyName(uint32(key)), Invoked: time.Duration(max(now, free[session]+1))}
+		op := consistency.Op{Session: session, Node: nodes[at], Key: h.KeyName(uint32(key))}
+		op.Invoked = time.Duration(max(now, free[session]+1))
 		op.Returned = op.Invoked + 1 + time.Duration(rng.Int64N(int64(2*time.Millisecond)))
 		free[session] = int64(op.Returned)
 		if rng.IntN(100) < l.writes {
@@ -79,25 +81,25 @@ func (l workload) history() *consistency.History {
 				}
 			}
 			for node, number := range nodes {
-				applies = append(applies, applied{number, op.Key, op.Version, w.visibleAt[node%workloadRegions]})
+				visibleAt := w.visibleAt[node%workloadRegions]
+				applies = append(applies, applied{node: number, key: op.Key, version: op.Version, at: visibleAt})
 			}
 			keys[key] = append(keys[key], w)
 		} else {
 			op.Kind = consistency.Get
+			const candidates = 21 // how many of the latest writes the read considers
 			written := keys[key]
-			for j := len(written) - 1; j >= 0; j-- {
-				if w := written[j]; w.visibleAt[region] <= int64(op.Invoked) && w.version.Compare(op.Version) > 0 {
+			for _, w := range written[max(len(written)-candidates, 0):] {
+				if w.visibleAt[region] <= int64(op.Invoked) && w.version.Compare(op.Version) > 0 {
 					op.Version = w.version
 					op.Tombstone = w.deleted
 					op.Hash = uint64(w.version.Timestamp.Logical)
-				}
-				if j < len(written)-20 {
-					break
 				}
 			}
 		}
 		h.Add(op)
 	}
+
 	slices.SortFunc(applies, func(a, b applied) int { return cmp.Compare(a.at, b.at) })
 	for _, a := range applies {
 		h.AddApplied(a.node, h.Key(a.key), a.version, a.at)
@@ -122,12 +124,17 @@ func (l workload) history() *consistency.History {
 // BenchmarkCheck runs every check on one history.
 func BenchmarkCheck(b *testing.B) {
 	for _, l := range []workload{
-		{1_000_000, 200, 20_000, 10, false},
-		{1_000_000, 1_000, 200, 50, true},
+		{operations: 1_000_000, sessions: 200, keys: 20_000, writes: 10},
+		{operations: 1_000_000, sessions: 1_000, keys: 200, writes: 50, roam: true},
 	} {
 		b.Run(fmt.Sprintf("operations=%d/sessions=%d/keys=%d/writes=%d%%", l.operations, l.sessions, l.keys, l.writes), func(b *testing.B) {
 			h := l.history()
-			options := consistency.Options{MaxStaleness: time.Second, Grace: time.Second, MaxOffset: 500 * time.Millisecond, Deadline: time.Second}
+			options := consistency.Options{
+				MaxStaleness: time.Second,
+				Grace:        time.Second,
+				MaxOffset:    500 * time.Millisecond,
+				Deadline:     time.Second,
+			}
 			before := liveBytes()
 			b.ReportAllocs()
 			b.ResetTimer()
@@ -139,7 +146,7 @@ func BenchmarkCheck(b *testing.B) {
 			b.ReportMetric(float64(l.operations)*float64(b.N)/b.Elapsed().Seconds(), "operations/s")
 			b.ReportMetric(float64(before)/float64(l.operations), "history-bytes/operation")
 			if !r.Finding(consistency.NoThinAirReads).Holds() || r.Finding(consistency.ReadYourWrites).Checked == 0 {
-				b.Errorf("%+v", r.Finding(consistency.NoThinAirReads))
+				b.Errorf("got %+v, want reads that return what was written", r.Finding(consistency.NoThinAirReads))
 			}
 		})
 	}

@@ -32,18 +32,21 @@ func newBrute(r *record) *brute {
 		if op.Outcome == consistency.Info {
 			returned = never
 		}
-		counts := op.Outcome == consistency.OK || (op.Outcome == consistency.Info && write && op.Version != (store.Version{}) && r.seen(op))
-		if counts {
-			b.ops = append(b.ops, bruteOp{op, i, write, int64(op.Invoked), returned})
+		tookEffect := op.Outcome == consistency.Info && write && op.Version != (store.Version{}) && r.seen(op)
+		if op.Outcome == consistency.OK || tookEffect {
+			b.ops = append(b.ops, bruteOp{Op: op, id: i, write: write, invoked: int64(op.Invoked), returned: returned})
 		}
 	}
 	return b
 }
 
+// seen reports whether a client read the version of w, or a node applied it.
 func (r *record) seen(w consistency.Op) bool {
-	return slices.ContainsFunc(r.ops, func(op consistency.Op) bool {
+	readIt := func(op consistency.Op) bool {
 		return op.Outcome == consistency.OK && op.Kind >= consistency.Get && op.Key == w.Key && op.Version == w.Version
-	}) || slices.ContainsFunc(r.applies, func(a applied) bool { return a.key == w.Key && a.version == w.Version })
+	}
+	appliedIt := func(a applied) bool { return a.key == w.Key && a.version == w.Version }
+	return slices.ContainsFunc(r.ops, readIt) || slices.ContainsFunc(r.applies, appliedIt)
 }
 
 func older(a, b bruteOp) bool { return a.Key == b.Key && a.Version.Compare(b.Version) < 0 }
@@ -73,14 +76,15 @@ func (b *brute) any(is func(op bruteOp) bool) bool { return slices.ContainsFunc(
 // violations returns the violating operations for each property of operations.
 func (b *brute) violations() map[consistency.Property][]int {
 	o := b.options
-	sees := func(op bruteOp, expected func(w bruteOp) bool) bool {
+	// misses reports whether op is older than an operation that it was expected to reflect.
+	misses := func(op bruteOp, expected func(w bruteOp) bool) bool {
 		return b.any(func(w bruteOp) bool { return older(op, w) && expected(w) })
 	}
-	ryw := func(r bruteOp) bool {
-		return !r.write && sees(r, func(w bruteOp) bool { return acked(w) && inSession(w, r) })
+	missesOwnWrite := func(r bruteOp) bool {
+		return !r.write && misses(r, func(w bruteOp) bool { return acked(w) && inSession(w, r) })
 	}
-	mr := func(r bruteOp) bool {
-		return !r.write && sees(r, func(s bruteOp) bool { return !s.write && inSession(s, r) })
+	readsBackwards := func(r bruteOp) bool {
+		return !r.write && misses(r, func(s bruteOp) bool { return !s.write && inSession(s, r) })
 	}
 	// afterReading reports whether r's session had read a write w2 that satisfies the condition.
 	afterReading := func(r bruteOp, is func(w2 bruteOp) bool) bool {
@@ -88,14 +92,14 @@ func (b *brute) violations() map[consistency.Property][]int {
 			return inSession(r2, r) && b.any(func(w2 bruteOp) bool { return readsFrom(r2, w2) && is(w2) })
 		})
 	}
-	mw := func(op bruteOp) bool {
-		return sees(op, func(w1 bruteOp) bool {
+	missesEarlierWrite := func(op bruteOp) bool {
+		return misses(op, func(w1 bruteOp) bool {
 			return acked(w1) && ((op.write && inSession(w1, op)) ||
 				(!op.write && afterReading(op, func(w2 bruteOp) bool { return inSession(w1, w2) })))
 		})
 	}
-	wfr := func(r bruteOp) bool {
-		return !r.write && sees(r, func(r1 bruteOp) bool {
+	missesWritersRead := func(r bruteOp) bool {
+		return !r.write && misses(r, func(r1 bruteOp) bool {
 			return !r1.write && afterReading(r, func(w2 bruteOp) bool { return inSession(r1, w2) })
 		})
 	}
@@ -105,12 +109,18 @@ func (b *brute) violations() map[consistency.Property][]int {
 	knew := func(op, w bruteOp) bool {
 		return b.any(func(p bruteOp) bool { return inProgram(p, op) && (p.id == w.id || past[[2]int{w.id, p.id}]) })
 	}
-	isCausal := func(op bruteOp) bool {
-		return op.Session != consistency.NoSession && (ryw(op) || mr(op) || mw(op) || wfr(op) ||
-			(op.write && sees(op, func(r bruteOp) bool { return !r.write && inSession(r, op) })) ||
-			sees(op, func(p bruteOp) bool {
-				return (acked(p) || !p.write) && p.Session != consistency.NoSession && knew(op, p)
-			}))
+	missesItsPast := func(op bruteOp) bool {
+		if op.Session == consistency.NoSession {
+			return false
+		}
+		if missesOwnWrite(op) || readsBackwards(op) || missesEarlierWrite(op) || missesWritersRead(op) {
+			return true
+		}
+		ownRead := func(r bruteOp) bool { return !r.write && inSession(r, op) }
+		inPast := func(p bruteOp) bool {
+			return (acked(p) || !p.write) && p.Session != consistency.NoSession && knew(op, p)
+		}
+		return (op.write && misses(op, ownRead)) || misses(op, inPast)
 	}
 	unwritten := func(r bruteOp) bool {
 		return !r.write && r.Version != (store.Version{}) && !b.any(func(w bruteOp) bool { return readsFrom(r, w) })
@@ -124,40 +134,52 @@ func (b *brute) violations() map[consistency.Property][]int {
 		return acked(w) && b.any(func(a bruteOp) bool { return a.returned < w.invoked && older(w, a) })
 	}
 	resurrected := func(r bruteOp) bool {
-		return !r.write && !r.Tombstone && r.Version != (store.Version{}) && sees(r, func(d bruteOp) bool {
-			return acked(d) && d.Kind == consistency.Delete &&
-				((o.Grace > 0 && d.returned+int64(o.Grace) < r.invoked) || (o.ConvergedAt > 0 && d.returned <= o.ConvergedAt && o.ConvergedAt < r.invoked))
+		return !r.write && !r.Tombstone && r.Version != (store.Version{}) && misses(r, func(d bruteOp) bool {
+			afterGrace := o.Grace > 0 && d.returned+int64(o.Grace) < r.invoked
+			afterConvergence := o.ConvergedAt > 0 && d.returned <= o.ConvergedAt && o.ConvergedAt < r.invoked
+			return acked(d) && d.Kind == consistency.Delete && (afterGrace || afterConvergence)
 		})
 	}
 	behind := func(w bruteOp) bool {
-		return w.write && (b.any(func(v bruteOp) bool {
+		issued := func(v bruteOp) bool {
 			return acked(v) && v.Node == w.Node && v.returned < w.invoked && v.Version.Timestamp.Compare(w.Version.Timestamp) >= 0
-		}) || slices.ContainsFunc(b.applies, func(a applied) bool {
+		}
+		stored := func(a applied) bool {
 			return a.node == w.Node && a.at < w.invoked && a.version.Timestamp.Compare(w.Version.Timestamp) >= 0
-		}))
+		}
+		return w.write && (b.any(issued) || slices.ContainsFunc(b.applies, stored))
 	}
 	ahead := func(w bruteOp) bool {
 		return acked(w) && o.MaxOffset > 0 && w.Version.Timestamp.Wall-o.ClockStart-w.returned > int64(o.MaxOffset)
 	}
-	bounded := func(r bruteOp) bool {
+	tooStale := func(r bruteOp) bool {
 		stale, _ := b.staleness(r)
 		return o.MaxStaleness > 0 && stale > int64(o.MaxStaleness)
 	}
 	replicated := func(w bruteOp) bool { return acked(w) && !w.Local }
 	region := func(r bruteOp) bool { // a node is a region here
-		return !r.write && r.Region && sees(r, func(w bruteOp) bool { return replicated(w) && w.Node == r.Node && w.returned < r.invoked })
+		promised := func(w bruteOp) bool { return replicated(w) && w.Node == r.Node && w.returned < r.invoked }
+		return !r.write && r.Region && misses(r, promised)
 	}
 	dishonest := func(r bruteOp) bool {
-		return !r.write && r.Staleness > 0 && sees(r, func(w bruteOp) bool { return replicated(w) && w.returned < r.invoked-int64(r.Staleness) })
+		promised := func(w bruteOp) bool { return replicated(w) && w.returned < r.invoked-int64(r.Staleness) }
+		return !r.write && r.Staleness > 0 && misses(r, promised)
 	}
+
 	return map[consistency.Property][]int{
-		consistency.RegionReadYourWrites: b.which(region), consistency.HonestStaleness: b.which(dishonest),
-		consistency.ReadYourWrites: b.which(ryw), consistency.MonotonicReads: b.which(mr), consistency.MonotonicWrites: b.which(mw),
-		consistency.WritesFollowReads: b.which(wfr),
-		consistency.Causal:            b.which(isCausal),
-		consistency.NoThinAirReads:    b.which(thin), consistency.LWWInversion: b.which(inversion), consistency.NoResurrection: b.which(resurrected),
-		consistency.HLCMonotone: b.which(behind), consistency.HLCBounded: b.which(ahead),
-		consistency.BoundedStaleness: b.which(bounded),
+		consistency.RegionReadYourWrites: b.which(region),
+		consistency.HonestStaleness:      b.which(dishonest),
+		consistency.ReadYourWrites:       b.which(missesOwnWrite),
+		consistency.MonotonicReads:       b.which(readsBackwards),
+		consistency.MonotonicWrites:      b.which(missesEarlierWrite),
+		consistency.WritesFollowReads:    b.which(missesWritersRead),
+		consistency.Causal:               b.which(missesItsPast),
+		consistency.NoThinAirReads:       b.which(thin),
+		consistency.LWWInversion:         b.which(inversion),
+		consistency.NoResurrection:       b.which(resurrected),
+		consistency.HLCMonotone:          b.which(behind),
+		consistency.HLCBounded:           b.which(ahead),
+		consistency.BoundedStaleness:     b.which(tooStale),
 	}
 }
 
@@ -178,7 +200,7 @@ func (b *brute) past() map[[2]int]bool {
 	past := map[[2]int]bool{}
 	for _, x := range b.ops {
 		for _, y := range b.ops {
-			past[[2]int{x.id, y.id}] = (inSession(x, y) && (!x.write || acked(x))) || readsFrom(y, x)
+			past[[2]int{x.id, y.id}] = inProgram(x, y) || readsFrom(y, x)
 		}
 	}
 	for _, via := range b.ops {
@@ -201,7 +223,7 @@ func (b *brute) cyclic() bool {
 func (b *brute) explained(key string) bool {
 	ops := slices.DeleteFunc(slices.Clone(b.ops), func(op bruteOp) bool { return op.Key != key })
 	type state struct {
-		done  int
+		done  int // a bit for each operation that has its place in the order
 		value store.Version
 	}
 	tried := map[state]bool{}
@@ -222,7 +244,7 @@ func (b *brute) explained(key string) bool {
 			if blocked || (!op.write && op.Version != s.value) || (op.write && op.Version.Compare(s.value) < 0) {
 				continue
 			}
-			if from(state{s.done | 1<<i, op.Version}) {
+			if from(state{done: s.done | 1<<i, value: op.Version}) {
 				return true
 			}
 		}

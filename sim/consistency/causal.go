@@ -87,13 +87,16 @@ func newCausality(g *guarantees) *causality {
 		waiting:    make([]bool, sessions),
 		waiters:    map[uint32][]uint32{},
 	}
+
 	position := uint32(0)
 	for _, ops := range x.sessions {
 		c.start = append(c.start, position)
 		position += uint32(len(ops))
 	}
-	c.next, c.reached = slices.Clone(c.start), slices.Clone(c.start)
+	c.next = slices.Clone(c.start)
+	c.reached = slices.Clone(c.start)
 	c.start = append(c.start, position)
+
 	wanted := 0
 	for op, slot := range x.slot {
 		if slot != none && !x.h.ops[op].Kind.IsWrite() && !c.wanted[slot] && x.writer[slot] != none {
@@ -101,6 +104,7 @@ func newCausality(g *guarantees) *causality {
 			wanted++
 		}
 	}
+
 	c.follow()
 	c.pasts = make([]uint32, 0, wanted*c.width)
 	c.buildSessionKeys()
@@ -124,6 +128,7 @@ func (c *causality) follow() {
 	}
 }
 
+// buildSessionKeys fills sessionKeys, first and steps.
 func (c *causality) buildSessionKeys() {
 	x := c.x
 	var positions []uint32
@@ -132,6 +137,7 @@ func (c *causality) buildSessionKeys() {
 			positions = append(positions, i)
 		}
 	}
+
 	byKey := groupBy(positions, len(c.newest), func(i uint32) uint32 { return x.h.ops[c.ops[i]].Key })
 	c.steps = make([]step, 0, len(positions))
 	for _, positions := range byKey {
@@ -159,18 +165,24 @@ func (c *causality) buildSessionKeys() {
 	c.first = append(c.first, uint32(len(c.sessionKeys)))
 }
 
-func (c *causality) advanceKey(key, column uint32) {
-	sessionKeys := c.sessionKeys[c.first[key]:c.first[key+1]]
-	i, _ := slices.BinarySearchFunc(sessionKeys, column, func(r sessionKey, column uint32) int { return cmp.Compare(r.column, column) })
-	r := &sessionKeys[i]
-	r.newest = c.steps[r.reached].newest
-	r.reached++
+// sessionKeysOf returns the elements of sessionKeys that describe a key, sorted by column.
+func (c *causality) sessionKeysOf(key uint32) []sessionKey {
+	return c.sessionKeys[c.first[key]:c.first[key+1]]
 }
 
-// firstAbove returns the first operation of r by which its session had written or read, depending
+// advanceKey marks the next operation of a followed session on a key as visited.
+func (c *causality) advanceKey(key, column uint32) {
+	sessionKeys := c.sessionKeysOf(key)
+	i, _ := slices.BinarySearchFunc(sessionKeys, column, func(sk sessionKey, column uint32) int { return cmp.Compare(sk.column, column) })
+	sk := &sessionKeys[i]
+	sk.newest = c.steps[sk.reached].newest
+	sk.reached++
+}
+
+// firstAbove returns the first operation of sk by which its session had written or read, depending
 // on kind, a version newer than slot. The caller ensures that there is such an operation.
-func (c *causality) firstAbove(r *sessionKey, kind int, slot uint32) step {
-	steps := c.steps[r.from:r.reached]
+func (c *causality) firstAbove(sk *sessionKey, kind int, slot uint32) step {
+	steps := c.steps[sk.from:sk.reached]
 	return steps[sort.Search(len(steps), func(i int) bool { return steps[i].newest[kind] > slot })]
 }
 
@@ -194,6 +206,7 @@ func (c *causality) run() {
 			c.advance(s)
 		}
 	}
+
 	for s, waits := range c.waiting {
 		if !waits {
 			continue
@@ -209,7 +222,7 @@ func (c *causality) advance(s uint32) {
 	for !c.waiting[s] && c.next[s] < c.reached[s] {
 		from := c.next[s]
 		ops := c.ops[from:c.start[s+1]]
-		ops = ops[:c.x.step(ops)]
+		ops = ops[:c.x.simultaneous(ops)]
 		if from+uint32(len(ops)) > c.reached[s] || !c.mayRead(s, ops) {
 			return
 		}
@@ -241,46 +254,50 @@ func (c *causality) mayRead(s uint32, ops []uint32) bool {
 	return true
 }
 
+// check compares an operation of session s with the causal past of that session.
 func (c *causality) check(s, op uint32) {
 	x := c.x
-	key := c.x.h.ops[op].Key
+	key := x.h.ops[op].Key
 	slot := c.x.slot[op]
 	if !x.inScope(op) {
 		return
 	}
 	isRead := !x.h.ops[op].Kind.IsWrite()
 	if isRead {
-		c.findings[mw].Checked++
-		c.findings[wfr].Checked++
+		c.findings[monotonicWrites].Checked++
+		c.findings[writesFollowReads].Checked++
 	}
 	if slot >= c.newest[key] || c.row[s] == none {
 		return
 	}
+
 	row := int(c.row[s]) * c.width
-	past, lastRead := c.past[row:row+c.width], c.lastRead[row:row+c.width]
+	past := c.past[row : row+c.width]
+	lastRead := c.lastRead[row : row+c.width]
 	var inPast requirement
 	// direct has what s must see because the sessions that it has read from had written it earlier
 	// (byWriting) or had read it earlier (byReading).
 	var direct [2]requirement
-	sessionKeys := c.sessionKeys[c.first[key]:c.first[key+1]]
+	sessionKeys := c.sessionKeysOf(key)
 	for i := range sessionKeys {
-		r := &sessionKeys[i]
-		for kind, newest := range r.newest {
-			if newest <= slot || past[r.column] == 0 {
+		sk := &sessionKeys[i]
+		for kind, newest := range sk.newest {
+			if newest <= slot || past[sk.column] == 0 {
 				continue
 			}
-			newer := c.firstAbove(r, kind, slot)
-			inPast.raise(newer, kind, past[r.column])
+			newer := c.firstAbove(sk, kind, slot)
+			inPast.raise(newer, kind, past[sk.column])
 			if isRead {
-				direct[kind].raise(newer, kind, lastRead[r.column])
+				direct[kind].raise(newer, kind, lastRead[sk.column])
 			}
 		}
 	}
+
 	if r := direct[byWriting]; r.slot > slot {
-		c.addViolation(mw, op, r.slot, writtenByWriter, func() []uint32 { return c.reading(s, r) })
+		c.addViolation(monotonicWrites, op, r.slot, writtenByWriter, func() []uint32 { return c.reading(s, r) })
 	}
 	if r := direct[byReading]; r.slot > slot {
-		c.addViolation(wfr, op, r.slot, readByWriter, func() []uint32 { return c.reading(s, r) })
+		c.addViolation(writesFollowReads, op, r.slot, readByWriter, func() []uint32 { return c.reading(s, r) })
 	}
 	if inPast.slot > slot {
 		c.addViolation(causal, op, inPast.slot, inItsPast, func() []uint32 { return c.chain(s, inPast.position) })
@@ -290,7 +307,12 @@ func (c *causality) check(s, op uint32) {
 // A requirement is a version that a session must see, because the version is in the causal past of
 // a write that the session depends on. slot is the number of that version (see Index), and position
 // identifies the operation that wrote or read it.
-type requirement struct{ slot, position, write uint32 }
+type requirement struct {
+	slot, position uint32
+	// write is the bound that was passed to raise. If that came from lastRead, it is the position of a
+	// later write that the session has read.
+	write uint32
+}
 
 // raise makes r require the version that step s had written or read, depending on kind, if that
 // version is newer than r.slot and s is at a position below before.
@@ -343,14 +365,19 @@ func (c *causality) showsEffect(op, position uint32) bool {
 	if x.h.ops[op].Kind.IsWrite() || !x.h.ops[op].found() || c.position[slot] == none {
 		return false
 	}
-	from, at := x.session[c.ops[position]], c.writerPast[slot]
-	return (x.session[x.writer[slot]] == from && c.position[slot] >= position) ||
-		(at != none && c.pasts[int(at)*c.width+int(c.column[from])] > position)
+	session := x.session[c.ops[position]]
+	if x.session[x.writer[slot]] == session && c.position[slot] >= position {
+		return true
+	}
+	vector := c.writerPast[slot]
+	return vector != none && c.pasts[int(vector)*c.width+int(c.column[session])] > position
 }
 
+// learn records the effects of op, which session s invoked at the given position. A read extends the causal
+// past of s, and a write wakes the sessions that wait for it.
 func (c *causality) learn(s, op, position uint32) {
 	x := c.x
-	key := c.x.h.ops[op].Key
+	key := x.h.ops[op].Key
 	slot := c.x.slot[op]
 	c.newest[key] = max(c.newest[key], slot)
 	if column := c.column[s]; column != none {
@@ -385,8 +412,8 @@ func (c *causality) learnRead(s, slot, w uint32) {
 	}
 	row := c.rowOf(s) * c.width
 	past := c.past[row : row+c.width]
-	if at := c.writerPast[slot]; at != none {
-		for i, p := range c.pasts[int(at)*c.width:][:len(past)] {
+	if vector := c.writerPast[slot]; vector != none {
+		for i, p := range c.pasts[int(vector)*c.width:][:len(past)] {
 			past[i] = max(past[i], p)
 		}
 	}
@@ -395,9 +422,11 @@ func (c *causality) learnRead(s, slot, w uint32) {
 	}
 	position := c.position[slot]
 	last := &c.lastRead[row+int(column)]
-	past[column], *last = max(past[column], position+1), max(*last, position)
+	past[column] = max(past[column], position+1)
+	*last = max(*last, position)
 }
 
+// rowOf returns the row of session s in past and lastRead, and adds one if necessary.
 func (c *causality) rowOf(s uint32) int {
 	if c.row[s] == none {
 		c.row[s] = uint32(len(c.past) / c.width)

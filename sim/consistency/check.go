@@ -15,15 +15,25 @@ type Report struct {
 // Check checks every property on h and measures staleness and availability.
 func Check(h *History, o Options) *Report { return h.Index(o).Check() }
 
-// Check is like the function of that name.
+// Check checks every property on the indexed history and measures staleness and availability.
 func (x *Index) Check() *Report {
 	r := &Report{}
 	var bounded, available Finding
 	r.Staleness, bounded = x.Staleness()
 	r.Availability, r.Refusals, available = x.Availability()
 	_, lost := x.LostUpdates()
-	r.Findings = slices.Concat([]Finding{x.ThinAir()}, x.Sessions(), x.ResponseClaims(), []Finding{bounded},
-		x.Order(), []Finding{lost}, x.Replicas(), []Finding{x.Resurrection()}, x.Clock(), []Finding{available})
+	r.Findings = slices.Concat(
+		[]Finding{x.ThinAir()},
+		x.Sessions(),
+		x.ResponseClaims(),
+		[]Finding{bounded},
+		x.Order(),
+		[]Finding{lost},
+		x.Replicas(),
+		[]Finding{x.Resurrection()},
+		x.Clock(),
+		[]Finding{available},
+	)
 	r.Untested = x.untested()
 	return r
 }
@@ -32,8 +42,11 @@ func (x *Index) Check() *Report {
 // needs both reads and writes, although a violation without them still counts.
 func (r *Report) Tested(p Property) bool {
 	f := r.Finding(p)
+	if !f.Holds() {
+		return true
+	}
 	needsBoth := slices.Contains(orderingProperties(), p) && p != LWWInversion
-	return !f.Holds() || (f.Checked > 0 && (r.Untested == "" || !needsBoth))
+	return f.Checked > 0 && (r.Untested == "" || !needsBoth)
 }
 
 // untested returns the value of Report.Untested.
@@ -104,7 +117,7 @@ func (p Property) Implies() []Property {
 	return nil
 }
 
-// orderingProperties returns those from which Report.Level chooses. Each comes before the ones that it implies.
+// orderingProperties returns the properties from which Report.Level chooses. Each comes before the ones that it implies.
 func orderingProperties() []Property {
 	return []Property{Linearizable, Causal, LWWInversion, MonotonicWrites, WritesFollowReads, ReadYourWrites, MonotonicReads}
 }

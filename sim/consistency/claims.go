@@ -29,10 +29,11 @@ func (x *Index) ResponseClaims() []Finding {
 			}
 			for ; len(ended) > 0 && h.ops[ended[0]].Returned < began; ended = ended[1:] {
 				if w := ended[0]; x.isReplicated(w) {
-					of := &newest[h.regionOf[h.ops[w].Node]]
-					*of = max(*of, x.slot[w])
+					r := h.regionOf[h.ops[w].Node]
+					newest[r] = max(newest[r], x.slot[w])
 				}
 			}
+
 			if !x.inScope(op) {
 				continue
 			}
@@ -47,7 +48,8 @@ func (x *Index) ResponseClaims() []Finding {
 				honest.Checked++
 				by := supersededBy[slot]
 				claimed := h.ops[op].Staleness
-				if stale := began - x.ackedAt(by); stale > claimed && x.addViolation(&honest, op, by, ackedBefore, nil) {
+				stale := began - x.ackedAt(by)
+				if stale > claimed && x.addViolation(&honest, op, by, ackedBefore, nil) {
 					honest.Message += "; the response claims a staleness of at most " +
 						formatDuration(claimed) + " but is " + formatDuration(stale) + " stale"
 				}
@@ -63,11 +65,12 @@ func (x *Index) isReplicated(op uint32) bool {
 	return x.h.ops[op].Kind.IsWrite() && !x.h.ops[op].Local && x.acked[x.slot[op]] < never
 }
 
+// formatDuration rounds a duration to three decimal places, and omits trailing units that are zero.
 func formatDuration(nanoseconds int64) string {
 	d := time.Duration(nanoseconds)
-	for _, digits := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
-		if d.Abs() >= digits {
-			return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.Round(digits / 1000).String())
+	for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
+		if d.Abs() >= unit {
+			return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.Round(unit / 1000).String())
 		}
 	}
 	return d.String()

@@ -31,11 +31,12 @@ func TestCorpus(t *testing.T) {
 			for _, f := range report.Findings {
 				switch want := slices.Contains(r.violates, f.Property); {
 				case want && f.Holds():
-					t.Errorf("%s has no violation", f.Property)
+					t.Errorf("%s holds, want a violation", f.Property)
 				case !want && !f.Holds():
 					t.Errorf("%s is violated: %s", f.Property, f.Message)
 				case want && (f.Message == "" || f.Violations > f.Checked):
-					t.Errorf("%s: %d of %d are violations; it says %q", f.Property, f.Violations, f.Checked, f.Message)
+					t.Errorf("%s: %d violations in %d cases with the message %q, want a message and at most one for each case",
+						f.Property, f.Violations, f.Checked, f.Message)
 				}
 				if !f.Holds() {
 					violated[f.Property] = true
@@ -44,7 +45,7 @@ func TestCorpus(t *testing.T) {
 			for i, p := range r.violates {
 				f := report.Finding(p)
 				if f == nil {
-					t.Errorf("no property %s", p)
+					t.Errorf("the file names the unknown property %s", p)
 				} else if i == 0 && !slices.Equal(f.Witness, r.witness) {
 					t.Errorf("%s: the witness is %d, want %d; it says %q", p, f.Witness, r.witness, f.Message)
 				}

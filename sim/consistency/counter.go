@@ -13,7 +13,8 @@ func (x *Index) LostIncrements(counts func(session int) bool) Statistic {
 	var increments []uint32
 	for _, ops := range x.sessions {
 		for i := 1; i < len(ops) && counts(int(x.h.ops[ops[i]].Session)); i++ {
-			get, put := &x.h.ops[ops[i-1]], &x.h.ops[ops[i]]
+			get := &x.h.ops[ops[i-1]]
+			put := &x.h.ops[ops[i]]
 			if get.Kind != Get || put.Kind != Put || get.Key != put.Key {
 				continue
 			}

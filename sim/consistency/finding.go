@@ -95,7 +95,11 @@ func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via
 	if len(f.Witness) > 0 && x.h.ops[op].Invoked >= x.h.ops[f.Witness[len(f.Witness)-1]].Invoked {
 		return false
 	}
-	f.Witness, f.Message, f.Reason, f.Expected = nil, x.describe(op), reason, store.Version{}
+
+	f.Witness = nil
+	f.Message = x.describe(op)
+	f.Reason = reason
+	f.Expected = store.Version{}
 	if expected == none {
 		f.Message += ", but " + reason
 	} else {
@@ -123,17 +127,20 @@ func (f *Finding) addWitness(ops ...uint32) {
 	}
 }
 
+// describe says who invoked an operation, on which key and node, and which version it wrote or found.
 func (x *Index) describe(op uint32) string {
 	h := x.h
+	o := &h.ops[op]
 	client := "a client"
-	if s := h.ops[op].Session; s != none {
-		client = fmt.Sprint("session ", s)
+	if o.Session != none {
+		client = fmt.Sprint("session ", o.Session)
 	}
-	at := fmt.Sprintf("%s at %s (operation %d)", h.keys.values[h.ops[op].Key], h.nodes.values[h.ops[op].Node], op)
+	at := fmt.Sprintf("%s at %s (operation %d)", h.keys.values[o.Key], h.nodes.values[o.Node], op)
+
 	found := "nothing"
 	switch slot := x.slot[op]; {
-	case slot == none && h.ops[op].Outcome == Info && h.ops[op].Kind.IsWrite() && h.ops[op].found():
-		found = x.versionText(x.find(h.ops[op].Key, h.ops[op].Version))
+	case slot == none && o.Outcome == Info && o.Kind.IsWrite() && o.found():
+		found = x.versionText(x.find(o.Key, o.Version))
 	case slot == none:
 	case x.writer[slot] == op:
 		found = x.versionText(slot)
@@ -146,7 +153,7 @@ func (x *Index) describe(op uint32) string {
 		Get:    "%s read %s and found %s",
 		List:   "%s listed %s and found %s",
 	}
-	return fmt.Sprintf(did[h.ops[op].Kind], client, at, found)
+	return fmt.Sprintf(did[o.Kind], client, at, found)
 }
 
 func (x *Index) describeVersion(slot uint32) string {

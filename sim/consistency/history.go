@@ -190,8 +190,8 @@ func CompareBookmarks(in, out store.Bookmark) Coverage {
 	}
 	through := clock.Later(out.Through, out.Stable)
 	lacks := func(s store.SeenWrite) bool {
-		return s.Timestamp.Compare(through) > 0 &&
-			!slices.ContainsFunc(out.Dots, func(o store.SeenWrite) bool { return o.Origin == s.Origin && o.Seq >= s.Seq })
+		covers := func(o store.SeenWrite) bool { return o.Origin == s.Origin && o.Seq >= s.Seq }
+		return s.Timestamp.Compare(through) > 0 && !slices.ContainsFunc(out.Dots, covers)
 	}
 	if in.Through.Compare(through) > 0 || in.Stable.Compare(out.Stable) > 0 || slices.ContainsFunc(in.Dots, lacks) {
 		return NotCovered
@@ -248,7 +248,7 @@ func (n *numbering[T]) number(value T) uint32 {
 }
 
 func (h *History) version(v store.Version) version {
-	h.origins.number(store.Origin{})
+	h.origins.number(store.Origin{}) // reserves number 0
 	return version{Wall: v.Timestamp.Wall, Logical: v.Timestamp.Logical, Origin: h.origins.number(v.Origin)}
 }
 
@@ -293,15 +293,33 @@ func (h *History) Region(node uint32) string { return h.regions.values[h.regionO
 // and findings refer to them by that number.
 func (h *History) Add(op Op) {
 	o := operation{
-		Session: uint32(op.Session), Ordinal: op.Ordinal, Node: op.Node, Key: h.Key(op.Key), Kind: op.Kind, Outcome: op.Outcome,
-		Invoked: int64(op.Invoked), Returned: int64(max(op.Returned, op.Invoked)), Version: h.version(op.Version), Hash: op.Hash,
-		Tombstone: op.Tombstone || op.Kind == Delete, Expires: op.Expires, Local: op.Local, Region: op.Region,
-		Bookmark: op.Bookmark, Staleness: int64(op.Staleness), Refusal: h.refusals.number(op.Refusal),
-		Queued: int64(op.Queued), Continues: op.Continues, Omitted: op.Omitted,
-		Integer: op.Integer, Blind: op.Blind, Unordered: op.Unordered,
+		Session:   uint32(op.Session),
+		Node:      op.Node,
+		Key:       h.Key(op.Key),
+		Refusal:   h.refusals.number(op.Refusal),
+		Kind:      op.Kind,
+		Outcome:   op.Outcome,
+		Bookmark:  op.Bookmark,
+		Tombstone: op.Tombstone || op.Kind == Delete,
+		Expires:   op.Expires,
+		Local:     op.Local,
+		Region:    op.Region,
+		Integer:   op.Integer,
+		Blind:     op.Blind,
+		Unordered: op.Unordered,
+		Continues: op.Continues,
+		Omitted:   op.Omitted,
+		Invoked:   int64(op.Invoked),
+		Returned:  int64(max(op.Returned, op.Invoked)),
+		Queued:    int64(op.Queued),
+		Staleness: int64(op.Staleness),
+		Hash:      op.Hash,
+		Ordinal:   op.Ordinal,
+		Version:   h.version(op.Version),
 	}
 	if op.Version == (store.Version{}) && !op.CollectedThrough.IsZero() {
-		o.MaybeCollected, o.Version = true, h.version(store.Version{Timestamp: op.CollectedThrough})
+		o.MaybeCollected = true
+		o.Version = h.version(store.Version{Timestamp: op.CollectedThrough})
 	}
 	h.ops = append(h.ops, o)
 }
@@ -313,12 +331,28 @@ func (h *History) Len() int { return len(h.ops) }
 func (h *History) Op(number uint32) Op {
 	o := &h.ops[number]
 	op := Op{
-		Session: int(int32(o.Session)), Ordinal: o.Ordinal, Node: o.Node, Key: h.KeyName(o.Key), Kind: o.Kind, Outcome: o.Outcome,
-		Invoked: time.Duration(o.Invoked), Returned: time.Duration(o.Returned), Hash: o.Hash,
-		Tombstone: o.Tombstone, Expires: o.Expires, Local: o.Local, Region: o.Region,
-		Bookmark: o.Bookmark, Staleness: time.Duration(o.Staleness), Refusal: h.refusals.values[o.Refusal],
-		Queued: time.Duration(o.Queued), Continues: o.Continues, Omitted: o.Omitted,
-		Integer: o.Integer, Blind: o.Blind, Unordered: o.Unordered,
+		Session:   int(int32(o.Session)),
+		Node:      o.Node,
+		Key:       h.KeyName(o.Key),
+		Refusal:   h.refusals.values[o.Refusal],
+		Kind:      o.Kind,
+		Outcome:   o.Outcome,
+		Bookmark:  o.Bookmark,
+		Tombstone: o.Tombstone,
+		Expires:   o.Expires,
+		Local:     o.Local,
+		Region:    o.Region,
+		Integer:   o.Integer,
+		Blind:     o.Blind,
+		Unordered: o.Unordered,
+		Continues: o.Continues,
+		Omitted:   o.Omitted,
+		Invoked:   time.Duration(o.Invoked),
+		Returned:  time.Duration(o.Returned),
+		Queued:    time.Duration(o.Queued),
+		Staleness: time.Duration(o.Staleness),
+		Hash:      o.Hash,
+		Ordinal:   o.Ordinal,
 	}
 	if o.MaybeCollected {
 		op.CollectedThrough = o.Version.timestamp()

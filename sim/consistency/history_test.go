@@ -14,7 +14,8 @@ import (
 
 func TestBookmarksThatCover(t *testing.T) {
 	mark := func(node string, seq uint64, wall int64) store.Bookmark {
-		return store.Bookmark{}.WithWrite(store.Version{Timestamp: clock.Timestamp{Wall: wall}, Origin: store.Origin{Node: store.NodeID(node)}}, seq)
+		v := store.Version{Timestamp: clock.Timestamp{Wall: wall}, Origin: store.Origin{Node: store.NodeID(node)}}
+		return store.Bookmark{}.WithWrite(v, seq)
 	}
 	through := func(wall int64) store.Bookmark { return store.Bookmark{Through: clock.Timestamp{Wall: wall}} }
 	stable := func(wall int64) store.Bookmark { return store.Bookmark{Stable: clock.Timestamp{Wall: wall}} }
@@ -23,25 +24,26 @@ func TestBookmarksThatCover(t *testing.T) {
 		in, out store.Bookmark
 		covers  bool
 	}{
-		{"the same", mark("a", 2, 20), mark("a", 2, 20), true},
-		{"a later one", mark("a", 2, 20), mark("a", 3, 30), true},
-		{"an earlier one", mark("a", 2, 20), mark("a", 1, 10), false},
-		{"another origin's", mark("a", 2, 20), mark("b", 3, 30), false},
-		{"nothing", mark("a", 2, 20), store.Bookmark{}, false},
-		{"a time at its timestamp", mark("a", 2, 20), through(20), true},
-		{"a time before it", mark("a", 2, 20), through(19), false},
-		{"a stable timestamp at it", mark("a", 2, 20), stable(20), true},
-		{"a stable timestamp before it", mark("a", 2, 20), stable(19), false},
+		{"the same write", mark("a", 2, 20), mark("a", 2, 20), true},
+		{"a later write of the origin", mark("a", 2, 20), mark("a", 3, 30), true},
+		{"an earlier write of the origin", mark("a", 2, 20), mark("a", 1, 10), false},
+		{"a write of another origin", mark("a", 2, 20), mark("b", 3, 30), false},
+		{"no bookmark in the response", mark("a", 2, 20), store.Bookmark{}, false},
+		{"all writes through the write's timestamp", mark("a", 2, 20), through(20), true},
+		{"all writes until just before the write", mark("a", 2, 20), through(19), false},
+		{"a stable timestamp at the write", mark("a", 2, 20), stable(20), true},
+		{"a stable timestamp before the write", mark("a", 2, 20), stable(19), false},
 		{"a later time", through(20), through(30), true},
 		{"an earlier time", through(20), through(19), false},
 		{"a stable timestamp for a time", through(20), stable(20), true},
 		{"a time for a stable timestamp", stable(20), through(30), false},
-		{"one of two", mark("a", 2, 20).Merge(mark("b", 2, 20)), mark("a", 2, 20), false},
+		{"one of two writes", mark("a", 2, 20).Merge(mark("b", 2, 20)), mark("a", 2, 20), false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			h := &consistency.History{}
-			h.Add(consistency.Op{Node: h.Node("n", "r"), Key: "k", Kind: consistency.Get, Bookmark: consistency.CompareBookmarks(tt.in, tt.out)})
+			coverage := consistency.CompareBookmarks(tt.in, tt.out)
+			h.Add(consistency.Op{Node: h.Node("n", "r"), Key: "k", Kind: consistency.Get, Bookmark: coverage})
 			f := consistency.Check(h, consistency.Options{}).Finding(consistency.SessionTokens)
 			if f.Checked != 1 || f.Holds() != tt.covers {
 				t.Errorf("checked %d bookmarks: %+v covers %+v = %v, want %v", f.Checked, tt.out, tt.in, f.Holds(), tt.covers)
@@ -55,22 +57,26 @@ func TestLevel(t *testing.T) {
 		name, text string
 		want       []consistency.Property
 	}{
-		{"nothing", "", nil},
-		{"fresh", `
+		{"an empty history", "", nil},
+		{"a fresh read", `
 0-1 s0 a put x 10@a
 2-3 s1 b get x 10@a`, []consistency.Property{consistency.Linearizable}},
-		{"stale", `
+		{"a stale read in another session", `
 0-1 s0 a put x 10@a
 2-3 s1 b get x -`, []consistency.Property{consistency.Causal, consistency.LWWInversion}},
-		{"prefix", `
+		{"a reader sees the second write but not the first", `
 0-1 s0 a put x 10@a
 2-3 s0 a put y 20@a
 4-5 s1 b get y 20@a
-6-7 s1 b get x -`, []consistency.Property{consistency.LWWInversion, consistency.WritesFollowReads, consistency.ReadYourWrites, consistency.MonotonicReads}},
-		{"own write", `
+6-7 s1 b get x -`, []consistency.Property{
+			consistency.LWWInversion, consistency.WritesFollowReads, consistency.ReadYourWrites, consistency.MonotonicReads,
+		}},
+		{"a session misses its own write", `
 0-1 s0 a put x 10@a
-2-3 s0 b get x -`, []consistency.Property{consistency.LWWInversion, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.MonotonicReads}},
-		{"inverted", `
+2-3 s0 b get x -`, []consistency.Property{
+			consistency.LWWInversion, consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.MonotonicReads,
+		}},
+		{"a later write has an older version", `
 0-1 s0 a put x 20@a
 2-3 s1 b put x 10@b
 4-5 s2 b get x 10@b`, []consistency.Property{consistency.Causal}},
@@ -102,7 +108,8 @@ func TestCurve(t *testing.T) {
 		h.Add(consistency.Op{Node: near, Key: key, Returned: 1, Version: v})
 		fresh := 0
 		for range n {
-			op := consistency.Op{Session: consistency.NoSession, Node: far, Key: key, Kind: consistency.Get, Invoked: time.Second + time.Duration(rng.Int64N(1000))}
+			op := consistency.Op{Session: consistency.NoSession, Node: far, Key: key, Kind: consistency.Get}
+			op.Invoked = time.Second + time.Duration(rng.Int64N(1000))
 			if rng.Float64() < share {
 				op.Version = v
 				fresh++
@@ -110,18 +117,21 @@ func TestCurve(t *testing.T) {
 			op.Returned = op.Invoked + 1
 			h.Add(op)
 		}
+
 		s := consistency.Check(h, consistency.Options{}).Staleness
 		if len(s.Pairs) != 1 || s.Pairs[0].From != "here" || s.Pairs[0].To != "there" || len(s.Pairs[0].Curve()) != 1 {
-			t.Fatalf("%+v, want one point from here to there", s.Pairs)
+			t.Fatalf("got %+v, want one point from here to there", s.Pairs)
 		}
 		const z = 1.96
 		p := s.Pairs[0].Curve()[0]
 		k, m := float64(fresh), float64(n)
 		middle := (k + z*z/2) / (m + z*z)
 		spread := z / (m + z*z) * math.Sqrt(k*(m-k)/m+z*z/4)
-		if off := max(math.Abs(float64(p.Low)-1e6*max(middle-spread, 0)), math.Abs(float64(p.High)-1e6*min(middle+spread, 1))); off > 2 ||
-			p.Reads != uint64(n) || p.Fresh != uint64(fresh) {
-			t.Errorf("%d of %d are %+v, want bounds of %.0f and %.0f", fresh, n, p, 1e6*(middle-spread), 1e6*(middle+spread))
+		low := consistency.Million * max(middle-spread, 0)
+		high := consistency.Million * min(middle+spread, 1)
+		off := max(math.Abs(float64(p.Low)-low), math.Abs(float64(p.High)-high))
+		if off > 2 || p.Reads != uint64(n) || p.Fresh != uint64(fresh) {
+			t.Errorf("%d fresh reads of %d give %+v, want bounds of %.0f and %.0f", fresh, n, p, low, high)
 		}
 		if after := int64(time.Second) - 1; p.After > after || p.After < after*4/5 {
 			t.Errorf("the point begins at %d, want at most %d and at least four fifths of that", p.After, after)
@@ -134,9 +144,19 @@ func TestAvailability(t *testing.T) {
 	a := h.Node("a", "east")
 	b := h.Node("b", "west")
 	key := "k"
-	for i := range int64(10) {
-		h.Add(consistency.Op{Session: consistency.NoSession, Node: a, Key: key, Kind: consistency.Get, Invoked: time.Duration(i), Returned: time.Duration(i + i%3)})
-		h.Add(consistency.Op{Session: consistency.NoSession, Node: b, Key: key, Kind: consistency.Get, Invoked: time.Duration(i), Returned: time.Duration(i), Outcome: consistency.Outcome(i % 2)})
+	for at := range time.Duration(10) {
+		get := consistency.Op{Session: consistency.NoSession, Key: key, Kind: consistency.Get, Invoked: at}
+
+		slow := get // takes 0, 1 or 2 ns
+		slow.Node = a
+		slow.Returned = at + at%3
+		h.Add(slow)
+
+		flaky := get // fails every other time
+		flaky.Node = b
+		flaky.Returned = at
+		flaky.Outcome = consistency.Outcome(at % 2)
+		h.Add(flaky)
 	}
 	r := consistency.Check(h, consistency.Options{Deadline: 1})
 	want := []consistency.RegionAvailability{
@@ -144,21 +164,25 @@ func TestAvailability(t *testing.T) {
 		{Region: "west", Kind: consistency.Get, Asked: 10, Answered: 5},
 	}
 	if !slices.Equal(r.Availability, want) {
-		t.Errorf("Shares = %+v, want %+v", r.Availability, want)
+		t.Errorf("Availability = %+v, want %+v", r.Availability, want)
 	}
 	if f := r.Finding(consistency.Availability); f.Checked != 20 || f.Violations != 8 || !slices.Equal(f.Witness, []uint32{3}) {
 		t.Errorf("%d of %d are violations, witness %d; want 8 of 20, operation 3", f.Violations, f.Checked, f.Witness)
 	}
 }
 
-// Operations that got no response are counted by reason.
+// Operations that did not succeed in time are counted by reason.
 func TestRefusals(t *testing.T) {
 	h := &consistency.History{}
 	a := h.Node("a", "east")
 	key := "k"
 	for i, op := range []consistency.Op{
-		{Returned: 1}, {Returned: 9}, {Outcome: consistency.Info},
-		{Outcome: consistency.Fail, Refusal: "disk full"}, {Outcome: consistency.Fail, Refusal: "disk full"}, {Outcome: consistency.Fail},
+		{Returned: 1},
+		{Returned: 9},
+		{Outcome: consistency.Info},
+		{Outcome: consistency.Fail, Refusal: "disk full"},
+		{Outcome: consistency.Fail, Refusal: "disk full"},
+		{Outcome: consistency.Fail},
 	} {
 		op.Node = a
 		op.Key = key
@@ -182,10 +206,10 @@ func TestResurrectionCountsOnlyCheckedReads(t *testing.T) {
 	a := h.Node("a", "a")
 	kept := "kept"
 	deleted := "deleted"
-	h.Add(consistency.Op{Node: a, Key: deleted, Kind: consistency.Delete, Tombstone: true, Invoked: 1, Returned: 2, Version: store.Version{Timestamp: clock.Timestamp{Wall: 1}, Origin: store.Origin{Node: "a"}}})
-	for began := range int64(10) {
+	h.Add(consistency.Op{Node: a, Key: deleted, Kind: consistency.Delete, Invoked: 1, Returned: 2, Version: version("1@a")})
+	for began := range time.Duration(10) {
 		for _, key := range []string{kept, deleted} {
-			h.Add(consistency.Op{Node: a, Key: key, Kind: consistency.Get, Invoked: time.Duration(began), Returned: time.Duration(began)})
+			h.Add(consistency.Op{Node: a, Key: key, Kind: consistency.Get, Invoked: began, Returned: began})
 		}
 	}
 	for name, o := range map[string]consistency.Options{"by grace": {Grace: 4}, "after convergence": {ConvergedAt: 6}} {
@@ -237,19 +261,25 @@ func TestScopesArePartsOfTheWhole(t *testing.T) {
 // With ReplicatedOnly, a write acknowledged by one node may be lost.
 func TestReplicatedOnly(t *testing.T) {
 	for _, tt := range []struct {
-		write    string
-		promised bool
-		lost     uint64
-	}{{"", false, 1}, {"", true, 1}, {" local", false, 1}, {" local", true, 0}} {
+		write          string
+		replicatedOnly bool
+		lost           uint64
+	}{
+		{write: "", replicatedOnly: false, lost: 1},
+		{write: "", replicatedOnly: true, lost: 1},
+		{write: " local", replicatedOnly: false, lost: 1},
+		{write: " local", replicatedOnly: true, lost: 0},
+	} {
 		r := parse(t, "0-1 s0 a put x 1@a\n2-3 s0 a put x 2@a"+tt.write+"\nfinal-node b\nfinal-version b x 1@a")
-		r.options.Scope.ReplicatedOnly = tt.promised
+		r.options.Scope.ReplicatedOnly = tt.replicatedOnly
 		if f := consistency.Check(&r.h, r.options).Finding(consistency.NoLostAckedWrite); f.Violations != tt.lost {
-			t.Errorf("put%s, ReplicatedOnly %v: %d keys lost a write, want %d: %s", tt.write, tt.promised, f.Violations, tt.lost, f.Message)
+			t.Errorf("put%s, ReplicatedOnly %v: %d keys lost a write, want %d: %s",
+				tt.write, tt.replicatedOnly, f.Violations, tt.lost, f.Message)
 		}
 	}
 }
 
-// SkewedNodes are exempt from the limit.
+// SkewedNodes are exempt from HLCBounded.
 func TestSkewedNodes(t *testing.T) {
 	r := parse(t, "0-1 s0 a put x 200@a\n0-1 s1 b put y 300@b")
 	r.options.MaxOffset = 50
@@ -265,9 +295,12 @@ func TestMessage(t *testing.T) {
 	r := parse(t, "0-1 s0 a put x 10@a\n2-3 s0 b list x -\n2-3 someone b get x -\n4-5 s0 b delete x 5@b")
 	report := consistency.Check(&r.h, consistency.Options{MaxStaleness: 1})
 	for p, want := range map[consistency.Property]string{
-		consistency.ReadYourWrites:   "session 0 listed x at b (operation 1) and found nothing, but its session had already written 10ns@a (operation 0)",
-		consistency.MonotonicWrites:  "session 0 deleted x at b (operation 3) as 5ns@b, but its session had already written 10ns@a (operation 0)",
-		consistency.LWWInversion:     "session 0 deleted x at b (operation 3) as 5ns@b, but an operation that ended before it began had seen 10ns@a (operation 0)",
+		consistency.ReadYourWrites: "session 0 listed x at b (operation 1) and found nothing, " +
+			"but its session had already written 10ns@a (operation 0)",
+		consistency.MonotonicWrites: "session 0 deleted x at b (operation 3) as 5ns@b, " +
+			"but its session had already written 10ns@a (operation 0)",
+		consistency.LWWInversion: "session 0 deleted x at b (operation 3) as 5ns@b, " +
+			"but an operation that ended before it began had seen 10ns@a (operation 0)",
 		consistency.BoundedStaleness: "",
 	} {
 		if got := report.Finding(p).Message; got != want {

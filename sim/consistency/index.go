@@ -118,15 +118,20 @@ type Index struct {
 }
 
 const (
-	none   = math.MaxUint32
+	// none is the absence of a slot, an operation, a session or any other number.
+	none = math.MaxUint32
+	// always and never are times before and after all others. Their difference from any real time fits in an int64.
 	always = -1 << 62
 	never  = 1 << 62
 )
 
+// defaultWriters is the default of Options.Writers.
+const defaultWriters = 64
+
 // Index prepares the history for the checks. The history must not change afterwards.
 func (h *History) Index(o Options) *Index {
 	if o.Writers == 0 {
-		o.Writers = 64
+		o.Writers = defaultWriters
 	}
 	x := &Index{h: h, o: o}
 	if unwritten := x.assignSlots(nil); unwritten != nil {
@@ -153,9 +158,10 @@ func (x *Index) inScope(op uint32) bool {
 			return false
 		}
 	}
-	return (s.Nodes == nil || slices.Contains(s.Nodes, x.h.ops[op].Node)) &&
-		(s.From == 0 || began >= s.From) && (s.To == 0 || began < s.To) &&
-		!slices.ContainsFunc(s.Except, func(w Window) bool { return w.From <= began && began < w.To })
+	atNode := s.Nodes == nil || slices.Contains(s.Nodes, x.h.ops[op].Node)
+	inPeriod := (s.From == 0 || began >= s.From) && (s.To == 0 || began < s.To)
+	excludes := func(w Window) bool { return w.From <= began && began < w.To }
+	return atNode && inPeriod && !slices.ContainsFunc(s.Except, excludes)
 }
 
 // A write is a version of a key together with the operation that wrote it, which may be none.
@@ -183,11 +189,13 @@ func (x *Index) assignSlots(others []write) (unwritten []write) {
 		}
 		return cmp.Or(h.compare(a.version, b.version), cmp.Compare(a.op, b.op))
 	})
+
 	x.slot = slices.Repeat([]uint32{none}, len(h.ops))
 	slots := len(writes) + len(h.keys.values)
 	x.versions = make([]version, 0, slots)
 	x.writer = make([]uint32, 0, slots)
-	x.began, x.acked = make([]int64, 0, slots), make([]int64, 0, slots)
+	x.began = make([]int64, 0, slots)
+	x.acked = make([]int64, 0, slots)
 	for key := range h.keys.values {
 		x.base = append(x.base, uint32(len(x.writer)))
 		x.addSlot(version{}, none, always, always)
@@ -196,6 +204,7 @@ func (x *Index) assignSlots(others []write) (unwritten []write) {
 		}
 	}
 	x.base = append(x.base, uint32(len(x.writer)))
+
 	for _, held := range h.backups {
 		slot := x.find(held.Key, held.Version)
 		x.backups = append(x.backups, slot)
@@ -205,7 +214,13 @@ func (x *Index) assignSlots(others []write) (unwritten []write) {
 	}
 	x.supersededBy = x.successors(func(*operation) bool { return true })
 	x.deletedBy = x.successors(func(w *operation) bool { return w.Tombstone })
+	return x.findObserved()
+}
 
+// findObserved maps the reads, the applied versions and the final versions to their slots. It returns
+// the versions that have no slot.
+func (x *Index) findObserved() (unwritten []write) {
+	h := x.h
 	find := func(key uint32, v version) uint32 {
 		slot := x.find(key, v)
 		if slot == none {
@@ -259,7 +274,9 @@ func (x *Index) addWrite(w write) {
 		last++
 		x.addSlot(w.version, w.op, op.Invoked, acked)
 	} else {
-		if first := x.write(uint32(last)); first.Hash != op.Hash || first.Session != op.Session || first.Tombstone != op.Tombstone {
+		first := x.write(uint32(last))
+		isRetry := first.Hash == op.Hash && first.Session == op.Session && first.Tombstone == op.Tombstone
+		if !isRetry {
 			x.duplicates = append(x.duplicates, [2]uint32{x.writer[last], w.op})
 		}
 		x.began[last] = min(x.began[last], op.Invoked)
@@ -354,6 +371,7 @@ func (x *Index) dropUnseen() {
 	}
 }
 
+// sort fills the fields that list operations and applied versions in order of time.
 func (x *Index) sort() {
 	ops := x.h.ops
 	keys := len(x.h.keys.values)
@@ -364,16 +382,17 @@ func (x *Index) sort() {
 		}
 	}
 	x.byReturned = slices.DeleteFunc(slices.Clone(x.byInvoked), func(op uint32) bool { return ops[op].Outcome != OK })
-	byTime(x.byInvoked, func(op uint32) int64 { return ops[op].Invoked })
-	byTime(x.byReturned, func(op uint32) int64 { return ops[op].Returned })
+	sortByTime(x.byInvoked, func(op uint32) int64 { return ops[op].Invoked })
+	sortByTime(x.byReturned, func(op uint32) int64 { return ops[op].Returned })
 
 	keyOf := func(op uint32) uint32 { return ops[op].Key }
 	x.session = x.h.splitSessions()
 	x.sessions = groupBy(x.byInvoked, 0, func(op uint32) uint32 { return x.session[op] })
-	x.invoked, x.returned = groupBy(x.byInvoked, keys, keyOf), groupBy(x.byReturned, keys, keyOf)
+	x.invoked = groupBy(x.byInvoked, keys, keyOf)
+	x.returned = groupBy(x.byReturned, keys, keyOf)
 
 	x.byApplied = indices(len(x.h.applied))
-	byTime(x.byApplied, func(i uint32) int64 { return x.h.applied[i].At })
+	sortByTime(x.byApplied, func(i uint32) int64 { return x.h.applied[i].At })
 	x.appliedKey = groupBy(x.byApplied, keys, func(i uint32) uint32 { return x.h.applied[i].Key })
 }
 
@@ -392,6 +411,8 @@ func (h *History) splitSessions() []uint32 {
 			losses[op.Session] = append(losses[op.Session], op.Invoked)
 		}
 	}
+
+	// A part is what remains of a session since it last lost its bookmark.
 	type part struct {
 		session uint32
 		since   int64
@@ -414,6 +435,7 @@ func (h *History) splitSessions() []uint32 {
 	return sessions
 }
 
+// indices returns the numbers from 0 to n-1.
 func indices(n int) []uint32 {
 	numbers := make([]uint32, n)
 	for i := range numbers {
@@ -422,8 +444,8 @@ func indices(n int) []uint32 {
 	return numbers
 }
 
-// byTime sorts numbers, which must be in ascending order, by their times. The sort is stable.
-func byTime(numbers []uint32, at func(uint32) int64) {
+// sortByTime sorts numbers, which must be in ascending order, by their times. The sort is stable.
+func sortByTime(numbers []uint32, at func(uint32) int64) {
 	type moment struct {
 		at     int64 // copied here, because looking it up would miss the CPU cache
 		number uint32
@@ -453,18 +475,22 @@ func groupBy(numbers []uint32, n int, group func(uint32) uint32) [][]uint32 {
 	total := 0
 	for _, i := range numbers {
 		g := group(i)
-		for g != none && int(g) >= len(sizes) {
+		if g == none {
+			continue
+		}
+		for int(g) >= len(sizes) {
 			sizes = append(sizes, 0)
 		}
-		if g != none {
-			sizes[g]++
-			total++
-		}
+		sizes[g]++
+		total++
 	}
+
+	// All groups share one allocation.
 	groups := make([][]uint32, len(sizes))
 	all := make([]uint32, total)
 	for g, size := range sizes {
-		groups[g], all = all[:0:size], all[size:]
+		groups[g] = all[:0:size]
+		all = all[size:]
 	}
 	for _, i := range numbers {
 		if g := group(i); g != none {

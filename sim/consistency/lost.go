@@ -18,7 +18,7 @@ type LostUpdate struct {
 	Possible bool
 }
 
-// IsInteger returns Op.Integer for a value.
+// IsInteger reports whether a value is a decimal integer. It is the definition of Op.Integer.
 func IsInteger(value []byte) bool {
 	_, err := strconv.ParseInt(string(value), 10, 64)
 	return err == nil
@@ -31,12 +31,14 @@ func IsInteger(value []byte) bool {
 func (x *Index) LostUpdates() (all []LostUpdate, f Finding) {
 	f = Finding{Property: NoLostUpdates}
 	var possible Finding
-	wasRead, examined := make([]bool, len(x.writer)), make([]bool, len(x.writer)) // by slot
+	wasRead := make([]bool, len(x.writer)) // by slot
 	for _, op := range x.byReturned {
 		if !x.h.ops[op].Kind.IsWrite() {
 			wasRead[x.slot[op]] = true
 		}
 	}
+
+	examined := make([]bool, len(x.writer)) // by slot
 	for _, u := range x.updates() {
 		put := &x.h.ops[u.put]
 		slot := x.find(put.Key, put.Version)
@@ -46,6 +48,7 @@ func (x *Index) LostUpdates() (all []LostUpdate, f Finding) {
 			continue
 		}
 		f.Checked++
+
 		replaced := slot - 1
 		for replaced > x.slot[u.read] && x.writer[replaced] == none && !wasRead[replaced] {
 			replaced-- // only replicas know of this version
@@ -53,8 +56,11 @@ func (x *Index) LostUpdates() (all []LostUpdate, f Finding) {
 		if replaced <= x.slot[u.read] || x.isHarmless(u, replaced) {
 			continue
 		}
+
 		lost := LostUpdate{
-			Read: u.read, Put: u.put, Replaced: x.h.storeVersion(x.versions[replaced]),
+			Read:     u.read,
+			Put:      u.put,
+			Replaced: x.h.storeVersion(x.versions[replaced]),
 			Possible: put.Session == none || (u.attempted && x.writer[replaced] == none),
 		}
 		all = append(all, lost)
@@ -112,7 +118,8 @@ func (x *Index) updates() (all []update) {
 			if op.Session != none {
 				reads = reads[:0]
 			}
-			unused[k] = append(reads[max(len(reads)+1-maxUnusedReads, 0):], update{read: number})
+			dropped := max(len(reads)+1-maxUnusedReads, 0)
+			unused[k] = append(reads[dropped:], update{read: number})
 			continue
 		}
 		i := x.basis(op, reads)

@@ -7,8 +7,10 @@ import "slices"
 func (x *Index) ThinAir() Finding {
 	f := Finding{Property: NoThinAirReads}
 	h := x.h
-	for op, slot := range x.slot {
-		if slot == none || h.ops[op].Kind.IsWrite() || h.ops[op].MaybeCollected || !x.inScope(uint32(op)) {
+	for i, slot := range x.slot {
+		op := uint32(i)
+		read := &h.ops[op]
+		if slot == none || read.Kind.IsWrite() || read.MaybeCollected || !x.inScope(op) {
 			continue
 		}
 		w := x.writer[slot]
@@ -17,17 +19,16 @@ func (x *Index) ThinAir() Finding {
 		}
 		f.Checked++
 		switch {
-		case x.versions[slot] == (version{}):
+		case x.versions[slot] == (version{}): // the read found nothing
 		case w == none:
-			x.addViolation(&f, uint32(op), none, "that version was never written", nil)
-		case h.ops[op].Returned < x.began[slot]:
-			x.addViolation(&f, uint32(op), none, "its write began after the read had ended", nil)
-		case h.ops[op].Tombstone && (h.ops[w].Tombstone || h.ops[w].Expires):
-		case !h.ops[op].Tombstone && !h.ops[w].Tombstone && h.ops[op].Hash == h.ops[w].Hash:
-		default:
-			x.addViolation(&f, uint32(op), none, "the content differs from the written one", nil)
+			x.addViolation(&f, op, none, "that version was never written", nil)
+		case read.Returned < x.began[slot]:
+			x.addViolation(&f, op, none, "its write began after the read had ended", nil)
+		case !read.hasContentOf(&h.ops[w]):
+			x.addViolation(&f, op, none, "the content differs from the written one", nil)
 		}
 	}
+
 	for _, both := range x.duplicates {
 		if !x.inScope(both[1]) {
 			continue
@@ -36,6 +37,14 @@ func (x *Index) ThinAir() Finding {
 		x.addViolation(&f, both[1], x.slot[both[0]], sharedVersion, nil)
 	}
 	return f
+}
+
+// hasContentOf reports whether op, a read, returned what w wrote. A value that expires may be read as a tombstone.
+func (op *operation) hasContentOf(w *operation) bool {
+	if op.Tombstone {
+		return w.Tombstone || w.Expires
+	}
+	return !w.Tombstone && op.Hash == w.Hash
 }
 
 // isThinAir reports whether a read returned a version that was never written.
@@ -59,7 +68,9 @@ func (x *Index) Clock() []Finding {
 			seen[node] = newestSeen{slot: slot, version: v}
 		}
 	}
-	returned, applied := x.byReturned, x.byApplied
+
+	returned := x.byReturned
+	applied := x.byApplied
 	for _, op := range x.byInvoked {
 		w := &h.ops[op]
 		if !w.Kind.IsWrite() || !x.inScope(op) {
@@ -74,9 +85,11 @@ func (x *Index) Clock() []Finding {
 			held := &h.applied[applied[0]]
 			raise(held.Node, x.applied[applied[0]], held.Version)
 		}
+
 		monotone.Checked++
 		newest := seen[w.Node]
-		if newest.slot != none && w.Version.timestamp().Compare(newest.version.timestamp()) <= 0 && x.writer[x.slot[op]] == op {
+		isFirstAttempt := x.writer[x.slot[op]] == op
+		if newest.slot != none && isFirstAttempt && w.Version.timestamp().Compare(newest.version.timestamp()) <= 0 {
 			x.addViolation(&monotone, op, newest.slot, appliedBefore, nil)
 		}
 		if x.o.MaxOffset > 0 && w.Outcome == OK && !slices.Contains(x.o.SkewedNodes, w.Node) {

@@ -15,9 +15,11 @@ func (x *Index) Order() []Finding {
 		for _, op := range x.invoked[key] {
 			for ; len(ended) > 0 && h.ops[ended[0]].Returned < h.ops[op].Invoked; ended = ended[1:] {
 				if slot := x.slot[ended[0]]; slot > newest {
-					newest, by = slot, ended[0]
+					newest = slot
+					by = ended[0]
 				}
 			}
+
 			if !x.inScope(op) {
 				continue
 			}

@@ -29,12 +29,14 @@ func (x *Index) deliveries(yield func(*operation, []delivery) bool) {
 			op := &x.h.ops[w.op]
 			all = all[:0]
 			for _, node := range receivers {
-				switch until := x.memberUntil(node, op.Invoked); {
-				case until <= op.Invoked:
-				case min(w.arrived[node], until) == never:
+				until := x.memberUntil(node, op.Invoked)
+				end := min(w.arrived[node], until)
+				switch {
+				case until <= op.Invoked: // the node was not a member
+				case end == never:
 					all = append(all, delivery{node: node, took: never})
 				default:
-					all = append(all, delivery{node: node, took: max(min(w.arrived[node], until)-op.Invoked, 0)})
+					all = append(all, delivery{node: node, took: max(end-op.Invoked, 0)})
 				}
 			}
 			if !yield(op, all) {
@@ -81,7 +83,8 @@ func (x *Index) Propagation(from string, fraction int64) *Samples {
 	for write, deliveries := range x.deliveries {
 		travels := slices.ContainsFunc(deliveries, func(d delivery) bool { return d.node != write.Node })
 		if travels && (from == "" || x.h.Region(write.Node) == from) {
-			x.addDelivery(times, write, sortedTimes(deliveries)[rank(uint64(len(deliveries)), fraction)-1])
+			nodes := rank(uint64(len(deliveries)), fraction)
+			x.addDelivery(times, write, sortedTimes(deliveries)[nodes-1])
 		}
 	}
 	return times
@@ -96,7 +99,7 @@ type RegionPropagation struct {
 // PropagationByRegions returns the propagation for every pair of regions that has any samples.
 func (x *Index) PropagationByRegions() []RegionPropagation {
 	h := x.h
-	regions := x.h.regions.values
+	regions := h.regions.values
 	var pairs []RegionPropagation
 	for _, from := range regions {
 		for _, to := range regions {
@@ -113,7 +116,8 @@ func (x *Index) PropagationByRegions() []RegionPropagation {
 		}
 		for to, took := range longest {
 			if took >= 0 {
-				x.addDelivery(&pairs[int(h.regionOf[write.Node])*len(regions)+to].Times, write, took)
+				from := int(h.regionOf[write.Node])
+				x.addDelivery(&pairs[from*len(regions)+to].Times, write, took)
 			}
 		}
 	}

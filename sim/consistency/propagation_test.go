@@ -23,7 +23,15 @@ func TestPropagation(t *testing.T) {
 	}
 	ms := func(n int64) int64 { return n * int64(time.Millisecond) }
 	for i, at := range []int64{0, 100} {
-		h.Add(consistency.Op{Node: a, Key: "k", Kind: consistency.Put, Invoked: time.Duration(ms(at)), Returned: time.Duration(ms(at + 1)), Version: version(int64(i + 1)), Hash: uint64(i)})
+		h.Add(consistency.Op{
+			Node:     a,
+			Key:      "k",
+			Kind:     consistency.Put,
+			Invoked:  time.Duration(ms(at)),
+			Returned: time.Duration(ms(at + 1)),
+			Version:  version(int64(i + 1)),
+			Hash:     uint64(i),
+		})
 		h.AddApplied(a, key, version(int64(i+1)), ms(at+1))
 	}
 	h.AddApplied(b, key, version(1), ms(11))  // 10 ms after its acknowledgement
@@ -36,20 +44,28 @@ func TestPropagation(t *testing.T) {
 		t.Fatalf("%d writes, want 2", writes)
 	}
 	for _, tt := range []struct {
-		after        time.Duration
-		half, slower int // nodes that hold one write at least, and both
-	}{{2 * time.Millisecond, 1, 1}, {15 * time.Millisecond, 2, 1}, {100 * time.Millisecond, 2, 2}, {460 * time.Millisecond, 3, 2}, {600 * time.Millisecond, 3, 3}} {
+		after     time.Duration
+		half, all int // how many nodes half of the writes have reached, and how many all writes have
+	}{
+		{after: 2 * time.Millisecond, half: 1, all: 1},
+		{after: 15 * time.Millisecond, half: 2, all: 1},
+		{after: 100 * time.Millisecond, half: 2, all: 2},
+		{after: 460 * time.Millisecond, half: 3, all: 2},
+		{after: 600 * time.Millisecond, half: 3, all: 3},
+	} {
 		i := slices.IndexFunc(points, func(p consistency.PropagationPoint) bool { return p.After > int64(tt.after) })
 		if i < 0 {
 			i = len(points)
 		}
-		if got := points[max(i-1, 0)].By; got[0] != tt.half || got[3] != tt.slower {
-			t.Errorf("after %v, half of the writes are at %d nodes and all at %d, want %d and %d", tt.after, got[0], got[3], tt.half, tt.slower)
+		if got := points[max(i-1, 0)].By; got[0] != tt.half || got[3] != tt.all {
+			t.Errorf("after %v, half of the writes are at %d nodes and all at %d, want %d and %d",
+				tt.after, got[0], got[3], tt.half, tt.all)
 		}
 	}
 
 	keyHistory := x.KeyHistory(key)
-	if !slices.Equal(keyHistory.Ranks, []int{1, 2}) || len(keyHistory.Applied) != 5 || keyHistory.Applied[4] != (consistency.AppliedVersion{Node: c, Rank: 2, At: ms(501)}) {
+	last := consistency.AppliedVersion{Node: c, Rank: 2, At: ms(501)}
+	if !slices.Equal(keyHistory.Ranks, []int{1, 2}) || len(keyHistory.Applied) != 5 || keyHistory.Applied[4] != last {
 		t.Errorf("key history = %+v, want versions 1 and 2, and finally version 2 at c", keyHistory)
 	}
 	if op := h.Op(1); op.Version != version(2) || op.Invoked != 100*time.Millisecond || op.Key != "k" || op.Hash != 1 {
@@ -87,8 +103,9 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 			}
 			h.AddApplied(node, h.Key("k"), writes[i].version, now)
 			has[node] |= writes[i].past
+			completed := (has[0] & has[1] & has[2] & has[3]) &^ before
 			for k, w := range writes {
-				if (has[0]&has[1]&has[2]&has[3]&^before)>>k&1 == 1 {
+				if completed>>k&1 == 1 {
 					want = append(want, now-w.sent)
 				}
 			}

@@ -2,6 +2,7 @@ package consistency_test
 
 import (
 	"flag"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -23,6 +24,7 @@ func random(seed uint64) *record {
 	return randomOf(rng, 2+rng.IntN(7))
 }
 
+// randomOf returns a history of the given length. Its reads return random writes, and rarely impossible ones.
 func randomOf(rng *rand.Rand, operations int) *record {
 	r := &record{}
 	for _, node := range []string{"a", "b"} {
@@ -31,7 +33,9 @@ func randomOf(rng *rand.Rand, operations int) *record {
 	for _, key := range []string{"x", "y"} {
 		r.h.Key(key)
 	}
-	sessions, keys := 1+rng.IntN(3), 1+rng.IntN(2)
+	sessions := 1 + rng.IntN(3)
+	keys := 1 + rng.IntN(2)
+	outcomes := append(slices.Repeat([]consistency.Outcome{consistency.OK}, 5), consistency.Info, consistency.Fail)
 	free := make([]int64, sessions) // by session: when it can continue
 	used := map[store.Version]bool{}
 	var ops []consistency.Op
@@ -45,7 +49,7 @@ func randomOf(rng *rand.Rand, operations int) *record {
 		if rng.IntN(20) == 0 {
 			op.Session = consistency.NoSession
 		}
-		if op.Kind <= consistency.Delete {
+		if op.Kind.IsWrite() {
 			op.Tombstone = op.Kind == consistency.Delete
 			for used[op.Version] || op.Version == (store.Version{}) {
 				op.Version.Timestamp = clock.Timestamp{Wall: 1 + int64(op.Invoked) + rng.Int64N(8), Logical: uint32(rng.IntN(2))}
@@ -53,21 +57,23 @@ func randomOf(rng *rand.Rand, operations int) *record {
 			}
 			used[op.Version] = true
 			op.Hash = rng.Uint64N(1000) + 1
-			op.Outcome = []consistency.Outcome{consistency.OK, consistency.OK, consistency.OK, consistency.OK, consistency.OK, consistency.Info, consistency.Fail}[rng.IntN(7)]
+			op.Outcome = outcomes[rng.IntN(len(outcomes))]
 			op.Local = rng.IntN(3) == 0
 		} else {
-			op.Region, op.Staleness = rng.IntN(2) == 0, time.Duration(rng.Int64N(12))
+			op.Region = rng.IntN(2) == 0
+			op.Staleness = time.Duration(rng.Int64N(12))
 		}
 		ops = append(ops, op)
 	}
+
 	for i := range ops {
 		read := &ops[i]
-		if read.Kind <= consistency.Delete {
+		if read.Kind.IsWrite() {
 			continue
 		}
 		for _, w := range ops {
 			ordinary := w.Invoked <= read.Returned && w.Outcome != consistency.Fail
-			if w.Kind <= consistency.Delete && w.Key == read.Key && ((ordinary && rng.IntN(2) == 0) || rng.IntN(60) == 0) {
+			if w.Kind.IsWrite() && w.Key == read.Key && ((ordinary && rng.IntN(2) == 0) || rng.IntN(60) == 0) {
 				read.Version = w.Version
 				read.Hash = w.Hash
 				read.Tombstone = w.Tombstone
@@ -77,12 +83,13 @@ func randomOf(rng *rand.Rand, operations int) *record {
 			read.Hash++
 		}
 	}
+
 	for _, op := range ops {
 		r.add(op)
-		if op.Kind <= consistency.Delete && op.Outcome != consistency.Fail {
+		if op.Kind.IsWrite() && op.Outcome != consistency.Fail {
 			for node := range uint32(2) {
 				if rng.IntN(4) > 0 {
-					a := applied{node, op.Key, op.Version, int64(op.Invoked) + rng.Int64N(20)}
+					a := applied{node: node, key: op.Key, version: op.Version, at: int64(op.Invoked) + rng.Int64N(20)}
 					r.applies = append(r.applies, a)
 					r.h.AddApplied(a.node, r.h.Key(a.key), a.version, a.at)
 				}
@@ -94,23 +101,29 @@ func randomOf(rng *rand.Rand, operations int) *record {
 	return r
 }
 
+// failer returns a function like t.Fatalf that also prints the seed and the history.
+func (r *record) failer(t *testing.T, seed uint64) func(format string, args ...any) {
+	return func(format string, args ...any) {
+		t.Helper()
+		t.Fatalf("seed %d: %s\n%s", seed, fmt.Sprintf(format, args...), r.text())
+	}
+}
+
 // TestAgainstDefinitions compares every check with the definition of its property.
 func TestAgainstDefinitions(t *testing.T) {
-	verdicts := map[consistency.Property][2]int{} // how often it held, and how often not
+	type count struct{ held, violated int }
+	verdicts := map[consistency.Property]count{}
 	for seed := range uint64(*histories) {
 		r := random(seed)
 		report := consistency.Check(&r.h, r.options)
 		b := newBrute(r)
-		fail := func(format string, args ...any) {
-			t.Helper()
-			t.Fatalf("seed %d: "+format+"\n%s", append(append([]any{seed}, args...), r.text())...)
-		}
+		fail := r.failer(t, seed)
 		tally := func(p consistency.Property, violated bool) {
 			v := verdicts[p]
 			if violated {
-				v[1]++
+				v.violated++
 			} else {
-				v[0]++
+				v.held++
 			}
 			verdicts[p] = v
 		}
@@ -119,8 +132,8 @@ func TestAgainstDefinitions(t *testing.T) {
 		b.checkMeasures(report, fail)
 	}
 	for _, p := range slices.Sorted(maps.Keys(verdicts)) {
-		if v := verdicts[p]; *histories >= 3000 && min(v[0], v[1]) < 5 {
-			t.Errorf("%s held %d times and was violated %d times: too one-sided for this test", p, v[0], v[1])
+		if v := verdicts[p]; *histories >= 3000 && min(v.held, v.violated) < 5 {
+			t.Errorf("%s held %d times and was violated %d times: too one-sided for this test", p, v.held, v.violated)
 		}
 	}
 }
@@ -135,7 +148,8 @@ func (b *brute) checkOperations(report *consistency.Report, tally func(consisten
 		f := report.Finding(p)
 		ids := want[p]
 		tally(p, len(ids) > 0)
-		if cyclic && slices.Contains([]consistency.Property{consistency.Causal, consistency.MonotonicWrites, consistency.WritesFollowReads}, p) {
+		acrossSessions := p == consistency.Causal || p == consistency.MonotonicWrites || p == consistency.WritesFollowReads
+		if cyclic && acrossSessions {
 			continue // not checked: the session waits forever
 		}
 		if int(f.Violations) != len(ids) {
@@ -194,9 +208,9 @@ func (b *brute) operations(key string) (ops []porcupine.Operation) {
 
 // checkMeasures compares the measurements.
 func (b *brute) checkMeasures(report *consistency.Report, fail func(string, ...any)) {
-	var stale, mostTime uint64
-	var mostMissed uint64
-	reads, fresh := uint64(0), uint64(0)
+	var stale, mostMissed uint64
+	var mostTime int64
+	var reads, fresh uint64 // of the reads that follow an acknowledged write
 	for _, r := range b.ops {
 		if r.write {
 			continue
@@ -205,7 +219,8 @@ func (b *brute) checkMeasures(report *consistency.Report, fail func(string, ...a
 		if missed > 0 {
 			stale++
 		}
-		mostTime, mostMissed = max(mostTime, uint64(s)), max(mostMissed, missed)
+		mostTime = max(mostTime, s)
+		mostMissed = max(mostMissed, missed)
 		var latest *bruteOp
 		for i, w := range b.ops {
 			if acked(w) && w.Key == r.Key && w.returned < r.invoked && (latest == nil || w.returned >= latest.returned) {
@@ -219,14 +234,18 @@ func (b *brute) checkMeasures(report *consistency.Report, fail func(string, ...a
 			}
 		}
 	}
+
 	st := &report.Staleness
-	if st.Stale != stale || st.Time.Quantile(consistency.Million).Value != int64(mostTime) || st.Missed.Quantile(consistency.Million).Value != int64(mostMissed) {
+	gotTime := st.Time.Quantile(consistency.Million).Value
+	gotMissed := st.Missed.Quantile(consistency.Million).Value
+	if st.Stale != stale || gotTime != mostTime || gotMissed != int64(mostMissed) {
 		fail("%d reads are stale, by at most %d, and miss at most %d; want %d, %d, %d",
-			st.Stale, st.Time.Quantile(consistency.Million).Value, st.Missed.Quantile(consistency.Million).Value, stale, mostTime, mostMissed)
+			st.Stale, gotTime, gotMissed, stale, mostTime, mostMissed)
 	}
 	for _, pair := range st.Pairs {
 		for _, p := range pair.Curve() {
-			reads, fresh = reads-p.Reads, fresh-p.Fresh
+			reads -= p.Reads
+			fresh -= p.Fresh
 		}
 	}
 	if reads != 0 || fresh != 0 {
@@ -249,10 +268,8 @@ func TestLongHistories(t *testing.T) {
 	for seed := range uint64(60) {
 		rng := rand.New(rand.NewPCG(seed, 4))
 		r := randomOf(rng, 40)
-		newBrute(r).checkOperations(consistency.Check(&r.h, r.options), func(consistency.Property, bool) {}, func(format string, args ...any) {
-			t.Helper()
-			t.Fatalf("seed %d: "+format+"\n%s", append(append([]any{seed}, args...), r.text())...)
-		})
+		noTally := func(consistency.Property, bool) {}
+		newBrute(r).checkOperations(consistency.Check(&r.h, r.options), noTally, r.failer(t, seed))
 	}
 }
 
@@ -314,12 +331,14 @@ func TestFewWriters(t *testing.T) {
 		for i, f := range consistency.Check(&r.h, r.options).Findings {
 			all := exact.Findings[i]
 			if f.Violations > all.Violations {
-				t.Errorf("seed %d: %s has %d violations, but %d if all sessions are followed", seed, f.Property, f.Violations, all.Violations)
+				t.Errorf("seed %d: %s has %d violations, but %d if all sessions are followed",
+					seed, f.Property, f.Violations, all.Violations)
 			}
 			if f.Violations < all.Violations {
 				missed++
 			}
-			if slices.Contains([]consistency.Property{consistency.ReadYourWrites, consistency.MonotonicReads}, f.Property) && f.Violations != all.Violations {
+			withinSession := f.Property == consistency.ReadYourWrites || f.Property == consistency.MonotonicReads
+			if withinSession && f.Violations != all.Violations {
 				t.Errorf("seed %d: %s has %d violations, want %d", seed, f.Property, f.Violations, all.Violations)
 			}
 		}
@@ -329,70 +348,86 @@ func TestFewWriters(t *testing.T) {
 	}
 }
 
+// A finalEntry is what a node stores for a key at the end of a history. The zero value is no entry.
+type finalEntry struct {
+	version   store.Version
+	tombstone bool
+	hash      uint64
+}
+
+// shown returns the version that a client sees.
+func (e finalEntry) shown() store.Version {
+	if e.tombstone {
+		return store.Version{}
+	}
+	return e.version
+}
+
+// newestKept returns the newest of the writes to a key that the entries of two nodes account for.
+func newestKept(writes []consistency.Op, entries [2]finalEntry, stable clock.Timestamp) store.Version {
+	var newest store.Version
+	keep := func(v store.Version) {
+		if v.Compare(newest) > 0 {
+			newest = v
+		}
+	}
+	for _, e := range entries {
+		keep(e.version)
+		absent := e.version == (store.Version{})
+		for _, w := range writes {
+			collected := absent && w.Kind == consistency.Delete && w.Version.Timestamp.Compare(stable) <= 0
+			sameContent := !absent && w.Tombstone == e.tombstone && (e.tombstone || w.Hash|1 == e.hash|1)
+			if w.Outcome != consistency.Fail && (collected || sameContent) {
+				keep(w.Version)
+			}
+		}
+	}
+	return newest
+}
+
 // TestFinalStateAgainstDefinitions compares the checks of final versions with their definitions.
 func TestFinalStateAgainstDefinitions(t *testing.T) {
 	for seed := range uint64(1000) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		r := random(seed)
 		stable := clock.Timestamp{Wall: rng.Int64N(30)}
-		type hold struct {
-			version store.Version
-			gone    bool
-			hash    uint64
+		var writes [2][]consistency.Op // by key
+		for _, op := range r.ops {
+			if op.Kind.IsWrite() {
+				key := r.h.Key(op.Key)
+				writes[key] = append(writes[key], op)
+			}
 		}
-		var held [2][2]hold // by node and key
+
+		// Each node gets three quarters of the acknowledged writes.
+		var held [2][2]finalEntry // by key and node
 		for node := range uint32(2) {
 			r.h.AddFinalNode(node, stable)
 			for key := range uint32(2) {
-				h := &held[node][key]
-				for _, op := range r.ops {
-					if op.Key == r.h.KeyName(key) && op.Kind <= consistency.Delete && op.Outcome == consistency.OK && rng.IntN(4) > 0 && op.Version.Compare(h.version) > 0 {
-						*h = hold{op.Version, op.Tombstone, op.Hash}
+				e := &held[key][node]
+				for _, w := range writes[key] {
+					if w.Outcome == consistency.OK && rng.IntN(4) > 0 && w.Version.Compare(e.version) > 0 {
+						*e = finalEntry{version: w.Version, tombstone: w.Tombstone, hash: w.Hash}
 					}
 				}
-				if h.version != (store.Version{}) {
-					r.h.AddFinalVersion(node, key, h.version, h.gone, h.hash)
+				if e.version != (store.Version{}) {
+					r.h.AddFinalVersion(node, key, e.version, e.tombstone, e.hash)
 				}
 			}
 		}
+
 		var differ, lost uint64
-		for key := range uint32(2) {
-			a, b := held[0][key], held[1][key]
-			shows := func(h hold) store.Version {
-				if h.gone {
-					return store.Version{}
-				}
-				return h.version
-			}
-			if shows(a) != shows(b) {
+		for key, entries := range held {
+			if entries[0].shown() != entries[1].shown() {
 				differ++
 			}
-			newest := a.version
-			if b.version.Compare(newest) > 0 {
-				newest = b.version
-			}
-			if a.version == (store.Version{}) || b.version == (store.Version{}) {
-				for _, op := range r.ops {
-					if op.Key == r.h.KeyName(key) && op.Kind == consistency.Delete && op.Outcome != consistency.Fail &&
-						op.Version.Timestamp.Compare(stable) <= 0 && op.Version.Compare(newest) > 0 {
-						newest = op.Version
-					}
-				}
-			}
-			for _, op := range r.ops { // the same content counts as the write
-				for _, h := range []hold{a, b} {
-					same := h.version != (store.Version{}) && op.Tombstone == h.gone && (h.gone || op.Hash|1 == h.hash|1)
-					if same && op.Key == r.h.KeyName(key) && op.Kind <= consistency.Delete && op.Outcome != consistency.Fail && op.Version.Compare(newest) > 0 {
-						newest = op.Version
-					}
-				}
-			}
-			if slices.ContainsFunc(r.ops, func(op consistency.Op) bool {
-				return op.Key == r.h.KeyName(key) && op.Kind <= consistency.Delete && op.Outcome == consistency.OK && op.Version.Compare(newest) > 0
-			}) {
+			newest := newestKept(writes[key], entries, stable)
+			isLost := func(w consistency.Op) bool { return w.Outcome == consistency.OK && w.Version.Compare(newest) > 0 }
+			if slices.ContainsFunc(writes[key], isLost) {
 				lost++
 			}
 		}
+
 		report := consistency.Check(&r.h, r.options)
 		if f := report.Finding(consistency.Convergence); f.Violations != differ {
 			t.Errorf("seed %d: %d keys differ, want %d: %s\n%s", seed, f.Violations, differ, f.Message, r.text())

@@ -58,7 +58,8 @@ func (x *Index) lostAt(w *spreadWrite) int64 {
 // nextDiskLoss returns the beginning of the loss that destroys what a node stored at the given time, or never. A power
 // cut that comes long after the next sync is to blame only if nothing else is, because the disk must have stalled.
 func (x *Index) nextDiskLoss(node uint32, at int64) int64 {
-	likely, possible := int64(never), int64(never)
+	likely := int64(never)
+	possible := int64(never)
 	for _, loss := range x.o.DiskLosses {
 		if loss.Node != node || loss.To <= at {
 			continue

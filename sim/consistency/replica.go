@@ -22,6 +22,7 @@ func (x *Index) Replicas() []Finding {
 			newest[key] = max(newest[key], slot)
 		}
 	}
+
 	byKey := groupBy(indices(len(h.finalVersions)), len(h.keys.values), func(i uint32) uint32 { return h.finalVersions[i].Key })
 	for key, finals := range byKey {
 		held := slices.Repeat([]uint32{none}, len(h.nodes.values)) // by node: its index in h.finalVersions
@@ -36,20 +37,29 @@ func (x *Index) Replicas() []Finding {
 			}
 		}
 		x.checkLost(&kept, uint32(key), newest[key])
-		if x.base[key+1] == x.base[key]+1 {
-			continue // the key has no version, so the nodes cannot differ
-		}
-		converged.Checked++
-		first := h.finalNodes[0].Node
-		for _, end := range h.finalNodes {
-			if a, b := x.shown(held[first]), x.shown(held[end.Node]); a != b {
-				converged.addKey(fmt.Sprintf("%s shows %s of %s, %s shows %s", h.nodes.values[first], x.describeVersion(a.slot),
-					h.keys.values[key], h.nodes.values[end.Node], x.describeVersion(b.slot)), x.writer[a.slot], x.writer[b.slot])
-				break
-			}
+		if x.Versions(uint32(key)) > 0 { // otherwise the nodes cannot differ
+			x.checkConverged(&converged, uint32(key), held)
 		}
 	}
 	return []Finding{converged, kept}
+}
+
+// checkConverged checks that all nodes show the same version of key at the end. held has, for each node, the
+// index of its version in History.finalVersions, or none.
+func (x *Index) checkConverged(f *Finding, key uint32, held []uint32) {
+	h := x.h
+	f.Checked++
+	first := h.finalNodes[0].Node
+	want := x.shown(held[first])
+	for _, end := range h.finalNodes {
+		if got := x.shown(held[end.Node]); got != want {
+			message := fmt.Sprintf("%s shows %s of %s, %s shows %s",
+				h.nodes.values[first], x.describeVersion(want.slot), h.keys.values[key],
+				h.nodes.values[end.Node], x.describeVersion(got.slot))
+			f.addKey(message, x.writer[want.slot], x.writer[got.slot])
+			return
+		}
+	}
 }
 
 // A shownVersion is what a client sees when it reads a key. The zero value means that the key has
@@ -113,9 +123,9 @@ func (x *Index) checkLost(f *Finding, key, newest uint32) {
 	case unwritten:
 		f.addKey(fmt.Sprintf("at the end a node holds %s of %s", x.describeVersion(newest), name))
 	case lost != none:
-		f.addKey(fmt.Sprintf("%s, and was acknowledged, but the newest version of %s at the end is %s",
-			x.describe(x.writer[lost]), name, x.describeVersion(newest)),
-			x.writer[newest], x.writer[lost])
+		message := fmt.Sprintf("%s, and was acknowledged, but the newest version of %s at the end is %s",
+			x.describe(x.writer[lost]), name, x.describeVersion(newest))
+		f.addKey(message, x.writer[newest], x.writer[lost])
 	}
 }
 
@@ -145,5 +155,7 @@ func (x *Index) Resurrection() Finding {
 // than the version in slot.
 func (x *Index) isDeleted(slot uint32, began int64) bool {
 	deleted := x.ackedAt(x.deletedBy[slot])
-	return (x.o.Grace > 0 && deleted+int64(x.o.Grace) < began) || (deleted <= x.o.ConvergedAt && x.o.ConvergedAt < began)
+	afterGrace := x.o.Grace > 0 && deleted+int64(x.o.Grace) < began
+	afterConvergence := deleted <= x.o.ConvergedAt && x.o.ConvergedAt < began
+	return afterGrace || afterConvergence
 }

@@ -5,7 +5,13 @@ package consistency
 func (x *Index) Sessions() []Finding {
 	g := &guarantees{x: x, violated: make([]bool, x.h.Len())}
 	properties := [...]Property{
-		ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads, Causal, CausalSnapshot, SessionTokens,
+		readYourWrites:    ReadYourWrites,
+		monotonicReads:    MonotonicReads,
+		monotonicWrites:   MonotonicWrites,
+		writesFollowReads: WritesFollowReads,
+		causal:            Causal,
+		causalSnapshot:    CausalSnapshot,
+		sessionTokens:     SessionTokens,
 	}
 	for i, p := range properties {
 		g.findings[i].Property = p
@@ -18,19 +24,19 @@ func (x *Index) Sessions() []Finding {
 // A guarantees collects the findings for the session guarantees.
 type guarantees struct {
 	x        *Index
-	findings [tokens + 1]Finding
+	findings [sessionTokens + 1]Finding
 	violated []bool // by operation: whether it has already been counted as a violation of Causal
 }
 
 // Indexes into guarantees.findings.
 const (
-	ryw = iota
-	mr
-	mw
-	wfr
+	readYourWrites = iota
+	monotonicReads
+	monotonicWrites
+	writesFollowReads
 	causal
-	snapshot
-	tokens
+	causalSnapshot
+	sessionTokens
 )
 
 // addViolation counts op as a violation of the given guarantee. Causal includes the session
@@ -53,36 +59,37 @@ type lastSeen struct {
 	wrote, read uint32
 }
 
+// checkOwnOperations compares each operation with what its own session had written and read before.
 func (g *guarantees) checkOwnOperations() {
 	x := g.x
 	keys := make([]lastSeen, len(x.h.keys.values))
 	for s, ops := range x.sessions {
 		for len(ops) > 0 {
-			step := x.step(ops)
-			for _, op := range ops[:step] {
-				k := &keys[x.h.ops[op].Key]
-				if k.session != uint32(s+1) {
-					*k = lastSeen{session: uint32(s + 1)}
+			n := x.simultaneous(ops)
+			for _, op := range ops[:n] {
+				seen := &keys[x.h.ops[op].Key]
+				if seen.session != uint32(s+1) {
+					*seen = lastSeen{session: uint32(s + 1)}
 				}
-				g.checkOperation(op, k)
+				g.checkOperation(op, seen)
 			}
-			for _, op := range ops[:step] {
-				k := &keys[x.h.ops[op].Key]
+			for _, op := range ops[:n] {
+				seen := &keys[x.h.ops[op].Key]
 				slot := x.slot[op]
 				switch {
 				case !x.h.ops[op].Kind.IsWrite():
-					k.read = max(k.read, slot)
+					seen.read = max(seen.read, slot)
 				case x.h.ops[op].Outcome == OK:
-					k.wrote = max(k.wrote, slot)
+					seen.wrote = max(seen.wrote, slot)
 				}
 			}
-			ops = ops[step:]
+			ops = ops[n:]
 		}
 	}
 }
 
-// step returns the number of leading ops that were invoked at the same instant.
-func (x *Index) step(ops []uint32) int {
+// simultaneous returns the number of leading ops that were invoked at the same instant.
+func (x *Index) simultaneous(ops []uint32) int {
 	n := 1
 	for n < len(ops) && x.h.ops[ops[n]].Invoked == x.h.ops[ops[0]].Invoked {
 		n++
@@ -90,36 +97,36 @@ func (x *Index) step(ops []uint32) int {
 	return n
 }
 
-func (g *guarantees) checkOperation(op uint32, k *lastSeen) {
+func (g *guarantees) checkOperation(op uint32, seen *lastSeen) {
 	x := g.x
-	slot := g.x.slot[op]
+	slot := x.slot[op]
 	f := &g.findings
 	if !x.inScope(op) {
 		return
 	}
 	f[causal].Checked++
 	if o := &x.h.ops[op]; o.Bookmark != NoBookmark {
-		f[tokens].Checked++
+		f[sessionTokens].Checked++
 		if o.Bookmark == NotCovered && o.Outcome == OK {
-			x.addViolation(&f[tokens], op, none, "the returned bookmark does not cover the client's", nil)
+			x.addViolation(&f[sessionTokens], op, none, "the returned bookmark does not cover the client's", nil)
 		}
 	}
 	if x.h.ops[op].Kind.IsWrite() {
-		f[mw].Checked++
-		if slot < k.wrote {
-			g.addViolation(mw, op, k.wrote, ownWrite, nil)
+		f[monotonicWrites].Checked++
+		if slot < seen.wrote {
+			g.addViolation(monotonicWrites, op, seen.wrote, ownWrite, nil)
 		}
-		if slot < k.read {
-			g.addViolation(causal, op, k.read, ownRead, nil)
+		if slot < seen.read {
+			g.addViolation(causal, op, seen.read, ownRead, nil)
 		}
 		return
 	}
-	f[ryw].Checked++
-	f[mr].Checked++
-	if slot < k.wrote {
-		g.addViolation(ryw, op, k.wrote, ownWrite, nil)
+	f[readYourWrites].Checked++
+	f[monotonicReads].Checked++
+	if slot < seen.wrote {
+		g.addViolation(readYourWrites, op, seen.wrote, ownWrite, nil)
 	}
-	if slot < k.read {
-		g.addViolation(mr, op, k.read, ownRead, nil)
+	if slot < seen.read {
+		g.addViolation(monotonicReads, op, seen.read, ownRead, nil)
 	}
 }

@@ -21,16 +21,17 @@ func (c *causality) checkSnapshots(ops []uint32) {
 // the causal past of that write has.
 func (c *causality) checkSnapshot(list []uint32) {
 	x := c.x
-	finding := &c.findings[snapshot]
+	finding := &c.findings[causalSnapshot]
 	finding.Checked++
 	for _, op := range list {
-		key, slot := x.h.ops[op].Key, x.slot[op]
-		for _, r := range c.sessionKeys[c.first[key]:c.first[key+1]] {
-			for kind, newest := range r.newest {
+		key := x.h.ops[op].Key
+		slot := x.slot[op]
+		for _, sk := range c.sessionKeysOf(key) {
+			for kind, newest := range sk.newest {
 				if newest <= slot {
 					continue
 				}
-				cause := c.firstAbove(&r, kind, slot)
+				cause := c.firstAbove(&sk, kind, slot)
 				i := slices.IndexFunc(list, func(read uint32) bool { return read != op && c.showsEffect(read, cause.position) })
 				if i < 0 {
 					continue

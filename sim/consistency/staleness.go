@@ -22,13 +22,17 @@ type Staleness struct {
 
 // StaleReads returns the fraction of the successful reads that were stale.
 func (s *Staleness) StaleReads() Statistic {
-	return s.statistic(Fraction(s.Stale, s.Reads).Value, Fraction(s.Stale+s.Failed, s.Reads+s.Failed).Value)
+	value := Fraction(s.Stale, s.Reads).Value
+	worst := Fraction(s.Stale+s.Failed, s.Reads+s.Failed).Value
+	return s.statistic(value, worst)
 }
 
 // Quantile returns a quantile of the staleness of the successful reads, which is 0 for a fresh read.
 func (s *Staleness) Quantile(q int64) Statistic {
 	fresh := int(s.Reads - s.Stale)
-	return s.statistic(s.Time.ranked(rank(s.Reads, q)-fresh).Value, s.Time.ranked(rank(s.Reads+s.Failed, q)-fresh).Worst)
+	value := s.Time.ranked(rank(s.Reads, q) - fresh).Value
+	worst := s.Time.ranked(rank(s.Reads+s.Failed, q) - fresh).Worst
+	return s.statistic(value, worst)
 }
 
 // statistic returns a Statistic whose samples are the reads.
@@ -59,12 +63,13 @@ const (
 	visibilityCells = 104
 )
 
+// visibilityCell returns the cell for a time in nanoseconds.
 func visibilityCell(after int64) int {
 	power := bits.Len64(uint64(after)) - 1
 	if power < firstPower {
 		return 0
 	}
-	quarter := int(after>>(power-2)) - 4
+	quarter := int(after>>(power-2)) - 4 // the two bits after the leading one
 	return min(4*(power-firstPower)+quarter, visibilityCells-1)
 }
 
@@ -115,11 +120,15 @@ func (s *Staleness) Overall() *Visibility {
 // explicit float64 conversions prevent fused multiply-add, so the result is identical on all
 // platforms.
 func wilson(k, n uint64) (low, high uint64) {
-	const z2 = 1.96 * 1.96
-	part, all := float64(k), float64(n)
-	middle, whole := part+z2/2, all+z2
-	spread := math.Sqrt(float64(z2 * (float64(part*(all-part))/all + z2/4)))
-	return uint64(max(middle-spread, 0) / whole * 1e6), uint64(min((middle+spread)/whole, 1) * 1e6)
+	const z2 = 1.96 * 1.96 // the square of the 97.5th percentile of the standard normal distribution
+	successes, trials := float64(k), float64(n)
+	middle := successes + z2/2
+	whole := trials + z2
+	variance := float64(successes*(trials-successes)) / trials
+	spread := math.Sqrt(float64(z2 * (variance + z2/4)))
+	low = uint64(max(middle-spread, 0) / whole * Million)
+	high = uint64(min((middle+spread)/whole, 1) * Million)
+	return low, high
 }
 
 // IsStale reports whether an operation is a successful read that missed a write which was
@@ -130,17 +139,19 @@ func (x *Index) IsStale(op uint32) bool {
 	return !o.Kind.IsWrite() && slot != none && x.ackedAt(x.supersededBy[slot]) < o.Invoked
 }
 
+// A lag says for how long the result of a request had been superseded, in nanoseconds, and by how many writes.
+type lag struct {
+	time   int64
+	missed int
+}
+
 // Staleness measures stale reads and checks BoundedStaleness.
 func (x *Index) Staleness() (Staleness, Finding) {
 	h := x.h
 	var result Staleness
 	bounded := Finding{Property: BoundedStaleness}
 	regions := len(h.regions.values)
-	type lag struct {
-		time   int64
-		missed int
-	}
-	lags := map[uint32]lag{} // of the stale requests
+	lags := map[uint32]lag{} // of the stale requests, by their first operation
 	pairs := make([]*Visibility, regions*regions)
 	for key := range uint32(len(h.keys.values)) {
 		ended := x.returned[key]
@@ -165,6 +176,7 @@ func (x *Index) Staleness() (Staleness, Finding) {
 			if !x.inScope(op) {
 				continue
 			}
+
 			stale := began - x.ackedAt(x.supersededBy[slot])
 			older, _ := slices.BinarySearch(acked, slot+1)
 			missed := len(acked) - older
@@ -187,6 +199,7 @@ func (x *Index) Staleness() (Staleness, Finding) {
 			}
 		}
 	}
+
 	for i, op := range x.requests {
 		switch {
 		case op.Kind.IsWrite():
@@ -220,7 +233,8 @@ func (x *Index) checkBound(f *Finding, op uint32, stale int64, missed int) {
 	}
 }
 
-// add records a read that returned the version in slot read, the time age after latest was acknowledged.
+// add records a read that began the time age after the version in slot latest was acknowledged, and that
+// returned the version in slot read.
 func (v *Visibility) add(age int64, read, latest uint32) {
 	v.probes = append(v.probes, probe{age: age, fresh: read >= latest})
 	c := &v.cells[visibilityCell(age)]

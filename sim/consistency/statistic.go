@@ -63,13 +63,15 @@ func (s *Samples) Missing() uint64 { return uint64(len(s.waited)) }
 // is definition 1 in Hyndman and Fan, "Sample Quantiles in Statistical Packages", 1996.
 func (s *Samples) Quantile(q int64) Statistic {
 	result := s.ranked(rank(s.Count(), q))
-	result.Of, result.Missing = s.Count(), s.Missing()
+	result.Of = s.Count()
+	result.Missing = s.Missing()
 	return result
 }
 
 // rank returns the position of the quantile q among n samples, counted from 1.
 func rank(n uint64, q int64) int {
-	return int(min(max((n*uint64(q)+Million-1)/Million, 1), n))
+	roundedUp := (n*uint64(q) + Million - 1) / Million
+	return int(min(max(roundedUp, 1), n))
 }
 
 // ranked returns the sample at a position that counts from 1. Below that, the value is 0.

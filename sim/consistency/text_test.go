@@ -15,9 +15,9 @@ import (
 
 // A record is a history with the expected verdict, as text:
 //
-//	violates read_your_writes pram            all violated properties
+//	violates read_your_writes causal          all violated properties
 //	witness 0 1                               for the first of them
-//	options max_staleness=5 max_missed=1      or grace converged clock_start max_offset deadline writers
+//	options max_staleness=5 grace=1           or converged clock_start max_offset deadline writers
 //	0-5 s1 a put x 10@a [info|fail] [expires] [local] [hash=N]
 //	6-8 s1 b get x 10@a [tombstone] [region] [continues] [staleness=N] [stable=N] [in=a:2] [out=a:1] [lost]
 //	applied a x 10@a at=7
@@ -28,13 +28,12 @@ import (
 // An operation has times, session, node, kind, key and version. "-" is no version, "someone" no
 // session. Node a/2 is in region a, like node a. The default hash is the version's wall clock.
 type record struct {
-	violates   []consistency.Property
-	witness    []uint32
-	options    consistency.Options
-	ops        []consistency.Op
-	h          consistency.History
-	applies    []applied
-	finalNodes []string
+	violates []consistency.Property
+	witness  []uint32
+	options  consistency.Options
+	ops      []consistency.Op
+	h        consistency.History
+	applies  []applied
 }
 
 type applied struct {
@@ -95,15 +94,18 @@ func (r *record) line(words []string) error {
 	case "options":
 		r.options = consistency.Options{
 			MaxStaleness: time.Duration(number("max_staleness")),
-			Grace:        time.Duration(number("grace")), ConvergedAt: number("converged"), ClockStart: number("clock_start"),
-			MaxOffset: time.Duration(number("max_offset")), Deadline: time.Duration(number("deadline")), Writers: int(number("writers")),
+			Grace:        time.Duration(number("grace")),
+			ConvergedAt:  number("converged"),
+			ClockStart:   number("clock_start"),
+			MaxOffset:    time.Duration(number("max_offset")),
+			Deadline:     time.Duration(number("deadline")),
+			Writers:      int(number("writers")),
 		}
 	case "applied":
-		a := applied{node(words[1]), words[2], version(words[3]), number("at")}
+		a := applied{node: node(words[1]), key: words[2], version: version(words[3]), at: number("at")}
 		r.applies = append(r.applies, a)
 		r.h.AddApplied(a.node, r.h.Key(a.key), a.version, a.at)
 	case "final-node":
-		r.finalNodes = append(r.finalNodes, words[1])
 		r.h.AddFinalNode(node(words[1]), clock.Timestamp{Wall: number("stable")})
 	case "final-version":
 		v := version(words[3])
@@ -125,12 +127,11 @@ func (r *record) line(words []string) error {
 			}
 			op.Session = int(n)
 		}
-		switch kind := slices.Index([]string{"put", "delete", "get", "list"}, words[3]); kind {
-		case -1:
-			return fmt.Errorf("no kind %q", words[3])
-		default:
-			op.Kind = consistency.Kind(kind)
+		kind, err := consistency.ParseKind(words[3])
+		if err != nil {
+			return err
 		}
+		op.Kind = kind
 		op.Version = version(words[5])
 		op.Hash = hash(op.Version)
 		switch {
@@ -139,8 +140,11 @@ func (r *record) line(words []string) error {
 		case has("fail"):
 			op.Outcome = consistency.Fail
 		}
-		op.Tombstone, op.Expires = has("tombstone") || op.Kind == consistency.Delete, has("expires")
-		op.Local, op.Region, op.Staleness = has("local"), has("region"), time.Duration(number("staleness"))
+		op.Tombstone = has("tombstone") || op.Kind == consistency.Delete
+		op.Expires = has("expires")
+		op.Local = has("local")
+		op.Region = has("region")
+		op.Staleness = time.Duration(number("staleness"))
 		op.CollectedThrough = clock.Timestamp{Wall: number("stable")}
 		op.Continues = has("continues")
 		var in, out store.Bookmark
@@ -184,6 +188,7 @@ func bookmark(text string) store.Bookmark {
 	return store.Bookmark{}.WithWrite(version(fmt.Sprintf("%d@%s", n, node)), n)
 }
 
+// text returns the history for a failure message.
 func (r *record) text() string {
 	var b strings.Builder
 	for i, op := range r.ops {

@@ -39,9 +39,11 @@ func (s *Staleness) VisibilityAt(t int64, from string) Statistic {
 	}
 
 	pools := poolViolators(probes)
-	at := pools[sort.Search(len(pools), func(i int) bool { return pools[i].from > t })-1]
+	next := sort.Search(len(pools), func(i int) bool { return pools[i].from > t })
+	at := pools[next-1]
 	value := Fraction(at.fresh, at.reads).Value
-	return s.statistic(value, value*int64(s.Reads)/int64(s.Reads+s.Failed))
+	worst := value * int64(s.Reads) / int64(s.Reads+s.Failed)
+	return s.statistic(value, worst)
 }
 
 // A pool is a run of consecutive probes, the first of which has the age from.

@@ -103,6 +103,7 @@ func (r *Result) Check() {
 		}
 		r.Findings = append(r.Findings, f)
 	}
+
 	lost, _ := index.LostUpdates()
 	for _, possible := range []bool{false, true} {
 		for _, l := range lost {
@@ -111,7 +112,8 @@ func (r *Result) Check() {
 			}
 		}
 	}
-	if slices.ContainsFunc(lost, func(l consistency.LostUpdate) bool { return r.History.Op(l.Put).Session == consistency.NoSession }) {
+	lacksSession := func(l consistency.LostUpdate) bool { return r.History.Op(l.Put).Session == consistency.NoSession }
+	if slices.ContainsFunc(lost, lacksSession) {
 		r.Notes = append(r.Notes, "without the header "+HeaderSession+", hearsay can only guess which read a write was based on")
 	}
 }
@@ -122,7 +124,13 @@ func (r *Result) example(l consistency.LostUpdate) Example {
 	if w, ok := r.writeOf(put.Key, l.Replaced); ok {
 		lost = r.step(w)
 	}
-	return Example{Key: put.Key, Possible: l.Possible, Read: r.step(r.History.Op(l.Read)), Lost: lost, Write: r.step(put)}
+	return Example{
+		Key:      put.Key,
+		Possible: l.Possible,
+		Read:     r.step(r.History.Op(l.Read)),
+		Lost:     lost,
+		Write:    r.step(put),
+	}
 }
 
 // describe returns a sentence about the first violation of f.
@@ -195,6 +203,7 @@ func (r *Result) String() string {
 	return t.String()
 }
 
+// A table builds lines of two columns: a heading and a text.
 type table struct{ strings.Builder }
 
 func (t *table) row(heading, format string, args ...any) {

@@ -19,8 +19,14 @@ func history() *consistency.History {
 	a, b := h.Node("a-1", "a"), h.Node("b-1", "b")
 	v := store.Version{Timestamp: clock.Timestamp{Wall: 15}, Origin: store.Origin{Node: "a-1"}}
 	h.Add(consistency.Op{Kind: consistency.Put, Key: "k", Node: a, Invoked: 10, Returned: 20, Version: v, Hash: 0xab, Local: true})
-	h.Add(consistency.Op{Kind: consistency.Get, Key: "k", Node: b, Session: 1, Invoked: 21, Returned: 22, Staleness: 50, Bookmark: consistency.Covered})
-	h.Add(consistency.Op{Kind: consistency.Delete, Key: "k", Node: a, Session: consistency.NoSession, Invoked: 30, Returned: 40, Outcome: consistency.Info, Refusal: "timeout"})
+	h.Add(consistency.Op{
+		Kind: consistency.Get, Key: "k", Node: b, Session: 1,
+		Invoked: 21, Returned: 22, Staleness: 50, Bookmark: consistency.Covered,
+	})
+	h.Add(consistency.Op{
+		Kind: consistency.Delete, Key: "k", Node: a, Session: consistency.NoSession,
+		Invoked: 30, Returned: 40, Outcome: consistency.Info, Refusal: "timeout",
+	})
 	h.AddApplied(b, h.Key("k"), v, 25)
 	h.AddFinalVersion(a, h.Key("k"), v, false, 0xab)
 	h.AddFinalVersion(b, h.Key("k"), v, false, 0xab)
@@ -32,7 +38,8 @@ func TestWrite(t *testing.T) {
 		version    = `"version":"0000000000000000015.0000000000@a-1/0000000000000000000.0000000000/00000000"`
 		operations = `{"op":"put","key":"k","value":"00000000000000ab","start":10,"end":20,"outcome":"ok","session":0,` +
 			version + `,"node":"a-1","region":"a","local":true}
-{"op":"get","key":"k","value":null,"start":21,"end":22,"outcome":"ok","session":1,"node":"b-1","region":"b","bookmark":"covered","staleness":50}
+{"op":"get","key":"k","value":null,"start":21,"end":22,"outcome":"ok","session":1,` +
+			`"node":"b-1","region":"b","bookmark":"covered","staleness":50}
 {"op":"delete","key":"k","value":null,"start":30,"end":40,"outcome":"unknown","node":"a-1","region":"a","error":"timeout"}
 {"record":"fault","fault":{"at":"30ns","do":"proc.crash","for":"10ns"}}
 `
