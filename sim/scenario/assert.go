@@ -17,14 +17,14 @@ type Assertion struct {
 	Verb Verb
 	// Subject is a property or a metric. For Sometimes it may be an event.
 	Subject string
-	// At, Permille and Kind are the parameters of a metric: the times since a write's
-	// acknowledgement, the quantile in thousandths, and the kind of operation. The metric is
-	// measured once for each element of At and of Quantiles, with Permille set to the latter.
+	// At has the times since a write's acknowledgement, and Quantiles has quantiles in thousandths. A metric
+	// is measured once for each combination of the two, with Permille set to the quantile.
+	At        []time.Duration
+	Quantiles []int
+	Permille  int
+	// Kind restricts a metric to one kind of operation, unless it is empty.
+	Kind string
 	// Least and Most are the limits of an Expect, in the unit of the metric.
-	At          []time.Duration
-	Quantiles   []int
-	Permille    int
-	Kind        string
 	Least, Most int64
 	// Reach is the fraction of the nodes that a metric waits for, in millionths. The default is all of them.
 	Reach int64
@@ -72,6 +72,7 @@ func AlwaysContract() Assertion {
 	return Assertion{Verb: Always, Subject: Contract, Text: "always: contract", Label: DescribeProperty(Contract)}
 }
 
+// properties returns the names of all properties that an assertion can check.
 func properties() []string {
 	all := []string{Contract}
 	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {
@@ -80,16 +81,31 @@ func properties() []string {
 	return all
 }
 
+// events lists the events of nodes that an assertion can name.
 var events = [...]string{
-	"batch_applied", "batch_relayed", "batch_repeated", "clock_ahead", "clock_skew_detected",
-	"clock_skew_resolved", "conflict_resolved", "digest_mismatch", "disk_full", "disk_space_recovered", "entries_collected",
-	"entries_merged", "epoch_adopted", "fetch_failed",
-	"foreign_cluster_detected", "gap_found", "late_entry_dropped", "late_stream_dropped", "message_before_stream",
-	"message_refused", "origin_paused_future_timestamp", "origin_removed", "peer_down", "peer_up",
-	"propagation_bound_exceeded", "propagation_bound_met", "pull_sent", "pull_timed_out", "relay_timed_out",
-	"replica_mismatch", "replica_mismatch_ended", "snapshot_installed", "snapshot_needed", "snapshot_restarted",
-	"stable_advanced", "timestamps_accepted", "timestamps_rejected", "wan_batch_sent",
-	"wan_hedge_sent", "wan_pull_served", "write_accepted", "write_deduplicated", "write_downgraded", "write_unconfirmed",
+	"batch_applied", "batch_relayed", "batch_repeated",
+	"clock_ahead", "clock_skew_detected", "clock_skew_resolved",
+	"conflict_resolved",
+	"digest_mismatch",
+	"disk_full", "disk_space_recovered",
+	"entries_collected", "entries_merged",
+	"epoch_adopted",
+	"fetch_failed",
+	"foreign_cluster_detected",
+	"gap_found",
+	"late_entry_dropped", "late_stream_dropped",
+	"message_before_stream", "message_refused",
+	"origin_paused_future_timestamp", "origin_removed",
+	"peer_down", "peer_up",
+	"propagation_bound_exceeded", "propagation_bound_met",
+	"pull_sent", "pull_timed_out",
+	"relay_timed_out",
+	"replica_mismatch", "replica_mismatch_ended",
+	"snapshot_installed", "snapshot_needed", "snapshot_restarted",
+	"stable_advanced",
+	"timestamps_accepted", "timestamps_rejected",
+	"wan_batch_sent", "wan_hedge_sent", "wan_pull_served",
+	"write_accepted", "write_deduplicated", "write_downgraded", "write_unconfirmed",
 }
 
 // CheckEvent returns an error if there is no such event.
@@ -100,6 +116,7 @@ func CheckEvent(name string) error {
 	return nil
 }
 
+// asserts reads all assertions, and returns those that apply to the variant.
 func (p *planner) asserts(asserts list[assertionSpec], c *Case) (all []Assertion) {
 	for _, n := range items(asserts) {
 		s := decodeKnown[assertionSpec](p.reader, n)
@@ -176,6 +193,7 @@ func withEvery(fields string) string {
 	return strings.Replace(fields, periodFields, periodFields+" every", 1)
 }
 
+// propertyFields checks the name of a property, and returns the fields that an assertion about it may have.
 func (r *reader) propertyFields(n text, name string) string {
 	if known := properties(); !slices.Contains(known, name) {
 		if name != strings.ToLower(name) {
@@ -194,6 +212,7 @@ func (r *reader) propertyFields(n text, name string) string {
 	return scopeFields
 }
 
+// metricFields checks the name of a metric, and returns the fields that an assertion about it may have.
 func (r *reader) metricFields(n text, a Assertion) string {
 	if property, ok := strings.CutSuffix(a.Subject, ".violated"); ok && property != Contract {
 		return r.propertyFields(n, property)
@@ -219,6 +238,9 @@ func (r *reader) metricFields(n text, a Assertion) string {
 	return ""
 }
 
+// defaultQuantile is the quantile of a metric whose assertion names none, in thousandths.
+const defaultQuantile = 990
+
 // metric reads the fields that select what the assertion measures, and its limits.
 func (r *reader) metric(s *assertionSpec, a *Assertion) {
 	m := metricOf(a.Subject)
@@ -231,21 +253,24 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 	if a.At == nil {
 		a.At = []time.Duration{0}
 	}
+
 	if m.has("quantile") {
 		for _, n := range r.nonEmpty(s.Quantile) {
 			quantile := r.share(n, 0)
-			if quantile%1000 != 0 {
+			if quantile%thousand != 0 {
 				r.fail(n, "%s is %s, want a multiple of 0.1%%, such as 99.9%% or 100%%", pathOf(n), r.text(n))
 			}
-			a.Quantiles = append(a.Quantiles, int(quantile/1000))
+			a.Quantiles = append(a.Quantiles, int(quantile/thousand))
 		}
 		if a.Quantiles == nil {
-			a.Quantiles = []int{990}
+			a.Quantiles = []int{defaultQuantile}
 		}
 	}
+
 	a.Reach = r.number(s.Nodes, millionths, 0, 1, consistency.Million)
 	a.Grace = r.duration(s.Grace, 0)
 	a.Kind = r.choice(s.Kind, "", "get", "put", "delete", "list")
+
 	if a.Verb == Expect {
 		if s.Ge == nil && s.Le == nil {
 			r.fail(s.Expect, "expect: %s needs ge or le", m.name)
@@ -254,6 +279,7 @@ func (r *reader) metric(s *assertionSpec, a *Assertion) {
 		if m.unit == "share" { // otherwise "le: 5" would mean 500% and always hold
 			most = int64(m.parts)
 		}
-		a.Least, a.Most = r.number(s.Ge, m.read, 0, 0, most), r.number(s.Le, m.read, unbounded, 0, most)
+		a.Least = r.number(s.Ge, m.read, 0, 0, most)
+		a.Most = r.number(s.Le, m.read, unbounded, 0, most)
 	}
 }

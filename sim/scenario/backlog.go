@@ -5,6 +5,7 @@ import (
 	"hearsay/sim/internal/backlog"
 )
 
+// linkMetrics compare how a backlog crosses the links between regions with what an ideal link would achieve.
 var linkMetrics = []metric{{
 	name: "drain_time", label: "Time to drain a backlog", scale: times,
 	needs: idealLinks, fields: periodFields, missing: neverArrived,
@@ -26,14 +27,14 @@ var linkMetrics = []metric{{
 		if b.Ideal == 0 {
 			return consistency.Statistic{}
 		}
-		return drainCost(b, int64(max(b.Drain-a.Grace, 0)*1000/b.Ideal))
+		return drainCost(b, int64(max(b.Drain-a.Grace, 0)*thousand/b.Ideal))
 	},
 }, {
 	name: "wan_bytes_ratio", label: "WAN bytes sent per byte needed", scale: ratios,
 	needs: idealLinks, fields: periodFields, missing: neverArrived,
 	measure: func(r *Run, a *Assertion) consistency.Statistic {
 		b := r.links.Delivered(a.period())
-		return drainCost(b, int64(r.increase(a, wanBytes))*1000/max(b.NeededBytes, 1))
+		return drainCost(b, int64(r.increase(a, wanBytes))*thousand/max(b.NeededBytes, 1))
 	},
 }}
 

@@ -23,7 +23,8 @@ time: {formed: true, warmup: 2s, run: 8s, settle: %s}
 store: {gc_min_age: 1s, gc_step: 1s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 2}, {id: b, at: [51, 0], nodes: %d}]}
 network: {matrix_rtt_ms: {a-b: [20, 20, 20]}, bandwidth: {inter_region: 8Mbit}}
-workload: {until: 1s, sessions: 1, weights: {a: 1}, arrival: {rate: %d/s}, keys: {count: %d}, values: {bytes: %d}, mix: {put: 100%%}, write: local}
+workload:
+  {until: 1s, sessions: 1, weights: {a: 1}, arrival: {rate: %d/s}, keys: {count: %d}, values: {bytes: %d}, mix: {put: 100%%}, write: local}
 faults: [%s]
 assert: [%s]
 `, cmp.Or(c.settle, "30s"), cmp.Or(c.receivers, 1), 10*c.keys, c.keys, c.bytes, c.fault, strings.Join(asserts, ", "))
@@ -34,13 +35,17 @@ const cutUntilTheEnd = `{at: 0s, for: 8s, do: net.cut, link: "a <-> b"}`
 // Each backlog has 200 kB, which take 200 ms. The 8 s before it can begin to drain must not count.
 func TestDrainTime(t *testing.T) {
 	for name, c := range map[string]backlogCase{
-		"heal":            {keys: 10, bytes: 20_000, fault: cutUntilTheEnd},
-		"three receivers": {keys: 10, bytes: 20_000, fault: cutUntilTheEnd, receivers: 3},
-		"large values":    {keys: 2, bytes: 100_000, fault: cutUntilTheEnd},
-		"new node":        {keys: 10, bytes: 20_000, fault: `{at: 7s, do: member.join, on: b-1}`},
+		"a partition heals": {keys: 10, bytes: 20_000, fault: cutUntilTheEnd},
+		"three receivers":   {keys: 10, bytes: 20_000, fault: cutUntilTheEnd, receivers: 3},
+		"large values":      {keys: 2, bytes: 100_000, fault: cutUntilTheEnd},
+		"a node joins":      {keys: 10, bytes: 20_000, fault: `{at: 7s, do: member.join, on: b-1}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustHold(t, c.text("{always: contract}", "{expect: ideal_drain_time, ge: 200ms, le: 202ms}", "{expect: drain_time, ge: 210ms, le: 4s}"))
+			mustHold(t, c.text(
+				"{always: contract}",
+				"{expect: ideal_drain_time, ge: 200ms, le: 202ms}",
+				"{expect: drain_time, ge: 210ms, le: 4s}",
+			))
 		})
 	}
 }
@@ -75,21 +80,18 @@ assert: [%s, %s, %s]
 
 func TestBacklogThatNeverDrains(t *testing.T) {
 	c := backlogCase{keys: 10, bytes: 20_000, fault: cutUntilTheEnd, settle: "100ms"}
-	run, err := firstCase(t, c.text("{expect: drain_ratio, le: 100}", "{expect: wan_bytes_ratio, le: 100}", "{expect: propagation, le: 1h}")).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, v := range run.Verdicts {
+	r := run(t, c.text("{expect: drain_ratio, le: 100}", "{expect: wan_bytes_ratio, le: 100}", "{expect: propagation, le: 1h}"))
+	for _, v := range r.Verdicts {
 		if !v.Fails() || !strings.Contains(v.Message, "never arrived") {
 			t.Errorf("%s: %s; want a failure that says why", v.Assertion.Text, v.Message)
 		}
 	}
 	for _, metric := range []string{"drain_time", "drain_ratio", "wan_bytes_ratio"} {
-		if m := run.Metric(metric, 0); !m.Censored {
+		if m := r.Metric(metric, 0); !m.Censored {
 			t.Errorf("%s is %v, want a lower bound", metric, m.Value)
 		}
 	}
-	if got, want := run.Metric("propagation", 1000).Of, run.Result.Stats.Writes; got != want {
+	if got, want := r.Metric("propagation", 1000).Of, r.Result.Stats.Writes; got != want {
 		t.Errorf("propagation has %d samples, want all %d writes", got, want)
 	}
 }
@@ -115,7 +117,7 @@ assert:
 // A value of 50 kB takes 4 s at 100 kbit, which extends a bound of 2 s to 6 s, but no further.
 func TestBoundAllowsForBandwidth(t *testing.T) {
 	for rtt, want := range map[int]string{100: "", 6000: "PropagationBound"} {
-		run, err := firstCase(t, fmt.Sprintf(`scenario: v1
+		r := run(t, fmt.Sprintf(`scenario: v1
 name: bound
 time: {formed: true, warmup: 20s, run: 10s}
 store: {bound: 2s}
@@ -123,12 +125,9 @@ topology: {regions: [{id: a, at: [50, 8]}, {id: b, at: [51, 0]}]}
 network: {matrix_rtt_ms: {a-b: [%d, %[1]d, %[1]d]}, bandwidth: {inter_region: 100Kbit}}
 workload: {until: 1500ms, sessions: 1, weights: {a: 1}, arrival: {model: closed, think: 1s}, values: {bytes: 50kB}, mix: {put: 100%%}}
 assert: [{always: contract}]
-`, rtt)).Run(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if writes := run.Result.Stats.Writes; run.Violated() != want || writes != 1 {
-			t.Errorf("round trip of %d ms: %d writes and the violation %v, want 1 and %q", rtt, writes, run.Result.Violation, want)
+`, rtt))
+		if writes := r.Result.Stats.Writes; r.Violated() != want || writes != 1 {
+			t.Errorf("round trip of %d ms: %d writes and the violation %v, want 1 and %q", rtt, writes, r.Result.Violation, want)
 		}
 	}
 }

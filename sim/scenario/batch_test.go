@@ -33,7 +33,8 @@ func TestNobodyWaitsForABatch(t *testing.T) {
 }
 
 func TestBatchesLeaveOncePerInterval(t *testing.T) {
-	wantVerdicts(t, batched(3)+"workload: {sessions: 9, arrival: {rate: 20/s}, keys: {count: 100000}, mix: {put: 100%}}", map[string][]string{
+	const workload = "workload: {sessions: 9, arrival: {rate: 20/s}, keys: {count: 100000}, mix: {put: 100%}}"
+	wantVerdicts(t, batched(3)+workload, map[string][]string{
 		"{expect: propagation, quantile: 100%, ge: 14s, le: 16s}":          {"holds"},
 		"{expect: wan_messages_per_second, after: 8s, within: 10s, le: 1}": {"holds"},
 		"{expect: alarm_time, le: 0%}":                                     {"holds"},

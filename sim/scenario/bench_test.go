@@ -17,7 +17,7 @@ func BenchmarkCities(b *testing.B) {
 	f, err := scenario.Parse([]byte(`
 scenario: v1
 name: cities
-doc: How long does a second of the world take?
+doc: How long does it take to simulate a second of a worldwide cluster?
 time: {warmup: 2s, run: 3s}
 topology: {generate: {regions: 330}}
 workload: {sessions: 1000, arrival: {rate: 200/s}, keys: {count: 10000, popularity: zipf(0.9)}, mix: {get: 50%, put: 50%, delete: 0%}}

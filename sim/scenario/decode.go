@@ -77,7 +77,7 @@ func snakeCase(name string) string {
 	return b.String()
 }
 
-// MaxErrors limits the mistakes that are reported for one file.
+// MaxErrors limits the number of mistakes that are reported for one file.
 const MaxErrors = 100
 
 // A Decoder stores the YAML of scenarios, plans and lessons in Go values. Unlike the YAML library, it

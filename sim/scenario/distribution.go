@@ -9,13 +9,16 @@ import (
 // table samples a quantile function, which maps a probability u to a value. The steps are even at
 // first, and get smaller towards the tail.
 func table(value func(u float64) float64) sim.Distribution {
-	const step = 1024
+	const (
+		step   = 1024
+		margin = 0.5 / sim.Certain // keeps u away from 0 and 1, where a quantile may be infinite
+	)
 	var t sim.Distribution
 	add := func(below uint64, u float64) {
 		t = append(t, sim.Quantile{Below: below, Value: int64(min(value(u), unbounded))})
 	}
 	for below := uint64(0); below < sim.Certain; {
-		add(below, max(float64(below)/sim.Certain, 0.5/sim.Certain))
+		add(below, max(float64(below)/sim.Certain, margin))
 		switch left := sim.Certain - below; {
 		case left > step:
 			below += step
@@ -23,7 +26,7 @@ func table(value func(u float64) float64) sim.Distribution {
 			below += max(left/4, 1)
 		}
 	}
-	add(sim.Certain, 1-0.5/sim.Certain)
+	add(sim.Certain, 1-margin)
 	return t
 }
 
@@ -40,7 +43,7 @@ func exponential(mean int64) sim.Distribution {
 // deviation of the logarithm, in thousandths.
 func lognormal(median, sigma int64) sim.Distribution {
 	return table(func(u float64) float64 {
-		return float64(float64(median) * exp(float64(float64(sigma)/1000*normalQuantile(u))))
+		return float64(float64(median) * exp(float64(float64(sigma)/thousand*normalQuantile(u))))
 	})
 }
 
@@ -83,6 +86,9 @@ func (r *reader) distribution(n distribution, u unit, most int64, otherwise sim.
 	return constant(number(text))
 }
 
+// maxZipfExponent is the largest exponent of a Zipf distribution, in thousandths.
+const maxZipfExponent = 5000
+
 // popularity reads how often each of some keys is used: uniform, or zipf(s) with weight i^-s for
 // the i-th key. It returns cumulative weights, nil for uniform.
 func (r *reader) popularity(n distribution, keys int) []uint64 {
@@ -97,15 +103,18 @@ func (r *reader) popularity(n distribution, keys int) []uint64 {
 	if strings.Contains(exponent, "..") {
 		exponent = "swarm(" + exponent + ")"
 	}
-	return zipf(keys, r.parse(n, exponent, thousandths, 0, 5000))
+	return zipf(keys, r.parse(n, exponent, thousandths, 0, maxZipfExponent))
 }
 
 // zipf returns the cumulative weights of n ranks. The exponent is in thousandths.
 func zipf(n int, exponent int64) []uint64 {
+	const firstWeight = 1 << 32
+	s := float64(exponent) / thousand
 	sums := make([]uint64, n)
 	sum := uint64(0)
 	for i := range sums {
-		sum += 1 + uint64(float64((1<<32)*exp(-float64(float64(exponent)/1000*ln(float64(i+1))))))
+		weight := exp(-float64(s * ln(float64(i+1))))
+		sum += 1 + uint64(float64(firstWeight*weight))
 		sums[i] = sum
 	}
 	return sums

@@ -13,7 +13,7 @@ import (
 	"hearsay/sim/strategy"
 )
 
-// A Code is the exit code for the result of runs.
+// A Code is the result of one or more runs, as an exit code.
 type Code int
 
 // The codes. If several apply, the most severe one wins.
@@ -141,6 +141,7 @@ func (r *Run) Summary() string {
 		fmt.Fprintf(&b, ", %d messages, digest %v", s.Sent, r.Result.Digest)
 	}
 	b.WriteByte('\n')
+
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "  note        %s\n", note)
 	}
@@ -174,16 +175,17 @@ func (r *Run) Denied() []string {
 	names := r.Case.Config.NodeIDs()
 	var all []string
 	for _, d := range r.Result.Denials {
-		var of []string
+		var affected []string
 		for _, m := range d.Machines {
-			of = append(of, names[m])
+			affected = append(affected, names[m])
 		}
-		all = append(all, fmt.Sprintf("after %v, %s, requested from %s: %v",
-			(d.At-r.Case.Config.Warmup).Round(time.Millisecond), strings.Join(of, ", "), names[d.By], d.Reason))
+		after := (d.At - r.Case.Config.Warmup).Round(time.Millisecond)
+		all = append(all, fmt.Sprintf("after %v, %s, requested from %s: %v", after, strings.Join(affected, ", "), names[d.By], d.Reason))
 	}
 	return all
 }
 
+// word returns the heading of v in a summary.
 func (v Verdict) word() string {
 	switch verb := v.Assertion.Verb; {
 	case v.Unchecked:

@@ -17,7 +17,7 @@ type (
 	selector      = ast.Node // of nodes: region:fra or random(2)
 	list[T any]   = ast.Node // a single value is a list of one
 	byName[T any] = ast.Node // a mapping whose keys are names that the file defines
-	object[T any] = ast.Node // a T that decode[T] reads later, because its presence or its position in the file matters
+	object[T any] = ast.Node // a T that decode[T] reads later, because its presence or its position matters
 )
 
 type fileSpec struct {

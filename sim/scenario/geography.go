@@ -26,6 +26,7 @@ var cities string
 //go:embed inflation.csv
 var inflation string
 
+// A place is the location of a region. Its zone is roughly its continent.
 type place struct {
 	code, city, zone    string
 	latitude, longitude float64
@@ -40,7 +41,8 @@ func rows(table string) [][]string {
 	return all[1:]
 }
 
-func degrees(text string) float64 {
+// mustFloat parses a number in an embedded table.
+func mustFloat(text string) float64 {
 	v, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		panic(err)
@@ -55,8 +57,8 @@ func allCities() []place {
 			code:      strings.ToLower(row[0]),
 			city:      cityID(row[1]),
 			zone:      row[3],
-			latitude:  degrees(row[4]),
-			longitude: degrees(row[5]),
+			latitude:  mustFloat(row[4]),
+			longitude: mustFloat(row[5]),
 		})
 	}
 	return all
@@ -104,26 +106,32 @@ func placeNames() []string {
 	return names
 }
 
-func kilometres(a, b place) float64 {
-	const radius, perDegree = 6371.0088, pi / 180
+// kilometers returns the great-circle distance between two places, by the spherical law of cosines.
+func kilometers(a, b place) float64 {
+	const (
+		earthRadius = 6371.0088 // kilometers
+		perDegree   = pi / 180
+	)
 	from, to := float64(a.latitude*perDegree), float64(b.latitude*perDegree)
 	apart := float64((a.longitude - b.longitude) * perDegree)
 	across := float64(float64(cosine(from)*cosine(to)) * cosine(apart))
-	return float64(radius * arccosine(float64(sine(from)*sine(to))+across))
+	angle := arccosine(float64(sine(from)*sine(to)) + across)
+	return float64(earthRadius * angle)
 }
 
+// A geo derives delays from distances.
 type geo struct {
 	perMillisecond float64 // kilometers in a millisecond, one way, in fiber
 	inflation      float64 // how much longer real routes are than the direct distance; 0 means the factor in inflation.csv
 	minDelay       time.Duration
 	jitter         sim.Distribution
-	factors        map[[2]string]float64
+	factors        map[[2]string]float64 // the inflation for each pair of zones
 }
 
 func inflationFactors() map[[2]string]float64 {
 	factors := map[[2]string]float64{}
 	for _, row := range rows(inflation) {
-		k := degrees(row[2])
+		k := mustFloat(row[2])
 		factors[[2]string{row[0], row[1]}] = k
 		factors[[2]string{row[1], row[0]}] = k
 	}
@@ -133,38 +141,61 @@ func inflationFactors() map[[2]string]float64 {
 // path returns the delays between two places. Each pair gets a fixed random factor, because real
 // cables take different detours.
 func (g *geo) path(a, b place) sim.Path {
-	light := kilometres(a, b) / g.perMillisecond // one way, in milliseconds
+	light := kilometers(a, b) / g.perMillisecond // one way, in milliseconds
 	k := g.inflation
 	if k == 0 {
 		k = g.factors[[2]string{a.zone, b.zone}]
 	}
+	const (
+		access = 2.5  // milliseconds that the access networks add, one way
+		sigma  = 0.15 // of the pair's factor, which is log-normal
+	)
 	first, second := min(a.code, b.code), max(a.code, b.code)
-	u := (float64(sim.Rand(0, "pair of "+first+" and "+second)>>48) + 0.5) / sim.Certain
-	// The access networks add 5 ms to a round trip.
-	delay := max(float64((2.5+float64(k*light))*exp(float64(0.15*normalQuantile(u)))), light)
-	least := time.Duration(delay*1000) * time.Microsecond
+	draw := sim.Rand(0, "pair of "+first+" and "+second) >> 48 // below sim.Certain
+	u := (float64(draw) + 0.5) / sim.Certain
+	detour := exp(float64(sigma * normalQuantile(u)))
+	delay := max(float64((access+float64(k*light))*detour), light)
+	least := time.Duration(delay*thousand) * time.Microsecond
 	return sim.Path{Least: max(least, g.minDelay), Jitter: g.jitter}
 }
+
+// Percentiles, as values of sim.Quantile.Below.
+const (
+	belowP50  = 32768
+	belowP95  = 62259
+	belowP99  = 64881
+	belowP999 = 65470
+)
 
 // backbone returns the jitter of noise, in thousandths of the delay. Up to the 95th percentile it
 // follows the median pair of Azure's regions in 2026, and above that it follows AWS in 2013.
 func backbone() sim.Distribution {
-	return sim.Distribution{{Below: 0, Value: 0}, {Below: 32768, Value: 10}, {Below: 62259, Value: 60},
-		{Below: 64881, Value: 250}, {Below: 65470, Value: 1000}, {Below: sim.Certain, Value: 3000}}
+	return sim.Distribution{
+		{Below: 0, Value: 0},
+		{Below: belowP50, Value: 10},
+		{Below: belowP95, Value: 60},
+		{Below: belowP99, Value: 250},
+		{Below: belowP999, Value: 1000},
+		{Below: sim.Certain, Value: 3000},
+	}
 }
 
 // percentiles describes a distribution of round-trip times.
 type percentiles struct{ p50, p99, p999, most time.Duration }
 
+// path returns the delays in one direction.
 func (p percentiles) path() sim.Path {
 	if p.p50 == p.p999 {
 		return sim.Path{Least: p.p50 / 2, Jitter: constant(0)}
 	}
-	least := p.p50 / 2 * 98 / 100
-	over := func(rtt time.Duration) int64 { return int64(max(rtt/2-least, 0) * 1000 / max(least, 1)) }
+	least := p.p50 / 2 * 98 / 100 // the fastest message takes 2% less than the median
+	over := func(rtt time.Duration) int64 { return int64(max(rtt/2-least, 0) * thousand / max(least, 1)) }
 	return sim.Path{Least: least, Jitter: sim.Distribution{
-		{Below: 0, Value: 0}, {Below: 32768, Value: over(p.p50)}, {Below: 64881, Value: over(p.p99)},
-		{Below: 65470, Value: over(p.p999)}, {Below: sim.Certain, Value: over(p.most)},
+		{Below: 0, Value: 0},
+		{Below: belowP50, Value: over(p.p50)},
+		{Below: belowP99, Value: over(p.p99)},
+		{Below: belowP999, Value: over(p.p999)},
+		{Below: sim.Certain, Value: over(p.most)},
 	}}
 }
 
@@ -174,34 +205,53 @@ var aws2013 = []struct {
 	a, b                 string
 	p50, p99, p999, most int64
 }{
-	{"virginia", "oregon", 81, 104, 225, 413}, {"virginia", "california", 84, 105, 174, 253},
-	{"virginia", "ireland", 109, 118, 154, 754}, {"virginia", "singapore", 253, 274, 321, 1018},
-	{"virginia", "tokyo", 203, 230, 253, 376}, {"virginia", "sydney", 269, 318, 363, 430},
-	{"virginia", "sao paulo", 147, 239, 246, 836}, {"oregon", "california", 22, 40, 81, 254},
-	{"oregon", "ireland", 169, 194, 217, 716}, {"oregon", "singapore", 234, 261, 300, 372},
-	{"oregon", "tokyo", 130, 172, 258, 399}, {"oregon", "sydney", 200, 219, 232, 340},
-	{"oregon", "sao paulo", 206, 250, 263, 721}, {"california", "ireland", 169, 190, 239, 449},
-	{"california", "singapore", 189, 217, 265, 318}, {"california", "tokyo", 134, 228, 264, 317},
-	{"california", "sydney", 174, 226, 260, 338}, {"california", "sao paulo", 184, 230, 264, 769},
-	{"ireland", "singapore", 202, 301, 601, 655}, {"ireland", "tokyo", 275, 364, 405, 520},
-	{"ireland", "sydney", 349, 371, 402, 490}, {"ireland", "sao paulo", 239, 261, 292, 1088},
-	{"singapore", "tokyo", 90, 127, 154, 240}, {"singapore", "sydney", 269, 395, 653, 3267},
-	{"singapore", "sao paulo", 363, 386, 430, 824}, {"tokyo", "sydney", 145, 154, 270, 314},
-	{"tokyo", "sao paulo", 300, 317, 358, 568}, {"sydney", "sao paulo", 333, 343, 382, 582},
+	{"virginia", "oregon", 81, 104, 225, 413},
+	{"virginia", "california", 84, 105, 174, 253},
+	{"virginia", "ireland", 109, 118, 154, 754},
+	{"virginia", "singapore", 253, 274, 321, 1018},
+	{"virginia", "tokyo", 203, 230, 253, 376},
+	{"virginia", "sydney", 269, 318, 363, 430},
+	{"virginia", "sao paulo", 147, 239, 246, 836},
+	{"oregon", "california", 22, 40, 81, 254},
+	{"oregon", "ireland", 169, 194, 217, 716},
+	{"oregon", "singapore", 234, 261, 300, 372},
+	{"oregon", "tokyo", 130, 172, 258, 399},
+	{"oregon", "sydney", 200, 219, 232, 340},
+	{"oregon", "sao paulo", 206, 250, 263, 721},
+	{"california", "ireland", 169, 190, 239, 449},
+	{"california", "singapore", 189, 217, 265, 318},
+	{"california", "tokyo", 134, 228, 264, 317},
+	{"california", "sydney", 174, 226, 260, 338},
+	{"california", "sao paulo", 184, 230, 264, 769},
+	{"ireland", "singapore", 202, 301, 601, 655},
+	{"ireland", "tokyo", 275, 364, 405, 520},
+	{"ireland", "sydney", 349, 371, 402, 490},
+	{"ireland", "sao paulo", 239, 261, 292, 1088},
+	{"singapore", "tokyo", 90, 127, 154, 240},
+	{"singapore", "sydney", 269, 395, 653, 3267},
+	{"singapore", "sao paulo", 363, 386, 430, 824},
+	{"tokyo", "sydney", 145, 154, 270, 314},
+	{"tokyo", "sao paulo", 300, 317, 358, 568},
+	{"sydney", "sao paulo", 333, 343, 382, 582},
 }
 
+// sites2013 has the places of the regions in aws2013.
 var sites2013 = []place{
-	{code: "virginia", latitude: 38.9, longitude: -77.5}, {code: "oregon", latitude: 45.8, longitude: -119.7},
-	{code: "california", latitude: 37.4, longitude: -122}, {code: "ireland", latitude: 53.3, longitude: -6.3},
-	{code: "singapore", latitude: 1.3, longitude: 103.8}, {code: "tokyo", latitude: 35.7, longitude: 139.7},
-	{code: "sydney", latitude: -33.9, longitude: 151.2}, {code: "sao paulo", latitude: -23.5, longitude: -46.6},
+	{code: "virginia", latitude: 38.9, longitude: -77.5},
+	{code: "oregon", latitude: 45.8, longitude: -119.7},
+	{code: "california", latitude: 37.4, longitude: -122},
+	{code: "ireland", latitude: 53.3, longitude: -6.3},
+	{code: "singapore", latitude: 1.3, longitude: 103.8},
+	{code: "tokyo", latitude: 35.7, longitude: 139.7},
+	{code: "sydney", latitude: -33.9, longitude: 151.2},
+	{code: "sao paulo", latitude: -23.5, longitude: -46.6},
 }
 
 // closest returns the closest place within the given number of kilometers, or the zero place if
 // there is none.
 func closest(p place, places []place, within float64) (best place) {
 	for _, q := range places {
-		if d := kilometres(p, q); d < within {
+		if d := kilometers(p, q); d < within {
 			best = q
 			within = d
 		}

@@ -8,7 +8,8 @@ func TestPlaceNamed(t *testing.T) {
 	} {
 		got, ok := placeNamed(id)
 		want, _ := placeNamed(airport)
-		if want.code = id; !ok || got != want {
+		want.code = id
+		if !ok || got != want {
 			t.Errorf("placeNamed(%q) = %+v, %t; want %+v", id, got, ok, want)
 		}
 	}

@@ -82,7 +82,7 @@ func describeViolations(property string) string {
 
 // quantileName returns "p50", "p99.9" or "max".
 func quantileName(permille int) string {
-	if permille == 1000 {
+	if permille == thousand {
 		return "max"
 	}
 	return "p" + strconv.FormatFloat(float64(permille)/10, 'f', -1, 64)
@@ -94,21 +94,7 @@ func (a *Assertion) label(s *assertionSpec) {
 	scope := describeScope(s)
 	switch event, isEvent := strings.CutPrefix(a.Subject, "event."); {
 	case a.Verb == Expect || a.Verb == Measure:
-		a.Metric = describeMetric(a.Subject, source(s.Kind), source(s.Nodes)) + scope
-		if len(a.At) == 1 && s.At != nil {
-			a.Metric += ", " + source(s.At) + " after it"
-		}
-		if s.Grace != nil {
-			a.Metric += ", not counting " + source(s.Grace)
-		}
-		if quantile := source(s.Quantile); len(a.Quantiles) == 1 && strings.Contains(quantile, "${") {
-			a.Metric += ", quantile " + quantile
-		} else if len(a.Quantiles) == 1 {
-			a.Metric += ", " + quantileName(a.Quantiles[0])
-		}
-		if s.Every != nil {
-			a.Metric += ", in periods of " + source(s.Every)
-		}
+		a.Metric = describeMetric(a.Subject, source(s.Kind), source(s.Nodes)) + scope + a.describeParameters(s)
 		a.Label = a.Metric + describeLimits(source(s.Ge), source(s.Le))
 	case isEvent:
 		a.Label = "At least once, " + describeEvent(event)
@@ -125,6 +111,25 @@ func (a *Assertion) label(s *assertionSpec) {
 	if conditions != nil {
 		a.Label += " (" + strings.Join(conditions, ", ") + ")"
 	}
+}
+
+// describeParameters says at which time, quantile and periods a metric is measured, as a suffix for its label.
+func (a *Assertion) describeParameters(s *assertionSpec) (text string) {
+	if len(a.At) == 1 && s.At != nil {
+		text += ", " + source(s.At) + " after it"
+	}
+	if s.Grace != nil {
+		text += ", not counting " + source(s.Grace)
+	}
+	if quantile := source(s.Quantile); len(a.Quantiles) == 1 && strings.Contains(quantile, "${") {
+		text += ", quantile " + quantile
+	} else if len(a.Quantiles) == 1 {
+		text += ", " + quantileName(a.Quantiles[0])
+	}
+	if s.Every != nil {
+		text += ", in periods of " + source(s.Every)
+	}
+	return text
 }
 
 // describeScope says which operations an assertion selects, as a suffix for its label.

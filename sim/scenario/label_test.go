@@ -5,7 +5,7 @@ import "testing"
 func TestEverythingHasALabel(t *testing.T) {
 	for _, m := range metrics {
 		if m.label == "" {
-			t.Errorf("the metric %s is missing in metricLabels", m.name)
+			t.Errorf("the metric %s has no label", m.name)
 		}
 	}
 	for _, p := range properties() {
@@ -16,26 +16,32 @@ func TestEverythingHasALabel(t *testing.T) {
 }
 
 func TestLabels(t *testing.T) {
-	for assertion, want := range map[string]string{
-		"measure: latency": "Operation latency, p99",
-		"measure: latency, kind: get, quantile: [50%, 99%]":                  "Read latency",
-		"expect: latency, kind: put, quantile: 100%, on: all_but(a), le: 2s": "Write latency, except at a, max: at most 2s",
-		"measure: stale_reads, workload: w, after: 1s, within: 2s":           "Reads that miss an acknowledged write (w), for 2s from 1s on",
-		`expect: converged, le: "${limit}"`:                                  "Time to converge after the faults: at most ${limit}",
-		"measure: event.pull_sent":                                           "Times that a node asks for missing writes",
-		"sometimes: monotonic_reads.violated, when: {limit: 9s}":             "Not always: a client's reads never go back in time (limit=9s)",
+	const file = `scenario: v1
+name: x
+vary: {limit: [9s]}
+store: {bound: "${limit}"}
+topology: {regions: [{id: a, at: [0, 0]}, tokyo]}
+workload: {name: w}
+`
+	for _, tt := range []struct{ assertion, want string }{
+		{"measure: latency", "Operation latency, p99"},
+		{"measure: latency, kind: get, quantile: [50%, 99%]", "Read latency"},
+		{"expect: latency, kind: put, quantile: 100%, on: all_but(a), le: 2s", "Write latency, except at a, max: at most 2s"},
+		{"measure: stale_reads, workload: w, after: 1s, within: 2s", "Reads that miss an acknowledged write (w), for 2s from 1s on"},
+		{`expect: converged, le: "${limit}"`, "Time to converge after the faults: at most ${limit}"},
+		{"measure: event.pull_sent", "Times that a node asks for missing writes"},
+		{"sometimes: monotonic_reads.violated, when: {limit: 9s}", "Not always: a client's reads never go back in time (limit=9s)"},
 	} {
-		f, err := Parse([]byte(`{scenario: v1, name: x, vary: {limit: [9s]}, store: {bound: "${limit}"}, topology: {regions: [{id: a, at: [0, 0]}, tokyo]},` +
-			"workload: {name: w}, assert: [{" + assertion + "}]}"))
+		f, err := Parse([]byte(file + "assert: [{" + tt.assertion + "}]"))
 		if err != nil {
-			t.Fatalf("%s: %v", assertion, err)
+			t.Fatalf("%s: %v", tt.assertion, err)
 		}
 		c, err := f.Case(f.Variants[0], 1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := c.Asserts[0].Label; got != want {
-			t.Errorf("%s has the label %q, want %q", assertion, got, want)
+		if got := c.Asserts[0].Label; got != tt.want {
+			t.Errorf("%s has the label %q, want %q", tt.assertion, got, tt.want)
 		}
 	}
 }

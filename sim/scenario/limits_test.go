@@ -27,7 +27,7 @@ func TestLimitsOfFiles(t *testing.T) {
 	} {
 		for _, n := range []int{tt.limit, tt.limit + 1} {
 			if _, err := Parse([]byte(tt.text(n))); strings.Contains(fmt.Sprint(err), tt.want) != (n > tt.limit) {
-				t.Errorf("%d with a limit of %s: %.200v", n, tt.want, err)
+				t.Errorf("Parse with %d = %.200v, want an error with %q only above %d", n, err, tt.want, tt.limit)
 			}
 		}
 	}

@@ -48,7 +48,7 @@ func TestOmittedKeysAreReads(t *testing.T) {
 		}
 		requests := slices.DeleteFunc(r.History.Ops(), func(op consistency.Op) bool { return op.Kind != consistency.List || op.Continues })
 		if len(requests) != 1 {
-			t.Errorf("%s: the list counts as %d requests", tt.name, len(requests))
+			t.Errorf("%s: the list counts as %d requests, want 1", tt.name, len(requests))
 		}
 	}
 }
@@ -63,7 +63,8 @@ func TestOmittedKeysAreBounded(t *testing.T) {
 		omitted := slices.DeleteFunc(r.History.Ops(), func(op consistency.Op) bool { return !op.Omitted })
 		noted := strings.Contains(strings.Join(r.Notes, " "), "omitted keys")
 		if len(omitted) != sim.MaxOmitted || noted != (n > sim.MaxOmitted) {
-			t.Errorf("%d of %d omitted keys are recorded, and the notes are %q", len(omitted), n, r.Notes)
+			t.Errorf("%d of %d omitted keys are recorded with the notes %q, want %d and a note if there are more",
+				len(omitted), n, r.Notes, sim.MaxOmitted)
 		}
 	}
 }

@@ -7,7 +7,8 @@ package scenario
 const (
 	pi          = 3.141592653589793
 	ln2         = 0.6931471805599453
-	seriesTerms = 24 // for arguments up to pi
+	sqrt2Pi     = 2.5066282746310002
+	seriesTerms = 24 // enough for arguments up to pi
 	bisections  = 60 // enough for the precision of a float64
 )
 
@@ -76,7 +77,7 @@ func arccosine(x float64) float64 {
 
 // normalQuantile is the quantile function of the standard normal distribution.
 func normalQuantile(u float64) float64 {
-	low, high := -6.0, 6.0
+	low, high := -6.0, 6.0 // standard deviations
 	for range bisections {
 		middle := (low + high) / 2
 		if normalCDF(middle) < u {
@@ -92,10 +93,11 @@ func normalQuantile(u float64) float64 {
 // "Evaluating the Normal Distribution", 2004).
 func normalCDF(x float64) float64 {
 	square := float64(x * x)
+	const maxTerms = 100
 	sum, term := x, x
-	for n := 3; n < 200 && sum+term != sum; n += 2 {
+	for n := 3; n < 2*maxTerms && sum+term != sum; n += 2 {
 		term = float64(term*square) / float64(n)
 		sum += term
 	}
-	return 0.5 + float64(sum*exp(-square/2))/2.5066282746310002
+	return 0.5 + float64(sum*exp(-square/2))/sqrt2Pi
 }

@@ -20,9 +20,9 @@ func TestMath(t *testing.T) {
 		{"sine(-1.2)", sine(-1.2), math.Sin(-1.2)},
 		{"arccosine(-0.99)", arccosine(-0.99), math.Acos(-0.99)},
 		{"arccosine(1)", arccosine(1), 0},
-		{"deviate(0.5)", normalQuantile(0.5), 0},
-		{"deviate(0.975)", normalQuantile(0.975), 1.959963984540054},
-		{"deviate(0.001)", normalQuantile(0.001), -3.090232306167813},
+		{"normalQuantile(0.5)", normalQuantile(0.5), 0},
+		{"normalQuantile(0.975)", normalQuantile(0.975), 1.959963984540054},
+		{"normalQuantile(0.001)", normalQuantile(0.001), -3.090232306167813},
 	} {
 		if math.Abs(tt.got-tt.want) > 1e-9*max(1, math.Abs(tt.want)) {
 			t.Errorf("%s = %v, want %v", tt.name, tt.got, tt.want)

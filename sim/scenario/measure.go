@@ -55,9 +55,16 @@ func (a *Assertion) limits(m metric) (l Limits) {
 // Overview returns the metrics that are of interest for every run.
 func (r *Run) Overview() []Measurement {
 	return []Measurement{
-		r.Metric("availability", 0), r.Metric("stale_reads", 0), r.Metric("staleness", 990), r.Metric("lost_updates", 0),
-		r.Metric("propagation", 500), r.Metric("propagation", 990), r.Metric("conflicts", 0),
-		r.Metric("messages_per_write", 0), r.Metric("bytes_per_write", 0), r.Metric("converged", 0),
+		r.Metric("availability", 0),
+		r.Metric("stale_reads", 0),
+		r.Metric("staleness", 990),
+		r.Metric("lost_updates", 0),
+		r.Metric("propagation", 500),
+		r.Metric("propagation", 990),
+		r.Metric("conflicts", 0),
+		r.Metric("messages_per_write", 0),
+		r.Metric("bytes_per_write", 0),
+		r.Metric("converged", 0),
 	}
 }
 
@@ -120,7 +127,7 @@ func (r *Run) whyNotMeasured(m metric, a *Assertion) string {
 func (r *Run) measure(a Assertion, v *Verdict) {
 	m := metricOf(a.Subject)
 	var texts []string
-	var violated, open bool
+	var violated, inconclusive bool
 	for part, one := range a.points {
 		result, s := r.measurement(m, one)
 		result.Name = strings.Join(part.Values(), " ")
@@ -129,19 +136,19 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 		text := m.describe(s)
 		switch {
 		case s.Of == 0:
-			open = true
+			inconclusive = true
 			text = result.NotMeasured
 		case a.Verb == Measure:
 		case s.Censored && !a.allows(s.Worst), !s.Censored && !a.allows(s.Value):
 			violated = true
 		case !a.allows(s.Value) || !a.allows(s.Worst):
-			open = true
+			inconclusive = true
 			text += ", and those decide the result: leave them out with on, after, within or except"
 		}
 		v.Measurements = append(v.Measurements, result)
 		texts = append(texts, strings.TrimSpace(result.Name+" "+text))
 	}
-	v.Holds = a.Verb == Measure || (!violated && !open)
+	v.Holds = a.Verb == Measure || (!violated && !inconclusive)
 	v.Unchecked = !v.Holds && !violated
 	v.SimulatorOnly = r.Live && m.needs >= messages
 	v.Message = strings.Join(texts, "; ")
@@ -195,4 +202,4 @@ func (a *Assertion) allows(value int64) bool {
 func (a *Assertion) reach() int64 { return cmp.Or(a.Reach, consistency.Million) }
 
 // quantile returns a.Permille in millionths.
-func (a *Assertion) quantile() int64 { return int64(a.Permille) * 1000 }
+func (a *Assertion) quantile() int64 { return int64(a.Permille) * thousand }

@@ -8,8 +8,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// wantVerdicts runs a scenario with the given assertions. For each, it compares the word with which
-// the summary begins its line, and the parts of that line.
+// wantVerdicts runs a scenario with the keys of want as its assertions. The line of the summary that
+// describes an assertion must contain all of the texts that want lists for it.
 func wantVerdicts(t *testing.T, text string, want map[string][]string) *scenario.Run {
 	t.Helper()
 	text += "\nassert:\n"
@@ -119,7 +119,7 @@ workload: {sessions: 50, arrival: {rate: 500/s}, keys: {count: 50}, mix: {get: 9
 
 func TestMeasuringNothingIsNoSuccess(t *testing.T) {
 	if r := run(t, small+"time: {run: 1s}\nassert: [{measure: propagation, after: 1m}]"); r.Code() != scenario.Coverage {
-		t.Errorf("the exit code is %d:\n%s", r.Code(), r.Summary())
+		t.Errorf("the exit code is %d, want %d:\n%s", r.Code(), scenario.Coverage, r.Summary())
 	}
 }
 

@@ -22,7 +22,7 @@ type metric struct {
 	missing string // says what became of the samples that have no value
 }
 
-// An evidence is what a target has to record for a metric.
+// An evidence is what a target has to record for a metric. Only the simulator has the kinds from messages on.
 type evidence uint8
 
 const (
@@ -54,13 +54,16 @@ func roundedTime(v int64) string { return time.Duration(v).Round(10 * time.Micro
 
 // percent formats millionths with two decimal places. It never rounds to 0.00 % or 100.00 %.
 func percent(v int64) string {
-	if near := (v + 50) / 100; v%1_000_000 == 0 || (near > 0 && near < 10_000) {
-		return fmt.Sprintf("%d.%02d %%", near/100, near%100)
+	const perPercent = million / 100
+	rounded := (v + 50) / 100 // hundredths of a percent
+	if v%million == 0 || (rounded > 0 && rounded < 100*100) {
+		return fmt.Sprintf("%d.%02d %%", rounded/100, rounded%100)
 	}
-	return fmt.Sprintf("%d.%04d %%", v/10_000, v%10_000)
+	return fmt.Sprintf("%d.%04d %%", v/perPercent, v%perPercent)
 }
 
-func hundredths(v int64) string { return fmt.Sprintf("%d.%02d", (v+5)/1000, (v+5)/10%100) }
+// hundredths formats thousandths with two decimal places.
+func hundredths(v int64) string { return fmt.Sprintf("%d.%02d", (v+5)/thousand, (v+5)/10%100) }
 
 // The metrics to which other code refers.
 const (
@@ -166,7 +169,10 @@ var nodeMetrics = []metric{{
 func metricOf(name string) metric {
 	if property, ok := strings.CutSuffix(name, ".violated"); ok {
 		return metric{
-			name: name, label: describeViolations(property), scale: shares, missing: undecided,
+			name:    name,
+			label:   describeViolations(property),
+			scale:   shares,
+			missing: undecided,
 			measure: violations(consistency.Property(property)),
 		}
 	}
@@ -191,7 +197,8 @@ func (m metric) has(field string) bool { return slices.Contains(strings.Fields(m
 func (r *Run) Metric(name string, permille int) Measurement {
 	m := metricOf(name)
 	result, _ := r.measurement(m, &Assertion{Permille: permille})
-	result.Name, result.Description = name, describeMetric(name, "", "")
+	result.Name = name
+	result.Description = describeMetric(name, "", "")
 	if m.has("quantile") {
 		result.Name += "_" + quantileName(permille)
 		result.Description += ", " + quantileName(permille)
@@ -225,7 +232,8 @@ func (r *Run) answered(kind string) (answered, asked uint64) {
 	regions, _, _ := r.Index.Availability()
 	for _, s := range regions {
 		if kind == "" || s.Kind.String() == kind {
-			answered, asked = answered+s.Answered, asked+s.Asked
+			answered += s.Answered
+			asked += s.Asked
 		}
 	}
 	return answered, asked
@@ -251,16 +259,19 @@ func (r *Run) lacksRecoveryPoint() string {
 // furthestBehind returns a quantile of how far the resolved timestamp was behind at the slowest running node.
 func (r *Run) furthestBehind(a *Assertion) consistency.Statistic {
 	from, to := a.period()
+	from = max(from, r.Result.Config.Warmup)
+	to = min(to, r.Result.Config.For)
 	var lags consistency.Samples
 	for _, s := range r.Samples {
 		lag := slices.Max(s.ResolvedLag) // 0 if all nodes are down
-		if lag > 0 && s.At >= max(from, r.Result.Config.Warmup) && s.At < min(to, r.Result.Config.For) {
+		if lag > 0 && from <= s.At && s.At < to {
 			lags.Add(int64(lag))
 		}
 	}
 	return lags.Quantile(a.quantile())
 }
 
+// converged returns the time from the end of the faults until all replicas were equal.
 func (r *Run) converged(*Assertion) consistency.Statistic {
 	var took consistency.Samples
 	if r.Result.Finished {

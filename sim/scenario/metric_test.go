@@ -8,6 +8,7 @@ import (
 	"hearsay/sim/scenario"
 )
 
+// run runs the first variant of a scenario with its first seed.
 func run(t *testing.T, text string) *scenario.Run {
 	t.Helper()
 	r, err := firstCase(t, text).Run(nil)
@@ -106,7 +107,8 @@ assert: [{always: contract}]
 
 // The tail of a distribution is cut off where its values would overflow.
 func TestWidestDistributions(t *testing.T) {
-	w := firstCase(t, small+"workload: {values: {ttl: \"lognormal(24h, 5)\"}, sessions: 100000, arrival: {rate: 0.001/s}}\n").Config.Workloads[0]
+	c := firstCase(t, small+`workload: {values: {ttl: "lognormal(24h, 5)"}, sessions: 100000, arrival: {rate: 0.001/s}}`)
+	w := c.Config.Workloads[0]
 	for u := range uint64(1 << 16) {
 		if ttl, interval := w.TTL.Sample(u<<48), w.Interval.Sample(u<<48); ttl < 0 || interval < 0 {
 			t.Fatalf("draw %d gives the TTL %d and the interval %d, want no negative value", u, ttl, interval)
@@ -138,7 +140,10 @@ assert:
   - {always: read_your_writes, workload: settled}
 `)
 	v := values(r)
-	if settled, roaming, all := v[0][0], v[0][1], v[2][0]; settled != 0 || roaming != v[1][0] || all <= 0 || all >= roaming || r.Code() != scenario.Passed {
+	settled, roaming := v[0][0], v[0][1]
+	onlyRoaming := v[1][0]
+	all := v[2][0]
+	if settled != 0 || roaming != onlyRoaming || all <= 0 || all >= roaming || r.Code() != scenario.Passed {
 		t.Errorf("want only roaming clients to miss their writes:\n%s", r.Summary())
 	}
 	if parts := r.Verdicts[0].Measurements; parts[0].Of+parts[1].Of != r.Verdicts[2].Measurements[0].Of {
@@ -168,25 +173,30 @@ assert:
   - {measure: bytes_per_write, after: 3s}
   - {measure: messages_per_second, after: 1h}
 `)
-	of := func(i int) uint64 { return r.Verdicts[i].Measurements[0].Of }
-	if v := values(r); v[0][0] < 10*v[1][0] || v[1][0] == 0 || of(0)+of(1) != of(2) || of(3) != 0 || of(4) != 0 {
+	const during, after, whole, perWriteAfter, beyondTheEnd = 0, 1, 2, 3, 4
+	got := func(i int) scenario.Measurement { return r.Verdicts[i].Measurements[0] }
+	if got(during).Value < 10*got(after).Value || got(after).Value == 0 || got(during).Of+got(after).Of != got(whole).Of {
 		t.Errorf("want much traffic during the writes, little afterwards, and both to add up:\n%s", r.Summary())
+	}
+	if got(perWriteAfter).Of != 0 || got(beyondTheEnd).Of != 0 {
+		t.Errorf("want no samples for a period without writes, and for one after the run:\n%s", r.Summary())
 	}
 }
 
 // Regions can be named instead of located, and a cluster can be as small as one node.
 func TestNamedRegions(t *testing.T) {
+	const head = "scenario: v1\nname: x\ntime: {run: 3s}\n"
 	for regions, want := range map[string][2]float64{ // the median time to reach every node, in seconds
 		"us-east, eu-west":                     {0.034, 0.045}, // half of the measured round trip of 69.6 ms
 		"frankfurt, syd":                       {0.090, 0.250},
 		"eu-central, {id: b, at: [50.1, 8.7]}": {0.001, 0.015},
 	} {
-		r := run(t, "scenario: v1\nname: x\ntime: {run: 3s}\ntopology: {regions: ["+regions+"]}\nassert: [{measure: propagation, quantile: 50%}, {always: contract}]\n")
+		r := run(t, head+"topology: {regions: ["+regions+"]}\nassert: [{measure: propagation, quantile: 50%}, {always: contract}]\n")
 		if got := values(r)[0][0]; got < want[0] || got > want[1] || r.Code() != scenario.Passed {
 			t.Errorf("%s: want a propagation of %v s:\n%s", regions, want, r.Summary())
 		}
 	}
-	if r := run(t, "scenario: v1\nname: x\ntime: {run: 3s}\ntopology: {regions: [tokyo]}\nassert: [{always: linearizable}]\n"); r.Code() != scenario.Passed {
-		t.Errorf("one node:\n%s", r.Summary())
+	if r := run(t, head+"topology: {regions: [tokyo]}\nassert: [{always: linearizable}]\n"); r.Code() != scenario.Passed {
+		t.Errorf("want one node to be linearizable:\n%s", r.Summary())
 	}
 }

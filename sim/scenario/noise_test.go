@@ -33,10 +33,10 @@ assert: [{expect: availability, on: nyc, after: 1s, le: 0%}]`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if failed := failedVerdicts(t, twoSites+text); failed != nil {
-				t.Errorf("without noise: %q", failed)
+				t.Errorf("without noise, assertions fail with %q, want them to hold", failed)
 			}
 			if failedVerdicts(t, twoSites+"noise: true\n"+text) == nil {
-				t.Error("noise makes no difference")
+				t.Error("the assertion holds with noise too, want it to fail in some seed")
 			}
 		})
 	}
@@ -83,7 +83,7 @@ func TestClockError(t *testing.T) {
 	}
 	_, err := scenario.Parse([]byte(cluster + "machines: {clock_error: 251ms}"))
 	if err == nil || !strings.Contains(err.Error(), "clock.step") {
-		t.Errorf("clocks beyond the maximum skew give the error %v", err)
+		t.Errorf("clocks beyond the maximum skew give the error %v, want the advice to use clock.step", err)
 	}
 }
 

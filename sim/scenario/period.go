@@ -51,6 +51,7 @@ func (p *planner) divide(every duration, a *Assertion, warmup time.Duration) {
 	if p.err != nil {
 		return
 	}
+
 	periodsOf := func(whole Assertion) (periods []Assertion) {
 		for start := from; start < to; start += length {
 			end := min(start+length, to)

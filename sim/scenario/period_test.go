@@ -51,7 +51,7 @@ func TestInvalidPeriods(t *testing.T) {
 	for nodes, fits := range map[string]bool{"25": true, "26": false} {
 		text := "scenario: v1\nname: x\ntopology: {generate: {nodes: " + nodes + "}}\nassert: [{measure: latency, by: node, every: 1s}]"
 		if _, err := scenario.Parse([]byte(text)); (err == nil) != fits {
-			t.Errorf("%s lines: the error is %v", nodes, err)
+			t.Errorf("a series for each of %s nodes gives the error %v, want it accepted: %t", nodes, err, fits)
 		}
 	}
 }

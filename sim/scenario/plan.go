@@ -87,8 +87,8 @@ func (p *Plan) Warnings() (all []string) {
 	uses := map[uint64]int{}
 	for _, f := range p.Faults {
 		if f.At > p.For {
-			all = append(all, fmt.Sprintf("fault %d never begins: it is at %v, but faults end at %v; move it, or set a longer 'for' for the plan",
-				f.ID, f.At, p.For))
+			const warning = "fault %d never begins: it is at %v, but faults end at %v; move it, or set a longer 'for' for the plan"
+			all = append(all, fmt.Sprintf(warning, f.ID, f.At, p.For))
 		}
 		uses[f.ID]++
 		if uses[f.ID] == 2 {
@@ -112,7 +112,8 @@ func (p *Plan) Text() ([]byte, error) {
 	origin.Config.Faults = p.Faults // they are written below, with the names of their nodes
 	for _, member := range changedFields(origin.Config, p.Config) {
 		name, _ := FieldName(member)
-		text = append(text, encodeField(name, reflect.ValueOf(p.Config).FieldByIndex(member.Index).Interface())...)
+		value := reflect.ValueOf(p.Config).FieldByIndex(member.Index).Interface()
+		text = append(text, encodeField(name, value)...)
 	}
 	faults := []fault.Fault{}
 	names := p.NodeIDs()
@@ -133,9 +134,13 @@ func changedFields(origin, cfg sim.Config) (changed []reflect.StructField) {
 		}
 		return same
 	}
+
+	// These two fields have a default only together.
 	simpler := cfg
-	simpler.Topology, simpler.Network = origin.Topology, origin.Network // these two have a default only together
+	simpler.Topology = origin.Topology
+	simpler.Network = origin.Network
 	adopt(simpler)
+
 	for member, value := range reflect.ValueOf(origin).Fields() {
 		simpler = cfg
 		reflect.ValueOf(&simpler).Elem().FieldByIndex(member.Index).Set(value)
@@ -148,13 +153,15 @@ func changedFields(origin, cfg sim.Config) (changed []reflect.StructField) {
 
 // ParsePlan parses and validates a plan. Errors are of type *Error.
 func ParsePlan(text []byte) (*Plan, error) {
-	if header := "plan: " + planVersion; !bytes.HasPrefix(text, []byte(header)) && !bytes.Contains(text, []byte("\n"+header)) {
+	const header = "plan: " + planVersion
+	if !bytes.HasPrefix(text, []byte(header)) && !bytes.Contains(text, []byte("\n"+header)) {
 		return nil, errorAt(nil, "want plan: %s at the top", planVersion)
 	}
 	root, err := ParseYAML(text, MaxPlanBytes)
 	if err != nil {
 		return nil, err
 	}
+
 	var file struct {
 		Plan
 		Faults []ast.Node // they name their nodes, so they need the rest of the plan

@@ -18,6 +18,7 @@ import (
 	"hearsay/sim/scenario"
 )
 
+// roundTrip writes the plan of a run, and returns the case that parsing it gives.
 func roundTrip(t *testing.T, cfg sim.Config, source string, v scenario.Variant) *scenario.Case {
 	t.Helper()
 	text, err := scenario.NewPlan(cfg, source, v).Text()
@@ -37,9 +38,10 @@ func roundTrip(t *testing.T, cfg sim.Config, source string, v scenario.Variant) 
 
 // A parsed plan repeats the run exactly.
 func TestPlanReplay(t *testing.T) {
+	run := func(cfg sim.Config) *sim.Result { return engine.Run(cfg, invariant.All()) }
 	for seed := range uint64(6) {
 		cfg := sim.Config{Seed: seed, Nodes: 5, For: 4 * time.Second}
-		if d := engine.Run(cfg, invariant.All()).Compare(engine.Run(roundTrip(t, cfg, "", nil).Config, invariant.All())); d != nil {
+		if d := run(cfg).Compare(run(roundTrip(t, cfg, "", nil).Config)); d != nil {
 			t.Errorf("seed %d: the plan's run differs: %v", seed, d)
 		}
 		cfg.Faults = cfg.Plan()
@@ -48,7 +50,7 @@ func TestPlanReplay(t *testing.T) {
 		cfg.MaxLogRows = 3
 		cfg.MaxBatchRows = 2
 		cfg.Only = engine.ListOperations(cfg, invariant.All(), sim.Hooks{})[:10]
-		if d := engine.Run(cfg, invariant.All()).Compare(engine.Run(roundTrip(t, cfg, "", nil).Config, invariant.All())); d != nil {
+		if d := run(cfg).Compare(run(roundTrip(t, cfg, "", nil).Config)); d != nil {
 			t.Errorf("seed %d, reduced: the plan's run differs: %v", seed, d)
 		}
 	}
@@ -79,7 +81,7 @@ func TestPlanReplayOfScenario(t *testing.T) {
 	}
 }
 
-// A plan for a wanted violation fails with it.
+// If a plan reproduces the violation that a "sometimes" assertion asks for, replaying it fails.
 func TestSometimesIsReplayedAsFailure(t *testing.T) {
 	p := scenario.Plan{Version: "v1", Failure: "read_your_writes", Scenario: `scenario: v1
 name: wanted
@@ -99,24 +101,28 @@ func TestPlanErrors(t *testing.T) {
 	const head = "plan: v1\nseed: 1\nnodes: 3\nfor: 1s\n"
 	for _, tt := range []struct{ name, text, want string }{
 		{"a scenario", "scenario: v1\n", "1: want plan: v1"},
-		{"nothing", "", "want plan: v1"},
+		{"an empty file", "", "want plan: v1"},
 		{"an unknown field", head + "fault: []\n", "5:1: the file takes no fault, did you mean faults?"},
-		{"an unknown kind", head + "faults: [{id: 1, do: fire, at: 0s, for: 1s}]\n", `unknown fault "fire"`},
+		{"an unknown fault", head + "faults: [{id: 1, do: fire, at: 0s, for: 1s}]\n", `unknown fault "fire"`},
 		{"an invalid time", head + "faults: [{id: 1, do: proc.crash, at: soon, for: 1s}]\n", `at is "soon"`},
 		{"an unknown machine", head + "faults: [{id: 1, do: proc.crash, at: 0s, for: 1s, on: [mars-1]}]\n", `unknown node "mars-1"`},
 		{"an invalid operation", head + "faults: []\nonly: [3-4]\n", `only[0] is "3-4": want client/ordinal`},
-		{"an unknown variant", head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n", `no variant "token=rw"`},
+		{
+			"an unknown variant",
+			head + "faults: []\nscenario: |\n  scenario: v1\n  name: x\n  topology: {regions: [{id: a, nodes: 3}]}\nvariant: {token: rw}\n",
+			`no variant "token=rw"`,
+		},
 		{"an unknown disk", head + "disk: tape\n", "5:7: disk is tape, must be memory or pebble"},
-		{"out of range", head + "max_skew: 2m\n", "5:11: max_skew is 2m0s, must be from 1ms to 1m0s"},
-		{"an inner field", head + "timing:\n  gc_step: -1s\n", "6:12: timing.gc_step is -1s"},
+		{"a value out of range", head + "max_skew: 2m\n", "5:11: max_skew is 2m0s, must be from 1ms to 1m0s"},
+		{"an invalid nested field", head + "timing:\n  gc_step: -1s\n", "6:12: timing.gc_step is -1s"},
 		{"an omitted field", head + "script:\n- {key: a}\n", `6:4: script[0].model is ""`},
 		{"an unknown strategy", head + "strategy: surf\n", `5:11: strategy is "surf", want one of`},
 		{"an empty core", head + "core: []\n", "5:7: core must list a machine"},
 		{"an absent core", head + "core: [1]\nabsent: [1]\n", "5:7: core must list a machine"},
 		{"a machine without a region", head + "topology: {regions: [a], home: [0, 1]}\nnetwork: {}\n", "numbers of regions"},
 		{"no paths", head + "topology: {regions: [a], home: [0]}\nnetwork: {}\n", "a row and a column"},
-		{"half a workload", head + "workloads: [{sessions: 1}]\n", "5:14: workloads[0] needs a weight"},
-		{"too long", head + strings.Repeat("#", scenario.MaxPlanBytes), "4 MiB"},
+		{"a workload without weights", head + "workloads: [{sessions: 1}]\n", "5:14: workloads[0] needs a weight"},
+		{"too long a file", head + strings.Repeat("#", scenario.MaxPlanBytes), "4 MiB"},
 	} {
 		p, err := scenario.ParsePlan([]byte(tt.text))
 		if err == nil {
@@ -152,7 +158,8 @@ func TestPlanWarnings(t *testing.T) {
 
 func TestGeneratedTestIsGo(t *testing.T) {
 	p := scenario.NewPlan(sim.Config{Seed: 1, Nodes: 3, For: time.Second}, "", nil)
-	p.Failure, p.Message = "LastWriterWins", "a write lost\nto an older one"
+	p.Failure = "LastWriterWins"
+	p.Message = "a write lost\nto an older one"
 	text, err := p.Test("Seed1")
 	if err != nil {
 		t.Fatal(err)
@@ -175,7 +182,8 @@ func TestParsePlanIsLinear(t *testing.T) {
 		return (after.TotalAlloc - before.TotalAlloc) / uint64(faults)
 	}
 	if few, many := bytesPerFault(50), bytesPerFault(1000); many > 3*few {
-		t.Errorf("Parse allocates %d bytes for each of 50 faults, and %d for each of 1000", few, many)
+		t.Errorf("ParsePlan allocates %d bytes for each of 50 faults, and %d for each of 1000, want at most three times as many",
+			few, many)
 	}
 }
 

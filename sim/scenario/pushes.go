@@ -40,7 +40,7 @@ func (r *Run) residue(a *Assertion) consistency.Statistic {
 func (r *Run) pushTime(a *Assertion) consistency.Statistic {
 	var took consistency.Samples
 	for _, w := range r.pushedWrites(a) {
-		nodes := int((int64(w.Nodes)*a.reach() + consistency.Million - 1) / consistency.Million)
+		nodes := int((int64(w.Nodes)*a.reach() + million - 1) / million) // rounded up
 		if nodes <= len(w.Reached) {
 			took.Add(int64(w.Reached[max(nodes, 1)-1]))
 		} else {
@@ -58,7 +58,7 @@ func (r *Run) pushRedundancy(a *Assertion) consistency.Statistic {
 		repeats += int64(w.Repeats)
 		useful += int64(len(w.Reached) - 1)
 	}
-	s := consistency.Exactly(repeats*1000/max(useful, 1), uint64(useful))
+	s := consistency.Exactly(repeats*thousand/max(useful, 1), uint64(useful))
 	if r.Result.StillPushing {
 		s.Censored = true
 		s.Worst = consistency.Infinite

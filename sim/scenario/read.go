@@ -48,6 +48,7 @@ func (r *reader) note(n ast.Node, format string, args ...any) {
 	}
 }
 
+// rand draws a number below n, which depends only on the seed and on path.
 func (r *reader) rand(path string, n uint64) uint64 {
 	if n > 1 {
 		r.drawn = cmp.Or(r.drawn, path)
@@ -86,8 +87,8 @@ func (r *reader) text(n text) string {
 	}
 	s = r.substitute(n, s)
 	if options, ok := call(s, "swarm"); ok && strings.Contains(options, "|") {
-		of := strings.Split(options, "|")
-		s = strings.TrimSpace(of[r.rand(n.GetPath(), uint64(len(of)))])
+		words := strings.Split(options, "|")
+		s = strings.TrimSpace(words[r.rand(n.GetPath(), uint64(len(words)))])
 	}
 	if r.inSwarm && strings.Contains(s, "..") && !strings.Contains(s, "(") {
 		return "swarm(" + s + ")"
@@ -163,6 +164,7 @@ func (r *reader) parse(n ast.Node, s string, u unit, least, most int64) int64 {
 			from += strings.TrimLeft(to, "0123456789.-+")
 		}
 	}
+
 	low, errLow := u.read(strings.TrimSpace(from))
 	high, errHigh := u.read(strings.TrimSpace(to))
 	switch {
@@ -198,7 +200,7 @@ func (r *reader) durationIn(n duration, otherwise, least, most time.Duration) ti
 
 // share reads a fraction and returns it in millionths.
 func (r *reader) share(n share, otherwise int64) int64 {
-	return r.number(n, millionths, otherwise, 0, 1_000_000)
+	return r.number(n, millionths, otherwise, 0, million)
 }
 
 // applies evaluates a "when" field. It reports whether each variable that the field names has one

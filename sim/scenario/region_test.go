@@ -137,16 +137,15 @@ assert: [{expect: event.peer_down, le: 0}, {expect: propagation, quantile: 95%, 
 }
 
 func TestSettleIsForDataAndNotForStatuses(t *testing.T) {
-	for store, converges := range map[string]bool{
-		"status_interval: 40s":                 true,
-		"propagation: batched, bound: 1m":      false, // the first batch leaves too late
-		"status_interval: 40s, strategy: pull": false, // the writes wait for a status
+	for store, want := range map[string]scenario.Code{
+		"status_interval: 40s":                 scenario.Passed,
+		"propagation: batched, bound: 1m":      scenario.Liveness, // the first batch leaves too late
+		"status_interval: 40s, strategy: pull": scenario.Liveness, // the writes wait for a status
 	} {
 		r := run(t, threeRegions+`time: {formed: true, warmup: 4s, run: 2s, settle: 5s}
 store: {`+store+`}
 workload: {write: local}
 assert: [{expect: converged, le: 1s}]`)
-		want := map[bool]scenario.Code{true: scenario.Passed, false: scenario.Liveness}[converges]
 		if r.Code() != want {
 			t.Errorf("%s: exit code %d, want %d: %s", store, r.Code(), want, r.Summary())
 		}
@@ -155,7 +154,9 @@ assert: [{expect: converged, le: 1s}]`)
 
 func TestOrderIsNotTestedWithoutReadsAndWrites(t *testing.T) {
 	for mix, want := range map[string]string{"put": "no reads", "get": "no writes"} {
-		r := run(t, far+"time: {formed: true, run: 2s}\nworkload: {mix: {"+mix+": 100%}}\nassert: [{always: linearizable}, {always: causal}]")
+		r := run(t, far+`time: {formed: true, run: 2s}
+workload: {mix: {`+mix+`: 100%}}
+assert: [{always: linearizable}, {always: causal}]`)
 		if r.Report.Untested != want || r.Report.Level() != nil || !r.Verdicts[0].Unchecked || !r.Verdicts[1].Unchecked {
 			t.Errorf("%s: the level is %v, untested for %q, want %q: %s", mix, r.Report.Level(), r.Report.Untested, want, r.Summary())
 		}

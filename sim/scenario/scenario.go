@@ -111,6 +111,7 @@ const (
 	maxVariables   = 64
 	maxVariants    = 64
 	maxSeeds       = 1_000_000
+	maxFirstSeed   = 1 << 62
 )
 
 // versionField matches the field that says whether a file is a scenario or a plan.
@@ -151,12 +152,23 @@ func (r *reader) file(body ast.Node, source string) *File {
 	}
 	r.choice(field(body, "scenario"), "v1")
 	s := decode[fileSpec](r, body)
-	f := &File{Name: r.text(s.Name), Doc: strings.TrimSpace(r.text(s.Doc)), Text: source, Variants: r.combinations(s.Vary), spec: s}
+	f := &File{
+		Name:     r.text(s.Name),
+		Doc:      strings.TrimSpace(r.text(s.Doc)),
+		Text:     source,
+		Variants: r.combinations(s.Vary),
+		Seeds: Seeds{
+			From:  uint64(r.number(s.Seeds.From, whole, 1, 0, maxFirstSeed)),
+			Count: uint64(r.number(s.Seeds.Count, whole, 1, 1, maxSeeds)),
+		},
+		spec: s,
+	}
 	f.declared = slices.Clone(f.Variants)
-	f.Seeds = Seeds{From: uint64(r.number(s.Seeds.From, whole, 1, 0, 1<<62)), Count: uint64(r.number(s.Seeds.Count, whole, 1, 1, maxSeeds))}
 	if f.Name == "" {
 		r.fail(body, "a scenario needs a name")
 	}
+
+	// A variable is used if it is substituted, or if it selects a fault or a step.
 	selected := slices.Concat(items(s.Faults), items(field(s.Script, "steps")))
 	for _, pair := range pairs(s.Vary) {
 		name := nameOf(pair)
@@ -168,6 +180,7 @@ func (r *reader) file(body ast.Node, source string) *File {
 	return f
 }
 
+// combinations returns a variant for each combination of the values in vary.
 func (r *reader) combinations(vary byName[list[text]]) []Variant {
 	if len(pairs(vary)) > maxVariables {
 		r.fail(vary, "vary has %d names, want at most %d", len(pairs(vary)), maxVariables)
@@ -214,6 +227,7 @@ func (f *File) CaseWith(values map[string]string, seed uint64) (*Case, error) {
 	return f.Case(f.Variants[i], seed)
 }
 
+// read returns the run of a variant with a seed, and the warnings about it.
 func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
 	r := &reader{seed: seed, variant: v, variants: f.declared, units: map[string]string{}}
 	c := r.compile(&f.spec)
@@ -228,6 +242,7 @@ func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
 	return c, r.notes, nil
 }
 
+// compile reads the fields that depend on the variant and the seed.
 func (r *reader) compile(s *fileSpec) *Case {
 	warmup := r.duration(s.Time.Warmup, 5*time.Second)
 	run := r.durationIn(s.Time.Run, 30*time.Second, time.Millisecond, sim.MaxFor)
@@ -240,11 +255,12 @@ func (r *reader) compile(s *fileSpec) *Case {
 	if r.flag(s.Time.Formed, false) {
 		c.Config.Start = sim.StartAsMembers
 	}
+
 	regions := r.topology(s.Topology)
 	if r.err != nil {
 		return c
 	}
-	c.Config.Topology = build(regions)
+	c.Config.Topology = newTopology(regions)
 	noise := r.flag(s.Noise, false)
 	c.Config.NoNoise = !noise
 	c.Config.Network, c.Config.Links = r.network(&s.Network, regions, noise)
@@ -259,6 +275,7 @@ func (r *reader) compile(s *fileSpec) *Case {
 	default:
 		r.script(s.Script, c)
 	}
+
 	p := &planner{reader: r, topology: c.Config.Topology, names: c.Config.NodeIDs(), run: run, plan: []sim.Fault{}}
 	p.faults(s.Faults)
 	p.swarm(&s.Swarm, c)

@@ -19,12 +19,18 @@ import (
 	"hearsay/sim/scenario"
 )
 
+// small begins a scenario with the nodes a-1, a-2 and b-1. It has six lines.
 const small = `scenario: v1
 name: small
 topology:
   regions:
     - {id: a, at: [50, 8], nodes: 2}
     - {id: b, at: [40, -74], nodes: 1}
+`
+
+// variedToken gives a scenario one variant without bookmarks and one with them. It has two lines.
+const variedToken = `vary: {token: [none, rw]}
+workload: {session: {token: "${token}"}}
 `
 
 func parse(t *testing.T, text string) *scenario.File {
@@ -48,148 +54,10 @@ func firstCase(t *testing.T, text string) *scenario.Case {
 
 // The flag --variant narrows Variants. Conditions on the other variants must remain valid.
 func TestNarrowedVariants(t *testing.T) {
-	f := parse(t, small+"vary: {token: [none, rw]}\nworkload: {session: {token: \"${token}\"}}\nassert: [{always: causal, when: {token: rw}}]\n")
+	f := parse(t, small+variedToken+"assert: [{always: causal, when: {token: rw}}]\n")
 	f.Variants = f.Variants[:1]
 	if _, err := f.Case(f.Variants[0], 1); err != nil {
 		t.Error(err)
-	}
-}
-
-// An error has its line and column, and a suggestion if possible.
-func TestErrors(t *testing.T) {
-	for _, tt := range []struct{ name, text, want string }{
-		{"nothing", "", "1:1: a scenario starts with"},
-		{"no YAML", "scenario: [", "1:11: "},
-		{"another version", "scenario: v2\nname: x\n", `1:11: scenario is "v2", want v1`},
-		{"a plan", "plan: v1\nscenario: |\n  ${token}\n", "1:1: this file is a plan"},
-		{"no name", "scenario: v1\n", "needs a name"},
-		{"a field misspelt", small + "assrt: []\n", "7:1: the file takes no assrt, did you mean assert?"},
-		{"a field outdented", small + "rate: 5/s\n", "7:1: the file takes no rate, want scenario, name"},
-		{"a long field outdented", small + "session: {}\n", "7:1: the file takes no session, want scenario, name"},
-		{"two letters swapped", small + "itme: {}\n", "did you mean time?"},
-		{"a field twice", small + "network: {transport: stream, transport: datagram}\n", "transport"},
-		{"no regions", "scenario: v1\nname: x\ntopology: {}\n", "topology has 0 regions, want 1 to 400"},
-		{"a region twice", small + "    - {id: a, nodes: 1}\n", "7:8: duplicate region a"},
-		{"a region nowhere", strings.Replace(small, "at: [40, -74], ", "", 1), "unknown distance between a and b"},
-		{"a place of one number", strings.Replace(small, "[40, -74]", "[40]", 1), "6:20: a place has 1 numbers"},
-		{"no place on earth", strings.Replace(small, "[40, -74]", "[400, -74]", 1), "6:20: latitude is 400, want -90 to 90"},
-		{"a time without a unit", small + "time: {run: 30}\n", `7:13: time.run is "30", want a time like 200ms`},
-		{"an unknown word", small + "network: {transport: steam}\n", `7:22: network.transport is "steam", want stream or datagram, did you mean stream?`},
-		{"shares that do not add up", small + "workload: {mix: {get: 70%, put: 20%}}\n", "add up to 90.0%"},
-		{"regions of two kinds", "scenario: v1\nname: x\ntopology: {generate: {regions: 3}, regions: [{id: a}]}\n", "3:23: topology has both regions and generate, want one"},
-		{"an unknown distribution", small + "workload: {arrival: {model: closed, think: gauss(5ms)}}\n", "want a time like 200ms, 1.5s or 10m, uniform(a..b)"},
-		{"an unknown variable", small + "workload: {session: {token: \"${token}\"}}\n", "7:29: workload.session.token uses ${token}, which is not in vary"},
-		{"an unknown fault", small + "faults: [{do: net.cutt, link: \"a -> b\"}]\n", `7:15: faults[0] has do: "net.cutt", did you mean net.cut?`},
-		{"an unknown field of a fault", small + "faults: [{do: proc.pause, on: all, by: 5s}]\n", "7:36: faults[0] takes no by"},
-		{"an unknown field in a swarm", small + "swarm: {plan: [{do: net.clog, count: 0, share: 0.5}]}\n", "7:41: swarm.plan[0] takes no share"},
-		{"an unknown metric", small + "assert: [{measure: msgs}]\n", "there is no metric msgs"},
-		{"an unknown scope", small + "assert: [{always: no_lost_acked_write, scope: core}]\n", `7:47: assert[0].scope is "core", want all or region`},
-		{"a fault without a target", small + "faults: [{do: proc.pause}]\n", "faults[0] needs on, for example on: node:a-1"},
-		{"an unknown node", small + "faults: [{do: proc.pause, on: \"node:c-1\"}]\n", `7:31: faults[0] has on "node:c-1", want a node like node:a-1`},
-		{"a link without an arrow", small + "faults: [{do: net.cut, link: a}]\n", "want one like"},
-		{"a shape and a link", small + "faults: [{do: net.cut, shape: halves, link: 'a -> b'}]\n", "7:31: faults[0] has both link and shape"},
-		{"a ring of three nodes", small + "faults: [{do: net.cut, shape: ring}]\n", "7:31: faults[0]: a ring needs at least 5 nodes"},
-		{"a range outside swarm", small + "faults: [{do: proc.pause, on: all, for: 1s..5s}]\n", `7:41: faults[0].for is "1s..5s", want a time like 200ms`},
-		{"an unknown fault in a swarm", small + "swarm: {plan: [{do: net.clogg, count: 0..2}]}\n", `7:21: swarm.plan[0] has do: "net.clogg", did you mean net.clog?`},
-		{"too many faults", small + "faults: [{do: proc.pause, on: all, every: 1ms, until: 1h}]\n", "repeats 3600000 times"},
-		{"an unknown property", small + "assert: [{always: read_your_write}]\n", "7:19: there is no property read_your_write, did you mean read_your_writes?"},
-		{"another unknown property", small + "assert: [{always: ttl}]\n", "7:19: there is no property ttl"},
-		{"a promise as a property", small + "assert: [{always: Durability}]\n", "7:19: there is no property Durability: contract stands for all guarantees"},
-		{"a share without its sign", small + "assert: [{expect: availability, le: 5}]\n", "7:37: assert[0].le is 5, want 0% to 100%"},
-		{"a blank value", small + "assert:\n  - always:\n", "assert[0].always is empty, want the name"},
-		{"a tab", small + "time:\n\trun: 5s\n", "the same indentation, by spaces"},
-		{"an expect without a bound", small + "assert: [{expect: staleness}]\n", "expect: staleness needs ge or le"},
-		{"two faults with one id", small + "faults: [{id: x, do: net.loss, p: 1%}, {id: x, do: net.dup, p: 1%}]\n", "7:45: duplicate fault id x"},
-		{"an unknown fault in except", small + "assert: [{always: causal, except: glass}]\n", "7:35: unknown fault id glass"},
-		{"an unknown fault in except, without any ids", small + "faults: [{do: net.loss, p: 1%}]\nassert: [{always: causal, except: glass}]\n", "8:35: unknown fault id glass"},
-		{"an empty place", strings.Replace(small, "[40, -74]", "[]", 1), "6:19: topology.regions[1].at is empty, want at least one value"},
-		{"an empty round trip", small + "network: {matrix_rtt_ms: {a-b: []}}\n", "7:32: network.matrix_rtt_ms.a-b is empty"},
-		{"an empty list of moments", small + "assert: [{expect: t_visibility, at: [], ge: 1%}]\n", "7:37: assert[0].at is empty"},
-		{"an empty condition", small + "vary: {token: [none, rw]}\nworkload: {session: {token: \"${token}\"}}\nassert: [{always: causal, when: {token: []}}]\n", "9:41: assert[0].when.token is empty"},
-		{"all but all", small + "faults: [{do: proc.wipe, on: all_but(all)}]\n", `7:30: faults[0] has on "all_but(all)", which selects no node`},
-		{"a cut around all nodes", small + "faults: [{do: net.cut, on: all}]\n", "7:28: faults[0] affects traffic with the other nodes, but on selects all nodes"},
-		{"both nodes and a link", small + "faults: [{do: net.loss, p: 1%, link: 'a -> b', on: a-1}]\n", "7:48: faults[0] takes no on"},
-		{"a loss without a share", small + "faults: [{do: net.loss}]\n", "7:11: faults[0] needs p, for example p: 5%"},
-		{"too small a loss", small + "faults: [{do: net.drop, p: 0.05%}]\n", "7:28: faults[0].p is 0.05%, want 0.1% to 100%"},
-		{"a clock step without an amount", small + "faults: [{do: clock.step, on: a-1}]\n", "7:11: faults[0] needs by, for example by: 50ms"},
-		{"a slow disk without a delay", small + "faults: [{do: disk.slow, on: a-1, by: 0s}]\n", "7:39: faults[0].by is 0s, want 1ns to 1h"},
-		{"a repeated fault without an end", small + "faults: [{do: proc.pause, on: a-1, every: 5s}]\n", "7:11: faults[0] needs both every and until"},
-		{"disks of half the nodes", strings.Replace(small, "nodes: 1", "nodes: 2", 1) + "faults: [{do: proc.wipe, on: random(2)}]\n", "7:30: faults[0] wipes 2 of 4 nodes, want less than half"},
-		{"a scope of contract", small + "assert: [{always: contract, on: a-1}]\n", "7:29: assert[0] takes no on"},
-		{"pairs of regions for another metric", small + "assert: [{measure: staleness, by: region_pair}]\n", "7:35: staleness has no pairs of regions"},
-		{"roaming between nodes without sticky sessions", small + "workload: {session: {sticky: false}, roam: {to: other_node}}\n", "7:49: workload.roam.to is other_node, which needs session: {sticky: true}"},
-		{"a workload that ends before it begins", small + "workload: {from: 5s, until: 4s}\n", "7:29: workload ends at 4s, but begins at 5s"},
-		{"too late a failover", small + "workload: {session: {failover: 3s}}\n", "7:32: workload.session.failover is 3s, want 0s to 2s"},
-		{"an assertion without a verb", small + "assert: [{property: causal}]\n", "needs always"},
-		{"an unknown variable in when", small + "assert: [{always: causal, when: {token: rw}}]\n", "7:34: when uses token"},
-		{"a misspelt topology", strings.Replace(small, "topology", "toplogy", 1), "3:1: the file takes no toplogy, did you mean topology?"},
-		{"an unknown operation", small + "workload: {mix: {read: 90%, put: 10%}}\n", "7:18: workload.mix takes no read"},
-		{"a value instead of fields", small + "workload: {keys: 10}\n", "7:18: workload.keys is 10, want fields: count or popularity"},
-		{"no sessions", small + "workload: {weights: {a: 0}}\n", "7:22: workload.weights has no weight above 0"},
-		{"an unused variable", small + "vary: {token: [none, rw]}\n", "7:8: vary lists token, but the file never uses ${token}"},
-		{"too many nodes", strings.Replace(small, "nodes: 2", "nodes: 2000", 1), "nodes is 2000, want 1 to 1000"},
-		{"too low a rate", small + "network: {bandwidth: {inter_region: 0.001Mbit}}\n", "want 0.008Mbit to 1000000Mbit"},
-		{"descending percentiles", small + "network: {matrix_rtt_ms: {a-b: [100, 80, 200]}}\n", "7:33: p50, p99 and p99.9 are 100ms, 80ms and 200ms"},
-		{"a distribution of one number", small + "workload: {values: {bytes: lognormal(200)}}\n", "want a size like 256KiB or 4kB, uniform"},
-		{"a fault after the end", small + "time: {run: 10s}\nfaults: [{at: 10s, do: proc.pause, on: all}]\n", "8:15: faults[0] begins at 10s, but the run ends after 10s"},
-		{"a fault without do", small + "faults: [{on: all}]\n", "faults[0] has no do, want net.cut"},
-		{"a fault without its group", small + "faults: [{do: crash, on: all}]\n", "did you mean proc.crash?"},
-		{"an unknown event", small + "assert: [{sometimes: event.pull_snt}]\n", "7:22: there is no event pull_snt, did you mean pull_sent?"},
-		{"expect with a property", small + "assert: [{expect: causal, ge: 1}]\n", "7:19: causal is a property: use always"},
-		{"a mix for counters", small + "workload: {counter: true, mix: {get: 100%}}\n", "7:33: workload.mix has no effect with counter: each session reads and writes in turn"},
-		{"an empty value", small + "time:\n  run:\n", `time.run is "", want a time`},
-		{"two values", small + "time: {run: [1s, 2s]}\n", "7:13: time.run has several values, want one"},
-		{"a number as a name", small + "time: {1: 5s}\n", "7:8: time takes no 1, want warmup, run, settle or formed"},
-		{"the first of many unknown fields", small + "network: {geo: {flor: 1ms, a: 1, b: 1, c: 1, d: 1}}\n", "7:17: network.geo takes no flor, did you mean floor?"},
-		{"a misspelt required field", small + "faults: [{do: proc.pause, onn: all}]\n", "7:27: faults[0] takes no onn, did you mean on?"},
-		{"a field of another model", small + "network: {loss: {p_bad: 1%}}\n", "7:18: network.loss takes no p_bad, want model or p"},
-		{"an anchor", small + "time: {run: &t 5s, settle: *t}\n", "7:13: the file cannot have YAML anchors"},
-		{"the most brackets", small + "time: " + strings.Repeat("[", 100) + strings.Repeat("]", 100), "7:7: time "},
-		{"too many brackets", small + "time: " + strings.Repeat("[", 1000), "7:107: the values are nested too deeply"},
-		{"too many dashes", small + "faults:\n" + strings.Repeat("- ", 1000), "8:101: the values are nested too deeply"},
-		{"a step after the end", small + "time: {run: 1s}\nscript: {steps: [{at: 1s, who: Ann, do: get, key: k}]}\n", "8:23: script.steps[0].at is 1s, but the run ends after 1s: make time.run longer"},
-		{"a step before the warmup", small + "script: {steps: [{at: -6s, who: Ann, do: get, key: k}]}\n", "7:23: script.steps[0].at is -6s, but the warmup begins at -5s: make time.warmup longer"},
-		{"a merge key", small + "time: {<<: {run: 5s}}\n", "7:8: time takes no <<"},
-		{"no core", small + "swarm: {then: {demand: {within: 5s}}}\n", "7:16: swarm.then needs heal"},
-		{"a sigma that overflows", small + "workload: {values: {bytes: \"lognormal(1kB, 1000)\"}}\n", "7:28: workload.values.bytes has the sigma 1000, want 0 to 5"},
-		{"a value that is too large", small + "workload: {values: {bytes: 30MB}}\n", "7:28: workload.values.bytes is 30MB, want 0KiB to 25600KiB"},
-		{"a descending range", small + "workload: {values: {ttl: uniform(5s..1s)}}\n", "7:26: workload.values.ttl is uniform(5s..1s), want the smaller value first"},
-		{"too many nodes", strings.Replace(small, "nodes: 2", "nodes: 1000", 1), "4:3: topology has 1001 nodes in all regions together, want at most 1000"},
-		{"a city misspelt", "scenario: v1\nname: x\ntopology: {regions: [tokyo, frankfrut]}\n", "did you mean frankfurt?"},
-		{"a link to itself", small + "faults: [{do: net.cut, for: 1s, link: a-1 -> a-1}]\n", "leads from a-1 to itself"},
-		{"a fault without a duration", small + "faults: [{do: net.cut, on: a, for: 0s}]\n", "faults[0].for is 0s"},
-		{"an unknown workload", small + "workload: {name: readers}\nassert: [{measure: latency, workload: raeders}]\n", "did you mean readers?"},
-		{"workloads without names", small + "assert: [{measure: latency, by: workload}]\n", "needs a name for every workload"},
-		{"two workloads with one name", small + "workload: [{name: a}, {name: a}]\n", "duplicate workload a"},
-		{"too many nodes together", strings.Replace(small, "nodes: 2", "nodes: 1000", 1), "4:3: topology has 1001 nodes"},
-		{"too many sessions together", small + "workload:\n" + strings.Repeat("  - {sessions: 100000}\n", 11), "18:6: the workloads have 1100000 sessions"},
-		{"no time to run", small + "time: {run: 0s}\n", "7:13: time.run is 0s, want 1ms to"},
-		{"no time to settle", small + "time: {settle: 0s}\n", "7:16: time.settle is 0s, want 1ms to"},
-		{"too long a run", small + "time: {run: 24h}\n", "7:13: time.warmup and time.run add up to 24h0m5s"},
-		{"too small a bound", small + "store: {bound: 1ms}\n", "7:16: store.bound is 1ms, want"},
-		{"too large a skew", small + "store: {max_skew: 1h}\n", "7:19: store.max_skew is 1h, want 1ms to 1m"},
-		{"too long a sync interval", small + "store: {sync_interval: 1h}\n", "7:24: store.sync_interval is 1h, want 0s to"},
-		{"a bound too short for batches", small + "store: {bound: 3s, propagation: batched}\n", "7:16: store.bound is 3s, want at least 4s"},
-		{"batches of rumors", small + "store: {strategy: pull, propagation: batched}\n", "batched propagation needs relay"},
-		{"no status interval", small + "store: {status_interval: 0s}\n", "7:26: store.status_interval is 0s, want 1ms to"},
-		{"no step of collection", small + "store: {gc_step: 0s}\n", "7:18: store.gc_step is 0s, want 1ms to"},
-		{"too slow a network", small + "network: {geo: {floor: 2m}}\n", "7:24: network delays a message from a to b by"},
-		{"a first step that follows", small + "script: {steps: [{after: 1s, who: Ann, do: get, key: k}]}\n", "7:19: script.steps[0] is the first step, so it needs at"},
-		{"too long a key", small + "script: {steps: [{at: 1s, who: Ann, do: get, key: " + strings.Repeat("k", 101) + "}]}\n", "7:51: script.steps[0] has a key of 101 bytes"},
-		{"a variable without quotes", small + "vary: {x: [1s]}\nfaults: [{do: proc.pause, on: all, for: ${x}}]\n", `a variable needs quotes: "${x}"`},
-		{"a condition that never applies", small + "vary: {token: [none, rw]}\nworkload: {session: {token: \"${token}\"}}\nassert: [{always: causal, when: {token: wr}}]\n", `9:41: assert[0].when.token is "wr", so it never applies`},
-		{"more faults than a run can have", small + "faults: [{do: net.cut, link: a <-> b, for: 1ms, every: 1ms, until: 6s}]\n", "7:11: faults[0] brings the run to more than 10000 faults"},
-		{"durability with broken nodes", small + "swarm: {then: {heal: {core: majority}}}\nassert: [{always: no_lost_acked_write}]\n", "8:11: no_lost_acked_write cannot be checked with swarm.then"},
-		{"a repeated variant", small + "vary: {a: [1, 2, 1]}\n", "7:18: vary.a lists 1 twice"},
-		{"too fine a quantile", small + "assert: [{expect: latency, quantile: 99.99%, le: 1s}]\n", "is 99.99%, want a multiple of 0.1%"},
-		{"too many variants", small + "vary: {a: [1,2,3,4,5,6,7,8,9], b: [1,2,3,4,5,6,7,8]}\n", "vary has 72 combinations"},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			_, err := scenario.Parse([]byte(tt.text))
-			if err == nil || !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("Parse = %v, want an error with %q, of\n%s", err, tt.want, tt.text)
-			}
-		})
 	}
 }
 
@@ -220,7 +88,10 @@ func TestTooLong(t *testing.T) {
 // No text makes Parse panic, and every error has a position.
 func FuzzParse(f *testing.F) {
 	f.Add(small + "store:\nworkload: {weights: {a: 1}, keys: {count: \"swarm(1..9)\"}}\nassert: {always: causal, by: node}\n")
-	f.Add(small + "vary: {v: [1s, 2s]}\nfaults: [{do: net.cut, link: a -> b, for: \"${v}\"}]\nswarm: {plan: [{do: proc.crash, count: 1..3}]}\n")
+	f.Add(small + `vary: {v: [1s, 2s]}
+faults: [{do: net.cut, link: a -> b, for: "${v}"}]
+swarm: {plan: [{do: proc.crash, count: 1..3}]}
+`)
 	f.Add(small + "script: {steps: [{at: 1s, who: Ann, do: get, key: k}, ~]}\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		_, err := scenario.Parse([]byte(text))
@@ -234,7 +105,10 @@ func FuzzParse(f *testing.F) {
 func TestPathsKeyDraws(t *testing.T) {
 	const wide = `"swarm(1..1000)"`
 	c := firstCase(t, small+"workload: [{sessions: "+wide+"}, {sessions: "+wide+"}]\nfaults: {do: clock.drift, on: all, ppm: "+wide+"}\n")
-	for path, got := range map[string]int{"workload.sessions": c.Config.Workloads[1].Sessions, "faults[0].ppm": int(c.Config.Faults[0].Spec.(fault.ClockDrift).Rate)} {
+	for path, got := range map[string]int{
+		"workload.sessions": c.Config.Workloads[1].Sessions,
+		"faults[0].ppm":     int(c.Config.Faults[0].Spec.(fault.ClockDrift).Rate),
+	} {
 		if want := 1 + int(sim.Rand(1, "scenario "+path)%1000); got != want {
 			t.Errorf("%s is %d, want %d", path, got, want)
 		}
@@ -242,7 +116,9 @@ func TestPathsKeyDraws(t *testing.T) {
 }
 
 func TestSwarmIsDrawnBySeed(t *testing.T) {
-	f := parse(t, small+"network: {loss: {p: \"swarm(0..30%)\"}}\nworkload: {keys: {count: \"swarm(10..500)\", popularity: \"swarm(uniform|zipf(0.8..1.3))\"}}\n")
+	f := parse(t, small+`network: {loss: {p: "swarm(0..30%)"}}
+workload: {keys: {count: "swarm(10..500)", popularity: "swarm(uniform|zipf(0.8..1.3))"}}
+`)
 	losses := map[int]bool{}
 	keys := map[int]bool{}
 	popular := 0
@@ -252,20 +128,23 @@ func TestSwarmIsDrawnBySeed(t *testing.T) {
 			t.Fatal(err)
 		}
 		again, _ := f.Case(nil, seed)
-		l, n := c.Config.Network.Losses.PerMillion, c.Config.Workloads[0].Keys
-		if l < 0 || l > 300_000 || n < 10 || n > 500 {
-			t.Fatalf("seed %d: loss %d per million and %d keys, want at most 300000 and 10 to 500", seed, l, n)
+		loss := c.Config.Network.Losses.PerMillion
+		count := c.Config.Workloads[0].Keys
+		if loss < 0 || loss > 300_000 || count < 10 || count > 500 {
+			t.Fatalf("seed %d: loss %d per million and %d keys, want at most 300000 and 10 to 500", seed, loss, count)
 		}
-		if again.Config.Network.Losses.PerMillion != l || again.Config.Workloads[0].Keys != n {
+		if again.Config.Network.Losses.PerMillion != loss || again.Config.Workloads[0].Keys != count {
 			t.Fatalf("seed %d: the second draw differs", seed)
 		}
 		if c.Config.Workloads[0].Popularity != nil {
 			popular++
 		}
-		losses[l], keys[n] = true, true
+		losses[loss] = true
+		keys[count] = true
 	}
 	if len(losses) < 30 || len(keys) < 30 || popular < 10 || popular > 40 {
-		t.Errorf("50 seeds draw %d different losses, %d numbers of keys, and zipf %d times; want most to differ, and zipf in half", len(losses), len(keys), popular)
+		t.Errorf("50 seeds draw %d different losses, %d numbers of keys, and zipf %d times; want most to differ, and zipf in half",
+			len(losses), len(keys), popular)
 	}
 }
 
@@ -311,7 +190,7 @@ topology:
 	}
 }
 
-// Every action and selector, with the resulting faults.
+// Each item of "faults" expands to the expected faults, on the machines that it selects.
 func TestFaults(t *testing.T) {
 	const topology = `scenario: v1
 name: x
@@ -335,7 +214,10 @@ faults:
 		{"do: net.reorder, p: 5%, window: 200ms}", "15s net.reorder p=5% window=200ms on all links for 2s"},
 		{"do: net.loss, p: 30%, link: 'a-1 -> b'}", "15s net.loss p=30% from 0 to 3, 4 for 2s"},
 		{"do: net.corrupt, p: 1%, on: a-1}", "15s net.corrupt p=1% on 0 for 2s"},
-		{"do: net.delay, by: 200ms, jitter: 10%, link: 'a <-> b-1'}", "15s net.delay by=200ms jitter=10% from 0, 1, 2 to 3 for 2s; 15s net.delay by=200ms jitter=10% from 3 to 0, 1, 2 for 2s"},
+		{
+			"do: net.delay, by: 200ms, jitter: 10%, link: 'a <-> b-1'}",
+			"15s net.delay by=200ms jitter=10% from 0, 1, 2 to 3 for 2s; 15s net.delay by=200ms jitter=10% from 3 to 0, 1, 2 for 2s",
+		},
 		{"do: net.clog, link: 'a -> b'}", "15s net.clog from 0, 1, 2 to 3, 4 for 2s"},
 		{"do: net.half_open, on: region:b}", "15s net.half_open on 3, 4 for 2s"},
 		{"do: proc.slow, on: a-1, by: 5ms}", "15s proc.slow by=5ms on 0 for 2s"},
@@ -378,18 +260,21 @@ faults:
 			differ[fmt.Sprint(c.Config.Faults[0].On)] = true
 		}
 		if len(differ) < 3 {
-			t.Errorf("%s always selects the same nodes", selector)
+			t.Errorf("%s selects %d different sets of nodes in 30 seeds, want at least 3", selector, len(differ))
 		}
 	}
 }
 
 // Each shape cuts the expected links.
 func TestShapes(t *testing.T) {
-	const nodes = 7
+	const (
+		nodes = 7
+		head  = "scenario: v1\nname: x\ntopology: {generate: {regions: 2, nodes: 7}}\n"
+	)
 	for shape, want := range map[string]string{ // sorted: from how many others each machine receives
 		"halves": "2 2 2 3 3 3 3", "isolate": "0 5 5 5 5 5 5", "bridge": "3 3 3 3 3 3 6", "one-way": "3 3 3 3 6 6 6",
 	} {
-		c := firstCase(t, "scenario: v1\nname: x\ntopology: {generate: {regions: 2, nodes: 7}}\nfaults: [{do: net.cut, shape: "+shape+"}]\n")
+		c := firstCase(t, head+"faults: [{do: net.cut, shape: "+shape+"}]\n")
 		senders := countSenders(c.Config.Faults, nodes)
 		var counts []string
 		for _, n := range slices.Sorted(slices.Values(senders)) {
@@ -399,7 +284,7 @@ func TestShapes(t *testing.T) {
 			t.Errorf("%s: machines receive from %s others, want %s", shape, got, want)
 		}
 	}
-	ring := firstCase(t, "scenario: v1\nname: x\ntopology: {generate: {regions: 2, nodes: 7}}\nfaults: [{do: net.cut, shape: ring}]\n")
+	ring := firstCase(t, head+"faults: [{do: net.cut, shape: ring}]\n")
 	for machine, n := range countSenders(ring.Config.Faults, nodes) {
 		if n+1 <= nodes/2 || n == nodes-1 {
 			t.Errorf("in a ring of %d, machine %d receives from %d others, want a majority but not all", nodes, machine, n)
@@ -444,7 +329,8 @@ swarm:
 		kinds := map[string]bool{}
 		for _, f := range c.Config.Faults {
 			kinds[f.Spec.Kind().Name] = true
-			if f.At < 10*time.Second || f.At > 50*time.Second || (fault.Is[fault.ClockStep](f.Spec) && f.Spec.(fault.ClockStep).By.Abs() > 5*time.Second) {
+			step, _ := f.Spec.(fault.ClockStep)
+			if f.At < 10*time.Second || f.At > 50*time.Second || step.By.Abs() > 5*time.Second {
 				t.Errorf("seed %d has %v, outside its ranges", seed, &f)
 			}
 		}
@@ -477,16 +363,16 @@ swarm: {then: {heal: {core: random(60%)}, demand: {within: 20s}}}
 		}
 	}
 	if len(c.Config.Core) != 6 || len(broken) != 4 || c.Config.Settle != 20*time.Second {
-		t.Errorf("of 10 machines, %v are healed and %v stay broken, with %v to converge; want 6, the other 4, and 20s", c.Config.Core, broken, c.Config.Settle)
+		t.Errorf("of 10 machines, %v are healed and %v stay broken, with %v to converge; want 6, the other 4, and 20s",
+			c.Config.Core, broken, c.Config.Settle)
 	}
 	for _, m := range c.Config.Core {
 		if broken[m] {
 			t.Errorf("machine %d is in the core but stays broken", m)
 		}
 	}
-	r, err := c.Run(nil)
-	if err != nil || r.Result.Violation != nil {
-		t.Errorf("violation %v, error %v", r.Result.Violation, err)
+	if v := sim.Must(c.Run(nil)).Result.Violation; v != nil {
+		t.Errorf("got the violation %v, want none", v)
 	}
 }
 
@@ -513,8 +399,10 @@ assert:
 		t.Fatalf("%d variants, want 2", len(f.Variants))
 	}
 	for i, want := range []string{
-		"contract true, causal true, read_your_writes.violated true, event.batch_applied true, event.replica_mismatch false, availability true, messages_per_write false, propagation true",
-		"contract true, causal true, event.batch_applied true, event.replica_mismatch false, availability true, messages_per_write false, propagation true",
+		"contract true, causal true, read_your_writes.violated true, event.batch_applied true, " +
+			"event.replica_mismatch false, availability true, messages_per_write false, propagation true",
+		"contract true, causal true, event.batch_applied true, " +
+			"event.replica_mismatch false, availability true, messages_per_write false, propagation true",
 	} {
 		c, err := f.Case(f.Variants[i], f.Seeds.From)
 		if err != nil {
@@ -539,7 +427,7 @@ assert:
 }
 
 // Assertions can select nodes, times and fault-free periods, and repeat for each region, node or
-// moment.
+// time after a write.
 func TestScopes(t *testing.T) {
 	c := firstCase(t, `scenario: v1
 name: x
@@ -564,8 +452,11 @@ assert:
   - {measure: messages_per_second}
 `)
 	r, err := c.Run(nil)
-	if err != nil || r.Result.Violation != nil {
-		t.Fatal(r.Result.Violation, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r.Result.Violation != nil {
+		t.Fatal(r.Result.Violation)
 	}
 	var fails []string
 	for _, v := range r.Verdicts {
@@ -654,9 +545,13 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// Sessions start where weights say.
+// The fields place and weights decide in which regions sessions start.
 func TestWeights(t *testing.T) {
-	for text, want := range map[string][]int{"place: evenly": {1, 1}, "place: by-node": {2, 1}, "place: by-region-weight, weights: {b: 3}": {0, 3}} {
+	for text, want := range map[string][]int{
+		"place: evenly":  {1, 1},
+		"place: by-node": {2, 1},
+		"place: by-region-weight, weights: {b: 3}": {0, 3},
+	} {
 		if got := firstCase(t, small+"workload: {"+text+"}\n").Config.Workloads[0].Weights; !slices.Equal(got, want) {
 			t.Errorf("%s: weights are %v, want %v", text, got, want)
 		}
@@ -664,9 +559,12 @@ func TestWeights(t *testing.T) {
 }
 
 func TestUnits(t *testing.T) {
-	c := firstCase(t, small+"network: {bandwidth: {inter_region: 2.5Mbit, queue: 1.5KiB}, loss: {p: 0.01%}}\nworkload: {values: {bytes: 3kB}}\n")
+	c := firstCase(t, small+`network: {bandwidth: {inter_region: 2.5Mbit, queue: 1.5KiB}, loss: {p: 0.01%}}
+workload: {values: {bytes: 3kB}}
+`)
 	if n := c.Config.Network; n.Rate != 312_500 || n.Queue != 1536 || n.Losses.PerMillion != 100 {
-		t.Errorf("2.5Mbit, 1.5KiB and 0.01%% are %d B/s, %d B and %d per million; want 312500, 1536 and 100", n.Rate, n.Queue, n.Losses.PerMillion)
+		t.Errorf("2.5Mbit, 1.5KiB and 0.01%% are %d B/s, %d B and %d per million; want 312500, 1536 and 100",
+			n.Rate, n.Queue, n.Losses.PerMillion)
 	}
 	if got := c.Config.Workloads[0].Size[0].Value; got != 3000 {
 		t.Errorf("3kB are %d bytes, want 3000", got)
@@ -675,39 +573,42 @@ func TestUnits(t *testing.T) {
 
 // A machine that has not joined yet does not count for furthest_behind.
 func TestJoiningNodeHasNoLag(t *testing.T) {
-	r, err := firstCase(t, small+`time: {warmup: 1s, run: 6s}
+	r := run(t, small+`time: {warmup: 1s, run: 6s}
 workload: {arrival: {rate: 10/s}}
 faults: [{at: 0s, for: 3s, do: member.join, on: a-2}]
 assert: [{expect: furthest_behind, le: 10s}]
-`).Run(nil)
-	if err != nil || r.Code() != scenario.Passed {
-		t.Errorf("%v, %v", err, r.Summary())
+`)
+	if r.Code() != scenario.Passed {
+		t.Errorf("want a pass: %s", r.Summary())
 	}
 }
 
 // Injected clock faults do not violate hlc_bounded.
 func TestInjectedClockFaults(t *testing.T) {
 	for _, fault := range []string{"do: clock.drift, ppm: 100000", "do: clock.step, by: 5s"} {
-		r, err := firstCase(t, small+`time: {warmup: 2s, run: 15s}
+		r := run(t, small+`time: {warmup: 2s, run: 15s}
 faults: [{for: 14s, on: a-1, `+fault+`}]
 assert: [{always: hlc_bounded}]
-`).Run(nil)
-		if err != nil || r.Code() != scenario.Passed || r.Report.Finding(consistency.HLCBounded).Checked == 0 {
-			t.Errorf("%s: %v, %s", fault, err, r.Summary())
+`)
+		if r.Code() != scenario.Passed || r.Report.Finding(consistency.HLCBounded).Checked == 0 {
+			t.Errorf("%s: want hlc_bounded to be checked and to hold: %s", fault, r.Summary())
 		}
 	}
 }
 
-// Clients always have the guarantees that their answers state. A session that lost its bookmark
-// starts without any.
+// Under random faults, clients have the guarantees that their responses state. The session guarantees start
+// afresh for a session that has lost its bookmark.
 func TestGuaranteesInChaos(t *testing.T) {
 	lost := uint64(0)
 	checked := map[consistency.Property]uint64{}
 	for seed := uint64(0); seed < 12 || (lost == 0 && seed < 200); seed++ { // few seeds lose a bookmark
 		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 6, For: 20 * time.Second}}
 		r, err := c.Run(nil)
-		if err != nil || r.Result.Violation != nil {
-			t.Fatalf("seed %d: %v, %v", seed, err, r.Result.Violation)
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		if r.Result.Violation != nil {
+			t.Fatalf("seed %d: %v", seed, r.Result.Violation)
 		}
 		lost += r.Result.Stats.BookmarksLost
 		for _, p := range []consistency.Property{
@@ -716,7 +617,8 @@ func TestGuaranteesInChaos(t *testing.T) {
 			consistency.NoThinAirReads, consistency.SessionTokens, consistency.Convergence,
 		} {
 			f := r.Report.Finding(p)
-			if checked[p] += f.Checked; !f.Holds() {
+			checked[p] += f.Checked
+			if !f.Holds() {
 				t.Errorf("seed %d, with %d bookmarks lost: %s", seed, r.Result.Stats.BookmarksLost, f.Message)
 			}
 		}
@@ -735,38 +637,36 @@ func TestGuaranteesInChaos(t *testing.T) {
 // no_resurrection forbids that.
 func TestLateDeleteIsNoResurrection(t *testing.T) {
 	for asserted, holds := range map[string]bool{"contract": true, "no_resurrection": false} {
-		r, err := firstCase(t, small+`time: {run: 12s}
+		r := run(t, small+`time: {run: 12s}
 store: {bound: 4s}
 workload: {arrival: {rate: 50/s}, keys: {count: 50}, mix: {get: 70%, put: 15%, delete: 15%}}
 faults: [{at: 1s, for: 10s, do: net.cut, on: "region:b"}]
 assert: [{always: `+asserted+`}]
-`).Run(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+`)
 		if f := r.Report.Finding(consistency.NoResurrection); f.Holds() != holds {
-			t.Errorf("always: %s: %d of %d resurrected, %s", asserted, f.Violations, f.Checked, f.Message)
+			t.Errorf("always: %s: %d of %d reads return a deleted value, want none: %t; %s",
+				asserted, f.Violations, f.Checked, holds, f.Message)
 		}
 	}
 }
 
 // A write from a wrong clock gets a new version, and is not lost.
 func TestReissuedWriteIsNotLost(t *testing.T) {
-	r, err := firstCase(t, strings.Replace(small, "nodes: 2", "nodes: 3", 1)+`time: {warmup: 2s, run: 15s, settle: 60s}
+	r := run(t, strings.Replace(small, "nodes: 2", "nodes: 3", 1)+`time: {warmup: 2s, run: 15s, settle: 60s}
 workload: {sessions: 10, keys: {count: 500000}, mix: {put: 100%}}
 faults:
   - {at: 2s, for: 6s, do: clock.step, on: a-2, by: 1h}
   - {at: 2s, for: 6s, do: clock.step, on: a-3, by: 1h}
 assert: [{always: no_lost_acked_write}]
-`).Run(nil)
-	if err != nil || r.Code() != scenario.Passed {
-		t.Errorf("%v, %v", err, r.Summary())
+`)
+	if r.Code() != scenario.Passed {
+		t.Errorf("want a pass: %s", r.Summary())
 	}
 }
 
-// A verdict explains missing answers, and tells no operations from no answers.
+// A verdict explains why operations failed, and distinguishes that from having no operations.
 func TestVerdictsSayWhy(t *testing.T) {
-	r, err := firstCase(t, small+`time: {warmup: 2s, run: 10s}
+	r := run(t, small+`time: {warmup: 2s, run: 10s}
 store: {bound: 2s}
 workload: {sessions: 20, arrival: {rate: 400/s}, mix: {get: 50%, put: 50%}}
 faults:
@@ -778,10 +678,7 @@ assert:
   - {measure: latency, kind: delete}
   - {measure: t_visibility, at: 1h}
   - {always: bounded_staleness}
-`).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	for i, want := range []string{
 		`^[\d.]+ %, of \d+; \d+ times: not ready: its disk is full, so it rejects writes until space is freed$`,
 		`^more than 2s, of \d+, of which \d+ failed; \d+ times: not ready: its disk is full`,
@@ -795,7 +692,7 @@ assert:
 	}
 }
 
-// One call forgets all nodes of a region. The summary has refused calls.
+// One fault forgets all nodes of a region. If the cluster refuses that, the summary says so.
 func TestForgetRegion(t *testing.T) {
 	const islands = `scenario: v1
 name: x
@@ -805,17 +702,14 @@ workload: {arrival: {rate: 5/s}}
 faults:
   - {at: 1s, for: 25s, do: net.cut, on: "region:c"}
 `
-	baseline, err := firstCase(t, islands).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	baseline := run(t, islands)
 	for fault, want := range map[string]string{
 		`on: "region:c", by: a-1`: "",
 		`on: "region:b", by: c-1`: "  refused     after 15s, b-1, b-2, requested from c-1: cannot forget ",
 	} {
-		r, err := firstCase(t, islands+"  - {at: 15s, do: member.forget, "+fault+"}\n").Run(nil)
-		if err != nil || r.Result.Violation != nil {
-			t.Fatalf("%s: %v, %v", fault, err, r.Result.Violation)
+		r := run(t, islands+"  - {at: 15s, do: member.forget, "+fault+"}\n")
+		if r.Result.Violation != nil {
+			t.Fatalf("%s: %v", fault, r.Result.Violation)
 		}
 		epochs := r.Result.Stats.Count("epoch_adopted")
 		before := baseline.Result.Stats.Count("epoch_adopted")
@@ -831,28 +725,24 @@ faults:
 // If a client had no bookmark, a violated session guarantee says so.
 func TestNeedsBookmark(t *testing.T) {
 	for token, want := range map[string]bool{"none": true, "rw": false} {
-		r, err := firstCase(t, small+`time: {warmup: 4s, run: 6s}
+		r := run(t, small+`time: {warmup: 4s, run: 6s}
 workload: {sessions: 10, arrival: {rate: 1000/s}, roam: {every: 200ms}, session: {token: `+token+`}}
 assert: [{always: read_your_writes}, {always: convergence}]
-`).Run(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+`)
 		v := r.Verdicts[0]
-		if v.Holds == want || strings.Contains(v.Note, "workload: {session: {token: rw}}") != want || !strings.HasSuffix(v.Message, v.Note) || r.Verdicts[1].Note != "" {
-			t.Errorf("token: %s: holds: %v, note %q in message %q", token, v.Holds, v.Note, v.Message)
+		advises := strings.Contains(v.Note, "workload: {session: {token: rw}}")
+		if v.Holds == want || advises != want || !strings.HasSuffix(v.Message, v.Note) || r.Verdicts[1].Note != "" {
+			t.Errorf("token: %s: holds: %v, note %q in message %q; want a violation with advice: %t",
+				token, v.Holds, v.Note, v.Message, want)
 		}
 	}
 }
 
-// A workload asks between from and until.
+// A workload sends requests only between from and until.
 func TestWorkloadWindow(t *testing.T) {
-	r, err := firstCase(t, small+`time: {warmup: 1s, run: 6s}
+	r := run(t, small+`time: {warmup: 1s, run: 6s}
 workload: [{until: 2s, mix: {put: 100%}}, {from: 4s, mix: {get: 100%}}]
-`).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+`)
 	var count [2]int
 	for i := range r.History.Len() {
 		op := r.History.Op(uint32(i))
@@ -865,8 +755,8 @@ workload: [{until: 2s, mix: {put: 100%}}, {from: 4s, mix: {get: 100%}}]
 			most = 7 * time.Second
 		}
 		count[workload]++
-		if at := time.Duration(op.Invoked); at < least || at >= most {
-			t.Errorf("workload %d asks at %v, want %v to %v", workload, at, least, most)
+		if op.Invoked < least || op.Invoked >= most {
+			t.Errorf("workload %d sends a request at %v, want %v to %v", workload, op.Invoked, least, most)
 		}
 	}
 	if min(count[0], count[1]) < 10 {
@@ -878,39 +768,43 @@ workload: [{until: 2s, mix: {put: 100%}}, {from: 4s, mix: {get: 100%}}]
 func TestFailover(t *testing.T) {
 	for _, fault := range []string{"proc.crash", "proc.pause"} {
 		for failover, want := range map[string]scenario.Code{"0s": scenario.Expectation, "200ms": scenario.Passed} {
-			r, err := firstCase(t, small+`time: {warmup: 2s, run: 10s}
+			r := run(t, small+`time: {warmup: 2s, run: 10s}
 workload: {weights: {a: 1}, arrival: {rate: 100/s}, session: {failover: `+failover+`}}
 faults: [{for: 8s, on: a-1, do: `+fault+`}]
 assert:
   - {expect: availability, kind: get, ge: 90%}
-`).Run(nil)
-			if err != nil || r.Code() != want {
-				t.Errorf("%s, failover: %s: %v, code %v, want %v; %s", fault, failover, err, r.Code(), want, r.Summary())
+`)
+			if r.Code() != want {
+				t.Errorf("%s, failover: %s: code %v, want %v; %s", fault, failover, r.Code(), want, r.Summary())
 			}
 		}
 	}
 }
 
-// A node that does not answer in time is not ready.
+// The metric ready is the time until a node first responds.
 func TestReady(t *testing.T) {
-	r, err := firstCase(t, small+`time: {warmup: 2s, run: 10s}
+	r := run(t, small+`time: {warmup: 2s, run: 10s}
 workload: {sessions: 20, arrival: {rate: 100/s}}
 faults: [{at: 1s, do: proc.crash, on: a-1, restart_after: 4s}]
 assert:
   - {expect: ready, on: a-1, after: 2s, ge: 2.9s, le: 6s}
   - {expect: ready, on: a-1, after: 2s, within: 1s, ge: 0.8s}
   - {expect: ready, on: a-2, after: 2s, le: 2s}
-`).Run(nil)
-	if err != nil || r.Code() != scenario.Passed {
-		t.Errorf("%v, %s", err, r.Summary())
+`)
+	if r.Code() != scenario.Passed {
+		t.Errorf("want a pass: %s", r.Summary())
 	}
 }
 
 // A fault without a duration lasts a second, with a warning.
 func TestFaultWithoutFor(t *testing.T) {
 	for fault, want := range map[string]string{
-		"do: net.loss, p: 5%": "7:11: faults[0] has no for, so it lasts 1s", "do: proc.crash, on: a-1": "7:11: faults[0] has no restart_after, so it lasts 1s",
-		"do: proc.crash, on: a-1, restart_after: 4s": "", "do: net.loss, p: 5%, for: 1s": "", "do: member.forget, on: a-1, by: b-1": "", "at: 5s, do: member.join, on: a-2": "",
+		"do: net.loss, p: 5%":                        "7:11: faults[0] has no for, so it lasts 1s",
+		"do: proc.crash, on: a-1":                    "7:11: faults[0] has no restart_after, so it lasts 1s",
+		"do: proc.crash, on: a-1, restart_after: 4s": "",
+		"do: net.loss, p: 5%, for: 1s":               "",
+		"do: member.forget, on: a-1, by: b-1":        "",
+		"at: 5s, do: member.join, on: a-2":           "",
 	} {
 		var notes []string
 		for _, n := range parse(t, small+"faults: [{"+fault+"}]\n").Notes {
@@ -925,12 +819,12 @@ func TestFaultWithoutFor(t *testing.T) {
 // A single counting client loses nothing. Several lose concurrent increments, even with bookmarks.
 func TestCounter(t *testing.T) {
 	lost := func(workload string) (float64, uint64) {
-		r, err := firstCase(t, small+`time: {warmup: 2s, run: 10s}
+		r := run(t, small+`time: {warmup: 2s, run: 10s}
 workload: {counter: true, keys: {count: 1}, arrival: {model: closed, think: 20ms}, `+workload+`}
 assert: [{measure: lost_increments}, {always: contract}]
-`).Run(nil)
-		if err != nil || r.Code() != scenario.Passed {
-			t.Fatal(err, r.Summary())
+`)
+		if r.Code() != scenario.Passed {
+			t.Fatal(r.Summary())
 		}
 		f := r.Verdicts[0].Measurements[0]
 		return f.Value, f.Of
@@ -952,8 +846,18 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Errors list all valid names.
-	for _, wrong := range []string{"faults: [{do: net.cut, xxxxxxxxxxxxxxxx: 1}]", "assert: [{measure: xxxxxxxxxxxxxxxxxxxxx}]", "assert: [{always: xxxxxxxxxxxxxxxxxxxxx}]",
-		"xxxxxxxxxxxxxxxx: 1", "workload: {xxxxxxxxxxxxxxxx: 1}", "store: {xxxxxxxxxxxxxxxx: 1}", "network: {xxxxxxxxxxxxxxxx: 1}", "time: {xxxxxxxxxxxxxxxx: 1}"} {
+	const unknown = "xxxxxxxxxxxxxxxx"
+	for _, format := range []string{
+		"faults: [{do: net.cut, %s: 1}]",
+		"assert: [{measure: %s}]",
+		"assert: [{always: %s}]",
+		"%s: 1",
+		"workload: {%s: 1}",
+		"store: {%s: 1}",
+		"network: {%s: 1}",
+		"time: {%s: 1}",
+	} {
+		wrong := fmt.Sprintf(format, unknown)
 		_, err := scenario.Parse([]byte(small + wrong + "\n"))
 		if err == nil {
 			t.Fatalf("no error for %s", wrong)
@@ -1010,7 +914,7 @@ faults: [{at: 1s, for: 1s, do: `+kind.Name+", "+fields+"}]\n")
 			}
 			r := engine.Run(c.Config, invariant.All())
 			if r.Stats.Faults[kind.Name] == 0 {
-				t.Errorf("the run had the faults %v", r.Stats.Faults)
+				t.Errorf("the run had the faults %v, want %s", r.Stats.Faults, kind.Name)
 			}
 			if r.Violation != nil && !fault.Is[fault.DiskBitRot](spec) {
 				t.Error(r.Violation)

@@ -36,7 +36,7 @@ func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) 
 	var s consistency.Scope
 	nodes := p.all()
 	if spec.On != nil {
-		nodes = p.pick(n, "on", p.text(spec.On), 1<<62)
+		nodes = p.pick(n, "on", p.text(spec.On), scopeID)
 		s.Nodes = numbers(nodes)
 	}
 	from := c.Config.Warmup + p.duration(spec.After, 0)
@@ -58,6 +58,7 @@ func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) 
 	if spec.From != nil {
 		a.From = p.choice(spec.From, p.topology.Regions...)
 	}
+
 	by := p.choice(spec.By, "", "region", "region_pair", "node", "workload")
 	if by == "region_pair" && !metricOf(a.Subject).has("from") {
 		p.fail(spec.By, "%s has no pairs of regions, want by: region or by: node", a.Subject)
@@ -69,16 +70,7 @@ func (p *planner) scope(n ast.Node, spec *assertionSpec, a *Assertion, c *Case) 
 		if spec.Workload != nil || len(p.workloadNames) == 0 || slices.Contains(p.workloadNames, "") {
 			p.fail(spec.By, "by: workload needs a name for every workload, and cannot be combined with workload: NAME")
 		}
-		var parts []Assertion
-		for _, name := range p.workloadNames {
-			part := *a
-			s := s
-			s.Sessions = p.sessionsOf(spec.By, name, c)
-			part.Part = name
-			part.Scope = &s
-			parts = append(parts, part)
-		}
-		a.Parts = parts
+		a.Parts = p.workloadParts(spec.By, *a, s, c)
 	default:
 		a.Parts = p.parts(*a, s, nodes, by)
 	}
@@ -107,18 +99,31 @@ func (p *planner) sessionsOf(n ast.Node, name string, c *Case) (sessions []uint3
 	return nil
 }
 
+// workloadParts returns one assertion for each workload in s. An error points to n.
+func (p *planner) workloadParts(n ast.Node, a Assertion, s consistency.Scope, c *Case) (all []Assertion) {
+	for _, name := range p.workloadNames {
+		scope := s
+		scope.Sessions = p.sessionsOf(n, name, c)
+		part := a
+		part.Part = name
+		part.Scope = &scope
+		all = append(all, part)
+	}
+	return all
+}
+
 // parts returns one assertion for each node, region or pair of regions in s.
 func (p *planner) parts(a Assertion, s consistency.Scope, nodes []int, by string) []Assertion {
 	var all []Assertion
-	add := func(name string, in []int) {
-		if len(in) == 0 {
+	add := func(name string, machines []int) {
+		if len(machines) == 0 {
 			return
 		}
+		scope := s
+		scope.Nodes = numbers(machines)
 		part := a
-		s := s
-		s.Nodes = numbers(in)
 		part.Part = name
-		part.Scope = &s
+		part.Scope = &scope
 		if by != "region_pair" {
 			if m := metricOf(a.Subject); m.needs == arrivals && m.has("from") {
 				part.Part = "to " + name
@@ -127,10 +132,11 @@ func (p *planner) parts(a Assertion, s consistency.Scope, nodes []int, by string
 			return
 		}
 		for i, from := range p.topology.Regions {
-			// A write has no way to go within a region of one node.
+			// A write has nowhere to go within a region of one node.
 			staysPut := from == name && metricOf(a.Subject).needs == arrivals && len(p.topology.Machines(i)) == 1
 			if !staysPut && (a.From == "" || a.From == from) {
-				part.Part, part.From = from+" -> "+name, from
+				part.Part = from + " -> " + name
+				part.From = from
 				all = append(all, part)
 			}
 		}
@@ -168,12 +174,13 @@ func (p *planner) faultWindows(n text, c *Case) []consistency.Window {
 	occurrence := uint64(0)
 	for _, f := range c.Config.Faults {
 		switch from, to := int64(f.At), int64(f.At+f.For); {
-		case f.ID>>32 != uint64(number+1):
-		case all != nil && f.ID>>12 == occurrence:
+		case f.ID>>itemShift != uint64(number+1):
+		case all != nil && f.ID>>occurrenceShift == occurrence: // another direction of the same occurrence
 			w := &all[len(all)-1]
-			w.From, w.To = min(w.From, from), max(w.To, to)
+			w.From = min(w.From, from)
+			w.To = max(w.To, to)
 		default:
-			occurrence = f.ID >> 12
+			occurrence = f.ID >> occurrenceShift
 			all = append(all, consistency.Window{From: from, To: to})
 		}
 	}

@@ -31,13 +31,20 @@ func (r *reader) script(n object[scriptSpec], c *Case) {
 	}
 }
 
+// step reads one step of a script, and reports whether it applies to the variant.
 func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) {
 	s := decode[stepSpec](r, n)
 	r.require(n, "who", "Ann")
 	r.require(n, "do", "get")
 	r.require(n, "key", "page")
-	a = sim.Action{At: r.duration(s.After, 0), Follows: s.After != nil, Key: r.text(s.Key), Value: r.text(s.Value), Model: c.Model}
-	a.Staleness = r.durationIn(s.MaxStaleness, 0, 0, sim.MaxFor)
+	a = sim.Action{
+		At:        r.duration(s.After, 0),
+		Follows:   s.After != nil,
+		Key:       r.text(s.Key),
+		Value:     r.text(s.Value),
+		Model:     c.Model,
+		Staleness: r.duration(s.MaxStaleness, 0),
+	}
 	if a.Follows == (s.At != nil) {
 		r.reject(n, "needs either at or after")
 	}
@@ -57,6 +64,7 @@ func (r *reader) step(n object[stepSpec], c *Case) (a sim.Action, applies bool) 
 			r.reject(s.At, "is %v, but the run ends after %v: make time.run longer", at, c.Config.For-warmup)
 		}
 	}
+
 	who := r.text(s.Who)
 	if !slices.Contains(c.People, who) {
 		c.People = append(c.People, who)
@@ -85,12 +93,14 @@ func (r *Run) Transcript() (lines []string) {
 			values[o.Hash] = c.Config.Script[o.Ordinal].Value
 		}
 	}
+
 	slices.SortStableFunc(ops, func(a, b consistency.Op) int { return cmp.Compare(a.Invoked, b.Invoked) })
 	for _, o := range ops {
-		who, result := fmt.Sprint("session ", o.Session), "nothing"
+		who := fmt.Sprint("session ", o.Session)
 		if o.Session < len(c.People) { // a plan may have more sessions than the scenario
 			who = c.People[o.Session]
 		}
+		result := "nothing"
 		switch {
 		case o.Outcome != consistency.OK:
 			result = cmp.Or(o.Refusal, "no answer")

@@ -33,14 +33,16 @@ func TestScript(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := r.Transcript(); len(got) != 3 || !strings.HasSuffix(got[1], "0 ms: nothing") || got[2] != "0.500s Ben: get k at b-1, 0 ms: "+want {
-			t.Errorf("%v: got %q", c.Variant, got)
+		got := r.Transcript()
+		last := "0.500s Ben: get k at b-1, 0 ms: " + want
+		if len(got) != 3 || !strings.HasSuffix(got[1], "0 ms: nothing") || got[2] != last {
+			t.Errorf("%v: the transcript is %q, want a put, a get that finds nothing, and %q", c.Variant, got, last)
 		}
 	}
 }
 
 func TestScriptMistakes(t *testing.T) {
-	for _, c := range [][3]string{
+	for _, tt := range []struct{ old, replacement, want string }{
 		{"at: -1s, ", "", "needs either at or after"},
 		{"at: -1s", "after: 1s", "is the first step"},
 		{"at: -1s", "at: 2s", "script.steps[0].at"},
@@ -51,8 +53,9 @@ func TestScriptMistakes(t *testing.T) {
 		{", when: {power: fails}", "", "never uses"},
 		{"steps:\n", "steps:\n" + strings.Repeat("    - {at: 0s, who: A, do: get, key: k}\n", 998), "has 1001 steps"},
 	} {
-		if _, err := Parse([]byte(strings.Replace(scripted, c[0], c[1], 1))); err == nil || !strings.Contains(err.Error(), c[2]) {
-			t.Errorf("got %v, want %s", err, c[2])
+		_, err := Parse([]byte(strings.Replace(scripted, tt.old, tt.replacement, 1)))
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("with %q replaced: Parse = %v, want an error with %q", tt.old, err, tt.want)
 		}
 	}
 }

@@ -26,16 +26,13 @@ assert: [{always: contract}, %s]
 // mustHold runs a scenario, and fails the test unless all of its assertions hold.
 func mustHold(t *testing.T, text string) *scenario.Run {
 	t.Helper()
-	run, err := firstCase(t, text).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, v := range run.Verdicts {
+	r := run(t, text)
+	for _, v := range r.Verdicts {
 		if !v.Holds {
 			t.Errorf("%s: %s", v.Assertion.Text, v.Message)
 		}
 	}
-	return run
+	return r
 }
 
 // near returns an assertion that a metric is within the given fraction of want.
@@ -114,7 +111,8 @@ func TestRunWaitsForPushes(t *testing.T) {
 	}
 	cut := run(t, strings.Replace(text, "run: 2s", "run: 2s, settle: 8s", 1))
 	if !strings.Contains(fmt.Sprint(cut.Notes), "still have been pushing") || cut.Verdicts[2].Holds {
-		t.Errorf("a run that is cut short has the notes %q and the verdict %q", cut.Notes, cut.Verdicts[2].Message)
+		t.Errorf("a run that is cut short has the notes %q and the verdict %q, want a warning and no pass",
+			cut.Notes, cut.Verdicts[2].Message)
 	}
 }
 
@@ -134,20 +132,20 @@ faults: [`+fault+"]")
 func TestPushTimeRanksUnreachedWritesLast(t *testing.T) {
 	r := run(t, spreading(3, 9, 20, "strategy: pull", "{expect: push_time, nodes: 30%, quantile: 50%, le: 1h}"))
 	if v := r.Verdicts[1]; v.Holds || !v.Measurements[0].Censored {
-		t.Errorf("a strategy that never pushes has the verdict %+v", v)
+		t.Errorf("a strategy that never pushes has the verdict %+v, want a failure with a lower bound", v)
 	}
 }
 
 // The writer's region is a third of the nodes. One node more than that needs a trip to another region.
 func TestPropagationToSomeNodes(t *testing.T) {
-	run := mustHold(t, spreading(3, 9, 20, "strategy: relay",
+	r := mustHold(t, spreading(3, 9, 20, "strategy: relay",
 		"{expect: propagation, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: propagation, nodes: 34%, quantile: 50%, ge: 8ms}",
 		"{measure: propagation, nodes: 1, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
-	if all, want := run.Verdicts[3].Measurements[0], run.Verdicts[4].Measurements[0]; all.Of != want.Of || all.Value != want.Value {
+	if all, want := r.Verdicts[3].Measurements[0], r.Verdicts[4].Measurements[0]; all.Of != want.Of || all.Value != want.Value {
 		t.Errorf("the propagation to 100 %% of the nodes is %+v, but the default is %+v", all, want)
 	}
 	for i, want := range map[int]string{1: "on 33% of the nodes", 3: "on 100% of the nodes", 4: "on every node"} {
-		if got := run.Verdicts[i].Assertion.Metric; !strings.Contains(got, want) {
+		if got := r.Verdicts[i].Assertion.Metric; !strings.Contains(got, want) {
 			t.Errorf("the label is %q, want %q", got, want)
 		}
 	}
@@ -160,12 +158,16 @@ network: {matrix_rtt_ms: {a-b: [2400, 2400]}}
 store: {bound: 1s}
 workload: {arrival: {rate: 5/s}}
 `
-	run := mustHold(t, slow+"assert: [{always: contract}, {expect: late_writes, ge: 10}, {expect: lateness, quantile: 50%, ge: 150ms, le: 250ms}, {expect: alarm_time, ge: 99%}]")
-	if !slices.ContainsFunc(run.Notes, func(note string) bool { return strings.Contains(note, "bound of 1s is too short to prove") }) {
-		t.Errorf("the notes are %q, want a warning about the bound", run.Notes)
+	r := mustHold(t, slow+`assert:
+  - {always: contract}
+  - {expect: late_writes, ge: 10}
+  - {expect: lateness, quantile: 50%, ge: 150ms, le: 250ms}
+  - {expect: alarm_time, ge: 99%}`)
+	if !slices.ContainsFunc(r.Notes, func(note string) bool { return strings.Contains(note, "bound of 1s is too short to prove") }) {
+		t.Errorf("the notes are %q, want a warning about the bound", r.Notes)
 	}
 	if firstCase(t, slow+"assert: [{always: contract}]").Config.Complete().MeasureBound {
-		t.Error("a scenario that does not ask about late writes only measures the bound")
+		t.Error("a scenario that does not ask about late writes only measures the bound, want it to enforce the bound")
 	}
 }
 

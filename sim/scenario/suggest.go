@@ -13,8 +13,9 @@ func Suggest(name string, known []string) string {
 
 // didYouMean suggests a similar name, or returns "".
 func didYouMean(name string, known []string) string {
+	const maxEdits = 2
 	best := ""
-	least := min(len(name)/3+1, 3)
+	least := min(len(name)/3, maxEdits) + 1 // allows one edit for every three letters
 	for _, word := range known {
 		// With two edits and a different first letter it is probably another word, such as session
 		// and lesson.
@@ -35,6 +36,7 @@ func didYouMean(name string, known []string) string {
 
 // distance returns the edit distance, in which swapping two adjacent letters counts as one edit.
 func distance(a, b string) int {
+	// Only the last three rows of the table of distances between prefixes are kept.
 	older := make([]int, len(b)+1)
 	last := make([]int, len(b)+1)
 	row := make([]int, len(b)+1)

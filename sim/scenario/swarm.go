@@ -8,33 +8,39 @@ import (
 	"hearsay/sim"
 )
 
+// maxCount limits how often one item of swarm.plan occurs in a run.
 const maxCount = 1000
 
 // swarm reads the faults that a seed may draw. For each entry, the seed decides whether it applies,
 // how often, and for how long. The default target is one random node.
 func (p *planner) swarm(s *swarmSpec, c *Case) {
-	off := 1_000_000 - uint64(p.share(s.Enable.EachFaultP, 500_000)) // seeds in a million that leave an entry out
+	off := million - uint64(p.share(s.Enable.EachFaultP, million/2)) // seeds in a million that leave an entry out
 	for i, n := range items(s.Plan) {
-		p.expandEntry(n, uint64(i), p.rand(n.GetPath(), 1_000_000) >= off)
+		enabled := p.rand(n.GetPath(), million) >= off
+		p.expandEntry(n, i, enabled)
 	}
 	p.finalFaults(s.Then, c)
 }
 
 // expandEntry adds the faults that this seed draws for an entry. Even if the entry is disabled, it
 // is read once in order to find errors.
-func (p *planner) expandEntry(n object[faultSpec], entry uint64, enabled bool) {
+func (p *planner) expandEntry(n object[faultSpec], entry int, enabled bool) {
 	seed := p.seed
 	before := len(p.plan)
 	p.inSwarm = true
-	defer func() { p.seed, p.inSwarm = seed, false }()
+	defer func() {
+		p.seed = seed
+		p.inSwarm = false
+	}()
+
 	item := &faultItem{faultSpec: decodeKnown[faultSpec](p.reader, n), node: n}
 	count := uint64(p.number(item.Count, whole, 1, 0, maxCount))
 	for occurrence := uint64(0); occurrence < max(count, 1) && p.err == nil; occurrence++ {
-		p.seed = sim.Rand(seed, "scenario strike", entry, occurrence) // each fault has its own draws
+		p.seed = sim.Rand(seed, "scenario strike", uint64(entry), occurrence) // each fault has its own draws
 		lasts := min(p.duration(item.For, time.Second), p.run)
 		at := time.Duration(p.rand(n.GetPath()+" at", uint64(p.run-lasts)+1))
 		spec := p.lookup(item, "do", "count", "for")
-		p.addOccurrence(item, sim.Fault{ID: 1<<60 | (entry+1)<<32 | occurrence<<12, Spec: spec, At: at, For: lasts})
+		p.addOccurrence(item, sim.Fault{ID: swarmID | faultID(entry, occurrence), Spec: spec, At: at, For: lasts})
 		if !enabled || count == 0 {
 			p.plan = p.plan[:before]
 			return
@@ -49,29 +55,32 @@ func (p *planner) finalFaults(n object[thenSpec], c *Case) {
 	if len(pairs(n)) == 0 {
 		return
 	}
-	const id = 1 << 61
 	p.require(n, "heal", "{core: majority}")
 	if p.err != nil {
 		return
 	}
-	c.Config.Core = p.machines(field(n, "heal"), "core", id)
+	c.Config.Core = p.machines(field(n, "heal"), "core", finalID)
 	c.Config.Settle = p.durationIn(s.Demand.Within, c.Config.Settle, time.Millisecond, sim.MaxFor)
 	for _, m := range without(p.all(), c.Config.Core) {
-		f := sim.Fault{ID: id + uint64(m) + 1, On: []int{m}, For: 2 * sim.MaxFor}
-		others := without(p.all(), f.On)
-		f.At = p.run - time.Duration(p.rand(fmt.Sprint("broken at ", m), uint64(p.run/4)+1))
-		switch p.rand(fmt.Sprint("broken how ", m), 5) {
-		case 0:
-			f.Spec = fault.ProcCrash{}
-		case 1:
-			f.Spec = fault.ProcPause{}
-		case 2:
-			f.Spec, f.On, f.From, f.To = fault.NetCut{}, nil, f.On, others
-		case 3:
-			f.Spec, f.On, f.From, f.To = fault.NetCut{}, nil, others, f.On
-		case 4:
-			f.Spec = fault.NetHalfOpen{}
-		}
-		p.add(f)
+		p.add(p.finalFault(m))
 	}
+}
+
+// finalFault draws the fault that breaks machine m for good.
+func (p *planner) finalFault(m int) sim.Fault {
+	broken := []int{m}
+	others := without(p.all(), broken)
+	choices := []sim.Fault{
+		{Spec: fault.ProcCrash{}, On: broken},
+		{Spec: fault.ProcPause{}, On: broken},
+		{Spec: fault.NetCut{}, From: broken, To: others},
+		{Spec: fault.NetCut{}, From: others, To: broken},
+		{Spec: fault.NetHalfOpen{}, On: broken},
+	}
+	beforeEnd := time.Duration(p.rand(fmt.Sprint("broken at ", m), uint64(p.run/4)+1))
+	f := choices[p.rand(fmt.Sprint("broken how ", m), uint64(len(choices)))]
+	f.ID = finalID + uint64(m) + 1
+	f.At = p.run - beforeEnd
+	f.For = 2 * sim.MaxFor
+	return f
 }

@@ -6,7 +6,11 @@ func TestSwarmEnablesAnEntryForItsShareOfSeeds(t *testing.T) {
 	for _, tt := range []struct {
 		share       string
 		least, most int
-	}{{"0", 0, 0}, {"0.8", 68, 92}, {"1", 100, 100}} {
+	}{
+		{share: "0", least: 0, most: 0},
+		{share: "0.8", least: 68, most: 92},
+		{share: "1", least: 100, most: 100},
+	} {
 		f := parse(t, `scenario: v1
 name: x
 topology: {generate: {regions: 1, nodes: 3}}

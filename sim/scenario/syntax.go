@@ -29,7 +29,8 @@ func errorAt(n ast.Node, format string, args ...any) *Error {
 		n = fields[0].Key
 	}
 	if n != nil {
-		e.Line, e.Column = n.GetToken().Position.Line, n.GetToken().Position.Column
+		at := n.GetToken().Position
+		e.Line, e.Column = at.Line, at.Column
 	}
 	return e
 }

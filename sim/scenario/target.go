@@ -61,14 +61,15 @@ func (p *planner) link(item *faultItem, id uint64) []direction {
 	to := p.pick(item.node, "link", strings.TrimSpace(b), id+1)
 	// A machine that is on both sides belongs to the first, unless that would leave the second side
 	// empty.
-	if rest := without(to, from); len(rest) > 0 {
+	switch rest := without(to, from); {
+	case len(rest) > 0:
 		to = rest
-	} else if len(from) > len(to) {
+	case len(from) > len(to):
 		from = without(from, to)
-	} else if len(from) == 1 {
+	case len(from) == 1:
 		p.fail(item.Link, "%s has link %q, which leads from %s to itself: name two different nodes",
 			pathOf(item.node), text, p.names[from[0]])
-	} else {
+	default:
 		isBoth = false // both sides are the same machines, so one direction already includes all traffic among them
 	}
 	if isBoth {
@@ -126,7 +127,10 @@ func (p *planner) shape(item *faultItem, id uint64) []direction {
 		p.fail(item.Shape, "%s: a ring needs at least %d nodes", pathOf(item.node), parts)
 		return nil
 	}
-	part := func(i int) []int { return all[i%parts*len(all)/parts : (i%parts+1)*len(all)/parts] }
+	part := func(i int) []int {
+		i %= parts
+		return all[i*len(all)/parts : (i+1)*len(all)/parts]
+	}
 	var directions []direction
 	for i := range parts {
 		directions = append(directions, direction{from: sorted(part(i)), to: sorted(slices.Concat(part(i+2), part(i+3)))})
@@ -149,6 +153,7 @@ func (p *planner) machines(n ast.Node, name string, id uint64) []int {
 
 func sorted(machines []int) []int { return slices.Sorted(slices.Values(machines)) }
 
+// all returns the indexes of all machines.
 func (p *planner) all() []int {
 	all := make([]int, len(p.names))
 	for i := range all {
@@ -157,6 +162,7 @@ func (p *planner) all() []int {
 	return all
 }
 
+// shuffled returns all machines in an order that depends only on the seed and on id. n is the field that asks for it.
 func (p *planner) shuffled(n ast.Node, id uint64) []int {
 	p.drawn = cmp.Or(p.drawn, n.GetPath())
 	all := p.all()
@@ -182,7 +188,7 @@ func (p *planner) pick(n ast.Node, name, selector string, id uint64) []int {
 	}
 	if amount, ok := call(selector, "random"); ok {
 		if share, err := millionths.read(amount); err == nil && strings.HasSuffix(amount, "%") {
-			return some(len(all) * int(share) / 1_000_000)
+			return some(len(all) * int(share) / million)
 		}
 		if count, err := strconv.Atoi(amount); err == nil && count >= 1 && count <= len(all) {
 			return some(count)
@@ -202,6 +208,7 @@ func (p *planner) pick(n ast.Node, name, selector string, id uint64) []int {
 	if i := slices.Index(p.topology.Regions, strings.TrimPrefix(selector, "region:")); i >= 0 {
 		return p.topology.Machines(i)
 	}
+
 	words := []string{"all", "minority", "majority", "random(2)", "random(40%)", "all_but(…)"}
 	for _, region := range p.topology.Regions {
 		words = append(words, "region:"+region)

@@ -35,14 +35,15 @@ const (
 	maxBandwidth     = 1e12 / 8 // bytes per second
 	defaultQueue     = 256 << 10
 	maxQueue         = 1 << 30
-	lightInFibre     = 199_860 // metres per millisecond
-	lightInVacuum    = 300_000 // metres per millisecond
+	lightInFiber     = 199_860 // meters per millisecond
+	lightInVacuum    = 300_000 // meters per millisecond
 	maxInflation     = 10
 	maxMatrixRTT     = time.Minute
-	halfOfEquator    = 20_038 // kilometres
-	sameSiteDistance = 300    // kilometres
+	halfOfEquator    = 20_038 // kilometers
+	sameSiteDistance = 300    // kilometers
 )
 
+// topology reads the regions, and checks their total number of nodes.
 func (r *reader) topology(n object[topologySpec]) []region {
 	all := r.regions(n)
 	nodes := 0
@@ -122,7 +123,7 @@ func (r *reader) generated(n object[generateSpec]) []region {
 	regions := int(r.number(s.Regions, whole, 5, 1, int64(len(cities))))
 	nodes := int(r.number(s.Nodes, whole, int64(regions), int64(regions), sim.MaxNodes))
 	sums := r.popularity(s.PerRegion, regions)
-	share := func(i int) int {
+	nodesIn := func(i int) int {
 		if sums == nil {
 			return nodes*(i+1)/regions - nodes*i/regions
 		}
@@ -137,12 +138,13 @@ func (r *reader) generated(n object[generateSpec]) []region {
 	}
 	var all []region
 	for i, city := range cities[:regions] {
-		all = append(all, region{place: city, node: n, known: true, nodes: share(i)})
+		all = append(all, region{place: city, node: n, known: true, nodes: nodesIn(i)})
 	}
 	return all
 }
 
-func build(regions []region) *sim.Topology {
+// newTopology numbers the machines of the regions consecutively.
+func newTopology(regions []region) *sim.Topology {
 	t := &sim.Topology{}
 	for i, r := range regions {
 		t.Regions = append(t.Regions, r.code)
@@ -165,9 +167,14 @@ func (r *reader) hardware(s *machinesSpec, cfg *sim.Config) {
 	}
 }
 
-// within is the distribution of round trips between zones of AWS in 2013. Its median is the default
+// withinRegion is the distribution of round trips between zones of AWS in 2013. Its median is the default
 // within a region, and noise adds its tail.
-var within = percentiles{p50: 400 * time.Microsecond, p99: 4 * time.Millisecond, p999: 15 * time.Millisecond, most: 60 * time.Millisecond}
+var withinRegion = percentiles{
+	p50:  400 * time.Microsecond,
+	p99:  4 * time.Millisecond,
+	p999: 15 * time.Millisecond,
+	most: 60 * time.Millisecond,
+}
 
 func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Network, sim.Links) {
 	between := r.between(s, regions, r.jitter(s.Jitter, noise))
@@ -198,6 +205,8 @@ func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Net
 	return n, sim.Streams
 }
 
+// between returns a function that gives the delays between two regions. It prefers the file's matrix to
+// measured round trips, and those to an estimate from the distance.
 func (r *reader) between(s *networkSpec, regions []region, jitter sim.Distribution) func(from, to region) sim.Path {
 	matrix := r.matrix(s.Matrix, regions)
 	preset := r.choice(s.Preset, "", "wan/aws", "wan/aws-2013")
@@ -205,7 +214,7 @@ func (r *reader) between(s *networkSpec, regions []region, jitter sim.Distributi
 		findZones(regions)
 	}
 	g := geo{
-		perMillisecond: float64(r.number(s.Geo.KmPerMs, thousandths, lightInFibre, thousand, lightInVacuum)) / thousand,
+		perMillisecond: float64(r.number(s.Geo.KmPerMs, thousandths, lightInFiber, thousand, lightInVacuum)) / thousand,
 		inflation:      float64(r.number(s.Geo.Inflation, thousandths, 0, 0, maxInflation*thousand)) / thousand,
 		minDelay:       r.duration(s.Geo.Floor, 0),
 		jitter:         jitter,
@@ -249,6 +258,7 @@ func findZones(regions []region) {
 	}
 }
 
+// path2013 returns the delays of the preset wan/aws-2013.
 func (r *reader) path2013(from, to region) sim.Path {
 	a := closest(from.place, sites2013, sameSiteDistance)
 	b := closest(to.place, sites2013, sameSiteDistance)
@@ -264,19 +274,20 @@ func (r *reader) path2013(from, to region) sim.Path {
 			return percentiles{p50: ms(row.p50), p99: ms(row.p99), p999: ms(row.p999), most: ms(row.most)}.path()
 		}
 	}
-	return within.path() // the same site
+	return withinRegion.path() // the same site
 }
 
 func (r *reader) intraRegion(n object[percentilesSpec], noise bool) percentiles {
 	if n == nil && noise {
-		return within
+		return withinRegion
 	}
 	s := decode[percentilesSpec](r, n)
-	p50 := r.duration(s.P50, within.p50)
+	p50 := r.duration(s.P50, withinRegion.p50)
 	p99 := r.duration(s.P99, p50)
 	return r.ascending(n, p50, p99, r.duration(s.P999, p99))
 }
 
+// ascending returns the given percentiles, and reports an error at n if they are out of order.
 func (r *reader) ascending(n ast.Node, p50, p99, p999 time.Duration) percentiles {
 	if p50 > p99 || p99 > p999 {
 		r.fail(n, "p50, p99 and p99.9 are %v, %v and %v, want an ascending order", p50, p99, p999)
@@ -339,8 +350,8 @@ func (r *reader) jitter(n object[jitterSpec], noise bool) sim.Distribution {
 	}
 	tail := decode[tailSpec](r, s.Tail)
 	const (
-		defaultShare = million / 1000
-		defaultUpTo  = 4 * thousand
+		defaultShare = million / thousand // 0.1%
+		defaultUpTo  = 4 * thousand       // four times the base delay
 	)
 	from := uint64(sim.Certain - sim.Certain*r.share(tail.P, defaultShare)/million)
 	draw := min(from, sim.Certain-1) << 48 // Sample uses the top 16 bits

@@ -88,21 +88,24 @@ var trafficMetrics = []metric{
 	},
 }
 
+// perWrite returns the metric that divides a counter by the number of accepted writes.
 func perWrite(name, noun string, s scale, count counter) metric {
 	measure := func(r *Run, a *Assertion) consistency.Statistic {
 		writes := r.increase(a, acceptedWrites)
-		return consistency.Exactly(int64(r.increase(a, count)*1000/max(writes, 1)), writes)
+		return consistency.Exactly(int64(r.increase(a, count)*thousand/max(writes, 1)), writes)
 	}
 	return metric{name: name, label: noun + " per write", scale: s, needs: messages, fields: periodFields, measure: measure}
 }
 
+// perNodeAndSecond returns the metric that divides a counter by the number of nodes and by the time.
 func perNodeAndSecond(name, noun string, s scale, count counter) metric {
 	measure := func(r *Run, a *Assertion) consistency.Statistic {
 		nodeMillis := int64(r.Result.Config.Nodes) * r.lasted(a, r.Result.At).Milliseconds()
 		if nodeMillis == 0 {
 			return consistency.Statistic{}
 		}
-		return consistency.Exactly(int64(r.increase(a, count))*1_000_000/nodeMillis, max(r.increase(a, sentMessages), 1))
+		value := int64(r.increase(a, count)) * million / nodeMillis // in thousandths
+		return consistency.Exactly(value, max(r.increase(a, sentMessages), 1))
 	}
 	return metric{name: name, label: noun + " per node and second", scale: s, needs: messages, fields: periodFields, measure: measure}
 }

@@ -34,23 +34,52 @@ func (u unit) bounds(least, most int64) string {
 	return u.write(least) + " to " + u.write(most)
 }
 
-// The units, in this order: integers, durations, numbers with three decimal places, the same for milliseconds,
-// fractions, sizes in bytes, bytes per second, and thousandths of events per second.
 var (
-	whole = unit{want: "a whole number", read: func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) },
-		write: func(v int64) string { return strconv.FormatInt(v, 10) }}
-	nanoseconds = unit{want: "a time like 200ms, 1.5s or 10m", read: func(text string) (int64, error) {
-		d, err := time.ParseDuration(text)
-		return int64(d), err
-	}, write: func(v int64) string { return fault.FormatDuration(time.Duration(v)) }}
-	thousandths  = scaled("a number", suffix{name: "", factor: 1e3})
+	// whole is the unit of integers.
+	whole = unit{
+		want:  "a whole number",
+		read:  func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) },
+		write: func(v int64) string { return strconv.FormatInt(v, 10) },
+	}
+
+	// nanoseconds is the unit of durations.
+	nanoseconds = unit{
+		want: "a time like 200ms, 1.5s or 10m",
+		read: func(text string) (int64, error) {
+			d, err := time.ParseDuration(text)
+			return int64(d), err
+		},
+		write: func(v int64) string { return fault.FormatDuration(time.Duration(v)) },
+	}
+
+	// thousandths is the unit of numbers with three decimal places.
+	thousandths = scaled("a number", suffix{name: "", factor: 1e3})
+
+	// milliseconds reads a plain number of milliseconds as microseconds.
 	milliseconds = thousandths.called("ms")
-	millionths   = scaled("a fraction like 0.5%", suffix{name: "%", factor: 1e4}, suffix{name: "", factor: 1e6}).called("fraction")
-	size         = scaled("a size like 256KiB or 4kB",
-		suffix{name: "KiB", factor: 1 << 10}, suffix{name: "MiB", factor: 1 << 20}, suffix{name: "GiB", factor: 1 << 30},
-		suffix{name: "kB", factor: 1e3}, suffix{name: "MB", factor: 1e6}, suffix{name: "B", factor: 1}, suffix{name: "", factor: 1}).called("bytes")
+
+	// millionths is the unit of fractions.
+	millionths = scaled("a fraction like 0.5%", suffix{name: "%", factor: 1e4}, suffix{name: "", factor: 1e6}).called("fraction")
+
+	// size reads a size in bytes.
+	size = scaled("a size like 256KiB or 4kB",
+		suffix{name: "KiB", factor: 1 << 10},
+		suffix{name: "MiB", factor: 1 << 20},
+		suffix{name: "GiB", factor: 1 << 30},
+		suffix{name: "kB", factor: 1e3},
+		suffix{name: "MB", factor: 1e6},
+		suffix{name: "B", factor: 1},
+		suffix{name: "", factor: 1},
+	).called("bytes")
+
+	// rate reads a bandwidth in bytes per second.
 	rate = scaled("a bandwidth like 100Mbit",
-		suffix{name: "Mbit", factor: 1e6 / 8}, suffix{name: "Kbit", factor: 1e3 / 8}, suffix{name: "Gbit", factor: 1e9 / 8})
+		suffix{name: "Mbit", factor: 1e6 / 8},
+		suffix{name: "Kbit", factor: 1e3 / 8},
+		suffix{name: "Gbit", factor: 1e9 / 8},
+	)
+
+	// perSecond reads a rate in thousandths of events per second.
 	perSecond = scaled("a rate like 100/s", suffix{name: "/s", factor: 1e3}, suffix{name: "", factor: 1e3}).called("per second")
 )
 
@@ -71,6 +100,7 @@ func Magnitudes(values []string) []float64 {
 	return nil
 }
 
+// A suffix is the name of a unit in a file. A number that has it is multiplied by factor.
 type suffix struct {
 	name   string
 	factor float64

@@ -14,7 +14,7 @@ import (
 // These tests compare each metric with a value that was worked out on paper. docs/validity.md explains
 // the formulas, and shows the tables that the tests print with -v.
 
-// pair begins a scenario with the nodes a-1 and b-1. far puts them the time delay apart.
+// pair begins a scenario with the nodes a-1 and b-1. In far, a message between them takes delay.
 const (
 	pair = `scenario: v1
 name: validity
@@ -278,14 +278,15 @@ func TestMetricsMatchTheory(t *testing.T) {
 					t.Errorf("%s is %s, want %s = %.4g ± %.2g", p.metric, r.Verdicts[i].Message, p.formula, p.want, allowed)
 				}
 				want := scenario.Measurement{Value: p.want, Unit: got.Unit, Of: 1}
-				table += fmt.Sprintf("\n| `%s` | %s | %s | %s |", p.metric, p.formula, report.FormatMeasurement(want), report.FormatMeasurement(got))
+				table += fmt.Sprintf("\n| `%s` | %s | %s | %s |",
+					p.metric, p.formula, report.FormatMeasurement(want), report.FormatMeasurement(got))
 			}
 			t.Log(table)
 		})
 	}
 }
 
-// A write that is made at the time t of a partition arrives when the partition ends, at the time E.
+// A write that is made during a partition arrives when the partition ends.
 func TestMetricOverTimeMatchesTheory(t *testing.T) {
 	r := run(t, far+`time: {formed: true, run: 100s}
 faults: [{at: 20s, for: 60s, do: net.cut, link: "a <-> b"}]
@@ -297,9 +298,11 @@ assert: [{measure: propagation, quantile: 50%, every: 10s}]`)
 	}
 	table := ""
 	for _, got := range periods {
-		want, tolerance := delay+syncTime, 0.001
+		want := delay + syncTime
+		tolerance := 0.001
 		if middle := (got.Period.From + got.Period.To) / 2; middle > 20 && middle < 80 {
-			want, tolerance = 80-middle, 2 // the nodes take up to 1.5 s to find each other
+			want = 80 - middle
+			tolerance = 2 // the nodes take up to 1.5 s to find each other
 		}
 		if got.Of == 0 || math.Abs(got.Value-want) > tolerance {
 			t.Errorf("from %v, the median is %s, want %.4g s", got.Period, report.FormatMeasurement(got), want)

@@ -92,10 +92,10 @@ func (r *Run) evaluate(a Assertion) Verdict {
 	for _, part := range a.Parts {
 		v := r.evaluate(part)
 		message = append(message, part.Part+" "+v.Message)
-		for _, f := range v.Measurements {
-			f.Name = strings.TrimSpace(part.Part + " " + f.Name)
-			f.Part = slices.Concat([]Setting{{Name: part.By, Value: part.Part}}, f.Part)
-			all.Measurements = append(all.Measurements, f)
+		for _, m := range v.Measurements {
+			m.Name = strings.TrimSpace(part.Part + " " + m.Name)
+			m.Part = slices.Concat([]Setting{{Name: part.By, Value: part.Part}}, m.Part)
+			all.Measurements = append(all.Measurements, m)
 		}
 		all.require(&v)
 		all.Parts = append(all.Parts, v)
@@ -104,6 +104,7 @@ func (r *Run) evaluate(a Assertion) Verdict {
 	return all
 }
 
+// verdict evaluates an assertion that has neither parts nor periods. r must already be restricted to its scope.
 func (r *Run) verdict(a Assertion) Verdict {
 	v := Verdict{Assertion: a}
 	subject, violated := strings.CutSuffix(a.Subject, ".violated")
@@ -127,26 +128,35 @@ func (r *Run) verdict(a Assertion) Verdict {
 		v.Message = fmt.Sprintf("occurred %d times", n)
 		v.Measurements = []Measurement{{Value: float64(n), Of: 1}}
 	default:
-		f := r.checked().Finding(consistency.Property(subject))
-		v.Finding, v.Holds, v.Message = f, f.Holds(), fmt.Sprintf("0 violations in %d", f.Checked)
-		switch took := r.Result.Converged; {
-		case !f.Holds():
-			v.Message = fmt.Sprintf("%d of %d; first: %s", f.Violations, f.Checked, f.Message)
-			if a.Verb == Always && !violated {
-				v.note(r.lacksBookmark(f))
-			}
-		case !r.Report.Tested(f.Property):
-			v.notChecked(r.whyUnchecked(a, f.Property))
-		case f.Undecided > 0:
-			v.notChecked(fmt.Sprintf("%d of %d are undecided; first: %s", f.Undecided, f.Checked, f.Message))
-		case a.Within > 0 && took > a.Within:
-			v.Holds, v.Message = false, "took "+roundedTime(int64(took))
-		}
+		r.checkProperty(a, consistency.Property(subject), &v)
 	}
-	if (a.Verb == Never || (a.Verb == Sometimes && violated)) && !v.Unchecked {
+	wantsViolation := a.Verb == Never || (a.Verb == Sometimes && violated)
+	if wantsViolation && !v.Unchecked {
 		v.Holds = !v.Holds
 	}
 	return v
+}
+
+// checkProperty records in v whether the history satisfies p, which is the subject of a.
+func (r *Run) checkProperty(a Assertion, p consistency.Property, v *Verdict) {
+	f := r.checked().Finding(p)
+	v.Finding = f
+	v.Holds = f.Holds()
+	v.Message = fmt.Sprintf("0 violations in %d", f.Checked)
+	switch took := r.Result.Converged; {
+	case !f.Holds():
+		v.Message = fmt.Sprintf("%d of %d; first: %s", f.Violations, f.Checked, f.Message)
+		if a.Verb == Always && !strings.HasSuffix(a.Subject, ".violated") {
+			v.note(r.lacksBookmark(f))
+		}
+	case !r.Report.Tested(p):
+		v.notChecked(r.whyUnchecked(a, p))
+	case f.Undecided > 0:
+		v.notChecked(fmt.Sprintf("%d of %d are undecided; first: %s", f.Undecided, f.Checked, f.Message))
+	case a.Within > 0 && took > a.Within:
+		v.Holds = false
+		v.Message = "took " + roundedTime(int64(took))
+	}
 }
 
 func (v *Verdict) note(text string) {
@@ -183,23 +193,23 @@ func (r *Run) lacksBookmark(f *consistency.Finding) string {
 	return "this guarantee needs a bookmark: set workload: {session: {token: rw}}"
 }
 
-// refusal returns the most frequent reason why operations got no response in time. If kind is not
+// refusal returns the most frequent reason why operations did not succeed in time. If kind is not
 // empty, it considers only operations of that kind.
 func (r *Run) refusal(kind string) string {
-	times := map[string]uint64{}
+	byReason := map[string]uint64{}
 	most := ""
 	_, refusals, _ := r.Index.Availability()
 	for _, refusal := range refusals {
 		if kind != "" && refusal.Kind.String() != kind {
 			continue
 		}
-		times[refusal.Reason] += refusal.Count
-		if times[refusal.Reason] > times[most] {
+		byReason[refusal.Reason] += refusal.Count
+		if byReason[refusal.Reason] > byReason[most] {
 			most = refusal.Reason
 		}
 	}
 	if most == "" {
 		return ""
 	}
-	return fmt.Sprintf("%d times: %s", times[most], most)
+	return fmt.Sprintf("%d times: %s", byReason[most], most)
 }

@@ -29,8 +29,10 @@ func TestUncheckedAssertions(t *testing.T) {
 	} {
 		r := run(t, small+"time: {run: 2s}\n"+tt.setup+"assert: [{"+tt.assertion+"}]\n")
 		v := r.Verdicts[0]
-		if v.Holds || !v.Unchecked || !strings.Contains(v.Message, tt.reason) || r.Code() != scenario.Coverage || r.Failed() != nil || !strings.Contains(r.Summary(), "  not checked {") {
-			t.Errorf("%s: code %d, want %d and not checked because of %q:\n%s", tt.assertion, r.Code(), scenario.Coverage, tt.reason, r.Summary())
+		explained := strings.Contains(v.Message, tt.reason) && strings.Contains(r.Summary(), "  not checked {")
+		if v.Holds || !v.Unchecked || !explained || r.Code() != scenario.Coverage || r.Failed() != nil {
+			t.Errorf("%s: code %d, want %d and not checked because of %q:\n%s",
+				tt.assertion, r.Code(), scenario.Coverage, tt.reason, r.Summary())
 		}
 	}
 }

@@ -12,11 +12,23 @@ import (
 	"hearsay/store"
 )
 
+// Limits of a workload.
 const (
 	maxSessions = 100_000
 	maxKeys     = 1_000_000
 	maxValue    = store.MaxValue
 	maxTime     = int64(sim.MaxFor)
+	maxWeight   = 1 << 20
+	maxRate     = million * thousand // thousandths of operations per second
+)
+
+// Defaults of a workload.
+const (
+	defaultSessions  = 20
+	defaultKeys      = 100
+	defaultValueSize = 100           // bytes
+	defaultRate      = 20 * thousand // thousandths of operations per second
+	defaultThinkTime = 100 * time.Millisecond
 )
 
 // workloads reads the workloads, or the default one.
@@ -44,14 +56,14 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 	}
 	r.workloadNames = append(r.workloadNames, name)
 	ack, _ := node.ParseAck(r.choice(s.Write, node.AckNames()...))
-	l := sim.Workload{
-		Sessions: int(r.number(s.Sessions, whole, 20, 0, maxSessions)),
+	w := sim.Workload{
+		Sessions: int(r.number(s.Sessions, whole, defaultSessions, 0, maxSessions)),
 		Weights:  r.weights(&s, regions),
 		Begin:    warmup + r.duration(s.From, 0),
-		Keys:     int(r.number(s.Keys.Count, whole, 100, 1, maxKeys)),
+		Keys:     int(r.number(s.Keys.Count, whole, defaultKeys, 1, maxKeys)),
 		Mix:      r.mix(s.Mix),
 		Counter:  r.flag(s.Counter, false),
-		Size:     r.distribution(s.Values.Bytes, size, maxValue, constant(100)),
+		Size:     r.distribution(s.Values.Bytes, size, maxValue, constant(defaultValueSize)),
 		TTL:      r.distribution(s.Values.TTL, nanoseconds, maxTime, nil),
 		Token:    r.choice(s.Session.Token, "none", "rw", "causal") != "none",
 		Sticky:   r.flag(s.Session.Sticky, true),
@@ -61,26 +73,26 @@ func (r *reader) workload(s workloadSpec, regions []region, warmup time.Duration
 		Near:     r.choice(s.Roam.To, "other_region", "other_node") == "other_node",
 		Roam:     r.distribution(s.Roam.Every, nanoseconds, maxTime, nil),
 	}
-	l.ClosedLoop, l.Interval = r.arrival(s.Arrival, l.Sessions)
-	l.Popularity = r.popularity(s.Keys.Popularity, l.Keys)
+	w.ClosedLoop, w.Interval = r.arrival(s.Arrival, w.Sessions)
+	w.Popularity = r.popularity(s.Keys.Popularity, w.Keys)
 	most := r.number(s.Values.Max, size, maxValue, 0, maxValue)
-	for i := range l.Size {
-		l.Size[i].Value = min(l.Size[i].Value, most)
+	for i := range w.Size {
+		w.Size[i].Value = min(w.Size[i].Value, most)
 	}
 	if s.Until != nil {
-		l.End = warmup + r.duration(s.Until, 0)
+		w.End = warmup + r.duration(s.Until, 0)
 	}
 	switch {
-	case s.Until != nil && l.End <= l.Begin:
-		r.fail(s.Until, "workload ends at %v, but begins at %v", l.End-warmup, l.Begin-warmup)
-	case l.Counter && s.Mix != nil:
+	case s.Until != nil && w.End <= w.Begin:
+		r.fail(s.Until, "workload ends at %v, but begins at %v", w.End-warmup, w.Begin-warmup)
+	case w.Counter && s.Mix != nil:
 		r.reject(s.Mix, "has no effect with counter: each session reads and writes in turn")
-	case l.Failback > 0 && l.Failover == 0:
+	case w.Failback > 0 && w.Failover == 0:
 		r.reject(s.Session.Failback, "needs failover, which says how long a client waits for a node, such as failover: 200ms")
-	case l.Near && !l.Sticky:
+	case w.Near && !w.Sticky:
 		r.reject(s.Roam.To, "is other_node, which needs session: {sticky: true}")
 	}
-	return l
+	return w
 }
 
 // noteBusyClients warns if the clients of w would mostly measure their own queues after a failover to another region.
@@ -88,7 +100,7 @@ func (r *reader) noteBusyClients(n ast.Node, w *sim.Workload, network *sim.Netwo
 	if r.err != nil || w.Failback == 0 || w.ClosedLoop || w.Sessions == 0 || len(network.Paths) < 2 {
 		return
 	}
-	const median = 1 << 63
+	const median = 1 << 63 // the middle one of all random draws
 	gap := time.Duration(w.Interval.Sample(median))
 	for region, weight := range w.Weights {
 		roundTrip := network.RoundTrip(region, network.ByDistance(region)[len(w.Weights)-1])
@@ -120,7 +132,7 @@ func (r *reader) weights(s *workloadSpec, regions []region) (all []int) {
 		weight := 1
 		switch {
 		case s.Weights != nil:
-			weight = int(r.number(field(s.Weights, region.code), whole, 0, 0, 1<<20))
+			weight = int(r.number(field(s.Weights, region.code), whole, 0, 0, maxWeight))
 		case place == "by-node":
 			weight = region.nodes
 		}
@@ -140,30 +152,32 @@ func (r *reader) arrival(n object[arrivalSpec], sessions int) (closedLoop bool, 
 	s := decodeKnown[arrivalSpec](r, n)
 	if r.choice(s.Model, "poisson", "closed") == "closed" {
 		r.only(n, "model", "think")
-		think := r.distribution(s.Think, nanoseconds, maxTime, exponential(int64(100*time.Millisecond)))
+		think := r.distribution(s.Think, nanoseconds, maxTime, exponential(int64(defaultThinkTime)))
 		if r.err == nil && think[len(think)-1].Value < int64(time.Millisecond) {
 			r.reject(s.Think, "is below 1ms, but simulated reads take no time, so a client would spin; use its round trip to the node")
 		}
 		return true, think
 	}
 	r.only(n, "model", "rate")
-	rate := r.number(s.Rate, perSecond, 20_000, 1, 1_000_000_000)
-	return false, exponential(int64(sessions) * int64(time.Second) * 1000 / rate)
+	total := r.number(s.Rate, perSecond, defaultRate, 1, maxRate)
+	return false, exponential(int64(sessions) * int64(time.Second) * thousand / total)
 }
 
+// mix reads the share of each kind of operation, in thousandths.
 func (r *reader) mix(n object[mixSpec]) sim.OperationMix {
 	s := decode[mixSpec](r, n)
 	if s == (mixSpec{}) {
 		return sim.OperationMix{Get: 700, Put: 250, Delete: 50}
 	}
-	permille := func(part share) int { return int(r.share(part, 0) / 1000) }
+	permille := func(part share) int { return int(r.share(part, 0) / thousand) }
 	mix := sim.OperationMix{Get: permille(s.Get), Put: permille(s.Put), Delete: permille(s.Delete), List: permille(s.List)}
-	if sum := mix.Get + mix.Put + mix.Delete + mix.List; sum != 1000 {
+	if sum := mix.Get + mix.Put + mix.Delete + mix.List; sum != thousand {
 		r.fail(n, "the shares of workload.mix add up to %d.%d%%, want 100%%", sum/10, sum%10)
 	}
 	return mix
 }
 
+// store reads the settings of the nodes.
 func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 	cfg.MaxSkew = r.durationIn(s.MaxSkew, 500*time.Millisecond, time.Millisecond, time.Minute)
 	cfg.PropagationBound = r.durationIn(s.Bound, time.Minute, node.MinPropagationBound, sim.MaxFor)
@@ -172,11 +186,11 @@ func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 	r.strategy(s, cfg)
 	r.propagation(s, cfg)
 	cfg.RealDefaults = true
-	usual := node.DefaultConfig().Gossip
-	cfg.StatusInterval = r.durationIn(s.StatusInterval, usual.StatusInterval, time.Millisecond, sim.MaxFor)
-	cfg.GCMinAge = r.durationIn(s.GCMinAge, usual.GCMinAge, time.Millisecond, sim.MaxFor)
+	defaults := node.DefaultConfig().Gossip
+	cfg.StatusInterval = r.durationIn(s.StatusInterval, defaults.StatusInterval, time.Millisecond, sim.MaxFor)
+	cfg.GCMinAge = r.durationIn(s.GCMinAge, defaults.GCMinAge, time.Millisecond, sim.MaxFor)
 	cfg.Timing = sim.Timing{
-		GCStep:          r.durationIn(s.GCStep, usual.GCStep, time.Millisecond, sim.MaxFor),
+		GCStep:          r.durationIn(s.GCStep, defaults.GCStep, time.Millisecond, sim.MaxFor),
 		CompareInterval: r.duration(s.CompareInterval, 0),
 		Silence:         r.duration(s.Silence, 0),
 		Horizon:         r.duration(s.Horizon, 0),
