@@ -126,9 +126,9 @@ func (f *Findings) Merge(other *Findings) {
 		f.Asserts = map[string]scenario.Verb{}
 		f.Held = map[string]bool{}
 	}
-	f.Runs = f.Runs + other.Runs
-	f.Events = f.Events + other.Events
-	f.Skipped = f.Skipped + other.Skipped
+	f.Runs += other.Runs
+	f.Events += other.Events
+	f.Skipped += other.Skipped
 	f.Failed = append(f.Failed, other.Failed...)
 	maps.Copy(f.Asserts, other.Asserts)
 	maps.Copy(f.Held, other.Held)
@@ -173,6 +173,7 @@ func Conclude(s Space, found *Findings, o Options) (*Outcome, error) {
 	return out, nil
 }
 
+// An explorer holds the state of a search, which its concurrent runs share.
 type explorer struct {
 	Space
 	Options
@@ -192,18 +193,26 @@ func (e *explorer) run(n uint64) bool {
 	if done || e.stopped() {
 		return false
 	}
+
 	c, err := e.load(n)
 	var o scenario.Outcome
 	if err == nil {
 		c.Stop = e.Stop
 		o = c.Check(c.Config)
 	}
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.err = errors.Join(e.err, err)
 	if err != nil || e.stopped() {
 		return false
 	}
+	e.record(n, c, o)
+	return true
+}
+
+// record adds the outcome of case number n to the findings, and reports the progress. The caller holds e.mu.
+func (e *explorer) record(n uint64, c *scenario.Case, o scenario.Outcome) {
 	for _, a := range c.Asserts {
 		e.found.Asserts[a.Text] = a.Verb
 	}
@@ -215,7 +224,8 @@ func (e *explorer) run(n uint64) bool {
 	}
 	e.found.Runs++
 	e.found.Events += o.Events
-	e.progress.Runs, e.progress.Events = e.found.Runs, e.found.Events
+	e.progress.Runs = e.found.Runs
+	e.progress.Events = e.found.Events
 	if o.Failure != "" {
 		e.found.Failed = append(e.found.Failed, FailedCase{Number: n, Outcome: o})
 		e.progress.Failed++
@@ -224,7 +234,6 @@ func (e *explorer) run(n uint64) bool {
 	if e.Progress != nil {
 		e.Progress(e.progress)
 	}
-	return true
 }
 
 func (e *explorer) stopped() bool { return e.Stop != nil && e.Stop() }
@@ -250,6 +259,7 @@ func (e *explorer) kinds() [][]FailedCase {
 	return kinds
 }
 
+// shrink shrinks the first of some cases that failed in the same way.
 func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 	first := kind[0]
 	c, err := e.load(first.Number)
@@ -276,6 +286,7 @@ func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 	if f.Shrunk.Failure != first.Failure {
 		f.Shrunk.Failure = scenario.Nondeterminism
 	}
+
 	shrunk := c.Check(f.Shrunk.Config)
 	f.Plan = scenario.NewPlan(f.Shrunk.Config, e.Scenario, c.Variant)
 	f.Plan.Failure = f.Shrunk.Failure
@@ -289,9 +300,9 @@ func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 // events must occur in at least one run.
 func Random(first, seeds uint64, nodes int, duration time.Duration, p profile.Profile, events ...string) Space {
 	asserts := []scenario.Assertion{scenario.AlwaysContract()}
-	var wrong error
+	var unknownEvents error
 	for _, event := range events {
-		wrong = errors.Join(wrong, scenario.CheckEvent(event))
+		unknownEvents = errors.Join(unknownEvents, scenario.CheckEvent(event))
 		asserts = append(asserts, scenario.Assertion{Verb: scenario.Sometimes, Subject: "event." + event, Text: event})
 	}
 	return Space{First: first, Seeds: seeds, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
@@ -300,7 +311,7 @@ func Random(first, seeds uint64, nodes int, duration time.Duration, p profile.Pr
 			Asserts: asserts,
 		}
 		c.Config.Strategy = sim.RandomStrategy(seed)
-		return c, errors.Join(wrong, c.Config.Validate())
+		return c, errors.Join(unknownEvents, c.Config.Validate())
 	}}
 }
 
@@ -331,11 +342,16 @@ func ScenarioSpace(f *scenario.File, text string) Space {
 	}
 }
 
-// nodeCount returns the number of nodes for a seed. One seed in 25 gets a cluster with more nodes
-// than a bookmark can list, so that this case is covered too.
+// nodeCount returns the number of nodes for a seed. A few seeds get a cluster with more nodes than a
+// bookmark can list, so that this case is covered too.
 func nodeCount(seed uint64) int {
-	if sim.Rand(seed, "crowd")%25 == 0 {
-		return 36
+	const (
+		usual         = 6
+		crowded       = 36
+		seedsPerCrowd = 25
+	)
+	if sim.Rand(seed, "crowd")%seedsPerCrowd == 0 {
+		return crowded
 	}
-	return 6
+	return usual
 }

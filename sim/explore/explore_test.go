@@ -39,11 +39,12 @@ func TestExplore(t *testing.T) {
 	}
 	out, err := explore.Explore(explore.ScenarioSpace(f, stale), explore.Options{Jobs: 2, Shrink: 400})
 	if err != nil || len(out.Failures) != 1 {
-		t.Fatalf("Explore = %+v, %v", out, err)
+		t.Fatalf("Explore = %+v, %v; want one failure", out, err)
 	}
 	got := out.Failures[0]
 	if got.Seed != 1 || got.Case.Variant.String() != "token=none" || got.Shrunk.Failure != "read_your_writes" {
-		t.Errorf("found %s with seed %d and %v, want read_your_writes with seed 1 and token=none", got.Shrunk.Failure, got.Seed, got.Case.Variant)
+		t.Errorf("found %s with seed %d and %v, want read_your_writes with seed 1 and token=none",
+			got.Shrunk.Failure, got.Seed, got.Case.Variant)
 	}
 	if to := got.Shrunk.To; to.Faults != 0 || to.Operations > 4 || to.Machines > 3 {
 		t.Errorf("shrunk to %+v in %d runs, want no fault, a write and a read, two or three machines", to, got.Shrunk.Runs)
@@ -82,7 +83,8 @@ func TestExploreFindsTheLeast(t *testing.T) {
 		}
 	}
 	wrong := errors.New("no such case")
-	if _, err := explore.Explore(explore.Space{Seeds: 1, Cases: 1, Case: func(uint64, int) (*scenario.Case, error) { return nil, wrong }}, explore.Options{}); !errors.Is(err, wrong) {
+	broken := explore.Space{Seeds: 1, Cases: 1, Case: func(uint64, int) (*scenario.Case, error) { return nil, wrong }}
+	if _, err := explore.Explore(broken, explore.Options{}); !errors.Is(err, wrong) {
 		t.Errorf("Explore = %v, want the error of Case", err)
 	}
 }
@@ -129,8 +131,12 @@ func TestExploreTellsFailuresApart(t *testing.T) {
 	}}
 	for _, tt := range []struct {
 		failures int
-		want     string // cases of each kind, by their first seed
-	}{{1, "1:1"}, {2, "1:2 3:1"}, {3, "1:90 3:10"}} {
+		want     string // for each distinct failure, its first seed and its number of cases
+	}{
+		{failures: 1, want: "1:1"},
+		{failures: 2, want: "1:2 3:1"},
+		{failures: 3, want: "1:90 3:10"},
+	} {
 		for _, jobs := range []int{1, 4} {
 			out, err := explore.Explore(space, explore.Options{Jobs: jobs, Failures: tt.failures})
 			if err != nil {
@@ -149,8 +155,11 @@ func TestExploreTellsFailuresApart(t *testing.T) {
 
 // Missing has the sometimes assertions that never held.
 func TestExploreMisses(t *testing.T) {
-	f, err := scenario.Parse([]byte(strings.Replace(stale, "assert: [{always: read_your_writes}]",
-		"assert: [{sometimes: event.batch_applied}, {sometimes: event.replica_mismatch}, {sometimes: read_your_writes.violated, when: {token: none}}, {sometimes: monotonic_reads.violated, when: {token: causal}}]", 1)))
+	f, err := scenario.Parse([]byte(strings.Replace(stale, "assert: [{always: read_your_writes}]", `assert:
+  - {sometimes: event.batch_applied}
+  - {sometimes: event.replica_mismatch}
+  - {sometimes: read_your_writes.violated, when: {token: none}}
+  - {sometimes: monotonic_reads.violated, when: {token: causal}}`, 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +175,10 @@ func TestExploreCrashes(t *testing.T) {
 	for _, tt := range []struct {
 		want  string
 		times int64 // how often the run panics
-	}{{scenario.Crash, math.MaxInt64}, {scenario.Nondeterminism, 1}} {
+	}{
+		{want: scenario.Crash, times: math.MaxInt64},
+		{want: scenario.Nondeterminism, times: 1},
+	} {
 		var steps atomic.Int64
 		crash := func(sim.Step) {
 			if steps.Add(1) <= tt.times {

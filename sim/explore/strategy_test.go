@@ -23,13 +23,15 @@ func TestStrategiesOfSeeds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, want := &replay.Config, &c.Config; got.Strategy != want.Strategy {
-			t.Errorf("seed %d: the plan has %q, want %q", seed, got.Strategy, want.Strategy)
+		if got, want := replay.Config.Strategy, c.Config.Strategy; got != want {
+			t.Errorf("seed %d: the plan has %q, want %q", seed, got, want)
 		}
-		if forced, err := space.WithStrategy("epidemic fanout=7").Case(seed, 0); err != nil {
+		forced, err := space.WithStrategy("epidemic fanout=7").Case(seed, 0)
+		if err != nil {
 			t.Fatal(err)
-		} else if got := &forced.Config; got.Strategy != "epidemic fanout=7" {
-			t.Errorf("seed %d is forced to %q, want epidemic fanout=7", seed, got.Strategy)
+		}
+		if got := forced.Config.Strategy; got != "epidemic fanout=7" {
+			t.Errorf("seed %d is forced to %q, want epidemic fanout=7", seed, got)
 		}
 	}
 	if len(drawn) != 8 || drawn["relay"] < 100 {

@@ -48,7 +48,7 @@ func FailureChances(c *scenario.Case, s *Explanation, o Options) []FailureChance
 	for len(chances) < o.Moments {
 		i := steepest(chances)
 		middle, ok := s.momentBetween(chances[i-1].From, chances[i].From)
-		if !ok || rise(chances, i) <= o.Runs/noise {
+		if !ok || rise(chances, i) <= o.Runs/noiseDivisor {
 			break
 		}
 		chance := s.estimate(c, middle, o)
@@ -63,10 +63,11 @@ func FailureChances(c *scenario.Case, s *Explanation, o Options) []FailureChance
 	return chances
 }
 
-// noise determines when the difference between two estimates is significant: the number of failed
-// runs must rise by more than Runs/noise. For 50 runs, that is about two standard deviations.
-const noise = 8
+// noiseDivisor determines when the difference between two estimates is significant: the number of failed
+// runs must rise by more than Runs/noiseDivisor. For 50 runs, that is about two standard deviations.
+const noiseDivisor = 8
 
+// rise returns how many more runs fail in estimate i than in its predecessor.
 func rise(chances []FailureChance, i int) int { return chances[i].Failed - chances[i-1].Failed }
 
 // steepest returns the index of the estimate that rises most over its predecessor.
@@ -114,12 +115,12 @@ func (s *Explanation) estimate(c *scenario.Case, from time.Duration, o Options) 
 // TurningPoint returns a sentence that says when the failure became unavoidable.
 func TurningPoint(chances []FailureChance) string {
 	first, last := chances[0], chances[len(chances)-1]
-	if last.Failed-first.Failed <= first.Runs/noise {
+	if last.Failed-first.Failed <= first.Runs/noiseDivisor {
 		return fmt.Sprintf("The failure was unavoidable from the start: with other random delays, "+
 			"%d of %d runs fail too, so the cause is the workload, the faults or the code.", first.Failed, first.Runs)
 	}
 	i := steepest(chances)
-	if 4*rise(chances, i) < first.Runs {
+	if 4*rise(chances, i) < first.Runs { // no step is as large as a quarter of the runs
 		return fmt.Sprintf("No single moment made the failure unavoidable: with other random delays from the start, "+
 			"%d %% of the runs fail. That probability rises slowly over time.", first.percent())
 	}

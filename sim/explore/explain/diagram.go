@@ -14,7 +14,8 @@ func (t *story) diagram(s *scene) *report.Diagram {
 	lane := func(machine int) int { return slices.Index(s.lanes, machine) }
 	since := func(at time.Duration) float64 { return (at - t.workloadStart).Seconds() }
 	const commit = 20 * time.Millisecond // a machine shows a write only once it is on its disk
-	first, last := s.moments[0], s.moments[len(s.moments)-1]+commit
+	first := s.moments[0]
+	last := s.moments[len(s.moments)-1] + commit
 	add := func(list *[]report.DiagramPeriod, machine int, p period, label string) {
 		if p.until < first || p.from > last {
 			return
@@ -28,6 +29,7 @@ func (t *story) diagram(s *scene) *report.Diagram {
 		}
 		*list = append(*list, shown)
 	}
+
 	for _, m := range s.lanes {
 		d.Nodes = append(d.Nodes, t.names[m])
 		for _, p := range t.holds[m] {
@@ -39,9 +41,14 @@ func (t *story) diagram(s *scene) *report.Diagram {
 			}
 		}
 	}
-	for _, l := range s.arrows {
+	for _, msg := range s.arrows {
 		d.Messages = append(d.Messages, report.DiagramMessage{
-			From: lane(l.from), To: lane(l.to), Sent: since(l.sent), Arrives: since(max(l.arrives, l.sent)), Lost: l.lost(), Chunk: l.chunk,
+			From:    lane(msg.from),
+			To:      lane(msg.to),
+			Sent:    since(msg.sent),
+			Arrives: since(max(msg.arrives, msg.sent)),
+			Lost:    msg.lost(),
+			Chunk:   msg.chunk,
 		})
 	}
 	for _, n := range s.notes {

@@ -74,15 +74,13 @@ type failure struct {
 	records []consistency.Op // all client operations of the run
 }
 
+// findFailure runs c and returns its failure, or ErrPassed.
 func findFailure(c *scenario.Case) (*failure, error) {
-	f := &failure{session: consistency.NoSession}
-	part := *c
-	run, err := part.Run(nil)
+	run, err := c.Run(nil)
 	if err != nil {
 		return nil, err
 	}
-	f.records = run.History.Ops()
-	f.at, f.since = run.Result.At, run.Result.At
+	f := &failure{session: consistency.NoSession, records: run.History.Ops(), at: run.Result.At, since: run.Result.At}
 	if v := run.Result.Violation; v != nil {
 		f.fromViolation(v, c.Config.NodeIDs())
 		return f, nil
@@ -91,7 +89,8 @@ func findFailure(c *scenario.Case) (*failure, error) {
 	if failed == nil {
 		return nil, ErrPassed
 	}
-	f.violated, f.message = failed.Assertion.Subject, failed.Message
+	f.violated = failed.Assertion.Subject
+	f.message = failed.Message
 	if found := failed.Finding; found != nil && len(found.Witness) > 0 {
 		f.message = found.Message
 		f.fromFinding(found)
@@ -113,7 +112,8 @@ func (f *failure) fromViolation(v *sim.Violation, ids []string) {
 		}
 	}
 	if v.Missing != nil {
-		f.machine, f.session = v.Missing.Machine, v.Missing.Session
+		f.machine = v.Missing.Machine
+		f.session = v.Missing.Session
 		f.read = f.session != consistency.NoSession && !f.losesToOlder()
 	}
 }
@@ -137,17 +137,23 @@ func (f *failure) fromFinding(found *consistency.Finding) {
 		f.missing = missing
 		return
 	}
-	f.at, f.since, f.session, f.read = last.Returned, last.Invoked, last.Session, !last.Kind.IsWrite()
+
+	f.at = last.Returned
+	f.since = last.Invoked
+	f.session = last.Session
+	f.read = !last.Kind.IsWrite()
 	if newest.Compare(last.Version) <= 0 {
 		return // the failure does not involve a missing write
 	}
 	missing.Session = last.Session
 	if f.read {
-		missing.Version, missing.Found = newest, last.Version
+		missing.Version = newest
+		missing.Found = last.Version
 	}
 	f.missing = missing
 }
 
+// losesToOlder reports whether the failure is a write that lost to an earlier one.
 func (f *failure) losesToOlder() bool {
 	return f.missing != nil && f.missing.Found.Compare(f.missing.Version) > 0
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/sim/explore/explain"
 	"hearsay/sim/report"
@@ -46,9 +47,10 @@ func TestExplain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sentence := regexp.MustCompile(`^At \S+ s session \d+ read key-\d+ on [ab]-\d and found .*, but the session had (written|deleted) key-\d+ on [ab]-\d at .* s\. .* too late\.$`)
+	sentence := regexp.MustCompile(`^At \S+ s session \d+ read key-\d+ on [ab]-\d and found .*, ` +
+		`but the session had (written|deleted) key-\d+ on [ab]-\d at .* s\. .* too late\.$`)
 	if s.Failure != "read_your_writes" || !sentence.MatchString(s.Sentence) {
-		t.Errorf("%s: %s", s.Failure, s.Sentence)
+		t.Errorf("got %s: %s\nwant read_your_writes: %s", s.Failure, s.Sentence, sentence)
 	}
 	d := s.Diagram
 	notes := map[string]int{}
@@ -84,9 +86,10 @@ assert: [{always: no_lost_acked_write}]
 	if err != nil {
 		t.Fatal(err)
 	}
-	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "proc.crash" \(1\.000 s to 1\.200 s\)\.$`)
+	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. ` +
+		`a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "proc.crash" \(1\.000 s to 1\.200 s\)\.$`)
 	if m := sentence.FindStringSubmatch(s.Sentence); m == nil || m[1] != m[2] {
-		t.Errorf("sentence: %s", s.Sentence)
+		t.Errorf("got  %s\nwant %s, with the same machine twice", s.Sentence, sentence)
 	}
 }
 
@@ -100,7 +103,7 @@ assert:`).Replace(roaming)))
 	}
 	drawn := slices.ContainsFunc(s.Diagram.Faults, func(p report.DiagramPeriod) bool { return p.Label == "net.clog" })
 	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (0.000 s to 1.000 s), and arrived `) || !drawn {
-		t.Errorf("sentence: %s\ndiagram:\n%+v", s.Sentence, s.Diagram)
+		t.Errorf("want net.clog in the sentence and in the diagram, got:\n%s\n%+v", s.Sentence, s.Diagram)
 	}
 }
 
@@ -148,17 +151,28 @@ func TestFailureChances(t *testing.T) {
 	if first.From != -c.Config.Warmup || last.From != s.At-c.Config.Warmup || last.Failed != last.Runs {
 		t.Errorf("chances %v, want them to start with the warmup and to be certain at %v", chances, s.At-c.Config.Warmup)
 	}
-	if turningPoint := explain.TurningPoint([]explain.FailureChance{{0, 1, 50}, {1e9, 2, 50}, {3e9, 48, 50}, {4e9, 50, 50}}); !strings.Contains(turningPoint, "between 1.000 s and 3.000 s") {
-		t.Errorf("for a sudden rise: %s", turningPoint)
-	}
-	if turningPoint := explain.TurningPoint([]explain.FailureChance{{0, 41, 50}, {1e9, 43, 50}, {2e9, 48, 50}, {3e9, 50, 50}}); !strings.Contains(turningPoint, "No single moment") || !strings.Contains(turningPoint, "82 %") {
-		t.Errorf("for a slow rise: %s", turningPoint)
-	}
-	if turningPoint := explain.TurningPoint([]explain.FailureChance{{-5e9, 1, 50}, {2e9, 48, 50}, {3e9, 50, 50}}); !strings.Contains(turningPoint, "unavoidable before 2.000 s.") {
-		t.Errorf("for a rise from the start: %s", turningPoint)
-	}
-	if turningPoint := explain.TurningPoint([]explain.FailureChance{{1e9, 1, 50}, {1e9 + 1, 50, 50}}); !strings.Contains(turningPoint, "unavoidable at 1.000 s.") {
-		t.Errorf("for a rise within one moment: %s", turningPoint)
+}
+
+func TestTurningPoint(t *testing.T) {
+	const s = time.Second
+	for _, tt := range []struct {
+		name   string
+		from   []time.Duration
+		failed []int  // of 50 runs
+		want   string // a regular expression
+	}{
+		{"a sudden rise", []time.Duration{0, s, 3 * s, 4 * s}, []int{1, 2, 48, 50}, `between 1\.000 s and 3\.000 s`},
+		{"a slow rise", []time.Duration{0, s, 2 * s, 3 * s}, []int{41, 43, 48, 50}, `No single moment.*82 %`},
+		{"a rise from the start", []time.Duration{-5 * s, 2 * s, 3 * s}, []int{1, 48, 50}, `unavoidable before 2\.000 s\.`},
+		{"a rise within one moment", []time.Duration{s, s + 1}, []int{1, 50}, `unavoidable at 1\.000 s\.`},
+	} {
+		var chances []explain.FailureChance
+		for i, from := range tt.from {
+			chances = append(chances, explain.FailureChance{From: from, Failed: tt.failed[i], Runs: 50})
+		}
+		if got := explain.TurningPoint(chances); !regexp.MustCompile(tt.want).MatchString(got) {
+			t.Errorf("%s: got %q, want %s", tt.name, got, tt.want)
+		}
 	}
 }
 

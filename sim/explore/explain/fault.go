@@ -25,16 +25,17 @@ func (t *story) downFault(at time.Duration) *sim.Fault {
 
 // lossCause returns the fault that caused the message to be lost, or nil if it was an ordinary
 // network loss.
-func (t *story) lossCause(l *delivery) *sim.Fault {
-	return t.faultOn(l, fault.NetCut{}, fault.NetIsolate{}, fault.NetPartition{}, fault.NetReset{}, fault.NetHalfOpen{},
+func (t *story) lossCause(msg *delivery) *sim.Fault {
+	return t.faultOn(msg, fault.NetCut{}, fault.NetIsolate{}, fault.NetPartition{}, fault.NetReset{}, fault.NetHalfOpen{},
 		fault.NetLoss{}, fault.NetDrop{}, fault.NetSnapshotLoss{})
 }
 
-// faultOn returns the first fault of these kinds that affected l or its receiver, or nil.
-func (t *story) faultOn(l *delivery, kinds ...fault.Spec) *sim.Fault {
+// faultOn returns the first fault of these kinds that affected msg or its receiver, or nil.
+func (t *story) faultOn(msg *delivery, kinds ...fault.Spec) *sim.Fault {
 	return find(t.faults, func(f *sim.Fault) bool {
 		isKind := func(s fault.Spec) bool { return s.Kind() == f.Spec.Kind() }
-		return slices.ContainsFunc(kinds, isKind) && f.At <= l.sent && l.sent <= f.At+f.For && affects(f, l.from, l.to)
+		active := f.At <= msg.sent && msg.sent <= f.At+f.For
+		return slices.ContainsFunc(kinds, isKind) && active && affects(f, msg.from, msg.to)
 	})
 }
 
@@ -44,15 +45,17 @@ func (t *story) faultsOf(from time.Duration, machines []int) []*sim.Fault {
 	var all []*sim.Fault
 	for i := range t.faults {
 		f := &t.faults[i]
-		if f.At <= t.at && f.At+f.For >= from && slices.ContainsFunc(machines, func(a int) bool {
+		affectsLinkFrom := func(a int) bool {
 			return slices.ContainsFunc(machines, func(b int) bool { return affects(f, a, b) })
-		}) {
+		}
+		if f.At <= t.at && f.At+f.For >= from && slices.ContainsFunc(machines, affectsLinkFrom) {
 			all = append(all, f)
 		}
 	}
 	return all
 }
 
+// affects reports whether f affects the link between two machines, or the machine at its end.
 func affects(f *sim.Fault, from, to int) bool {
 	if f.Spec.Kind().IsNetwork() {
 		return f.AffectsLink(from, to)

@@ -15,6 +15,8 @@ const (
 	maxLanes  = 5
 	maxArrows = 30
 	maxFaults = 4
+	// maxIdleLanes limits the lanes if no machine sent the write.
+	maxIdleLanes = 3
 )
 
 // A scene is the content of a diagram: the few machines, messages and faults that explain the
@@ -27,9 +29,10 @@ type scene struct {
 	moments []time.Duration // the times of all of the above, sorted
 }
 
+// A note is a text at one moment of a diagram.
 type note struct {
 	at     time.Duration
-	lane   int // the index of a machine, or the constant all
+	lane   int // the index of a machine, or allMachines
 	kind   noteKind
 	client string // the subject of text, or empty
 	text   string
@@ -59,7 +62,7 @@ func (t *story) scene() *scene {
 	return s
 }
 
-func (s *scene) add(machine int) {
+func (s *scene) addLane(machine int) {
 	if !slices.Contains(s.lanes, machine) && len(s.lanes) < maxLanes {
 		s.lanes = append(s.lanes, machine)
 	}
@@ -70,10 +73,10 @@ func (s *scene) note(at time.Duration, lane int, kind noteKind, format string, a
 }
 
 func (s *scene) noteClient(at time.Duration, lane int, kind noteKind, client, format string, args ...any) {
-	if lane != all {
-		s.add(lane)
+	if lane != allMachines {
+		s.addLane(lane)
 	}
-	if lane == all || slices.Contains(s.lanes, lane) {
+	if lane == allMachines || slices.Contains(s.lanes, lane) {
 		s.notes = append(s.notes, note{at: at, lane: lane, kind: kind, client: client, text: fmt.Sprintf(format, args...)})
 	}
 }
@@ -106,7 +109,8 @@ func (t *story) noteFailure(s *scene) {
 		s.note(t.at, t.machine, wrong, "%s is violated", t.violated)
 		return
 	}
-	key, found := t.missing.Key.Name, "an older value"
+	key := t.missing.Key.Name
+	found := "an older value"
 	if t.missing.Found == (store.Version{}) {
 		found = "nothing"
 	}
@@ -124,20 +128,23 @@ func (t *story) noteFailure(s *scene) {
 func (t *story) choosePath(s *scene) {
 	w := t.writeOf(t.newest())
 	first := t.firstDelivery(t.machine)
-	for l := first; l != nil && len(s.lanes) < maxLanes && !slices.Contains(s.lanes, l.from); l = t.firstDelivery(l.from) {
-		s.add(l.from)
-		if w != nil && w.machine == l.from {
+	for msg := first; msg != nil; msg = t.firstDelivery(msg.from) {
+		if len(s.lanes) >= maxLanes || slices.Contains(s.lanes, msg.from) {
+			break
+		}
+		s.addLane(msg.from)
+		if w != nil && w.machine == msg.from {
 			break
 		}
 	}
-	for _, l := range t.deliveries {
-		if l.to == t.machine && (l.lost() || l.chunk) {
-			s.add(l.from)
+	for _, msg := range t.deliveries {
+		if msg.to == t.machine && (msg.lost() || msg.chunk) {
+			s.addLane(msg.from)
 		}
 	}
 	for m := range t.names { // if no machine sent the write, show those that could have
-		if first == nil && len(s.lanes) < 3 && t.holdsAt(m, t.at) {
-			s.add(m)
+		if first == nil && len(s.lanes) < maxIdleLanes && t.holdsAt(m, t.at) {
+			s.addLane(m)
 		}
 	}
 }
@@ -146,9 +153,9 @@ func (t *story) choosePath(s *scene) {
 func (t *story) firstDelivery(m int) *delivery {
 	var first *delivery
 	for i := range t.deliveries {
-		l := &t.deliveries[i]
-		if l.to == m && !l.lost() && !l.chunk && (first == nil || l.arrives < first.arrives) {
-			first = l
+		msg := &t.deliveries[i]
+		if msg.to == m && !msg.lost() && !msg.chunk && (first == nil || msg.arrives < first.arrives) {
+			first = msg
 		}
 	}
 	return first
@@ -157,26 +164,27 @@ func (t *story) firstDelivery(m int) *delivery {
 // chooseArrows adds an arrow for the first message that brought the write to each machine. For the
 // failing machine, it also adds lost messages and chunks.
 func (t *story) chooseArrows(s *scene) {
-	lost := false
+	notedLoss := false
 	for i := range t.deliveries {
-		l := &t.deliveries[i]
-		first := l == t.firstDelivery(l.to)
-		late := l.to == t.machine && l.sent <= t.at && (l.lost() || l.chunk)
-		if (!first && !late) || !slices.Contains(s.lanes, l.from) || !slices.Contains(s.lanes, l.to) || len(s.arrows) == maxArrows {
+		msg := &t.deliveries[i]
+		first := msg == t.firstDelivery(msg.to)
+		partial := msg.to == t.machine && msg.sent <= t.at && (msg.lost() || msg.chunk)
+		hasLanes := slices.Contains(s.lanes, msg.from) && slices.Contains(s.lanes, msg.to)
+		if (!first && !partial) || !hasLanes || len(s.arrows) == maxArrows {
 			continue
 		}
-		s.arrows = append(s.arrows, *l)
+		s.arrows = append(s.arrows, *msg)
 		switch {
-		case l.to != t.machine || l.chunk || (l.lost() && lost):
-		case l.lost():
-			lost = true
-			s.note(l.sent, all, plain, "the message with the write is lost%s", t.because(" to", t.lossCause(l)))
-		case l.arrives > t.at:
-			s.note(l.arrives, l.to, plain, "the write arrives %s too late", formatDuration(l.arrives-t.at))
-		case l.large:
-			s.note(l.arrives, l.to, plain, "the manifest of a large value arrives")
+		case msg.to != t.machine || msg.chunk || (msg.lost() && notedLoss):
+		case msg.lost():
+			notedLoss = true
+			s.note(msg.sent, allMachines, plain, "the message with the write is lost%s", t.because(" to", t.lossCause(msg)))
+		case msg.arrives > t.at:
+			s.note(msg.arrives, msg.to, plain, "the write arrives %s too late", formatDuration(msg.arrives-t.at))
+		case msg.large:
+			s.note(msg.arrives, msg.to, plain, "the manifest of a large value arrives")
 		default:
-			s.note(l.arrives, l.to, plain, "the message with the write arrives")
+			s.note(msg.arrives, msg.to, plain, "the message with the write arrives")
 		}
 	}
 	if had, last := t.chunks(); 0 < had && had < t.chunkCount {
@@ -204,14 +212,14 @@ func (t *story) chooseMoments(s *scene) {
 	for _, n := range s.notes {
 		s.moments = append(s.moments, n.at)
 	}
-	for _, l := range s.arrows {
-		s.moments = append(s.moments, l.sent, max(l.arrives, l.sent))
+	for _, msg := range s.arrows {
+		s.moments = append(s.moments, msg.sent, max(msg.arrives, msg.sent))
 	}
 	from, to := slices.Min(s.moments), slices.Max(s.moments)
 	faults := t.faultsOf(from, s.lanes)
 	s.faults = faults[:min(len(faults), maxFaults)]
 	for _, f := range s.faults {
-		s.note(max(f.At, from), all, plain, "%v, %s to %s", f.Spec.Kind().Name, t.moment(f.At), t.moment(f.At+f.For))
+		s.note(max(f.At, from), allMachines, plain, "%v, %s to %s", f.Spec.Kind().Name, t.moment(f.At), t.moment(f.At+f.For))
 		s.moments = append(s.moments, max(f.At, from), min(f.At+f.For, to))
 	}
 	for _, m := range s.lanes {

@@ -15,14 +15,16 @@ import (
 
 // sentence describes the failure in three parts: what happened, what should have happened, and why.
 func (t *story) sentence() string {
-	at, here := t.moment(t.at), t.names[t.machine]
+	at := t.moment(t.at)
+	here := t.names[t.machine]
 	if t.missing == nil {
 		return fmt.Sprintf("At %s, %s %s.", at, here, t.message)
 	}
-	who, key := sessionText(t.session), t.missing.Key.Name
+	who := sessionText(t.session)
+	key := t.missing.Key.Name
 	if t.losesToOlder() {
 		return fmt.Sprintf("At %s %s wrote %s on %s, but the write lost to an older one: %s. %s.",
-			at, who, key, here, t.writeText(t.newest()), t.capitalize(t.whyLost()))
+			at, who, key, here, t.writeText(t.newest()), t.capitalize(t.whyOlderWon()))
 	}
 	found := fmt.Sprintf("%s still showed %s under %s", here, t.foundText(), key)
 	if t.read {
@@ -31,6 +33,7 @@ func (t *story) sentence() string {
 	return fmt.Sprintf("At %s %s, but %s. %s.", at, found, t.whyExpected(), t.capitalize(t.why()))
 }
 
+// capitalize begins s with a capital letter, unless its first word is the name of a machine.
 func (t *story) capitalize(s string) string {
 	if first, _, _ := strings.Cut(s, " "); slices.Contains(t.names, first) {
 		return s
@@ -86,6 +89,7 @@ func (t *story) writtenText(w *write) string {
 	return fmt.Sprintf("%s %s on %s at %s", does, t.missing.Key.Name, t.names[w.machine], t.moment(w.at))
 }
 
+// writer returns the session that wrote a version, or consistency.NoSession.
 func (t *story) writer(v store.Version) int {
 	if r := find(t.records, func(r *consistency.Op) bool { return r.Version == v && r.Kind.IsWrite() }); r != nil {
 		return r.Session
@@ -93,13 +97,15 @@ func (t *story) writer(v store.Version) int {
 	return consistency.NoSession
 }
 
+// whyExpected says why the machine should have shown the write.
 func (t *story) whyExpected() string {
 	known := t.evidence()
 	switch {
 	case known == nil:
 		return t.writeText(t.newest())
 	case len(known) > 1:
-		return fmt.Sprintf("%s, and the session had read %s, whose writer had seen that", t.writeText(t.newest()), known[len(known)-1].Key)
+		link := known[len(known)-1]
+		return fmt.Sprintf("%s, and the session had read %s, whose writer had seen that", t.writeText(t.newest()), link.Key)
 	}
 	if w := t.writeOf(known[0].Version); w != nil && known[0].Kind.IsWrite() {
 		return "the session had " + t.writtenText(w)
@@ -110,21 +116,25 @@ func (t *story) whyExpected() string {
 // why names the cause of the failure: the machine had the write but did not show it, had it and lost
 // it, or did not receive it in time.
 func (t *story) why() string {
-	here, newest := t.names[t.machine], t.newestText()
-	if p := t.held(t.machine, t.at); p != nil && t.at < p.until {
-		return fmt.Sprintf("%s had %s since %s but responded without it", here, newest, t.moment(p.from))
-	} else if p != nil {
-		return fmt.Sprintf("%s had %s from %s on and lost it after %s", here, newest, t.moment(p.from), formatDuration(p.until-p.from)) +
-			t.because(" because of", t.downFault(p.until))
+	here := t.names[t.machine]
+	newest := t.newestText()
+	if p := t.held(t.machine, t.at); p != nil {
+		if t.at < p.until {
+			return fmt.Sprintf("%s had %s since %s but responded without it", here, newest, t.moment(p.from))
+		}
+		cause := t.because(" because of", t.downFault(p.until))
+		return fmt.Sprintf("%s had %s from %s on and lost it after %s%s",
+			here, newest, t.moment(p.from), formatDuration(p.until-p.from), cause)
 	}
+
 	var lost []delivery
 	late := false
-	for _, l := range t.deliveries {
+	for _, msg := range t.deliveries {
 		switch {
-		case l.to != t.machine || l.chunk || l.sent > t.at:
-		case l.lost():
-			lost = append(lost, l)
-		case l.arrives > t.at:
+		case msg.to != t.machine || msg.chunk || msg.sent > t.at:
+		case msg.lost():
+			lost = append(lost, msg)
+		case msg.arrives > t.at:
 			late = true
 		}
 	}
@@ -133,14 +143,14 @@ func (t *story) why() string {
 	case first != nil && first.arrives <= t.at:
 		return t.whyNotApplied(first)
 	case len(lost) > 0:
-		return t.whyMissing(lost, late)
+		return t.whyLost(lost, late)
 	case first == nil:
 		return t.whyNotSent()
 	}
 	return t.whyLate(first)
 }
 
-func (t *story) whyMissing(lost []delivery, late bool) string {
+func (t *story) whyLost(lost []delivery, late bool) string {
 	text := fmt.Sprintf("the message with %s was lost", t.newestText())
 	if len(lost) > 1 {
 		text = fmt.Sprintf("all %d messages with %s were lost", len(lost), t.newestText())
@@ -152,37 +162,42 @@ func (t *story) whyMissing(lost []delivery, late bool) string {
 	return text
 }
 
-func (t *story) whyLate(l *delivery) string {
-	via, cause := "through", ""
-	if l.sent <= t.at {
+func (t *story) whyLate(msg *delivery) string {
+	via := "through"
+	if msg.sent <= t.at {
 		via = "from"
 	}
-	for i := range t.deliveries { // look for a delayed hop, to this machine or to the one that forwarded the write
+
+	// Look for a delayed hop, to this machine or to the one that forwarded the write.
+	cause := ""
+	for i := range t.deliveries {
 		hop := &t.deliveries[i]
-		if hop.sent <= t.at && t.at < hop.arrives && (hop.to == t.machine || hop.to == l.from) && cause == "" {
+		inTransit := hop.sent <= t.at && t.at < hop.arrives
+		onPath := hop.to == t.machine || hop.to == msg.from
+		if inTransit && onPath && cause == "" {
 			cause = t.because(", delayed by", t.faultOn(hop, fault.NetClog{}, fault.NetDelay{}, fault.NetLoss{}))
 		}
 	}
 	return fmt.Sprintf("%s was still in transit %s %s%s, and arrived %s too late",
-		t.newestText(), via, t.names[l.from], cause, formatDuration(l.arrives-t.at))
+		t.newestText(), via, t.names[msg.from], cause, formatDuration(msg.arrives-t.at))
 }
 
-func (t *story) whyNotApplied(l *delivery) string {
-	here, from := t.names[t.machine], t.names[l.from]
-	came := fmt.Sprintf("%s arrived from %s at %s", t.newestText(), from, t.moment(l.arrives))
+func (t *story) whyNotApplied(msg *delivery) string {
+	here, from := t.names[t.machine], t.names[msg.from]
+	came := fmt.Sprintf("%s arrived from %s at %s", t.newestText(), from, t.moment(msg.arrives))
 	chunks, _ := t.chunks()
-	reason := t.rejections[arrival{from: from, at: l.arrives}]
-	switch f := t.downFault(l.arrives); {
+	reason := t.rejections[arrival{from: from, at: msg.arrives}]
+	switch f := t.downFault(msg.arrives); {
 	case f != nil:
 		return came + t.because(", during", f)
-	case l.large && chunks < t.chunkCount:
+	case msg.large && chunks < t.chunkCount:
 		return fmt.Sprintf("%s, but only %d of %d chunks of this large value had arrived", came, chunks, t.chunkCount)
 	case reason != "":
 		return fmt.Sprintf("%s, but %s rejected it: %s", came, here, reason)
 	case t.pausedOrigin:
 		return fmt.Sprintf("%s, but %s holds it back because its timestamp is in the future", came, here)
-	case t.synced <= max(l.arrives, t.applied):
-		return fmt.Sprintf("%s, only %s before the failure, and was not synced yet", came, formatDuration(t.at-l.arrives))
+	case t.synced <= max(msg.arrives, t.applied):
+		return fmt.Sprintf("%s, only %s before the failure, and was not synced yet", came, formatDuration(t.at-msg.arrives))
 	}
 	return fmt.Sprintf("%s, but %s did not apply it", came, here)
 }
@@ -192,7 +207,7 @@ func (t *story) whyNotApplied(l *delivery) string {
 func (t *story) chunks() (had int, last time.Duration) {
 	for _, c := range t.deliveries {
 		if c.chunk && c.to == t.machine && !c.lost() && c.arrives <= t.at {
-			had = had + 1
+			had++
 			last = max(last, c.arrives)
 		}
 	}
@@ -222,7 +237,8 @@ func (t *story) whyNotSent() string {
 	return fmt.Sprintf("%s had not sent it to %s", had, t.names[t.machine]) + t.because(", during", apart)
 }
 
-func (t *story) whyLost() string {
+// whyOlderWon says why a write got a lower timestamp than an earlier one.
+func (t *story) whyOlderWon() string {
 	here := t.names[t.machine]
 	cause := fmt.Sprintf("the older write had not reached %s yet, and the clock there", here)
 	if p := t.held(t.machine, t.at); p != nil && t.at < p.until {

@@ -34,6 +34,7 @@ type story struct {
 	synced       time.Duration // when it last synced
 }
 
+// A write is a put or a delete that a machine accepted.
 type write struct {
 	machine int
 	at      time.Duration
@@ -50,8 +51,9 @@ type delivery struct {
 	chunk    bool
 }
 
-func (l *delivery) lost() bool { return l.arrives == 0 }
+func (msg *delivery) lost() bool { return msg.arrives == 0 }
 
+// An arrival identifies a message by its sender and the time at which it arrived.
 type arrival struct {
 	from string
 	at   time.Duration
@@ -60,12 +62,12 @@ type arrival struct {
 type period struct{ from, until time.Duration }
 
 const (
-	never = 1<<63 - 1
-	all   = -1 // stands for all machines
+	never       = 1<<63 - 1
+	allMachines = -1
 )
 
-// after is how long the run continues after the failure, to see whether the write arrives late.
-const after = 3 * time.Second
+// aftermath is how long the run continues after the failure, to see whether the write arrives late.
+const aftermath = 3 * time.Second
 
 // watch runs cfg until shortly after the failure, and records what happens to the missing write.
 func watch(cfg sim.Config, f *failure) *story {
@@ -77,14 +79,15 @@ func watch(cfg sim.Config, f *failure) *story {
 	if f.missing == nil {
 		return t
 	}
+
 	uploads := map[store.Upload]bool{}
-	last := 0
+	changed := 0 // the machine that the latest step may have changed
 	hooks := sim.Hooks{NewPebble: pebbledisk.New}
 	hooks.Trace = func(s sim.Step) {
-		last = s.Machine
+		changed = s.Machine
 		switch s.Kind {
 		case sim.FaultBegan, sim.FaultEnded, sim.Healed:
-			last = all
+			changed = allMachines
 		case sim.Sent, sim.Lost:
 			t.recordDelivery(&s, uploads)
 		case sim.Read:
@@ -97,11 +100,13 @@ func watch(cfg sim.Config, f *failure) *story {
 			t.recordEvent(&s)
 		}
 	}
+
 	world := engine.New(cfg, invariant.All(), hooks)
-	for world.Step() && world.Now() <= t.at+after {
+	for world.Step() && world.Now() <= t.at+aftermath {
 		for m := range t.names {
-			if last == m || last == all {
-				t.recordHolding(m, world.Now(), world.ShownVersion(m, t.missing.Key).Compare(t.newest()) >= 0)
+			if changed == m || changed == allMachines {
+				holds := world.ShownVersion(m, t.missing.Key).Compare(t.newest()) >= 0
+				t.recordHolding(m, world.Now(), holds)
 			}
 		}
 	}
@@ -143,14 +148,14 @@ func (t *story) recordEvent(s *sim.Step) {
 // recordDelivery records the message of s if it carries the write. uploads is the set of large
 // values whose chunks belong to the write; recordDelivery adds to it when it sees a manifest.
 func (t *story) recordDelivery(s *sim.Step, uploads map[store.Upload]bool) {
-	l := delivery{from: s.Machine, to: s.Other, sent: s.At}
+	msg := delivery{from: s.Machine, to: s.Other, sent: s.At}
 	if s.Kind == sim.Sent {
-		l.arrives = s.At + s.Delay
+		msg.arrives = s.At + s.Delay
 	}
 	if m, ok := s.Payload.(*gossip.Chunk); ok {
-		l.chunk = uploads[m.Upload] && !m.Missing
-		if l.chunk {
-			t.deliveries = append(t.deliveries, l)
+		msg.chunk = uploads[m.Upload] && !m.Missing
+		if msg.chunk {
+			t.deliveries = append(t.deliveries, msg)
 		}
 		return
 	}
@@ -159,10 +164,11 @@ func (t *story) recordDelivery(s *sim.Step, uploads map[store.Upload]bool) {
 			continue
 		}
 		if e.Manifest != nil {
-			l.large, uploads[e.Manifest.Upload] = true, true
+			msg.large = true
+			uploads[e.Manifest.Upload] = true
 			t.chunkCount = max(t.chunkCount, len(e.Manifest.Hashes))
 		}
-		t.deliveries = append(t.deliveries, l)
+		t.deliveries = append(t.deliveries, msg)
 		return
 	}
 }

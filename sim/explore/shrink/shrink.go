@@ -68,7 +68,12 @@ func (s Size) String() string {
 
 // MarshalJSON writes the duration in seconds.
 func (s Size) MarshalJSON() ([]byte, error) {
-	return json.Marshal(map[string]any{"for_seconds": s.For.Seconds(), "faults": s.Faults, "operations": s.Operations, "nodes": s.Machines})
+	return json.Marshal(map[string]any{
+		"for_seconds": s.For.Seconds(),
+		"faults":      s.Faults,
+		"operations":  s.Operations,
+		"nodes":       s.Machines,
+	})
 }
 
 // A Result is the smallest failing run that Shrink found.
@@ -85,6 +90,7 @@ type Result struct {
 // candidate in batch order wins, so that the result is the same on every machine.
 const batch = 4
 
+// A shrinker holds the smallest failing run so far, best, which fails at the time at.
 type shrinker struct {
 	Options
 	check   Check
@@ -109,6 +115,7 @@ func Shrink(cfg sim.Config, check Check, o Options) Result {
 	if s.failure != "" && len(s.KnownFailure.Witness) > 0 && s.hasBudget() {
 		s.tryWitness()
 	}
+
 	for before := (Size{}); s.failure != "" && before != s.size() && s.hasBudget(); {
 		before = s.size()
 		s.shorten()
@@ -116,7 +123,7 @@ func Shrink(cfg sim.Config, check Check, o Options) Result {
 		minimize(s, clientsOf(s.best.Only), 0, keepClients)
 		s.limitLogs()
 		minimize(s, s.best.Only, 0, func(cfg *sim.Config, left []sim.OperationID) { cfg.Only = left })
-		s.machines()
+		s.removeMachines()
 		if s.size() == before { // these steps need many runs, so they wait until the runs are short
 			s.narrowFaults()
 			s.removeNoise()
@@ -189,6 +196,9 @@ func (s *shrinker) try(candidates ...sim.Config) int {
 // failure slightly.
 const margin = 500 * time.Millisecond
 
+// shortEnough is the length of a run at which shorten stops trying.
+const shortEnough = 100 * time.Millisecond
+
 // shorten ends the run shortly after the failure. If that is not possible, for example because the
 // failure comes after the faults have healed, it shortens the phase with faults step by step.
 func (s *shrinker) shorten() {
@@ -197,16 +207,18 @@ func (s *shrinker) shorten() {
 	if cfg.For < s.best.For && s.try(truncate(cfg)) >= 0 {
 		return
 	}
-	for s.hasBudget() && s.best.For > 100*time.Millisecond {
-		shorter, less := s.best, s.best
-		shorter.For /= 2
-		less.For -= less.For / 4
-		if s.try(truncate(shorter), truncate(less)) < 0 {
+	for s.hasBudget() && s.best.For > shortEnough {
+		half := s.best
+		half.For /= 2
+		threeQuarters := s.best
+		threeQuarters.For -= s.best.For / 4
+		if s.try(truncate(half), truncate(threeQuarters)) < 0 {
 			return
 		}
 	}
 }
 
+// truncate makes the faults of cfg end by cfg.For, and removes those that begin later.
 func truncate(cfg sim.Config) sim.Config {
 	var faults []sim.Fault
 	for _, f := range cfg.Faults {
@@ -230,12 +242,14 @@ func nonNil[T any](list []T) []T {
 // tryWitness tries to keep only the operations that demonstrate the known failure or, failing that,
 // only the clients that performed them.
 func (s *shrinker) tryWitness() {
-	alone, together := s.best, s.best
-	alone.Only = s.KnownFailure.Witness
-	keepClients(&together, clientsOf(s.KnownFailure.Witness))
-	s.try(alone, together)
+	operations := s.best
+	operations.Only = s.KnownFailure.Witness
+	clients := s.best
+	keepClients(&clients, clientsOf(s.KnownFailure.Witness))
+	s.try(operations, clients)
 }
 
+// clientsOf returns the distinct clients of operations, which must be sorted.
 func clientsOf(operations []sim.OperationID) []int {
 	var clients []int
 	for _, id := range operations {
@@ -262,13 +276,14 @@ func (s *shrinker) limitLogs() {
 	var candidates []sim.Config
 	for _, rows := range [batch]int{1, 4, 16, 64} {
 		cfg := s.best
-		cfg.MaxLogRows, cfg.MaxBatchRows = rows, rows
+		cfg.MaxLogRows = rows
+		cfg.MaxBatchRows = rows
 		candidates = append(candidates, cfg)
 	}
 	s.try(candidates...)
 }
 
-func (s *shrinker) machines() {
+func (s *shrinker) removeMachines() {
 	var all []int
 	for machine := range s.best.NodeIDs() {
 		all = append(all, machine)
@@ -285,16 +300,19 @@ func (s *shrinker) narrowFaults() {
 	for i := range s.best.Faults {
 		for s.hasBudget() && s.best.Faults[i].For > time.Millisecond {
 			half := s.best.Faults[i].For / 2
-			first, second := s.best, s.best
-			ownFault(&first, i).For = half
-			late := ownFault(&second, i)
-			late.At, late.For = late.At+half, half
-			if s.try(first, second) < 0 {
+			firstHalf := s.best
+			ownFault(&firstHalf, i).For = half
+			secondHalf := s.best
+			late := ownFault(&secondHalf, i)
+			late.At += half
+			late.For = half
+			if s.try(firstHalf, secondHalf) < 0 {
 				break
 			}
 		}
 		for j := range s.best.Faults[i].Targets() {
-			minimize(s, *s.best.Faults[i].Targets()[j], 1, func(cfg *sim.Config, left []int) { *ownFault(cfg, i).Targets()[j] = left })
+			keep := func(cfg *sim.Config, left []int) { *ownFault(cfg, i).Targets()[j] = left }
+			minimize(s, *s.best.Faults[i].Targets()[j], 1, keep)
 		}
 	}
 }
@@ -308,6 +326,7 @@ func ownFault(cfg *sim.Config, i int) *sim.Fault {
 	return f
 }
 
+// removeNoise tries to simplify one setting after another.
 func (s *shrinker) removeNoise() {
 	for _, simplify := range []func(*sim.Config){
 		func(cfg *sim.Config) { cfg.NoJitter = true },
@@ -339,8 +358,9 @@ func (s *shrinker) reseed() {
 		for ; len(candidates) < batch; try++ {
 			cfg := s.best
 			cfg.NoiseSeed = sim.Rand(s.best.NoiseSeed, "shrink luck", uint64(try))
-			of := uint64(2) << (try % 4)
-			cfg.Only, cfg.Faults = thinOut(cfg.Only, cfg.NoiseSeed, of), thinOut(cfg.Faults, ^cfg.NoiseSeed, of)
+			oneIn := uint64(2) << (try % 4) // 2, 4, 8 or 16
+			cfg.Only = thinOut(cfg.Only, cfg.NoiseSeed, oneIn)
+			cfg.Faults = thinOut(cfg.Faults, ^cfg.NoiseSeed, oneIn)
 			if sizeOf(cfg) != s.size() {
 				candidates = append(candidates, cfg)
 			}
@@ -351,11 +371,11 @@ func (s *shrinker) reseed() {
 	}
 }
 
-// thinOut removes each item with probability 1/of.
-func thinOut[T any](items []T, seed, of uint64) []T {
+// thinOut removes each item with probability 1/oneIn.
+func thinOut[T any](items []T, seed, oneIn uint64) []T {
 	left := []T{}
 	for i, item := range items {
-		if sim.Rand(seed, "shrink thin", uint64(i))%of != 0 {
+		if sim.Rand(seed, "shrink thin", uint64(i))%oneIn != 0 {
 			left = append(left, item)
 		}
 	}
@@ -368,28 +388,28 @@ func thinOut[T any](items []T, seed, of uint64) []T {
 func minimize[T any](s *shrinker, items []T, least int, apply func(cfg *sim.Config, left []T)) {
 	for parts := 1; len(items) > least && s.hasBudget(); {
 		size := (len(items) + parts - 1) / parts
-		taken := false
+		removed := false
 		for from := 0; from < len(items) && size <= len(items)-least && s.hasBudget(); {
 			var candidates []sim.Config
-			var lefts [][]T
+			var remainders [][]T
 			for at := from; at < len(items) && len(candidates) < batch; at += size {
 				left := slices.Concat(items[:at], items[min(at+size, len(items)):])
 				cfg := s.best
 				apply(&cfg, nonNil(left))
 				candidates = append(candidates, cfg)
-				lefts = append(lefts, left)
+				remainders = append(remainders, left)
 			}
 			first := s.try(candidates...)
 			if first < 0 {
 				from += len(candidates) * size
 				continue
 			}
-			items = lefts[first]
-			taken = true
+			items = remainders[first]
+			removed = true
 			from += first * size
 		}
 		if size == 1 {
-			if !taken {
+			if !removed {
 				return
 			}
 			continue // a removal may have made other items unnecessary

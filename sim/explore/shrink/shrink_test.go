@@ -13,10 +13,12 @@ import (
 	"hearsay/sim/invariant"
 )
 
-func cfg() sim.Config {
+// largeRun returns a run with 30 faults and 400 operations.
+func largeRun() sim.Config {
 	c := sim.Config{Seed: 1, Nodes: 8, Regions: 2, For: 20 * time.Second}
 	for i := range uint64(30) {
-		c.Faults = append(c.Faults, sim.Fault{ID: i, Spec: fault.ProcPause{}, At: time.Duration(i) * 500 * time.Millisecond, For: 4 * time.Second, On: []int{0, 1, 2, 3}})
+		at := time.Duration(i) * 500 * time.Millisecond
+		c.Faults = append(c.Faults, sim.Fault{ID: i, Spec: fault.ProcPause{}, At: at, For: 4 * time.Second, On: []int{0, 1, 2, 3}})
 	}
 	for client := range 8 {
 		for ordinal := range uint64(50) {
@@ -26,25 +28,29 @@ func cfg() sim.Config {
 	return c
 }
 
-// needs fails if a run has two faults, three operations of two clients, and a machine.
-func needs(c sim.Config) (string, time.Duration) {
-	fault := func(id uint64, machine int) bool {
-		return slices.ContainsFunc(c.Faults, func(f sim.Fault) bool { return f.ID == id && slices.Contains(f.On, machine) && f.For >= time.Second })
+// failsWithFewParts is a Check that fails if a run has two particular faults, three operations and a machine.
+func failsWithFewParts(c sim.Config) (string, time.Duration) {
+	hasFault := func(id uint64, machine int) bool {
+		return slices.ContainsFunc(c.Faults, func(f sim.Fault) bool {
+			return f.ID == id && slices.Contains(f.On, machine) && f.For >= time.Second
+		})
 	}
-	asks := func(client int, ordinal uint64) bool {
+	hasOperation := func(client int, ordinal uint64) bool {
 		return slices.Contains(c.Only, sim.OperationID{Client: client, Ordinal: ordinal})
 	}
-	if fault(3, 2) && fault(17, 1) && asks(2, 7) && asks(2, 31) && asks(5, 40) && !slices.Contains(c.Absent, 5) && c.For >= 12*time.Second {
-		return "C1", 12 * time.Second
+	faults := hasFault(3, 2) && hasFault(17, 1)
+	operations := hasOperation(2, 7) && hasOperation(2, 31) && hasOperation(5, 40)
+	if faults && operations && !slices.Contains(c.Absent, 5) && c.For >= 12*time.Second {
+		return "Durability", 12 * time.Second
 	}
 	return "", 0
 }
 
 func TestShrink(t *testing.T) {
-	r := shrink.Shrink(cfg(), needs, shrink.Options{Runs: 2000, Jobs: 4})
+	r := shrink.Shrink(largeRun(), failsWithFewParts, shrink.Options{Runs: 2000, Jobs: 4})
 	want := shrink.Size{For: 12*time.Second + 500*time.Millisecond, Faults: 2, Operations: 3, Machines: 1}
-	if r.To != want || r.Failure != "C1" {
-		t.Errorf("shrunk to %+v with failure %q, want %+v and C1", r.To, r.Failure, want)
+	if r.To != want || r.Failure != "Durability" {
+		t.Errorf("shrunk to %+v with failure %q, want %+v and Durability", r.To, r.Failure, want)
 	}
 	for _, f := range r.Config.Faults {
 		if len(f.On) != 1 || f.For >= 2*time.Second {
@@ -52,22 +58,22 @@ func TestShrink(t *testing.T) {
 		}
 	}
 	if !r.Config.NoJitter || r.Config.MaxValue != 1 {
-		t.Error("unnecessary noise is still on")
+		t.Errorf("NoJitter is %t and MaxValue is %d, want no jitter and values of 1 byte", r.Config.NoJitter, r.Config.MaxValue)
 	}
-	if failure, _ := needs(r.Config); failure != "C1" {
-		t.Error("the result does not fail")
+	if failure, _ := failsWithFewParts(r.Config); failure != "Durability" {
+		t.Errorf("the result has the failure %q, want Durability", failure)
 	}
 }
 
 // A fault without machines would affect all of them.
 func TestShrinkLeavesEachFaultItsMachines(t *testing.T) {
-	c := cfg()
+	c := largeRun()
 	c.Faults = []sim.Fault{{Spec: fault.NetDrop{Probability: 0.5}, At: time.Second, For: time.Second, From: []int{0, 1}, To: []int{2, 3}}}
 	r := shrink.Shrink(c, func(c sim.Config) (string, time.Duration) {
 		if len(c.Faults) == 0 {
 			return "", 0
 		}
-		return "C1", 2 * time.Second
+		return "Durability", 2 * time.Second
 	}, shrink.Options{Runs: 2000, Jobs: 1})
 	if f := r.Config.Faults[0]; len(f.From) != 1 || len(f.To) != 1 {
 		t.Errorf("fault %v, want a loss from one machine to another", &f)
@@ -79,16 +85,21 @@ func TestShrinkKnown(t *testing.T) {
 	longest := time.Duration(0)
 	check := func(c sim.Config) (string, time.Duration) {
 		longest = max(longest, c.For)
-		return needs(c)
+		return failsWithFewParts(c)
 	}
-	known := shrink.KnownFailure{Failure: "C1", At: 12 * time.Second, Witness: []sim.OperationID{{Client: 2, Ordinal: 7}, {Client: 2, Ordinal: 31}, {Client: 5, Ordinal: 40}}}
-	blind := shrink.Shrink(cfg(), needs, shrink.Options{Runs: 2000, Jobs: 1})
-	r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known})
+	known := shrink.KnownFailure{
+		Failure: "Durability",
+		At:      12 * time.Second,
+		Witness: []sim.OperationID{{Client: 2, Ordinal: 7}, {Client: 2, Ordinal: 31}, {Client: 5, Ordinal: 40}},
+	}
+	blind := shrink.Shrink(largeRun(), failsWithFewParts, shrink.Options{Runs: 2000, Jobs: 1})
+	r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known})
 	if r.To != blind.To || r.Runs > blind.Runs*2/3 || longest > 13*time.Second {
-		t.Errorf("shrunk to %+v after %d runs of at most %v; want %+v, at most two thirds of %d runs, and 13s", r.To, r.Runs, longest, blind.To, blind.Runs)
+		t.Errorf("shrunk to %+v after %d runs of at most %v; want %+v, at most two thirds of %d runs, and 13s",
+			r.To, r.Runs, longest, blind.To, blind.Runs)
 	}
 	known.At = 5 * time.Second // the known time may be wrong
-	if r := shrink.Shrink(cfg(), needs, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known}); r.To != blind.To {
+	if r := shrink.Shrink(largeRun(), failsWithFewParts, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known}); r.To != blind.To {
 		t.Errorf("with a wrong time: shrunk to %+v, want %+v", r.To, blind.To)
 	}
 }
@@ -98,7 +109,7 @@ func TestShrinkIsDeterministic(t *testing.T) {
 	for _, runs := range []int{50, 300, 2000} {
 		var first string
 		for _, jobs := range []int{1, 3, 8} {
-			r := shrink.Shrink(cfg(), needs, shrink.Options{Runs: runs, Jobs: jobs})
+			r := shrink.Shrink(largeRun(), failsWithFewParts, shrink.Options{Runs: runs, Jobs: jobs})
 			got := fmt.Sprintf("%+v %+v %d", r.To, r.Config.Faults, r.Runs)
 			if first == "" {
 				first = got
@@ -113,37 +124,46 @@ func TestShrinkIsDeterministic(t *testing.T) {
 	}
 }
 
-// If a failure needs many operations with one noise seed but only one with another, shrinking
+// If a failure failsWithFewParts many operations with one noise seed but only one with another, shrinking
 // finds the latter.
 func TestShrinkTriesOtherSeeds(t *testing.T) {
 	check := func(c sim.Config) (string, time.Duration) {
-		if _, ok := slices.BinarySearchFunc(c.Only, sim.OperationID{Client: 3, Ordinal: 7}, sim.OperationID.Compare); ok && (len(c.Only) > 9 || c.NoiseSeed%16 == 5) {
-			return "C1", c.For
+		hasOperation := slices.Contains(c.Only, sim.OperationID{Client: 3, Ordinal: 7})
+		if hasOperation && (len(c.Only) > 9 || c.NoiseSeed%16 == 5) {
+			return "Durability", c.For
 		}
 		return "", 0
 	}
-	r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 2000, Jobs: 1})
-	if r.To.Operations != 1 || r.Config.NoiseSeed%16 != 5 || r.Failure != "C1" {
+	r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1})
+	if r.To.Operations != 1 || r.Config.NoiseSeed%16 != 5 || r.Failure != "Durability" {
 		t.Errorf("shrunk to %+v with noise seed %d, want one operation and another seed", r.To, r.Config.NoiseSeed)
 	}
 }
 
-// A failure that needs a full log needs few operations with a small log. A failure that needs a
+// A failure that failsWithFewParts a full log failsWithFewParts few operations with a small log. A failure that failsWithFewParts a
 // large log keeps it.
 func TestShrinkMakesLogsShort(t *testing.T) {
-	for _, tt := range []struct{ least, operations, logs int }{{1, 2, 1}, {4, 5, 4}, {100, 101, 0}} {
+	for _, tt := range []struct {
+		least            int // the smallest log with which the run fails
+		operations, logs int // what shrinking should leave
+	}{
+		{least: 1, operations: 2, logs: 1},
+		{least: 4, operations: 5, logs: 4},
+		{least: 100, operations: 101, logs: 0},
+	} {
 		check := func(c sim.Config) (string, time.Duration) {
 			rows := 100
 			if c.MaxLogRows > 0 {
 				rows = c.MaxLogRows
 			}
 			if len(c.Only) > rows && rows >= tt.least {
-				return "I1", c.For
+				return "Durability", c.For
 			}
 			return "", 0
 		}
-		if r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 2000, Jobs: 1}); r.To.Operations != tt.operations || r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
-			t.Errorf("needs logs of %d rows: %d operations, logs of %d and batches of %d rows; want %d, %d and 0",
+		r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1})
+		if r.To.Operations != tt.operations || r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
+			t.Errorf("failsWithFewParts logs of %d rows: %d operations, logs of %d and batches of %d rows; want %d, %d and 0",
 				tt.least, r.To.Operations, r.Config.MaxLogRows, r.Config.MaxBatchRows, tt.operations, tt.logs)
 		}
 	}
@@ -153,12 +173,12 @@ func TestShrinkMakesLogsShort(t *testing.T) {
 func TestShrinkKeepsTheFailure(t *testing.T) {
 	check := func(c sim.Config) (string, time.Duration) {
 		if len(c.Faults) < 10 {
-			return "C2", 0
+			return "Convergence", 0
 		}
-		return "C1", 0
+		return "Durability", 0
 	}
-	if r := shrink.Shrink(cfg(), check, shrink.Options{Runs: 500, Jobs: 1}); r.To.Faults != 10 || r.Failure != "C1" {
-		t.Errorf("shrunk to %d faults with %s, want 10 and C1", r.To.Faults, r.Failure)
+	if r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 500, Jobs: 1}); r.To.Faults != 10 || r.Failure != "Durability" {
+		t.Errorf("shrunk to %d faults with %s, want 10 and Durability", r.To.Faults, r.Failure)
 	}
 }
 
