@@ -23,7 +23,8 @@ func (t *tally) addApplication(run *Run) {
 		return
 	}
 	one := ApplicationRun{Seed: run.Seed, Variant: run.Variant, Result: run.Application}
-	switch i := slices.IndexFunc(t.applications, func(a ApplicationRun) bool { return slices.Equal(a.Variant, run.Variant) }); {
+	i := slices.IndexFunc(t.applications, func(a ApplicationRun) bool { return slices.Equal(a.Variant, run.Variant) })
+	switch {
 	case i < 0:
 		t.applications = append(t.applications, one)
 	case t.applications[i].Passed && !one.Passed:

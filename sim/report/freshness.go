@@ -45,8 +45,8 @@ const (
 	maxCurves = 36  // with more pairs than this, the points of each pair are omitted
 )
 
-func (w *analyzedRun) freshness() *Freshness {
-	s := &w.Report.Staleness
+func (r *analyzedRun) freshness() *Freshness {
+	s := &r.Report.Staleness
 	f := &Freshness{Overall: curve(s.Overall()), Pairs: []Curve{}}
 	if len(s.Pairs) <= maxPairs {
 		for i := range s.Pairs {
@@ -67,13 +67,20 @@ func curve(v *consistency.Visibility) Curve {
 		c.Reads += p.Reads
 		fresh = append(fresh, float64(p.Fresh))
 		reads = append(reads, float64(p.Reads))
-		c.Points = append(c.Points, FreshnessPoint{After: seconds(time.Duration(p.After)), Reads: p.Reads, Fresh: p.Fresh,
-			Low: float64(p.Low) / 1e6, High: float64(p.High) / 1e6})
+		c.Points = append(c.Points, FreshnessPoint{
+			After: seconds(time.Duration(p.After)),
+			Reads: p.Reads,
+			Fresh: p.Fresh,
+			Low:   float64(p.Low) / consistency.Million,
+			High:  float64(p.High) / consistency.Million,
+		})
 	}
 	for i, fraction := range isotonic(fresh, reads) {
 		c.Points[i].Fit = fraction
 	}
-	c.P90, c.P99, c.P999 = c.timeToFresh(900), c.timeToFresh(990), c.timeToFresh(999)
+	c.P90 = c.timeToFresh(900)
+	c.P99 = c.timeToFresh(990)
+	c.P999 = c.timeToFresh(999)
 	return c
 }
 
@@ -118,7 +125,7 @@ func (c *Curve) timeToFresh(permille uint64) *float64 {
 		for _, q := range c.Points[i:] {
 			reads += q.Reads
 		}
-		if reads*(1000-permille) < 1000 {
+		if reads*(1000-permille) < 1000 { // the quantile allows less than one stale read
 			return nil
 		}
 		if i == 0 {

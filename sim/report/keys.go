@@ -33,6 +33,9 @@ type KeyEvent struct {
 	InWitness bool    `json:"in_witness,omitempty"`
 }
 
+// kindHeld is the KeyEvent.Kind of an arrival.
+const kindHeld = "held"
+
 const (
 	maxKeys   = 8
 	maxEvents = 1200 // per key
@@ -47,12 +50,36 @@ const (
 
 // keys returns the histories of the keys that are involved in violations, followed by those of the
 // keys with the most writes.
-func (w *analyzedRun) keys() []Key {
-	h := w.History
-	var picked []uint32
-	violated := map[uint32]*consistency.Finding{}
-	witness := map[uint32]bool{}
-	if v := w.Result.Violation; v != nil && v.Missing != nil {
+func (r *analyzedRun) keys() []Key {
+	picked, violated, witness := r.violatedKeys()
+	var busy []uint32
+	for key := range uint32(r.History.Keys()) {
+		if violated[key] == nil {
+			busy = append(busy, key)
+		}
+	}
+	slices.SortStableFunc(busy, func(a, b uint32) int { return cmp.Compare(r.Index.Versions(b), r.Index.Versions(a)) })
+	picked = append(picked, busy[:min(len(busy), maxKeys-len(picked))]...)
+
+	keys := []Key{}
+	for _, key := range picked {
+		history := r.Index.KeyHistory(key)
+		k := Key{Name: r.History.KeyName(key), Versions: r.Index.Versions(key), Events: r.events(&history, witness)}
+		if len(k.Events) > 0 {
+			k.focus(violated[key])
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+// violatedKeys returns the first few keys that are involved in violations, the finding for each of them, and
+// the set of operations that prove those findings.
+func (r *analyzedRun) violatedKeys() (picked []uint32, violated map[uint32]*consistency.Finding, witness map[uint32]bool) {
+	h := r.History
+	violated = map[uint32]*consistency.Finding{}
+	witness = map[uint32]bool{}
+	if v := r.Result.Violation; v != nil && v.Missing != nil {
 		for key := range uint32(h.Keys()) {
 			if h.KeyName(key) == v.Missing.Key.Name {
 				violated[key] = &consistency.Finding{Property: consistency.Property(v.Invariant)}
@@ -60,7 +87,7 @@ func (w *analyzedRun) keys() []Key {
 			}
 		}
 	}
-	for _, f := range w.findings() {
+	for _, f := range r.findings() {
 		if len(f.Witness) == 0 || f.Property == consistency.Availability {
 			continue
 		}
@@ -73,46 +100,33 @@ func (w *analyzedRun) keys() []Key {
 			}
 		}
 	}
-	var busy []uint32
-	for key := range uint32(h.Keys()) {
-		if violated[key] == nil {
-			busy = append(busy, key)
-		}
-	}
-	slices.SortStableFunc(busy, func(a, b uint32) int { return cmp.Compare(w.Index.Versions(b), w.Index.Versions(a)) })
-	picked = append(picked, busy[:min(len(busy), maxKeys-len(picked))]...)
+	return picked, violated, witness
+}
 
-	keys := []Key{}
-	for _, key := range picked {
-		history := w.Index.KeyHistory(key)
-		k := Key{Name: h.KeyName(key), Versions: w.Index.Versions(key), Events: w.events(&history, witness)}
-		if len(k.Events) == 0 {
-			continue
+// focus chooses the period that the report shows first, and keeps only the events around it. violation is nil
+// unless the key is involved in one.
+func (k *Key) focus(violation *consistency.Finding) {
+	k.At = k.Events[len(k.Events)/2].At
+	k.Span = defaultSpan
+	if violation != nil {
+		k.Violates = string(violation.Property)
+		if len(violation.Witness) > 0 {
+			k.showWitness()
+		} else { // the violation ended the run
+			k.At = k.Events[len(k.Events)-1].At
 		}
-		k.At = k.Events[len(k.Events)/2].At
-		k.Span = defaultSpan
-		if f := violated[key]; f != nil {
-			k.Violates = string(f.Property)
-			if len(f.Witness) > 0 {
-				k.showWitness()
-			} else { // the violation ended the run
-				k.At = k.Events[len(k.Events)-1].At
-			}
-		}
-		// Keep only the events around At.
-		middle, _ := slices.BinarySearchFunc(k.Events, k.At, func(e KeyEvent, at float64) int { return cmp.Compare(e.At, at) })
-		from := max(min(middle-maxEvents/2, len(k.Events)-maxEvents), 0)
-		k.Events = k.Events[from:min(from+maxEvents, len(k.Events))]
-		keys = append(keys, k)
 	}
-	return keys
+
+	middle, _ := slices.BinarySearchFunc(k.Events, k.At, func(e KeyEvent, at float64) int { return cmp.Compare(e.At, at) })
+	from := max(min(middle-maxEvents/2, len(k.Events)-maxEvents), 0)
+	k.Events = k.Events[from:min(from+maxEvents, len(k.Events))]
 }
 
 // findings returns the findings of the run in the order in which a reader cares about them: those of
 // failed assertions, those of other assertions, and then all of them.
-func (w *analyzedRun) findings() []*consistency.Finding {
+func (r *analyzedRun) findings() []*consistency.Finding {
 	var failed, others []*consistency.Finding
-	for _, v := range w.Verdicts {
+	for _, v := range r.Verdicts {
 		switch {
 		case v.Finding == nil:
 		case v.Fails():
@@ -121,8 +135,8 @@ func (w *analyzedRun) findings() []*consistency.Finding {
 			others = append(others, v.Finding)
 		}
 	}
-	for i := range w.Report.Findings {
-		others = append(others, &w.Report.Findings[i])
+	for i := range r.Report.Findings {
+		others = append(others, &r.Report.Findings[i])
 	}
 	return append(failed, others...)
 }
@@ -132,7 +146,8 @@ func (k *Key) showWitness() {
 	from, to := math.Inf(1), math.Inf(-1)
 	for _, e := range k.Events {
 		if e.InWitness {
-			from, to = min(from, e.At), max(to, e.Until)
+			from = min(from, e.At)
+			to = max(to, e.Until)
 		}
 	}
 	k.At = (from + to) / 2
@@ -140,16 +155,16 @@ func (k *Key) showWitness() {
 }
 
 // events returns the history of a key in order of time.
-func (w *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32]bool) []KeyEvent {
+func (r *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32]bool) []KeyEvent {
 	var events []KeyEvent
-	nodes := w.History.Nodes()
+	nodes := r.History.Nodes()
 	for i, number := range history.Ops {
-		op := w.History.Op(number)
+		op := r.History.Op(number)
 		e := KeyEvent{
 			Node:      nodes[op.Node],
 			Kind:      op.Kind.String(),
-			At:        w.since(int64(op.Invoked)),
-			Until:     w.since(int64(op.Returned)),
+			At:        r.since(int64(op.Invoked)),
+			Until:     r.since(int64(op.Returned)),
 			Version:   history.Ranks[i],
 			Session:   op.Session,
 			Deleted:   op.Tombstone,
@@ -161,8 +176,15 @@ func (w *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32
 		events = append(events, e)
 	}
 	for _, held := range history.Applied {
-		at := w.since(held.At)
-		events = append(events, KeyEvent{Node: nodes[held.Node], Kind: "held", At: at, Until: at, Version: held.Rank, Session: -1})
+		at := r.since(held.At)
+		events = append(events, KeyEvent{
+			Node:    nodes[held.Node],
+			Kind:    kindHeld,
+			At:      at,
+			Until:   at,
+			Version: held.Rank,
+			Session: consistency.NoSession,
+		})
 	}
 	slices.SortStableFunc(events, func(a, b KeyEvent) int { return cmp.Compare(a.At, b.At) })
 	shown := lanes(events)
@@ -179,7 +201,7 @@ func lanes(events []KeyEvent) (nodes []string) {
 		}
 	}
 	add(func(e KeyEvent) bool { return e.InWitness })
-	add(func(e KeyEvent) bool { return e.Kind != "held" })
+	add(func(e KeyEvent) bool { return e.Kind != kindHeld })
 	add(func(KeyEvent) bool { return true })
 	return nodes
 }

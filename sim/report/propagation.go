@@ -30,12 +30,12 @@ type PropagationLatency struct {
 	Max     float64 `json:"max"`
 }
 
-func (w *analyzedRun) propagation() *Propagation {
-	writes, points := w.Index.PropagationCurve()
+func (r *analyzedRun) propagation() *Propagation {
+	writes, points := r.Index.PropagationCurve()
 	if points == nil {
 		return nil
 	}
-	s := &Propagation{Writes: writes, Nodes: len(w.History.Nodes()), Pairs: []PropagationLatency{}}
+	s := &Propagation{Writes: writes, Nodes: len(r.History.Nodes()), Pairs: []PropagationLatency{}}
 	for _, p := range points {
 		s.Points = append(s.Points, [5]float64{
 			seconds(time.Duration(p.After)),
@@ -45,11 +45,16 @@ func (w *analyzedRun) propagation() *Propagation {
 			float64(p.By[3]),
 		})
 	}
-	if pairs := w.Index.PropagationByRegions(); len(pairs) <= maxPairs {
+	if pairs := r.Index.PropagationByRegions(); len(pairs) <= maxPairs {
 		for _, p := range pairs {
 			s.Pairs = append(s.Pairs, PropagationLatency{
-				From: p.From, To: p.To, Cases: p.Times.Count(), Missing: p.Times.Missing(),
-				P50: quantile(&p.Times, 50_000), P99: quantile(&p.Times, 99_000), Max: quantile(&p.Times, 100_000),
+				From:    p.From,
+				To:      p.To,
+				Cases:   p.Times.Count(),
+				Missing: p.Times.Missing(),
+				P50:     quantile(&p.Times, 500_000),
+				P99:     quantile(&p.Times, 990_000),
+				Max:     quantile(&p.Times, consistency.Million),
 			})
 		}
 	}
@@ -67,37 +72,43 @@ type Latency struct {
 	Times []float64 `json:"times"`
 }
 
-// latencyQuantiles returns the quantiles that a Latency reports, in hundred-thousandths.
-func latencyQuantiles() []int {
-	return []int{0, 25_000, 50_000, 75_000, 90_000, 95_000, 98_000, 99_000, 99_500, 99_800, 99_900, 99_950, 99_980, 99_990, 100_000}
+// latencyQuantiles returns the quantiles that a Latency reports, in millionths.
+func latencyQuantiles() []int64 {
+	return []int64{
+		0, 250_000, 500_000, 750_000, 900_000, 950_000, 980_000, 990_000,
+		995_000, 998_000, 999_000, 999_500, 999_800, 999_900, consistency.Million,
+	}
 }
 
-// quantile returns quantile q of durations, in seconds. q is in hundred-thousandths.
-func quantile(times *consistency.Samples, q int) float64 {
-	return seconds(time.Duration(times.Quantile(10 * int64(q)).Value))
+// quantile returns quantile q of durations, in seconds. q is in millionths.
+func quantile(times *consistency.Samples, q int64) float64 {
+	return seconds(time.Duration(times.Quantile(q).Value))
 }
 
+// maxRegions is the number of regions up to which each has a Latency of its own.
 const maxRegions = 12
 
-func (w *analyzedRun) latencies() []Latency {
+func (r *analyzedRun) latencies() []Latency {
 	nodes := map[string][]uint32{} // by region
-	for node := range uint32(len(w.History.Nodes())) {
-		nodes[w.History.Region(node)] = append(nodes[w.History.Region(node)], node)
+	for node := range uint32(len(r.History.Nodes())) {
+		region := r.History.Region(node)
+		nodes[region] = append(nodes[region], node)
 	}
 	regions := []string{""}
-	if all := w.Result.Config.Topology.Regions; len(all) <= maxRegions {
+	if all := r.Result.Config.Topology.Regions; len(all) <= maxRegions {
 		regions = append(regions, slices.Sorted(slices.Values(all))...)
 	}
+
 	latencies := []Latency{}
 	for kind := consistency.Put; kind <= consistency.List; kind++ {
 		for _, region := range regions {
-			t := w.Index.Within(consistency.Scope{Nodes: nodes[region]}).Latency(kind.String())
-			if t.Count() == 0 {
+			times := r.Index.Within(consistency.Scope{Nodes: nodes[region]}).Latency(kind.String())
+			if times.Count() == 0 {
 				continue
 			}
-			l := Latency{Kind: kind.String(), Region: region, Count: t.Count(), Failed: t.Missing()}
-			for _, s := range latencyQuantiles() {
-				l.Times = append(l.Times, quantile(t, s))
+			l := Latency{Kind: kind.String(), Region: region, Count: times.Count(), Failed: times.Missing()}
+			for _, q := range latencyQuantiles() {
+				l.Times = append(l.Times, quantile(times, q))
 			}
 			latencies = append(latencies, l)
 		}

@@ -55,6 +55,20 @@ type Plot struct {
 // Format is the version of the JSON format.
 const Format = "v2"
 
+// The values of Run.Outcome, followed by those that only Summary.Outcome has.
+const (
+	outcomePassed      = "passed"
+	outcomeSafety      = "safety"
+	outcomeUnpromised  = "unpromised"
+	outcomeLiveness    = "liveness"
+	outcomeCommand     = "command"
+	outcomeExpectation = "expectation"
+	outcomeUnchecked   = "unchecked"
+
+	outcomeMissing  = "missing"
+	outcomeMeasured = "measured"
+)
+
 // A Run is the result of one seed and variant. Times are in seconds since the start of the workload.
 type Run struct {
 	Seed    uint64           `json:"seed"`
@@ -163,6 +177,7 @@ func (v Verdict) isOverTime() bool {
 	return len(v.Measurements) > 0 && !v.Measurements[0].Period.IsZero()
 }
 
+// maxRefusals limits Run.Refusals.
 const maxRefusals = 10
 
 // A Property is the result for one consistency property.
@@ -178,33 +193,42 @@ type Property struct {
 func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 	cfg := run.Result.Config
 	one := &Run{
-		Seed:       cfg.Seed,
-		Variant:    run.Case.Variant,
-		Outcome:    outcome(run),
-		Code:       run.Code(),
-		Violated:   run.Violated(),
-		Message:    run.FailureMessage(),
-		Operations: run.Requests(),
-		Nodes:      cfg.Nodes,
-		Verdicts:   []Verdict{},
-		Properties: []Property{},
-		Transcript: run.Transcript(),
-		Untested:   run.Report.Untested,
-		Units:      run.Case.Units,
+		Seed:         cfg.Seed,
+		Variant:      run.Case.Variant,
+		Outcome:      outcome(run),
+		Code:         run.Code(),
+		Violated:     run.Violated(),
+		Message:      run.FailureMessage(),
+		Operations:   run.Requests(),
+		Nodes:        cfg.Nodes,
+		Verdicts:     []Verdict{},
+		Properties:   []Property{},
+		Transcript:   run.Transcript(),
+		Untested:     run.Report.Untested,
+		Units:        run.Case.Units,
+		Denied:       run.Denied(),
+		Notes:        run.Notes,
+		Measurements: slices.DeleteFunc(run.Overview(), func(m scenario.Measurement) bool { return m.Of == 0 }),
+		Refusals:     run.Report.Refusals[:min(len(run.Report.Refusals), maxRefusals)],
 	}
 	r.Live = run.Live
 	if run.Live {
 		one.Took = seconds(took)
 	} else {
-		one.Digest, one.Simulated, one.Events = run.Result.Digest.String(), seconds(run.Result.At), run.Result.Events
+		one.Digest = run.Result.Digest.String()
+		one.Simulated = seconds(run.Result.At)
+		one.Events = run.Result.Events
 	}
 	if run.Code() == scenario.Coverage {
 		one.Message = "Not checked: " + run.Unchecked()
 	}
 	if run.Application != nil {
+		// The history is large, and a report keeps many runs.
 		one.Application = new(*run.Application)
-		one.Application.History, one.Application.Sessions = nil, nil // they are large, and a report keeps many runs
+		one.Application.History = nil
+		one.Application.Sessions = nil
 	}
+
 	for _, v := range run.Verdicts {
 		one.Verdicts = append(one.Verdicts, verdict(&v))
 	}
@@ -224,9 +248,7 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 	for _, p := range run.Report.Level() {
 		one.Level = append(one.Level, string(p))
 	}
-	one.Denied, one.Notes = run.Denied(), run.Notes
-	one.Measurements = slices.DeleteFunc(run.Overview(), func(m scenario.Measurement) bool { return m.Of == 0 })
-	one.Refusals = run.Report.Refusals[:min(len(run.Report.Refusals), maxRefusals)]
+
 	if r.hasRoomForDetails() || r.isEarlyFailure(one) {
 		one.Details = details(run)
 	}
@@ -256,15 +278,16 @@ func (r *Report) isEarlyFailure(run *Run) bool {
 
 func verdict(v *scenario.Verdict) Verdict {
 	result := Verdict{
-		Text:      v.Assertion.Text,
-		Label:     cmp.Or(v.Assertion.Label, v.Assertion.Text),
-		Metric:    v.Assertion.Metric,
-		Verb:      string(v.Assertion.Verb),
-		Subject:   v.Assertion.Subject,
-		Holds:     v.Holds,
-		Unchecked: v.Unchecked,
-		Message:   v.Message,
-		Note:      v.Note,
+		Text:         v.Assertion.Text,
+		Label:        cmp.Or(v.Assertion.Label, v.Assertion.Text),
+		Metric:       v.Assertion.Metric,
+		Verb:         string(v.Assertion.Verb),
+		Subject:      v.Assertion.Subject,
+		Holds:        v.Holds,
+		Unchecked:    v.Unchecked,
+		Message:      v.Message,
+		Note:         v.Note,
+		Measurements: v.Measurements,
 	}
 	if f := v.Finding; f != nil {
 		result.Checked = f.Checked
@@ -277,7 +300,6 @@ func verdict(v *scenario.Verdict) Verdict {
 			result.Broken += f.Violations
 		}
 	}
-	result.Measurements = v.Measurements
 	return result
 }
 
@@ -298,11 +320,11 @@ func (r *Report) keep(run *Run) {
 		return
 	}
 	r.Omitted++
-	if run.Outcome == "passed" {
+	if run.Outcome == outcomePassed {
 		return
 	}
 	for i, old := range slices.Backward(r.Runs) {
-		if old.Outcome == "passed" {
+		if old.Outcome == outcomePassed {
 			r.Runs = append(slices.Delete(r.Runs, i, i+1), run)
 			return
 		}
@@ -311,19 +333,20 @@ func (r *Report) keep(run *Run) {
 }
 
 func details(run *scenario.Run) Details {
-	w := analyze(run)
+	r := analyze(run)
 	return Details{
-		Timeline:    w.timeline(),
-		Freshness:   w.freshness(),
-		Staleness:   w.staleness(),
-		Propagation: w.propagation(),
-		Latencies:   w.latencies(),
-		Traffic:     w.traffic(),
-		Clocks:      w.clocks(),
-		Keys:        w.keys(),
+		Timeline:    r.timeline(),
+		Freshness:   r.freshness(),
+		Staleness:   r.staleness(),
+		Propagation: r.propagation(),
+		Latencies:   r.latencies(),
+		Traffic:     r.traffic(),
+		Clocks:      r.clocks(),
+		Keys:        r.keys(),
 	}
 }
 
+// An analyzedRun computes the sections of Details.
 type analyzedRun struct {
 	*scenario.Run
 	workloadStart time.Duration
@@ -334,7 +357,7 @@ func analyze(run *scenario.Run) *analyzedRun {
 }
 
 // since converts a time to seconds from the start of the workload.
-func (w *analyzedRun) since(at int64) float64 { return seconds(time.Duration(at) - w.workloadStart) }
+func (r *analyzedRun) since(at int64) float64 { return seconds(time.Duration(at) - r.workloadStart) }
 
 func (d *Details) jsonSize() int {
 	text, err := json.Marshal(d)
@@ -347,24 +370,26 @@ func (d *Details) jsonSize() int {
 func outcome(run *scenario.Run) string {
 	switch run.Code() {
 	case scenario.Passed:
-		return "passed"
+		return outcomePassed
 	case scenario.Liveness:
-		return "liveness"
+		return outcomeLiveness
 	case scenario.Expectation:
 		if run.CommandFailed() {
-			return "command"
+			return outcomeCommand
 		}
-		return "expectation"
+		return outcomeExpectation
 	case scenario.Coverage:
-		return "unchecked"
+		return outcomeUnchecked
 	}
+	// A verdict about a property has a note only if the client lacked a bookmark.
 	guaranteed := func(v scenario.Verdict) bool { return v.Fails() && v.Assertion.Decides() && v.Note == "" }
 	if run.Result.Violation == nil && !slices.ContainsFunc(run.Verdicts, guaranteed) {
-		return "unpromised"
+		return outcomeUnpromised
 	}
-	return "safety"
+	return outcomeSafety
 }
 
+// seconds converts d to seconds, with a precision of one microsecond.
 func seconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e6 }
 
 // JSON returns the report as JSON.

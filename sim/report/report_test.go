@@ -61,7 +61,7 @@ func newReport(name string, runs ...*scenario.Run) *report.Report {
 	return r
 }
 
-// All views have the same numbers as the run.
+// Every section of a report has the same numbers as the run.
 func TestMeasurements(t *testing.T) {
 	r := run(t, 1)
 	made := newReport("small", r)
@@ -83,23 +83,24 @@ func TestMeasurements(t *testing.T) {
 	for _, b := range got.Timeline.Buckets {
 		operations += uint64(b.Outcomes[0] + b.Outcomes[1] + b.Outcomes[2])
 	}
-	reads, fresh := uint64(0), uint64(0)
+	var reads, fresh uint64
 	for _, p := range got.Freshness.Overall.Points {
-		reads, fresh = reads+p.Reads, fresh+p.Fresh
+		reads += p.Reads
+		fresh += p.Fresh
 	}
 	missed := uint64(0)
 	if len(got.Staleness.Missed) > 0 {
 		missed = got.Staleness.Missed[0][1]
 	}
-	byPair, byPurpose, byLink := uint64(0), uint64(0), uint64(0)
+	var byPair, byClass, byRegions uint64
 	for _, p := range got.Freshness.Pairs {
 		byPair += p.Reads
 	}
 	for _, f := range got.Traffic.ByClass {
-		byPurpose += f.Bytes
+		byClass += f.Bytes
 	}
 	for _, f := range got.Traffic.ByRegions {
-		byLink += f.Bytes
+		byRegions += f.Bytes
 	}
 	for _, tt := range []struct {
 		name      string
@@ -109,8 +110,8 @@ func TestMeasurements(t *testing.T) {
 		{"reads by pair", byPair, reads},
 		{"stale reads by age", got.Staleness.Older[0], r.Report.Staleness.Stale},
 		{"stale reads by what they missed", missed, r.Report.Staleness.Stale},
-		{"bytes by purpose", byPurpose, stats.Traffic().Bytes},
-		{"bytes by link", byLink, stats.Traffic().Bytes},
+		{"bytes by class", byClass, stats.Traffic().Bytes},
+		{"bytes by regions", byRegions, stats.Traffic().Bytes},
 		{"nodes with the slowest write at the end", uint64(got.Propagation.Points[len(got.Propagation.Points)-1][4]), 4},
 		{"faults", uint64(len(got.Timeline.Faults)), 1},
 	} {
@@ -146,8 +147,9 @@ func TestMeasurements(t *testing.T) {
 	if want := r.Result.Converged.Seconds(); i < 0 || rows[i][3] != fmt.Sprint(want) {
 		t.Errorf("converged: row %d of %v, want %v", i, rows, want)
 	}
-	if text := made.Summarize().Markdown(); !strings.Contains(text, "**Passed.**") || !strings.Contains(text, "- ✓ All nodes are equal at the end") {
-		t.Errorf("Markdown lacks the verdict: %s", text)
+	markdown := made.Summarize().Markdown()
+	if !strings.Contains(markdown, "**Passed.**") || !strings.Contains(markdown, "- ✓ All nodes are equal at the end") {
+		t.Errorf("Markdown lacks the verdict: %s", markdown)
 	}
 }
 
@@ -157,7 +159,10 @@ func TestAbortedRun(t *testing.T) {
 	result := *r.Result
 	r.Result = &result
 	result.At = 5500 * time.Millisecond
-	result.Config.Faults = append(slices.Clone(result.Config.Faults), sim.Fault{Spec: fault.DiskSlow{By: 51644057}, On: []int{0}, At: 4500 * time.Millisecond, For: time.Second}, sim.Fault{Spec: fault.ProcCrash{}, At: 6 * time.Second, For: time.Second})
+	result.Config.Faults = append(slices.Clone(result.Config.Faults),
+		sim.Fault{Spec: fault.DiskSlow{By: 51644057}, On: []int{0}, At: 4500 * time.Millisecond, For: time.Second},
+		sim.Fault{Spec: fault.ProcCrash{}, At: 6 * time.Second, For: time.Second},
+	)
 	made := newReport("small", r)
 	got := made.Runs[0]
 	var faults []string
@@ -173,7 +178,8 @@ func TestOmittedRunsMayHaveFailed(t *testing.T) {
 	r := run(t, 2)
 	r.Verdicts[1].Holds = false
 	made := newReport("small", slices.Repeat([]*scenario.Run{r}, 1001)...)
-	if text, want := made.Summarize().Markdown(), "**Failed in 1001 of 1001 runs"; !strings.Contains(text, want) || made.OmittedFailed != 1 {
+	const want = "**Failed in 1001 of 1001 runs"
+	if text := made.Summarize().Markdown(); !strings.Contains(text, want) || made.OmittedFailed != 1 {
 		t.Errorf("%d failed runs are omitted, and Markdown is %q; want 1 and %s", made.OmittedFailed, text, want)
 	}
 }
@@ -188,7 +194,8 @@ func TestPage(t *testing.T) {
 	const runs = 1100
 	made := newReport("</script><b>small", append(slices.Repeat([]*scenario.Run{r}, runs-1), &failing)...)
 	if last := made.Runs[len(made.Runs)-1]; last.Outcome != "safety" || last.Timeline == nil || len(made.Runs)+made.Omitted != runs {
-		t.Errorf("%d runs and %d omitted, the last one %s; want %d in total, and the failed one last", len(made.Runs), made.Omitted, last.Outcome, runs)
+		t.Errorf("%d runs and %d omitted, the last one %s; want %d in total, and the failed one last",
+			len(made.Runs), made.Omitted, last.Outcome, runs)
 	}
 	if text, want := made.Summarize().Markdown(), "**Failed in 1 of 1100 runs"; !strings.Contains(text, want) {
 		t.Errorf("Markdown starts with %q, want %s", text[:80], want)
@@ -225,29 +232,19 @@ func TestPage(t *testing.T) {
 func TestReasons(t *testing.T) {
 	text := strings.NewReplacer(`do: net.cut, link: "region:a <-> region:b"`, `do: proc.crash, on: a-1, restart_after: 2s`,
 		"{always: contract}", "{always: read_your_writes}, {measure: availability}").Replace(small)
-	f, err := scenario.Parse([]byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := f.Case(nil, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := c.Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := runScenario(t, text, 1)
 	made := newReport("small", r)
 	got := made.Runs[0]
 	if got.Outcome != "unpromised" || !strings.Contains(got.Verdicts[0].Note, "{token: rw}") {
-		t.Errorf("outcome %s, verdict %+v", got.Outcome, got.Verdicts[0])
+		t.Errorf("outcome %s, verdict %+v; want unpromised, and the advice to use a bookmark", got.Outcome, got.Verdicts[0])
 	}
 	missing := uint64(0)
 	for _, refusal := range got.Refusals {
 		missing += refusal.Count
 	}
-	of := got.Measurements[0]
-	if want := uint64(float64(of.Of)*(1-of.Value) + 0.5); missing != want || want == 0 || got.Refusals[0].Reason != "the node is down" {
+	availability := got.Measurements[0]
+	want := uint64(float64(availability.Of)*(1-availability.Value) + 0.5)
+	if missing != want || want == 0 || got.Refusals[0].Reason != "the node is down" {
 		t.Errorf("%d failed operations have a reason, want %d, mostly that a node is down: %+v", missing, want, got.Refusals)
 	}
 	if text := r.Summary(); !strings.Contains(text, "in a: the node is down\n") {

@@ -14,13 +14,15 @@ type Staleness struct {
 	Missed [][2]uint64 `json:"missed"`
 }
 
-func (w *analyzedRun) staleness() *Staleness {
-	found := &w.Report.Staleness
+func (r *analyzedRun) staleness() *Staleness {
+	found := &r.Report.Staleness
 	s := &Staleness{Reads: found.Reads, Ages: []float64{}, Older: []uint64{}}
-	for age, left := time.Duration(0), found.Stale; left > 0; left = found.Time.Above(int64(age)) {
+	const firstAge = 100 * time.Microsecond // after 0; each later age is an eighth greater
+	age := time.Duration(0)
+	for older := found.Stale; older > 0; older = found.Time.Above(int64(age)) {
 		s.Ages = append(s.Ages, seconds(age))
-		s.Older = append(s.Older, left)
-		age = max(age+age/8, 100*time.Microsecond)
+		s.Older = append(s.Older, older)
+		age = max(age+age/8, firstAge)
 	}
 	for _, writes := range [...]int64{1, 2, 3, 4, 5, 10, 20, 50, 100, 1000} {
 		reads := found.Missed.Above(writes - 1)

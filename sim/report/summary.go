@@ -174,19 +174,14 @@ func (t *tally) add(run *Run) {
 	t.variants[variant].add(run)
 	t.units = run.Units
 	t.runs++
-	if t.runs == 1 || run.Digest == "" {
-		t.digest = run.Digest
-	} else {
-		h := fnv.New64a()
-		fmt.Fprint(h, t.digest, run.Digest)
-		t.digest = fmt.Sprintf("%016x", h.Sum64())
-	}
+	t.addDigest(run.Digest)
 	if run.Code != scenario.Passed {
 		t.failed++
-		if t.worst == nil || run.Code < t.worst.Code || (run.Outcome == "safety" && t.worst.Outcome != "safety") {
+		if t.worst == nil || isMoreSevere(run, t.worst) {
 			t.worst = run
 		}
 	}
+
 	for _, m := range run.Measurements {
 		t.others.add(m.Description, m, variant, t.runs)
 	}
@@ -202,6 +197,7 @@ func (t *tally) add(run *Run) {
 		}
 		t.checks[i].add(&v, run)
 	}
+
 	t.addApplication(run)
 	for _, note := range run.Notes {
 		t.note(note)
@@ -209,6 +205,22 @@ func (t *tally) add(run *Run) {
 	if len(run.Denied) > 0 {
 		t.denied = cmp.Or(t.denied, run.Denied[0])
 	}
+}
+
+// addDigest combines the digest of the latest run with those of the earlier ones. Real nodes have no digest.
+func (t *tally) addDigest(digest string) {
+	if t.runs == 1 || digest == "" {
+		t.digest = digest
+		return
+	}
+	h := fnv.New64a()
+	fmt.Fprint(h, t.digest, digest)
+	t.digest = fmt.Sprintf("%016x", h.Sum64())
+}
+
+// isMoreSevere compares two failed runs. A violated guarantee outweighs other failures with the same code.
+func isMoreSevere(a, b *Run) bool {
+	return a.Code < b.Code || (a.Outcome == outcomeSafety && b.Outcome != outcomeSafety)
 }
 
 func (v *Variant) add(run *Run) {
@@ -245,15 +257,27 @@ func (t *tally) note(text string) {
 func (r *Report) Summarize() *Summary {
 	t := &r.tally
 	s := &Summary{
-		Name: r.Name, Question: r.Question, Runs: t.runs, Failed: t.failed, Digest: t.digest, Variants: t.variants, Notes: t.notes,
-		Metrics: t.metrics.estimates(t.variants), Others: t.others.estimates(t.variants), Checks: []Check{}, Applications: t.applications,
-		OverTime: t.overTime.estimates(t.variants), Units: t.units,
+		Name:         r.Name,
+		Question:     r.Question,
+		Runs:         t.runs,
+		Failed:       t.failed,
+		Digest:       t.digest,
+		Variants:     t.variants,
+		Metrics:      t.metrics.estimates(t.variants),
+		Others:       t.others.estimates(t.variants),
+		OverTime:     t.overTime.estimates(t.variants),
+		Units:        t.units,
+		Checks:       []Check{},
+		Notes:        t.notes,
+		Applications: t.applications,
 	}
 	measures := len(s.Metrics) > 0 || len(s.OverTime) > 0
 	if t.denied != "" && r.Scenario != "" { // among random faults, refused ones are normal
 		s.Notes = slices.Concat(t.notes, []string{"not every fault took place, and --verbose lists which; the first was " + t.denied})
 	}
-	asserts, missing := false, false
+
+	asserts := false // whether there is an assertion other than the contract
+	missing := false
 	for _, c := range t.checks {
 		check := c.result()
 		check.Missing = c.first.Verb == string(scenario.Sometimes) && check.Status != Holds && !r.SomeSeeds
@@ -263,20 +287,25 @@ func (r *Report) Summarize() *Summary {
 	}
 	switch {
 	case t.worst != nil:
-		s.Outcome, s.Code, s.Failure = t.worst.Outcome, t.worst.Code, newFailedRun(t.worst)
+		s.Outcome = t.worst.Outcome
+		s.Code = t.worst.Code
+		s.Failure = newFailedRun(t.worst)
 	case missing:
-		s.Outcome = "missing"
+		s.Outcome = outcomeMissing
 		s.Code = scenario.Coverage
 	case !asserts && (measures || len(s.Checks) == 0):
-		s.Outcome = "measured"
+		s.Outcome = outcomeMeasured
 	default:
-		s.Outcome = "passed"
+		s.Outcome = outcomePassed
 	}
+
 	s.Others = slices.DeleteFunc(s.Others, func(m Metric) bool { return t.metrics.byKey[m.key()] != nil })
 	if !asserts && !measures {
-		s.Metrics, s.Others = s.Others, nil
+		s.Metrics = s.Others
+		s.Others = nil
 	}
-	s.Verdict, s.Basis = s.verdict(), s.basis(r.Scenario != "")
+	s.Verdict = s.verdict()
+	s.Basis = s.basis(r.Scenario != "")
 	r.Summary = s
 	return s
 }
@@ -297,26 +326,26 @@ func newFailedRun(run *Run) *FailedRun {
 }
 
 func (s *Summary) verdict() string {
-	some := fmt.Sprintf(" in %d of %d runs", s.Failed, s.Runs)
-	all := fmt.Sprintf(" in %d runs", s.Runs)
-	if s.Runs == 1 {
-		some, all = "", ""
+	var some, all string
+	if s.Runs != 1 {
+		some = fmt.Sprintf(" in %d of %d runs", s.Failed, s.Runs)
+		all = fmt.Sprintf(" in %d runs", s.Runs)
 	}
 	switch s.Outcome {
-	case "measured":
+	case outcomeMeasured:
 		return "Measured" + all + "."
-	case "passed":
+	case outcomePassed:
 		return "Passed" + all + "."
-	case "missing":
+	case outcomeMissing:
 		return "Failed: something that the scenario expects did not happen" + all + "."
-	case "unchecked":
+	case outcomeUnchecked:
 		return "Not checked" + some + ": not everything that the scenario asserts was examined."
 	}
 	reasons := map[string]string{
-		"liveness":    "the nodes did not converge in time",
-		"unpromised":  "an assertion needs more than hearsay guarantees",
-		"command":     "the application's command did not succeed",
-		"expectation": "a metric is out of range",
+		outcomeLiveness:    "the nodes did not converge in time",
+		outcomeUnpromised:  "an assertion needs more than hearsay guarantees",
+		outcomeCommand:     "the application's command did not succeed",
+		outcomeExpectation: "a metric is out of range",
 	}
 	return "Failed" + some + ": " + cmp.Or(reasons[s.Outcome], "a guarantee or an assertion was violated") + "."
 }
@@ -379,9 +408,9 @@ func (t *metricTallies) estimates(variants []Variant) []Metric {
 			e := one.samples[i].estimate(m.Unit)
 			if e != nil {
 				e.Limits = one.limits[i]
-			}
-			if e != nil && e.Seeds < v.Runs {
-				e.Text += fmt.Sprintf(" (%d of %d seeds)", e.Seeds, v.Runs)
+				if e.Seeds < v.Runs {
+					e.Text += fmt.Sprintf(" (%d of %d seeds)", e.Seeds, v.Runs)
+				}
 			}
 			m.Estimates = append(m.Estimates, e)
 		}
@@ -429,7 +458,8 @@ func (s sample) estimate(unit string) *Estimate {
 	var margin *float64
 	if freedom := float64(s.n - 1); freedom > 0 && !s.censored {
 		// |T| exceeds t with probability I_x(ν/2, 1/2), where x = ν/(ν+t²).
-		x := mathext.InvRegIncBeta(freedom/2, 0.5, 0.05)
+		const alpha = 0.05 // for a 95 % interval
+		x := mathext.InvRegIncBeta(freedom/2, 0.5, alpha)
 		t := math.Sqrt(freedom * (1 - x) / x)
 		margin = new(t * math.Sqrt(s.squares/freedom/float64(s.n)))
 		e.Interval = newInterval(s.mean, *margin, unit)
@@ -456,8 +486,8 @@ type checkTally struct {
 
 func (c *checkTally) add(v *Verdict, run *Run) {
 	c.runs++
-	c.cases = c.cases + v.Checked
-	c.violations = c.violations + v.Broken
+	c.cases += v.Checked
+	c.violations += v.Broken
 	c.firstViolation = cmp.Or(c.firstViolation, v.First)
 	variant := run.Variant.String()
 	if !slices.Contains(c.variants, variant) {

@@ -52,9 +52,15 @@ func TestFormatEstimate(t *testing.T) {
 		mean, margin float64
 		unit, want   string
 	}{
-		{0.03412, 0.00196, "s", "34.1 ± 2.0 ms"}, {7.0799, 0.5, "s", "7.08 ± 0.50 s"}, {0, 0, "s", "0 ± 0 ms"},
-		{1676.2, 31, "B", "1.68 ± 0.03 kB"}, {9, 0, "", "9 ± 0"}, {1234.5, 7, "", "1234 ± 7"},
-		{1, 0, "share", "100 ± 0 %"}, {0.99996, 0.00002, "share", "99.9960 ± 0.0020 %"}, {0.00001, 0, "share", "0.0010 ± 0.0000 %"},
+		{0.03412, 0.00196, "s", "34.1 ± 2.0 ms"},
+		{7.0799, 0.5, "s", "7.08 ± 0.50 s"},
+		{0, 0, "s", "0 ± 0 ms"},
+		{1676.2, 31, "B", "1.68 ± 0.03 kB"},
+		{9, 0, "", "9 ± 0"},
+		{1234.5, 7, "", "1234 ± 7"},
+		{1, 0, "share", "100 ± 0 %"},
+		{0.99996, 0.00002, "share", "99.9960 ± 0.0020 %"},
+		{0.00001, 0, "share", "0.0010 ± 0.0000 %"},
 	} {
 		if got := formatEstimate(tt.mean, &tt.margin, tt.unit); got != tt.want {
 			t.Errorf("%v ± %v %s is %q, want %q", tt.mean, tt.margin, tt.unit, got, tt.want)
@@ -69,16 +75,19 @@ func TestSummaryText(t *testing.T) {
 			run := &Run{Seed: uint64(seed), Variant: scenario.Variant{{Name: "loss", Value: loss}}, Outcome: "passed"}
 			m := scenario.Measurement{Value: value, Unit: "s", Of: 1}
 			if loss == "5%" {
-				m.Value, m.Of = 10*value, uint64(seed) // the first seed has nothing to measure
+				m.Value = 10 * value
+				m.Of = uint64(seed) // the first seed has nothing to measure
 			}
-			measure := Verdict{Verb: "measure", Metric: "Time until a write is on every node", Holds: true, Measurements: []scenario.Measurement{m}}
+			measure := Verdict{Verb: "measure", Metric: "Time until a write is on every node", Holds: true}
+			measure.Measurements = []scenario.Measurement{m}
 			expect := measure // of the same metric, which must not count twice
 			expect.Verb = "expect"
 			expect.Text = "e"
 			expect.Label = "Time: at most 130ms"
 			expect.Holds = m.Value < 0.13
 			expect.Message = "140ms"
-			if run.Verdicts = []Verdict{measure, expect}; !expect.Holds {
+			run.Verdicts = []Verdict{measure, expect}
+			if !expect.Holds {
 				run.Outcome = "expectation"
 				run.Code = scenario.Expectation
 			}
@@ -103,12 +112,14 @@ func TestSummaryText(t *testing.T) {
 func TestWideTable(t *testing.T) {
 	rows := [][]string{{"loss"}, {"5%"}}
 	for range 12 {
-		rows[0], rows[1] = append(rows[0], "A long name of a metric"), append(rows[1], "value")
+		rows[0] = append(rows[0], "A long name of a metric")
+		rows[1] = append(rows[1], "value")
 	}
 	values := 0
 	for _, table := range fit(rows, 1) {
 		last := table[len(table)-1]
-		if values += strings.Count(last, "value"); width(table[len(table)-2]) > lineWidth || !strings.HasPrefix(last, "5% ") {
+		values += strings.Count(last, "value")
+		if width(table[len(table)-2]) > lineWidth || !strings.HasPrefix(last, "5% ") {
 			t.Errorf("want the variant and at most %d columns:\n%s", lineWidth, strings.Join(table, "\n"))
 		}
 	}

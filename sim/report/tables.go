@@ -5,6 +5,8 @@ import (
 	"encoding/csv"
 	"fmt"
 	"regexp"
+
+	"hearsay/sim/consistency"
 )
 
 // A Table is one aspect of a report in tabular form. Except in the summary, each row starts with
@@ -29,7 +31,8 @@ func (t *Table) CSV() []byte {
 	for i, row := range t.Rows {
 		for _, cell := range row {
 			if !plainNumber.MatchString(cell) {
-				cell = formulaStart.ReplaceAllString(control.ReplaceAllString(cell, " "), "$1'$2")
+				cell = control.ReplaceAllString(cell, " ")
+				cell = formulaStart.ReplaceAllString(cell, "$1'$2")
 			}
 			rows[i] = append(rows[i], cell)
 		}
@@ -62,6 +65,7 @@ func (r *Report) Tables() []*Table {
 	propagation := newTable("propagation", "from", "to", "cases", "p50", "p99", "max", "missing")
 	latency := newTable("latency", "operation", "region", "share", "time")
 	traffic := newTable("traffic", "class", "from", "to", "messages", "bytes")
+
 	for _, run := range r.Runs {
 		for _, m := range run.Measurements {
 			measurements.add(run, m.Name, m.Value, m.Unit, m.Of, m.Missing, m.Censored)
@@ -69,8 +73,8 @@ func (r *Report) Tables() []*Table {
 		for _, p := range run.Properties {
 			properties.add(run, p.Name, p.Violations, p.Checked)
 		}
-		for _, r := range run.Refusals {
-			refusals.add(run, r.Kind, r.Region, r.Reason, r.Count)
+		for _, refusal := range run.Refusals {
+			refusals.add(run, refusal.Kind, refusal.Region, refusal.Reason, refusal.Count)
 		}
 		if run.Timeline == nil {
 			continue // this run has no details
@@ -87,7 +91,7 @@ func (r *Report) Tables() []*Table {
 		}
 		for _, l := range run.Latencies {
 			for i, share := range latencyQuantiles() {
-				latency.add(run, l.Kind, l.Region, float64(share)/100_000, l.Times[i])
+				latency.add(run, l.Kind, l.Region, float64(share)/consistency.Million, l.Times[i])
 			}
 		}
 		if run.Traffic == nil {

@@ -29,11 +29,15 @@ func (s *Summary) String() string {
 		}
 		paragraphs = append(paragraphs, v.Transcript)
 	}
-	if rows := s.table(); len(s.Variants) == 1 && rows != nil {
-		paragraphs = append(paragraphs, align(rows[1:]), []string{s.Basis})
-	} else if rows != nil {
-		paragraphs = append(append(paragraphs, fit(rows, len(s.Variants[0].Settings))...), []string{s.Basis})
+	if rows := s.table(); rows != nil {
+		if len(s.Variants) == 1 {
+			paragraphs = append(paragraphs, align(rows[1:]))
+		} else {
+			paragraphs = append(paragraphs, fit(rows, len(s.Variants[0].Settings))...)
+		}
+		paragraphs = append(paragraphs, []string{s.Basis})
 	}
+
 	var checks []string
 	for _, c := range s.Checks {
 		checks = append(checks, c.Status.sign()+" "+c.line())
@@ -188,7 +192,7 @@ func (s *Summary) Table(metrics []Metric) *Table {
 			if e == nil {
 				continue
 			}
-			low, high := "", ""
+			var low, high string
 			if e.Interval != nil {
 				low, high = number(e.Interval.Low), number(e.Interval.High)
 			}
@@ -227,23 +231,26 @@ func fit(rows [][]string, keys int) (tables [][]string) {
 		}
 		widths = append(widths, widest)
 	}
+
 	for next := keys; next < len(columns); {
 		var picked []int
-		used, height := 0, 0
+		var used, height int
 		for i := range columns {
 			if i > next && used+widths[i] > lineWidth {
 				break
 			}
 			if i < keys || i >= next {
 				picked = append(picked, i)
-				used = used + widths[i] + columnGap
+				used += widths[i] + columnGap
 				height = max(height, len(columns[i]))
 			}
 		}
 		next = picked[len(picked)-1] + 1
+
 		table := make([][]string, height+len(rows))
 		for _, i := range picked {
-			cells := slices.Concat(make([]string, height-len(columns[i])), columns[i], []string{strings.Repeat("-", widths[i])})
+			padding := make([]string, height-len(columns[i])) // aligns the last lines of the headers
+			cells := slices.Concat(padding, columns[i], []string{strings.Repeat("-", widths[i])})
 			for _, row := range rows[1:] {
 				cells = append(cells, row[i])
 			}
@@ -292,7 +299,7 @@ func wrap(text string, limit int) (lines []string) {
 }
 
 // Scale returns the unit in which a value of the given unit reads best, such as "ms" for 0.03 s, and
-// the factor that converts to it.
+// the factor that converts to it. The thresholds are the values that round to 1000 with three digits.
 func Scale(value float64, unit string) (name string, factor float64) {
 	switch {
 	case unit == "share":
@@ -313,16 +320,19 @@ func Scale(value float64, unit string) (name string, factor float64) {
 func formatEstimate(mean float64, margin *float64, unit string) string {
 	name, factor := Scale(mean, unit)
 	scaled := mean * factor
+	const maxDecimals = 4
+	magnitude := func(v float64) int { return int(math.Floor(math.Log10(v))) }
 	decimals := 0
 	if scaled > 0 {
-		decimals = min(max(2-int(math.Floor(math.Log10(scaled))), 0), 4)
+		decimals = min(max(2-magnitude(scaled), 0), maxDecimals)
 	}
 	if unit == "share" && scaled > 99 && scaled < 100 {
-		decimals = min(1-int(math.Floor(math.Log10(100-scaled))), 4)
+		decimals = min(1-magnitude(100-scaled), maxDecimals)
 	}
 	if exact := margin == nil || *margin == 0; exact && scaled == math.Trunc(scaled) {
 		decimals = 0
 	}
+
 	number := func(v float64) string { return strconv.FormatFloat(v*factor, 'f', decimals, 64) }
 	text := strings.TrimSpace(number(mean) + " " + name)
 	if margin == nil {

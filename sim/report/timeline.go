@@ -61,64 +61,73 @@ type Bucket struct {
 }
 
 const (
+	minBuckets   = 10
 	maxBuckets   = 100
+	perBucket    = 60 // operations that a bucket should have, so that its quantiles are meaningful
 	maxTimelines = 20 // regions that get a timeline of their own
 	dotColumns   = 300
 	dotsInEach   = 6 // dots per column, for each kind and outcome
 )
 
-func (w *analyzedRun) timeline() *Timeline {
-	h := w.History
-	healed := w.Result.Config.For
-	span := max(min(healed, w.Result.At)-w.workloadStart, time.Millisecond)
-	buckets := min(max(h.Len()/60, 10), maxBuckets) // aim for at least 60 operations in each bucket, so that quantiles are meaningful
+func (r *analyzedRun) timeline() *Timeline {
+	h := r.History
+	healed := r.Result.Config.For
+	span := max(min(healed, r.Result.At)-r.workloadStart, time.Millisecond)
+	buckets := min(max(h.Len()/perBucket, minBuckets), maxBuckets)
 	t := &Timeline{
-		To:     w.since(int64(w.Result.At)),
-		Healed: w.since(int64(healed)),
-		Faults: w.faults(),
+		To:     r.since(int64(r.Result.At)),
+		Healed: r.since(int64(healed)),
+		Faults: r.faults(),
 		Width:  seconds(span) / float64(buckets),
 	}
+
 	// place divides the span into n equal parts, and returns the part that contains at.
 	place := func(at time.Duration, n int) int {
-		return int(min(max(at-w.workloadStart, 0), span-1) * time.Duration(n) / span)
+		return int(min(max(at-r.workloadStart, 0), span-1) * time.Duration(n) / span)
 	}
 	bucketOf := func(at time.Duration) int { return place(at, buckets) }
-	samples := slices.DeleteFunc(slices.Clone(w.Samples), func(s scenario.Sample) bool {
-		return s.At < w.workloadStart || s.At >= w.workloadStart+span
+	samples := slices.DeleteFunc(slices.Clone(r.Samples), func(s scenario.Sample) bool {
+		return s.At < r.workloadStart || s.At >= r.workloadStart+span
 	})
-	t.Buckets = w.buckets(buckets, bucketOf, samples, "")
-	if regions := w.Result.Config.Topology.Regions; len(regions) > 1 {
+	t.Buckets = r.buckets(buckets, bucketOf, samples, "")
+	if regions := r.Result.Config.Topology.Regions; len(regions) > 1 {
 		for _, name := range regions[:min(len(regions), maxTimelines)] {
-			t.Regions = append(t.Regions, RegionTimeline{Name: name, Buckets: w.buckets(buckets, bucketOf, samples, name)})
+			t.Regions = append(t.Regions, RegionTimeline{Name: name, Buckets: r.buckets(buckets, bucketOf, samples, name)})
 		}
 		t.OmittedRegions = len(regions) - len(t.Regions)
 	}
+	t.Dots = r.allDots(func(at time.Duration) int { return place(at, dotColumns) })
+	return t
+}
+
+// allDots returns Timeline.Dots. columnOf maps a time to one of dotColumns columns.
+func (r *analyzedRun) allDots(columnOf func(time.Duration) int) (dots [][4]float64) {
 	type class struct {
 		kind    consistency.Kind
 		outcome consistency.Outcome
 		column  int
 	}
-	dots := map[class][]uint32{}
-	for i := range uint32(h.Len()) {
-		op := h.Op(i)
-		c := class{kind: op.Kind, outcome: op.Outcome, column: place(op.Invoked, dotColumns)}
-		dots[c] = append(dots[c], i)
+	ops := map[class][]uint32{}
+	for i := range uint32(r.History.Len()) {
+		op := r.History.Op(i)
+		c := class{kind: op.Kind, outcome: op.Outcome, column: columnOf(op.Invoked)}
+		ops[c] = append(ops[c], i)
 	}
 	for kind := consistency.Put; kind <= consistency.List; kind++ {
 		for outcome := consistency.OK; outcome <= consistency.Info; outcome++ {
 			for column := range dotColumns {
-				t.Dots = append(t.Dots, w.dots(dots[class{kind: kind, outcome: outcome, column: column}])...)
+				dots = append(dots, r.dots(ops[class{kind: kind, outcome: outcome, column: column}])...)
 			}
 		}
 	}
-	return t
+	return dots
 }
 
 // buckets distributes the operations and samples of a region over n buckets, or those of all regions
 // if region is empty.
-func (w *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples []scenario.Sample, region string) []Bucket {
-	h := w.History
-	topology := w.Result.Config.Topology
+func (r *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples []scenario.Sample, region string) []Bucket {
+	h := r.History
+	topology := r.Result.Config.Topology
 	buckets := make([]Bucket, n)
 	writes := make([]consistency.Samples, n)
 	for i := range uint32(h.Len()) {
@@ -128,7 +137,7 @@ func (w *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples [
 		}
 		b := bucketOf(op.Invoked - op.Queued)
 		buckets[b].Outcomes[op.Outcome]++
-		if w.Index.IsStale(i) {
+		if r.Index.IsStale(i) {
 			buckets[b].Stale++
 		}
 		if op.Outcome == consistency.OK && op.Kind.IsWrite() {
@@ -138,10 +147,12 @@ func (w *analyzedRun) buckets(n int, bucketOf func(time.Duration) int, samples [
 	for b := range buckets {
 		buckets[b].Writes = quantiles(&writes[b])
 	}
+
 	for _, sample := range samples {
 		var up []time.Duration
 		for machine, lag := range sample.ResolvedLag {
-			if lag != 0 && (region == "" || topology.Regions[topology.Home[machine]] == region) { // the lag is 0 while a node is down
+			inRegion := region == "" || topology.Regions[topology.Home[machine]] == region
+			if lag != 0 && inRegion { // the lag is 0 while a node is down
 				up = append(up, lag)
 			}
 		}
@@ -164,15 +175,18 @@ func (b *Bucket) addLag(up []time.Duration) {
 }
 
 // dots returns the fastest and the slowest of ops, and a few in between.
-func (w *analyzedRun) dots(ops []uint32) [][4]float64 {
-	took := func(i uint32) time.Duration { op := w.History.Op(i); return op.Returned - op.Invoked }
+func (r *analyzedRun) dots(ops []uint32) [][4]float64 {
+	took := func(i uint32) time.Duration {
+		op := r.History.Op(i)
+		return op.Returned - op.Invoked
+	}
 	slices.SortFunc(ops, func(i, j uint32) int { return cmp.Compare(took(i), took(j)) })
 	n := min(len(ops), dotsInEach)
 	var dots [][4]float64
 	for k := range n {
-		op := w.History.Op(ops[k*(len(ops)-1)/max(n-1, 1)])
+		op := r.History.Op(ops[k*(len(ops)-1)/max(n-1, 1)])
 		dots = append(dots, [4]float64{
-			w.since(int64(op.Invoked)),
+			r.since(int64(op.Invoked)),
 			seconds(op.Returned - op.Invoked),
 			float64(op.Kind),
 			float64(op.Outcome),
@@ -181,21 +195,23 @@ func (w *analyzedRun) dots(ops []uint32) [][4]float64 {
 	return dots
 }
 
-func quantiles(times *consistency.Samples) (q [4]*float64) {
+// quantiles returns Bucket.Writes for the given latencies.
+func quantiles(times *consistency.Samples) (all [4]*float64) {
 	if times.Count() == 0 {
-		return q
+		return all
 	}
-	for i, permille := range [...]int{500, 950, 990, 1000} {
-		q[i] = new(quantile(times, 100*permille))
+	for i, q := range [...]int64{500_000, 950_000, 990_000, consistency.Million} {
+		all[i] = new(quantile(times, q))
 	}
-	return q
+	return all
 }
 
-func (w *analyzedRun) faults() []Fault {
+// faults describes the faults that took place.
+func (r *analyzedRun) faults() []Fault {
 	faults := []Fault{}
-	for rest := w.Result.Config.Faults; len(rest) > 0; rest = rest[1:] {
+	for rest := r.Result.Config.Faults; len(rest) > 0; rest = rest[1:] {
 		f := rest[0]
-		if f.At >= w.Result.At || w.Result.Skipped(f) {
+		if f.At >= r.Result.At || r.Result.Skipped(f) {
 			continue
 		}
 		// A scenario expands "A <-> B" into a fault for each direction. List the two as one.
@@ -208,24 +224,25 @@ func (w *analyzedRun) faults() []Fault {
 				f.Spec = fault.NetPartition{}
 			}
 		}
-		named := fault.Fault{On: w.describeNodes(f.On), From: w.describeNodes(f.From), To: w.describeNodes(f.To), By: w.describeNodes(f.By)}
+		named := fault.Fault{On: r.describeNodes(f.On), From: r.describeNodes(f.From), To: r.describeNodes(f.To), By: r.describeNodes(f.By)}
 		for _, group := range f.Groups {
-			named.Groups = append(named.Groups, w.describeNodes(group))
+			named.Groups = append(named.Groups, r.describeNodes(group))
 		}
 		what := strings.Join(append(fault.Args(f.Spec), named.Where()), " ")
-		faults = append(faults, Fault{Kind: f.Spec.Kind().Name, From: w.since(int64(f.At)), To: w.since(int64(f.At + f.For)), What: what})
+		faults = append(faults, Fault{Kind: f.Spec.Kind().Name, From: r.since(int64(f.At)), To: r.since(int64(f.At + f.For)), What: what})
 	}
 	return faults
 }
 
 // isReverse reports whether g is the same fault as f, but in the opposite direction.
 func isReverse(f, g sim.Fault) bool {
-	return len(f.From) > 0 && f.Spec == g.Spec && f.At == g.At && f.For == g.For && slices.Equal(f.From, g.To) && slices.Equal(f.To, g.From)
+	same := f.Spec == g.Spec && f.At == g.At && f.For == g.For
+	return same && len(f.From) > 0 && slices.Equal(f.From, g.To) && slices.Equal(f.To, g.From)
 }
 
 // describeNodes names machines, or whole regions.
-func (w *analyzedRun) describeNodes(machines []int) []string {
-	cfg := &w.Result.Config
+func (r *analyzedRun) describeNodes(machines []int) []string {
+	cfg := &r.Result.Config
 	if len(machines) == cfg.Nodes {
 		return []string{"all nodes"}
 	}
@@ -238,7 +255,7 @@ func (w *analyzedRun) describeNodes(machines []int) []string {
 			continue
 		}
 		for _, m := range here {
-			names = append(names, w.History.Nodes()[m])
+			names = append(names, r.History.Nodes()[m])
 		}
 	}
 	const most = 4

@@ -10,18 +10,21 @@ import (
 
 // While b can receive but not send, a misses the writes of b, and b misses nothing.
 func TestTimelineSeparatesRegions(t *testing.T) {
-	timeline := timelineOf(t, strings.NewReplacer("region:a <-> region:b", "b -> a", ", roam: {every: 1s}", "", "count: 5", "count: 50").Replace(small))
+	oneWay := strings.NewReplacer("region:a <-> region:b", "b -> a", ", roam: {every: 1s}", "", "count: 5", "count: 50")
+	timeline := timelineOf(t, oneWay.Replace(small))
 	if len(timeline.Regions) != 2 || len(timeline.Faults) != 1 || timeline.Faults[0].What != "from b to a" {
 		t.Fatalf("%d regions and the faults %v, want 2 regions and one fault from b to a", len(timeline.Regions), timeline.Faults)
 	}
 	var staleInA, staleInB int
 	for i, all := range timeline.Buckets {
 		a, b := timeline.Regions[0].Buckets[i], timeline.Regions[1].Buckets[i]
-		if a.Stale+b.Stale != all.Stale || a.Outcomes[0]+b.Outcomes[0] != all.Outcomes[0] || max(*a.ResolvedLag[1], *b.ResolvedLag[1]) != *all.ResolvedLag[1] {
+		countsAddUp := a.Stale+b.Stale == all.Stale && a.Outcomes[0]+b.Outcomes[0] == all.Outcomes[0]
+		if !countsAddUp || max(*a.ResolvedLag[1], *b.ResolvedLag[1]) != *all.ResolvedLag[1] {
 			t.Errorf("bucket %d: %+v and %+v do not add up to %+v", i, a, b, all)
 		}
 		if at := float64(i) * timeline.Width; at >= 1 && at < 3 {
-			staleInA, staleInB = staleInA+a.Stale, staleInB+b.Stale
+			staleInA += a.Stale
+			staleInB += b.Stale
 		}
 	}
 	if staleInA <= staleInB {

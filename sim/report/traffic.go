@@ -24,12 +24,12 @@ type Flow struct {
 	Bytes    uint64 `json:"bytes"`
 }
 
-func (w *analyzedRun) traffic() *Traffic {
-	if w.Live { // the traffic of real nodes is not recorded
+func (r *analyzedRun) traffic() *Traffic {
+	if r.Live { // the traffic of real nodes is not recorded
 		return nil
 	}
-	s := &w.Result.Stats
-	regions := w.Result.Config.Topology.Regions
+	s := &r.Result.Stats
+	regions := r.Result.Config.Topology.Regions
 	t := &Traffic{Writes: s.Writes, ByClass: []Flow{}, ByRegions: []Flow{}}
 	for class, f := range s.ByClass {
 		if f.Messages > 0 {
@@ -67,18 +67,19 @@ type Clock struct {
 
 func (c *Clock) worst() float64 { return max(slices.Max(c.Errors), -slices.Min(c.Errors)) }
 
+// maxClocks limits Clocks.Nodes.
 const maxClocks = 40
 
-func (w *analyzedRun) clocks() *Clocks {
-	if w.Live { // the clock errors of real nodes are unknown
+func (r *analyzedRun) clocks() *Clocks {
+	if r.Live { // the clock errors of real nodes are unknown
 		return nil
 	}
-	c := &Clocks{MaxSkew: seconds(w.Result.Config.MaxSkew)}
-	for _, name := range w.History.Nodes() {
+	c := &Clocks{MaxSkew: seconds(r.Result.Config.MaxSkew)}
+	for _, name := range r.History.Nodes() {
 		c.Nodes = append(c.Nodes, Clock{Node: name})
 	}
-	for _, sample := range w.Samples {
-		c.At = append(c.At, w.since(int64(sample.At)))
+	for _, sample := range r.Samples {
+		c.At = append(c.At, r.since(int64(sample.At)))
 		for i, ahead := range sample.ClockErrors {
 			c.Nodes[i].Errors = append(c.Nodes[i].Errors, seconds(ahead))
 		}

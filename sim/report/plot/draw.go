@@ -29,13 +29,33 @@ const (
 // for readers who cannot tell the colors apart.
 var (
 	colors = []color.NRGBA{
-		{0x0b, 0x6e, 0x6e, 0xff}, {0xd9, 0x73, 0x0d, 0xff}, {0x35, 0x66, 0xc9, 0xff}, {0xb0, 0x30, 0x8c, 0xff},
-		{0x7a, 0x7f, 0x1f, 0xff}, {0x6b, 0x72, 0x80, 0xff}, {0xb7, 0x24, 0x1c, 0xff}, {0x3f, 0xa9, 0xd6, 0xff},
+		{R: 0x0b, G: 0x6e, B: 0x6e, A: 0xff}, // teal
+		{R: 0xd9, G: 0x73, B: 0x0d, A: 0xff}, // orange
+		{R: 0x35, G: 0x66, B: 0xc9, A: 0xff}, // blue
+		{R: 0xb0, G: 0x30, B: 0x8c, A: 0xff}, // magenta
+		{R: 0x7a, G: 0x7f, B: 0x1f, A: 0xff}, // olive
+		{R: 0x6b, G: 0x72, B: 0x80, A: 0xff}, // gray
+		{R: 0xb7, G: 0x24, B: 0x1c, A: 0xff}, // red
+		{R: 0x3f, G: 0xa9, B: 0xd6, A: 0xff}, // light blue
 	}
-	shapes = []draw.GlyphDrawer{draw.CircleGlyph{}, draw.BoxGlyph{}, draw.PyramidGlyph{},
-		draw.RingGlyph{}, draw.SquareGlyph{}, draw.TriangleGlyph{}, draw.CrossGlyph{}}
-	ink  = color.Gray{0x22}
-	soft = color.Gray{0x60}
+	shapes = []draw.GlyphDrawer{
+		draw.CircleGlyph{}, draw.BoxGlyph{}, draw.PyramidGlyph{},
+		draw.RingGlyph{}, draw.SquareGlyph{}, draw.TriangleGlyph{}, draw.CrossGlyph{},
+	}
+	ink  = color.Gray{Y: 0x22}
+	soft = color.Gray{Y: 0x60}
+)
+
+// The sizes of the marks of a series, in points.
+const (
+	seriesWidth vg.Length = 1.4
+	glyphRadius vg.Length = 2.8
+)
+
+// The widths of bars, as fractions of the distance between two ticks.
+const (
+	barGroupWidth = 0.8 // of all series together
+	maxBarWidth   = 0.5
 )
 
 // dodge is the fraction of the x axis by which neighboring series are shifted apart, so that their
@@ -72,10 +92,11 @@ func (f *figure) svg(s *report.Summary) (string, error) {
 	if labeled { // the labels show the small values
 		y = f.valueAxis(true, neverLogarithmic)
 	}
+
 	var expected limits
 	for i, points := range series {
 		var data errorPoints
-		barWidth := min(0.8/float64(len(series)), 0.5)
+		barWidth := min(barGroupWidth/float64(len(series)), maxBarWidth)
 		for _, pt := range points {
 			at := x.positions[slices.Index(x.values, pt.value(f.x))]
 			switch offset := float64(i) - float64(len(series)-1)/2; {
@@ -100,6 +121,7 @@ func (f *figure) svg(s *report.Summary) (string, error) {
 			sheet.addToLegend(points[0].name(f.others), thumbnails...)
 		}
 	}
+
 	expected.addTo(sheet)
 	y.apply(&sheet.Y)
 	sheet.drawLabels(f.title, y.unit)
@@ -119,6 +141,7 @@ func wrap(title string, style draw.TextStyle, side vg.Length) (text string) {
 	return text
 }
 
+// An errorPoint is a point whose error bar reaches from low to high.
 type errorPoint struct {
 	x, y, low, high float64
 	label           string // drawn above the point, unless it is empty
@@ -139,20 +162,21 @@ func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth floa
 	}
 	hue := colors[i%len(colors)]
 	line.Color = hue
-	line.Width = 1.4
-	dots.GlyphStyle = draw.GlyphStyle{Color: hue, Radius: 2.8, Shape: shapes[i%len(shapes)]}
+	line.Width = seriesWidth
+	dots.GlyphStyle = draw.GlyphStyle{Color: hue, Radius: glyphRadius, Shape: shapes[i%len(shapes)]}
 	thumbnails := []plot.Thumbnailer{dots}
 	if joined {
 		p.Add(line)
 		thumbnails = []plot.Thumbnailer{line, dots}
 	} else if barWidth > 0 {
 		for _, d := range data {
-			left, right := d.x-0.45*barWidth, d.x+0.45*barWidth
+			const reach = 0.45 // leaves a gap between neighboring bars
+			left, right := d.x-reach*barWidth, d.x+reach*barWidth
 			bar, err := plotter.NewPolygon(plotter.XYs{{X: left}, {X: left, Y: d.y}, {X: right, Y: d.y}, {X: right}})
 			if err != nil {
 				return nil, err
 			}
-			bar.Color = color.NRGBA{hue.R, hue.G, hue.B, 0x55}
+			bar.Color = color.NRGBA{R: hue.R, G: hue.G, B: hue.B, A: 0x55}
 			bar.LineStyle.Width = 0
 			p.Add(bar)
 			thumbnails = []plot.Thumbnailer{bar, dots}
@@ -306,6 +330,7 @@ func (x xAxis) apply(a *plot.Axis, length vg.Length) {
 	if x.named {
 		a.Min, a.Max = -0.5, float64(len(x.values))-0.5
 	}
+
 	end := vg.Length(math.Inf(-1)) // of the previous label
 	for i, t := range ticks {
 		at := length * vg.Length(a.Norm(t.Value))
@@ -332,6 +357,15 @@ type valueAxis struct {
 	log, startsAtZero, intervals bool
 }
 
+// nearlyAll is the share above which an axis no longer starts at zero.
+const nearlyAll = 0.8
+
+// The greatest numbers of steps between the ticks of a linear axis, before its ends are rounded.
+const (
+	valueSteps = 6
+	timeSteps  = 8
+)
+
 // valueAxis returns an axis that is logarithmic if the values span at least logRatio.
 func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 	least := math.Inf(1)
@@ -345,6 +379,7 @@ func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 	y := valueAxis{startsAtZero: true, intervals: intervals}
 	y.unit, y.factor = report.Scale(most, f.unit)
 	y.unit = cmp.Or(unitName(y.unit), "number")
+
 	var remarks []string
 	if intervals {
 		remarks = append(remarks, "mean, 95 % interval")
@@ -356,7 +391,7 @@ func (f *figure) valueAxis(bars bool, logRatio float64) valueAxis {
 		y.floor = least * y.factor / 2
 		y.runsOff = slices.ContainsFunc(f.points, func(p point) bool { return p.Interval != nil && p.Interval.Low < least/2 })
 		remarks = append(remarks, "log scale")
-	case !bars && f.unit == "share" && least > 0.8 && least < most: // such as an availability
+	case !bars && f.unit == "share" && least > nearlyAll && least < most: // such as an availability
 		y.startsAtZero = false
 	}
 	y.unit = withRemarks(y.unit, remarks)
@@ -401,7 +436,7 @@ func (y valueAxis) apply(a *plot.Axis) {
 			add(math.Pow(10, exponent))
 		}
 	default:
-		step := roundStep((a.Max - a.Min) / 6)
+		step := roundStep((a.Max - a.Min) / valueSteps)
 		for i := math.Floor(a.Min / step); i <= math.Ceil(a.Max/step); i++ {
 			add(i * step)
 		}
@@ -421,7 +456,7 @@ func tick(v float64) plot.Tick {
 
 // evenTicks returns ticks at round numbers between least and most.
 func evenTicks(least, most float64) (ticks []plot.Tick) {
-	step := roundStep((most - least) / 8)
+	step := roundStep((most - least) / timeSteps)
 	for i := math.Ceil(least / step); i <= math.Floor(most/step); i++ {
 		ticks = append(ticks, tick(i*step))
 	}

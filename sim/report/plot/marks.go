@@ -100,7 +100,8 @@ func (l *limits) Plot(c draw.Canvas, p *plot.Plot) {
 		for _, line := range slices.Compact(same) {
 			left, right := toX(line.from), toX(line.to)
 			if left == right {
-				left, right = max(left-limitOverhang, c.Min.X), right+limitOverhang
+				left = max(left-limitOverhang, c.Min.X)
+				right += limitOverhang
 			}
 			c.StrokeLine2(limitStyle, left, y, right, y)
 		}

@@ -51,6 +51,7 @@ func All(s *report.Summary) ([]report.Plot, error) {
 		}
 		plots = append(plots, report.Plot{Name: name, Title: f.title, SVG: svg, CSV: string(s.Table(f.metrics()).CSV())})
 	}
+
 	if t := newTradeoff(s); t != nil {
 		svg, err := t.svg()
 		if err != nil {
@@ -65,8 +66,10 @@ func All(s *report.Summary) ([]report.Plot, error) {
 var notInFileName = regexp.MustCompile(`[^a-z0-9]+`)
 
 func fileName(title string) string {
-	name := notInFileName.ReplaceAllString(strings.ToLower(strings.ReplaceAll(title, "'", "")), "-")
-	return strings.Trim(name[:min(len(name), 100)], "-")
+	const maxLength = 100
+	name := strings.ToLower(strings.ReplaceAll(title, "'", ""))
+	name = notInFileName.ReplaceAllString(name, "-")
+	return strings.Trim(name[:min(len(name), maxLength)], "-")
 }
 
 // A point is the estimate of a metric in one variant.
@@ -125,17 +128,20 @@ func layOut(s *report.Summary, metrics []report.Metric) (figures []*figure) {
 		}
 	}
 	dimensions = slices.DeleteFunc(dimensions, func(d string) bool { return len(values(points, d)) < 2 })
+
 	x := ""
 	rest := dimensions
 	switch {
-	case len(points) > 0 && !metrics[0].Period.IsZero():
+	case len(points) > 0 && !metrics[0].Period.IsZero(): // the time is on the x axis
 	case len(dimensions) == 0:
 		return nil
 	default:
-		i := max(slices.IndexFunc(dimensions, func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }), 0)
+		isNumeric := func(d string) bool { return scenario.Magnitudes(values(points, d)) != nil }
+		i := max(slices.IndexFunc(dimensions, isNumeric), 0)
 		x = dimensions[i]
 		rest = slices.Concat(dimensions[:i], dimensions[i+1:])
 	}
+
 	n := len(rest) // the first n of the remaining dimensions form series, and the others figures
 	for n > 1 && len(split(points, rest[:n])) > len(colors) {
 		n--

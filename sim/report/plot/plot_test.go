@@ -84,10 +84,11 @@ func TestLogarithmicXAxis(t *testing.T) {
 		"1s 2s 4s 8s":          "n (seconds; log scale)",
 		"-1s 1s 10s 100s":      "n (seconds)",
 	} {
-		texts, _ := drawn(t, summary(rising, nil, strings.Fields(strings.ReplaceAll(" "+values, " ", " n="))...))
-		if _, ok := texts[label]; !ok {
-			t.Errorf("%s: the plot lacks %q: %v", values, label, texts)
+		var variants []string
+		for _, value := range strings.Fields(values) {
+			variants = append(variants, "n="+value)
 		}
+		requireTexts(t, summary(rising, nil, variants...), label)
 	}
 }
 
@@ -97,6 +98,7 @@ func TestPlainNumbersGetTheUnitOfTheirField(t *testing.T) {
 	requireTexts(t, s, "round trip (milliseconds)")
 }
 
+// requireTexts fails the test unless the only plot of s has all of the given texts.
 func requireTexts(t *testing.T, s *report.Summary, want ...string) {
 	t.Helper()
 	texts, _ := drawn(t, s)
@@ -137,7 +139,8 @@ func TestOverTime(t *testing.T) {
 func TestYAxisHasAUnitAndDoesNotRepeatTheTitle(t *testing.T) {
 	for unit, name := range map[string]string{"": "number", "s": "milliseconds", "share": "percent", "B": "bytes"} {
 		s := summary(func(i int) float64 { return []float64{0.001, 0.3}[i] }, new(0.0001), "p=1", "p=2")
-		s.Metrics[0].Label, s.Metrics[0].Unit = "Cost", unit
+		s.Metrics[0].Label = "Cost"
+		s.Metrics[0].Unit = unit
 		plots, err := All(s)
 		if err != nil {
 			t.Fatal(err)
@@ -149,12 +152,8 @@ func TestYAxisHasAUnitAndDoesNotRepeatTheTitle(t *testing.T) {
 }
 
 func TestSeries(t *testing.T) {
-	texts, _ := drawn(t, summary(rising, nil, "strategy=relay loss=0%", "strategy=relay loss=5%", "strategy=pull loss=0%", "strategy=pull loss=5%"))
-	for _, want := range []string{"A <metric>", "loss (percent)", "5", "strategy = relay", "strategy = pull"} {
-		if _, ok := texts[want]; !ok {
-			t.Errorf("the plot lacks %q: %v", want, texts)
-		}
-	}
+	s := summary(rising, nil, "strategy=relay loss=0%", "strategy=relay loss=5%", "strategy=pull loss=0%", "strategy=pull loss=5%")
+	requireTexts(t, s, "A <metric>", "loss (percent)", "5", "strategy = relay", "strategy = pull")
 }
 
 func TestErrorBars(t *testing.T) {
@@ -217,7 +216,8 @@ func TestNumberOfPlots(t *testing.T) {
 		for _, p := range plots {
 			names = append(names, p.Name)
 		}
-		if slices.Sort(names); err != nil || len(slices.Compact(names)) != want {
+		slices.Sort(names)
+		if err != nil || len(slices.Compact(names)) != want {
 			t.Errorf("plots %q, %v; want %d with different names", names, err, want)
 		}
 	}

@@ -33,21 +33,26 @@ func newSheet(height vg.Length) *sheet {
 	p.Title.TextStyle.Color = ink
 	p.Title.Padding = 10
 	for _, a := range []*plot.Axis{&p.X, &p.Y} {
-		a.Label.TextStyle.Font, a.Tick.Label.Font = sans(10), sans(9)
+		a.Label.TextStyle.Font = sans(10)
+		a.Tick.Label.Font = sans(9)
 		a.Label.TextStyle.Color = ink
 		a.Tick.Label.Color = soft
 		a.Color = soft
 		a.Tick.Color = soft
-		a.Tick.Length, a.Label.Padding = 4, 5
+		a.Tick.Length = 4
+		a.Label.Padding = 5
 	}
 	grid := plotter.NewGrid()
-	grid.Vertical.Color, grid.Horizontal.Color = nil, color.Gray{Y: 0xdc}
+	grid.Vertical.Color = nil
+	grid.Horizontal.Color = color.Gray{Y: 0xdc}
 	p.Add(grid)
 
 	p.Legend.TextStyle.Font = sans(9)
 	p.Legend.TextStyle.Color = ink
-	p.Legend.Top, p.Legend.Left = true, true
-	p.Legend.Padding, p.Legend.ThumbnailWidth = 4, 16
+	p.Legend.Top = true
+	p.Legend.Left = true
+	p.Legend.Padding = 4
+	p.Legend.ThumbnailWidth = 16
 
 	canvas := vgsvg.New(width, height)
 	whole := draw.New(canvas)
@@ -100,6 +105,7 @@ func (s *sheet) drawLegend() {
 		s.area.Max.X -= column + margin
 		return
 	}
+
 	_, first := s.legendOf(s.legend[:rows]...)
 	cell := s.area
 	cell.Min.X = max(s.area.Center().X-columnWidth*vg.Length(columns)/2, s.area.Min.X)

@@ -64,11 +64,11 @@ type steps struct {
 var dashes = [][]vg.Length{nil, {5, 2}, {1.5, 1.5}, {6, 2, 1.5, 2}, {10, 2}}
 
 func (s steps) style() draw.LineStyle {
-	return draw.LineStyle{Color: colors[s.number%len(colors)], Width: 1.4, Dashes: dashes[s.number%len(dashes)]}
+	return draw.LineStyle{Color: colors[s.number%len(colors)], Width: seriesWidth, Dashes: dashes[s.number%len(dashes)]}
 }
 
 func lowerBoundMark(hue color.Color) draw.GlyphStyle {
-	return draw.GlyphStyle{Color: hue, Radius: 2.8, Shape: draw.PyramidGlyph{}}
+	return draw.GlyphStyle{Color: hue, Radius: glyphRadius, Shape: draw.PyramidGlyph{}}
 }
 
 func (s steps) Plot(c draw.Canvas, p *plot.Plot) {
@@ -133,7 +133,8 @@ func newShading(s *report.Summary, points []point) shading {
 	}
 	lanes := groupBy(faults, faultName)
 	if len(lanes) > maxLanes {
-		lanes = slices.Concat(lanes[:maxLanes-1], [][]report.Fault{slices.Concat(lanes[maxLanes-1:]...)})
+		others := slices.Concat(lanes[maxLanes-1:]...) // they share the last lane
+		lanes = append(lanes[:maxLanes-1], others)
 	}
 	return lanes
 }
@@ -164,7 +165,8 @@ func (lanes shading) Plot(c draw.Canvas, p *plot.Plot) {
 			left := max(toX(f.From), c.Min.X)
 			right := min(max(toX(f.To), toX(f.From)+1), c.Max.X) // even an instant is visible
 			if left < right {
-				c.FillPolygon(color.NRGBA{A: 0x14}, []vg.Point{{X: left, Y: c.Min.Y}, {X: left, Y: top}, {X: right, Y: top}, {X: right, Y: c.Min.Y}})
+				corners := []vg.Point{{X: left, Y: c.Min.Y}, {X: left, Y: top}, {X: right, Y: top}, {X: right, Y: c.Min.Y}}
+				c.FillPolygon(color.NRGBA{A: 0x14}, corners)
 				first = min(first, left)
 			}
 		}

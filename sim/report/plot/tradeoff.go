@@ -112,12 +112,13 @@ func (dots namedDots) Plot(c draw.Canvas, p *plot.Plot) {
 			style.XAlign = draw.XRight
 		}
 		c.FillText(style, anchor, name)
-		c.StrokeLine2(draw.LineStyle{Color: hue, Width: 0.5}, center.X, center.Y, anchor.X-(anchor.X-center.X)/5, anchor.Y)
+		lineEnd := anchor.X - (anchor.X-center.X)/5 // stops short of the name
+		c.StrokeLine2(draw.LineStyle{Color: hue, Width: 0.5}, center.X, center.Y, lineEnd, anchor.Y)
 
 		var ring vg.Path
 		ring.Move(center.Add(vg.Point{X: dotRadius}))
 		ring.Arc(center, dotRadius, 0, 2*math.Pi)
-		c.SetLineStyle(draw.LineStyle{Color: hue, Width: 1.4})
+		c.SetLineStyle(draw.LineStyle{Color: hue, Width: seriesWidth})
 		c.Stroke(ring)
 	}
 }
