@@ -19,10 +19,11 @@ import (
 var listedKeys = flag.Int("keys", 10_000, "keys in each store of BenchmarkWorkerd, a multiple of 10,000")
 
 const (
-	connections = 16
-	bulkKeys    = 10_000
-	callsInTurn = 1000
-	valueBytes  = 256 // as in bench.mjs
+	connections = 16     // requests that run at once
+	bulkKeys    = 10_000 // keys in one bulk put, and in one round of gets
+	callsInTurn = 1000   // calls that one store gets before the next store has its turn
+	valueBytes  = 256    // as in bench.mjs
+	keysInPage  = 1000   // of a list
 )
 
 // stores has the bindings of bench.mjs. The first one is the baseline.
@@ -69,7 +70,7 @@ func BenchmarkWorkerd(b *testing.B) {
 			var answer struct{ Result object }
 			err := fetch(http.MethodPut, api+"/client/v4/accounts/local/storage/kv/namespaces/"+id+"/bulk", body, &answer)
 			if err != nil || answer.Result["successful_key_count"] != float64(bulkKeys) {
-				b.Fatal(answer, err)
+				b.Fatalf("the bulk put returned %v, %v; want %d successful keys", answer, err, bulkKeys)
 			}
 		}
 	})
@@ -78,7 +79,7 @@ func BenchmarkWorkerd(b *testing.B) {
 // turns has the seconds of each turn by store. Short turns expose all stores to the same noise.
 type turns map[string][]float64
 
-// take makes n requests to each store. Each has to answer want.
+// take makes n requests to each store, each of which must return want.
 func (t turns) take(b *testing.B, w worker, operation string, first, n, want int) {
 	for i := range stores {
 		s := stores[(i+first/n)%len(stores)]
@@ -136,8 +137,10 @@ func bareStore(b *testing.B) http.HandlerFunc {
 	var pages []string
 	var keys []object
 	for i := range *listedKeys {
-		if keys = append(keys, object{"name": benchKey(i)}); len(keys) == 1000 {
-			pages = append(pages, toJSON(b, object{"keys": keys, "list_complete": i+1 == *listedKeys, "cursor": strconv.Itoa(len(pages) + 1)}))
+		keys = append(keys, object{"name": benchKey(i)})
+		if len(keys) == keysInPage {
+			page := object{"keys": keys, "list_complete": i+1 == *listedKeys, "cursor": strconv.Itoa(len(pages) + 1)}
+			pages = append(pages, toJSON(b, page))
 			keys = nil
 		}
 	}

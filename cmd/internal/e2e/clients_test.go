@@ -18,18 +18,19 @@ import (
 	"testing"
 	"time"
 
-	// These make go test run the tests again after a change.
+	// The tests run the built program. These imports make go test discard its cached results when that code changes.
 	_ "hearsay/cmd/internal/worker/suite"
 	_ "hearsay/node/server"
 )
 
+// These timeouts allow for a busy machine.
 const (
-	buildTime = 5 * time.Minute
-	startTime = 3 * time.Minute
-	stopTime  = time.Minute
+	buildTime = 5 * time.Minute // for a build, or any other command that runs to its end
+	startTime = 3 * time.Minute // for a server to say that it is ready
+	stopTime  = time.Minute     // for a process to exit after an interrupt
 )
 
-// binDir receives the program.
+// binDir is the directory into which the program is built.
 var binDir string
 
 func TestMain(m *testing.M) {
@@ -121,7 +122,8 @@ func startNode(t testing.TB) string {
 func startCluster(t testing.TB, flags ...string) cluster {
 	t.Helper()
 	build(t)
-	cmd := exec.Command(filepath.Join(binDir, "hearsay"), append([]string{"dev", "--output", "json", "--listen", "127.0.0.1:0"}, flags...)...)
+	args := append([]string{"dev", "--output", "json", "--listen", "127.0.0.1:0"}, flags...)
+	cmd := exec.Command(filepath.Join(binDir, "hearsay"), args...)
 	lines, stdout := newPipe(t)
 	cmd.Stdout = stdout
 	start(t, cmd, stdout)
@@ -150,7 +152,7 @@ func newPipe(t testing.TB) (lines *bufio.Scanner, w *os.File) {
 func nextLine(t testing.TB, cmd *exec.Cmd, lines *bufio.Scanner) []byte {
 	t.Helper()
 	if !lines.Scan() {
-		t.Fatalf("%v: no line, and then %v", cmd, cmp.Or(lines.Err(), io.EOF))
+		t.Fatalf("%v printed no further line: %v", cmd, cmp.Or(lines.Err(), io.EOF))
 	}
 	return lines.Bytes()
 }
@@ -177,7 +179,8 @@ func start(t testing.TB, cmd *exec.Cmd, pipe *os.File) {
 			t.Errorf("%v ended with %v", cmd, err)
 		}
 		if t.Failed() {
-			t.Logf("%v wrote last:\n%s", cmd, stderr.Bytes()[max(0, stderr.Len()-8<<10):])
+			const shownBytes = 8 << 10
+			t.Logf("%v wrote last:\n%s", cmd, stderr.Bytes()[max(0, stderr.Len()-shownBytes):])
 		}
 	})
 }

@@ -9,7 +9,7 @@ import (
 
 var (
 	operations = flag.Int("operations", 1500, "random calls of TestDifferential")
-	seed       = flag.Uint("seed", 1, "of TestDifferential")
+	seed       = flag.Uint("seed", 1, "seed of the random calls of TestDifferential")
 )
 
 // TestDifferential compares hearsay with Miniflare's own KV, as one Worker sees them.

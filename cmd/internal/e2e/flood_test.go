@@ -25,6 +25,10 @@ func BenchmarkFlood(b *testing.B) {
 	const (
 		idle, slow = 10_000, 5_000
 		upload     = "PUT /k HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: workers\r\nContent-Length: 200000\r\n"
+
+		// These are the headers of a TLS record of 16 KiB, and of a ClientHello of 64 KiB.
+		recordHeader = "\x16\x03\x01\x40\x00"
+		helloHeader  = "\x01\x00\xff\xff"
 	)
 	// Each slow connection sends as much as the node will buffer, and then stalls.
 	padding := strings.Repeat("a", 30<<10)
@@ -36,13 +40,15 @@ func BenchmarkFlood(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				addr := strings.TrimPrefix(map[string]string{"client": n.API, "admin": n.Admin, "monitor": n.Monitor}[port], "https://")
+				urls := map[string]string{"client": n.API, "admin": n.Admin, "monitor": n.Monitor}
+				addr := strings.TrimPrefix(urls[port], "https://")
 				text := map[string]string{
-					"handshakes":        "\x16\x03\x01\x40\x00" + "\x01\x00\xff\xff" + padding[:16<<10-4] + "\x16\x03\x01\x40\x00" + padding[:15<<10],
+					"handshakes":        recordHeader + helloHeader + padding[:16<<10-len(helloHeader)] + recordHeader + padding[:15<<10],
 					"headers":           "GET / HTTP/1.1\r\nX: " + padding,
 					"bodies":            upload + "\r\n" + padding,
 					"bodies-with-token": upload + "Authorization: Bearer " + n.app + "\r\n\r\n" + padding,
 				}[kind]
+
 				var took []time.Duration
 				for b.Loop() {
 					done := make(chan struct{})
@@ -51,7 +57,8 @@ func BenchmarkFlood(b *testing.B) {
 					conns := flood(b, addr, idle, func(net.Conn) {})
 					conns = append(conns, flood(b, addr, slow, func(conn net.Conn) {
 						if kind != "handshakes" {
-							conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}})
+							config := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
+							conn = tls.Client(conn, config)
 						}
 						_, _ = io.WriteString(conn, text) // the node may have hung up
 					})...)
@@ -62,6 +69,7 @@ func BenchmarkFlood(b *testing.B) {
 						conn.Close()
 					}
 				}
+
 				slices.Sort(took)
 				b.ReportMetric(0, "ns/op")
 				b.ReportMetric(float64(len(took)), "requests")

@@ -16,7 +16,7 @@ import (
 
 const installTime = 10 * time.Minute
 
-// versions has one version of each client.
+// A versions value selects one version of each client.
 type versions struct {
 	dir        string // with the lock files
 	goSDK      string // major version of cloudflare-go
@@ -25,15 +25,15 @@ type versions struct {
 
 var (
 	// oldest has only what 'hearsay worker' needs.
-	oldest  = versions{"oldest", "", new(sync.Mutex)}
-	pinned  = versions{"pinned", "v6", new(sync.Mutex)}
-	current = versions{"current", "v7", new(sync.Mutex)}
+	oldest  = versions{dir: "oldest", installing: new(sync.Mutex)}
+	pinned  = versions{dir: "pinned", goSDK: "v6", installing: new(sync.Mutex)}
+	current = versions{dir: "current", goSDK: "v7", installing: new(sync.Mutex)}
 	// examples has the packages of the example Workers.
-	examples = versions{"../../../docs/examples", "", new(sync.Mutex)}
+	examples = versions{dir: "../../../docs/examples", installing: new(sync.Mutex)}
 )
 
-// install returns the folder of the npm packages in package-lock.json. It installs them once
-// per lock file, into .cache at the module's root. The folder appears only when it is complete.
+// install returns the directory with the npm packages of package-lock.json. It installs them once
+// per lock file, into .cache at the module's root. The directory appears only when it is complete.
 func (v versions) install(t testing.TB) (modules string) {
 	t.Helper()
 	if testing.Short() {
@@ -41,6 +41,7 @@ func (v versions) install(t testing.TB) (modules string) {
 	}
 	v.installing.Lock()
 	defer v.installing.Unlock()
+
 	lock := filepath.Join(v.dir, "package-lock.json")
 	cache, err := filepath.Abs("../../../.cache/clients/npm")
 	if err != nil {
@@ -66,6 +67,7 @@ func (v versions) install(t testing.TB) (modules string) {
 			t.Fatal(err)
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(t.Context(), installTime)
 	defer cancel()
 	// None of these packages needs its install script.
@@ -77,7 +79,8 @@ func (v versions) install(t testing.TB) (modules string) {
 	case err != nil:
 		t.Fatalf("npm ci in %s: %v; is the registry reachable?\n%s", part, err, out)
 	}
-	// Another run may have been faster. Its folder is as good.
+
+	// Another run may have installed the same packages first, which is fine.
 	if err := os.Rename(part, dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		t.Fatal(err)
 	}

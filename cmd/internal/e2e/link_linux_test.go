@@ -58,12 +58,10 @@ func TestThinLink(t *testing.T) {
 			system(t, "hearsay kv namespace create data --api "+sender.client().URL)
 
 			makeValue := randomBytes
-			least := 1.0
-			most := *linkRatio
+			minRatio, maxRatio := 1.0, *linkRatio
 			if tt.json {
 				makeValue = shoppingCart
-				least = 0.1
-				most = 0.5
+				minRatio, maxRatio = 0.1, 0.5
 			}
 			var values [][]byte
 			var tr *transfer
@@ -73,7 +71,8 @@ func TestThinLink(t *testing.T) {
 				receiver.start(t)
 			} else {
 				receiver.start(t)
-				beginTransfer(t, kbit, 1<<20).flush(t, "joined")
+				const joinBytes = 1 << 20 // a generous allowance for joining an empty cluster
+				beginTransfer(t, kbit, joinBytes).flush(t, "joined")
 				tr = beginTransfer(t, kbit, count*size)
 				values = sender.putAll(t, count, size, makeValue)
 			}
@@ -83,8 +82,9 @@ func TestThinLink(t *testing.T) {
 			took := time.Since(tr.began)
 
 			tr.flush(t, "done")
+			ratio := tr.checkBytes(t, minRatio, maxRatio)
 			t.Logf("%d bytes at %d kbit/s took %.1f s, which is %.2f times the ideal, and %.2f times the bytes",
-				tr.needed, kbit, took.Seconds(), took.Seconds()/tr.ideal.Seconds(), tr.checkBytes(t, least, most))
+				tr.needed, kbit, took.Seconds(), took.Seconds()/tr.ideal.Seconds(), ratio)
 			if tt.join && !receiver.installedSnapshot(t) {
 				t.Error("the node has joined without a snapshot")
 			}
@@ -99,6 +99,7 @@ func inOwnNetwork(t *testing.T) bool {
 	if os.Getenv(marker) != "" {
 		return true
 	}
+
 	build(t)
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
 	flag.Visit(func(f *flag.Flag) {
@@ -112,6 +113,7 @@ func inOwnNetwork(t *testing.T) bool {
 		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
 		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 	}
+
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, syscall.EPERM) {
 		t.Skip("no permission to create a network namespace")
@@ -273,7 +275,9 @@ func (tr *transfer) await(t *testing.T, what string, done func() bool) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for ; !done(); <-tick.C {
-		if ratio, took := tr.ratio(t), time.Since(tr.began); ratio > *linkRatio || took > 2*tr.ideal+startTime {
+		ratio := tr.ratio(t)
+		took := time.Since(tr.began)
+		if ratio > *linkRatio || took > 2*tr.ideal+startTime {
 			t.Fatalf("still waiting for %s after %.1f s and %.2f times the bytes needed", what, took.Seconds(), ratio)
 		}
 	}

@@ -9,8 +9,9 @@ import (
 // testMigration takes a file to wrangler's local state, from there to hearsay, and back to the same file.
 func testMigration(t *testing.T, p *project) {
 	var items []string
+	const item = `{"key":"k/é%02d","value":"%d","expiration":2147483647,"metadata":{"m":"%s"}}`
 	for i := range 20 { // several pages of SQLite
-		items = append(items, fmt.Sprintf(`{"key":"k/é%02d","value":"%d","expiration":2147483647,"metadata":{"m":"%s"}}`, i, i, strings.Repeat("<", 1000)))
+		items = append(items, fmt.Sprintf(item, i, i, strings.Repeat("<", 1000)))
 	}
 	want := "[\n" + strings.Join(items, ",\n") + ",\n" + `{"key":"plain","value":""}` + "\n]\n"
 	local := func(args ...string) string {

@@ -39,8 +39,9 @@ func (p *project) installFromFiles(t *testing.T) {
 	defer registry.Close()
 	isolated := project{dir: p.dir, env: append(slices.Clone(p.env), "npm_config_registry="+registry.URL,
 		"npm_config_cache="+t.TempDir(), "npm_config_audit=false", "npm_config_update_notifier=false")}
-	commands := regexp.MustCompile("(?s)\n## Install\n.*?```sh\n(.*?)```").FindStringSubmatch(readFile(t, "../../../docs/workers.md"))
-	isolated.run(t, "sh", "-ec", commands[1]+"npm ci && npx --no hearsay version")
+	installSection := regexp.MustCompile("(?s)\n## Install\n.*?```sh\n(.*?)```")
+	commands := installSection.FindStringSubmatch(readFile(t, "../../../docs/workers.md"))[1]
+	isolated.run(t, "sh", "-ec", commands+"npm ci && npx --no hearsay version")
 	if installed, _ := filepath.Glob(filepath.Join(p.dir, "node_modules/@hearsay/*")); len(installed) != 1 {
 		t.Errorf("npm has installed %v, want one binary", installed)
 	}
@@ -55,15 +56,18 @@ func (p *project) testLauncher(t *testing.T) {
 	if _, err := p.try(t, launcher, "worker", "test", "--budget=0s"); exitCode(err) != 2 {
 		t.Errorf("a usage error ends with %v, want exit code 2", err)
 	}
+
 	// The test command signals the launcher, which must pass that on.
 	const interrupt = `export LAUNCHER=$$; exec "$0" worker test sh -c 'kill -TERM $LAUNCHER; sleep 600'`
 	if _, err := p.try(t, "sh", "-c", interrupt, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "were interrupted") {
 		t.Errorf("after SIGTERM: %v, want hearsay to say that it was interrupted", err)
 	}
+
 	windows := p.file(t, "windows.cjs", `Object.defineProperty(process, "platform", { value: "win32" });`)
 	if _, err := p.try(t, "node", "--require=./"+windows, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "WSL") {
 		t.Errorf("on Windows: %v, want the advice to use WSL", err)
 	}
+
 	if err := os.RemoveAll(filepath.Join(p.dir, "node_modules/@hearsay")); err != nil {
 		t.Fatal(err)
 	}

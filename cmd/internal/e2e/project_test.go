@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// A project is a user's folder: the files of testdata, installed clients, and an environment that
+// A project is a user's directory: the files of testdata, installed clients, and an environment that
 // points them at one node.
 type project struct {
 	dir string

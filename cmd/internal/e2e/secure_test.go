@@ -38,14 +38,18 @@ func startSecuredNode(t testing.TB) *securedNode {
 		app:    hearsay("token create app --scope read,write"),
 		reader: hearsay("token create reader --scope read --namespaces workers"),
 	}
+
 	admin := freeAddress(t)
-	cmd := exec.Command(filepath.Join(binDir, "hearsay"), strings.Fields(`node --cluster c --region r --data data --ballast 0 --output json
-		--tls-cert-file certs/n.crt --tls-key-file certs/n.key --tls-ca-file certs/ca.crt --cluster-key-file certs/cluster.key --tokens-file tokens.json
-		--api 127.0.0.1:0 --peer 127.0.0.1:0 --monitor 127.0.0.1:0 --admin `+admin)...)
+	args := strings.Fields(`node --cluster c --region r --data data --ballast 0 --output json
+		--tls-cert-file certs/n.crt --tls-key-file certs/n.key --tls-ca-file certs/ca.crt
+		--cluster-key-file certs/cluster.key --tokens-file tokens.json
+		--api 127.0.0.1:0 --peer 127.0.0.1:0 --monitor 127.0.0.1:0 --admin ` + admin)
+	cmd := exec.Command(filepath.Join(binDir, "hearsay"), args...)
 	lines, stdout := newPipe(t)
 	cmd.Dir = operator.dir
 	cmd.Stdout = stdout
 	start(t, cmd, stdout)
+
 	operator.env = append(operator.env, "HEARSAY_TLS_CA_FILE="+n.ca, "HEARSAY_TOKEN="+n.ops)
 	hearsay("cluster init --wait 2m --admin " + admin)
 	if line := nextLine(t, cmd, lines); json.Unmarshal(line, n) != nil {
@@ -89,19 +93,20 @@ func TestSecuredNode(t *testing.T) {
 	app := n.project(t, modules, n.app)
 	reader := n.project(t, modules, n.reader)
 	stranger := n.project(t, modules, "wrong")
+
 	t.Run("npm-sdk", func(t *testing.T) { testNpmSDK(t, app) })
 	t.Run("wrangler", func(t *testing.T) {
 		app.run(t, "wrangler", "kv", "namespace", "create", "private")
 		visible := (&wrangler{reader}).namespaces(t)
 		if len(visible) != 1 || visible[0].Title != "workers" {
-			t.Fatalf("a token for the namespace workers lists %v", visible)
+			t.Fatalf("a token for the namespace workers lists %v, want only that namespace", visible)
 		}
 		key := func(args ...string) []string {
 			return slices.Concat([]string{"wrangler", "kv", "key"}, args, []string{"--remote", "--namespace-id", visible[0].ID})
 		}
 		app.run(t, key("put", "k", "from wrangler")...)
 		if got := reader.run(t, key("get", "k")...); got != "from wrangler" {
-			t.Errorf("key get printed %q", got)
+			t.Errorf("key get printed %q, want the value that wrangler has put", got)
 		}
 		reader.wantFailure(t, "needs the scope write", key("put", "k", "v")...)
 		stranger.wantFailure(t, "Authentication error [code: 10000]", key("list")...)
@@ -115,7 +120,9 @@ func TestSecuredNode(t *testing.T) {
 		binding(app, n.app).want(t, nil, "put", "w", "from a Worker")
 		w := binding(reader, n.reader)
 		w.want(t, "from a Worker", "get", "w")
-		w.wantError(t, "Error: KV PUT failed: 403 Authentication error: the token reader is not allowed, because this request needs the scope write", "put", "w", "v")
+		const refusal = "Error: KV PUT failed: 403 Authentication error: " +
+			"the token reader is not allowed, because this request needs the scope write"
+		w.wantError(t, refusal, "put", "w", "v")
 		binding(stranger, "wrong").wantError(t, "Error: KV GET failed: 401 Unauthorized", "get", "w")
 	})
 	t.Run("hearsay", func(t *testing.T) {
@@ -126,7 +133,8 @@ func TestSecuredNode(t *testing.T) {
 		anonymous := n.project(t, modules, "")
 		app.run(t, line("kv key put c v --namespace workers")...)
 		app.run(t, line("bench --namespace workers --for 1s --rate 5")...)
-		anonymous.run(t, line("kv why c --namespace workers --admin %s --token-file %s", n.Admin, anonymous.file(t, "token", n.reader+"\n"))...)
+		tokenFile := anonymous.file(t, "token", n.reader+"\n")
+		anonymous.run(t, line("kv why c --namespace workers --admin %s --token-file %s", n.Admin, tokenFile)...)
 		anonymous.run(t, line("cluster ready --monitor %s", strings.TrimPrefix(n.Monitor, "https://"))...)
 		ops.run(t, line("cluster status --admin %s", n.Admin)...)
 		ops.run(t, line("cluster backup saved --admin %s", n.Admin)...)

@@ -36,20 +36,21 @@ func TestSimulatorMatchesRealNodes(t *testing.T) {
 					t.Errorf("%s: %s in the simulator, and %s on real nodes: %s", check.Label, check.Status, other.Status, other.Result)
 				}
 			}
+
 			table := strings.Join(live.Notes, "\n")
 			liveMetrics := slices.Concat(live.Metrics, live.OverTime)
 			for i, m := range slices.Concat(simulated.Metrics, simulated.OverTime) {
-				a, b := m.Estimates[0], liveMetrics[i].Estimates[0]
+				inSim, onNodes := m.Estimates[0], liveMetrics[i].Estimates[0]
 				if !m.Period.IsZero() {
 					m.Label += ", " + m.Period.String()
 				}
-				if a == nil || b == nil {
+				if inSim == nil || onNodes == nil {
 					t.Fatalf("%s was not measured on both targets", m.Title())
 				}
-				if !agree(a, b) {
-					t.Errorf("%s is %s in the simulator, and %s on real nodes", m.Title(), a.Text, b.Text)
+				if !agree(inSim, onNodes) {
+					t.Errorf("%s is %s in the simulator, and %s on real nodes", m.Title(), inSim.Text, onNodes.Text)
 				}
-				table += fmt.Sprintf("\n| %s | %s | %s |", m.Title(), a.Text, b.Text)
+				table += fmt.Sprintf("\n| %s | %s | %s |", m.Title(), inSim.Text, onNodes.Text)
 			}
 			t.Log(table)
 		})
@@ -75,5 +76,7 @@ func agree(a, b *report.Estimate) bool {
 	if a.Censored || b.Censored {
 		return a.Censored == b.Censored
 	}
-	return math.Abs(a.Mean-b.Mean) <= 0.1*b.Mean || (a.Interval.Low <= b.Interval.High && b.Interval.Low <= a.Interval.High)
+	near := math.Abs(a.Mean-b.Mean) <= 0.1*b.Mean
+	overlap := a.Interval.Low <= b.Interval.High && b.Interval.Low <= a.Interval.High
+	return near || overlap
 }

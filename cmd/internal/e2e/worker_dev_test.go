@@ -17,7 +17,7 @@ import (
 // in returns the project in one of its directories.
 func (p *project) in(t testing.TB, dir string) *project {
 	t.Helper()
-	sub := &project{filepath.Join(p.dir, dir), p.env}
+	sub := &project{dir: filepath.Join(p.dir, dir), env: p.env}
 	if modules, err := os.Readlink(filepath.Join(p.dir, "node_modules")); err == nil {
 		if err := os.Symlink(modules, filepath.Join(sub.dir, "node_modules")); err != nil {
 			t.Fatal(err)
@@ -52,8 +52,9 @@ var freePorts = []string{"--ip", "127.0.0.1", "--port", "0", "--inspector-port",
 func (p *project) dev(t *testing.T, profile string, command ...string) devServer {
 	t.Helper()
 	s := devServer{log: filepath.Join(t.TempDir(), "log")}
-	cmd := p.command(context.Background(), slices.Concat([]string{"sh", "-c", `exec "$@" 2>"$0"`, s.log,
-		"hearsay", "worker", "dev", "-o=json", "--regions=3", "--port=0", "--listen=127.0.0.1:0", "--profile=" + profile, "--"}, command)...)
+	logToFile := []string{"sh", "-c", `exec "$@" 2>"$0"`, s.log}
+	dev := []string{"hearsay", "worker", "dev", "-o=json", "--regions=3", "--port=0", "--listen=127.0.0.1:0", "--profile=" + profile, "--"}
+	cmd := p.command(context.Background(), slices.Concat(logToFile, dev, command)...)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("the log of worker dev:\n%s", readFile(t, s.log))
@@ -63,7 +64,7 @@ func (p *project) dev(t *testing.T, profile string, command ...string) devServer
 	cmd.Stdout = stdout
 	start(t, cmd, stdout)
 	if line := nextLine(t, cmd, lines); json.Unmarshal(line, &s) != nil {
-		t.Fatalf("worker dev printed %q", line)
+		t.Fatalf("worker dev printed %q, want the URLs of its regions", line)
 	}
 	return s
 }
@@ -149,10 +150,11 @@ func (s devServer) testOverlappingRequests(t *testing.T) {
 	for region := range s.Regions {
 		s.want(t, region, fmt.Sprintf("/put/only-%d/here", region), "here")
 	}
-	for i := range 45 {
+	const regions, repeats = 3, 5
+	for i := range regions * regions * repeats { // each region reads the key of each region
 		requests.Go(func() {
-			region := i % 3
-			owner := i / 3 % 3
+			region := i % regions
+			owner := i / regions % regions
 			want := "null"
 			if region == owner {
 				want = "here"
@@ -169,7 +171,8 @@ func (s devServer) testExplanations(t *testing.T) {
 	s.wantLog(t, `KV.put("signing1") probably created a duplicate`)
 	s.want(t, virginia, "/append/letters/a", "appended")
 	s.want(t, dublin, "/append/letters/b", "appended")
-	s.wantLog(t, `KV.put("letters") lost an update: the request had read null, and replaced "a", which GET /append/letters/a in us-east had written, with "b".`)
+	s.wantLog(t, `KV.put("letters") lost an update: the request had read null, `+
+		`and replaced "a", which GET /append/letters/a in us-east had written, with "b".`)
 	s.want(t, tokyo, "/rpc/absent", "null")
 	s.want(t, tokyo, "/getter", "state")
 	s.wantLog(t, `KV.get("local") was called outside any request that hearsay can follow`)
@@ -200,7 +203,10 @@ func TestWorkerDevServers(t *testing.T) {
 	}
 }
 
-const plainConfig = `{"name": "test", "main": "worker.mjs", "compatibility_date": "2026-04-20", "kv_namespaces": [{"binding": "KV", "id": "notes"}]}`
+const plainConfig = `{
+	"name": "test", "main": "worker.mjs", "compatibility_date": "2026-04-20",
+	"kv_namespaces": [{"binding": "KV", "id": "notes"}]
+}`
 
 // TestWorkerDevMakesEveryCall checks that the hook changes no result and no error of a KV binding.
 func TestWorkerDevMakesEveryCall(t *testing.T) {

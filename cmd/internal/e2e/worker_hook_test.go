@@ -73,7 +73,11 @@ func newHookTrace(t *testing.T) (*hookTrace, *hworker.Gateway) {
 		Store:  h,
 		Report: func(hworker.Anomaly) {},
 		Effect: func(e hworker.Effect) {
-			h.add(e.Request, map[bool]string{true: "write ", false: "read "}[e.Writes]+e.Shape)
+			if e.Writes {
+				h.add(e.Request, "write "+e.Shape)
+			} else {
+				h.add(e.Request, "read "+e.Shape)
+			}
 		},
 		Ended: func(r *hworker.Request, o hworker.Outcome) {
 			h.add(r, o.String())
@@ -118,7 +122,8 @@ func (h *hookTrace) runServer(t *testing.T, p *project, settings hook.Settings, 
 	if err != nil {
 		return hook.Log{}, err
 	}
-	if got := (devServer{Regions: []struct{ URL string }{{URL: u.String()}}}).get(0, "/pay"); got != "paid" {
+	server := devServer{Regions: []struct{ URL string }{{URL: u.String()}}}
+	if got := server.get(0, "/pay"); got != "paid" {
 		return hook.Log{}, fmt.Errorf("the Worker responds with %.500s", got)
 	}
 	select {
@@ -138,7 +143,8 @@ func TestWorkerHookTraces(t *testing.T) {
 			`KV.get("second")`, "write queue JOBS.send()", "write POST 127.0.0.1",
 		}
 		recent = []string{
-			"write email MAIL.send()", "write Workflow FLOW.create()", `KV.get("entrypoint")`, `KV.get("entrypoint")`, `KV.get("entrypoint")`,
+			"write email MAIL.send()", "write Workflow FLOW.create()",
+			`KV.get("entrypoint")`, `KV.get("entrypoint")`, `KV.get("entrypoint")`,
 			`Room.read(): KV.get("object")`, "Room.read(): returned", "read Durable Object ROOM.read()",
 		}
 		after    = []string{"responded with 201", "write R2 FILES.delete()", `KV.get("last")`}
@@ -171,6 +177,7 @@ func TestWorkerHookTraces(t *testing.T) {
 				p.file(t, "wrangler.toml", strings.Replace(readFile(t, p.dir, "wrangler.toml"), "d1_databases", "#", 1))
 				want = slices.DeleteFunc(want, func(step string) bool { return strings.Contains(step, " D1 ") })
 			}
+
 			h, g := newHookTrace(t)
 			run := h.runTests
 			args := c.tests

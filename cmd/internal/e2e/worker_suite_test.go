@@ -39,7 +39,8 @@ func wantStale(t *testing.T, r *suite.Report, file string, want ...string) {
 			got = append(got, strings.TrimPrefix(test, file+" > "))
 		}
 	}
-	if got = slices.Compact(slices.Sorted(slices.Values(got))); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+	got = slices.Compact(slices.Sorted(slices.Values(got)))
+	if !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 		t.Errorf("the findings are in %q, want %q", got, want)
 	}
 	if len(r.Unexplained) > 0 || r.Coverage == nil || r.Coverage.Left+r.Coverage.Stopped > 0 {
@@ -79,15 +80,20 @@ func TestWorkerTestWithMiniflare(t *testing.T) {
 			t.Parallel()
 			p := v.app(t)
 			r := p.test(t, "node", "--test", "miniflare.test.mjs")
-			if wantStale(t, r, "miniflare.test.mjs", "stale"); r.Passed != 2 || t.Failed() {
-				t.Fatalf("%d tests pass the control run, want 2", r.Passed)
+			wantStale(t, r, "miniflare.test.mjs", "stale")
+			if r.Passed != 2 {
+				t.Errorf("%d tests pass the control run, want 2", r.Passed)
 			}
+			if t.Failed() || v != current { // the flags below have nothing to do with the version of Miniflare
+				return
+			}
+
 			out, err := p.try(t, "sh", "-c", r.Causes[0].Example.Repeat)
 			if err != nil || !strings.Contains(out, r.Causes[0].Title) {
 				t.Errorf("%s does not repeat the note: %v\n%s", r.Causes[0].Example.Repeat, err, out)
 			}
 			if r := p.test(t, "--profile=fast", "node", "--test", "miniflare.test.mjs"); r.Err() != nil {
-				t.Errorf("under fast: %v", r.Err())
+				t.Errorf("with the profile fast: %v, want no failure", r.Err())
 			}
 		})
 	}
@@ -110,13 +116,22 @@ func TestWorkerReports(t *testing.T) {
 		harm suite.Harm
 		says []string
 	}{
-		"new key":         {suite.Note, []string{`KV.get("token") returned null, although GET /put/token/valid had written "valid".`, "Pass the value along"}},
-		"sliding session": {suite.Lasting, []string{`KV.put("session") revived a deleted key`, "undone permanently"}},
-		"lost update":     {suite.Lasting, []string{`the request had read null, and replaced "a", which GET /append/letters/a had written, with "b".`, "retrying does not help"}},
-		"own list":        {suite.Note, []string{`KV.list({prefix: "grant"}) missed "grant"`}},
-		"signing keys":    {suite.Lasting, []string{"creates a duplicate", "duplicates are permanent"}},
-		"long cache":      {suite.Lasting, []string{"(cacheTtl: 86400)", "with a cacheTtl of 86400 s"}},
-		"long values":     {suite.Note, []string{`"role":"admin"}`, `"role":"guest"}`}},
+		"new key": {
+			harm: suite.Note,
+			says: []string{`KV.get("token") returned null, although GET /put/token/valid had written "valid".`, "Pass the value along"},
+		},
+		"lost update": {
+			harm: suite.Lasting,
+			says: []string{
+				`the request had read null, and replaced "a", which GET /append/letters/a had written, with "b".`,
+				"retrying does not help",
+			},
+		},
+		"sliding session": {harm: suite.Lasting, says: []string{`KV.put("session") revived a deleted key`, "undone permanently"}},
+		"own list":        {harm: suite.Note, says: []string{`KV.list({prefix: "grant"}) missed "grant"`}},
+		"signing keys":    {harm: suite.Lasting, says: []string{"creates a duplicate", "duplicates are permanent"}},
+		"long cache":      {harm: suite.Lasting, says: []string{"(cacheTtl: 86400)", "with a cacheTtl of 86400 s"}},
+		"long values":     {harm: suite.Note, says: []string{`"role":"admin"}`, `"role":"guest"}`}},
 	}
 	var names []string
 	for name, want := range findings {
@@ -127,14 +142,16 @@ func TestWorkerReports(t *testing.T) {
 			continue
 		}
 		text := (&suite.Report{Causes: r.Causes[i : i+1], Strict: true}).String()
-		if r.Causes[i].Harm != want.harm || (want.harm == suite.Lasting && strings.Contains(text, "about a minute")) ||
-			slices.ContainsFunc(want.says, func(s string) bool { return !strings.Contains(text, s) }) {
+		playsDown := want.harm == suite.Lasting && strings.Contains(text, "about a minute")
+		lacksText := slices.ContainsFunc(want.says, func(s string) bool { return !strings.Contains(text, s) })
+		if r.Causes[i].Harm != want.harm || playsDown || lacksText {
 			t.Errorf("got%s\nwant %+v", text, want)
 		}
 	}
 	wantStale(t, r, file, names...)
 
-	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" || !strings.Contains(fmt.Sprint(r.Broken[0].Refusals), "may make only 50 KV operations") {
+	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" ||
+		!strings.Contains(fmt.Sprint(r.Broken[0].Refusals), "may make only 50 KV operations") {
 		t.Errorf("the control run fails in %v, want only the test with too many operations", r.Broken)
 	}
 	var warnings []string
@@ -154,7 +171,7 @@ func TestWorkerReportIsAlwaysTheSame(t *testing.T) {
 	p := current.app(t)
 	first := p.test(t, "node", "--test", "parallel.test.mjs")
 	if len(first.Broken) > 0 || len(first.Causes) == 0 {
-		t.Fatal("want causes, and no broken test")
+		t.Fatalf("got %d causes and %d broken tests, want causes and no broken test", len(first.Causes), len(first.Broken))
 	}
 	for _, c := range first.Causes {
 		if len(c.Tests) != 20 {
@@ -166,11 +183,11 @@ func TestWorkerReportIsAlwaysTheSame(t *testing.T) {
 	}
 }
 
-// Ordering the calls of a request must not make it wait for ever.
+// Ordering the calls of a request must not make it wait forever.
 func TestWorkerCallsMayOverlap(t *testing.T) {
 	t.Parallel()
 	if r := current.app(t).test(t, "node", "--test", "overlap.test.mjs"); len(r.Broken) > 0 {
-		t.Error("want no broken test")
+		t.Errorf("the control run fails in %v, want no broken test", r.Broken)
 	}
 }
 
@@ -212,9 +229,11 @@ func TestWorkerFailsLoudly(t *testing.T) {
 	p.file(t, "miniflare/dist/src/index.js", "function renamed() {}\nmodule.exports = { Miniflare: class {} };")
 	const (
 		renamed = `try { require("./miniflare/dist/src/index.js") } catch {}`
-		server  = `const s = require("http").createServer((_, r) => r.end()).listen(0, () => console.log("Ready on http://localhost:" + s.address().port))`
-		idle    = `const { Miniflare, convertV4MiniflareOptions: convert } = require("miniflare");
-			const mf = new Miniflare(convert({ modules: true, script: "export default {}", cf: false, kvNamespaces: %s })); mf.ready.then(() => mf.dispose())`
+		server  = `const s = require("http").createServer((_, r) => r.end());
+			s.listen(0, () => console.log("Ready on http://localhost:" + s.address().port))`
+		idle = `const { Miniflare, convertV4MiniflareOptions: convert } = require("miniflare");
+			const mf = new Miniflare(convert({ modules: true, script: "export default {}", cf: false, kvNamespaces: %s }));
+			mf.ready.then(() => mf.dispose())`
 	)
 	for _, c := range []struct{ command, script, want string }{
 		{"test", renamed, "the hook cannot attach: Miniflare 9.0.0 lacks the function"},
@@ -241,10 +260,12 @@ func TestWorkerExamples(t *testing.T) {
 	t.Parallel()
 	p := newProject(t, examples.install(t), "")
 	p.run(t, "sh", "-c", `tar -C "$0" --exclude=node_modules -c . | tar -x`, absolute(t, examples.dir))
-	rows := regexp.MustCompile(`(?m)^\| \[(.+)\]\S+ \| (.+) \| (.+) \| (.+) \| (\d) \|$`).FindAllStringSubmatch(readFile(t, examples.dir, "README.md"), -1)
+	tableRow := regexp.MustCompile(`(?m)^\| \[(.+)\]\S+ \| (.+) \| (.+) \| (.+) \| (\d) \|$`)
+	rows := tableRow.FindAllStringSubmatch(readFile(t, examples.dir, "README.md"), -1)
 	if configs, _ := filepath.Glob(examples.dir + "/*/wrangler.jsonc"); len(rows) != len(configs) || rows == nil {
 		t.Fatalf("the table has %d rows for %d examples", len(rows), len(configs))
 	}
+
 	// One search covers all examples, as 'npm test' does in their common directory.
 	p.env = append(p.env, "GITHUB_ACTIONS=true", "GITHUB_STEP_SUMMARY="+filepath.Join(p.dir, "summary.md"))
 	r := p.test(t, "--sarif-file=report.sarif")
@@ -254,15 +275,17 @@ func TestWorkerExamples(t *testing.T) {
 	if len(r.Broken)+len(r.NotChecked)+len(r.Unexplained)+r.Coverage.Left > 0 {
 		t.Error("want every test to pass the control run, and to be checked")
 	}
+
 	if got := readFile(t, p.dir, "summary.md"); got != r.Summary() {
-		t.Errorf("the job summary is\n%s", got)
+		t.Errorf("the job summary is\n%s\nwant\n%s", got, r.Summary())
 	}
 	const validate = `const ajv = new (require(process.argv[1] + "/ajv"))({ schemaId: "auto", validateSchema: false });
 		const schema = require(process.argv[1] + "/@microsoft/jest-sarif/lib/schemas/sarif-2.1.0-rtm.5.json");
 		const report = JSON.parse(fs.readFileSync("report.sarif"));
 		console.log(ajv.validate(schema, report) ? report.runs[0].results.length + " results" : ajv.errorsText());`
-	if got := p.run(t, "node", "--input-type=commonjs", "-e", validate, pinned.install(t)); got != fmt.Sprintln(len(r.Causes), "results") {
-		t.Errorf("the schema of SARIF says: %s", got)
+	got := p.run(t, "node", "--input-type=commonjs", "-e", validate, pinned.install(t))
+	if got != fmt.Sprintln(len(r.Causes), "results") {
+		t.Errorf("the validator of SARIF printed %q, want %d results", got, len(r.Causes))
 	}
 }
 
@@ -320,18 +343,25 @@ func TestWorkerReadme(t *testing.T) {
 	if !strings.Contains(readFile(t, "../../../README.md"), shown) {
 		t.Errorf("the README does not quote the guide's result:\n%s", shown)
 	}
+
 	// npm needs the user's configuration, and the installed wrangler stays for later runs.
-	p := &project{t.TempDir(), append(os.Environ(), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
+	p := &project{dir: t.TempDir(), env: append(os.Environ(), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
 		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
 	p.installFromFiles(t)
 	if args := p.run(t, "bash", "-c", `npx() { echo "$@"; }; `+create); args != "--no hearsay worker dev\n" {
-		t.Fatalf("the guide runs npx %s", args)
+		t.Fatalf("the guide runs npx %s, want hearsay worker dev", args)
 	}
 	t.Run("dev", func(t *testing.T) {
-		p := &project{dir: p.dir, env: append(slices.Clone(p.env), "PATH="+filepath.Join(p.dir, "node_modules/.bin")+":"+os.Getenv("PATH"))}
+		path := "PATH=" + filepath.Join(p.dir, "node_modules/.bin") + ":" + os.Getenv("PATH")
+		p := &project{dir: p.dir, env: append(slices.Clone(p.env), path)}
 		s := p.dev(t, "workers-kv", append([]string{"npx", "wrangler", "dev"}, freePorts...)...)
 		s.wantLog(t, "The project has no wrangler, so hearsay")
-		got := p.run(t, "bash", "-c", strings.NewReplacer("curl ", "curl -sS ", "127.0.0.1:8801", s.Regions[virginia].URL, "127.0.0.1:8803", s.Regions[tokyo].URL).Replace(curls))
+		toFreePorts := strings.NewReplacer(
+			"curl ", "curl -sS ",
+			"127.0.0.1:8801", s.Regions[virginia].URL,
+			"127.0.0.1:8803", s.Regions[tokyo].URL,
+		)
+		got := p.run(t, "bash", "-c", toFreePorts.Replace(curls))
 		if want := regexp.MustCompile(`curl.*# `).ReplaceAllString(curls, ""); got != want {
 			t.Errorf("the requests print\n%swant\n%s", got, want)
 		}

@@ -38,7 +38,7 @@ func startWorkerd(t *testing.T, modules, config string, externals ...string) map
 		cmd.Args = append(cmd.Args, "--external-addr", e)
 	}
 	lines, control := newPipe(t)
-	cmd.ExtraFiles = []*os.File{control} // the first of these is 3
+	cmd.ExtraFiles = []*os.File{control} // it becomes file descriptor 3
 	start(t, cmd, control)
 
 	urls := make(map[string]worker)
@@ -96,7 +96,7 @@ func (w worker) wantError(t *testing.T, want, method string, args ...any) {
 	}
 }
 
-// await calls get(key) until it returns want. It returns the duration.
+// await calls get(key) until it returns want, and returns how long that took.
 func (w worker) await(t *testing.T, want any, key string) time.Duration {
 	t.Helper()
 	const timeout = 10 * time.Second
@@ -119,13 +119,14 @@ func (w worker) await(t *testing.T, want any, key string) time.Duration {
 type object = map[string]any
 
 func testWorkers(t *testing.T, virginia, tokyo worker) {
-	var every []any // byte, as JSON decodes numbers
+	var everyByte []any // as float64, because that is how JSON decodes numbers
 	for i := range 256 {
-		every = append(every, float64(i))
+		everyByte = append(everyByte, float64(i))
 	}
+	invalidUTF8 := []int{'a', 0xe2, 0x82, 'b', 0xf0, 0x9f, 'c', 0xed, 0xa0, 0x80, 0xf0, 0x9f, 0xa4}
 	virginia.want(t, nil, "put", "text", "grüße")
-	virginia.want(t, nil, "put", "bytes", object{"bytes": every})
-	virginia.want(t, nil, "put", "broken", object{"bytes": []int{'a', 0xe2, 0x82, 'b', 0xf0, 0x9f, 'c', 0xed, 0xa0, 0x80, 0xf0, 0x9f, 0xa4}})
+	virginia.want(t, nil, "put", "bytes", object{"bytes": everyByte})
+	virginia.want(t, nil, "put", "broken", object{"bytes": invalidUTF8})
 	virginia.want(t, nil, "put", "stream", object{"stream": []string{"one ", "two ", "three"}})
 	virginia.want(t, nil, "put", "json", `{"a":[1,2]}`)
 	virginia.want(t, nil, "put", "empty", "")
@@ -138,8 +139,8 @@ func testWorkers(t *testing.T, virginia, tokyo worker) {
 	for region, w := range map[string]worker{"virginia": virginia, "tokyo": tokyo} {
 		t.Run(region, func(t *testing.T) {
 			w.want(t, "grüße", "get", "text")
-			w.want(t, object{"bytes": every}, "get", "bytes", "arrayBuffer")
-			w.want(t, object{"bytes": every}, "get", "bytes", object{"type": "stream", "cacheTtl": 60})
+			w.want(t, object{"bytes": everyByte}, "get", "bytes", "arrayBuffer")
+			w.want(t, object{"bytes": everyByte}, "get", "bytes", object{"type": "stream", "cacheTtl": 60})
 			w.want(t, "a\uFFFDb\uFFFDc\uFFFD\uFFFD\uFFFD\uFFFD", "get", "broken")
 			w.want(t, object{"broken": "a\uFFFDb\uFFFDc\uFFFD\uFFFD\uFFFD\uFFFD"}, "get", []string{"broken"})
 			w.want(t, "one two three", "get", "stream")
@@ -147,9 +148,9 @@ func testWorkers(t *testing.T, virginia, tokyo worker) {
 			w.want(t, "", "get", "empty")
 			w.want(t, "odd key", "get", "a/b c?d&é")
 			w.want(t, nil, "get", "absent")
-			w.metadata(t)
-			w.bulk(t)
-			w.lists(t)
+			w.checkMetadata(t)
+			w.checkBulkReads(t)
+			w.checkLists(t)
 		})
 	}
 
@@ -161,9 +162,8 @@ func testWorkers(t *testing.T, virginia, tokyo worker) {
 	testWorkerErrors(t, virginia)
 }
 
-// metadata checks a get with metadata, except for its cache status, which depends on the
-// profile.
-func (w worker) metadata(t *testing.T) {
+// checkMetadata checks a get with metadata, except for its cache status, which depends on the profile.
+func (w worker) checkMetadata(t *testing.T) {
 	t.Helper()
 	for key, want := range map[string]object{
 		"meta":   {"value": "v", "metadata": object{"e": "é", "n": 1.0}},
@@ -179,7 +179,7 @@ func (w worker) metadata(t *testing.T) {
 	}
 }
 
-func (w worker) bulk(t *testing.T) {
+func (w worker) checkBulkReads(t *testing.T) {
 	t.Helper()
 	w.want(t, object{"text": "grüße", "absent": nil, "empty": ""}, "get", []string{"text", "absent", "empty"})
 	w.want(t, object{"json": object{"a": []any{1.0, 2.0}}}, "get", []string{"json"}, "json")
@@ -190,7 +190,7 @@ func (w worker) bulk(t *testing.T) {
 	}, "getWithMetadata", []string{"meta", "empty", "absent"})
 }
 
-func (w worker) lists(t *testing.T) {
+func (w worker) checkLists(t *testing.T) {
 	t.Helper()
 	var names []string
 	for options := (object{"limit": 3}); ; {
@@ -232,8 +232,7 @@ func (w worker) lists(t *testing.T) {
 	}
 }
 
-// testWorkerErrors checks error texts that applications match. They travel in the reason
-// phrase.
+// testWorkerErrors checks the error texts that applications match. workerd takes them from the HTTP reason phrase.
 func testWorkerErrors(t *testing.T, w worker) {
 	t.Helper()
 	w.wantError(t, "Error: KV PUT failed: 400 Invalid expiration_ttl of 59. Expiration TTL must be at least 60.",

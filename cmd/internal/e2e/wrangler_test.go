@@ -72,29 +72,29 @@ func testWrangler(t *testing.T, p *project) {
 
 // testWranglerAccount makes wrangler find the account by itself.
 func testWranglerAccount(t *testing.T, w *wrangler, pantry string) {
-	otherAccount := &wrangler{&project{dir: t.TempDir(), env: slices.DeleteFunc(slices.Clone(w.env), func(v string) bool {
-		return strings.HasPrefix(v, "CLOUDFLARE_ACCOUNT_ID=")
-	})}}
-	if got := otherAccount.id(t, "pantry"); got != pantry {
+	env := slices.DeleteFunc(slices.Clone(w.env), func(v string) bool { return strings.HasPrefix(v, "CLOUDFLARE_ACCOUNT_ID=") })
+	noAccount := &wrangler{&project{dir: t.TempDir(), env: env}}
+	if got := noAccount.id(t, "pantry"); got != pantry {
 		t.Errorf("without an account id, namespace list shows pantry with the id %q, want %q", got, pantry)
 	}
-	if out, err := otherAccount.project.try(t, "wrangler", "whoami", "--account", "local"); err != nil || !strings.Contains(out, "local@localhost") {
+	out, err := noAccount.project.try(t, "wrangler", "whoami", "--account", "local")
+	if err != nil || !strings.Contains(out, "local@localhost") {
 		t.Errorf("whoami = %q, %v, want local@localhost", out, err)
 	}
 }
 
 func testWranglerKey(t *testing.T, w *wrangler, remote func(args ...string) []string) {
-	every := make([]byte, 256)
-	for i := range every {
-		every[i] = byte(i)
+	everyByte := make([]byte, 256)
+	for i := range everyByte {
+		everyByte[i] = byte(i)
 	}
 	const odd, binary, meta = "key/äpfel & co", "key/bytes", "key/meta"
 	w.run(t, remote("key", "put", odd, "grün")...)
-	w.run(t, remote("key", "put", binary, "--path", w.file(t, "bytes.bin", string(every)))...)
+	w.run(t, remote("key", "put", binary, "--path", w.file(t, "bytes.bin", string(everyByte)))...)
 	before := time.Now().Unix()
 	w.run(t, remote("key", "put", meta, "with metadata", "--metadata", `{"ripe":true,"from":"Évora"}`, "--ttl", "3600")...)
 	after := time.Now().Unix()
-	for key, want := range map[string]string{odd: "grün", binary: string(every), meta: "with metadata"} {
+	for key, want := range map[string]string{odd: "grün", binary: string(everyByte), meta: "with metadata"} {
 		if got := w.run(t, remote("key", "get", key)...); got != want {
 			t.Errorf("key get %q = %q, want %q", key, got, want)
 		}
@@ -104,8 +104,8 @@ func testWranglerKey(t *testing.T, w *wrangler, remote func(args ...string) []st
 	}
 
 	listed := w.keys(t, remote("key", "list", "--prefix", "key/")...)
-	if names := namesOf(listed); !slices.Equal(names, []string{binary, meta, odd}) {
-		t.Fatalf("key list --prefix key/ shows %q", names)
+	if got, want := namesOf(listed), []string{binary, meta, odd}; !slices.Equal(got, want) {
+		t.Fatalf("key list --prefix key/ shows %q, want %q", got, want)
 	}
 	if got, want := listed[1].Metadata, (map[string]any{"ripe": true, "from": "Évora"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("key list shows metadata %v, want %v", got, want)
@@ -158,7 +158,7 @@ func testWranglerBulk(t *testing.T, w *wrangler, remote func(args ...string) []s
 
 	w.run(t, remote("bulk", "delete", w.file(t, "delete.json", toJSON(t, names)), "--force")...)
 	if got := w.keys(t, remote("key", "list", "--prefix", "bulk/")...); len(got) != 0 {
-		t.Errorf("after bulk delete, key list shows %d keys", len(got))
+		t.Errorf("after bulk delete, key list shows %d keys, want none", len(got))
 	}
 }
 
@@ -168,6 +168,7 @@ type wranglerKey struct {
 	Expiration int64
 }
 
+// keys runs a command that lists keys, and checks that hearsay prints the same for the same arguments.
 func (w *wrangler) keys(t *testing.T, args ...string) (keys []wranglerKey) {
 	t.Helper()
 	out := w.run(t, args...)

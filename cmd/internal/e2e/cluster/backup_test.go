@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bytes"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,12 +17,13 @@ import (
 func TestBackupAndRestore(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 2, 1)
-	first, page := c.Endpoints().Regions[0].Nodes[0].API, c.URL()
+	api := c.Endpoints().Regions[0].Nodes[0].API
+	page := c.URL()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "all.backup")
-	must(t, "kv", "namespace", "create", "notes", "--api", first)
-	must(t, "kv", "key", "put", "k", "v", "-n", "notes", "--metadata", `{"a":1}`, "--api", first)
-	must(t, "kv", "key", "put", "a/ü?#", "odd", "-n", "notes", "--api", first)
+	must(t, "kv", "namespace", "create", "notes", "--api", api)
+	must(t, "kv", "key", "put", "k", "v", "-n", "notes", "--metadata", `{"a":1}`, "--api", api)
+	must(t, "kv", "key", "put", "a/ü?#", "odd", "-n", "notes", "--api", api)
 	if _, err := nodetest.EnsureNamespace(t.Context(), c.Nodes()[0], "load"); err != nil {
 		t.Fatal(err)
 	}
@@ -32,24 +32,26 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	c.awaitVector(t, c.vector())
 
-	var s operate.Backup
-	if err := json.Unmarshal([]byte(must(t, "cluster", "backup", file, "--admin", page+"/nodes/"+c.Nodes()[1].Identity().Name, "-o", "json")), &s); err != nil {
-		t.Fatal(err)
-	}
-	if s.Name != c.Nodes()[1].Identity().Name || s.Cluster != "dev" || s.Bytes < node.MaxValue || s.Resolved.IsZero() {
-		t.Errorf("backup = %+v", s)
+	donor := c.Nodes()[1].Identity().Name
+	var saved operate.Backup
+	mustJSON(t, &saved, "cluster", "backup", file, "--admin", page+"/nodes/"+donor)
+	if saved.Name != donor || saved.Cluster != "dev" || saved.Bytes < node.MaxValue || saved.Resolved.IsZero() {
+		t.Errorf("backup = %+v, want one of %s in cluster dev, with the large value and a resolved timestamp", saved, donor)
 	}
 	whole, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, from := range []string{file, "-"} {
-		if out := hearsayIn(t, string(whole), "cluster", "backup", from, "--check"); out.code != exitOK || !strings.Contains(out.stdout, "a complete backup of cluster dev") {
-			t.Errorf("check of %s = %+v", from, out)
+		out := hearsayIn(t, string(whole), "cluster", "backup", from, "--check")
+		if out.code != exitOK || !strings.Contains(out.stdout, "a complete backup of cluster dev") {
+			t.Errorf("check of %s = %+v, want it to find a complete backup", from, out)
 		}
 	}
-	if out := hearsay(t, "cluster", "backup", "-", "--admin", page); out.code != exitOK || !bytes.HasPrefix([]byte(out.stdout), whole[:17]) || !strings.Contains(out.stderr, "complete") {
-		t.Errorf("a backup to standard output = %d, %d bytes, %q", out.code, len(out.stdout), out.stderr)
+	const magicBytes = len("hearsay backup 1\n")
+	piped := hearsay(t, "cluster", "backup", "-", "--admin", page)
+	if piped.code != exitOK || !strings.HasPrefix(piped.stdout, string(whole[:magicBytes])) || !strings.Contains(piped.stderr, "complete") {
+		t.Errorf("a backup to standard output = %d, %d bytes, %q; want a complete backup", piped.code, len(piped.stdout), piped.stderr)
 	}
 
 	bad := func(name string, b []byte) string {
@@ -67,14 +69,14 @@ func TestBackupAndRestore(t *testing.T) {
 		args       []string
 		code       int
 	}{
-		{"cut off", "truncated", []string{"restore", bad("cut", whole[:len(whole)-1])}, exitFailed},
-		{"damaged", "checksum", []string{"restore", bad("flipped", flipped)}, exitFailed},
-		{"another cluster's", "--revive", []string{"restore", bad("other", harness.ForeignBackup(t))}, exitFailed},
-		{"none", "no such file", []string{"restore", filepath.Join(dir, "none")}, exitFailed},
+		{"a truncated backup", "truncated", []string{"restore", bad("cut", whole[:len(whole)-1])}, exitFailed},
+		{"a damaged backup", "checksum", []string{"restore", bad("flipped", flipped)}, exitFailed},
+		{"a backup of another cluster", "--revive", []string{"restore", bad("other", harness.ForeignBackup(t))}, exitFailed},
+		{"a missing file", "no such file", []string{"restore", filepath.Join(dir, "none")}, exitFailed},
 		{"standard input", "save the backup to a file", []string{"restore", "-"}, exitUsage},
-		{"over a file", "exists already", []string{"backup", file}, exitUsage},
-		{"from nobody", "no response", []string{"backup", filepath.Join(dir, "new"), "--admin", "http://127.0.0.1:1"}, exitNoAnswer},
-		{"nowhere", "no such file", []string{"backup", filepath.Join(dir, "no", "where")}, exitFailed},
+		{"an existing file", "exists already", []string{"backup", file}, exitUsage},
+		{"a dead node", "no response", []string{"backup", filepath.Join(dir, "new"), "--admin", "http://127.0.0.1:1"}, exitNoAnswer},
+		{"a missing directory", "no such file", []string{"backup", filepath.Join(dir, "no", "where")}, exitFailed},
 	} {
 		out := hearsay(t, append([]string{"cluster", "--admin", page}, tt.args...)...)
 		if out.code != tt.code || !strings.Contains(out.stderr, tt.want) {
@@ -82,22 +84,21 @@ func TestBackupAndRestore(t *testing.T) {
 		}
 	}
 	if parts, err := filepath.Glob(filepath.Join(dir, "*.part-*")); err != nil || len(parts) > 0 {
-		t.Errorf("%v (%v) stayed of what failed", parts, err)
+		t.Errorf("the failed backups have left %v (%v), want no partial file", parts, err)
 	}
-	must(t, "kv", "key", "put", "k", "later", "-n", "notes", "--api", first)
-	if out := must(t, "cluster", "restore", file, "--admin", page); !strings.Contains(out, "3 keys unchanged") || !strings.Contains(out, " 0 keys written") ||
-		!strings.Contains(out, `a later write or deletion: "k" in namespace "notes"`+"\n") {
-		t.Errorf("restore over what is later = %q, want all kept and k listed", out)
+
+	must(t, "kv", "key", "put", "k", "later", "-n", "notes", "--api", api)
+	out := must(t, "cluster", "restore", file, "--admin", page)
+	if !containsAll(out, "3 keys unchanged", " 0 keys written", `a later write or deletion: "k" in namespace "notes"`+"\n") {
+		t.Errorf("a restore over a later write = %q, want all keys kept and k listed", out)
 	}
-	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", first); got != "later" {
+	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", api); got != "later" {
 		t.Errorf("k = %q, want what was put later", got)
 	}
 
 	fresh := startDev(t, 2, 1)
 	var r client.RestoreResponse
-	if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--admin", fresh.URL(), "-o", "json")), &r); err != nil {
-		t.Fatal(err)
-	}
+	mustJSON(t, &r, "cluster", "restore", file, "--admin", fresh.URL())
 	if want := (client.Restored{Written: 3, Namespaces: 2}); r.Restored != want || !r.Foreign {
 		t.Errorf("restore = %+v, want %+v from another cluster of the same name", r, want)
 	}

@@ -27,7 +27,7 @@ func TestBatchedCluster(t *testing.T) {
 	}
 	us.Level = client.Local
 
-	// A new cluster exchanges in every round for some seconds.
+	// A new cluster exchanges its writes in every round for some seconds, before it begins to batch them.
 	written := 0
 	put := func() (key string) {
 		written++
@@ -49,7 +49,7 @@ func TestBatchedCluster(t *testing.T) {
 	us.Session = new(client.Session)
 	eu.Session = us.Session
 	eu.ReadWait = 7 * time.Second
-	for range 2 { // at most one of them can be saved by a batch
+	for range 2 { // at most one of them can succeed because a regular batch happens to leave
 		if _, err := eu.Get(ctx, "notes", put()); err != nil {
 			t.Errorf("a read with a bookmark: %v", err)
 		}

@@ -15,13 +15,13 @@ import (
 	"hearsay/node/wan"
 )
 
-// An ageCase is a row of the table of read ages in docs/guarantees.md. Requests are paths, with KEY for the key.
+// An ageCase is a row of the table of read ages in docs/guarantees.md. Its reads are paths, with KEY for the key.
 type ageCase struct {
 	name, documented string
-	node             int           // that reads; node 0 writes
+	node             int           // the node that reads; node 0 writes
 	absent           bool          // the key has no value at first
 	before, after    string        // the read before the write, and those after it
-	spread           time.Duration // of the writes, after the first read
+	spread           time.Duration // the period after the first read over which the writes are spread
 }
 
 // BenchmarkReadAges prints how long HTTP clients get stale values under workers-kv. It takes two minutes.
@@ -36,15 +36,19 @@ func BenchmarkReadAges(b *testing.B) {
 	defer c.Close()
 
 	const virginia, tokyo, keys = 1, 4, 21
+	const (
+		get, get30, get120 = "/KEY", "/KEY?cache_ttl=30", "/KEY?cache_ttl=120"
+		list               = "/?prefix=KEY"
+	)
 	cases := []ageCase{
-		{"Tokyo had read the key", "up to 60 s", tokyo, false, "/KEY", "/KEY", time.Minute},
-		{`Tokyo had read "not found"`, "up to 60 s", tokyo, true, "/KEY", "/KEY", time.Minute},
-		{"Tokyo reads with `cacheTtl: 30`", "up to 30 s", tokyo, false, "/KEY?cache_ttl=30", "/KEY?cache_ttl=30", 30 * time.Second},
-		{"Tokyo reads with `cacheTtl: 120`", "up to 120 s", tokyo, false, "/KEY?cache_ttl=120", "/KEY?cache_ttl=120", 2 * time.Minute},
-		{"Tokyo had read with 120, and now reads with 30", "up to 30 s", tokyo, false, "/KEY?cache_ttl=120", "/KEY?cache_ttl=30", 30 * time.Second},
-		{"Tokyo lists a new key", "up to 60 s", tokyo, true, "/?prefix=KEY", "/?prefix=KEY", time.Minute},
-		{"Virginia lists a new key, at its other node", "up to 60 s", virginia, true, "/?prefix=KEY", "/?prefix=KEY", time.Minute},
-		{"Virginia had read the key, at its other node", "usually at once", virginia, false, "/KEY", "/KEY", time.Minute},
+		{"Tokyo had read the key", "up to 60 s", tokyo, false, get, get, time.Minute},
+		{`Tokyo had read "not found"`, "up to 60 s", tokyo, true, get, get, time.Minute},
+		{"Tokyo reads with `cacheTtl: 30`", "up to 30 s", tokyo, false, get30, get30, 30 * time.Second},
+		{"Tokyo reads with `cacheTtl: 120`", "up to 120 s", tokyo, false, get120, get120, 2 * time.Minute},
+		{"Tokyo had read with 120, and now reads with 30", "up to 30 s", tokyo, false, get120, get30, 30 * time.Second},
+		{"Tokyo lists a new key", "up to 60 s", tokyo, true, list, list, time.Minute},
+		{"Virginia lists a new key, at its other node", "up to 60 s", virginia, true, list, list, time.Minute},
+		{"Virginia had read the key, at its other node", "usually at once", virginia, false, get, get, time.Minute},
 	}
 	askBinding(b, "PUT", c.Nodes()[0].APIAddr()+"/creates-the-namespace", "", "all")
 	ages := make([][keys]float64, len(cases))
@@ -57,10 +61,12 @@ func BenchmarkReadAges(b *testing.B) {
 		}
 	}
 	clients.Wait()
+
 	table := "\n| after a write in Virginia | documented | least | median | most |\n|---|---|--:|--:|--:|\n"
 	for i, row := range cases {
-		slices.Sort(ages[i][:])
-		table += fmt.Sprintf("| %s | %s | %.0f s | %.0f s | %.0f s |\n", row.name, row.documented, ages[i][0], ages[i][keys/2], ages[i][keys-1])
+		sorted := slices.Sorted(slices.Values(ages[i][:]))
+		table += fmt.Sprintf("| %s | %s | %.0f s | %.0f s | %.0f s |\n",
+			row.name, row.documented, sorted[0], sorted[keys/2], sorted[keys-1])
 	}
 	b.Log(table)
 }
@@ -89,10 +95,10 @@ func (a ageCase) measure(b *testing.B, c *cluster, key string, delay time.Durati
 }
 
 // askBinding sends a request of a binding, and returns the body of the response.
-func askBinding(b *testing.B, method, url, body, ack string) string {
+func askBinding(b *testing.B, method, url, body, level string) string {
 	req, _ := http.NewRequestWithContext(b.Context(), method, "http://"+url, strings.NewReader(body)) // the URL is valid
 	req.Header.Set("X-KV-Namespace", "ages")
-	req.Header.Set("Hearsay-Write", ack)
+	req.Header.Set("Hearsay-Write", level)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		b.Error(err)

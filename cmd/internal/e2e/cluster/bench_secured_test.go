@@ -52,7 +52,9 @@ func benchSecuredRead(b *testing.B, namespaces []string) {
 		return n.APIAddr(), "/client/v4/accounts/bench/storage/kv/namespaces/" + key.Namespace + "/values/k"
 	}
 	plain, path := startNode()
-	secured, securedPath := startNode(nodetest.TLS(nodetest.NewCerts(b)), func(cfg *nodetest.Config) { cfg.Node.TokensFile = tokens })
+	withTokens := func(cfg *nodetest.Config) { cfg.Node.TokensFile = tokens }
+	secured, securedPath := startNode(nodetest.TLS(nodetest.NewCerts(b)), withTokens)
+
 	header := headerOf(b, "http://"+plain+path)
 	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		maps.Copy(w.Header(), header)
@@ -77,8 +79,9 @@ func benchSecuredRead(b *testing.B, namespaces []string) {
 			unit := []string{"plain-µs", "secured-µs", "bare-µs", "bare-tls-µs"}[i]
 			results[unit] = append(results[unit], micros[i])
 		}
-		excess := (micros[1] - micros[0]) - (micros[3] - micros[2])
-		results["excess-%"] = append(results["excess-%"], 100*excess/micros[0])
+		plain, secured, bare, bareTLS := micros[0], micros[1], micros[2], micros[3]
+		excess := (secured - plain) - (bareTLS - bare)
+		results["excess-%"] = append(results["excess-%"], 100*excess/plain)
 	}
 	for unit, all := range results {
 		slices.Sort(all)

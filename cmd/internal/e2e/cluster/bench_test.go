@@ -25,10 +25,12 @@ import (
 
 func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 	t.Parallel()
-	v := &nodeProcess{args: []string{"node", "--cluster", "c", "--region", "r", "--name", "one", "--data", t.TempDir(), "--output", "json"}}
-	v.start(t)
-	t.Cleanup(func() { _ = v.kill() })
-	must(t, "kv", "namespace", "create", "notes", "--api", v.ready.API)
+	proc := &nodeProcess{args: []string{
+		"node", "--cluster", "c", "--region", "r", "--name", "one", "--data", t.TempDir(), "--output", "json",
+	}}
+	proc.start(t)
+	t.Cleanup(func() { _ = proc.kill() })
+	must(t, "kv", "namespace", "create", "notes", "--api", proc.ready.API)
 	for _, tt := range []struct {
 		name, want string
 		code       int
@@ -39,7 +41,8 @@ func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 		{"no keys", "get: 10 of 10 found no key", exitOK, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			r := hearsay(t, append([]string{"bench", "--api", v.ready.API, "--namespace", "notes", "--rate", "10", "--for", "1s", "--puts", "0"}, tt.flags...)...)
+			args := []string{"bench", "--api", proc.ready.API, "--namespace", "notes", "--rate", "10", "--for", "1s", "--puts", "0"}
+			r := hearsay(t, append(args, tt.flags...)...)
 			if r.code != tt.code || !strings.Contains(r.stdout, tt.want) {
 				t.Errorf("exit code %d with\n%s%swant %d with %q", r.code, r.stdout, r.stderr, tt.code, tt.want)
 			}
@@ -47,8 +50,7 @@ func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 	}
 }
 
-// These benchmarks measure whole clusters.
-
+// benchCluster starts a cluster with the namespace bench. The caller must stop it.
 func benchCluster(b *testing.B, m wan.Matrix, regions, nodesPerRegion int) *cluster {
 	b.Helper()
 	cfg := nodetest.DefaultConfig(nodetest.Regions(regions), nodetest.NodesPerRegion(nodesPerRegion), nodetest.Latency(m))
@@ -83,9 +85,10 @@ func BenchmarkReady(b *testing.B) {
 // BenchmarkVisibleAtAllNodes times a put until its reply, and until the last of six nodes on
 // loopback shows it. One writer puts 256 bytes, synced.
 func BenchmarkVisibleAtAllNodes(b *testing.B) {
+	const nodeCount = 6
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	daemon.TuneRuntime(6)
-	c := benchCluster(b, wan.Matrix{}, 1, 6)
+	daemon.TuneRuntime(nodeCount)
+	c := benchCluster(b, wan.Matrix{}, 1, nodeCount)
 	defer stopCluster(b, c)
 	nodes := c.Nodes()
 	ns := benchNamespace(b, nodes[0])
@@ -97,12 +100,12 @@ func BenchmarkVisibleAtAllNodes(b *testing.B) {
 		start := time.Now()
 		done := make(chan error, 1)
 		go func() {
-			_, err := nodes[i%6].Write(b.Context(), []node.Write{{Key: key, Value: value}})
+			_, err := nodes[i%nodeCount].Write(b.Context(), []node.Write{{Key: key, Value: value}})
 			acked = append(acked, time.Since(start))
 			done <- err
 		}()
-		for _, h := range nodes {
-			for !nodetest.Stores(h, key, store.Version{}) {
+		for _, srv := range nodes {
+			for !nodetest.Stores(srv, key, store.Version{}) {
 				<-time.After(20 * time.Microsecond) // a busy loop would take a core from the nodes
 			}
 		}
@@ -116,9 +119,9 @@ func BenchmarkVisibleAtAllNodes(b *testing.B) {
 	percentiles(b, "everywhere", allNodes)
 }
 
-func benchNamespace(b *testing.B, h *server.Server) string {
+func benchNamespace(b *testing.B, srv *server.Server) string {
 	b.Helper()
-	v := h.View()
+	v := srv.View()
 	defer v.Close()
 	ns, err := v.ByTitle("bench")
 	if err != nil {
@@ -141,35 +144,33 @@ func percentiles(b *testing.B, what string, ds []time.Duration) {
 func BenchmarkReadHTTP(b *testing.B) {
 	c := benchCluster(b, wan.Matrix{}, 1, 1)
 	defer stopCluster(b, c)
-	h := c.Nodes()[0]
-	ns := benchNamespace(b, h)
+	srv := c.Nodes()[0]
+	ns := benchNamespace(b, srv)
 	const keys = 10_000
 	value := bytes.Repeat([]byte("v"), 256)
 	var ws []node.Write
 	for i := range keys {
 		ws = append(ws, node.Write{Key: store.Key{Namespace: ns, Name: fmt.Sprintf("key-%05d", i)}, Value: value})
 	}
-	if _, err := h.Write(b.Context(), ws); err != nil {
+	if _, err := srv.Write(b.Context(), ws); err != nil {
 		b.Fatal(err)
 	}
 	path := "/client/v4/accounts/bench/storage/kv/namespaces/" + ns + "/values/key-"
 
-	bare := bareServer(b, headerOf(b, "http://"+h.APIAddr()+path+"00000"), value)
-	var took [2]time.Duration
-	const slice = 2000
+	bare := bareServer(b, headerOf(b, "http://"+srv.APIAddr()+path+"00000"), value)
+	var nodeTime, bareTime time.Duration
+	const readsInTurn = 2000
 	b.ResetTimer()
 	for range b.N {
-		for side, base := range []string{"http://" + h.APIAddr(), bare} {
-			start := time.Now()
-			readAll(b, base+path, slice, keys)
-			took[side] += time.Since(start)
-		}
+		nodeTime += readAll(b, "http://"+srv.APIAddr()+path, readsInTurn, keys)
+		bareTime += readAll(b, bare+path, readsInTurn, keys)
 	}
 	b.StopTimer()
-	reads := float64(b.N) * slice
-	b.ReportMetric(reads/took[0].Seconds(), "reads/s")
-	b.ReportMetric(reads/took[1].Seconds(), "bare-reads/s")
-	b.ReportMetric(took[1].Seconds()/took[0].Seconds(), "of-bare")
+
+	reads := float64(b.N) * readsInTurn
+	b.ReportMetric(reads/nodeTime.Seconds(), "reads/s")
+	b.ReportMetric(reads/bareTime.Seconds(), "bare-reads/s")
+	b.ReportMetric(bareTime.Seconds()/nodeTime.Seconds(), "of-bare")
 }
 
 // bareServer responds with the headers of a real response.
@@ -199,14 +200,17 @@ func bareServer(b *testing.B, header http.Header, value []byte) (base string) {
 	return "http://" + l.Addr().String()
 }
 
-func readAll(b *testing.B, prefix string, n, keys int) {
+// readAll reads n random keys over several connections, and returns how long that took.
+func readAll(b *testing.B, prefix string, n, keys int) time.Duration {
 	b.Helper()
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 16}}
+	const readers = 16
+	start := time.Now()
+	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: readers}}
 	defer client.CloseIdleConnections()
 	var left atomic.Int64
 	left.Store(int64(n))
-	failed := make(chan error, 16)
-	for range 16 {
+	failed := make(chan error, readers)
+	for range readers {
 		go func() {
 			for left.Add(-1) >= 0 {
 				resp, err := client.Get(fmt.Sprintf("%s%05d", prefix, rand.IntN(keys)))
@@ -225,11 +229,12 @@ func readAll(b *testing.B, prefix string, n, keys int) {
 			failed <- nil
 		}()
 	}
-	for range 16 {
+	for range readers {
 		if err := <-failed; err != nil {
 			b.Fatal(err)
 		}
 	}
+	return time.Since(start)
 }
 
 func headerOf(b *testing.B, url string) http.Header {

@@ -32,12 +32,12 @@ eu-west,ap-northeast,201.5,100
 `
 
 const (
-	catchUpValue = 256 // bytes of each write
-	catchUpRate  = 100e6 / 8
+	catchUpValue = 256       // bytes of each write
+	catchUpRate  = 100e6 / 8 // bytes per second of each link
 	// freshInterval is the time between small writes while a region catches up.
 	freshInterval = 20 * time.Millisecond
 	freshPoll     = 5 * time.Millisecond
-	// freshWithin is how soon they must be shown.
+	// freshWithin is the time after which a small write that is not visible yet is logged as late.
 	freshWithin   = 500 * time.Millisecond
 	catchUpWithin = 2 * time.Minute
 )
@@ -53,17 +53,9 @@ func TestCatchUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := startCluster(t.Context(), harness.DevConfig(3, 1, delays, t.TempDir()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := c.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
+	c := &cluster{harness.Start(t, harness.DevConfig(3, 1, delays, t.TempDir()))}
 	writer := c.Nodes()[0]
-	off := c.Nodes()[1]
+	isolated := c.Nodes()[1]
 	other := c.Nodes()[2]
 	ns, err := nodetest.EnsureNamespace(t.Context(), writer, "load")
 	if err != nil {
@@ -71,58 +63,61 @@ func TestCatchUp(t *testing.T) {
 	}
 	c.awaitVector(t, c.vector())
 
-	harness.Isolate(c.Cluster, off.Identity().Region)
+	harness.Isolate(c.Cluster, isolated.Identity().Region)
 	var writers sync.WaitGroup
-	for i, h := range []*server.Server{writer, other} {
-		writers.Go(func() { writeMany(t, h, ns.ID, fmt.Sprint("cut-", i, "-"), *catchUpWrites/2) })
+	for i, srv := range []*server.Server{writer, other} {
+		writers.Go(func() { writeMany(t, srv, ns.ID, byte(i), *catchUpWrites/2) })
 	}
 	writers.Wait()
 	if t.Failed() {
 		return
 	}
 	all := c.vector()
-	if vectorOf(off).Covers(all) {
-		t.Fatal("the region that was cut off lacks nothing")
+	if vectorOf(isolated).Covers(all) {
+		t.Fatal("the isolated region lacks no write, so there is nothing to catch up on")
 	}
 
-	before := receivedBytes(t, c, off)
+	before := receivedBytes(t, c, isolated)
 	ctx, stop := context.WithTimeout(t.Context(), catchUpWithin)
 	defer stop()
 	healed := time.Now()
 	c.Network().SetFaults(nil)
-	var begun, whole time.Duration
+	var firstArrival, complete time.Duration
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		had := vectorOf(off)
+		had := vectorOf(isolated)
 		err := harness.Await(ctx, func() error {
-			now := vectorOf(off)
-			if begun == 0 && !had.Covers(now) {
-				begun = time.Since(healed)
+			now := vectorOf(isolated)
+			if firstArrival == 0 && !had.Covers(now) {
+				firstArrival = time.Since(healed)
 			}
 			if !now.Covers(all) {
-				return fmt.Errorf("%s does not hold all that was written while it was cut off", off.Identity().Name)
+				return fmt.Errorf("%s does not hold all that was written while it was cut off", isolated.Identity().Name)
 			}
 			return nil
 		})
-		whole = time.Since(healed)
+		complete = time.Since(healed)
 		if err != nil {
 			t.Error(err)
 		}
 		stop()
 	})
-	fresh := measureFresh(ctx, t, writer, off, ns.ID)
+	fresh := measureFresh(ctx, t, writer, isolated, ns.ID)
 	watching.Wait()
-	bytes := receivedBytes(t, c, off) - before
+
+	bytes := receivedBytes(t, c, isolated) - before
 	transfer := time.Duration(bytes / catchUpRate * float64(time.Second))
-	t.Logf("%d writes of %d bytes: complete %v after the healing, %v after the first arrival. Received %.1f MB, which take %v at 100 Mbit/s: %.0f %% of the link",
-		*catchUpWrites, catchUpValue, whole.Round(time.Millisecond), (whole - begun).Round(time.Millisecond), bytes/1e6,
-		transfer.Round(time.Millisecond), 100*float64(transfer)/float64(whole-begun))
+	t.Logf("%d writes of %d bytes: complete %v after the healing, %v after the first arrival",
+		*catchUpWrites, catchUpValue, complete.Round(time.Millisecond), (complete - firstArrival).Round(time.Millisecond))
+	t.Logf("received %.1f MB, which take %v at 100 Mbit/s: %.0f %% of the link",
+		bytes/1e6, transfer.Round(time.Millisecond), 100*float64(transfer)/float64(complete-firstArrival))
+
 	var late int
 	var worst, lastLate time.Duration
 	for _, f := range fresh {
 		worst = max(worst, f.took)
 		if f.took > freshWithin {
-			late = late + 1
+			late++
 			lastLate = max(lastLate, f.at)
 		}
 	}
@@ -130,35 +125,30 @@ func TestCatchUp(t *testing.T) {
 		len(fresh), late, freshWithin, lastLate.Round(time.Millisecond), worst.Round(time.Millisecond))
 }
 
-// writeMany makes n writes at h, a few for each step.
-func writeMany(t *testing.T, h *server.Server, ns, prefix string, n int) {
-	random := rand.NewChaCha8([32]byte{prefixSeed(prefix)})
+// writeMany makes n writes at srv, in batches. Each writer has its own keys and random values.
+func writeMany(t *testing.T, srv *server.Server, ns string, writer byte, n int) {
+	const batchSize = 500
+	random := rand.NewChaCha8([32]byte{writer})
 	for done := 0; done < n; {
 		var ws []node.Write
-		for ; done < n && len(ws) < 500; done++ {
+		for ; done < n && len(ws) < batchSize; done++ {
 			value := make([]byte, catchUpValue)
 			_, _ = random.Read(value) // never fails
-			ws = append(ws, node.Write{Key: store.Key{Namespace: ns, Name: prefix + strconv.Itoa(done)}, Value: value, Ack: node.AckLocal})
+			key := store.Key{Namespace: ns, Name: fmt.Sprintf("cut-%d-%d", writer, done)}
+			ws = append(ws, node.Write{Key: key, Value: value, Ack: node.AckLocal})
 		}
-		if _, err := h.Write(t.Context(), ws); err != nil {
-			t.Errorf("write at %s: %v", h.Identity().Name, err)
+		if _, err := srv.Write(t.Context(), ws); err != nil {
+			t.Errorf("write at %s: %v", srv.Identity().Name, err)
 			return
 		}
 	}
 }
 
-func prefixSeed(prefix string) (seed byte) {
-	for i := range len(prefix) {
-		seed = seed*31 + prefix[i]
-	}
-	return seed
-}
-
 // A freshWrite has its time after the healing, and how long it took to show.
 type freshWrite struct{ at, took time.Duration }
 
-// measureFresh writes at one node until ctx ends, and times when the other shows it.
-func measureFresh(ctx context.Context, t *testing.T, at, seen *server.Server, ns string) []freshWrite {
+// measureFresh writes at one node until ctx ends, and measures when each write is visible at the other.
+func measureFresh(ctx context.Context, t *testing.T, writer, reader *server.Server, ns string) []freshWrite {
 	start := time.Now()
 	tick := time.NewTicker(freshInterval)
 	defer tick.Stop()
@@ -173,14 +163,14 @@ func measureFresh(ctx context.Context, t *testing.T, at, seen *server.Server, ns
 			return all
 		}
 		key := store.Key{Namespace: ns, Name: fmt.Sprint("fresh-", i)}
-		replies, err := at.Write(t.Context(), []node.Write{{Key: key, Value: []byte("v"), Ack: node.AckLocal}})
+		replies, err := writer.Write(t.Context(), []node.Write{{Key: key, Value: []byte("v"), Ack: node.AckLocal}})
 		if err != nil {
 			t.Errorf("fresh write: %v", err)
 			return nil
 		}
 		written := time.Now()
 		shown.Go(func() {
-			for !nodetest.Stores(seen, key, replies[0].Version) {
+			for !nodetest.Stores(reader, key, replies[0].Version) {
 				select {
 				case <-time.After(freshPoll):
 				case <-t.Context().Done():
@@ -189,16 +179,16 @@ func measureFresh(ctx context.Context, t *testing.T, at, seen *server.Server, ns
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			all = append(all, freshWrite{written.Sub(start), time.Since(written)})
+			all = append(all, freshWrite{at: written.Sub(start), took: time.Since(written)})
 		})
 	}
 }
 
 var receivedMetric = regexp.MustCompile(`(?m)^hearsay_transport_received_bytes_total (.*)$`)
 
-func receivedBytes(t *testing.T, c *cluster, h *server.Server) float64 {
+func receivedBytes(t *testing.T, c *cluster, srv *server.Server) float64 {
 	t.Helper()
-	_, text := harness.Get(t, c.URL()+client.NodesPath+h.Identity().Name+"/metrics")
+	_, text := harness.Get(t, c.URL()+client.NodesPath+srv.Identity().Name+"/metrics")
 	m := receivedMetric.FindStringSubmatch(text)
 	if m == nil {
 		t.Fatal("no count of received bytes")

@@ -13,15 +13,18 @@ import (
 	"hearsay/node/client"
 )
 
-// Three real processes, each with a child that faults strike.
+// Three nodes run with --chaos, so each has a child process that the faults strike.
 func TestChaosNodes(t *testing.T) {
 	t.Parallel()
 	var nodes []nodeReady
 	var processes []*exec.Cmd
 	first := harness.ReservedAddr(t) // the admin port for init
 	start := func(name string, args ...string) {
-		cmd := process(t.Context(), t, append([]string{"node", "--chaos", "--cluster", "c", "--region", "r" + name, "--name", name,
-			"--data", t.TempDir(), "--api", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--disk-reserve", "1", "-o", "json"}, args...)...)
+		common := []string{
+			"node", "--chaos", "--cluster", "c", "--region", "r" + name, "--name", name, "--data", t.TempDir(),
+			"--api", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--disk-reserve", "1", "-o", "json",
+		}
+		cmd := process(t.Context(), t, append(common, args...)...)
 		out, err := cmd.StdoutPipe()
 		if err != nil {
 			t.Fatal(err)
@@ -80,15 +83,17 @@ func TestChaosNodes(t *testing.T) {
 	}) {
 		t.Fatal("a does not learn of all members")
 	}
-	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin); r.code != exitUsage || !strings.Contains(r.stderr, "lacks the admin ports of b, c") {
+	const lacksPorts = "lacks the admin ports of b, c"
+	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin); !r.failsWith(exitUsage, lacksPorts) {
 		t.Errorf("with one admin port: exit code %d, %s, want %d and the nodes that are missing", r.code, r.stderr, exitUsage)
 	}
 	for _, command := range []string{"list", "heal"} {
-		if r := hearsay(t, "chaos", command, "--admin", nodes[0].Admin); r.code != exitUsage || r.stdout != "" || !strings.Contains(r.stderr, "lacks the admin ports of b, c") {
-			t.Errorf("%s with one admin port: exit code %d, %s%s; want %d and no claim about the other nodes", command, r.code, r.stdout, r.stderr, exitUsage)
+		if r := hearsay(t, "chaos", command, "--admin", nodes[0].Admin); !r.failsWith(exitUsage, lacksPorts) || r.stdout != "" {
+			t.Errorf("%s with one admin port: %+v, want exit code %d and no claim about the other nodes", command, r, exitUsage)
 		}
 	}
-	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin+","+nodes[1].Admin+",127.0.0.1:1"); r.code != exitNoAnswer || strings.Contains(r.stderr, "lacks") {
+	oneDead := nodes[0].Admin + "," + nodes[1].Admin + ",127.0.0.1:1"
+	if r := hearsay(t, "chaos", "kill", "b", "--admin", oneDead); r.code != exitNoAnswer || strings.Contains(r.stderr, "lacks") {
 		t.Errorf("with a dead admin port: exit code %d, %s, want %d and no answer", r.code, r.stderr, exitNoAnswer)
 	}
 	await(1, exitOK, "")
@@ -96,7 +101,7 @@ func TestChaosNodes(t *testing.T) {
 	for _, region := range []string{"ra", "rb", "rc"} {
 		chaos("pause", region)
 	}
-	if r := hearsay(t, "chaos", "kill", "nosuchnode", "--admin", admins); r.code != exitUsage || !strings.Contains(r.stderr, "ra, rb, rc, a, b, c") {
+	if r := hearsay(t, "chaos", "kill", "nosuchnode", "--admin", admins); !r.failsWith(exitUsage, "ra, rb, rc, a, b, c") {
 		t.Errorf("with all nodes paused: exit code %d, %s, want %d and the names", r.code, r.stderr, exitUsage)
 	}
 	chaos("heal")
@@ -105,7 +110,8 @@ func TestChaosNodes(t *testing.T) {
 	chaos("kill", "b")
 	await(1, exitFailed, "down by a fault")
 	chaos("pause", "rb")
-	chaos("heal", strings.Fields(chaos("list"))[5]) // the kill
+	killID := strings.Fields(chaos("list"))[5] // the first cell below the table's header
+	chaos("heal", killID)
 	await(1, exitFailed, "paused by a fault")
 	chaos("heal")
 	await(1, exitOK, "")

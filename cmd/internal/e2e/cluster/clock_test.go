@@ -17,12 +17,12 @@ func TestAllClocksJump(t *testing.T) {
 	}
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "b-1")
-	for _, v := range nodes {
-		v.args = append(v.args, "--chaos")
+	for _, proc := range nodes {
+		proc.args = append(proc.args, "--chaos")
 	}
 	initProcesses(t, nodes...)
-	for _, v := range nodes {
-		must(t, "chaos", "clock.step", v.ready.Name, "--by", "24h", "--for", "1h", "--admin", adminsOf(nodes...))
+	for _, proc := range nodes {
+		must(t, "chaos", "clock.step", proc.ready.Name, "--by", "24h", "--for", "1h", "--admin", adminsOf(nodes...))
 	}
 	if !harness.AwaitTrue(func() bool {
 		return hearsay(t, "kv", "key", "put", "during", "v", "-n", "load", "--write", "all", "--api", nodes[0].ready.API).code == exitOK
@@ -31,14 +31,20 @@ func TestAllClocksJump(t *testing.T) {
 	}
 	must(t, "chaos", "heal", "--admin", adminsOf(nodes...))
 
-	servesStaleReads := func(v *nodeProcess) {
+	servesStaleReads := func(proc *nodeProcess) {
 		t.Helper()
-		s := v.awaitStatus(t, "the way out", func(s client.Status) bool { return strings.Contains(s.NotReady, "restore into a new cluster") })
+		s := proc.awaitStatus(t, "the advice to restore", func(s client.Status) bool {
+			return strings.Contains(s.NotReady, "restore into a new cluster")
+		})
 		if s.Consistency != "stale" || !strings.Contains(s.NotReady, "by 2") {
 			t.Errorf("%s has the consistency %s and says %q, want stale reads and the wait", s.Name, s.Consistency, s.NotReady)
 		}
-		awaitGet(t, v, "during")
-		if !harness.AwaitTrue(func() bool { status, _ := harness.Get(t, v.ready.Monitor+"/readyz"); return status == http.StatusOK }) {
+		awaitGet(t, proc, "during")
+		isReady := func() bool {
+			status, _ := harness.Get(t, proc.ready.Monitor+"/readyz")
+			return status == http.StatusOK
+		}
+		if !harness.AwaitTrue(isReady) {
 			t.Errorf("%s is not ready for reads", s.Name)
 		}
 	}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +12,7 @@ import (
 )
 
 // Two regions write one key during a partition. Later each node reports the same conflict.
-func TestConflictsOfACut(t *testing.T) {
+func TestConflictDuringAPartitionIsReported(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 2, 1)
 	e := c.Endpoints()
@@ -34,9 +33,7 @@ func TestConflictsOfACut(t *testing.T) {
 	for _, at := range []string{"/nodes/" + a.Nodes[0].ID, "/nodes/" + b.Nodes[0].ID, ""} {
 		seen.Conflicts = nil
 		for end := time.Now().Add(harness.Patience); len(seen.Conflicts) == 0 && time.Now().Before(end); {
-			if err := json.Unmarshal([]byte(must(t, "cluster", "conflicts", "--admin", c.URL()+at, "-o", "json")), &seen); err != nil {
-				t.Fatal(err)
-			}
+			mustJSON(t, &seen, "cluster", "conflicts", "--admin", c.URL()+at)
 		}
 		if len(seen.Conflicts) != 1 {
 			t.Fatalf("conflicts at %q = %+v, want one", at, seen.Conflicts)
@@ -46,11 +43,12 @@ func TestConflictsOfACut(t *testing.T) {
 			t.Errorf("conflict at %q = %+v, want k of %s lost to %s", at, got, a.Nodes[0].ID, b.Nodes[0].ID)
 		}
 	}
-	if met := seen.Conflicts[0].DetectedAt; !slices.Equal(met, []string{a.Nodes[0].ID, b.Nodes[0].ID}) {
-		t.Errorf("the two met at %v, want at both nodes", met)
+	if detectors := seen.Conflicts[0].DetectedAt; !slices.Equal(detectors, []string{a.Nodes[0].ID, b.Nodes[0].ID}) {
+		t.Errorf("the conflict was detected at %v, want at both nodes", detectors)
 	}
 	out := must(t, "cluster", "conflicts", "--admin", c.URL())
-	want := regexp.MustCompile(`^notes "k": "one", written by us-east-1 at \S+, was overwritten by "two", written by eu-west-1 \d+\.\d{3} s later without having seen it\.\n`)
+	want := regexp.MustCompile(`^notes "k": "one", written by us-east-1 at \S+, ` +
+		`was overwritten by "two", written by eu-west-1 \d+\.\d{3} s later without having seen it\.\n`)
 	if !want.MatchString(out) {
 		t.Errorf("cluster conflicts = %s, want both values", out)
 	}

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,18 +14,14 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 )
 
-// Two nodes start on the same data, one of them on a copy. The later one ends and says what to
-// do.
+// Two nodes start on the same data, one of them on a copy. The later one exits and says what to do.
 func TestCopiedDataDirectory(t *testing.T) {
 	t.Parallel()
 	nodes, values := startProcesses(t)
 	original := nodes[2]
-	if err := original.kill(); err != nil {
-		t.Fatal(err)
-	}
-	data := original.args[slices.Index(original.args, "--data")+1]
+	killAll(t, original)
 	copied := t.TempDir()
-	if err := os.CopyFS(copied, os.DirFS(data)); err != nil {
+	if err := os.CopyFS(copied, os.DirFS(original.dataDir())); err != nil {
 		t.Fatal(err)
 	}
 	original.start(t)
@@ -41,16 +36,16 @@ func TestCopiedDataDirectory(t *testing.T) {
 	err := duplicate.Run()
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) || ctx.Err() != nil {
-		t.Fatalf("the copy ran on or ended well: %v, %v: %s", err, ctx.Err(), output.String())
+		t.Fatalf("the node on the copy ended with %v (timeout: %v), want it to fail by itself: %s", err, ctx.Err(), &output)
 	}
 	for _, want := range []string{"copy", "empty directory"} {
 		if !strings.Contains(output.String(), want) {
-			t.Errorf("the copy ended with %q, want that it says %q", output.String(), want)
+			t.Errorf("the copy ended with %q, want it to say %q", output.String(), want)
 		}
 	}
 
 	must(t, "kv", "key", "put", "k", "v", "-n", "load", "--api", original.ready.API)
-	// This proves that the original closes its timestamps.
+	// A read with a bound on its staleness succeeds only if the original still closes its timestamps.
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, nodes[0].ready.API+values+"k", nil)
 	if err != nil {
 		t.Fatal(err)

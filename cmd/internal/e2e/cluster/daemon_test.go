@@ -14,18 +14,18 @@ import (
 
 func TestNodeSurvivesSIGHUPAndLogsWhyItStops(t *testing.T) {
 	t.Parallel()
-	v := newProcesses(t, "a-1")[0]
-	initProcesses(t, v)
-	if err := v.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	proc := newProcesses(t, "a-1")[0]
+	initProcesses(t, proc)
+	if err := proc.cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	v.put(t, "k", "v")
-	if err := errors.Join(v.cmd.Process.Signal(syscall.SIGTERM), v.cmd.Wait()); err != nil {
+	proc.put(t, "k", "v")
+	if err := errors.Join(proc.cmd.Process.Signal(syscall.SIGTERM), proc.cmd.Wait()); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"received SIGHUP", `"reason": "terminated`} {
-		if !strings.Contains(v.stderr.String(), want) {
-			t.Errorf("the log lacks %s:\n%s", want, v.stderr)
+		if !strings.Contains(proc.stderr.String(), want) {
+			t.Errorf("the log lacks %s:\n%s", want, proc.stderr)
 		}
 	}
 }
@@ -41,17 +41,19 @@ func TestNodeOutlivesTheReaderOfItsLog(t *testing.T) {
 		if reader == "has exited" {
 			r.Close()
 		}
+
 		api := harness.ReservedAddr(t)
 		admin := harness.ReservedAddr(t)
 		monitor := harness.ReservedAddr(t)
-		cmd := process(t.Context(), t, "node", "--cluster", "c", "--region", "r", "--data", filepath.Join(t.TempDir(), "d"), "--ballast", "0",
-			"--api", api, "--admin", admin, "--monitor", monitor, "--peer", harness.ReservedAddr(t), "--access-log")
+		cmd := process(t.Context(), t, "node", "--cluster", "c", "--region", "r", "--data", filepath.Join(t.TempDir(), "d"),
+			"--ballast", "0", "--api", api, "--admin", admin, "--monitor", monitor, "--peer", harness.ReservedAddr(t), "--access-log")
 		cmd.Stdout, cmd.Stderr = w, w
 		if err := errors.Join(cmd.Start(), w.Close()); err != nil {
 			t.Fatal(err)
 		}
 		must(t, "cluster", "init", "--admin", admin, "--wait", harness.Patience.String())
 		must(t, "cluster", "ready", "--admin", admin, "--wait", harness.Patience.String())
+
 		dropped := func() bool {
 			for range 500 { // each makes a long line
 				harness.Get(t, "http://"+api+"/client/v4/"+strings.Repeat("x", 1000))

@@ -2,10 +2,9 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
-
-	"fmt"
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client/diagnosis"
@@ -26,28 +25,29 @@ func startCluster(ctx context.Context, cfg nodetest.Config) (*cluster, error) {
 // vector returns the union of all nodes' version vectors.
 func (c *cluster) vector() store.VersionVector {
 	var all store.VersionVector
-	for _, h := range c.Nodes() {
-		for _, m := range vectorOf(h) {
+	for _, srv := range c.Nodes() {
+		for _, m := range vectorOf(srv) {
 			all.Raise(m.Origin, m.Seq)
 		}
 	}
 	return all
 }
 
-func vectorOf(h *server.Server) store.VersionVector {
-	v := h.View()
+func vectorOf(srv *server.Server) store.VersionVector {
+	v := srv.View()
 	defer v.Close()
 	return v.ReadView.Vector
 }
 
+// awaitVector waits until every node has the writes of vector, and returns the time at which they did.
 func (c *cluster) awaitVector(t *testing.T, vector store.VersionVector) time.Time {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), harness.Patience)
 	defer stop()
 	err := harness.Await(ctx, func() error {
-		for _, h := range c.Nodes() {
-			if !vectorOf(h).Covers(vector) {
-				return fmt.Errorf("%s does not hold what was written before the healing", h.Identity().Name)
+		for _, srv := range c.Nodes() {
+			if !vectorOf(srv).Covers(vector) {
+				return fmt.Errorf("%s does not hold all earlier writes", srv.Identity().Name)
 			}
 		}
 		return nil
@@ -59,10 +59,10 @@ func (c *cluster) awaitVector(t *testing.T, vector store.VersionVector) time.Tim
 }
 
 // missing returns the most writes that a node of the region lacks.
-func (c *cluster) missing(name string) (missing uint64) {
-	for _, h := range c.NodesOf(name) {
+func (c *cluster) missing(region string) (missing uint64) {
+	for _, srv := range c.NodesOf(region) {
 		for _, other := range c.Nodes() {
-			missing = max(missing, diagnosis.MissingWrites(h.Status().Vector, other.Status().Vector))
+			missing = max(missing, diagnosis.MissingWrites(srv.Status().Vector, other.Status().Vector))
 		}
 	}
 	return missing

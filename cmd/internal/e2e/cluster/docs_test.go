@@ -31,7 +31,10 @@ func TestDocumentedCommands(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs bash and curl")
 	}
-	for _, page := range []string{"README.md", "docs/experiments.md", "docs/chaos.md", "docs/learning.md", "docs/teaching.md", "docs/cluster.md", "docs/http-api.md", "docs/security.md"} {
+	for _, page := range []string{
+		"README.md", "docs/experiments.md", "docs/chaos.md", "docs/learning.md",
+		"docs/teaching.md", "docs/cluster.md", "docs/http-api.md", "docs/security.md",
+	} {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			text, err := os.ReadFile(filepath.Join("../../../..", page))

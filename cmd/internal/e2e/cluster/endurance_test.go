@@ -29,10 +29,12 @@ var (
 )
 
 const (
-	cutWrites           = 10_000
-	cutWriters          = 40 // some at each node, so that they share its commits
-	sharedKeys          = 20 // used by every writer
-	sharedPart          = 20 // one write in this many goes to them: 5 %
+	cutWrites  = 10_000
+	cutWriters = 40 // several at each node, so that they share its commits
+	sharedKeys = 20 // the number of keys that every writer uses
+	sharedPart = 20 // one write in this many goes to a shared key
+
+	// The writers of TestCut begin this long before the partition, and continue this long after it.
 	beforeCut, afterCut = 2 * time.Second, time.Second
 )
 
@@ -49,35 +51,38 @@ type acknowledged struct {
 	deleted bool
 }
 
-func (l *ackedWrites) note(key store.Key, a acknowledged) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.n++
-	if old, ok := l.last[key]; !ok || a.version.Compare(old.version) > 0 {
-		l.last[key] = a
+func (w *ackedWrites) note(key store.Key, a acknowledged) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.n++
+	if old, ok := w.last[key]; !ok || a.version.Compare(old.version) > 0 {
+		w.last[key] = a
 	}
 }
 
-// differs returns an error if h's live entries are not the acknowledged ones.
-func (l *ackedWrites) differs(h *server.Server, ns string) error {
-	v := h.View()
+// differs returns an error if srv's live entries are not the acknowledged ones.
+func (w *ackedWrites) differs(srv *server.Server, ns string) error {
+	v := srv.View()
 	defer v.Close()
 	live := make(map[store.Key]*store.Entry)
 	end := store.Key{Namespace: ns, Name: "\xff"}
 	for start := (store.Key{Namespace: ns}); ; {
-		some, next, err := node.Scan(v.Now, v.ReadView, start, end, 1000)
+		const pageSize = 1000
+		page, next, err := node.Scan(v.Now, v.ReadView, start, end, pageSize)
 		if err != nil {
 			return err
 		}
-		for _, e := range some {
+		for _, e := range page {
 			live[e.Key] = e
 		}
-		if start = next; start == (store.Key{}) {
+		start = next
+		if start == (store.Key{}) {
 			break
 		}
 	}
-	wanted, wrong := 0, 0
-	for key, want := range l.last {
+
+	var wanted, wrong int
+	for key, want := range w.last {
 		e, ok := live[key]
 		if !want.deleted {
 			wanted++
@@ -88,7 +93,7 @@ func (l *ackedWrites) differs(h *server.Server, ns string) error {
 	}
 	if wrong > 0 || len(live) != wanted {
 		return fmt.Errorf("%s: %d of %d keys are not as last acknowledged, %d live, want %d",
-			h.Identity().Name, wrong, len(l.last), len(live), wanted)
+			srv.Identity().Name, wrong, len(w.last), len(live), wanted)
 	}
 	return nil
 }
@@ -105,20 +110,21 @@ func TestCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	acked := &ackedWrites{last: make(map[store.Key]acknowledged)}
-	const each = cutWrites / cutWriters
-	pace := (beforeCut + *cutFor + afterCut) / each
+	const writesEach = cutWrites / cutWriters
+	pace := (beforeCut + *cutFor + afterCut) / writesEach
 	start := time.Now()
 	var writers sync.WaitGroup
 	for i := range cutWriters {
-		h := nodes[i%len(nodes)]
+		srv := nodes[i%len(nodes)]
 		writers.Go(func() {
 			r := rand.New(rand.NewPCG(uint64(i), 0))
 			tick := time.NewTicker(pace)
 			defer tick.Stop()
-			for n := range each {
+			for n := range writesEach {
 				<-tick.C
-				key := fmt.Sprintf("own-%d-%d", i, r.IntN(each/2))
+				key := fmt.Sprintf("own-%d-%d", i, r.IntN(writesEach/2))
 				if r.IntN(sharedPart) == 0 {
 					key = fmt.Sprintf("shared-%d", r.IntN(sharedKeys))
 				}
@@ -126,34 +132,34 @@ func TestCut(t *testing.T) {
 				if !w.Delete {
 					w.Value = fmt.Appendf(nil, "%d-%d %0*d", i, n, r.IntN(500), 0)
 				}
-				replies, err := h.Write(t.Context(), []node.Write{w})
+				replies, err := srv.Write(t.Context(), []node.Write{w})
 				if errors.Is(err, api.ErrOverloaded) || errors.Is(err, node.ErrNotReady) {
 					continue // nothing changed
 				}
 				if err != nil {
-					t.Errorf("write at %s: %v", h.Identity().Name, err)
+					t.Errorf("write at %s: %v", srv.Identity().Name, err)
 					return
 				}
-				acked.note(w.Key, acknowledged{replies[0].Version, string(w.Value), w.Delete})
+				acked.note(w.Key, acknowledged{version: replies[0].Version, value: string(w.Value), deleted: w.Delete})
 			}
 		})
 	}
 
-	off := c.Regions()[3]
+	isolated := c.Regions()[3]
 	<-time.After(beforeCut)
-	harness.Isolate(c.Cluster, off)
+	harness.Isolate(c.Cluster, isolated)
 	<-time.After(*cutFor)
-	missing := c.missing(off)
+	missing := c.missing(isolated)
 	healed := time.Now()
 	c.Network().SetFaults(nil)
-	whole := c.awaitVector(t, c.vector())
+	caughtUp := c.awaitVector(t, c.vector())
 	writers.Wait()
 	written := time.Now()
 	if t.Failed() {
 		return
 	}
 	if missing == 0 {
-		t.Errorf("%s lacked nothing after %v of cut: the cut did not cut", off, *cutFor)
+		t.Errorf("%s lacked no write after a partition of %v, so the partition had no effect", isolated, *cutFor)
 	}
 
 	ctx, stop := context.WithTimeout(t.Context(), harness.Patience)
@@ -164,23 +170,23 @@ func TestCut(t *testing.T) {
 				return fmt.Errorf("%s lacks %d writes", r, n)
 			}
 		}
-		for _, h := range nodes {
-			if err := acked.differs(h, ns.ID); err != nil {
+		for _, srv := range nodes {
+			if err := acked.differs(srv, ns.ID); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		t.Fatalf("not equal %v after the healing: %v", time.Since(healed).Round(time.Millisecond), err)
+		t.Fatalf("the replicas still differ %v after the healing: %v", time.Since(healed).Round(time.Millisecond), err)
 	}
 	t.Logf("%d acknowledged writes to %d keys at %d nodes in %v; %s cut off for %v, then %d writes behind",
-		acked.n, len(acked.last), len(nodes), written.Sub(start).Round(time.Millisecond), off, *cutFor, missing)
+		acked.n, len(acked.last), len(nodes), written.Sub(start).Round(time.Millisecond), isolated, *cutFor, missing)
 	t.Logf("what was written before the healing is everywhere %v after it; all equal %v after the last write",
-		whole.Sub(healed).Round(time.Millisecond), time.Since(written).Round(time.Millisecond))
+		caughtUp.Sub(healed).Round(time.Millisecond), time.Since(written).Round(time.Millisecond))
 }
 
-// heldValue is version and value as text.
+// A heldValue is a value with its version, as they appear in a response.
 type heldValue struct{ version, value string }
 
 // ackedVersions has the greatest acknowledged version of each key. Versions sort as text.
@@ -191,8 +197,8 @@ type ackedVersions struct {
 	more chan struct{} // has a token after new acknowledged writes
 }
 
-// write puts keys at v until ctx ends, also while the node is down.
-func (l *ackedVersions) write(ctx context.Context, v *nodeProcess, writer int, values string) {
+// write puts keys at proc until ctx ends, also while the node is down.
+func (w *ackedVersions) write(ctx context.Context, proc *nodeProcess, writer int, values string) {
 	r := rand.New(rand.NewPCG(uint64(writer), 0))
 	pause := time.NewTicker(2 * time.Millisecond)
 	defer pause.Stop()
@@ -202,12 +208,13 @@ func (l *ackedVersions) write(ctx context.Context, v *nodeProcess, writer int, v
 			return
 		case <-pause.C:
 		}
-		key := fmt.Sprintf("own-%d-%d", writer, n%400)
+		const ownKeys = 400
+		key := fmt.Sprintf("own-%d-%d", writer, n%ownKeys)
 		if r.IntN(sharedPart) == 0 {
 			key = fmt.Sprintf("shared-%d", r.IntN(sharedKeys))
 		}
 		value := strconv.Itoa(writer) + "-" + strconv.Itoa(n)
-		req, err := http.NewRequest(http.MethodPut, v.ready.API+values+key, strings.NewReader(value))
+		req, err := http.NewRequest(http.MethodPut, proc.ready.API+values+key, strings.NewReader(value))
 		if err != nil {
 			panic(err)
 		}
@@ -220,42 +227,41 @@ func (l *ackedVersions) write(ctx context.Context, v *nodeProcess, writer int, v
 		if err != nil || resp.StatusCode != http.StatusOK {
 			continue
 		}
-		l.note(key, heldValue{resp.Header.Get("Hearsay-Version"), value})
+		w.note(key, heldValue{version: resp.Header.Get("Hearsay-Version"), value: value})
 	}
 }
 
-func (l *ackedVersions) note(key string, h heldValue) {
-	l.mu.Lock()
-	if h.version > l.last[key].version {
-		l.last[key] = h
+func (w *ackedVersions) note(key string, held heldValue) {
+	w.mu.Lock()
+	if held.version > w.last[key].version {
+		w.last[key] = held
 	}
-	l.mu.Unlock()
-	l.n.Add(1)
+	w.mu.Unlock()
+	w.n.Add(1)
 	select {
-	case l.more <- struct{}{}:
+	case w.more <- struct{}{}:
 	default:
 	}
 }
 
-func (l *ackedVersions) awaitMore(t *testing.T, n int64) {
+func (w *ackedVersions) awaitMore(t *testing.T, n int64) {
 	t.Helper()
 	late := time.After(harness.Patience)
-	for until := l.n.Load() + n; l.n.Load() < until; {
+	for until := w.n.Load() + n; w.n.Load() < until; {
 		select {
-		case <-l.more:
+		case <-w.more:
 		case <-late:
 			t.Fatalf("fewer than %d writes acknowledged in %v", n, harness.Patience)
 		}
 	}
 }
 
-// lost returns an acknowledged write that a node lacks without a greater one, or a difference
-// between two nodes.
-func (l *ackedVersions) lost(nodes []*nodeProcess, values string) error {
-	for key, want := range l.last {
+// lost returns an error if a node has neither an acknowledged write nor a later one, or if two nodes differ.
+func (w *ackedVersions) lost(nodes []*nodeProcess, values string) error {
+	for key, want := range w.last {
 		var first heldValue
-		for i, v := range nodes {
-			resp, err := http.Get(v.ready.API + values + key)
+		for i, proc := range nodes {
+			resp, err := http.Get(proc.ready.API + values + key)
 			if err != nil {
 				return err
 			}
@@ -264,14 +270,14 @@ func (l *ackedVersions) lost(nodes []*nodeProcess, values string) error {
 			if err != nil {
 				return err
 			}
-			got := heldValue{resp.Header.Get("Hearsay-Version"), string(body)}
+			got := heldValue{version: resp.Header.Get("Hearsay-Version"), value: string(body)}
 			switch {
 			case resp.StatusCode != http.StatusOK:
-				return fmt.Errorf("%s at %s: %s", key, v.ready.Name, resp.Status)
+				return fmt.Errorf("%s at %s: %s", key, proc.ready.Name, resp.Status)
 			case got.version < want.version, got.version == want.version && got.value != want.value:
-				return fmt.Errorf("%s at %s is %v, which does not supersede the acknowledged %v", key, v.ready.Name, got, want)
+				return fmt.Errorf("%s at %s is %v, which does not supersede the acknowledged %v", key, proc.ready.Name, got, want)
 			case i > 0 && got != first:
-				return fmt.Errorf("%s is %v at %s and %v at %s", key, first, nodes[0].ready.Name, got, v.ready.Name)
+				return fmt.Errorf("%s is %v at %s and %v at %s", key, first, nodes[0].ready.Name, got, proc.ready.Name)
 			}
 			first = got
 		}
@@ -292,9 +298,10 @@ func TestKill(t *testing.T) {
 	var writers sync.WaitGroup
 	defer writers.Wait()
 	defer stop()
-	for i, v := range nodes {
-		writers.Go(func() { acked.write(ctx, v, i, values) })
+	for i, proc := range nodes {
+		writers.Go(func() { acked.write(ctx, proc, i, values) })
 	}
+
 	r := rand.New(rand.NewPCG(1, 2))
 	start := time.Now()
 	killed := make([]int, len(nodes))
@@ -302,15 +309,14 @@ func TestKill(t *testing.T) {
 		acked.awaitMore(t, 100)
 		i := r.IntN(len(nodes))
 		killed[i]++
-		if err := nodes[i].kill(); err != nil {
-			t.Fatal(err)
-		}
+		killAll(t, nodes[i])
 		acked.awaitMore(t, 20) // the others continue
 		nodes[i].start(t)
 	}
 	acked.awaitMore(t, 100)
 	stop()
 	writers.Wait()
+
 	settled := time.Now()
 	within, stopWaiting := context.WithTimeout(t.Context(), harness.Patience)
 	defer stopWaiting()
@@ -318,5 +324,6 @@ func TestKill(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("%d acknowledged writes to %d keys in %v, %d kills (%v by node); all equal %v after the last write",
-		acked.n.Load(), len(acked.last), settled.Sub(start).Round(time.Millisecond), *kills, killed, time.Since(settled).Round(time.Millisecond))
+		acked.n.Load(), len(acked.last), settled.Sub(start).Round(time.Millisecond), *kills, killed,
+		time.Since(settled).Round(time.Millisecond))
 }

@@ -16,7 +16,7 @@ func TestConcurrentInits(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "b-1")
 	launchAll(t, nodes[:2]...)
-	if r := hearsay(t, "cluster", "init", "--admin", nodes[0].ready.Admin); r.code != exitFailed || !strings.Contains(r.stderr, nodes[2].ready.Peer) {
+	if r := hearsay(t, "cluster", "init", "--admin", nodes[0].ready.Admin); !r.failsWith(exitFailed, nodes[2].ready.Peer) {
 		t.Errorf("init while a node is down: %+v, want a failure that names %s", r, nodes[2].ready.Peer)
 	}
 	nodes[0].refusesReads(t)
@@ -45,8 +45,8 @@ func TestConcurrentInits(t *testing.T) {
 	if created != 1 {
 		t.Errorf("%d calls say that they created the cluster, want 1", created)
 	}
-	for _, v := range nodes {
-		v.awaitReady(t)
+	for _, proc := range nodes {
+		proc.awaitReady(t)
 	}
 }
 
@@ -63,19 +63,19 @@ func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
 	killAll(t, first)
 
 	launchAll(t, nodes[1:]...)
-	for _, v := range nodes[1:] {
-		if r := hearsay(t, "cluster", "init", "--admin", v.ready.Admin); r.code != exitFailed {
-			t.Errorf("init at %s while the member is down: %+v, want a failure", v.ready.Name, r)
+	for _, proc := range nodes[1:] {
+		if r := hearsay(t, "cluster", "init", "--admin", proc.ready.Admin); r.code != exitFailed {
+			t.Errorf("init at %s while the member is down: %+v, want a failure", proc.ready.Name, r)
 		}
-		v.refusesReads(t)
+		proc.refusesReads(t)
 	}
 
 	first.join = join
 	first.start(t)
-	for _, v := range nodes {
-		awaitGet(t, v, "first")
-		if got := v.clusterID(t); got != id {
-			t.Errorf("%s is in cluster %s, want %s", v.ready.Name, got, id)
+	for _, proc := range nodes {
+		awaitGet(t, proc, "first")
+		if got := proc.clusterID(t); got != id {
+			t.Errorf("%s is in cluster %s, want %s", proc.ready.Name, got, id)
 		}
 	}
 }
@@ -91,8 +91,9 @@ func TestInitFindsTheCluster(t *testing.T) {
 	killAll(t, nodes[1])
 	launchAll(t, nodes[0])
 	marker := filepath.Join(t.TempDir(), "done")
-	if got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker-file", marker); !strings.Contains(got, id+") already exists") {
-		t.Errorf("init says %q, want that cluster %s exists", got, id)
+	got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker-file", marker)
+	if !strings.Contains(got, id+") already exists") {
+		t.Errorf("init says %q, want it to say that cluster %s exists", got, id)
 	}
 	nodes[1].start(t)
 	awaitGet(t, nodes[0], "first")
@@ -113,23 +114,24 @@ func TestTwoClustersStayApart(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "b-1")
 	join := nodes[0].join
-	for _, v := range nodes {
-		v.join = ""
-		initProcesses(t, v)
-		v.put(t, "owner", v.ready.Name)
+	for _, proc := range nodes {
+		proc.join = ""
+		initProcesses(t, proc)
+		proc.put(t, "owner", proc.ready.Name)
 	}
 	killAll(t, nodes[0])
 	nodes[0].join = join
 	nodes[0].start(t)
-	for i, v := range nodes {
-		v.awaitStatus(t, "the other cluster", func(s client.Status) bool { return slices.Contains(s.Network.Foreign, nodes[1-i].ready.Name) })
+	for i, proc := range nodes {
+		other := nodes[1-i].ready.Name
+		proc.awaitStatus(t, "the other cluster", func(s client.Status) bool { return slices.Contains(s.Network.Foreign, other) })
 	}
-	if r := hearsay(t, "cluster", "ready", "--admin", nodes[0].ready.Admin+","+nodes[1].ready.Admin); r.code != exitFailed || !strings.Contains(r.stderr, "different clusters") {
+	if r := hearsay(t, "cluster", "ready", "--admin", adminsOf(nodes...)); !r.failsWith(exitFailed, "different clusters") {
 		t.Errorf("cluster ready: %+v, want a failure", r)
 	}
-	for _, v := range nodes {
-		if got := v.kv(t, "get", "owner"); got != v.ready.Name {
-			t.Errorf("%s has the value of %s", v.ready.Name, got)
+	for _, proc := range nodes {
+		if got := proc.kv(t, "get", "owner"); got != proc.ready.Name {
+			t.Errorf("%s has the value of %s", proc.ready.Name, got)
 		}
 	}
 }
@@ -138,13 +140,9 @@ func TestTwoClustersStayApart(t *testing.T) {
 func TestMembersFindEachOther(t *testing.T) {
 	t.Parallel()
 	nodes, _ := startProcesses(t)
-	for _, v := range nodes {
-		if err := v.kill(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, v := range nodes[1:] {
-		v.start(t)
+	killAll(t, nodes...)
+	for _, proc := range nodes[1:] {
+		proc.start(t)
 	}
 	must(t, "kv", "key", "put", "second", "-", "-n", "load", "--api", nodes[1].ready.API)
 	awaitGet(t, nodes[2], "second")

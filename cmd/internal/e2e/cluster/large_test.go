@@ -28,10 +28,11 @@ import (
 var largePuts = flag.Int("large", 6, "number of values of 25 MiB in TestLargeValues")
 
 const (
-	smallKeys = 100
-	// largeMemory is the limit above idle, with the clients.
+	smallKeys  = 100
+	smallBytes = 256
+	// largeMemory is how much resident memory the nodes and their clients may take beyond what they take when idle.
 	largeMemory = 512 << 20
-	// largeWithin is for each value, on a busy machine.
+	// largeWithin is the time allowed for each large value, on a busy machine.
 	largeWithin = 10 * time.Second
 )
 
@@ -51,7 +52,8 @@ func TestLargeValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range smallKeys {
-		if err := putBody(t.Context(), nodes[0], fmt.Sprint("small-", i), strings.NewReader(strings.Repeat("x", 256)), 256); err != nil {
+		value := strings.NewReader(strings.Repeat("x", smallBytes))
+		if err := putBody(t.Context(), nodes[0], fmt.Sprint("small-", i), value, smallBytes); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -59,10 +61,10 @@ func TestLargeValues(t *testing.T) {
 
 	alone := readsDuring(t, nodes, func() { <-time.After(2 * time.Second) })
 	idle := resident(t)
-	var most atomic.Int64
-	took := readsDuring(t, nodes, func() { c.putLarge(t, &most) })
+	var peak atomic.Int64
+	took := readsDuring(t, nodes, func() { c.putLarge(t, &peak) })
 
-	above := most.Load() - idle
+	above := peak.Load() - idle
 	if above > largeMemory {
 		t.Errorf("%d MiB resident above %d MiB idle, want at most %d", above>>20, idle>>20, largeMemory>>20)
 	}
@@ -74,29 +76,30 @@ func TestLargeValues(t *testing.T) {
 		if _, err := io.Copy(want, largeValue(i)); err != nil {
 			t.Fatal(err)
 		}
-		for _, h := range nodes {
+		for _, srv := range nodes {
 			got := sha256.New()
-			if n, err := getBody(t.Context(), h, fmt.Sprint("large-", i), got); err != nil || !slices.Equal(got.Sum(nil), want.Sum(nil)) {
-				t.Errorf("large-%d at %s: %d bytes (%v), want those that were put", i, h.Identity().Name, n, err)
+			if n, err := getBody(t.Context(), srv, fmt.Sprint("large-", i), got); err != nil || !slices.Equal(got.Sum(nil), want.Sum(nil)) {
+				t.Errorf("large-%d at %s: %d bytes (%v), want those that were put", i, srv.Identity().Name, n, err)
 			}
 		}
 	}
 }
 
-// putLarge returns the peak memory until all nodes have the large values.
-func (c *cluster) putLarge(t *testing.T, most *atomic.Int64) {
+// putLarge puts the large values and waits until all nodes have them. It records the peak memory in peak.
+func (c *cluster) putLarge(t *testing.T, peak *atomic.Int64) {
 	ctx, stop := context.WithTimeout(t.Context(), time.Duration(*largePuts)*largeWithin)
 	defer stop()
 	watched := make(chan struct{})
-	watch, over := context.WithCancel(ctx)
+	watch, stopWatching := context.WithCancel(ctx)
 	go func() {
 		defer close(watched)
-		watchResident(watch, t, most)
+		watchResident(watch, t, peak)
 	}()
 	defer func() {
-		over()
+		stopWatching()
 		<-watched
 	}()
+
 	nodes := c.Nodes()
 	start := time.Now()
 	var puts sync.WaitGroup
@@ -111,9 +114,9 @@ func (c *cluster) putLarge(t *testing.T, most *atomic.Int64) {
 	acked := time.Since(start)
 	all := c.vector()
 	err := harness.Await(ctx, func() error {
-		for _, h := range nodes {
-			if !vectorOf(h).Covers(all) {
-				return fmt.Errorf("%s does not hold all values", h.Identity().Name)
+		for _, srv := range nodes {
+			if !vectorOf(srv).Covers(all) {
+				return fmt.Errorf("%s does not hold all values", srv.Identity().Name)
 			}
 		}
 		return nil
@@ -127,12 +130,13 @@ func (c *cluster) putLarge(t *testing.T, most *atomic.Int64) {
 		*largePuts, acked.Round(time.Millisecond), mib/acked.Seconds(), allNodes.Round(time.Millisecond), mib/allNodes.Seconds())
 }
 
+// readsDuring reads small values at every node while f runs, and returns their latencies.
 func readsDuring(t *testing.T, nodes []*server.Server, f func()) *latencies {
 	ctx, stop := context.WithCancel(t.Context())
 	var took latencies
 	var readers sync.WaitGroup
-	for _, h := range nodes {
-		readers.Go(func() { took.read(ctx, t, h) })
+	for _, srv := range nodes {
+		readers.Go(func() { took.read(ctx, t, srv) })
 	}
 	f()
 	stop()
@@ -140,16 +144,16 @@ func readsDuring(t *testing.T, nodes []*server.Server, f func()) *latencies {
 	return &took
 }
 
-func largeRequest(ctx context.Context, method string, h *server.Server, key string, body io.Reader) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+h.APIAddr()+"/"+key, body)
+func largeRequest(ctx context.Context, method string, srv *server.Server, key string, body io.Reader) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+srv.APIAddr()+"/"+key, body)
 	if err == nil {
 		req.Header.Set("X-KV-Namespace", "load")
 	}
 	return req, err
 }
 
-func putBody(ctx context.Context, h *server.Server, key string, body io.Reader, size int64) error {
-	req, err := largeRequest(ctx, http.MethodPut, h, key, body)
+func putBody(ctx context.Context, srv *server.Server, key string, body io.Reader, size int64) error {
+	req, err := largeRequest(ctx, http.MethodPut, srv, key, body)
 	if err != nil {
 		return err
 	}
@@ -165,8 +169,8 @@ func putBody(ctx context.Context, h *server.Server, key string, body io.Reader, 
 	return nil
 }
 
-func getBody(ctx context.Context, h *server.Server, key string, to io.Writer) (int64, error) {
-	req, err := largeRequest(ctx, http.MethodGet, h, key, nil)
+func getBody(ctx context.Context, srv *server.Server, key string, to io.Writer) (int64, error) {
+	req, err := largeRequest(ctx, http.MethodGet, srv, key, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -186,7 +190,7 @@ type latencies struct {
 	all []time.Duration
 }
 
-func (l *latencies) read(ctx context.Context, t *testing.T, h *server.Server) {
+func (l *latencies) read(ctx context.Context, t *testing.T, srv *server.Server) {
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for i := 0; ; i++ {
@@ -196,9 +200,9 @@ func (l *latencies) read(ctx context.Context, t *testing.T, h *server.Server) {
 			return
 		}
 		start := time.Now()
-		n, err := getBody(t.Context(), h, fmt.Sprint("small-", i%smallKeys), io.Discard)
-		if err != nil || n != 256 {
-			t.Errorf("read at %s: %d bytes, %v", h.Identity().Name, n, err)
+		n, err := getBody(t.Context(), srv, fmt.Sprint("small-", i%smallKeys), io.Discard)
+		if err != nil || n != smallBytes {
+			t.Errorf("read at %s: %d bytes, %v", srv.Identity().Name, n, err)
 			return
 		}
 		l.mu.Lock()
@@ -215,12 +219,12 @@ func (l *latencies) at(percent int) time.Duration {
 	return l.all[min(len(l.all)*percent/100, len(l.all)-1)].Round(10 * time.Microsecond)
 }
 
-func watchResident(ctx context.Context, t *testing.T, most *atomic.Int64) {
+func watchResident(ctx context.Context, t *testing.T, peak *atomic.Int64) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if n := residentNow(t); n > most.Load() {
-			most.Store(n)
+		if n := residentNow(t); n > peak.Load() {
+			peak.Store(n)
 		}
 		select {
 		case <-tick.C:
@@ -239,7 +243,7 @@ func resident(t *testing.T) int64 {
 func residentNow(t *testing.T) int64 {
 	text, err := os.ReadFile("/proc/self/status")
 	if err != nil {
-		t.Fatalf("how much memory the process takes: %v", err)
+		t.Fatalf("read the memory of the process: %v", err)
 	}
 	_, rest, _ := strings.Cut(string(text), "VmRSS:")
 	kib, err := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"encoding/json"
 	"errors"
 	"net/http"
 	"strings"
@@ -17,9 +16,7 @@ import (
 func members(t *testing.T, at string) []string {
 	t.Helper()
 	var seen diagnosis.Status
-	if err := json.Unmarshal([]byte(must(t, "cluster", "status", "--admin", at, "-o", "json")), &seen); err != nil {
-		t.Fatal(err)
-	}
+	mustJSON(t, &seen, "cluster", "status", "--admin", at)
 	var names []string
 	for _, n := range seen.Nodes {
 		if n.Member {
@@ -35,7 +32,7 @@ func TestNodesLeave(t *testing.T) {
 	e := c.Endpoints()
 	page := c.URL()
 	name := func(i int) string { return e.Regions[i].Nodes[0].ID }
-	ports := page + client.NodesPath + name(0) + "," + page + client.NodesPath + name(2) // as for nodes without a page
+	ports := page + client.NodesPath + name(0) + "," + page + client.NodesPath + name(2) // as if each node had its own admin port
 	for _, tt := range []struct {
 		args []string
 		want string
@@ -58,31 +55,29 @@ func TestNodesLeave(t *testing.T) {
 		Left  []store.NodeID
 		Epoch uint64
 	}
-	if err := json.Unmarshal([]byte(must(t, "cluster", "drain", name(2), "--admin", ports, "-o", "json")), &removed); err != nil {
-		t.Fatal(err)
-	}
+	mustJSON(t, &removed, "cluster", "drain", name(2), "--admin", ports)
 	for end := time.Now().Add(harness.Patience); len(members(t, page)) > 2 && time.Now().Before(end); {
 		continue // the first node hears of it later
 	}
 	if got := members(t, page); len(removed.Left) != 1 || removed.Epoch == 0 || len(got) != 2 {
-		t.Errorf("drain = %+v, and members are %v, want one gone and two", removed, got)
+		t.Errorf("drain = %+v, and members are %v, want one node removed and two members left", removed, got)
 	}
 	out := hearsay(t, "kv", "key", "put", "k", "late", "-n", "notes", "--api", e.Regions[2].Nodes[0].API)
 	if out.code == exitOK || !strings.Contains(out.stderr, "The node is not ready: it has left the cluster. Please ask another node.") {
-		t.Errorf("a put after the drain = %d %q, want why", out.code, out.stderr)
+		t.Errorf("a put after the drain = %d %q, want an error that says why", out.code, out.stderr)
 	}
 	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", e.Regions[0].Nodes[0].API); got != "mine" {
-		t.Errorf("k = %q elsewhere, want what the one that left wrote", got)
+		t.Errorf("k = %q at another node, want the value that the drained node wrote", got)
 	}
 
 	if out := must(t, "cluster", "forget", name(1), "--force", "--admin", ports); !strings.Contains(out, "removed: "+name(1)) {
-		t.Errorf("forget = %q", out)
+		t.Errorf("forget = %q, want it to name the removed node", out)
 	}
 	for end := time.Now().Add(harness.Patience); len(members(t, page)) < 2 && time.Now().Before(end); {
 		continue // it is up, and joins again
 	}
 	if out := must(t, "cluster", "drain", name(0), "--admin", page); !strings.Contains(out, "removed: "+name(0)) {
-		t.Errorf("drain of the page's own node = %q", out)
+		t.Errorf("drain of the node that serves the cluster's admin port = %q, want it to name the removed node", out)
 	}
 }
 
@@ -92,15 +87,16 @@ func TestDrainCanBeCancelled(t *testing.T) {
 	c := startDev(t, 2, 1)
 	page := c.URL()
 	region := c.Endpoints().Regions[1]
-	name, api := region.Nodes[0].ID, region.Nodes[0].API
+	name := region.Nodes[0].ID
+	api := region.Nodes[0].API
 	must(t, "kv", "namespace", "create", "notes", "--api", api)
 	must(t, "chaos", "isolate", c.Nodes()[1].Identity().Region, "--admin", page)
 	must(t, "kv", "key", "put", "k", "only here", "-n", "notes", "--api", api)
-	if out := hearsay(t, "cluster", "drain", name, "--wait", "100ms", "--admin", page); out.code != exitFailed || !strings.Contains(out.stderr, "--cancel") {
+	if out := hearsay(t, "cluster", "drain", name, "--wait", "100ms", "--admin", page); !out.failsWith(exitFailed, "--cancel") {
 		t.Fatalf("drain = %+v, want a failure that names --cancel", out)
 	}
 	if out := must(t, "cluster", "drain", name, "--cancel", "--admin", page); !strings.Contains(out, "stays a member") {
-		t.Errorf("drain --cancel = %q", out)
+		t.Errorf("drain --cancel = %q, want it to say that the node stays a member", out)
 	}
 	must(t, "kv", "key", "put", "k", "again", "-n", "notes", "--api", api)
 
@@ -131,8 +127,8 @@ func TestNodeStaysAfterDrain(t *testing.T) {
 	stays, exits := nodes[1], nodes[2]
 	stays.args = append(stays.args, "--stay-after-drain")
 	initProcesses(t, nodes...)
-	for _, v := range []*nodeProcess{stays, exits} {
-		must(t, "cluster", "drain", v.ready.Name, "--admin", v.ready.Admin, "--wait", harness.Patience.String())
+	for _, proc := range []*nodeProcess{stays, exits} {
+		must(t, "cluster", "drain", proc.ready.Name, "--admin", proc.ready.Admin, "--wait", harness.Patience.String())
 	}
 	if err := exits.cmd.Wait(); err != nil {
 		t.Fatalf("a drained node exited with %v", err)

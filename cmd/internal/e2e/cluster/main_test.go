@@ -3,6 +3,7 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"log"
 	"os"
 	"os/exec"
@@ -46,12 +47,28 @@ type result struct {
 	stdout, stderr string
 }
 
+// failsWith reports whether the command has exited with code, and has want in its standard error.
+func (r result) failsWith(code int, want string) bool {
+	return r.code == code && strings.Contains(r.stderr, want)
+}
+
+// containsAll reports whether text contains each of the parts.
+func containsAll(text string, parts ...string) bool {
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			return false
+		}
+	}
+	return true
+}
+
 // hearsay runs the program to its end.
 func hearsay(t *testing.T, args ...string) result {
 	t.Helper()
 	return hearsayIn(t, "", args...)
 }
 
+// hearsayIn is like hearsay, with a text on standard input.
 func hearsayIn(t *testing.T, stdin string, args ...string) result {
 	t.Helper()
 	var stdout, stderr strings.Builder
@@ -65,7 +82,7 @@ func hearsayIn(t *testing.T, stdin string, args ...string) result {
 	return result{code: cmd.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
 }
 
-// must is hearsay for a command that must succeed.
+// must runs a command that must succeed, and returns its standard output.
 func must(t *testing.T, args ...string) string {
 	t.Helper()
 	r := hearsay(t, args...)
@@ -73,6 +90,15 @@ func must(t *testing.T, args ...string) string {
 		t.Fatalf("hearsay %s: exit code %d: %s", strings.Join(args, " "), r.code, r.stderr)
 	}
 	return r.stdout
+}
+
+// mustJSON runs a command that must succeed with --output json, and decodes its output into v.
+func mustJSON(t *testing.T, v any, args ...string) {
+	t.Helper()
+	out := must(t, append(args, "--output", "json")...)
+	if err := json.Unmarshal([]byte(out), v); err != nil {
+		t.Fatalf("hearsay %s printed %q: %v", strings.Join(args, " "), out, err)
+	}
 }
 
 // process returns a process of the program that has not been started.

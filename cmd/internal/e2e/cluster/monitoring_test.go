@@ -64,10 +64,12 @@ func TestMonitoring(t *testing.T) {
 	p.await(t, "count(hearsay_peer_behind_writes and on (instance) hearsay_stable_timestamp_age_seconds) == 2")
 	p.await(t, "rate(hearsay_write_visibility_seconds_count[1m]) > 0")
 	for _, port := range []string{"8704", "8714"} {
-		sh.run(t, `set -o pipefail; curl --fail --cacert ca.crt --header "Authorization: Bearer $(cat metrics.token)" https://127.0.0.1:`+port+`/metrics | promtool check metrics`, "")
+		sh.run(t, `set -o pipefail; curl --fail --cacert ca.crt --header "Authorization: Bearer $(cat metrics.token)" `+
+			`https://127.0.0.1:`+port+`/metrics | promtool check metrics`, "")
 	}
 	sh.run(t, "hearsay chaos proc.crash eu-west-1 --for 10m", "")
-	p.await(t, `hearsay_faults_active{fault="proc.crash"} and on () ALERTS{alertname="HearsayNodeDown", hearsay_cluster="shop", peer="eu-west-1"}`)
+	p.await(t, `hearsay_faults_active{fault="proc.crash"}
+		and on () ALERTS{alertname="HearsayNodeDown", hearsay_cluster="shop", peer="eu-west-1"}`)
 
 	p.checkRules(t)
 	checkDashboard(t, p)
@@ -134,7 +136,9 @@ func checkMetricList(t *testing.T, p *prometheus) {
 		}
 		exported[histogram.ReplaceAllString(s.Metric["__name__"], "_seconds")] = strings.Join(labels, ", ")
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(hearsay_\\w+)` \\|([^|]*)\\|").FindAllStringSubmatch(readText(t, "../../../../docs/monitoring.md"), -1) {
+
+	tableRow := regexp.MustCompile("(?m)^\\| `(hearsay_\\w+)` \\|([^|]*)\\|")
+	for _, row := range tableRow.FindAllStringSubmatch(readText(t, "../../../../docs/monitoring.md"), -1) {
 		switch labels, ok := exported[row[1]]; {
 		case !ok:
 			t.Errorf("docs/monitoring.md lists %s, which no node has exported", row[1])
@@ -169,7 +173,8 @@ func startPrometheus(t *testing.T, dir, config, rules string) *prometheus {
 	}
 	addr := harness.ReservedAddr(t)
 	var log bytes.Buffer
-	cmd := exec.CommandContext(t.Context(), "prometheus", "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb", "--web.listen-address="+addr)
+	cmd := exec.CommandContext(t.Context(), "prometheus", "--config.file=prometheus.yaml", "--storage.tsdb.path=tsdb",
+		"--web.listen-address="+addr)
 	cmd.Dir = dir
 	cmd.Stderr = &log
 	if err := cmd.Start(); err != nil {
@@ -218,18 +223,24 @@ func (p *prometheus) query(t *testing.T, path string, query url.Values) []series
 func (p *prometheus) history(t *testing.T, expr string) []series {
 	t.Helper()
 	return p.query(t, "query_range", url.Values{
-		"query": {expr}, "start": {p.since.Format(time.RFC3339Nano)}, "end": {time.Now().Add(time.Second).Format(time.RFC3339Nano)}, "step": {"500ms"},
+		"query": {expr},
+		"start": {p.since.Format(time.RFC3339Nano)},
+		"end":   {time.Now().Add(time.Second).Format(time.RFC3339Nano)},
+		"step":  {"500ms"},
 	})
 }
 
 // await waits until expr has a result.
 func (p *prometheus) await(t *testing.T, expr string) {
 	t.Helper()
-	for tick, deadline := time.Tick(250*time.Millisecond), time.After(harness.Patience); len(p.query(t, "query", url.Values{"query": {expr}})) == 0; {
+	now := func(expr string) []series { return p.query(t, "query", url.Values{"query": {expr}}) }
+	tick := time.Tick(250 * time.Millisecond)
+	deadline := time.After(harness.Patience)
+	for len(now(expr)) == 0 {
 		select {
 		case <-tick:
 		case <-deadline:
-			t.Fatalf("no result for %s; the alerts and failed scrapes are %v", expr, p.query(t, "query", url.Values{"query": {"ALERTS or up == 0"}}))
+			t.Fatalf("no result for %s; the alerts and failed scrapes are %v", expr, now("ALERTS or up == 0"))
 		}
 	}
 }

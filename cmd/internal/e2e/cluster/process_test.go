@@ -9,17 +9,19 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"os"
-
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
 )
+
+// namespacesPath is the path of the namespaces in the REST API.
+const namespacesPath = "/client/v4/accounts/a/storage/kv/namespaces"
 
 // A nodeProcess is a process of 'hearsay node' that can be killed and restarted on the same
 // data and ports.
@@ -34,64 +36,77 @@ type nodeProcess struct {
 	stderr *bytes.Buffer // may be read after kill
 }
 
+// dataDir returns the node's data directory.
+func (v *nodeProcess) dataDir() string { return v.args[slices.Index(v.args, "--data")+1] }
+
 // start starts the node and waits until it is ready. A node without --join creates its cluster.
-func (v *nodeProcess) start(t *testing.T) {
+func (proc *nodeProcess) start(t *testing.T) {
 	t.Helper()
-	v.launch(t)
-	if v.join == "" {
-		must(t, "cluster", "init", "--admin", v.ready.Admin, "--wait", harness.Patience.String())
+	proc.launch(t)
+	if proc.join == "" {
+		must(t, "cluster", "init", "--admin", proc.ready.Admin, "--wait", harness.Patience.String())
 	}
-	v.awaitReady(t)
+	proc.awaitReady(t)
 }
 
 // reservePorts chooses the node's ports, unless it has some.
-func (v *nodeProcess) reservePorts(t *testing.T) {
+func (proc *nodeProcess) reservePorts(t *testing.T) {
 	t.Helper()
-	if v.ready.API == "" {
-		v.ready = nodeReady{API: "http://" + harness.ReservedAddr(t), Peer: harness.ReservedAddr(t), Admin: "http://" + harness.ReservedAddr(t), Monitor: "http://" + harness.ReservedAddr(t)}
+	if proc.ready.API == "" {
+		proc.ready = nodeReady{
+			API:     "http://" + harness.ReservedAddr(t),
+			Peer:    harness.ReservedAddr(t),
+			Admin:   "http://" + harness.ReservedAddr(t),
+			Monitor: "http://" + harness.ReservedAddr(t),
+		}
 	}
 }
 
 // launch starts the process and returns at once.
-func (v *nodeProcess) launch(t *testing.T) {
+func (proc *nodeProcess) launch(t *testing.T) {
 	t.Helper()
-	v.reservePorts(t)
-	args := append(slices.Clone(v.args), "--api", strings.TrimPrefix(v.ready.API, "http://"), "--peer", v.ready.Peer, "--admin", strings.TrimPrefix(v.ready.Admin, "http://"),
-		"--monitor", strings.TrimPrefix(v.ready.Monitor, "http://"))
-	if v.proxy != nil { // only later output counts
-		args = append(args, "--peer", v.proxy.to, "--advertise", v.proxy.addr)
+	proc.reservePorts(t)
+	args := append(slices.Clone(proc.args),
+		"--api", strings.TrimPrefix(proc.ready.API, "http://"),
+		"--peer", proc.ready.Peer,
+		"--admin", strings.TrimPrefix(proc.ready.Admin, "http://"),
+		"--monitor", strings.TrimPrefix(proc.ready.Monitor, "http://"),
+	)
+	if proc.proxy != nil { // the later --peer overrides the first
+		args = append(args, "--peer", proc.proxy.to, "--advertise", proc.proxy.addr)
 	}
-	if v.join != "" {
-		args = append(args, "--join", v.join)
+	if proc.join != "" {
+		args = append(args, "--join", proc.join)
 	}
-	v.cmd = process(context.WithoutCancel(t.Context()), t, args...)
-	if v.binary != "" {
-		v.cmd.Path = v.binary
+
+	proc.cmd = process(context.WithoutCancel(t.Context()), t, args...)
+	if proc.binary != "" {
+		proc.cmd.Path = proc.binary
 	}
-	v.stderr = &bytes.Buffer{}
-	v.cmd.Stderr = v.stderr
+	proc.stderr = &bytes.Buffer{}
+	proc.cmd.Stderr = proc.stderr
 	var err error
-	if v.stdout, err = v.cmd.StdoutPipe(); err != nil {
+	if proc.stdout, err = proc.cmd.StdoutPipe(); err != nil {
 		t.Fatal(err)
 	}
-	if err := v.cmd.Start(); err != nil {
+	if err := proc.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // awaitReady waits for the line by which the process says that it is ready.
-func (v *nodeProcess) awaitReady(t *testing.T) {
+func (proc *nodeProcess) awaitReady(t *testing.T) {
 	t.Helper()
-	cmd := v.cmd
+	cmd := proc.cmd
 	defer time.AfterFunc(harness.Patience, func() { _ = cmd.Process.Kill() }).Stop()
-	line, err := bufio.NewReader(v.stdout).ReadBytes('\n')
+	line, err := bufio.NewReader(proc.stdout).ReadBytes('\n')
 	if err != nil {
-		t.Fatalf("node did not become ready: %v: %s", err, errors.Join(v.kill(), errors.New(v.stderr.String())))
+		t.Fatalf("node did not become ready: %v: %s", err, errors.Join(proc.kill(), errors.New(proc.stderr.String())))
 	}
-	if v.ready.ID != "" {
-		return // as before
+	if proc.ready.ID != "" {
+		return // a restart changes neither the name nor the ports
 	}
-	if err := json.Unmarshal(line, &v.ready); err != nil {
+	if err := json.Unmarshal(line, &proc.ready); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -101,48 +116,53 @@ func (v *nodeProcess) awaitReady(t *testing.T) {
 func startProcesses(t *testing.T, proxies ...*proxy) (nodes []*nodeProcess, values string) {
 	t.Helper()
 	for i := range 3 {
-		v := &nodeProcess{args: []string{"node", "--cluster", "victims", "--region", "here", "--name", fmt.Sprint("here-", i+1), "--data", t.TempDir(), "--output", "json", "--log-level", "error"}}
+		proc := &nodeProcess{args: []string{
+			"node", "--cluster", "victims", "--region", "here", "--name", fmt.Sprint("here-", i+1),
+			"--data", t.TempDir(), "--output", "json", "--log-level", "error",
+		}}
 		if i > 0 {
-			v.join = nodes[0].ready.Peer
+			proc.join = nodes[0].ready.Peer
 		}
 		if proxies != nil {
-			v.proxy = proxies[i]
+			proc.proxy = proxies[i]
 		}
-		v.start(t)
-		t.Cleanup(func() { _ = v.kill() })
-		nodes = append(nodes, v)
+		proc.start(t)
+		t.Cleanup(func() { _ = proc.kill() })
+		nodes = append(nodes, proc)
 	}
 	nodes[0].join = nodes[1].ready.Peer
-	for _, r := range proxies {
-		r.setNodes(nodes)
+	for _, p := range proxies {
+		p.setNodes(nodes)
 	}
+
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "load", "--api", nodes[0].ready.API))
 	must(t, "kv", "key", "put", "first", "-", "-n", "load", "--api", nodes[0].ready.API)
-	for _, v := range nodes { // every node needs the namespace before the first write
-		must(t, "kv", "key", "get", "first", "-n", "load", "--api", v.ready.API, "--wait", harness.Patience.String())
+	for _, proc := range nodes { // every node needs the namespace before the first write
+		must(t, "kv", "key", "get", "first", "-n", "load", "--api", proc.ready.API, "--wait", harness.Patience.String())
 	}
-	return nodes, "/client/v4/accounts/a/storage/kv/namespaces/" + id + "/values/"
+	return nodes, namespacesPath + "/" + id + "/values/"
 }
 
-// kill ends the process like a power failure.
-func (v *nodeProcess) kill() error {
-	err := v.cmd.Process.Kill()
-	_ = v.cmd.Wait() // reports the kill
+// kill ends the process with SIGKILL, and waits for it.
+func (proc *nodeProcess) kill() error {
+	err := proc.cmd.Process.Kill()
+	_ = proc.cmd.Wait() // reports the kill
 	return err
 }
 
-func awaitGet(t *testing.T, v *nodeProcess, key string) {
+// awaitGet waits until the node has a key in the namespace load.
+func awaitGet(t *testing.T, proc *nodeProcess, key string) {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	err := harness.Await(ctx, func() error {
-		if r := hearsay(t, "kv", "key", "get", key, "-n", "load", "--api", v.ready.API); r.code != exitOK {
+		if r := hearsay(t, "kv", "key", "get", key, "-n", "load", "--api", proc.ready.API); r.code != exitOK {
 			return errors.New(r.stderr)
 		}
 		return nil
 	})
 	if err != nil {
-		t.Fatalf("%s does not show %s: %v", v.ready.Name, key, err)
+		t.Fatalf("%s does not show %s: %v", proc.ready.Name, key, err)
 	}
 }
 
@@ -154,22 +174,24 @@ func newProcesses(t *testing.T, names ...string) []*nodeProcess {
 	var join []string
 	for _, name := range names {
 		region := strings.TrimRight(name, "-0123456789")
-		v := &nodeProcess{args: []string{"node", "--ballast", "0", "--cluster", "shop", "--region", region, "--name", name, "--data", t.TempDir(), "--output", "json"}}
-		v.reservePorts(t)
-		v.ready.Name = name
+		proc := &nodeProcess{args: []string{
+			"node", "--ballast", "0", "--cluster", "shop", "--region", region, "--name", name, "--data", t.TempDir(), "--output", "json",
+		}}
+		proc.reservePorts(t)
+		proc.ready.Name = name
 		t.Cleanup(func() {
-			if v.cmd != nil {
-				_ = v.kill() // it may have ended
+			if proc.cmd != nil {
+				_ = proc.kill() // it may have ended
 			}
-			if v.cmd != nil && t.Failed() {
-				t.Logf("the log of %s:\n%s", name, v.stderr)
+			if proc.cmd != nil && t.Failed() {
+				t.Logf("the log of %s:\n%s", name, proc.stderr)
 			}
 		})
-		nodes = append(nodes, v)
-		join = append(join, v.ready.Peer)
+		nodes = append(nodes, proc)
+		join = append(join, proc.ready.Peer)
 	}
-	for _, v := range nodes {
-		v.join = strings.Join(join, ",")
+	for _, proc := range nodes {
+		proc.join = strings.Join(join, ",")
 	}
 	return nodes
 }
@@ -179,31 +201,31 @@ func initProcesses(t *testing.T, nodes ...*nodeProcess) {
 	t.Helper()
 	launchAll(t, nodes...)
 	must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--wait", harness.Patience.String())
-	for _, v := range nodes {
-		v.awaitReady(t)
+	for _, proc := range nodes {
+		proc.awaitReady(t)
 	}
 	must(t, "kv", "namespace", "create", "load", "--api", nodes[0].ready.API)
 	nodes[0].put(t, "first", "1")
-	for _, v := range nodes {
-		awaitGet(t, v, "first")
-		v.awaitStatus(t, "all members", func(s client.Status) bool { return len(s.Freshness.Members) == len(nodes) })
+	for _, proc := range nodes {
+		awaitGet(t, proc, "first")
+		proc.awaitStatus(t, "all members", func(s client.Status) bool { return len(s.Freshness.Members) == len(nodes) })
 	}
 }
 
 func launchAll(t *testing.T, nodes ...*nodeProcess) {
 	t.Helper()
-	for _, v := range nodes {
-		v.launch(t)
+	for _, proc := range nodes {
+		proc.launch(t)
 	}
-	for _, v := range nodes {
-		v.awaitStatus(t, "a response", func(client.Status) bool { return true })
+	for _, proc := range nodes {
+		proc.awaitStatus(t, "a response", func(client.Status) bool { return true })
 	}
 }
 
 func killAll(t *testing.T, nodes ...*nodeProcess) {
 	t.Helper()
-	for _, v := range nodes {
-		if err := v.kill(); err != nil {
+	for _, proc := range nodes {
+		if err := proc.kill(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -213,52 +235,51 @@ func killAll(t *testing.T, nodes ...*nodeProcess) {
 func loseDisks(t *testing.T, nodes ...*nodeProcess) {
 	t.Helper()
 	killAll(t, nodes...)
-	for _, v := range nodes {
-		if err := os.RemoveAll(v.args[slices.Index(v.args, "--data")+1]); err != nil {
+	for _, proc := range nodes {
+		if err := os.RemoveAll(proc.dataDir()); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // awaitStatus returns the first status of the node for which ok is true.
-func (v *nodeProcess) awaitStatus(t *testing.T, what string, ok func(client.Status) bool) (s client.Status) {
+func (proc *nodeProcess) awaitStatus(t *testing.T, what string, ok func(client.Status) bool) (s client.Status) {
 	t.Helper()
 	var err error
 	if !harness.AwaitTrue(func() bool {
-		s = client.Status{}
-		s, err = client.NewAdmin(v.ready.Admin).Status(t.Context())
+		s, err = client.NewAdmin(proc.ready.Admin).Status(t.Context())
 		return err == nil && ok(s)
 	}) {
-		t.Fatalf("waited for %s at %s, which is %s: %s %v", what, v.ready.Name, s.State, s.NotReady, err)
+		t.Fatalf("waited for %s at %s, which is %s: %s %v", what, proc.ready.Name, s.State, s.NotReady, err)
 	}
 	return s
 }
 
-func (v *nodeProcess) clusterID(t *testing.T) string {
+func (proc *nodeProcess) clusterID(t *testing.T) string {
 	t.Helper()
-	return v.awaitStatus(t, "a response", func(client.Status) bool { return true }).ClusterID
+	return proc.awaitStatus(t, "a response", func(client.Status) bool { return true }).ClusterID
 }
 
 // kv runs 'hearsay kv key' in the namespace load, once the node accepts writes.
-func (v *nodeProcess) kv(t *testing.T, args ...string) string {
+func (proc *nodeProcess) kv(t *testing.T, args ...string) string {
 	t.Helper()
-	v.awaitStatus(t, "writes", func(s client.Status) bool { return s.State == "active" })
-	return must(t, append(append([]string{"kv", "key"}, args...), "-n", "load", "--api", v.ready.API)...)
+	proc.awaitStatus(t, "writes", func(s client.Status) bool { return s.State == "active" })
+	return must(t, append(append([]string{"kv", "key"}, args...), "-n", "load", "--api", proc.ready.API)...)
 }
 
-func (v *nodeProcess) put(t *testing.T, key, value string) {
+func (proc *nodeProcess) put(t *testing.T, key, value string) {
 	t.Helper()
-	v.kv(t, "put", key, value)
+	proc.kv(t, "put", key, value)
 }
 
 // refusesReads checks that the node neither claims to be ready nor says that a key is absent.
-func (v *nodeProcess) refusesReads(t *testing.T) {
+func (proc *nodeProcess) refusesReads(t *testing.T) {
 	t.Helper()
-	if status, body := harness.Get(t, v.ready.Monitor+"/readyz"); status != http.StatusServiceUnavailable {
-		t.Errorf("GET /readyz at %s = %d %s, want 503", v.ready.Name, status, body)
+	if status, body := harness.Get(t, proc.ready.Monitor+"/readyz"); status != http.StatusServiceUnavailable {
+		t.Errorf("GET /readyz at %s = %d %s, want 503", proc.ready.Name, status, body)
 	}
-	if status, body := harness.Get(t, v.ready.API+"/client/v4/accounts/a/storage/kv/namespaces"); status != http.StatusServiceUnavailable {
-		t.Errorf("a read at %s = %d %s, want 503", v.ready.Name, status, body)
+	if status, body := harness.Get(t, proc.ready.API+namespacesPath); status != http.StatusServiceUnavailable {
+		t.Errorf("a read at %s = %d %s, want 503", proc.ready.Name, status, body)
 	}
 }
 

@@ -13,16 +13,19 @@ import (
 	"hearsay/gossip/wire"
 )
 
+// streamMagic is the beginning of every replication stream.
+const streamMagic = "hearsay\n"
+
 // A proxy is in front of a process's peer port, and can cut named nodes off from it. Their
 // packets are lost. Their streams wait, as if the network sent lost data again.
 type proxy struct {
 	addr string // for peers
 	to   string // the real peer port: the same port of another loopback address
 
-	mu   sync.Mutex
-	cuts map[string]chan struct{} // by name of the node that is cut off, closed at heal
-	at   map[string]string        // names by peer port
-	tap  func(frame []byte)       // if not nil, sees each frame that later streams bring to the node
+	mu    sync.Mutex
+	cuts  map[string]chan struct{} // by the name of the node that is cut off; heal closes the channel
+	names map[string]string        // of the nodes, by the address of their peer ports
+	tap   func(frame []byte)       // if not nil, sees each frame that later streams bring to the node
 }
 
 func startProxy(t *testing.T) *proxy {
@@ -31,9 +34,9 @@ func startProxy(t *testing.T) *proxy {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &proxy{addr: tcp.Addr().String(), cuts: make(map[string]chan struct{}), at: make(map[string]string)}
-	r.to = strings.Replace(r.addr, "127.0.0.1", "127.0.0.2", 1)
-	udp, err := net.ListenPacket("udp", r.addr)
+	p := &proxy{addr: tcp.Addr().String(), cuts: make(map[string]chan struct{}), names: make(map[string]string)}
+	p.to = strings.Replace(p.addr, "127.0.0.1", "127.0.0.2", 1)
+	udp, err := net.ListenPacket("udp", p.addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,46 +48,46 @@ func startProxy(t *testing.T) *proxy {
 		udp.Close()
 		work.Wait()
 	})
-	work.Go(func() { r.packets(udp) })
+	work.Go(func() { p.forwardPackets(udp) })
 	work.Go(func() {
 		for {
 			conn, err := tcp.Accept()
 			if err != nil {
 				return
 			}
-			work.Go(func() { r.stream(ctx, conn) })
+			work.Go(func() { p.forwardStream(ctx, conn) })
 		}
 	})
-	return r
+	return p
 }
 
-func (r *proxy) cut(name string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.cuts[name] == nil {
-		r.cuts[name] = make(chan struct{})
+func (p *proxy) cut(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.cuts[name] == nil {
+		p.cuts[name] = make(chan struct{})
 	}
 }
 
-func (r *proxy) heal() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, healed := range r.cuts {
+func (p *proxy) heal() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, healed := range p.cuts {
 		close(healed)
 	}
-	clear(r.cuts)
+	clear(p.cuts)
 }
 
 // cutOf returns a channel that is closed when name is connected again, or nil if it is not cut
 // off.
-func (r *proxy) cutOf(name string) chan struct{} {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.cuts[name]
+func (p *proxy) cutOf(name string) chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.cuts[name]
 }
 
-func (r *proxy) packets(udp net.PacketConn) {
-	to, err := net.ResolveUDPAddr("udp", r.to)
+func (p *proxy) forwardPackets(udp net.PacketConn) {
+	to, err := net.ResolveUDPAddr("udp", p.to)
 	if err != nil {
 		panic(err)
 	}
@@ -94,56 +97,58 @@ func (r *proxy) packets(udp net.PacketConn) {
 		if err != nil {
 			return
 		}
-		r.mu.Lock()
-		lost := r.cuts[r.at[from.String()]] != nil
-		r.mu.Unlock()
+		p.mu.Lock()
+		lost := p.cuts[p.names[from.String()]] != nil
+		p.mu.Unlock()
 		if !lost {
 			_, _ = udp.WriteTo(packet[:n], to) // the process may be down
 		}
 	}
 }
 
-func (r *proxy) stream(ctx context.Context, conn net.Conn) {
+func (p *proxy) forwardStream(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
-	far, err := net.Dial("tcp", r.to)
+	far, err := net.Dial("tcp", p.to)
 	if err != nil {
 		return
 	}
 	defer far.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close(); far.Close() })()
+
 	var opening bytes.Buffer
 	name := dialer(io.TeeReader(conn, &opening))
 	back := make(chan struct{})
 	go func() {
 		defer close(back)
-		r.carry(ctx, conn, far, name)
+		p.carry(ctx, conn, far, name)
 		conn.Close()
 	}()
+
 	in := io.MultiReader(&opening, conn)
-	r.mu.Lock()
-	tap := r.tap
-	r.mu.Unlock()
+	p.mu.Lock()
+	tap := p.tap
+	p.mu.Unlock()
 	if tap != nil && name != "" {
 		copied, copies := io.Pipe()
 		defer copies.Close()
 		go tapFrames(copied, tap)
 		in = io.TeeReader(in, copies)
 	}
-	r.carry(ctx, far, in, name)
+	p.carry(ctx, far, in, name)
 	far.Close()
 	<-back
 }
 
-func (r *proxy) setTap(tap func(frame []byte)) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tap = tap
+func (p *proxy) setTap(tap func(frame []byte)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.tap = tap
 }
 
 // tapFrames calls tap with each frame of a replication stream.
 func tapFrames(stream *io.PipeReader, tap func(frame []byte)) {
 	defer stream.Close()
-	if _, err := io.CopyN(io.Discard, stream, int64(len("hearsay\n"))); err != nil {
+	if _, err := io.CopyN(io.Discard, stream, int64(len(streamMagic))); err != nil {
 		return
 	}
 	for frames := wire.NewReader(stream); ; {
@@ -157,11 +162,11 @@ func tapFrames(stream *io.PipeReader, tap func(frame []byte)) {
 
 // dialer returns the name of the node that opens a replication stream, or "" for any other connection.
 func dialer(in io.Reader) string {
-	magic := make([]byte, len("hearsay\n"))
-	if _, err := io.ReadFull(in, magic[:1]); err != nil || magic[0] != 'h' {
+	magic := make([]byte, len(streamMagic))
+	if _, err := io.ReadFull(in, magic[:1]); err != nil || magic[0] != streamMagic[0] {
 		return ""
 	}
-	if _, err := io.ReadFull(in, magic[1:]); err != nil || string(magic) != "hearsay\n" {
+	if _, err := io.ReadFull(in, magic[1:]); err != nil || string(magic) != streamMagic {
 		return ""
 	}
 	frame, err := wire.NewReader(in).Next()
@@ -175,11 +180,12 @@ func dialer(in io.Reader) string {
 	return hello.Name
 }
 
-func (r *proxy) carry(ctx context.Context, to io.Writer, from io.Reader, name string) {
+// carry copies one direction of a stream, and holds the data back while the node with the given name is cut off.
+func (p *proxy) carry(ctx context.Context, to io.Writer, from io.Reader, name string) {
 	piece := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(piece)
-		if healed := r.cutOf(name); healed != nil {
+		if healed := p.cutOf(name); healed != nil {
 			select {
 			case <-healed:
 			case <-ctx.Done():
@@ -191,10 +197,10 @@ func (r *proxy) carry(ctx context.Context, to io.Writer, from io.Reader, name st
 	}
 }
 
-func (r *proxy) setNodes(nodes []*nodeProcess) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, v := range nodes {
-		r.at[v.proxy.to] = v.ready.Name
+func (p *proxy) setNodes(nodes []*nodeProcess) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, proc := range nodes {
+		p.names[proc.proxy.to] = proc.ready.Name
 	}
 }

@@ -27,24 +27,26 @@ type regionAcks struct {
 	mu   sync.Mutex
 	last map[string]string
 
-	writes, local, reads, stale, failed atomic.Int64
-	broken                              atomic.Pointer[string]
+	// These count the writes by the level that was acknowledged, the reads by their consistency, and the failures.
+	regionWrites, localWrites, regionReads, staleReads, failed atomic.Int64
+	// violation describes the first read that missed an acknowledged write.
+	violation atomic.Pointer[string]
 }
 
-func (l *regionAcks) acknowledged(key string) string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.last[key]
+func (a *regionAcks) acknowledged(key string) string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.last[key]
 }
 
-func (l *regionAcks) note(key, version string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.last[key] = max(l.last[key], version)
+func (a *regionAcks) note(key, version string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.last[key] = max(a.last[key], version)
 }
 
 // roam writes and reads until ctx ends, each time at a random node.
-func (l *regionAcks) roam(ctx context.Context, client int, nodes []*nodeProcess, values string) {
+func (a *regionAcks) roam(ctx context.Context, client int, nodes []*nodeProcess, values string) {
 	r := rand.New(rand.NewPCG(uint64(client), 3))
 	// A paused node responds once it resumes.
 	web := &http.Client{Timeout: 10 * time.Second}
@@ -52,42 +54,42 @@ func (l *regionAcks) roam(ctx context.Context, client int, nodes []*nodeProcess,
 		key := fmt.Sprintf("k%d", r.IntN(roamingKeys))
 		url := nodes[r.IntN(len(nodes))].ready.API + values + key
 		if r.IntN(4) == 0 {
-			l.put(ctx, web, key, url, fmt.Sprintf("%d-%d", client, n))
+			a.put(ctx, web, key, url, fmt.Sprintf("%d-%d", client, n))
 		} else {
-			l.get(ctx, web, key, url)
+			a.get(ctx, web, key, url)
 		}
 	}
 }
 
-func (l *regionAcks) put(ctx context.Context, web *http.Client, key, url, value string) {
+func (a *regionAcks) put(ctx context.Context, web *http.Client, key, url, value string) {
 	resp, err := send(ctx, web, http.MethodPut, url, value)
 	switch {
 	case err != nil || resp.StatusCode != http.StatusOK:
-		l.failed.Add(1)
+		a.failed.Add(1)
 	case resp.Header.Get("Hearsay-Consistency") == "region":
-		l.writes.Add(1)
-		l.note(key, resp.Header.Get("Hearsay-Version"))
+		a.regionWrites.Add(1)
+		a.note(key, resp.Header.Get("Hearsay-Version"))
 	default:
-		l.local.Add(1)
+		a.localWrites.Add(1)
 	}
 }
 
-func (l *regionAcks) get(ctx context.Context, web *http.Client, key, url string) {
-	acknowledged := l.acknowledged(key)
+func (a *regionAcks) get(ctx context.Context, web *http.Client, key, url string) {
+	acknowledged := a.acknowledged(key)
 	resp, err := send(ctx, web, http.MethodGet, url, "")
 	switch {
 	case err != nil || (resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusNotFound):
-		l.failed.Add(1)
+		a.failed.Add(1)
 		return
 	case resp.Header.Get("Hearsay-Consistency") != "region":
-		l.stale.Add(1)
+		a.staleReads.Add(1)
 		return
 	}
-	l.reads.Add(1)
+	a.regionReads.Add(1)
 	if got := resp.Header.Get("Hearsay-Version"); got < acknowledged {
-		broken := fmt.Sprintf("%s answers region for %s with version %q, though %q was acknowledged region before it was asked",
-			resp.Header.Get("Hearsay-Node"), key, got, acknowledged)
-		l.broken.CompareAndSwap(nil, &broken)
+		violation := fmt.Sprintf("%s returns version %q of %s with the consistency region, although the region had acknowledged %q",
+			resp.Header.Get("Hearsay-Node"), got, key, acknowledged)
+		a.violation.CompareAndSwap(nil, &violation)
 	}
 }
 
@@ -113,59 +115,62 @@ func TestRegion(t *testing.T) {
 	}
 	nodes, values := startProcesses(t, startProxy(t), startProxy(t), startProxy(t))
 
-	l := &regionAcks{last: make(map[string]string)}
+	acks := &regionAcks{last: make(map[string]string)}
 	ctx, stop := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
 	for i := range roamingClients {
-		clients.Go(func() { l.roam(ctx, i, nodes, values) })
+		clients.Go(func() { acks.roam(ctx, i, nodes, values) })
 	}
+
 	r := rand.New(rand.NewPCG(4, 4))
-	killed, stopped, cut := 0, 0, 0
-	for start := time.Now(); time.Since(start) < *regionFor && l.broken.Load() == nil; {
-		v, other := nodes[r.IntN(len(nodes))], nodes[r.IntN(len(nodes))]
-		wait(t, time.Duration(1+r.IntN(2000))*time.Millisecond)
+	upTo := func(ms int) time.Duration { return time.Duration(r.IntN(ms)) * time.Millisecond }
+	var killed, stopped, cut int
+	for start := time.Now(); time.Since(start) < *regionFor && acks.violation.Load() == nil; {
+		victim := nodes[r.IntN(len(nodes))]
+		other := nodes[r.IntN(len(nodes))]
+		wait(t, time.Millisecond+upTo(2000))
 		switch (killed + stopped + cut) % 3 {
 		case 0:
 			killed++
-			if err := v.kill(); err != nil {
-				t.Fatal(err)
-			}
-			wait(t, time.Duration(r.IntN(1500))*time.Millisecond)
-			v.start(t)
+			killAll(t, victim)
+			wait(t, upTo(1500))
+			victim.start(t)
 		case 1:
 			stopped++
 			for _, s := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
-				if err := v.cmd.Process.Signal(s); err != nil {
+				if err := victim.cmd.Process.Signal(s); err != nil {
 					t.Fatal(err)
 				}
-				wait(t, time.Duration(r.IntN(3000))*time.Millisecond)
+				wait(t, upTo(3000))
 			}
 		default:
 			cut++
-			for _, w := range nodes {
-				// From all nodes or one, in one direction or both.
-				if v == other || w == other {
-					v.proxy.cut(w.ready.Name)
+			for _, peer := range nodes {
+				// The victim is cut off from all nodes or from one, in one direction or both.
+				if victim == other || peer == other {
+					victim.proxy.cut(peer.ready.Name)
 					if r.IntN(2) == 0 {
-						w.proxy.cut(v.ready.Name)
+						peer.proxy.cut(victim.ready.Name)
 					}
 				}
 			}
-			wait(t, time.Duration(r.IntN(4000))*time.Millisecond)
-			for _, w := range nodes {
-				w.proxy.heal()
+			wait(t, upTo(4000))
+			for _, peer := range nodes {
+				peer.proxy.heal()
 			}
 		}
 	}
 	stop()
 	clients.Wait()
+
 	t.Logf("writes: %d region, %d local. Reads: %d region, %d stale. %d failed requests, %d kills, %d pauses, %d cuts",
-		l.writes.Load(), l.local.Load(), l.reads.Load(), l.stale.Load(), l.failed.Load(), killed, stopped, cut)
-	if broken := l.broken.Load(); broken != nil {
-		t.Error(*broken)
+		acks.regionWrites.Load(), acks.localWrites.Load(), acks.regionReads.Load(), acks.staleReads.Load(), acks.failed.Load(),
+		killed, stopped, cut)
+	if violation := acks.violation.Load(); violation != nil {
+		t.Error(*violation)
 	}
-	if l.writes.Load() == 0 || l.reads.Load() == 0 {
-		t.Error("nothing was acknowledged, or read, as region: too little to mean anything")
+	if acks.regionWrites.Load() == 0 || acks.regionReads.Load() == 0 {
+		t.Error("no write or no read had the consistency region, so nothing was checked")
 	}
 }
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -41,7 +40,7 @@ func awaitRejoin(t *testing.T, port string, former store.NodeID) store.NodeID {
 	return s.ID
 }
 
-func archivedFolders(t *testing.T, dir string) (folders, backups []string) {
+func archivesIn(t *testing.T, dir string) (archives, backups []string) {
 	t.Helper()
 	all, err := os.ReadDir(dir)
 	if err != nil {
@@ -50,12 +49,12 @@ func archivedFolders(t *testing.T, dir string) (folders, backups []string) {
 	for _, f := range all {
 		switch {
 		case strings.HasPrefix(f.Name(), "set-aside"):
-			folders = append(folders, f.Name())
+			archives = append(archives, f.Name())
 		case strings.HasSuffix(f.Name(), ".backup"):
 			backups = append(backups, filepath.Join(dir, f.Name()))
 		}
 	}
-	return folders, backups
+	return archives, backups
 }
 
 // A running process that the cluster removes joins again by itself. A drained one joins again
@@ -63,22 +62,24 @@ func archivedFolders(t *testing.T, dir string) (folders, backups []string) {
 func TestRemovedProcessReturns(t *testing.T) {
 	t.Parallel()
 	nodes, _ := startProcesses(t)
-	v, other := nodes[0], nodes[1] // the first node has no --join
-	dir := v.args[slices.Index(v.args, "--data")+1]
-	must(t, "cluster", "forget", v.ready.Name, "--force", "--admin", other.ready.Admin)
-	second := awaitRejoin(t, v.ready.Admin, store.NodeID(v.ready.ID))
-	awaitGet(t, v, "first")
-	if folders, backups := archivedFolders(t, dir); len(folders) != 1 || len(backups) != 0 {
-		t.Errorf("after the removal %s has %q and %q, want one folder, and no backup of what others have too", dir, folders, backups)
+	proc := nodes[0] // it was started without --join
+	other := nodes[1]
+	dir := proc.dataDir()
+	must(t, "cluster", "forget", proc.ready.Name, "--force", "--admin", other.ready.Admin)
+	second := awaitRejoin(t, proc.ready.Admin, store.NodeID(proc.ready.ID))
+	awaitGet(t, proc, "first")
+	if archives, backups := archivesIn(t, dir); len(archives) != 1 || len(backups) != 0 {
+		t.Errorf("after the removal %s has %q and %q, want one archive, and no backup of writes that others have too",
+			dir, archives, backups)
 	}
 
-	must(t, "cluster", "drain", v.ready.Name, "--admin", v.ready.Admin)
-	if err := v.cmd.Wait(); err != nil {
+	must(t, "cluster", "drain", proc.ready.Name, "--admin", proc.ready.Admin)
+	if err := proc.cmd.Wait(); err != nil {
 		t.Errorf("the drained process ended with %v", err)
 	}
-	v.start(t)
-	awaitRejoin(t, v.ready.Admin, second)
-	awaitGet(t, v, "first")
+	proc.start(t)
+	awaitRejoin(t, proc.ready.Admin, second)
+	awaitGet(t, proc, "first")
 	if got := members(t, other.ready.Admin); len(got) != len(nodes) {
 		t.Errorf("members are %v, want %d", got, len(nodes))
 	}
@@ -91,39 +92,39 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 	data := t.TempDir()
 	c := startDevOn(t, data, 3, 1)
 	page := c.URL()
-	off := c.Nodes()[1]
-	name := off.Identity().Name
-	api := "http://" + off.APIAddr()
-	dir := filepath.Join(data, off.Identity().Name)
+	isolated := c.Nodes()[1]
+	name := isolated.Identity().Name
+	api := "http://" + isolated.APIAddr()
+	dir := filepath.Join(data, name)
 	must(t, "kv", "namespace", "create", "notes", "--api", page)
 	must(t, "kv", "key", "put", "shared", "old", "-n", "notes", "--api", page)
-	id := off.Identity().Node
+	id := isolated.Identity().Node
 	var kept []string
 	for i := range 2 {
 		must(t, "kv", "key", "get", "shared", "-n", "notes", "--api", api, "--wait", harness.Patience.String())
-		harness.Isolate(c.Cluster, off.Identity().Region)
+		harness.Isolate(c.Cluster, isolated.Identity().Region)
 		key := fmt.Sprint("mine-", i)
 		must(t, "kv", "key", "put", key, "v", "-n", "notes", "--api", api)
 		must(t, "cluster", "forget", name, "--force", "--admin", page)
 		c.Network().SetFaults(nil)
 		id = awaitRejoin(t, page+client.NodesPath+name, id)
 
-		folders, backups := archivedFolders(t, dir)
-		if len(folders) != 1 || len(backups) != i+1 {
-			t.Fatalf("after removal %d %s has %q and %q, want one folder and every backup", i+1, dir, folders, backups)
+		archives, backups := archivesIn(t, dir)
+		if len(archives) != 1 || len(backups) != i+1 {
+			t.Fatalf("after removal %d %s has %q and %q, want one archive and every backup", i+1, dir, archives, backups)
 		}
 		file := slices.DeleteFunc(backups, func(f string) bool { return slices.Contains(kept, f) })[0]
 		kept = append(kept, file)
 		if out := must(t, "cluster", "status", "--admin", page); !strings.Contains(out, "cluster restore "+file+" --dry-run") {
-			t.Errorf("status = %q, want that it names %s", out, file)
+			t.Errorf("status = %q, want it to name %s", out, file)
 		}
-		if _, metrics := harness.Get(t, page+client.NodesPath+name+"/metrics"); !strings.Contains(metrics, fmt.Sprintf("hearsay_removed_node_backups %d\n", i+1)) {
+		_, metrics := harness.Get(t, page+client.NodesPath+name+"/metrics")
+		if !strings.Contains(metrics, fmt.Sprintf("hearsay_removed_node_backups %d\n", i+1)) {
 			t.Errorf("the metrics do not count %d backups", i+1)
 		}
+
 		var r client.RestoreResponse
-		if err := json.Unmarshal([]byte(must(t, "cluster", "restore", file, "--dry-run", "-o", "json", "--admin", page)), &r); err != nil {
-			t.Fatal(err)
-		}
+		mustJSON(t, &r, "cluster", "restore", file, "--dry-run", "--admin", page)
 		if r.Written != 1 || r.Replaced.Count != 0 || r.Foreign {
 			t.Errorf("a dry run = %+v, want one key to write and none to replace", r)
 		}
@@ -143,11 +144,13 @@ func TestRemovedNodesReturnWithTheCluster(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	c := startDevOn(t, data, 4, 1)
-	drained, forgotten := c.Nodes()[1].Identity(), c.Nodes()[3].Identity()
+	drained := c.Nodes()[1].Identity()
+	forgotten := c.Nodes()[3].Identity()
 	must(t, "cluster", "drain", drained.Name, "--admin", c.URL())
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	c = startDevOn(t, data, 3, 1)
 	if now := c.Nodes()[1].Identity(); now.Node == drained.Node || now.Name != drained.Name {
 		t.Errorf("after the drain of %+v and a restart there is %+v, want a new node of that name", drained, now)
@@ -156,6 +159,7 @@ func TestRemovedNodesReturnWithTheCluster(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	c = startDevOn(t, data, 4, 1)
 	awaitRejoin(t, c.URL()+client.NodesPath+forgotten.Name, forgotten.Node)
 	if got := members(t, c.URL()); len(got) != 4 {

@@ -31,8 +31,9 @@ func TestRunbook(t *testing.T) {
 	heal := func() { d.sh.run(t, "hearsay chaos heal", "") }
 	const late = "HearsayReplicationLate"
 
-	// The longest wait of a rule that was sped up is 15 minutes.
-	d.prometheus.await(t, fmt.Sprintf("count(count_over_time(hearsay:node[1h]) > %d) == 4", 15*60/drillSpeedup+5))
+	// The longest wait of a rule is 15 minutes before the speedup. Prometheus takes one sample per second.
+	const longestWait, margin = 15 * 60 / drillSpeedup, 5 // seconds
+	d.prometheus.await(t, fmt.Sprintf("count(count_over_time(hearsay:node[1h]) > %d) == 4", longestWait+margin))
 	d.finish("a healthy cluster")
 
 	d.sh.run(t, "hearsay chaos net.isolate eu-west --for 1h", "")
@@ -82,17 +83,18 @@ func startDrill(t *testing.T) *drill {
 	t.Helper()
 	d := &drill{t: t, nodes: newProcesses(t, "us-east-1", "eu-west-1", "sa-east-1"), sh: newDocShell(t)}
 	var admin, targets []string
-	for _, v := range d.nodes {
-		v.args = append(v.args, "--chaos", "--disk-reserve", "1")
-		admin = append(admin, v.ready.Admin)
-		targets = append(targets, strings.TrimPrefix(v.ready.Monitor, "http://"))
+	for _, proc := range d.nodes {
+		proc.args = append(proc.args, "--chaos", "--disk-reserve", "1")
+		admin = append(admin, proc.ready.Admin)
+		targets = append(targets, strings.TrimPrefix(proc.ready.Monitor, "http://"))
 	}
 	d.sh.env = []string{"HEARSAY_ADMIN=" + strings.Join(admin, ",")}
 	initProcesses(t, d.nodes...)
 	healthy := newProcesses(t, "eu-west-1")
 	initProcesses(t, healthy...)
 
-	rules := regexp.MustCompile(`(for: |\[)\d+m\b`).ReplaceAllStringFunc(readText(t, monitoringDir+"alerts.yaml"), func(match string) string {
+	inMinutes := regexp.MustCompile(`(for: |\[)\d+m\b`)
+	rules := inMinutes.ReplaceAllStringFunc(readText(t, monitoringDir+"alerts.yaml"), func(match string) string {
 		i := strings.IndexAny(match, " [") + 1
 		duration, err := time.ParseDuration(match[i:])
 		if err != nil {
@@ -117,7 +119,8 @@ scrape_configs:
 // awaitAlert waits until an alert fires that matches the given label selectors.
 func (d *drill) awaitAlert(name, labels string) {
 	d.t.Helper()
-	d.prometheus.await(d.t, fmt.Sprintf(`ALERTS{alertname=%q, alertstate="firing", hearsay_cluster="shop", namespace="", %s}`, name, labels))
+	const firing = `ALERTS{alertname=%q, alertstate="firing", hearsay_cluster="shop", namespace="", %s}`
+	d.prometheus.await(d.t, fmt.Sprintf(firing, name, labels))
 }
 
 var runbookBlock = regexp.MustCompile("(?s)\n```(console|sh)\n(.*?)```")
@@ -131,7 +134,8 @@ func (d *drill) follow(heading string, repairs ...func()) {
 	entry, _, _ = strings.Cut(entry, "\n##")
 	blocks := runbookBlock.FindAllStringSubmatch(entry, -1)
 	if machine := strings.Count(entry, "```sh\n"); len(blocks) == 0 || machine != len(repairs) {
-		d.t.Fatalf("the entry %q has %d blocks, and %d of them for the machine; want %d for the machine", heading, len(blocks), machine, len(repairs))
+		d.t.Fatalf("the entry %q has %d blocks, and %d of them for the machine; want %d for the machine",
+			heading, len(blocks), machine, len(repairs))
 	}
 	for _, block := range blocks {
 		if block[1] == "console" {
@@ -153,9 +157,9 @@ func (d *drill) finish(stage string, allowed ...string) {
 	key := fmt.Sprint("stage-", len(d.keys))
 	d.keys = append(d.keys, key)
 	d.nodes[1].put(d.t, key, stage)
-	for _, v := range d.nodes {
+	for _, proc := range d.nodes {
 		for _, key := range d.keys {
-			awaitGet(d.t, v, key)
+			awaitGet(d.t, proc, key)
 		}
 	}
 	var fired []string

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"encoding/json"
 	"net/http"
 	"strconv"
 	"strings"
@@ -13,17 +12,17 @@ import (
 	"hearsay/node/client/diagnosis"
 )
 
-// readAt returns the status line, and the staleness in seconds.
-func readAt(t *testing.T, api string, header ...string) (status string, stale float64) {
+// readAt reads with a staleness of at most 2 s, and lets the node wait for the given number of seconds. It returns
+// the status line, and the staleness in seconds.
+func readAt(t *testing.T, api, wait string) (status string, stale float64) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, api+"/hello", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
 	req.Header.Set("X-KV-Namespace", "notes")
-	for i := 0; i < len(header); i += 2 {
-		req.Header.Set(header[i], header[i+1])
-	}
+	req.Header.Set("Hearsay-Max-Staleness", "2")
+	req.Header.Set("Hearsay-Wait", wait)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
@@ -39,10 +38,7 @@ func readAt(t *testing.T, api string, header ...string) (status string, stale fl
 func clusterSeenBy(t *testing.T, c *cluster, name string) diagnosis.Status {
 	t.Helper()
 	var s diagnosis.Status
-	out := must(t, "cluster", "status", "--admin", c.URL()+"/nodes/"+name, "-o", "json")
-	if err := json.Unmarshal([]byte(out), &s); err != nil {
-		t.Fatalf("cluster status: %v: %s", err, out)
-	}
+	mustJSON(t, &s, "cluster", "status", "--admin", c.URL()+"/nodes/"+name)
 	return s
 }
 
@@ -51,7 +47,8 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 3, 1)
 	e := c.Endpoints()
-	here, isolated := e.Regions[0].Nodes[0].API, ""
+	here := e.Regions[0].Nodes[0].API
+	var isolated string
 	for _, r := range e.Regions {
 		if r.Name == "eu-west" {
 			isolated = r.Nodes[0].API
@@ -60,7 +57,7 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 	must(t, "kv", "namespace", "create", "notes", "--api", here)
 	must(t, "kv", "key", "put", "hello", "world", "-n", "notes", "--api", here)
 	must(t, "kv", "key", "get", "hello", "-n", "notes", "--api", isolated, "--wait", harness.Patience.String())
-	if status, stale := readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "60"); status != "200 OK" || stale > 2 {
+	if status, stale := readAt(t, isolated, "60"); status != "200 OK" || stale > 2 {
 		t.Fatalf("before the cut: %s, %v s stale, want 200 OK and at most 2", status, stale)
 	}
 
@@ -70,38 +67,47 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 		}
 	}
 	cut := time.Now()
-	// Messages under way may still arrive. No more come after this.
-	status, last := readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "0")
+	// Messages that are in flight may still arrive, so reads succeed for a while.
+	status, last := readAt(t, isolated, "0")
 	for strings.HasPrefix(status, "200") && time.Since(cut) < harness.Patience {
-		status, last = readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "0")
+		status, last = readAt(t, isolated, "0")
 	}
-	if want := "503 The node may be missing writes from the last 2"; !strings.HasPrefix(status, want) || !strings.Contains(status, "Hearsay-Max-Staleness allows 2s") {
+	const want = "503 The node may be missing writes from the last 2"
+	if !strings.HasPrefix(status, want) || !strings.Contains(status, "Hearsay-Max-Staleness allows 2s") {
 		t.Errorf("read at the region cut off: %q, want %s… because only 2s are allowed", status, want)
 	}
-	if status, stale := readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "0.5"); stale < last+0.5 {
-		t.Errorf("half a second later: %s, %v s stale, want at least %v: the figure grows", status, stale, last+0.5)
+	if status, stale := readAt(t, isolated, "0.5"); stale < last+0.5 {
+		t.Errorf("half a second later: %s, %v s stale, want at least %v", status, stale, last+0.5)
 	}
-	if status, stale := readAt(t, here, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "60"); status != "200 OK" {
-		t.Errorf("read at %s: %s, %v s stale, want 200 OK: it hears everybody", here, status, stale)
+	if status, stale := readAt(t, here, "60"); status != "200 OK" {
+		t.Errorf("read at %s: %s, %v s stale, want 200 OK, because that node hears all others", here, status, stale)
 	}
 
-	readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "1") // past the bound
+	readAt(t, isolated, "1") // this waits until the propagation bound has passed
 	if s := clusterSeenBy(t, c, "eu-west-1"); s.ExceededSince.IsZero() || *s.Staleness < 2.5 {
 		t.Errorf("the node cut off sees %+v, want the bound of 2 s exceeded because of others", s)
 	}
-	if s := clusterSeenBy(t, c, "us-east-1"); !s.ExceededSince.IsZero() || *harness.NodeIn(s, "eu-west-1").Staleness < 2 || len(s.Nodes) != 3 {
+	s := clusterSeenBy(t, c, "us-east-1")
+	if !s.ExceededSince.IsZero() || *harness.NodeIn(s, "eu-west-1").Staleness < 2 || len(s.Nodes) != 3 {
 		t.Errorf("the others see %+v, want the bound kept, and eu-west-1 stale", s)
 	}
-	if out := must(t, "cluster", "status", "--admin", c.URL()+"/nodes/eu-west-1"); !strings.Contains(out, "writes exceed the bound of 2 s since 20") {
+	out := must(t, "cluster", "status", "--admin", c.URL()+"/nodes/eu-west-1")
+	if !strings.Contains(out, "writes exceed the bound of 2 s since 20") {
 		t.Errorf("cluster status = %s, want it to say that the bound is exceeded", out)
 	}
-	if _, metrics := harness.Get(t, c.URL()+"/nodes/eu-west-1/metrics"); !strings.Contains(metrics, "\nhearsay_propagation_bound_exceeded 1\n") ||
-		!strings.Contains(metrics, "\nhearsay_staleness_seconds ") || !strings.Contains(metrics, `hearsay_events_total{event="propagation_bound_exceeded"} 1`) {
-		t.Errorf("metrics of the node cut off do not say that its bound is exceeded")
+	_, metrics := harness.Get(t, c.URL()+"/nodes/eu-west-1/metrics")
+	for _, want := range []string{
+		"\nhearsay_propagation_bound_exceeded 1\n",
+		"\nhearsay_staleness_seconds ",
+		`hearsay_events_total{event="propagation_bound_exceeded"} 1`,
+	} {
+		if !strings.Contains(metrics, want) {
+			t.Errorf("the metrics of the node that is cut off lack %q", want)
+		}
 	}
 
 	must(t, "chaos", "heal", "--admin", c.URL())
-	if status, stale := readAt(t, isolated, "Hearsay-Max-Staleness", "2", "Hearsay-Wait", "60"); status != "200 OK" || stale > 2 {
+	if status, stale := readAt(t, isolated, "60"); status != "200 OK" || stale > 2 {
 		t.Errorf("after heal: %s, %v s stale, want 200 OK and at most 2", status, stale)
 	}
 	if s := clusterSeenBy(t, c, "eu-west-1"); !harness.NodeIn(s, "us-east-1").Member || !harness.NodeIn(s, "eu-west-1").Self {
@@ -114,8 +120,8 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 func TestCompleteUpToCountsLocalWrites(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
-	for _, v := range nodes {
-		v.args = append(v.args, "--chaos")
+	for _, proc := range nodes {
+		proc.args = append(proc.args, "--chaos")
 	}
 	initProcesses(t, nodes...)
 	nodes[0].awaitStatus(t, "three grantors", func(s client.Status) bool { return len(s.Freshness.Grantors) == 3 })

@@ -16,18 +16,14 @@ func awaitStatusText(t *testing.T, ports string, want ...string) string {
 	var out string
 	if !harness.AwaitTrue(func() bool {
 		out = must(t, "cluster", "status", "--admin", ports)
-		for _, w := range want {
-			if !strings.Contains(out, w) {
-				return false
-			}
-		}
-		return true
+		return containsAll(out, want...)
 	}) {
 		t.Fatalf("the status is\n%s\nwant it to say %q", out, want)
 	}
 	return out
 }
 
+// rejectText fails the test if out contains any of the wrong texts.
 func rejectText(t *testing.T, out string, wrong ...string) {
 	t.Helper()
 	for _, w := range wrong {
@@ -49,7 +45,8 @@ func TestClusterStatusNamesAPartition(t *testing.T) {
 		"the network is partitioned", "writes exceed the bound of 2 s")
 	rejectText(t, out, "within the bound", "start", "cluster forget", "cluster recover")
 
-	out = awaitStatusText(t, page+client.NodesPath+"ap-northeast-1", "has not reached region eu-west (eu-west-1) for about ", "not a majority")
+	out = awaitStatusText(t, page+client.NodesPath+"ap-northeast-1",
+		"has not reached region eu-west (eu-west-1) for about ", "not a majority")
 	rejectText(t, out, "within the bound", "start", "cluster forget")
 
 	must(t, "chaos", "heal", "--admin", page)
@@ -62,6 +59,7 @@ func TestClusterStatusNamesALostMajority(t *testing.T) {
 	c := startDev(t, 1, 2)
 	survivor := c.Nodes()[0]
 	must(t, "chaos", "kill", "us-east-2", "--admin", c.URL())
+
 	cfg := server.DefaultConfig()
 	cfg.Dir = t.TempDir()
 	cfg.Cluster = "dev"
@@ -99,7 +97,7 @@ func TestReportsSayWhenNodesDidNotRespond(t *testing.T) {
 		{"kv why absent -n notes", "Only 2 of 3 nodes responded"},
 	} {
 		r := hearsay(t, append(strings.Fields(tt.command), "--admin", page)...)
-		if r.code != exitNoAnswer || !strings.Contains(r.stdout, tt.want) || !strings.Contains(r.stderr, "1 of 3 nodes did not respond") {
+		if !r.failsWith(exitNoAnswer, "1 of 3 nodes did not respond") || !strings.Contains(r.stdout, tt.want) {
 			t.Errorf("%s: exit code %d, %q and %q; want %d and %q", tt.command, r.code, r.stdout, r.stderr, exitNoAnswer, tt.want)
 		}
 	}

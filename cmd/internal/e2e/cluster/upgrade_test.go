@@ -74,6 +74,7 @@ func buildNextRelease(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
+
 	text, err := json.Marshal(map[string]any{"Replace": replace})
 	overlay := filepath.Join(dir, "overlay.json")
 	binary := filepath.Join(dir, "hearsay")
@@ -121,8 +122,13 @@ func (r *rotation) do(session *client.Session, request func(*client.Client) erro
 	i %= len(r.nodes)
 	defer r.serving[i].RUnlock()
 	return request(&client.Client{
-		URL: r.nodes[i].ready.API, Timeout: harness.Patience, Session: session,
-		Level: client.Region, WriteWait: client.MaxWait, RefuseStale: true, ReadWait: client.MaxWait,
+		URL:         r.nodes[i].ready.API,
+		Timeout:     harness.Patience,
+		Session:     session,
+		Level:       client.Region,
+		WriteWait:   client.MaxWait,
+		RefuseStale: true,
+		ReadWait:    client.MaxWait,
 	})
 }
 
@@ -131,26 +137,26 @@ func (r *rotation) restart(t *testing.T, i int, binary string) {
 	t.Helper()
 	r.serving[i].Lock()
 	defer r.serving[i].Unlock()
-	v := r.nodes[i]
-	if err := errors.Join(v.cmd.Process.Signal(syscall.SIGTERM), v.cmd.Wait()); err != nil {
-		t.Fatalf("stop %s: %v: %s", v.ready.Name, err, v.stderr)
+	proc := r.nodes[i]
+	if err := errors.Join(proc.cmd.Process.Signal(syscall.SIGTERM), proc.cmd.Wait()); err != nil {
+		t.Fatalf("stop %s: %v: %s", proc.ready.Name, err, proc.stderr)
 	}
-	v.binary = binary
-	v.start(t)
+	proc.binary = binary
+	proc.start(t)
 }
 
 // checkVersions returns an error unless every node shows the version that each node runs.
 func (r *rotation) checkVersions(t *testing.T) error {
 	for _, asked := range r.nodes {
 		table := must(t, "cluster", "status", "--admin", asked.ready.Admin)
-		for _, v := range r.nodes {
+		for _, proc := range r.nodes {
 			want := version.String()
-			if v.binary != "" {
+			if proc.binary != "" {
 				want = nextVersion
 			}
-			_, row, _ := strings.Cut(table, " "+v.ready.Name+" ")
+			_, row, _ := strings.Cut(table, " "+proc.ready.Name+" ")
 			if row, _, _ = strings.Cut(row, "\n"); !strings.HasSuffix(row, " "+want) {
-				return fmt.Errorf("%s does not show that %s runs %s:\n%s", asked.ready.Name, v.ready.Name, want, table)
+				return fmt.Errorf("%s does not show that %s runs %s:\n%s", asked.ready.Name, proc.ready.Name, want, table)
 			}
 		}
 	}
@@ -159,9 +165,10 @@ func (r *rotation) checkVersions(t *testing.T) error {
 
 // upgradeValue returns the value of a client's nth key. Some values are sent in chunks.
 func upgradeValue(n int) []byte {
+	const largeEvery, largeBytes = 50, 200_000
 	value := fmt.Appendf(nil, "%08d", n)
-	if n%50 == 49 {
-		return bytes.Repeat(value, 25_000)
+	if n%largeEvery == largeEvery-1 {
+		return bytes.Repeat(value, largeBytes/len(value))
 	}
 	return value
 }
@@ -188,6 +195,7 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 		return err
 	}
+
 	var written [3]atomic.Int64
 	var slowest [3]time.Duration
 	var done atomic.Bool
@@ -200,7 +208,8 @@ func TestRollingUpgrade(t *testing.T) {
 			if writer == 0 {
 				session = &client.Session{} // its bookmarks travel between the builds
 			}
-			for n, tick := 0, time.Tick(20*time.Millisecond); !done.Load(); n++ {
+			tick := time.Tick(20 * time.Millisecond)
+			for n := 0; !done.Load(); n++ {
 				<-tick
 				began := time.Now()
 				err := r.do(session, func(c *client.Client) error {
@@ -220,18 +229,20 @@ func TestRollingUpgrade(t *testing.T) {
 			}
 		})
 	}
+
 	roll := func(binary string, which ...int) {
 		for _, i := range which {
 			r.restart(t, i, binary)
-			until := written[0].Load() + 50
+			const writesAfterRestart = 50
+			until := written[0].Load() + writesAfterRestart
 			if err := harness.Await(ctx, func() error {
 				if written[0].Load() < until {
 					return errors.New("the clients make no progress")
 				}
 				return r.checkVersions(t)
 			}); err != nil {
-				for _, v := range nodes {
-					t.Log(hearsay(t, "cluster", "status", "--admin", v.ready.Admin).stdout)
+				for _, proc := range nodes {
+					t.Log(hearsay(t, "cluster", "status", "--admin", proc.ready.Admin).stdout)
 				}
 				t.Fatalf("after the restart of %s: %v", nodes[i].ready.Name, err)
 			}
@@ -252,9 +263,10 @@ func TestRollingUpgrade(t *testing.T) {
 	for writer := range written {
 		for n := range int(written[writer].Load()) {
 			total++
-			for _, v := range nodes {
-				if err := check(&client.Client{URL: v.ready.API, RefuseStale: true, ReadWait: client.MaxWait}, writer, n); err != nil {
-					t.Fatalf("key %d of client %d at %s: %v", n, writer, v.ready.Name, err)
+			for _, proc := range nodes {
+				c := &client.Client{URL: proc.ready.API, RefuseStale: true, ReadWait: client.MaxWait}
+				if err := check(c, writer, n); err != nil {
+					t.Fatalf("key %d of client %d at %s: %v", n, writer, proc.ready.Name, err)
 				}
 			}
 		}

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Patience bounds waits on a busy machine.
+// Patience is how long a test waits for something that should happen soon. It allows for a busy machine.
 const Patience = 2 * time.Minute
 
 // Await calls done until it returns nil, or until ctx ends.
@@ -79,7 +79,10 @@ func ResetEnvironment() {
 // processes, the test listens on the same port of 127.0.0.3 until it ends.
 func ReservedAddr(t *testing.T) string {
 	t.Helper()
-	const first, count, tries = 20_000, 10_000, 100 // below the range of Linux
+	const (
+		first, count = 20_000, 10_000 // these ports are below the ephemeral ports of Linux
+		tries        = 100
+	)
 	for range tries {
 		port := fmt.Sprint(":", first+rand.IntN(count))
 		reservation, err := net.Listen("tcp", "127.0.0.3"+port)

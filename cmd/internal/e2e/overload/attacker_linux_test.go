@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lifetime is when an attacker replaces a connection. One that does not read cannot see an orderly
-// close, which waits behind the unread data.
+// lifetime is the time after which an attacker replaces a connection. An attacker that does not read cannot
+// see an orderly close, which waits behind the unread data.
 const lifetime = 90 * time.Second
 
 // An attack keeps opening connections, and misbehaves on each in the same way.
@@ -34,7 +34,8 @@ func (a attack) run(ctx context.Context, n *node) *tally {
 	result := &tally{statuses: map[int]int{}}
 	slots := make(chan struct{}, a.conns)
 	var all sync.WaitGroup
-	every(ctx, time.Duration(float64(time.Second)/a.rate / *pace), func() {
+	interval := time.Duration(float64(time.Second) / a.rate / *pace)
+	every(ctx, interval, func() {
 		select {
 		case slots <- struct{}{}:
 			all.Go(func() {
@@ -61,8 +62,9 @@ func (a attack) connect(ctx context.Context, n *node, result *tally) {
 	_ = c.SetLinger(0) // frees the local port at once
 	context.AfterFunc(ctx, func() { c.Close() })
 	c.tls = tls.Client(c, &tls.Config{
-		InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}, // the least work for the attacker
-		KeyLogWriter: &c.secret,
+		InsecureSkipVerify: true,
+		CurvePreferences:   []tls.CurveID{tls.X25519}, // the least work for the attacker
+		KeyLogWriter:       &c.secret,
 	})
 
 	result.update(func() {
@@ -79,6 +81,7 @@ func (a attack) connect(ctx context.Context, n *node, result *tally) {
 	})
 }
 
+// pick returns a random element of from, or fallback if there is none.
 func pick[T any](from []T, fallback T) T {
 	if len(from) == 0 {
 		return fallback
@@ -88,14 +91,14 @@ func pick[T any](from []T, fallback T) T {
 
 // shrinkBuffers keeps unread data on the node's side of a connection.
 func shrinkBuffers(_, _ string, raw syscall.RawConn) error {
-	var set error
+	var setErr error
 	err := raw.Control(func(fd uintptr) {
-		set = errors.Join(
+		setErr = errors.Join(
 			unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF, 8<<10),
 			unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_SNDBUF, 1<<20),
 		)
 	})
-	return errors.Join(err, set)
+	return errors.Join(err, setErr)
 }
 
 // A tally is what an attack has achieved.

@@ -32,6 +32,7 @@ func (c *cluster) attacks(t *testing.T) []attack {
 		_, err := operator.call(put(ns+"/values/"+key, swelling(size)))
 		check(t, err)
 	}
+
 	// The other nodes write a page of long keys at the same time, which also fills the list of conflicts.
 	await(t, func() error {
 		var writes errgroup.Group
@@ -46,7 +47,8 @@ func (c *cluster) attacks(t *testing.T) []attack {
 			return err
 		}
 		conflicts, err := c.target.call(admin, c.operator, get(client.ConflictsPath))
-		if err == nil && len(conflicts) < 500<<10 {
+		const fullListBytes = 500 << 10
+		if err == nil && len(conflicts) < fullListBytes {
 			return errors.New("concurrent writes caused too few conflicts")
 		}
 		return err

@@ -24,15 +24,17 @@ var (
 	descriptors = flag.Int("descriptors", 4096, "limit on the open files of the attacked node")
 )
 
+// These sizes are in bytes.
 const (
-	memoryLimit = 1 << 30
+	memoryLimit = 1 << 30 // of the attacked node
 	maxValue    = 25 << 20
 	maxBulk     = 100_000_000
 )
 
 func TestOverload(t *testing.T) { overload(t, *duration, (*cluster).attacks) }
 
-// The other attacks would compete with these for the processors, and leave them less memory.
+// TestHostileTokens runs its attacks alone, because those of TestOverload would compete with them for the
+// processors, and leave them less memory.
 func TestHostileTokens(t *testing.T) {
 	if *only != "" {
 		t.Skip("-attacks selects among the attacks of TestOverload")
@@ -48,7 +50,8 @@ func overload(t *testing.T, duration time.Duration, prepare func(*cluster, *test
 	check(t, err)
 	var files syscall.Rlimit
 	check(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files))
-	if files.Cur < 1<<14 {
+	const filesNeeded = 1 << 14
+	if files.Cur < filesNeeded {
 		t.Fatalf("the attackers may open only %d files; run ulimit -n 65536 first", files.Cur)
 	}
 
@@ -136,10 +139,13 @@ func (c *cluster) watch(t *testing.T, duration time.Duration) bool {
 
 // processorTime returns the sum of utime and stime of a process; see proc_pid_stat(5).
 func processorTime(t *testing.T, pid int) time.Duration {
-	const tick = 10 * time.Millisecond
+	const (
+		tick         = 10 * time.Millisecond
+		utime, stime = 13, 14 // the indexes of the fields
+	)
 	fields := strings.Fields(readFile(t, fmt.Sprintf("/proc/%d/stat", pid)))
 	var user, system int
-	_, err := fmt.Sscan(fields[13]+" "+fields[14], &user, &system)
+	_, err := fmt.Sscan(fields[utime]+" "+fields[stime], &user, &system)
 	check(t, err)
 	return time.Duration(user+system) * tick
 }
@@ -166,8 +172,9 @@ func (c *cluster) awaitIdle(t *testing.T) {
 
 // largestBulk returns a bulk put with the most items, which is just below the limit on its size.
 var largestBulk = sync.OnceValue(func() string {
-	const items = 10_000
-	return "[" + series(items, `{"key":"bulk-%04d","value":"`+strings.Repeat("v", maxBulk/items-32)+`"}`, ",") + "]"
+	const items, itemOverhead = 10_000, 32 // the overhead is the bytes of an item besides its value
+	value := strings.Repeat("v", maxBulk/items-itemOverhead)
+	return "[" + series(items, `{"key":"bulk-%04d","value":"`+value+`"}`, ",") + "]"
 })
 
 // checkLargeRequests checks that the target accepts the largest requests, each at the first attempt.

@@ -56,7 +56,7 @@ func (r request) head(token string) string {
 func write(w io.Writer, texts ...string) error {
 	for _, text := range texts {
 		for text != "" {
-			n, err := io.WriteString(w, text[:min(len(text), 16<<10)])
+			n, err := io.WriteString(w, text[:min(len(text), maxRecord)])
 			if err != nil {
 				return err
 			}

@@ -77,8 +77,10 @@ const (
 	certificate     = 11
 )
 
+// maxRecord is the most bytes of content in a TLS record.
 const maxRecord = 16 << 10
 
+// recordHeader returns the header of a TLS record. The bytes 3, 3 are the version that TLS 1.3 requires there.
 func recordHeader(kind byte, size int) []byte { return []byte{kind, 3, 3, byte(size >> 8), byte(size)} }
 
 // unfinishedMessage returns a handshake message that lacks its last byte.
@@ -146,8 +148,9 @@ func (s trafficSecret) derive(label string, size int) ([]byte, error) {
 
 // seal returns the encrypted record with the given sequence number.
 func (s trafficSecret) seal(sequence byte, content []byte) ([]byte, error) {
-	key, keyErr := s.derive("key", 16)
-	nonce, nonceErr := s.derive("iv", 12)
+	const keyBytes, nonceBytes = 16, 12 // of AES-128-GCM
+	key, keyErr := s.derive("key", keyBytes)
+	nonce, nonceErr := s.derive("iv", nonceBytes)
 	block, err := aes.NewCipher(key)
 	if err := errors.Join(keyErr, nonceErr, err); err != nil {
 		return nil, err

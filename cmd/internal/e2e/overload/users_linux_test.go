@@ -103,7 +103,8 @@ func reportUsers(t *testing.T, users []*user) {
 		}
 		slices.Sort(u.took)
 		fmt.Fprintf(table, "%s\t%d\t%d\t%v\t%v\t%v\n", u.name, n, len(u.failures), u.took[n/2], u.took[n*99/100], u.took[n-1])
-		for _, err := range u.failures[:min(len(u.failures), 3)] {
+		const failuresShown = 3
+		for _, err := range u.failures[:min(len(u.failures), failuresShown)] {
 			t.Errorf("%s: %v", u.name, err)
 		}
 	}

@@ -36,7 +36,8 @@ var (
 
 	ctx     = context.Background()
 	account = text("local")
-	client  = kv.NewNamespaceService(option.WithBaseURL(os.Getenv("CLOUDFLARE_BASE_URL")), option.WithAPIToken("x"), option.WithMaxRetries(0))
+	client  = kv.NewNamespaceService(
+		option.WithBaseURL(os.Getenv("CLOUDFLARE_BASE_URL")), option.WithAPIToken("x"), option.WithMaxRetries(0))
 )
 
 func main() {
@@ -81,7 +82,8 @@ func bulk(id string) {
 		AccountID: account, Body: []kv.NamespaceKeyBulkUpdateParamsBody{{Key: text("one"), Value: text("1")}},
 	}))
 	equal(count(), 26)
-	keys, want := texts([]string{"k0", "one"}), "map[k0:v one:1]"
+	keys := texts([]string{"k0", "one"})
+	const want = "map[k0:v one:1]"
 	equal(fmt.Sprint(must(client.BulkGet(ctx, id, kv.NamespaceBulkGetParams{AccountID: account, Keys: keys})).Values), want)
 	equal(fmt.Sprint(must(client.Keys.BulkGet(ctx, id, kv.NamespaceKeyBulkGetParams{AccountID: account, Keys: keys})).Values), want)
 	must(client.BulkDelete(ctx, id, kv.NamespaceBulkDeleteParams{AccountID: account, Body: names}))
