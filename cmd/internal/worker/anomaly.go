@@ -28,10 +28,12 @@ const (
 
 	// WriteRate is a write that succeeded although its key had been written less
 	// than a second earlier. WriteRefused is such a write that was rejected.
-	WriteRate      Kind = "write-rate"
-	WriteRefused   Kind = "write-refused"
+	WriteRate    Kind = "write-rate"
+	WriteRefused Kind = "write-refused"
+	// OperationLimit is the first call that exceeded Limits.MaxOperations.
 	OperationLimit Kind = "operation-limit"
-	QuotaExceeded  Kind = "quota"
+	// QuotaExceeded is a call that exceeded Limits.Quota.
+	QuotaExceeded Kind = "quota"
 
 	// InjectedFault describes a fault that was injected into a call, and how the
 	// Worker reacted.
@@ -96,7 +98,8 @@ func NewLog(say func(string)) func(Anomaly) {
 
 // The advice for a LostUpdate and for a RevivedKey.
 const (
-	AdviceLost    = "KV has no compare-and-set, so retrying does not help. Give each item its own key, or update it in a Durable Object or D1."
+	AdviceLost = "KV has no compare-and-set, so retrying does not help. " +
+		"Give each item its own key, or update it in a Durable Object or D1."
 	AdviceRevived = "The deletion is undone permanently, in every region. Do not write back what you have read. Record the " +
 		"revocation under a key of its own that nothing overwrites, or keep the record in a Durable Object or D1."
 )
@@ -153,11 +156,13 @@ func quote(e, other *store.Entry) string {
 	return excerptAtDifference(e.Value, other.Value)
 }
 
+// excerptAtDifference quotes text. If it is too long, the excerpt begins shortly before its first difference from other.
 func excerptAtDifference(text, other []byte) string {
 	same := 0
 	for same < min(len(text), len(other)) && text[same] == other[same] {
 		same++
 	}
+
 	if max(len(text), len(other)) <= maxQuoted || same <= quoteContext {
 		return excerpt(text, 0, maxQuoted)
 	}
@@ -174,6 +179,7 @@ func excerpt(text []byte, start, size int) string {
 	for end < len(text) && !utf8.RuneStart(text[end]) {
 		end++
 	}
+
 	part := string(text[start:end])
 	if start > 0 {
 		part = "…" + part

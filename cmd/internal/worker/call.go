@@ -134,7 +134,7 @@ func (c *Call) String() string {
 	switch {
 	case c.Op == List && c.Keys[0] != "":
 		args = fmt.Sprintf("{prefix: %s}", quoteKey(c.Keys[0]))
-	case c.Op == List:
+	case c.Op == List: // a list without a prefix has no arguments
 	case len(c.Keys) == 1:
 		args = quoteKey(c.Keys[0])
 	default:
@@ -179,6 +179,7 @@ func (r Read) Stale(op Op) bool {
 // Live reports whether e, which may be nil, is a value that is neither deleted nor expired.
 func Live(e *store.Entry) bool { return e != nil && e.Live(time.Now().UnixNano()) }
 
+// versionOf returns the version of e, or the zero version if e is nil.
 func versionOf(e *store.Entry) store.Version {
 	if e == nil {
 		return store.Version{}
@@ -186,6 +187,8 @@ func versionOf(e *store.Entry) store.Version {
 	return e.Version
 }
 
+// sameContent reports whether two entries have the same value and metadata. Large values are not in
+// their entries, so they count as the same only if they come from the same write.
 func sameContent(a, b *store.Entry) bool {
 	if a.Manifest != nil || b.Manifest != nil {
 		return a.Version == b.Version

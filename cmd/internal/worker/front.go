@@ -94,8 +94,9 @@ var ErrPortInUse = errors.New("is in use")
 // names in hosts in addition to local ones. The caller must close the result.
 func OpenFronts(regions []string, port int, hosts []string, upstream Upstream, g *Gateway) (*Fronts, error) {
 	f := new(Fronts)
+	policy := guard.Policy{Kind: guard.Application, Hosts: hosts}
 	for _, region := range regions {
-		s, addr, err := proxy.Listen(port, guard.Policy{Kind: guard.Application, Hosts: hosts}, newFront(region, hosts, upstream, g))
+		s, addr, err := proxy.Listen(port, policy, newFront(region, hosts, upstream, g))
 		if errors.Is(err, syscall.EADDRINUSE) {
 			err = fmt.Errorf("port %d %w", port, ErrPortInUse)
 		}
@@ -123,12 +124,15 @@ func (f *Fronts) Close() {
 // connection for each request, because workerd closes idle connections, and a
 // POST that fails on a closed connection cannot be retried.
 var toUpstream = &http.Transport{
-	DisableKeepAlives: true, DisableCompression: true, DialContext: dialLeniently,
-	TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // a development server signs its own certificate
+	DisableKeepAlives:  true,
+	DisableCompression: true,
+	DialContext:        dialLeniently,
+	TLSClientConfig:    &tls.Config{InsecureSkipVerify: true}, // a development server signs its own certificate
 }
 
+// newFront returns the handler of one region's reverse proxy.
 func newFront(region string, hosts []string, upstream Upstream, g *Gateway) http.Handler {
-	// This path belongs to hearsay, so the application's rules for origins do not protect it.
+	// SettlePath belongs to hearsay, so the application's rules for origins do not protect it.
 	settle := guard.Policy{Kind: guard.Proxy, Hosts: hosts}.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := g.Settle(r.Context()); err != nil {
 			http.Error(w, "hearsay: "+err.Error(), http.StatusServiceUnavailable)
@@ -136,6 +140,7 @@ func newFront(region string, hosts []string, upstream Upstream, g *Gateway) http
 		}
 		fmt.Fprintln(w, "settled")
 	}))
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == SettlePath {
 			settle.ServeHTTP(w, r)

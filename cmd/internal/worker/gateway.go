@@ -33,6 +33,8 @@ const (
 	closeWait = 5 * time.Second
 	// maxStorages bounds the storage directories of one gateway. A test runner uses one for each file or test.
 	maxStorages = 100_000
+	// writeLocks is the number of locks among which the keys are divided.
+	writeLocks = 64
 )
 
 // Options configure a Gateway.
@@ -64,10 +66,10 @@ type Gateway struct {
 	calls   atomic.Int64
 
 	// writing serializes the writes to a key, so that the gateway knows which entry each of them replaces.
-	writing [64]sync.Mutex
-	seed    maphash.Seed
+	writing  [writeLocks]sync.Mutex
+	lockSeed maphash.Seed // for the hash that selects a key's lock
 
-	opening  sync.Mutex
+	opening  sync.Mutex      // guards storages
 	storages map[string]bool // storage directories whose keys were already copied from Miniflare
 
 	mu      sync.Mutex // guards the fields below, and serializes the calls of Options.Report
@@ -87,7 +89,7 @@ func NewGateway(opt Options) (*Gateway, error) {
 		secret:   rand.Text(),
 		project:  project,
 		tickets:  newTickets("hearsay-" + rand.Text() + ":"),
-		seed:     maphash.MakeSeed(),
+		lockSeed: maphash.MakeSeed(),
 		storages: make(map[string]bool),
 		history:  newHistory(opt.Report),
 		limiter:  newLimiter(opt.Limits),
@@ -116,9 +118,13 @@ func (g *Gateway) requireSecret(next http.Handler) http.Handler {
 // HookSettings returns the settings with which a hook sends its KV calls to g.
 func (g *Gateway) HookSettings() hook.Settings {
 	return hook.Settings{
-		Gateway: g.addr, Secret: g.secret, Reserved: g.tickets.reserved, SettlePath: SettlePath, Locations: locations,
-		Outcomes: g.opt.Observe != nil || g.opt.Ended != nil,
-		Trace:    g.opt.Effect != nil,
+		Gateway:    g.addr,
+		Secret:     g.secret,
+		Reserved:   g.tickets.reserved,
+		SettlePath: SettlePath,
+		Locations:  locations,
+		Outcomes:   g.opt.Observe != nil || g.opt.Ended != nil,
+		Trace:      g.opt.Effect != nil,
 	}
 }
 
@@ -255,8 +261,10 @@ func (g *Gateway) open(ctx context.Context, storage string) error {
 		return fmt.Errorf("the command has started Miniflare more than %d times; run fewer tests at once", maxStorages)
 	}
 	g.storages[storage] = true
+
 	ctx = context.WithoutCancel(ctx)
-	namespaces, err := g.project.readState(ctx, storage[:max(strings.LastIndexByte(storage, '#'), 0)])
+	dir := storage[:max(strings.LastIndexByte(storage, '#'), 0)] // see Call.Storage
+	namespaces, err := g.project.readState(ctx, dir)
 	if err != nil {
 		g.locked(func() {
 			g.opt.Report(Anomaly{
@@ -273,14 +281,16 @@ func (g *Gateway) open(ctx context.Context, storage string) error {
 	return nil
 }
 
+// locked calls f while it holds g.mu.
 func (g *Gateway) locked(f func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f()
 }
 
+// serveCall responds to a KV call, unless a limit or an injected fault makes it fail.
 func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
-	c, a, err := g.tickets.redeem(r)
+	c, announced, err := g.tickets.redeem(r)
 	if err != nil {
 		return err
 	}
@@ -288,6 +298,7 @@ func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
 	if err := g.open(r.Context(), c.Storage); err != nil {
 		return err
 	}
+
 	var spec fault.Spec
 	if g.opt.Observe != nil {
 		f := g.opt.Observe(c)
@@ -296,28 +307,33 @@ func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	g.locked(func() {
-		g.history.begin(c, a.Untraced)
-		if err = g.limiter.admit(c, g.history); err == nil && spec != nil {
+		g.history.begin(c, announced.Untraced)
+		err = g.limiter.admit(c, g.history)
+		if err == nil && spec != nil {
 			g.history.inject(c, spec)
 		}
 	})
 	if err != nil {
 		return err
 	}
+
 	serve := g.read
 	if c.Op.Writes() {
 		serve = g.write
 	}
 	out := &response{header: make(http.Header)}
-	if err := failureOf(spec).Around(r.Context(), func() error { return cmp.Or(serve(out, r, c), out.err(c)) }); err != nil {
+	attempt := func() error { return cmp.Or(serve(out, r, c), out.err(c)) }
+	if err := failureOf(spec).Around(r.Context(), attempt); err != nil {
 		return err
 	}
+
 	maps.Copy(w.Header(), out.header)
 	w.WriteHeader(cmp.Or(out.status, http.StatusOK))
 	_, _ = out.body.WriteTo(w) // only the connection can fail
 	return nil
 }
 
+// read passes a get or a list to the store, and records what the Worker has seen.
 func (g *Gateway) read(out *response, r *http.Request, c *Call) error {
 	reads, err := g.opt.Store.Serve(out, r, c)
 	if err != nil || out.err(c) != nil {
@@ -329,6 +345,7 @@ func (g *Gateway) read(out *response, r *http.Request, c *Call) error {
 	return nil
 }
 
+// write passes a put or a delete to the store, and records which entry it has replaced.
 func (g *Gateway) write(out *response, r *http.Request, c *Call) error {
 	// The value may be a stream that waits for another call, so it is read before the lock is taken.
 	value, err := io.ReadAll(io.LimitReader(r.Body, kv.MaxValue+1))
@@ -336,8 +353,9 @@ func (g *Gateway) write(out *response, r *http.Request, c *Call) error {
 		return fmt.Errorf("read the value: %w", err)
 	}
 	r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(value), r.Body))
+
 	key := c.Keys[0]
-	lock := &g.writing[maphash.String(g.seed, key)%uint64(len(g.writing))]
+	lock := &g.writing[maphash.String(g.lockSeed, key)%writeLocks]
 	lock.Lock()
 	defer lock.Unlock()
 
@@ -352,6 +370,7 @@ func (g *Gateway) write(out *response, r *http.Request, c *Call) error {
 	if _, err := g.opt.Store.Serve(out, r, c); err != nil || out.err(c) != nil {
 		return err
 	}
+
 	version, err := store.ParseVersion(out.header.Get(api.HeaderVersion))
 	if err != nil {
 		return fmt.Errorf("read the version of a write: %w", err)

@@ -79,7 +79,7 @@ func TestOtherUsersCannotReadTheSecret(t *testing.T) {
 	info, err := os.Stat(files[0])
 	must(t, err)
 	if info.Mode().Perm()&0o077 != 0 {
-		t.Errorf("the settings have the mode %v", info.Mode())
+		t.Errorf("the settings have the mode %v, want no access for other users", info.Mode())
 	}
 }
 
@@ -89,10 +89,10 @@ func TestGatewayBoundsBodies(t *testing.T) {
 	for path, bound := range map[string]int{"/" + g.tickets.reserved: maxMessage, "/bulk/get": maxBulkRequest} {
 		body := strings.Repeat(" ", bound-len(object)) + object
 		if w := callGateway(g, g.secret, "POST", path, body); w.Code != http.StatusOK {
-			t.Errorf("%s at the bound gets %d %s", path, w.Code, w.Body)
+			t.Errorf("%s at the bound gets %d %s, want 200", path, w.Code, w.Body)
 		}
 		if w := callGateway(g, g.secret, "POST", path, " "+body); !strings.Contains(w.Body.String(), "longer than") {
-			t.Errorf("%s beyond the bound gets %d %s", path, w.Code, w.Body)
+			t.Errorf("%s beyond the bound gets %d %s, want an error about its length", path, w.Code, w.Body)
 		}
 	}
 }
@@ -116,7 +116,8 @@ func writeState(t *testing.T, dir string) {
 
 func TestGatewayReadsOnlyItsProject(t *testing.T) {
 	top := t.TempDir()
-	own, other := top+"/project", top+"/project-2"
+	own := top + "/project"
+	other := top + "/project-2"
 	writeState(t, own+"/kv")
 	writeState(t, other)
 	writeState(t, top+"/temporary")
@@ -130,6 +131,7 @@ func TestGatewayReadsOnlyItsProject(t *testing.T) {
 	}
 	t.Chdir(top + "/alias")
 	t.Setenv("HOME", top)
+
 	type result struct{ keys, gaps int }
 	for dir, want := range map[string]result{
 		own + "/kv":               {keys: 1},
@@ -201,9 +203,11 @@ func TestFrontGuardsWithoutBreakingTheApplication(t *testing.T) {
 		must(t, err)
 		body, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
+		// The guard's headers would break an application, so only the responses of hearsay itself have them.
 		guarded := resp.Header.Get("X-Content-Type-Options")+resp.Header.Get("Cross-Origin-Resource-Policy") != ""
-		if resp.StatusCode != c.want || guarded == (c.want == http.StatusCreated) {
-			t.Errorf("%+v gets %d %v %s", c, resp.StatusCode, resp.Header, body)
+		wantGuarded := c.want != http.StatusCreated
+		if resp.StatusCode != c.want || guarded != wantGuarded {
+			t.Errorf("%+v gets %d %v %s, want the guard's headers: %t", c, resp.StatusCode, resp.Header, body, wantGuarded)
 		}
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"hearsay/store"
 )
 
-// maxRequests and maxWriters limit how many requests and writes a history
-// remembers. Beyond them it forgets the oldest, and may then miss a lost
-// update, or say "another client" instead of naming a request.
 const (
+	// maxRequests and maxWriters limit how many requests and writes a history
+	// remembers. Beyond them it forgets the oldest, and may then miss a lost
+	// update, or say "another client" instead of naming a request.
 	maxRequests = 4096
 	maxWriters  = 1 << 16
 	// maxNotes bounds the keys, the lists and the faults that are remembered for one request.
@@ -35,6 +35,7 @@ type history struct {
 	deliver  func(Anomaly)
 }
 
+// A writer says who has written a version, and when.
 type writer struct {
 	request *Request // nil for a call outside any request
 	test    string
@@ -58,15 +59,18 @@ type emptyList struct {
 	missed Read
 }
 
+// An injected is a call into which a fault was injected.
 type injected struct {
 	call    *Call
-	retried bool
+	retried bool // the request has made the same call again
 }
 
 func newHistory(deliver func(Anomaly)) *history {
 	return &history{
-		requests: newLRU[string, *activity](maxRequests), writers: newLRU[store.Version, writer](maxWriters),
-		gaps: make(map[string]bool), deliver: deliver,
+		requests: newLRU[string, *activity](maxRequests),
+		writers:  newLRU[store.Version, writer](maxWriters),
+		gaps:     make(map[string]bool),
+		deliver:  deliver,
 	}
 }
 
@@ -92,11 +96,13 @@ func (h *history) report(c *Call, a Anomaly) {
 	a.Call = c
 	a.Test = c.Test
 	if c.Request != nil {
-		a.Request, a.Region = c.Request.Label, c.Request.Region
+		a.Request = c.Request.Label
+		a.Region = c.Request.Region
 	}
 	h.deliver(a)
 }
 
+// reportGap reports a Gap, unless one with the same id has been reported.
 func (h *history) reportGap(c *Call, id, text string) {
 	if !h.gaps[id] {
 		h.gaps[id] = true
@@ -127,7 +133,8 @@ func (h *history) begin(c *Call, untraced bool) {
 			"Vitest does not say which of several concurrent tests sends a request, so their requests count for their group.")
 	}
 	for _, f := range h.activity(c.Request).faults {
-		f.retried = f.retried || (f.call.Op == c.Op && f.call.Namespace == c.Namespace && slices.Equal(f.call.Keys, c.Keys))
+		same := f.call.Op == c.Op && f.call.Namespace == c.Namespace && slices.Equal(f.call.Keys, c.Keys)
+		f.retried = f.retried || same
 	}
 }
 
@@ -137,9 +144,10 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 	a := h.activity(c.Request)
 	for _, r := range reads {
 		if c.Op == Get && len(a.seen) < maxNotes {
-			a.seen[namespacedKey{c.Namespace, r.Key}] = r
+			a.seen[namespacedKey{namespace: c.Namespace, key: r.Key}] = r
 		}
 	}
+
 	stale := slices.DeleteFunc(reads, func(r Read) bool { return !r.Stale(c.Op) })
 	if len(stale) == 0 {
 		return
@@ -147,6 +155,7 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 	if empty && len(a.emptyLists) < maxNotes {
 		a.emptyLists = append(a.emptyLists, emptyList{call: c, missed: stale[0]})
 	}
+
 	// A list or a bulk read may have missed many writes. Group them by the
 	// request that made them, and report one anomaly for each such request.
 	var missed []*Request
@@ -162,7 +171,8 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 		first := byWriter[w.ID][0]
 		found := Anomaly{Kind: StaleRead, Key: first.Key, Missed: h.request(first.Newest)}
 		if c.Op == List {
-			found.Text, found.Advice = h.describeList(c, first), adviceList
+			found.Text = h.describeList(c, first)
+			found.Advice = adviceList
 		} else {
 			found.Text, found.Advice = h.describeGet(c, first)
 		}
@@ -178,7 +188,8 @@ func (h *history) describeGet(c *Call, r Read) (text, advice string) {
 	change := "written " + quote(r.Newest, r.Shown)
 	switch {
 	case !Live(r.Newest):
-		change, advice = "deleted the key", adviceDeleted
+		change = "deleted the key"
+		advice = adviceDeleted
 	case !Live(r.Shown):
 		advice = adviceAbsent
 	default:
@@ -195,11 +206,14 @@ func (h *history) describeGet(c *Call, r Read) (text, advice string) {
 }
 
 func (h *history) describeList(c *Call, r Read) string {
-	result, change := "showed old metadata for", "changed"
-	if !Live(r.Newest) {
+	var result, change string
+	switch {
+	case !Live(r.Newest):
 		result, change = "still showed", "deleted"
-	} else if !Live(r.Shown) {
+	case !Live(r.Shown):
 		result, change = "missed", "written"
+	default:
+		result, change = "showed old metadata for", "changed"
 	}
 	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.writer(c, r.Newest), change)
 }
@@ -216,6 +230,7 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	if !fault.Is[fault.ClientLostResponse](c.fault) { // otherwise a retry is based on the same read
 		delete(a.seen, key)
 	}
+
 	seen := read.Shown
 	missed := wasRead && versionOf(seen) != versionOf(replaced) && Read{Shown: seen, Newest: replaced}.Stale(Get)
 	if w := h.request(replaced); missed && w != nil && w.ID == c.Request.ID {
@@ -225,9 +240,15 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	case c.Op == Delete || (missed && filledTwice(seen, replaced, written)):
 		// The key ends up as it would have after a fresh read.
 	case missed && Live(replaced):
-		h.report(c, Anomaly{Kind: LostUpdate, Key: key.key, Missed: h.request(replaced), Advice: AdviceLost, Text: fmt.Sprintf(
-			"%v lost an update: the request had read %s, and replaced %s, which %s had written, with %s.",
-			c, quote(seen, replaced), quote(replaced, seen), h.writer(c, replaced), quote(written, replaced))})
+		h.report(c, Anomaly{
+			Kind:   LostUpdate,
+			Key:    key.key,
+			Missed: h.request(replaced),
+			Advice: AdviceLost,
+			Text: fmt.Sprintf(
+				"%v lost an update: the request had read %s, and replaced %s, which %s had written, with %s.",
+				c, quote(seen, replaced), quote(replaced, seen), h.writer(c, replaced), quote(written, replaced)),
+		})
 	case missed && replaced != nil && replaced.Tombstone:
 		h.report(c, Anomaly{
 			Kind:   RevivedKey,

@@ -49,6 +49,7 @@ func TestLostUpdates(t *testing.T) {
 	}
 }
 
+// findLostUpdates returns the numbers of the lost updates that the gateway and package consistency find in steps.
 func findLostUpdates(steps string) (online, offline []int64) {
 	entries := []*store.Entry{nil}
 	gateway := newHistory(func(a Anomaly) {
@@ -66,6 +67,7 @@ func findLostUpdates(steps string) (online, offline []int64) {
 			op.Outcome = consistency.Info
 			gateway.inject(call, fault.ClientLostResponse{})
 		}
+
 		var e *store.Entry
 		if newest := entries[len(entries)-1]; call.Op == Get {
 			n, _ := strconv.Atoi(words[2])
@@ -77,6 +79,7 @@ func findLostUpdates(steps string) (online, offline []int64) {
 			gateway.write(call, newest, e)
 			entries = append(entries, e)
 		}
+
 		if e != nil {
 			op.Version = e.Version
 			op.Tombstone = e.Tombstone
@@ -85,6 +88,7 @@ func findLostUpdates(steps string) (online, offline []int64) {
 		}
 		recorded.Add(op)
 	}
+
 	lost, _ := recorded.Index(consistency.Options{}).LostUpdates()
 	for _, l := range lost {
 		offline = append(offline, recorded.Op(l.Put).Version.Timestamp.Wall)

@@ -51,18 +51,25 @@ func (l *limiter) admit(c *Call, h *history) error {
 	if l.MaxOperations > 0 && c.Number > l.MaxOperations {
 		const reason = "Too many API requests by single worker invocation."
 		if c.Number == l.MaxOperations+1 {
-			h.report(c, Anomaly{Kind: OperationLimit, Advice: adviceOperations,
-				Text: fmt.Sprintf("%v threw %q, because one invocation may make only %d KV operations.", c, reason, l.MaxOperations)})
+			h.report(c, Anomaly{
+				Kind:   OperationLimit,
+				Advice: adviceOperations,
+				Text:   fmt.Sprintf("%v threw %q, because one invocation may make only %d KV operations.", c, reason, l.MaxOperations),
+			})
 		}
 		return tooMany(reason)
 	}
+
 	kind := map[Op]int{Get: profile.Reads, List: profile.Lists, Put: profile.Writes, Delete: profile.Deletes}[c.Op]
 	var cost profile.Quota
 	cost[kind] = uint64(len(c.Keys))
 	if l.usage.Charge(clock.Reading{Wall: time.Now().UnixNano()}, l.Quota, cost) != nil {
 		reason := profile.QuotaMessage(kind)
-		h.report(c, Anomaly{Kind: QuotaExceeded, Advice: adviceQuota,
-			Text: fmt.Sprintf("%v threw %q, because the daily quota (%v) is used up.", c, reason, &l.Quota)})
+		h.report(c, Anomaly{
+			Kind:   QuotaExceeded,
+			Advice: adviceQuota,
+			Text:   fmt.Sprintf("%v threw %q, because the daily quota (%v) is used up.", c, reason, &l.Quota),
+		})
 		return tooMany(reason)
 	}
 	return nil
@@ -71,10 +78,14 @@ func (l *limiter) admit(c *Call, h *history) error {
 // admitWrite applies the limit of one write per key per second to the write c.
 // replaced is the key's current entry, or nil.
 func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
-	w, ok := h.writers.Get(versionOf(replaced))
-	if c.Request == nil || !ok || w.request == nil || time.Since(w.at) >= time.Second || w.at.Before(l.settled[c.Storage]) {
+	previous, known := h.writers.Get(versionOf(replaced))
+	if c.Request == nil || !known || previous.request == nil {
+		return nil // the limit applies only if both writes come from requests
+	}
+	if time.Since(previous.at) >= time.Second || previous.at.Before(l.settled[c.Storage]) {
 		return nil
 	}
+
 	earlier := fmt.Sprintf("%s had written the key less than a second before", h.writer(c, replaced))
 	if !l.EnforceWriteRate {
 		h.report(c, Anomaly{

@@ -35,6 +35,7 @@ const (
 // ids in the project's configuration.
 type Nodes struct{ Cluster *nodetest.Cluster }
 
+// of returns the node in the region of r, or the first node if there is none. r may be nil.
 func (n Nodes) of(r *Request) *server.Server {
 	all := n.Cluster.Nodes()
 	i := slices.IndexFunc(all, func(s *server.Server) bool { return r != nil && s.Identity().Region == r.Region })
@@ -43,7 +44,7 @@ func (n Nodes) of(r *Request) *server.Server {
 
 // Serve implements Store.
 func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, error) {
-	b := n.of(c.Request)
+	local := n.of(c.Request)
 	var reads []Read
 	if c.Op == Get {
 		// A read is also stale if it misses a write that has not reached this
@@ -53,13 +54,14 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 			if err != nil {
 				return nil, err
 			}
-			held, err := entryAt(b, c.Namespace, key)
+			held, err := entryAt(local, c.Namespace, key)
 			if err != nil {
 				return nil, err
 			}
 			reads = append(reads, Read{Key: key, Shown: held, Newest: newest})
 		}
 	}
+
 	hidden := func(s profile.StaleRead) {
 		if i := slices.IndexFunc(reads, func(r Read) bool { return r.Key == s.Key.Name }); i >= 0 {
 			reads[i].Shown = s.Shown
@@ -67,12 +69,13 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 			reads = append(reads, Read{Key: s.Key.Name, Shown: s.Shown, Newest: s.Held})
 		}
 	}
-	binding.New(unlimited{Server: b, cluster: n.Cluster}, api.Options{CreateNamespaces: true, StaleRead: hidden}).ServeHTTP(w, r)
+	binding.New(unlimited{Server: local, cluster: n.Cluster}, api.Options{CreateNamespaces: true, StaleRead: hidden}).ServeHTTP(w, r)
+
 	shown, err := store.ParseVersion(w.Header().Get(api.HeaderVersion))
 	if err == nil && c.Op == Get && shown != versionOf(reads[0].Shown) {
 		// The node returned a different version than the one looked up above, so
 		// a write arrived in between.
-		arrived, err := entryAt(b, c.Namespace, c.Keys[0])
+		arrived, err := entryAt(local, c.Namespace, c.Keys[0])
 		if err != nil || versionOf(arrived) != shown {
 			return nil, err
 		}
@@ -99,7 +102,11 @@ func (u unlimited) Write(ctx context.Context, ws []node.Write) ([]node.Reply, er
 		ws[i].MinInterval = 0
 	}
 	replies, err := u.Server.Write(ctx, ws)
-	if err == nil && u.Profiles().Of(ws[0].Key.Namespace) == profile.Fast && !strings.HasPrefix(ws[0].Key.Namespace, store.SystemPrefix) {
+	if err != nil {
+		return replies, err
+	}
+	namespace := ws[0].Key.Namespace
+	if u.Profiles().Of(namespace) == profile.Fast && !strings.HasPrefix(namespace, store.SystemPrefix) {
 		wait := settleWait
 		if len(u.cluster.Faults()) > 0 {
 			wait = faultWait
@@ -108,13 +115,13 @@ func (u unlimited) Write(ctx context.Context, ws []node.Write) ([]node.Reply, er
 		defer cancel()
 		_ = u.cluster.AwaitWritesOf(ctx, u.Server) // this times out during a partition, but the write has succeeded anyway
 	}
-	return replies, err
+	return replies, nil
 }
 
 // Newest implements Store.
 func (n Nodes) Newest(c *Call, key string) (newest *store.Entry, err error) {
-	for _, b := range n.Cluster.Nodes() {
-		e, err := entryAt(b, c.Namespace, key)
+	for _, srv := range n.Cluster.Nodes() {
+		e, err := entryAt(srv, c.Namespace, key)
 		if err != nil {
 			return nil, err
 		}
@@ -146,8 +153,8 @@ func entryAt(b api.Backend, namespace, key string) (*store.Entry, error) {
 
 // Seed implements Store.
 func (n Nodes) Seed(ctx context.Context, _, namespace string, ws []node.Write) error {
-	b := n.Cluster.Nodes()[0]
-	v := b.View()
+	first := n.Cluster.Nodes()[0]
+	v := first.View()
 	ns, create, err := v.CreateNamespace(namespace)
 	v.Close()
 	if e, ok := errors.AsType[*kv.Error](err); ok && e.Code == kv.CodeTitleTaken {
@@ -160,7 +167,7 @@ func (n Nodes) Seed(ctx context.Context, _, namespace string, ws []node.Write) e
 		ws[i].Key.Namespace = ns.ID
 	}
 	for batch := range slices.Chunk(append(ws, create...), seedBatch) {
-		if _, err := b.Write(ctx, batch); err != nil {
+		if _, err := first.Write(ctx, batch); err != nil {
 			return err
 		}
 	}

@@ -70,6 +70,7 @@ func (p project) readState(ctx context.Context, dir string) (map[string][]node.W
 	return migrate.ReadMiniflare(ctx, dir)
 }
 
+// checkInside returns an error unless path is inside the project, after its links have been resolved.
 func (p project) checkInside(path string) error {
 	target, err := realPath(path)
 	if err != nil {
@@ -83,6 +84,7 @@ func (p project) checkInside(path string) error {
 	return nil
 }
 
+// realPath returns the absolute path of an existing file, without symbolic links.
 func realPath(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 )
 
 const (
+	// attachPoll is how often AwaitReady reads the hook's log.
 	attachPoll = 20 * time.Millisecond
 	// attachWait is how long AwaitReady waits for a listening server to start a
 	// Worker by itself. AwaitReady then sends it requests, because some
@@ -79,6 +80,7 @@ var (
 	otherService = regexp.MustCompile(`(?i)debug|inspect|explorer|devtools`)
 )
 
+// scan looks for the server's URL in a line of its output.
 func (s *Server) scan(line string) {
 	m := announcedURL.FindStringSubmatch(line)
 	if m == nil || otherService.MatchString(line) {
@@ -120,11 +122,12 @@ func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
 		switch u := s.url.Load(); {
 		case log.Failure != "":
 			return log, log.Err()
-		case u == nil || !accepts(ctx, u):
+		case u == nil || !accepts(ctx, u): // the server does not listen yet
 		case log.Attached:
 			return log, nil
 		case listening.IsZero():
-			listening, probed = time.Now(), time.Now()
+			listening = time.Now()
+			probed = listening
 		case time.Since(probed) > attachWait:
 			if responds(ctx, u) || time.Since(listening) > probeWait {
 				if log, err = s.hook.Log(); err != nil {
@@ -144,12 +147,14 @@ func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
 	}
 }
 
+// accepts reports whether the server at u accepts connections.
 func accepts(ctx context.Context, u *url.URL) bool {
 	conn, err := dialLeniently(ctx, "tcp", u.Host)
-	if err == nil {
-		conn.Close()
+	if err != nil {
+		return false
 	}
-	return err == nil
+	conn.Close()
+	return true
 }
 
 // responds sends a request to the server, and reports whether the server has

@@ -122,6 +122,7 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 		return nil, nil, err
 	}
 	c.CacheTTL = parseCacheTTL(query.Get("cache_ttl"))
+
 	switch {
 	case c.Namespace == "":
 		return nil, nil, api.Invalid("This port serves only the KV bindings of 'hearsay worker'.")
@@ -130,7 +131,9 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 	case r.Method == http.MethodGet && r.URL.Path == "/":
 		if a, err = t.await(r.Context(), query.Get("prefix")); err == nil {
 			query.Set("prefix", a.Key)
-			c.Op, c.Keys, r.URL.RawQuery = List, []string{a.Key}, query.Encode()
+			c.Op = List
+			c.Keys = []string{a.Key}
+			r.URL.RawQuery = query.Encode()
 		}
 	case c.Op == Get || c.Op.Writes():
 		if a, err = t.await(r.Context(), strings.TrimPrefix(r.URL.Path, "/")); err == nil {
@@ -144,6 +147,7 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 	if err != nil {
 		return nil, nil, err
 	}
+
 	r.Header.Set(api.HeaderNamespace, c.Namespace)
 	c.Binding = cmp.Or(a.Binding, c.Namespace)
 	c.Request = a.Request
@@ -157,6 +161,7 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 	return c, a, nil
 }
 
+// redeemBulk is the part of redeem for a bulk read, whose ticket is an additional first key in the body.
 func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 	var body struct {
 		Keys         []string `json:"keys"`
@@ -167,6 +172,7 @@ func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 	if err := decodeBody(r, maxBulkRequest, &body); err != nil {
 		return nil, api.Invalid("The keys of a bulk read cannot be read: %v", err)
 	}
+
 	a := &announcement{Untraced: true}
 	if len(body.Keys) > 0 && strings.HasPrefix(body.Keys[0], t.reserved) {
 		var err error
@@ -175,11 +181,14 @@ func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 		}
 		body.Keys = body.Keys[1:]
 	}
+
 	text, err := json.Marshal(body)
 	if err != nil {
 		return nil, fmt.Errorf("encode a bulk read: %w", err)
 	}
-	c.Op, c.Keys, c.CacheTTL = Get, body.Keys, parseCacheTTL(body.CacheTTL)
+	c.Op = Get
+	c.Keys = body.Keys
+	c.CacheTTL = parseCacheTTL(body.CacheTTL)
 	r.Body = io.NopCloser(bytes.NewReader(text))
 	r.ContentLength = int64(len(text))
 	return a, nil
@@ -196,6 +205,7 @@ func parseCacheTTL(text string) time.Duration {
 	return time.Duration(min(seconds, math.MaxInt32)) * time.Second
 }
 
+// unescapeHeader returns the value of a percent-encoded header, or its raw value if that is not validly encoded.
 func unescapeHeader(r *http.Request, name string) string {
 	text, err := url.PathUnescape(r.Header.Get(name))
 	if err != nil {

@@ -46,7 +46,13 @@ func TestDevArgs(t *testing.T) {
 func TestPinnedWranglerRunsOnTheUsersNode(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
-	for node, want := range map[string]string{"v18.20.0": "", "v20.20.2": "4.86.0", "v22.12.0": "4.86.0", "v22.19.0": "4.173.1", "v24.1.0": "4.173.1"} {
+	for node, want := range map[string]string{
+		"v18.20.0": "",
+		"v20.20.2": "4.86.0",
+		"v22.12.0": "4.86.0",
+		"v22.19.0": "4.173.1",
+		"v24.1.0":  "4.173.1",
+	} {
 		if err := os.WriteFile(filepath.Join(dir, "node"), []byte("#!/bin/sh\necho "+node), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -114,11 +120,11 @@ func TestTicketsForgetTheOldest(t *testing.T) {
 		tickets.announce(&announcement{Ticket: fmt.Sprint("t", i), Key: "key"})
 	}
 	if a, err := tickets.await(t.Context(), "t1"); err != nil || a.Key != "key" {
-		t.Errorf("the oldest ticket within the bound gives %v, %v", a, err)
+		t.Errorf("the oldest ticket within the bound gives %v, %v; want its announcement", a, err)
 	}
 	tickets.close()
 	if a, err := tickets.await(t.Context(), "t0"); err == nil {
-		t.Errorf("the ticket beyond the bound gives %v", a)
+		t.Errorf("the ticket beyond the bound gives %v, want an error", a)
 	}
 }
 
@@ -131,12 +137,16 @@ func TestHistoryForgetsTheOldest(t *testing.T) {
 	entry := func(n int) *store.Entry {
 		return &store.Entry{Value: fmt.Append(nil, "v", n), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(n + 1)}}}
 	}
+
 	for i := range maxWriters + 1 {
 		h.write(call(Put, -1), nil, entry(i))
 	}
-	if oldest, next := h.writer(call(Get, 0), entry(0)), h.writer(call(Get, 0), entry(1)); oldest != "another client" || next != "request -1" {
-		t.Errorf("the writers are %q and %q", oldest, next)
+	oldest := h.writer(call(Get, 0), entry(0))
+	next := h.writer(call(Get, 0), entry(1))
+	if oldest != "another client" || next != "request -1" {
+		t.Errorf("the writers of the two oldest versions are %q and %q, want only the first one forgotten", oldest, next)
 	}
+
 	for i := range maxRequests + 1 {
 		h.read(call(Get, i), []Read{{Key: "key"}}, false)
 	}

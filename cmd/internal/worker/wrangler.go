@@ -29,6 +29,7 @@ var pinnedWranglers = []struct {
 	{"4.86.0", []int{20, 3}},
 }
 
+// installWait limits how long npm may take to install wrangler.
 const installWait = 10 * time.Minute
 
 var (
@@ -66,8 +67,8 @@ func DevArgs() []string {
 	m := readManifest()
 	for _, name := range []string{"dev", "start"} {
 		script := m.Scripts[name]
-		if (wranglerDev.MatchString(script) || (frameworkDev.MatchString(script) && slices.ContainsFunc(adapters, m.uses))) &&
-			!remoteFlag.MatchString(script) && !strings.Contains(script, "hearsay worker") {
+		startsWorker := wranglerDev.MatchString(script) || (frameworkDev.MatchString(script) && slices.ContainsFunc(adapters, m.uses))
+		if startsWorker && !remoteFlag.MatchString(script) && !strings.Contains(script, "hearsay worker") {
 			return []string{"npm", "run", name}
 		}
 	}
@@ -86,8 +87,10 @@ func DevArgs() []string {
 // node_modules/.bin directories, like that of an npm script.
 func NewCommand(args []string) command.Line { return withPath(args, projectBins()) }
 
+// withPath returns a command whose PATH begins with dirs.
 func withPath(args, dirs []string) command.Line {
-	return command.Line{Args: args, Env: []string{"PATH=" + strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))}}
+	path := strings.Join(append(dirs, os.Getenv("PATH")), string(os.PathListSeparator))
+	return command.Line{Args: args, Env: []string{"PATH=" + path}}
 }
 
 // projectBins returns the directories node_modules/.bin at and above the current one.
@@ -116,10 +119,12 @@ func exists(path string) bool {
 func NewServerCommand(ctx context.Context, args []string, say func(string)) (command.Line, error) {
 	bins := projectBins()
 	_, err := exec.LookPath("wrangler")
-	if err == nil || slices.ContainsFunc(bins, func(bin string) bool { return exists(filepath.Join(bin, "wrangler")) }) ||
-		!mayRunWrangler(args) {
+	inPath := err == nil
+	inProject := slices.ContainsFunc(bins, func(bin string) bool { return exists(filepath.Join(bin, "wrangler")) })
+	if inPath || inProject || !mayRunWrangler(args) {
 		return withPath(args, bins), nil
 	}
+
 	version, err := pinnedWrangler(ctx)
 	if err != nil {
 		return command.Line{}, err
@@ -137,6 +142,7 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (com
 			return command.Line{}, fmt.Errorf("install wrangler: %w", err)
 		}
 	}
+
 	if len(args) > 1 && args[0] == "npx" && args[1] == "wrangler" {
 		args = args[1:] // npx ignores the PATH, and would download the latest version
 	}
@@ -149,6 +155,7 @@ func mayRunWrangler(args []string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg+scripts[arg], "wrangler") })
 }
 
+// pinnedWrangler returns the newest of pinnedWranglers that runs on the user's Node.js.
 func pinnedWrangler(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "node", "--version").Output()
 	if err != nil {
@@ -178,6 +185,7 @@ func installWrangler(ctx context.Context, version, dir string) error {
 		return err
 	}
 	defer os.RemoveAll(part)
+
 	ctx, cancel := context.WithTimeout(ctx, installWait)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, "npm", "install", "--prefix", part, "--ignore-scripts",

@@ -81,7 +81,7 @@ func Install(s Settings) (*Hook, error) {
 	if err != nil {
 		return nil, fmt.Errorf("install the hook: %w", err)
 	}
-	h := &Hook{dir}
+	h := &Hook{dir: dir}
 	if err := errors.Join(os.CopyFS(dir, scripts), os.WriteFile(filepath.Join(dir, "settings.json"), settings, 0o600)); err != nil {
 		h.Remove()
 		return nil, fmt.Errorf("install the hook: %w", err)
@@ -114,6 +114,7 @@ func CheckNotNested() error {
 	return ErrNested
 }
 
+// nestedFile is the file that CheckNotNested creates in the directory of a hook.
 const nestedFile = "nested"
 
 // States of a Result.
@@ -170,6 +171,7 @@ func (h *Hook) Log() (Log, error) {
 	log := Log{Namespaces: make(map[string]string)}
 	_, err := os.Stat(filepath.Join(h.dir, nestedFile))
 	log.Nested = err == nil
+
 	file, err := bounded.OpenRegular(filepath.Join(h.dir, "events.jsonl"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return log, nil
@@ -178,6 +180,7 @@ func (h *Hook) Log() (Log, error) {
 		return log, fmt.Errorf("read the log of the hook: %w", err)
 	}
 	defer file.Close()
+
 	lines := bufio.NewScanner(bounded.Reader(file, maxLog))
 	lines.Buffer(nil, maxEvent)
 	for lines.Scan() {

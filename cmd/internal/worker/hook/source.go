@@ -66,7 +66,7 @@ func (l *Log) AddScript(s Script) {
 	}
 	size := len(s.Name) + len(s.File) + len(s.Map)
 	if l.scriptBytes+size > maxScriptBytes {
-		if versions != nil { // they would be mistaken for this one
+		if versions != nil { // forget the earlier scripts of this name, which would be mistaken for s
 			l.scripts[s.Name] = []*script{{Script: Script{Name: s.Name}}}
 		}
 		return
@@ -124,6 +124,7 @@ func (l Log) original(frame Position) Position {
 	return found
 }
 
+// original translates a position in s to one in its source. It returns zero if there is no mapping.
 func (s *script) original(frame Position) (p Position) {
 	if s.Map == nil {
 		return Position{File: pathOf(s.File), Line: frame.Line, Column: frame.Column}
@@ -148,7 +149,7 @@ func (s *script) original(frame Position) (p Position) {
 	return found
 }
 
-// pathOf takes a file URL, or a path to which Vite may have added a query.
+// pathOf returns the file that name refers to. name is a file URL, or a path to which Vite may have added a query.
 func pathOf(name string) string {
 	if u, err := url.Parse(name); err == nil && u.Scheme == "file" {
 		return u.Path

@@ -44,9 +44,10 @@ func (a Acceptance) String() string {
 	return fmt.Sprintf("- {binding: %s, key: %q, harm: %s,%s reason: %q}", a.Binding, a.Key, a.Harm, route, a.Reason)
 }
 
+// covers reports whether the entry accepts a finding of the request with the given label.
 func (a Acceptance) covers(f finding, request string) bool {
-	return a.Harm == f.symptom.harm() && a.Binding == f.read.call.Binding && matches(a.Key, f.key()) &&
-		(a.Route == "" || matches(a.Route, request) || matches("* "+a.Route, request))
+	onRoute := a.Route == "" || matches(a.Route, request) || matches("* "+a.Route, request) // a route may omit the method
+	return a.Harm == f.symptom.harm() && a.Binding == f.read.call.Binding && matches(a.Key, f.key()) && onRoute
 }
 
 // noEntries matches a file that has only comments, or an empty list.
@@ -61,6 +62,7 @@ func ReadAcceptances(path string) ([]Acceptance, error) {
 	if noEntries.Match(text) {
 		return nil, nil
 	}
+
 	root, err := scenario.ParseYAML(text, maxAcceptFile)
 	if err != nil {
 		return nil, fmt.Errorf("%s:%w", path, err)
@@ -76,6 +78,7 @@ func ReadAcceptances(path string) ([]Acceptance, error) {
 	if mistakes != nil {
 		return nil, errors.Join(mistakes...)
 	}
+
 	for i, item := range root.Children() {
 		entries[i].Line = item.Value.GetToken().Position.Line
 	}

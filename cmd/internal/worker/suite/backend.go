@@ -89,7 +89,8 @@ func (b *backend) Get(key store.Key) (*store.Entry, error) {
 	}
 	i := slices.IndexFunc(b.reads, func(r worker.Read) bool { return r.Key == key.Name })
 	if i < 0 {
-		i, b.reads = len(b.reads), append(b.reads, b.store.get(b.call, key.Name))
+		i = len(b.reads)
+		b.reads = append(b.reads, b.store.get(b.call, key.Name))
 	}
 	if b.reads[i].Shown == nil {
 		return nil, store.ErrNotFound

@@ -60,7 +60,7 @@ type Example struct {
 	Repeat string `json:"repeat"`
 }
 
-// titles are formats for the request and the keys.
+// titles has the format of each symptom's title. Its arguments are the route and the keys.
 var titles = map[symptom]string{
 	replacedKey:   "%s replaces %s, which it takes for missing",
 	revivedKey:    "%s brings %s back after its deletion",
@@ -83,7 +83,8 @@ const (
 	adviceSkipped  = "Nothing makes up for the write later. Make it unconditional only if it does not depend on the value that was read. " +
 		"Otherwise give each item its own key, record a revocation under a key of its own, or use a Durable Object or D1."
 	adviceCopied = "A copy stays old after KV has caught up. Pass the value along, or read it from a Durable Object or D1."
-	adviceCache  = "No change is needed if either value will do. A secret or an id that is created on first use belongs in a Durable Object."
+	adviceCache  = "No change is needed if either value will do. " +
+		"A secret or an id that is created on first use belongs in a Durable Object."
 )
 
 func (f finding) advice() string {
@@ -130,6 +131,7 @@ func (c *comparison) evidence(f finding) (sentences []string) {
 	if c.diverged {
 		return sentences
 	}
+
 	extra := slices.IndexFunc(c.extra, func(s *step) bool { return !c.fillsCache(s) && (s != f.write || !overwrites) })
 	switch {
 	case f.symptom == skippedWrite:
@@ -161,6 +163,7 @@ func (r *Report) addCause(c Cause) {
 		}
 		return same
 	})
+
 	c.Title = fmt.Sprintf(titles[c.symptom], c.Example.Route, fmt.Sprintf("%s %q", c.Binding, c.Key))
 	if c.cacheTTL > profile.DefaultCacheTTL {
 		c.Title += fmt.Sprintf(" (cacheTtl: %.0f)", c.cacheTTL.Seconds())
@@ -174,6 +177,7 @@ func (r *Report) addCause(c Cause) {
 	r.Causes = append(r.Causes, c)
 }
 
+// sameAs reports whether two causes do the same harm to the same kind of key.
 func (c Cause) sameAs(other Cause) bool {
 	if c.Harm != other.Harm || c.Binding != other.Binding {
 		return false
@@ -185,7 +189,8 @@ func (c Cause) sameAs(other Cause) bool {
 	return sameDepth && (matches(c.Key, other.Key) || matches(other.Key, c.Key))
 }
 
-// merge keeps the clearer example: the graver one, with fewer lags, and with the more common kind of stale read.
+// merge combines two causes. It keeps the clearer example: the graver one, with more kinds of harm, with fewer
+// lags, and with the more common kind of stale read.
 func merge(a, b Cause) Cause {
 	order := cmp.Or(
 		cmp.Compare(a.symptom, b.symptom),
@@ -205,6 +210,7 @@ func merge(a, b Cause) Cause {
 	return a
 }
 
+// union returns the distinct elements of a and b in sorted order.
 func union[T cmp.Ordered](a, b []T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
@@ -226,6 +232,7 @@ func (r *Report) sortCauses() {
 func (s *Search) judge(r *run, c *comparison) {
 	found := c.findings()
 	slices.SortStableFunc(found, func(a, b finding) int { return cmp.Compare(a.symptom, b.symptom) })
+
 	var causes []*Cause
 	byKey := make(map[boundKey]*Cause)
 	grave := make(map[boundKey]bool)
@@ -245,6 +252,7 @@ func (s *Search) judge(r *run, c *comparison) {
 		}
 		byKey[key].harms = union(byKey[key].harms, []Harm{harm})
 	}
+
 	for _, cause := range causes {
 		cause.kinds = len(cause.harms)
 		s.report.addCause(*cause)
@@ -262,6 +270,7 @@ func (r *Report) accept(f finding, t *trace) (accepted bool) {
 	return accepted
 }
 
+// newCause returns a cause whose example is the finding f of the run r.
 func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 	example := Example{Test: c.test, Request: c.request.Label, Read: r.log.Locate(f.read.call.Stack), Evidence: c.evidence(f)}
 	switch {
@@ -276,6 +285,7 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 		example.Failed = true
 		example.Error = failure.Error
 	}
+
 	var flags []string
 	lags := r.trialsThatReach(c.test)
 	for _, t := range lags {
@@ -285,7 +295,8 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 	example.Repeat = s.Repeat(append([]string{"--profile", example.Profile.String()}, flags...)...)
 
 	twin := cmp.Or(c.twin, c.trace)
-	glob := proposeGlob(f.read.key, cmp.Or(c.counterpart(f.read, twin), f.read).key, s.control.traces.keysAt(f.read.site))
+	twinRead := cmp.Or(c.counterpart(f.read, twin), f.read)
+	glob := proposeGlob(f.read.key, twinRead.key, s.control.traces.keysAt(f.read.site))
 	if f.read.site.op == worker.List {
 		glob = strings.TrimSuffix(glob, "*") + "*"
 	}
@@ -295,13 +306,13 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 		Binding:  f.read.call.Binding,
 		Key:      glob,
 		Tests:    []string{c.test},
+		Routes:   []string{example.Route},
 		Example:  example,
 		Advice:   f.advice(),
 		symptom:  f.symptom,
 		lags:     len(lags),
 		site:     f.read.site,
 		cacheTTL: c.keptFor(f.read),
-		Routes:   []string{example.Route},
 	}
 }
 

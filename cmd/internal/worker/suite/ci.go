@@ -113,6 +113,7 @@ func (r *Report) Summary() string {
 	for _, line := range append(r.remarks(), r.closing()...) {
 		blocks = append(blocks, element("p", line))
 	}
+
 	var text strings.Builder
 	for _, block := range blocks {
 		if text.Len()+len(block) > maxSummary {
@@ -123,7 +124,7 @@ func (r *Report) Summary() string {
 	return text.String()
 }
 
-// element keeps its text on one line, because an empty line would end the HTML.
+// element returns an HTML element with escaped text. It keeps the text on one line, because an empty line would end the HTML.
 func element(tag, text string) string {
 	return fmt.Sprintf("<%s>%s</%s>\n\n", tag, strings.ReplaceAll(html.EscapeString(text), "\n", "&#10;"), tag)
 }
@@ -150,13 +151,15 @@ func (r *Report) SARIF(version string) ([]byte, error) {
 		}
 		results = append(results, result)
 	}
+
 	rules := []object{
 		sarifRule(string(Lasting), "A stale read of KV does damage that waiting does not repair."),
 		sarifRule(string(LetIn), "A stale read of KV lets a request succeed that is otherwise refused."),
 		sarifRule(string(Note), "A read of KV can be stale, and no lasting effect was seen."),
 		sarifRule(ruleBroken, "A test fails without any stale read."),
 	}
-	run := object{"tool": object{"driver": object{"name": "hearsay", "version": version, "rules": rules}}, "results": results}
+	tool := object{"driver": object{"name": "hearsay", "version": version, "rules": rules}}
+	run := object{"tool": tool, "results": results}
 	return json.MarshalIndent(object{"version": "2.1.0", "runs": []object{run}}, "", "  ")
 }
 

@@ -45,6 +45,7 @@ func proposeGlob(key, twin string, siblings []string) string {
 			constant[i] = len(leadingWords.FindString(commonPrefix(s, twins[i])))
 		}
 	}
+
 	for _, sibling := range siblings {
 		others := segment.FindAllString(sibling, -1)
 		if len(others) != len(segments) || keyPrefix(sibling) != keyPrefix(key) {
@@ -57,11 +58,13 @@ func proposeGlob(key, twin string, siblings []string) string {
 			}
 		}
 	}
+
 	var glob strings.Builder
 	for i, s := range segments {
 		glob.WriteString(s[:constant[i]])
 		if constant[i] < len(s) {
-			glob.WriteString("*" + s[len(strings.TrimRight(s, ":/|")):])
+			separator := s[len(strings.TrimRight(s, ":/|")):]
+			glob.WriteString("*" + separator)
 		}
 	}
 	return glob.String()

@@ -70,7 +70,7 @@ type finding struct {
 	write *step
 }
 
-// A comparison holds a request that has missed a write against its twin, which is the same request in the
+// A comparison compares a request that has missed a write with its twin, which is the same request in the
 // control run. DESIGN.md has the reasons for the rule, and docs/workers.md lists its known misses.
 type comparison struct {
 	*trace
@@ -87,6 +87,7 @@ type comparison struct {
 	extra, skipped []*step
 }
 
+// compare finds the writes by which t differs from twin, which may be nil.
 func compare(t, twin *trace, diverged, failsTest bool) *comparison {
 	c := &comparison{trace: t, twin: twin, diverged: true, failsTest: failsTest, stale: t.filter((*step).stale)}
 	if twin == nil || len(c.stale) == 0 {
@@ -98,13 +99,15 @@ func compare(t, twin *trace, diverged, failsTest bool) *comparison {
 		return c
 	}
 	c.diverged = diverged || !t.ended || fresh.existed != first.existed
+
 	// Deleting a key again changes nothing. It matters only if the deletion was meant to use the key up.
 	own, twins := t.writes(), twin.writes()
 	if t.method() == http.MethodDelete || t.endedLike(twin) {
-		own, twins = slices.DeleteFunc(own, (*step).deletesNothing), slices.DeleteFunc(twins, (*step).deletesNothing)
+		own = slices.DeleteFunc(own, (*step).deletesNothing)
+		twins = slices.DeleteFunc(twins, (*step).deletesNothing)
 	}
 	for _, class := range []func(*step) any{byKey, byShape, byCode} {
-		own, twins = unmatched(own, twins, class), unmatched(twins, own, class)
+		own, twins = unmatched(own, twins, class), unmatched(twins, own, class) // each call needs the old value of the other list
 	}
 	c.extra = slices.DeleteFunc(own, func(s *step) bool { return s.index < first.index })
 	c.skipped = slices.DeleteFunc(twins, func(s *step) bool { return s.index < fresh.index || s.deletesNothing() })
@@ -112,6 +115,7 @@ func compare(t, twin *trace, diverged, failsTest bool) *comparison {
 	return c
 }
 
+// byKey, byShape and byCode return the classes by which unmatched pairs writes, from the strictest to the loosest.
 func byKey(s *step) any   { return s.shape + s.key }
 func byShape(s *step) any { return s.shape }
 
@@ -142,12 +146,19 @@ func unmatched(writes, others []*step, class func(*step) any) []*step {
 	return writes
 }
 
+// isDuplicate reports whether s has created a key because a stale list seemed empty.
+func (s *step) isDuplicate() bool { return s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey }
+
+// deletesNothing reports whether s deletes a key that had no value.
 func (s *step) deletesNothing() bool { return s.site.op == worker.Delete && !s.existed }
 
 // mayFill reports whether s is a put that may fill a cache: the request has looked for the key, and then it has
 // either asked another source, or it stores the missing value only for a while. A lone integer is probably a counter.
 func (s *step) mayFill() bool {
-	return s.site.op == worker.Put && s.basis != nil && (s.sourced || (s.expires && !s.basis.found && !s.integer))
+	if s.site.op != worker.Put || s.basis == nil {
+		return false
+	}
+	return s.sourced || (s.expires && !s.basis.found && !s.integer)
 }
 
 // fillsCache guesses whether the request's write s only fills a cache.
@@ -175,7 +186,7 @@ func (c *comparison) sameAsTwin(s *step) bool {
 	return other != nil && other.digest == s.digest
 }
 
-// findings applies the rule. It returns every symptom of the request, so that accepting one hides no other.
+// findings returns every symptom of the request, so that accepting one hides no other.
 func (c *comparison) findings() []finding {
 	found := c.overwrites()
 	if len(c.stale) == 0 {
@@ -226,7 +237,8 @@ func (c *comparison) overwrites() (found []finding) {
 			continue
 		}
 		// The gateway takes the same first value written twice for harmless, but the twin can show that it is not.
-		if (s.anomaly == nil && (c.diverged || !s.basis.stale())) || (s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey) {
+		harmless := s.anomaly == nil && (c.diverged || !s.basis.stale())
+		if harmless || s.isDuplicate() {
 			continue
 		}
 		f := finding{symptom: lostUpdate, read: s.basis, write: s}
@@ -253,6 +265,7 @@ func (c *comparison) differences() (found []finding) {
 			found = append(found, finding{symptom: letIn, read: read})
 		}
 	}
+
 	// A logout succeeds with the same redirect that is otherwise a refusal.
 	sameSuccess := c.endedLike(c.twin) && c.outcome.Error == "" && c.outcome.Status < http.StatusBadRequest
 	success := c.succeeded() || sameSuccess
@@ -264,7 +277,7 @@ func (c *comparison) differences() (found []finding) {
 			continue
 		}
 		symptom := extraWrite
-		if s.anomaly != nil && s.anomaly.Kind == worker.DuplicateKey {
+		if s.isDuplicate() {
 			symptom = duplicateKey
 		}
 		for _, read := range c.suspects(s) {
@@ -274,8 +287,10 @@ func (c *comparison) differences() (found []finding) {
 			}
 		}
 	}
+
 	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.basis.found })
-	if skipped >= 0 && (sameSuccess || (success && max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices)) {
+	noRedirect := max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices
+	if skipped >= 0 && (sameSuccess || (success && noRedirect)) {
 		last := c.skipped[len(c.skipped)-1]
 		for i, read := range c.suspects(nil) {
 			if i > 0 && c.counterpart(read, c.twin).index > last.index {
@@ -306,8 +321,9 @@ func (c *comparison) laterWrite() *step {
 		return nil
 	}
 	for _, s := range slices.Backward(c.steps[c.stale[0].index:]) {
-		if s.writes && s.site.op != worker.Delete && !s.mayFill() && (s.basis == nil || (!s.basis.found && !s.basis.stale())) &&
-			!c.sameAsTwin(s) {
+		stores := s.writes && s.site.op != worker.Delete
+		basedOnOwnKey := s.basis != nil && (s.basis.found || s.basis.stale())
+		if stores && !basedOnOwnKey && !s.mayFill() && !c.sameAsTwin(s) {
 			return s
 		}
 	}
@@ -390,6 +406,7 @@ func (r *run) comparisons(control *run) (all []*comparison) {
 			lastStale[attempt{test: t.test, number: t.request.Attempt}] = t
 		}
 	}
+
 	diverged := make(map[attempt]bool)
 	for _, t := range r.traces.order {
 		a := attempt{test: t.test, number: t.request.Attempt}
@@ -398,7 +415,8 @@ func (r *run) comparisons(control *run) (all []*comparison) {
 			twin = control.traces.twin(t)
 		}
 		if slices.ContainsFunc(t.steps, func(s *step) bool { return s.anomaly != nil }) {
-			all = append(all, compare(t, twin, diverged[a], lastStale[a] == t && r.failureOf(t.test) != nil))
+			failsTest := lastStale[a] == t && r.failureOf(t.test) != nil
+			all = append(all, compare(t, twin, diverged[a], failsTest))
 		}
 		if twin == nil || !t.endedLike(twin) {
 			diverged[a] = true

@@ -120,6 +120,7 @@ func TestHarm(t *testing.T) {
 		word += "x"
 		c.put(word+":meta", "value")
 	})
+
 	// The key "old" exists at the start, and "new" does not. The writes of the first request lag.
 	for name, c := range map[string]struct {
 		first, second handler // second defaults to first
@@ -128,17 +129,21 @@ func TestHarm(t *testing.T) {
 		want          []symptom
 		keys          string // that are blamed, if there is a choice
 	}{
-		"takeover":                 {first: claim("new", 409), want: []symptom{replacedKey, letIn, extraWrite}},
-		"takeover inside a 200":    {first: claim("new", 200), want: []symptom{replacedKey, extraWrite}},
-		"lock with a fixed value":  {first: branch("new", respond(409), set("new", "held", ttl)), want: []symptom{replacedKey, letIn, extraWrite}},
+		"takeover":              {first: claim("new", 409), want: []symptom{replacedKey, letIn, extraWrite}},
+		"takeover inside a 200": {first: claim("new", 200), want: []symptom{replacedKey, extraWrite}},
+		"lock with a fixed value": {
+			first: branch("new", respond(409), set("new", "held", ttl)), want: []symptom{replacedKey, letIn, extraWrite},
+		},
 		"limiter of failed logins": {first: increment("new", 401), want: []symptom{lostUpdate}},
 		"same item twice":          {first: do(func(c *client) { c.put("new", c.get("new")+"x") }), want: []symptom{lostUpdate}},
 		"sliding session": {
 			first: unset("old"), second: branch("old", set("old", "", ttl), respond(401)), want: []symptom{revivedKey, letIn, extraWrite},
 		},
-		"voucher":             {first: branch("old", sequence(unset("old"), insert), ok), want: []symptom{extraWrite}},
-		"code for one use":    {first: branch("old", unset("old"), respond(400)), want: []symptom{extraWrite}},
-		"idempotency key":     {first: branch("new", ok, sequence(insert, set("new", "done", ttl))), want: []symptom{filledCache, extraWrite}},
+		"voucher":          {first: branch("old", sequence(unset("old"), insert), ok), want: []symptom{extraWrite}},
+		"code for one use": {first: branch("old", unset("old"), respond(400)), want: []symptom{extraWrite}},
+		"idempotency key": {
+			first: branch("new", ok, sequence(insert, set("new", "done", ttl))), want: []symptom{filledCache, extraWrite},
+		},
 		"log out everywhere":  {first: set("new", ""), second: purge, want: []symptom{skippedWrite}},
 		"revocation with 204": {first: set("new", ""), second: branch("new", unset("new"), respond(204)), want: []symptom{skippedWrite}},
 		"wrong key is deleted": {
@@ -185,9 +190,12 @@ func TestHarm(t *testing.T) {
 			fails: true, want: []symptom{lateRead},
 		},
 		"random id after a list": {
-			first: sequence(set("new", ""), do(func(c *client) { c.list("new") }), set("audit", "")), second: ok, want: []symptom{unnoticedCopy},
+			first: sequence(set("new", ""), do(func(c *client) { c.list("new") }), set("audit", "")), second: ok,
+			want: []symptom{unnoticedCopy},
 		},
-		"delete of a missing item": {first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead}},
+		"delete of a missing item": {
+			first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead},
+		},
 		"read after the skipped write": {
 			first: sequence(set("new", ""), set("old", "")), second: sequence(branch("new", unset("new"), ok), check("old", 200, 200)),
 			want: []symptom{skippedWrite}, keys: "new",
@@ -211,9 +219,12 @@ func TestHarm(t *testing.T) {
 		"cache without a TTL": {first: branch("new", ok, sequence(query, set("new", ""))), want: []symptom{filledCache}},
 		"default value":       {first: branch("new", ok, set("new", "default")), want: []symptom{filledCache}},
 		"cache of a list": {
-			first: branch("new", ok, sequence(do(func(c *client) { c.list("old") }), set("new", "", ttl))), fails: true, want: []symptom{filledCache},
+			first: branch("new", ok, sequence(do(func(c *client) { c.list("old") }), set("new", "", ttl))), fails: true,
+			want: []symptom{filledCache},
 		},
-		"access log":          {first: set("new", ""), second: branch("new", insert, insert), method: "GET", fails: true, want: []symptom{unnoticedCopy}},
+		"access log": {
+			first: set("new", ""), second: branch("new", insert, insert), method: "GET", fails: true, want: []symptom{unnoticedCopy},
+		},
 		"cache that must hit": {first: readThrough, fails: true, want: []symptom{filledCache}},
 		"unnoticed price":     {first: set("old", "2"), second: invoice, want: []symptom{unnoticedCopy}},
 
@@ -241,6 +252,7 @@ func TestHarm(t *testing.T) {
 			if c.fails {
 				lagged.failures = []Failure{{}}
 			}
+
 			comparisons := lagged.comparisons(control)
 			if len(comparisons) != 1 {
 				t.Fatalf("%d requests have missed a write, want 1", len(comparisons))
@@ -248,7 +260,8 @@ func TestHarm(t *testing.T) {
 			var got []symptom
 			var keys []string
 			for _, f := range comparisons[0].findings() {
-				got, keys = append(got, f.symptom), append(keys, f.key())
+				got = append(got, f.symptom)
+				keys = append(keys, f.key())
 				t.Log(titles[f.symptom], comparisons[0].evidence(f), f.advice())
 			}
 			if !slices.Equal(got, c.want) || (c.keys != "" && strings.Join(keys, " ") != c.keys) {

@@ -112,7 +112,7 @@ func (r *Report) Err() error {
 	switch c := r.Coverage; {
 	case reasons != nil:
 		return errors.New("found " + strings.Join(reasons, ", and "))
-	case !r.Strict:
+	case !r.Strict: // only --strict fails for the reasons below
 	case notes > 0:
 		return errors.New("--strict: found " + count(notes, "note"))
 	case c == nil || c.requests() == 0:
@@ -123,6 +123,7 @@ func (r *Report) Err() error {
 	return nil
 }
 
+// newReport returns a report with what the control run shows by itself: broken and unchecked tests, and warnings.
 func newReport(control *run, warnOfWriteRate bool) *Report {
 	r := &Report{
 		Broken:      []Failure{},
@@ -133,6 +134,7 @@ func newReport(control *run, warnOfWriteRate bool) *Report {
 		Warnings:    []Warning{},
 		Faults:      []FaultResult{},
 	}
+
 	refusal := func(a worker.Anomaly) bool { return a.Kind.Refusal() }
 	for _, result := range control.results {
 		switch result.State {
@@ -142,7 +144,8 @@ func newReport(control *run, warnOfWriteRate bool) *Report {
 				r.NotChecked = append(r.NotChecked, result.Test)
 			}
 		case hook.Failed:
-			r.Broken = append(r.Broken, Failure{Test: result.Test, Error: result.Error, Refusals: control.anomaliesOf(result.Test, refusal)})
+			refusals := control.anomaliesOf(result.Test, refusal)
+			r.Broken = append(r.Broken, Failure{Test: result.Test, Error: result.Error, Refusals: refusals})
 		}
 	}
 	if !control.passed && len(r.Broken) == 0 {
@@ -150,6 +153,7 @@ func newReport(control *run, warnOfWriteRate bool) *Report {
 	} else if len(control.results) == 0 && !control.sentRequests("") {
 		r.NotChecked = append(r.NotChecked, "")
 	}
+
 	for _, gap := range control.log.Gaps {
 		r.warn(worker.Anomaly{Kind: worker.Gap, Text: gap})
 	}
@@ -178,6 +182,7 @@ func concerns(name, test string) bool {
 	return name == "" || test == "" || name == test || strings.HasPrefix(test, name+" > ") || strings.HasPrefix(name, test+" > ")
 }
 
+// anyConcerned reports whether one of the failed tests may have caused the anomaly.
 func anyConcerned(failures []Failure, a worker.Anomaly) bool {
 	return slices.ContainsFunc(failures, func(f Failure) bool { return concerns(a.Test, f.Test) })
 }
@@ -185,14 +190,17 @@ func anyConcerned(failures []Failure, a worker.Anomaly) bool {
 // sentRequests reports whether a test may have sent a request. If the hook
 // could not attribute any request to a test, every test may have sent one.
 func (r *run) sentRequests(test string) bool {
-	named := false
+	attributed := false
 	for name, a := range r.tests {
-		if a.requests && (name == test || test == "" || (a.concurrent && concerns(name, test))) {
+		if !a.requests {
+			continue
+		}
+		if name == test || test == "" || (a.concurrent && concerns(name, test)) {
 			return true
 		}
-		named = named || (a.requests && name != "")
+		attributed = attributed || name != ""
 	}
-	return !named && r.activity("").calls > 0
+	return !attributed && r.activity("").calls > 0
 }
 
 func (r *run) anomaliesOf(test string, match func(worker.Anomaly) bool) []worker.Anomaly {
@@ -222,7 +230,8 @@ func (r *run) failuresSince(control *run) (failures []Failure) {
 			continue
 		}
 		// A runner skips the tests whose setup has failed.
-		if result.State == hook.Failed || (!r.passed && len(r.results) > 0 && r.missedWrites(before.Test)) {
+		skippedByLag := !r.passed && len(r.results) > 0 && r.missedWrites(before.Test)
+		if result.State == hook.Failed || skippedByLag {
 			failures = append(failures, Failure{Test: before.Test, Error: result.Error})
 		}
 	}
@@ -262,6 +271,7 @@ func (r *run) damaged(file string) bool {
 	})
 }
 
+// addFaultRun adds the faults that were injected in a run, each with the outcome of its test.
 func (r *Report) addFaultRun(faulty *run) {
 	for _, a := range faulty.anomaliesOf("", func(a worker.Anomaly) bool { return a.Kind == worker.InjectedFault }) {
 		result := FaultResult{Anomaly: a}

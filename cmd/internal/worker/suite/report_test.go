@@ -30,7 +30,8 @@ func TestExitCode(t *testing.T) {
 		strict := c.report
 		strict.Strict = true
 		if (c.report.Err() != nil) != c.fails || (strict.Err() != nil) != c.failsStrict {
-			t.Errorf("%s gives %v, and %v under --strict", name, c.report.Err(), strict.Err())
+			t.Errorf("%s gives %v, and %v under --strict; want failures: %t and %t",
+				name, c.report.Err(), strict.Err(), c.fails, c.failsStrict)
 		}
 	}
 }
@@ -48,11 +49,11 @@ func TestReadAcceptances(t *testing.T) {
 	const good = "# a comment\n- binding: KV\n  key: 'a:*'\n  harm: let-in\n  reason: fine\n"
 	entries, err := readAcceptances(t, good+"- {binding: KV, key: b, harm: note, route: GET /b, reason: fine}")
 	if err != nil || len(entries) != 2 || entries[0].Line != 2 || entries[1].Line != 6 || entries[1].Route != "GET /b" {
-		t.Errorf("got %#v and %v", entries, err)
+		t.Errorf("got %#v and %v, want the entries of lines 2 and 6", entries, err)
 	}
 	for _, text := range []string{"", "# nothing yet\n", "[]\n", strings.Repeat("\n", maxAcceptFile)} {
 		if entries, err := readAcceptances(t, text); err != nil || entries != nil {
-			t.Errorf("%.20q gives %v and %v", text, entries, err)
+			t.Errorf("%.20q gives %v and %v, want no entry and no error", text, entries, err)
 		}
 	}
 	for _, c := range []struct{ text, at, says string }{
@@ -68,7 +69,8 @@ func TestReadAcceptances(t *testing.T) {
 		{text: "binding: KV", at: "a.yaml:1:", says: "must be a list"},
 		{text: strings.Repeat("\n", maxAcceptFile+1), at: "a.yaml", says: "1 MiB"},
 	} {
-		if _, err := readAcceptances(t, c.text); err == nil || !strings.Contains(err.Error(), c.at) || !strings.Contains(err.Error(), c.says) {
+		_, err := readAcceptances(t, c.text)
+		if err == nil || !strings.Contains(err.Error(), c.at) || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("got %v, want %s and %q", err, c.at, c.says)
 		}
 	}
@@ -81,7 +83,7 @@ func TestReportBoundsItsCauses(t *testing.T) {
 	}
 	r.addCause(Cause{Harm: Lasting, Key: "key"})
 	if len(r.Causes) != maxCauses+2 || r.Err() == nil {
-		t.Errorf("got %d causes and %v", len(r.Causes), r.Err())
+		t.Errorf("got %d causes and %v, want %d and a failure", len(r.Causes), r.Err(), maxCauses+2)
 	}
 }
 
@@ -103,17 +105,17 @@ func TestAnnotations(t *testing.T) {
 	lines := slices.Collect(strings.Lines(awkwardReport().Annotations()))
 	const start = `::error file=apps/api/src/[id] x.ts,line=7,title=Lasting%3A GET / loses updates of KV "a%3Ab%2Cc" (0 tests)::Read`
 	if len(lines) != 2 || !strings.HasPrefix(lines[1], start) || !strings.Contains(lines[1], "100%25%0A%0A::error::") {
-		t.Errorf("got %q", lines)
+		t.Errorf("got %q, want two annotations with escaped properties and messages", lines)
 	}
 }
 
 func TestSummary(t *testing.T) {
 	r := awkwardReport()
 	if got := r.Summary(); !strings.Contains(got, "100%&#10;&#10;::error::&lt;/pre&gt;&lt;img&gt;") || !strings.Contains(got, "Note: ") {
-		t.Errorf("got %s", got)
+		t.Errorf("got %s, want escaped HTML and the note", got)
 	}
 	r.Broken = slices.Repeat([]Failure{{Output: strings.Repeat("x", 1000)}}, 2000)
 	if got := r.Summary(); len(got) > maxSummary+100 || !strings.Contains(got, "has the rest") {
-		t.Errorf("a long summary has %d bytes", len(got))
+		t.Errorf("a long summary has %d bytes, want it cut at about %d", len(got), maxSummary)
 	}
 }

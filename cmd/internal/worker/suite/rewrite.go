@@ -19,7 +19,7 @@ type Rewrite struct {
 // maxRewrites bounds Report.Rewrites.
 const maxRewrites = 5
 
-// noteCheckedRewrites records the puts of a request that follow a stale get of their key, because the rule has judged those.
+// noteCheckedRewrites records the puts of a request that follow a stale get of their key, because Search.judge has seen those.
 func (s *Search) noteCheckedRewrites(c *comparison) {
 	for _, w := range c.writes() {
 		if w.basis != nil && (w.basis.stale() || w.anomaly != nil) {
@@ -37,7 +37,8 @@ func (s *Search) uncheckedRewrites() (all []Rewrite) {
 			continue
 		}
 		for _, w := range t.writes() {
-			if w.site.op != worker.Put || w.basis == nil || w.mayFill() || s.checkedRewrites[w.site] || listed[w.site] {
+			rewrites := w.site.op == worker.Put && w.basis != nil && !w.mayFill()
+			if !rewrites || s.checkedRewrites[w.site] || listed[w.site] {
 				continue
 			}
 			listed[w.site] = true

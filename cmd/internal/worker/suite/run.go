@@ -103,6 +103,7 @@ func (s tracingStore) Serve(w http.ResponseWriter, r *http.Request, c *worker.Ca
 		}
 		existed = worker.Live(replaced)
 	}
+
 	b := serve(w, r, s.lagStore, c)
 	s.run.mu.Lock()
 	defer s.run.mu.Unlock()
@@ -132,9 +133,11 @@ type activity struct {
 type tail []string
 
 func (t *tail) add(line string) {
-	if strings.TrimSpace(line) != "" && !strings.HasPrefix(line, "workerd/") { // skip the warnings that workerd logs about itself
-		*t = append((*t)[max(0, len(*t)+1-maxTail):], line)
+	if strings.TrimSpace(line) == "" || strings.HasPrefix(line, "workerd/") { // workerd logs warnings about itself
+		return
 	}
+	*t = append(*t, line)
+	*t = (*t)[max(0, len(*t)-maxTail):]
 }
 
 func (t tail) String() string { return "    | " + strings.Join(t, "\n    | ") }
@@ -188,9 +191,11 @@ func (r *run) ended(request *worker.Request, o worker.Outcome) {
 	defer r.mu.Unlock()
 	r.traces.end(request, o)
 	a := r.activity(r.store.testName(request.Test))
-	a.requests, a.concurrent = true, a.concurrent || request.Concurrent
+	a.requests = true
+	a.concurrent = a.concurrent || request.Concurrent
 }
 
+// record keeps an anomaly that the gateway reports, and attaches it to the trace of its request.
 func (r *run) record(a worker.Anomaly) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -225,9 +230,11 @@ func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*r
 	return r, cmp.Or(err, r.store.err, r.traces.err(), r.checkReached())
 }
 
+// executeOn runs the test command under a hook that sends its KV calls to g, and collects the logs in r.
 func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeout time.Duration) error {
 	settings := g.HookSettings()
-	settings.Tests, settings.Isolate = true, true
+	settings.Tests = true
+	settings.Isolate = true
 	h, err := hook.Install(settings)
 	if err != nil {
 		return err
@@ -243,6 +250,7 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 			return err
 		}
 	}
+
 	fronts, err := worker.OpenFronts(append([]string{""}, s.Regions...), 0, s.AllowHosts, server.url, g)
 	if err != nil {
 		return err
@@ -258,6 +266,7 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	if err := s.runCommand(ctx, r, g, c, timeout); err != nil {
 		return err
 	}
+
 	if r.log, err = h.Log(); err != nil {
 		return err
 	}
@@ -272,6 +281,7 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	return err
 }
 
+// runCommand runs c to its end, and records in r how it has ended. It returns an error only if c cannot be run.
 func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c command.Line, timeout time.Duration) error {
 	if timeout > 0 {
 		var cancel context.CancelFunc
@@ -286,7 +296,9 @@ func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c co
 		case <-tick:
 			s.Progress(fmt.Sprintf("  %s so far, after %v", count(g.Calls(), "KV call"), time.Since(began).Round(time.Second)))
 		case err := <-done:
-			r.took, r.passed, r.timedOut = time.Since(began), err == nil, err != nil && ctx.Err() != nil
+			r.took = time.Since(began)
+			r.passed = err == nil
+			r.timedOut = err != nil && ctx.Err() != nil
 			if command.NotFound(err) && g.Calls() == 0 {
 				return fmt.Errorf("cannot run '%v'; install the project's packages, or name the test command after --\n%v", c, r.tail)
 			}
@@ -321,16 +333,16 @@ func (r *run) checkReached() error {
 	if r.calls > 0 && r.log.Failure == "" {
 		return nil
 	}
+	if !r.passed && r.log.Failure == "" {
+		return fmt.Errorf("no KV call reached hearsay, because the command failed before it made one. Its output ends with:\n\n%v", r.tail)
+	}
 	reason := r.log.Err()
 	switch {
-	case reason != nil:
+	case reason != nil: // the hook has not attached
 	case len(r.log.Namespaces) == 0:
 		reason = errors.New("the Worker under test has no KV namespace; add kv_namespaces to the configuration that the tests use")
 	default:
 		reason = errors.New("the tests did not use their KV namespaces; a mock of KV hides them from hearsay")
-	}
-	if !r.passed && r.log.Failure == "" {
-		return fmt.Errorf("no KV call reached hearsay, because the command failed before it made one. Its output ends with:\n\n%v", r.tail)
 	}
 	return fmt.Errorf("no KV call reached hearsay, so nothing was checked: %w", reason)
 }
@@ -368,6 +380,7 @@ func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway, abort fun
 	return l
 }
 
+// startServer starts the development server of l, and waits until it is ready.
 func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServer) (err error) {
 	if s.server.Args == nil {
 		if s.server, err = worker.NewServerCommand(ctx, s.Serve, s.Progress); err != nil {
@@ -375,6 +388,7 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 		}
 		s.Progress(fmt.Sprintf("  The tests fetch WORKER_URL, so each run starts '%v'.", s.server))
 	}
+
 	settings := g.HookSettings()
 	settings.Isolate = true
 	scan := func(line string) {
@@ -390,6 +404,7 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 	if l.server, err = worker.StartServer(s.server, settings, nil, s.Output, scan); err != nil {
 		return err
 	}
+
 	starting, cancel := context.WithTimeout(ctx, serverWait)
 	defer cancel()
 	if _, err = l.server.AwaitReady(starting); err != nil {
@@ -440,6 +455,7 @@ func (l *lazyServer) seal() bool {
 	return !errors.Is(l.err, errOver)
 }
 
+// errOver is the error of a lazyServer that no test has used.
 var errOver = errors.New("the run is over")
 
 // finish returns the log of the server's hook, and whether the tests used the

@@ -83,6 +83,7 @@ func newSchedule(control *run, profiles []profile.Profile) *schedule {
 		tried:   make(map[[2]uint64]bool),
 	}
 	s.learn(control)
+
 	var second []trial
 	situations := make(map[string]bool)
 	for _, w := range control.store.order {
@@ -144,10 +145,13 @@ func (s *schedule) learn(r *run) (met map[Target]bool) {
 			continue
 		}
 		for test := range w.reaches {
-			if other, ok := first[test]; !ok {
+			other, ok := first[test]
+			switch {
+			case !ok:
 				first[test] = w.Target
-			} else if other != w.Target {
-				met[other], met[w.Target] = true, true
+			case other != w.Target:
+				met[other] = true
+				met[w.Target] = true
 			}
 		}
 	}
@@ -190,9 +194,11 @@ func (s *schedule) finish(r *run, comparisons []*comparison) {
 			s.missed = append(s.missed, t)
 		}
 	}
+
 	for _, c := range comparisons {
 		s.markTried(r, c)
 	}
+
 	var followUps []trial
 	s.pending = slices.DeleteFunc(s.pending, func(t trial) bool {
 		if done[t] && !slices.Contains(s.missed, t) {
@@ -203,10 +209,12 @@ func (s *schedule) finish(r *run, comparisons []*comparison) {
 	s.pending = append(s.pending, followUps...)
 }
 
+// pair returns the key of schedule.tried for a writer of the control run and a request that reads its writes.
 func (s *schedule) pair(w *writer, reader *trace) [2]uint64 {
 	return [2]uint64{s.control.traces.byID[w.request].path(), reader.path()}
 }
 
+// markTried records that the request of c has been compared under the lag of each writer that it has missed.
 func (s *schedule) markTried(r *run, c *comparison) {
 	for _, read := range c.stale {
 		if c.diverged || read.anomaly.Missed == nil {
@@ -225,8 +233,8 @@ func (s *schedule) followUp(t trial) []trial {
 	w := s.writers[t.Target]
 	for t.Spared++; t.Spared < len(w.readers); t.Spared++ {
 		reader := s.control.traces.byID[w.readers[t.Spared].request]
-		onlyLooks := reader.method() == http.MethodGet && (reader.succeeded() || reader.outcome.Status == http.StatusNotFound) &&
-			len(reader.writes()) == 0
+		answered := reader.succeeded() || reader.outcome.Status == http.StatusNotFound
+		onlyLooks := reader.method() == http.MethodGet && answered && len(reader.writes()) == 0
 		if pair := s.pair(w, reader); !onlyLooks && !s.tried[pair] {
 			s.tried[pair] = true
 			return []trial{t}

@@ -28,6 +28,12 @@ import (
 	"hearsay/node/kv/profile"
 )
 
+// A run with lag or faults may take rerunFactor times as long as the control run, plus rerunMargin.
+const (
+	rerunFactor = 3
+	rerunMargin = 30 * time.Second
+)
+
 // A Search runs the tests of the project in the current directory.
 type Search struct {
 	// Command runs the tests.
@@ -71,7 +77,7 @@ type Search struct {
 
 	dir             string       // the current directory, with a separator at its end
 	server          command.Line // the command for Serve; set when the server is first needed
-	needsServer     bool
+	needsServer     bool         // a run has used WORKER_URL, so later runs start the server at once
 	control         *run
 	report          *Report
 	checkedRewrites map[site]bool
@@ -93,6 +99,7 @@ func (s *Search) Run(ctx context.Context) (*Report, error) {
 	if err := s.runControl(ctx); err != nil {
 		return nil, err
 	}
+
 	s.checkedRewrites = make(map[site]bool)
 	s.report = newReport(s.control, s.WarnOfWriteRate)
 	s.report.Strict = s.Strict
@@ -101,7 +108,9 @@ func (s *Search) Run(ctx context.Context) (*Report, error) {
 	if s.report.Directory, err = worker.PathInProject(); err != nil {
 		return nil, err
 	}
-	if !s.control.passed && !slices.ContainsFunc(s.control.results, func(r hook.Result) bool { return r.State == hook.Passed }) {
+
+	somePassed := slices.ContainsFunc(s.control.results, func(r hook.Result) bool { return r.State == hook.Passed })
+	if !s.control.passed && !somePassed {
 		return s.report, nil // there is nothing to compare with
 	}
 	s.examine(s.control)
@@ -132,7 +141,7 @@ func (s *Search) runControl(ctx context.Context) (err error) {
 func (s *Search) rerun(ctx context.Context, p plan, announcement string) (*run, error) {
 	s.Progress(announcement)
 	p.control = s.control
-	timeout := 30*time.Second + 3*s.control.took
+	timeout := rerunFactor*s.control.took + rerunMargin
 	if delay, ok := p.fault.(fault.ClientDelay); ok {
 		timeout += time.Duration(len(p.faultAt)) * delay.By
 	}
@@ -150,9 +159,10 @@ func (s *Search) lagRequests(ctx context.Context) error {
 	}
 	todo := newSchedule(s.control, s.Profiles)
 	began := time.Now()
-	runs, stopped := 0, 0
+	var runs, stopped int
 	for len(todo.pending) > 0 {
-		if runs > 0 && time.Since(began)+time.Since(began)/time.Duration(runs) > s.Budget {
+		// Stop if one more run of average length would exceed the budget.
+		if spent := time.Since(began); runs > 0 && spent+spent/time.Duration(runs) > s.Budget {
 			break
 		}
 		p, left := todo.next()

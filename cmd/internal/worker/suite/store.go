@@ -51,6 +51,7 @@ type lagStore struct {
 	order   []*writer
 }
 
+// An attempt is one execution of a test. A test runner may retry a test within a run.
 type attempt struct {
 	test   string
 	number int
@@ -216,7 +217,8 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 	if w == nil {
 		a := attempt{test: s.testName(c.Test), number: c.Request.Attempt}
 		s.numbers[a]++
-		target, known := s.targetOfTwin(c) // requests that overlap may write in another order in each run
+		// Requests that overlap may write in another order in each run, so the twin's number comes first.
+		target, known := s.targetOfTwin(c)
 		if !known {
 			target = Target{Test: a.test, Number: s.numbers[a]}
 		}
@@ -239,6 +241,7 @@ func (s *lagStore) readerOf(c *worker.Call) *reader {
 	return &reader{request: c.Request.ID, test: s.testName(c.Test), place: place(c.Request)}
 }
 
+// write stores w as the newest version of its key.
 func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -247,13 +250,20 @@ func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
 		s.err = fmt.Errorf("the tests write more than %d GiB in one run; run fewer tests at once", maxBytes>>30)
 		return store.Version{}, s.err
 	}
+
 	s.lastSeq++
 	st := s.storage(c.Storage)
 	index := indexKey(c.Namespace, w.Key.Name)
-	v := &version{writer: s.writerOf(c), minute: st.minute, entry: &store.Entry{
-		Key: store.Key{Name: w.Key.Name}, Value: w.Value, Metadata: w.Metadata, Expires: w.Expires, Tombstone: w.Delete,
-		Version: store.Version{Timestamp: clock.Timestamp{Wall: s.lastSeq}, Origin: store.Origin{Node: "test"}}, Seq: uint64(s.lastSeq),
-	}}
+	entry := &store.Entry{
+		Key:       store.Key{Name: w.Key.Name},
+		Value:     w.Value,
+		Metadata:  w.Metadata,
+		Expires:   w.Expires,
+		Tombstone: w.Delete,
+		Version:   store.Version{Timestamp: clock.Timestamp{Wall: s.lastSeq}, Origin: store.Origin{Node: "test"}},
+		Seq:       uint64(s.lastSeq),
+	}
+	v := &version{entry: entry, writer: s.writerOf(c), minute: st.minute}
 	if v.writer != nil {
 		v.previous, _ = st.keys.Get(index)
 	}
@@ -270,7 +280,8 @@ func (st *state) entry(v *version) *store.Entry {
 	}
 	e := *v.entry
 	if e.Expires != 0 {
-		e.Expires = max(e.Expires-60*int64(st.minute-v.minute), 1)
+		const secondsPerMinute = 60
+		e.Expires = max(e.Expires-secondsPerMinute*int64(st.minute-v.minute), 1) // 0 would mean that it never expires
 	}
 	return &e
 }
@@ -287,18 +298,23 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	if r == nil {
 		return worker.Read{Key: key, Shown: st.entry(newest), Newest: st.entry(newest)}
 	}
-	at := cacheKey{r.place, index}
+
+	at := cacheKey{place: r.place, index: index}
 	cache, hit := st.cached[at]
 	cache.ttl = min(cache.ttl, c.CacheTTL) // a shorter cacheTtl also shortens the life of a cached read
 	hit = hit && time.Duration(st.minute-cache.minute)*time.Minute < cache.ttl
+
 	own := func(v *version) bool { return v != nil && v.writer != nil && v.writer == s.writers[r.request] }
 	shown, read := st.read(worker.Get, r, newest, func(v *version, lag profile.Profile) bool {
 		if own(v) || (r.place != "" && v.writer.place == r.place) {
 			return false
 		}
-		return (hit && cache.seq < v.seq()) || (lag == profile.Adversarial && v.minute == st.minute)
+		cachedEarlier := hit && cache.seq < v.seq()
+		notArrived := lag == profile.Adversarial && v.minute == st.minute
+		return cachedEarlier || notArrived
 	})
 	read.Key = key
+
 	if !hit {
 		cache = cachedRead{seq: shown.seq(), minute: st.minute, ttl: c.CacheTTL}
 	}
@@ -356,9 +372,14 @@ func (st *state) read(op worker.Op, r *reader, newest *version, hides func(*vers
 			}
 		}
 	}
+
+	hidden := func(v *version) bool {
+		return v.writer != nil && v.writer.lags() && hides(v, v.writer.profile) && !v.writer.spares(*r)
+	}
 	v := newest
-	for ; v != nil && v.writer != nil && v.writer.lags() && hides(v, v.writer.profile) && !v.writer.spares(*r); v = v.previous {
+	for v != nil && hidden(v) {
 		v.writer.reaches[r.test] = true
+		v = v.previous
 	}
 	return v, result(v)
 }

@@ -34,6 +34,7 @@ type client struct {
 	location string
 }
 
+// lastID is the last number that was used for the id of a request or for a ticket.
 var lastID int
 
 // at returns a client for a new request in a region, which may be empty.
@@ -190,7 +191,8 @@ func TestWhoMissesALaggingWrite(t *testing.T) {
 			want(t, "the writer's list", writer.list(""), "[{key}]")
 
 			test.apply(worker.Settle)
-			want(t, "after settle", test.at("cached").get("key")+test.at("other").get("key")+test.anywhere().list(""), "newnew[{added} {key}]")
+			reads := test.at("cached").get("key") + test.at("other").get("key") + test.anywhere().list("")
+			want(t, "after settle", reads, "newnew[{added} {key}]")
 		})
 	}
 }
@@ -235,13 +237,13 @@ func TestIsolation(t *testing.T) {
 
 func TestPermanentDamage(t *testing.T) {
 	for name, c := range map[string]struct{ seed, first, second, want string }{
-		"lost update":             {"1", "2", "3", "stale-read lost-update"},
-		"counter":                 {"1", "2", "2", "stale-read lost-update"},
-		"new counter":             {"", "1", "1", "stale-read lost-update"},
-		"cache that fills twice":  {"", "page", "page", "stale-read"},
-		"revived key":             {"user", "", "user", "stale-read revived-key"},
-		"deletion":                {"1", "2", "", "stale-read"},
-		"first write without use": {"1", "1", "2", ""},
+		"lost update":                        {"1", "2", "3", "stale-read lost-update"},
+		"counter":                            {"1", "2", "2", "stale-read lost-update"},
+		"new counter":                        {"", "1", "1", "stale-read lost-update"},
+		"cache that fills twice":             {"", "page", "page", "stale-read"},
+		"revived key":                        {"user", "", "user", "stale-read revived-key"},
+		"deletion":                           {"1", "2", "", "stale-read"},
+		"a first write that changes nothing": {"1", "1", "2", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test, r := open(t, profile.Adversarial, worker.Limits{})
@@ -287,14 +289,15 @@ func TestLargeValues(t *testing.T) {
 	test.put("key", large)
 	test.anywhere().put("key", "small")
 	want(t, "the old value", test.anywhere().get("key"), large)
-	want(t, "a value above the limit", test.put("key", strings.Repeat("x", 25<<20+5)), "413 Value length of 26214405 exceeds limit of 26214400.")
+	tooLarge := strings.Repeat("x", 25<<20+5)
+	want(t, "a value above the limit", test.put("key", tooLarge), "413 Value length of 26214405 exceeds limit of 26214400.")
 
 	r.store.mu.Lock()
 	r.store.bytes = maxBytes - versionOverhead - len("keylast")
 	r.store.mu.Unlock()
 	want(t, "the last write", test.put("key", "last"), "")
 	if got := test.put("key", "x"); got == "" || r.store.err == nil || test.get("key") != "last" {
-		t.Errorf("a write beyond the bound gives %q and the error %v", got, r.store.err)
+		t.Errorf("a write beyond the bound gives %q and the error %v, want it refused", got, r.store.err)
 	}
 }
 
@@ -449,6 +452,7 @@ func runFakeSuite(name string) (failure error) {
 	return cmp.Or(os.WriteFile(filepath.Join(dir, "events.jsonl"), []byte(log), 0o600), failure)
 }
 
+// search runs a Search on one of fakeSuites, after change has adjusted it.
 func search(t *testing.T, suite string, change func(*Search)) (*Report, error) {
 	t.Helper()
 	self, err := os.Executable()
@@ -458,13 +462,17 @@ func search(t *testing.T, suite string, change func(*Search)) (*Report, error) {
 	t.Chdir(t.TempDir())
 	s := Search{
 		Command:  command.Line{Args: []string{self}, Env: []string{fakeSuiteEnv + "=" + suite}},
-		Profiles: []profile.Profile{profile.WorkersKV, profile.Adversarial}, Budget: time.Hour,
-		Repeat: func(flags ...string) string { return strings.Join(flags, " ") }, Progress: func(line string) { t.Log(line) }, Output: io.Discard,
+		Profiles: []profile.Profile{profile.WorkersKV, profile.Adversarial},
+		Budget:   time.Hour,
+		Repeat:   func(flags ...string) string { return strings.Join(flags, " ") },
+		Progress: func(line string) { t.Log(line) },
+		Output:   io.Discard,
 	}
 	change(&s)
 	return s.Run(t.Context())
 }
 
+// findings is like search, and also returns one line for each cause.
 func findings(t *testing.T, suite string, change func(*Search)) (*Report, string) {
 	t.Helper()
 	r, err := search(t, suite, change)
@@ -493,14 +501,14 @@ func TestSearchEndsWithItsBudget(t *testing.T) {
 	r, _ := findings(t, "chain", func(s *Search) { s.Budget = time.Nanosecond })
 	if *r.Coverage != (Coverage{Checked: 1, Left: 3, Unread: 1, Runs: 1, OutOfTime: true}) ||
 		!strings.Contains(r.String(), "The search is incomplete, with 3 left") {
-		t.Errorf("got %+v\n%v", r.Coverage, r)
+		t.Errorf("got %+v\n%v\nwant an incomplete search with 3 requests left", r.Coverage, r)
 	}
 }
 
 func TestIncompleteSearchDoesNotReassure(t *testing.T) {
 	r := &Report{Coverage: &Coverage{Checked: 1, Left: 1, Runs: 1}}
 	if strings.Contains(r.String(), "No lasting damage") || !strings.HasPrefix(r.Annotations(), "::warning") {
-		t.Errorf("got %v\n%s", r, r.Annotations())
+		t.Errorf("got %v\n%s\nwant a warning, and no claim that there is no damage", r, r.Annotations())
 	}
 }
 
@@ -520,7 +528,7 @@ func TestSearchRepeatsOneFinding(t *testing.T) {
 func TestSearchDoesNotBlameLagForAFlakyTest(t *testing.T) {
 	r, got := findings(t, "flaky", func(*Search) {})
 	if got != "" || len(r.Unexplained) != 1 || r.Unexplained[0].Test != "file > passes once" || r.Err() != nil {
-		t.Errorf("got %v", r)
+		t.Errorf("got %v\nwant no cause, and only the flaky test as unexplained", r)
 	}
 }
 
@@ -528,7 +536,7 @@ func TestSearchSeparatesTestsThatShareData(t *testing.T) {
 	r, got := findings(t, "shared", func(*Search) {})
 	want(t, "the finding", got, "note *: --profile workers-kv --lag second#1\n")
 	if r.Coverage.Checked != 2 {
-		t.Errorf("the coverage is %+v", r.Coverage)
+		t.Errorf("the coverage is %+v, want 2 requests checked", r.Coverage)
 	}
 }
 
@@ -546,7 +554,7 @@ func TestUnnoticedDamageFailsTheRun(t *testing.T) {
 	r, got := findings(t, "unnoticed", func(*Search) {})
 	want(t, "the cause", got, "lasting letters: --profile workers-kv --lag counts#1\n")
 	if r.Err() == nil || !strings.Contains(r.String(), "counts (which does not notice)") {
-		t.Errorf("got %v\n%v", r.Err(), r)
+		t.Errorf("got %v\n%v\nwant a failure that says that the test does not notice", r.Err(), r)
 	}
 }
 
@@ -559,7 +567,10 @@ func TestSearchLooksBehindAHarmlessFailure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, got = findings(t, "masked", func(s *Search) { s.Only, s.Profiles = []Lag{lag}, []profile.Profile{profile.WorkersKV} })
+	_, got = findings(t, "masked", func(s *Search) {
+		s.Only = []Lag{lag}
+		s.Profiles = []profile.Profile{profile.WorkersKV}
+	})
 	want(t, "the repeated cause", got, takeover)
 }
 
@@ -570,7 +581,7 @@ func TestLoopIsOneCause(t *testing.T) {
 	want(t, "its other routes", fmt.Sprint(regexp.MustCompile("Also in.*").FindAllString(r.String(), -1)), "[Also in  POST /reset]")
 	want(t, "the tests that are not checked", fmt.Sprint(r.NotChecked), "[file > calls KV itself]")
 	if *r.Coverage != (Coverage{Checked: 4, Repeated: 17, Unread: 4, Runs: 2}) || strings.Count(r.String(), "429") != 1 {
-		t.Errorf("got %+v\n%v", r.Coverage, r)
+		t.Errorf("got %+v\n%v\nwant 17 repetitions skipped, and one warning about 429", r.Coverage, r)
 	}
 }
 
@@ -635,7 +646,9 @@ func TestAcceptingOneHarmHidesNoOther(t *testing.T) {
 			for _, cause := range r.Causes {
 				left = append(left, cause.Harm)
 			}
-			if !slices.Equal(left, c.left) || (r.Err() == nil) != (left[0] == Note) || strings.Count(r.String(), "matches nothing") != c.unused {
+			passes := r.Err() == nil
+			unused := strings.Count(r.String(), "matches nothing")
+			if !slices.Equal(left, c.left) || passes != (left[0] == Note) || unused != c.unused {
 				t.Errorf("want %v and %d unused entries, got %v\n%v", c.left, c.unused, r.Err(), r)
 			}
 		})
@@ -649,9 +662,12 @@ func TestPastedEntriesAcceptEverything(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, _ = findings(t, "masked", func(s *Search) { s.Strict, s.Accepted = true, accepted })
+	r, _ = findings(t, "masked", func(s *Search) {
+		s.Strict = true
+		s.Accepted = accepted
+	})
 	if r.Err() != nil || strings.Count(r.String(), "Accepted: ") != 3 {
-		t.Errorf("got %v\n%v", r.Err(), r)
+		t.Errorf("got %v\n%v\nwant no failure, and 3 accepted causes", r.Err(), r)
 	}
 }
 
@@ -683,7 +699,9 @@ func TestRunBoundsItsSamples(t *testing.T) {
 		r.store.get(call(i), "key")
 		r.traces.addReads(call(i), []worker.Read{{Key: fmt.Sprint(i)}})
 	}
-	if readers, keys := len(r.store.order[0].readers), len(r.traces.keysAt(siteOf(call(0)))); readers != maxReaders || keys != maxSiblings {
-		t.Errorf("the run keeps %d readers and %d keys", readers, keys)
+	readers := len(r.store.order[0].readers)
+	keys := len(r.traces.keysAt(siteOf(call(0))))
+	if readers != maxReaders || keys != maxSiblings {
+		t.Errorf("the run keeps %d readers and %d keys, want %d and %d", readers, keys, maxReaders, maxSiblings)
 	}
 }

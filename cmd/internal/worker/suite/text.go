@@ -16,8 +16,10 @@ const (
 	maxError  = 200 // characters of a test's error
 )
 
+// wholeCommand stands for the name of a test if hearsay does not know the test runner.
 const wholeCommand = "the test command"
 
+// count returns a phrase such as "1 test" or "3 tests".
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -108,12 +110,14 @@ func (c Cause) details() (lines []string) {
 	for _, sentence := range e.Evidence {
 		add("", sentence)
 	}
-	add("Also in", listSome(slices.DeleteFunc(slices.Clone(c.Routes), func(route string) bool { return route == e.Route })))
+	otherRoutes := slices.DeleteFunc(slices.Clone(c.Routes), func(route string) bool { return route == e.Route })
+	add("Also in", listSome(otherRoutes))
 	add("Advice", c.Advice)
 	add("Repeat", e.Repeat)
 	return lines
 }
 
+// describe says where a call is. It omits a caller in the example's own test file.
 func (e Example) describe(s hook.Source) string {
 	var places []string
 	if s.Project.File != "" {
@@ -135,7 +139,8 @@ func listSome(items []string) string {
 	return strings.Join(items, ", ")
 }
 
-// entriesToPaste are not indented, because the entries of a YAML list must be aligned.
+// entriesToPaste returns the lines that would accept the failing causes. They are not indented, because the
+// entries of a YAML list must be aligned.
 func (r *Report) entriesToPaste() []string {
 	failing := r.failing()
 	if len(failing) == 0 {
@@ -226,7 +231,8 @@ func (r *Report) closing() (lines []string) {
 			countTests(r.NotChecked)))
 	}
 	if len(r.Rewrites) > 0 {
-		lines = append(lines, "Not checked: this code gets a key and then puts it, which can lose an update. Send its request twice in a test.")
+		lines = append(lines,
+			"Not checked: this code gets a key and then puts it, which can lose an update. Send its request twice in a test.")
 	}
 	for _, w := range r.Rewrites {
 		line := fmt.Sprintf("  %s %q in %s", w.Binding, w.Key, w.Route)
@@ -235,6 +241,7 @@ func (r *Report) closing() (lines []string) {
 		}
 		lines = append(lines, line)
 	}
+
 	c := r.Coverage
 	switch {
 	case c == nil:

@@ -64,6 +64,7 @@ func siteOf(c *worker.Call) site {
 	return s
 }
 
+// A boundKey is a key together with the name of its binding.
 type boundKey struct{ binding, key string }
 
 // A step is a list, the get, put or delete of one key, or a worker.Effect.
@@ -237,6 +238,7 @@ func (ts *traces) twin(t *trace) *trace {
 	return nil
 }
 
+// add appends a step to the trace of r, unless the run has made maxSteps steps.
 func (ts *traces) add(r *worker.Request, s *step) {
 	ts.steps++
 	if ts.steps > maxSteps {
@@ -251,6 +253,7 @@ func (ts *traces) add(r *worker.Request, s *step) {
 		}
 		return
 	}
+
 	ts.assignRoles(t, s.site)
 	key := boundKey{binding: s.call.Binding, key: s.key}
 	switch {
@@ -265,6 +268,7 @@ func (ts *traces) add(r *worker.Request, s *step) {
 	}
 }
 
+// of returns the trace of r, and creates it if necessary.
 func (ts *traces) of(r *worker.Request) *trace {
 	t := ts.byID[r.ID]
 	if t == nil {
@@ -309,7 +313,8 @@ func (ts *traces) addReads(c *worker.Call, reads []worker.Read) {
 	}
 	for _, r := range reads {
 		s := ts.newStep(c, r.Key)
-		s.existed, s.found = worker.Live(r.Newest), worker.Live(r.Shown)
+		s.existed = worker.Live(r.Newest)
+		s.found = worker.Live(r.Shown)
 		ts.add(c.Request, s)
 	}
 }
@@ -340,7 +345,7 @@ func (ts *traces) addAnomaly(a worker.Anomaly) {
 	}
 }
 
-// end counts as a step, so that requests without any call are bounded too.
+// end records the outcome of a request. It counts as a step, so that requests without any call are bounded too.
 func (ts *traces) end(r *worker.Request, o worker.Outcome) {
 	ts.steps++
 	if ts.steps <= maxSteps {
