@@ -43,10 +43,14 @@ func TestWebAssemblyEqualsNative(t *testing.T) {
 		Lesson  int
 		Request play.Request
 	}
-	calls := []call{{0, play.Request{Setting: "unknown"}}}
+	calls := []call{{Lesson: 0, Request: play.Request{Setting: "unknown"}}}
 	for i, l := range all(t) {
-		calls = append(calls, call{i, play.Request{Seed: 1}}, call{i, play.Request{Seed: uint64(i), Check: l.Check != nil, Actions: everyAction()}})
+		calls = append(calls,
+			call{Lesson: i, Request: play.Request{Seed: 1}},
+			call{Lesson: i, Request: play.Request{Seed: uint64(i), Check: l.Check != nil, Actions: everyAction()}},
+		)
 	}
+
 	type result struct {
 		Recording *play.Recording
 		Error     string
@@ -56,6 +60,7 @@ func TestWebAssemblyEqualsNative(t *testing.T) {
 		Download int
 	}
 	runDriver(t, calls, &got)
+
 	for i, c := range calls {
 		l := all(t)[c.Lesson]
 		r, err := l.Play(c.Request)
@@ -64,14 +69,17 @@ func TestWebAssemblyEqualsNative(t *testing.T) {
 			want.Error = err.Error()
 		}
 		if !reflect.DeepEqual(got.Results[i], want) {
-			t.Errorf("%s with seed %d:\n got %+v %s\nwant %+v %s", l.ID, c.Request.Seed, got.Results[i].Recording, got.Results[i].Error, r, want.Error)
+			t.Errorf("%s with seed %d:\n got %+v %s\nwant %+v %s",
+				l.ID, c.Request.Seed, got.Results[i].Recording, got.Results[i].Error, r, want.Error)
 		}
 	}
-	if t.Logf("%d bytes with gzip", got.Download); got.Download > maxDownload {
-		t.Errorf("the engine and the lessons must have at most %d bytes", maxDownload)
+	t.Logf("the engine and the lessons have %d bytes with gzip", got.Download)
+	if got.Download > maxDownload {
+		t.Errorf("the download has %d bytes, want at most %d", got.Download, maxDownload)
 	}
 }
 
+// runDriver builds the engine, plays the calls in it under Node.js, and decodes the driver's output into result.
 func runDriver(t *testing.T, calls, result any) {
 	t.Helper()
 	dir := t.TempDir()
@@ -79,8 +87,12 @@ func runDriver(t *testing.T, calls, result any) {
 		t.Fatalf("make engine: %v\n%s", err, out)
 	}
 	built := api.Build(api.BuildOptions{
-		Stdin:  &api.StdinOptions{Contents: driver, ResolveDir: "../web/src/engine"},
-		Bundle: true, Platform: api.PlatformNode, Format: api.FormatESModule, Outfile: dir + "/driver.mjs", Write: true,
+		Stdin:    &api.StdinOptions{Contents: driver, ResolveDir: "../web/src/engine"},
+		Bundle:   true,
+		Platform: api.PlatformNode,
+		Format:   api.FormatESModule,
+		Outfile:  dir + "/driver.mjs",
+		Write:    true,
 	})
 	in, err := json.Marshal(calls)
 	if err != nil || len(built.Errors) > 0 {

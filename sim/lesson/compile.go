@@ -41,10 +41,12 @@ func Compile(name string, text []byte) (*Lesson, error) {
 	if c.mistakes == nil {
 		c.checkEffort(l)
 	}
-	l.File, l.YAML = name, string(text)
+	l.File = name
+	l.YAML = string(text)
 	return l, c.err()
 }
 
+// compile is the part of Compile that needs no simulation. It is all that the built-in lessons go through at run time.
 func compile(name string, text []byte) (*Lesson, error) {
 	file, err := scenario.Parse(text)
 	if err != nil {
@@ -85,17 +87,18 @@ func (c *checker) checkSections(*Lesson) {
 			c.reject(f.Path, "is a put, so it needs the field value")
 		}
 	}
-	for _, need := range [][2]string{
+	for _, need := range []struct{ path, advice string }{
 		{"doc", "write the story that the learner reads first"},
 		{"script", "list what the people do, as in script: {steps: [{at: 0s, who: Ann, node: any, do: get, key: page}]}"},
 		{"topology.regions[0]", "list the places on the map, as in regions: [{id: oslo, name: Oslo, at: [59.9, 10.8]}]"},
 	} {
-		if !c.has(need[0]) {
-			c.reject(strings.TrimSuffix(need[0], "[0]"), "is missing: %s", need[1])
+		if !c.has(need.path) {
+			c.reject(strings.TrimSuffix(need.path, "[0]"), "is missing: %s", need.advice)
 		}
 	}
 }
 
+// readFields decodes the section lesson, and the places of the regions.
 func (c *checker) readFields(l *Lesson) {
 	c.decode("lesson", &l.Lesson)
 	for _, f := range c.fields["topology.regions"].Children() {
@@ -115,10 +118,10 @@ func (c *checker) readFields(l *Lesson) {
 // A run is a part of a lesson that has its own scene.
 type run struct {
 	*play.Setting
-	path     string
-	request  play.Request
-	question *play.Question // nil if the run decides none
-	asked    string         // the path of question
+	path         string // of the setting in the file
+	request      play.Request
+	question     *play.Question // nil if the run decides none
+	questionPath string
 }
 
 // runs returns the runs of l with the first seed, beginning with its settings.
@@ -126,11 +129,11 @@ func (l *Lesson) runs() (all []run) {
 	for i := range l.Settings {
 		s := &l.Settings[i]
 		r := run{
-			Setting:  s,
-			path:     fmt.Sprintf("lesson.settings[%d]", i),
-			request:  play.Request{Seed: firstSeed, Setting: s.ID},
-			question: l.Question,
-			asked:    "lesson.question",
+			Setting:      s,
+			path:         fmt.Sprintf("lesson.settings[%d]", i),
+			request:      play.Request{Seed: firstSeed, Setting: s.ID},
+			question:     l.Question,
+			questionPath: "lesson.question",
 		}
 		if l.Slider != "" && i > 0 {
 			r.question = nil
@@ -139,20 +142,20 @@ func (l *Lesson) runs() (all []run) {
 	}
 	if q := l.Opening; q != nil {
 		all = append(all, run{
-			Setting:  &q.Setting,
-			path:     "lesson.opening",
-			request:  play.Request{Seed: firstSeed, Setting: q.ID},
-			question: &q.Question,
-			asked:    "lesson.opening",
+			Setting:      &q.Setting,
+			path:         "lesson.opening",
+			request:      play.Request{Seed: firstSeed, Setting: q.ID},
+			question:     &q.Question,
+			questionPath: "lesson.opening",
 		})
 	}
 	if q := l.Check; q != nil {
 		all = append(all, run{
-			Setting:  &q.Setting,
-			path:     "lesson.check",
-			request:  play.Request{Seed: firstSeed, Check: true},
-			question: &q.Question,
-			asked:    "lesson.check",
+			Setting:      &q.Setting,
+			path:         "lesson.check",
+			request:      play.Request{Seed: firstSeed, Check: true},
+			question:     &q.Question,
+			questionPath: "lesson.check",
 		})
 	}
 	return all
@@ -172,12 +175,14 @@ var pages = []string{"lessons", "models", "glossary", "beyond", "live"}
 // validID matches the names that links and commands can contain without escaping.
 var validID = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
 
+// checkID checks that id can be part of a link, and is not among taken.
 func (c *checker) checkID(path, id string, taken []string) {
-	if id == "" {
+	switch {
+	case id == "":
 		c.reject(path, "is missing: add a short name for links")
-	} else if !validID.MatchString(id) {
+	case !validID.MatchString(id):
 		c.reject(path, "is %q, but it becomes part of links: use only a-z, 0-9 and hyphens", id)
-	} else if slices.Contains(taken, id) {
+	case slices.Contains(taken, id):
 		c.reject(path, "is %q, which is already in use: choose another", id)
 	}
 }
@@ -193,6 +198,7 @@ func (c *checker) checkParts(l *Lesson) {
 			c.reject("lesson", "needs the field %s, because its kind is %s", name, l.Kind)
 		}
 	}
+
 	if l.Kind == "lesson" {
 		c.checkSettingCount(l)
 	}
@@ -212,6 +218,7 @@ func (c *checker) checkParts(l *Lesson) {
 			c.checkQuestion(l, r)
 		}
 	}
+
 	c.allOf("lesson.show", l.Show, play.Mechanisms())
 	if l.Topic != "" {
 		var topics []string
@@ -229,6 +236,7 @@ func (c *checker) checkParts(l *Lesson) {
 	if l.Rules != nil {
 		c.allOf("lesson.rules.allowed", l.Rules.Allowed, play.FaultNames())
 	}
+
 	ids = nil
 	for i, task := range l.Tasks {
 		path := fmt.Sprintf("lesson.tasks[%d]", i)
@@ -240,7 +248,8 @@ func (c *checker) checkParts(l *Lesson) {
 
 func (c *checker) checkSettingCount(l *Lesson) {
 	if len(l.Settings) > 2 && l.Slider == "" {
-		c.reject("lesson.settings", "has %d items, want one, or two if the second is a fix: for more, add the field slider", len(l.Settings))
+		c.reject("lesson.settings", "has %d items, want one, or two if the second is a fix: for more, add the field slider",
+			len(l.Settings))
 	}
 	for _, path := range []string{"lesson.cost", "lesson.slider"} {
 		if len(l.Settings) == 1 && c.has(path) {
@@ -255,6 +264,7 @@ func (c *checker) checkURL(path, url string) {
 	}
 }
 
+// checkVariant checks that the variant of r uses only names and values that the scenario lists under vary.
 func (c *checker) checkVariant(l *Lesson, r run) {
 	declared := map[string][]string{}
 	for _, v := range l.file.Variants {
@@ -277,13 +287,13 @@ func (c *checker) checkVariant(l *Lesson, r run) {
 func (c *checker) checkQuestion(l *Lesson, r run) {
 	choices := r.question.Choices
 	if len(choices) < 2 {
-		c.reject(r.asked+".choices", "has one item: add another, so that there is something to guess")
+		c.reject(r.questionPath+".choices", "has one item: add another, so that there is something to guess")
 	}
 	var seen []string
 	for i, choice := range choices {
 		for _, outcome := range choice.Outcomes {
 			if slices.Contains(seen, outcome) {
-				c.reject(fmt.Sprintf("%s.choices[%d].if", r.asked, i),
+				c.reject(fmt.Sprintf("%s.choices[%d].if", r.questionPath, i),
 					"repeats %q, but only one choice can be correct: remove one of the two", outcome)
 			}
 			seen = append(seen, outcome)
@@ -317,6 +327,7 @@ func (c *checker) addScenes(l *Lesson) {
 		}
 		l.addScene(r.Setting, variant)
 	}
+
 	if l.Keys == nil {
 		c.reject("script.steps", "never writes, so there is nothing to show: add a step with do: put")
 	}
@@ -324,23 +335,36 @@ func (c *checker) addScenes(l *Lesson) {
 		c.reject("topology.regions", "has %d nodes, want at most %d in a lesson", len(l.Nodes), maxNodes)
 	}
 	for _, r := range l.runs() {
-		if r.Config.Warmup > maxRun || r.Config.For-r.Config.Warmup > maxRun {
-			c.reject("time", "is too long for the browser: want at most %v each for run and warmup", maxRun)
+		c.checkTimes(r)
+		c.checkFaults(r)
+	}
+}
+
+// checkTimes checks that r is short enough for a browser, and that its warmup is long enough for the nodes.
+func (c *checker) checkTimes(r run) {
+	if r.Config.Warmup > maxRun || r.Config.For-r.Config.Warmup > maxRun {
+		c.reject("time", "is too long for the browser: want at most %v each for run and warmup", maxRun)
+	}
+	// A node pushes writes only to nodes from which it has had a status.
+	if interval := r.Config.StatusInterval; r.Config.Warmup < 2*interval {
+		c.reject("time.warmup",
+			"is %v, but with a status interval of %v the nodes need %v to find each other: make it at least that long",
+			r.Config.Warmup, interval, 2*interval)
+	}
+}
+
+// checkFaults checks that the page can show each fault of r.
+func (c *checker) checkFaults(r run) {
+	for _, f := range r.Config.Faults {
+		name := f.Spec.Kind().Name
+		if slices.Contains(play.FaultNames(), name) {
+			continue
 		}
-		// A node pushes writes only to nodes from which it has had a status.
-		if interval := r.Config.StatusInterval; r.Config.Warmup < 2*interval {
-			c.reject("time.warmup",
-				"is %v, but with a status interval of %v the nodes need %v to find each other: make it at least that long",
-				r.Config.Warmup, interval, 2*interval)
-		}
-		for _, f := range r.Config.Faults {
-			// The upper half of an ID is the number of the item in the file, counted from 1.
-			if name := f.Spec.Kind().Name; !slices.Contains(play.FaultNames(), name) {
-				drawn := slices.DeleteFunc(play.FaultNames(), func(do string) bool { return !strings.Contains(do, ".") })
-				c.reject(fmt.Sprintf("faults[%d]", f.ID>>32-1), "is a %s, which the page cannot show: use one of %s",
-					name, strings.Join(drawn, ", "))
-			}
-		}
+		// The names without a dot are shorthands that only a learner can use.
+		inScenarios := slices.DeleteFunc(play.FaultNames(), func(do string) bool { return !strings.Contains(do, ".") })
+		item := f.ID>>32 - 1 // the upper half of an ID is the number of the item in the file, counted from 1
+		c.reject(fmt.Sprintf("faults[%d]", item), "is a %s, which the page cannot show: use one of %s",
+			name, strings.Join(inScenarios, ", "))
 	}
 }
 
@@ -385,6 +409,7 @@ func (c *checker) checkEffort(l *Lesson) {
 	}
 }
 
+// addScene gives s the config of its variant c, and adds the people, nodes and keys of that variant to l.
 func (l *Lesson) addScene(s *play.Setting, c *scenario.Case) {
 	cfg := c.Config
 	s.Config = cfg

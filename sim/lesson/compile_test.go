@@ -158,7 +158,12 @@ func TestMistakes(t *testing.T) {
 		{run, run + "\nseeds: {from: 7}", "seeds", "seeds cannot reach the browser"},
 		{run, run + "\nassert: [{always: contract}]", "assert", "assert cannot reach the browser"},
 		{"at: 20ms", "at: swarm(10ms..20ms)", "swarm", "depends on the seed"},
-		{run, run + "\nfaults:\n  - {at: 0s, for: 1ms, do: proc.pause, on: oslo}\n  - {at: 0s, for: 1ms, do: disk.stall, on: oslo}", "disk.stall", "the page cannot show"},
+		{
+			old:    run,
+			new:    run + "\nfaults:\n  - {at: 0s, for: 1ms, do: proc.pause, on: oslo}\n  - {at: 0s, for: 1ms, do: disk.stall, on: oslo}",
+			marker: "disk.stall",
+			want:   "the page cannot show",
+		},
 	} {
 		text := strings.Replace(Template, tt.old, tt.new, 1)
 		line := 1 + strings.Count(text[:max(strings.Index(text, tt.marker), 0)], "\n")
@@ -195,13 +200,17 @@ func TestWarnings(t *testing.T) {
 func TestEverySettingReachesTheBrowser(t *testing.T) {
 	t.Parallel()
 	const run = "time: {run: 1s}"
-	for _, edits := range [][]string{
+	for _, edits := range [][]string{ // pairs of an old and a new text
 		{run, run + "\nstore: {max_skew: 50ms, bound: 5s}"},
 		{run, run + "\nstore: {horizon: 1h, silence: 9s, compare_interval: 1s}"},
 		{run, "time: {run: 1s, formed: true}"},
 		{run, run + "\nnetwork: {transport: datagram}"},
 		{run, run + "\nmachines: {disk_latency: 3ms, clock_error: 10ms}"},
-		{run, run + "\nnetwork: {geo: {inflation: '${detour}'}}", "check]}", "check], detour: [1, 2]}", "{model: all}", "{model: all, detour: 2}"},
+		{
+			run, run + "\nnetwork: {geo: {inflation: '${detour}'}}",
+			"check]}", "check], detour: [1, 2]}",
+			"{model: all}", "{model: all, detour: 2}",
+		},
 	} {
 		l, err := Compile("mine.yaml", []byte(strings.NewReplacer(edits...).Replace(Template)))
 		if err != nil {
@@ -256,7 +265,10 @@ func TestCommandNamesTheFile(t *testing.T) {
 }
 
 func TestEncodeCopiesExcerpts(t *testing.T) {
-	const source = "  source:\n    paper: {authors: a, title: b, published: c, url: 'https://example.com', note: d}\n    code: [{function: clock.HLC.Now, note: mine}]\n"
+	const source = `  source:
+    paper: {authors: a, title: b, published: c, url: 'https://example.com', note: d}
+    code: [{function: clock.HLC.Now, note: mine}]
+`
 	l, err := Compile("mine.yaml", []byte(Template+source))
 	if err != nil {
 		t.Fatal(err)
@@ -294,17 +306,19 @@ func TestGuideIsComplete(t *testing.T) {
 		}
 	}
 	addFields(reflect.TypeFor[play.Lesson]())
+
 	for _, l := range all(t) {
 		if l.Topic != "" || l == all(t)[0] {
 			r := mustPlay(t, l, play.Request{Seed: 1})
-			for _, p := range r.Costs {
-				words = append(words, p.ID)
+			for _, cost := range r.Costs {
+				words = append(words, cost.ID)
 			}
-			for _, b := range r.Guarantees {
-				words = append(words, b.ID)
+			for _, guarantee := range r.Guarantees {
+				words = append(words, guarantee.ID)
 			}
 		}
 	}
+
 	_, reference, _ := strings.Cut(string(guide), "\n## Reference\n")
 	code := strings.Join(regexp.MustCompile("`[^`]+`").FindAllString(reference, -1), " ")
 	for _, word := range words {

@@ -78,14 +78,14 @@ func (s scene) claimMerge(added int64) {
 	}
 	s.claim(added == 0, "the increments are off by %d", added)
 	for node, state := range s.NodeStates {
-		real := map[string]int{}
+		stored := map[string]int{}
 		for _, e := range state.Entries {
 			if e.At <= s.Decisive.At {
-				real[e.Key] = e.Write
+				stored[e.Key] = e.Write
 			}
 		}
 		isSame := func(u play.Update, write int) bool { return u.Write == write }
-		s.claim(maps.EqualFunc(winners, real, isSame), "node %d has %v, not %v", node, winners, real)
+		s.claim(maps.EqualFunc(winners, stored, isSame), "node %d has %v, not %v", node, winners, stored)
 	}
 }
 

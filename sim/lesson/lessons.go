@@ -84,6 +84,7 @@ func Encode(lessons []*Lesson, course []byte) ([]byte, error) {
 			excerpts[e.Function] = e
 		}
 	}
+
 	var errs []error
 	for _, l := range lessons {
 		if l.Source == nil {
@@ -93,7 +94,9 @@ func Encode(lessons []*Lesson, course []byte) ([]byte, error) {
 		for i := range l.Source.Code {
 			e := &l.Source.Code[i]
 			if c.oneOf(fmt.Sprintf("lesson.source.code[%d].function", i), e.Function, slices.Sorted(maps.Keys(excerpts))) {
-				e.File, e.Text = excerpts[e.Function].File, excerpts[e.Function].Text
+				quoted := excerpts[e.Function]
+				e.File = quoted.File
+				e.Text = quoted.Text
 			}
 		}
 		errs = append(errs, c.err())

@@ -10,10 +10,11 @@ import (
 	"hearsay/sim/scenario"
 )
 
-var seeds = flag.Uint64("seeds", 10, "how many seeds prove each lesson")
+var seeds = flag.Uint64("seeds", 10, "number of seeds with which each lesson is checked")
 
 var compiled = sync.OnceValues(All)
 
+// all returns the built-in lessons.
 func all(t *testing.T) []*Lesson {
 	t.Helper()
 	if *seeds == 0 {
@@ -31,6 +32,7 @@ func find(t *testing.T, id string) *Lesson {
 	return all(t)[slices.IndexFunc(all(t), func(l *Lesson) bool { return l.ID == id })]
 }
 
+// mustPlay plays a lesson, and checks that the run violates neither an invariant nor a guarantee of its model.
 func mustPlay(t *testing.T, l *Lesson, q play.Request) *play.Recording {
 	t.Helper()
 	r, err := l.Play(q)
@@ -40,9 +42,9 @@ func mustPlay(t *testing.T, l *Lesson, q play.Request) *play.Recording {
 	if r.Violation != "" {
 		t.Fatalf("%s: %s", r.Commands.Native, r.Violation)
 	}
-	for _, b := range r.Guarantees {
-		if b.Guaranteed && b.Broken != nil {
-			t.Errorf("%s: %s is marked as guaranteed, but %s", r.Commands.Native, b.Term, b.Broken.Text)
+	for _, g := range r.Guarantees {
+		if g.Guaranteed && g.Broken != nil {
+			t.Errorf("%s: %s is marked as guaranteed, but %s", r.Commands.Native, g.Term, g.Broken.Text)
 		}
 	}
 	return r
@@ -81,12 +83,12 @@ func TestSeedsOfLessons(t *testing.T) {
 				}
 				without, with := runs[0], runs[1]
 				if without.Breach(l.Anomaly) == nil {
-					t.Errorf("%s: no anomaly", without.Commands.Native)
+					t.Errorf("%s: the run without the fix lacks the anomaly", without.Commands.Native)
 				}
 				if b := with.Breach(l.Anomaly); b != nil {
-					t.Errorf("%s: %s", with.Commands.Native, b.Text)
+					t.Errorf("%s: the run with the fix has the anomaly: %s", with.Commands.Native, b.Text)
 				}
-				i := slices.IndexFunc(with.Costs, func(p play.Cost) bool { return p.ID == l.Cost.ID })
+				i := slices.IndexFunc(with.Costs, func(c play.Cost) bool { return c.ID == l.Cost.ID })
 				if with.Costs[i].Value <= without.Costs[i].Value {
 					t.Errorf("%s: the cost is %v, and %v without the fix", with.Commands.Native, with.Costs[i], without.Costs[i])
 				}
@@ -114,7 +116,7 @@ func TestOpeningsEndWell(t *testing.T) {
 
 func TestSeedsOfSandbox(t *testing.T) {
 	t.Parallel()
-	want := map[string][]string{
+	wantBroken := map[string][]string{
 		"eventual":          {"linearizable", "causal", "read_your_writes", "monotonic_reads", "bounded_staleness", "no_lost_updates"},
 		"monotonic-reads":   {"linearizable", "causal", "read_your_writes", "bounded_staleness", "no_lost_updates"},
 		"read-your-writes":  {"linearizable", "causal", "monotonic_reads", "bounded_staleness", "no_lost_updates"},
@@ -135,19 +137,19 @@ func TestSeedsOfSandbox(t *testing.T) {
 		for _, q := range requests(l, seed+1) {
 			r := mustPlay(t, l, q)
 			var broken, guaranteed []string
-			for _, b := range r.Guarantees {
-				if b.Broken != nil {
-					broken = append(broken, b.ID)
+			for _, g := range r.Guarantees {
+				if g.Broken != nil {
+					broken = append(broken, g.ID)
 				}
-				if b.Guaranteed {
-					guaranteed = append(guaranteed, b.ID)
+				if g.Guaranteed {
+					guaranteed = append(guaranteed, g.ID)
 				}
 			}
 			if !slices.Equal(guaranteed, wantGuaranteed[q.Setting]) {
 				t.Errorf("%s guarantees %v, want %v", r.Commands.Native, guaranteed, wantGuaranteed[q.Setting])
 			}
-			if !slices.Equal(broken, want[q.Setting]) {
-				t.Errorf("%s breaks %v, want %v", r.Commands.Native, broken, want[q.Setting])
+			if !slices.Equal(broken, wantBroken[q.Setting]) {
+				t.Errorf("%s breaks %v, want %v", r.Commands.Native, broken, wantBroken[q.Setting])
 			}
 		}
 	}

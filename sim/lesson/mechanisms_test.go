@@ -31,7 +31,7 @@ func eachSeed(t *testing.T, id string, check func(map[string]scene)) {
 	for seed := range *seeds {
 		scenes := map[string]scene{}
 		for i, q := range requests(l, seed+1) {
-			s := scene{mustPlay(t, l, q), t}
+			s := scene{Recording: mustPlay(t, l, q), t: t}
 			setting, _ := l.Setting(q)
 			if i == 0 || q.Check {
 				s.claim(s.Answer == setting.Answer, "the answer is %d, but the outcomes are %v", setting.Answer, s.Outcomes)
@@ -47,6 +47,7 @@ func eachSeed(t *testing.T, id string, check func(map[string]scene)) {
 	}
 }
 
+// claim fails the test unless a claim holds. The format states the claim.
 func (s scene) claim(holds bool, format string, args ...any) {
 	s.t.Helper()
 	if !holds {
@@ -56,7 +57,7 @@ func (s scene) claim(holds bool, format string, args ...any) {
 
 func (s scene) cost(id string) play.Millis {
 	s.t.Helper()
-	i := slices.IndexFunc(s.Costs, func(p play.Cost) bool { return p.ID == id })
+	i := slices.IndexFunc(s.Costs, func(c play.Cost) bool { return c.ID == id })
 	if i < 0 {
 		s.t.Fatalf("%s has no cost %q", s.Commands.Native, id)
 	}
@@ -141,8 +142,8 @@ func TestSeedsOfPassItOn(t *testing.T) {
 	mean := map[string]play.Millis{} // by setting and cost
 	eachSeed(t, "pass-it-on", func(scenes map[string]scene) {
 		for id, s := range scenes {
-			for _, p := range s.Costs {
-				mean[id+" "+p.ID] += play.Millis(p.Value) / play.Millis(*seeds)
+			for _, cost := range s.Costs {
+				mean[id+" "+cost.ID] += play.Millis(cost.Value) / play.Millis(*seeds)
 			}
 			s.claim(s.lastRead().Value == "Snow!", "Ben gets the headline")
 			s.claim(id == "check" || s.cost("everywhere") < s.lastRead().Invoked, "all nodes have the write in the end")
@@ -161,6 +162,7 @@ func TestSeedsOfPassItOn(t *testing.T) {
 				s.says("%d of the %d nodes", nodes-effects[play.Fetched], nodes)
 			}
 		}
+
 		for _, fanout := range []int{1, 2, 3, 6} {
 			s := scenes[fmt.Sprint("fanout-", fanout)]
 			reached := nodes - perCity - int(s.cost("missed"))
@@ -174,14 +176,18 @@ func TestSeedsOfPassItOn(t *testing.T) {
 			spreaders := 0
 			for node, n := range passedOn {
 				// A node that pulls the write from another city also forwards it to some of its neighbors.
-				pulled := slices.ContainsFunc(s.messages(play.Resend), func(m play.Message) bool { return m.To == node && m.From/perCity != node/perCity })
-				s.claim(n == 0 || n == fanout || (pulled && n < fanout+perCity), "node %d passes the write on once, not to %d nodes", node, n)
+				pulled := slices.ContainsFunc(s.messages(play.Resend), func(m play.Message) bool {
+					return m.To == node && m.From/perCity != node/perCity
+				})
+				asExpected := n == 0 || n == fanout || (pulled && n < fanout+perCity)
+				s.claim(asExpected, "node %d passes the write on once, not to %d nodes", node, n)
 				if n >= fanout && node >= perCity {
 					spreaders++
 				}
 			}
 			s.claim(spreaders >= reached, "all %d remote nodes that the rumour reaches pass it on: %v", reached, passedOn)
 		}
+
 		s := scenes["fanout-1"]
 		s.claim(s.cost("missed") > 0 && len(s.messages(play.Resend)) > 0, "the nodes that the rumour misses fetch the write")
 
@@ -205,6 +211,7 @@ func TestSeedsOfPassItOn(t *testing.T) {
 		}
 		s.claim(toTokyo[1].Sent > 2*toTokyo[0].Arrives-toTokyo[0].Sent, "the second relay is tried only when the confirmation is overdue")
 	})
+
 	for claim, holds := range map[string]bool{
 		"fanout 2 misses a few":                  1 < mean["fanout-2 missed"] && mean["fanout-2 missed"] < 5,
 		"fanout 3 misses hardly anybody":         mean["fanout-3 missed"] < 1.5, // 0.7 ± 0.3 for ten seeds
@@ -239,7 +246,8 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 					s.claim(m.Lost == (m.Kind == play.Push), "the push is lost, and only a response to a pull brings the write: %+v", m)
 				}
 			}
-			pulls, resends := s.messages(play.Pull), s.messages(play.Resend)
+			pulls := s.messages(play.Pull)
+			resends := s.messages(play.Resend)
 			if len(pulls) == 0 || len(resends) == 0 {
 				t.Fatalf("%s: nobody pulls", s.Commands.Native)
 			}
@@ -248,6 +256,7 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 			s.claim(pull.From == tokyo && pull.Arrives <= resends[0].Sent && resends[0].Arrives <= repaired, "Tokyo pulls the write")
 			mean[id] += s.cost("repaired") / play.Millis(*seeds)
 			s.claim(s.versionVector(tokyo) == [3]uint64{1, 4, 3} && s.Decisive.At < repaired, "playback stops while Tokyo has the gap")
+
 			var steps []play.MessageKind
 			for _, step := range s.Repair.Steps {
 				steps = append(steps, step.Message.Kind)
@@ -264,6 +273,7 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 				}
 				continue
 			}
+
 			s.says("vector [2,4,3]. Tokyo has only [1,4,3]")
 			s.says("later reads “Room 9”")
 			s.claim(s.versionVector(s.Repair.Steps[1].Message.From) == [3]uint64{2, 4, 3}, "the sender of the status has the write")
@@ -273,9 +283,13 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 			s.claim(slices.ContainsFunc(s.messages(play.Status), told) && slices.Contains(s.Outcomes, "status"), "a status causes the pull")
 			s.claim(id == "1s" || pull.Sent < 700, "the loss is noticed within a fraction of a second")
 		}
+
 		s := scenes["100ms"]
-		s.claim(s.cost("statuses") > 1.7*scenes["200ms"].cost("statuses") && s.cost("statuses") > 6*scenes["1s"].cost("statuses"), "a shorter interval costs statuses")
-		s.claim(s.cost("repaired") > 3*70, "a repair takes three trips")
+		statuses := s.cost("statuses")
+		s.claim(statuses > 1.7*scenes["200ms"].cost("statuses") && statuses > 6*scenes["1s"].cost("statuses"),
+			"a shorter interval costs statuses")
+		const trip = 70 // ms from one city to another
+		s.claim(s.cost("repaired") > 3*trip, "a repair takes three trips")
 	})
 	if mean["200ms"] > 0.75*mean["1s"] || mean["100ms"] < 0.75*mean["200ms"] || mean["100ms"] > mean["200ms"] {
 		t.Errorf("the mean times until the repair are %v, want a large gain at 200ms and a small one at 100ms", mean)
@@ -290,27 +304,30 @@ func TestSeedsOfTwoClocks(t *testing.T) {
 			seen := s.stored(frankfurt, s.write("Monday")).At < friday.At
 			s.claim(seen == (id != "check" && id != "overtaken"), "Frankfurt has seen the proposal, unless it is late and in no bookmark")
 			s.claim(id == "check" || id == "own" || s.Operations[1].Value == "Monday", "Ben reads the proposal")
-			// The cells are the later write by true time, by hybrid clock and by wall clock.
-			want := []string{"Later", "“Friday”", "“Friday”", "“Monday”"}
-			counted := friday.Timestamp.Wall == monday.Wall && friday.Timestamp.Logical > monday.Logical
+
+			byHybrid, byWall := "“Friday”", "“Monday”" // the later write according to each clock
 			switch id {
 			case "50ms":
-				want[3] = "“Friday”"
+				byWall = "“Friday”"
 			case "check", "overtaken":
-				want[2] = "“Monday”"
+				byHybrid = "“Monday”"
 			}
-			if want[2] == want[3] {
-				s.claim(friday.Timestamp.Logical == 0 && s.cost("lead") == 0, "the reply is stamped by the wall clock: %v", friday.Timestamp)
+			if byHybrid == byWall {
+				s.claim(friday.Timestamp.Logical == 0 && s.cost("lead") == 0,
+					"the reply is stamped by the wall clock: %v", friday.Timestamp)
 			} else {
+				counted := friday.Timestamp.Wall == monday.Wall && friday.Timestamp.Logical > monday.Logical
 				s.claim(counted && s.cost("lead") > 0, "the reply reuses the time %v and raises the counter: %v", monday, friday.Timestamp)
 			}
+			want := []string{"Later", "“Friday”", byHybrid, byWall} // by true time, Friday is always later
 			s.claim(slices.Equal(s.Table.Result, want), "the table ends in %v, not %v", want, s.Table.Result)
-			s.claim("“"+s.lastRead().Value+"”" == want[2], "%s stays", want[2])
-			s.says("%s stays", want[2])
+			s.claim("“"+s.lastRead().Value+"”" == byHybrid, "%s stays", byHybrid)
+			s.says("%s stays", byHybrid)
 			s.says("%v", friday.Timestamp)
 			for node := range s.NodeStates {
 				s.claim(s.holds(node) == s.Ordering.Winner, "node %d has the winner when playback stops", node)
 			}
+
 			waits := id == "bookmark" || id == "own"
 			reply := s.Ordering.Writes[1]
 			s.claim(waits == strings.Contains(s.Decisive.Text, "bookmark"), "only a wait is put down to a bookmark: %s", s.Decisive.Text)
@@ -328,7 +345,8 @@ func TestSeedsOfTheDeletedPost(t *testing.T) {
 			deletion := s.write("")
 			inTokyo := s.stored(tokyo, deletion).At
 			read := s.lastRead()
-			s.claim(read.Do == consistency.Get && read.Value == "" && !read.Stale && s.Breach("linearizable") == nil, "Ben finds nothing, and that is no anomaly")
+			findsNothing := read.Do == consistency.Get && read.Value == ""
+			s.claim(findsNothing && !read.Stale && s.Breach("linearizable") == nil, "Ben finds nothing, and that is no anomaly")
 			drawn := s.Deletion
 			s.says("%s", map[string]string{
 				"4s":    "reached Tokyo too, and is over 4 s old",
@@ -339,10 +357,13 @@ func TestSeedsOfTheDeletedPost(t *testing.T) {
 			s.claim((drawn.OldEnough <= s.Decisive.At) == (id != "10m"), "the tombstone is old enough, unless that takes 10 minutes")
 			s.claim(min(drawn.Everywhere, s.Duration) == min(inTokyo, s.Duration), "Tokyo is the last to get the tombstone")
 			if id == "check" {
-				s.claim(len(s.NodeStates[tokyo].Entries) == 0 && s.cost("left") == 2, "Tokyo never gets the post, and the others keep their tombstones")
+				s.claim(len(s.NodeStates[tokyo].Entries) == 0 && s.cost("left") == 2,
+					"Tokyo never gets the post, and the others keep their tombstones")
 				continue
 			}
-			s.claim(s.stored(tokyo, s.write("I quit!")).At < 0 && 1500 < inTokyo && inTokyo < read.Invoked, "Tokyo has the post until the cable works again")
+
+			s.claim(s.stored(tokyo, s.write("I quit!")).At < 0 && 1500 < inTokyo && inTokyo < read.Invoked,
+				"Tokyo has the post until the cable works again")
 			s.claim(slices.Contains(s.Outcomes, "would return"), "without the tombstone the post would return: %v", s.Table)
 			for node, inside := range s.NodeStates {
 				s.claim(s.stored(node, deletion).Tombstone, "node %d stores a tombstone", node)
@@ -351,7 +372,8 @@ func TestSeedsOfTheDeletedPost(t *testing.T) {
 					s.claim(last.Tombstone, "node %d keeps its tombstone", node)
 					continue
 				}
-				s.claim(last.Write < 0 && inTokyo < last.At && last.At < read.Invoked, "node %d removes its tombstone only after Tokyo has it", node)
+				s.claim(last.Write < 0 && inTokyo < last.At && last.At < read.Invoked,
+					"node %d removes its tombstone only after Tokyo has it", node)
 				s.claim(s.holds(node) < 0, "node %d has no entry when playback stops", node)
 				s.claim(id != "4s" || last.At > 4020, "node %d waits for 4 seconds", node)
 			}
@@ -371,18 +393,22 @@ func TestSeedsOfNoNews(t *testing.T) {
 					heard = reading.Heard
 				}
 			}
+
 			stated := s.cost("stated")
 			oldest := min(*heard[virginia], *heard[frankfurt], *heard[tokyo])
 			s.claim(read.Returned-oldest+500 == stated, "%v is the age of the oldest promise, %v, plus 500 ms", stated, oldest)
-			s.claim(stated > s.cost("actual") && (s.cost("actual") > 0) == (id == "writing"), "Frankfurt lacks a write only if Tokyo makes one, and never understates")
+			s.claim(stated > s.cost("actual") && (s.cost("actual") > 0) == (id == "writing"),
+				"Frankfurt lacks a write only if Tokyo makes one, and never understates")
 			s.says("at most %.0f ms stale", stated)
 			s.says("until %.0f ms ago", read.Returned-oldest)
 			s.claim(s.Decisive.At == read.Returned, "playback stops at the read")
+
 			var peak play.Millis
 			for _, reading := range s.NodeStates[frankfurt].Readings {
 				peak = max(peak, *reading.Staleness)
 				for _, lag := range s.Bound.Lags {
-					s.claim(reading.At >= lag.To || reading.At-lag.From < *reading.Staleness, "the bound is above the staleness at %v", reading.At)
+					s.claim(reading.At >= lag.To || reading.At-lag.From < *reading.Staleness,
+						"the bound is above the staleness at %v", reading.At)
 				}
 			}
 			s.claim(id != "healed" || (peak > 2000 && stated < 1200), "the bound grows to %v, and shrinks to %v", peak, stated)

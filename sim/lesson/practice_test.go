@@ -17,7 +17,12 @@ func TestSeedsOfBreakIt(t *testing.T) {
 		t.Run(l.ID, func(t *testing.T) {
 			t.Parallel()
 			solution := l.Rules.Solution
-			losing := [][]play.Action{solution[1:], solution[:len(solution)-1], slices.Concat(solution, solution[:1]), {{Do: "net.isolate", Node: 2}}}
+			losing := [][]play.Action{
+				solution[1:],
+				solution[:len(solution)-1],
+				slices.Concat(solution, solution[:1]),
+				{{Do: "net.isolate", Node: 2}},
+			}
 			for from := range l.Nodes {
 				for to := range l.Nodes {
 					if from != to && l.Rules.Faults > 1 {
@@ -27,10 +32,11 @@ func TestSeedsOfBreakIt(t *testing.T) {
 			}
 			for seed := range *seeds {
 				// Each seed tries the solution, doing nothing, and two of the other attempts in turn.
-				attempts := [][]play.Action{solution, nil, losing[2*seed%uint64(len(losing))], losing[(2*seed+1)%uint64(len(losing))]}
+				turn := func(n uint64) []play.Action { return losing[n%uint64(len(losing))] }
+				attempts := [][]play.Action{solution, nil, turn(2 * seed), turn(2*seed + 1)}
 				for i, actions := range attempts {
 					if r := mustPlay(t, l, play.Request{Seed: seed + 1, Actions: actions}); r.Verdict.Won != (i == 0) {
-						t.Errorf("%s: %s", r.Commands.Native, r.Verdict.Text)
+						t.Errorf("%s: %s Want only the solution to win.", r.Commands.Native, r.Verdict.Text)
 					}
 				}
 			}
@@ -40,7 +46,6 @@ func TestSeedsOfBreakIt(t *testing.T) {
 
 // Level 1 explains that repair needs both directions of a link. An open route from Virginia through Frankfurt to Tokyo is not enough.
 func TestRepairNeedsBothDirections(t *testing.T) {
-	const virginia, frankfurt, tokyo = 0, 1, 2
 	for _, c := range []struct {
 		from, to int
 		want     string
@@ -77,7 +82,8 @@ func TestSeedsOfTasks(t *testing.T) {
 				untouched := mustPlay(t, l, play.Request{Seed: seed + 1})
 				for i, task := range l.Tasks {
 					if v := untouched.Tasks[i]; v.Won || v.Text == "" {
-						t.Errorf("%s: the verdict on task %s is %+v, want a reason why it is not solved", untouched.Commands.Native, task.ID, v)
+						t.Errorf("%s: the verdict on task %s is %+v, want a reason why it is not solved",
+							untouched.Commands.Native, task.ID, v)
 					}
 					r := mustPlay(t, l, play.Request{Seed: seed + 1, Setting: task.Solution.Setting, Actions: task.Solution.Actions})
 					if !r.Tasks[i].Won {
@@ -119,7 +125,9 @@ func TestNameTheGuarantee(t *testing.T) {
 		r := mustPlay(t, l, play.Request{Seed: uint64(round + 1), Setting: l.Settings[round%len(l.Settings)].ID})
 		latest := ""
 		seen := map[int]string{}
-		fresh, own, forward := true, true, true
+		fresh := true   // every read returns the latest write
+		own := true     // the writer reads its own writes
+		forward := true // nobody's reads go back
 		for _, op := range r.Operations {
 			if op.Do.IsWrite() {
 				latest = op.Value
@@ -135,7 +143,8 @@ func TestNameTheGuarantee(t *testing.T) {
 		}
 		counts[r.Answer]++
 	}
-	if t.Logf("the answers came %v times", counts); slices.Min(counts) == 0 || slices.Max(counts) > rounds/2 {
-		t.Errorf("want each answer at least once, and at most %d times", rounds/2)
+	t.Logf("the answers came %v times", counts)
+	if slices.Min(counts) == 0 || slices.Max(counts) > rounds/2 {
+		t.Errorf("the answers came %v times, want each at least once, and at most %d times", counts, rounds/2)
 	}
 }

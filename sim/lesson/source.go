@@ -41,6 +41,7 @@ type checker struct {
 	mistakes []*scenario.Error
 }
 
+// has reports whether the file has a field at path.
 func (c *checker) has(path string) bool { return c.fields[path].Value != nil }
 
 // reject reports a mistake with a message that begins with path. If the file lacks that field, the

@@ -41,6 +41,7 @@ var subjects = map[play.Topic]string{
 	play.Set:        "a last step that lists the set's keys by their common beginning",
 }
 
+// verify plays every run of l, and compares the results with what the file claims.
 func (c *checker) verify(l *Lesson) {
 	var played []*play.Recording
 	for i, r := range l.runs() {
@@ -59,30 +60,22 @@ func (c *checker) verify(l *Lesson) {
 				"is %s, which needs %s, but the run of %s has none: change the script or the faults. This command prints the run: %s",
 				l.Topic, subjects[l.Topic], r.path, recording.Commands.Native)
 			return
-		case r.question == nil:
+		case r.question == nil: // there is no answer to verify
 		case len(recording.Operations) < len(r.Config.Script):
 			c.reject("time.run", "ends before the script of %s does: make it longer", r.path)
 		default:
 			c.verifyAnswer(l, r, recording)
 		}
 	}
+
 	var guarantees []string
-	for _, b := range played[0].Guarantees {
-		guarantees = append(guarantees, b.ID)
+	for _, g := range played[0].Guarantees {
+		guarantees = append(guarantees, g.ID)
 	}
 	if l.Anomaly != "" {
 		c.oneOf("lesson.anomaly", l.Anomaly, guarantees)
 	}
-	var costs []play.Cost // that of the lesson, for each setting
-	for _, r := range played[:len(l.Settings)] {
-		var ids []string
-		for _, p := range r.Costs {
-			ids = append(ids, p.ID)
-		}
-		if l.Cost != nil && c.oneOf("lesson.cost.id", l.Cost.ID, ids) {
-			costs = append(costs, r.Costs[slices.Index(ids, l.Cost.ID)])
-		}
-	}
+	costs := c.costsOf(l, played[:len(l.Settings)])
 	for i, task := range l.Tasks {
 		path := fmt.Sprintf("lesson.tasks[%d]", i)
 		c.allOf(path+".guarantee", task.Guarantee, guarantees)
@@ -92,6 +85,7 @@ func (c *checker) verify(l *Lesson) {
 	if c.mistakes != nil {
 		return // the following checks would only repeat them
 	}
+
 	if l.Kind == "lesson" && l.Slider == "" {
 		if l.Anomaly != "" {
 			c.verifyAnomaly(l.Anomaly, played[0], played[1:len(l.Settings)])
@@ -112,6 +106,23 @@ func (c *checker) verify(l *Lesson) {
 	}
 }
 
+// costsOf returns the cost that l names, as each of the recordings has measured it.
+func (c *checker) costsOf(l *Lesson, recordings []*play.Recording) (costs []play.Cost) {
+	if l.Cost == nil {
+		return nil
+	}
+	for _, r := range recordings {
+		var ids []string
+		for _, cost := range r.Costs {
+			ids = append(ids, cost.ID)
+		}
+		if c.oneOf("lesson.cost.id", l.Cost.ID, ids) {
+			costs = append(costs, r.Costs[slices.Index(ids, l.Cost.ID)])
+		}
+	}
+	return costs
+}
+
 func (c *checker) verifyCost(without, with play.Cost) {
 	if with.Value <= without.Value {
 		c.reject("lesson.cost.id",
@@ -125,10 +136,10 @@ func (c *checker) verifyAnswer(l *Lesson, r run, recording *play.Recording) {
 	choices := r.question.Choices
 	switch {
 	case slices.ContainsFunc(choices[recording.Answer+1:], recording.Confirms):
-		c.reject(r.asked+".choices",
+		c.reject(r.questionPath+".choices",
 			"has several correct choices for the run of %s, which ends with %s: ask about only one of these results", r.path, outcome)
 	case recording.Answer < 0:
-		c.reject(r.asked+".choices",
+		c.reject(r.questionPath+".choices",
 			"has no choice for the run of %s, which ends with %s: add a choice with that under if, or change the script", r.path, outcome)
 	case recording.Answer != r.Answer && l.Kind != "guess":
 		c.reject(r.path+".answer", "is %d (%s), but the run ends with %s, which is choice %d (%s): "+
@@ -139,18 +150,21 @@ func (c *checker) verifyAnswer(l *Lesson, r run, recording *play.Recording) {
 
 // verifyAnomaly checks that the run without a fix violates a guarantee, and that the fixed run, if there is one, keeps it.
 func (c *checker) verifyAnomaly(id string, without *play.Recording, fixed []*play.Recording) {
-	suitable := func(b play.GuaranteeResult) bool {
-		return b.Broken != nil && (len(fixed) == 0 || fixed[0].Breach(b.ID) == nil)
+	isBroken := func(g play.GuaranteeResult) bool { return g.Broken != nil }
+	suitable := func(g play.GuaranteeResult) bool {
+		return isBroken(g) && (len(fixed) == 0 || fixed[0].Breach(g.ID) == nil)
 	}
 	if without.Breach(id) == nil {
-		advice := "it violates none, so change the script"
-		i := slices.IndexFunc(without.Guarantees, suitable)
-		if id == string(consistency.NoLostUpdates) && hasBlindPut(without) {
+		var advice string
+		switch i := slices.IndexFunc(without.Guarantees, suitable); {
+		case id == string(consistency.NoLostUpdates) && hasBlindPut(without):
 			advice = "let the writers read first, because only a put that follows a get of its key can lose an update"
-		} else if i >= 0 {
+		case i >= 0:
 			advice = fmt.Sprintf("change the script, or name one that it violates, such as %s", without.Guarantees[i].ID)
-		} else if slices.ContainsFunc(without.Guarantees, func(b play.GuaranteeResult) bool { return b.Broken != nil }) {
+		case slices.ContainsFunc(without.Guarantees, isBroken):
 			advice = "the second setting restores none, so change the script or the variant"
+		default:
+			advice = "it violates none, so change the script"
 		}
 		c.reject("lesson.anomaly", "is %s, but the first setting does not violate that guarantee: %s", id, advice)
 	}
@@ -175,6 +189,7 @@ func hasBlindPut(r *play.Recording) bool {
 	return false
 }
 
+// verifySolution plays a solution, and checks that it wins the verdict that verdictOf selects.
 func (c *checker) verifySolution(l *Lesson, path string, s play.Solution, verdictOf func(*play.Recording) play.Verdict) {
 	if r, err := l.Play(play.Request{Seed: firstSeed, Setting: s.Setting, Actions: s.Actions}); err != nil {
 		c.reject(path, "is invalid: %v", err)

@@ -21,7 +21,7 @@ func (l *Lesson) Warnings() []string {
 	}
 	c := &checker{source: l.source}
 	for _, r := range l.runs() {
-		c.doubt(l, r)
+		c.checkChance(l, r)
 	}
 	if c.mistakes == nil {
 		return nil
@@ -29,7 +29,8 @@ func (l *Lesson) Warnings() []string {
 	return strings.Split(c.err().Error(), "\n")
 }
 
-func (c *checker) doubt(l *Lesson, r run) {
+// checkChance plays r with several seeds, and reports an impossible journey or an answer that depends on the seed.
+func (c *checker) checkChance(l *Lesson, r run) {
 	for q := r.request; q.Seed < firstSeed+warningSeeds; q.Seed++ {
 		recording, err := l.Play(q)
 		switch {
@@ -77,7 +78,8 @@ func fasterThanLight(l *Lesson, r *play.Recording) (trip string) {
 
 // lightTime returns how long light in a vacuum takes along the great circle between two nodes.
 func lightTime(l *Lesson, from, to int) play.Millis {
-	const earthRadius, speedOfLight = 6371, 299.792458 // km, and km per ms
+	const earthRadius = 6371        // km
+	const speedOfLight = 299.792458 // km per ms
 	const degree = math.Pi / 180
 	a := l.Regions[l.Nodes[from].Region].At
 	b := l.Regions[l.Nodes[to].Region].At

@@ -36,16 +36,19 @@ func newAsset(read func() ([]byte, error), isCompressed bool) *asset {
 	}
 	a := &asset{plain: read, compressed: convert(compress)}
 	if isCompressed {
-		a.plain, a.compressed = convert(decompress), read
+		a.plain = convert(decompress)
+		a.compressed = read
 	}
 	a.hash = sync.OnceValue(func() string {
-		data, _ := read() // serve has already reported an error
+		const hashBytes = 12 // enough to tell the versions of a file apart
+		data, _ := read()    // serve has already reported an error
 		sum := sha256.Sum256(data)
-		return fmt.Sprintf("%x", sum[:12])
+		return fmt.Sprintf("%x", sum[:hashBytes])
 	})
 	return a
 }
 
+// assetOf returns an asset with the given uncompressed content.
 func assetOf(data []byte) *asset {
 	return newAsset(func() ([]byte, error) { return data, nil }, false)
 }
@@ -64,6 +67,7 @@ func (a *asset) serve(w http.ResponseWriter, r *http.Request, name string) {
 		http.Error(w, name+": "+err.Error(), http.StatusInternalServerError)
 		return
 	}
+
 	h := w.Header()
 	h.Set("Cache-Control", "private, no-cache")
 	h.Set("Vary", "Accept-Encoding")
@@ -79,6 +83,7 @@ func (a *asset) serve(w http.ResponseWriter, r *http.Request, name string) {
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(data))
 }
 
+// acceptsGzip reports whether the header Accept-Encoding lists gzip with a weight above 0.
 func acceptsGzip(r *http.Request) bool {
 	for item := range strings.SplitSeq(r.Header.Get("Accept-Encoding"), ",") {
 		coding, weight, _ := strings.Cut(strings.ReplaceAll(item, " ", ""), ";q=")

@@ -12,7 +12,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 )
@@ -48,7 +47,9 @@ const (
 )
 
 const (
-	indexFile, engineFile, lessonsFile = "index.html", "engine.wasm", "lessons.json"
+	indexFile   = "index.html"
+	engineFile  = "engine.wasm"
+	lessonsFile = "lessons.json"
 
 	siteFeatures = "lessons offline" // the feature list in index.html, which servers replace
 	policy       = "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; img-src data:"
@@ -94,7 +95,10 @@ type site map[string]*asset
 func newSite(files fs.FS) site {
 	s := site{}
 	names, _ := fs.Glob(files, "*") // the pattern is valid
-	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "report.html" }) {
+	for _, name := range names {
+		if name == "report.html" { // Report uses it as a template
+			continue
+		}
 		plain, compressed := strings.CutSuffix(name, ".gz")
 		s[plain] = newAsset(func() ([]byte, error) { return fs.ReadFile(files, name) }, compressed)
 	}
@@ -165,6 +169,7 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// withPolicy adds a Content-Security-Policy to the responses of next.
 func withPolicy(policy string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", policy)

@@ -54,7 +54,7 @@ func TestEngineIsCompressedAndCacheable(t *testing.T) {
 		}
 		if string(body) != engine || header.Get("Content-Encoding") != want || header.Get("Content-Type") != "application/wasm" ||
 			header.Get("Vary") != "Accept-Encoding" || strings.Contains(header.Get("Cache-Control"), "no-store") {
-			t.Errorf("Accept-Encoding %q: got %q with %v", accept, body, header)
+			t.Errorf("Accept-Encoding %q: got %q with %v, want the cacheable engine with the encoding %q", accept, body, header, want)
 		}
 		tags[want] = header.Get("ETag")
 		again := get(h, "/engine.wasm", "Accept-Encoding", accept, "If-None-Match", tags[want])
@@ -83,7 +83,8 @@ func TestLengthMatchesTheBody(t *testing.T) {
 	} {
 		w := get(h, "/engine.wasm", "Accept-Encoding", "gzip", c.header, c.value)
 		if length := w.Header().Get("Content-Length"); w.Code != c.status || (length != "" && length != strconv.Itoa(w.Body.Len())) {
-			t.Errorf("%s %s: got status %d and %d bytes with the length %q, want status %d", c.header, c.value, w.Code, w.Body.Len(), length, c.status)
+			t.Errorf("%s %s: got status %d and %d bytes with the length %q, want status %d",
+				c.header, c.value, w.Code, w.Body.Len(), length, c.status)
 		}
 	}
 }
@@ -110,7 +111,11 @@ func TestPreviewFollowsTheDraft(t *testing.T) {
 	}
 	tag := get(h, "/lessons.json").Header().Get("ETag")
 	draft = Draft{Version: "2", Error: "a mistake", Lessons: []byte(`["second"]`)}
-	for path, want := range map[string]string{"/": `"lessons preview"`, "/lessons.json": "second", "/draft.json": `{"version":"2","error":"a mistake"}`} {
+	for path, want := range map[string]string{
+		"/":             `"lessons preview"`,
+		"/lessons.json": "second",
+		"/draft.json":   `{"version":"2","error":"a mistake"}`,
+	} {
 		if got := get(h, path, "If-None-Match", tag).Body.String(); !strings.Contains(got, want) {
 			t.Errorf("%s is %q, want %s in it", path, got, want)
 		}
@@ -121,7 +126,7 @@ func TestExport(t *testing.T) {
 	files, err := testSite(t, true).export([]byte(`["mine"]`))
 	want := map[string]string{"index.html": `<body data-features="lessons offline">`, "engine.wasm": engine, "lessons.json": `["mine"]`}
 	if err != nil || len(files) != 2*len(want) {
-		t.Fatalf("got %d files and the error %v", len(files), err)
+		t.Fatalf("got %d files and the error %v, want %d files", len(files), err, 2*len(want))
 	}
 	for name, text := range want {
 		if unpacked, err := decompress(files[name+".gz"]); err != nil || string(unpacked) != text || string(files[name]) != text {
@@ -142,19 +147,21 @@ func TestWithoutEngine(t *testing.T) {
 	}
 }
 
-// A node charges a request for a file no more than any other request.
+// A node reserves no more memory for a request for a file than for any other, so serving one must not copy it.
 func TestRequestsShareOneCopyOfAFile(t *testing.T) {
 	s := newSite(fstest.MapFS{"app.js": {Data: make([]byte, 2<<20)}})
 	for _, encoding := range []string{"", "gzip"} {
 		get(s, "/app.js", "Accept-Encoding", encoding)
-		w, r := new(httptest.ResponseRecorder), httptest.NewRequest(http.MethodGet, "/app.js", nil) // w discards the body
+		w := new(httptest.ResponseRecorder) // it discards the body
+		r := httptest.NewRequest(http.MethodGet, "/app.js", nil)
 		r.Header.Set("Accept-Encoding", encoding)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		s.ServeHTTP(w, r)
 		runtime.ReadMemStats(&after)
 		if used := after.TotalAlloc - before.TotalAlloc; w.Code != http.StatusOK || used > 256<<10 {
-			t.Errorf("with the encoding %q, the second request has the status %d and allocates %d bytes", encoding, w.Code, used)
+			t.Errorf("with the encoding %q, the second request has the status %d and allocates %d bytes, want 200 and no copy",
+				encoding, w.Code, used)
 		}
 	}
 }

@@ -39,6 +39,7 @@ func run(args []string) error {
 	if err != nil {
 		return err
 	}
+
 	engine := filepath.Join(args[0], "engine.wasm")
 	module, err := os.ReadFile(engine)
 	if err != nil {
@@ -51,6 +52,7 @@ func run(args []string) error {
 	if err := errors.Join(err, w.Close()); err != nil {
 		return err
 	}
+
 	return errors.Join(
 		os.WriteFile(filepath.Join(args[0], "lessons.json"), text, 0o644),
 		os.WriteFile(engine, module, 0o644),
@@ -74,14 +76,15 @@ func joinSegments(module reader) []byte {
 	return out
 }
 
+// oneSegment returns a data section that has the same content as section in a single segment.
 func oneSegment(section reader) []byte {
 	// A segment is encoded as: memory 0, i32.const, the address, end, and the data.
 	const i32Const, end = 0x41, 0x0b
 	var memory []byte
 	for range section.number() {
-		section.bytes(2)
+		section.bytes(2) // the memory and i32.const
 		address := section.number()
-		section.bytes(1)
+		section.bytes(1) // end
 		data := section.bytes(section.number())
 		memory = append(memory, make([]byte, max(address+len(data)-len(memory), 0))...)
 		copy(memory[address:], data)
@@ -89,6 +92,7 @@ func oneSegment(section reader) []byte {
 	return appendSized([]byte{1, 0, i32Const, 0, end}, memory)
 }
 
+// appendSized appends data with its length in front of it.
 func appendSized(to, data []byte) []byte {
 	return append(binary.AppendUvarint(to, uint64(len(data))), data...)
 }
@@ -96,11 +100,14 @@ func appendSized(to, data []byte) []byte {
 // A reader is the unread remainder of a module, which is assumed to be valid.
 type reader []byte
 
-func (r *reader) bytes(n int) (head []byte) {
-	head, *r = (*r)[:n], (*r)[n:]
+// bytes reads n bytes.
+func (r *reader) bytes(n int) []byte {
+	head := (*r)[:n]
+	*r = (*r)[n:]
 	return head
 }
 
+// number reads an integer in the LEB128 encoding.
 func (r *reader) number() int {
 	value, n := binary.Uvarint(*r)
 	r.bytes(n)

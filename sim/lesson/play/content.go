@@ -27,6 +27,7 @@ type Field [2]string
 // maxLines limits the elements of a list that a Field shows.
 const maxLines = 12
 
+// add adds a field if set is true.
 func (c *Content) add(name string, set bool, value any) {
 	if set {
 		c.Fields = append(c.Fields, Field{name, fmt.Sprint(value)})
@@ -208,7 +209,8 @@ func (d *decoder) time(t clock.Timestamp) string {
 	}
 	at := d.r.wall(t.Wall)
 	text := fmt.Sprintf("%.1f ms", at)
-	if max(at, -at) >= 10_000 {
+	const secondsFrom Millis = 10_000 // longer times are shown in seconds
+	if at.abs() >= secondsFrom {
 		text = fmt.Sprintf("%.3f s", at/1000)
 	}
 	if t.Logical > 0 {

@@ -17,11 +17,13 @@ type Fault struct {
 	Ends string `json:"ends,omitempty"` // empty if the fault affects a single message or never heals
 }
 
+// A faultKind describes one kind of fault that a lesson can have.
 type faultKind struct {
-	do         string
-	spec       fault.Spec
-	link       bool
-	message    bool // the fault lasts only for the instant in which one message is sent
+	do      string // its name in an Action
+	spec    fault.Spec
+	link    bool // the fault affects a link, and not a node
+	message bool // the fault lasts only for the instant in which one message is sent
+	// text and ends narrate its beginning and its end. describeFault fills in $node, $to, $by and $direction.
 	text, ends string
 }
 
@@ -119,11 +121,15 @@ func (a Action) fault(id uint64, at, end time.Duration) sim.Fault {
 		f.For = max(a.For.duration(), time.Microsecond) // it must not end before it begins
 	}
 	if k.link {
-		f.On, f.From, f.To = nil, f.On, []int{*a.To}
+		f.On = nil
+		f.From = []int{a.Node}
+		f.To = []int{*a.To}
 	}
 	by := a.By.duration()
 	if k.message {
-		f.At, f.For, by = at-instant/2, instant, f.For
+		by = f.For // a message is held for the duration of the action
+		f.At = at - instant/2
+		f.For = instant
 	}
 	switch k.spec.(type) {
 	case fault.NetDelay:
@@ -134,12 +140,14 @@ func (a Action) fault(id uint64, at, end time.Duration) sim.Fault {
 	return f
 }
 
+// listFaults adds the faults of the run to the recording.
 func (r *recorder) listFaults() {
 	for rest := r.cfg.Faults; len(rest) > 0; rest = rest[1:] {
 		f := rest[0]
 		// A scenario isolates a node with two faults, one for each direction.
-		if fault.Is[fault.NetCut](f.Spec) && len(f.To) == len(r.lesson.Nodes)-1 &&
-			len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].From, f.To) {
+		cutsAll := fault.Is[fault.NetCut](f.Spec) && len(f.To) == len(r.lesson.Nodes)-1
+		reverseFollows := len(rest) > 1 && rest[1].ID == f.ID+1 && slices.Equal(rest[1].From, f.To)
+		if cutsAll && reverseFollows {
 			f.Spec = fault.NetIsolate{}
 			f.On = f.From
 			f.From = nil
@@ -174,6 +182,7 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	if k.do == "drop" {
 		*a.For = 0
 	}
+
 	direction := "ahead"
 	if a.By < 0 {
 		direction = "back"
@@ -185,10 +194,11 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 		if a.To != nil {
 			text = strings.ReplaceAll(text, "$to", r.name(*a.To))
 		}
-		text = strings.ReplaceAll(text, "$by", max(a.By, -a.By).String())
+		text = strings.ReplaceAll(text, "$by", a.By.abs().String())
 		text = strings.ReplaceAll(text, "$direction", direction)
 		return strings.ReplaceAll(text, "$node", r.name(a.Node))
 	}
+
 	for _, a.Node = range slices.Concat(f.On, f.From) {
 		if !k.link {
 			all = append(all, Fault{Action: a, Text: fill(k.text), Ends: fill(k.ends)})

@@ -33,14 +33,15 @@ type Breach struct {
 
 // Breach returns the first violation of the guarantee with the given ID, or nil if it held.
 func (r *Recording) Breach(id string) *Breach {
-	for _, b := range r.Guarantees {
-		if b.ID == id {
-			return b.Broken
+	for _, g := range r.Guarantees {
+		if g.ID == id {
+			return g.Broken
 		}
 	}
 	return nil
 }
 
+// guarantees lists the guarantees that every recording reports, with their wording.
 var guarantees = [...]struct {
 	property    consistency.Property
 	label, term string
@@ -86,30 +87,33 @@ func isGuaranteed(p consistency.Property, cfg *sim.Config) bool {
 	return false
 }
 
+// guarantees checks the history of the run, given the replicas at its end.
 func (r *recorder) guarantees(final []sim.Replica) (all []GuaranteeResult) {
 	history := r.history(final)
 	limit := sim.ModelStaleness
 	for _, a := range r.cfg.Script {
 		limit = max(limit, a.Staleness)
 	}
-	x := history.Index(consistency.Options{MaxStaleness: limit})
-	_, bounded := x.Staleness()
-	_, lost := x.LostUpdates()
-	report := consistency.Report{Findings: slices.Concat(x.Sessions(), x.Order(), x.Replicas(), []consistency.Finding{bounded, lost})}
+	index := history.Index(consistency.Options{MaxStaleness: limit})
+	_, bounded := index.Staleness()
+	_, lost := index.LostUpdates()
+	findings := slices.Concat(index.Sessions(), index.Order(), index.Replicas(), []consistency.Finding{bounded, lost})
+	report := consistency.Report{Findings: findings}
+
 	for _, g := range guarantees {
 		label := strings.Replace(g.label, "$limit", fmt.Sprintf("%g s", limit.Seconds()), 1)
-		b := GuaranteeResult{ID: string(g.property), Label: label, Term: g.term, Guaranteed: isGuaranteed(g.property, &r.cfg)}
+		result := GuaranteeResult{ID: string(g.property), Label: label, Term: g.term, Guaranteed: isGuaranteed(g.property, &r.cfg)}
 		switch f := report.Finding(g.property); {
 		case g.property == consistency.Availability:
-			b.Broken = r.firstFailure()
+			result.Broken = r.firstFailure()
 		case len(f.Witness) > 0:
 			var witness []int
 			for _, op := range f.Witness {
 				witness = append(witness, int(history.Op(op).Ordinal))
 			}
-			b.Broken = r.breach(g.property, witness)
+			result.Broken = r.breach(g.property, witness)
 		}
-		all = append(all, b)
+		all = append(all, result)
 	}
 	return all
 }
@@ -143,6 +147,7 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 	writer := r.person(witness[0])
 	value := r.mention(witness[0])
 	byOthers := p == consistency.Causal && write.Person != op.Person
+
 	b.At = op.Returned
 	b.Text = op.Text + " "
 	switch {
@@ -187,6 +192,7 @@ func (r *recorder) earlierRead(op Operation, write int) (index int, found bool) 
 	return 0, false
 }
 
+// nextPowerCut returns when the node of op next loses power, or the end of the run if it does not.
 func (r *recorder) nextPowerCut(op Operation) Millis {
 	for _, f := range r.out.Faults {
 		if f.Do == "proc.crash" && f.Node == op.Node && f.At >= op.Returned {
@@ -196,6 +202,7 @@ func (r *recorder) nextPowerCut(op Operation) Millis {
 	return r.out.Duration
 }
 
+// firstFailure returns the violation of availability by the first request that did not succeed, or nil.
 func (r *recorder) firstFailure() (first *Breach) {
 	for i, op := range r.out.Operations {
 		if op.Outcome != succeeded && (first == nil || op.Returned < first.At) {

@@ -47,6 +47,7 @@ func (r *Recording) Confirms(c Choice) bool {
 	return slices.ContainsFunc(c.Outcomes, func(outcome string) bool { return slices.Contains(r.Outcomes, outcome) })
 }
 
+// outcome returns the result of the script's last step; see Recording.Outcomes.
 func (r *recorder) outcome() string {
 	last := r.steps[r.scripted-1]
 	if last.records == nil {
@@ -77,7 +78,11 @@ func (r *Recording) strongest() (string, *Verdict) {
 		}
 	}
 	if reasons != nil {
-		return append(intact, "eventual")[0], &Verdict{Text: strings.Join(reasons, " "), Operations: named}
+		id := "eventual"
+		if len(intact) > 0 {
+			id = intact[0]
+		}
+		return id, &Verdict{Text: strings.Join(reasons, " "), Operations: named}
 	}
 	if b := r.Breach(string(consistency.Linearizable)); b != nil {
 		return string(consistency.Causal), &Verdict{
@@ -90,6 +95,7 @@ func (r *Recording) strongest() (string, *Verdict) {
 	}
 }
 
+// checkGame returns the verdict on a game of kind "break".
 func (r *recorder) checkGame(actions []Action) *Verdict {
 	rules := r.lesson.Rules
 	breach := r.out.Breach(r.lesson.Anomaly)
@@ -111,8 +117,8 @@ func (r *recorder) checkGame(actions []Action) *Verdict {
 // a read.
 func (r *recorder) whyNotBroken(actions []Action) string {
 	read := r.out.Operations[r.steps[r.scripted-1].index]
-	arrival := slices.IndexFunc(r.out.Values, func(h ReplicaValue) bool {
-		return h.Node == read.Node && h.Key == read.Key && h.Value == read.Value
+	arrival := slices.IndexFunc(r.out.Values, func(v ReplicaValue) bool {
+		return v.Node == read.Node && v.Key == read.Key && v.Value == read.Value
 	})
 	for _, a := range actions {
 		if arrival >= 0 && read.Value != "" && a.At >= r.out.Values[arrival].At {

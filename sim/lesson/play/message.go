@@ -116,6 +116,7 @@ func (r *recorder) sent(s sim.Step) {
 	if !m.Routine {
 		r.traffic.lastEvent = r.now
 	}
+
 	entries := trace.Entries(payload)
 	if len(entries) == 0 {
 		r.addProtocol(m, payload)
@@ -133,6 +134,7 @@ func (r *recorder) sent(s sim.Step) {
 	}
 }
 
+// classify returns the kind of a message, and whether it is routine. It notes what a status tells its receiver.
 func (r *recorder) classify(payload gossip.Message, m *Message) (kind MessageKind, routine bool) {
 	switch p := payload.(type) {
 	case *gossip.LogBatch:

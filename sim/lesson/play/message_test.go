@@ -56,7 +56,7 @@ func TestALongWaitHasNoRoutineMessages(t *testing.T) {
 		return slices.ContainsFunc(r.Protocol, func(m play.Message) bool { return m.Routine && from < m.Sent && m.Sent < to })
 	}
 	if between(10_000, 28_000) || !between(29_000, 30_000) || r.ProtocolEnds != nil {
-		t.Errorf("got %d messages, want those around the operations only", len(r.Protocol))
+		t.Errorf("got %d messages, want routine ones around the operations only", len(r.Protocol))
 	}
 }
 
@@ -64,6 +64,6 @@ func TestProtocolIsBounded(t *testing.T) {
 	reads := []play.Action{{Do: "get", At: 3000, Key: "k"}, {Do: "get", At: 6000, Key: "k"}}
 	r := playIn(t, loadLesson("pass-it-on"), play.Request{Seed: 1, Actions: reads})
 	if len(r.Protocol) != play.MaxProtocol || r.ProtocolEnds == nil || *r.ProtocolEnds < r.Protocol[len(r.Protocol)-1].Sent {
-		t.Errorf("got %d messages that end at %v", len(r.Protocol), r.ProtocolEnds)
+		t.Errorf("got %d messages that end at %v, want %d and an end after the last", len(r.Protocol), r.ProtocolEnds, play.MaxProtocol)
 	}
 }

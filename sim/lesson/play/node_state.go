@@ -99,6 +99,12 @@ const (
 	sparseInterval Millis = 250
 )
 
+// Smaller differences than these come from the drift of a clock, and are not recorded as changes.
+const (
+	minCacheChange Millis = 50   // of CachedRead.Until
+	minClockJump   Millis = 0.05 // of Reading.Wall
+)
+
 // An inspector records the state of each node and the bookmark of each person, and passes every event on
 // to the next observer. It only reads from the machines, so it does not change the run.
 type inspector struct {
@@ -197,12 +203,16 @@ func (in *inspector) readEntries(m sim.Machine, out *NodeState, last *inspected)
 		old, had := last.entries[key]
 		next := Entry{At: in.r.since(in.r.now), Key: key.Name, Write: -1}
 		if e, err := m.Disk().Get(key); err == nil {
-			next.Write, next.Timestamp, next.Tombstone = in.r.writers[e.Version], in.r.timestamp(e.Version.Timestamp), e.Tombstone
+			next.Write = in.r.writers[e.Version]
+			next.Timestamp = in.r.timestamp(e.Version.Timestamp)
+			next.Tombstone = e.Tombstone
 			in.r.steps[next.Write].entry = e
 			// A sync covers all earlier commits, so an entry that was synced once stays synced.
 			next.Unsynced = last.unsynced && (!had || old.Write != next.Write || old.Unsynced)
 		}
-		if (had && (old.Write != next.Write || old.Unsynced != next.Unsynced)) || (!had && next.Write >= 0) {
+		changed := had && (old.Write != next.Write || old.Unsynced != next.Unsynced)
+		appeared := !had && next.Write >= 0
+		if changed || appeared {
 			last.entries[key] = next
 			out.Entries = append(out.Entries, next)
 		}
@@ -227,6 +237,7 @@ func (in *inspector) readVector(m sim.Machine, out *NodeState, last *inspected) 
 	last.vector = vector
 }
 
+// dot returns the Dot for a sequence number of origin at the present time.
 func (in *inspector) dot(origin store.Origin, seq uint64) Dot {
 	if !slices.Contains(in.origins, origin) {
 		in.origins = append(in.origins, origin)
@@ -249,7 +260,8 @@ func (in *inspector) readCache(m sim.Machine, out *NodeState, last *inspected) {
 			next.Write = in.r.writers[c.Entry.Version]
 		}
 		// Clocks drift, so the same response never has exactly the same Until twice.
-		if old := findCached(last.cache, next.Key); old != nil && old.Write == next.Write && math.Abs(float64(old.Until-next.Until)) < 50 {
+		old := findCached(last.cache, next.Key)
+		if old != nil && old.Write == next.Write && (old.Until-next.Until).abs() < minCacheChange {
 			next = *old
 		} else {
 			out.Cache = append(out.Cache, next)
@@ -281,32 +293,37 @@ func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, 
 	next := Reading{At: in.r.since(in.r.now), Wall: in.r.wall(now.Wall)}
 	running := m.ReadView() != nil
 	always := dataChanged || count == 0 || running != last.running || next.jumpedSince(&out.Readings[count-1])
-	if !always && count*len(in.nodes) >= maxHeard/len(in.nodes) && next.At < out.Readings[count-1].At+sparseInterval {
+	usedShare := count*len(in.nodes) >= maxHeard/len(in.nodes)
+	if !always && usedShare && next.At < out.Readings[count-1].At+sparseInterval {
 		if out.Sparse == nil {
 			out.Sparse = new(next.At)
 		}
 		return
 	}
+
 	var (
-		p         clocks
+		current   clocks
 		members   []gossip.MemberProgress
 		staleness time.Duration
 	)
 	if view := m.ReadView(); view != nil {
 		all := m.Node().Progress()
-		p.hybrid = all.Clock
-		p.stable = view.Stable
+		current.hybrid = all.Clock
+		current.stable = view.Stable
 		members = all.Members
-		staleness, p.bounded = view.Staleness(now)
+		staleness, current.bounded = view.Staleness(now)
 	}
-	if !always && p == last.clocks && slices.Equal(members, last.members) {
+	if !always && current == last.clocks && slices.Equal(members, last.members) {
 		return
 	}
+
 	last.running = running
-	last.clocks = p
+	last.clocks = current
 	last.members = members
-	next.Hybrid, next.Stable, next.Heard = in.known(p.hybrid), in.known(p.stable), in.heard(members)
-	if p.bounded {
+	next.Hybrid = in.known(current.hybrid)
+	next.Stable = in.known(current.stable)
+	next.Heard = in.heard(members)
+	if current.bounded {
 		next.Staleness = new(millis(staleness))
 	}
 	// Nobody can see an earlier Reading of the same instant, or any but the last one before time 0.
@@ -318,7 +335,8 @@ func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, 
 
 // jumpedSince reports whether the wall clock of r differs from the one that earlier predicts.
 func (r *Reading) jumpedSince(earlier *Reading) bool {
-	return math.Abs(float64(r.Wall-earlier.Wall-(r.At-earlier.At))) >= 0.05
+	elapsed := r.At - earlier.At
+	return (r.Wall - earlier.Wall - elapsed).abs() >= minClockJump
 }
 
 // known converts t, and returns nil if t is zero.
@@ -329,6 +347,7 @@ func (in *inspector) known(t clock.Timestamp) *Timestamp {
 	return new(in.r.timestamp(t))
 }
 
+// heard returns Reading.Heard for the progress of the members.
 func (in *inspector) heard(members []gossip.MemberProgress) []*Millis {
 	if len(members) == 0 {
 		return nil
@@ -338,7 +357,8 @@ func (in *inspector) heard(members []gossip.MemberProgress) []*Millis {
 	for _, m := range members {
 		i := in.cluster.Machine(m.Node).Index()
 		if !m.AckedThrough.IsZero() {
-			times[i], heard[i] = Millis(math.Floor(float64(in.r.wall(m.AckedThrough.Wall)))), &times[i]
+			times[i] = Millis(math.Floor(float64(in.r.wall(m.AckedThrough.Wall))))
+			heard[i] = &times[i]
 		}
 	}
 	return heard

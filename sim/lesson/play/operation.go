@@ -43,6 +43,7 @@ type KeyValue struct {
 	Value string `json:"value"`
 }
 
+// succeeded is the Outcome of an operation that has succeeded.
 const succeeded = "ok"
 
 // longWait is the shortest wait that a text mentions. Nearly every write waits a little for the disk.
@@ -107,24 +108,26 @@ func quote(value string) string {
 	return "“" + value + "”"
 }
 
+// record notes the result of an operation for one key, and the explanation of a read.
 func (r *recorder) record(o consistency.Op) {
 	s := &r.steps[o.Ordinal]
 	s.records = append(s.records, o)
 	s.conflicts = len(r.conflicts)
-	if !o.Kind.IsWrite() && o.Outcome == consistency.OK && !o.Omitted {
-		why, conflictShown := r.whyShown(o)
-		for _, u := range slices.Backward(r.conflicts) {
-			if u.Winner == o.Version {
-				// Not every node notices a conflict, so the explanation of its value may not mention it.
-				s.lost = true
-				if !conflictShown {
-					why += r.whyWon(u)
-				}
-				break
-			}
-		}
-		s.why = append(s.why, why)
+	if o.Kind.IsWrite() || o.Outcome != consistency.OK || o.Omitted {
+		return
 	}
+	why, conflictShown := r.whyShown(o)
+	for _, conflict := range slices.Backward(r.conflicts) {
+		if conflict.Winner == o.Version {
+			// Not every node notices a conflict, so the explanation of its value may not mention it.
+			s.lost = true
+			if !conflictShown {
+				why += r.whyWon(conflict)
+			}
+			break
+		}
+	}
+	s.why = append(s.why, why)
 }
 
 // whyShown explains the result of a read, and reports whether the explanation mentions a conflict.
@@ -151,6 +154,7 @@ func (r *recorder) whyShown(o consistency.Op) (why string, conflictShown bool) {
 	return fmt.Sprintf("%s already has %s, but %s.", here, r.mention(r.writers[c.version]), reason), false
 }
 
+// listOperations adds the operations that have ended to the recording, in the order in which they began.
 func (r *recorder) listOperations() {
 	var ended []*step
 	for i := range r.steps {
@@ -165,6 +169,7 @@ func (r *recorder) listOperations() {
 	}
 }
 
+// operation describes a step that has ended.
 func (r *recorder) operation(s *step) Operation {
 	first := s.records[0]
 	ordinal := int(first.Ordinal)
@@ -179,6 +184,7 @@ func (r *recorder) operation(s *step) Operation {
 		Outcome:  [...]string{consistency.OK: succeeded, consistency.Fail: "failed", consistency.Info: "unknown"}[first.Outcome],
 		Value:    r.value(ordinal),
 	}
+
 	asks := fmt.Sprintf("%s %s in %s", r.person(ordinal), does(a), r.name(op.Node))
 	waited := op.Returned - op.Invoked
 	var result string
@@ -195,10 +201,12 @@ func (r *recorder) operation(s *step) Operation {
 	default:
 		result = r.describeRead(&op, s)
 	}
+
 	switch {
 	case waited >= longWait:
 		op.Text = fmt.Sprintf("%s, waits %v and %s.", asks, waited, result)
-		op.Begins, op.Ends = asks+" and waits.", fmt.Sprintf("%s %s after %v.", r.person(ordinal), result, waited)
+		op.Begins = asks + " and waits."
+		op.Ends = fmt.Sprintf("%s %s after %v.", r.person(ordinal), result, waited)
 	case a.Operation.IsWrite() && first.Outcome == consistency.OK:
 		op.Text = asks + "."
 	default:
@@ -220,6 +228,7 @@ func does(a *sim.Action) string {
 	return "lists the keys starting at " + quote(a.Key)
 }
 
+// describeRead fills in the result of a successful read, and returns it as a verb phrase.
 func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 	var values, entries []string
 	var listed []KeyValue
@@ -245,8 +254,10 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 	return "gets " + quote(cmp.Or(op.Value, "not found"))
 }
 
+// isStale reports whether a read has missed a version that had been acknowledged or read before it began.
 func (r *recorder) isStale(read consistency.Op) bool {
-	shown, newest := read.Version, store.Version{}
+	shown := read.Version
+	var newest store.Version
 	for _, s := range r.steps {
 		for _, o := range s.records {
 			if o.Key != read.Key {
@@ -300,10 +311,11 @@ type Cost struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 
+// costs returns the costs of a run, which a topic may replace by its own.
 func (r *recorder) costs() []Cost {
 	write := Cost{ID: "write", Label: "Slowest write", Unit: "ms"}
 	read := Cost{ID: "read", Label: "Slowest read", Unit: "ms"}
-	failed, fetched := 0, -r.cacheHits
+	var failed, keysRead int
 	for _, s := range r.steps {
 		if s.records == nil || r.out.Operations[s.index].Invoked < 0 {
 			continue
@@ -320,11 +332,11 @@ func (r *recorder) costs() []Cost {
 		if op.Outcome != succeeded {
 			failed++
 		}
-		fetched += len(s.why)
+		keysRead += len(s.why)
 	}
 	return []Cost{
 		write, read,
 		{ID: "failed", Label: "Requests that failed", Value: float64(failed)},
-		{ID: "fetched", Label: "Keys fetched from storage", Value: float64(fetched)},
+		{ID: "fetched", Label: "Keys fetched from storage", Value: float64(keysRead - r.cacheHits)},
 	}
 }

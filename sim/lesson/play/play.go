@@ -68,22 +68,30 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := &recorder{
-		lesson: l, scripted: len(s.Config.Script), cfg: cfg,
-		steps: make([]step, len(cfg.Script)), writers: map[store.Version]int{}, copies: map[string][]replica{}, routes: map[route][]int{},
+		lesson:   l,
+		scripted: len(s.Config.Script),
+		cfg:      cfg,
+		steps:    make([]step, len(cfg.Script)),
+		writers:  map[store.Version]int{},
+		copies:   map[string][]replica{},
+		routes:   map[route][]int{},
+		traffic:  traffic{told: map[[2]int]store.VersionVector{}, flying: map[landing]report{}},
+		// The lists are not nil, because the web UI needs arrays in the JSON.
 		out: Recording{
 			Operations: []Operation{},
 			Messages:   []Message{},
 			Values:     []ReplicaValue{},
 			Faults:     []Fault{},
+			Protocol:   []Message{},
+			Contents:   []Content{},
 			Commands:   l.commands(s, q, cfg.Faults),
 		},
 	}
-	r.out.Protocol = []Message{}
-	r.out.Contents = []Content{}
-	r.traffic = traffic{told: map[[2]int]store.VersionVector{}, flying: map[landing]report{}}
 	r.inspector = &inspector{Observer: invariant.All(), r: r}
 	r.Observer = r.inspector
+
 	world := engine.New(cfg, r, sim.Hooks{Trace: r.trace, Record: r.record})
 	for world.Step() {
 		r.inspector.eventEnded()
@@ -118,19 +126,19 @@ type recorder struct {
 	cacheStatus string // the cache status of the latest response
 }
 
+// since converts a time of the simulator to one relative to time 0.
 func (r *recorder) since(at time.Duration) Millis { return millis(at - r.cfg.Warmup) }
 
 func (r *recorder) name(node int) string { return r.lesson.Nodes[node].Name }
 
 func (r *recorder) trace(s sim.Step) {
 	r.now = s.At
-	if s.Kind == sim.FaultBegan || s.Kind == sim.FaultEnded {
+	switch s.Kind {
+	case sim.FaultBegan, sim.FaultEnded:
 		r.inspector.faulted = true
-	}
-	if s.Kind == sim.Sent || s.Kind == sim.Lost {
+	case sim.Sent, sim.Lost:
 		r.sent(s)
-	}
-	if s.Kind == sim.Arrived {
+	case sim.Arrived:
 		r.arrived(s)
 	}
 	if e, ok := s.Payload.(node.ConflictResolved); ok {
@@ -141,9 +149,11 @@ func (r *recorder) trace(s sim.Step) {
 
 func (r *recorder) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
 	r.Observer.WriteAccepted(m, w, covered)
-	r.writers[w.Version], r.steps[w.ID.Ordinal].origin = int(w.ID.Ordinal), m.Index()
-	r.steps[w.ID.Ordinal].accepted = r.since(r.now)
-	r.steps[w.ID.Ordinal].setUp = r.now < r.cfg.Warmup
+	r.writers[w.Version] = int(w.ID.Ordinal)
+	s := &r.steps[w.ID.Ordinal]
+	s.origin = m.Index()
+	s.accepted = r.since(r.now)
+	s.setUp = r.now < r.cfg.Warmup
 	if !slices.Contains(r.keys, w.Key) {
 		r.keys = append(r.keys, w.Key)
 		r.copies[w.Key.Name] = make([]replica, len(r.lesson.Nodes))
@@ -158,24 +168,29 @@ func (r *recorder) Answered(m sim.Machine, a *sim.Answer) {
 	}
 }
 
+// finish completes the recording once the run has ended.
 func (r *recorder) finish(world *engine.World) {
 	result := world.Result()
-	r.out.Digest, r.out.Duration = result.Digest.String(), r.since(r.cfg.For)
+	r.out.Digest = result.Digest.String()
+	r.out.Duration = r.since(r.cfg.For)
 	if result.Violation != nil {
 		r.out.Violation = result.Violation.Error()
 	}
 	r.listFaults()
 	r.listOperations()
+
 	r.inspector.finish()
 	for _, m := range r.out.Messages {
 		for i, ordinal := range m.Writes {
 			m.Writes[i] = r.steps[ordinal].index
 		}
 	}
-	for i, h := range r.out.Values {
-		if h.Write >= 0 {
-			r.out.Values[i].Write = r.steps[h.Write].index
+	for i, v := range r.out.Values {
+		if v.Write >= 0 {
+			r.out.Values[i].Write = r.steps[v.Write].index
 		}
 	}
-	r.out.Guarantees, r.out.Costs = r.guarantees(world.Replicas()), r.costs()
+
+	r.out.Guarantees = r.guarantees(world.Replicas())
+	r.out.Costs = r.costs()
 }

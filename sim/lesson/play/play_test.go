@@ -17,7 +17,7 @@ import (
 
 const virginia, frankfurt, tokyo = 0, 1, 2
 
-var seeds = flag.Uint64("seeds", 28, "how many random learners play")
+var seeds = flag.Uint64("seeds", 28, "number of random learners")
 
 var compiled = sync.OnceValues(lesson.All)
 
@@ -45,9 +45,9 @@ func playIn(t *testing.T, l *lesson.Lesson, q play.Request) *play.Recording {
 }
 
 func valueAt(r *play.Recording, node int, at play.Millis) (last play.ReplicaValue) {
-	for _, h := range r.Values {
-		if h.Node == node && h.At <= at {
-			last = h
+	for _, v := range r.Values {
+		if v.Node == node && v.At <= at {
+			last = v
 		}
 	}
 	return last
@@ -60,7 +60,7 @@ func TestHoldAndDropOneMessage(t *testing.T) {
 	a := play.Action{Do: "hold", At: m.Sent, Node: m.From, To: &m.To, For: new(play.Millis(50))}
 	held := mustPlay(t, a)
 	if late := held.Messages[i].Arrives - m.Arrives; late.String() != "50 ms" || !reflect.DeepEqual(held.Faults[0].Action, a) {
-		t.Errorf("the message is %v late because of %+v", late, held.Faults)
+		t.Errorf("the message is %v late because of %+v, want 50 ms because of %+v", late, held.Faults, a)
 	}
 	a.Do = "drop"
 	dropped := mustPlay(t, a)
@@ -73,18 +73,21 @@ func TestHoldAndDropOneMessage(t *testing.T) {
 
 func TestWhyFollowsADetour(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "net.cut", At: 99, Node: virginia, To: new(tokyo)})
-	if h := valueAt(r, tokyo, 200); h.Value != "old" || !h.Stale || h.Why != "Virginia has sent “new”, but the message was lost. Tokyo still has “old”, which Ann wrote earlier." {
-		t.Errorf("at first Tokyo has %+v", h)
+	const why = "Virginia has sent “new”, but the message was lost. Tokyo still has “old”, which Ann wrote earlier."
+	if v := valueAt(r, tokyo, 200); v.Value != "old" || !v.Stale || v.Why != why {
+		t.Errorf("at first Tokyo has %+v, want the stale value with the reason %q", v, why)
 	}
-	h := valueAt(r, tokyo, r.Duration)
-	if h.Stale || r.Operations[h.Write].Value != "new" || len(h.Path) != 2 || r.Messages[h.Path[0]].To != frankfurt || !strings.HasSuffix(h.Why, "by way of Frankfurt.") {
-		t.Errorf("in the end Tokyo has %+v", h)
+	v := valueAt(r, tokyo, r.Duration)
+	viaFrankfurt := len(v.Path) == 2 && r.Messages[v.Path[0]].To == frankfurt && strings.HasSuffix(v.Why, "by way of Frankfurt.")
+	if v.Stale || r.Operations[v.Write].Value != "new" || !viaFrankfurt {
+		t.Errorf("in the end Tokyo has %+v, want the new value by way of Frankfurt", v)
 	}
 }
 
 func TestVerdictNamesALateFault(t *testing.T) {
 	for at, want := range map[play.Millis]string{0: "gets “new”. Watch which route", 3000: "Your fault at 3.0 s came too late"} {
-		if got := mustPlay(t, play.Action{Do: "net.cut", At: at, Node: virginia, To: new(tokyo)}).Verdict.Text; !strings.Contains(got, want) {
+		r := mustPlay(t, play.Action{Do: "net.cut", At: at, Node: virginia, To: new(tokyo)})
+		if got := r.Verdict.Text; !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -111,7 +114,7 @@ func TestListMissesAKey(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "put", At: 500, Key: "b", Value: "x"}, play.Action{Do: "list", At: 540, Node: tokyo, Key: "a"})
 	const want = "Ann lists the keys starting at “a” in Tokyo and finds page = “new”. But Ann wrote b = “x”"
 	if b := r.Breach("read_your_writes"); b == nil || !strings.HasPrefix(b.Text, want) || !r.Operations[3].Stale {
-		t.Errorf("the breach is %+v, and the list %+v", b, r.Operations[3])
+		t.Errorf("the breach is %+v, and the list %+v; want a stale list and %q", b, r.Operations[3], want)
 	}
 }
 
@@ -147,14 +150,17 @@ func TestNarrationNamesTheKey(t *testing.T) {
 func TestPeopleAskOneThingAtATime(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "proc.crash", At: 400, Node: tokyo},
 		play.Action{Do: "put", At: 500, Key: "k", Value: "x", Model: sim.WriteAll}, play.Action{Do: "get", At: 600, Key: "k"})
-	if put, get := r.Operations[2], r.Operations[3]; put.Outcome != "unknown" || put.Returned != 2500 || get.Invoked != 2500.001 || get.Value != "x" {
-		t.Errorf("got %+v and %+v", put, get)
+	put, get := r.Operations[2], r.Operations[3]
+	if put.Outcome != "unknown" || put.Returned != 2500 || get.Invoked != 2500.001 || get.Value != "x" {
+		t.Errorf("got %+v and %+v, want the get to begin when the put has timed out", put, get)
 	}
 }
 
 func TestCutsAroundANodeAreOneFault(t *testing.T) {
-	if got := playIn(t, loadLesson("the-broken-cable"), play.Request{}).Faults; len(got) != 1 || got[0].Text != "Frankfurt is partitioned from the other nodes." || got[0].Ends != "Frankfurt can reach the others again." {
-		t.Errorf("got %+v", got)
+	const text, ends = "Frankfurt is partitioned from the other nodes.", "Frankfurt can reach the others again."
+	got := playIn(t, loadLesson("the-broken-cable"), play.Request{}).Faults
+	if len(got) != 1 || got[0].Text != text || got[0].Ends != ends {
+		t.Errorf("got the faults %+v, want one that isolates Frankfurt", got)
 	}
 }
 
@@ -177,22 +183,23 @@ func TestReadOfAConflictNamesTheTimestamps(t *testing.T) {
 		for i, s := range loadLesson(id).Settings[first : first+2] {
 			ops := playIn(t, loadLesson(id), play.Request{Seed: 1, Setting: s.ID}).Operations
 			if op := ops[len(ops)-1]; op.Lost != (i == 0) || op.Lost != (strings.Count(op.Why, " stamped ") == 2) {
-				t.Errorf("%s with %s ends with %+v", id, s.ID, op)
+				t.Errorf("%s with %s ends with %+v, want both timestamps only if an update is lost", id, s.ID, op)
 			}
 		}
 	}
 }
 
 func TestClockJumpsHaveADirection(t *testing.T) {
-	if got := mustPlay(t, play.Action{Do: "clock.step", By: -200}).Faults[0]; got.Text != "The clock in Virginia jumps 200 ms back." || got.Ends != "" {
-		t.Errorf("got %+v", got)
+	const want = "The clock in Virginia jumps 200 ms back."
+	if got := mustPlay(t, play.Action{Do: "clock.step", By: -200}).Faults[0]; got.Text != want || got.Ends != "" {
+		t.Errorf("got %+v, want %q and no end", got, want)
 	}
 }
 
 func TestPowerCutTakesAValueAtOnce(t *testing.T) {
 	r := playIn(t, loadLesson("the-receipt"), play.Request{Seed: 1})
-	if h := valueAt(r, virginia, r.Faults[1].At); h.Value != "unpaid" || !strings.Contains(h.Why, "failed before “paid” was on the disk") {
-		t.Errorf("got %+v", h)
+	if v := valueAt(r, virginia, r.Faults[1].At); v.Value != "unpaid" || !strings.Contains(v.Why, "failed before “paid” was on the disk") {
+		t.Errorf("Virginia has %+v, want the older value and the power failure as the reason", v)
 	}
 }
 
@@ -200,18 +207,18 @@ func TestOnlyTheDiskKeepsTheReceipt(t *testing.T) {
 	r := playIn(t, loadLesson("the-receipt"), play.Request{Seed: 1, Setting: "region"})
 	read := r.Operations[len(r.Operations)-1]
 	for node, want := range []string{"paid", "unpaid", "unpaid"} {
-		if h := valueAt(r, node, read.Returned); h.Value != want {
-			t.Errorf("got %+v, want %s", h, want)
+		if v := valueAt(r, node, read.Returned); v.Value != want {
+			t.Errorf("got %+v, want %s", v, want)
 		}
 	}
 }
 
-func TestBounds(t *testing.T) {
+func TestLimitsOfARequest(t *testing.T) {
 	long := strings.Repeat("k", sim.MaxActionText)
 	most := slices.Repeat([]play.Action{{Do: "put", Key: long, Value: long}}, play.MaxActions)
 	most[0].At = play.MaxTime
 	if got := len(mustPlay(t, most...).Operations); got != play.MaxActions+3 {
-		t.Errorf("%d operations at the bound", got)
+		t.Errorf("got %d operations, want %d and the 3 of the script", got, play.MaxActions)
 	}
 	for want, actions := range map[string][]play.Action{
 		"at most 200":        append(most, most[0]),
@@ -247,15 +254,21 @@ func TestRandomLearners(t *testing.T) {
 }
 
 func randomActions(l *lesson.Lesson, seed uint64) (all []play.Action) {
-	kinds := strings.Fields("get get get put put put put delete list net.cut net.delay hold drop net.isolate proc.pause proc.crash clock.step")
+	kinds := strings.Fields(`get get get put put put put delete list
+		net.cut net.delay hold drop net.isolate proc.pause proc.crash clock.step`)
 	var at play.Millis
 	for i := range uint64(30) {
 		draw := func(what string, n int) int { return int(sim.Below(sim.Rand(seed, what, i), uint64(n))) }
 		at += play.Millis(draw("at", 150))
 		a := play.Action{
-			Do: kinds[draw("do", len(kinds))], At: at, Node: draw("node", len(l.Nodes)), Person: draw("person", len(l.People)),
-			Key: []string{l.Keys[0], "k"}[draw("key", 2)], Value: fmt.Sprint("v", i), Model: sim.Model(sim.Models()[draw("model", len(sim.Models()))]),
-			By: play.Millis(draw("by", 2000)),
+			Do:     kinds[draw("do", len(kinds))],
+			At:     at,
+			Node:   draw("node", len(l.Nodes)),
+			Person: draw("person", len(l.People)),
+			Key:    []string{l.Keys[0], "k"}[draw("key", 2)],
+			Value:  fmt.Sprint("v", i),
+			Model:  sim.Model(sim.Models()[draw("model", len(sim.Models()))]),
+			By:     play.Millis(draw("by", 2000)),
 		}
 		a.To = new((a.Node + 1 + draw("to", len(l.Nodes)-1)) % len(l.Nodes))
 		if draw("ends", 4) > 0 {
@@ -266,10 +279,11 @@ func randomActions(l *lesson.Lesson, seed uint64) (all []play.Action) {
 	return all
 }
 
+// past returns the values and operations of a recording up to a time, as text.
 func past(r *play.Recording, until play.Millis) (lines []string) {
-	for _, h := range r.Values {
-		if h.At < until {
-			lines = append(lines, fmt.Sprintf("%#v", h))
+	for _, v := range r.Values {
+		if v.At < until {
+			lines = append(lines, fmt.Sprintf("%#v", v))
 		}
 	}
 	for _, op := range r.Operations {
@@ -284,7 +298,7 @@ func TestEqualTimestampsAreExplained(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "put", At: 1000, Node: virginia, Key: "page", Value: "a"},
 		play.Action{Do: "put", At: 1000, Person: 1, Node: tokyo, Key: "page", Value: "b"})
 	if why := r.Operations[len(r.Operations)-1].Why; !strings.HasSuffix(why, "with 1000 ms. In a tie, the IDs of the nodes decide.") {
-		t.Errorf("got %q", why)
+		t.Errorf("got %q, want it to explain the tie", why)
 	}
 }
 
@@ -296,7 +310,7 @@ func TestListShowsAnEffectWithoutItsCause(t *testing.T) {
 		{Do: "list", At: 10130, Person: 1, Node: frankfurt, Key: "talk"},
 	}}
 	calm := playIn(t, loadLesson("sandbox"), q)
-	i := slices.IndexFunc(calm.Values, func(h play.ReplicaValue) bool { return h.Node == frankfurt && h.Value == "Tea?" })
+	i := slices.IndexFunc(calm.Values, func(v play.ReplicaValue) bool { return v.Node == frankfurt && v.Value == "Tea?" })
 	first := calm.Messages[calm.Values[i].Path[0]]
 	q.Actions = append(q.Actions, play.Action{Do: "drop", At: first.Sent, Node: first.From, To: &first.To})
 	r := playIn(t, loadLesson("sandbox"), q)

@@ -2,7 +2,6 @@ package play
 
 import (
 	"fmt"
-	"time"
 
 	"hearsay/node"
 	"hearsay/sim"
@@ -48,6 +47,7 @@ func (r *recorder) Crashed(m sim.Machine) {
 	r.look(m, m.Disk().Get)
 }
 
+// look records the changes of m's values, which it reads with get.
 func (r *recorder) look(m sim.Machine, get func(store.Key) (*store.Entry, error)) {
 	if r.now >= r.cfg.For {
 		return
@@ -81,6 +81,7 @@ func (r *recorder) isCollected(v store.Version, m sim.Machine) bool {
 	return r.copies[r.cfg.Script[ordinal].Key][m.Index()].collected
 }
 
+// replace records that a node now has the version v of key.
 func (r *recorder) replace(key string, at int, v store.Version) {
 	c := &r.copies[key][at]
 	next := replica{version: v, path: r.path(route{version: v, to: at}, r.since(r.now)), beaten: c.beaten}
@@ -126,59 +127,61 @@ func (r *recorder) path(way route, by Millis) []int {
 // explain records the node's value for key, if that value or the reason for it has changed.
 func (r *recorder) explain(key string, at int) {
 	c := &r.copies[key][at]
-	h := ReplicaValue{At: r.since(r.now), Node: at, Key: key, Write: -1, Why: r.source(key, c, at), Path: append([]int{}, c.path...)}
+	shown := ReplicaValue{At: r.since(r.now), Node: at, Key: key, Write: -1, Why: r.source(key, c, at), Path: append([]int{}, c.path...)}
 	if ordinal, written := r.writers[c.version]; written {
-		h.Write, h.Value = ordinal, r.value(ordinal)
+		shown.Write = ordinal
+		shown.Value = r.value(ordinal)
 	}
 	if _, ok := r.writers[c.rolledBack]; ok {
-		h.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.mention(r.writers[c.rolledBack]), h.Why)
+		shown.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.mention(r.writers[c.rolledBack]), shown.Why)
 	}
 	if c.collected {
-		h.Collected = true
-		h.Why += fmt.Sprintf(" Every node has the deletion, so %s has removed its tombstone.", r.name(at))
+		shown.Collected = true
+		shown.Why += fmt.Sprintf(" Every node has the deletion, so %s has removed its tombstone.", r.name(at))
 	}
-	c.conflictShown = h.Write >= 0 && c.beaten.Winner == c.version
+	c.conflictShown = shown.Write >= 0 && c.beaten.Winner == c.version
 	if c.conflictShown {
-		h.Why += r.whyWon(c.beaten)
+		shown.Why += r.whyWon(c.beaten)
 	}
 	newest := r.newest(key)
-	h.Stale = newest != c.version
-	if h.Stale {
-		h.Why = r.missing(route{version: newest, to: at}) + " " + h.Why
+	shown.Stale = newest != c.version
+	if shown.Stale {
+		shown.Why = r.missing(route{version: newest, to: at}) + " " + shown.Why
 	}
-	if h.Why != c.why {
-		c.why = h.Why
-		r.addValue(h)
+	if shown.Why != c.why {
+		c.why = shown.Why
+		r.addValue(shown)
 	}
 }
 
 // whyWon explains a conflict. It shows timestamps relative to time 0, like all other times in a
 // lesson, so that a wrong clock stands out.
-func (r *recorder) whyWon(u node.ConflictResolved) string {
+func (r *recorder) whyWon(conflict node.ConflictResolved) string {
 	stamp := func(v store.Version) string {
 		return fmt.Sprintf("%s stamped %s with %.0f ms",
-			r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.since(time.Duration(v.Timestamp.Wall-sim.RunStart)))
+			r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.wall(v.Timestamp.Wall))
 	}
-	text := " The later timestamp wins: " + stamp(u.Winner) + ", and " + stamp(u.Loser) + "."
-	if u.Winner.Timestamp == u.Loser.Timestamp {
+	text := " The later timestamp wins: " + stamp(conflict.Winner) + ", and " + stamp(conflict.Loser) + "."
+	if conflict.Winner.Timestamp == conflict.Loser.Timestamp {
 		text += " In a tie, the IDs of the nodes decide."
 	}
 	return text
 }
 
-// addValue records h. It replaces an earlier value for the same node, key and time, because nobody could
+// addValue records v. It replaces an earlier value for the same node, key and time, because nobody could
 // have seen that one.
-func (r *recorder) addValue(h ReplicaValue) {
+func (r *recorder) addValue(v ReplicaValue) {
 	all := r.out.Values
-	for i := len(all) - 1; i >= 0 && all[i].At == h.At; i-- {
-		if all[i].Node == h.Node && all[i].Key == h.Key {
-			all[i] = h
+	for i := len(all) - 1; i >= 0 && all[i].At == v.At; i-- {
+		if all[i].Node == v.Node && all[i].Key == v.Key {
+			all[i] = v
 			return
 		}
 	}
-	r.out.Values = append(r.out.Values, h)
+	r.out.Values = append(r.out.Values, v)
 }
 
+// source explains where the value of key at a node has come from.
 func (r *recorder) source(key string, c *replica, at int) string {
 	ordinal, written := r.writers[c.version]
 	if !written {
@@ -200,8 +203,10 @@ func (r *recorder) source(key string, c *replica, at int) string {
 	return text + "."
 }
 
+// missing explains why a node lacks a write.
 func (r *recorder) missing(way route) string {
-	value, here := r.mention(r.writers[way.version]), r.name(way.to)
+	value := r.mention(r.writers[way.version])
+	here := r.name(way.to)
 	messages := r.routes[way]
 	if len(messages) == 0 {
 		return fmt.Sprintf("No node has sent %s to %s yet.", value, here)

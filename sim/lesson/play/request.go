@@ -43,12 +43,19 @@ type Action struct {
 // Millis is a duration in milliseconds, or a point in time relative to the end of the warmup.
 type Millis float64
 
-func millis(d time.Duration) Millis { return Millis(d) / 1e6 }
+const nanosPerMilli = 1e6
 
-func (m Millis) duration() time.Duration { return time.Duration(math.Round(float64(m * 1e6))) }
+func millis(d time.Duration) Millis { return Millis(d) / nanosPerMilli }
 
+func (m Millis) duration() time.Duration {
+	return time.Duration(math.Round(float64(m * nanosPerMilli)))
+}
+
+func (m Millis) abs() Millis { return max(m, -m) }
+
+// String returns a rounded duration, such as "0.25 ms", "80 ms" or "2.0 s".
 func (m Millis) String() string {
-	switch size := max(m, -m); {
+	switch size := m.abs(); {
 	case 0 < size && size < 1:
 		return fmt.Sprintf("%.2f ms", m)
 	case size < 1000:
@@ -111,11 +118,18 @@ func (l *Lesson) Config(s *Setting, q Request) (sim.Config, error) {
 		}
 		cfg.For = max(cfg.For, cfg.Warmup+end.duration()+aftermath)
 	}
+
 	for i, a := range q.Actions {
 		at := cfg.Warmup + a.At.duration()
 		if kind, err := consistency.ParseKind(a.Do); err == nil {
 			cfg.Script = append(cfg.Script, sim.Action{
-				At: at, Session: a.Person, Machine: a.Node, Operation: kind, Key: a.Key, Value: a.Value, Model: cmp.Or(a.Model, s.Model),
+				At:        at,
+				Session:   a.Person,
+				Machine:   a.Node,
+				Operation: kind,
+				Key:       a.Key,
+				Value:     a.Value,
+				Model:     cmp.Or(a.Model, s.Model),
 			})
 		} else {
 			cfg.Faults = append(cfg.Faults, a.fault(uint64(i+1), at, cfg.For))
@@ -128,11 +142,12 @@ func (l *Lesson) validate(a Action) error {
 	isNode := func(n int) bool { return 0 <= n && n < len(l.Nodes) }
 	isTime := func(m Millis) bool { return 0 <= m && m <= MaxTime }
 	kind, isFault := faultKindOf(a.Do)
+	validBy := isTime(a.By) || (a.Do == "clock.step" && isTime(-a.By)) // only a clock can go back
 	switch {
 	case !isFault && !slices.Contains(consistency.KindNames(), a.Do):
 		return fmt.Errorf("do is %q, want get, put, delete, list, net.cut, net.half_open, "+
 			"net.delay, net.isolate, proc.pause, proc.crash, clock.step, hold or drop", a.Do)
-	case !isTime(a.At) || (a.For != nil && !isTime(*a.For)) || (!isTime(a.By) && (a.Do != "clock.step" || !isTime(-a.By))):
+	case !isTime(a.At) || (a.For != nil && !isTime(*a.For)) || !validBy:
 		return fmt.Errorf("times must be from 0 to %v", MaxTime)
 	case !isNode(a.Node):
 		return fmt.Errorf("node is %d, want 0 to %d", a.Node, len(l.Nodes)-1)

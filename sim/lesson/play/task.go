@@ -35,20 +35,20 @@ func (t *Task) check(results []GuaranteeResult, actions []Action) Verdict {
 			return Verdict{Text: fmt.Sprintf("This task does not allow %s, only %s.", a.Do, strings.Join(t.Allowed, ", "))}
 		}
 	}
-	for _, b := range results {
-		if slices.Contains(t.Guarantee, b.ID) && !b.Guaranteed {
-			return Verdict{Text: quote(b.Label) + " is not guaranteed."}
+	for _, g := range results {
+		if slices.Contains(t.Guarantee, g.ID) && !g.Guaranteed {
+			return Verdict{Text: quote(g.Label) + " is not guaranteed."}
 		}
 	}
 	var proof []string
-	for _, b := range results {
-		switch mustBreak := slices.Contains(t.Break, b.ID); {
-		case mustBreak && b.Broken == nil:
-			return Verdict{Text: quote(b.Label) + " still holds."}
+	for _, g := range results {
+		switch mustBreak := slices.Contains(t.Break, g.ID); {
+		case mustBreak && g.Broken == nil:
+			return Verdict{Text: quote(g.Label) + " still holds."}
 		case mustBreak:
-			proof = append(proof, b.Broken.Text)
-		case b.Broken != nil && slices.Contains(t.Keep, b.ID):
-			return Verdict{Text: quote(b.Label) + " is violated."}
+			proof = append(proof, g.Broken.Text)
+		case g.Broken != nil && slices.Contains(t.Keep, g.ID):
+			return Verdict{Text: quote(g.Label) + " is violated."}
 		}
 	}
 	return Verdict{Won: true, Text: strings.Join(proof, " ")}

@@ -127,9 +127,9 @@ func span(id, label string, d Millis) Cost {
 // until measures the time between two events. If the second never happened, it measures up to the
 // end of the run.
 func (r *recorder) until(id, label string, from, to Millis) Cost {
-	p := span(id, label, min(to, r.out.Duration)-from)
-	p.Unfinished = to == never
-	return p
+	cost := span(id, label, min(to, r.out.Duration)-from)
+	cost.Unfinished = to == never
+	return cost
 }
 
 // never is the time of something that does not happen during the run.

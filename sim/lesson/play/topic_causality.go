@@ -53,6 +53,7 @@ func (r *recorder) versionGraph(writers []string, writerOf func(Operation) int, 
 	}
 	// A request that waits is stored after others that began later.
 	sort.SliceStable(g.Versions, func(i, j int) bool { return g.Versions[i].At < g.Versions[j].At })
+
 	for i := range g.Versions {
 		v := &g.Versions[i]
 		v.Vector[v.Writer]++
@@ -80,7 +81,8 @@ func (r *recorder) nodeNames() (names []string) {
 
 // nodeSaw reports whether the causal context of a write's real entry has an earlier write.
 func (r *recorder) nodeSaw(write, earlier int) bool {
-	entry, other := r.stepOf(write).entry, r.stepOf(earlier).entry
+	entry := r.stepOf(write).entry
+	other := r.stepOf(earlier).entry
 	saw, _ := entry.Saw(other.Version)
 	return saw && entry.Supersedes(other)
 }

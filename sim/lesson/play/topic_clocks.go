@@ -32,6 +32,7 @@ func (r *recorder) analyzeClocks() {
 	if writes == nil {
 		return
 	}
+
 	table := &Table{
 		Title:   "Which write is the later one?",
 		Columns: []string{"Write", "True time", "Hybrid clock", "What if: wall clock"},
@@ -51,6 +52,7 @@ func (r *recorder) analyzeClocks() {
 		}
 		lead = max(lead, w.Timestamp.Wall-w.Wall)
 	}
+
 	table.Result = []string{"Later", r.quoteWrite(last.Write), r.quoteWrite(byHybrid.Write), r.quoteWrite(byWall.Write)}
 	if byHybrid == byWall {
 		r.addOutcome("wall clocks agree")
@@ -62,7 +64,8 @@ func (r *recorder) analyzeClocks() {
 	}
 	op := r.out.Operations[last.Write]
 	r.out.Ordering = &Ordering{Writes: writes, Winner: byHybrid.Write}
-	r.out.Table, r.out.Costs = table, []Cost{
+	r.out.Table = table
+	r.out.Costs = []Cost{
 		span("lead", "Timestamp ahead of its node’s clock by", lead),
 		span("wait", "The last write takes", op.Returned-op.Invoked),
 	}
@@ -95,7 +98,8 @@ func (r *recorder) decideWinner(last, winner StampedWrite) {
 			settled = max(settled, at)
 		}
 	}
-	here, value := r.name(op.Node), r.quoteWrite(last.Write)
+	here := r.name(op.Node)
+	value := r.quoteWrite(last.Write)
 	switch {
 	case last != winner && last.Timestamp == winner.Timestamp:
 		r.decide(settled, "%s and %s both have the timestamp %v. In a tie the IDs of their nodes decide, so %[1]s stays.",

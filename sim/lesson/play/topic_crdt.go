@@ -99,8 +99,9 @@ func (r *recorder) describeKnowledge(write int) string {
 
 // sum ignores values that are not whole numbers, or are large enough to overflow the total.
 func sum(values ...string) (total int64) {
+	const maxBits = 48
 	for _, v := range values {
-		if n, err := strconv.ParseInt(v, 10, 48); err == nil {
+		if n, err := strconv.ParseInt(v, 10, maxBits); err == nil {
 			total += n
 		}
 	}
@@ -129,6 +130,7 @@ func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool)
 	if c.Keys == nil {
 		return read, nil, false
 	}
+
 	slices.SortFunc(c.Updates, func(a, b Update) int {
 		return r.stepOf(a.Write).entry.Version.Compare(r.stepOf(b.Write).entry.Version)
 	})

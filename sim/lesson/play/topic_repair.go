@@ -36,7 +36,8 @@ func (r *recorder) analyzeRepair() {
 		return
 	}
 	lost := r.out.Messages[i]
-	write, node := lost.Writes[0], lost.To
+	write := lost.Writes[0]
+	node := lost.To
 	writer := r.out.Operations[write].Node
 	here := r.name(node)
 	there := r.name(writer)
@@ -82,8 +83,8 @@ func (r *recorder) noteStatus(p *Repair, repaired Millis) Millis {
 	seq := p.Numbers[p.Write]
 	first := Message{Arrives: repaired}
 	for _, m := range r.out.Protocol {
-		if m.Kind == Status && m.To == p.Node && !m.Routine && !m.Lost && m.Arrives < first.Arrives &&
-			r.out.seqAt(m.From, writer, m.Sent) >= seq {
+		isNews := m.Kind == Status && m.To == p.Node && !m.Routine && !m.Lost
+		if isNews && m.Arrives < first.Arrives && r.out.seqAt(m.From, writer, m.Sent) >= seq {
 			first = m
 		}
 	}
@@ -108,7 +109,8 @@ func (r *recorder) noteGap(p *Repair, repaired Millis) Millis {
 		if e.At >= repaired || e.Write < 0 || r.out.Operations[e.Write].Node != writer || p.Numbers[e.Write] <= seq {
 			continue
 		}
-		has, later := r.out.seqAt(p.Node, writer, e.At), p.Numbers[e.Write]
+		has := r.out.seqAt(p.Node, writer, e.At)
+		later := p.Numbers[e.Write]
 		if m, ok := r.out.carrier(e.Write, p.Node); ok {
 			p.add(m, "push #%d", later)
 		}

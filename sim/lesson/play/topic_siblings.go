@@ -24,6 +24,7 @@ func (r *recorder) analyzeSiblings() {
 	if g == nil || !ok {
 		return
 	}
+
 	for i, v := range g.Versions {
 		if r.received(read.Node, v.Write) > read.Returned {
 			continue
@@ -37,6 +38,7 @@ func (r *recorder) analyzeSiblings() {
 	if g.Siblings == nil {
 		return
 	}
+
 	var items, dropped []string
 	for _, i := range g.Siblings {
 		write := g.Versions[i].Write
@@ -49,7 +51,8 @@ func (r *recorder) analyzeSiblings() {
 
 	winner := r.quoteWrite(g.Versions[g.Winner].Write)
 	if dropped == nil {
-		r.decide(read.Returned, "All other writes that %s has received happen before %s. There is no conflict, so both rules keep only that.",
+		r.decide(read.Returned,
+			"All other writes that %s has received happen before %s. There is no conflict, so both rules keep only that.",
 			r.name(read.Node), winner)
 	} else {
 		all := "all of them"

@@ -35,7 +35,8 @@ func (r *recorder) analyzeSpreading() {
 	if writes == nil {
 		return
 	}
-	write, nodes := writes[0], len(r.lesson.Nodes)
+	write := writes[0]
+	nodes := len(r.lesson.Nodes)
 	op := r.out.Operations[write]
 	deliveries, lastPush := r.deliveries(write)
 	r.out.Spread = &Spread{Write: write, Deliveries: deliveries}
@@ -52,6 +53,7 @@ func (r *recorder) analyzeSpreading() {
 			r.note(m.Sent, "%s has found out that it lacks the write, and fetches it from %s.", r.name(m.To), r.name(m.From))
 		}
 	}
+
 	var copies, far int
 	var pulled, spreads bool // spreads: before any pull, the write is passed on or leaves its region
 	for _, m := range r.out.Messages {
@@ -89,6 +91,7 @@ func (r *recorder) analyzeSpreading() {
 			"A node passes the write on for one round only, so the pushes die out at %d of the %d nodes. "+
 				"A node that they miss finds out by comparing with a peer, and fetches the write.", reached, nodes)
 	}
+
 	if everywhere != r.out.Decisive.At {
 		r.note(everywhere, "All %d nodes have the write.", nodes)
 	}
@@ -105,6 +108,7 @@ func (r *recorder) analyzeSpreading() {
 	}
 }
 
+// were returns a phrase such as "1 was" or "3 were".
 func were(n int) string {
 	switch n {
 	case 0:
@@ -115,6 +119,7 @@ func were(n int) string {
 	return fmt.Sprint(n, " were")
 }
 
+// isFar reports whether m travels between regions.
 func (r *recorder) isFar(m Message) bool {
 	return r.lesson.Nodes[m.To].Region != r.lesson.Nodes[m.From].Region
 }
@@ -123,7 +128,8 @@ func (r *recorder) isFar(m Message) bool {
 // the last one that belongs to a chain of pushes.
 func (r *recorder) deliveries(write int) (all []Delivery, lastPush Millis) {
 	origin := r.out.Operations[write].Node
-	all, lastPush = []Delivery{}, r.out.stored(origin, write).At
+	all = []Delivery{}
+	lastPush = r.out.stored(origin, write).At
 	// For each node, pushed is when a chain of pushes first reached it. A node that forwards a write
 	// before that time has pulled it.
 	pushed := slices.Repeat([]Millis{never}, len(r.out.NodeStates))

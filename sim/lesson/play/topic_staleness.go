@@ -28,8 +28,8 @@ func (r *recorder) analyzeStaleness() {
 	if last.records == nil || last.records[0].Kind != consistency.Get || last.records[0].Staleness == 0 {
 		return
 	}
-	// Reading.Heard is rounded down, so the bound has to be rounded up for the caption to add up.
 	read := r.out.Operations[last.index]
+	// Reading.Heard is rounded down, so the bound has to be rounded up for the caption to add up.
 	stated := Millis(math.Ceil(float64(millis(last.records[0].Staleness))))
 	node := read.Node
 	now := read.Returned
@@ -45,7 +45,7 @@ func (r *recorder) analyzeStaleness() {
 	r.addOutcome(fmt.Sprintf("within %.0f s", math.Ceil(float64(stated/1000))))
 
 	// The actual staleness is the age of the oldest acknowledged write that the node lacks.
-	var actual, contact Millis
+	var actual, lastContact Millis
 	for _, write := range r.out.watchedWrites() {
 		op := r.out.Operations[write]
 		lag := Lag{From: op.Returned, To: r.received(node, write)}
@@ -59,9 +59,10 @@ func (r *recorder) analyzeStaleness() {
 	}
 	for _, m := range slices.Concat(r.out.Protocol, r.out.Messages) {
 		if m.To == node && !m.Lost && m.Arrives <= now {
-			contact = max(contact, m.Arrives)
+			lastContact = max(lastContact, m.Arrives)
 		}
 	}
+
 	truth := "In fact it lacks no write."
 	if actual > 0 {
 		truth = fmt.Sprintf("In fact it is %s stale.", actual.exact())
@@ -69,10 +70,11 @@ func (r *recorder) analyzeStaleness() {
 	r.decide(now, "%s knows that it has every write until %s ago, and tells %s “at most %s stale”. %s "+
 		"The bound grows until a newer promise arrives, by any route.",
 		here, (stated - bound.Margin).exact(), r.lesson.People[read.Person], stated.exact(), truth)
-	r.out.Bound, r.out.Costs = bound, []Cost{
+	r.out.Bound = bound
+	r.out.Costs = []Cost{
 		span("stated", "Stated: at most", stated),
 		span("actual", "Really stale by", actual),
-		span("silence", "What if: time since any message", now-contact),
+		span("silence", "What if: time since any message", now-lastContact),
 	}
 }
 

@@ -28,6 +28,8 @@ func TestTopicsOnlyObserve(t *testing.T) {
 				t.Errorf("%s: the note %q is at %v, outside the run", r.Commands.Native, n.Text, n.At)
 			}
 		}
+
+		// Apart from what the topic adds, the two recordings must be equal.
 		r.Notes = nil
 		r.Table = nil
 		r.Costs = plain.Costs

@@ -32,10 +32,10 @@ func (r *recorder) analyzeTombstones() {
 
 	minAge := millis(r.cfg.Complete().GCMinAge)
 	deletion := &Deletion{Write: write, MinAge: minAge.age(), OldEnough: made.Timestamp.Wall + minAge}
-	var slowest int
+	var slowest int // the node that gets the deletion last
+	firstRemoved := Millis(never)
 	var lastRemoved Millis
-	removed := Millis(never)
-	left := 0
+	left := 0 // the nodes that still have the tombstone at the end
 	for node, state := range r.out.NodeStates {
 		before := Entry{Write: -1}
 		for _, e := range state.Entries {
@@ -51,7 +51,8 @@ func (r *recorder) analyzeTombstones() {
 					r.note(e.At,
 						"%s removes its tombstone, which is old enough. Every node is known to have all writes up to at least %v.",
 						r.name(node), stable)
-					removed, lastRemoved = min(removed, e.At), max(lastRemoved, e.At)
+					firstRemoved = min(firstRemoved, e.At)
+					lastRemoved = max(lastRemoved, e.At)
 				}
 			}
 			before = e
@@ -65,8 +66,9 @@ func (r *recorder) analyzeTombstones() {
 		}
 	}
 	r.out.Deletion = deletion
+
 	switch {
-	case removed != never:
+	case firstRemoved != never:
 		r.decide(lastRemoved, "The tombstone has reached %s too, and is over %s old. "+
 			"No replica can bring the key “%s” back now, so the tombstones are collected.%s",
 			r.name(slowest), minAge.age(), op.Key, r.foretell(lastRemoved))
@@ -78,8 +80,9 @@ func (r *recorder) analyzeTombstones() {
 		r.decide(r.out.Duration, "The tombstone has reached every node, so the key “%s” stays deleted. "+
 			"It takes up space on each of them until it is %s old.", op.Key, minAge.age())
 	}
+
 	switch {
-	case removed != never:
+	case firstRemoved != never:
 		r.addOutcome("collected")
 	case left == 0:
 		r.addOutcome("replaced")
@@ -90,18 +93,19 @@ func (r *recorder) analyzeTombstones() {
 		r.mergeWithoutTombstones(op.Key, deletion.Everywhere)
 	}
 	r.out.Costs = []Cost{
-		r.until("kept", "First tombstone removed after", made.At, removed),
+		r.until("kept", "First tombstone removed after", made.At, firstRemoved),
 		count("left", "Tombstones left at the end", left),
 	}
 }
 
 // age formats a setting, which is usually a round number.
 func (m Millis) age() string {
-	if m >= 60_000 {
-		return fmt.Sprintf("%g min", m/60_000)
+	const second, minute = 1000, 60_000
+	if m >= minute {
+		return fmt.Sprintf("%g min", m/minute)
 	}
-	if m >= 1000 {
-		return fmt.Sprintf("%g s", m/1000)
+	if m >= second {
+		return fmt.Sprintf("%g s", m/second)
 	}
 	return m.exact()
 }
@@ -132,6 +136,7 @@ func (r *recorder) mergeWithoutTombstones(key string, before Millis) {
 		}
 		return a
 	}
+
 	none := Entry{Write: -1}
 	merged, naive := none, none
 	for node := range r.out.NodeStates {
@@ -140,7 +145,8 @@ func (r *recorder) mergeWithoutTombstones(key string, before Millis) {
 		if held.Tombstone {
 			erased = none
 		}
-		merged, naive = merge(merged, held), merge(naive, erased)
+		merged = merge(merged, held)
+		naive = merge(naive, erased)
 		table.Rows = append(table.Rows, []string{r.name(node), describe(held), describe(erased)})
 	}
 	table.Result = []string{"Merged", describe(merged), describe(naive)}
