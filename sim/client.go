@@ -91,14 +91,14 @@ type Client struct {
 	home    uint64 // selects its machine in that region, if the workload is Sticky
 	steps   uint64 // is added to the choice of machine; grows with each failover and each move within the region
 	moves   uint64
-	until   time.Duration // the time of the next move
+	moveAt  time.Duration // the time of the next move
 
 	serving  int           // the region to which it sends its requests
 	failed   []int         // the machines of that region that have failed it since its last success
 	returnAt time.Duration // when it tries its own region again
 
 	next uint64        // the ordinal of the next operation
-	due  time.Duration // when the latest operation that was no update was scheduled
+	due  time.Duration // when the latest operation was scheduled, not counting the writes of increments
 	end  time.Duration // no operation is scheduled from then on
 }
 
@@ -133,7 +133,7 @@ func (cfg Config) Clients() []*Client {
 		first := int(Below(Rand(cfg.Seed, "first region", uint64(i)), uint64(cfg.Regions)))
 		for range w.Sessions {
 			region := nextRegion(w.Weights, placed, first)
-			home := Below(Rand(cfg.Seed, "first home", uint64(i), uint64(region)), uint64(len(regions[region]))) + uint64(placed[region])
+			firstHome := Below(Rand(cfg.Seed, "first home", uint64(i), uint64(region)), uint64(len(regions[region])))
 			all = append(all, &Client{
 				Workload: w,
 				Number:   len(all),
@@ -142,7 +142,7 @@ func (cfg Config) Clients() []*Client {
 				network:  cfg.Network,
 				region:   region,
 				serving:  region,
-				home:     home,
+				home:     firstHome + uint64(placed[region]),
 				due:      w.Begin,
 				end:      min(cmp.Or(w.End, cfg.For), cfg.For),
 			})
@@ -203,9 +203,9 @@ func (c *Client) Next(now time.Duration, succeeded bool) (Request, bool) {
 
 // request returns the request for an operation that the client sends at the time sent.
 func (c *Client) request(ordinal uint64, due, sent time.Duration) Request {
-	for ; c.Roam != nil && sent >= c.until; c.moves++ {
+	for ; c.Roam != nil && sent >= c.moveAt; c.moves++ {
 		c.move()
-		c.until += max(time.Duration(c.Roam.Sample(c.rand("given stay", c.moves))), time.Millisecond)
+		c.moveAt += max(time.Duration(c.Roam.Sample(c.rand("given stay", c.moves))), time.Millisecond)
 	}
 	if c.serving != c.region && sent >= c.returnAt {
 		c.switchTo(c.region)
@@ -231,11 +231,11 @@ func (c *Client) isUpdate(ordinal uint64) bool { return c.Counter && ordinal%2 =
 // Operation returns the operation with the given ordinal.
 func (c *Client) Operation(ordinal uint64) Ask {
 	ask := Ask{Kind: c.kind(ordinal)}
-	of := ordinal // an increment writes the key that was chosen for its read
+	keyOrdinal := ordinal
 	if c.isUpdate(ordinal) {
-		of--
+		keyOrdinal-- // an increment writes the key that was chosen for its read
 	}
-	ask.Key = fmt.Sprintf("key-%d", c.key(c.rand("given key", of)))
+	ask.Key = fmt.Sprintf("key-%d", c.key(c.rand("given key", keyOrdinal)))
 	if ask.Kind == consistency.Put && c.TTL != nil {
 		ask.TTL = time.Duration(c.TTL.Sample(c.rand("given ttl", ordinal)))
 	}
@@ -264,21 +264,22 @@ func (c *Client) key(random uint64) int {
 
 // machine returns the machine to which the client sends an operation.
 func (c *Client) machine(ordinal uint64) int {
-	in := c.regions[c.serving]
-	n := uint64(len(in))
+	machines := c.regions[c.serving]
+	n := uint64(len(machines))
 	if c.Near || c.Sticky {
-		return in[(c.home+c.steps)%n]
+		return machines[(c.home+c.steps)%n]
 	}
 	i := Below(c.rand("given node", ordinal), n) + c.steps
-	for len(c.failed) < len(in) && slices.Contains(c.failed, in[i%n]) {
+	for len(c.failed) < len(machines) && slices.Contains(c.failed, machines[i%n]) {
 		i++
 	}
-	return in[i%n]
+	return machines[i%n]
 }
 
 // Unanswered records that r ended without success at the time now, which triggers a failover.
 func (c *Client) Unanswered(r Request, now time.Duration) {
-	if c.Failover == 0 || r.Begin >= r.Due+Timeout { // such a request never got to its machine
+	neverArrived := r.Begin >= r.Due+Timeout
+	if c.Failover == 0 || neverArrived {
 		return
 	}
 	c.steps++

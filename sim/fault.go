@@ -28,8 +28,10 @@ type Fault struct {
 // Targets returns pointers to On, From, To, By and each of the Groups.
 func (f *Fault) Targets() []*[]int { return withGroups(f.Groups, &f.On, &f.From, &f.To, &f.By) }
 
+// targetsOf is like [Fault.Targets], for a fault with named nodes.
 func targetsOf(f *fault.Fault) []*[]string { return withGroups(f.Groups, &f.On, &f.From, &f.To, &f.By) }
 
+// withGroups returns lists, followed by a pointer to each of the groups.
 func withGroups[T any](groups [][]T, lists ...*[]T) []*[]T {
 	for i := range groups {
 		lists = append(lists, &groups[i])

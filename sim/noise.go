@@ -6,7 +6,13 @@ import "time"
 const DiskLatency = 500 * time.Microsecond
 
 // noisyDisk is how long a sync takes by default in a run with noise, in nanoseconds. Its median is DiskLatency.
-var noisyDisk = Distribution{{0, 100_000}, {32768, 500_000}, {64881, 5_000_000}, {65470, 20_000_000}, {Certain, 80_000_000}}
+var noisyDisk = Distribution{
+	{0, 100_000},
+	{median, 500_000},
+	{p99, 5_000_000},
+	{p999, 20_000_000},
+	{Certain, 80_000_000},
+}
 
 // CommitTime converts a result of Rand to the time that a machine takes to sync a step. It is never
 // 0, so that virtual time advances.

@@ -245,7 +245,8 @@ func (v *Votes) Note(m gossip.Message) bool {
 		if m.Step == membership.LeaveRequest {
 			v.Leave = m.Number
 		}
-		if (m.Step != membership.Promise && m.Step != membership.Accepted) || m.Number < v.Epoch {
+		isVote := m.Step == membership.Promise || m.Step == membership.Accepted
+		if !isVote || m.Number < v.Epoch {
 			return false
 		}
 		if m.Number > v.Epoch {
@@ -262,12 +263,12 @@ func (v *Votes) Note(m gossip.Message) bool {
 			return true
 		}
 	case *gossip.LeaseMessage:
-		r := &v.lease(m.Region).HardState
-		if m.Holders.Compare(r.Holders.ID) > 0 {
-			r.Holders.ID = m.Holders.ID
+		state := &v.lease(m.Region).HardState
+		if m.Holders.Compare(state.Holders.ID) > 0 {
+			state.Holders.ID = m.Holders.ID
 		}
-		if m.Granted && m.Holders.Compare(r.Granted) > 0 {
-			r.Granted = m.Holders.ID
+		if m.Granted && m.Holders.Compare(state.Granted) > 0 {
+			state.Granted = m.Holders.ID
 			return true
 		}
 	}

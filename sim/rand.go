@@ -101,7 +101,19 @@ func (t Distribution) valid() bool {
 const wantTable = "a table from below: 0 to below: 65536, without negative values"
 
 // Certain is the probability 1 in the unit of Quantile.Below.
-const Certain = 1 << 16
+const Certain = 1 << quantileBits
+
+// quantileBits is how many bits of a draw select the outcome of a Distribution.
+const quantileBits = 16
+
+// Percentiles in the unit of Quantile.Below.
+const (
+	median = Certain / 2
+	p90    = 58982
+	p95    = 62259
+	p99    = 64881
+	p999   = 65470
+)
 
 // A Quantile says that the fraction Below/Certain of all outcomes is less than Value. A table starts
 // with the minimum at 0, and ends with the maximum at Certain.
@@ -116,11 +128,11 @@ func (t Distribution) Sample(random uint64) int64 {
 	if len(t) == 0 {
 		return 0
 	}
-	u := random >> 48
+	rank := random >> (64 - quantileBits)
 	for i := 1; i < len(t); i++ {
 		lo, hi := t[i-1], t[i]
-		if u < hi.Below {
-			return lo.Value + (hi.Value-lo.Value)*int64(u-lo.Below)/int64(hi.Below-lo.Below)
+		if rank < hi.Below {
+			return lo.Value + (hi.Value-lo.Value)*int64(rank-lo.Below)/int64(hi.Below-lo.Below)
 		}
 	}
 	return t[len(t)-1].Value

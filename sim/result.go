@@ -163,7 +163,8 @@ func (r *Result) Counters(took time.Duration) string {
 	line("messages",
 		"%d sent, %d bytes; %d lost on the way, %d at machines that were down, %d at full inboxes, %d corrupted; %d repeated; %d received",
 		s.Sent, s.SentBytes, s.LostInNetwork, s.LostAtDownNode, s.LostAtFullInbox, s.Corrupted, s.Duplicated, s.Received)
-	line("traffic", "%d bytes a second from each node", s.SentBytes*uint64(time.Second)/uint64(max(r.At, 1))/uint64(r.Config.Nodes))
+	bytesPerSecond := s.SentBytes * uint64(time.Second) / uint64(max(r.At, 1))
+	line("traffic", "%d bytes a second from each node", bytesPerSecond/uint64(r.Config.Nodes))
 	line("crossings", "to other regions: %s fresh batches per write, %s hedges, %s pulled",
 		s.perWrite("wan_batch_sent"), s.perWrite("wan_hedge_sent"), s.perWrite("wan_pull_served"))
 	line("large values", "%d put, %d chunks fetched", s.LargeValues, s.Chunks)
@@ -299,9 +300,9 @@ const (
 	CatchUpTraffic                        // pulls and snapshots
 	LargeValueTraffic                     // chunks, and messages about who has them
 	ComparisonTraffic                     // comparisons of content
-	TrafficClasses
+	TrafficClasses                        // the number of classes
 )
 
 var trafficClassNames = [TrafficClasses]string{"entries", "status", "catch-up", "large values", "comparison"}
 
-func (p TrafficClass) String() string { return trafficClassNames[p] }
+func (c TrafficClass) String() string { return trafficClassNames[c] }

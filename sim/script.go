@@ -66,8 +66,10 @@ var ErrTooStale = errors.New("the node may be staler than the read allows")
 
 // Models returns the names of all models, Eventual first.
 func Models() []string {
-	return []string{string(Eventual), string(MonotonicReads), string(ReadYourWrites),
-		string(Causal), string(BoundedStaleness), string(WriteAll), string(WriteLocal)}
+	return []string{
+		string(Eventual), string(MonotonicReads), string(ReadYourWrites), string(Causal),
+		string(BoundedStaleness), string(WriteAll), string(WriteLocal),
+	}
 }
 
 // SendsBookmark reports whether the request has the session's bookmark.

@@ -30,9 +30,8 @@ import (
 // Config describes a run. It is plain data: a copy that has been through JSON gives the same run.
 // Callbacks belong in [Hooks].
 //
-// For every field except Seed, the zero value selects the default. The
-// command that replays a run only passes Seed, Nodes, For, Profile and Strategy, so tests
-// that loop over seeds should set nothing else.
+// For every field except Seed, the zero value selects the default. The command that replays a run
+// only passes the fields that [Config.Flags] lists, so tests that loop over seeds should set nothing else.
 type Config struct {
 	Seed    uint64
 	Nodes   int // default 6
@@ -207,6 +206,16 @@ const (
 
 const defaultPace = 150 * time.Millisecond
 
+// defaultSettle returns the default of Config.Settle for a number of machines.
+func defaultSettle(nodes int) time.Duration {
+	const (
+		base       = 30 * time.Second
+		baseNodes  = 12
+		perMachine = 2 * time.Second // for each machine beyond baseNodes
+	)
+	return base + time.Duration(max(nodes-baseNodes, 0))*perMachine
+}
+
 // Complete returns cfg with its defaults filled in.
 func (cfg Config) Complete() Config {
 	if t := cfg.Topology; t != nil {
@@ -214,16 +223,18 @@ func (cfg Config) Complete() Config {
 	}
 	setDefault(&cfg.Nodes, 6)
 	setDefault(&cfg.NoiseSeed, cfg.Seed)
-	setDefault(&cfg.Regions, min(cfg.Nodes, 1+int(Below(Rand(cfg.Seed, "regions"), 5))))
+	randomRegions := 1 + int(Below(Rand(cfg.Seed, "regions"), uint64(len(regionNames))))
+	setDefault(&cfg.Regions, min(cfg.Nodes, randomRegions))
 	setDefault(&cfg.For, 20*time.Second)
-	setDefault(&cfg.Settle, 30*time.Second+time.Duration(max(cfg.Nodes-12, 0))*2*time.Second)
+	setDefault(&cfg.Settle, defaultSettle(cfg.Nodes))
+	setDefault(&cfg.Disk, MemoryDisk)
+
 	setDefault(&cfg.Pace, defaultPace)
 	if cfg.Workloads != nil {
 		setDefault(&cfg.MaxValue, store.MaxValue)
 	}
 	setDefault(&cfg.MaxValue, 64<<10)
 	setDefault(&cfg.Keys, 64)
-	setDefault(&cfg.Disk, MemoryDisk)
 	switch {
 	case cfg.Script != nil:
 		cfg.Workloads = []Workload{}
@@ -239,11 +250,13 @@ func (cfg Config) Complete() Config {
 	default:
 		setDefault(&cfg.Sessions, 6)
 	}
+
 	setDefault(&cfg.Links, []Links{Datagrams, Streams}[Below(Rand(cfg.Seed, "links"), 2)])
 	if cfg.Nodes <= maxStartByJoining {
 		setDefault(&cfg.Start, StartByJoining)
 	}
 	setDefault(&cfg.Start, StartAsMembers)
+
 	if cfg.RealDefaults {
 		setDefault(&cfg.GCMinAge, RealGCAge)
 	}
@@ -253,8 +266,11 @@ func (cfg Config) Complete() Config {
 	setDefault(&cfg.PropagationBound, 4*time.Second)
 	setDefault(&cfg.Propagation, cfg.randomPropagation())
 	cfg.MeasureBound = cfg.MeasureBound || !cfg.Strategy.IsRelay()
-	if cfg.Topology == nil && cfg.Network == nil && cfg.Nodes > 0 && cfg.Regions > 0 && cfg.Regions <= len(regionNames) {
-		cfg.Topology, cfg.Network = defaultTopology(cfg.Nodes, cfg.Regions), defaultNetwork(cfg.Regions)
+
+	validSize := cfg.Nodes > 0 && cfg.Regions > 0 && cfg.Regions <= len(regionNames)
+	if cfg.Topology == nil && cfg.Network == nil && validSize {
+		cfg.Topology = defaultTopology(cfg.Nodes, cfg.Regions)
+		cfg.Network = defaultNetwork(cfg.Regions)
 		cfg.Network.Rate, cfg.Network.Queue = cfg.randomBandwidth()
 	}
 	return cfg
@@ -270,12 +286,11 @@ func (cfg Config) randomSyncInterval() time.Duration {
 	return Between(Rand(cfg.Seed, "sync every"), time.Millisecond, node.MaxSyncInterval)
 }
 
-// propagationSalt was chosen so that the seeds which regression tests and documents had recorded before this
-// draw existed still give the same runs.
+// propagationSalt is arbitrary, but the seeds that regression tests and documents name depend on it.
 const propagationSalt = 266240
 
-// randomPropagation batches in two seeds in ten, and mixes both modes in a third. Runs that choose their own settings or
-// measure traffic are left as they are.
+// randomPropagation returns Batched for two seeds in ten, and Mixed for one in ten. Runs that choose their own
+// settings or measure traffic always get Immediate.
 func (cfg Config) randomPropagation() Propagation {
 	if cfg.Workloads != nil || cfg.HasOwnSettings() || cfg.RareComparisons || cfg.checkBatching() != nil {
 		return Immediate
@@ -293,7 +308,8 @@ func (cfg Config) randomPropagation() Propagation {
 func (cfg *Config) checkBatching() error {
 	switch {
 	case cfg.PropagationBound < node.MinBatchedBound:
-		return invalid("PropagationBound", "is %v, must be at least %v with batched propagation", cfg.PropagationBound, node.MinBatchedBound)
+		return invalid("PropagationBound", "is %v, must be at least %v with batched propagation",
+			cfg.PropagationBound, node.MinBatchedBound)
 	case !cfg.Strategy.IsRelay():
 		return invalid("Strategy", "is %v, must be relay with batched propagation", cfg.Strategy)
 	}
@@ -319,18 +335,18 @@ func setDefault[T comparable](field *T, value T) {
 
 // Validate returns a *FieldError for the first field that is invalid.
 func (cfg Config) Validate() error {
-	nodes := MinNodes
+	minNodes := MinNodes
 	if cfg.Topology != nil {
-		nodes = 1
+		minNodes = 1
 	}
 	cfg = cfg.Complete()
-	regions := MaxNodes
+	maxRegions := MaxNodes
 	if cfg.Topology == nil {
-		regions = len(regionNames)
+		maxRegions = len(regionNames)
 	}
 	if err := cmp.Or(
-		checkRange("Nodes", cfg.Nodes, nodes, MaxNodes),
-		checkRange("Regions", cfg.Regions, 1, min(cfg.Nodes, regions)),
+		checkRange("Nodes", cfg.Nodes, minNodes, MaxNodes),
+		checkRange("Regions", cfg.Regions, 1, min(cfg.Nodes, maxRegions)),
 		checkRange("For", cfg.For, time.Millisecond, MaxFor),
 		checkRange("Warmup", cfg.Warmup, 0, MaxFor),
 		checkRange("Settle", cfg.Settle, time.Millisecond, MaxFor),
@@ -362,6 +378,7 @@ func (cfg Config) Validate() error {
 	if err := cfg.Strategy.Validate(); err != nil {
 		return invalid("Strategy", "is %q, %v", cfg.Strategy, err)
 	}
+
 	if cfg.Topology == nil {
 		return invalid("Network", "needs a topology; set both or neither")
 	}
@@ -376,17 +393,12 @@ func (cfg Config) Validate() error {
 			return invalid(fmt.Sprintf("Workloads[%d]", i), "%v", err)
 		}
 	}
-	for _, set := range []struct {
-		name     string
-		machines []int
-	}{{"Absent", cfg.Absent}, {"Core", cfg.Core}} {
-		for i, machine := range set.machines {
-			if machine < 0 || machine >= cfg.Nodes || (i > 0 && machine <= set.machines[i-1]) {
-				return invalid(set.name, "is %v, must list machine numbers below %d in ascending order", set.machines, cfg.Nodes)
-			}
-		}
+
+	if err := cmp.Or(checkMachines("Absent", cfg.Absent, cfg.Nodes), checkMachines("Core", cfg.Core, cfg.Nodes)); err != nil {
+		return err
 	}
-	if cfg.Core != nil && !slices.ContainsFunc(cfg.Core, func(machine int) bool { return !slices.Contains(cfg.Absent, machine) }) {
+	takesPart := func(machine int) bool { return !slices.Contains(cfg.Absent, machine) }
+	if cfg.Core != nil && !slices.ContainsFunc(cfg.Core, takesPart) {
 		return invalid("Core", "must list a machine that takes part in the run; leave it out to heal all machines")
 	}
 	if !cfg.CommitTimes.valid() {
@@ -432,6 +444,16 @@ func checkRange[T cmp.Ordered](field string, value, least, most T) error {
 	return nil
 }
 
+func checkMachines(field string, machines []int, nodes int) error {
+	for i, machine := range machines {
+		ascending := i == 0 || machine > machines[i-1]
+		if machine < 0 || machine >= nodes || !ascending {
+			return invalid(field, "is %v, must list machine numbers below %d in ascending order", machines, nodes)
+		}
+	}
+	return nil
+}
+
 func checkLength(field string, length, least, most int) error {
 	if length < least || length > most {
 		return invalid(field, "has a length of %d, must have %d to %d", length, least, most)
@@ -465,7 +487,8 @@ func (cfg *Config) ExchangeInterval() time.Duration {
 // timing returns the configuration of a node with the bounds and intervals of the run.
 func (cfg *Config) timing() node.Config {
 	c := node.DefaultConfig()
-	c.MaxSkew, c.PropagationBound = cfg.MaxSkew, cfg.PropagationBound
+	c.MaxSkew = cfg.MaxSkew
+	c.PropagationBound = cfg.PropagationBound
 	if cfg.Propagation != Immediate {
 		c.Propagation = node.Batched
 	}
@@ -591,5 +614,6 @@ func (cfg Config) NodeIDs() []string {
 // only fault splits a region.
 func (cfg Config) RemovesSilentMembers() bool {
 	// The machines that are split off must be fewer than half of the cluster.
-	return !cfg.HasOwnSettings() && cfg.Regions > 1 && cfg.Nodes >= 3*cfg.Regions && Happens(Rand(cfg.Seed, "short horizon"), 300)
+	canSplit := cfg.Regions > 1 && cfg.Nodes >= 3*cfg.Regions
+	return !cfg.HasOwnSettings() && canSplit && Happens(Rand(cfg.Seed, "short horizon"), 300)
 }

@@ -20,12 +20,12 @@ var (
 	firstSeed = flag.Uint64("first-seed", 1, "the first of them")
 )
 
-// seedConfig returns what TestSeeds runs under a seed. It sets only fields that the replay command
-// has.
+// seedConfig returns the run of TestSeeds for a seed. It sets only the fields that the replay command
+// can pass.
 func seedConfig(seed uint64) sim.Config {
-	few := [...]int{6, 7, 8, 9, 3, 4, 5, 6, 7, 8, 3, 4, 5, 6, 9, 3, 4, 5, 12, 20}
-	nodes := few[seed%uint64(len(few))]
-	switch seed % 200 { // large clusters take their time
+	sizes := [...]int{6, 7, 8, 9, 3, 4, 5, 6, 7, 8, 3, 4, 5, 6, 9, 3, 4, 5, 12, 20}
+	nodes := sizes[seed%uint64(len(sizes))]
+	switch seed % 200 { // large clusters are slow, so few seeds have them
 	case 130:
 		nodes = 30
 	case 160:
@@ -35,14 +35,13 @@ func seedConfig(seed uint64) sim.Config {
 }
 
 func TestSeeds(t *testing.T) {
-	all := sim.Stats{Faults: map[string]uint64{}}
-	var failed, downgraded, unconfirmed uint64 // fetches
 	if *seeds < 1 {
 		t.Fatalf("-seeds is %d, want at least 1", *seeds)
 	}
 	if testing.Short() {
 		*seeds = min(*seeds, 5)
 	}
+	all := sim.Stats{Faults: map[string]uint64{}, NodeEvents: map[string]uint64{}}
 	for i := range uint64(*seeds) {
 		r := runTwice(t, seedConfig(*firstSeed+i))
 		if r.Violation != nil {
@@ -50,6 +49,9 @@ func TestSeeds(t *testing.T) {
 		}
 		for name, n := range r.Stats.Faults {
 			all.Faults[name] += n
+		}
+		for name, n := range r.Stats.NodeEvents {
+			all.NodeEvents[name] += n
 		}
 		all.RolledBack += r.Stats.RolledBack
 		all.FailedSyncs += r.Stats.FailedSyncs
@@ -63,9 +65,6 @@ func TestSeeds(t *testing.T) {
 		all.Conflicts += r.Stats.Conflicts
 		all.LargeValues += r.Stats.LargeValues
 		all.Chunks += r.Stats.Chunks
-		failed += r.Stats.Count("fetch_failed")
-		downgraded += r.Stats.Count("write_downgraded")
-		unconfirmed += r.Stats.Count("write_unconfirmed")
 		all.SessionsServed += r.Stats.SessionsServed
 		all.SessionsWaited += r.Stats.SessionsWaited
 		all.SessionsRefused += r.Stats.SessionsRefused
@@ -76,7 +75,8 @@ func TestSeeds(t *testing.T) {
 	if *seeds < 40 {
 		return // too few to expect everything
 	}
-	// What never happens proves nothing.
+
+	// The seeds only test the situations that occur in them.
 	for _, spec := range sim.RandomFaults() {
 		if name := spec.Kind().Name; all.Faults[name] == 0 {
 			t.Errorf("no seed had the fault %s", name)
@@ -88,28 +88,28 @@ func TestSeeds(t *testing.T) {
 	}{
 		{"a crash left an open step on the disk", all.StepsSurvived},
 		{"a crash lost an open step", all.StepsLost},
-		{"a crash took back writes that were not synced", all.RolledBack},
+		{"a crash undid writes that were not synced", all.RolledBack},
 		{"a commit failed", all.FailedSyncs},
-		{"a read fell between an apply and its sync", all.ReadsDuringCommit},
+		{"a read ran while its node waited for the disk", all.ReadsDuringCommit},
 		{"a message was repeated", all.Duplicated},
 		{"a message was lost on the way", all.LostInNetwork},
 		{"a message reached a machine that was down", all.LostAtDownNode},
-		{"a retry found its first try", all.Deduplicated},
-		{"a write fell back to local", downgraded},
-		{"a write did not reach the level that it required", unconfirmed},
+		{"a write was recognized as a retry", all.Deduplicated},
+		{"a write fell back to local", all.Count("write_downgraded")},
+		{"a write did not reach the level that it required", all.Count("write_unconfirmed")},
 		{"a conflict was resolved", all.Conflicts},
 		{"a large value was put", all.LargeValues},
 		{"a chunk was fetched", all.Chunks},
-		{"a fetch failed", failed},
+		{"a fetch failed", all.Count("fetch_failed")},
 		{"a session was served", all.SessionsServed},
 		{"a session had to wait", all.SessionsWaited},
-		{"a session waited in vain", all.SessionsRefused},
-		{"a session never heard how its write ended", all.SessionsTimedOut},
+		{"a session was refused", all.SessionsRefused},
+		{"a session got no response", all.SessionsTimedOut},
 		{"a write was acknowledged region", all.RegionWrites},
-		{"a read said region", all.RegionReads},
+		{"a read had the consistency region", all.RegionReads},
 	} {
 		if sometimes.n == 0 {
-			t.Errorf("in no seed did it happen that %s", sometimes.what)
+			t.Errorf("there was no seed in which %s", sometimes.what)
 		}
 	}
 }
@@ -133,15 +133,15 @@ func TestProfileSeeds(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "pin the present golden digests: each seed means another run from now on")
+var update = flag.Bool("update", false, "rewrite the golden digests")
 
 const (
 	goldenSeeds = 10
 	goldenPath  = "testdata/digests.txt"
 )
 
-// TestGolden pins what some seeds mean. Two runs in one process may be equal and yet differ from
-// those of another platform, Go version or commit. A changed line is seen in review.
+// TestGolden pins the runs of some seeds. Two runs in one process may be equal and yet differ from
+// those of another platform, Go version or commit.
 func TestGolden(t *testing.T) {
 	var got strings.Builder
 	for seed := range uint64(goldenSeeds) {
@@ -161,9 +161,9 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got.String() != string(want) {
-		t.Errorf("every seed now means another run. If your change is meant to do that, have it reviewed with new digests,\n"+
+		t.Errorf("the seeds now give different runs. If that is intended, record the new digests:\n"+
 			"\tgo test ./sim -run '^TestGolden$' -update\n"+
-			"and if not, or if only this platform differs, the simulator is not deterministic. Got\n%swant\n%s", got.String(), want)
+			"If only this platform differs, the simulator is not deterministic. Got\n%swant\n%s", got.String(), want)
 	}
 }
 
@@ -175,23 +175,27 @@ func TestValidate(t *testing.T) {
 	}{
 		{"defaults", sim.Config{}, ""},
 		{"too few nodes", sim.Config{Nodes: sim.MinNodes - 1}, "Nodes"},
-		{"the least nodes", sim.Config{Nodes: sim.MinNodes}, ""},
+		{"the minimum of nodes", sim.Config{Nodes: sim.MinNodes}, ""},
 		{"too many nodes", sim.Config{Nodes: sim.MaxNodes + 1}, "Nodes"},
 		{"more regions than nodes", sim.Config{Nodes: 3, Regions: 4}, "Regions"},
-		{"negative span", sim.Config{For: -1}, "For"},
-		{"a negative disk time", sim.Config{CommitTimes: sim.Distribution{{Value: -9}, {Below: 65536}}}, "CommitTimes"},
-		{"half a table", sim.Config{CommitTimes: sim.Distribution{{Value: 9}}}, "CommitTimes"},
+		{"a negative duration", sim.Config{For: -1}, "For"},
+		{"a negative commit time", sim.Config{CommitTimes: sim.Distribution{{Value: -9}, {Below: sim.Certain}}}, "CommitTimes"},
+		{"an incomplete distribution", sim.Config{CommitTimes: sim.Distribution{{Value: 9}}}, "CommitTimes"},
 		{"too few keys", sim.Config{Keys: 1}, "Keys"},
-		{"a fault of no machine", sim.Config{Nodes: 3, Faults: []sim.Fault{{Spec: fault.ProcCrash{}, On: []int{3}}}}, "machine 3"},
-		{"a wipe of nobody", sim.Config{Faults: []sim.Fault{{Spec: fault.ProcWipe{}}}}, "proc.wipe affects nodes"},
-		{"a loss of all messages", sim.Config{Faults: []sim.Fault{{Spec: fault.NetDrop{Probability: 0.1}}}}, ""},
+		{"an unknown machine", sim.Config{Nodes: 3, Faults: []sim.Fault{{Spec: fault.ProcCrash{}, On: []int{3}}}}, "machine 3"},
+		{"a wipe without machines", sim.Config{Faults: []sim.Fault{{Spec: fault.ProcWipe{}}}}, "proc.wipe affects nodes"},
+		{"a loss on all links", sim.Config{Faults: []sim.Fault{{Spec: fault.NetDrop{Probability: 0.1}}}}, ""},
 		{"a fault that ends before it begins", sim.Config{Faults: []sim.Fault{{ID: 5, Spec: fault.NetCut{}, For: -1}}}, "negative"},
 		{"a fault without a spec", sim.Config{Faults: []sim.Fault{{}}}, "Spec"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			err := tt.cfg.Validate()
-			if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
+			if tt.want == "" {
+				if err != nil {
+					t.Errorf("Validate() = %v, want nil", err)
+				}
+			} else if err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Validate() = %v, want an error that names %q", err, tt.want)
 			}
 		})
@@ -209,12 +213,12 @@ func TestPlanFollowsSeed(t *testing.T) {
 	given := cfg
 	given.Faults = cfg.Plan()
 	if d := drawn.Compare(engine.Run(given, invariant.All())); d != nil {
-		t.Errorf("a run of the seed's plan is not the run of the seed: %v", d)
+		t.Errorf("the seed's plan gives a different run than the seed: %v", d)
 	}
 	other := cfg
 	other.Seed++
 	if drawn.Compare(engine.Run(other, invariant.All())) == nil {
-		t.Error("two seeds give one run")
+		t.Error("two seeds give the same run")
 	}
 }
 
@@ -224,10 +228,7 @@ func TestCounters(t *testing.T) {
 		t.Errorf("the command is %q, want %q", got, want)
 	}
 	report := r.Counters(2 * time.Second)
-	for _, want := range []string{
-		r.Digest.String(),
-		"times real time",
-	} {
+	for _, want := range []string{r.Digest.String(), "times real time"} {
 		if !strings.Contains(report, want) {
 			t.Errorf("report lacks %q:\n%s", want, report)
 		}
@@ -247,9 +248,9 @@ func TestCompare(t *testing.T) {
 		b           *sim.Result
 		from, until uint64
 	}{
-		{"in the first rung", run(9, 9000, 8, 2), 0, 4096},
-		{"in the second rung", run(9, 9000, 1, 8), 4096, 8192},
-		{"past the last rung", run(8, 9000, 1, 2), 8192, 9000},
+		{"before the first checkpoint", run(9, 9000, 8, 2), 0, 4096},
+		{"before the second checkpoint", run(9, 9000, 1, 8), 4096, 8192},
+		{"after the last checkpoint", run(8, 9000, 1, 2), 8192, 9000},
 		{"one is longer", run(8, 12500, 1, 2, 3), 8192, 12500},
 	}
 	for _, tt := range tests {
@@ -293,10 +294,10 @@ func TestRandIsKeyed(t *testing.T) {
 	}
 }
 
-// A draw is part of what a seed means, on every platform.
+// A seed only gives the same run on every platform if Rand does not change.
 func TestRandIsStable(t *testing.T) {
 	if got, want := sim.Rand(1, "delay", 2, 3), uint64(0x8b20e83b7e241938); got != want {
-		t.Errorf("Draw(1, delay, 2, 3) = %#x, want %#x: every seed now means another run", got, want)
+		t.Errorf("Rand(1, delay, 2, 3) = %#x, want %#x: every seed now gives a different run", got, want)
 	}
 }
 
@@ -308,8 +309,11 @@ func TestOutcomes(t *testing.T) {
 	if got := sim.Below(most, 10); got != 9 {
 		t.Errorf("sim.Below(greatest draw, 10) = %d, want 9", got)
 	}
-	if sim.Happens(0, 0) || !sim.Happens(most, 1000) {
-		t.Errorf("sim.Happens(0, 0) = %v, sim.Happens(greatest draw, 1000) = %v, want false and true", sim.Happens(0, 0), sim.Happens(most, 1000))
+	if sim.Happens(0, 0) {
+		t.Error("sim.Happens(0, 0) = true, want false")
+	}
+	if !sim.Happens(most, 1000) {
+		t.Error("sim.Happens(greatest draw, 1000) = false, want true")
 	}
 	if got := sim.Between(most, time.Second, 2*time.Second); got != 2*time.Second {
 		t.Errorf("sim.Between(greatest draw, 1 s, 2 s) = %v, want 2 s", got)
@@ -330,6 +334,7 @@ func TestDistribution(t *testing.T) {
 
 func TestTopologyIsValidated(t *testing.T) {
 	path := sim.Path{Least: time.Millisecond, Jitter: sim.Distribution{{0, 0}, {65536, 0}}}
+	slow := sim.Path{Least: time.Hour}
 	topology := &sim.Topology{Regions: []string{"here", "there"}, Home: []int{0, 0, 1}}
 	network := &sim.Network{Paths: [][]sim.Path{{path, path}, {path, path}}}
 	for _, tt := range []struct {
@@ -340,18 +345,18 @@ func TestTopologyIsValidated(t *testing.T) {
 	}{
 		{"without a network", topology, nil, "set both"},
 		{"without a topology", nil, network, "set both"},
-		{"a path too long", topology, &sim.Network{Paths: [][]sim.Path{{path, path}, {path, {Least: time.Hour}}}}, "region 1 to 1 takes 1h"},
+		{"a path too long", topology, &sim.Network{Paths: [][]sim.Path{{path, path}, {path, slow}}}, "region 1 to 1 takes 1h"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			err := sim.Config{Topology: tt.topology, Network: tt.network}.Validate()
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
-				t.Errorf("Validate() = %v, want an error that tells %q", err, tt.want)
+				t.Errorf("Validate() = %v, want an error that contains %q", err, tt.want)
 			}
 		})
 	}
 }
 
-// runTwice runs cfg twice, which must be the same run.
+// runTwice runs cfg twice, and fails the test if the two runs differ.
 func runTwice(t *testing.T, cfg sim.Config) *sim.Result {
 	t.Helper()
 	a := engine.Run(cfg, invariant.All())

@@ -1,8 +1,8 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"hearsay/node/fault"
@@ -11,6 +11,14 @@ import (
 
 // faultInterval is the period in which a seed draws at most one fault of each class.
 const faultInterval = 4 * time.Second
+
+// The first IDs of the faults that a seed draws in groups. Independent faults have smaller IDs, which consist of
+// their class and their faultInterval.
+const (
+	situationID = 1 << 59
+	mildID      = 1 << 61
+	combinedID  = 1 << 62
+)
 
 // MinNodesForCopy is the smallest cluster that survives proc.clone. The machine that starts on the
 // copy loses its own disk, and the original may have to be removed too.
@@ -38,7 +46,7 @@ func RandomFaults() []fault.Spec {
 // RandomStrategy draws the strategy with which a search for failures runs a seed. Three seeds in four
 // get relay, because real nodes use it. The list is fixed, so that a new strategy does not change any seed.
 func RandomStrategy(seed uint64) strategy.Spec {
-	if Pick([]int{9, 3}, Rand(seed, "strategy")) == 0 {
+	if Pick([]int{3, 1}, Rand(seed, "strategy")) == 0 {
 		return ""
 	}
 	others := []strategy.Spec{"broadcast", "epidemic fanout=1", "epidemic", "pull", "demers", "serf", "push-pull", "plumtree"}
@@ -74,7 +82,7 @@ func (cfg Config) Plan() []Fault {
 	} else {
 		plan = append(plan, cfg.combinedFaults()...)
 	}
-	sort.SliceStable(plan, func(i, j int) bool { return plan[i].At < plan[j].At })
+	slices.SortStableFunc(plan, func(a, b Fault) int { return cmp.Compare(a.At, b.At) })
 	return plan
 }
 
@@ -112,9 +120,8 @@ func (cfg Config) isMild() bool {
 // mildFaults disturbs one part of an otherwise healthy cluster: either its leases or the snapshots
 // of new members.
 func (cfg Config) mildFaults() []Fault {
-	const id = 1 << 61
 	p := fault.FromPermille(300 + int(Below(Rand(cfg.Seed, "mild loss"), 400)))
-	loss := Fault{ID: id, Spec: fault.NetLeaseLoss{Probability: p}, At: cfg.For / 5, For: cfg.For * 4 / 5}
+	loss := Fault{ID: mildID, Spec: fault.NetLeaseLoss{Probability: p}, At: cfg.For / 5, For: cfg.For * 4 / 5}
 	if cfg.GCMinAge > ShortGCAge {
 		return []Fault{loss}
 	}
@@ -123,10 +130,10 @@ func (cfg Config) mildFaults() []Fault {
 	// advancing after a new node has been admitted.
 	late := []int{1}
 	delay := fault.NetDelay{By: Between(Rand(cfg.Seed, "mild delay"), 500*time.Millisecond, 1500*time.Millisecond)}
-	plan := []Fault{loss, {ID: id + 1, Spec: delay, At: loss.At, For: loss.For, From: late, To: cfg.otherMachines(late)}}
+	plan := []Fault{loss, {ID: mildID + 1, Spec: delay, At: loss.At, For: loss.For, From: late, To: cfg.otherMachines(late)}}
 	joinAt := Between(Rand(cfg.Seed, "mild join"), cfg.For/3, cfg.For*2/3)
 	for i := max(MinNodes, cfg.Nodes-3); i < cfg.Nodes; i++ {
-		plan = append(plan, Fault{ID: id + uint64(i), Spec: fault.MemberJoin{}, For: joinAt, On: []int{i}})
+		plan = append(plan, Fault{ID: mildID + uint64(i), Spec: fault.MemberJoin{}, For: joinAt, On: []int{i}})
 	}
 	return plan
 }
@@ -139,14 +146,17 @@ func (cfg Config) randomFault(class fault.Spec, id uint64, from time.Duration) F
 	f := Fault{ID: id, Spec: cfg.randomSpec(class, id)}
 	f.At = from + Between(rand("fault at"), 0, faultInterval/2)
 	// Short faults are the most likely, so that they begin and end while longer ones are active.
-	f.For = Between(rand("fault for"), 10*time.Millisecond, Between(rand("fault at most"), 20*time.Millisecond, 2*faultInterval))
-	f.For = min(f.For, cfg.For-f.At)
+	longest := Between(rand("fault at most"), 20*time.Millisecond, 2*faultInterval)
+	f.For = min(Between(rand("fault for"), 10*time.Millisecond, longest), cfg.For-f.At)
 	f.On = machines("fault machines", 1+cfg.Nodes/3)
+
 	switch class.(type) {
 	case fault.MemberJoin:
-		f.At, f.For = 0, Between(rand("fault for"), cfg.For/100, cfg.For*2/3)
+		f.At = 0
+		f.For = Between(rand("fault for"), cfg.For/100, cfg.For*2/3)
 	case fault.ClusterInit:
-		f.At, f.For, f.On = 0, 0, machines("fault machines", cfg.Nodes)
+		f.At, f.For = 0, 0
+		f.On = machines("fault machines", cfg.Nodes)
 	case fault.MemberSuspect:
 		f.By = machines("fault observers", cfg.Nodes-1)
 	case fault.ProcCrashOnVote, fault.ProcCrashOnSnapshot: // it may take a while until a machine sends such a message
@@ -155,11 +165,14 @@ func (cfg Config) randomFault(class fault.Spec, id uint64, from time.Duration) F
 	case fault.ProcWipe, fault.ProcRestore, fault.ProcClone, fault.MemberLeave, fault.MemberInterruptDrain, fault.ClusterRestoreBackup:
 		f.On = machines("fault machines", 1)
 	case fault.MemberForget:
-		f.On, f.By = machines("fault machines", 1), machines("fault asked", 1)
+		f.On = machines("fault machines", 1)
+		f.By = machines("fault asked", 1)
 	case fault.NetIsolate:
-		f.On = cfg.Topology.Machines(int(Below(rand("fault region"), uint64(cfg.Regions))))
+		f.On = cfg.someRegion(rand("fault region"))
 	case fault.NetCut, fault.NetHalfOpen, fault.NetDelay:
-		f.On, f.From, f.To = nil, machines("fault from", cfg.Nodes-1), machines("fault to", cfg.Nodes-1)
+		f.On = nil
+		f.From = machines("fault from", cfg.Nodes-1)
+		f.To = machines("fault to", cfg.Nodes-1)
 	case fault.NetDrop, fault.NetDup, fault.NetCorrupt, fault.NetReorder:
 		f.On = nil // all links
 	}
@@ -219,23 +232,30 @@ func (cfg Config) someMachines(random uint64, most int) []int {
 	return all[:n]
 }
 
+// someRegion draws a region and returns its machines.
+func (cfg Config) someRegion(random uint64) []int {
+	return cfg.Topology.Machines(int(Below(random, uint64(cfg.Regions))))
+}
+
 // regionSplit returns the only fault of a run that tests the automatic removal of unreachable
 // members. It isolates all machines of a region except the first for half of the run.
 func (cfg Config) regionSplit() []Fault {
-	in := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "split region"), uint64(cfg.Regions))))
-	return []Fault{{ID: 1, Spec: fault.NetIsolate{}, At: cfg.For * 2 / 5, For: cfg.For / 2, On: in[min(1, len(in)-1):]}}
+	region := cfg.someRegion(Rand(cfg.Seed, "split region"))
+	isolated := region[min(1, len(region)-1):]
+	return []Fault{{ID: 1, Spec: fault.NetIsolate{}, At: cfg.For * 2 / 5, For: cfg.For / 2, On: isolated}}
 }
 
 // combinedFaults draws groups of faults that occur together in practice.
 func (cfg Config) combinedFaults() []Fault {
 	var plan []Fault
-	for i, of := range [...]func(id uint64, from time.Duration) []Fault{cfg.blackout, cfg.forgetTogether, cfg.flapping} {
+	groups := []func(id uint64, from time.Duration) []Fault{cfg.blackout, cfg.forgetTogether, cfg.flapping}
+	for i, drawGroup := range groups {
 		if Happens(Rand(cfg.Seed, "calamity", uint64(i)), 500) {
 			continue
 		}
-		id := uint64(1)<<62 | uint64(i)<<32
+		id := combinedID | uint64(i)<<32
 		from := Between(Rand(cfg.Seed, "calamity at", id), 0, cfg.For/2)
-		plan = append(plan, of(id, from)...)
+		plan = append(plan, drawGroup(id, from)...)
 	}
 	return plan
 }
@@ -248,11 +268,13 @@ func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
 		return nil
 	}
 	rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
-	lost := cfg.Topology.Machines(int(Below(rand("forsaken region"), uint64(cfg.Regions))))
+	lost := cfg.someRegion(rand("forsaken region"))
 	if len(lost) < 2 {
 		lost = cfg.someMachines(rand("forsaken machines"), most)
 	}
-	lost = lost[:min(len(lost), 2+int(Below(rand("forsaken"), uint64(most-1))))]
+	count := 2 + int(Below(rand("forsaken"), uint64(most-1)))
+	lost = lost[:min(len(lost), count)]
+
 	from /= 2 // the region needs time to find other grantors
 	span := Between(rand("forsaken for"), (cfg.For-from)/2, cfg.For-from)
 	plan := []Fault{{ID: id, Spec: fault.NetIsolate{}, At: from, For: span, On: lost}}
@@ -274,7 +296,7 @@ func (cfg Config) forgetTogether(id uint64, from time.Duration) []Fault {
 // flapping keeps cutting and restoring single directions of the links within a region, so that its
 // nodes disagree about who is up and its leases change hands quickly.
 func (cfg Config) flapping(id uint64, from time.Duration) []Fault {
-	region := cfg.Topology.Machines(int(Below(Rand(cfg.Seed, "flapping region", id), uint64(cfg.Regions))))
+	region := cfg.someRegion(Rand(cfg.Seed, "flapping region", id))
 	if len(region) < 3 {
 		return nil
 	}

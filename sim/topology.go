@@ -32,8 +32,8 @@ type Network struct {
 
 // RoundTrip returns the median round trip between two regions.
 func (n *Network) RoundTrip(a, b int) time.Duration {
-	const median = 1 << 63
-	return n.Paths[a][b].Delay(median) + n.Paths[b][a].Delay(median)
+	const medianDraw = 1 << 63
+	return n.Paths[a][b].Delay(medianDraw) + n.Paths[b][a].Delay(medianDraw)
 }
 
 // ByDistance returns the region from, followed by all others in the order of their round trips to it.
@@ -72,11 +72,11 @@ const zoneDelay = 380 * time.Microsecond
 
 // cloudJitter is the jitter of cloud networks. Up to the 99th percentile it follows the worst tenth
 // of Azure's pairs of regions in 2026, and above that it follows AWS in 2013.
-var cloudJitter = Distribution{{0, 0}, {32768, 20}, {58982, 190}, {62259, 250}, {64881, 400}, {65470, 1500}, {Certain, 4000}}
+var cloudJitter = Distribution{{0, 0}, {median, 20}, {p90, 190}, {p95, 250}, {p99, 400}, {p999, 1500}, {Certain, 4000}}
 
 // defaultTopology assigns the machines to the default regions round-robin.
 func defaultTopology(nodes, regions int) *Topology {
-	names := regionNames
+	names := regionNames // a copy, which the caller may modify
 	t := &Topology{Regions: names[:regions], Home: make([]int, nodes)}
 	for i := range t.Home {
 		t.Home[i] = i % regions
@@ -111,12 +111,14 @@ func (cfg *Config) randomBandwidth() (rate, queue int64) {
 	if custom || cfg.Regions == 1 || !Happens(Rand(cfg.Seed, "thin links"), 125) {
 		return 0, 0
 	}
-	regionSize := int64(len(cfg.Topology.Machines(0))) // the first region is the largest
-	rate = thinRate * regionSize << Below(Rand(cfg.Seed, "link rate"), 3)
+	regionSize := int64(len(cfg.Topology.Machines(0)))              // the first region is the largest
+	rateFactor := int64(1) << Below(Rand(cfg.Seed, "link rate"), 3) // 1, 2 or 4
+	rate = thinRate * regionSize * rateFactor
 	if !cfg.Strategy.IsRelay() {
 		rate *= regionSize // a write may cross once for each receiver
 	}
-	return rate, rate / 4 << Below(Rand(cfg.Seed, "link queue"), 5)
+	quarterSeconds := int64(1) << Below(Rand(cfg.Seed, "link queue"), 5) // 1 to 16
+	return rate, rate / 4 * quarterSeconds
 }
 
 // MaxDelay is the longest that a message may take without faults and jitter.
@@ -162,13 +164,13 @@ func (n *Network) validate(regions int) error {
 
 // Machines returns the machines of a region.
 func (t *Topology) Machines(region int) []int {
-	var in []int
+	var machines []int
 	for machine, home := range t.Home {
 		if home == region {
-			in = append(in, machine)
+			machines = append(machines, machine)
 		}
 	}
-	return in
+	return machines
 }
 
 // NodeID returns the ID of a machine's first node, such as eu-west-2.

@@ -17,7 +17,7 @@ const (
 type budget struct {
 	renewal time.Duration // when free is next renewed
 	free    int           // what is left of actionsPerSecond
-	earned  int64
+	earned  int64         // what is left of the actions that rumors have earned
 }
 
 func (b *budget) addRumor(peers int) { b.earned += int64(actionsPerRumor + actionsPerPeer*peers) }
@@ -34,8 +34,8 @@ func (b *budget) spend(now time.Duration, actions int) bool {
 	return b.earned >= 0
 }
 
-// patience is the number of seconds of real time that one call of a strategy may take.
-const patience = 10
+// maxCallSeconds is the number of seconds of real time that one call of a strategy may take.
+const maxCallSeconds = 10
 
 // A watchdog calls expired, in another goroutine, if a call of a strategy does not return. Go cannot interrupt that call.
 // It counts single seconds, so that suspending the process does not look like a loop.
@@ -49,7 +49,7 @@ func (w *watchdog) start() {
 	if w.timer == nil {
 		w.timer = time.AfterFunc(time.Second, w.count)
 	}
-	w.left.Store(patience)
+	w.left.Store(maxCallSeconds)
 	w.timer.Reset(time.Second)
 }
 

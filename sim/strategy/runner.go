@@ -20,7 +20,7 @@ type Cluster struct {
 // NewCluster returns a Cluster for a valid spec. The seed of the run only appears in errors.
 func NewCluster(spec Spec, seed uint64) *Cluster {
 	c := &Cluster{spec: spec, seed: seed, create: constructors[spec.Name()]}
-	c.watchdog.expired = func() { c.abort(mistake(fmt.Sprintf("loops: a call has not returned for %d s", patience))) }
+	c.watchdog.expired = func() { c.abort(mistake(fmt.Sprintf("loops: a call has not returned for %d s", maxCallSeconds))) }
 	return c
 }
 

@@ -1,8 +1,6 @@
 package strategy
 
-import (
-	"strconv"
-)
+import "strconv"
 
 func init() { Register("serf", newSerf) }
 

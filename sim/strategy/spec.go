@@ -53,7 +53,8 @@ func (s Spec) Validate() (err error) {
 	return nil
 }
 
-// Params are the parameters of a Spec. Each method returns the value of one, or otherwise if the Spec omits it.
+// Params are the parameters of a Spec. Each method returns the value of one parameter, or its argument
+// otherwise if the Spec omits that parameter.
 type Params struct {
 	given map[string]string
 	read  []string // the names that the strategy has asked for

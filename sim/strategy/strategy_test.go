@@ -121,6 +121,7 @@ func TestHostileStrategyBreaksNoGuarantee(t *testing.T) {
 	}
 }
 
+// healthy returns a short run of a strategy without faults.
 func healthy(spec strategy.Spec) sim.Config {
 	return sim.Config{
 		Seed: 1, Nodes: 6, For: 3 * time.Second, Strategy: spec,
@@ -162,7 +163,7 @@ func TestCallThatNeverReturns(t *testing.T) {
 	child.Env = append(os.Environ(), "STRATEGY_TEST_CHILD=1")
 	out, err := child.CombinedOutput()
 	if err == nil || !strings.Contains(string(out), `strategy "hanging" loops: a call has not returned for 10 s, in seed 1`) {
-		t.Errorf("the process ended with %v:\n%s", err, out)
+		t.Errorf("the process ended with %v, want the watchdog's error:\n%s", err, out)
 	}
 }
 
