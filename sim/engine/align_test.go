@@ -15,7 +15,8 @@ func TestSomeSeedsAlignTheirTimers(t *testing.T) {
 			cfg.Seed = seed
 			cfg.Nodes = 3
 			var c gossip.Config
-			if newWorld(cfg).cfg.timerConfig(&c); c.AlignRounds && c.Lease.AlignTimers {
+			newWorld(cfg).cfg.timerConfig(&c)
+			if c.AlignRounds && c.Lease.AlignTimers {
 				count++
 			}
 		}

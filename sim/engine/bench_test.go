@@ -27,7 +27,10 @@ func BenchmarkEvents(b *testing.B) {
 			var events, applied uint64
 			var virtual time.Duration
 			for i := range b.N {
-				r := engine.Run(sim.Config{Seed: uint64(i), Nodes: size.nodes, For: size.span, Pace: size.pace, Faults: []sim.Fault{}, RareComparisons: true}, invariant.All())
+				r := engine.Run(sim.Config{
+					Seed: uint64(i), Nodes: size.nodes, For: size.span, Pace: size.pace,
+					Faults: []sim.Fault{}, RareComparisons: true,
+				}, invariant.All())
 				if r.Violation != nil {
 					b.Fatal(r.Violation)
 				}
@@ -42,8 +45,8 @@ func BenchmarkEvents(b *testing.B) {
 	}
 }
 
-// BenchmarkHealthy runs clusters that are healthy and have met; one op is some seconds of
-// virtual time. Writes are light: one a second for every 100 machines.
+// BenchmarkHealthy runs healthy clusters whose nodes are already connected; one op is a few seconds of virtual
+// time. A light load is about one write a second for every 100 machines.
 func BenchmarkHealthy(b *testing.B) {
 	for _, load := range []struct {
 		name  string
@@ -57,20 +60,20 @@ func BenchmarkHealthy(b *testing.B) {
 		{"writes/nodes=20", 20, 20 * time.Millisecond, 10 * time.Second},
 	} {
 		b.Run(load.name, func(b *testing.B) {
-			const meet = 3 * time.Second
+			const warmup = 3 * time.Second
 			b.ReportAllocs()
 			b.StopTimer()
 			var received, applied uint64
 			for i := range b.N {
 				w := engine.New(sim.Config{
-					Seed: uint64(i), Nodes: load.nodes, Regions: 5, For: meet + load.span, Pace: load.pace,
+					Seed: uint64(i), Nodes: load.nodes, Regions: 5, For: warmup + load.span, Pace: load.pace,
 					Start: sim.StartAsMembers, Links: sim.Streams, Faults: []sim.Fault{}, RareComparisons: true,
 				}, invariant.All(), sim.Hooks{})
-				for w.Now() < meet && w.Step() {
+				for w.Now() < warmup && w.Step() {
 				}
 				before := w.Result()
 				b.StartTimer()
-				for w.Now() < meet+load.span && w.Step() {
+				for w.Now() < warmup+load.span && w.Step() {
 				}
 				b.StopTimer()
 				r := w.Result()
@@ -87,13 +90,14 @@ func BenchmarkHealthy(b *testing.B) {
 	}
 }
 
-// BenchmarkPropagation tells, in virtual time, how long after its commit a write
-// is visible everywhere: two nodes in each of five regions, links with jitter.
+// BenchmarkPropagation measures, in virtual time, how long after its commit a write is visible everywhere. There
+// are two nodes in each of five regions, and the links have jitter.
 func BenchmarkPropagation(b *testing.B) {
 	for _, permille := range []int{0, 10} {
 		b.Run(fmt.Sprintf("loss=%d‰", permille), func(b *testing.B) {
 			cfg := sim.Config{Nodes: 10, Regions: 5, For: 60 * time.Second, Pace: 500 * time.Millisecond, Links: sim.Streams}
-			if cfg.Faults = []sim.Fault{}; permille > 0 {
+			cfg.Faults = []sim.Fault{}
+			if permille > 0 {
 				cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetDrop{Probability: fault.FromPermille(permille)}, For: cfg.For}}
 			}
 			var times *consistency.Samples

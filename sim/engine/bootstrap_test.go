@@ -31,21 +31,24 @@ func TestConcurrentInitsCreateOneCluster(t *testing.T) {
 func TestEmptyNodeWaitsDuringPartition(t *testing.T) {
 	const wipedAt, healedAt = 5 * time.Second, 20 * time.Second
 	refused := 0
+	wipe := sim.Fault{ID: 1, Spec: fault.ProcWipe{Init: true}, At: wipedAt, For: time.Second, On: []int{0}}
 	r := runWith(sim.Config{
 		Seed: 1, Nodes: 3, For: 22 * time.Second,
-		Faults: append(apart(3, wipedAt, healedAt-wipedAt, 0), sim.Fault{ID: 1, Spec: fault.ProcWipe{Init: true}, At: wipedAt, For: time.Second, On: []int{0}}),
+		Faults: append(apart(3, wipedAt, healedAt-wipedAt, 0), wipe),
 	}, sim.Hooks{
 		Record: func(op consistency.Op) {
 			if int(op.Node) != 0 || op.Invoked < wipedAt+time.Second || op.Returned > healedAt {
 				return
 			}
-			if refused++; op.Outcome == consistency.OK {
+			refused++
+			if op.Outcome == consistency.OK {
 				t.Errorf("the empty node served %+v", op)
 			}
 		},
 	})
 	if r.Violation != nil || r.Stats.Faults["proc.wipe"] != 1 || r.Stats.ClustersCreated != 1 || refused == 0 {
-		t.Errorf("%d disks lost, %d clusters, %d requests refused; want 1, 1 and some: %v", r.Stats.Faults["proc.wipe"], r.Stats.ClustersCreated, refused, r.Violation)
+		t.Errorf("%d disks lost, %d clusters, %d requests refused; want 1, 1 and some: %v",
+			r.Stats.Faults["proc.wipe"], r.Stats.ClustersCreated, refused, r.Violation)
 	}
 }
 
@@ -79,19 +82,21 @@ func TestRecovery(t *testing.T) {
 		}
 		slices.Sort(lost)
 		const lostAt = 10 * time.Second
+		crashAt := lostAt + sim.Between(sim.Rand(seed, "crash"), 0, 8*time.Second)
 		faults := []sim.Fault{
 			{ID: 1, Spec: fault.NetDrop{Probability: 0.6}, At: lostAt - time.Second, For: time.Second},
 			{ID: 2, Spec: fault.ClusterLoseMajority{}, At: lostAt, For: time.Second, On: lost},
 			{ID: 3, Spec: fault.NetDrop{Probability: fault.FromPermille(int(seed%3) * 150)}, At: lostAt, For: 10 * time.Second},
-			{ID: 4, Spec: fault.ProcCrashOnVote{}, At: lostAt + sim.Between(sim.Rand(seed, "crash"), 0, 8*time.Second), For: 2 * time.Second, On: othersOf(nodes, lost...)[:1]},
+			{ID: 4, Spec: fault.ProcCrashOnVote{}, At: crashAt, For: 2 * time.Second, On: othersOf(nodes, lost...)[:1]},
 		}
 		if seed%3 == 0 {
 			faults = slices.Delete(faults, 2, 3) // no loss during the recovery
 		}
-		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, Start: sim.StartAsMembers, For: 20 * time.Second, Pace: 100 * time.Millisecond, Faults: faults})
-		for w.Step() {
-		}
-		if r := w.Result(); r.Violation != nil || r.Stats.ClustersCreated != 2 {
+		w := newWorld(sim.Config{
+			Seed: seed, Nodes: nodes, Start: sim.StartAsMembers, For: 20 * time.Second, Pace: 100 * time.Millisecond,
+			Faults: faults,
+		})
+		if r := w.Run(); r.Violation != nil || r.Stats.ClustersCreated != 2 {
 			t.Errorf("seed %d: %d clusters, want the first and the recovered one: %v", seed, r.Stats.ClustersCreated, r.Violation)
 		}
 		for _, removed := range w.fleet.latest.epoch.Removed {

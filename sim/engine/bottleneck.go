@@ -17,6 +17,9 @@ const (
 // segmentBytes is the payload of one TCP segment.
 const segmentBytes = 1448
 
+// turnsPerQueue is how many turns of the waiting streams fill an empty queue.
+const turnsPerQueue = 64
+
 // A bottleneck carries all messages from one region to another at a limited rate. It consists of a
 // first-in, first-out queue, like that of a router, and the send buffers of the streams that wait for
 // room in that queue.
@@ -42,6 +45,14 @@ type sendBuffer struct {
 	entered  int // how many bytes of the first message have entered the queue
 }
 
+// isFullFor reports whether s has no room for o.
+func (s *sendBuffer) isFullFor(o outgoing) bool {
+	if s.chunks {
+		return len(s.messages) >= maxBufferedChunks
+	}
+	return s.bytes+o.packet.size > maxBufferedBytes
+}
+
 // transferTime returns how long the bottleneck takes to carry that many bytes.
 func (b *bottleneck) transferTime(bytes int64) time.Duration {
 	return time.Duration(bytes * int64(time.Second) / b.rate)
@@ -64,14 +75,13 @@ func (b *bottleneck) enqueue(now time.Duration, bytes int) time.Duration {
 // buffer adds o to the send buffer of its connection, or reports false if that buffer is full. An empty
 // buffer accepts a message of any size.
 func (b *bottleneck) buffer(o outgoing) bool {
-	chunk := gossip.IsBulk(o.message)
-	c := connection{link: o.link, chunks: chunk}
+	c := connection{link: o.link, chunks: gossip.IsBulk(o.message)}
 	i := slices.IndexFunc(b.waiting, func(s *sendBuffer) bool { return s.connection == c })
 	switch {
 	case i < 0:
 		i = len(b.waiting)
 		b.waiting = append(b.waiting, &sendBuffer{connection: c})
-	case chunk && len(b.waiting[i].messages) >= maxBufferedChunks, !chunk && b.waiting[i].bytes+o.packet.size > maxBufferedBytes:
+	case b.waiting[i].isFullFor(o):
 		return false
 	}
 	s := b.waiting[i]
@@ -86,7 +96,7 @@ func (b *bottleneck) turnBytes() int {
 	if b.queue == 0 {
 		return math.MaxInt
 	}
-	return int(min(max(b.queue/64, segmentBytes), b.queue))
+	return int(min(max(b.queue/turnsPerQueue, segmentBytes), b.queue))
 }
 
 // fill moves bytes from the send buffers to the queue, in turns, until the queue is full. It calls entered for each
@@ -108,7 +118,7 @@ func (b *bottleneck) fill(now time.Duration, entered func(o outgoing, queued tim
 			if s.entered == o.packet.size {
 				s.messages[0] = outgoing{}
 				s.messages = s.messages[1:]
-				s.bytes = s.bytes - o.packet.size
+				s.bytes -= o.packet.size
 				s.entered = 0
 				entered(o, queued)
 			}

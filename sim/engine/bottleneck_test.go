@@ -149,7 +149,7 @@ func TestFullSendBuffer(t *testing.T) {
 		}
 	}
 	if _, ok := l.arrivals[other]; !ok || l.resets != 1 {
-		t.Errorf("%d streams break, and the message of another stream arrives: %v", l.resets, ok)
+		t.Errorf("%d streams break, and the message of another stream arrives: %v; want 1 and true", l.resets, ok)
 	}
 	if l.fleet.machines[0].inbox.peerNews(1) < 0 {
 		t.Error("the sender does not learn that its stream has broken")
@@ -167,7 +167,8 @@ func TestBrokenConnectionLosesItsBuffer(t *testing.T) {
 		},
 	} {
 		l := newTestLink(sim.Streams, 10_000)
-		buffered, other := l.send(0, 1, 1_000_000), l.send(2, 3, 100_000)
+		buffered := l.send(0, 1, 1_000_000)
+		other := l.send(2, 3, 100_000)
 		breakIt(l.World)
 		l.runUntil(time.Minute)
 		if !slices.Equal(l.lost, []gossip.Message{buffered}) || l.arrivals[other] > 110*time.Millisecond {
@@ -177,10 +178,7 @@ func TestBrokenConnectionLosesItsBuffer(t *testing.T) {
 }
 
 func TestWorkloadsHaveRealSizes(t *testing.T) {
-	for size, chunks := range map[int64]uint64{store.MaxInline - valueHead: 0, 5*store.ChunkBytes - valueHead: 5} {
-		always := func(v int64) sim.Distribution {
-			return sim.Distribution{{Below: 0, Value: v}, {Below: 65536, Value: v}}
-		}
+	for size, chunks := range map[int64]uint64{store.MaxInline - valuePrefix: 0, 5*store.ChunkBytes - valuePrefix: 5} {
 		r := run(sim.Config{
 			Seed: 1, Nodes: 3, Regions: 1, For: 3 * time.Second, Start: sim.StartAsMembers, Faults: []sim.Fault{},
 			Workloads: []sim.Workload{{

@@ -18,7 +18,7 @@ import (
 func evenCluster(l gossip.Layout) sim.Config {
 	topology := &sim.Topology{}
 	network := &sim.Network{Paths: make([][]sim.Path, l.Regions)}
-	jitter := sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 50}}
+	jitter := sim.Distribution{{Below: 0, Value: 0}, {Below: sim.Certain, Value: 50}}
 	for region := range l.Regions {
 		topology.Regions = append(topology.Regions, fmt.Sprint("r", region))
 		for range l.RegionSize {
@@ -52,13 +52,15 @@ func TestProvableBound(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(tt.layout, tt.interval, tt.skew), func(t *testing.T) {
 			c := node.DefaultConfig()
-			c.Gossip.StatusInterval, c.MaxSkew = tt.interval, tt.skew
+			c.Gossip.StatusInterval = tt.interval
+			c.MaxSkew = tt.skew
 			provable := c.ProvableBound(tt.layout)
 			cfg := evenCluster(tt.layout)
 			cfg.StatusInterval = tt.interval
 			cfg.MaxSkew = tt.skew
 			cfg.MeasureBound = true
-			cfg.Warmup, cfg.For = 5*provable, 8*provable
+			cfg.Warmup = 5 * provable
+			cfg.For = 8 * provable
 			for _, bound := range []time.Duration{provable + ms, max(provable*2/5, node.MinPropagationBound)} {
 				cfg.PropagationBound = bound
 				r := engine.Run(cfg, invariant.All())
@@ -67,10 +69,10 @@ func TestProvableBound(t *testing.T) {
 				}
 				tooShort := bound < provable
 				if warning := r.Config.BoundWarning(); (warning != "") != tooShort {
-					t.Errorf("bound %v of %v: the warning is %q", bound, provable, warning)
+					t.Errorf("with a bound of %v the warning is %q, want one only below %v", bound, warning, provable)
 				}
 				if alarms := r.Stats.AlarmTime; (alarms > 0) != tooShort {
-					t.Errorf("bound %v of %v: alarms lasted %v", bound, provable, alarms)
+					t.Errorf("with a bound of %v alarms lasted %v, want alarms only below %v", bound, alarms, provable)
 				}
 			}
 		})
@@ -88,7 +90,7 @@ func TestLateWritesAndAlarms(t *testing.T) {
 	cfg.Warmup = 3 * s
 	cfg.For = 15 * s
 	if got, times := propagation(t, cfg); times.Above(int64(2*s)) > 0 || got.AlarmTime != 0 {
-		t.Errorf("without faults, %d writes were late and alarms lasted %v", times.Above(int64(2*s)), got.AlarmTime)
+		t.Errorf("without faults, %d writes were late and alarms lasted %v, want none", times.Above(int64(2*s)), got.AlarmTime)
 	}
 
 	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: 4 * s, For: 7 * s, On: []int{0}}}
@@ -105,11 +107,12 @@ func TestLateWritesAndAlarms(t *testing.T) {
 
 	cfg.Faults = append(cfg.Faults, sim.Fault{ID: 2, Spec: fault.ProcCrash{}, At: 7 * s, For: 4 * s, On: []int{0}})
 	if saved := got.AlarmTime - runPassing(t, cfg).Stats.AlarmTime; saved < 2*s || saved > 6*s {
-		t.Errorf("a crash during the last 4s of the partition shortened the alarms by %v", saved)
+		t.Errorf("a crash during the last 4s of the partition shortened the alarms by %v, want about 4s", saved)
 	}
 }
 
-// Full statuses for writes at level `all`, and copies of new epochs, once filled the thin links of these seeds.
+// In these seeds, full statuses for writes at level `all`, or copies of new epochs, would fill the thin links if
+// nodes sent them freely.
 func TestControlMessagesLeaveRoomOnThinLinks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates 36 nodes")

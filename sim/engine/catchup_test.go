@@ -11,30 +11,28 @@ import (
 	"hearsay/store"
 )
 
-// Two megabytes a second between regions, and eight to fetch for each of the two writers.
+// The partitioned region has to fetch 8 MB from each of two writers.
 const (
-	catchUpRate   = 2_000_000
-	catchUpWrites = 2000
-	catchUpValue  = 4000
+	catchUpRate   = 2_000_000 // bytes per second between two regions
+	catchUpWrites = 2000      // of each writer
+	catchUpValue  = 4000      // bytes
 
+	// catchUpTransfer is how long a link needs for the writes of one writer.
 	catchUpTransfer = catchUpWrites * catchUpValue * time.Second / catchUpRate
-	// The cut is long enough for all nodes to notice it, and to write all of that.
+	// The partition is long enough for all nodes to notice it, and for the writers to finish.
 	catchUpBegin, catchUpEnd = 2 * time.Second, 10 * time.Second
 )
 
-// catchUp has clients write in us-east and ap-northeast while eu-central is cut off, and
-// small values in us-east from the end of the cut on.
+// catchUp returns a run in which clients write in us-east and ap-northeast while eu-central is partitioned. After
+// the partition, a third client writes small values in us-east. home has the region of each machine.
 func catchUp(home []int) sim.Config {
-	always := func(v int64) sim.Distribution {
-		return sim.Distribution{{Below: 0, Value: v}, {Below: 65536, Value: v}}
-	}
 	workload := func(region int, begin, interval time.Duration, size int64) sim.Workload {
-		l := sim.Workload{
+		w := sim.Workload{
 			Sessions: 1, Begin: begin, Weights: make([]int, 3), Interval: always(int64(interval)), Keys: 1 << 20,
 			Mix: sim.OperationMix{Put: 1000}, Size: always(size),
 		}
-		l.Weights[region] = 1
-		return l
+		w.Weights[region] = 1
+		return w
 	}
 	network := newDefaultNetwork(3)
 	network.Rate = catchUpRate
@@ -61,26 +59,25 @@ func catchUp(home []int) sim.Config {
 	return cfg
 }
 
-// A region that was cut off fetches what it missed as fast as the link lets it, and sees
-// what is written meanwhile soon, at each of its nodes.
+// A region that was partitioned fetches what it has missed as fast as the links allow. Meanwhile, each of its
+// nodes shows new writes without much delay.
 func TestNewWritesOvertakeCatchUp(t *testing.T) {
 	for _, tt := range []struct {
-		name     string
-		home     []int
-		logs     int           // rows that they hold, 0 for all
-		transfer time.Duration // of all from the nearest; half from each takes catchUpTransfer
-		fresh    time.Duration
+		name    string
+		home    []int
+		logRows int           // the limit of the logs, or 0 for none
+		fresh   time.Duration // the longest time until a new write is visible
 	}{
-		{"one node", []int{0, 1, 2}, 0, 2 * catchUpTransfer, 500 * time.Millisecond},
-		{"two nodes, which share the links", []int{0, 1, 2, 1}, 0, 2 * catchUpTransfer, time.Second},
-		{"by snapshot", []int{0, 1, 2}, 2500, 2 * catchUpTransfer, 700 * time.Millisecond},
+		{"one node", []int{0, 1, 2}, 0, 500 * time.Millisecond},
+		{"two nodes, which share the links", []int{0, 1, 2, 1}, 0, time.Second},
+		{"by snapshot", []int{0, 1, 2}, 2500, 700 * time.Millisecond},
 	} {
 		cfg := catchUp(tt.home)
-		if tt.logs > 0 {
+		if tt.logRows > 0 {
 			cfg.GCMinAge = sim.ShortGCAge
-			cfg.MaxLogRows = tt.logs
+			cfg.MaxLogRows = tt.logRows
 		}
-		var fresh []consistency.Op // since the streams are there again, not shown everywhere yet
+		var fresh []consistency.Op // the writes since the reconnection that are not visible everywhere yet
 		var hooks sim.Hooks
 		hooks.Record = func(r consistency.Op) {
 			if r.Session == 2 && r.Returned > catchUpEnd+discoveryMax {
@@ -90,47 +87,46 @@ func TestNewWritesOvertakeCatchUp(t *testing.T) {
 		w := newWorldWith(cfg, hooks)
 		for w.now < catchUpEnd && w.Step() {
 		}
+
 		joinSnapshots := w.stats.Count("snapshot_installed")
 		all := w.fleet.machines[0].node.VersionVector().Clone()
-		for _, m := range w.fleet.machines[2].node.VersionVector() {
-			all.Set(m.Origin, m.Seq)
+		for _, dot := range w.fleet.machines[2].node.VersionVector() {
+			all.Set(dot.Origin, dot.Seq)
 		}
-		everywhere := func(there func(*machine) bool) bool {
-			for _, i := range cfg.Faults[0].On {
-				if !there(w.fleet.machines[i]) {
-					return false
-				}
-			}
-			return true
+		everywhere := func(holds func(*machine) bool) bool {
+			return !slices.ContainsFunc(cfg.Faults[0].On, func(i int) bool { return !holds(w.fleet.machines[i]) })
 		}
+		caughtUp := func(m *machine) bool { return m.node.VersionVector().Covers(all) }
 		seen := 0
 		worst := time.Duration(0)
-		for !everywhere(func(m *machine) bool { return m.node.VersionVector().Covers(all) }) && w.Step() {
+		for !everywhere(caughtUp) && w.Step() {
 			fresh = slices.DeleteFunc(fresh, func(r consistency.Op) bool {
-				if !everywhere(func(m *machine) bool {
+				visible := everywhere(func(m *machine) bool {
 					e, err := m.disk.Get(store.Key{Namespace: namespace, Name: r.Key})
 					return err == nil && e.Version.Compare(r.Version) >= 0
-				}) {
-					return false
+				})
+				if visible {
+					seen++
+					worst = max(worst, w.now-r.Returned)
 				}
-				seen = seen + 1
-				worst = max(worst, w.now-r.Returned)
-				return true
+				return visible
 			})
 		}
-		whole := w.now - catchUpEnd
+
+		took := w.now - catchUpEnd
 		if v := w.Result().Violation; v != nil {
 			t.Fatal(v)
 		}
-		if limit := discoveryMax + tt.transfer*10/8; whole > limit || whole < catchUpTransfer {
-			t.Errorf("%s: whole %v after the cut, want %v at least, as the links have it, and %v at most: 80 %% of that", tt.name, whole, catchUpTransfer, limit)
+		// At worst, all writes come from the nearest region, at 80% of the link's rate.
+		if limit := discoveryMax + 2*catchUpTransfer*10/8; took > limit || took < catchUpTransfer {
+			t.Errorf("%s: caught up %v after the partition, want %v to %v", tt.name, took, catchUpTransfer, limit)
 		}
 		if worst > tt.fresh || seen < 100 {
-			t.Errorf("%s: of %d fresh writes the slowest showed after %v, want %v at most", tt.name, seen, worst, tt.fresh)
+			t.Errorf("%s: the slowest of %d new writes took %v, want at least 100 writes within %v", tt.name, seen, worst, tt.fresh)
 		}
-		if snapshot := w.Result().Stats.Count("snapshot_installed") > joinSnapshots; snapshot != (tt.logs > 0) {
-			t.Errorf("%s: a snapshot was taken after the cut: %v", tt.name, snapshot)
+		if snapshot := w.Result().Stats.Count("snapshot_installed") > joinSnapshots; snapshot != (tt.logRows > 0) {
+			t.Errorf("%s: a snapshot was taken after the partition: %v, want %v", tt.name, snapshot, !snapshot)
 		}
-		t.Logf("%s: whole %v after the cut; of %d fresh writes the slowest showed after %v", tt.name, whole, seen, worst)
+		t.Logf("%s: caught up %v after the partition; the slowest of %d new writes took %v", tt.name, took, seen, worst)
 	}
 }

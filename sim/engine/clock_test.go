@@ -10,8 +10,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// A machine whose clock jumps away from the others takes no writes until it is right again. Such
-// writes would win over, or lose to, what others write at the same time.
+// A node whose clock jumps away from the others accepts no writes until the clock is right again. Such writes
+// would always win, or always lose, against those that other nodes accept at the same time.
 func TestSkewedClockRefusesWrites(t *testing.T) {
 	const from, until = 9 * time.Second, 13 * time.Second
 	for _, amount := range []time.Duration{-2 * time.Second, 2 * time.Second} {
@@ -36,15 +36,14 @@ func TestSkewedClockRefusesWrites(t *testing.T) {
 			},
 		})
 		if before == 0 || within != 0 || others == 0 || after == 0 {
-			t.Errorf("with its clock off by %v for a while a machine took %d writes before, %d then and %d after, others %d then; want some, 0, some, some",
-				amount, before, within, after, others)
+			t.Errorf("clock off by %v: the node accepted %d writes before, %d during and %d after the fault, want some, 0 and some; "+
+				"the other nodes accepted %d during it, want some", amount, before, within, after, others)
 		}
 	}
 }
 
-// A clock that was an hour off for a while leaves nothing behind. What its machine writes later is
-// stamped like any write, and no node waits for it, even if the machine restarted with such a
-// clock.
+// A clock that was an hour off for a while has no lasting effect. Later writes of its node get ordinary
+// timestamps, and no node waits for them, even if the node restarted while its clock was wrong.
 func TestCorrectedClockHasNoAftereffect(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
@@ -60,9 +59,8 @@ func TestCorrectedClockHasNoAftereffect(t *testing.T) {
 	}
 }
 
-// A machine that starts cut off, with a clock far ahead, cannot compare it and takes writes. No
-// other member accepts these. Once its clock is right the machine stops, and comes back as another
-// node.
+// A node that starts during a partition, with a clock far ahead, cannot compare that clock and accepts writes,
+// which no other member accepts. Once its clock is right the node stops, and a new node replaces it.
 func TestNodeWithClockFarAheadIsReplaced(t *testing.T) {
 	for seed, ahead := range []time.Duration{30 * time.Second, time.Hour} {
 		r := runPassing(t, sim.Config{
@@ -74,7 +72,8 @@ func TestNodeWithClockFarAheadIsReplaced(t *testing.T) {
 			},
 		})
 		if r.Stats.DisksArchived == 0 || r.Stats.UnsharedWrites == 0 {
-			t.Errorf("%v ahead: %d disks were set aside with %d writes of their own, want some", ahead, r.Stats.DisksArchived, r.Stats.UnsharedWrites)
+			t.Errorf("%v ahead: %d disks were archived with %d unshared writes, want some of both",
+				ahead, r.Stats.DisksArchived, r.Stats.UnsharedWrites)
 		}
 	}
 }
@@ -89,11 +88,11 @@ func TestExpirationFollowsTrueTime(t *testing.T) {
 		return sim.Fault{ID: 2, Spec: spec, At: 8 * time.Second, For: span, On: []int{0}}
 	}
 	for name, faults := range map[string][]sim.Fault{
-		"ahead":                     {step(time.Hour)},
-		"ahead, corrected off-line": {step(time.Hour), during(fault.ProcCrash{}, 3*time.Second)},
-		"ahead, disk stalls":        {step(time.Hour), during(fault.DiskStall{}, 3*time.Second)},
-		"behind":                    {step(-time.Minute)},
-		"behind, restarts":          {step(-time.Minute), during(fault.ProcCrash{}, 100*time.Millisecond)},
+		"ahead":                       {step(time.Hour)},
+		"ahead, corrected while down": {step(time.Hour), during(fault.ProcCrash{}, 3*time.Second)},
+		"ahead, disk stalls":          {step(time.Hour), during(fault.DiskStall{}, 3*time.Second)},
+		"behind":                      {step(-time.Minute)},
+		"behind, restarts":            {step(-time.Minute), during(fault.ProcCrash{}, 100*time.Millisecond)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runPassing(t, sim.Config{Seed: 1, Nodes: 3, For: 14 * time.Second, Pace: 20 * time.Millisecond, Keys: 200, Faults: faults})
@@ -101,8 +100,8 @@ func TestExpirationFollowsTrueTime(t *testing.T) {
 	}
 }
 
-// A stopped member restarts, and misses the first status of the only other one. It must ask again:
-// it votes only after that status, and its removal needs its vote.
+// A stopped member restarts, and misses the first status of the only other member. It must ask again, because it
+// votes only after that status, and its removal needs its vote.
 func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 	r := runPassing(t, sim.Config{
 		Seed: 410400011, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
@@ -117,11 +116,11 @@ func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 	}
 }
 
-// A member has stopped and needs a snapshot, so it neither takes nor sends writes. The others remove
-// it without them.
+// A member has stopped and needs a snapshot, so it neither receives nor sends writes. The others remove it without
+// waiting for its writes.
 func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 	cfg := sim.Config{Seed: 510300056, Nodes: 3}
-	// The later classes of faults did not exist when this seed failed, and they prevent the stop.
+	// The later classes of faults would prevent the stop.
 	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
 	r := runPassing(t, cfg)
 	if r.Stats.Count("clock_ahead") == 0 || r.Stats.UnsharedWrites == 0 {
@@ -133,7 +132,6 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 // it has to count as stopped.
 func TestStoppedGrantorLeaves(t *testing.T) {
 	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second}
-	// The later classes of faults did not exist when this seed failed.
 	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
 	runPassing(t, cfg)
 }
@@ -142,7 +140,6 @@ func TestStoppedGrantorLeaves(t *testing.T) {
 // its removal before the stopped member is gone, so a ballot for both must remove that member alone.
 func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
 	cfg := sim.Config{Seed: 2026122700065, NoiseSeed: 13}
-	// The later classes of faults did not exist when this seed failed.
 	cfg.Faults = planUpTo(cfg, fault.ClusterInit{})
 	r := runPassing(t, cfg)
 	if r.Stats.Count("clock_ahead") == 0 {
@@ -180,7 +177,8 @@ absent: [2, 3]
 faults:
 - {id: 94489280512, ` + tt.join + `, do: member.join, on: [us-east-2]}
 - {id: 60129542144, at: 51.879544ms, for: 552.693491ms, do: disk.slow, by: 171.532425ms, on: [us-east-1]}
-- {id: 38654705664, at: 787.879615ms, for: 265.164882ms, do: member.suspect, on: [us-east-1, eu-central-1, us-west-1], by: [ap-northeast-1, eu-central-2]}
+- {id: 38654705664, at: 787.879615ms, for: 265.164882ms, do: member.suspect,
+   on: [us-east-1, eu-central-1, us-west-1], by: [ap-northeast-1, eu-central-2]}
 - {id: 34359738368, at: 1.084897031s, for: 554.779203ms, do: clock.step, by: -3.720506523s, on: [us-east-1, us-east-2, eu-central-2]}
 - {id: 25769803776, at: 1.356432797s, for: 619.354238ms, do: net.reorder, p: 29.1%, window: 721.072516ms}
 - {id: 68719476736, at: ` + tt.clog + `, for: 5.592858916s, do: net.clog, on: [eu-central-1, us-east-2, eu-central-2]}
@@ -194,13 +192,15 @@ only: [0/0, 0/1, 0/2, 0/3, 0/45, 7/36]
 				t.Fatal(err)
 			}
 			if stats := runPassing(t, c.Config).Stats; stats.Count("clock_ahead") == 0 || (stats.DisksArchived > 0) != tt.removed {
-				t.Errorf("%d members stopped and %d were removed, want a stop and removed = %t", stats.Count("clock_ahead"), stats.DisksArchived, tt.removed)
+				t.Errorf("%d members stopped and %d were removed, want a stop and removed = %t",
+					stats.Count("clock_ahead"), stats.DisksArchived, tt.removed)
 			}
 		})
 	}
 }
 
-// planUpTo returns the plan of cfg without the classes of random faults that were added after last.
+// planUpTo returns the plan of cfg without the classes of random faults that follow last in sim.RandomFaults. A
+// seed then keeps reaching the same state when a class is added.
 func planUpTo(cfg sim.Config, last fault.Spec) []sim.Fault {
 	classes := sim.RandomFaults()
 	later := classes[slices.Index(classes, last)+1:]

@@ -43,9 +43,12 @@ func newClocks(cfg *sim.Config, machine int) clocks {
 }
 
 func (c *clocks) read(now time.Duration) clock.Reading {
+	gain := c.faultGain(now)
+	wandered := triangleWave(c.driftGain(now), int64(c.wander))
+	uptime := now - c.booted
 	return clock.Reading{
-		Wall: sim.RunStart + int64(now+c.offset+c.jump+c.wallError+c.faultGain(now)) + triangleWave(c.driftGain(now), int64(c.wander)),
-		Mono: now - c.booted + time.Duration(c.driftGain(now-c.booted)) + c.monoError + c.faultGain(now),
+		Wall: sim.RunStart + int64(now+c.offset+c.jump+c.wallError+gain) + wandered,
+		Mono: uptime + time.Duration(c.driftGain(uptime)) + c.monoError + gain,
 	}
 }
 
@@ -61,8 +64,9 @@ func triangleWave(x, limit int64) int64 {
 	if limit == 0 {
 		return 0
 	}
-	y := ((x+limit)%(4*limit) + 4*limit) % (4 * limit)
-	return min(y, 4*limit-y) - limit
+	period := 4 * limit
+	phase := ((x+limit)%period + period) % period
+	return min(phase, period-phase) - limit
 }
 
 // timeAt returns the virtual time at which the monotonic clock shows mono, or up to a microsecond
@@ -75,7 +79,7 @@ func (c *clocks) timeAt(mono time.Duration) time.Duration {
 		if missing <= 0 {
 			return at
 		}
-		at += max(missing-missing/8, time.Microsecond)
+		at += max(missing-missing/8, time.Microsecond) // less than is missing, because the clock may be fast
 	}
 }
 
@@ -120,8 +124,12 @@ func (c *clocks) wake(now time.Duration) {
 	}
 }
 
+// accumulate moves what both clocks have gained from faults so far into monoError and wallError.
 func (c *clocks) accumulate(now time.Duration) {
-	c.monoError, c.wallError, c.since = c.monoError+c.faultGain(now), c.wallError+c.faultGain(now), now
+	gain := c.faultGain(now)
+	c.monoError += gain
+	c.wallError += gain
+	c.since = now
 }
 
 // nudge moves the wall clock, but keeps its offset within limit.

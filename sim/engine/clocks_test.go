@@ -11,7 +11,7 @@ import (
 func TestClocksNeverRunBack(t *testing.T) {
 	for _, drift := range []int64{-maxDrift, 0, maxDrift, -24_000, 24_000} {
 		c := clocks{drift: drift, wander: time.Nanosecond, booted: time.Second}
-		if max(drift, -drift) > maxDrift { // by a fault
+		if max(drift, -drift) > maxDrift { // only a fault causes that much drift
 			c.drift = 0
 			c.changeRate(time.Second, time.Duration(drift)*time.Microsecond)
 		}
@@ -26,14 +26,14 @@ func TestClocksNeverRunBack(t *testing.T) {
 		for _, mono := range []time.Duration{0, 1, time.Millisecond, time.Hour} {
 			at := c.timeAt(mono)
 			if got := c.read(at).Mono; got < mono || got > mono+2*time.Microsecond {
-				t.Errorf("drift %d ppm: when(%v) = %v, at which the clock shows %v", drift, mono, at, got)
+				t.Errorf("drift %d ppm: timeAt(%v) = %v, at which the clock shows %v", drift, mono, at, got)
 			}
 		}
 	}
 }
 
-// A clock that drifts is off by what it gained, and is set right at the end; the monotonic
-// one keeps it.
+// Both clocks gain time during a clock.drift fault. The wall clock is corrected when the fault ends, but the
+// monotonic clock keeps its gain.
 func TestDrift(t *testing.T) {
 	c := clocks{booted: time.Second}
 	c.changeRate(10*time.Second, 8*time.Millisecond)
@@ -59,13 +59,13 @@ func TestDrift(t *testing.T) {
 func TestClockStepsStayInBounds(t *testing.T) {
 	const skew = 500 * time.Millisecond
 	for machine := range 100 {
-		a := newClocks(&sim.Config{Seed: 1, MaxSkew: skew}, machine)
+		c := newClocks(&sim.Config{Seed: 1, MaxSkew: skew}, machine)
 		for _, by := range []time.Duration{skew / 4, -skew / 4} {
 			for range 10 {
-				a.nudge(by, skew/5)
+				c.nudge(by, skew/5)
 			}
 			for now := time.Duration(0); now < time.Hour; now += time.Minute {
-				if off := time.Duration(a.read(now).Wall-sim.RunStart) - now; off.Abs() > skew/4 {
+				if off := time.Duration(c.read(now).Wall-sim.RunStart) - now; off.Abs() > skew/4 {
 					t.Fatalf("machine %d: clock is %v off at %v, want a quarter of the maximum skew of %v at most", machine, off, now, skew)
 				}
 			}
@@ -81,11 +81,11 @@ func TestQueueOrder(t *testing.T) {
 	}
 	last := q.pop()
 	for range 999 {
-		h := q.pop()
-		if cmp.Or(cmp.Compare(last.at, h.at), cmp.Compare(last.tiebreak, h.tiebreak), cmp.Compare(last.order, h.order)) >= 0 {
-			t.Fatalf("%v/%d/%d came before %v/%d/%d", last.at, last.tiebreak, last.order, h.at, h.tiebreak, h.order)
+		e := q.pop()
+		if cmp.Or(cmp.Compare(last.at, e.at), cmp.Compare(last.tiebreak, e.tiebreak), cmp.Compare(last.order, e.order)) >= 0 {
+			t.Fatalf("%v/%d/%d came before %v/%d/%d", last.at, last.tiebreak, last.order, e.at, e.tiebreak, e.order)
 		}
-		last = h
+		last = e
 	}
 	if len(q.heap) != 0 {
 		t.Errorf("%d events are left, want 0", len(q.heap))

@@ -9,9 +9,9 @@ import (
 	"hearsay/sim"
 )
 
-// All power fails at once, and the cluster comes back, though its founder may return last and
-// with an empty disk.
-func TestBlackout(t *testing.T) {
+// All machines lose power at once. The cluster comes back, even if its founder returns last and with an empty
+// disk.
+func TestFounderReturnsLastAfterBlackout(t *testing.T) {
 	const nodes = 4
 	for id := range uint64(4) {
 		cfg := sim.Config{Seed: id, Nodes: nodes, For: 12 * time.Second, Faults: []sim.Fault{
@@ -19,29 +19,32 @@ func TestBlackout(t *testing.T) {
 			{ID: 2, Spec: []fault.Spec{fault.ProcCrash{}, fault.ProcWipe{}}[id%2], At: 5 * time.Second, For: 4 * time.Second, On: []int{0}},
 		}}
 		w := newWorld(cfg)
-		dark := false
+		allOff := false
 		for w.Step() {
-			dark = dark || !slices.ContainsFunc(w.fleet.machines, func(m *machine) bool { return m.node != nil })
+			allOff = allOff || !slices.ContainsFunc(w.fleet.machines, func(m *machine) bool { return m.node != nil })
 		}
-		if w.verdict.violation != nil || !dark {
-			t.Errorf("after %v: %v; all were off at once: %v", cfg.Faults, w.verdict.violation, dark)
+		if w.verdict.violation != nil || !allOff {
+			t.Errorf("faults %v: the violation is %v and all machines were off at once: %v, want nil and true",
+				cfg.Faults, w.verdict.violation, allOff)
 		}
 	}
 }
 
-// Power fails once, when the machine has sent what the fault waits for, and comes back.
+// proc.crash_on_vote cuts the power at most once, after the node has sent a vote or a grant.
 func TestVoteCrash(t *testing.T) {
 	crashes := 0
 	for id := range uint64(8) {
-		w := newWorld(sim.Config{Seed: id, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{{ID: id, Spec: fault.ProcCrashOnVote{}, For: 8 * time.Second, On: []int{1}}}})
+		w := newWorld(sim.Config{Seed: id, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{
+			{ID: id, Spec: fault.ProcCrashOnVote{}, For: 8 * time.Second, On: []int{1}},
+		}})
 		times := 0
-		off := false
+		wasOff := false
 		for w.Step() {
-			now := w.fleet.machines[1].node == nil
-			if now && !off {
+			off := w.fleet.machines[1].node == nil
+			if off && !wasOff {
 				times++
 			}
-			off = now
+			wasOff = off
 		}
 		if w.verdict.violation != nil || times > 1 {
 			t.Errorf("fault %d: power failed %d times, want once at most; %v", id, times, w.verdict.violation)

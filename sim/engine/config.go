@@ -28,6 +28,7 @@ func (cfg *config) isAbsent(machine int) bool {
 	return found
 }
 
+// includes reports whether an operation remains in a run that Config.Only reduces.
 func (cfg *config) includes(client int, ordinal uint64) bool {
 	if cfg.Only == nil {
 		return true
@@ -70,19 +71,25 @@ func (cfg *config) limitConfig(c *gossip.Config) {
 	}
 }
 
-// The stable timestamp advances every second, so that it passes most writes even in a short run.
-const stableStep = time.Second
+// These settings of garbage collection are much smaller than those of real nodes.
+const (
+	gcStep       = time.Second // lets the stable timestamp pass most writes even in a short run
+	sweepEntries = 64          // in place of gossip.Config.Sweep
+	// shortLogRows is how many rows a short log keeps for each machine at shortLogPace. Faster clients get more.
+	shortLogRows = 24
+	shortLogPace = 150 * time.Millisecond
+)
 
 // gcConfig configures garbage collection. In half of the runs with sim.ShortGCAge, logs are so
 // short that a node needs a snapshot after a few seconds of absence.
 func (cfg *config) gcConfig(c *gossip.Config) {
-	c.GCStep = stableStep
+	c.GCStep = gcStep
 	if cfg.NoNoise {
 		return
 	}
-	c.Sweep = 64
+	c.Sweep = sweepEntries
 	if cfg.GCMinAge <= sim.ShortGCAge && sim.Happens(sim.Rand(cfg.Seed, "short logs"), 500) {
-		c.MaxRows = 24 * cfg.Nodes * int(max(1, 150*time.Millisecond/cfg.Pace))
+		c.MaxRows = shortLogRows * cfg.Nodes * int(max(1, shortLogPace/cfg.Pace))
 	}
 }
 
@@ -91,7 +98,7 @@ func (cfg *config) gcConfig(c *gossip.Config) {
 // settings, because their traffic is measured.
 const (
 	compareInterval = time.Second
-	scrub           = 8
+	scrubBuckets    = 8 // in each comparison
 )
 
 // Random clients write small values, so their runs scale large values down in order to have many of them.
@@ -138,22 +145,23 @@ const replaceAfterSilence = time.Second
 // is behind needs several of them. With a single large one, a catch-up would rarely be interrupted.
 func (cfg *config) batchConfig(c *gossip.Config) {
 	if !cfg.RareComparisons && cfg.Workloads == nil && sim.Happens(sim.Rand(cfg.Seed, "small frames"), 500) {
-		c.MaxBatchBytes, c.MaxBatchRows = 4<<10, 8
+		c.MaxBatchBytes = 4 << 10
+		c.MaxBatchRows = 8
 		if sim.Happens(sim.Rand(cfg.Seed, "small window"), 500) {
 			c.MaxWindow = 4 * c.MaxBatchBytes // a snapshot takes many round trips
 		}
 	}
 }
 
-// alignmentSalt was chosen so that the seeds which regression tests, mutants and documents had recorded
-// before this draw existed do not align their timers, and therefore still give the same runs.
+// alignmentSalt is arbitrary, but the seeds that regression tests, mutants and documents name depend on it.
 const alignmentSalt = 162635873
 
 // timerConfig aligns the periodic timers in four seeds in ten, as real nodes do. The other seeds try
 // every phase. Runs that choose their own settings or measure traffic are left as they are.
 func (cfg *config) timerConfig(c *gossip.Config) {
 	if !cfg.HasOwnSettings() && !cfg.RareComparisons && sim.Happens(sim.Rand(cfg.Seed, "aligned timers", alignmentSalt), 400) {
-		c.AlignRounds, c.Lease.AlignTimers = true, true
+		c.AlignRounds = true
+		c.Lease.AlignTimers = true
 	}
 }
 
@@ -161,7 +169,7 @@ func (cfg *config) timerConfig(c *gossip.Config) {
 // the machines and the sessions.
 func (cfg *config) restoreClient() int { return cfg.Nodes + cfg.Sessions }
 
-// workloadOf returns the workload of a session, nil for none.
+// workloadOf returns the workload of a session, or nil if it has none.
 func (cfg *config) workloadOf(session int) *sim.Workload {
 	for i := range cfg.Workloads {
 		if session < cfg.Workloads[i].Sessions {

@@ -10,23 +10,26 @@ import (
 	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/sim"
-	"hearsay/sim/invariant"
 )
 
-// A disk is copied and started twice. One of the two ends, even if the original is down or cut off
+// A second machine starts on a copy of a disk. One of the two stops, even if the original is down or partitioned
 // while the copy starts. In the end each machine runs a node of its own.
 func TestCopiedDiskIsDetected(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
 	}
+	const beforeCopy = 2900 * time.Millisecond
+	atOriginal := func(spec fault.Spec, span time.Duration) []sim.Fault {
+		return []sim.Fault{{ID: 2, Spec: spec, At: beforeCopy, For: span, On: []int{1}}}
+	}
 	for _, tt := range []struct {
 		name   string
 		faults []sim.Fault
 	}{
-		{"beside the original", nil},
-		{"while the original is down", []sim.Fault{{ID: 2, Spec: fault.ProcCrash{}, At: 2900 * time.Millisecond, For: 4 * time.Second, On: []int{1}}}},
-		{"while the original stands still", []sim.Fault{{ID: 2, Spec: fault.ProcSuspend{}, At: 2900 * time.Millisecond, For: 3 * time.Second, On: []int{1}}}},
-		{"while the original is cut off from some", apart(5, 2900*time.Millisecond, 4*time.Second, 1, 2)},
+		{"while the original runs", nil},
+		{"while the original is down", atOriginal(fault.ProcCrash{}, 4*time.Second)},
+		{"while the original is suspended", atOriginal(fault.ProcSuspend{}, 3*time.Second)},
+		{"while the original is partitioned", apart(5, beforeCopy, 4*time.Second, 1, 2)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var copied, found uint64
@@ -34,51 +37,51 @@ func TestCopiedDiskIsDetected(t *testing.T) {
 				w := newWorld(sim.Config{Seed: seed, Nodes: 5, Regions: 1, For: 16 * time.Second, Faults: append([]sim.Fault{
 					{ID: 1, Spec: fault.ProcClone{}, At: 3 * time.Second, For: 6 * time.Second, On: []int{1}},
 				}, tt.faults...)})
-				for w.Step() {
-				}
-				if v := w.Result().Violation; v != nil {
+				if v := w.Run().Violation; v != nil {
 					t.Errorf("seed %d: %v", seed, v)
 				}
 				copied += w.stats.Copied
 				found += w.stats.StaleDisksFound
 			}
 			if copied == 0 || found == 0 {
-				t.Errorf("%d disks were copied and %d found out, want some of both", copied, found)
+				t.Errorf("%d disks were copied and %d were detected, want some of both", copied, found)
 			}
 		})
 	}
 }
 
-// A peer has a stream to the copy, and takes one to the original again before the copy's machine is
-// back as another node. It keeps that stream.
+// A peer has a stream to the copy, and reconnects to the original before the copy's machine is back as another
+// node. The peer keeps the new stream.
 func TestReconnectToOriginal(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 5, Regions: 1, For: 8 * time.Second, Faults: []sim.Fault{
 			{ID: 1, Spec: fault.ProcClone{}, At: 3 * time.Second, For: 1500 * time.Millisecond, On: []int{1}},
 			{ID: 2, Spec: fault.MemberSuspect{}, At: 2900 * time.Millisecond, For: 1500 * time.Millisecond, On: []int{1}, By: []int{4}},
-			{ID: 3, Spec: fault.DiskSlow{By: 1500 * time.Millisecond}, At: 2 * time.Second, For: 3 * time.Second, On: []int{0}}, // so the copy is not found out
+			// The slow disk delays the detection of the copy.
+			{ID: 3, Spec: fault.DiskSlow{By: 1500 * time.Millisecond}, At: 2 * time.Second, For: 3 * time.Second, On: []int{0}},
 		}})
-		for w.Step() {
-		}
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 		}
 	}
 }
 
-// A copy's write may have reached a node that does not cover it yet, because its large value is not
-// whole there. The write still counts once the copy's disk is emptied.
+// A write of a copy may have reached a node that does not cover it yet, because chunks of its large value are
+// missing there. The write still counts after the copy's disk is emptied.
 func TestWriteOfACopyOutlivesIt(t *testing.T) {
 	if v := run(sim.Config{Seed: 596, Nodes: 9}).Violation; v != nil {
 		t.Error(v)
 	}
 }
 
-// The original of a copied disk was down while its copy went on as the same node. What members
-// collected meanwhile must not count as still needed by the original.
+// The original of a copied disk was down while its copy ran as the same node. The entries that members collected
+// in that time must not count as still needed by the original.
 func TestCopyDoesNotBlockCollection(t *testing.T) {
 	const original = 2
-	cfg := sim.Config{Seed: 7000000193, Nodes: 6, For: 16167453536, NoJitter: true, Links: sim.Streams, GCMinAge: sim.ShortGCAge, MaxValue: 1, Absent: []int{1}}
+	cfg := sim.Config{
+		Seed: 7000000193, Nodes: 6, Absent: []int{1}, For: 16167453536,
+		NoJitter: true, Links: sim.Streams, GCMinAge: sim.ShortGCAge, MaxValue: 1,
+	}
 	cfg.Only = []sim.OperationID{{Client: 2, Ordinal: 95}, {Client: 5, Ordinal: 51}, {Client: 5, Ordinal: 63}}
 	cfg.Faults = []sim.Fault{
 		{ID: 51539607554, Spec: fault.DiskFull{}, At: 8674919152, For: 4857935907, On: []int{original}},
@@ -91,10 +94,10 @@ func TestCopyDoesNotBlockCollection(t *testing.T) {
 	}
 }
 
-// A copied disk may cost both machines their data: the copy's own disk is lost, and the original
-// may end too. So a third machine has to hold everything.
+// A copied disk may cost both machines their data, because one disk is overwritten and the original may be
+// rejected too. The fault is therefore skipped unless a third machine holds all writes.
 func TestCopyNeedsAThirdReplica(t *testing.T) {
-	w := New(sim.Config{Seed: 1, Nodes: 5, Regions: 1, Faults: []sim.Fault{}}, invariant.All(), sim.Hooks{})
+	w := newWorld(sim.Config{Seed: 1, Nodes: 5, Regions: 1, Faults: []sim.Fault{}})
 	for w.now < 5*time.Second && w.Step() {
 	}
 	setProgress := func(m *machine, p gossip.SavedProgress) {
@@ -107,15 +110,17 @@ func TestCopyNeedsAThirdReplica(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	whole := sim.Must(node.ReadSavedState(w.fleet.machines[2].disk)).Progress
+	complete := sim.Must(node.ReadSavedState(w.fleet.machines[2].disk)).Progress
 	for _, m := range w.fleet.machines[2:] {
 		setProgress(m, gossip.SavedProgress{NeedsSnapshot: true})
 	}
-	if w.injector.diskSwaps.copyDisk(w.fleet.machines[1], &sim.Fault{ID: 1}); w.stats.Copied != 0 {
+	w.injector.diskSwaps.copyDisk(w.fleet.machines[1], &sim.Fault{ID: 1})
+	if w.stats.Copied != 0 {
 		t.Fatal("the disk of one of the last two replicas was copied onto the other")
 	}
-	setProgress(w.fleet.machines[2], whole)
-	if w.injector.diskSwaps.copyDisk(w.fleet.machines[1], &sim.Fault{ID: 1}); w.stats.Copied != 1 {
-		t.Error("a disk was not copied though a third machine holds all")
+	setProgress(w.fleet.machines[2], complete)
+	w.injector.diskSwaps.copyDisk(w.fleet.machines[1], &sim.Fault{ID: 1})
+	if w.stats.Copied != 1 {
+		t.Error("the disk was not copied, although a third machine holds all writes")
 	}
 }

@@ -24,24 +24,19 @@ func rotting(spec fault.DiskBitRot) sim.Config {
 	}
 }
 
-func finish(w *World) *sim.Result {
-	for w.Step() {
-	}
-	return w.Result()
-}
-
 func TestBitRotIsReported(t *testing.T) {
 	for name, spec := range map[string]fault.DiskBitRot{"lost": {}, "changed": {Alter: true}} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(rotting(spec))
-			if v := finish(w).Violation; v != nil {
+			if v := w.Run().Violation; v != nil {
 				t.Fatal(v)
 			}
 			damaged := w.fleet.machines[damagedMachine]
 			for _, m := range w.fleet.machines {
 				p := m.node.Progress()
 				if p.Damaged != (m == damaged) || (m == damaged && len(p.Mismatches) == 0) {
-					t.Errorf("%s reports damage: %v, and the mismatches %+v", m.peer.ID, p.Damaged, p.Mismatches)
+					t.Errorf("%s reports damage: %v, and the mismatches %+v; want both from %s, and damage from no other node",
+						m.peer.ID, p.Damaged, p.Mismatches, damaged.peer.ID)
 				}
 			}
 		})
@@ -91,7 +86,7 @@ func TestReplacementEndsMismatch(t *testing.T) {
 	f := &cfg.Faults[0]
 	w.injector.processes.wipe(w.fleet.machines[damagedMachine], f)
 	w.supervisor.restart(w.fleet.machines[damagedMachine], f.ID)
-	r := finish(w)
+	r := w.Run()
 	if r.Violation != nil {
 		t.Fatal(r.Violation)
 	}

@@ -16,7 +16,10 @@ func (d *departure) drainBegan(f *sim.Fault) { d.leave = f }
 
 func (d *departure) drainRefused() { d.leave = nil }
 
-func (d *departure) drainInterrupted(epoch uint64) { d.leave, d.leaveEpoch = nil, epoch }
+func (d *departure) drainInterrupted(epoch uint64) {
+	d.leave = nil
+	d.leaveEpoch = epoch
+}
 
 func (d *departure) removalAccepted(id store.NodeID) { d.forgetID = id }
 

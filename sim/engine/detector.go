@@ -46,7 +46,7 @@ func (d *detector) notifyUp(observer, subject int, cause uint64) {
 }
 
 // overlooks reports whether the partition or pause f ends before any machine notices it. Real connections survive a
-// short one, and a simulated suspicion could arrive during the next. With noise, such false news is wanted.
+// short one, and a simulated suspicion could arrive during the next. With noise, machines notice it anyway.
 func (d *detector) overlooks(f *sim.Fault) bool { return d.cfg.NoNoise && f.For < suspicionMax }
 
 // notifyDown tells observer after a random delay that subject is down.
@@ -57,15 +57,17 @@ func (d *detector) notifyDown(observer, subject int, cause uint64) {
 
 // deliverPeerNews delivers a PeerUp or a PeerDown, unless it is no longer true.
 func (d *detector) deliverPeerNews(e *event) {
+	m := d.fleet.machines[e.machine]
 	reachable := d.links.reachable(e.machine, e.other)
-	if reachable && e.kind == sim.PeerUp && (!d.fleet.machines[e.machine].hasStarted() || !d.fleet.machines[e.other].hasStarted()) {
+	bothStarted := m.hasStarted() && d.fleet.machines[e.other].hasStarted()
+	if reachable && e.kind == sim.PeerUp && !bothStarted {
 		later := *e // a node connects to peers only after it has committed its first step
 		later.at = d.now + discoveryMin
 		d.schedule(later)
 		return
 	}
 	if reachable == (e.kind == sim.PeerUp) {
-		d.connections.tell(d.fleet.machines[e.machine], e.kind, e.other)
+		d.connections.tell(m, e.kind, e.other)
 	}
 }
 
@@ -82,6 +84,7 @@ func (d *detector) announce(m *machine, cause uint64, mutual bool) {
 	}
 }
 
+// suspect tells all other machines that m is down.
 func (d *detector) suspect(m *machine, cause uint64) {
 	for _, other := range d.fleet.present {
 		if other != m {
@@ -90,6 +93,7 @@ func (d *detector) suspect(m *machine, cause uint64) {
 	}
 }
 
+// suspectFalsely tells m at once that the machines of f are down.
 func (d *detector) suspectFalsely(m *machine, f *sim.Fault) {
 	for _, subject := range f.On {
 		if subject != m.index {

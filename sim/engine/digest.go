@@ -57,5 +57,6 @@ func errorCode(err error) uint64 {
 			return uint64(i) + 1
 		}
 	}
-	return 1 << 32 // any other
+	const otherError = 1 << 32
+	return otherError
 }

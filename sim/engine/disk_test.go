@@ -8,7 +8,7 @@ import (
 	"hearsay/sim"
 )
 
-// threeGrantors is a region of three grantors, one of which has the fault.
+// threeGrantors returns a run of one region with three grantors, one of which has the fault for 16s out of 40s.
 func threeGrantors(spec fault.Spec) sim.Config {
 	return sim.Config{
 		Seed: 1, Nodes: 3, Regions: 1, For: 40 * time.Second, Pace: 50 * time.Millisecond,
@@ -16,7 +16,15 @@ func threeGrantors(spec fault.Spec) sim.Config {
 	}
 }
 
-// A full machine takes nothing; its region goes on without it, and it catches up.
+// checkMostWritesAreRegional checks that at least 85% of the writes were acknowledged `region`.
+func checkMostWritesAreRegional(t *testing.T, s *sim.Stats) {
+	t.Helper()
+	if s.RegionWrites*100 < s.Acknowledged*85 {
+		t.Errorf("%d of %d writes were acknowledged region, want at least 85%%", s.RegionWrites, s.Acknowledged)
+	}
+}
+
+// A node with a full disk refuses writes. Its region goes on without it, and it catches up later.
 func TestFullDisk(t *testing.T) {
 	cfg := threeGrantors(fault.DiskFull{})
 	refused := 0
@@ -26,23 +34,24 @@ func TestFullDisk(t *testing.T) {
 			refused++
 		}
 	}
-	r := runPassingWith(t, cfg, hooks)
-	if s := &r.Stats; refused == 0 || s.Count("disk_full") != 1 || s.Count("disk_space_recovered") != 1 || s.RegionWrites*20 < s.Acknowledged*17 {
-		t.Errorf("full for 16 of 40 s, one of three refused %d writes, reported %d and %d times of it, and %d of %d writes were acknowledged region; want some, 1, 1 and 17 of 20 at least",
-			refused, s.Count("disk_full"), s.Count("disk_space_recovered"), s.RegionWrites, s.Acknowledged)
+	s := &runPassingWith(t, cfg, hooks).Stats
+	if refused == 0 {
+		t.Error("the node with the full disk refused no write")
 	}
+	if full, recovered := s.Count("disk_full"), s.Count("disk_space_recovered"); full != 1 || recovered != 1 {
+		t.Errorf("got %d disk_full and %d disk_space_recovered events, want one of each", full, recovered)
+	}
+	checkMostWritesAreRegional(t, s)
 }
 
-// A machine whose commits are slow loses its lease, because it is late.
+// A node whose commits are slow loses its lease, so its region does not wait for it.
 func TestSlowDisk(t *testing.T) {
 	r := runPassing(t, threeGrantors(fault.DiskSlow{By: 2 * time.Second}))
-	if s := &r.Stats; s.RegionWrites*20 < s.Acknowledged*17 {
-		t.Errorf("with one of three slow, %d of %d writes were acknowledged region, want 17 of 20 at least", s.RegionWrites, s.Acknowledged)
-	}
+	checkMostWritesAreRegional(t, &r.Stats)
 }
 
-// A node stops when a commit fails, whether the disk has it or not. All that it had acknowledged is
-// there when it starts again.
+// A node stops when a commit fails, whether or not that commit has reached the disk. After the restart it has
+// every write that it had acknowledged.
 func TestFailedSync(t *testing.T) {
 	for seed := range uint64(3) {
 		cfg := threeGrantors(fault.DiskFsyncFail{})
@@ -50,24 +59,24 @@ func TestFailedSync(t *testing.T) {
 		cfg.For = 24 * time.Second
 		cfg.Faults[0].For = 3 * time.Second
 		if r := runPassing(t, cfg); r.Stats.FailedSyncs != 1 {
-			t.Errorf("seed %d: %d nodes ended with a failed commit, want 1", seed, r.Stats.FailedSyncs)
+			t.Errorf("seed %d: %d nodes stopped after a failed commit, want 1", seed, r.Stats.FailedSyncs)
 		}
 	}
 }
 
-// A failed commit may have left a write on the disk, whose row the first step after the restart
-// trims: a node that is alone has closed past it by then.
+// A failed commit may leave a write on the disk. A node that is the only member has closed a later timestamp by
+// the time it restarts, so its first step trims the row of that write.
 func TestFailedSyncLeavesARowToTrim(t *testing.T) {
 	runPassing(t, sim.Config{Seed: 3058, Nodes: 3})
 }
 
-// Machines that put syncs off lose what was acknowledged local since the last sync, and nothing
-// else.
+// A crash of a node that delays its syncs loses only the writes that were acknowledged `local` since the last
+// sync.
 func TestDeferredSyncs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many writes under several seeds")
 	}
-	var unsynced, takenBack uint64
+	var unsynced, rolledBack uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{
 			Seed: seed, Nodes: 6, For: 12 * time.Second, Pace: 20 * time.Millisecond, SyncInterval: 100 * time.Millisecond,
@@ -78,22 +87,25 @@ func TestDeferredSyncs(t *testing.T) {
 			},
 		})
 		unsynced += r.Stats.Unsynced
-		takenBack += r.Stats.RolledBack
+		rolledBack += r.Stats.RolledBack
 	}
-	if unsynced == 0 || takenBack == 0 {
-		t.Errorf("%d turns were not synced and crashes took back %d writes, want some of both", unsynced, takenBack)
+	if unsynced == 0 || rolledBack == 0 {
+		t.Errorf("%d steps were not synced and crashes undid %d writes, want some of both", unsynced, rolledBack)
 	}
 }
 
-// Without a spoilt disk no difference is ever reported, whether nodes collect or not.
+// Without a damaged disk no mismatch is reported, whether or not the nodes collect garbage.
 func TestSoundReplicasDoNotDiffer(t *testing.T) {
-	for _, c := range []time.Duration{sim.RealGCAge, sim.ShortGCAge} {
-		s := runPassing(t, sim.Config{Nodes: 6, Seed: 5, GCMinAge: c}).Stats
+	for _, age := range []time.Duration{sim.RealGCAge, sim.ShortGCAge} {
+		s := runPassing(t, sim.Config{Nodes: 6, Seed: 5, GCMinAge: age}).Stats
 		if got := s.Count("replica_mismatch") + s.Count("digest_mismatch"); got != 0 {
-			t.Errorf("age %v: %d differences were reported, want none", c, got)
+			t.Errorf("GCMinAge %v: %d mismatches were reported, want none", age, got)
 		}
-		if s.BucketChecks == 0 || (s.Collected > 0) != (c == sim.ShortGCAge) {
-			t.Errorf("age %v: buckets were compared %d times and %d entries collected", c, s.BucketChecks, s.Collected)
+		if s.BucketChecks == 0 {
+			t.Errorf("GCMinAge %v: the buckets were never compared", age)
+		}
+		if (s.Collected > 0) != (age == sim.ShortGCAge) {
+			t.Errorf("GCMinAge %v: %d entries were collected, want some only with ShortGCAge", age, s.Collected)
 		}
 	}
 }

@@ -50,7 +50,8 @@ func (en *ending) deadline() time.Duration {
 func (en *ending) detectionTime(m *machine) time.Duration {
 	const comparisons = 20
 	cfg := &m.nodeConfig.Gossip
-	return time.Duration(min(len(en.keys.all), store.Buckets)/max(cfg.Scrub, 1)+comparisons) * cfg.CompareInterval
+	scrubs := min(len(en.keys.all), store.Buckets) / max(cfg.Scrub, 1)
+	return time.Duration(scrubs+comparisons) * cfg.CompareInterval
 }
 
 // probe asks the observer whether the replicas have converged, and ends the run if so. It first
@@ -59,7 +60,8 @@ func (en *ending) detectionTime(m *machine) time.Duration {
 func (en *ending) probe() {
 	agreement := sim.Different
 	awaitsPushes := en.spread.mayPushAgain() && en.now < en.cfg.For+en.cfg.Settle
-	if !en.sessions.anyWorking() && (!en.prolonged || !awaitsPushes) {
+	mustWait := en.sessions.anyWorking() || (en.prolonged && awaitsPushes)
+	if !mustWait {
 		agreement = en.observer.Probe(en.now >= en.deadline())
 	}
 	if agreement != sim.Different && en.converged == 0 {

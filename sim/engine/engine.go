@@ -24,6 +24,9 @@ func Run(cfg sim.Config, observer sim.Observer) *sim.Result {
 // the time and the seed to the panic.
 func (w *World) Run() *sim.Result { return w.RunUntil(nil) }
 
+// stopInterval is the number of events between two calls of the stop function of RunUntil.
+const stopInterval = 1 << 14
+
 // RunUntil is like Run, but calls stop periodically, and returns nil as soon as it reports true.
 // stop may be nil.
 func (w *World) RunUntil(stop func() bool) *sim.Result {
@@ -37,7 +40,7 @@ func (w *World) RunUntil(stop func() bool) *sim.Result {
 		}
 	}()
 	for n := 0; w.Step(); n++ {
-		if stop != nil && n%(1<<14) == 0 && stop() {
+		if stop != nil && n%stopInterval == 0 && stop() {
 			return nil
 		}
 	}

@@ -39,6 +39,7 @@ func (ds *diskSwaps) restoreImage(m *machine, f *sim.Fault) {
 		m.deny(f.On, sim.ErrFaultSkipped)
 		return
 	}
+
 	ds.stats.Restored++
 	ds.processes.kill(m, f)
 	m.installImage(image)
@@ -54,7 +55,9 @@ func (ds *diskSwaps) copyDisk(m *machine, f *sim.Fault) {
 	i := slices.IndexFunc(ds.fleet.present, func(other *machine) bool {
 		return other != m && ds.cfg.regionOf(other.index) == ds.cfg.regionOf(m.index)
 	})
-	if i < 0 || !ds.fleet.latest.isMember(m.peer.ID) || len(ds.fleet.latest.epoch.Members) < sim.MinNodesForCopy || m.lineage.copy != nil {
+	latest := &ds.fleet.latest
+	largeEnough := len(latest.epoch.Members) >= sim.MinNodesForCopy
+	if i < 0 || !latest.isMember(m.peer.ID) || !largeEnough || m.lineage.copy != nil {
 		m.deny(f.On, sim.ErrFaultSkipped)
 		return
 	}
@@ -64,6 +67,7 @@ func (ds *diskSwaps) copyDisk(m *machine, f *sim.Fault) {
 		m.deny(f.On, sim.ErrFaultSkipped)
 		return
 	}
+
 	ds.stats.Copied++
 	image := m.image(f)
 	ds.processes.wipe(duplicate, f)

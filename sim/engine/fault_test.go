@@ -13,14 +13,12 @@ import (
 	"hearsay/store"
 )
 
-// The first tests are one for each fault whose effect no other test shows.
-
-// Wall clocks jump for good, or until the end, or run ahead and are set right.
+// A nudge moves a wall clock permanently. A step and a drift move it only until the fault ends.
 func TestClockFaults(t *testing.T) {
 	const from, until = 2 * time.Second, 6 * time.Second
 	for _, tt := range []struct {
-		spec             fault.Spec
-		halfway, forGood time.Duration
+		spec                fault.Spec
+		halfway, afterwards time.Duration
 	}{
 		{fault.ClockNudge{By: 50 * time.Millisecond}, 50 * time.Millisecond, 50 * time.Millisecond},
 		{fault.ClockStep{By: -3 * time.Second}, -3 * time.Second, 0},
@@ -28,15 +26,16 @@ func TestClockFaults(t *testing.T) {
 	} {
 		t.Run(tt.spec.Kind().Name, func(t *testing.T) {
 			cfg := sim.Config{Seed: 2, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{}}
-			baseline := clockErrors(cfg, from-time.Second, (from+until)/2, until+time.Second)
+			times := []time.Duration{from - time.Second, (from + until) / 2, until + time.Second}
+			baseline := clockErrors(cfg, times...)
 			cfg.Faults = []sim.Fault{{ID: 1, Spec: tt.spec, At: from, For: until - from, On: []int{1}}}
-			for i, ahead := range clockErrors(cfg, from-time.Second, (from+until)/2, until+time.Second) {
-				want := []time.Duration{0, tt.halfway, tt.forGood}[i]
+			for i, ahead := range clockErrors(cfg, times...) {
+				want := []time.Duration{0, tt.halfway, tt.afterwards}[i]
 				if got := ahead[1] - baseline[i][1]; (got - want).Abs() > time.Millisecond {
-					t.Errorf("look %d: the clock is %v further ahead than without the fault, want %v", i, got, want)
+					t.Errorf("at %v the clock is %v further ahead than without the fault, want %v", times[i], got, want)
 				}
 				if (ahead[0] - baseline[i][0]).Abs() > time.Millisecond {
-					t.Errorf("look %d: the clock of another machine is off by %v, without the fault by %v", i, ahead[0], baseline[i][0])
+					t.Errorf("at %v the clock of another machine is off by %v, want %v", times[i], ahead[0], baseline[i][0])
 				}
 			}
 		})
@@ -44,15 +43,15 @@ func TestClockFaults(t *testing.T) {
 }
 
 // clockErrors returns how far ahead all clocks are at some moments of a run.
-func clockErrors(cfg sim.Config, at ...time.Duration) (looks [][]time.Duration) {
+func clockErrors(cfg sim.Config, at ...time.Duration) (samples [][]time.Duration) {
 	w := engine.New(cfg, invariant.All(), sim.Hooks{})
 	for w.Step() && len(at) > 0 {
 		if w.Now() >= at[0] {
-			looks = append(looks, w.ClockErrors())
+			samples = append(samples, w.ClockErrors())
 			at = at[1:]
 		}
 	}
-	return looks
+	return samples
 }
 
 // countStepsAndEvents runs cfg. It returns how many steps machine 1 takes, and how often the node
@@ -79,51 +78,56 @@ func countStepsAndEvents(t *testing.T, cfg sim.Config, event string) (steps, eve
 	return steps, events
 }
 
-// A paused machine does nothing, and goes on after that.
+// A paused machine takes no steps, and continues after the pause.
 func TestPause(t *testing.T) {
 	steps, _ := countStepsAndEvents(t, sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.ProcPause{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}},
 	}}, "")
 	if steps[0] == 0 || steps[1] > 1 || steps[2] == 0 {
-		t.Errorf("a machine had %d turns before its pause, %d in it and %d after it, want some, at most the one that was open, and some", steps[0], steps[1], steps[2])
+		t.Errorf("the machine took %d steps before, %d during and %d after its pause, want some, at most 1 and some",
+			steps[0], steps[1], steps[2])
 	}
 }
 
-// A node that wrongly suspects another believes it for a while, and the other goes on.
+// A node that wrongly suspects a peer reports it as down until the fault ends, while that peer keeps running.
 func TestFalseSuspicion(t *testing.T) {
 	cfg := sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.MemberSuspect{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}, By: []int{0}},
 	}}
 	steps, down := countStepsAndEvents(t, cfg, "peer_down")
 	_, up := countStepsAndEvents(t, cfg, "peer_up")
-	if got, want := fmt.Sprint(down, up[1:]), "[0 1 0] [0 1]"; got != want || steps[1] == 0 {
-		t.Errorf("of the machine that is said to be gone, which has %d turns meanwhile, another gets %s, want %s", steps[1], got, want)
+	if got, want := fmt.Sprint(down, up[1:]), "[0 1 0] [0 1]"; got != want {
+		t.Errorf("the counts of peer_down and peer_up in each phase are %s, want %s", got, want)
+	}
+	if steps[1] == 0 {
+		t.Error("the suspected machine took no step during the fault")
 	}
 }
 
-// A suspended machine does not know for how long, because its leases end by its monotonic clock. It
-// does not speak for its region any more.
+// Leases expire by the monotonic clock, which stands still while a machine is suspended. After the machine wakes
+// up, its node must nevertheless not claim the consistency `region` under the old lease.
 func TestSuspend(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many writes under several seeds")
 	}
-	const region = 3
+	const nodes = 3
 	for seed := range uint64(3) {
 		var faults []sim.Fault
 		for i := range 6 {
-			faults = append(faults, sim.Fault{ID: uint64(i), Spec: fault.ProcSuspend{}, At: time.Duration(4+3*i) * time.Second, For: 2 * time.Second, On: []int{i % region}})
+			at := time.Duration(4+3*i) * time.Second
+			faults = append(faults, sim.Fault{ID: uint64(i), Spec: fault.ProcSuspend{}, At: at, For: 2 * time.Second, On: []int{i % nodes}})
 		}
-		runPassing(t, sim.Config{Seed: seed, Nodes: region, Regions: 1, For: 24 * time.Second, Pace: 20 * time.Millisecond, Faults: faults})
+		runPassing(t, sim.Config{Seed: seed, Nodes: nodes, Regions: 1, For: 24 * time.Second, Pace: 20 * time.Millisecond, Faults: faults})
 	}
 }
 
-// A corrupted message is refused, and what it said comes again in another.
+// A corrupted message is rejected, and its content is sent again.
 func TestCorruptedMessages(t *testing.T) {
 	r := runPassing(t, sim.Config{Seed: 1, Nodes: 4, For: 10 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.NetCorrupt{Probability: 0.1}, At: time.Second, For: 8 * time.Second},
 	}})
 	if s := &r.Stats; s.Corrupted < s.Sent/20 || s.Corrupted > s.Sent/5 {
-		t.Errorf("%d of %d messages came garbled, want about a tenth", s.Corrupted, s.Sent)
+		t.Errorf("%d of %d messages were corrupted, want about a tenth", s.Corrupted, s.Sent)
 	}
 }
 
@@ -138,18 +142,20 @@ func TestGrayFailures(t *testing.T) {
 			var hooks sim.Hooks
 			hooks.Trace = func(s sim.Step) {
 				if s.Kind == sim.Replied && s.Machine == 1 && s.At < cfg.For {
-					late, last = max(late, s.At-last), s.At
+					late = max(late, s.At-last)
+					last = s.At
 				}
 			}
 			r := runPassingWith(t, cfg, hooks)
-			if s := &r.Stats; late < 400*time.Millisecond || s.RegionWrites*20 < s.Acknowledged*17 {
-				t.Errorf("with one of three grey it answers no write for %v at most, and %d of %d writes were acknowledged region; want 400ms and 17 of 20 at least", late, s.RegionWrites, s.Acknowledged)
+			if late < 400*time.Millisecond {
+				t.Errorf("the longest time between two replies of the faulty node is %v, want at least 400ms", late)
 			}
+			checkMostWritesAreRegional(t, &r.Stats)
 		})
 	}
 }
 
-// Machines that join later are no members before, and hold everything in the end.
+// A machine that joins later takes no step before that, and has all writes in the end.
 func TestJoin(t *testing.T) {
 	cfg := sim.Config{Seed: 1, Nodes: 5, Regions: 2, For: 12 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.MemberJoin{}, For: 8 * time.Second, On: []int{0, 3}},
@@ -164,19 +170,19 @@ func TestJoin(t *testing.T) {
 	runPassingWith(t, cfg, hooks)
 	for machine := range cfg.Nodes {
 		if late := first[machine] >= 8*time.Second; late != (machine == 0 || machine == 3) {
-			t.Errorf("machine %d has its first turn at %v, want 0 and 3 to have theirs after 8s", machine, first[machine])
+			t.Errorf("machine %d takes its first step at %v, want only machines 0 and 3 to begin after 8s", machine, first[machine])
 		}
 	}
 }
 
-// Where all are to join later, one of them bootstraps the cluster.
+// If all machines are to join later, one of them creates the cluster.
 func TestBootstrapWhereAllJoinLater(t *testing.T) {
 	runPassing(t, sim.Config{Seed: 1, Nodes: 3, For: 6 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.MemberJoin{}, For: 4 * time.Second, On: []int{0, 1, 2}},
 	}})
 }
 
-// A core that is healed becomes equal though all others stay broken for good.
+// The machines of Config.Core converge, although the faults of all other machines are permanent.
 func TestCore(t *testing.T) {
 	const from, lasts = 5 * time.Second, time.Hour
 	cfg := sim.Config{Seed: 3, Nodes: 7, Regions: 2, For: 8 * time.Second, Core: []int{1, 4, 6}, Faults: []sim.Fault{
@@ -197,12 +203,13 @@ func TestCore(t *testing.T) {
 		t.Error("the core was equal at once, want it to take some time")
 	}
 	if after[0]+after[2] > 0 || after[4] == 0 {
-		t.Errorf("after the healing machines 0 and 2, outside the core, have %d and %d turns, and 4, in it, %d; want none, none, and some", after[0], after[2], after[4])
+		t.Errorf("after healing, machines 0 and 2 take %d and %d steps and machine 4 of the core takes %d, want 0, 0 and some",
+			after[0], after[2], after[4])
 	}
 	cfg.Core = nil
 	runPassingWith(t, cfg, hooks)
 	if after[0] == 0 || after[2] == 0 {
-		t.Error("without a core not all are healed")
+		t.Error("without a core, machine 0 or 2 takes no step after healing")
 	}
 }
 
@@ -228,7 +235,7 @@ func TestCutOneWay(t *testing.T) {
 		},
 	})
 	if cutSent != 0 || cutLost == 0 || backLost != 0 || after == 0 {
-		t.Errorf("one way cut: %d messages came through and %d were lost, the other way %d, and %d came through later; want 0, some, 0, some",
+		t.Errorf("the cut passed %d messages and lost %d, %d others were lost, and %d passed later; want 0, some, 0 and some",
 			cutSent, cutLost, backLost, after)
 	}
 }
@@ -242,20 +249,19 @@ func TestSilence(t *testing.T) {
 			Faults: []sim.Fault{{ID: 1, Spec: fault.NetDrop{Probability: 1}, At: 3 * time.Second, For: 2 * time.Second}},
 		})
 		if r.Converged < 50*time.Millisecond {
-			t.Errorf("seed %d: equal %v after the silence, before news could cross an ocean", seed, r.Converged)
+			t.Errorf("seed %d: the replicas are equal %v after the loss, want at least 50ms to cross an ocean", seed, r.Converged)
 		}
 	}
 }
 
-// A region cut off for long comes back with all that it wrote, and gets all that
-// it missed.
+// After a long partition, a region exchanges all the writes that it has made and missed.
 func TestRegionReturns(t *testing.T) {
 	r := runPassing(t, sim.Config{
 		Seed: 1, Nodes: 6, Regions: 3, For: 30 * time.Second,
 		Faults: []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: time.Second, For: 29 * time.Second, On: []int{1, 4}}},
 	})
 	if r.Stats.LostInNetwork == 0 {
-		t.Error("the cut lost nothing")
+		t.Error("the partition lost no message")
 	}
 }
 
@@ -279,14 +285,14 @@ func TestSmallestCluster(t *testing.T) {
 	}
 }
 
-// Two regions that cannot hear each other write the same keys, seldom. Conflicts are reported
-// after the cut. Without the cut most writes would have seen what they replace.
+// Two partitioned regions write the same keys at a low rate, and report the conflicts after the partition. Without
+// the partition, most writes have seen the version that they replace.
 func TestCutLosesUpdates(t *testing.T) {
-	var cut, whole uint64
+	var cut, connected uint64
 	for seed := range uint64(10) {
 		cfg := sim.Config{Seed: seed, Nodes: 3, Regions: 2, For: 20 * time.Second, Keys: 4, Pace: 2 * time.Second}
 		cfg.Faults = []sim.Fault{}
-		whole += runPassing(t, cfg).Stats.Conflicts
+		connected += runPassing(t, cfg).Stats.Conflicts
 		cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: time.Second, For: 19 * time.Second, On: []int{1}}}
 		lost := map[store.Version]bool{}
 		var hooks sim.Hooks
@@ -296,11 +302,12 @@ func TestCutLosesUpdates(t *testing.T) {
 			}
 		}
 		n := runPassingWith(t, cfg, hooks).Stats.Conflicts
-		if cut += n; n != uint64(len(lost)) {
-			t.Errorf("seed %d: %d conflicts are counted, want %d, each once for all who reported it", seed, n, len(lost))
+		cut += n
+		if n != uint64(len(lost)) {
+			t.Errorf("seed %d: %d conflicts are counted, want %d, one for each losing write", seed, n, len(lost))
 		}
 	}
-	if cut < 10 || cut < 3*whole {
-		t.Errorf("%d updates were lost over the cuts, %d without them; want 10 and three times as many at least", cut, whole)
+	if cut < 10 || cut < 3*connected {
+		t.Errorf("%d conflicts with partitions and %d without, want at least 10, and three times as many", cut, connected)
 	}
 }

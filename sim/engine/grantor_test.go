@@ -11,11 +11,20 @@ import (
 	"hearsay/store"
 )
 
-// RegionReadYourWrites (C1): two of a region's three nodes are cut off together. They are most of
-// its grantors and still answer `region`, so they cannot be removed for being silent.
+// splitRegion returns a run in which two of the three nodes of a region are partitioned together for 22s.
+func splitRegion(seed uint64, at time.Duration) sim.Config {
+	const span = 22 * time.Second
+	return sim.Config{
+		Seed: seed, Nodes: 6, Regions: 2, For: at + span + 2*time.Second,
+		Pace: 200 * time.Millisecond, Sessions: 1, SyncInterval: sim.SyncAlways,
+		Faults: apart(6, at, span, 2, 4),
+	}
+}
+
+// The partitioned nodes are a majority of the region's grantors and still respond with the consistency `region`.
+// Removing them for being silent would therefore violate RegionReadYourWrites.
 func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
-	cfg := sim.Config{Seed: 0, Nodes: 6, Regions: 2, For: 54 * time.Second, Pace: 200 * time.Millisecond, Sessions: 1, SyncInterval: sim.SyncAlways}
-	cfg.Faults = apart(6, 30*time.Second, 22*time.Second, 2, 4)
+	cfg := splitRegion(0, 30*time.Second)
 	w := newWorld(cfg)
 	next := 33 * time.Second
 	refused := 0
@@ -38,33 +47,32 @@ func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
 		t.Error(v)
 	}
 	if refused == 0 {
-		t.Error("they can be forgotten though they may be up")
+		t.Error("no request to forget the partitioned nodes was refused, although they may be serving")
 	}
 }
 
-// The same without an operator: past the horizon they are removed, and have stopped by then.
+// Without an operator, the partitioned nodes are removed after the horizon, and have stopped serving by then.
 func TestSilentHalfOfRegionStopsServing(t *testing.T) {
-	var dropped, region uint64
 	for seed := range uint64(8) {
-		cfg := sim.Config{Seed: seed, Nodes: 6, Regions: 2, For: 44 * time.Second, Pace: 200 * time.Millisecond, Sessions: 1, SyncInterval: sim.SyncAlways}
+		cfg := splitRegion(seed, 20*time.Second)
 		cfg.Timing.Horizon = 5 * time.Second
-		cfg.Faults = apart(6, 20*time.Second, 22*time.Second, 2, 4)
 		w := newWorld(cfg)
+		var removed, leased bool
 		for w.Step() {
 			if w.now > 40*time.Second && w.now < 42*time.Second {
 				if _, member := w.fleet.machines[0].node.Epoch().Member(w.fleet.machines[2].peer.ID); !member {
-					dropped |= 1 << seed
+					removed = true
 				}
 				if m := w.fleet.machines[0]; m.readView != nil && m.readView.LeaseValid(m.clocks.read(w.now)) {
-					region |= 1 << seed
+					leased = true
 				}
 			}
 		}
 		if v := w.Result().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 		}
-	}
-	if all := uint64(1<<8 - 1); dropped != all || region != all {
-		t.Errorf("two of three are dropped in seeds %b, and the third answers for the region in %b, want all", dropped, region)
+		if !removed || !leased {
+			t.Errorf("seed %d: the partitioned nodes are removed: %v, and the third has a lease: %v; want both", seed, removed, leased)
+		}
 	}
 }

@@ -16,8 +16,8 @@ type inbox struct {
 // An input is one thing that a node receives in a step.
 type input struct {
 	source inputSource
-	kind   sim.Kind // Arrived, PeerUp, PeerDown, ClientRequest, or a request of an operator
-	other  int
+	kind   sim.Kind     // Arrived, PeerUp, PeerDown, ClientRequest, or a request of an operator
+	other  int          // the machine of the peer or the sender
 	others []int        // the machines that a ForgetRequest names
 	from   store.NodeID // the sender of the message
 	op     *operation   // the write of a ClientRequest

@@ -9,22 +9,21 @@ import (
 	"hearsay/sim"
 )
 
-// A machine that leaves is removed, with nothing lost, and another node is a member in its
-// place in the end, on a new disk or on the old one.
+// A node that leaves is removed without losing a write. In the end another node is a member in its place, which
+// starts on a new disk or archives the old one.
 func TestLeave(t *testing.T) {
 	for seed := range uint64(16) {
+		span := time.Duration(seed) * time.Second / 2
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 14 * time.Second, Faults: []sim.Fault{
-			{ID: seed, Spec: fault.MemberLeave{}, At: 3 * time.Second, For: time.Duration(seed) * time.Second / 2, On: []int{int(seed % 4)}},
+			{ID: seed, Spec: fault.MemberLeave{}, At: 3 * time.Second, For: span, On: []int{int(seed % 4)}},
 		}})
-		for w.Step() {
-		}
 		m := w.fleet.machines[seed%4]
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 			continue
 		}
-		now, member := w.fleet.latest.epoch.Member(m.peer.ID)
-		if !member || now.Since.Wall < sim.RunStart+int64(3*time.Second) || len(w.fleet.latest.epoch.Members) != 4 {
+		member, ok := w.fleet.latest.epoch.Member(m.peer.ID)
+		if !ok || member.Since.Wall < sim.RunStart+int64(3*time.Second) || len(w.fleet.latest.epoch.Members) != 4 {
 			t.Errorf("seed %d: members are %v, want %s admitted", seed, w.fleet.latest.epoch.Members, m.peer.ID)
 		}
 		if m.lineage.disksLost != 1 {
@@ -33,8 +32,8 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// A machine is removed while it is cut off and writes, and asked to leave before that or when
-// it is back. What only its disk has goes into a backup.
+// A partitioned node is removed while it accepts writes. It is asked to leave either before its removal or after
+// the partition. The writes that only its disk has go into a backup.
 func TestForgottenNodeLeaves(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
@@ -57,7 +56,10 @@ func TestForgottenNodeLeaves(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			var unshared uint64
 			for seed := range uint64(8) {
-				r := run(sim.Config{Seed: seed, Nodes: nodes, Keys: 400, For: 14 * time.Second, Pace: 60 * time.Millisecond, Faults: append(slices.Clone(cut), tt.faults...)})
+				r := run(sim.Config{
+					Seed: seed, Nodes: nodes, Keys: 400, For: 14 * time.Second, Pace: 60 * time.Millisecond,
+					Faults: slices.Concat(cut, tt.faults),
+				})
 				if r.Violation != nil {
 					t.Fatalf("seed %d: %v", seed, r.Violation)
 				}
@@ -70,19 +72,17 @@ func TestForgottenNodeLeaves(t *testing.T) {
 	}
 }
 
-// The last two members leave together. Each request to leave started a ballot at the other member,
-// which overtook the ballot of the sender.
+// The last two members leave together. A request to leave must not make the other member start a ballot that
+// overtakes the ballot of the sender.
 func TestLastTwoMembersLeave(t *testing.T) {
 	w := newWorld(sim.Config{Seed: 1225001022, Nodes: 5, For: 20 * time.Second})
-	for w.Step() {
-	}
-	if v := w.Result().Violation; v != nil {
+	if v := w.Run().Violation; v != nil {
 		t.Error(v)
 	}
 }
 
 // One of two members has accepted the removal of the other, and then asks to leave. The other member cannot
-// complete that ballot, but each request made it start a new one, which overtook the ballot of the sender.
+// complete that ballot, so it must not answer each request with a new one that overtakes the ballot of the sender.
 func TestMemberYieldsToItsOwnRemoval(t *testing.T) {
 	if v := run(sim.Config{Seed: 2026122770389, Nodes: 6, For: 20 * time.Second}).Violation; v != nil {
 		t.Error(v)
@@ -94,12 +94,11 @@ func TestInterruptedDrain(t *testing.T) {
 	stayed := 0
 	const seeds = 12
 	for seed := range uint64(seeds) {
+		span := time.Duration(seed*seed) * 20 * time.Millisecond
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 8 * time.Second, Faults: []sim.Fault{
-			{ID: seed, Spec: fault.MemberInterruptDrain{}, At: 4 * time.Second, For: time.Duration(seed*seed) * 20 * time.Millisecond, On: []int{1}},
+			{ID: seed, Spec: fault.MemberInterruptDrain{}, At: 4 * time.Second, For: span, On: []int{1}},
 		}})
-		for w.Step() {
-		}
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 		}
 		if w.fleet.machines[1].lineage.disksLost == 0 {

@@ -19,7 +19,8 @@ func (l *lineage) inDoubt() bool { return l.oldDisk != nil || l.copy != nil }
 
 func (l *lineage) markEmptied() {
 	l.disksLost++
-	l.oldDisk, l.copy = nil, nil
+	l.oldDisk = nil
+	l.copy = nil
 }
 
 func (l *lineage) markRolledBack(f *sim.Fault) {
@@ -36,6 +37,9 @@ func (l *lineage) handToOperator() { l.withOperator = cmp.Or(l.oldDisk, l.copy) 
 
 // markRejected records that the node has stopped on its rejected disk. The disk stays in doubt, because
 // a peer that does not know of the node's removal rejects it again.
-func (l *lineage) markRejected() { l.oldDisk, l.copy = nil, l.withOperator }
+func (l *lineage) markRejected() {
+	l.oldDisk = nil
+	l.copy = l.withOperator
+}
 
 func (l *lineage) returnFromOperator() { l.withOperator = nil }

@@ -78,25 +78,33 @@ func (ls *links) transmit(o outgoing, queued time.Duration) {
 		ls.recordMessage(o, sim.Lost, id, delivery.delays[0])
 		return
 	}
+
 	// Only the first copy keeps its order on a stream; a duplicate may overtake earlier messages.
 	delivery.delays[0] = ls.network.arrival(l, ls.now+queued+delivery.delays[0]) - ls.now
 	delivery.delays[1] += queued
 	ls.stats.Duplicated += uint64(delivery.copies - 1)
 	ls.recordMessage(o, sim.Sent, id, delivery.delays[0])
+
 	if delivery.corruptedBy != nil {
 		frame, err := ls.network.encode(sent.message)
 		if err != nil {
 			ls.fleet.machines[l.from].violated("wire", "encode a decoded message: %v", err)
 			return
 		}
+		random := ls.noise("flipped", delivery.corruptedBy.ID, uint64(l.from), uint64(l.to), id)
 		// The decoder should fail, which leaves the packet without a message; see checkRefusesCorrupted.
-		sent, _ = ls.network.decode(corrupt(frame, ls.noise("flipped", delivery.corruptedBy.ID, uint64(l.from), uint64(l.to), id)))
+		sent, _ = ls.network.decode(corrupt(frame, random))
 		sent.corrupted = true
 	}
 	for _, after := range delivery.delays[:delivery.copies] {
 		ls.schedule(event{
-			at: ls.now + after, kind: sim.Arrived, machine: l.to, other: l.from,
-			disks: ls.fleet.disksOf(l.from, l.to), id: o.content, packet: sent,
+			at:      ls.now + after,
+			kind:    sim.Arrived,
+			machine: l.to,
+			other:   l.from,
+			disks:   ls.fleet.disksOf(l.from, l.to),
+			id:      o.content,
+			packet:  sent,
 		})
 	}
 }
@@ -125,5 +133,6 @@ func (ls *links) countTraffic(l link, m gossip.Message, bytes int) {
 
 // reachable reports whether a and b can talk now, in both directions.
 func (ls *links) reachable(a, b int) bool {
-	return ls.fleet.machines[a].node != nil && ls.fleet.machines[b].running() && !ls.network.isBlocked(a, b) && !ls.network.isBlocked(b, a)
+	up := ls.fleet.machines[a].node != nil && ls.fleet.machines[b].running()
+	return up && !ls.network.isBlocked(a, b) && !ls.network.isBlocked(b, a)
 }

@@ -110,17 +110,17 @@ func (m *machine) stage(write node.Write) node.Write {
 	if len(write.Value) <= inline {
 		return write
 	}
-	up := &store.Manifest{Upload: m.uploads.next(), Size: int64(len(write.Value)), ChunkBytes: chunkBytes}
-	for i := 0; int64(i)*chunkBytes < up.Size; i++ {
-		offset, size := up.Chunk(i)
-		up.Hashes = append(up.Hashes, sha256.Sum256(write.Value[offset:offset+size]))
+	manifest := &store.Manifest{Upload: m.uploads.next(), Size: int64(len(write.Value)), ChunkBytes: chunkBytes}
+	for i := 0; int64(i)*chunkBytes < manifest.Size; i++ {
+		offset, size := manifest.Chunk(i)
+		manifest.Hashes = append(manifest.Hashes, sha256.Sum256(write.Value[offset:offset+size]))
 	}
-	if err := errors.Join(m.disk.Stage(up.Upload, 0, write.Value), m.disk.SyncStaged(up.Upload)); err != nil {
+	if err := errors.Join(m.disk.Stage(manifest.Upload, 0, write.Value), m.disk.SyncStaged(manifest.Upload)); err != nil {
 		m.violated("store", "stage a value: %v", err)
 	}
 	m.stats.LargeValues++
 	write.Value = nil
-	write.Manifest = up
+	write.Manifest = manifest
 	return write
 }
 
@@ -134,7 +134,7 @@ func (m *machine) dropUploads(drops ...store.Upload) {
 }
 
 // loadChunk returns the message that m really sends for msg. A node's Chunk message only identifies
-// the chunk, so the data is read from the disk here. For a Fetch, it records which chunks to
+// the chunk, so the data is read from the disk here. For a Fetch, loadChunk records which chunks to
 // expect.
 func (m *machine) loadChunk(msg gossip.Message) gossip.Message {
 	switch msg := msg.(type) {

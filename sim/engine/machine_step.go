@@ -25,6 +25,7 @@ func (m *machine) halt(f *sim.Fault) (unanswered []*pendingWrite) {
 	if m.node != nil && m.node.ExceedsBound() {
 		m.stats.AlarmTime -= m.measuredTimeLeft()
 	}
+
 	m.node = nil
 	m.inbox = inbox{}
 	m.step = step{}
@@ -73,6 +74,7 @@ func (m *machine) startStep() {
 	m.step.open = true
 	now := m.Clock()
 	m.observer.StepBegan(m, now, m.inbox.len() == 0)
+
 	m.feed(node.DiskSpace{Full: m.diskFaults.reportFull()})
 	if m.step.hurry {
 		m.step.hurry = false
@@ -83,6 +85,7 @@ func (m *machine) startStep() {
 		hasWrite = hasWrite || in.kind == sim.ClientRequest
 		in.source.applyInput(m.index, in)
 	})
+
 	pending := m.node.Prepare(now, m.step.inputs)
 	m.step.inputs = emptied(m.step.inputs)
 	if !pending {
@@ -90,11 +93,12 @@ func (m *machine) startStep() {
 		m.setTimer()
 		return
 	}
-	sync := m.commitTime() + time.Duration(1+taken)*m.inputDelay
-	m.schedule(event{at: m.now + sync, kind: sim.Synced, machine: m.index, id: m.boots})
-	if m.power.pendingLoss != nil && hasWrite {
-		after := time.Duration(sim.Below(m.rand("doom", m.power.pendingLoss.ID, uint64(m.index)), uint64(sync)))
-		m.losePowerAfter(after, m.power.pendingLoss)
+
+	takes := m.commitTime() + time.Duration(1+taken)*m.inputDelay
+	m.schedule(event{at: m.now + takes, kind: sim.Synced, machine: m.index, id: m.boots})
+	if f := m.power.pendingLoss; f != nil && hasWrite {
+		after := time.Duration(sim.Below(m.rand("doom", f.ID, uint64(m.index)), uint64(takes)))
+		m.losePowerAfter(after, f)
 	}
 }
 

@@ -30,7 +30,7 @@ func untilWritten(t *testing.T, w *World) store.Key {
 	return store.Key{}
 }
 
-func TestCrashInOpenTurn(t *testing.T) {
+func TestCrashInOpenStep(t *testing.T) {
 	var survived, dropped int
 	for id := range uint64(40) {
 		w := healthyWorld(1)
@@ -56,19 +56,16 @@ func TestCrashInOpenTurn(t *testing.T) {
 			}
 			return seq
 		}
-		switch own(after) - own(before) {
-		case 0:
+		if own(after) == own(before) {
 			dropped++
-		default:
+		} else {
 			survived++
 		}
 		if replied[uint64(ticket)] {
 			t.Fatalf("fault %d: the write of the open step was acknowledged", id)
 		}
 		w.supervisor.restart(m, id)
-		for w.Step() {
-		}
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Errorf("fault %d: %v", id, v)
 		}
 	}
@@ -77,13 +74,13 @@ func TestCrashInOpenTurn(t *testing.T) {
 	}
 }
 
-func TestReadBesideOpenTurn(t *testing.T) {
+func TestReadDuringOpenStep(t *testing.T) {
 	w := healthyWorld(1)
 	key := untilWritten(t, w)
 	m := w.fleet.machines[0]
 	now := m.clocks.read(w.now)
 	if e, err := node.Read(now, m.readView, key); err == nil {
-		t.Errorf("read of %v beside the step that writes it = %v, want nothing before the sync", key, e)
+		t.Errorf("read of %v during the step that writes it = %v, want nothing before the sync", key, e)
 	}
 	for m.step.open && w.Step() {
 	}
@@ -114,7 +111,7 @@ func TestInboxBound(t *testing.T) {
 		w.connections.tell(m, sim.PeerUp, 1)
 	}
 	if got := len(m.inbox.inputs); got > full+1 || m.inbox.inputs[got-1].kind != sim.PeerUp {
-		t.Errorf("after six news of one peer the inbox holds %d inputs more, want the last alone", got-full)
+		t.Errorf("three PeerDown and PeerUp for one peer add %d inputs, want only the last PeerUp", got-full)
 	}
 	if w.verdict.violation != nil {
 		t.Error(w.verdict.violation)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -17,18 +18,14 @@ import (
 func othersOf(n int, but ...int) []int {
 	var all []int
 	for i := range n {
-		found := false
-		for _, b := range but {
-			found = found || b == i
-		}
-		if !found {
+		if !slices.Contains(but, i) {
 			all = append(all, i)
 		}
 	}
 	return all
 }
 
-// apart returns faults that cut some machines of n off from the others.
+// apart returns faults that partition some of n machines from the others.
 func apart(n int, at, span time.Duration, some ...int) []sim.Fault {
 	rest := othersOf(n, some...)
 	return []sim.Fault{
@@ -37,9 +34,9 @@ func apart(n int, at, span time.Duration, some ...int) []sim.Fault {
 	}
 }
 
-// A machine that is cut off goes on writing while the others remove it, and comes back as another
-// node. Every write that it acknowledged is at the others or in its backup. That holds even if the
-// others have its writes in part, because the network loses most before the cut.
+// A partitioned node keeps accepting writes while the others remove it, and its machine comes back as another
+// node. Every write that it acknowledged is at the other nodes or in its backup. That holds even though they have
+// only some of its earlier writes, because most messages are lost before the partition.
 func TestForgottenNodeReturns(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
@@ -62,19 +59,22 @@ func TestForgottenNodeReturns(t *testing.T) {
 	}
 }
 
-// Keys that a removed node had written are deleted while another member has no room. That member
-// hears of the removal and the deletions later, and brings none of the values back.
+// Keys that a removed node had written are deleted while the disk of another member is full. That member learns of
+// the removal and the deletions later, and brings none of the values back.
 func TestNoResurrectionAfterRemoval(t *testing.T) {
 	const nodes, gone, full = 5, 1, 2
 	for seed := range uint64(6) {
-		cfg := sim.Config{Seed: seed, Nodes: nodes, Regions: nodes, For: 14 * time.Second, Pace: 40 * time.Millisecond, Sessions: 1, Keys: 300}
+		cfg := sim.Config{
+			Seed: seed, Nodes: nodes, Regions: nodes, For: 14 * time.Second,
+			Pace: 40 * time.Millisecond, Sessions: 1, Keys: 300,
+		}
 		cfg.Faults = append(apart(nodes, 4*time.Second, 9*time.Second, gone),
 			sim.Fault{ID: 103, Spec: fault.NetDrop{Probability: 0.8}, At: 3500 * time.Millisecond, For: time.Second / 2},
 			sim.Fault{ID: 104, Spec: fault.MemberForget{}, At: 6 * time.Second, On: []int{gone}, By: []int{0}},
 			sim.Fault{ID: 105, Spec: fault.DiskFull{}, At: 5 * time.Second, For: 6 * time.Second, On: []int{full}})
 		w := newWorld(cfg)
 		removed := w.fleet.machines[gone].peer.ID
-		deleted := map[store.Key]sim.OperationID{} // the writes, which no other one equals
+		deleted := map[store.Key]sim.OperationID{} // the operation that wrote each deleted value
 		author := func(m *machine, e *store.Entry) sim.OperationID {
 			value, err := m.Value(e)
 			if err != nil {
@@ -96,7 +96,7 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 			}
 		}
 		if w.verdict.violation != nil || len(deleted) == 0 {
-			t.Fatalf("seed %d: %d keys were deleted, %v", seed, len(deleted), w.verdict.violation)
+			t.Fatalf("seed %d: %d keys were deleted and the violation is %v, want some and nil", seed, len(deleted), w.verdict.violation)
 		}
 		for key, id := range deleted {
 			for _, m := range w.fleet.machines {
@@ -108,13 +108,17 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 	}
 }
 
-// A machine whose first write no other has is removed. A client that saw the write asks elsewhere,
-// once its timestamp is stable. It learns that the write is lost, and not that it was collected.
+// A node is removed although no other node has its first write. A client that has seen that write asks another
+// node after the stable timestamp has passed it. The client must learn that the write is lost, instead of being
+// served as if it had been collected.
 func TestDiscardedWriteIsNotTakenForCollected(t *testing.T) {
 	var lost uint64
 	for seed := range uint64(12) {
 		const nodes = 5
-		cfg := sim.Config{Seed: seed, Nodes: nodes, Regions: nodes, For: 24 * time.Second, Pace: 4 * time.Second, Sessions: 24, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways}
+		cfg := sim.Config{
+			Seed: seed, Nodes: nodes, Regions: nodes, For: 24 * time.Second,
+			Pace: 4 * time.Second, Sessions: 24, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways,
+		}
 		cfg.Faults = append(apart(nodes, 1500*time.Millisecond, 16*time.Second, 1),
 			sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 5 * time.Second, On: []int{1}, By: []int{0}})
 		r := run(cfg)
@@ -157,15 +161,14 @@ func TestWipedMachineIsReplaced(t *testing.T) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 14 * time.Second, Faults: []sim.Fault{
 			{ID: 1, Spec: fault.ProcWipe{}, At: 3 * time.Second, For: 2 * time.Second, On: []int{int(seed % 4)}},
 		}})
-		for w.Step() {
-		}
 		m := w.fleet.machines[seed%4]
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Fatalf("seed %d: %v", seed, v)
 		}
-		_, old := w.fleet.latest.epoch.Member(w.cfg.Topology.NodeID(m.index))
-		if _, now := w.fleet.latest.epoch.Member(m.peer.ID); !now || old || m.lineage.disksLost != 1 {
-			t.Errorf("seed %d: members are %v, want %s in place of its former self", seed, w.fleet.latest.epoch.Members, m.peer.ID)
+		_, hasOld := w.fleet.latest.epoch.Member(w.cfg.Topology.NodeID(m.index))
+		_, hasNew := w.fleet.latest.epoch.Member(m.peer.ID)
+		if !hasNew || hasOld || m.lineage.disksLost != 1 {
+			t.Errorf("seed %d: members are %v, want %s in place of the wiped node", seed, w.fleet.latest.epoch.Members, m.peer.ID)
 		}
 	}
 }
@@ -175,50 +178,52 @@ func TestMinorityChangesNoMembership(t *testing.T) {
 	for seed := range uint64(6) {
 		const nodes = 5
 		faults := apart(nodes, 3*time.Second, 17*time.Second, 0, 1)
-		for i, a := range []int{2, 3, 4, 1} {
-			faults = append(faults, sim.Fault{ID: uint64(i), Spec: fault.MemberForget{}, At: time.Duration(4+3*i) * time.Second, On: []int{a}, By: []int{0}})
+		for i, target := range []int{2, 3, 4, 1} {
+			at := time.Duration(4+3*i) * time.Second
+			faults = append(faults, sim.Fault{ID: uint64(i), Spec: fault.MemberForget{}, At: at, On: []int{target}, By: []int{0}})
 		}
-		// The other half of the minority loses its disk, and is unknown to the half that is left.
+		// One node of the minority loses its disk, so that a newcomer asks the other one for admission.
 		faults = append(faults, sim.Fault{ID: 9, Spec: fault.ProcWipe{}, At: 5 * time.Second, For: 2 * time.Second, On: []int{1}})
 		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, For: 20 * time.Second, Faults: faults})
 		var before uint64
 		for w.Now() < w.cfg.For && w.Step() {
 			if w.Now() < 3500*time.Millisecond {
-				before = w.fleet.machines[0].node.Epoch().Number // what is under way may still arrive
+				before = w.fleet.machines[0].node.Epoch().Number // an epoch may still be in flight
 			}
 			if now := w.fleet.machines[0].node.Epoch().Number; now != before {
 				t.Fatalf("seed %d: at %v the minority has epoch %d, had %d when it was cut off", seed, w.Now(), now, before)
 			}
 		}
-		for w.Step() {
-		}
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Fatalf("seed %d: %v", seed, v)
 		}
 	}
 }
 
-// No fault takes a disk whose loss the cluster would not survive.
+// No fault destroys a disk whose loss the cluster would not survive.
 func TestSurvivesLossOf(t *testing.T) {
+	drain := func(w *World) { w.fleet.machines[1].departure.drainBegan(&sim.Fault{}) }
+	interruptDrain := func(w *World) { w.fleet.machines[1].departure.drainInterrupted(w.fleet.latest.epoch.Number) }
+	raiseStable := func(w *World) { w.fleet.latest.stable = clock.Timestamp{Wall: math.MaxInt64} }
 	for _, tt := range []struct {
-		name  string
-		harm  func(w *World)
-		lost  []int
-		wants bool
+		name string
+		harm func(w *World)
+		lost []int
+		want bool
 	}{
-		{"all are well", func(*World) {}, []int{0}, true},
-		{"another one is about to leave", func(w *World) { w.fleet.machines[1].departure.leave = &sim.Fault{} }, []int{0}, false},
-		{"so is one that loses its own", func(w *World) { w.fleet.machines[1].departure.leave = &sim.Fault{} }, []int{0, 1}, true},
-		{"another one was, before it crashed", func(w *World) { w.fleet.machines[1].departure.leaveEpoch = w.fleet.latest.epoch.Number }, []int{0}, false},
-		{"no other node holds the stable writes", func(w *World) { w.fleet.latest.stable = clock.Timestamp{Wall: math.MaxInt64} }, []int{0}, false},
+		{"all nodes are healthy", func(*World) {}, []int{0}, true},
+		{"another node is draining", drain, []int{0}, false},
+		{"the draining node loses its disk too", drain, []int{0, 1}, true},
+		{"another node crashed while it was draining", interruptDrain, []int{0}, false},
+		{"no other node holds the stable writes", raiseStable, []int{0}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := healthyWorld(1)
 			for w.now < 3*time.Second && w.Step() {
 			}
 			tt.harm(w)
-			if got := w.injector.survival.survivesLossOf(tt.lost...); got != tt.wants {
-				t.Errorf("disks of %v may be lost: %v, want %v", tt.lost, got, tt.wants)
+			if got := w.injector.survival.survivesLossOf(tt.lost...); got != tt.want {
+				t.Errorf("survivesLossOf(%v) = %v, want %v", tt.lost, got, tt.want)
 			}
 		})
 	}
@@ -240,9 +245,7 @@ func TestAcceptedEpochKeepsItsMajority(t *testing.T) {
 // other four become grantors first, their removal takes 37 s.
 func TestOutgoingMembersBecomeNoGrantors(t *testing.T) {
 	w := newWorld(sim.Config{Seed: 1225000588, Nodes: 11, For: 20 * time.Second})
-	for w.Step() {
-	}
-	if v := w.Result().Violation; v != nil {
+	if v := w.Run().Violation; v != nil {
 		t.Error(v)
 	}
 }

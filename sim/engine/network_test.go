@@ -9,9 +9,10 @@ import (
 	"hearsay/sim"
 )
 
+// messages is how many messages a test draws from.
 const messages = 10_000
 
-// deliveries draws what becomes of many messages on l.
+// deliveries draws the deliveries of many messages on l.
 func deliveries(n *network, l link) []delivery {
 	var all []delivery
 	for id := range uint64(messages) {
@@ -22,14 +23,15 @@ func deliveries(n *network, l link) []delivery {
 
 func copies(deliveries []delivery) int {
 	sum := 0
-	for _, f := range deliveries {
-		sum += f.copies
+	for _, d := range deliveries {
+		sum += d.copies
 	}
 	return sum
 }
 
 func TestNetworkFaults(t *testing.T) {
-	there, back, inside := link{0, 1}, link{1, 0}, link{1, 3}
+	there, back := link{0, 1}, link{1, 0}
+	inside := link{1, 3} // within one region
 	tests := []struct {
 		name        string
 		fault       sim.Fault
@@ -51,9 +53,9 @@ func TestNetworkFaults(t *testing.T) {
 		{"half open, the other", sim.Fault{Spec: fault.NetHalfOpen{}, From: []int{0}, To: []int{1}}, back, messages, messages},
 		{"half open at a border, inside", sim.Fault{Spec: fault.NetHalfOpen{}, On: []int{1, 3}}, inside, messages, messages},
 		{"half open at a border, across", sim.Fault{Spec: fault.NetHalfOpen{}, On: []int{1, 3}}, back, 0, 0},
-		{"a tenth lost of some", sim.Fault{Spec: fault.NetDrop{Probability: 0.1}, From: []int{1}, To: []int{0}}, there, messages, messages},
+		{"loss on another link", sim.Fault{Spec: fault.NetDrop{Probability: 0.1}, From: []int{1}, To: []int{0}}, there, messages, messages},
 		{"a tenth lost", sim.Fault{Spec: fault.NetDrop{Probability: 0.1}}, there, messages * 88 / 100, messages * 92 / 100},
-		{"a tenth twice", sim.Fault{Spec: fault.NetDup{Probability: 0.1}}, there, messages * 108 / 100, messages * 112 / 100},
+		{"a tenth duplicated", sim.Fault{Spec: fault.NetDup{Probability: 0.1}}, there, messages * 108 / 100, messages * 112 / 100},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -69,7 +71,7 @@ func TestNetworkFaults(t *testing.T) {
 	}
 }
 
-// What a clog holds back comes once it is over, and a delay comes on top of every message.
+// The messages that net.clog holds back arrive when it ends, and net.delay adds to the delay of every message.
 func TestLateMessages(t *testing.T) {
 	l := link{0, 1}
 	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, healAt: time.Hour}
@@ -78,12 +80,12 @@ func TestLateMessages(t *testing.T) {
 	clogged := deliveries(n, l)
 	n.faults = []*sim.Fault{{Spec: fault.NetDelay{By: time.Second, Jitter: 0.1}, From: []int{0}, To: []int{1}}}
 	delayed := deliveries(n, l)
-	for i, f := range before {
-		if got, want := clogged[i].delays[0], f.delays[0]+7*time.Second; got != want {
+	for i, d := range before {
+		if got, want := clogged[i].delays[0], d.delays[0]+7*time.Second; got != want {
 			t.Fatalf("message %d arrives after %v through a clog of 7 s, want %v", i, got, want)
 		}
-		if got := delayed[i].delays[0] - f.delays[0]; got < 900*time.Millisecond || got > 1100*time.Millisecond {
-			t.Fatalf("message %d is delayed by %v, want 1 s and a tenth", i, got)
+		if got := delayed[i].delays[0] - d.delays[0]; got < 900*time.Millisecond || got > 1100*time.Millisecond {
+			t.Fatalf("message %d is delayed by %v, want 1s ± 10%%", i, got)
 		}
 	}
 	n.faults = []*sim.Fault{{Spec: fault.NetClog{}, At: 0, For: 2 * time.Hour}}
@@ -96,8 +98,8 @@ func TestReordering(t *testing.T) {
 	overtaken := func(n *network) int {
 		count := 0
 		var latest time.Duration
-		for i, f := range deliveries(n, link{0, 1}) {
-			arrival := time.Duration(i)*20*time.Millisecond + f.delays[0]
+		for i, d := range deliveries(n, link{0, 1}) {
+			arrival := time.Duration(i)*20*time.Millisecond + d.delays[0]
 			if arrival < latest {
 				count++
 			}
@@ -109,7 +111,7 @@ func TestReordering(t *testing.T) {
 	baseline := overtaken(n)
 	n.faults = []*sim.Fault{{Spec: fault.NetReorder{Probability: 0.2, Window: time.Second}}}
 	if got := overtaken(n); got < messages/2 || baseline > messages/10 {
-		t.Errorf("of %d messages %d are overtaken, %d without the fault", messages, got, baseline)
+		t.Errorf("of %d messages %d are overtaken, and %d without the fault; want most and few", messages, got, baseline)
 	}
 }
 
@@ -117,8 +119,8 @@ func TestStreamsKeepOrder(t *testing.T) {
 	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, lastArrival: make([]time.Duration, 4)}
 	n.faults = []*sim.Fault{{Spec: fault.NetReorder{Probability: 0.2, Window: time.Second}}}
 	var last time.Duration
-	for i, f := range deliveries(n, link{0, 1}) {
-		alone := time.Duration(i)*20*time.Millisecond + f.delays[0]
+	for i, d := range deliveries(n, link{0, 1}) {
+		alone := time.Duration(i)*20*time.Millisecond + d.delays[0]
 		at := n.arrival(link{0, 1}, alone)
 		if (at <= last && i > 0) || at < alone {
 			t.Fatalf("message %d arrives at %v, the one before it at %v, alone at %v", i, at, last, alone)
@@ -130,8 +132,7 @@ func TestStreamsKeepOrder(t *testing.T) {
 	}
 }
 
-// Taking a fault away must not change what becomes of messages which it did not
-// touch.
+// Removing a fault must not change the deliveries of the messages that it did not affect.
 func TestFaultChangesOnlyItsMessages(t *testing.T) {
 	loss := &sim.Fault{ID: 1, Spec: fault.NetDrop{Probability: 0.3}}
 	other := &sim.Fault{ID: 2, Spec: fault.NetDrop{Probability: 0.3}}
@@ -139,9 +140,9 @@ func TestFaultChangesOnlyItsMessages(t *testing.T) {
 	both := deliveries(n, link{0, 1})
 	n.endFault(other)
 	one := deliveries(n, link{0, 1})
-	for i, f := range both {
-		if f.copies > 0 && f != one[i] {
-			t.Fatalf("message %d: %+v under both faults, %+v under one", i, f, one[i])
+	for i, d := range both {
+		if d.copies > 0 && d != one[i] {
+			t.Fatalf("message %d: %+v under both faults, %+v under one", i, d, one[i])
 		}
 	}
 	n.faults = []*sim.Fault{other}
@@ -157,12 +158,13 @@ func TestDelayFollowsTheRegions(t *testing.T) {
 		want time.Duration
 	}{{link{0, 1}, 46535 * time.Microsecond}, {link{1, 0}, 46305 * time.Microsecond}, {link{0, 2}, 380 * time.Microsecond}} {
 		var all []time.Duration
-		for _, f := range deliveries(n, tt.link) {
-			all = append(all, f.delays[0])
+		for _, d := range deliveries(n, tt.link) {
+			all = append(all, d.delays[0])
 		}
 		slices.Sort(all)
 		if all[0] < tt.want || all[messages/2] > tt.want*103/100 || all[messages-1] < tt.want*3/2 {
-			t.Errorf("delay on %v: least %v, median %v, most %v, want %v with a short jitter and a tail", tt.link, all[0], all[messages/2], all[messages-1], tt.want)
+			t.Errorf("delay on %v: least %v, median %v, most %v, want %v with a short jitter and a tail",
+				tt.link, all[0], all[messages/2], all[messages-1], tt.want)
 		}
 	}
 }
@@ -189,7 +191,7 @@ func TestBandwidthFaultQueuesEachSender(t *testing.T) {
 func TestRetransmissionSucceedsAfterTheFault(t *testing.T) {
 	n := newNetwork(config{sim.Config{Nodes: 3, Regions: 1, Links: sim.Streams}.Complete()})
 	n.beginFault(&sim.Fault{Spec: fault.NetLoss{Probability: 1}, For: time.Second})
-	if again, lost := n.randomLoss(link{0, 1}, 1, 0); lost || again != (200+400+800)*time.Millisecond {
-		t.Errorf("the message is delayed by %v (lost: %v), want three timeouts", again, lost)
+	if delay, lost := n.randomLoss(link{0, 1}, 1, 0); lost || delay != (200+400+800)*time.Millisecond {
+		t.Errorf("the message is delayed by %v (lost: %v), want three timeouts", delay, lost)
 	}
 }

@@ -44,7 +44,8 @@ func (op *operation) readID() uint64 {
 	if !op.inSession {
 		return op.ordinal
 	}
-	return uint64(op.session+1)<<40 | op.ordinal
+	const ordinalBits = 40
+	return uint64(op.session+1)<<ordinalBits | op.ordinal
 }
 
 func (op *operation) hasMaxStaleness() bool { return op.action != nil && op.action.MaxStaleness() > 0 }
@@ -89,15 +90,16 @@ func (cfg *config) opAt(machine int, ordinal uint64) time.Duration {
 	return time.Duration(ordinal)*cfg.Pace + time.Duration(sim.Below(random, uint64(cfg.Pace)))
 }
 
+// operation returns an operation of the random client that belongs to a machine. Every other write has a request ID.
 func (cfg *config) operation(machine int, ordinal uint64) operation {
 	random := sim.Rand(cfg.Seed, "operation", uint64(machine), ordinal)
 	op := operation{machine: machine, author: machine, ordinal: ordinal, key: cfg.pickKey(sim.Mix(random))}
-	switch kind := sim.Below(random, 100); {
-	case kind < 40:
+	switch percentile := sim.Below(random, 100); {
+	case percentile < 40:
 		op.kind = consistency.Get
-	case kind < 75:
+	case percentile < 75:
 		op.kind = consistency.Put
-	case kind < 88:
+	case percentile < 88:
 		op.kind = consistency.Put
 		op.ttl = sim.Between(sim.Mix(^random), time.Second, 12*time.Second)
 	default:
@@ -109,10 +111,10 @@ func (cfg *config) operation(machine int, ordinal uint64) operation {
 	return op
 }
 
-// retries usually returns op, but sometimes replaces it by a retry of the preceding write. One
+// maybeRetry usually returns op, but sometimes replaces it by a retry of the preceding write. One
 // retry in three repeats a write that was first sent to another machine, the one with the next
 // index.
-func (cfg *config) retries(op operation) operation {
+func (cfg *config) maybeRetry(op operation) operation {
 	random := sim.Rand(cfg.Seed, "retry", uint64(op.machine), op.ordinal)
 	if op.ordinal == 0 || !sim.Happens(random, 300) {
 		return op
@@ -128,6 +130,7 @@ func (cfg *config) retries(op operation) operation {
 	return op
 }
 
+// pickKey converts a draw to a key. Half of all draws give one of the hot keys.
 func (cfg *config) pickKey(random uint64) store.Key {
 	n := uint64(cfg.Keys)
 	if random&1 == 0 {
@@ -136,42 +139,49 @@ func (cfg *config) pickKey(random uint64) store.Key {
 	return store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", sim.Below(sim.Mix(random), n))}
 }
 
-// valueHead is the length of the prefix of every value that identifies the operation that wrote it.
-const valueHead = 12
+// Every value has a prefix that identifies the operation that wrote it: the author, followed by the ordinal.
+const (
+	authorBytes  = 4
+	ordinalBytes = 8
+	valuePrefix  = authorBytes + ordinalBytes
+)
 
 // valueSizes is the distribution of the sizes of values, in bytes after the prefix.
 var valueSizes = sim.Distribution{
 	{Below: 0, Value: 0},
-	{Below: 32768, Value: 64},
-	{Below: 58982, Value: 512},
-	{Below: 64881, Value: 8 << 10},
+	{Below: 32768, Value: 64},      // 50%
+	{Below: 58982, Value: 512},     // 90%
+	{Below: 64881, Value: 8 << 10}, // 99%
 	{Below: sim.Certain, Value: 64 << 10},
 }
 
 // value returns the value that an operation puts, which is unique to that operation.
 func (cfg *config) value(author int, ordinal uint64) []byte {
 	if ordinal < uint64(len(cfg.Script)) {
-		head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(nil, uint32(author)), ordinal)
-		return append(head, cfg.Script[ordinal].Value...)
+		prefix := binary.BigEndian.AppendUint32(nil, uint32(author))
+		prefix = binary.BigEndian.AppendUint64(prefix, ordinal)
+		return append(prefix, cfg.Script[ordinal].Value...)
 	}
+
 	random := sim.Rand(cfg.Seed, "value", uint64(author), ordinal)
 	sizes := valueSizes
 	if workload := cfg.workloadOf(author - cfg.Nodes); author >= cfg.Nodes && workload != nil {
 		sizes = workload.Size
 	}
-	most := min(cfg.MaxValue, store.MaxValue-valueHead)
+	most := min(cfg.MaxValue, store.MaxValue-valuePrefix)
 	if author == cfg.restoreClient() && cfg.HasOwnSettings() {
 		// With the settings of real nodes, the chunks of a skipped write would outlast the run.
-		most = min(most, scaledInline-valueHead)
+		most = min(most, scaledInline-valuePrefix)
 	}
 	size := int(sizes.Sample(random))
 	if cfg.NoNoise {
-		size = max(size-valueHead, 0) // the size includes the prefix
+		size = max(size-valuePrefix, 0) // the size includes the prefix
 	}
-	v := make([]byte, valueHead+min(size, most))
+
+	v := make([]byte, valuePrefix+min(size, most))
 	binary.BigEndian.PutUint32(v, uint32(author))
-	binary.BigEndian.PutUint64(v[4:], ordinal)
-	for i := valueHead; i < len(v); i++ {
+	binary.BigEndian.PutUint64(v[authorBytes:], ordinal)
+	for i := valuePrefix; i < len(v); i++ {
 		v[i] = byte(random >> (i % 8 * 8))
 	}
 	return v
@@ -179,10 +189,10 @@ func (cfg *config) value(author int, ordinal uint64) []byte {
 
 // authorOf returns the operation that puts v, or false if no operation does.
 func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
-	if len(v) < valueHead || binary.BigEndian.Uint32(v) > uint32(cfg.restoreClient()) {
+	if len(v) < valuePrefix || binary.BigEndian.Uint32(v) > uint32(cfg.restoreClient()) {
 		return id, false
 	}
-	id = sim.OperationID{Client: int(binary.BigEndian.Uint32(v)), Ordinal: binary.BigEndian.Uint64(v[4:])}
+	id = sim.OperationID{Client: int(binary.BigEndian.Uint32(v)), Ordinal: binary.BigEndian.Uint64(v[authorBytes:])}
 	return id, bytes.Equal(v, cfg.value(id.Client, id.Ordinal))
 }
 
@@ -195,12 +205,12 @@ func (cfg *config) ackOf(op operation) node.Ack {
 	if op.workload != nil {
 		return op.workload.Ack
 	}
-	switch d := sim.Below(sim.Rand(cfg.Seed, "ack", uint64(op.author), op.ordinal), 16); {
-	case d == 0:
+	switch choice := sim.Below(sim.Rand(cfg.Seed, "ack", uint64(op.author), op.ordinal), 16); {
+	case choice == 0:
 		return node.AckAll
-	case d <= 2:
+	case choice <= 2:
 		return node.AckRegion
-	case d == 3 || cfg.SyncInterval <= sim.SyncAlways:
+	case choice == 3 || cfg.SyncInterval <= sim.SyncAlways:
 		return node.AckPreferRegion
 	}
 	return node.AckLocal

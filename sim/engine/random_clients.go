@@ -27,7 +27,7 @@ func (rc *randomClients) clientRequest(m *machine, ordinal uint64) {
 	if !rc.cfg.includes(m.index, ordinal) {
 		return
 	}
-	op := rc.cfg.retries(rc.cfg.operation(m.index, ordinal))
+	op := rc.cfg.maybeRetry(rc.cfg.operation(m.index, ordinal))
 	op.askedAt = rc.now
 	if !m.running() {
 		rc.stats.AtDownNode++

@@ -43,8 +43,8 @@ func (rd *reader) startRead(m *machine, op operation) *pendingRead {
 // nanoseconds. It is usually 0.
 var readDelay = sim.Distribution{
 	{Below: 0, Value: 0},
-	{Below: 49152, Value: 0},
-	{Below: 62259, Value: 2_000_000},
+	{Below: 49152, Value: 0},         // 75%
+	{Below: 62259, Value: 2_000_000}, // 95%
 	{Below: sim.Certain, Value: 40_000_000},
 }
 
@@ -65,6 +65,9 @@ func (rd *reader) beginGet(m *machine, op operation) *pendingRead {
 	return nil
 }
 
+// pausedReadInterval is how often a pending read checks whether its machine is still paused.
+const pausedReadInterval = 20 * time.Millisecond
+
 // resumeGet returns a pending read that can now finish, or nil. It postpones the read while m is paused.
 func (rd *reader) resumeGet(m *machine, id uint64) *pendingRead {
 	key := readKey{machine: m.index, id: id}
@@ -73,7 +76,7 @@ func (rd *reader) resumeGet(m *machine, id uint64) *pendingRead {
 		return nil // its machine crashed
 	}
 	if m.power.paused() {
-		rd.schedule(event{at: rd.now + 20*time.Millisecond, kind: sim.ReadSnapshot, machine: m.index, id: id})
+		rd.schedule(event{at: rd.now + pausedReadInterval, kind: sim.ReadSnapshot, machine: m.index, id: id})
 		return nil
 	}
 	delete(rd.pending, key)
@@ -86,10 +89,10 @@ func (rd *reader) abandonGets(m *machine) {
 }
 
 // finishGet returns what the client of r sees, or errDown.
-func (rd *reader) finishGet(m *machine, r *pendingRead) (shown, error) {
+func (rd *reader) finishGet(m *machine, r *pendingRead) (readResult, error) {
 	if !m.canAnswer() {
 		rd.stats.AtDownNode++
-		return shown{}, errDown
+		return readResult{}, errDown
 	}
 	rd.stats.Reads++
 	if m.step.open {
@@ -146,9 +149,12 @@ func (rd *reader) trackedGet(m *machine, op operation, view *node.ReadView) *sto
 	return m.held(op.key)
 }
 
+// afterAllKeys is greater than every key of a run.
+var afterAllKeys = store.Key{Namespace: namespace, Name: "\xff"}
+
 // list lists up to sim.MaxListed keys of view, starting at the key of op, and returns what the client sees.
-func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.Reading) shown {
-	from, end := op.key, store.Key{Namespace: namespace, Name: "\xff"}
+func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.Reading) readResult {
+	from, end := op.key, afterAllKeys
 	live, next, err := node.Scan(now, view, from, end, sim.MaxListed)
 	rd.stats.Lists++
 	if next != (store.Key{}) {
@@ -158,7 +164,7 @@ func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.
 	held, heldErr := m.readView.Entries.Scan(from, end, len(rd.keys.all)+1)
 	if err := errors.Join(err, heldErr); err != nil {
 		m.violated("read", "list from %v at %s: %v", from, m.peer.ID, err)
-		return shown{now: now, claims: m.readView}
+		return readResult{now: now, claims: m.readView}
 	}
 	rd.recordStep(sim.Step{Kind: sim.Read, Machine: m.index, Other: op.session, ID: uint64(len(held))})
 	rd.observer.Listed(m, now, live, held)
@@ -172,7 +178,7 @@ func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.
 
 // readRecords returns the records of a get or a list at m. A list has one for each entry that it visited, followed by one
 // for each key that it omitted.
-func (rd *reader) readRecords(m *machine, op operation, got shown) []consistency.Op {
+func (rd *reader) readRecords(m *machine, op operation, got readResult) []consistency.Op {
 	entries := got.entries
 	if len(entries) == 0 {
 		entries = []*store.Entry{nil} // record an empty list as a read of its start key that found nothing
@@ -189,6 +195,7 @@ func (rd *reader) readRecords(m *machine, op operation, got shown) []consistency
 	if op.kind != consistency.List || rd.hooks.Record == nil {
 		return records
 	}
+
 	for _, key := range rd.keys.between(op.key.Name, got.end.Name) {
 		if slices.ContainsFunc(records[:len(entries)], func(r consistency.Op) bool { return r.Key == key }) {
 			continue
@@ -206,24 +213,24 @@ func (rd *reader) readRecords(m *machine, op operation, got shown) []consistency
 	return records
 }
 
-// A shown is the result of a get or a list.
-type shown struct {
+// A readResult is the result of a get or a list.
+type readResult struct {
 	now     clock.Reading
-	claims  *node.ReadView
+	claims  *node.ReadView // see sim.Answer.Claims
 	entries []*store.Entry // including deleted and expired ones; a get has exactly one, which may be nil
 	end     store.Key      // the exclusive end of the range that a list scanned
 }
 
+// throughProfile returns what the profile shows the client of op, given that the machine stores the
+// entries in held.
+//
 // Under a profile, a read is checked twice. The observer first checks what the machine stores, as
 // in any run. Then the client gets what the machine's profile.Table shows, and the observer checks
 // that too.
-
-// throughProfile returns what the profile shows the client of op, given that the machine stores the
-// entries in held.
-func (rd *reader) throughProfile(m *machine, op operation, now clock.Reading, held ...*store.Entry) shown {
-	s := shown{now: now, claims: m.readView, entries: held}
+func (rd *reader) throughProfile(m *machine, op operation, now clock.Reading, held ...*store.Entry) readResult {
+	stored := readResult{now: now, claims: m.readView, entries: held}
 	if m.profiles == nil {
-		return s
+		return stored
 	}
 	now = m.Clock()
 	access := func(f func(*profile.Table) error) error { return f(m.profiles) }
@@ -234,20 +241,22 @@ func (rd *reader) throughProfile(m *machine, op operation, now clock.Reading, he
 		MaxStaleness: op.hasMaxStaleness(),
 	})
 	if reader == nil {
-		return s
+		return stored
 	}
+
 	reader.CacheTTL = rd.cfg.CacheTTL(rd.rand("cache ttl", uint64(op.author), op.ordinal))
-	s = shown{now: now, claims: new(*m.readView)}
-	s.claims.Entries = reader
-	answers, err := answer(now, s.claims, op)
+	shown := readResult{now: now, claims: new(*m.readView)}
+	shown.claims.Entries = reader
+	answers, err := answer(now, shown.claims, op)
 	if err != nil {
 		m.violated("read", "read of %v at %s: %v", op.key, m.peer.ID, err)
 	}
-	reader.Amend(s.claims)
+	reader.Amend(shown.claims)
 	rd.stats.StaleReads += uint64(len(reader.Stale))
+
 	for _, a := range answers {
 		a.Now = now
-		a.Claims = s.claims
+		a.Claims = shown.claims
 		a.CacheStatus = reader.CacheStatus
 		a.CacheTTL = reader.CacheTTL
 		rd.observer.Answered(m, &a)
@@ -255,10 +264,10 @@ func (rd *reader) throughProfile(m *machine, op operation, now clock.Reading, he
 			rd.digest.add(uint64(a.Entry.Version.Timestamp.Wall))
 		}
 		if a.Entry != nil || !a.List {
-			s.entries = append(s.entries, a.Entry)
+			shown.entries = append(shown.entries, a.Entry)
 		}
 	}
-	return s
+	return shown
 }
 
 // answer runs op, which is a get or a list, against view.
@@ -271,11 +280,12 @@ func answer(now clock.Reading, view *node.ReadView, op operation) (answers []sim
 		e, _ := view.Entries.Get(op.key) // nil for none
 		return []sim.Answer{{Key: op.key, Entry: e, Live: value != nil}}, err
 	}
-	end := store.Key{Namespace: namespace, Name: "\xff"}
-	live, _, err := node.Scan(now, view, op.key, end, sim.MaxListed)
-	visited, visitedErr := view.Entries.Scan(op.key, end, sim.MaxListed)
+
+	live, _, err := node.Scan(now, view, op.key, afterAllKeys, sim.MaxListed)
+	visited, visitedErr := view.Entries.Scan(op.key, afterAllKeys, sim.MaxListed)
 	for _, e := range visited {
-		a := sim.Answer{Key: e.Key, List: true, Live: slices.ContainsFunc(live, func(l *store.Entry) bool { return l.Key == e.Key })}
+		isLive := slices.ContainsFunc(live, func(l *store.Entry) bool { return l.Key == e.Key })
+		a := sim.Answer{Key: e.Key, List: true, Live: isLive}
 		if e.Seq > 0 {
 			a.Entry = e
 		}

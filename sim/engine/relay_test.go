@@ -45,9 +45,9 @@ func TestWriteCrossesOnceToEachRegion(t *testing.T) {
 	if got, want := s.Count("wan_batch_sent"), 4*s.Count("write_accepted"); got != want || want == 0 {
 		t.Errorf("%d writes crossed %d times in fresh batches, want %d: once to each of 4 regions", s.Count("write_accepted"), got, want)
 	}
-	// A link's tail may look like a loss, but seldom.
+	// A long delay may look like a loss, but that is rare.
 	if got := s.Count("wan_hedge_sent") + s.Count("wan_pull_served"); got*20 > s.Count("write_accepted") {
-		t.Errorf("%d frames more crossed for %d writes though nothing was lost, want hardly any", got, s.Count("write_accepted"))
+		t.Errorf("%d extra batches crossed for %d writes although nothing was lost, want at most 5%%", got, s.Count("write_accepted"))
 	}
 }
 
@@ -55,16 +55,16 @@ func TestLossAddsFewCrossings(t *testing.T) {
 	s := runPassing(t, fiveRegions(sim.Fault{ID: 1, Spec: fault.NetDrop{Probability: 0.01}, For: 10 * time.Second})).Stats
 	t.Logf("%.2f crossings for each write", float64(s.Count("wan_batch_sent"))/float64(s.Count("write_accepted")))
 	if got := s.Count("wan_batch_sent"); got*10 > 41*s.Count("write_accepted") {
-		t.Errorf("%d writes crossed %d times in fresh batches at 1 %% loss, want at most 4.1 each", s.Count("write_accepted"), got)
+		t.Errorf("%d writes crossed %d times in fresh batches at 1%% loss, want at most 4.1 each", s.Count("write_accepted"), got)
 	}
 	again := s.Count("wan_hedge_sent") + s.Count("wan_pull_served")
 	if again == 0 || again*5 > s.Count("write_accepted") {
-		t.Errorf("%d frames more crossed for %d writes at 1 %% loss, want some, and one for five at most", again, s.Count("write_accepted"))
+		t.Errorf("%d extra batches crossed for %d writes at 1%% loss, want some, but at most 20%%", again, s.Count("write_accepted"))
 	}
 }
 
-// For two seconds one machine gets nothing from other regions, and no node suspects it. What it
-// should have relayed comes by another one, in time.
+// For two seconds one machine receives nothing from other regions, and no node suspects it. The writes that it
+// should have relayed arrive in time through another node.
 func TestIsolatedRelay(t *testing.T) {
 	const relay = 4 // in sa-east, the furthest region
 	var remote []int
@@ -78,7 +78,7 @@ func TestIsolatedRelay(t *testing.T) {
 		sim.Fault{ID: 2, Spec: fault.NetCut{}, At: 7 * time.Second, For: 2 * time.Second, From: remote, To: []int{relay}},
 	))
 	if s.Count("wan_hedge_sent") < 5 {
-		t.Errorf("%d frames were hedged, too few to tell", s.Count("wan_hedge_sent"))
+		t.Errorf("%d batches were hedged, want at least 5", s.Count("wan_hedge_sent"))
 	}
 	// Its region is 129 ms from the furthest other one. The limit is a round trip and a half, 20 ms
 	// until the hedge leaves, half a round trip until it arrives, and the tail of links and disks.
@@ -104,7 +104,7 @@ func TestWriteIsEverywhereAfterOneWay(t *testing.T) {
 	s, times := propagation(t, withoutJitter())
 	const limit = maxOneWayDelay + 4*time.Millisecond
 	if got := quantile(times, 990); got > limit {
-		t.Errorf("99 of 100 of %d writes are everywhere after %v, want %v at most", times.Count(), got, limit)
+		t.Errorf("99%% of %d writes are everywhere after %v, want %v at most", times.Count(), got, limit)
 	}
 	if got, want := s.Count("wan_batch_sent"), 4*s.Count("write_accepted"); got > want {
 		t.Errorf("%d writes crossed %d times, want %d at most", s.Count("write_accepted"), got, want)
@@ -116,6 +116,6 @@ func TestLostMessageCostsARoundTrip(t *testing.T) {
 	_, times := propagation(t, withoutJitter(sim.Fault{ID: 1, Spec: fault.NetDrop{Probability: 0.01}, For: 30 * time.Second}))
 	const limit = maxOneWayDelay + 4*time.Millisecond + 2*maxOneWayDelay + 250*time.Millisecond
 	if got := quantile(times, 990); got > limit {
-		t.Errorf("at 1 %% loss 99 of 100 of %d writes are everywhere after %v, want %v at most", times.Count(), got, limit)
+		t.Errorf("at 1%% loss, 99%% of %d writes are everywhere after %v, want %v at most", times.Count(), got, limit)
 	}
 }

@@ -17,20 +17,21 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// sentMessage is what names a message and the moment at which it left.
-type sentMessage struct {
+// A stepID identifies a message that was sent, or a request of a client.
+type stepID struct {
 	from, to int
 	id       uint64
 	at       time.Duration
 }
 
-// trace runs cfg. It returns how long each message took, and when clients came.
-func trace(cfg sim.Config) (sent map[sentMessage]time.Duration, asked map[sentMessage]bool) {
-	sent = map[sentMessage]time.Duration{}
-	asked = map[sentMessage]bool{}
+// trace runs cfg. It returns the delay of each message, which is -1 if the message was lost, and the requests of
+// clients.
+func trace(cfg sim.Config) (sent map[stepID]time.Duration, asked map[stepID]bool) {
+	sent = map[stepID]time.Duration{}
+	asked = map[stepID]bool{}
 	var hooks sim.Hooks
 	hooks.Trace = func(s sim.Step) {
-		key := sentMessage{s.Machine, s.Other, s.ID, s.At}
+		key := stepID{from: s.Machine, to: s.Other, id: s.ID, at: s.At}
 		switch s.Kind {
 		case sim.Sent:
 			sent[key] = s.Delay
@@ -51,40 +52,42 @@ func TestRemovingAFaultChangesNoOtherDraw(t *testing.T) {
 	if len(plan) < 5 {
 		t.Fatalf("seed %d has %d faults, want a seed with more", cfg.Seed, len(plan))
 	}
-	whole, clients := trace(cfg)
-	for i, gone := range plan {
+	delays, requests := trace(cfg)
+	for i, removed := range plan {
 		cfg.Faults = slices.Delete(slices.Clone(plan), i, i+1)
-		without, same := trace(cfg)
-		for key := range clients {
-			if !same[key] {
-				t.Fatalf("without %v: operation %d on machine %d is gone", &gone, key.id, key.from)
+		newDelays, newRequests := trace(cfg)
+		for key := range requests {
+			if !newRequests[key] {
+				t.Fatalf("without %v: operation %d on machine %d is gone", &removed, key.id, key.from)
 			}
 		}
 		common := 0
-		for key, fared := range whole {
-			now, ok := without[key]
-			if !ok || (key.at >= gone.At && key.at <= gone.At+gone.For) {
+		for key, want := range delays {
+			got, ok := newDelays[key]
+			duringFault := key.at >= removed.At && key.at <= removed.At+removed.For
+			if !ok || duringFault {
 				continue
 			}
 			common++
-			if now != fared {
-				t.Fatalf("without %v: message %x from %d to %d at %v takes %v, took %v", &gone, key.id, key.from, key.to, key.at, now, fared)
+			if got != want {
+				t.Fatalf("without %v: message %x from %d to %d at %v takes %v, want %v",
+					&removed, key.id, key.from, key.to, key.at, got, want)
 			}
 		}
 		if common == 0 {
-			t.Errorf("without %v: no message left as it did", &gone)
+			t.Errorf("without %v: the two runs have no message in common", &removed)
 		}
 	}
 }
 
-// TestCanary plants a range over a map, and wants TestRunTwice to notice.
+// TestCanary plants a range over a map, and checks that TestRunTwice notices.
 func TestCanary(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the tests of this package again")
 	}
 	const (
-		inOrder = "for _, env := range envelopes {"
-		mixed   = "mixed := map[int]gossip.Envelope{}; for i, env := range envelopes { mixed[i] = env }; for _, env := range mixed {"
+		inOrder = "for _, envelope := range envelopes {"
+		mixed   = "mixed := map[int]gossip.Envelope{}; for i, e := range envelopes { mixed[i] = e }; for _, envelope := range mixed {"
 	)
 	source, err := os.ReadFile("transport.go")
 	if err != nil {
@@ -109,7 +112,7 @@ func TestRunTwice(t *testing.T) {
 	runTwice(t, sim.Config{Seed: 1, Nodes: 7}, sim.Hooks{})
 }
 
-// Another noise seed changes nothing before it begins, much after it, and never what clients ask.
+// Config.Reseed changes the steps after its time, but neither the earlier steps nor the requests of clients.
 func TestReseed(t *testing.T) {
 	const from = time.Second
 	run := func(reseed *sim.Reseed) (before, after, asked []sim.Step) {
@@ -130,15 +133,15 @@ func TestReseed(t *testing.T) {
 	before, after, asked := run(nil)
 	before2, after2, asked2 := run(&sim.Reseed{From: from, Seed: 99})
 	if !slices.Equal(before, before2) || len(before) == 0 {
-		t.Errorf("%d steps before that luck, %d without it, or others", len(before2), len(before))
+		t.Errorf("the %d steps before the reseed differ from the %d steps of the original run", len(before2), len(before))
 	}
 	if slices.Equal(after, after2) {
-		t.Error("another luck changes nothing")
+		t.Error("the reseed changes no later step")
 	}
 	byTime := func(a, b sim.Step) int { return int(a.At - b.At) }
 	slices.SortFunc(asked, byTime)
 	slices.SortFunc(asked2, byTime)
 	if !slices.Equal(asked, asked2) {
-		t.Error("clients ask for something else")
+		t.Error("the reseed changes the requests of clients")
 	}
 }

@@ -34,7 +34,7 @@ const (
 	maxShelved = 4 // the number of backups that the operator keeps
 	// maxRestores is the maximum number of backups that one fault restores. The minimum is two.
 	maxRestores  = 4
-	restoreBatch = 8
+	restoreBatch = 8 // the number of writes that a restore sends at once
 	// maxInventedKeys is the maximum number of keys in an invented backup of another cluster.
 	maxInventedKeys = 32
 	// inventedInterval is the time between two writes to a key in the invented cluster.
@@ -71,8 +71,8 @@ type restoreRun struct {
 	restoreJob
 	next    []restoreJob // the restores that follow this one
 	began   int64        // the machine's wall clock
-	sending bool
-	pending int // writes without a reply
+	sending bool         // node.Restore.MayBegin has allowed the first batch
+	pending int          // writes without a reply
 	written []*sim.ClientWrite
 	lost    []store.Key
 }
@@ -119,7 +119,8 @@ func (rs *restores) chooseBackup(id uint64) restoreJob {
 		job.left = shelf[sim.Below(rs.rand("shelved backup", id), uint64(len(shelf)))]
 		return job
 	}
-	job.invented, job.policy.Foreign = true, sim.Happens(rs.rand("unrelated backup", id), 500)
+	job.invented = true
+	job.policy.Foreign = sim.Happens(rs.rand("unrelated backup", id), 500)
 	for key := range uint64(min(rs.cfg.Keys, maxInventedKeys)) {
 		job.left = append(job.left, rs.inventEntry(id, key))
 	}
@@ -135,8 +136,15 @@ func (rs *restores) inventEntry(backup, key uint64) *store.Entry {
 		return store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(at)}, Origin: store.Origin{Node: writer}}
 	}
 	latest := rs.now + time.Second
-	at := (latest - sim.Between(rand("invented age"), 0, sim.Between(rand("invented age at most"), 0, latest))).Truncate(inventedInterval)
-	e := &store.Entry{Key: store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", key)}, Version: versionAt(at, "elsewhere"), Seq: 1}
+	maxAge := sim.Between(rand("invented age at most"), 0, latest)
+	age := sim.Between(rand("invented age"), 0, maxAge)
+	at := (latest - age).Truncate(inventedInterval)
+
+	e := &store.Entry{
+		Key:     store.Key{Namespace: namespace, Name: fmt.Sprintf("k%d", key)},
+		Version: versionAt(at, "elsewhere"),
+		Seq:     1,
+	}
 	switch sim.Below(rs.rand("invented operation", key, uint64(at)), 8) {
 	case 0, 1:
 		e.Tombstone = true
@@ -176,9 +184,11 @@ func (rs *restores) continueRestore(m *machine) {
 	if !r.sending {
 		return
 	}
+
 	complete := r.Observe(m.readView, m.disk)
-	if rs.faults.healed {
-		r.left, r.next = nil, nil // clients have stopped, and so does the operator
+	if rs.faults.healed { // clients have stopped, and so does the operator
+		r.left = nil
+		r.next = nil
 	}
 	if len(r.left) == 0 && complete {
 		if r.Err() == nil {
@@ -199,8 +209,13 @@ func (rs *restores) nextRestored(m *machine, r *restoreRun) *operation {
 	r.left = r.left[1:]
 	write := r.Write(e, m.Clock().Wall)
 	op := &operation{
-		kind: consistency.Put, machine: m.index, author: rs.cfg.restoreClient(), ordinal: sim.Mix(r.id + uint64(len(r.left))),
-		key: e.Key, askedAt: rs.now, condition: write.Condition,
+		kind:      consistency.Put,
+		machine:   m.index,
+		author:    rs.cfg.restoreClient(),
+		ordinal:   sim.Mix(r.id + uint64(len(r.left))),
+		key:       e.Key,
+		askedAt:   rs.now,
+		condition: write.Condition,
 		source: &sim.Source{
 			Version: e.Version,
 			Began:   r.began,

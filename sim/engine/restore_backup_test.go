@@ -16,10 +16,13 @@ func TestRestoreUnderLoad(t *testing.T) {
 	}
 	var restores, lost, collected uint64
 	for seed := range uint64(6) {
-		r := runPassing(t, sim.Config{Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, GCMinAge: sim.ShortGCAge, Faults: []sim.Fault{
-			{ID: seed, Spec: fault.ClusterRestoreBackup{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{0, 1}},
-		}})
-		restores, lost, collected = restores+r.Stats.Restores, lost+r.Stats.LostToRestores, collected+r.Stats.Count("entries_collected")
+		r := runPassing(t, sim.Config{
+			Seed: seed, Nodes: 4, For: 12 * time.Second, Pace: 30 * time.Millisecond, GCMinAge: sim.ShortGCAge,
+			Faults: []sim.Fault{{ID: seed, Spec: fault.ClusterRestoreBackup{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{0, 1}}},
+		})
+		restores += r.Stats.Restores
+		lost += r.Stats.LostToRestores
+		collected += r.Stats.Count("entries_collected")
 	}
 	if restores == 0 || lost == 0 || collected == 0 {
 		t.Errorf("%d restores ended, %d writes lost to them and %d collections ran, want some of each", restores, lost, collected)

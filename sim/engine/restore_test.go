@@ -8,23 +8,21 @@ import (
 	"hearsay/sim"
 )
 
-// A disk that is put back is found out by the first peers of its node. The cluster removes the
-// node, and its machine comes back as another one.
+// The first peer that meets a node on a rolled-back disk detects that. The cluster removes the node, and its
+// machine comes back as another one.
 func TestRestoredDiskIsDetected(t *testing.T) {
 	var found int
 	for seed := range uint64(12) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 16 * time.Second, Faults: []sim.Fault{
 			{ID: seed, Spec: fault.ProcRestore{}, At: 3 * time.Second, For: 6 * time.Second, On: []int{int(seed % 4)}},
 		}})
-		for w.Step() {
-		}
 		m := w.fleet.machines[seed%4]
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 			continue
 		}
 		if w.stats.Restored != w.stats.StaleDisksFound {
-			t.Errorf("seed %d: %d disks were put back, and %d found out", seed, w.stats.Restored, w.stats.StaleDisksFound)
+			t.Errorf("seed %d: %d disks were rolled back and %d were detected, want all", seed, w.stats.Restored, w.stats.StaleDisksFound)
 		}
 		found += int(w.stats.StaleDisksFound)
 		if w.stats.StaleDisksFound > 0 && m.peer.ID == w.cfg.Topology.NodeID(m.index) {
@@ -32,12 +30,12 @@ func TestRestoredDiskIsDetected(t *testing.T) {
 		}
 	}
 	if found == 0 {
-		t.Error("no disk was found out")
+		t.Error("no rolled-back disk was detected")
 	}
 }
 
-// Peers assume that a new member has closed timestamps up to its admission. By that they cannot
-// tell an older disk of it. So such a disk is put back only if they know of more.
+// Peers assume that a new member has closed the timestamps up to its admission, so those timestamps do not reveal
+// an older disk. proc.restore must skip such a member until its peers know of later ones.
 func TestNewMemberIsNotRestored(t *testing.T) {
 	if v := run(sim.Config{Seed: 306, Nodes: 6}).Violation; v != nil {
 		t.Error(v)

@@ -65,7 +65,8 @@ func (s *faultSchedule) quietSince(since, now time.Duration) bool {
 func (s *faultSchedule) onlySince(since, now time.Duration, allowed func(*sim.Fault) bool) bool {
 	for i := range s.all {
 		f := &s.all[i]
-		if (s.active[i] || (f.At <= now && f.At+f.For >= since)) && !allowed(f) {
+		overlaps := f.At <= now && f.At+f.For >= since
+		if (s.active[i] || overlaps) && !allowed(f) {
 			return false
 		}
 	}

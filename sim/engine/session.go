@@ -127,10 +127,12 @@ func (s *session) refuse(why error) {
 	s.recordStep(refusal, errorCode(why))
 }
 
+// sessionOp returns an operation of a random session.
 func (cfg *config) sessionOp(session int, ordinal uint64) operation {
 	random := sim.Rand(cfg.Seed, "session operation", uint64(session), ordinal)
+	place := sim.Rand(cfg.Seed, "session place", uint64(session), ordinal/opsPerMachine)
 	op := operation{
-		machine: int(sim.Below(sim.Rand(cfg.Seed, "session place", uint64(session), ordinal/opsPerMachine), uint64(cfg.Nodes))),
+		machine: int(sim.Below(place, uint64(cfg.Nodes))),
 		ordinal: ordinal,
 		key:     cfg.pickKey(sim.Mix(random)),
 	}
@@ -182,9 +184,12 @@ func (s *session) beginWorkload(ordinal uint64) bool {
 	}
 	ask := s.workload.Operation(ordinal)
 	s.beginOp(operation{
-		ordinal: ordinal, machine: s.request.Machine,
-		kind: ask.Kind, key: store.Key{Namespace: namespace, Name: ask.Key}, ttl: ask.TTL,
-		queued: s.now - s.request.Due,
+		kind:    ask.Kind,
+		machine: s.request.Machine,
+		ordinal: ordinal,
+		key:     store.Key{Namespace: namespace, Name: ask.Key},
+		ttl:     ask.TTL,
+		queued:  s.now - s.request.Due,
 	})
 	if s.op.timeout() <= 0 {
 		s.finishOp(consistency.Op{Outcome: consistency.Fail, Refusal: sim.Refusal(sim.ErrQueueTimeout)})
@@ -197,7 +202,8 @@ func (s *session) beginWorkload(ordinal uint64) bool {
 // only the actions that s has queued still begin.
 func (s *session) scheduleAction(i int, at time.Duration) {
 	if at < s.cfg.For || slices.Contains(s.due, i) {
-		s.schedule(event{at: at, kind: sim.SessionRequest, machine: s.cfg.ActionMachine(i), other: s.cfg.Script[i].Session, id: uint64(i)})
+		owner := s.cfg.Script[i].Session
+		s.schedule(event{at: at, kind: sim.SessionRequest, machine: s.cfg.ActionMachine(i), other: owner, id: uint64(i)})
 	}
 }
 
@@ -214,8 +220,11 @@ func (s *session) beginAction(i int) bool {
 	}
 	a := &s.cfg.Script[i]
 	op := operation{
-		kind: a.Operation, machine: s.cfg.ActionMachine(i), ordinal: uint64(i),
-		key: store.Key{Namespace: namespace, Name: a.Key}, action: a,
+		kind:    a.Operation,
+		machine: s.cfg.ActionMachine(i),
+		ordinal: uint64(i),
+		key:     store.Key{Namespace: namespace, Name: a.Key},
+		action:  a,
 	}
 	if !a.Follows {
 		op.queued = s.now - a.At

@@ -99,6 +99,7 @@ func (ss *sessions) try(s *session) {
 		ss.serve(m, s, m.Clock(), store.Bookmark{})
 		return
 	}
+
 	bookmark, err := s.openBookmark(ss.bookmarks)
 	if err != nil {
 		m.violated(sim.SessionOrder, "cannot decode %q, the bookmark of session %d: %v", s.token, s.number, err)
@@ -140,8 +141,9 @@ func (ss *sessions) serve(m *machine, s *session, now clock.Reading, bookmark st
 		}
 		return
 	}
+
 	view, tracker := m.readView.TrackReads(bookmark)
-	var got shown
+	var got readResult
 	if op.kind == consistency.Get {
 		got = ss.reader.throughProfile(m, op, now, ss.reader.trackedGet(m, op, view))
 		ss.observer.SessionRead(m, s.number, op.key, got.entries[0])
@@ -166,7 +168,7 @@ func (ss *sessions) completeGet(m *machine, r *pendingRead) {
 
 // sessionReadDone finishes a get or a list of s. The argument in is the bookmark that the session
 // sent, and out is that bookmark extended by the writes that the session has just read.
-func (ss *sessions) sessionReadDone(m *machine, s *session, in, out store.Bookmark, got shown) {
+func (ss *sessions) sessionReadDone(m *machine, s *session, in, out store.Bookmark, got readResult) {
 	ss.stats.SessionsServed++
 	if s.op.hasBookmark() {
 		out = m.readView.ShortenBookmark(out)

@@ -59,7 +59,8 @@ func TestSeedsLetNewNodeWriteBeforeMembersKnowIt(t *testing.T) {
 			if newcomer.readView == nil || w.now-newcomer.BootedAt() < 3*time.Second {
 				return false
 			}
-			wrote := slices.ContainsFunc(newcomer.readView.Vector, func(d store.Dot) bool { return d.Origin.Node == newcomer.peer.ID && d.Seq > 0 })
+			isOwnWrite := func(d store.Dot) bool { return d.Origin.Node == newcomer.peer.ID && d.Seq > 0 }
+			wrote := slices.ContainsFunc(newcomer.readView.Vector, isOwnWrite)
 			return wrote && slices.ContainsFunc(w.fleet.machines, func(m *machine) bool {
 				if m.node == nil || w.network.isBlocked(newcomer.index, m.index) {
 					return false

@@ -32,7 +32,8 @@ type receipt struct {
 
 // noteArrival records that the write has arrived, and reports whether it had done so before.
 func (r *receipt) noteArrival() (again bool) {
-	again, r.received = r.received, true
+	again = r.received
+	r.received = true
 	return again
 }
 

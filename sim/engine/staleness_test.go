@@ -8,9 +8,9 @@ import (
 	"hearsay/sim"
 )
 
-// A region goes on without a node that is down, and reads are no staler for it, though the resolved
-// timestamp stands still until the node is removed. That holds even if another node of the region
-// restarts meanwhile, which closes nothing before it has heard the one that is down.
+// Reads do not get staler while a node is down, although the resolved timestamps stand still until that node is
+// removed. That holds even if another node of its region restarts meanwhile, and closes no timestamps because its
+// boot check cannot finish.
 func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 	const gone = 6 * time.Second // by then each region of two has a tiebreaker
 	for _, nodes := range []int{6, 9} {
@@ -21,7 +21,7 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 				{ID: 2, Spec: fault.ProcCrash{}, At: 11 * time.Second, For: 2 * time.Second, On: []int{1}},
 			},
 		})
-		until := func(end time.Duration) {
+		checkAt := func(end time.Duration) {
 			for w.now < end && w.Step() {
 			}
 			for _, m := range w.fleet.machines {
@@ -30,16 +30,19 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 				}
 				stale, known := m.readView.Staleness(m.clocks.read(w.now))
 				behind := w.now - time.Duration(m.readView.Resolved.Wall-sim.RunStart)
-				if !known || stale > 2500*time.Millisecond || behind < end-gone-time.Second {
-					t.Errorf("of %d nodes, at %v %s is %v stale and its W %v behind, want 2.5 s at most, and all the time since another node went", nodes, end, m.peer.ID, stale, behind)
+				if !known || stale > 2500*time.Millisecond {
+					t.Errorf("%d nodes, at %v: %s has a staleness of %v (known: %v), want at most 2.5s",
+						nodes, end, m.peer.ID, stale, known)
+				}
+				if least := end - gone - time.Second; behind < least {
+					t.Errorf("%d nodes, at %v: the resolved timestamp of %s is %v behind, want at least %v",
+						nodes, end, m.peer.ID, behind, least)
 				}
 			}
 		}
-		until(10 * time.Second)
-		until(19 * time.Second)
-		for w.Step() {
-		}
-		if v := w.Result().Violation; v != nil {
+		checkAt(10 * time.Second)
+		checkAt(19 * time.Second)
+		if v := w.Run().Violation; v != nil {
 			t.Error(v)
 		}
 	}

@@ -22,12 +22,10 @@ func TestStartAsMembers(t *testing.T) {
 			t.Errorf("after %v %s has epoch %d with %d members, want the first with %d", w.Now(), m.peer.ID, e.Number, len(e.Members), late)
 		}
 		if err := m.node.Ready(m.clocks.read(w.now)); err != nil {
-			t.Errorf("after %v %s takes no writes: %v", w.Now(), m.peer.ID, err)
+			t.Errorf("after %v %s accepts no writes: %v", w.Now(), m.peer.ID, err)
 		}
 	}
-	for w.Step() {
-	}
-	if r := w.Result(); r.Violation != nil {
+	if r := w.Run(); r.Violation != nil {
 		t.Fatal(r.Violation)
 	}
 	if got := len(w.fleet.machines[0].node.Epoch().Members); got != late+1 {

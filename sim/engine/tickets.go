@@ -22,7 +22,8 @@ func newTickets() tickets {
 // openWrite assigns a ticket to p and stores it in p.Ticket.
 func (t *tickets) openWrite(p *pendingWrite) {
 	t.last++
-	p.Ticket, t.writes[t.last] = t.last, p
+	p.Ticket = t.last
+	t.writes[t.last] = p
 }
 
 // write returns the pending write with that ticket, or nil.

@@ -10,7 +10,7 @@ import (
 
 // twoRegions is a network of two machines in two regions, 10 ms apart.
 func twoRegions() *network {
-	path := sim.Path{Least: 10 * time.Millisecond, Jitter: sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 0}}}
+	path := sim.Path{Least: 10 * time.Millisecond, Jitter: always(0)}
 	return &network{Network: &sim.Network{Paths: [][]sim.Path{{path, path}, {path, path}}}, seed: 1, regions: []int{0, 1}}
 }
 
@@ -40,7 +40,6 @@ func TestLosses(t *testing.T) {
 	}
 }
 
-// What is lost in a burst is lost beside others.
 func TestLossesComeInBursts(t *testing.T) {
 	n := twoRegions()
 	n.Losses = sim.Losses{Bad: 100_000, BadPerMillion: 900_000}
@@ -68,13 +67,13 @@ func TestStreamsRetransmit(t *testing.T) {
 	n := twoRegions()
 	n.lastArrival = make([]time.Duration, 4)
 	n.Losses = sim.Losses{PerMillion: 100_000}
-	once, late := 0, 0
+	var once, late int
 	for id := range uint64(messages) {
-		f := n.randomDelivery(link{0, 1}, sim.Mix(id), 0, 0)
-		if f.copies != 1 {
-			t.Fatalf("message %d arrives %d times on a stream that loses a tenth", id, f.copies)
+		d := n.randomDelivery(link{0, 1}, sim.Mix(id), 0, 0)
+		if d.copies != 1 {
+			t.Fatalf("message %d arrives %d times on a stream that loses a tenth, want once", id, d.copies)
 		}
-		switch f.delays[0] {
+		switch d.delays[0] {
 		case 10 * time.Millisecond:
 			once++
 		case 210 * time.Millisecond:
@@ -82,13 +81,12 @@ func TestStreamsRetransmit(t *testing.T) {
 		}
 	}
 	if once < messages*88/100 || once > messages*92/100 || late < messages*8/100 || late > messages*10/100 {
-		t.Errorf("of %d messages %d arrive at once and %d with the second copy; want 9000 and 900, about", messages, once, late)
+		t.Errorf("of %d messages %d arrive at once and %d after one retransmission, want about 9000 and 900", messages, once, late)
 	}
 }
 
-// A given topology is what runs.
 func TestTopology(t *testing.T) {
-	path := sim.Path{Least: time.Millisecond, Jitter: sim.Distribution{{Below: 0, Value: 0}, {Below: 65536, Value: 0}}}
+	path := sim.Path{Least: time.Millisecond, Jitter: always(0)}
 	r := run(sim.Config{
 		Seed: 1, For: 4 * time.Second, Links: sim.Streams,
 		Topology: &sim.Topology{Regions: []string{"here", "there"}, Home: []int{0, 0, 0, 1}},

@@ -11,7 +11,7 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// runFrom runs cfg and returns what came out from one moment on, without the start. lags samples
+// runFrom runs cfg, and returns a result whose duration and traffic count from the time begin. lags has samples of
 // how far the resolved timestamps were behind.
 func runFrom(t *testing.T, cfg sim.Config, begin time.Duration) (r *sim.Result, lags consistency.Samples) {
 	t.Helper()
@@ -37,30 +37,33 @@ func runFrom(t *testing.T, cfg sim.Config, begin time.Duration) (r *sim.Result, 
 	return r, lags
 }
 
-// An idle node tells a few others how far it is, whatever the size of the cluster. The stable
-// timestamp rises once a minute, as with the defaults.
+// An idle node sends statuses only to a few neighbors, whatever the size of the cluster. The stable timestamp
+// rises once a minute, as on real nodes.
 func TestIdleTraffic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates 100 nodes for a minute")
 	}
 	tests := []struct {
 		nodes, regions int
-		bytes          uint64 // a second and node, at most
-		behind         time.Duration
+		bytes          uint64        // the most that a node may send in a second
+		behind         time.Duration // the most that resolved timestamps may lag
 	}{
 		{5, 5, 2000, 700 * time.Millisecond},
 		{20, 5, 3000, 800 * time.Millisecond},
 		{100, 5, 4200, time.Second},
 	}
 	for _, tt := range tests {
-		cfg := sim.Config{Nodes: tt.nodes, Regions: tt.regions, For: 59 * time.Second, Pace: time.Hour, Links: sim.Streams, Faults: []sim.Fault{}, RareComparisons: true}
-		usual := gossip.DefaultConfig()
-		cfg.GCMinAge, cfg.Timing.GCStep = usual.GCMinAge, usual.GCStep
-		r, lags := runFrom(t, cfg, 20*time.Second) // five seconds alone waver by 1 %
+		defaults := gossip.DefaultConfig()
+		cfg := sim.Config{
+			Nodes: tt.nodes, Regions: tt.regions, For: 59 * time.Second, Pace: time.Hour,
+			Links: sim.Streams, Faults: []sim.Fault{}, RareComparisons: true,
+			GCMinAge: defaults.GCMinAge, Timing: sim.Timing{GCStep: defaults.GCStep},
+		}
+		r, lags := runFrom(t, cfg, 20*time.Second) // a measurement of only five seconds varies by 1%
 		got := r.Stats.SentBytes * uint64(time.Second) / uint64(r.At) / uint64(tt.nodes)
 		t.Logf("each of %d idle nodes sends %d bytes a second", tt.nodes, got)
 		if got > tt.bytes {
-			t.Errorf("want at most %d bytes a second from each of %d idle nodes", tt.bytes, tt.nodes)
+			t.Errorf("each of %d idle nodes sends %d bytes a second, want at most %d", tt.nodes, got, tt.bytes)
 		}
 		if got := quantile(&lags, 999); got > tt.behind {
 			t.Errorf("the resolved timestamps of %d nodes are %v behind at p99.9, want at most %v", tt.nodes, got, tt.behind)

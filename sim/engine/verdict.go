@@ -20,7 +20,10 @@ func (v *verdict) checkObserver() {
 }
 
 // settle ends the run because all replicas are equal.
-func (v *verdict) settle() { v.done, v.settled = true, true }
+func (v *verdict) settle() {
+	v.done = true
+	v.settled = true
+}
 
 // endEarly ends the run, after the observer's final checks.
 func (v *verdict) endEarly() {

@@ -21,8 +21,8 @@ func testWorkload() sim.Workload {
 	}
 }
 
-// runWorkloads runs loads on six machines in two regions and returns what all sessions did,
-// each session's in its order.
+// runWorkloads runs loads on six machines in two regions, and returns all operations, ordered by session and then
+// by time.
 func runWorkloads(t *testing.T, loads ...sim.Workload) []consistency.Op {
 	t.Helper()
 	var all []consistency.Op
@@ -37,7 +37,7 @@ func runWorkloads(t *testing.T, loads ...sim.Workload) []consistency.Op {
 func TestWorkload(t *testing.T) {
 	all := runWorkloads(t, testWorkload())
 	if len(all) < 3800 || len(all) > 4200 {
-		t.Errorf("40 sessions at 10 operations a second did %d in 10 s, want 4000, about", len(all))
+		t.Errorf("40 sessions at 10 operations a second did %d in 10 s, want about 4000", len(all))
 	}
 	var writes, east, hot, done int
 	for _, r := range all {
@@ -57,25 +57,25 @@ func TestWorkload(t *testing.T) {
 	for _, c := range []struct {
 		what        string
 		n           int
-		least, most int // of a hundred
+		least, most int // percent
 	}{
 		{"are writes", writes, 27, 33},
-		{"are asked in the region of weight 3", east, 55, 95},
-		{"are of the most popular key", hot, 95, 99},
-		{"are done", done, 95, 100},
+		{"go to the region of weight 3", east, 55, 95},
+		{"use the most popular key", hot, 95, 99},
+		{"succeed", done, 95, 100},
 	} {
 		if got := c.n * 100; got < c.least*len(all) || got > c.most*len(all) {
-			t.Errorf("%d of %d operations %s, want %d to %d of a hundred", c.n, len(all), c.what, c.least, c.most)
+			t.Errorf("%d of %d operations %s, want %d to %d%%", c.n, len(all), c.what, c.least, c.most)
 		}
 	}
 }
 
-// What one workload writes is what another reads: the first key of each is the same one.
+// All workloads share one key space, so one reads what another writes.
 func TestWorkloadsShareKeys(t *testing.T) {
 	writers, readers := testWorkload(), testWorkload()
 	writers.Mix = sim.OperationMix{Put: 1000}
 	readers.Mix = sim.OperationMix{Get: 1000}
-	read, found := 0, 0
+	var read, found int
 	for _, r := range runWorkloads(t, writers, readers) {
 		if r.Kind == consistency.Get && r.Outcome == consistency.OK {
 			read++
@@ -89,7 +89,7 @@ func TestWorkloadsShareKeys(t *testing.T) {
 	}
 }
 
-// countStaleReads counts the reads that found less than their session had written.
+// countStaleReads counts the reads that missed an earlier write of their session.
 func countStaleReads(all []consistency.Op) int {
 	n := 0
 	wrote := map[string]store.Version{}
@@ -116,7 +116,7 @@ func TestBookmarkKeepsOwnWrites(t *testing.T) {
 	workload.Interval = uniform(0, int64(20*time.Millisecond))
 	workload.Sessions = 4
 	if n := countStaleReads(runWorkloads(t, workload)); n == 0 {
-		t.Error("without bookmarks every session saw its own writes, which in 10 s of roaming it should not")
+		t.Error("without bookmarks every roaming session saw its own writes, want some stale reads")
 	}
 	workload.Token = true
 	if n := countStaleReads(runWorkloads(t, workload)); n != 0 {
@@ -127,7 +127,8 @@ func TestBookmarkKeepsOwnWrites(t *testing.T) {
 // A session that roams near goes to another node each time, and never leaves its region.
 func TestRoamNear(t *testing.T) {
 	workload := testWorkload()
-	workload.Near, workload.Sticky = true, true
+	workload.Near = true
+	workload.Sticky = true
 	workload.Roam = uniform(int64(time.Second), int64(time.Second))
 	all := runWorkloads(t, workload)
 	moves := 0
@@ -143,7 +144,8 @@ func TestRoamNear(t *testing.T) {
 			moves++
 		}
 		if stays := a.Invoked/time.Second == b.Invoked/time.Second; stays != (a.Node == b.Node) {
-			t.Fatalf("session %d asked machine %d at %v and %d at %v, want another one each second", a.Session, a.Node, a.Invoked, b.Node, b.Invoked)
+			t.Fatalf("session %d asked machine %d at %v and %d at %v, want another one each second",
+				a.Session, a.Node, a.Invoked, b.Node, b.Invoked)
 		}
 	}
 	if moves != 9*workload.Sessions {
@@ -151,7 +153,7 @@ func TestRoamNear(t *testing.T) {
 	}
 }
 
-// A session in a closed loop thinks after each answer, and goes on where none came.
+// A session in a closed loop waits for its interval after each response.
 func TestClosedLoopWorkload(t *testing.T) {
 	workload := testWorkload()
 	workload.ClosedLoop = true
@@ -173,14 +175,15 @@ func TestClosedLoopWorkload(t *testing.T) {
 	}
 }
 
-// The writes of one machine reach another late, by a third, whose own writes reach it at once. A
-// client that reads the latter has thereby seen the former, and is asked to wait for it.
+// Machine 2 gets the writes of machine 0 late, through machine 1, but those of machine 1 at once. A session that
+// has read at machine 1 may depend on both, and then has to wait at machine 2.
 func TestSessionsFollowWhatTheyRead(t *testing.T) {
 	var waited uint64
 	for seed := range uint64(4) {
+		cut := sim.Fault{ID: 1, Spec: fault.NetCut{}, At: 500 * time.Millisecond, For: 5 * time.Second, From: []int{0}, To: []int{2}}
 		r := runPassing(t, sim.Config{
 			Seed: seed, Nodes: 3, Regions: 3, For: 6 * time.Second, Pace: 30 * time.Millisecond, Sessions: 12,
-			Faults: []sim.Fault{{ID: 1, Spec: fault.NetCut{}, At: 500 * time.Millisecond, For: 5 * time.Second, From: []int{0}, To: []int{2}}},
+			Faults: []sim.Fault{cut},
 		})
 		waited += r.Stats.SessionsWaited
 	}
@@ -189,7 +192,7 @@ func TestSessionsFollowWhatTheyRead(t *testing.T) {
 	}
 }
 
-// uniform returns a distribution in which all values between least and most are as likely.
+// uniform returns a distribution in which all values between least and most are equally likely.
 func uniform(least, most int64) sim.Distribution {
-	return sim.Distribution{{Below: 0, Value: least}, {Below: 65536, Value: most}}
+	return sim.Distribution{{Below: 0, Value: least}, {Below: sim.Certain, Value: most}}
 }

@@ -22,14 +22,14 @@ type Disk struct {
 	*pebblestore.Store
 	fs       *vfs.MemFS
 	unsynced bool
-	failing  failing
+	failure  failure
 }
 
-// A failing describes the injected failure of the next commit.
-type failing struct {
-	err  error
-	kept bool
-	done bool // the commit has failed
+// A failure is the injected failure of the next commit.
+type failure struct {
+	err  error // nil if the commit succeeds
+	kept bool  // the commit is durable although it fails
+	done bool  // the commit has failed
 }
 
 var _ sim.Disk = (*Disk)(nil)
@@ -59,7 +59,7 @@ func (d *Disk) Crash() {
 	must(d.Close())
 	d.fs = left
 	d.unsynced = false
-	d.failing = failing{}
+	d.failure = failure{}
 	d.open()
 }
 
@@ -75,7 +75,7 @@ func (d *Disk) Unsynced() bool { return d.unsynced }
 
 // Fail implements sim.Disk. The error is injected above Pebble, so Pebble itself never fails; the
 // tests of pebblestore cover that case.
-func (d *Disk) Fail(err error, kept bool) { d.failing = failing{err: err, kept: kept} }
+func (d *Disk) Fail(err error, kept bool) { d.failure = failure{err: err, kept: kept} }
 
 // Uploads implements sim.Disk.
 func (d *Disk) Uploads() []store.Upload {
@@ -110,7 +110,7 @@ type batch struct {
 
 // Commit implements store.Batch.
 func (b *batch) Commit(sync bool) error {
-	f := &b.disk.failing
+	f := &b.disk.failure
 	if f.done {
 		return f.err
 	}

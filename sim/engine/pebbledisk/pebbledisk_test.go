@@ -27,8 +27,8 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// A run that syncs every step is identical on memstore and Pebble. So the tests on memstore are
-// valid for production.
+// A run that syncs every step is identical on memstore and Pebble, so results on memstore also apply to real
+// nodes.
 func TestSameRun(t *testing.T) {
 	for seed := range uint64(*seeds) {
 		cfg := sim.Config{Seed: seed, Nodes: 3 + int(seed%4), For: 5 * time.Second, SyncInterval: sim.SyncAlways}

@@ -24,11 +24,13 @@ type Tracer struct {
 	faults   []sim.Fault
 }
 
+// An arrival identifies a message in flight by its link and by the time at which it arrives.
 type arrival struct {
 	from, to int
 	at       time.Duration
 }
 
+// A message is the description of a step's payload.
 type message struct {
 	text  string
 	about bool // whether the message involves a selected key
@@ -105,7 +107,8 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 		selected = selected || t.selects(s.Other)
 	case sim.FaultBegan, sim.FaultEnded:
 		f := &t.faults[slices.IndexFunc(t.faults, func(f sim.Fault) bool { return f.ID == s.ID })]
-		l.Where, l.What = "", l.What+": "+f.Describe(t.names)
+		l.Where = ""
+		l.What += ": " + f.Describe(t.names)
 		machines := f.Machines()
 		selected = (len(machines) == 0 && len(t.nodes) > 0) || slices.ContainsFunc(machines, t.selects)
 	case sim.Healed, sim.Probed:
@@ -117,7 +120,8 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 			l.What += ": " + m.text
 		}
 	}
-	return l, selected || m.about || len(t.nodes)+len(t.keys) == 0
+	unfiltered := len(t.nodes) == 0 && len(t.keys) == 0
+	return l, selected || m.about || unfiltered
 }
 
 func (t *Tracer) selects(machine int) bool { return slices.Contains(t.nodes, machine) }
@@ -170,14 +174,14 @@ func (t *Tracer) describeMessage(m gossip.Message) message {
 		keys = append(keys, e.Key.Name)
 	}
 	about := slices.ContainsFunc(t.keys, func(key string) bool { return slices.Contains(keys, key) })
-	const most = 8
-	if len(keys) > most {
-		keys = append(keys[:most], fmt.Sprintf("and %d more", len(keys)-most))
+	const maxKeys = 8
+	if len(keys) > maxKeys {
+		keys = append(keys[:maxKeys], fmt.Sprintf("and %d more", len(keys)-maxKeys))
 	}
 	if keys != nil {
 		text += ": " + strings.Join(keys, ", ")
 	}
-	return message{text, about}
+	return message{text: text, about: about}
 }
 
 // printable replaces unprintable characters, so that binary values do not confuse a terminal or

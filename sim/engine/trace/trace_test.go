@@ -1,6 +1,7 @@
 package trace_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,19 +13,26 @@ import (
 	"hearsay/sim/invariant"
 )
 
-var cfg = sim.Config{Seed: 2, Nodes: 3, Regions: 1, For: 2 * time.Second, Faults: []sim.Fault{{ID: 1, Spec: fault.ProcPause{}, At: time.Second, For: 100 * time.Millisecond, On: []int{1}}}}
+// pause returns a fault that pauses a machine after one second.
+func pause(id uint64, machine int, span time.Duration) sim.Fault {
+	return sim.Fault{ID: id, Spec: fault.ProcPause{}, At: time.Second, For: span, On: []int{machine}}
+}
 
-func lines(t *testing.T, about ...string) []string {
+func shortRun(faults ...sim.Fault) sim.Config {
+	return sim.Config{Seed: 2, Nodes: 3, Regions: 1, For: 2 * time.Second, Faults: faults}
+}
+
+// lines runs cfg, and returns the lines that the filters select.
+func lines(t *testing.T, cfg sim.Config, filters ...string) []string {
 	t.Helper()
-	tracer, err := trace.New(cfg, about...)
+	tracer, err := trace.New(cfg, filters...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var all []string
-	cfg := cfg
 	var hooks sim.Hooks
 	hooks.Trace = func(s sim.Step) {
-		if line, asked := tracer.Line(s); asked {
+		if line, selected := tracer.Line(s); selected {
 			all = append(all, line.String())
 		}
 	}
@@ -33,11 +41,12 @@ func lines(t *testing.T, about ...string) []string {
 }
 
 func TestTracer(t *testing.T) {
-	all := lines(t)
-	node := lines(t, "node:us-east-2")
-	key := lines(t, "key:k1")
+	cfg := shortRun(pause(1, 1, 100*time.Millisecond))
+	all := lines(t, cfg)
+	node := lines(t, cfg, "node:us-east-2")
+	key := lines(t, cfg, "key:k1")
 	if len(key) == 0 || len(node) <= len(key) || len(all) <= len(node) {
-		t.Errorf("%d lines for a key, %d for a node, %d in total", len(key), len(node), len(all))
+		t.Errorf("%d lines for a key, %d for a node, %d in total, want ascending numbers above 0", len(key), len(node), len(all))
 	}
 	for _, line := range node {
 		if !strings.Contains(line, "us-east-2") {
@@ -55,31 +64,20 @@ func TestTracer(t *testing.T) {
 			t.Errorf("no line for key k1 has %q", want)
 		}
 	}
-	for _, about := range []string{"node:nobody", "k1", "key:"} {
-		if _, err := trace.New(cfg, about); err == nil {
-			t.Errorf("no error for %q", about)
+	for _, filter := range []string{"node:nobody", "k1", "key:"} {
+		if _, err := trace.New(cfg, filter); err == nil {
+			t.Errorf("no error for %q", filter)
 		}
 	}
 }
 
 // A selected node has the lines of its faults, but not of others.
 func TestTracerTellsFaults(t *testing.T) {
-	cfg := cfg
-	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.ProcPause{}, At: time.Second, For: time.Millisecond, On: []int{1}}, {ID: 2, Spec: fault.ProcPause{}, At: time.Second, For: time.Millisecond, On: []int{2}}}
-	names := cfg.NodeIDs()
-	tracer, err := trace.New(cfg, "node:"+names[1])
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	var hooks sim.Hooks
-	hooks.Trace = func(s sim.Step) {
-		if line, asked := tracer.Line(s); asked && strings.Contains(line.What, "fault ") {
-			got = append(got, line.What)
-		}
-	}
-	engine.New(cfg, invariant.All(), hooks).Run()
-	if len(got) != 2 || !strings.HasSuffix(got[0], "fault begins: 1s proc.pause on "+names[1]+" for 1ms") || !strings.Contains(got[1], "fault ends") {
-		t.Errorf("fault lines\n%s\nwant the start and the end of the fault of %s", strings.Join(got, "\n"), names[1])
+	cfg := shortRun(pause(1, 1, time.Millisecond), pause(2, 2, time.Millisecond))
+	name := cfg.NodeIDs()[1]
+	got := slices.DeleteFunc(lines(t, cfg, "node:"+name), func(line string) bool { return !strings.Contains(line, "fault ") })
+	begins := "fault begins: 1s proc.pause on " + name + " for 1ms"
+	if len(got) != 2 || !strings.HasSuffix(got[0], begins) || !strings.Contains(got[1], "fault ends") {
+		t.Errorf("fault lines\n%s\nwant the start and the end of the fault of %s", strings.Join(got, "\n"), name)
 	}
 }

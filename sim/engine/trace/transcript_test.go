@@ -20,7 +20,7 @@ import (
 )
 
 // TestTranscripts pins what nodes say to each other in four short runs: a write, a join, a leave, and a
-// partition that heals. The files in testdata explain the protocol. After a change of it:
+// partition that heals. The files in testdata explain the protocol. After the protocol changes, run:
 //
 //	go test ./sim/engine/trace -run TestTranscripts -rewrite
 func TestTranscripts(t *testing.T) {
@@ -34,8 +34,9 @@ func TestTranscripts(t *testing.T) {
 	})
 }
 
-// transcribe runs two regions of two nodes, without any noise, and returns the lines between the times from
-// and until. Put is when a client writes, cut and leave when a fault begins.
+// transcribe runs two regions of two nodes without jitter, and returns the lines between the arguments from and
+// until. The argument put is the time at which a client writes, and cut and leave are the times at which those
+// faults begin.
 func transcribe(t *testing.T, d *datadriven.TestData) string {
 	when := func(name string) time.Duration {
 		var text string
@@ -50,12 +51,12 @@ func transcribe(t *testing.T, d *datadriven.TestData) string {
 		return at
 	}
 	always := func(v int64) sim.Distribution {
-		return sim.Distribution{{Below: 0, Value: v}, {Below: 65536, Value: v}}
+		return sim.Distribution{{Below: 0, Value: v}, {Below: sim.Certain, Value: v}}
 	}
 	put := cmp.Or(when("put"), time.Hour) // the first one; the run ends before the second
 	cfg := sim.Config{
-		Seed: 1, Nodes: 4, Regions: 2, For: 19 * time.Second, Start: sim.StartAsMembers, NoJitter: true, RareComparisons: true, Links: sim.Streams,
-		SyncInterval: sim.SyncAlways, Faults: []sim.Fault{},
+		Seed: 1, Nodes: 4, Regions: 2, For: 19 * time.Second, Start: sim.StartAsMembers,
+		NoJitter: true, RareComparisons: true, Links: sim.Streams, SyncInterval: sim.SyncAlways, Faults: []sim.Fault{},
 		Workloads: []sim.Workload{{
 			Sessions: 1, Weights: []int{1, 0}, Sticky: true, Interval: always(int64(put)), ClosedLoop: true, Keys: 1,
 			Mix: sim.OperationMix{Put: 1000}, Size: always(5),
@@ -84,7 +85,7 @@ type printer struct {
 	names       []string
 	from, until time.Duration
 	lines       []string
-	last        string // the present line up to its receivers
+	last        string // the last line without its receivers, if it is about a message
 }
 
 func (p *printer) step(s sim.Step) {
@@ -165,7 +166,7 @@ func event(e node.Event) string {
 	return ""
 }
 
-// The list of steps has to name those of the present protocol.
+// The map steps must have a name for every step of the membership protocol.
 func TestTranscriptsKnowAllSteps(t *testing.T) {
 	known := []membership.Step{membership.CheckQuorum, membership.QuorumAck} // these keep grantors in touch
 	for step := range steps {
