@@ -8,7 +8,7 @@ import (
 	"hearsay/store"
 )
 
-// BoundedResources (I6): batch sizes, the rate of steps and the stored chunks of large values stay
+// BoundedResources: batch sizes, the rate of steps and the stored chunks of large values stay
 // within their limits.
 
 // maxIdleSteps is the maximum number of steps without input that a machine may take within
@@ -18,15 +18,20 @@ const (
 	idleWindow   = 100 * time.Millisecond
 )
 
+// An idleCount is the number of steps without input that a machine has taken since some time.
+type idleCount struct {
+	since time.Duration
+	steps int
+}
+
 // checkIdle counts a step that m took without any input.
 func (c *checker) checkIdle(m sim.Machine) {
 	if !c.cfg.Strategy.IsRelay() {
 		return // its timers have a budget of their own, whose error names the strategy
 	}
 	idle := &c.state[m.Index()].idle
-	if c.cluster.Now()-idle.since > idleWindow {
-		idle.since = c.cluster.Now()
-		idle.steps = 0
+	if now := c.cluster.Now(); now-idle.since > idleWindow {
+		*idle = idleCount{since: now}
 	}
 	idle.steps++
 	if idle.steps > maxIdleSteps {
@@ -47,9 +52,8 @@ func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	}
 }
 
-// checkTakesNothingWhenFull checks that a node applies no batches once it knows that its disk is
-// full.
-func (c *checker) checkTakesNothingWhenFull(m sim.Machine, e gossip.BatchApplied) {
+// checkDiskNotFull checks that m, which has applied a batch, has not been told that its disk is full.
+func (c *checker) checkDiskNotFull(m sim.Machine, e gossip.BatchApplied) {
 	if m.DiskFull() {
 		c.violated(sim.Durability, m, "applies %d rows of %v although its disk is full", e.Rows, e.Origin)
 	}

@@ -77,15 +77,12 @@ type machineState struct {
 
 	leased       bool                // whether the machine counts as having its region lease; see noteLeases
 	syncedVector store.VersionVector // the version vector after the last step that left nothing unsynced
-	idle         struct {
-		since time.Duration
-		steps int // the number of steps without input since that time
-	}
-	leasedIn  lease.ID // identifies the set of lease holders to which the machine's latest lease belonged
-	conflicts conflictLog
-	collected []*store.Entry        // the entries garbage collected since the last read view
-	gets      map[store.Key]lastGet // the last get of each key under a profile, since the node started
-	acked     []ackedWrite
+	idle         idleCount
+	leasedIn     lease.ID // identifies the set of lease holders to which the machine's latest lease belonged
+	conflicts    conflictLog
+	collected    []*store.Entry        // the entries garbage collected since the last read view
+	gets         map[store.Key]lastGet // the last get of each key under a profile, since the node started
+	acked        []ackedWrite
 	// coveredAcks is the number of elements at the start of checker.regionAcks that
 	// checkCoversAcked has verified for this machine since the node started.
 	coveredAcks int
@@ -126,7 +123,9 @@ func newChecker() *checker {
 }
 
 func (c *checker) Start(cluster sim.Cluster, stats *sim.Stats) {
-	c.cluster, c.cfg, c.stats = cluster, cluster.Config(), stats
+	c.cluster = cluster
+	c.cfg = cluster.Config()
+	c.stats = stats
 	c.hooks = cluster.Hooks()
 	for range c.cfg.Nodes {
 		c.state = append(c.state, newMachineState())
@@ -179,6 +178,7 @@ func (c *checker) StepEnded(m sim.Machine, published bool) {
 	c.checkPropagation(m)
 }
 
+// published checks the new read view of m.
 func (c *checker) published(m sim.Machine) {
 	state := &c.state[m.Index()]
 	view := m.ReadView()
@@ -202,7 +202,7 @@ func (c *checker) published(m sim.Machine) {
 
 func (c *checker) StepBegan(m sim.Machine, now clock.Reading, idle bool) {
 	c.learn(m, allTickets)
-	c.clockRead(m, now.Wall)
+	c.noteWallClock(m, now.Wall)
 	c.noteClock(m, now)
 	if idle {
 		c.checkIdle(m)
@@ -221,7 +221,7 @@ func (c *checker) Received(m sim.Machine, message gossip.Message) {
 func (c *checker) NodeEvent(m sim.Machine, e node.Event) {
 	switch e := e.(type) {
 	case gossip.BatchApplied:
-		c.checkTakesNothingWhenFull(m, e)
+		c.checkDiskNotFull(m, e)
 	case node.EntriesCollected:
 		state := &c.state[m.Index()]
 		state.collected = append(state.collected, e.Entries...)
@@ -249,6 +249,7 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 		}
 		return
 	}
+
 	c.checkRestored(m, w, covered)
 	if w.Source == nil {
 		c.checkWriteInterval(m, w)
@@ -299,6 +300,7 @@ func (c *checker) Crashed(m sim.Machine) {
 	state.shownAcks = 0
 	state.firstWall = 0
 	clear(state.gets)
+
 	c.rollBack(m)
 	c.checkKeepsVotes(m)
 	c.checkKeepsLeases(m)
@@ -314,6 +316,4 @@ func (c *checker) Booted(m sim.Machine) {
 	}
 }
 
-func (c *checker) FaultBegins() {
-	c.checkBuckets()
-}
+func (c *checker) FaultBegins() { c.checkBuckets() }

@@ -220,7 +220,7 @@ func successor(e *store.Entry, of store.NodeID) *store.Entry {
 	return &next
 }
 
-// readRolledBack lets a session read a write that a crash then takes back.
+// readRolledBack lets a session read a write that a crash then rolls back.
 func readRolledBack(c *checker, m sim.Machine, session int) store.Key {
 	e := &store.Entry{Key: store.Key{Namespace: "note", Name: "unsynced"}, Seq: 1}
 	e.Version = store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(c.cluster.Now())}, Origin: store.Origin{Node: m.ID()}}
@@ -239,7 +239,14 @@ func (duplicateMachine) IsDuplicate() bool { return true }
 
 // unknownWrite returns a write that m neither covers nor can have garbage collected.
 func unknownWrite(m sim.Machine) writeID {
-	return writeID{store.Version{Origin: store.Origin{Node: "x", Incarnation: store.Incarnation{Start: m.ReadView().Resolved}}}, 1}
+	origin := store.Origin{Node: "x", Incarnation: store.Incarnation{Start: m.ReadView().Resolved}}
+	return writeID{Version: store.Version{Origin: origin}, seq: 1}
+}
+
+// ackUnknownWrite makes the next acknowledgement that is checked for m that of an unknownWrite, at the given time.
+func ackUnknownWrite(c *checker, m sim.Machine, at time.Duration) {
+	checked := c.regionAcks[:c.state[m.Index()].coveredAcks]
+	c.regionAcks = append(checked, regionAck{at: at, writeID: unknownWrite(m), key: c.histories[0]})
 }
 
 // hideAcked makes m lose the writes that a region has acknowledged.
@@ -250,7 +257,9 @@ func hideAcked(t *testing.T, c *checker, m *harmedMachine) {
 	}
 	m.ReadView().Vector = nil
 	m.disk = memstore.New()
-	m.ReadView().Stable, c.state[m.Index()].stable = clock.Timestamp{}, clock.Timestamp{} // nothing was collected
+	// Garbage collection must not explain the loss.
+	m.ReadView().Stable = clock.Timestamp{}
+	c.state[m.Index()].stable = clock.Timestamp{}
 	c.state[m.Index()].shownAcks = 0
 }
 
@@ -270,10 +279,10 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	}
 	c.timeline.stable = dead.Version.Timestamp
 	c.state[m.Index()].stable = clock.Timestamp{}
-	for _, fenced := range []bool{true, false} {
-		c.state[m.Index()].needsSnapshot = fenced
-		if _, holds := c.holds(m, held.Key, held.Version); holds != fenced {
-			t.Errorf("fenced: %v, nothing stands for the value: %v, want the same", fenced, holds)
+	for _, needsSnapshot := range []bool{true, false} {
+		c.state[m.Index()].needsSnapshot = needsSnapshot
+		if _, holds := c.holds(m, held.Key, held.Version); holds != needsSnapshot {
+			t.Errorf("needsSnapshot is %v, and the missing entry counts as held: %v; want the same", needsSnapshot, holds)
 		}
 	}
 	// The key was put again while the machine was away, which it does not know yet.
@@ -284,111 +293,113 @@ func TestCollectedWhileSnapshotIsNeeded(t *testing.T) {
 	c.state[m.Index()].needsSnapshot = true
 	c.timeline.stable = again.Version.Timestamp
 	if _, holds := c.holds(m, held.Key, held.Version); !holds {
-		t.Error("what the machine had collected itself before it was fenced is said to be lost")
+		t.Error("an entry that the machine had collected before it needed a snapshot counts as lost")
 	}
 }
 
 // Each case plants an error that the checker must detect.
 func TestCheckerNotices(t *testing.T) {
 	tests := []struct {
-		name  string
-		harm  func(t *testing.T, c *checker, m *harmedMachine)
-		wants string
+		name string
+		harm func(t *testing.T, c *checker, m *harmedMachine)
+		want string // the guarantee or invariant that is violated
 	}{
-		{"a disk that forgot all", func(t *testing.T, c *checker, m *harmedMachine) {
+		{"a restart on a disk that has lost everything", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.disk = memstore.New()
 			m.node = restartNode(t, m)
 			c.Booted(m)
-		}, "UniqueWrites"},
-		{"an acknowledged write gone", func(t *testing.T, c *checker, m *harmedMachine) {
-			l := &c.state[m.Index()]
-			l.vector = nil
+		}, sim.UniqueWrites},
+		{"an acknowledged write that is missing after a restart", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.state[m.Index()].vector = nil
 			m.disk = memstore.New()
 			m.node = restartNode(t, m)
 			c.Booted(m)
-		}, "Durability"},
+		}, sim.Durability},
 		{"an old write under a new version", func(t *testing.T, c *checker, m *harmedMachine) {
 			own := m.ReadView().Vector.Of(m.ID())[0]
 			e := firstEntry(t, m)
 			again := store.Row{Seq: own.Seq + 1, Key: e.Key, Timestamp: clock.Timestamp{Wall: m.ReadView().Wall + int64(time.Hour)}}
 			c.writesDurable(m, own.Origin, []store.Row{again})
-		}, "LastWriterWins"},
-		{"a vote that a crash took back", func(t *testing.T, c *checker, m *harmedMachine) {
-			m.Votes().Note(&gossip.MembershipMessage{Message: membership.Message{Step: membership.Promise, Number: 1 << 20, Ballot: membership.Ballot{Round: 1}}})
+		}, sim.LastWriterWins},
+		{"a vote that is forgotten in a crash", func(t *testing.T, c *checker, m *harmedMachine) {
+			promise := membership.Message{Step: membership.Promise, Number: 1 << 20, Ballot: membership.Ballot{Round: 1}}
+			m.Votes().Note(&gossip.MembershipMessage{Message: promise})
 			c.Crashed(m)
-		}, "ResolvedTimestamps"},
-		{"a grant that a crash took back", func(t *testing.T, c *checker, m *harmedMachine) {
-			m.Votes().Note(&gossip.LeaseMessage{Region: c.cfg.Topology.Regions[c.cfg.Topology.Home[0]], Message: lease.Message{Step: lease.Reply, Granted: true, Holders: lease.HolderSet{ID: lease.ID{Number: 1 << 20}}}})
+		}, sim.ResolvedTimestamps},
+		{"a lease grant that is forgotten in a crash", func(t *testing.T, c *checker, m *harmedMachine) {
+			grant := lease.Message{Step: lease.Reply, Granted: true, Holders: lease.HolderSet{ID: lease.ID{Number: 1 << 20}}}
+			m.Votes().Note(&gossip.LeaseMessage{Region: c.cfg.Topology.Regions[c.cfg.Topology.Home[0]], Message: grant})
 			c.Crashed(m)
-		}, "RegionReadYourWrites"},
-		{"a crash after which nothing says that a snapshot is due", func(_ *testing.T, c *checker, m *harmedMachine) {
+		}, sim.RegionReadYourWrites},
+		{"a required snapshot that is forgotten in a crash", func(_ *testing.T, c *checker, m *harmedMachine) {
 			c.state[m.Index()].needsSnapshot = true
 			c.Crashed(m)
-		}, "NoResurrection"},
+		}, sim.NoResurrection},
 		{"another epoch of the same number", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.epoch.Proposer = "another"
 			c.checkEpoch(m)
-		}, "ResolvedTimestamps"},
+		}, sim.ResolvedTimestamps},
 		{"an epoch that no majority has accepted", func(t *testing.T, c *checker, m *harmedMachine) {
 			before := c.epoch
 			c.epoch.Number++
 			c.checkMajority(m, &before)
-		}, "ResolvedTimestamps"},
+		}, sim.ResolvedTimestamps},
 		{"a version vector that went back", func(t *testing.T, c *checker, m *harmedMachine) {
 			vector := m.ReadView().Vector.Clone()
 			vector[0].Seq--
 			m.ReadView().Vector = vector
 			c.StepEnded(m, true)
-		}, "UniqueWrites"},
-		{"a version vector beyond what exists", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.UniqueWrites},
+		{"a version vector that covers writes that do not exist", func(t *testing.T, c *checker, m *harmedMachine) {
 			vector := m.ReadView().Vector.Clone()
 			vector[len(vector)-1].Seq += 5
 			m.ReadView().Vector = vector
 			c.StepEnded(m, true)
-		}, "CompletePrefix"},
-		{"a write that does not show, and is not reported late", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.CompletePrefix},
+		{"a late write without an alarm", func(t *testing.T, c *checker, m *harmedMachine) {
 			hideAcked(t, c, m)
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}
 			c.state[m.Index()].stepWall += int64(2 * c.cfg.PropagationBound)
 			c.state[m.Index()].snapshotAt = c.cluster.Now() // it may lack writes, but must report that
 			c.checkPropagation(m)
-		}, "PropagationBound"},
-		{"a write that does not show although no fault was active", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.PropagationBound},
+		{"a late write although no fault was active", func(t *testing.T, c *checker, m *harmedMachine) {
 			hideAcked(t, c, m)
 			c.state[m.Index()].stepWall = 0 // according to its own clock, the bound has not passed
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}
 			c.checkPropagation(m)
-		}, "PropagationBound"},
-		{"a large value that is not whole", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.PropagationBound},
+		{"a large value with missing chunks", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := *firstEntry(t, m)
 			e.Manifest = &store.Manifest{Upload: store.Upload{Boot: 1}, Size: 10, ChunkBytes: 10, Hashes: make([]store.Hash, 1)}
 			c.checkValue(m, &e)
-		}, "CompletePrefix"},
-		{"an upload that stays without its entry", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.CompletePrefix},
+		{"staged chunks that survive a sweep without an entry", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := *firstEntry(t, m)
 			large := e
 			large.Value = nil
 			large.Manifest = &store.Manifest{Upload: store.Upload{Boot: 1}, Size: 10, ChunkBytes: 10, Hashes: make([]store.Hash, 1)}
 			b := m.Disk().NewBatch()
-			if err := errors.Join(m.disk.Stage(large.Manifest.Upload, 0, make([]byte, 10)), b.Put(&large), b.Put(&e), b.Commit(true), b.Close()); err != nil {
+			stageErr := m.disk.Stage(large.Manifest.Upload, 0, make([]byte, 10))
+			if err := errors.Join(stageErr, b.Put(&large), b.Put(&e), b.Commit(true), b.Close()); err != nil {
 				t.Fatal(err)
 			}
 			c.checkSweep()
-		}, "BoundedResources"},
+		}, sim.BoundedResources},
 		{"a value that no client wrote", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.checkWritten(m, store.Key{}, &store.Entry{Value: make([]byte, 20)})
-		}, "UniqueWrites"},
+		}, sim.UniqueWrites},
 		{"a value under another key", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := firstEntry(t, m)
 			c.checkWritten(m, store.Key{Namespace: "sim", Name: "elsewhere"}, e)
-		}, "UniqueWrites"},
+		}, sim.UniqueWrites},
 		{"an expired value", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := expiring(t, m, 2*time.Second)
 			c.checkRead(m, readNow(c, m, e.Key), e)
-		}, "Expiration"},
+		}, sim.Expiration},
 		{"a value that is gone before it expires", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.checkRead(m, readNow(c, m, expiring(t, m, 4*time.Second).Key), nil)
-		}, "Expiration"},
+		}, sim.Expiration},
 		{"a value that stays hidden after a clock was corrected", func(t *testing.T, c *checker, m *harmedMachine) {
 			stepWithClockOff(c, m, time.Hour)
 			m.ReadView().Wall += int64(time.Hour)
@@ -396,20 +407,20 @@ func TestCheckerNotices(t *testing.T) {
 			c.state[m.Index()].clock.accepted = true
 			c.settleClock(m, true)
 			c.checkRead(m, readNow(c, m, expiring(t, m, time.Minute).Key), nil)
-		}, "Expiration"},
+		}, sim.Expiration},
 		{"a value that outlives its expiration on a clock that the peers contradict", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.cluster = laterCluster{c.cluster, 10 * time.Second}
 			c.state[m.Index()].clock.stepAt += 10 * time.Second
 			e := expiring(t, m, 10*time.Second)
 			now := stepWithClockOff(c, m, -time.Minute)
 			c.checkRead(m, &sim.ClientRead{Key: e.Key, At: c.cluster.Now(), Now: now}, e)
-		}, "Expiration"},
+		}, sim.Expiration},
 		{"a list without a live key", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.Listed(m, m.Clock(), nil, []*store.Entry{firstEntry(t, m)})
-		}, "Convergence"},
+		}, sim.Convergence},
 		{"a list with a key that is not there", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.Listed(m, m.Clock(), []*store.Entry{firstEntry(t, m)}, nil)
-		}, "NoResurrection"},
+		}, sim.NoResurrection},
 		{"a deleted value", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			e := *held
@@ -417,26 +428,26 @@ func TestCheckerNotices(t *testing.T) {
 			e.Tombstone = true
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
 			c.checkRead(m, readNow(c, m, e.Key), held)
-		}, "NoResurrection"},
+		}, sim.NoResurrection},
 		{"an old value in place of one that is covered", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			e := *held
 			e.Version.Timestamp.Wall -= int64(time.Hour)
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
 			c.checkRead(m, readNow(c, m, e.Key), &e)
-		}, "CompletePrefix"},
-		{"a loser that its winner's origin had known", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.CompletePrefix},
+		{"a reported conflict whose winner had seen the loser", func(t *testing.T, c *checker, m *harmedMachine) {
 			_, winner := twoVersions(t, c)
 			loser := winner
 			loser.Timestamp.Wall--
 			c.contexts[loser] = writeContext{seq: c.contexts[winner].seq}
 			c.contexts[winner] = writeContext{certain: &causalHistory{[]originSeq{{c.originNumber(loser.Origin), 1 << 31}}}}
 			c.conflictResolved(m, node.ConflictResolved{Loser: loser, Winner: winner})
-		}, "ConflictsReported"},
-		{"an update that lost to a lesser one", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.ConflictsReported},
+		{"a reported conflict whose loser is the newer write", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoVersions(t, c)
 			c.conflictResolved(m, node.ConflictResolved{Loser: newer, Winner: older})
-		}, "ConflictsReported"},
+		}, sim.ConflictsReported},
 		{"a conflict that is not reported", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			e := *held
@@ -450,31 +461,31 @@ func TestCheckerNotices(t *testing.T) {
 			reported.touched = []*keyHistory{h}
 			m.ReadView().Entries = oneEntry{m.ReadView().Entries, &e}
 			c.checkConflicts(m)
-		}, "ConflictsReported"},
-		{"a session shown less than it had written", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.ConflictsReported},
+		{"a session that misses its own write", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			sessionWrites(c, m, 0, newer)
 			sessionReads(c, m, 0, older.Key, older)
-		}, "SessionOrder"},
-		{"a session shown nothing of what it had read", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a session that no longer finds a key that it has read", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			sessionReads(c, m, 0, held.Key, held)
 			sessionReads(c, m, 0, held.Key, nil)
-		}, "SessionOrder"},
-		{"a session shown less than it had read before a crash took another write back", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a session that reads backwards after a crash undid another write", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			sessionReads(c, m, 0, held.Key, held)
 			readRolledBack(c, m, 0)
 			sessionReads(c, m, 0, held.Key, nil)
-		}, "SessionOrder"},
-		{"a session shown less than it had written before a crash took another write back", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a session that misses its own write after a crash undid another one", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			sessionWrites(c, m, 0, newer)
 			c.keyHistory(newer.Key).insert(idOf(newer))
 			readRolledBack(c, m, 0)
 			sessionReads(c, m, 0, older.Key, older)
-		}, "SessionOrder"},
-		{"a session shown what was deleted where it read nothing", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a session that reads a deleted value after it found nothing", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, dead := twoEntries(t, m)
 			m.ReadView().Stable = dead.Version.Timestamp
 			dead.Tombstone = true
@@ -483,27 +494,27 @@ func TestCheckerNotices(t *testing.T) {
 			c.noteExpiry(dead.Key, dead.Version, &node.Write{Delete: true})
 			sessionReads(c, m, 0, older.Key, nil)
 			sessionReads(c, m, 0, older.Key, older)
-		}, "SessionOrder"},
-		{"a list with less than what the writer of a read value had seen", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a list that misses a cause of a value that its session has read", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			sessionReads(c, m, 1, newer.Key, newer)
 			passOn(c, m, 1, 0)
 			wait(c)
 			c.SessionListed(m, 0, older.Key, justAfter(older.Key), []*store.Entry{older})
-		}, "SessionOrder"},
+		}, sim.SessionOrder},
 		{"a list without a key that its session had read", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			sessionReads(c, m, 0, held.Key, held)
 			wait(c)
 			c.SessionListed(m, 0, held.Key, justAfter(held.Key), nil)
-		}, "SessionOrder"},
-		{"a session shown less than what the writer before the last had read", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a session that misses an indirect cause of a value that it has read", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			sessionReads(c, m, 2, newer.Key, newer)
 			passOn(c, m, 2, 1)
 			passOn(c, m, 1, 0)
 			sessionReads(c, m, 0, older.Key, older)
-		}, "SessionOrder"},
+		}, sim.SessionOrder},
 		{"a session's write that loses to what it had seen", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			sessionReads(c, m, 0, newer.Key, newer)
@@ -511,19 +522,19 @@ func TestCheckerNotices(t *testing.T) {
 			loser.Version.Timestamp.Logical++
 			sessionWrites(c, m, 0, &loser)
 			c.writes[loser.Version].heard = false // even if the session gave up
-		}, "SessionOrder"},
+		}, sim.SessionOrder},
 		{"a bookmark without what its session has read", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			c.sessions[0].given = store.Bookmark{}
 			sessionReads(c, m, 0, held.Key, held)
 			c.BookmarkGiven(m, 0, c.writes[held.Version].bookmark.WithoutOrigin(held.Version.Origin))
-		}, "SessionOrder"},
-		{"a session shown less than its region had acknowledged", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a region read that misses a write of its region", func(t *testing.T, c *checker, m *harmedMachine) {
 			older, newer := twoEntries(t, m)
 			sessionWrites(c, m, 0, newer)
 			wait(c)
 			c.ReadEnded(m, &sim.ClientRead{Key: older.Key, At: c.cluster.Now(), Now: m.Clock()}, older)
-		}, "RegionReadYourWrites"},
+		}, sim.RegionReadYourWrites},
 		{"a region read that misses a write which came after a discarded one", func(t *testing.T, c *checker, m *harmedMachine) {
 			older := firstEntry(t, m)
 			discarded := successor(older, "gone")
@@ -532,7 +543,7 @@ func TestCheckerNotices(t *testing.T) {
 			sessionWrites(c, m, 1, successor(discarded, "stays"))
 			wait(c)
 			c.noteRegionRead(m, c.cluster.Now(), m.Clock(), older.Key)
-		}, "RegionReadYourWrites"},
+		}, sim.RegionReadYourWrites},
 		{"a stale answer that misses a write which came after that of a duplicate", func(t *testing.T, c *checker, m *harmedMachine) {
 			older := firstEntry(t, m)
 			excused := successor(older, "twice")
@@ -540,8 +551,8 @@ func TestCheckerNotices(t *testing.T) {
 			sessionWrites(c, m, 1, successor(excused, "once"))
 			wait(c)
 			c.noteClaims(m, older.Key, older, c.cluster.Now(), false, time.Nanosecond)
-		}, "HonestStaleness"},
-		{"a stale answer of nothing for a stable value that has not expired", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.HonestStaleness},
+		{"a stale answer that lacks a stable value which has not expired", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := successor(firstEntry(t, m), "other")
 			e.Expires = m.Clock().Wall/int64(time.Second) + 3600
 			m.ReadView().Stable = e.Version.Timestamp
@@ -550,65 +561,67 @@ func TestCheckerNotices(t *testing.T) {
 			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
 			wait(c)
 			c.noteClaims(m, e.Key, nil, c.cluster.Now(), false, time.Nanosecond)
-		}, "HonestStaleness"},
-		{"a bookmark that is lost", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.HonestStaleness},
+		{"a valid bookmark that is reported as lost", func(t *testing.T, c *checker, m *harmedMachine) {
 			v := store.Version{Origin: store.Origin{Node: m.ID()}, Timestamp: m.ReadView().Resolved}
 			c.BookmarkLost(m, 0, store.Bookmark{}.WithWrite(v, 1), node.ErrBookmarkLost)
-		}, "SessionOrder"},
-		{"a session served whose bookmark names a discarded write", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a bookmark with a discarded write that is served", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.epoch.Removed = []membership.Removed{{Node: "gone"}}
-			v := store.Version{Origin: store.Origin{Node: "gone", Incarnation: store.Incarnation{Start: m.ReadView().Stable}}, Timestamp: m.ReadView().Stable}
+			stable := m.ReadView().Stable
+			v := store.Version{Origin: store.Origin{Node: "gone", Incarnation: store.Incarnation{Start: stable}}, Timestamp: stable}
 			c.SessionServed(m, 0, store.Bookmark{}.WithWrite(v, 1))
-		}, "SessionOrder"},
-		{"a removal that excludes what another covers", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SessionOrder},
+		{"a removal that discards a write which a member covers", func(t *testing.T, c *checker, m *harmedMachine) {
 			gone := c.cluster.Machines()[2].ID()
 			c.epoch.Removed = []membership.Removed{{Node: gone}}
 			c.epoch.Members = slices.DeleteFunc(slices.Clone(c.epoch.Members), func(e membership.Member) bool { return e.Node == gone })
 			before := c.epoch
 			c.checkCutoff(m, &before, c.epoch.Removed[0])
-		}, "Durability"},
-		{"a write that was acknowledged before, and is missing", func(t *testing.T, c *checker, m *harmedMachine) {
-			c.regionAcks = append(c.regionAcks[:c.state[m.Index()].coveredAcks], regionAck{writeID: unknownWrite(m), key: c.histories[0]})
+		}, sim.Durability},
+		{"a read view that lacks a write acknowledged before the time it states", func(t *testing.T, c *checker, m *harmedMachine) {
+			ackUnknownWrite(c, m, 0)
 			c.checkAckedThrough(m)
-		}, "HonestStaleness"},
-		{"a staleness that is too little", func(t *testing.T, c *checker, m *harmedMachine) {
-			c.regionAcks = append(c.regionAcks[:c.state[m.Index()].coveredAcks], regionAck{at: c.cluster.Now() - time.Second, writeID: unknownWrite(m), key: c.histories[0]})
+		}, sim.HonestStaleness},
+		{"a stated staleness that is too small", func(t *testing.T, c *checker, m *harmedMachine) {
+			ackUnknownWrite(c, m, c.cluster.Now()-time.Second)
 			m.ReadView().AckedThrough.Wall = sim.RunStart + int64(c.cluster.Now()+c.cfg.MaxSkew)
 			held := firstEntry(t, m)
 			c.ReadEnded(m, &sim.ClientRead{Key: held.Key, At: c.cluster.Now(), Now: m.Clock()}, held)
-		}, "HonestStaleness"},
-		{"a write acknowledged all that another does not hold", func(t *testing.T, c *checker, m *harmedMachine) {
-			l := &c.state[1]
+		}, sim.HonestStaleness},
+		{"a write acknowledged at level all that a member lacks", func(t *testing.T, c *checker, m *harmedMachine) {
+			other := &c.state[1]
 			last := c.state[m.Index()].syncedVector.Of(m.ID())[0]
-			l.stable = clock.Timestamp{}
-			l.syncedVector = nil
+			other.stable = clock.Timestamp{}
+			other.syncedVector = nil
 			c.checkAck(m, node.Reply{Version: store.Version{Origin: last.Origin}, Seq: last.Seq, Ack: node.AckAll})
-		}, "Durability"},
+		}, sim.Durability},
 		{"a stable timestamp that went back", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.ReadView().Stable = clock.Timestamp{Wall: 1}
 			c.StepEnded(m, true)
-		}, "UniqueWrites"},
+		}, sim.UniqueWrites},
 		{"a stable timestamp above the resolved one", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.ReadView().Stable = m.ReadView().Resolved.Next()
 			c.StepEnded(m, true)
-		}, "SafeCollection"},
-		{"a stable timestamp that another does not cover", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SafeCollection},
+		{"a stable timestamp above a write that a member lacks", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
-			l := &c.state[1]
-			l.stable = clock.Timestamp{}
-			l.syncedVector = nil
+			other := &c.state[1]
+			other.stable = clock.Timestamp{}
+			other.syncedVector = nil
 			c.timeline.stable = clock.Timestamp{}
 			m.ReadView().Stable = held.Version.Timestamp
 			c.checkStableEverywhere(m)
-		}, "SafeCollection"},
-		{"an entry collected that is not stable", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SafeCollection},
+		{"a tombstone that is collected above the stable timestamp", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := *firstEntry(t, m)
-			e.Tombstone, e.Version.Timestamp = true, m.ReadView().Stable.Next()
+			e.Tombstone = true
+			e.Version.Timestamp = m.ReadView().Stable.Next()
 			c.noteExpiry(e.Key, e.Version, &node.Write{Delete: true})
 			c.state[m.Index()].collected = []*store.Entry{&e}
 			c.checkCollected(m)
-		}, "SafeCollection"},
-		{"a deletion collected while another holds what it hides", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SafeCollection},
+		{"a tombstone that is collected while a member has the deleted value", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := *firstEntry(t, m)
 			e.Tombstone = true
 			e.Version.Timestamp.Wall++
@@ -616,8 +629,8 @@ func TestCheckerNotices(t *testing.T) {
 			c.noteExpiry(e.Key, e.Version, &node.Write{Delete: true})
 			c.state[m.Index()].collected = []*store.Entry{&e}
 			c.checkCollected(m)
-		}, "SafeCollection"},
-		{"a value that was deleted, once the deletion is gone", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.SafeCollection},
+		{"a deleted value that returns after its tombstone was collected", func(t *testing.T, c *checker, m *harmedMachine) {
 			held, dead := twoEntries(t, m)
 			h := c.keyHistory(held.Key)
 			h.insert(writeID{dead.Version, dead.Seq})
@@ -628,15 +641,16 @@ func TestCheckerNotices(t *testing.T) {
 			m.ReadView().Resolved = dead.Version.Timestamp
 			c.state[m.Index()].conflicts.touched = []*keyHistory{h}
 			c.checkConflicts(m)
-		}, "NoResurrection"},
-		{"a value that was deleted, after a snapshot", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.NoResurrection},
+		{"a deleted value that returns with a snapshot", func(t *testing.T, c *checker, m *harmedMachine) {
 			held, dead := twoEntries(t, m)
 			h := c.keyHistory(held.Key)
-			h.expired, h.expiredAt = dead.Version, m.ReadView().Resolved
+			h.expired = dead.Version
+			h.expiredAt = m.ReadView().Resolved
 			c.state[m.Index()].needsSnapshot = true
 			c.checkStable(m)
-		}, "NoResurrection"},
-		{"a bucket that holds another value than elsewhere", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.NoResurrection},
+		{"a bucket that differs between two nodes", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := *firstEntry(t, m)
 			e.Value = append([]byte("other "), e.Value...)
 			b := m.Disk().NewBatch()
@@ -647,31 +661,32 @@ func TestCheckerNotices(t *testing.T) {
 				m.ReadView().Resolved = e.Version.Timestamp
 			}
 			c.checkBuckets()
-		}, "DeterministicMerge"},
-		{"a deletion gone too early", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.DeterministicMerge},
+		{"a covered entry that is missing from the read view", func(t *testing.T, c *checker, m *harmedMachine) {
 			held := firstEntry(t, m)
 			m.ReadView().Entries = noEntry{m.ReadView().Entries, held.Key}
 			c.checkRead(m, readNow(c, m, held.Key), nil)
-		}, "CompletePrefix"},
-		{"an origin gone that has not ended", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.CompletePrefix},
+		{"a current origin that disappears from the version vector", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.ReadView().Vector = m.ReadView().Vector.Clone()[1:]
 			c.StepEnded(m, true)
-		}, "UniqueWrites"},
+		}, sim.UniqueWrites},
 		{"a timestamp far ahead of every clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			acceptAt(t, c, m, time.Minute)
-		}, "LastWriterWins"},
+		}, sim.LastWriterWins},
 		{"a timestamp far behind its clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			acceptAt(t, c, m, -time.Minute)
-		}, "LastWriterWins"},
+		}, sim.LastWriterWins},
 		{"a node that stops although all clocks are right", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.ReadView().Stopped = true
 			c.StepEnded(m, true)
-		}, "LastWriterWins"},
+		}, sim.LastWriterWins},
 		{"a node that never serves reads", func(t *testing.T, c *checker, m *harmedMachine) {
 			converge(t, c)
-			m.ReadView().AwaitingStatus, c.converged = true, false
+			m.ReadView().AwaitingStatus = true
+			c.converged = false
 			c.Probe(true)
-		}, "Convergence"},
+		}, sim.Convergence},
 		{"a false alarm from a node that wrongly distrusts its clock", func(t *testing.T, c *checker, m *harmedMachine) {
 			m.node = restartNode(t, m)
 			for _, at := range []time.Duration{0, 2 * time.Minute} { // it hears nobody, and reports that it is late
@@ -681,26 +696,26 @@ func TestCheckerNotices(t *testing.T) {
 			}
 			m.ReadView().ClockSkewed = true
 			c.checkPropagation(m)
-		}, "PropagationBound"},
+		}, sim.PropagationBound},
 		{"a value collected before it expires, below a stable timestamp in the future", func(t *testing.T, c *checker, m *harmedMachine) {
 			e := expiring(t, m, time.Minute)
 			c.noteExpiry(e.Key, e.Version, &node.Write{Expires: e.Expires})
 			m.ReadView().Stable = clock.Timestamp{Wall: sim.RunStart + int64(time.Hour)}
 			c.state[m.Index()].collected = []*store.Entry{e}
 			c.checkCollected(m)
-		}, "Expiration"},
-		{"a node that never sleeps", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.Expiration},
+		{"a node in a busy loop", func(t *testing.T, c *checker, m *harmedMachine) {
 			for range 2 * maxIdleSteps {
 				c.checkIdle(m)
 			}
-		}, "BoundedResources"},
-		{"a restore replaces a later write", func(t *testing.T, c *checker, m *harmedMachine) {
+		}, sim.BoundedResources},
+		{"a restore that replaces a later write", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.checkRestored(m, restoreNear(t, m, -1), m.Node().VersionVector())
 		}, sim.LastWriterWins},
-		{"a restore skips the latest write", func(t *testing.T, c *checker, m *harmedMachine) {
+		{"a restore that skips the latest write", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.RestoreSkipped(m, restoreNear(t, m, time.Hour), node.SkipSuperseded)
 		}, sim.LastWriterWins},
-		{"a restore doubts a key that has a value", func(t *testing.T, c *checker, m *harmedMachine) {
+		{"a restore that reports a key with a value as possibly deleted", func(t *testing.T, c *checker, m *harmedMachine) {
 			c.RestoreSkipped(m, restoreNear(t, m, time.Hour), node.SkipMaybeDeleted)
 		}, sim.LastWriterWins},
 	}
@@ -708,12 +723,12 @@ func TestCheckerNotices(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			c := healthyRun(t, 3*time.Second)
 			m := c.cluster.Machines()[0]
-			tt.harm(t, c, &harmedMachine{m, m.Disk(), m.Node()})
+			tt.harm(t, c, &harmedMachine{Machine: m, disk: m.Disk(), node: m.Node()})
 			if c.violation == nil {
 				c.checkClients()
 			}
-			if c.violation == nil || c.violation.Invariant != tt.wants {
-				t.Errorf("violation is %v, want one of %s", c.violation, tt.wants)
+			if c.violation == nil || c.violation.Invariant != tt.want {
+				t.Errorf("violation is %v, want one of %s", c.violation, tt.want)
 			}
 		})
 	}
@@ -734,22 +749,28 @@ func TestStoppedRunIsChecked(t *testing.T) {
 	}
 }
 
-func TestSessionMayMissWhatACrashTookBack(t *testing.T) {
+func TestSessionMayMissRolledBackWrite(t *testing.T) {
 	c := healthyRun(t, 3*time.Second)
 	m := c.cluster.Machines()[0]
 	sessionReads(c, m, 0, readRolledBack(c, m, 0), nil)
-	if c.checkClients(); c.violation != nil {
+	c.checkClients()
+	if c.violation != nil {
 		t.Error(c.violation)
 	}
 }
 
-// This is a regression test. A session found no value because a tombstone had been garbage
-// collected, and its bookmark did not record that. A node that had been removed in the meantime
-// then showed it the deleted value.
+// A session that finds no value because a tombstone was garbage collected must have that in its bookmark.
+// Otherwise a node that has been removed in the meantime could show it the deleted value.
 func TestEmptyReadIsMonotonic(t *testing.T) {
 	const nodes, removed = 5, 1
-	cfg := sim.Config{Seed: 1, Nodes: nodes, Regions: nodes, For: 30 * time.Second, Pace: 300 * time.Millisecond, Sessions: 1, Keys: 60, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways}
-	cfg.Faults = append([]sim.Fault{{ID: 101, Spec: fault.NetIsolate{}, At: 4 * time.Second, For: 24 * time.Second, On: []int{removed}}}, sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 6 * time.Second, On: []int{removed}, By: []int{0}})
+	cfg := sim.Config{
+		Seed: 1, Nodes: nodes, Regions: nodes, For: 30 * time.Second, Pace: 300 * time.Millisecond,
+		Sessions: 1, Keys: 60, GCMinAge: sim.ShortGCAge, SyncInterval: sim.SyncAlways,
+		Faults: []sim.Fault{
+			{ID: 101, Spec: fault.NetIsolate{}, At: 4 * time.Second, For: 24 * time.Second, On: []int{removed}},
+			{ID: 103, Spec: fault.MemberForget{}, At: 6 * time.Second, On: []int{removed}, By: []int{0}},
+		},
+	}
 	c := newChecker()
 	w := engine.New(cfg, c, sim.Hooks{})
 	older := 0

@@ -47,8 +47,13 @@ const followedSessions = 512
 // found nothing.
 func (c *checker) readOp(m sim.Machine, h *keyHistory, e *store.Entry) consistency.Op {
 	return consistency.Op{
-		Session: consistency.NoSession, Node: uint32(m.Index()), Key: h.key.Name, Kind: consistency.Get,
-		Invoked: c.cluster.Now(), Returned: c.cluster.Now(), Version: versionOf(e),
+		Session:  consistency.NoSession,
+		Node:     uint32(m.Index()),
+		Key:      h.key.Name,
+		Kind:     consistency.Get,
+		Invoked:  c.cluster.Now(),
+		Returned: c.cluster.Now(),
+		Version:  versionOf(e),
 	}
 }
 
@@ -76,7 +81,8 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 		if region && a.region == c.cfg.Topology.Home[m.Index()] && a.at < began {
 			// Only the newest write that the region acknowledged matters. If that write was lost
 			// with a disk, so were the older versions, because it had overwritten them there.
-			op.Region, region = owed && !a.gone && c.answersForRegion(m), false
+			op.Region = owed && !a.gone && c.answersForRegion(m)
+			region = false
 		}
 		if owed && !a.duplicate && a.at < began-stale {
 			op.Staleness = stale
@@ -102,8 +108,15 @@ func (c *checker) collectable(h *keyHistory, stable clock.Timestamp) store.Versi
 // noteWrite records that m has assigned a version to w.
 func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 	op := consistency.Op{
-		Session: consistency.NoSession, Node: uint32(m.Index()), Key: w.Key.Name, Outcome: consistency.Info,
-		Invoked: c.cluster.Now(), Returned: c.cluster.Now(), Version: w.Version, Expires: w.Expires != 0, Local: true,
+		Session:  consistency.NoSession,
+		Node:     uint32(m.Index()),
+		Key:      w.Key.Name,
+		Outcome:  consistency.Info,
+		Invoked:  c.cluster.Now(),
+		Returned: c.cluster.Now(),
+		Version:  w.Version,
+		Expires:  w.Expires != 0,
+		Local:    true,
 	}
 	if w.Delete {
 		op.Kind = consistency.Delete
@@ -145,14 +158,15 @@ func (c *checker) checkClients() {
 		h.Node(string(topology.NodeID(machine)), topology.Regions[region])
 	}
 	h.addWrites()
-	x := h.Index(consistency.Options{Writers: followedSessions})
+	index := h.Index(consistency.Options{Writers: followedSessions})
+
 	guarantees := map[consistency.Property]string{
 		consistency.Causal:               sim.SessionOrder,
 		consistency.RegionReadYourWrites: sim.RegionReadYourWrites,
 		consistency.HonestStaleness:      sim.HonestStaleness,
 	}
 	var found []*sim.Violation
-	for _, f := range slices.Concat(x.Sessions(), x.ResponseClaims()) {
+	for _, f := range slices.Concat(index.Sessions(), index.ResponseClaims()) {
 		if guarantee := guarantees[f.Property]; guarantee != "" && !f.Holds() {
 			found = append(found, c.violationOf(guarantee, &f))
 		}
@@ -180,8 +194,10 @@ func (c *checker) violationOf(guarantee string, f *consistency.Finding) *sim.Vio
 		client = fmt.Sprint("session ", missing.Session)
 	}
 	if op.Kind != consistency.Get { // the operation is a write that lost to an earlier one
-		missing.Version, missing.Found = op.Version, f.Expected
+		missing.Version = op.Version
+		missing.Found = f.Expected
 	}
+
 	notation := c.cfg.Notation()
 	message := notation.Sprintf("responds to the %v of %v by %s with %v, but %s",
 		op.Kind, missing.Key, client, op.Version, f.ReasonWith(notation.Version(f.Expected)))

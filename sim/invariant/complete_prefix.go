@@ -5,11 +5,12 @@ import (
 	"hearsay/store"
 )
 
-// CompletePrefix (I1): a node stores every write that its version vector covers, or a newer write
+// CompletePrefix: a node stores every write that its version vector covers, or a newer write
 // to the same key.
 
 // checkVector checks the difference between the old and the new version vector of m.
 func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
+	// Walk both vectors in the order of their origins. An origin that one of them lacks counts as 0 there.
 	rest := vector
 	for len(old) > 0 || len(rest) > 0 {
 		var from, to store.Dot
@@ -28,10 +29,13 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 			to = rest[0]
 			rest = rest[1:]
 		}
+
 		switch {
 		case from.Seq < to.Seq:
 			c.checkCovered(m, to.Origin, from.Seq, to.Seq)
-		case to.Seq < from.Seq && (to.Seq > 0 || !c.originCollected(from.Origin, vector, m.ReadView().Stable)):
+		case to.Seq == from.Seq:
+		case to.Seq == 0 && c.originCollected(from.Origin, vector, m.ReadView().Stable):
+		default:
 			c.violated(sim.UniqueWrites, m, "moves its version vector for %v back from %d to %d", from.Origin, from.Seq, to.Seq)
 		}
 	}
@@ -49,6 +53,7 @@ func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through
 	if from == through {
 		return
 	}
+
 	rows, err := m.Disk().Rows(origin, from, int(through-from))
 	if err != nil || uint64(len(rows)) != through-from {
 		c.violated(sim.CompletePrefix, m, "covers %v from %d to %d, but its log has %d of these rows: %v",
@@ -60,7 +65,7 @@ func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through
 	}
 	for _, row := range rows {
 		if m.Node().Epoch().IsDiscarded(origin, row.Seq) {
-			continue // this write was discarded when its origin was removed, so the log record may describe another write
+			continue // this write was discarded when its origin was removed, so the row may describe another write
 		}
 		known := c.findWrite(origin, row.Seq)
 		if known != nil && (known.key.key != row.Key || known.timestamp != row.Timestamp) {
@@ -97,7 +102,10 @@ func (c *checker) checkHolds(m sim.Machine, origin store.Origin, seq uint64) {
 // as every write to that key that the version vector of m includes.
 func (c *checker) checkShowsNewest(m sim.Machine, key store.Key, held *store.Entry) {
 	newest := c.newest(m, key)
-	if versionOf(held).Compare(newest) < 0 && (held != nil || !c.isCollected(key, newest, m.ReadView().Stable)) {
+	if versionOf(held).Compare(newest) >= 0 {
+		return
+	}
+	if held != nil || !c.isCollected(key, newest, m.ReadView().Stable) {
 		c.violatedMissing(sim.CompletePrefix, m, missingWrite(m, key, newest, held), "shows %s for %v, but covers %v",
 			c.describe(held), key, newest)
 	}

@@ -10,7 +10,7 @@ import (
 	"hearsay/store"
 )
 
-// ConflictsReported (C9): a node reports the conflicts that it resolves, and every reported conflict
+// ConflictsReported: a node reports the conflicts that it resolves, and every reported conflict
 // is real. Two writes that never meet at a node need not be reported.
 
 // A causalHistory is the set of writes to one key that a node knows, represented by the latest
@@ -26,7 +26,8 @@ func (h *causalHistory) at(origin uint32) uint32 {
 	if h == nil {
 		return 0
 	}
-	if i, ok := slices.BinarySearchFunc(h.latest, origin, func(w originSeq, o uint32) int { return cmp.Compare(w.origin, o) }); ok {
+	byOrigin := func(w originSeq, o uint32) int { return cmp.Compare(w.origin, o) }
+	if i, ok := slices.BinarySearchFunc(h.latest, origin, byOrigin); ok {
 		return h.latest[i].seq
 	}
 	return 0
@@ -55,7 +56,7 @@ func (h *causalHistory) merge(other *causalHistory) *causalHistory {
 			a, b = a[1:], b[1:]
 		}
 	}
-	return &causalHistory{slices.Concat(both, a, b)}
+	return &causalHistory{latest: slices.Concat(both, a, b)}
 }
 
 // covers reports whether h includes every write in other.
@@ -141,6 +142,7 @@ type receivedEntry struct {
 	entry *store.Entry
 }
 
+// allTickets is greater than every ticket; see learn.
 const allTickets = node.Ticket(math.MaxUint64)
 
 // entryReceived records that m received e. A node processes all inputs of a step in order, so the
@@ -198,7 +200,7 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 		hidden:   hidden,
 		certain:  known.certain,
 		possible: known.possible,
-		shown:    known.certain.merge(&causalHistory{[]originSeq{{origin: origin, seq: uint32(seq)}}}),
+		shown:    known.certain.merge(&causalHistory{latest: []originSeq{{origin: origin, seq: uint32(seq)}}}),
 	}
 	conflicts.touched = append(conflicts.touched, h)
 }
@@ -218,7 +220,10 @@ func (c *checker) conflictResolved(m sim.Machine, e node.ConflictResolved) {
 	if e.Loser.Compare(e.Winner) >= 0 {
 		c.violated(sim.ConflictsReported, m, "reports that %v lost to %v, which is not newer", e.Loser, e.Winner)
 	}
-	if !e.Uncertain && e.Loser != winner.hidden && uint64(winner.certain.at(c.originNumber(e.Loser.Origin))) >= loser.seq {
+	if e.Uncertain || e.Loser == winner.hidden {
+		return
+	}
+	if known := winner.certain.at(c.originNumber(e.Loser.Origin)); uint64(known) >= loser.seq {
 		c.violated(sim.ConflictsReported, m, "reports that %v of %v lost to %v, although the winner's origin knew it",
 			e.Loser, e.Key, e.Winner)
 	}
@@ -233,40 +238,43 @@ func (c *checker) checkConflicts(m sim.Machine) {
 		known.certain = known.certain.merge(c.contexts[e.Loser].shown)
 	}
 	conflicts.fresh = conflicts.fresh[:0]
+
 	for _, h := range conflicts.touched {
-		now := shows(m, h.key)
-		if now == nil {
+		current := shows(m, h.key)
+		if current == nil {
 			continue // the batch that has the entry has not been applied yet
 		}
-		c.checkResurrection(m, now)
+		c.checkResurrection(m, current)
 		known := conflicts.context(h)
 		old := known.held
-		if old == now {
+		if old == current {
 			continue // the entry has already been accounted for
 		}
-		known.held, known.certain = now, known.certain.merge(c.contexts[now.Version].shown)
-		if old != nil && old.Version != now.Version && !conflicts.lost[old.Version] &&
-			c.isConflict(m, old, now) && !c.unawareOfRemoval(m, old) {
+		known.held = current
+		known.certain = known.certain.merge(c.contexts[current.Version].shown)
+
+		replacedSilently := old != nil && old.Version != current.Version && !conflicts.lost[old.Version]
+		if replacedSilently && c.isConflict(old, current) && !c.unawareOfRemoval(m, old) {
 			c.violated(sim.ConflictsReported, m, "replaces %s with the concurrent write %s, but does not report a conflict",
-				c.describe(old), c.describe(now))
+				c.describe(old), c.describe(current))
 		}
 	}
 	conflicts.touched = conflicts.touched[:0]
 }
 
 // isConflict reports whether old was certainly overwritten without being seen: neither the writer
-// of now nor the writer of any version between the two can have known it.
-func (c *checker) isConflict(m sim.Machine, old, now *store.Entry) bool {
+// of current nor the writer of any version between the two can have known it.
+func (c *checker) isConflict(old, current *store.Entry) bool {
 	if old.Version.Timestamp.Compare(c.timeline.stable) <= 0 {
 		return false // every member had it, so causal contexts need not list it
 	}
 	origin := c.originNumber(old.Version.Origin)
 	h := c.keyHistory(old.Key)
-	for _, n := range h.versions[h.after(old.Version):] {
-		if n.Version.Compare(now.Version) > 0 {
+	for _, w := range h.versions[h.after(old.Version):] {
+		if w.Version.Compare(current.Version) > 0 {
 			break
 		}
-		if uint64(c.contexts[n.Version].possible.at(origin)) >= old.Seq {
+		if uint64(c.contexts[w.Version].possible.at(origin)) >= old.Seq {
 			return false
 		}
 	}
@@ -285,14 +293,14 @@ func (c *checker) resetContexts(m sim.Machine) {
 	conflicts := &c.state[m.Index()].conflicts
 	for _, h := range c.histories {
 		known := conflicts.context(h)
-		now := entryOf(m.Disk(), h.key)
-		if known.held == nil || (now != nil && sameEntry(now, known.held)) {
+		stored := entryOf(m.Disk(), h.key)
+		if known.held == nil || (stored != nil && sameEntry(stored, known.held)) {
 			continue
 		}
-		known.held = now
+		known.held = stored
 		known.certain = nil
-		if now != nil {
-			known.certain = c.contexts[now.Version].shown
+		if stored != nil {
+			known.certain = c.contexts[stored.Version].shown
 		}
 	}
 }

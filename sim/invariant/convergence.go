@@ -10,7 +10,7 @@ import (
 	"hearsay/store"
 )
 
-// Convergence (C2): after the network heals, all replicas become equal, except for those
+// Convergence: after the network heals, all replicas become equal, except for those
 // whose disks the simulator has damaged; see damage.go.
 
 // Probe compares the replicas after all faults have been healed. If late is true, the time for
@@ -31,6 +31,7 @@ func (c *checker) Probe(late bool) sim.Agreement {
 			d = c.leftover()
 		}
 	}
+
 	if d == nil {
 		agreement = sim.Settled
 		if allMachines {
@@ -169,13 +170,18 @@ func (c *checker) discardedEntry(m sim.Machine) *difference {
 // vectorDifference describes a write that is in the version vector of only one of a and b. It
 // returns nil if there is none.
 func (c *checker) vectorDifference(a, b sim.Machine) *difference {
-	for _, pair := range [][2]sim.Machine{{a, b}, {b, a}} {
-		m, other := pair[0], pair[1]
-		for _, dot := range other.ReadView().Vector {
-			if !c.coveredBy(m, dot.Origin, dot.Seq) {
-				return c.differs(m, "covers %v up to %d, but %s covers it up to %d",
-					dot.Origin, m.ReadView().Vector.At(dot.Origin), other.ID(), dot.Seq)
-			}
+	if d := c.uncovered(a, b); d != nil {
+		return d
+	}
+	return c.uncovered(b, a)
+}
+
+// uncovered describes a write that other covers and m does not. It returns nil if there is none.
+func (c *checker) uncovered(m, other sim.Machine) *difference {
+	for _, dot := range other.ReadView().Vector {
+		if !c.coveredBy(m, dot.Origin, dot.Seq) {
+			return c.differs(m, "covers %v up to %d, but %s covers it up to %d",
+				dot.Origin, m.ReadView().Vector.At(dot.Origin), other.ID(), dot.Seq)
 		}
 	}
 	return nil
@@ -211,10 +217,14 @@ func (c *checker) unserved(m sim.Machine) *difference {
 		if err == nil {
 			err = m.ReadView().CheckBookmark(m.Clock(), bookmark)
 		}
+		lost := errors.Is(err, node.ErrBookmarkLost)
+		discarded := c.namesDiscarded(bookmark)
 		switch {
-		case c.namesDiscarded(bookmark) && !errors.Is(err, node.ErrBookmarkLost):
+		case discarded && !lost:
 			return c.differs(m, "should tell session %d that its bookmark is lost, but returns %v", session, err)
-		case err != nil && !(errors.Is(err, node.ErrBookmarkLost) && (c.namesDiscarded(bookmark) || c.isRolledBack(bookmark))):
+		case lost && (discarded || c.isRolledBack(bookmark)):
+			// The refusal is justified.
+		case err != nil:
 			return c.differs(m, "does not serve session %d: %v", session, err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"hearsay/store"
 )
 
-// The nodes do not mend a damaged replica, so Convergence instead requires that they report it, and
+// The nodes do not repair a damaged replica, so Convergence instead requires that they report it, and
 // that they report nothing else. The checks rely on the simulator's record of the disks that it has
 // damaged and on the entries themselves, and not on digests.
 
@@ -42,14 +42,16 @@ func (c *checker) misreportedDamage(machines []sim.Machine) *difference {
 	if c.cfg.Core != nil {
 		return nil // the resolved timestamps may never reach the damaged entry
 	}
-	reports, reported := map[store.NodeID]bool{}, map[store.NodeID]bool{}
+	reports := map[store.NodeID]bool{}  // the nodes that report a mismatch
+	reported := map[store.NodeID]bool{} // the nodes that such a report names
 	for _, m := range machines {
 		for _, mismatch := range m.Node().Progress().Mismatches {
 			peer := c.cluster.Machine(mismatch.Peer)
 			if peer.ID() != mismatch.Peer || slices.EqualFunc(c.entries(m.Disk()), c.entries(peer.Disk()), sameEntry) {
 				return c.differs(m, "still reports that its entries differ from those of %s", mismatch.Peer)
 			}
-			reports[m.ID()], reported[peer.ID()] = true, true
+			reports[m.ID()] = true
+			reported[peer.ID()] = true
 		}
 	}
 	for _, m := range machines {

@@ -5,8 +5,11 @@ import (
 	"hearsay/store"
 )
 
-// DeterministicMerge (I4): the winning entry does not depend on the order in which entries arrive,
+// DeterministicMerge: the winning entry does not depend on the order in which entries arrive,
 // so replicas that have the same writes are equal.
+
+// maxRecent is the number of entries of each key that checkMergeOrder keeps.
+const maxRecent = 4
 
 // checkMergeOrder checks that merging a new entry with the last few entries of its key gives the
 // same winner in either order.
@@ -17,11 +20,12 @@ func (c *checker) checkMergeOrder(m sim.Machine, h *keyHistory, e *store.Entry) 
 		}
 		for _, y := range h.recent {
 			if a, b := winner(e, x, y), winner(y, x, e); a != b {
-				c.violated(sim.DeterministicMerge, m, "either %s or %s wins, depending on the order of merging", c.describe(a), c.describe(b))
+				c.violated(sim.DeterministicMerge, m, "either %s or %s wins, depending on the order of merging",
+					c.describe(a), c.describe(b))
 			}
 		}
 	}
-	if len(h.recent) == 4 {
+	if len(h.recent) == maxRecent {
 		h.recent = append(h.recent[:0], h.recent[1:]...)
 	}
 	h.recent = append(h.recent, e)
@@ -55,20 +59,25 @@ func (c *checker) checkBuckets() {
 }
 
 func (c *checker) compareBuckets(a, b sim.Machine) {
-	x, y := sim.Must(a.Disk().Digest()), sim.Must(b.Disk().Digest())
+	digestA := sim.Must(a.Disk().Digest())
+	digestB := sim.Must(b.Disk().Digest())
 	through := a.ReadView().Resolved
 	if other := b.ReadView().Resolved; other.Compare(through) < 0 {
 		through = other
 	}
-	for i := range x {
-		if x[i] == y[i] || x[i].Newest.Compare(through) > 0 || y[i].Newest.Compare(through) > 0 || x[i].Equal(y[i]) {
+	for i := range digestA {
+		x, y := &digestA[i], &digestB[i]
+		if *x == *y || x.Equal(*y) {
 			continue
 		}
-		m, ok := c.uncollected(a, i, x[i])
-		n, also := c.uncollected(b, i, y[i])
-		if ok && also && !m.Equal(n) {
+		if x.Newest.Compare(through) > 0 || y.Newest.Compare(through) > 0 {
+			continue
+		}
+		hashA, okA := c.uncollected(a, i, *x)
+		hashB, okB := c.uncollected(b, i, *y)
+		if okA && okB && !hashA.Equal(hashB) {
 			c.violated(sim.DeterministicMerge, a, "has digest %+v for bucket %d, but %s has %+v, although both have resolved %v",
-				m, i, b.ID(), n, through)
+				hashA, i, b.ID(), hashB, through)
 		}
 	}
 	c.stats.BucketChecks++

@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// Durability (C6): an acknowledged write survives crashes, and no write is sent to a peer before it
+// Durability: an acknowledged write survives crashes, and no write is sent to a peer before it
 // is durable. The exception is a write acknowledged at level `local`, which a crash may lose until
 // the next sync.
 
@@ -30,7 +30,9 @@ func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
 	h.acks = append(h.acks, r.Version)
 	h.maxAcked = later(h.maxAcked, r.Version)
 	if w := c.writes[r.Version]; w.Local { // a retry may be acknowledged at a higher level than the first attempt
-		w.Outcome, w.Returned, w.Local = consistency.OK, c.cluster.Now(), r.Ack == node.AckLocal
+		w.Outcome = consistency.OK
+		w.Returned = c.cluster.Now()
+		w.Local = r.Ack == node.AckLocal
 	}
 	if r.Ack != node.AckLocal {
 		c.regionAcknowledged(m, h, r)
@@ -42,7 +44,8 @@ func (c *checker) noteAck(m sim.Machine, key store.Key, r node.Reply) {
 
 // checkAck checks that a write is as durable as its acknowledgement says.
 func (c *checker) checkAck(m sim.Machine, r node.Reply) {
-	if !c.isSynced(r.Version.Origin, r.Seq) && (r.Ack != node.AckLocal || c.cfg.SyncInterval <= sim.SyncAlways) {
+	mustBeSynced := r.Ack != node.AckLocal || c.cfg.SyncInterval <= sim.SyncAlways
+	if mustBeSynced && !c.isSynced(r.Version.Origin, r.Seq) {
 		c.violated(sim.Durability, m, "acknowledges write %d of %v as %v, which is not synced", r.Seq, r.Version.Origin, r.Ack)
 	}
 	if r.Ack != node.AckAll {
@@ -89,8 +92,9 @@ func (c *checker) checkKeepsAcked(m sim.Machine) {
 
 // checkDurability checks, at the end of a run, that every intact machine holds every acknowledged write.
 func (c *checker) checkDurability() {
-	if m, x := c.missingAcked(c.intact(c.cluster.Machines())); x != nil {
-		c.violatedMissing(sim.Durability, m, x, "lacks the acknowledged write %v of %v, and holds %v instead", x.Version, x.Key, x.Found)
+	if m, missing := c.missingAcked(c.intact(c.cluster.Machines())); missing != nil {
+		c.violatedMissing(sim.Durability, m, missing, "lacks the acknowledged write %v of %v, and holds %v instead",
+			missing.Version, missing.Key, missing.Found)
 	}
 }
 
@@ -141,21 +145,26 @@ func (c *checker) Left(m sim.Machine) {
 // writes that the remaining members have, and discard all others. Writes with timestamps far in the
 // future are skipped, because the remaining members reject them.
 func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed membership.Removed) {
-	lost := slices.ContainsFunc(c.epoch.Members, func(m membership.Member) bool { return c.isLost(m.Node) })
+	// A member whose disk has been destroyed since may have had writes that no other member has.
+	diskLost := slices.ContainsFunc(c.epoch.Members, func(member membership.Member) bool { return c.isLost(member.Node) })
 	for _, w := range c.timeline.writes {
 		if w.Origin.Node != removed.Node || c.writes[w.Version].farAhead {
 			continue
 		}
-		shown, held := false, false
+		var shown, held bool
 		for _, other := range c.cluster.Machines() {
 			_, stays := c.epoch.Member(other.ID())
 			_, was := before.Member(other.ID())
 			if stays && was {
-				shows, has := c.showsOrHolds(other, w)
-				shown, held = shown || shows, held || has
+				shows, holds := c.showsOrHolds(other, w)
+				shown = shown || shows
+				held = held || holds
 			}
 		}
-		if discarded := c.isDiscarded(w); (discarded && shown) || (!discarded && !held && !lost) {
+		discarded := c.isDiscarded(w)
+		discardsTooMuch := discarded && shown
+		keepsTooMuch := !discarded && !held && !diskLost
+		if discardsTooMuch || keepsTooMuch {
 			c.violated(sim.Durability, m,
 				"adopts epoch %d, whose cutoff is wrong for write %d of %v (discarded: %v, held by a remaining member: %v)",
 				c.epoch.Number, w.seq, w.Origin, discarded, held)
@@ -190,9 +199,9 @@ func (c *checker) showsOrHolds(m sim.Machine, w writeID) (shows, holds bool) {
 		return true, true
 	}
 	known := c.findWrite(w.Origin, w.seq)
-	early, err := m.Disk().RowsAboveGaps(w.Origin.Node, gossip.DefaultConfig().MaxRows)
-	if err != nil || known == nil ||
-		!slices.ContainsFunc(early, func(r store.LogRow) bool { return r.Origin == w.Origin && r.Seq == w.seq }) {
+	aboveGaps, err := m.Disk().RowsAboveGaps(w.Origin.Node, gossip.DefaultConfig().MaxRows)
+	isRowOfWrite := func(r store.LogRow) bool { return r.Origin == w.Origin && r.Seq == w.seq }
+	if err != nil || known == nil || !slices.ContainsFunc(aboveGaps, isRowOfWrite) {
 		return false, false
 	}
 	e, holds := holdsOnDisk(m, known.key.key, w.Version)

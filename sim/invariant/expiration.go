@@ -8,7 +8,7 @@ import (
 	"hearsay/store"
 )
 
-// Expiration (C10): a value expires at its expiration time, even if a clock is set back.
+// Expiration: a value expires at its expiration time, even if a clock is set back.
 //
 // The check compares with the true time. It excuses a machine only for errors that its clocks really
 // had, and never asks the node what time it is or whether it trusts its clock.
@@ -25,7 +25,7 @@ const (
 	clockDrift = 100 * time.Millisecond
 )
 
-// A clockDoubt describes how wrong the time may be that a machine goes by.
+// A clockDoubt describes how wrong a machine's idea of the time may be.
 type clockDoubt struct {
 	// ahead and behind are the greatest errors of its wall clock that the machine may still believe,
 	// plus what its monotonic clock has gained or lost since.
@@ -41,6 +41,11 @@ type clockDoubt struct {
 	accepted bool          // whether that step has accepted a write
 }
 
+// monoGain returns how much the monotonic clock has gained since the last step, if it shows now at the true time at.
+func (d *clockDoubt) monoGain(now clock.Reading, at time.Duration) time.Duration {
+	return (now.Mono - d.step.Mono) - (at - d.stepAt)
+}
+
 // trueTime returns the virtual time at which a correct wall clock shows wall.
 func trueTime(wall int64) time.Duration { return time.Duration(wall - sim.RunStart) }
 
@@ -49,6 +54,7 @@ func expiresAt(e *store.Entry) (time.Duration, bool) {
 	return trueTime(e.Expires * int64(time.Second)), e.Expires != 0
 }
 
+// tolerance returns how far from the true time a value may expire in this run.
 func (c *checker) tolerance() time.Duration { return max(expirationTolerance, 3*c.cfg.MaxSkew) }
 
 // noteClock records the true errors of the clocks of m, which begins a step at now.
@@ -59,10 +65,12 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 	if d.step == (clock.Reading{}) {
 		d.behind = max(0, -off) // only the wall clock can tell a node how long it was down
 	} else {
-		gained := (now.Mono - d.step.Mono) - (at - d.stepAt)
-		d.ahead, d.behind = d.ahead+max(0, gained), d.behind+max(0, -gained)
+		gained := d.monoGain(now, at)
+		d.ahead += max(0, gained)
+		d.behind += max(0, -gained)
 	}
-	d.ahead, d.maxAhead = max(d.ahead, off), max(d.maxAhead, off)
+	d.ahead = max(d.ahead, off)
+	d.maxAhead = max(d.maxAhead, off)
 	if -off > c.tolerance() && c.peersSeeClock(m) {
 		off = 0
 	}
@@ -76,7 +84,8 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 // correct, so that they can contradict its clock.
 func (c *checker) peersSeeClock(m sim.Machine) bool {
 	now := c.cluster.Now()
-	return len(c.epoch.Members) >= 3 && now-m.BootedAt() > meetPeers+2*c.cfg.StatusInterval && m.OnlyClockSteppedSince(now-clockMemory)
+	hasMetPeers := now-m.BootedAt() > meetPeers+2*c.cfg.StatusInterval
+	return len(c.epoch.Members) >= 3 && hasMetPeers && m.OnlyClockSteppedSince(now-clockMemory)
 }
 
 // settleClock ends the excuses of m once its clock is correct again, and either it has accepted a
@@ -87,7 +96,8 @@ func (c *checker) settleClock(m sim.Machine, published bool) {
 	if published && off.Abs() <= c.cfg.MaxSkew/2 {
 		unsettled := max(d.ahead, d.behind) > c.cfg.MaxSkew
 		if d.accepted || (unsettled && c.cluster.HealthySince(c.cluster.Now()-clockMemory)) {
-			d.ahead, d.behind = max(0, off), max(0, -off)
+			d.ahead = max(0, off)
+			d.behind = max(0, -off)
 		}
 		if d.accepted && !m.Disk().Unsynced() {
 			d.passed = d.stepAt
@@ -107,7 +117,8 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	}
 	d := &c.state[m.Index()].clock
 	off := trueTime(now.Wall) - at
-	gained := (now.Mono - d.step.Mono) - (at - d.stepAt)
+	gained := d.monoGain(now, at)
+	// The machine may believe any time from earliest to latest.
 	latest := at + max(off, d.ahead+max(0, gained)) + clockDrift
 	earliest := at - min(max(0, -off), d.behind+max(0, -gained)) - clockDrift
 	if d.passed > 0 {

@@ -21,6 +21,7 @@ type originLog struct {
 	synced uint64 // the sequence number up to which the writes are synced at the origin
 }
 
+// A write is one element of an originLog.
 type write struct {
 	key       *keyHistory
 	timestamp clock.Timestamp
@@ -202,7 +203,10 @@ func entryOf(r store.Reader, key store.Key) *store.Entry {
 
 // isGone reports whether no machine stores v or a newer version of its key.
 func (c *checker) isGone(h *keyHistory, v store.Version) bool {
-	return !slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool { _, ok := holdsOnDisk(m, h.key, v); return ok })
+	return !slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool {
+		_, ok := holdsOnDisk(m, h.key, v)
+		return ok
+	})
 }
 
 // isLost reports whether a node's disk has been destroyed.
@@ -262,8 +266,9 @@ func (c *checker) writesDurable(m sim.Machine, origin store.Origin, rows []store
 			return
 		}
 		log.writes = append(log.writes, write{key: h, timestamp: row.Timestamp, at: c.cluster.Now()})
-		h.insert(writeID{version, row.Seq})
-		c.addToTimeline(m, writeID{version, row.Seq})
+		id := writeID{Version: version, seq: row.Seq}
+		h.insert(id)
+		c.addToTimeline(m, id)
 		if e, err := m.Disk().Get(row.Key); err == nil && e.Version == version {
 			log.writes[row.Seq-1].entry = e
 			c.checkMergeOrder(m, h, e)
@@ -288,7 +293,9 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 		}
 		h.dropAcks(func(v store.Version) bool { return c.isGone(h, v) })
 	}
-	state.vector, state.syncedVector = vector, vector
+
+	state.vector = vector
+	state.syncedVector = vector
 	for _, h := range c.histories {
 		if e, err := m.Disk().Get(h.key); err == nil {
 			c.entryReceived(m, e)
@@ -300,27 +307,25 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 // rollBack forgets the writes that were not synced when m crashed.
 func (c *checker) rollBack(m sim.Machine) {
 	state := &c.state[m.Index()]
-	left, err := m.Disk().VersionVector()
+	onDisk, err := m.Disk().VersionVector()
 	if err != nil {
 		c.violated("store", m, "read the version vector of %s: %v", m.ID(), err)
 		return
 	}
-	was := state.vector
+	before := state.vector
 	state.vector = nil
-	for _, dot := range was {
-		seq := min(dot.Seq, max(left.At(dot.Origin), state.syncedVector.At(dot.Origin)))
+	for _, dot := range before {
+		seq := min(dot.Seq, max(onDisk.At(dot.Origin), state.syncedVector.At(dot.Origin)))
 		if seq > 0 {
 			state.vector.Set(dot.Origin, seq)
 		}
-		if seq == dot.Seq {
-			continue
-		}
-		log := c.originLogs[dot.Origin]
-		if dot.Origin.Node == m.ID() {
-			c.truncate(dot.Origin, max(seq, log.synced)) // another machine running as the same node may have synced more
+		if seq < dot.Seq && dot.Origin.Node == m.ID() {
+			// Another machine that runs as the same node may have synced more.
+			c.truncate(dot.Origin, max(seq, c.originLogs[dot.Origin].synced))
 		}
 	}
 	state.syncedVector = state.vector
+
 	state.acked = slices.DeleteFunc(state.acked, func(a ackedWrite) bool {
 		_, held := c.holds(m, a.key, a.version)
 		return a.local && !held
@@ -359,21 +364,25 @@ func (c *checker) truncate(origin store.Origin, seq uint64) {
 func (c *checker) CopyEnded(duplicate sim.Machine) {
 	for _, dot := range c.state[duplicate.Index()].vector.Of(duplicate.ID()) {
 		heard := slices.ContainsFunc(c.cluster.Machines(), func(m sim.Machine) bool {
-			if m == duplicate || c.hasShown(m, dot.Origin, 1) {
-				return m != duplicate
-			}
-			if m.Node() != nil && m.Node().VersionVector().At(dot.Origin) > 0 {
-				return true // it received them in a step that has not ended yet
-			}
-			// m may have logged writes that its version vector omits, because their large values are
-			// incomplete.
-			rows, err := m.Disk().Rows(dot.Origin, 0, 1)
-			return err != nil || len(rows) > 0
+			return m != duplicate && c.hasReceivedAny(m, dot.Origin)
 		})
 		if !heard {
 			c.truncate(dot.Origin, 0)
 		}
 	}
+}
+
+// hasReceivedAny reports whether m has received a write of origin.
+func (c *checker) hasReceivedAny(m sim.Machine, origin store.Origin) bool {
+	if c.hasShown(m, origin, 1) {
+		return true
+	}
+	if m.Node() != nil && m.Node().VersionVector().At(origin) > 0 {
+		return true // in a step that has not ended yet
+	}
+	// m may have logged writes that its version vector omits, because their large values are incomplete.
+	rows, err := m.Disk().Rows(origin, 0, 1)
+	return err != nil || len(rows) > 0
 }
 
 func (c *checker) describe(e *store.Entry) string {
@@ -397,8 +406,10 @@ func sameEntry(a, b *store.Entry) bool {
 // the difference.
 func normalized(e *store.Entry) store.Entry {
 	n := *e
-	n.Value, n.Metadata = nilIfEmpty(n.Value), nilIfEmpty(n.Metadata)
-	n.Context.Versions, n.Bookmark.Dots = nilIfEmpty(n.Context.Versions), nilIfEmpty(n.Bookmark.Dots)
+	n.Value = nilIfEmpty(n.Value)
+	n.Metadata = nilIfEmpty(n.Metadata)
+	n.Context.Versions = nilIfEmpty(n.Context.Versions)
+	n.Bookmark.Dots = nilIfEmpty(n.Bookmark.Dots)
 	return n
 }
 

@@ -7,7 +7,7 @@ import (
 	"hearsay/sim"
 )
 
-// HonestStaleness (C4): if a read view or a response states that it is current as of some time, it
+// HonestStaleness: if a read view or a response states that it is current as of some time, it
 // includes every write that any region had acknowledged by that time.
 
 // checkAckedThrough checks the AckedThrough timestamp of the new read view of m.
@@ -22,7 +22,7 @@ func (c *checker) checkAckedThrough(m sim.Machine) {
 		c.violated(sim.HonestStaleness, m, "has resolved %v, but claims to have all acknowledged writes only up to %v",
 			view.Resolved, view.AckedThrough)
 	}
-	c.checkCoversAcked(m, time.Duration(view.AckedThrough.Wall-sim.RunStart)-c.maxClockLead)
+	c.checkCoversAcked(m, trueTime(view.AckedThrough.Wall)-c.maxClockLead)
 }
 
 // checkStaleness checks the staleness that m reports for a read.
@@ -44,8 +44,8 @@ func (c *checker) checkStaleness(m sim.Machine, r *sim.ClientRead) {
 // was wrong.
 func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (time.Duration, bool) {
 	view := m.ReadView()
-	off := time.Duration(wall-sim.RunStart) - at
-	return c.cluster.Now() - time.Duration(view.AckedThrough.Wall-sim.RunStart), off.Abs() <= c.cfg.MaxSkew/2
+	off := trueTime(wall) - at
+	return c.cluster.Now() - trueTime(view.AckedThrough.Wall), off.Abs() <= c.cfg.MaxSkew/2
 }
 
 // claimedBefore converts the staleness that a read states into a true time, such that the read must
@@ -53,9 +53,9 @@ func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (ti
 // its machine's clock showed now. If a clock is off by more than half the maximum skew, the result
 // is earlier by the excess, because the node cannot know its staleness exactly.
 func (c *checker) claimedBefore(at time.Duration, now clock.Reading, stale time.Duration) time.Duration {
-	off := c.cfg.MaxSkew / 2
-	asked := min(at, time.Duration(now.Wall-sim.RunStart)+off)
-	return asked - stale - max(0, c.maxClockLead-off)
+	allowedError := c.cfg.MaxSkew / 2
+	began := min(at, trueTime(now.Wall)+allowedError)
+	return began - stale - max(0, c.maxClockLead-allowedError)
 }
 
 // checkCoversAcked checks that the version vector in the read view of m includes every write that a

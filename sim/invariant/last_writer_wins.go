@@ -7,7 +7,7 @@ import (
 	"hearsay/store"
 )
 
-// LastWriterWins (C5): a write wins over every version that its node had shown, and its timestamp
+// LastWriterWins: a write wins over every version that its node had shown, and its timestamp
 // never changes.
 
 // checkWins checks that an acknowledged write wins over the version that its node showed when the

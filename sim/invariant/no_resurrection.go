@@ -10,7 +10,7 @@ import (
 	"hearsay/store"
 )
 
-// NoResurrection (C7): a value that was deleted, or replaced by a write that has expired, never
+// NoResurrection: a value that was deleted, or replaced by a write that has expired, never
 // reappears, even after nodes have garbage collected the newer entry.
 
 // An expiry is a delete or an expiring write, with the stable timestamp from which it may be

@@ -67,12 +67,16 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 // checkStaleAnswer checks a response that differs from the entry in the read view of m, and adds
 // the staleness and consistency that the response states to the clients' history.
 func (c *checker) checkStaleAnswer(m sim.Machine, a *sim.Answer) {
-	if held := shows(m, a.Key); a.CacheStatus == "MISS" && held != nil && -a.Now.Ahead(held.Version.Timestamp) >= sim.MaxReplicationDelay {
+	held := shows(m, a.Key)
+	holdsOldEntry := held != nil && -a.Now.Ahead(held.Version.Timestamp) >= sim.MaxReplicationDelay
+	if a.CacheStatus == "MISS" && holdsOldEntry {
 		c.violated(profileRule, m, "responds to a cache miss with %s, but holds %s, which is older than any replication delay",
 			c.describe(a.Entry), c.describe(held))
 	}
+
 	stale, known := a.Claims.Staleness(a.Now)
-	now, allowed := c.cluster.Now(), time.Duration(0)
+	now := c.cluster.Now()
+	var allowed time.Duration
 	if known {
 		allowed = now - c.claimedBefore(now, a.Now, stale)
 	}
@@ -101,7 +105,9 @@ func (c *checker) checkWriteInterval(m sim.Machine, w *sim.ClientWrite) {
 	}
 	least := c.cfg.Profile.WriteInterval()
 	age := time.Duration(c.state[m.Index()].stepWall - w.Shown.Timestamp.Wall)
-	if _, collectable := c.gcTimestamps[w.Shown]; least > 0 && age < least && age >= -2*c.cfg.MaxSkew && !w.Large && !collectable {
+	_, collectable := c.gcTimestamps[w.Shown]
+	exempt := w.Large || collectable || age < -2*c.cfg.MaxSkew
+	if least > 0 && age < least && !exempt {
 		c.violated(profileRule, m, "accepts a write to %v only %v after %v", w.Key, age, w.Shown)
 	}
 }

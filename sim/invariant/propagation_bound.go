@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// PropagationBound (C3): a write that a region has acknowledged is readable on every running node
+// PropagationBound: a write that a region has acknowledged is readable on every running node
 // within the bound, unless that node reports that it exceeds the bound. If no fault has been active
 // since the write, the write must be readable even if the node reports that, unless the run only
 // measures the bound (see sim.Config.MeasureBound). On links of limited bandwidth, the bound begins
@@ -34,36 +34,61 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	if m.Node().TakingSnapshot() || m.ReadView() == nil || !m.ReadView().CaughtUp() {
 		state.snapshotAt = now
 	}
-	if m.ReadView() != nil && m.Node().ExceedsBound() {
-		if age, ok := c.trueStaleness(m, now, state.stepWall); ok && age+max(c.cfg.MaxSkew, state.clock.ahead) < bound {
-			c.violated(sim.PropagationBound, m,
-				"reports that the bound of %v is exceeded, although its clock is correct and it is only %v behind", bound, age)
-		}
-	}
-	before := now - bound
-	for state.shownAcks < len(c.regionAcks) && c.regionAcks[state.shownAcks].at < before && c.showsAck(m, &c.regionAcks[state.shownAcks]) {
-		state.shownAcks++
-	}
-	if state.shownAcks == len(c.regionAcks) || c.regionAcks[state.shownAcks].at >= before {
+	c.checkAlarm(m)
+	a := c.firstUnshown(m, now-bound)
+	if a == nil {
 		return
 	}
-	a := c.regionAcks[state.shownAcks]
+
 	due := max(sim.RunStart+int64(a.at+c.maxClockLead), state.firstWall) + int64(bound)
 	if state.stepWall > due && !m.Node().ExceedsBound() {
 		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m),
 			"does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded",
 			a.seq, a.Origin, a.at, bound)
 	}
-	since, soon := max(a.at, m.BootedAt(), state.snapshotAt), bound
+
+	since := max(a.at, m.BootedAt(), state.snapshotAt)
+	allowed := bound
 	if rows, _ := c.cluster.MaxBatch(); rows < gossip.DefaultConfig().MaxBatchRows {
 		// With small batches, a new node needs many round trips to fetch all logs.
-		soon += time.Duration(int(c.stats.Writes)/rows) * longRoundTrip
+		allowed += time.Duration(int(c.stats.Writes)/rows) * longRoundTrip
 	}
-	if !c.cfg.MeasureBound && now > since+soon && c.cluster.HealthySince(since) && !c.waitsForLink(m, since, soon) {
+	overdue := !c.cfg.MeasureBound && now > since+allowed
+	if overdue && c.cluster.HealthySince(since) && !c.waitsForLink(m, since, allowed) {
 		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m),
 			"does not show write %d of %v, acknowledged at %v, although no fault was active for the bound of %v",
 			a.seq, a.Origin, a.at, bound)
 	}
+}
+
+// checkAlarm checks that m does not report that it exceeds the bound while it is clearly within it.
+func (c *checker) checkAlarm(m sim.Machine) {
+	if m.ReadView() == nil || !m.Node().ExceedsBound() {
+		return
+	}
+	state := &c.state[m.Index()]
+	bound := c.cfg.PropagationBound
+	age, clockCorrect := c.trueStaleness(m, c.cluster.Now(), state.stepWall)
+	if clockCorrect && age+max(c.cfg.MaxSkew, state.clock.ahead) < bound {
+		c.violated(sim.PropagationBound, m,
+			"reports that the bound of %v is exceeded, although its clock is correct and it is only %v behind", bound, age)
+	}
+}
+
+// firstUnshown returns the first write that a region acknowledged before the given time and that m does not
+// show, or nil.
+func (c *checker) firstUnshown(m sim.Machine, before time.Duration) *regionAck {
+	state := &c.state[m.Index()]
+	for ; state.shownAcks < len(c.regionAcks); state.shownAcks++ {
+		a := &c.regionAcks[state.shownAcks]
+		if a.at >= before {
+			break
+		}
+		if !c.showsAck(m, a) {
+			return a
+		}
+	}
+	return nil
 }
 
 // A backlogState is what the checker needs to know about a machine behind links of limited bandwidth.
@@ -94,7 +119,8 @@ func (c *checker) waitsForLink(m sim.Machine, since, bound time.Duration) bool {
 	b := &c.state[m.Index()].backlog
 	rate := c.cfg.Network.Rate
 	if rate > 0 && c.cluster.Now() > b.excusedUntil {
-		b.excusedUntil = since + bound + time.Duration(c.lackedBytes(m, since)*1000/rate)*time.Millisecond
+		transfer := time.Duration(c.lackedBytes(m, since)*1000/rate) * time.Millisecond
+		b.excusedUntil = since + bound + transfer
 	}
 	return c.cluster.Now() <= b.excusedUntil
 }
@@ -138,8 +164,8 @@ func (a *regionAck) missingAt(m sim.Machine) *sim.MissingWrite {
 	return missingWrite(m, a.key.key, a.Version, shows(m, a.key.key))
 }
 
-// clockRead records the wall clock of m, and how far it is from the true time.
-func (c *checker) clockRead(m sim.Machine, wall int64) {
+// noteWallClock records the wall clock of m, and how far it is from the true time.
+func (c *checker) noteWallClock(m sim.Machine, wall int64) {
 	c.state[m.Index()].stepWall = wall
 	off := trueTime(wall) - c.cluster.Now()
 	c.maxClockLead = max(c.maxClockLead, off)

@@ -12,7 +12,7 @@ import (
 	"hearsay/store"
 )
 
-// RegionReadYourWrites (C1): a read whose response states the consistency `region` sees every write
+// RegionReadYourWrites: a read whose response states the consistency `region` sees every write
 // that its region acknowledged before the read began. The reads themselves are checked on the
 // clients' history (see clients.go). This file determines to which reads and writes the guarantee
 // applies, and checks the leases that implement it. The nodes of a region that may hold leases at
@@ -86,7 +86,8 @@ func (c *checker) checkOneHolderSet(m sim.Machine) {
 	}
 	for _, other := range c.cluster.Machines() {
 		view := other.ReadView()
-		if home[other.Index()] != home[m.Index()] || view == nil || !view.Lease.Valid(other.Clock()) || !c.answersForRegion(other) {
+		hasLease := view != nil && view.Lease.Valid(other.Clock())
+		if home[other.Index()] != home[m.Index()] || !hasLease || !c.answersForRegion(other) {
 			continue
 		}
 		if earlier := other.Votes().Holders(region); earlier.Compare(holders) < 0 {
@@ -120,6 +121,7 @@ func savedLease(m sim.Machine, region string) lease.HardState {
 	return lease.HardState{}
 }
 
+// grantorsOf returns the grantors of the region of m, according to the epoch of its node.
 func grantorsOf(m sim.Machine) membership.GrantorSet {
 	self, _ := m.Node().Epoch().Member(m.ID())
 	return m.Node().Epoch().GrantorSet(self.Region)
@@ -133,7 +135,8 @@ func (c *checker) noteGrantsAhead(m sim.Machine, v store.Version) {
 	w := c.writes[v]
 	set := grantorsOf(m)
 	for _, id := range set.Grantors {
-		if grantor := c.cluster.Machine(id); grantor.Votes().Holders(set.Region).Compare(m.Votes().Holders(set.Region)) > 0 {
+		grantor := c.cluster.Machine(id)
+		if grantor.Votes().Holders(set.Region).Compare(m.Votes().Holders(set.Region)) > 0 {
 			if w.grantsAhead == nil {
 				w.grantsAhead = map[store.NodeID]lease.ID{}
 			}
@@ -154,8 +157,7 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 	c.writes[v].grantsAhead = nil
 	set := grantorsOf(m)
 	holders := savedLease(m, set.Region).Holders.ID
-	inTime := 0
-	late := 0
+	var inTime, late int
 	for _, id := range set.Grantors {
 		grantor := c.cluster.Machine(id)
 		switch {

@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// ResolvedTimestamps (I2): a node's version vector includes every write at or below its resolved
+// ResolvedTimestamps: a node's version vector includes every write at or below its resolved
 // timestamp, and no node makes such a write later. This requires all nodes to agree on the
 // membership, so each epoch number must be decided only once.
 
@@ -62,6 +62,7 @@ func (c *checker) checkEpoch(m sim.Machine) {
 	if e.Number <= c.epoch.Number {
 		return
 	}
+
 	before := c.epoch
 	c.epoch = *e
 	c.checkMajority(m, &before)
@@ -94,8 +95,8 @@ func (c *checker) checkMajority(m sim.Machine, before *membership.Epoch) {
 	for _, member := range before.Members {
 		other := c.cluster.Machine(member.Node)
 		hardState := savedState(other).Membership
-		if c.isLost(member.Node) || other.DiskInDoubt() ||
-			hardState.Epoch.Number >= c.epoch.Number || sameProposal(&hardState.Value, &c.epoch) {
+		accepted := hardState.Epoch.Number >= c.epoch.Number || sameProposal(&hardState.Value, &c.epoch)
+		if accepted || c.isLost(member.Node) || other.DiskInDoubt() {
 			votes++
 		}
 		if 2*votes > len(before.Members) {

@@ -20,7 +20,7 @@ import (
 // A restoreHistory records which client's write each version repeats.
 type restoreHistory struct {
 	accepted map[store.Key][]store.Version    // all versions that nodes have assigned, even those that a crash undid
-	restored map[store.Version]*restoredWrite // the writes of restores, except of those that overwrite
+	restored map[store.Version]*restoredWrite // the writes of restores
 }
 
 // A restoredWrite is a write that a restore has made.
@@ -85,9 +85,9 @@ func (c *checker) wasOverruled(v store.Version, w *sim.ClientWrite) bool {
 	})
 }
 
-// isVoid reports whether version v of key was discarded with its node, or undone by a crash. A write
-// of the step in progress at m is not durable yet, but it is not void.
-func (c *checker) isVoid(key store.Key, v store.Version, own store.Origin) bool {
+// isUndone reports whether version v of key was discarded with its node, or rolled back by a crash. A write
+// of the origin own may belong to the open step, in which case it is not durable yet but still counts.
+func (c *checker) isUndone(key store.Key, v store.Version, own store.Origin) bool {
 	id := c.keyHistory(key).id(v)
 	if id.seq == 0 {
 		return v.Origin != own
@@ -105,14 +105,21 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 		return
 	}
 	written := h.writtenIn(w.Source)
-	h.restored[w.Version] = &restoredWrite{written: written, deletes: w.Delete, vector: covered.Clone(), stable: c.state[m.Index()].stable}
+	h.restored[w.Version] = &restoredWrite{
+		written: written,
+		deletes: w.Delete,
+		vector:  covered.Clone(),
+		stable:  c.state[m.Index()].stable,
+	}
+
 	for _, v := range earlier {
-		if !h.isLater(v, w.Source) || c.isVoid(w.Key, v, w.Version.Origin) || !c.hadReceived(w.Version, w.Key, v) {
+		if !h.isLater(v, w.Source) || c.isUndone(w.Key, v, w.Version.Origin) || !c.hadReceived(w.Version, w.Key, v) {
 			continue
 		}
 		// Once the cluster may have forgotten a deletion, the operator can revive the key, and deleting
 		// it again is harmless. Nor does the cluster remember that a restored deletion came from the future.
-		if (c.isForgotten(w.Key, v) && (w.Source.Revive || w.Delete || v.Compare(written) < 0)) || c.wasOverruled(v, w) {
+		excusedIfForgotten := w.Source.Revive || w.Delete || v.Compare(written) < 0
+		if (excusedIfForgotten && c.isForgotten(w.Key, v)) || c.wasOverruled(v, w) {
 			continue
 		}
 		guarantee := sim.LastWriterWins
@@ -133,17 +140,20 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 		stable := savedState(m).Progress.Stable
 		old := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
 		held := entryOf(m.Disk(), w.Key)
-		if !old || w.Source.Revive || (held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0) {
+		hasValue := held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0
+		if !old || w.Source.Revive || hasValue {
 			c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although no later deletion can have been forgotten",
 				written, w.Key)
 		}
 		return
 	}
+
 	history := c.keyHistory(w.Key)
 	justifies := func(v store.Version) bool {
 		id := history.id(v)
-		discarded := id.seq > 0 && c.isDiscarded(id) && v != w.Shown && v.Origin.Node != m.ID() && !c.isForgotten(w.Key, v)
-		return !discarded && (h.written(v) == written || h.isLater(v, w.Source))
+		discarded := id.seq > 0 && c.isDiscarded(id)
+		stillCounts := v == w.Shown || v.Origin.Node == m.ID() || c.isForgotten(w.Key, v)
+		return (!discarded || stillCounts) && (h.written(v) == written || h.isLater(v, w.Source))
 	}
 	if !slices.ContainsFunc(h.accepted[w.Key], justifies) {
 		c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although the cluster has had no later write",

@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// SafeCollection (I5): an entry is garbage collected only when every member has it, so that no
+// SafeCollection: an entry is garbage collected only when every member has it, so that no
 // member still stores an older version of its key.
 
 // checkStable checks that the stable timestamp in the new read view of m has not gone backwards and
@@ -70,8 +70,8 @@ func (c *checker) memberWithout(members []membership.Member, origin store.Origin
 // the node was removed and all of its writes that the cluster kept are at or below the stable
 // timestamp.
 func (c *checker) originCollected(o store.Origin, vector store.VersionVector, stable clock.Timestamp) bool {
-	return c.epoch.IsCollectable(o, stable) || slices.ContainsFunc(vector.Of(o.Node), func(m store.Dot) bool {
-		return m.Origin.Compare(o) > 0 && m.Origin.Incarnation.Start.Compare(stable) <= 0
+	return c.epoch.IsCollectable(o, stable) || slices.ContainsFunc(vector.Of(o.Node), func(dot store.Dot) bool {
+		return dot.Origin.Compare(o) > 0 && dot.Origin.Incarnation.Start.Compare(stable) <= 0
 	})
 }
 
@@ -87,12 +87,12 @@ func (c *checker) checkCollected(m sim.Machine) {
 		if !c.isCollectable(e.Version, stable) {
 			c.violated(sim.SafeCollection, m, "collects %s, although its stable timestamp is only %v", c.describe(e), stable)
 		}
-		if at, expires := expiresAt(e); expires && at > c.cluster.Now()+c.state[m.Index()].clock.maxAhead {
+		if at, expires := expiresAt(e); expires && at > c.cluster.Now()+state.clock.maxAhead {
 			c.violated(sim.Expiration, m, "collects %s, which expires only in %v", c.describe(e), at-c.cluster.Now())
 		}
 		for _, other := range c.cluster.Machines() {
-			member, is := c.epoch.Member(other.ID())
-			if !is || c.state[other.Index()].needsSnapshot || other.DiskInDoubt() || stable.Compare(member.Since) <= 0 {
+			member, isMember := c.epoch.Member(other.ID())
+			if !isMember || c.state[other.Index()].needsSnapshot || other.DiskInDoubt() || stable.Compare(member.Since) <= 0 {
 				continue
 			}
 			hidden, err := other.Disk().Get(e.Key)

@@ -11,7 +11,7 @@ import (
 	"hearsay/store"
 )
 
-// SessionOrder (C8): a client that passes its bookmark reads its own writes and never reads
+// SessionOrder: a client that passes its bookmark reads its own writes and never reads
 // backwards. It also sees every write that the authors of the values it read had seen. The reads
 // themselves are checked on the clients' history (see clients.go). This file adds the sessions to
 // that history and checks their bookmarks.
@@ -122,9 +122,10 @@ func (c *checker) releaseSessions(lost []writeID) {
 	restarted := map[int]int{}
 	for i := range c.sessions {
 		s := &c.sessions[i]
-		if slices.ContainsFunc(lost, func(w writeID) bool {
+		mayHaveSeen := func(w writeID) bool {
 			return consistency.CompareBookmarks(w.bookmark(), s.given) == consistency.Covered
-		}) {
+		}
+		if slices.ContainsFunc(lost, mayHaveSeen) {
 			before := s.number
 			c.restartSession(s)
 			restarted[before] = s.number
@@ -133,9 +134,14 @@ func (c *checker) releaseSessions(lost []writeID) {
 	if len(restarted) == 0 {
 		return
 	}
+
 	readAgain := func(op consistency.Op) {
-		if number, ok := restarted[op.Session]; ok && c.keyHistory(keyOf(op)).id(op.Version).seq > 0 &&
-			!c.isRolledBack(c.writes[op.Version].bookmark) {
+		number, ok := restarted[op.Session]
+		if !ok {
+			return
+		}
+		survived := c.keyHistory(keyOf(op)).id(op.Version).seq > 0
+		if survived && !c.isRolledBack(c.writes[op.Version].bookmark) {
 			op.Session = number
 			op.Kind = consistency.Get
 			op.Invoked = op.Returned
@@ -174,7 +180,7 @@ func (c *checker) namesDiscarded(b store.Bookmark) bool {
 // isRolledBack reports whether b refers to a write that a crash rolled back.
 func (c *checker) isRolledBack(b store.Bookmark) bool {
 	return slices.ContainsFunc(b.Dots, func(s store.SeenWrite) bool {
-		left, cut := c.rolledBack[s.Origin]
-		return cut && s.Seq > left
+		lastKept, ok := c.rolledBack[s.Origin]
+		return ok && s.Seq > lastKept
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"hearsay/store"
 )
 
-// UniqueWrites (I3): an origin and a sequence number identify the same write on every node, and no
+// UniqueWrites: an origin and a sequence number identify the same write on every node, and no
 // version vector goes backwards.
 
 // checkKeepsVector checks that a crash has not moved the version vector of m backwards. It returns
@@ -18,8 +18,12 @@ func (c *checker) checkKeepsVector(m sim.Machine) bool {
 	vector := m.Node().VersionVector()
 	stable := savedState(m).Progress.Stable
 	for _, old := range c.state[m.Index()].vector {
-		if now := vector.At(old.Origin); now < old.Seq && (now > 0 || !c.originCollected(old.Origin, vector, stable)) {
-			c.violated(sim.UniqueWrites, m, "covers %v only up to %d after a crash, but up to %d before", old.Origin, now, old.Seq)
+		seq := vector.At(old.Origin)
+		if seq == 0 && c.originCollected(old.Origin, vector, stable) {
+			continue
+		}
+		if seq < old.Seq {
+			c.violated(sim.UniqueWrites, m, "covers %v only up to %d after a crash, but up to %d before", old.Origin, seq, old.Seq)
 			return false
 		}
 	}
@@ -37,7 +41,7 @@ func (c *checker) recordSurvived(m sim.Machine) {
 }
 
 // batchReceived checks that the writes in a log batch that m received are durable at their origin,
-// and that both their log records and their entries match what the origin wrote.
+// and that both their rows and their entries match what the origin wrote.
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 	c.checkBatchSize(m, b)
 	for i := range b.Entries {
