@@ -88,8 +88,10 @@ func (l *link) uptime(t time.Duration) time.Duration {
 
 // replay sends the selected transfers over the ideal link, and adds its backlogs to r.
 func (l *link) replay(r *Result, selects func(transfer) bool) {
-	var began, idle time.Duration // the uptimes at which the current backlog began, and at which it will have been sent
-	var reallyIdle time.Duration  // the uptime at which the real link had sent it
+	// All times are uptimes of the link.
+	var began time.Duration      // when the current backlog began
+	var idle time.Duration       // when the ideal link will have sent it
+	var reallyIdle time.Duration // when the real link had sent it
 	for _, t := range l.transfers {
 		if !selects(t) {
 			continue
@@ -100,7 +102,8 @@ func (l *link) replay(r *Result, selects func(transfer) bool) {
 			continue
 		}
 		if needed > min(idle, reallyIdle) {
-			began, idle = needed, needed
+			began = needed
+			idle = needed
 		}
 		reallyIdle = max(reallyIdle, arrived-l.delay)
 		if t.overwritten != never && l.uptime(t.overwritten) <= idle {

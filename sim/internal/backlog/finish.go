@@ -21,11 +21,16 @@ func (m *Meter) Finish() Links {
 		}
 		l := &links[c.from*m.cfg.Regions+c.to]
 		if l.transfers == nil {
-			l.rate, l.outages = m.cfg.Network.Rate, m.outages(c.from, c.to)
+			l.rate = m.cfg.Network.Rate
+			l.outages = m.outages(c.from, c.to)
 			l.delay = m.cfg.Network.Paths[c.from][c.to].Least
 		}
 		l.transfers = append(l.transfers, transfer{
-			bytes: c.bytes, needed: c.needed, overwritten: c.overwritten, arrived: c.last, undelivered: c.last == end,
+			bytes:       c.bytes,
+			needed:      c.needed,
+			overwritten: c.overwritten,
+			arrived:     c.last,
+			undelivered: c.last == end,
 		})
 	}
 	return links
@@ -80,5 +85,6 @@ func (m *Meter) connected(a, b int, t time.Duration) bool {
 		active := period{from: f.At, until: min(f.At+f.For, m.cfg.For)}
 		return active.contains(t) && (f.BlocksLink(a, b) || f.BlocksLink(b, a))
 	}
-	return m.machines[a].ranThroughout(t, t) && m.machines[b].ranThroughout(t, t) && !slices.ContainsFunc(m.cfg.Faults, separates)
+	running := m.machines[a].ranThroughout(t, t) && m.machines[b].ranThroughout(t, t)
+	return running && !slices.ContainsFunc(m.cfg.Faults, separates)
 }

@@ -24,6 +24,7 @@ type Meter struct {
 	machines  []machine
 }
 
+// A write is a write that has become durable.
 type write struct {
 	key         store.Key
 	version     store.Version
@@ -45,9 +46,10 @@ type gap struct {
 	crossing *crossing // nil if the machine's region had the write
 }
 
+// A machine is the Meter's state for one machine.
 type machine struct {
 	gaps    map[store.Key][]gap
-	running []period
+	running []period // the periods in which its node was up
 }
 
 // NewMeter returns a Meter that wraps checker, and adds it to hooks.Applied. Use both for a single run.
@@ -66,7 +68,8 @@ func NewMeter(hooks *sim.Hooks, checker sim.Observer) *Meter {
 // Start implements sim.Observer.
 func (m *Meter) Start(c sim.Cluster, stats *sim.Stats) {
 	m.Observer.Start(c, stats)
-	m.cluster, m.cfg = c, c.Config()
+	m.cluster = c
+	m.cfg = c.Config()
 	for range m.cfg.Nodes {
 		m.machines = append(m.machines, machine{gaps: map[store.Key][]gap{}})
 	}
@@ -178,6 +181,7 @@ func (m *Meter) closeGaps(machine int, key store.Key, v store.Version) {
 	}
 }
 
+// noteArrival records that the write of g has arrived at m.
 func (m *machine) noteArrival(g gap, now time.Duration) {
 	if c := g.crossing; c != nil {
 		c.first = min(c.first, now)

@@ -12,8 +12,8 @@ import (
 type mutant struct {
 	name     string // of the file, without its extension
 	message  string // a sentence about the mistake
-	violates string // the violated promise or invariant, or crash for a panic
-	profile  string // under which it shows
+	violates string // the violated guarantee or invariant, or crash for a panic
+	profile  string // the profile under which it can be found
 	test     namedTest
 	changes  []change
 }
@@ -24,6 +24,7 @@ type namedTest struct {
 	name string // empty if the mutant has no such test
 }
 
+// A change replaces some lines of one function.
 type change struct {
 	file string // relative to the root of the module
 	// before must occur exactly once in the file. after replaces it.
@@ -41,12 +42,12 @@ func readMutants() ([]*mutant, error) {
 		if err != nil {
 			return nil, err
 		}
-		b, err := parseMutant(string(text))
+		m, err := parseMutant(string(text))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		b.name = strings.TrimSuffix(filepath.Base(path), ".diff")
-		mutants = append(mutants, b)
+		m.name = strings.TrimSuffix(filepath.Base(path), ".diff")
+		mutants = append(mutants, m)
 	}
 	return mutants, nil
 }
@@ -54,19 +55,20 @@ func readMutants() ([]*mutant, error) {
 // parseMutant parses a file: lines with says, breaks and perhaps profile and test, an empty line, and
 // the changes. A change is a line with @@ and the file, then lines as in a diff.
 func parseMutant(text string) (*mutant, error) {
-	b := &mutant{profile: "fast"}
+	m := &mutant{profile: "fast"}
 	head, diff, _ := strings.Cut(text, "\n\n")
 	for line := range strings.Lines(head) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		switch name {
 		case "says":
-			b.message = value
+			m.message = value
 		case "breaks":
-			b.violates = value
+			m.violates = value
 		case "profile":
-			b.profile = value
+			m.profile = value
 		case "test":
-			if b.test.dir, b.test.name, _ = strings.Cut(value, " "); b.test.name == "" {
+			m.test.dir, m.test.name, _ = strings.Cut(value, " ")
+			if m.test.name == "" {
 				return nil, fmt.Errorf("%q: want a directory and a test, for example gossip/lease TestLease", value)
 			}
 		default:
@@ -89,10 +91,10 @@ func parseMutant(text string) (*mutant, error) {
 				return nil, fmt.Errorf("%q: want a line that begins with -, + or a space", line)
 			}
 		}
-		b.changes = append(b.changes, c)
+		m.changes = append(m.changes, c)
 	}
-	if b.message == "" || b.violates == "" || b.changes[0].before == "" {
+	if m.message == "" || m.violates == "" || m.changes[0].before == "" {
 		return nil, errors.New("want says, breaks and a change")
 	}
-	return b, nil
+	return m, nil
 }

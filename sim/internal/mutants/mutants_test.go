@@ -45,25 +45,25 @@ func TestMutants(t *testing.T) {
 	table := maps.Clone(recorded)
 	rewrite := *reseed || *update
 	t.Run("bugs", func(t *testing.T) {
-		for _, b := range mutants {
-			if f, listed := recorded[b.name]; listed && !f.found() && !rewrite {
+		for _, m := range mutants {
+			if d, listed := recorded[m.name]; listed && !d.found() && !rewrite {
 				continue
 			}
-			t.Run(b.name, func(t *testing.T) {
+			t.Run(m.name, func(t *testing.T) {
 				t.Parallel()
-				var f detection
+				var d detection
 				if rewrite {
-					f = search(t, program, b, recorded[b.name])
+					d = search(t, program, m, recorded[m.name])
 				} else {
-					f = confirm(t, program, b, max(recorded[b.name].seed, 1))
+					d = confirm(t, program, m, max(recorded[m.name].seed, 1))
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				if f.found() {
-					runs[run{f.seed, b.profile}] = true
+				if d.found() {
+					runs[run{seed: d.seed, profile: m.profile}] = true
 				}
 				if rewrite {
-					table[b.name] = f
+					table[m.name] = d
 					if err := os.WriteFile(tablePath, []byte(formatTable(mutants, table)), 0o644); err != nil {
 						t.Error(err)
 					}
@@ -72,44 +72,45 @@ func TestMutants(t *testing.T) {
 		}
 	})
 	for r := range runs {
-		if f := explore(t, program, "", r.profile, r.seed, 1, 0); f != nil {
-			t.Errorf("seed %d also fails under %s without a mutant: %s", r.seed, r.profile, f.message)
+		if d := explore(t, program, "", r.profile, r.seed, 1, 0); d != nil {
+			t.Errorf("seed %d also fails under %s without a mutant: %s", r.seed, r.profile, d.message)
 		}
 	}
 }
 
-// confirm checks that the seeds still find b, starting at its recorded seed.
-func confirm(t *testing.T, program string, b *mutant, seed uint64) detection {
+// confirm checks that the seeds still find m, starting at its recorded seed.
+func confirm(t *testing.T, program string, m *mutant, seed uint64) detection {
 	t.Helper()
-	f := killMutant(t, program, b, seed, maxSeeds)
-	if f == nil {
+	d := findSeed(t, program, m, seed, maxSeeds)
+	if d == nil {
 		t.Fatalf("%s\nnone of the %d seeds from %d on violates %s; if seeds have changed their meaning, run this test with -reseed",
-			b.message, maxSeeds, seed, b.violates)
+			m.message, maxSeeds, seed, m.violates)
 	}
-	return *f
+	return *d
 }
 
-// search returns the new row of b in README.md. It keeps the old seed if that still finds b, and
+// search returns the new row of m in README.md. It keeps the old seed if that still finds m, and
 // otherwise tries all seeds from the first. Unless -update is set, it keeps the old shrunk failure.
-func search(t *testing.T, program string, b *mutant, old detection) detection {
+func search(t *testing.T, program string, m *mutant, old detection) detection {
 	t.Helper()
-	var f *detection
+	var d *detection
 	if old.found() {
-		f = killMutant(t, program, b, old.seed, 1)
+		d = findSeed(t, program, m, old.seed, 1)
 	}
-	if f == nil {
-		f = killMutant(t, program, b, 1, maxSeeds)
+	if d == nil {
+		d = findSeed(t, program, m, 1, maxSeeds)
 	}
 	switch {
-	case f == nil && b.test.name == "":
-		t.Fatalf("%s\nnone of the first %d seeds violates %s; add the missing situation or check to the simulator, or name a test in bugs/%s.diff",
-			b.message, maxSeeds, b.violates, b.name)
-	case f == nil:
+	case d == nil && m.test.name == "":
+		t.Fatalf("%s\nnone of the first %d seeds violates %s; "+
+			"add the missing situation or check to the simulator, or name a test in bugs/%s.diff",
+			m.message, maxSeeds, m.violates, m.name)
+	case d == nil:
 		return detection{}
 	case *update:
-		return *explore(t, program, b.name, b.profile, f.seed, 1, maxShrinkRuns)
+		return *explore(t, program, m.name, m.profile, d.seed, 1, maxShrinkRuns)
 	}
-	old.seed = f.seed
+	old.seed = d.seed
 	return old
 }
 
@@ -122,21 +123,22 @@ func TestNamedTests(t *testing.T) {
 	mutants, _ := load(t)
 	replace := writeOverlay(t, mutants)
 	programs := map[string]string{} // by directory
-	for _, b := range mutants {
-		if b.test.name == "" {
+	for _, m := range mutants {
+		if m.test.name == "" {
 			continue
 		}
-		if programs[b.test.dir] == "" {
-			programs[b.test.dir] = build(t, replace, "test", "-c", "-vet=off", "hearsay/"+b.test.dir)
+		if programs[m.test.dir] == "" {
+			programs[m.test.dir] = build(t, replace, "test", "-c", "-vet=off", "hearsay/"+m.test.dir)
 		}
-		t.Run(b.name, func(t *testing.T) {
-			for _, tt := range []struct{ mutant, want string }{{"", "PASS"}, {b.name, "FAIL"}} {
-				cmd := exec.CommandContext(t.Context(), programs[b.test.dir], "-test.v", "-test.run", "^"+b.test.name+"$")
-				cmd.Dir = filepath.Join("../../..", b.test.dir)
+		t.Run(m.name, func(t *testing.T) {
+			for _, tt := range []struct{ mutant, want string }{{"", "PASS"}, {m.name, "FAIL"}} {
+				cmd := exec.CommandContext(t.Context(), programs[m.test.dir], "-test.v", "-test.run", "^"+m.test.name+"$")
+				cmd.Dir = filepath.Join("../../..", m.test.dir)
 				cmd.Env = append(os.Environ(), mutantVariable+"="+tt.mutant)
 				// The exit code would not tell a test that passes from one that does not exist.
-				if out, err := cmd.CombinedOutput(); !bytes.Contains(out, fmt.Appendf(nil, "--- %s: %s (", tt.want, b.test.name)) {
-					t.Errorf("%s=%s: want %s of %s in %s, got error %v and:\n%s", mutantVariable, tt.mutant, tt.want, b.test.name, b.test.dir, err, out)
+				if out, err := cmd.CombinedOutput(); !bytes.Contains(out, fmt.Appendf(nil, "--- %s: %s (", tt.want, m.test.name)) {
+					t.Errorf("%s=%s: want %s of %s in %s, got error %v and:\n%s",
+						mutantVariable, tt.mutant, tt.want, m.test.name, m.test.dir, err, out)
 				}
 			}
 		})
@@ -146,12 +148,12 @@ func TestNamedTests(t *testing.T) {
 // README.md lists every mutant as its file describes it. A mutant that no seed finds names a test.
 func TestTableListsAllMutants(t *testing.T) {
 	mutants, table := load(t)
-	for _, b := range mutants {
-		switch f, listed := table[b.name]; {
+	for _, m := range mutants {
+		switch d, listed := table[m.name]; {
 		case !listed:
-			t.Errorf("%s lacks %s; run go test ./sim/internal/mutants -update -run /bugs/%[2]s", tablePath, b.name)
-		case !f.found() && b.test.name == "":
-			t.Errorf("no seed finds %s, so bugs/%[1]s.diff must name a test that does", b.name)
+			t.Errorf("%s lacks %s; run go test ./sim/internal/mutants -update -run /bugs/%[2]s", tablePath, m.name)
+		case !d.found() && m.test.name == "":
+			t.Errorf("no seed finds %s, so bugs/%[1]s.diff must name a test that does", m.name)
 		}
 	}
 	text, err := os.ReadFile(tablePath)
@@ -172,7 +174,8 @@ func TestMutantsApply(t *testing.T) {
 
 // Small failures are easier to understand.
 func TestShrunkFailuresAreSmall(t *testing.T) {
-	if m := medians(load(t)); m.faults > 5 || m.operations > 10 || m.machines > 5 || m.shrinkRuns > 2000 || m.seconds > 60 {
+	m := medians(load(t))
+	if m.faults > 5 || m.operations > 10 || m.machines > 5 || m.shrinkRuns > 2000 || m.seconds > 60 {
 		t.Errorf("medians: %d faults, %d operations, %d nodes, %d runs, %d s; want at most 5, 10, 5, 2000 and 60",
 			m.faults, m.operations, m.machines, m.shrinkRuns, m.seconds)
 	}
@@ -192,20 +195,20 @@ func load(t *testing.T) ([]*mutant, map[string]detection) {
 	return mutants, table
 }
 
-// killMutant returns the first seed of a range at which b causes the expected violation, or nil if
+// findSeed returns the first seed of a range at which m causes the expected violation, or nil if
 // there is none. Other violations may come first.
-func killMutant(t *testing.T, program string, b *mutant, first, seeds uint64) *detection {
+func findSeed(t *testing.T, program string, m *mutant, first, seeds uint64) *detection {
 	t.Helper()
 	for seed := first; seed < first+seeds; {
-		f := explore(t, program, b.name, b.profile, seed, first+seeds-seed, 0)
-		if f == nil {
+		d := explore(t, program, m.name, m.profile, seed, first+seeds-seed, 0)
+		if d == nil {
 			break
 		}
-		if f.failure == b.violates {
-			return f
+		if d.failure == m.violates {
+			return d
 		}
-		t.Logf("seed %d violates %s: %s", f.seed, f.failure, f.message)
-		seed = f.seed + 1
+		t.Logf("seed %d violates %s: %s", d.seed, d.failure, d.message)
+		seed = d.seed + 1
 	}
 	return nil
 }
@@ -243,8 +246,8 @@ type detection struct {
 	shrinkRuns, seconds          int // runs to shrink, and seconds of one core
 }
 
-func (f detection) found() bool  { return f.seed > 0 }
-func (f detection) shrunk() bool { return f.shrinkRuns > 0 }
+func (d detection) found() bool  { return d.seed > 0 }
+func (d detection) shrunk() bool { return d.shrinkRuns > 0 }
 
 var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 
@@ -252,7 +255,8 @@ var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 func explore(t *testing.T, program, mutant, profile string, first, seeds uint64, runs int) *detection {
 	t.Helper()
 	keep := t.TempDir()
-	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1", "--profile", profile, "--strategy", "relay",
+	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1",
+		"--profile", profile, "--strategy", "relay",
 		"--first-seed", fmt.Sprint(first), "--seeds", fmt.Sprint(seeds), "--runs", fmt.Sprint(runs))
 	cmd.Env = append(os.Environ(), mutantVariable+"="+mutant)
 	var stderr bytes.Buffer
@@ -264,9 +268,11 @@ func explore(t *testing.T, program, mutant, profile string, first, seeds uint64,
 	if _, ran := errors.AsType[*exec.ExitError](err); !ran {
 		t.Fatal(err)
 	}
+
 	paths, err := filepath.Glob(filepath.Join(keep, "*", "plan.yaml"))
 	if err != nil || len(paths) != 1 {
-		t.Fatalf("explore wrote %d plans, want 1:\n%s\n%s", len(paths), out, stderr.Bytes()[max(0, stderr.Len()-4000):])
+		const tailBytes = 4000
+		t.Fatalf("explore wrote %d plans, want 1:\n%s\n%s", len(paths), out, stderr.Bytes()[max(0, stderr.Len()-tailBytes):])
 	}
 	text, err := os.ReadFile(paths[0])
 	if err != nil {
@@ -277,9 +283,17 @@ func explore(t *testing.T, program, mutant, profile string, first, seeds uint64,
 		t.Fatal(err)
 	}
 	took := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	f := &detection{seconds: int(took.Seconds()), failure: p.Failure, message: p.Message, seed: p.Seed, faults: len(p.Faults), operations: len(p.Only), machines: p.Nodes - len(p.Absent)}
-	if m := tookRuns.FindSubmatch(out); m != nil {
-		f.shrinkRuns, _ = strconv.Atoi(string(m[1]))
+	d := &detection{
+		failure:    p.Failure,
+		message:    p.Message,
+		seed:       p.Seed,
+		faults:     len(p.Faults),
+		operations: len(p.Only),
+		machines:   p.Nodes - len(p.Absent),
+		seconds:    int(took.Seconds()),
 	}
-	return f
+	if match := tookRuns.FindSubmatch(out); match != nil {
+		d.shrinkRuns, _ = strconv.Atoi(string(match[1]))
+	}
+	return d
 }

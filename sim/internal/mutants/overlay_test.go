@@ -41,8 +41,8 @@ func overlay(root, dir string, mutants []*mutant) (string, error) {
 		return os.WriteFile(to, []byte(text), 0o644)
 	}
 	files := map[string]bool{}
-	for _, b := range mutants {
-		for _, c := range b.changes {
+	for _, m := range mutants {
+		for _, c := range m.changes {
 			files[c.file] = true
 		}
 	}
@@ -78,17 +78,17 @@ func mutate(path, source string, mutants []*mutant) (text, name string, err erro
 		return "", "", err
 	}
 	branches := map[int]string{} // by offset
-	for _, b := range mutants {
-		for _, c := range b.changes {
+	for _, m := range mutants {
+		for _, c := range m.changes {
 			if c.file != path {
 				continue
 			}
 			i, branch, err := mutatedBody(source, c)
 			if err != nil {
-				return "", "", fmt.Errorf("mutant %s: %w; update sim/internal/mutants/bugs/%s.diff", b.name, err, b.name)
+				return "", "", fmt.Errorf("mutant %s: %w; update sim/internal/mutants/bugs/%s.diff", m.name, err, m.name)
 			}
 			body := file.Decls[i].(*ast.FuncDecl).Body
-			branches[fset.Position(body.Lbrace).Offset+1] += fmt.Sprintf(" if planted == %q { %s };", b.name, branch)
+			branches[fset.Position(body.Lbrace).Offset+1] += fmt.Sprintf(" if planted == %q { %s };", m.name, branch)
 		}
 	}
 	for _, at := range slices.Backward(slices.Sorted(maps.Keys(branches))) {

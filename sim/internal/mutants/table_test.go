@@ -15,7 +15,8 @@ const tablePath = "README.md"
 const page = `# Planted bugs
 
 Planted bugs test the simulator (mutation testing). Each file in [bugs](bugs) describes a mistake and has a small diff.
-A seed finds a bug if 'hearsay sim explore --strategy relay' reports the violation that the file names, and the same seed passes without the bug.
+A seed finds a bug if 'hearsay sim explore --strategy relay' reports the violation that the file names, and the same seed passes
+without the bug.
 The first %[1]d seeds find %[2]d of the %[3]d bugs. Ordinary tests find the rest.
 
 That is not the probability that the seeds find a new bug, because the simulator was improved until it found most of these.
@@ -42,7 +43,8 @@ CI checks that each of these tests fails with its bug and passes without it. Onl
 %[4]s
 ## Bugs that the seeds find
 
-*Seed* is a seed that finds the bug. A search keeps it while it does, and otherwise takes the lowest one, so a high number means that few seeds find the bug.
+*Seed* is a seed that finds the bug. A search keeps it while it does, and otherwise takes the lowest one,
+so a high number means that few seeds find the bug.
 *Faults*, *operations* and *nodes* describe a shrunk failure, and *runs* and *seconds* (of one core) are the effort to shrink it.
 These five columns come from the last '-update' of the bug, which may have shrunk the failure of a different seed.
 
@@ -58,29 +60,30 @@ const notShrunk = "- | - | - | - | -"
 // formatTable returns the text of README.md. It leaves out the mutants that table lacks.
 func formatTable(mutants []*mutant, table map[string]detection) string {
 	var found, missed []string
-	for _, b := range mutants {
-		row := fmt.Sprintf("| [%s](bugs/%[1]s.diff) | %s | %s", b.name, b.message, b.violates)
-		switch f, listed := table[b.name]; {
-		case f.shrunk():
-			found = append(found, fmt.Sprintf("%s | %d | %d | %d | %d | %d | %d |\n", row, f.seed, f.faults, f.operations, f.machines, f.shrinkRuns, f.seconds))
-		case f.found():
-			found = append(found, fmt.Sprintf("%s | %d | %s |\n", row, f.seed, notShrunk))
+	for _, m := range mutants {
+		row := fmt.Sprintf("| [%s](bugs/%[1]s.diff) | %s | %s", m.name, m.message, m.violates)
+		switch d, listed := table[m.name]; {
+		case d.shrunk():
+			found = append(found, fmt.Sprintf("%s | %d | %d | %d | %d | %d | %d |\n",
+				row, d.seed, d.faults, d.operations, d.machines, d.shrinkRuns, d.seconds))
+		case d.found():
+			found = append(found, fmt.Sprintf("%s | %d | %s |\n", row, d.seed, notShrunk))
 		case listed:
-			missed = append(missed, fmt.Sprintf("%s | `%s` in `%s` |\n", row, b.test.name, b.test.dir))
+			missed = append(missed, fmt.Sprintf("%s | `%s` in `%s` |\n", row, m.test.name, m.test.dir))
 		}
 	}
-	m := medians(mutants, table)
+	median := medians(mutants, table)
 	return fmt.Sprintf(strings.ReplaceAll(page, "'", "`"), maxSeeds, len(found), len(found)+len(missed), strings.Join(missed, ""),
-		m.faults, m.operations, m.machines, m.shrinkRuns, m.seconds, strings.Join(found, ""))
+		median.faults, median.operations, median.machines, median.shrinkRuns, median.seconds, strings.Join(found, ""))
 }
 
 // medians returns the median of each figure, over the mutants whose failures have been shrunk.
 func medians(mutants []*mutant, table map[string]detection) detection {
 	of := func(figure func(detection) int) int {
 		var all []int
-		for _, b := range mutants {
-			if f := table[b.name]; f.shrunk() {
-				all = append(all, figure(f))
+		for _, m := range mutants {
+			if d := table[m.name]; d.shrunk() {
+				all = append(all, figure(d))
 			}
 		}
 		if len(all) == 0 {
@@ -90,11 +93,11 @@ func medians(mutants []*mutant, table map[string]detection) detection {
 		return all[len(all)/2]
 	}
 	return detection{
-		faults:     of(func(f detection) int { return f.faults }),
-		operations: of(func(f detection) int { return f.operations }),
-		machines:   of(func(f detection) int { return f.machines }),
-		shrinkRuns: of(func(f detection) int { return f.shrinkRuns }),
-		seconds:    of(func(f detection) int { return f.seconds }),
+		faults:     of(func(d detection) int { return d.faults }),
+		operations: of(func(d detection) int { return d.operations }),
+		machines:   of(func(d detection) int { return d.machines }),
+		shrinkRuns: of(func(d detection) int { return d.shrinkRuns }),
+		seconds:    of(func(d detection) int { return d.seconds }),
 	}
 }
 
@@ -110,9 +113,9 @@ func readTable() (map[string]detection, error) {
 		if !ok || !strings.HasPrefix(line, "| [") {
 			continue
 		}
-		cells := strings.Split(rest, " | ")[3:]
-		var f detection
-		figures := []any{&f.seed, &f.faults, &f.operations, &f.machines, &f.shrinkRuns, &f.seconds}
+		cells := strings.Split(rest, " | ")[3:] // after the link, the mistake and the guarantee
+		var d detection
+		figures := []any{&d.seed, &d.faults, &d.operations, &d.machines, &d.shrinkRuns, &d.seconds}
 		switch {
 		case len(cells) == 1: // the name of a test
 			figures = nil
@@ -122,7 +125,7 @@ func readTable() (map[string]detection, error) {
 		if _, err := fmt.Sscan(strings.Join(cells, " "), figures...); err != nil {
 			return nil, fmt.Errorf("%s: %s: %w", tablePath, name, err)
 		}
-		table[name] = f
+		table[name] = d
 	}
 	return table, err
 }

@@ -15,7 +15,11 @@ func Do(jobs int, n uint64, f func(i uint64) bool) {
 	var wg sync.WaitGroup
 	for range max(jobs, 1) {
 		wg.Go(func() {
-			for i := next.Add(1) - 1; i < n && f(i); i = next.Add(1) - 1 {
+			for {
+				i := next.Add(1) - 1
+				if i >= n || !f(i) {
+					return
+				}
 			}
 		})
 	}

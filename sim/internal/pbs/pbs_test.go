@@ -21,12 +21,14 @@ var (
 	linkedInDisk = path([][2]int64{
 		{0, 0}, {256, 34537}, {1024, 139479}, {4096, 580639}, {8192, 1076669}, {16384, 1335101}, {24576, 1753459}, {32768, 2462381},
 		{40960, 3659946}, {49152, 5658431}, {53248, 7179342}, {57344, 9394580}, {59392, 11001240}, {60416, 12032424}, {61440, 13308122},
-		{62464, 14976485}, {63488, 17381117}, {64512, 21694874}, {65024, 26448417}, {65280, 32121187}, {65472, 55430340}, {65536, 2144555671},
+		{62464, 14976485}, {63488, 17381117}, {64512, 21694874}, {65024, 26448417}, {65280, 32121187}, {65472, 55430340},
+		{65536, 2144555671},
 	})
 	yammerWrite = path([][2]int64{
 		{0, 0}, {256, 3003246}, {1024, 3014565}, {4096, 3061778}, {8192, 3130086}, {16384, 3289647}, {24576, 3491969}, {32768, 3762704},
 		{40960, 4157582}, {49152, 4834838}, {53248, 5445677}, {57344, 6653728}, {59392, 8070421}, {60416, 9648883}, {61440, 15246693},
-		{62464, 94136957}, {63488, 238881196}, {64512, 486430016}, {65024, 733982159}, {65280, 981534619}, {65472, 1476639754}, {65536, 3457064813},
+		{62464, 94136957}, {63488, 238881196}, {64512, 486430016}, {65024, 733982159}, {65280, 981534619}, {65472, 1476639754},
+		{65536, 3457064813},
 	})
 	yammer = path([][2]int64{
 		{0, 0}, {256, 1501341}, {1024, 1506107}, {4096, 1525928}, {8192, 1554434}, {16384, 1620217}, {24576, 1701955}, {32768, 1808256},
@@ -49,9 +51,11 @@ func path(delays [][2]int64) sim.Path {
 // acknowledged (Bailis et al. 2012, sections 5.6 and 5.7).
 func TestPublishedStaleness(t *testing.T) {
 	disk := quorum{Replicas: 3, Read: 1, Write: 1, W: linkedInDisk, A: linkedInSSD, R: linkedInSSD, S: linkedInSSD}
-	two, ten, apart := disk, disk, disk
+	two := disk
 	two.Replicas = 2
+	ten := disk
 	ten.Replicas = 10
+	apart := disk
 	apart.SiteDelay = 75 * time.Millisecond
 	for _, tt := range []struct {
 		name      string
@@ -74,12 +78,14 @@ func TestPublishedStaleness(t *testing.T) {
 		})
 	}
 	strict := disk
-	strict.Read, strict.Write = 2, 2
+	strict.Read = 2
+	strict.Write = 2
 	if seen := fresh(strict); seen != 100 {
 		t.Errorf("%.1f %% of reads see the write, want all because quorums overlap", seen)
 	}
 }
 
+// fresh returns the percentage of reads in q that see a write which was just acknowledged.
 func fresh(q quorum) float64 {
 	report := consistency.Check(q.history(1, 50_000, 1), consistency.Options{})
 	first := report.Staleness.Pairs[0].Curve()[0]
@@ -133,7 +139,8 @@ workload:
 	off, reads := predictionError(cfg, run.Report.Staleness.Pairs)
 	t.Logf("error %d millionths over %d reads", off, reads)
 	if off > tolerance || reads < 10_000 {
-		t.Errorf("the share of fresh reads differs from the prediction by %d millionths over %d reads", off, reads)
+		t.Errorf("the share of fresh reads differs from the prediction by %d millionths over %d reads, want at most %d over 10,000",
+			off, reads, tolerance)
 	}
 	for _, paths := range cfg.Network.Paths {
 		for i := range paths {
@@ -141,6 +148,6 @@ workload:
 		}
 	}
 	if slower, _ := predictionError(cfg, run.Report.Staleness.Pairs); slower <= 10_000 {
-		t.Errorf("with links 10 %% slower the error is only %d millionths", slower)
+		t.Errorf("with links 10 %% slower the error is only %d millionths, want more than 10,000", slower)
 	}
 }

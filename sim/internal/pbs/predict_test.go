@@ -24,7 +24,8 @@ func predictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths
 		if pair.From == pair.To {
 			continue
 		}
-		lags := propagationLags(cfg, slices.Index(cfg.Topology.Regions, pair.From), slices.Index(cfg.Topology.Regions, pair.To))
+		regions := cfg.Topology.Regions
+		lags := propagationLags(cfg, slices.Index(regions, pair.From), slices.Index(regions, pair.To))
 		for _, p := range pair.Curve() {
 			sum := curve[p.After]
 			sum.reads += int64(p.Reads)
@@ -58,7 +59,8 @@ func predicted(lags []time.Duration, after int64) int64 {
 	width := int64(1) << bits.Len64(uint64(after)) / 8
 	var passed int64
 	for i := range int64(parts) {
-		n, _ := slices.BinarySearch(lags, time.Duration(after+width*(2*i+1)/(2*parts)+1))
+		midpoint := after + width*(2*i+1)/(2*parts)
+		n, _ := slices.BinarySearch(lags, time.Duration(midpoint+1))
 		passed += int64(n)
 	}
 	return passed * million / int64(parts*len(lags))
@@ -75,7 +77,8 @@ func propagationLags(cfg sim.Config, from, to int) []time.Duration {
 	}
 	lags := make([]time.Duration, trials)
 	for i := range lags {
-		s.trial, s.randCount = uint64(i), 0
+		s.trial = uint64(i)
+		s.randCount = 0
 		lags[i] = s.visibleAfter(from, to) - s.ackedAfter(from)
 	}
 	slices.Sort(lags)

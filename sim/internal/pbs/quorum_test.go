@@ -32,7 +32,7 @@ func (q quorum) history(seed uint64, writes int, after time.Duration) *consisten
 	node := h.Node("coordinator", "site")
 	key := "key"
 	origin := store.Origin{Node: "coordinator"}
-	var held store.Version
+	var previous store.Version
 	for i := range uint64(writes) {
 		asked := time.Duration(i) * spacing
 		written := store.Version{Timestamp: clock.Timestamp{Wall: int64(i + 1)}, Origin: origin}
@@ -41,22 +41,15 @@ func (q quorum) history(seed uint64, writes int, after time.Duration) *consisten
 		op.Invoked, op.Returned = asked, asked+acked
 		h.Add(op)
 
-		found := held
-		answered := time.Duration(0)
-		if saw, at := q.read(seed, i, arrived, acked+after); saw {
-			found = written
-			answered = at
-		} else {
-			answered = at
-		}
+		saw, answered := q.read(seed, i, arrived, acked+after)
 		op.Kind = consistency.Get
-		op.Version = found
-		if found != written {
+		if !saw {
+			op.Version = previous
 			op.Hash = i - 1
 		}
 		op.Invoked, op.Returned = asked+acked+after, asked+answered
 		h.Add(op)
-		held = written
+		previous = written
 	}
 	return h
 }
@@ -84,7 +77,8 @@ func (q quorum) read(seed, i uint64, arrived []time.Duration, from time.Duration
 	answers := make([]answer, q.Replicas)
 	for r := range answers {
 		looked := from + q.pathDelay(&q.R, home, r, sim.Rand(seed, "R", i, uint64(r)))
-		answers[r] = answer{looked + q.pathDelay(&q.S, home, r, sim.Rand(seed, "S", i, uint64(r))), arrived[r] <= looked}
+		back := q.pathDelay(&q.S, home, r, sim.Rand(seed, "S", i, uint64(r)))
+		answers[r] = answer{at: looked + back, saw: arrived[r] <= looked}
 	}
 	slices.SortStableFunc(answers, func(a, b answer) int { return cmp.Compare(a.at, b.at) })
 	first := answers[:q.Read]

@@ -48,10 +48,20 @@ const (
 // AllAheadClauses is the complete protocol.
 const AllAheadClauses = RemovedKeepArchive<<1 - 1
 
+// The states of a clock.
 const (
 	clockRight uint8 = iota
 	clockAhead
 	clockBehind
+)
+
+// A stopCause says whether and why a node has stopped.
+type stopCause uint8
+
+const (
+	notStopped    stopCause = iota
+	stoppedAhead            // it stores a future timestamp according to a correct clock, or has voted for its own removal
+	stoppedBehind           // it stopped while its clock was behind
 )
 
 const (
@@ -84,20 +94,23 @@ type aheadWrite struct {
 }
 
 type aheadNode struct {
-	clock  uint8
-	marked bool // the node issued or accepted a future timestamp while its clock was wrong
-	// stopCause is 0 if the node is running. It is 1 if the node stopped while its clock was
-	// correct, and 2 if it stopped while its clock was behind.
-	stopCause     uint8
-	has           uint8
+	clock         uint8
+	marked        bool // the node issued or accepted a future timestamp while its clock was wrong
+	stopCause     stopCause
+	has           uint8 // the set of writes that it stores
 	archive       uint8 // the writes that it archived when it was removed
 	shows         uint8 // the write that a read at this node returns, numbered from 1; 0 for none
 	epoch         uint8
 	needsSnapshot bool
-	rejects       uint8
+	rejects       uint8 // the set of members whose writes it rejects until the next epoch
 }
 
-type aheadEpoch struct{ removed, cutoff uint8 }
+func (n *aheadNode) hasStopped() bool { return n.stopCause != notStopped }
+
+type aheadEpoch struct {
+	removed uint8 // a set of nodes
+	cutoff  uint8 // a set of writes
+}
 
 // An AheadState is a state of Ahead.
 type AheadState struct {
@@ -115,10 +128,11 @@ type AheadState struct {
 	running                         bool
 	clock, removing, reported, vote uint8
 	cutoff                          uint8
-	jumps, lags, ballots            uint8
-	wrongRemoval                    bool // a member without a future timestamp was removed
-	clockCorrected                  bool
-	lostValid                       bool // a write with a correct timestamp was discarded
+
+	jumps, lags, ballots uint8 // counted against AheadBounds.Ahead, Behind and Ballots
+	wrongRemoval         bool  // a member without a future timestamp was removed
+	clockCorrected       bool
+	lostValid            bool // a write with a correct timestamp was discarded
 }
 
 // Start implements System.
@@ -143,7 +157,7 @@ func (s *AheadState) above(a, b uint8) bool {
 func (s *AheadState) writerRemoved(w, epoch uint8) bool {
 	x := &s.writes[w-1]
 	for e := x.epoch + 1; e <= epoch; e++ {
-		if s.epochs[e].removed>>x.node&1 != 0 {
+		if contains(s.epochs[e].removed, x.node) {
 			return true
 		}
 	}
@@ -182,45 +196,50 @@ func (s *AheadState) writesFromAhead() uint8 {
 	return set
 }
 
+// rejects reports whether node n rejects write w because of a removal.
 func (m Ahead) rejects(s *AheadState, n, w uint8) bool {
 	node := &s.nodes[n]
-	return node.rejects>>s.writes[w-1].node&1 != 0 || (node.rejects != 0 && s.writerRemoved(w, node.epoch)) || s.isDiscarded(w, node.epoch)
+	hasReported := node.rejects != 0
+	return contains(node.rejects, s.writes[w-1].node) || (hasReported && s.writerRemoved(w, node.epoch)) || s.isDiscarded(w, node.epoch)
 }
 
 func (s *AheadState) clocksAgree() bool {
 	seen := uint8(0)
 	for n := range s.nodes {
-		if s.members>>n&1 != 0 {
+		if contains(s.members, n) {
 			seen |= 1 << s.nodes[n].clock
 		}
 	}
-	return seen&(seen-1) == 0
+	return bits.OnesCount8(seen) <= 1
 }
 
 func (s *AheadState) heldByRemaining() uint8 {
 	set := uint8(0)
 	for n := range s.nodes {
-		if (s.members&^s.removing)>>n&1 != 0 {
+		if contains(s.members&^s.removing, n) {
 			set |= s.nodes[n].has
 		}
 	}
 	return set
 }
 
+// updateStop stops or resumes node n, according to its clock and its writes.
 func (m Ahead) updateStop(s *AheadState, n uint8) {
 	node := &s.nodes[n]
 	if node.needsSnapshot {
 		return
 	}
-	if node.clock == clockRight && ((node.stopCause == 2 && m.has(MarkEnds)) || (node.stopCause != 0 && s.passed && !m.has(StayStopped))) {
-		node.stopCause = 0
+	corrected := node.stopCause == stoppedBehind && m.has(MarkEnds)
+	caughtUp := s.passed && !m.has(StayStopped)
+	if node.clock == clockRight && (corrected || caughtUp) {
+		node.stopCause = notStopped
 	}
 	switch {
-	case node.stopCause != 0:
+	case node.hasStopped():
 	case node.clock == clockRight && node.marked && !s.passed:
-		node.stopCause = 1
+		node.stopCause = stoppedAhead
 	case node.clock == clockBehind && (node.marked || node.has != 0):
-		node.stopCause = 2
+		node.stopCause = stoppedBehind
 	}
 }
 
@@ -242,19 +261,39 @@ func (m Ahead) Steps(s *AheadState, found func(*AheadState, Step)) {
 		next.passed = true
 		yield(&next, Step{Text: "an hour passes", External: true})
 	}
-	if s.running && s.reported == s.members&^s.removing &&
-		bits.OnesCount8(s.reported|s.vote)*2 > bits.OnesCount8(s.members) && int(s.epoch) < m.Bounds.Removes {
-		next := *s
-		next.epoch++
-		next.epochs[next.epoch] = aheadEpoch{removed: s.removing, cutoff: s.cutoff}
-		next.members &^= s.removing
-		for n := range uint8(aheadNodes) {
-			next.wrongRemoval = next.wrongRemoval || (s.removing>>n&1 != 0 && !s.nodes[n].marked)
-			next.lostValid = next.lostValid || (!m.Bounds.Again && s.removing>>n&1 != 0 && s.validWrite(n)&^s.heldByRemaining() != 0)
-		}
-		next.endBallot()
-		yield(&next, Step{Text: "the removal of {set} is decided", Arg: s.removing})
+	m.decide(s, yield)
+}
+
+// decide yields the step that ends the ballot with a new epoch, if all remaining members have reported and a
+// majority has taken part.
+func (m Ahead) decide(s *AheadState, yield func(*AheadState, Step)) {
+	allReported := s.reported == s.members&^s.removing
+	majority := 2*bits.OnesCount8(s.reported|s.vote) > bits.OnesCount8(s.members)
+	if !s.running || !allReported || !majority || int(s.epoch) >= m.Bounds.Removes {
+		return
 	}
+	next := *s
+	next.epoch++
+	next.epochs[next.epoch] = aheadEpoch{removed: s.removing, cutoff: s.cutoff}
+	next.members &^= s.removing
+	for n := range uint8(aheadNodes) {
+		if !contains(s.removing, n) {
+			continue
+		}
+		if !s.nodes[n].marked {
+			next.wrongRemoval = true
+		}
+		if !m.Bounds.Again && s.validWrite(n)&^s.heldByRemaining() != 0 {
+			next.lostValid = true
+		}
+	}
+	next.endBallot()
+	yield(&next, Step{Text: "the removal of {set} is decided", Arg: s.removing})
+}
+
+// mayBallot reports whether the bounds allow another ballot.
+func (m Ahead) mayBallot(s *AheadState) bool {
+	return int(s.ballots) < m.Bounds.Ballots && int(s.epoch) < m.Bounds.Removes
 }
 
 func (s *AheadState) endBallot() {
@@ -303,8 +342,9 @@ func (s *AheadState) updateShown(n uint8) {
 	}
 }
 
-func (m Ahead) stopped(s *AheadState, n uint8) bool {
-	return s.nodes[n].needsSnapshot || (s.nodes[n].stopCause != 0 && m.has(StopAhead))
+// refusesClients reports whether node n serves neither reads nor writes.
+func (m Ahead) refusesClients(s *AheadState, n uint8) bool {
+	return s.nodes[n].needsSnapshot || (s.nodes[n].hasStopped() && m.has(StopAhead))
 }
 
 func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
@@ -312,7 +352,7 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 	if node.needsSnapshot {
 		return
 	}
-	if int(s.count) < m.Bounds.Writes && node.clock != clockBehind && !m.stopped(s, n) {
+	if int(s.count) < m.Bounds.Writes && node.clock != clockBehind && !m.refusesClients(s, n) {
 		next := *s
 		next.count++
 		next.writes[s.count] = aheadWrite{node: n, epoch: node.epoch, fromAhead: node.marked || s.passed, clocksRight: s.clocksRight()}
@@ -321,23 +361,24 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 		yield(&next, Step{Text: "{node} accepts write {arg}", Node: n, Arg: next.count, External: true})
 	}
 	for w := uint8(1); w <= s.count; w++ {
-		if node.has&bit(w) != 0 || m.stopped(s, n) {
+		if node.has&bit(w) != 0 || m.refusesClients(s, n) {
 			continue
 		}
-		x := &s.writes[w-1]
-		ahead := node.clock == clockBehind || (node.clock == clockRight && x.fromAhead && !s.passed)
-		if m.rejects(s, n, w) || (m.has(RejectAhead) && ahead) {
+		fromAhead := s.writes[w-1].fromAhead
+		seemsAhead := node.clock == clockBehind || (node.clock == clockRight && fromAhead && !s.passed)
+		if m.rejects(s, n, w) || (m.has(RejectAhead) && seemsAhead) {
 			continue
 		}
 		for p := range uint8(aheadNodes) {
 			peer := &s.nodes[p]
-			if p == n || peer.needsSnapshot || peer.has&bit(w) == 0 || (peer.stopCause != 0 && x.fromAhead && m.has(QuietAhead)) {
+			withholds := peer.hasStopped() && fromAhead && m.has(QuietAhead)
+			if p == n || peer.needsSnapshot || peer.has&bit(w) == 0 || withholds {
 				continue
 			}
 			next := *s
 			own := &next.nodes[n]
 			own.has |= bit(w)
-			own.marked = own.marked || (x.fromAhead && !s.passed)
+			own.marked = own.marked || (fromAhead && !s.passed)
 			next.updateShown(n)
 			yield(&next, Step{Text: "{node} gets write {arg} from {peer}", Node: n, Peer: p, Arg: w})
 			break
@@ -349,97 +390,140 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 // rejoins after its own removal.
 func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	node := &s.nodes[n]
-	if node.epoch < s.epoch {
+	switch {
+	case node.epoch < s.epoch:
+		m.adoptEpoch(s, n, yield)
+	case node.needsSnapshot:
+		m.rejoin(s, n, yield)
+	default:
+		m.resumeAll(s, yield)
+		if contains(s.members, n) && (s.clocksAgree() || !m.has(SameClock)) {
+			m.propose(s, n, yield)
+			m.respond(s, n, yield)
+		}
+	}
+}
+
+// adoptEpoch yields the step in which node n adopts its next epoch, which may have removed it.
+func (m Ahead) adoptEpoch(s *AheadState, n uint8, yield func(*AheadState, Step)) {
+	next := *s
+	own := &next.nodes[n]
+	own.epoch++
+	own.rejects = 0
+	if contains(s.epochs[own.epoch].removed, n) {
+		if m.has(RemovedKeepArchive) {
+			own.archive |= own.has
+		}
+		own.has = 0
+		own.shows = 0
+		own.needsSnapshot = true
+		own.stopCause = notStopped
+		own.marked = own.clock == clockAhead
+	}
+	yield(&next, Step{Text: "{node} adopts epoch {arg}", Node: n, Arg: own.epoch})
+}
+
+// rejoin yields the steps in which the removed node n becomes a member again, one for each donor.
+func (m Ahead) rejoin(s *AheadState, n uint8, yield func(*AheadState, Step)) {
+	if s.running || s.nodes[n].clock != clockRight {
+		return
+	}
+	for p := range uint8(aheadNodes) {
+		peer := &s.nodes[p]
+		isCurrent := contains(s.members, p) && peer.epoch == s.epoch && !peer.needsSnapshot
+		if p == n || !isCurrent || (peer.hasStopped() && m.has(CleanDonor)) {
+			continue
+		}
 		next := *s
 		own := &next.nodes[n]
-		own.epoch++
-		own.rejects = 0
-		if s.epochs[own.epoch].removed>>n&1 != 0 {
-			if m.has(RemovedKeepArchive) {
-				own.archive |= own.has
-			}
-			own.has = 0
-			own.shows = 0
-			own.needsSnapshot = true
-			own.stopCause = 0
-			own.marked = own.clock == clockAhead
-		}
-		yield(&next, Step{Text: "{node} adopts epoch {arg}", Node: n, Arg: own.epoch})
-		return
+		own.needsSnapshot = false
+		own.has = peer.has
+		own.shows = peer.shows
+		own.marked = peer.marked
+		next.members |= 1 << n
+		yield(&next, Step{Text: "{node} returns as a new member, with a snapshot from {peer}", Node: n, Peer: p})
 	}
-	if node.needsSnapshot {
-		for p := range uint8(aheadNodes) {
-			peer := &s.nodes[p]
-			if p == n || peer.needsSnapshot || s.running || s.members>>p&1 == 0 || peer.epoch != s.epoch ||
-				(peer.stopCause != 0 && m.has(CleanDonor)) || node.clock != clockRight {
-				continue
-			}
-			next := *s
-			own := &next.nodes[n]
-			own.needsSnapshot = false
-			own.has = peer.has
-			own.shows = peer.shows
-			own.marked = peer.marked
-			next.members |= 1 << n
-			yield(&next, Step{Text: "{node} returns as a new member, with a snapshot from {peer}", Node: n, Peer: p})
-		}
-		return
-	}
-	stopped := uint8(0)
-	for k := range uint8(aheadNodes) {
-		if s.members>>k&1 != 0 && s.nodes[k].stopCause != 0 {
-			stopped |= 1 << k
+}
+
+// stoppedMembers returns the set of members that have stopped.
+func (s *AheadState) stoppedMembers() uint8 {
+	var set uint8
+	for n := range uint8(aheadNodes) {
+		if contains(s.members, n) && s.nodes[n].hasStopped() {
+			set |= 1 << n
 		}
 	}
-	if stopped != 0 && stopped == s.members && s.passed && s.clocksRight() && m.has(AllGoOn) {
-		next := *s
-		for k := range next.nodes {
-			next.nodes[k].marked = false
-			next.nodes[k].stopCause = 0
-		}
-		next.endBallot()
-		yield(&next, Step{Text: "all members resume"})
-	}
-	if s.members>>n&1 == 0 {
-		return
-	}
-	if int(s.ballots) < m.Bounds.Ballots && int(s.epoch) < m.Bounds.Removes && (s.clocksAgree() || !m.has(SameClock)) {
-		for removing := uint8(1); removing <= stopped; removing++ {
-			if removing&^stopped != 0 || (m.has(AllTogether) && removing != stopped) ||
-				(!m.has(AllTogether) && bits.OnesCount8(removing) != 1) ||
-				(removing == s.members && m.has(LeaveOne)) || (s.running && s.removing == removing && s.clock == node.clock) {
-				continue
-			}
-			next := *s
-			next.endBallot()
-			next.ballots++
-			next.running = true
-			next.removing = removing
-			next.clock = node.clock
-			yield(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removing})
-		}
-	}
-	if !s.running || (s.reported|s.vote)>>n&1 != 0 || (m.has(SameClock) && !s.clocksAgree()) {
+	return set
+}
+
+// resumeAll yields the step in which a cluster resumes after all of its members have stopped.
+func (m Ahead) resumeAll(s *AheadState, yield func(*AheadState, Step)) {
+	allStopped := s.members != 0 && s.stoppedMembers() == s.members
+	if !allStopped || !s.passed || !s.clocksRight() || !m.has(AllGoOn) {
 		return
 	}
 	next := *s
-	if s.removing>>n&1 != 0 {
-		if m.has(RemovedVote) && node.stopCause != 0 {
+	for n := range next.nodes {
+		next.nodes[n].marked = false
+		next.nodes[n].stopCause = notStopped
+	}
+	next.endBallot()
+	yield(&next, Step{Text: "all members resume"})
+}
+
+// propose yields the steps in which node n starts a ballot to remove stopped members.
+func (m Ahead) propose(s *AheadState, n uint8, yield func(*AheadState, Step)) {
+	if !m.mayBallot(s) {
+		return
+	}
+	clock := s.nodes[n].clock
+	stopped := s.stoppedMembers()
+	for removing := uint8(1); removing <= stopped; removing++ {
+		switch {
+		case removing&^stopped != 0,
+			m.has(AllTogether) && removing != stopped,
+			!m.has(AllTogether) && bits.OnesCount8(removing) != 1,
+			m.has(LeaveOne) && removing == s.members,
+			s.running && s.removing == removing && s.clock == clock: // the same ballot is in progress
+			continue
+		}
+		next := *s
+		next.endBallot()
+		next.ballots++
+		next.running = true
+		next.removing = removing
+		next.clock = clock
+		yield(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removing})
+	}
+}
+
+// respond yields the step in which node n votes for its own removal, or reports which writes of the members to
+// be removed it has.
+func (m Ahead) respond(s *AheadState, n uint8, yield func(*AheadState, Step)) {
+	if !s.running || contains(s.reported|s.vote, n) {
+		return
+	}
+	node := &s.nodes[n]
+	next := *s
+	if contains(s.removing, n) {
+		if m.has(RemovedVote) && node.hasStopped() {
 			next.vote |= 1 << n
-			next.nodes[n].stopCause = 1
+			next.nodes[n].stopCause = stoppedAhead
 			yield(&next, Step{Text: "{node} votes for its removal", Node: n})
 		}
 		return
 	}
+
 	for k := range uint8(aheadNodes) {
 		missing := s.validWrite(k) &^ node.has
-		if s.removing>>k&1 != 0 && m.has(FetchValid) && missing != 0 && !m.rejects(s, n, uint8(bits.Len8(missing))) {
-			return
+		if contains(s.removing, k) && m.has(FetchValid) && missing != 0 && !m.rejects(s, n, newest(missing)) {
+			return // n must fetch that write first
 		}
 	}
 	next.reported |= 1 << n
 	for w := uint8(1); w <= s.count; w++ {
-		if node.has&bit(w) != 0 && !s.isDiscarded(w, s.epoch) && (s.removing>>s.writes[w-1].node&1 != 0 || s.writerRemoved(w, s.epoch)) {
+		ofRemoved := contains(s.removing, s.writes[w-1].node) || s.writerRemoved(w, s.epoch)
+		if ofRemoved && node.has&bit(w) != 0 && !s.isDiscarded(w, s.epoch) {
 			next.cutoff |= bit(w)
 		}
 	}
@@ -451,14 +535,15 @@ func (m Ahead) ballotSteps(s *AheadState, n uint8, yield func(*AheadState, Step)
 
 // Violation implements System.
 func (m Ahead) Violation(s *AheadState) (invariant, how string) {
-	held := uint8(0)
-	marked, clean := false, false
+	var held uint8
+	var someOut, someServe bool // whether a node has stopped or was removed, and whether one has not
 	for n := range uint8(aheadNodes) {
 		node := &s.nodes[n]
 		held |= node.has | node.archive
-		marked = marked || node.stopCause != 0 || node.needsSnapshot
-		clean = clean || (node.stopCause == 0 && !node.needsSnapshot)
-		if m.stopped(s, n) {
+		out := node.hasStopped() || node.needsSnapshot
+		someOut = someOut || out
+		someServe = someServe || !out
+		if m.refusesClients(s, n) {
 			continue
 		}
 		if node.shows != 0 && s.isDiscarded(node.shows, node.epoch) {
@@ -471,6 +556,7 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 			}
 		}
 	}
+
 	if held != 1<<s.count-1 {
 		return "Durability", "an acknowledged write is neither at a member nor in an archive"
 	}
@@ -480,14 +566,9 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 	if !s.passed && s.epochs[s.epoch].cutoff&s.writesFromAhead() != 0 {
 		return "NoWait", "a cutoff includes a write that nodes with correct clocks reject until the hour has passed"
 	}
-	if !s.passed && int(s.jumps) < aheadNodes && s.lags == 0 {
-		all := true
-		for n := range uint8(aheadNodes) {
-			all = all && (s.members>>n&1 == 0 || s.nodes[n].stopCause != 0)
-		}
-		if all {
-			return "NoWait", "all members have stopped although one clock was always correct"
-		}
+	oneAlwaysRight := int(s.jumps) < aheadNodes && s.lags == 0
+	if !s.passed && oneAlwaysRight && s.stoppedMembers() == s.members {
+		return "NoWait", "all members have stopped although one clock was always correct"
 	}
 	if s.lostValid {
 		return "ValidKept", "a write with a correct timestamp was discarded although a member held it"
@@ -495,7 +576,7 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 	if s.wrongRemoval {
 		return "UnmarkedStay", "a member without a future timestamp was removed"
 	}
-	if s.clocksRight() && marked && (clean || s.passed) && int(s.ballots) < m.Bounds.Ballots && int(s.epoch) < m.Bounds.Removes {
+	if s.clocksRight() && someOut && (someServe || s.passed) && m.mayBallot(s) {
 		stuck := true
 		m.Steps(s, func(_ *AheadState, step Step) { stuck = stuck && step.External })
 		if stuck {
@@ -521,7 +602,10 @@ func (m Ahead) Rename(s *AheadState, to renaming) AheadState {
 	for i := range t.epochs {
 		t.epochs[i].removed = to.set(s.epochs[i].removed)
 	}
-	t.members, t.removing, t.reported, t.vote = to.set(s.members), to.set(s.removing), to.set(s.reported), to.set(s.vote)
+	t.members = to.set(s.members)
+	t.removing = to.set(s.removing)
+	t.reported = to.set(s.reported)
+	t.vote = to.set(s.vote)
 	return t
 }
 

@@ -66,10 +66,11 @@ func TestEveryAheadClauseIsNeeded(t *testing.T) {
 	for _, tt := range tests {
 		left &^= tt.off
 		t.Run(tt.name, func(t *testing.T) {
-			breaks(t, tt.bounds, spec.Explore(spec.Ahead{On: spec.AllAheadClauses &^ tt.off, Bounds: tt.bounds}, limit), tt.invariant, tt.steps)
+			r := spec.Explore(spec.Ahead{On: spec.AllAheadClauses &^ tt.off, Bounds: tt.bounds}, limit)
+			breaks(t, tt.bounds, r, tt.invariant, tt.steps)
 		})
 	}
 	if left != 0 {
-		t.Errorf("%d clauses have no row", bits.OnesCount32(uint32(left)))
+		t.Errorf("%d clauses have no test case", bits.OnesCount32(uint32(left)))
 	}
 }

@@ -11,6 +11,7 @@ package spec
 
 import (
 	"hash/maphash"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,8 +48,14 @@ type Step struct {
 }
 
 func (s Step) String() string {
-	return strings.NewReplacer("{node}", name(s.Node), "{peer}", name(s.Peer), "{nodes}", names(s.Node), "{peers}", names(s.Peer),
-		"{set}", names(s.Arg), "{arg}", strconv.Itoa(int(s.Arg))).Replace(s.Text)
+	return strings.NewReplacer(
+		"{node}", name(s.Node),
+		"{peer}", name(s.Peer),
+		"{nodes}", names(s.Node),
+		"{peers}", names(s.Peer),
+		"{set}", names(s.Arg),
+		"{arg}", strconv.Itoa(int(s.Arg)),
+	).Replace(s.Text)
 }
 
 // A Result is the outcome of an exploration.
@@ -74,7 +81,7 @@ func Explore[S comparable](sys System[S], limit int) Result {
 	x.add(&start, -1)
 	var res Result
 	level := 1 // the index of the first state at the next depth
-	for at := 0; at < len(x.states) && len(x.states) <= limit && res.Invariant == ""; at++ {
+	for at := 0; at < len(x.states) && len(x.states) <= limit; at++ {
 		if at == level {
 			res.Depth++
 			level = len(x.states)
@@ -106,6 +113,7 @@ type explorer[S comparable] struct {
 	parents   []int32
 }
 
+// add stores s, unless it or a renaming of it is known.
 func (x *explorer[S]) add(s *S, parent int) {
 	least := maphash.Comparable(x.seed, *s)
 	for _, to := range x.renamings {
@@ -135,8 +143,11 @@ func (x *explorer[S]) trace(at int) []string {
 	return lines
 }
 
+// maxNodes is the size of the largest model.
+const maxNodes = 4
+
 // A renaming is a permutation of the nodes.
-type renaming [4]uint8
+type renaming [maxNodes]uint8
 
 // renamings returns all permutations of the first n nodes, except for the identity.
 func renamings(n int) []renaming {
@@ -153,16 +164,29 @@ func renamings(n int) []renaming {
 	return all[1:]
 }
 
+// set renames the nodes in a bit set.
 func (to renaming) set(set uint8) uint8 {
-	return set&1<<to[0] | set>>1&1<<to[1] | set>>2&1<<to[2] | set>>3&1<<to[3]
+	return (set&1)<<to[0] | (set>>1&1)<<to[1] | (set>>2&1)<<to[2] | (set>>3&1)<<to[3]
 }
 
-func name(n uint8) string { return string("ABCD"[n%4]) }
+// contains reports whether bit i is in a bit set.
+func contains[I int | uint8](set uint8, i I) bool { return (set>>i)&1 != 0 }
+
+// newest returns the highest bit in a set of writes, numbered from 1. It returns 0 for the empty set.
+func newest(set uint8) uint8 { return uint8(bits.Len8(set)) }
+
+// insertBit inserts an unset bit at position i of a bit set, and moves the higher bits up.
+func insertBit(set, i uint8) uint8 {
+	low := uint8(1)<<i - 1
+	return set&low | (set&^low)<<1
+}
+
+func name(n uint8) string { return string("ABCD"[n%maxNodes]) }
 
 func names(set uint8) string {
 	var all strings.Builder
-	for n := range uint8(4) {
-		if set>>n&1 != 0 {
+	for n := range uint8(maxNodes) {
+		if contains(set, n) {
 			all.WriteString(name(n))
 		}
 	}

@@ -72,21 +72,29 @@ func (m Init) Steps(s *InitState, yield func(*InitState, Step)) {
 		case c.running:
 			step("{node} ends round {arg} without a cluster", n, c.round, func(_ *InitState, c *claimant) {
 				c.running = false
-				c.released = c.released | 1<<c.round
+				c.released |= 1 << c.round
 			})
-			if c.granted>>c.round&1 != 0 || (!m.has(GrantNamesRound) && c.granted != 0) || !m.has(AwaitGrant) {
-				step("{node} creates a cluster", n, 0, func(_ *InitState, c *claimant) { c.running, c.created = false, true })
+			granted := contains(c.granted, c.round) || (!m.has(GrantNamesRound) && c.granted != 0)
+			if granted || !m.has(AwaitGrant) {
+				step("{node} creates a cluster", n, 0, func(_ *InitState, c *claimant) {
+					c.running = false
+					c.created = true
+				})
 			}
 		case !c.created && int(c.round) < m.Rounds:
-			step("{node} begins round {arg}", n, c.round+1, func(_ *InitState, c *claimant) { c.round, c.running = c.round+1, true })
+			step("{node} begins round {arg}", n, c.round+1, func(_ *InitState, c *claimant) {
+				c.round++
+				c.running = true
+			})
 		}
 		for round := uint8(1); round <= c.round; round++ {
 			if s.round == 0 || !m.has(OneClaim) {
 				step("C grants claim {arg} of {node}", n, round, func(s *InitState, c *claimant) {
-					s.holder, s.round, c.granted = n, round, c.granted|1<<round
+					s.holder, s.round = n, round
+					c.granted |= 1 << round
 				})
 			}
-			if c.released>>round&1 != 0 && s.holder == n && (s.round == round || !m.has(ReleaseNamesRound)) {
+			if contains(c.released, round) && s.holder == n && (s.round == round || !m.has(ReleaseNamesRound)) {
 				step("C receives the release of claim {arg} of {node}", n, round, free)
 			}
 		}

@@ -42,6 +42,6 @@ func TestEveryInitClauseIsNeeded(t *testing.T) {
 		})
 	}
 	if left != 0 {
-		t.Errorf("%d clauses have no row", bits.OnesCount32(uint32(left)))
+		t.Errorf("%d clauses have no test case", bits.OnesCount32(uint32(left)))
 	}
 }

@@ -127,7 +127,7 @@ type leaseNode struct {
 type slowRead struct {
 	running  bool
 	node     uint8
-	top      uint8 // the newest write that it has seen, numbered from 1
+	seen     uint8 // the newest write that it has seen, numbered from 1
 	expected uint8 // the newest write acknowledged when the read began
 }
 
@@ -170,22 +170,19 @@ func (m Leases) Start() LeaseState {
 
 func (m Leases) has(c LeaseClause) bool { return m.On&c != 0 }
 
-// top returns the newest write in a set, numbered from 1. It returns 0 for the empty set.
-func top(set uint8) uint8 { return uint8(bits.Len8(set)) }
-
 // holdsLease reports whether node n may serve region reads.
 func (s *LeaseState) holdsLease(n uint8) bool {
 	node := &s.nodes[n]
-	if node.suspended || s.holderSets[node.granted]>>n&1 == 0 {
+	if node.suspended || !contains(s.holderSets[node.granted], n) {
 		return false
 	}
-	var from uint8
-	for g, by := range node.grants {
-		if by.holderSet != 0 && by.holderSet == node.granted && by.missing == 0 {
-			from |= 1 << g
+	var grantors uint8
+	for grantor, g := range node.grants {
+		if g.holderSet != 0 && g.holderSet == node.granted && g.missing == 0 {
+			grantors |= 1 << grantor
 		}
 	}
-	return isMajority(from, s.grantorSets[node.grantorEpoch])
+	return isMajority(grantors, s.grantorSets[node.grantorEpoch])
 }
 
 func isMajority(some, all uint8) bool { return 2*bits.OnesCount8(some&all) > bits.OnesCount8(all) }

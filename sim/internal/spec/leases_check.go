@@ -12,9 +12,9 @@ func (m Leases) Violation(s *LeaseState) (invariant, how string) {
 		return "RegionReadYourWrites", fmt.Sprintf("a read returns w%d although w%d was acknowledged before it began",
 			s.stale-1, s.expected)
 	}
-	expected := top(s.acked)
+	expected := newest(s.acked)
 	for n := range uint8(leaseNodes) {
-		if shows := top(s.nodes[n].has); shows < expected && s.holdsLease(n) {
+		if shows := newest(s.nodes[n].has); shows < expected && s.holdsLease(n) {
 			return "RegionReadYourWrites", fmt.Sprintf("%s holds a lease of %s and shows w%d although w%d was acknowledged",
 				name(n), names(s.holderSets[s.nodes[n].granted]), shows, expected)
 		}
@@ -59,7 +59,7 @@ func (m Leases) Describe(s, next *LeaseState, step Step) string {
 		line = strings.Replace(line, "{holders}", names(next.holderSets[step.Arg]), 1)
 	}
 	if bits.OnesCount8(s.acked) != bits.OnesCount8(next.acked) {
-		line += fmt.Sprintf("; acknowledged up to w%d", top(next.acked))
+		line += fmt.Sprintf("; acknowledged up to w%d", newest(next.acked))
 	}
 	return line
 }

@@ -14,9 +14,9 @@ func (m Leases) Steps(s *LeaseState, yield func(*LeaseState, Step)) {
 			yield(&next, Step{Text: "{node} is resumed", Node: n})
 			continue
 		}
-		m.data(s, n, yield)
-		m.leases(s, n, yield)
-		m.faults(s, n, yield)
+		m.dataSteps(s, n, yield)
+		m.leaseSteps(s, n, yield)
+		m.faultSteps(s, n, yield)
 		m.readSteps(s, n, yield)
 		m.learnSteps(s, n, yield)
 	}
@@ -25,11 +25,11 @@ func (m Leases) Steps(s *LeaseState, yield func(*LeaseState, Step)) {
 	}
 }
 
-// data yields the steps in which node n accepts a write or receives one from a peer.
-func (m Leases) data(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
+// dataSteps yields the steps in which node n accepts a write or receives one from a peer.
+func (m Leases) dataSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if int(s.written) < m.Bounds.Writes {
-		for at := top(node.has); at <= s.written; at++ {
+		for at := newest(node.has); at <= s.written; at++ {
 			next := *s
 			next.write(n, at)
 			m.acknowledge(&next)
@@ -37,19 +37,19 @@ func (m Leases) data(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 		}
 	}
 	for w := range s.written {
-		bit := uint8(1) << w
+		write := uint8(1) << w
 		for peer := range uint8(leaseNodes) {
-			if node.has&bit != 0 || s.nodes[peer].has&bit == 0 || s.nodes[peer].suspended {
+			if node.has&write != 0 || s.nodes[peer].has&write == 0 || s.nodes[peer].suspended {
 				continue
 			}
 			if int(s.crashes) < m.Bounds.Crashes { // without a crash, it does not matter whether the write is synced
 				next := *s
-				next.apply(n, bit, false)
+				next.apply(n, write, false)
 				m.acknowledge(&next)
 				yield(&next, Step{Text: "{node} gets w{arg} but does not sync it", Node: n, Arg: w + 1})
 			}
 			next := *s
-			next.apply(n, bit, true)
+			next.apply(n, write, true)
 			m.acknowledge(&next)
 			yield(&next, Step{Text: "{node} gets w{arg}", Node: n, Arg: w + 1})
 			break
@@ -59,30 +59,31 @@ func (m Leases) data(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 
 // write inserts a write by node n at position at in timestamp order, counted from 0.
 func (s *LeaseState) write(n, at uint8) {
-	low := uint8(1)<<at - 1
-	shift := func(set uint8) uint8 { return set&low | set&^low<<1 }
 	for i := range s.nodes {
 		node := &s.nodes[i]
-		node.has, node.synced = shift(node.has), shift(node.synced)
+		node.has = insertBit(node.has, at)
+		node.synced = insertBit(node.synced, at)
 		for g := range node.grants {
-			node.grants[g].missing = shift(node.grants[g].missing)
+			node.grants[g].missing = insertBit(node.grants[g].missing, at)
 		}
 	}
 	copy(s.writers[at+1:], s.writers[at:s.written])
 	copy(s.ackedBy[at+1:], s.ackedBy[at:s.written])
-	s.acked = shift(s.acked)
-	if s.read.top > at {
-		s.read.top++
+	s.acked = insertBit(s.acked, at)
+	if s.read.seen > at {
+		s.read.seen++
 	}
 	if s.read.expected > at {
 		s.read.expected++
 	}
 	s.written++
-	s.writers[at], s.ackedBy[at] = n, 1<<n
+	s.writers[at] = n
+	s.ackedBy[at] = 1 << n
 	// A commit syncs everything before it.
 	s.apply(n, 1<<at, true)
 }
 
+// apply gives node n a set of writes.
 func (s *LeaseState) apply(n, set uint8, sync bool) {
 	node := &s.nodes[n]
 	node.has |= set
@@ -119,17 +120,21 @@ func (m Leases) acknowledge(s *LeaseState) {
 			if !m.has(AckSynced) {
 				held = node.has
 			}
-			if (m.has(ReportBehind) && node.grantorEpoch > s.nodes[writer].grantorEpoch) || (m.has(SilentReport) && node.silent) {
+			knowsLaterGrantors := node.grantorEpoch > s.nodes[writer].grantorEpoch
+			if (m.has(ReportBehind) && knowsLaterGrantors) || (m.has(SilentReport) && node.silent) {
 				continue
 			}
-			if held>>w&1 != 0 && (node.granted == granted || !m.has(AckTagged)) {
+			if contains(held, w) && (node.granted == granted || !m.has(AckTagged)) {
 				s.ackedBy[w] |= 1 << n
 			}
 		}
-		members := s.holderSets[granted]
-		if members>>writer&1 == 0 ||
-			(m.has(AckAllHolders) && members&^s.ackedBy[w] != 0) ||
-			(m.has(AckMajority) && !isMajority(s.ackedBy[w], s.grantorSets[s.nodes[writer].grantorEpoch])) {
+
+		holders := s.holderSets[granted]
+		grantors := s.grantorSets[s.nodes[writer].grantorEpoch]
+		switch {
+		case !contains(holders, writer),
+			m.has(AckAllHolders) && holders&^s.ackedBy[w] != 0,
+			m.has(AckMajority) && !isMajority(s.ackedBy[w], grantors):
 			continue
 		}
 		s.acked |= 1 << w
@@ -137,9 +142,9 @@ func (m Leases) acknowledge(s *LeaseState) {
 	}
 }
 
-// leases yields the steps in which node n grants leases, either to a known set of lease holders or
+// leaseSteps yields the steps in which node n grants leases, either to a known set of lease holders or
 // to a new one.
-func (m Leases) leases(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
+func (m Leases) leaseSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if node.silent {
 		return
@@ -229,12 +234,13 @@ func (m Leases) keptLeases(node *leaseNode) uint8 {
 func (s *LeaseState) expire(grantor, v, keep uint8) {
 	for holder := range s.nodes {
 		node := &s.nodes[holder]
-		if keep>>holder&1 == 0 && !node.suspended && node.grants[grantor].holderSet != v {
+		if !contains(keep, holder) && !node.suspended && node.grants[grantor].holderSet != v {
 			node.grants[grantor] = grant{}
 		}
 	}
 }
 
+// grant lets a grantor grant leases to the set of lease holders with number v.
 func (m Leases) grant(s *LeaseState, grantor, v uint8) {
 	g := &s.nodes[grantor]
 	g.forgot = false
@@ -250,7 +256,7 @@ func (m Leases) grant(s *LeaseState, grantor, v uint8) {
 	}
 	for holder := range s.nodes {
 		node := &s.nodes[holder]
-		if s.holderSets[v]>>holder&1 == 0 || node.suspended || node.grants[grantor].holderSet == v {
+		if !contains(s.holderSets[v], holder) || node.suspended || node.grants[grantor].holderSet == v {
 			continue // a renewal changes nothing, because only the first grant lists writes
 		}
 		if m.has(RejectBehind) && node.grantorEpoch < g.grantorEpoch {
@@ -264,7 +270,8 @@ func (m Leases) grant(s *LeaseState, grantor, v uint8) {
 	m.acknowledge(s)
 }
 
-func (m Leases) faults(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
+// faultSteps yields the steps in which node n crashes or is suspended.
+func (m Leases) faultSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	if int(s.crashes) < m.Bounds.Crashes {
 		next := *s
 		m.crash(&next, n)
@@ -304,20 +311,21 @@ func (m Leases) readSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step))
 	if !s.read.running && int(s.reads) < m.Bounds.Slow && (fresh || !m.has(ClockFirst)) {
 		next := *s
 		next.reads++
-		next.read = slowRead{running: true, node: n, top: 0, expected: top(s.acked)}
+		next.read = slowRead{running: true, node: n, expected: newest(s.acked)}
 		if !m.has(ClockFirst) {
-			next.read.top = top(node.has)
+			next.read.seen = newest(node.has)
 		}
 		yield(&next, Step{Text: "a read begins at {node}", Node: n})
 	}
 	if s.read.running && s.read.node == n && (fresh || m.has(ClockFirst)) {
 		next := *s
-		seen := s.read.top
+		seen := s.read.seen
 		if m.has(ClockFirst) {
-			seen = top(node.has)
+			seen = newest(node.has)
 		}
 		if seen < s.read.expected {
-			next.stale, next.expected = seen+1, s.read.expected
+			next.stale = seen + 1
+			next.expected = s.read.expected
 		}
 		next.read = slowRead{}
 		yield(&next, Step{Text: "the read at {node} returns w{arg}", Node: n, Arg: seen})
@@ -326,18 +334,19 @@ func (m Leases) readSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step))
 
 // grantorChanges yields every possible next change of the grantor set.
 func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
-	now := s.grantorSets[s.grantorEpoch]
+	current := s.grantorSets[s.grantorEpoch]
 	for set := uint8(1); set < 1<<leaseNodes; set++ {
 		for consent := range uint8(1 << leaseNodes) {
-			if set == now || consent&^now != 0 {
+			if set == current || consent&^current != 0 {
 				continue
 			}
-			if (!m.has(OneGrantor) || bits.OnesCount8(set^now) == 1) && (!m.has(Consent) || isMajority(consent, now)) {
+			smallEnough := !m.has(OneGrantor) || bits.OnesCount8(set^current) == 1
+			if smallEnough && (!m.has(Consent) || isMajority(consent, current)) {
 				m.changeGrantors(s, set, consent, 0, yield)
 			}
 			// Alternatively, all grantors that do not consent have been unreachable for a long
 			// time, and are removed together.
-			if silent := now &^ consent; silent != 0 && set&silent == 0 && (set == consent || consent == 0) {
+			if silent := current &^ consent; silent != 0 && set&silent == 0 && (set == consent || consent == 0) {
 				m.changeGrantors(s, set, consent, silent, yield)
 			}
 		}
@@ -356,35 +365,38 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 	}
 	var held, reachable uint8
 	for n, node := range s.nodes {
-		if quiet>>n&1 == 0 {
+		if !contains(quiet, n) {
 			reachable |= node.has
 		}
-		if consent>>n&1 != 0 {
+		if contains(consent, n) {
 			held |= node.has
 		}
 	}
-	if (consent|set&^s.grantorSets[s.grantorEpoch])&quiet != 0 || bits.OnesCount8(quiet) > m.Bounds.Silent {
+	added := set &^ s.grantorSets[s.grantorEpoch]
+	if (consent|added)&quiet != 0 || bits.OnesCount8(quiet) > m.Bounds.Silent {
 		return
 	}
+
 	next := *s
 	for n := range next.nodes {
 		node := &next.nodes[n]
-		if silent != 0 && set>>n&1 != 0 && m.has(UnionFirst) && reachable&^node.has != 0 {
+		if silent != 0 && contains(set, n) && m.has(UnionFirst) && reachable&^node.has != 0 {
 			return
 		}
 		switch {
-		case consent>>n&1 != 0:
+		case contains(consent, n):
 			if (m.has(ConsentKnown) && node.grantorEpoch != s.grantorEpoch) || (m.has(ConsentHeld) && held&^node.has != 0) {
 				return
 			}
 			if m.has(ConsentFree) {
 				next.expireBehind(uint8(n), node.grantorEpoch)
 			}
-		case silent>>n&1 != 0 && m.has(HalfHorizon):
+		case contains(silent, n) && m.has(HalfHorizon):
 			node.silent = true
 			next.expireBehind(uint8(n), maxGrantorSets)
 		}
 	}
+
 	if silent != 0 {
 		// Writes that only the unreachable nodes have are lost. This is allowed, because the
 		// guarantee assumes a reachable majority.

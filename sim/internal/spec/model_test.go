@@ -13,7 +13,7 @@ import (
 	"hearsay/sim/internal/spec"
 )
 
-var wide = flag.Bool("wide", false, "explore wider bounds, which takes long and gigabytes")
+var wide = flag.Bool("wide", false, "explore wider bounds, which takes a long time and gigabytes of memory")
 
 // limit protects the machine's memory from a model that has grown too large.
 const limit = 20_000_000
@@ -33,7 +33,7 @@ func holds(t *testing.T, bounds any, r spec.Result) {
 	if r.Invariant != "" {
 		t.Errorf("violated %s: %s", r.Invariant, r.Detail)
 	} else if !r.Complete {
-		t.Errorf("more than %d states", limit)
+		t.Errorf("the search stopped at the limit of %d states", limit)
 	}
 }
 
@@ -73,8 +73,10 @@ func TestReplicationHolds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("explores every state of a model")
 	}
-	all := []spec.Bounds{spreading, threeWay, fourTimes, stepwise, stableAdvancing, unsynced, admitting, restoring, removing, twice, crashing,
-		admitted, removingClosed, rejoining, together}
+	all := []spec.Bounds{
+		spreading, threeWay, fourTimes, stepwise, stableAdvancing, unsynced, admitting, restoring,
+		removing, twice, crashing, admitted, removingClosed, rejoining, together,
+	}
 	if *wide {
 		all = append(all, returning,
 			spec.Bounds{Keys: 1, Writes: 2, Closes: 1, Members: 3, StepwiseClosed: true},
@@ -144,7 +146,7 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 		})
 	}
 	if left != 0 {
-		t.Errorf("%d clauses have no row", bits.OnesCount64(uint64(left)))
+		t.Errorf("%d clauses have no test case", bits.OnesCount64(uint64(left)))
 	}
 }
 
@@ -236,6 +238,6 @@ func TestEveryLeaseClauseIsNeeded(t *testing.T) {
 		})
 	}
 	if left != 0 {
-		t.Errorf("%d clauses have no row", bits.OnesCount32(uint32(left)))
+		t.Errorf("%d clauses have no test case", bits.OnesCount32(uint32(left)))
 	}
 }

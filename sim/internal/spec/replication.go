@@ -1,7 +1,5 @@
 package spec
 
-import "math/bits"
-
 // A Clause is one rule of the replication protocol.
 type Clause uint64
 
@@ -32,7 +30,7 @@ const (
 	// CloseBelowMin says that a node that proposes an admission issues no closed timestamp above the
 	// minTimestamp until it adopts the epoch.
 	CloseBelowMin
-	// KeepMin says that that limit stays in force even if the proposer accepts a competing proposal.
+	// KeepMin says that the limit of CloseBelowMin stays in force even if the proposer accepts a competing proposal.
 	KeepMin
 	// StampAboveMin says that the timestamps of an admitted node are above the epoch's minTimestamp.
 	StampAboveMin
@@ -97,7 +95,8 @@ const (
 const AllClauses = StartupCheck<<1 - 1
 
 const (
-	nodes     = 4 // the fourth node takes part only if Bounds.Members is 4
+	nodes     = maxNodes // the fourth node takes part only if Bounds.Members is 4
+	anyNode   = nodes    // see countEvents
 	maxKeys   = 2
 	maxEvents = 8 // so that a set of events fits in a byte
 	maxEpochs = 3
@@ -152,6 +151,7 @@ const (
 	admission
 )
 
+// An event is anything that has a timestamp.
 type event struct {
 	kind        kind
 	node        uint8
@@ -163,7 +163,7 @@ type event struct {
 	reissueOf   uint8 // if this write repeats a discarded write with a new timestamp, the rank of the original; otherwise 0
 }
 
-func (e *event) write() bool { return e.kind == put || e.kind == deletion }
+func (e *event) isWrite() bool { return e.kind == put || e.kind == deletion }
 
 // A replica is the data of one node. It refers to events by rank, which is their position in
 // timestamp order. Ranks start at 1, and 0 is before all events. In a set of events, bit r-1 is the
@@ -213,11 +213,14 @@ type proposal struct {
 	reported uint8 // for a removal, the members that have said which writes of the removed members they have
 }
 
+// A scan is a snapshot in progress, which copies one key in each step.
 type scan struct {
-	running          bool
-	node, donor      uint8
-	at               uint8
-	staged           [maxKeys]uint8
+	running     bool
+	node, donor uint8
+	at          uint8          // the next key
+	staged      [maxKeys]uint8 // the versions copied so far
+
+	// These describe the donor at the start.
 	vector           uint8
 	resolved, stable uint8
 }
@@ -248,13 +251,14 @@ func (m Replication) Start() ReplicationState {
 	var s ReplicationState
 	s.epochs[0].members = 1<<m.Bounds.Members - 1
 	for n := range m.size() {
-		if s.epochs[0].members>>n&1 == 0 {
+		if !contains(s.epochs[0].members, n) {
 			s.nodes[n].status = nonMember
 		}
 	}
 	if m.Bounds.Admitted || m.Bounds.Returning {
 		s.insert(1, event{kind: admission})
-		s.nodes[0].last, s.nodes[0].minTimestamp = 1, 1
+		s.nodes[0].last = 1
+		s.nodes[0].minTimestamp = 1
 		s.epochs[1] = epoch{members: 1<<m.size() - 1, admitted: 2, minTimestamp: 1}
 		s.epoch = 1
 	}
@@ -272,18 +276,20 @@ func (m Replication) Start() ReplicationState {
 
 func (m Replication) has(c Clause) bool { return m.On&c != 0 }
 
+// bit returns the set that has only the event with the given rank.
 func bit(rank uint8) uint8 { return 1 << (rank - 1) }
 
 func (s *ReplicationState) at(rank uint8) *event { return &s.events[rank-1] }
 
-func (s *ReplicationState) member(e, n uint8) bool { return s.epochs[e].members>>n&1 != 0 }
+func (s *ReplicationState) member(e, n uint8) bool { return contains(s.epochs[e].members, n) }
 
+// size returns the number of nodes, including those that are not members.
 func (m Replication) size() uint8 { return uint8(max(3, m.Bounds.Members)) }
 
 // removed reports whether node n was removed by an epoch in (after, e].
 func (s *ReplicationState) removed(n, after, e uint8) bool {
 	for i := after + 1; i <= e; i++ {
-		if s.epochs[i].removed>>n&1 != 0 {
+		if contains(s.epochs[i].removed, n) {
 			return true
 		}
 	}
@@ -312,9 +318,10 @@ func (s *ReplicationState) isDiscarded(rank, e uint8) bool {
 // rejects reports whether node n rejects the write from every sender.
 func (m Replication) rejects(s *ReplicationState, n, rank uint8) bool {
 	node := &s.nodes[n]
-	return node.rejects>>s.at(rank).node&1 != 0 || s.isDiscarded(rank, node.epoch)
+	return contains(node.rejects, s.at(rank).node) || s.isDiscarded(rank, node.epoch)
 }
 
+// resolved returns the resolved timestamp of node n, given the data in r.
 func (m Replication) resolved(s *ReplicationState, n uint8, r *replica) uint8 {
 	node := &s.nodes[n]
 	if node.status == nonMember {
@@ -374,71 +381,73 @@ func (m Replication) closed(s *ReplicationState, n, k uint8, r *replica, removed
 
 // insert adds an event and shifts the later ranks.
 func (s *ReplicationState) insert(rank uint8, e event) {
-	set := func(v *uint8) { low := bit(rank) - 1; *v = *v&low | *v&^low<<1 }
-	up := func(v *uint8) {
+	shiftSet := func(set *uint8) { *set = insertBit(*set, rank-1) }
+	shiftRank := func(v *uint8) {
 		if *v >= rank {
 			*v++
 		}
 	}
-	hold := func(r *replica) {
-		set(&r.covered)
-		set(&r.rows)
-		set(&r.closedSeen)
-		up(&r.peerResolved)
-		up(&r.stable)
+	shiftReplica := func(r *replica) {
+		shiftSet(&r.covered)
+		shiftSet(&r.rows)
+		shiftSet(&r.closedSeen)
+		shiftRank(&r.peerResolved)
+		shiftRank(&r.stable)
 		for k := range r.store {
-			up(&r.store[k])
-			up(&r.newestShown[k])
+			shiftRank(&r.store[k])
+			shiftRank(&r.newestShown[k])
 		}
 	}
+
 	for i := range s.nodes {
 		n := &s.nodes[i]
-		hold(&n.memory)
-		hold(&n.disk)
-		up(&n.last)
-		up(&n.minTimestamp)
-		up(&n.orphan)
+		shiftReplica(&n.memory)
+		shiftReplica(&n.disk)
+		shiftRank(&n.last)
+		shiftRank(&n.minTimestamp)
+		shiftRank(&n.orphan)
 	}
-	hold(&s.backup.disk)
+	shiftReplica(&s.backup.disk)
 	for i := range s.events {
-		set(&s.events[i].need)
-		up(&s.events[i].reissueOf)
+		shiftSet(&s.events[i].need)
+		shiftRank(&s.events[i].reissueOf)
 	}
 	for i := range s.epochs {
-		up(&s.epochs[i].minTimestamp)
-		set(&s.epochs[i].cutoff)
+		shiftRank(&s.epochs[i].minTimestamp)
+		shiftSet(&s.epochs[i].cutoff)
 	}
-	up(&s.proposal.epoch.minTimestamp)
-	set(&s.proposal.epoch.cutoff)
-	set(&s.scan.vector)
-	up(&s.scan.resolved)
-	up(&s.scan.stable)
+	shiftRank(&s.proposal.epoch.minTimestamp)
+	shiftSet(&s.proposal.epoch.cutoff)
+	shiftSet(&s.scan.vector)
+	shiftRank(&s.scan.resolved)
+	shiftRank(&s.scan.stable)
 	for k := range s.scan.staged {
-		up(&s.scan.staged[k])
+		shiftRank(&s.scan.staged[k])
 	}
+
 	copy(s.events[rank:], s.events[rank-1:])
 	s.events[rank-1] = e
 	s.count++
 }
 
-// countEvents counts the events of kind a or b that node n created. If n equals nodes, it counts
+// countEvents counts the events of kind a or b that node n created. If n is anyNode, it counts
 // those of all nodes.
 func (s *ReplicationState) countEvents(n uint8, a, b kind) int {
 	count := 0
 	for i := range s.count {
-		if e := &s.events[i]; (e.kind == a || e.kind == b) && (n == nodes || e.node == n) {
+		if e := &s.events[i]; (e.kind == a || e.kind == b) && (n == anyNode || e.node == n) {
 			count++
 		}
 	}
 	return count
 }
 
-// ownWrites returns the set of writes by node n below the given rank. If alone is true, it includes
+// ownWrites returns the set of writes by node n below the given rank. If current is true, it includes
 // only those of the node's current incarnation.
-func (s *ReplicationState) ownWrites(n, below uint8, alone bool) uint8 {
+func (s *ReplicationState) ownWrites(n, below uint8, current bool) uint8 {
 	var set uint8
 	for rank := uint8(1); rank < below; rank++ {
-		if e := s.at(rank); e.write() && e.node == n && (!alone || e.incarnation == s.nodes[n].incarnation) {
+		if e := s.at(rank); e.isWrite() && e.node == n && (!current || e.incarnation == s.nodes[n].incarnation) {
 			set |= bit(rank)
 		}
 	}
@@ -455,7 +464,7 @@ func (m Replication) merge(s *ReplicationState, r *replica, rank uint8) {
 }
 
 // logOutOfOrder adds a write to the log of r but not to its version vector. This is for a write
-// that arrived before an earlier write of its origin, or that was sent along with the log record of
+// that arrived before an earlier write of its origin, or that was sent along with the row of
 // another write.
 func (m Replication) logOutOfOrder(r *replica, rank uint8) {
 	if m.Bounds.Removals > 0 && rank > r.stable {
@@ -486,14 +495,13 @@ func (s *ReplicationState) nextMissing(r *replica, rank, e uint8) uint8 {
 	of := s.at(rank)
 	for i := uint8(1); i <= s.count; i++ {
 		ev := s.at(i)
-		if ev.write() && ev.node == of.node && ev.incarnation == of.incarnation && r.covered&bit(i) == 0 && !s.isDiscarded(i, e) {
+		sameOrigin := ev.node == of.node && ev.incarnation == of.incarnation
+		if ev.isWrite() && sameOrigin && r.covered&bit(i) == 0 && !s.isDiscarded(i, e) {
 			return i
 		}
 	}
 	return 0
 }
-
-func newest(set uint8) uint8 { return uint8(bits.Len8(set)) }
 
 // clientWrite returns the rank of the write that a client made. That is rank itself, unless the
 // write at rank repeats a discarded write with a new timestamp.

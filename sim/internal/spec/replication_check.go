@@ -35,8 +35,8 @@ func (m Replication) Violation(s *ReplicationState) (invariant, how string) {
 // timestamp of any node.
 func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (invariant, how string) {
 	r := &s.nodes[n].memory
-	w := m.resolved(s, n, r)
-	if r.stable > w {
+	resolved := m.resolved(s, n, r)
+	if r.stable > resolved {
 		return "StableResolved", name(n) + " has a stable timestamp above its resolved timestamp"
 	}
 	for _, rank := range r.store {
@@ -52,7 +52,7 @@ func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (invarian
 	}
 	for rank := uint8(1); rank <= s.count; rank++ {
 		e := s.at(rank)
-		if !e.write() {
+		if !e.isWrite() {
 			continue
 		}
 		held := r.store[e.key]
@@ -64,8 +64,8 @@ func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (invarian
 		}
 		// A missing entry counts as deleted once the stable timestamp has passed the deletion.
 		collected := held == 0 && r.stable >= rank && s.endsDeleted(rank, r.stable, s.nodes[n].epoch)
-		if rank <= w && held < rank && !collected {
-			return "HonestStaleness", name(n) + " has resolved " + s.describe(w) + " without " + s.describe(rank)
+		if rank <= resolved && held < rank && !collected {
+			return "HonestStaleness", name(n) + " has resolved " + s.describe(resolved) + " without " + s.describe(rank)
 		}
 		if e.kind == deletion && rank <= stable && held != 0 && held < rank && s.member(s.epoch, n) {
 			return "NoResurrection", name(n) + " shows " + s.describe(held) +
@@ -80,24 +80,26 @@ func (m Replication) violationAt(s *ReplicationState, n, stable uint8) (invarian
 // discards.
 func (s *ReplicationState) endsDeleted(rank, stable, e uint8) bool {
 	for i := stable; i >= rank; i-- {
-		if ev := s.at(i); ev.write() && !ev.lost && ev.key == s.at(rank).key && !s.isDiscarded(i, e) {
+		if ev := s.at(i); ev.isWrite() && !ev.lost && ev.key == s.at(rank).key && !s.isDiscarded(i, e) {
 			return ev.kind == deletion
 		}
 	}
 	return false
 }
 
-// differ describes a key for which nodes a and b have different versions although they should agree:
-// their stable timestamps are equal, and neither version is above either node's resolved timestamp. It returns "" if there is none.
+// differ describes a key for which nodes a and b have different versions although they should agree: their stable
+// timestamps are equal, and neither version is above either node's resolved timestamp. It returns "" if there is
+// none.
 func (m Replication) differ(s *ReplicationState, a, b uint8) string {
 	x, y := &s.nodes[a], &s.nodes[b]
-	if x.status != ready || y.status != ready || x.memory.stable != y.memory.stable ||
-		!s.member(s.epoch, a) || !s.member(s.epoch, b) {
+	bothReady := x.status == ready && y.status == ready
+	bothMembers := s.member(s.epoch, a) && s.member(s.epoch, b)
+	if !bothReady || !bothMembers || x.memory.stable != y.memory.stable {
 		return ""
 	}
-	w := min(m.resolved(s, a, &x.memory), m.resolved(s, b, &y.memory))
+	resolved := min(m.resolved(s, a, &x.memory), m.resolved(s, b, &y.memory))
 	for k := range m.Bounds.Keys {
-		if p, q := x.memory.store[k], y.memory.store[k]; p != q && max(p, q) <= w {
+		if p, q := x.memory.store[k], y.memory.store[k]; p != q && max(p, q) <= resolved {
 			return name(a) + " and " + name(b) + " have resolved a key and hold different versions: " + s.describe(p) + ", " + s.describe(q)
 		}
 	}
@@ -109,9 +111,10 @@ func (m Replication) differ(s *ReplicationState, a, b uint8) string {
 // is none.
 func (s *ReplicationState) unavailable() string {
 	e := &s.epochs[s.lastRemoval(s.epoch)]
-	has, all := uint8(0), uint8(1<<maxEvents-1)
+	var has uint8                  // the writes that some member has
+	all := uint8(1<<maxEvents - 1) // the writes that all members cover
 	for n := range s.nodes {
-		if e.members>>n&1 != 0 {
+		if contains(e.members, n) {
 			r := &s.nodes[n].memory
 			has |= r.covered | r.rows
 			all &= r.covered

@@ -6,7 +6,7 @@ import "math/bits"
 // members that are being removed, or adopts an epoch.
 func (x *replicationSteps) membership(n uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
+	node := &s.nodes[n]
 	p := &s.proposal
 	if node.epoch < s.epoch {
 		next := *s
@@ -17,7 +17,7 @@ func (x *replicationSteps) membership(n uint8) {
 	if node.status != ready || !s.member(s.epoch, n) {
 		return
 	}
-	if p.running && p.epoch.removed != 0 && p.epoch.members>>n&1 != 0 && p.reported>>n&1 == 0 {
+	if p.running && p.epoch.removed != 0 && contains(p.epoch.members, n) && !contains(p.reported, n) {
 		next := *s
 		x.report(&next, n)
 		x.emit(&next, Step{Text: "{node} reports what it holds of {set}", Node: n, Arg: p.epoch.removed})
@@ -26,29 +26,46 @@ func (x *replicationSteps) membership(n uint8) {
 		return
 	}
 	if s.countEpochs(true) < x.Bounds.Removals {
-		members := s.epochs[s.epoch].members
-		for removed := uint8(1); removed < 1<<nodes; removed++ {
-			if removed&^members != 0 || removed>>n&1 != 0 || bits.OnesCount8(removed) > max(1, x.Bounds.RemovedAtOnce) {
-				continue
-			}
-			next := *s
-			next.proposal = proposal{running: true, epoch: epoch{members: members &^ removed, removed: removed}}
-			if !x.has(CutoffKeepsEarlier) {
-				next.proposal.epoch.cutoff = s.epochs[s.lastRemoval(s.epoch)].cutoff
-			}
-			x.emit(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removed})
-		}
+		x.proposeRemovals(n)
 	}
+	if s.countEpochs(false) < x.Bounds.Admissions && x.hasRoom() {
+		x.proposeAdmissions(n)
+	}
+}
+
+// proposeRemovals yields a step for each set of other members that node n may propose to remove.
+func (x *replicationSteps) proposeRemovals(n uint8) {
+	s := x.s
+	members := s.epochs[s.epoch].members
+	for removed := uint8(1); removed < 1<<nodes; removed++ {
+		if removed&^members != 0 || contains(removed, n) || bits.OnesCount8(removed) > max(1, x.Bounds.RemovedAtOnce) {
+			continue
+		}
+		next := *s
+		next.proposal = proposal{running: true, epoch: epoch{members: members &^ removed, removed: removed}}
+		if !x.has(CutoffKeepsEarlier) {
+			next.proposal.epoch.cutoff = s.epochs[s.lastRemoval(s.epoch)].cutoff
+		}
+		x.emit(&next, Step{Text: "{node} proposes to remove {set}", Node: n, Arg: removed})
+	}
+}
+
+// proposeAdmissions yields a step for each newcomer and each minTimestamp that node n may propose.
+func (x *replicationSteps) proposeAdmissions(n uint8) {
+	s := x.s
+	node := &s.nodes[n]
+	members := s.epochs[s.epoch].members
 	for k := range x.size() {
-		members := s.epochs[s.epoch].members
-		if !s.member(s.epoch, k) && s.countEpochs(false) < x.Bounds.Admissions && x.hasRoom() && s.nodes[k].status == nonMember {
-			for rank := node.last + 1; rank <= s.count+1; rank++ {
-				next := *s
-				next.insert(rank, event{kind: admission, node: n, epoch: node.epoch})
-				next.nodes[n].last, next.nodes[n].minTimestamp = rank, rank
-				next.proposal = proposal{running: true, epoch: epoch{members: members | 1<<k, admitted: k, minTimestamp: rank}}
-				x.emit(&next, Step{Text: "{node} proposes to admit {peer} above {event}", Node: n, Peer: k, Arg: rank})
-			}
+		if contains(members, k) || s.nodes[k].status != nonMember {
+			continue
+		}
+		for rank := node.last + 1; rank <= s.count+1; rank++ {
+			next := *s
+			next.insert(rank, event{kind: admission, node: n, epoch: node.epoch})
+			next.nodes[n].last = rank
+			next.nodes[n].minTimestamp = rank
+			next.proposal = proposal{running: true, epoch: epoch{members: members | 1<<k, admitted: k, minTimestamp: rank}}
+			x.emit(&next, Step{Text: "{node} proposes to admit {peer} above {event}", Node: n, Peer: k, Arg: rank})
 		}
 	}
 }
@@ -61,16 +78,19 @@ func (x *replicationSteps) report(s *ReplicationState, n uint8) {
 	if x.has(ReportSynced) {
 		node.disk = node.memory
 	}
-	before := uint8(1<<nodes-1) &^ s.epochs[s.epoch].members
+	removedBefore := uint8(1<<nodes-1) &^ s.epochs[s.epoch].members
 	holds := node.memory.covered
 	if x.has(ReportOutOfOrder) {
 		holds |= node.memory.rows
 	}
+	writers := p.epoch.removed
+	if x.has(CutoffKeepsEarlier) {
+		writers |= removedBefore
+	}
 	if p.reported == 0 || x.has(CutoffIsUnion) {
 		for rank := uint8(1); rank <= s.count; rank++ {
 			e := s.at(rank)
-			if of := p.epoch.removed | before; e.write() && of>>e.node&1 != 0 && holds&bit(rank) != 0 && !s.isDiscarded(rank, s.epoch) &&
-				(x.has(CutoffKeepsEarlier) || p.epoch.removed>>e.node&1 != 0) {
+			if e.isWrite() && contains(writers, e.node) && holds&bit(rank) != 0 && !s.isDiscarded(rank, s.epoch) {
 				p.epoch.cutoff |= bit(rank)
 			}
 		}
@@ -80,14 +100,15 @@ func (x *replicationSteps) report(s *ReplicationState, n uint8) {
 		node.rejects |= p.epoch.removed
 	}
 	if x.has(RejectRemovedBefore) {
-		node.rejects |= before
+		node.rejects |= removedBefore
 	}
 }
 
+// countEpochs counts the epochs that have removed members or, if removes is false, those that have admitted one.
 func (s *ReplicationState) countEpochs(removes bool) int {
 	count := 0
 	for i := range s.epoch {
-		if s.epochs[i+1].removed != 0 == removes {
+		if (s.epochs[i+1].removed != 0) == removes {
 			count++
 		}
 	}
@@ -96,18 +117,18 @@ func (s *ReplicationState) countEpochs(removes bool) int {
 
 func (x *replicationSteps) adoptEpoch(s *ReplicationState, n uint8) {
 	node := &s.nodes[n]
-	was := node.status != nonMember
+	wasMember := node.status != nonMember
 	node.epoch++
 	node.minTimestamp = 0
 	node.rejects = 0
 	e := &s.epochs[node.epoch]
-	switch in := e.members>>n&1 != 0; {
-	case in && !was:
+	switch isMember := contains(e.members, n); {
+	case isMember && !wasMember:
 		node.status = needsSnapshot
 		if x.has(StampAboveMin) {
 			node.last = max(node.last, e.minTimestamp)
 		}
-	case !in && was:
+	case !isMember && wasMember:
 		node.status = nonMember
 		x.leave(s, n)
 	}
@@ -131,6 +152,8 @@ func (x *replicationSteps) leave(s *ReplicationState, n uint8) {
 	node.disk = node.memory
 }
 
+// decide yields the step in which the current proposal becomes the next epoch, and the steps in which a
+// competing proposal makes a node forget its minTimestamp.
 func (x *replicationSteps) decide() {
 	s := x.s
 	p := &s.proposal
@@ -153,6 +176,7 @@ func (x *replicationSteps) decide() {
 	}
 }
 
+// advanceScan yields the next step of the snapshot in progress.
 func (x *replicationSteps) advanceScan() {
 	s := x.s
 	c := &s.scan
@@ -180,13 +204,14 @@ func (x *replicationSteps) advanceScan() {
 	x.emit(&next, step)
 }
 
-// rejectsCarried reports whether node n rejects a log record or a snapshot entry because it carries
+// rejectsCarried reports whether node n rejects a row or a snapshot entry because it carries
 // the write with the given rank, which comes from a member that is being removed or has been
 // removed.
 func (x *replicationSteps) rejectsCarried(n, rank uint8) bool {
 	return x.has(RejectCarried) && rank != 0 && x.rejects(x.s, n, rank)
 }
 
+// finishScan installs the snapshot in s.
 func (x *replicationSteps) finishScan(s *ReplicationState) {
 	c := s.scan
 	node, donor := &s.nodes[c.node], &s.nodes[c.donor]
@@ -197,8 +222,10 @@ func (x *replicationSteps) finishScan(s *ReplicationState) {
 			return
 		}
 	}
+
 	r := &node.memory
-	stable, vector := c.stable, c.vector
+	stable := c.stable
+	vector := c.vector
 	if x.has(StableAfterScan) {
 		stable = donor.memory.stable
 	}
@@ -224,6 +251,7 @@ func (x *replicationSteps) finishScan(s *ReplicationState) {
 	}
 	node.disk = *r
 	s.scan = scan{}
+
 	if old := node.orphan; old != 0 && s.count < maxEvents {
 		s.write(c.node, s.count+1, s.at(old).key, s.at(old).kind)
 		s.at(s.count).reissueOf = old

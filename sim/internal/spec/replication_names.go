@@ -19,7 +19,7 @@ func (m Replication) Rename(s *ReplicationState, to renaming) ReplicationState {
 	for i := range s.count {
 		t.events[i].node = to[s.events[i].node]
 	}
-	call := func(e *epoch, used bool) {
+	renameEpoch := func(e *epoch, used bool) {
 		e.members = to.set(e.members)
 		e.removed = to.set(e.removed)
 		if used && e.removed == 0 {
@@ -27,12 +27,13 @@ func (m Replication) Rename(s *ReplicationState, to renaming) ReplicationState {
 		}
 	}
 	for i := range t.epochs {
-		call(&t.epochs[i], i > 0 && i <= int(s.epoch))
+		renameEpoch(&t.epochs[i], i > 0 && i <= int(s.epoch))
 	}
-	call(&t.proposal.epoch, s.proposal.running)
+	renameEpoch(&t.proposal.epoch, s.proposal.running)
 	t.proposal.reported = to.set(s.proposal.reported)
 	if s.scan.running {
-		t.scan.node, t.scan.donor = to[s.scan.node], to[s.scan.donor]
+		t.scan.node = to[s.scan.node]
+		t.scan.donor = to[s.scan.donor]
 	}
 	if s.backup.taken {
 		t.backup.node = to[s.backup.node]
@@ -47,9 +48,9 @@ func (m Replication) Describe(s, next *ReplicationState, step Step) string {
 	if strings.Contains(line, "{event}") { //nolint:staticcheck // other steps have another Arg
 		line = strings.Replace(line, "{event}", next.describe(step.Arg), 1)
 	}
-	w := m.resolved(next, step.Node, &next.nodes[step.Node].memory)
-	if w != 0 && w != m.resolved(s, step.Node, &s.nodes[step.Node].memory) {
-		line += "; it has resolved " + next.describe(w)
+	resolved := m.resolved(next, step.Node, &next.nodes[step.Node].memory)
+	if resolved != 0 && resolved != m.resolved(s, step.Node, &s.nodes[step.Node].memory) {
+		line += "; it has resolved " + next.describe(resolved)
 	}
 	return line
 }
@@ -61,7 +62,7 @@ func (s *ReplicationState) describe(rank uint8) string {
 	e := s.at(rank)
 	kinds := [...]string{put: "put", deletion: "delete", closing: "closed timestamp", admission: "minimum timestamp"}
 	line := fmt.Sprintf("%s %d of %s", kinds[e.kind], rank, name(e.node))
-	if e.write() {
+	if e.isWrite() {
 		line += fmt.Sprintf(" (key %d)", e.key)
 	}
 	return line

@@ -1,5 +1,6 @@
 package spec
 
+// replicationSteps yields the successors of the state s.
 type replicationSteps struct {
 	Replication
 	s     *ReplicationState
@@ -14,7 +15,10 @@ func (m Replication) Steps(s *ReplicationState, yield func(*ReplicationState, St
 		if s.nodes[n].status == nonMember {
 			continue
 		}
-		x.writeAndClose(n)
+		if x.hasRoom() && s.member(s.nodes[n].epoch, n) {
+			x.acceptWrite(n)
+			x.closeTimestamp(n)
+		}
 		x.restart(n)
 		for rank := uint8(1); rank <= s.count; rank++ {
 			x.receiveCopy(n, rank)
@@ -53,33 +57,38 @@ func (x *replicationSteps) emit(next *ReplicationState, step Step) {
 
 func (x *replicationSteps) hasRoom() bool { return x.s.count < maxEvents }
 
-// writeAndClose yields the steps in which node n accepts a write or issues a closed timestamp. Both
-// steps also sync all of the node's earlier changes.
-func (x *replicationSteps) writeAndClose(n uint8) {
+// acceptWrite yields the steps in which node n accepts a write, which also syncs all of its earlier changes.
+func (x *replicationSteps) acceptWrite(n uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
-	if !x.hasRoom() || !s.member(node.epoch, n) {
+	node := &s.nodes[n]
+	if node.status != ready || s.countEvents(anyNode, put, deletion) >= x.Bounds.Writes {
 		return
 	}
-	if node.status == ready && s.countEvents(nodes, put, deletion) < x.Bounds.Writes {
-		for key := range uint8(x.Bounds.Keys) {
-			for _, k := range []kind{put, deletion} {
-				if k == deletion && s.countEvents(nodes, deletion, deletion) == x.Bounds.Deletes {
-					continue
-				}
-				from := node.last
-				if x.has(StampAbove) {
-					from = max(from, node.memory.store[key])
-				}
-				for rank := from + 1; rank <= s.count+1; rank++ {
-					next := *s
-					next.write(n, rank, key, k)
-					x.emit(&next, Step{Text: "{node} writes {event}", Node: n, Arg: rank})
-				}
+	for key := range uint8(x.Bounds.Keys) {
+		for _, k := range []kind{put, deletion} {
+			if k == deletion && s.countEvents(anyNode, deletion, deletion) == x.Bounds.Deletes {
+				continue
+			}
+			from := node.last
+			if x.has(StampAbove) {
+				from = max(from, node.memory.store[key])
+			}
+			for rank := from + 1; rank <= s.count+1; rank++ {
+				next := *s
+				next.write(n, rank, key, k)
+				x.emit(&next, Step{Text: "{node} writes {event}", Node: n, Arg: rank})
 			}
 		}
 	}
-	if s.countEvents(n, closing, closing) == x.Bounds.Closes || (x.has(StartupCheck) && node.startupCheck&s.epochs[node.epoch].members != 0) {
+}
+
+// closeTimestamp yields the steps in which node n issues a closed timestamp, which also syncs all of its earlier
+// changes.
+func (x *replicationSteps) closeTimestamp(n uint8) {
+	s := x.s
+	node := &s.nodes[n]
+	awaitsMembers := x.has(StartupCheck) && node.startupCheck&s.epochs[node.epoch].members != 0
+	if awaitsMembers || s.countEvents(n, closing, closing) == x.Bounds.Closes {
 		return
 	}
 	// While a node waits for an admission that it has proposed, its closed timestamp must stay
@@ -110,9 +119,10 @@ func (s *ReplicationState) write(n, rank, key uint8, k kind) {
 	node.disk = node.memory
 }
 
+// restart yields the steps in which node n syncs, restarts, or is backed up or restored.
 func (x *replicationSteps) restart(n uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
+	node := &s.nodes[n]
 	if x.Bounds.Unsynced && node.memory != node.disk {
 		next := *s
 		next.nodes[n].disk = node.memory
@@ -149,7 +159,8 @@ func (x *replicationSteps) restore(n uint8) {
 	}
 	if b.node == n && next.nodes[n].disk != b.disk {
 		node := &next.nodes[n]
-		node.memory, node.disk = b.disk, b.disk
+		node.memory = b.disk
+		node.disk = b.disk
 		node.incarnation++
 		node.startupCheck = (1<<x.size() - 1) &^ (1 << n)
 		next.markLost()
@@ -164,7 +175,7 @@ func (x *replicationSteps) restore(n uint8) {
 func (s *ReplicationState) markLost() {
 	for rank := uint8(1); rank <= s.count; rank++ {
 		e := s.at(rank)
-		e.lost = e.write()
+		e.lost = e.isWrite()
 		for n := range s.nodes {
 			for _, r := range []*replica{&s.nodes[n].memory, &s.nodes[n].disk} {
 				e.lost = e.lost && r.covered&bit(rank) == 0 && r.store[e.key] != rank
@@ -177,9 +188,9 @@ func (s *ReplicationState) markLost() {
 // late.
 func (x *replicationSteps) receiveCopy(n, rank uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
+	node := &s.nodes[n]
 	e := s.at(rank)
-	if !e.write() || e.lost || (e.node == n && e.incarnation == node.incarnation) || x.rejects(s, n, rank) {
+	if !e.isWrite() || e.lost || (e.node == n && e.incarnation == node.incarnation) || x.rejects(s, n, rank) {
 		return
 	}
 	next := *s
@@ -203,22 +214,31 @@ func (x *replicationSteps) receiveClosed(n, rank uint8) {
 	}
 }
 
+// exchange yields the steps in which node n gets something from a peer that is ready: a snapshot, its stable
+// or resolved timestamp, or a row.
 func (x *replicationSteps) exchange(n, peer uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
-	other := &x.s.nodes[peer]
+	node := &s.nodes[n]
+	other := &s.nodes[peer]
 	switch {
 	case node.status == needsSnapshot:
 		if !s.scan.running && s.member(node.epoch, n) {
 			next := *s
-			next.scan = scan{running: true, node: n, donor: peer, vector: other.memory.covered,
-				resolved: x.resolved(s, peer, &other.memory), stable: other.memory.stable}
+			next.scan = scan{
+				running:  true,
+				node:     n,
+				donor:    peer,
+				vector:   other.memory.covered,
+				resolved: x.resolved(s, peer, &other.memory),
+				stable:   other.memory.stable,
+			}
 			x.emit(&next, Step{Text: "{node} starts a snapshot from {peer}", Node: n, Peer: peer})
 		}
 		return
 	case node.epoch == s.epoch && !s.member(s.epoch, peer), other.epoch == s.epoch && !s.member(s.epoch, n):
 		return // one of them knows that the other was removed
 	}
+
 	if other.memory.stable > x.resolved(s, n, &node.memory) && x.has(SnapshotIfBehind) {
 		next := *s
 		next.nodes[n].status = needsSnapshot
@@ -233,31 +253,45 @@ func (x *replicationSteps) exchange(n, peer uint8) {
 	if x.has(SnapshotIfBehind) && node.memory.stable > x.resolved(s, peer, &other.memory) {
 		return // the peer needs a snapshot, so it sends nothing
 	}
+
 	missing := other.memory.covered & s.ownWrites(n, s.count+1, false) &^ node.memory.covered
-	if node.startupCheck>>peer&1 != 0 && node.epoch == other.epoch && missing == 0 {
+	if contains(node.startupCheck, peer) && node.epoch == other.epoch && missing == 0 {
 		next := *s
 		next.nodes[n].startupCheck &^= 1 << peer
 		x.emit(&next, Step{Text: "{node} holds all of its own writes that {peer} reports", Node: n, Peer: peer})
 	}
 	for rank := uint8(1); rank <= s.count; rank++ {
-		if s.at(rank).write() && s.nextMissing(&node.memory, rank, node.epoch) == rank {
+		if s.at(rank).isWrite() && s.nextMissing(&node.memory, rank, node.epoch) == rank {
 			x.pull(n, peer, rank)
 		}
 	}
-	if w := x.resolved(s, peer, &other.disk); x.Bounds.StepwiseClosed && w > x.resolved(s, n, &node.memory) && node.epoch >= other.epoch &&
-		(!x.has(ResolvedIfCovered) || other.disk.covered&^node.memory.covered == 0) {
-		next := *s
-		next.nodes[n].memory.peerResolved = w
-		x.emit(&next, Step{Text: "{node} adopts the resolved timestamp of {peer}, {event}", Node: n, Peer: peer, Arg: w})
+	if x.Bounds.StepwiseClosed {
+		x.adoptResolved(n, peer)
 	}
+}
+
+// adoptResolved yields the step in which node n adopts the synced resolved timestamp of a peer.
+func (x *replicationSteps) adoptResolved(n, peer uint8) {
+	s := x.s
+	node, other := &s.nodes[n], &s.nodes[peer]
+	resolved := x.resolved(s, peer, &other.disk)
+	if resolved <= x.resolved(s, n, &node.memory) || node.epoch < other.epoch {
+		return
+	}
+	if x.has(ResolvedIfCovered) && other.disk.covered&^node.memory.covered != 0 {
+		return
+	}
+	next := *s
+	next.nodes[n].memory.peerResolved = resolved
+	x.emit(&next, Step{Text: "{node} adopts the resolved timestamp of {peer}, {event}", Node: n, Peer: peer, Arg: resolved})
 }
 
 // pull yields the step in which node n receives a log batch from peer that contains only the write
 // with the given rank.
 func (x *replicationSteps) pull(n, peer, rank uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
-	other := &x.s.nodes[peer]
+	node := &s.nodes[n]
+	other := &s.nodes[peer]
 	e := s.at(rank)
 	has := other.memory.covered
 	if s.writerRemoved(rank, node.epoch) {
@@ -286,7 +320,7 @@ func (x *replicationSteps) pull(n, peer, rank uint8) {
 // progress.
 func (x *replicationSteps) advanceStable(n uint8) {
 	s := x.s
-	node := &x.s.nodes[n]
+	node := &s.nodes[n]
 	if node.status != ready || !s.member(node.epoch, n) {
 		return
 	}
@@ -303,7 +337,7 @@ func (x *replicationSteps) advanceStable(n uint8) {
 		limit = min(limit, x.resolved(s, k, r))
 	}
 	for stable := node.memory.stable + 1; stable <= limit; stable++ {
-		if stable < limit && !s.at(stable).write() {
+		if stable < limit && !s.at(stable).isWrite() {
 			continue // this would have the same effect as stopping at the previous write
 		}
 		next := *s
