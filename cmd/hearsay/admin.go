@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -43,8 +44,9 @@ func (a *address) Set(s string) error {
 	}
 	for i, part := range parts {
 		u, err := url.Parse(a.url(part))
-		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") || (i > 0 && !a.several) {
-			return fmt.Errorf("want an address like 127.0.0.1:8701")
+		valid := err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https")
+		if !valid || (i > 0 && !a.several) {
+			return errors.New("want an address like 127.0.0.1:8701")
 		}
 		parts[i] = strings.TrimSuffix(part, "/")
 	}
@@ -107,8 +109,7 @@ func askAll[T any](
 	return results, len(skipped), err
 }
 
-// checkComplete returns an error if the number of nodes that did not respond,
-// silent, is not 0.
+// checkComplete returns an error if any node was silent. Both arguments are numbers of nodes.
 func checkComplete(responded, silent int) error {
 	if silent == 0 {
 		return nil

@@ -17,7 +17,7 @@ import (
 )
 
 func newBench() *cobra.Command {
-	c := bench.Config{MaxPending: 10_000, Timeout: 10 * time.Second}
+	cfg := bench.Config{MaxPending: 10_000, Timeout: 10 * time.Second}
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure the latency of a cluster at a fixed request rate",
@@ -40,61 +40,69 @@ but exits with an error if any request failed or if the run was interrupted.`,
 		stderr:  cmd.ErrOrStderr,
 	}
 	cmd.Flags().Var(&nodes.api, "api", "comma-separated client ports of nodes")
-	cmd.Flags().StringVar(&c.Namespace, "namespace", "", "title or id of the namespace (required)")
+	cmd.Flags().StringVar(&cfg.Namespace, "namespace", "", "title or id of the namespace (required)")
 	completeFlag(cmd, "namespace", namespaceNames(nodes, title))
-	cmd.Flags().Float64Var(&c.Rate, "rate", 1000, "requests per second")
-	cmd.Flags().DurationVar(&c.For, "for", 30*time.Second, "how long to send requests")
-	cmd.Flags().Float64Var(&c.Puts, "puts", 0.1, "fraction of requests that are puts, from 0 to 1")
-	cmd.Flags().IntVar(&c.Keys, "keys", 10_000, "number of keys")
-	cmd.Flags().Float64Var(&c.Skew, "skew", 0, "exponent of the Zipf distribution of keys, above 1; 0 makes all keys equally likely")
-	cmd.Flags().IntVar(&c.Size, "size", 256, "size of each value in bytes")
+	cmd.Flags().Float64Var(&cfg.Rate, "rate", 1000, "requests per second")
+	cmd.Flags().DurationVar(&cfg.For, "for", 30*time.Second, "how long to send requests")
+	cmd.Flags().Float64Var(&cfg.Puts, "puts", 0.1, "fraction of requests that are puts, from 0 to 1")
+	cmd.Flags().IntVar(&cfg.Keys, "keys", 10_000, "number of keys")
+	cmd.Flags().Float64Var(&cfg.Skew, "skew", 0, "exponent of the Zipf distribution of keys, above 1; 0 makes all keys equally likely")
+	cmd.Flags().IntVar(&cfg.Size, "size", 256, "size of each value in bytes")
 	level := addChoice(cmd, "write", "", writeLevelUsage, node.AckNames()...)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c.Nodes, c.Level, c.Seed = nodes.api.urls(), client.Level(*level), rand.Uint64()
-		c.Token = nodes.api.token
-		c.TLS = nodes.api.tls
-		if c.Namespace == "" {
+		if cfg.Namespace == "" {
 			return usageError("--namespace is required; 'hearsay kv namespace create' creates one")
 		}
-		ctx, stop := untilStopped(cmd.Context())
-		defer stop()
-		p := newProgress(cmd, "bench", int64(max(c.For/time.Second, 1)), "seconds")
-		result, err := bench.Run(ctx, c, func(s bench.Second) {
-			p.set(min(p.done+1, p.total), fmt.Sprintf("%d/s, %d errors, p50 %v, p99 %v", s.Succeeded, s.Errors, s.P50, s.P99))
-		})
-		p.close()
-		if err != nil {
-			return usageError("%w", err)
-		}
-		if err := printResult(cmd, newBenchResult(result)); err != nil {
-			return err
-		}
-		succeeded := uint64(result.Gets.TotalCount() + result.Puts.TotalCount())
-		failed := result.Gets.Errors + result.Puts.Errors
-		switch {
-		case ctx.Err() != nil:
-			return &exitError{
-				code: exitInterrupted,
-				err:  fmt.Errorf("interrupted after %v of %v", result.Took.Round(time.Millisecond), c.For),
-			}
-		case succeeded == 0:
-			return notMeasured(c, result)
-		case failed > 0:
-			return fmt.Errorf("%d of %d requests failed, and the latencies do not include them", failed, succeeded+failed)
-		}
-		return nil
+		cfg.Nodes = nodes.api.urls()
+		cfg.Token = nodes.api.token
+		cfg.TLS = nodes.api.tls
+		cfg.Level = client.Level(*level)
+		cfg.Seed = rand.Uint64()
+		return runBench(cmd, cfg)
 	}
 	return cmd
 }
 
+// runBench runs the benchmark and prints its result. It fails if the run was interrupted, or if any request failed.
+func runBench(cmd *cobra.Command, cfg bench.Config) error {
+	ctx, stop := untilStopped(cmd.Context())
+	defer stop()
+	p := newProgress(cmd, "bench", int64(max(cfg.For/time.Second, 1)), "seconds")
+	result, err := bench.Run(ctx, cfg, func(s bench.Second) {
+		p.set(min(p.done+1, p.total), fmt.Sprintf("%d/s, %d errors, p50 %v, p99 %v", s.Succeeded, s.Errors, s.P50, s.P99))
+	})
+	p.close()
+	if err != nil {
+		return usageError("%w", err)
+	}
+	if err := printResult(cmd, newBenchResult(result)); err != nil {
+		return err
+	}
+
+	succeeded := uint64(result.Gets.TotalCount() + result.Puts.TotalCount())
+	failed := result.Gets.Errors + result.Puts.Errors
+	switch {
+	case ctx.Err() != nil:
+		return &exitError{
+			code: exitInterrupted,
+			err:  fmt.Errorf("interrupted after %v of %v", result.Took.Round(time.Millisecond), cfg.For),
+		}
+	case succeeded == 0:
+		return notMeasured(cfg, result)
+	case failed > 0:
+		return fmt.Errorf("%d of %d requests failed, and the latencies do not include them", failed, succeeded+failed)
+	}
+	return nil
+}
+
 // notMeasured returns the error of a run in which no request succeeded.
-func notMeasured(c bench.Config, r *bench.Result) error {
+func notMeasured(cfg bench.Config, r *bench.Result) error {
 	has := func(reason error) bool { return r.Gets.Reasons[reason.Error()]+r.Puts.Reasons[reason.Error()] > 0 }
 	switch {
 	case has(client.ErrNoNamespace):
-		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", c.Namespace)
+		return notFound("there is no namespace %q; 'hearsay kv namespace create' creates one", cfg.Namespace)
 	case has(bench.ErrDown), has(bench.ErrTimeout), has(bench.ErrConnectionLost):
-		return noResponse("no response from %s\n%s", strings.Join(c.Nodes, ", "), findNodeAdvice(c.Nodes[0], client.ClientPort))
+		return noResponse("no response from %s\n%s", strings.Join(cfg.Nodes, ", "), findNodeAdvice(cfg.Nodes[0], client.ClientPort))
 	}
 	return errors.New("nothing was measured, because no request succeeded")
 }
@@ -119,26 +127,30 @@ var benchPercentiles = []float64{50, 90, 99, 99.9, 100}
 
 func newBenchResult(r *bench.Result) benchResult {
 	result := benchResult{Took: r.Took.Seconds()}
-	for _, of := range []struct {
+	kinds := []struct {
 		name              string
 		noKey, downgraded uint64
 		*bench.Latencies
-	}{{"get", r.NoKey, 0, r.Gets}, {"put", 0, r.Downgraded, r.Puts}} {
-		if of.TotalCount() == 0 && of.Errors == 0 {
+	}{
+		{name: "get", noKey: r.NoKey, Latencies: r.Gets},
+		{name: "put", downgraded: r.Downgraded, Latencies: r.Puts},
+	}
+	for _, kind := range kinds {
+		if kind.TotalCount() == 0 && kind.Errors == 0 {
 			continue
 		}
 		o := benchOperation{
-			Name:       of.name,
-			Answered:   of.TotalCount(),
-			NoKey:      of.noKey,
-			Downgraded: of.downgraded,
-			Errors:     of.Errors,
-			Reasons:    of.Reasons,
+			Name:       kind.name,
+			Answered:   kind.TotalCount(),
+			NoKey:      kind.noKey,
+			Downgraded: kind.downgraded,
+			Errors:     kind.Errors,
+			Reasons:    kind.Reasons,
 			Latencies:  make(map[string]float64),
 		}
 		for _, p := range benchPercentiles {
 			if o.Answered > 0 {
-				o.Latencies[percentileName(p)] = milliseconds(of.Quantile(p))
+				o.Latencies[percentileName(p)] = milliseconds(kind.Quantile(p))
 			}
 		}
 		result.Operations = append(result.Operations, o)
@@ -159,7 +171,7 @@ func (r benchResult) String() string {
 		head = append(head, strings.ToUpper(percentileName(p))+" ms")
 	}
 	rows := []string{row(head...)}
-	reasons := ""
+	notes := ""
 	for _, o := range r.Operations {
 		cells := []any{o.Name, o.Answered, fmt.Sprintf("%.0f", float64(o.Answered)/r.Took), o.Errors}
 		for _, p := range benchPercentiles {
@@ -170,17 +182,18 @@ func (r benchResult) String() string {
 			cells = append(cells, cell)
 		}
 		rows = append(rows, row(cells...))
+
 		if o.NoKey > 0 {
-			reasons += fmt.Sprintf("\n%s: %d of %d found no key; a first run with --puts 1 fills the namespace",
+			notes += fmt.Sprintf("\n%s: %d of %d found no key; a first run with --puts 1 fills the namespace",
 				o.Name, o.NoKey, o.Answered)
 		}
 		if o.Downgraded > 0 {
-			reasons += fmt.Sprintf("\n%s: %d of %d fell back to the level local, because their region did not confirm them",
+			notes += fmt.Sprintf("\n%s: %d of %d fell back to the level local, because their region did not confirm them",
 				o.Name, o.Downgraded, o.Answered)
 		}
 		for _, reason := range slices.Sorted(maps.Keys(o.Reasons)) {
-			reasons += fmt.Sprintf("\n%s: %d times %s", o.Name, o.Reasons[reason], reason)
+			notes += fmt.Sprintf("\n%s: %d times %s", o.Name, o.Reasons[reason], reason)
 		}
 	}
-	return table(rows) + reasons
+	return table(rows) + notes
 }

@@ -11,11 +11,12 @@ import (
 
 func TestBenchReportsPartialSuccess(t *testing.T) {
 	for _, tt := range []struct {
-		name, node, level string // the last two are headers of the responses
-		putStatus         int
-		interrupt         bool
-		code              int
-		want              string
+		name        string
+		node, level string // the headers of the responses
+		putStatus   int
+		interrupt   bool
+		code        int
+		want        string
 	}{
 		{"all succeed", "n", "region", 200, false, exitOK, "put"},
 		{"puts fall back", "n", "local", 200, false, exitOK, "fell back to the level local"},

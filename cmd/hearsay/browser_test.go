@@ -13,6 +13,7 @@ import (
 	"time"
 )
 
+// browserWait is how long a page may take to show what a test expects.
 const browserWait = 20 * time.Second
 
 // A browser is Chromium, controlled by its devtools protocol over two pipes. Messages are JSON

@@ -12,6 +12,13 @@ import (
 	"hearsay/node/security/certs"
 )
 
+// The periods for which certificates are valid, in days.
+const (
+	defaultNodeDays = 365
+	defaultCADays   = 10 * 365
+	maxCertDays     = 100 * 365
+)
+
 func newCerts() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "certs",
@@ -45,7 +52,7 @@ To replace the CA without downtime, finish each of these steps everywhere before
 		Example: `  hearsay certs ca
   hearsay certs ca --rotate add`,
 	}
-	until := addDays(cmd, 3650)
+	until := addDays(cmd, defaultCADays)
 	step := cmd.Flags().String("rotate", "", "step of a rotation: add or retire")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		r := certsResult{Files: []string{dir.CAFile(), dir.CAKeyFile()}}
@@ -87,7 +94,7 @@ that other clients use with --host. Anyone who can connect to the node can read 
 	}
 	hosts := cmd.Flags().StringSlice("host", nil,
 		"DNS names, wildcards and IP addresses at which clients reach the node, separated by commas")
-	until := addDays(cmd, 365)
+	until := addDays(cmd, defaultNodeDays)
 	renew := cmd.Flags().Bool("renew", false, "replace the certificate and its key; without --host, keep its hosts")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		name := args[0]
@@ -130,34 +137,36 @@ To replace the key without downtime, give the file to all nodes after each of th
 	}
 	step := cmd.Flags().String("rotate", "", "step of a rotation: add, promote or retire")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		action, ok := map[string]struct {
-			do   func() (certs.Keys, error)
-			next string
-		}{
-			"":    {dir.CreateKey, ""},
-			"add": {dir.AddKey, "Give the file to all nodes, and then continue with --rotate promote."},
-			"promote": {
-				dir.PromoteKey,
-				"Give the file to all nodes. Once clients no longer need their old bookmarks, finish with --rotate retire.",
-			},
-			"retire": {dir.RetireKey, "Give the file to all nodes."},
-		}[*step]
-		if !ok {
+		r := certsResult{Files: []string{dir.ClusterKeyFile()}}
+		var keys certs.Keys
+		var err error
+		switch *step {
+		case "":
+			keys, err = dir.CreateKey()
+		case "add":
+			keys, err = dir.AddKey()
+			r.Next = "Give the file to all nodes, and then continue with --rotate promote."
+		case "promote":
+			keys, err = dir.PromoteKey()
+			r.Next = "Give the file to all nodes. Once clients no longer need their old bookmarks, finish with --rotate retire."
+		case "retire":
+			keys, err = dir.RetireKey()
+			r.Next = "Give the file to all nodes."
+		default:
 			return usageError("--rotate is %q, want add, promote or retire", *step)
 		}
-		keys, err := action.do()
-		return certsResult{Files: []string{dir.ClusterKeyFile()}, Keys: keys.IDs(), Next: action.next}.print(cmd, err, "--rotate add")
+		r.Keys = keys.IDs()
+		return r.print(cmd, err, "--rotate add")
 	}
 	return cmd
 }
 
 // addDays adds the flag --days. The returned function gives the end of that period.
-func addDays(cmd *cobra.Command, standard int) func() (time.Time, error) {
-	const most = 36500
-	days := cmd.Flags().Int("days", standard, "number of days for which the certificate is valid")
+func addDays(cmd *cobra.Command, defaultDays int) func() (time.Time, error) {
+	days := cmd.Flags().Int("days", defaultDays, "number of days for which the certificate is valid")
 	return func() (time.Time, error) {
-		if *days < 1 || *days > most {
-			return time.Time{}, usageError("--days is %d, want 1 to %d", *days, most)
+		if *days < 1 || *days > maxCertDays {
+			return time.Time{}, usageError("--days is %d, want 1 to %d", *days, maxCertDays)
 		}
 		return time.Now().UTC().AddDate(0, 0, *days).Truncate(time.Second), nil
 	}

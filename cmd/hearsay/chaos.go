@@ -45,6 +45,8 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
 		}
 	}
 	group(cmd, append(all, newChaosHeal(ports), newChaosList(ports), newChaosRun())...)
+
+	// The name of a fault that has no command gets an explanation instead of "no such command".
 	unknown := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		i := slices.IndexFunc(fault.Names(), func(name string) bool {
@@ -64,8 +66,8 @@ For the containers of 'make cluster', use --admin compose or 'export HEARSAY_ADM
 	return cmd
 }
 
-// newFaultCommand returns the command that injects faults of the same kind as spec.
-func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
+// describeFault returns a command with only the names and the help for faults of the same kind as spec.
+func describeFault(spec fault.Spec) *cobra.Command {
 	kind := spec.Kind()
 	_, shortName, _ := strings.Cut(kind.Name, ".")
 	cmd := &cobra.Command{
@@ -94,25 +96,38 @@ each other. A node that is in no group reaches all groups, and relays writes bet
 	if fault.Is[fault.ProcCrash](spec) {
 		cmd.Aliases = append(cmd.Aliases, "kill")
 	}
+	return cmd
+}
+
+// faultIDLength is the number of random characters in the id of a fault.
+const faultIDLength = 6
+
+// newFaultCommand returns the command that injects faults of the same kind as spec.
+func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
+	kind := spec.Kind()
+	cmd := describeFault(spec)
 	readSpec := addParamFlags(cmd, spec)
 	lasts := cmd.Flags().Duration("for", time.Minute, "how long the fault lasts")
 	cmd.Example += " --for 30s"
 	cmd.ValidArgsFunction = completeWith(func(ctx context.Context, typed string) (words []string) {
 		nodes, regions := listPlaces(ctx, ports)
+		earlier := typed[:strings.LastIndex(typed, ",")+1] // the names that the group already has
 		for _, name := range slices.Concat(nodes, regions) {
-			words = append(words, typed[:strings.LastIndex(typed, ",")+1]+name)
+			words = append(words, earlier+name)
 		}
 		return words
 	})
 	if kind.Target != fault.Groups {
-		cmd.ValidArgsFunction = firstArgs(len(strings.Fields(cmd.Use))-1, cmd.ValidArgsFunction)
+		maxArgs := len(strings.Fields(cmd.Use)) - 1
+		cmd.ValidArgsFunction = firstArgs(maxArgs, cmd.ValidArgsFunction)
 	}
+
 	cmd.RunE = func(cmd *cobra.Command, names []string) (err error) {
-		f := fault.Fault{ID: strings.ToLower(rand.Text()[:6]), For: *lasts}
+		f := fault.Fault{ID: strings.ToLower(rand.Text()[:faultIDLength]), For: *lasts}
 		switch {
 		case kind.Target == fault.Groups:
 			for _, group := range names {
-				if strings.Trim(group, ",") != group && strings.Trim(group, ",") != "" {
+				if trimmed := strings.Trim(group, ","); trimmed != group && trimmed != "" {
 					return usageError("the group %q begins or ends with a comma; "+
 						"a space starts the next group, so write a group without spaces", group)
 				}
@@ -129,6 +144,7 @@ each other. A node that is in no group reaches all groups, and relays writes bet
 		if err != nil {
 			return usageError("%w", err)
 		}
+
 		if err := checkPlaces(cmd, ports, f.Names()); err != nil {
 			return err
 		}
@@ -137,6 +153,7 @@ each other. A node that is in no group reaches all groups, and relays writes bet
 				return err
 			}
 		}
+
 		inject := func(_ int, admin *client.Admin) error { return admin.Inject(cmd.Context(), f) }
 		if err := errors.Join(ports.admins().ForEach(inject)...); err != nil {
 			_ = healFaults(cmd.Context(), ports, f.ID) // if this fails, the fault still ends by itself
@@ -153,7 +170,8 @@ func addParamFlags(cmd *cobra.Command, spec fault.Spec) func() (fault.Spec, erro
 	flags := cmd.Flags()
 	params := fault.Params(spec)
 	for _, p := range params {
-		switch usage := p.Help + "; a `value` from " + p.Range(); {
+		usage := p.Help + "; a `value` from " + p.Range()
+		switch {
 		case p.Unit == fault.UnitBool:
 			flags.Bool(p.Name, false, p.Help)
 		case p.Required:
@@ -181,19 +199,19 @@ func newChaosHeal(ports *address) *cobra.Command {
 		Example: "  hearsay chaos heal\n  hearsay chaos heal k3vq7a",
 	}
 	cmd.ValidArgsFunction = firstArgs(1, completeWith(func(ctx context.Context, _ string) (ids []string) {
-		l, _ := ports.admins().First().Faults(ctx)
-		for _, f := range l.Faults {
+		list, _ := ports.admins().First().Faults(ctx)
+		for _, f := range list.Faults {
 			ids = append(ids, f.ID)
 		}
 		return ids
 	}))
 	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
-		l, answered, err := listFaults(cmd, ports)
+		list, responded, err := listFaults(cmd, ports)
 		if err != nil {
 			return err
 		}
-		incomplete := checkPorts(cmd.Context(), ports, l, answered)
-		if len(ids) > 0 && !slices.ContainsFunc(l.Faults, func(f fault.Fault) bool { return f.ID == ids[0] }) {
+		incomplete := checkPorts(cmd.Context(), ports, list, responded)
+		if len(ids) > 0 && !slices.ContainsFunc(list.Faults, func(f fault.Fault) bool { return f.ID == ids[0] }) {
 			return notFound("there is no fault %s; 'hearsay chaos list' shows all", ids[0])
 		}
 		if err := healFaults(cmd.Context(), ports, ids...); err != nil {
@@ -214,29 +232,30 @@ func newChaosList(ports *address) *cobra.Command {
 		Short:   "List the active faults",
 		Example: "  hearsay chaos list\n  hearsay chaos list --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			l, answered, err := listFaults(cmd, ports)
+			list, responded, err := listFaults(cmd, ports)
 			if err != nil {
 				return err
 			}
-			if len(l.Faults) == 0 { // "No faults." is only true if every node responded
-				if err := checkPorts(cmd.Context(), ports, l, answered); err != nil {
+			if len(list.Faults) == 0 { // "No faults." is only true if every node responded
+				if err := checkPorts(cmd.Context(), ports, list, responded); err != nil {
 					return fmt.Errorf("the nodes that responded have no faults, but the others may have some: %w", err)
 				}
 			}
-			return printResult(cmd, faultList{Faults: l.Faults})
+			return printResult(cmd, faultList{Faults: list.Faults})
 		},
 	}
 }
 
 // healFaults ends the faults with these ids, or all faults, at every admin port.
 func healFaults(ctx context.Context, ports *address, ids ...string) error {
-	return errors.Join(ports.admins().ForEach(func(_ int, admin *client.Admin) error { return admin.Heal(ctx, ids...) })...)
+	heal := func(_ int, admin *client.Admin) error { return admin.Heal(ctx, ids...) }
+	return errors.Join(ports.admins().ForEach(heal)...)
 }
 
 type faultList client.FaultList
 
 // listFaults merges the fault lists of all admin ports, and counts the ports that responded.
-func listFaults(cmd *cobra.Command, ports *address) (all faultList, answered int, err error) {
+func listFaults(cmd *cobra.Command, ports *address) (all faultList, responded int, err error) {
 	lists, _, err := askAll(cmd, ports, (*client.Admin).Faults)
 	all.Faults = []fault.Fault{}
 	for _, l := range lists {
@@ -324,29 +343,29 @@ func checkGroups(cmd *cobra.Command, ports *address, groups [][]string) error {
 // checkPlaces returns an error if one of names is unknown, or if ports lacks the admin port of a
 // member, because that member would not learn of the fault.
 func checkPlaces(cmd *cobra.Command, ports *address, names []string) error {
-	l, answered, err := listFaults(cmd, ports)
+	list, responded, err := listFaults(cmd, ports)
 	if err != nil {
 		return err
 	}
 	nodes, regions := listPlaces(cmd.Context(), ports)
 	if nodes == nil { // faults have stopped all nodes
-		nodes = slices.Compact(slices.Sorted(slices.Values(l.Nodes)))
-		regions = slices.Compact(slices.Sorted(slices.Values(l.Regions)))
+		nodes = slices.Compact(slices.Sorted(slices.Values(list.Nodes)))
+		regions = slices.Compact(slices.Sorted(slices.Values(list.Regions)))
 	}
 	for _, name := range names {
 		if !slices.Contains(nodes, name) && !slices.Contains(regions, name) {
 			return usageError("there is no region or node %q; there are %s", name, strings.Join(slices.Concat(regions, nodes), ", "))
 		}
 	}
-	return checkPorts(cmd.Context(), ports, l, answered)
+	return checkPorts(cmd.Context(), ports, list, responded)
 }
 
 // checkPorts returns an error unless the admin ports that responded account for
-// every member of the cluster. l and answered are the results of listFaults.
-func checkPorts(ctx context.Context, ports *address, l faultList, answered int) error {
+// every member of the cluster. list and responded are the results of listFaults.
+func checkPorts(ctx context.Context, ports *address, list faultList, responded int) error {
 	nodes, _ := listPlaces(ctx, ports)
-	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(l.Nodes, name) })
-	if len(missing) > 0 && answered < len(ports.hosts) {
+	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(list.Nodes, name) })
+	if len(missing) > 0 && responded < len(ports.hosts) {
 		return noResponse("no admin port answers for %s: faults involve all nodes; start what is down, or fix --admin",
 			strings.Join(missing, ", "))
 	}

@@ -23,7 +23,8 @@ func TestCounterExample(t *testing.T) {
 	const example = "../../docs/examples/chaos-counter/"
 	run := func(t *testing.T, script, patience string) (code int, stdout string, app *application.Result, data string) {
 		dir := t.TempDir()
-		cmd := process(t.Context(), t, "chaos", "run", example+"scenario.yaml", "--report", filepath.Join(dir, "r.html"), "--", "node", example+script)
+		cmd := process(t.Context(), t, "chaos", "run", example+"scenario.yaml", "--report", filepath.Join(dir, "r.html"),
+			"--", "node", example+script)
 		cmd.Env = append(cmd.Env, "PATIENCE_SECONDS="+patience)
 		var log strings.Builder
 		cmd.Stderr = &log
@@ -46,15 +47,16 @@ func TestCounterExample(t *testing.T) {
 		if code != 12 || len(app.LostUpdates) == 0 {
 			t.Fatalf("the exit code is %d with %d lost updates, want 12 with some", code, len(app.LostUpdates))
 		}
-		l := app.LostUpdates[0]
-		if l.Key != "visits" || l.Possible || l.Read.Session != l.Write.Session || l.Lost.Session == l.Write.Session ||
-			l.Read.Version >= l.Lost.Version || l.Lost.Version >= l.Write.Version {
-			t.Errorf("the first lost update is %+v, want a write of another session between a read and its write", l)
+		update := app.LostUpdates[0]
+		byAnotherSession := update.Read.Session == update.Write.Session && update.Lost.Session != update.Write.Session
+		between := update.Read.Version < update.Lost.Version && update.Lost.Version < update.Write.Version
+		if update.Key != "visits" || update.Possible || !byAnotherSession || !between {
+			t.Errorf("the first lost update is %+v, want a write of another session between a read and its write", update)
 		}
-		if !strings.Contains(out, l.Lost.Version) || !strings.Contains(out, l.Write.Version) {
-			t.Errorf("the terminal does not show both writes")
+		if !strings.Contains(out, update.Lost.Version) || !strings.Contains(out, update.Write.Version) {
+			t.Errorf("the output lacks one of the writes %s and %s", update.Lost.Version, update.Write.Version)
 		}
-		for file, want := range map[string]string{"history.jsonl": `{"op":"put","key":"visits"`, "application.jsonl": l.Lost.Version} {
+		for file, want := range map[string]string{"history.jsonl": `{"op":"put","key":"visits"`, "application.jsonl": update.Lost.Version} {
 			if text, err := os.ReadFile(filepath.Join(data, file)); err != nil || !strings.Contains(string(text), want) {
 				t.Errorf("%s lacks %s: %v", file, want, err)
 			}
@@ -62,8 +64,9 @@ func TestCounterExample(t *testing.T) {
 	})
 	t.Run("fixed", func(t *testing.T) {
 		t.Parallel()
-		if code, _, app, _ := run(t, "fixed.js", "50"); code != exitOK || len(app.LostUpdates) > 0 || app.Faults["client.lost_response"] != app.Applied {
-			t.Errorf("the exit code is %d, and the result is %+v", code, app)
+		code, _, app, _ := run(t, "fixed.js", "50")
+		if code != exitOK || len(app.LostUpdates) > 0 || app.Faults["client.lost_response"] != app.Applied {
+			t.Errorf("the exit code is %d, and the result is %+v; want success and no lost update", code, app)
 		}
 	})
 }
@@ -73,9 +76,7 @@ func commandScenario(t *testing.T, rest string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "command.yaml")
 	text := "scenario: v1\nname: command\ntopology: {regions: [{id: us-east, at: [39, -77], nodes: 3}]}\n" + rest
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, text)
 	return path
 }
 
@@ -91,35 +92,92 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 		// The command is this program, which takes the node and the namespace from its environment.
 		put = `"$0" kv key put k v`
 	)
-	page, self := startDev(t, 1, 3).URL(), process(t.Context(), t).Path
+	page := startDev(t, 1, 3).URL()
+	self := process(t.Context(), t).Path
 	t.Setenv(asMain, "1")
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		name, scenario, script, grace string
 		code                          int
 		want                          string
 	}{
-		{"passes", long + delay + "assert: [{always: convergence}, {always: no_lost_acked_write}]", put + ` --api "${HEARSAY_URLS_US_EAST##*,}"`, "1m", exitOK, "client.delay: "},
-		{"writes in bulk", long + delay + "assert: [{always: no_lost_acked_write}, {always: no_thin_air_reads}]",
-			put + ` && "$0" kv key get k && echo '[{"key": "k", "value": "w"}]' >"$1/bulk.json" && "$0" kv bulk put "$1/bulk.json" && "$0" kv key get k`, "1m", exitOK, "no version"},
-		{"fails", long + delay, put + "; exit 3", "1m", 12, "exited with code 3"},
-		{"sends nothing", long + delay + "workload: {sessions: 0}", "true", "1m", 13, "sent no request"},
-		{"ends early", long + late, put, "1m", 13, "before the first fault"},
-		{"starts slowly", short + "faults: [{at: 0s, for: 1s, do: client.delay, on: all}]", "sleep 2; " + put, "1m", exitOK, "client.delay: "},
-		{"never starts", short + delay, "sleep 600", "1ms", 13, "no request within"},
-		{"beside a workload", short + delay + "workload: {sessions: 2}\nassert: [{always: convergence}]", `test "$("$0" kv key list -o json)" = "[]"`, "1m", exitOK, "The application sent"},
+		{
+			name:     "passes",
+			scenario: long + delay + "assert: [{always: convergence}, {always: no_lost_acked_write}]",
+			script:   put + ` --api "${HEARSAY_URLS_US_EAST##*,}"`,
+			grace:    "1m",
+			code:     exitOK,
+			want:     "client.delay: ",
+		},
+		{
+			name:     "writes in bulk",
+			scenario: long + delay + "assert: [{always: no_lost_acked_write}, {always: no_thin_air_reads}]",
+			script: put + ` && "$0" kv key get k && echo '[{"key": "k", "value": "w"}]' >"$1/bulk.json"` +
+				` && "$0" kv bulk put "$1/bulk.json" && "$0" kv key get k`,
+			grace: "1m",
+			code:  exitOK,
+			want:  "no version",
+		},
+		{
+			name:     "fails",
+			scenario: long + delay,
+			script:   put + "; exit 3",
+			grace:    "1m",
+			code:     12,
+			want:     "exited with code 3",
+		},
+		{
+			name:     "sends nothing",
+			scenario: long + delay + "workload: {sessions: 0}",
+			script:   "true",
+			grace:    "1m",
+			code:     13,
+			want:     "sent no request",
+		},
+		{
+			name:     "ends early",
+			scenario: long + late,
+			script:   put,
+			grace:    "1m",
+			code:     13,
+			want:     "before the first fault",
+		},
+		{
+			name:     "starts slowly",
+			scenario: short + "faults: [{at: 0s, for: 1s, do: client.delay, on: all}]",
+			script:   "sleep 2; " + put,
+			grace:    "1m",
+			code:     exitOK,
+			want:     "client.delay: ",
+		},
+		{
+			name:     "never starts",
+			scenario: short + delay,
+			script:   "sleep 600",
+			grace:    "1ms",
+			code:     13,
+			want:     "no request within",
+		},
+		{
+			name:     "beside a workload",
+			scenario: short + delay + "workload: {sessions: 2}\nassert: [{always: convergence}]",
+			script:   `test "$("$0" kv key list -o json)" = "[]"`,
+			grace:    "1m",
+			code:     exitOK,
+			want:     "The application sent",
+		},
 	} {
 		dir := t.TempDir()
-		r := hearsay(t, "chaos", "run", commandScenario(t, c.scenario), "--target", "dev", "--admin", page, "--grace", c.grace,
-			"--report", filepath.Join(dir, "r.html"), "--", "sh", "-c", c.script, self, dir)
-		if r.code != c.code || !strings.Contains(r.stdout, c.want) {
-			t.Errorf("%s: exit code %d, want %d with %q:\n%s%s", c.name, r.code, c.code, c.want, r.stdout, r.stderr)
+		r := hearsay(t, "chaos", "run", commandScenario(t, tt.scenario), "--target", "dev", "--admin", page, "--grace", tt.grace,
+			"--report", filepath.Join(dir, "r.html"), "--", "sh", "-c", tt.script, self, dir)
+		if r.code != tt.code || !strings.Contains(r.stdout, tt.want) {
+			t.Errorf("%s: exit code %d, want %d with %q:\n%s%s", tt.name, r.code, tt.code, tt.want, r.stdout, r.stderr)
 		}
 	}
 }
 
 func TestCommandLineOfChaosRun(t *testing.T) {
 	path := commandScenario(t, "faults: [{at: 1s, for: 1s, do: client.reset, on: all}]")
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		args string
 		code int
 		want string
@@ -132,12 +190,12 @@ func TestCommandLineOfChaosRun(t *testing.T) {
 		{"chaos client.reset", exitUsage, "-- COMMAND"},
 		{"chaos run FILE --dry-run -- true", exitOK, ""},
 	} {
-		args := strings.Fields(c.args)
+		args := strings.Fields(tt.args)
 		if i := slices.Index(args, "FILE"); i >= 0 {
 			args[i] = path
 		}
-		if r := hearsay(t, args...); r.code != c.code || !strings.Contains(r.stderr, c.want) {
-			t.Errorf("%s: exit code %d and %q, want %d with %q", c.args, r.code, r.stderr, c.code, c.want)
+		if r := hearsay(t, args...); !r.exited(tt.code, tt.want) {
+			t.Errorf("%s: exit code %d and %q, want %d with %q", tt.args, r.code, r.stderr, tt.code, tt.want)
 		}
 	}
 }
@@ -152,8 +210,9 @@ func TestInterruptStopsTheCommand(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	path := commandScenario(t, "time: {warmup: 0s, run: 10m}")
 	// The command's child ignores signals, and holds the pipe open for as long as it lives.
-	cmd := process(t.Context(), t, "chaos", "run", commandScenario(t, "time: {warmup: 0s, run: 10m}"), "--target", "dev", "--admin", startDev(t, 1, 3).URL(),
+	cmd := process(t.Context(), t, "chaos", "run", path, "--target", "dev", "--admin", startDev(t, 1, 3).URL(),
 		"--", "sh", "-c", `(trap '' INT TERM; exec >"$0"; echo started; exec sleep 600) & wait`, pipe)
 	var log strings.Builder
 	cmd.Stderr = &log

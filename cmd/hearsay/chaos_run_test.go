@@ -2,9 +2,7 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -40,9 +38,7 @@ func TestChaosRun(t *testing.T) {
 		t.Skip("runs a scenario in real time")
 	}
 	path := filepath.Join(t.TempDir(), "live.yaml")
-	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, liveScenario)
 	t.Chdir(t.TempDir())
 	must(t, "certs", "ca")
 	cmd := process(t.Context(), t, "chaos", "run", path, "--output", "json", "--verbose")
@@ -60,7 +56,7 @@ func TestChaosRun(t *testing.T) {
 	for _, v := range r.Verdicts {
 		t.Logf("%s: %s", v.Text, v.Message)
 		if simulatorOnly := v.Text == "{always: contract}"; v.Holds == simulatorOnly || v.Unchecked != simulatorOnly {
-			t.Errorf("%s: holds is %v and not checked is %v", v.Text, v.Holds, v.Unchecked)
+			t.Errorf("%s: holds is %v and not checked is %v, want %v and %v", v.Text, v.Holds, v.Unchecked, !simulatorOnly, simulatorOnly)
 		}
 	}
 	if strings.Contains(string(out), "digest") || strings.Contains(string(out), `"events"`) {
@@ -83,9 +79,7 @@ script:
 assert: [{always: causal_snapshot}]
 `
 	path := filepath.Join(t.TempDir(), "list.yaml")
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, text)
 	r := hearsay(t, "chaos", "run", path, "--target", "dev", "--admin", startDev(t, 1, 1).URL())
 	if r.code == exitOK || !strings.Contains(r.stdout, "only simulated ones can be checked") {
 		t.Errorf("the run has exit code %d and prints\n%s%swant causal_snapshot not checked", r.code, r.stdout, r.stderr)
@@ -95,17 +89,14 @@ assert: [{always: causal_snapshot}]
 func TestChaosRunOnDev(t *testing.T) {
 	page := startDev(t, 2, 2).URL()
 	path := filepath.Join(t.TempDir(), "live.yaml")
-	if err := os.WriteFile(path, []byte(liveScenario), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, liveScenario)
 	r := hearsay(t, "chaos", "run", path, "--target", "dev", "--admin", page)
 	if r.code == exitOK || !strings.Contains(r.stderr, "needs exactly 2 regions of 2, 1 nodes") {
 		t.Errorf("a spare node gives exit code %d and %q, want a refusal", r.code, r.stderr)
 	}
+
 	fitting := strings.Replace(liveScenario, "nodes: 1", "nodes: 2", 1) + "network: {loss: {p: 0.01%}}\n"
-	if err := os.WriteFile(path, []byte(fitting), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, fitting)
 	r = hearsay(t, "chaos", "run", path, "--target", "dev", "--admin", page)
 	if r.code != exitOK {
 		t.Errorf("the run has exit code %d and prints\n%s%s", r.code, r.stdout, r.stderr)
@@ -113,6 +104,7 @@ func TestChaosRunOnDev(t *testing.T) {
 	if !strings.Contains(r.stderr, "a-1 for 2s") {
 		t.Errorf("the progress is\n%swant the crash of a-1", r.stderr)
 	}
+
 	r = hearsay(t, "chaos", "run", "../../sim/examples/one-bad-day.yaml", "--target", "dev", "--admin", page)
 	if r.code == exitOK || !strings.Contains(r.stderr, "proc.pause") {
 		t.Errorf("a pause has exit code %d and %q, want a refusal", r.code, r.stderr)
@@ -151,20 +143,22 @@ assert: [{always: convergence}]
 	if _, err := c.RunOn(nodes, func(time.Duration) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
-	after := func(passed bool) (all namespaces) {
-		if err := errors.Join(end(passed), json.Unmarshal([]byte(must(t, "kv", "namespace", "list", "-o", "json")), &all)); err != nil {
+
+	namespacesAfter := func(passed bool) (all namespaces) {
+		if err := end(passed); err != nil {
 			t.Fatal(err)
 		}
+		decode(t, must(t, "kv", "namespace", "list", "-o", "json"), &all)
 		return all
 	}
-	kept := after(false)
+	kept := namespacesAfter(false)
 	if len(kept) != 1 {
 		t.Fatalf("a failed run leaves the namespaces %v, want one", kept)
 	}
 	if got := must(t, "kv", "namespace", "profile", kept[0].Title); got != "fast\n" {
 		t.Errorf("the run had the profile %q, want fast", got)
 	}
-	if left := after(true); len(left) > 0 {
+	if left := namespacesAfter(true); len(left) > 0 {
 		t.Errorf("a passed run leaves the namespaces %v", left)
 	}
 }
@@ -178,7 +172,7 @@ func TestTargetMustListAllMembers(t *testing.T) {
 	}
 	_, err = live.Connect(t.Context(), nodes[:1])
 	if err == nil || !strings.Contains(err.Error(), "has 3 members") {
-		t.Errorf("connecting to one of three nodes gives the error %v", err)
+		t.Errorf("connecting to one of three nodes gives the error %v, want one that says that there are 3 members", err)
 	}
 }
 
@@ -219,8 +213,8 @@ func TestChaosDryRun(t *testing.T) {
 			refused[strings.TrimSuffix(filepath.Base(file), ".yaml")] = out.stderr
 		}
 	}
-	if can := len(files) - len(refused); can < 20 {
-		t.Errorf("real nodes can run %d scenarios, want at least 20", can)
+	if runnable := len(files) - len(refused); runnable < 20 {
+		t.Errorf("real nodes can run %d scenarios, want at least 20", runnable)
 	}
 	for name, want := range map[string]string{
 		"deleted-keys-come-back":        "store.gc_min_age is 2s",
@@ -247,7 +241,7 @@ func TestDryRunRefusesWhatARunWould(t *testing.T) {
 		{"--target dev", "one process", exitFailed},
 	} {
 		r := hearsay(t, strings.Fields("chaos run ../../sim/examples/one-bad-day.yaml --dry-run "+tt.flags)...)
-		if r.code != tt.code || !strings.Contains(r.stderr, tt.want) {
+		if !r.exited(tt.code, tt.want) {
 			t.Errorf("%s: exit code %d, %s; want %d with %q", tt.flags, r.code, r.stderr, tt.code, tt.want)
 		}
 	}
@@ -264,10 +258,9 @@ func TestRandomFaults(t *testing.T) {
 	for seed := range 10 { // each seed leaves out some kinds of fault
 		must(t, "chaos", "run", path, "--seed", fmt.Sprint(seed), "--dry-run")
 	}
+
 	down := filepath.Join(t.TempDir(), "down.yaml")
-	if err := os.WriteFile(down, []byte("nodes: [{api: 'http://127.0.0.1:1', admin: 'http://127.0.0.1:1'}]"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, down, "nodes: [{api: 'http://127.0.0.1:1', admin: 'http://127.0.0.1:1'}]")
 	r := hearsay(t, "chaos", "run", path, "--target", down)
 	if !strings.Contains(r.stderr, "127.0.0.1:1") || strings.Contains(r.stderr, "make cluster") {
 		t.Errorf("the error is %q, want the node's address and no advice about containers", r.stderr)
@@ -284,9 +277,7 @@ faults:
   - {at: 3s, for: 1s, do: net.cut, link: "fra -> nyc"}
   - {at: 3s, for: 2s, do: net.cut, link: "nyc -> fra"}
 `
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, text)
 	want := `1s net.cut between (fra-1, fra-2) and nyc-1 for 1s
 3s net.cut from fra-1, fra-2 to nyc-1 for 1s
 3s net.cut from nyc-1 to fra-1, fra-2 for 2s`

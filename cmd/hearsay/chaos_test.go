@@ -19,10 +19,14 @@ func TestChaosPartition(t *testing.T) {
 		t.Errorf("a partition of all nodes: %+v, want no warning", r)
 	}
 	for want, groups := range map[string][]string{
-		"needs GROUP GROUP": {a + "," + b}, "twice": {a, a}, "empty group": {a, ","}, `no region or node "x"`: {a, b + ",x"},
-		"in different groups": {a, a + "-1"}, "ends with a comma": {a + ",", b, c},
+		"needs GROUP GROUP":     {a + "," + b},
+		"twice":                 {a, a},
+		"empty group":           {a, ","},
+		`no region or node "x"`: {a, b + ",x"},
+		"in different groups":   {a, a + "-1"},
+		"ends with a comma":     {a + ",", b, c},
 	} {
-		if r := hearsay(t, append([]string{"chaos", "partition"}, groups...)...); r.code != exitUsage || !strings.Contains(r.stderr, want) {
+		if r := hearsay(t, append([]string{"chaos", "partition"}, groups...)...); !r.exited(exitUsage, want) {
 			t.Errorf("chaos partition %q: exit code %d, %s; want %d and %q", groups, r.code, r.stderr, exitUsage, want)
 		}
 	}
@@ -31,7 +35,7 @@ func TestChaosPartition(t *testing.T) {
 // deploy/cluster-test injects the real faults.
 func TestChaosRunListsRealFaults(t *testing.T) {
 	args := []string{"chaos", "run", "../../sim/examples/one-bad-day.yaml", "--real-faults", "--dry-run"}
-	if r := hearsay(t, args...); r.code != exitUsage || !strings.Contains(r.stderr, "needs --target compose") {
+	if r := hearsay(t, args...); !r.exited(exitUsage, "needs --target compose") {
 		t.Errorf("without containers: exit code %d, %s; want %d", r.code, r.stderr, exitUsage)
 	}
 	out := must(t, append(args, "--target", "compose")...)
@@ -44,6 +48,6 @@ func TestChaosRunListsRealFaults(t *testing.T) {
 
 func TestChaosRulesIsList(t *testing.T) {
 	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).URL()); out != "No faults.\n" {
-		t.Errorf("chaos rules prints %q", out)
+		t.Errorf("chaos rules prints %q, want the empty list of faults", out)
 	}
 }

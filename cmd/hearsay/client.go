@@ -35,13 +35,16 @@ type kvFlags struct {
 }
 
 func addKVFlags(cmd *cobra.Command) *kvFlags {
-	f := &kvFlags{api: address{hosts: []string{defaultAPI}, credentials: addCredentials(cmd.PersistentFlags())}, stderr: cmd.ErrOrStderr}
+	f := &kvFlags{
+		api:    address{hosts: []string{defaultAPI}, credentials: addCredentials(cmd.PersistentFlags())},
+		level:  choice{value: node.AckPreferRegion.String(), allowed: node.AckNames()},
+		stderr: cmd.ErrOrStderr,
+	}
 	cmd.PersistentFlags().Var(&f.api, "api", "client port of a node")
 	cmd.PersistentFlags().StringVar(&f.bookmark, "bookmark-file", "",
 		"file that records what earlier commands have read and written, so that this one sees at least as much at any node")
 	cmd.PersistentFlags().DurationVar(&f.timeout, "timeout", time.Minute,
 		"how long to wait for each response; with --write all, the node waits at most half of this time for the other regions")
-	f.level = choice{value: node.AckPreferRegion.String(), allowed: node.AckNames()}
 	cmd.PersistentFlags().Var(&f.level, "write", writeLevelUsage)
 	completeFlag(cmd, "write", cobra.FixedCompletions(node.AckNames(), cobra.ShellCompDirectiveNoFileComp))
 	return f
@@ -71,6 +74,7 @@ func (f *kvFlags) client() (*client.Client, error) {
 		}
 		c.Session = &client.Session{Bookmark: strings.TrimSpace(string(text))}
 	}
+
 	notedHidden := false
 	c.OnResponse = func(info client.Info) error {
 		if client.Level(info.Consistency) == client.Local && c.Level != client.Local {
@@ -137,12 +141,17 @@ func explainError(cmd *cobra.Command, err error) string {
 	if e, ok := errors.AsType[*client.NoResponseError](err); ok && !e.Sent && portFlags[e.Endpoint] != "" {
 		return text + "\n" + findNodeAdvice(e.URL, e.Endpoint)
 	}
-	switch e, ok := errors.AsType[*client.Error](err); {
-	case !ok || portFlags[e.Endpoint] == "":
+
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || portFlags[e.Endpoint] == "" {
 		return text
+	}
+	hasToken := cmd.Flag("token") != nil && cmd.Flag("token").Value.String() != ""
+	badBookmark := e.Code == kv.CodeBookmarkInvalid || errors.Is(e, client.ErrBookmarkLost)
+	switch {
 	case errors.Is(e, client.ErrWrongEndpoint):
 		return text + "; check " + portFlags[e.Endpoint]
-	case errors.Is(e, client.ErrUnauthenticated) && cmd.Flag("token") != nil && cmd.Flag("token").Value.String() != "":
+	case errors.Is(e, client.ErrUnauthenticated) && hasToken:
 		text += "\nThe node does not know the token. Check that its --tokens-file has it."
 	case errors.Is(e, client.ErrUnauthenticated):
 		text += "\nThe node requires a token. Set HEARSAY_TOKEN or --token-file to a secret from 'hearsay token create'."
@@ -150,7 +159,7 @@ func explainError(cmd *cobra.Command, err error) string {
 		text += "\nChoose another --request-id."
 	case e.Code == kv.CodeBehindBookmark:
 		text += "\nIt may be partitioned from the node that has them. Choose another node with --api, or leave out --bookmark-file."
-	case (e.Code == kv.CodeBookmarkInvalid || errors.Is(e, client.ErrBookmarkLost)) && cmd.Flag("bookmark-file") != nil:
+	case badBookmark && cmd.Flag("bookmark-file") != nil:
 		text += fmt.Sprintf("\n--bookmark-file %s: the bookmark is not valid here; remove the file to start a new session",
 			cmd.Flag("bookmark-file").Value)
 	}

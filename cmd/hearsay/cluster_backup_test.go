@@ -29,11 +29,13 @@ func TestRestoreReportsFailureOfNode(t *testing.T) {
 		http.Error(w, `{"written": 7, "error": "a write lost"}`, http.StatusConflict)
 	}))
 	defer port.Close()
-	if out := must(t, "cluster", "restore", file, "--dry-run", "--admin", port.URL); !strings.Contains(out, `only --revive writes 1 key that may have been deleted since the backup: "session"`) {
+	out := must(t, "cluster", "restore", file, "--dry-run", "--admin", port.URL)
+	if !strings.Contains(out, `only --revive writes 1 key that may have been deleted since the backup: "session"`) {
 		t.Errorf("a dry run prints %q, want the key and the flag", out)
 	}
-	if out := hearsay(t, "cluster", "restore", file, "--admin", port.URL); out.code != exitFailed || !strings.Contains(out.stdout, "7 keys written") || !strings.Contains(out.stderr, "a write lost") {
-		t.Errorf("restore = %+v, want exit code %d with the counts and the reason", out, exitFailed)
+	r := hearsay(t, "cluster", "restore", file, "--admin", port.URL)
+	if !r.exited(exitFailed, "a write lost") || !strings.Contains(r.stdout, "7 keys written") {
+		t.Errorf("restore = %+v, want exit code %d with the counts and the reason", r, exitFailed)
 	}
 }
 
@@ -54,7 +56,7 @@ func TestReportsMentionMissingDeletionsOnlyIfTheNodeDoes(t *testing.T) {
 	saved.DeletionsSince = since
 	var merged restoreReport
 	if text := saved.String() + merged.String(); strings.Contains(text, "deletions") {
-		t.Errorf("an ordinary backup and restore print %q", text)
+		t.Errorf("an ordinary backup and restore print %q, want nothing about deletions", text)
 	}
 	merged.DeletionsSince = since
 	if want := "no deletions from before 2001-09-09T01:46:40Z"; !strings.Contains(merged.String(), want) {
@@ -88,15 +90,53 @@ func TestUndoAsksFirst(t *testing.T) {
 		flags []string
 		code  int
 		says  string
-		want  string
+		want  string // the value of k afterwards
 	}{
-		{name: "HEARSAY_NAMESPACE leaves it a merge", flags: []string{"--yes"}, says: "0 keys written", want: "bad"},
-		{name: "no answer", flags: []string{"--namespace", "config"}, code: exitFailed, says: `has no value: "stray"`, want: "bad"},
-		{name: "an empty --as", flags: []string{"--namespace", "config", "--as", "", "--yes"}, code: exitUsage, says: "is empty", want: "bad"},
-		{name: "a prefix alone", flags: []string{"--prefix", "k"}, code: exitUsage, says: "needs --namespace", want: "bad"},
-		{name: "a copy needs no answer", flags: []string{"--namespace", "config", "--as", "copy"}, says: `namespace "copy", with the id`, want: "bad"},
-		{name: "confirmed", flags: []string{"--namespace", "config", "--yes"}, says: "1 key written, 1 deleted", want: "good"},
-		{name: "nothing is left to confirm", flags: []string{"--namespace", "config"}, says: "0 keys written, 0 deleted", want: "good"},
+		{
+			name:  "HEARSAY_NAMESPACE leaves it a merge",
+			flags: []string{"--yes"},
+			says:  "0 keys written",
+			want:  "bad",
+		},
+		{
+			name:  "no answer",
+			flags: []string{"--namespace", "config"},
+			code:  exitFailed,
+			says:  `has no value: "stray"`,
+			want:  "bad",
+		},
+		{
+			name:  "an empty --as",
+			flags: []string{"--namespace", "config", "--as", "", "--yes"},
+			code:  exitUsage,
+			says:  "is empty",
+			want:  "bad",
+		},
+		{
+			name:  "a prefix alone",
+			flags: []string{"--prefix", "k"},
+			code:  exitUsage,
+			says:  "needs --namespace",
+			want:  "bad",
+		},
+		{
+			name:  "a copy needs no answer",
+			flags: []string{"--namespace", "config", "--as", "copy"},
+			says:  `namespace "copy", with the id`,
+			want:  "bad",
+		},
+		{
+			name:  "confirmed",
+			flags: []string{"--namespace", "config", "--yes"},
+			says:  "1 key written, 1 deleted",
+			want:  "good",
+		},
+		{
+			name:  "nothing is left to confirm",
+			flags: []string{"--namespace", "config"},
+			says:  "0 keys written, 0 deleted",
+			want:  "good",
+		},
 	} {
 		r := hearsay(t, append([]string{"cluster", "restore", "night.backup"}, tt.flags...)...)
 		if got := must(t, "kv", "key", "get", "k"); r.code != tt.code || !strings.Contains(r.stdout+r.stderr, tt.says) || got != tt.want {
@@ -105,7 +145,7 @@ func TestUndoAsksFirst(t *testing.T) {
 	}
 }
 
-// /dev/full rejects every write.
+// A fullDisk rejects every write, like /dev/full.
 type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space left") }

@@ -13,7 +13,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newClusterConflicts(port *address) *cobra.Command {
+func newClusterConflicts(ports *address) *cobra.Command {
 	return &cobra.Command{
 		Use:   "conflicts",
 		Short: "List the conflicts between writes that nodes have resolved",
@@ -30,12 +30,14 @@ do not respond, it lists what the others report and exits with code 4.`,
   hearsay cluster conflicts --admin http://10.0.0.1:8703,http://10.1.0.1:8703
   hearsay cluster conflicts --output json`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			all, silent, err := askAll(cmd, port, (*client.Admin).Conflicts)
+			all, silent, err := askAll(cmd, ports, (*client.Admin).Conflicts)
 			if err != nil {
 				return err
 			}
-			return cmp.Or(printData(cmd, conflicts{Conflicts: client.MergeConflicts(all), Silent: silent}),
-				checkComplete(len(all), silent))
+			if err := printData(cmd, conflicts{Conflicts: client.MergeConflicts(all), Silent: silent}); err != nil {
+				return err
+			}
+			return checkComplete(len(all), silent)
 		},
 	}
 }
@@ -46,11 +48,10 @@ type conflicts struct {
 }
 
 func (all conflicts) String() string {
-	switch {
-	case len(all.Conflicts) > 0:
-	case all.Silent > 0:
-		return "No conflicts at the nodes that responded."
-	default:
+	if len(all.Conflicts) == 0 {
+		if all.Silent > 0 {
+			return "No conflicts at the nodes that responded."
+		}
 		return "No conflicts."
 	}
 	var lines []string

@@ -10,18 +10,23 @@ import (
 
 func TestMergeConflictsListsEachPairOnce(t *testing.T) {
 	pair := func(loser, winner string, doubtful bool) client.Conflict {
-		return client.Conflict{Key: "k", Loser: client.Update{Write: client.Write{Version: loser}}, Winner: client.Update{Write: client.Write{Version: winner}}, Doubtful: doubtful}
+		return client.Conflict{
+			Key:      "k",
+			Loser:    client.Update{Write: client.Write{Version: loser}},
+			Winner:   client.Update{Write: client.Write{Version: winner}},
+			Doubtful: doubtful,
+		}
 	}
-	got := client.MergeConflicts([]client.Conflicts{
+	merged := client.MergeConflicts([]client.Conflicts{
 		{Node: "a", Conflicts: []client.Conflict{pair("2", "3", true), pair("1", "3", true)}},
 		{Node: "b", Conflicts: []client.Conflict{pair("1", "2", false), pair("2", "3", false), pair("1", "3", true)}},
 	})
-	var nodes []string
-	for _, c := range got {
-		nodes = append(nodes, fmt.Sprintf("%s<%s %v %v", c.Loser.Version, c.Winner.Version, c.Doubtful, c.DetectedAt))
+	var got []string
+	for _, c := range merged {
+		got = append(got, fmt.Sprintf("%s<%s %v %v", c.Loser.Version, c.Winner.Version, c.Doubtful, c.DetectedAt))
 	}
 	want := []string{"1<2 false [b]", "1<3 true [a b]", "2<3 false [a b]"}
-	if !slices.Equal(nodes, want) {
-		t.Errorf("unite = %q, want %q", nodes, want)
+	if !slices.Equal(got, want) {
+		t.Errorf("MergeConflicts = %q, want %q", got, want)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newClusterInit(port *address) *cobra.Command {
+func newClusterInit(ports *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Create a new cluster from newly started nodes",
@@ -38,7 +38,7 @@ not create a new, empty cluster.`,
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		cluster, fromMarker, err := operate.Init(ctx, port.admins(), *marker, newRetry(cmd, *wait))
+		cluster, fromMarker, err := operate.Init(ctx, ports.admins(), *marker, newRetry(cmd, *wait))
 		if errors.Is(err, operate.ErrBadMarker) {
 			return usageError("--marker-file %s: %w; remove it, or choose another file", *marker, err)
 		}

@@ -27,9 +27,9 @@ func TestDrainFailsWithoutConfirmation(t *testing.T) {
 		"it has only begun": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") },
 		"a proxy responds":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) },
 	} {
-		out := hearsay(t, "cluster", "drain", "n3", "--admin", fakeAdmin(t, drain))
-		if out.code == exitOK || out.stdout != "" || !strings.Contains(out.stderr, "Keep its data directory") {
-			t.Errorf("%s: drain = %+v, want a failure that says to keep the data", name, out)
+		r := hearsay(t, "cluster", "drain", "n3", "--admin", fakeAdmin(t, drain))
+		if r.code == exitOK || r.stdout != "" || !strings.Contains(r.stderr, "Keep its data directory") {
+			t.Errorf("%s: drain = %+v, want a failure that says to keep the data", name, r)
 		}
 	}
 }
@@ -39,15 +39,17 @@ func TestDrainRefusesAmbiguousName(t *testing.T) {
 		fmt.Fprint(w, `{"id": "1", "name": "n", "freshness": {"members": [{"id": "1", "name": "n"}, {"id": "2", "name": "n"}]}}`)
 	}))
 	defer s.Close()
-	if out := hearsay(t, "cluster", "drain", "n", "--admin", s.URL+","+s.URL); out.code != exitUsage || !strings.Contains(out.stderr, "2 members have the name") {
-		t.Errorf("drain = %+v, want a refusal", out)
+	r := hearsay(t, "cluster", "drain", "n", "--admin", s.URL+","+s.URL)
+	if !r.exited(exitUsage, "2 members have the name") {
+		t.Errorf("drain = %+v, want a refusal", r)
 	}
 }
 
 // The node that got the request has restarted on an empty directory, so it lists no members.
 func TestForgetNeedsLaterEpoch(t *testing.T) {
-	at := fakeAdmin(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"ids": ["2"], "epoch": 4}`) })
-	if out := hearsay(t, "cluster", "forget", "n2", "--wait", "1ms", "--admin", at); out.code == exitOK || !strings.Contains(out.stderr, "not confirmed") {
-		t.Errorf("forget = %+v, want a failure", out)
+	admin := fakeAdmin(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"ids": ["2"], "epoch": 4}`) })
+	r := hearsay(t, "cluster", "forget", "n2", "--wait", "1ms", "--admin", admin)
+	if r.code == exitOK || !strings.Contains(r.stderr, "not confirmed") {
+		t.Errorf("forget = %+v, want a failure", r)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"hearsay/cmd/internal/operate"
 )
 
-func newClusterReady(port *address) *cobra.Command {
+func newClusterReady(ports *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ready",
 		Short: "Check that all nodes in --admin serve reads and accept writes",
@@ -22,21 +22,21 @@ ask the monitor ports instead, which needs no token and suits the health check o
   hearsay cluster ready --monitor 127.0.0.1:8704`,
 	}
 	wait := cmd.Flags().Duration("wait", 0, "how long to wait for the nodes to become ready")
-	monitors := &address{several: true, credentials: port.credentials}
+	monitors := &address{several: true, credentials: ports.credentials}
 	cmd.Flags().Var(monitors, "monitor",
 		"monitor ports of the nodes, separated by commas, to ask instead of --admin; the clusters of the nodes are then not compared")
 	annotate(cmd.Flag("monitor"), overruledBy, "admin")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
-		check := func() error { return operate.Ready(ctx, port.admins()) }
+		check := func() error { return operate.Ready(ctx, ports.admins()) }
 		if monitors.hosts != nil {
 			check = func() error { return operate.Probe(ctx, monitors.admins()) }
 		}
 		if err := newRetry(cmd, *wait).Do(ctx, check); err != nil {
 			return err
 		}
-		return printResult(cmd, readiness{true})
+		return printResult(cmd, readiness{Ready: true})
 	}
 	return cmd
 }

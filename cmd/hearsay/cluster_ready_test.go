@@ -13,9 +13,8 @@ import (
 func TestClusterReadySaysWhy(t *testing.T) {
 	c := startDev(t, 2, 1)
 	port := c.URL() + client.NodesPath + "eu-west-1"
-	h := c.Nodes()[1]
 	must(t, "cluster", "ready", "--admin", port, "--wait", "1m")
-	if err := h.Close(); err != nil {
+	if err := c.Nodes()[1].Close(); err != nil {
 		t.Fatal(err)
 	}
 	if r := hearsay(t, "cluster", "ready", "--admin", port); r.code == exitOK || !strings.Contains(r.stderr, "eu-west-1 is down") {

@@ -13,7 +13,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newClusterRestore(port *address) *cobra.Command {
+func newClusterRestore(ports *address) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Merge a backup into a cluster, or undo the changes to one namespace",
@@ -59,27 +59,35 @@ returns under a new id, which the command prints.`,
 				return usageError("--%s needs --namespace", name)
 			}
 		}
-		return runRestore(cmd, port, files[0], opt, *yes)
+		return runRestore(cmd, ports, files[0], opt, *yes)
 	}
 	return cmd
 }
 
 // runRestore verifies the file, previews the restore with a dry run, and then restores it.
-func runRestore(cmd *cobra.Command, port *address, file string, opt client.RestoreOptions, yes bool) error {
+func runRestore(cmd *cobra.Command, ports *address, file string, opt client.RestoreOptions, yes bool) error {
 	b, err := checkBackup(cmd, file)
 	if err != nil {
 		return err
 	}
-	node, err := chooseNode(cmd, port)
+	node, err := chooseNode(cmd, ports)
 	if err != nil {
 		return err
 	}
-	r := restoreReport{File: file, Cluster: b.Cluster, Taken: b.Taken, DryRun: opt.DryRun, undo: opt.Namespace != "", lacks: backupWarning(b)}
+	r := restoreReport{
+		File:    file,
+		Cluster: b.Cluster,
+		Taken:   b.Taken,
+		DryRun:  opt.DryRun,
+		undo:    opt.Namespace != "",
+		lacks:   backupWarning(b),
+	}
 	if r.undo {
 		if r.Unheard, err = operate.AwaitWrites(cmd.Context(), node.Admin, opt.Wait); err != nil {
 			return err
 		}
 	}
+
 	send := func(label string, dryRun bool) error {
 		opt.DryRun = dryRun
 		return readWithProgress(cmd, label, file, func(in io.Reader) (err error) {
@@ -94,14 +102,16 @@ func runRestore(cmd *cobra.Command, port *address, file string, opt client.Resto
 		return printResult(cmd, r)
 	}
 	fmt.Fprint(cmd.ErrOrStderr(), r.preview())
-	if changesExisting := r.Namespaces == 0 && r.Written+r.Deleted > 0; r.undo && changesExisting && !yes {
+	changesExisting := r.Namespaces == 0 && r.Written+r.Deleted > 0
+	if r.undo && changesExisting && !yes {
 		if err := confirm(cmd, "Return these keys to their state at "+r.Taken.Format(time.RFC3339)+"?", "--yes"); err != nil {
 			return err
 		}
 	}
+
 	err = send("restore", false)
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Message != "" { // the node responded, so the report still says what it restored
-		r.Error = e.Message
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Message != "" {
+		r.Error = e.Message // the node responded, so the report still says what it restored
 	} else if err != nil {
 		return fmt.Errorf("the restore is not confirmed, so repeat it: %w", err)
 	}
@@ -116,7 +126,7 @@ type restoreReport struct {
 	// Unheard names the members whose latest writes an undo may have missed.
 	Unheard []string `json:"unheard,omitempty"`
 	client.RestoreResponse
-	undo  bool
+	undo  bool   // false for a merge
 	lacks string // see backupWarning
 }
 
@@ -153,14 +163,16 @@ func (r restoreReport) String() string {
 	if r.DryRun {
 		text = fmt.Sprintf("%s%s: dry run; a restore writes %s and deletes %d", r.preview(), r.File, plural(r.Written, "key"), r.Deleted)
 	}
+
 	kept := "unchanged, because the cluster has the same write, or a later write or deletion"
 	expired := "restored as deleted"
 	if r.undo {
-		kept, expired = "unchanged", "left out"
+		kept = "unchanged"
+		expired = "left out"
 	}
 	for _, part := range []struct {
-		n         uint64
-		one, what string
+		n          uint64
+		noun, what string
 	}{
 		{r.Kept, "key", kept},
 		{r.MaybeDeleted.Count, "key", "left out as possibly deleted"},
@@ -170,9 +182,10 @@ func (r restoreReport) String() string {
 		{r.Merged, "namespace", "merged into another one with the same title"},
 	} {
 		if part.n > 0 {
-			text += fmt.Sprintf("; %s %s", plural(part.n, part.one), part.what)
+			text += fmt.Sprintf("; %s %s", plural(part.n, part.noun), part.what)
 		}
 	}
+
 	lines := append([]string{text}, r.Notes.Lines()...)
 	if r.Superseded.Count > 0 {
 		lines = append(lines, fmt.Sprintf("left out, because the cluster has a later write or deletion: %v", r.Superseded))

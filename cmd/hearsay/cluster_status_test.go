@@ -58,15 +58,25 @@ func TestClusterStatusShowsMismatches(t *testing.T) {
 
 // A node's own figures replace those of the first node.
 func TestClusterStatusPrefersANodesOwnStatus(t *testing.T) {
-	old, own := 16.0, 0.7
+	old := 16.0 // seconds of staleness, as a last heard them
+	own := 0.7  // as b reports them
 	s := mergeStatus([]client.Status{
 		{
-			ID: "a", Name: "a", Vector: []client.Dot{{Node: "a", Seq: 5}, {Node: "b", Seq: 3}},
-			Peers: []client.Peer{{ID: "b", Name: "b", Staleness: &old}, {ID: "c", Name: "c", Staleness: &old}},
+			ID:     "a",
+			Name:   "a",
+			Vector: []client.Dot{{Node: "a", Seq: 5}, {Node: "b", Seq: 3}},
+			Peers:  []client.Peer{{ID: "b", Name: "b", Staleness: &old}, {ID: "c", Name: "c", Staleness: &old}},
 		},
-		{ID: "b", Name: "b", Consistency: "stale", Vector: []client.Dot{{Node: "a", Seq: 3}, {Node: "b", Seq: 4}}, Freshness: client.Freshness{Staleness: &own}},
+		{
+			ID:          "b",
+			Name:        "b",
+			Consistency: "stale",
+			Vector:      []client.Dot{{Node: "a", Seq: 3}, {Node: "b", Seq: 4}},
+			Freshness:   client.Freshness{Staleness: &own},
+		},
 	})
-	b, c := harness.NodeIn(s.Status, "b"), harness.NodeIn(s.Status, "c")
+	b := harness.NodeIn(s.Status, "b")
+	c := harness.NodeIn(s.Status, "c")
 	if b.Missing == nil || *b.Missing != 2 || *b.Staleness != own || b.Status.Consistency != "stale" || b.Self {
 		t.Errorf("b = %+v, want its own figures: 2 writes behind and %v s stale", b, own)
 	}
@@ -128,15 +138,33 @@ func TestClusterStatusBound(t *testing.T) {
 		change func(*client.Freshness)
 		want   string
 	}{
-		{func(*client.Freshness) {}, "writes arrive within the bound of 60 s."},
-		{func(f *client.Freshness) { f.Staleness = new(10.5) }, "writes of the last 10 s may be missing"},
-		{func(f *client.Freshness) { f.Staleness = nil }, "it is unknown whether writes reach b"},
-		{func(f *client.Freshness) { f.Staleness = new(3600.5) }, "writes exceed the bound of 60 s, and those of the last 3600 s may be missing."},
-		{func(f *client.Freshness) { f.ExceededSince = time.Unix(0, 0).UTC() }, "writes exceed the bound of 60 s since 1970-01-01T00:00:00Z at b."},
-		{func(f *client.Freshness) {
-			f.Staleness = new(21.5)
-			f.Members = []client.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
-		}, "writes of the last 21 s may be missing; the bound of 60 s is not exceeded so far."},
+		{
+			change: func(*client.Freshness) {},
+			want:   "writes arrive within the bound of 60 s.",
+		},
+		{
+			change: func(f *client.Freshness) { f.Staleness = new(10.5) },
+			want:   "writes of the last 10 s may be missing",
+		},
+		{
+			change: func(f *client.Freshness) { f.Staleness = nil },
+			want:   "it is unknown whether writes reach b",
+		},
+		{
+			change: func(f *client.Freshness) { f.Staleness = new(3600.5) },
+			want:   "writes exceed the bound of 60 s, and those of the last 3600 s may be missing.",
+		},
+		{
+			change: func(f *client.Freshness) { f.ExceededSince = time.Unix(0, 0).UTC() },
+			want:   "writes exceed the bound of 60 s since 1970-01-01T00:00:00Z at b.",
+		},
+		{
+			change: func(f *client.Freshness) {
+				f.Staleness = new(21.5)
+				f.Members = []client.Member{{ID: "a", Unreachable: new(9.0)}, {ID: "b"}}
+			},
+			want: "writes of the last 21 s may be missing; the bound of 60 s is not exceeded so far.",
+		},
 	} {
 		second := client.Status{ID: "b", Name: "b", Freshness: fresh}
 		tt.change(&second.Freshness)
@@ -207,13 +235,25 @@ func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
 		statuses []client.Status
 		want     string
 	}{
-		{"a lost member has returned", []client.Status{healthy, memberStatus("n2a", "old", 4, "n1 n2a n3", "n3")}, "n2 (other cluster) serves clients"},
-		{"a node that has yielded is asked alone", []client.Status{yielded}, "back it up and wipe it"},
-		{"a removed member has returned", []client.Status{healthy, memberStatus("n2a", "new", 4, "n1 n2a n3", "n3")}, "n2 (removed) was removed"},
 		{
-			"a member has left in a recovery",
-			[]client.Status{memberStatus("n1", "old", 4, "n1 n2 n3", "n3"), memberStatus("n3", "new", 5, "n3", "")},
-			"n3 left this cluster in a recovery",
+			name:     "a lost member has returned",
+			statuses: []client.Status{healthy, memberStatus("n2a", "old", 4, "n1 n2a n3", "n3")},
+			want:     "n2 (other cluster) serves clients",
+		},
+		{
+			name:     "a node that has given way to the new cluster is asked alone",
+			statuses: []client.Status{yielded},
+			want:     "back it up and wipe it",
+		},
+		{
+			name:     "a removed member has returned",
+			statuses: []client.Status{healthy, memberStatus("n2a", "new", 4, "n1 n2a n3", "n3")},
+			want:     "n2 (removed) was removed",
+		},
+		{
+			name:     "a member has left in a recovery",
+			statuses: []client.Status{memberStatus("n1", "old", 4, "n1 n2 n3", "n3"), memberStatus("n3", "new", 5, "n3", "")},
+			want:     "n3 left this cluster in a recovery",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -240,15 +280,16 @@ func TestClusterStatusShowsPendingRemoval(t *testing.T) {
 
 func TestClusterStatusAsksAnAdminPort(t *testing.T) {
 	c := startDev(t, 1, 1)
-	if out := must(t, "cluster", "status", "--admin", c.URL()); !strings.Contains(out, "us-east-1  active  itself") || !strings.Contains(out, "within the bound of 2 s") {
-		t.Errorf("cluster status = %s, want us-east-1  active  itself, and the bound kept", out)
+	out := must(t, "cluster", "status", "--admin", c.URL())
+	if !strings.Contains(out, "us-east-1  active  itself") || !strings.Contains(out, "within the bound of 2 s") {
+		t.Errorf("cluster status = %s, want an active us-east-1 that is within the bound", out)
 	}
 	api := c.Endpoints().Regions[0].Nodes[0].API
-	if r := hearsay(t, "cluster", "status", "--admin", api); r.code != exitFailed || !strings.Contains(r.stderr, "check --admin") {
+	if r := hearsay(t, "cluster", "status", "--admin", api); !r.exited(exitFailed, "check --admin") {
 		t.Errorf("cluster status at a client port: exit code %d, %q; want %d and advice", r.code, r.stderr, exitFailed)
 	}
-	if r := hearsay(t, "cluster", "status", "--admin", "http://127.0.0.1:1"); r.code != exitNoAnswer {
-		t.Errorf("cluster status where nothing listens: exit code %d, want %d", r.code, exitNoAnswer)
+	if r := hearsay(t, "cluster", "status", "--admin", "http://127.0.0.1:1"); r.code != exitNoResponse {
+		t.Errorf("cluster status where nothing listens: exit code %d, want %d", r.code, exitNoResponse)
 	}
 }
 
@@ -256,7 +297,7 @@ func TestOtherServerIsNotAHealthyCluster(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte("{}")) }))
 	defer other.Close()
 	for _, command := range []string{"ready", "status", "conflicts"} {
-		if r := hearsay(t, "cluster", command, "--admin", other.URL); r.code != exitFailed || !strings.Contains(r.stderr, "--admin") {
+		if r := hearsay(t, "cluster", command, "--admin", other.URL); !r.exited(exitFailed, "--admin") {
 			t.Errorf("cluster %s at a server that is not a node: exit code %d, %q and %q", command, r.code, r.stdout, r.stderr)
 		}
 	}

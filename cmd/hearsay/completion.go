@@ -13,7 +13,9 @@ import (
 )
 
 const (
+	// completionWait is how long a completion waits for the cluster.
 	completionWait = 3 * time.Second
+	// maxCompletions is the number of keys that a completion offers at most.
 	maxCompletions = 100
 )
 
@@ -34,17 +36,17 @@ func completeWith(list func(ctx context.Context, typed string) []string) cobra.C
 }
 
 // firstArgs limits a completion to the first n arguments.
-func firstArgs(n int, of cobra.CompletionFunc) cobra.CompletionFunc {
+func firstArgs(n int, completion cobra.CompletionFunc) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 		if len(args) >= n {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return of(cmd, args, typed)
+		return completion(cmd, args, typed)
 	}
 }
 
-func completeFlag(cmd *cobra.Command, flag string, with cobra.CompletionFunc) {
-	if err := cmd.RegisterFlagCompletionFunc(flag, with); err != nil {
+func completeFlag(cmd *cobra.Command, flag string, completion cobra.CompletionFunc) {
+	if err := cmd.RegisterFlagCompletionFunc(flag, completion); err != nil {
 		panic("hearsay: completion of an unknown flag: " + err.Error())
 	}
 }
@@ -81,9 +83,9 @@ func (t *target) keyNames() cobra.CompletionFunc {
 	}))
 }
 
-func memberNames(port *address) cobra.CompletionFunc {
+func memberNames(ports *address) cobra.CompletionFunc {
 	return completeWith(func(ctx context.Context, _ string) []string {
-		names, _ := listPlaces(ctx, port)
+		names, _ := listPlaces(ctx, ports)
 		return names
 	})
 }

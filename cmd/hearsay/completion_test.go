@@ -1,8 +1,11 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
 )
 
 func TestCompletionAsksTheCluster(t *testing.T) {
@@ -12,6 +15,7 @@ func TestCompletionAsksTheCluster(t *testing.T) {
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes"))
 	must(t, "kv", "key", "put", "hello", "world", "-n", "notes")
 	must(t, "kv", "key", "put", "other", "world", "-n", "notes")
+	noFiles := fmt.Sprint(int(cobra.ShellCompDirectiveNoFileComp))
 	tests := []struct{ line, want string }{
 		{"kv key get --namespace", "notes"},
 		{"kv why --namespace", "notes"},
@@ -37,14 +41,15 @@ func TestCompletionAsksTheCluster(t *testing.T) {
 				words = append(words, "")
 			}
 			out := must(t, append([]string{"__complete"}, words...)...)
-			got, directive, _ := strings.Cut(out, ":")
-			if got := strings.Join(strings.Split(strings.TrimSpace(got), "\n"), " "); got != tt.want || !strings.HasPrefix(directive, "4") {
+			names, directive, _ := strings.Cut(out, ":")
+			got := strings.ReplaceAll(strings.TrimSpace(names), "\n", " ")
+			if got != tt.want || !strings.HasPrefix(directive, noFiles) {
 				t.Errorf("completes with %q, want %q and no files", out, tt.want)
 			}
 		})
 	}
 	t.Setenv("HEARSAY_API", "127.0.0.1:1")
-	if out := must(t, "__complete", "kv", "key", "get", "--namespace", ""); !strings.HasPrefix(out, ":4") {
+	if out := must(t, "__complete", "kv", "key", "get", "--namespace", ""); !strings.HasPrefix(out, ":"+noFiles) {
 		t.Errorf("without a cluster it completes with %q, want nothing", out)
 	}
 }

@@ -87,6 +87,7 @@ func (f devFlags) config() (nodetest.Config, error) {
 	if cfg.NodesPerRegion < 1 || cfg.NodesPerRegion > maxNodesPerRegion {
 		return cfg, usageError("--nodes-per-region is %d, want 1 to %d", cfg.NodesPerRegion, maxNodesPerRegion)
 	}
+
 	cfg.Regions = known[:f.regions]
 	cfg.Network = nodetest.NewNetwork(delays)
 	cfg.UI = web.Handler(web.Cluster)
@@ -122,13 +123,16 @@ func (f devFlags) warnAboutBound(cmd *cobra.Command, cfg nodetest.Config) error 
 func checkListen(cfg nodetest.Config) error {
 	host, text, err := net.SplitHostPort(cfg.Listen)
 	port, portErr := strconv.ParseUint(text, 10, 16)
-	switch ip, _ := netip.ParseAddr(host); {
+	ip, _ := netip.ParseAddr(host) // a host name leaves ip invalid, which is not loopback
+	loopback := host == "localhost" || ip.IsLoopback()
+	lastPort := int(port) + len(cfg.Regions)*cfg.NodesPerRegion
+	switch {
 	case err != nil || portErr != nil:
 		return usageError("--listen is %q, want an address like 127.0.0.1:8700", cfg.Listen)
-	case host != "localhost" && !ip.IsLoopback() && !cfg.Node.Insecure:
+	case !loopback && !cfg.Node.Insecure:
 		return usageError("--listen %s is open to other machines, without encryption or access control; "+
 			"use 127.0.0.1, or add --insecure on a trusted network", cfg.Listen)
-	case int(port)+len(cfg.Regions)*cfg.NodesPerRegion > math.MaxUint16:
+	case lastPort > math.MaxUint16:
 		return usageError("--listen %s leaves no room for the nodes' ports after it; use a lower port", cfg.Listen)
 	}
 	return nil
@@ -172,28 +176,30 @@ func runDev(cmd *cobra.Command, cfg nodetest.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
 	defer flushLog(cmd, cfg.Node.Log)
-	c, err := startDevCluster(ctx, cmd, cfg)
-	if ctx.Err() != nil && c == nil {
+	cluster, err := startDevCluster(ctx, cmd, cfg)
+	if ctx.Err() != nil && cluster == nil {
 		return nil // interrupted before the cluster was ready
 	}
 	if err != nil {
 		return err
 	}
-	if names := c.Absent(); names != nil {
+
+	if names := cluster.Absent(); names != nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), explainAbsent(names))
 	}
-	if p := c.Nodes()[0].Profiles().Of(profile.Cluster); p != profile.Fast {
-		fmt.Fprintf(cmd.ErrOrStderr(), "The profile is %v, so reads may be stale on purpose; see 'hearsay kv namespace profile --help'.\n", p)
+	if p := cluster.Nodes()[0].Profiles().Of(profile.Cluster); p != profile.Fast {
+		fmt.Fprintf(cmd.ErrOrStderr(),
+			"The profile is %v, so reads may be stale on purpose; see 'hearsay kv namespace profile --help'.\n", p)
 	}
-	if err = printResult(cmd, endpoints(c.Endpoints())); err == nil {
+	if err = printResult(cmd, endpoints(cluster.Endpoints())); err == nil {
 		select {
 		case <-ctx.Done():
-		case <-c.Done():
-			err = c.Err()
+		case <-cluster.Done():
+			err = cluster.Err()
 		}
 	}
 	stop()
-	return errors.Join(err, c.Close())
+	return errors.Join(err, cluster.Close())
 }
 
 func explainAbsent(names []string) string {

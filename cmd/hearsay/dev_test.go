@@ -76,22 +76,20 @@ func TestPage(t *testing.T) {
 		}
 	}
 
-	var look struct {
+	var view struct {
 		client.Endpoints
 		Statuses []client.Status
 		Links    []wan.Link
 	}
 	_, body := harness.Get(t, page+"/v1/cluster")
-	if err := json.Unmarshal([]byte(body), &look); err != nil {
-		t.Fatal(err)
+	decode(t, body, &view)
+	if len(view.Regions) != 2 || len(view.Links) != 2 {
+		t.Fatalf("the page shows %d regions and %d links, want 2 and 2: %s", len(view.Regions), len(view.Links), body)
 	}
-	if len(look.Regions) != 2 || len(look.Links) != 2 {
-		t.Fatalf("the page shows %d regions and %d links, want 2 and 2: %s", len(look.Regions), len(look.Links), body)
-	}
-	if n := look.Statuses[3]; n.Name != "eu-west-2" || n.NotReady != "" || len(n.Peers) != 3 {
+	if n := view.Statuses[3]; n.Name != "eu-west-2" || n.NotReady != "" || len(n.Peers) != 3 {
 		t.Errorf("the page shows %+v, want eu-west-2, ready and with 3 peers", n)
 	}
-	if l := look.Links[0]; l.CutBy != nil || l.Delay < 20*time.Millisecond || l.Delay > 60*time.Millisecond {
+	if l := view.Links[0]; l.CutBy != nil || l.Delay < 20*time.Millisecond || l.Delay > 60*time.Millisecond {
 		t.Errorf("the page shows %+v, want a delay of half the round trip of about 70 ms", l)
 	}
 }
@@ -115,7 +113,8 @@ func TestPageRefusesOtherSites(t *testing.T) {
 		}
 	}
 	// A site may also point its own name here (DNS rebinding).
-	for _, path := range []string{"/", client.EndpointsPath, client.NodesPath + "us-east-1/admin/v1/backup", "/admin/v1/status", "/client/v4/accounts"} {
+	backupPath := client.NodesPath + "us-east-1/admin/v1/backup"
+	for _, path := range []string{"/", client.EndpointsPath, backupPath, "/admin/v1/status", "/client/v4/accounts"} {
 		req, err := http.NewRequest(http.MethodGet, c.URL()+path, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -136,40 +135,48 @@ func TestPageRefusesOtherSites(t *testing.T) {
 func TestChaosCommands(t *testing.T) {
 	c := startDev(t, 2, 1)
 	t.Setenv("HEARSAY_ADMIN", c.URL())
-	us, eu := wan.Node{Region: "us-east"}, wan.Node{Region: "eu-west"}
+	us := wan.Node{Region: "us-east"}
+	eu := wan.Node{Region: "eu-west"}
 	var list faultList
-	if err := json.Unmarshal([]byte(must(t, "chaos", "cut", "us-east", "eu-west", "-o", "json")), &list); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, must(t, "chaos", "cut", "us-east", "eu-west", "-o", "json"), &list)
 	if len(list.Faults) != 1 || !c.Network().IsCut(us, eu) || c.Network().IsCut(eu, us) {
-		t.Errorf("after cut us-east eu-west: cut %t, the other way %t, faults %v; want true, false and one", c.Network().IsCut(us, eu), c.Network().IsCut(eu, us), list.Faults)
+		t.Errorf("after cut us-east eu-west: cut %t, the other way %t, faults %v; want true, false and one",
+			c.Network().IsCut(us, eu), c.Network().IsCut(eu, us), list.Faults)
 	}
-	if must(t, "chaos", "isolate", "eu-west"); !c.Network().IsCut(eu, us) {
-		t.Error("after isolate eu-west it can still send")
+	must(t, "chaos", "isolate", "eu-west")
+	if !c.Network().IsCut(eu, us) {
+		t.Error("eu-west can still send after it was isolated")
 	}
-	if must(t, "chaos", "heal", list.Faults[0].ID); !c.Network().IsCut(us, eu) {
-		t.Error("healing one fault has ended another")
+	must(t, "chaos", "heal", list.Faults[0].ID)
+	if !c.Network().IsCut(us, eu) {
+		t.Error("healing one fault has also ended another")
 	}
 	if out := must(t, "chaos", "heal"); out != "No faults.\n" || c.Network().IsCut(us, eu) || c.Network().IsCut(eu, us) {
 		t.Errorf("after heal: %q, want no faults and no cut", out)
 	}
-	if must(t, "chaos", "cut", "us-east", "eu-west", "--for", "50ms"); !harness.AwaitTrue(func() bool { return !c.Network().IsCut(us, eu) }) {
+	must(t, "chaos", "cut", "us-east", "eu-west", "--for", "50ms")
+	if !harness.AwaitTrue(func() bool { return !c.Network().IsCut(us, eu) }) {
 		t.Error("a cut for 50 ms did not end")
 	}
+
 	before := c.Nodes()[0]
-	if must(t, "chaos", "kill", "us-east-1"); !harness.AwaitTrue(func() bool { return before.Alive() != nil }) {
+	must(t, "chaos", "kill", "us-east-1")
+	if !harness.AwaitTrue(func() bool { return before.Alive() != nil }) {
 		t.Error("a killed node is alive")
 	}
-	if r := hearsay(t, "cluster", "status"); !strings.Contains(r.stderr, "us-east-1 is down") || !strings.Contains(r.stdout, "as eu-west-1 sees it") {
-		t.Errorf("cluster status takes the word of a killed node:\n%s%s", r.stderr, r.stdout)
+	r := hearsay(t, "cluster", "status")
+	if !strings.Contains(r.stderr, "us-east-1 is down") || !strings.Contains(r.stdout, "as eu-west-1 sees it") {
+		t.Errorf("cluster status prints\n%s%swant us-east-1 down, and the view of eu-west-1", r.stderr, r.stdout)
 	}
 	must(t, "chaos", "heal") // the page works without its first node
 	if !harness.AwaitTrue(func() bool { return c.Nodes()[0] != before && c.Ready() == nil }) {
 		t.Errorf("a killed node did not start again: %v", c.Ready())
 	}
 	if after := c.Nodes()[0]; after.APIAddr() != before.APIAddr() || after.Identity() != before.Identity() {
-		t.Errorf("a killed node started again as %v at %s, want %v at %s", after.Identity(), after.APIAddr(), before.Identity(), before.APIAddr())
+		t.Errorf("a killed node started again as %v at %s, want %v at %s",
+			after.Identity(), after.APIAddr(), before.Identity(), before.APIAddr())
 	}
+
 	for _, tt := range []struct {
 		args string
 		code int
@@ -179,18 +186,20 @@ func TestChaosCommands(t *testing.T) {
 		{"pause us-east-1", exitFailed, "in one process"},
 		{"net.loss us-east eu-west", exitUsage, "needs the parameter p"},
 		{"heal nothing", exitNotFound, "no fault nothing"},
-		{"list --admin http://127.0.0.1:1", exitNoAnswer, "no response"},
+		{"list --admin http://127.0.0.1:1", exitNoResponse, "no response"},
 	} {
-		if r := hearsay(t, append([]string{"chaos"}, strings.Fields(tt.args)...)...); r.code != tt.code || !strings.Contains(r.stderr, tt.want) {
+		r := hearsay(t, append([]string{"chaos"}, strings.Fields(tt.args)...)...)
+		if !r.exited(tt.code, tt.want) {
 			t.Errorf("chaos %s: exit code %d, %q; want %d with %q", tt.args, r.code, r.stderr, tt.code, tt.want)
 		}
 	}
 }
 
 // The suggested commands must lead to this cluster.
-func TestDevLeadsToOtherPorts(t *testing.T) {
+func TestDevSuggestsVariablesForOtherPorts(t *testing.T) {
 	for page, leads := range map[string]bool{defaultGateway: false, "http://127.0.0.1:8800": true} {
-		e := endpoints{Gateway: page, Regions: []client.RegionEndpoints{{Name: "us-east", Nodes: []client.NodeEndpoint{{ID: "us-east-1", API: "http://127.0.0.1:8801"}}}}}
+		nodes := []client.NodeEndpoint{{ID: "us-east-1", API: "http://127.0.0.1:8801"}}
+		e := endpoints{Gateway: page, Regions: []client.RegionEndpoints{{Name: "us-east", Nodes: nodes}}}
 		if got := strings.Contains(e.String(), "export HEARSAY_API=http://127.0.0.1:8801 HEARSAY_ADMIN="+page); got != leads {
 			t.Errorf("with the page at %s it says\n%s, want the variables to export: %v", page, e, leads)
 		}
@@ -198,6 +207,7 @@ func TestDevLeadsToOtherPorts(t *testing.T) {
 }
 
 func TestDevNamesATakenPort(t *testing.T) {
+	// Find a port to occupy, with a free one before it for the web UI.
 	var at netip.AddrPort
 	var before string
 	for before == "" || !harness.Free(before) {
@@ -215,8 +225,18 @@ func TestDevNamesATakenPort(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"the page's port is taken", []string{"--listen", taken.Addr().String()}, exitFailed, []string{"the web UI", taken.Addr().String(), "in use", "--listen"}},
-		{"a node's port is taken", []string{"--listen", before, "--regions", "1"}, exitFailed, []string{"us-east-1", taken.Addr().String(), "in use", "--listen"}},
+		{
+			name: "the page's port is taken",
+			args: []string{"--listen", taken.Addr().String()},
+			code: exitFailed,
+			want: []string{"the web UI", taken.Addr().String(), "in use", "--listen"},
+		},
+		{
+			name: "a node's port is taken",
+			args: []string{"--listen", before, "--regions", "1"},
+			code: exitFailed,
+			want: []string{"us-east-1", taken.Addr().String(), "in use", "--listen"},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -230,6 +250,13 @@ func TestDevNamesATakenPort(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestDevRefusesABoundTooShortForBatches(t *testing.T) {
+	r := hearsay(t, "dev", "--propagation", "batched", "--propagation-bound", "3s")
+	if !r.exited(exitUsage, "at least 4s") {
+		t.Errorf("got %+v, want a usage error that names the minimum", r)
 	}
 }
 
@@ -280,6 +307,7 @@ func TestDevNamesAbsentMembers(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
+
 	progress = ""
 	c = start(2)
 	// On a busy machine the nodes may be ready at the first look.
@@ -325,12 +353,13 @@ func TestDevNamesAStoppedNode(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := start(); err == nil || !strings.Contains(err.Error(), "node us-east-1 stopped") || strings.Count(err.Error(), "not the disk") != 1 {
-		t.Errorf("start on an old copy = %v, want that it names the node that stopped, and says why once", err)
+	err := start()
+	if err == nil || !strings.Contains(err.Error(), "node us-east-1 stopped") || strings.Count(err.Error(), "not the disk") != 1 {
+		t.Errorf("start on an old copy = %v, want an error that names the node that stopped, and says why once", err)
 	}
 }
 
-// A real process prints its first line, and leaves nothing after Ctrl-C.
+// A real process prints its addresses on the first line, and leaves nothing behind after Ctrl-C.
 func TestDevProcess(t *testing.T) {
 	cmd := process(t.Context(), t, "dev", "--regions", "2", "--nodes-per-region", "1", "--listen", "127.0.0.1:0", "--output", "json")
 	var stderr bytes.Buffer
@@ -352,12 +381,13 @@ func TestDevProcess(t *testing.T) {
 	if err := dec.Decode(&e); err != nil {
 		t.Fatalf("first line %q: %v", line, err)
 	}
+
 	if len(e.Regions) != 2 || e.Regions[1].Name != "eu-west" || len(e.Regions[1].Nodes) != 1 || e.Regions[1].Nodes[0].ID != "eu-west-1" {
 		t.Fatalf("first line %q, want us-east with us-east-1 and eu-west with eu-west-1", line)
 	}
 	temporary := filepath.Join(tempDirOf(t, cmd.Env), "hearsay-dev-*")
 	if dirs, _ := filepath.Glob(temporary); len(dirs) != 1 {
-		t.Errorf("%d folders %s while running, want 1", len(dirs), temporary)
+		t.Errorf("%d directories %s while running, want 1", len(dirs), temporary)
 	}
 
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
@@ -372,7 +402,7 @@ func TestDevProcess(t *testing.T) {
 	for _, addr := range []string{e.Gateway, e.Regions[0].Nodes[0].API} {
 		if conn, err := net.Dial("tcp", strings.TrimPrefix(addr, "http://")); err == nil {
 			conn.Close()
-			t.Errorf("%s is still listened at", addr)
+			t.Errorf("something still listens at %s", addr)
 		}
 	}
 }

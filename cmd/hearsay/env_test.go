@@ -74,7 +74,7 @@ func TestVariableWithoutFileSuffixIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("HEARSAY_"+name, "hunter2")
 			r := hearsay(t, "node")
-			if r.code != exitUsage || !strings.Contains(r.stderr, "set HEARSAY_"+name+"_FILE") || strings.Contains(r.stderr, "hunter2") {
+			if !r.exited(exitUsage, "set HEARSAY_"+name+"_FILE") || strings.Contains(r.stderr, "hunter2") {
 				t.Errorf("got %+v, want a usage error with the right name and without the value", r)
 			}
 		})

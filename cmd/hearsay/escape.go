@@ -28,10 +28,11 @@ func escape(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)
+		isLayout := r == '\t' || r == '\n' || bytes.HasPrefix(text, []byte("\r\n"))
 		switch {
 		case r == utf8.RuneError && size == 1:
 			out = fmt.Appendf(out, `\x%02x`, text[0])
-		case unicode.IsControl(r) && r != '\t' && r != '\n' && !bytes.HasPrefix(text, []byte("\r\n")):
+		case unicode.IsControl(r) && !isLayout:
 			out = fmt.Appendf(out, `\u%04x`, r)
 		default:
 			out = append(out, text[:size]...)

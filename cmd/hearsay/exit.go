@@ -23,7 +23,7 @@ const (
 	exitFailed      = 1
 	exitUsage       = 2
 	exitNotFound    = 3
-	exitNoAnswer    = 4
+	exitNoResponse  = 4
 	exitInterrupted = 130 // 128 + SIGINT, as a shell reports it
 )
 
@@ -45,7 +45,7 @@ func notFound(format string, args ...any) error {
 }
 
 func noResponse(format string, args ...any) error {
-	return &exitError{code: exitNoAnswer, err: fmt.Errorf(format, args...)}
+	return &exitError{code: exitNoResponse, err: fmt.Errorf(format, args...)}
 }
 
 func exitCode(err error) int {
@@ -60,7 +60,7 @@ func exitCode(err error) int {
 	}
 	switch {
 	case errors.As(err, new(*client.NoResponseError)):
-		return exitNoAnswer
+		return exitNoResponse
 	case operate.IsMissing(err), errors.Is(err, operate.ErrUnknownNode):
 		return exitNotFound
 	case errors.Is(err, operate.ErrAmbiguousName):

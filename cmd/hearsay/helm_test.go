@@ -66,11 +66,14 @@ func renderChart(t *testing.T, flags ...string) map[string]manifest {
 		t.Fatal(err)
 	}
 	objects := map[string]manifest{}
-	for documents := yaml.NewDecoder(bytes.NewReader(out)); ; {
+	documents := yaml.NewDecoder(bytes.NewReader(out))
+	for {
 		var m manifest
-		if err := documents.Decode(&m); errors.Is(err, io.EOF) {
+		err := documents.Decode(&m)
+		if errors.Is(err, io.EOF) {
 			return objects
-		} else if err != nil {
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 		objects[m.Kind+"/"+m.Metadata.Name] = m
@@ -97,7 +100,9 @@ func TestHelmChart(t *testing.T) {
 					t.Fatalf("%s has %d containers, want 1", name, len(pod.Containers))
 				}
 				checkFlagsExist(t, pod.Containers[0].Args)
-				if secured := values == "insecure=false"; secured != (len(pod.Volumes) > 0) || (secured && slices.Contains(pod.Containers[0].Args, "--insecure")) {
+				secured := values == "insecure=false"
+				hasSecrets := len(pod.Volumes) > 0
+				if secured != hasSecrets || (secured && slices.Contains(pod.Containers[0].Args, "--insecure")) {
 					t.Errorf("%s has the arguments %q and the volumes %v", name, pod.Containers[0].Args, pod.Volumes)
 				}
 			}

@@ -106,7 +106,7 @@ func TestBulkLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := hearsay(t, "kv", "bulk", "put", "sparse", "-n", "n"); !strings.Contains(r.stderr, "limit of 1024 MiB") {
-		t.Errorf("a file above the limit: %+v", r)
+		t.Errorf("a file above the limit: got %+v, want an error that names the limit", r)
 	}
 	for value, want := range map[string]error{"1": nil, "10": bounded.ErrTooLarge} {
 		held := bounded.Total{Limit: bounded.ItemOverhead + 2}

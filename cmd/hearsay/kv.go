@@ -34,9 +34,9 @@ at any node, with the same --request-id if it had one.`,
   hearsay kv key put hello again --namespace notes --bookmark-file ./seen
   hearsay kv key get hello --namespace notes --bookmark-file ./seen --api 127.0.0.1:8709`,
 	}
-	c := addKVFlags(cmd)
+	flags := addKVFlags(cmd)
 	cmd.PersistentFlags().Bool("remote", false, "ignored; accepted so that scripts written for wrangler work")
-	return group(cmd, newNamespace(c), newKey(c), newBulk(c), newWhy(c), newImport(c), newExport(c))
+	return group(cmd, newNamespace(flags), newKey(flags), newBulk(flags), newWhy(flags), newImport(flags), newExport(flags))
 }
 
 // A target is the namespace that a command works on.
@@ -46,13 +46,13 @@ type target struct {
 	writes    bool // the command writes, so an error suggests creating a missing namespace
 }
 
-func addTarget(cmd *cobra.Command, c *kvFlags) *target {
-	t := &target{kvFlags: c}
+func addTarget(cmd *cobra.Command, flags *kvFlags) *target {
+	t := &target{kvFlags: flags}
 	cmd.Flags().StringVar(&t.id, "namespace-id", "", "id of the namespace")
 	cmd.Flags().StringVarP(&t.title, "namespace", "n", "", "title of the namespace, instead of its id")
 	exclude(cmd, "namespace-id", "namespace")
-	completeFlag(cmd, "namespace", namespaceNames(c, title))
-	completeFlag(cmd, "namespace-id", namespaceNames(c, func(ns client.Namespace) string { return ns.ID + "\t" + ns.Title }))
+	completeFlag(cmd, "namespace", namespaceNames(flags, title))
+	completeFlag(cmd, "namespace-id", namespaceNames(flags, func(ns client.Namespace) string { return ns.ID + "\t" + ns.Title }))
 	return t
 }
 
@@ -122,21 +122,21 @@ func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account,
 	return client.Namespace{}, fmt.Errorf("%w %q at %s%s", client.ErrNoNamespace, title, &f.api, didYouMean(similar(title, titles)))
 }
 
-func newNamespace(c *kvFlags) *cobra.Command {
+func newNamespace(flags *kvFlags) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "namespace",
 		Short:   "Create, list, rename and delete namespaces, and set their profiles",
 		Example: "  hearsay kv namespace create notes\n  hearsay kv namespace list",
-	}, newNamespaceCreate(c), newNamespaceList(c), newNamespaceRename(c), newNamespaceDelete(c), newNamespaceProfile(c))
+	}, newNamespaceCreate(flags), newNamespaceList(flags), newNamespaceRename(flags), newNamespaceDelete(flags), newNamespaceProfile(flags))
 }
 
-func newNamespaceCreate(c *kvFlags) *cobra.Command {
+func newNamespaceCreate(flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "create TITLE",
 		Short:   "Create a namespace and print its id",
 		Example: "  hearsay kv namespace create notes",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			account, err := c.account()
+			account, err := flags.account()
 			if err != nil {
 				return err
 			}
@@ -149,13 +149,13 @@ func newNamespaceCreate(c *kvFlags) *cobra.Command {
 	}
 }
 
-func newNamespaceList(c *kvFlags) *cobra.Command {
+func newNamespaceList(flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List all namespaces, with their ids",
 		Example: "  hearsay kv namespace list\n  hearsay kv namespace list --output json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			account, err := c.account()
+			account, err := flags.account()
 			if err != nil {
 				return err
 			}
@@ -170,11 +170,12 @@ func newNamespaceList(c *kvFlags) *cobra.Command {
 
 // addNamespace adds the flag --namespace-id. The function that it returns finds the namespace that this flag
 // or the command's argument names.
-func addNamespace(cmd *cobra.Command, c *kvFlags) func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {
-	cmd.ValidArgsFunction = firstArgs(1, namespaceNames(c, title))
+func addNamespace(cmd *cobra.Command, flags *kvFlags) func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {
+	cmd.ValidArgsFunction = firstArgs(1, namespaceNames(flags, title))
 	id := cmd.Flags().String("namespace-id", "", "id of the namespace, instead of its title")
 	return func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {
-		switch account, err := c.account(); {
+		account, err := flags.account()
+		switch {
 		case err != nil:
 			return nil, client.Namespace{}, err
 		case *id != "" && len(args) > 0:
@@ -184,19 +185,19 @@ func addNamespace(cmd *cobra.Command, c *kvFlags) func(ctx context.Context, args
 		case len(args) == 0:
 			return nil, client.Namespace{}, usageError("no namespace given; add its title or --namespace-id ID")
 		default:
-			ns, err := c.namespaceByTitle(ctx, account, args[0])
+			ns, err := flags.namespaceByTitle(ctx, account, args[0])
 			return account, ns, err
 		}
 	}
 }
 
-func newNamespaceRename(c *kvFlags) *cobra.Command {
+func newNamespaceRename(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "rename [TITLE]",
 		Short:   "Change the title of a namespace, keeping its id and keys",
 		Example: "  hearsay kv namespace rename notes --new-name letters",
 	}
-	find := addNamespace(cmd, c)
+	find := addNamespace(cmd, flags)
 	to := cmd.Flags().String("new-name", "", "the new title (required)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *to == "" {
@@ -215,7 +216,7 @@ func newNamespaceRename(c *kvFlags) *cobra.Command {
 	return cmd
 }
 
-func newNamespaceDelete(c *kvFlags) *cobra.Command {
+func newNamespaceDelete(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "delete [TITLE]",
 		Short: "Delete a namespace with all its keys, and print its id",
@@ -227,7 +228,7 @@ The keys are unreachable at once. Reclaiming their disk space on all nodes takes
 and waits while any member is down.`,
 		Example: "  hearsay kv namespace delete notes --skip-confirmation",
 	}
-	find := addNamespace(cmd, c)
+	find := addNamespace(cmd, flags)
 	yes := cmd.Flags().BoolP("skip-confirmation", "y", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		account, ns, err := find(cmd.Context(), args)

@@ -21,15 +21,15 @@ const (
 	bulkPart = 1000
 )
 
-func newBulk(c *kvFlags) *cobra.Command {
+func newBulk(flags *kvFlags) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "bulk",
 		Short:   "Put, get and delete many keys from a JSON file",
 		Example: "  hearsay kv bulk put pairs.json --namespace notes\n  hearsay kv bulk get keys.json --namespace notes",
-	}, newBulkPut(c), newBulkGet(c), newBulkDelete(c))
+	}, newBulkPut(flags), newBulkGet(flags), newBulkDelete(flags))
 }
 
-func newBulkPut(c *kvFlags) *cobra.Command {
+func newBulkPut(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "put FILE",
 		Short: "Write many keys from a JSON file",
@@ -38,7 +38,7 @@ of objects with "key" and "value", and optionally "expiration", "expiration_ttl"
 "base64".`,
 		Example: `  echo '[{"key":"a","value":"1"},{"key":"b","value":"2"}]' | hearsay kv bulk put - --namespace notes`,
 	}
-	to := addTarget(cmd, c)
+	to := addTarget(cmd, flags)
 	to.writes = true
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		pairs, err := readBulk(cmd, args[0], migrate.ParseBulkPut)
@@ -50,7 +50,7 @@ of objects with "key" and "value", and optionally "expiration", "expiration_ttl"
 	return cmd
 }
 
-func newBulkDelete(c *kvFlags) *cobra.Command {
+func newBulkDelete(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "delete FILE",
 		Short: "Delete the keys in a JSON file",
@@ -58,7 +58,7 @@ func newBulkDelete(c *kvFlags) *cobra.Command {
 keys, or of objects with a "name".`,
 		Example: `  echo '["a","b"]' | hearsay kv bulk delete - --force --namespace notes`,
 	}
-	from := addTarget(cmd, c)
+	from := addTarget(cmd, flags)
 	force := cmd.Flags().BoolP("force", "f", false, "do not ask for confirmation")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		keys, err := readBulk(cmd, args[0], migrate.ParseBulkKeys)
@@ -75,7 +75,7 @@ keys, or of objects with a "name".`,
 	return cmd
 }
 
-func newBulkGet(c *kvFlags) *cobra.Command {
+func newBulkGet(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "get FILE",
 		Short: "Print the values of the keys in a JSON file",
@@ -84,7 +84,7 @@ an array of keys, or of objects with a "name". The result is a JSON object in wh
 are null.`,
 		Example: `  echo '["a","b"]' | hearsay kv bulk get - --namespace notes`,
 	}
-	from := addTarget(cmd, c)
+	from := addTarget(cmd, flags)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		keys, err := readBulk(cmd, args[0], migrate.ParseBulkKeys)
 		if err != nil {
@@ -104,8 +104,10 @@ are null.`,
 	return cmd
 }
 
+// values is the result of 'kv bulk get': the JSON of each key's value.
 type values map[string]json.RawMessage
 
+// add copies found into v. It fails if the total size, which held counts, exceeds its limit.
 func (v values) add(found values, held *bounded.Total) error {
 	for key, value := range found {
 		if err := held.Add(len(key) + len(value)); err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -24,9 +23,7 @@ func TestGetWaitsForANewValue(t *testing.T) {
 	must(t, "kv", "namespace", "create", "notes", "--api", near.API)
 	put := func(value string) (written writeReport) {
 		t.Helper()
-		if err := json.Unmarshal([]byte(must(t, "kv", "key", "put", "hello", value, "--api", near.API, "-o", "json")), &written); err != nil {
-			t.Fatal(err)
-		}
+		decode(t, must(t, "kv", "key", "put", "hello", value, "--api", near.API, "-o", "json"), &written)
 		return written
 	}
 	await := func(wait string, args ...string) result {
@@ -39,31 +36,34 @@ func TestGetWaitsForANewValue(t *testing.T) {
 	}
 	must(t, "chaos", "cut", regionOf(near), regionOf(far))
 	version := put("new").Version
-	for _, news := range [][]string{{"--until", "new"}, {"--until-version", version}} {
-		r := await("50ms", news...)
-		if r.code != exitNotFound || r.stdout != "" || !regexp.MustCompile(`after 50ms, eu-west-1 still has the value written \d+\.\d s ago`).MatchString(r.stderr) {
-			t.Errorf("get --wait %v behind a cut = %+v, want exit code %d and how old the value there is", news, r, exitNotFound)
+	conditions := [][]string{{"--until", "new"}, {"--until-version", version}}
+	stillOld := regexp.MustCompile(`after 50ms, eu-west-1 still has the value written \d+\.\d s ago`)
+	for _, condition := range conditions {
+		r := await("50ms", condition...)
+		if r.code != exitNotFound || r.stdout != "" || !stillOld.MatchString(r.stderr) {
+			t.Errorf("get --wait %v behind a cut = %+v, want exit code %d and how old the value there is", condition, r, exitNotFound)
 		}
 	}
 	must(t, "chaos", "heal")
 	travelled := regexp.MustCompile(`^written \d+\.\d s ago by us-east-1; it took \d+ ms to eu-west-1\n$`)
-	for _, news := range [][]string{{"--until", "new"}, {"--until-version", version}} {
-		if r := await("10s", news...); r.stdout != "new" || !travelled.MatchString(r.stderr) {
-			t.Errorf("get --wait %v = %+v, want new, its age and how long it travelled", news, r)
+	for _, condition := range conditions {
+		if r := await("10s", condition...); r.stdout != "new" || !travelled.MatchString(r.stderr) {
+			t.Errorf("get --wait %v = %+v, want new, its age and how long it travelled", condition, r)
 		}
 	}
 
 	var got readReport
-	if err := json.Unmarshal([]byte(await("10s", "-o", "json").stdout), &got); err != nil {
-		t.Fatal(err)
-	}
-	if got.Key != "hello" || got.Value != "new" || got.Version != version || got.Node != "eu-west-1" || got.WrittenBy != "us-east-1" || *got.PropagationTime <= 0 {
+	decode(t, await("10s", "-o", "json").stdout, &got)
+	isNew := got.Key == "hello" && got.Value == "new" && got.Version == version
+	if !isNew || got.Node != "eu-west-1" || got.WrittenBy != "us-east-1" || *got.PropagationTime <= 0 {
 		t.Errorf("get -o json = %+v, want new as version %s, from us-east-1", got, version)
 	}
-	if r := hearsay(t, "kv", "key", "get", "hello", "--api", near.API, "--wait", "1s"); !strings.HasSuffix(r.stderr, " s ago at us-east-1\n") {
-		t.Errorf("get --wait where it was written says %q", r.stderr)
+	r := hearsay(t, "kv", "key", "get", "hello", "--api", near.API, "--wait", "1s")
+	if !strings.HasSuffix(r.stderr, " s ago at us-east-1\n") {
+		t.Errorf("get --wait where it was written says %q, want the age and the node", r.stderr)
 	}
-	if r := hearsay(t, "kv", "key", "get", "hello", "--api", near.API, "--wait", "1s", "--admin", "127.0.0.1:1"); !strings.HasSuffix(r.stderr, " s ago\n") {
+	r = hearsay(t, "kv", "key", "get", "hello", "--api", near.API, "--wait", "1s", "--admin", "127.0.0.1:1")
+	if !strings.HasSuffix(r.stderr, " s ago\n") {
 		t.Errorf("get --wait without an admin port says %q, want the age alone", r.stderr)
 	}
 }
@@ -73,16 +73,18 @@ func regionOf(n client.NodeEndpoint) string { return n.ID[:strings.LastIndexByte
 // If a node does not serve reads yet, --wait reports the reason.
 func TestGetWaitShowsWhyNodeIsNotReady(t *testing.T) {
 	cfg := server.DefaultConfig()
-	cfg.Dir, cfg.Cluster, cfg.Region = t.TempDir(), "c", "r" // it never joins a cluster
-	h, err := server.Open(cfg)
+	cfg.Dir = t.TempDir()
+	cfg.Cluster = "c" // the node never joins it
+	cfg.Region = "r"
+	node, err := server.Open(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer h.Close()
-	port := httptest.NewServer(h.ClientHandler())
+	defer node.Close()
+	port := httptest.NewServer(node.ClientHandler())
 	defer port.Close()
 	r := hearsay(t, "kv", "key", "get", "hello", "--namespace-id", strings.Repeat("0", 32), "--api", port.URL, "--wait", "50ms")
-	if r.code != exitFailed || !strings.Contains(r.stderr, "still failing after 50ms: The node does not have the data of its cluster yet") {
+	if !r.exited(exitFailed, "still failing after 50ms: The node does not have the data of its cluster yet") {
 		t.Errorf("get --wait from a node that was never admitted = %+v, want exit code %d and the reason", r, exitFailed)
 	}
 }

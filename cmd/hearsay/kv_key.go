@@ -21,15 +21,15 @@ import (
 	"hearsay/node/security/bounded"
 )
 
-func newKey(c *kvFlags) *cobra.Command {
+func newKey(flags *kvFlags) *cobra.Command {
 	return group(&cobra.Command{
 		Use:     "key",
 		Short:   "Put, get, list and delete single keys",
 		Example: "  hearsay kv key put hello world --namespace notes\n  hearsay kv key get hello --namespace notes",
-	}, newKeyPut(c), newKeyGet(c), newKeyList(c), newKeyDelete(c))
+	}, newKeyPut(flags), newKeyGet(flags), newKeyList(flags), newKeyDelete(flags))
 }
 
-func newKeyPut(c *kvFlags) *cobra.Command {
+func newKeyPut(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "put KEY [VALUE]",
 		SuggestFor: []string{"set", "write"},
@@ -39,7 +39,7 @@ func newKeyPut(c *kvFlags) *cobra.Command {
   hearsay kv key put logo --path logo.png --namespace notes
   date | hearsay kv key put now --path - --namespace notes`,
 	}
-	to := addTarget(cmd, c)
+	to := addTarget(cmd, flags)
 	to.writes = true
 	cmd.ValidArgsFunction = to.keyNames()
 	ttl := cmd.Flags().Int64("ttl", 0, "seconds until the key expires, at least 60")
@@ -76,14 +76,14 @@ func newKeyPut(c *kvFlags) *cobra.Command {
 	return cmd
 }
 
-func newKeyDelete(c *kvFlags) *cobra.Command {
+func newKeyDelete(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "delete KEY",
 		SuggestFor: []string{"rm", "remove"},
 		Short:      "Delete a key; it is not an error if the key is absent",
 		Example:    "  hearsay kv key delete hello --namespace notes",
 	}
-	from := addTarget(cmd, c)
+	from := addTarget(cmd, flags)
 	cmd.ValidArgsFunction = from.keyNames()
 	id := addRequestID(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -120,6 +120,7 @@ func (t *target) write(cmd *cobra.Command, key string, send func(*client.Account
 	return printData(cmd, writeReport{Key: key, responseReport: newResponseReport(info)})
 }
 
+// valueToPut returns the value for 'kv key put', from the arguments after the key or from the file at path.
 func valueToPut(cmd *cobra.Command, args []string, path string) ([]byte, error) {
 	switch {
 	case len(args) > 0 && path != "":
@@ -162,21 +163,21 @@ func (all listedKeys) String() string {
 	return table(rows)
 }
 
-func newKeyList(c *kvFlags) *cobra.Command {
+func newKeyList(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:        "list",
 		SuggestFor: []string{"ls"},
 		Short:      "List the keys of a namespace in byte order",
 		Example:    "  hearsay kv key list --namespace notes --prefix 2026-\n  hearsay kv key list --namespace notes --output json",
 	}
-	of := addTarget(cmd, c)
+	from := addTarget(cmd, flags)
 	prefix := cmd.Flags().String("prefix", "", "list only the keys that begin with this prefix")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		account, err := of.open(cmd.Context())
+		account, err := from.open(cmd.Context())
 		if err != nil {
 			return err
 		}
-		all, err := operate.ListAll(cmd.Context(), account, of.id, *prefix)
+		all, err := operate.ListAll(cmd.Context(), account, from.id, *prefix)
 		if err != nil {
 			return fmt.Errorf("list keys: %w", err)
 		}
@@ -193,7 +194,7 @@ type getFlags struct {
 	version        string // oldest acceptable version; empty to accept any
 }
 
-func newKeyGet(c *kvFlags) *cobra.Command {
+func newKeyGet(flags *kvFlags) *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
 		Use:        "get KEY",
@@ -208,7 +209,7 @@ long the write took to arrive.`,
   hearsay kv key get hello --namespace notes --api 127.0.0.1:8705 --wait 10s --until world
   hearsay kv key get hello --namespace notes --all-nodes`,
 	}
-	from := addTarget(cmd, c)
+	from := addTarget(cmd, flags)
 	cmd.ValidArgsFunction = from.keyNames()
 	cmd.Flags().BoolVar(&f.text, "text", false, "print the value as UTF-8 text, followed by a newline")
 	cmd.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait for the key")
@@ -217,22 +218,23 @@ long the write took to arrive.`,
 		"with --wait, wait for this version or a later one, as printed by 'hearsay kv key put --output json'")
 	cmd.Flags().BoolVar(&f.allNodes, "all-nodes", false, "show what each node in --admin has, like 'hearsay kv why'")
 	exclude(cmd, "all-nodes", "wait")
-	port := addAdmin(cmd, c.api.credentials)
+	ports := addAdmin(cmd, flags.api.credentials)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.hasUntil = cmd.Flags().Changed("until")
 		if err := f.check(); err != nil {
 			return err
 		}
 		if f.allNodes {
-			return from.why(cmd, port, args[0])
+			return from.why(cmd, ports, args[0])
 		}
 		e, err := from.read(cmd.Context(), args[0], f)
 		if err != nil {
 			return fmt.Errorf("get %q: %w", args[0], err)
 		}
+
 		r := newReadReport(args[0], e)
 		if f.wait > 0 {
-			r.trace(cmd, port, from.id)
+			r.trace(cmd, ports, from.id)
 			fmt.Fprintln(cmd.ErrOrStderr(), r.describeArrival())
 		}
 		if outputFormat(cmd) == "json" {
@@ -248,7 +250,7 @@ long the write took to arrive.`,
 }
 
 func (f getFlags) check() error {
-	_, err := parseVersion(f.version)
+	_, err := versionTime(f.version)
 	switch {
 	case f.wait <= 0 && (f.hasUntil || f.version != ""):
 		return usageError("--until and --until-version need --wait, such as --wait 10s")
@@ -258,15 +260,16 @@ func (f getFlags) check() error {
 	return nil
 }
 
-// parseVersion returns when a version was written.
-func parseVersion(version string) (time.Time, error) {
+// versionTime returns when a version was written.
+func versionTime(version string) (time.Time, error) {
 	stamp, _, _ := strings.Cut(version, "@")
 	t, err := clock.ParseTimestamp(stamp)
 	return time.Unix(0, t.Wall).UTC(), err
 }
 
 func (f getFlags) matches(e client.Entry) bool {
-	return (!f.hasUntil || f.until == string(e.Value)) && e.Version >= f.version
+	hasValue := !f.hasUntil || f.until == string(e.Value)
+	return hasValue && e.Version >= f.version // the text of versions sorts in their order
 }
 
 // read returns the entry of key. With --wait, it waits for an entry that matches f.
@@ -289,7 +292,9 @@ func (t *target) read(ctx context.Context, key string, f getFlags) (client.Entry
 		}
 		return e, err
 	}
-	switch e, timedOut, err := operate.AwaitEntry(ctx, f.wait, get, f.matches); {
+
+	e, timedOut, err := operate.AwaitEntry(ctx, f.wait, get, f.matches)
+	switch {
 	case !timedOut:
 		return e, err
 	case err == nil:
@@ -319,6 +324,7 @@ type readReport struct {
 
 func (r *readReport) String() string { return r.Value }
 
+// A responseReport is the part of a result that the headers of the node's response provide.
 type responseReport struct {
 	Version     string `json:"version"`
 	Node        string `json:"node"`
@@ -339,21 +345,21 @@ func newReadReport(key string, e client.Entry) *readReport {
 	if e.Staleness != client.UnknownStaleness {
 		r.Staleness = new(float64(e.Staleness.Milliseconds()) / 1e3)
 	}
-	r.Written, _ = parseVersion(r.Version)
+	r.Written, _ = versionTime(r.Version)
 	return r
 }
 
 // trace adds who wrote the entry and how long it took to arrive, if an admin port responds.
-func (r *readReport) trace(cmd *cobra.Command, port *address, ns string) {
-	all, _, _ := askWhy(cmd, port, ns, r.Key)
-	for _, s := range all {
-		h := s.Entry
-		if s.Name != r.Node || h == nil || h.Write.Version != r.Version {
+func (r *readReport) trace(cmd *cobra.Command, ports *address, ns string) {
+	all, _, _ := askWhy(cmd, ports, ns, r.Key)
+	for _, node := range all {
+		held := node.Entry
+		if node.Name != r.Node || held == nil || held.Write.Version != r.Version {
 			continue
 		}
-		r.WrittenBy = h.Write.Writer()
-		if !h.Arrived.IsZero() {
-			r.PropagationTime = new(h.Arrived.Sub(h.Write.At).Seconds())
+		r.WrittenBy = held.Write.Writer()
+		if !held.Arrived.IsZero() {
+			r.PropagationTime = new(held.Arrived.Sub(held.Write.At).Seconds())
 		}
 	}
 }

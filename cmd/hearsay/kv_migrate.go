@@ -24,7 +24,15 @@ For cloudflare:ACCOUNT_ID, set CLOUDFLARE_API_TOKEN. CLOUDFLARE_API_BASE_URL ove
 Cloudflare's API. Missing namespaces are created, existing keys are overwritten, and no key is
 deleted. If the command is interrupted, it prints a value for --resume to continue from.`
 
-func newImport(c *kvFlags) *cobra.Command {
+const (
+	// exportStaleness is the limit on staleness for the reads of an export. It should never be
+	// reached: with any limit, a node bypasses the profile of the namespace.
+	exportStaleness = 7 * 24 * time.Hour
+	// batchStaleness is a limit on staleness that is low enough to make a node fetch waiting batches.
+	batchStaleness = 2 * time.Second
+)
+
+func newImport(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import SOURCE",
 		Short: "Copy namespaces from wrangler's files, its local state or Cloudflare",
@@ -43,32 +51,33 @@ Files are checked before anything is written.` + copyHelp,
   wrangler kv bulk get keys.json --binding KV --remote > values.json
   hearsay kv import values.json --keys-file keys.json --as notes`,
 	}
-	run := addCopy(cmd, c)
+	run := addCopy(cmd, flags)
 	listing := cmd.Flags().String("keys-file", "",
 		"file with the output of 'wrangler kv key list', which supplies the metadata and expirations that 'bulk get' leaves out")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		account, err := c.cloudflare(args[0])
+		account, err := flags.cloudflare(args[0])
+		if err != nil {
+			return err
+		}
 		var from []migrate.Source
-		switch {
-		case err != nil:
-		case account != nil:
+		if account != nil {
 			from, err = account.Sources(cmd.Context())
-		default:
+		} else {
 			from, err = migrate.Open(args[0], *listing)
 		}
 		if err != nil {
 			return err
 		}
-		node, err := c.account()
+		node, err := flags.account()
 		if err != nil {
 			return err
 		}
-		return run(&migrate.Account{API: node, Log: c.stderr()}, from, false)
+		return run(&migrate.Account{API: node, Log: flags.stderr()}, from, false)
 	}
 	return cmd
 }
 
-func newExport(c *kvFlags) *cobra.Command {
+func newExport(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export DESTINATION",
 		Short: "Copy namespaces to files for wrangler, or to Cloudflare",
@@ -79,27 +88,30 @@ func newExport(c *kvFlags) *cobra.Command {
 		Example: `  hearsay kv export dump && wrangler kv bulk put dump/notes.json --binding KV --local
   hearsay kv export cloudflare:$CLOUDFLARE_ACCOUNT_ID --namespace notes --as notes-staging`,
 	}
-	run := addCopy(cmd, c)
-	completeFlag(cmd, "namespace", namespaceNames(c, title))
+	run := addCopy(cmd, flags)
+	completeFlag(cmd, "namespace", namespaceNames(flags, title))
 	force := cmd.Flags().BoolP("force", "f", false, "do not ask before writing to Cloudflare")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		account, err := c.cloudflare(args[0])
+		account, err := flags.cloudflare(args[0])
 		if err != nil {
 			return err
 		}
-		node, err := c.client()
+		node, err := flags.client()
 		if err != nil {
 			return err
 		}
+
 		awaitBatches(cmd.Context(), *node)
-		node.MaxStaleness = 7 * 24 * time.Hour // with any limit on staleness, a node bypasses the namespace's profile
+		node.MaxStaleness = exportStaleness
 		onResponse := node.OnResponse
 		warned := false
 		node.OnResponse = func(info client.Info) error {
-			warned = warned || warnIfStale(c.stderr(), info.Staleness)
+			warned = warned || warnIfStale(flags.stderr(), info.Staleness)
 			return onResponse(info)
 		}
-		from, err := (&migrate.Account{API: node.Account(), Log: c.stderr()}).Sources(cmd.Context())
+
+		source := &migrate.Account{API: node.Account(), Log: flags.stderr()}
+		from, err := source.Sources(cmd.Context())
 		if err != nil {
 			return err
 		}
@@ -114,7 +126,7 @@ func newExport(c *kvFlags) *cobra.Command {
 // awaitBatches makes the node fetch the writes that wait for a batch in other regions. If that fails, the export
 // warns that the node is behind.
 func awaitBatches(ctx context.Context, node client.Client) {
-	node.MaxStaleness = 2 * time.Second
+	node.MaxStaleness = batchStaleness
 	_, _ = node.Account().Namespaces(ctx)
 }
 
@@ -150,51 +162,56 @@ func (f *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 	base := cloudflareURL()
 	// Show the URL, because CLOUDFLARE_API_BASE_URL may be left pointing to a node.
 	fmt.Fprintf(f.stderr(), "using the account %s at %s\n", id, base)
-	return &migrate.Account{API: client.Cloudflare(&client.Client{URL: base, Token: token, Timeout: f.timeout}, id), Log: f.stderr()}, nil
+	api := client.Cloudflare(&client.Client{URL: base, Token: token, Timeout: f.timeout}, id)
+	return &migrate.Account{API: api, Log: f.stderr()}, nil
 }
 
 // addCopy adds the flags that import and export share, and returns the function that runs the copy.
-func addCopy(cmd *cobra.Command, node *kvFlags) func(to migrate.Destination, from []migrate.Source, ask bool) error {
-	var c copyReport
+func addCopy(cmd *cobra.Command, flags *kvFlags) func(to migrate.Destination, from []migrate.Source, ask bool) error {
+	var report copyReport
 	only := cmd.Flags().StringP("namespace", "n", "", "copy only the namespace with this title (default all)")
 	as := cmd.Flags().String("as", "", "title of the namespace at the destination (default the same title)")
-	cmd.Flags().Var(&c.At, "resume", "continue an interrupted command from the position that it printed")
+	cmd.Flags().Var(&report.At, "resume", "continue an interrupted command from the position that it printed")
 	return func(to migrate.Destination, all []migrate.Source, ask bool) error {
 		from, err := selectSources(all, *only, *as)
 		if err != nil {
 			return err
 		}
 		renamed := *as != "" && *as != cmp.Or(*only, all[0].Title)
-		if !renamed && strings.HasPrefix(cmd.Flags().Arg(0), "cloudflare:") && cloudflareURL() == node.api.String()+"/client/v4" {
-			return usageError("source and destination are both %s; unset CLOUDFLARE_API_BASE_URL to reach Cloudflare", node.api.String())
+		cloudflareIsNode := strings.HasPrefix(cmd.Flags().Arg(0), "cloudflare:") && cloudflareURL() == flags.api.String()+"/client/v4"
+		if cloudflareIsNode && !renamed {
+			return usageError("source and destination are both %s; unset CLOUDFLARE_API_BASE_URL to reach Cloudflare", flags.api.String())
 		}
 		if ask {
 			if err := confirm(cmd, fmt.Sprintf("Overwrite keys of %q in this account?", from), "--force"); err != nil {
 				return err
 			}
 		}
+
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		p := newProgress(cmd, cmd.Name(), unknownTotal, "keys")
-		c.Progress = func() { p.set(int64(c.Keys), "at "+c.At.String()) }
-		err = c.Run(ctx, to, from)
+		report.Progress = func() { p.set(int64(report.Keys), "at "+report.At.String()) }
+		err = report.Run(ctx, to, from)
 		p.close()
 		if err == nil {
-			return printResult(cmd, c)
+			return printResult(cmd, report)
 		}
+
 		if ctx.Err() != nil {
 			err = errors.New("interrupted")
 		}
 		switch {
 		case errors.Is(err, migrate.ErrNoResume):
 			return fmt.Errorf("%w; start again without --resume", err)
-		case c.At != migrate.Position{}:
-			return fmt.Errorf("%w\nThe %s is incomplete. To continue, repeat the command with --resume %s", err, cmd.Name(), &c.At)
+		case report.At != migrate.Position{}:
+			return fmt.Errorf("%w\nThe %s is incomplete. To continue, repeat the command with --resume %s", err, cmd.Name(), &report.At)
 		}
 		return err
 	}
 }
 
+// selectSources applies --namespace and --as, whose values are only and as, to the namespaces of the source.
 func selectSources(all []migrate.Source, only, as string) ([]migrate.Source, error) {
 	from := slices.DeleteFunc(slices.Clone(all), func(s migrate.Source) bool { return only != "" && s.Title != only })
 	switch {

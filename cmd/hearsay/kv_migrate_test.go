@@ -67,7 +67,7 @@ func TestCopyToCloudflareAndBack(t *testing.T) {
 		{"export dump --as one", exitUsage, "--as needs one namespace"},
 		{"export dump/", exitOK, "copied 2 keys of back, notes"},
 		{"export dump", exitFailed, "does not exist yet"},
-		{"import dump --api 127.0.0.1:1", exitNoAnswer, "Check that the node is running"},
+		{"import dump --api 127.0.0.1:1", exitNoResponse, "Check that the node is running"},
 	} {
 		r := hearsay(t, strings.Fields("kv "+step.args)...)
 		if r.code != step.code || !strings.Contains(r.stdout+r.stderr, step.want) {
@@ -83,7 +83,7 @@ func TestCopyOntoItselfIsRefused(t *testing.T) {
 	t.Setenv("CLOUDFLARE_API_TOKEN", "x")
 	must(t, "kv", "namespace", "create", "notes")
 	for _, args := range []string{"import cloudflare:a", "export cloudflare:a --force", "import cloudflare:a --as notes"} {
-		if r := hearsay(t, strings.Fields("kv "+args)...); r.code != exitUsage || !strings.Contains(r.stderr, "unset CLOUDFLARE_API_BASE_URL") {
+		if r := hearsay(t, strings.Fields("kv "+args)...); !r.exited(exitUsage, "unset CLOUDFLARE_API_BASE_URL") {
 			t.Errorf("%s: got %+v, want a refusal", args, r)
 		}
 	}
@@ -101,7 +101,8 @@ func TestStaleExportWarns(t *testing.T) {
 			fmt.Fprintf(w, `{"success": true, "result": %s}`, result)
 		}))
 		r := hearsay(t, "kv", "export", t.TempDir()+"/dump", "--api", node.URL)
-		if node.Close(); r.code != exitOK || strings.Count(r.stderr, "warning: the export may lack") != warnings {
+		node.Close()
+		if r.code != exitOK || strings.Count(r.stderr, "warning: the export may lack") != warnings {
 			t.Errorf("staleness %s: got %+v, want %d warnings", staleness, r, warnings)
 		}
 	}

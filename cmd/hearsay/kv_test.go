@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -20,7 +19,7 @@ func TestKVCommands(t *testing.T) {
 	if len(id) != 32 {
 		t.Fatalf("namespace create prints %q, want an id of 32 digits", id)
 	}
-	if r := hearsay(t, "kv", "namespace", "create", "notes"); r.code != exitFailed || !strings.Contains(r.stderr, "already exists") {
+	if r := hearsay(t, "kv", "namespace", "create", "notes"); !r.exited(exitFailed, "already exists") {
 		t.Errorf("creating a namespace twice: exit code %d, %q; want %d and the reason", r.code, r.stderr, exitFailed)
 	}
 	t.Run("key", func(t *testing.T) { testKey(t, id) })
@@ -31,9 +30,7 @@ func TestKVCommands(t *testing.T) {
 func testKey(t *testing.T, id string) {
 	file := filepath.Join(t.TempDir(), "value")
 	binary := "\x00\xe2\x82\xff\r\n% /"
-	if err := os.WriteFile(file, []byte(binary), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, file, binary)
 	must(t, "kv", "key", "put", "a/b c%", "--path", file, "-n", "notes", "--metadata", `{"by":"me"}`, "--ttl", "3600")
 	must(t, "kv", "key", "put", "plain", "value", "--namespace-id", id)
 	if r := hearsayIn(t, "from stdin", "kv", "key", "put", "piped", "--path", "-", "-n", "notes"); r.code != exitOK {
@@ -50,16 +47,15 @@ func testKey(t *testing.T, id string) {
 	}
 
 	var keys []client.Key
-	if err := json.Unmarshal([]byte(must(t, "kv", "key", "list", "-n", "notes", "--prefix", "a", "-o", "json")), &keys); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, must(t, "kv", "key", "list", "-n", "notes", "--prefix", "a", "-o", "json"), &keys)
 	if len(keys) != 1 || keys[0].Name != "a/b c%" || string(keys[0].Metadata) != `{"by":"me"}` {
 		t.Fatalf("list --prefix a = %+v, want a/b c%% with its metadata", keys)
 	}
 	if left := time.Until(time.Unix(keys[0].Expiration, 0)); left < time.Hour-time.Minute || left > time.Hour+time.Minute {
 		t.Errorf("--ttl 3600 expires in %v, want about an hour", left)
 	}
-	if text := must(t, "kv", "key", "list", "-n", "notes", "-o", "text"); !strings.Contains(text, "plain") || !strings.Contains(text, "expires 2") {
+	text := must(t, "kv", "key", "list", "-n", "notes", "-o", "text")
+	if !strings.Contains(text, "plain") || !strings.Contains(text, "expires 2") {
 		t.Errorf("list = %q, want all keys and when they expire", text)
 	}
 
@@ -74,8 +70,8 @@ func testKey(t *testing.T, id string) {
 			t.Errorf("%v: exit code %d, standard output %q; want %d and nothing", args, r.code, r.stdout, exitNotFound)
 		}
 	}
-	if r := hearsay(t, "kv", "key", "put", "k", "v", "--ttl", "5", "-n", "notes"); r.code != exitFailed || !strings.Contains(r.stderr, "at least 60") {
-		t.Errorf("put --ttl 5: exit code %d, %q; want %d and the least", r.code, r.stderr, exitFailed)
+	if r := hearsay(t, "kv", "key", "put", "k", "v", "--ttl", "5", "-n", "notes"); !r.exited(exitFailed, "at least 60") {
+		t.Errorf("put --ttl 5: exit code %d, %q; want %d and the minimum", r.code, r.stderr, exitFailed)
 	}
 }
 
@@ -87,11 +83,11 @@ func testBulk(t *testing.T) {
 		keys = append(keys, fmt.Sprintf(`"bulk-%04d"`, i))
 	}
 	pairs[0] = `{"key":"bulk-0000","value":"0","metadata":"` + strings.Repeat("<", 1022) + `"}` // at the limit
-	in := func(list []string) string { return "[" + strings.Join(list, ",") + "]" }
-	if r := hearsayIn(t, in(pairs), "kv", "bulk", "put", "-", "-n", "notes"); r.code != exitOK {
+	array := func(list []string) string { return "[" + strings.Join(list, ",") + "]" }
+	if r := hearsayIn(t, array(pairs), "kv", "bulk", "put", "-", "-n", "notes"); r.code != exitOK {
 		t.Fatalf("bulk put: exit code %d: %s", r.code, r.stderr)
 	}
-	r := hearsayIn(t, in(append(keys, `{"name":"absent"}`)), "kv", "bulk", "get", "-", "-n", "notes")
+	r := hearsayIn(t, array(append(keys, `{"name":"absent"}`)), "kv", "bulk", "get", "-", "-n", "notes")
 	var got map[string]*string
 	if err := json.Unmarshal([]byte(r.stdout), &got); err != nil {
 		t.Fatalf("bulk get: %v: %s", err, r.stderr)
@@ -100,9 +96,9 @@ func testBulk(t *testing.T) {
 		t.Errorf("bulk get returns %d keys, want %d with absent as null", len(got), n+1)
 	}
 	if r := hearsayIn(t, "n\n", "kv", "bulk", "delete", "-", "-n", "notes"); r.code != exitFailed {
-		t.Errorf("bulk delete of what is no JSON: exit code %d, want %d", r.code, exitFailed)
+		t.Errorf("bulk delete of input that is not JSON: exit code %d, want %d", r.code, exitFailed)
 	}
-	if r := hearsayIn(t, in(keys), "kv", "bulk", "delete", "-", "--force", "-n", "notes"); r.code != exitOK {
+	if r := hearsayIn(t, array(keys), "kv", "bulk", "delete", "-", "--force", "-n", "notes"); r.code != exitOK {
 		t.Fatalf("bulk delete: exit code %d: %s", r.code, r.stderr)
 	}
 	if out := must(t, "kv", "key", "list", "-n", "notes", "--prefix", "bulk-"); out != "[]\n" {
@@ -113,22 +109,23 @@ func testBulk(t *testing.T) {
 func testNamespace(t *testing.T, id string) {
 	must(t, "kv", "namespace", "rename", "notes", "--new-name", "letters")
 	var all []namespace
-	if err := json.Unmarshal([]byte(must(t, "kv", "namespace", "list", "-o", "json")), &all); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, must(t, "kv", "namespace", "list", "-o", "json"), &all)
 	if len(all) != 1 || all[0].ID != id || all[0].Title != "letters" {
-		t.Errorf("after the rename: %+v, want %s as letters alone", all, id)
+		t.Errorf("after the rename: %+v, want %s as the only namespace, titled letters", all, id)
 	}
-	if r := hearsay(t, "kv", "namespace", "delete", "letter", "-y"); r.code != exitNotFound || !strings.Contains(r.stderr, `no such namespace "letter"`) || !strings.Contains(r.stderr, "did you mean letters?") || strings.Contains(r.stderr, "create") {
-		t.Errorf("delete of none: exit code %d, %q; want %d and what may have been meant", r.code, r.stderr, exitNotFound)
+	r := hearsay(t, "kv", "namespace", "delete", "letter", "-y")
+	suggestsTitle := strings.Contains(r.stderr, "did you mean letters?") && !strings.Contains(r.stderr, "create")
+	if !r.exited(exitNotFound, `no such namespace "letter"`) || !suggestsTitle {
+		t.Errorf("delete with a mistyped title: exit code %d, %q; want %d and the similar title", r.code, r.stderr, exitNotFound)
 	}
-	if r := hearsay(t, "kv", "key", "put", "k", "v", "-n", "drafts"); r.code != exitNotFound || !strings.Contains(r.stderr, `'hearsay kv namespace create "drafts" --api http://127.0.0.1:`) {
-		t.Errorf("put where there is no namespace: exit code %d, %q; want %d and how to create it", r.code, r.stderr, exitNotFound)
+	r = hearsay(t, "kv", "key", "put", "k", "v", "-n", "drafts")
+	if !r.exited(exitNotFound, `'hearsay kv namespace create "drafts" --api http://127.0.0.1:`) {
+		t.Errorf("put in a missing namespace: exit code %d, %q; want %d and how to create it", r.code, r.stderr, exitNotFound)
 	}
-	if r := hearsay(t, "kv", "key", "put", "k", "v", "-n", id); r.code != exitUsage || !strings.Contains(r.stderr, "use --namespace-id") {
+	if r := hearsay(t, "kv", "key", "put", "k", "v", "-n", id); !r.exited(exitUsage, "use --namespace-id") {
 		t.Errorf("put with an id as the title: exit code %d, %q; want %d and the flag for ids", r.code, r.stderr, exitUsage)
 	}
-	if r := hearsayIn(t, "n\n", "kv", "namespace", "delete", "letters"); r.code != exitFailed || !strings.Contains(r.stderr, "nothing was done") {
+	if r := hearsayIn(t, "n\n", "kv", "namespace", "delete", "letters"); !r.exited(exitFailed, "nothing was done") {
 		t.Errorf("delete, answered no: exit code %d, %q; want %d", r.code, r.stderr, exitFailed)
 	}
 	if r := hearsayIn(t, "y\n", "kv", "namespace", "delete", "letters"); r.code != exitOK {

@@ -15,7 +15,7 @@ import (
 	"hearsay/node/client"
 )
 
-func newWhy(c *kvFlags) *cobra.Command {
+func newWhy(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why KEY",
 		Short: "Show what each node has for a key, and how it arrived",
@@ -34,19 +34,19 @@ do not respond, it shows the others and exits with code 4.`,
 		Example: `  hearsay kv why hello --namespace notes
   hearsay kv why hello --namespace notes --admin http://10.0.0.1:8703,http://10.1.0.1:8703 --output json`,
 	}
-	in := addTarget(cmd, c)
+	in := addTarget(cmd, flags)
 	cmd.ValidArgsFunction = in.keyNames()
-	port := addAdmin(cmd, c.api.credentials)
-	cmd.RunE = func(cmd *cobra.Command, args []string) error { return in.why(cmd, port, args[0]) }
+	ports := addAdmin(cmd, flags.api.credentials)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return in.why(cmd, ports, args[0]) }
 	return cmd
 }
 
-func (t *target) why(cmd *cobra.Command, port *address, key string) error {
+func (t *target) why(cmd *cobra.Command, ports *address, key string) error {
 	ns := cmp.Or(t.id, t.title)
 	if ns == "" {
 		return errNoNamespace()
 	}
-	all, silent, err := askWhy(cmd, port, ns, key)
+	all, silent, err := askWhy(cmd, ports, ns, key)
 	if err != nil {
 		return err
 	}
@@ -56,16 +56,20 @@ func (t *target) why(cmd *cobra.Command, port *address, key string) error {
 		}
 		return notFound("no node has a namespace %q; 'hearsay kv namespace list' shows all", ns)
 	}
+
 	slices.SortStableFunc(all, func(a, b client.Provenance) int {
 		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
-	asked := len(all)
+	responded := len(all)
 	all = slices.CompactFunc(all, func(a, b client.Provenance) bool { return a.Node == b.Node }) // a node that is listed twice counts once
-	return cmp.Or(printData(cmd, provenances{Nodes: all, Silent: silent}), checkComplete(asked, silent))
+	if err := printData(cmd, provenances{Nodes: all, Silent: silent}); err != nil {
+		return err
+	}
+	return checkComplete(responded, silent)
 }
 
-func askWhy(cmd *cobra.Command, port *address, ns, key string) (all []client.Provenance, silent int, err error) {
-	return askAll(cmd, port, func(admin *client.Admin, ctx context.Context) (client.Provenance, error) {
+func askWhy(cmd *cobra.Command, ports *address, ns, key string) (all []client.Provenance, silent int, err error) {
+	return askAll(cmd, ports, func(admin *client.Admin, ctx context.Context) (client.Provenance, error) {
 		return admin.Why(ctx, ns, key)
 	})
 }
@@ -80,24 +84,27 @@ func (p provenances) String() string {
 	rows := []string{"REGION\tNODE\tHOLDS\tWRITTEN BY\tAT\tAFTER\tPATH\tREPLACED"}
 	versions := make(map[string]bool)
 	for _, n := range p.Nodes {
-		h := n.Entry
-		if h == nil {
+		held := n.Entry
+		if held == nil {
 			versions[""] = true
 			rows = append(rows, row(n.Region, n.Name, "nothing", "-", "-", "-", "-", "-")) // a short row would break the columns
 			continue
 		}
-		versions[h.Write.Version] = true
-		after, path := "-", cmp.Or(h.Path, "forgotten")
-		if h.From != "" {
-			after = fmt.Sprintf("%.1f ms", milliseconds(h.Arrived.Sub(h.Write.At)))
-			path = path + " from " + h.From
+		versions[held.Write.Version] = true
+		after := "-"
+		path := cmp.Or(held.Path, "forgotten")
+		if held.From != "" {
+			after = fmt.Sprintf("%.1f ms", milliseconds(held.Arrived.Sub(held.Write.At)))
+			path += " from " + held.From
 		}
-		if h.OutOfOrder {
+		if held.OutOfOrder {
 			path += ", early"
 		}
-		at := h.Write.At.Format("2006-01-02T15:04:05.000000000Z07:00")
-		rows = append(rows, row(n.Region, n.Name, describeEntry(h), h.Write.Writer(), at, after, path, cmp.Or(describeReplaced(h), "-")))
+		at := held.Write.At.Format("2006-01-02T15:04:05.000000000Z07:00")
+		replaced := cmp.Or(describeReplaced(held), "-")
+		rows = append(rows, row(n.Region, n.Name, describeEntry(held), held.Write.Writer(), at, after, path, replaced))
 	}
+
 	verdict := fmt.Sprintf("The %d nodes differ: some lack the newest write.", len(p.Nodes))
 	switch {
 	case p.Silent > 0 && len(versions) == 1:
@@ -113,31 +120,31 @@ func (p provenances) String() string {
 	return table(rows) + "\n\n" + verdict
 }
 
-func describeEntry(h *client.HeldEntry) string {
-	text := excerpt(node.Excerpt{Bytes: h.Bytes, Prefix: h.Begins})
+func describeEntry(held *client.HeldEntry) string {
+	text := excerpt(node.Excerpt{Bytes: held.Bytes, Prefix: held.Begins})
 	switch {
-	case h.State == "deleted":
+	case held.State == "deleted":
 		text = "deleted"
-	case h.State == "expired":
+	case held.State == "expired":
 		text += ", expired"
-	case !h.Expires.IsZero():
-		text += ", expires " + h.Expires.Format(time.RFC3339)
+	case !held.Expires.IsZero():
+		text += ", expires " + held.Expires.Format(time.RFC3339)
 	}
-	if h.Original != nil {
-		text += ", restored from a write of " + h.Original.At.Format(time.RFC3339)
+	if held.Original != nil {
+		text += ", restored from a write of " + held.Original.At.Format(time.RFC3339)
 	}
 	return text
 }
 
-func describeReplaced(h *client.HeldEntry) string {
+func describeReplaced(held *client.HeldEntry) string {
 	var which []string
-	if through, err := clock.ParseTimestamp(h.Through); err == nil {
-		which = append(which, fmt.Sprintf("any over %.1f s older", h.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
+	if through, err := clock.ParseTimestamp(held.Through); err == nil {
+		which = append(which, fmt.Sprintf("any over %.1f s older", held.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
 	}
-	for _, r := range h.Replaced {
+	for _, r := range held.Replaced {
 		which = append(which, r.Writer())
 	}
-	if h.Doubtful {
+	if held.Doubtful {
 		which = append(which, "perhaps others")
 	}
 	return strings.Join(which, ", ")

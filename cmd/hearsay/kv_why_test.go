@@ -42,27 +42,29 @@ func TestProvenance(t *testing.T) {
 		t.Fatalf("kv why lists %d nodes, want 4", len(nodes))
 	}
 	for name, n := range nodes {
-		h := n.Entry
-		if h == nil || h.Write.Name != writer.ID || h.Begins != "world" || h.Bytes != 5 || h.State != "live" || h.Request != "r1" {
-			t.Fatalf("%s holds %+v, want world by %s", name, h, writer.ID)
+		held := n.Entry
+		hasValue := held != nil && held.Begins == "world" && held.Bytes == 5 && held.State == "live"
+		if !hasValue || held.Write.Name != writer.ID || held.Request != "r1" {
+			t.Fatalf("%s holds %+v, want world by %s", name, held, writer.ID)
 		}
-		if (name == writer.ID) != (h.Path == client.WrittenHere) || h.Path == "" {
-			t.Errorf("at %s it came as %q", name, h.Path)
+		if (name == writer.ID) != (held.Path == client.WrittenHere) || held.Path == "" {
+			t.Errorf("at %s the write has the path %q, want a known path that only the writer reports as its own", name, held.Path)
 		}
-		if name != writer.ID && (h.From == "" || h.Arrived.Before(h.Write.At)) {
-			t.Errorf("at %s it came from %q at %v, want after it was written at %v", name, h.From, h.Arrived, h.Write.At)
+		if name != writer.ID && (held.From == "" || held.Arrived.Before(held.Write.At)) {
+			t.Errorf("at %s the write came from %q at %v, want after it was written at %v", name, held.From, held.Arrived, held.Write.At)
 		}
 	}
 
 	last := e.Regions[1].Nodes[1]
 	must(t, "kv", "key", "delete", "hello", "-n", "notes", "--api", last.API)
-	if n := askProvenance(t, c, "hello")[last.ID]; n.Entry.State != "deleted" || len(n.Entry.Replaced) != 1 || n.Entry.Replaced[0].Name != writer.ID {
-		// Versions below the resolved timestamp need no list.
-		if n.Entry.State != "deleted" || n.Entry.Through < nodes[last.ID].Entry.Write.Version {
-			t.Errorf("after a delete %s holds %+v, want that it replaced the write of %s", last.ID, n.Entry, writer.ID)
-		}
+	deletion := askProvenance(t, c, "hello")[last.ID].Entry
+	listed := len(deletion.Replaced) == 1 && deletion.Replaced[0].Name == writer.ID
+	resolved := deletion.Through >= nodes[last.ID].Entry.Write.Version // versions up to the resolved timestamp are not listed
+	if deletion.State != "deleted" || (!listed && !resolved) {
+		t.Errorf("after a delete %s holds %+v, want a deletion that replaced the write of %s", last.ID, deletion, writer.ID)
 	}
-	if out := must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()); !strings.Contains(out, "REPLACED") || !strings.Contains(out, "4 nodes") {
+	out := must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL())
+	if !strings.Contains(out, "REPLACED") || !strings.Contains(out, "4 nodes") {
 		t.Errorf("kv why = %s, want a table and a verdict", out)
 	}
 	must(t, "kv", "namespace", "profile", "notes", "--set", "adversarial", "--api", writer.API)
@@ -71,19 +73,22 @@ func TestProvenance(t *testing.T) {
 	}) {
 		t.Error("kv why does not name the profile")
 	}
-	if out := must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.URL()); strings.Count(out, "nothing") != 4 || !strings.Contains(out, "All 4 nodes agree.") {
-		t.Errorf("kv key get --all-nodes of no key = %s, want nothing at 4 nodes", out)
+	out = must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.URL())
+	if strings.Count(out, "nothing") != 4 || !strings.Contains(out, "All 4 nodes agree.") {
+		t.Errorf("kv key get --all-nodes of a missing key = %s, want nothing at 4 nodes", out)
 	}
+
 	two := c.URL() + "/nodes/" + writer.ID + "," + c.URL() + "/nodes/nobody"
 	r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", two)
-	if r.code != exitNoAnswer || !strings.Contains(r.stdout, "Only 1 of 2 nodes responded") || !strings.Contains(r.stderr, "skipped: ") {
-		t.Errorf("kv why of two ports, one of them closed: exit code %d, %q and %q, want one node and the closed port", r.code, r.stdout, r.stderr)
+	if r.code != exitNoResponse || !strings.Contains(r.stdout, "Only 1 of 2 nodes responded") || !strings.Contains(r.stderr, "skipped: ") {
+		t.Errorf("kv why of two ports, one of them closed: exit code %d, %q and %q, want one node and the closed port",
+			r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", "http://127.0.0.1:1"); r.code != exitNoAnswer {
-		t.Errorf("kv why where nothing listens: exit code %d, want %d", r.code, exitNoAnswer)
+	if r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", "http://127.0.0.1:1"); r.code != exitNoResponse {
+		t.Errorf("kv why where nothing listens: exit code %d, want %d", r.code, exitNoResponse)
 	}
-	if r := hearsay(t, "kv", "why", "hello", "-n", "nodes", "--admin", c.URL()); r.code != exitNotFound || !strings.Contains(r.stderr, `"nodes"`) {
-		t.Errorf("kv why in a namespace that is not there: exit code %d, %q, want %d and its name", r.code, r.stderr, exitNotFound)
+	if r := hearsay(t, "kv", "why", "hello", "-n", "nodes", "--admin", c.URL()); !r.exited(exitNotFound, `"nodes"`) {
+		t.Errorf("kv why in a missing namespace: exit code %d, %q, want %d and its name", r.code, r.stderr, exitNotFound)
 	}
 	if r := hearsay(t, "kv", "why", "hello"); r.code != exitUsage {
 		t.Errorf("kv why without a namespace: exit code %d, want %d", r.code, exitUsage)
@@ -100,13 +105,18 @@ func TestDescribeReplaced(t *testing.T) {
 	}{
 		{want: ""},
 		{through: clock.Timestamp{Wall: 100e9}.String(), want: "any over 0.5 s older"},
-		{clock.Timestamp{Wall: 99e9}.String(), true, []client.Write{{Name: "a"}, {Node: "b"}}, "any over 1.5 s older, a, b, perhaps others"},
+		{
+			through:  clock.Timestamp{Wall: 99e9}.String(),
+			doubtful: true,
+			replaced: []client.Write{{Name: "a"}, {Node: "b"}},
+			want:     "any over 1.5 s older, a, b, perhaps others",
+		},
 	} {
 		h.Through = tt.through
 		h.Doubtful = tt.doubtful
 		h.Replaced = tt.replaced
 		if got := describeReplaced(&h); got != tt.want {
-			t.Errorf("seen(%+v) = %q, want %q", h, got, tt.want)
+			t.Errorf("describeReplaced(%+v) = %q, want %q", h, got, tt.want)
 		}
 	}
 }
@@ -121,7 +131,7 @@ func TestDescribeEntry(t *testing.T) {
 		`"hello", expired`: {Begins: "hello", Bytes: 5, State: "expired"},
 	} {
 		if got := describeEntry(&h); got != want {
-			t.Errorf("holding(%+v) = %s, want %s", h, got, want)
+			t.Errorf("describeEntry(%+v) = %s, want %s", h, got, want)
 		}
 	}
 }

@@ -14,7 +14,8 @@ func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 	c := startDev(t, 1, 3)
 	t.Setenv("HEARSAY_ADMIN", c.URL())
 	nodes := c.Endpoints().Regions[0].Nodes
-	isolated, other := nodes[2], nodes[0]
+	isolated := nodes[2]
+	other := nodes[0]
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "notes", "--api", isolated.API, "--write", "all"))
 	if !harness.AwaitTrue(func() bool {
 		v := c.Nodes()[2].View()
@@ -28,14 +29,14 @@ func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 		return hearsay(t, append(strings.Fields("kv "+args), "--api", at.API, "--namespace-id", id)...)
 	}
 
-	if r := kv(isolated, "key put a v"); r.code != exitOK || !strings.Contains(r.stderr, "warning: only "+isolated.ID) {
+	if r := kv(isolated, "key put a v"); !r.exited(exitOK, "warning: only "+isolated.ID) {
 		t.Errorf("a put of the default level = %+v, want success with a warning", r)
 	}
 	if r := kv(isolated, "key put a v --write local"); r.code != exitOK || r.stderr != "" {
 		t.Errorf("a local put = %+v, want success without a warning", r)
 	}
 	const put = "key put b v --ttl 600 --request-id first --write region"
-	if r := kv(isolated, put); r.code != exitFailed || !strings.Contains(r.stderr, "may still take effect") {
+	if r := kv(isolated, put); !r.exited(exitFailed, "may still take effect") {
 		t.Errorf("a put that requires its region = %+v, want a failure that may still take effect", r)
 	}
 	_, metrics := harness.Get(t, c.URL()+"/nodes/"+isolated.ID+"/metrics")
@@ -52,7 +53,7 @@ func TestWriteLevelsAtAnIsolatedNode(t *testing.T) {
 	if !harness.AwaitTrue(func() bool { return kv(other, put).code == exitOK }) {
 		t.Errorf("the retry at another node = %+v, want success", kv(other, put))
 	}
-	if r := kv(other, "key delete b --request-id first"); r.code != exitFailed || !strings.Contains(r.stderr, "Choose another --request-id") {
+	if r := kv(other, "key delete b --request-id first"); !r.exited(exitFailed, "Choose another --request-id") {
 		t.Errorf("a delete with the id of the put = %+v, want an error", r)
 	}
 }

@@ -24,11 +24,10 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 }
 
 func execute(ctx context.Context, root *cobra.Command, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	stdout, stderr = escaper{to: stdout}, diagnostics(stderr)
 	root.SetArgs(args)
 	root.SetIn(stdin)
-	root.SetOut(stdout)
-	root.SetErr(stderr)
+	root.SetOut(escaper{to: stdout})
+	root.SetErr(diagnostics(stderr))
 	cmd, err := root.ExecuteContextC(ctx)
 	return printError(cmd.ErrOrStderr(), cmd, err)
 }

@@ -3,17 +3,18 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
-	"hearsay/cmd/internal/e2e/harness"
-
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"hearsay/cmd/internal/e2e/harness"
 )
 
-// asMain in the environment turns the test binary into the program. So tests can start, signal
+// asMain in the environment turns the test binary into the program, so that tests can start, signal
 // and kill real processes without a build.
 const asMain = "HEARSAY_TEST_AS_MAIN"
 
@@ -33,9 +34,15 @@ func (m withoutSettings) Run() int {
 	return m.M.Run()
 }
 
+// A result is the exit code and the output of a command.
 type result struct {
 	code           int
 	stdout, stderr string
+}
+
+// exited reports whether the command ended with the given exit code, and printed message to standard error.
+func (r result) exited(code int, message string) bool {
+	return r.code == code && strings.Contains(r.stderr, message)
 }
 
 // hearsay runs a command line in this process.
@@ -44,14 +51,15 @@ func hearsay(t *testing.T, args ...string) result {
 	return hearsayIn(t, "", args...)
 }
 
+// hearsayIn is like hearsay, with the given standard input.
 func hearsayIn(t *testing.T, stdin string, args ...string) result {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
 	code := run(t.Context(), args, strings.NewReader(stdin), &stdout, &stderr)
-	return result{code, stdout.String(), stderr.String()}
+	return result{code: code, stdout: stdout.String(), stderr: stderr.String()}
 }
 
-// must is hearsay for a command that must succeed.
+// must runs a command that must succeed, and returns its standard output.
 func must(t *testing.T, args ...string) string {
 	t.Helper()
 	r := hearsay(t, args...)
@@ -69,7 +77,7 @@ func callAs(t *testing.T, path string) {
 	t.Cleanup(func() { os.Args[0] = called })
 }
 
-// process returns a real process, not started.
+// process returns a command that runs hearsay as a process of its own.
 func process(ctx context.Context, t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	exe, err := os.Executable()
@@ -79,4 +87,19 @@ func process(ctx context.Context, t *testing.T, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, exe, args...)
 	cmd.Env = append(os.Environ(), asMain+"=1", "TMPDIR="+t.TempDir())
 	return cmd
+}
+
+// decode parses the JSON in text into v.
+func decode(t *testing.T, text string, v any) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), v); err != nil {
+		t.Fatalf("%v in %s", err, text)
+	}
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -20,6 +20,9 @@ import (
 	"hearsay/sim/web"
 )
 
+// mebibyte is the unit of sizes in flags and in progress lines, in bytes.
+const mebibyte = 1 << 20
+
 func newNode() *cobra.Command {
 	cfg := server.DefaultConfig()
 	cmd := &cobra.Command{
@@ -69,7 +72,7 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.APIKey), "api-tls-key-file", "PEM file with the key of --api-tls-cert-file")
 	cmd.Flags().StringVar(&cfg.TokensFile, "tokens-file", "", "token file from 'hearsay token create'; "+
 		"with it, every request except a probe needs a token. The node reloads the file when it changes")
-	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve>>20,
+	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve/mebibyte,
 		"the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
 	ballast := cmd.Flags().Int64("ballast", 128,
 		"size in MiB of a spare file in --data, which the node deletes if it has to start on a full disk; 0 disables it")
@@ -84,6 +87,7 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 	for _, name := range []string{"profile-seed", "own-writes", "quota"} {
 		cmd.Flag(name).Hidden = true // they are for development, so 'hearsay dev --help' describes them
 	}
+
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		for flag, value := range map[string]string{"region": cfg.Region, "cluster": cfg.Cluster, "data": cfg.Dir} {
 			if value == "" {
@@ -97,7 +101,8 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 		if cfg.AccessLog && !cfg.Log.Core().Enabled(zap.InfoLevel) {
 			return usageError("--access-log needs --log-level info or debug")
 		}
-		cfg.DiskReserve, cfg.Ballast = *reserve<<20, *ballast<<20
+		cfg.DiskReserve = *reserve * mebibyte
+		cfg.Ballast = *ballast * mebibyte
 		if err := cfg.Validate(); err != nil {
 			return usageError("%w", err)
 		}
@@ -109,6 +114,7 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 				return usageError("--tokens-file: %w; 'hearsay token create' writes the file", err)
 			}
 		}
+
 		if faults.enabled {
 			return faults.run(cmd, cfg)
 		}
@@ -142,6 +148,7 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 	if cfg.Chaos != nil {
 		cfg.Page = web.Handler(web.ChaosNode)
 	}
+
 	err := daemon.Run(ctx, cfg, daemon.Hooks{
 		Uninitialized: func(n *server.Server) {
 			command := programName() + " cluster init --admin " + dialAddress(n.AdminAddr())
@@ -222,6 +229,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		"maximum time between a write and its sync, with --sync interval")
 	format := addChoice(cmd, "log-format", "", "format of the log on standard error", "console", "json")
 	level := cmd.Flags().String("log-level", logLevel, "lowest level to log: debug, info, warn or error")
+
 	return func(cmd *cobra.Command) error {
 		if bound := cfg.Node.PropagationBound; bound < node.MinPropagationBound {
 			return usageError("--propagation-bound is %v, want at least %v", bound, node.MinPropagationBound)
@@ -233,34 +241,41 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 		if every := cfg.Node.Gossip.StatusInterval; every < node.MinStatusInterval || every > node.MaxStatusInterval {
 			return usageError("--status-interval is %v, want %v to %v", every, node.MinStatusInterval, node.MaxStatusInterval)
 		}
+
 		memory := daemon.Memory()
-		if most := daemon.MaxCacheBytes(memory) >> 20; *cacheMiB < 0 || *cacheMiB > most {
+		if most := daemon.MaxCacheBytes(memory) / mebibyte; *cacheMiB < 0 || *cacheMiB > most {
 			return usageError("--cache-size is %d, want 0 for the default, or 1 to %d MiB, "+
 				"which is the most that fits the memory of this machine or container", *cacheMiB, most)
 		}
 		cfg.MemoryLimit = cmp.Or(int64(memory), cfg.MemoryLimit)
-		cfg.SetCacheSize(cmp.Or(*cacheMiB<<20, daemon.DefaultCacheBytes(memory)))
+		cfg.SetCacheSize(cmp.Or(*cacheMiB*mebibyte, daemon.DefaultCacheBytes(memory)))
+
 		if *interval <= 0 {
 			return usageError("--sync-interval is %v, want more than 0", *interval)
 		}
 		if *sync == "interval" {
 			cfg.Node.SyncInterval = *interval
 		}
-		least, err := zapcore.ParseLevel(*level)
-		if err != nil {
-			return usageError("--log-level is %q, want debug, info, warn or error", *level)
-		}
-		lines := zap.NewProductionEncoderConfig()
-		lines.EncodeTime = zapcore.RFC3339NanoTimeEncoder
-		encoder := zapcore.NewConsoleEncoder(lines)
-		if *format == "json" {
-			encoder = zapcore.NewJSONEncoder(lines)
-		}
-		log, queue := daemon.NewLog(encoder, diagnostics(cmd.ErrOrStderr()), least)
-		cfg.Log = log
-		cfg.DroppedLogLines = queue.Dropped
-		return nil
+		return configureLog(cmd, cfg, *format, *level)
 	}
+}
+
+// configureLog gives cfg a log on standard error. format and level are the values of --log-format and --log-level.
+func configureLog(cmd *cobra.Command, cfg *server.Config, format, level string) error {
+	least, err := zapcore.ParseLevel(level)
+	if err != nil {
+		return usageError("--log-level is %q, want debug, info, warn or error", level)
+	}
+	lines := zap.NewProductionEncoderConfig()
+	lines.EncodeTime = zapcore.RFC3339NanoTimeEncoder
+	encoder := zapcore.NewConsoleEncoder(lines)
+	if format == "json" {
+		encoder = zapcore.NewJSONEncoder(lines)
+	}
+	log, queue := daemon.NewLog(encoder, diagnostics(cmd.ErrOrStderr()), least)
+	cfg.Log = log
+	cfg.DroppedLogLines = queue.Dropped
+	return nil
 }
 
 // flushLog writes the last lines of log. If nothing reads them, it also discards the command's error

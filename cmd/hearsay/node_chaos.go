@@ -48,20 +48,25 @@ func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 	if child == nil {
 		return runChaosParent(cmd, cfg, at)
 	}
+
 	machine := chaos.NewMachine(at, server.NewSystemClock())
 	network := nodetest.NewNetwork(matrix)
 	cfg.ListenAdmin = child.ListenAdmin
-	cfg.Clock, cfg.Store.FS, cfg.Transport.WAN = machine.Clock(), machine.FS(), network
+	cfg.Clock = machine.Clock()
+	cfg.Store.FS = machine.FS()
+	cfg.Transport.WAN = network
 	arrivals := &chaos.Arrivals{}
 	cfg.Chaos = arrivals
 	cfg.Arrivals = arrivals
 	cfg.Faults = machine.Faults
-	if err := child.Follow(func(faults []fault.Fault) {
+	apply := func(faults []fault.Fault) {
 		network.SetFaults(chaos.NetFaults(faults))
 		machine.Apply(faults)
-	}); err != nil {
+	}
+	if err := child.Follow(apply); err != nil {
 		return err
 	}
+
 	cfg.Log.Warn("faults can be injected into this node: do not use it for real data")
 	if err = runNode(cmd, cfg); err != nil && machine.SyncFailed() {
 		err = &exitError{code: chaos.ExitSyncFailed, err: err}

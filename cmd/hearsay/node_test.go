@@ -12,12 +12,15 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 )
 
-// A real process with all flags from the environment.
+// A real process takes its settings from the environment, becomes ready, and stops cleanly.
 func TestNodeProcess(t *testing.T) {
 	cmd := process(t.Context(), t, "node", "-o", "json")
 	adminPort := harness.ReservedAddr(t)
-	cmd.Env = append(cmd.Env, "HEARSAY_CLUSTER=c", "HEARSAY_REGION=eu-west", "HEARSAY_NAME=one", "HEARSAY_DATA="+t.TempDir(),
-		"HEARSAY_LISTEN_API=127.0.0.1:0", "HEARSAY_LISTEN_PEER=127.0.0.1:0", "HEARSAY_LISTEN_ADMIN="+adminPort, "HEARSAY_LOG_FORMAT=json", "HEARSAY_CACHE_SIZE=77")
+	cmd.Env = append(cmd.Env,
+		"HEARSAY_CLUSTER=c", "HEARSAY_REGION=eu-west", "HEARSAY_NAME=one", "HEARSAY_DATA="+t.TempDir(),
+		"HEARSAY_LISTEN_API=127.0.0.1:0", "HEARSAY_LISTEN_PEER=127.0.0.1:0", "HEARSAY_LISTEN_ADMIN="+adminPort,
+		"HEARSAY_LOG_FORMAT=json", "HEARSAY_CACHE_SIZE=77",
+	)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	stdout, err := cmd.StdoutPipe()

@@ -123,6 +123,7 @@ func table(rows []string) string {
 // separators spells out the characters with which a cell could forge further cells or rows.
 var separators = strings.NewReplacer("\t", `\t`, "\n", `\n`)
 
+// row joins cells into one row for table.
 func row(cells ...any) string {
 	texts := make([]string, len(cells))
 	for i, cell := range cells {
@@ -142,11 +143,12 @@ func newTicker(cmd *cobra.Command) func(format string, args ...any) {
 	}
 }
 
-func plural[N int | uint64](n N, one string) string {
+// plural returns n followed by the noun, as in "1 key" or "2 keys".
+func plural[N int | uint64](n N, noun string) string {
 	if n == 1 {
-		return "1 " + one
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, one)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
@@ -196,8 +198,12 @@ func similarCommands(cmd *cobra.Command, word string) []string {
 	return found
 }
 
+// maxTypos is the greatest edit distance at which a name is suggested for a mistyped word.
+const maxTypos = 2
+
+// similar returns those of names that the user may have meant by word. It borrows the matching of cobra's commands.
 func similar(word string, names []string) []string {
-	all := &cobra.Command{SuggestionsMinimumDistance: 2}
+	all := &cobra.Command{SuggestionsMinimumDistance: maxTypos}
 	for _, name := range names {
 		if !strings.Contains(name, " ") { // cobra takes the first word of Use as the name
 			all.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})

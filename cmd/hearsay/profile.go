@@ -37,7 +37,7 @@ type profileSetting struct {
 
 func (s profileSetting) String() string { return s.Profile }
 
-func newNamespaceProfile(c *kvFlags) *cobra.Command {
+func newNamespaceProfile(flags *kvFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "profile [TITLE]",
 		Short: "Show or change the profile, which sets how stale reads are",
@@ -60,7 +60,7 @@ A namespace without a profile uses the cluster's. If the cluster has none, each 
   hearsay kv namespace profile notes --unset
   hearsay kv namespace profile --set workers-kv`,
 	}
-	find := addNamespace(cmd, c)
+	find := addNamespace(cmd, flags)
 	set := cmd.Flags().String("set", "", "the new profile: fast, workers-kv or adversarial")
 	unset := cmd.Flags().Bool("unset", false, "remove the setting, so that the default applies again")
 	exclude(cmd, "set", "unset")
@@ -70,7 +70,7 @@ A namespace without a profile uses the cluster's. If the cluster has none, each 
 			return usageError("--set is %q, %w", *set, err)
 		}
 		var ns client.Namespace // an empty id stands for the cluster
-		account, err := c.account()
+		account, err := flags.account()
 		if len(args) > 0 || cmd.Flags().Changed("namespace-id") {
 			account, ns, err = find(cmd.Context(), args)
 		}

@@ -15,6 +15,11 @@ import (
 // known in advance.
 const unknownTotal = -1
 
+const (
+	barWidth  = 20                     // characters
+	barRedraw = 100 * time.Millisecond // minimum time between two updates of a bar that counts bytes
+)
+
 // A progress shows how far a long command has come, on standard error. On a terminal it is a bar, which
 // disappears at the end. Elsewhere it is a plain line at most once a second.
 type progress struct {
@@ -35,12 +40,12 @@ func newProgress(cmd *cobra.Command, label string, total int64, unit string) *pr
 	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
 		var throttle time.Duration // only bytes advance often enough to need throttling
 		if unit == "bytes" {
-			throttle = 100 * time.Millisecond
+			throttle = barRedraw
 		}
 		p.bar = progressbar.NewOptions64(total,
 			progressbar.OptionSetWriter(unescaped(cmd.ErrOrStderr())),
 			progressbar.OptionSetDescription(string(escape([]byte(label)))),
-			progressbar.OptionSetWidth(20),
+			progressbar.OptionSetWidth(barWidth),
 			progressbar.OptionShowBytes(unit == "bytes"),
 			progressbar.OptionUseIECUnits(true),
 			progressbar.OptionShowCount(),
@@ -73,8 +78,8 @@ func (p *progress) set(done int64, detail string) {
 		return
 	}
 	if unit == "bytes" {
-		done = done >> 20
-		total = total >> 20
+		done /= mebibyte
+		total /= mebibyte
 		unit = "MiB"
 	}
 	if p.total == unknownTotal {

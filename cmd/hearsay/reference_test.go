@@ -40,7 +40,8 @@ func cliReference(t *testing.T) []byte {
 			jobs.DefValue = "one per CPU" // the page must be the same on every machine
 		}
 		name := cmd.CommandPath()
-		fmt.Fprintf(&contents, "%s- [%s](#%s): %s\n", strings.Repeat("  ", depth), name, strings.NewReplacer(" ", "-", ".", "").Replace(name), cmd.Short)
+		anchor := strings.NewReplacer(" ", "-", ".", "").Replace(name)
+		fmt.Fprintf(&contents, "%s- [%s](#%s): %s\n", strings.Repeat("  ", depth), name, anchor, cmd.Short)
 		fmt.Fprintf(&sections, "\n%s %s\n\n```text\n", strings.Repeat("#", max(2, depth+1)), name)
 		cmd.SetOut(&sections)
 		if err := cmd.Help(); err != nil {
@@ -54,5 +55,7 @@ func cliReference(t *testing.T) []byte {
 		}
 	}
 	add(newRoot(), 0)
-	return fmt.Appendf(nil, "# Command line\n\nThis page has the output of `--help` for every command. `make cli-reference` generates it, so do not edit it by hand.\n\n%s%s", &contents, &sections)
+	const introduction = "This page has the output of `--help` for every command. " +
+		"`make cli-reference` generates it, so do not edit it by hand."
+	return fmt.Appendf(nil, "# Command line\n\n%s\n\n%s%s", introduction, &contents, &sections)
 }

@@ -54,13 +54,12 @@ Exit codes:
 		return usageError("%w", plainFlagError(err))
 	})
 	nameVariables(root)
-	complete(root)
+	finishSetup(root)
 	return root
 }
 
-// complete finishes the setup of cmd and all its subcommands. It adds the
-// argument check and --output.
-func complete(cmd *cobra.Command) {
+// finishSetup adds the argument check and --output to cmd and all its subcommands, except for groups.
+func finishSetup(cmd *cobra.Command) {
 	if isGroup := cmd.HasSubCommands() && cmd.Use == cmd.Name(); !isGroup {
 		cmd.Args = checkArgs
 		if cmd.Flags().Lookup("output") == nil {
@@ -68,7 +67,7 @@ func complete(cmd *cobra.Command) {
 		}
 	}
 	for _, c := range cmd.Commands() {
-		complete(c)
+		finishSetup(c)
 	}
 }
 
@@ -76,7 +75,7 @@ func complete(cmd *cobra.Command) {
 func group(parent *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	parent.AddCommand(children...)
 	parent.Args = cobra.ArbitraryArgs
-	parent.SuggestionsMinimumDistance = 2
+	parent.SuggestionsMinimumDistance = maxTypos
 	// Tolerate unknown flags. They may belong to the subcommand that the user
 	// mistyped, and an error that suggests this subcommand helps more than one
 	// about its flags.
@@ -93,8 +92,8 @@ func group(parent *cobra.Command, children ...*cobra.Command) *cobra.Command {
 			cmd.SetOut(cmd.ErrOrStderr())
 			return errors.Join(cmd.Help(), usageError("%s needs a command: %s", cmd.CommandPath(), all))
 		}
-		return usageError("%s has no command %q%s",
-			cmd.CommandPath(), args[0], cmp.Or(didYouMean(similarCommands(cmd, args[0])), "; it has "+all))
+		advice := cmp.Or(didYouMean(similarCommands(cmd, args[0])), "; it has "+all)
+		return usageError("%s has no command %q%s", cmd.CommandPath(), args[0], advice)
 	}
 	return parent
 }
@@ -119,7 +118,8 @@ func plainFlagError(err error) error {
 	if !ok {
 		return err
 	}
-	name, value := invalid.GetFlag().Name, invalid.GetValue()
+	name := invalid.GetFlag().Name
+	value := invalid.GetValue()
 	if errors.Is(err, errNoSecretFile) {
 		return fmt.Errorf("--%s: %w", name, invalid.Unwrap())
 	}

@@ -82,12 +82,48 @@ func TestClientErrors(t *testing.T) {
 		code   int
 		want   string
 	}{
-		{"a key that is not there", 404, `{"success":false,"errors":[{"code":10009,"message":"get: 'key not found'"}]}`, exitNotFound, "key not found"},
-		{"a namespace that is not there", 404, `{"success":false,"errors":[{"code":10013,"message":"namespace not found"}]}`, exitNotFound, "namespace not found"},
-		{"another refusal", 400, `{"success":false,"errors":[{"code":10034,"message":"invalid expiration_ttl"}]}`, exitFailed, "invalid expiration_ttl (code 10034)"},
-		{"no reason", 500, `{"success":false}`, exitFailed, "500 Internal Server Error"},
-		{"something else serves every path", 200, `<html>`, exitFailed, "is not the client port of a node"},
-		{"something else listens there", 404, `<html>`, exitFailed, "is not the client port of a node"},
+		{
+			name:   "a missing key",
+			status: 404,
+			body:   `{"success":false,"errors":[{"code":10009,"message":"get: 'key not found'"}]}`,
+			code:   exitNotFound,
+			want:   "key not found",
+		},
+		{
+			name:   "a missing namespace",
+			status: 404,
+			body:   `{"success":false,"errors":[{"code":10013,"message":"namespace not found"}]}`,
+			code:   exitNotFound,
+			want:   "namespace not found",
+		},
+		{
+			name:   "another refusal",
+			status: 400,
+			body:   `{"success":false,"errors":[{"code":10034,"message":"invalid expiration_ttl"}]}`,
+			code:   exitFailed,
+			want:   "invalid expiration_ttl (code 10034)",
+		},
+		{
+			name:   "an error without a reason",
+			status: 500,
+			body:   `{"success":false}`,
+			code:   exitFailed,
+			want:   "500 Internal Server Error",
+		},
+		{
+			name:   "another server that serves every path",
+			status: 200,
+			body:   `<html>`,
+			code:   exitFailed,
+			want:   "is not the client port of a node",
+		},
+		{
+			name:   "another server that lacks the path",
+			status: 404,
+			body:   `<html>`,
+			code:   exitFailed,
+			want:   "is not the client port of a node",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -37,27 +37,29 @@ func newSamples(t *testing.T) []sample {
 		}
 		return strings.TrimSpace(string(text))
 	}
-	key, clusterKey := read("certs/n.key"), read("certs/cluster.key")
+	key := read("certs/n.key")
+	clusterKey := read("certs/cluster.key")
 	token := strings.TrimSpace(must(t, "token", "create", "ops", "--scope", "admin"))
 	body := strings.TrimSpace(strings.Split(key, "-----")[2])
 	const password = "c0rrect-h0rse"
-	samples := []sample{
+	return []sample{
 		{kind: "private key", text: key, private: body},
 		{kind: "cluster key", text: clusterKey, private: clusterKey},
 		{kind: "token", text: token, private: token},
+		{kind: "private key with escaped newlines", text: strings.ReplaceAll(key, "\n", `\n`), private: body},
+		{kind: "private key on one line", text: strings.ReplaceAll(key, "\n", " "), private: body},
+		{kind: "URL", text: "https://u:" + password + "@127.0.0.1:1", private: password},
 	}
-	return append(samples,
-		sample{kind: "private key with escaped newlines", text: strings.ReplaceAll(key, "\n", `\n`), private: body},
-		sample{kind: "private key on one line", text: strings.ReplaceAll(key, "\n", " "), private: body},
-		sample{kind: "URL", text: "https://u:" + password + "@127.0.0.1:1", private: password},
-	)
 }
 
-// checkHidden fails if output has ten consecutive characters of the secret.
+// leakLength is the number of consecutive characters of a secret that count as showing it.
+const leakLength = 10
+
+// checkHidden fails if output shows a part of the secret.
 func (s sample) checkHidden(t *testing.T, where, output string) {
 	t.Helper()
-	for rest := s.private; len(rest) >= 10; rest = rest[1:] {
-		if strings.Contains(output, rest[:10]) {
+	for rest := s.private; len(rest) >= leakLength; rest = rest[1:] {
+		if strings.Contains(output, rest[:leakLength]) {
 			t.Errorf("%s shows the %s:\n%s", where, s.kind, output)
 			return
 		}
@@ -121,7 +123,7 @@ func TestNamesThatResembleSecretsWork(t *testing.T) {
 		}
 		must(t, "kv", "key", "put", "k", "v", "--namespace", title)
 	}
-	if r := hearsay(t, "kv", "key", "get", hash, "--namespace", hash); r.code != exitNotFound || !strings.Contains(r.stderr, hash) {
+	if r := hearsay(t, "kv", "key", "get", hash, "--namespace", hash); !r.exited(exitNotFound, hash) {
 		t.Errorf("got %+v, want an error that names the missing key", r)
 	}
 	must(t, "sim", "init", "run:2@eu.yaml")
@@ -134,7 +136,13 @@ func TestStoredDataIsPrintedExactly(t *testing.T) {
 	const data = "postgres://ann:hunter2@db"
 	must(t, "kv", "namespace", "create", "notes")
 	must(t, "kv", "key", "put", data, data)
-	for _, line := range []string{"kv key list", "kv key list -o text", "kv key get " + data, "kv key get -o json " + data, "kv key delete -o json " + data} {
+	for _, line := range []string{
+		"kv key list",
+		"kv key list -o text",
+		"kv key get " + data,
+		"kv key get -o json " + data,
+		"kv key delete -o json " + data,
+	} {
 		if got := must(t, strings.Fields(line)...); !strings.Contains(got, data) {
 			t.Errorf("%s prints %s, want %s", line, got, data)
 		}
@@ -145,7 +153,7 @@ func TestStoredDataIsPrintedExactly(t *testing.T) {
 func TestFlagsForSecretFilesShowNoValue(t *testing.T) {
 	check := func(t *testing.T, args ...string) {
 		r := hearsay(t, args...)
-		if r.code != exitUsage || !strings.Contains(r.stderr, "no such file") || strings.Contains(r.stderr, "hunter2") {
+		if !r.exited(exitUsage, "no such file") || strings.Contains(r.stderr, "hunter2") {
 			t.Errorf("got %+v, want a usage error without the value", r)
 		}
 	}
@@ -164,7 +172,7 @@ func TestClusterKeyIsNotSentAsAToken(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, "certs", "key")
 	r := hearsay(t, "cluster", "status", "--token-file", "certs/cluster.key")
-	if r.code != exitUsage || !strings.Contains(r.stderr, "has the cluster key") {
+	if !r.exited(exitUsage, "has the cluster key") {
 		t.Errorf("got %+v, want a usage error about the cluster key", r)
 	}
 }
@@ -174,21 +182,48 @@ func TestErrorsHideSecrets(t *testing.T) {
 	const node = "node --cluster c --region r --data d --tls-cert-file certs/n.crt --tls-key-file certs/n.key " +
 		"--tls-ca-file certs/ca.crt --cluster-key-file certs/cluster.key --tokens-file missing "
 	lines := []string{
-		"SECRET", "version SECRET", "version --unknown SECRET", "help SECRET", "completion bash SECRET",
-		"cluster status --token SECRET", "cluster status --admin SECRET", "kv namespace list --api SECRET", "sim init -- SECRET",
+		"SECRET",
+		"version SECRET",
+		"version --unknown SECRET",
+		"help SECRET",
+		"completion bash SECRET",
+		"cluster status --token SECRET",
+		"cluster status --admin SECRET",
+		"kv namespace list --api SECRET",
+		"sim init -- SECRET",
 		"kv why -n n -- SECRET",
-		"kv key get --namespace-id 0123456789abcdef0123456789abcdef -- SECRET", "kv key get k -n n --until SECRET",
-		"kv key put -n n -- k SECRET", "kv key put k v -n n --metadata SECRET", "kv key put k v -n n --request-id SECRET",
+		"kv key get --namespace-id 0123456789abcdef0123456789abcdef -- SECRET",
+		"kv key get k -n n --until SECRET",
+		"kv key put -n n -- k SECRET",
+		"kv key put k v -n n --metadata SECRET",
+		"kv key put k v -n n --request-id SECRET",
 		"kv key list --namespace-id 0123456789abcdef0123456789abcdef --prefix SECRET",
-		"sim run --seed 1 --trace SECRET", "sim run --seed 1 --until SECRET", "worker test --lag SECRET",
+		"sim run --seed 1 --trace SECRET",
+		"sim run --seed 1 --until SECRET",
+		"worker test --lag SECRET",
 		"kv import cloudflare:a",
-		node + "--tls-cert-file file", node + "--tls-key-file file", node + "--tls-ca-file file", node + "--cluster-key-file file",
-		node + "--api-tls-cert-file file --api-tls-key-file file", node + "--tokens-file file",
-		"token list --tokens-file file", "token list --tokens-file name.json", "token list --tokens-file field.json",
-		"cluster status --token-file file", "cluster status --tls-ca-file file", "cluster init --marker-file file",
-		"cluster backup --check file", "kv key get k -n n --bookmark-file file", "kv bulk put file -n n", "kv import file",
-		"sim run file", "sim merge file", "sim lesson ./file", "dev --wan file",
-		"chaos run my.yaml --target file", "chaos run my.yaml --target nodes.yaml",
+		node + "--tls-cert-file file",
+		node + "--tls-key-file file",
+		node + "--tls-ca-file file",
+		node + "--cluster-key-file file",
+		node + "--api-tls-cert-file file --api-tls-key-file file",
+		node + "--tokens-file file",
+		"token list --tokens-file file",
+		"token list --tokens-file name.json",
+		"token list --tokens-file field.json",
+		"cluster status --token-file file",
+		"cluster status --tls-ca-file file",
+		"cluster init --marker-file file",
+		"cluster backup --check file",
+		"kv key get k -n n --bookmark-file file",
+		"kv bulk put file -n n",
+		"kv import file",
+		"sim run file",
+		"sim merge file",
+		"sim lesson ./file",
+		"dev --wan file",
+		"chaos run my.yaml --target file",
+		"chaos run my.yaml --target nodes.yaml",
 	}
 	samples := newSamples(t)
 	must(t, "sim", "init", "my.yaml")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/experiment"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
@@ -23,8 +24,9 @@ import (
 func newSim() *cobra.Command {
 	commands := []*cobra.Command{newSimInit(), newSimRun(), newSimExplore(), newSimMerge(), newSimLesson()}
 	for _, c := range commands {
-		for _, c := range append([]*cobra.Command{c}, c.Commands()...) {
-			c.RunE = reportPanic(c.RunE)
+		c.RunE = reportPanic(c.RunE)
+		for _, sub := range c.Commands() {
+			sub.RunE = reportPanic(sub.RunE)
 		}
 	}
 	return group(&cobra.Command{
@@ -118,7 +120,7 @@ number to step forward. With --output json, each step is one line of JSON.
 		isPlan := len(files) == 1 && experiment.IsPlan(files[0])
 		isScenario := len(files) == 1 && !isPlan
 		switch {
-		case shard.Count > 0 && (!isScenario || (flags.report != "" && flags.report != experiment.NoReport)):
+		case shard.Count > 0 && (!isScenario || flags.namesReport()):
 			return usageError("--shard needs a SCENARIO, and leaves --report to 'hearsay sim merge'")
 		case steps.wanted() && !isPlan:
 			return usageError("--trace and --until need a PLAN, such as the plan.yaml in the data of a report")
@@ -147,7 +149,8 @@ number to step forward. With --output json, each step is one line of JSON.
 		if err := cfg.Validate(); err != nil {
 			return flagRangeError(err)
 		}
-		cfg.Seed, cfg.Disk = flags.seed, sim.DiskKind(*disk)
+		cfg.Seed = flags.seed
+		cfg.Disk = sim.DiskKind(*disk)
 		cfg = cfg.Complete()
 		return runner.RunSeed(ctx, cfg, cmd.CommandPath()+" "+cfg.Flags())
 	}
@@ -225,11 +228,14 @@ func newSimInit() *cobra.Command {
 and its comments explain each section.`,
 		Example: "  hearsay sim init my.yaml\n  hearsay sim run my.yaml",
 		RunE: func(cmd *cobra.Command, files []string) error {
-			path := append(files, "scenario.yaml")[0]
+			path := "scenario.yaml"
+			if len(files) > 0 {
+				path = files[0]
+			}
 			if err := createFile(path, scenarioTemplate); err != nil {
 				return err
 			}
-			return printResult(cmd, newScenario{File: path, Command: programName() + " sim run " + quoted(path)})
+			return printResult(cmd, createdFile{File: path, Command: programName() + " sim run " + command.Quote(path)})
 		},
 	}
 }
@@ -239,18 +245,20 @@ func createFile(path string, text []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return usageError("%s already exists; choose another name", path)
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	_, err = f.Write(text)
 	return errors.Join(err, f.Close())
 }
 
-type newScenario struct {
+// A createdFile is the result of 'sim init' and 'sim lesson init'.
+type createdFile struct {
 	File    string `json:"file"`
 	Command string `json:"command"`
 }
 
-func (s newScenario) String() string {
+func (s createdFile) String() string {
 	return fmt.Sprintf("Wrote %s. Run it with '%s'", s.File, s.Command)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/explore"
 	"hearsay/sim/explore/shrink"
@@ -41,7 +42,7 @@ checked; use 'hearsay sim run' for those.
   hearsay sim explore sim/examples/fails-on-purpose.yaml
   hearsay sim explore --seeds 100000 --shard 0/50 > shard-0.txt`,
 	}
-	var o explore.Options
+	var opt explore.Options
 	job := &experiment.Job{Explore: true}
 	cmd.Flags().Uint64Var(&job.Seeds.Count, "seeds", 100, "number of seeds")
 	cmd.Flags().Uint64Var(&job.Seeds.From, "first-seed", 1, "first seed")
@@ -53,12 +54,12 @@ checked; use 'hearsay sim run' for those.
 	addStrategyFlag(cmd, &job.Config.Strategy, "by default one seed in four draws another strategy than relay")
 	cmd.Flags().StringSliceVar(&job.Events, "expect-event", nil,
 		"require a node to report this `EVENT` in at least one run; only without a SCENARIO")
-	cmd.Flags().IntVar(&o.Jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
+	cmd.Flags().IntVar(&opt.Jobs, "jobs", runtime.GOMAXPROCS(0), "number of parallel runs")
 	cmd.Flags().IntVar(&job.Failures, "failures", 1, "stop after this many distinct failures; seeds that fail in the same way count once")
-	keep := addShrinking(cmd, &o)
+	keep := addShrinking(cmd, &opt)
 	shard := addShard(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		if job.Seeds.Count < 1 || job.Config.For == 0 || o.Jobs < 1 || job.Failures < 1 || o.Shrink < 0 {
+		if job.Seeds.Count < 1 || job.Config.For == 0 || opt.Jobs < 1 || job.Failures < 1 || opt.Shrink < 0 {
 			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
 		}
 		if len(files) == 1 {
@@ -69,7 +70,8 @@ checked; use 'hearsay sim run' for those.
 			if err != nil {
 				return err
 			}
-			job.Path, job.Scenario = files[0], f.Text
+			job.Path = files[0]
+			job.Scenario = f.Text
 			if !cmd.Flags().Changed("seeds") {
 				job.Seeds.Count = f.Seeds.Count
 			}
@@ -81,28 +83,28 @@ checked; use 'hearsay sim run' for those.
 			return usageError("--seeds is %d, want at most %d", job.Seeds.Count, uint32(math.MaxUint32))
 		}
 		if shard.Count == 0 {
-			return exploreJob(cmd, job, nil, o, *keep)
+			return exploreJob(cmd, job, nil, opt, *keep)
 		}
-		return exploreShard(cmd, job, shard.Shard, o)
+		return exploreShard(cmd, job, shard.Shard, opt)
 	}
 	return cmd
 }
 
 // addShrinking adds the flags that say what happens to the failures of an exploration, and returns
 // the value of --keep.
-func addShrinking(cmd *cobra.Command, o *explore.Options) *string {
-	cmd.Flags().IntVar(&o.Shrink, "runs", 2000, "maximum number of runs to spend on shrinking a failure of an exploration")
+func addShrinking(cmd *cobra.Command, opt *explore.Options) *string {
+	cmd.Flags().IntVar(&opt.Shrink, "runs", 2000, "maximum number of runs to spend on shrinking a failure of an exploration")
 	return cmd.Flags().String("keep", "failures", "`DIR` in which the failures of an exploration are saved")
 }
 
-// prepareExploration returns the runs of job, and completes o so that the exploration shows its
+// prepareExploration returns the runs of job, and completes opt so that the exploration shows its
 // progress through one shard and ends with ctx.
 func prepareExploration(
 	ctx context.Context,
 	cmd *cobra.Command,
 	job *experiment.Job,
 	shard experiment.Shard,
-	o *explore.Options,
+	opt *explore.Options,
 ) (explore.Space, error) {
 	space, err := job.Space()
 	if err != nil {
@@ -117,8 +119,9 @@ func prepareExploration(
 	from, to := shard.Range(space.Len())
 	tick := newTicker(cmd)
 	start := time.Now()
-	o.Failures, o.Stop = job.Failures, func() bool { return ctx.Err() != nil }
-	o.Progress = func(p explore.Progress) {
+	opt.Failures = job.Failures
+	opt.Stop = func() bool { return ctx.Err() != nil }
+	opt.Progress = func(p explore.Progress) {
 		if p.Shrinking {
 			tick("shrinking, after %d runs: %s", p.Shrunk, p.Size)
 			return
@@ -130,16 +133,16 @@ func prepareExploration(
 }
 
 // exploreShard searches one shard of job, and prints what it found.
-func exploreShard(cmd *cobra.Command, job *experiment.Job, shard experiment.Shard, o explore.Options) error {
+func exploreShard(cmd *cobra.Command, job *experiment.Job, shard experiment.Shard, opt explore.Options) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
-	space, err := prepareExploration(ctx, cmd, job, shard, &o)
+	space, err := prepareExploration(ctx, cmd, job, shard, &opt)
 	if err != nil {
 		return err
 	}
 	return runShard(cmd, job, shard, func(w *experiment.ShardWriter) (runs, failed uint64, err error) {
 		from, to := shard.Range(space.Len())
-		found, err := explore.Search(space, from, to, o)
+		found, err := explore.Search(space, from, to, opt)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -152,21 +155,22 @@ func exploreShard(cmd *cobra.Command, job *experiment.Job, shard experiment.Shar
 
 // exploreJob explores, saves the failures below keep and prints the outcome. If merged is not nil, the
 // search has already been done by shards.
-func exploreJob(cmd *cobra.Command, job *experiment.Job, merged *explore.Findings, o explore.Options, keep string) error {
+func exploreJob(cmd *cobra.Command, job *experiment.Job, merged *explore.Findings, opt explore.Options, keep string) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()
-	space, err := prepareExploration(ctx, cmd, job, experiment.Whole, &o)
+	space, err := prepareExploration(ctx, cmd, job, experiment.Whole, &opt)
 	if err != nil {
 		return err
 	}
 	if job.Path != "" { // each scenario gets its own directory, because two may fail in the same way with the same seed
 		keep = filepath.Join(keep, experiment.BaseName(job.Path))
 	}
+
 	var out *explore.Outcome
 	if merged == nil {
-		out, err = explore.Explore(space, o)
+		out, err = explore.Explore(space, opt)
 	} else {
-		out, err = explore.Conclude(space, merged, o)
+		out, err = explore.Conclude(space, merged, opt)
 	}
 	if err != nil {
 		return err
@@ -174,6 +178,7 @@ func exploreJob(cmd *cobra.Command, job *experiment.Job, merged *explore.Finding
 	if ctx.Err() != nil && len(out.Failures) == 0 {
 		return fmt.Errorf("interrupted after %d runs: %w", out.Runs, context.Cause(ctx))
 	}
+
 	found := exploration{Runs: out.Runs, Events: out.Events, Missing: out.Missing, Unchecked: out.Unchecked, Failures: []failureReport{}}
 	for _, f := range out.Failures {
 		saved, err := experiment.SaveFailure(f, keep)
@@ -247,7 +252,7 @@ func newFailureReport(f *explore.Failure, saved *experiment.SavedFailure) failur
 		Runs:      shrunk.Runs,
 		Faults:    []string{},
 		Plan:      saved.Plan,
-		Replay:    programName() + " sim run " + quoted(saved.Plan),
+		Replay:    programName() + " sim run " + command.Quote(saved.Plan),
 	}
 	for i := range shrunk.Config.Faults {
 		r.Faults = append(r.Faults, shrunk.Config.Faults[i].Describe(shrunk.Config.NodeIDs()))

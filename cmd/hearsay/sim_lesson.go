@@ -51,11 +51,11 @@ nodes with 'hearsay chaos run'.`,
 		ValidArgsFunction: completeLesson,
 	}
 	cmd.AddCommand(newLessonInit(), newLessonServe(), newLessonBuild())
-	var q play.Request
-	cmd.Flags().Uint64Var(&q.Seed, "seed", 1, "seed for the random delays and clock offsets")
-	cmd.Flags().StringVar(&q.Setting, "setting", "",
+	var request play.Request
+	cmd.Flags().Uint64Var(&request.Seed, "seed", 1, "seed for the random delays and clock offsets")
+	cmd.Flags().StringVar(&request.Setting, "setting", "",
 		"which of the lesson's alternative configurations to run; 'hearsay sim lesson' lists them (default the first)")
-	cmd.Flags().BoolVar(&q.Check, "check", false,
+	cmd.Flags().BoolVar(&request.Check, "check", false,
 		"instead of a setting, run the situation that the lesson's closing quiz question asks about")
 	actions := cmd.Flags().StringArray("do", nil, "add this `ACTION`; may be repeated")
 	planFile := cmd.Flags().String("plan-file", "", "also write the plan to this `FILE`")
@@ -74,16 +74,16 @@ nodes with 'hearsay chaos run'.`,
 		if isSameFile(l.File, *planFile) {
 			return usageError("--plan-file %s would replace the lesson; choose another name", *planFile)
 		}
-		q.Actions = make([]play.Action, len(*actions))
+		request.Actions = make([]play.Action, len(*actions))
 		for i, text := range *actions {
 			d := json.NewDecoder(strings.NewReader(text))
 			d.DisallowUnknownFields()
-			if err := d.Decode(&q.Actions[i]); err != nil {
+			if err := d.Decode(&request.Actions[i]); err != nil {
 				return usageError("--do %s: %w", text, err)
 			}
 		}
 		// The run is printed even if it contradicts the file, because it shows the author why.
-		if err := playLesson(cmd, l, q, *planFile); err != nil {
+		if err := playLesson(cmd, l, request, *planFile); err != nil {
 			return err
 		}
 		return verifyLessons(cmd.ErrOrStderr(), l)
@@ -167,13 +167,13 @@ func invalidLesson(err error) error {
 	return experiment.Errorf(scenario.InvalidScenario, "%w", err)
 }
 
-func playLesson(cmd *cobra.Command, l *lesson.Lesson, q play.Request, planFile string) error {
-	r, err := l.Play(q)
+func playLesson(cmd *cobra.Command, l *lesson.Lesson, request play.Request, planFile string) error {
+	r, err := l.Play(request)
 	if err != nil {
 		return usageError("%w", err)
 	}
 	if planFile != "" {
-		p, err := l.Plan(q)
+		p, err := l.Plan(request)
 		if err != nil {
 			return err
 		}
@@ -215,7 +215,7 @@ func (p playedLesson) String() string {
 	}
 	var moments []moment
 	for _, f := range p.Faults {
-		moments = append(moments, moment{f.At, f.Text})
+		moments = append(moments, moment{at: f.At, text: f.Text})
 		if f.Ends != "" {
 			moments = append(moments, moment{at: f.At + *f.For, text: f.Ends})
 		}
@@ -224,9 +224,10 @@ func (p playedLesson) String() string {
 		moments = append(moments, moment{at: op.Invoked, text: fmt.Sprintf("%s\n%12s%s", op.Text, "", op.Why)})
 	}
 	for _, n := range p.Notes {
-		moments = append(moments, moment{n.At, n.Text})
+		moments = append(moments, moment{at: n.At, text: n.Text})
 	}
 	slices.SortStableFunc(moments, func(a, b moment) int { return cmp.Compare(a.at, b.at) })
+
 	var text strings.Builder
 	for _, m := range moments {
 		fmt.Fprintf(&text, "%7.3fs  %s\n", m.at/1000, m.text)
@@ -238,6 +239,7 @@ func (p playedLesson) String() string {
 		}
 		fmt.Fprintf(&text, "\n%s\n%s\n", t.Title, strings.TrimSpace(table(rows)))
 	}
+
 	var rows []string
 	for _, b := range p.Guarantees {
 		if b.Broken != nil {

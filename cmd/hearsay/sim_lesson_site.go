@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"hearsay/cmd/internal/command"
 	"hearsay/node/server/guard"
 	"hearsay/sim/lesson"
 	"hearsay/sim/web"
@@ -60,7 +61,8 @@ func (s *selection) compile(log io.Writer) (all []*lesson.Lesson, err error) {
 		single.Chapter = "" // the page would sort it into the course
 		all = append(all, &single)
 	}
-	return all, errors.Join(append(errs, verifyLessons(log, all...))...)
+	errs = append(errs, verifyLessons(log, all...))
+	return all, errors.Join(errs...)
 }
 
 func newLessonInit() *cobra.Command {
@@ -75,7 +77,10 @@ game instead. It never replaces an existing file.`,
 	from := cmd.Flags().String("from", "", "copy the built-in lesson with this `NAME`")
 	completeFlag(cmd, "from", completeLesson)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		path := append(files, "lesson.yaml")[0]
+		path := "lesson.yaml"
+		if len(files) > 0 {
+			path = files[0]
+		}
 		text := lesson.Template
 		if *from != "" {
 			l, err := builtInLesson(*from)
@@ -87,7 +92,7 @@ game instead. It never replaces an existing file.`,
 		if err := createFile(path, []byte(text)); err != nil {
 			return err
 		}
-		return printResult(cmd, newScenario{File: path, Command: programName() + " sim lesson serve " + quoted(path)})
+		return printResult(cmd, createdFile{File: path, Command: programName() + " sim lesson serve " + command.Quote(path)})
 	}
 	return cmd
 }
@@ -128,7 +133,8 @@ reloads. Mistakes appear both in the terminal and in the page. Ctrl-C stops the 
 		if err != nil {
 			return explainPortInUse(err, "--listen")
 		}
-		return serveLessons(cmd, listener, guard.Policy{Hosts: append(hosts, *listen)}.Server(handler), d)
+		policy := guard.Policy{Hosts: append(hosts, *listen)}
+		return serveLessons(cmd, listener, policy.Server(handler), d)
 	}
 	return cmd
 }
@@ -143,7 +149,7 @@ func serveLessons(cmd *cobra.Command, listener net.Listener, server *http.Server
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
 	defer server.Close()
-	if err := printResult(cmd, servedLessons{"http://" + dialAddress(listener.Addr().String())}); err != nil {
+	if err := printResult(cmd, servedLessons{URL: "http://" + dialAddress(listener.Addr().String())}); err != nil {
 		return err
 	}
 	for tick := time.Tick(watchInterval); ; {
@@ -176,6 +182,7 @@ type drafts struct {
 	last web.Draft
 }
 
+// current returns the lessons as their files are now. It compiles them only if a file has changed.
 func (d *drafts) current() web.Draft {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -188,6 +195,7 @@ func (d *drafts) current() web.Draft {
 	if version == d.last.Version {
 		return d.last
 	}
+
 	d.last = web.Draft{Version: version}
 	all, err := d.compile(d.log)
 	if err == nil {

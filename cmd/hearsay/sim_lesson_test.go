@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,9 +17,7 @@ func TestLessonCommandReplays(t *testing.T) {
 	out := must(t, "sim", "lesson", "sandbox", "--seed", "5", "--setting", "causal", "--output", "json",
 		"--do", `{"do":"put","at":50.25,"node":1,"key":"k","value":"it's $(exit) \\"}`, "--do", `{"do":"net.cut","at":0,"node":1,"to":0}`)
 	var r play.Recording
-	if err := json.Unmarshal([]byte(out), &r); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, out, &r)
 	words, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+r.Commands.Native).Output()
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +39,8 @@ func TestLessonOnRealNodes(t *testing.T) {
 	plan := filepath.Join(t.TempDir(), "plan.yaml")
 	must(t, "sim", "lesson", "the-login-test", "--plan-file", plan, "--do", `{"do":"get","at":1500,"node":2,"key":"account"}`)
 	out, err := process(t.Context(), t, "chaos", "run", plan).CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "Ann: get account at ap-northeast-1") || regexp.MustCompile(`get account .*"active"`).Match(out) {
+	sawAccount := regexp.MustCompile(`get account .*"active"`).Match(out)
+	if err != nil || !strings.Contains(string(out), "Ann: get account at ap-northeast-1") || sawAccount {
 		t.Errorf("chaos run: %v\n%swant the learner's read, and no read of the account", err, out)
 	}
 }
@@ -70,16 +68,17 @@ func TestDraftsFollowTheFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "mine.yaml")
 	d := &drafts{selection: selection{names: []string{file}}, course: []byte("[]"), log: &log}
 	save := func(from, to string) web.Draft {
-		if err := os.WriteFile(file, []byte(strings.Replace(lesson.Template, from, to, 1)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, file, strings.Replace(lesson.Template, from, to, 1))
 		d.current()
 		return d.current()
 	}
 	broken := save("answer: 1", "answer: 0")
 	fixed := save("The exam room", "My title")
-	if !strings.HasPrefix(broken.Error, file+":") || fixed.Error != "" || fixed.Version == broken.Version || !strings.Contains(string(fixed.Lessons), `"title":"My title"`) {
-		t.Errorf("got the errors %q and %q, and the versions %s and %s", broken.Error, fixed.Error, broken.Version, fixed.Version)
+	if !strings.HasPrefix(broken.Error, file+":") {
+		t.Errorf("the broken lesson has the error %q, want one that names its file", broken.Error)
+	}
+	if fixed.Error != "" || fixed.Version == broken.Version || !strings.Contains(string(fixed.Lessons), `"title":"My title"`) {
+		t.Errorf("the fixed lesson has the error %q and the version %s, want a new version with the new title", fixed.Error, fixed.Version)
 	}
 	if want := broken.Error + "\nCompiled 1 lesson.\n"; log.String() != want {
 		t.Errorf("the terminal shows %q, want %q", log.String(), want)
@@ -96,7 +95,11 @@ func TestLessonsAreListedWithTheirConcepts(t *testing.T) {
 
 func TestLessonNarratesItsMechanism(t *testing.T) {
 	out := must(t, "sim", "lesson", "the-deleted-post")
-	for _, want := range []string{`s +The tombstone reaches Tokyo`, `Merged +stays deleted +“I quit!” is back`, `First tombstone removed after +4\d{3} ms`} {
+	for _, want := range []string{
+		`s +The tombstone reaches Tokyo`,
+		`Merged +stays deleted +“I quit!” is back`,
+		`First tombstone removed after +4\d{3} ms`,
+	} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the output is\n%swant %s", out, want)
 		}

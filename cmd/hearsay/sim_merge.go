@@ -40,8 +40,8 @@ from another build of hearsay than this one.
 	}
 	local := cmd.Flags().String("scenario-file", "",
 		"check that the shards ran the scenario in this `FILE`, and use its path in commands and file names")
-	o := explore.Options{Jobs: runtime.NumCPU()}
-	keep := addShrinking(cmd, &o)
+	opt := explore.Options{Jobs: runtime.NumCPU()}
+	keep := addShrinking(cmd, &opt)
 	flags := addReportFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		shards, err := readShards(cmd, files)
@@ -70,7 +70,7 @@ from another build of hearsay than this one.
 		if err != nil {
 			return err
 		}
-		return exploreJob(cmd, job, found, o, *keep)
+		return exploreJob(cmd, job, found, opt, *keep)
 	}
 	return cmd
 }
@@ -153,7 +153,7 @@ func runShard(
 	}
 	if size > experiment.MaxLogSize*3/4 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: the results have %d MiB, and Kubernetes keeps only 10 MiB of a log; use more shards\n",
-			size>>20)
+			size/mebibyte)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "shard %v: %s, of which %d did not pass; 'hearsay sim merge' gives the verdict\n",
 		shard, plural(runs, "run"), failed)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"math"
@@ -17,7 +16,7 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// swept has six short runs. Those without a bookmark fail.
+// swept is a scenario with six short runs. Those without a bookmark fail.
 const swept = `scenario: v1
 name: swept
 doc: What does a bookmark cost?
@@ -33,9 +32,7 @@ assert: [{always: read_your_writes}, {measure: latency, kind: get, quantile: [50
 func inNewDirectory(t *testing.T, text string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("my.yaml", []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, "my.yaml", text)
 }
 
 // filesBelow returns the content of each file below dir.
@@ -78,15 +75,27 @@ func TestMergeEqualsOneRun(t *testing.T) {
 		command, dir, file string
 		shards             int
 	}{
-		{"sim run my.yaml", "out", "out/my-data/plot-read-latency.svg", 4},
-		{"sim explore my.yaml", "failures", "failures/my/read_your_writes-seed-1-none/plan.yaml", 7}, // one shard is empty
+		{
+			command: "sim run my.yaml",
+			dir:     "out",
+			file:    "out/my-data/plot-read-latency.svg",
+			shards:  4,
+		},
+		{
+			command: "sim explore my.yaml",
+			dir:     "failures",
+			file:    "failures/my/read_your_writes-seed-1-none/plan.yaml",
+			shards:  7,
+		}, // one shard is empty
 	} {
 		inNewDirectory(t, swept)
 		want := hearsay(t, strings.Fields(tt.command)...)
 		wantFiles := filesBelow(t, tt.dir)
 		if want.code != int(scenario.Safety) || wantFiles[tt.file] == "" {
-			t.Fatalf("%s: exit code %d, want %d and the file %s:\n%s%s", tt.command, want.code, scenario.Safety, tt.file, want.stdout, want.stderr)
+			t.Fatalf("%s: exit code %d, want %d and the file %s:\n%s%s",
+				tt.command, want.code, scenario.Safety, tt.file, want.stdout, want.stderr)
 		}
+
 		inNewDirectory(t, swept)
 		if err := os.Link("my.yaml", "in-the-pod.yaml"); err != nil {
 			t.Fatal(err)
@@ -97,12 +106,13 @@ func TestMergeEqualsOneRun(t *testing.T) {
 		}
 		got := hearsayIn(t, logs, "sim", "merge", "--scenario-file", "my.yaml")
 		if got.code != want.code || got.stdout != want.stdout {
-			t.Errorf("%s: the merge exits with %d and prints\n%s%s\nwant %d and\n%s", tt.command, got.code, got.stdout, got.stderr, want.code, want.stdout)
+			t.Errorf("%s: the merge exits with %d and prints\n%s%s\nwant %d and\n%s",
+				tt.command, got.code, got.stdout, got.stderr, want.code, want.stdout)
 		}
 		gotFiles := filesBelow(t, tt.dir)
 		for path, content := range wantFiles {
 			if gotFiles[path] != content {
-				t.Errorf("%s: the merge has another %s", tt.command, path)
+				t.Errorf("%s: the merge writes a different %s", tt.command, path)
 			}
 		}
 	}
@@ -110,9 +120,7 @@ func TestMergeEqualsOneRun(t *testing.T) {
 
 func TestMergeRefusesForeignShards(t *testing.T) {
 	inNewDirectory(t, swept)
-	if err := os.WriteFile("other.yaml", []byte(swept+"# edited\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, "other.yaml", swept+"# edited\n")
 	first := must(t, "sim", "run", "my.yaml", "--seed", "1", "--shard", "0/2")
 	for second, want := range map[string]string{
 		"run other.yaml --seed 1":                 "their scenario",
@@ -126,8 +134,8 @@ func TestMergeRefusesForeignShards(t *testing.T) {
 		}
 	}
 	both := first + must(t, "sim", "run", "my.yaml", "--seed", "1", "--shard", "1/2")
-	if r := hearsayIn(t, both, "sim", "merge", "--scenario-file", "other.yaml"); r.code != exitFailed || !strings.Contains(r.stderr, "did not run the scenario") {
-		t.Errorf("for another scenario: exit code %d, %s", r.code, r.stderr)
+	if r := hearsayIn(t, both, "sim", "merge", "--scenario-file", "other.yaml"); !r.exited(exitFailed, "did not run the scenario") {
+		t.Errorf("for another scenario: exit code %d, %s; want a refusal", r.code, r.stderr)
 	}
 }
 
@@ -135,30 +143,31 @@ func TestMergeRefusesForeignShards(t *testing.T) {
 func TestSummary(t *testing.T) {
 	inNewDirectory(t, strings.Replace(swept, "{always: read_your_writes}, ", "", 1))
 	var got experiment.Answer
-	if err := json.Unmarshal([]byte(must(t, "sim", "run", "my.yaml", "-o", "json", "--report", "my.html", "--jobs", "3")), &got); err != nil {
-		t.Fatal(err)
-	}
+	decode(t, must(t, "sim", "run", "my.yaml", "-o", "json", "--report", "my.html", "--jobs", "3"), &got)
 	e := got.Metrics[1].Estimates[0]
 	sum := 0.0
 	for seed := range 3 {
 		var one experiment.Answer
-		if err := json.Unmarshal([]byte(must(t, "sim", "run", "my.yaml", "-o", "json", "--variant", "token=rw", "--seed", fmt.Sprint(1+seed))), &one); err != nil {
-			t.Fatal(err)
-		}
+		decode(t, must(t, "sim", "run", "my.yaml", "-o", "json", "--variant", "token=rw", "--seed", fmt.Sprint(1+seed)), &one)
 		sum += one.Metrics[1].Estimates[0].Mean
 	}
-	if got.Outcome != "measured" || got.Metrics[1].Title() != "Read latency, p99" || e.Seeds != 3 || sum == 0 || math.Abs(e.Mean-sum/3) > 1e-9 {
+	isMeanOfSeeds := e.Seeds == 3 && sum != 0 && math.Abs(e.Mean-sum/3) <= 1e-9
+	if got.Outcome != "measured" || got.Metrics[1].Title() != "Read latency, p99" || !isMeanOfSeeds {
 		t.Errorf("%s, %s is %+v; want a measurement of the read latency with the mean %v", got.Outcome, got.Metrics[1].Title(), e, sum/3)
 	}
 	files := filesBelow(t, "my-data")
 	row := fmt.Sprintf("rw,Read latency,p99,s,3,%.9g,%.9g,%.9g,%d,0,false\n", e.Mean, e.Interval.Low, e.Interval.High, e.Samples)
-	for _, tt := range [][2]string{
-		{must(t, "sim", "run", "my.yaml", "--jobs", "1"), got.Summary.String()}, {got.Summary.String(), e.Text}, {got.Summary.String(), "What does a bookmark cost?"},
+	for _, tt := range []struct{ text, want string }{
+		{must(t, "sim", "run", "my.yaml", "--jobs", "1"), got.Summary.String()},
+		{got.Summary.String(), e.Text},
+		{got.Summary.String(), "What does a bookmark cost?"},
 		{must(t, "sim", "run", "my.yaml", "-o", "markdown"), "| " + e.Text + " |"},
-		{files["my-data/summary.csv"], row}, {files["my-data/plot-read-latency.csv"], row}, {files[got.Plots[0]], ">token</text>"},
+		{files["my-data/summary.csv"], row},
+		{files["my-data/plot-read-latency.csv"], row},
+		{files[got.Plots[0]], ">token</text>"},
 	} {
-		if !strings.Contains(tt[0], tt[1]) {
-			t.Errorf("want %q in\n%s", tt[1], tt[0])
+		if !strings.Contains(tt.text, tt.want) {
+			t.Errorf("want %q in\n%s", tt.want, tt.text)
 		}
 	}
 
@@ -201,7 +210,8 @@ func TestSweepManifest(t *testing.T) {
 func TestFailsOnPurpose(t *testing.T) {
 	r := hearsay(t, "sim", "run", "../../sim/examples/fails-on-purpose.yaml", "--report", filepath.Join(t.TempDir(), "report.html"))
 	text := strings.Join(strings.Fields(r.stdout), " ")
-	if r.code != int(scenario.Safety) || !strings.Contains(text, "shrunk to 1 fault, 2 operations") || !strings.Contains(text, `because of the fault "net.cut"`) {
+	explained := strings.Contains(text, "shrunk to 1 fault, 2 operations") && strings.Contains(text, `because of the fault "net.cut"`)
+	if r.code != int(scenario.Safety) || !explained {
 		t.Errorf("exit code %d, want %d and the partition as the cause:\n%s%s", r.code, scenario.Safety, r.stdout, r.stderr)
 	}
 }

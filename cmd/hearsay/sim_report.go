@@ -48,10 +48,13 @@ func addRunFlags(cmd *cobra.Command) *runFlags {
 	return f
 }
 
+// namesReport reports whether --report names a file.
+func (f *runFlags) namesReport() bool { return f.report != "" && f.report != experiment.NoReport }
+
 // runner returns a runner for target, or for the simulator if target is nil. It checks --report, so that
 // a bad path fails before anything runs.
 func (f *runFlags) runner(target *live.Target) (*experiment.Runner, error) {
-	if f.report != "" && f.report != experiment.NoReport {
+	if f.namesReport() {
 		if err := experiment.PrepareReport(f.report); err != nil {
 			return nil, usageError("--report: %w", err)
 		}
@@ -170,7 +173,7 @@ func (d *runDisplay) Notef(format string, args ...any) {
 func targetFlags(cmd *cobra.Command) (line string) {
 	for _, name := range []string{"disk", "target", "admin", "grace"} {
 		if f := cmd.Flag(name); f != nil && f.Changed {
-			line += " --" + name + " " + quoted(f.Value.String())
+			line += " --" + name + " " + command.Quote(f.Value.String())
 		}
 	}
 	if on, _ := cmd.Flags().GetBool("real-faults"); on {
@@ -181,6 +184,3 @@ func targetFlags(cmd *cobra.Command) (line string) {
 	}
 	return line
 }
-
-// quoted quotes an argument for a shell.
-func quoted(argument string) string { return command.Quote(argument) }

@@ -12,8 +12,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// reported fails, because clients change regions faster than their writes, and have no
-// bookmark.
+// reported is a scenario that fails, because clients change regions faster than their writes travel, and
+// have no bookmark.
 const reported = `scenario: v1
 name: reported
 doc: What does a page show?
@@ -33,9 +33,7 @@ func TestReportInBrowser(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "reported.yaml")
 	page := filepath.Join(dir, "out", "report.html")
-	if err := os.WriteFile(path, []byte(reported), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, reported)
 	callAs(t, "bin/hearsay")
 	if r := hearsay(t, "sim", "run", path, "--report", page); r.code != int(scenario.Safety) {
 		t.Fatalf("exit code %d, want %d: %s%s", r.code, scenario.Safety, r.stdout, r.stderr)
@@ -53,17 +51,19 @@ func TestReportInBrowser(t *testing.T) {
 	b.await(t, "run", "Selected run: seed 1, rate = 100/s")
 	b.await(t, "failure", "but the session had")
 	b.await(t, "failure", "When did it become unavoidable?")
-	if diagram := b.eval(t, `["write > path", "request", "tick"].filter((c) => !document.querySelector("#failure .diagram ." + c)).join()`); diagram != "" {
-		t.Errorf("the diagram lacks: %s", diagram)
+	const missingParts = `["write > path", "request", "tick"].filter((c) => !document.querySelector("#failure .diagram ." + c)).join()`
+	if missing := b.eval(t, missingParts); missing != "" {
+		t.Errorf("the diagram lacks: %s", missing)
 	}
 	replay := strings.Fields(b.eval(t, `document.querySelector("#failure .copy code").textContent`))
-	if r := hearsay(t, replay[1:]...); replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "✗ Clients see their own writes") {
+	r := hearsay(t, replay[1:]...)
+	if replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "✗ Clients see their own writes") {
 		t.Errorf("%v: exit code %d, %s%s; want bin/hearsay and the same failure", replay, r.code, r.stdout, r.stderr)
 	}
 	b.await(t, "timeline", "proc.crash on a-1")
 	b.await(t, "results", "rate = 200/sRead latency, p99")
 	if plot := b.eval(t, `document.querySelector("#results img").decode().then(() => "drawn", String)`); plot != "drawn" {
-		t.Errorf("the plot: %s", plot)
+		t.Errorf("the plot cannot be drawn: %s", plot)
 	}
 	for _, extension := range []string{".svg", ".csv"} {
 		name := "plot-read-latency-p99" + extension
@@ -88,20 +88,30 @@ func TestReportInBrowser(t *testing.T) {
 	b.eval(t, `document.querySelectorAll("details").forEach((d) => { d.open = true; })`)
 	b.await(t, "propagation", "Copy as CSV")
 	b.await(t, "key-history", "Copy as CSV")
-	if charts := b.eval(t, `[...document.querySelectorAll("figure:not(#results *)")].filter((f) => !f.closest("section").querySelector("details table")).map((f) => f.closest("section").id).join()`); charts != "" {
+	const chartsWithoutTable = `[...document.querySelectorAll("figure:not(#results *)")]
+		.filter((f) => !f.closest("section").querySelector("details table"))
+		.map((f) => f.closest("section").id)
+		.join()`
+	if charts := b.eval(t, chartsWithoutTable); charts != "" {
 		t.Errorf("%s: a chart without a table", charts)
 	}
 
-	b.eval(t, `const chart = document.querySelector("#propagation svg"); chart.focus(); chart.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight" }))`)
+	b.eval(t, `const chart = document.querySelector("#propagation svg");
+		chart.focus();
+		chart.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight" }))`)
 	b.await(t, "propagation", "of 4 nodes") // the tooltip
 
 	// Everything fits a phone.
-	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": true}, nil)
+	phone := map[string]any{"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": true}
+	b.call(t, "Emulation.setDeviceMetricsOverride", phone, nil)
 	if wide := b.eval(t, `String(document.documentElement.scrollWidth)`); wide != "390" {
 		t.Errorf("on a phone the page is %s pixels wide, want 390", wide)
 	}
 	b.eval(t, `document.querySelector("#run .runs button").click()`)
-	if notes := b.eval(t, `document.querySelector("#failure .notes").checkVisibility() ? document.querySelector("#failure .notes li").textContent : "hidden"`); !strings.Contains(notes, " writes key-") {
+	const firstNote = `document.querySelector("#failure .notes").checkVisibility()
+		? document.querySelector("#failure .notes li").textContent
+		: "hidden"`
+	if notes := b.eval(t, firstNote); !strings.Contains(notes, " writes key-") {
 		t.Errorf("on a phone the notes below the diagram begin with %q, want the write", notes)
 	}
 	if len(b.complaints) > 0 {
@@ -127,15 +137,14 @@ faults: [{at: 200ms, for: 100ms, do: net.delay, by: 10ms}]
 assert: [{measure: availability}, {measure: latency}, {measure: propagation}, {measure: conflicts}, {measure: bytes_per_write},
   {measure: messages_per_write}, {measure: wan_bytes_per_write}, {measure: bytes_per_second, every: 100ms}]
 `
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if r := hearsay(t, "sim", "run", path, "--report", page); r.code != 0 {
+	writeFile(t, path, text)
+	if r := hearsay(t, "sim", "run", path, "--report", page); r.code != exitOK {
 		t.Fatalf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
 	}
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
-	b.call(t, "Emulation.setDeviceMetricsOverride", map[string]any{"width": 1280, "height": 720, "deviceScaleFactor": 1, "mobile": false}, nil)
+	laptop := map[string]any{"width": 1280, "height": 720, "deviceScaleFactor": 1, "mobile": false}
+	b.call(t, "Emulation.setDeviceMetricsOverride", laptop, nil)
 	b.await(t, "results", "more plots")
 	const screens = `Promise.all([...document.images].map((i) => i.decode())).then(() => document.documentElement.scrollHeight / 720)`
 	if got := b.eval(t, screens+`.then((n) => n <= 3 ? "" : String(n))`); got != "" {
@@ -163,15 +172,16 @@ time: {warmup: 1s, run: 2s}
 topology: {regions: [{id: a, at: [50, 8], nodes: 3}]}
 assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 `
-	if err := os.WriteFile("unchecked.yaml", []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	out, err := process(t.Context(), t, "chaos", "run", "unchecked.yaml", "--report", "report.html", "--output", "markdown", "--verbose").Output()
+	writeFile(t, "unchecked.yaml", text)
+	cmd := process(t.Context(), t, "chaos", "run", "unchecked.yaml", "--report", "report.html", "--output", "markdown", "--verbose")
+	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != int(scenario.Coverage) {
 		t.Fatalf("chaos run: %v, want exit code %d\n%s", err, scenario.Coverage, out)
 	}
-	if text := string(out); !strings.Contains(text, "not checked {always: contract}") || strings.Contains(text, "digest") || strings.Contains(text, "Messages per") {
-		t.Errorf("want contract not checked, and neither a digest nor traffic:\n%s", text)
+	summary := string(out)
+	hasSimulatorFields := strings.Contains(summary, "digest") || strings.Contains(summary, "Messages per")
+	if !strings.Contains(summary, "not checked {always: contract}") || hasSimulatorFields {
+		t.Errorf("want contract not checked, and neither a digest nor traffic:\n%s", summary)
 	}
 	page, err := filepath.Abs("report.html")
 	if err != nil {
@@ -204,16 +214,18 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	args := []string{"sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble", "--report", filepath.Join(out, "report.html")}
+	page := filepath.Join(out, "report.html")
+	args := []string{"sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble", "--report", page}
 	for name, mine := range map[string]string{
-		experiment.ResultFile: `{"mine": 1}`, experiment.PlanFile: "mine: 1", experiment.SummaryFile: "mine,1", "plot-latency.svg": "<svg/>",
-		"../report.html": "<!doctype html><title>mine</title>",
+		experiment.ResultFile:  `{"mine": 1}`,
+		experiment.PlanFile:    "mine: 1",
+		experiment.SummaryFile: "mine,1",
+		"plot-latency.svg":     "<svg/>",
+		"../report.html":       "<!doctype html><title>mine</title>",
 	} {
 		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(mine), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if r := hearsay(t, args...); r.code != exitUsage || !strings.Contains(r.stderr, "not from a report") {
+		writeFile(t, path, mine)
+		if r := hearsay(t, args...); !r.exited(exitUsage, "not from a report") {
 			t.Errorf("over another %s: exit code %d, %s; want %d", name, r.code, r.stderr, exitUsage)
 		}
 		if text, err := os.ReadFile(path); err != nil || string(text) != mine {
@@ -235,8 +247,9 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 		t.Errorf("another report: exit code %d, want 0: %s%s", r.code, r.stdout, r.stderr)
 	}
 
-	// Its plan repeats the run on the same kind of disks.
-	if r := hearsay(t, "sim", "run", filepath.Join(dir, experiment.PlanFile)); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
+	// The plan of the first report repeats the run on the same kind of disks.
+	plan := filepath.Join(dir, experiment.PlanFile)
+	if r := hearsay(t, "sim", "run", plan); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
 		t.Errorf("replay: exit code %d, %s%s; want the same run", r.code, r.stdout, r.stderr)
 	}
 	for _, name := range []string{experiment.ResultFile, experiment.PlanFile} {
@@ -244,30 +257,12 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 			t.Errorf("%s does not say that disks are Pebble: %v", name, err)
 		}
 	}
-	drawn := filepath.Join(dir, experiment.PlanFile)
-	text, err := os.ReadFile(drawn)
+	text, err := os.ReadFile(plan)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(drawn, []byte(strings.Replace(string(text), "disk: pebble", "disk: floppy", 1)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if r := hearsay(t, "sim", "run", drawn); r.code != int(scenario.InvalidScenario) || !strings.Contains(r.stderr, "floppy, must be memory or pebble") {
+	writeFile(t, plan, strings.Replace(string(text), "disk: pebble", "disk: floppy", 1))
+	if r := hearsay(t, "sim", "run", plan); !r.exited(int(scenario.InvalidScenario), "floppy, must be memory or pebble") {
 		t.Errorf("replay on a floppy: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
-	}
-}
-
-func TestQuoted(t *testing.T) {
-	for argument, want := range map[string]string{
-		"a-b_c/é.1:,=%+@": "a-b_c/é.1:,=%+@",
-		"":                "''",
-		"a b":             "'a b'",
-		"a\n":             "'a\n'",
-		"$HOME":           "'$HOME'",
-		"it's":            `'it'\''s'`,
-	} {
-		if got := quoted(argument); got != want {
-			t.Errorf("quoted(%q) = %s, want %s", argument, got, want)
-		}
 	}
 }

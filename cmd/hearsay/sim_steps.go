@@ -47,10 +47,16 @@ func (f *stepFlags) print(ctx context.Context, cmd *cobra.Command, cfg sim.Confi
 	show := func(line trace.Line) { err = errors.Join(err, printResult(cmd, line)) }
 	visit := show
 	if f.filters == nil {
-		visit = func(line trace.Line) { last = append(last[max(len(last)-lastSteps+1, 0):], line) }
+		visit = func(line trace.Line) {
+			last = append(last, line)
+			if len(last) > lastSteps {
+				last = last[1:]
+			}
+		}
 	}
 	hooks := sim.Hooks{NewPebble: pebbledisk.New}
-	whole, violation := tracer.Walk(cfg, hooks, limit, visit, func() bool { return err != nil || ctx.Err() != nil })
+	stop := func() bool { return err != nil || ctx.Err() != nil }
+	whole, violation := tracer.Walk(cfg, hooks, limit, visit, stop)
 	for _, line := range last {
 		show(line)
 	}

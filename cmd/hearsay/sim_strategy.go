@@ -11,9 +11,9 @@ import (
 	"hearsay/sim/strategy"
 )
 
-// addStrategyFlag adds --strategy. The text otherwise describes its default.
-func addStrategyFlag(cmd *cobra.Command, spec *strategy.Spec, otherwise string) {
-	usage := "gossip `STRATEGY` with its parameters, such as plumtree or 'epidemic fanout=4'; only without a SCENARIO (" + otherwise + ")"
+// addStrategyFlag adds --strategy. defaultHelp says what happens without the flag.
+func addStrategyFlag(cmd *cobra.Command, spec *strategy.Spec, defaultHelp string) {
+	usage := "gossip `STRATEGY` with its parameters, such as plumtree or 'epidemic fanout=4'; only without a SCENARIO (" + defaultHelp + ")"
 	cmd.Flags().Func("strategy", usage, func(text string) error {
 		*spec = strategy.Spec(text)
 		return spec.Validate()
@@ -23,8 +23,9 @@ func addStrategyFlag(cmd *cobra.Command, spec *strategy.Spec, otherwise string) 
 
 // abortSimulation implements strategy.Abort. It prints all stacks, one of which shows where the strategy is stuck.
 func abortSimulation(seed uint64, err error) {
-	stacks := make([]byte, 1<<20)
-	fmt.Fprintf(os.Stderr, "%s\nhearsay: %v\n", stacks[:runtime.Stack(stacks, true)], err)
+	stacks := make([]byte, mebibyte)
+	stacks = stacks[:runtime.Stack(stacks, true)]
+	fmt.Fprintf(os.Stderr, "%s\nhearsay: %v\n", stacks, err)
 	fmt.Fprintf(os.Stderr, "The seed is %d. To replay it, repeat this command, with --seed %[1]d for 'sim run SCENARIO' "+
 		"or --first-seed %[1]d --seeds 1 for 'sim explore'.\n", seed)
 	os.Exit(int(scenario.Crashed))

@@ -35,9 +35,7 @@ func init() {
 func TestFaultyStrategy(t *testing.T) {
 	for name, code := range map[string]scenario.Code{"panicking": scenario.Crashed, "global": scenario.Nondeterministic} {
 		inNewDirectory(t, swept+"store: {strategy: "+name+"}\n")
-		if err := os.WriteFile("shards.txt", []byte(asLogs(t, 2, "sim", "run", "my.yaml")), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, "shards.txt", asLogs(t, 2, "sim", "run", "my.yaml"))
 		for _, command := range []string{"sim run my.yaml", "sim merge shards.txt", "sim explore my.yaml --runs 1"} {
 			r := hearsay(t, strings.Fields(command)...)
 			text := r.stdout + r.stderr

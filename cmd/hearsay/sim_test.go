@@ -23,15 +23,14 @@ func TestSimRun(t *testing.T) {
 			t.Errorf("the report does not say %q: %s", want, text)
 		}
 	}
-	var report experiment.Answer
-	if err := json.Unmarshal([]byte(must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "-o", "json")), &report); err != nil {
-		t.Fatal(err)
+	var answer experiment.Answer
+	decode(t, must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "-o", "json"), &answer)
+	if answer.Outcome != "passed" || answer.Digest == "" || !strings.Contains(text, answer.Digest+" after ") {
+		t.Errorf("report = %+v, want passed, with the digest of the same run as text: %s", answer, text)
 	}
-	if report.Outcome != "passed" || report.Digest == "" || !strings.Contains(text, report.Digest+" after ") {
-		t.Errorf("report = %+v, want passed, with the digest of the same run as text: %s", report, text)
-	}
-	if r := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble"); !strings.Contains(r, report.Digest) || strings.Contains(r, "events/s") {
-		t.Errorf("want the same run with Pebble, %s, and no counters: %s", report.Digest, r)
+	onPebble := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble")
+	if !strings.Contains(onPebble, answer.Digest) || strings.Contains(onPebble, "events/s") {
+		t.Errorf("want the same run with Pebble, %s, and no counters: %s", answer.Digest, onPebble)
 	}
 }
 
@@ -43,19 +42,52 @@ func TestSimScenario(t *testing.T) {
 		code       int
 		says       string
 	}{
-		{"passes", head + "assert: [{always: causal}, {measure: propagation}]\n", exitOK, "led to it [no violation in"},
-		{"only measures", head + "assert: [{always: contract}, {measure: propagation}]\n", exitOK, "\nMeasured.\n"},
-		{"violates an assertion", head + "assert: [{never: convergence}]\n", int(scenario.Safety), "✗ Not always: all nodes are equal at the end"},
-		{"is not as expected", head + "assert: [{expect: propagation, le: 1ns}]\n", int(scenario.Expectation), "✗ Time until a write is on every node, p99: at most 1ns"},
-		{"lacks what should come", head + "assert: [{sometimes: event.replica_mismatch}]\n", int(scenario.Coverage), "replica_mismatch [did not happen]"},
-		{"checks nothing", head + "assert: [{always: causal, after: 1h}]\n", int(scenario.Coverage), "from 1h on [not checked: the assertion selects no operation"},
-		{"is invalid", head + "assert: [{always: causality}]\n", int(scenario.InvalidScenario), "there is no property causality"},
+		{
+			name: "passes",
+			text: head + "assert: [{always: causal}, {measure: propagation}]\n",
+			code: exitOK,
+			says: "led to it [no violation in",
+		},
+		{
+			name: "only measures",
+			text: head + "assert: [{always: contract}, {measure: propagation}]\n",
+			code: exitOK,
+			says: "\nMeasured.\n",
+		},
+		{
+			name: "violates an assertion",
+			text: head + "assert: [{never: convergence}]\n",
+			code: int(scenario.Safety),
+			says: "✗ Not always: all nodes are equal at the end",
+		},
+		{
+			name: "is not as expected",
+			text: head + "assert: [{expect: propagation, le: 1ns}]\n",
+			code: int(scenario.Expectation),
+			says: "✗ Time until a write is on every node, p99: at most 1ns",
+		},
+		{
+			name: "lacks an expected event",
+			text: head + "assert: [{sometimes: event.replica_mismatch}]\n",
+			code: int(scenario.Coverage),
+			says: "replica_mismatch [did not happen]",
+		},
+		{
+			name: "checks nothing",
+			text: head + "assert: [{always: causal, after: 1h}]\n",
+			code: int(scenario.Coverage),
+			says: "from 1h on [not checked: the assertion selects no operation",
+		},
+		{
+			name: "is invalid",
+			text: head + "assert: [{always: causality}]\n",
+			code: int(scenario.InvalidScenario),
+			says: "there is no property causality",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "small.yaml")
-			if err := os.WriteFile(path, []byte(tt.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			writeFile(t, path, tt.text)
 			r := hearsay(t, "sim", "run", path)
 			if r.code != tt.code || !strings.Contains(r.stdout+r.stderr, tt.says) {
 				t.Errorf("exit code %d, want %d and %q:\n%s%s", r.code, tt.code, tt.says, r.stdout, r.stderr)
@@ -66,18 +98,16 @@ func TestSimScenario(t *testing.T) {
 				}
 				return
 			}
-			var report experiment.Answer
-			if err := json.Unmarshal([]byte(hearsay(t, "sim", "run", path, "--seed", "1", "-o", "json").stdout), &report); err != nil {
-				t.Fatal(err)
-			}
-			if !strings.Contains(r.stdout, report.Digest) || len(report.Checks) == 0 {
-				t.Errorf("as JSON %+v, want the run of %s", report, r.stdout)
+			var answer experiment.Answer
+			decode(t, hearsay(t, "sim", "run", path, "--seed", "1", "-o", "json").stdout, &answer)
+			if !strings.Contains(r.stdout, answer.Digest) || len(answer.Checks) == 0 {
+				t.Errorf("as JSON %+v, want the run of %s", answer, r.stdout)
 			}
 		})
 	}
 }
 
-// stale fails, because clients change regions without a bookmark.
+// stale is a scenario that fails, because clients change regions without a bookmark.
 const stale = `scenario: v1
 name: stale
 noise: true
@@ -93,9 +123,7 @@ func TestSimExplore(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "stale.yaml")
 	keep := filepath.Join(dir, "failures")
-	if err := os.WriteFile(path, []byte(stale), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, stale)
 	callAs(t, "bin/hearsay")
 	r := hearsay(t, "sim", "explore", path, "--keep", keep, "--runs", "300")
 	if r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "seed 1 fails: read_your_writes: 1 of") {
@@ -108,17 +136,23 @@ func TestSimExplore(t *testing.T) {
 	if want := "replay: bin/hearsay sim run " + kept; !strings.Contains(r.stdout, want) {
 		t.Errorf("explore says %s, want %q", r.stdout, want)
 	}
+
 	again := hearsay(t, "sim", "run", filepath.Join(kept, "plan.yaml"), "--verbose")
-	if again.code != int(scenario.Safety) || !strings.Contains(again.stdout, "FAILS       {always: read_your_writes}: 1 of") || strings.Contains(again.stderr, "has changed") {
+	failsAgain := again.code == int(scenario.Safety) && strings.Contains(again.stdout, "FAILS       {always: read_your_writes}: 1 of")
+	if !failsAgain || strings.Contains(again.stderr, "has changed") {
 		t.Errorf("replay: exit code %d, %s%s; want the same failure and digest", again.code, again.stdout, again.stderr)
 	}
-	explainsPlan(t, r.stdout, kept)
-	if r := hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--keep", keep); r.code != exitOK || !strings.Contains(r.stdout, "2 runs passed") {
+	checkPlanIsExplained(t, r.stdout, kept)
+
+	r = hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--keep", keep)
+	if r.code != exitOK || !strings.Contains(r.stdout, "2 runs passed") {
 		t.Errorf("two seeds that pass: exit code %d, %s%s", r.code, r.stdout, r.stderr)
 	}
-	if r := hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--expect-event", "batch_applied,replica_mismatch"); r.code != int(scenario.Coverage) ||
-		!strings.Contains(r.stdout, "never happened: replica_mismatch") || strings.Contains(r.stdout, "batch_applied") {
-		t.Errorf("an event that never comes: exit code %d, %s%s; want %d and its name", r.code, r.stdout, r.stderr, scenario.Coverage)
+	r = hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--expect-event", "batch_applied,replica_mismatch")
+	namesOnlyMissing := strings.Contains(r.stdout, "never happened: replica_mismatch") && !strings.Contains(r.stdout, "batch_applied")
+	if r.code != int(scenario.Coverage) || !namesOnlyMissing {
+		t.Errorf("an expected event that never happens: exit code %d, %s%s; want %d and its name",
+			r.code, r.stdout, r.stderr, scenario.Coverage)
 	}
 }
 
@@ -127,12 +161,15 @@ func TestSimReportsPanic(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetErr(&stderr)
 	err := reportPanic(func(*cobra.Command, []string) error { panic("a version vector would go back") })(cmd, nil)
-	if exitCode(err) != int(scenario.Crashed) || !strings.Contains(err.Error(), "would go back") || !strings.Contains(stderr.String(), "TestSimReportsPanic") {
+	hasStack := strings.Contains(stderr.String(), "TestSimReportsPanic")
+	if exitCode(err) != int(scenario.Crashed) || !strings.Contains(err.Error(), "would go back") || !hasStack {
 		t.Errorf("%v after %q; want exit code %d after the stack", err, stderr.String(), scenario.Crashed)
 	}
 }
 
-func explainsPlan(t *testing.T, explored, dir string) {
+// checkPlanIsExplained checks the report and the steps of the plan that an exploration saved in dir. explored is
+// the output of that exploration.
+func checkPlanIsExplained(t *testing.T, explored, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "plan.yaml")
 	r := hearsay(t, "sim", "run", path, "--report", filepath.Join(dir, "again.html"))
@@ -142,15 +179,16 @@ func explainsPlan(t *testing.T, explored, dir string) {
 		t.Fatal(err, r.stderr)
 	}
 	f := written.Runs[0].Failure
-	if f == nil || !strings.HasPrefix(f.Sentence, "At ") || !strings.Contains(explored, f.Sentence) || f.Diagram == nil || f.TurningPoint == "" {
+	sameSentence := f != nil && strings.HasPrefix(f.Sentence, "At ") && strings.Contains(explored, f.Sentence)
+	if !sameSentence || f.Diagram == nil || f.TurningPoint == "" {
 		t.Errorf("the report explains the plan by %+v, want a diagram, a turning point and the sentence in\n%s", f, explored)
 	}
 	steps := strings.Split(strings.TrimSpace(must(t, "sim", "run", path, "--until", "100")), "\n")
 	if len(steps) != lastSteps || !strings.HasPrefix(strings.TrimSpace(steps[lastSteps-1]), "100 ") {
-		t.Errorf("--until 100 tells\n%s", strings.Join(steps, "\n"))
+		t.Errorf("--until 100 prints\n%s\nwant %d steps that end with event 100", strings.Join(steps, "\n"), lastSteps)
 	}
-	if r := hearsay(t, "sim", "run", path, "--trace", "node:nobody"); r.code != exitUsage || !strings.Contains(r.stderr, "a-1") {
-		t.Errorf("--trace of no node: exit code %d, %s", r.code, r.stderr)
+	if r := hearsay(t, "sim", "run", path, "--trace", "node:nobody"); !r.exited(exitUsage, "a-1") {
+		t.Errorf("--trace of an unknown node: exit code %d, %s; want a usage error that lists the nodes", r.code, r.stderr)
 	}
 }
 
@@ -169,15 +207,14 @@ func TestSimJSON(t *testing.T) {
 	results := map[string][]result{}
 	for _, format := range []string{"text", "json"} {
 		t.Chdir(t.TempDir())
-		if err := os.WriteFile("stale.yaml", []byte(stale), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, "stale.yaml", stale)
 		for _, command := range commands {
 			results[format] = append(results[format], hearsay(t, append(strings.Fields("sim "+command), "--output", format)...))
 		}
 	}
 	for i, command := range commands {
-		text, asJSON := results["text"][i], results["json"][i]
+		text := results["text"][i]
+		asJSON := results["json"][i]
 		if asJSON.code != text.code {
 			t.Errorf("%s: exit code %d as JSON and %d as text: %s", command, asJSON.code, text.code, asJSON.stderr)
 		}

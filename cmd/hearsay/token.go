@@ -62,12 +62,13 @@ each request, and a token with the scope write may create that namespace.`,
 		if t.Scopes == nil {
 			return usageError("no scope given; add --scope with read, write, metrics or admin")
 		}
-		if err := auth.UpdateFile(*file, func(f *auth.File) (err error) {
+		create := func(f *auth.File) (err error) {
 			if created.Secret, err = f.Create(t); err != nil {
 				return usageError("%w", err)
 			}
 			return nil
-		}); err != nil {
+		}
+		if err := auth.UpdateFile(*file, create); err != nil {
 			return err
 		}
 		return printData(cmd, created)

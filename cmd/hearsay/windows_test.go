@@ -9,9 +9,7 @@ import (
 // saveOnWindows rewrites a file with a byte order mark and CRLF.
 func saveOnWindows(t *testing.T, path, text string) string {
 	t.Helper()
-	if err := os.WriteFile(path, []byte("\ufeff"+strings.ReplaceAll(text, "\n", "\r\n")), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, path, "\ufeff"+strings.ReplaceAll(text, "\n", "\r\n"))
 	return path
 }
 

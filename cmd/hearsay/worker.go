@@ -1,7 +1,10 @@
 package main
 
 import (
+	"io"
+
 	"github.com/spf13/cobra"
+	"go.uber.org/zap/zapcore"
 
 	"hearsay/cmd/internal/worker"
 	"hearsay/node/kv/profile"
@@ -42,4 +45,10 @@ func (f *limitFlags) get(cmd *cobra.Command, p profile.Profile) (worker.Limits, 
 	}
 	l.EnforceWriteRate = *f.writeRate == "enforce"
 	return l, nil
+}
+
+// sharedStderr returns a standard error to which several goroutines may write.
+func sharedStderr(cmd *cobra.Command) io.Writer {
+	locked := zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr())))
+	return diagnostics(locked)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net"
 	"net/url"
 	"os"
@@ -101,10 +102,10 @@ hearsay supports ` + hook.Supported + `.`,
 
 // check validates the flags, and returns the URL of --upstream, which may be nil.
 func (f *workerDevFlags) check() (*url.URL, error) {
-	if last := 1<<16 - f.regions; f.port < 0 || f.port > last {
+	if last := math.MaxUint16 + 1 - f.regions; f.port < 0 || f.port > last {
 		return nil, usageError("--port is %d, want 0 to %d", f.port, last)
 	}
-	if !(f.faultRate > 0 && f.faultRate <= 1) {
+	if !(f.faultRate > 0 && f.faultRate <= 1) { // this form also refuses NaN
 		return nil, usageError("--fault-rate is %v, want more than 0 and at most 1", f.faultRate)
 	}
 	if f.upstream == "" {
@@ -123,68 +124,69 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	if profiles.Default == profile.Fast {
 		f.wan = "none" // under this profile a write waits for all regions, so latency would only slow it down
 	}
-	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
+	stderr := sharedStderr(cmd)
 	say := func(text string) { fmt.Fprintln(stderr, "[hearsay] "+text) }
 	f.cluster.Listen = cmp.Or(f.cluster.Listen, freePageAddress())
-	f.cluster.Node.Log, _ = daemon.NewLog(zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"}), stderr, zap.ErrorLevel)
+	encoder := zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "message"})
+	f.cluster.Node.Log, _ = daemon.NewLog(encoder, stderr, zap.ErrorLevel)
 	defer flushLog(cmd, f.cluster.Node.Log)
+
 	cfg, configErr := f.config()
 	upstream, flagErr := f.check()
 	limits, limitErr := f.limits.get(cmd, profiles.Default)
 	if err := cmp.Or(configErr, flagErr, limitErr); err != nil {
 		return err
 	}
-	server, err := worker.NewServerCommand(ctx, args, say)
+	serverCommand, err := worker.NewServerCommand(ctx, args, say)
 	if err != nil {
 		return err
 	}
 	if isTerminal(cmd.ErrOrStderr()) && os.Getenv("NO_COLOR") == "" {
-		server.Env = append(server.Env, "FORCE_COLOR=1")
+		serverCommand.Env = append(serverCommand.Env, "FORCE_COLOR=1")
 	}
 
-	c, err := startDevCluster(ctx, cmd, cfg)
+	cluster, err := startDevCluster(ctx, cmd, cfg)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, c.Err(), c.Close()) }()
-	if names := c.Absent(); names != nil {
+	defer func() { err = errors.Join(err, cluster.Err(), cluster.Close()) }()
+	if names := cluster.Absent(); names != nil {
 		return usageError("--data also has the nodes %s; use the --regions of the last start, or another directory",
 			strings.Join(names, ", "))
 	}
-	opt := worker.Options{Store: worker.Nodes{Cluster: c}, Limits: limits, Report: worker.NewLog(say)}
+	opt := worker.Options{Store: worker.Nodes{Cluster: cluster}, Limits: limits, Report: worker.NewLog(say)}
 	if f.faults {
 		opt.Observe = worker.RandomFaults(f.faultRate, profiles.Seed)
 	}
-	g, err := worker.NewGateway(opt)
+	gateway, err := worker.NewGateway(opt)
 	if err != nil {
 		return err
 	}
-	defer g.Close()
+	defer gateway.Close()
 
-	say(fmt.Sprintf("Running '%v'.", server))
-	s, err := worker.StartServer(server, g.HookSettings(), upstream, unescaped(stderr), func(string) {})
+	say(fmt.Sprintf("Running '%v'.", serverCommand))
+	server, err := worker.StartServer(serverCommand, gateway.HookSettings(), upstream, unescaped(stderr), func(string) {})
 	if err != nil {
 		return err
 	}
-	defer s.Close()
-	return f.serve(ctx, cmd, c, g, s, say)
+	defer server.Close()
+	return f.serve(ctx, cmd, cluster, gateway, server, say)
 }
 
-// serve opens a port for each region, and prints their URLs once the
-// development server s is ready. It returns when s exits, the cluster stops, or
-// ctx ends.
+// serve opens a port for each region, and prints their URLs once the development server is ready. It returns
+// when the server exits, the cluster stops, or ctx ends.
 func (f *workerDevFlags) serve(
 	ctx context.Context,
 	cmd *cobra.Command,
-	c *nodetest.Cluster,
-	g *worker.Gateway,
-	s *worker.Server,
+	cluster *nodetest.Cluster,
+	gateway *worker.Gateway,
+	server *worker.Server,
 	say func(string),
 ) error {
-	regions := c.Regions()
-	fronts, err := worker.OpenFronts(regions, f.port, f.cluster.Node.AllowHosts, s.URL, g)
+	regions := cluster.Regions()
+	fronts, err := worker.OpenFronts(regions, f.port, f.cluster.Node.AllowHosts, server.URL, gateway)
 	if errors.Is(err, worker.ErrPortInUse) && !cmd.Flags().Changed("port") {
-		fronts, err = worker.OpenFronts(regions, 0, f.cluster.Node.AllowHosts, s.URL, g)
+		fronts, err = worker.OpenFronts(regions, 0, f.cluster.Node.AllowHosts, server.URL, gateway)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; choose other ports with --port", err)
@@ -194,9 +196,9 @@ func (f *workerDevFlags) serve(
 	hint := time.AfterFunc(urlHintAfter, func() {
 		say("The command is not ready yet. If it runs but prints no URL, name that with --upstream.")
 	})
-	log, err := s.AwaitReady(ctx)
+	log, err := server.AwaitReady(ctx)
 	hint.Stop()
-	if err := cmp.Or(err, c.AwaitProfiles(ctx)); err != nil {
+	if err := cmp.Or(err, cluster.AwaitProfiles(ctx)); err != nil {
 		return err
 	}
 	if len(log.Namespaces) == 0 {
@@ -205,20 +207,21 @@ func (f *workerDevFlags) serve(
 	for _, gap := range log.Gaps {
 		say(gap)
 	}
+
 	ready := workerEndpoints{
 		Regions:    fronts.Endpoints,
-		Profile:    c.Nodes()[0].Profiles().Of(profile.Cluster).String(),
+		Profile:    cluster.Nodes()[0].Profiles().Of(profile.Cluster).String(),
 		Namespaces: log.Namespaces,
-		Page:       c.URL(),
+		Page:       cluster.URL(),
 	}
 	if err := printResult(cmd, ready); err != nil {
 		return err
 	}
 	select {
 	case <-ctx.Done():
-	case <-c.Done():
-	case <-s.Exited():
-		return s.Err()
+	case <-cluster.Done():
+	case <-server.Exited():
+		return server.Err()
 	}
 	return nil
 }

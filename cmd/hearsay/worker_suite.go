@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"go.uber.org/zap/zapcore"
 
 	"hearsay/cmd/internal/command"
 	"hearsay/cmd/internal/worker"
@@ -93,7 +92,8 @@ summary. hearsay supports ` + hook.Supported + `.`,
 	cmd.Flags().StringVar(&f.serve, "serve", "",
 		"shell command that starts the development server for tests that fetch $WORKER_URL (default as in 'hearsay worker dev')")
 	addAllowHost(cmd, &f.search.AllowHosts)
-	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "show the output of the tests, and warn of keys that are written twice within a second")
+	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false,
+		"show the output of the tests, and warn of keys that are written twice within a second")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := hook.CheckNotNested(); err != nil {
 			return usageError("%w; %s", err, nameTheRunner)
@@ -147,23 +147,23 @@ func reportToGitHub(cmd *cobra.Command, report *suite.Report) error {
 
 // configure validates the flags, and fills in the remaining fields of f.search.
 func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err error) {
-	s := &f.search
-	if s.Limits, err = f.limits.get(cmd, f.profile); err != nil {
+	search := &f.search
+	if search.Limits, err = f.limits.get(cmd, f.profile); err != nil {
 		return err
 	}
-	if s.Budget <= 0 {
-		return usageError("--budget is %v, want more than 0", s.Budget)
+	if search.Budget <= 0 {
+		return usageError("--budget is %v, want more than 0", search.Budget)
 	}
 	regions := wan.AWS().Regions()
 	if f.regions < 1 || f.regions > len(regions) {
 		return usageError("--regions is %d, want 1 to %d", f.regions, len(regions))
 	}
-	s.Regions = regions[:f.regions]
+	search.Regions = regions[:f.regions]
 	switch {
 	case !cmd.Flags().Changed("profile"):
-		s.Profiles = []profile.Profile{profile.WorkersKV, profile.Adversarial}
+		search.Profiles = []profile.Profile{profile.WorkersKV, profile.Adversarial}
 	case f.profile != profile.Fast:
-		s.Profiles = []profile.Profile{f.profile}
+		search.Profiles = []profile.Profile{f.profile}
 	case f.lag != nil:
 		return usageError("--lag needs another --profile than fast, which never lags")
 	}
@@ -172,10 +172,11 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 		if err != nil {
 			return usageError("--lag is %q, %w", text, err)
 		}
-		s.Only = append(s.Only, lag)
+		search.Only = append(search.Only, lag)
 	}
-	s.Accepted, err = suite.ReadAcceptances(s.AcceptFile)
-	if err != nil && (s.AcceptFile != suite.DefaultAcceptFile || !errors.Is(err, fs.ErrNotExist)) {
+	search.Accepted, err = suite.ReadAcceptances(search.AcceptFile)
+	lacksDefaultFile := search.AcceptFile == suite.DefaultAcceptFile && errors.Is(err, fs.ErrNotExist)
+	if err != nil && !lacksDefaultFile {
 		return usageError("%w", err)
 	}
 	if _, err := os.Stat(filepath.Dir(f.sarifFile)); err != nil {
@@ -185,19 +186,20 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 	if len(args) == 0 {
 		args = []string{"npm", "test"}
 	}
-	s.Command, s.Repeat = worker.NewCommand(args), repeatCommand(cmd, args)
-	s.Serve = worker.DevArgs()
+	search.Command = worker.NewCommand(args)
+	search.Repeat = repeatCommand(cmd, args)
+	search.Serve = worker.DevArgs()
 	if f.serve != "" {
-		s.Serve = []string{"sh", "-c", f.serve}
-	} else if s.Serve[0] == "wrangler" {
-		s.Serve = append(s.Serve, "--port", "0", "--inspector-port", "0")
+		search.Serve = []string{"sh", "-c", f.serve}
+	} else if search.Serve[0] == "wrangler" {
+		search.Serve = append(search.Serve, "--port", "0", "--inspector-port", "0")
 	}
-	stderr := diagnostics(zapcore.Lock(zapcore.AddSync(unescaped(cmd.ErrOrStderr()))))
-	s.Progress = func(line string) { fmt.Fprintln(stderr, line) }
-	s.Output = io.Discard
+	stderr := sharedStderr(cmd)
+	search.Progress = func(line string) { fmt.Fprintln(stderr, line) }
+	search.Output = io.Discard
 	if f.verbose {
-		s.Output = unescaped(stderr)
-		s.WarnOfWriteRate = true
+		search.Output = unescaped(stderr)
+		search.WarnOfWriteRate = true
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 	"hearsay/cmd/internal/worker"
 )
 
-// The tests with real Workers are in the directory clients.
+// The tests with real Workers are in cmd/internal/e2e.
 
 func TestSettleNamesTheNodeThatLacksWrites(t *testing.T) {
 	c := startDev(t, 2, 1)
@@ -19,8 +19,9 @@ func TestSettleNamesTheNodeThatLacksWrites(t *testing.T) {
 	must(t, "kv", "namespace", "create", "notes", "--api", c.NodesOf("us-east")[0].APIAddr())
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	if err := (worker.Nodes{Cluster: c}).Apply(ctx, worker.Settle, ""); err == nil || !strings.Contains(err.Error(), "eu-west-1 lacks writes of us-east-1") {
-		t.Errorf("settle during a partition: %v", err)
+	err := (worker.Nodes{Cluster: c}).Apply(ctx, worker.Settle, "")
+	if err == nil || !strings.Contains(err.Error(), "eu-west-1 lacks writes of us-east-1") {
+		t.Errorf("settle during a partition: got %v, want an error that names both nodes", err)
 	}
 }
 

@@ -24,6 +24,10 @@ const (
 	// leftoverWait is the time that a command's remaining child processes get to
 	// exit after the command itself has ended, before they are killed.
 	leftoverWait = 250 * time.Millisecond
+	// leftoverPoll is how often those processes are signaled meanwhile.
+	leftoverPoll = 10 * time.Millisecond
+	// outputWait is how long the output is still read after the command's processes have ended.
+	outputWait = time.Second
 	// maxLine bounds a line of a command's output, in bytes. A longer line is split.
 	maxLine = 16 << 10
 )
@@ -72,12 +76,12 @@ var color = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 
 // Run runs c until it exits or ctx ends, and then ends all its descendants. It
 // copies the command's output to out, and also passes each line, with color
-// codes removed, to the callback line, which may be nil. If the command fails, Run returns an
-// *exec.ExitError.
-func (c Line) Run(ctx context.Context, out io.Writer, line func(string)) error {
+// codes removed, to onLine, which may be nil. If the command fails, Run returns an *exec.ExitError.
+func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error {
 	if secret.In(c.program()) { // env(1) would quote it in its error
 		return fmt.Errorf("start '%v': a secret is in the place of the program", c)
 	}
+
 	// Start the program through env(1), so that it is looked up in the PATH that
 	// c.Env sets. Package exec would search the PATH of this process instead.
 	cmd := exec.CommandContext(ctx, "env", c.Args...)
@@ -91,34 +95,39 @@ func (c Line) Run(ctx context.Context, out io.Writer, line func(string)) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.WaitDelay = stopWait
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
-	output, theirs, err := os.Pipe()
+
+	output, writeEnd, err := os.Pipe()
 	if err != nil {
 		return fmt.Errorf("start '%v': %w", c, err)
 	}
 	defer output.Close()
-	cmd.Stdout, cmd.Stderr = theirs, theirs
+	cmd.Stdout = writeEnd
+	cmd.Stderr = writeEnd
 	err = cmd.Start()
-	theirs.Close()
+	writeEnd.Close()
 	if err != nil {
 		return fmt.Errorf("start '%v': %w", c, err)
 	}
-	defer guardGroup(cmd.Process.Pid)()
+	stopGuard := guardGroup(cmd.Process.Pid)
+	defer stopGuard()
+
 	result := make(chan error, 1)
 	go func() {
 		err := cmd.Wait()
 		endGroup(cmd.Process.Pid)
 		// Stop reading soon, because a daemon that inherited the pipe may keep it open.
-		_ = output.SetReadDeadline(time.Now().Add(time.Second))
+		_ = output.SetReadDeadline(time.Now().Add(outputWait))
 		result <- err
 	}()
-	for lines := bufio.NewReaderSize(output, maxLine); ; {
+	lines := bufio.NewReaderSize(output, maxLine)
+	for {
 		text, _, err := lines.ReadLine()
 		if err != nil {
 			return <-result
 		}
 		fmt.Fprintf(out, "%s\n", text)
-		if line != nil {
-			line(color.ReplaceAllString(string(text), ""))
+		if onLine != nil {
+			onLine(color.ReplaceAllString(string(text), ""))
 		}
 	}
 }
@@ -143,15 +152,22 @@ func guardGroup(id int) (stop func()) {
 // endGroup terminates the remaining processes of the process group id. They get
 // leftoverWait to remove their temporary files before they are killed.
 func endGroup(id int) {
-	tick := time.Tick(10 * time.Millisecond)
-	for end := time.Now().Add(leftoverWait); syscall.Kill(-id, syscall.SIGTERM) == nil && time.Now().Before(end); {
+	tick := time.Tick(leftoverPoll)
+	end := time.Now().Add(leftoverWait)
+	for syscall.Kill(-id, syscall.SIGTERM) == nil && time.Now().Before(end) {
 		<-tick
 	}
 	_ = syscall.Kill(-id, syscall.SIGKILL) // usually no process is left
 }
 
+// The exit codes of env(1) for a program that it cannot start.
+const (
+	exitCannotRun = 126
+	exitNotFound  = 127
+)
+
 // NotFound reports whether err, from Run, says that the program does not exist or cannot be run.
 func NotFound(err error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](err)
-	return ok && (exit.ExitCode() == 126 || exit.ExitCode() == 127)
+	return ok && (exit.ExitCode() == exitCannotRun || exit.ExitCode() == exitNotFound)
 }

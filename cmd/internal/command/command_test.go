@@ -14,12 +14,12 @@ import (
 )
 
 func TestCommandEndsItsDescendants(t *testing.T) {
-	held, err := os.MkdirTemp("", "") // the path of a named pipe must be short
+	dir, err := os.MkdirTemp("", "") // the path of a named pipe must be short
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer os.RemoveAll(held)
-	pipe := filepath.Join(held, "pipe")
+	defer os.RemoveAll(dir)
+	pipe := filepath.Join(dir, "pipe")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	// The descendant ignores signals, and holds the pipe open for as long as it lives.
@@ -27,14 +27,15 @@ func TestCommandEndsItsDescendants(t *testing.T) {
 	var reader *os.File
 	var lines []string
 	_ = Line{Args: []string{"sh", "-c", script, pipe}}.Run(ctx, io.Discard, func(line string) {
-		if lines = append(lines, line); line == "created" {
+		lines = append(lines, line)
+		if line == "created" {
 			reader, err = os.Open(pipe)
 		} else {
 			cancel()
 		}
 	})
 	if err != nil || !slices.Equal(lines, []string{"created", "open"}) {
-		t.Fatalf("the output is %q, %v", lines, err)
+		t.Fatalf("the output is %q, %v; want created and open, without color", lines, err)
 	}
 	defer reader.Close()
 	if _, err := io.ReadAll(reader); err != nil {
@@ -52,7 +53,8 @@ func TestProgramWithAnEqualsSign(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	if err := (Line{Args: []string{filepath.Join(dir, "echo"), "hello"}}).Run(t.Context(), &out, nil); err != nil || out.String() != "hello\n" {
+	line := Line{Args: []string{filepath.Join(dir, "echo"), "hello"}}
+	if err := line.Run(t.Context(), &out, nil); err != nil || out.String() != "hello\n" {
 		t.Errorf("the output is %q, %v; want hello", out.String(), err)
 	}
 }
@@ -73,5 +75,20 @@ func TestOnlyTheProgramMayNotBeASecret(t *testing.T) {
 	err := Line{Args: []string{"TOKEN=", token, "true"}}.Run(t.Context(), &out, nil)
 	if err == nil || strings.Contains(err.Error()+out.String(), token) {
 		t.Errorf("got %v and %q, want an error without the token", err, &out)
+	}
+}
+
+func TestQuote(t *testing.T) {
+	for word, want := range map[string]string{
+		"a-b_c/é.1:,=%+@": "a-b_c/é.1:,=%+@",
+		"":                "''",
+		"a b":             "'a b'",
+		"a\n":             "'a\n'",
+		"$HOME":           "'$HOME'",
+		"it's":            `'it'\''s'`,
+	} {
+		if got := Quote(word); got != want {
+			t.Errorf("Quote(%q) = %s, want %s", word, got, want)
+		}
 	}
 }
