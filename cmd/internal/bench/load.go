@@ -21,6 +21,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"hearsay/node/client"
+	"hearsay/node/kv"
 )
 
 // Config describes the load.
@@ -55,29 +56,41 @@ type Config struct {
 	Seed uint64
 }
 
-// validate returns an error for the first invalid field.
+// The limits of a Config.
+const (
+	minRate = 0.1 // requests per second
+	maxRate = 1_000_000
+	maxKeys = 1_000_000_000
+	maxSkew = 10
+)
+
+// validate returns an error for the first invalid field. The conditions on floating-point numbers are negated so
+// that NaN fails them.
 func (c Config) validate() error {
 	switch {
 	case len(c.Nodes) == 0:
 		return errors.New("there are no nodes to send requests to")
-	case !(c.Rate >= 0.1 && c.Rate <= 1e6):
-		return fmt.Errorf("the rate is %v per second, want 0.1 to 1000000", c.Rate)
+	case !(c.Rate >= minRate && c.Rate <= maxRate):
+		return fmt.Errorf("the rate is %v per second, want %v to %d", c.Rate, minRate, maxRate)
 	case c.For < time.Second || c.For > 24*time.Hour:
 		return fmt.Errorf("the load lasts %v, want 1s to 24h", c.For)
 	case !(c.Puts >= 0 && c.Puts <= 1):
 		return fmt.Errorf("the fraction of puts is %v, want 0 to 1", c.Puts)
-	case c.Keys < 1 || c.Keys > 1e9:
-		return fmt.Errorf("there are %d keys, want 1 to 1000000000", c.Keys)
-	case c.Skew != 0 && !(c.Skew > 1 && c.Skew <= 10):
-		return fmt.Errorf("the skew is %v, want 0 for none, or more than 1 and at most 10", c.Skew)
-	case c.Size < 0 || c.Size > 25<<20:
-		return fmt.Errorf("values have %d bytes, want 0 to 26214400", c.Size)
+	case c.Keys < 1 || c.Keys > maxKeys:
+		return fmt.Errorf("there are %d keys, want 1 to %d", c.Keys, maxKeys)
+	case c.Skew != 0 && !(c.Skew > 1 && c.Skew <= maxSkew):
+		return fmt.Errorf("the skew is %v, want 0 for none, or more than 1 and at most %d", c.Skew, maxSkew)
+	case c.Size < 0 || c.Size > kv.MaxValue:
+		return fmt.Errorf("values have %d bytes, want 0 to %d", c.Size, kv.MaxValue)
 	}
 	return nil
 }
 
 // maxLatency is the highest latency that can be recorded, in microseconds.
 const maxLatency = int64(time.Hour / time.Microsecond)
+
+// significantDigits is the precision of a recorded latency.
+const significantDigits = 3
 
 // Latencies are the results of one kind of request. The histogram counts the successes, in microseconds.
 type Latencies struct {
@@ -87,7 +100,7 @@ type Latencies struct {
 }
 
 func newLatencies() *Latencies {
-	return &Latencies{Histogram: hdrhistogram.New(1, maxLatency, 3), Reasons: make(map[string]uint64)}
+	return &Latencies{Histogram: hdrhistogram.New(1, maxLatency, significantDigits), Reasons: make(map[string]uint64)}
 }
 
 // maxReasons limits the number of distinct reasons in Latencies.Reasons. An
@@ -132,8 +145,12 @@ func Run(ctx context.Context, c Config, progress func(Second)) (*Result, error) 
 
 func run(ctx context.Context, c Config, transport http.RoundTripper, progress func(Second)) *Result {
 	g := &generator{
-		Config: c, transport: transport, progress: progress, pending: make(chan struct{}, c.MaxPending),
-		result: Result{Gets: newLatencies(), Puts: newLatencies()}, second: newLatencies(),
+		Config:    c,
+		transport: transport,
+		progress:  progress,
+		pending:   make(chan struct{}, c.MaxPending),
+		result:    Result{Gets: newLatencies(), Puts: newLatencies()},
+		second:    newLatencies(),
 	}
 	ctx, stop := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
@@ -144,6 +161,7 @@ func run(ctx context.Context, c Config, transport http.RoundTripper, progress fu
 	return &g.result
 }
 
+// A generator sends the requests of one run, and collects their results.
 type generator struct {
 	Config
 	transport http.RoundTripper
@@ -167,6 +185,7 @@ func (g *generator) run(ctx context.Context) {
 		nextKey = rand.NewZipf(random, g.Skew, 1, uint64(g.Keys-1)).Uint64
 	}
 	value := bytes.Repeat([]byte("v"), g.Size)
+
 	start := time.Now()
 	var requests sync.WaitGroup
 	for n := 0; ; n++ {
@@ -179,13 +198,13 @@ func (g *generator) run(ctx context.Context) {
 		select {
 		case g.pending <- struct{}{}:
 		default:
-			g.note(put, 0, errNotSent)
+			g.record(put, 0, errNotSent)
 			continue
 		}
 		requests.Go(func() {
 			err := g.request(ctx, g.Nodes[n%len(g.Nodes)], "key-"+strconv.FormatUint(key, 10), put, value)
 			if ctx.Err() == nil { // an interruption is not the node's fault
-				g.note(put, time.Since(due), err)
+				g.record(put, time.Since(due), err)
 			}
 			<-g.pending
 		})
@@ -208,15 +227,22 @@ func SleepUntil(ctx context.Context, at time.Time) bool {
 
 // request sends one request, and returns the reason if it fails.
 func (g *generator) request(ctx context.Context, node, key string, put bool, value []byte) (err error) {
-	// ReadWait is shorter than Timeout, so that a node that cannot serve the
-	// read responds with the reason before the client gives up.
-	c := client.Client{URL: node, Token: g.Token, Transport: g.transport, Timeout: g.Timeout, ReadWait: g.Timeout * 9 / 10, Level: g.Level}
+	c := client.Client{
+		URL:       node,
+		Token:     g.Token,
+		Transport: g.transport,
+		Timeout:   g.Timeout,
+		// A node that cannot serve the read should respond with the reason before the client gives up.
+		ReadWait: g.Timeout * 9 / 10,
+		Level:    g.Level,
+	}
 	var info client.Info
 	if put {
 		info, err = c.Put(ctx, g.Namespace, key, value)
 	} else {
 		info, err = c.GetTo(ctx, g.Namespace, key, io.Discard)
 	}
+
 	e, rejected := errors.AsType[*client.Error](err)
 	switch {
 	case err == nil && client.Level(info.Consistency) == client.Local && g.Level != client.Local:
@@ -243,7 +269,8 @@ var (
 
 // Reason returns ErrDown, ErrTimeout or ErrConnectionLost for a client.NoResponseError, and err otherwise.
 func Reason(err error) error {
-	switch e, ok := errors.AsType[*client.NoResponseError](err); {
+	e, ok := errors.AsType[*client.NoResponseError](err)
+	switch {
 	case !ok:
 		return err
 	case errors.Is(err, context.DeadlineExceeded):
@@ -254,12 +281,12 @@ func Reason(err error) error {
 	return ErrConnectionLost
 }
 
-func (g *generator) note(put bool, took time.Duration, err error) {
+func (g *generator) record(put bool, took time.Duration, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	of := g.result.Gets
+	latencies := g.result.Gets
 	if put {
-		of = g.result.Puts
+		latencies = g.result.Puts
 	}
 	switch {
 	case errors.Is(err, client.ErrNotFound):
@@ -269,7 +296,7 @@ func (g *generator) note(put bool, took time.Duration, err error) {
 		g.result.Downgraded++
 		err = nil
 	}
-	of.add(took, err)
+	latencies.add(took, err)
 	g.second.add(took, err)
 }
 

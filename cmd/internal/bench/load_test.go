@@ -25,14 +25,27 @@ func (f fakeNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !SleepUntil(r.Context(), time.Now().Add(takes)) {
 		return nil, r.Context().Err()
 	}
-	return &http.Response{StatusCode: status, Status: fmt.Sprint(status), Header: http.Header{"Hearsay-Node": {"n"}}, Body: io.NopCloser(strings.NewReader(`{"errors":[{"code":10009}]}`))}, nil
+	return &http.Response{
+		StatusCode: status,
+		Status:     fmt.Sprint(status),
+		Header:     http.Header{"Hearsay-Node": {"n"}},
+		Body:       io.NopCloser(strings.NewReader(`{"errors":[{"code":10009}]}`)), // key not found
+	}, nil
 }
 
 func hangs(*http.Request) (int, time.Duration) { return http.StatusOK, time.Hour }
 
-// thousandGets takes 10 s.
+// thousandGets returns a load of 1000 gets in 10 s.
 func thousandGets() Config {
-	return Config{Nodes: []string{"http://a", "http://b"}, Namespace: "notes", Rate: 100, For: 10 * time.Second, Keys: 1000, MaxPending: 1000, Timeout: time.Minute}
+	return Config{
+		Nodes:      []string{"http://a", "http://b"},
+		Namespace:  "notes",
+		Rate:       100,
+		For:        10 * time.Second,
+		Keys:       1000,
+		MaxPending: 1000,
+		Timeout:    time.Minute,
+	}
 }
 
 // A generator that waits for each response would see one slow request here.
@@ -46,7 +59,7 @@ func TestNoCoordinatedOmission(t *testing.T) {
 			t.Errorf("p90 of %d gets is %v, want 4s of 1000", r.Gets.TotalCount(), got)
 		}
 		if len(seconds) < 9 || seconds[2].Succeeded != 0 || seconds[7].Succeeded == 0 {
-			t.Errorf("the progress is %v, want answers only after 5 s", seconds)
+			t.Errorf("the progress is %v, want successes only after 5 s", seconds)
 		}
 	})
 }
@@ -75,7 +88,7 @@ func TestMix(t *testing.T) {
 			}
 		}
 		if r.Gets.Errors != 0 || int(r.Puts.Reasons["404 Not Found"]) != seen["PUT7all"] {
-			t.Errorf("gets fail with %v and puts with %v, want 404 to fail puts alone", r.Gets.Reasons, r.Puts.Reasons)
+			t.Errorf("gets fail with %v and puts with %v, want 404 to fail only puts", r.Gets.Reasons, r.Puts.Reasons)
 		}
 	})
 }
@@ -101,7 +114,7 @@ func TestReasonsAreBounded(t *testing.T) {
 	}
 }
 
-func TestInterruptionDoesNotWaitForAnswers(t *testing.T) {
+func TestInterruptionDoesNotWaitForResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -123,7 +136,7 @@ func TestClientErrors(t *testing.T) {
 	}
 }
 
-func TestRunRejects(t *testing.T) {
+func TestRunRejectsInvalidConfig(t *testing.T) {
 	for want, change := range map[string]func(*Config){
 		"nodes": func(c *Config) { c.Nodes = nil },
 		"rate":  func(c *Config) { c.Rate = math.NaN() },

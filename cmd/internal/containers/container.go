@@ -20,14 +20,21 @@ type inspection struct {
 	}
 	Config     struct{ Labels map[string]string }
 	HostConfig struct {
-		PortBindings map[string][]struct{ HostPort string }
+		PortBindings map[string][]portBinding
 	}
 	NetworkSettings struct {
 		Networks map[string]struct{ IPAddress, GlobalIPv6Address string }
 	}
 }
 
-const serviceLabel = "com.docker.compose.service"
+type portBinding struct{ HostPort string }
+
+const (
+	// serviceLabel is the label in which Docker Compose records the service of a container.
+	serviceLabel = "com.docker.compose.service"
+	// exitKilled is the exit code of a container that SIGKILL has stopped.
+	exitKilled = 128 + 9
+)
 
 func inspect(ids []string) (all []inspection, err error) {
 	if len(ids) == 0 {
@@ -50,7 +57,9 @@ func (i *inspection) isUp() bool     { return i.State.Status == "running" || i.i
 func (i *inspection) isPaused() bool { return i.State.Status == "paused" }
 
 // wasKilled reports whether SIGKILL stopped the container, unlike `docker stop`.
-func (i *inspection) wasKilled() bool { return i.State.Status == "exited" && i.State.ExitCode == 128+9 }
+func (i *inspection) wasKilled() bool {
+	return i.State.Status == "exited" && i.State.ExitCode == exitKilled
+}
 
 // isVisible reports whether the container's process still exists, and on this machine. Docker mounts
 // files from a directory that is named after the container.
@@ -102,14 +111,16 @@ func publishers(all []inspection, ports []string) ([]inspection, error) {
 	var found []inspection
 	for _, port := range ports {
 		var up, killed []inspection
-		for _, i := range all {
-			bindings := slices.Concat(slices.Collect(maps.Values(i.HostConfig.PortBindings))...)
+		for _, candidate := range all {
+			bindings := slices.Concat(slices.Collect(maps.Values(candidate.HostConfig.PortBindings))...)
+			if !slices.Contains(bindings, portBinding{HostPort: port}) {
+				continue
+			}
 			switch {
-			case !slices.Contains(bindings, struct{ HostPort string }{port}):
-			case i.isUp():
-				up = append(up, i)
-			case i.wasKilled():
-				killed = append(killed, i)
+			case candidate.isUp():
+				up = append(up, candidate)
+			case candidate.wasKilled():
+				killed = append(killed, candidate)
 			}
 		}
 		if up == nil {
@@ -135,9 +146,9 @@ type container struct {
 
 // An incarnation is the state that a container loses when it restarts.
 type incarnation struct {
-	rules    string    // the script that was last written to its namespace
-	emulated []*active // the emulated faults that its node has accepted
-	starting bool      // it has restarted, and its admin port has not responded since
+	rules    string         // the script that was last written to its namespace
+	emulated []*activeFault // the emulated faults that its node has accepted
+	starting bool           // it has restarted, and its admin port has not responded since
 }
 
 // nft runs nft in the container's network namespace.

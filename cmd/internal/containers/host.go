@@ -20,11 +20,13 @@ func checkHost() error {
 	if os.Geteuid() != 0 {
 		return errors.New("real faults need root, to enter the network namespaces of the containers; use sudo")
 	}
-	for _, p := range []struct{ program, from string }{{"docker", "docker.io"}, {"nsenter", "util-linux"}, {"nft", "nftables"}} {
+	required := []struct{ program, pkg string }{{"docker", "docker.io"}, {"nsenter", "util-linux"}, {"nft", "nftables"}}
+	for _, p := range required {
 		if _, err := exec.LookPath(p.program); err != nil {
-			return fmt.Errorf("real faults need the program %s; install the package %s", p.program, p.from)
+			return fmt.Errorf("real faults need the program %s; install the package %s", p.program, p.pkg)
 		}
 	}
+
 	endpoint, err := docker("context", "inspect", "--format", "{{.Endpoints.docker.Host}}")
 	if err != nil {
 		return err
@@ -50,7 +52,9 @@ func run(input, program string, args ...string) (string, error) {
 	defer cancel()
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stdin, cmd.Stderr, cmd.SysProcAttr = strings.NewReader(input), &stderr, ownProcessGroup()
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Stderr = &stderr
+	cmd.SysProcAttr = ownProcessGroup()
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("%s %s: %w: %s", program, strings.Join(args, " "), err, bytes.TrimSpace(stderr.Bytes()))

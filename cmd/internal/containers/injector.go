@@ -24,7 +24,7 @@ type Injector struct {
 
 	mu         sync.Mutex
 	containers []*container
-	active     []*active
+	active     []*activeFault
 	log        log
 	err        error // the first error of the watcher
 }
@@ -32,17 +32,17 @@ type Injector struct {
 // An Emulator asks the node in container i to emulate f.
 type Emulator func(ctx context.Context, i int, f fault.Fault) error
 
-// An active is a fault that has begun. Its machine numbers are indexes into Injector.containers.
-type active struct {
+// An activeFault is a fault that has begun. Its machine numbers are indexes into Injector.containers.
+type activeFault struct {
 	sim.Fault
 	ends    time.Time
 	counter string // the name of its packet counter
 }
 
 const (
-	// interval is how often the Injector looks for faults that have ended and containers that have
+	// watchInterval is how often the Injector looks for faults that have ended and containers that have
 	// restarted.
-	interval = 100 * time.Millisecond
+	watchInterval = 100 * time.Millisecond
 	// emulateTimeout limits one attempt to send emulated faults to a node.
 	emulateTimeout = 30 * time.Second
 	// maxAttempts is how often a docker command is tried.
@@ -81,8 +81,8 @@ func (in *Injector) adopt(ports []string) (leftovers []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, i := range found {
-		c := &container{inspection: i, killed: !i.isUp()}
+	for _, inspected := range found {
+		c := &container{inspection: inspected, killed: !inspected.isUp()}
 		in.containers = append(in.containers, c)
 		if c.killed {
 			leftovers = append(leftovers, "started "+c.name()+", which had been killed")
@@ -119,7 +119,7 @@ func (in *Injector) Inject(f fault.Fault) error {
 		return err
 	}
 	now := time.Now()
-	a := &active{Fault: resolved, ends: now.Add(f.For), counter: fmt.Sprint("fault", len(in.log.faults)+1)}
+	a := &activeFault{Fault: resolved, ends: now.Add(f.For), counter: fmt.Sprint("fault", len(in.log.faults)+1)}
 	in.active = append(in.active, a)
 	err = in.reconcile(now)
 	in.log.addFault(a, time.Since(asked))
@@ -156,7 +156,7 @@ func (in *Injector) watch(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(interval):
+		case <-time.After(watchInterval):
 		}
 		in.mu.Lock()
 		if len(in.active) > 0 && in.err == nil {
@@ -168,7 +168,7 @@ func (in *Injector) watch(ctx context.Context) {
 
 // reconcile changes the containers to match the faults that are active at the time now.
 func (in *Injector) reconcile(now time.Time) error {
-	in.active = slices.DeleteFunc(in.active, func(f *active) bool { return f.ends.Before(now) })
+	in.active = slices.DeleteFunc(in.active, func(f *activeFault) bool { return f.ends.Before(now) })
 	if slices.ContainsFunc(in.containers, func(c *container) bool { return !c.killed && !c.isVisible() }) {
 		if err := in.refresh(); err != nil {
 			return err
@@ -187,12 +187,13 @@ func (in *Injector) reconcile(now time.Time) error {
 // restore ends all faults and deletes our tables. It carries on after an error, to undo what it can.
 func (in *Injector) restore() error {
 	in.active = nil
-	return errors.Join(in.refresh(), in.start(), in.resume(), in.each(func(_ int, c *container) error {
+	removeRules := func(_ int, c *container) error {
 		err := errors.Join(in.collect(c), c.write(removeTable))
 		c.rules = ""
 		c.emulated = nil
 		return err
-	}))
+	}
+	return errors.Join(in.refresh(), in.start(), in.resume(), in.each(removeRules))
 }
 
 // refresh asks Docker for the state of all containers.
@@ -202,19 +203,20 @@ func (in *Injector) refresh() error {
 		ids = append(ids, c.ID)
 	}
 	all, err := inspect(ids)
-	for i, now := range all {
+	for i, latest := range all {
 		c := in.containers[i]
-		if now.State.Pid != c.State.Pid {
+		if latest.State.Pid != c.State.Pid {
 			c.incarnation = incarnation{starting: true}
 			if c.isUp() && !c.killed {
 				in.log.stopped = append(in.log.stopped, c.name())
 			}
 		}
-		c.inspection = now
+		c.inspection = latest
 	}
 	return err
 }
 
+// kill kills the containers that an active proc.crash affects.
 func (in *Injector) kill() error {
 	return in.change("kill", func(i int, c *container) bool {
 		if !c.isUp() || !hits[fault.ProcCrash](in.active, i) {
@@ -251,8 +253,8 @@ func (in *Injector) resume() error {
 }
 
 // hits reports whether one of the faults has the type T and affects container i.
-func hits[T fault.Spec](faults []*active, i int) bool {
-	return slices.ContainsFunc(faults, func(f *active) bool { return fault.Is[T](f.Spec) && slices.Contains(f.On, i) })
+func hits[T fault.Spec](faults []*activeFault, i int) bool {
+	return slices.ContainsFunc(faults, func(f *activeFault) bool { return fault.Is[T](f.Spec) && slices.Contains(f.On, i) })
 }
 
 // change runs a docker command on the containers that need it. It makes several attempts, because a

@@ -9,9 +9,12 @@ import (
 	"time"
 )
 
+// tolerance is how far the times of real faults may be off without mattering to a run.
+const tolerance = time.Second
+
 // A log records what an Injector did.
 type log struct {
-	faults  []*active
+	faults  []*activeFault
 	slowest time.Duration // the longest time until a real fault was in force
 	stopped []string      // the containers that stopped without a fault
 
@@ -19,7 +22,7 @@ type log struct {
 	packets map[string]uint64 // by the name of a fault's counter
 }
 
-func (l *log) addFault(f *active, took time.Duration) {
+func (l *log) addFault(f *activeFault, took time.Duration) {
 	l.faults = append(l.faults, f)
 	if Mechanism(f.Spec) != "" {
 		l.slowest = max(l.slowest, took)
@@ -37,9 +40,10 @@ func (l *log) addPackets(counters map[string]uint64) {
 	}
 }
 
+// notes implements Injector.Notes.
 func (l *log) notes() []string {
 	var kinds, actual, emulated []string
-	byKind := map[string][]*active{}
+	byKind := map[string][]*activeFault{}
 	for _, f := range l.faults {
 		kind := f.Spec.Kind().Name
 		if byKind[kind] == nil {
@@ -54,6 +58,7 @@ func (l *log) notes() []string {
 			actual = append(actual, fmt.Sprintf("%s (%s%s)", kind, how, l.matches(byKind[kind])))
 		}
 	}
+
 	notes := []string{
 		"real faults: " + cmp.Or(strings.Join(actual, ", "), "none"),
 		"emulated by the nodes: " + strings.Join(append(emulated, "the delays between regions"), ", "),
@@ -62,7 +67,7 @@ func (l *log) notes() []string {
 		notes = append(notes, "a real one-way partition stalls TCP in both directions, "+
 			"because it also drops acknowledgements; only UDP still flows the other way")
 	}
-	if l.slowest > time.Second {
+	if l.slowest > tolerance {
 		notes = append(notes, fmt.Sprintf("real faults took up to %v to come into force: this machine is too busy for exact times",
 			l.slowest.Round(100*time.Millisecond)))
 	}
@@ -74,7 +79,7 @@ func (l *log) notes() []string {
 }
 
 // matches says how many packets the rules of some faults matched, or returns "" if they have no rules.
-func (l *log) matches(faults []*active) string {
+func (l *log) matches(faults []*activeFault) string {
 	if !faults[0].needsRules() {
 		return ""
 	}
@@ -93,11 +98,13 @@ func (l *log) matches(faults []*active) string {
 }
 
 // isOneWay reports whether f blocks a link, and no simultaneous fault blocks the opposite direction.
-func (l *log) isOneWay(f *active) bool {
+func (l *log) isOneWay(f *activeFault) bool {
 	if !f.blocks() || f.From == nil {
 		return false
 	}
-	return !slices.ContainsFunc(l.faults, func(g *active) bool {
-		return g.blocks() && g.ends.Sub(f.ends).Abs() < time.Second && slices.Equal(g.From, f.To) && slices.Equal(g.To, f.From)
+	return !slices.ContainsFunc(l.faults, func(g *activeFault) bool {
+		simultaneous := g.ends.Sub(f.ends).Abs() < tolerance
+		opposite := slices.Equal(g.From, f.To) && slices.Equal(g.To, f.From)
+		return g.blocks() && simultaneous && opposite
 	})
 }

@@ -11,9 +11,9 @@ import (
 func TestNotes(t *testing.T) {
 	a, b := []int{0}, []int{1}
 	var l log
-	l.addFault(&active{Fault: sim.Fault{Spec: fault.NetCut{}, From: a, To: b}, counter: "there"}, 0)
-	l.addFault(&active{Fault: sim.Fault{Spec: fault.DiskFull{}, On: a}}, 0)
-	l.addFault(&active{Fault: sim.Fault{Spec: fault.ProcPause{}, On: a}}, 0)
+	l.addFault(&activeFault{Fault: sim.Fault{Spec: fault.NetCut{}, From: a, To: b}, counter: "there"}, 0)
+	l.addFault(&activeFault{Fault: sim.Fault{Spec: fault.DiskFull{}, On: a}}, 0)
+	l.addFault(&activeFault{Fault: sim.Fault{Spec: fault.ProcPause{}, On: a}}, 0)
 	l.addPackets(map[string]uint64{"there": 3})
 	l.addPackets(map[string]uint64{"there": 4})
 	want := "real faults: net.cut (nftables stopped 7 packets), proc.pause (docker pause)\n" +
@@ -21,8 +21,8 @@ func TestNotes(t *testing.T) {
 	if got := strings.Join(l.notes(), "\n"); !strings.HasPrefix(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	l.addFault(&active{Fault: sim.Fault{Spec: fault.NetCut{}, From: b, To: a}, counter: "back"}, 0)
+	l.addFault(&activeFault{Fault: sim.Fault{Spec: fault.NetCut{}, From: b, To: a}, counter: "back"}, 0)
 	if got := strings.Join(l.notes(), "\n"); strings.Contains(got, "one-way") || !strings.Contains(got, "but none for 1 of 2 faults") {
-		t.Errorf("with both directions, of which one stopped nothing, got\n%s", got)
+		t.Errorf("with both directions, of which one stopped nothing, got\n%s\nwant the idle fault, and no one-way partition", got)
 	}
 }

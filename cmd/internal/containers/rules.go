@@ -34,14 +34,14 @@ func Mechanism(s fault.Spec) string {
 	return ""
 }
 
-func (f *active) needsRules() bool { return f.Spec.Kind().IsNetwork() && Mechanism(f.Spec) != "" }
+func (f *activeFault) needsRules() bool { return f.Spec.Kind().IsNetwork() && Mechanism(f.Spec) != "" }
 
 // blocks reports whether the rules of f stop every packet on its links.
-func (f *active) blocks() bool { return f.needsRules() && !fault.Is[fault.NetLoss](f.Spec) }
+func (f *activeFault) blocks() bool { return f.needsRules() && !fault.Is[fault.NetLoss](f.Spec) }
 
 // script returns the nft commands that replace the rules of one container. addresses has the addresses
 // of all containers, and none for those that are down. The counters of earlier faults are kept.
-func script(faults []*active, self int, addresses [][]string) string {
+func script(faults []*activeFault, self int, addresses [][]string) string {
 	counters := []string{"strangers"}
 	var drops, resets []string
 	for _, f := range faults {
@@ -51,11 +51,15 @@ func script(faults []*active, self int, addresses [][]string) string {
 		var senders []string
 		involved := false
 		for other := range addresses {
-			if other != self && f.AffectsLink(other, self) {
+			if other == self {
+				continue
+			}
+			if f.AffectsLink(other, self) {
 				senders = append(senders, addresses[other]...)
 			}
-			involved = involved || (other != self && (f.AffectsLink(other, self) || f.AffectsLink(self, other)))
+			involved = involved || f.AffectsLink(other, self) || f.AffectsLink(self, other)
 		}
+
 		until := fmt.Sprintf("meta time < %d", f.ends.Add(grace).Unix())
 		if involved && f.blocks() {
 			// A container that has just restarted has no rules yet, and may have another address. Ignore it
@@ -65,14 +69,15 @@ func script(faults []*active, self int, addresses [][]string) string {
 		if senders == nil {
 			continue
 		}
+
 		counters = append(counters, f.counter)
 		match := until + " ip saddr " + set(senders)
 		count := "counter name " + f.counter
 		switch s := f.Spec.(type) {
 		case fault.NetLoss:
 			const million = 1_000_000
-			drops = append(drops,
-				fmt.Sprintf("%s numgen random mod %d <= %.0f %s drop", match, million, float64(s.Probability)*million-1, count))
+			highestLost := float64(s.Probability)*million - 1
+			drops = append(drops, fmt.Sprintf("%s numgen random mod %d <= %.0f %s drop", match, million, highestLost, count))
 		case fault.NetReset: // the resets of the other side must get through
 			resets = append(resets, match+" tcp flags & rst == 0 "+count+" reject with tcp reset",
 				match+" meta l4proto udp "+count+" reject")
@@ -80,6 +85,7 @@ func script(faults []*active, self int, addresses [][]string) string {
 			drops = append(drops, match+" "+count+" drop")
 		}
 	}
+
 	var b strings.Builder
 	fmt.Fprintf(&b, `add table %[1]s
 add chain %[1]s peers
@@ -97,4 +103,5 @@ add rule %[1]s input meta l4proto { tcp, udp } th sport %[2]d goto peers
 	return b.String()
 }
 
+// set returns addresses in the notation of nft for a set.
 func set(addresses []string) string { return "{ " + strings.Join(addresses, ", ") + " }" }

@@ -25,11 +25,17 @@ func TestRules(t *testing.T) {
 	}
 	const self, one, two, bystander, stranger = "127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.9"
 	addresses := [][]string{{self}, {one}, {two}, {bystander}}
-	peer, client := listen(t, peerPort), listen(t, 8701)
-	begin := func(name string, lasts time.Duration, spec fault.Spec, from, to int) *active {
-		return &active{sim.Fault{Spec: spec, From: []int{from}, To: []int{to}}, time.Now().Add(lasts), "fault_" + name}
+	const clientPort = 8701
+	peer := listen(t, peerPort)
+	client := listen(t, clientPort)
+	begin := func(name string, lasts time.Duration, spec fault.Spec, from, to int) *activeFault {
+		return &activeFault{
+			Fault:   sim.Fault{Spec: spec, From: []int{from}, To: []int{to}},
+			ends:    time.Now().Add(lasts),
+			counter: "fault_" + name,
+		}
 	}
-	apply := func(faults ...*active) {
+	apply := func(faults ...*activeFault) {
 		t.Helper()
 		if _, err := run(script(faults, 0, addresses), "nft", "--file", "-"); err != nil {
 			t.Fatal(err)
@@ -46,9 +52,11 @@ func TestRules(t *testing.T) {
 			t.Fatal(err)
 		}
 		for packet := make([]byte, 3); ; count++ {
-			if size, err := to.Read(packet); err != nil {
+			size, err := to.Read(packet)
+			if err != nil {
 				t.Fatal(err)
-			} else if size > 1 {
+			}
+			if string(packet[:size]) == "end" {
 				return count
 			}
 		}

@@ -18,13 +18,14 @@ const (
 	// leaveWait bounds the time that a stopping node spends on finishing its
 	// pending writes and telling its peers that it is shutting down.
 	leaveWait = 10 * time.Second
+	// readyPoll is how often a starting node is asked whether it is ready.
 	readyPoll = 5 * time.Millisecond
 	// A node that is not ready logs the reason after firstReport, and then after each reportInterval.
 	firstReport    = 15 * time.Second
 	reportInterval = time.Minute
 )
 
-// Hooks tell the caller how a node fares. They are called again after each restart.
+// Hooks tell the caller about the stages in the life of a node. They are called again after each restart.
 type Hooks struct {
 	// Uninitialized is called if the node starts without knowing a cluster.
 	Uninitialized func(*server.Server)
@@ -51,17 +52,19 @@ func Run(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	}
 }
 
+// runOnce opens a node, and runs it until it stops.
 func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	n, err := server.Open(cfg)
-	if err != nil && cfg.Name != "" {
-		err = fmt.Errorf("node %s: %w", cfg.Name, err)
-	}
 	if err != nil {
+		if cfg.Name != "" {
+			return fmt.Errorf("node %s: %w", cfg.Name, err)
+		}
 		return err
 	}
 	if n.Status().ClusterID == "" {
 		hooks.Uninitialized(n)
 	}
+
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var notifier sync.WaitGroup
@@ -81,6 +84,7 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 		case <-ctx.Done():
 		}
 	}()
+
 	var hookErr error
 	if awaitReady(ctx, n, cfg.Log) {
 		if hookErr = hooks.Ready(n); hookErr != nil {
@@ -88,6 +92,7 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 		}
 	}
 	<-ctx.Done()
+
 	cfg.Log.Info("stopping", zap.NamedError("reason", context.Cause(ctx)))
 	err = <-served
 	notifier.Wait()

@@ -19,10 +19,13 @@ func limitMemory(cfg server.Config, cgo bool) {
 	if cgo { // Pebble then keeps its blocks outside the heap
 		limit -= cfg.Store.CacheBytes
 	}
-	limit = min(limit, debug.SetMemoryLimit(-1))
+	limit = min(limit, heapLimit())
 	debug.SetMemoryLimit(limit)
 	cfg.Log.Info("memory limit set", zap.Int64("mib", cfg.MemoryLimit>>20), zap.Int64("heap_mib", limit>>20))
 }
+
+// heapLimit returns the current memory limit of the Go runtime, in bytes.
+func heapLimit() int64 { return debug.SetMemoryLimit(-1) } // a negative argument changes nothing
 
 // builtWithCgo reports whether this program uses cgo. Releases do not, but a plain go build does.
 func builtWithCgo() bool {
@@ -46,8 +49,9 @@ func Memory() uint64 { return lowestLimit(memlimit.FromCgroup, memlimit.FromSyst
 // gomemlimitRatio is the fraction of the memory that GOMEMLIMIT is taken to be.
 const gomemlimitRatio = 0.8
 
+// fromEnvironment is the memlimit.Provider for the memory that GOMEMLIMIT implies.
 func fromEnvironment() (uint64, error) {
-	heap := debug.SetMemoryLimit(-1)
+	heap := heapLimit()
 	if os.Getenv("GOMEMLIMIT") == "" || heap == math.MaxInt64 {
 		return 0, memlimit.ErrNoLimit
 	}

@@ -12,23 +12,23 @@ import (
 )
 
 func TestHeapLeavesRoomForWhatIsOutsideIt(t *testing.T) {
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	defer debug.SetMemoryLimit(heapLimit())
 	cfg := server.Config{MemoryLimit: 12 << 30, Log: zap.NewNop()}
 	cfg.Store.CacheBytes = 1 << 30
 	for _, tt := range []struct {
-		name           string
-		cgo            bool
-		before, wanted int64
+		name         string
+		cgo          bool
+		before, want int64
 	}{
-		{name: "no GOMEMLIMIT", before: math.MaxInt64, wanted: 8 << 30},
-		{name: "GOMEMLIMIT leaves nothing for sockets", before: 12 << 30, wanted: 8 << 30},
-		{name: "a lower limit stays", before: 5 << 30, wanted: 5 << 30},
-		{name: "cgo keeps the cache outside", cgo: true, before: math.MaxInt64, wanted: 7 << 30},
+		{name: "no GOMEMLIMIT", before: math.MaxInt64, want: 8 << 30},
+		{name: "GOMEMLIMIT leaves nothing for sockets", before: 12 << 30, want: 8 << 30},
+		{name: "a lower limit stays", before: 5 << 30, want: 5 << 30},
+		{name: "cgo keeps the cache outside", cgo: true, before: math.MaxInt64, want: 7 << 30},
 	} {
 		debug.SetMemoryLimit(tt.before)
 		limitMemory(cfg, tt.cgo)
-		if got := debug.SetMemoryLimit(-1); got != tt.wanted {
-			t.Errorf("%s: the heap may have %d MiB, want %d", tt.name, got>>20, tt.wanted>>20)
+		if got := heapLimit(); got != tt.want {
+			t.Errorf("%s: the heap may have %d MiB, want %d", tt.name, got>>20, tt.want>>20)
 		}
 	}
 }

@@ -108,7 +108,7 @@ func (q *Queue) Dropped() uint64 {
 	return q.dropped
 }
 
-// Sync waits up to two seconds until all lines are written, and otherwise returns an error.
+// Sync waits up to syncWait until all lines are written, and otherwise returns an error.
 func (q *Queue) Sync() error {
 	q.mu.Lock()
 	drained := q.drained

@@ -52,9 +52,14 @@ var startPacing = sync.OnceFunc(func() {
 // collection. The runtime has no setting for a minimum heap size, and a large
 // constant GOGC would also multiply Pebble's block cache, which is on the heap.
 func paceCollections() {
-	live := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
-	runtimemetrics.Read(live)
-	debug.SetGCPercent(gcPercent(live[0].Value.Uint64() + live[1].Value.Uint64() + live[2].Value.Uint64()))
+	samples := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
+	runtimemetrics.Read(samples)
+	var live uint64
+	for _, s := range samples {
+		live += s.Value.Uint64()
+	}
+	debug.SetGCPercent(gcPercent(live))
+
 	// The next collection frees this object. It contains a pointer, so that the
 	// runtime does not put it into one block with objects that live longer.
 	runtime.AddCleanup(new(*byte), func(struct{}) { paceCollections() }, struct{}{})
@@ -63,6 +68,9 @@ func paceCollections() {
 // gcPercent returns the GOGC that leaves minHeadroom above the given number of
 // live bytes, or Go's default if that leaves more.
 func gcPercent(live uint64) int {
-	const smallestHeap = 4 << 20 // the runtime scales this minimum by GOGC too
-	return int(max(100, 100*minHeadroom/max(live, smallestHeap)))
+	const (
+		defaultPercent = 100
+		smallestHeap   = 4 << 20 // the runtime scales this minimum by GOGC too
+	)
+	return int(max(defaultPercent, 100*minHeadroom/max(live, smallestHeap)))
 }

@@ -34,11 +34,12 @@ func TestGCPercentFollowsTheLiveHeap(t *testing.T) {
 		percent := []runtimemetrics.Sample{{Name: "/gc/gogc:percent"}}
 		for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
 			runtime.GC()
-			if runtimemetrics.Read(percent); done(percent[0].Value.Uint64()) {
+			runtimemetrics.Read(percent)
+			if done(percent[0].Value.Uint64()) {
 				return
 			}
 		}
-		t.Fatalf("GOGC is %d with %s", percent[0].Value.Uint64(), what)
+		t.Fatalf("GOGC stays at %d with %s", percent[0].Value.Uint64(), what)
 	}
 	paceCollections() // unlike startPacing, this ignores GOGC in the environment
 	large := make([]byte, minHeadroom)

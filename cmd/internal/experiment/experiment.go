@@ -100,7 +100,8 @@ func ReadReplay(path string) (*scenario.Plan, *scenario.Case, error) {
 	p, c, err := ReadPlan(path)
 	if err == nil && p.Only != nil {
 		c.Asserts = slices.DeleteFunc(c.Asserts, func(a scenario.Assertion) bool {
-			return a.Subject != scenario.Contract && !(a.Decides() && a.Subject == p.Failure)
+			failed := a.Decides() && a.Subject == p.Failure
+			return a.Subject != scenario.Contract && !failed
 		})
 	}
 	return p, c, err

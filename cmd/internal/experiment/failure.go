@@ -57,8 +57,11 @@ func SaveFailure(f *explore.Failure, parent string) (*SavedFailure, error) {
 		os.WriteFile(s.Plan, text, 0o644),
 		os.WriteFile(filepath.Join(dir, fmt.Sprintf("seed_%d_test.go", f.Seed)), test, 0o644),
 	)
-	if code := scenario.FailureCode(f.Shrunk.Failure); err != nil || code == scenario.Crashed || code == scenario.Nondeterministic {
+	if err != nil {
 		return s, err
+	}
+	if code := scenario.FailureCode(f.Shrunk.Failure); code == scenario.Crashed || code == scenario.Nondeterministic {
+		return s, nil
 	}
 	s.Explanation, err = explain.Explain(&s.shrunk)
 	return s, err

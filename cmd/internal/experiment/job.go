@@ -44,18 +44,18 @@ func Build(version string) string {
 }
 
 // difference names the first thing in which the results of two jobs may differ, or returns "".
-func (j *Job) difference(k *Job) string {
+func (j *Job) difference(other *Job) string {
 	switch {
-	case j.Explore != k.Explore:
+	case j.Explore != other.Explore:
 		return "their command"
-	case j.Build != k.Build:
-		return fmt.Sprintf("their build of hearsay (%s and %s)", j.Build, k.Build)
-	case j.Scenario != k.Scenario:
+	case j.Build != other.Build:
+		return fmt.Sprintf("their build of hearsay (%s and %s)", j.Build, other.Build)
+	case j.Scenario != other.Scenario:
 		return "their scenario"
-	case j.Seeds != k.Seeds || j.OneSeed != k.OneSeed:
+	case j.Seeds != other.Seeds || j.OneSeed != other.OneSeed:
 		return "their seeds"
 	}
-	moved := *k
+	moved := *other // the same scenario may have another path in each shard
 	moved.Path = j.Path
 	if !reflect.DeepEqual(*j, moved) {
 		return "their flags"
@@ -69,7 +69,8 @@ func (j *Job) File() (*scenario.File, error) {
 	if err != nil {
 		return nil, Errorf(scenario.InvalidScenario, "%s:%w", j.Path, err)
 	}
-	f.Seeds, f.Variants = j.Seeds, slices.DeleteFunc(f.Variants, func(v scenario.Variant) bool { return !v.Has(j.Variant) })
+	f.Seeds = j.Seeds
+	f.Variants = slices.DeleteFunc(f.Variants, func(v scenario.Variant) bool { return !v.Has(j.Variant) })
 	return f, nil
 }
 
@@ -127,10 +128,11 @@ func (j *Job) Space() (explore.Space, error) {
 // Findings returns what the shards of an exploration have found.
 func (s *Shards) Findings() (*explore.Findings, error) {
 	all := &explore.Findings{}
-	return all, eachResult(s, func(f *explore.Findings) error {
+	err := eachResult(s, func(f *explore.Findings) error {
 		all.Merge(f)
 		return nil
 	})
+	return all, err
 }
 
 // A shardRun is one result in a shard of `sim run`.
@@ -159,30 +161,35 @@ func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
 		result := &one.Run
 		n := added
 		added++
-		if n >= sweep.Len() {
+		if n >= sweep.Len() { // surplus runs are only counted, for the error below
 			return nil
 		}
 		if seed, v := sweep.at(n); result.Seed != seed || !slices.Equal(result.Variant, v) {
 			return fmt.Errorf("the results of the shards are damaged: run %d has another seed or variant than its scenario says", n)
 		}
-		load := func() (*scenario.Case, error) { return sweep.load(n) }
 		result.Replay = sweep.Replay(sweep.at(n))
-		return r.add(result, source{load: load, run: func() (*scenario.Run, error) {
-			c, err := load()
-			if err != nil {
-				return nil, err
-			}
-			run, err := c.Run(nil)
-			if err == nil && run.Result.Digest.String() != result.Digest {
-				err = Errorf(scenario.Nondeterministic,
-					"seed %d has digest %v here, but had %s in its shard; merge with the build that ran the shards",
-					result.Seed, run.Result.Digest, result.Digest)
-			}
-			return run, err
-		}})
+		return r.add(result, source{
+			load: func() (*scenario.Case, error) { return sweep.load(n) },
+			run:  func() (*scenario.Run, error) { return sweep.repeat(n, result) },
+		})
 	})
 	if err == nil && added != sweep.Len() {
 		err = fmt.Errorf("the shards have %d runs, want %d", added, sweep.Len())
 	}
 	return err
+}
+
+// repeat makes run n again, and fails if it differs from the result that a shard has reported for it.
+func (s *Sweep) repeat(n uint64, result *report.Run) (*scenario.Run, error) {
+	c, err := s.load(n)
+	if err != nil {
+		return nil, err
+	}
+	run, err := c.Run(nil)
+	if err == nil && run.Result.Digest.String() != result.Digest {
+		err = Errorf(scenario.Nondeterministic,
+			"seed %d has digest %v here, but had %s in its shard; merge with the build that ran the shards",
+			result.Seed, run.Result.Digest, result.Digest)
+	}
+	return run, err
 }

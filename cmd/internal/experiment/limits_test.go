@@ -26,7 +26,7 @@ func TestShardSizeLimit(t *testing.T) {
 	for excess, want := range []error{nil, bounded.ErrTooLarge} {
 		limit := int64(len(text) - excess)
 		if _, err := scanShards(strings.NewReader(text), limit); !errors.Is(err, want) {
-			t.Errorf("shards %d above the limit: %v, want %v", excess, err, want)
+			t.Errorf("shards that are %d bytes above the limit: %v, want %v", excess, err, want)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func TestPreviousResultLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(plot); (err == nil) != tt.kept {
-			t.Errorf("%+v: Stat of the plot = %v", tt, err)
+			t.Errorf("with a result %d bytes above the limit, Stat of the plot = %v, want it kept: %t", tt.excess, err, tt.kept)
 		}
 	}
 }

@@ -70,7 +70,7 @@ type Report struct {
 	failures []failure // to be explained
 }
 
-// A source provides a run's case and its complete result, which a report needs for few runs.
+// A source provides a run's case and its complete result, which a report needs for only a few runs.
 type source struct {
 	load func() (*scenario.Case, error)
 	run  func() (*scenario.Run, error)
@@ -108,10 +108,15 @@ func PrepareReport(path string) error {
 	}
 	dir := dataDir(path)
 	entries, _ := os.ReadDir(dir) // the directory need not exist
-	if slices.ContainsFunc(entries, isDataFile) && !bytes.HasPrefix(head(filepath.Join(dir, ResultFile)), []byte(`{"hearsay_report"`)) {
+	if slices.ContainsFunc(entries, isDataFile) && !hasResult(dir) {
 		return fmt.Errorf("%s contains files that are not from a report; choose another name", dir)
 	}
 	return os.MkdirAll(dir, 0o755)
+}
+
+// hasResult reports whether dir has the ResultFile of a report.
+func hasResult(dir string) bool {
+	return bytes.HasPrefix(head(filepath.Join(dir, ResultFile)), []byte(`{"hearsay_report"`))
 }
 
 // isDataFile reports whether a report might write or remove a file of this name in its data directory.
@@ -120,14 +125,17 @@ func isDataFile(file fs.DirEntry) bool {
 		strings.HasPrefix(file.Name(), plotPrefix) || strings.HasPrefix(file.Name(), tablePrefix)
 }
 
-// head returns as much of the first 4 KiB of a file as can be read.
+// headSize is the number of bytes that suffice to recognize a file of a report.
+const headSize = 4 << 10
+
+// head returns as much of the first headSize bytes of a file as can be read.
 func head(path string) []byte {
 	f, err := bounded.OpenRegular(path)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	text, _ := io.ReadAll(io.LimitReader(f, 4<<10))
+	text, _ := io.ReadAll(io.LimitReader(f, headSize))
 	return text
 }
 
@@ -138,9 +146,12 @@ func (r *Report) add(result *report.Run, from source) error {
 		f.name = expectedViolation(result)
 		f.expected = true
 	}
+
 	rank := rankPassed
+	// An expected violation does not stand in for a later failure of the same name.
 	isNew := !slices.ContainsFunc(r.failures, func(old failure) bool { return old.name == f.name && (f.expected || !old.expected) })
-	if r.Path != "" && !r.Data.Live && f.name != "" && isNew && len(r.failures) < maxExplained {
+	canExplain := r.Path != "" && !r.Data.Live && len(r.failures) < maxExplained
+	if f.name != "" && isNew && canExplain {
 		r.failures = append(r.failures, f)
 		rank = rankExplained
 	}
@@ -151,6 +162,7 @@ func (r *Report) add(result *report.Run, from source) error {
 		r.shown = from
 		r.rank = rank
 	}
+
 	r.Data.Add(result)
 	if r.Added != nil {
 		return r.Added(result)
@@ -162,7 +174,8 @@ func (r *Report) add(result *report.Run, from source) error {
 // violated sometimes, or "" if there is none.
 func expectedViolation(result *report.Run) string {
 	for _, v := range result.Verdicts {
-		if property, violated := strings.CutSuffix(v.Subject, ".violated"); violated && v.Holds && v.Verb == string(scenario.Sometimes) {
+		property, violated := strings.CutSuffix(v.Subject, ".violated")
+		if violated && v.Holds && v.Verb == string(scenario.Sometimes) {
 			return property
 		}
 	}
@@ -212,14 +225,20 @@ func (r *Report) explainFailure(ctx context.Context, f failure) error {
 // explain shrinks the failure of c, saves the reproduction in the data directory, and explains it
 // as far as it gets before ctx ends. It returns nil if c does not fail.
 func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure, error) {
-	o := explain.Options{Runs: chanceRuns, Moments: chanceMoments, Jobs: runtime.NumCPU()}
-	o.Stop = func() bool { return ctx.Err() != nil }
-	space := explore.Space{Seeds: 1, Cases: 1, Scenario: r.Data.Scenario, Case: func(uint64, int) (*scenario.Case, error) { return c, nil }}
-	out, err := explore.Explore(space, explore.Options{Jobs: o.Jobs, Shrink: shrinkRuns, Stop: o.Stop, Progress: func(p explore.Progress) {
+	jobs := runtime.NumCPU()
+	stop := func() bool { return ctx.Err() != nil }
+	progress := func(p explore.Progress) {
 		if p.Shrinking {
 			r.Shrinking(c.Config.Seed, p)
 		}
-	}})
+	}
+	space := explore.Space{
+		Seeds:    1,
+		Cases:    1,
+		Scenario: r.Data.Scenario,
+		Case:     func(uint64, int) (*scenario.Case, error) { return c, nil },
+	}
+	out, err := explore.Explore(space, explore.Options{Jobs: jobs, Shrink: shrinkRuns, Stop: stop, Progress: progress})
 	if err != nil || len(out.Failures) == 0 {
 		return nil, err
 	}
@@ -228,6 +247,7 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 	if err != nil {
 		return nil, err
 	}
+
 	failure := &report.Failure{Sentence: f.Plan.Message, Size: f.Shrunk.To.String(), Replay: r.ReplayCommand(saved.Plan)}
 	e := saved.Explanation
 	if e == nil {
@@ -235,7 +255,8 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 	}
 	failure.Sentence = e.Sentence
 	failure.Diagram = e.Diagram
-	chances := explain.FailureChances(&saved.shrunk, e, o)
+
+	chances := explain.FailureChances(&saved.shrunk, e, explain.Options{Runs: chanceRuns, Moments: chanceMoments, Jobs: jobs, Stop: stop})
 	if chances == nil { // ctx ended first
 		return failure, nil
 	}
@@ -265,7 +286,8 @@ func (r *Report) write() error {
 		return err
 	}
 	p := scenario.NewPlan(run.Case.Config, r.Data.Scenario, run.Case.Variant)
-	p.Failure, p.Message = run.Violated(), run.FailureMessage()
+	p.Failure = run.Violated()
+	p.Message = run.FailureMessage()
 	if !run.Live {
 		p.Digest = run.Result.Digest.String()
 	}
@@ -273,12 +295,15 @@ func (r *Report) write() error {
 	if r.Data.Plots, err = plot.All(summary); err != nil {
 		return err
 	}
+
 	data, dataErr := r.Data.JSON()
 	html, htmlErr := web.Report(data)
 	text, planErr := p.Text()
 	dir := dataDir(r.Path)
-	err = errors.Join(htmlErr, dataErr, planErr,
-		writeHistory(filepath.Join(dir, HistoryFile), run.History, r.Arrivals), removePlots(dir, maxResultFile))
+	historyErr := writeHistory(filepath.Join(dir, HistoryFile), run.History, r.Arrivals)
+	removeErr := removePlots(dir, maxResultFile)
+	err = errors.Join(htmlErr, dataErr, planErr, historyErr, removeErr)
+
 	files := map[string][]byte{
 		r.Path:                          html,
 		filepath.Join(dir, ResultFile):  data,

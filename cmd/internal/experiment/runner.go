@@ -68,7 +68,7 @@ func (a Answer) String() string {
 		text += "\nReport: " + a.Report
 	}
 	if len(a.Plots) > 0 {
-		text += "\nPlots:  " + filepath.Join(filepath.Dir(a.Plots[0]), "plot-*.svg")
+		text += "\nPlots:  " + filepath.Join(filepath.Dir(a.Plots[0]), plotPrefix+"*.svg")
 	}
 	return text
 }
@@ -165,11 +165,13 @@ func (r *Runner) RunShard(ctx context.Context, job *Job, shard Shard, w *ShardWr
 		return 0, 0, err
 	}
 	from, _ := shard.Range(sweep.Len())
+	// Only the first runs of the whole job keep their details.
 	all.Data.Detailed = report.MaxDetailed - int(min(from, report.MaxDetailed))
 	all.Added = func(result *report.Run) error { return w.Add(shardRun{Run: *result}) }
 	err = r.runSweep(ctx, all, sweep, shard)
 	summary := all.Data.Summarize()
-	runs, failed = uint64(summary.Runs), uint64(summary.Failed)
+	runs = uint64(summary.Runs)
+	failed = uint64(summary.Failed)
 	if e, ok := errors.AsType[*Error](err); ok && e.Code != scenario.InvalidScenario {
 		r.Display.Notef("%v", e)
 		return runs + 1, failed + 1, w.Add(shardRun{Panic: &shardPanic{Code: e.Code, Message: e.Error()}})
@@ -227,7 +229,8 @@ func (r *Runner) reportPath(name string) string {
 
 // newReport returns a report that has the heading in data, and no runs yet.
 func (r *Runner) newReport(path string, data report.Report) *Report {
-	data.Format, data.Program = report.Format, version.String()
+	data.Format = report.Format
+	data.Program = version.String()
 	all := &Report{Data: data, Arrivals: r.Arrivals, ReplayCommand: r.commandFor, Shrinking: r.Display.Shrinking}
 	if path != "" && path != NoReport {
 		all.Path = path
@@ -265,7 +268,8 @@ func (r *Runner) finish(ctx context.Context, all *Report) error {
 	summary, err := all.Finish(ctx)
 	answer := Answer{Summary: summary}
 	if err == nil {
-		answer.Report, answer.Plots = all.Path, all.PlotFiles()
+		answer.Report = all.Path
+		answer.Plots = all.PlotFiles()
 	}
 	return errors.Join(err, r.Display.Answer(answer))
 }

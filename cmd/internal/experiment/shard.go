@@ -37,7 +37,8 @@ func ParseShard(text string) (Shard, error) {
 	i, n, _ := strings.Cut(text, "/")
 	index, indexErr := strconv.Atoi(i)
 	count, countErr := strconv.Atoi(n)
-	if s := (Shard{index, count}); indexErr == nil && countErr == nil && s.valid() {
+	s := Shard{Index: index, Count: count}
+	if indexErr == nil && countErr == nil && s.valid() {
 		return s, nil
 	}
 	return Shard{}, fmt.Errorf("want I/N, where N is 1 to %d and I is 0 to N-1, such as 0/4", maxShards)
@@ -49,9 +50,13 @@ func (s Shard) String() string { return fmt.Sprintf("%d/%d", s.Index, s.Count) }
 
 // Range returns the numbers [from, to) of the shard's runs, out of total.
 func (s Shard) Range(total uint64) (from, to uint64) {
-	return total * uint64(s.Index) / uint64(s.Count), total * uint64(s.Index+1) / uint64(s.Count)
+	from = total * uint64(s.Index) / uint64(s.Count)
+	to = total * uint64(s.Index+1) / uint64(s.Count)
+	return from, to
 }
 
+// A shardLine is one printed line of the results of a shard.
+//
 // The results of a shard are a sequence of JSON values, of which the first is the Job. They have to
 // survive a container's log, so they are compressed, cut into pieces and printed as one short line
 // of JSON per piece. Each line says where it belongs, so lines may be mixed with other output, have
@@ -68,6 +73,10 @@ type shardLine struct {
 const (
 	shardFormat = "v1"
 	shardMarker = `{"hearsay_shard":`
+	// jobHashSize is the number of bytes of the hash in shardLine.Job.
+	jobHashSize = 6
+	// maxListedShards is the number of missing shards that an error names.
+	maxListedShards = 10
 	// pieceSize keeps a line below 4096 bytes, which POSIX pipes on Linux never split.
 	pieceSize = 2880
 	// MaxLogSize is the size at which the kubelet rotates a container's log by default. After that,
@@ -94,7 +103,7 @@ func NewShardWriter(job *Job, shard Shard) (*ShardWriter, error) {
 		return nil, err
 	}
 	hash := sha256.Sum256(text)
-	w := &ShardWriter{line: shardLine{Format: shardFormat, Job: fmt.Sprintf("%x", hash[:6]), Shard: shard}}
+	w := &ShardWriter{line: shardLine{Format: shardFormat, Job: fmt.Sprintf("%x", hash[:jobHashSize]), Shard: shard}}
 	w.gzip = gzip.NewWriter(&w.packed)
 	return w, w.Add(job)
 }
@@ -131,6 +140,7 @@ type Shards struct {
 	all []*shardResults // by index
 }
 
+// shardResults are the compressed pieces of one shard that have been read, by line number.
 type shardResults struct {
 	Shard
 	lines  int
@@ -154,6 +164,7 @@ func ReadShards(in io.Reader) (*Shards, error) {
 	if err := s.checkExpansion(); err != nil {
 		return nil, err
 	}
+
 	present := map[int]bool{}
 	for _, one := range found {
 		if len(one.pieces) != one.lines {
@@ -177,6 +188,7 @@ func ReadShards(in io.Reader) (*Shards, error) {
 		}
 		present[one.Index] = true
 	}
+
 	var missing []string
 	for i := range first.Count {
 		if !present[i] {
@@ -185,7 +197,7 @@ func ReadShards(in io.Reader) (*Shards, error) {
 	}
 	if missing != nil {
 		return nil, fmt.Errorf("%d of %d shards are missing, starting with %s; run them with --shard, and merge again",
-			len(missing), first.Count, strings.Join(missing[:min(len(missing), 10)], ", "))
+			len(missing), first.Count, strings.Join(missing[:min(len(missing), maxListedShards)], ", "))
 	}
 	return s, nil
 }
@@ -208,24 +220,26 @@ func scanShards(in io.Reader, limit int64) (found []*shardResults, err error) {
 		if start < 0 {
 			continue
 		}
-		var l shardLine
-		err := json.NewDecoder(bytes.NewReader(scanner.Bytes()[start:])).Decode(&l)
+		var line shardLine
+		err := json.NewDecoder(bytes.NewReader(scanner.Bytes()[start:])).Decode(&line)
 		switch {
-		case l.Format != shardFormat && l.Format != "":
-			return nil, fmt.Errorf("the shards have format %s, want %s; merge them with the build that ran them", l.Format, shardFormat)
-		case err != nil || !l.valid() || l.Line < 0 || l.Line >= l.Lines:
+		case line.Format != shardFormat && line.Format != "":
+			return nil, fmt.Errorf("the shards have format %s, want %s; merge them with the build that ran them", line.Format, shardFormat)
+		case err != nil || !line.valid() || line.Line < 0 || line.Line >= line.Lines:
 			return nil, fmt.Errorf("a line of results is damaged: %.100s", scanner.Bytes()[start:])
 		}
-		one := byKey[key{l.Job, l.Shard}]
+
+		k := key{job: line.Job, Shard: line.Shard}
+		one := byKey[k]
 		if one == nil {
-			one = &shardResults{Shard: l.Shard, lines: l.Lines, pieces: map[int][]byte{}}
-			byKey[key{l.Job, l.Shard}] = one
+			one = &shardResults{Shard: line.Shard, lines: line.Lines, pieces: map[int][]byte{}}
+			byKey[k] = one
 			found = append(found, one)
 		}
-		if _, seen := one.pieces[l.Line]; seen || l.Lines != one.lines {
-			return nil, duplicated(l.Shard)
+		if _, seen := one.pieces[line.Line]; seen || line.Lines != one.lines {
+			return nil, duplicated(line.Shard)
 		}
-		one.pieces[l.Line] = l.Data
+		one.pieces[line.Line] = line.Data
 	}
 	if errors.Is(scanner.Err(), bufio.ErrTooLong) {
 		return nil, fmt.Errorf("read a line of the shards: %w", bounded.TooLarge(MaxLogSize))
@@ -308,9 +322,11 @@ func eachResult[T any](s *Shards, visit func(*T) error) error {
 		}
 		for {
 			var result T
-			if err := decodeResult(results, &result); errors.Is(err, io.EOF) { // gzip has verified its checksum
+			err := decodeResult(results, &result)
+			if errors.Is(err, io.EOF) { // gzip has verified its checksum
 				break
-			} else if err != nil {
+			}
+			if err != nil {
 				return one.damaged(err)
 			}
 			if err := visit(&result); err != nil {

@@ -103,9 +103,18 @@ func TestShardsCoverEveryRunOnce(t *testing.T) {
 }
 
 func TestParseShard(t *testing.T) {
-	for text, valid := range map[string]bool{"0/1": true, "99999/100000": true, "4/4": false, "-1/4": false, "0/0": false, "0/100001": false, "1": false, "$(INDEX)/4": false} {
+	for text, valid := range map[string]bool{
+		"0/1":          true,
+		"99999/100000": true,
+		"4/4":          false,
+		"-1/4":         false,
+		"0/0":          false,
+		"0/100001":     false,
+		"1":            false,
+		"$(INDEX)/4":   false,
+	} {
 		if s, err := ParseShard(text); (err == nil) != valid || (valid && s.String() != text) {
-			t.Errorf("ParseShard(%q) = %v, %v", text, s, err)
+			t.Errorf("ParseShard(%q) = %v, %v; want valid: %t", text, s, err, valid)
 		}
 	}
 }
@@ -115,7 +124,11 @@ func TestShardsMustHaveTheRunsOfTheirJob(t *testing.T) {
 		count uint64
 		seeds []uint64
 		want  string
-	}{{0, nil, "no runs"}, {2, []uint64{1}, "have 1 runs, want 2"}, {2, []uint64{1, 1}, "another seed"}} {
+	}{
+		{count: 0, want: "no runs"},
+		{count: 2, seeds: []uint64{1}, want: "have 1 runs, want 2"},
+		{count: 2, seeds: []uint64{1, 1}, want: "another seed"},
+	} {
 		w, err := NewShardWriter(&Job{}, Whole)
 		for _, seed := range tt.seeds {
 			err = errors.Join(err, w.Add(report.Run{Seed: seed}))

@@ -20,6 +20,7 @@ type execution struct {
 	err      error
 }
 
+// execute runs c, and turns a panic into an error. replay is the command that repeats the run.
 func (r *Runner) execute(ctx context.Context, c *scenario.Case, replay string) (e execution) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -29,7 +30,8 @@ func (r *Runner) execute(ctx context.Context, c *scenario.Case, replay string) (
 	start := time.Now()
 	e.original = *c
 	e.replay = replay
-	if e.run, e.err = r.runCase(ctx, c); e.err != nil && ctx.Err() != nil {
+	e.run, e.err = r.runCase(ctx, c)
+	if e.err != nil && ctx.Err() != nil {
 		e.err = fmt.Errorf("interrupted during seed %d: %w", c.Config.Seed, e.err)
 	}
 	e.took = time.Since(start)
@@ -77,11 +79,13 @@ type Sweep struct {
 // Len returns the number of runs.
 func (s *Sweep) Len() uint64 { return s.File.Seeds.Count * uint64(len(s.File.Variants)) }
 
+// at returns the seed and the variant of run n.
 func (s *Sweep) at(n uint64) (seed uint64, v scenario.Variant) {
 	variants := uint64(len(s.File.Variants))
 	return s.File.Seeds.From + n/variants, s.File.Variants[n%variants]
 }
 
+// load returns the case of run n.
 func (s *Sweep) load(n uint64) (*scenario.Case, error) {
 	seed, v := s.at(n)
 	c, err := s.File.Case(v, seed)
@@ -101,6 +105,7 @@ func (r *Runner) runSweep(ctx context.Context, all *Report, s *Sweep, shard Shar
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
+
 	var queue []chan execution // the runs that have started and were not collected yet, oldest first
 	for next := first; next < end || len(queue) > 0; queue = queue[1:] {
 		for ; next < end && len(queue) < max(r.Jobs, 1); next++ {

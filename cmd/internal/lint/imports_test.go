@@ -18,8 +18,8 @@ import (
 type importRule struct {
 	internal []string // packages of this module
 	external []string // other modules
-	// A pure package takes time, random numbers and messages as arguments, and returns values.
-	// So the simulator can run hundreds of nodes, and replay any run.
+	// A pure package takes time, random numbers and messages as arguments, and returns values, so that
+	// the simulator can run hundreds of nodes, and replay any run.
 	pure bool
 }
 
@@ -64,11 +64,22 @@ var mayImport = map[string]importRule{
 	"gossip/internal/testnet":    {pure: true},
 	"gossip/internal/snapshot":   {pure: true, internal: []string{"clock", "store", "gossip/progress"}},
 	"gossip/compare":             {pure: true, internal: []string{"clock", "store", "gossip/membership"}},
-	"gossip": {pure: true, internal: []string{"clock", "store", "gossip/progress", "gossip/membership", "gossip/lease",
-		"gossip/internal/clockcheck", "gossip/bootcheck", "gossip/internal/congestion", "gossip/internal/largevalue", "gossip/compare", "gossip/internal/snapshot"}},
-	"gossip/wire": {pure: true, internal: []string{"clock", "store", "store/msgpack", "gossip", "gossip/progress", "gossip/membership", "gossip/lease", "gossip/bootcheck", "gossip/compare"}},
+	"gossip": {
+		pure: true,
+		internal: []string{
+			"clock", "store", "gossip/bootcheck", "gossip/compare", "gossip/internal/clockcheck", "gossip/internal/congestion",
+			"gossip/internal/largevalue", "gossip/internal/snapshot", "gossip/lease", "gossip/membership", "gossip/progress",
+		},
+	},
+	"gossip/wire": {
+		pure: true,
+		internal: []string{
+			"clock", "store", "store/msgpack", "gossip", "gossip/bootcheck", "gossip/compare", "gossip/lease", "gossip/membership",
+			"gossip/progress",
+		},
+	},
 
-	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/membership", "gossip/lease", "gossip/bootcheck"}},
+	"node":    {pure: true, internal: []string{"clock", "store", "gossip", "gossip/bootcheck", "gossip/lease", "gossip/membership"}},
 	"node/kv": {pure: true, internal: []string{"clock", "store", "node", "node/kv/profile"}},
 
 	"node/fault":       {pure: true},
@@ -81,56 +92,117 @@ var mayImport = map[string]importRule{
 	"node/security/secret":  {},
 
 	"node/security/certs": {internal: []string{"node/security/bounded", "node/security/secret"}},
-	"node/client":         {internal: []string{"node/security/secret", "node/security/certs", "store", "node", "node/kv", "node/fault", "node/security/bounded"}},
+	"node/client": {
+		internal: []string{
+			"store", "node", "node/fault", "node/kv", "node/security/bounded", "node/security/certs", "node/security/secret",
+		},
+	},
 
 	"node/client/diagnosis": {internal: []string{"store", "node", "node/client"}},
 
 	// The HTTP front ends know neither gossip nor the server.
-	"node/server/api":             {internal: []string{"clock", "store", "node", "node/kv/profile", "node/kv", "node/kv/bookmark", "node/server/internal/budget", "node/server/api/rawjson"}},
+	"node/server/api": {
+		internal: []string{
+			"clock", "store", "node", "node/kv", "node/kv/bookmark", "node/kv/profile", "node/server/api/rawjson",
+			"node/server/internal/budget",
+		},
+	},
 	"node/server/api/rawjson":     {},
 	"node/server/internal/budget": {external: []string{zap, "golang.org/x/sys"}},
-	"node/server/api/apitest":     {internal: []string{"clock", "store", "store/memstore", "node", "node/kv/profile", "node/kv", "node/kv/bookmark", "node/server/api"}},
-	"node/server/backup":          {internal: []string{"node/server/internal/budget", "clock", "store", "node", "node/kv", "node/client", "node/server/api", "node/security/bounded"}},
-	"node/server/auth":            {internal: []string{"node/security/secret", "node/kv", "node/server/api", "node/server/reload", "node/security/bounded"}, external: []string{zap}},
-	"node/server/guard":           {internal: []string{"node/kv", "node/server/api"}},
-	"node/server/rest":            {internal: []string{"node/server/internal/budget", "node/server/api/rawjson", "clock", "store", "node", "node/kv/profile", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/binding":         {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/admin":           {internal: []string{"node/client/diagnosis", "node/client", "node/kv", "node/server/api", "node/server/auth"}},
-	"node/server/monitor":         {internal: []string{"node/server/api", "node/server/auth"}, external: []string{prometheus}},
+	"node/server/api/apitest": {
+		internal: []string{
+			"clock", "store", "store/memstore", "node", "node/kv", "node/kv/bookmark", "node/kv/profile", "node/server/api",
+		},
+	},
+	"node/server/backup": {
+		internal: []string{
+			"clock", "store", "node", "node/client", "node/kv", "node/security/bounded", "node/server/api",
+			"node/server/internal/budget",
+		},
+	},
+	"node/server/auth": {
+		internal: []string{"node/kv", "node/security/bounded", "node/security/secret", "node/server/api", "node/server/reload"},
+		external: []string{zap},
+	},
+	"node/server/guard": {internal: []string{"node/kv", "node/server/api"}},
+	"node/server/rest": {
+		internal: []string{
+			"clock", "store", "node", "node/kv", "node/kv/profile", "node/server/api", "node/server/api/rawjson", "node/server/auth",
+			"node/server/internal/budget",
+		},
+	},
+	"node/server/binding": {internal: []string{"clock", "store", "node", "node/kv", "node/server/api", "node/server/auth"}},
+	"node/server/admin": {
+		internal: []string{"node/client", "node/client/diagnosis", "node/kv", "node/server/api", "node/server/auth"},
+	},
+	"node/server/monitor": {internal: []string{"node/server/api", "node/server/auth"}, external: []string{prometheus}},
 
 	// These use sockets, files and the clock.
-	"node/wan":           {internal: []string{"node/wan/latency", "node/security/bounded"}},
+	"node/wan":           {internal: []string{"node/security/bounded", "node/wan/latency"}},
 	"node/server/reload": {internal: []string{"node/security/bounded"}},
-	"node/server/chaos":  {internal: []string{"node/server/guard", "clock", "store", "node", "node/fault", "node/wan", "node/client"}, external: []string{pebble, zap}},
+	"node/server/chaos": {
+		internal: []string{"clock", "store", "node", "node/client", "node/fault", "node/server/guard", "node/wan"},
+		external: []string{pebble, zap},
+	},
 	"node/server/internal/transport": {
-		internal: []string{"node/server/internal/budget", "clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/security/certs", "node/wan"},
+		internal: []string{
+			"clock", "store", "gossip", "gossip/bootcheck", "gossip/wire", "node/security/certs", "node/server/internal/budget",
+			"node/wan",
+		},
 		external: []string{"github.com/klauspost/compress/zstd", memberlist, msgpack, sockaddr, xsync, zap},
 	},
 	"node/server": {
-		internal: []string{"node/server/internal/budget", "clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/membership", "gossip/bootcheck", "gossip/wire", "node", "node/kv/profile", "node/kv", "node/kv/bookmark",
-			"node/server/api", "node/server/backup", "node/server/rest", "node/server/binding", "node/server/admin", "node/server/monitor", "node/fault", "node/client", "node/server/internal/transport", "node/wan", "node/server/version", "node/server/reload", "node/security/certs", "node/server/auth", "node/server/guard", "node/security/bounded"},
+		internal: []string{
+			"clock", "store", "store/entrycache", "store/pebblestore", "gossip", "gossip/bootcheck", "gossip/membership",
+			"gossip/wire", "node", "node/client", "node/fault", "node/kv", "node/kv/bookmark", "node/kv/profile",
+			"node/security/bounded", "node/security/certs", "node/server/admin", "node/server/api", "node/server/auth",
+			"node/server/backup", "node/server/binding", "node/server/guard", "node/server/internal/budget",
+			"node/server/internal/transport", "node/server/monitor", "node/server/reload", "node/server/rest", "node/server/version",
+			"node/wan",
+		},
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
 	"node/server/internal/budget/budgettest": {internal: []string{"node/server/internal/budget"}, external: []string{zap}},
 
 	"node/nodetest": {
-		internal: []string{"node/client/diagnosis", "store", "node", "node/security/certs", "node/server/chaos", "node/client", "node/fault", "node/kv", "node/kv/profile", "node/server", "node/server/api", "node/server/monitor", "node/wan", "node/security/bounded"},
+		internal: []string{
+			"store", "node", "node/client", "node/client/diagnosis", "node/fault", "node/kv", "node/kv/profile",
+			"node/security/bounded", "node/security/certs", "node/server", "node/server/api", "node/server/chaos",
+			"node/server/monitor", "node/wan",
+		},
 		external: []string{pebble, xsync},
 	},
 
-	"sim/consistency": {pure: true, internal: []string{"node/fault", "clock", "store"}},
+	"sim/consistency": {pure: true, internal: []string{"clock", "store", "node/fault"}},
 
-	"sim/consistency/jsonl": {internal: []string{"node/fault", "store", "sim/consistency"}},
+	"sim/consistency/jsonl": {internal: []string{"store", "node/fault", "sim/consistency"}},
 
 	// Not pure, because it has a registry and a watchdog. It checks at run time that strategies are deterministic.
 	"sim/strategy": {internal: []string{"store", "gossip"}},
 
-	"sim": {pure: true, internal: []string{"sim/strategy", "node/fault", "node/wan/latency", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/kv/profile", "sim/consistency"}},
+	"sim": {
+		pure: true,
+		internal: []string{
+			"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "node/fault", "node/kv/profile",
+			"node/wan/latency", "sim/consistency", "sim/strategy",
+		},
+	},
 
-	// What runs the nodes and what checks the run know nothing of each other.
-	"sim/engine":    {pure: true, internal: []string{"sim/strategy", "node/fault", "clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node", "node/kv/profile", "node/kv", "node/kv/bookmark", "node/wan/latency", "sim", "sim/consistency"}},
-	"sim/invariant": {pure: true, internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"}, external: []string{btree}},
+	// The engine, which runs the nodes, and the invariants, which check them, must not know each other.
+	"sim/engine": {
+		pure: true,
+		internal: []string{
+			"clock", "store", "store/memstore", "gossip", "gossip/bootcheck", "gossip/membership", "gossip/wire", "node",
+			"node/fault", "node/kv", "node/kv/bookmark", "node/kv/profile", "node/wan/latency", "sim", "sim/consistency",
+			"sim/strategy",
+		},
+	},
+	"sim/invariant": {
+		pure:     true,
+		internal: []string{"clock", "store", "gossip", "gossip/lease", "gossip/membership", "node", "sim", "sim/consistency"},
+		external: []string{btree},
+	},
 
 	"sim/consistency/application": {internal: []string{"store", "sim/consistency"}},
 
@@ -140,58 +212,125 @@ var mayImport = map[string]importRule{
 	"sim/internal/pbs":     {},
 
 	"sim/scenario": {
-		internal: []string{"sim/strategy", "sim/consistency/application", "node/fault", "clock", "store", "gossip", "node", "node/kv/profile", "node/wan/latency", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/backlog", "sim/engine/pebbledisk"},
+		internal: []string{
+			"clock", "store", "gossip", "node", "node/fault", "node/kv/profile", "node/wan/latency", "sim", "sim/consistency",
+			"sim/consistency/application", "sim/engine", "sim/engine/pebbledisk", "sim/internal/backlog", "sim/invariant",
+			"sim/strategy",
+		},
 		external: []string{yaml},
 	},
 
-	"sim/explore/explain":   {internal: []string{"node/fault", "clock", "store", "gossip", "node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/report", "sim/scenario", "sim/engine/trace", "sim/engine/pebbledisk"}},
-	"sim/explore":           {internal: []string{"sim/strategy", "gossip", "node/kv/profile", "sim", "sim/internal/parallel", "sim/scenario", "sim/explore/shrink"}},
-	"sim/engine/pebbledisk": {internal: []string{"sim", "store", "store/pebblestore"}, external: []string{pebble}},
+	"sim/explore/explain": {
+		internal: []string{
+			"clock", "store", "gossip", "node", "node/fault", "sim", "sim/consistency", "sim/engine", "sim/engine/pebbledisk",
+			"sim/engine/trace", "sim/internal/parallel", "sim/invariant", "sim/report", "sim/scenario",
+		},
+	},
+	"sim/explore": {
+		internal: []string{
+			"gossip", "node/kv/profile", "sim", "sim/explore/shrink", "sim/internal/parallel", "sim/scenario", "sim/strategy",
+		},
+	},
+	"sim/engine/pebbledisk": {internal: []string{"store", "store/pebblestore", "sim"}, external: []string{pebble}},
 
 	"sim/internal/parallel": {},
-	"sim/report":            {pure: true, internal: []string{"sim/consistency/application", "node/fault", "sim", "sim/consistency", "sim/scenario"}, external: []string{"gonum.org/v1/gonum/mathext"}},
-	"sim/report/plot":       {internal: []string{"sim/report", "sim/scenario"}, external: []string{"gonum.org/v1/plot"}},
-	"sim/explore/shrink":    {internal: []string{"sim", "sim/engine", "sim/invariant", "sim/internal/parallel", "sim/engine/pebbledisk"}},
-	"sim/engine/trace":      {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
+	"sim/report": {
+		pure:     true,
+		internal: []string{"node/fault", "sim", "sim/consistency", "sim/consistency/application", "sim/scenario"},
+		external: []string{"gonum.org/v1/gonum/mathext"},
+	},
+	"sim/report/plot":    {internal: []string{"sim/report", "sim/scenario"}, external: []string{"gonum.org/v1/plot"}},
+	"sim/explore/shrink": {internal: []string{"sim", "sim/engine", "sim/engine/pebbledisk", "sim/internal/parallel", "sim/invariant"}},
+	"sim/engine/trace":   {internal: []string{"store", "gossip", "sim", "sim/engine", "sim/invariant"}},
 
 	// The browser runs sim/lesson/play, so it must not import a YAML parser.
-	"sim/lesson/play":      {pure: true, internal: []string{"node/fault", "clock", "store", "gossip", "gossip/lease", "gossip/membership", "gossip/progress", "gossip/compare", "node", "node/kv/profile", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/engine/trace"}},
+	"sim/lesson/play": {
+		pure: true,
+		internal: []string{
+			"clock", "store", "gossip", "gossip/compare", "gossip/lease", "gossip/membership", "gossip/progress", "node",
+			"node/fault", "node/kv/profile", "sim", "sim/consistency", "sim/engine", "sim/engine/trace", "sim/invariant",
+		},
+	},
 	"sim/lesson/play/wasm": {internal: []string{"sim", "sim/lesson/play"}},
-	"sim/lesson":           {internal: []string{"node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/scenario", "sim/lesson/play"}, external: []string{yaml}},
-	"sim/lesson/bundle":    {internal: []string{"sim/lesson"}},
+	"sim/lesson": {
+		internal: []string{"node", "sim", "sim/consistency", "sim/engine", "sim/invariant", "sim/lesson/play", "sim/scenario"},
+		external: []string{yaml},
+	},
+	"sim/lesson/bundle": {internal: []string{"sim/lesson"}},
 
-	"sim/internal/mutants": {}, // tests alone
+	"sim/internal/mutants": {}, // only tests
 
 	// Models of the protocol, without its code. They hash states with a random seed.
 	"sim/internal/spec": {},
 
 	"cmd/internal/command": {internal: []string{"node/security/secret"}},
-	"cmd/internal/proxy":   {internal: []string{"node/server/guard", "store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/rest", "sim", "sim/consistency/application", "sim/consistency"}},
+	"cmd/internal/proxy": {
+		internal: []string{
+			"store", "node/fault", "node/kv", "node/server/api", "node/server/binding", "node/server/guard", "node/server/rest",
+			"sim", "sim/consistency", "sim/consistency/application",
+		},
+	},
 
 	"cmd/internal/worker/hook": {internal: []string{"node/security/bounded"}, external: []string{"github.com/go-sourcemap/sourcemap"}},
 	"cmd/internal/worker": {
-		internal: []string{"node/server/guard", "node/fault", "sim/consistency", "cmd/internal/command", "cmd/internal/proxy", "cmd/internal/migrate", "cmd/internal/worker/hook", "clock", "store", "node", "node/kv", "node/kv/profile", "node/server/api", "node/server/binding", "node/nodetest", "node/server", "node/wan/latency", "node/security/bounded"},
+		internal: []string{
+			"clock", "store", "node", "node/fault", "node/kv", "node/kv/profile", "node/nodetest", "node/security/bounded",
+			"node/server", "node/server/api", "node/server/binding", "node/server/guard", "node/wan/latency", "sim/consistency",
+			"cmd/internal/command", "cmd/internal/migrate", "cmd/internal/proxy", "cmd/internal/worker/hook",
+		},
 		external: []string{lru},
 	},
 	"cmd/internal/worker/suite": {
-		internal: []string{"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook", "clock", "store", "store/memstore", "node", "node/fault", "node/kv/bookmark", "node/kv", "node/kv/profile", "node/server/api", "node/server/binding", "node/security/bounded", "sim/consistency", "sim/scenario"},
-		external: []string{"github.com/tidwall/btree", "github.com/tidwall/match"},
+		internal: []string{
+			"clock", "store", "store/memstore", "node", "node/fault", "node/kv", "node/kv/bookmark", "node/kv/profile",
+			"node/security/bounded", "node/server/api", "node/server/binding", "sim/consistency", "sim/scenario",
+			"cmd/internal/command", "cmd/internal/worker", "cmd/internal/worker/hook",
+		},
+		external: []string{btree, "github.com/tidwall/match"},
 	},
 
-	"cmd/internal/migrate": {internal: []string{"node/server/api/rawjson", "store", "node", "node/kv", "node/client", "node/security/bounded"}, external: []string{sqlite}},
+	"cmd/internal/migrate": {
+		internal: []string{"store", "node", "node/client", "node/kv", "node/security/bounded", "node/server/api/rawjson"},
+		external: []string{sqlite},
+	},
 
-	"cmd/internal/experiment": {internal: []string{"cmd/internal/command", "cmd/internal/live", "node/server/version", "gossip", "node/kv/profile", "sim", "sim/consistency", "sim/consistency/jsonl", "sim/explore/explain", "sim/explore", "sim/report", "sim/report/plot", "sim/scenario", "sim/web", "node/security/bounded"}},
+	"cmd/internal/experiment": {
+		internal: []string{
+			"gossip", "node/kv/profile", "node/security/bounded", "node/server/version", "sim", "sim/consistency",
+			"sim/consistency/jsonl", "sim/explore", "sim/explore/explain", "sim/report", "sim/report/plot", "sim/scenario", "sim/web",
+			"cmd/internal/command", "cmd/internal/live",
+		},
+	},
 
-	"cmd/internal/operate": {internal: []string{"node/client/diagnosis", "cmd/internal/migrate", "store", "node", "node/client", "node/server/backup", "node/security/bounded"}},
-	"cmd/internal/daemon":  {internal: []string{"node/server"}, external: []string{memlimit, "github.com/coreos/go-systemd/v22", zap}},
-	"cmd/internal/bench":   {internal: []string{"node/client"}, external: []string{hdr}},
+	"cmd/internal/operate": {
+		internal: []string{
+			"store", "node", "node/client", "node/client/diagnosis", "node/security/bounded", "node/server/backup",
+			"cmd/internal/migrate",
+		},
+	},
+	"cmd/internal/daemon": {internal: []string{"node/server"}, external: []string{memlimit, "github.com/coreos/go-systemd/v22", zap}},
+	"cmd/internal/bench":  {internal: []string{"node/client", "node/kv"}, external: []string{hdr}},
 
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
-		internal: []string{"node/security/secret", "cmd/internal/bench", "cmd/internal/containers", "node/nodetest", "clock", "store", "gossip", "node", "node/kv/profile", "node/kv/bookmark", "node/server/chaos", "node/fault", "node/server/backup", "sim", "sim/scenario", "node/client", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/consistency", "node/security/bounded"},
+		internal: []string{
+			"clock", "store", "gossip", "node", "node/client", "node/fault", "node/kv/bookmark", "node/kv/profile", "node/nodetest",
+			"node/security/bounded", "node/security/secret", "node/server/backup", "node/server/chaos", "sim", "sim/consistency",
+			"sim/consistency/application", "sim/scenario", "cmd/internal/bench", "cmd/internal/command", "cmd/internal/containers",
+			"cmd/internal/proxy",
+		},
 	},
 	"cmd/hearsay": {
-		internal: []string{"node/client/diagnosis", "node/server/guard", "node/security/secret", "sim/strategy", "cmd/internal/containers", "cmd/internal/experiment", "cmd/internal/live", "cmd/internal/bench", "cmd/internal/migrate", "cmd/internal/worker", "cmd/internal/worker/hook", "cmd/internal/worker/suite", "clock", "store", "gossip", "node", "node/kv/profile", "node/server/chaos", "node/fault", "node/kv", "node/server", "node/wan", "sim", "sim/explore/explain", "sim/explore", "sim/consistency", "sim/web", "sim/report", "sim/scenario", "sim/explore/shrink", "sim/engine/trace", "sim/lesson", "sim/lesson/play", "node/security/certs", "node/client", "node/nodetest", "node/server/version", "cmd/internal/daemon", "cmd/internal/operate", "node/server/auth", "cmd/internal/command", "cmd/internal/proxy", "sim/consistency/application", "sim/engine/pebbledisk", "node/security/bounded"},
+		internal: []string{
+			"clock", "store", "gossip", "node", "node/client", "node/client/diagnosis", "node/fault", "node/kv", "node/kv/profile",
+			"node/nodetest", "node/security/bounded", "node/security/certs", "node/security/secret", "node/server",
+			"node/server/auth", "node/server/chaos", "node/server/guard", "node/server/version", "node/wan", "sim", "sim/consistency",
+			"sim/consistency/application", "sim/engine/pebbledisk", "sim/engine/trace", "sim/explore", "sim/explore/explain",
+			"sim/explore/shrink", "sim/lesson", "sim/lesson/play", "sim/report", "sim/scenario", "sim/strategy", "sim/web",
+			"cmd/internal/bench", "cmd/internal/command", "cmd/internal/containers", "cmd/internal/daemon", "cmd/internal/experiment",
+			"cmd/internal/live", "cmd/internal/migrate", "cmd/internal/operate", "cmd/internal/proxy", "cmd/internal/worker",
+			"cmd/internal/worker/hook", "cmd/internal/worker/suite",
+		},
 		external: []string{cobra, pflag, progressbar, zap},
 	},
 	// A module of its own, which uses hearsay only as a program.
@@ -202,10 +341,12 @@ var mayImport = map[string]importRule{
 		},
 	},
 
-	"cmd/internal/e2e":          {}, // tests alone
-	"cmd/internal/e2e/cluster":  {}, // tests alone
-	"cmd/internal/e2e/overload": {}, // tests alone
-	"cmd/internal/e2e/harness":  {internal: []string{"node/client/diagnosis", "node/nodetest", "node/server/backup", "node/wan", "sim/web"}},
+	"cmd/internal/e2e":          {}, // only tests
+	"cmd/internal/e2e/cluster":  {}, // only tests
+	"cmd/internal/e2e/overload": {}, // only tests
+	"cmd/internal/e2e/harness": {
+		internal: []string{"node/client/diagnosis", "node/nodetest", "node/server/backup", "node/wan", "sim/web"},
+	},
 
 	"cmd/internal/lint": {}, // these tests
 }
@@ -215,17 +356,17 @@ func TestImports(t *testing.T) {
 	packages := sources(t)
 	for dir := range mayImport {
 		if _, ok := packages[dir]; !ok {
-			t.Errorf("mayImport places %s, which does not exist: take it out of the table in cmd/internal/lint/imports_test.go", dir)
+			t.Errorf("mayImport lists %s, which does not exist: take it out of the table in cmd/internal/lint/imports_test.go", dir)
 		}
 	}
 	for dir, files := range packages {
-		p, ok := mayImport[dir]
+		rule, ok := mayImport[dir]
 		if !ok {
 			t.Errorf("package %s is missing in mayImport: add it in cmd/internal/lint/imports_test.go, as low as it can be", dir)
 			continue
 		}
 		for _, file := range files {
-			for _, problem := range forbiddenImports(dir, p, importsOf(t, file)) {
+			for _, problem := range forbiddenImports(dir, rule, importsOf(t, file)) {
 				t.Errorf("%s: %s", file, problem)
 			}
 		}
@@ -253,21 +394,21 @@ func TestLightPackages(t *testing.T) {
 }
 
 // forbiddenImports returns a problem for each import that a file of package dir may not have.
-func forbiddenImports(dir string, p importRule, imports []string) (problems []string) {
+func forbiddenImports(dir string, rule importRule, imports []string) (problems []string) {
 	for _, imp := range imports {
 		first, _, _ := strings.Cut(imp, "/")
 		switch {
 		case imp == module || strings.HasPrefix(imp, module+"/"):
-			if internal := strings.TrimPrefix(imp, module+"/"); !slices.Contains(p.internal, internal) {
+			if internal := strings.TrimPrefix(imp, module+"/"); !slices.Contains(rule.internal, internal) {
 				problems = append(problems, dir+" imports "+internal+", which mayImport does not allow: "+
 					"move the code to the package it belongs to, or declare in "+dir+" the small interface it needs")
 			}
 		case strings.Contains(first, "."):
-			if !slices.ContainsFunc(p.external, func(m string) bool { return imp == m || strings.HasPrefix(imp, m+"/") }) {
+			if !slices.ContainsFunc(rule.external, func(m string) bool { return imp == m || strings.HasPrefix(imp, m+"/") }) {
 				problems = append(problems, dir+" imports "+imp+", which mayImport does not allow: "+
 					"use the package of ours that owns that library")
 			}
-		case p.pure && !slices.Contains(pureStdlib, imp):
+		case rule.pure && !slices.Contains(pureStdlib, imp):
 			problems = append(problems, dir+" is pure and imports "+imp+": take the result as an argument; "+
 				"if it only computes, add it to pureStdlib in cmd/internal/lint/imports_test.go")
 		}
@@ -285,8 +426,8 @@ var pureStdlib = []string{
 	"unicode", "unicode/utf16", "unicode/utf8",
 }
 
-// sources returns the Go files of the module by folder, without tests. A folder with tests alone
-// has no file.
+// sources returns the Go files of the module by directory, without tests. A directory that has only
+// tests is listed with no files.
 func sources(t *testing.T) map[string][]string {
 	t.Helper()
 	packages := make(map[string][]string)
@@ -295,9 +436,9 @@ func sources(t *testing.T) map[string][]string {
 			return err
 		}
 		name := d.Name()
+		hidden := file != "." && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_"))
 		switch {
-		case d.IsDir() && file != "." && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")),
-			d.IsDir() && (name == "testdata" || name == "node_modules"),
+		case d.IsDir() && (hidden || name == "testdata" || name == "node_modules"),
 			file == "out" || file == "failures": // go.mod ignores them
 			return filepath.SkipDir
 		case d.IsDir() || path.Ext(name) != ".go":

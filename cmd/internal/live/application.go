@@ -79,8 +79,12 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 	}
 
 	cfg := proxy.Config{
-		Transport: r.client.transport, Namespace: []string{ns.id, ns.title}, FirstAt: r.cfg.Warmup,
-		Faults: r.cfg.Faults, Seed: r.cfg.Seed, CollectAfter: node.DefaultConfig().Gossip.GCMinAge,
+		Transport:    r.client.transport,
+		Namespace:    []string{ns.id, ns.title},
+		FirstAt:      r.cfg.Warmup,
+		Faults:       r.cfg.Faults,
+		Seed:         r.cfg.Seed,
+		CollectAfter: node.DefaultConfig().Gossip.GCMinAge,
 	}
 	for _, n := range r.cluster.Nodes {
 		cfg.Nodes = append(cfg.Nodes, n.API)
@@ -89,6 +93,7 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 	if err != nil {
 		return err
 	}
+
 	app := &applicationRun{Application: a, proxy: p, done: make(chan struct{})}
 	line := command.Line{Args: a.Args, Env: environment(r.cfg, p.URLs, ns.id)}
 	ctx, app.stop = context.WithCancel(ctx)
@@ -97,7 +102,8 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 		defer close(app.done)
 		defer p.Close()
 		app.err = line.Run(ctx, a.Output, nil)
-		app.ended, app.stopped = time.Now(), ctx.Err() != nil
+		app.ended = time.Now()
+		app.stopped = ctx.Err() != nil
 	}()
 	defer time.AfterFunc(a.Grace, app.stop).Stop()
 	if err := r.await(p.Began(), app.done, r.cfg.Warmup, onProgress); err != nil {
@@ -109,7 +115,8 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 
 // await reports progress until one of two channels is closed. The time that it reports stops at limit.
 func (r *run) await(a, b <-chan struct{}, limit time.Duration, onProgress func(time.Duration) error) error {
-	for tick, waiting := time.Tick(watchInterval), true; waiting; {
+	tick := time.Tick(watchInterval)
+	for waiting := true; waiting; {
 		select {
 		case <-a:
 			waiting = false
@@ -152,7 +159,8 @@ func environment(cfg sim.Config, urls []string, namespaceID string) []string {
 		for _, machine := range cfg.Topology.Machines(region) {
 			here = append(here, urls[machine])
 		}
-		env = append(env, "HEARSAY_URLS_"+notInVariable.ReplaceAllString(strings.ToUpper(name), "_")+"="+strings.Join(here, ","))
+		variable := "HEARSAY_URLS_" + notInVariable.ReplaceAllString(strings.ToUpper(name), "_")
+		env = append(env, variable+"="+strings.Join(here, ","))
 	}
 	return env
 }
@@ -210,9 +218,10 @@ func (r *run) applicationResult() *application.Result {
 		result.Notes = append(result.Notes,
 			fmt.Sprintf("the command ended before %d of the scenario's %d faults began", missed, len(r.cfg.Faults)))
 	}
+
 	if r.cfg.Sessions == 0 {
 		for _, op := range recording.Own {
-			op.Version = r.client.since(op.Version)
+			op.Version = r.client.shiftVersion(op.Version)
 			r.record(op, 0)
 		}
 		for _, op := range r.unknown { // recordUnknown would identify these writes by their values, which may repeat
@@ -247,7 +256,7 @@ func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, exposure p
 		return false, true, "it sent no request to the cluster; have it use the URLs in $HEARSAY_URLS"
 	case exposure == proxy.NoKeys:
 		return false, true, "none of its requests read or wrote a key; have it use the namespace in $HEARSAY_NAMESPACE_ID"
-	case len(cfg.Faults) == 0:
+	case len(cfg.Faults) == 0: // there was no fault to meet
 	case len(faultsBefore(cfg, ended)) == 0:
 		after := (ended - cfg.Warmup).Round(time.Millisecond)
 		return false, true, fmt.Sprintf("it ended %v after its first request, before the first fault; "+

@@ -12,30 +12,30 @@ import (
 
 func TestCommandMustMeetAFault(t *testing.T) {
 	cfg := sim.Config{Faults: []sim.Fault{{Spec: fault.NetCut{}, At: 10, For: 10}}}
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		name     string
 		exposure proxy.Exposure
 		ended    time.Duration
 		stopped  bool
 		want     string
 	}{
-		{"met", proxy.MetFault, 30, false, "passed"},
-		{"ends first", proxy.OutsideFault, 9, false, "unchecked: it ended"},
-		{"idle", proxy.OutsideFault, 30, false, "unchecked: it sent no request while"},
-		{"spared", proxy.Spared, 30, false, "unchecked: the client faults hit none"},
-		{"no keys", proxy.NoKeys, 30, false, "unchecked: none of its requests read or wrote a key"},
+		{"sends requests during a fault", proxy.MetFault, 30, false, "passed"},
+		{"ends before the first fault", proxy.OutsideFault, 9, false, "unchecked: it ended"},
+		{"is idle during the fault", proxy.OutsideFault, 30, false, "unchecked: it sent no request while"},
+		{"is spared by the client faults", proxy.Spared, 30, false, "unchecked: the client faults hit none"},
+		{"uses no keys", proxy.NoKeys, 30, false, "unchecked: none of its requests read or wrote a key"},
 		{"outlasts its grace", proxy.MetFault, 30, true, "failed: it was still running"},
 	} {
-		app := &applicationRun{Application: &Application{}, stopped: c.stopped}
-		passed, unchecked, message := app.verdict(cfg, c.ended, c.exposure)
+		app := &applicationRun{Application: &Application{}, stopped: tt.stopped}
+		passed, unchecked, message := app.verdict(cfg, tt.ended, tt.exposure)
 		got := "failed: " + message
 		if passed {
 			got = "passed"
 		} else if unchecked {
 			got = "unchecked: " + message
 		}
-		if !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: the verdict is %q, want %q", c.name, got, c.want)
+		if !strings.HasPrefix(got, tt.want) {
+			t.Errorf("%s: the verdict is %q, want %q", tt.name, got, tt.want)
 		}
 	}
 }

@@ -73,7 +73,8 @@ func (l *arrivalLog) finish() []*loggedWrite {
 		last[origin] = w.seq
 		for machine, vector := range l.vectors {
 			advances := vector[origin]
-			if i := sort.Search(len(advances), func(i int) bool { return advances[i].seq >= w.seq }); i < len(advances) {
+			i := sort.Search(len(advances), func(i int) bool { return advances[i].seq >= w.seq })
+			if i < len(advances) {
 				l.add(machine, w.key, w.version, advances[i].at)
 			}
 		}

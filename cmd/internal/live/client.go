@@ -74,6 +74,7 @@ func (c *recorder) do(ctx context.Context, kind consistency.Kind, op request) (c
 		r.Refusal = sim.Refusal(sim.ErrQueueTimeout)
 		return r, op.Bookmark
 	}
+
 	e, next, err := c.send(ctx, kind, op)
 	r.Returned = time.Since(c.start)
 	rejection, rejected := errors.AsType[*client.Error](err)
@@ -81,8 +82,9 @@ func (c *recorder) do(ctx context.Context, kind consistency.Kind, op request) (c
 	if rejected && rejection.Message != "" {
 		r.Refusal = sim.Refusal(errors.New(rejection.Message))
 	}
+	absent := errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)
 	switch {
-	case err == nil, kind == consistency.Get && (errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)):
+	case err == nil, kind == consistency.Get && absent:
 		r.Tombstone = err != nil && e.Version != ""
 		r.Refusal = sim.Refusal(c.read(&r, e, op.Bookmark, next))
 		if r.Refusal == "" {
@@ -111,24 +113,27 @@ func (c *recorder) read(r *consistency.Op, e client.Entry, sent, received string
 		if r.Version, err = store.ParseVersion(e.Version); err != nil {
 			return err
 		}
-		r.Version = c.since(r.Version)
+		r.Version = c.shiftVersion(r.Version)
 	} else {
 		r.CollectedThrough = collectedThrough(r.Returned)
 	}
+
 	level := client.Level(e.Consistency)
 	replicated := level == client.Region || level == client.All
-	r.Region, r.Local = r.Kind == consistency.Get && replicated, r.Kind.IsWrite() && !replicated
+	r.Region = r.Kind == consistency.Get && replicated
+	r.Local = r.Kind.IsWrite() && !replicated
 	if r.Kind == consistency.Get && r.Live() {
 		r.Hash = sim.HashBytes(0, e.Value)
 	}
 	if r.Kind == consistency.Get && e.Staleness != client.UnknownStaleness {
 		r.Staleness = e.Staleness + time.Millisecond // add 1ms, because the node rounded the value
 	}
-	in, err := c.open(sent)
+
+	in, err := c.openBookmark(sent)
 	if err != nil {
 		return err
 	}
-	out, err := c.open(received)
+	out, err := c.openBookmark(received)
 	r.Bookmark = consistency.CompareBookmarks(in, out)
 	return err
 }
@@ -136,18 +141,20 @@ func (c *recorder) read(r *consistency.Op, e client.Entry, sent, received string
 // shift moves a timestamp to the time scale of a simulated run, so that reports show seconds since
 // the start.
 func (c *recorder) shift(t clock.Timestamp) clock.Timestamp {
-	if t.Wall > c.start.UnixNano()/2 {
+	if t.Wall > c.start.UnixNano()/2 { // a zero timestamp stays zero
 		t.Wall += sim.RunStart - c.start.UnixNano()
 	}
 	return t
 }
 
-func (c *recorder) since(v store.Version) store.Version {
+// shiftVersion applies shift to the timestamp of v.
+func (c *recorder) shiftVersion(v store.Version) store.Version {
 	v.Timestamp = c.shift(v.Timestamp)
 	return v
 }
 
-func (c *recorder) open(text string) (store.Bookmark, error) {
+// openBookmark decodes a bookmark, which may be empty, and applies shift to its timestamps.
+func (c *recorder) openBookmark(text string) (store.Bookmark, error) {
 	if text == "" {
 		return store.Bookmark{}, nil
 	}
@@ -155,7 +162,8 @@ func (c *recorder) open(text string) (store.Bookmark, error) {
 	if err != nil {
 		return b, fmt.Errorf("bookmark in the response: %w", err)
 	}
-	b.Through, b.Stable = c.shift(b.Through), c.shift(b.Stable)
+	b.Through = c.shift(b.Through)
+	b.Stable = c.shift(b.Stable)
 	for i := range b.Dots {
 		b.Dots[i].Timestamp = c.shift(b.Dots[i].Timestamp)
 	}

@@ -16,7 +16,11 @@ func TestNotFoundIsNoAcknowledgement(t *testing.T) {
 	}))
 	defer node.Close()
 	c := recorder{namespaceID: namespace, start: time.Now()}
-	for kind, want := range map[consistency.Kind]consistency.Outcome{consistency.Get: consistency.OK, consistency.Put: consistency.Fail, consistency.Delete: consistency.Fail} {
+	for kind, want := range map[consistency.Kind]consistency.Outcome{
+		consistency.Get:    consistency.OK,
+		consistency.Put:    consistency.Fail,
+		consistency.Delete: consistency.Fail,
+	} {
 		if r, _ := c.do(t.Context(), kind, request{Node: node.URL, Key: "k", Timeout: time.Minute}); r.Outcome != want {
 			t.Errorf("%v with status 404 has the outcome %v, want %v", kind, r.Outcome, want)
 		}

@@ -38,7 +38,7 @@ type Cluster struct {
 	// Application, if not nil, runs against the nodes during each Run.
 	Application *Application
 
-	id   string
+	name string // the name of the cluster, as in --cluster
 	stop func() error
 
 	containers *containers.Injector // nil if the nodes emulate all faults
@@ -66,11 +66,16 @@ func Compose(name string) []Node {
 	return nil
 }
 
-// published returns the addresses of the containers whose client ports range
-// from first to last. Each admin port is 10 above the client port.
+// adminPortOffset is how far the published admin port of a container is above its client port.
+const adminPortOffset = 10
+
+// published returns the addresses of the containers whose client ports range from first to last.
 func published(first, last int) (nodes []Node) {
 	for port := first; port <= last; port++ {
-		nodes = append(nodes, Node{API: fmt.Sprint("http://127.0.0.1:", port), Admin: fmt.Sprint("http://127.0.0.1:", port+10)})
+		nodes = append(nodes, Node{
+			API:   fmt.Sprint("http://127.0.0.1:", port),
+			Admin: fmt.Sprint("http://127.0.0.1:", port+adminPortOffset),
+		})
 	}
 	return nodes
 }
@@ -94,6 +99,7 @@ func ReadNodes(path string) ([]Node, error) {
 	if d.Errors != nil {
 		return nil, fmt.Errorf("%s:%w", path, d.Errors[0])
 	}
+
 	var nodes []Node
 	for _, n := range file.Nodes {
 		if n.API == "" || n.Admin == "" {
@@ -117,15 +123,16 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		n.Name, n.Region = s.Name, s.Region
-		if c.id != "" && c.id != s.Cluster {
+		n.Name = s.Name
+		n.Region = s.Region
+		if c.name != "" && c.name != s.Cluster {
 			return nil, fmt.Errorf("%s belongs to cluster %s, but %s belongs to %s; list the nodes of only one cluster",
-				c.Nodes[0].Admin, c.id, n.Admin, s.Cluster)
+				c.Nodes[0].Admin, c.name, n.Admin, s.Cluster)
 		}
 		if members := len(s.Freshness.Members); members > len(nodes) {
 			return nil, fmt.Errorf("the cluster has %d members, but the target lists only %d; list all of them", members, len(nodes))
 		}
-		c.id = s.Cluster
+		c.name = s.Cluster
 	}
 	return c, nil
 }
@@ -146,6 +153,7 @@ func (c *Cluster) Fit(t *sim.Topology) error {
 	for region := range t.Regions {
 		needed = append(needed, t.Machines(region))
 	}
+
 	// Match the regions of the cluster and of the scenario by size.
 	slices.SortStableFunc(regions, largerFirst)
 	fitted := make([]Node, len(t.Home))
@@ -163,6 +171,7 @@ func (c *Cluster) Fit(t *sim.Topology) error {
 
 func largerFirst[T any](a, b []T) int { return len(b) - len(a) }
 
+// shape describes the sizes of regions for an error.
 func shape[T any](regions [][]T) string {
 	var sizes []string
 	for _, nodes := range regions {
@@ -180,7 +189,14 @@ func (c *Cluster) names() []string {
 	return all
 }
 
-const readyTimeout = 2 * time.Minute
+const (
+	// readyTimeout is how long nodes may take to become ready.
+	readyTimeout = 2 * time.Minute
+	// namespaceTimeout is how long a new namespace or profile may take to reach all nodes.
+	namespaceTimeout = 30 * time.Second
+	// retryInterval is the pause between two attempts of Cluster.await.
+	retryInterval = 50 * time.Millisecond
+)
 
 // AwaitReady waits until every node serves requests and is connected to all others.
 func (c *Cluster) AwaitReady(ctx context.Context) error {
@@ -192,7 +208,8 @@ func (c *Cluster) ready(ctx context.Context, n Node) error {
 	if err != nil {
 		return err
 	}
-	connected, others := 0, len(c.Nodes)-1
+	connected := 0
+	others := len(c.Nodes) - 1
 	for _, p := range s.Peers {
 		if p.Connected {
 			connected++
@@ -258,7 +275,7 @@ func (c *Cluster) prepareNamespace(ctx context.Context, title string, p profile.
 		return runNamespace{}, err
 	}
 	c.namespaces = append(c.namespaces, id)
-	return runNamespace{id, title}, c.setProfile(ctx, id, p)
+	return runNamespace{id: id, title: title}, c.setProfile(ctx, id, p)
 }
 
 // DeleteNamespaces deletes the namespaces of the last Run.
@@ -284,8 +301,6 @@ func (c *Cluster) setProfile(ctx context.Context, id string, p profile.Profile) 
 	})
 }
 
-const namespaceTimeout = 30 * time.Second
-
 // await retries f for each node until it succeeds or the timeout expires.
 func (c *Cluster) await(ctx context.Context, timeout time.Duration, f func(context.Context, Node) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -295,7 +310,7 @@ func (c *Cluster) await(ctx context.Context, timeout time.Duration, f func(conte
 			select {
 			case <-ctx.Done():
 				return fmt.Errorf("%s: %w", cmp.Or(n.Name, n.Admin), err)
-			case <-time.After(50 * time.Millisecond):
+			case <-time.After(retryInterval):
 			}
 		}
 	}

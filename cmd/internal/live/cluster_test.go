@@ -2,6 +2,7 @@ package live
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"hearsay/sim"
@@ -19,11 +20,13 @@ func TestFit(t *testing.T) {
 		"the scenario needs exactly 2 regions of 1, 3 nodes" + has:    {0, 1, 1, 1},
 	} {
 		c := &Cluster{Nodes: nodes}
-		var got any = c.Fit(&sim.Topology{Regions: []string{"x", "y", "z"}[:home[len(home)-1]+1], Home: home})
-		if got == nil {
-			got = c.names()
+		regions := []string{"x", "y", "z"}[:slices.Max(home)+1]
+		err := c.Fit(&sim.Topology{Regions: regions, Home: home})
+		got := fmt.Sprint(c.names())
+		if err != nil {
+			got = err.Error()
 		}
-		if fmt.Sprint(got) != want {
+		if got != want {
 			t.Errorf("Fit(%v) gives %v, want %s", home, got, want)
 		}
 	}

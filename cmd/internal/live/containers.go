@@ -9,7 +9,7 @@ import (
 	"hearsay/node/fault"
 )
 
-// ConnectContainers is Connect for the nodes that Compose returns. It first removes the real faults
+// ConnectContainers is like Connect, for the nodes that Compose returns. It first removes the real faults
 // that an earlier run left behind, and calls cleaned with a description of each.
 //
 // If realFaults is set, the cluster injects real faults wherever package containers can, and the caller
@@ -31,6 +31,7 @@ func ConnectContainers(ctx context.Context, nodes []Node, realFaults bool, clean
 	case err != nil: // emulated faults need no access to the containers
 		return Connect(ctx, nodes)
 	}
+
 	for _, what := range leftovers {
 		cleaned(what)
 	}

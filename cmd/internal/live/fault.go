@@ -8,11 +8,14 @@ import (
 	"hearsay/sim"
 )
 
+// backgroundID is set in the IDs of background faults, to keep them apart from those of the scenario.
+const backgroundID = 1 << 63
+
 // backgroundFaults returns the faults that give real nodes the clock offsets and the packet loss that the
 // simulator has during the whole run.
 func backgroundFaults(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
 	add := func(spec fault.Spec, on ...int) {
-		all = append(all, sim.Fault{ID: 1<<63 | uint64(len(all)), Spec: spec, For: lasts, On: on})
+		all = append(all, sim.Fault{ID: backgroundID | uint64(len(all)), Spec: spec, For: lasts, On: on})
 	}
 	for machine := range cfg.Nodes {
 		if offset := cfg.ClockOffset(machine); offset != 0 {
@@ -28,7 +31,8 @@ func backgroundFaults(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
 // inject sends a fault to all nodes, and each applies the part that concerns it.
 func (c *Cluster) inject(ctx context.Context, f sim.Fault) error {
 	named := f.Named(c.names())
-	named.At, named.For = 0, max(f.For, time.Millisecond)
+	named.At = 0
+	named.For = max(f.For, time.Millisecond)
 	if c.containers != nil {
 		return c.containers.Inject(named)
 	}

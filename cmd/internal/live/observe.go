@@ -31,6 +31,7 @@ type observedNode struct {
 	lag     atomic.Int64      // age of its resolved timestamp in nanoseconds; 0 while it is down
 }
 
+// observeInterval is how often each node is polled.
 const observeInterval = 200 * time.Millisecond
 
 // observe polls a node until the run ends, for its arrivals and its event counts.
@@ -52,7 +53,7 @@ func (r *run) saveArrivals(ctx context.Context, machines []int) {
 	polls.Wait()
 }
 
-// poll fetches the news of a machine, unless another call is doing so.
+// poll fetches the state, the event counts and the new arrivals of a machine, unless another call is doing so.
 func (r *run) poll(ctx context.Context, machine int) {
 	n := &r.nodes[machine]
 	if !n.polling.TryLock() {
@@ -64,6 +65,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 		n.lag.Store(0)
 		return
 	}
+
 	switch {
 	case n.started.IsZero():
 		n.events = s.Events // the first poll is the baseline, so earlier events do not count
@@ -82,6 +84,12 @@ func (r *run) poll(ctx context.Context, machine int) {
 	}
 	r.mu.Unlock()
 	n.events = s.Events
+	r.pollArrivals(ctx, machine)
+}
+
+// pollArrivals fetches the arrivals that a machine has not reported yet. The caller holds its polling lock.
+func (r *run) pollArrivals(ctx context.Context, machine int) {
+	n := &r.nodes[machine]
 	for {
 		page, err := r.cluster.Nodes[machine].admin().Arrivals(ctx, n.next)
 		if err != nil || len(page.Arrivals) == 0 {
@@ -96,6 +104,7 @@ func (r *run) poll(ctx context.Context, machine int) {
 	}
 }
 
+// arrived records a page of the arrivals at a machine. forgotten is the number of earlier ones that it has dropped.
 func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,7 +119,7 @@ func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 		if err != nil || a.Namespace != r.namespaceID {
 			continue
 		}
-		w := r.arrivals.add(machine, a.Key, r.client.since(v), at)
+		w := r.arrivals.add(machine, a.Key, r.client.shiftVersion(v), at)
 		w.seq = a.Seq
 		w.tombstone = a.Tombstone
 		if a.Own {
@@ -122,6 +131,7 @@ func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 	}
 }
 
+// sample records the current lag of each node and the totals so far, for the charts of the report.
 func (r *run) sample() {
 	s := scenario.Sample{At: r.now()}
 	for i := range r.nodes {
@@ -154,7 +164,7 @@ func (r *run) awaitLogs(ctx context.Context, timeout time.Duration) {
 	})
 }
 
-func equal(replicas []sim.Replica) bool {
+func allEqual(replicas []sim.Replica) bool {
 	return !slices.ContainsFunc(replicas[1:], func(r sim.Replica) bool { return !slices.Equal(r.Entries, replicas[0].Entries) })
 }
 
@@ -234,7 +244,7 @@ func (r *run) entries(from io.Reader) ([]sim.Holding, error) {
 		}
 		h := sim.Holding{
 			Key:     store.Key{Namespace: namespace, Name: string(e.Name)},
-			Version: r.client.since(e.Version),
+			Version: r.client.shiftVersion(e.Version),
 			Live:    !e.Tombstone && (e.Expires == 0 || e.Expires > now),
 		}
 		if !e.Tombstone {

@@ -24,12 +24,12 @@ func (t *Target) Preview(c *scenario.Case) Preview {
 	if t.Application != nil {
 		c.DropDefaultWorkload()
 	}
-	can := Check(c.Config, Setup{Application: t.Application != nil, RealFaults: t.RealFaults})
+	support := Check(c.Config, Setup{Application: t.Application != nil, RealFaults: t.RealFaults})
 	p := Preview{ // empty lists must not be null in JSON
 		Variant: c.Variant.String(),
 		Faults:  []string{},
-		Refused: append([]string{}, can.Refused...),
-		Differs: append([]string{}, can.Differs...),
+		Refused: append([]string{}, support.Refused...),
+		Differs: append([]string{}, support.Differs...),
 	}
 	if t.Name == Dev && len(p.Refused) == 0 {
 		if err := checkDev(c.Config.Faults); err != nil {
@@ -83,11 +83,12 @@ func (t *Target) Activity(c *scenario.Case, now time.Duration) []string {
 func joinDirections(faults []sim.Fault) (joined []sim.Fault) {
 	for _, f := range faults {
 		if len(joined) > 0 && len(f.From) > 0 {
-			g := &joined[len(joined)-1]
-			if g.Spec == f.Spec && g.At == f.At && g.For == f.For && slices.Equal(g.From, f.To) && slices.Equal(g.To, f.From) {
-				g.Groups = [][]int{g.From, g.To}
-				g.From = nil
-				g.To = nil
+			last := &joined[len(joined)-1]
+			alike := last.Spec == f.Spec && last.At == f.At && last.For == f.For
+			if alike && slices.Equal(last.From, f.To) && slices.Equal(last.To, f.From) {
+				last.Groups = [][]int{last.From, last.To}
+				last.From = nil
+				last.To = nil
 				continue
 			}
 		}

@@ -31,40 +31,57 @@ func (c *Cluster) Run(cfg sim.Config, hooks sim.Hooks, onProgress func(time.Dura
 	if err != nil {
 		return nil, err
 	}
-	id := own.id
 	forApplication, err := c.applicationNamespace(ctx, cfg, own)
 	if err != nil {
 		return nil, err
 	}
+
 	transport := &http.Transport{MaxIdleConnsPerHost: cfg.Sessions + applicationConnections, DisableCompression: true}
 	if secure, ok := c.Nodes[0].Transport.(*http.Transport); ok {
 		transport.TLSClientConfig = secure.TLSClientConfig.Clone()
 	}
 	defer transport.CloseIdleConnections()
+
 	r := &run{
-		cluster: c, cfg: cfg, hooks: hooks, namespaceID: id, nodes: make([]observedNode, len(c.Nodes)),
-		arrivals: newArrivalLog(cfg.Nodes), seen: make(map[content][]store.Version), written: make(map[store.Version]bool),
-		result: sim.Result{Stats: sim.Stats{NodeEvents: map[string]uint64{}}},
-		client: recorder{transport: transport, token: c.Nodes[0].Token, namespaceID: id, start: time.Now()},
+		cluster:     c,
+		cfg:         cfg,
+		hooks:       hooks,
+		namespaceID: own.id,
+		nodes:       make([]observedNode, len(c.Nodes)),
+		arrivals:    newArrivalLog(cfg.Nodes),
+		seen:        make(map[content][]store.Version),
+		written:     make(map[store.Version]bool),
+		result:      sim.Result{Stats: sim.Stats{NodeEvents: map[string]uint64{}}},
+		client:      recorder{transport: transport, token: c.Nodes[0].Token, namespaceID: own.id, start: time.Now()},
 	}
 	defer func() { _ = c.heal(context.WithoutCancel(ctx)) }() // if this fails, each fault still ends by itself
 	defer r.closeApplication()
 	if err := r.startApplication(ctx, forApplication, onProgress); err != nil {
 		return nil, err
 	}
-	var work, clients, injections sync.WaitGroup
-	for machine := range c.Nodes {
-		work.Go(func() { r.observe(ctx, machine) })
+	if err := r.execute(ctx, stop, onProgress); err != nil {
+		return nil, err
 	}
-	for _, client := range cfg.Clients() {
+	return r.observation(), nil
+}
+
+// execute runs the clients and the faults, heals the cluster, and waits for it to settle. It then cancels ctx
+// with stop, and returns once all its goroutines have ended.
+func (r *run) execute(ctx context.Context, stop context.CancelCauseFunc, onProgress func(time.Duration) error) (err error) {
+	var observers, clients, injections sync.WaitGroup
+	for machine := range r.nodes {
+		observers.Go(func() { r.observe(ctx, machine) })
+	}
+	for _, client := range r.cfg.Clients() {
 		clients.Go(func() { r.session(ctx, client) })
 	}
 	clients.Go(func() { r.script(ctx) })
+
 	scheduled, dropFaults := context.WithCancel(ctx)
 	defer dropFaults()
-	faults := cfg.Faults
+	faults := r.cfg.Faults
 	if r.app == nil { // startApplication has already injected them
-		faults = slices.Concat(faults, backgroundFaults(cfg, cfg.For))
+		faults = slices.Concat(faults, backgroundFaults(r.cfg, r.cfg.For))
 	}
 	for _, f := range faults {
 		injections.Go(func() {
@@ -76,13 +93,15 @@ func (c *Cluster) Run(cfg sim.Config, hooks sim.Hooks, onProgress func(time.Dura
 			}
 		})
 	}
+
 	if err = r.watch(ctx, onProgress); err != nil {
 		stop(err)
 	}
 	dropFaults()
 	injections.Wait() // a fault that began after the healing would outlast it
 	if err == nil {
-		r.healed, err = min(r.now(), cfg.For), cmp.Or(context.Cause(ctx), c.heal(ctx))
+		r.healed = min(r.now(), r.cfg.For)
+		err = cmp.Or(context.Cause(ctx), r.cluster.heal(ctx))
 	}
 	if err == nil {
 		clients.Wait() // wait for the clients' last writes, which the checks must include
@@ -90,11 +109,8 @@ func (c *Cluster) Run(cfg sim.Config, hooks sim.Hooks, onProgress func(time.Dura
 	}
 	stop(err)
 	clients.Wait()
-	work.Wait()
-	if err != nil {
-		return nil, err
-	}
-	return r.observation(), nil
+	observers.Wait()
+	return err
 }
 
 // A run is one run of a scenario.
@@ -129,12 +145,14 @@ func (r *run) sleepUntil(ctx context.Context, at time.Duration) bool {
 	return bench.SleepUntil(ctx, r.client.start.Add(at))
 }
 
+// watchInterval is how often a run reports its progress.
 const watchInterval = 100 * time.Millisecond
 
 // watch samples the cluster and reports progress until the scenario ends, or until the run has no
 // clients left.
 func (r *run) watch(ctx context.Context, onProgress func(time.Duration) error) error {
-	step, next := r.cfg.For/scenario.MaxSamples, time.Duration(0)
+	step := r.cfg.For / scenario.MaxSamples
+	var next time.Duration // the time of the next sample
 	for r.now() < r.cfg.For && !r.idle() {
 		if r.now() >= next {
 			r.sample()
@@ -155,16 +173,18 @@ func (r *run) settle(ctx context.Context, onProgress func(time.Duration) error) 
 	began := r.now()
 	for {
 		replicas, err := r.contents(ctx)
-		r.replicas, r.converged = replicas, r.now()-r.healed
+		r.replicas = replicas
+		r.converged = r.now() - r.healed
 		late := r.now()-began > r.cfg.Settle
 		switch {
-		case err == nil && equal(replicas):
+		case err == nil && allEqual(replicas):
 			r.awaitLogs(ctx, began+r.cfg.Settle-r.now())
 			return nil
 		case late && err != nil:
 			return fmt.Errorf("the replicas still cannot be read %v after the last fault: %w", r.cfg.Settle, err)
 		case late:
-			r.result.Violation = r.cfg.NewViolation(sim.Convergence, r.now(), "", "the replicas differ %v after the last fault", r.cfg.Settle)
+			r.result.Violation = r.cfg.NewViolation(sim.Convergence, r.now(), "",
+				"the replicas differ %v after the last fault", r.cfg.Settle)
 			return nil
 		}
 		if err := onProgress(r.now()); err != nil {
@@ -204,6 +224,7 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 		if c.Token {
 			op.Bookmark = bookmark
 		}
+
 		last, bookmark = r.client.do(ctx, ask.Kind, op)
 		if ctx.Err() != nil {
 			return
@@ -231,6 +252,8 @@ type content struct {
 	hash uint64
 }
 
+// record counts an operation, which started late by the given time, and passes it to the hooks. A write without a
+// response waits for recordWrites, which may find its version.
 func (r *run) record(o consistency.Op, late time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -238,7 +261,8 @@ func (r *run) record(o consistency.Op, late time.Duration) {
 		r.late++
 	}
 	s := &r.result.Stats
-	switch write := o.Kind != consistency.Get; {
+	write := o.Kind != consistency.Get
+	switch {
 	case o.Outcome == consistency.OK && write:
 		s.Writes++
 		s.Acknowledged++
@@ -270,16 +294,16 @@ func (r *run) see(key string, hash uint64, v store.Version) {
 // effect anyway get their versions.
 func (r *run) recordWrites() {
 	slices.SortFunc(r.unknown, func(a, b consistency.Op) int { return cmp.Compare(a.Invoked, b.Invoked) })
-	nameless := map[string][]*consistency.Op{} // by key
+	unidentified := map[string][]*consistency.Op{} // by key
 	for i := range r.unknown {
 		if o := &r.unknown[i]; !r.identifyByContent(o) {
-			nameless[o.Key] = append(nameless[o.Key], o)
+			unidentified[o.Key] = append(unidentified[o.Key], o)
 		}
 	}
 	writes := r.arrivals.finish()
 	for _, w := range slices.Backward(writes) {
 		if !r.written[w.version] {
-			w.identify(nameless[w.key])
+			w.identify(unidentified[w.key])
 		}
 	}
 
@@ -323,6 +347,7 @@ func (r *run) observation() *scenario.Observation {
 		}
 	}
 	r.recordWrites()
+
 	if r.late > 0 {
 		notes = append(notes,
 			fmt.Sprintf("%d operations began more than %v late: this machine is too busy for exact times", r.late, lateOperation))
@@ -331,12 +356,21 @@ func (r *run) observation() *scenario.Observation {
 		notes = append(notes,
 			fmt.Sprintf("nodes discarded %d arrivals before they were polled, so some propagation times are too long", r.forgotten))
 	}
-	r.result.Config, r.result.At = r.cfg, r.now()
-	r.result.Config.For, r.result.Config.Faults = r.healed, faultsBefore(r.cfg, r.healed)
+
+	r.result.At = r.now()
+	r.result.Config = r.cfg
+	r.result.Config.For = r.healed
+	r.result.Config.Faults = faultsBefore(r.cfg, r.healed)
 	r.result.Finished = r.result.Violation == nil
 	r.result.Converged = r.converged
 	return &scenario.Observation{
-		Result: &r.result, Samples: r.samples, Totals: r.totals, Replicas: r.replicas, Backups: backups,
-		Live: true, Notes: notes, Application: app,
+		Result:      &r.result,
+		Samples:     r.samples,
+		Totals:      r.totals,
+		Replicas:    r.replicas,
+		Backups:     backups,
+		Live:        true,
+		Notes:       notes,
+		Application: app,
 	}
 }

@@ -11,13 +11,15 @@ import (
 	"hearsay/store"
 )
 
-// Otherwise the deleted write would count as lost once the tombstone is collected.
+// Without the version of the delete, the write that it removed would count as lost once the tombstone is collected.
 func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
 	var got consistency.Op
 	r := &run{
-		hooks:  sim.Hooks{Record: func(o consistency.Op) { got = o }, Applied: func(int, store.Key, store.Version, time.Duration) {}},
-		client: recorder{start: time.Unix(0, sim.RunStart)}, arrivals: newArrivalLog(2),
-		seen: map[content][]store.Version{}, written: map[store.Version]bool{},
+		hooks:    sim.Hooks{Record: func(o consistency.Op) { got = o }, Applied: func(int, store.Key, store.Version, time.Duration) {}},
+		client:   recorder{start: time.Unix(0, sim.RunStart)},
+		arrivals: newArrivalLog(2),
+		seen:     map[content][]store.Version{},
+		written:  map[store.Version]bool{},
 	}
 	at := func(d time.Duration) store.Version {
 		return store.Version{Timestamp: clock.Timestamp{Wall: sim.RunStart + int64(d)}, Origin: store.Origin{Node: "a"}}

@@ -44,7 +44,8 @@ func (r *run) script(ctx context.Context) {
 
 // follow runs the actions from i on, for as long as each follows the previous one.
 func (r *run) follow(ctx context.Context, people []person, i int) {
-	for script := r.cfg.Script; i < len(script) && script[i].Follows; i++ {
+	script := r.cfg.Script
+	for ; i < len(script) && script[i].Follows; i++ {
 		due := r.now() + script[i].At
 		if due >= r.cfg.For || !r.act(ctx, &people[script[i].Session], i, due) {
 			return
@@ -62,6 +63,7 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, due time.Duration
 	p.Lock()
 	defer p.Unlock()
 	queued := r.now() - due
+
 	a := &r.cfg.Script[ordinal]
 	machine := r.cfg.ActionMachine(ordinal)
 	op := request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: sim.Timeout}
@@ -71,9 +73,11 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, due time.Duration
 	case consistency.Put: // make the value unique to this action
 		op.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
 	case consistency.List:
-		kind, keys = consistency.Get, listedKeys(r.cfg.Script, a.Key)
+		kind = consistency.Get
+		keys = listedKeys(r.cfg.Script, a.Key)
 	}
-	for _, op.Key = range keys {
+	for _, key := range keys {
+		op.Key = key
 		if a.SendsBookmark() {
 			op.Bookmark = p.bookmark
 		}

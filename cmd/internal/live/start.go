@@ -20,6 +20,13 @@ import (
 // MaxNodes is how many nodes a run may have. Start starts two processes for each.
 const MaxNodes = 30
 
+const (
+	// portsPerNode counts the client port, the peer port and the admin port, which are assigned in this order.
+	portsPerNode = 3
+	// stopTimeout is how long the nodes may take to exit before they are killed.
+	stopTimeout = 15 * time.Second
+)
+
 // Start runs each node of a scenario as a process on this machine, with fault injection enabled and
 // with the scenario's delays. The nodes write their data and logs to dir.
 func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
@@ -31,25 +38,27 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			return nil, err
 		}
 	}
-	ports, err := freePorts(3 * cfg.Nodes)
+	ports, err := freePorts(portsPerNode * cfg.Nodes)
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithCancel(ctx) // also canceled when a node's process exits, because the cluster can then never become ready
 	defer cancel()
 	var processes []*process
-	c := &Cluster{id: "scenario", stop: func() error { return stopAll(processes) }}
+	c := &Cluster{name: "scenario", stop: func() error { return stopAll(processes) }}
 	var join []string
 	for i := range cfg.Nodes {
-		join = append(join, ports[3*i+1])
+		join = append(join, ports[portsPerNode*i+1])
 	}
+
 	for i, name := range cfg.NodeIDs() {
-		api := ports[3*i]
-		peer := ports[3*i+1]
-		adminPort := ports[3*i+2]
+		api := ports[portsPerNode*i]
+		peer := ports[portsPerNode*i+1]
+		adminPort := ports[portsPerNode*i+2]
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
 		args := []string{"node", "--chaos", "--ballast", "0",
-			"--cluster", c.id, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
+			"--cluster", c.name, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
 			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
 			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",
 			"--propagation", string(cfg.Propagation),
@@ -91,6 +100,7 @@ func (c *Cluster) create(ctx context.Context) error {
 // wanMatrix returns the median delays of a scenario as a file for --wan. That file lists round trips, so
 // each one-way delay is doubled.
 func wanMatrix(cfg sim.Config) []byte {
+	const medianDraw = 1 << 63 // the middle of the range of random draws
 	var b bytes.Buffer
 	b.WriteString("from,to,rtt_ms,mbit_s\n")
 	for i, from := range cfg.Topology.Regions {
@@ -100,9 +110,9 @@ func wanMatrix(cfg sim.Config) []byte {
 			}
 			rate := ""
 			if cfg.Network.Rate > 0 {
-				rate = fmt.Sprintf("%g", float64(cfg.Network.Rate)*8/1e6)
+				rate = fmt.Sprintf("%g", float64(cfg.Network.Rate)*8/1e6) // from bytes to megabits per second
 			}
-			median := cfg.Network.Paths[i][k].Delay(1 << 63)
+			median := cfg.Network.Paths[i][k].Delay(medianDraw)
 			fmt.Fprintf(&b, "%s,%s,%g,%s\n", from, to, 2*float64(median.Microseconds())/1000, rate)
 		}
 	}
@@ -112,7 +122,11 @@ func wanMatrix(cfg sim.Config) []byte {
 // freePorts returns free ports on the loopback interface. They are below the ephemeral range,
 // because an outgoing connection could otherwise take the port of a node that is down.
 func freePorts(n int) (ports []string, err error) {
-	const first, count, tries = 10_000, 20_000, 100
+	const (
+		first = 10_000 // the lowest port
+		count = 20_000 // the size of the range
+		tries = 100    // attempts for each port
+	)
 	for range tries * n {
 		var l net.Listener
 		if l, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", first+rand.IntN(count))); err != nil {
@@ -132,6 +146,7 @@ type process struct {
 	done chan struct{} // closed when the process has exited
 }
 
+// startProcess runs this program with args, and writes its output to the path log with ".log" appended.
 func startProcess(log string, onExit func(), args ...string) (*process, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -143,7 +158,8 @@ func startProcess(log string, onExit func(), args ...string) (*process, error) {
 	}
 	defer out.Close()
 	p := &process{cmd: exec.Command(self, args...), done: make(chan struct{})}
-	p.cmd.Stdout, p.cmd.Stderr = out, out
+	p.cmd.Stdout = out
+	p.cmd.Stderr = out
 	if err := p.cmd.Start(); err != nil {
 		return nil, err
 	}
@@ -161,7 +177,7 @@ func stopAll(all []*process) error {
 	for _, p := range all {
 		_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
 	}
-	late := time.After(15 * time.Second)
+	late := time.After(stopTimeout)
 	for _, p := range all {
 		select {
 		case <-p.done:

@@ -105,12 +105,12 @@ func (s *Support) checkNetwork(cfg sim.Config) {
 // if they differ from the defaults. A setting that would change the outcome of
 // a run goes to s.Refused, and any other to s.Differs.
 func (s *Support) checkSettings(cfg sim.Config) {
-	standard := node.DefaultConfig()
+	defaults := node.DefaultConfig()
 	if !cfg.Strategy.IsRelay() {
 		s.refuse("store.strategy is %v: real nodes always use relay", cfg.Strategy)
 	}
 	switch interval := cfg.StatusInterval; {
-	case interval == 0 || interval == standard.Gossip.StatusInterval:
+	case interval == 0 || interval == defaults.Gossip.StatusInterval:
 	case interval < node.MinStatusInterval || interval > node.MaxStatusInterval:
 		s.refuse("store.status_interval is %v: real nodes accept %v to %v", interval, node.MinStatusInterval, node.MaxStatusInterval)
 	default:
@@ -124,20 +124,25 @@ func (s *Support) checkSettings(cfg sim.Config) {
 			s.refuse("store.%s is %v: real nodes have %v, and no flag for it", name, want, has)
 		}
 	}
-	require("max_skew", cfg.MaxSkew, standard.MaxSkew)
-	require("gc_min_age", cfg.GCMinAge, standard.Gossip.GCMinAge)
-	require("gc_step", cfg.Timing.GCStep, standard.Gossip.GCStep)
-	require("silence", cfg.Timing.Silence, standard.Gossip.Membership.Silence)
-	require("horizon", cfg.Timing.Horizon, standard.Gossip.Membership.Horizon)
-	if want, has := cfg.Timing.CompareInterval, standard.Gossip.CompareInterval; want != 0 && want != has {
+	require("max_skew", cfg.MaxSkew, defaults.MaxSkew)
+	require("gc_min_age", cfg.GCMinAge, defaults.Gossip.GCMinAge)
+	require("gc_step", cfg.Timing.GCStep, defaults.Gossip.GCStep)
+	require("silence", cfg.Timing.Silence, defaults.Gossip.Membership.Silence)
+	require("horizon", cfg.Timing.Horizon, defaults.Gossip.Membership.Horizon)
+	if want, has := cfg.Timing.CompareInterval, defaults.Gossip.CompareInterval; want != 0 && want != has {
 		s.differ("store.compare_interval: real nodes have %v", has)
 	}
 }
 
-func (s *Support) refuse(format string, args ...any) { add(&s.Refused, fmt.Sprintf(format, args...)) }
-func (s *Support) differ(format string, args ...any) { add(&s.Differs, fmt.Sprintf(format, args...)) }
+func (s *Support) refuse(format string, args ...any) {
+	addOnce(&s.Refused, fmt.Sprintf(format, args...))
+}
+func (s *Support) differ(format string, args ...any) {
+	addOnce(&s.Differs, fmt.Sprintf(format, args...))
+}
 
-func add(list *[]string, reason string) {
+// addOnce appends reason to list, unless the list already has it.
+func addOnce(list *[]string, reason string) {
 	if !slices.Contains(*list, reason) {
 		*list = append(*list, reason)
 	}

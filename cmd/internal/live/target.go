@@ -92,7 +92,7 @@ func (t *Target) connect(ctx context.Context) (*Cluster, error) {
 	return cluster, err
 }
 
-// start is Open for the target Local.
+// start implements Open for the target Local.
 func (t *Target) start(ctx context.Context, c *scenario.Case) (*Cluster, func(passed bool) error, error) {
 	dir, err := os.MkdirTemp("", "hearsay-chaos-")
 	if err != nil {

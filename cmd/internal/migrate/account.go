@@ -50,13 +50,15 @@ func (a *Account) namespaces(ctx context.Context) (all []client.Namespace, err e
 func (a *Account) Sources(ctx context.Context) (sources []Source, err error) {
 	all, err := a.namespaces(ctx)
 	for _, ns := range all {
-		sources = append(sources, Source{Title: ns.Title, read: func(ctx context.Context, after string, yield func(pair) error) error {
+		read := func(ctx context.Context, after string, yield func(pair) error) error {
 			return a.read(ctx, ns.ID, after, yield)
-		}})
+		}
+		sources = append(sources, Source{Title: ns.Title, read: read})
 	}
 	return sources, err
 }
 
+// read implements Source.read for the namespace with the given id.
 func (a *Account) read(ctx context.Context, id, after string, yield func(pair) error) error {
 	for cursor := ""; ; {
 		var page []client.Key
@@ -68,8 +70,8 @@ func (a *Account) read(ctx context.Context, id, after string, yield func(pair) e
 		if err != nil {
 			return err
 		}
-		missing := slices.DeleteFunc(page, func(k client.Key) bool { return k.Name <= after })
-		for keys := range slices.Chunk(missing, kv.MaxBulkKeys) {
+		remaining := slices.DeleteFunc(page, func(k client.Key) bool { return k.Name <= after })
+		for keys := range slices.Chunk(remaining, kv.MaxBulkKeys) {
 			if err := a.readValues(ctx, id, keys, yield); err != nil {
 				return err
 			}
@@ -93,9 +95,12 @@ func (a *Account) readValues(ctx context.Context, id string, keys []client.Key, 
 		values, err = a.API.GetBulk(ctx, id, names, true)
 		return err
 	})
-	if status := apiError(err).Status; err != nil && status != http.StatusRequestEntityTooLarge && status != http.StatusBadRequest {
+	status := apiError(err).Status
+	refused := status == http.StatusRequestEntityTooLarge || status == http.StatusBadRequest // each key is then read by itself
+	if err != nil && !refused {
 		return err
 	}
+
 	for _, k := range keys {
 		// Take only the name from the listing. The listed metadata and expiration
 		// may be outdated, because the key may have been overwritten since.
@@ -105,12 +110,17 @@ func (a *Account) readValues(ctx context.Context, id string, keys []client.Key, 
 		// by itself if invalid UTF-8 may have been replaced, or if the listing
 		// has an expiration that the bulk read lacks, since that field is
 		// optional there.
-		if found && !strings.ContainsRune(*p.Value, utf8.RuneError) && (p.Expiration != 0 || k.Expiration == 0) {
+		lacksExpiration := p.Expiration == 0 && k.Expiration != 0
+		if found && !strings.ContainsRune(*p.Value, utf8.RuneError) && !lacksExpiration {
 			p.setValue([]byte(*p.Value))
-		} else if p, err = a.readPair(ctx, id, k); errors.Is(err, client.ErrNotFound) {
-			continue // deleted since the listing
-		} else if err != nil {
-			return fmt.Errorf("key %q: %w", k.Name, err)
+		} else {
+			p, err = a.readPair(ctx, id, k)
+			if errors.Is(err, client.ErrNotFound) {
+				continue // deleted since the listing
+			}
+			if err != nil {
+				return fmt.Errorf("key %q: %w", k.Name, err)
+			}
 		}
 		if err := yield(p); err != nil {
 			return err
@@ -131,7 +141,8 @@ func (a *Account) readPair(ctx context.Context, id string, k client.Key) (p pair
 	for range maxAttempts {
 		var e client.Entry
 		err := a.retry(ctx, func() (err error) {
-			if e, err = a.API.Get(ctx, id, k.Name); err == nil && e.Version == "" {
+			e, err = a.API.Get(ctx, id, k.Name)
+			if err == nil && e.Version == "" { // only a node sends a version
 				e.Metadata, err = a.API.Metadata(ctx, id, k.Name)
 			}
 			return err
@@ -141,7 +152,8 @@ func (a *Account) readPair(ctx context.Context, id string, k client.Key) (p pair
 		}
 		p = pair{Key: k.Name, Expiration: e.Expiration}
 		p.setValue(e.Value)
-		if p.Metadata, err = parseMetadata(e.Metadata); err != nil || e.Version != "" || p.Metadata == before {
+		p.Metadata, err = parseMetadata(e.Metadata)
+		if err != nil || e.Version != "" || p.Metadata == before {
 			return p, err
 		}
 		before = p.Metadata
@@ -225,7 +237,8 @@ func (a *Account) retry(ctx context.Context, try func() error) error {
 		e := apiError(err)
 		// Retrying does not help with a quota, which lasts until midnight.
 		rateLimited := e.Status == http.StatusTooManyRequests && e.Code != kv.CodeQuota
-		if temporary := e.Status >= 500 || rateLimited || errors.Is(err, errSkipped); !temporary || attempt == maxAttempts {
+		temporary := e.Status >= http.StatusInternalServerError || rateLimited || errors.Is(err, errSkipped)
+		if !temporary || attempt == maxAttempts {
 			return err
 		}
 		pause := min(max(time.Second<<(attempt-1), e.RetryAfter), maxPause)

@@ -21,12 +21,13 @@ import (
 type Directory string
 
 const (
-	partial  = ".partial"
-	arrayEnd = "\n]\n"
-	maxName  = 255 // the longest file name that most file systems allow, in bytes
+	partialSuffix = ".partial"
+	arrayStart    = "["
+	arrayEnd      = "\n]\n"
+	maxName       = 255 // the longest file name that most file systems allow, in bytes
 )
 
-func (d Directory) partial() string { return filepath.Clean(string(d)) + partial }
+func (d Directory) partial() string { return filepath.Clean(string(d)) + partialSuffix }
 
 func (d Directory) file(title string) string { return filepath.Join(d.partial(), fileName(title)) }
 
@@ -34,8 +35,10 @@ func (d Directory) file(title string) string { return filepath.Join(d.partial(),
 // systems reject, and the percent sign itself.
 func fileName(title string) string {
 	var name []byte
+	isUTF8 := utf8.ValidString(title)
 	for _, b := range []byte(title) {
-		if b < ' ' || strings.IndexByte(`%/\:*?"<>|`, b) >= 0 || (b >= utf8.RuneSelf && !utf8.ValidString(title)) {
+		reserved := b < ' ' || strings.IndexByte(`%/\:*?"<>|`, b) >= 0
+		if reserved || (b >= utf8.RuneSelf && !isUTF8) {
 			name = fmt.Appendf(name, "%%%02X", b)
 		} else {
 			name = append(name, b)
@@ -83,7 +86,7 @@ func (d Directory) position(from []Source) (at Position, err error) {
 	}
 	var last struct{ Key string }
 	err = readItems(d.file(at.title), func(_ *string, item []byte) error { return json.Unmarshal(item, &last) })
-	return Position{at.title, last.Key}, err
+	return Position{title: at.title, key: last.Key}, err
 }
 
 func (d Directory) end() error {
@@ -114,7 +117,7 @@ func (d Directory) open(_ context.Context, title string, resume bool) (writer, e
 	case !resume && err == nil: // also happens if titles differ only in case and the file system ignores case
 		err = fmt.Errorf("%w: %s exists", ErrNoResume, path)
 	case !resume:
-		if err = os.WriteFile(path, []byte("["+arrayEnd), 0o600); err == nil {
+		if err = os.WriteFile(path, []byte(arrayStart+arrayEnd), 0o600); err == nil {
 			err = Sync(path)
 		}
 	}
@@ -130,18 +133,21 @@ func appendPairs(path string, batch []pair) error {
 	}
 	defer f.Close()
 	at, seekErr := f.Seek(-int64(len(arrayEnd)), io.SeekEnd)
-	if end, err := bounded.ReadAll(f, int64(len(arrayEnd))); seekErr != nil || err != nil || string(end) != arrayEnd {
+	end, err := bounded.ReadAll(f, int64(len(arrayEnd)))
+	if seekErr != nil || err != nil || string(end) != arrayEnd {
 		return fmt.Errorf("%w: %s is truncated", ErrNoResume, path)
 	}
+
 	var text []byte
 	for _, p := range batch {
 		line, err := marshal(p)
 		if err != nil {
 			return err
 		}
-		text = append(append(text, ",\n"...), line...)
+		text = append(text, ",\n"...)
+		text = append(text, line...)
 	}
-	if empty := at == 1; empty {
+	if at == int64(len(arrayStart)) { // the first item has no comma before it
 		text = text[1:]
 	}
 	if _, err := f.WriteAt(append(text, arrayEnd...), at); err != nil {

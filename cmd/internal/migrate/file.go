@@ -43,7 +43,7 @@ func Open(path, listing string) (sources []Source, err error) {
 		return nil, fmt.Errorf("%s is not a regular file, and an import has to read it twice; save it to a file first", path)
 	case listing != "":
 		return nil, fmt.Errorf("%s is a directory, but --keys-file applies only to a single file", path)
-	case filepath.Ext(filepath.Clean(path)) == partial:
+	case filepath.Ext(filepath.Clean(path)) == partialSuffix:
 		return nil, fmt.Errorf("%s is an incomplete export; resume it first", path)
 	}
 	if dir := findMiniflare(path); dir != "" {
@@ -59,17 +59,18 @@ func Open(path, listing string) (sources []Source, err error) {
 // maxListing limits the items of --keys-file, which are held in memory, in bytes.
 const maxListing = 1 << 30
 
-func readListing(path string, limit int64) (map[string]listed, error) {
+// readListing reads the output of 'wrangler kv key list', by key. It returns nil if path is empty.
+func readListing(path string, limit int64) (map[string]listedKey, error) {
 	if path == "" {
 		return nil, nil
 	}
-	keys := make(map[string]listed)
+	keys := make(map[string]listedKey)
 	held := bounded.Total{Limit: limit}
-	return keys, readItems(path, func(_ *string, item []byte) error {
+	err := readItems(path, func(_ *string, item []byte) error {
 		if err := held.Add(len(item)); err != nil {
 			return fmt.Errorf("%s: %w; import the keys in several parts", path, err)
 		}
-		var k listed
+		var k listedKey
 		var raw struct{ Name json.RawMessage }
 		if json.Unmarshal(item, &k) != nil || k.Name == "" || json.Unmarshal(item, &raw) != nil {
 			return fmt.Errorf("%s: expected the output of 'wrangler kv key list'", path)
@@ -77,9 +78,11 @@ func readListing(path string, limit int64) (map[string]listed, error) {
 		keys[k.Name] = k
 		return checkEscapes(fmt.Sprintf("%s: the name %s", path, raw.Name), raw.Name)
 	})
+	return keys, err
 }
 
-func fileSource(path string, keys map[string]listed) Source {
+// fileSource returns the namespace in one JSON file. keys is the result of readListing.
+func fileSource(path string, keys map[string]listedKey) Source {
 	title := strings.TrimSuffix(filepath.Base(path), ".json")
 	if plain, err := url.PathUnescape(title); err == nil {
 		title = plain
@@ -105,6 +108,7 @@ func fileSource(path string, keys map[string]listed) Source {
 			started = p.Key == after
 			return nil
 		})
+
 		slices.Sort(names)
 		if err == nil && len(keys) == 0 && slices.Equal(names, []string{"key", "value"}) {
 			return fmt.Errorf("%s contains a single pair instead of an array; "+
@@ -121,7 +125,7 @@ func fileSource(path string, keys map[string]listed) Source {
 // the input format of 'wrangler kv bulk put'. Otherwise it is an object member
 // in the output format of 'wrangler kv bulk get'. keys has the metadata and
 // expirations from the file given with --keys-file, and is nil without that flag.
-func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err error) {
+func parsePair(name *string, item []byte, keys map[string]listedKey) (p pair, err error) {
 	if name == nil {
 		var fields map[string]json.RawMessage
 		switch {
@@ -136,6 +140,7 @@ func parsePair(name *string, item []byte, keys map[string]listed) (p pair, err e
 		}
 		return p, err
 	}
+
 	k, isListed := keys[*name]
 	p = k.pair()
 	var wrapped map[string]json.RawMessage // the format that wrangler prints with --local
@@ -239,19 +244,20 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		return fmt.Errorf("%s is invalid after byte %d: want one JSON array or object in UTF-8, with items below %d MiB",
 			path, d.InputOffset(), maxItem>>20)
 	}
-	open, _ := d.Token()
-	if open != json.Delim('[') && open != json.Delim('{') {
+
+	opening, _ := d.Token()
+	if opening != json.Delim('[') && opening != json.Delim('{') {
 		return invalid()
 	}
-	for record := 1; d.More(); record, in.N = record+1, maxItem {
+	for record := 1; d.More(); record++ {
 		var name *string
-		if open == json.Delim('{') {
+		if opening == json.Delim('{') {
 			start := d.InputOffset()
 			token, err := d.Token()
-			// The decoder silently replaces invalid UTF-8, so read the name's raw bytes to check
-			// them.
+			// The decoder silently replaces invalid UTF-8, so read the name's raw bytes to check them.
 			raw := make([]byte, d.InputOffset()-start)
-			if _, readErr := content.ReadAt(raw, start); err != nil || readErr != nil || !utf8.Valid(raw) {
+			_, readErr := content.ReadAt(raw, start)
+			if err != nil || readErr != nil || !utf8.Valid(raw) {
 				return invalid()
 			}
 			if err := checkEscapes("the key", raw); err != nil {
@@ -266,7 +272,9 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		if err := yield(name, item); err != nil {
 			return err
 		}
+		in.N = maxItem // the limit applies to each item
 	}
+
 	_, closeErr := d.Token()
 	rest, err := bounded.ReadAll(io.MultiReader(d.Buffered(), in), maxItem)
 	// Tolerate "Success!" after the JSON, because wrangler 4.86 prints it after

@@ -70,7 +70,7 @@ func (p *Position) Set(text string) error {
 	if !ok || title == "" || titleErr != nil || keyErr != nil {
 		return errors.New("want NAMESPACE/KEY, as the interrupted command printed it")
 	}
-	*p = Position{title, key}
+	*p = Position{title: title, key: key}
 	return nil
 }
 
@@ -109,11 +109,12 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 			return fmt.Errorf("namespace %q: %w; nothing was written", s.Title, err)
 		}
 	}
+
 	if err := to.begin(all, &c.At); err != nil {
 		return err
 	}
 	for i, s := range from {
-		if err := c.namespace(ctx, to, s, resume && i == 0); err != nil {
+		if err := c.copyNamespace(ctx, to, s, resume && i == 0); err != nil {
 			return fmt.Errorf("namespace %q: %w", s.Title, err)
 		}
 		c.Namespaces = append(c.Namespaces, s.Title)
@@ -124,7 +125,8 @@ func (c *Copy) Run(ctx context.Context, to Destination, from []Source) error {
 // ErrNoResume is returned by Run if Copy.At does not match the source or the destination.
 var ErrNoResume = errors.New("cannot resume")
 
-func (c *Copy) namespace(ctx context.Context, to Destination, from Source, resume bool) error {
+// copyNamespace copies one source in batches. If resume is set, it continues after c.At.
+func (c *Copy) copyNamespace(ctx context.Context, to Destination, from Source, resume bool) error {
 	write, err := to.open(ctx, from.Title, resume)
 	if err != nil {
 		return err
@@ -132,6 +134,7 @@ func (c *Copy) namespace(ctx context.Context, to Destination, from Source, resum
 	if !resume {
 		c.At = Position{title: from.Title}
 	}
+
 	var batch []pair
 	var size int
 	flush := func() error {
@@ -149,6 +152,7 @@ func (c *Copy) namespace(ctx context.Context, to Destination, from Source, resum
 		}
 		return nil
 	}
+
 	err = from.read(ctx, c.At.key, func(p pair) error {
 		batch = append(batch, p)
 		size += len(*p.Value)

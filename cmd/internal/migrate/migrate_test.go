@@ -36,7 +36,7 @@ func (do transport) RoundTrip(r *http.Request) (*http.Response, error) { return 
 
 func accountThrough(do transport) testAccount {
 	api := client.Cloudflare(&client.Client{URL: "http://node/client/v4", Transport: do}, "a")
-	return testAccount{&Account{API: api, Log: io.Discard}, do}
+	return testAccount{Account: &Account{API: api, Log: io.Discard}, do: do}
 }
 
 func accountOf(h http.Handler) testAccount {
@@ -53,7 +53,8 @@ func newAccount(t *testing.T) testAccount { return accountOf(rest.New(apitest.Ne
 func failing(a testAccount, n int) testAccount {
 	return accountThrough(func(r *http.Request) (*http.Response, error) {
 		resp, err := a.do(r)
-		if n--; n == 0 {
+		n--
+		if n == 0 {
 			return nil, io.ErrUnexpectedEOF
 		}
 		return resp, err
@@ -72,17 +73,20 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// file writes a file with the given name to a new directory, and returns its path.
 func file(t *testing.T, name, content string) string {
 	path := filepath.Join(t.TempDir(), name)
 	return must(path, os.WriteFile(path, []byte(content), 0o600))
 }
 
+// source returns a namespace whose file has the given content.
 func source(t *testing.T, title, content string) []Source {
 	return must(Open(file(t, title+".json", content), ""))
 }
 
 func array(items ...string) string { return "[\n" + strings.Join(items, ",\n") + "\n]\n" }
 
+// numbered returns the content of a file with n keys.
 func numbered(n int) string {
 	items := make([]string, n)
 	for i := range items {
@@ -101,18 +105,19 @@ func run(t *testing.T, to Destination, from []Source) (c Copy) {
 
 func newDirectory(t *testing.T) Directory { return Directory(filepath.Join(t.TempDir(), "export")) }
 
+// export copies all namespaces of a to a new directory.
 func export(t *testing.T, a testAccount) Directory {
-	f := newDirectory(t)
-	run(t, f, must(a.Sources(t.Context())))
-	return f
+	dir := newDirectory(t)
+	run(t, dir, must(a.Sources(t.Context())))
+	return dir
 }
 
-// wantFiles compares the files of f, joined in the order of their names.
-func wantFiles(t *testing.T, f Directory, want string) {
+// wantFiles compares the files of dir, joined in the order of their names.
+func wantFiles(t *testing.T, dir Directory, want string) {
 	t.Helper()
 	var got string
-	for _, e := range must(os.ReadDir(string(f))) {
-		got += string(must(os.ReadFile(filepath.Join(string(f), e.Name()))))
+	for _, e := range must(os.ReadDir(string(dir))) {
+		got += string(must(os.ReadFile(filepath.Join(string(dir), e.Name()))))
 	}
 	if got != want {
 		t.Errorf("the export has %d bytes, want %d:\n%.1000s\nwant\n%.1000s", len(got), len(want), got, want)
@@ -128,13 +133,16 @@ func wantError(t *testing.T, err error, want string) {
 
 func TestRoundTrip(t *testing.T) {
 	content := array(
-		`{"key":"/a+b c%?\u0000é","value":"/wCA","base64":true,"expiration":4000000000,"metadata":{"z":"\\u003c","a":12345678901234567890}}`,
+		`{"key":"/a+b c%?\u0000é","value":"/wCA","base64":true,"expiration":4000000000,`+
+			`"metadata":{"z":"\\u003c","a":12345678901234567890}}`,
 		`{"key":"empty","value":"","metadata":0}`,
 		`{"key":"html","value":"`+"\ufeff\ufffd"+`","metadata":"`+strings.Repeat("<", kv.MaxMetadata-2)+`"}`,
 	)
-	first, second := newAccount(t), newAccount(t)
+	first := newAccount(t)
+	second := newAccount(t)
 	run(t, first, slices.Concat(source(t, "..%2Fa b", content), source(t, "none", "[]")))
-	if c := run(t, second, must(Open(string(export(t, first)), ""))); c.Keys != 3 || !slices.Equal(c.Namespaces, []string{"../a b", "none"}) {
+	c := run(t, second, must(Open(string(export(t, first)), "")))
+	if c.Keys != 3 || !slices.Equal(c.Namespaces, []string{"../a b", "none"}) {
 		t.Errorf("copied %+v, want 3 keys and both titles", c)
 	}
 	wantFiles(t, export(t, second), content+"[\n]\n")
@@ -143,20 +151,22 @@ func TestRoundTrip(t *testing.T) {
 func TestFileNames(t *testing.T) {
 	from := source(t, "n", "[]")
 	for _, title := range []string{strings.Repeat("用户会话", 8), strings.Repeat("n", 250), "%41+/\\:\n\x00\xff"} {
-		f := newDirectory(t)
+		dir := newDirectory(t)
 		from[0].Title = title
-		if run(t, f, from); must(Open(string(f), ""))[0].Title != title {
-			t.Errorf("the title %q comes back as %q", title, must(Open(string(f), "")))
+		run(t, dir, from)
+		if must(Open(string(dir), ""))[0].Title != title {
+			t.Errorf("the title %q comes back as %q", title, must(Open(string(dir), "")))
 		}
 	}
-	f := newDirectory(t)
-	wantError(t, new(Copy).Run(t.Context(), f, append(from, Source{Title: strings.Repeat("n", 251)})), "--as")
-	if _, err := os.Stat(f.partial()); err == nil {
+	dir := newDirectory(t)
+	wantError(t, new(Copy).Run(t.Context(), dir, append(from, Source{Title: strings.Repeat("n", 251)})), "--as")
+	if _, err := os.Stat(dir.partial()); err == nil {
 		t.Error("the export began despite a title that is too long")
 	}
 }
 
-// As JSON text, this value would exceed a request. With another one, it exceeds a bulk read.
+// As JSON text, the longest value would exceed the size of a request. Together with a second value, it
+// exceeds that of a bulk read.
 func TestLongestValue(t *testing.T) {
 	if testing.Short() {
 		t.Skip("imports and exports a value of 25 MiB")
@@ -177,9 +187,9 @@ func TestLongestValue(t *testing.T) {
 func TestBulkGetOutput(t *testing.T) {
 	listing := file(t, "keys.json", `[{"name": "a", "expiration": 4000000000, "metadata": {"n": 1}}]`)
 	for _, values := range []string{`{"a": "v", "absent": null}` + "\nSuccess!\n", `{"a": {"value": "v"}, "absent": {"value": null}}`} {
-		f := newDirectory(t)
-		run(t, f, must(Open(file(t, "values.json", values), listing)))
-		wantFiles(t, f, array(`{"key":"a","value":"v","expiration":4000000000,"metadata":{"n":1}}`))
+		dir := newDirectory(t)
+		run(t, dir, must(Open(file(t, "values.json", values), listing)))
+		wantFiles(t, dir, array(`{"key":"a","value":"v","expiration":4000000000,"metadata":{"n":1}}`))
 	}
 }
 
@@ -194,17 +204,17 @@ func TestListingIsBounded(t *testing.T) {
 
 // Without its line in the list, a key would lose its expiration.
 func TestListingMustFitValues(t *testing.T) {
-	for _, tt := range [][3]string{
+	for _, tt := range []struct{ listing, values, want string }{
 		{`[{"name": "a"}]`, `{"a": "v", "b": "v"}`, `key "b" is not in the list`},
 		{`[]`, `{"a": "v"}`, `key "a" is not in the list`},
 		{`[{"name": "a"}]`, `[{"key": "a", "value": "v"}]`, "leave out --keys-file"},
 		{`[{"name": "a\ud800"}]`, `{}`, "unpaired surrogate"},
 	} {
-		from, err := Open(file(t, "values.json", tt[1]), file(t, "keys.json", tt[0]))
+		from, err := Open(file(t, "values.json", tt.values), file(t, "keys.json", tt.listing))
 		if err == nil {
 			err = new(Copy).Run(t.Context(), newDirectory(t), from)
 		}
-		wantError(t, err, tt[2])
+		wantError(t, err, tt.want)
 	}
 }
 
@@ -224,13 +234,16 @@ func TestExportHasOneWriteOfEachKey(t *testing.T) {
 						if cloudflare {
 							likeCloudflare(resp)
 						}
-						if requests++; requests == after {
+						requests++
+						if requests == after {
 							run(t, a, source(t, "n", writes[1]))
 						}
 						return resp, err
 					})
-					if got := string(must(os.ReadFile(filepath.Join(string(export(t, racing)), "n.json")))); got != with && got != without {
-						t.Errorf("overwritten after request %d, at Cloudflare %t: the export has %s, which nobody wrote", after, cloudflare, got)
+					got := string(must(os.ReadFile(filepath.Join(string(export(t, racing)), "n.json"))))
+					if got != with && got != without {
+						t.Errorf("overwritten after request %d, at Cloudflare %t: the export has %s, which nobody wrote",
+							after, cloudflare, got)
 					}
 				}
 			}
@@ -258,7 +271,7 @@ func TestExportGivesUpOnKeyThatKeepsChanging(t *testing.T) {
 func TestBadFileWritesNothing(t *testing.T) {
 	a := newAccount(t)
 	good := source(t, "good", numbered(1))
-	for _, tt := range [][2]string{
+	for _, tt := range []struct{ content, want string }{
 		{``, "invalid after byte 0"},
 		{`{1: 2}`, "invalid after byte 1"},
 		{`[{"key":"k","value":"v"}`, "invalid after byte 24"},
@@ -285,7 +298,7 @@ func TestBadFileWritesNothing(t *testing.T) {
 		{`[{"key":"k","value":"v","expiration_ttl":59}]`, "at least 60"},
 		{`[{"key":"k","value":"v","metadata":"` + strings.Repeat("m", kv.MaxMetadata-1) + `"}]`, "metadata of 1025 bytes"},
 	} {
-		wantError(t, new(Copy).Run(t.Context(), a, slices.Concat(good, source(t, "bad", tt[0]))), tt[1])
+		wantError(t, new(Copy).Run(t.Context(), a, slices.Concat(good, source(t, "bad", tt.content))), tt.want)
 	}
 	wantFiles(t, export(t, a), "")
 }
@@ -307,12 +320,12 @@ func resumed(t *testing.T, to Destination, from []Source, keys int) bool {
 	if first.Run(t.Context(), to, from) == nil {
 		return false
 	}
-	if f, ok := to.(Directory); ok {
-		_, err := Open(string(f), "")
+	if dir, ok := to.(Directory); ok {
+		_, err := Open(string(dir), "")
 		wantError(t, err, "no such file")
-		_, err = Open(f.partial(), "")
+		_, err = Open(dir.partial(), "")
 		wantError(t, err, "incomplete export")
-		wantError(t, new(Copy).Run(t.Context(), f, from), "incomplete export")
+		wantError(t, new(Copy).Run(t.Context(), dir, from), "incomplete export")
 	}
 	if at := first.At.String(); at != "" {
 		must(0, second.At.Set(at))
@@ -325,16 +338,17 @@ func resumed(t *testing.T, to Destination, from []Source, keys int) bool {
 
 func TestResumeAfterEachRequest(t *testing.T) {
 	const keys = batchKeys + 2
-	one, many := numbered(1), numbered(batchKeys+1)
+	one := numbered(1)
+	many := numbered(batchKeys + 1)
 	files := slices.Concat(source(t, "a", one), source(t, "b", many))
 	var a testAccount
-	imports, exports := 0, 0
+	var imports, exports int
 	for a = newAccount(t); resumed(t, failing(a, imports+1), files, keys); a = newAccount(t) {
 		wantFiles(t, export(t, a), one+many)
 		imports++
 	}
-	for f := newDirectory(t); resumed(t, f, must(failing(a, exports+2).Sources(t.Context())), keys); f = newDirectory(t) {
-		wantFiles(t, f, one+many)
+	for dir := newDirectory(t); resumed(t, dir, must(failing(a, exports+2).Sources(t.Context())), keys); dir = newDirectory(t) {
+		wantFiles(t, dir, one+many)
 		exports++
 	}
 	if imports != 7 || exports != 15 {
@@ -367,29 +381,53 @@ func TestPositionMustFit(t *testing.T) {
 func TestExportKnowsItsPosition(t *testing.T) {
 	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`), source(t, "o", `{"a":"1"}`))
 	for _, at := range []Position{{}, {"m", "a"}, {"n", ""}, {"n", "a"}, {"n", "c"}, {"o", ""}} {
-		f := newDirectory(t)
-		run(t, Directory(f.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
+		dir := newDirectory(t)
+		run(t, Directory(dir.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
 		c := Copy{At: at}
-		if err := c.Run(t.Context(), f, from); err == nil || errors.Is(err, ErrNoResume) || c.At != (Position{"n", "b"}) {
+		if err := c.Run(t.Context(), dir, from); err == nil || errors.Is(err, ErrNoResume) || c.At != (Position{"n", "b"}) {
 			t.Errorf("from %s: got %v and the position %s, want an error and n/b", &at, err, &c.At)
-		} else if err := c.Run(t.Context(), f, from); err != nil || c.Keys != 2 {
+		} else if err := c.Run(t.Context(), dir, from); err != nil || c.Keys != 2 {
 			t.Errorf("from n/b: got %d keys and %v, want 2", c.Keys, err)
 		}
 	}
 }
 
 func TestRetries(t *testing.T) {
+	const allPauses = 511 * time.Second // 1 + 2 + 4 + ... + 256
 	for _, tt := range []struct {
 		status           int
 		retryAfter, body string
 		waits            time.Duration
 		want             string
 	}{
-		{403, "", `{"errors":[{"message":"Authentication error"}]}`, 0, "Authentication error"},
-		{429, "", `{"errors":[{"code":10048,"message":"usage limit"}]}`, 0, "usage limit"},
-		{502, "", "<html>", 511 * time.Second, "502 Bad Gateway"},
-		{429, "86400", "", (maxAttempts - 1) * maxPause, "429"},
-		{200, "", `{"success":true,"result":{"unsuccessful_keys":["k"]}}`, 511 * time.Second, "not written"},
+		{
+			status: 403,
+			body:   `{"errors":[{"message":"Authentication error"}]}`,
+			want:   "Authentication error",
+		},
+		{
+			status: 429,
+			body:   `{"errors":[{"code":10048,"message":"usage limit"}]}`,
+			want:   "usage limit",
+		},
+		{
+			status: 502,
+			body:   "<html>",
+			waits:  allPauses,
+			want:   "502 Bad Gateway",
+		},
+		{
+			status:     429,
+			retryAfter: "86400",
+			waits:      (maxAttempts - 1) * maxPause,
+			want:       "429",
+		},
+		{
+			status: 200,
+			body:   `{"success":true,"result":{"unsuccessful_keys":["k"]}}`,
+			waits:  allPauses,
+			want:   "not written",
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a := accountOf(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

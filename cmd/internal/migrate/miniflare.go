@@ -52,11 +52,12 @@ func loadWrites(ctx context.Context, sources []Source, limit int64) (map[string]
 	namespaces := make(map[string][]node.Write)
 	held := bounded.Total{Limit: limit}
 	for _, s := range sources {
-		if err := s.read(ctx, "", func(p pair) error {
+		err := s.read(ctx, "", func(p pair) error {
 			w, err := p.write()
 			namespaces[s.Title] = append(namespaces[s.Title], w)
 			return cmp.Or(err, held.Add(len(w.Value)))
-		}); err != nil {
+		})
+		if err != nil {
 			return nil, fmt.Errorf("namespace %q: %w", s.Title, err)
 		}
 	}
@@ -93,6 +94,7 @@ func openMiniflare(dir string) (sources []Source, err error) {
 	return sources, nil
 }
 
+// blobSource returns the namespace with the given id and entries, whose values are in files below dir.
 func blobSource(dir, id string, entries []entry) Source {
 	return Source{Title: id, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
 		root, err := os.OpenRoot(dir) // prevents a symbolic link from exposing files outside dir

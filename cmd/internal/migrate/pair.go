@@ -79,14 +79,16 @@ func (p pair) check() error {
 	return nil
 }
 
-// A listed is one key in a listing from the REST API or from 'wrangler kv key list'.
-type listed struct {
+// A listedKey is one key in a listing from the REST API or from 'wrangler kv key list'.
+type listedKey struct {
 	Name       string
 	Expiration int64
 	Metadata   metadata
 }
 
-func (k listed) pair() pair { return pair{Key: k.Name, Expiration: k.Expiration, Metadata: k.Metadata} }
+func (k listedKey) pair() pair {
+	return pair{Key: k.Name, Expiration: k.Expiration, Metadata: k.Metadata}
+}
 
 // metadata is a key's metadata as compact JSON, or empty if it has none.
 type metadata string

@@ -91,20 +91,30 @@ func queryDatabase(path string, query func(context.Context, *sql.Conn) error) er
 // copyDatabase copies a SQLite file and its WAL, which holds Miniflare's most recent writes, and returns
 // their total size. It takes no lock, so it fails if the WAL changes while the database is being read.
 func copyDatabase(from, to string) (size int, err error) {
-	var sums [3][]byte
-	var sizes [3]int64
-	for i, suffix := range []string{"-wal", "", "-wal"} {
-		sum := sha256.New()
-		sizes[i], err = copyFile(from+suffix, to+suffix, maxDatabase, sum)
-		if err != nil && (suffix == "" || !errors.Is(err, fs.ErrNotExist)) {
-			return 0, err
+	copyWAL := func() (size int64, sum []byte, err error) {
+		hash := sha256.New()
+		size, err = copyFile(from+"-wal", to+"-wal", maxDatabase, hash)
+		if errors.Is(err, fs.ErrNotExist) { // a database that was closed has no WAL
+			err = nil
 		}
-		sums[i] = sum.Sum(nil)
+		return size, hash.Sum(nil), err
 	}
-	if !bytes.Equal(sums[0], sums[2]) {
+	walSize, before, err := copyWAL()
+	if err != nil {
+		return 0, err
+	}
+	fileSize, err := copyFile(from, to, maxDatabase, io.Discard)
+	if err != nil {
+		return 0, err
+	}
+	_, after, err := copyWAL()
+	if err != nil {
+		return 0, err
+	}
+	if !bytes.Equal(before, after) {
 		return 0, errors.New("another program is writing to the file; stop it and try again")
 	}
-	return int(sizes[0] + sizes[1]), nil
+	return int(walSize + fileSize), nil
 }
 
 // copyFile copies a file of at most limit bytes, and also writes its content to sum.
@@ -144,6 +154,7 @@ func queryEntries(ctx context.Context, db *sql.Conn, size int) (entries []entry,
 	if err := checkColumns(ctx, db); err != nil {
 		return nil, err
 	}
+
 	rows, err := db.QueryContext(ctx, `SELECT key, blob_id, coalesce(expiration, 0), coalesce(metadata, 'null') FROM _mf_entries`)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errUnknownIndex, err)
@@ -152,12 +163,12 @@ func queryEntries(ctx context.Context, db *sql.Conn, size int) (entries []entry,
 	blobs := make(map[string]bool)
 	for rows.Next() {
 		var e entry
-		var millis int64
+		var expirationMillis int64
 		var metadata []byte
-		if err := rows.Scan(&e.Key, &e.blob, &millis, &metadata); err != nil {
+		if err := rows.Scan(&e.Key, &e.blob, &expirationMillis, &metadata); err != nil {
 			return nil, fmt.Errorf("%w: %w", errUnknownIndex, err)
 		}
-		e.Expiration = millis / 1000
+		e.Expiration = expirationMillis / 1000
 		size -= len(e.Key) + len(e.blob) + len(metadata)
 		_, err := hex.DecodeString(e.blob) // a hexadecimal name cannot refer to another directory
 		if err != nil || size < 0 || json.Unmarshal(metadata, &e.Metadata) != nil {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+
+	"hearsay/node/kv"
 )
 
 const createEntries = `CREATE TABLE _mf_entries (key TEXT PRIMARY KEY, blob_id TEXT NOT NULL, expiration INTEGER, metadata TEXT);`
@@ -97,9 +99,9 @@ func TestMiniflareLimits(t *testing.T) {
 	blob := file(t, "blob", "")
 	root := must(os.OpenRoot(filepath.Dir(blob)))
 	defer root.Close()
-	must(0, os.Truncate(blob, 25<<20))
+	must(0, os.Truncate(blob, kv.MaxValue))
 	must(readBlob(root, "blob"))
-	must(0, os.Truncate(blob, 25<<20+1))
+	must(0, os.Truncate(blob, kv.MaxValue+1))
 	_, err = readBlob(root, "blob")
 	wantError(t, err, "limit of 25 MiB")
 

@@ -23,8 +23,11 @@ type Backup struct {
 // CheckBackup reads and verifies a whole backup.
 func CheckBackup(in io.Reader) (Backup, error) {
 	header, totals, err := backup.Check(in)
-	return Backup{header, totals}, err
+	return Backup{Header: header, Totals: totals}, err
 }
+
+// bufferSize is the number of bytes of a backup that are written at once.
+const bufferSize = 1 << 20
 
 // StreamBackup copies a backup of the node to out, and verifies it on the way.
 func StreamBackup(ctx context.Context, admin *client.Admin, out io.Writer) (Backup, error) {
@@ -33,7 +36,7 @@ func StreamBackup(ctx context.Context, admin *client.Admin, out io.Writer) (Back
 		return Backup{}, err
 	}
 	defer in.Close()
-	buffered := bufio.NewWriterSize(out, 1<<20)
+	buffered := bufio.NewWriterSize(out, bufferSize)
 	b, err := CheckBackup(io.TeeReader(in, buffered))
 	return b, errors.Join(err, buffered.Flush())
 }
@@ -79,10 +82,12 @@ func writeFile(path string, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	if err = write(f); err == nil {
+	err = write(f)
+	if err == nil {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
+	err = errors.Join(err, f.Close())
+	if err == nil {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {

@@ -34,19 +34,21 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	if err != nil {
 		return Choice{}, err
 	}
-	if wanted := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return c.isAmong(avoid) }); len(wanted) > 0 {
+
+	if wanted := filter(nodes, func(c Choice) bool { return !c.isAmong(avoid) }); len(wanted) > 0 {
 		nodes = wanted
 	}
-	if serving := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return !c.serves() }); len(serving) > 0 {
+	if serving := filter(nodes, Choice.serves); len(serving) > 0 {
 		nodes = serving
 		if i := slices.IndexFunc(nodes, func(c Choice) bool { return c.status.ClusterID != nodes[0].status.ClusterID }); i >= 0 {
 			return Choice{}, fmt.Errorf("%s and %s belong to different clusters; list only the nodes of one in --admin",
 				nodes[0].status.Name, nodes[i].status.Name)
 		}
 	}
-	if ready := slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return c.status.NotReady != "" }); len(ready) > 0 {
+	if ready := filter(nodes, func(c Choice) bool { return c.status.NotReady == "" }); len(ready) > 0 {
 		nodes = ready
 	}
+
 	var all []client.Dot
 	for _, c := range nodes {
 		all = append(all, c.status.Vector...)
@@ -61,9 +63,15 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	return best, nil
 }
 
+// filter returns the nodes that keep accepts.
+func filter(nodes []Choice, keep func(Choice) bool) []Choice {
+	return slices.DeleteFunc(slices.Clone(nodes), func(c Choice) bool { return !keep(c) })
+}
+
 // serves reports whether the node is ready, or only refuses writes because its disk is full.
 func (c Choice) serves() bool {
-	return c.status.NotReady == "" || (c.status.Disk.Full && c.status.IsMember() && c.status.Freshness.Snapshot == nil)
+	onlyFull := c.status.Disk.Full && c.status.IsMember() && c.status.Freshness.Snapshot == nil
+	return c.status.NotReady == "" || onlyFull
 }
 
 func (c Choice) isAmong(names []string) bool {

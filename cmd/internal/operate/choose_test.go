@@ -102,7 +102,8 @@ func TestAwaitWritesWaitsOnlyForReachableMembers(t *testing.T) {
 	polls := 0
 	admin := serve(t, func() client.Status {
 		s := healthy("a")
-		if polls++; polls < 3 {
+		polls++
+		if polls < 3 {
 			s.Freshness.Members[1].CompleteAge = new(3600.0)
 		}
 		s.Freshness.Members[2].CompleteAge = new(3600.0)

@@ -23,6 +23,7 @@ func ListAll(ctx context.Context, account *client.Account, id, prefix string) ([
 	return collectKeys(func(cursor string) ([]client.Key, string, error) { return account.List(ctx, id, prefix, cursor) })
 }
 
+// collectKeys calls list for one page after another. It fails once the pages exceed maxListing.
 func collectKeys(list func(cursor string) (page []client.Key, next string, err error)) ([]client.Key, error) {
 	all := []client.Key{}
 	held := bounded.Total{Limit: maxListing}
@@ -55,6 +56,9 @@ func IsMissing(err error) bool {
 	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)
 }
 
+// isTemporary reports whether a read that has failed with err may succeed later.
+func isTemporary(err error) bool { return IsMissing(err) || errors.Is(err, client.ErrUnavailable) }
+
 // AwaitEntry calls get repeatedly until it returns an entry that the function
 // wanted accepts, or an error that waiting cannot fix. Once the duration wait
 // has passed, AwaitEntry returns the last result with timedOut set. The first
@@ -70,7 +74,7 @@ func AwaitEntry(
 	e, err = get(ctx)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	for (err == nil && !wanted(e)) || IsMissing(err) || errors.Is(err, client.ErrUnavailable) {
+	for (err == nil && !wanted(e)) || isTemporary(err) {
 		select {
 		case <-time.After(readPoll):
 		case <-ctx.Done():

@@ -21,7 +21,7 @@ func TestListingLimit(t *testing.T) {
 			return []client.Key{{Metadata: metadata}}, "more", nil
 		})
 		if !errors.Is(err, want) {
-			t.Errorf("%d above the limit: %v, want %v", len(lastName), err, want)
+			t.Errorf("%d bytes above the limit: %v, want %v", len(lastName), err, want)
 		}
 	}
 	_, err := collectKeys(func(string) ([]client.Key, string, error) { return nil, "more", nil })

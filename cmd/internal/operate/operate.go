@@ -60,10 +60,11 @@ func AskAll[T any](
 ) (results []T, skipped []error, err error) {
 	ports = ports.expand(ctx)
 	all := make([]T, len(ports))
-	for i, err := range ports.ForEach(func(i int, admin *client.Admin) (err error) {
+	errs := ports.ForEach(func(i int, admin *client.Admin) (err error) {
 		all[i], err = query(admin, ctx)
 		return err
-	}) {
+	})
+	for i, err := range errs {
 		if err != nil {
 			skipped = append(skipped, err)
 		} else {
@@ -81,10 +82,11 @@ func AskAll[T any](
 func Ready(ctx context.Context, ports Ports) error {
 	ports = ports.expand(ctx)
 	ids := make([]string, len(ports))
-	if err := errors.Join(ports.ForEach(func(i int, admin *client.Admin) (err error) {
+	errs := ports.ForEach(func(i int, admin *client.Admin) (err error) {
 		ids[i], err = admin.Ready(ctx)
 		return err
-	})...); err != nil {
+	})
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 	for i, id := range ids {
@@ -117,7 +119,8 @@ type Retry struct {
 
 // Do returns the result of the last attempt, or ErrInterrupted if ctx ends.
 func (r Retry) Do(ctx context.Context, attempt func() error) error {
-	for end := time.Now().Add(r.Wait); ; {
+	end := time.Now().Add(r.Wait)
+	for {
 		err := attempt()
 		if err != nil && ctx.Err() != nil {
 			return ErrInterrupted

@@ -26,7 +26,8 @@ func (silence) Error() string { return "the request was dropped by client.timeou
 func (c *Config) failure(r *request, number uint64) (all Failure) {
 	for i := range c.Faults {
 		f := &c.Faults[i]
-		if r.Invoked < f.At || r.Invoked >= f.At+f.For || !slices.Contains(f.On, int(r.Node)) {
+		active := f.At <= r.Invoked && r.Invoked < f.At+f.For
+		if !active || !slices.Contains(f.On, int(r.Node)) {
 			continue
 		}
 		happens := func(p fault.Fraction) bool {
@@ -40,7 +41,7 @@ func (c *Config) failure(r *request, number uint64) (all Failure) {
 			}
 		case fault.ClientTimeout:
 			if all.Before == nil && happens(spec.Probability) {
-				all.Before = silence{f.At + f.For}
+				all.Before = silence{until: f.At + f.For}
 			}
 		case fault.ClientReset:
 			if all.Before == nil && happens(spec.Probability) {

@@ -38,12 +38,14 @@ func Listen(port int, policy guard.Policy, h http.Handler) (s *http.Server, addr
 // any part of its URL that net/http considers malformed.
 func Forward(w http.ResponseWriter, r *http.Request, target *url.URL, via http.RoundTripper) (err error) {
 	proxy := httputil.ReverseProxy{
-		Transport: via, ErrorLog: log.New(io.Discard, "", 0), // it would log every client that disconnects
+		Transport:      via,
+		ErrorLog:       log.New(io.Discard, "", 0), // it would log every client that disconnects
 		ErrorHandler:   func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
 		ModifyResponse: guard.Relay(w),
 		Rewrite: func(r *httputil.ProxyRequest) {
 			*r.Out.URL = *r.In.URL
-			r.Out.URL.Scheme, r.Out.URL.Host = target.Scheme, target.Host
+			r.Out.URL.Scheme = target.Scheme
+			r.Out.URL.Host = target.Host
 			for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
 				r.Out.Header[name] = r.In.Header[name] // restore these headers, which ReverseProxy removes
 			}

@@ -38,6 +38,7 @@ func parseRequest(r *http.Request) request {
 		namespace, resource, call.Key = rest.Resource(r)
 	}
 	call.namespace = namespace
+
 	switch r.Method + " " + resource {
 	case "GET values/{key}", "GET metadata/{key}":
 		call.target = oneKey
@@ -84,7 +85,8 @@ const maxErrorBody = 64 << 10
 func parseResponse(call *request, resp *http.Response) *kv.Error {
 	isGet := call.Kind == consistency.Get && call.target == oneKey
 	if resp.StatusCode >= http.StatusBadRequest {
-		if refusal := ParseError(resp.StatusCode, peek(&resp.Body, maxErrorBody)); !isGet || refusal.Code != kv.CodeKeyNotFound {
+		refusal := ParseError(resp.StatusCode, peek(&resp.Body, maxErrorBody))
+		if !isGet || refusal.Code != kv.CodeKeyNotFound {
 			return refusal
 		}
 	}
@@ -92,7 +94,8 @@ func parseResponse(call *request, resp *http.Response) *kv.Error {
 	call.Tombstone = isGet && resp.StatusCode != http.StatusOK
 	level := resp.Header.Get("Hearsay-Consistency")
 	replicated := level == "region" || level == "all"
-	call.Region, call.Local = isGet && replicated, call.Kind.IsWrite() && !replicated
+	call.Region = isGet && replicated
+	call.Local = call.Kind.IsWrite() && !replicated
 	if staleness, err := time.ParseDuration(resp.Header.Get("Hearsay-Staleness") + "s"); err == nil {
 		call.Staleness = staleness + time.Millisecond // the node rounded the value
 	}
@@ -125,7 +128,8 @@ func hashValue(r *http.Request, salt maphash.Seed) (hash uint64, integer bool) {
 		for part, err := form.NextRawPart(); err == nil; part, err = form.NextRawPart() {
 			parts[part.FormName()], _ = io.ReadAll(io.LimitReader(part, store.MaxInline)) // the node rejects a malformed form
 		}
-		value, metadata = parts["value"], parts["metadata"]
+		value = parts["value"]
+		metadata = parts["metadata"]
 	}
 	return maphash.Comparable(salt, [2]string{string(value), string(metadata)}), consistency.IsInteger(value)
 }

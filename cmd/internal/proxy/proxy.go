@@ -75,10 +75,10 @@ type Proxy struct {
 	cfg      Config
 	salt     maphash.Seed // keeps the readers of a history from guessing values
 	servers  []*http.Server
-	closed   context.Context
+	closed   context.Context // ends with Close
 	close    context.CancelFunc
-	inFlight chan struct{}
-	began    chan struct{}
+	inFlight chan struct{} // a semaphore with one element for each request in flight
+	began    chan struct{} // closed by the first call of origin
 	origin   func() time.Time
 
 	mu       sync.Mutex
@@ -194,7 +194,10 @@ func (p *Proxy) begin(call request, machine int) *exchange {
 	// The texts are parts of the request's header, which must not stay in memory with them.
 	call.namespace = strings.Clone(call.namespace)
 	call.Key = strings.Clone(call.Key)
-	call.Node, call.Outcome, call.Refusal = uint32(machine), unanswered(call.Kind), "no response"
+	call.Node = uint32(machine)
+	call.Outcome = unanswered(call.Kind)
+	call.Refusal = "no response"
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	call.Invoked = p.now()
@@ -261,6 +264,7 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	if errors.Is(err, errLostResponse) {
 		e.call.faults = append(slices.Clone(e.call.faults), fault.ClientLostResponse{}.Kind().Name)
 	}
+
 	switch {
 	case !sent:
 		e.end(consistency.Fail, errNotSent(err))
@@ -277,11 +281,12 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	default:
 		e.end(consistency.OK, nil)
 	}
+
 	switch {
 	case err == nil, refusal != nil && !hasOwnReason(resp):
 		return resp, nil
 	case refusal != nil:
-		err = &ownReason{refusal, resp.Header}
+		err = &ownReason{refusal: refusal, header: resp.Header}
 	}
 	if resp != nil {
 		resp.Body.Close()
@@ -330,7 +335,8 @@ func (p *Proxy) fail(w http.ResponseWriter, err error) {
 	}
 	defer conn.Close()
 	if s, ok := errors.AsType[silence](err); ok {
-		defer context.AfterFunc(p.closed, func() { conn.Close() })()
+		stop := context.AfterFunc(p.closed, func() { conn.Close() })
+		defer stop()
 		conn.SetDeadline(p.origin().Add(s.until))
 		_, _ = io.Copy(io.Discard, conn) // ends when the client gives up or the fault ends
 	}

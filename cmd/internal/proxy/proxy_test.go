@@ -34,6 +34,7 @@ type fixture struct {
 	hold func()
 }
 
+// start returns a fixture in which each of the faults in specs lasts for the given time.
 func start(t *testing.T, lasts time.Duration, specs ...fault.Spec) *fixture {
 	t.Helper()
 	f := &fixture{t: t}
@@ -111,7 +112,7 @@ func (f *fixture) last() request {
 func TestRecordsBothProtocols(t *testing.T) {
 	f := start(t, 0)
 	ns := f.namespace
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		method, path, body string
 		header             []string
 		want               string
@@ -137,7 +138,7 @@ func TestRecordsBothProtocols(t *testing.T) {
 		{"GET", "/k", "", []string{"Authorization", "Bearer wrong"}, "get k failed"},
 		{"GET", "/client/v4/accounts/a/storage/kv/namespaces/none/values/k", "", nil, "get none/k failed"},
 	} {
-		resp, _ := f.must(c.method, c.path, c.body, c.header...)
+		resp, _ := f.must(tt.method, tt.path, tt.body, tt.header...)
 		r := f.last()
 		kind := [...]string{oneKey: r.Kind.String(), manyKeys: "bulk " + r.Kind.String(), noKey: "other"}[r.target]
 		got := strings.TrimSpace(kind + " " + strings.TrimPrefix(r.namespace+"/"+r.Key, "/"))
@@ -145,15 +146,18 @@ func TestRecordsBothProtocols(t *testing.T) {
 			word string
 			set  bool
 		}{
-			{"session=" + r.session, r.session != ""}, {"version", r.Version.String() == resp.Header.Get(api.HeaderVersion)},
-			{"found", r.Kind == consistency.Get && r.Live()}, {"expires", r.Expires}, {"failed", r.Outcome != consistency.OK},
+			{"session=" + r.session, r.session != ""},
+			{"version", r.Version.String() == resp.Header.Get(api.HeaderVersion)},
+			{"found", r.Kind == consistency.Get && r.Live()},
+			{"expires", r.Expires},
+			{"failed", r.Outcome != consistency.OK},
 		} {
 			if flag.set {
 				got += " " + flag.word
 			}
 		}
-		if got != c.want {
-			t.Errorf("%s %s (%s) is recorded as %q, want %q", c.method, c.path, resp.Status, got, c.want)
+		if got != tt.want {
+			t.Errorf("%s %s (%s) is recorded as %q, want %q", tt.method, tt.path, resp.Status, got, tt.want)
 		}
 	}
 	if _, value := f.must("GET", "/large", ""); len(value) != 3<<20 {
@@ -164,7 +168,7 @@ func TestRecordsBothProtocols(t *testing.T) {
 // Two clients find a key missing. One then puts a raw value, and the other a form.
 func TestCacheFillIsNoLostUpdate(t *testing.T) {
 	large := strings.Repeat("x", store.MaxInline+1)
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		name, first, metadata, second string
 		lost                          int
 	}{
@@ -178,17 +182,17 @@ func TestCacheFillIsNoLostUpdate(t *testing.T) {
 		f.must("GET", "/k", "", "Hearsay-Session", "a")
 		f.must("GET", "/k", "", "Hearsay-Session", "b")
 		header := []string{"Hearsay-Session", "a"}
-		if c.metadata != "" {
-			header = append(header, "CF-KV-Metadata", c.metadata)
+		if tt.metadata != "" {
+			header = append(header, "CF-KV-Metadata", tt.metadata)
 		}
-		f.must("PUT", "/k", c.first, header...)
-		form := "--B\r\nContent-Disposition: form-data; name=value\r\n\r\n" + c.second + "\r\n--B--\r\n"
+		f.must("PUT", "/k", tt.first, header...)
+		form := "--B\r\nContent-Disposition: form-data; name=value\r\n\r\n" + tt.second + "\r\n--B--\r\n"
 		f.must("PUT", f.namespace+"/values/k", form, "Hearsay-Session", "b", "Content-Type", "multipart/form-data; boundary=B")
 		f.must("GET", "/k", "")
 		r := f.Recording(twoNodes()).Result
-		checkNoThinAir(t, c.name, r)
-		if len(r.LostUpdates) != c.lost || r.Findings[0].Checked != 2 {
-			t.Errorf("%s: want %d lost updates in 2 puts:\n%v", c.name, c.lost, r)
+		checkNoThinAir(t, tt.name, r)
+		if len(r.LostUpdates) != tt.lost || r.Findings[0].Checked != 2 {
+			t.Errorf("%s: want %d lost updates in 2 puts:\n%v", tt.name, tt.lost, r)
 		}
 	}
 }
@@ -196,32 +200,36 @@ func TestCacheFillIsNoLostUpdate(t *testing.T) {
 // A Worker sees nothing of an error but the status line.
 func TestKeepsTheReasonInTheStatusLine(t *testing.T) {
 	resp, body := start(t, 0).must("PUT", "/k?expiration_ttl=1", "1")
-	if !strings.Contains(resp.Status, "400 Invalid expiration_ttl") || !strings.Contains(body, "Invalid expiration_ttl") || resp.Header.Get("Hearsay-Node") == "" {
+	hasReason := strings.Contains(resp.Status, "400 Invalid expiration_ttl") && strings.Contains(body, "Invalid expiration_ttl")
+	if !hasReason || resp.Header.Get("Hearsay-Node") == "" {
 		t.Errorf("the response is %q with %v and %s, want the node's", resp.Status, resp.Header, body)
 	}
 }
 
 func TestFaultsThatBreakConnections(t *testing.T) {
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		spec    fault.Spec
 		applied bool
+		outcome consistency.Outcome
 	}{
-		{fault.ClientReset{Probability: 1}, false},
-		{fault.ClientLostResponse{Probability: 1}, true},
+		{spec: fault.ClientReset{Probability: 1}, outcome: consistency.Fail},
+		{spec: fault.ClientLostResponse{Probability: 1}, applied: true, outcome: consistency.Info},
 	} {
-		f := start(t, time.Hour, c.spec)
-		name := c.spec.Kind().Name
+		f := start(t, time.Hour, tt.spec)
+		name := tt.spec.Kind().Name
 		if _, _, err := f.send(t.Context(), 1, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%s: the put ends with %v, want a reset", name, err)
 		}
 		put := f.last()
 		_, value := f.must("GET", "/k", "")
-		want := map[bool]consistency.Outcome{false: consistency.Fail, true: consistency.Info}[c.applied]
-		if value == "v" != c.applied || put.Outcome != want || put.Version != f.last().Version || !slices.Equal(put.faults, []string{name}) {
-			t.Errorf("%s: the key has %q, and the put is recorded as %+v", name, value, put)
+		if applied := value == "v"; applied != tt.applied {
+			t.Errorf("%s: the key has %q, want the put applied: %t", name, value, tt.applied)
 		}
-		if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); err == nil != c.applied {
-			t.Errorf("%s: a get ends with %v", name, err)
+		if put.Outcome != tt.outcome || put.Version != f.last().Version || !slices.Equal(put.faults, []string{name}) {
+			t.Errorf("%s: the put is recorded as %+v, want the outcome %v with the stored version and the fault", name, put, tt.outcome)
+		}
+		if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); (err == nil) != tt.applied {
+			t.Errorf("%s: a get ends with %v, want success: %t", name, err, tt.applied)
 		}
 	}
 }
@@ -288,7 +296,10 @@ func TestDelayedWriteOutlivesItsClient(t *testing.T) {
 	f := start(t, time.Hour, fault.ClientDelay{By: time.Millisecond, Probability: 1})
 	ctx, giveUp := context.WithCancel(t.Context())
 	gone := make(chan struct{})
-	f.hold = func() { giveUp(); <-gone }
+	f.hold = func() {
+		giveUp()
+		<-gone
+	}
 	_, _, err := f.send(ctx, 1, "DELETE", "/k", "")
 	close(gone)
 	r := f.await()
@@ -341,7 +352,7 @@ func TestProxyRefusesWebPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		host, site string
 		want       int
 	}{
@@ -350,15 +361,15 @@ func TestProxyRefusesWebPages(t *testing.T) {
 		{site: "cross-site", want: 403},
 	} {
 		r, _ := http.NewRequest("GET", p.URLs[0]+"/k", nil)
-		r.Host = c.host
-		r.Header = http.Header{"Sec-Fetch-Site": {c.site}}
+		r.Host = tt.host
+		r.Header = http.Header{"Sec-Fetch-Site": {tt.site}}
 		resp, err := http.DefaultClient.Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
 		resp.Body.Close()
-		if resp.StatusCode != c.want || len(resp.Header["Cross-Origin-Resource-Policy"]) != 1 {
-			t.Errorf("%+v gets %d %v", c, resp.StatusCode, resp.Header)
+		if resp.StatusCode != tt.want || len(resp.Header["Cross-Origin-Resource-Policy"]) != 1 {
+			t.Errorf("%+v gets %d %v, want its status with one Cross-Origin-Resource-Policy", tt, resp.StatusCode, resp.Header)
 		}
 	}
 	if recorded, _ := p.recorded(); len(recorded) != 1 {

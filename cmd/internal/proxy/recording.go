@@ -47,10 +47,11 @@ const (
 
 func (r *request) exposure(faults []sim.Fault) Exposure {
 	isActive := func(f sim.Fault) bool { return f.At <= r.Returned && r.Invoked <= f.At+f.For }
+	isActiveAtNodes := func(f sim.Fault) bool { return isActive(f) && !f.Spec.Kind().IsClient() }
 	switch {
 	case r.target == noKey:
 		return NoKeys
-	case len(r.faults) > 0, slices.ContainsFunc(faults, func(f sim.Fault) bool { return isActive(f) && !f.Spec.Kind().IsClient() }):
+	case len(r.faults) > 0, slices.ContainsFunc(faults, isActiveAtNodes):
 		return MetFault
 	case slices.ContainsFunc(faults, isActive):
 		return Spared
@@ -91,8 +92,9 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 		}
 	}
 	if omitted > 0 {
-		all.Exposure = MetFault // for all that the proxy knows
+		all.Exposure = MetFault // an omitted request may have met one
 	}
+
 	requests, versionless := checkable(requests, p.cfg.CollectAfter)
 	sessions, overlapping := numberSessions(requests)
 	matchWrites(requests)
@@ -123,8 +125,9 @@ func checkable(requests []request, collectAfter time.Duration) (kept []request, 
 		key
 		session string
 	}
-	lastKept, lastDropped := map[use]time.Duration{}, map[use]time.Duration{} // when such a get began
-	removed := map[key]time.Duration{}                                        // when the key may first have been removed
+	lastKept := map[use]time.Duration{}    // when the last get that can be checked began
+	lastDropped := map[use]time.Duration{} // the same for a get that cannot
+	removed := map[key]time.Duration{}     // when the key may first have been removed
 	for _, r := range requests {
 		one := use{key: key{namespace: r.namespace, name: r.Key}, session: r.session}
 		bulk := use{key: key{namespace: r.namespace}, session: r.session}
@@ -139,7 +142,8 @@ func checkable(requests []request, collectAfter time.Duration) (kept []request, 
 		case r.Outcome == consistency.Fail, r.Kind == consistency.List:
 		case r.Kind.IsWrite():
 			r.Blind = max(lastDropped[one], lastDropped[bulk]) > lastKept[one]
-			if _, known := removed[one.key]; !known && (r.Kind == consistency.Delete || r.Expires || r.target == manyKeys) {
+			mayRemove := r.Kind == consistency.Delete || r.Expires || r.target == manyKeys
+			if _, known := removed[one.key]; !known && mayRemove {
 				removed[one.key] = r.Invoked
 			}
 		case r.target == manyKeys, !r.hasVersion() && (mayBeCollected(one.key) || mayBeCollected(bulk.key)):

@@ -80,7 +80,8 @@ func parse(t *testing.T, text string) (all []request) {
 			r.target = manyKeys
 		}
 		if number > 0 {
-			r.Version, r.Tombstone = version(number), has("missing")
+			r.Version = version(number)
+			r.Tombstone = has("missing")
 		}
 		switch {
 		case has("lost"):
@@ -102,7 +103,7 @@ func version(n int) store.Version {
 }
 
 func TestAnomalies(t *testing.T) {
-	for _, c := range []struct{ name, requests, want string }{
+	for _, tt := range []struct{ name, requests, want string }{
 		{"turns", "A get 0; A put 1; B get 1; B put 2; A get 2; A put 3", ""},
 		{"race", "A put 1; A get 1; B get 1; A put 2; B put 3", "lost_update"},
 		{"race for a new key", "A get 0; B get 0; A put 1; B put 2", "lost_update"},
@@ -133,11 +134,11 @@ func TestAnomalies(t *testing.T) {
 		{"collected after a bulk delete", "A put 1; A bulk_put 0; A get 0 later; A put 3", ""},
 		{"too early to be collected", "A put 1; A delete 2; A put 3; B get 0", "stale_read"},
 	} {
-		r := analyze(parse(t, c.requests))
-		checkNoThinAir(t, c.name, r)
+		r := analyze(parse(t, tt.requests))
+		checkNoThinAir(t, tt.name, r)
 		got := anomalies(r.Findings)
-		if strings.Join(got, " ") != c.want {
-			t.Errorf("%s: %q has the anomalies %q, want %q:\n%v", c.name, c.requests, got, c.want, r)
+		if strings.Join(got, " ") != tt.want {
+			t.Errorf("%s: %q has the anomalies %q, want %q:\n%v", tt.name, tt.requests, got, tt.want, r)
 		}
 	}
 }
@@ -170,7 +171,10 @@ func TestLostUpdatesAreBounded(t *testing.T) {
 	const limit = application.MaxLostUpdates
 	var steps []string
 	for i := range 2 * limit {
-		session := map[bool]string{true: "-", false: "A"}[i < limit]
+		session := "A"
+		if i < limit {
+			session = "-"
+		}
 		steps = append(steps, fmt.Sprintf("%s get %d; B put %d; %[1]s put %[4]d", session, 2*i, 2*i+1, 2*i+2))
 	}
 	r := analyze(parse(t, strings.Join(steps, ";")))
@@ -195,7 +199,7 @@ func TestExposure(t *testing.T) {
 	reset := fault.ClientReset{}
 	hit := []string{"client.reset"}
 	during := consistency.Op{Invoked: 12, Returned: 13}
-	for _, c := range []struct {
+	for _, tt := range []struct {
 		name    string
 		spec    fault.Spec
 		request request
@@ -209,8 +213,8 @@ func TestExposure(t *testing.T) {
 		{"spared", reset, request{Op: during}, Spared},
 		{"no key", reset, request{Op: during, faults: hit, target: noKey}, NoKeys},
 	} {
-		if got := c.request.exposure([]sim.Fault{{Spec: c.spec, At: 10, For: 10}}); got != c.want {
-			t.Errorf("%s: the exposure is %d, want %d", c.name, got, c.want)
+		if got := tt.request.exposure([]sim.Fault{{Spec: tt.spec, At: 10, For: 10}}); got != tt.want {
+			t.Errorf("%s: the exposure is %d, want %d", tt.name, got, tt.want)
 		}
 	}
 }
