@@ -28,9 +28,12 @@ func TestLinks(t *testing.T) {
 			continue
 		}
 		for _, link := range mdLink.FindAllStringSubmatch(readFile(t, doc), -1) {
-			file, anchor, name := doc, link[2], link[3]
-			if link[1] != "" {
-				file = filepath.Join(filepath.Dir(doc), link[1])
+			target := link[1]
+			anchor := link[2]
+			name := link[3]
+			file := doc
+			if target != "" {
+				file = filepath.Join(filepath.Dir(doc), target)
 			}
 			switch _, err := os.Stat(file); {
 			case err != nil:
@@ -67,7 +70,7 @@ func declared(t *testing.T, files ...string) map[string]bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				names[n.Name.Name] = true
-				return false // what is inside has no name elsewhere
+				return false // a document cannot refer to local names
 			case *ast.TypeSpec:
 				names[n.Name.Name] = true
 			case *ast.ValueSpec:
@@ -85,7 +88,7 @@ func declared(t *testing.T, files ...string) map[string]bool {
 	return names
 }
 
-// repositoryFiles returns all files but those that are built, downloaded or reported.
+// repositoryFiles returns all files, except for build output, downloads and reports.
 func repositoryFiles(t *testing.T) (files []string) {
 	t.Helper()
 	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {

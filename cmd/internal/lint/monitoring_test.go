@@ -46,7 +46,9 @@ func TestAlerts(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range regexp.MustCompile("`(Hearsay[A-Z]\\w+)`").FindAllStringSubmatch(text+readFile(t, "docs/monitoring.md"), -1) {
+
+	alertName := regexp.MustCompile("`(Hearsay[A-Z]\\w+)`")
+	for _, name := range alertName.FindAllStringSubmatch(text+readFile(t, "docs/monitoring.md"), -1) {
 		if !slices.Contains(alerts, name[1]) {
 			t.Errorf("the documentation mentions the alert %s, which does not exist", name[1])
 		}

@@ -102,8 +102,8 @@ type checker struct {
 	vars     []string // package-level variables that are not sentinel errors
 }
 
-// check reads the files of package dir under every build tag. So a declaration may come twice,
-// and have no type. A loop over such a value is a problem too.
+// check finds the impure code in the files of package dir. It reads them under all build tags at once, so
+// a name may be declared twice and then have no type. A loop over such a value counts as a problem too.
 func check(fset *token.FileSet, imp types.Importer, dir string, files []*ast.File) *checker {
 	c := &checker{
 		dir:  dir,
@@ -117,7 +117,7 @@ func check(fset *token.FileSet, imp types.Importer, dir string, files []*ast.Fil
 		sorted: make(map[ast.Node]bool),
 	}
 	conf := types.Config{Importer: imp, Error: func(err error) {
-		if te := (types.Error{}); errors.As(err, &te) && strings.Contains(te.Msg, "could not import") {
+		if te, ok := errors.AsType[types.Error](err); ok && strings.Contains(te.Msg, "could not import") {
 			c.problemAt(te.Pos, "%s", te.Msg)
 		}
 	}}
@@ -146,8 +146,9 @@ func (c *checker) declaration(d ast.Decl, changeable map[types.Object]bool) {
 	for _, s := range decl.Specs {
 		spec := s.(*ast.ValueSpec)
 		for i, name := range spec.Names {
-			isTable := isTable(c.info.TypeOf(name)) && !name.IsExported() && !changeable[c.info.Defs[name]]
-			if name.Name == "_" || isTable || (i < len(spec.Values) && c.isSentinel(spec.Values[i])) {
+			isFixedTable := isTable(c.info.TypeOf(name)) && !name.IsExported() && !changeable[c.info.Defs[name]]
+			isSentinel := i < len(spec.Values) && c.isSentinel(spec.Values[i])
+			if name.Name == "_" || isFixedTable || isSentinel {
 				continue
 			}
 			full := c.dir + "." + name.Name
@@ -203,13 +204,13 @@ func (c *checker) node(n ast.Node) bool {
 	case *ast.RangeStmt:
 		c.rangeOver(n)
 	case *ast.Ident:
-		c.use(n, n)
+		c.use(n)
 	}
 	return true
 }
 
-// call notes map iterations that are sorted at once. SortedFunc is enough for keys alone: values may
-// be equal, and their order is then random.
+// call notes map iterations that are sorted at once. SortedFunc suffices only for keys, because values may
+// compare as equal, and their order is then random.
 func (c *checker) call(n *ast.CallExpr) {
 	if len(n.Args) == 0 {
 		return
@@ -218,8 +219,9 @@ func (c *checker) call(n *ast.CallExpr) {
 	if !ok {
 		return
 	}
-	if (c.isFunc(n.Fun, "slices", "Sorted") && c.isFunc(inner.Fun, "maps", "Keys", "Values")) ||
-		(c.isFunc(n.Fun, "slices", "SortedFunc") && c.isFunc(inner.Fun, "maps", "Keys")) {
+	sorted := c.isFunc(n.Fun, "slices", "Sorted") && c.isFunc(inner.Fun, "maps", "Keys", "Values")
+	keysSortedByFunc := c.isFunc(n.Fun, "slices", "SortedFunc") && c.isFunc(inner.Fun, "maps", "Keys")
+	if sorted || keysSortedByFunc {
 		c.sorted[lastIdent(inner.Fun)] = true
 	}
 }
@@ -231,9 +233,10 @@ func lastIdent(e ast.Expr) ast.Node {
 	return e
 }
 
-func (c *checker) use(id *ast.Ident, n ast.Node) {
+// use reports an identifier that names one of the functions in impure.
+func (c *checker) use(id *ast.Ident) {
 	obj := c.info.Uses[id]
-	if !isMember(obj) || c.sorted[n] {
+	if !isMember(obj) || c.sorted[id] {
 		return
 	}
 	pkg := obj.Pkg().Path()
