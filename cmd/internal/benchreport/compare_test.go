@@ -13,7 +13,7 @@ import (
 func TestRatiosAreTakenWithinRounds(t *testing.T) {
 	var order []string
 	scripted := func(name string, values ...float64) contender {
-		return contender{name, func() ([]float64, error) {
+		return contender{name: name, measure: func() ([]float64, error) {
 			order = append(order, name)
 			next := values[:1]
 			values = values[1:]
@@ -21,7 +21,8 @@ func TestRatiosAreTakenWithinRounds(t *testing.T) {
 		}}
 	}
 	b := &bench{rounds: 3}
-	if err := b.compare(t.Context(), []metric{{title: "Rate"}}, []contender{scripted("new", 12345, 24690, 6000), scripted("old", 6172.5, 12345, 30000)}); err != nil {
+	contenders := []contender{scripted("new", 12345, 24690, 6000), scripted("old", 6172.5, 12345, 30000)}
+	if err := b.compare(t.Context(), []metric{{title: "Rate"}}, contenders); err != nil {
 		t.Fatal(err)
 	}
 	if want := []string{"new", "old", "old", "new", "new", "old"}; !slices.Equal(order, want) {
@@ -44,7 +45,12 @@ func TestFailedRequestsAreNotARate(t *testing.T) {
 	if got, err := parseWrk(rate); got != 31415.92 || err != nil {
 		t.Errorf("parseWrk(%q) = %v, %v", rate, got, err)
 	}
-	for _, out := range []string{"", "Requests/sec:      0.00\n", "  Non-2xx or 3xx responses: 3\n" + rate, "  Socket errors: connect 0, read 1, write 0, timeout 0\n" + rate} {
+	for _, out := range []string{
+		"",
+		"Requests/sec:      0.00\n",
+		"  Non-2xx or 3xx responses: 3\n" + rate,
+		"  Socket errors: connect 0, read 1, write 0, timeout 0\n" + rate,
+	} {
 		if got, err := parseWrk(out); err == nil {
 			t.Errorf("parseWrk(%q) = %v, want an error", out, got)
 		}

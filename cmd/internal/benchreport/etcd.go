@@ -15,13 +15,16 @@ import (
 
 // startEtcd starts a cluster of voting members, which sync every write by default. It makes the first one the leader.
 func startEtcd(g *group, sites []site) (all []replica, err error) {
-	clients, peers := freeAddressesAt(sites), freeAddressesAt(sites)
+	clients := freeAddressesAt(sites)
+	peers := freeAddressesAt(sites)
 	var members []string
 	for i, peer := range peers {
 		members = append(members, fmt.Sprintf("etcd-%d=http://%s", i, peer))
 	}
 	for i, at := range sites {
-		name, client, peer := fmt.Sprint("etcd-", i), "http://"+clients[i], "http://"+peers[i]
+		name := fmt.Sprint("etcd-", i)
+		client := "http://" + clients[i]
+		peer := "http://" + peers[i]
 		_, err := g.startAt(at, name, "etcd", "--name", name, "--initial-cluster", strings.Join(members, ","),
 			"--listen-client-urls", client, "--advertise-client-urls", client,
 			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
@@ -29,6 +32,7 @@ func startEtcd(g *group, sites []site) (all []replica, err error) {
 			return nil, err
 		}
 	}
+
 	var first uint64 // the ID of the first member
 	for i, address := range clients {
 		if err := g.awaitListener(sites[i], address); err != nil {
@@ -41,6 +45,7 @@ func startEtcd(g *group, sites []site) (all []replica, err error) {
 		}
 		g.atEnd(func() { c.Close() })
 		all = append(all, etcdReplica{c})
+
 		ctx, cancel := context.WithTimeout(g.ctx, patience)
 		err = g.await(func() error {
 			status, err := c.Status(ctx, address)

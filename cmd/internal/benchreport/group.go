@@ -8,11 +8,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
 // patience is how long a server may take to start, to settle, or to show a write.
 const patience = time.Minute
+
+// retryPause is the pause between two attempts of group.await.
+const retryPause = 50 * time.Millisecond
 
 // A group is a set of server processes and their clients, with a temporary directory for their data.
 type group struct {
@@ -29,8 +33,8 @@ func withGroup[T any](ctx context.Context, f func(*group) (T, error)) (value T, 
 		return value, err
 	}
 	value, err = f(g)
-	for i := len(g.cleanUp) - 1; i >= 0; i-- {
-		g.cleanUp[i]()
+	for _, cleanUp := range slices.Backward(g.cleanUp) {
+		cleanUp()
 	}
 	if err != nil && ctx.Err() == nil {
 		return value, fmt.Errorf("%w (the servers' logs are in %s)", err, g.dir)
@@ -63,7 +67,9 @@ func (p *process) restart() error {
 	}
 	defer log.Close()
 	cmd := exec.Command(p.Path, p.Args[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = p.Dir, log, log
+	cmd.Dir = p.Dir
+	cmd.Stdout = log
+	cmd.Stderr = log
 	p.Cmd = cmd
 	return cmd.Start()
 }
@@ -101,20 +107,27 @@ func (g *group) await(try func() error) error {
 		if err := try(); err == nil || time.Now().After(deadline) {
 			return err
 		}
-		if err := g.sleep(50 * time.Millisecond); err != nil {
+		if err := g.sleep(retryPause); err != nil {
 			return err
 		}
 	}
 }
 
-// lastPort is the port that freeAddress has tried last. The ports are below the kernel's ephemeral range,
-// so that no outgoing connection takes one before its server has started.
-var lastPort = 20000
+// The ports of the servers are below the kernel's ephemeral range, so that no outgoing connection takes
+// one before its server has started.
+const (
+	lowestPort = 20_000
+	portCount  = 10_000
+	portTries  = 1000 // how many ports freeAddress tries
+)
+
+// lastPort is the port that freeAddress has tried last.
+var lastPort = lowestPort
 
 // freeAddress returns a loopback address that is free now.
 func freeAddress() string {
-	for range 1000 {
-		lastPort = 20000 + (lastPort+1)%10000
+	for range portTries {
+		lastPort = lowestPort + (lastPort+1)%portCount
 		if l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", lastPort)); err == nil {
 			l.Close()
 			break

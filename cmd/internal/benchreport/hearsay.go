@@ -26,7 +26,9 @@ type node struct {
 
 // startNode starts node number i of b's cluster, with its peer port at the address peer.
 func startNode(g *group, b build, at site, i int, peer string, seeds []string) (*node, error) {
-	name, api, admin := fmt.Sprint("hearsay-", i), freeAddress(), freeAddress()
+	name := fmt.Sprint("hearsay-", i)
+	api := freeAddress()
+	admin := freeAddress()
 	p, err := g.startAt(at, name, b.program("hearsay"), "node", "--cluster", "bench", "--region", at.region, "--name", name,
 		"--data", ".", "--insecure",
 		"--api", api, "--peer", peer, "--admin", admin, "--monitor", freeAddress(), "--join", strings.Join(seeds, ","), "--ballast", "0")
@@ -48,6 +50,7 @@ func startHearsay(g *group, b build, sites ...site) ([]*node, error) {
 		}
 		nodes[i] = started
 	}
+
 	cluster := func(i int, command string) error {
 		return g.runAt(sites[i], b.program("hearsay"), "cluster", command, "--admin", nodes[i].admin, "--wait", patience.String())
 	}
@@ -59,6 +62,7 @@ func startHearsay(g *group, b build, sites ...site) ([]*node, error) {
 			return nil, err
 		}
 	}
+
 	body, _, err := send(nodes[0].client, "POST", nodes[0].api+namespaces, []byte(`{"title": "`+namespace+`"}`),
 		"Hearsay-Write", "all", "Content-Type", "application/json")
 	if err != nil {
@@ -103,7 +107,8 @@ func send(client *http.Client, method, url string, body []byte, header ...string
 		return nil, nil, err
 	}
 	defer resp.Body.Close()
-	if body, err = io.ReadAll(resp.Body); err == nil && resp.StatusCode != http.StatusOK {
+	body, err = io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusOK {
 		err = &statusError{code: resp.StatusCode, body: body}
 	}
 	if err != nil {

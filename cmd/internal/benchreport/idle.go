@@ -17,7 +17,11 @@ var idleFigure = &figure{
 
 // idle measures the processor time of `hearsay dev` without any requests.
 func (b *bench) idle(ctx context.Context) error {
-	const regions = 5
+	const (
+		regions = 5
+		startUp = 8 * time.Second // until the work of starting has ended
+		period  = 3 * time.Second // of the measurement
+	)
 	for _, nodes := range []int{5, 10, 20} {
 		measure := func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
@@ -31,10 +35,10 @@ func (b *bench) idle(ctx context.Context) error {
 				if _, _, err := g.run(b.build.program("hearsay"), ready...); err != nil {
 					return nil, err
 				}
-				if err := g.sleep(8 * time.Second); err != nil { // lets the start-up work end
+				if err := g.sleep(startUp); err != nil {
 					return nil, err
 				}
-				busy, err := g.cpuUsage(dev.Process.Pid, 3*time.Second)
+				busy, err := g.cpuUsage(dev.Process.Pid, period)
 				return []float64{100 * busy}, err
 			})
 		}

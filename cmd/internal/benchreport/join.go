@@ -9,7 +9,10 @@ import (
 	"time"
 )
 
-const joinKeys = 1_000_000
+const (
+	joinKeys    = 1_000_000
+	checkedKeys = 100 // how many of them are read at the new node
+)
 
 // join measures how fast one node loads a million keys in random order, and how fast an empty node then
 // copies them.
@@ -52,7 +55,7 @@ func loadAndJoin(g *group, b build) ([]float64, error) {
 		return nil, err
 	}
 	took := time.Since(start)
-	for i := joinKeys; i > 0; i -= joinKeys / 100 {
+	for i := joinKeys; i > 0; i -= joinKeys / checkedKeys {
 		if _, _, err := request("GET", joiner.api+"/"+scatteredKey(i), nil, "X-KV-Namespace", namespace); err != nil {
 			return nil, fmt.Errorf("the new node is ready, but lacks a key: %w", err)
 		}

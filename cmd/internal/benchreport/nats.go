@@ -23,7 +23,8 @@ func startNATS(g *group, sites []site) (all []replica, err error) {
 	const hub = "nats0"
 	hubAddress := sites[0].freeAddress()
 	for i, at := range sites {
-		name, address := fmt.Sprint("nats", i), freeAddress()
+		name := fmt.Sprint("nats", i)
+		address := freeAddress()
 		bucket := jetstream.KeyValueConfig{Bucket: namespace}
 		leafnodes := fmt.Sprintf("listen: %q", hubAddress)
 		if name != hub {
@@ -40,6 +41,7 @@ func startNATS(g *group, sites []site) (all []replica, err error) {
 		if err := g.awaitListener(at, address); err != nil {
 			return nil, err
 		}
+
 		conn, err := nats.Connect(address, nats.SetCustomDialer(at))
 		if err != nil {
 			return nil, err

@@ -30,7 +30,8 @@ func table(results []result) string {
 	var b strings.Builder
 	b.WriteString("| Measurement | hearsay | Baseline | Its value | Ratio | Range of the ratio |\n|---|--:|---|--:|--:|--:|\n")
 	for _, r := range results {
-		title, value := r.title, threeDigits(median(r.series[0].values))
+		title := r.title
+		value := threeDigits(median(r.series[0].values))
 		if len(r.series) == 1 {
 			fmt.Fprintf(&b, "| %s | %s | | | | |\n", title, value)
 		}
@@ -38,7 +39,8 @@ func table(results []result) string {
 			ratios := r.series[0].ratios(baseline)
 			fmt.Fprintf(&b, "| %s | %s | %s | %s | %.2f | %.2f–%.2f |\n",
 				title, value, baseline.name, threeDigits(median(baseline.values)), median(ratios), slices.Min(ratios), slices.Max(ratios))
-			title, value = "", ""
+			title = "" // only the first row of a metric has these cells
+			value = ""
 		}
 	}
 	return b.String()
@@ -78,9 +80,12 @@ type figure struct {
 func (f *figure) save(dir string, results []result) error {
 	plot.DefaultFont = font.Font{Typeface: "Liberation", Variant: "Sans"}
 	p := plot.New()
-	p.Title.Text, p.X.Label.Text, p.Y.Label.Text = f.title, f.xLabel+" (log scale)", f.yLabel
+	p.Title.Text = f.title
+	p.X.Label.Text = f.xLabel + " (log scale)"
+	p.Y.Label.Text = f.yLabel
 	p.Title.Padding = 8
 	p.Add(plotter.NewGrid())
+
 	var points plotutil.ErrorPoints
 	for _, r := range results {
 		values := r.series[0].values
@@ -97,14 +102,22 @@ func (f *figure) save(dir string, results []result) error {
 		return err
 	}
 	blue := plotutil.DarkColors[2]
-	line.Color, dots.Color, bars.Color = blue, blue, blue
+	line.Color = blue
+	dots.Color = blue
+	bars.Color = blue
 	line.Width = 1.5
 	p.Add(line, dots, bars)
+
 	var ticks plot.ConstantTicks
 	for _, r := range results {
 		ticks = append(ticks, plot.Tick{Value: float64(r.x), Label: english.Sprint(r.x)})
 	}
-	p.X.Scale, p.X.Tick.Marker, p.X.Min, p.X.Max = plot.LogScale{}, ticks, p.X.Min/1.2, p.X.Max*1.2
-	p.Y.Min, p.Y.Max = 0, 1.1*p.Y.Max
+	const xMargin, yMargin = 1.2, 1.1 // the factors by which the axes extend beyond the points
+	p.X.Scale = plot.LogScale{}
+	p.X.Tick.Marker = ticks
+	p.X.Min /= xMargin
+	p.X.Max *= xMargin
+	p.Y.Min = 0
+	p.Y.Max *= yMargin
 	return p.Save(5*vg.Inch, 3.2*vg.Inch, filepath.Join(dir, f.file))
 }

@@ -20,8 +20,11 @@ var readsFigure = &figure{
 	yLabel: "reads per second",
 }
 
+// baselineKeys is the number of keys at which reads are compared with a bare net/http handler.
+const baselineKeys = 10_000
+
 // reads measures GET requests at a single node, whose data grows until it is four times as large as
-// the cache. With 10,000 keys it also measures a bare net/http handler that sends the same response.
+// the cache. With baselineKeys it also measures a bare net/http handler that sends the same response.
 func (b *bench) reads(ctx context.Context) error {
 	os.Setenv("HEARSAY_CACHE_SIZE", "64")
 	defer os.Unsetenv("HEARSAY_CACHE_SIZE")
@@ -36,14 +39,14 @@ func (b *bench) readsIn(g *group) error {
 	}
 	n := cluster[0]
 	stored := 0
-	for _, keys := range []int{1000, 10_000, 100_000, 1_000_000} {
+	for _, keys := range []int{1000, baselineKeys, 100_000, 1_000_000} {
 		gets := load{method: "GET", keys: keys, connections: 16}
 		if err := n.fill(g, stored+1, keys); err != nil {
 			return err
 		}
 		stored = keys
 		contenders := []contender{hearsay(func() ([]float64, error) { return n.measureAfresh(g, gets) })}
-		if keys == 10_000 {
+		if keys == baselineKeys {
 			url, err := imitate(g, n)
 			if err != nil {
 				return err
@@ -113,9 +116,10 @@ func (n *node) putInBulk(g *group, first, last int, key func(int) string) error 
 
 // awaitIdle waits until the node is idle, so that no measurement competes with its compactions.
 func (n *node) awaitIdle(g *group) error {
+	const idleCores = 0.1
 	return g.await(func() error {
 		busy, err := g.cpuUsage(n.Process.Pid, time.Second)
-		if err == nil && busy > 0.1 {
+		if err == nil && busy > idleCores {
 			return errors.New("the node is still busy a minute after its last write")
 		}
 		return err

@@ -18,7 +18,8 @@ func startRedis(g *group, sites []site) (all []replica, err error) {
 		args := []string{"--bind", host, "--port", port, "--save", "", "--protected-mode", "no",
 			"--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0"}
 		if i > 0 {
-			args = append(append(args, "--replicaof"), strings.Split(addresses[0], ":")...)
+			primaryHost, primaryPort, _ := strings.Cut(addresses[0], ":")
+			args = append(args, "--replicaof", primaryHost, primaryPort)
 		}
 		if _, err := g.startAt(sites[i], fmt.Sprint("redis-", i), "redis-server", args...); err != nil {
 			return nil, err

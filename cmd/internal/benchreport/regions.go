@@ -23,7 +23,7 @@ var (
 
 const (
 	regionWrites = 20 // in each region
-	regionWarmUp = 2
+	regionWarmUp = 2  // writes before the timed ones
 	pollPause    = time.Millisecond
 )
 
@@ -51,8 +51,8 @@ func (b *bench) regions(ctx context.Context) error {
 				if err != nil {
 					return nil, fmt.Errorf("write %d in %s: %w", i+1, regionNames[w], err)
 				}
-				acknowledged = append(acknowledged, ack.Seconds()*1000)
-				readable = append(readable, everywhere.Seconds()*1000)
+				acknowledged = append(acknowledged, milliseconds(ack))
+				readable = append(readable, milliseconds(everywhere))
 			}
 			medians = append(medians, median(acknowledged[regionWarmUp:]), median(readable[regionWarmUp:]))
 		}
@@ -66,7 +66,8 @@ func timeWrite(ctx context.Context, writer replica, replicas []replica, key stri
 	defer cancel()
 	value := make([]byte, valueBytes)
 	rand.Read(value)
-	arrivals, errs := make([]time.Duration, len(replicas)), make([]error, len(replicas))
+	arrivals := make([]time.Duration, len(replicas))
+	errs := make([]error, len(replicas))
 	var pollers sync.WaitGroup
 	start := time.Now()
 	for i, r := range replicas {
@@ -83,6 +84,7 @@ func timeWrite(ctx context.Context, writer replica, replicas []replica, key stri
 	return ack, slices.Max(arrivals), errors.Join(append(errs, err)...)
 }
 
+// poll reads key until it has the given value.
 func poll(ctx context.Context, r replica, key string, value []byte) error {
 	for ctx.Err() == nil {
 		if got, err := r.get(ctx, key); err != nil || bytes.Equal(got, value) {

@@ -23,7 +23,12 @@ func (b *bench) simulator(ctx context.Context) error {
 		load   string
 		nodes  int
 		figure *figure
-	}{{"writes", 20, nil}, {"light", 100, simulatorFigure}, {"light", 300, simulatorFigure}, {"light", 1000, simulatorFigure}} {
+	}{
+		{load: "writes", nodes: 20},
+		{load: "light", nodes: 100, figure: simulatorFigure},
+		{load: "light", nodes: 300, figure: simulatorFigure},
+		{load: "light", nodes: 1000, figure: simulatorFigure},
+	} {
 		measure := func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) {
 				pattern := fmt.Sprintf("^BenchmarkHealthy$/^%s$/^nodes=%d$", c.load, c.nodes)

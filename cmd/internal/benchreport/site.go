@@ -92,7 +92,8 @@ func (g *group) runAt(s site, program string, args ...string) error {
 // connectRegions creates a site for each region, and delays the packets between sites i and j by half of
 // roundTrips[i][j]. It needs root.
 func (g *group) connectRegions(regions []string, roundTrips [][]time.Duration) ([]site, error) {
-	sites, devices := make([]site, len(regions)), make([]*os.File, len(regions))
+	sites := make([]site, len(regions))
+	devices := make([]*os.File, len(regions))
 	for i, region := range regions {
 		sites[i] = site{region: region, host: fmt.Sprint("10.9.0.", i+1)}
 		err := onOwnThread(func() (err error) {

@@ -34,16 +34,16 @@ type store func(g *group, sites []site) ([]replica, error)
 
 // stores returns a contender for each store, which calls measure with a new group.
 func (b *bench) stores(ctx context.Context, measure func(*group, store) ([]float64, error)) []contender {
-	of := func(start store) func() ([]float64, error) {
+	measuring := func(start store) func() ([]float64, error) {
 		return func() ([]float64, error) {
 			return withGroup(ctx, func(g *group) ([]float64, error) { return measure(g, start) })
 		}
 	}
 	return []contender{
-		hearsay(of(b.build.replicas)),
-		{name: "Redis", measure: of(startRedis)},
-		{name: "NATS", measure: of(startNATS)},
-		{name: "etcd", measure: of(startEtcd)},
+		hearsay(measuring(b.build.replicas)),
+		{name: "Redis", measure: measuring(startRedis)},
+		{name: "NATS", measure: measuring(startNATS)},
+		{name: "etcd", measure: measuring(startEtcd)},
 	}
 }
 
@@ -70,7 +70,7 @@ func timeWrites(g *group, replicas []replica) ([]float64, error) {
 		ctx, cancel := context.WithTimeout(g.ctx, patience)
 		start := time.Now()
 		err := spread(ctx, replicas, fmt.Sprint("key-", i), value)
-		times = append(times, time.Since(start).Seconds()*1000)
+		times = append(times, milliseconds(time.Since(start)))
 		cancel()
 		if err != nil {
 			return nil, fmt.Errorf("write %d: %w", i+1, err)
@@ -81,6 +81,8 @@ func timeWrites(g *group, replicas []replica) ([]float64, error) {
 	}
 	return []float64{median(times[warmUp:]), quantile(times[warmUp:], 0.99)}, nil
 }
+
+func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
 
 // spread writes at the first replica, and then polls each of the others until it returns the value.
 //

@@ -26,7 +26,8 @@ func (b *bench) writes(ctx context.Context) error {
 			})
 		}
 		title := fmt.Sprintf("Synced writes per second, %d at a time", connections)
-		if err := b.compare(ctx, []metric{{title: title, figure: writesFigure, x: connections}}, []contender{hearsay(measure)}); err != nil {
+		metrics := []metric{{title: title, figure: writesFigure, x: connections}}
+		if err := b.compare(ctx, metrics, []contender{hearsay(measure)}); err != nil {
 			return err
 		}
 	}
