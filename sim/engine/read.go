@@ -61,7 +61,7 @@ func (rd *reader) beginGet(m *machine, op operation) *pendingRead {
 	}
 	id := op.readID()
 	rd.pending[readKey{machine: m.index, id: id}] = r
-	rd.schedule(event{at: rd.now + after, kind: sim.ReadSnapshot, machine: m.index, id: id})
+	rd.schedule(event{at: rd.now + after, kind: sim.ReadViewTaken, machine: m.index, id: id})
 	return nil
 }
 
@@ -76,7 +76,7 @@ func (rd *reader) resumeGet(m *machine, id uint64) *pendingRead {
 		return nil // its machine crashed
 	}
 	if m.power.paused() {
-		rd.schedule(event{at: rd.now + pausedReadInterval, kind: sim.ReadSnapshot, machine: m.index, id: id})
+		rd.schedule(event{at: rd.now + pausedReadInterval, kind: sim.ReadViewTaken, machine: m.index, id: id})
 		return nil
 	}
 	delete(rd.pending, key)
@@ -149,12 +149,12 @@ func (rd *reader) trackedGet(m *machine, op operation, view *node.ReadView) *sto
 	return m.held(op.key)
 }
 
-// afterAllKeys is greater than every key of a run.
-var afterAllKeys = store.Key{Namespace: namespace, Name: "\xff"}
+// afterAllKeys returns a key that is greater than every key of a run.
+func afterAllKeys() store.Key { return store.Key{Namespace: namespace, Name: "\xff"} }
 
 // list lists up to sim.MaxListed keys of view, starting at the key of op, and returns what the client sees.
 func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.Reading) readResult {
-	from, end := op.key, afterAllKeys
+	from, end := op.key, afterAllKeys()
 	live, next, err := node.Scan(now, view, from, end, sim.MaxListed)
 	rd.stats.Lists++
 	if next != (store.Key{}) {
@@ -281,8 +281,8 @@ func answer(now clock.Reading, view *node.ReadView, op operation) (answers []sim
 		return []sim.Answer{{Key: op.key, Entry: e, Live: value != nil}}, err
 	}
 
-	live, _, err := node.Scan(now, view, op.key, afterAllKeys, sim.MaxListed)
-	visited, visitedErr := view.Entries.Scan(op.key, afterAllKeys, sim.MaxListed)
+	live, _, err := node.Scan(now, view, op.key, afterAllKeys(), sim.MaxListed)
+	visited, visitedErr := view.Entries.Scan(op.key, afterAllKeys(), sim.MaxListed)
 	for _, e := range visited {
 		isLive := slices.ContainsFunc(live, func(l *store.Entry) bool { return l.Key == e.Key })
 		a := sim.Answer{Key: e.Key, List: true, Live: isLive}
