@@ -29,3 +29,15 @@ func TestSomeSeedsAlignTheirTimers(t *testing.T) {
 		t.Errorf("%d runs with their own settings align their timers, want none", n)
 	}
 }
+
+// Half of the random runs make their batches small. The invariants must not expect that of nodes with real settings.
+func TestRealDefaultsKeepTheirBatchLimits(t *testing.T) {
+	want := gossip.DefaultConfig()
+	for seed := range uint64(10) {
+		rows, bytes := newWorld(sim.Config{Seed: seed, Nodes: 3, RealDefaults: true}).MaxBatch()
+		if rows != want.MaxBatchRows || bytes != want.MaxBatchBytes {
+			t.Errorf("seed %d expects batches of %d rows and %d bytes, want %d and %d",
+				seed, rows, bytes, want.MaxBatchRows, want.MaxBatchBytes)
+		}
+	}
+}

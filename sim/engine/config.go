@@ -144,7 +144,10 @@ const replaceAfterSilence = time.Second
 // batchConfig makes log batches and snapshot pages small in half of the seeds, so that a node that
 // is behind needs several of them. With a single large one, a catch-up would rarely be interrupted.
 func (cfg *config) batchConfig(c *gossip.Config) {
-	if !cfg.RareComparisons && cfg.Workloads == nil && sim.Happens(sim.Rand(cfg.Seed, "small frames"), 500) {
+	if cfg.RealDefaults || cfg.RareComparisons || cfg.Workloads != nil {
+		return
+	}
+	if sim.Happens(sim.Rand(cfg.Seed, "small frames"), 500) {
 		c.MaxBatchBytes = 4 << 10
 		c.MaxBatchRows = 8
 		if sim.Happens(sim.Rand(cfg.Seed, "small window"), 500) {
