@@ -131,12 +131,17 @@ func wilson(k, n uint64) (low, high uint64) {
 	return low, high
 }
 
-// IsStale reports whether an operation is a successful read that missed a write which was
-// acknowledged before the read began.
-func (x *Index) IsStale(op uint32) bool {
-	o := &x.h.ops[op]
-	slot := x.slot[op]
-	return !o.Kind.IsWrite() && slot != none && x.ackedAt(x.supersededBy[slot]) < o.Invoked
+// IsStale reports whether the request that begins with the given operation is a successful read that missed a
+// write which was acknowledged before the read began. A list is stale if any of its keys is.
+func (x *Index) IsStale(request uint32) bool {
+	ops := x.h.ops
+	for op := request; op == request || (int(op) < len(ops) && ops[op].Continues); op++ {
+		slot := x.slot[op]
+		if !ops[op].Kind.IsWrite() && slot != none && x.ackedAt(x.supersededBy[slot]) < ops[op].Invoked {
+			return true
+		}
+	}
+	return false
 }
 
 // A lag says for how long the result of a request had been superseded, in nanoseconds, and by how many writes.

@@ -32,6 +32,31 @@ func TestTimelineSeparatesRegions(t *testing.T) {
 	}
 }
 
+// A list is one request, and it is stale if any of its keys is.
+func TestTimelineCountsAStaleList(t *testing.T) {
+	timeline := timelineOf(t, `scenario: v1
+name: list
+time: {warmup: 4s, run: 2s}
+topology: {regions: [{id: a, at: [50, 8], nodes: 2}, {id: b, at: [40, -74], nodes: 2}]}
+faults: [{at: 0s, for: 2s, do: net.cut, link: "a <-> b"}]
+script:
+  model: eventual
+  steps:
+    - {at: 10ms, who: Ann, node: b-1, do: put, key: fresh, value: v}
+    - {after: 1ms, who: Ann, node: a-1, do: put, key: stale-1, value: v}
+    - {after: 1ms, who: Ann, node: a-1, do: put, key: stale-2, value: v}
+    - {after: 1ms, who: Ann, node: b-1, do: list, key: f}
+assert: [{always: convergence}]
+`)
+	stale := 0
+	for _, b := range timeline.Buckets {
+		stale += b.Stale
+	}
+	if stale != 1 {
+		t.Errorf("the timeline has %d stale requests, want 1", stale)
+	}
+}
+
 func TestTimelineLimitsRegions(t *testing.T) {
 	var regions []string
 	for i := range 21 {
