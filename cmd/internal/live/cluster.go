@@ -117,6 +117,7 @@ func ReadNodes(path string) ([]Node, error) {
 // Connect asks running nodes for their names and regions.
 func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 	c := &Cluster{Nodes: slices.Clone(nodes)}
+	clusterID := "" // tells apart clusters of the same name
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
 		s, err := n.status(ctx)
@@ -128,6 +129,10 @@ func Connect(ctx context.Context, nodes []Node) (*Cluster, error) {
 		if c.name != "" && c.name != s.Cluster {
 			return nil, fmt.Errorf("%s belongs to cluster %s, but %s belongs to %s; list the nodes of only one cluster",
 				c.Nodes[0].Admin, c.name, n.Admin, s.Cluster)
+		}
+		clusterID = cmp.Or(clusterID, s.ClusterID)
+		if s.ClusterID != "" && s.ClusterID != clusterID {
+			return nil, fmt.Errorf("%s belongs to another cluster named %s; list the nodes of only one cluster", n.Admin, s.Cluster)
 		}
 		if members := len(s.Freshness.Members); members > len(nodes) {
 			return nil, fmt.Errorf("the cluster has %d members, but the target lists only %d; list all of them", members, len(nodes))
