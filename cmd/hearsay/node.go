@@ -89,8 +89,8 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 	}
 
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		for flag, value := range map[string]string{"region": cfg.Region, "cluster": cfg.Cluster, "data": cfg.Dir} {
-			if value == "" {
+		for _, flag := range []string{"region", "cluster", "data"} {
+			if cmd.Flag(flag).Value.String() == "" {
 				return usageError("--%s is required; set the flag or %s", flag, envName(cmd.Flag(flag)))
 			}
 		}

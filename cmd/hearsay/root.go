@@ -127,6 +127,7 @@ func plainFlagError(err error) error {
 		"uint64":         "a whole number of at least 0",
 		"int":            "a whole number",
 		"int64":          "a whole number",
+		"float64":        "a number",
 		"duration":       "a duration like 200ms, 1.5s or 10m",
 		"bool":           "true or false",
 		"stringToString": "NAME=VALUE",
