@@ -150,7 +150,7 @@ func newBenchResult(r *bench.Result) benchResult {
 		}
 		for _, p := range benchPercentiles {
 			if o.Answered > 0 {
-				o.Latencies[percentileName(p)] = milliseconds(kind.Quantile(p))
+				o.Latencies[percentileName(p)] = milliseconds(kind.Percentile(p))
 			}
 		}
 		result.Operations = append(result.Operations, o)

@@ -15,10 +15,10 @@ const maxLoggedText = 2 << 10
 
 // observeRequests returns the function that records each completed client
 // request in the metrics and, if Config.AccessLog is set, in the log.
-func (s *Server) observeRequests() func(*http.Request, api.Answered, time.Duration) {
+func (s *Server) observeRequests() func(*http.Request, api.RequestLabels, time.Duration) {
 	log := s.log.Named("access")
 	clip := func(text string) string { return text[:min(len(text), maxLoggedText)] }
-	return func(r *http.Request, a api.Answered, took time.Duration) {
+	return func(r *http.Request, a api.RequestLabels, took time.Duration) {
 		s.metrics.addRequest(a, took)
 		if !s.cfg.AccessLog {
 			return

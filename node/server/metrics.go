@@ -99,7 +99,7 @@ func (m *metrics) addStep(inputs int, took time.Duration) {
 
 func (m *metrics) addSync(took time.Duration) { m.syncs.Observe(took.Seconds()) }
 
-func (m *metrics) addRequest(a api.Answered, took time.Duration) {
+func (m *metrics) addRequest(a api.RequestLabels, took time.Duration) {
 	m.responses.Add(1)
 	m.requests.WithLabelValues(a.API, a.Method, strconv.Itoa(a.Status)).Observe(took.Seconds())
 }

@@ -311,8 +311,8 @@ func (g *generator) everySecond(ctx context.Context) {
 		s := Second{
 			Succeeded: uint64(g.second.TotalCount()),
 			Errors:    g.second.Errors,
-			P50:       g.second.Quantile(50),
-			P99:       g.second.Quantile(99),
+			P50:       g.second.Percentile(50),
+			P99:       g.second.Percentile(99),
 		}
 		g.second = newLatencies()
 		g.mu.Unlock()
@@ -322,7 +322,7 @@ func (g *generator) everySecond(ctx context.Context) {
 	}
 }
 
-// Quantile returns the latency at a percentile of the successful requests.
-func (l *Latencies) Quantile(percent float64) time.Duration {
+// Percentile returns the latency at a percentile of the successful requests.
+func (l *Latencies) Percentile(percent float64) time.Duration {
 	return time.Duration(l.ValueAtQuantile(percent)) * time.Microsecond
 }

@@ -55,7 +55,7 @@ func TestNoCoordinatedOmission(t *testing.T) {
 		node := fakeNode(func(*http.Request) (int, time.Duration) { return http.StatusOK, time.Until(wakes) })
 		var seconds []Second
 		r := run(t.Context(), thousandGets(), node, func(s Second) { seconds = append(seconds, s) })
-		if got := r.Gets.Quantile(90).Round(100 * time.Millisecond); got != 4*time.Second || r.Gets.TotalCount() != 1000 {
+		if got := r.Gets.Percentile(90).Round(100 * time.Millisecond); got != 4*time.Second || r.Gets.TotalCount() != 1000 {
 			t.Errorf("p90 of %d gets is %v, want 4s of 1000", r.Gets.TotalCount(), got)
 		}
 		if len(seconds) < 9 || seconds[2].Succeeded != 0 || seconds[7].Succeeded == 0 {

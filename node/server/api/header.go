@@ -208,9 +208,9 @@ func RequestID(h http.Header) (string, error) {
 	return id, nil
 }
 
-// NoRequestID returns an error if h has a request ID, which bulk writes do not
+// RefuseRequestID returns an error if h has a request ID, which bulk writes do not
 // support.
-func NoRequestID(h http.Header) error {
+func RefuseRequestID(h http.Header) error {
 	if len(h[headerRequest]) > 0 {
 		return Invalid("%s is for a single write. Leave it out here: a bulk write can be repeated safely.", headerRequest)
 	}

@@ -60,21 +60,21 @@ func Identify(b Backend, h http.Handler) http.Handler {
 	})
 }
 
-// An Answered describes a completed client request. Each field has only a few
+// RequestLabels describe a completed client request. Each field has only a few
 // possible values, so that it can be used as a metric label.
-type Answered struct {
+type RequestLabels struct {
 	API    string // binding, rest or other
 	Method string // GET, PUT, POST, DELETE or other
 	Status int
 }
 
 // Measure wraps the handler of a client port to call done after each request.
-func Measure(port http.Handler, done func(r *http.Request, a Answered, took time.Duration)) http.Handler {
+func Measure(port http.Handler, done func(r *http.Request, a RequestLabels, took time.Duration)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
 		response := &statusWriter{ResponseWriter: w, status: http.StatusOK}
 		port.ServeHTTP(response, r)
-		a := Answered{API: "other", Method: "other", Status: response.status}
+		a := RequestLabels{API: "other", Method: "other", Status: response.status}
 		switch {
 		case forBinding(r):
 			a.API = "binding"

@@ -37,8 +37,8 @@ func TestRequestID(t *testing.T) {
 			if got != tt.want || (err == nil) != tt.ok {
 				t.Errorf("RequestID(%q) = %q, %v, want %q, accepted: %v", tt.sent, got, err, tt.want, tt.ok)
 			}
-			if err := api.NoRequestID(h); (err == nil) != (tt.sent == nil) {
-				t.Errorf("NoRequestID(%q) = %v, want accepted: %v", tt.sent, err, tt.sent == nil)
+			if err := api.RefuseRequestID(h); (err == nil) != (tt.sent == nil) {
+				t.Errorf("RefuseRequestID(%q) = %v, want accepted: %v", tt.sent, err, tt.sent == nil)
 			}
 		})
 	}

@@ -62,7 +62,7 @@ type itemWriter func(i item, v *kv.View, ns string) (node.Write, error)
 // bulkWrite parses the body as a list of items, and submits the write for each. If
 // any item is invalid, nothing is written.
 func (req request) bulkWrite(what string, parse func(rawjson.Value) (item, error), write itemWriter) (any, error) {
-	if err := api.NoRequestID(req.r.Header); err != nil {
+	if err := api.RefuseRequestID(req.r.Header); err != nil {
 		return nil, err
 	}
 	if err := req.CheckEarly(req.r, req.live); err != nil {
