@@ -62,7 +62,9 @@ func ListOperations(cfg sim.Config, observer sim.Observer, hooks sim.Hooks) []si
 	}
 	func() {
 		defer func() { _ = recover() }()
-		New(cfg, observer, hooks).Run()
+		w := New(cfg, observer, hooks)
+		defer w.Close()
+		w.Run()
 	}()
 	slices.SortFunc(all, sim.OperationID.Compare)
 	return slices.Compact(all)

@@ -24,7 +24,8 @@ type diskImage struct {
 
 // image returns a copy of the disk of m, for the fault f.
 func (m *machine) image(f *sim.Fault) diskImage {
-	return diskImage{fault: f, node: m.peer.ID, disk: m.disk.Copy().(sim.Disk), bootHistory: m.bootHistory}
+	disk := m.keep(m.disk.Copy().(sim.Disk))
+	return diskImage{fault: f, node: m.peer.ID, disk: disk, bootHistory: m.bootHistory}
 }
 
 // installEmpty gives m an empty disk, and therefore a new node ID. The machine must be off.

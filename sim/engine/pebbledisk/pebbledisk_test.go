@@ -3,6 +3,7 @@
 package pebbledisk_test
 
 import (
+	"errors"
 	"flag"
 	"testing"
 	"time"
@@ -40,6 +41,24 @@ func TestSameRun(t *testing.T) {
 		}
 		if d := inMemory.Compare(inPebble); d != nil {
 			t.Errorf("seed %d: the run with Pebble differs: %v", seed, d)
+		}
+	}
+}
+
+// The goroutines of an open database would keep its files in memory for the rest of the process.
+func TestCloseClosesEveryDisk(t *testing.T) {
+	var disks []sim.Disk
+	newDisk := func() sim.Disk {
+		disks = append(disks, pebbledisk.New())
+		return disks[len(disks)-1]
+	}
+	cfg := sim.Config{Seed: 1, Nodes: 3, For: 5 * time.Second, Disk: sim.PebbleDisk}
+	w := engine.New(cfg, invariant.All(), sim.Hooks{NewPebble: newDisk})
+	w.Run()
+	w.Close()
+	for i, disk := range disks {
+		if _, err := disk.Get(store.Key{Namespace: "n", Name: "k"}); !errors.Is(err, store.ErrClosed) {
+			t.Errorf("a read of disk %d returns %v, want %v", i, err, store.ErrClosed)
 		}
 	}
 }

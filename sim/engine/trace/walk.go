@@ -51,6 +51,7 @@ func (t *Tracer) Walk(
 		}
 	}
 	w := engine.New(cfg, invariant.All(), hooks)
+	defer w.Close()
 	for within && !stop() && w.Step() {
 	}
 	w.Stop()

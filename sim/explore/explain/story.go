@@ -102,6 +102,7 @@ func watch(cfg sim.Config, f *failure) *story {
 	}
 
 	world := engine.New(cfg, invariant.All(), hooks)
+	defer world.Close()
 	for world.Step() && world.Now() <= t.at+aftermath {
 		for m := range t.names {
 			if changed == m || changed == allMachines {

@@ -124,7 +124,7 @@ func TestShrinkIsDeterministic(t *testing.T) {
 	}
 }
 
-// If a failure failsWithFewParts many operations with one noise seed but only one with another, shrinking
+// If a failure needs many operations with one noise seed but only one with another, shrinking
 // finds the latter.
 func TestShrinkTriesOtherSeeds(t *testing.T) {
 	check := func(c sim.Config) (string, time.Duration) {
@@ -140,7 +140,7 @@ func TestShrinkTriesOtherSeeds(t *testing.T) {
 	}
 }
 
-// A failure that failsWithFewParts a full log failsWithFewParts few operations with a small log. A failure that failsWithFewParts a
+// A failure that needs a full log needs few operations with a small log. A failure that needs a
 // large log keeps it.
 func TestShrinkMakesLogsShort(t *testing.T) {
 	for _, tt := range []struct {
@@ -163,7 +163,7 @@ func TestShrinkMakesLogsShort(t *testing.T) {
 		}
 		r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1})
 		if r.To.Operations != tt.operations || r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
-			t.Errorf("failsWithFewParts logs of %d rows: %d operations, logs of %d and batches of %d rows; want %d, %d and 0",
+			t.Errorf("needs logs of %d rows: %d operations, logs of %d and batches of %d rows; want %d, %d and 0",
 				tt.least, r.To.Operations, r.Config.MaxLogRows, r.Config.MaxBatchRows, tt.operations, tt.logs)
 		}
 	}
