@@ -118,11 +118,12 @@ func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool
 		return writer != nil && writer.memberIndex >= 0
 	})
 	for _, p := range c.peers.All() {
-		switch {
-		case p.memberIndex < 0:
-		case p.HoldsAll(atRisk):
+		if p.memberIndex < 0 {
+			continue
+		}
+		if p.HoldsAll(atRisk) {
 			need--
-		default:
+		} else {
 			c.statuses.RequestFull(p)
 		}
 	}

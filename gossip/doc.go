@@ -5,6 +5,28 @@
 // changes to the store, and then sends the messages that [Engine.TakeMessages] returns. One such
 // round is called a step. DESIGN.md describes the protocol.
 //
+// # Terms
+//
+// docs/glossary.md defines the terms that users meet, such as origin, relay and epoch. The code also uses these:
+//
+//   - A row is one record of an origin's log. It has the sequence number, key and timestamp of a write, but
+//     not the value. To trim a log is to delete its oldest rows.
+//   - A dot identifies a write by its origin and sequence number. A version vector covers the dot (a, 5) if
+//     its number for a is at least 5.
+//   - A node holds a write if it has stored that write, or a later one of the same key. An entry is visible
+//     once it is the stored entry of its key.
+//   - If a node has rows 1, 2 and 5 of a log, then rows 3 and 4 are a gap, and row 5 is above the gap.
+//   - A round is one period of regular statuses, 200 ms by default. An answer is a short status that only
+//     confirms log batches.
+//   - To close a timestamp is to promise to make no more writes at or below it.
+//   - A member has stopped if it has found its timestamps to be far ahead of the cluster's clocks. Its
+//     process keeps running; see mode.go.
+//   - A node batches if it has a Config.ExchangeInterval. It hurries when it does not wait for that interval.
+//   - The donor is the peer that sends a snapshot.
+//   - The entry of a large value has only a manifest, with the hashes of the value's chunks. The chunks are
+//     staged, that is, stored apart from the entries, under an ID called an upload.
+//   - The driver is the code around a node that does its I/O, on a real machine or in the simulator.
+//
 // # Structure
 //
 // The Engine is a router. Its methods, in the files named engine*.go, pass each input to the parts

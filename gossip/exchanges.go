@@ -6,8 +6,9 @@ import (
 	"hearsay/clock"
 )
 
-// hurryAfterEpoch is how long a node hurries after its start and after each new epoch. The next change of the
-// membership waits until the members have resolved the time at which the old leases expired.
+// hurryAfterEpoch is how long a node makes every round an exchange after its start and after each new epoch. The
+// next change of the membership waits until the members have resolved the time at which the old leases expired,
+// which would otherwise take a whole interval.
 const hurryAfterEpoch = 5 * time.Second
 
 // hurryPulls is how long after a call of Engine.Hurry the node pulls from other regions itself instead of waiting
@@ -19,7 +20,7 @@ const hurryPulls = time.Second
 // what they lack.
 type exchangeSchedule struct {
 	period     int64         // the wall time of the last round, in whole intervals since the Unix epoch
-	hurried    bool          // somebody has been waiting since the last round
+	hurried    bool          // Engine.Hurry or a similar request came since the last round
 	hurryUntil time.Duration // every round before this Reading.Mono is hurried
 	requested  bool          // the last round asked for statuses in return
 }

@@ -45,13 +45,13 @@ func (o *offers) Tick(now clock.Reading) {
 func (o *offers) NextTick() time.Duration { return o.open.NextTick(never) }
 
 // ReceiveHas records that p has finished downloading a value.
-func (o *offers) ReceiveHas(p *peer, has *Has) { o.open.Holds(p.ID, has.Upload) }
+func (o *offers) ReceiveHas(p *peer, has *Has) { o.open.NoteHas(p.ID, has.Upload) }
 
 // ReceiveFetch records that p is making progress with the values that it was offered.
 func (o *offers) ReceiveFetch(now time.Duration, p *peer, fetch *Fetch) {
 	for _, piece := range fetch.Pieces {
 		if !piece.IsProbe() {
-			o.open.Fetches(now, p.ID, piece.Upload)
+			o.open.NoteFetch(now, p.ID, piece.Upload)
 		}
 	}
 }

@@ -176,7 +176,7 @@ func (t *progressTracker) CloseNext(hlc Clock, passedBootCheck bool) {
 // ignored, because its timestamps may refer to other members.
 func (t *progressTracker) NoteStatus(p *peer, status *Status) {
 	if p.memberIndex >= 0 && status.Facts.Epoch <= t.epoch {
-		t.HasResolved(p.memberIndex, status.Facts.Resolved)
+		t.NoteResolved(p.memberIndex, status.Facts.Resolved)
 		t.heard = true
 	}
 	if status.Facts.Epoch == t.epoch {

@@ -358,12 +358,14 @@ func (s *snapshots) acceptPage(now clock.Reading, donor *peer, page *SnapshotPag
 func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 	install := s.current
 	page := install.pages.First()
-	if !install.loaded && !s.downloads.HasRoomFor(page.Entries) {
-		install.pausedUntil = now.Mono + downloadsFullPause
-		return s.checkStalled(now)
-	}
-	if !install.loaded && !s.loadPage(now, page) {
-		return snapshotContinues
+	if !install.loaded {
+		if !s.downloads.HasRoomFor(page.Entries) {
+			install.pausedUntil = now.Mono + downloadsFullPause
+			return s.checkStalled(now)
+		}
+		if loaded := s.loadPage(now, page); !loaded {
+			return snapshotContinues
+		}
 	}
 	if install.required {
 		install.cleared = s.replica.Clear(install.cleared, page, install.pages.Resolved(), s.cfg.Sweep)

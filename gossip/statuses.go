@@ -84,8 +84,8 @@ type statuses struct {
 	owed       []*peer // the peers that may need a status in the next round even if they are not neighbors
 }
 
-// A statusExchange is the state of the exchange of statuses with one peer.
-type statusExchange struct {
+// A statusState has what statuses remembers about one peer. All times are values of Reading.Mono.
+type statusState struct {
 	next         nextStatus
 	owed         bool          // the next round considers the peer even if it is not a neighbor
 	fullSentAt   time.Duration // when the oldest full status was sent that still calls for an answer, or 0
@@ -95,12 +95,12 @@ type statusExchange struct {
 	requestAfter time.Duration // earliest time of the next request for this peer's full status
 }
 
-// exchangeWith returns the state of the exchange with p, and creates it if necessary.
-func exchangeWith(p *peer) *statusExchange {
-	if p.exchange == nil {
-		p.exchange = &statusExchange{}
+// statusStateOf returns the state for p, and creates it if necessary.
+func statusStateOf(p *peer) *statusState {
+	if p.statusState == nil {
+		p.statusState = &statusState{}
 	}
-	return p.exchange
+	return p.statusState
 }
 
 // nextStatus describes the next status for a peer. Unless regular or full is set, it is an answer.
@@ -190,8 +190,8 @@ func (s *statuses) RemoveOrigin(dot store.Dot) {
 	s.vectorHash -= HashDot(dot.Origin, dot.Seq)
 	s.moved.Reset(dot.Origin, 0)
 	for _, p := range s.peers.All() {
-		if p.exchange != nil {
-			p.exchange.next.received.Reset(dot.Origin, 0)
+		if p.statusState != nil {
+			p.statusState.next.received.Reset(dot.Origin, 0)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (s *statuses) RemovePeer(p *peer) {
 	s.queue = withoutPeer(s.queue, p)
 	s.owed = withoutPeer(s.owed, p)
 	s.neighbors = withoutPeer(s.neighbors, p)
-	p.exchange = nil
+	p.statusState = nil
 }
 
 // NoteBatch arranges to confirm a log batch from p. The confirmation normally waits for the next round.
@@ -255,16 +255,16 @@ func (s *statuses) batchesFor(p *peer) bool { return p.far && s.cfg.batches() }
 
 // RequestFullNow asks p for a full status in this step, unless a recent request may still be in flight.
 func (s *statuses) RequestFullNow(now clock.Reading, p *peer) {
-	if exchange := exchangeWith(p); now.Mono >= exchange.requestAfter {
+	if state := statusStateOf(p); now.Mono >= state.requestAfter {
 		s.schedule(p).requestFull = true
-		exchange.requestAfter = now.Mono + 2*s.cfg.StatusInterval + s.peers.RTT(p)
+		state.requestAfter = now.Mono + 2*s.cfg.StatusInterval + s.peers.RTT(p)
 	}
 }
 
 // Receive schedules the response that a status from p calls for, if any. measured says whether the
 // status has already been used to measure the round-trip time.
 func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured bool) {
-	exchange := exchangeWith(p)
+	state := statusStateOf(p)
 	if status.RequestFull {
 		s.schedule(p).full = true
 	}
@@ -275,19 +275,19 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 		}
 	}
 	if status.RequestAnswer || !status.isAnswer() {
-		exchange.confirmUntil = now.Mono + answerEvery*s.cfg.StatusInterval
+		state.confirmUntil = now.Mono + answerEvery*s.cfg.StatusInterval
 	}
 	switch {
 	case status.isAnswer():
 		// A full status is answered immediately, which yields a first round-trip time.
-		took := now.Mono - exchange.fullSentAt
-		answersFull := exchange.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval
+		took := now.Mono - state.fullSentAt
+		answersFull := state.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval
 		if answersFull && p.far && !measured && p.rtt == 0 {
 			s.peers.SampleRTT(p, took)
 		}
-		exchange.fullSentAt = 0
-		exchange.answeredAt = now.Mono
-	case p.far && (status.Full || now.Mono >= exchange.answerDue):
+		state.fullSentAt = 0
+		state.answeredAt = now.Mono
+	case p.far && (status.Full || now.Mono >= state.answerDue):
 		// p uses this node as a relay. An occasional answer tells it that the connection works and which
 		// of its writes have arrived.
 		next := s.schedule(p)
@@ -299,14 +299,14 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 
 // IsContactOf reports whether p has recently sent this node a regular status, or asked it for an answer.
 func (s *statuses) IsContactOf(now time.Duration, p *peer) bool {
-	return now < exchangeWith(p).confirmUntil
+	return now < statusStateOf(p).confirmUntil
 }
 
 // SilentRelays returns the neighbors in other regions that have stopped answering, except those that this
 // node has already given up on.
 func (s *statuses) SilentRelays(now clock.Reading) (silent []*peer) {
 	for _, p := range s.neighbors {
-		if p.far && !p.late && s.unansweredFor(now, p) > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
+		if p.far && !p.timedOut && s.unansweredFor(now, p) > silentAfter*s.cfg.StatusInterval+s.peers.RTT(p) {
 			silent = append(silent, p)
 		}
 	}
@@ -315,19 +315,19 @@ func (s *statuses) SilentRelays(now clock.Reading) (silent []*peer) {
 
 // unansweredFor returns for how long the neighbor p has been sent statuses without answering.
 func (s *statuses) unansweredFor(now clock.Reading, p *peer) time.Duration {
-	exchange := exchangeWith(p)
+	state := statusStateOf(p)
 	switch {
 	case !s.batchesFor(p):
-		return now.Mono - exchange.answeredAt
-	case exchange.fullSentAt == 0:
+		return now.Mono - state.answeredAt
+	case state.fullSentAt == 0:
 		return 0
 	}
-	return now.Mono - exchange.fullSentAt
+	return now.Mono - state.fullSentAt
 }
 
 // schedule queues a status for p in this step, and returns its description for the caller to fill in.
 func (s *statuses) schedule(p *peer) *nextStatus {
-	next := &exchangeWith(p).next
+	next := &statusStateOf(p).next
 	if !next.queued {
 		next.queued = true
 		s.queue = append(s.queue, p)
@@ -338,12 +338,12 @@ func (s *statuses) schedule(p *peer) *nextStatus {
 // owe plans a status for p in the next round, and returns its description for the caller to fill in. The
 // status is omitted if p has been sent another one by then.
 func (s *statuses) owe(p *peer) *nextStatus {
-	exchange := exchangeWith(p)
-	if !exchange.owed {
-		exchange.owed = true
+	state := statusStateOf(p)
+	if !state.owed {
+		state.owed = true
 		s.owed = append(s.owed, p)
 	}
-	return &exchange.next
+	return &state.next
 }
 
 // Send sends the statuses of this step. Consecutive statuses with the same content share one message.
@@ -359,24 +359,24 @@ func (s *statuses) Send(now clock.Reading, facts Facts) {
 	var last *Status
 	var report *progress.Report
 	for _, p := range s.queue {
-		exchange := exchangeWith(p)
-		if exchange.next.full || exchange.next.regular {
-			if variant := s.variantFor(p, &exchange.next); last == nil || variant != lastVariant {
+		state := statusStateOf(p)
+		if state.next.full || state.next.regular {
+			if variant := s.variantFor(p, &state.next); last == nil || variant != lastVariant {
 				if report == nil {
 					report = s.progress.Report()
 				}
 				last = s.build(now, facts, report, variant)
 				lastVariant = variant
 			}
-			if exchange.next.full && !exchange.next.requestFull && exchange.fullSentAt == 0 {
-				exchange.fullSentAt = now.Mono
+			if state.next.full && !state.next.requestFull && state.fullSentAt == 0 {
+				state.fullSentAt = now.Mono
 			}
 			s.out.Send(p.ID, last)
 		} else {
-			s.out.Send(p.ID, s.buildAnswer(now, facts, p, exchange))
-			exchange.answerDue = now.Mono + (answerEvery-1)*s.cfg.StatusInterval
+			s.out.Send(p.ID, s.buildAnswer(now, facts, p, state))
+			state.answerDue = now.Mono + (answerEvery-1)*s.cfg.StatusInterval
 		}
-		exchange.next = nextStatus{received: exchange.next.received[:0]}
+		state.next = nextStatus{received: state.next.received[:0]}
 	}
 
 	s.queue = s.queue[:0]
@@ -392,7 +392,7 @@ func (s *statuses) updateNeighbors(now clock.Reading) {
 	for _, p := range chosen {
 		if !slices.Contains(s.neighbors, p) {
 			s.schedule(p).full = true
-			exchangeWith(p).answeredAt = now.Mono
+			statusStateOf(p).answeredAt = now.Mono
 		}
 	}
 	s.neighbors = chosen
@@ -416,7 +416,7 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 		if s.batchesFor(p) {
 			continue
 		}
-		next := &exchangeWith(p).next
+		next := &statusStateOf(p).next
 		next.regular = everyRound || uint64(i)%2 == s.round%2
 		if next.regular {
 			s.schedule(p)
@@ -426,9 +426,9 @@ func (s *statuses) scheduleRound(now clock.Reading) {
 
 	slices.SortFunc(s.owed, comparePeers)
 	for _, p := range s.owed {
-		exchange := p.exchange
-		exchange.owed = false
-		if next := &exchange.next; next.full || next.requestFull || next.requestAnswer || next.unconfirmed {
+		state := p.statusState
+		state.owed = false
+		if next := &state.next; next.full || next.requestFull || next.requestAnswer || next.unconfirmed {
 			s.schedule(p)
 		}
 	}
@@ -509,17 +509,17 @@ func (s *statuses) build(now clock.Reading, facts Facts, report *progress.Report
 
 // buildAnswer returns a status that confirms the rows that p sent. The first answer and requested ones
 // include the wall clock, because p may be waiting to compare clocks and may get no other status from this node.
-func (s *statuses) buildAnswer(now clock.Reading, facts Facts, p *peer, exchange *statusExchange) *Status {
+func (s *statuses) buildAnswer(now clock.Reading, facts Facts, p *peer, state *statusState) *Status {
 	status := &Status{
-		RequestFull:   exchange.next.requestFull,
-		RequestAnswer: exchange.next.requestAnswer,
+		RequestFull:   state.next.requestFull,
+		RequestAnswer: state.next.requestAnswer,
 		Facts:         facts,
 		Tag:           s.leases.Tag(p.Region),
 	}
-	if exchange.answerDue == 0 || exchange.next.requested {
+	if state.answerDue == 0 || state.next.requested {
 		status.Wall = now.Wall
 	}
-	for _, dot := range exchange.next.received {
+	for _, dot := range state.next.received {
 		if seq := s.replica.VersionVector().At(dot.Origin); seq > 0 {
 			status.Vector.Set(dot.Origin, seq)
 		}

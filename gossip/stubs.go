@@ -49,8 +49,9 @@ func (ee *earlyEntries) Abridge(now time.Duration, batch *LogBatch) *LogBatch {
 		switch {
 		case known && !resent && early.version.Compare(wrote) >= 0:
 			if abridged == batch {
-				abridged = batch.withKind(batch.Kind)
-				abridged.Entries = slices.Clone(batch.Entries)
+				copied := *batch // other peers may share batch
+				copied.Entries = slices.Clone(batch.Entries)
+				abridged = &copied
 			}
 			abridged.Entries[i] = &store.Entry{Key: entry.Key, Version: wrote, Seq: row.Seq}
 			abridged.Stubs = append(abridged.Stubs, i)
@@ -69,13 +70,15 @@ func (ee *earlyEntries) Abridge(now time.Duration, batch *LogBatch) *LogBatch {
 	return abridged
 }
 
-// Expire forgets all entries if none was used lately, and reports whether there are none.
-func (ee *earlyEntries) Expire(now time.Duration) (empty bool) {
+// Expire forgets all entries if none was used for keepEarlyEntries.
+func (ee *earlyEntries) Expire(now time.Duration) {
 	if now >= ee.usedAt+keepEarlyEntries {
 		ee.byKey = nil
 	}
-	return ee.byKey == nil
 }
+
+// IsEmpty reports whether there is nothing left for Expire to free.
+func (ee *earlyEntries) IsEmpty() bool { return ee.byKey == nil }
 
 // fillStubs returns batch with the replica's own entries in place of the stubs. It reports false if one of
 // those is missing or too old, because an earlier batch was lost or rejected.

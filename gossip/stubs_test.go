@@ -15,10 +15,12 @@ func TestEarlyEntriesAreBoundedAndExpire(t *testing.T) {
 		entry := &store.Entry{Key: store.Key{Name: fmt.Sprint(i)}, Version: later}
 		early.Abridge(0, &LogBatch{From: i, Rows: []BatchRow{{}}, Entries: []*store.Entry{entry}})
 	}
-	if early.Expire(keepEarlyEntries-1) || len(early.byKey) != maxEarlyEntries {
-		t.Errorf("%d entries are remembered, want %d", len(early.byKey), maxEarlyEntries)
+	early.Expire(keepEarlyEntries - 1)
+	if got := len(early.byKey); got != maxEarlyEntries {
+		t.Errorf("%d entries are remembered, want %d", got, maxEarlyEntries)
 	}
-	if !early.Expire(keepEarlyEntries) {
+	early.Expire(keepEarlyEntries)
+	if !early.IsEmpty() {
 		t.Error("unused entries do not expire")
 	}
 }

@@ -180,13 +180,16 @@ func describe(n Node, m *Message) error {
 	if err != nil {
 		return err
 	}
-	m.Sums = []uint64{counted.Sum[0]}
+	m.Sums = []uint64{checksum(counted)}
 	m.Settled = counted.Newest.Compare(m.Through) <= 0
 	for _, b := range digest {
 		m.Entries += b.Count
 	}
 	return nil
 }
+
+// checksum returns the first 64 bits of a bucket's hash, which are enough to notice damage.
+func checksum(b store.Bucket) uint64 { return b.Sum[0] }
 
 // sums returns the checksums of the parts of m's prefix.
 func sums(digest []store.Bucket, m *Message) []uint64 {
@@ -197,12 +200,13 @@ func sums(digest []store.Bucket, m *Message) []uint64 {
 		start := first + i*bucketsPerPart
 		for _, b := range digest[start : start+bucketsPerPart] {
 			if b.Newest.Compare(m.Through) > 0 {
+				// A write to this bucket may be in flight. Alone it is skipped, and among others it counts as empty.
 				if bucketsPerPart == 1 {
 					continue
 				}
 				b = store.Bucket{}
 			}
-			sums[i] += b.Sum[0] | 1 // 0 is reserved for a bucket that is not compared
+			sums[i] += checksum(b) | 1 // 0 is reserved for a bucket that is not compared
 		}
 	}
 	return sums

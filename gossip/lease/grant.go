@@ -62,7 +62,8 @@ func (g *Group) tryGrant(p *peer, set ID) bool {
 	// After a restart, wait until the leases granted before it have expired. A node that is alone in its
 	// group need not wait to renew its lease under the same holder set, because the old lease conflicts
 	// only with leases under a later set.
-	waits := g.now.Mono < g.grantsFrom && (!g.alone() || set != g.hardState.Granted)
+	renewsAlone := g.alone() && set == g.hardState.Granted
+	waits := g.now.Mono < g.grantsFrom && !renewsAlone
 	if g.own == nil || !g.own.grantor || g.grantsPaused || waits {
 		return false
 	}

@@ -2,6 +2,10 @@
 // region has acknowledged. The leases follow "Paxos Quorum Leases" (Moraru et al., SoCC 2014),
 // without the Paxos.
 //
+// The nodes of a region that may hold leases at the same time are its holder set. Up to five nodes are the
+// region's grantors, and a lease needs grants from a majority of them. A node is silent if it has not been
+// heard from for Config.Silence.
+//
 // A Group is a state machine that does no I/O. Its owner must make the HardState durable before it
 // sends the messages that TakeMessages returns. DESIGN.md lists the rules.
 package lease

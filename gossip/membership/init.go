@@ -17,8 +17,8 @@ import (
 // that have a node in common cannot both succeed.
 //
 // A grant never expires, because the claimant may have created the cluster just before it became
-// unreachable. The grantor instead repeats the grant until the claimant responds, either with the
-// cluster or with a release.
+// unreachable. The claimed node instead repeats its grant until the claimant responds, either with the
+// cluster or with a release. These grants have nothing to do with leases.
 
 var (
 	// ErrClusterExists is the result of Init if the node belongs to a cluster, or learns of one.

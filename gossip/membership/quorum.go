@@ -35,8 +35,9 @@ const (
 // wall clock too, because the monotonic clock stops while the machine is suspended.
 func (m *Membership) HasQuorum(now clock.Reading) bool {
 	since := m.quorum.since
-	half := m.cfg.Horizon / 2
-	return since.Wall > 0 && now.Mono-max(since.Mono, m.startedAt) < half && time.Duration(now.Wall-since.Wall).Abs() < half
+	monoAge := now.Mono - max(since.Mono, m.startedAt)
+	wallAge := time.Duration(now.Wall - since.Wall).Abs()
+	return since.Wall > 0 && max(monoAge, wallAge) < m.cfg.Horizon/2
 }
 
 // checkQuorum asks the members that have not answered in this round, if this node is a grantor and a request is due.
@@ -59,6 +60,7 @@ func (m *Membership) checkQuorum(peers func() []store.NodeID) {
 		q.nonce = m.rand("quorum life", uint64(now.Wall), uint64(now.Mono)) >> 1 // halved so that a ballot's round never overflows
 	}
 
+	// A QuorumAck echoes Ballot and Timestamp, so those two fields carry the time of the request.
 	q.due = m.now + quorumRetry
 	msg := Message{
 		Step:      CheckQuorum,

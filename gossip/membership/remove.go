@@ -122,13 +122,13 @@ func (m *Membership) Forgetting() (ids []store.NodeID) {
 // endOutdatedForgets ends the requests that rest on the silence of a member which has returned. It also
 // abandons a ballot that would remove such a member, unless others may have accepted that ballot.
 func (m *Membership) endOutdatedForgets() {
-	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool {
-		outdated := !r.force && !m.silent(r.node)
-		if p := m.proposal; outdated && p != nil && !p.proposed && slices.Contains(p.removals, r.node) {
+	outdated := func(r forgetRequest) bool { return !r.force && !m.silent(r.node) }
+	for _, r := range m.removal.forget {
+		if p := m.proposal; outdated(r) && p != nil && !p.proposed && slices.Contains(p.removals, r.node) {
 			m.proposal = nil
 		}
-		return outdated
-	})
+	}
+	m.removal.forget = slices.DeleteFunc(m.removal.forget, outdated)
 }
 
 // Leave starts to remove this node. The owner must first make sure that other members have the node's
@@ -292,8 +292,10 @@ func (m *Membership) countFailedRemoval() {
 }
 
 const (
+	// maxFailedRemovals is the number of consecutive failed ballots after which removals pause.
 	maxFailedRemovals = 3
-	removalPause      = 4 // in units of Config.RetryTimeout
+	// removalPause is the length of that pause, in units of Config.RetryTimeout.
+	removalPause = 4
 )
 
 // outgoing returns the members that a recent ballot tried to remove. The proposer of that ballot will

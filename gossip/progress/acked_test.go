@@ -7,7 +7,7 @@ import (
 	"hearsay/gossip/membership"
 )
 
-// tableOf returns a table with these timestamps for its members.
+// tableOf returns a table with the given wall times in Table.complete and Table.acked, one for each member.
 func tableOf(complete, acked []int64) *Table {
 	n := len(complete)
 	t := &Table{self: -1, members: make([]membership.Member, n), complete: newMarks(n), acked: newMarks(n)}
@@ -15,7 +15,7 @@ func tableOf(complete, acked []int64) *Table {
 		t.raise(i, clock.Timestamp{Wall: c})
 		t.acked.raise(i, clock.Timestamp{Wall: acked[i]})
 	}
-	t.apart = true
+	t.anyVouched = true
 	return t
 }
 

@@ -12,6 +12,10 @@
 // For example, a node that has a's writes up to 9, b's up to 7 and c's up to 8 has resolved 7. If the
 // other two nodes have resolved 6 and 8, the stable timestamp can rise to 6.
 //
+// A silent member closes no timestamps, so it holds back the resolved timestamp of every node. A lease holder
+// in its region still has all writes that the member has acknowledged at level `region`. The holder vouches
+// for the member by saying so in its reports, which keeps [Table.AckedThrough] rising on all nodes.
+//
 // # Invariants
 //
 //   - Neither timestamp ever decreases.

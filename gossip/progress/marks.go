@@ -6,7 +6,7 @@ import (
 	"hearsay/clock"
 )
 
-// marks stores one timestamp for each member, which only rises.
+// marks stores a high-water mark for each member, that is, a timestamp that only rises.
 //
 // Every progress report raises most of the timestamps, and a cluster can have a thousand members. A
 // report has only whole multiples of lagUnit, so marks keeps those in a compact slice of their own, and

@@ -27,8 +27,8 @@ type Table struct {
 	stable   clock.Timestamp
 	votes    *Votes
 
-	changed bool // the next Resolve must recompute own and ownAcked
-	apart   bool // acked exceeds complete for some member
+	changed    bool // the next Resolve must recompute own and ownAcked
+	anyVouched bool // acked exceeds complete for some member, because a node has vouched for it
 }
 
 // New returns a table without members, for a node that had reached the given timestamps before it
@@ -119,7 +119,7 @@ func (t *Table) Vouch(region string) {
 		// The first condition follows from the last one, but it is cheaper and rules out most members.
 		silent := units*lagUnit < limit && t.members[i].Region == region && t.complete.at(i).Wall < limit
 		if silent && t.acked.raise(i, t.closed) {
-			t.apart = true
+			t.anyVouched = true
 			t.changed = true
 		}
 	}
@@ -155,8 +155,8 @@ func (t *Table) Resolve(removedHeld bool) {
 	t.changed = false
 	if removedHeld {
 		t.own = clock.Later(t.own, t.complete.least())
-		t.apart = t.apart && !t.acked.equal(&t.complete)
-		if t.apart && t.acked.least().Compare(t.ownAcked) > 0 {
+		t.anyVouched = t.anyVouched && !t.acked.equal(&t.complete)
+		if t.anyVouched && t.acked.least().Compare(t.ownAcked) > 0 {
 			t.ownAcked = clock.Later(t.ownAcked, t.leastAcked())
 		}
 	}

@@ -105,7 +105,7 @@ func (t *Table) Report() *Report {
 	if i := t.self; i >= 0 && t.complete.at(i).Compare(t.closed) < 0 {
 		r.Lags[i/2] |= lagUnknown << lagShift(i) // an unknown lag tells peers that Closed is not a promise
 	}
-	if t.apart {
+	if t.anyVouched {
 		r.Acked = t.acked.lags(t.closed)
 	}
 	return r
@@ -161,7 +161,7 @@ func (t *Table) mergeMembers(c *Claim, from, to int) {
 		t.changed = true
 	}
 	if len(r.Acked) > 0 && t.acked.raiseToLags(from, to, r.Acked, &units) {
-		t.apart = true
+		t.anyVouched = true
 		t.changed = true
 	}
 }

@@ -26,8 +26,8 @@ func (t *Table) Votes() *Votes { return t.votes }
 // next stable timestamp.
 func (t *Table) DropVotes() { t.votes = nil }
 
-// HasResolved records that the resolved timestamp of member i is at least c.
-func (t *Table) HasResolved(i int, c clock.Timestamp) {
+// NoteResolved records that the resolved timestamp of member i is at least c.
+func (t *Table) NoteResolved(i int, c clock.Timestamp) {
 	t.resolved[i] = clock.Later(t.resolved[i], c)
 }
 
@@ -38,7 +38,7 @@ func (t *Table) Count(v *Votes) {
 	}
 	for i := range t.members {
 		if v.Have[i/8]&(1<<(i%8)) != 0 {
-			t.HasResolved(i, v.At)
+			t.NoteResolved(i, v.At)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func (t *Table) Count(v *Votes) {
 // than latest, and rounded down to a multiple of step nanoseconds. It reports whether the timestamp
 // rose.
 func (t *Table) Stabilize(latest clock.Timestamp, step int64) bool {
-	t.HasResolved(t.self, t.own)
+	t.NoteResolved(t.self, t.own)
 	t.votes = nil
 	goal := floor(clock.Earlier(latest, t.own), step)
 	if goal.Compare(t.stable) <= 0 {

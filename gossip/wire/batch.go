@@ -118,7 +118,7 @@ func (c *codec) checkKeys(entries []*store.Entry) {
 	}
 	for i, e := range entries {
 		c.keys[e.Key] = struct{}{}
-		if len(c.keys) == i {
+		if isNew := len(c.keys) > i; !isNew {
 			c.Fail(fmt.Sprint("entry ", i), "duplicate key")
 			return
 		}

@@ -19,14 +19,14 @@ func (c *codec) status(what string, s *gossip.Status) {
 		c.progress("progress", msgpack.Allocated(&c.Cursor, &s.Progress), s.Facts.Resolved)
 	}
 	c.tag("tag", &s.Tag)
-	rare := s.Wall != 0 || !s.ReceiverClosed.IsZero()
-	if c.More(rare || s.StableVotes != nil || len(s.Applied) > 0) {
+	hasTimes := s.Wall != 0 || !s.ReceiverClosed.IsZero()
+	if c.More(hasTimes || s.StableVotes != nil || len(s.Applied) > 0) {
 		if !c.Null(s.StableVotes == nil) {
 			c.stableVotes("stable votes", msgpack.Allocated(&c.Cursor, &s.StableVotes))
 		}
 		c.vector("applied", &s.Applied)
 	}
-	if c.More(rare) {
+	if c.More(hasTimes) {
 		msgpack.Number(&c.Cursor, "wall", &s.Wall, 0, math.MaxInt64)
 		c.Timestamp("receiver closed", &s.ReceiverClosed)
 	}

@@ -45,9 +45,10 @@ func NewTable(unknownRTT time.Duration) *Table { return &Table{unknownRTT: unkno
 // A peerClock has the recent readings of one peer's wall clock.
 type peerClock struct {
 	node store.NodeID
-	// latest has the best reading of this window and of the previous one. Each is stored as the peer's
-	// wall time minus the local Reading.Mono, so that readings from different times are comparable.
-	latest   [2]int64
+	// current and previous are the best readings of this window and of the one before. Each is stored as the
+	// peer's wall time minus the local Reading.Mono, so that readings from different times are comparable.
+	current, previous int64
+
 	since    time.Duration // Reading.Mono at which this window began
 	readings int           // the number of readings, capped at minReadings
 }
@@ -91,13 +92,15 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 	shown := wall - int64(now.Mono)
 	switch {
 	case c.readings == 0:
-		c.latest = [2]int64{shown, shown}
+		c.previous = shown
+		c.current = shown
 		c.since = now.Mono
 	case now.Mono-c.since >= window:
-		c.latest = [2]int64{shown, c.latest[0]}
+		c.previous = c.current
+		c.current = shown
 		c.since = now.Mono
 	default:
-		c.latest[0] = max(c.latest[0], shown)
+		c.current = max(c.current, shown)
 	}
 	c.readings = min(c.readings+1, minReadings)
 	return *c != old
@@ -106,13 +109,13 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 func (c *peerClock) expired(now clock.Reading) bool { return now.Mono-c.since > 2*window }
 
 // offset returns a conservative estimate of how far the clock c is ahead of the local clock, which is
-// negative if c is behind. latest is a reading in the form of c.latest. offset reports false if there
+// negative if c is behind. reading is one of the readings of c. offset reports false if there
 // are too few recent readings.
-func (t *Table) offset(c *peerClock, latest int64, now clock.Reading, rtt RTT) (time.Duration, bool) {
+func (t *Table) offset(c *peerClock, reading int64, now clock.Reading, rtt RTT) (time.Duration, bool) {
 	if c.expired(now) {
 		return 0, false
 	}
-	least := time.Duration(latest + int64(now.Mono) - now.Wall)
+	least := time.Duration(reading + int64(now.Mono) - now.Wall)
 	switch {
 	case c.readings < minReadings && least.Abs() < farSkew:
 		return 0, false
@@ -130,7 +133,7 @@ func (t *Table) RecentOffset(now clock.Reading, id store.NodeID, rtt time.Durati
 	if !known {
 		return 0, false
 	}
-	return t.offset(&t.clocks[i], t.clocks[i].latest[0], now, func(store.NodeID) time.Duration { return rtt })
+	return t.offset(&t.clocks[i], t.clocks[i].current, now, func(store.NodeID) time.Duration { return rtt })
 }
 
 // Skew returns the result of Median, or 0 if the difference is at most within.
@@ -155,7 +158,7 @@ func (t *Table) Median(now clock.Reading, rtt RTT) (skew, until time.Duration) {
 	offsets := make([]time.Duration, 1, usualClocks) // the first offset is that of the local clock
 	for i := range t.clocks {
 		c := &t.clocks[i]
-		if offset, known := t.offset(c, max(c.latest[0], c.latest[1]), now, rtt); known {
+		if offset, known := t.offset(c, max(c.current, c.previous), now, rtt); known {
 			offsets = append(offsets, offset)
 		}
 		if !c.expired(now) {

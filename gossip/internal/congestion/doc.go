@@ -10,6 +10,9 @@
 //	  │ ◀── Echo(serial, time) ──── │  the data has arrived or is lost
 //	  └ the window grows or shrinks, depending on how long the mark was queued
 //
+// A mark is a small message that follows data, and an echo is the receiver's response to it. A ping is a mark
+// without data, and a probe is a mark that repeats one whose echo is overdue.
+//
 // The window aims at a fixed queueing delay, as in LEDBAT (RFC 6817, section 2.4). If no echo arrives,
 // the sender repeats the mark but never the data, like the probe timeout of QUIC (RFC 9002, section 6.2).
 // The delay of the empty path is measured again from time to time, as in the ProbeRTT state of BBR

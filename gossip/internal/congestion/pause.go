@@ -9,6 +9,9 @@ const pauseInterval = 10 * time.Second
 // maxPause limits a pause, because the round trips that determine its length can include an outage.
 const maxPause = 3 * time.Second
 
+// pausePings is the number of marks that measure the base delay in a pause. Two show whether the queue has drained.
+const pausePings = 2
+
 // A pause is a time in which a busy window sends no data, so that the queue drains and the base delay can
 // be measured again. Otherwise a path that has become longer would look congested forever.
 type pause struct {

@@ -257,17 +257,7 @@ func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
 	}
 	mark := w.marks[i]
 	receipt := Receipt{Bulk: mark.bulk, RTT: max(now-mark.at, time.Millisecond)}
-	w.marks = slices.DeleteFunc(w.marks, func(m sentMark) bool {
-		confirmed := m.bulk == mark.bulk && m.serial <= mark.serial
-		if confirmed {
-			if m.serial == w.oversized.serial {
-				w.oversized.bytes = 0
-			}
-			receipt.Bytes += m.bytes
-			w.inFlight.add(amount{bytes: -m.bytes, urgent: -m.urgent})
-		}
-		return confirmed
-	})
+	receipt.Bytes = w.confirmThrough(mark)
 
 	w.echoedAt = now
 	w.probes = 0
@@ -282,6 +272,25 @@ func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
 		w.planPause(reading)
 	}
 	return receipt, true
+}
+
+// confirmThrough drops last and the earlier marks on its connection. It returns the size of their data, which is
+// no longer in flight.
+func (w *Window) confirmThrough(last sentMark) (bytes int) {
+	unconfirmed := w.marks[:0]
+	for _, m := range w.marks {
+		if m.bulk != last.bulk || m.serial > last.serial {
+			unconfirmed = append(unconfirmed, m)
+			continue
+		}
+		if m.serial == w.oversized.serial {
+			w.oversized.bytes = 0
+		}
+		bytes += m.bytes
+		w.inFlight.add(amount{bytes: -m.bytes, urgent: -m.urgent})
+	}
+	w.marks = unconfirmed
+	return bytes
 }
 
 // measure records the travel time of a mark.
@@ -310,7 +319,7 @@ func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 	var change int64
 	switch {
 	case w.delay.base == (sample{}):
-	// No delay has been measured yet.
+		// No delay has been measured yet.
 	case mark.kind == afterOversized && transmission > max(target/2, w.delay.base.roundTrip*9/10):
 		change = -arrived / 2 // a message that takes a round trip to transmit keeps the link busy by itself
 	case w.delay.queued(target) > 4*target && mark.kind == regular && arrived > 0:
@@ -345,7 +354,7 @@ func (w *Window) planPause(now clock.Reading) {
 		return
 	}
 	length := min(w.rtt, max(w.rtt-w.delay.lowestRTT, 0)+w.cfg.Target, maxPause)
-	w.pause = pause{from: now.Mono + wait, until: now.Mono + wait + length, pings: 2}
+	w.pause = pause{from: now.Mono + wait, until: now.Mono + wait + length, pings: pausePings}
 	w.peak = 0
 }
 

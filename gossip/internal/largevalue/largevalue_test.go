@@ -9,16 +9,21 @@ import (
 	"hearsay/store"
 )
 
-// manifestOf returns a manifest with chunks of 1 MiB, of which the last is five bytes short.
+// These are the sizes of the chunks in the tests. The last chunk of a value is a little shorter.
+const (
+	chunkBytes     = 1 << 20
+	lastChunkBytes = chunkBytes - 5
+)
+
 func manifestOf(number uint64, chunks int) *store.Manifest {
 	m := &store.Manifest{
 		Upload:     store.Upload{Boot: 7, Number: number},
-		Size:       int64(chunks)<<20 - 5,
-		ChunkBytes: 1 << 20,
+		Size:       int64(chunks-1)*chunkBytes + lastChunkBytes,
+		ChunkBytes: chunkBytes,
 		Hashes:     make([]store.Hash, chunks),
 	}
 	for i := range m.Hashes {
-		m.Hashes[i][0] = byte(i)
+		m.Hashes[i] = store.Hash{byte(i)}
 	}
 	return m
 }
@@ -33,8 +38,14 @@ func TestTransferAsksForEachChunkOnce(t *testing.T) {
 		}
 	}
 	request()
-	if n := transfer.Requested(); len(pieces) != 3 || n != 3 || pieces[2].Size != 1<<20-5 {
-		t.Fatalf("the chunks of a new transfer are %v, %d of them requested; want three", pieces, n)
+	if len(pieces) != 3 {
+		t.Fatalf("the chunks of a new transfer are %v, want three", pieces)
+	}
+	if got := transfer.Requested(); got != 3 {
+		t.Errorf("Requested = %d, want 3", got)
+	}
+	if got := pieces[2].Size; got != lastChunkBytes {
+		t.Errorf("the last chunk has %d bytes, want %d", got, lastChunkBytes)
 	}
 	if valid, added := transfer.Receive(pieces[1]); !valid || !added {
 		t.Errorf("Receive of a requested chunk = %v, %v, want true, true", valid, added)
@@ -42,19 +53,22 @@ func TestTransferAsksForEachChunkOnce(t *testing.T) {
 	if valid, added := transfer.Receive(pieces[1]); !valid || added {
 		t.Errorf("Receive of a held chunk = %v, %v, want true, false", valid, added)
 	}
-	first := pieces[0]
+	unreceived := []largevalue.Piece{pieces[0], pieces[2]}
 	transfer.Cancel() // the source is gone
 	pieces = nil
 	request()
-	if len(pieces) != 2 || pieces[0] != first {
+	if !slices.Equal(pieces, unreceived) {
 		t.Errorf("after the source was gone the chunks %v are missing, want the first and the last", pieces)
 	}
 	transfer.Cancel()
 	for _, p := range pieces { // the canceled chunks arrive anyway
 		transfer.Receive(p)
 	}
-	if n := transfer.Requested(); !transfer.IsComplete() || n != 0 {
-		t.Errorf("after all chunks have arrived, IsComplete = %v and Requested = %d, want true and 0", transfer.IsComplete(), n)
+	if !transfer.IsComplete() {
+		t.Error("IsComplete = false after all chunks have arrived, want true")
+	}
+	if got := transfer.Requested(); got != 0 {
+		t.Errorf("Requested = %d after all chunks have arrived, want 0", got)
 	}
 }
 
@@ -64,7 +78,7 @@ func TestTransferRefusesOtherChunks(t *testing.T) {
 	for name, change := range map[string]func(*largevalue.Piece){
 		"before the value": func(p *largevalue.Piece) { p.Offset = -1 },
 		"between chunks":   func(p *largevalue.Piece) { p.Offset++ },
-		"past the value":   func(p *largevalue.Piece) { p.Offset = 2 << 20 },
+		"past the value":   func(p *largevalue.Piece) { p.Offset = 2 * chunkBytes },
 		"of another size":  func(p *largevalue.Piece) { p.Size-- },
 		"of other content": func(p *largevalue.Piece) { p.Hash[1]++ },
 	} {
@@ -99,17 +113,20 @@ func TestOfferEnds(t *testing.T) {
 	}
 	tick(0, "a", "b", "c", "d")
 	tick(interval / 2)
-	o.Holds("a", m.Upload)
+	o.NoteHas("a", m.Upload)
 	down["b"] = true
 	tick(interval, "c", "d")
-	o.Fetches(patience/2, "c", m.Upload)
+	o.NoteFetch(patience/2, "c", m.Upload)
 	tick(patience, "c") // d has asked for nothing
 	if o.Finish(m.Upload) {
 		t.Error("Finish = true while a peer is fetching the value, want false")
 	}
-	o.Holds("c", m.Upload)
-	if !o.Finish(m.Upload) || !o.Finish(store.Upload{Number: 9}) {
+	o.NoteHas("c", m.Upload)
+	if !o.Finish(m.Upload) {
 		t.Error("Finish = false for an offer that waits for no peer, want true")
+	}
+	if !o.Finish(store.Upload{Number: 9}) {
+		t.Error("Finish = false for an upload that was never offered, want true")
 	}
 	if got := o.NextTick(time.Hour); got != time.Hour {
 		t.Errorf("without offers NextTick = %v, want the limit", got)

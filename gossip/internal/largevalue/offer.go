@@ -13,12 +13,12 @@ type Offers struct{ list []offer }
 
 type offer struct {
 	manifest *store.Manifest
-	waiting  []waiting
+	waiting  []recipient
 	repeatAt time.Duration
 }
 
-// waiting is a peer that does not have the whole value yet.
-type waiting struct {
+// A recipient is a peer that was offered a value and does not have all of it yet.
+type recipient struct {
 	peer      store.NodeID
 	lastFetch time.Duration // when it last requested a chunk
 }
@@ -27,7 +27,7 @@ type waiting struct {
 func (o *Offers) Add(now time.Duration, m *store.Manifest, peers []store.NodeID) {
 	added := offer{manifest: m, repeatAt: now}
 	for _, id := range peers {
-		added.waiting = append(added.waiting, waiting{peer: id, lastFetch: now})
+		added.waiting = append(added.waiting, recipient{peer: id, lastFetch: now})
 	}
 	o.list = append(o.list, added)
 }
@@ -49,21 +49,21 @@ func (o *Offers) Finish(u store.Upload) bool {
 	return true
 }
 
-// Fetches records that a peer has requested a chunk of an upload.
-func (o *Offers) Fetches(now time.Duration, peer store.NodeID, u store.Upload) {
+// NoteFetch records that a peer has requested a chunk of an upload.
+func (o *Offers) NoteFetch(now time.Duration, peer store.NodeID, u store.Upload) {
 	if i := o.find(u); i >= 0 {
 		for j := range o.list[i].waiting {
-			if w := &o.list[i].waiting[j]; w.peer == peer {
-				w.lastFetch = now
+			if r := &o.list[i].waiting[j]; r.peer == peer {
+				r.lastFetch = now
 			}
 		}
 	}
 }
 
-// Holds records that a peer has all of an upload.
-func (o *Offers) Holds(peer store.NodeID, u store.Upload) {
+// NoteHas records that a peer has all of an upload.
+func (o *Offers) NoteHas(peer store.NodeID, u store.Upload) {
 	if i := o.find(u); i >= 0 {
-		o.list[i].waiting = slices.DeleteFunc(o.list[i].waiting, func(w waiting) bool { return w.peer == peer })
+		o.list[i].waiting = slices.DeleteFunc(o.list[i].waiting, func(r recipient) bool { return r.peer == peer })
 	}
 }
 
@@ -83,8 +83,8 @@ func (o *Offers) Tick(now, patience, interval time.Duration, isUp func(store.Nod
 	for i := range o.list {
 		open := &o.list[i]
 		hadWaiting := len(open.waiting) > 0
-		open.waiting = slices.DeleteFunc(open.waiting, func(w waiting) bool {
-			return !isUp(w.peer) || now >= w.lastFetch+patience
+		open.waiting = slices.DeleteFunc(open.waiting, func(r recipient) bool {
+			return !isUp(r.peer) || now >= r.lastFetch+patience
 		})
 		if hadWaiting && len(open.waiting) == 0 {
 			open.repeatAt = now // request another step, in which the write can proceed
@@ -94,8 +94,8 @@ func (o *Offers) Tick(now, patience, interval time.Duration, isUp func(store.Nod
 			continue
 		}
 		open.repeatAt = now + interval
-		for _, w := range open.waiting {
-			due = append(due, Reminder{To: w.peer, Manifest: open.manifest})
+		for _, r := range open.waiting {
+			due = append(due, Reminder{To: r.peer, Manifest: open.manifest})
 		}
 	}
 	return due
