@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/vmihailenco/msgpack/v5/msgpcode"
+
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
@@ -20,6 +22,13 @@ import (
 	"hearsay/store"
 )
 
+// These are the sizes in bytes of a progress report and of the votes in the largest cluster.
+const (
+	maxLags  = (wire.MaxMembers + 1) / 2
+	maxVotes = (wire.MaxMembers + 7) / 8
+)
+
+// Each case puts a value of the greatest valid size at path in a valid body, and then one that is just too large.
 func TestDecodeAtBounds(t *testing.T) {
 	text := func(n int) any { return strings.Repeat("x", n) }
 	data := func(n int) any { return make([]byte, n) }
@@ -60,7 +69,22 @@ func TestDecodeAtBounds(t *testing.T) {
 		return l
 	}
 	manifestWithChunkBytes := func(n int) any { return fields{packedUpload, n, n, packedHash} }
-	manifestWithChunks := func(n int) any { return fields{packedUpload, n, 1, make([]byte, 32*n)} }
+	manifestWithChunks := func(n int) any { return fields{packedUpload, n, 1, make([]byte, hashLen*n)} }
+	manifestWithSize := func(n int) any {
+		const chunks = store.MaxValue / store.MaxChunk
+		return fields{packedUpload, n, store.MaxChunk, make([]byte, hashLen*chunks)}
+	}
+	pieces := func(n int) any { return slices.Repeat(list{packedPiece}, n) }
+	chunkOfSize := func(n int) any { return fields{with(packedPiece, n, pieceSize), make([]byte, n)} }
+	spans := func(n int) any { return slices.Repeat(list{packedSpan}, n) }
+	pullOfOrigins := func(n int) any {
+		var from list
+		for _, id := range nodes(n).(list) {
+			from = append(from, fields{with(packedOrigin, id, originNode), 1})
+		}
+		return fields{from, slices.Repeat(list{list{packedSpan}}, n)}
+	}
+	excessPatience := func(n int) any { return int64(gossip.MaxPatience) + int64(n) }
 	tests := []struct {
 		name  string
 		limit int
@@ -69,62 +93,97 @@ func TestDecodeAtBounds(t *testing.T) {
 		body  fields
 		path  []int
 	}{
-		{"node id", store.MaxNodeID, text, kindLogBatch, packedLogBatch, []int{0, 1, 0}},
-		{"namespace", store.MaxNamespace, text, kindLogBatch, packedLogBatch, []int{3, 0, 1}},
-		{"name", store.MaxName, text, kindLogBatch, packedLogBatch, []int{3, 0, 2}},
-		{"value", store.MaxInline, data, kindLogBatch, packedLogBatch, []int{3, 0, 3}},
-		{"large value", store.MaxValue, func(n int) any {
-			return fields{packedUpload, n, store.MaxChunk, make([]byte, 32*25)}
-		}, kindLogBatch, packedLogBatch, []int{3, 0, 3}},
-		{"chunk bytes", store.MaxChunk, manifestWithChunkBytes, kindOffer, packedOffer, []int{0}},
-		{"chunks", store.MaxChunks, manifestWithChunks, kindOffer, packedOffer, []int{0}},
-		{"pieces", gossip.MaxPieces, func(n int) any {
-			var l list
-			for range n {
-				l = append(l, packedPiece)
-			}
-			return l
-		}, kindFetch, packedFetch, []int{0}},
-		{"piece", store.MaxChunk, number, kindFetch, packedFetch, []int{0, 0, 2}},
-		{"data", store.MaxChunk, func(n int) any { return fields{with(packedPiece, n, 2), make([]byte, n)} }, kindChunk, packedChunk, nil},
-		{"metadata", store.MaxMetadata, data, kindLogBatch, packedLogBatch, []int{3, 0, 4}},
-		{"held spans", gossip.MaxSpans, func(n int) any { return slices.Repeat(list{packedSpan}, n) }, kindPull, packedPull, []int{1, 0}},
-		{"origins with held spans", gossip.MaxHeldOrigins, func(n int) any {
-			var from list
-			for _, id := range nodes(n).(list) {
-				from = append(from, fields{with(packedOrigin, id, 0), 1})
-			}
-			return fields{from, slices.Repeat(list{list{packedSpan}}, n)}
-		}, kindPull, packedPull, nil},
-		{"excess patience", 0, func(n int) any { return int64(gossip.MaxPatience) + int64(n) }, kindMark, packedMark, []int{2}},
-		{"node id of a cancel", store.MaxNodeID, text, kindCancel, packedCancel, []int{2, 0}},
-		{"cluster", wire.MaxLabel, text, kindHello, packedHello, []int{0}},
-		{"node id of a hello", store.MaxNodeID, text, kindHello, packedHello, []int{1}},
-		{"name of a hello", wire.MaxLabel, text, kindHello, packedHello, []int{2}},
-		{"region", wire.MaxLabel, text, kindHello, packedHello, []int{3}},
-		{"lags", (wire.MaxMembers + 1) / 2, data, kindStatus, packedStatus, []int{4, 2}},
-		{"stable votes", (wire.MaxMembers + 7) / 8, data, kindStatus, packedStatus, []int{6, 2}},
-		{"node id of a ballot", store.MaxNodeID, text, kindMembership, packedMembership, []int{2, 1}},
-		{"node id of an accepted ballot", store.MaxNodeID, text, kindMembership, packedMembership, []int{3, 1}},
-		{"proposer", store.MaxNodeID, text, kindMembership, packedMembership, []int{4, 3}},
-		{"node id of a member", store.MaxNodeID, text, kindMembership, packedMembership, []int{4, 2, 1, 0}},
-		{"region of a member", wire.MaxLabel, text, kindMembership, packedMembership, []int{4, 2, 1, 1}},
-		{"name of a member", wire.MaxLabel, text, kindMembership, packedMembership, []int{4, 2, 1, 2}},
-		{"region of a newcomer", wire.MaxLabel, text, kindMembership, packedJoinRequest, []int{5, 1}},
-		{"removed members", membership.MaxRemoved, removed, kindMembership, packedMembership, []int{4, 7}},
-		{"ranges of a removed member", membership.MaxRanges, ranges, kindMembership, packedMembership, []int{4, 7, 0, 9}},
-		{"ranges of a report", membership.MaxRanges, ranges, kindMembership, packedMembership, []int{10}},
-		{"removals", wire.MaxMembers, nodes, kindMembership, packedMembership, []int{9}},
-		{"members", wire.MaxMembers, members, kindMembership, packedMembership, []int{4, 2}},
-		{"grantor sets", wire.MaxMembers, regions, kindMembership, packedMembership, []int{4, 6}},
-		{"grantors", membership.MaxGrantors, nodes, kindMembership, packedMembership, []int{4, 6, 0, 1}},
-		{"name of a region", wire.MaxLabel, text, kindMembership, packedMembership, []int{4, 6, 1, 0}},
-		{"node id of the tiebreaker", store.MaxNodeID, text, kindMembership, packedMembership, []int{8}},
-		{"holders", wire.MaxHolders, nodes, kindLease, packedLease, []int{6}},
-		{"unreachable nodes", 2 * wire.MaxHolders, nodes, kindLease, packedLease, []int{7}},
-		{"region of a lease message", wire.MaxLabel, text, kindLease, packedLease, []int{0}},
-		{"proposer of a holder set", store.MaxNodeID, text, kindLease, packedLease, []int{3}},
-		{"proposer of a tag's holder set", store.MaxNodeID, text, kindStatus, packedStatus, []int{5, 1}},
+		{"node id", store.MaxNodeID, text, kindLogBatch, packedLogBatch, []int{batchOrigins, 1, originNode}},
+		{"namespace", store.MaxNamespace, text, kindLogBatch, packedLogBatch, []int{batchEntries, 0, entryNamespace}},
+		{"name", store.MaxName, text, kindLogBatch, packedLogBatch, []int{batchEntries, 0, entryName}},
+		{"value", store.MaxInline, data, kindLogBatch, packedLogBatch, []int{batchEntries, 0, entryValue}},
+		{"large value", store.MaxValue, manifestWithSize, kindLogBatch, packedLogBatch, []int{batchEntries, 0, entryValue}},
+		{"chunk bytes", store.MaxChunk, manifestWithChunkBytes, kindOffer, packedOffer, []int{offerManifest}},
+		{"chunks", store.MaxChunks, manifestWithChunks, kindOffer, packedOffer, []int{offerManifest}},
+		{"pieces", gossip.MaxPieces, pieces, kindFetch, packedFetch, []int{fetchPieces}},
+		{"piece", store.MaxChunk, number, kindFetch, packedFetch, []int{fetchPieces, 0, pieceSize}},
+		{"data", store.MaxChunk, chunkOfSize, kindChunk, packedChunk, nil},
+		{"metadata", store.MaxMetadata, data, kindLogBatch, packedLogBatch, []int{batchEntries, 0, entryMetadata}},
+		{"held spans", gossip.MaxSpans, spans, kindPull, packedPull, []int{pullHeld, 0}},
+		{"origins with held spans", gossip.MaxHeldOrigins, pullOfOrigins, kindPull, packedPull, nil},
+		{"excess patience", 0, excessPatience, kindMark, packedMark, []int{markPatience}},
+		{"node id of a cancel", store.MaxNodeID, text, kindCancel, packedCancel, []int{cancelOrigin, originNode}},
+		{"cluster", wire.MaxLabel, text, kindHello, packedHello, []int{helloCluster}},
+		{"node id of a hello", store.MaxNodeID, text, kindHello, packedHello, []int{helloNode}},
+		{"name of a hello", wire.MaxLabel, text, kindHello, packedHello, []int{helloName}},
+		{"region", wire.MaxLabel, text, kindHello, packedHello, []int{helloRegion}},
+		{"lags", maxLags, data, kindStatus, packedStatus, []int{statusProgress, reportLags}},
+		{"stable votes", maxVotes, data, kindStatus, packedStatus, []int{statusVotes, votesHave}},
+		{"node id of a ballot", store.MaxNodeID, text, kindMembership, packedMembership, []int{membershipBallot, ballotNode}},
+		{
+			name:  "node id of an accepted ballot",
+			limit: store.MaxNodeID,
+			value: text,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipAccepted, ballotNode},
+		},
+		{"proposer", store.MaxNodeID, text, kindMembership, packedMembership, []int{membershipEpoch, epochProposer}},
+		{
+			name:  "node id of a member",
+			limit: store.MaxNodeID,
+			value: text,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipEpoch, epochMembers, 1, memberNode},
+		},
+		{
+			name:  "region of a member",
+			limit: wire.MaxLabel,
+			value: text,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipEpoch, epochMembers, 1, memberRegion},
+		},
+		{
+			name:  "name of a member",
+			limit: wire.MaxLabel,
+			value: text,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipEpoch, epochMembers, 1, memberName},
+		},
+		{"region of a newcomer", wire.MaxLabel, text, kindMembership, packedJoinRequest, []int{membershipNewcomer, memberRegion}},
+		{"removed members", membership.MaxRemoved, removed, kindMembership, packedMembership, []int{membershipEpoch, epochRemoved}},
+		{
+			name:  "ranges of a removed member",
+			limit: membership.MaxRanges,
+			value: ranges,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipEpoch, epochRemoved, 0, removedRanges},
+		},
+		{"ranges of a report", membership.MaxRanges, ranges, kindMembership, packedMembership, []int{membershipHeld}},
+		{"removals", wire.MaxMembers, nodes, kindMembership, packedMembership, []int{membershipRemovals}},
+		{"members", wire.MaxMembers, members, kindMembership, packedMembership, []int{membershipEpoch, epochMembers}},
+		{"grantor sets", wire.MaxMembers, regions, kindMembership, packedMembership, []int{membershipEpoch, epochGrantorSets}},
+		{
+			name:  "grantors",
+			limit: membership.MaxGrantors,
+			value: nodes,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipEpoch, epochGrantorSets, 0, setGrantors},
+		},
+		{
+			name:  "name of a region",
+			limit: wire.MaxLabel,
+			value: text,
+			kind:  kindMembership,
+			body:  packedMembership,
+			path:  []int{membershipEpoch, epochGrantorSets, 1, setRegion},
+		},
+		{"node id of the tiebreaker", store.MaxNodeID, text, kindMembership, packedMembership, []int{membershipTiebreaker}},
+		{"holders", wire.MaxHolders, nodes, kindLease, packedLease, []int{leaseHolders}},
+		{"unreachable nodes", 2 * wire.MaxHolders, nodes, kindLease, packedLease, []int{leaseUnreachable}},
+		{"region of a lease message", wire.MaxLabel, text, kindLease, packedLease, []int{leaseRegion}},
+		{"proposer of a holder set", store.MaxNodeID, text, kindLease, packedLease, []int{leaseProposer}},
+		{"proposer of a tag's holder set", store.MaxNodeID, text, kindStatus, packedStatus, []int{statusTag, tagProposer}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -156,7 +215,8 @@ func pullOf(origins, spans int) *gossip.Pull {
 	return &gossip.Pull{From: vectorOf(origins), Held: slices.Repeat([][]gossip.Span{held}, origins)}
 }
 
-// The sender must check what the receiver checks.
+// The sender must check what the receiver checks. Each case builds a message from a number that is just valid, and
+// from one that is just invalid.
 func TestAppendAtBounds(t *testing.T) {
 	bytesOf := func(n int) []byte { return make([]byte, n) }
 	textOf := func(n int) string { return strings.Repeat("x", n) }
@@ -194,6 +254,11 @@ func TestAppendAtBounds(t *testing.T) {
 			set(&m.Message, n)
 			return m
 		}
+	}
+	// twoDots returns a version vector of two origins, which are in order only if n is 1.
+	twoDots := func(n int) store.VersionVector {
+		second := []store.NodeID{"b", "c"}[n]
+		return store.VersionVector{{Origin: origin("b")}, {Origin: origin(second)}}
 	}
 	ids := func(n int) (ids []store.NodeID) {
 		for i := range n {
@@ -288,12 +353,8 @@ func TestAppendAtBounds(t *testing.T) {
 			}
 			return batch
 		}},
-		{"dots in order", 1, 2, func(n int) gossip.Message {
-			return &gossip.Status{Vector: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bcb"[n]))}}}
-		}},
-		{"a pull's dots in order", 1, 0, func(n int) gossip.Message {
-			return &gossip.Pull{From: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bc"[n]))}}}
-		}},
+		{"dots in order", 1, 0, func(n int) gossip.Message { return &gossip.Status{Vector: twoDots(n)} }},
+		{"a pull's dots in order", 1, 0, func(n int) gossip.Message { return &gossip.Pull{From: twoDots(n)} }},
 		{"held spans", gossip.MaxSpans, gossip.MaxSpans + 1, func(n int) gossip.Message { return pullOf(1, n) }},
 		{"origins with held spans", gossip.MaxHeldOrigins, gossip.MaxHeldOrigins + 1, func(n int) gossip.Message {
 			return pullOf(n, gossip.MaxSpans)
@@ -307,16 +368,14 @@ func TestAppendAtBounds(t *testing.T) {
 		{"node id of a cancel", store.MaxNodeID, store.MaxNodeID + 1, func(n int) gossip.Message {
 			return &gossip.Cancel{Origin: origin(store.NodeID(textOf(n)))}
 		}},
-		{"imported dots in order", 1, 0, func(n int) gossip.Message {
-			return &gossip.Importing{Writes: store.VersionVector{{Origin: origin("b")}, {Origin: origin(store.NodeID("bc"[n]))}}}
-		}},
+		{"imported dots in order", 1, 0, func(n int) gossip.Message { return &gossip.Importing{Writes: twoDots(n)} }},
 		{"wall of a closed timestamp", 0, -1, report(func(r *progress.Report, n int) { r.Closed.Wall = int64(n) })},
-		{"lags", (wire.MaxMembers + 1) / 2, (wire.MaxMembers+1)/2 + 1, report(func(r *progress.Report, n int) {
+		{"lags", maxLags, maxLags + 1, report(func(r *progress.Report, n int) {
 			r.Lags = make([]byte, n)
 		})},
 		{"acknowledged lags", 1, 2, report(func(r *progress.Report, n int) { r.Acked = make([]byte, n) })},
 		{"minimum of lags", 1, 0, report(func(r *progress.Report, n int) { r.Lags = make([]byte, n) })},
-		{"stable votes", (wire.MaxMembers + 7) / 8, (wire.MaxMembers+7)/8 + 1, stableVotes(func(v *progress.Votes, n int) {
+		{"stable votes", maxVotes, maxVotes + 1, stableVotes(func(v *progress.Votes, n int) {
 			v.Have = make([]byte, n)
 		})},
 		{"minimum of stable votes", 1, 0, stableVotes(func(v *progress.Votes, n int) { v.Have = make([]byte, n) })},
@@ -364,7 +423,8 @@ func TestAppendAtBounds(t *testing.T) {
 			m.Held = rangesOf("a", n)
 		})},
 		{"node of a range", 1, 0, decision(func(m *membership.Message, n int) {
-			m.Value.Removed = []membership.Removed{{Node: "a", Ranges: rangesOf(store.NodeID("ba"[n:n+1]), 1)}}
+			writer := []store.NodeID{"other", "a"}[n]
+			m.Value.Removed = []membership.Removed{{Node: "a", Ranges: rangesOf(writer, 1)}}
 		})},
 		{"end of a range", 1, 0, decision(func(m *membership.Message, n int) {
 			m.Held = rangesOf("a", 1)
@@ -383,7 +443,9 @@ func TestAppendAtBounds(t *testing.T) {
 		{"members", wire.MaxMembers, wire.MaxMembers + 1, func(n int) gossip.Message { return decided(n) }},
 		{"minimum of members", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members = m.Value.Members[:n] })},
 		{"members in order", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members[1].Node = m.Value.Members[n].Node })},
-		{"node id of a member", 1, 0, decision(func(m *membership.Message, n int) { m.Value.Members[0].Node = store.NodeID("-"[:n]) })},
+		{"node id of a member", 1, 0, decision(func(m *membership.Message, n int) {
+			m.Value.Members[0].Node = store.NodeID(strings.Repeat("a", n)) // it still sorts first
+		})},
 		{"region of a member", wire.MaxLabel, wire.MaxLabel + 1, decision(func(m *membership.Message, n int) {
 			m.Value.Members[1].Region = textOf(n)
 		})},
@@ -443,24 +505,31 @@ func TestAppendAtBounds(t *testing.T) {
 			if err != nil {
 				t.Fatalf("Append at %d: %v", tt.good, err)
 			}
-			if _, err := wire.Decode(b[4:]); err != nil {
+			if _, err := wire.Decode(b[prefixLen:]); err != nil {
 				t.Errorf("Decode at %d: %v", tt.good, err)
 			}
 		})
 	}
+}
+
+func TestAppendRejectsNil(t *testing.T) {
 	if _, err := wire.NewEncoder().Append(nil, nil); !errors.Is(err, wire.ErrMalformed) {
 		t.Errorf("Append(nil message) = %v, want ErrMalformed", err)
 	}
-	long := wire.Hello{Node: "n", Region: textOf(wire.MaxLabel + 1)}
+}
+
+func TestAppendHelloChecksBounds(t *testing.T) {
+	long := wire.Hello{Node: "n", Region: strings.Repeat("x", wire.MaxLabel+1)}
 	if _, err := wire.NewEncoder().AppendHello(nil, long); !errors.Is(err, wire.ErrMalformed) {
 		t.Errorf("AppendHello(region of %d bytes) = %v, want ErrMalformed", len(long.Region), err)
 	}
 }
 
 func TestMaxFrame(t *testing.T) {
-	const each = store.MaxInline / 2
+	const each, overhead = store.MaxInline / 2, 100 // the bytes of a value, and more than the rest of its entry
+	// filled returns a batch whose frame has exactly the given size. Its first two values take up the difference.
 	filled := func(size int) *gossip.LogBatch {
-		batch := batchOf(wire.MaxFrame / (each + 100))
+		batch := batchOf(wire.MaxFrame / (each + overhead))
 		for _, e := range batch.Entries {
 			e.Value = make([]byte, each)
 		}
@@ -501,7 +570,7 @@ func allocated(f func()) uint64 {
 // The header of a huge value is written at every position of a frame.
 func TestClaimedLengthsAllocateNothing(t *testing.T) {
 	var huge [][]byte
-	for _, code := range []byte{0xdd, 0xc6, 0xdb, 0xdf, 0xc9} { // array, bytes, text, map, extension
+	for _, code := range []byte{msgpcode.Array32, msgpcode.Bin32, msgpcode.Str32, msgpcode.Map32, msgpcode.Ext32} {
 		for _, n := range []uint32{1 << 20, 1<<31 - 1, 1 << 31, math.MaxUint32} {
 			huge = append(huge, binary.BigEndian.AppendUint32([]byte{code}, n))
 		}
@@ -510,7 +579,7 @@ func TestClaimedLengthsAllocateNothing(t *testing.T) {
 	frames["membership message with unknown fields"] = pack(kindMembership, extended(packedMembership, list{nil}))
 	frames["log batch with unknown fields"] = pack(kindLogBatch, extended(packedLogBatch, list{nil}))
 	for name, frame := range frames {
-		for n := 2; n <= len(frame); n++ {
+		for n := headLen; n <= len(frame); n++ {
 			got := allocated(func() {
 				for _, head := range huge {
 					_, _ = decodeAny(append(frame[:n:n], head...))
@@ -547,19 +616,21 @@ func TestMemoryInProportion(t *testing.T) {
 	t.Logf("%d bytes of frame, %d allocated: ×%.1f", len(frame), got, float64(got)/float64(len(frame)))
 }
 
-// This epoch has as many members as a frame can hold.
+// This epoch claims far too many members, and its frame is long enough for them.
 func TestMembersAreBoundedBeforeTheyAreAllocated(t *testing.T) {
 	if got, most := membership.DefaultConfig().MaxMembers, wire.MaxMembers; got != most {
 		t.Errorf("DefaultConfig has MaxMembers = %d, want %d as on the wire", got, most)
 	}
-	frame := pack(kindMembership, with(packedMembership, raw{0xdd, 0, 0x08, 0, 0}, 4, 2))
+	const claimed = 1 << 19
+	header := raw(binary.BigEndian.AppendUint32([]byte{msgpcode.Array32}, claimed))
+	frame := pack(kindMembership, with(packedMembership, header, membershipEpoch, epochMembers))
 	frame = withChecksum(append(withoutChecksum(frame), make([]byte, 4<<20)...))
 	var err error
 	got := allocated(func() { _, err = wire.Decode(frame) })
-	if !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), "member: length 524288") {
-		t.Errorf("Decode of %d members = %v, want ErrMalformed with their number", 1<<19, err)
+	if !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), fmt.Sprint("member: length ", claimed)) {
+		t.Errorf("Decode of %d members = %v, want ErrMalformed with their number", claimed, err)
 	}
 	if got > 64<<10 {
-		t.Errorf("Decode of %d members allocates %d bytes, want less than 64 KiB", 1<<19, got)
+		t.Errorf("Decode of %d members allocates %d bytes, want less than 64 KiB", claimed, got)
 	}
 }

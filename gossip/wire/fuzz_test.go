@@ -17,7 +17,7 @@ func FuzzDecode(f *testing.F) {
 	}
 	for _, file := range files {
 		if name, ok := strings.CutSuffix(file.Name(), ".hex"); ok {
-			f.Add(withoutChecksum(readGolden(f, name)[4:]))
+			f.Add(withoutChecksum(readGolden(f, name)[prefixLen:]))
 		}
 	}
 	for _, frame := range valid() {

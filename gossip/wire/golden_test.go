@@ -76,10 +76,10 @@ func TestGolden(t *testing.T) {
 			if !bytes.Equal(got, want) {
 				t.Errorf("Append:\n%s, want\n%s\n"+changed, hex.Dump(got), hex.Dump(want), wire.Version)
 			}
-			if n := binary.BigEndian.Uint32(want); int(n) != len(want)-4 {
-				t.Errorf("length prefix = %d, want %d", n, len(want)-4)
+			if n := binary.BigEndian.Uint32(want); int(n) != len(want)-prefixLen {
+				t.Errorf("length prefix = %d, want %d", n, len(want)-prefixLen)
 			}
-			back, err := wire.Decode(want[4:])
+			back, err := wire.Decode(want[prefixLen:])
 			if err != nil {
 				t.Fatalf("Decode: %v", err)
 			}
@@ -102,7 +102,7 @@ func TestGoldenHello(t *testing.T) {
 	if !bytes.Equal(got, want) {
 		t.Errorf("AppendHello:\n%s, want\n%s\n"+changed, hex.Dump(got), hex.Dump(want), wire.Version)
 	}
-	back, err := wire.DecodeHello(want[4:])
+	back, err := wire.DecodeHello(want[prefixLen:])
 	if err != nil {
 		t.Fatalf("DecodeHello: %v", err)
 	}

@@ -29,7 +29,7 @@ func pack(kind byte, body any) []byte {
 	return withChecksum(b.Bytes())
 }
 
-func withoutChecksum(frame []byte) []byte { return frame[:len(frame)-4] }
+func withoutChecksum(frame []byte) []byte { return frame[:len(frame)-checksumLen] }
 
 // withChecksum appends the checksum of frame.
 func withChecksum(frame []byte) []byte {
@@ -57,7 +57,8 @@ func packValue(b *bytes.Buffer, v any) {
 	}
 }
 
-// with returns body with the value at path replaced.
+// with returns a copy of body in which the value at path is replaced. For example, the path
+// batchEntries, 0, entryName leads to the name of the first entry of a log batch.
 func with(body any, value any, path ...int) any {
 	if len(path) == 0 {
 		return value
@@ -95,6 +96,7 @@ func extended(body any, more ...any) any {
 }
 
 // These are valid bodies and their parts, which the tests modify with the function with.
+// layout_test.go names their fields.
 var (
 	packedOrigin   = fields{"a", 1, 0, 0}
 	packedFacts    = fields{0, 0, 0, 0, 0, true, true, true}
@@ -143,8 +145,11 @@ var (
 		int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil,
 		fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 0,
 	}
-	packedTag         = fields{3, "a", 2}
-	packedLease       = fields{"r", 4 * int(lease.Request), 3, "a", 5, 2, list{"a", "b"}, list{"c", "d"}, list{fields{packedOrigin, 1}}}
+	packedTag   = fields{3, "a", 2}
+	packedLease = fields{
+		"r", int(lease.Request) << leaseFlagBits, 3, "a", 5, 2,
+		list{"a", "b"}, list{"c", "d"}, list{fields{packedOrigin, 1}},
+	}
 	packedRemoved     = fields{"d", "r", "four", 2, 6, 1, 7, 0, true, list{packedRange, fields{fields{"d", 1, 0, 0}, 4, 6}}}
 	packedRange       = fields{fields{"d", 1, 0, 0}, 0, 3}
 	packedJoinRequest = fields{
@@ -152,8 +157,19 @@ var (
 		nil, nil, "", list{}, list{}, nil, 0,
 	}
 	packedHello = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9, 10}
+
+	packedUpload   = fields{1, 2}
+	packedHash     = make([]byte, hashLen)
+	packedPiece    = fields{packedUpload, 100, 50, packedHash}
+	packedManifest = fields{packedUpload, 150, 100, make([]byte, 2*hashLen)}
+	packedFetch    = fields{list{packedPiece, packedPiece}}
+	packedChunk    = fields{packedPiece, make([]byte, 50)}
+	packedOffer    = fields{packedManifest}
+	packedHas      = fields{packedUpload}
+	packedLarge    = with(packedLogBatch, packedManifest, batchEntries, 0, entryValue).(fields)
 )
 
+// These are the kinds of frames.
 const (
 	kindHello           = 1
 	kindLogBatch        = 2
@@ -165,6 +181,10 @@ const (
 	kindEcho            = 8
 	kindCancel          = 9
 	kindImporting       = 10
+	kindFetch           = 16
+	kindChunk           = 17
+	kindOffer           = 18
+	kindHas             = 19
 	kindComparison      = 24
 	kindSnapshotRequest = 25
 	kindSnapshotPage    = 26
@@ -172,7 +192,7 @@ const (
 )
 
 func decodeAny(frame []byte) (any, error) {
-	if len(frame) > 1 && frame[1] == kindHello {
+	if len(frame) >= headLen && frame[kindAt] == kindHello {
 		return wire.DecodeHello(frame)
 	}
 	return wire.Decode(frame)

@@ -27,7 +27,7 @@ func stream(t *testing.T) ([]byte, [][]byte) {
 		if all, err = enc.Append(all, samples[name]); err != nil {
 			t.Fatalf("Append(%s): %v", name, err)
 		}
-		frames = append(frames, all[start+4:])
+		frames = append(frames, all[start+prefixLen:])
 	}
 	return all, frames
 }
@@ -88,8 +88,8 @@ func TestReaderLength(t *testing.T) {
 		want   error
 	}{
 		{"no room for version and kind", 0, wire.ErrMalformed},
-		{"no room for the checksum", 5, wire.ErrMalformed},
-		{"the shortest frame", 6, io.ErrUnexpectedEOF},
+		{"no room for the checksum", headLen + checksumLen - 1, wire.ErrMalformed},
+		{"the shortest frame", headLen + checksumLen, io.ErrUnexpectedEOF},
 		{"the longest frame", wire.MaxFrame, io.ErrUnexpectedEOF},
 		{"one byte too long", wire.MaxFrame + 1, wire.ErrTooLarge},
 		{"negative where int has 32 bits", 1 << 31, wire.ErrTooLarge},
@@ -124,7 +124,7 @@ func TestReaderLargestFrame(t *testing.T) {
 	if err != nil {
 		t.Fatalf("Next: %v", err)
 	}
-	if !bytes.Equal(largest, in[4:4+wire.MaxFrame]) {
+	if !bytes.Equal(largest, in[prefixLen:prefixLen+wire.MaxFrame]) {
 		t.Error("Next of the largest frame differs from what was sent")
 	}
 	first, err := r.Next()

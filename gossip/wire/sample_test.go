@@ -17,10 +17,10 @@ import (
 	"hearsay/store"
 )
 
-const second = 1_760_000_000 // the Unix time to which the timestamps of the samples are relative
+const baseSecond = 1_760_000_000 // the Unix time to which the timestamps of the samples are relative
 
 func at(offset int64, logical uint32) clock.Timestamp {
-	return clock.Timestamp{Wall: second*1e9 + offset, Logical: logical}
+	return clock.Timestamp{Wall: baseSecond*1e9 + offset, Logical: logical}
 }
 
 func origin(node store.NodeID) store.Origin {
@@ -179,7 +179,7 @@ func samples() map[string]gossip.Message {
 	empty := singleWrite()
 	empty.Entries[0].Value = []byte{}
 	empty.Entries[0].Metadata = []byte(`{"kind":"flag"}`)
-	empty.Entries[0].Expires = second + 60
+	empty.Entries[0].Expires = baseSecond + 60
 
 	// Writes 11 and 13 are of one key. Node b has since written the key of write 12. A later batch
 	// has another write for the key of 14. Write 15 is in a second namespace.
@@ -383,7 +383,7 @@ func encode(t testing.TB, m gossip.Message) []byte {
 	if err != nil {
 		t.Fatalf("Append(%T): %v", m, err)
 	}
-	return b[4:]
+	return b[prefixLen:]
 }
 
 func encodeHello(t testing.TB, h wire.Hello) []byte {
@@ -392,7 +392,7 @@ func encodeHello(t testing.TB, h wire.Hello) []byte {
 	if err != nil {
 		t.Fatalf("AppendHello(%+v): %v", h, err)
 	}
-	return b[4:]
+	return b[prefixLen:]
 }
 
 func sums() []uint64 {

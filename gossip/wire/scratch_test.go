@@ -16,7 +16,8 @@ func TestDecoderFreesLargeTables(t *testing.T) {
 	entry := func(i int) *store.Entry {
 		return &store.Entry{
 			Key:     store.Key{Namespace: "n", Name: fmt.Sprint(i)},
-			Version: store.Version{Timestamp: clock.Timestamp{Wall: 2 * many}, Origin: origin(2*i + 1)}, Seq: 1,
+			Version: store.Version{Timestamp: clock.Timestamp{Wall: 2 * many}, Origin: origin(2*i + 1)},
+			Seq:     1,
 			Context: store.CausalContext{Versions: []store.Version{{Timestamp: clock.Timestamp{Wall: 1}, Origin: origin(2*i + 2)}}},
 		}
 	}
