@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip/lease"
 	"hearsay/store"
 )
@@ -12,7 +11,6 @@ import (
 func TestAlignedTimersKeepTheLease(t *testing.T) {
 	cfg := lease.DefaultConfig()
 	cfg.AlignTimers = true
-	at := func(mono time.Duration) clock.Reading { return clock.Reading{Mono: mono, Wall: int64(mono)} }
 	now := at(77 * time.Millisecond)
 	g := lease.New("a", cfg, lease.HardState{}, now, func(string, uint64, uint64) uint64 { return 1 })
 	g.Configure(1, []store.NodeID{"a"}, []store.NodeID{"a"})

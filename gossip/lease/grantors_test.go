@@ -8,6 +8,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/lease"
+	"hearsay/gossip/membership"
 	"hearsay/store"
 )
 
@@ -21,20 +22,27 @@ const (
 // grantExpiry is longer than any lease, by any clock.
 const grantExpiry = 1200 * time.Millisecond
 
-// changeGrantors changes the grantors, and lets sites learn of it. Unaffected sites learn late.
-func (w *net) changeGrantors() {
+// spreadGrantors lets some sites learn of the next set of grantors. Sites that the last change does not affect
+// learn of it much later.
+func (w *net) spreadGrantors() {
 	for _, s := range w.sites {
-		slow := 20
-		if !slices.Contains(w.affected(), s.i) {
-			slow = 1000
+		meanTicks := 20
+		if !slices.Contains(w.affected(), s.index) {
+			meanTicks = 1000
 		}
-		if s.started && s.asleep <= w.now && s.paused <= w.now && s.grantorSet+1 < len(w.grantorSets) && w.rng.IntN(slow) == 0 {
+		running := s.started && s.asleepUntil <= w.now && s.pausedUntil <= w.now
+		behind := s.grantorSet+1 < len(w.grantorSets)
+		if running && behind && w.oneIn(meanTicks) {
 			s.grantorSet++
-			s.adopted = w.now
+			s.adoptedAt = w.now
 			s.configure()
 		}
 	}
-	if w.rng.IntN(5) > 0 || !w.grantorsSettled() {
+}
+
+// changeGrantors occasionally adds or removes a grantor, if the last change is complete.
+func (w *net) changeGrantors() {
+	if !w.oneIn(5) || !w.grantorsSettled() {
 		return
 	}
 	next := slices.Clone(w.grantorSets[len(w.grantorSets)-1])
@@ -43,7 +51,7 @@ func (w *net) changeGrantors() {
 		switch at, has := slices.BinarySearch(next, i); {
 		case has && len(next) > 1:
 			next = slices.Delete(next, at, at+1)
-		case !has && len(next) < 5:
+		case !has && len(next) < membership.MaxGrantors:
 			next = slices.Insert(next, at, i)
 		}
 	}
@@ -77,7 +85,7 @@ func (w *net) grantorsSettled() bool {
 		if !s.started || s.grantorSet < n {
 			return false
 		}
-		if w.breach != changeGranted && time.Duration(w.now-s.adopted)*w.tick < grantExpiry {
+		if w.breach != changeGranted && time.Duration(w.now-s.adoptedAt)*w.tick < grantExpiry {
 			return false
 		}
 	}
@@ -101,22 +109,34 @@ func (s *site) configure() {
 	s.group.Configure(uint64(s.grantorSet), ids(w.nodes()), grantors)
 }
 
+// largeShape returns one of the shapes with four or more nodes, which leave room for different sets of grantors.
+func largeShape(seed uint64) shape {
+	large := shapes[3:]
+	return large[int(seed)%len(large)]
+}
+
 func TestGrantorsChange(t *testing.T) {
-	var acks, fresh, changes int
-	for seed := range uint64(seeds / 5) {
-		sh := shapes[3+seed%3]
+	var acks, regionReads, changes int
+	const runs = seeds / 5
+	for seed := range uint64(runs) {
+		sh := largeShape(seed)
 		w := runGrantorChanges(seed, sh, "")
 		acks += w.acks
-		fresh += w.fresh
+		regionReads += w.regionReads
 		changes += len(w.grantorSets) - 1
 		if w.failure != "" {
 			t.Fatalf("seed %d, %v: %s", seed, sh, w.failure)
 		}
 	}
-	t.Logf("%d writes acknowledged region, %d reads answered region, %d changes of grantors", acks, fresh, changes)
-	if acks == 0 || fresh == 0 || changes < seeds/5 {
-		t.Errorf("%d writes acknowledged region, %d reads answered region, %d changes of grantors: too few to mean anything",
-			acks, fresh, changes)
+	t.Logf("%d writes acknowledged region, %d reads answered region, %d changes of grantors", acks, regionReads, changes)
+	if acks == 0 {
+		t.Error("no write was acknowledged at level region")
+	}
+	if regionReads == 0 {
+		t.Error("no read was served with a lease")
+	}
+	if changes < runs {
+		t.Errorf("the grantors changed %d times in %d runs, want at least once for each run", changes, runs)
 	}
 }
 
@@ -127,7 +147,7 @@ func TestGrantorChangeNeedsEachRule(t *testing.T) {
 	for _, b := range []breach{changeUnknown, changeGranted, changeTwo} {
 		t.Run(string(b), func(t *testing.T) {
 			for seed := range uint64(seeds) {
-				sh := shapes[3+seed%3]
+				sh := largeShape(seed)
 				if w := runGrantorChanges(seed, sh, b); w.failure != "" {
 					t.Logf("seed %d, %v: %s", seed, sh, w.failure)
 					return
@@ -140,17 +160,14 @@ func TestGrantorChangeNeedsEachRule(t *testing.T) {
 
 // runGrantorChanges is runFaults with changes of grantors.
 func runGrantorChanges(seed uint64, sh shape, b breach) *net {
-	w := newNet(seed, sh, 5*time.Millisecond)
-	w.breach = b
-	w.loss = 50
-	w.lazy = 30
-	w.writes = []int{30, 100, 300, 1000}[seed/uint64(len(shapes))%4]
+	w := newFaultyNet(seed, sh, b)
 	w.grantorSets = [][]int{{0}}
 	if sh.grantors > 1 && seed%2 == 0 {
 		w.grantorSets[0] = append(w.grantorSets[0], 1)
 	}
-	for w.failure == "" && w.elapsed() < 15*time.Second {
-		w.fault()
+	for w.failure == "" && w.elapsed() < runLength {
+		w.injectFaults()
+		w.spreadGrantors()
 		w.changeGrantors()
 		w.step()
 	}
@@ -179,21 +196,11 @@ func TestGrantorRejectsStaleGrantorEpoch(t *testing.T) {
 
 // The vectors of former grantors cover only the writes that a majority of those grantors had.
 func TestNewGrantorsSendTheirVectors(t *testing.T) {
-	g := pair(lease.HardState{Holders: firstHolders}, 2)
-	g.Tick(clock.Reading{})
-	request := g.TakeMessages(nil, coversNothing)[0].Message
-	reply := request
-	reply.Step = lease.Reply
-	reply.Granted = true
-	g.Receive(clock.Reading{}, "b", &reply)
-	g.TakeMessages(nil, coversNothing)
-	if !g.Lease().Valid(clock.Reading{}) {
-		t.Fatal("a has no lease, though b granted it")
-	}
+	g, now := leasedPair(t)
 	g.Configure(2, []store.NodeID{"a", "b"}, []store.NodeID{"b", "g"})
-	g.Tick(clock.Reading{})
+	g.Tick(now)
 	out := g.TakeMessages(nil, coversNothing)
-	if g.Lease().Valid(clock.Reading{}) {
+	if g.Lease().Valid(now) {
 		t.Error("a has a lease by a grant of former grantors")
 	}
 	for _, env := range out {

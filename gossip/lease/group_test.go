@@ -15,19 +15,33 @@ import (
 func healthyNet(t *testing.T, seed uint64, sh shape) *net {
 	t.Helper()
 	w := newNet(seed, sh, time.Millisecond)
-	w.writes = 20
-	if took, ok := w.until(time.Second, func() bool { return allHold(w.nodes()) }); !ok {
+	w.writeEvery = 20
+	if took, ok := w.until(time.Second, func() bool { return haveLeases(w.nodes()) }); !ok {
 		t.Fatalf("seed %d, %v: no holder set after %v", seed, sh, took)
 	}
 	return w
 }
 
-// recovers checks that sites become the holder set within d, and that a write of each is then
-// acknowledged `region`.
-func recovers(t *testing.T, w *net, d time.Duration, sites []*site) time.Duration {
+// failover is the time within which a region must recover from the loss of a node: one lease with its slack, and
+// a few round trips for the next holder set.
+const failover = 1300 * time.Millisecond
+
+// without returns sites without the one at index i.
+func without(sites []*site, i int) []*site { return slices.Delete(slices.Clone(sites), i, i+1) }
+
+// runRandomly runs w for a random part of a lease, so that the next fault meets the timers in any phase.
+func (w *net) runRandomly() {
+	for range w.rng.IntN(700) {
+		w.step()
+	}
+}
+
+// awaitRecovery makes each of sites write. It fails the test unless, within d, exactly these sites have leases
+// and their writes are acknowledged at level `region`. It returns how long that took.
+func awaitRecovery(t *testing.T, w *net, d time.Duration, sites []*site) time.Duration {
 	t.Helper()
 	for _, s := range sites {
-		s.step(true)
+		s.step(withWrite)
 	}
 	made := make([]uint64, len(sites))
 	for i, s := range sites {
@@ -39,7 +53,7 @@ func recovers(t *testing.T, w *net, d time.Duration, sites []*site) time.Duratio
 				return false
 			}
 		}
-		return allHold(sites)
+		return haveLeases(sites)
 	})
 	if w.failure != "" {
 		t.Fatalf("%v: %s", w.shape, w.failure)
@@ -57,7 +71,7 @@ func recovers(t *testing.T, w *net, d time.Duration, sites []*site) time.Duratio
 func TestNewRegionGetsLeaseAtOnce(t *testing.T) {
 	for _, sh := range shapes {
 		w := newNet(1, sh, time.Millisecond)
-		took, ok := w.until(time.Second, func() bool { return allHold(w.nodes()) })
+		took, ok := w.until(time.Second, func() bool { return haveLeases(w.nodes()) })
 		if !ok || took > 500*time.Millisecond {
 			t.Errorf("%v: no holder set of all after %v, want one within 500ms, because nobody had a lease", sh, took)
 		}
@@ -69,16 +83,14 @@ func TestDeadNodeCostsOneLease(t *testing.T) {
 		var worst time.Duration
 		for seed := range uint64(12) {
 			w := healthyNet(t, seed, sh)
-			for range w.rng.IntN(700) {
-				w.step()
-			}
+			w.runRandomly()
 			dead := w.rng.IntN(sh.nodes)
 			w.sites[dead].crash(forever)
-			left := slices.Delete(slices.Clone(w.nodes()), dead, dead+1)
-			worst = max(worst, recovers(t, w, 1300*time.Millisecond, left))
+			left := without(w.nodes(), dead)
+			worst = max(worst, awaitRecovery(t, w, failover, left))
 
-			w.sites[dead].down = 0
-			recovers(t, w, 3*time.Second, w.nodes())
+			w.sites[dead].downUntil = 0
+			awaitRecovery(t, w, 3*time.Second, w.nodes())
 		}
 		t.Logf("%v: without region for up to %v", sh, worst)
 	}
@@ -90,28 +102,26 @@ func TestStoppingNodeCostsNoLease(t *testing.T) {
 		var worst time.Duration
 		for seed := range uint64(4) {
 			w := healthyNet(t, seed, sh)
-			for range w.rng.IntN(700) {
-				w.step()
-			}
+			w.runRandomly()
 			i := w.rng.IntN(sh.nodes)
 			stopping := w.sites[i]
-			left := slices.Delete(slices.Clone(w.nodes()), i, i+1)
+			left := without(w.nodes(), i)
 			stopping.group.Release()
-			stopping.step(false)
-			if stopping.readView.lease.Valid(stopping.reading()) {
+			stopping.step(withoutWrite)
+			if stopping.servesRegion() {
 				t.Fatalf("%v: %s has a lease after the step in which it handed it back", sh, stopping.id)
 			}
 			if seed%2 == 0 {
 				stopping.crash(forever)
 			}
-			worst = max(worst, recovers(t, w, 400*time.Millisecond, left))
-			if after, lost := w.until(2*time.Second, func() bool { return !allHold(left) }); lost {
+			worst = max(worst, awaitRecovery(t, w, 400*time.Millisecond, left))
+			if after, lost := w.until(2*time.Second, func() bool { return !haveLeases(left) }); lost {
 				t.Errorf("%v, seed %d: the other nodes lose their leases again after %v", sh, seed, after)
 			}
 
 			stopping.crash(1)
 			w.step()
-			recovers(t, w, 3*time.Second, w.nodes())
+			awaitRecovery(t, w, 3*time.Second, w.nodes())
 		}
 		t.Logf("%v: without region for up to %v", sh, worst)
 	}
@@ -127,8 +137,12 @@ func TestStoppingNodeLeavesLaterSet(t *testing.T) {
 	later := lease.HolderSet{ID: lease.ID{Number: 7, Proposer: "b"}, Nodes: all}
 	g.Receive(clock.Reading{}, "b", &lease.Message{Step: lease.Reply, Holders: later})
 	g.Tick(clock.Reading{})
-	if got, dirty := g.Save(); !dirty || got.Holders.Number != 8 || !slices.Equal(got.Holders.Nodes, all[1:]) {
-		t.Errorf("Save = %v, %v, want set 8 of b and c to be made durable", got, dirty)
+	got, dirty := g.Save()
+	if !dirty {
+		t.Error("Save reports no change, want the new set to be made durable")
+	}
+	if got.Holders.Number != later.Number+1 || !slices.Equal(got.Holders.Nodes, all[1:]) {
+		t.Errorf("the holder set is %v, want set %d of b and c", got.Holders, later.Number+1)
 	}
 }
 
@@ -137,82 +151,102 @@ func TestStuckNodeCostsOneLease(t *testing.T) {
 	for _, sh := range shapes[1:] {
 		w := healthyNet(t, 1, sh)
 		for _, s := range w.nodes() {
-			s.step(true)
+			s.step(withWrite)
 		}
 		stuck := w.sites[1]
 		stuck.stuck = true
-		left := slices.Delete(slices.Clone(w.nodes()), 1, 2)
-		recovers(t, w, 1300*time.Millisecond, left)
+		left := without(w.nodes(), 1)
+		awaitRecovery(t, w, failover, left)
 		stuck.stuck = false
-		recovers(t, w, 3*time.Second, w.nodes())
+		awaitRecovery(t, w, 3*time.Second, w.nodes())
 	}
 }
 
 func TestReturningNodeCostsNoLease(t *testing.T) {
 	w := healthyNet(t, 1, shape{5, 5})
 	w.sites[4].crash(forever)
-	recovers(t, w, 1300*time.Millisecond, w.nodes()[:4])
-	w.sites[4].down = 0
+	awaitRecovery(t, w, failover, w.nodes()[:4])
+	w.sites[4].downUntil = 0
 	gaps := 0
 	_, ok := w.until(3*time.Second, func() bool {
-		if !allHold(w.nodes()[:4]) {
+		if !haveLeases(w.nodes()[:4]) {
 			gaps++
 		}
-		return allHold(w.nodes())
+		return haveLeases(w.nodes())
 	})
-	if !ok || gaps > 200 {
-		t.Errorf("all 5 have leases: %v; before that the other 4 had none for %d ms, want at most 200", ok, gaps)
+	if !ok {
+		t.Fatal("the returning node gets no lease")
+	}
+	if outage := time.Duration(gaps) * w.tick; outage > 200*time.Millisecond {
+		t.Errorf("the other nodes had no leases for %v, want at most 200ms", outage)
 	}
 }
 
+// In each partition, the nodes that reach a majority of the grantors and each other get leases, and no others do.
 func TestPartition(t *testing.T) {
 	tests := []struct {
 		name    string
 		shape   shape
-		cut     [][2]int // in both directions
-		holders []int    // the set that forms, nil for none
-		out     []int    // nodes that answer `stale`
-		oneWay  []int    // messages from the first do not reach the second
+		cut     []link // in both directions
+		oneWay  []link // in only one direction
+		holders []int  // the nodes that get leases
 	}{
-		{"one of three", shape{3, 3}, [][2]int{{0, 2}, {1, 2}}, []int{0, 1}, []int{2}, nil},
-		{"two of five", shape{5, 5}, [][2]int{{0, 2}, {0, 3}, {0, 4}, {1, 2}, {1, 3}, {1, 4}}, []int{2, 3, 4}, []int{0, 1}, nil},
-		{"all from all", shape{3, 3}, [][2]int{{0, 1}, {0, 2}, {1, 2}}, nil, []int{0, 1, 2}, nil},
-		{"half of four", shape{4, 4}, [][2]int{{0, 2}, {0, 3}, {1, 2}, {1, 3}}, nil, []int{0, 1, 2, 3}, nil},
-		{"one of two, the first reaches the tiebreaker", shape{2, 3}, [][2]int{{0, 1}}, []int{0}, []int{1}, nil},
-		{"one of two, the second reaches the tiebreaker", shape{2, 3}, [][2]int{{0, 1}, {0, 2}}, []int{1}, []int{0}, nil},
-		{"one of two, the first gets nothing from the tiebreaker", shape{2, 3}, [][2]int{{0, 1}}, []int{1}, []int{0}, []int{2, 0}},
-		{"the tiebreaker", shape{2, 3}, [][2]int{{0, 2}, {1, 2}}, []int{0, 1}, nil, nil},
-		{"two of three from each other", shape{3, 3}, [][2]int{{0, 1}}, []int{0, 2}, []int{1}, nil},
-		{"a node that is no grantor", shape{6, 5}, [][2]int{{0, 5}, {1, 5}, {2, 5}, {3, 5}, {4, 5}}, []int{0, 1, 2, 3, 4}, []int{5}, nil},
+		{name: "one of three", shape: shape{3, 3}, cut: []link{{0, 2}, {1, 2}}, holders: []int{0, 1}},
+		{name: "two of five", shape: shape{5, 5}, cut: []link{{0, 2}, {0, 3}, {0, 4}, {1, 2}, {1, 3}, {1, 4}}, holders: []int{2, 3, 4}},
+		{name: "all from all", shape: shape{3, 3}, cut: []link{{0, 1}, {0, 2}, {1, 2}}},
+		{name: "half of four", shape: shape{4, 4}, cut: []link{{0, 2}, {0, 3}, {1, 2}, {1, 3}}},
+		{name: "one of two, the first reaches the tiebreaker", shape: shape{2, 3}, cut: []link{{0, 1}}, holders: []int{0}},
+		{name: "one of two, the second reaches the tiebreaker", shape: shape{2, 3}, cut: []link{{0, 1}, {0, 2}}, holders: []int{1}},
+		{
+			name:    "one of two, the first gets nothing from the tiebreaker",
+			shape:   shape{2, 3},
+			cut:     []link{{0, 1}},
+			oneWay:  []link{{from: 2, to: 0}},
+			holders: []int{1},
+		},
+		{name: "the tiebreaker", shape: shape{2, 3}, cut: []link{{0, 2}, {1, 2}}, holders: []int{0, 1}},
+		{name: "two of three from each other", shape: shape{3, 3}, cut: []link{{0, 1}}, holders: []int{0, 2}},
+		{
+			name:    "a node that is no grantor",
+			shape:   shape{6, 5},
+			cut:     []link{{0, 5}, {1, 5}, {2, 5}, {3, 5}, {4, 5}},
+			holders: []int{0, 1, 2, 3, 4},
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			w := healthyNet(t, 1, tt.shape)
-			for _, c := range tt.cut {
-				w.cutBoth(c[0], c[1], forever)
+			var holders, others []*site
+			for _, s := range w.nodes() {
+				if slices.Contains(tt.holders, s.index) {
+					holders = append(holders, s)
+				} else {
+					others = append(others, s)
+				}
 			}
+
 			within := 1500 * time.Millisecond
-			if tt.oneWay != nil {
-				w.cut[link{tt.oneWay[0], tt.oneWay[1]}] = forever
+			for _, l := range tt.cut {
+				w.cutBoth(l.from, l.to, forever)
+			}
+			for _, l := range tt.oneWay {
+				w.cut[l] = forever
 				within += time.Second // a node without answers has to notice first, and keeps asking
 			}
-			if tt.holders != nil {
-				sites := make([]*site, len(tt.holders))
-				for i, n := range tt.holders {
-					sites[i] = w.sites[n]
-				}
-				recovers(t, w, within, sites)
+			cutAt := w.elapsed()
+			if len(holders) > 0 {
+				awaitRecovery(t, w, within, holders)
 			}
 			for range 3000 {
 				w.step()
-				for _, n := range tt.out {
-					if w.elapsed() > 5*time.Second && w.sites[n].readView.lease.Valid(w.sites[n].reading()) {
-						t.Fatalf("%s answers region at %v, want stale", w.sites[n].id, w.elapsed())
+				for _, s := range others {
+					if w.elapsed() > cutAt+within && s.servesRegion() {
+						t.Fatalf("%s has a lease %v after the partition began", s.id, w.elapsed()-cutAt)
 					}
 				}
 			}
 			w.heal()
-			recovers(t, w, 3*time.Second, w.nodes())
+			awaitRecovery(t, w, 3*time.Second, w.nodes())
 		})
 	}
 }
@@ -220,7 +254,7 @@ func TestPartition(t *testing.T) {
 // Vectors can be long, so a renewal does not repeat them.
 func TestVectorIsSentOnce(t *testing.T) {
 	w := healthyNet(t, 1, shape{3, 3})
-	recovers(t, w, time.Second, w.nodes()) // no node still learns the set
+	awaitRecovery(t, w, time.Second, w.nodes()) // no node still learns the set
 	long := 0
 	for range 3000 {
 		w.step()
@@ -235,10 +269,8 @@ func TestVectorIsSentOnce(t *testing.T) {
 	}
 }
 
-func TestGroupIsBounded(t *testing.T) {
-	cfg := lease.DefaultConfig()
-	cfg.MaxNodes = 2
-	g := lease.New("a", cfg, lease.HardState{}, clock.Reading{}, zeroRand)
+func TestInvalidHolderSetIsIgnored(t *testing.T) {
+	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(1, []store.NodeID{"a", "b", "c"}, []store.NodeID{"a"})
 	g.Tick(clock.Reading{})
 	nodes := func(ids ...store.NodeID) lease.HolderSet {
@@ -258,7 +290,13 @@ func TestGroupIsBounded(t *testing.T) {
 			t.Errorf("%s: accepted as %v, want it ignored", tt.name, got)
 		}
 	}
-	at := func(d time.Duration) clock.Reading { return clock.Reading{Wall: int64(d), Mono: d} }
+}
+
+func TestGroupIsBounded(t *testing.T) {
+	cfg := lease.DefaultConfig()
+	cfg.MaxNodes = 2
+	g := lease.New("a", cfg, lease.HardState{}, clock.Reading{}, zeroRand)
+	g.Configure(1, []store.NodeID{"a", "b", "c"}, []store.NodeID{"a"})
 	for d := time.Duration(0); d < time.Second; d += 10 * time.Millisecond {
 		for _, id := range []store.NodeID{"b", "c"} {
 			g.Receive(at(d), id, &lease.Message{Step: lease.Request})
@@ -280,7 +318,7 @@ func TestFullHolderSetIsAskedSeldom(t *testing.T) {
 	g.Configure(1, []store.NodeID{"a", "b", "c"}, []store.NodeID{"b"})
 	asked := 0
 	for d := time.Duration(0); d < 3*time.Second; d += 10 * time.Millisecond {
-		g.Tick(clock.Reading{Wall: int64(d), Mono: d})
+		g.Tick(at(d))
 		asked += len(g.TakeMessages(nil, coversNothing))
 	}
 	if most := int(3*time.Second/cfg.Renew) + 1; asked == 0 || asked > most {
@@ -291,24 +329,25 @@ func TestFullHolderSetIsAskedSeldom(t *testing.T) {
 func TestLease(t *testing.T) {
 	g := lease.New("a", lease.DefaultConfig(), lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(1, []store.NodeID{"a"}, []store.NodeID{"a"})
-	at := func(mono, ahead time.Duration) clock.Reading {
+	reading := func(mono, ahead time.Duration) clock.Reading {
 		return clock.Reading{Wall: int64(time.Hour + mono + ahead), Mono: mono}
 	}
 	for d := time.Duration(0); d <= 2*time.Second; d += 10 * time.Millisecond {
-		g.Tick(at(d, 0))
+		g.Tick(reading(d, 0))
 		g.TakeMessages(nil, coversNothing)
 	}
+	// The two clocks may move apart by a quarter of Config.Slack, which is 12.5 ms.
 	tests := []struct {
 		name string
 		now  clock.Reading
 		want bool
 	}{
-		{"now", at(2*time.Second, 0), true},
-		{"before the lease is over", at(2700*time.Millisecond, 0), true},
-		{"when it is over", at(3*time.Second, 0), false},
-		{"after the machine slept", at(2*time.Second, 13*time.Millisecond), false},
-		{"after the wall clock was set back", at(2*time.Second, -13*time.Millisecond), false},
-		{"with clocks that drift a little", at(2*time.Second, 12*time.Millisecond), true},
+		{"now", reading(2*time.Second, 0), true},
+		{"before the lease is over", reading(2700*time.Millisecond, 0), true},
+		{"when it is over", reading(3*time.Second, 0), false},
+		{"after the machine slept", reading(2*time.Second, 13*time.Millisecond), false},
+		{"after the wall clock was set back", reading(2*time.Second, -13*time.Millisecond), false},
+		{"with clocks that drift a little", reading(2*time.Second, 12*time.Millisecond), true},
 	}
 	for _, tt := range tests {
 		if got := g.Lease().Valid(tt.now); got != tt.want {
@@ -326,9 +365,9 @@ func TestGrantorOutlastsHolder(t *testing.T) {
 	cfg := lease.DefaultConfig()
 	g := lease.New("g", cfg, lease.HardState{}, clock.Reading{}, zeroRand)
 	g.Configure(0, []store.NodeID{"a", "b"}, []store.NodeID{"a", "b", "g"})
-	request := func(at time.Duration, from store.NodeID, number uint64) bool {
+	request := func(now time.Duration, from store.NodeID, number uint64) bool {
 		holders := lease.HolderSet{ID: lease.ID{Number: number, Proposer: from}, Nodes: []store.NodeID{from}}
-		g.Receive(clock.Reading{Mono: at}, from, &lease.Message{Step: lease.Request, Holders: holders})
+		g.Receive(clock.Reading{Mono: now}, from, &lease.Message{Step: lease.Request, Holders: holders})
 		out := g.TakeMessages(nil, coversNothing)
 		return len(out) == 1 && out[0].To == from && out[0].Message.Granted
 	}
@@ -351,22 +390,38 @@ func TestGrantorOutlastsHolder(t *testing.T) {
 	}
 }
 
-// pair returns the Group of a, in a region of a and b where only b grants.
-func pair(hardState lease.HardState, nonce uint64) *lease.Group {
-	g := lease.New("a", lease.DefaultConfig(), hardState, clock.Reading{}, func(string, uint64, uint64) uint64 { return nonce })
+// pair returns the Group of a, in a region of a and b where only b grants. Both are in firstHolders. The nonce is
+// the result of all random draws, and so tells one process of a from another.
+func pair(nonce uint64) *lease.Group {
+	rand := func(string, uint64, uint64) uint64 { return nonce }
+	g := lease.New("a", lease.DefaultConfig(), lease.HardState{Holders: firstHolders}, clock.Reading{}, rand)
 	g.Configure(1, []store.NodeID{"a", "b"}, []store.NodeID{"b"})
 	return g
 }
 
-// leasedPair returns that Group and the time, once b has granted a lease.
-func leasedPair(t *testing.T) (*lease.Group, clock.Reading) {
+// These are the nonces of two processes of a.
+const firstBoot, secondBoot = 2, 4
+
+// grantFor makes g request a lease, and returns a reply that grants it.
+func grantFor(t *testing.T, g *lease.Group, now clock.Reading) lease.Message {
 	t.Helper()
-	now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
-	g := pair(lease.HardState{Holders: firstHolders}, 2)
 	g.Tick(now)
-	reply := g.TakeMessages(nil, coversNothing)[0].Message
+	requests := g.TakeMessages(nil, coversNothing)
+	if len(requests) != 1 {
+		t.Fatalf("a sends %d messages, want one request", len(requests))
+	}
+	reply := requests[0].Message
 	reply.Step = lease.Reply
 	reply.Granted = true
+	return reply
+}
+
+// leasedPair returns a pair in which b has granted a lease, and the current time.
+func leasedPair(t *testing.T) (*lease.Group, clock.Reading) {
+	t.Helper()
+	now := at(time.Hour)
+	g := pair(firstBoot)
+	reply := grantFor(t, g, now)
 	g.Receive(now, "b", &reply)
 	g.TakeMessages(nil, coversNothing)
 	if !g.Lease().Valid(now) {
@@ -379,26 +434,18 @@ func leasedPair(t *testing.T) (*lease.Group, clock.Reading) {
 var firstHolders = lease.HolderSet{ID: lease.ID{Number: 1, Proposer: "b"}, Nodes: []store.NodeID{"a", "b"}}
 
 func TestReplyToAFormerBootIsIgnored(t *testing.T) {
-	at := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
-	g := pair(lease.HardState{Holders: firstHolders}, 2)
-	g.Tick(at)
-	requests := g.TakeMessages(nil, coversNothing)
-	if len(requests) != 1 {
-		t.Fatalf("%d messages, want one request", len(requests))
-	}
-	reply := requests[0].Message
-	reply.Step = lease.Reply
-	reply.Granted = true
+	now := at(time.Hour)
+	g := pair(firstBoot)
+	reply := grantFor(t, g, now)
 	for _, tt := range []struct {
 		name  string
 		nonce uint64
 		want  bool
 	}{
-		{"same process", 2, true},
-		{"after a restart", 4, false},
+		{"same process", firstBoot, true},
+		{"after a restart", secondBoot, false},
 	} {
-		g := pair(lease.HardState{Holders: firstHolders}, tt.nonce)
-		now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
+		g := pair(tt.nonce)
 		g.Tick(now)
 		g.Receive(now, "b", &reply)
 		g.TakeMessages(nil, coversNothing)
@@ -409,13 +456,10 @@ func TestReplyToAFormerBootIsIgnored(t *testing.T) {
 }
 
 func TestGrantCountsOnceItsVectorIsCovered(t *testing.T) {
-	now := clock.Reading{Wall: int64(time.Hour), Mono: time.Hour}
-	g := pair(lease.HardState{Holders: firstHolders}, 2)
-	g.Tick(now)
-	reply := g.TakeMessages(nil, coversNothing)[0].Message
+	now := at(time.Hour)
+	g := pair(firstBoot)
+	reply := grantFor(t, g, now)
 	vector := store.VersionVector{{Origin: store.Origin{Node: "b"}, Seq: 1}}
-	reply.Step = lease.Reply
-	reply.Granted = true
 	reply.Vector = vector
 	g.Receive(now, "b", &reply)
 	g.TakeMessages(nil, coversNothing)
@@ -448,8 +492,11 @@ func TestLateAckConfirmsNothing(t *testing.T) {
 			t.Errorf("%s: confirmed %d, want %d", tt.name, got, tt.want)
 		}
 	}
+}
 
-	g, now = leasedPair(t)
+func TestAckConfirmsOnlyWritesOfItsOrigin(t *testing.T) {
+	g, now := leasedPair(t)
+	own := store.Origin{Node: "a"}
 	g.RecordWrite(now, store.Dot{Origin: own, Seq: 5})
 	for _, tt := range []struct {
 		origin store.Origin
@@ -471,9 +518,14 @@ func TestRestartedGrantorWaits(t *testing.T) {
 	for nodes, waits := range map[int]bool{1: false, 2: true} {
 		w := healthyNet(t, 1, shape{nodes, 1})
 		w.sites[0].crash(1)
-		took, ok := w.until(2*time.Second, func() bool { return w.sites[0].started && allHold(w.nodes()) })
-		if cfg := lease.DefaultConfig(); !ok || waits != (took >= cfg.Lease+cfg.Slack-20*time.Millisecond) {
-			t.Errorf("%d nodes have leases after %v, %v; want a wait of one lease and its slack: %v", nodes, took, ok, waits)
+		took, ok := w.until(2*time.Second, func() bool { return w.sites[0].started && haveLeases(w.nodes()) })
+		if !ok {
+			t.Fatalf("%d nodes have no leases after %v", nodes, took)
+		}
+		cfg := lease.DefaultConfig()
+		const tolerance = 20 * time.Millisecond // the clock of the grantor may be 1% fast
+		if waited := took >= cfg.Lease+cfg.Slack-tolerance; waited != waits {
+			t.Errorf("%d nodes have leases after %v; want a wait of one lease and its slack: %v", nodes, took, waits)
 		}
 	}
 }
@@ -486,12 +538,12 @@ func TestRemovedNodeKeepsItsLease(t *testing.T) {
 	for _, s := range left {
 		s.group.Configure(2, ids(left), ids(left))
 	}
-	gone.paused = forever
+	gone.pausedUntil = forever
 	_, ok := w.until(2*time.Second, func() bool {
-		if !gone.readView.lease.Valid(gone.reading()) {
+		if !gone.servesRegion() {
 			return true
 		}
-		if allHold(left) {
+		if haveLeases(left) {
 			t.Fatalf("%v have leases while %s has one in the former set", ids(left), gone.id)
 		}
 		return false
@@ -499,21 +551,25 @@ func TestRemovedNodeKeepsItsLease(t *testing.T) {
 	if !ok {
 		t.Fatalf("the lease of %s does not expire", gone.id)
 	}
-	recovers(t, w, time.Second, left)
+	awaitRecovery(t, w, time.Second, left)
 }
 
 func TestSuspendedNodeRenewsItsLease(t *testing.T) {
 	w := healthyNet(t, 1, shape{3, 3})
 	s := w.sites[1]
-	s.asleep = w.now + 300
+	s.asleepUntil = w.now + 300
 	for range 300 {
 		w.step()
 	}
-	if s.readView.lease.Valid(s.reading()) {
+	if s.servesRegion() {
 		t.Error("a machine that was suspended uses earlier grants")
 	}
-	if took, ok := w.until(time.Second, func() bool { return allHold(w.nodes()) }); !ok || took > 20*time.Millisecond {
-		t.Errorf("all nodes have leases again: %v, after %v; want them after one round trip", ok, took)
+	took, ok := w.until(time.Second, func() bool { return haveLeases(w.nodes()) })
+	if !ok {
+		t.Fatalf("not all nodes have leases again after %v", took)
+	}
+	if took > 20*time.Millisecond {
+		t.Errorf("all nodes have leases again after %v, want them after one round trip", took)
 	}
 }
 
@@ -540,7 +596,7 @@ func TestValidate(t *testing.T) {
 
 func BenchmarkWriteWithFiveHolders(b *testing.B) {
 	w := newNet(1, shape{5, 5}, time.Millisecond)
-	if _, ok := w.until(time.Second, func() bool { return allHold(w.nodes()) }); !ok {
+	if _, ok := w.until(time.Second, func() bool { return haveLeases(w.nodes()) }); !ok {
 		b.Fatal("no holder set")
 	}
 	s := w.sites[0]
@@ -568,22 +624,22 @@ func TestReadOnlyNodeCostsOneLease(t *testing.T) {
 		w := healthyNet(t, 1, sh)
 		full := w.sites[1]
 		full.group.SetReadOnly(true)
-		left := slices.Delete(slices.Clone(w.nodes()), 1, 2)
+		left := without(w.nodes(), 1)
 		if _, ok := w.until(2*time.Second, func() bool { return !left[0].group.Holders().Has(full.id) }); !ok {
 			t.Fatalf("%v: the read-only node has a lease after 2s without writes", sh)
 		}
 		full.stuck = true
-		recovers(t, w, 1300*time.Millisecond, left)
+		awaitRecovery(t, w, failover, left)
 		for range 3000 {
 			w.step()
 			if full.group.Lease().Valid(full.reading()) {
 				t.Fatalf("%v: the read-only node answers region again", sh)
 			}
 		}
-		recovers(t, w, 50*time.Millisecond, left)
+		awaitRecovery(t, w, 50*time.Millisecond, left)
 		full.stuck = false
 		full.group.SetReadOnly(false)
-		recovers(t, w, 3*time.Second, w.nodes())
+		awaitRecovery(t, w, 3*time.Second, w.nodes())
 	}
 }
 
@@ -619,8 +675,11 @@ func TestStoppingNodeProposesNoNeedlessSet(t *testing.T) {
 		g.Tick(clock.Reading{})
 		sent := g.TakeMessages(nil, func(store.VersionVector) bool { return true })
 		announced := slices.ContainsFunc(sent, func(e lease.Envelope) bool { return e.Message.Step == lease.Reply })
-		if got, _ := g.Save(); got.Holders.Number != 1 || announced {
-			t.Errorf("%s: the set is %v, and the node sends %v; want set 1 and no announcement", name, got.Holders, sent)
+		if got, _ := g.Save(); got.Holders.Number != 1 {
+			t.Errorf("%s: the set is %v, want it to stay set 1", name, got.Holders)
+		}
+		if announced {
+			t.Errorf("%s: the node sends %v, want no announcement", name, sent)
 		}
 	}
 }

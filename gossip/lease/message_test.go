@@ -28,8 +28,11 @@ func TestEqualComparesEveryField(t *testing.T) {
 		default:
 			v.SetUint(1)
 		}
-		if same := m; m.Equal(&zero) || !m.Equal(&same) {
+		if m.Equal(&zero) {
 			t.Errorf("Equal does not compare %s", name)
+		}
+		if same := m; !m.Equal(&same) {
+			t.Errorf("a message with %s set does not equal its copy", name)
 		}
 		v.SetZero()
 	}

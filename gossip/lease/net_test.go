@@ -6,10 +6,16 @@ import (
 	"slices"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip/internal/testnet"
 	"hearsay/gossip/lease"
 	"hearsay/store"
 )
+
+// These tests simulate one region with a single key. They check that a read which a node serves with its lease,
+// a "`region` read", returns every write that was acknowledged at level `region` before the read began.
+//
+// This file has the network, site_test.go has the nodes and their clients, and fault_test.go has the faults.
 
 // A shape is a region to test, given by its numbers of nodes and grantors. If there is one more
 // grantor than nodes, it is a tiebreaker.
@@ -32,7 +38,7 @@ const (
 	forgetHolders   breach = "only Granted of HardState is kept"
 )
 
-// A net simulates a region with a single key in virtual time. All randomness comes from one seed.
+// A net simulates a region in virtual time. All randomness comes from one seed.
 type net struct {
 	rng     *rand.Rand
 	breach  breach
@@ -42,17 +48,21 @@ type net struct {
 	sites   []*site
 	network testnet.Network[int, any]
 	cut     map[link]int // the tick at which each link works again
-	loss    int          // one message in so many is lost, 0 for none
-	lazy    int          // one step in so many syncs other nodes' writes
-	// grantorSets are all sets so far, nil if they never change.
-	grantorSets [][]int
-	writes      int // ticks between client writes at a site, 0 for none
 
-	holderSets   map[lease.ID][]store.NodeID // all that were ever sent
-	acked        int64                       // the greatest timestamp acknowledged `region`
-	acks         int
-	reads, fresh int // fresh ones were answered `region`
-	failure      string
+	// grantorSets has the indexes of the sites in each set of grantors so far. It is nil if they never change.
+	grantorSets [][]int
+
+	// These are the mean intervals between random events.
+	loseEvery  int // in messages; 0 if none is lost
+	syncEvery  int // in steps of a site that have no other reason to sync
+	writeEvery int // in ticks at each site; 0 if there are no writes
+
+	holderSets  map[lease.ID][]store.NodeID // all that were ever sent
+	lastAcked   int64                       // the greatest timestamp that was acknowledged at level `region`
+	acks        int                         // the number of writes that were acknowledged at level `region`
+	reads       int
+	regionReads int    // the number of reads that were served with a lease
+	failure     string // the first violation, if any
 }
 
 // A link is one direction between two sites, given by their indexes.
@@ -60,6 +70,9 @@ type link struct{ from, to int }
 
 // forever is a number of ticks that no test reaches.
 const forever = 1 << 30
+
+// at returns a reading at which both clocks show d.
+func at(d time.Duration) clock.Reading { return clock.Reading{Wall: int64(d), Mono: d} }
 
 // zeroRand is a source of random numbers for tests that need none.
 func zeroRand(string, uint64, uint64) uint64 { return 0 }
@@ -77,7 +90,7 @@ func newNet(seed uint64, sh shape, tick time.Duration) *net {
 	w := &net{
 		rng:        rand.New(rand.NewPCG(seed, 7)),
 		tick:       tick,
-		lazy:       1,
+		syncEvery:  1,
 		shape:      sh,
 		cut:        map[link]int{},
 		holderSets: map[lease.ID][]store.NodeID{},
@@ -85,12 +98,12 @@ func newNet(seed uint64, sh shape, tick time.Duration) *net {
 	w.network.Delays = w.delays
 	for i := range max(sh.nodes, sh.grantors) {
 		s := &site{
-			net:  w,
-			i:    i,
-			id:   store.NodeID(fmt.Sprint("n", i)),
-			rate: 990_000 + w.rng.Int64N(20_001),
-			skew: time.Duration(w.rng.IntN(500)) * time.Millisecond,
-			log:  map[store.Origin][]int64{},
+			net:   w,
+			index: i,
+			id:    store.NodeID(fmt.Sprint("n", i)),
+			rate:  990_000 + w.rng.Int64N(20_001), // within 1% of true time
+			skew:  time.Duration(w.rng.IntN(500)) * time.Millisecond,
+			log:   map[store.Origin][]int64{},
 		}
 		w.sites = append(w.sites, s)
 	}
@@ -117,17 +130,25 @@ func (w *net) fail(format string, args ...any) {
 
 func (w *net) send(from, to int, message any) { w.network.Send(w.elapsed(), from, to, message) }
 
-// delays loses, delays and duplicates messages at random.
+// oneIn reports true with a probability of 1/n.
+func (w *net) oneIn(n int) bool { return w.rng.IntN(n) == 0 }
+
+// delays loses, delays and duplicates messages at random. A net that loses none delays each by at most three ticks.
 func (w *net) delays(p packet) (delays []time.Duration) {
-	if w.cut[link{p.From, p.To}] > w.now || (w.loss > 0 && w.rng.IntN(w.loss) == 0) {
+	const (
+		delayEvery, duplicateEvery = 40, 40 // in messages
+		maxDelayTicks              = 400
+	)
+	faulty := w.loseEvery > 0
+	if w.cut[link{p.From, p.To}] > w.now || (faulty && w.oneIn(w.loseEvery)) {
 		return nil
 	}
 	for copies := 1; copies > 0; copies-- {
 		ticks := 1 + w.rng.IntN(3)
-		if w.loss > 0 && w.rng.IntN(40) == 0 {
-			ticks += w.rng.IntN(400)
+		if faulty && w.oneIn(delayEvery) {
+			ticks += w.rng.IntN(maxDelayTicks)
 		}
-		if w.loss > 0 && w.rng.IntN(40) == 0 {
+		if faulty && w.oneIn(duplicateEvery) {
 			copies++
 		}
 		if max(p.From, p.To) >= w.shape.nodes { // the tiebreaker is far away
@@ -154,10 +175,10 @@ func (w *net) step() {
 // run lets s do what its machine does in this tick.
 func (w *net) run(s *site) {
 	switch {
-	case s.asleep > w.now:
+	case s.asleepUntil > w.now:
 		s.slept += w.tick
 		return
-	case s.down > w.now, s.paused > w.now:
+	case s.downUntil > w.now, s.pausedUntil > w.now:
 		return
 	case !s.started:
 		s.boot()
@@ -165,17 +186,17 @@ func (w *net) run(s *site) {
 		s.crash(1) // it restarts at once, while its old messages may still be in flight
 		return
 	}
-	member := s.i < w.shape.nodes
-	writes := member && w.writes > 0 && w.rng.IntN(w.writes) == 0
+	member := s.index < w.shape.nodes
+	writes := member && w.writeEvery > 0 && w.oneIn(w.writeEvery)
 	step := func() {
-		if writes || len(s.inbox) > 0 || s.group.NextTick() <= s.reading().Mono || w.now >= s.next {
+		if writes || len(s.inbox) > 0 || s.group.NextTick() <= s.reading().Mono || w.now >= s.nextStatus {
 			s.step(writes)
 		}
 	}
 	switch {
 	case !member:
 		step()
-	case s.asleep == w.now, w.rng.IntN(2) == 0: // reads do not wait for a step
+	case s.asleepUntil == w.now, w.oneIn(2): // reads do not wait for a step
 		s.read()
 		step()
 	default:
@@ -196,10 +217,13 @@ func (w *net) until(d time.Duration, done func() bool) (time.Duration, bool) {
 	}
 }
 
-// allHold reports whether exactly these sites hold leases, in one set.
-func allHold(sites []*site) bool {
+// haveLeases reports whether exactly these sites hold leases, in one set.
+func haveLeases(sites []*site) bool {
 	for _, s := range sites {
-		if !s.started || !s.readView.lease.Valid(s.reading()) || !slices.Equal(s.group.Holders().Nodes, ids(sites)) {
+		if !s.started || !s.servesRegion() {
+			return false
+		}
+		if !slices.Equal(s.group.Holders().Nodes, ids(sites)) {
 			return false
 		}
 	}

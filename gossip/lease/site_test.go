@@ -15,12 +15,12 @@ type readView struct {
 	lease  lease.Lease
 }
 
-// A read takes the clock, and some ticks later the read view.
+// A read first reads the clock, and some ticks later the read view.
 type read struct {
-	at       int   // the tick at which it takes the read view
-	mustSee  int64 // the greatest timestamp that was acknowledged before it began
-	taken    clock.Reading
-	readView readView // for the breach readViewFirst
+	at       int           // the tick at which it takes the read view
+	mustSee  int64         // the greatest timestamp that was acknowledged before it began
+	taken    clock.Reading // the result of reading the clock
+	readView readView      // for the breach readViewFirst
 }
 
 // A write has a dot and a timestamp. Its timestamp is above all that its site had seen.
@@ -31,52 +31,62 @@ type write struct {
 
 // A site is a node of the region or a grantor, with a machine, a disk and clients.
 type site struct {
-	net *net
-	i   int
-	id  store.NodeID
+	net   *net
+	index int // in net.sites
+	id    store.NodeID
 
 	rate   int64         // the speed of its clocks, in millionths
 	skew   time.Duration // the error of the wall clock
 	booted time.Duration // when the monotonic clock was 0
 	slept  time.Duration // how long the monotonic clock stood still
 
-	down, paused, asleep int // until these ticks
-	exitsAt              int // the tick at which a site that has released its lease stops, or 0
-	started              bool
-	stuck                bool // applies no writes of others
+	downUntil   int // the tick until which its process is not running
+	pausedUntil int // the tick until which its process does nothing, while its clocks run
+	asleepUntil int // the tick until which its machine is suspended, which stops the monotonic clock
+	exitsAt     int // the tick at which a site that has released its lease stops, or 0
+	started     bool
+	stuck       bool // applies no writes of others
 
 	grantorSet int // the index of the latest grantors that it knows
-	adopted    int // the tick at which this process learned that
+	adoptedAt  int // the tick at which this process learned that
 
 	log     map[store.Origin][]int64 // the timestamps of the applied writes
 	vector  store.VersionVector      // the applied writes
-	synced  store.VersionVector
+	synced  store.VersionVector      // those that would survive a crash
 	disk    lease.HardState
 	group   *lease.Group
 	boots   int
-	own     store.Dot
-	waiting []write // own writes without an acknowledgement
+	own     store.Dot // the last write of this process
+	waiting []write   // own writes without an acknowledgement
 
 	inbox    []packet
 	latest   int64 // the greatest timestamp applied
 	readView readView
 	reads    []read
 
-	next    int       // tick of the next status
-	sentTag lease.Tag // in the last status
-	moved   bool      // it has applied a write since the last status
-	pushed  uint64    // how far own writes were sent
+	nextStatus int       // the tick of the next status
+	sentTag    lease.Tag // in the last status
+	moved      bool      // it has applied a write since the last status
+	pushed     uint64    // how far own writes were sent
 
 	requested, granted lease.ID // the highest ever sent, for checkMessage
 }
 
 func (s *site) reading() clock.Reading {
-	run := func(d time.Duration) time.Duration { return time.Duration(int64(d/time.Microsecond)*s.rate) / 1000 }
 	return clock.Reading{
-		Wall: int64(run(s.net.elapsed()) + s.skew),
-		Mono: run(s.net.elapsed() - s.booted - s.slept),
+		Wall: int64(s.measure(s.net.elapsed()) + s.skew),
+		Mono: s.measure(s.net.elapsed() - s.booted - s.slept),
 	}
 }
+
+// measure returns how far the clocks of s advance while d passes.
+func (s *site) measure(d time.Duration) time.Duration {
+	picoseconds := d.Microseconds() * s.rate
+	return time.Duration(picoseconds / 1000)
+}
+
+// servesRegion reports whether s would serve a `region` read now.
+func (s *site) servesRegion() bool { return s.readView.lease.Valid(s.reading()) }
 
 // boot starts a process with what is on the disk.
 func (s *site) boot() {
@@ -107,14 +117,14 @@ func (s *site) boot() {
 		s.group.Configure(1, ids(w.nodes()), ids(w.sites[:w.shape.grantors]))
 		return
 	}
-	s.adopted = w.now
+	s.adoptedAt = w.now
 	s.configure()
 }
 
 // crash stops the process for the given number of ticks, and loses the writes that are not synced.
 func (s *site) crash(ticks int) {
 	s.started = false
-	s.down = s.net.now + ticks
+	s.downUntil = s.net.now + ticks
 	s.exitsAt = 0
 	for o, l := range s.log {
 		s.log[o] = l[:s.synced.At(o)]
@@ -166,33 +176,20 @@ func (s *site) write(now clock.Reading) {
 	s.own.Seq++
 	const siteBits = 4 // the low bits of a timestamp have the writer's index, which makes it unique
 	tick := max(s.latest>>siteBits, int64(w.now)) + 1
-	x := write{dot: s.own, timestamp: tick<<siteBits | int64(s.i)}
+	x := write{dot: s.own, timestamp: tick<<siteBits | int64(s.index)}
 	s.apply(x)
 	s.group.RecordWrite(now, s.own)
 	s.waiting = append(s.waiting, x)
 }
 
+// These are the arguments of step.
+const withWrite, withoutWrite = true, false
+
 // step reads inputs, then calls Tick and TakeMessages, then sends.
 func (s *site) step(writes bool) {
 	w := s.net
 	now := s.reading()
-	in := s.inbox
-	s.inbox = nil
-	for _, f := range in {
-		switch m := f.Message.(type) {
-		case lease.Message:
-			s.group.Receive(now, w.sites[f.From].id, &m)
-		case []write:
-			for _, x := range m {
-				s.apply(x)
-			}
-		case status:
-			s.group.RecordAck(now, w.sites[f.From].id, store.Dot{Origin: s.own.Origin, Seq: m.vector.At(s.own.Origin)}, m.tag)
-			if x := s.missing(m.vector); len(x) > 0 && w.rng.IntN(2) == 0 {
-				w.send(s.i, f.From, x)
-			}
-		}
-	}
+	s.receiveAll(now)
 	if writes {
 		s.write(now)
 	}
@@ -205,7 +202,7 @@ func (s *site) step(writes bool) {
 		}
 		s.disk = hardState
 	}
-	if dirty || writes || w.rng.IntN(w.lazy) == 0 {
+	if dirty || writes || w.oneIn(w.syncEvery) {
 		s.synced = s.vector.Clone()
 	}
 	vector := s.synced
@@ -217,9 +214,31 @@ func (s *site) step(writes bool) {
 	s.acknowledge()
 	for _, env := range envelopes {
 		s.checkMessage(&env.Message)
-		w.send(s.i, slices.IndexFunc(w.sites, func(to *site) bool { return to.id == env.To }), env.Message)
+		w.send(s.index, slices.IndexFunc(w.sites, func(to *site) bool { return to.id == env.To }), env.Message)
 	}
 	s.broadcast(vector)
+}
+
+// receiveAll handles the messages in the inbox.
+func (s *site) receiveAll(now clock.Reading) {
+	w := s.net
+	for _, p := range s.inbox {
+		from := w.sites[p.From].id
+		switch m := p.Message.(type) {
+		case lease.Message:
+			s.group.Receive(now, from, &m)
+		case []write:
+			for _, x := range m {
+				s.apply(x)
+			}
+		case status:
+			s.group.RecordAck(now, from, store.Dot{Origin: s.own.Origin, Seq: m.vector.At(s.own.Origin)}, m.tag)
+			if missing := s.missing(m.vector); len(missing) > 0 && w.oneIn(2) {
+				w.send(s.index, p.From, missing)
+			}
+		}
+	}
+	s.inbox = nil
 }
 
 // publish makes the read view readable.
@@ -259,7 +278,7 @@ func (s *site) checkMessage(m *lease.Message) {
 func (s *site) acknowledge() {
 	confirmed := s.group.Confirmed()
 	for len(s.waiting) > 0 && s.waiting[0].dot.Seq <= confirmed.Seq {
-		s.net.acked = max(s.net.acked, s.waiting[0].timestamp)
+		s.net.lastAcked = max(s.net.lastAcked, s.waiting[0].timestamp)
 		s.net.acks++
 		s.waiting = s.waiting[1:]
 	}
@@ -276,22 +295,22 @@ func (s *site) broadcast(vector store.VersionVector) {
 	}
 	s.pushed = s.own.Seq
 	tag := s.group.Tag()
-	news := (s.moved && vector.Covers(s.vector)) || tag != s.sentTag || w.now >= s.next
+	news := (s.moved && vector.Covers(s.vector)) || tag != s.sentTag || w.now >= s.nextStatus
 	for _, peer := range w.sites {
 		if peer == s {
 			continue
 		}
 		if len(fresh) > 0 {
-			w.send(s.i, peer.i, fresh)
+			w.send(s.index, peer.index, fresh)
 		}
 		if news {
-			w.send(s.i, peer.i, status{vector: vector, tag: tag})
+			w.send(s.index, peer.index, status{vector: vector, tag: tag})
 		}
 	}
 	if news {
 		s.moved = false
 		s.sentTag = tag
-		s.next = w.now + int(200*time.Millisecond/w.tick)
+		s.nextStatus = w.now + int(200*time.Millisecond/w.tick)
 	}
 }
 
@@ -299,32 +318,38 @@ func (s *site) broadcast(vector store.VersionVector) {
 func (s *site) read() {
 	w := s.net
 	now := s.reading()
-	if s.asleep == w.now || w.rng.IntN(4) == 0 {
+	if s.asleepUntil == w.now || w.oneIn(4) {
 		wait := 0
-		if w.rng.IntN(4) == 0 {
+		if w.oneIn(4) {
 			wait = w.rng.IntN(30)
 		}
-		s.reads = append(s.reads, read{at: w.now + wait, mustSee: w.acked, taken: now, readView: s.readView})
+		s.reads = append(s.reads, read{at: w.now + wait, mustSee: w.lastAcked, taken: now, readView: s.readView})
 	}
-	s.reads = slices.DeleteFunc(s.reads, func(r read) bool {
-		if r.at > w.now {
-			return false
+	isDue := func(r read) bool { return r.at <= w.now }
+	for _, r := range s.reads {
+		if isDue(r) {
+			s.finishRead(now, r)
 		}
-		view := s.readView
-		if w.breach == readViewFirst {
-			r.taken = now
-			view.latest = r.readView.latest
-		}
-		w.reads++
-		if !view.lease.Valid(r.taken) {
-			return true
-		}
-		w.fresh++
-		if view.latest < r.mustSee {
-			w.fail("a `region` read at %s returns %d, though %d was acknowledged before it began", s.id, view.latest, r.mustSee)
-		}
-		return true
-	})
+	}
+	s.reads = slices.DeleteFunc(s.reads, isDue)
+}
+
+// finishRead serves r, and fails the run if that is a `region` read which misses an acknowledged write.
+func (s *site) finishRead(now clock.Reading, r read) {
+	w := s.net
+	view := s.readView
+	if w.breach == readViewFirst {
+		r.taken = now
+		view.latest = r.readView.latest
+	}
+	w.reads++
+	if !view.lease.Valid(r.taken) {
+		return
+	}
+	w.regionReads++
+	if view.latest < r.mustSee {
+		w.fail("a `region` read at %s returns %d, though %d was acknowledged before it began", s.id, view.latest, r.mustSee)
+	}
 }
 
 // coversNothing is the covers function of a node that has no writes.

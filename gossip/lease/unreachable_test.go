@@ -54,7 +54,7 @@ func TestUnreachableAgreesWithItsDefinition(t *testing.T) {
 		case action < 75:
 			m.Step = Reply
 			m.Round = g.round
-			fallthrough
+			g.Receive(now, from, &m)
 		default:
 			g.Receive(now, from, &m)
 		}

@@ -11,8 +11,10 @@ import (
 	"hearsay/store"
 )
 
+// originOf returns the first origin of a node.
 func originOf(id store.NodeID) store.Origin { return originFrom(id, 1) }
 
+// originFrom returns the origin of a node that began at the given wall time.
 func originFrom(id store.NodeID, wall int64) store.Origin {
 	return store.Origin{Node: id, Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: wall}}}
 }
@@ -24,7 +26,7 @@ func (w *net) remove(t *testing.T, gone ...*site) membership.Removed {
 	for _, s := range gone {
 		ids = append(ids, s.id)
 	}
-	if err := w.sites[0].membership.Forget(w.now, ids, true); err != nil {
+	if err := w.sites[0].membership.Forget(w.now, ids, forced); err != nil {
 		t.Fatalf("Forget(%v) = %v", ids, err)
 	}
 	if !w.until(2*time.Minute, func() bool { return w.removed(ids[0]) }) {
@@ -34,18 +36,19 @@ func (w *net) remove(t *testing.T, gone ...*site) membership.Removed {
 	return removed
 }
 
-func (w *net) removed(id store.NodeID) bool {
-	_, removed := w.sites[0].disk.Epoch.WasRemoved(id)
-	return removed
+// A span is the writes (from, through] of an origin.
+type span struct{ from, through uint64 }
+
+// ranges returns the given spans of an origin.
+func ranges(of store.Origin, spans ...span) (all []membership.SeqRange) {
+	for _, s := range spans {
+		all = append(all, membership.SeqRange{Origin: of, From: s.from, Through: s.through})
+	}
+	return all
 }
 
-// ranges returns a range of the origin for each pair of bounds, which are its From and Through.
-func ranges(of store.Origin, bounds ...uint64) (ranges []membership.SeqRange) {
-	for b := range slices.Chunk(bounds, 2) {
-		ranges = append(ranges, membership.SeqRange{Origin: of, From: b[0], Through: b[1]})
-	}
-	return ranges
-}
+// beforeAllOrigins is a resolved timestamp with which a site has garbage collected no origin.
+var beforeAllOrigins = clock.Timestamp{Wall: -1}
 
 // Writes above a gap survive too.
 func TestUnionOfReportsCounts(t *testing.T) {
@@ -58,16 +61,17 @@ func TestUnionOfReportsCounts(t *testing.T) {
 		w.loss = 0.2
 		gone := w.sites[4]
 		first, second := originOf(gone.id), originFrom(gone.id, 2)
-		w.sites[0].held = append(ranges(first, 0, 3), ranges(second, 4, 5)...)
-		w.sites[1].held = ranges(first, 0, 5, 7, 9)
-		w.sites[2].held = ranges(first, 0, 1, 5, 6, 8, 12)
-		w.sites[3].held = ranges(first, 14, 15)
-		gone.held = ranges(first, 0, 99) // its own report does not count
+		w.sites[0].held = append(ranges(first, span{0, 3}), ranges(second, span{4, 5})...)
+		w.sites[1].held = ranges(first, span{0, 5}, span{7, 9})
+		w.sites[2].held = ranges(first, span{0, 1}, span{5, 6}, span{8, 12})
+		w.sites[3].held = ranges(first, span{14, 15})
+		gone.held = ranges(first, span{0, 99}) // its own report does not count
 		for _, s := range w.sites {
-			s.resolved = clock.Timestamp{Wall: -1} // nobody has collected anything
+			s.resolved = beforeAllOrigins
 		}
 		removed := w.remove(t, gone)
-		if want := append(ranges(first, 0, 6, 7, 12, 14, 15), ranges(second, 4, 5)...); !slices.Equal(removed.Ranges, want) {
+		want := append(ranges(first, span{0, 6}, span{7, 12}, span{14, 15}), ranges(second, span{4, 5})...)
+		if !slices.Equal(removed.Ranges, want) {
 			t.Fatalf("seed %d: the ranges are %v, want %v", seed, removed.Ranges, want)
 		}
 		e := &w.sites[0].disk.Epoch
@@ -94,8 +98,8 @@ func TestUnionOfReportsCounts(t *testing.T) {
 func TestBookmarkPastADiscardedWriteIsLost(t *testing.T) {
 	gap, tail := originOf("gap"), originOf("tail")
 	e := membership.Epoch{Number: 2, Removed: []membership.Removed{
-		{Node: "gap", Resolved: clock.Timestamp{Wall: 5}, Ranges: ranges(gap, 0, 3, 4, 6)},
-		{Node: "tail", Ranges: ranges(tail, 2, 6)},
+		{Node: "gap", Resolved: clock.Timestamp{Wall: 5}, Ranges: ranges(gap, span{0, 3}, span{4, 6})},
+		{Node: "tail", Ranges: ranges(tail, span{2, 6})},
 	}}
 	for _, tt := range []struct {
 		name   string
@@ -127,17 +131,17 @@ func TestUnionShrinksWithItsHolders(t *testing.T) {
 		w.sites[i].down = true
 		w.remove(t, w.sites[i])
 		removed, _ := w.sites[0].disk.Epoch.WasRemoved(first.id)
-		if want := ranges(originOf(first.id), 0, uint64(i)); !slices.Equal(removed.Ranges, want) {
+		if want := ranges(originOf(first.id), span{0, uint64(i)}); !slices.Equal(removed.Ranges, want) {
 			t.Errorf("without %s, the ranges of %s are %v, want %v", w.sites[i].id, first.id, removed.Ranges, want)
 		}
 	}
 	w.sites[2].held = nil
 	w.add("new", "", "r0")
-	if !w.until(30*time.Second, func() bool { return w.sites[0].disk.Epoch.Members[2].Node == "new" || w.allKnow("new", true) }) {
+	if !w.until(30*time.Second, func() bool { return w.allInclude("new") }) {
 		t.Fatal("the newcomer is not a member")
 	}
 	removed, _ := w.sites[0].disk.Epoch.WasRemoved(first.id)
-	if want := ranges(originOf(first.id), 0, 3); !slices.Equal(removed.Ranges, want) {
+	if want := ranges(originOf(first.id), span{0, 3}); !slices.Equal(removed.Ranges, want) {
 		t.Errorf("with a newcomer, the ranges of %s are %v, want %v", first.id, removed.Ranges, want)
 	}
 }
@@ -150,7 +154,7 @@ func TestRemovedTogetherHoldNothingOfEachOther(t *testing.T) {
 		w.remove(t, gone...)
 		for _, s := range gone {
 			removed, _ := w.sites[0].disk.Epoch.WasRemoved(s.id)
-			if want := ranges(originOf(s.id), 0, 3); !slices.Equal(removed.Ranges, want) {
+			if want := ranges(originOf(s.id), span{0, 3}); !slices.Equal(removed.Ranges, want) {
 				t.Errorf("seed %d: the ranges of %s are %v, want %v, which a remaining member holds", seed, s.id, removed.Ranges, want)
 			}
 		}
@@ -164,7 +168,7 @@ func TestCollectedOriginsSurviveInFull(t *testing.T) {
 	for seed := range uint64(10) {
 		w := grownNet(t, seed, 5)
 		for i, s := range w.sites {
-			s.resolved = clock.Timestamp{Wall: int64(100 + i)}
+			s.resolved = clock.Timestamp{Wall: int64(100 + i)} // the highest of a remaining member is 103
 		}
 		gone := w.sites[4]
 		w.remove(t, gone)
@@ -194,7 +198,7 @@ func TestNewcomerSetsNoCutoffForCollectedOrigins(t *testing.T) {
 	w := grownNet(t, 1, 5)
 	gone, newcomer := w.sites[4], w.sites[3]
 	collected := originFrom(gone.id, 2)
-	newcomer.held = append(newcomer.held, ranges(collected, 0, 2)...)
+	newcomer.held = append(newcomer.held, ranges(collected, span{0, 2})...)
 	for _, s := range w.sites[:3] {
 		s.resolved = clock.Timestamp{Wall: 100}
 	}
@@ -234,7 +238,7 @@ func TestReportWaitsForTheSnapshot(t *testing.T) {
 	gone, busy := w.sites[4], w.sites[3]
 	gone.down = true
 	busy.inSnapshot = true
-	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, true); err != nil {
+	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, forced); err != nil {
 		t.Fatal(err)
 	}
 	if w.until(10*time.Second, func() bool { return w.removed(gone.id) }) {
@@ -261,7 +265,7 @@ func TestReporterRejectsWritesUntilTheNextEpoch(t *testing.T) {
 	if reporter.membership.RejectsWrites(earlier.id) {
 		t.Fatalf("%s rejects writes of %s without an open ballot", reporter.id, earlier.id)
 	}
-	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, true); err != nil {
+	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, forced); err != nil {
 		t.Fatal(err)
 	}
 	w.sites[3].down = true // does not report
@@ -294,8 +298,13 @@ func TestStoppedMembersAreRemovedTogether(t *testing.T) {
 		t.Fatal("the stopped nodes are still members")
 	}
 	e := &w.sites[0].disk.Epoch
-	if len(e.Removed) != 3 || e.Removed[0].Epoch != e.Removed[2].Epoch {
-		t.Errorf("Removed = %+v, want 3 in one epoch", e.Removed)
+	if len(e.Removed) != 3 {
+		t.Fatalf("Removed = %+v, want 3 members", e.Removed)
+	}
+	for _, r := range e.Removed {
+		if first := e.Removed[0]; r.Epoch != first.Epoch {
+			t.Errorf("%s was removed in epoch %d and %s in %d, want one epoch", first.Node, first.Epoch, r.Node, r.Epoch)
+		}
 	}
 	if last, _ := e.Cutoff(originOf(w.stopped[0])); last != 2 {
 		t.Errorf("%d writes survive, want 2, which a remaining member holds", last)
@@ -324,11 +333,11 @@ func TestRangesAreBounded(t *testing.T) {
 		w := grownNet(t, 1, 3)
 		gone := w.sites[2]
 		w.sites[0].held = scatteredRanges(originOf(gone.id), 0, tt.first)
-		w.sites[1].held = scatteredRanges(originOf(gone.id), 1<<20, tt.second)
+		w.sites[1].held = scatteredRanges(originOf(gone.id), 2*uint64(tt.first), tt.second) // above those
 		for _, s := range w.sites {
-			s.resolved = clock.Timestamp{Wall: -1}
+			s.resolved = beforeAllOrigins
 		}
-		if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, true); err != nil {
+		if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone.id}, forced); err != nil {
 			t.Fatal(err)
 		}
 		before := w.sites[0].disk.Epoch.Number
@@ -359,8 +368,11 @@ func TestRemovedAreBounded(t *testing.T) {
 	w.boot(b)
 	w.remove(t, b)
 	got := &a.disk.Epoch
-	if _, kept := got.WasRemoved("n0007"); kept || len(got.Removed) != membership.MaxRemoved {
-		t.Errorf("%d removed members, with the oldest: %v; want %d without it", len(got.Removed), kept, membership.MaxRemoved)
+	if _, kept := got.WasRemoved("n0007"); kept {
+		t.Error("the epoch still lists the member that was removed first")
+	}
+	if len(got.Removed) != membership.MaxRemoved {
+		t.Errorf("the epoch lists %d removed members, want %d", len(got.Removed), membership.MaxRemoved)
 	}
 }
 
@@ -368,14 +380,14 @@ func TestRemovedNodeStaysOut(t *testing.T) {
 	w := grownNet(t, 1, 3)
 	leaver := w.sites[2]
 	leaver.membership.Leave(w.now)
-	if !w.until(20*time.Second, func() bool { return w.allKnow(leaver.id, false) }) {
+	if !w.until(20*time.Second, func() bool { return w.allExclude(leaver.id) }) {
 		t.Fatal("the leaving node is still a member")
 	}
 	if !leaver.membership.Left() {
 		t.Error("Left = false after the removal, want true")
 	}
 	w.boot(leaver)
-	if w.until(20*time.Second, func() bool { return !w.allKnow(leaver.id, false) }) {
+	if w.until(20*time.Second, func() bool { return !w.allExclude(leaver.id) }) {
 		t.Error("the removed node is a member again")
 	}
 	if _, knows := leaver.disk.Epoch.WasRemoved(leaver.id); !knows {
@@ -394,8 +406,11 @@ func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
 	if !staying.LeavePending() {
 		t.Fatal("the request is not pending")
 	}
-	if !w.until(20*time.Second, func() bool { return !staying.LeavePending() }) || !staying.IsMember() {
-		t.Errorf("LeavePending = %t and IsMember = %t, want false and true", staying.LeavePending(), staying.IsMember())
+	if !w.until(20*time.Second, func() bool { return !staying.LeavePending() }) {
+		t.Error("the request is still pending")
+	}
+	if !staying.IsMember() {
+		t.Error("the node was removed")
 	}
 }
 
@@ -415,10 +430,16 @@ func TestStopHoldsForOneEpoch(t *testing.T) {
 		t.Fatal("a stopped node has asked for a new epoch")
 	}
 	m.SetStopped(false)
-	if !m.WasStopped() || !site.disk.WasStopped {
+	if !m.WasStopped() {
 		t.Fatal("the stop was forgotten before the next epoch")
 	}
-	if !w.until(20*time.Second, func() bool { return !m.WasStopped() }) || !m.IsMember() {
-		t.Errorf("the stop still holds: %t, and the node is a member: %t; want false and true", m.WasStopped(), m.IsMember())
+	if !site.disk.WasStopped {
+		t.Fatal("the stop is not on the disk")
+	}
+	if !w.until(20*time.Second, func() bool { return !m.WasStopped() }) {
+		t.Error("the stop still holds, because no further epoch was decided")
+	}
+	if !m.IsMember() {
+		t.Error("the node was removed after it had resumed")
 	}
 }

@@ -6,32 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
 
 // grantors returns the grantors of region r0 that the first site knows.
 func (w *net) grantors() membership.GrantorSet { return w.sites[0].disk.Epoch.GrantorSet("r0") }
-
-// advance lets d pass, while all sites that are up hear each other.
-func (w *net) advance(d time.Duration) {
-	w.now += d
-	for _, s := range w.sites {
-		for _, other := range w.sites {
-			if !s.down && !other.down && s != other {
-				s.membership.ObservePeer(w.now, other.id, other.disk.Epoch.Number)
-			}
-		}
-	}
-}
-
-// run takes steps for d.
-func (w *net) run(d time.Duration) { w.until(d, func() bool { return false }) }
-
-func (w *net) reading() clock.Reading {
-	return clock.Reading{Wall: int64(w.now+w.slept) + 1, Mono: w.now}
-}
 
 func TestQuorumReturnsAtOnceAfterALongSleep(t *testing.T) {
 	w := grownNet(t, 1, 6)
@@ -56,36 +36,40 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	w.run(6 * time.Second)
 	a := w.sites[0].membership
 	ids := []store.NodeID{"n2", "n4"}
-	if err := a.Forget(w.now, ids, false); err == nil || !strings.Contains(err.Error(), "--switched-off") {
+	if err := a.Forget(w.now, ids, unforced); err == nil || !strings.Contains(err.Error(), "--switched-off") {
 		t.Fatalf("Forget = %v, want a rejection that names --switched-off", err)
 	}
-	if err := a.Forget(w.now, ids, true); err == nil {
+	if err := a.Forget(w.now, ids, forced); err == nil {
 		t.Fatal("Forget with force succeeds, want an error because the grantors may only be partitioned")
 	}
 	a.SetSwitchedOff(ids)
-	if err := a.Forget(w.now, ids, false); err != nil {
+	if err := a.Forget(w.now, ids, unforced); err != nil {
 		t.Fatal(err)
 	}
-	if !w.until(20*time.Second, func() bool { return w.allKnow("n2", false) && w.allKnow("n4", false) }) {
+	if !w.until(20*time.Second, func() bool { return w.allExclude("n2", "n4") }) {
 		t.Fatal("n2 and n4 are still members")
 	}
-	if r := w.grantors(); !slices.Equal(r.Grantors, []store.NodeID{"n0"}) || r.MinResolved.IsZero() {
-		t.Errorf("the grantors are %v, want n0 alone once it has caught up", r)
+	set := w.grantors()
+	if !slices.Equal(set.Grantors, []store.NodeID{"n0"}) {
+		t.Errorf("the grantors are %v, want n0 alone", set.Grantors)
+	}
+	if set.MinResolved.IsZero() {
+		t.Error("MinResolved is zero, so n0 may grant leases before it has caught up")
 	}
 }
 
 func TestWholeRegionIsForgotten(t *testing.T) {
 	w := newNet(1, 6, 3)
-	if !w.until(time.Minute, func() bool { return w.allJoined() && w.hasExpectedGrantors() }) {
+	if !w.until(time.Minute, w.hasFormed) {
 		t.Fatal("the cluster of six does not form")
 	}
 	w.sites[1].down = true
 	w.sites[4].down = true
 	w.run(6 * time.Second)
-	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{"n1", "n4"}, false); err != nil {
+	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{"n1", "n4"}, unforced); err != nil {
 		t.Fatal(err)
 	}
-	if !w.until(20*time.Second, func() bool { return w.allKnow("n1", false) && w.allKnow("n4", false) }) {
+	if !w.until(20*time.Second, func() bool { return w.allExclude("n1", "n4") }) {
 		t.Error("n1 and n4 are still members")
 	}
 }
@@ -99,11 +83,12 @@ func TestNodeSilentForOneMemberStays(t *testing.T) {
 	}
 	w.run(time.Second)
 	w.advance(horizon / 2)
-	w.sites[7].membership.Receive(w.now, "n4", &membership.Message{Step: membership.CheckQuorum, Number: 1 << 40})
+	witness := w.sites[7] // the only member that hears from n4
+	witness.membership.ObservePeer(w.now, "n4", witness.disk.Epoch.Number)
 	w.run(time.Second)
 	w.advance(horizon / 2)
 	w.run(time.Minute) // each member tries once
-	if !w.allKnow("n4", true) {
+	if !w.allInclude("n4") {
 		t.Fatal("n4 is removed, though a member had heard it within the horizon")
 	}
 	epoch := w.sites[0].disk.Epoch.Number
@@ -112,7 +97,7 @@ func TestNodeSilentForOneMemberStays(t *testing.T) {
 		t.Errorf("%d more epochs were decided, want no further attempt", now-epoch)
 	}
 	w.advance(horizon / 2)
-	if !w.until(20*time.Second, func() bool { return w.allKnow("n2", false) && w.allKnow("n4", false) && w.allKnow("n6", false) }) {
+	if !w.until(20*time.Second, func() bool { return w.allExclude("n2", "n4", "n6") }) {
 		t.Error("nodes that are silent for all are not removed")
 	}
 }
@@ -123,25 +108,24 @@ func TestReplacedGrantorIsOffline(t *testing.T) {
 	for _, id := range []string{"a", "b", "c"} {
 		w.add(id, id, "r0")
 	}
-	w.sites[0].membership.Bootstrap()
-	w.flush(w.sites[0])
-	if !w.until(time.Minute, func() bool { return w.allJoined() && w.hasExpectedGrantors() }) {
+	w.bootstrap()
+	if !w.until(time.Minute, w.hasFormed) {
 		t.Fatal("the cluster of three does not form")
 	}
 	w.resolvedStuck = true // so no grantor consents to a change
 	if !w.until(time.Minute, func() bool {
 		w.sites[1].membership.Leave(w.now)
-		return w.allKnow("b", false)
+		return w.allExclude("b")
 	}) {
 		t.Fatal("b does not leave")
 	}
 	w.sites[1].down = true
 	w.add("b2", "b", "r0")
-	if !w.until(time.Minute, func() bool { return w.allKnow("b2", true) }) {
+	if !w.until(time.Minute, func() bool { return w.allInclude("b2") }) {
 		t.Fatal("b2 does not take the place of b")
 	}
 	w.stopped = []store.NodeID{"b2", "c"}
-	if !w.until(time.Minute, func() bool { return w.allKnow("b2", false) && w.allKnow("c", false) }) {
+	if !w.until(time.Minute, func() bool { return w.allExclude("b2", "c") }) {
 		t.Errorf("the stopped nodes are still members, because grantor b of %v counts as cut off", w.grantors().Grantors)
 	}
 }
@@ -150,26 +134,25 @@ func TestReplacedGrantorIsOffline(t *testing.T) {
 // of its own node.
 func TestLeavingNodeIsNoTiebreaker(t *testing.T) {
 	w := newNet(1, 0, 0)
-	for _, of := range []string{"a/r1", "b/r1", "c/r2", "e/r3"} {
-		id, region, _ := strings.Cut(of, "/")
-		w.add(id, id, region)
-	}
-	w.sites[0].membership.Bootstrap()
-	w.flush(w.sites[0])
+	w.add("a", "a", "r1")
+	w.add("b", "b", "r1")
+	w.add("c", "c", "r2")
+	w.add("e", "e", "r3")
+	w.bootstrap()
 	hasTiebreaker := func() bool { return slices.Contains(w.sites[0].disk.Epoch.GrantorSet("r1").Grantors, "c") }
 	if !w.until(time.Minute, func() bool { return w.allJoined() && hasTiebreaker() }) {
 		t.Fatal("r1 does not have the nearest node as its tiebreaker")
 	}
 	if !w.until(time.Minute, func() bool {
 		w.sites[2].membership.Leave(w.now)
-		return w.allKnow("c", false)
+		return w.allExclude("c")
 	}) {
 		t.Fatal("c does not leave")
 	}
 	w.sites[1].down = true
 	w.sites[2].down = true
 	w.add("b2", "b", "r1")
-	if !w.until(2*time.Minute, func() bool { return w.allKnow("b2", true) && w.allKnow("b", false) }) {
+	if !w.until(2*time.Minute, func() bool { return w.allInclude("b2") && w.allExclude("b") }) {
 		t.Errorf("b is not replaced: the grantors of its region are %v", w.sites[0].disk.Epoch.GrantorSet("r1").Grantors)
 	}
 }
@@ -183,15 +166,19 @@ func TestGrantorsLeaveOneByOne(t *testing.T) {
 	if !w.until(time.Minute, func() bool {
 		w.sites[2].membership.Leave(w.now)
 		w.sites[4].membership.Leave(w.now)
-		return w.allKnow("n2", false) && w.allKnow("n4", false)
+		return w.allExclude("n2", "n4")
 	}) {
 		t.Fatal("n2 and n4 are still members")
 	}
 	if w.failure != "" {
 		t.Error(w.failure)
 	}
-	if r := w.grantors(); !slices.Contains(r.Grantors, "n0") || !r.MinResolved.IsZero() {
-		t.Errorf("the grantors are %v, want others by consent of the leaving ones", r)
+	set := w.grantors()
+	if !slices.Contains(set.Grantors, "n0") {
+		t.Errorf("the grantors are %v, want n0 among them", set.Grantors)
+	}
+	if !set.MinResolved.IsZero() {
+		t.Error("MinResolved is set, so the grantors were replaced at once instead of one by one")
 	}
 }
 

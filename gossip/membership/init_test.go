@@ -65,7 +65,7 @@ func TestConcurrentInits(t *testing.T) {
 }
 
 // A claimant that has become unreachable may have created the cluster, so its claim neither expires
-// nor ends with a restart of the grantor. It ends when the claimant says that it created nothing.
+// nor ends with a restart of the claimed node. It ends when the claimant says that it created nothing.
 func TestClaimOutlivesItsClaimant(t *testing.T) {
 	w, ids := newEmptyNet(1, 4)
 	first := w.sites[0]
@@ -96,7 +96,10 @@ func TestClaimOutlivesItsClaimant(t *testing.T) {
 func TestInitNeedsEveryNode(t *testing.T) {
 	w, ids := newEmptyNet(1, 3)
 	w.sites[2].down = true
-	if err := w.init(w.sites[0], ids...); !errors.Is(err, membership.ErrInit) || w.members() > 0 {
-		t.Errorf("Init with a silent node = %v, and %d members; want ErrInit and no cluster", err, w.members())
+	if err := w.init(w.sites[0], ids...); !errors.Is(err, membership.ErrInit) {
+		t.Errorf("Init with a silent node = %v, want ErrInit", err)
+	}
+	if got := w.members(); got > 0 {
+		t.Errorf("there is a cluster of %d members, want none", got)
 	}
 }

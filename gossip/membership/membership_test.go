@@ -11,12 +11,9 @@ import (
 	"hearsay/store"
 )
 
-func TestNewcomersAreAdmittedInTwoRoundTrips(t *testing.T) {
+func TestNewcomersAreAdmitted(t *testing.T) {
 	w := newNet(1, 10, 5)
-	for !w.allJoined() && w.now < 10*time.Second {
-		w.step()
-	}
-	if !w.allJoined() {
+	if !w.until(10*time.Second, w.allJoined) {
 		t.Fatalf("%d of 10 are members after %v", w.members(), w.now)
 	}
 	if w.failure != "" {
@@ -38,9 +35,11 @@ func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 				}
 			}
 		}
-		if !w.allJoined() || len(ballots) > 5 {
-			t.Errorf("seed %d: after %v, %d of 60 nodes are members and there were %d ballots, want all after at most 5",
-				seed, w.now, w.members(), len(ballots))
+		if !w.allJoined() {
+			t.Errorf("seed %d: %d of 60 nodes are members after %v", seed, w.members(), w.now)
+		}
+		if len(ballots) > 5 {
+			t.Errorf("seed %d: there were %d ballots, want at most 5", seed, len(ballots))
 		}
 	}
 }
@@ -69,13 +68,11 @@ func TestOneEpochIsDecidedOnce(t *testing.T) {
 				w.boot(s)
 			}
 		}
-		for end := w.now + time.Minute; !(w.allJoined() && w.hasExpectedGrantors()) && w.now < end; {
-			w.step()
-		}
+		formed := w.until(time.Minute, w.hasFormed)
 		if w.failure != "" {
 			t.Fatalf("seed %d: %s", seed, w.failure)
 		}
-		if !w.allJoined() || !w.hasExpectedGrantors() {
+		if !formed {
 			t.Fatalf("seed %d: a minute after the last fault, %d of %d nodes are members and the grantors are %v",
 				seed, w.members(), len(w.sites), w.sites[0].disk.Epoch.GrantorSets)
 		}
@@ -88,11 +85,12 @@ func TestNearerTiebreakerReplacesTheFormerOne(t *testing.T) {
 	w := newNet(1, 6, 3)
 	for _, reversed := range []bool{false, true, false} {
 		w.nearestReversed = reversed
-		for end := w.now + time.Minute; !(w.allJoined() && w.hasExpectedGrantors()) && w.now < end; {
-			w.step()
+		formed := w.until(time.Minute, w.hasFormed)
+		if w.failure != "" {
+			t.Fatalf("reversed = %v: %s", reversed, w.failure)
 		}
-		if !w.hasExpectedGrantors() || w.failure != "" {
-			t.Fatalf("reversed = %v: grantors are %v after a minute; %s", reversed, w.sites[0].disk.Epoch.GrantorSets, w.failure)
+		if !formed {
+			t.Fatalf("reversed = %v: the grantors are %v after a minute", reversed, w.sites[0].disk.Epoch.GrantorSets)
 		}
 	}
 }
@@ -102,14 +100,14 @@ func TestNearerTiebreakerReplacesTheFormerOne(t *testing.T) {
 func TestDisagreementAboutTiebreakerCausesNoEpochs(t *testing.T) {
 	w := newNet(1, 10, 5)
 	w.nearestDiffers = true
-	run := func() uint64 {
-		for end := w.now + 30*time.Second; w.now < end; {
-			w.step()
-		}
-		return w.sites[0].disk.Epoch.Number
+	w.run(30 * time.Second)
+	if !w.allJoined() {
+		t.Fatalf("%d of 10 nodes are members after 30 s", w.members())
 	}
-	if before, after := run(), run(); !w.allJoined() || after != before {
-		t.Errorf("the epoch is %d after 30 s and %d after 60 s, want all nodes admitted and no change", before, after)
+	before := w.sites[0].disk.Epoch.Number
+	w.run(30 * time.Second)
+	if after := w.sites[0].disk.Epoch.Number; after != before {
+		t.Errorf("the epoch is %d after 30 s and %d after 60 s, want no change", before, after)
 	}
 }
 
@@ -117,29 +115,19 @@ func TestMinorityAdmitsNobody(t *testing.T) {
 	w := newNet(1, 6, 2)
 	newcomer := w.sites[5]
 	newcomer.down = true
-	for w.members() < 5 && w.now < 10*time.Second {
-		w.step()
-	}
-	for w.now < 20*time.Second {
-		w.step()
-	}
+	w.run(20 * time.Second) // the other five form a cluster
 	for _, s := range w.sites[2:5] {
 		s.down = true // two of five are left
 	}
 	w.boot(newcomer)
-	for w.now < 60*time.Second {
-		w.step()
-	}
+	w.run(40 * time.Second)
 	if got := w.members(); got != 5 {
 		t.Fatalf("two of five members decided on %d members", got)
 	}
 	for _, s := range w.sites[2:5] {
 		w.boot(s)
 	}
-	for !w.allJoined() && w.now < 90*time.Second {
-		w.step()
-	}
-	if !w.allJoined() {
+	if !w.until(30*time.Second, w.allJoined) {
 		t.Errorf("%d members 30 s after the majority is back, want 6", w.members())
 	}
 }
@@ -148,39 +136,40 @@ func TestMinTimestampHoldsUntilTheEpochIsDecided(t *testing.T) {
 	w := newNet(3, 3, 1)
 	w.run(10 * time.Second)
 	a := w.sites[0]
-	b := &site{id: "n9", region: "r0"}
-	w.sites = append(w.sites, b)
-	w.boot(b)
+	newcomer := w.add("n9", "", "r0")
+	hasMinTimestamp := func() bool {
+		_, has := a.membership.MinTimestamp()
+		return has
+	}
+
+	// While all messages are lost, the proposer gets no promises, and so proposes nothing.
 	w.loss = 1
 	request := membership.Message{Step: membership.JoinRequest, Newcomer: membership.Member{Region: "r"}}
-	a.membership.Receive(w.now, b.id, &request)
-	for range 10 {
-		w.step()
-	}
-	if _, held := a.membership.MinTimestamp(); held {
+	a.membership.Receive(w.now, newcomer.id, &request)
+	w.run(100 * time.Millisecond)
+	if hasMinTimestamp() {
 		t.Fatal("the proposer has a MinTimestamp before it proposed")
 	}
+
 	w.loss = 0
-	var minTimestamp clock.Timestamp
-	for range 1000 {
-		w.step()
-		var held bool
-		if minTimestamp, held = a.membership.MinTimestamp(); held && minTimestamp.Compare(clock.Timestamp{}) > 0 {
-			// MinTimestamp survives a crash of the proposer.
-			w.boot(a)
-			if again, held := a.membership.MinTimestamp(); !held || again != minTimestamp {
-				t.Fatalf("after a restart MinTimestamp = %v, %v; was %v", again, held, minTimestamp)
-			}
-			break
-		}
+	if !w.until(10*time.Second, hasMinTimestamp) {
+		t.Fatal("the proposer never has a MinTimestamp")
 	}
+	minTimestamp, _ := a.membership.MinTimestamp()
+	w.boot(a)
+	if got, _ := a.membership.MinTimestamp(); got != minTimestamp {
+		t.Fatalf("MinTimestamp = %v after a restart, want %v", got, minTimestamp)
+	}
+
 	w.run(10 * time.Second)
-	if _, held := a.membership.MinTimestamp(); held || len(a.disk.Epoch.Members) != 4 {
-		t.Errorf("MinTimestamp held is %v with %d members, want false with 4", held, len(a.disk.Epoch.Members))
+	if hasMinTimestamp() {
+		t.Error("the proposer still has a MinTimestamp after the decision")
 	}
-	m, _ := a.disk.Epoch.Member("n9")
-	if m.Since != minTimestamp || m.Since.IsZero() {
-		t.Errorf("Since of the newcomer = %v, want MinTimestamp %v", m.Since, minTimestamp)
+	if got := len(a.disk.Epoch.Members); got != 4 {
+		t.Errorf("the epoch has %d members, want 4", got)
+	}
+	if m, _ := a.disk.Epoch.Member(newcomer.id); m.Since != minTimestamp {
+		t.Errorf("Since of the newcomer = %v, want the MinTimestamp, %v", m.Since, minTimestamp)
 	}
 }
 
@@ -312,17 +301,15 @@ func TestEpochOfOthersLeavesNoRoom(t *testing.T) {
 func TestGrantorsChangeOnlyWhenCaughtUp(t *testing.T) {
 	w := newNet(1, 3, 1)
 	w.resolvedStuck = true
-	for w.now < 20*time.Second {
-		w.step()
+	w.run(20 * time.Second)
+	if !w.allJoined() {
+		t.Fatalf("%d of 3 nodes are members", w.members())
 	}
-	if got := w.sites[0].disk.Epoch.GrantorSet("r0").Grantors; len(got) != 1 || !w.allJoined() {
-		t.Errorf("grantors are %v of 3 members, want only the founder while no timestamp is resolved", got)
+	if got := w.grantors().Grantors; len(got) != 1 {
+		t.Errorf("the grantors are %v, want only the founder while no timestamp is resolved", got)
 	}
 	w.resolvedStuck = false
-	for w.now < 40*time.Second && !w.hasExpectedGrantors() {
-		w.step()
-	}
-	if !w.hasExpectedGrantors() {
+	if !w.until(20*time.Second, w.hasExpectedGrantors) {
 		t.Errorf("grantors are %v, want all three", w.sites[0].disk.Epoch.GrantorSet("r0").Grantors)
 	}
 }
@@ -353,15 +340,17 @@ func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 		next.GrantorSets = []membership.GrantorSet{{Grantors: []store.NodeID{"a", "b"}, Epoch: grantorsOf}}
 		a.Receive(now, "b", &membership.Message{Step: membership.Decided, Value: next})
 	}
-	for _, from := range []time.Duration{start, start + time.Minute} {
-		if expired(from) || expired(from+cfg.GrantExpiry-1) {
-			t.Errorf("grants expired within %v of %v, want later", cfg.GrantExpiry, from)
+	checkWait := func(cause string, from time.Duration) {
+		t.Helper()
+		for _, after := range []time.Duration{0, cfg.GrantExpiry - 1, cfg.GrantExpiry} {
+			if got, want := expired(from+after), after == cfg.GrantExpiry; got != want {
+				t.Errorf("%v after %s, the grants have expired: %v, want %v", after, cause, got, want)
+			}
 		}
-		if !expired(from + cfg.GrantExpiry) {
-			t.Errorf("grants not expired %v after %v", cfg.GrantExpiry, from)
-		}
-		decide(start+time.Minute, 2, 2)
 	}
+	checkWait("the start", start)
+	decide(start+time.Minute, 2, 2)
+	checkWait("a change of grantors", start+time.Minute)
 	decide(start+time.Hour, 3, 2)
 	if !expired(start + time.Hour) {
 		t.Error("an epoch with the same grantors makes them wait again")
@@ -385,10 +374,10 @@ func TestManyProposersDecide(t *testing.T) {
 		s.membership.Receive(w.now, "n00", &membership.Message{Step: membership.Accept, Number: next.Number, Ballot: ballot, Value: next})
 		w.flush(s)
 	}
-	for w.decided[2] == "" && w.now < 4*time.Second {
-		w.step()
+	if !w.until(4*time.Second, func() bool { return w.decided[2] != "" }) {
+		t.Errorf("epoch 2 is not decided after %v", w.now)
 	}
-	if w.decided[2] == "" || w.failure != "" {
-		t.Errorf("epoch 2 is not decided after %v of virtual time (%s)", w.now, w.failure)
+	if w.failure != "" {
+		t.Error(w.failure)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"testing"
 	"time"
 
 	"hearsay/clock"
@@ -13,6 +14,9 @@ import (
 	"hearsay/store"
 )
 
+// These values of the argument force make calls of Forget readable.
+const forced, unforced = true, false
+
 // A site is a Membership with a disk and a clock.
 type site struct {
 	id            store.NodeID
@@ -20,10 +24,10 @@ type site struct {
 	name          string
 	membership    *membership.Membership
 	disk          membership.HardState
-	lastTimestamp clock.Timestamp // the greatest that it has assigned
-	held          []membership.SeqRange
-	inSnapshot    bool            // it installs a snapshot
-	resolved      clock.Timestamp // zero if it misses nothing
+	lastTimestamp clock.Timestamp       // the greatest that it has assigned
+	held          []membership.SeqRange // the writes that it has
+	inSnapshot    bool                  // it installs a snapshot
+	resolved      clock.Timestamp       // zero if it misses nothing
 	down          bool
 }
 
@@ -56,27 +60,37 @@ type net struct {
 	loss    float64
 	// decided has every adopted epoch, by number.
 	decided         map[uint64]string
-	resolvedStuck   bool // no resolved timestamp advances
-	grantedUntil    map[[2]store.NodeID]time.Duration
-	failure         string
-	nearestReversed bool // far sites count as near
-	nearestDiffers  bool // the same for the second half of the sites
-	stopped         []store.NodeID
+	resolvedStuck   bool                    // no resolved timestamp advances
+	grantedUntil    map[grant]time.Duration // when each lease that may have been granted expires
+	failure         string                  // the last violation of an invariant, if any
+	nearestReversed bool                    // far sites count as near
+	nearestDiffers  bool                    // the same for the second half of the sites
+	stopped         []store.NodeID          // the members whose timestamps have run ahead
 }
+
+// A grant identifies the lease that a grantor may have given to a node.
+type grant struct{ holder, grantor store.NodeID }
 
 type packet = testnet.Packet[store.NodeID, membership.Message]
 
+// newNet returns n sites, which take turns at the given number of regions. The first site has created a cluster,
+// and the others are about to ask it for admission.
 func newNet(seed uint64, n, regions int) *net {
-	w := &net{rng: rand.New(rand.NewPCG(seed, 1)), decided: map[uint64]string{}, grantedUntil: map[[2]store.NodeID]time.Duration{}}
+	w := &net{rng: rand.New(rand.NewPCG(seed, 1)), decided: map[uint64]string{}, grantedUntil: map[grant]time.Duration{}}
 	w.network.Delays = w.delays
 	for i := range n {
 		w.add(fmt.Sprint("n", i), "", fmt.Sprint("r", i%regions))
 	}
 	if n > 0 {
-		w.sites[0].membership.Bootstrap()
-		w.flush(w.sites[0])
+		w.bootstrap()
 	}
 	return w
+}
+
+// bootstrap makes the first site create a cluster.
+func (w *net) bootstrap() {
+	w.sites[0].membership.Bootstrap()
+	w.flush(w.sites[0])
 }
 
 func (w *net) add(id, name, region string) *site {
@@ -86,6 +100,7 @@ func (w *net) add(id, name, region string) *site {
 	return s
 }
 
+// boot starts or restarts s with what is on its disk.
 func (w *net) boot(s *site) {
 	s.down = false
 	rand := func(_ string, _, _ uint64) uint64 { return w.rng.Uint64() }
@@ -127,6 +142,7 @@ func (w *net) delays(packet) (delays []time.Duration) {
 	return delays
 }
 
+// step advances the time by 10 ms, delivers the messages that are due, and ticks all sites that are up.
 func (w *net) step() {
 	w.now += 10 * time.Millisecond
 	w.network.Deliver(w.now, func(p packet) {
@@ -154,6 +170,47 @@ func (w *net) step() {
 		w.flush(s)
 	}
 	w.checkGrantors()
+}
+
+// until takes steps until done, for at most d.
+func (w *net) until(d time.Duration, done func() bool) bool {
+	for end := w.now + d; w.now < end; {
+		if done() {
+			return true
+		}
+		w.step()
+	}
+	return done()
+}
+
+// run takes steps for d.
+func (w *net) run(d time.Duration) { w.until(d, func() bool { return false }) }
+
+// await steps until done is true, for at most an hour.
+func (w *net) await(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for end := w.now + time.Hour; !done(); w.step() {
+		if w.now > end {
+			t.Fatalf("waited an hour for %s", what)
+		}
+	}
+}
+
+// advance lets d pass, while all sites that are up hear each other.
+func (w *net) advance(d time.Duration) {
+	w.now += d
+	for _, s := range w.sites {
+		for _, other := range w.sites {
+			if !s.down && !other.down && s != other {
+				s.membership.ObservePeer(w.now, other.id, other.disk.Epoch.Number)
+			}
+		}
+	}
+}
+
+// reading returns what the clocks of all sites show.
+func (w *net) reading() clock.Reading {
+	return clock.Reading{Wall: int64(w.now+w.slept) + 1, Mono: w.now}
 }
 
 // nearest returns the first site of another region, or the last one if distances are reversed for
@@ -234,7 +291,7 @@ func (w *net) checkGrantors() {
 		for _, g := range w.sites {
 			set := g.disk.Epoch.GrantorSet(a.region)
 			if !g.down && slices.Contains(set.Grantors, g.id) && a.disk.Epoch.GrantorSet(a.region).Epoch >= set.Epoch {
-				w.grantedUntil[[2]store.NodeID{a.id, g.id}] = w.now + grantDuration
+				w.grantedUntil[grant{holder: a.id, grantor: g.id}] = w.now + grantDuration
 			}
 		}
 	}
@@ -254,8 +311,8 @@ func (w *net) compareGrantors(a, b *site) {
 	ofB := b.disk.Epoch.GrantorSet(a.region).Grantors
 	var onlyA, onlyB, both int
 	for _, g := range w.sites {
-		grantsA := slices.Contains(ofA, g.id) && w.grantedUntil[[2]store.NodeID{a.id, g.id}] > w.now
-		grantsB := slices.Contains(ofB, g.id) && w.grantedUntil[[2]store.NodeID{b.id, g.id}] > w.now
+		grantsA := slices.Contains(ofA, g.id) && w.grantedUntil[grant{holder: a.id, grantor: g.id}] > w.now
+		grantsB := slices.Contains(ofB, g.id) && w.grantedUntil[grant{holder: b.id, grantor: g.id}] > w.now
 		switch {
 		case grantsA && grantsB:
 			both++
@@ -308,4 +365,50 @@ func (w *net) allJoined() bool {
 		}
 	}
 	return true
+}
+
+// hasFormed reports whether all sites are members, and all regions have their grantors.
+func (w *net) hasFormed() bool { return w.allJoined() && w.hasExpectedGrantors() }
+
+// allInclude reports whether id is a member in the epochs of all sites that are up.
+func (w *net) allInclude(id store.NodeID) bool {
+	for _, s := range w.sites {
+		if _, member := s.disk.Epoch.Member(id); !s.down && !member {
+			return false
+		}
+	}
+	return true
+}
+
+// allExclude reports whether none of ids is a member in the epoch of any site that is up.
+func (w *net) allExclude(ids ...store.NodeID) bool {
+	for _, s := range w.sites {
+		for _, id := range ids {
+			if _, member := s.disk.Epoch.Member(id); !s.down && member {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// removed reports whether the epoch of the first site lists id as removed.
+func (w *net) removed(id store.NodeID) bool {
+	_, removed := w.sites[0].disk.Epoch.WasRemoved(id)
+	return removed
+}
+
+// grownNet returns a cluster of n members in two regions. Site i holds the first i+1 writes of every site.
+func grownNet(t *testing.T, seed uint64, n int) *net {
+	t.Helper()
+	w := newNet(seed, n, 2)
+	if !w.until(time.Minute, w.hasFormed) {
+		t.Fatalf("%d of %d are members after %v, with grantors %v", w.members(), n, w.now, w.sites[0].disk.Epoch.GrantorSets)
+	}
+	for i, s := range w.sites {
+		for _, other := range w.sites {
+			s.held = append(s.held, membership.SeqRange{Origin: originOf(other.id), Through: uint64(i + 1)})
+		}
+	}
+	return w
 }

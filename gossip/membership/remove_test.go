@@ -11,42 +11,6 @@ import (
 	"hearsay/store"
 )
 
-// grownNet returns n sites that are members. Site i holds the first i+1 writes of each other log.
-func grownNet(t *testing.T, seed uint64, n int) *net {
-	t.Helper()
-	w := newNet(seed, n, 2)
-	if !w.until(time.Minute, func() bool { return w.allJoined() && w.hasExpectedGrantors() }) {
-		t.Fatalf("%d of %d are members after %v, with grantors %v", w.members(), n, w.now, w.sites[0].disk.Epoch.GrantorSets)
-	}
-	for i, s := range w.sites {
-		for _, other := range w.sites {
-			s.held = append(s.held, membership.SeqRange{Origin: originOf(other.id), Through: uint64(i + 1)})
-		}
-	}
-	return w
-}
-
-// until takes steps until done, for at most d.
-func (w *net) until(d time.Duration, done func() bool) bool {
-	for end := w.now + d; w.now < end; {
-		if done() {
-			return true
-		}
-		w.step()
-	}
-	return done()
-}
-
-// allKnow reports whether the epochs of all sites that are up have id as a member, or all lack it.
-func (w *net) allKnow(id store.NodeID, member bool) bool {
-	for _, s := range w.sites {
-		if _, is := s.disk.Epoch.Member(id); !s.down && is != member {
-			return false
-		}
-	}
-	return true
-}
-
 // A leaving node has handed its writes to the members of one epoch. In the next epoch its owner
 // must call Leave again.
 func TestLeavingNodeWaitsForItsOwnerInEachEpoch(t *testing.T) {
@@ -83,7 +47,7 @@ func TestRemovalWaitsUntilFormerGrantsExpire(t *testing.T) {
 	next.Number = 2
 	const adopted = time.Second
 	a.Receive(adopted, "b", &membership.Message{Step: membership.Decided, Value: next})
-	if err := a.Forget(adopted, []store.NodeID{"c"}, true); err != nil {
+	if err := a.Forget(adopted, []store.NodeID{"c"}, forced); err != nil {
 		t.Fatal(err)
 	}
 	for now := adopted; now < adopted+cfg.GrantExpiry+cfg.RetryTimeout; now += 10 * time.Millisecond {
@@ -107,14 +71,17 @@ func TestMinorityForgetsNobody(t *testing.T) {
 	a := w.sites[0]
 	// This holds even if a member believes that all others are up.
 	ids := []store.NodeID{w.sites[2].id, w.sites[3].id, w.sites[4].id}
-	if err := a.membership.Forget(w.now, ids, true); err != nil {
+	if err := a.membership.Forget(w.now, ids, forced); err != nil {
 		t.Fatal(err)
 	}
 	w.run(30 * time.Second)
-	if got := w.members(); got != 5 || a.disk.Epoch.Number != w.sites[4].disk.Epoch.Number {
-		t.Errorf("two of five decided epoch %d of %d members", a.disk.Epoch.Number, got)
+	if got := w.members(); got != 5 {
+		t.Errorf("two of five members decided on %d members", got)
 	}
-	err := a.membership.Forget(w.now, ids, true)
+	if got, want := a.disk.Epoch.Number, w.sites[4].disk.Epoch.Number; got != want {
+		t.Errorf("two of five members decided epoch %d, want it to stay %d", got, want)
+	}
+	err := a.membership.Forget(w.now, ids, forced)
 	if err == nil || !strings.Contains(err.Error(), "no majority: this node reaches 2 of 5 members and needs 3") {
 		t.Errorf("Forget of the majority = %v, want an error that says that there is no majority", err)
 	}
@@ -139,27 +106,28 @@ func TestForgetExplainsRejection(t *testing.T) {
 	}
 	for _, tt := range tests {
 		err := a.Forget(w.now, tt.names, tt.force)
-		if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
-			t.Errorf("Forget(%v, force %v) = %v, want %q", tt.names, tt.force, err, tt.want)
+		switch {
+		case tt.want == "" && err != nil:
+			t.Errorf("Forget(%v, force %v) = %v, want no error", tt.names, tt.force, err)
+		case tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)):
+			t.Errorf("Forget(%v, force %v) = %v, want an error with %q", tt.names, tt.force, err, tt.want)
 		}
 	}
-	if !w.until(20*time.Second, func() bool { return w.allKnow("n3", false) && w.allKnow("n4", false) }) {
+	if !w.until(20*time.Second, func() bool { return w.allExclude("n3", "n4") }) {
 		t.Error("two silent nodes are not removed together")
 	}
 }
 
 func TestFindByNameOrID(t *testing.T) {
 	e := membership.Epoch{Members: []membership.Member{{Node: "a", Name: "one"}, {Node: "b", Name: "two"}, {Node: "c", Name: "two"}}}
-	for name, want := range map[string]string{
-		"a":     "a",
-		"one":   "a",
-		"c":     "c",
-		"two":   "2 members",
-		"three": `no member has the name or id "three"`,
-	} {
-		id, err := e.Find(name)
-		if got := fmt.Sprint(id, err); !strings.Contains(got, want) {
-			t.Errorf("Find(%q) = %q, %v, want %s", name, id, err, want)
+	for name, want := range map[string]store.NodeID{"a": "a", "one": "a", "c": "c"} {
+		if got, err := e.Find(name); err != nil || got != want {
+			t.Errorf("Find(%q) = %q, %v, want %q", name, got, err, want)
+		}
+	}
+	for name, want := range map[string]string{"two": "2 members", "three": `no member has the name or id "three"`} {
+		if _, err := e.Find(name); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Find(%q) = %v, want an error with %q", name, err, want)
 		}
 	}
 }
@@ -177,10 +145,10 @@ func TestNodeSilentPastTheHorizonIsRemoved(t *testing.T) {
 		}
 	}
 	w.run(5 * time.Second)
-	if !w.allKnow(gone.id, true) {
+	if !w.allInclude(gone.id) {
 		t.Fatal("the silent node was removed before the horizon")
 	}
-	if !w.until(20*time.Second, func() bool { return w.allKnow(gone.id, false) }) {
+	if !w.until(20*time.Second, func() bool { return w.allExclude(gone.id) }) {
 		t.Error("the silent node is still a member after the horizon")
 	}
 }
@@ -191,13 +159,12 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		w.add(name, name, "r")
 	}
-	w.sites[0].membership.Bootstrap()
-	w.flush(w.sites[0])
+	w.bootstrap()
 	if !w.until(20*time.Second, w.allJoined) {
 		t.Fatal("the cluster of three does not form")
 	}
 	w.add("b2", "b", "r")
-	if w.until(10*time.Second, func() bool { return !w.allKnow("b2", false) }) {
+	if w.until(10*time.Second, func() bool { return !w.allExclude("b2") }) {
 		t.Fatal("b2 was admitted while a member with its name is connected")
 	}
 	w.sites[1].down = true
@@ -208,7 +175,7 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 				t.Fatalf("epoch %d has the members %v, want one of b and b2", s.disk.Epoch.Number, s.disk.Epoch.Members)
 			}
 		}
-		return w.allKnow("b2", true)
+		return w.allInclude("b2")
 	}
 	if !w.until(20*time.Second, replaced) {
 		t.Fatal("b2 does not replace b")
@@ -216,7 +183,7 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 	// Node b was only slow. Now it is a newcomer whose name is taken.
 	w.boot(w.sites[1])
 	w.run(10 * time.Second)
-	if !w.allKnow("b", false) {
+	if !w.allExclude("b") {
 		t.Error("b is a member beside b2, which has its name")
 	}
 }
@@ -230,8 +197,7 @@ func TestManyNewcomersReplaceTheirNamesakes(t *testing.T) {
 		name := fmt.Sprint("n", i)
 		w.add(name, name, name)
 	}
-	w.sites[0].membership.Bootstrap()
-	w.flush(w.sites[0])
+	w.bootstrap()
 	if !w.until(20*time.Second, w.allJoined) {
 		t.Fatal("the cluster does not form")
 	}
@@ -259,7 +225,7 @@ func TestLeaveRequestHoldsForOneEpoch(t *testing.T) {
 	next.Number++
 	proposer.membership.Receive(w.now, w.sites[1].id, &membership.Message{Step: membership.Decided, Value: next})
 	w.run(10 * time.Second)
-	if !w.allKnow(leaver.id, true) {
+	if !w.allInclude(leaver.id) {
 		t.Error("the node was removed, although it did not ask for that in the new epoch")
 	}
 }
@@ -271,7 +237,7 @@ func TestRemovedNodeIsNoGrantor(t *testing.T) {
 	gone := w.sites[0].disk.Epoch.GrantorSets[0].Grantors[3]
 	w.run(5 * time.Second) // the change of grantors is over
 	w.sites[slices.IndexFunc(w.sites, func(s *site) bool { return s.id == gone })].down = true
-	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone}, true); err != nil {
+	if err := w.sites[0].membership.Forget(w.now, []store.NodeID{gone}, forced); err != nil {
 		t.Fatal(err)
 	}
 	epoch := &w.sites[0].disk.Epoch
@@ -293,7 +259,7 @@ func TestManyMembersRemoveOne(t *testing.T) {
 	for seed := range seeds {
 		w := grownNet(t, seed, 20)
 		gone := w.sites[19]
-		if err := w.sites[3].membership.Forget(w.now, []store.NodeID{gone.id}, true); err != nil {
+		if err := w.sites[3].membership.Forget(w.now, []store.NodeID{gone.id}, forced); err != nil {
 			t.Fatal(err)
 		}
 		startedAt := w.now
@@ -311,18 +277,18 @@ func TestForgetEndsWhenItsTargetReturns(t *testing.T) {
 		asked, busy, target := w.sites[0], w.sites[1], w.sites[4]
 		busy.inSnapshot = true
 		target.down = true
-		removed := func() bool { return w.allKnow(target.id, false) }
-		w.until(10*time.Second, removed)
+		removed := func() bool { return w.allExclude(target.id) }
+		w.run(10 * time.Second) // the target falls silent
 		if err := asked.membership.Forget(w.now, []store.NodeID{target.id}, force); err != nil {
 			t.Fatal(err)
 		}
-		w.until(time.Minute, removed)
+		w.run(time.Minute)
 		if got := asked.membership.Forgetting(); !slices.Equal(got, []store.NodeID{target.id}) {
 			t.Fatalf("with force %v, Forgetting = %v while the removal is blocked, want %s", force, got, target.id)
 		}
 
 		w.boot(target)
-		w.until(time.Second, removed)
+		w.run(time.Second)
 		busy.inSnapshot = false
 		if got := w.until(5*time.Minute, removed); got != force {
 			t.Errorf("with force %v, the returned member was removed: %v, want %v", force, got, force)

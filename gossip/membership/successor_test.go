@@ -94,17 +94,22 @@ func TestDepartedMembersCanBeForgotten(t *testing.T) {
 	}
 	w.sites[1].down = true
 	w.sites[3].down = true
-	removed := func() bool {
+	announceSuccessor := func() {
 		for _, id := range departed {
 			asked.membership.Receive(w.now, id, &membership.Message{Step: membership.Decided, Value: successor})
 		}
-		return w.allKnow("n1", false) && w.allKnow("n3", false)
 	}
-	w.until(10*time.Second, removed)
-	if err := asked.membership.Forget(w.now, departed, false); err != nil {
+	runUntilRemoved := func(d time.Duration) bool {
+		return w.until(d, func() bool {
+			announceSuccessor()
+			return w.allExclude(departed...)
+		})
+	}
+	runUntilRemoved(10 * time.Second) // nothing removes them yet, but they fall silent
+	if err := asked.membership.Forget(w.now, departed, unforced); err != nil {
 		t.Fatal(err)
 	}
-	if !w.until(time.Minute, removed) {
+	if !runUntilRemoved(time.Minute) {
 		t.Errorf("the members are still %v", asked.disk.Epoch.Members)
 	}
 }
