@@ -133,8 +133,14 @@ func TestClockNeverGoesBack(t *testing.T) {
 				wall := walls.Draw(t, "wall")
 				above := stamps.Draw(t, "above")
 				got := c.Now(wall, above)
-				if got.Compare(highest) <= 0 || got.Compare(above) <= 0 || got.Wall < wall {
-					t.Fatalf("Now(%d, %v) = %v, want it above both arguments and above %v", wall, above, got, highest)
+				if got.Compare(highest) <= 0 {
+					t.Fatalf("Now(%d, %v) = %v, want it above the earlier timestamp %v", wall, above, got, highest)
+				}
+				if got.Compare(above) <= 0 {
+					t.Fatalf("Now(%d, %v) = %v, want it above the replaced version", wall, above, got)
+				}
+				if got.Wall < wall {
+					t.Fatalf("Now(%d, %v) = %v, want it at or above the wall clock", wall, above, got)
 				}
 				highest = got
 			},

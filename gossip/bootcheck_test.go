@@ -12,17 +12,17 @@ import (
 // A node restarts from a backup without its last write, which one other node holds. No node's
 // resolved timestamp may pass that write before the node holds it.
 func TestRestoredBackupClosesNothingTooEarly(t *testing.T) {
-	t.Run("a backup of a member", func(t *testing.T) { closesAboveLostWrites(t, func(*membership.Epoch) {}) })
+	t.Run("a backup of a member", func(t *testing.T) { checkRestoreFromBackup(t, func(*membership.Epoch) {}) })
 	t.Run("a backup from before its admission", func(t *testing.T) {
-		closesAboveLostWrites(t, func(e *membership.Epoch) {
+		checkRestoreFromBackup(t, func(e *membership.Epoch) {
 			e.Number--
 			e.Members = e.Members[1:]
 		})
 	})
 }
 
-// closesAboveLostWrites runs the scenario, with change applied to the epoch in the backup.
-func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
+// checkRestoreFromBackup restores a node from a backup, to whose epoch it applies change first.
+func checkRestoreFromBackup(t *testing.T, change func(*membership.Epoch)) {
 	n := newCluster(t, "a1", "a2", "b1")
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]
 	n.write(a, "old", 10)
@@ -34,8 +34,8 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	lost := n.write(a, "lost", 10)
 	former := a.origin
 	n.run(time.Second)
-	n.covers(b, former, 2)
-	n.covers(c, former, 1)
+	n.checkCovered(b, former, 2)
+	n.checkCovered(c, former, 1)
 
 	// Copy only what the backup's version vector covers: a has lost the rest.
 	restored := newReplica(n)
@@ -52,7 +52,7 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	change(&restored.hardState.Epoch)
 	a.replica = restored
 
-	n.lose = around(b.peer.ID)
+	n.lose = isolate(b.peer.ID)
 	n.restart(a)
 	for range 30 {
 		n.run(100 * time.Millisecond)
@@ -61,7 +61,7 @@ func closesAboveLostWrites(t *testing.T, change func(*membership.Epoch)) {
 	n.lose = nil
 	n.run(3 * time.Second)
 	for _, s := range n.sites {
-		n.covers(s, former, 2)
+		n.checkCovered(s, former, 2)
 		if got := s.Resolved(); got.Compare(lost.Version.Timestamp) < 0 {
 			t.Errorf("Resolved of %s is %v, want it past %v once all members have reported", s.peer.ID, got, lost.Version.Timestamp)
 		}
@@ -75,11 +75,8 @@ func TestNoVouchingBeforeBootCheck(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "b2")
 	a, b := n.sites[0], n.sites[1]
 	n.run(2 * time.Second)
-	acked := func() int64 { return b.Progress()[0].AckedThrough.Wall }
-	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
-		_, status := m.(*gossip.Status)
-		return status && to == a.peer.ID
-	}
+	acked := func() int64 { return memberProgress(t, b, a.peer.ID).AckedThrough.Wall }
+	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return isStatus(m) && to == a.peer.ID }
 	n.restart(a)
 	before := acked()
 	n.run(5 * time.Second)

@@ -3,7 +3,6 @@ package gossip_test
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -34,12 +33,15 @@ func TestCopyIsRejected(t *testing.T) {
 	}
 	n.settle()
 	boots, changed := p.SaveBoots()
-	if !changed || len(boots) != 1 || boots[0].Boot != first.Last() {
-		t.Fatalf("SaveBoots = %v, %v, want the boot of a1", boots, changed)
+	if !changed {
+		t.Fatal("SaveBoots reports no change after the first boot of a1")
+	}
+	if len(boots) != 1 || boots[0].Boot != first.Last() {
+		t.Fatalf("SaveBoots = %v, want only the boot of a1", boots)
 	}
 	p.replica.boots = boots
 	n.restart(p)
-	for range 2 {
+	for range 2 { // the second time, the peer has accepted the next boot
 		if err := p.VerifyDisk("a1", copied); !errors.Is(err, bootcheck.ErrOtherDisk) {
 			t.Errorf("VerifyDisk of a copy = %v, want ErrOtherDisk", err)
 		}
@@ -52,12 +54,10 @@ func TestCopyIsRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.run(time.Second)
-	n.lose = around("a1")
+	n.lose = isolate("a1")
 	n.run(time.Second)
 	p.Membership().SetSwitchedOff([]store.NodeID{"a1"})
-	if err := p.Membership().Forget(n.now.Mono, []store.NodeID{"a1"}, true); err != nil {
-		t.Fatal(err)
-	}
+	n.forget(p, "a1")
 	n.run(5 * time.Second)
 	if err := p.VerifyDisk("a1", copied); err != nil {
 		t.Errorf("VerifyDisk of a copy after the node was removed: %v", err)
@@ -163,9 +163,7 @@ func TestNoPromiseBeforeBootCheck(t *testing.T) {
 	}
 	n.sent = nil
 	n.run(4 * time.Second)
-	if err := n.sites[1].Membership().Forget(n.now.Mono, []store.NodeID{"a3"}, true); err != nil {
-		t.Fatal(err)
-	}
+	n.forget(n.sites[1], "a3")
 	n.run(time.Second)
 	if granted, voted := promised(); granted || voted {
 		t.Errorf("before its boot check, the node granted a lease: %v, and voted: %v; want neither", granted, voted)
@@ -199,174 +197,12 @@ func TestRemovedNodeHoldsNoLease(t *testing.T) {
 	n.until("a1 holds its region's lease again", func() bool { return a.Lease().Valid(n.now) })
 	decide(func(e *membership.Epoch) { e.Members = e.Members[1:] })
 	n.run(20 * time.Millisecond)
-	if a.Membership().IsMember() || a.Lease().Valid(n.now) {
-		t.Errorf("a1 is a member: %v, and holds a lease: %v; want neither", a.Membership().IsMember(), a.Lease().Valid(n.now))
+	if a.Membership().IsMember() {
+		t.Error("a1 is still a member")
 	}
-}
-
-// duplicates are two nodes on copies of one disk. Each other site is connected to one of them.
-type duplicates struct {
-	*net
-	t           *testing.T
-	both        [2]*site
-	ended       [2]bool // the duplicate has been refused and has shut down
-	histories   [2]bootcheck.History
-	connected   map[store.NodeID]int // for each other site, the index of the duplicate that it is connected to
-	partitioned bool                 // the other sites cannot reach each other
-}
-
-// connectTo connects peer to a duplicate in place of the other one, if peer accepts its disk.
-func (w *duplicates) connectTo(peer *site, i int) {
-	if w.ended[i] {
-		return
+	if a.Lease().Valid(n.now) {
+		t.Error("a1 holds a lease after its removal")
 	}
-	if err := peer.VerifyDisk(w.both[i].peer.ID, w.histories[i]); err != nil {
-		w.ended[i] = true
-		return
-	}
-	w.connected[peer.peer.ID] = i
-	peer.PeerUp(w.now, w.both[i].peer)
-	w.both[i].PeerUp(w.now, peer.peer)
-}
-
-func (w *duplicates) run(d time.Duration) {
-	w.t.Helper()
-	for end := w.now.Mono + d; w.now.Mono < end; {
-		w.advanceClocks()
-		for w.deliver() {
-		}
-		w.check()
-	}
-}
-
-// deliver makes each site send once, and reports whether anything arrived.
-func (w *duplicates) deliver() bool {
-	w.t.Helper()
-	arrived := false
-	send := func(s *site, route func(to store.NodeID) *site) {
-		if err := s.Tick(w.now); err != nil {
-			w.t.Fatal(err)
-		}
-		s.replica.save(s.peer.ID, s.Engine)
-		out, err := s.TakeMessages()
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		for _, env := range out {
-			to := route(env.To)
-			if to == nil {
-				continue
-			}
-			arrived = true
-			if err := to.Receive(w.now, s.peer.ID, env.Message); errors.Is(err, bootcheck.ErrOtherDisk) {
-				w.ended[slices.Index(w.both[:], to)] = true
-			} else if err != nil {
-				w.t.Fatal(err)
-			}
-		}
-	}
-	for i, s := range w.both {
-		if !w.ended[i] {
-			send(s, func(to store.NodeID) *site {
-				if j, up := w.connected[to]; !up || j != i {
-					return nil
-				}
-				return w.site(to)
-			})
-		}
-	}
-	for _, s := range w.sites {
-		send(s, func(to store.NodeID) *site {
-			i, up := w.connected[s.peer.ID]
-			switch {
-			case to != w.both[0].peer.ID && !w.partitioned:
-				return w.site(to)
-			case to != w.both[0].peer.ID || !up || w.ended[i]:
-				return nil
-			}
-			return w.both[i]
-		})
-	}
-	return arrived
-}
-
-// check fails the test if a site's resolved timestamp passes a write that only another site holds.
-func (w *duplicates) check() {
-	w.t.Helper()
-	for _, s := range w.sites {
-		for _, e := range w.wrote {
-			held := func(s *site) bool { return s.replica.vector.At(e.Version.Origin) >= e.Seq }
-			if e.Version.Timestamp.Compare(s.Resolved()) <= 0 && !held(s) && slices.ContainsFunc(w.sites, held) {
-				w.t.Fatalf("at %v Resolved of %s is %v and passes write %d of %v, stamped %v",
-					w.now.Mono, s.peer.ID, s.Resolved(), e.Seq, e.Version.Origin, e.Version.Timestamp)
-			}
-		}
-	}
-}
-
-// Two nodes run on copies of one disk, made while its node was down. The scripts vary the order in
-// which other members meet them.
-func TestTwoCopiesKeepResolvedCorrect(t *testing.T) {
-	for script := range 1 << 6 {
-		bit := func(i int) int { return (script >> i) & 1 }
-		w := &duplicates{net: newCluster(t, "a1", "a2", "b1"), t: t, connected: map[store.NodeID]int{}, partitioned: bit(5) == 1}
-		a, p, q := w.sites[0], w.sites[1], w.sites[2]
-		w.net.write(a, "before", 10)
-		w.net.run(2 * time.Second)
-		for _, s := range []*site{p, q} {
-			if err := s.VerifyDisk(a.peer.ID, historyOf(1)); err != nil {
-				t.Fatal(err)
-			}
-			s.PeerDown(w.now, a.peer.ID)
-		}
-		w.sites = w.sites[1:]
-
-		for i := range w.both {
-			r := newReplica(w.net)
-			r.vector = a.replica.vector.Clone()
-			r.hardState = a.replica.hardState
-			r.last = a.replica.last
-			r.progress = a.replica.progress
-			r.rows = cloneRows(a.replica.rows)
-			r.entries = maps.Clone(a.replica.entries)
-			w.both[i] = &site{replica: r, peer: a.peer}
-			w.both[i].origin.Incarnation.Nonce = uint32(100 * (i + 1))
-			w.net.start(w.both[i])
-			w.histories[i] = historyOf(1, uint64(100+i))
-		}
-
-		steps := []func(){
-			func() { w.connectTo(p, bit(0)) },
-			func() { w.connectTo(q, bit(1)) },
-			func() { w.connectTo(p, bit(2)) },
-			func() { w.connectTo(q, bit(3)) },
-			func() { w.connectTo(p, bit(4)); w.partitioned = false },
-			func() { w.connectTo(p, 0); w.connectTo(q, 0) },
-			func() { w.connectTo(p, 1); w.connectTo(q, 1) },
-		}
-		for _, step := range steps {
-			step()
-			for k := range 5 {
-				for i, s := range w.both {
-					if !w.ended[i] {
-						w.net.write(s, fmt.Sprint("key", i, k), 10)
-					}
-				}
-				w.run(200 * time.Millisecond)
-			}
-		}
-		if !w.ended[0] && !w.ended[1] {
-			t.Errorf("script %06b: both copies keep running", script)
-		}
-	}
-}
-
-func cloneRows(rows map[store.Origin]map[uint64]store.Row) map[store.Origin]map[uint64]store.Row {
-	all := map[store.Origin]map[uint64]store.Row{}
-	for o, r := range rows {
-		all[o] = maps.Clone(r)
-	}
-	return all
 }
 
 // A disk was copied while its node ran. The timestamps that the node has closed since reveal the

@@ -17,24 +17,26 @@ func TestClockRejectionIsReportedOnce(t *testing.T) {
 		a.RejectClock(n.now, "a2", time.Hour)
 		n.run(time.Second)
 	}
-	if got := a.ClockRejections(); len(got) != 1 || got[0].Node != "a2" || got[0].Ahead != time.Hour {
-		t.Errorf("ClockRejections() = %v, want one of a2, an hour ahead", got)
+	if got := a.ClockRejections(); len(got) != 1 {
+		t.Fatalf("ClockRejections() = %v, want one", got)
 	}
-	rejected := a.replica.count("timestamps_rejected")
-	accepted := a.replica.count("timestamps_accepted")
-	if rejected != 1 || accepted != 0 {
-		t.Errorf("%d events of rejection and %d of its end, want 1 and 0", rejected, accepted)
+	if got := a.ClockRejections()[0]; got.Node != "a2" || got.Ahead != time.Hour {
+		t.Errorf("the rejection is %+v, want one of a2, an hour ahead", got)
 	}
+	n.checkEvents(a, "timestamps_rejected", 1)
+	n.checkEvents(a, "timestamps_accepted", 0)
+
 	n.run(10 * time.Second)
-	if got, accepted := a.ClockRejections(), a.replica.count("timestamps_accepted"); len(got) != 0 || accepted != 1 {
-		t.Errorf("10 s later ClockRejections() = %v, with %d events of its end; want none and 1", got, accepted)
+	if got := a.ClockRejections(); len(got) > 0 {
+		t.Errorf("10 s later ClockRejections() = %v, want none", got)
 	}
+	n.checkEvents(a, "timestamps_accepted", 1)
 }
 
 func TestClockRejectionsAreBounded(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1")
-	for i := range cfg.Membership.MaxMembers + 9 {
+	for i := range cfg.Membership.MaxMembers + 1 {
 		n.sites[0].RejectClock(n.now, store.NodeID(fmt.Sprintf("n%d", i)), time.Hour)
 	}
 	all := n.sites[0].ClockRejections()

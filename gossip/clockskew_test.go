@@ -9,6 +9,9 @@ import (
 	"hearsay/store"
 )
 
+// timeToReadClocks is long enough for a few readings of each peer's clock, which statuses carry every 3 s.
+const timeToReadClocks = 9 * time.Second
+
 func TestClockSkew(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	late := cfg.UnknownRTT + 1250*time.Millisecond // the delay of a reading that clockcheck allows for
@@ -32,7 +35,7 @@ func TestClockSkew(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			n := newNet(t, cfg, tt.sites...)
-			n.run(9 * time.Second)
+			n.run(timeToReadClocks)
 			if tt.quiet > 0 {
 				n.lose = loseAll
 				n.run(tt.quiet)
@@ -61,7 +64,7 @@ func TestClocksAreKnownAtOnce(t *testing.T) {
 			lostOne := map[store.NodeID]bool{}
 			n.lose = func(from, to store.NodeID, m gossip.Message) bool {
 				status, ok := m.(*gossip.Status)
-				first := ok && status.Full && to == s.peer.ID && from[0] == to[0] && !lostOne[from]
+				first := ok && status.Full && to == s.peer.ID && regionOf(from) == regionOf(to) && !lostOne[from]
 				lostOne[from] = lostOne[from] || first
 				return first
 			}
@@ -77,7 +80,7 @@ func TestClocksAreKnownAtOnce(t *testing.T) {
 // Delayed readings, for example after a pause, are not mistaken for clocks that went back.
 func TestLateReadingsDoNotCount(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3")
-	n.run(9 * time.Second)
+	n.run(timeToReadClocks)
 	n.delay = func(_, to store.NodeID, _ gossip.Message) time.Duration {
 		if to == "a1" {
 			return 3 * time.Second

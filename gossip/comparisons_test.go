@@ -16,9 +16,7 @@ func newComparing(t *testing.T, entries int, names ...string) *net {
 	t.Helper()
 	cfg := gossip.DefaultConfig()
 	cfg.CompareInterval = 500 * time.Millisecond
-	n := newUnclustered(t, cfg, names...)
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, names...)
 	for i := range entries {
 		n.write(n.sites[i%len(n.sites)], fmt.Sprint(i), 10)
 	}

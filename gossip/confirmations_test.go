@@ -30,15 +30,6 @@ func awaitAll(t *testing.T) (n *net, writer, remote *site) {
 	return n, writer, remote
 }
 
-func (n *net) countStatuses(from, to *site, matches func(*gossip.Status) bool) (count int) {
-	for _, m := range n.sent {
-		if s, ok := m.Message.(*gossip.Status); ok && m.From == from.peer.ID && m.To == to.peer.ID && matches(s) {
-			count++
-		}
-	}
-	return count
-}
-
 func anyStatus(*gossip.Status) bool { return true }
 
 func TestConfirmationNeedsNoFullStatus(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 	"hearsay/store"
 )
 
+// In these tests, a member's report is the list of the writes that it has of a member that is being removed. It
+// is part of a Paxos promise; see membership/remove.go.
+
 // beginRemoval returns a cluster of three in which the first member starts to remove the last. The
 // second has reported its writes, but the report was lost: nothing is decided.
 func beginRemoval(t *testing.T) (n *net, reporter, gone *site) {
@@ -21,9 +24,7 @@ func beginRemoval(t *testing.T) (n *net, reporter, gone *site) {
 	n.write(gone, "before", 10)
 	n.run(time.Second)
 	n.lose = func(from, _ store.NodeID, m gossip.Message) bool { return isMembership(m) && from == reporter.peer.ID }
-	if err := n.sites[0].Membership().Forget(n.now.Mono, []store.NodeID{gone.peer.ID}, true); err != nil {
-		t.Fatal(err)
-	}
+	n.forget(n.sites[0], gone.peer.ID)
 	n.run(200 * time.Millisecond)
 	if !reporter.Membership().RejectsWrites(gone.peer.ID) {
 		t.Fatal("the member has not reported what it holds")
@@ -43,6 +44,14 @@ func (n *net) adoptRemoval(s *site, gone *site, surviving ...membership.SeqRange
 		MaxTimestamp: gone.replica.NextTimestamp(),
 		Ranges:       surviving,
 	}}
+	n.deliver(n.sites[0].peer.ID, s.peer.ID, decided(next))
+}
+
+// adoptUnchangedEpoch gives s the next epoch, which removes nobody. That is how a failed removal ends.
+func (n *net) adoptUnchangedEpoch(s *site) {
+	n.t.Helper()
+	next := *s.Membership().Epoch()
+	next.Number++
 	n.deliver(n.sites[0].peer.ID, s.peer.ID, decided(next))
 }
 
@@ -80,8 +89,8 @@ func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 		}
 		n.run(time.Second)
 		for _, s := range []*site{a, b} {
-			n.covers(s, gone.origin, 1)
-			if s.replica.entries[store.Key{Namespace: "n", Name: "during"}] != nil {
+			n.checkCovered(s, gone.origin, 1)
+			if s.replica.entries[keyOf("during")] != nil {
 				t.Errorf("restarted: %v: %s shows a write that it did not report", restarted, s.peer.ID)
 			}
 		}
@@ -93,7 +102,7 @@ func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 			t.Fatalf("restarted: %v: the cutoff of the removed node is %d, %v, want at least 1", restarted, cutoff, hasCutoff)
 		}
 		for _, s := range []*site{a, b} {
-			n.covers(s, gone.origin, cutoff)
+			n.checkCovered(s, gone.origin, cutoff)
 			n.checkLag(s, time.Second)
 		}
 	}
@@ -122,14 +131,15 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 	n.until("b has its snapshot", b.hasSnapshot)
 }
 
-// reported returns the ranges of gone that s reports, and whether s reports at all.
-func (n *net) reported(s, gone *site) (held []membership.SeqRange, ok bool) {
+// requestReport sends s a Prepare that removes gone. It returns the writes of gone that s reports in its
+// Promise, and whether s reports at all.
+func (n *net) requestReport(s, gone *site) (held []membership.SeqRange, ok bool) {
 	n.t.Helper()
 	m := membership.Message{
 		Step:     membership.Prepare,
 		Number:   s.Membership().Epoch().Number + 1,
 		Removals: []store.NodeID{gone.peer.ID},
-		Ballot:   membership.Ballot{Round: s.replica.hardState.Promised.Round + 99, Node: "a1"},
+		Ballot:   membership.Ballot{Round: s.replica.hardState.Promised.Round + 1, Node: "a1"},
 	}
 	if err := s.Receive(n.now, "a1", &gossip.MembershipMessage{Message: m}); err != nil {
 		n.t.Fatal(err)
@@ -152,7 +162,7 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 	b, gone := n.sites[1], n.sites[2]
 	n.write(gone, "before", 10)
 	n.run(time.Second)
-	n.lose = around(gone.peer.ID)
+	n.lose = isolate(gone.peer.ID)
 	n.write(gone, "lost", 10)
 	const more = 2 * membership.MaxRanges
 	var late []*store.Entry
@@ -167,10 +177,13 @@ func TestReportHasRowsAboveAGap(t *testing.T) {
 		batch.Rows = append(batch.Rows, gossip.BatchRow{Timestamp: entry.Version.Timestamp})
 	}
 	n.deliver(gone.peer.ID, b.peer.ID, batch)
-	held, ok := n.reported(b, gone)
+	held, ok := n.requestReport(b, gone)
 	want := []membership.SeqRange{{Origin: gone.origin, Through: 1}, {Origin: gone.origin, From: 2, Through: 2 + more}}
-	if !ok || !slices.Equal(held, want) {
-		t.Errorf("b reports %d ranges, and has a report: %v; want %v", len(held), ok, want)
+	if !ok {
+		t.Fatal("b makes no report")
+	}
+	if !slices.Equal(held, want) {
+		t.Errorf("b reports %d ranges, want %v", len(held), want)
 	}
 }
 
@@ -180,8 +193,11 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	b, gone := n.sites[1], n.sites[2]
 	n.lose = func(_, to store.NodeID, _ gossip.Message) bool { return to == b.peer.ID }
 	n.deliver("a1", b.peer.ID, stableAboveResolved(b))
-	if held, ok := n.reported(b, gone); ok || !b.NeedsSnapshot() {
-		t.Errorf("NeedsSnapshot = %v, and b reports %v; want true and no report", b.NeedsSnapshot(), held)
+	if held, ok := n.requestReport(b, gone); ok {
+		t.Errorf("b reports %v, want no report", held)
+	}
+	if !b.NeedsSnapshot() {
+		t.Error("NeedsSnapshot of b = false, want true")
 	}
 }
 
@@ -192,13 +208,13 @@ func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
 		a, b, gone := n.sites[0], n.sites[1], n.sites[2]
 		n.lose = func(_, to store.NodeID, _ gossip.Message) bool { return to == b.peer.ID }
 		if reportedBefore {
-			n.reported(b, gone)
+			n.requestReport(b, gone)
 			n.settle()
 		}
 		n.write(a, "trimmed", 10)
 		n.deliver(a.peer.ID, b.peer.ID, logBatch(n.write(a, "above the gap", 10)))
 		n.deliver(a.peer.ID, b.peer.ID, &gossip.LogTruncated{Vector: a.replica.vector.Clone()})
-		if _, ok := n.reported(b, gone); ok != reportedBefore {
+		if _, ok := n.requestReport(b, gone); ok != reportedBefore {
 			t.Errorf("reported before the snapshot: %t, and during it: %t; want the same answer", reportedBefore, ok)
 		}
 	}
@@ -209,16 +225,19 @@ func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
 func TestDiscardedNumbersAreSkipped(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchRows = 16
-	n := newUnclustered(t, cfg, "a1", "a2", "a3")
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, "a1", "a2", "a3")
 	a, b, gone := n.sites[0], n.sites[1], n.sites[2]
-	for range 3 {
+	// The first writes reach all members, the next ones reach none, and the last two reach only b.
+	const (
+		first     = 3
+		discarded = 100
+		last      = first + discarded + 2
+	)
+	for range first {
 		n.write(gone, "first", 10)
 	}
 	n.run(time.Second)
-	n.lose = around(gone.peer.ID)
-	const discarded = 100
+	n.lose = isolate(gone.peer.ID)
 	for range discarded {
 		n.write(gone, "lost", 10)
 	}
@@ -231,31 +250,31 @@ func TestDiscardedNumbersAreSkipped(t *testing.T) {
 		return !b.Membership().RejectsWrites(gone.peer.ID) && len(b.Membership().Epoch().Removed) == 1
 	})
 	removed, _ := b.Membership().Epoch().WasRemoved(gone.peer.ID)
-	want := []membership.SeqRange{{Origin: gone.origin, Through: 3}, {Origin: gone.origin, From: 3 + discarded, Through: 5 + discarded}}
+	want := []membership.SeqRange{{Origin: gone.origin, Through: first}, {Origin: gone.origin, From: first + discarded, Through: last}}
 	if !slices.Equal(removed.Ranges, want) {
 		t.Fatalf("the ranges of the removed node are %v, want %v", removed.Ranges, want)
 	}
-	for covered := uint64(3); covered < 5+discarded; {
+	for covered := uint64(first); covered < last; {
 		n.run(n.cfg.StatusInterval)
 		now := b.replica.vector.At(gone.origin)
-		if now == covered || now > covered+16 {
-			t.Fatalf("in one interval the version vector went from %d to %d, want at most 16 and more than 0", covered, now)
+		if now == covered || now > covered+uint64(cfg.MaxBatchRows) {
+			t.Fatalf("in one interval the version vector went from %d to %d, want a step of 1 to %d", covered, now, cfg.MaxBatchRows)
 		}
 		covered = now
-		if covered < 5+discarded && b.Resolved().Compare(kept[1].Version.Timestamp) >= 0 {
-			t.Fatalf("Resolved has passed the last surviving write, with %d of %d numbers covered", covered, 5+discarded)
+		if covered < last && b.Resolved().Compare(kept[1].Version.Timestamp) >= 0 {
+			t.Fatalf("Resolved has passed the last surviving write, with %d of %d numbers covered", covered, last)
 		}
 	}
 	n.run(2 * time.Second)
 	for _, s := range []*site{a, b} {
-		n.covers(s, gone.origin, 5+discarded)
+		n.checkCovered(s, gone.origin, last)
 		n.checkLag(s, time.Second)
 		for _, entry := range kept {
 			if s.replica.entries[entry.Key] != entry {
 				t.Errorf("%s does not show the surviving write of %v", s.peer.ID, entry.Key)
 			}
 		}
-		if s.replica.entries[store.Key{Namespace: "n", Name: "lost"}] != nil {
+		if s.replica.entries[keyOf("lost")] != nil {
 			t.Errorf("%s shows a discarded write", s.peer.ID)
 		}
 	}
@@ -303,11 +322,9 @@ func TestVectorAdvancesAfterABallot(t *testing.T) {
 			_, chunk := m.(*gossip.Chunk)
 			return chunk || (isMembership(m) && from == b.peer.ID)
 		}
-		n.large(writer, "large", 1)
+		n.writeLarge(writer, "large", 1)
 		n.run(time.Second)
-		if err := a.Membership().Forget(n.now.Mono, []store.NodeID{writer.peer.ID}, true); err != nil {
-			t.Fatal(err)
-		}
+		n.forget(a, writer.peer.ID)
 		n.run(100 * time.Millisecond)
 		if !b.Membership().RejectsWrites(writer.peer.ID) {
 			t.Fatal("b has not reported what it holds")
@@ -321,9 +338,7 @@ func TestVectorAdvancesAfterABallot(t *testing.T) {
 			}
 			n.adoptRemoval(b, writer, tt.surviving...)
 		} else {
-			next := *b.Membership().Epoch()
-			next.Number++
-			n.deliver("a1", "a2", decided(next))
+			n.adoptUnchangedEpoch(b)
 		}
 		n.run(time.Second)
 		if got := b.replica.vector.At(writer.origin); got != tt.covered {
@@ -340,7 +355,7 @@ func TestWriteComesWithTheEpoch(t *testing.T) {
 	late := n.write(gone, "late", 10)
 	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, Through: 1})
 	n.deliver("a1", b.peer.ID, logBatch(late))
-	n.covers(b, gone.origin, 1)
+	n.checkCovered(b, gone.origin, 1)
 }
 
 // A large value of a removed node may become complete only after the report. It stays invisible until
@@ -366,14 +381,12 @@ func TestLargeValueOfRemovedMemberWaitsForEpoch(t *testing.T) {
 			}
 			return 0
 		}
-		large := n.large(gone, "large", 1)
+		large := n.writeLarge(gone, "large", 1)
 		n.run(time.Second)
 		if !b.Downloading(large.Manifest.Upload) {
 			t.Fatal("b downloads no large value")
 		}
-		if err := a.Membership().Forget(n.now.Mono, []store.NodeID{gone.peer.ID}, true); err != nil {
-			t.Fatal(err)
-		}
+		n.forget(a, gone.peer.ID)
 		n.run(100 * time.Millisecond)
 		if !b.Membership().RejectsWrites(gone.peer.ID) {
 			t.Fatal("b has not reported what it holds")
@@ -385,12 +398,10 @@ func TestLargeValueOfRemovedMemberWaitsForEpoch(t *testing.T) {
 		if tt.removed {
 			n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, Through: tt.through})
 		} else {
-			next := *b.Membership().Epoch()
-			next.Number++
-			n.deliver("a1", "a2", decided(next))
+			n.adoptUnchangedEpoch(b)
 		}
 		n.run(time.Second)
-		n.covers(b, gone.origin, tt.through)
+		n.checkCovered(b, gone.origin, tt.through)
 		if shows := b.replica.entries[large.Key] == large; shows != tt.shows {
 			t.Errorf("%s: b shows the value: %v, want %v", tt.name, shows, tt.shows)
 		}
@@ -416,8 +427,8 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	}
 	gap := n.write(a, "gap", 10)
 	n.run(20 * time.Millisecond)
-	large := n.large(a, "large", 1)
-	n.large(gone, "discarded", 1)
+	large := n.writeLarge(a, "large", 1)
+	n.writeLarge(gone, "discarded", 1)
 	n.run(20 * time.Millisecond)
 	if !b.Downloading(large.Manifest.Upload) {
 		t.Fatal("b does not download the large value above the gap")
@@ -425,52 +436,10 @@ func TestRowsAboveAGapComeAgainAfterARemoval(t *testing.T) {
 	n.adoptRemoval(b, gone, membership.SeqRange{Origin: gone.origin, Through: 1})
 	n.run(20 * time.Millisecond)
 	n.deliver("a1", "a2", logBatch(gap))
-	n.covers(b, a.origin, 2)
+	n.checkCovered(b, a.origin, 2)
 	n.lose = nil
 	n.run(30 * time.Second)
-	n.covers(b, a.origin, 3)
-}
-
-// A leaving node also hands over the writes of an absent member that only it has.
-func TestHandedOverIncludesWritesOfGoneMembers(t *testing.T) {
-	n := newCluster(t, "a1", "a2", "a3", "b1")
-	gone, leaver := n.sites[0], n.sites[1]
-	isData := func(m gossip.Message) bool {
-		switch m.(type) {
-		case *gossip.LogBatch, *gossip.Pull:
-			return true
-		}
-		return false
-	}
-	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return isData(m) && to != leaver.peer.ID }
-	n.write(gone, "k", 10)
-	n.run(time.Second)
-	n.covers(leaver, gone.origin, 1)
-	if !leaver.HandedOver() {
-		t.Error("HandedOver = false while the writer is connected, want true")
-	}
-
-	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-		return isData(m) || from == gone.peer.ID || to == gone.peer.ID
-	}
-	for _, s := range n.sites[1:] {
-		s.PeerDown(n.now, gone.peer.ID)
-	}
-	n.run(time.Second)
-	if leaver.HandedOver() {
-		t.Error("HandedOver = true while no other node has the write, want false")
-	}
-
-	n.lose = around(gone.peer.ID)
-	n.run(15 * time.Second)
-	for _, s := range n.sites[1:] {
-		n.covers(s, gone.origin, 1)
-	}
-	leaver.HandedOver() // asks the other region, which sends no status by itself
-	n.run(time.Second)
-	if !leaver.HandedOver() {
-		t.Error("HandedOver = false after the others have fetched the write, want true")
-	}
+	n.checkCovered(b, a.origin, 3)
 }
 
 // The membership tracks connected nodes only while it has work to do, but Forget needs that
@@ -490,122 +459,31 @@ func TestReachableNodeIsNotForgotten(t *testing.T) {
 	}
 }
 
-// An epoch replaces one member with another. From then on, writes must be handed over to the new
-// member. The removed member does not count, although it is still connected.
-func TestHandedOverCountsCurrentMembers(t *testing.T) {
-	for _, writer := range []int{0, 1} {
-		n := newCluster(t, "a1", "a2", "a3")
-		gone, leaver, newcomer := n.sites[0], n.sites[1], n.sites[2]
-		decide := func(members ...*site) {
-			next := *leaver.Membership().Epoch()
-			next.Number++
-			next.Members = nil
-			for _, s := range members {
-				next.Members = append(next.Members, membership.Member{Node: s.peer.ID, Region: s.peer.Region})
-			}
-			n.deliver(gone.peer.ID, leaver.peer.ID, decided(next))
-		}
-		n.lose = func(_, to store.NodeID, m gossip.Message) bool {
-			return (isLogBatch(m) || isMembership(m)) && to == newcomer.peer.ID // so it is not admitted either
-		}
-		decide(gone, leaver)
-		n.write(n.sites[writer], "k", 10)
-		n.run(time.Second)
-		if !leaver.HandedOver() {
-			t.Fatal("a write that both members hold is not handed over")
-		}
-		decide(leaver, newcomer)
-		if leaver.HandedOver() {
-			t.Errorf("a write of %s is handed over, though the only other member lacks it", n.sites[writer].peer.ID)
-		}
-	}
-}
-
-// A node that knows no other member has handed over nothing: it has just started, or is alone.
-func TestHandedOverNeedsAnotherMember(t *testing.T) {
-	alone := newUnclustered(t, gossip.DefaultConfig(), "a1").sites[0]
-	alone.Membership().Bootstrap()
-	alone.replica.net.run(time.Second)
-	if alone.HandedOver() {
-		t.Error("HandedOver of the only member = true, want false")
-	}
-	n := newCluster(t, "a1", "b1")
-	writer := n.sites[0]
-	n.lose = loseAll
-	n.write(writer, "k", 1)
-	n.restart(writer)
-	if writer.HandedOver() {
-		t.Error("a node has handed over a write that was lost on its way")
-	}
-}
-
-// A member's stable timestamp may arrive before its version vector. Origins that began below that
-// timestamp count as held only after a full status.
-func TestHandedOverWaitsForFullStatus(t *testing.T) {
-	n := newCollected(t, gcConfig(), 4, "a1", "b1")
-	writer, other := n.sites[0], n.sites[1]
-	lost := true
-	n.lose = func(_, _ store.NodeID, _ gossip.Message) bool { return lost }
-	n.write(writer, "new", 1)
-	n.connect(writer) // forgets what b1 holds
-	facts := gossip.Facts{Resolved: other.Resolved(), Stable: other.Stable(), Epoch: other.Membership().Epoch().Number}
-	n.deliver(other.peer.ID, writer.peer.ID, &gossip.Status{Facts: facts})
-	if writer.HandedOver() {
-		t.Fatal("b1 sent only its stable timestamp, and counts as holding a lost write")
-	}
-	lost = false
-	n.until("the write is handed over", writer.HandedOver)
-	n.covers(other, writer.origin, writer.replica.vector.At(writer.origin))
-}
-
-// One of four members leaves, and only one of the others learns of the decision. The leaving node
-// must keep running, because the other two could decide nothing more without it.
-func TestLeavingNodeWaitsForMajority(t *testing.T) {
-	n := newCluster(t, "a1", "a2", "a3", "a4")
-	leaver := n.site("a4")
-	n.run(time.Second)
-	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
-		r, ok := m.(*gossip.MembershipMessage)
-		return ok && (to == "a2" || to == "a3") && r.Step == membership.Decided
-	}
-	leaver.Membership().Leave(n.now.Mono)
-	n.run(20 * time.Second)
-	if leaver.Membership().IsMember() || leaver.Left() {
-		t.Errorf("a4 is a member: %v, and has left: %v; want neither", leaver.Membership().IsMember(), leaver.Left())
-	}
-	n.lose = nil
-	n.run(5 * time.Second)
-	if !leaver.Left() {
-		t.Error("a4 has not left, although all others know of its removal")
-	}
-}
-
 // A new node joins a region whose only member was removed. It must not hold the region's lease
 // before it has the writes acknowledged there.
 func TestNewMemberOfAbandonedRegionWaits(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.GCMinAge = 100 * 365 * 24 * time.Hour // nothing becomes stable, so the new node needs no snapshot
-	n := newUnclustered(t, cfg, "a1", "b1", "b2")
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, "a1", "b1", "b2")
 	gone, b := n.sites[0], n.sites[1]
 	n.write(gone, "k", 10)
 	n.run(time.Second)
-	cut := around(gone.peer.ID)
+	cut := isolate(gone.peer.ID)
 	n.lose = cut
-	if err := b.Membership().Forget(n.now.Mono, []store.NodeID{gone.peer.ID}, true); err != nil {
-		t.Fatal(err)
-	}
+	n.forget(b, gone.peer.ID)
 	n.run(5 * time.Second)
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return isLogBatch(m) || cut(from, to, m) }
 	a := n.join("a2")
 	n.run(5 * time.Second)
-	if member, hasLease := a.Membership().IsMember(), a.Lease().Valid(n.now); !member || hasLease {
-		t.Errorf("a2 is a member: %v, and holds a lease: %v; want a member without a lease", member, hasLease)
+	if !a.Membership().IsMember() {
+		t.Error("a2 was not admitted")
+	}
+	if a.Lease().Valid(n.now) {
+		t.Error("a2 holds a lease, although it lacks a write")
 	}
 	n.lose = cut
 	n.run(5 * time.Second)
-	n.covers(a, gone.origin, 1)
+	n.checkCovered(a, gone.origin, 1)
 	if !a.Lease().Valid(n.now) {
 		t.Error("a2 holds no lease, although it has every write")
 	}

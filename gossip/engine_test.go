@@ -2,21 +2,13 @@ package gossip_test
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/store"
 )
-
-func isLogBatch(m gossip.Message) bool {
-	_, ok := m.(*gossip.LogBatch)
-	return ok
-}
 
 func TestFreshEntriesReachEveryPeerInOneStep(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
@@ -28,10 +20,15 @@ func TestFreshEntriesReachEveryPeerInOneStep(t *testing.T) {
 	n.settle()
 	n.sent = slices.DeleteFunc(n.sent, func(s sent) bool { return isMembership(s.Message) })
 	for _, s := range n.sites[1:] {
-		n.covers(s, a.origin, 5)
+		n.checkCovered(s, a.origin, 5)
 	}
-	if len(n.sent) != 4 || !isLogBatch(n.sent[0].Message) || !isLogBatch(n.sent[1].Message) {
-		t.Errorf("%d messages for 5 writes of one step, want one log batch to each of 2 peers and their answers: %v", len(n.sent), n.sent)
+	if len(n.sent) != 4 {
+		t.Fatalf("5 writes of one step took the messages %v, want one log batch to each of 2 peers and their answers", n.sent)
+	}
+	for _, m := range n.sent[:2] {
+		if !isLogBatch(m.Message) {
+			t.Errorf("the first message to %s is %T, want a log batch", m.To, m.Message)
+		}
 	}
 }
 
@@ -52,20 +49,20 @@ func TestLostBatchIsPulledAgain(t *testing.T) {
 	}
 	n.write(a, "large", 4000)
 	n.run(10 * cfg.PullTimeout)
-	n.covers(b, a.origin, 1)
+	n.checkCovered(b, a.origin, 1)
 }
 
 func TestGapIsPulledAtOnce(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	n.write(a, "lost", 10)
 	n.settle()
 	n.lose = nil
-	n.covers(b, a.origin, 0)
+	n.checkCovered(b, a.origin, 0)
 	n.write(a, "next", 10)
 	n.settle() // no time passes
-	n.covers(b, a.origin, 2)
+	n.checkCovered(b, a.origin, 2)
 	if got := b.replica.count("gap_found"); got != 1 {
 		t.Errorf("b found %d gaps, want 1", got)
 	}
@@ -74,7 +71,7 @@ func TestGapIsPulledAtOnce(t *testing.T) {
 func TestOutOfOrderRowsAreNotSentAgain(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	n.write(a, "k1", 10)
 	n.settle()
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
@@ -85,16 +82,16 @@ func TestOutOfOrderRowsAreNotSentAgain(t *testing.T) {
 	n.settle()
 	n.write(a, "k3", 10)
 	n.settle()
-	n.covers(b, a.origin, 0)
+	n.checkCovered(b, a.origin, 0)
 	n.lose = nil
 	// Row 1 arrives alone and late: b already has rows 2 and 3.
 	first := &gossip.LogBatch{
 		Origin:  a.origin,
 		Rows:    []gossip.BatchRow{{Timestamp: a.replica.rows[a.origin][1].Timestamp}},
-		Entries: []*store.Entry{a.replica.entries[store.Key{Namespace: "n", Name: "k1"}]},
+		Entries: []*store.Entry{a.replica.entries[keyOf("k1")]},
 	}
 	n.deliver("a1", "b1", first)
-	n.covers(b, a.origin, 3)
+	n.checkCovered(b, a.origin, 3)
 }
 
 func TestRepeatedBatchIsDropped(t *testing.T) {
@@ -112,7 +109,7 @@ func TestRepeatedBatchIsDropped(t *testing.T) {
 	n.write(a, "k2", 10)
 	n.settle()
 	n.deliver("a1", "b1", first)
-	n.covers(b, a.origin, 2)
+	n.checkCovered(b, a.origin, 2)
 	if got := b.replica.count("batch_repeated"); got != 1 {
 		t.Errorf("b dropped %d repeated batches, want 1", got)
 	}
@@ -122,12 +119,12 @@ func TestLossOfLastBatchShowsInNextStatus(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	n.write(a, "lost", 10)
 	n.settle()
 	n.lose = nil
 	n.run(cfg.StatusInterval)
-	n.covers(b, a.origin, 1)
+	n.checkCovered(b, a.origin, 1)
 }
 
 func TestThirdPartyFillsInAfterGrace(t *testing.T) {
@@ -137,9 +134,9 @@ func TestThirdPartyFillsInAfterGrace(t *testing.T) {
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "a1" && to == "c1" }
 	n.write(a, "k", 10)
 	n.settle()
-	n.covers(c, a.origin, 0)
+	n.checkCovered(c, a.origin, 0)
 	n.run(cfg.StatusInterval + cfg.Grace)
-	n.covers(c, a.origin, 1)
+	n.checkCovered(c, a.origin, 1)
 }
 
 func TestLostStatusIsAskedForAgain(t *testing.T) {
@@ -154,9 +151,9 @@ func TestLostStatusIsAskedForAgain(t *testing.T) {
 	n.write(a, "k", 10)
 	n.run(cfg.StatusInterval)
 	n.lose = nil
-	n.covers(b, a.origin, 0)
+	n.checkCovered(b, a.origin, 0)
 	n.run(2 * cfg.StatusInterval)
-	n.covers(b, a.origin, 1)
+	n.checkCovered(b, a.origin, 1)
 }
 
 func TestEqualNodesSendHashOnly(t *testing.T) {
@@ -171,8 +168,14 @@ func TestEqualNodesSendHashOnly(t *testing.T) {
 	n.run(2 * cfg.StatusInterval)
 	for _, m := range n.sent {
 		s, ok := m.Message.(*gossip.Status)
-		if !ok || len(s.Vector) > 0 || s.RequestFull || s.RequestAnswer || s.Full {
-			t.Errorf("idle %s sent %+v, want a status without a version vector", m.From, m.Message)
+		if !ok {
+			t.Fatalf("idle %s sent %T, want only statuses", m.From, m.Message)
+		}
+		if s.Full || len(s.Vector) > 0 {
+			t.Errorf("idle %s sent %+v, want no version vector", m.From, s)
+		}
+		if s.RequestFull || s.RequestAnswer {
+			t.Errorf("idle %s sent %+v, want no request", m.From, s)
 		}
 	}
 	if len(n.sent) != 4 {
@@ -191,16 +194,16 @@ func TestPullGoesToNearestHolderAndThenToAnother(t *testing.T) {
 	n.settle()
 	n.sent = nil
 	n.run(cfg.StatusInterval) // b1 is the relay: once it has the write, b2 need not wait
-	if got := pulls(n, "b2"); len(got) != 1 || got[0] != "b1" {
+	if got := pulls(n, "b2"); !slices.Equal(got, []store.NodeID{"b1"}) {
 		t.Fatalf("b2 pulled from %v, want b1 of its region", got)
 	}
 	n.run(cfg.PullTimeout)
-	if got := pulls(n, "b2"); len(got) != 2 || got[1] != "c1" {
+	if got := pulls(n, "b2"); !slices.Equal(got, []store.NodeID{"b1", "c1"}) {
 		t.Fatalf("b2 pulled from %v, want c1 after b1 sent nothing", got)
 	}
 	n.lose = nil
 	n.run(2 * time.Second)
-	n.covers(b2, a.origin, 1)
+	n.checkCovered(b2, a.origin, 1)
 }
 
 // pulls returns the receivers of the pulls that from has sent, in order.
@@ -218,7 +221,7 @@ func TestBatchHoldsCurrentEntries(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	for range 3 {
 		n.write(a, "k", 10)
 		n.settle()
@@ -228,14 +231,17 @@ func TestBatchHoldsCurrentEntries(t *testing.T) {
 	n.lose = nil
 	n.sent = nil
 	n.run(time.Second)
-	n.covers(b, a.origin, 4)
+	n.checkCovered(b, a.origin, 4)
 	for _, m := range n.sent {
 		batch, ok := m.Message.(*gossip.LogBatch)
 		if !ok {
 			continue
 		}
-		if len(batch.Rows) != 4 || len(batch.Entries) != 1 || batch.Entries[0] != last {
-			t.Errorf("log batch has %d rows and entries %v, want 4 rows of the last write alone", len(batch.Rows), batch.Entries)
+		if len(batch.Rows) != 4 {
+			t.Errorf("the log batch has %d rows, want 4", len(batch.Rows))
+		}
+		if !slices.Equal(batch.Entries, []*store.Entry{last}) {
+			t.Errorf("the log batch has the entries %v, want only that of the last write", batch.Entries)
 		}
 	}
 }
@@ -271,7 +277,7 @@ func TestLogBatchBounds(t *testing.T) {
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("batches have %v rows, want %v", got, tt.want)
 			}
-			n.covers(b, a.origin, uint64(len(tt.sizes)))
+			n.checkCovered(b, a.origin, uint64(len(tt.sizes)))
 		})
 	}
 }
@@ -283,7 +289,7 @@ func TestWindowBoundsBytesInFlight(t *testing.T) {
 	cfg.MaxWindow = 50_000
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	for i := range 1000 {
 		n.write(a, fmt.Sprint(i), 1000)
 		n.settle()
@@ -301,7 +307,7 @@ func TestWindowBoundsBytesInFlight(t *testing.T) {
 		return false
 	}
 	n.run(time.Second)
-	n.covers(b, a.origin, 1000)
+	n.checkCovered(b, a.origin, 1000)
 	if limit := cfg.MaxWindow + cfg.MaxBatchBytes; most > limit {
 		t.Errorf("%d bytes in flight without an echo, want at most %d", most, limit)
 	}
@@ -317,8 +323,9 @@ func TestSilentPeerClosesItsWindow(t *testing.T) {
 	a, b := n.sites[0], n.sites[1]
 	n.lose = func(from, _ store.NodeID, _ gossip.Message) bool { return from == "b1" } // b1 never confirms
 	n.sent = nil
+	const valueSize = 1000
 	for i := range 100 {
-		n.write(a, fmt.Sprint(i), 1000)
+		n.write(a, fmt.Sprint(i), valueSize)
 		n.settle()
 	}
 	bytes := 0
@@ -327,12 +334,13 @@ func TestSilentPeerClosesItsWindow(t *testing.T) {
 			bytes += batch.Size()
 		}
 	}
-	if limit := cfg.MaxWindow*9/8 + 2000; bytes > limit {
+	// Small writes may exceed the window by an eighth, and each of the two limits may be passed by one batch.
+	if limit := cfg.MaxWindow*9/8 + 2*valueSize; bytes > limit {
 		t.Errorf("%d bytes of unconfirmed fresh batches, want at most %d", bytes, limit)
 	}
 	n.lose = nil
 	n.run(time.Second)
-	n.covers(b, a.origin, 100)
+	n.checkCovered(b, a.origin, 100)
 }
 
 func TestOriginAheadOfClockIsPaused(t *testing.T) {
@@ -344,7 +352,7 @@ func TestOriginAheadOfClockIsPaused(t *testing.T) {
 	n.write(a, "k2", 10)
 	n.write(a, "k3", 10)
 	n.settle()
-	n.covers(b, a.origin, 1)
+	n.checkCovered(b, a.origin, 1)
 	for range 20 { // more writes cause no more pulls
 		n.write(a, "more", 10)
 		n.settle()
@@ -354,7 +362,7 @@ func TestOriginAheadOfClockIsPaused(t *testing.T) {
 	}
 	b.replica.maxWall = 0
 	n.run(time.Second)
-	n.covers(b, a.origin, 23)
+	n.checkCovered(b, a.origin, uint64(len(n.wrote)))
 }
 
 func TestReconnectLosesNothing(t *testing.T) {
@@ -366,11 +374,11 @@ func TestReconnectLosesNothing(t *testing.T) {
 		n.write(a, fmt.Sprint(i), 10)
 		n.settle()
 	}
-	n.covers(b, a.origin, 0)
+	n.checkCovered(b, a.origin, 0)
 	a.PeerUp(n.now, b.peer)
 	b.PeerUp(n.now, a.peer)
 	n.settle() // at once: the first status is full
-	n.covers(b, a.origin, 10)
+	n.checkCovered(b, a.origin, 10)
 }
 
 func TestBatchOfUnknownSenderIsApplied(t *testing.T) {
@@ -379,7 +387,7 @@ func TestBatchOfUnknownSenderIsApplied(t *testing.T) {
 	b.PeerDown(n.now, "a1") // b cannot send to a, but receives from it
 	n.write(a, "k", 10)
 	n.settle()
-	n.covers(b, a.origin, 1)
+	n.checkCovered(b, a.origin, 1)
 }
 
 func TestOwnWritesFromAPeerAreRefused(t *testing.T) {
@@ -389,7 +397,7 @@ func TestOwnWritesFromAPeerAreRefused(t *testing.T) {
 	n.settle()
 	forged := &gossip.LogBatch{Origin: a.origin, From: 1, Rows: []gossip.BatchRow{{}}, Entries: []*store.Entry{e}}
 	n.deliver("b1", "a1", forged)
-	n.covers(a, a.origin, 1)
+	n.checkCovered(a, a.origin, 1)
 	if got := a.replica.count("message_refused"); got != 1 {
 		t.Errorf("a refused %d messages, want 1", got)
 	}
@@ -429,50 +437,5 @@ func TestTickTwiceDoesNoHarm(t *testing.T) {
 	}
 	if next := a.NextTick(); next <= n.now.Mono {
 		t.Errorf("NextTick = %v at %v, want later", next, n.now.Mono)
-	}
-}
-
-func TestConfigValidate(t *testing.T) {
-	if err := gossip.DefaultConfig().Validate(); err != nil {
-		t.Errorf("DefaultConfig: %v", err)
-	}
-	for i := range reflect.TypeFor[gossip.Config]().NumField() {
-		bad := gossip.DefaultConfig()
-		field := reflect.ValueOf(&bad).Elem().Field(i)
-		name := reflect.TypeFor[gossip.Config]().Field(i).Name
-		if !field.CanInt() {
-			continue // it has its own test
-		}
-		field.SetInt(0)
-		if name == "ExchangeInterval" {
-			field.SetInt(int64(gossip.MaxExchangeInterval + 1))
-		}
-		if err := bad.Validate(); err == nil || !strings.Contains(err.Error(), "gossip: "+name+" is ") {
-			t.Errorf("Validate with %s = %d: %v, want an error that names the field", name, field.Int(), err)
-		}
-	}
-}
-
-func TestHashDotTellsDotsApart(t *testing.T) {
-	seen := map[uint64]string{}
-	for node := range 10 {
-		for nonce := range uint32(10) {
-			incarnation := store.Incarnation{Start: clock.Timestamp{Wall: 1}, Nonce: nonce}
-			o := store.Origin{Node: store.NodeID(fmt.Sprint(node)), Incarnation: incarnation}
-			for seq := range uint64(100) {
-				h := gossip.HashDot(o, seq)
-				if seq == 0 {
-					if h != 0 {
-						t.Fatalf("HashDot(%v, 0) = %d, want 0: an origin without writes adds nothing", o, h)
-					}
-					continue
-				}
-				name := fmt.Sprint(o, seq)
-				if other, ok := seen[h]; ok {
-					t.Fatalf("%s and %s share the hash %d", name, other, h)
-				}
-				seen[h] = name
-			}
-		}
 	}
 }

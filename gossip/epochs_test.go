@@ -10,15 +10,12 @@ import (
 	"hearsay/store"
 )
 
-func isDecided(m gossip.Message) bool {
-	msg, ok := m.(*gossip.MembershipMessage)
-	return ok && msg.Step == membership.Decided
-}
-
 // A peer that never receives the epoch sends an outdated status every 50 ms.
 func TestEpochIsRepeatedWithBackoff(t *testing.T) {
+	// Between regions, the first wait is 650 ms: 1.5 times Config.UnknownRTT, plus Config.QueueDelay. Each
+	// further wait is twice as long, up to the RetryTimeout of 2 s. A node that is no relay always waits that long.
 	const interval = 50 * time.Millisecond
-	regular, answer := &gossip.Status{Hash: 1}, &gossip.Status{}
+	regular, answer := &gossip.Status{Hash: anyHash}, &gossip.Status{}
 	for _, tt := range []struct {
 		name   string
 		peer   store.NodeID
@@ -54,7 +51,7 @@ func TestEpochIsRepeatedWithBackoff(t *testing.T) {
 
 func TestNewcomerGetsOneEpochFromEachRegion(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "b1", "b2", "b3")
-	n.lose = around("c1")
+	n.lose = isolate("c1")
 	n.sent = nil
 	newcomer := n.join("c1")
 	n.settle()

@@ -25,7 +25,7 @@ func TestForeignClusterIsNotBelieved(t *testing.T) {
 	a, away := n.sites[0], n.sites[2]
 	n.write(a, "ours", 10)
 	n.run(5 * time.Second) // both clusters reach the same epoch number
-	n.lose = around("a3")
+	n.lose = isolate("a3")
 	missing := n.write(away, "missing", 10)
 	checkStillMissing := func(s *site) {
 		t.Helper()
@@ -50,7 +50,7 @@ func TestForeignClusterIsNotBelieved(t *testing.T) {
 	n.write(b, "theirs", 10)
 	n.run(2 * time.Second)
 	for s, key := range map[*site]string{a: "theirs", b: "ours"} {
-		if s.replica.entries[store.Key{Namespace: "n", Name: key}] != nil {
+		if s.replica.entries[keyOf(key)] != nil {
 			t.Errorf("%s holds %q of the other cluster", s.peer.ID, key)
 		}
 	}
@@ -108,39 +108,5 @@ func TestForeignNodesAreBounded(t *testing.T) {
 	a.PeerUp(n.now, gossip.Peer{ID: "b0", Region: "b"})
 	if got := a.Foreign(); len(got) != 1 {
 		t.Errorf("Foreign of a = %v, want b0", got)
-	}
-}
-
-// AckedThrough of a status is never later than its sender's own.
-func TestStatusCarriesAckedThrough(t *testing.T) {
-	n := newCluster(t, "a1", "a2", "a3")
-	n.run(5 * time.Second)
-	n.lose = around("a3")
-	for _, s := range n.sites[:2] {
-		s.PeerDown(n.now, "a3")
-	}
-	n.run(10 * time.Second)
-	n.sent = nil
-	n.run(time.Second)
-	statuses := 0
-	for _, m := range n.sent {
-		s, ok := m.Message.(*gossip.Status)
-		if !ok || m.From != "a2" || s.Hash == 0 {
-			continue
-		}
-		statuses++
-		most := n.sites[1].AckedThrough()
-		if got := s.AckedThrough(3); got.Compare(most) > 0 || got.Compare(s.Facts.Resolved) <= 0 {
-			t.Errorf("AckedThrough of a status of a2 = %v, want more than its Resolved, %v, and at most %v", got, s.Facts.Resolved, most)
-		}
-	}
-	if statuses == 0 {
-		t.Error("a2 sent no regular status")
-	}
-
-	resolved := n.sites[0].Resolved()
-	withoutReport := &gossip.Status{Facts: gossip.Facts{Resolved: resolved}}
-	if got := withoutReport.AckedThrough(3); got != resolved {
-		t.Errorf("AckedThrough of a status without a report = %v, want Resolved, %v", got, resolved)
 	}
 }

@@ -11,11 +11,11 @@ import (
 
 // logRows returns the number of rows in all logs of s.
 func (s *site) logRows() int {
-	n := 0
+	rows := 0
 	for _, dot := range s.replica.vector {
-		n += int(dot.Seq - s.replica.trimmed.At(dot.Origin))
+		rows += int(dot.Seq - s.replica.trimmed.At(dot.Origin))
 	}
-	return n
+	return rows
 }
 
 // logBatches returns all log batches of origin that were sent.
@@ -30,7 +30,7 @@ func (n *net) logBatches(origin store.Origin) []*gossip.LogBatch {
 }
 
 func TestLogsAreTrimmedAtStable(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1")
 	a := n.sites[0]
 	for i := range 20 {
 		n.write(a, fmt.Sprint("k", i), 10)
@@ -43,14 +43,17 @@ func TestLogsAreTrimmedAtStable(t *testing.T) {
 				kept++
 			}
 		}
-		if got := s.logRows(); got != kept || kept == 0 || kept == 20 {
-			t.Errorf("%s keeps %d rows, want the %d above its stable timestamp, which must be 1 to 19", s.peer.ID, got, kept)
+		if kept == 0 || kept == len(n.wrote) {
+			t.Fatalf("%d of %d writes are above the stable timestamp of %s, want only some", kept, len(n.wrote), s.peer.ID)
+		}
+		if got := s.logRows(); got != kept {
+			t.Errorf("%s keeps %d rows, want the %d above its stable timestamp", s.peer.ID, got, kept)
 		}
 	}
 }
 
 func TestTombstonesAreCollectedAtStable(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.delete(a, "k")
 	n.run(n.cfg.GCMinAge / 2)
@@ -113,7 +116,7 @@ func TestRowsAreBounded(t *testing.T) {
 			}
 		}
 	}
-	n.covers(b, a.origin, 500)
+	n.checkCovered(b, a.origin, 500)
 	if b.replica.trimmed.At(b.origin) != 0 {
 		t.Error("b lost the row of its own short log, want the long one trimmed")
 	}
@@ -130,8 +133,9 @@ func TestRowsAreSentBeforeTheyAreTrimmed(t *testing.T) {
 		n.write(a, fmt.Sprint("k", i), 10)
 	}
 	n.run(time.Second)
-	if len(b.replica.entries) != 250 || b.replica.vector.At(a.origin) != 250 {
-		t.Errorf("b holds %d entries and covers %d, want all 250", len(b.replica.entries), b.replica.vector.At(a.origin))
+	n.checkCovered(b, a.origin, 250)
+	if got := len(b.replica.entries); got != 250 {
+		t.Errorf("b holds %d entries, want all 250", got)
 	}
 	if got := a.logRows(); got > cfg.MaxRows {
 		t.Errorf("a keeps %d rows, want at most %d", got, cfg.MaxRows)
@@ -141,7 +145,7 @@ func TestRowsAreSentBeforeTheyAreTrimmed(t *testing.T) {
 // An origin that ended below the stable timestamp leaves every version vector. The nodes still
 // agree, and they drop late batches of that origin.
 func TestOriginsAreRemovedAtStable(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1", "c1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1", "c1")
 	a, b := n.sites[0], n.sites[1]
 	n.write(a, "k", 10)
 	n.settle()
@@ -150,15 +154,15 @@ func TestOriginsAreRemovedAtStable(t *testing.T) {
 	n.restart(a)
 	n.run(3 * n.cfg.GCMinAge)
 	for _, s := range n.sites {
-		n.covers(s, former, 1) // no other origin of its node followed
+		n.checkCovered(s, former, 1) // no other origin of its node followed
 	}
 	n.write(a, "k", 10)
 	n.run(3 * n.cfg.GCMinAge)
 	sent := len(n.sent)
 	n.run(n.cfg.GCMinAge)
 	for _, s := range n.sites {
-		n.covers(s, former, 0)
-		n.covers(s, a.origin, 1)
+		n.checkCovered(s, former, 0)
+		n.checkCovered(s, a.origin, 1)
 		n.checkLag(s, 3*n.cfg.StatusInterval)
 		if !s.Holds(former, 1) {
 			t.Errorf("%s says that it lacks writes of the removed origin", s.peer.ID)
@@ -173,7 +177,7 @@ func TestOriginsAreRemovedAtStable(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.run(time.Second)
-	n.covers(b, former, 0)
+	n.checkCovered(b, former, 0)
 	if got := b.replica.count("late_stream_dropped"); got != 1 {
 		t.Errorf("b dropped %d late batches, want 1", got)
 	}
@@ -181,21 +185,19 @@ func TestOriginsAreRemovedAtStable(t *testing.T) {
 
 // No origin follows the last one of a removed node.
 func TestOriginsOfRemovedNodesAreRemovedAtStable(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1", "c1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1", "c1")
 	a, gone := n.sites[0], n.sites[2]
 	n.write(gone, "k", 10)
 	n.settle()
 	former := gone.origin
-	if err := a.Membership().Forget(n.now.Mono, []store.NodeID{gone.peer.ID}, true); err != nil {
-		t.Fatal(err)
-	}
+	n.forget(a, gone.peer.ID)
 	n.until("c1 is removed", func() bool { return len(a.Membership().Epoch().Members) == 2 })
-	n.covers(a, former, 1)
+	n.checkCovered(a, former, 1)
 	n.run(3 * n.cfg.GCMinAge)
 	sent := len(n.sent)
 	n.run(n.cfg.GCMinAge)
 	for _, s := range n.sites[:2] {
-		n.covers(s, former, 0)
+		n.checkCovered(s, former, 0)
 		if !s.Holds(former, 1) {
 			t.Errorf("%s says that it lacks writes of the removed origin", s.peer.ID)
 		}

@@ -1,271 +1,19 @@
 package gossip_test
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"testing"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/gossip"
-	"hearsay/gossip/bootcheck"
 	"hearsay/gossip/internal/testnet"
 	"hearsay/gossip/membership"
 	"hearsay/store"
 )
 
-// replica is a minimal gossip.Replica in memory.
-type replica struct {
-	vector    store.VersionVector
-	trimmed   store.VersionVector
-	rows      map[store.Origin]map[uint64]store.Row
-	entries   map[store.Key]*store.Entry
-	maxWall   int64 // rows with a later wall time pause their origin; 0 means no limit
-	events    []gossip.Event
-	net       *net  // supplies the time
-	skew      int64 // the error of the node's clock, in nanoseconds
-	last      int64 // the wall time of the last timestamp that was assigned
-	hardState membership.HardState
-	ahead     *store.Entry // Load delays pages with this entry
-	getErr    error        // if set, every Get fails with it
-	progress  gossip.SavedProgress
-	leases    []gossip.LeaseState
-	boots     []bootcheck.KnownBoot
-	vias      []gossip.Via // how each batch and each entry of a snapshot arrived
-	engine    *gossip.Engine
-}
-
-func newReplica(n *net) *replica {
-	return &replica{net: n, rows: map[store.Origin]map[uint64]store.Row{}, entries: map[store.Key]*store.Entry{}}
-}
-
-func (r *replica) VersionVector() store.VersionVector { return r.vector }
-func (r *replica) Observe(e gossip.Event)             { r.events = append(r.events, e) }
-
-func (r *replica) Get(key store.Key) (*store.Entry, error) {
-	if r.getErr != nil {
-		return nil, r.getErr
-	}
-	if e := r.entries[key]; e != nil {
-		return e, nil
-	}
-	return nil, store.ErrNotFound
-}
-
-func (r *replica) Current(key store.Key) *store.Entry { return r.entries[key] }
-
-func (r *replica) Rows(o store.Origin, after uint64, limit int) ([]store.Row, error) {
-	var rows []store.Row
-	for seq := after + 1; len(rows) < limit; seq++ {
-		row, ok := r.rows[o][seq]
-		if !ok {
-			break
-		}
-		rows = append(rows, row)
-	}
-	return rows, nil
-}
-
-func (r *replica) Advance(o store.Origin, seq uint64) {
-	if old := r.vector.At(o); seq <= old {
-		r.net.t.Fatalf("the version vector of %v was advanced from %d to %d, want a higher number", o, old, seq)
-	}
-	for s := max(r.vector.At(o), r.trimmed.At(o)) + 1; s <= seq; s++ {
-		if _, ok := r.rows[o][s]; !ok {
-			r.net.t.Fatalf("the version vector of %v was advanced to %d, but row %d is missing", o, seq, s)
-		}
-	}
-	r.vector.Set(o, seq)
-}
-
-func (r *replica) Log(o store.Origin, row store.Row) {
-	if r.rows[o] == nil {
-		r.rows[o] = map[uint64]store.Row{}
-	}
-	r.rows[o][row.Seq] = row
-}
-
-func (r *replica) RowsAboveGaps(node store.NodeID, limit int) (above []store.LogRow) {
-	for _, o := range slices.SortedFunc(maps.Keys(r.rows), store.Origin.Compare) {
-		for _, seq := range slices.Sorted(maps.Keys(r.rows[o])) {
-			row := r.rows[o][seq]
-			stored := r.entries[row.Key]
-			held := stored != nil && stored.Version.Compare(store.Version{Timestamp: row.Timestamp, Origin: o}) >= 0
-			if held && o.Node == node && seq > r.vector.At(o) && len(above) < limit {
-				above = append(above, store.LogRow{Origin: o, Row: row})
-			}
-		}
-	}
-	return above
-}
-
-func (r *replica) NextTimestamp() clock.Timestamp {
-	r.last = max(r.last, r.net.now.Wall+r.skew) + 1
-	return clock.Timestamp{Wall: r.last}
-}
-
-func (r *replica) Trimmed() store.VersionVector { return r.trimmed }
-
-func (r *replica) Trim(o store.Origin, seq uint64) {
-	for s := r.trimmed.At(o) + 1; s <= seq; s++ {
-		delete(r.rows[o], s)
-	}
-	r.trimmed.Set(o, seq)
-}
-
-func (r *replica) RemoveOrigin(o store.Origin) {
-	delete(r.rows, o)
-	r.vector.Reset(o, 0)
-	r.trimmed.Reset(o, 0)
-}
-
-func (r *replica) Collect(stable clock.Timestamp, limit int) bool {
-	for k, e := range r.entries {
-		if !e.CanCollect(stable) {
-			continue
-		}
-		if limit == 0 {
-			return true
-		}
-		limit--
-		delete(r.entries, k)
-	}
-	return false
-}
-
-func (r *replica) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
-	var found []*store.Entry
-	for _, k := range slices.SortedFunc(maps.Keys(r.entries), store.Key.Compare) {
-		if k.Compare(start) >= 0 && (end == store.Key{} || k.Compare(end) < 0) && len(found) < limit {
-			found = append(found, r.entries[k])
-		}
-	}
-	return found, nil
-}
-
-func (r *replica) Load(_ clock.Reading, entries []*store.Entry, via gossip.Via) ([]bool, time.Duration) {
-	for _, e := range entries {
-		if e == r.ahead {
-			return nil, time.Hour
-		}
-	}
-	incomplete := make([]bool, len(entries))
-	for i, e := range entries {
-		incomplete[i] = r.merge(e)
-		r.vias = append(r.vias, via)
-	}
-	return incomplete, 0
-}
-
-func (r *replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.Timestamp, limit int) store.Key {
-	held, _ := r.Scan(start, p.Next, limit)
-	for _, old := range held {
-		inPage := slices.ContainsFunc(p.Entries, func(e *store.Entry) bool { return e.Key == old.Key })
-		if !inPage && old.Version.Timestamp.Compare(resolved) <= 0 {
-			delete(r.entries, old.Key)
-		}
-	}
-	if len(held) < limit {
-		return p.Next
-	}
-	last := held[limit-1].Key
-	return store.Key{Namespace: last.Namespace, Name: last.Name + "\x00"}
-}
-
-func (r *replica) SaveProgress(progress gossip.SavedProgress) { r.progress = progress }
-
-func (r *replica) Close() clock.Timestamp { return r.NextTimestamp() }
-
-func (r *replica) Apply(_ clock.Reading, batch *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
-	r.vias = append(r.vias, via)
-	result := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
-	for i, row := range batch.Rows {
-		seq := batch.From + 1 + uint64(i)
-		if r.maxWall > 0 && row.Timestamp.Wall > r.maxWall {
-			result.Through = seq - 1
-			result.Pause = time.Duration(row.Timestamp.Wall - r.maxWall)
-			return result
-		}
-		e := batch.Entries[row.Entry]
-		result.Incomplete[row.Entry] = r.merge(e)
-		r.Log(batch.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
-	}
-	return result
-}
-
-// merge stores e if it supersedes the current entry. It reports true instead if e's large value is incomplete.
-func (r *replica) merge(e *store.Entry) (incomplete bool) {
-	if !e.Supersedes(r.entries[e.Key]) {
-		return false
-	}
-	if e.Manifest != nil && !r.engine.IsStaged(e.Manifest) {
-		return true
-	}
-	r.entries[e.Key] = e
-	r.engine.BecameVisible(e)
-	if o := e.Version.Origin; e.Seq > r.vector.At(o) {
-		r.Log(o, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})
-	}
-	return false
-}
-
-func (r *replica) IsTooFarAhead(t clock.Timestamp) bool {
-	return t.Wall-r.net.now.Wall-r.skew > int64(time.Second)
-}
-
-func (r *replica) Adopt(_ clock.Reading, e *store.Entry, _ gossip.Via) {
-	r.merge(e)
-}
-
-func (r *replica) RecordConflict(_, _ *store.Entry) {}
-
-func (r *replica) Digest() ([]store.Bucket, error) {
-	digest := make([]store.Bucket, store.Buckets)
-	for key, e := range r.entries {
-		digest[key.Bucket()].Replace(nil, e)
-	}
-	return digest, nil
-}
-
-func (r *replica) Bucket(i int) ([]*store.Entry, error) {
-	var found []*store.Entry
-	for key, e := range r.entries {
-		if key.Bucket() == i {
-			found = append(found, e)
-		}
-	}
-	slices.SortFunc(found, func(a, b *store.Entry) int { return cmp.Compare(a.Key.Hash(), b.Key.Hash()) })
-	return found, nil
-}
-
-func (r *replica) SetBucket(int, store.Bucket) bool { return true }
-
-// save persists the engine's state, and makes a new member write above the timestamp of its
-// admission.
-func (r *replica) save(id store.NodeID, e *gossip.Engine) {
-	if leases, changed := e.SaveLeases(); changed {
-		r.leases = leases
-	}
-	hardState, changed := e.Membership().Save()
-	if !changed {
-		return
-	}
-	r.hardState = hardState
-	m, _ := hardState.Epoch.Member(id)
-	r.last = max(r.last, m.Since.Wall)
-}
-
-// count returns how many events of the given name the engine has reported.
-func (r *replica) count(name string) int {
-	n := 0
-	for _, e := range r.events {
-		if e.EventName() == name {
-			n++
-		}
-	}
-	return n
-}
+// This file has the network in which the tests run engines. harness_replica_test.go has the replica that each
+// engine works for, and harness_checks_test.go has the checks that several tests share.
 
 // A site is an engine with its replica.
 type site struct {
@@ -284,25 +32,26 @@ type net struct {
 	sites   []*site
 	lose    func(from, to store.NodeID, m gossip.Message) bool
 	delay   func(from, to store.NodeID, m gossip.Message) time.Duration
-	sent    []sent
+	sent    []sent // all messages so far, including lost ones; tests reset it
 	network testnet.Network[store.NodeID, gossip.Message]
-	wrote   []*store.Entry
+	wrote   []*store.Entry // the entries of all writes so far
 }
 
 // A sent is a message with its sender and receiver.
 type sent = testnet.Packet[store.NodeID, gossip.Message]
 
-// fixedRand is a gossip.Rand that ignores the purpose.
+// fixedRand is a gossip.Rand that ignores the purpose. It scatters its arguments by Fibonacci hashing.
 func fixedRand(_ string, a, b uint64) uint64 { return ((a ^ b) * 0x9e3779b97f4a7c15) >> 3 }
 
-// newNet returns sites that are peers and members of one cluster. The first letter of a name is its
-// region.
+// newNet returns connected sites that are members of one cluster from the start, so no time has passed. The
+// first letter of a name is its region.
 func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	t.Helper()
 	n := newUnclustered(t, cfg, names...)
 	var members []membership.Member
-	for _, id := range slices.Sorted(slices.Values(names)) {
-		members = append(members, membership.Member{Node: store.NodeID(id), Region: id[:1], Since: clock.Timestamp{Wall: 1}})
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		id := store.NodeID(name)
+		members = append(members, membership.Member{Node: id, Region: regionOf(id), Since: clock.Timestamp{Wall: 1}})
 	}
 	for _, s := range n.sites {
 		s.Membership().Bootstrap(members...)
@@ -310,10 +59,56 @@ func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	return n
 }
 
+// newCluster returns sites with the default settings that have formed a cluster in the way that real nodes do.
+func newCluster(t *testing.T, names ...string) *net {
+	t.Helper()
+	return newClusterWith(t, gossip.DefaultConfig(), names...)
+}
+
+// newClusterWith is like newCluster, with the given settings. The first site creates the cluster and admits the others.
+func newClusterWith(t *testing.T, cfg gossip.Config, names ...string) *net {
+	t.Helper()
+	n := newUnclustered(t, cfg, names...)
+	n.sites[0].Membership().Bootstrap()
+	n.awaitAdmission()
+	return n
+}
+
+// awaitAdmission runs until all sites are members of one epoch, have their snapshots, and have
+// closed a timestamp under it.
+func (n *net) awaitAdmission() {
+	n.t.Helper()
+	agreed := func() bool {
+		for _, s := range n.sites {
+			if len(s.Membership().Epoch().Members) != len(n.sites) || s.NeedsSnapshot() {
+				return false
+			}
+		}
+		return true
+	}
+	for range 1000 {
+		n.run(n.cfg.StatusInterval)
+		if agreed() {
+			n.run(2 * n.cfg.StatusInterval)
+			return
+		}
+	}
+	n.t.Fatal("the sites were not admitted in 200 s")
+}
+
+// gcConfig returns settings with which garbage is collected after a second instead of ten minutes.
+func gcConfig() gossip.Config {
+	cfg := gossip.DefaultConfig()
+	cfg.GCMinAge = time.Second
+	cfg.GCStep = 100 * time.Millisecond
+	cfg.Sweep = 512
+	return cfg
+}
+
 // newUnclustered returns sites that are peers, but belong to no cluster yet.
 func newUnclustered(t testing.TB, cfg gossip.Config, names ...string) *net {
 	t.Helper()
-	n := &net{t: t, cfg: cfg, now: clock.Reading{Wall: 1e18}}
+	n := &net{t: t, cfg: cfg, now: clock.Reading{Wall: startWall}}
 	n.network.Delays = n.delays
 	for _, name := range names {
 		n.add(name)
@@ -327,7 +122,7 @@ func newUnclustered(t testing.TB, cfg gossip.Config, names ...string) *net {
 
 // add adds a site without peers.
 func (n *net) add(name string) *site {
-	s := &site{replica: newReplica(n), peer: gossip.Peer{ID: store.NodeID(name), Region: name[:1]}}
+	s := &site{replica: newReplica(n), peer: gossip.Peer{ID: store.NodeID(name), Region: regionOf(store.NodeID(name))}}
 	n.start(s)
 	n.sites = append(n.sites, s)
 	return s
@@ -388,7 +183,7 @@ func (n *net) site(id store.NodeID) *site {
 
 // write makes s write a value of size bytes under name.
 func (n *net) write(s *site, name string, size int) *store.Entry {
-	if old := s.replica.entries[store.Key{Namespace: "n", Name: name}]; old != nil {
+	if old := s.replica.entries[keyOf(name)]; old != nil {
 		s.replica.last = max(s.replica.last, old.Version.Timestamp.Wall)
 	}
 	stamp := s.replica.NextTimestamp()
@@ -397,7 +192,7 @@ func (n *net) write(s *site, name string, size int) *store.Entry {
 	}
 	seq := s.replica.vector.At(s.origin) + 1
 	e := &store.Entry{
-		Key:     store.Key{Namespace: "n", Name: name},
+		Key:     keyOf(name),
 		Value:   make([]byte, size),
 		Version: store.Version{Timestamp: stamp, Origin: s.origin},
 		Seq:     seq,
@@ -408,6 +203,43 @@ func (n *net) write(s *site, name string, size int) *store.Entry {
 	s.Wrote(n.now, s.origin, seq)
 	n.wrote = append(n.wrote, e)
 	return e
+}
+
+// delete makes s write a tombstone under name.
+func (n *net) delete(s *site, name string) {
+	dead := n.write(s, name, 0)
+	*dead = store.Entry{Key: dead.Key, Version: dead.Version, Seq: dead.Seq, Tombstone: true}
+}
+
+// writeLarge makes s write a value under name that consists of the given number of chunks.
+func (n *net) writeLarge(s *site, name string, chunks int) *store.Entry {
+	e := n.write(s, name, 0)
+	e.Value = nil
+	e.Manifest = manifestOf(uint64(len(n.wrote)), chunks)
+	return e
+}
+
+// manifestOf returns the manifest of the upload with the given number.
+func manifestOf(number uint64, chunks int) *store.Manifest {
+	m := &store.Manifest{
+		Upload:     store.Upload{Boot: 7, Number: number},
+		Size:       int64(chunks) * store.ChunkBytes,
+		ChunkBytes: store.ChunkBytes,
+		Hashes:     make([]store.Hash, chunks),
+	}
+	for i := range m.Hashes {
+		m.Hashes[i] = store.Hash{byte(i)}
+	}
+	return m
+}
+
+// forget makes s start to remove gone from the cluster, even if gone is running.
+func (n *net) forget(s *site, gone store.NodeID) {
+	n.t.Helper()
+	const force = true
+	if err := s.Membership().Forget(n.now.Mono, []store.NodeID{gone}, force); err != nil {
+		n.t.Fatalf("Forget(%s) at %s: %v", gone, s.peer.ID, err)
+	}
 }
 
 // settle delivers messages until no site has more to send at this time.
@@ -464,6 +296,9 @@ func (n *net) deliver(from, to store.NodeID, m gossip.Message) {
 	}
 }
 
+// startWall is the wall time at which a net starts, in September 2001.
+const startWall = 1e18
+
 // timeStep is the resolution of a net's time.
 const timeStep = 10 * time.Millisecond
 
@@ -482,16 +317,23 @@ func (n *net) run(d time.Duration) {
 	}
 }
 
-// covers fails the test unless the version vector of s has seq for origin.
-func (n *net) covers(s *site, origin store.Origin, seq uint64) {
+// until runs until done returns true, for ten seconds at most.
+func (n *net) until(what string, done func() bool) {
 	n.t.Helper()
-	if got := s.replica.vector.At(origin); got != seq {
-		n.t.Fatalf("writes of %s at %s are covered up to %d, want %d", origin.Node, s.peer.ID, got, seq)
+	for range 1000 {
+		if done() {
+			return
+		}
+		n.run(10 * time.Millisecond)
 	}
+	n.t.Fatalf("timed out after 10 s, waiting until %s", what)
 }
 
 // loseAll is a net.lose that drops every message.
 func loseAll(store.NodeID, store.NodeID, gossip.Message) bool { return true }
+
+// loseLogBatches is a net.lose that drops every log batch.
+func loseLogBatches(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
 
 // losePages is a net.lose that drops every snapshot page.
 func losePages(_, _ store.NodeID, m gossip.Message) bool {
@@ -499,8 +341,8 @@ func losePages(_, _ store.NodeID, m gossip.Message) bool {
 	return isPage
 }
 
-// around returns a net.lose that drops all messages from and to a site.
-func around(id store.NodeID) func(from, to store.NodeID, _ gossip.Message) bool {
+// isolate returns a net.lose that drops all messages from and to a site.
+func isolate(id store.NodeID) func(from, to store.NodeID, _ gossip.Message) bool {
 	return func(from, to store.NodeID, _ gossip.Message) bool { return from == id || to == id }
 }
 
@@ -511,12 +353,51 @@ func partition(a, b store.NodeID) func(from, to store.NodeID, _ gossip.Message) 
 	}
 }
 
+// wanDelay delays messages between regions by oneWay.
+func wanDelay(oneWay time.Duration) func(from, to store.NodeID, _ gossip.Message) time.Duration {
+	return func(from, to store.NodeID, _ gossip.Message) time.Duration {
+		if regionOf(from) != regionOf(to) {
+			return oneWay
+		}
+		return 0
+	}
+}
+
+func isLogBatch(m gossip.Message) bool {
+	_, ok := m.(*gossip.LogBatch)
+	return ok
+}
+
+func isMembership(m gossip.Message) bool {
+	_, ok := m.(*gossip.MembershipMessage)
+	return ok
+}
+
+func isStatus(m gossip.Message) bool {
+	_, ok := m.(*gossip.Status)
+	return ok
+}
+
+func isDecided(m gossip.Message) bool {
+	msg, ok := m.(*gossip.MembershipMessage)
+	return ok && msg.Step == membership.Decided
+}
+
+// keyOf returns the key that net.write uses for name.
+func keyOf(name string) store.Key { return store.Key{Namespace: "n", Name: name} }
+
+// regionOf returns the region of a site, which is the first letter of its name.
+func regionOf(id store.NodeID) string { return string(id[:1]) }
+
 // decided returns the message that announces an epoch.
 func decided(epoch membership.Epoch) *gossip.MembershipMessage {
 	return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: epoch}}
 }
 
+// anyHash is a Status.Hash that matches no version vector. It makes a status a regular one instead of an answer.
+const anyHash = 1
+
 // stableAboveResolved returns a status whose stable timestamp makes s need a snapshot.
 func stableAboveResolved(s *site) *gossip.Status {
-	return &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: s.Resolved().Next(), Epoch: s.Membership().Epoch().Number}}
+	return &gossip.Status{Hash: anyHash, Facts: gossip.Facts{Stable: s.Resolved().Next(), Epoch: s.Membership().Epoch().Number}}
 }

@@ -16,8 +16,14 @@ func TestImportsAreBoundedAndExpire(t *testing.T) {
 	}
 	im.Receive(0, &peer{Peer: Peer{ID: "p"}}, &Importing{Writes: writes})
 	first, third := writes[0].Origin, writes[2].Origin
-	if im.Importer(first, 5) != "p" || im.Importer(first, 6) != "" || im.Importer(third, 5) != "" {
-		t.Errorf("the importers are %v, want p for two origins up to row 5", im.byOthers)
+	if got := im.Importer(first, 5); got != "p" {
+		t.Errorf("the importer of an announced row is %q, want p", got)
+	}
+	if got := im.Importer(first, 6); got != "" {
+		t.Errorf("the importer of a later row is %q, want none", got)
+	}
+	if got := im.Importer(third, 5); got != "" {
+		t.Errorf("the importer of an origin beyond MaxOrigins is %q, want none", got)
 	}
 	im.Announce(importRounds*time.Second, nil)
 	if got := im.Importer(first, 5); got != "" {

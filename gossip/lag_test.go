@@ -8,12 +8,30 @@ import (
 	"hearsay/store"
 )
 
-// wantLag fails the test unless s reports the given lag of its first peer.
-func wantLag(t *testing.T, s *site, known bool, here, there uint64) {
+// checkPeerLag fails the test unless s knows the lag of its only peer, and counts the given missing writes.
+func checkPeerLag(t *testing.T, s *site, missingHere, missingThere uint64) {
 	t.Helper()
 	got := s.PeerLags()[0]
-	if got.Known != known || got.MissingHere != here || got.MissingThere != there || got.AckedThrough.IsZero() == known {
-		t.Errorf("the lag at %s is %+v, want known %v, %d writes missing here and %d there", s.peer.ID, got, known, here, there)
+	if got.AckedThrough.IsZero() {
+		t.Errorf("%s does not know AckedThrough of its peer", s.peer.ID)
+	}
+	want := gossip.PeerLag{
+		Peer:         got.Peer,
+		Known:        true,
+		MissingHere:  missingHere,
+		MissingThere: missingThere,
+		AckedThrough: got.AckedThrough,
+	}
+	if got != want {
+		t.Errorf("the lag at %s is %+v, want %+v", s.peer.ID, got, want)
+	}
+}
+
+// checkPeerLagUnknown fails the test unless s reports nothing about its only peer.
+func checkPeerLagUnknown(t *testing.T, s *site) {
+	t.Helper()
+	if got := s.PeerLags()[0]; got != (gossip.PeerLag{Peer: got.Peer}) {
+		t.Errorf("the lag at %s is %+v, want it unknown", s.peer.ID, got)
 	}
 }
 
@@ -21,21 +39,21 @@ func TestPeerLagCountsMissingWrites(t *testing.T) {
 	n := newCluster(t, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
 	n.run(time.Second)
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	n.write(a, "x", 1)
 	n.write(a, "y", 1)
 	n.write(b, "z", 1)
 	n.run(time.Second)
-	wantLag(t, a, true, 1, 2)
-	wantLag(t, b, true, 2, 1)
+	checkPeerLag(t, a, 1, 2)
+	checkPeerLag(t, b, 2, 1)
 
 	n.lose = partition("a1", "b1")
-	n.run(11 * time.Second)
-	wantLag(t, a, false, 0, 0)
+	n.run(11 * time.Second) // a version vector counts as known for 10 s
+	checkPeerLagUnknown(t, a)
 
 	n.lose = nil
 	n.run(time.Minute)
-	wantLag(t, a, true, 0, 0)
+	checkPeerLag(t, a, 0, 0)
 }
 
 // A status usually names only the origins that have moved. Without the full status that begins a
@@ -51,9 +69,9 @@ func TestPeerLagNeedsTheWholeVector(t *testing.T) {
 	}
 	n.connect(a)
 	n.run(2 * time.Second)
-	wantLag(t, a, false, 0, 0)
+	checkPeerLagUnknown(t, a)
 
 	n.lose = nil
 	n.run(2 * time.Second)
-	wantLag(t, a, true, 0, 0)
+	checkPeerLag(t, a, 0, 0)
 }

@@ -8,40 +8,18 @@ import (
 	"hearsay/store"
 )
 
-// large makes s write a value under name that consists of the given number of chunks.
-func (n *net) large(s *site, name string, chunks int) *store.Entry {
-	e := n.write(s, name, 0)
-	e.Value = nil
-	e.Manifest = &store.Manifest{
-		Upload:     store.Upload{Boot: 7, Number: uint64(len(n.wrote))},
-		Size:       int64(chunks) * store.ChunkBytes,
-		ChunkBytes: store.ChunkBytes,
-		Hashes:     make([]store.Hash, chunks),
-	}
-	for i := range e.Manifest.Hashes {
-		e.Manifest.Hashes[i][0] = byte(i)
-	}
-	return e
-}
-
-// loseChunks drops all chunks from now on, and counts in lost those that are not probes.
-func (n *net) loseChunks(lost *int) {
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
-		c, chunk := m.(*gossip.Chunk)
-		if chunk && !c.IsProbe() {
-			*lost++
-		}
-		return chunk
-	}
+// loseChunks is a net.lose that drops every chunk, including the responses to probes.
+func loseChunks(_, _ store.NodeID, m gossip.Message) bool {
+	_, isChunk := m.(*gossip.Chunk)
+	return isChunk
 }
 
 // An incomplete large value holds back the version vector, but later writes are still visible.
 func TestLargeValueHoldsBackOnlyTheVector(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	var lost int
-	n.loseChunks(&lost)
-	value := n.large(a, "large", 3)
+	n.lose = loseChunks
+	value := n.writeLarge(a, "large", 3)
 	small := n.write(a, "small", 10)
 	n.run(time.Second)
 	if got := b.replica.vector.At(a.origin); got != 0 {
@@ -58,7 +36,7 @@ func TestLargeValueHoldsBackOnlyTheVector(t *testing.T) {
 	}
 	n.lose = nil
 	n.run(30 * time.Second)
-	n.covers(b, a.origin, 2)
+	n.checkCovered(b, a.origin, 2)
 	if b.replica.entries[value.Key] != value {
 		t.Error("b does not show the large value after its chunks have arrived")
 	}
@@ -70,7 +48,7 @@ func TestChunksOfAnOlderValueAreDropped(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2")
 	a, b := n.sites[0], n.sites[1]
 	n.lose = loseAll
-	values := []*store.Entry{n.large(a, "k", 2), n.large(a, "k", 2)}
+	values := []*store.Entry{n.writeLarge(a, "k", 2), n.writeLarge(a, "k", 2)}
 	deliverChunk := func(i int) {
 		for _, e := range values {
 			offset, size := e.Manifest.Chunk(i)
@@ -117,7 +95,7 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 		}
 		return 200 * time.Millisecond
 	}
-	value := n.large(n.sites[0], "large", chunks)
+	value := n.writeLarge(n.sites[0], "large", chunks)
 	n.run(2500 * time.Millisecond)
 	for _, s := range n.sites[1:] {
 		if s.replica.entries[value.Key] != value {
@@ -126,8 +104,11 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 	}
 	fewer := min(crossed["b1"], crossed["b2"])
 	more := max(crossed["b1"], crossed["b2"])
-	if more != chunks || fewer == 0 || fewer == chunks {
-		t.Errorf("the two nodes fetched %d and %d of %d chunks from the other region, want all and only some", more, fewer, chunks)
+	if more != chunks {
+		t.Errorf("the relay fetched %d chunks from the other region, want all %d", more, chunks)
+	}
+	if fewer == 0 || fewer == chunks {
+		t.Errorf("the other node fetched %d of %d chunks from the other region, want only some", fewer, chunks)
 	}
 }
 
@@ -135,13 +116,12 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 func TestFetchesAreBounded(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "b1")
-	var lost int
-	n.loseChunks(&lost)
+	n.lose = loseChunks
 	for i := range 10 {
-		n.large(n.sites[0], string(rune('a'+i)), 100)
+		n.writeLarge(n.sites[0], string(rune('a'+i)), 100)
 	}
 	n.run(time.Second)
-	if got, want := lost, gossip.MaxPieces; got != want {
+	if got, want := n.chunksSent(), gossip.MaxPieces; got != want {
 		t.Errorf("%d chunks were requested, want %d", got, want)
 	}
 }
@@ -153,10 +133,9 @@ func TestDownloadsAreBounded(t *testing.T) {
 	cfg.MaxBatchRows = 1
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	var lost int
-	n.loseChunks(&lost)
+	n.lose = loseChunks
 	for i := range 8 {
-		n.large(a, string(rune('a'+i)), 1)
+		n.writeLarge(a, string(rune('a'+i)), 1)
 		n.run(50 * time.Millisecond)
 	}
 	downloading := 0
@@ -183,32 +162,32 @@ func TestValueThatComesTwiceIsDownloadedOnce(t *testing.T) {
 	a, b := n.sites[0], n.sites[1]
 	n.lose = loseAll
 	n.write(a, "small", 10)
-	for i, name := range []string{"first", "first", "second"} {
-		e := n.wrote[len(n.wrote)-1]
-		if name != e.Key.Name {
-			e = n.large(a, name, 2)
-		}
+	deliverRow := func(what string, e *store.Entry) {
+		t.Helper()
 		n.deliver("a1", "b1", logBatch(e))
 		n.settle()
 		if !b.Downloading(e.Manifest.Upload) {
-			t.Errorf("batch %d: %s is not downloading, though there is room", i, name)
+			t.Errorf("%s is not downloading, though there is room", what)
 		}
 	}
+	first := n.writeLarge(a, "first", 2)
+	deliverRow("the first value", first)
+	deliverRow("the repeated first value", first)
+	deliverRow("the second value", n.writeLarge(a, "second", 2))
 }
 
 // No node writes one upload under two keys, but a peer may claim it.
 func TestOneUploadUnderTwoKeys(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2")
 	a := n.sites[0]
-	var lost int
-	n.loseChunks(&lost)
-	first, second := n.large(a, "first", 1), n.large(a, "second", 1)
+	n.lose = loseChunks
+	first, second := n.writeLarge(a, "first", 1), n.writeLarge(a, "second", 1)
 	second.Manifest = first.Manifest
 	n.run(time.Second) // a relay forwards both rows
 	n.lose = nil
 	n.run(30 * time.Second)
 	for _, s := range n.sites[1:] {
-		n.covers(s, a.origin, 2)
+		n.checkCovered(s, a.origin, 2)
 	}
 }
 
@@ -220,16 +199,15 @@ func TestDownloadsWithoutSourceAreAbandoned(t *testing.T) {
 	cfg.MaxBatchRows = 1
 	n := newNet(t, cfg, "a1", "b1")
 	a, b := n.sites[0], n.sites[1]
-	var lost int
-	n.loseChunks(&lost)
+	n.lose = loseChunks
 	names := []string{"a", "b", "c"}
 	former := map[store.Upload]bool{}
 	for _, name := range names {
-		former[n.large(a, name, 1).Manifest.Upload] = true
+		former[n.writeLarge(a, name, 1).Manifest.Upload] = true
 		n.run(50 * time.Millisecond)
 	}
 	for _, name := range names {
-		n.large(a, name, 1)
+		n.writeLarge(a, name, 1)
 	}
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		if c, ok := m.(*gossip.Chunk); ok {
@@ -238,7 +216,7 @@ func TestDownloadsWithoutSourceAreAbandoned(t *testing.T) {
 		return false
 	}
 	n.run(3 * time.Minute)
-	n.covers(b, a.origin, 6)
+	n.checkCovered(b, a.origin, 6)
 }
 
 // The nodes of a region fetch an offered upload. The writer does not wait for a node that fetches
@@ -251,7 +229,7 @@ func TestOfferReachesTheRegion(t *testing.T) {
 		_, fetch := m.(*gossip.Fetch)
 		return fetch && unreachable && from == "a3"
 	}
-	m := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 1}, Size: 5 << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 5)}
+	m := manifestOf(1, 5)
 	a.Offer(n.now, m)
 	if a.Offered(m.Upload) {
 		t.Error("Offered = true before any node has a chunk, want false")
@@ -270,7 +248,7 @@ func TestOfferReachesTheRegion(t *testing.T) {
 	}
 
 	unreachable = true
-	second := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 2}, Size: 5 << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 5)}
+	second := manifestOf(2, 5)
 	a.Offer(n.now, second)
 	n.run(500 * time.Millisecond)
 	if a.Offered(second.Upload) {
@@ -313,13 +291,15 @@ func TestLostChunkIsRequestedAgain(t *testing.T) {
 				lost = lost || first
 				return first
 			}
-			n.large(a, "large", chunks)
+			n.writeLarge(a, "large", chunks)
 			for b.replica.vector.At(a.origin) == 0 && n.now.Mono < time.Minute {
 				n.run(10 * time.Millisecond)
 			}
-			t.Logf("complete after %v", n.now.Mono)
-			if !lost || n.now.Mono > time.Second {
-				t.Errorf("the value is complete after %v (lost a message: %v), want at most 1s", n.now.Mono, lost)
+			if !lost {
+				t.Error("no message was lost")
+			}
+			if n.now.Mono > time.Second {
+				t.Errorf("the value is complete after %v, want at most 1s", n.now.Mono)
 			}
 			if got := n.chunksSent(); got != chunks+tt.resent {
 				t.Errorf("%d chunks were sent, want %d", got, chunks+tt.resent)
@@ -341,9 +321,9 @@ func TestSlowChunksAreSentOnce(t *testing.T) {
 		busyUntil = max(busyUntil, n.now.Mono) + perChunk*time.Duration(c.Size)/store.ChunkBytes
 		return busyUntil - n.now.Mono
 	}
-	n.large(n.sites[0], "large", chunks)
+	n.writeLarge(n.sites[0], "large", chunks)
 	n.run(chunks*perChunk + time.Second)
-	n.covers(n.sites[1], n.sites[0].origin, 1)
+	n.checkCovered(n.sites[1], n.sites[0].origin, 1)
 	if got := n.chunksSent(); got != chunks {
 		t.Errorf("%d chunks were sent, want %d", got, chunks)
 	}

@@ -16,7 +16,7 @@ import (
 // isRegularOrFull reports whether m is a status other than an answer.
 func isRegularOrFull(m gossip.Message) bool {
 	s, ok := m.(*gossip.Status)
-	return ok && s.Hash != 0
+	return ok && !s.IsAnswer()
 }
 
 // neighbors runs one status interval, and returns the sites to which each site sent a regular or full status.
@@ -57,6 +57,7 @@ func countReached(to map[store.NodeID][]store.NodeID, from store.NodeID) int {
 
 // A region stays connected, whichever of its nodes fail.
 func TestNeighborsConnectARegion(t *testing.T) {
+	const maxNeighbors = 6
 	for _, size := range []int{2, 7, 8, 9, 20, 28} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			n := newUnclustered(t, gossip.DefaultConfig(), region(size)...)
@@ -65,8 +66,11 @@ func TestNeighborsConnectARegion(t *testing.T) {
 				to := n.neighbors()
 				for _, s := range n.sites {
 					id := s.peer.ID
-					if got, want := len(to[id]), min(len(n.sites)-1, 6); got > want || (len(n.sites) <= 7 && got < want) {
-						t.Fatalf("of %d sites %s sends its status to %d others, want %d", len(n.sites), id, got, want)
+					if got := len(to[id]); got > maxNeighbors {
+						t.Fatalf("%s sends its status to %d others, want at most %d", id, got, maxNeighbors)
+					}
+					if got, others := len(to[id]), len(n.sites)-1; others <= maxNeighbors && got != others {
+						t.Fatalf("%s sends its status to %d others, want all %d", id, got, others)
 					}
 					if got := countReached(to, id); got != len(n.sites) {
 						t.Fatalf("the status of %s reaches %d of %d sites", id, got, len(n.sites))
@@ -96,9 +100,13 @@ func TestHalfOfNeighborsAtATime(t *testing.T) {
 	now, next := n.neighbors(), n.neighbors()
 	for _, s := range n.sites {
 		id := s.peer.ID
-		both := map[store.NodeID][]store.NodeID{id: slices.Concat(now[id], next[id])}
-		if len(now[id]) != 3 || len(next[id]) != 3 || countReached(both, id) != 7 {
-			t.Errorf("%s sends its status to %v and then %v, want six others, three at a time", id, now[id], next[id])
+		if len(now[id]) != 3 || len(next[id]) != 3 {
+			t.Errorf("%s sends its status to %v and then %v, want three at a time", id, now[id], next[id])
+		}
+		both := slices.Concat(now[id], next[id])
+		slices.Sort(both)
+		if len(slices.Compact(both)) != 6 {
+			t.Errorf("%s sends its status to %v and then %v, want six different nodes", id, now[id], next[id])
 		}
 	}
 	n.write(n.sites[0], "k", 10)
@@ -167,7 +175,7 @@ func TestResolvedSpreadsThroughOthers(t *testing.T) {
 func TestStatusCrossesAThirdRegion(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "b1", "b2", "c1", "c2")
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
-		return (from[0] == 'a' && to[0] == 'c') || (from[0] == 'c' && to[0] == 'a')
+		return (regionOf(from) == "a" && regionOf(to) == "c") || (regionOf(from) == "c" && regionOf(to) == "a")
 	}
 	for i := range 200 {
 		n.write(n.sites[i%len(n.sites)], fmt.Sprint(i), 10)
@@ -178,7 +186,7 @@ func TestStatusCrossesAThirdRegion(t *testing.T) {
 	for _, s := range n.sites {
 		n.checkLag(s, 5*n.cfg.StatusInterval)
 		for _, o := range n.sites {
-			n.covers(s, o.origin, o.replica.vector.At(o.origin))
+			n.checkCovered(s, o.origin, o.replica.vector.At(o.origin))
 		}
 	}
 }
@@ -197,7 +205,7 @@ func TestSilentNeighborIsReplaced(t *testing.T) {
 	}
 	n.lose = nil
 	n.run(2 * time.Second)
-	if got := inRegion(n.neighbors()["a1"], "b"); len(got) != 1 || got[0] != first {
+	if got := inRegion(n.neighbors()["a1"], "b"); !slices.Equal(got, []store.NodeID{first}) {
 		t.Errorf("a1 sends its status to %v of region b, want %s alone, which answers again", got, first)
 	}
 }
@@ -206,8 +214,9 @@ func TestSilentNeighborIsReplaced(t *testing.T) {
 func TestLagsOfOtherLengthAreNotUsed(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "c1")
 	a := n.sites[0]
-	n.lose = around("a1")
-	for _, size := range []int{1, 3} {
+	n.lose = isolate("a1")
+	right := progress.LagBytes(len(n.sites))
+	for _, size := range []int{right - 1, right + 1} {
 		before := a.Progress()
 		n.deliver("b1", "a1", &gossip.Status{
 			Hash:     gossip.HashVector(a.replica.vector),
@@ -232,7 +241,7 @@ func TestRoundTripIsMeasuredWhenPeersMeet(t *testing.T) {
 	n.sent = nil
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return isLogBatch(m) && to == relayOfSent(n) }
 	n.write(a, "k", 10)
-	n.run(2*oneWay*3/2 + n.cfg.Hedge + oneWay + 30*time.Millisecond)
+	n.run(relayTimeout(n.cfg, oneWay) + oneWay + 3*timeStep)
 	if got := a.replica.count("wan_hedge_sent"); got != 1 {
 		t.Errorf("%d hedges within one and a half round trips and %v, want 1", got, n.cfg.Hedge)
 	}

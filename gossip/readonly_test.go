@@ -1,11 +1,11 @@
 package gossip_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"hearsay/gossip"
-	"hearsay/store"
 )
 
 // A read-only node applies nothing, pulls nothing, and gets nothing from relays. Later it gets all
@@ -15,7 +15,7 @@ func TestReadOnlyNodeCatchesUpLater(t *testing.T) {
 	a, readOnly := n.sites[0], n.sites[1]
 	n.write(a, "k", 10)
 	n.run(time.Second)
-	n.covers(readOnly, a.origin, 1)
+	n.checkCovered(readOnly, a.origin, 1)
 
 	readOnly.SetReadOnly(true)
 	n.sent = nil
@@ -23,8 +23,8 @@ func TestReadOnlyNodeCatchesUpLater(t *testing.T) {
 		n.write(a, "k", 10)
 		n.run(time.Second)
 	}
-	n.covers(readOnly, a.origin, 1)
-	n.covers(n.sites[2], a.origin, 6)
+	n.checkCovered(readOnly, a.origin, 1)
+	n.checkCovered(n.sites[2], a.origin, 6)
 	for _, m := range n.sent {
 		if _, pulls := m.Message.(*gossip.Pull); pulls && m.From == readOnly.peer.ID {
 			t.Fatal("the read-only node pulls")
@@ -36,7 +36,7 @@ func TestReadOnlyNodeCatchesUpLater(t *testing.T) {
 
 	readOnly.SetReadOnly(false)
 	n.run(time.Second)
-	n.covers(readOnly, a.origin, 6)
+	n.checkCovered(readOnly, a.origin, 6)
 }
 
 // Writers wait for a read-only node. They ask for a confirmation rarely, because it may stay
@@ -53,7 +53,8 @@ func TestReadOnlyNodeIsAskedRarely(t *testing.T) {
 	const span = time.Minute
 	n.run(span)
 	asked := 0
-	most := len(n.sites) * int(span/(32*n.cfg.StatusInterval))
+	const roundsPerRequest = 32 // a writer backs off to one request in 64 rounds; this allows for twice as many
+	most := len(n.sites) * int(span/(roundsPerRequest*n.cfg.StatusInterval))
 	for _, m := range n.sent {
 		if s, ok := m.Message.(*gossip.Status); ok && s.RequestAnswer && m.To == readOnly.peer.ID {
 			asked++
@@ -69,25 +70,22 @@ func TestReadOnlyNodeFetchesNothing(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2")
 	readOnly := n.sites[1]
 	readOnly.SetReadOnly(true)
-	manifest := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 1}, Size: 10, ChunkBytes: 10, Hashes: make([]store.Hash, 1)}
-	offer := &gossip.Offer{Manifest: manifest}
+	offer := &gossip.Offer{Manifest: manifestOf(1, 1)}
 	n.deliver("a1", "a2", offer)
 	n.sent = nil
 	n.run(time.Second)
-	for _, m := range n.sent {
-		if _, fetches := m.Message.(*gossip.Fetch); fetches {
-			t.Fatal("the read-only node fetches an offered upload")
-		}
+	isFetch := func(m sent) bool {
+		_, ok := m.Message.(*gossip.Fetch)
+		return ok
 	}
+	if slices.ContainsFunc(n.sent, isFetch) {
+		t.Fatal("the read-only node fetches an offered upload")
+	}
+
 	readOnly.SetReadOnly(false)
 	n.deliver("a1", "a2", offer)
 	n.run(20 * time.Millisecond)
-	fetched := false
-	for _, m := range n.sent {
-		_, fetches := m.Message.(*gossip.Fetch)
-		fetched = fetched || fetches
-	}
-	if !fetched {
+	if !slices.ContainsFunc(n.sent, isFetch) {
 		t.Error("a writable node does not fetch an offered upload")
 	}
 }

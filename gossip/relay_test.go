@@ -25,7 +25,7 @@ func batchesFrom(n *net, from store.NodeID) []store.NodeID {
 func inRegion(ids []store.NodeID, name string) []store.NodeID {
 	var in []store.NodeID
 	for _, id := range ids {
-		if id[:1] == store.NodeID(name) {
+		if regionOf(id) == name {
 			in = append(in, id)
 		}
 	}
@@ -45,21 +45,13 @@ func relayOf(n *net, a *site) *site {
 	return n.site(to[0])
 }
 
-// coversAll fails the test unless all sites cover origin up to seq.
-func (n *net) coversAll(origin store.Origin, seq uint64) {
-	n.t.Helper()
-	for _, s := range n.sites {
-		n.covers(s, origin, seq)
-	}
-}
-
 func TestBatchCrossesOnceToEachRegion(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1", "b2", "b3", "c1", "c2", "c3")
 	a := n.sites[0]
 	n.sent = nil
 	n.write(a, "k", 10)
 	n.settle()
-	n.coversAll(a.origin, 1)
+	n.checkCoveredByAll(a.origin, 1)
 	to := batchesFrom(n, "a1")
 	if len(to) != 3 || !slices.Contains(to, "a2") {
 		t.Fatalf("a1 sent batches to %v, want to a2, one of region b and one of region c", to)
@@ -109,14 +101,18 @@ func TestRelayStaysWhenAnotherNodeJoins(t *testing.T) {
 	}
 }
 
-// wanDelay delays messages between regions by oneWay.
-func wanDelay(oneWay time.Duration) func(from, to store.NodeID, _ gossip.Message) time.Duration {
-	return func(from, to store.NodeID, _ gossip.Message) time.Duration {
-		if from[0] != to[0] {
-			return oneWay
-		}
-		return 0
+// relayTimeout returns how long a writer waits for a relay that is oneWay away; see Config.Hedge.
+func relayTimeout(cfg gossip.Config, oneWay time.Duration) time.Duration {
+	roundTrip := 2 * oneWay
+	return roundTrip*3/2 + cfg.Hedge
+}
+
+// otherThan returns the first site of region b that is not the relay.
+func otherThan(n *net, relay *site) *site {
+	if relay.peer.ID == "b1" {
+		return n.site("b2")
 	}
+	return n.site("b1")
 }
 
 func TestSilentRelayIsHedged(t *testing.T) {
@@ -129,23 +125,22 @@ func TestSilentRelayIsHedged(t *testing.T) {
 	n.write(a, "k", 10)
 	n.run(time.Second) // the answer measures the round trip
 	silent := n.site(batchesFrom(n, "a1")[0])
-	n.lose = around(silent.peer.ID)
+	n.lose = isolate(silent.peer.ID)
 	n.sent = nil
 	n.write(a, "k", 10)
 	n.settle()
-	n.run(2*oneWay*3/2 + cfg.Hedge - 10*time.Millisecond)
+	n.run(relayTimeout(cfg, oneWay) - timeStep)
 	if got := batchesFrom(n, "a1"); len(got) != 1 {
 		t.Fatalf("batches went to %v before the relay timed out, want only to the relay", got)
 	}
-	n.run(20*time.Millisecond + oneWay)
+	n.run(2*timeStep + oneWay)
 	for _, s := range n.sites[1:] {
 		if s != silent {
-			n.covers(s, a.origin, 2)
+			n.checkCovered(s, a.origin, 2)
 		}
 	}
-	if late, hedges := a.replica.count("relay_timed_out"), a.replica.count("wan_hedge_sent"); late != 1 || hedges != 1 {
-		t.Errorf("%d relays timed out and %d batches were hedged, want 1 and 1", late, hedges)
-	}
+	n.checkEvents(a, "relay_timed_out", 1)
+	n.checkEvents(a, "wan_hedge_sent", 1)
 
 	// No write waits for that relay again while it is silent.
 	n.sent = nil
@@ -158,11 +153,11 @@ func TestSilentRelayIsHedged(t *testing.T) {
 
 	n.lose = nil
 	n.run(2 * time.Second)
-	n.covers(silent, a.origin, 3)
+	n.checkCovered(silent, a.origin, 3)
 	n.sent = nil
 	n.write(a, "k", 10)
 	n.settle()
-	if got := batchesFrom(n, "a1"); len(got) != 1 || got[0] != silent.peer.ID {
+	if got := batchesFrom(n, "a1"); !slices.Equal(got, []store.NodeID{silent.peer.ID}) {
 		t.Errorf("with %s back, batches went to %v, want only to that node, as before", silent.peer.ID, got)
 	}
 }
@@ -188,7 +183,7 @@ func TestSlowRelayDoesNotTimeOut(t *testing.T) {
 		t.Errorf("%d relays timed out while they confirmed something every 20 ms, want 0", got)
 	}
 	n.run(time.Second)
-	n.coversAll(a.origin, 40)
+	n.checkCoveredByAll(a.origin, 40)
 }
 
 func TestNoHedgeForReceivedRows(t *testing.T) {
@@ -199,19 +194,15 @@ func TestNoHedgeForReceivedRows(t *testing.T) {
 	n.write(a, "k", 10)
 	n.settle()
 	n.run(time.Second) // the other node's status names the write
-	if late, hedges := a.replica.count("relay_timed_out"), a.replica.count("wan_hedge_sent"); late != 1 || hedges != 0 {
-		t.Errorf("%d relays timed out and %d batches were hedged, want 1 and 0: region b has it all", late, hedges)
-	}
+	n.checkEvents(a, "relay_timed_out", 1)
+	n.checkEvents(a, "wan_hedge_sent", 0)
 }
 
 func TestRelayDoesNotSendWhatAPeerHas(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "b3")
 	a := n.sites[0]
 	relay := relayOf(n, a)
-	holder := n.sites[1]
-	if holder == relay {
-		holder = n.sites[2]
-	}
+	holder := otherThan(n, relay)
 	n.delay = wanDelay(50 * time.Millisecond)
 	n.write(a, "k", 10)
 	n.settle()
@@ -227,7 +218,7 @@ func TestDisconnectedRelayIsHedgedAtOnce(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "b3")
 	a := n.sites[0]
 	relay := relayOf(n, a)
-	n.lose = around(relay.peer.ID)
+	n.lose = isolate(relay.peer.ID)
 	for i := range 3 {
 		n.write(a, fmt.Sprint(i), 10)
 		n.settle()
@@ -236,7 +227,7 @@ func TestDisconnectedRelayIsHedgedAtOnce(t *testing.T) {
 	n.settle() // no time passes
 	for _, s := range n.sites[1:] {
 		if s != relay {
-			n.covers(s, a.origin, 4)
+			n.checkCovered(s, a.origin, 4)
 		}
 	}
 	if got := a.replica.count("wan_hedge_sent"); got != 1 {
@@ -256,7 +247,7 @@ func TestGapAtRelayIsFilledForItsRegion(t *testing.T) {
 	n.sent = nil
 	n.write(a, "next", 10)
 	n.settle() // no time passes
-	n.coversAll(a.origin, 3)
+	n.checkCoveredByAll(a.origin, 3)
 	for _, s := range n.sites[1:] {
 		want := 0
 		if s == relay {
@@ -274,10 +265,8 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	cfg.MaxBatchBytes = 2000
 	cfg.MaxWindow = 10_000 // so that catching up takes a while
 
-	n := newUnclustered(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "b4") // no region needs a tiebreaker
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from[0] != to[0] }
+	n := newClusterWith(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "b4") // no region needs a tiebreaker
+	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return regionOf(from) != regionOf(to) }
 	const rows = 100
 	for i := range rows {
 		for _, a := range n.sites[:2] {
@@ -295,14 +284,14 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	for _, m := range n.sent {
 		batch, ok := m.Message.(*gossip.LogBatch)
 		switch {
-		case ok && m.From[0] != m.To[0]:
+		case ok && regionOf(m.From) != regionOf(m.To):
 			crossed += len(batch.Rows)
 		case ok:
 			forwarded += len(batch.Rows)
 		}
 	}
 	for _, a := range n.sites[:2] {
-		n.coversAll(a.origin, rows)
+		n.checkCoveredByAll(a.origin, rows)
 	}
 	if crossed != 2*rows {
 		t.Errorf("%d rows crossed to region b, want each of %d once", crossed, 2*rows)
@@ -320,13 +309,13 @@ func TestRegionWithoutItsRelayPullsItself(t *testing.T) {
 	n := newNet(t, cfg, "a1", "b1", "b2", "b3")
 	a := n.sites[0]
 	relay := relayOf(n, a)
-	n.lose = around(relay.peer.ID)
+	n.lose = isolate(relay.peer.ID)
 	n.write(a, "k", 10)
 	n.settle()
 	n.run(4 * time.Second) // by then the writer sends its status to another node
 	for _, s := range n.sites[1:] {
 		if s != relay {
-			n.covers(s, a.origin, 2)
+			n.checkCovered(s, a.origin, 2)
 		}
 	}
 }
@@ -348,10 +337,17 @@ func TestAnswerNamesOnlyReceivedOrigins(t *testing.T) {
 			continue
 		}
 		answers++
-		onlyTheDot := len(s.Vector) == 1 && s.Vector.At(a.origin) == 1
-		hasMore := s.Progress != nil || s.RequestFull || s.RequestAnswer || s.Full
-		if m.To != "a1" || !onlyTheDot || hasMore {
-			t.Errorf("%s answered %s with %+v, want only the dot of the batch", m.From, m.To, s)
+		if m.To != "a1" {
+			t.Errorf("%s sent a status to %s, want only answers to the writer", m.From, m.To)
+		}
+		if want := (store.VersionVector{{Origin: a.origin, Seq: 1}}); !slices.Equal(s.Vector, want) {
+			t.Errorf("%s answered with the vector %v, want only the dot of the batch, %v", m.From, s.Vector, want)
+		}
+		if s.Full || s.Progress != nil {
+			t.Errorf("%s sent %+v, want a short answer", m.From, s)
+		}
+		if s.RequestFull || s.RequestAnswer {
+			t.Errorf("%s sent %+v, want no request", m.From, s)
 		}
 	}
 	if answers != 2 {
@@ -365,16 +361,14 @@ func TestRelayKeepsToMaxWindow(t *testing.T) {
 	n := newNet(t, cfg, "a1", "b1", "b2")
 	a := n.sites[0]
 	relay := relayOf(n, a)
-	slow := n.sites[1]
-	if slow == relay {
-		slow = n.sites[2]
-	}
+	slow := otherThan(n, relay)
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
 		return from == slow.peer.ID || (to == slow.peer.ID && from == "a1")
 	}
 	n.sent = nil
+	const valueSize = 1000
 	for i := range 100 {
-		n.write(a, fmt.Sprint(i), 1000)
+		n.write(a, fmt.Sprint(i), valueSize)
 		n.settle()
 	}
 	bytes := 0
@@ -383,12 +377,12 @@ func TestRelayKeepsToMaxWindow(t *testing.T) {
 			bytes += batch.Size()
 		}
 	}
-	if limit := cfg.MaxWindow + 2000; bytes > limit || bytes < cfg.MaxWindow/2 {
+	if limit := cfg.MaxWindow + 2*valueSize; bytes > limit || bytes < cfg.MaxWindow/2 {
 		t.Errorf("%d bytes were forwarded without a confirmation, want %d to %d", bytes, cfg.MaxWindow/2, limit)
 	}
 	n.lose = nil
 	n.run(2 * time.Second)
-	n.coversAll(a.origin, 101)
+	n.checkCoveredByAll(a.origin, 101)
 }
 
 func TestRelayedOriginsAreBounded(t *testing.T) {
@@ -396,9 +390,9 @@ func TestRelayedOriginsAreBounded(t *testing.T) {
 	cfg.MaxOrigins = 2
 	n := newNet(t, cfg, "a1", "a2", "a3", "b1", "b2")
 	b := n.site("b1")
-	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return to[0] == 'a' } // gaps stay
+	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return regionOf(to) == "a" } // gaps stay
 	row := func(seq uint64, o store.Origin) *gossip.LogBatch {
-		e := &store.Entry{Key: store.Key{Namespace: "n", Name: string(o.Node)}, Version: store.Version{Origin: o}, Seq: seq}
+		e := &store.Entry{Key: keyOf(string(o.Node)), Version: store.Version{Origin: o}, Seq: seq}
 		return &gossip.LogBatch{Origin: o, From: seq - 1, Rows: []gossip.BatchRow{{}}, Entries: []*store.Entry{e}}
 	}
 	for _, a := range n.sites[:3] {
@@ -421,13 +415,13 @@ func TestRelayForwardsWhatItPulls(t *testing.T) {
 	n := newNet(t, cfg, "a1", "a2", "a3", "a4", "b1", "b2", "b3")
 	a := n.sites[0]
 	relay := relayOf(n, a)
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "a1" && to[0] == 'b' }
+	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == "a1" && regionOf(to) == "b" }
 	n.write(a, "k", 10)
 	n.settle()
 	n.run(cfg.StatusInterval) // another writer with the same relay names the write
 	n.sent = nil
 	n.run(cfg.Grace)
-	n.coversAll(a.origin, 2)
+	n.checkCoveredByAll(a.origin, 2)
 	if got := batchesFrom(n, relay.peer.ID); len(got) != 2 {
 		t.Errorf("%s forwarded the pulled rows to %v, want to the other two nodes of region b", relay.peer.ID, got)
 	}
@@ -439,10 +433,7 @@ func TestPullFromPeerThatIsBehindDoesNotTimeOut(t *testing.T) {
 	n := newNet(t, cfg, "a1", "b1", "b2")
 	a := n.sites[0]
 	relay := relayOf(n, a)
-	behind := n.sites[1]
-	if behind == relay {
-		behind = n.sites[2]
-	}
+	behind := otherThan(n, relay)
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool { return to == behind.peer.ID && isLogBatch(m) }
 	n.write(a, "k", 10)
 	n.settle()
@@ -451,7 +442,7 @@ func TestPullFromPeerThatIsBehindDoesNotTimeOut(t *testing.T) {
 	}
 	n.write(a, "k", 10) // only a has it, and all know that
 	n.run(cfg.StatusInterval)
-	n.covers(behind, a.origin, 2)
+	n.checkCovered(behind, a.origin, 2)
 	n.run(cfg.StatusInterval)
 	if got := behind.replica.count("pull_timed_out"); got != 0 {
 		t.Errorf("%d pulls from %s timed out, want 0: it sent all it had", got, relay.peer.ID)
@@ -466,10 +457,10 @@ func TestEngineWakesWhenRelayTimesOut(t *testing.T) {
 	a := n.sites[0]
 	relayOf(n, a)
 	n.run(2 * oneWay) // the answer measures the round trip
-	n.lose = around("a1")
+	n.lose = isolate("a1")
 	n.write(a, "k", 10)
 	n.settle()
-	late := n.now.Mono + 2*oneWay*3/2 + cfg.Hedge
+	late := n.now.Mono + relayTimeout(cfg, oneWay)
 	for n.now.Mono < late {
 		next := a.NextTick()
 		if next == late {
@@ -517,7 +508,7 @@ func TestLatestWritesGoFirst(t *testing.T) {
 			n.write(a, "next", 1000)
 			n.run(2 * time.Second)
 			for name, want := range map[string]bool{"50": false, "90": true, "99": true, "next": true} {
-				if got := b.replica.entries[store.Key{Namespace: "n", Name: name}] != nil; got != want {
+				if got := b.replica.entries[keyOf(name)] != nil; got != want {
 					t.Errorf("b1 has %s: %v, want %v", name, got, want)
 				}
 			}

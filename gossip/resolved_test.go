@@ -14,65 +14,6 @@ import (
 	"hearsay/store"
 )
 
-// newCluster returns connected sites that are all members of the first one's cluster.
-func newCluster(t *testing.T, names ...string) *net {
-	t.Helper()
-	n := newUnclustered(t, gossip.DefaultConfig(), names...)
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
-	return n
-}
-
-// awaitAdmission runs until all sites are members of one epoch, have their snapshots, and have
-// closed a timestamp under it.
-func (n *net) awaitAdmission() {
-	n.t.Helper()
-	agreed := func() bool {
-		for _, s := range n.sites {
-			if len(s.Membership().Epoch().Members) != len(n.sites) || s.NeedsSnapshot() {
-				return false
-			}
-		}
-		return true
-	}
-	for range 1000 {
-		n.run(n.cfg.StatusInterval)
-		if agreed() {
-			n.run(2 * n.cfg.StatusInterval)
-			return
-		}
-	}
-	n.t.Fatal("the sites were not admitted in 200 s")
-}
-
-// lag returns how far the resolved timestamp of s is behind the current time.
-func (n *net) lag(s *site) time.Duration { return time.Duration(n.now.Wall - s.Resolved().Wall) }
-
-// checkResolved fails the test if a site's resolved timestamp passes a write that the site lacks.
-func (n *net) checkResolved() {
-	n.t.Helper()
-	for _, s := range n.sites {
-		resolved := s.Resolved()
-		for _, e := range n.wrote {
-			if e.Version.Timestamp.Compare(resolved) > 0 {
-				continue
-			}
-			if got := s.replica.vector.At(e.Version.Origin); got < e.Seq {
-				n.t.Fatalf("at %v Resolved of %s, under epoch %d, is %v and passes write %d of %v, stamped %v, of which it holds %d",
-					n.now.Mono, s.peer.ID, s.Membership().Epoch().Number, resolved, e.Seq, e.Version.Origin, e.Version.Timestamp, got)
-			}
-		}
-	}
-}
-
-// checkLag fails the test unless Resolved of s is at most limit behind.
-func (n *net) checkLag(s *site, limit time.Duration) {
-	n.t.Helper()
-	if got := n.lag(s); got > limit {
-		n.t.Errorf("Resolved of %s is %v behind, want at most %v", s.peer.ID, got, limit)
-	}
-}
-
 // reportIn returns the progress report in m, or nil if there is none.
 func reportIn(m gossip.Message) *progress.Report {
 	if s, ok := m.(*gossip.Status); ok {
@@ -81,21 +22,9 @@ func reportIn(m gossip.Message) *progress.Report {
 	return nil
 }
 
-// closedItself reports whether the report contains a promise by the member at the given index.
-func closedItself(report *progress.Report, member int) bool {
-	lag := (report.Lags[member/2] >> (member % 2 * 4)) & 0xf // each lag takes half a byte
-	return lag == 0
-}
-
-func isMembership(m gossip.Message) bool {
-	_, ok := m.(*gossip.MembershipMessage)
-	return ok
-}
-
-func isStatus(m gossip.Message) bool {
-	_, ok := m.(*gossip.Status)
-	return ok
-}
+// closedItself reports whether the member at the given index, which has sent the report, promises in it never to
+// write at or below Report.Closed. Without that promise, the report does not give the member's own progress.
+func closedItself(report *progress.Report, member int) bool { return !report.Through(member).IsZero() }
 
 func TestResolvedIsUnknownOutsideACluster(t *testing.T) {
 	n := newUnclustered(t, gossip.DefaultConfig(), "a1", "b1")
@@ -140,13 +69,13 @@ func TestResolvedStaysBelowALostWrite(t *testing.T) {
 	}
 	n.lose = nil
 	n.run(time.Second)
-	n.covers(c, a.origin, 1)
+	n.checkCovered(c, a.origin, 1)
 	n.checkLag(c, 2*n.cfg.StatusInterval)
 }
 
 func TestResolvedOfPartitionedNodeStops(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "c1")
-	n.lose = around("c1")
+	n.lose = isolate("c1")
 	was := n.sites[2].Resolved()
 	n.run(2 * time.Second)
 	if got := n.sites[2].Resolved(); got != was {
@@ -172,7 +101,7 @@ func TestResolvedComesThroughAThirdNode(t *testing.T) {
 	n.write(a, "k", 10)
 	n.run(2 * time.Second)
 	n.checkResolved()
-	n.covers(c, a.origin, 1)
+	n.checkCovered(c, a.origin, 1)
 	for _, s := range n.sites {
 		n.checkLag(s, 3*n.cfg.StatusInterval)
 	}
@@ -241,8 +170,11 @@ func TestClosedOfUnknownEpochIsIgnored(t *testing.T) {
 	}
 	d := n.join("d1")
 	n.run(time.Second)
-	if known := len(b.Membership().Epoch().Members); !d.Membership().IsMember() || known != 3 {
-		t.Fatalf("d is admitted: %v, and b knows of %d members; want true and 3", d.Membership().IsMember(), known)
+	if !d.Membership().IsMember() {
+		t.Fatal("d was not admitted")
+	}
+	if known := len(b.Membership().Epoch().Members); known != 3 {
+		t.Fatalf("b knows of %d members, want only the first 3", known)
 	}
 	n.write(d, "hidden", 10)
 	for range 20 {
@@ -277,8 +209,11 @@ func TestNothingIsClosedWhileAdmitting(t *testing.T) {
 	n.run(time.Second)
 	n.restart(a)
 	n.run(time.Second)
-	if now := a.Membership().Epoch().Number; minTimestamp.IsZero() || now != was {
-		t.Fatalf("MinTimestamp = %v and epoch %d became %d, want a proposal and no decision", minTimestamp, was, now)
+	if minTimestamp.IsZero() {
+		t.Fatal("a has not proposed the new member")
+	}
+	if now := a.Membership().Epoch().Number; now != was {
+		t.Fatalf("epoch %d became %d, want no decision", was, now)
 	}
 
 	reported := map[store.NodeID]bool{}
@@ -329,6 +264,7 @@ func TestProgressSurvivesAnEpoch(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "c1")
 	b := n.sites[1]
 	was := b.Membership().Epoch().Number
+	const indexOfC = 2
 	var closed *progress.Report
 	silent := store.NodeID("a1")
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
@@ -337,7 +273,7 @@ func TestProgressSurvivesAnEpoch(t *testing.T) {
 		case !ok:
 			return false
 		case from == "c1" && s.Facts.Epoch == was:
-			if s.Progress != nil && closedItself(s.Progress, 2) {
+			if s.Progress != nil && closedItself(s.Progress, indexOfC) {
 				closed = s.Progress
 			}
 			return false
@@ -422,8 +358,8 @@ func TestClosedCountsDespiteLaterWrites(t *testing.T) {
 			}
 			n.write(a, "since", 10)
 			n.run(time.Second)
-			n.covers(b, former, a.replica.vector.At(former))
-			n.covers(b, a.origin, a.replica.vector.At(a.origin))
+			n.checkCovered(b, former, a.replica.vector.At(former))
+			n.checkCovered(b, a.origin, a.replica.vector.At(a.origin))
 			n.checkResolved()
 			if got := b.Resolved(); got != closed.Closed {
 				t.Errorf("Resolved of b = %v, want %v: b covers the last report of a", got, closed.Closed)
@@ -456,9 +392,10 @@ func chaos(t *testing.T, seed uint64) {
 	names := []string{"a2", "b1", "b2", "c1"}[:2+rng.IntN(3)]
 	loss := 0.0
 	slow := time.Duration(0)
-	var apart map[[2]store.NodeID]bool
+	type link struct{ from, to store.NodeID }
+	var broken map[link]bool
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-		return rng.Float64() < loss || apart[[2]store.NodeID{from, to}]
+		return rng.Float64() < loss || broken[link{from, to}]
 	}
 	n.delay = func(store.NodeID, store.NodeID, gossip.Message) time.Duration {
 		if slow == 0 {
@@ -475,11 +412,11 @@ func chaos(t *testing.T, seed uint64) {
 		if rng.IntN(50) == 0 { // the network changes
 			loss = []float64{0, 0.1, 0.5}[rng.IntN(3)]
 			slow = []time.Duration{0, 50, 400}[rng.IntN(3)] * time.Millisecond
-			apart = map[[2]store.NodeID]bool{}
+			broken = map[link]bool{}
 			for range rng.IntN(3) {
 				from := n.sites[rng.IntN(len(n.sites))]
 				to := n.sites[rng.IntN(len(n.sites))]
-				apart[[2]store.NodeID{from.peer.ID, to.peer.ID}] = true
+				broken[link{from.peer.ID, to.peer.ID}] = true
 			}
 		}
 		if rng.IntN(100) == 0 {
@@ -496,7 +433,7 @@ func chaos(t *testing.T, seed uint64) {
 
 	loss = 0
 	slow = 0
-	apart = nil
+	broken = nil
 	for _, name := range names {
 		n.join(name)
 	}

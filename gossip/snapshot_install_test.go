@@ -13,13 +13,13 @@ import (
 	"hearsay/store"
 )
 
+// A donor is the peer that sends a snapshot, and a scan is its pass over its keys in response to one request.
+
 // newCollected returns a cluster that has written count keys and deleted one, "dead". The tombstone
 // is collected, and all logs are trimmed.
 func newCollected(t *testing.T, cfg gossip.Config, count int, names ...string) *net {
 	t.Helper()
-	n := newUnclustered(t, cfg, names...)
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, names...)
 	for i := range count {
 		n.write(n.sites[i%2], fmt.Sprintf("k%04d", i), 100)
 		n.settle()
@@ -34,12 +34,6 @@ func newCollected(t *testing.T, cfg gossip.Config, count int, names ...string) *
 	return n
 }
 
-// delete makes s write a tombstone under name.
-func (n *net) delete(s *site, name string) {
-	dead := n.write(s, name, 0)
-	*dead = store.Entry{Key: dead.Key, Version: dead.Version, Seq: dead.Seq, Tombstone: true}
-}
-
 // pages returns the pages that were sent to a site, and their senders.
 func (n *net) pages(to store.NodeID) (pages []*gossip.SnapshotPage, from []store.NodeID) {
 	for _, m := range n.sent {
@@ -51,46 +45,10 @@ func (n *net) pages(to store.NodeID) (pages []*gossip.SnapshotPage, from []store
 	return pages, from
 }
 
-// until runs until done returns true, for ten seconds at most.
-func (n *net) until(what string, done func() bool) {
-	n.t.Helper()
-	for range 1000 {
-		if done() {
-			return
-		}
-		n.run(10 * time.Millisecond)
-	}
-	n.t.Fatalf("timed out after 10 s, waiting until %s", what)
-}
-
 // hasSnapshot reports whether s has installed a snapshot and is not taking another one.
 func (s *site) hasSnapshot() bool {
 	_, inProgress := s.SnapshotProgress()
 	return !inProgress && s.replica.count("snapshot_installed") > 0
-}
-
-// checkEqual fails the test unless s has caught up with other: entries, version vector and stable
-// timestamp.
-func (n *net) checkEqual(s, other *site) {
-	n.t.Helper()
-	if !s.replica.vector.Covers(other.replica.vector) {
-		n.t.Errorf("%s covers %v, want %v", s.peer.ID, s.replica.vector, other.replica.vector)
-	}
-	for key, e := range other.replica.entries {
-		if s.replica.entries[key] != e {
-			n.t.Fatalf("%s holds %v under %v, want that of %s", s.peer.ID, s.replica.entries[key], key, other.peer.ID)
-		}
-	}
-	if got, want := len(s.replica.entries), len(other.replica.entries); got != want {
-		n.t.Errorf("%s holds %d entries, want the %d of %s", s.peer.ID, got, want, other.peer.ID)
-	}
-	if s.NeedsSnapshot() {
-		n.t.Errorf("%s still needs a snapshot", s.peer.ID)
-	}
-	n.checkLag(s, 5*n.cfg.StatusInterval)
-	if age := n.stableAge(s); age > 2*n.cfg.GCMinAge {
-		n.t.Errorf("Stable of %s is %v old", s.peer.ID, age)
-	}
 }
 
 // A new member cannot catch up from logs once the stable timestamp has advanced. Until it has a
@@ -98,28 +56,28 @@ func (n *net) checkEqual(s, other *site) {
 func TestNewcomerTakesASnapshot(t *testing.T) {
 	n := newCollected(t, gcConfig(), 500, "a1", "b1", "b2")
 	c := n.join("b3")
-	var required bool
+	const pagesLostUntil = 20 * time.Second
 	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
-		if _, page := m.(*gossip.SnapshotPage); page && n.now.Mono < 20*time.Second {
+		if _, page := m.(*gossip.SnapshotPage); page && n.now.Mono < pagesLostUntil {
 			return true
 		}
 		if _, batch := m.(*gossip.LogBatch); batch && (from == "b3" || to == "b3") && c.NeedsSnapshot() {
 			t.Errorf("a log batch from %s to %s, one of which needs a snapshot", from, to)
 		}
-		required = required || c.NeedsSnapshot()
 		return false
 	}
-	for n.now.Mono < 20*time.Second {
+	for n.now.Mono < pagesLostUntil {
 		n.run(200 * time.Millisecond)
 		n.write(n.sites[0], fmt.Sprint("new", n.now.Mono), 10)
-		if c.NeedsSnapshot() {
-			n.checkLag(n.sites[0], 2*time.Second)
+		if !c.NeedsSnapshot() {
+			continue
 		}
-		if age := n.stableAge(n.sites[0]); c.NeedsSnapshot() && n.sites[0].Stable().Compare(c.Resolved()) <= 0 {
-			t.Fatalf("the new member needs a snapshot although it has resolved the stable timestamp, which is %v old", age)
+		n.checkLag(n.sites[0], 2*time.Second)
+		if stable := n.sites[0].Stable(); stable.Compare(c.Resolved()) <= 0 {
+			t.Fatalf("the new member needs a snapshot although it has resolved the stable timestamp, %v", stable)
 		}
 	}
-	if !required || !c.NeedsSnapshot() {
+	if !c.NeedsSnapshot() {
 		t.Fatal("NeedsSnapshot of the new member = false before any page has arrived, want true")
 	}
 	before := n.sites[0].Stable()
@@ -274,13 +232,13 @@ func TestSnapshotContinuesWithAnotherDonor(t *testing.T) {
 	n.checkEqual(c, n.sites[0])
 	firsts := 0
 	pages, from := n.pages("b3")
-	for i, p := range pages {
+	for _, p := range pages {
 		if (p.From == store.Key{}) {
 			firsts++
 		}
-		if from[i] == donor && from[len(from)-1] == donor {
-			t.Error("the last page came from the donor that is gone")
-		}
+	}
+	if from[len(from)-1] == donor {
+		t.Error("the last page came from the donor that is gone")
 	}
 	if firsts != 1 {
 		t.Errorf("%d scans began at the first key, want 1", firsts)
@@ -344,8 +302,11 @@ func TestNodeNeedingSnapshotKeepsResolved(t *testing.T) {
 	if err := c.Tick(n.now); err != nil {
 		t.Fatal(err)
 	}
-	if got := c.Resolved(); !c.NeedsSnapshot() || got != was {
-		t.Errorf("Resolved = %v, NeedsSnapshot: %v, want it to stay at %v", got, c.NeedsSnapshot(), was)
+	if !c.NeedsSnapshot() {
+		t.Error("b2 no longer needs a snapshot")
+	}
+	if got := c.Resolved(); got != was {
+		t.Errorf("Resolved = %v, want it to stay at %v", got, was)
 	}
 }
 
@@ -384,8 +345,11 @@ func TestPagesOfTwoScansAreNotMixed(t *testing.T) {
 	cfg.MaxBatchRows = 16
 	n := newCollected(t, cfg, 40, "a1", "b1")
 	start := n.now.Mono
-	firsts := 0
+	firsts := 0 // the first pages so far, and so the number of the scan
 	wrote := len(n.wrote)
+
+	// The first scan loses its first page. Its other pages are delayed by a second, and a key in them is
+	// overwritten meanwhile. Later scans deliver only their first pages until the delayed ones have arrived.
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		p, page := m.(*gossip.SnapshotPage)
 		if page && p.From == (store.Key{}) {
@@ -418,13 +382,14 @@ func TestPagesAreBounded(t *testing.T) {
 	cfg.MaxWindow = 10_000
 	n := newCollected(t, cfg, 400, "a1", "b1")
 	c := n.join("b2")
+	const pageHeader = 200 // more than the bytes that a page has besides its entries
 	most := 0
 	n.delay = func(_, _ store.NodeID, m gossip.Message) time.Duration {
 		p, page := m.(*gossip.SnapshotPage)
 		if !page {
 			return 0
 		}
-		if bytes := p.Size(); len(p.Entries) > 1 && bytes > cfg.MaxBatchBytes+200 {
+		if bytes := p.Size(); len(p.Entries) > 1 && bytes > cfg.MaxBatchBytes+pageHeader {
 			t.Errorf("a page has %d bytes, want at most about %d", bytes, cfg.MaxBatchBytes)
 		}
 		return time.Hour // none arrives
@@ -439,10 +404,13 @@ func TestPagesAreBounded(t *testing.T) {
 			}
 		}
 	}
-	if c.hasSnapshot() || most == 0 {
-		t.Fatalf("%d bytes of pages are in flight, want some", most)
+	if c.hasSnapshot() {
+		t.Fatal("the snapshot was installed although no page has arrived")
 	}
-	if limit := cfg.MaxWindow + cfg.MaxBatchBytes + 200; most > limit {
+	if most == 0 {
+		t.Fatal("no pages are in flight")
+	}
+	if limit := cfg.MaxWindow + cfg.MaxBatchBytes + pageHeader; most > limit {
 		t.Errorf("%d bytes of pages are in flight, want at most %d", most, limit)
 	}
 }
@@ -453,17 +421,18 @@ func TestSnapshotNeedSurvivesRestart(t *testing.T) {
 	cfg.MaxBatchRows = 16
 	n := newCollected(t, cfg, 300, "a1", "b1")
 	c := n.join("b2")
+	const deliveredPages = 5
 	pages := 0
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		if _, page := m.(*gossip.SnapshotPage); page {
 			pages++
-			return pages > 5
+			return pages > deliveredPages
 		}
 		return false
 	}
 	n.until("part of the snapshot has arrived", func() bool {
 		p, _ := c.SnapshotProgress()
-		return p.Entries >= 80
+		return p.Entries >= uint64(deliveredPages*cfg.MaxBatchRows)
 	})
 	n.restart(c)
 	if !c.NeedsSnapshot() {
@@ -480,19 +449,17 @@ func TestSnapshotWaitsForLargeValues(t *testing.T) {
 	cfg := gcConfig()
 	cfg.FetchTimeout = time.Second
 	cfg.FetchPatience = time.Second
-	n := newUnclustered(t, cfg, "a1", "b1")
+	n := newClusterWith(t, cfg, "a1", "b1")
 	a := n.sites[0]
-	a.Membership().Bootstrap()
-	n.awaitAdmission()
-	value := n.large(a, "large", 3)
+	value := n.writeLarge(a, "large", 3)
 	n.run(3 * time.Second)
 	c := n.join("b2")
-	var lost int
-	n.loseChunks(&lost)
+	n.lose = loseChunks
 	n.run(5 * time.Second)
-	if covered := c.replica.vector.At(a.origin); !c.NeedsSnapshot() || covered > 0 {
-		t.Errorf("without the chunks, NeedsSnapshot = %v and %d writes are covered, want true and 0", c.NeedsSnapshot(), covered)
+	if !c.NeedsSnapshot() {
+		t.Error("the snapshot was installed without the chunks")
 	}
+	n.checkCovered(c, a.origin, 0)
 	n.lose = nil
 	n.until("b2 has the value", func() bool { return c.hasSnapshot() && c.replica.entries[value.Key] == value })
 	n.run(time.Second)
@@ -505,11 +472,9 @@ func TestSnapshotFetchesFromItsDonor(t *testing.T) {
 	cfg := gcConfig()
 	cfg.FetchTimeout = time.Second
 	cfg.FetchPatience = time.Second
-	n := newUnclustered(t, cfg, "a1", "b1")
+	n := newClusterWith(t, cfg, "a1", "b1")
 	a := n.sites[0]
-	a.Membership().Bootstrap()
-	n.awaitAdmission()
-	value := n.large(a, "large", 3)
+	value := n.writeLarge(a, "large", 3)
 	n.run(3 * time.Second)
 	ahead := *value
 	start := clock.Timestamp{Wall: n.now.Wall + int64(time.Hour)}
@@ -527,16 +492,14 @@ func TestSnapshotGivesUpValueWithoutSource(t *testing.T) {
 	cfg := gcConfig()
 	cfg.FetchTimeout = time.Second
 	cfg.FetchPatience = time.Second
-	n := newUnclustered(t, cfg, "a1", "b1")
+	n := newClusterWith(t, cfg, "a1", "b1")
 	a := n.sites[0]
-	a.Membership().Bootstrap()
-	n.awaitAdmission()
-	n.large(a, "large", 3)
+	n.writeLarge(a, "large", 3)
 	n.run(3 * time.Second)
 	c := n.join("b2")
-	var lost int
-	n.loseChunks(&lost)
-	n.until("b2 waits for chunks", func() bool { return lost > 0 && c.NeedsSnapshot() })
+	n.lose = loseChunks
+	n.sent = nil
+	n.until("b2 waits for chunks", func() bool { return n.chunksSent() > 0 && c.NeedsSnapshot() })
 	n.write(a, "large", 10)
 	n.until("the snapshot is installed", c.hasSnapshot)
 	n.run(time.Second)
@@ -584,11 +547,9 @@ func TestNodeBehindTrimmedLogsTakesASnapshot(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxRows = 50
 	cfg.GCMinAge = time.Hour
-	n := newUnclustered(t, cfg, "a1", "b1", "b2")
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, "a1", "b1", "b2")
 	a, c := n.sites[0], n.sites[2]
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return (from == "b2") != (to == "b2") }
+	n.lose = isolate("b2")
 	for i := range 200 {
 		n.write(a, fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
@@ -597,19 +558,24 @@ func TestNodeBehindTrimmedLogsTakesASnapshot(t *testing.T) {
 	n.run(time.Second)
 	n.lose = losePages
 	n.run(3 * time.Second)
-	if _, inProgress := c.SnapshotProgress(); !inProgress || c.NeedsSnapshot() {
-		t.Fatalf("b2 takes a snapshot: %v, NeedsSnapshot: %v, want true and false", inProgress, c.NeedsSnapshot())
+	if _, inProgress := c.SnapshotProgress(); !inProgress {
+		t.Fatal("b2 takes no snapshot")
+	}
+	if c.NeedsSnapshot() {
+		t.Fatal("NeedsSnapshot of b2 = true, although it has missed no deletion")
 	}
 	fresh := n.write(a, "fresh", 10)
 	n.run(time.Second)
-	if a.replica.entries[mine.Key] != mine || c.replica.entries[fresh.Key] != fresh {
-		t.Errorf("a1 has the write of b2: %v, and b2 has the new write of a1: %v; want both",
-			a.replica.entries[mine.Key] == mine, c.replica.entries[fresh.Key] == fresh)
+	if a.replica.entries[mine.Key] != mine {
+		t.Error("a1 lacks the write of b2")
+	}
+	if c.replica.entries[fresh.Key] != fresh {
+		t.Error("b2 lacks the write that a1 made during the snapshot")
 	}
 	n.lose = nil
 	n.until("the snapshot is installed", c.hasSnapshot)
 	n.run(2 * time.Second)
-	n.covers(c, a.origin, 201)
+	n.checkCovered(c, a.origin, 201)
 	n.checkLag(c, 5*n.cfg.StatusInterval)
 }
 
@@ -619,11 +585,9 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 	cfg := gcConfig()
 	cfg.MaxRows = 50
 	cfg.GCMinAge = time.Hour
-	n := newUnclustered(t, cfg, "a1", "a2", "b1", "b2")
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, "a1", "a2", "b1", "b2")
 	c := n.sites[3]
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return (from == "b2") != (to == "b2") }
+	n.lose = isolate("b2")
 	for i := range 200 {
 		n.write(n.sites[i%2], fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
@@ -647,7 +611,7 @@ func TestUnneededSnapshotLeavesOtherGaps(t *testing.T) {
 	n.lose = nil
 	n.run(10 * time.Second)
 	for _, w := range n.sites[:2] {
-		n.covers(c, w.origin, 100)
+		n.checkCovered(c, w.origin, 100)
 	}
 }
 
@@ -661,13 +625,9 @@ func TestFewLogsAreAskedBeforeASnapshot(t *testing.T) {
 	for region := 'b'; region <= 'p'; region++ {
 		names = append(names, string(region)+"1")
 	}
-	n := newUnclustered(t, cfg, names...)
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, names...)
 	last := n.sites[len(n.sites)-1]
-	n.lose = func(from, to store.NodeID, _ gossip.Message) bool {
-		return (from == last.peer.ID) != (to == last.peer.ID)
-	}
+	n.lose = isolate(last.peer.ID)
 	for i := range 200 {
 		n.write(n.sites[0], fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
@@ -696,26 +656,24 @@ func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 	cfg.GCMinAge = time.Hour
 	cfg.FetchTimeout = time.Second
 	cfg.FetchPatience = time.Second
-	n := newUnclustered(t, cfg, "a1", "b1", "b2")
+	n := newClusterWith(t, cfg, "a1", "b1", "b2")
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]
-	a.Membership().Bootstrap()
-	n.awaitAdmission()
-	isolate := func(id store.NodeID) {
+	loseChunksAndIsolate := func(id store.NodeID) {
 		n.lose = func(from, to store.NodeID, m gossip.Message) bool {
 			_, chunk := m.(*gossip.Chunk)
-			return chunk || (from == id) != (to == id)
+			return chunk || from == id || to == id
 		}
 	}
-	isolate("b2")
-	n.large(a, "large", 1)
+	loseChunksAndIsolate("b2")
+	n.writeLarge(a, "large", 1)
 	for i := range 200 {
 		n.write(a, fmt.Sprint("k", i), 10)
 		n.run(10 * time.Millisecond)
 	}
-	isolate("b1")
-	value := n.large(a, "other", 1)
+	loseChunksAndIsolate("b1")
+	value := n.writeLarge(a, "other", 1)
 	n.until("b2 has restarted its snapshot", func() bool { return c.replica.count("snapshot_restarted") > 0 })
-	isolate("a1")
+	loseChunksAndIsolate("a1")
 	n.run(time.Second) // b1 pulls the rows that b2 has
 	n.lose = nil
 	n.run(10 * time.Second)
@@ -723,7 +681,7 @@ func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 		if s.replica.entries[value.Key] != value {
 			t.Errorf("%s lacks the value for which a row waited", s.peer.ID)
 		}
-		n.covers(s, a.origin, 202)
+		n.checkCovered(s, a.origin, 202)
 	}
 }
 
@@ -758,7 +716,7 @@ func TestDonorThatIsBehindStartsOver(t *testing.T) {
 	cfg.MaxWindow = 8000
 	n := newCollected(t, cfg, 500, "a1", "b1")
 	a := n.sites[0]
-	n.lose = func(_, _ store.NodeID, m gossip.Message) bool { return isLogBatch(m) }
+	n.lose = loseLogBatches
 	n.delay = func(_, _ store.NodeID, _ gossip.Message) time.Duration { return 20 * time.Millisecond }
 	last := n.write(a, "~ the last key", 10)
 	c := n.join("a2")
@@ -766,7 +724,7 @@ func TestDonorThatIsBehindStartsOver(t *testing.T) {
 		p, _ := c.SnapshotProgress()
 		return p.Donor == "a1" && p.Entries > 100
 	})
-	n.lose = around("a1")
+	n.lose = isolate("a1")
 	c.PeerDown(n.now, "a1")
 	n.until("the snapshot is installed", c.hasSnapshot)
 	if c.replica.vector.At(a.origin) >= last.Seq {

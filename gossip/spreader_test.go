@@ -26,7 +26,7 @@ func TestWhoPushesAWrite(t *testing.T) {
 		strategy       strategy.Spec
 		writer, others int // the batches that the writer sends, and those of all other nodes together
 	}{
-		{"relay", 2 + 2, 2 * 2},
+		{"relay", 2 + 2, 2 * 2}, // two local peers and two relays, each of which has two local peers
 		{"broadcast", 8, 0},
 		{"pull", 2, 0},
 		{"epidemic fanout=0", 2, 0},
@@ -45,7 +45,7 @@ func TestWhoPushesAWrite(t *testing.T) {
 			t.Errorf("%v: the writer sent %d batches and the others %d, want %d and %d", tt.strategy, writer, others, tt.writer, tt.others)
 		}
 		n.run(time.Second)
-		n.coversAll(a.origin, 1)
+		n.checkCoveredByAll(a.origin, 1)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestEveryStrategyRepairsLostPushes(t *testing.T) {
 		a := n.sites[0]
 		n.write(a, "k", 10)
 		n.run(3 * time.Second)
-		n.coversAll(a.origin, 1)
+		n.checkCoveredByAll(a.origin, 1)
 	}
 }
 
@@ -97,7 +97,7 @@ func TestEpidemicAboveAGap(t *testing.T) {
 	n := newStrategyNet(t, "epidemic fanout=8")
 	a := n.sites[0]
 	n.delay = func(_, to store.NodeID, m gossip.Message) time.Duration {
-		if batch, ok := m.(*gossip.LogBatch); ok && batch.From == 0 && to[0] != 'a' {
+		if batch, ok := m.(*gossip.LogBatch); ok && batch.From == 0 && regionOf(to) != "a" {
 			return 100 * time.Millisecond
 		}
 		return 0
@@ -116,7 +116,7 @@ func TestEpidemicAboveAGap(t *testing.T) {
 		}
 	}
 	n.run(time.Second)
-	n.coversAll(a.origin, 2)
+	n.checkCoveredByAll(a.origin, 2)
 	for _, s := range n.sites {
 		if got := s.replica.count("pull_sent"); got > 0 {
 			t.Errorf("%s sent %d pulls for a batch that was in flight", s.peer.ID, got)

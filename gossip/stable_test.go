@@ -9,27 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// newGCCluster returns a cluster whose stable timestamp advances in steps of 100 ms.
-func newGCCluster(t *testing.T, names ...string) *net {
-	t.Helper()
-	n := newUnclustered(t, gcConfig(), names...)
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
-	return n
-}
-
-func gcConfig() gossip.Config {
-	cfg := gossip.DefaultConfig()
-	cfg.GCMinAge = time.Second
-	cfg.GCStep = 100 * time.Millisecond
-	cfg.Sweep = 512
-	return cfg
-}
-
-func (n *net) stableAge(s *site) time.Duration { return time.Duration(n.now.Wall - s.Stable().Wall) }
-
 func TestStableAdvancesInGCSteps(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1", "c1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1", "c1")
 	n.run(2 * time.Second)
 	for range 50 {
 		n.run(30 * time.Millisecond)
@@ -46,7 +27,7 @@ func TestStableAdvancesInGCSteps(t *testing.T) {
 
 // A member that receives nothing may lack any later write, though all others hear from it.
 func TestStableWaitsForEveryMember(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1", "c1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1", "c1")
 	n.run(2 * time.Second)
 	c := n.sites[2]
 	last := c.Resolved()
@@ -69,7 +50,7 @@ func TestStableWaitsForEveryMember(t *testing.T) {
 // A stable timestamp counts only under a known epoch: a later epoch may have members that this node
 // does not know.
 func TestStableOfUnknownEpochIsIgnored(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1")
 	n.run(2 * time.Second)
 	a := n.sites[0]
 	was, resolved := a.Stable(), a.Resolved()
@@ -77,7 +58,7 @@ func TestStableOfUnknownEpochIsIgnored(t *testing.T) {
 	if high.Compare(resolved) > 0 {
 		t.Fatalf("Resolved = %v, want it above %v", resolved, high)
 	}
-	s := &gossip.Status{Hash: 1, Facts: gossip.Facts{Stable: high, Epoch: a.Membership().Epoch().Number + 1}}
+	s := &gossip.Status{Hash: anyHash, Facts: gossip.Facts{Stable: high, Epoch: a.Membership().Epoch().Number + 1}}
 	if err := a.Receive(n.now, "b1", s); err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +76,7 @@ func TestStableOfUnknownEpochIsIgnored(t *testing.T) {
 
 // Other members rely on both timestamps, so a restart must not lower them.
 func TestStableAndResolvedSurviveRestart(t *testing.T) {
-	n := newGCCluster(t, "a1", "b1", "c1")
+	n := newClusterWith(t, gcConfig(), "a1", "b1", "c1")
 	n.run(2 * time.Second)
 	b := n.sites[1]
 	stable, resolved := b.Stable(), b.Resolved()
@@ -118,9 +99,7 @@ func TestStableCountsIndirectMembers(t *testing.T) {
 	cfg := gcConfig()
 	cfg.GCMinAge = 4 * time.Second
 	cfg.GCStep = 2 * time.Second
-	n := newUnclustered(t, cfg, region(20)...)
-	n.sites[0].Membership().Bootstrap()
-	n.awaitAdmission()
+	n := newClusterWith(t, cfg, region(20)...)
 	n.run(20 * time.Second)
 	const hops, roundsPerHop = 3, 30
 	most := cfg.GCMinAge + cfg.GCStep + hops*roundsPerHop*cfg.StatusInterval

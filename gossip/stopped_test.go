@@ -37,8 +37,11 @@ func TestFutureClaimsAreIgnored(t *testing.T) {
 		for _, m := range a.Progress() {
 			latest = clock.Later(latest, m.AckedThrough)
 		}
-		if ahead := n.now.Ahead(latest); ahead > time.Second || a.replica.count("snapshot_needed") > 0 {
-			t.Errorf("%s an hour ahead: a member believes a timestamp %v ahead, or takes a snapshot for it", name, ahead)
+		if ahead := n.now.Ahead(latest); ahead > time.Second {
+			t.Errorf("%s an hour ahead: a member believes a timestamp that is %v ahead", name, ahead)
+		}
+		if a.replica.count("snapshot_needed") > 0 {
+			t.Errorf("%s an hour ahead: a member takes a snapshot", name)
 		}
 	}
 }

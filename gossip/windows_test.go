@@ -10,23 +10,25 @@ import (
 )
 
 // shape gives each direction between two regions a queue that drains at rate(from, to) bytes per second.
-func (n *net) shape(rate func(from, to byte) int) {
-	emptyAt := map[[2]byte]time.Duration{}
+func (n *net) shape(rate func(from, to string) int) {
+	const latency = 50 * time.Millisecond
+	type direction struct{ from, to string }
+	emptyAt := map[direction]time.Duration{}
 	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
-		if from[0] == to[0] {
+		if regionOf(from) == regionOf(to) {
 			return 0
 		}
-		link := [2]byte{from[0], to[0]}
-		transmission := time.Duration(dataBytes(m)) * time.Second / time.Duration(rate(from[0], to[0]))
+		link := direction{from: regionOf(from), to: regionOf(to)}
+		transmission := time.Duration(dataBytes(m)) * time.Second / time.Duration(rate(link.from, link.to))
 		emptyAt[link] = max(emptyAt[link], n.now.Mono) + transmission
-		return emptyAt[link] - n.now.Mono + 50*time.Millisecond
+		return emptyAt[link] - n.now.Mono + latency
 	}
 }
 
 // thinRate is the throughput of a thin link, in bytes per second.
 const thinRate = 64_000
 
-func thin(_, _ byte) int { return thinRate }
+func thin(_, _ string) int { return thinRate }
 
 // dataBytes returns the size of the values in m.
 func dataBytes(m gossip.Message) (bytes int) {
@@ -48,7 +50,7 @@ func dataBytes(m gossip.Message) (bytes int) {
 // crossed returns the size of the values that were sent between regions.
 func (n *net) crossed() (bytes int) {
 	for _, m := range n.sent {
-		if m.From[0] != m.To[0] {
+		if regionOf(m.From) != regionOf(m.To) {
 			bytes += dataBytes(m.Message)
 		}
 	}
@@ -69,9 +71,9 @@ func TestBacklogCrossesOnce(t *testing.T) {
 	for name, create := range map[string]func(*net, *site){
 		"pushes":        func(n *net, a *site) { n.burst(a, 640, backlog/640) },
 		"large entries": func(n *net, a *site) { n.burst(a, 80, backlog/80) },
-		"chunks":        func(n *net, a *site) { n.large(a, "large", 160) },
+		"chunks":        func(n *net, a *site) { n.writeLarge(a, "large", 160) },
 		"pulls": func(n *net, a *site) {
-			n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from[0] != to[0] }
+			n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return regionOf(from) != regionOf(to) }
 			n.burst(a, 640, backlog/640)
 			n.run(10 * time.Second)
 			n.lose = nil
@@ -96,7 +98,7 @@ func TestBacklogCrossesOnce(t *testing.T) {
 				}
 			}
 			n.run(backlog * time.Second / thinRate)
-			n.coversAll(a.origin, small.Seq)
+			n.checkCoveredByAll(a.origin, small.Seq)
 			if got := n.crossed(); got > backlog*103/100 {
 				t.Errorf("%d bytes crossed, want %d", got, backlog)
 			}
@@ -125,10 +127,14 @@ func TestOnlyLostBatchesAreSentAgain(t *testing.T) {
 		lost += dataBytes(m)
 		return true
 	}
-	n.burst(a, 200, 4000)
+	const writes, size = 200, 4000
+	n.burst(a, writes, size)
 	n.run(20 * time.Second)
-	n.coversAll(a.origin, 200)
-	if got, want := n.crossed(), 200*4000+lost; lost == 0 || got != want {
+	n.checkCoveredByAll(a.origin, writes)
+	if lost == 0 {
+		t.Fatal("no batch was lost")
+	}
+	if got, want := n.crossed(), writes*size+lost; got != want {
 		t.Errorf("%d bytes were sent and %d of them lost, want %d sent", got, lost, want)
 	}
 }
@@ -137,8 +143,8 @@ func TestOnlyLostBatchesAreSentAgain(t *testing.T) {
 func TestBacklogTakesADetour(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
 	a := n.sites[0]
-	n.shape(func(from, to byte) int {
-		if from == 'a' && to == 'b' {
+	n.shape(func(from, to string) int {
+		if from == "a" && to == "b" {
 			return 16_000
 		}
 		return 10_000_000
@@ -146,11 +152,11 @@ func TestBacklogTakesADetour(t *testing.T) {
 	n.run(time.Second)
 	n.burst(a, 500, 4000) // 125 s on the direct link
 	n.run(15 * time.Second)
-	n.coversAll(a.origin, 500)
+	n.checkCoveredByAll(a.origin, 500)
 	n.run(10 * time.Second)
-	n.large(a, "large", 120)
+	n.writeLarge(a, "large", 120)
 	n.run(15 * time.Second)
-	n.coversAll(a.origin, 501)
+	n.checkCoveredByAll(a.origin, 501)
 }
 
 func TestPullTriesEverySource(t *testing.T) {
@@ -163,7 +169,7 @@ func TestPullTriesEverySource(t *testing.T) {
 		writer := n.sites[1]
 		n.write(writer, "k", 10)
 		n.run(10 * time.Second)
-		n.coversAll(writer.origin, 1)
+		n.checkCoveredByAll(writer.origin, 1)
 	}
 }
 
@@ -172,7 +178,7 @@ func TestCancelEmptiesTheBacklog(t *testing.T) {
 	a := n.sites[0]
 	n.burst(a, 100, 4000)
 	n.run(time.Second)
-	n.lose = around("b1")
+	n.lose = isolate("b1")
 	upload := store.Upload{Boot: 1}
 	for i := range int64(3 * gossip.MaxPieces) {
 		n.deliver("b1", "a1", &gossip.Fetch{Pieces: []gossip.Piece{{Upload: upload, Offset: i, Size: 1}}})
@@ -182,7 +188,12 @@ func TestCancelEmptiesTheBacklog(t *testing.T) {
 		Held: [][]gossip.Span{{{From: 20, Through: 50}}},
 	})
 	n.deliver("b1", "a1", &gossip.SnapshotRequest{Number: 7, Limit: 1 << 20})
-	if got, want := a.Links()[0].Backlog, (gossip.Backlog{Writes: 60, Chunks: 2 * gossip.MaxPieces, Snapshot: true}); got != want {
+	want := gossip.Backlog{
+		Writes:   60,                   // rows 11 to 100, except the 30 that b1 holds
+		Chunks:   2 * gossip.MaxPieces, // the most that a node queues for one peer
+		Snapshot: true,
+	}
+	if got := a.Links()[0].Backlog; got != want {
 		t.Errorf("the backlog is %+v, want %+v", got, want)
 	}
 	for _, cancel := range []*gossip.Cancel{{Origin: a.origin}, {Upload: upload}, {Snapshot: 7}} {
@@ -212,7 +223,7 @@ func TestIdleNodesSendNoMarks(t *testing.T) {
 // that has one of those values is lost.
 func TestOverwrittenValuesCrossOnce(t *testing.T) {
 	const keys, size, writes = 10, 10_000, 500
-	for _, lost := range []int{0, 3} {
+	for _, lost := range []int{0, 3} { // the number of the batch that is lost, or 0 for none
 		n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2")
 		a := n.sites[0]
 		n.shape(thin)
@@ -228,7 +239,7 @@ func TestOverwrittenValuesCrossOnce(t *testing.T) {
 			n.write(a, fmt.Sprint(i%keys), size)
 		}
 		n.run(10 * time.Second)
-		n.coversAll(a.origin, writes)
+		n.checkCoveredByAll(a.origin, writes)
 		for _, s := range n.sites[1:] {
 			n.checkEqual(s, a)
 		}
@@ -251,7 +262,7 @@ func TestStubIsNeverStored(t *testing.T) {
 		Entries: []*store.Entry{{Key: e.Key, Version: e.Version, Seq: 2}},
 		Stubs:   []int{0},
 	})
-	n.covers(b, a.origin, 1)
+	n.checkCovered(b, a.origin, 1)
 	if got := b.replica.entries[e.Key]; got != old {
 		t.Errorf("b1 has %v after a stub for a write that it lacks, want %v", got, old)
 	}
@@ -273,7 +284,7 @@ func TestSmallWritesOvertakeUnderLastingOverload(t *testing.T) {
 		t.Error("the last small write has not arrived after 1s")
 	}
 	n.run(time.Minute)
-	n.coversAll(a.origin, small.Seq)
+	n.checkCoveredByAll(a.origin, small.Seq)
 }
 
 func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
@@ -282,7 +293,7 @@ func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
 	a := n.sites[0]
 	relayOf(n, a).SetReadOnly(true)
 	n.shape(thin)
-	n.large(a, "large", chunks)
+	n.writeLarge(a, "large", chunks)
 	n.run(55 * time.Second)
 	if got := n.crossed() / store.ChunkBytes; got < chunks || got > chunks*115/100 {
 		t.Errorf("%d chunks crossed, want about %d", got, chunks)
@@ -293,13 +304,14 @@ func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
 func TestSnapshotWaitsForQueuedValues(t *testing.T) {
 	n := newCollected(t, gcConfig(), 1, "a1", "a2")
 	for i := range 200 {
-		n.large(n.sites[0], fmt.Sprint("large", i), 1)
+		n.writeLarge(n.sites[0], fmt.Sprint("large", i), 1)
 	}
 	n.run(10 * time.Second)
 	n.shape(thin)
 	b := n.join("b1")
 	n.run(65 * time.Second)
-	if restarts := b.replica.count("snapshot_restarted"); !b.hasSnapshot() || restarts > 0 {
-		t.Errorf("the snapshot is installed: %v after %d restarts, want it without any", b.hasSnapshot(), restarts)
+	if !b.hasSnapshot() {
+		t.Error("the snapshot is not installed")
 	}
+	n.checkEvents(b, "snapshot_restarted", 0)
 }

@@ -28,7 +28,7 @@ func epochOf(ids ...store.NodeID) *membership.Epoch {
 }
 
 func TestHistoryContainsItsBoots(t *testing.T) {
-	long := bootcheck.History{}
+	long := bootcheck.History{} // boot n has the nonce 99+n, and the first 8 boots are forgotten
 	for n := range uint64(bootcheck.MaxBoots + 8) {
 		long = long.Next(100 + n)
 	}
@@ -60,30 +60,56 @@ func TestHistoryContainsItsBoots(t *testing.T) {
 func TestCheckNeedsEachMember(t *testing.T) {
 	members := epochOf("a", "b", "c").Members
 	c := bootcheck.NewCheck("a", clock.Timestamp{Wall: 10}, true)
-	c.Confirm("b") // it has not answered yet
-	if got := c.Missing(members); !slices.Equal(got, []store.NodeID{"b", "c"}) || c.Trusts("b") || c.TrustsMajority(3) {
-		t.Errorf("at the start Missing() = %v, want b and c, and neither is trusted", got)
+	wantMissing := func(when string, want ...store.NodeID) {
+		t.Helper()
+		if got := c.Missing(members); !slices.Equal(got, want) {
+			t.Errorf("%s, Missing() = %v, want %v", when, got, want)
+		}
 	}
+	c.Confirm("b")
+	wantMissing("after a confirmation without an answer", "b", "c")
+
 	if err := c.Answer("b", clock.Timestamp{Wall: 10}); err != nil {
 		t.Fatal(err)
 	}
-	if !c.Trusts("b") || c.Trusts("c") || !c.TrustsMajority(3) {
-		t.Errorf("after b has answered, Trusts(b), Trusts(c) and TrustsMajority are %v, %v and %v, want true, false and true",
-			c.Trusts("b"), c.Trusts("c"), c.TrustsMajority(3))
-	}
 	c.Confirm("b")
-	if got := c.Missing(members); !slices.Equal(got, []store.NodeID{"c"}) {
-		t.Errorf("after b is confirmed, Missing() = %v, want c", got)
-	}
+	wantMissing("after b has answered and is confirmed", "c")
+
 	if err := c.Answer("c", clock.Timestamp{}); err != nil {
 		t.Fatal(err)
 	}
 	c.Confirm("c")
-	if got := c.Missing(members); len(got) > 0 || c.Pending() {
-		t.Errorf("after both are confirmed, Missing() = %v and Pending() = %v, want none and false", got, c.Pending())
+	wantMissing("after both are confirmed")
+	if c.Pending() {
+		t.Error("Pending() = true after both are confirmed, want false")
 	}
-	if got := c.Missing(epochOf("a", "b", "c", "d").Members); len(got) > 0 {
-		t.Errorf("after the check has passed, Missing() for a later epoch = %v, want none", got)
+
+	members = epochOf("a", "b", "c", "d").Members
+	wantMissing("in a later epoch with another member")
+}
+
+func TestCheckTrustsTheMembersThatHaveAnswered(t *testing.T) {
+	const members = 3
+	c := bootcheck.NewCheck("a", clock.Timestamp{Wall: 10}, true)
+	c.Confirm("b") // this does not count as an answer
+	if c.Trusts("b") {
+		t.Error("Trusts(b) = true before b has answered, want false")
+	}
+	if c.TrustsMajority(members) {
+		t.Error("TrustsMajority = true before any answer, want false")
+	}
+
+	if err := c.Answer("b", clock.Timestamp{Wall: 10}); err != nil {
+		t.Fatal(err)
+	}
+	if !c.Trusts("b") {
+		t.Error("Trusts(b) = false after b has answered, want true")
+	}
+	if c.Trusts("c") {
+		t.Error("Trusts(c) = true before c has answered, want false")
+	}
+	if !c.TrustsMajority(members) {
+		t.Error("TrustsMajority = false with a and b, want true")
 	}
 }
 
@@ -106,8 +132,11 @@ func TestCopyOfMemberIsRejected(t *testing.T) {
 		t.Fatal(err)
 	}
 	known, changed := d.Save()
-	if !changed || len(known) != 1 || known[0].Boot != historyOf(1, 2).Last() {
-		t.Fatalf("Save() = %v, %v, want the boot that was accepted", known, changed)
+	if !changed {
+		t.Fatal("Save reports no change after a boot was accepted")
+	}
+	if len(known) != 1 || known[0].Boot != historyOf(1, 2).Last() {
+		t.Fatalf("Save() = %v, want only the boot that was accepted", known)
 	}
 	d = bootcheck.NewDisks(known, 3) // after a restart
 	if err := d.Verify(epoch, "b", historyOf(1, 3)); !errors.Is(err, bootcheck.ErrOtherDisk) {
@@ -136,17 +165,21 @@ func TestNewMemberKeepsItsDisk(t *testing.T) {
 // Nodes of other clusters are never evicted, so their number must be limited.
 func TestForeignNodesAreBounded(t *testing.T) {
 	epoch := epochOf("a")
-	d := bootcheck.NewDisks(nil, 2)
-	for i := range 4 {
+	const limit = 2
+	d := bootcheck.NewDisks(nil, limit)
+	for i := range 2 * limit {
 		if err := d.Verify(epoch, store.NodeID(fmt.Sprint("newcomer", i)), historyOf(1)); err != nil {
 			t.Fatalf("Verify of newcomer %d: %v", i, err)
 		}
 	}
-	for i := range 3 {
+	for i := range limit + 1 {
 		id := store.NodeID(fmt.Sprint("foreign", i))
-		err := d.SetCluster(epoch.Cluster, id, 8)
-		if known := d.IsForeign(epoch.Cluster, id); (err == nil) != (i < 2) || known != (i < 2) {
-			t.Errorf("foreign node %d: SetCluster = %v, IsForeign = %v; want only the first two recorded", i, err, known)
+		fits := i < limit
+		if err := d.SetCluster(epoch.Cluster, id, epoch.Cluster+1); (err == nil) != fits {
+			t.Errorf("SetCluster(%s) = %v, want an error: %v", id, err, !fits)
+		}
+		if got := d.IsForeign(epoch.Cluster, id); got != fits {
+			t.Errorf("IsForeign(%s) = %v, want %v", id, got, fits)
 		}
 	}
 	if d.IsForeign(0, "foreign0") {

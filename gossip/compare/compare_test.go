@@ -34,9 +34,9 @@ type net struct {
 }
 
 const (
-	entries  = 200
+	entries  = 200 // in each replica
 	interval = time.Minute
-	resolved = int64(time.Hour)
+	resolved = int64(time.Hour) // the wall time of both nodes' resolved timestamps
 )
 
 // newNet returns two nodes that have the same entries.
@@ -102,25 +102,25 @@ func newDiffering(t *testing.T) *net {
 	return n
 }
 
-func (n *node) peer() *node {
-	if n == n.net.a {
-		return n.net.b
+func (nd *node) peer() *node {
+	if nd == nd.net.a {
+		return nd.net.b
 	}
-	return n.net.a
+	return nd.net.a
 }
 
-func (n *node) put(e *store.Entry) {
-	n.digest[e.Key.Bucket()].Replace(n.entries[e.Key], e)
-	n.entries[e.Key] = e
+func (nd *node) put(e *store.Entry) {
+	nd.digest[e.Key.Bucket()].Replace(nd.entries[e.Key], e)
+	nd.entries[e.Key] = e
 }
 
-func (n *node) Send(_ store.NodeID, m *compare.Message) {
-	n.net.sent++
-	n.net.network.Send(n.net.now.Mono, n, n.peer(), m)
+func (nd *node) Send(_ store.NodeID, m *compare.Message) {
+	nd.net.sent++
+	nd.net.network.Send(nd.net.now.Mono, nd, nd.peer(), m)
 }
 
-func (n *node) Bucket(i int) (found []*store.Entry, err error) {
-	for _, e := range n.entries {
+func (nd *node) Bucket(i int) (found []*store.Entry, err error) {
+	for _, e := range nd.entries {
 		if e.Key.Bucket() == i {
 			found = append(found, e)
 		}
@@ -128,24 +128,27 @@ func (n *node) Bucket(i int) (found []*store.Entry, err error) {
 	return found, nil
 }
 
-func (n *node) SetBucket(i int, c store.Bucket) bool {
-	if !n.busy {
-		n.digest[i] = c
+func (nd *node) SetBucket(i int, c store.Bucket) bool {
+	if !nd.busy {
+		nd.digest[i] = c
 	}
-	return !n.busy
+	return !nd.busy
 }
 
-func (n *node) Digest() ([]store.Bucket, error)   { return n.digest, nil }
-func (n *node) IsMember(store.NodeID) bool        { return !n.peer().removed }
-func (n *node) Rand(_ string, a, b uint64) uint64 { return a ^ b }
-func (n *node) Observe(e compare.Event)           { n.events = append(n.events, e) }
+func (nd *node) Digest() ([]store.Bucket, error)   { return nd.digest, nil }
+func (nd *node) IsMember(store.NodeID) bool        { return !nd.peer().removed }
+func (nd *node) Rand(_ string, a, b uint64) uint64 { return a ^ b }
+func (nd *node) Observe(e compare.Event)           { nd.events = append(nd.events, e) }
 
 func TestEqualReplicasNeedOneMessage(t *testing.T) {
 	n := newNet(t)
 	n.round()
 	n.round()
-	if events := slices.Concat(n.a.events, n.b.events); n.sent != 4 || len(events) > 0 {
-		t.Errorf("four comparisons of equal replicas took %d messages, with the events %v; want 4, without any", n.sent, events)
+	if n.sent != 4 {
+		t.Errorf("four comparisons of equal replicas took %d messages, want 4", n.sent)
+	}
+	if events := slices.Concat(n.a.events, n.b.events); len(events) > 0 {
+		t.Errorf("the nodes have the events %v, want none", events)
 	}
 }
 
@@ -157,10 +160,10 @@ func TestLastingDifferenceIsReportedByBoth(t *testing.T) {
 		entries uint64
 		damaged bool // the node's own digest reveals it
 	}{
-		{"an entry is lost", func(n *node) { delete(n.entries, key(7)) }, key(7), entries - 1, true},
-		{"an entry is changed", func(n *node) { n.entries[key(7)] = entry(7, "wrong", 1) }, key(7), entries, true},
-		{"an entry and its digest are changed", func(n *node) { n.put(entry(7, "wrong", 1)) }, key(7), entries, false},
-		{"one node has an extra entry", func(n *node) { n.put(entry(entries, "right", 1)) }, key(entries), entries + 1, false},
+		{"an entry is lost", func(nd *node) { delete(nd.entries, key(7)) }, key(7), entries - 1, true},
+		{"an entry is changed", func(nd *node) { nd.entries[key(7)] = entry(7, "wrong", 1) }, key(7), entries, true},
+		{"an entry and its digest are changed", func(nd *node) { nd.put(entry(7, "wrong", 1)) }, key(7), entries, false},
+		{"one node has an extra entry", func(nd *node) { nd.put(entry(entries, "right", 1)) }, key(entries), entries + 1, false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -181,8 +184,11 @@ func TestLastingDifferenceIsReportedByBoth(t *testing.T) {
 			if len(n.a.events) != 1 {
 				t.Errorf("the intact node has the events %v, want one", n.a.events)
 			}
-			if a, b := n.a.comparer.Damaged(), n.b.comparer.Damaged(); a || b != tt.damaged {
-				t.Errorf("a and b say that they are damaged: %v and %v, want false and %v", a, b, tt.damaged)
+			if n.a.comparer.Damaged() {
+				t.Error("the intact node says that it is damaged")
+			}
+			if got := n.b.comparer.Damaged(); got != tt.damaged {
+				t.Errorf("Damaged of b = %v, want %v", got, tt.damaged)
 			}
 		})
 	}

@@ -17,7 +17,8 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 		m := newMarks(n)
 		plain := make([]clock.Timestamp, n)
 		for round := range int64(50) {
-			c := clock.Timestamp{Wall: (round/4+random.Int64N(3))*lagUnit + random.Int64N(3), Logical: random.Uint32N(2)}
+			unit := round/4 + random.Int64N(3) // time advances slowly, and not always forwards
+			c := clock.Timestamp{Wall: unit*lagUnit + random.Int64N(3), Logical: random.Uint32N(2)}
 			before := marks{units: slices.Clone(m.units), exact: slices.Clone(m.exact)}
 			want := slices.Clone(plain)
 			var rose bool
@@ -36,8 +37,12 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 				}
 				rose = m.raiseToLags(from, to, r.Lags, &units)
 			}
-			if same := slices.Equal(plain, want); rose == same || m.equal(&before) != same {
-				t.Fatalf("seed %d: from %v to %v: rose = %v, equal = %v", seed, plain, want, rose, m.equal(&before))
+			same := slices.Equal(plain, want)
+			if rose == same {
+				t.Fatalf("seed %d: from %v to %v: rose = %v", seed, plain, want, rose)
+			}
+			if m.equal(&before) != same {
+				t.Fatalf("seed %d: from %v to %v: equal = %v", seed, plain, want, !same)
 			}
 			plain = want
 
@@ -48,9 +53,14 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 			}
 			sorted := slices.SortedFunc(slices.Values(plain), clock.Timestamp.Compare)
 			below, _ := slices.BinarySearchFunc(sorted, c, clock.Timestamp.Compare)
-			if m.least() != sorted[0] || m.countBelow(c) != below || !slices.Equal(m.sorted(), sorted) {
-				t.Fatalf("seed %d: of %v: least = %v, countBelow(%v) = %d, sorted = %v",
-					seed, plain, m.least(), c, m.countBelow(c), m.sorted())
+			if got := m.least(); got != sorted[0] {
+				t.Fatalf("seed %d: least of %v = %v, want %v", seed, plain, got, sorted[0])
+			}
+			if got := m.countBelow(c); got != below {
+				t.Fatalf("seed %d: countBelow(%v) of %v = %d, want %d", seed, c, plain, got, below)
+			}
+			if got := m.sorted(); !slices.Equal(got, sorted) {
+				t.Fatalf("seed %d: sorted = %v, want %v", seed, got, sorted)
 			}
 		}
 	}

@@ -9,10 +9,11 @@ import (
 // A report never states a later timestamp than the true one. Passing it on loses nothing more.
 func TestLagsRoundDown(t *testing.T) {
 	const now = 1000 * lagUnit
+	const nothing = -1
 	tests := []struct {
 		name      string
 		complete  int64 // the true timestamp
-		firstHop  int64 // what the receiver of the report learns, or -1 for nothing
+		firstHop  int64 // what the receiver of the report learns
 		secondHop int64 // what the next node learns from that receiver
 	}{
 		{"no lag", now, now, now},
@@ -23,8 +24,8 @@ func TestLagsRoundDown(t *testing.T) {
 		{"a second behind", now - 8*lagUnit, now - 8*lagUnit, now - 8*lagUnit},
 		{"between coarse steps", now - 9*lagUnit, now - 10*lagUnit, now - 10*lagUnit},
 		{"the longest lag", now - 64*lagUnit, now - 64*lagUnit, now - 64*lagUnit},
-		{"beyond the longest lag", now - 65*lagUnit, -1, -1},
-		{"an unknown timestamp", 0, -1, -1},
+		{"beyond the longest lag", now - 65*lagUnit, nothing, nothing},
+		{"an unknown timestamp", 0, nothing, nothing},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -33,10 +34,13 @@ func TestLagsRoundDown(t *testing.T) {
 				table := tableOf([]int64{0, complete, 0}, []int64{0, 0, 0})
 				table.closed.Wall = now
 				lags := table.Report().Lags
-				if len(lags) != 2 || lag(lags, 0) != lagUnknown || lag(lags, 2) != lagUnknown {
-					t.Fatalf("the lags of 3 members are %x, want 2 bytes in which the first and the last are unknown", lags)
+				if len(lags) != 2 {
+					t.Fatalf("the lags of 3 members are %x, want 2 bytes", lags)
 				}
-				got := int64(-1)
+				if lag(lags, 0) != lagUnknown || lag(lags, 2) != lagUnknown {
+					t.Fatalf("the lags are %x, want the first and the last to be unknown", lags)
+				}
+				got := int64(nothing)
 				if step := lag(lags, 1); step != lagUnknown {
 					got = now - lagSteps[step]*lagUnit
 				}

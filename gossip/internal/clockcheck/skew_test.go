@@ -1,6 +1,7 @@
 package clockcheck_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -20,7 +21,7 @@ func at(mono time.Duration) clock.Reading {
 // tableOf returns a table in which the clocks of the peers are ahead by the given amounts.
 func tableOf(now clock.Reading, ahead ...time.Duration) *clockcheck.Table {
 	t := clockcheck.NewTable(unknownRTT)
-	for range 2 {
+	for range 2 { // a single reading does not count
 		for i, d := range ahead {
 			t.Add(now, store.NodeID('a'+rune(i)), now.Wall+int64(d))
 		}
@@ -29,7 +30,7 @@ func tableOf(now clock.Reading, ahead ...time.Duration) *clockcheck.Table {
 }
 
 func TestSkewIsThatOfTheMedian(t *testing.T) {
-	const late = unknownRTT + 1250*time.Millisecond
+	const late = unknownRTT + 1250*time.Millisecond // the longest delay of a reading that a Table allows for
 	tests := []struct {
 		name  string
 		ahead []time.Duration
@@ -86,8 +87,14 @@ func TestRemovedPeerDoesNotCount(t *testing.T) {
 	now := at(time.Hour)
 	table := tableOf(now, time.Minute, time.Minute)
 	table.Remove("a")
-	if got := table.Skew(now, 0, noRTT); got != 0 || table.Len() != 1 || table.Has("a") {
-		t.Errorf("Skew without one of two peers = %v, with readings of %d peers; want 0, with 1", got, table.Len())
+	if got := table.Skew(now, 0, noRTT); got != 0 {
+		t.Errorf("Skew without one of two peers = %v, want 0", got)
+	}
+	if got := table.Len(); got != 1 {
+		t.Errorf("Len = %d, want 1", got)
+	}
+	if table.Has("a") {
+		t.Error("the table still has a reading of the removed peer")
 	}
 }
 
@@ -104,20 +111,39 @@ func TestRecentOffsetForgetsTheLastWindow(t *testing.T) {
 	}
 }
 
-func TestRejections(t *testing.T) {
+// nodesOf returns the nodes that the rejections are about.
+func nodesOf(rejections []clockcheck.Rejection) (nodes []store.NodeID) {
+	for _, r := range rejections {
+		nodes = append(nodes, r.Node)
+	}
+	return nodes
+}
+
+func TestRejectionsBeginAndExpire(t *testing.T) {
+	const limit = 2
 	var r clockcheck.Rejections
-	for i, tt := range []struct {
+	for _, step := range []struct {
+		at    time.Duration
 		id    store.NodeID
 		added bool
-	}{{"b", true}, {"a", true}, {"b", false}, {"c", false}} {
-		if got := r.Add(at(time.Duration(i)*time.Second), tt.id, time.Hour, 2); got != tt.added {
-			t.Errorf("Add(%s) = %v, want %v", tt.id, got, tt.added)
+	}{
+		{0, "b", true},
+		{time.Second, "a", true},
+		{2 * time.Second, "b", false}, // it is rejected already
+		{3 * time.Second, "c", false}, // there is no room
+	} {
+		if got := r.Add(at(step.at), step.id, time.Hour, limit); got != step.added {
+			t.Errorf("at %v Add(%s) = %v, want %v", step.at, step.id, got, step.added)
 		}
 	}
-	if all := r.All(); len(all) != 2 || all[0].Node != "a" || all[1].Node != "b" || all[1].Since != 0 {
-		t.Errorf("All() = %v, want a and b, b since 0s", all)
+	all := r.All()
+	if got := nodesOf(all); !slices.Equal(got, []store.NodeID{"a", "b"}) {
+		t.Fatalf("the rejected nodes are %v, want a and b", got)
 	}
-	if expired := r.Expire(7 * time.Second); len(expired) != 1 || expired[0].Node != "a" {
-		t.Errorf("Expire() = %v, want a: its last timestamp came 6s ago, that of b 5s ago", expired)
+	if b := all[1]; b.Since != 0 {
+		t.Errorf("b is rejected since %v, want 0s, the time of its first rejection", b.Since)
+	}
+	if got := nodesOf(r.Expire(7 * time.Second)); !slices.Equal(got, []store.NodeID{"a"}) {
+		t.Errorf("the rejections of %v expire, want only a: its last timestamp came 6s ago, that of b 5s ago", got)
 	}
 }

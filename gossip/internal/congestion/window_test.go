@@ -9,6 +9,12 @@ import (
 
 const ms = time.Millisecond
 
+// fastRate is a rate in bytes per second that even the largest window cannot fill.
+const fastRate = 1 << 30
+
+// shortQueue is the longest mean queue that counts as being on target.
+const shortQueue = 300 * ms
+
 var config = Config{Min: 4 << 10, Initial: 16 << 10, Max: 6 << 20, Target: 200 * ms}
 
 // A link is a queue of unlimited length that drains at a fixed rate. Its senders always have more data.
@@ -75,8 +81,12 @@ func (l *link) run(d time.Duration) (used float64, queue time.Duration) {
 // check runs the link for a minute, and fails the test unless it is busy and its mean queue is at most maxQueue.
 func (l *link) check(t *testing.T, maxQueue time.Duration) {
 	t.Helper()
-	if used, queue := l.run(time.Minute); used < 0.85 || queue > maxQueue {
-		t.Errorf("the link is %.0f%% busy with a queue of %v, want 85%% and at most %v", 100*used, queue, maxQueue)
+	used, queue := l.run(time.Minute)
+	if used < 0.85 {
+		t.Errorf("the link is %.0f%% busy, want at least 85%%", 100*used)
+	}
+	if queue > maxQueue {
+		t.Errorf("the mean queue is %v, want at most %v", queue, maxQueue)
 	}
 }
 
@@ -91,7 +101,7 @@ func TestWindowFollowsLittlesLaw(t *testing.T) {
 			if got := float64(l.senders[0].Size()); got < 0.75*want || got > 1.25*want {
 				t.Errorf("at %d bytes/s and %v the window is %.0f, want about %.0f", rate, rtt, got, want)
 			}
-			l.check(t, 300*ms)
+			l.check(t, shortQueue)
 		}
 	}
 }
@@ -104,7 +114,7 @@ func TestLatecomersDoNotLengthenTheQueue(t *testing.T) {
 		l.run(7 * time.Second)
 	}
 	l.run(30 * time.Second)
-	l.check(t, 300*ms)
+	l.check(t, shortQueue)
 	for _, w := range l.senders {
 		if first := l.senders[0].Size(); w.Size() > 2*first || first > 2*w.Size() {
 			t.Errorf("windows of %d and %d bytes share a link, want similar ones", first, w.Size())
@@ -126,7 +136,7 @@ func TestWindowAdaptsToChanges(t *testing.T) {
 			l.run(13 * time.Second)
 			change(l)
 			l.run(15 * time.Second)
-			l.check(t, 300*ms)
+			l.check(t, shortQueue)
 		})
 	}
 }
@@ -143,18 +153,22 @@ func TestOversizedMessagesFillTheLink(t *testing.T) {
 }
 
 func TestWindowStaysWithinItsLimits(t *testing.T) {
-	for rate, want := range map[int]int{2_000: config.Min, 1 << 30: config.Max} {
+	for rate, want := range map[int]int{2_000: config.Min, fastRate: config.Max} {
 		l := &link{rate: rate, rtt: 100 * ms}
 		l.addSender()
 		l.run(time.Minute)
-		if got := l.senders[0].Size(); got < config.Min || got > config.Max || got < want/2 || got > 2*want {
+		got := l.senders[0].Size()
+		if got < config.Min || got > config.Max {
+			t.Errorf("at %d bytes/s the window is %d, want %d to %d", rate, got, config.Min, config.Max)
+		}
+		if got < want/2 || got > 2*want {
 			t.Errorf("at %d bytes/s the window is %d, want about %d", rate, got, want)
 		}
 	}
 }
 
 func TestUnusedWindowShrinks(t *testing.T) {
-	l := &link{rate: 1 << 30, rtt: 100 * ms}
+	l := &link{rate: fastRate, rtt: 100 * ms}
 	l.addSender()
 	l.run(5 * time.Second)
 	w := l.senders[0]
@@ -170,28 +184,42 @@ func TestUnusedWindowShrinks(t *testing.T) {
 // connection opens it.
 func TestProbesOutlastAnOutage(t *testing.T) {
 	w := NewWindow(config, 0)
-	w.Send(0, 5000, Normal)
-	w.Send(0, 20_000, Bulk)
-	last := map[bool]uint64{}
+	const normalBytes, bulkBytes = 5000, 20_000
+	w.Send(0, normalBytes, Normal)
+	w.Send(0, bulkBytes, Bulk)
+	var lastNormal, lastBulk uint64 // the serial number of the last probe on each connection
 	var now time.Duration
 	for now < time.Hour {
 		due, ok := w.NextTick()
-		if !ok || due > now+maxProbeInterval || w.Room(now) > 0 || len(w.marks) > maxMarks {
-			t.Fatalf("at %v: next probe at %v (%v), room for %d bytes, %d marks", now, due, ok, w.Room(now), len(w.marks))
+		if !ok {
+			t.Fatalf("at %v no probe is planned", now)
+		}
+		if due > now+maxProbeInterval {
+			t.Fatalf("at %v the next probe is at %v, want it within %v", now, due, maxProbeInterval)
+		}
+		if room := w.Room(now); room > 0 {
+			t.Fatalf("at %v there is room for %d bytes, want none", now, room)
+		}
+		if len(w.marks) > maxMarks {
+			t.Fatalf("at %v the window keeps %d marks, want at most %d", now, len(w.marks), maxMarks)
 		}
 		now = due
 		for _, m := range w.Tick(now) {
-			last[m.Bulk] = m.Serial
+			if m.Bulk {
+				lastBulk = m.Serial
+			} else {
+				lastNormal = m.Serial
+			}
 		}
 	}
 	for _, step := range []struct {
 		serial   uint64
 		inFlight int
 	}{
-		{1 << 40, 25_000}, // an unknown mark
-		{last[false], 20_000},
-		{last[false], 20_000}, // a duplicate
-		{last[true], 0},
+		{w.Serial() + 1, normalBytes + bulkBytes}, // an unknown mark
+		{lastNormal, bulkBytes},
+		{lastNormal, bulkBytes}, // a duplicate
+		{lastBulk, 0},
 	} {
 		w.Receive(clock.Reading{Mono: now}, &Echo{Serial: step.serial})
 		if got := w.InFlight(); got != step.inFlight {
@@ -223,5 +251,5 @@ func TestWindowRecoversFromAStall(t *testing.T) {
 	l.run(5 * time.Second)
 	l.emptyAt += time.Minute
 	l.run(time.Minute)
-	l.check(t, 300*ms)
+	l.check(t, shortQueue)
 }

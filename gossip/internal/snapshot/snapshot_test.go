@@ -12,6 +12,11 @@ import (
 	"hearsay/store"
 )
 
+const (
+	pageEntries = 10      // the entries in a full page
+	ampleBytes  = 1 << 20 // a limit on bytes that no test reaches
+)
+
 // A replica has its entries in key order.
 type replica []*store.Entry
 
@@ -43,13 +48,13 @@ func (r replica) Scan(start, _ store.Key, limit int) ([]*store.Entry, error) {
 	return r[i:min(i+limit, len(r))], nil
 }
 
-// pagesOf returns all pages of a snapshot that request asks for, with ten entries in each.
+// pagesOf returns all pages of a snapshot that request asks for.
 func pagesOf(t *testing.T, r replica, facts progress.Facts, request *snapshot.Request) (all []*snapshot.Page) {
 	t.Helper()
 	var c snapshot.Cursor
 	c.Start(request)
 	for c.HasNext() {
-		p, err := c.Next(r, facts, 10, 1<<20)
+		p, err := c.Next(r, facts, pageEntries, ampleBytes)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,9 +75,15 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 	r[3] = &deleted
 	var pages snapshot.Pages
 	pages.Renew(7)
-	sent := pagesOf(t, r, facts, pages.Request(1<<20))
-	if len(sent) != 10 || sent[0].Total != entries || sent[1].Vector != nil {
-		t.Fatalf("got %d pages with a Total of %d, want 10 with a Total of %d", len(sent), sent[0].Total, entries)
+	sent := pagesOf(t, r, facts, pages.Request(ampleBytes))
+	if len(sent) != 10 {
+		t.Fatalf("got %d pages, want 10", len(sent))
+	}
+	if got := sent[0].Total; got != entries {
+		t.Errorf("Total of the first page = %d, want %d", got, entries)
+	}
+	if got := sent[1].Vector; got != nil {
+		t.Errorf("the second page has the vector %v, want one only in the first", got)
 	}
 	for _, i := range []int{0, 2, 4, 3, 1, 1, 2, 9, 8, 7, 6, 5} {
 		m := sent[i]
@@ -85,19 +96,22 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 			}
 		}
 	}
-	if !pages.Complete() || pages.HasEarly() || pages.Vector().At(store.Origin{Node: "a"}) != entries {
-		t.Fatalf("after all pages, Complete = %v, HasEarly = %v and Vector = %v; want true, false and the donor's vector",
-			pages.Complete(), pages.HasEarly(), pages.Vector())
+	if !pages.Complete() {
+		t.Fatal("Complete = false after all pages, want true")
 	}
-	var merged []string
+	if pages.HasEarly() {
+		t.Error("HasEarly = true after all pages, want false")
+	}
+	if got, want := pages.Vector(), r.VersionVector(); !slices.Equal(got, want) {
+		t.Errorf("Vector = %v, want the donor's, %v", got, want)
+	}
+	var merged []*store.Entry
 	for m := pages.First(); m != nil; m = pages.First() {
-		for _, e := range m.Entries {
-			merged = append(merged, e.Key.Name)
-		}
+		merged = append(merged, m.Entries...)
 		pages.Merged()
 	}
-	if !slices.IsSorted(merged) || len(slices.Compact(merged)) != entries-1 || slices.Contains(merged, "0003") {
-		t.Errorf("the merged keys are %v, want each but 0003 once, in order", merged)
+	if want := slices.Concat(r[:3], r[4:]); !slices.Equal(merged, want) {
+		t.Errorf("%d entries were merged, want all but the tombstone, once each and in order", len(merged))
 	}
 }
 
@@ -105,9 +119,12 @@ func TestPagesAreMergedInOrder(t *testing.T) {
 // the scan.
 func TestCollectionRestartsSnapshot(t *testing.T) {
 	var pages snapshot.Pages
-	sent := pagesOf(t, newReplica(20), facts, &snapshot.Request{Number: 1, Limit: 1 << 20})
+	sent := pagesOf(t, newReplica(20), facts, &snapshot.Request{Number: 1, Limit: ampleBytes})
 	pages.Renew(1)
-	if !pages.IsDue(sent[0]) || !pages.Accept(sent[0]) {
+	if !pages.IsDue(sent[0]) {
+		t.Fatal("the first page is not due")
+	}
+	if !pages.Accept(sent[0]) {
 		t.Fatal("the first page is not accepted")
 	}
 	sent[1].Facts.Stable = facts.Resolved.Next()
@@ -115,22 +132,31 @@ func TestCollectionRestartsSnapshot(t *testing.T) {
 		t.Error("a page is accepted whose sender has collected past the first page's resolved timestamp")
 	}
 	pages.Restart()
-	if pages.Begun() || pages.First() != nil || pages.IsDue(sent[0]) {
-		t.Error("pages from before the restart still count")
+	if pages.Begun() {
+		t.Error("Begun = true after the restart, want false")
+	}
+	if pages.First() != nil {
+		t.Error("a page from before the restart is still queued")
+	}
+	if pages.IsDue(sent[0]) {
+		t.Error("a page from before the restart is still due")
 	}
 }
 
 func TestRewindAsksAgain(t *testing.T) {
 	var pages snapshot.Pages
 	pages.Renew(1)
-	sent := pagesOf(t, newReplica(30), facts, pages.Request(1<<20))
+	sent := pagesOf(t, newReplica(30), facts, pages.Request(ampleBytes))
 	for _, m := range sent {
 		pages.Accept(m)
 	}
 	pages.Merged()
 	pages.Rewind()
-	if got := pages.Request(1 << 20).From; got != sent[1].From || pages.Complete() {
+	if got := pages.Request(ampleBytes).From; got != sent[1].From {
 		t.Errorf("after a rewind the snapshot continues at %v, want %v", got, sent[1].From)
+	}
+	if pages.Complete() {
+		t.Error("Complete = true after a rewind, want false")
 	}
 }
 
@@ -139,13 +165,13 @@ func TestCursorStartsOncePerNumber(t *testing.T) {
 	var c snapshot.Cursor
 	r := newReplica(30)
 	c.Start(&snapshot.Request{Number: 1})
-	first, _ := c.Next(r, facts, 10, 1<<20)
+	first, _ := c.Next(r, facts, pageEntries, ampleBytes)
 	c.Start(&snapshot.Request{Number: 1})
-	if p, _ := c.Next(r, facts, 10, 1<<20); p.From != first.Next {
+	if p, _ := c.Next(r, facts, pageEntries, ampleBytes); p.From != first.Next {
 		t.Errorf("the next page begins at %v, want %v", p.From, first.Next)
 	}
 	c.Start(&snapshot.Request{Number: 2, From: first.Next})
-	if p, _ := c.Next(r, facts, 10, 15); p.From != first.Next || len(p.Entries) != 1 {
+	if p, _ := c.Next(r, facts, pageEntries, r[0].Size()); p.From != first.Next || len(p.Entries) != 1 {
 		t.Errorf("the first page of a new request begins at %v with %d entries, want %v and the one entry that fits",
 			p.From, len(p.Entries), first.Next)
 	}
