@@ -12,34 +12,39 @@ import (
 	"hearsay/store"
 )
 
-// write returns the entry that node wrote as number seq at time wall, for a client with bookmark b.
-func write(node string, seq uint64, wall int64, b store.Bookmark) *store.Entry {
-	return &store.Entry{Version: version(wall, 0, node, 1, 1), Seq: seq, Bookmark: b}
+// write returns the entry that node wrote as number seq at time wall.
+func write(node string, seq uint64, wall int64) *store.Entry {
+	return &store.Entry{Version: version(wall, 0, node, 1, 1), Seq: seq}
 }
 
 func TestBookmarkIsBounded(t *testing.T) {
-	var b store.Bookmark
+	const oldest = 100
+	var full store.Bookmark
 	for i := range int64(store.MaxDots) {
-		b = b.WithEntry(write(fmt.Sprintf("%02d", i), 1, 100+i, store.Bookmark{}))
+		full = full.WithEntry(write(fmt.Sprintf("%02d", i), 1, oldest+i))
 	}
-	if len(b.Dots) != store.MaxDots || !b.Through.IsZero() {
-		t.Fatalf("%d origins: got %d dots and Through %v, want all dots and a zero Through", store.MaxDots, len(b.Dots), b.Through)
+	tests := []struct {
+		name        string
+		b           store.Bookmark
+		wantDots    int
+		wantThrough clock.Timestamp
+	}{
+		{"as many origins as fit", full, store.MaxDots, clock.Timestamp{}},
+		{"one origin too many", full.WithEntry(write("one more", 7, 200)), store.MaxDots, wall(oldest)},
+		{"two oldest dots are dropped together", full.WithEntry(write("same time", 1, oldest)), store.MaxDots - 1, wall(oldest)},
 	}
-	more := b.WithEntry(write("one more", 7, 200, store.Bookmark{}))
-	if len(more.Dots) != store.MaxDots || more.Through != wall(100) {
-		t.Errorf("one origin too many: got %d dots and Through %v, want %d and %v",
-			len(more.Dots), more.Through, store.MaxDots, wall(100))
-	}
-	// A dot that has the same timestamp as the oldest one is dropped too.
-	sameTime := b.WithEntry(write("same time", 1, 100, store.Bookmark{}))
-	if len(sameTime.Dots) != store.MaxDots-1 || sameTime.Through != wall(100) {
-		t.Errorf("two oldest dots: got %d dots and Through %v, want %d and %v",
-			len(sameTime.Dots), sameTime.Through, store.MaxDots-1, wall(100))
+	for _, tt := range tests {
+		if got := len(tt.b.Dots); got != tt.wantDots {
+			t.Errorf("%s: got %d dots, want %d", tt.name, got, tt.wantDots)
+		}
+		if tt.b.Through != tt.wantThrough {
+			t.Errorf("%s: Through = %v, want %v", tt.name, tt.b.Through, tt.wantThrough)
+		}
 	}
 }
 
 func TestBookmarkAbove(t *testing.T) {
-	b := store.Bookmark{Through: wall(10)}.WithEntry(write("a", 1, 20, store.Bookmark{})).WithEntry(write("b", 1, 30, store.Bookmark{}))
+	b := store.Bookmark{Through: wall(10)}.WithEntry(write("a", 1, 20)).WithEntry(write("b", 1, 30))
 	for _, tt := range []struct {
 		stable      int64
 		wantThrough clock.Timestamp
@@ -53,10 +58,18 @@ func TestBookmarkAbove(t *testing.T) {
 		{30, clock.Timestamp{}, 0, wall(30)},
 	} {
 		got := b.Above(wall(tt.stable), func(store.SeenWrite) bool { return true })
-		if got.Through != tt.wantThrough || len(got.Dots) != tt.wantDots || got.Stable != tt.wantStable {
-			t.Errorf("Above(%d) = %+v, want %d dots, Through %v and Stable %v", tt.stable, got, tt.wantDots, tt.wantThrough, tt.wantStable)
+		if got.Through != tt.wantThrough {
+			t.Errorf("Above(%d): Through = %v, want %v", tt.stable, got.Through, tt.wantThrough)
 		}
-		next := write("c", 1, 40, got.WithoutOrigin(version(40, 0, "c", 1, 1).Origin))
+		if len(got.Dots) != tt.wantDots {
+			t.Errorf("Above(%d): got %d dots, want %d", tt.stable, len(got.Dots), tt.wantDots)
+		}
+		if got.Stable != tt.wantStable {
+			t.Errorf("Above(%d): Stable = %v, want %v", tt.stable, got.Stable, tt.wantStable)
+		}
+
+		next := write("c", 1, 40)
+		next.Bookmark = got.WithoutOrigin(next.Version.Origin)
 		if reader := (store.Bookmark{}).WithEntry(next); reader.Stable != tt.wantStable {
 			t.Errorf("Above(%d): a reader of the client's next write has Stable %v, want %v", tt.stable, reader.Stable, tt.wantStable)
 		}
@@ -67,7 +80,7 @@ func TestBookmarkAbove(t *testing.T) {
 }
 
 func TestBookmarkAboveKeepsUnreplicatedWrites(t *testing.T) {
-	b := store.Bookmark{}.WithEntry(write("discarded", 5, 20, store.Bookmark{})).WithEntry(write("kept", 5, 20, store.Bookmark{}))
+	b := store.Bookmark{}.WithEntry(write("discarded", 5, 20)).WithEntry(write("kept", 5, 20))
 	got := b.Above(wall(20), func(s store.SeenWrite) bool { return s.Origin.Node == "kept" })
 	if len(got.Dots) != 1 || got.Dots[0].Origin.Node != "discarded" {
 		t.Errorf("Above = %+v, want only the discarded write", got)
@@ -79,7 +92,7 @@ func TestBookmarkMaxTimestamp(t *testing.T) {
 	if got := b.MaxTimestamp(); got != wall(10) {
 		t.Errorf("MaxTimestamp without dots = %v, want Through, 10", got)
 	}
-	b = b.WithEntry(write("b", 1, 30, store.Bookmark{})).WithEntry(write("c", 1, 20, store.Bookmark{}))
+	b = b.WithEntry(write("b", 1, 30)).WithEntry(write("c", 1, 20))
 	if got := b.MaxTimestamp(); got != wall(30) {
 		t.Errorf("MaxTimestamp = %v, want that of the newest write, 30", got)
 	}
@@ -120,7 +133,7 @@ func TestBookmarkAgainstSets(t *testing.T) {
 			}
 			node := rapid.SampledFrom(nodes).Draw(t, "node")
 			seqs[node]++
-			e := write(node, seqs[node], 100+i, store.Bookmark{})
+			e := write(node, seqs[node], 100+i)
 			e.Bookmark = c.bookmark.WithoutOrigin(e.Version.Origin)
 			c.past[store.Dot{Origin: e.Version.Origin, Seq: e.Seq}] = true
 			c.bookmark = c.bookmark.WithEntry(e)
@@ -129,8 +142,11 @@ func TestBookmarkAgainstSets(t *testing.T) {
 
 		byOrigin := func(s, u store.SeenWrite) int { return s.Origin.Compare(u.Origin) }
 		for _, c := range clients {
-			if len(c.bookmark.Dots) > store.MaxDots || !slices.IsSortedFunc(c.bookmark.Dots, byOrigin) {
-				t.Fatalf("dots %v are too many, or not sorted", c.bookmark.Dots)
+			if n := len(c.bookmark.Dots); n > store.MaxDots {
+				t.Fatalf("the bookmark has %d dots, want at most %d", n, store.MaxDots)
+			}
+			if !slices.IsSortedFunc(c.bookmark.Dots, byOrigin) {
+				t.Fatalf("dots %v are not sorted", c.bookmark.Dots)
 			}
 			covered := store.VersionVector{}
 			for _, s := range c.bookmark.Dots {
@@ -138,8 +154,8 @@ func TestBookmarkAgainstSets(t *testing.T) {
 			}
 			for _, w := range all {
 				d := store.Dot{Origin: w.e.Version.Origin, Seq: w.e.Seq}
-				in := covered.At(d.Origin) >= d.Seq || w.e.Version.Timestamp.Compare(c.bookmark.Through) <= 0
-				if c.past[d] && !in {
+				included := covered.At(d.Origin) >= d.Seq || w.e.Version.Timestamp.Compare(c.bookmark.Through) <= 0
+				if c.past[d] && !included {
 					t.Fatalf("%+v lacks %v, which its client saw", c.bookmark, d)
 				}
 			}

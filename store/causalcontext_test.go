@@ -62,6 +62,8 @@ func TestCausalContextIsBounded(t *testing.T) {
 		t.Errorf("one origin too many: got %d versions and MaybeThrough %v, want %d and %v",
 			len(more.Versions), more.MaybeThrough, store.MaxContextVersions, wall(100))
 	}
+
+	// The dropped version is the only one that is in doubt.
 	e := wrote("me", 300, more)
 	if saw, sure := e.Saw(version(100, 0, "00", 1, 1)); saw || sure {
 		t.Errorf("Saw(the dropped version) = %v, %v, want false, false", saw, sure)
@@ -69,6 +71,8 @@ func TestCausalContextIsBounded(t *testing.T) {
 	if saw, sure := e.Saw(version(150, 0, "unknown", 1, 1)); saw || !sure {
 		t.Errorf("Saw(a version of an unknown origin) = %v, %v, want false, true", saw, sure)
 	}
+
+	// The doubt ends once the resolved timestamp has passed that version.
 	covered := more.ForOrigin(version(0, 0, "me", 1, 1).Origin, wall(100))
 	if covered.Through != wall(100) || !covered.MaybeThrough.IsZero() {
 		t.Errorf("with the resolved timestamp at MaybeThrough, Through is %v and MaybeThrough %v, want %v and zero",

@@ -12,9 +12,9 @@ import (
 type Codec struct {
 	msgpack.Cursor
 	// Origins is the table set up by OriginTable. Without a table, each origin is encoded in full.
-	Origins []Origin
-	tabled  bool           // whether origins are encoded as indexes into Origins
-	indexes map[Origin]int // the index of each origin in Origins beyond the first maxLinear; used only when encoding
+	Origins  []Origin
+	hasTable bool           // whether origins are encoded as indexes into Origins
+	indexes  map[Origin]int // the index of each origin in Origins beyond the first maxLinear; used only when encoding
 }
 
 // Implied holds the fields of an entry that the decoder already knows from elsewhere, for example
@@ -29,16 +29,13 @@ type Implied struct {
 // Entry encodes or decodes e as an array of its fields.
 func (c *Codec) Entry(name string, e *Entry, implied *Implied) {
 	defer c.End(c.Begin(name))
-	if implied.Seq == 0 || !c.Null(e.Seq == implied.Seq && e.Version == implied.Version) {
+	if !c.omittedVersion(e, implied) {
 		c.identity("version", &e.Version.Origin, &e.Seq, 1, &e.Version.Timestamp)
-	} else if c.Reading() {
-		e.Version = implied.Version
-		e.Seq = implied.Seq
 	}
-	if !c.omitted(&e.Key.Namespace, implied.HasNamespace, implied.Key.Namespace) {
+	if !c.omittedText(&e.Key.Namespace, implied.HasNamespace, implied.Key.Namespace) {
 		c.Label("namespace", &e.Key.Namespace, 0, MaxNamespace)
 	}
-	if !c.omitted(&e.Key.Name, implied.HasName, implied.Key.Name) {
+	if !c.omittedText(&e.Key.Name, implied.HasName, implied.Key.Name) {
 		c.Text("name", &e.Key.Name, 0, MaxName)
 	}
 	c.content(e)
@@ -69,20 +66,29 @@ func (c *Codec) restoration(name string, r *Restoration) {
 // identity encodes or decodes what identifies a write: its origin, sequence number and timestamp.
 func (c *Codec) identity(name string, o *Origin, seq *uint64, minSeq uint64, t *clock.Timestamp) {
 	defer c.End(c.Begin(name))
-	c.originAt("origin", o)
+	c.originOrIndex("origin", o)
 	msgpack.Number(&c.Cursor, "seq", seq, minSeq, math.MaxUint64)
 	c.Timestamp("timestamp", t)
 }
 
-// omitted encodes or decodes nil in place of a part of a key that is implied, and reports whether it did.
-func (c *Codec) omitted(s *string, isImplied bool, implied string) bool {
-	if !isImplied || !c.Null(*s == implied) {
-		return false
+// omittedVersion encodes or decodes nil in place of the version and sequence number of e if they are
+// implied, and reports whether it did.
+func (c *Codec) omittedVersion(e *Entry, implied *Implied) bool {
+	omitted := implied.Seq != 0 && c.Null(e.Seq == implied.Seq && e.Version == implied.Version)
+	if omitted && c.Reading() {
+		e.Version = implied.Version
+		e.Seq = implied.Seq
 	}
-	if c.Reading() {
+	return omitted
+}
+
+// omittedText encodes or decodes nil in place of a part of a key that is implied, and reports whether it did.
+func (c *Codec) omittedText(s *string, isImplied bool, implied string) bool {
+	omitted := isImplied && c.Null(*s == implied)
+	if omitted && c.Reading() {
 		*s = implied
 	}
-	return true
+	return omitted
 }
 
 // content encodes or decodes the value of e: nil for a tombstone, an array for a manifest, and
@@ -115,7 +121,7 @@ func (c *Codec) causalContext(name string, k *CausalContext) {
 
 func (c *Codec) version(name string, v *Version) {
 	defer c.End(c.Begin(name))
-	c.originAt("origin", &v.Origin)
+	c.originOrIndex("origin", &v.Origin)
 	c.Timestamp("timestamp", &v.Timestamp)
 }
 
@@ -200,7 +206,7 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 		}
 	}
 	msgpack.List(&c.Cursor, name, &c.Origins, lo, hi, c.Origin)
-	c.tabled = true
+	c.hasTable = true
 }
 
 // maxReusedOrigins is the size of the largest table whose memory is reused. Clearing a map takes time
@@ -217,7 +223,7 @@ func (c *Codec) ForgetOrigins() {
 	clear(c.Origins)
 	clear(c.indexes)
 	c.Origins = c.Origins[:0]
-	c.tabled = false
+	c.hasTable = false
 }
 
 // originIndex returns the index of o in the table, adding o if it is missing.
@@ -241,9 +247,9 @@ func (c *Codec) originIndex(o *Origin) int {
 	return i
 }
 
-// originAt encodes or decodes o as an index if there is a table, and in full otherwise.
-func (c *Codec) originAt(name string, o *Origin) {
-	if !c.tabled {
+// originOrIndex encodes or decodes o as an index if there is a table, and in full otherwise.
+func (c *Codec) originOrIndex(name string, o *Origin) {
+	if !c.hasTable {
 		c.Origin(name, o)
 		return
 	}

@@ -101,6 +101,8 @@ func (e *Entry) Fingerprint() Fingerprint {
 	}
 
 	b = appendField(b, string(e.Metadata))
+
+	// Each optional part begins with a letter of its own, so that one part cannot pass for another.
 	if r := e.Restored; r != nil {
 		b = appendVersion(append(b, 'r'), r.Original)
 		if r.Placeholder {

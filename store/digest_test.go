@@ -70,14 +70,16 @@ func TestFingerprintDependsOnEveryField(t *testing.T) {
 }
 
 func TestKeysSpreadEvenlyOverBuckets(t *testing.T) {
+	// The standard deviation of a bucket's count is 10, so these limits allow for 5 to 6 times that.
+	const mean, least, most = 100, 50, 160
 	counts := make([]int, store.Buckets)
-	for i := range 100 * store.Buckets {
+	for i := range mean * store.Buckets {
 		k := store.Key{Namespace: "ns", Name: fmt.Sprint("user:", i)}
 		counts[k.Bucket()]++
 	}
 	for i, n := range counts {
-		if n < 50 || n > 160 {
-			t.Errorf("bucket %d has %d of %d keys, want about 100", i, n, 100*store.Buckets)
+		if n < least || n > most {
+			t.Errorf("bucket %d has %d keys, want %d to %d", i, n, least, most)
 		}
 	}
 }

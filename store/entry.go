@@ -171,8 +171,9 @@ type Entry struct {
 	// Bookmark is the bookmark of the client that wrote the entry. A client that reads the entry
 	// adds it to its own bookmark.
 	Bookmark Bookmark
-	// Restored is set if a restore copied the entry from a backup. It is nil if a client wrote the
-	// entry, or a restore that overwrites. Replication ignores it: Version alone decides which entry wins.
+	// Restored is set if a restore copied the entry from a backup. It is nil for the writes of clients,
+	// and for those of a restore that overwrites unconditionally. Replication ignores it: Version alone
+	// decides which entry wins.
 	Restored *Restoration
 }
 

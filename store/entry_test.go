@@ -1,6 +1,7 @@
 package store_test
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -95,7 +96,7 @@ func TestKeyCompare(t *testing.T) {
 	}
 	for i, k := range ordered {
 		for j, l := range ordered {
-			if got, want := k.Compare(l), min(max(i-j, -1), 1); got != want {
+			if got, want := k.Compare(l), cmp.Compare(i, j); got != want {
 				t.Errorf("%q.Compare(%q) = %d, want %d", k, l, got, want)
 			}
 		}
@@ -135,7 +136,8 @@ func TestSizeCountsEveryPart(t *testing.T) {
 		Metadata: make([]byte, 100),
 		Version:  version(1, 0, "node", 1, 1),
 	}
-	if got, want := e.Size()-empty.Size(), 2+3+1000+100+4; got != want {
+	want := len(e.Key.Namespace) + len(e.Key.Name) + len(e.Value) + len(e.Metadata) + len(e.Version.Origin.Node)
+	if got := e.Size() - empty.Size(); got != want {
 		t.Errorf("Size() is %d over an empty entry's, want %d", got, want)
 	}
 	if empty.Size() <= 0 {

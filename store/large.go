@@ -154,10 +154,11 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	return nil
 }
 
-// explain returns the damage that s finds in u, or else the error unreadable.
-func explain(s Staging, u Upload, unreadable error) error {
+// explain returns the best explanation for readErr, a failure to read u. That is the corruption that s
+// finds in u if there is any, and otherwise readErr itself.
+func explain(s Staging, u Upload, readErr error) error {
 	if v, ok := s.(Verifier); ok {
-		return cmp.Or(v.Verify(u), unreadable)
+		return cmp.Or(v.Verify(u), readErr)
 	}
-	return unreadable
+	return readErr
 }

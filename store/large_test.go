@@ -12,13 +12,14 @@ import (
 	"hearsay/store/memstore"
 )
 
-// ReadLarge has a buffer of 128 KiB. The chunks are smaller or larger than that, and some straddle its end.
+// The chunks are smaller or larger than the buffer of ReadLarge, and some straddle its end.
 func TestReadLarge(t *testing.T) {
-	value := make([]byte, store.MaxChunk+200_001)
+	const buffer = 128 << 10
+	value := make([]byte, store.MaxChunk+200_001) // the last chunk is short for every chunk size
 	for i := range value {
-		value[i] = byte(i % 251)
+		value[i] = byte(i % 251) // a prime, so that the pattern does not repeat with the chunks
 	}
-	for _, chunkBytes := range []int{1000, store.ChunkBytes, 128<<10 - 1, 128 << 10, 128<<10 + 1, 300_000, store.MaxChunk} {
+	for _, chunkBytes := range []int{1000, store.ChunkBytes, buffer - 1, buffer, buffer + 1, 300_000, store.MaxChunk} {
 		t.Run(fmt.Sprint(chunkBytes), func(t *testing.T) {
 			m := &store.Manifest{Upload: store.Upload{Boot: 1, Number: 1}, Size: int64(len(value)), ChunkBytes: int64(chunkBytes)}
 			for chunk := range slices.Chunk(value, chunkBytes) {
@@ -28,7 +29,7 @@ func TestReadLarge(t *testing.T) {
 				t.Errorf("read %d bytes and %v, want the value", len(got), err)
 			}
 
-			for _, offset := range []int{0, chunkBytes - 1, chunkBytes, 128<<10 - 1, 128 << 10, len(value) - 1} {
+			for _, offset := range []int{0, chunkBytes - 1, chunkBytes, buffer - 1, buffer, len(value) - 1} {
 				damaged := slices.Clone(value)
 				damaged[offset]++
 				chunk := offset / chunkBytes
@@ -36,7 +37,7 @@ func TestReadLarge(t *testing.T) {
 				if want := fmt.Sprintf("chunk %d of %v is corrupt", chunk, m.Upload); err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("damage at %d: got %v, want %q", offset, err, want)
 				}
-				if len(got) >= min((chunk+1)*chunkBytes, len(value)) {
+				if chunkEnd := min((chunk+1)*chunkBytes, len(value)); len(got) >= chunkEnd {
 					t.Errorf("damage at %d: read %d bytes, which include the whole damaged chunk", offset, len(got))
 				}
 			}

@@ -15,47 +15,79 @@ func origin(node string, start int64) store.Origin {
 	return store.Origin{Node: store.NodeID(node), Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: start}}}
 }
 
-func TestVersionVector(t *testing.T) {
-	var w store.VersionVector
-	if got := w.At(origin("a", 1)); got != 0 {
+func dot(node string, start int64, seq uint64) store.Dot {
+	return store.Dot{Origin: origin(node, start), Seq: seq}
+}
+
+// threeOrigins returns a vector with two incarnations of node a, and one of node b.
+func threeOrigins() store.VersionVector {
+	return store.VersionVector{dot("a", 1, 3), dot("a", 2, 7), dot("b", 1, 5)}
+}
+
+func TestSet(t *testing.T) {
+	var v store.VersionVector
+	if got := v.At(origin("a", 1)); got != 0 {
 		t.Errorf("At of an unknown origin = %d, want 0", got)
 	}
-	w.Set(origin("b", 1), 5)
-	w.Set(origin("a", 2), 7)
-	w.Set(origin("a", 1), 3)
-	want := store.VersionVector{{Origin: origin("a", 1), Seq: 3}, {Origin: origin("a", 2), Seq: 7}, {Origin: origin("b", 1), Seq: 5}}
-	if !slices.Equal(w, want) {
-		t.Fatalf("after three Sets: %v, want %v", w, want)
+	v.Set(origin("b", 1), 5)
+	v.Set(origin("a", 2), 7)
+	v.Set(origin("a", 1), 3)
+	if want := threeOrigins(); !slices.Equal(v, want) {
+		t.Fatalf("after three Sets: %v, want %v", v, want)
 	}
-	if w.Raise(origin("b", 1), 5) || w.Raise(origin("b", 1), 4) || w.At(origin("b", 1)) != 5 {
-		t.Errorf("after Raise to 5 and to 4: %v, want b to stay at 5", w)
-	}
-	if !w.Raise(origin("b", 1), 6) || w.At(origin("b", 1)) != 6 {
-		t.Errorf("after Raise to 6: %v, want b at 6", w)
-	}
-	for _, id := range []store.NodeID{"", "a", "aa", "b", "c"} {
-		var of store.VersionVector
-		for _, d := range w {
-			if d.Origin.Node == id {
-				of = append(of, d)
-			}
-		}
-		if got := w.Of(id); !slices.Equal(got, of) {
-			t.Errorf("Of(%q) = %v, want %v", id, got, of)
-		}
-	}
-	w.Set(origin("b", 1), 2)
-	if got := w.At(origin("b", 1)); got != 2 {
+	v.Set(origin("b", 1), 2)
+	if got := v.At(origin("b", 1)); got != 2 {
 		t.Errorf("At after Set to a lower number = %d, want 2", got)
 	}
-	w.Reset(origin("c", 1), 0)
-	if w.Raise(origin("c", 1), 0) || len(w) != 3 {
-		t.Errorf("Raise of a new origin to 0 = %v, want no change", w)
+}
+
+func TestRaise(t *testing.T) {
+	b := origin("b", 1)
+	for _, tt := range []struct {
+		to, want uint64
+		changed  bool
+	}{
+		{to: 4, want: 5},
+		{to: 5, want: 5},
+		{to: 6, want: 6, changed: true},
+	} {
+		v := threeOrigins()
+		if changed := v.Raise(b, tt.to); changed != tt.changed {
+			t.Errorf("Raise from 5 to %d = %v, want %v", tt.to, changed, tt.changed)
+		}
+		if got := v.At(b); got != tt.want {
+			t.Errorf("At after Raise from 5 to %d = %d, want %d", tt.to, got, tt.want)
+		}
+	}
+}
+
+func TestZeroAddsNoOrigin(t *testing.T) {
+	v := threeOrigins()
+	v.Reset(origin("c", 1), 0)
+	if v.Raise(origin("c", 1), 0) {
+		t.Error("Raise of a new origin to 0 reports a change")
+	}
+	if want := threeOrigins(); !slices.Equal(v, want) {
+		t.Errorf("after Reset and Raise of a new origin to 0: %v, want %v", v, want)
+	}
+}
+
+func TestOf(t *testing.T) {
+	for node, want := range map[store.NodeID]store.VersionVector{
+		"":   nil,
+		"a":  {dot("a", 1, 3), dot("a", 2, 7)},
+		"aa": nil,
+		"b":  {dot("b", 1, 5)},
+		"c":  nil,
+	} {
+		if got := threeOrigins().Of(node); !slices.Equal(got, want) {
+			t.Errorf("Of(%q) = %v, want %v", node, got, want)
+		}
 	}
 }
 
 func TestCovers(t *testing.T) {
-	a1b2 := store.VersionVector{{Origin: origin("a", 1), Seq: 1}, {Origin: origin("b", 1), Seq: 2}}
+	a1b2 := store.VersionVector{dot("a", 1, 1), dot("b", 1, 2)}
 	tests := []struct {
 		name string
 		w, v store.VersionVector
@@ -65,9 +97,9 @@ func TestCovers(t *testing.T) {
 		{"any vector covers an empty vector", a1b2, nil, true},
 		{"an empty vector covers no write", nil, a1b2, false},
 		{"a vector covers itself", a1b2, a1b2, true},
-		{"a later write is not covered", a1b2, store.VersionVector{{Origin: origin("b", 1), Seq: 3}}, false},
-		{"another incarnation is not covered", a1b2, store.VersionVector{{Origin: origin("a", 2), Seq: 1}}, false},
-		{"sequence number 0 is always covered", a1b2, store.VersionVector{{Origin: origin("c", 1), Seq: 0}}, true},
+		{"a later write is not covered", a1b2, store.VersionVector{dot("b", 1, 3)}, false},
+		{"another incarnation is not covered", a1b2, store.VersionVector{dot("a", 2, 1)}, false},
+		{"sequence number 0 is always covered", a1b2, store.VersionVector{dot("c", 1, 0)}, true},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -139,6 +171,7 @@ func TestVersionVectorIsASortedMap(t *testing.T) {
 func TestFindAmongFewAndMany(t *testing.T) {
 	var w store.VersionVector
 	for n := range 100 {
+		// The origins are distinct, but many differ only in their node, their start or their nonce.
 		o := origin(fmt.Sprint(n%10), int64(n/20))
 		o.Incarnation.Nonce = uint32(n / 10 % 2)
 		if seq, found := w.Find(o); found {

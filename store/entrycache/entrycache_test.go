@@ -117,7 +117,9 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	defer done.Store(true)
 
 	// On a busy machine, the readers may need further commits to get enough hits.
-	for seq := uint64(1); seq <= commits || (s.Stats().Hits < commits && seq < 1000*commits); seq++ {
+	const minHits, maxCommits = commits, 1000 * commits
+	needsHits := func(seq uint64) bool { return s.Stats().Hits < minHits && seq < maxCommits }
+	for seq := uint64(1); seq <= commits || needsHits(seq); seq++ {
 		commit(t, s, func(b store.Batch) error {
 			e := entry(rand.IntN(keys), seq, 0)
 			switch rand.IntN(5) {
@@ -133,7 +135,7 @@ func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 			return b.Put(e)
 		})
 	}
-	if stats := s.Stats(); stats.Hits < commits {
+	if stats := s.Stats(); stats.Hits < minHits {
 		t.Errorf("too few reads used the cache: %+v", stats)
 	}
 }
@@ -155,8 +157,12 @@ func compareWithScan(t *testing.T, s store.Store, keys int) {
 	}
 	for range rand.IntN(4 * keys) {
 		k := key(rand.IntN(keys))
-		if got, err := snap.Get(k); !reflect.DeepEqual(got, want[k]) || (got == nil) != errors.Is(err, store.ErrNotFound) {
+		got, err := snap.Get(k)
+		if !reflect.DeepEqual(got, want[k]) {
 			t.Errorf("Get(%v) = %+v, %v, but the snapshot has %+v", k, got, err, want[k])
+		}
+		if (got == nil) != errors.Is(err, store.ErrNotFound) {
+			t.Errorf("Get(%v) = %+v, %v, want either an entry or ErrNotFound", k, got, err)
 		}
 	}
 }
@@ -171,6 +177,7 @@ func TestCommitKeepsOtherKeysCached(t *testing.T) {
 		}
 		commit(t, s, func(b store.Batch) error { return b.Put(entry(0, 3+seq, 1)) })
 	}
+	// The first round misses all three keys, and the second one only the key that has changed.
 	if got := s.Stats(); got.Hits != 2 || got.Misses != 4 {
 		t.Errorf("Stats() = %+v, want 2 hits and 4 misses", got)
 	}
@@ -178,33 +185,38 @@ func TestCommitKeepsOtherKeysCached(t *testing.T) {
 
 func TestSizeIsBounded(t *testing.T) {
 	const maxBytes, keys = 1 << 20, 5000
-	for name, valueBytes := range map[string]int{"absent keys": -1, "small values": 256, "values larger than a shard": maxBytes / 32} {
+	tests := []struct {
+		name        string
+		stored      int // the number of keys that exist
+		valueBytes  int
+		least, most int64 // the size of the cache after all keys were read
+	}{
+		{name: "absent keys", least: maxBytes * 3 / 4, most: maxBytes},
+		{name: "small values", stored: keys, valueBytes: 256, least: maxBytes * 3 / 4, most: maxBytes},
+		{name: "values larger than a shard are not cached", stored: keys, valueBytes: maxBytes / 32},
+	}
+	for _, tt := range tests {
 		s := entrycache.New(memstore.New(), maxBytes)
-		if valueBytes >= 0 {
-			value := make([]byte, valueBytes)
-			commit(t, s, func(b store.Batch) (err error) {
-				for i := range keys {
-					e := entry(i, uint64(i+1), 0)
-					e.Value = value
-					err = errors.Join(err, b.Put(e))
-				}
-				return err
-			})
-		}
+		value := make([]byte, tt.valueBytes) // shared by all entries, to save memory
+		commit(t, s, func(b store.Batch) (err error) {
+			for i := range tt.stored {
+				e := entry(i, uint64(i+1), 0)
+				e.Value = value
+				err = errors.Join(err, b.Put(e))
+			}
+			return err
+		})
 		snap := snapshot(t, s)
 		for i := range keys {
 			_, _ = snap.Get(key(i))
 		}
-		lo, hi := int64(maxBytes*3/4), int64(maxBytes)
-		if valueBytes > 256 {
-			lo, hi = 0, 0
-		}
-		if got := s.Stats().Bytes; got < lo || got > hi {
-			t.Errorf("%s: the cache has %d bytes, want %d to %d", name, got, lo, hi)
+		if got := s.Stats().Bytes; got < tt.least || got > tt.most {
+			t.Errorf("%s: the cache has %d bytes, want %d to %d", tt.name, got, tt.least, tt.most)
 		}
 	}
 }
 
+// An unreadable store has snapshots whose reads fail.
 type unreadable struct{ store.Store }
 
 func (unreadable) Snapshot() (store.Snapshot, error) { return unreadableSnapshot{}, nil }

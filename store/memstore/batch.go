@@ -155,7 +155,7 @@ func (b *batch) Commit(sync bool) error {
 		}
 	}
 
-	if sync || err != nil {
+	if sync || s.failure.happened { // a failed commit gets here only if it is durable
 		s.undo = nil
 	} else if s.undo == nil {
 		s.startUndo()

@@ -1,6 +1,7 @@
 package memstore_test
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"testing"
@@ -19,6 +20,7 @@ func Benchmark(b *testing.B) {
 // shared: 10,000 keys of 1,000 origins.
 func BenchmarkReplicaMemory(b *testing.B) {
 	const keys, origins = 10_000, 1_000
+	const stride = 7919 // a prime, so that the keys are not inserted in order
 	entries := make([]*store.Entry, keys)
 	for i := range entries {
 		o := store.Origin{
@@ -26,7 +28,7 @@ func BenchmarkReplicaMemory(b *testing.B) {
 			Incarnation: store.Incarnation{Start: clock.Timestamp{Wall: 1}},
 		}
 		entries[i] = &store.Entry{
-			Key:     store.Key{Namespace: "ns", Name: fmt.Sprintf("key-%05d", i*7919%keys)},
+			Key:     store.Key{Namespace: "ns", Name: fmt.Sprintf("key-%05d", i*stride%keys)},
 			Value:   make([]byte, 256),
 			Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(i + 2)}, Origin: o},
 			Seq:     uint64(i/origins + 1),
@@ -47,10 +49,8 @@ func replica(b *testing.B, entries []*store.Entry) *memstore.Store {
 		batch := s.NewBatch()
 		row := store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp}
 		o := e.Version.Origin
-		for _, err := range []error{batch.Put(e), batch.Log(o, row), batch.SetSeq(o, e.Seq), batch.Commit(true), batch.Close()} {
-			if err != nil {
-				b.Fatal(err)
-			}
+		if err := errors.Join(batch.Put(e), batch.Log(o, row), batch.SetSeq(o, e.Seq), batch.Commit(true), batch.Close()); err != nil {
+			b.Fatal(err)
 		}
 	}
 	return s

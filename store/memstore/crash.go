@@ -84,6 +84,7 @@ func (s *Store) save(undo func(*Store)) {
 	}
 }
 
+// saveLog records how to restore the log of o. One copy undoes all unsynced changes to that log.
 func (s *Store) saveLog(o store.Origin) {
 	if s.undo == nil || slices.Contains(s.savedLogs, o) {
 		return

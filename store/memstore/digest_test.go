@@ -13,7 +13,7 @@ func TestDigestIsASliceOfBuckets(t *testing.T) {
 		var d digest
 		plain := make([]store.Bucket, store.Buckets)
 		for n := range used {
-			i := n * 7 % store.Buckets
+			i := n * 7 % store.Buckets // scattered, and distinct because 7 is odd
 			plain[i] = store.Bucket{Count: uint64(n + 1)}
 			d.set(i, plain[i])
 		}
@@ -21,14 +21,17 @@ func TestDigestIsASliceOfBuckets(t *testing.T) {
 			t.Errorf("with %d buckets in use, dense = %v", used, dense)
 		}
 		copied := d.clone()
-		copied.set(0, store.Bucket{Count: 1 << 20})
+		copied.set(0, store.Bucket{Count: 1 << 20}) // must not affect d
 		for i := range plain {
 			if got := d.get(i); got != plain[i] {
 				t.Fatalf("with %d buckets in use, bucket %d is %+v, want %+v", used, i, got, plain[i])
 			}
 		}
-		if !slices.Equal(d.all(), plain) || !slices.Equal(copied.all()[1:], plain[1:]) {
+		if !slices.Equal(d.all(), plain) {
 			t.Errorf("with %d buckets in use, all returns other buckets than were set", used)
+		}
+		if !slices.Equal(copied.all()[1:], plain[1:]) {
+			t.Errorf("with %d buckets in use, the clone differs in buckets that were not changed", used)
 		}
 	}
 }

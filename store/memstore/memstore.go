@@ -55,8 +55,8 @@ func New() *Store {
 }
 
 // A Shared lets several stores keep a single copy of equal values of Batch.SetMeta. In a simulation,
-// every node saves the same list of members. For each name, it has the last value that any store saved.
-// The stores must all be used by the same goroutine.
+// every node saves the same list of members. The map has the last value that any store saved under each
+// name. The stores must all be used by the same goroutine.
 type Shared map[string][]byte
 
 // New returns an empty store that shares values with the other stores of s.
@@ -87,7 +87,7 @@ func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row,
 		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, l.base)
 	}
 	var rows []store.Row
-	for seq := after + 1; seq > after && len(rows) < limit; seq++ {
+	for seq := after + 1; seq > after && len(rows) < limit; seq++ { // the first condition stops at an overflow
 		r, ok := l.row(seq)
 		if !ok && seq <= s.vector.At(origin) {
 			return nil, fmt.Errorf("read log of %v: row %d is missing, although the log should reach row %d",

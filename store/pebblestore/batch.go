@@ -86,7 +86,8 @@ func (b *batch) delete(key []byte)     { _ = b.writes.Delete(key, nil) }
 
 // deleteRange deletes the keys from first to last, inclusive.
 func (b *batch) deleteRange(first, last []byte) {
-	_ = b.writes.DeleteRange(first, append(last, 0), nil)
+	end := append(last, 0) // the next possible key, because Pebble excludes the end
+	_ = b.writes.DeleteRange(first, end, nil)
 }
 
 func (b *batch) Get(key store.Key) (*store.Entry, error) {
@@ -280,6 +281,13 @@ func (b *batch) Commit(sync bool) error {
 		s.err = fmt.Errorf("commit: %w", err)
 		return s.err
 	}
+	b.publish()
+	return nil
+}
+
+// publish applies the committed batch to the state that the store keeps in memory. The caller holds Store.mu.
+func (b *batch) publish() {
+	s := b.store
 	for i, bucket := range b.buckets {
 		s.digest[i] = bucket
 	}
@@ -296,7 +304,6 @@ func (b *batch) Commit(sync bool) error {
 	if b.compacted != nil {
 		s.compaction.done = nil
 	}
-	return nil
 }
 
 // write commits the Pebble batch. If the WAL cannot be written, Pebble panics, either directly or

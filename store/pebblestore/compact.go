@@ -52,7 +52,7 @@ type compaction struct {
 	// the database has only one writer.
 	done      garbage
 	deletions uint64 // the number of commits since Open that have deleted something
-	pinning   int    // the number of open snapshots that precede the latest of those commits
+	pinning   int    // the number of open snapshots that precede the latest such commit, and so can still read garbage
 }
 
 func (b *batch) addGarbage(p span, bytes int) {
@@ -74,7 +74,7 @@ func (b *batch) writeGarbage() error {
 	s.mu.Unlock()
 
 	for p := range b.compacted {
-		b.addGarbage(p, 0)
+		b.addGarbage(p, 0) // so that the loop below also visits the spans that were only compacted
 	}
 	for p, added := range b.garbage {
 		bytes, err := s.garbageOf(p)
@@ -108,10 +108,12 @@ func parseGarbage(b []byte) (bytes uint64, err error) {
 	return bytes, err
 }
 
-// Compact frees the disk space of deleted and collected entries, in each namespace of which they make up at
-// least a tenth. Call it periodically, because it does nothing while a snapshot can still read them, or if
-// there has been no commit since it last freed anything. It may run concurrently with a batch, but not with
-// itself. Close waits for it, so cancel ctx first.
+// Compact frees the disk space of deleted and collected entries, in each namespace where such garbage is at
+// least a tenth of the data. It does nothing while a snapshot can still read the garbage, or if there has been
+// no commit since it last freed anything, so call it periodically.
+//
+// Compact may run concurrently with a batch, but not with another Compact. Close waits for Compact to return,
+// so cancel ctx first.
 func (s *Store) Compact(ctx context.Context) error {
 	return s.whileOpen(func() error {
 		if s.compactionState().done != nil {
@@ -130,7 +132,7 @@ func (s *Store) Compact(ctx context.Context) error {
 				return fmt.Errorf("compact %q: %w", p, err)
 			}
 		}
-		if err := s.emptyLogs(ctx); err != nil {
+		if err := s.emptyRecycledWALs(ctx); err != nil {
 			return fmt.Errorf("empty the recycled logs: %w", err)
 		}
 
@@ -209,10 +211,10 @@ func (s *Store) cutPoints(p span) ([][]byte, error) {
 	return append(cuts, end), nil
 }
 
-// emptyLogs frees the space of the WAL files that Pebble keeps for recycling. After a burst of writes there
-// are five of them, and they still contain the values. It takes two rounds, because the flush of the first
-// round makes one of those files the current log.
-func (s *Store) emptyLogs(ctx context.Context) error {
+// emptyRecycledWALs frees the space of the WAL files that Pebble keeps for recycling. After a burst of
+// writes there are five such files, which still contain the deleted values. Emptying them takes two
+// rounds, because the flush of the first round makes one of those files the current WAL.
+func (s *Store) emptyRecycledWALs(ctx context.Context) error {
 	for range 2 {
 		before, err := s.fs.List(s.dir)
 		if err != nil {
@@ -227,12 +229,12 @@ func (s *Store) emptyLogs(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		// The flush has started a new log, and made all earlier ones obsolete.
+		// The flush has started a new WAL, and made all earlier ones obsolete.
 		for _, name := range before {
 			if !strings.HasSuffix(name, ".log") {
 				continue
 			}
-			if err := s.emptyLog(s.fs.PathJoin(s.dir, name)); err != nil {
+			if err := s.emptyWAL(s.fs.PathJoin(s.dir, name)); err != nil {
 				return err
 			}
 		}
@@ -240,10 +242,10 @@ func (s *Store) emptyLogs(ctx context.Context) error {
 	return nil
 }
 
-// emptyLog replaces an obsolete WAL file with an empty one. Pebble may rename the file for reuse at any time,
+// emptyWAL replaces an obsolete WAL file with an empty one. Pebble may rename the file for reuse at any time,
 // so the name must not disappear, and the file itself must not be truncated. If Pebble wins the race, an
 // empty file remains until the next Open.
-func (s *Store) emptyLog(path string) error {
+func (s *Store) emptyWAL(path string) error {
 	_, err := s.fs.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

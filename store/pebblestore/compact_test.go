@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -15,6 +16,8 @@ import (
 	"hearsay/store/pebblestore"
 )
 
+// valueBytes is the size of each value in these tests. It takes 32 values to reach the least garbage that
+// Compact frees, which is 1 MiB.
 const valueBytes = 32 << 10
 
 // change commits one batch that calls f for n keys of a namespace.
@@ -45,9 +48,14 @@ func putTombstone(b store.Batch, key store.Key) error {
 	return b.Put(&store.Entry{Key: key, Tombstone: true})
 }
 
-func collectExpired(b store.Batch, _ store.Key) error {
-	_, _, err := b.Collect(clock.Timestamp{Wall: 2e9}, 1000)
-	return err
+// collectExpired commits the garbage collection of all values that putRandom has written.
+func collectExpired(t *testing.T, s store.Store) {
+	t.Helper()
+	b := s.NewBatch()
+	_, _, err := b.Collect(clock.Timestamp{Wall: int64(2 * time.Second)}, 1000)
+	if err := errors.Join(err, b.Commit(true), b.Close()); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // filled returns a store whose tables have the given number of values in each namespace.
@@ -105,7 +113,7 @@ func TestCompactFreesDeletedValues(t *testing.T) {
 
 func TestCompactFreesExpiredValues(t *testing.T) {
 	s := filled(t, vfs.NewMem(), map[string]int{"a": 40})
-	change(t, s, "a", 1, collectExpired)
+	collectExpired(t, s)
 	wantCompacted(t, s, 0)
 }
 
@@ -138,7 +146,7 @@ func TestCompactWaitsForOlderSnapshots(t *testing.T) {
 	if err := older.Close(); err != nil {
 		t.Fatal(err)
 	}
-	change(t, s, "a", 0, nil)
+	change(t, s, "a", 0, nil) // a commit that deletes nothing must not make Compact wait for the newer snapshot
 	wantCompacted(t, s, 0)
 }
 
@@ -146,7 +154,7 @@ func TestCompactCountsGarbageOnce(t *testing.T) {
 	s := filled(t, vfs.NewMem(), map[string]int{"a": 80})
 	change(t, s, "a", 40, putTombstone)
 	wantCompacted(t, s, 40)
-	change(t, s, "a", 45, putTombstone)
+	change(t, s, "a", 45, putTombstone) // five more values are too few, unless the first 40 count again
 	wantCompacted(t, s, 40)
 	change(t, s, "a", 80, putTombstone)
 	wantCompacted(t, s, 0)
@@ -158,7 +166,7 @@ func TestCompactLeavesNoValuesInTheLogs(t *testing.T) {
 	for i := range 20 {
 		change(t, s, fmt.Sprint(i), 3, putRandom)
 	}
-	change(t, s, "", 1, collectExpired)
+	collectExpired(t, s)
 	wantCompacted(t, s, 0)
 	write(t, s, 1, true)
 

@@ -30,7 +30,8 @@ var refusals = []syscall.Errno{
 // every error counts, except for refusals such as a lack of permissions or of file descriptors.
 func IsDamage(err error) bool {
 	errno, _ := errors.AsType[syscall.Errno](err)
-	return err != nil && !errors.Is(err, fs.ErrPermission) && !slices.Contains(refusals, errno)
+	refused := errors.Is(err, fs.ErrPermission) || slices.Contains(refusals, errno)
+	return err != nil && !refused
 }
 
 // corrupt wraps store.ErrCorrupt around an error from reading the store's files, if it means damage.
@@ -101,7 +102,7 @@ func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err err
 	v := verifier{db: db, fs: opt.FS, dir: dir, budget: opt.VerifyBytes}
 	suspect := opt.FS.PathJoin(dir, suspectFile)
 	_, err = opt.FS.Stat(suspect)
-	isSuspect := err == nil && v.budget > 0
+	isSuspect := err == nil && opt.VerifyBytes > 0 // 0 turns verification off even for a suspect store
 	if isSuspect {
 		v.budget = math.MaxInt64
 	}

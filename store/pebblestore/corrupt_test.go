@@ -60,10 +60,13 @@ func (d disk) put(s *Store, e *store.Entry) {
 	d.must(b.Put(e), b.Commit(true), b.Close())
 }
 
-// putLarge writes a large value, and returns its entry.
+// largeValue stands in for a large value. The store treats any value with a manifest as large.
+const largeValue = "a large value"
+
+// putLarge writes largeValue, and returns its entry.
 func (d disk) putLarge(s *Store, number uint64) *store.Entry {
 	d.t.Helper()
-	value := []byte("a large value")
+	value := []byte(largeValue)
 	m := &store.Manifest{
 		Upload: store.Upload{Boot: 1, Number: number}, Size: int64(len(value)), ChunkBytes: int64(len(value)),
 		Hashes: []store.Hash{sha256.Sum256(value)},
@@ -107,6 +110,7 @@ func (d disk) write(path, content string) {
 	d.must(err, f.Close())
 }
 
+// wantRefusal checks that Open reports the store as corrupt for the given reason, and changes no file.
 func (d disk) wantRefusal(opt Options, reason string) {
 	d.t.Helper()
 	before := d.files()
@@ -122,6 +126,7 @@ func (d disk) wantRefusal(opt Options, reason string) {
 	}
 }
 
+// small returns an entry with a short random value.
 func small(name string) *store.Entry {
 	return &store.Entry{Key: store.Key{Namespace: "ns", Name: name}, Value: []byte(rand.Text())}
 }
@@ -191,8 +196,8 @@ func TestInterruptedCreationIsNotDamage(t *testing.T) {
 	d.must(err)
 	d.must(s.Close())
 	close(crashes)
-	for left := range crashes {
-		d.must(disk{MemFS: left, t: t}.open().Close())
+	for crashed := range crashes {
+		d.must(disk{MemFS: crashed, t: t}.open().Close())
 	}
 }
 
@@ -209,8 +214,12 @@ func TestRefusalByTheOperatingSystemIsNotDamage(t *testing.T) {
 			}
 			return nil
 		}))
-		if _, err := Open(testDir, opt); !errors.Is(err, errno) || errors.Is(err, store.ErrCorrupt) != damage {
-			t.Errorf("Open after %v = %v, want that cause, and ErrCorrupt: %v", errno, err, damage)
+		_, err := Open(testDir, opt)
+		if !errors.Is(err, errno) {
+			t.Errorf("Open after %v = %v, want that cause", errno, err)
+		}
+		if got := errors.Is(err, store.ErrCorrupt); got != damage {
+			t.Errorf("Open after %v reports corruption: %v, want %v", errno, got, damage)
 		}
 	}
 }
@@ -221,27 +230,36 @@ func TestVerificationIsBounded(t *testing.T) {
 	s := d.open()
 	first, second := d.putLarge(s, 1), d.putLarge(s, 2)
 	d.must(s.Close())
-	d.write(s.path(second.Manifest.Upload), "another value")
+	const damaged = "another value" // as long as largeValue
+	secondFile := s.path(second.Manifest.Upload)
+	d.write(secondFile, damaged)
 
+	// With budget left after the first value, Open reads the second one too.
 	opt := d.options()
 	opt.VerifyBytes = first.Manifest.Size + 1
 	d.wantRefusal(opt, "wrong checksum")
 
+	// Without it, Open succeeds, and the first read finds the damage.
 	var reported error
 	opt.VerifyBytes = first.Manifest.Size
 	opt.Corrupt = func(err error) { reported = err }
 	s, err := Open(testDir, opt)
 	d.must(err)
 	err = store.ReadLarge(s, second.Manifest, func([]byte) error { return nil })
-	if !errors.Is(err, store.ErrCorrupt) || !errors.Is(reported, store.ErrCorrupt) {
-		t.Errorf("ReadLarge = %v and Corrupt got %v, want ErrCorrupt for both", err, reported)
+	if !errors.Is(err, store.ErrCorrupt) {
+		t.Errorf("ReadLarge = %v, want ErrCorrupt", err)
 	}
-
-	// From now on the store is checked in full, until it has passed that check once.
+	if !errors.Is(reported, store.ErrCorrupt) {
+		t.Errorf("Options.Corrupt got %v, want ErrCorrupt", reported)
+	}
 	d.must(s.Close())
+
+	// From now on the store is checked in full.
 	d.wantRefusal(opt, "wrong checksum")
-	for _, value := range []string{"a large value", "another value"} {
-		d.write(s.path(second.Manifest.Upload), value)
+
+	// Once it has passed that check, the limit applies again.
+	for _, content := range []string{largeValue, damaged} {
+		d.write(secondFile, content)
 		s, err = Open(testDir, opt)
 		d.must(err)
 		d.must(s.Close())

@@ -58,8 +58,9 @@ func TestPowerLossAtAnySync(t *testing.T) {
 		case errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo:
 			mu.Lock()
 			defer mu.Unlock()
-			left := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50 * (len(losses) % 2), RNG: rng})
-			losses = append(losses, powerLoss{fs: left, acknowledged: acknowledged})
+			keptPercent := 50 * (len(losses) % 2) // every other crash keeps half of the unsynced data
+			crashed := disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: keptPercent, RNG: rng})
+			losses = append(losses, powerLoss{fs: crashed, acknowledged: acknowledged})
 		}
 		return nil
 	}))
@@ -68,11 +69,8 @@ func TestPowerLossAtAnySync(t *testing.T) {
 	const commits = 100
 	for i := uint64(1); i <= commits; i++ {
 		sync := i%3 == 0
-		b := s.NewBatch()
-		for _, err := range []error{b.Put(numbered(i)), b.Log(fra, row(i)), b.SetSeq(fra, i), b.Commit(sync), b.Close()} {
-			if err != nil {
-				t.Fatalf("commit %d: %v", i, err)
-			}
+		if err := commitWrite(s, numbered(i), sync); err != nil {
+			t.Fatalf("commit %d: %v", i, err)
 		}
 		if sync {
 			mu.Lock()
@@ -129,8 +127,11 @@ func (loss powerLoss) check(t *testing.T) error {
 		return fmt.Errorf("%d entries at seq %d, want %d", len(entries), through, want)
 	}
 	for _, e := range entries {
-		if e.Seq+keyCount <= through || e.Seq > through || !bytes.Equal(e.Value, numbered(e.Seq).Value) {
+		if isLatest := e.Seq <= through && through < e.Seq+keyCount; !isLatest {
 			return fmt.Errorf("%v holds write %d at seq %d", e.Key, e.Seq, through)
+		}
+		if !bytes.Equal(e.Value, numbered(e.Seq).Value) {
+			return fmt.Errorf("%v does not have the value of write %d", e.Key, e.Seq)
 		}
 	}
 

@@ -14,13 +14,15 @@ func (s *Store) Digest() ([]store.Bucket, error) { return s.digest, s.usable() }
 // only after corruption.
 func (s *Store) Bucket(i int) ([]*store.Entry, error) {
 	const hashesPerBucket = (1 << 64) / store.Buckets
-	bound := func(i int) []byte { return binary.BigEndian.AppendUint64([]byte{kindHash}, uint64(i)*hashesPerBucket) }
-	upper := bound(i + 1)
-	if i+1 == store.Buckets {
+	firstKeyOf := func(bucket int) []byte {
+		return binary.BigEndian.AppendUint64([]byte{kindHash}, uint64(bucket)*hashesPerBucket)
+	}
+	upper := firstKeyOf(i + 1)
+	if i+1 == store.Buckets { // the hash has overflowed
 		upper = []byte{kindHash + 1}
 	}
 	return read(s, func() (found []*store.Entry, err error) {
-		err = each(s.db, bound(i), upper, func(k, _ []byte) (bool, error) {
+		err = each(s.db, firstKeyOf(i), upper, func(k, _ []byte) (bool, error) {
 			key, err := parseKey(hashPrefix, k)
 			if err != nil {
 				return false, err

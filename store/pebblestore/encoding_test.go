@@ -2,6 +2,7 @@ package pebblestore
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"reflect"
 	"slices"
@@ -47,10 +48,8 @@ func TestRowsSortByOriginThenSeq(t *testing.T) {
 		if got := bytes.Compare(originKey(kindVector, o), originKey(kindVector, p)); got != want {
 			t.Fatalf("vector keys of %v and %v compare as %d, want %d", o, p, got, want)
 		}
-		if want == 0 {
-			want = bytes.Compare([]byte{byte(m >> 56)}, []byte{byte(n >> 56)})
-		}
-		if got := bytes.Compare(rowKey(o, m), rowKey(p, n)); want != 0 && got != want {
+		want = cmp.Or(want, cmp.Compare(m, n))
+		if got := bytes.Compare(rowKey(o, m), rowKey(p, n)); got != want {
 			t.Fatalf("rows %v/%d and %v/%d compare as %d, want %d", o, m, p, n, got, want)
 		}
 		if got, _, err := parseOriginKey(originKey(kindVector, o)); err != nil || got != o {
@@ -69,13 +68,18 @@ func bookmarkOf(n int) store.Bookmark {
 	return store.Bookmark{Through: clock.Timestamp{Wall: 1}, Dots: slices.Repeat([]store.SeenWrite{seen}, n)}
 }
 
-func TestParseRefuses(t *testing.T) {
-	whole := entryRecord(newEncoder(), &store.Entry{
+// fullRecord returns the record of an entry with the greatest causal context and bookmark.
+func fullRecord() []byte {
+	return entryRecord(newEncoder(), &store.Entry{
 		Metadata: []byte("{}"), Expires: 1, Seq: 1 << 40, Request: "r",
 		Context:  contextOf(store.MaxContextVersions),
 		Bookmark: bookmarkOf(store.MaxDots),
 		Version:  store.Version{Timestamp: clock.Timestamp{Wall: 1 << 40}, Origin: store.Origin{Node: "fra"}},
 	})
+}
+
+func TestTruncatedEntryIsRefused(t *testing.T) {
+	whole := fullRecord()
 	if _, err := parseEntry(store.Key{}, whole); err != nil {
 		t.Fatalf("parseEntry of a whole record = %v", err)
 	}
@@ -84,47 +88,80 @@ func TestParseRefuses(t *testing.T) {
 			t.Errorf("parseEntry of the first %d of %d bytes = %v, want an error", n, len(whole), e)
 		}
 	}
+}
 
-	// entry returns a record with these bytes for its timestamp, and for its key and content.
-	entry := func(timestamp, content string) []byte {
-		return []byte("\x02\x99\x94\x94\xa1n\x01\x00\x00\x01" + timestamp + content + "\xc0\x00\xc0\xc0\xc0")
+func TestMalformedEntryIsRefused(t *testing.T) {
+	// The encoder cannot produce most of these records, so they are assembled from pieces of MessagePack.
+	const (
+		null      = "\xc0"
+		zero, one = "\x00", "\x01"
+		minusOne  = "\xff"
+		twoTo32   = "\xcf\x00\x00\x00\x01\x00\x00\x00\x00"
+		twoTo63   = "\xcf\x80\x00\x00\x00\x00\x00\x00\x00"
+		arrayOf4  = "\x94"
+		arrayOf9  = "\x99"
+		stringOf1 = "\xa1"
+		bytesOf1  = "\xc4\x01"
+		bytesOf9  = "\xc4\x09"
+		bytesOf4G = "\xc6\xff\xff\xff\xff"
+
+		timestamp  = one + zero  // wall time and logical time
+		impliedKey = null + null // namespace and name
+		tombstone  = impliedKey + null
+	)
+	// entry returns a record with these bytes for its timestamp, and for its key and value.
+	entry := func(timestamp, keyAndValue string) []byte {
+		const (
+			origin = arrayOf4 + stringOf1 + "n" + one + zero + zero // node, start and nonce
+			seq    = one
+			rest   = null + zero + null + null + null // metadata, expiration, request, context and bookmark
+		)
+		version := arrayOf4 + origin + seq + timestamp
+		return append([]byte{recordFormat}, arrayOf9+version+keyAndValue+rest...)
 	}
-	const timestamp, tombstone = "\x01\x00", "\xc0\xc0\xc0"
 	if e, err := parseEntry(store.Key{}, entry(timestamp, tombstone)); err != nil || !e.Tombstone {
 		t.Fatalf("parseEntry of a tombstone = %v, %v", e, err)
 	}
-	entries := map[string][]byte{
-		"unknown format":         append([]byte{recordFormat + 1}, whole[1:]...),
-		"a byte too many":        append(slices.Clone(whole), 0),
+
+	malformed := map[string][]byte{
+		"unknown format":         append([]byte{recordFormat + 1}, fullRecord()[1:]...),
+		"a byte too many":        append(fullRecord(), 0),
 		"too many versions":      entryRecord(newEncoder(), &store.Entry{Context: contextOf(store.MaxContextVersions + 1)}),
 		"too many dots":          entryRecord(newEncoder(), &store.Entry{Bookmark: bookmarkOf(store.MaxDots + 1)}),
 		"empty manifest":         entryRecord(newEncoder(), &store.Entry{Manifest: &store.Manifest{}}),
-		"another key":            entry(timestamp, "\xc0\xa1k\xc0"),
-		"tombstone with a value": entry(timestamp, tombstone+"\xc4\x01v"),
-		"wall time too large":    entry("\xcf\x80\x00\x00\x00\x00\x00\x00\x00\x00", tombstone),
-		"logical time too large": entry("\x01\xcf\x00\x00\x00\x01\x00\x00\x00\x00", tombstone),
-		"length past the end":    entry(timestamp, "\xc0\xc0\xc4\x09v"),
-		"length of 4 GiB":        entry(timestamp, "\xc0\xc0\xc6\xff\xff\xff\xff"),
-		"signed number":          entry("\xff\x00", tombstone),
+		"another key":            entry(timestamp, null+stringOf1+"k"+null),
+		"tombstone with a value": entry(timestamp, tombstone+bytesOf1+"v"),
+		"wall time too large":    entry(twoTo63+zero, tombstone),
+		"logical time too large": entry(one+twoTo32, tombstone),
+		"length past the end":    entry(timestamp, impliedKey+bytesOf9+"v"),
+		"length of 4 GiB":        entry(timestamp, impliedKey+bytesOf4G),
+		"signed number":          entry(minusOne+zero, tombstone),
 	}
-	for name, b := range entries {
+	for name, b := range malformed {
 		if e, err := parseEntry(store.Key{}, b); err == nil {
 			t.Errorf("%s: parseEntry = %v, want an error", name, e)
 		}
 	}
+}
 
+func TestRecordOfTheWrongLengthIsRefused(t *testing.T) {
 	if err := parse([]byte{recordFormat, 1, 1}, func(r *record) { r.Uint("", new(uint64)) }); err == nil {
 		t.Error("parse of a number with a byte too many = nil, want an error")
 	}
 	if err := parse([]byte{recordFormat, 1}, func(r *record) { r.Timestamp("", new(clock.Timestamp)) }); err == nil {
 		t.Error("parse of a timestamp without a logical part = nil, want an error")
 	}
-	for _, k := range []string{"", "x", "e", "e\x00", "ea\x00", "ea\x00\x02", "ea\x00\xff"} {
+}
+
+func TestMalformedKeyIsRefused(t *testing.T) {
+	withoutTextEnd := []string{"", "x", "e", "e\x00", "ea\x00", "ea\x00\x02", "ea" + textZero}
+	for _, k := range withoutTextEnd {
 		if got, err := parseKey(entryPrefix, []byte(k)); err == nil {
 			t.Errorf("parseKey(%q) = %q, want an error", k, got)
 		}
 	}
-	for _, k := range []string{"", "x", "w", "wa\x00\x01", "wa\x00\x01123456781234123"} {
+	shortIncarnation := strings.Repeat("1", incarnationSize-1)
+	for _, k := range []string{"", "x", "w", "wa" + textEnd, "wa" + textEnd + shortIncarnation} {
 		if got, _, err := parseOriginKey([]byte(k)); err == nil {
 			t.Errorf("parseOriginKey(%q) = %v, want an error", k, got)
 		}
@@ -138,7 +175,8 @@ func TestOpenRefusesAnEarlierFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(s.db.Set([]byte{kindNewest}, []byte{1, 1, 0}, nil), s.Close()); err != nil {
+	inFormat1 := []byte{1, 1, 0} // the format, followed by a timestamp
+	if err := errors.Join(s.db.Set([]byte{kindNewest}, inFormat1, nil), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open("data", opt); err == nil || !strings.Contains(err.Error(), "format 1, this release reads only 2") {

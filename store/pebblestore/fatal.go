@@ -113,70 +113,70 @@ func (h *fatalHandler) watchEvents(events *pebble.EventListener) {
 	}
 }
 
-// logFS wraps each WAL file in a paddedFile, and in a logFile to detect a WAL that cannot be closed.
-type logFS struct {
+// walFS wraps each WAL file in a paddedFile, and in a walFile to detect a WAL that cannot be closed.
+type walFS struct {
 	vfs.FS
 	fatal *fatalHandler
 }
 
-func (f logFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (f walFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.Create(name, category)
 	return f.wrap(name, file, err)
 }
 
-func (f logFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (f walFS) ReuseForWrite(oldname, newname string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	file, err := f.FS.ReuseForWrite(oldname, newname, category)
 	return f.wrap(newname, file, err)
 }
 
-func (f logFS) wrap(name string, file vfs.File, err error) (vfs.File, error) {
+func (f walFS) wrap(name string, file vfs.File, err error) (vfs.File, error) {
 	if err != nil || !strings.HasSuffix(name, ".log") {
 		return file, err
 	}
-	return &logFile{File: newPaddedFile(file), fatal: f.fatal}, nil
+	return &walFile{File: newPaddedFile(file), fatal: f.fatal}, nil
 }
 
 // Unwrap implements vfs.FS.
-func (f logFS) Unwrap() vfs.FS { return f.FS }
+func (f walFS) Unwrap() vfs.FS { return f.FS }
 
-// A logFile is a WAL file that remembers its first I/O error. Pebble returns that error from the
+// A walFile is a WAL file that remembers its first I/O error. Pebble returns that error from the
 // commit, so it is not fatal yet. It becomes fatal when Pebble next syncs or closes the file.
-type logFile struct {
+type walFile struct {
 	vfs.File
 	fatal  *fatalHandler
 	failed atomic.Pointer[error]
 }
 
-func (f *logFile) reportFailure() {
+func (f *walFile) reportFailure() {
 	if err := f.failed.Load(); err != nil {
 		f.fatal.report(fmt.Errorf("pebblestore: close log: %w", *err))
 	}
 }
 
-func (f *logFile) recordError(err error) error {
+func (f *walFile) recordError(err error) error {
 	if err != nil {
 		f.failed.CompareAndSwap(nil, &err)
 	}
 	return err
 }
 
-func (f *logFile) Write(p []byte) (int, error) {
+func (f *walFile) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
 	return n, f.recordError(err)
 }
 
-func (f *logFile) SyncData() error {
+func (f *walFile) SyncData() error {
 	f.reportFailure()
 	return f.recordError(f.File.SyncData())
 }
 
-func (f *logFile) SyncTo(length int64) (bool, error) {
+func (f *walFile) SyncTo(length int64) (bool, error) {
 	f.reportFailure()
 	full, err := f.File.SyncTo(length)
 	return full, f.recordError(err)
 }
 
-func (f *logFile) Close() error {
+func (f *walFile) Close() error {
 	f.reportFailure()
 	return f.File.Close()
 }

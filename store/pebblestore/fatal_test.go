@@ -2,6 +2,7 @@ package pebblestore_test
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -15,8 +16,8 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// When a disk fails, a commit returns the error, or the owner gets it through
-// Options.Fatal. Acknowledged writes are there afterwards.
+// When a disk fails, a commit returns the error, or the caller gets it through
+// Options.Fatal. The acknowledged writes survive.
 func TestFailingDisk(t *testing.T) {
 	in := func(file string, kinds ...errorfs.OpKind) func(errorfs.Op) bool {
 		return func(op errorfs.Op) bool { return slices.Contains(kinds, op.Kind) && strings.Contains(op.Path, file) }
@@ -36,69 +37,73 @@ func TestFailingDisk(t *testing.T) {
 	}
 	for _, tt := range tests {
 		for _, sync := range []bool{true, false} {
-			disk := vfs.NewCrashableMem()
-			var broken atomic.Bool
-			fs := errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
-				if broken.Load() && tt.fails(op) {
-					return syscall.ENOSPC
+			t.Run(fmt.Sprintf("%s/sync=%v", tt.name, sync), func(t *testing.T) {
+				loss, err := writeUntilFailure(t, tt.fails, sync)
+				unaffected := tt.mayPass && err == nil
+				if !unaffected && !errors.Is(err, syscall.ENOSPC) {
+					t.Errorf("the store reported %v, want a full disk", err)
 				}
-				return nil
-			}))
-			reported := make(chan error, 100)
-			opt := pebblestore.DefaultOptions()
-			opt.MemTableBytes = 256 << 10
-			opt.CacheBytes = 1 << 20
-			opt.FS = fs
-			opt.Fatal = func(err error) {
-				reported <- err
-				select {} // as Options.Fatal requires
-			}
-			s, err := pebblestore.Open("data", opt)
-			if err != nil {
-				t.Fatal(err)
-			}
 
-			var acknowledged atomic.Uint64
-			go func() {
-				for i := uint64(1); i < 5000; i++ {
-					b := s.NewBatch()
-					err := errors.Join(b.Put(numbered(i)), b.Log(fra, row(i)), b.SetSeq(fra, i))
-					if err == nil {
-						err = b.Commit(sync)
-					}
-					if err != nil {
-						reported <- err
-						return
-					}
-					if sync {
-						acknowledged.Store(i)
-					}
-					if i == 100 {
-						broken.Store(true)
-					}
+				restarted := openSmall(t, loss.fs)
+				vector, err := restarted.VersionVector()
+				if err := errors.Join(err, restarted.Close()); err != nil {
+					t.Fatal(err)
 				}
-				reported <- nil
-			}()
-			select {
-			case err := <-reported:
-				if !errors.Is(err, syscall.ENOSPC) && !(err == nil && tt.mayPass) {
-					t.Errorf("%s, synced %v: Fatal got %v, want a full disk", tt.name, sync, err)
+				if got := vector.At(fra); got < uint64(loss.acknowledged) {
+					t.Errorf("%d of %d acknowledged commits are left", got, loss.acknowledged)
 				}
-			case <-time.After(time.Minute):
-				t.Fatalf("%s, synced %v: Fatal was not called", tt.name, sync)
-			}
-
-			after := acknowledged.Load()
-			left := openSmall(t, disk.CrashClone(vfs.CrashCloneCfg{}))
-			vector, err := left.VersionVector()
-			if err != nil || vector.At(fra) < after {
-				t.Errorf("%s: %d of %d acknowledged commits are left (%v)", tt.name, vector.At(fra), after, err)
-			}
-			if err := left.Close(); err != nil {
-				t.Error(err)
-			}
+			})
 		}
 	}
+}
+
+// writeUntilFailure commits writes to a new store. After the first hundred, the disk is full for the
+// operations that fails selects. It returns the state after a crash at the first failure, and the error
+// that the store reported, which is nil if no failure occurred.
+func writeUntilFailure(t *testing.T, fails func(errorfs.Op) bool, sync bool) (powerLoss, error) {
+	const healthyCommits, maxCommits = 100, 5000
+	disk := vfs.NewCrashableMem()
+	var broken atomic.Bool
+	fs := errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if broken.Load() && fails(op) {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
+	reported := make(chan error, 100) // several of Pebble's goroutines may fail
+	opt := smallOptions()
+	opt.Fatal = func(err error) {
+		reported <- err
+		select {} // as Options.Fatal requires
+	}
+	s := openWith(t, fs, opt)
+
+	// A commit may never return after Options.Fatal, so the writer needs its own goroutine.
+	var acknowledged atomic.Uint64
+	go func() {
+		for seq := uint64(1); seq < maxCommits; seq++ {
+			if err := commitWrite(s, numbered(seq), sync); err != nil {
+				reported <- err
+				return
+			}
+			if sync {
+				acknowledged.Store(seq)
+			}
+			if seq == healthyCommits {
+				broken.Store(true)
+			}
+		}
+		reported <- nil
+	}()
+
+	var err error
+	select {
+	case err = <-reported:
+	case <-time.After(time.Minute):
+		t.Fatal("a commit hangs, and Options.Fatal was not called")
+	}
+	beforeCrash := int(acknowledged.Load())
+	return powerLoss{fs: disk.CrashClone(vfs.CrashCloneCfg{}), acknowledged: beforeCrash}, err
 }
 
 // Open on a full disk returns the cause.

@@ -12,6 +12,7 @@ import (
 	"hearsay/store"
 )
 
+// ascending returns entries whose keys sort in the order of i.
 func ascending(i int) *store.Entry { return small(fmt.Sprintf("%06d", i)) }
 
 // putPage commits every step-th of the ascending entries in [from, to).
@@ -47,12 +48,14 @@ func TestPagesFindPushedEntries(t *testing.T) {
 	for page := range pages {
 		first := page * pageSize
 		pushes := s.NewBatch()
-		for _, i := range []int{first, first + pageSize + 7, first + 2*pageSize + 8, first + 3*pageSize - 1} {
+		// Push the first key of this page, a key inside each of the next two, and the last key of those.
+		for _, offset := range []int{0, pageSize + 7, 2*pageSize + 8, 3*pageSize - 1} {
+			i := first + offset
 			d.must(pushes.Put(ascending(i)))
 			pushed[i] = true
 		}
 		d.must(pushes.Commit(true))
-		switch page % 3 {
+		switch page % 3 { // leave the pushes in the memtable, or move them to the last level or to L0
 		case 1:
 			d.must(s.CompactAll())
 		case 2:
@@ -105,9 +108,12 @@ func TestDamagedEntryIsNotMistakenForANewKey(t *testing.T) {
 
 	b := s.NewBatch()
 	defer b.Close()
-	for range 2 {
-		if err := b.Put(e); !errors.Is(err, store.ErrCorrupt) || reported == nil {
-			t.Errorf("Put = %v and Corrupt got %v, want ErrCorrupt for both", err, reported)
+	for range 2 { // the batch must not remember the failed lookup as an absent key
+		if err := b.Put(e); !errors.Is(err, store.ErrCorrupt) {
+			t.Errorf("Put = %v, want ErrCorrupt", err)
+		}
+		if reported == nil {
+			t.Error("Options.Corrupt was not called")
 		}
 	}
 }
@@ -122,6 +128,8 @@ func TestUncommittedBatchLeavesNoIterator(t *testing.T) {
 	if s.finder.iter != nil {
 		t.Error("the iterator is open after its batch was closed")
 	}
+
+	// Pebble fails to close if an iterator is open, so the store must close that of an open batch.
 	b = s.NewBatch()
 	d.must(b.Put(ascending(1)), s.Close(), b.Close())
 }

@@ -100,7 +100,7 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 	p := &pebble.Options{
 		FormatMajorVersion: format,
 		Merger:             sumMerger,
-		FS:                 logFS{FS: o.FS, fatal: fatal},
+		FS:                 walFS{FS: o.FS, fatal: fatal},
 		Cache:              o.SharedCache,
 		CacheSize:          o.CacheBytes,
 		MaxOpenFiles:       o.MaxOpenFiles,

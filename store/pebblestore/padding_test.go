@@ -20,8 +20,7 @@ import (
 func commitNumbered(t *testing.T, s *pebblestore.Store, after, through uint64) {
 	t.Helper()
 	for i := after + 1; i <= through; i++ {
-		b := s.NewBatch()
-		if err := errors.Join(b.Put(numbered(i)), b.Log(fra, row(i)), b.SetSeq(fra, i), b.Commit(true), b.Close()); err != nil {
+		if err := commitWrite(s, numbered(i), true); err != nil {
 			t.Fatalf("commit %d: %v", i, err)
 		}
 	}
@@ -63,7 +62,8 @@ func TestPaddedLogSurvivesRepeatedCrashes(t *testing.T) {
 		if got := padding(t, disk); commits > 0 && got < 4<<10 {
 			t.Fatalf("the log ends with %d zeros after %d commits, want it padded", got, commits)
 		}
-		if err := (powerLoss{disk.CrashClone(vfs.CrashCloneCfg{}), int(through)}).check(t); err != nil {
+		second := powerLoss{fs: disk.CrashClone(vfs.CrashCloneCfg{}), acknowledged: int(through)}
+		if err := second.check(t); err != nil {
 			t.Fatalf("after %d commits: %v", through, err)
 		}
 	}
@@ -102,7 +102,8 @@ func TestCommitsDoNotNeedRoomForPadding(t *testing.T) {
 	if !refused.Load() {
 		t.Fatal("the store did not try to pad its log")
 	}
-	if err := (powerLoss{disk.CrashClone(vfs.CrashCloneCfg{}), commits}).check(t); err != nil {
+	loss := powerLoss{fs: disk.CrashClone(vfs.CrashCloneCfg{}), acknowledged: commits}
+	if err := loss.check(t); err != nil {
 		t.Error(err)
 	}
 }

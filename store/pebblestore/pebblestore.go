@@ -139,24 +139,30 @@ func (s *Store) load() (err error) {
 	if s.commits, err = readCount(s.db, kindLastCommit); err != nil {
 		return err
 	}
-	for kind, vector := range map[byte]*store.VersionVector{kindVector: &s.vector, kindTrimmed: &s.trimmed} {
-		err := eachOfKind(s.db, kind, func(k, value []byte) (bool, error) {
-			origin, _, err := parseOriginKey(k)
-			if err != nil {
-				return false, err
-			}
-			dot := store.Dot{Origin: origin}
-			err = parse(value, func(r *record) { r.Uint("seq", &dot.Seq) })
-			*vector = append(*vector, dot)
-			return true, err
-		})
-		if err != nil {
-			return err
-		}
+	if s.vector, err = readVector(s.db, kindVector); err != nil {
+		return err
+	}
+	if s.trimmed, err = readVector(s.db, kindTrimmed); err != nil {
+		return err
 	}
 	return eachOfKind(s.db, kindNewest, func(_, value []byte) (bool, error) {
 		return true, parse(value, func(r *record) { r.Timestamp("newest", &s.newest) })
 	})
+}
+
+// readVector reads the records of kindVector or kindTrimmed, which have a sequence number for each origin.
+func readVector(r pebble.Reader, kind byte) (vector store.VersionVector, err error) {
+	err = eachOfKind(r, kind, func(k, value []byte) (bool, error) {
+		origin, _, err := parseOriginKey(k)
+		if err != nil {
+			return false, err
+		}
+		dot := store.Dot{Origin: origin}
+		err = parse(value, func(r *record) { r.Uint("seq", &dot.Seq) })
+		vector = append(vector, dot)
+		return true, err
+	})
+	return vector, err
 }
 
 func (s *Store) usable() error {

@@ -174,9 +174,9 @@ func TestReadersRunConcurrentlyWithOneWriter(t *testing.T) {
 func TestFailedCommitFailsEveryLaterCall(t *testing.T) {
 	errDisk := errors.New("the disk is gone")
 	tests := []struct {
-		name   string
-		kind   errorfs.OpKind
-		before bool // an earlier, unsynced commit breaks the disk
+		name    string
+		kind    errorfs.OpKind
+		earlier bool // an earlier, unsynced commit breaks the disk
 	}{
 		{"a log that cannot be synced", errorfs.OpFileSyncData, false},
 		{"a log that cannot be written", errorfs.OpFileWrite, false},
@@ -193,7 +193,7 @@ func TestFailedCommitFailsEveryLaterCall(t *testing.T) {
 			s := open(t, errorfs.Wrap(vfs.NewMem(), broken))
 			write(t, s, 1, true)
 			broken.On()
-			if tt.before {
+			if tt.earlier {
 				write(t, s, 2, false)
 			}
 			b := s.NewBatch()
@@ -246,13 +246,18 @@ func TestCorruptionIsAnError(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// keys.go describes the layout of these keys.
 	const (
-		one      = "\x00\x00\x00\x00\x00\x00\x00\x01"
-		zero     = "\x00\x00\x00\x00"
-		firstRow = "lfra\x00\x01" + one + zero + zero + one // wall time, logical time, nonce and seq
+		endOfText  = "\x00\x01"
+		one64      = "\x00\x00\x00\x00\x00\x00\x00\x01"
+		zero32     = "\x00\x00\x00\x00"
+		cutEntry   = "e" + "ns" + endOfText + "cut"
+		invalidKey = "e" + "\x00\x02" + "bad"                                  // a zero byte that neither is escaped nor ends the namespace
+		firstRow   = "l" + "fra" + endOfText + one64 + zero32 + zero32 + one64 // wall time, logical time, nonce and seq
 	)
-	for _, k := range []string{"ens\x00\x01cut", "e\x00\x02bad", firstRow} {
-		if err := db.Set([]byte(k), []byte{1, 0}, pebble.Sync); err != nil {
+	unreadable := []byte{1, 0} // a record in a format that the store does not read
+	for _, k := range []string{cutEntry, invalidKey, firstRow} {
+		if err := db.Set([]byte(k), unreadable, pebble.Sync); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -287,14 +292,21 @@ func (discardLogger) Infof(string, ...any)      {}
 func (discardLogger) Errorf(string, ...any)     {}
 func (discardLogger) Fatalf(f string, v ...any) { panic(f) }
 
-// write commits write number seq of fra.
+// commitWrite commits e, a result of numbered, together with its row and the new version vector.
+func commitWrite(s store.Store, e *store.Entry, sync bool) error {
+	b := s.NewBatch()
+	if err := errors.Join(b.Put(e), b.Log(fra, row(e.Seq)), b.SetSeq(fra, e.Seq)); err != nil {
+		return errors.Join(err, b.Close())
+	}
+	return errors.Join(b.Commit(sync), b.Close())
+}
+
+// write commits write number seq of fra, with a short value.
 func write(t *testing.T, s store.Store, seq uint64, sync bool) {
 	t.Helper()
-	b := s.NewBatch()
-	defer b.Close()
 	e := numbered(seq)
 	e.Value = e.Value[:100]
-	if err := errors.Join(b.Put(e), b.Log(fra, row(seq)), b.SetSeq(fra, seq), b.Commit(sync)); err != nil {
+	if err := commitWrite(s, e, sync); err != nil {
 		t.Fatalf("write %d: %v", seq, err)
 	}
 }
@@ -304,13 +316,17 @@ func open(t testing.TB, fs vfs.FS) *pebblestore.Store {
 	return openWith(t, fs, pebblestore.DefaultOptions())
 }
 
-// openSmall opens a store that flushes and compacts early.
-func openSmall(t testing.TB, fs vfs.FS) *pebblestore.Store {
-	t.Helper()
+// smallOptions are the options of a store that flushes and compacts early.
+func smallOptions() pebblestore.Options {
 	opt := pebblestore.DefaultOptions()
 	opt.MemTableBytes = 256 << 10
 	opt.CacheBytes = 1 << 20
-	return openWith(t, fs, opt)
+	return opt
+}
+
+func openSmall(t testing.TB, fs vfs.FS) *pebblestore.Store {
+	t.Helper()
+	return openWith(t, fs, smallOptions())
 }
 
 func openWith(t testing.TB, fs vfs.FS, opt pebblestore.Options) *pebblestore.Store {

@@ -26,20 +26,20 @@ func (s *Store) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
 // Rows implements store.Store.
 func (s *Store) Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error) {
 	s.mu.Lock()
-	held := s.vector.At(origin)
+	covered := s.vector.At(origin)
 	trimmed := s.trimmed.At(origin)
 	s.mu.Unlock()
 	if after < trimmed {
 		return nil, fmt.Errorf("read log of %v after row %d: the log was trimmed up to row %d", origin, after, trimmed)
 	}
 
-	rows, err := read(s, func() ([]store.Row, error) { return readRows(s.db, origin, after, held, limit) })
+	rows, err := read(s, func() ([]store.Row, error) { return readRows(s.db, origin, after, covered, limit) })
 	last := after + uint64(len(rows))
-	if err == nil && len(rows) < limit && last < held {
+	if err == nil && len(rows) < limit && last < covered {
 		err = fmt.Errorf("%w: row %d is missing", store.ErrCorrupt, last+1)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read log of %v, which should reach row %d: %w", origin, held, err)
+		return nil, fmt.Errorf("read log of %v, which should reach row %d: %w", origin, covered, err)
 	}
 	return rows, nil
 }
@@ -170,21 +170,22 @@ func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entr
 	return found, err
 }
 
-// readRows reads consecutive rows and stops at the first gap. held is the origin's sequence number in the
-// version vector, and is used only to preallocate the result.
-func readRows(r pebble.Reader, origin store.Origin, after, held uint64, limit int) (found []store.Row, err error) {
+// readRows reads consecutive rows and stops at the first gap. covered is the origin's sequence number in
+// the version vector, and is used only to preallocate the result.
+func readRows(r pebble.Reader, origin store.Origin, after, covered uint64, limit int) (found []store.Row, err error) {
 	if limit <= 0 {
 		return nil, nil
 	}
-	if held > after {
+	if covered > after {
 		const maxPreallocated = 1024
-		found = make([]store.Row, 0, min(held-after, uint64(limit), maxPreallocated))
+		found = make([]store.Row, 0, min(covered-after, uint64(limit), maxPreallocated))
 	}
 	seq := after + 1
 	endOfLog := append(rowKey(origin, math.MaxUint64), 0)
 	err = each(r, rowKey(origin, seq), endOfLog, func(k, value []byte) (bool, error) {
-		if binary.BigEndian.Uint64(k[len(k)-8:]) != seq {
-			return false, nil
+		const seqBytes = 8
+		if binary.BigEndian.Uint64(k[len(k)-seqBytes:]) != seq {
+			return false, nil // a gap
 		}
 		row, err := parseRow(seq, value)
 		found = append(found, row)
@@ -206,8 +207,8 @@ func rowsAboveGaps(r pebble.Reader, node store.NodeID, vector store.VersionVecto
 		if err != nil {
 			return nil, err
 		}
-		if held := vector.At(origin); seq <= held {
-			ok = it.SeekGE(rowKey(origin, held+1))
+		if covered := vector.At(origin); seq <= covered {
+			ok = it.SeekGE(rowKey(origin, covered+1))
 			continue
 		}
 		row, err := parseRow(seq, it.Value())

@@ -28,8 +28,11 @@ func (b *batch) sortWrites() error {
 	reader := unsorted.Reader()
 	for i := range writes {
 		kind, key, value, _, err := reader.Next()
-		if err != nil || kind != pebble.InternalKeyKindSet {
+		if err != nil {
 			return err
+		}
+		if kind != pebble.InternalKeyKindSet {
+			return nil // the batch deletes something
 		}
 		writes[i] = write{key: key, value: value, position: i}
 	}

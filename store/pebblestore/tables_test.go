@@ -9,9 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// By default, Pebble writes its oldest format and tables without filters, so
-// that each missing key costs a read.
-func TestFormatAndFilters(t *testing.T) {
+// By default, Pebble writes its oldest format.
+func TestStoreHasThePinnedFormat(t *testing.T) {
 	opt := DefaultOptions()
 	opt.FS = vfs.NewMem()
 	s, err := Open("data", opt)
@@ -28,6 +27,12 @@ func TestFormatAndFilters(t *testing.T) {
 	if want := pebble.FormatValueSeparation; desc.FormatMajorVersion != want {
 		t.Errorf("the store has format %v, want %v", desc.FormatMajorVersion, want)
 	}
+}
+
+// By default, Pebble writes tables without filters, so that each missing key costs a read.
+func TestEveryLevelHasBloomFilters(t *testing.T) {
+	opt := DefaultOptions()
+	opt.FS = vfs.NewMem()
 	p := opt.pebble(nil, nil)
 	p.EnsureDefaults()
 	for i := range p.Levels {

@@ -14,6 +14,13 @@ const benchKeys = 100_000
 // Benchmark measures commits and reads with values of 256 bytes. It closes the stores that open
 // returns.
 func Benchmark(b *testing.B, open func(b *testing.B) store.Store) {
+	benchmarkCommits(b, open)
+	s := open(b)
+	defer s.Close()
+	benchmarkReads(b, s)
+}
+
+func benchmarkCommits(b *testing.B, open func(b *testing.B) store.Store) {
 	for _, c := range []struct {
 		name  string
 		count uint64
@@ -31,54 +38,58 @@ func Benchmark(b *testing.B, open func(b *testing.B) store.Store) {
 			}
 		})
 	}
+}
 
-	s := open(b)
-	defer s.Close()
-	for seq := uint64(1); seq <= benchKeys; seq += 1000 {
-		fillStore(b, s, seq, seq+999, false)
+func benchmarkReads(b *testing.B, s store.Store) {
+	const batchSize, pageSize = 1000, 100
+	for seq := uint64(0); seq < benchKeys; seq += batchSize {
+		fillStore(b, s, seq+1, seq+batchSize, false)
 	}
 	snap, err := s.Snapshot()
 	must(b, err)
 	defer snap.Close()
-	for _, c := range []struct {
-		name string
-		read func(seq uint64) (found int, err error)
-		want int
-	}{
-		{"Get/hit", func(seq uint64) (int, error) {
-			_, err := snap.Get(benchEntry(seq).Key)
-			return 0, err
-		}, 0},
-		{"Get/miss", func(seq uint64) (int, error) {
-			k := benchEntry(seq).Key
-			k.Name += "x"
-			if _, err := snap.Get(k); !errors.Is(err, store.ErrNotFound) {
-				return 0, fmt.Errorf("Get(%v) = %w", k, err)
-			}
-			return 0, nil
-		}, 0},
-		{"Scan/entries=100", func(seq uint64) (int, error) {
-			got, err := snap.Scan(benchEntry(seq).Key, store.Key{}, 100)
-			return len(got), err
-		}, 100},
-		{"Rows/rows=100", func(seq uint64) (int, error) {
-			got, err := s.Rows(fra, seq, 100)
-			return len(got), err
-		}, 100},
-		{"Snapshot", func(uint64) (int, error) {
-			snap, err := s.Snapshot()
-			return 0, errors.Join(err, snap.Close())
-		}, 0},
-	} {
-		b.Run(c.name, func(b *testing.B) {
-			const stride = 7919 // a prime, which scatters the reads
-			for seq := uint64(1); b.Loop(); seq = (seq+stride)%(benchKeys-100) + 1 {
-				if found, err := c.read(seq); err != nil || found != c.want {
-					b.Fatalf("got %d results and %v, want %d", found, err, c.want)
+
+	// run measures read at scattered writes, each of which a whole page follows.
+	run := func(name string, read func(seq uint64) error) {
+		b.Run(name, func(b *testing.B) {
+			const stride = 7919 // a prime
+			for seq := uint64(1); b.Loop(); seq = (seq+stride)%(benchKeys-pageSize) + 1 {
+				if err := read(seq); err != nil {
+					b.Fatal(err)
 				}
 			}
 		})
 	}
+	wantPage := func(found int, err error) error {
+		if err == nil && found != pageSize {
+			return fmt.Errorf("got %d results, want %d", found, pageSize)
+		}
+		return err
+	}
+	run("Get/hit", func(seq uint64) error {
+		_, err := snap.Get(benchEntry(seq).Key)
+		return err
+	})
+	run("Get/miss", func(seq uint64) error {
+		k := benchEntry(seq).Key
+		k.Name += "x"
+		if _, err := snap.Get(k); !errors.Is(err, store.ErrNotFound) {
+			return fmt.Errorf("Get(%v) = %w", k, err)
+		}
+		return nil
+	})
+	run("Scan/entries=100", func(seq uint64) error {
+		entries, err := snap.Scan(benchEntry(seq).Key, store.Key{}, pageSize)
+		return wantPage(len(entries), err)
+	})
+	run("Rows/rows=100", func(seq uint64) error {
+		rows, err := s.Rows(fra, seq, pageSize)
+		return wantPage(len(rows), err)
+	})
+	run("Snapshot", func(uint64) error {
+		snap, err := s.Snapshot()
+		return errors.Join(err, snap.Close())
+	})
 }
 
 // fillStore commits the writes numbered first to last as one batch. Like a node, it looks up each

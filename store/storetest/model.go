@@ -21,33 +21,33 @@ const noLimit = 1000
 // A model is the simplest possible implementation of a store. The tests compare a real store with
 // it.
 type model struct {
-	entries map[store.Key]*store.Entry
-	touched map[int]clock.Timestamp // the newest timestamp per bucket
-	rows    map[store.Dot]store.Row // by origin and sequence number
-	vector  store.VersionVector
-	trimmed store.VersionVector
-	newest  clock.Timestamp
-	metas   map[string]string
+	entries  map[store.Key]*store.Entry
+	newestIn map[int]clock.Timestamp // Bucket.Newest, by the index of the bucket
+	rows     map[store.Dot]store.Row // by origin and sequence number
+	vector   store.VersionVector
+	trimmed  store.VersionVector
+	newest   clock.Timestamp
+	metas    map[string]string
 }
 
 func newModel() *model {
 	return &model{
-		entries: map[store.Key]*store.Entry{},
-		touched: map[int]clock.Timestamp{},
-		rows:    map[store.Dot]store.Row{},
-		metas:   map[string]string{},
+		entries:  map[store.Key]*store.Entry{},
+		newestIn: map[int]clock.Timestamp{},
+		rows:     map[store.Dot]store.Row{},
+		metas:    map[string]string{},
 	}
 }
 
 func (m *model) clone() *model {
 	return &model{
-		entries: maps.Clone(m.entries),
-		touched: maps.Clone(m.touched),
-		rows:    maps.Clone(m.rows),
-		vector:  m.vector.Clone(),
-		trimmed: m.trimmed.Clone(),
-		newest:  m.newest,
-		metas:   maps.Clone(m.metas),
+		entries:  maps.Clone(m.entries),
+		newestIn: maps.Clone(m.newestIn),
+		rows:     maps.Clone(m.rows),
+		vector:   m.vector.Clone(),
+		trimmed:  m.trimmed.Clone(),
+		newest:   m.newest,
+		metas:    maps.Clone(m.metas),
 	}
 }
 
@@ -62,7 +62,7 @@ func (m *model) write(t *rapid.T, b store.Batch) {
 		must(t, b.Put(e))
 		i := e.Key.Bucket()
 		m.entries[e.Key] = e
-		m.touched[i] = clock.Later(m.touched[i], e.Version.Timestamp)
+		m.newestIn[i] = clock.Later(m.newestIn[i], e.Version.Timestamp)
 		m.newest = clock.Later(m.newest, e.Version.Timestamp)
 	case "log":
 		if seq <= m.trimmed.At(o) {
@@ -75,7 +75,7 @@ func (m *model) write(t *rapid.T, b store.Batch) {
 	case "vector":
 		trimmed := m.trimmed.At(o)
 		complete := trimmed + uint64(len(m.rowsAfter(o, trimmed, noLimit)))
-		seq = min(seq-1, complete)
+		seq = min(seq-1, complete) // may be 0, which removes the origin
 		must(t, b.SetSeq(o, seq))
 		m.vector.Reset(o, seq)
 	case "remove":
@@ -202,7 +202,7 @@ func (m *model) compareDigest(s store.Store) error {
 		return fmt.Errorf("the digest has %d buckets (%v), want %d", len(digest), err, store.Buckets)
 	}
 	for i, got := range digest {
-		want := store.Bucket{Newest: m.touched[i]}
+		want := store.Bucket{Newest: m.newestIn[i]}
 		for _, e := range buckets[i] {
 			want.Replace(nil, e)
 		}
@@ -229,14 +229,10 @@ type getter interface {
 // compareGet looks up a random key.
 func (m *model) compareGet(t *rapid.T, r getter) {
 	k := someKeys.Draw(t, "key")
-	got, err := r.Get(k)
-	want := m.entries[k]
-	ok := errors.Is(err, store.ErrNotFound)
-	if want != nil {
-		ok = err == nil && equal(got, want)
-	}
-	if !ok {
-		t.Fatalf("Get(%q) = %s, %v, want %s", k, show(got), err, show(want))
+	if want := m.entries[k]; want != nil {
+		wantEntry(t, r, want)
+	} else if got, err := r.Get(k); !errors.Is(err, store.ErrNotFound) {
+		t.Fatalf("Get(%q) = %s, %v, want ErrNotFound", k, show(got), err)
 	}
 }
 
@@ -245,8 +241,9 @@ func (m *model) compareReads(t *rapid.T, r store.Reader) {
 	start := someKeys.Draw(t, "start")
 	end := someKeys.Draw(t, "end")
 	limit := rapid.IntRange(-1, 60).Draw(t, "limit")
-	if got, err := r.Scan(start, end, limit); err != nil || !slices.EqualFunc(got, m.scan(start, end, limit), equal) {
-		t.Fatalf("Scan(%q, %q, %d) = %s, %v, want %s", start, end, limit, showAll(got), err, showAll(m.scan(start, end, limit)))
+	want := m.scan(start, end, limit)
+	if got, err := r.Scan(start, end, limit); err != nil || !slices.EqualFunc(got, want, equal) {
+		t.Fatalf("Scan(%q, %q, %d) = %s, %v, want %s", start, end, limit, showAll(got), err, showAll(want))
 	}
 }
 
@@ -320,6 +317,23 @@ func (r *run) collect(t *rapid.T) {
 	r.unsynced = []*model{r.model}
 }
 
+// crash crashes the store, and continues with the model of the state that has survived.
+func (r *run) crash(t *rapid.T, crashStore func() store.Store) {
+	r.closeSnapshots(t)
+	r.store = crashStore()
+	var diffs []error
+	for _, m := range r.unsynced {
+		err := m.compare(r.store)
+		if err == nil {
+			r.model = m
+			r.unsynced = []*model{m}
+			return
+		}
+		diffs = append(diffs, err)
+	}
+	t.Fatalf("a crash left none of the states since the last sync: %v", errors.Join(diffs...))
+}
+
 // testRandom applies random operations and compares every result with the model.
 func testRandom(t *testing.T, open Opener) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -327,7 +341,7 @@ func testRandom(t *testing.T, open Opener) {
 		r := &run{store: s, model: newModel()}
 		r.unsynced = []*model{r.model}
 		rt.Repeat(map[string]func(*rapid.T){
-			"": func(t *rapid.T) {
+			"": func(t *rapid.T) { // rapid runs this check after every action
 				if err := r.model.compare(r.store); err != nil {
 					t.Fatal(err)
 				}
@@ -360,21 +374,7 @@ func testRandom(t *testing.T, open Opener) {
 				must(t, err)
 				r.snapshots = append(r.snapshots, modeledSnapshot{Snapshot: snap, model: r.model.clone()})
 			},
-			"crash": func(t *rapid.T) {
-				r.closeSnapshots(t)
-				r.store = crash()
-				var diffs []error
-				for _, m := range r.unsynced {
-					err := m.compare(r.store)
-					if err == nil {
-						r.model = m
-						r.unsynced = []*model{m}
-						return
-					}
-					diffs = append(diffs, err)
-				}
-				t.Fatalf("a crash left none of the states since the last sync: %v", errors.Join(diffs...))
-			},
+			"crash": func(t *rapid.T) { r.crash(t, crash) },
 		})
 		r.closeSnapshots(rt)
 		must(rt, r.store.Close())

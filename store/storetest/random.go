@@ -39,7 +39,8 @@ var (
 			Hashes:     hashes,
 		}
 	})
-	parts = rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
+	// entryParts configures the generators for the elements of causal contexts and bookmarks.
+	entryParts = rapid.MakeConfig{Types: map[reflect.Type]*rapid.Generator[any]{
 		reflect.TypeFor[clock.Timestamp](): someTimestamps.AsAny(),
 		reflect.TypeFor[store.Origin]():    someOrigins.AsAny(),
 	}}
@@ -49,9 +50,10 @@ var (
 		reflect.TypeFor[clock.Timestamp]():   someTimestamps.AsAny(),
 		reflect.TypeFor[store.Origin]():      someOrigins.AsAny(),
 		reflect.TypeFor[*store.Manifest]():   someManifests.AsAny(),
-		reflect.TypeFor[[]store.Version]():   rapid.SliceOfN(rapid.MakeCustom[store.Version](parts), 0, 3).AsAny(),
-		reflect.TypeFor[[]store.SeenWrite](): rapid.SliceOfN(rapid.MakeCustom[store.SeenWrite](parts), 0, 3).AsAny(),
+		reflect.TypeFor[[]store.Version]():   rapid.SliceOfN(rapid.MakeCustom[store.Version](entryParts), 0, 3).AsAny(),
+		reflect.TypeFor[[]store.SeenWrite](): rapid.SliceOfN(rapid.MakeCustom[store.SeenWrite](entryParts), 0, 3).AsAny(),
 	}})
+	// someEntries are tombstones, large values or inline values, and never two of these at once.
 	someEntries = rapid.Custom(func(t *rapid.T) *store.Entry {
 		e := anyEntries.Draw(t, "entry")
 		switch rapid.IntRange(0, 2).Draw(t, "kind") {

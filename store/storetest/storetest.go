@@ -23,7 +23,10 @@ func Run(t *testing.T, open Opener) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			s, crash := open(t)
-			s = c.check(t, s, crash)
+			c.test(t, s, func() store.Store {
+				s = crash()
+				return s
+			})
 			if err := s.Close(); err != nil && !errors.Is(err, store.ErrClosed) {
 				t.Errorf("Close() = %v", err)
 			}
