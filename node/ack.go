@@ -43,6 +43,10 @@ func ParseAck(name string) (Ack, bool) {
 
 func (a Ack) String() string { return AckNames()[a] }
 
+// requiresPeers reports whether a write that requests level a fails unless other
+// nodes confirm it.
+func (a Ack) requiresPeers() bool { return a == AckRegion || a == AckAll }
+
 // An UnconfirmedError reports that a write did not reach its required level.
 // Unlike a rejected write, the write is stored and replicated, so it may still
 // take effect everywhere.
@@ -52,8 +56,8 @@ func (e *UnconfirmedError) Error() string {
 	return fmt.Sprintf("node: the write reached level %v instead of %v, and may still take effect", e.Reached, e.Required)
 }
 
-// ErrAbandoned is the result of a write that Abandoned has named. The write is
-// stored and replicated.
+// ErrAbandoned is the result of a write whose client has stopped waiting for it;
+// see Abandoned. The write is stored and replicated.
 var ErrAbandoned = errors.New("node: the write was abandoned before it was confirmed")
 
 // A pendingReply is the reply to a write that is waiting for confirmation from
@@ -130,16 +134,16 @@ func (n *Node) acknowledge() {
 	}
 }
 
-// sendReplies acknowledges, at level ack, the writes in list that have a
-// sequence number up to and including the argument through. A write that has
-// timed out gets a reply with the level that it has reached so far. sendReplies
-// returns the replies that are still pending.
-func (n *Node) sendReplies(list []pendingReply, through uint64, ack Ack) []pendingReply {
+// sendReplies acknowledges, at level ack, the writes in list whose sequence
+// numbers are at most confirmed. A write that has timed out gets a reply with the
+// level that it has reached so far. sendReplies returns the replies that are
+// still pending.
+func (n *Node) sendReplies(list []pendingReply, confirmed uint64, ack Ack) []pendingReply {
 	return slices.DeleteFunc(list, func(p pendingReply) bool {
 		switch {
 		case p.reply.Version.Origin != n.own.origin: // peers confirm only the current incarnation's writes
 			n.finishWrite(p, AckLocal)
-		case p.reply.Seq <= through:
+		case p.reply.Seq <= confirmed:
 			n.finishWrite(p, ack)
 		case p.due > n.step.now.Mono:
 			return false
@@ -157,7 +161,7 @@ func (n *Node) sendReplies(list []pendingReply, through uint64, ack Ack) []pendi
 func (n *Node) finishWrite(p pendingReply, reached Ack) {
 	p.reply.Ack = reached
 	switch {
-	case reached < p.want:
+	case p.want.requiresPeers() && reached < p.want:
 		p.reply.Err = &UnconfirmedError{Required: p.want, Reached: reached}
 		n.observe(WriteUnconfirmed{Ticket: p.reply.Ticket, Version: p.reply.Version, Required: p.want})
 	case reached == AckLocal:
@@ -183,7 +187,7 @@ func (a Abandoned) apply(n *Node, now clock.Reading) {
 	n.pendingReplies.all = slices.DeleteFunc(n.pendingReplies.all, release)
 	for i := range n.large.offered {
 		if o := &n.large.offered[i]; a.has(o.ticket) {
-			o.write.Ack = AckLocal
+			o.write.Ack = AckLocal // once it is accepted, the write need not wait for anyone
 		}
 	}
 }

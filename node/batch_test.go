@@ -4,19 +4,22 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/store"
 )
 
 // betweenBatches returns two regions that have just exchanged a batch, and in which a has made a write since.
-func betweenBatches(t *testing.T, mixed bool) *pair {
+func betweenBatches(t *testing.T, onlyABatches bool) *pair {
 	t.Helper()
 	p := newPair(t, func(p *pair) {
 		p.batched = true
-		p.mixed = mixed
+		p.onlyABatches = onlyABatches
 	})
-	const interval = 15 * time.Second
-	p.run(2*interval - time.Duration(p.now.Wall)%interval + time.Second)
+	// Exchanges happen at multiples of the interval. Run until just after the second one.
+	const interval = gossip.MaxExchangeInterval
+	untilNextExchange := interval - time.Duration(p.now.Wall)%interval
+	p.run(untilNextExchange + interval + time.Second)
 	p.write("a", put("k", "v"))
 	p.run(time.Second)
 	if p.replicated() {
@@ -25,6 +28,7 @@ func betweenBatches(t *testing.T, mixed bool) *pair {
 	return p
 }
 
+// replicated reports whether b has all writes that a has.
 func (p *pair) replicated() bool {
 	return p.nodes["b"].VersionVector().Covers(p.nodes["a"].VersionVector())
 }
@@ -32,19 +36,19 @@ func (p *pair) replicated() bool {
 func TestWhatSendsABatchEarly(t *testing.T) {
 	for name, cause := range map[string]func(*pair){
 		"a request waits at the other node": func(p *pair) { p.nodes["b"].Apply(p.now, node.Hurry{}) },
-		"the writer stops":                  func(p *pair) { p.nodes["a"].Apply(p.now, node.ReleaseRequest{Ticket: 1000}) },
+		"the writer stops":                  func(p *pair) { p.release("a") },
 		"the writer drains":                 func(p *pair) { p.nodes["a"].Apply(p.now, node.DrainRequest{Ticket: 1000}) },
 		"a namespace changes": func(p *pair) {
 			p.write("a", node.Write{Key: store.Key{Namespace: store.SystemPrefix + "namespaces", Name: "n"}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			for _, mixed := range []bool{false, true} {
-				p := betweenBatches(t, mixed)
+			for _, onlyABatches := range []bool{false, true} {
+				p := betweenBatches(t, onlyABatches)
 				cause(p)
 				p.run(time.Second)
 				if !p.replicated() {
-					t.Errorf("the write is still waiting a second later; the modes are mixed: %v", mixed)
+					t.Errorf("the write is still waiting a second later; only a batches: %v", onlyABatches)
 				}
 			}
 		})
@@ -54,8 +58,7 @@ func TestWhatSendsABatchEarly(t *testing.T) {
 func TestStoppingNodeWaitsFiveSecondsForItsLastBatch(t *testing.T) {
 	p := betweenBatches(t, false)
 	p.partitioned = true
-	const release = 1000
-	p.nodes["a"].Apply(p.now, node.ReleaseRequest{Ticket: release})
+	release := p.release("a")
 	p.run(4900 * time.Millisecond)
 	if got := p.outcome(release); got != "waiting" {
 		t.Errorf("after 4.9 s the outcome is %q, want it to be waiting", got)
@@ -72,6 +75,9 @@ func TestExchangeInterval(t *testing.T) {
 			t.Errorf("a bound of %v has the interval %v, want %v", bound, got, want)
 		}
 	}
+}
+
+func TestBatchesNeedALongEnoughBound(t *testing.T) {
 	cfg := node.DefaultConfig()
 	cfg.Propagation = node.Batched
 	cfg.PropagationBound = node.MinBatchedBound - 1

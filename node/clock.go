@@ -59,6 +59,9 @@ const (
 // awaitingClocks reports whether the node is still waiting to compare its clock
 // with its peers' clocks. A node does not wait if it is the only member or is
 // creating a cluster.
+//
+// The first call that finds the wait over records that in clocks.compared, so that
+// the wait does not resume if the node later loses its peers.
 func (n *Node) awaitingClocks(now clock.Reading) bool {
 	members := len(n.Epoch().Members)
 	needed := max(1, min(clocksToCompare, members-1))
@@ -66,7 +69,10 @@ func (n *Node) awaitingClocks(now clock.Reading) bool {
 	n.clocks.compared = n.clocks.compared || n.engine.ClocksCompared() >= needed || timedOut
 
 	creatingCluster := members == 0 && (n.cfg.Bootstrap || n.membership.init != nil)
-	return !n.clocks.compared && members != 1 && !creatingCluster
+	if members == 1 || creatingCluster {
+		return false
+	}
+	return !n.clocks.compared
 }
 
 // clockStep returns how far the wall clock was stepped forward between two

@@ -11,18 +11,20 @@ import (
 
 // With a wrong clock, the staleness is unknown.
 func TestStalenessNeedsACorrectClock(t *testing.T) {
-	readView := node.ReadView{AckedThrough: clock.Timestamp{Wall: 98 * second}, Clock: at(100), MaxSkew: 500 * time.Millisecond}
+	readView := node.ReadView{AckedThrough: clock.Timestamp{Wall: 98 * nanosPerSecond}, Clock: at(100), MaxSkew: 500 * time.Millisecond}
 	skewed := readView
 	skewed.ClockSkewed = true
 	corrected := readView
-	corrected.Wall = 3700 * second
+	corrected.Wall = 3700 * nanosPerSecond
 	allSetBack := readView
-	allSetBack.AckedThrough.Wall = 160 * second
-	set := func(by time.Duration) clock.Reading {
+	allSetBack.AckedThrough.Wall = 160 * nanosPerSecond
+	// steppedBy returns the reading a second after the view, from a wall clock that was stepped meanwhile.
+	steppedBy := func(by time.Duration) clock.Reading {
 		now := at(101)
 		now.Wall += int64(by)
 		return now
 	}
+	// The staleness is the age of AckedThrough, 3 s, plus MaxSkew. A step of up to half of MaxSkew is tolerated.
 	tests := []struct {
 		name     string
 		readView node.ReadView
@@ -30,13 +32,13 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 		want     time.Duration
 		known    bool
 	}{
-		{"a correct clock", readView, set(0), 3500 * time.Millisecond, true},
-		{"a slightly adjusted clock", readView, set(-250 * time.Millisecond), 3250 * time.Millisecond, true},
-		{"the clock was set back after the view", readView, set(-251 * time.Millisecond), 0, false},
-		{"the clock was set ahead after the view", readView, set(251 * time.Millisecond), 0, false},
-		{"the clock used to be an hour ahead", corrected, set(0), 3500 * time.Millisecond, true},
-		{"the clock is known to be wrong", skewed, set(0), 0, false},
-		{"all clocks used to be a minute ahead", allSetBack, set(0), 0, false},
+		{"a correct clock", readView, steppedBy(0), 3500 * time.Millisecond, true},
+		{"a slightly adjusted clock", readView, steppedBy(-250 * time.Millisecond), 3250 * time.Millisecond, true},
+		{"the clock was set back after the view", readView, steppedBy(-251 * time.Millisecond), 0, false},
+		{"the clock was set ahead after the view", readView, steppedBy(251 * time.Millisecond), 0, false},
+		{"the clock used to be an hour ahead", corrected, steppedBy(0), 3500 * time.Millisecond, true},
+		{"the clock is known to be wrong", skewed, steppedBy(0), 0, false},
+		{"all clocks used to be a minute ahead", allSetBack, steppedBy(0), 0, false},
 	}
 	for _, tt := range tests {
 		if got, known := tt.readView.Staleness(tt.now); got != tt.want || known != tt.known {
@@ -49,8 +51,7 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 // a peer defers it, the timeout restarts, because another process of this node
 // may be connected to that peer.
 func TestDeferredNodeAcceptsNoWrites(t *testing.T) {
-	p := newPair(t)
-	p.run(8 * time.Second) // b is admitted
+	p := formedPair(t)
 	p.partitioned = true
 	p.start("b")
 	for range 5 {
@@ -69,23 +70,22 @@ func TestDeferredNodeAcceptsNoWrites(t *testing.T) {
 // The cluster may have removed a node while it was down, so the node waits to
 // hear from a member before it serves reads.
 func TestReadsAwaitStatusAfterStart(t *testing.T) {
-	p := newPair(t)
-	p.run(8 * time.Second) // b is admitted
+	p := formedPair(t)
 	p.start("b")
 	p.partitioned = true
 	p.run(time.Second)
-	if p.last["b"].ReadView.CaughtUp() {
+	if p.views["b"].CaughtUp() {
 		t.Error("b serves reads 1 s after its start without a status, want them to wait")
 	}
 	p.run(time.Second)
-	if !p.last["b"].ReadView.CaughtUp() {
+	if !p.views["b"].CaughtUp() {
 		t.Error("b still delays reads 2 s after its start, want them served before they time out")
 	}
 	p.start("b")
 	p.partitioned = false
 	p.connect()
 	p.run(200 * time.Millisecond)
-	if !p.last["b"].ReadView.CaughtUp() {
+	if !p.views["b"].CaughtUp() {
 		t.Error("b delays reads after a status from a, want them served")
 	}
 }

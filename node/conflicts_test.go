@@ -11,15 +11,19 @@ import (
 	"hearsay/store"
 )
 
-// A testNode records the log batches that it sends, indexed by value, and the
-// conflicts that it reports.
+// A testNode is a node whose writes the test delivers by hand, and which records its conflicts. The
+// tests give each write a distinct value, and refer to the write by that value.
 type testNode struct {
 	*node.Node
-	sent     map[string]*gossip.LogBatch
-	names    map[store.Version]string // the value of each write
-	reported []string                 // the conflicts in the node's events
-	listed   []node.ConflictResolved  // the conflicts in the node's latest read view
+	// sent and names are shared by all nodes of a test.
+	sent     map[string]*gossip.LogBatch // the log batch of each write, by value
+	names    map[store.Version]string    // the value of each write, by version
+	reported []string                    // the conflicts in the node's events
+	listed   []node.ConflictResolved     // the conflicts in the node's latest read view
 }
+
+// relay is the only peer of each testNode. It receives all log batches, and the test delivers them in its name.
+const relay store.NodeID = "relay"
 
 // newTestNodes returns nodes with these names and new stores.
 func newTestNodes(t *testing.T, ids ...store.NodeID) map[store.NodeID]*testNode {
@@ -48,7 +52,7 @@ func (n *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	if n.Node, err = node.New(cfg, st); err != nil {
 		t.Fatalf("New: %v", err)
 	}
-	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "all"}})
+	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: relay}})
 }
 
 // describe formats c as "loser<winner", using the values of its two writes. A question mark means uncertain.
@@ -60,11 +64,20 @@ func (n *testNode) describe(c node.ConflictResolved) string {
 	return text
 }
 
-// put writes value to k at n, or deletes k if value is in capitals.
+// put writes value to the key k.
 func (n *testNode) put(t *testing.T, now clock.Reading, value string) {
 	t.Helper()
-	w := put("k", value)
-	w.Delete = strings.ToUpper(value) == value
+	n.write(t, now, value, put("k", value))
+}
+
+// delete deletes the key k. A deletion has no value, so name takes its place.
+func (n *testNode) delete(t *testing.T, now clock.Reading, name string) {
+	t.Helper()
+	n.write(t, now, name, node.Write{Key: key("k"), Delete: true})
+}
+
+func (n *testNode) write(t *testing.T, now clock.Reading, value string, w node.Write) {
+	t.Helper()
 	out := write(t, n.Node, now, w)
 	n.names[out.Replies[0].Version] = value
 	n.sent[value] = logBatches(out)[0]
@@ -75,8 +88,8 @@ func (n *testNode) put(t *testing.T, now clock.Reading, value string) {
 func (n *testNode) receive(t *testing.T, now clock.Reading, values ...string) {
 	t.Helper()
 	for _, v := range values {
-		n.Apply(now, node.Received{From: "all", Message: n.sent[v]})
-		if out := flush(t, n.Node); out.ReadView != nil {
+		n.Apply(now, node.Received{From: relay, Message: n.sent[v]})
+		if out := commit(t, n.Node); out.ReadView != nil {
 			n.listed = out.ReadView.Conflicts
 		}
 	}
@@ -106,11 +119,11 @@ func TestConcurrentWriteIsReportedAsConflict(t *testing.T) {
 	nodes["c"].receive(t, at(12), "older", "newer", "older")
 	nodes["d"].receive(t, at(12), "newer")
 	// A row from a third origin merges the same two entries again.
-	third := nodes["a"].sent["older"]
-	third = &gossip.LogBatch{Origin: third.Origin, Rows: []gossip.BatchRow{{Timestamp: timestamp(9)}}, Entries: third.Entries}
+	older := nodes["a"].sent["older"]
+	third := &gossip.LogBatch{Origin: older.Origin, Rows: []gossip.BatchRow{{Timestamp: timestamp(9)}}, Entries: older.Entries}
 	third.Origin.Node = "third"
-	nodes["c"].Apply(at(13), node.Received{From: "all", Message: third})
-	flush(t, nodes["c"].Node)
+	nodes["c"].Apply(at(13), node.Received{From: relay, Message: third})
+	commit(t, nodes["c"].Node)
 	for _, id := range []store.NodeID{"a", "b", "c"} {
 		nodes[id].wantConflicts(t, "older<newer")
 	}
@@ -122,8 +135,8 @@ func TestConcurrentWriteIsReportedAsConflict(t *testing.T) {
 func TestConflictKeepsBothValues(t *testing.T) {
 	nodes := newTestNodes(t, "a", "b")
 	nodes["a"].put(t, at(10), strings.Repeat("é", 40))
-	nodes["b"].put(t, at(11), "B")
-	nodes["a"].receive(t, at(12), "B")
+	nodes["b"].delete(t, at(11), "deletion")
+	nodes["a"].receive(t, at(12), "deletion")
 	got := nodes["a"].listed[0]
 	if want := (node.Excerpt{Bytes: 80, Prefix: strings.Repeat("é", 32)}); got.LoserExcerpt != want {
 		t.Errorf("LoserExcerpt = %+v, want %+v", got.LoserExcerpt, want)
@@ -135,17 +148,17 @@ func TestConflictKeepsBothValues(t *testing.T) {
 
 func TestDeletesConflictLikePuts(t *testing.T) {
 	nodes := newTestNodes(t, "a", "b")
-	nodes["a"].put(t, at(10), "DELETE")
+	nodes["a"].delete(t, at(10), "deletion")
 	nodes["b"].put(t, at(11), "put")
 	nodes["a"].receive(t, at(12), "put")
-	nodes["a"].wantConflicts(t, "DELETE<put")
-	nodes["a"].put(t, at(13), "DELETE AGAIN")
+	nodes["a"].wantConflicts(t, "deletion<put")
+	nodes["a"].delete(t, at(13), "second deletion")
 	nodes["b"].put(t, at(12), "meanwhile")
-	nodes["b"].receive(t, at(13), "DELETE AGAIN")
-	nodes["b"].wantConflicts(t, "meanwhile<DELETE AGAIN")
+	nodes["b"].receive(t, at(13), "second deletion")
+	nodes["b"].wantConflicts(t, "meanwhile<second deletion")
 }
 
-// Two writes do not conflict if the winner's origin had seen it, in whatever order the two arrive.
+// Two writes do not conflict if the winner's origin had seen the loser, in whatever order the two arrive.
 func TestOverwriteOfSeenWriteIsNoConflict(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -208,8 +221,7 @@ func TestOverwriteOfSeenWriteIsNoConflict(t *testing.T) {
 			nodes["c"].receive(t, at(12), "a", "b")
 			nodes["c"].put(t, at(13), "three")
 			nodes["d"].receive(t, at(14), "a", "three")
-			nodes["d"].Prepare(at(15), nil)
-			nodes["d"].listed = flush(t, nodes["d"].Node).ReadView.Conflicts
+			nodes["d"].listed = step(t, nodes["d"].Node, at(15)).ReadView.Conflicts
 		}, ""},
 		{"the writer had seen only an earlier write of the loser's origin", func(t *testing.T, nodes map[store.NodeID]*testNode) {
 			nodes["a"].put(t, at(10), "one")
@@ -252,13 +264,15 @@ func TestConflictsAreBounded(t *testing.T) {
 	nodes["b"].put(t, at(10), "newer")
 	nodes["a"].put(t, at(9), "first")
 	nodes["b"].receive(t, at(11), "first")
+
+	// Conflicts between x and y on other keys push the conflict on k out of the list.
 	for i := range node.MaxConflicts {
 		o := nodes["a"].sent["first"].Origin
 		name := key(fmt.Sprint(i))
 		for _, writer := range []store.NodeID{"x", "y"} {
-			v := store.Version{Timestamp: clock.Timestamp{Wall: 12*second + int64(i)}, Origin: o}
+			v := store.Version{Timestamp: clock.Timestamp{Wall: 12*nanosPerSecond + int64(i)}, Origin: o}
 			v.Origin.Node = writer
-			nodes["b"].Apply(at(12), node.Received{From: "all", Message: &gossip.LogBatch{
+			nodes["b"].Apply(at(12), node.Received{From: relay, Message: &gossip.LogBatch{
 				Origin: v.Origin, From: uint64(i), Rows: []gossip.BatchRow{{Timestamp: v.Timestamp}},
 				Entries: []*store.Entry{{Key: name, Version: v, Seq: uint64(i) + 1}},
 			}})
@@ -272,6 +286,8 @@ func TestConflictsAreBounded(t *testing.T) {
 	if n := len(listed); n != node.MaxConflicts || listed[0].Key != key("0") {
 		t.Errorf("%d conflicts are listed from %v on, want the last %d from %v on", n, listed[0].Key, node.MaxConflicts, key("0"))
 	}
+
+	// b had forgotten that it saw "first" when it wrote "last".
 	nodes["d"].receive(t, at(14), "first", "last")
 	nodes["d"].wantConflicts(t, "first<last?")
 }
@@ -280,8 +296,7 @@ func TestCausalContextCoversResolved(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Prepare(at(10), nil)
 	write(t, n, at(10), put("k", "one"))
-	n.Prepare(at(20), nil)
-	resolved := flush(t, n).ReadView.Resolved
+	resolved := step(t, n, at(20)).ReadView.Resolved
 	out := write(t, n, at(21), put("k", "two"))
 	e, err := out.ReadView.Entries.Get(key("k"))
 	if err != nil {
@@ -293,52 +308,5 @@ func TestCausalContextCoversResolved(t *testing.T) {
 	out = write(t, n, at(21), put("fresh", "one"))
 	if e, err = out.ReadView.Entries.Get(key("fresh")); err != nil || !e.Context.IsZero() {
 		t.Errorf("the entry of a new key has the context %+v (%v), want an empty one", e.Context, err)
-	}
-}
-
-func TestRetry(t *testing.T) {
-	request := func(name, id string, deletes bool) node.Write {
-		return node.Write{Key: key(name), Value: []byte(id), Request: id, Delete: deletes}
-	}
-	tests := []struct {
-		name          string
-		first, second node.Write
-		same          bool
-	}{
-		{"put", request("k", "1", false), request("k", "1", false), true},
-		{"delete", request("k", "1", true), request("k", "1", true), true},
-		{"another request", request("k", "1", false), request("k", "2", false), false},
-		{"another key", request("k", "1", false), request("l", "1", false), false},
-		{"no request", request("k", "", false), request("k", "", false), false},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			nodes := newTestNodes(t, "a", "b")
-			first := write(t, nodes["a"].Node, at(10), tt.first)
-			nodes["b"].Apply(at(11), node.Received{From: "all", Message: logBatches(first)[0]})
-			flush(t, nodes["b"].Node)
-			for _, id := range []store.NodeID{"a", "b"} {
-				out := write(t, nodes[id].Node, at(12), tt.second)
-				if same := out.Replies[0].Version == first.Replies[0].Version; same != tt.same {
-					t.Errorf("retry at %s has the first one's version: %v, want %v", id, same, tt.same)
-				}
-				if sent := len(logBatches(out)) > 0; sent == tt.same {
-					t.Errorf("retry at %s is sent: %v, want %v", id, sent, !tt.same)
-				}
-			}
-		})
-	}
-}
-
-// A retry counts as a new write if another write has replaced its first
-// attempt.
-func TestRetryAfterOverwrite(t *testing.T) {
-	n := open(t, "a", bootstrapped(t, "a"))
-	w := put("k", "v")
-	w.Request = "1"
-	first := write(t, n, at(10), w).Replies[0].Version
-	between := write(t, n, at(11), put("k", "other")).Replies[0].Version
-	if second := write(t, n, at(12), w).Replies[0].Version; second == first || second.Compare(between) <= 0 {
-		t.Errorf("retry after another write has %v, want above %v", second, between)
 	}
 }

@@ -4,27 +4,17 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
 )
-
-// later returns the reading d after at(s).
-func later(s int64, d time.Duration) clock.Reading {
-	now := at(s)
-	now.Wall += int64(d)
-	now.Mono += d
-	return now
-}
 
 // A status with no new information does not cause a step of its own, but is
 // still delivered soon.
 func TestRoutineStatusIsDeferred(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
-	for n.Pending() || n.NextStep() <= at(1).Mono {
-		n.Prepare(at(1), nil)
-		flush(t, n)
+	for n.Pending() || n.NextStep() <= at(1).Mono { // until the node is idle
+		step(t, n, at(1))
 	}
 	routine := &gossip.Status{Hash: 1}
 	n.Apply(at(1), node.Received{From: "b", Message: routine})
@@ -40,7 +30,7 @@ func TestRoutineStatusIsDeferred(t *testing.T) {
 	if !n.Pending() {
 		t.Error("the deferred status causes no step when it is due")
 	}
-	flush(t, n)
+	commit(t, n)
 	n.Apply(at(2), node.Received{From: "b", Message: &gossip.Status{Hash: 1, RequestFull: true}})
 	if !n.Pending() {
 		t.Error("a request for a full status is deferred, want a step at once")
@@ -49,16 +39,16 @@ func TestRoutineStatusIsDeferred(t *testing.T) {
 
 func TestDeferredMessagesAreBounded(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
-	n.Prepare(at(1), nil)
-	flush(t, n)
-	for i := range 64 {
+	const maxDeferred = 64
+	step(t, n, at(1))
+	for i := range maxDeferred {
 		n.Apply(at(1), node.Received{From: "b", Message: &gossip.Status{Hash: 1}})
 		if n.Pending() {
-			t.Fatalf("status %d causes a step, want 64 to be deferred", i+1)
+			t.Fatalf("status %d causes a step, want %d to be deferred", i+1, maxDeferred)
 		}
 	}
 	n.Apply(at(1), node.Received{From: "b", Message: &gossip.Status{Hash: 1}})
 	if !n.Pending() {
-		t.Error("65 statuses are deferred, want at most 64")
+		t.Errorf("more than %d statuses are deferred", maxDeferred)
 	}
 }

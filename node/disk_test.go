@@ -20,10 +20,9 @@ func TestFullDiskAcceptsNoWrites(t *testing.T) {
 	n := open(t, "b", bootstrapped(t, "b"))
 	write(t, n, at(3), put("k", "v"))
 	n.Apply(at(4), node.DiskSpace{Full: true})
-	n.Apply(at(4), node.DiskSpace{Full: true})
+	n.Apply(at(4), node.DiskSpace{Full: true}) // a repetition changes nothing
 	n.Apply(at(4), node.Received{From: "a", Message: batch})
-	n.Prepare(at(4), nil)
-	view := flush(t, n).ReadView
+	view := step(t, n, at(4)).ReadView
 	if !errors.Is(view.NotReady, node.ErrDiskFull) || !errors.Is(view.NotReady, node.ErrNotReady) {
 		t.Errorf("NotReady on a full disk = %v, want %v", view.NotReady, node.ErrDiskFull)
 	}
@@ -33,15 +32,40 @@ func TestFullDiskAcceptsNoWrites(t *testing.T) {
 	if got := value(t, at(5), view, "k"); got != "v" {
 		t.Errorf("k = %q on a full disk, want v", got)
 	}
-	if got := value(t, at(5), view, "other"); got != "-" {
+	if got := value(t, at(5), view, "other"); got != absent {
 		t.Errorf("other = %q on a full disk, want the peer's write to be ignored", got)
 	}
 
 	n.Apply(at(6), node.DiskSpace{Full: false})
 	n.Apply(at(6), node.Received{From: "a", Message: batch})
 	out := write(t, n, at(6), put("k", "w"))
-	if got := value(t, at(6), out.ReadView, "other") + value(t, at(6), out.ReadView, "k"); got != "1w" {
-		t.Errorf("other and k = %q after space was freed, want 1w", got)
+	if got := value(t, at(6), out.ReadView, "k"); got != "w" {
+		t.Errorf("k = %q after space was freed, want w", got)
+	}
+	if got := value(t, at(6), out.ReadView, "other"); got != "1" {
+		t.Errorf("other = %q after space was freed, want the peer's write", got)
+	}
+}
+
+// wantUnsynced checks that the step with the output out has not synced st, and has sent nothing.
+func wantUnsynced(t *testing.T, st *memstore.Store, out node.Output) {
+	t.Helper()
+	if !st.Unsynced() {
+		t.Error("the store is synced, want the sync to come later")
+	}
+	if len(out.Messages) > 0 {
+		t.Errorf("the step sends %v, want nothing before the sync", out.Messages)
+	}
+}
+
+// wantSyncedAndSent checks that the step with the output out has synced st, and has sent one log batch.
+func wantSyncedAndSent(t *testing.T, st *memstore.Store, out node.Output) {
+	t.Helper()
+	if st.Unsynced() {
+		t.Error("the store is not synced")
+	}
+	if got := len(logBatches(out)); got != 1 {
+		t.Errorf("the step sends %d log batches, want 1", got)
 	}
 }
 
@@ -49,7 +73,8 @@ func TestFullDiskAcceptsNoWrites(t *testing.T) {
 // immediately. It is not replicated before the sync, which happens when it is
 // due or when a client waits for it.
 func TestSyncInterval(t *testing.T) {
-	start := func() (*node.Node, *memstore.Store) {
+	// start returns a node that has accepted one write at 100 s, and has not synced it.
+	start := func(t *testing.T) (*node.Node, *memstore.Store) {
 		st := bootstrapped(t, "a")
 		cfg := config("a")
 		cfg.SyncInterval = 100 * time.Millisecond
@@ -58,48 +83,37 @@ func TestSyncInterval(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.Apply(at(100), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-		n.Prepare(at(100), nil)
-		flush(t, n)
+		step(t, n, at(100))
 		w := put("k", "v")
 		w.Ack = node.AckLocal
 		w.Request = "first"
 		out := write(t, n, at(100), w)
-		if len(out.Replies) != 1 || value(t, at(100), out.ReadView, "k") != "v" {
-			t.Fatalf("a local write has %d replies and shows %q, want both at once", len(out.Replies), value(t, at(100), out.ReadView, "k"))
+		onlyReply(t, out.Replies)
+		if got := value(t, at(100), out.ReadView, "k"); got != "v" {
+			t.Fatalf("k = %q after a local write, want v at once", got)
 		}
-		if len(out.Messages) > 0 || !st.Unsynced() {
-			t.Fatalf("a local write sends %v with the store unsynced = %v, want nothing and true", out.Messages, st.Unsynced())
-		}
+		wantUnsynced(t, st, out)
 		return n, st
 	}
 	syncDue := later(100, 100*time.Millisecond)
 
 	t.Run("the sync is due", func(t *testing.T) {
-		n, st := start()
+		n, st := start(t)
 		if n.NextStep() != syncDue.Mono {
 			t.Errorf("NextStep = %v, want %v, when the sync is due", n.NextStep(), syncDue.Mono)
 		}
-		n.Prepare(later(100, 100*time.Millisecond-1), nil)
-		if out := flush(t, n); len(out.Messages) > 0 || !st.Unsynced() {
-			t.Errorf("just before the sync %d messages are sent, unsynced = %v; want 0 and true", len(out.Messages), st.Unsynced())
-		}
-		n.Prepare(syncDue, nil)
-		if out := flush(t, n); len(logBatches(out)) != 1 || st.Unsynced() {
-			t.Errorf("when the sync is due %d batches are sent, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
-		}
+		wantUnsynced(t, st, step(t, n, later(100, 100*time.Millisecond-1)))
+		wantSyncedAndSent(t, st, step(t, n, syncDue))
 	})
 	t.Run("a client waits", func(t *testing.T) {
-		n, st := start()
+		n, st := start(t)
 		w := put("other", "w")
 		w.Ack = node.AckAll
-		if out := write(t, n, at(100), w); len(logBatches(out)) != 1 || st.Unsynced() {
-			t.Errorf("after a write at level all %d batches are sent, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
-		}
+		wantSyncedAndSent(t, st, write(t, n, at(100), w))
 	})
 	t.Run("a client waits, and another retries a synced write", func(t *testing.T) {
-		n, st := start()
-		n.Prepare(syncDue, nil)
-		flush(t, n)
+		n, st := start(t)
+		step(t, n, syncDue)
 		fresh := put("other", "w")
 		fresh.Ack = node.AckAll
 		retry := put("k", "v")
@@ -110,18 +124,15 @@ func TestSyncInterval(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		flush(t, n)
+		commit(t, n)
 		if st.Unsynced() {
 			t.Error("a write at level all is not synced")
 		}
 	})
 	t.Run("a peer waits", func(t *testing.T) {
-		n, st := start()
+		n, st := start(t)
 		n.Apply(at(100), node.Received{From: "b", Message: &gossip.Status{RequestFull: true}})
-		n.Prepare(at(100), nil)
-		if out := flush(t, n); len(logBatches(out)) != 1 || st.Unsynced() {
-			t.Errorf("when a peer asks %d batches are sent, unsynced = %v; want 1 and false", len(logBatches(out)), st.Unsynced())
-		}
+		wantSyncedAndSent(t, st, step(t, n, at(100)))
 	})
 }
 
@@ -135,20 +146,22 @@ func TestRemoteEntriesAreVisibleBeforeSync(t *testing.T) {
 	batch := logBatches(write(t, a, at(10), put("k", "v")))[0]
 	b := open(t, "b", st)
 	b.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "a", Region: "r"}})
-	b.Prepare(at(10), nil)
-	flush(t, b) // commits its metadata
+	step(t, b, at(10)) // commits its metadata
 
 	b.Apply(at(10), node.Received{From: "a", Message: batch})
-	out := flush(t, b)
-	if out.ReadView == nil || value(t, at(10), out.ReadView, "k") != "v" || !st.Unsynced() {
-		t.Fatalf("the step that applies the entry has the view %+v and unsynced = %v; want a view with the entry, and true",
-			out.ReadView, st.Unsynced())
+	out := commit(t, b)
+	if out.ReadView == nil {
+		t.Fatal("the step that applies the entry has no read view")
 	}
-	if len(out.Messages) > 0 || b.NextStep() > at(10).Mono {
-		t.Errorf("before the sync %d messages leave, and the next step is at %v; want none, and at once", len(out.Messages), b.NextStep())
+	if got := value(t, at(10), out.ReadView, "k"); got != "v" {
+		t.Errorf("k = %q before the sync, want v", got)
 	}
-	b.Prepare(at(10), nil)
-	flush(t, b)
+	wantUnsynced(t, st, out)
+
+	if b.NextStep() > at(10).Mono {
+		t.Errorf("the next step is due at %v, want it at once", b.NextStep())
+	}
+	step(t, b, at(10))
 	if st.Unsynced() {
 		t.Error("the next step does not sync")
 	}

@@ -27,7 +27,8 @@ func (view *ReadView) WallAt(now clock.Reading) int64 {
 // now.
 func (n *Node) advanceWall(now clock.Reading) {
 	if n.step.now == (clock.Reading{}) {
-		// This is the first step. Keeping the lead would add it again with each quick restart.
+		// This is the first step. Without subtracting savedWallLead, each quick restart
+		// would move the expiration clock further ahead.
 		n.clocks.wall = max(now.Wall, n.clocks.savedWall-int64(savedWallLead))
 		return
 	}

@@ -34,6 +34,8 @@ var (
 		rapid.Just(uint64(1)<<63),
 		rapid.Just(uint64(1)<<32),
 	)
+	someInt64s     = rapid.Map(someNumbers, func(n uint64) int64 { return int64(n >> 1) }) // never negative
+	someSizes      = rapid.Map(someNumbers, func(n uint64) int64 { return 1 + int64(n%9) })
 	someTimestamps = rapid.OneOf(
 		rapid.Map(rapid.Int64Range(0, 12), timestamp),
 		rapid.Just(clock.Timestamp{}),
@@ -61,13 +63,13 @@ var (
 			Key:     key(rapid.SampledFrom([]string{"k", "l"}).Draw(t, "key")),
 			Version: store.Version{Timestamp: someTimestamps.Draw(t, "timestamp"), Origin: someOrigins.Draw(t, "origin")},
 			Seq:     max(1, someNumbers.Draw(t, "seq")),
-			Expires: int64(someNumbers.Draw(t, "expires") >> 1),
+			Expires: someInt64s.Draw(t, "expires"),
 		}
 		switch rapid.IntRange(0, 2).Draw(t, "kind") {
 		case 0:
 			e.Tombstone = true
 		case 1:
-			e.Manifest = manifest(1 + int64(someNumbers.Draw(t, "size")%9))
+			e.Manifest = manifest(someSizes.Draw(t, "size"))
 			e.Manifest.Upload = someUploads.Draw(t, "upload")
 		default:
 			e.Value = []byte("v")
@@ -78,8 +80,8 @@ var (
 	somePieces  = rapid.Custom(func(t *rapid.T) gossip.Piece {
 		return gossip.Piece{
 			Upload: someUploads.Draw(t, "upload"),
-			Offset: int64(someNumbers.Draw(t, "offset") >> 1),
-			Size:   int64(someNumbers.Draw(t, "size")%9) + 1,
+			Offset: someInt64s.Draw(t, "offset"),
+			Size:   someSizes.Draw(t, "size"),
 		}
 	})
 	someBytes = rapid.SliceOfN(rapid.Byte(), 0, 4)
@@ -107,6 +109,7 @@ var (
 	})
 )
 
+// These generators draw whole messages. The test discards those that the encoder refuses as invalid.
 var (
 	someLogBatches = rapid.Custom(func(t *rapid.T) gossip.Message {
 		batch := &gossip.LogBatch{Origin: someOrigins.Draw(t, "origin"), From: someNumbers.Draw(t, "from")}
@@ -132,7 +135,7 @@ var (
 			Facts:         someFacts.Draw(t, "facts"),
 			Tag:           lease.Tag{Granted: someHolderSets.Draw(t, "tag").ID, GrantorEpoch: someNumbers.Draw(t, "grantor epoch")},
 			Applied:       someVectors.Draw(t, "applied"),
-			Wall:          int64(someNumbers.Draw(t, "wall") >> 1),
+			Wall:          someInt64s.Draw(t, "wall"),
 		}
 		if rapid.Bool().Draw(t, "closed") {
 			s.Progress = &progress.Report{Closed: someTimestamps.Draw(t, "closed"), Lags: someBytes.Draw(t, "lags")}
@@ -151,8 +154,8 @@ var (
 		}
 		if m.Step == compare.Sums {
 			m.Prefix = uint16(someNumbers.Draw(t, "prefix"))
-			m.Depth = uint8(rapid.IntRange(0, 3).Draw(t, "depth"))
-			m.Sums = rapid.SliceOfN(someNumbers, 16, 16).Draw(t, "sums")
+			m.Depth = uint8(rapid.IntRange(0, compare.BucketDepth).Draw(t, "depth"))
+			m.Sums = rapid.SliceOfN(someNumbers, compare.Parts, compare.Parts).Draw(t, "sums")
 			return m
 		}
 		m.Prefix = uint16(someEntries.Draw(t, "entry").Key.Bucket())
@@ -237,7 +240,7 @@ var (
 		number := someNumbers.Draw(t, "number")
 		switch rapid.IntRange(0, 3).Draw(t, "kind") {
 		case 0:
-			return &gossip.Echo{Serial: number, At: time.Duration(someNumbers.Draw(t, "at") >> 1)}
+			return &gossip.Echo{Serial: number, At: time.Duration(someInt64s.Draw(t, "at"))}
 		case 1:
 			patience := rapid.SampledFrom([]time.Duration{0, 1, gossip.MaxPatience}).Draw(t, "patience")
 			return &gossip.Mark{Serial: number, Bulk: rapid.Bool().Draw(t, "bulk"), Patience: patience}
@@ -273,7 +276,7 @@ var (
 			}
 			return p
 		case 9:
-			return &gossip.Offer{Manifest: manifest(int64(1 + someNumbers.Draw(t, "size")%9))}
+			return &gossip.Offer{Manifest: manifest(someSizes.Draw(t, "size"))}
 		default:
 			return &gossip.Has{Upload: someUploads.Draw(t, "upload")}
 		}
@@ -286,15 +289,62 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "far", Region: "s"}})
-	flush(t, n)
+	commit(t, n)
 	batch := &gossip.LogBatch{
 		Origin: origin("far"), Rows: []gossip.BatchRow{{Timestamp: timestamp(2)}},
 		Entries: []*store.Entry{{Key: key("k"), Version: store.Version{Timestamp: timestamp(1), Origin: origin("c")}, Seq: 1}},
 	}
 	n.Apply(at(3), node.Received{From: "far", Message: batch})
-	if got := flush(t, n).ReadView; got != nil && got.Vector.At(batch.Origin) != 0 {
+	if got := commit(t, n).ReadView; got != nil && got.Vector.At(batch.Origin) != 0 {
 		t.Errorf("the version vector is %v, want it not to cover the row", got.Vector)
 	}
+}
+
+// A hostileTarget is a node that receives random messages. It remembers the numbers in the node's own
+// requests, because the node would ignore nearly all responses with random numbers.
+type hostileTarget struct {
+	*node.Node
+	now      clock.Reading
+	snapshot uint64                  // the number of the last snapshot that the node requested
+	marks    map[store.NodeID]uint64 // the serial of the last gossip.Mark to each peer
+}
+
+// step runs a step, which must not fail, and advances the clock.
+func (h *hostileTarget) step(t *rapid.T) {
+	out, err := h.Step(h.now, nil)
+	if err != nil {
+		t.Fatalf("Step = %v", err)
+	}
+	for _, e := range out.Messages {
+		switch m := e.Message.(type) {
+		case *gossip.SnapshotRequest:
+			h.snapshot = m.Number
+		case *gossip.Mark:
+			h.marks[e.To] = m.Serial
+		}
+	}
+	h.now.Mono += 300 * time.Millisecond
+	h.now.Wall += int64(300 * time.Millisecond)
+}
+
+// deliver decodes a frame, adapts the message so that the node takes it seriously, and applies it.
+func (h *hostileTarget) deliver(t *rapid.T, from store.NodeID, frame []byte) {
+	const lengthPrefix = 4
+	message, err := wire.Decode(frame[lengthPrefix:])
+	if err != nil {
+		t.Fatalf("Decode of an encoded message: %v", err)
+	}
+	switch m := message.(type) {
+	case *gossip.SnapshotPage:
+		m.Number = h.snapshot
+	case *gossip.Echo:
+		m.Serial = h.marks[from] - m.Serial // often the last mark, or one just before it
+	case *gossip.MembershipMessage:
+		if h.Epoch().Number > 0 && m.Value.Number > 0 {
+			m.Value.Cluster = h.Epoch().Cluster // a founding node would stop on meeting another cluster
+		}
+	}
+	h.Apply(h.now, node.Received{From: from, Message: message})
 }
 
 // No well-formed message may stop a node, because a relayed message could then
@@ -323,59 +373,25 @@ func TestNoMessageStopsANode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		now := at(3)
-		var snapshot uint64 // the number of the snapshot that the node requested, so that pages match it
-
-		// The last mark to each peer, so that echoes match it.
-		marks := map[store.NodeID]uint64{}
-		step := func() {
-			n.Prepare(now, nil)
-			out, err := n.Commit()
-			if err != nil {
-				t.Fatalf("Commit = %v", err)
-			}
-			for _, e := range out.Messages {
-				switch m := e.Message.(type) {
-				case *gossip.SnapshotRequest:
-					snapshot = m.Number
-				case *gossip.Mark:
-					marks[e.To] = m.Serial
-				}
-			}
-			now.Mono += 300 * time.Millisecond
-			now.Wall += int64(300 * time.Millisecond)
-		}
-		step()
+		target := &hostileTarget{Node: n, now: at(3), marks: map[store.NodeID]uint64{}}
+		target.step(t)
 		for _, p := range []gossip.Peer{{ID: "b", Region: "r"}, {ID: "c", Region: "s"}} {
-			n.Apply(now, node.PeerUp{Peer: p})
+			n.Apply(target.now, node.PeerUp{Peer: p})
 		}
 
 		encoder := wire.NewEncoder()
 		for range rapid.IntRange(1, 30).Draw(t, "messages") {
 			from := rapid.SampledFrom([]store.NodeID{"b", "c", "d"}).Draw(t, "from")
 			if frame, err := encoder.Append(nil, messages.Draw(t, "message")); err == nil {
-				m, err := wire.Decode(frame[4:])
-				if err != nil {
-					t.Fatalf("Decode of an encoded message: %v", err)
-				}
-				if p, ok := m.(*gossip.SnapshotPage); ok {
-					p.Number = snapshot
-				}
-				if e, ok := m.(*gossip.Echo); ok {
-					e.Serial = marks[from] - e.Serial
-				}
-				if r, ok := m.(*gossip.MembershipMessage); ok && n.Epoch().Number > 0 && r.Value.Number > 0 {
-					r.Value.Cluster = n.Epoch().Cluster // a founding node would stop on meeting another cluster
-				}
-				n.Apply(now, node.Received{From: from, Message: m})
+				target.deliver(t, from, frame)
 				delivered++
 			}
 			if rapid.Bool().Draw(t, "write") {
-				value := strings.Repeat("own", rapid.SampledFrom([]int{1, 4000}).Draw(t, "length")) // a mark follows the long one
-
-				_ = n.Write(now, 1, put("k", value)) // a rejection is fine
+				// The long value makes the node send a mark, to which a later echo can respond.
+				value := strings.Repeat("own", rapid.SampledFrom([]int{1, 4000}).Draw(t, "length"))
+				_ = n.Write(target.now, 1, put("k", value)) // a rejection is fine
 			}
-			step()
+			target.step(t)
 		}
 	})
 	if delivered < 100 {

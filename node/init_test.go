@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"errors"
 	"testing"
 
 	"hearsay/gossip/membership"
@@ -10,38 +9,36 @@ import (
 	"hearsay/store/memstore"
 )
 
-func TestInit(t *testing.T) {
+func TestInitCreatesOneCluster(t *testing.T) {
 	n, err := node.New(config("a"), memstore.New())
 	if err != nil {
 		t.Fatal(err)
 	}
-	// step returns the errors of the replies, by ticket.
-	step := func(second int64, inputs ...node.Input) map[node.Ticket]error {
+	repliesAt := func(s int64, inputs ...node.Input) []node.Reply {
 		t.Helper()
-		out, err := n.Step(at(second), inputs)
+		out, err := n.Step(at(s), inputs)
 		if err != nil {
 			t.Fatal(err)
 		}
-		replies := map[node.Ticket]error{}
-		for _, r := range out.Replies {
-			replies[r.Ticket] = r.Err
-		}
-		return replies
+		return out.Replies
 	}
 
-	withSilentNode := node.InitRequest{Ticket: 1, Nodes: []store.NodeID{"silent"}}
-	if got := step(1, withSilentNode, node.InitRequest{Ticket: 2}); len(got) != 1 || !errors.Is(got[2], membership.ErrInit) {
-		t.Errorf("two requests at once get %v, want the second refused and the first pending", got)
+	// The first request waits for a node that never responds, and the second is refused meanwhile.
+	got := repliesAt(1, node.InitRequest{Ticket: 1, Nodes: []store.NodeID{"silent"}}, node.InitRequest{Ticket: 2})
+	wantReply(t, got, 2, membership.ErrInit)
+
+	// The first request times out.
+	wantReply(t, repliesAt(7), 1, membership.ErrInit)
+	if got := n.Epoch().Number; got != 0 {
+		t.Errorf("after a failed request the epoch is %d, want no cluster", got)
 	}
-	if got := step(7); !errors.Is(got[1], membership.ErrInit) || n.Epoch().Number != 0 {
-		t.Errorf("a request for a silent node gets %v in epoch %d, want a failure and no cluster", got, n.Epoch().Number)
+
+	// A request without other nodes creates a cluster, but only once.
+	wantReply(t, repliesAt(8, node.InitRequest{Ticket: 3}), 3, nil)
+	if got := n.Epoch().Number; got != 1 {
+		t.Fatalf("after a successful request the epoch is %d, want 1", got)
 	}
-	if got := step(8, node.InitRequest{Ticket: 3}); len(got) != 1 || got[3] != nil || n.Epoch().Number != 1 {
-		t.Fatalf("a request without other nodes gets %v in epoch %d, want a cluster", got, n.Epoch().Number)
-	}
-	if got := step(9, node.InitRequest{Ticket: 4}); !errors.Is(got[4], membership.ErrClusterExists) {
-		t.Errorf("a further request gets %v, want ErrClusterExists", got)
-	}
+	wantReply(t, repliesAt(9, node.InitRequest{Ticket: 4}), 4, membership.ErrClusterExists)
 }
 
 // The first member timestamps its writes with the current time rather than

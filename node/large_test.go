@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -25,35 +24,31 @@ func TestOfferedWriteIsRefused(t *testing.T) {
 	st := bootstrapped(t, "a")
 	before := open(t, "a", st)
 	before.Prepare(at(100), nil) // closes timestamps that a later incarnation must not use
-	flush(t, before)
+	commit(t, before)
 	n := open(t, "a", st)
 	n.Apply(at(200), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	w := large("k")
 	const ticket = node.Ticket(1)
-	err := n.Write(at(200), ticket, w)
-	if err != nil {
+	if err := n.Write(at(200), ticket, w); err != nil {
 		t.Fatal(err)
 	}
-	n.Prepare(at(200), nil)
-	if out := flush(t, n); len(out.Replies) != 0 {
+	if out := step(t, n, at(200)); len(out.Replies) != 0 {
 		t.Fatalf("replies %v before the region has the chunks", out.Replies)
 	}
 
+	// The clock is set back. The PeerUp inputs here and below only cause a step.
 	setBack := at(200)
 	setBack.Wall = at(1).Wall
 	n.Apply(setBack, node.PeerUp{Peer: gossip.Peer{ID: "c", Region: "r"}})
-	n.Prepare(setBack, nil)
-	out := flush(t, n)
-	if len(out.Replies) != 1 || out.Replies[0].Ticket != ticket || !errors.Is(out.Replies[0].Err, node.ErrNotReady) {
-		t.Errorf("replies %v while the clock is wrong, want ticket %d refused with %v", out.Replies, ticket, node.ErrNotReady)
-	}
+	out := step(t, n, setBack)
+	wantReply(t, out.Replies, ticket, node.ErrNotReady)
 	if want := []store.Upload{w.Manifest.Upload}; !slices.Equal(out.Drop, want) {
 		t.Errorf("drops %v, want %v", out.Drop, want)
 	}
 
-	n.Apply(later(200, 500*time.Millisecond), node.PeerUp{Peer: gossip.Peer{ID: "d", Region: "r"}})
-	n.Prepare(later(200, 500*time.Millisecond), nil)
-	out = flush(t, n)
+	corrected := later(200, 500*time.Millisecond)
+	n.Apply(corrected, node.PeerUp{Peer: gossip.Peer{ID: "d", Region: "r"}})
+	out = step(t, n, corrected)
 	if len(out.Replies) != 0 {
 		t.Errorf("replies %v once the clock is right, want nothing more", out.Replies)
 	}
@@ -80,7 +75,7 @@ func TestOverwrittenLargeValuesAreBoundedInBytes(t *testing.T) {
 		if i > kept {
 			want = []store.Upload{{Number: uint64(i - kept)}}
 		}
-		if out := flush(t, n); !slices.Equal(out.Drop, want) || !slices.Equal(out.ReadView.Evicted, want) {
+		if out := commit(t, n); !slices.Equal(out.Drop, want) || !slices.Equal(out.ReadView.Evicted, want) {
 			t.Errorf("after %d overwrites the node drops %v and evicts %v, want %v", i, out.Drop, out.ReadView.Evicted, want)
 		}
 	}
@@ -93,12 +88,11 @@ func TestLateChunkDoesNotDropAnOverwrittenValue(t *testing.T) {
 		if err := n.Write(at(100), node.Ticket(i+1), w); err != nil {
 			t.Fatal(err)
 		}
-		n.Prepare(at(100), nil)
-		flush(t, n)
+		step(t, n, at(100))
 	}
 	late := &gossip.Chunk{Piece: gossip.Piece{Upload: first.Manifest.Upload, Size: 1}}
 	n.Prepare(at(100), []node.Input{node.PeerUp{Peer: gossip.Peer{ID: "b"}}, node.Received{From: "b", Message: late}})
-	if out := flush(t, n); len(out.Drop) > 0 {
+	if out := commit(t, n); len(out.Drop) > 0 {
 		t.Errorf("the node drops %v, which readers may still need", out.Drop)
 	}
 }
@@ -108,12 +102,11 @@ func TestLateChunkDoesNotDropAnOverwrittenValue(t *testing.T) {
 // it.
 func TestDrainCompletesOfferedWrites(t *testing.T) {
 	n := newBoundWatcher(t, true)
-	n.step(t, 9, 0, "")
+	n.wantWithinBound(t, 9)
 	epoch := n.admitMember(t, 10)
 	w := large("k")
 	const ticket = node.Ticket(1)
-	err := n.Write(at(16), ticket, w)
-	if err != nil {
+	if err := n.Write(at(16), ticket, w); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Drain(at(16)); err != nil {
@@ -125,8 +118,7 @@ func TestDrainCompletesOfferedWrites(t *testing.T) {
 		status := &gossip.Status{Full: true, Vector: vector, Hash: gossip.HashVector(vector), Facts: gossip.Facts{Epoch: epoch}}
 		n.Apply(at(16), node.Received{From: "b", Message: status})
 		for range 3 {
-			n.Prepare(at(16), nil)
-			out := flush(t, n.Node)
+			out := step(t, n.Node, at(16))
 			replies = append(replies, out.Replies...)
 			for _, env := range out.Messages {
 				m, ok := env.Message.(*gossip.MembershipMessage)
@@ -135,16 +127,19 @@ func TestDrainCompletesOfferedWrites(t *testing.T) {
 		}
 		return leaves
 	}
-	if asksToLeave(nil) || len(replies) != 0 {
-		t.Fatalf("the node asks to leave, or replies %v, before the region has the chunks", replies)
+	if asksToLeave(nil) {
+		t.Fatal("the node asks to leave before the region has the chunks")
 	}
+	if len(replies) != 0 {
+		t.Fatalf("replies %v before the region has the chunks", replies)
+	}
+
 	n.Apply(at(16), node.Received{From: "b", Message: &gossip.Has{Upload: w.Manifest.Upload}})
 	if asksToLeave(nil) {
 		t.Error("the node asks to leave although no other member has the write")
 	}
-	if len(replies) != 1 || replies[0].Ticket != ticket || replies[0].Err != nil {
-		t.Fatalf("replies %v once the region has the chunks, want ticket %d done", replies, ticket)
-	}
+	wantReply(t, replies, ticket, nil)
+
 	if !asksToLeave(n.VersionVector()) {
 		t.Error("the node does not ask to leave although b has the write")
 	}

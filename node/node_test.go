@@ -15,170 +15,49 @@ import (
 	"hearsay/store/memstore"
 )
 
-const second = int64(time.Second)
-
-// at returns a reading whose wall and monotonic clocks both show s seconds.
-func at(s int64) clock.Reading {
-	return clock.Reading{Wall: s * second, Mono: time.Duration(s) * time.Second}
-}
-
-func key(name string) store.Key { return store.Key{Namespace: "n", Name: name} }
-
-func put(name, value string) node.Write {
-	return node.Write{Key: key(name), Value: []byte(value)}
-}
-
-// config returns the default configuration for a node in region r.
-func config(id store.NodeID) node.Config {
-	cfg := node.DefaultConfig()
-	cfg.ID = id
-	cfg.Region = "r"
-	cfg.Rand = func(_ string, a, b uint64) uint64 { return a ^ b }
-	return cfg
-}
-
-// open starts a node on st. The node creates a cluster if st does not belong to one.
-func open(t *testing.T, id store.NodeID, st store.Store) *node.Node {
-	t.Helper()
-	cfg := config(id)
-	cfg.Bootstrap = true
-	n, err := node.New(cfg, st)
-	if err != nil {
-		t.Fatalf("New: %v", err)
-	}
-	return n
-}
-
-// bootstrapped returns the store of a node that has founded a cluster.
-func bootstrapped(t *testing.T, id store.NodeID) *memstore.Store {
-	t.Helper()
-	st := memstore.New()
-	n := open(t, id, st)
-	n.Prepare(at(0), nil)
-	flush(t, n)
-	return st
-}
-
-func flush(t *testing.T, n *node.Node) node.Output {
-	t.Helper()
-	out, err := n.Commit()
-	if err != nil {
-		t.Fatalf("Commit: %v", err)
-	}
-	return out
-}
-
-func write(t *testing.T, n *node.Node, now clock.Reading, w node.Write) node.Output {
-	t.Helper()
-	if err := n.Write(now, 1, w); err != nil {
-		t.Fatalf("Write(%v): %v", w.Key, err)
-	}
-	return flush(t, n)
-}
-
-// value returns the value of name in view at now, or "-" if there is none.
-func value(t *testing.T, now clock.Reading, view *node.ReadView, name string) string {
-	t.Helper()
-	e, err := node.Read(now, view, key(name))
-	if errors.Is(err, store.ErrNotFound) {
-		return "-"
-	}
-	if err != nil {
-		t.Fatalf("Read(%s): %v", name, err)
-	}
-	return string(e.Value)
-}
-
-// logBatches returns the log batches of out.
-func logBatches(out node.Output) []*gossip.LogBatch {
-	var batches []*gossip.LogBatch
-	for _, env := range out.Messages {
-		if batch, ok := env.Message.(*gossip.LogBatch); ok {
-			batches = append(batches, batch)
-		}
-	}
-	return batches
-}
-
 func TestCommitReleasesViewReplyAndBatchTogether(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
-	before := flush(t, n).ReadView
+	before := commit(t, n).ReadView
 
 	const ticket = node.Ticket(1)
-	err := n.Write(at(1), ticket, put("k", "v"))
-	if err != nil {
+	if err := n.Write(at(1), ticket, put("k", "v")); err != nil {
 		t.Fatal(err)
 	}
-	if got := value(t, at(1), before, "k"); got != "-" {
+	if got := value(t, at(1), before, "k"); got != absent {
 		t.Errorf("k = %q in the view before the commit, want nothing", got)
 	}
-	out := flush(t, n)
+	out := commit(t, n)
 	if got := value(t, at(1), out.ReadView, "k"); got != "v" {
 		t.Errorf("k = %q in the new view, want v", got)
 	}
-	if got := value(t, at(1), before, "k"); got != "-" {
+	if got := value(t, at(1), before, "k"); got != absent {
 		t.Errorf("k = %q in the old view after the commit, want nothing", got)
 	}
-	if len(out.Replies) != 1 || out.Replies[0].Ticket != ticket {
-		t.Errorf("replies %v, want one of ticket %d", out.Replies, ticket)
-	}
+	wantReply(t, out.Replies, ticket, nil)
 	batches := logBatches(out)
-	if len(batches) != 1 || batches[0].Through() != 1 || batches[0].Entries[0].Version != out.Replies[0].Version {
-		t.Errorf("batches %v, want one with the write", batches)
+	if len(batches) != 1 {
+		t.Fatalf("the step sends the batches %v, want one", batches)
 	}
-	if out := flush(t, n); out.ReadView != nil || out.Replies != nil {
+	if got := batches[0].Through(); got != 1 {
+		t.Errorf("the batch ends with write %d, want 1", got)
+	}
+	if got, want := batches[0].Entries[0].Version, out.Replies[0].Version; got != want {
+		t.Errorf("the batch has the version %v, want that of the reply, %v", got, want)
+	}
+
+	if out := commit(t, n); out.ReadView != nil || out.Replies != nil {
 		t.Errorf("Commit of an empty step = %+v, want no view and no reply", out)
 	}
 }
 
-// failing is a store whose commits fail once it is broken.
-type failing struct {
-	store.Store
-	broken bool
-}
-
-type failingBatch struct{ store.Batch }
-
 var errDisk = errors.New("disk full")
-
-func (f *failing) NewBatch() store.Batch {
-	if !f.broken {
-		return f.Store.NewBatch()
-	}
-	return failingBatch{f.Store.NewBatch()}
-}
-
-func (b failingBatch) Commit(sync bool) error { return errDisk }
-
-func TestFailedCommitReleasesNoOutput(t *testing.T) {
-	st := &failing{Store: bootstrapped(t, "a")}
-	n := open(t, "a", st)
-	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
-	flush(t, n)
-	st.broken = true
-	if err := n.Write(at(1), 1, put("k", "v")); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 {
-		out, err := n.Commit()
-		if !errors.Is(err, errDisk) {
-			t.Fatalf("Commit = %v, want %v", err, errDisk)
-		}
-		if len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil {
-			t.Errorf("failed Commit released %+v", out)
-		}
-	}
-	if err := n.Write(at(2), 1, put("k", "w")); !errors.Is(err, errDisk) {
-		t.Errorf("Write after a failed commit = %v, want %v", err, errDisk)
-	}
-}
 
 // faulty is a store whose batches fail in one method.
 type faulty struct {
 	store.Store
-	method  string
-	commits int
+	method  string // the name of the method that returns errDisk, or empty
+	commits int    // the number of commits that have reached the real store
 }
 
 type faultyBatch struct {
@@ -217,8 +96,38 @@ func (b faultyBatch) SetMeta(name string, value []byte) error {
 }
 
 func (b faultyBatch) Commit(sync bool) error {
+	if b.store.method == "Commit" {
+		return errDisk
+	}
 	b.store.commits++
 	return b.Batch.Commit(sync)
+}
+
+func isEmpty(out node.Output) bool {
+	return len(out.Messages) == 0 && len(out.Replies) == 0 && out.ReadView == nil
+}
+
+func TestFailedCommitReleasesNoOutput(t *testing.T) {
+	st := &faulty{Store: bootstrapped(t, "a")}
+	n := open(t, "a", st)
+	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
+	commit(t, n)
+	st.method = "Commit"
+	if err := n.Write(at(1), 1, put("k", "v")); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		out, err := n.Commit()
+		if !errors.Is(err, errDisk) {
+			t.Fatalf("Commit = %v, want %v", err, errDisk)
+		}
+		if !isEmpty(out) {
+			t.Errorf("failed Commit released %+v", out)
+		}
+	}
+	if err := n.Write(at(2), 1, put("k", "w")); !errors.Is(err, errDisk) {
+		t.Errorf("Write after a failed commit = %v, want %v", err, errDisk)
+	}
 }
 
 func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
@@ -233,14 +142,19 @@ func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
 			st := &faulty{Store: bootstrapped(t, "a")}
 			n := open(t, "a", st)
 			n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
-			flush(t, n)
+			commit(t, n)
 			st.method = method
 			st.commits = 0
-			for _, step := range [][]node.Input{{in}, nil} {
-				out, err := n.Step(at(5), step)
-				hasOutput := len(out.Messages) > 0 || len(out.Replies) > 0 || out.ReadView != nil
-				if !errors.Is(err, errDisk) || st.commits > 0 || hasOutput {
-					t.Errorf("%s, %s fails: Step = %+v, %v after %d commits, want %v alone", name, method, out, err, st.commits, errDisk)
+			for _, stepInputs := range [][]node.Input{{in}, nil} {
+				out, err := n.Step(at(5), stepInputs)
+				if !errors.Is(err, errDisk) {
+					t.Errorf("%s, %s fails: Step = %v, want %v", name, method, err, errDisk)
+				}
+				if st.commits > 0 {
+					t.Errorf("%s, %s fails: the step was committed", name, method)
+				}
+				if !isEmpty(out) {
+					t.Errorf("%s, %s fails: the step released %+v", name, method, out)
 				}
 				st.method = "" // the failure is fatal even though the store has recovered
 			}
@@ -248,26 +162,26 @@ func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
 	}
 }
 
-// order is a store that records the order of its commits and of the reads that
+// recording is a store that records the order of its commits and of the reads that
 // build messages.
-type order struct {
+type recording struct {
 	store.Store
 	calls *[]string
 }
 
-type orderBatch struct {
+type recordingBatch struct {
 	store.Batch
 	calls *[]string
 }
 
-func (o order) NewBatch() store.Batch { return orderBatch{o.Store.NewBatch(), o.calls} }
+func (r recording) NewBatch() store.Batch { return recordingBatch{r.Store.NewBatch(), r.calls} }
 
-func (o order) Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error) {
-	*o.calls = append(*o.calls, "rows")
-	return o.Store.Rows(origin, after, limit)
+func (r recording) Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error) {
+	*r.calls = append(*r.calls, "rows")
+	return r.Store.Rows(origin, after, limit)
 }
 
-func (b orderBatch) Commit(sync bool) error {
+func (b recordingBatch) Commit(sync bool) error {
 	if sync {
 		*b.calls = append(*b.calls, "sync")
 	} else {
@@ -278,7 +192,7 @@ func (b orderBatch) Commit(sync bool) error {
 
 func TestStepIsSyncedBeforeItsMessagesAreMade(t *testing.T) {
 	var calls []string
-	n := open(t, "a", order{bootstrapped(t, "a"), &calls})
+	n := open(t, "a", recording{bootstrapped(t, "a"), &calls})
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
 	write(t, n, at(1), put("k", "v"))
 	if want := []string{"sync", "rows"}; !slices.Equal(calls, want) {
@@ -320,7 +234,7 @@ func TestRestartBeginsANewOrigin(t *testing.T) {
 // records the timestamp at which it was admitted.
 func TestRestartedMemberWritesAboveItsAdmission(t *testing.T) {
 	st := memstore.New()
-	since := clock.Timestamp{Wall: 100 * second}
+	since := clock.Timestamp{Wall: 100 * nanosPerSecond}
 	hardState := fmt.Sprintf(`{"Epoch":{"Number":1,"Members":[{"Node":"a","Since":{"Wall":%d}}],"Proposer":"b"}}`, since.Wall)
 	b := st.NewBatch()
 	if err := errors.Join(b.SetMeta("membership", []byte(hardState)), b.Commit(true), b.Close()); err != nil {
@@ -345,8 +259,8 @@ func TestLastWriterWinsWhateverTheOrder(t *testing.T) {
 		for _, batch := range arrival {
 			b.Apply(at(20), node.Received{From: "a", Message: batch})
 		}
-		out := flush(t, b)
-		if got := value(t, at(20), out.ReadView, "k"); got != "-" {
+		out := commit(t, b)
+		if got := value(t, at(20), out.ReadView, "k"); got != absent {
 			t.Errorf("k = %q when the batch from %d arrives first, want it deleted", got, arrival[0].From)
 		}
 		if got := value(t, at(20), out.ReadView, "other"); got != "last" {
@@ -362,7 +276,7 @@ func TestDeleteOfUnseenKeyBeatsAnOlderPut(t *testing.T) {
 	b := open(t, "b", bootstrapped(t, "b"))
 	write(t, b, at(11), node.Write{Key: key("k"), Delete: true})
 	b.Apply(at(12), node.Received{From: "a", Message: older})
-	if got := value(t, at(12), flush(t, b).ReadView, "k"); got != "-" {
+	if got := value(t, at(12), commit(t, b).ReadView, "k"); got != absent {
 		t.Errorf("k = %q, want it deleted though b had never seen it", got)
 	}
 }
@@ -375,14 +289,14 @@ func TestExpirationIsCheckedAtRead(t *testing.T) {
 	for _, tt := range []struct {
 		now  int64
 		want string
-	}{{99, "v"}, {100, "-"}, {101, "-"}} {
+	}{{99, "v"}, {100, absent}, {101, absent}} {
 		if got := value(t, at(tt.now), view, "k"); got != tt.want {
 			t.Errorf("k = %q at %d s with expiration 100, want %q", got, tt.now, tt.want)
 		}
 	}
 	view = write(t, n, at(201), put("other", "")).ReadView
-	setBack := clock.Reading{Wall: 50 * second, Mono: 202 * time.Second}
-	if got := value(t, setBack, view, "k"); got != "-" {
+	setBack := clock.Reading{Wall: 50 * nanosPerSecond, Mono: 202 * time.Second}
+	if got := value(t, setBack, view, "k"); got != absent {
 		t.Errorf("k = %q after the clock stepped back from 201 to 50 s, want it to stay expired", got)
 	}
 }
@@ -393,15 +307,15 @@ func TestTimestampAheadOfSkewIsPaused(t *testing.T) {
 	batch := logBatches(write(t, a, at(10), put("k", "v")))[0]
 	b := open(t, "b", bootstrapped(t, "b"))
 	b.Apply(at(9), node.Received{From: "a", Message: batch})
-	out := flush(t, b)
-	if got := value(t, at(9), out.ReadView, "k"); got != "-" {
+	out := commit(t, b)
+	if got := value(t, at(9), out.ReadView, "k"); got != absent {
 		t.Errorf("k = %q with a timestamp 1 s ahead, want it delayed", got)
 	}
 	if got := out.ReadView.Vector.At(batch.Origin); got != 0 {
 		t.Errorf("the version vector is at %d, want 0 while the row is delayed", got)
 	}
 	b.Apply(at(10), node.Received{From: "a", Message: batch})
-	if got := value(t, at(10), flush(t, b).ReadView, "k"); got != "v" {
+	if got := value(t, at(10), commit(t, b).ReadView, "k"); got != "v" {
 		t.Errorf("k = %q once the clock has caught up, want v", got)
 	}
 }
@@ -429,14 +343,9 @@ func TestScanPagesSkipDeletedKeys(t *testing.T) {
 		pages = append(pages, strings.Join(names, "+"))
 		start = next
 	}
-	if got := strings.Join(pages, " "); got != " c e" {
-		t.Errorf("pages of 2 visited keys = %q, want %q", got, " c e")
+	if want := []string{"", "c", "e"}; !slices.Equal(pages, want) {
+		t.Errorf("pages of 2 visited keys = %q, want %q", pages, want)
 	}
-}
-
-// manifest returns the manifest of an upload of size bytes.
-func manifest(size int64) *store.Manifest {
-	return &store.Manifest{Size: size, ChunkBytes: store.MaxChunk, Hashes: make([]store.Hash, (size+store.MaxChunk-1)/store.MaxChunk)}
 }
 
 func TestWritesOutOfBounds(t *testing.T) {
@@ -445,41 +354,42 @@ func TestWritesOutOfBounds(t *testing.T) {
 	tests := []struct {
 		name string
 		w    node.Write
-		ok   bool
+		want error
 	}{
-		{"longest name", put(long(store.MaxName), ""), true},
-		{"name too long", put(long(store.MaxName+1), ""), false},
-		{"no name", put("", ""), false},
-		{"no namespace", node.Write{Key: store.Key{Name: "k"}}, false},
-		{"namespace too long", node.Write{Key: store.Key{Namespace: long(store.MaxNamespace + 1), Name: "k"}}, false},
-		{"largest inline value", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline)}, true},
-		{"inline value too large", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline+1)}, false},
-		{"largest value", node.Write{Key: key("k"), Manifest: manifest(node.MaxValue)}, true},
-		{"value too large", node.Write{Key: key("k"), Manifest: manifest(node.MaxValue + 1)}, false},
-		{"manifest with a value", node.Write{Key: key("k"), Value: []byte{}, Manifest: manifest(1)}, false},
-		{"delete with a manifest", node.Write{Key: key("k"), Manifest: manifest(1), Delete: true}, false},
-		{"largest metadata", node.Write{Key: key("k"), Metadata: make([]byte, node.MaxMetadata)}, true},
-		{"metadata too large", node.Write{Key: key("k"), Metadata: make([]byte, node.MaxMetadata+1)}, false},
-		{"negative expiration", node.Write{Key: key("k"), Expires: -1}, false},
+		{"longest name", put(long(store.MaxName), ""), nil},
+		{"name too long", put(long(store.MaxName+1), ""), node.ErrWrite},
+		{"no name", put("", ""), node.ErrWrite},
+		{"no namespace", node.Write{Key: store.Key{Name: "k"}}, node.ErrWrite},
+		{"namespace too long", node.Write{Key: store.Key{Namespace: long(store.MaxNamespace + 1), Name: "k"}}, node.ErrWrite},
+		{"largest inline value", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline)}, nil},
+		{"inline value too large", node.Write{Key: key("k"), Value: make([]byte, store.MaxInline+1)}, node.ErrWrite},
+		{"largest value", node.Write{Key: key("k"), Manifest: manifest(node.MaxValue)}, nil},
+		{"value too large", node.Write{Key: key("k"), Manifest: manifest(node.MaxValue + 1)}, node.ErrWrite},
+		{"manifest with a value", node.Write{Key: key("k"), Value: []byte{}, Manifest: manifest(1)}, node.ErrWrite},
+		{"delete with a manifest", node.Write{Key: key("k"), Manifest: manifest(1), Delete: true}, node.ErrWrite},
+		{"largest metadata", node.Write{Key: key("k"), Metadata: make([]byte, node.MaxMetadata)}, nil},
+		{"metadata too large", node.Write{Key: key("k"), Metadata: make([]byte, node.MaxMetadata+1)}, node.ErrWrite},
+		{"negative expiration", node.Write{Key: key("k"), Expires: -1}, node.ErrWrite},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			err := n.Write(at(1), 1, tt.w)
-			if tt.ok != (err == nil) || (err != nil && !errors.Is(err, node.ErrWrite)) {
-				t.Errorf("Write = %v, want accepted: %v", err, tt.ok)
+			if err := n.Write(at(1), 1, tt.w); !errors.Is(err, tt.want) {
+				t.Errorf("Write = %v, want %v", err, tt.want)
 			}
-			flush(t, n)
+			commit(t, n)
 		})
 	}
 }
 
 func TestConfigValidate(t *testing.T) {
+	if err := node.DefaultConfig().Validate(); err != nil {
+		t.Errorf("Validate of the default = %v", err)
+	}
 	tests := []struct {
 		name string
 		edit func(*node.Config)
 		want string
 	}{
-		{"the default", func(*node.Config) {}, ""},
 		{"no skew", func(c *node.Config) { c.MaxSkew = 0 }, "MaxSkew is 0s"},
 		{"gossip", func(c *node.Config) { c.Gossip.Grace = 0 }, "Grace is 0s"},
 	}
@@ -487,8 +397,7 @@ func TestConfigValidate(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			cfg := node.DefaultConfig()
 			tt.edit(&cfg)
-			err := cfg.Validate()
-			if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
+			if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Validate = %v, want %q", err, tt.want)
 			}
 		})

@@ -65,15 +65,18 @@ const (
 
 // ProvableBound returns the shortest propagation bound that the nodes of a
 // healthy cluster with the given layout can be expected to prove. A node
-// compares its own clock with the timestamps that statuses bring it, so their
-// age and the clock skew add up.
+// compares its own clock with the timestamps in its peers' statuses, so the age
+// of those timestamps and the clock skew add up.
 func (c Config) ProvableBound(layout gossip.Layout) time.Duration {
 	need := layout.ProgressDelay(c.Gossip.StatusInterval) + c.MaxSkew
 	if c.Propagation == Immediate {
 		return need
 	}
 	need += 2 * layout.Latency // for the pull
-	return min(need*exchangesPerBound/(exchangesPerBound-1), need+gossip.MaxExchangeInterval)
+	// A write also waits for the next exchange. That wait is a fraction of the bound itself,
+	// unless the limit on the interval applies.
+	withFraction := need * exchangesPerBound / (exchangesPerBound - 1)
+	return min(withFraction, need+gossip.MaxExchangeInterval)
 }
 
 // BoundWarning returns a warning if c.PropagationBound is below ProvableBound,

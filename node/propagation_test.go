@@ -2,11 +2,10 @@ package node_test
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
@@ -14,7 +13,7 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A boundWatcher records a node's events about its propagation bound.
+// A boundWatcher records a node's events about its propagation bound, which is 10 s.
 type boundWatcher struct {
 	*node.Node
 	events []string
@@ -42,17 +41,23 @@ func newBoundWatcher(t *testing.T, bootstrap bool) *boundWatcher {
 	return w
 }
 
-// step runs a step at s seconds after the epoch. It checks the events so far,
-// and the time since which the bound has been exceeded.
-func (w *boundWatcher) step(t *testing.T, s, late int64, events string) {
+// wantWithinBound runs a step at s seconds, and checks that the node then meets its bound, and that it has
+// emitted these events since the last check.
+func (w *boundWatcher) wantWithinBound(t *testing.T, s int64, events ...string) {
 	t.Helper()
-	w.Prepare(at(s), nil)
-	flush(t, w.Node)
-	if got := strings.Join(w.events, ", "); got != events {
-		t.Errorf("by second %d the events are %q, want %q", s, got, events)
+	w.wantLateSince(t, s, 0, events...)
+}
+
+// wantLateSince is like wantWithinBound, for a node that has exceeded its bound since the given second.
+func (w *boundWatcher) wantLateSince(t *testing.T, s, since int64, events ...string) {
+	t.Helper()
+	step(t, w.Node, at(s))
+	if !slices.Equal(w.events, events) {
+		t.Errorf("at second %d the new events are %q, want %q", s, w.events, events)
 	}
-	if got := w.Progress().LateSince; got != late*second {
-		t.Errorf("at second %d late since second %v, want %d", s, time.Duration(got).Seconds(), late)
+	w.events = nil
+	if got := w.Progress().LateSince; got != since*nanosPerSecond {
+		t.Errorf("at second %d the node is late since second %v, want %d", s, time.Duration(got).Seconds(), since)
 	}
 }
 
@@ -63,8 +68,7 @@ func (w *boundWatcher) admitMember(t *testing.T, s int64) uint64 {
 	w.Apply(at(s), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	join := membership.Message{Step: membership.JoinRequest, Newcomer: membership.Member{Node: "b", Region: "r"}}
 	w.Apply(at(s), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: join}})
-	w.Prepare(at(s+1), nil)
-	flush(t, w.Node)
+	step(t, w.Node, at(s+1))
 	p := w.Progress()
 	if len(p.Members) != 2 {
 		t.Fatalf("members are %v, want a and b", p.Members)
@@ -74,29 +78,30 @@ func (w *boundWatcher) admitMember(t *testing.T, s int64) uint64 {
 
 // statusClosing returns a status in which b, which writes nothing and knows nothing of a, closes second s.
 func statusClosing(epoch uint64, s int64) *gossip.Status {
-	closed := &progress.Report{Closed: clock.Timestamp{Wall: s * second}, Lags: []byte{0x0f}}
+	const lags = 0x0f // the low half says that the lag of a is unknown, and the high half that b has none
+	closed := &progress.Report{Closed: timestamp(s), Lags: []byte{lags}}
 	return &gossip.Status{Hash: gossip.HashVector(nil), Facts: gossip.Facts{Epoch: epoch}, Progress: closed}
 }
 
 func TestPropagationBoundEvents(t *testing.T) {
 	w := newBoundWatcher(t, true)
-	w.step(t, 100, 0, "")
+	w.wantWithinBound(t, 100)
 	epoch := w.admitMember(t, 101)
 	w.Apply(at(103), node.Received{From: "b", Message: statusClosing(epoch, 103)})
-	w.step(t, 103, 0, "")
-	w.step(t, 113, 0, "") // at the bound
-	w.step(t, 114, 113, "exceeded 10s by b")
-	w.step(t, 120, 113, "exceeded 10s by b")
+	w.wantWithinBound(t, 103)
+	w.wantWithinBound(t, 113) // at the bound
+	w.wantLateSince(t, 114, 113, "exceeded 10s by b")
+	w.wantLateSince(t, 120, 113)
 	w.Apply(at(121), node.Received{From: "b", Message: statusClosing(epoch, 121)})
-	w.step(t, 121, 0, "exceeded 10s by b, met after 8s")
-	w.step(t, 131, 0, "exceeded 10s by b, met after 8s")
-	w.step(t, 132, 131, "exceeded 10s by b, met after 8s, exceeded 10s by b")
+	w.wantWithinBound(t, 121, "met after 8s")
+	w.wantWithinBound(t, 131)
+	w.wantLateSince(t, 132, 131, "exceeded 10s by b")
 }
 
 // A node without a cluster does not know its staleness, and exceeds the bound.
 func TestUnadmittedNodeExceedsBound(t *testing.T) {
 	w := newBoundWatcher(t, false)
-	w.step(t, 100, 0, "")
-	w.step(t, 110, 0, "")
-	w.step(t, 111, 110, "exceeded 10s by ")
+	w.wantWithinBound(t, 100)
+	w.wantWithinBound(t, 110)
+	w.wantLateSince(t, 111, 110, "exceeded 10s by ")
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/node"
@@ -16,26 +15,12 @@ import (
 	"hearsay/store/memstore"
 )
 
-// installEpoch tells n of the next epoch, which has these members.
-func installEpoch(n *node.Node, now clock.Reading, removed []membership.Removed, members ...store.NodeID) {
-	next := *n.Epoch()
-	next.Number++
-	next.Members = nil
-	next.Removed = removed
-	for _, id := range members {
-		next.Members = append(next.Members, membership.Member{Node: id, Region: "r"})
-	}
-	decided := membership.Message{Step: membership.Decided, Value: next}
-	n.Apply(now, node.Received{From: members[0], Message: &gossip.MembershipMessage{Message: decided}})
-}
-
 // A removed node fails, and fails again whenever it is restarted.
 func TestRemovedNodeFails(t *testing.T) {
 	disk := bootstrapped(t, "b")
 	n := open(t, "b", disk)
 	installEpoch(n, at(1), nil, "a", "b")
-	n.Prepare(at(1), nil)
-	flush(t, n)
+	step(t, n, at(1))
 	installEpoch(n, at(2), []membership.Removed{{Node: "b", Epoch: 3}}, "a")
 	n.Prepare(at(2), nil)
 	for range 2 {
@@ -52,8 +37,7 @@ func TestRemovedNodeFails(t *testing.T) {
 // A drained node is removed at its own request, and keeps responding until its
 // process exits.
 func TestDrainedNodeKeepsRunning(t *testing.T) {
-	p := newPair(t)
-	p.run(8 * time.Second) // b is admitted
+	p := formedPair(t)
 	b := p.nodes["b"]
 	if err := b.Drain(p.now); err != nil {
 		t.Fatal(err)
@@ -64,8 +48,11 @@ func TestDrainedNodeKeepsRunning(t *testing.T) {
 			break
 		}
 	}
-	if _, removed := b.Epoch().WasRemoved("b"); !removed || !b.Drained() {
-		t.Fatalf("30 s after Drain b is drained: %v, and removed: %v", b.Drained(), removed)
+	if !b.Drained() {
+		t.Fatal("b is not drained 30 s after Drain")
+	}
+	if _, removed := b.Epoch().WasRemoved("b"); !removed {
+		t.Fatal("b is drained, but its epoch does not list it as removed")
 	}
 	p.run(time.Second)
 	if err := b.Ready(p.now); !errors.Is(err, node.ErrLeft) {
@@ -133,18 +120,26 @@ func TestUnreplicated(t *testing.T) {
 	}
 }
 
+// prepareRemovalOfX returns the message with which b starts a ballot to remove x. The node responds with a
+// promise, which lists the writes of x that it holds.
+func prepareRemovalOfX(n *node.Node) node.Received {
+	return node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{
+		Step:     membership.Prepare,
+		Number:   n.Epoch().Number + 1,
+		Ballot:   membership.Ballot{Round: 99, Node: "b"},
+		Removals: []store.NodeID{"x"},
+	}}}
+}
+
 // A node reports the writes of a member that it has above a gap, including
 // those from the current step. It omits a write whose large value is
 // incomplete, because possibly no node can ever complete it.
 func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	from := origin("x")
-	row := func(seq uint64, name string) *gossip.LogBatch {
-		e := &store.Entry{Key: key(name), Value: []byte(name), Version: store.Version{Timestamp: timestamp(2), Origin: from}, Seq: seq}
-		return &gossip.LogBatch{Origin: from, From: seq - 1, Rows: []gossip.BatchRow{{Timestamp: timestamp(2)}}, Entries: []*store.Entry{e}}
-	}
-	large := row(5, "large")
-	large.Entries[0].Value = nil
-	large.Entries[0].Manifest = manifest(1)
+	row := func(seq uint64, name string) *gossip.LogBatch { return singleWrite(from, seq, timestamp(2), name) }
+	incomplete := row(5, "large")
+	incomplete.Entries[0].Value = nil
+	incomplete.Entries[0].Manifest = manifest(1)
 
 	n := open(t, "a", memstore.New())
 	n.Prepare(at(2), nil)
@@ -152,18 +147,12 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	n.Apply(at(3), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
 	n.Apply(at(3), node.Received{From: "b", Message: row(1, "first")})
 	n.Apply(at(3), node.Received{From: "b", Message: row(3, "earlier step")})
-	n.Prepare(at(3), nil)
-	flush(t, n)
+	step(t, n, at(3))
 	n.Apply(at(4), node.Received{From: "b", Message: row(7, "same step")})
-	n.Apply(at(4), node.Received{From: "b", Message: large})
-	n.Apply(at(4), node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{
-		Step:     membership.Prepare,
-		Number:   n.Epoch().Number + 1,
-		Ballot:   membership.Ballot{Round: 99, Node: "b"},
-		Removals: []store.NodeID{"x"},
-	}}})
+	n.Apply(at(4), node.Received{From: "b", Message: incomplete})
+	n.Apply(at(4), prepareRemovalOfX(n))
 	var held []membership.SeqRange
-	for _, env := range flush(t, n).Messages {
+	for _, env := range commit(t, n).Messages {
 		if m, ok := env.Message.(*gossip.MembershipMessage); ok && m.Step == membership.Promise {
 			held = m.Held
 		}
@@ -182,21 +171,11 @@ func TestFailedReadForAPromiseIsFatal(t *testing.T) {
 	n.Prepare(at(2), nil)
 	installEpoch(n, at(3), nil, "a", "b", "x")
 	n.Apply(at(3), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
-	e := &store.Entry{Key: key("k"), Version: store.Version{Timestamp: timestamp(2), Origin: origin("x")}, Seq: 2}
-	n.Apply(at(3), node.Received{From: "b", Message: &gossip.LogBatch{
-		Origin: origin("x"), From: 1, Rows: []gossip.BatchRow{{Timestamp: timestamp(2)}}, Entries: []*store.Entry{e},
-	}})
-	n.Prepare(at(3), nil)
-	flush(t, n)
+	n.Apply(at(3), node.Received{From: "b", Message: singleWrite(origin("x"), 2, timestamp(2), "k")}) // above a gap
+	step(t, n, at(3))
 
 	st.method = "Get"
-	prepare := membership.Message{
-		Step:     membership.Prepare,
-		Number:   n.Epoch().Number + 1,
-		Ballot:   membership.Ballot{Round: 99, Node: "b"},
-		Removals: []store.NodeID{"x"},
-	}
-	out, err := n.Step(at(4), []node.Input{node.Received{From: "b", Message: &gossip.MembershipMessage{Message: prepare}}})
+	out, err := n.Step(at(4), []node.Input{prepareRemovalOfX(n)})
 	if !errors.Is(err, errDisk) || len(out.Messages) > 0 {
 		t.Errorf("Step = %+v, %v, want %v alone", out, err, errDisk)
 	}
@@ -209,7 +188,7 @@ func TestSavedMembershipIsPlainJSON(t *testing.T) {
 	n := open(t, "b", disk)
 	check := func(after string, promised uint64) {
 		t.Helper()
-		flush(t, n)
+		commit(t, n)
 		saved, err := node.ReadSavedState(disk)
 		got, metaErr := disk.Meta("membership")
 		saved.Membership.Epoch = *n.Epoch()
@@ -233,14 +212,17 @@ func TestSavedMembershipIsPlainJSON(t *testing.T) {
 // drainUntilRequested drains b until it has asked for its removal, and partitions it before a has decided.
 func drainUntilRequested(t *testing.T) *pair {
 	t.Helper()
-	p := newPair(t)
-	p.run(8 * time.Second)
+	p := formedPair(t)
 	if err := p.nodes["b"].Drain(p.now); err != nil {
 		t.Fatal(err)
 	}
 	for range 1000 {
 		p.run(10 * time.Millisecond)
-		if saved, err := node.ReadSavedState(p.disks["b"]); err != nil || saved.Membership.LeaveRequested {
+		saved, err := node.ReadSavedState(p.disks["b"])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if saved.Membership.LeaveRequested {
 			p.partitioned = true
 			return p
 		}
@@ -275,8 +257,7 @@ func TestInterruptedDrainAcceptsNoWritesUntilDecided(t *testing.T) {
 
 // Both members are drained at once, so one of them has nobody to hand its writes to.
 func TestDrainOfLastMemberCanBeCancelled(t *testing.T) {
-	p := newPair(t)
-	p.run(8 * time.Second)
+	p := formedPair(t)
 	if err := errors.Join(p.nodes["a"].Drain(p.now), p.nodes["b"].Drain(p.now)); err != nil {
 		t.Fatal(err)
 	}
@@ -285,23 +266,35 @@ func TestDrainOfLastMemberCanBeCancelled(t *testing.T) {
 	if p.nodes[last].Drained() {
 		last, left = left, last
 	}
-	if done, err := node.DrainResult(p.last[left].ReadView); !done || err != nil {
+	if done, err := node.DrainResult(p.views[left]); !done || err != nil {
 		t.Fatalf("DrainResult of %s = %t, %v, want that it has left", left, done, err)
 	}
-	if done, err := node.DrainResult(p.last[last].ReadView); done {
+	if done, err := node.DrainResult(p.views[last]); done {
 		t.Fatalf("DrainResult of the last member = %t, %v, want it not done", done, err)
 	}
-	for _, tt := range []struct {
-		id      store.NodeID
-		refused bool
-	}{{left, true}, {last, false}, {last, true}} {
-		out, err := p.nodes[tt.id].Step(p.now, []node.Input{node.CancelDrainRequest{}})
-		if err != nil || (out.Replies[0].Err != nil) != tt.refused {
-			t.Errorf("cancelling the drain of %s = %+v, %v, want refused: %t", tt.id, out.Replies, err, tt.refused)
+
+	cancelDrain := func(id store.NodeID) error {
+		out, err := p.nodes[id].Step(p.now, []node.Input{node.CancelDrainRequest{}})
+		if err != nil {
+			t.Fatal(err)
 		}
+		return out.Replies[0].Err
 	}
+	if err := cancelDrain(left); err == nil {
+		t.Error("cancelling the drain of the node that has left succeeds, want an error")
+	}
+	if err := cancelDrain(last); err != nil {
+		t.Errorf("cancelling the drain of the last member = %v", err)
+	}
+	if err := cancelDrain(last); err == nil {
+		t.Error("cancelling that drain again succeeds, want an error")
+	}
+
 	p.run(time.Second)
-	if done, err := node.DrainResult(p.last[last].ReadView); !done || err == nil || p.nodes[last].Ready(p.now) != nil {
-		t.Errorf("DrainResult = %t, %v and Ready = %v, want a cancelled drain and a ready node", done, err, p.nodes[last].Ready(p.now))
+	if done, err := node.DrainResult(p.views[last]); !done || err == nil {
+		t.Errorf("DrainResult = %t, %v, want a cancelled drain", done, err)
+	}
+	if err := p.nodes[last].Ready(p.now); err != nil {
+		t.Errorf("Ready after the cancellation = %v", err)
 	}
 }

@@ -67,7 +67,7 @@ func (r replica) SaveProgress(p gossip.SavedProgress) { r.n.saveMeta(metaProgres
 // clock.
 func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via) gossip.ApplyResult {
 	done := gossip.ApplyResult{Through: batch.Through(), Incomplete: make([]bool, len(batch.Entries))}
-	held := r.n.vector.At(batch.Origin)
+	covered := r.n.vector.At(batch.Origin)
 	merged := make([]bool, len(batch.Entries))
 	superseded := 0
 	for i, row := range batch.Rows {
@@ -94,7 +94,7 @@ func (r replica) Apply(now clock.Reading, batch *gossip.LogBatch, via gossip.Via
 				superseded++
 			}
 		}
-		if seq > held {
+		if seq > covered {
 			r.Log(batch.Origin, store.Row{Seq: seq, Key: e.Key, Timestamp: row.Timestamp})
 		}
 	}

@@ -74,28 +74,28 @@ func TestAbsentKeyIsInDoubtIfRestoredEntryHasNotArrived(t *testing.T) {
 
 // Peers could not decode an entry with such an original version, so it would block the node's log.
 func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
-	p := newPair(t)
-	p.run(8 * time.Second)
+	p := formedPair(t)
 	w := put("k", "old")
 	w.Condition = node.NewRestore(p.now, node.RestorePolicy{Foreign: true}, nil).Condition(store.Version{Timestamp: timestamp(1)}, 1)
 	out, err := p.nodes["a"].Step(p.now, []node.Input{node.WriteRequest{Ticket: 1, Writes: []node.Write{w}}})
-	if err != nil || len(out.Replies) != 1 || !errors.Is(out.Replies[0].Err, node.ErrWrite) {
-		t.Errorf("Step = %+v, %v, want a reply with %v", out.Replies, err, node.ErrWrite)
+	if err != nil {
+		t.Fatal(err)
 	}
+	wantReply(t, out.Replies, 1, node.ErrWrite)
 }
 
-// Node b writes while a cannot hear it. Then a restores that key and another one.
+// Node b writes during a partition, and node a then restores the same key. The restore must report that
+// key, but neither a key that it did not write, nor one that b wrote after the restore.
 func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
-	p := newPair(t)
-	p.run(8 * time.Second)
+	p := formedPair(t)
 	var lost []store.Key
 	restore := node.NewRestore(p.now, node.RestorePolicy{Foreign: true}, func(k store.Key) { lost = append(lost, k) })
-	observe := func() bool { return restore.Observe(p.last["a"].ReadView, p.disks["a"]) }
-	if restore.MayBegin(p.last["a"].ReadView) {
+	observe := func() bool { return restore.Observe(p.views["a"], p.disks["a"]) }
+	if restore.MayBegin(p.views["a"]) {
 		t.Error("the restore may begin before a has heard from b")
 	}
 	p.run(2 * time.Second)
-	if !restore.MayBegin(p.last["a"].ReadView) {
+	if !restore.MayBegin(p.views["a"]) {
 		t.Error("the restore may not begin, although a has heard from b")
 	}
 	observe()
@@ -121,15 +121,23 @@ func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	if observe() {
 		t.Error("the restore is complete while b is unreachable")
 	}
+
+	// A second restore has made the same write, but will not find the logs.
 	withoutLogs := node.NewRestore(p.now, node.RestorePolicy{}, nil)
 	withoutLogs.Wrote(out.Replies[0])
 
 	p.partitioned = false
 	p.run(10 * time.Second)
-	if !observe() || restore.Err() != nil || !slices.Equal(lost, []store.Key{key("raced")}) {
-		t.Errorf("the restore reports %v and %v, want it complete with the key raced", lost, restore.Err())
+	if !observe() {
+		t.Error("the restore is not complete after the partition has healed")
 	}
-	withoutLogs.Observe(p.last["a"].ReadView, memstore.New())
+	if err := restore.Err(); err != nil {
+		t.Errorf("the restore reports %v", err)
+	}
+	if want := []store.Key{key("raced")}; !slices.Equal(lost, want) {
+		t.Errorf("the restore reports the lost writes %v, want %v", lost, want)
+	}
+	withoutLogs.Observe(p.views["a"], memstore.New())
 	if !errors.Is(withoutLogs.Err(), node.ErrRestoreUnverified) {
 		t.Errorf("without the logs the restore reports %v, want %v", withoutLogs.Err(), node.ErrRestoreUnverified)
 	}

@@ -65,7 +65,7 @@ func (w Write) hasValueOf(e *store.Entry) bool {
 // went to another node, or to this node before a restart, a retry that requires
 // AckRegion or AckAll has to write the entry again.
 func (n *Node) satisfies(first *store.Entry, level Ack) bool {
-	return level < AckRegion || first.Version.Origin == n.own.origin
+	return !level.requiresPeers() || first.Version.Origin == n.own.origin
 }
 
 // deduplicate responds to the retry w with the version of its first attempt.

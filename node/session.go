@@ -33,8 +33,8 @@ var (
 // ErrBookmarkAhead or ErrBookmarkLost.
 func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 	// A cluster of one honors its own timestamps, even those from before its clock was set back.
-	own := view.alone() && b.MaxTimestamp().Compare(view.LastTimestamp) <= 0
-	if err := checkAhead(now, b, view.MaxSkew); err != nil && !own {
+	ownTimestamps := view.alone() && b.MaxTimestamp().Compare(view.LastTimestamp) <= 0
+	if err := checkAhead(now, b, view.MaxSkew); err != nil && !ownTimestamps {
 		return err
 	}
 	if b.IsZero() {
@@ -51,21 +51,22 @@ func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 
 	var behind error
 	for _, s := range b.Dots {
-		switch held := view.Vector.At(s.Origin); {
+		switch covered := view.Vector.At(s.Origin); {
 		case view.Epoch.DiscardsAny(s.Origin, s.Seq):
 			return fmt.Errorf("%w: it covers write %d of %v, whose node was removed before its writes were fully replicated",
 				ErrBookmarkLost, s.Seq, s.Origin)
-		case held >= s.Seq:
+		case covered >= s.Seq:
+			// The view has the write.
 		case s.Timestamp.Compare(view.Resolved) > 0:
-			behind = fmt.Errorf("%w: the log of %v has %d of the %d writes needed", ErrBookmarkBehind, s.Origin, held, s.Seq)
-		case held == 0 && s.Timestamp.Compare(view.Stable) <= 0:
+			behind = fmt.Errorf("%w: the log of %v has %d of the %d writes needed", ErrBookmarkBehind, s.Origin, covered, s.Seq)
+		case covered == 0 && s.Timestamp.Compare(view.Stable) <= 0:
 			// The origin was dropped from the version vector, because every member
 			// has all of its writes.
 		default:
 			// The write is at or below the resolved timestamp, so the view would
 			// have it if the cluster had kept it. It will never arrive.
 			return fmt.Errorf("%w: the log of %v ended with write %d, but the bookmark needs write %d",
-				ErrBookmarkLost, s.Origin, held, s.Seq)
+				ErrBookmarkLost, s.Origin, covered, s.Seq)
 		}
 	}
 	return behind
@@ -95,8 +96,8 @@ func (view *ReadView) markRecovered(b store.Bookmark) store.Bookmark {
 // on a node that was then removed.
 func keptWrites(vector store.VersionVector, e *membership.Epoch) func(store.SeenWrite) bool {
 	return func(s store.SeenWrite) bool {
-		held := vector.At(s.Origin)
-		return (held >= s.Seq || held == 0) && !e.DiscardsAny(s.Origin, s.Seq)
+		covered := vector.At(s.Origin)
+		return (covered >= s.Seq || covered == 0) && !e.DiscardsAny(s.Origin, s.Seq)
 	}
 }
 
@@ -144,7 +145,7 @@ func (t *ReadTracker) Get(key store.Key) (*store.Entry, error) {
 func (t *ReadTracker) Scan(start, end store.Key, limit int) ([]*store.Entry, error) {
 	entries, err := t.Snapshot.Scan(start, end, limit)
 	for _, e := range entries {
-		if e.Seq > 0 { // Seq is 0 in the placeholder for a key that a profile hides
+		if e.Seq > 0 { // Seq is 0 in the tombstone that a profile makes up for a hidden key
 			t.Bookmark = t.Bookmark.WithEntry(e)
 		}
 	}

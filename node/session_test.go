@@ -11,12 +11,6 @@ import (
 	"hearsay/store"
 )
 
-func timestamp(s int64) clock.Timestamp { return clock.Timestamp{Wall: s * second} }
-
-func origin(id store.NodeID) store.Origin {
-	return store.Origin{Node: id, Incarnation: store.Incarnation{Start: timestamp(1)}}
-}
-
 // bookmarkOf returns the bookmark of a client that has seen write seq of id, made at s.
 func bookmarkOf(id store.NodeID, seq uint64, s int64) store.Bookmark {
 	return store.Bookmark{}.WithWrite(store.Version{Timestamp: timestamp(s), Origin: origin(id)}, seq)
@@ -63,8 +57,12 @@ func TestShortenBookmark(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := view.ShortenBookmark(tt.b); len(got.Dots) != tt.kept || got.Stable.IsZero() != (tt.kept > 0) {
-				t.Errorf("ShortenBookmark = %+v, want %d dots, and Stable set only if a dot was dropped", got, tt.kept)
+			got := view.ShortenBookmark(tt.b)
+			if len(got.Dots) != tt.kept {
+				t.Errorf("ShortenBookmark = %+v, want %d dots", got, tt.kept)
+			}
+			if dropped := tt.kept == 0; got.Stable.IsZero() == dropped {
+				t.Errorf("ShortenBookmark = %+v, want Stable set exactly if the dot was dropped", got)
 			}
 		})
 	}
@@ -120,7 +118,7 @@ func TestCheckBookmark(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if err := view.CheckBookmark(at(20), tt.b); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
+			if err := view.CheckBookmark(at(20), tt.b); !errors.Is(err, tt.want) {
 				t.Errorf("CheckBookmark = %v, want %v", err, tt.want)
 			}
 		})
@@ -142,7 +140,8 @@ func TestNewMemberServesNoBookmark(t *testing.T) {
 // A write wins over the writes that its client saw elsewhere, even if this node lacks them.
 func TestWriteIsAboveItsBookmark(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
-	bookmark := bookmarkOf("b", 7, 20).WithWrite(store.Version{Timestamp: clock.Timestamp{Wall: 20*second + 9}, Origin: origin("c")}, 1)
+	justAhead := clock.Timestamp{Wall: at(20).Wall + 9}
+	bookmark := bookmarkOf("b", 7, 20).WithWrite(store.Version{Timestamp: justAhead, Origin: origin("c")}, 1)
 	w := put("k", "v")
 	w.Bookmark = bookmark
 	out := write(t, n, at(20), w)

@@ -26,12 +26,12 @@ func (r replica) Load(now clock.Reading, entries []*store.Entry, via gossip.Via)
 
 // Clear implements gossip.Replica.
 func (r replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.Timestamp, limit int) (next store.Key) {
-	held, err := r.Scan(start, p.Next, limit)
+	local, err := r.Scan(start, p.Next, limit)
 	if err != nil {
 		r.n.failf("clear from %v: %w", start, err)
 		return start
 	}
-	for _, old := range held {
+	for _, old := range local {
 		_, inPage := slices.BinarySearchFunc(p.Entries, old.Key, func(e *store.Entry, k store.Key) int { return e.Key.Compare(k) })
 		if inPage || old.Version.Timestamp.Compare(resolved) > 0 {
 			// The entry stays. It may lack a row, if it came in an earlier,
@@ -41,10 +41,10 @@ func (r replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.T
 			r.n.remove(old)
 		}
 	}
-	if len(held) < limit {
+	if len(local) < limit {
 		return p.Next
 	}
-	next = held[limit-1].Key
+	next = local[limit-1].Key
 	next.Name += "\x00"
 	return next
 }

@@ -15,12 +15,12 @@ import (
 // One that is further ahead is rejected and reported.
 func TestFarFutureWriteIsRejected(t *testing.T) {
 	tests := []struct {
-		ahead    time.Duration
-		rejected bool
+		ahead      time.Duration
+		rejections int
 	}{
-		{time.Second, false},
-		{time.Second + time.Nanosecond, true},
-		{time.Hour, true},
+		{time.Second, 0},
+		{time.Second + time.Nanosecond, 1},
+		{time.Hour, 1},
 	}
 	for _, tt := range tests {
 		a := open(t, "a", bootstrapped(t, "a"))
@@ -30,15 +30,18 @@ func TestFarFutureWriteIsRejected(t *testing.T) {
 		batch := logBatches(write(t, a, then, put("k", "v")))[0]
 		b := open(t, "b", bootstrapped(t, "b"))
 		b.Apply(at(10), node.Received{From: "a", Message: batch})
-		out := flush(t, b)
-		if got := value(t, at(10), out.ReadView, "k"); got != "-" {
+		out := commit(t, b)
+		if got := value(t, at(10), out.ReadView, "k"); got != absent {
 			t.Errorf("k = %q with a timestamp %v ahead, want it not applied", got, tt.ahead)
 		}
-		switch got := b.Progress().ClockRejections; {
-		case tt.rejected && (len(got) != 1 || got[0].Node != "a" || got[0].Ahead != tt.ahead):
-			t.Errorf("%v ahead: ClockRejections = %v, want one of a", tt.ahead, got)
-		case !tt.rejected && len(got) != 0:
-			t.Errorf("%v ahead: ClockRejections = %v, want none", tt.ahead, got)
+		rejections := b.Progress().ClockRejections
+		if len(rejections) != tt.rejections {
+			t.Errorf("%v ahead: ClockRejections = %v, want %d", tt.ahead, rejections, tt.rejections)
+		}
+		for _, r := range rejections {
+			if r.Node != "a" || r.Ahead != tt.ahead {
+				t.Errorf("the rejection is %+v, want that a is %v ahead", r, tt.ahead)
+			}
 		}
 	}
 }
@@ -75,12 +78,12 @@ type clockedNode struct {
 }
 
 func newClockedNode(t *testing.T) *clockedNode {
-	c := &clockedNode{t: t, disk: bootstrapped(t, "a"), now: clock.Reading{Wall: 3600 * second}}
+	c := &clockedNode{t: t, disk: bootstrapped(t, "a"), now: clock.Reading{Wall: 3600 * nanosPerSecond}}
 	c.start()
 	c.Prepare(c.now, nil)
 	write(t, c.Node, c.now, put("k", "v"))
 	installEpoch(c.Node, c.now, nil, "a", "b")
-	flush(t, c.Node)
+	commit(t, c.Node)
 	return c
 }
 
@@ -110,7 +113,7 @@ func (c *clockedNode) run(d time.Duration) {
 	c.t.Helper()
 	for end := c.now.Mono + d; c.now.Mono < end; {
 		c.now.Mono += time.Second
-		c.now.Wall += second
+		c.now.Wall += nanosPerSecond
 		if c.peerUp {
 			c.Apply(c.now, node.Received{From: "b", Message: &gossip.Status{
 				Hash:        gossip.HashVector(nil),
@@ -119,8 +122,7 @@ func (c *clockedNode) run(d time.Duration) {
 				Wall:        c.now.Wall,
 			}})
 		}
-		c.Prepare(c.now, nil)
-		for _, env := range flush(c.t, c.Node).Messages {
+		for _, env := range step(c.t, c.Node, c.now).Messages {
 			if s, ok := env.Message.(*gossip.Status); ok {
 				c.stopped = s.Facts.Stopped
 			}
@@ -134,18 +136,25 @@ func (c *clockedNode) run(d time.Duration) {
 func TestNodeWithTimestampsAheadStops(t *testing.T) {
 	c := newClockedNode(t)
 	c.peerUp = true
-	c.now.Wall = 10 * second
+	c.now.Wall = 10 * nanosPerSecond
 	c.start()
 	c.run(20 * time.Second)
-	if !c.stopped || c.reports != 1 {
-		t.Fatalf("an hour ahead, Facts.Stopped = %v with %d ClockAhead events, want true and 1", c.stopped, c.reports)
+	if !c.stopped {
+		t.Fatal("with timestamps an hour ahead, the node does not tell b that it has stopped")
 	}
-	c.now.Wall = 3700 * second
-	for _, when := range []string{"after a restart", "after another one"} {
+	if c.reports != 1 {
+		t.Fatalf("got %d ClockAhead events, want 1", c.reports)
+	}
+
+	c.now.Wall = 3700 * nanosPerSecond // the clock has caught up
+	for _, when := range []string{"after a restart", "after a second restart"} {
 		c.start()
 		c.run(40 * time.Second)
-		if err := c.Ready(c.now); !c.stopped || !errors.Is(err, node.ErrNotReady) {
-			t.Errorf("%s, with the clock caught up, Facts.Stopped = %v and Ready = %v, want true and ErrNotReady", when, c.stopped, err)
+		if !c.stopped {
+			t.Errorf("%s, the node no longer tells b that it has stopped", when)
+		}
+		if err := c.Ready(c.now); !errors.Is(err, node.ErrNotReady) {
+			t.Errorf("%s, Ready = %v, want ErrNotReady", when, err)
 		}
 	}
 }
@@ -154,17 +163,21 @@ func TestNodeWithTimestampsAheadStops(t *testing.T) {
 // the clock is corrected.
 func TestNodeWhoseClockWasBehindResumes(t *testing.T) {
 	c := newClockedNode(t)
-	c.now.Wall = 10 * second
+	c.now.Wall = 10 * nanosPerSecond
 	c.start()
 	c.run(4 * time.Second)
 	if c.reports != 0 {
 		t.Error("the node stops after 4 s, want it to wait 5 s for the clocks of its peers")
 	}
 	c.run(6 * time.Second)
-	if err := c.Ready(c.now); c.reports != 1 || !errors.Is(err, node.ErrNotReady) {
-		t.Fatalf("an hour ahead of its clock, Ready = %v with %d ClockAhead events, want ErrNotReady and 1", err, c.reports)
+	if c.reports != 1 {
+		t.Fatalf("got %d ClockAhead events, want 1", c.reports)
 	}
-	c.now.Wall += 3600 * second
+	if err := c.Ready(c.now); !errors.Is(err, node.ErrNotReady) {
+		t.Fatalf("an hour ahead of its clock, Ready = %v, want ErrNotReady", err)
+	}
+
+	c.now.Wall += 3600 * nanosPerSecond
 	c.run(2 * time.Second)
 	if err := c.Ready(c.now); err != nil {
 		t.Errorf("with its clock corrected, Ready = %v, want nil", err)

@@ -28,7 +28,8 @@ type unsynced struct {
 // are synced.
 func (n *Node) commitBatch() (synced bool, err error) {
 	sync := n.WillSync()
-	if n.step.batch == nil && (!n.unsynced.any || !sync) {
+	syncsEarlierCommits := sync && n.unsynced.any
+	if n.step.batch == nil && !syncsEarlierCommits {
 		return !n.unsynced.any, nil
 	}
 	err = n.openBatch().Commit(sync)

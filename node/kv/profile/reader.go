@@ -100,7 +100,7 @@ func (r *Reader) Get(key store.Key) (*store.Entry, error) {
 func (r *Reader) get(t *Table, key store.Key) error {
 	// Copy the key, so that a pin does not retain the request's buffer.
 	key = store.Key{Namespace: strings.Clone(key.Namespace), Name: strings.Clone(key.Name)}
-	held, err := entry(t.view, key)
+	newest, err := entry(t.view, key)
 	if err != nil {
 		return err
 	}
@@ -108,20 +108,20 @@ func (r *Reader) get(t *Table, key store.Key) error {
 		if err := t.usage.Charge(r.now, t.settings.Quota, Quota{Reads: 1}); err != nil {
 			return err
 		}
-		r.CacheStatus = r.cache(t, key, held)
+		r.CacheStatus = r.cache(t, key, newest)
 	}
 	r.stable = t.view.Stable
 	r.lastKey = key
-	r.last = r.show(key, held, t.pinned(r.now, key))
+	r.last = r.show(key, newest, t.pinned(r.now, key))
 	return nil
 }
 
 // cache looks key up in the emulated read cache, and returns "HIT" if the cache
 // has an entry for it that is younger than the cache TTL. Otherwise it caches
 // the entry that an uncached get would return, and returns "MISS". That entry
-// is the node's newest one, passed as held, unless a write from another region
+// is newest, the node's latest entry, unless a write from another region
 // is still being hidden.
-func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status string) {
+func (r *Reader) cache(t *Table, key store.Key, newest *store.Entry) (status string) {
 	if p := t.cached.find(r.now, key); p != nil {
 		p.ttl = min(p.ttl, r.CacheTTL)
 	}
@@ -131,7 +131,7 @@ func (r *Reader) cache(t *Table, key store.Key, held *store.Entry) (status strin
 	if p := t.hiding(&t.hidden, r.now, key); p != nil {
 		t.cached.add(key, t.extend(r.now, p, r.CacheTTL))
 	} else {
-		t.cached.add(key, t.newPin(r.now, t.view, held, r.CacheTTL))
+		t.cached.add(key, t.newPin(r.now, t.view, newest, r.CacheTTL))
 	}
 	return "MISS"
 }
@@ -159,33 +159,33 @@ func (r *Reader) scan(t *Table, start, end store.Key, limit int) ([]*store.Entry
 	if r.region {
 		return entries, err
 	}
-	for i, held := range entries {
-		p := t.hiding(&t.unlisted, r.now, held.Key)
+	for i, newest := range entries {
+		p := t.hiding(&t.unlisted, r.now, newest.Key)
 		r.markStale = r.markStale || p != nil
-		entries[i] = r.show(held.Key, held, p)
+		entries[i] = r.show(newest.Key, newest, p)
 		if entries[i] == nil {
 			// Return a tombstone as a placeholder, because the caller would mistake a
 			// short page for the end of the list.
-			entries[i] = &store.Entry{Key: held.Key, Tombstone: true}
+			entries[i] = &store.Entry{Key: newest.Key, Tombstone: true}
 		}
 	}
 	return entries, err
 }
 
 // show returns the entry that the client sees: the old entry that p preserves
-// or, if p is nil, the node's newest entry, passed as held. It also records how
+// or, if p is nil, the node's newest entry. It also records how
 // stale the result is.
-func (r *Reader) show(key store.Key, held *store.Entry, p *pin) *store.Entry {
+func (r *Reader) show(key store.Key, newest *store.Entry, p *pin) *store.Entry {
 	if p == nil {
-		return held
+		return newest
 	}
 	if r.oldest == nil || p.ackedThrough.Compare(r.oldest.ackedThrough) < 0 {
 		r.oldest = p
 	}
 	live := func(e *store.Entry) bool { return e != nil && e.Live(r.now.Wall) }
-	differs := version(p.entry) != version(held) && (live(p.entry) || live(held))
+	differs := version(p.entry) != version(newest) && (live(p.entry) || live(newest))
 	if differs && len(r.Stale) < MaxStaleReads {
-		r.Stale = append(r.Stale, StaleRead{Key: key, Shown: p.entry, Held: held, Profile: r.Profile, List: r.listed})
+		r.Stale = append(r.Stale, StaleRead{Key: key, Shown: p.entry, Held: newest, Profile: r.Profile, List: r.listed})
 	}
 	return p.entry
 }

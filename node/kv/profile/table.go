@@ -204,9 +204,9 @@ func (t *Table) hiding(set *pins, now clock.Reading, key store.Key) *pin {
 	if p == nil {
 		return nil
 	}
-	claims := *t.view
-	claims.AckedThrough = p.ackedThrough
-	if stale, known := claims.Staleness(now); !known || stale > t.bound(key) {
+	asOfPin := *t.view
+	asOfPin.AckedThrough = p.ackedThrough
+	if stale, known := asOfPin.Staleness(now); !known || stale > t.bound(key) {
 		set.remove(key)
 		return nil
 	}
@@ -239,8 +239,11 @@ func (t *Table) delays(key store.Key) (get, list time.Duration) {
 // 0.65 s and a 99th percentile of 4.37 s. Cloudflare's post on KV Instant (2026-10-01) reports less
 // than 1 s and 4.38 s for classic KV.
 func replicationDelay(random uint64) time.Duration {
-	halvings := time.Duration(bits.LeadingZeros8(uint8(random)))
-	return halvings*replicationHalfLife + time.Duration(random>>8)%replicationHalfLife
+	// Each leading zero of the low byte is half as likely as the previous one. The other bits choose a
+	// time within the half-life.
+	halfLives := time.Duration(bits.LeadingZeros8(uint8(random)))
+	within := time.Duration(random>>8) % replicationHalfLife
+	return halfLives*replicationHalfLife + within
 }
 
 // isRemote reports whether o belongs to a member of another region.
@@ -337,13 +340,14 @@ func (t *Table) pinned(now clock.Reading, key store.Key) *pin {
 func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 	var cost Quota
 	for i, w := range ws {
-		held, err := entry(t.view, w.Key)
+		newest, err := entry(t.view, w.Key)
 		if err != nil {
 			return err
 		}
 		switch {
 		case t.settings.Of(w.Key.Namespace) != WorkersKV:
-		case w.MinInterval > 0 && held != nil && -now.Ahead(held.Version.Timestamp) < w.MinInterval:
+			// Only WorkersKV has a quota.
+		case w.MinInterval > 0 && newest != nil && -now.Ahead(newest.Version.Timestamp) < w.MinInterval:
 			// The node will reject the write, so it is not charged.
 		case w.Delete:
 			cost[Deletes]++
@@ -354,8 +358,8 @@ func (t *Table) Admit(now clock.Reading, ws []node.Write) error {
 		if p == nil || !w.Bookmark.IsZero() {
 			continue
 		}
-		if version(held) != version(p.entry) {
-			ws[i].Hidden = version(held)
+		if version(newest) != version(p.entry) {
+			ws[i].Hidden = version(newest)
 		}
 	}
 	return t.usage.Charge(now, t.settings.Quota, cost)
