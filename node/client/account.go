@@ -56,7 +56,7 @@ func (a *Account) Namespaces(ctx context.Context) ([]Namespace, error) {
 func (a *Account) namespaces(ctx context.Context, limit int64) ([]Namespace, error) {
 	const perPage = 100
 	all := []Namespace{}
-	held := bounded.Total{Limit: limit}
+	total := bounded.Total{Limit: limit}
 	for page := 1; ; page++ {
 		r := a.request(http.MethodGet, "namespaces")
 		r.query = url.Values{
@@ -70,7 +70,7 @@ func (a *Account) namespaces(ctx context.Context, limit int64) ([]Namespace, err
 			return nil, err
 		}
 		for _, n := range some {
-			if err := held.Add(len(n.ID) + len(n.Title)); err != nil {
+			if err := total.Add(len(n.ID) + len(n.Title)); err != nil {
 				return nil, fmt.Errorf("list the namespaces of %s: %w", r.base, err)
 			}
 		}

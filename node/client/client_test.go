@@ -38,37 +38,73 @@ type keyAPI interface {
 
 func TestKeys(t *testing.T) {
 	c := newNode(t)
-	ctx := t.Context()
-	ns, err := c.Account().CreateNamespace(ctx, "notes")
+	ns, err := c.Account().CreateNamespace(t.Context(), "notes")
 	if err != nil {
 		t.Fatal(err)
 	}
-	const key, value, metadata = "a/b +ü?#%", "\x00\xff", `{"a":"<b>"}`
 	for name, kv := range map[string]keyAPI{"binding": c, "REST": c.Account()} {
-		put, err := kv.Put(ctx, ns.ID, key, []byte(value), client.Metadata([]byte(metadata)), client.TTL(time.Hour))
-		if err != nil || put.Version == "" {
-			t.Fatalf("%s: Put = %+v, %v; want a version", name, put, err)
-		}
-		e, err := kv.Get(ctx, ns.ID, key)
-		if err != nil || string(e.Value) != value || string(e.Metadata) != metadata || e.Version != put.Version {
-			t.Errorf("%s: Get = %+v, %v; want what was put", name, e, err)
-		}
-		keys, next, err := kv.List(ctx, ns.ID, "a/", "")
-		if err != nil || next != "" || len(keys) != 1 || keys[0].Name != key || keys[0].Expiration == 0 || keys[0].Metadata == nil {
-			t.Errorf("%s: List = %+v, %q, %v; want the key with its expiration and metadata", name, keys, next, err)
-		}
-		if _, err := kv.Delete(ctx, ns.ID, key); err != nil {
-			t.Errorf("%s: Delete: %v", name, err)
-		}
-		if e, err := kv.Get(ctx, ns.ID, key); !errors.Is(err, client.ErrNotFound) || e.Node == "" {
-			t.Errorf("%s: Get of a deleted key = %+v, %v; want ErrNotFound and the node's name", name, e, err)
-		}
-		if _, err := kv.Get(ctx, "other", key); !errors.Is(err, client.ErrNoNamespace) || errors.Is(err, client.ErrNotFound) {
-			t.Errorf("%s: Get in a missing namespace: %v, want only ErrNoNamespace", name, err)
-		}
-		if e, err := kv.Get(ctx, ns.ID, ""); err == nil {
-			t.Errorf("%s: Get of an empty key = %q, want an error", name, e.Value)
-		}
+		t.Run(name, func(t *testing.T) {
+			t.Run("a key is written, listed and deleted", func(t *testing.T) { testLifeOfAKey(t, kv, ns.ID) })
+			t.Run("a missing namespace is not a missing key", func(t *testing.T) {
+				_, err := kv.Get(t.Context(), "other", "k")
+				if !errors.Is(err, client.ErrNoNamespace) || errors.Is(err, client.ErrNotFound) {
+					t.Errorf("Get = %v, want only ErrNoNamespace", err)
+				}
+			})
+			t.Run("an empty key is refused", func(t *testing.T) {
+				if e, err := kv.Get(t.Context(), ns.ID, ""); err == nil {
+					t.Errorf("Get = %q, want an error", e.Value)
+				}
+			})
+		})
+	}
+}
+
+func testLifeOfAKey(t *testing.T, kv keyAPI, ns string) {
+	// These have the characters that URLs, text encodings and JSON escape.
+	const key, value, metadata = "a/b +ü?#%", "\x00\xff", `{"a":"<b>"}`
+	ctx := t.Context()
+	put, err := kv.Put(ctx, ns, key, []byte(value), client.Metadata([]byte(metadata)), client.TTL(time.Hour))
+	if err != nil || put.Version == "" {
+		t.Fatalf("Put = %+v, %v; want a version", put, err)
+	}
+
+	e, err := kv.Get(ctx, ns, key)
+	if err != nil {
+		t.Fatalf("Get: %v", err)
+	}
+	type content struct{ value, metadata, version string }
+	got := content{string(e.Value), string(e.Metadata), e.Version}
+	if want := (content{value, metadata, put.Version}); got != want {
+		t.Errorf("Get = %q, want %q", got, want)
+	}
+
+	keys, next, err := kv.List(ctx, ns, "a/", "")
+	if err != nil || len(keys) != 1 {
+		t.Fatalf("List = %+v, %v; want one key", keys, err)
+	}
+	if next != "" {
+		t.Errorf("List returns the cursor %q after the last page", next)
+	}
+	if keys[0].Name != key {
+		t.Errorf("List has the key %q, want %q", keys[0].Name, key)
+	}
+	if keys[0].Expiration == 0 {
+		t.Error("List omits the expiration")
+	}
+	if keys[0].Metadata == nil {
+		t.Error("List omits the metadata")
+	}
+
+	if _, err := kv.Delete(ctx, ns, key); err != nil {
+		t.Errorf("Delete: %v", err)
+	}
+	e, err = kv.Get(ctx, ns, key)
+	if !errors.Is(err, client.ErrNotFound) {
+		t.Errorf("Get of a deleted key: %v, want ErrNotFound", err)
+	}
+	if e.Node == "" {
+		t.Error("Get of a deleted key does not name the node")
 	}
 }
 
@@ -80,12 +116,16 @@ func TestStatusesMatchSentinels(t *testing.T) {
 		http.StatusGatewayTimeout:     client.ErrUnconfirmed,
 	}
 	for status := range sentinels {
-		_, err := client.New(serve(t, func(w http.ResponseWriter, _ *http.Request) {
+		url := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 			api.WriteJSON(w, status, api.ErrorEnvelope(10001, "put: 'the reason'"))
-		})).Put(t.Context(), "n", "k", nil)
+		})
+		_, err := client.New(url).Put(t.Context(), "n", "k", nil)
+		if want := "the reason (code 10001)"; err == nil || err.Error() != want {
+			t.Errorf("status %d: the error is %v, want %q", status, err, want)
+		}
 		for other, sentinel := range sentinels {
-			if errors.Is(err, sentinel) != (other == status) || err.Error() != "the reason (code 10001)" {
-				t.Errorf("status %d: errors.Is(%v, %v) = %t", status, err, sentinel, other != status)
+			if got, want := errors.Is(err, sentinel), other == status; got != want {
+				t.Errorf("status %d: errors.Is(%v, %v) = %t, want %t", status, err, sentinel, got, want)
 			}
 		}
 	}
@@ -116,14 +156,27 @@ func TestOtherServersConfirmNothing(t *testing.T) {
 	}
 }
 
+// wantNoResponse checks that err, the result of a write, is a NoResponseError, and that both its field Sent
+// and its text say whether the write may take effect.
+func wantNoResponse(t *testing.T, err error, sent bool) {
+	t.Helper()
+	e, ok := errors.AsType[*client.NoResponseError](err)
+	if !ok {
+		t.Fatalf("the error is %v, want a NoResponseError", err)
+	}
+	if e.Sent != sent {
+		t.Errorf("%v: Sent = %t, want %t", err, e.Sent, sent)
+	}
+	if warns := strings.Contains(err.Error(), "may still take effect"); warns != sent {
+		t.Errorf("%v: warns that the write may take effect: %t, want %t", err, warns, sent)
+	}
+}
+
 func TestNoResponseSaysWhetherAWriteMayApply(t *testing.T) {
 	dies := serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	for url, sent := range map[string]bool{dies: true, "http://127.0.0.1:0": false} {
 		_, err := client.New(url).Put(t.Context(), "n", "k", nil)
-		e, ok := errors.AsType[*client.NoResponseError](err)
-		if !ok || e.Sent != sent || strings.Contains(err.Error(), "may still take effect") != sent {
-			t.Errorf("Put at %s: %v, want a NoResponseError with Sent = %t", url, err, sent)
-		}
+		wantNoResponse(t, err, sent)
 	}
 }
 
@@ -151,11 +204,13 @@ func TestUnsentWrite(t *testing.T) {
 		"unknown scheme":   {t.Context(), client.Client{URL: "ftp://node"}},
 		"invalid header":   {t.Context(), client.Client{URL: url, Token: "sword\nfish"}},
 	} {
-		_, err := tt.client.Put(tt.ctx, "notes", "k", nil)
-		e, ok := errors.AsType[*client.NoResponseError](err)
-		if !ok || e.Sent || strings.Contains(err.Error(), "may still") || strings.Contains(err.Error(), "sword") {
-			t.Errorf("%s: Put = %v, want an error for a request that was not sent, without the token", name, err)
-		}
+		t.Run(name, func(t *testing.T) {
+			_, err := tt.client.Put(tt.ctx, "notes", "k", nil)
+			wantNoResponse(t, err, false)
+			if strings.Contains(err.Error(), "sword") {
+				t.Errorf("the error quotes the token: %v", err)
+			}
+		})
 	}
 }
 

@@ -62,7 +62,7 @@ type Conflicts struct {
 	Conflicts []Conflict `json:"conflicts"`
 }
 
-// A Conflict is two writes to a key of which neither node had the other.
+// A Conflict is two writes to a key, each made at a node that did not have the other write.
 type Conflict struct {
 	Namespace string `json:"namespace"` // the namespace's id
 	Title     string `json:"title"`     // the namespace's title, or empty if unknown

@@ -130,13 +130,13 @@ func (r *request) noResponse(err error, sent bool) error {
 
 // failure returns the Error for resp. An empty message means that resp is not part of the API.
 func (r *request) failure(resp *http.Response, code int, message string) *Error {
-	seconds, _ := strconv.Atoi(resp.Header.Get("Retry-After")) // 0 if absent
+	retrySeconds, _ := strconv.Atoi(resp.Header.Get("Retry-After")) // 0 if absent
 	return &Error{
 		URL:        r.base,
 		Endpoint:   r.endpoint,
 		Status:     resp.StatusCode,
 		Code:       code,
 		Message:    secret.Redact(message), // a proxy may quote the request's token
-		RetryAfter: time.Duration(seconds) * time.Second,
+		RetryAfter: time.Duration(retrySeconds) * time.Second,
 	}
 }

@@ -25,13 +25,17 @@ func (s hostileServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: s.body}, nil
 }
 
+func accountWithResponse(body string) *Account {
+	c := Client{URL: "http://node", Transport: hostileServer{body: io.NopCloser(strings.NewReader(body))}}
+	return c.Account()
+}
+
 func TestHostileListings(t *testing.T) {
 	for want, body := range map[string]string{
 		"500000 elements": `{"success":true,"result":[` + strings.Repeat("{},", bounded.MaxElements+1) + `{}]}`,
 		"the same cursor": `{"success":true,"result":[],"result_info":{"cursor":"c"}}`,
 	} {
-		c := Client{URL: "http://node", Transport: hostileServer{body: io.NopCloser(strings.NewReader(body))}}
-		if _, _, err := c.Account().List(t.Context(), "id", "", "c"); !strings.Contains(fmt.Sprint(err), want) {
+		if _, _, err := accountWithResponse(body).List(t.Context(), "id", "", "c"); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("List = %v, want %q", err, want)
 		}
 	}
@@ -53,19 +57,17 @@ func TestSilentBackupEnds(t *testing.T) {
 	})
 }
 
-func accountWithResponse(body string) *Account {
-	c := Client{URL: "http://node", Transport: hostileServer{body: io.NopCloser(strings.NewReader(body))}}
-	return c.Account()
-}
-
 func TestResponseLimits(t *testing.T) {
-	for excess, want := range []error{nil, bounded.ErrTooLarge} {
-		body := io.NopCloser(strings.NewReader("abc"))
-		if _, err := new(request).readUpTo(&http.Response{Body: body}, int64(3-excess)); !errors.Is(err, want) {
+	for excess, want := range map[int64]error{0: nil, 1: bounded.ErrTooLarge} {
+		const text = "abc"
+		response := &http.Response{Body: io.NopCloser(strings.NewReader(text))}
+		if _, err := new(request).readUpTo(response, int64(len(text))-excess); !errors.Is(err, want) {
 			t.Errorf("a response %d above the limit: %v, want %v", excess, err, want)
 		}
+
 		a := accountWithResponse(`{"success":true,"result":[{"id":"a","title":"b"},{}]}`)
-		if _, err := a.namespaces(t.Context(), int64(2*bounded.ItemOverhead+len("ab")-excess)); !errors.Is(err, want) {
+		const size = int64(2*bounded.ItemOverhead + len("a") + len("b")) // the empty namespace counts too
+		if _, err := a.namespaces(t.Context(), size-excess); !errors.Is(err, want) {
 			t.Errorf("namespaces %d above the limit: %v, want %v", excess, err, want)
 		}
 	}

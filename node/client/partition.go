@@ -42,10 +42,12 @@ func (f Freshness) DescribeUnreachable() string {
 			shortest = min(shortest, *m.Unreachable)
 		}
 		who := strings.Join(names, ", ")
-		if !slices.ContainsFunc(f.Members, func(m Member) bool { return m.Region == region && m.Unreachable == nil }) {
+		reachableInRegion := func(m Member) bool { return m.Region == region && m.Unreachable == nil }
+		if !slices.ContainsFunc(f.Members, reachableInRegion) {
 			who = fmt.Sprintf("region %s (%s)", region, who)
 		}
-		parts = append(parts, fmt.Sprintf("%s for about %v", who, time.Duration(max(shortest, 1))*time.Second))
+		wholeSeconds := time.Duration(max(shortest, 1)) * time.Second
+		parts = append(parts, fmt.Sprintf("%s for about %v", who, wholeSeconds))
 	}
 	return strings.Join(parts, " and ")
 }

@@ -36,7 +36,7 @@ func (a *Admin) Probe(ctx context.Context) error {
 		Why   string
 	}
 	if len(body) == 0 { // the node reveals only the status code to this client
-		result.Ready = true
+		result.Ready = resp.StatusCode == http.StatusOK
 		if resp.StatusCode == http.StatusServiceUnavailable {
 			result.Why = "the node is not ready; it tells the reason to a token with the scope metrics"
 		}

@@ -57,12 +57,13 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper, token s
 
 	// An http.Transport sends nothing before it reports a connection. Any other transport may not
 	// report one, and counts as having sent the request unless it is known to be still connecting.
-	var unsent atomic.Bool
-	_, standard := transport.(*http.Transport)
-	unsent.Store(standard || transport == nil)
+	_, isStandard := transport.(*http.Transport)
+	reportsConnections := isStandard || transport == nil
+	var maybeSent atomic.Bool
+	maybeSent.Store(!reportsConnections)
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn: func(string) { unsent.Store(true) },
-		GotConn: func(httptrace.GotConnInfo) { unsent.Store(false) },
+		GetConn: func(string) { maybeSent.Store(false) },
+		GotConn: func(httptrace.GotConnInfo) { maybeSent.Store(true) },
 	})
 	req, err := http.NewRequestWithContext(ctx, r.method, target, body)
 	if err != nil {
@@ -80,7 +81,7 @@ func (r *request) send(ctx context.Context, transport http.RoundTripper, token s
 	}
 	resp, err := c.Do(req)
 	if err != nil {
-		return nil, r.noResponse(err, !unsent.Load())
+		return nil, r.noResponse(err, maybeSent.Load())
 	}
 	resp.Body = responseBody{ReadCloser: resp.Body, request: r}
 	return resp, nil

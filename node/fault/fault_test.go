@@ -47,39 +47,66 @@ func TestEverySpecIsListed(t *testing.T) {
 	}
 }
 
-// TestRoundTrip also finds malformed tags, because it needs a range for each parameter.
-func TestRoundTrip(t *testing.T) {
+func TestEveryParameterHasValidTags(t *testing.T) {
 	for _, s := range fault.Specs() {
-		for _, choose := range []func(fault.Param) int64{
-			func(p fault.Param) int64 { return p.Min },
-			func(p fault.Param) int64 { return p.Min + (p.Max-p.Min)/7 },
-			func(p fault.Param) int64 { return p.Max },
-		} {
+		for _, p := range fault.Params(s) {
+			if p.Name == "" {
+				t.Errorf("%T has a parameter without a name", s)
+			}
+			if p.Help == "" {
+				t.Errorf("%T.%s has no help", s, p.Name)
+			}
+			if p.Min >= p.Max {
+				t.Errorf("%T.%s has the range %s, so its tag is missing or malformed", s, p.Name, p.Range())
+			}
+			if !p.Required && (p.Default < p.Min || p.Default > p.Max) {
+				t.Errorf("%T.%s has the default %d, which is outside %s", s, p.Name, p.Default, p.Range())
+			}
+		}
+	}
+}
+
+// faultWith returns a valid fault with the spec s, in which all fields that apply are set.
+func faultWith(s fault.Spec) fault.Fault {
+	f := fault.Fault{ID: "7", At: time.Second, For: time.Minute, EndsIn: time.Millisecond, On: []string{"a", "b"}, Spec: s}
+	switch s.Kind().Target {
+	case fault.NodesBy:
+		f.By = []string{"c"}
+	case fault.Groups:
+		f.On = nil
+		f.Groups = [][]string{{"a", "b"}, {"c"}}
+	}
+	return f
+}
+
+func TestRoundTrip(t *testing.T) {
+	choices := []func(fault.Param) int64{
+		func(p fault.Param) int64 { return p.Min },
+		func(p fault.Param) int64 { return p.Min + (p.Max-p.Min)/7 }, // not a round number
+		func(p fault.Param) int64 { return p.Max },
+	}
+	for _, s := range fault.Specs() {
+		for _, choose := range choices {
 			for _, p := range fault.Params(s) {
-				badDefault := !p.Required && (p.Default < p.Min || p.Default > p.Max)
-				if p.Name == "" || p.Help == "" || p.Min >= p.Max || badDefault {
-					t.Fatalf("%T has a parameter with a missing or malformed tag: %+v", s, p)
-				}
 				s = p.With(s, choose(p))
 				if p.Get(s) != choose(p) {
 					t.Errorf("%T.%s is %d, want %d", s, p.Name, p.Get(s), choose(p))
 				}
 			}
-			want := fault.Fault{ID: "7", At: time.Second, For: time.Minute, EndsIn: time.Millisecond, On: []string{"a", "b"}, Spec: s}
-			if s.Kind().Target == fault.NodesBy {
-				want.By = []string{"c"}
-			}
-			if s.Kind().Target == fault.Groups {
-				want.On = nil
-				want.Groups = [][]string{{"a", "b"}, {"c"}}
+			want := faultWith(s)
+			text, err := json.Marshal(want)
+			if err != nil {
+				t.Fatalf("Marshal(%v): %v", want, err)
 			}
 			var got fault.Fault
-			text, err := json.Marshal(want)
-			if err == nil {
-				err = json.Unmarshal(text, &got)
+			if err := json.Unmarshal(text, &got); err != nil {
+				t.Fatalf("Unmarshal(%s): %v", text, err)
 			}
-			if err != nil || !reflect.DeepEqual(got, want) || got.Validate() != nil {
-				t.Errorf("%s became %v, want %v: %v, %v", text, got, want, err, got.Validate())
+			if !reflect.DeepEqual(got, want) {
+				t.Errorf("%s became %v, want %v", text, got, want)
+			}
+			if err := got.Validate(); err != nil {
+				t.Errorf("%s is not valid: %v", text, err)
 			}
 		}
 	}
@@ -153,7 +180,7 @@ func TestExactConversions(t *testing.T) {
 			t.Errorf("%d permille became %d", n, got)
 		}
 	}
-	for d := -12 * time.Millisecond; d <= 12*time.Millisecond; d += 997 {
+	for d := -12 * time.Millisecond; d <= 12*time.Millisecond; d += 997 * time.Nanosecond { // a prime, to vary the last digits
 		if got := fault.Gaining(d).PerSecond(); got != d {
 			t.Fatalf("a gain of %v became %v", d, got)
 		}

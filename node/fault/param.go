@@ -88,6 +88,15 @@ func (u Unit) info() unitInfo {
 	}[u]
 }
 
+// unitOf returns the unit of the parameters that have the Go type t. It panics if there is none.
+func unitOf(t reflect.Type) Unit {
+	u := UnitBool
+	for u.info().goType != t {
+		u++
+	}
+	return u
+}
+
 // Example returns a typical value as text.
 func (u Unit) Example() string { return u.info().example }
 
@@ -142,11 +151,10 @@ func Params(s Spec) []Param {
 	t := reflect.TypeOf(s)
 	for i := range t.NumField() {
 		field := t.Field(i)
-		p := Param{Name: field.Tag.Get("param"), Help: field.Tag.Get("help"), Max: 1, field: i}
-		for p.Unit.info().goType != field.Type {
-			p.Unit++
-		}
-		if p.Unit != UnitBool {
+		p := Param{Name: field.Tag.Get("param"), Help: field.Tag.Get("help"), Unit: unitOf(field.Type), field: i}
+		if p.Unit == UnitBool {
+			p.Max = 1
+		} else {
 			least, most, _ := strings.Cut(field.Tag.Get("range"), "..")
 			p.Min, _ = p.Unit.Parse(least)
 			p.Max, _ = p.Unit.Parse(most)

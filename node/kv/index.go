@@ -11,8 +11,9 @@ import (
 // An Index has the live namespaces of a read view in memory, so that no request
 // has to scan them. It is immutable, and therefore safe for concurrent use.
 type Index struct {
-	// Both lists have the stored titles, not the displayed ones. Among the
-	// namespaces with the same title, the one that keeps it is the first in byTitle.
+	// Both lists have the stored titles, not the displayed ones; see Namespace.Title.
+	// Among the namespaces with the same title, the one that keeps that title comes
+	// first in byTitle.
 	byID, byTitle []*Namespace
 	// seen has the entries that the index was made from.
 	seen  store.Bookmark

@@ -33,7 +33,7 @@ func (c *counted) Scan(start, end store.Key, limit int) ([]*store.Entry, error) 
 // indexed returns a view of b with an index, and the counter of its later reads.
 func indexed(t *testing.T, b *apitest.Backend) (*kv.View, *counted) {
 	t.Helper()
-	v := look(t, b)
+	v := viewOf(t, b)
 	index, err := kv.NewIndex(v.ReadView)
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestNamespacesAreBounded(t *testing.T) {
 	b := apitest.New(t)
 	createMany(t, b, kv.MaxNamespaces-1)
 	last := create(t, b, "last")
-	_, _, err := look(t, b).CreateNamespace("more")
+	_, _, err := viewOf(t, b).CreateNamespace("more")
 	reason := fmt.Sprintf("A cluster may have at most %d namespaces. Please delete one first.", kv.MaxNamespaces)
 	wantRefusal(t, "CreateNamespace", err, invalid(reason))
 	remove(t, b, last.ID)
@@ -76,6 +76,7 @@ func TestDeletedNamespacesAreBounded(t *testing.T) {
 	disk := memstore.New()
 	defer disk.Close()
 	v := &kv.View{Index: new(kv.Index)}
+	// deleteIDs stores the deletions of the namespaces with these numbers as IDs, and advances v and its index.
 	deleteIDs := func(first, last int) {
 		t.Helper()
 		v.ReadView = new(node.ReadView)
@@ -103,7 +104,7 @@ func TestDeletedNamespacesAreBounded(t *testing.T) {
 	if _, _, err := v.CreateNamespace("n"); err != nil {
 		t.Errorf("below the limit: %v", err)
 	}
-	deleteIDs(0, 0)
+	deleteIDs(0, 0)                                   // one more reaches the limit
 	for _, index := range []*kv.Index{v.Index, nil} { // without an index, the view builds one as after a restart
 		v.Index = index
 		if _, _, err := v.CreateNamespace("n"); !strings.Contains(fmt.Sprint(err), "has deleted 100000 namespaces") {
@@ -124,16 +125,24 @@ func TestLookupsReadFewEntries(t *testing.T) {
 		entries.reads = 0
 		_, err := v.Resolve(title)
 		wantRefusal(t, "Resolve", err, notFound)
-		if _, _, err := v.CreateNamespace(title); err != nil || entries.reads > maxReads {
-			t.Errorf("looking up and creating %q = %v after %d reads, want at most %d", title, err, entries.reads, maxReads)
+		if _, _, err := v.CreateNamespace(title); err != nil {
+			t.Errorf("CreateNamespace(%q): %v", title, err)
+		}
+		if entries.reads > maxReads {
+			t.Errorf("looking up and creating %q took %d reads, want at most %d", title, entries.reads, maxReads)
 		}
 	}
 
+	// Updating the index reads only the entries of the new namespace.
+	const entriesPerID = 3
 	want := create(t, b, "again")
 	after, entries := indexed(t, b)
 	index, err := v.Index.Next(after.ReadView)
-	if err != nil || entries.reads > 3 {
-		t.Fatalf("Next = %v after %d reads, want only the entries of the new namespace read", err, entries.reads)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if entries.reads > entriesPerID {
+		t.Errorf("Next took %d reads, want at most %d", entries.reads, entriesPerID)
 	}
 	after.Index = index
 	if got, err := after.ByTitle("again"); err != nil || got != want {
@@ -161,6 +170,8 @@ func TestIndexForgetsDiscardedWrites(t *testing.T) {
 	b := apitest.New(t)
 	create(t, b, "lost")
 	before, _ := indexed(t, b)
+
+	// The next view lacks the namespace, because the cluster has removed its creator and discarded the write.
 	v, _ := indexed(t, apitest.New(t))
 	v.ReadView.Epoch.Number++
 	v.ReadView.Epoch.Removed = []membership.Removed{{Node: before.ReadView.Vector[0].Origin.Node}}

@@ -15,17 +15,18 @@ import (
 
 const (
 	ns    = "0123456789abcdef0123456789abcdef"
-	epoch = apitest.Epoch
+	epoch = apitest.Epoch // the time at which a backend starts, in Unix seconds
 )
 
-// look returns a view of b, which is closed when the test ends.
-func look(t testing.TB, b *apitest.Backend) *kv.View {
+// viewOf returns a view of b, which is closed when the test ends.
+func viewOf(t testing.TB, b *apitest.Backend) *kv.View {
 	t.Helper()
 	v := b.View()
 	t.Cleanup(v.Close)
 	return v
 }
 
+// accept submits writes to the node of b.
 func accept(t testing.TB, b *apitest.Backend, ws ...node.Write) {
 	t.Helper()
 	if _, err := b.Write(context.Background(), ws); err != nil {
@@ -35,7 +36,7 @@ func accept(t testing.TB, b *apitest.Backend, ws ...node.Write) {
 
 func put(t testing.TB, b *apitest.Backend, key, value string) {
 	t.Helper()
-	w, err := look(t, b).Put(kv.Put{Namespace: ns, Key: key, Value: []byte(value)})
+	w, err := viewOf(t, b).Put(kv.Put{Namespace: ns, Key: key, Value: []byte(value)})
 	if err != nil {
 		t.Fatalf("Put(%q): %v", key, err)
 	}
@@ -58,7 +59,7 @@ func wantRefusal(t *testing.T, what string, err error, want kv.Error) {
 func TestGetReadsOnlyItsNamespace(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "k", "v")
-	v := look(t, b)
+	v := viewOf(t, b)
 	if e, err := v.Get(ns, "k"); err != nil || string(e.Value) != "v" {
 		t.Errorf("Get(k) = %v, %v, want v", e, err)
 	}
@@ -71,12 +72,12 @@ func TestDeleteOfAbsentKeySucceeds(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "k", "v")
 	for _, key := range []string{"k", "k", "never there"} {
-		w, err := look(t, b).Delete(ns, key)
+		w, err := viewOf(t, b).Delete(ns, key)
 		if err != nil {
 			t.Fatalf("Delete(%q): %v", key, err)
 		}
 		accept(t, b, w)
-		if _, err := look(t, b).Get(ns, key); !errors.Is(err, store.ErrNotFound) {
+		if _, err := viewOf(t, b).Get(ns, key); !errors.Is(err, store.ErrNotFound) {
 			t.Errorf("Get(%q) after its delete: %v, want ErrNotFound", key, err)
 		}
 	}
@@ -96,7 +97,7 @@ func TestBulkGetReturnsEachKeyOnceInOrder(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "a", `{"x":1}`)
 	put(t, b, "b", `2`)
-	found, err := look(t, b).BulkGet(ns, kv.BulkGet{Keys: []string{"b", "absent", "a", "b"}, Type: "json", CacheTTL: "30"})
+	found, err := viewOf(t, b).BulkGet(ns, kv.BulkGet{Keys: []string{"b", "absent", "a", "b"}, Type: "json", CacheTTL: "30"})
 	if err != nil {
 		t.Fatalf("BulkGet: %v", err)
 	}
@@ -117,13 +118,13 @@ func TestBulkGetOmitsDeletedAndExpired(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "deleted", "old")
 	accept(t, b, node.Write{Key: store.Key{Namespace: ns, Name: "deleted"}, Delete: true})
-	w, err := look(t, b).Put(kv.Put{Namespace: ns, Key: "expired", Value: []byte("old"), TTL: "60"})
+	w, err := viewOf(t, b).Put(kv.Put{Namespace: ns, Key: "expired", Value: []byte("old"), TTL: "60"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	accept(t, b, w)
 	b.Advance(time.Minute)
-	found, err := look(t, b).BulkGet(ns, kv.BulkGet{Keys: []string{"deleted", "expired"}})
+	found, err := viewOf(t, b).BulkGet(ns, kv.BulkGet{Keys: []string{"deleted", "expired"}})
 	if err != nil || len(found) != 2 {
 		t.Fatalf("BulkGet = %v, %v, want two keys", found, err)
 	}
@@ -199,12 +200,12 @@ func TestBulkGetRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := look(t, b).BulkGet(ns, tt.q)
+			_, err := viewOf(t, b).BulkGet(ns, tt.q)
 			wantRefusal(t, "BulkGet", err, tt.want)
 		})
 	}
 	atLimit := kv.BulkGet{Keys: []string{"half", "other half"}}
-	if _, err := look(t, b).BulkGet(ns, atLimit); err != nil {
+	if _, err := viewOf(t, b).BulkGet(ns, atLimit); err != nil {
 		t.Errorf("BulkGet of exactly %d bytes: %v", kv.MaxBulkBytes, err)
 	}
 }

@@ -3,6 +3,7 @@ package kv_test
 import (
 	"encoding/base64"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -14,8 +15,15 @@ import (
 	"hearsay/store"
 )
 
-// names lists all keys with the prefix, in pages of up to limit keys.
-func names(t *testing.T, v *kv.View, prefix string, limit int) (all []string, pages int) {
+func namesOf(page kv.Page) (names []string) {
+	for _, k := range page.Keys {
+		names = append(names, k.Name)
+	}
+	return names
+}
+
+// listAll lists all keys with the prefix, in pages of up to limit keys.
+func listAll(t *testing.T, v *kv.View, prefix string, limit int) (all []string, pages int) {
 	t.Helper()
 	cursor := ""
 	for {
@@ -26,9 +34,7 @@ func names(t *testing.T, v *kv.View, prefix string, limit int) (all []string, pa
 		if len(page.Keys) > limit {
 			t.Fatalf("List(%q, %d, %q) has %d keys", prefix, limit, cursor, len(page.Keys))
 		}
-		for _, k := range page.Keys {
-			all = append(all, k.Name)
-		}
+		all = append(all, namesOf(page)...)
 		pages++
 		if page.Cursor == "" {
 			return all, pages
@@ -57,10 +63,10 @@ func TestListIsInByteOrder(t *testing.T) {
 		{"\U0001f913", []string{"\U0001f913"}},
 		{strings.Repeat("p", 512), nil},
 	}
-	v := look(t, b)
+	v := viewOf(t, b)
 	for _, tt := range tests {
 		for limit := 1; limit <= len(sorted)+1; limit++ {
-			got, pages := names(t, v, tt.prefix, limit)
+			got, pages := listAll(t, v, tt.prefix, limit)
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("List(%q) by %d = %q, want %q", tt.prefix, limit, got, tt.want)
 			}
@@ -73,7 +79,7 @@ func TestListIsInByteOrder(t *testing.T) {
 
 func TestListOmitsDeletedAndExpired(t *testing.T) {
 	b := apitest.New(t)
-	v := look(t, b)
+	v := viewOf(t, b)
 	for _, p := range []kv.Put{
 		{Namespace: ns, Key: "brief", TTL: "60"},
 		{Namespace: ns, Key: "deleted"},
@@ -87,12 +93,13 @@ func TestListOmitsDeletedAndExpired(t *testing.T) {
 	}
 	accept(t, b, node.Write{Key: store.Key{Namespace: ns, Name: "deleted"}, Delete: true})
 	b.Advance(60 * time.Second)
-	page, err := look(t, b).List(ns, "", 10, "")
+	page, err := viewOf(t, b).List(ns, "", 10, "")
 	if err != nil || len(page.Keys) != 1 {
 		t.Fatalf("List = %v, %v, want one key", page, err)
 	}
-	if k := page.Keys[0]; k.Name != "lasting" || k.Expires != epoch+61 || string(k.Metadata) != `{"a":1}` {
-		t.Errorf("List shows %s, expiring %d, metadata %s, want lasting, %d, %s", k.Name, k.Expires, k.Metadata, epoch+61, `{"a":1}`)
+	want := kv.Listed{Name: "lasting", Expires: epoch + 61, Metadata: []byte(`{"a":1}`)}
+	if got := page.Keys[0]; !reflect.DeepEqual(got, want) {
+		t.Errorf("List shows %+v, want %+v", got, want)
 	}
 }
 
@@ -101,22 +108,25 @@ func TestListContinuesAfterItsCursor(t *testing.T) {
 	b := apitest.New(t)
 	put(t, b, "b", "")
 	put(t, b, "d", "")
-	page, err := look(t, b).List(ns, "", 1, "")
+	page, err := viewOf(t, b).List(ns, "", 1, "")
 	if err != nil || page.Cursor == "" {
 		t.Fatalf("List = %v, %v, want a cursor", page, err)
 	}
 	accept(t, b, node.Write{Key: store.Key{Namespace: ns, Name: "b"}, Delete: true})
 	put(t, b, "a", "")
 	put(t, b, "c", "")
-	next, err := look(t, b).List(ns, "", 10, page.Cursor)
-	if err != nil || len(next.Keys) != 2 || next.Keys[0].Name != "c" || next.Keys[1].Name != "d" {
-		t.Errorf("List after b = %v, %v, want c and d", next, err)
-	}
+
 	// A cursor is not tied to its prefix: it only moves the start.
-	for prefix, want := range map[string]int{"a": 0, "c": 1, "d": 1, "e": 0} {
-		page, err := look(t, b).List(ns, prefix, 10, page.Cursor)
-		if err != nil || len(page.Keys) != want || page.Cursor != "" {
-			t.Errorf("List(%q) after b = %v, %v, want %d keys", prefix, page, err, want)
+	for prefix, want := range map[string][]string{"": {"c", "d"}, "a": nil, "c": {"c"}, "d": {"d"}, "e": nil} {
+		next, err := viewOf(t, b).List(ns, prefix, 10, page.Cursor)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := namesOf(next); !slices.Equal(got, want) {
+			t.Errorf("List(%q) after b = %q, want %q", prefix, got, want)
+		}
+		if next.Cursor != "" {
+			t.Errorf("List(%q) after b has a cursor, want the last page", prefix)
 		}
 	}
 }
@@ -130,14 +140,21 @@ func TestListVisitsABoundedNumberOfTombstones(t *testing.T) {
 	}
 	accept(t, b, ws...)
 	put(t, b, "z", "")
-	v := look(t, b)
+	v := viewOf(t, b)
 	page, err := v.List(ns, "", 10, "")
-	if err != nil || len(page.Keys) != 0 || page.Cursor == "" {
-		t.Errorf("List before %d tombstones = %v, %v, want an empty page and a cursor", tombstones, page, err)
+	if err != nil {
+		t.Fatal(err)
 	}
-	got, pages := names(t, v, "", 10)
-	if !slices.Equal(got, []string{"z"}) || pages != 3 {
-		t.Errorf("List of all = %q in %d pages, want z in 3", got, pages)
+	if len(page.Keys) != 0 || page.Cursor == "" {
+		t.Errorf("List before %d tombstones = %v, want an empty page and a cursor", tombstones, page)
+	}
+	got, pages := listAll(t, v, "", 10)
+	if want := []string{"z"}; !slices.Equal(got, want) {
+		t.Errorf("List of all = %q, want %q", got, want)
+	}
+	const visitsPerPage = 4096
+	if want := tombstones/visitsPerPage + 1; pages != want {
+		t.Errorf("List of all took %d pages, want %d", pages, want)
 	}
 }
 
@@ -154,7 +171,7 @@ func TestListRefuses(t *testing.T) {
 		{"cursor is too long", "", encode(make([]byte, 513)), badCursor},
 		{"cursor is not UTF-8", "", encode([]byte("\xff")), badCursor},
 	}
-	v := look(t, apitest.New(t))
+	v := viewOf(t, apitest.New(t))
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := v.List(ns, tt.prefix, 10, tt.cursor)

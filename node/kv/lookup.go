@@ -56,8 +56,8 @@ func lookUp[Key ~string](v *View, ref Key, find func(v *View, ref string) (strin
 	return text, err
 }
 
-// see adds to the client's bookmark the entries behind a result that came from
-// memory.
+// see adds entries to the client's bookmark. It is for results from the Index or the
+// LookupCache, which depend on entries that this view has not read itself.
 func (v *View) see(entries store.Bookmark) {
 	if v.tracker != nil {
 		v.tracker.Bookmark = v.tracker.Bookmark.Merge(entries)

@@ -2,6 +2,7 @@ package kv_test
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 	"testing"
@@ -31,11 +32,13 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 	cache := new(sync.Map)
 	for name, lookUp := range lookups {
 		for _, ref := range []string{"notes", notes.ID, "new", renamed.ID, "old", ns} {
-			plain := look(t, b)
+			plain := viewOf(t, b)
 			plain.Watch(store.Bookmark{})
 			want, wantErr := lookUp(plain, ref)
+
+			// The first lookup fills the cache. The second must not read the store, unless the lookup fails.
 			for _, cached := range []bool{false, wantErr == nil} {
-				v := look(t, b)
+				v := viewOf(t, b)
 				v.Lookups = cache
 				if cached {
 					view := *v.ReadView
@@ -44,9 +47,12 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 				}
 				v.Watch(store.Bookmark{})
 				got, err := lookUp(v, ref)
-				if got != want || (err == nil) != (wantErr == nil) || !v.Seen().Equal(plain.Seen()) {
-					t.Errorf("%s(%q), cached %v = %q, %v with the bookmark %+v, want %q, %v with %+v",
-						name, ref, cached, got, err, v.Seen(), want, wantErr, plain.Seen())
+				call := fmt.Sprintf("%s(%q), cached %v", name, ref, cached)
+				if got != want || (err == nil) != (wantErr == nil) {
+					t.Errorf("%s = %q, %v, want %q, %v", call, got, err, want, wantErr)
+				}
+				if !v.Seen().Equal(plain.Seen()) {
+					t.Errorf("%s gives the bookmark %+v, want %+v", call, v.Seen(), plain.Seen())
 				}
 			}
 		}
@@ -55,7 +61,7 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 
 // Clients choose the names, so caching failures would let them fill the memory.
 func TestFailedLookupsAreNotCached(t *testing.T) {
-	v := look(t, apitest.New(t))
+	v := viewOf(t, apitest.New(t))
 	cache := new(sync.Map)
 	v.Lookups = cache
 	for name, lookUp := range lookups {

@@ -56,67 +56,99 @@ func (r replica) view(t *testing.T, now int) *kv.View {
 	return &kv.View{Now: clock.Reading{Wall: int64(now)}, ReadView: &node.ReadView{Entries: entries}, Cluster: "c", Index: r.index}
 }
 
-// expect returns what the clients' actions mean for r: the title of each live ID, and which IDs have been
-// renamed or deleted. settled is false while r has only a part of some action.
-func (r replica) expect(history []action) (titles map[string]string, renamed, deleted map[string]bool, settled bool) {
-	titles = map[string]string{}
-	renamed = map[string]bool{}
-	deleted = map[string]bool{}
-	settled = true
+// A model is the state of the namespaces that a replica should have, by ID.
+type model struct {
+	titles           map[string]string // of the live namespaces
+	renamed, deleted map[string]bool
+	// partial is true if the replica has only some entries of an action. The model ignores that action.
+	partial bool
+}
+
+// expect returns the model of the actions that r has received completely.
+func (r replica) expect(history []action) model {
+	m := model{titles: map[string]string{}, renamed: map[string]bool{}, deleted: map[string]bool{}}
 	for _, a := range history {
-		if slices.ContainsFunc(a.entries, func(e *store.Entry) bool { return !r.received[e] }) {
-			settled = settled && !slices.ContainsFunc(a.entries, func(e *store.Entry) bool { return r.received[e] })
-			continue
+		received := 0
+		for _, e := range a.entries {
+			if r.received[e] {
+				received++
+			}
 		}
 		switch {
-		case deleted[a.id]:
+		case received < len(a.entries):
+			m.partial = m.partial || received > 0
+		case m.deleted[a.id]:
+			// Nothing undoes a deletion.
 		case a.verb == "delete":
-			deleted[a.id] = true
-			delete(titles, a.id)
+			m.deleted[a.id] = true
+			delete(m.titles, a.id)
 		case a.verb == "rename":
-			titles[a.id] = a.title
-			renamed[a.id] = true
-		case !renamed[a.id]:
-			titles[a.id] = a.title
+			m.titles[a.id] = a.title
+			m.renamed[a.id] = true
+		case !m.renamed[a.id]: // a creation does not undo a rename
+			m.titles[a.id] = a.title
 		}
 	}
-	return titles, renamed, deleted, settled
+	return m
 }
 
 // check compares the namespaces of r with the model, and returns them.
 func (r replica) check(t *testing.T, history []action) []kv.Namespace {
 	t.Helper()
-	titles, renamed, deleted, settled := r.expect(history)
+	m := r.expect(history)
 	v := r.view(t, 0)
 	all, err := v.Namespaces()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for id := range deleted {
-		if v.CheckNamespace(id) == nil || slices.ContainsFunc(all, func(n kv.Namespace) bool { return n.ID == id }) {
+	for id := range m.deleted {
+		if v.CheckNamespace(id) == nil {
 			t.Fatalf("%s is live after its deletion; history: %v", id, history)
 		}
+		if slices.ContainsFunc(all, func(n kv.Namespace) bool { return n.ID == id }) {
+			t.Fatalf("%s is listed after its deletion; history: %v", id, history)
+		}
 	}
-	if !settled {
+	if m.partial {
 		return all
 	}
-	if len(all) != len(titles) {
-		t.Fatalf("Namespaces = %v, want %v; history: %v", all, titles, history)
+	if len(all) != len(m.titles) {
+		t.Fatalf("Namespaces = %v, want %v; history: %v", all, m.titles, history)
 	}
 	for _, n := range all {
-		holder, err := v.Resolve(titles[n.ID])
-		want := titles[n.ID]
-		if holder != n.ID {
-			want += " (" + n.ID + ")"
-		}
-		shown, titleErr := v.Title(n.ID)
-		rightHolder := titles[holder] == titles[n.ID] && (renamed[holder] || !renamed[n.ID])
-		if err != nil || titleErr != nil || n.Title != want || shown != want || !rightHolder {
-			t.Fatalf("%s is listed as %q and shown as %q, %v, want %q, and %q resolves to %s, %v; history: %v",
-				n.ID, n.Title, shown, titleErr, want, titles[n.ID], holder, err, history)
+		if err := m.checkTitle(v, n); err != nil {
+			t.Fatalf("namespace %s: %v; history: %v", n.ID, err, history)
 		}
 	}
 	return all
+}
+
+// checkTitle checks the title with which v lists and shows n. If several namespaces have one title, the
+// title resolves to the one that keeps it, and the others are shown with their IDs.
+func (m model) checkTitle(v *kv.View, n kv.Namespace) error {
+	title := m.titles[n.ID]
+	keeper, err := v.Resolve(title)
+	switch {
+	case err != nil:
+		return fmt.Errorf("Resolve(%q): %w", title, err)
+	case m.titles[keeper] != title:
+		return fmt.Errorf("%q resolves to %s, which has the title %q", title, keeper, m.titles[keeper])
+	case m.renamed[n.ID] && !m.renamed[keeper]:
+		return fmt.Errorf("it was renamed to %q, so it should keep that title instead of %s", title, keeper)
+	}
+
+	want := title
+	if keeper != n.ID {
+		want += " (" + n.ID + ")"
+	}
+	if n.Title != want {
+		return fmt.Errorf("it is listed as %q, want %q", n.Title, want)
+	}
+	shown, err := v.Title(n.ID)
+	if err == nil && shown != want {
+		return fmt.Errorf("it is shown as %q, want %q", shown, want)
+	}
+	return err
 }
 
 // act makes a random request at r. It returns false if the request was refused.
@@ -136,8 +168,7 @@ func (r replica) act(t *testing.T, rng *rand.Rand, history []action, now int) (a
 		var n kv.Namespace
 		n, ws, err = v.CreateNamespace(a.title)
 		a.id = n.ID
-		titles, _, deleted, _ := r.expect(history)
-		if deleted[a.id] || titles[a.id] != "" {
+		if m := r.expect(history); m.deleted[a.id] || m.titles[a.id] != "" {
 			t.Fatalf("a creation reused %s, which its replica knew; history: %v", a.id, history)
 		}
 	case "rename":
@@ -175,6 +206,8 @@ func TestNamespacesAgainstModel(t *testing.T) {
 				}
 				r.check(t, history)
 			}
+
+			// Once they have all entries, the replicas agree.
 			for _, r := range replicas {
 				for _, i := range rng.Perm(len(entries)) {
 					r.receive(t, entries[i])

@@ -21,7 +21,7 @@ import (
 // cannot access. An ID has up to three entries, and the first one in the order
 // below that exists decides its state, whatever their timestamps. A creation
 // therefore cannot undo a rename, and nothing can undo a deletion. Any of the
-// three may reach a replica without the others, and any makes the ID used.
+// three may reach a replica without the others. An ID is called used if it has any of them.
 const (
 	// systemDeleted has a tombstone for each deleted namespace.
 	systemDeleted = store.SystemPrefix + "deleted"
@@ -53,9 +53,10 @@ const (
 	MaxDeletedNamespaces = 100_000
 	// idLen is the length of a namespace ID in hexadecimal digits (128 bits).
 	idLen = 32
-	// maxNumber limits the counter from which an ID is derived. Only the first
-	// directNumbers are tried one by one.
-	maxNumber     = 1 << 16
+	// maxNumber limits the counter from which an ID is derived; see Namespace.ID.
+	maxNumber = 1 << 16
+	// directNumbers is how many values of that counter are tried one by one, before
+	// a lookup resorts to the Index and a creation to a binary search.
 	directNumbers = 8
 )
 
@@ -251,9 +252,9 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 }
 
 // NewID returns the first ID derived from title that is neither used nor
-// reserved, or an *Error. IDs are used in order, so it continues with a binary
-// search after directNumbers. That search may skip a gap, whose ID another node
-// has used already.
+// reserved, or an *Error. The counters of a title are used in ascending order, so
+// NewID switches to a binary search after directNumbers. That search may skip an ID
+// that only seems unused, because its entry has not arrived from another node yet.
 func (v *View) NewID(title string, reserved func(id string) bool) (string, error) {
 	var failure error
 	isFree := func(number int) bool {

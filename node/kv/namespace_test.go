@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server/api/apitest"
 )
@@ -20,7 +19,7 @@ var (
 
 func create(t testing.TB, b *apitest.Backend, title string) kv.Namespace {
 	t.Helper()
-	n, ws, err := look(t, b).CreateNamespace(title)
+	n, ws, err := viewOf(t, b).CreateNamespace(title)
 	if err != nil {
 		t.Fatalf("CreateNamespace(%q): %v", title, err)
 	}
@@ -30,7 +29,7 @@ func create(t testing.TB, b *apitest.Backend, title string) kv.Namespace {
 
 func rename(t *testing.T, b *apitest.Backend, id, title string) {
 	t.Helper()
-	_, ws, err := look(t, b).RenameNamespace(id, title)
+	_, ws, err := viewOf(t, b).RenameNamespace(id, title)
 	if err != nil {
 		t.Fatalf("RenameNamespace(%s, %q): %v", id, title, err)
 	}
@@ -39,7 +38,7 @@ func rename(t *testing.T, b *apitest.Backend, id, title string) {
 
 func remove(t *testing.T, b *apitest.Backend, id string) {
 	t.Helper()
-	ws, err := look(t, b).DeleteNamespace(id)
+	ws, err := viewOf(t, b).DeleteNamespace(id)
 	if err != nil {
 		t.Fatalf("DeleteNamespace(%s): %v", id, err)
 	}
@@ -50,13 +49,16 @@ func remove(t *testing.T, b *apitest.Backend, id string) {
 // IDs to titles.
 func wantAll(t *testing.T, b *apitest.Backend, want map[string]string) {
 	t.Helper()
-	v := look(t, b)
+	v := viewOf(t, b)
 	all, err := v.Namespaces()
 	if err != nil {
 		t.Fatalf("Namespaces: %v", err)
 	}
-	if len(all) != len(want) || !slices.IsSortedFunc(all, func(a, b kv.Namespace) int { return strings.Compare(a.ID, b.ID) }) {
-		t.Errorf("Namespaces = %v, want %v, by id", all, want)
+	if len(all) != len(want) {
+		t.Errorf("Namespaces = %v, want %v", all, want)
+	}
+	if !slices.IsSortedFunc(all, func(a, b kv.Namespace) int { return strings.Compare(a.ID, b.ID) }) {
+		t.Errorf("Namespaces = %v, want them sorted by id", all)
 	}
 	for _, n := range all {
 		if n.Title != want[n.ID] {
@@ -111,7 +113,7 @@ func TestNamespaceRefuses(t *testing.T) {
 	create(t, b, "other")
 	gone := create(t, b, "gone")
 	remove(t, b, gone.ID)
-	v := look(t, b)
+	v := viewOf(t, b)
 	tests := []struct {
 		title string
 		want  kv.Error
@@ -150,13 +152,17 @@ func TestOneTitleCreatedTwiceIsOneNamespace(t *testing.T) {
 	if a, b := create(t, here, "n"), create(t, there, "n"); a.ID != b.ID {
 		t.Errorf("one title has the ids %s and %s", a.ID, b.ID)
 	}
-	v := *look(t, here)
+}
+
+func TestClustersGiveOneTitleDifferentIDs(t *testing.T) {
+	b := apitest.New(t)
+	v := *viewOf(t, b)
 	v.Cluster = "another"
 	other, _, err := v.CreateNamespace("new")
 	if err != nil {
 		t.Fatalf("CreateNamespace: %v", err)
 	}
-	if same := create(t, here, "new"); same.ID == other.ID {
+	if same := create(t, b, "new"); same.ID == other.ID {
 		t.Errorf("two clusters gave one title the id %s", same.ID)
 	}
 }
@@ -165,68 +171,37 @@ func TestOneTitleCreatedTwiceIsOneNamespace(t *testing.T) {
 func TestTwoNamespacesWithOneTitle(t *testing.T) {
 	tests := []struct {
 		name string
-		// here and there each run on their own backend. The clock of there is a
-		// second ahead.
-		here, there func(t *testing.T, b *apitest.Backend, submit func(...node.Write))
-		title       string // the title that the first namespace keeps, and that the second one has with its ID
+		// Each region creates a namespace with its first title, and renames it to the second one, if any.
+		here, there []string
+		title       string // the title that the namespace of here keeps, and that the other one has with its ID
 	}{
-		{
-			"one is renamed to the title with which the other is created",
-			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
-				n, ws, _ := look(t, b).CreateNamespace("old")
-				submit(ws...)
-				_, ws, err := look(t, b).RenameNamespace(n.ID, "n")
-				if err != nil {
-					t.Fatalf("rename: %v", err)
-				}
-				submit(ws...)
-			},
-			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
-				_, ws, _ := look(t, b).CreateNamespace("n")
-				submit(ws...)
-			},
-			"n",
-		},
-		{
-			"both renamed to one title",
-			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
-				n, ws, _ := look(t, b).CreateNamespace("n")
-				submit(ws...)
-				_, ws, _ = look(t, b).RenameNamespace(n.ID, "m")
-				submit(ws...)
-			},
-			func(t *testing.T, b *apitest.Backend, submit func(...node.Write)) {
-				n, ws, _ := look(t, b).CreateNamespace("other")
-				submit(ws...)
-				_, ws, _ = look(t, b).RenameNamespace(n.ID, "m")
-				submit(ws...)
-			},
-			"m",
-		},
+		{"one is renamed to the title with which the other is created", []string{"old", "n"}, []string{"n"}, "n"},
+		{"both renamed to one title", []string{"n", "m"}, []string{"other", "m"}, "m"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			here := apitest.New(t)
-			there := apitest.New(t)
-			both := apitest.New(t)
-			there.Advance(time.Second)
-			run := func(b *apitest.Backend, f func(*testing.T, *apitest.Backend, func(...node.Write))) {
-				f(t, b, func(ws ...node.Write) {
+			here, there, both := apitest.New(t), apitest.New(t), apitest.New(t)
+			there.Advance(time.Second) // so that the namespace of here is the older one
+			createAndRename := func(b *apitest.Backend, titles []string) (id string) {
+				n, ws, err := viewOf(t, b).CreateNamespace(titles[0])
+				if err != nil {
+					t.Fatal(err)
+				}
+				accept(t, b, ws...)
+				accept(t, both, ws...)
+				for _, title := range titles[1:] {
+					_, ws, err := viewOf(t, b).RenameNamespace(n.ID, title)
+					if err != nil {
+						t.Fatal(err)
+					}
 					accept(t, b, ws...)
 					accept(t, both, ws...)
-				})
+				}
+				return n.ID
 			}
-			run(here, tt.here)
-			run(there, tt.there)
-			all, err := look(t, both).Namespaces()
-			if err != nil || len(all) != 2 {
-				t.Fatalf("Namespaces = %v, %v, want two", all, err)
-			}
-			slices.SortFunc(all, func(a, b kv.Namespace) int { return int(a.Created - b.Created) })
-			wantAll(t, both, map[string]string{
-				all[0].ID: tt.title,
-				all[1].ID: tt.title + " (" + all[1].ID + ")",
-			})
+			keeper := createAndRename(here, tt.here)
+			other := createAndRename(there, tt.there)
+			wantAll(t, both, map[string]string{keeper: tt.title, other: tt.title + " (" + other + ")"})
 		})
 	}
 }
@@ -237,7 +212,7 @@ func BenchmarkResolve(b *testing.B) {
 	for i := range 1000 {
 		create(b, backend, fmt.Sprint("title ", i))
 	}
-	v := look(b, backend)
+	v := viewOf(b, backend)
 	id, err := v.Resolve("title 500")
 	if err != nil {
 		b.Fatal(err)
@@ -254,19 +229,24 @@ func BenchmarkResolve(b *testing.B) {
 	}
 }
 
+// awaitStable lets 15 minutes pass, which is enough for the stable timestamp to reach all earlier writes.
+func awaitStable(b *apitest.Backend) {
+	for range 15 {
+		b.Advance(time.Minute)
+		b.Step()
+	}
+}
+
 func TestOnlyStableDeletionsAreReaped(t *testing.T) {
 	b := apitest.New(t)
 	create(t, b, "live")
 	gone := create(t, b, "gone")
 	remove(t, b, gone.ID)
-	if ids, _, err := look(t, b).Reapable(""); err != nil || len(ids) != 0 {
+	if ids, _, err := viewOf(t, b).Reapable(""); err != nil || len(ids) != 0 {
 		t.Errorf("right after the deletion, Reapable = %v, %v, want none", ids, err)
 	}
-	for range 15 {
-		b.Advance(time.Minute)
-		b.Step()
-	}
-	if ids, _, err := look(t, b).Reapable(""); err != nil || !slices.Equal(ids, []string{gone.ID}) {
+	awaitStable(b)
+	if ids, _, err := viewOf(t, b).Reapable(""); err != nil || !slices.Equal(ids, []string{gone.ID}) {
 		t.Errorf("after 15 minutes, Reapable = %v, %v, want %s", ids, err, gone.ID)
 	}
 }
@@ -277,15 +257,16 @@ func TestDeletionsAreReapedInPages(t *testing.T) {
 	for range page + 1 {
 		remove(t, b, create(t, b, "gone").ID)
 	}
-	for range 15 {
-		b.Advance(time.Minute)
-		b.Step()
-	}
-	first, next, err := look(t, b).Reapable("")
+	awaitStable(b)
+	first, next, err := viewOf(t, b).Reapable("")
 	if err != nil || len(first) != page {
 		t.Fatalf("Reapable = %d IDs, %v, want %d", len(first), err, page)
 	}
-	if rest, end, err := look(t, b).Reapable(next); err != nil || len(rest) != 1 || end != "" {
-		t.Errorf("Reapable(%q) = %v, %q, %v, want the last ID", next, rest, end, err)
+	rest, next, err := viewOf(t, b).Reapable(next)
+	if err != nil || len(rest) != 1 {
+		t.Errorf("the second page is %v, %v, want the last ID", rest, err)
+	}
+	if next != "" {
+		t.Errorf("a third page begins at %q, want none", next)
 	}
 }

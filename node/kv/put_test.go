@@ -12,6 +12,9 @@ import (
 	"hearsay/store"
 )
 
+// In these tests the clock shows epoch, which is 1800000000. The year 9999 ends at 253402300799, which is
+// 251602300799 seconds later.
+
 func TestPutRefuses(t *testing.T) {
 	invalidTTL := func(reason string) kv.Error { return kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: reason} }
 	const (
@@ -152,7 +155,7 @@ func TestPutRefuses(t *testing.T) {
 			want: invalid("metadata must be valid json"),
 		},
 	}
-	v := look(t, apitest.New(t))
+	v := viewOf(t, apitest.New(t))
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := v.Put(tt.put)
@@ -184,7 +187,7 @@ func TestPutAcceptsWhatIsAtTheLimit(t *testing.T) {
 		{"metadata on one line", kv.Put{Key: "k", Metadata: []byte("{\"a\":\n\t\"é\"}")}, 0, `{"a":"é"}`},
 		{"longest metadata", kv.Put{Key: "k", Metadata: []byte(longestMetadata)}, 0, longestMetadata},
 	}
-	v := look(t, apitest.New(t))
+	v := viewOf(t, apitest.New(t))
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.put.Namespace = ns
@@ -204,38 +207,44 @@ func TestPutAcceptsWhatIsAtTheLimit(t *testing.T) {
 
 func TestTTLCountsFromTheClock(t *testing.T) {
 	b := apitest.New(t)
-	w, err := look(t, b).Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
+	w, err := viewOf(t, b).Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
 	if err != nil {
 		t.Fatalf("Put: %v", err)
 	}
 	accept(t, b, w)
 	b.Advance(59 * time.Second)
-	if e, err := look(t, b).Get(ns, "k"); err != nil || e.Expires != epoch+60 {
+	if e, err := viewOf(t, b).Get(ns, "k"); err != nil || e.Expires != epoch+60 {
 		t.Errorf("Get(k) after 59 s = %v, %v, want it to expire at %d", e, err, epoch+60)
 	}
 	b.Advance(time.Second)
-	v := look(t, b)
-	if _, err := v.Get(ns, "k"); !errors.Is(err, store.ErrNotFound) {
+	if _, err := viewOf(t, b).Get(ns, "k"); !errors.Is(err, store.ErrNotFound) {
 		t.Errorf("Get(k) after 60 s: %v, want ErrNotFound", err)
 	}
+}
 
-	// The view was made while the clock was a day ahead.
+// The view was made while the clock was a day ahead, and the clock has been corrected since.
+func TestTTLIgnoresTheClockOfTheView(t *testing.T) {
+	v := viewOf(t, apitest.New(t))
 	view := *v.ReadView
 	view.Wall = v.Now.Wall + int64(24*time.Hour)
 	view.Clock = v.Now
-	w, err = (&kv.View{Now: v.Now, ReadView: &view}).Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"})
-	if err != nil || w.Expires != epoch+120 {
-		t.Errorf("Put(k) after the clock was corrected expires %d, %v, want %d", w.Expires, err, epoch+120)
+	corrected := &kv.View{Now: v.Now, ReadView: &view}
+	if w, err := corrected.Put(kv.Put{Namespace: ns, Key: "k", TTL: "60"}); err != nil || w.Expires != epoch+60 {
+		t.Errorf("Put(k) expires %d, %v, want %d", w.Expires, err, epoch+60)
 	}
+}
 
-	// The clock is known to be a day ahead, so the node will reject the write, but its expiration is valid.
-	ahead := v.Now
-	ahead.Wall += int64(24 * time.Hour)
+// The clock is known to be a day ahead, so the node will reject the write, but its expiration is valid.
+func TestWrongClockIsNotBlamedOnTheExpiration(t *testing.T) {
+	v := viewOf(t, apitest.New(t))
+	view := *v.ReadView
 	view.Wall = v.Now.Wall
 	view.ClockSkewed = true
+	ahead := v.Now
+	ahead.Wall += int64(24 * time.Hour)
 	skewed := &kv.View{Now: ahead, ReadView: &view}
 	if _, err := skewed.Put(kv.Put{Namespace: ns, Key: "k", Expiration: fmt.Sprint(epoch + 3600)}); err != nil {
-		t.Errorf("Put(k) that expires in an hour, with a wrong clock: %v", err)
+		t.Errorf("Put(k) that expires in an hour: %v", err)
 	}
 }
 
@@ -251,7 +260,7 @@ func TestGetCached(t *testing.T) {
 	}
 	b := apitest.New(t)
 	put(t, b, "k", "v")
-	v := look(t, b)
+	v := viewOf(t, b)
 	for _, tt := range tests {
 		e, err := v.GetCached(ns, tt.key, tt.cacheTTL)
 		if tt.want == "" {

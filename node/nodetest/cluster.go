@@ -177,7 +177,7 @@ func (c *Cluster) openNodes(configs []server.Config) error {
 func (c *Cluster) openNode(i int, cfg server.Config) error {
 	powered, closed := c.machines[i].Power.Await(c.ctx)
 	if closed != nil {
-		return nil
+		return nil // the cluster was closed while the node was down
 	}
 	n, err := server.Open(cfg)
 	if server.MustRejoin(err) {
@@ -200,7 +200,8 @@ func (c *Cluster) openNode(i int, cfg server.Config) error {
 // if the cluster removed the node, or if a fault crashed it, which is signaled
 // by the cancellation of powered.
 func (c *Cluster) runNode(powered context.Context, i int, cfg server.Config, n *server.Server) error {
-	defer context.AfterFunc(powered, func() { _ = n.Close() })() // the Close below returns the error
+	stopWatching := context.AfterFunc(powered, func() { _ = n.Close() }) // the Close below returns the error
+	defer stopWatching()
 	cause := n.Serve(c.ctx)
 	crashed := powered.Err() != nil
 	if !crashed && !server.MustRejoin(cause) {

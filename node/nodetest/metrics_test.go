@@ -11,6 +11,7 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/nodetest"
+	"hearsay/store"
 )
 
 // unbounded is an upper bound that no metric reaches.
@@ -47,14 +48,32 @@ func awaitMetric(t *testing.T, c *nodetest.Cluster, node, series string, least, 
 	}
 }
 
+// inject starts a fault that lasts until the cluster is healed or closed.
+func inject(t *testing.T, c *nodetest.Cluster, spec fault.Spec, on string) {
+	t.Helper()
+	if err := c.Inject(fault.Fault{Spec: spec, On: []string{on}, For: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// The subtests share a cluster, and must run in this order, because the first one counts all requests.
 func TestMetricsFollowTheCluster(t *testing.T) {
 	c := nodetest.NewCluster(t, nodetest.Regions(3), nodetest.NodesPerRegion(1))
-	inject := func(spec fault.Spec, on string) {
-		t.Helper()
-		if err := c.Inject(fault.Fault{Spec: spec, On: []string{on}, For: time.Hour}); err != nil {
-			t.Fatal(err)
-		}
-	}
+	t.Run("writes", func(t *testing.T) { testMetricsOfWrites(t, c) })
+	t.Run("stalled disk", func(t *testing.T) { testMetricsOfStalledDisk(t, c) })
+	t.Run("wrong clock", func(t *testing.T) {
+		inject(t, c, fault.ClockStep{By: -time.Hour}, "eu-west-1")
+		awaitMetric(t, c, "eu-west-1", `clock_offset_seconds`, -3601, -3540)
+		awaitMetric(t, c, "eu-west-1", `clock_skewed`, 1, 1)
+		awaitMetric(t, c, "us-east-1", `clock_offset_seconds`, 0, 0)
+	})
+	t.Run("crashed peer", func(t *testing.T) {
+		inject(t, c, fault.ProcCrash{}, "eu-west-1")
+		awaitMetric(t, c, "us-east-1", `member_unreachable_seconds{peer="eu-west-1"`, 0, unbounded)
+	})
+}
+
+func testMetricsOfWrites(t *testing.T, c *nodetest.Cluster) {
 	writer := c.Client("us-east")
 	writer.Level = client.All
 	for _, key := range []string{"a", "b", "a"} {
@@ -74,17 +93,25 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 	// The status has the totals of the same histograms.
 	awaitMetric(t, c, "us-east-1", `http_request_duration_seconds_count`, 3, 3)
 	for node, want := range map[string]client.Traffic{"us-east-1": {Requests: 3}, "eu-west-1": {ReceivedWrites: 4}} {
-		status, err := client.NewAdmin(c.URL() + client.NodesPath + node).Status(t.Context())
-		if got := status.Traffic; err != nil || got.Requests != want.Requests || got.ReceivedWrites != want.ReceivedWrites {
-			t.Errorf("the traffic of %s is %+v, %v; want the counts of %+v", node, got, err, want)
+		status, err := c.Admin(node).Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := status.Traffic.Requests; got != want.Requests {
+			t.Errorf("%s has served %d requests, want %d", node, got, want.Requests)
+		}
+		if got := status.Traffic.ReceivedWrites; got != want.ReceivedWrites {
+			t.Errorf("%s has received %d writes, want %d", node, got, want.ReceivedWrites)
 		}
 		if sum := status.Traffic.Propagation; want.ReceivedWrites > 0 {
 			awaitMetric(t, c, node, `write_visibility_seconds_sum`, sum-1e-9, sum+1e-9)
 		}
 	}
+}
 
-	// Scrapes still work while the node is stuck in a commit.
-	inject(fault.DiskStall{}, "us-east-1")
+// Scrapes still work while the node is stuck in a commit.
+func testMetricsOfStalledDisk(t *testing.T, c *nodetest.Cluster) {
+	inject(t, c, fault.DiskStall{}, "us-east-1")
 	written := make(chan error)
 	go func() {
 		_, err := c.Client("us-east").Put(t.Context(), "notes", "c", []byte("v"))
@@ -97,25 +124,19 @@ func TestMetricsFollowTheCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitMetric(t, c, "us-east-1", `fsync_seconds_sum`, 0.1, unbounded)
-
-	inject(fault.ClockStep{By: -time.Hour}, "eu-west-1")
-	awaitMetric(t, c, "eu-west-1", `clock_offset_seconds`, -3601, -3540)
-	awaitMetric(t, c, "eu-west-1", `clock_skewed`, 1, 1)
-	awaitMetric(t, c, "us-east-1", `clock_offset_seconds`, 0, 0)
-
-	inject(fault.ProcCrash{}, "eu-west-1")
-	awaitMetric(t, c, "us-east-1", `member_unreachable_seconds{peer="eu-west-1"`, 0, unbounded)
 }
 
 func TestSaturatedLinkIsReported(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a link counts as saturated only after 8 s")
 	}
-	const rate, size = 50_000, 2 << 20
+	const (
+		rate   = 50_000  // bytes per second
+		size   = 2 << 20 // of a value, which takes 42 s at that rate
+		chunks = size / store.ChunkBytes
+	)
 	c := nodetest.NewCluster(t, nodetest.Regions(2), nodetest.NodesPerRegion(1))
-	if err := c.Inject(fault.Fault{Spec: fault.NetBandwidth{Rate: rate}, On: []string{"us-east"}, For: time.Hour}); err != nil {
-		t.Fatal(err)
-	}
+	inject(t, c, fault.NetBandwidth{Rate: rate}, "us-east")
 	writer := c.Client("us-east")
 	writer.Level = client.Local
 	put := func(key string) {
@@ -127,16 +148,18 @@ func TestSaturatedLinkIsReported(t *testing.T) {
 	put("first")
 	awaitMetric(t, c, "us-east-1", "link_saturated_seconds"+to, 8, 60)
 	put("second")
-	awaitMetric(t, c, "us-east-1", "link_backlog_chunks"+to, 129, 256) // more than those of one value
+	awaitMetric(t, c, "us-east-1", "link_backlog_chunks"+to, chunks+1, 2*chunks)
 
-	status, err := client.NewAdmin(c.URL() + client.NodesPath + "us-east-1").Status(t.Context())
+	status, err := c.Admin("us-east-1").Status(t.Context())
 	if err != nil || len(status.Links) != 1 {
 		t.Fatalf("the status has the links %+v, %v; want one", status.Links, err)
 	}
 	link := status.Links[0]
-	deliveryOK := rate/2 <= link.DeliveryRate && link.DeliveryRate <= rate*1.3
-	writeOK := size/12 <= link.WriteRate && link.WriteRate <= size/7
-	if !deliveryOK || !writeOK {
-		t.Errorf("the link is %+v, want about %d bytes per second delivered and %d written", link, rate, size/8)
+	if got := link.DeliveryRate; got < rate/2 || got > rate*1.3 {
+		t.Errorf("the link delivers %.0f bytes per second, want about %d", got, rate)
+	}
+	// The rate is that of one value in about 8 s.
+	if got := link.WriteRate; got < size/12 || got > size/7 {
+		t.Errorf("clients write %.0f bytes per second, want about %d", got, size/8)
 	}
 }

@@ -28,19 +28,3 @@ func TestMisuseFails(t *testing.T) {
 		t.Errorf("deleting a key that is not UTF-8 gives %v, want an error that says so", err)
 	}
 }
-
-func TestSettleWaitsForANodeThatIsStillCrashing(t *testing.T) {
-	c := nodetest.NewCluster(t, nodetest.Regions(2))
-	ctx := t.Context()
-	crashing := c.NodesOf("eu-west")[0]
-	if err := c.Inject(fault.Fault{Spec: fault.ProcCrash{}, On: []string{"eu-west"}, For: time.Hour}); err != nil {
-		t.Fatal(err)
-	}
-	c.Heal()
-	if err := c.Settle(ctx); err != nil {
-		t.Fatal(err)
-	}
-	if c.NodesOf("eu-west")[0] == crashing {
-		t.Error("Settle returned before the node had restarted")
-	}
-}

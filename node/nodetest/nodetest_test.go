@@ -70,6 +70,22 @@ func TestSettleWaitsForACrashedNode(t *testing.T) {
 	}
 }
 
+func TestSettleWaitsForANodeThatIsStillCrashing(t *testing.T) {
+	c := NewCluster(t, Regions(2))
+	ctx := t.Context()
+	crashing := c.NodesOf("eu-west")[0]
+	if err := c.Inject(fault.Fault{Spec: fault.ProcCrash{}, On: []string{"eu-west"}, For: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	c.Heal()
+	if err := c.Settle(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if c.NodesOf("eu-west")[0] == crashing {
+		t.Error("Settle returned before the node had restarted")
+	}
+}
+
 func TestStartNamesADirectoryWithoutSpace(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Dir = t.TempDir()

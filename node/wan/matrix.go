@@ -79,21 +79,21 @@ func (m Matrix) RTT(from, to string) (time.Duration, bool) {
 }
 
 func parseMatrix(name string, r io.Reader) (Matrix, error) {
-	rows := csv.NewReader(r) // it requires each row to have as many fields as the header
-	rows.Comment = '#'
+	reader := csv.NewReader(r) // it requires each row to have as many fields as the header
+	reader.Comment = '#'
 	m := Matrix{rows: make(map[pair]row)}
 	for header := true; ; header = false {
-		fields, err := rows.Read()
+		fields, err := reader.Read()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
 			return Matrix{}, fmt.Errorf("wan matrix %s: %w", name, err)
 		}
-		line, _ := rows.FieldPos(0)
+		line, _ := reader.FieldPos(0)
 		if header {
 			columns := []string{"from", "to", "rtt_ms", "mbit_s"}
-			if !slices.Equal(fields, columns[:3]) && !slices.Equal(fields, columns) {
+			if !slices.Equal(fields, columns[:columnMbit]) && !slices.Equal(fields, columns) {
 				return Matrix{}, fmt.Errorf("wan matrix %s: line %d: the header must be from,to,rtt_ms, or from,to,rtt_ms,mbit_s",
 					name, line)
 			}
@@ -109,8 +109,17 @@ func parseMatrix(name string, r io.Reader) (Matrix, error) {
 	return m, nil
 }
 
+// The columns of a CSV file. The last one is optional.
+const (
+	columnFrom = iota
+	columnTo
+	columnRTT
+	columnMbit
+)
+
+// add adds one row of a CSV file. Its checks of ranges are negated as a whole, so that they also refuse NaN.
 func (m *Matrix) add(fields []string) error {
-	p := pair{from: fields[0], to: fields[1]}
+	p := pair{from: fields[columnFrom], to: fields[columnTo]}
 	if p.from == p.to {
 		return fmt.Errorf("from %q to itself: remove this row, because delays only apply between regions", p.from)
 	}
@@ -118,16 +127,16 @@ func (m *Matrix) add(fields []string) error {
 		return fmt.Errorf("duplicate row from %q to %q", p.from, p.to)
 	}
 
-	ms, err := strconv.ParseFloat(fields[2], 64)
+	ms, err := strconv.ParseFloat(fields[columnRTT], 64)
 	if err != nil || !(ms >= 0 && ms <= float64(MaxRTT.Milliseconds())) {
-		return fmt.Errorf("rtt_ms is %q: give milliseconds from 0 to %d", fields[2], MaxRTT.Milliseconds())
+		return fmt.Errorf("rtt_ms is %q: give milliseconds from 0 to %d", fields[columnRTT], MaxRTT.Milliseconds())
 	}
 	r := row{rtt: time.Duration(ms * float64(time.Millisecond)).Round(time.Microsecond)}
-	if len(fields) > 3 && fields[3] != "" {
-		mbit, err := strconv.ParseFloat(fields[3], 64)
+	if len(fields) > columnMbit && fields[columnMbit] != "" {
+		mbit, err := strconv.ParseFloat(fields[columnMbit], 64)
 		if err != nil || !(mbit >= minMbit && mbit <= MaxMbit) {
 			return fmt.Errorf("mbit_s is %q: give megabits per second from %v to %d, or leave it empty for no limit",
-				fields[3], minMbit, MaxMbit)
+				fields[columnMbit], minMbit, MaxMbit)
 		}
 		r.rate = int64(mbit * 1e6 / 8)
 	}

@@ -102,8 +102,8 @@ type Arrival struct {
 	Rate         int64 // bytes per second of the slowest queue on the way, or 0 for no limit
 }
 
-// Before returns the arrival of the byte that the last n bytes of the message follow. Rate must not
-// be 0.
+// Before returns the arrival of the message without its last n bytes, which is earlier by the time that
+// those bytes take at Rate. Rate must not be 0.
 func (a Arrival) Before(n int) Arrival {
 	a.Sent = a.Sent.Add(-time.Duration(int64(n) * int64(time.Second) / a.Rate))
 	return a

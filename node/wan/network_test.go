@@ -20,8 +20,8 @@ func constant(bits uint64) func(string, uint64, uint64) uint64 {
 	return func(string, uint64, uint64) uint64 { return bits }
 }
 
-// half is the delay from us-east to eu-west.
-const half = 34780 * time.Microsecond
+// oneWay is the delay from us-east to eu-west.
+const oneWay = 34780 * time.Microsecond
 
 func TestAWS(t *testing.T) {
 	m := wan.AWS()
@@ -36,8 +36,10 @@ func TestAWS(t *testing.T) {
 				continue
 			}
 			rtt, ok := m.RTT(from, to)
-			if !ok || rtt < 10*time.Millisecond || rtt > 420*time.Millisecond {
-				t.Errorf("RTT(%s, %s) = %v, %v, want 10 to 420 ms", from, to, rtt, ok)
+			if !ok {
+				t.Errorf("there is no RTT from %s to %s", from, to)
+			} else if rtt < 10*time.Millisecond || rtt > 420*time.Millisecond {
+				t.Errorf("RTT(%s, %s) = %v, want 10 to 420 ms", from, to, rtt)
 			}
 		}
 	}
@@ -108,12 +110,12 @@ func TestDelay(t *testing.T) {
 		bits           uint64
 		want           time.Duration
 	}{
-		{"least jitter", "us-east", "eu-west", 0, half},
-		{"median", "us-east", "eu-west", 500_000, half + 50*time.Microsecond},
-		{"P95", "us-east", "eu-west", 950_000, half + 290*time.Microsecond},
-		{"P99", "us-east", "eu-west", 990_000, half + 940*time.Microsecond},
-		{"greatest", "us-east", "eu-west", 999_999, half + 4599*time.Microsecond},
-		{"between points", "us-east", "eu-west", 250_000, half + 25*time.Microsecond},
+		{"least jitter", "us-east", "eu-west", 0, oneWay},
+		{"median", "us-east", "eu-west", 500_000, oneWay + 50*time.Microsecond},
+		{"P95", "us-east", "eu-west", 950_000, oneWay + 290*time.Microsecond},
+		{"P99", "us-east", "eu-west", 990_000, oneWay + 940*time.Microsecond},
+		{"greatest", "us-east", "eu-west", 999_999, oneWay + 4599*time.Microsecond},
+		{"between points", "us-east", "eu-west", 250_000, oneWay + 25*time.Microsecond},
 		{"within a region", "us-east", "us-east", 0, 0},
 		{"from an unknown region", "moon", "us-east", 0, 0},
 	}
@@ -228,11 +230,11 @@ func TestFaultsDelay(t *testing.T) {
 		fault wan.Fault
 		want  time.Duration
 	}{
-		{"delay", 0, wan.Fault{Delay: time.Second}, half + time.Second},
-		{"least jitter", 0, wan.Fault{Delay: time.Second, Jitter: time.Second}, half},
-		{"bandwidth", 0, wan.Fault{Rate: 1000}, half + time.Second},
+		{"delay", 0, wan.Fault{Delay: time.Second}, oneWay + time.Second},
+		{"least jitter", 0, wan.Fault{Delay: time.Second, Jitter: time.Second}, oneWay},
+		{"bandwidth", 0, wan.Fault{Rate: 1000}, oneWay + time.Second},
 		// Eight tries, the first after 200 ms, each twice as long and at most 3 s.
-		{"all packets lost", 0, wan.Fault{Loss: 1}, half + 15*time.Second},
+		{"all packets lost", 0, wan.Fault{Loss: 1}, oneWay + 15*time.Second},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -300,8 +302,11 @@ func TestFaultDelayEndsWithFault(t *testing.T) {
 			}
 		}
 		sent = time.Now()
-		if err := n.Await(t.Context(), us, eu, n.Send(us, eu, 1)); err != nil || time.Since(sent) != half {
-			t.Errorf("without a fault it takes %v, %v, want half the round trip", time.Since(sent), err)
+		if err := n.Await(t.Context(), us, eu, n.Send(us, eu, 1)); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(sent); took != oneWay {
+			t.Errorf("without a fault a message takes %v, want %v", took, oneWay)
 		}
 	})
 }
@@ -314,20 +319,23 @@ func TestPacketDelay(t *testing.T) {
 		want    time.Duration
 		arrives bool
 	}{
-		{"a fault on another path", 0, wan.Fault{From: []string{"elsewhere"}, Cut: true}, half, true},
+		{"a fault on another path", 0, wan.Fault{From: []string{"elsewhere"}, Cut: true}, oneWay, true},
 		{"cut", 0, wan.Fault{Cut: true}, 0, false},
 		{"lost", 0, wan.Fault{Loss: 0.01}, 0, false},
-		{"not lost, so not sent again either", 1 << 63, wan.Fault{Loss: 0.4}, half, true},
-		{"the longest delay", 0, wan.Fault{Delay: 5*time.Second - half}, 5 * time.Second, true},
-		{"a longer queue", 0, wan.Fault{Rate: 1000, Delay: 4 * time.Second}, half + 5*time.Second, false},
+		{"not lost, so not sent again either", 1 << 63, wan.Fault{Loss: 0.4}, oneWay, true},
+		{"the longest delay", 0, wan.Fault{Delay: 5*time.Second - oneWay}, 5 * time.Second, true},
+		{"a longer queue", 0, wan.Fault{Rate: 1000, Delay: 4 * time.Second}, oneWay + 5*time.Second, false},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			n := wan.New(wan.AWS(), constant(tt.bits))
 			n.SetFaults([]wan.Fault{tt.fault})
 			d, arrives := n.PacketDelay(at("us-east"), at("eu-west"), 1000)
-			if arrives != tt.arrives || (arrives && d.Round(time.Millisecond) != tt.want.Round(time.Millisecond)) {
-				t.Errorf("PacketDelay = %v, %t, want %v, %t", d, arrives, tt.want, tt.arrives)
+			if arrives != tt.arrives {
+				t.Fatalf("the packet arrives: %t, want %t", arrives, tt.arrives)
+			}
+			if arrives && d.Round(time.Millisecond) != tt.want.Round(time.Millisecond) {
+				t.Errorf("PacketDelay = %v, want %v", d, tt.want)
 			}
 		})
 	}

@@ -42,8 +42,10 @@ func newNetwork(running []client.Status, cuts []Cut) network {
 	}
 }
 
-// open reports whether messages get from one region to another directly.
-func (n network) open(from, to string) bool { return !slices.Contains(n.cuts, Cut{From: from, To: to}) }
+// isOpen reports whether messages get from one region to another directly.
+func (n network) isOpen(from, to string) bool {
+	return !slices.Contains(n.cuts, Cut{From: from, To: to})
+}
 
 // reach returns start and the regions to which a series of usable hops leads from there.
 func (n network) reach(start string, usable func(from, to string) bool) []string {
@@ -58,18 +60,20 @@ func (n network) reach(start string, usable func(from, to string) bool) []string
 	return found
 }
 
-// hasDetour reports whether writes get around c. The writer pushes them, but each further hop is a fetch,
-// which needs both directions.
+// hasDetour reports whether writes get around c through other regions. The first hop needs only one
+// direction, because the writer pushes. Each further hop is a pull, which needs both directions.
 func (n network) hasDetour(c Cut) bool {
-	carries := func(from, to string) bool { return n.open(from, to) && (from == c.From || n.open(to, from)) }
+	carries := func(from, to string) bool { return n.isOpen(from, to) && (from == c.From || n.isOpen(to, from)) }
 	return slices.Contains(n.reach(c.From, carries), c.To)
 }
 
 // parts groups the regions that can exchange messages in both directions, if necessary through other regions.
+// These are the strongly connected components of the network.
 func (n network) parts() (parts [][]string) {
+	backwards := func(from, to string) bool { return n.isOpen(to, from) }
 	for _, region := range n.regions {
-		senders := n.reach(region, func(to, from string) bool { return n.open(from, to) })
-		receivers := n.reach(region, n.open)
+		senders := n.reach(region, backwards)
+		receivers := n.reach(region, n.isOpen)
 		part := slices.DeleteFunc(receivers, func(other string) bool { return !slices.Contains(senders, other) })
 		slices.Sort(part)
 		if part[0] == region { // list each part only once
@@ -84,9 +88,9 @@ func (n network) parts() (parts [][]string) {
 func (n network) cutOff() map[string]Isolation {
 	reached := make(map[string][]string)
 	for _, region := range n.regions {
-		reached[region] = n.reach(region, n.open)
+		reached[region] = n.reach(region, n.isOpen)
 	}
-	partSize := make(map[string]int)
+	partSize := make(map[string]int) // for each region, the number of running nodes in its part
 	largest := 0
 	for _, part := range n.parts() {
 		for _, region := range part {
@@ -148,7 +152,7 @@ func (n network) describe() string {
 	var links []string
 	outcome := "but writes take a detour"
 	for _, c := range n.innerCuts() {
-		if n.open(c.To, c.From) {
+		if n.isOpen(c.To, c.From) {
 			links = append(links, c.From+" → "+c.To)
 		} else if c.From < c.To {
 			links = append(links, c.From+" ↔ "+c.To)

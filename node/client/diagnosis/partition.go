@@ -37,7 +37,8 @@ func (c Status) sides() []side {
 	return sides
 }
 
-// explainSides explains each side, and says once that there is a partition if unreachable members have responded.
+// explainSides returns the sentences of explain for each side. If a member that some side cannot reach has
+// responded to the caller, the cause must be a partition, which a final sentence says.
 func (c Status) explainSides() (lines []string) {
 	var running []string
 	for _, s := range c.sides() {
@@ -56,7 +57,7 @@ func (c Status) explainSides() (lines []string) {
 
 // explain returns sentences that say which members s cannot reach, what that prevents, and what to
 // do. A node cannot tell a partition from members that are down, so the advice also depends on which
-// of those members responded to this command. It returns their names too.
+// of those members responded to the caller. The result running has the names of those that did.
 func (c Status) explain(s side) (lines, running []string) {
 	who := c.list(s.nodes)
 	lines = []string{fmt.Sprintf("%s %s not reached %s.", who, Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
@@ -79,19 +80,19 @@ func (c Status) explain(s side) (lines, running []string) {
 		lines = append(lines, List(departed)+" left this cluster in a recovery, and will not return.")
 	}
 
-	subject := List(silent) + " " + Agree(silent, "is", "are")
-	they := Agree(silent, "it is", "they are")
+	namesAre := List(silent) + " " + Agree(silent, "is", "are")
+	theyAre := Agree(silent, "it is", "they are")
 	switch {
 	case len(silent) == 0:
 	case s.view.ReachesMajority():
 		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. "+
 			"If %s permanently lost, run 'hearsay cluster forget %s' with --admin set to a member.",
-			subject, they, strings.Join(silent, " ")))
+			namesAre, theyAre, strings.Join(silent, " ")))
 	case len(s.view.Members)-len(silent) < s.view.Majority(): // otherwise repairing the network restores the majority
 		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. "+
 			"Only if %s permanently lost, run 'hearsay cluster recover --lost %s' with --admin set to a survivor, "+
 			"which builds a new cluster from the data of the surviving members.",
-			subject, they, strings.Join(silent, ",")))
+			namesAre, theyAre, strings.Join(silent, ",")))
 	}
 	return lines, running
 }
@@ -145,7 +146,7 @@ func (c Status) timeliness() (Timeliness, string) {
 			continue
 		}
 		if n.Status == nil {
-			if n.Member && n.Staleness != nil { // the node reported this to the SeenBy node, up to an interval ago
+			if n.Member && n.Staleness != nil { // second-hand, and up to an exchange interval old
 				worst = max(worst, *n.Staleness-c.maxSkew-c.exchangeInterval)
 			}
 			continue

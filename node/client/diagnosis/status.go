@@ -160,7 +160,7 @@ func explainLate(s *client.Status) string {
 	return fmt.Sprintf("%s %s has waited longest for the writes of %s.", exceeded, s.Name, slowest.Label())
 }
 
-// knowsCluster reports whether n has responded with a view of the cluster on which advice may rest. That
+// knowsCluster reports whether n has responded, and its view of the cluster is a sound basis for advice. That
 // excludes a node of another cluster, one that a recovery has stopped, and one that does not know of its own removal.
 func (n NodeStatus) knowsCluster() bool {
 	return n.Status != nil && !n.Foreign && !n.Removed && !n.hasYielded()

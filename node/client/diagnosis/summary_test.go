@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -30,9 +31,10 @@ func healthy(names ...string) (all []client.Status) {
 func TestOneSentenceDescribesAPartition(t *testing.T) {
 	type isolation = map[string]Isolation
 	for _, tt := range []struct {
-		nodes, down, cuts string
-		want              string
-		cutOff            isolation
+		nodes, down string
+		cuts        string // such as "ab ba", for a → b and b → a
+		want        string
+		cutOff      isolation
 	}{
 		{nodes: "a b c"},
 		{nodes: "a b c", cuts: "ab", want: "a → b is cut, but writes take a detour."},
@@ -57,9 +59,15 @@ func TestOneSentenceDescribesAPartition(t *testing.T) {
 			cuts = append(cuts, Cut{From: pair[:1], To: pair[1:]})
 		}
 		got := Summarize(statuses, cuts)
-		if got.Partition != tt.want || !maps.Equal(got.CutOff, tt.cutOff) || got.Healthy != (tt.cuts == "") {
-			t.Errorf("nodes %q with the cuts %q: got %q and %v with Healthy = %v, want %q and %v",
-				tt.nodes, tt.cuts, got.Partition, got.CutOff, got.Healthy, tt.want, tt.cutOff)
+		name := fmt.Sprintf("nodes %q with the cuts %q", tt.nodes, tt.cuts)
+		if got.Partition != tt.want {
+			t.Errorf("%s: Partition = %q, want %q", name, got.Partition, tt.want)
+		}
+		if !maps.Equal(got.CutOff, tt.cutOff) {
+			t.Errorf("%s: CutOff = %v, want %v", name, got.CutOff, tt.cutOff)
+		}
+		if want := tt.cuts == ""; got.Healthy != want {
+			t.Errorf("%s: Healthy = %v, want %v", name, got.Healthy, want)
 		}
 	}
 }
@@ -70,8 +78,11 @@ func TestDetailsNameTheSidesOfTwoPartitions(t *testing.T) {
 		cuts = append(cuts, Cut{From: pair[:1], To: pair[1:]}, Cut{From: pair[1:], To: pair[:1]})
 	}
 	got := Summarize(healthy("a", "b", "c", "d", "e"), cuts)
-	if got.Partition != "The cluster is split into 3 sides." || got.Details[0] != "The sides are (a, c), (b, d) and (e)." {
-		t.Errorf("got %q with the details %q, want 3 sides that the first detail names", got.Partition, got.Details)
+	if want := "The cluster is split into 3 sides."; got.Partition != want {
+		t.Errorf("Partition = %q, want %q", got.Partition, want)
+	}
+	if want := "The sides are (a, c), (b, d) and (e)."; got.Details[0] != want {
+		t.Errorf("the first detail is %q, want %q", got.Details[0], want)
 	}
 }
 

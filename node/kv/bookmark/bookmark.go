@@ -29,8 +29,11 @@ const (
 
 // Upper bounds on the lengths of encodings, in bytes.
 const (
+	// A number takes at most 9 bytes, which leaves room for the headers of arrays.
 	maxNumber = 10
-	maxDot    = 1 + store.MaxNodeID + 6*maxNumber
+	// A dot has a node ID, two timestamps, a nonce and a sequence number.
+	maxDot = 1 + store.MaxNodeID + 6*maxNumber
+	// The version byte and two timestamps precede the dots.
 	maxBinary = 1 + 4*maxNumber + store.MaxDots*maxDot + signatureBytes
 	maxText   = maxBinary * 4 / 3
 )

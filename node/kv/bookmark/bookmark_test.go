@@ -48,6 +48,13 @@ func longest() store.Bookmark {
 	return b
 }
 
+// withDots is like longest, but has only n dots.
+func withDots(n int) store.Bookmark {
+	b := longest()
+	b.Dots = b.Dots[:n]
+	return b
+}
+
 func TestOpenIsTheInverseOfSeal(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := bookmarks.Draw(t, "bookmark")
@@ -65,13 +72,12 @@ func TestOpenIsTheInverseOfSeal(t *testing.T) {
 }
 
 func TestOpenRefuses(t *testing.T) {
-	few := longest()
-	few.Dots = few.Dots[:1]
-	whole := key.Seal(few)
+	whole := key.Seal(withDots(1))
 	many := store.Bookmark{}
 	for i := range store.MaxDots + 1 {
 		many.Dots = append(many.Dots, store.SeenWrite{Dot: store.Dot{Origin: store.Origin{Node: store.NodeID(fmt.Sprintf("%02d", i))}}})
 	}
+	const version2 = "AgAAAAAADRIeClVjsCXsaL7bnSBZ4g" // a bookmark in format 2, correctly signed with key
 	tests := []struct{ name, text, want string }{
 		{"empty text", "", "damaged or truncated"},
 		{"other text", "hello, world", "damaged or truncated"},
@@ -80,7 +86,7 @@ func TestOpenRefuses(t *testing.T) {
 		{"from another cluster", bookmark.NewKey("c2", []byte("secret")).Seal(store.Bookmark{}), "signed by another"},
 		{"signed with another secret", bookmark.NewKey("c1", nil).Seal(store.Bookmark{}), "signed by another"},
 		{"too long", strings.Repeat("A", 8<<10), "the maximum is"},
-		{"an earlier format", "AgAAAAAADRIeClVjsCXsaL7bnSBZ4g", "format version is 2, but this node supports 3"},
+		{"an earlier format", version2, "format version is 2, but this node supports 3"},
 		{"too many dots", key.Seal(many), "malformed"},
 		{"dots out of order", key.Seal(store.Bookmark{Dots: []store.SeenWrite{longest().Dots[1], longest().Dots[0]}}), "malformed"},
 		{"a dot twice", key.Seal(store.Bookmark{Dots: []store.SeenWrite{longest().Dots[1], longest().Dots[1]}}), "malformed"},
@@ -94,7 +100,10 @@ func TestOpenRefuses(t *testing.T) {
 			}
 		})
 	}
-	in, err := base64.RawURLEncoding.DecodeString(whole)
+}
+
+func TestOpenRefusesAChangeOfAnyByte(t *testing.T) {
+	in, err := base64.RawURLEncoding.DecodeString(key.Seal(withDots(1)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,8 +129,7 @@ func FuzzOpen(f *testing.F) {
 // BenchmarkSeal seals the bookmark of a client that has seen writes of five
 // nodes.
 func BenchmarkSeal(b *testing.B) {
-	five := longest()
-	five.Dots = five.Dots[:5]
+	five := withDots(5)
 	b.ReportAllocs()
 	for b.Loop() {
 		key.Seal(five)
@@ -130,9 +138,7 @@ func BenchmarkSeal(b *testing.B) {
 }
 
 func BenchmarkOpen(b *testing.B) {
-	five := longest()
-	five.Dots = five.Dots[:5]
-	text := key.Seal(five)
+	text := key.Seal(withDots(5))
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := key.Open(text); err != nil {

@@ -66,7 +66,8 @@ func (r *replica) wait(d time.Duration) {
 	r.check(err, vectorErr, r.table.Advance(new(r.view)))
 }
 
-// receive applies a write that was made age ago.
+// receive applies a write that was made age ago, and publishes a view. That takes a nanosecond, which the
+// tests subtract from their waits where the exact time matters.
 func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
 	v := store.Version{Timestamp: clock.Timestamp{Wall: r.now.Wall - int64(age)}, Origin: store.Origin{Node: from}}
 	e := &store.Entry{
@@ -110,6 +111,17 @@ func (r *replica) get(reader *profile.Reader, name string) string {
 	return string(e.Value)
 }
 
+// getWithStaleness gets a key, and returns its value, the staleness of the response, and the reader.
+func (r *replica) getWithStaleness(name string) (string, time.Duration, *profile.Reader) {
+	reader := r.reader()
+	view := r.view
+	value := r.get(reader, name)
+	reader.Amend(&view)
+	stale, _ := view.Staleness(r.now)
+	return value, stale, reader
+}
+
+// want gets a key and checks its value, which is empty for none. Under WorkersKV, this also caches the result.
 func (r *replica) want(name, value string) {
 	r.t.Helper()
 	if got := r.get(r.reader(), name); got != value {
@@ -147,12 +159,15 @@ func TestResponseStatesTheAgeOfItsPin(t *testing.T) {
 		r.want("k", "")
 		r.receive(far, 0, put("k", "new"))
 		r.wait(29*time.Second - 1)
-		reader := r.reader()
-		view := r.view
-		got := r.get(reader, "k")
-		reader.Amend(&view)
-		if stale, _ := view.Staleness(r.now); got != "" || stale != 29*time.Second || len(reader.Stale) != 1 {
-			t.Errorf("got %q, stale by %v, stale reads %v; want nothing, 29s and one", got, stale, reader.Stale)
+		got, stale, reader := r.getWithStaleness("k")
+		if got != "" {
+			t.Errorf("k is %q, want the write to be hidden", got)
+		}
+		if stale != 29*time.Second {
+			t.Errorf("the staleness is %v, want 29s", stale)
+		}
+		if len(reader.Stale) != 1 {
+			t.Errorf("the stale reads are %v, want one", reader.Stale)
 		}
 		r.wait(31 * time.Second)
 		r.want("k", "new")
@@ -177,12 +192,22 @@ func TestCachedListsWhatGetsRepeat(t *testing.T) {
 	r.wait(10 * time.Second)
 	r.want("there", "v")
 	got := r.table.Cached(r.now)
-	if len(got) != 2 || got[0] != (profile.CachedRead{Key: key("absent"), Left: 50 * time.Second}) || string(got[1].Entry.Value) != "v" {
-		t.Errorf("the cache has %+v, want the absent key with 50 s left, and then the value", got)
+	if len(got) != 2 {
+		t.Fatalf("the cache has %+v, want two reads", got)
 	}
+	if want := (profile.CachedRead{Key: key("absent"), Left: 50 * time.Second}); got[0] != want {
+		t.Errorf("the oldest read is %+v, want %+v", got[0], want)
+	}
+	if value := string(got[1].Entry.Value); value != "v" {
+		t.Errorf("the newest read has the value %q, want v", value)
+	}
+
 	later := clock.Reading{Wall: r.now.Wall + int64(50*time.Second), Mono: r.now.Mono + 50*time.Second}
-	if late, again := r.table.Cached(later), r.table.Cached(r.now); len(late) != 1 || len(again) != 2 {
-		t.Errorf("the cache has %+v after 50 s, and then %+v at the earlier time, want 1 and 2 reads", late, again)
+	if got := r.table.Cached(later); len(got) != 1 {
+		t.Errorf("after 50 s the cache has %+v, want one read", got)
+	}
+	if got := r.table.Cached(r.now); len(got) != 2 {
+		t.Errorf("asking about a later time changed the cache to %+v", got)
 	}
 }
 
@@ -193,7 +218,7 @@ func TestAgeShortensLongCaches(t *testing.T) {
 		reader.CacheTTL = 2 * time.Minute
 		return r.get(reader, "k")
 	}
-	get()
+	get() // caches the absence of k
 	r.receive(far, 0, put("k", "new"))
 	for minutes, want := range []string{"", "", "new"} {
 		if got := get(); got != want {
@@ -304,8 +329,11 @@ func TestSeedDecidesHowLongAWriteIsHidden(t *testing.T) {
 	for seed := range uint64(50) {
 		first, again := hiddenFor(seed, 0), hiddenFor(seed, time.Hour)
 		seen[first] = true
-		if first != again || first < 30 || first > 60 {
-			t.Errorf("seed %d hides for %d s, then %d s; want twice the same, from 30 to 60", seed, first, again)
+		if first < 30 || first > 60 {
+			t.Errorf("seed %d hides the write for %d s, want 30 to 60", seed, first)
+		}
+		if again != first {
+			t.Errorf("seed %d hides the write for %d s, but an hour later for %d s", seed, first, again)
 		}
 	}
 	if len(seen) < 15 {
@@ -331,8 +359,8 @@ func TestFirstReadMissesAWriteForAFewSeconds(t *testing.T) {
 		least, most int
 	}{
 		{0, keys, keys},
-		{650 * time.Millisecond, keys * 45 / 100, keys * 55 / 100},
-		{4380 * time.Millisecond, keys / 200, keys * 3 / 200},
+		{650 * time.Millisecond, keys * 45 / 100, keys * 55 / 100}, // the median
+		{4380 * time.Millisecond, keys / 200, keys * 3 / 200},      // the 99th percentile
 		{profile.MaxReplicationDelay, 0, 0},
 	} {
 		if got := missed(tt.age); got < tt.least || got > tt.most {
@@ -350,12 +378,12 @@ func TestFirstReadThatMissesAWriteIsCached(t *testing.T) {
 	r.receive(far, 0, put("k", "new"))
 	r.want("k", "old")
 	r.wait(time.Minute - 1)
-	reader := r.reader()
-	view := r.view
-	got := r.get(reader, "k")
-	reader.Amend(&view)
-	if stale, _ := view.Staleness(r.now); got != "old" || reader.CacheStatus != "HIT" || stale != 65*time.Second {
-		t.Errorf("got %q as a %s, stale by %v; want old, HIT and 65s", got, reader.CacheStatus, stale)
+	got, stale, reader := r.getWithStaleness("k")
+	if got != "old" || reader.CacheStatus != "HIT" {
+		t.Errorf("got %q as a %s, want the old value as a HIT", got, reader.CacheStatus)
+	}
+	if want := time.Minute + 5*time.Second; stale != want {
+		t.Errorf("the staleness is %v, want %v, the time in the cache plus the lag of the view", stale, want)
 	}
 	r.wait(1)
 	r.want("k", "new")
@@ -410,8 +438,11 @@ func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
 		r.receive(far, 0, put("k", newest))
 		r.wait(time.Second - 1)
 		if got := r.get(r.reader(), "k"); got != shown {
-			if lasted := second + 1 - since; got != newest || lasted < 30 || lasted > 60 {
-				t.Errorf("after %d s the key jumps to %s, want the newest value %s after 30 to 60 s", lasted, got, newest)
+			if got != newest {
+				t.Errorf("the key jumps to %s, want the newest value %s", got, newest)
+			}
+			if lasted := second + 1 - since; lasted < 30 || lasted > 60 {
+				t.Errorf("the key jumps after %d s, want 30 to 60", lasted)
 			}
 			shown = got
 			since = second + 1
@@ -454,8 +485,15 @@ func TestFlags(t *testing.T) {
 		{new(profile.Quota), "reads=0", ""},
 		{new(profile.Quota), "gets=1", ""},
 	} {
-		if err := tt.flag.Set(tt.text); (err != nil) != (tt.want == "") || (err == nil && tt.flag.String() != tt.want) {
-			t.Errorf("Set(%q) gives %v, %v, want %q", tt.text, tt.flag, err, tt.want)
+		switch err := tt.flag.Set(tt.text); {
+		case tt.want == "":
+			if err == nil {
+				t.Errorf("Set(%q) succeeds, want an error", tt.text)
+			}
+		case err != nil:
+			t.Errorf("Set(%q) = %v", tt.text, err)
+		case tt.flag.String() != tt.want:
+			t.Errorf("Set(%q) gives %q, want %q", tt.text, tt.flag, tt.want)
 		}
 	}
 }
@@ -464,7 +502,7 @@ func TestEvictedLargeValueIsNotServed(t *testing.T) {
 	eachProfile(t, func(t *testing.T, r *replica) {
 		large := &store.Manifest{Upload: store.Upload{Number: 1}, Size: 1 << 20, ChunkBytes: 1 << 20, Hashes: make([]store.Hash, 1)}
 		r.receive(self, 0, node.Write{Key: key("k"), Manifest: large})
-		r.want("k", "")
+		r.want("k", "") // the entry of a large value has no inline value
 		r.receive(far, 0, put("k", "new"))
 		r.want("k", "")
 		r.view.Evicted = []store.Upload{large.Upload}

@@ -82,6 +82,7 @@ func TestTimeLimits(t *testing.T) {
 }
 
 func TestElementLimit(t *testing.T) {
+	// The commas in the object and in its string must not count.
 	elements := strings.Repeat("0,", MaxElements) + `{"a":"\"[,,","b":1}`
 	if err := CheckJSON([]byte("[" + elements + "]")); err != nil {
 		t.Errorf("at the limit: %v", err)
@@ -90,6 +91,8 @@ func TestElementLimit(t *testing.T) {
 }
 
 func TestLimitOfFieldsAndBrackets(t *testing.T) {
+	// Each repetition has three parts: a field, an array and an object. The outer object and its last field
+	// are two more. The colon in the name of that field must not count.
 	fields := strings.Repeat(`"":[{}],`, (maxParts-2)/3)
 	if err := CheckJSON([]byte("{" + fields + `":":0}`)); err != nil {
 		t.Errorf("at the limit: %v", err)

@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// MaxElements limits the elements that follow the first one in all arrays of a JSON text. A limit on
-	// bytes is not enough, because the two bytes "0," can add a large struct to a slice.
+	// MaxElements limits the total number of elements in the arrays of a JSON text. They are counted by
+	// their commas, so the first element of each array is free. A limit on bytes is not enough, because
+	// the two bytes "0," can add a large struct to a slice.
 	MaxElements = 500_000
 	// maxParts limits the fields, objects and arrays of a JSON text, each of which can take an allocation.
 	maxParts = 2_000_000
@@ -20,11 +21,11 @@ const (
 // CheckJSON returns an error if text has too many values. It does not check the syntax. It is for
 // text that arrives over the network; the user's own files have only a limit in bytes.
 func CheckJSON(text []byte) error {
-	if len(text) <= MaxElements {
+	if len(text) <= MaxElements { // too short to exceed either limit
 		return nil
 	}
 	var elements, parts int
-	for mark, open := range marks(text) {
+	for mark, open := range punctuation(text) {
 		switch {
 		case mark != ',':
 			parts++
@@ -52,7 +53,7 @@ func Unmarshal(text []byte, v any) error {
 // Indent indents a JSON text by two spaces for each level. It returns text unchanged if it is invalid or
 // deeply nested, because indentation would turn 1 KiB of brackets into 500 KiB.
 func Indent(text []byte) []byte {
-	for _, open := range marks(text) {
+	for _, open := range punctuation(text) {
 		if len(open) > maxIndent {
 			return text
 		}
@@ -64,9 +65,9 @@ func Indent(text []byte) []byte {
 	return indented.Bytes()
 }
 
-// marks yields each opening bracket, comma and colon of a JSON text, together with the brackets that are
-// open after it, of which there is at least one.
-func marks(text []byte) iter.Seq2[byte, []byte] {
+// punctuation yields each opening bracket, comma and colon of a JSON text that is outside strings. With each
+// mark it yields the brackets that are open after that mark, of which there is at least one.
+func punctuation(text []byte) iter.Seq2[byte, []byte] {
 	return func(yield func(mark byte, open []byte) bool) {
 		var open []byte
 		quoted := false
@@ -74,7 +75,7 @@ func marks(text []byte) iter.Seq2[byte, []byte] {
 		for i := 0; i < len(text) && more; i++ {
 			switch c := text[i]; {
 			case c == '\\':
-				i++
+				i++ // skip the escaped character
 			case c == '"':
 				quoted = !quoted
 			case quoted:
@@ -82,6 +83,7 @@ func marks(text []byte) iter.Seq2[byte, []byte] {
 				open = append(open, c)
 				more = yield(c, open)
 			case len(open) == 0:
+				// The text is invalid, or a single value.
 			case c == ']' || c == '}':
 				open = open[:len(open)-1]
 			case c == ',' || c == ':':

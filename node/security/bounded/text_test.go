@@ -16,11 +16,13 @@ func TestText(t *testing.T) {
 		"PowerShell":           "\xff\xfe\xe9\x00\r\x00\n\x001\x00\r\x00\n\x00",
 		"UTF-16 in big-endian": "\xfe\xff\x00\xe9\x00\n\x001\x00\n",
 	} {
+		const want = "é\n1\n"
+		if got := string(bounded.Text([]byte(content))); got != want {
+			t.Errorf("Text of a file from %s = %q, want %q", name, got, want)
+		}
 		streamed, err := io.ReadAll(bounded.TextReader(strings.NewReader(content)))
-		for _, got := range []string{string(bounded.Text([]byte(content))), strings.ReplaceAll(string(streamed), "\r", "")} {
-			if err != nil || got != "é\n1\n" {
-				t.Errorf("a file from %s reads as %q, %v", name, got, err)
-			}
+		if got := strings.ReplaceAll(string(streamed), "\r", ""); err != nil || got != want { // TextReader keeps CRLF
+			t.Errorf("TextReader of a file from %s = %q, %v, want %q", name, got, err, want)
 		}
 	}
 	// The parsers report invalid UTF-8, so it must reach them.

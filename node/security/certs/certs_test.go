@@ -55,21 +55,29 @@ func wantError(t *testing.T, err error, text string) {
 func TestFilesArePrivateAndNotOverwritten(t *testing.T) {
 	d := newDir(t)
 	keys := []string{d.CAKeyFile(), d.KeyFile("n"), d.ClusterKeyFile()}
-	var before [][]byte
+	before := map[string][]byte{}
 	for _, path := range keys {
 		if mode := must(os.Stat(path)).Mode(); mode != 0o600 {
 			t.Errorf("%s has mode %v, want 0600", path, mode)
 		}
-		before = append(before, read(path))
+		before[path] = read(path)
 	}
 	os.Remove(d.CertFile("n")) // a key alone must be kept too
 	_, nodeErr := d.CreateNode("n", nil, inHours(1))
 	_, keyErr := d.CreateKey()
-	for i, err := range []error{d.CreateCA(inHours(1)), nodeErr, keyErr} {
-		if !errors.Is(err, fs.ErrExist) || !bytes.Equal(read(keys[i]), before[i]) {
-			t.Errorf("creating %s again: %v; want ErrExist and the same file", keys[i], err)
+	caErr := d.CreateCA(inHours(1))
+	for path, err := range map[string]error{d.CAKeyFile(): caErr, d.KeyFile("n"): nodeErr, d.ClusterKeyFile(): keyErr} {
+		if !errors.Is(err, fs.ErrExist) {
+			t.Errorf("creating %s again: %v, want ErrExist", path, err)
+		}
+		if !bytes.Equal(read(path), before[path]) {
+			t.Errorf("creating %s again has changed the file", path)
 		}
 	}
+}
+
+func TestNodeCannotHaveAReservedOrInvalidName(t *testing.T) {
+	d := newDir(t)
 	for _, name := range []string{"ca", "CA", "cluster", "../n", ""} {
 		_, err := d.RenewNode(name, nil, inHours(1))
 		wantError(t, err, "the name is")
@@ -112,8 +120,11 @@ func TestConcurrentCreation(t *testing.T) {
 		})
 	}
 	calls.Wait()
-	if _, err := d.CreateNode("n", nil, inHours(1)); err != nil || created.Load() != 1 {
-		t.Errorf("%d calls created the CA, and using it gives the error %v; want 1 and none", created.Load(), err)
+	if got := created.Load(); got != 1 {
+		t.Errorf("%d calls created the CA, want 1", got)
+	}
+	if _, err := d.CreateNode("n", nil, inHours(1)); err != nil {
+		t.Errorf("the CA cannot issue a certificate: %v", err)
 	}
 }
 
@@ -153,19 +164,34 @@ func TestCARotation(t *testing.T) {
 
 func TestKeyRotation(t *testing.T) {
 	d := newDir(t)
-	steps := []func() (certs.Keys, error){d.AddKey, d.PromoteKey, d.RetireKey}
 	ids := func() []string { return must(certs.ParseKeys(read(d.ClusterKeyFile()))).IDs() }
-	got := ids()
-	for i, step := range steps {
-		for _, other := range []int{(i + 1) % 3, (i + 2) % 3} {
-			_, err := steps[other]()
-			wantError(t, err, "the next step")
+	steps := map[string]func() (certs.Keys, error){"add": d.AddKey, "promote": d.PromoteKey, "retire": d.RetireKey}
+	// advance checks that the other steps are refused, runs the named one, and returns the IDs in the file.
+	advance := func(due string) []string {
+		for name, step := range steps {
+			if name != due {
+				_, err := step()
+				wantError(t, err, "the next step")
+			}
 		}
-		must(step())
-		got = append(got, ids()...)
+		must(steps[due]())
+		return ids()
 	}
-	if a, b := got[0], got[2]; a == b || !slices.Equal(got, []string{a, a, b, b, a, b}) {
-		t.Errorf("the file had the keys %q, want a, then a b, then b a, then b", got)
+
+	first := ids()
+	added := advance("add")
+	if len(first) != 1 || len(added) != 2 {
+		t.Fatalf("adding a key changed the keys from %q to %q, want from one to two", first, added)
+	}
+	old, next := first[0], added[1]
+	if added[0] != old || next == old {
+		t.Errorf("after add the keys are %q, want %s and then a new one", added, old)
+	}
+	if got, want := advance("promote"), []string{next, old}; !slices.Equal(got, want) {
+		t.Errorf("after promote the keys are %q, want %q", got, want)
+	}
+	if got, want := advance("retire"), []string{next}; !slices.Equal(got, want) {
+		t.Errorf("after retire the keys are %q, want %q", got, want)
 	}
 }
 
@@ -193,7 +219,7 @@ func TestUnusableIdentities(t *testing.T) {
 	cert := read(d.CertFile("n"))
 	key := read(d.KeyFile("n"))
 	ca := read(d.CAFile())
-	for want, files := range map[string][3][]byte{
+	for want, files := range map[string]struct{ cert, key, ca []byte }{
 		"it expired at":                       {read(d.CertFile("expired")), read(d.KeyFile("expired")), ca},
 		`its issuer is "CN=hearsay CA`:        {cert, key, read(other.CAFile())},
 		"does not match":                      {cert, read(other.KeyFile("n")), ca},
@@ -201,7 +227,7 @@ func TestUnusableIdentities(t *testing.T) {
 		"CA file has no certificate":          {cert, key, nil},
 		"CA file has a damaged or truncated":  {cert, key, slices.Concat(ca, ca[:len(ca)/2])},
 	} {
-		_, err := certs.ParseIdentity(files[0], files[1], files[2])
+		_, err := certs.ParseIdentity(files.cert, files.key, files.ca)
 		wantError(t, err, want)
 	}
 }

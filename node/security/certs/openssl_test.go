@@ -27,17 +27,21 @@ func shell(t *testing.T, dir, script string) []byte {
 
 // opensslFiles creates the kinds of files that cert-manager and other CAs issue.
 const opensslFiles = `
+# ec NAME creates a key on P-256.
 ec() { openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out $1.key; }
 # sign NAME ISSUER EXTENSIONS
 sign() {
 	printf "$3" > ext
 	openssl req -new -key $1.key -subj /CN=$1 | openssl x509 -req -CA $2.crt -CAkey $2.key -days 2 -extfile ext -out $1.crt
 }
+
+# Two root CAs in one bundle, and an intermediate CA.
 openssl req -x509 -newkey rsa:2048 -nodes -keyout root.key -subj /CN=root -days 3 -out root.crt
 openssl req -x509 -newkey ed25519 -nodes -keyout second.key -subj /CN=second -days 3 -out second.crt
 (echo 'A comment'; cat second.crt root.crt) > bundle.crt
 ec middle; sign middle root 'basicConstraints=critical,CA:true\nkeyUsage=keyCertSign'
 
+# Valid nodes with each kind of key. The file of "unchained" lacks the intermediate certificate.
 name=subjectAltName=DNS:` + certs.PeerName + `
 both="$name\nextendedKeyUsage=serverAuth,clientAuth"
 openssl genrsa -traditional -out pkcs1.key 2048; sign pkcs1 root "$both"
@@ -46,6 +50,7 @@ openssl ecparam -name secp384r1 -genkey -out sec1.key; sign sec1 root "$name"
 openssl genpkey -algorithm ed25519 -out ed25519.key; sign ed25519 root "$both"
 ec chained; sign chained middle "$both"; cp chained.key unchained.key; cp chained.crt unchained.crt; cat middle.crt >> chained.crt
 
+# Files that a node must refuse.
 ec server; sign server root "$name\nextendedKeyUsage=serverAuth"
 ec web; sign web root subjectAltName=DNS:kv.example.com
 ec ` + certs.PeerName + `; sign ` + certs.PeerName + ` root keyUsage=digitalSignature

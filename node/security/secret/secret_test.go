@@ -51,10 +51,14 @@ func TestOrdinaryTextIsNotRedacted(t *testing.T) {
 func TestRedactedJSONIsValid(t *testing.T) {
 	texts := []string{header + `\`, "\x1b" + New(TokenPrefix), "http://u:p"}
 	for _, text := range slices.AppendSeq(texts, maps.Keys(redactions)) {
+		// A match that ran past the end of the first string could take the @ for the end of a password.
 		line, _ := json.Marshal([]string{text, "@next"})
 		var got []string
-		if err := json.Unmarshal([]byte(Redact(string(line))), &got); err != nil || len(got) != 2 || got[1] != "@next" {
-			t.Errorf("%s became %s", line, Redact(string(line)))
+		redacted := Redact(string(line))
+		if err := json.Unmarshal([]byte(redacted), &got); err != nil {
+			t.Errorf("%s became %s, which is not valid: %v", line, redacted, err)
+		} else if len(got) != 2 || got[1] != "@next" {
+			t.Errorf("%s became %s, want the second string unchanged", line, redacted)
 		}
 	}
 }
