@@ -63,7 +63,7 @@ func (w *Workload) validate(regions int) error {
 	switch {
 	case len(w.Weights) != regions:
 		return fmt.Errorf("needs a weight for each of the %d regions", regions)
-	case !w.Interval.valid() || !w.Size.valid() || !w.TTL.valid() || !w.Roam.valid():
+	case !w.Interval.valid(), !w.Size.valid(), !w.TTL.valid(), !w.Roam.valid():
 		return errors.New("needs for each distribution " + wantTable)
 	case w.Begin < 0 || w.End < 0 || w.Failback < 0:
 		return errors.New("has a negative begin, end or failback")
@@ -87,10 +87,10 @@ type Client struct {
 	seed    uint64
 	regions [][]int // the machines of each region
 	network *Network
-	region  int    // the region in which the client is
-	home    uint64 // selects its machine in that region, if the workload is Sticky
-	steps   uint64 // is added to the choice of machine; grows with each failover and each move within the region
-	moves   uint64
+	region  int           // the region in which the client is
+	home    uint64        // selects its machine in that region, if the workload is Sticky
+	shift   uint64        // is added to the index of the chosen machine; grows with each failover and each move within the region
+	moves   uint64        // how often move has been called
 	moveAt  time.Duration // the time of the next move
 
 	serving  int           // the region to which it sends its requests
@@ -153,12 +153,14 @@ func (cfg Config) Clients() []*Client {
 }
 
 // nextRegion returns the region that is furthest below its share of sessions, by the Sainte-Laguë
-// method. Ties go to the region that comes first when counting from the index first.
-func nextRegion(weights, placed []int, first int) int {
-	best := first
+// method. The search starts at the region start, and a tie goes to the region that it meets earlier.
+func nextRegion(weights, placed []int, start int) int {
+	divisor := func(region int) int64 { return int64(2*placed[region] + 1) }
+	best := start
 	for i := range weights {
-		r := (first + i) % len(weights)
-		if int64(weights[r])*int64(2*placed[best]+1) > int64(weights[best])*int64(2*placed[r]+1) {
+		r := (start + i) % len(weights)
+		// The quotients weight/divisor are compared by cross-multiplying, which needs no rounding.
+		if int64(weights[r])*divisor(best) > int64(weights[best])*divisor(r) {
 			best = r
 		}
 	}
@@ -267,9 +269,9 @@ func (c *Client) machine(ordinal uint64) int {
 	machines := c.regions[c.serving]
 	n := uint64(len(machines))
 	if c.Near || c.Sticky {
-		return machines[(c.home+c.steps)%n]
+		return machines[(c.home+c.shift)%n]
 	}
-	i := Below(c.rand("given node", ordinal), n) + c.steps
+	i := Below(c.rand("given node", ordinal), n) + c.shift
 	for len(c.failed) < len(machines) && slices.Contains(c.failed, machines[i%n]) {
 		i++
 	}
@@ -282,7 +284,7 @@ func (c *Client) Unanswered(r Request, now time.Duration) {
 	if c.Failover == 0 || neverArrived {
 		return
 	}
-	c.steps++
+	c.shift++
 	if !slices.Contains(c.failed, r.Machine) {
 		c.failed = append(c.failed, r.Machine)
 	}
@@ -306,7 +308,7 @@ func (c *Client) move() {
 	switch others := uint64(len(c.regions[c.region]) - 1); {
 	case c.moves == 0 || (c.Near && others == 0):
 	case c.Near:
-		c.steps += 1 + Below(c.rand("given step", c.moves), others)
+		c.shift += 1 + Below(c.rand("given step", c.moves), others)
 	default:
 		c.region = c.chooseRegion(c.region)
 		c.switchTo(c.region)

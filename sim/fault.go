@@ -76,7 +76,7 @@ func ResolveFault(named fault.Fault, names []string) (Fault, error) {
 	for i, list := range f.Targets() {
 		for _, name := range *targetsOf(&named)[i] {
 			machine := slices.Index(names, name)
-			if number, err := strconv.Atoi(name); names == nil && err == nil {
+			if number, err := strconv.Atoi(name); names == nil && err == nil { // see Named
 				machine = number
 			}
 			if machine < 0 {

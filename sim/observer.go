@@ -108,9 +108,9 @@ type Agreement uint8
 
 // The stages of convergence.
 const (
-	Different Agreement = iota
-	Equal               // the replicas are equal, but some still store chunks that no entry refers to
-	Settled
+	Different Agreement = iota // the replicas differ, or some node is not fully healthy yet
+	Equal                      // the replicas are equal, but some still store chunks that no entry refers to
+	Settled                    // the replicas are equal, and nothing is left to clean up
 )
 
 // A ClientWrite is a write that a client has sent to a machine.
@@ -227,8 +227,8 @@ type Machine interface {
 	Interrupted() bool
 }
 
-// Votes records the latest votes on epochs and the latest lease grants that a node has sent. The
-// node must still know about them after a crash.
+// Votes records the latest votes on epochs and the latest lease grants that a node has sent. A vote is a
+// Paxos promise or acceptance. The node must still know about them after a crash.
 type Votes struct {
 	Epoch              uint64 // the number of the epoch that Promised and Accepted are votes on
 	Promised, Accepted membership.Ballot
@@ -242,37 +242,47 @@ type Votes struct {
 func (v *Votes) Note(m gossip.Message) bool {
 	switch m := m.(type) {
 	case *gossip.MembershipMessage:
-		if m.Step == membership.LeaveRequest {
-			v.Leave = m.Number
-		}
-		isVote := m.Step == membership.Promise || m.Step == membership.Accepted
-		if !isVote || m.Number < v.Epoch {
-			return false
-		}
-		if m.Number > v.Epoch {
-			v.Epoch = m.Number
-			v.Promised = membership.Ballot{}
-			v.Accepted = membership.Ballot{}
-		}
-		last := &v.Promised
-		if m.Step == membership.Accepted {
-			last = &v.Accepted
-		}
-		if m.Ballot.Compare(*last) > 0 {
-			*last = m.Ballot
-			return true
-		}
+		return v.noteVote(m)
 	case *gossip.LeaseMessage:
-		state := &v.lease(m.Region).HardState
-		if m.Holders.Compare(state.Holders.ID) > 0 {
-			state.Holders.ID = m.Holders.ID
-		}
-		if m.Granted && m.Holders.Compare(state.Granted) > 0 {
-			state.Granted = m.Holders.ID
-			return true
-		}
+		return v.noteGrant(m)
 	}
 	return false
+}
+
+func (v *Votes) noteVote(m *gossip.MembershipMessage) (isNew bool) {
+	if m.Step == membership.LeaveRequest {
+		v.Leave = m.Number
+	}
+	isVote := m.Step == membership.Promise || m.Step == membership.Accepted
+	if !isVote || m.Number < v.Epoch {
+		return false
+	}
+	if m.Number > v.Epoch {
+		v.Epoch = m.Number
+		v.Promised = membership.Ballot{}
+		v.Accepted = membership.Ballot{}
+	}
+	last := &v.Promised
+	if m.Step == membership.Accepted {
+		last = &v.Accepted
+	}
+	isNew = m.Ballot.Compare(*last) > 0
+	if isNew {
+		*last = m.Ballot
+	}
+	return isNew
+}
+
+func (v *Votes) noteGrant(m *gossip.LeaseMessage) (isNew bool) {
+	state := &v.lease(m.Region).HardState
+	if m.Holders.Compare(state.Holders.ID) > 0 {
+		state.Holders.ID = m.Holders.ID
+	}
+	isNew = m.Granted && m.Holders.Compare(state.Granted) > 0
+	if isNew {
+		state.Granted = m.Holders.ID
+	}
+	return isNew
 }
 
 // Holders identifies the latest set of lease holders for a region that has appeared in any message

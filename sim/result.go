@@ -35,38 +35,47 @@ type Result struct {
 
 // Stats counts what happened in a run.
 type Stats struct {
-	Writes, Acknowledged, Refused     uint64
-	Reads, ReadsDuringCommit          uint64 // all reads, and those that ran while their node was waiting for its disk
-	Lists                             uint64 // list operations of sessions
-	ListsPartlyRecorded               uint64 // lists that omitted more than MaxOmitted keys
-	StaleReads                        uint64 // keys for which a profile showed an older version than the stored one
-	SessionsServed                    uint64 // operations of sessions that succeeded
-	SessionsWaited                    uint64 // retries at a machine that was behind the bookmark
-	SessionsRefused                   uint64 // operations that failed because a machine was behind, or a bookmark ahead of its clock
-	SessionsTimedOut                  uint64 // operations that got no response
-	RegionWrites, RegionReads         uint64 // writes acknowledged at level `region` or above, and reads with consistency `region`
-	Deduplicated                      uint64 // writes that were found to be retries
-	Conflicts                         uint64 // writes that nodes reported as losers of conflicts, each once
-	Restores, LostToRestores          uint64 // restores that finished, and the concurrent writes that they reported as overwritten
-	DisksArchived, UnsharedWrites     uint64 // disks that were archived after their node was removed, and the writes that no other disk had
-	BookmarksLost                     uint64 // how often a session was told that its bookmark names a lost write
-	AtDownNode                        uint64 // operations on a machine that was down
-	Sent, SentBytes                   uint64
-	ByClass                           [TrafficClasses]Flow // traffic after Config.Warmup, by purpose
-	ByRegions                         []Flow               // the same from region a to region b, at index a*Config.Regions + b
-	LostInNetwork, LostAtDownNode     uint64               // messages that the network dropped, or that reached a machine that was off
-	Corrupted                         uint64               // corrupted messages that reached their receiver
-	LostAtFullInbox                   uint64               // inputs that found an inbox full
-	Duplicated, Received              uint64
-	Applied                           uint64            // entries that reached a node in log batches and snapshot pages
-	Unsynced                          uint64            // steps that left unsynced data on the disk
-	RolledBack                        uint64            // writes that a crash undid
-	FailedSyncs                       uint64            // commits that failed and stopped a node
-	StepsSurvived, StepsLost          uint64            // steps in progress during a crash that reached the disk, and those that did not
-	LargeValues, Chunks               uint64            // values that were written in chunks, and chunks that other nodes fetched
-	BucketChecks                      uint64            // how often the checker compared the bucket hashes of two machines
-	StableAdvances                    int               // how often the stable timestamp rose
-	Collected                         int               // entries that were garbage collected, summed over all machines
+	// The operations of clients.
+	Writes, Acknowledged, Refused uint64
+	Reads, ReadsDuringCommit      uint64 // all reads, and those that ran while their node was waiting for its disk
+	Lists                         uint64 // list operations of sessions
+	ListsPartlyRecorded           uint64 // lists that omitted more than MaxOmitted keys
+	StaleReads                    uint64 // keys for which a profile showed an older version than the stored one
+	SessionsServed                uint64 // operations of sessions that succeeded
+	SessionsWaited                uint64 // retries at a machine that was behind the bookmark
+	SessionsRefused               uint64 // operations that failed because a machine was behind, or a bookmark ahead of its clock
+	SessionsTimedOut              uint64 // operations that got no response
+	RegionWrites, RegionReads     uint64 // writes acknowledged at level `region` or above, and reads with consistency `region`
+	Deduplicated                  uint64 // writes that were found to be retries
+	Conflicts                     uint64 // writes that nodes reported as losers of conflicts, each once
+
+	// Restores, removals and operations that were lost.
+	Restores, LostToRestores      uint64 // restores that finished, and the concurrent writes that they reported as overwritten
+	DisksArchived, UnsharedWrites uint64 // disks that were archived after their node was removed, and the writes that no other disk had
+	BookmarksLost                 uint64 // how often a session was told that its bookmark names a lost write
+	AtDownNode                    uint64 // operations on a machine that was down
+
+	// Messages.
+	Sent, SentBytes               uint64
+	ByClass                       [TrafficClasses]Flow // traffic after Config.Warmup, by purpose
+	ByRegions                     []Flow               // the same from region a to region b, at index a*Config.Regions + b
+	LostInNetwork, LostAtDownNode uint64               // messages that the network dropped, or that reached a machine that was off
+	Corrupted                     uint64               // corrupted messages that reached their receiver
+	LostAtFullInbox               uint64               // inputs that found an inbox full
+	Duplicated, Received          uint64
+	Applied                       uint64 // entries that reached a node in log batches and snapshot pages
+
+	// Disks.
+	Unsynced                 uint64 // steps that left unsynced data on the disk
+	RolledBack               uint64 // writes that a crash undid
+	FailedSyncs              uint64 // commits that failed and stopped a node
+	StepsSurvived, StepsLost uint64 // steps in progress during a crash that reached the disk, and those that did not
+	LargeValues, Chunks      uint64 // values that were written in chunks, and chunks that other nodes fetched
+	BucketChecks             uint64 // how often the checker compared the bucket hashes of two machines
+	StableAdvances           int    // how often the stable timestamp rose
+	Collected                int    // entries that were garbage collected, summed over all machines
+
+	// The cluster as a whole.
 	LongestInbox                      int               // the most inputs that one inbox had
 	Faults                            map[string]uint64 // by the name of the fault
 	ClustersCreated                   uint64            // 1 for the initial cluster, plus 1 for each `cluster recover` that succeeded
@@ -114,7 +123,7 @@ func (s *Stats) Traffic() (total Flow) {
 func (s *Stats) WANTraffic() (total Flow) {
 	regions := int(math.Sqrt(float64(len(s.ByRegions))))
 	for i, f := range s.ByRegions {
-		if i/regions != i%regions {
+		if from, to := i/regions, i%regions; from != to {
 			total.Messages += f.Messages
 			total.Bytes += f.Bytes
 		}

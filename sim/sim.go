@@ -6,6 +6,10 @@
 //
 //	result := engine.Run(sim.Config{Seed: 7}, invariant.All())
 //
+// A machine is a simulated computer with a disk and clocks. It runs one node at a time, and a new node after
+// it has lost its disk. A draw is a random number from [Rand]. Noise is the set of small disturbances that
+// exist only to find bugs; see [Config.NoNoise].
+//
 // Package engine runs a [Config], and package invariant checks the run. They do not import each other,
 // and communicate through [Observer]. engine/DESIGN.md says how faithful the simulation is.
 package sim
@@ -53,7 +57,7 @@ type Config struct {
 	// is 150ms.
 	Pace time.Duration
 	// MaxValue limits the size of values in bytes, not counting the prefix that identifies the
-	// write. The default is store.MaxValue with Workloads, whose values travel as between real nodes.
+	// write. With Workloads the default is store.MaxValue, and values are split into chunks as on real nodes.
 	// Otherwise it is 64 KiB, and values above 4 KiB travel in chunks of 3 KiB.
 	MaxValue int
 	// Keys is how many keys the random clients use. Half of all operations go to the first HotKeys.
@@ -152,8 +156,8 @@ type Timing struct {
 	Silence, Horizon time.Duration
 }
 
-// HasOwnSettings reports whether the run chooses the settings of its nodes. The seed then draws
-// neither thin links, nor aligned timers, nor the automatic removal of members.
+// HasOwnSettings reports whether the run chooses the settings of its nodes. The seed then does not limit
+// the bandwidth of links, align the nodes' timers, or shorten the time until silent members are removed.
 func (cfg *Config) HasOwnSettings() bool { return cfg.RealDefaults || cfg.Timing != Timing{} }
 
 // A DiskKind names a storage engine.
@@ -251,7 +255,7 @@ func (cfg Config) Complete() Config {
 		setDefault(&cfg.Sessions, 6)
 	}
 
-	setDefault(&cfg.Links, []Links{Datagrams, Streams}[Below(Rand(cfg.Seed, "links"), 2)])
+	setDefault(&cfg.Links, oneOf(Rand(cfg.Seed, "links"), Datagrams, Streams))
 	if cfg.Nodes <= maxStartByJoining {
 		setDefault(&cfg.Start, StartByJoining)
 	}
@@ -260,7 +264,7 @@ func (cfg Config) Complete() Config {
 	if cfg.RealDefaults {
 		setDefault(&cfg.GCMinAge, RealGCAge)
 	}
-	setDefault(&cfg.GCMinAge, []time.Duration{RealGCAge, ShortGCAge}[Below(Rand(cfg.Seed, "collection"), 2)])
+	setDefault(&cfg.GCMinAge, oneOf(Rand(cfg.Seed, "collection"), RealGCAge, ShortGCAge))
 	setDefault(&cfg.SyncInterval, cfg.randomSyncInterval())
 	setDefault(&cfg.MaxSkew, 500*time.Millisecond)
 	setDefault(&cfg.PropagationBound, 4*time.Second)
@@ -292,7 +296,8 @@ const propagationSalt = 266240
 // randomPropagation returns Batched for two seeds in ten, and Mixed for one in ten. Runs that choose their own
 // settings or measure traffic always get Immediate.
 func (cfg Config) randomPropagation() Propagation {
-	if cfg.Workloads != nil || cfg.HasOwnSettings() || cfg.RareComparisons || cfg.checkBatching() != nil {
+	custom := cfg.Workloads != nil || cfg.HasOwnSettings() || cfg.RareComparisons
+	if custom || cfg.checkBatching() != nil {
 		return Immediate
 	}
 	switch Below(Rand(cfg.Seed, "propagation", propagationSalt), 10) {

@@ -9,7 +9,8 @@ import (
 	"hearsay/sim/strategy"
 )
 
-// faultInterval is the period in which a seed draws at most one fault of each class.
+// faultInterval is the period in which a seed draws at most one fault of each class. A class is an element of
+// RandomFaults.
 const faultInterval = 4 * time.Second
 
 // The first IDs of the faults that a seed draws in groups. Independent faults have smaller IDs, which consist of
@@ -50,7 +51,7 @@ func RandomStrategy(seed uint64) strategy.Spec {
 		return ""
 	}
 	others := []strategy.Spec{"broadcast", "epidemic fanout=1", "epidemic", "pull", "demers", "serf", "push-pull", "plumtree"}
-	return others[Below(Rand(seed, "other strategy"), uint64(len(others)))]
+	return oneOf(Rand(seed, "other strategy"), others...)
 }
 
 // Plan draws the faults of cfg.Seed. All of them end within cfg.For.
@@ -122,7 +123,7 @@ func (cfg Config) isMild() bool {
 func (cfg Config) mildFaults() []Fault {
 	p := fault.FromPermille(300 + int(Below(Rand(cfg.Seed, "mild loss"), 400)))
 	loss := Fault{ID: mildID, Spec: fault.NetLeaseLoss{Probability: p}, At: cfg.For / 5, For: cfg.For * 4 / 5}
-	if cfg.GCMinAge > ShortGCAge {
+	if cfg.GCMinAge > ShortGCAge { // the logs stay complete, so snapshots matter little
 		return []Fault{loss}
 	}
 	loss.Spec = fault.NetSnapshotLoss{Probability: p}
@@ -130,7 +131,11 @@ func (cfg Config) mildFaults() []Fault {
 	// advancing after a new node has been admitted.
 	late := []int{1}
 	delay := fault.NetDelay{By: Between(Rand(cfg.Seed, "mild delay"), 500*time.Millisecond, 1500*time.Millisecond)}
-	plan := []Fault{loss, {ID: mildID + 1, Spec: delay, At: loss.At, For: loss.For, From: late, To: cfg.otherMachines(late)}}
+	plan := []Fault{
+		loss,
+		{ID: mildID + 1, Spec: delay, At: loss.At, For: loss.For, From: late, To: cfg.otherMachines(late)},
+	}
+	// The last three machines join later, if enough remain to form the cluster.
 	joinAt := Between(Rand(cfg.Seed, "mild join"), cfg.For/3, cfg.For*2/3)
 	for i := max(MinNodes, cfg.Nodes-3); i < cfg.Nodes; i++ {
 		plan = append(plan, Fault{ID: mildID + uint64(i), Spec: fault.MemberJoin{}, For: joinAt, On: []int{i}})
@@ -187,6 +192,7 @@ func (cfg Config) randomSpec(class fault.Spec, id uint64) fault.Spec {
 	skewed := func(least, low, high time.Duration) time.Duration {
 		return between(least, Between(rand("fault amount at most"), low, high))
 	}
+	// fraction draws one of choices consecutive thousandths, starting at least.
 	fraction := func(least int, choices uint64) fault.Fraction {
 		return fault.FromPermille(least + int(Below(rand("fault permille"), choices)))
 	}
@@ -303,16 +309,17 @@ func (cfg Config) flapping(id uint64, from time.Duration) []Fault {
 	var plan []Fault
 	for ; from < cfg.For; id++ {
 		rand := func(what string) uint64 { return Rand(cfg.Seed, what, id) }
-		i := int(Below(rand("flapping from"), uint64(len(region))))
-		j := i + 1 + int(Below(rand("flapping to"), uint64(len(region)-1)))
+		sender := int(Below(rand("flapping from"), uint64(len(region))))
+		distance := 1 + int(Below(rand("flapping to"), uint64(len(region)-1)))
+		receiver := (sender + distance) % len(region)
 		span := Between(rand("flapping for"), 300*time.Millisecond, 2*time.Second)
 		plan = append(plan, Fault{
 			ID:   id,
 			Spec: fault.NetCut{},
 			At:   from,
 			For:  min(span, cfg.For-from),
-			From: region[i : i+1],
-			To:   []int{region[j%len(region)]},
+			From: []int{region[sender]},
+			To:   []int{region[receiver]},
 		})
 		from += Between(rand("flapping again"), 100*time.Millisecond, 800*time.Millisecond)
 	}
