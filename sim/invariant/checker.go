@@ -10,6 +10,9 @@
 // the same key, and it shows the write if a client that reads the key gets it. When a node is
 // removed, the cluster keeps only those of its writes that a remaining member has. The boundary is
 // called the cutoff, and the writes beyond it are discarded.
+//
+// A machine is a duplicate if it runs as the same node as another machine, because one of them started on a
+// copy of the other's disk. A check excuses a machine if a fault explains what would otherwise be a violation.
 package invariant
 
 import (
@@ -168,7 +171,7 @@ func (c *checker) entries(of store.Reader) []*store.Entry {
 // checks the parts of that view that have changed, such as the version vector and the resolved
 // timestamp.
 func (c *checker) StepEnded(m sim.Machine, published bool) {
-	c.learn(m, allTickets)
+	c.notePossiblySeen(m, allTickets)
 	c.settleClock(m, published)
 	if published {
 		c.published(m)
@@ -201,7 +204,7 @@ func (c *checker) published(m sim.Machine) {
 }
 
 func (c *checker) StepBegan(m sim.Machine, now clock.Reading, idle bool) {
-	c.learn(m, allTickets)
+	c.notePossiblySeen(m, allTickets)
 	c.noteWallClock(m, now.Wall)
 	c.noteClock(m, now)
 	if idle {
@@ -256,7 +259,7 @@ func (c *checker) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store
 	}
 	c.state[m.Index()].clock.accepted = true
 	c.checkNotLeaving(m, w)
-	c.learnBefore(m, w)
+	c.noteSeenBefore(m, w)
 	c.noteWrite(m, w)
 	c.checkTimestamp(m, w.Version)
 	c.noteGrantsAhead(m, w.Version)
@@ -290,9 +293,9 @@ func (c *checker) ReadEnded(m sim.Machine, r *sim.ClientRead, shown *store.Entry
 }
 
 func (c *checker) Crashed(m sim.Machine) {
-	c.learn(m, allTickets)
+	c.notePossiblySeen(m, allTickets)
 	state := &c.state[m.Index()]
-	state.conflicts.fresh = nil
+	state.conflicts.recent = nil
 	state.collected = nil
 	state.resolved = clock.Timestamp{}
 	state.clock.step = clock.Reading{}

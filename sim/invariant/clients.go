@@ -20,18 +20,18 @@ import (
 // its machine.
 type clientHistory struct {
 	consistency.History
-	asked  map[sim.OperationID]sessionWrite
-	writes []*clientWrite // added to the history at the end, when their outcomes are known
+	asked  map[sim.OperationID]sessionWrite // the writes of sessions that have no version yet
+	writes []*clientWrite                   // added to the history at the end, when their outcomes are known
 }
 
 // A clientWrite is a write that has been assigned a version. Its outcome is unknown until its node
 // replies.
 type clientWrite struct {
 	consistency.Op
-	id       sim.OperationID
-	bookmark store.Bookmark // the bookmark in the request
-	heard    bool           // the session received the reply before giving up
-	farAhead bool           // its timestamp is ahead of the true time by more than the maximum skew
+	id        sim.OperationID
+	bookmark  store.Bookmark // the bookmark in the request
+	replySeen bool           // the session received the reply before giving up
+	farAhead  bool           // its timestamp is ahead of the true time by more than the maximum skew
 	// grantsAhead has an element for each grantor that knew a later set of lease holders than the
 	// writer when the write was made. The value is the set to which that grantor had last granted
 	// leases.
@@ -68,7 +68,7 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 	h := c.keyHistory(key)
 	shown := versionOf(e)
 	if e == nil {
-		shown = c.collectable(h, m.ReadView().Stable)
+		shown = c.newestCollectable(h, m.ReadView().Stable)
 	}
 	op := c.readOp(m, h, e)
 	op.Invoked = began
@@ -77,14 +77,14 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 		if a.Compare(shown) <= 0 {
 			break
 		}
-		owed := !c.isExcused(&a)
+		required := !c.isExcused(&a)
 		if region && a.region == c.cfg.Topology.Home[m.Index()] && a.at < began {
 			// Only the newest write that the region acknowledged matters. If that write was lost
 			// with a disk, so were the older versions, because it had overwritten them there.
-			op.Region = owed && !a.gone && c.answersForRegion(m)
+			op.Region = required && !a.gone && c.answersForRegion(m)
 			region = false
 		}
-		if owed && !a.duplicate && a.at < began-stale {
+		if required && !a.duplicate && a.at < began-stale {
 			op.Staleness = stale
 		}
 	}
@@ -93,10 +93,10 @@ func (c *checker) noteClaims(m sim.Machine, key store.Key, e *store.Entry, began
 	}
 }
 
-// collectable returns the newest version of a key that may have been garbage collected at the
+// newestCollectable returns the newest version of a key that may have been garbage collected at the
 // stable timestamp, or zero if there is none. A cache may report the key as missing because of that
 // version, even if the key was written again since.
-func (c *checker) collectable(h *keyHistory, stable clock.Timestamp) store.Version {
+func (c *checker) newestCollectable(h *keyHistory, stable clock.Timestamp) store.Version {
 	for _, w := range slices.Backward(h.versions) {
 		if c.isCollectable(w.Version, stable) {
 			return w.Version
@@ -137,7 +137,7 @@ func (c *checker) noteWrite(m sim.Machine, w *sim.ClientWrite) {
 func (h *clientHistory) addWrites() {
 	for _, w := range h.writes {
 		op := w.Op
-		if op.Session != consistency.NoSession && !w.heard {
+		if op.Session != consistency.NoSession && !w.replySeen {
 			unknown := op
 			unknown.Outcome = consistency.Info
 			op.Session = consistency.NoSession
@@ -146,7 +146,8 @@ func (h *clientHistory) addWrites() {
 		}
 		h.Add(op)
 	}
-	h.writes = nil // checkClients can run twice: when a step stops the run, and again if that step then violates an invariant
+	// checkClients can run twice: when a step stops the run, and again if that step then violates an invariant.
+	h.writes = nil
 }
 
 // checkClients checks the clients' history at the end of the run. The earliest violation in that

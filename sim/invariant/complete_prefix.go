@@ -45,7 +45,8 @@ func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
 // just been added to the version vector of m.
 func (c *checker) checkCovered(m sim.Machine, origin store.Origin, from, through uint64) {
 	// After m has installed a snapshot, its version vector includes writes that are not in its log.
-	for trimmed := sim.Must(m.Disk().Trimmed()).At(origin); from < min(through, trimmed); from++ {
+	trimmed := sim.Must(m.Disk().Trimmed()).At(origin)
+	for ; from < min(through, trimmed); from++ {
 		if !m.Node().Epoch().IsDiscarded(origin, from+1) {
 			c.checkHolds(m, origin, from+1)
 		}

@@ -85,7 +85,7 @@ type conflictLog struct {
 	keys    []keyContext            // indexed by keyHistory.number, and grown on demand
 	touched []*keyHistory           // the keys that may have changed since the last read view
 	lost    map[store.Version]bool  // the versions reported as lost since the machine got its disk
-	fresh   []node.ConflictResolved // the conflicts that the machine has reported since its last read view
+	recent  []node.ConflictResolved // the conflicts that the machine has reported since its last read view
 
 	received   []receivedEntry // the entries received during the current step, in order
 	lastTicket node.Ticket     // identifies the latest write request that the machine has received
@@ -118,7 +118,7 @@ type writeContext struct {
 	seq      uint64
 	certain  *causalHistory
 	possible *causalHistory // includes the write itself
-	shown    *causalHistory // certain, plus the write itself
+	revealed *causalHistory // what a machine that shows the write has seen: certain, plus the write itself
 	hidden   store.Version  // a version that the origin stored, but that a profile hid from the client
 	lost     bool           // whether any machine has reported the write as lost
 }
@@ -134,37 +134,36 @@ func (c *checker) originNumber(o store.Origin) uint32 {
 	return n
 }
 
-// A receivedEntry is an entry that a machine received during the current step. The field after
-// identifies the last write request that came before the entry; only later requests can have seen
-// the entry.
+// A receivedEntry is an entry that a machine received during the current step. Only the write
+// requests that come after it can have seen it.
 type receivedEntry struct {
-	after node.Ticket
+	after node.Ticket // the last write request before the entry
 	entry *store.Entry
 }
 
-// allTickets is greater than every ticket; see learn.
+// allTickets is greater than every ticket; see notePossiblySeen.
 const allTickets = node.Ticket(math.MaxUint64)
 
-// entryReceived records that m received e. A node processes all inputs of a step in order, so the
+// queueReceived records that m received e. A node processes all inputs of a step in order, so the
 // entry is known only to the writes that follow it.
-func (c *checker) entryReceived(m sim.Machine, e *store.Entry) {
+func (c *checker) queueReceived(m sim.Machine, e *store.Entry) {
 	conflicts := &c.state[m.Index()].conflicts
 	conflicts.received = append(conflicts.received, receivedEntry{after: conflicts.lastTicket, entry: e})
 }
 
-// learnBefore records that m may have seen the entries which its node had processed by the time it
+// noteSeenBefore records that m may have seen the entries which its node had processed by the time it
 // assigned a version to w.
-func (c *checker) learnBefore(m sim.Machine, w *sim.ClientWrite) {
+func (c *checker) noteSeenBefore(m sim.Machine, w *sim.ClientWrite) {
 	if w.Large {
-		c.learn(m, allTickets)
+		c.notePossiblySeen(m, allTickets)
 	} else {
-		c.learn(m, w.Ticket)
+		c.notePossiblySeen(m, w.Ticket)
 	}
 }
 
-// learn records that m may have seen the entries which it received before the write request with
+// notePossiblySeen records that m may have seen the entries which it received before the write request with
 // the given ticket. Tickets number a machine's requests in order.
-func (c *checker) learn(m sim.Machine, before node.Ticket) {
+func (c *checker) notePossiblySeen(m sim.Machine, before node.Ticket) {
 	conflicts := &c.state[m.Index()].conflicts
 	learned := 0
 	for ; learned < len(conflicts.received) && conflicts.received[learned].after < before; learned++ {
@@ -200,7 +199,7 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 		hidden:   hidden,
 		certain:  known.certain,
 		possible: known.possible,
-		shown:    known.certain.merge(&causalHistory{latest: []originSeq{{origin: origin, seq: uint32(seq)}}}),
+		revealed: known.certain.merge(&causalHistory{latest: []originSeq{{origin: origin, seq: uint32(seq)}}}),
 	}
 	conflicts.touched = append(conflicts.touched, h)
 }
@@ -216,7 +215,7 @@ func (c *checker) conflictResolved(m sim.Machine, e node.ConflictResolved) {
 		c.stats.Conflicts++
 	}
 	conflicts.lost[e.Loser] = true
-	conflicts.fresh = append(conflicts.fresh, e)
+	conflicts.recent = append(conflicts.recent, e)
 	if e.Loser.Compare(e.Winner) >= 0 {
 		c.violated(sim.ConflictsReported, m, "reports that %v lost to %v, which is not newer", e.Loser, e.Winner)
 	}
@@ -233,11 +232,11 @@ func (c *checker) conflictResolved(m sim.Machine, e node.ConflictResolved) {
 // reported any conflict.
 func (c *checker) checkConflicts(m sim.Machine) {
 	conflicts := &c.state[m.Index()].conflicts
-	for _, e := range conflicts.fresh {
+	for _, e := range conflicts.recent {
 		known := conflicts.context(c.keyHistory(e.Key))
-		known.certain = known.certain.merge(c.contexts[e.Loser].shown)
+		known.certain = known.certain.merge(c.contexts[e.Loser].revealed)
 	}
-	conflicts.fresh = conflicts.fresh[:0]
+	conflicts.recent = conflicts.recent[:0]
 
 	for _, h := range conflicts.touched {
 		current := shows(m, h.key)
@@ -251,7 +250,7 @@ func (c *checker) checkConflicts(m sim.Machine) {
 			continue // the entry has already been accounted for
 		}
 		known.held = current
-		known.certain = known.certain.merge(c.contexts[current.Version].shown)
+		known.certain = known.certain.merge(c.contexts[current.Version].revealed)
 
 		replacedSilently := old != nil && old.Version != current.Version && !conflicts.lost[old.Version]
 		if replacedSilently && c.isConflict(old, current) && !c.unawareOfRemoval(m, old) {
@@ -300,7 +299,7 @@ func (c *checker) resetContexts(m sim.Machine) {
 		known.held = stored
 		known.certain = nil
 		if stored != nil {
-			known.certain = c.contexts[stored.Version].shown
+			known.certain = c.contexts[stored.Version].revealed
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (c *checker) Probe(late bool) sim.Agreement {
 		if c.violation == nil {
 			c.checkClients()
 		}
-	} else if late && !c.awaitsStatuses() {
+	} else if late && !c.extendDeadline() {
 		invariant := sim.Convergence
 		if c.converged {
 			invariant = sim.BoundedResources
@@ -51,12 +51,13 @@ func (c *checker) Probe(late bool) sim.Agreement {
 	return agreement
 }
 
-// statusRounds is how many statuses equal replicas may need to learn that they are equal.
+// statusRounds is the number of statuses that it may take until equal replicas know that they are equal.
 const statusRounds = 5
 
-// awaitsStatuses reports whether the run may go on after Config.Settle. A scenario chooses that time for its data, and
-// may make statuses much rarer. If the data was equal in time, the nodes get a few more statuses to find that out.
-func (c *checker) awaitsStatuses() bool {
+// extendDeadline is called at each probe after Config.Settle, and reports whether the run may go on. A scenario
+// chooses Settle for the delivery of its data, but may make statuses so rare that the nodes learn only later that they
+// have all writes. If the data was equal in time, they therefore get statusRounds more statuses.
+func (c *checker) extendDeadline() bool {
 	if !c.cfg.RealDefaults || c.cfg.Core != nil {
 		return false
 	}
@@ -103,7 +104,8 @@ func (c *checker) differs(m sim.Machine, format string, args ...any) *difference
 func (c *checker) difference() *difference {
 	machines := c.cluster.Machines()
 	if c.cfg.Core != nil {
-		machines = slices.DeleteFunc(slices.Clone(machines), func(m sim.Machine) bool { return !slices.Contains(c.cfg.Core, m.Index()) })
+		outsideCore := func(m sim.Machine) bool { return !slices.Contains(c.cfg.Core, m.Index()) }
+		machines = slices.DeleteFunc(slices.Clone(machines), outsideCore)
 	}
 	for _, m := range machines {
 		if d := c.notReady(m); d != nil {
@@ -190,12 +192,17 @@ func (c *checker) uncovered(m, other sim.Machine) *difference {
 // entryDifference describes the first key for which m and other show different entries. It returns
 // nil if there is none.
 func (c *checker) entryDifference(m, other sim.Machine) *difference {
-	// A nil marks the end of each list.
-	a := append(c.live(m), nil)
-	b := append(c.live(other), nil)
-	for i := 0; a[i] != nil || b[i] != nil; i++ {
-		if x, y := a[i], b[i]; x == nil || y == nil || !sameEntry(x, y) {
-			return c.differs(m, "shows %s where %s shows %s", c.describe(x), other.ID(), c.describe(y))
+	own, others := c.live(m), c.live(other)
+	for i := range max(len(own), len(others)) {
+		var a, b *store.Entry // nil beyond the end of its list
+		if i < len(own) {
+			a = own[i]
+		}
+		if i < len(others) {
+			b = others[i]
+		}
+		if a == nil || b == nil || !sameEntry(a, b) {
+			return c.differs(m, "shows %s where %s shows %s", c.describe(a), other.ID(), c.describe(b))
 		}
 	}
 	return nil

@@ -151,7 +151,7 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 		if w.Origin.Node != removed.Node || c.writes[w.Version].farAhead {
 			continue
 		}
-		var shown, held bool
+		var shown, held bool // by some remaining member
 		for _, other := range c.cluster.Machines() {
 			_, stays := c.epoch.Member(other.ID())
 			_, was := before.Member(other.ID())
@@ -172,18 +172,18 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 	}
 }
 
-// checkDiscardsAny checks Epoch.DiscardsAny for the writes of a removed node against the writes
-// that are discarded, which checkCutoff has verified. Several checks accept it as an excuse.
+// checkDiscardsAny checks Epoch.DiscardsAny for the writes of a removed node against
+// Epoch.IsDiscarded, which checkCutoff has verified. Several checks rely on DiscardsAny to excuse a missing write.
 func (c *checker) checkDiscardsAny(m sim.Machine, removed store.NodeID) {
 	for _, origin := range c.origins {
 		if origin.Node != removed {
 			continue
 		}
-		some := false
+		anyDiscarded := false
 		for i := range c.originLog(origin).writes {
 			seq := uint64(i + 1)
-			some = some || c.epoch.IsDiscarded(origin, seq)
-			if c.epoch.DiscardsAny(origin, seq) != some {
+			anyDiscarded = anyDiscarded || c.epoch.IsDiscarded(origin, seq)
+			if c.epoch.DiscardsAny(origin, seq) != anyDiscarded {
 				c.violated(sim.Durability, m, "adopts epoch %d, which contradicts itself on whether it keeps the first %d writes of %v",
 					c.epoch.Number, seq, origin)
 			}
@@ -195,7 +195,7 @@ func (c *checker) checkDiscardsAny(m sim.Machine, removed store.NodeID) {
 // includes w, or if w arrived out of order and is the current version of its key. holds is also
 // true if w arrived out of order and a newer version has replaced it.
 func (c *checker) showsOrHolds(m sim.Machine, w writeID) (shows, holds bool) {
-	if c.hasShown(m, w.Origin, w.seq) {
+	if c.lastCovered(m, w.Origin, w.seq) {
 		return true, true
 	}
 	known := c.findWrite(w.Origin, w.seq)

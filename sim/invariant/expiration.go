@@ -72,7 +72,7 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 	d.ahead = max(d.ahead, off)
 	d.maxAhead = max(d.maxAhead, off)
 	if -off > c.tolerance() && c.peersSeeClock(m) {
-		off = 0
+		off = 0 // the peers contradict a clock that is so far behind, so it is no excuse
 	}
 	d.behind = max(d.behind, -off)
 	d.stepAt = at
@@ -88,8 +88,8 @@ func (c *checker) peersSeeClock(m sim.Machine) bool {
 	return len(c.epoch.Members) >= 3 && hasMetPeers && m.OnlyClockSteppedSince(now-clockMemory)
 }
 
-// settleClock ends the excuses of m once its clock is correct again, and either it has accepted a
-// write or the cluster has been healthy for a while. It is called at the end of a step.
+// settleClock stops allowing for the past errors of the clock of m. It does so once that clock is correct again, and
+// either m has accepted a write or the cluster has been healthy for a while. It is called at the end of a step.
 func (c *checker) settleClock(m sim.Machine, published bool) {
 	d := &c.state[m.Index()].clock
 	off := trueTime(d.step.Wall) - d.stepAt
@@ -118,9 +118,12 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	d := &c.state[m.Index()].clock
 	off := trueTime(now.Wall) - at
 	gained := d.monoGain(now, at)
-	// The machine may believe any time from earliest to latest.
-	latest := at + max(off, d.ahead+max(0, gained)) + clockDrift
-	earliest := at - min(max(0, -off), d.behind+max(0, -gained)) - clockDrift
+	// The machine may believe any time from earliest to latest. It may be ahead by the greater of the present and the
+	// past errors of its clock. It may be behind only by the smaller, because it never goes back to an earlier time.
+	pastAhead := d.ahead + max(0, gained)
+	pastBehind := d.behind + max(0, -gained)
+	latest := at + max(off, pastAhead) + clockDrift
+	earliest := at - min(max(0, -off), pastBehind) - clockDrift
 	if d.passed > 0 {
 		earliest = max(earliest, min(at, d.passed)-c.tolerance())
 	}

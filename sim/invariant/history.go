@@ -67,8 +67,11 @@ type keyHistory struct {
 	maxAcked   store.Version   // the greatest of acks
 	regionAcks []regionAck     // the versions that a region acknowledged, in ascending order
 	recent     []*store.Entry  // the last few entries, for checkMergeOrder
-	expired    store.Version   // the greatest version that may have been garbage collected
-	expiredAt  clock.Timestamp // the stable timestamp at which the version in expired first became eligible for garbage collection
+
+	// collectable is the greatest version that may have been garbage collected, and collectableAt is the stable
+	// timestamp at which that first became possible.
+	collectable   store.Version
+	collectableAt clock.Timestamp
 }
 
 // A writeID identifies a write by both its version and its sequence number.
@@ -141,6 +144,11 @@ func (tl *writeTimeline) after(t clock.Timestamp) int {
 	return sort.Search(len(tl.writes), func(i int) bool { return tl.writes[i].Timestamp.Compare(t) > 0 })
 }
 
+// between returns the writes with timestamps in (from, through].
+func (tl *writeTimeline) between(from, through clock.Timestamp) []writeID {
+	return tl.writes[tl.after(from):tl.after(through)]
+}
+
 // sameVector reports whether a and b are the same slice. Successive read views share their version
 // vector until it changes, so this is a cheap test for no change.
 func sameVector(a, b store.VersionVector) bool {
@@ -163,9 +171,9 @@ func (c *checker) coveredBy(m sim.Machine, origin store.Origin, seq uint64) bool
 	return c.covers(view.Vector, view.Stable, origin, seq)
 }
 
-// hasShown is like coveredBy, but uses the last read view that m published, so it also works while
+// lastCovered is like coveredBy, but uses the last read view that m published, so it also works while
 // m is down.
-func (c *checker) hasShown(m sim.Machine, origin store.Origin, seq uint64) bool {
+func (c *checker) lastCovered(m sim.Machine, origin store.Origin, seq uint64) bool {
 	state := &c.state[m.Index()]
 	return c.covers(state.vector, state.stable, origin, seq)
 }
@@ -224,12 +232,13 @@ func (c *checker) collected(h *keyHistory, stable clock.Timestamp) store.Version
 	for _, w := range slices.Backward(h.versions) {
 		// A version that was discarded with its removed node still counts if it, or a newer
 		// version, could be garbage collected before the removal.
-		if w.Timestamp.Compare(stable) <= 0 && (w.Compare(h.expired) <= 0 || !c.isDiscarded(w)) {
-			if c.isCollectable(w.Version, stable) {
-				return w.Version
-			}
-			break
+		if w.Timestamp.Compare(stable) > 0 || (w.Compare(h.collectable) > 0 && c.isDiscarded(w)) {
+			continue
 		}
+		if c.isCollectable(w.Version, stable) {
+			return w.Version
+		}
+		break
 	}
 	return store.Version{}
 }
@@ -288,7 +297,10 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 	state := &c.state[m.Index()]
 	*state = newMachineState()
 	for _, h := range c.histories {
-		for i := len(h.regionAcks) - 1; i >= 0 && c.isGone(h, h.regionAcks[i].Version); i-- {
+		for i, a := range slices.Backward(h.regionAcks) {
+			if !c.isGone(h, a.Version) {
+				break
+			}
 			h.regionAcks[i].gone = true
 		}
 		h.dropAcks(func(v store.Version) bool { return c.isGone(h, v) })
@@ -298,10 +310,10 @@ func (c *checker) DiskReplaced(m sim.Machine) {
 	state.syncedVector = vector
 	for _, h := range c.histories {
 		if e, err := m.Disk().Get(h.key); err == nil {
-			c.entryReceived(m, e)
+			c.queueReceived(m, e)
 		}
 	}
-	c.learn(m, allTickets)
+	c.notePossiblySeen(m, allTickets)
 }
 
 // rollBack forgets the writes that were not synced when m crashed.
@@ -374,7 +386,7 @@ func (c *checker) CopyEnded(duplicate sim.Machine) {
 
 // hasReceivedAny reports whether m has received a write of origin.
 func (c *checker) hasReceivedAny(m sim.Machine, origin store.Origin) bool {
-	if c.hasShown(m, origin, 1) {
+	if c.lastCovered(m, origin, 1) {
 		return true
 	}
 	if m.Node() != nil && m.Node().VersionVector().At(origin) > 0 {

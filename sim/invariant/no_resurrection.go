@@ -50,9 +50,9 @@ func (c *checker) expire(stable clock.Timestamp) {
 		x := c.expiries[0]
 		c.expiries = c.expiries[1:]
 		h := c.keyHistory(x.key)
-		if w := h.id(x.version); w.seq > 0 && !c.isDiscarded(w) && x.version.Compare(h.expired) > 0 {
-			h.expired = x.version
-			h.expiredAt = stable
+		if w := h.id(x.version); w.seq > 0 && !c.isDiscarded(w) && x.version.Compare(h.collectable) > 0 {
+			h.collectable = x.version
+			h.collectableAt = stable
 		}
 	}
 }
@@ -62,9 +62,11 @@ func (c *checker) expire(stable clock.Timestamp) {
 func (c *checker) checkResurrection(m sim.Machine, e *store.Entry) {
 	h := c.keyHistory(e.Key)
 	view := m.ReadView()
-	if e.Version.Compare(h.expired) < 0 && view.Resolved.Compare(h.expiredAt) >= 0 && !view.NeedsSnapshot {
+	superseded := e.Version.Compare(h.collectable) < 0
+	mustKnow := view.Resolved.Compare(h.collectableAt) >= 0 && !view.NeedsSnapshot
+	if superseded && mustKnow {
 		c.violated(sim.NoResurrection, m, "shows %s again, although it was superseded by %v, which may have been garbage collected",
-			c.describe(e), h.expired)
+			c.describe(e), h.collectable)
 	}
 }
 

@@ -56,7 +56,8 @@ func (c *checker) checkCache(m sim.Machine, a *sim.Answer) {
 	}
 	last.ttl = min(last.ttl, a.CacheTTL)
 	gets[a.Key] = last
-	switch age := max(a.Now.Mono-last.filled.Mono, time.Duration(a.Now.Wall-last.filled.Wall)); {
+	age := max(a.Now.Mono-last.filled.Mono, time.Duration(a.Now.Wall-last.filled.Wall))
+	switch {
 	case versionOf(a.Entry) != last.version:
 		c.violated(profileRule, m, "shows %s from its cache, but the cached version was %v", c.describe(a.Entry), last.version)
 	case age >= last.ttl:

@@ -112,9 +112,10 @@ func (c *checker) noteCoverage(m sim.Machine) {
 	}
 }
 
-// waitsForLink reports whether m is still within a bound that runs from the time since, if that bound is extended by the
-// time that the busiest link needs for the writes that m lacked then. Each write counts once, whatever the nodes have
-// sent, so congestion of their own making is no excuse.
+// waitsForLink reports whether limited bandwidth excuses m for lacking a write. The deadline of m is since + bound, plus
+// the time that the busiest link needs for the writes that m lacked at the time since. Each write counts once, however
+// often the nodes have sent it, so congestion of their own making is no excuse. The deadline is expensive to compute,
+// so it is kept until it has passed.
 func (c *checker) waitsForLink(m sim.Machine, since, bound time.Duration) bool {
 	b := &c.state[m.Index()].backlog
 	rate := c.cfg.Network.Rate
@@ -125,7 +126,7 @@ func (c *checker) waitsForLink(m sim.Machine, since, bound time.Duration) bool {
 	return c.cluster.Now() <= b.excusedUntil
 }
 
-// lackedBytes returns the size of the writes that m lacked at the time at, from the other region for which that is largest.
+// lackedBytes sums the sizes of the writes that m lacked at the time at for each other region, and returns the largest sum.
 func (c *checker) lackedBytes(m sim.Machine, at time.Duration) int64 {
 	history := c.state[m.Index()].backlog.history
 	home := c.cfg.Topology.Home
@@ -140,7 +141,8 @@ func (c *checker) lackedBytes(m sim.Machine, at time.Duration) int64 {
 			continue
 		}
 		from := home[c.cluster.Machine(id.Origin.Node).Index()]
-		byRegion[from] += int64(w.entry.Size()-len(w.entry.Value)) + w.entry.ValueSize()
+		withoutValue := int64(w.entry.Size() - len(w.entry.Value))
+		byRegion[from] += withoutValue + w.entry.ValueSize() // Size omits the chunks of a large value
 	}
 	byRegion[home[m.Index()]] = 0
 	return slices.Max(byRegion)

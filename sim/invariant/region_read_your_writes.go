@@ -165,7 +165,7 @@ func (c *checker) checkGrantorsHold(m sim.Machine, v store.Version, seq uint64) 
 			inTime++ // its disk was replaced, copied or rolled back, so assume that it had the write
 		case ahead[id].Compare(holders) > 0:
 			late++
-		case c.hasShown(grantor, v.Origin, seq):
+		case c.lastCovered(grantor, v.Origin, seq):
 			inTime++
 		}
 	}

@@ -25,7 +25,7 @@ func (c *checker) checkResolved(m sim.Machine) {
 	if resolved == state.resolved {
 		return
 	}
-	for _, w := range c.timeline.writes[c.timeline.after(state.resolved):c.timeline.after(resolved)] {
+	for _, w := range c.timeline.between(state.resolved, resolved) {
 		if !c.coveredBy(m, w.Origin, w.seq) {
 			c.violated(sim.ResolvedTimestamps, m, "has resolved %v, but does not cover write %d of %v at %v",
 				resolved, w.seq, w.Origin, w.Timestamp)
@@ -66,12 +66,13 @@ func (c *checker) checkEpoch(m sim.Machine) {
 	before := c.epoch
 	c.epoch = *e
 	c.checkMajority(m, &before)
+	stays := func(id store.NodeID) bool {
+		_, member := e.Member(id)
+		return member
+	}
 	for _, r := range e.Removed {
 		if r.Epoch > before.Number {
-			c.regionRemoved[r.Node] = !slices.ContainsFunc(before.Nodes(r.Region), func(id store.NodeID) bool {
-				_, stays := e.Member(id)
-				return stays
-			})
+			c.regionRemoved[r.Node] = !slices.ContainsFunc(before.Nodes(r.Region), stays)
 			c.checkCutoff(m, &before, r)
 			c.checkDiscardsAny(m, r.Node)
 		}

@@ -16,6 +16,9 @@ import (
 //
 // The checks trace each restored write back to a client's write through what the operator did (see
 // sim.Source). They use neither the original version that a node stores nor the node.Condition.
+//
+// A deletion is forgotten once its tombstone may have been garbage collected. A restore revives a key if it
+// brings back a value that such a deletion had removed, which the operator can allow.
 
 // A restoreHistory records which client's write each version repeats.
 type restoreHistory struct {
@@ -68,7 +71,7 @@ func (c *checker) hadReceived(r store.Version, key store.Key, v store.Version) b
 
 // isForgotten reports whether garbage collection may have removed every trace of version v of key.
 func (c *checker) isForgotten(key store.Key, v store.Version) bool {
-	return v.Compare(c.keyHistory(key).expired) <= 0
+	return v.Compare(c.keyHistory(key).collectable) <= 0
 }
 
 // wasOverruled reports whether version v has already lost to another write that w may replace. That
@@ -81,16 +84,17 @@ func (c *checker) wasOverruled(v store.Version, w *sim.ClientWrite) bool {
 			return false
 		}
 		r := h.restored[u]
-		return r == nil || !r.deletes || !c.isForgotten(w.Key, v) || !c.hadReceived(u, w.Key, v)
+		deletesAgain := r != nil && r.deletes && c.isForgotten(w.Key, v) && c.hadReceived(u, w.Key, v)
+		return !deletesAgain
 	})
 }
 
-// isUndone reports whether version v of key was discarded with its node, or rolled back by a crash. A write
-// of the origin own may belong to the open step, in which case it is not durable yet but still counts.
-func (c *checker) isUndone(key store.Key, v store.Version, own store.Origin) bool {
+// isUndone reports whether version v of key was discarded with its node, or rolled back by a crash. restorer is the
+// origin that is restoring. A write of that origin may not be durable merely because its step is still open.
+func (c *checker) isUndone(key store.Key, v store.Version, restorer store.Origin) bool {
 	id := c.keyHistory(key).id(v)
 	if id.seq == 0 {
-		return v.Origin != own
+		return v.Origin != restorer
 	}
 	return c.isDiscarded(id)
 }
@@ -138,10 +142,10 @@ func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Ski
 	written := h.writtenIn(w.Source)
 	if why == node.SkipMaybeDeleted {
 		stable := savedState(m).Progress.Stable
-		old := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
+		belowStable := min(written.Timestamp.Wall, w.Source.Version.Timestamp.Wall, w.Source.Began) <= stable.Wall
 		held := entryOf(m.Disk(), w.Key)
 		hasValue := held != nil && held.Version == w.Shown && !held.Tombstone && held.Expires == 0
-		if !old || w.Source.Revive || hasValue {
+		if !belowStable || w.Source.Revive || hasValue {
 			c.violated(sim.LastWriterWins, m, "does not restore the write %v of %v, although no later deletion can have been forgotten",
 				written, w.Key)
 		}

@@ -38,7 +38,7 @@ func (c *checker) checkStableEverywhere(m sim.Machine) {
 		return
 	}
 	members := m.Node().Epoch().Members
-	for _, w := range c.timeline.writes[c.timeline.after(c.timeline.stable):c.timeline.after(stable)] {
+	for _, w := range c.timeline.between(c.timeline.stable, stable) {
 		if other := c.memberWithout(members, w.Origin, w.seq); other != nil {
 			c.violated(sim.SafeCollection, m, "has stable timestamp %v, but %s does not cover write %d of %v at %v",
 				stable, other.ID(), w.seq, w.Origin, w.Timestamp)
@@ -92,13 +92,14 @@ func (c *checker) checkCollected(m sim.Machine) {
 		}
 		for _, other := range c.cluster.Machines() {
 			member, isMember := c.epoch.Member(other.ID())
-			if !isMember || c.state[other.Index()].needsSnapshot || other.DiskInDoubt() || stable.Compare(member.Since) <= 0 {
+			exempt := c.state[other.Index()].needsSnapshot || other.DiskInDoubt() || stable.Compare(member.Since) <= 0
+			if !isMember || exempt {
 				continue
 			}
-			hidden, err := other.Disk().Get(e.Key)
-			if err == nil && hidden.Version.Compare(e.Version) < 0 {
+			stored, err := other.Disk().Get(e.Key)
+			if err == nil && stored.Version.Compare(e.Version) < 0 {
 				c.violated(sim.SafeCollection, m, "collects %s, although %s still holds the older entry %s",
-					c.describe(e), other.ID(), c.describe(hidden))
+					c.describe(e), other.ID(), c.describe(stored))
 			}
 		}
 	}

@@ -90,7 +90,7 @@ func (c *checker) SessionWrote(session int, key store.Key, v store.Version) {
 	s := &c.sessions[session]
 	s.shown = append(s.shown, c.keyHistory(key).id(v).bookmark())
 	if w := c.writes[v]; w != nil { // otherwise Replied has already reported a violation
-		w.heard = true
+		w.replySeen = true
 	}
 }
 
@@ -105,7 +105,8 @@ func (w writeID) bookmark() store.Bookmark {
 // sent. Otherwise a machine that lacks one of those writes could not detect that it is behind.
 func (c *checker) BookmarkGiven(m sim.Machine, session int, b store.Bookmark) {
 	s := &c.sessions[session]
-	for _, seen := range append(s.shown, s.given) {
+	mustCover := append(s.shown, s.given)
+	for _, seen := range mustCover {
 		if consistency.CompareBookmarks(seen, b) == consistency.NotCovered {
 			c.violated(sim.SessionOrder, m, "gives session %d a bookmark that does not cover %v, which the session has seen", session, seen)
 		}
@@ -152,7 +153,7 @@ func (c *checker) releaseSessions(lost []writeID) {
 		readAgain(c.clients.Op(i))
 	}
 	for _, w := range c.clients.writes {
-		if w.heard {
+		if w.replySeen {
 			readAgain(w.Op)
 		}
 	}
@@ -161,7 +162,8 @@ func (c *checker) releaseSessions(lost []writeID) {
 // BookmarkLost checks that a bookmark which m rejects as lost really refers to a write that was
 // discarded or rolled back.
 func (c *checker) BookmarkLost(m sim.Machine, session int, b store.Bookmark, why error) {
-	if !errors.Is(why, node.ErrBookmarkLost) || (!c.namesDiscarded(b) && !c.isRolledBack(b)) {
+	reallyLost := c.namesDiscarded(b) || c.isRolledBack(b)
+	if !errors.Is(why, node.ErrBookmarkLost) || !reallyLost {
 		c.violated(sim.SessionOrder, m, "wrongly tells session %d that its bookmark is lost: %v", session, why)
 	}
 	c.restartSession(&c.sessions[session])

@@ -45,7 +45,8 @@ func (c *checker) recordSurvived(m sim.Machine) {
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 	c.checkBatchSize(m, b)
 	for i := range b.Entries {
-		if !slices.Contains(b.Stubs, i) { // a node that stored a stub would fail the checks of its disk
+		// A stub has only a key and a version. A node that stored one would fail the checks of its disk.
+		if !slices.Contains(b.Stubs, i) {
 			c.entriesReceived(m, b.Entries[i:i+1])
 		}
 	}
@@ -83,7 +84,7 @@ func (c *checker) entriesReceived(m sim.Machine, entries []*store.Entry) {
 			c.violated(sim.UniqueWrites, m, "receives %s as write %d of its origin, but the origin wrote something else",
 				c.describe(e), e.Seq)
 		}
-		c.entryReceived(m, e)
+		c.queueReceived(m, e)
 	}
 }
 
