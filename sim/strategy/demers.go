@@ -19,7 +19,7 @@ type demers struct {
 	node     *Node
 	k        int
 	interval time.Duration
-	hot      map[Rumor]int // the number of unneeded pushes in a row
+	hot      map[Rumor]int // the rumors that the node still spreads, each with its number of unneeded pushes in a row
 	news     []Rumor       // first heard in this round
 }
 

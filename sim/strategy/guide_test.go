@@ -30,7 +30,8 @@ func TestGuide(t *testing.T) {
 	}
 	files := map[string]string{"go.sum": read("go.sum")} // it saves the downloads of 'go mod tidy'
 	for _, block := range namedBlock.FindAllStringSubmatch(read("docs/strategies.md"), -1) {
-		files[block[2]] = strings.Replace(block[1], "../hearsay", `"`+root+`"`, 1)
+		text, name := block[1], block[2]
+		files[name] = strings.Replace(text, "../hearsay", `"`+root+`"`, 1)
 	}
 	dir := t.TempDir()
 	for name, text := range files {
@@ -42,11 +43,17 @@ func TestGuide(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "go", "run", "-mod=mod", ".", "mine.yaml")
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
-	if err != nil || !regexp.MustCompile(`\nregional copies=2 +\d`).Match(out) {
-		t.Fatalf("%v: %v, want a row for the new strategy:\n%s", cmd, err, out)
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, out)
+	}
+	if !regexp.MustCompile(`\nregional copies=2 +\d`).Match(out) {
+		t.Errorf("the table has no row for the new strategy:\n%s", out)
 	}
 	plot, err := os.ReadFile(filepath.Join(dir, "speed-against-cost.svg"))
-	if err != nil || !strings.Contains(string(plot), ">regional copies=2<") {
-		t.Errorf("the plot lacks the new strategy: %v", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(plot), ">regional copies=2<") {
+		t.Error("the plot lacks the new strategy")
 	}
 }

@@ -13,7 +13,8 @@ const (
 	actionsPerPeer   = 4
 )
 
-// A budget tells a flood from the work that a heavy load of writes causes.
+// A budget limits the actions of one node, which are its messages and timers. It grows with the number of writes, so
+// that a heavy load is not mistaken for a strategy that floods the network.
 type budget struct {
 	renewal time.Duration // when free is next renewed
 	free    int           // what is left of actionsPerSecond
@@ -22,7 +23,7 @@ type budget struct {
 
 func (b *budget) addRumor(peers int) { b.earned += int64(actionsPerRumor + actionsPerPeer*peers) }
 
-// spend reports whether the budget covers that many more actions.
+// spend deducts that many actions, and reports whether the budget covered them.
 func (b *budget) spend(now time.Duration, actions int) bool {
 	if now >= b.renewal {
 		b.renewal = now + time.Second

@@ -40,7 +40,7 @@ func (s Spec) Validate() (err error) {
 		}
 	}()
 	trial := NewCluster(s, 0).newRunner(gossip.Host{
-		Self:  gossip.Peer{ID: "its start"},
+		Self:  gossip.Peer{ID: "its start"}, // errors then read: strategy "x" at its start panics
 		Rand:  func(string, uint64, uint64) uint64 { return 0 },
 		Knows: func(Rumor) bool { return false },
 	})
@@ -53,8 +53,8 @@ func (s Spec) Validate() (err error) {
 	return nil
 }
 
-// Params are the parameters of a Spec. Each method returns the value of one parameter, or its argument
-// otherwise if the Spec omits that parameter.
+// Params are the parameters of a Spec. Each method returns the value of one parameter, or fallback if
+// the Spec omits that parameter.
 type Params struct {
 	given map[string]string
 	read  []string // the names that the strategy has asked for
@@ -75,47 +75,47 @@ func (s Spec) params() Params {
 }
 
 // Int returns a parameter that is a whole number and not negative.
-func (p *Params) Int(name string, otherwise int) int {
+func (p *Params) Int(name string, fallback int) int {
 	value, err := strconv.Atoi(p.given[name])
 	if !p.use(name, err == nil && value >= 0, "a whole number such as 3") {
-		return otherwise
+		return fallback
 	}
 	return value
 }
 
 // Float returns a parameter that is a number and not negative, such as a probability.
-func (p *Params) Float(name string, otherwise float64) float64 {
+func (p *Params) Float(name string, fallback float64) float64 {
 	value, err := strconv.ParseFloat(p.given[name], 64)
 	if !p.use(name, err == nil && value >= 0, "a number such as 0.5") {
-		return otherwise
+		return fallback
 	}
 	return value
 }
 
 // Duration returns a parameter that is a positive duration.
-func (p *Params) Duration(name string, otherwise time.Duration) time.Duration {
+func (p *Params) Duration(name string, fallback time.Duration) time.Duration {
 	value, err := time.ParseDuration(p.given[name])
 	if !p.use(name, err == nil && value > 0, "a positive duration such as 200ms") {
-		return otherwise
+		return fallback
 	}
 	return value
 }
 
 // positive is like Int, for a parameter that has no meaning at 0.
-func (p *Params) positive(name string, otherwise int) int {
-	value := p.Int(name, otherwise)
+func (p *Params) positive(name string, fallback int) int {
+	value := p.Int(name, fallback)
 	if !p.use(name, value > 0, "at least 1") {
-		return otherwise
+		return fallback
 	}
 	return value
 }
 
 // interval returns the length of a round. The timers of much shorter rounds would by themselves exceed actionsPerSecond.
 func (p *Params) interval() time.Duration {
-	const otherwise = 200 * time.Millisecond
-	value := p.Duration("interval", otherwise)
+	const fallback = 200 * time.Millisecond
+	value := p.Duration("interval", fallback)
 	if !p.use("interval", value >= time.Millisecond, "at least 1ms") {
-		return otherwise
+		return fallback
 	}
 	return value
 }

@@ -31,6 +31,7 @@ type onPush struct {
 
 func (s onPush) Heard(push strategy.Push) { s.heard(push) }
 
+// register adds a strategy that only reacts to pushes.
 func register(name string, heard func(*strategy.Node, strategy.Push)) {
 	strategy.Register(name, func(n *strategy.Node) strategy.Strategy {
 		return onPush{heard: func(push strategy.Push) { heard(n, push) }}
@@ -40,7 +41,7 @@ func register(name string, heard func(*strategy.Node, strategy.Push)) {
 // newHostile passes few new rumors on, and keeps pushing old ones, long after their keys were deleted or their
 // writers removed. It also names peers and rumors that do not exist.
 func newHostile(n *strategy.Node) strategy.Strategy {
-	all := []strategy.Rumor{12345}
+	all := []strategy.Rumor{12345} // the first one belongs to no write
 	n.Every(30*time.Millisecond, func() {
 		for _, peer := range append(n.RandomPeers(1), "nobody", n.Self()) {
 			n.PushTagged(peer, all[n.Rand().IntN(len(all))], n.Rand().Uint32())
@@ -141,8 +142,11 @@ func TestMistakesNameTheStrategy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			defer func() {
 				got := fmt.Sprint(recover())
-				if !strings.HasPrefix(got, fmt.Sprintf("strategy %q", name)) || !strings.Contains(got, want) {
-					t.Errorf("the panic is %q, want the name and %q", got, want)
+				if prefix := fmt.Sprintf("strategy %q", name); !strings.HasPrefix(got, prefix) {
+					t.Errorf("the panic is %q, want it to begin with %s", got, prefix)
+				}
+				if !strings.Contains(got, want) {
+					t.Errorf("the panic is %q, want it to contain %q", got, want)
 				}
 			}()
 			t.Log(run(healthy(strategy.Spec(name))).Violation)
@@ -167,10 +171,17 @@ func TestCallThatNeverReturns(t *testing.T) {
 	}
 }
 
+// The strategy two-hops counts hops in the tag. Each peer of the writer therefore pushes a write to all of its own
+// peers once more, and there the write stops.
 func TestTagsTravelWithPushes(t *testing.T) {
-	writes := run(healthy("two-hops")).Writes
-	if last := writes[len(writes)-1]; len(last.Reached) != 6 || last.Repeats != 5*5 {
-		t.Errorf("the last write is %+v, want it to reach 6 nodes, of which 5 repeat it 5 times", last)
+	cfg := healthy("two-hops")
+	writes := run(cfg).Writes
+	last := writes[len(writes)-1]
+	if len(last.Reached) != cfg.Nodes {
+		t.Errorf("the last write reached %d nodes, want all %d", len(last.Reached), cfg.Nodes)
+	}
+	if peers := cfg.Nodes - 1; last.Repeats != peers*peers {
+		t.Errorf("the last write was repeated %d times, want %d", last.Repeats, peers*peers)
 	}
 }
 
@@ -193,8 +204,11 @@ func TestValidate(t *testing.T) {
 		"serf interval=0s":            "want a positive duration",
 		"stillborn":                   `strategy "stillborn" at its start panics: a bug`,
 	} {
-		if err := spec.Validate(); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%q: got %v, want %q", spec, err, want)
+		switch err := spec.Validate(); {
+		case want == "" && err != nil:
+			t.Errorf("%q: got %v, want no error", spec, err)
+		case !strings.Contains(fmt.Sprint(err), want):
+			t.Errorf("%q: got %v, want an error with %q", spec, err, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 func TestReplay(t *testing.T) {
 	const s = time.Second
+	const bytesPerSecond = 1000
 	sent := func(bytes int64, needed, arrived time.Duration) transfer {
 		return transfer{bytes: bytes, needed: needed, overwritten: never, arrived: arrived}
 	}
@@ -56,11 +57,18 @@ func TestReplay(t *testing.T) {
 			drain: 9 * s, ideal: 6 * s, bytes: 6000,
 		},
 	} {
-		l := link{rate: 1000, outages: tt.outages, transfers: tt.transfers}
-		r := Links{l}.Replay(0, never)
-		if r.Drain != tt.drain || r.Ideal != tt.ideal || r.NeededBytes != tt.bytes {
-			t.Errorf("%s: %d bytes in %v, ideally %v; want %d bytes in %v, ideally %v",
-				name, r.NeededBytes, r.Drain, r.Ideal, tt.bytes, tt.drain, tt.ideal)
-		}
+		t.Run(name, func(t *testing.T) {
+			l := link{rate: bytesPerSecond, outages: tt.outages, transfers: tt.transfers}
+			r := Links{l}.Replay(0, never)
+			if r.Drain != tt.drain {
+				t.Errorf("Drain = %v, want %v", r.Drain, tt.drain)
+			}
+			if r.Ideal != tt.ideal {
+				t.Errorf("Ideal = %v, want %v", r.Ideal, tt.ideal)
+			}
+			if r.NeededBytes != tt.bytes {
+				t.Errorf("NeededBytes = %d, want %d", r.NeededBytes, tt.bytes)
+			}
+		})
 	}
 }

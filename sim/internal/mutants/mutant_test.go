@@ -52,8 +52,18 @@ func readMutants() ([]*mutant, error) {
 	return mutants, nil
 }
 
-// parseMutant parses a file: lines with says, breaks and perhaps profile and test, an empty line, and
-// the changes. A change is a line with @@ and the file, then lines as in a diff.
+// parseMutant parses a file such as the following. The lines profile and test are optional, and there may be
+// several changes.
+//
+//	says: A sentence about the mistake.
+//	breaks: Durability
+//	profile: adversarial
+//	test: gossip/lease TestLease
+//
+//	@@ node/write.go
+//	 a line of context
+//	-a line that is removed
+//	+a line that is added
 func parseMutant(text string) (*mutant, error) {
 	m := &mutant{profile: "fast"}
 	head, diff, _ := strings.Cut(text, "\n\n")

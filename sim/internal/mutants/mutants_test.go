@@ -175,9 +175,19 @@ func TestMutantsApply(t *testing.T) {
 // Small failures are easier to understand.
 func TestShrunkFailuresAreSmall(t *testing.T) {
 	m := medians(load(t))
-	if m.faults > 5 || m.operations > 10 || m.machines > 5 || m.shrinkRuns > 2000 || m.seconds > 60 {
-		t.Errorf("medians: %d faults, %d operations, %d nodes, %d runs, %d s; want at most 5, 10, 5, 2000 and 60",
-			m.faults, m.operations, m.machines, m.shrinkRuns, m.seconds)
+	for _, tt := range []struct {
+		what         string
+		median, most int
+	}{
+		{"faults", m.faults, 5},
+		{"operations", m.operations, 10},
+		{"nodes", m.machines, 5},
+		{"runs to shrink", m.shrinkRuns, maxShrinkRuns},
+		{"seconds to shrink", m.seconds, 60},
+	} {
+		if tt.median > tt.most {
+			t.Errorf("the median number of %s is %d, want at most %d", tt.what, tt.median, tt.most)
+		}
 	}
 }
 
@@ -251,7 +261,8 @@ func (d detection) shrunk() bool { return d.shrinkRuns > 0 }
 
 var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 
-// explore runs seeds with a mutant until one fails, and shrinks it. It returns nil if none fails.
+// explore runs seeds with a mutant, or with none if mutant is empty, until one fails. It shrinks that failure in up to
+// runs runs. It returns nil if no seed fails.
 func explore(t *testing.T, program, mutant, profile string, first, seeds uint64, runs int) *detection {
 	t.Helper()
 	keep := t.TempDir()

@@ -55,8 +55,9 @@ const (
 // fraction of the sorted lags that are no longer than the time of the read, averaged over the
 // interval. There are four intervals for each power of two.
 func predicted(lags []time.Duration, after int64) int64 {
-	const parts = 16
-	width := int64(1) << bits.Len64(uint64(after)) / 8
+	const parts = 16                                        // the points of the interval at which the fraction is taken
+	powerOfTwo := int64(1) << bits.Len64(uint64(after)) / 2 // the greatest that does not exceed after
+	width := powerOfTwo / 4
 	var passed int64
 	for i := range int64(parts) {
 		midpoint := after + width*(2*i+1)/(2*parts)

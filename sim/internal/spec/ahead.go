@@ -95,7 +95,7 @@ type aheadWrite struct {
 
 type aheadNode struct {
 	clock         uint8
-	marked        bool // the node issued or accepted a future timestamp while its clock was wrong
+	hasFuture     bool // the node issued or accepted a future timestamp while its clock was wrong
 	stopCause     stopCause
 	has           uint8 // the set of writes that it stores
 	archive       uint8 // the writes that it archived when it was removed
@@ -114,20 +114,21 @@ type aheadEpoch struct {
 
 // An AheadState is a state of Ahead.
 type AheadState struct {
-	nodes   [aheadNodes]aheadNode
-	writes  [aheadWrites]aheadWrite
-	count   uint8
-	passed  bool // whether real time has caught up with the future timestamps
-	epochs  [3]aheadEpoch
-	epoch   uint8
-	members uint8
-	// These fields describe the ballot that is in progress, if running is true. clock is the state
-	// of the proposer's clock. The others are bit sets: removing has the members to be removed,
-	// reported has the remaining members that have listed their writes, vote has the members that
-	// have voted for their own removal, and cutoff has the writes that will be kept.
-	running                         bool
-	clock, removing, reported, vote uint8
-	cutoff                          uint8
+	nodes      [aheadNodes]aheadNode
+	writes     [aheadWrites]aheadWrite
+	count      uint8
+	hourPassed bool // whether real time has caught up with the future timestamps
+	epochs     [3]aheadEpoch
+	epoch      uint8
+	members    uint8
+
+	// These fields describe the ballot that is in progress, if running is true.
+	running  bool
+	clock    uint8 // the state of the proposer's clock
+	removing uint8 // the set of members to be removed
+	reported uint8 // the set of remaining members that have listed their writes
+	vote     uint8 // the set of members that have voted for their own removal
+	cutoff   uint8 // the set of writes that will be kept
 
 	jumps, lags, ballots uint8 // counted against AheadBounds.Ahead, Behind and Ballots
 	wrongRemoval         bool  // a member without a future timestamp was removed
@@ -200,7 +201,9 @@ func (s *AheadState) writesFromAhead() uint8 {
 func (m Ahead) rejects(s *AheadState, n, w uint8) bool {
 	node := &s.nodes[n]
 	hasReported := node.rejects != 0
-	return contains(node.rejects, s.writes[w-1].node) || (hasReported && s.writerRemoved(w, node.epoch)) || s.isDiscarded(w, node.epoch)
+	return contains(node.rejects, s.writes[w-1].node) ||
+		(hasReported && s.writerRemoved(w, node.epoch)) ||
+		s.isDiscarded(w, node.epoch)
 }
 
 func (s *AheadState) clocksAgree() bool {
@@ -213,6 +216,7 @@ func (s *AheadState) clocksAgree() bool {
 	return bits.OnesCount8(seen) <= 1
 }
 
+// heldByRemaining returns the set of writes that the members which the ballot does not remove have.
 func (s *AheadState) heldByRemaining() uint8 {
 	set := uint8(0)
 	for n := range s.nodes {
@@ -230,15 +234,15 @@ func (m Ahead) updateStop(s *AheadState, n uint8) {
 		return
 	}
 	corrected := node.stopCause == stoppedBehind && m.has(MarkEnds)
-	caughtUp := s.passed && !m.has(StayStopped)
+	caughtUp := s.hourPassed && !m.has(StayStopped)
 	if node.clock == clockRight && (corrected || caughtUp) {
 		node.stopCause = notStopped
 	}
 	switch {
 	case node.hasStopped():
-	case node.clock == clockRight && node.marked && !s.passed:
+	case node.clock == clockRight && node.hasFuture && !s.hourPassed:
 		node.stopCause = stoppedAhead
-	case node.clock == clockBehind && (node.marked || node.has != 0):
+	case node.clock == clockBehind && (node.hasFuture || node.has != 0):
 		node.stopCause = stoppedBehind
 	}
 }
@@ -256,9 +260,9 @@ func (m Ahead) Steps(s *AheadState, found func(*AheadState, Step)) {
 		m.writeSteps(s, n, yield)
 		m.ballotSteps(s, n, yield)
 	}
-	if s.clocksRight() && !s.passed && s.jumps > 0 {
+	if s.clocksRight() && !s.hourPassed && s.jumps > 0 {
 		next := *s
-		next.passed = true
+		next.hourPassed = true
 		yield(&next, Step{Text: "an hour passes", External: true})
 	}
 	m.decide(s, yield)
@@ -280,7 +284,7 @@ func (m Ahead) decide(s *AheadState, yield func(*AheadState, Step)) {
 		if !contains(s.removing, n) {
 			continue
 		}
-		if !s.nodes[n].marked {
+		if !s.nodes[n].hasFuture {
 			next.wrongRemoval = true
 		}
 		if !m.Bounds.Again && s.validWrite(n)&^s.heldByRemaining() != 0 {
@@ -305,6 +309,7 @@ func (s *AheadState) endBallot() {
 	s.cutoff = 0
 }
 
+// clockSteps yields the steps in which the clock of node n goes wrong or is corrected.
 func (m Ahead) clockSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	node := &s.nodes[n]
 	if node.clock != clockRight {
@@ -317,11 +322,11 @@ func (m Ahead) clockSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 	if s.clockCorrected {
 		return
 	}
-	if int(s.jumps) < m.Bounds.Ahead && !s.passed {
+	if int(s.jumps) < m.Bounds.Ahead && !s.hourPassed {
 		next := *s
 		next.jumps++
 		next.nodes[n].clock = clockAhead
-		next.nodes[n].marked = true
+		next.nodes[n].hasFuture = true
 		yield(&next, Step{Text: "the clock of {node} jumps an hour ahead", Node: n, External: true})
 	}
 	if int(s.lags) < m.Bounds.Behind {
@@ -347,6 +352,7 @@ func (m Ahead) refusesClients(s *AheadState, n uint8) bool {
 	return s.nodes[n].needsSnapshot || (s.nodes[n].hasStopped() && m.has(StopAhead))
 }
 
+// writeSteps yields the steps in which node n accepts a write or receives one from a peer.
 func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	node := &s.nodes[n]
 	if node.needsSnapshot {
@@ -355,7 +361,12 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 	if int(s.count) < m.Bounds.Writes && node.clock != clockBehind && !m.refusesClients(s, n) {
 		next := *s
 		next.count++
-		next.writes[s.count] = aheadWrite{node: n, epoch: node.epoch, fromAhead: node.marked || s.passed, clocksRight: s.clocksRight()}
+		next.writes[s.count] = aheadWrite{
+			node:        n,
+			epoch:       node.epoch,
+			fromAhead:   node.hasFuture || s.hourPassed,
+			clocksRight: s.clocksRight(),
+		}
 		next.nodes[n].has |= bit(next.count)
 		next.updateShown(n)
 		yield(&next, Step{Text: "{node} accepts write {arg}", Node: n, Arg: next.count, External: true})
@@ -365,7 +376,7 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 			continue
 		}
 		fromAhead := s.writes[w-1].fromAhead
-		seemsAhead := node.clock == clockBehind || (node.clock == clockRight && fromAhead && !s.passed)
+		seemsAhead := node.clock == clockBehind || (node.clock == clockRight && fromAhead && !s.hourPassed)
 		if m.rejects(s, n, w) || (m.has(RejectAhead) && seemsAhead) {
 			continue
 		}
@@ -378,7 +389,7 @@ func (m Ahead) writeSteps(s *AheadState, n uint8, yield func(*AheadState, Step))
 			next := *s
 			own := &next.nodes[n]
 			own.has |= bit(w)
-			own.marked = own.marked || (fromAhead && !s.passed)
+			own.hasFuture = own.hasFuture || (fromAhead && !s.hourPassed)
 			next.updateShown(n)
 			yield(&next, Step{Text: "{node} gets write {arg} from {peer}", Node: n, Peer: p, Arg: w})
 			break
@@ -418,7 +429,7 @@ func (m Ahead) adoptEpoch(s *AheadState, n uint8, yield func(*AheadState, Step))
 		own.shows = 0
 		own.needsSnapshot = true
 		own.stopCause = notStopped
-		own.marked = own.clock == clockAhead
+		own.hasFuture = own.clock == clockAhead
 	}
 	yield(&next, Step{Text: "{node} adopts epoch {arg}", Node: n, Arg: own.epoch})
 }
@@ -439,7 +450,7 @@ func (m Ahead) rejoin(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 		own.needsSnapshot = false
 		own.has = peer.has
 		own.shows = peer.shows
-		own.marked = peer.marked
+		own.hasFuture = peer.hasFuture
 		next.members |= 1 << n
 		yield(&next, Step{Text: "{node} returns as a new member, with a snapshot from {peer}", Node: n, Peer: p})
 	}
@@ -459,12 +470,12 @@ func (s *AheadState) stoppedMembers() uint8 {
 // resumeAll yields the step in which a cluster resumes after all of its members have stopped.
 func (m Ahead) resumeAll(s *AheadState, yield func(*AheadState, Step)) {
 	allStopped := s.members != 0 && s.stoppedMembers() == s.members
-	if !allStopped || !s.passed || !s.clocksRight() || !m.has(AllGoOn) {
+	if !allStopped || !s.hourPassed || !s.clocksRight() || !m.has(AllGoOn) {
 		return
 	}
 	next := *s
 	for n := range next.nodes {
-		next.nodes[n].marked = false
+		next.nodes[n].hasFuture = false
 		next.nodes[n].stopCause = notStopped
 	}
 	next.endBallot()
@@ -557,17 +568,17 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 		}
 	}
 
-	if held != 1<<s.count-1 {
+	if allWrites := uint8(1<<s.count - 1); held != allWrites {
 		return "Durability", "an acknowledged write is neither at a member nor in an archive"
 	}
 	if s.members == 0 {
 		return "MemberLeft", "no member is left"
 	}
-	if !s.passed && s.epochs[s.epoch].cutoff&s.writesFromAhead() != 0 {
+	if !s.hourPassed && s.epochs[s.epoch].cutoff&s.writesFromAhead() != 0 {
 		return "NoWait", "a cutoff includes a write that nodes with correct clocks reject until the hour has passed"
 	}
 	oneAlwaysRight := int(s.jumps) < aheadNodes && s.lags == 0
-	if !s.passed && oneAlwaysRight && s.stoppedMembers() == s.members {
+	if !s.hourPassed && oneAlwaysRight && s.stoppedMembers() == s.members {
 		return "NoWait", "all members have stopped although one clock was always correct"
 	}
 	if s.lostValid {
@@ -576,7 +587,7 @@ func (m Ahead) Violation(s *AheadState) (invariant, how string) {
 	if s.wrongRemoval {
 		return "UnmarkedStay", "a member without a future timestamp was removed"
 	}
-	if s.clocksRight() && someOut && (someServe || s.passed) && m.mayBallot(s) {
+	if s.clocksRight() && someOut && (someServe || s.hourPassed) && m.mayBallot(s) {
 		stuck := true
 		m.Steps(s, func(_ *AheadState, step Step) { stuck = stuck && step.External })
 		if stuck {

@@ -164,7 +164,7 @@ func renamings(n int) []renaming {
 	return all[1:]
 }
 
-// set renames the nodes in a bit set.
+// set renames the nodes in a bit set: it moves bit i to position to[i].
 func (to renaming) set(set uint8) uint8 {
 	return (set&1)<<to[0] | (set>>1&1)<<to[1] | (set>>2&1)<<to[2] | (set>>3&1)<<to[3]
 }

@@ -131,23 +131,26 @@ type slowRead struct {
 	expected uint8 // the newest write acknowledged when the read began
 }
 
+// A staleRead is a slow read that has violated the guarantee. The zero value means that none has.
+type staleRead struct {
+	returned uint8 // the write that it returned, numbered from 1; 0 for none
+	expected uint8 // a newer write, which had been acknowledged before the read began
+}
+
 // A LeaseState is a state of Leases.
 type LeaseState struct {
-	nodes      [leaseNodes]leaseNode
-	holderSets [maxHolderSets]uint8 // the successive sets of nodes that may hold leases, as bit sets
-	writers    [maxWrites]uint8
-	ackedBy    [maxWrites]uint8 // by write: the nodes that have confirmed it to its writer; 0 if the writer is not waiting
-	written    uint8            // the number of writes
-	acked      uint8            // the set of acknowledged writes
-	proposed   uint8            // the number of sets in holderSets, including the initial one
-	crashes    uint8
-	suspends   uint8
-	reads      uint8
-	read       slowRead
-	// If stale is not 0, a slow read has violated the guarantee: it returned the write numbered
-	// stale-1, although the write numbered expected had been acknowledged before it began.
-	stale        uint8
-	expected     uint8
+	nodes        [leaseNodes]leaseNode
+	holderSets   [maxHolderSets]uint8 // the successive sets of nodes that may hold leases, as bit sets
+	writers      [maxWrites]uint8
+	ackedBy      [maxWrites]uint8 // by write: the nodes that have confirmed it to its writer; 0 if the writer is not waiting
+	written      uint8            // the number of writes
+	acked        uint8            // the set of acknowledged writes
+	proposed     uint8            // the number of sets in holderSets, including the initial one
+	crashes      uint8
+	suspends     uint8
+	reads        uint8
+	read         slowRead
+	staleRead    staleRead
 	grantorSets  [maxGrantorSets]uint8 // the grantors after each change
 	grantorEpoch uint8
 }

@@ -8,9 +8,9 @@ import (
 
 // Violation implements System.
 func (m Leases) Violation(s *LeaseState) (invariant, how string) {
-	if s.stale != 0 {
+	if s.staleRead != (staleRead{}) {
 		return "RegionReadYourWrites", fmt.Sprintf("a read returns w%d although w%d was acknowledged before it began",
-			s.stale-1, s.expected)
+			s.staleRead.returned, s.staleRead.expected)
 	}
 	expected := newest(s.acked)
 	for n := range uint8(leaseNodes) {

@@ -106,7 +106,8 @@ func (m Leases) acknowledge(s *LeaseState) {
 		if m.has(SilentReport) {
 			for n, node := range s.nodes {
 				if node.silent {
-					s.ackedBy[w] &^= 1 << n // a writer gives up long before a node counts as unreachable, so the old confirmation is void
+					// A writer gives up long before a node counts as unreachable, so the old confirmation is void.
+					s.ackedBy[w] &^= 1 << n
 				}
 			}
 			if s.nodes[writer].silent {
@@ -153,7 +154,7 @@ func (m Leases) leaseSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)
 		m.propose(s, n, yield)
 	}
 	for v := max(1, node.granted); v <= s.proposed; v++ {
-		m.grants(s, n, v, yield)
+		m.grantSteps(s, n, v, yield)
 	}
 }
 
@@ -166,7 +167,7 @@ func (m Leases) propose(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 		for v := s.nodes[n].granted + 1; v <= s.proposed+1; v++ {
 			next := *s
 			next.insert(v, members)
-			m.grants(&next, n, v, yield)
+			m.grantSteps(&next, n, v, yield)
 		}
 	}
 }
@@ -189,9 +190,8 @@ func (s *LeaseState) insert(v, members uint8) {
 	}
 }
 
-// grants yields the states after node n has granted leases to the set of lease holders with number
-// v.
-func (m Leases) grants(s *LeaseState, n, v uint8, yield func(*LeaseState, Step)) {
+// grantSteps yields the steps in which node n grants leases to the set of lease holders with number v.
+func (m Leases) grantSteps(s *LeaseState, n, v uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	next := *s
 	if v != node.granted {
@@ -324,8 +324,7 @@ func (m Leases) readSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step))
 			seen = newest(node.has)
 		}
 		if seen < s.read.expected {
-			next.stale = seen + 1
-			next.expected = s.read.expected
+			next.staleRead = staleRead{returned: seen, expected: s.read.expected}
 		}
 		next.read = slowRead{}
 		yield(&next, Step{Text: "the read at {node} returns w{arg}", Node: n, Arg: seen})
@@ -346,7 +345,9 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 			}
 			// Alternatively, all grantors that do not consent have been unreachable for a long
 			// time, and are removed together.
-			if silent := current &^ consent; silent != 0 && set&silent == 0 && (set == consent || consent == 0) {
+			silent := current &^ consent
+			removesAllSilent := silent != 0 && set&silent == 0
+			if removesAllSilent && (set == consent || consent == 0) {
 				m.changeGrantors(s, set, consent, silent, yield)
 			}
 		}
@@ -357,15 +358,16 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 // consent is the bit set of the grantors that have agreed to the change, and silent is the bit set
 // of the grantors that are replaced because they have been unreachable for a long time.
 func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield func(*LeaseState, Step)) {
-	quiet := silent
+	unreachable := silent // including the nodes that fell silent earlier
 	for n, node := range s.nodes {
 		if node.silent {
-			quiet |= 1 << n
+			unreachable |= 1 << n
 		}
 	}
-	var held, reachable uint8
+	var held uint8      // the writes that the consenting grantors have
+	var reachable uint8 // the writes that the reachable nodes have
 	for n, node := range s.nodes {
-		if !contains(quiet, n) {
+		if !contains(unreachable, n) {
 			reachable |= node.has
 		}
 		if contains(consent, n) {
@@ -373,7 +375,7 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 		}
 	}
 	added := set &^ s.grantorSets[s.grantorEpoch]
-	if (consent|added)&quiet != 0 || bits.OnesCount8(quiet) > m.Bounds.Silent {
+	if (consent|added)&unreachable != 0 || bits.OnesCount8(unreachable) > m.Bounds.Silent {
 		return
 	}
 
@@ -385,7 +387,10 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 		}
 		switch {
 		case contains(consent, n):
-			if (m.has(ConsentKnown) && node.grantorEpoch != s.grantorEpoch) || (m.has(ConsentHeld) && held&^node.has != 0) {
+			if m.has(ConsentKnown) && node.grantorEpoch != s.grantorEpoch {
+				return
+			}
+			if m.has(ConsentHeld) && held&^node.has != 0 {
 				return
 			}
 			if m.has(ConsentFree) {

@@ -47,26 +47,26 @@ func breaks(t *testing.T, bounds any, r spec.Result, invariant string, steps int
 	}
 }
 
-// These are bounds for Replication. Each is just large enough to produce the counterexamples for
-// some clauses.
+// These are bounds for Replication, named after what happens within them. Each is just large enough to produce the
+// counterexamples for some clauses.
 var (
-	spreading       = spec.Bounds{Keys: 1, Writes: 3, Closes: 1, Members: 2, Restarts: 1}
-	threeWay        = spec.Bounds{Keys: 2, Writes: 2, Closes: 1, Members: 3, Restarts: 1}
-	fourTimes       = spec.Bounds{Keys: 1, Writes: 4, Deletes: 1, Closes: 1, Members: 2}
-	stepwise        = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 3, StepwiseClosed: true}
-	stableAdvancing = spec.Bounds{Keys: 1, Writes: 2, Deletes: 1, Closes: 1, Members: 3, StableAdvances: true}
-	unsynced        = spec.Bounds{Keys: 1, Writes: 2, Deletes: 1, Closes: 1, Members: 2, Restarts: 1, StableAdvances: true, Unsynced: true}
-	admitting       = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 2, Admissions: 1}
-	admitted        = spec.Bounds{Keys: 1, Writes: 1, Deletes: 1, Closes: 1, Members: 2, StableAdvances: true, Admitted: true}
-	returning       = spec.Bounds{Keys: 1, Writes: 2, Deletes: 1, Closes: 1, Members: 2, StableAdvances: true, Returning: true}
-	removingClosed  = spec.Bounds{Keys: 1, Writes: 2, Closes: 1, Members: 3, Removals: 1}
-	removing        = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 1}
-	twice           = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 2}
-	crashing        = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 1, Restarts: 1, Unsynced: true}
-	rejoining       = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 1, Admissions: 1}
-	closing         = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 3, Removals: 1, Admissions: 1}
-	together        = spec.Bounds{Keys: 1, Writes: 2, Members: 4, Removals: 2, RemovedAtOnce: 2}
-	restoring       = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 3, Restores: 1}
+	oneRestart       = spec.Bounds{Keys: 1, Writes: 3, Closes: 1, Members: 2, Restarts: 1}
+	threeMembers     = spec.Bounds{Keys: 2, Writes: 2, Closes: 1, Members: 3, Restarts: 1}
+	fourWrites       = spec.Bounds{Keys: 1, Writes: 4, Deletes: 1, Closes: 1, Members: 2}
+	stepwise         = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 3, StepwiseClosed: true}
+	stableAdvancing  = spec.Bounds{Keys: 1, Writes: 2, Deletes: 1, Closes: 1, Members: 3, StableAdvances: true}
+	unsynced         = spec.Bounds{Keys: 1, Writes: 2, Deletes: 1, Closes: 1, Members: 2, Restarts: 1, StableAdvances: true, Unsynced: true}
+	admitting        = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 2, Admissions: 1}
+	admitted         = spec.Bounds{Keys: 1, Writes: 1, Deletes: 1, Closes: 1, Members: 2, StableAdvances: true, Admitted: true}
+	returning        = spec.Bounds{Keys: 1, Writes: 2, Deletes: 1, Closes: 1, Members: 2, StableAdvances: true, Returning: true}
+	removalWithClose = spec.Bounds{Keys: 1, Writes: 2, Closes: 1, Members: 3, Removals: 1}
+	removing         = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 1}
+	twoRemovals      = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 2}
+	removalWithCrash = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 1, Restarts: 1, Unsynced: true}
+	rejoining        = spec.Bounds{Keys: 1, Writes: 2, Members: 3, Removals: 1, Admissions: 1}
+	rejoinWithClose  = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 3, Removals: 1, Admissions: 1}
+	removedTogether  = spec.Bounds{Keys: 1, Writes: 2, Members: 4, Removals: 2, RemovedAtOnce: 2}
+	restoring        = spec.Bounds{Keys: 1, Writes: 1, Closes: 1, Members: 3, Restores: 1}
 )
 
 func TestReplicationHolds(t *testing.T) {
@@ -74,8 +74,8 @@ func TestReplicationHolds(t *testing.T) {
 		t.Skip("explores every state of a model")
 	}
 	all := []spec.Bounds{
-		spreading, threeWay, fourTimes, stepwise, stableAdvancing, unsynced, admitting, restoring,
-		removing, twice, crashing, admitted, removingClosed, rejoining, together,
+		oneRestart, threeMembers, fourWrites, stepwise, stableAdvancing, unsynced, admitting, restoring,
+		removing, twoRemovals, removalWithCrash, admitted, removalWithClose, rejoining, removedTogether,
 	}
 	if *wide {
 		all = append(all, returning,
@@ -105,11 +105,11 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 		invariant string
 		steps     int
 	}{
-		{"StampAbove", spec.StampAbove, spreading, "LastWriterWins", 3},
-		{"SendLatest", spec.SendLatest, spreading, "CompletePrefix", 3},
+		{"StampAbove", spec.StampAbove, oneRestart, "LastWriterWins", 3},
+		{"SendLatest", spec.SendLatest, oneRestart, "CompletePrefix", 3},
 		{"NoGaps", spec.NoGaps, admitting, "CompletePrefix", 8},
-		{"CloseEarlierIncarnations", spec.CloseEarlierIncarnations, threeWay, "HonestStaleness", 5},
-		{"StampAboveClosed", spec.StampAboveClosed, threeWay, "HonestStaleness", 5},
+		{"CloseEarlierIncarnations", spec.CloseEarlierIncarnations, threeMembers, "HonestStaleness", 5},
+		{"StampAboveClosed", spec.StampAboveClosed, threeMembers, "HonestStaleness", 5},
 		{"ResolvedIfCovered", spec.ResolvedIfCovered, stepwise, "HonestStaleness", 7},
 		{"ClosedNeedsEpoch", spec.ClosedNeedsEpoch, admitting, "HonestStaleness", 10},
 		{"CloseBelowMin", spec.CloseBelowMin, admitting, "HonestStaleness", 9},
@@ -125,16 +125,16 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 		{"ClearBelowStable", spec.ClearBelowStable, returning, "HonestStaleness", 9},
 		{"ReportOutOfOrder", spec.ReportOutOfOrder, removing, "DiscardedHidden", 8},
 		{"LogCarried", spec.LogCarried, removing, "DiscardedHidden", 8},
-		{"ReportSynced", spec.ReportSynced, crashing, "CutoffHeld", 7},
+		{"ReportSynced", spec.ReportSynced, removalWithCrash, "CutoffHeld", 7},
 		{"RejectRemoved", spec.RejectRemoved, removing, "DiscardedHidden", 7},
 		{"RejectCarried", spec.RejectCarried, removing, "DiscardedHidden", 9},
-		{"RejectRemovedBefore", spec.RejectRemovedBefore, twice, "DiscardedHidden", 12},
+		{"RejectRemovedBefore", spec.RejectRemovedBefore, twoRemovals, "DiscardedHidden", 12},
 		{"CutoffIsUnion", spec.CutoffIsUnion, removing, "DiscardedHidden", 7},
-		{"CutoffKeepsEarlier", spec.CutoffKeepsEarlier, twice, "CutoffHeld", 10},
-		{"FetchToCutoff", spec.FetchToCutoff, closing, "HonestStaleness", 9},
+		{"CutoffKeepsEarlier", spec.CutoffKeepsEarlier, twoRemovals, "CutoffHeld", 10},
+		{"FetchToCutoff", spec.FetchToCutoff, rejoinWithClose, "HonestStaleness", 9},
 		{"StartEmpty", spec.StartEmpty, rejoining, "DiscardedHidden", 13},
 		{"NoReissue", spec.NoReissue, rejoining, "ReplacedHidden", 15},
-		{"NewIdentity", spec.NewIdentity, closing, "HonestStaleness", 15},
+		{"NewIdentity", spec.NewIdentity, rejoinWithClose, "HonestStaleness", 15},
 		{"StartupCheck", spec.StartupCheck, restoring, "HonestStaleness", 7},
 	}
 	left := spec.AllClauses

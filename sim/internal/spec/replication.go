@@ -158,7 +158,7 @@ type event struct {
 	key         uint8
 	incarnation uint8
 	epoch       uint8 // the epoch that the node had adopted when it created the event
-	need        uint8 // for a closed timestamp: the writes that a node's version vector must include before it may use the timestamp
+	need        uint8 // for a closed timestamp, the writes that a node must cover before it may use the timestamp
 	lost        bool  // for a write, whether no node had it when its writer was restored from a backup
 	reissueOf   uint8 // if this write repeats a discarded write with a new timestamp, the rank of the original; otherwise 0
 }
@@ -233,17 +233,17 @@ type backup struct {
 
 // A ReplicationState is a state of Replication.
 type ReplicationState struct {
-	nodes    [nodes]replicaNode
-	events   [maxEvents]event
-	count    uint8
-	epochs   [maxEpochs]epoch
-	epoch    uint8 // the index of the latest epoch
-	proposal proposal
-	scan     scan
-	restarts uint8
-	backup   backup
-	restores uint8
-	lost     bool // a node gave a new write a lower timestamp than the version that it already stored for the key
+	nodes        [nodes]replicaNode
+	events       [maxEvents]event
+	count        uint8
+	epochs       [maxEpochs]epoch
+	epoch        uint8 // the index of the latest epoch
+	proposal     proposal
+	scan         scan
+	restarts     uint8
+	backup       backup
+	restores     uint8
+	stampedBelow bool // a node gave a new write a lower timestamp than the version that it already stored for the key
 }
 
 // Start implements System.
@@ -430,12 +430,11 @@ func (s *ReplicationState) insert(rank uint8, e event) {
 	s.count++
 }
 
-// countEvents counts the events of kind a or b that node n created. If n is anyNode, it counts
-// those of all nodes.
-func (s *ReplicationState) countEvents(n uint8, a, b kind) int {
+// countEvents counts the events of kind k that node n created. If n is anyNode, it counts those of all nodes.
+func (s *ReplicationState) countEvents(n uint8, k kind) int {
 	count := 0
 	for i := range s.count {
-		if e := &s.events[i]; (e.kind == a || e.kind == b) && (n == anyNode || e.node == n) {
+		if e := &s.events[i]; e.kind == k && (n == anyNode || e.node == n) {
 			count++
 		}
 	}

@@ -2,7 +2,7 @@ package spec
 
 // Violation implements System.
 func (m Replication) Violation(s *ReplicationState) (invariant, how string) {
-	if s.lost {
+	if s.stampedBelow {
 		return "LastWriterWins", "a write lost to a version that its node had shown"
 	}
 	var stable uint8

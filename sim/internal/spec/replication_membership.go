@@ -25,10 +25,11 @@ func (x *replicationSteps) membership(n uint8) {
 	if p.running || int(s.epoch)+1 == maxEpochs {
 		return
 	}
-	if s.countEpochs(true) < x.Bounds.Removals {
+	removals, admissions := s.countEpochs()
+	if removals < x.Bounds.Removals {
 		x.proposeRemovals(n)
 	}
-	if s.countEpochs(false) < x.Bounds.Admissions && x.hasRoom() {
+	if admissions < x.Bounds.Admissions && x.hasRoom() {
 		x.proposeAdmissions(n)
 	}
 }
@@ -104,15 +105,16 @@ func (x *replicationSteps) report(s *ReplicationState, n uint8) {
 	}
 }
 
-// countEpochs counts the epochs that have removed members or, if removes is false, those that have admitted one.
-func (s *ReplicationState) countEpochs(removes bool) int {
-	count := 0
-	for i := range s.epoch {
-		if (s.epochs[i+1].removed != 0) == removes {
-			count++
+// countEpochs counts the epochs that have removed members, and those that have admitted one.
+func (s *ReplicationState) countEpochs() (removals, admissions int) {
+	for _, e := range s.epochs[1 : s.epoch+1] {
+		if e.removed != 0 {
+			removals++
+		} else {
+			admissions++
 		}
 	}
-	return count
+	return removals, admissions
 }
 
 func (x *replicationSteps) adoptEpoch(s *ReplicationState, n uint8) {

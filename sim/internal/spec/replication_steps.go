@@ -61,12 +61,13 @@ func (x *replicationSteps) hasRoom() bool { return x.s.count < maxEvents }
 func (x *replicationSteps) acceptWrite(n uint8) {
 	s := x.s
 	node := &s.nodes[n]
-	if node.status != ready || s.countEvents(anyNode, put, deletion) >= x.Bounds.Writes {
+	deletes := s.countEvents(anyNode, deletion)
+	if node.status != ready || s.countEvents(anyNode, put)+deletes >= x.Bounds.Writes {
 		return
 	}
 	for key := range uint8(x.Bounds.Keys) {
 		for _, k := range []kind{put, deletion} {
-			if k == deletion && s.countEvents(anyNode, deletion, deletion) == x.Bounds.Deletes {
+			if k == deletion && deletes == x.Bounds.Deletes {
 				continue
 			}
 			from := node.last
@@ -88,7 +89,7 @@ func (x *replicationSteps) closeTimestamp(n uint8) {
 	s := x.s
 	node := &s.nodes[n]
 	awaitsMembers := x.has(StartupCheck) && node.startupCheck&s.epochs[node.epoch].members != 0
-	if awaitsMembers || s.countEvents(n, closing, closing) == x.Bounds.Closes {
+	if awaitsMembers || s.countEvents(n, closing) == x.Bounds.Closes {
 		return
 	}
 	// While a node waits for an admission that it has proposed, its closed timestamp must stay
@@ -113,7 +114,7 @@ func (s *ReplicationState) write(n, rank, key uint8, k kind) {
 	s.insert(rank, event{kind: k, node: n, key: key, incarnation: s.nodes[n].incarnation, epoch: s.nodes[n].epoch})
 	node := &s.nodes[n]
 	node.last = rank
-	s.lost = s.lost || node.memory.store[key] > rank
+	s.stampedBelow = s.stampedBelow || node.memory.store[key] > rank
 	node.memory.store[key] = max(node.memory.store[key], rank)
 	node.memory.cover(rank)
 	node.disk = node.memory
@@ -190,7 +191,8 @@ func (x *replicationSteps) receiveCopy(n, rank uint8) {
 	s := x.s
 	node := &s.nodes[n]
 	e := s.at(rank)
-	if !e.isWrite() || e.lost || (e.node == n && e.incarnation == node.incarnation) || x.rejects(s, n, rank) {
+	isOwn := e.node == n && e.incarnation == node.incarnation
+	if !e.isWrite() || e.lost || isOwn || x.rejects(s, n, rank) {
 		return
 	}
 	next := *s
