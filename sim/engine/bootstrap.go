@@ -9,7 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// founders decides which machines create the cluster, and which join it later.
+// founders decides which machines create the cluster, and which join it later. A machine that a member.join
+// fault keeps off at the start is called a newcomer.
 type founders struct {
 	*env
 	faults *faultSchedule

@@ -40,15 +40,18 @@ func newTestLink(links sim.Links, queue int64) *testLink {
 	return l
 }
 
+// sendMessage sends m as if its encoding had size bytes, and returns m.
 func (l *testLink) sendMessage(from, to, size int, m gossip.Message) gossip.Message {
 	l.links.offer(outgoing{link: link{from, to}, message: m, packet: packet{size: size}})
 	return m
 }
 
+// send is like sendMessage, for a new log batch.
 func (l *testLink) send(from, to, size int) gossip.Message {
 	return l.sendMessage(from, to, size, &gossip.LogBatch{})
 }
 
+// runUntil processes the events of the link up to the time end, and discards all other events.
 func (l *testLink) runUntil(end time.Duration) {
 	for len(l.queue.heap) > 0 && l.queue.heap[0].at <= end {
 		e := l.queue.pop()
@@ -63,19 +66,30 @@ func (l *testLink) runUntil(end time.Duration) {
 	l.now = end
 }
 
-func TestFullQueue(t *testing.T) {
-	for links, want := range map[sim.Links][]time.Duration{sim.Datagrams: {1, 2, 3, 4, 0, 0}, sim.Streams: {1, 2, 3, 4, 5, 6}} {
-		l := newTestLink(links, 4000)
-		var sent []gossip.Message
-		for range want {
-			sent = append(sent, l.send(0, 1, 1000))
-		}
-		l.runUntil(time.Second)
-		for i, m := range sent {
-			if l.arrivals[m] != want[i]*time.Millisecond || slices.Contains(l.lost, m) != (want[i] == 0) {
-				t.Errorf("links %v: message %d arrives at %v, want %d ms, where 0 means lost", links, i, l.arrivals[m], want[i])
+// Six messages of a millisecond each meet a queue that has room for four.
+func TestFullQueueLosesDatagramsAndDelaysStreams(t *testing.T) {
+	const size, sent, room = 1000, 6, 4
+	for links, arrive := range map[sim.Links]int{sim.Datagrams: room, sim.Streams: sent} {
+		t.Run(string(links), func(t *testing.T) {
+			l := newTestLink(links, room*size)
+			var all []gossip.Message
+			for range sent {
+				all = append(all, l.send(0, 1, size))
 			}
-		}
+			l.runUntil(time.Second)
+
+			for i, m := range all[:arrive] {
+				if got, want := l.arrivals[m], time.Duration(i+1)*time.Millisecond; got != want {
+					t.Errorf("message %d arrives at %v, want %v", i, got, want)
+				}
+			}
+			if len(l.arrivals) != arrive {
+				t.Errorf("%d messages arrive, want %d", len(l.arrivals), arrive)
+			}
+			if !slices.Equal(l.lost, all[arrive:]) {
+				t.Errorf("%d messages are lost, want the last %d", len(l.lost), sent-arrive)
+			}
+		})
 	}
 }
 
@@ -85,21 +99,33 @@ func TestRegionsShareRate(t *testing.T) {
 	for _, tt := range []struct {
 		link link
 		want time.Duration
-	}{{link{0, 1}, 1}, {link{0, 3}, 2}, {link{2, 1}, 3}, {link{1, 0}, 1}, {link{3, 2}, 2}, {link{0, 2}, 0}} {
-		got, ok := l.arrivals[l.send(tt.link.from, tt.link.to, 1000)]
-		if !ok || got != tt.want*time.Millisecond {
-			t.Errorf("the message on %v arrives at %v, want %d ms", tt.link, got, tt.want)
+	}{
+		{link{0, 1}, time.Millisecond},
+		{link{0, 3}, 2 * time.Millisecond},
+		{link{2, 1}, 3 * time.Millisecond},
+		{link{1, 0}, time.Millisecond},
+		{link{3, 2}, 2 * time.Millisecond},
+		{link{0, 2}, 0},
+	} {
+		m := l.send(tt.link.from, tt.link.to, 1000)
+		if got, ok := l.arrivals[m]; !ok {
+			t.Errorf("the message on %v does not arrive", tt.link)
+		} else if got != tt.want {
+			t.Errorf("the message on %v arrives at %v, want %v", tt.link, got, tt.want)
 		}
 	}
 }
 
+// A backlog in one send buffer delays other connections only by the time of a full queue. Chunks have a connection of
+// their own, even between the same two machines.
 func TestBacklogDelaysOthersByTheQueue(t *testing.T) {
 	for _, queue := range []int64{10_000, 100_000, 1_000_000} {
 		l := newTestLink(sim.Streams, queue)
-		backlog := l.sendMessage(0, 1, 4_000_000, &gossip.Chunk{})
+		const large, small = 4_000_000, 100
+		backlog := l.sendMessage(0, 1, large, &gossip.Chunk{})
 		l.runUntil(time.Second)
-		others := []gossip.Message{l.send(2, 3, 100), l.send(0, 1, 100)}
-		behind := l.sendMessage(0, 1, 100, &gossip.Chunk{})
+		others := []gossip.Message{l.send(2, 3, small), l.send(0, 1, small)}
+		behind := l.sendMessage(0, 1, small, &gossip.Chunk{})
 		l.runUntil(time.Minute)
 		full := time.Duration(queue) * time.Microsecond
 		for _, m := range others {
@@ -107,8 +133,11 @@ func TestBacklogDelaysOthersByTheQueue(t *testing.T) {
 				t.Errorf("another connection waits %v, want about the %v of the queue", waited, full)
 			}
 		}
-		if got, want := l.arrivals[behind], 4_000_300*time.Microsecond; got != want || got < l.arrivals[backlog] {
+		if got, want := l.arrivals[behind], (large+3*small)*time.Microsecond; got != want {
 			t.Errorf("the last byte arrives at %v, want %v, which leaves the link neither idle nor overloaded", got, want)
+		}
+		if l.arrivals[behind] < l.arrivals[backlog] {
+			t.Error("a chunk overtakes the backlog of its own connection")
 		}
 	}
 }
@@ -127,6 +156,7 @@ func TestStreamsShareEqually(t *testing.T) {
 	}
 }
 
+// A full send buffer drops statuses and chunks. Any other message breaks the stream.
 func TestFullSendBuffer(t *testing.T) {
 	l := newTestLink(sim.Streams, 10_000)
 	first := l.send(0, 1, maxBufferedBytes-1)
@@ -137,9 +167,13 @@ func TestFullSendBuffer(t *testing.T) {
 	}
 	chunk := l.sendMessage(0, 1, 1000, &gossip.Chunk{})
 	l.runUntil(0)
-	if !slices.Equal(l.lost, []gossip.Message{status, chunk}) || l.resets > 0 {
-		t.Fatalf("%d messages are lost and %d streams break, want only the loss of a status and a chunk", len(l.lost), l.resets)
+	if !slices.Equal(l.lost, []gossip.Message{status, chunk}) {
+		t.Fatalf("%d messages are lost, want the status and the last chunk", len(l.lost))
 	}
+	if l.resets > 0 {
+		t.Fatalf("%d streams break because of a status and a chunk, want none", l.resets)
+	}
+
 	other := l.send(2, 3, 1000)
 	excess := l.send(0, 1, 1)
 	l.runUntil(time.Minute)
@@ -148,8 +182,11 @@ func TestFullSendBuffer(t *testing.T) {
 			t.Errorf("message %d of the broken stream is not lost", i)
 		}
 	}
-	if _, ok := l.arrivals[other]; !ok || l.resets != 1 {
-		t.Errorf("%d streams break, and the message of another stream arrives: %v; want 1 and true", l.resets, ok)
+	if l.resets != 1 {
+		t.Errorf("%d streams break, want 1", l.resets)
+	}
+	if _, ok := l.arrivals[other]; !ok {
+		t.Error("the message of another stream does not arrive")
 	}
 	if l.fleet.machines[0].inbox.peerNews(1) < 0 {
 		t.Error("the sender does not learn that its stream has broken")
@@ -171,16 +208,21 @@ func TestBrokenConnectionLosesItsBuffer(t *testing.T) {
 		other := l.send(2, 3, 100_000)
 		breakIt(l.World)
 		l.runUntil(time.Minute)
-		if !slices.Equal(l.lost, []gossip.Message{buffered}) || l.arrivals[other] > 110*time.Millisecond {
-			t.Errorf("%s: %d messages are lost, want 1; another stream needs %v for 100ms of data", name, len(l.lost), l.arrivals[other])
+		if !slices.Equal(l.lost, []gossip.Message{buffered}) {
+			t.Errorf("%s: %d messages are lost, want only the buffered one", name, len(l.lost))
+		}
+		if got := l.arrivals[other]; got > 110*time.Millisecond {
+			t.Errorf("%s: another stream needs %v for 100ms of data", name, got)
 		}
 	}
 }
 
+// The values of a workload travel in chunks only above the limit of real nodes, and the chunks have their real size.
 func TestWorkloadsHaveRealSizes(t *testing.T) {
+	const receivers = 2
 	for size, chunks := range map[int64]uint64{store.MaxInline - valuePrefix: 0, 5*store.ChunkBytes - valuePrefix: 5} {
 		r := run(sim.Config{
-			Seed: 1, Nodes: 3, Regions: 1, For: 3 * time.Second, Start: sim.StartAsMembers, Faults: []sim.Fault{},
+			Seed: 1, Nodes: 1 + receivers, Regions: 1, For: 3 * time.Second, Start: sim.StartAsMembers, Faults: []sim.Fault{},
 			Workloads: []sim.Workload{{
 				Sessions: 1, Weights: []int{1}, Interval: always(int64(2 * time.Second)), Keys: 1,
 				Mix: sim.OperationMix{Put: 1000}, Size: always(size),
@@ -189,9 +231,14 @@ func TestWorkloadsHaveRealSizes(t *testing.T) {
 		if r.Violation != nil {
 			t.Fatal(r.Violation)
 		}
-		if s := r.Stats; s.Writes != 1 || s.Chunks != 2*chunks || s.SentBytes < uint64(2*size) {
-			t.Errorf("%d writes of %d bytes reach two nodes in %d chunks and %d bytes, want 1 write and %d chunks",
-				s.Writes, size, s.Chunks, s.SentBytes, 2*chunks)
+		if r.Stats.Writes != 1 {
+			t.Fatalf("the workload made %d writes, want 1", r.Stats.Writes)
+		}
+		if got, want := r.Stats.Chunks, receivers*chunks; got != want {
+			t.Errorf("a value of %d bytes took %d chunks, want %d", size, got, want)
+		}
+		if got, want := r.Stats.SentBytes, uint64(receivers*size); got < want {
+			t.Errorf("a value of %d bytes took %d bytes of traffic, want at least %d", size, got, want)
 		}
 	}
 }

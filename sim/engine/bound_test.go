@@ -89,24 +89,30 @@ func TestLateWritesAndAlarms(t *testing.T) {
 	cfg.PropagationBound = 2 * s
 	cfg.Warmup = 3 * s
 	cfg.For = 15 * s
-	if got, times := propagation(t, cfg); times.Above(int64(2*s)) > 0 || got.AlarmTime != 0 {
-		t.Errorf("without faults, %d writes were late and alarms lasted %v, want none", times.Above(int64(2*s)), got.AlarmTime)
+	bound := int64(cfg.PropagationBound)
+
+	healthy, times := propagation(t, cfg)
+	if late := times.Above(bound); late > 0 {
+		t.Errorf("without faults, %d writes were late, want none", late)
+	}
+	if healthy.AlarmTime != 0 {
+		t.Errorf("without faults, alarms lasted %v, want none", healthy.AlarmTime)
 	}
 
 	cfg.Faults = []sim.Fault{{ID: 1, Spec: fault.NetIsolate{}, At: 4 * s, For: 7 * s, On: []int{0}}}
-	got, times := propagation(t, cfg)
-	if late, all := times.Above(int64(2*s)), times.Count(); late < all/5 || late > all/2 {
+	partitioned, times := propagation(t, cfg)
+	if late, all := times.Above(bound), times.Count(); late < all/5 || late > all/2 {
 		t.Errorf("%d of %d writes were late, want about a third", late, all)
 	}
-	if most := quantile(times, 1000) - 2*s; most < 4*s || most > 7*s {
+	if most := quantile(times, 1000) - cfg.PropagationBound; most < 4*s || most > 7*s {
 		t.Errorf("writes were up to %v late, want about 5s", most)
 	}
-	if each := got.AlarmTime / 3; each < 4*s || each > 7*s {
+	if each := partitioned.AlarmTime / 3; each < 4*s || each > 7*s {
 		t.Errorf("the alarm of each node lasted %v, want about 5s", each)
 	}
 
 	cfg.Faults = append(cfg.Faults, sim.Fault{ID: 2, Spec: fault.ProcCrash{}, At: 7 * s, For: 4 * s, On: []int{0}})
-	if saved := got.AlarmTime - runPassing(t, cfg).Stats.AlarmTime; saved < 2*s || saved > 6*s {
+	if saved := partitioned.AlarmTime - runPassing(t, cfg).Stats.AlarmTime; saved < 2*s || saved > 6*s {
 		t.Errorf("a crash during the last 4s of the partition shortened the alarms by %v, want about 4s", saved)
 	}
 }

@@ -1,35 +1,57 @@
 package engine
 
 import (
-	"cmp"
 	"testing"
 	"time"
 
 	"hearsay/sim"
 )
 
+// forEachDrift runs test with clocks that started at 1s: exact ones, and those that are as slow and as fast as a quartz
+// or a clock.drift fault can make them.
+func forEachDrift(t *testing.T, test func(*testing.T, *clocks)) {
+	const faultyRate = 24 * time.Millisecond // in each second; the most that leases tolerate
+	for _, tt := range []struct {
+		name  string
+		drift int64
+		rate  time.Duration
+	}{
+		{name: "exact"},
+		{name: "slow quartz", drift: -maxDrift},
+		{name: "fast quartz", drift: maxDrift},
+		{name: "slowed by a fault", rate: -faultyRate},
+		{name: "sped up by a fault", rate: faultyRate},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := &clocks{drift: tt.drift, wander: time.Nanosecond, booted: time.Second}
+			c.changeRate(c.booted, tt.rate)
+			test(t, c)
+		})
+	}
+}
+
 func TestClocksNeverRunBack(t *testing.T) {
-	for _, drift := range []int64{-maxDrift, 0, maxDrift, -24_000, 24_000} {
-		c := clocks{drift: drift, wander: time.Nanosecond, booted: time.Second}
-		if max(drift, -drift) > maxDrift { // only a fault causes that much drift
-			c.drift = 0
-			c.changeRate(time.Second, time.Duration(drift)*time.Microsecond)
-		}
-		last := c.read(time.Second)
-		for now := time.Second; now < time.Second+3*time.Microsecond; now++ {
+	forEachDrift(t, func(t *testing.T, c *clocks) {
+		last := c.read(c.booted)
+		for now := c.booted; now < c.booted+3*time.Microsecond; now++ {
 			r := c.read(now)
 			if r.Mono < last.Mono || r.Wall < last.Wall {
-				t.Fatalf("drift %d ppm: at %v the clocks show %+v, before %+v", drift, now, r, last)
+				t.Fatalf("at %v the clocks show %+v, before %+v", now, r, last)
 			}
 			last = r
 		}
+	})
+}
+
+func TestTimeAtInvertsTheMonotonicClock(t *testing.T) {
+	forEachDrift(t, func(t *testing.T, c *clocks) {
 		for _, mono := range []time.Duration{0, 1, time.Millisecond, time.Hour} {
 			at := c.timeAt(mono)
 			if got := c.read(at).Mono; got < mono || got > mono+2*time.Microsecond {
-				t.Errorf("drift %d ppm: timeAt(%v) = %v, at which the clock shows %v", drift, mono, at, got)
+				t.Errorf("timeAt(%v) = %v, at which the clock shows %v", mono, at, got)
 			}
 		}
-	}
+	})
 }
 
 // Both clocks gain time during a clock.drift fault. The wall clock is corrected when the fault ends, but the
@@ -49,6 +71,7 @@ func TestDrift(t *testing.T) {
 			t.Errorf("at %v the monotonic clock is %v ahead, want %v", now, got, mono)
 		}
 	}
+	// The clocks have gained 8ms a second for 2s, 12ms for 2s and 4ms for 1s.
 	check(15*time.Second, 44*time.Millisecond, 44*time.Millisecond)
 	c.boot(15 * time.Second)
 	check(16*time.Second, 48*time.Millisecond, 4*time.Millisecond)
@@ -56,7 +79,7 @@ func TestDrift(t *testing.T) {
 	check(20*time.Second, 0, 4*time.Millisecond)
 }
 
-func TestClockStepsStayInBounds(t *testing.T) {
+func TestNudgedClocksStayInBounds(t *testing.T) {
 	const skew = 500 * time.Millisecond
 	for machine := range 100 {
 		c := newClocks(&sim.Config{Seed: 1, MaxSkew: skew}, machine)
@@ -70,24 +93,5 @@ func TestClockStepsStayInBounds(t *testing.T) {
 				}
 			}
 		}
-	}
-}
-
-func TestQueueOrder(t *testing.T) {
-	var q queue
-	for i := range uint64(1000) {
-		random := sim.Mix(i)
-		q.push(event{at: time.Duration(sim.Below(random, 20)), tiebreak: sim.Below(sim.Mix(random), 3)})
-	}
-	last := q.pop()
-	for range 999 {
-		e := q.pop()
-		if cmp.Or(cmp.Compare(last.at, e.at), cmp.Compare(last.tiebreak, e.tiebreak), cmp.Compare(last.order, e.order)) >= 0 {
-			t.Fatalf("%v/%d/%d came before %v/%d/%d", last.at, last.tiebreak, last.order, e.at, e.tiebreak, e.order)
-		}
-		last = e
-	}
-	if len(q.heap) != 0 {
-		t.Errorf("%d events are left, want 0", len(q.heap))
 	}
 }

@@ -43,8 +43,11 @@ func TestCopiedDiskIsDetected(t *testing.T) {
 				copied += w.stats.Copied
 				found += w.stats.StaleDisksFound
 			}
-			if copied == 0 || found == 0 {
-				t.Errorf("%d disks were copied and %d were detected, want some of both", copied, found)
+			if copied == 0 {
+				t.Error("no disk was copied")
+			}
+			if found == 0 {
+				t.Errorf("none of %d copies was detected", copied)
 			}
 		})
 	}
@@ -77,20 +80,31 @@ func TestWriteOfACopyOutlivesIt(t *testing.T) {
 // The original of a copied disk was down while its copy ran as the same node. The entries that members collected
 // in that time must not count as still needed by the original.
 func TestCopyDoesNotBlockCollection(t *testing.T) {
+	// The run is a shrunk failure. The random choices of a fault derive from its ID, so the IDs and times must stay
+	// exactly as they are.
 	const original = 2
+	at := func(text string) time.Duration { return sim.Must(time.ParseDuration(text)) }
 	cfg := sim.Config{
-		Seed: 7000000193, Nodes: 6, Absent: []int{1}, For: 16167453536,
+		Seed: 7000000193, Nodes: 6, Absent: []int{1}, For: at("16.167453536s"),
 		NoJitter: true, Links: sim.Streams, GCMinAge: sim.ShortGCAge, MaxValue: 1,
 	}
 	cfg.Only = []sim.OperationID{{Client: 2, Ordinal: 95}, {Client: 5, Ordinal: 51}, {Client: 5, Ordinal: 63}}
+	on := []int{original}
 	cfg.Faults = []sim.Fault{
-		{ID: 51539607554, Spec: fault.DiskFull{}, At: 8674919152, For: 4857935907, On: []int{original}},
-		{ID: 8589934595, Spec: fault.NetCut{}, At: 13007966072, For: 1386273865, From: []int{3, 4, 5}, To: []int{original}},
-		{ID: 111669149699, Spec: fault.ProcClone{}, At: 13595329718, For: 1286061909, On: []int{original}},
-		{ID: 3, Spec: fault.ProcCrash{}, At: 13980370046, For: 1093541745, On: []int{original}},
+		{ID: 51539607554, Spec: fault.DiskFull{}, At: at("8.674919152s"), For: at("4.857935907s"), On: on},
+		{ID: 8589934595, Spec: fault.NetCut{}, At: at("13.007966072s"), For: at("1.386273865s"), From: []int{3, 4, 5}, To: on},
+		{ID: 111669149699, Spec: fault.ProcClone{}, At: at("13.595329718s"), For: at("1.286061909s"), On: on},
+		{ID: 3, Spec: fault.ProcCrash{}, At: at("13.980370046s"), For: at("1.093541745s"), On: on},
 	}
-	if v := run(cfg).Violation; v != nil {
-		t.Error(v)
+	r := run(cfg)
+	if r.Violation != nil {
+		t.Error(r.Violation)
+	}
+	if r.Stats.Copied == 0 {
+		t.Error("the run no longer copies a disk")
+	}
+	if r.Stats.Collected == 0 {
+		t.Error("the run no longer collects an entry")
 	}
 }
 
@@ -98,8 +112,7 @@ func TestCopyDoesNotBlockCollection(t *testing.T) {
 // rejected too. The fault is therefore skipped unless a third machine holds all writes.
 func TestCopyNeedsAThirdReplica(t *testing.T) {
 	w := newWorld(sim.Config{Seed: 1, Nodes: 5, Regions: 1, Faults: []sim.Fault{}})
-	for w.now < 5*time.Second && w.Step() {
-	}
+	advance(w, 5*time.Second)
 	setProgress := func(m *machine, p gossip.SavedProgress) {
 		text, err := json.Marshal(p)
 		if err != nil {
@@ -110,16 +123,19 @@ func TestCopyNeedsAThirdReplica(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	complete := sim.Must(node.ReadSavedState(w.fleet.machines[2].disk)).Progress
+	original := w.fleet.machines[1] // its disk is copied onto that of machine 0
+	third := w.fleet.machines[2]
+	complete := sim.Must(node.ReadSavedState(third.disk)).Progress
 	for _, m := range w.fleet.machines[2:] {
 		setProgress(m, gossip.SavedProgress{NeedsSnapshot: true})
 	}
-	w.injector.diskSwaps.copyDisk(w.fleet.machines[1], &sim.Fault{ID: 1})
+	w.injector.diskSwaps.copyDisk(original, &sim.Fault{ID: 1})
 	if w.stats.Copied != 0 {
 		t.Fatal("the disk of one of the last two replicas was copied onto the other")
 	}
-	setProgress(w.fleet.machines[2], complete)
-	w.injector.diskSwaps.copyDisk(w.fleet.machines[1], &sim.Fault{ID: 1})
+
+	setProgress(third, complete)
+	w.injector.diskSwaps.copyDisk(original, &sim.Fault{ID: 1})
 	if w.stats.Copied != 1 {
 		t.Error("the disk was not copied, although a third machine holds all writes")
 	}

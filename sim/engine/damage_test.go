@@ -34,10 +34,12 @@ func TestBitRotIsReported(t *testing.T) {
 			damaged := w.fleet.machines[damagedMachine]
 			for _, m := range w.fleet.machines {
 				p := m.node.Progress()
-				if p.Damaged != (m == damaged) || (m == damaged && len(p.Mismatches) == 0) {
-					t.Errorf("%s reports damage: %v, and the mismatches %+v; want both from %s, and damage from no other node",
-						m.peer.ID, p.Damaged, p.Mismatches, damaged.peer.ID)
+				if want := m == damaged; p.Damaged != want {
+					t.Errorf("%s reports damage: %v, want %v", m.peer.ID, p.Damaged, want)
 				}
+			}
+			if len(damaged.node.Progress().Mismatches) == 0 {
+				t.Errorf("%s reports no mismatch with a peer", damaged.peer.ID)
 			}
 		})
 	}
@@ -48,11 +50,14 @@ func TestUnreportedDamageViolatesConvergence(t *testing.T) {
 	cfg.Settle = 3 * time.Second
 	cfg.Timing.CompareInterval = time.Hour
 	w := newWorld(cfg)
-	for w.now < cfg.For+cfg.Settle && w.Step() {
-	}
+	advance(w, cfg.For+cfg.Settle)
 	w.observer.Probe(true) // as if the time for reporting were over
-	if v := w.observer.Violation(); v == nil || v.Invariant != sim.Convergence || !strings.Contains(v.Message, "report no mismatch") {
-		t.Errorf("the violation is %v, want one of Convergence about the missing report", v)
+	v := w.observer.Violation()
+	if v == nil || v.Invariant != sim.Convergence {
+		t.Fatalf("the violation is %v, want one of Convergence", v)
+	}
+	if want := "report no mismatch"; !strings.Contains(v.Message, want) {
+		t.Errorf("the message is %q, want it to contain %q", v.Message, want)
 	}
 }
 
@@ -90,7 +95,10 @@ func TestReplacementEndsMismatch(t *testing.T) {
 	if r.Violation != nil {
 		t.Fatal(r.Violation)
 	}
-	if slices.ContainsFunc(w.fleet.machines, reports) || r.Stats.Count("replica_mismatch_ended") == 0 {
+	if slices.ContainsFunc(w.fleet.machines, reports) {
 		t.Error("a node still reports the mismatch")
+	}
+	if r.Stats.Count("replica_mismatch_ended") == 0 {
+		t.Error("no node reported the end of the mismatch")
 	}
 }

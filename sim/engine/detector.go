@@ -30,7 +30,7 @@ func (d *detector) discover(m *machine) {
 	if d.cfg.Start == sim.StartAsMembers {
 		d.schedule(event{at: firstDiscoveryMax, kind: sim.Preconnected, machine: m.index})
 	} else {
-		d.announce(m, bootCause, false)
+		d.announceOthers(m)
 	}
 }
 
@@ -45,8 +45,9 @@ func (d *detector) notifyUp(observer, subject int, cause uint64) {
 	d.schedule(event{at: d.now + after, kind: sim.PeerUp, machine: observer, other: subject, id: cause})
 }
 
-// overlooks reports whether the partition or pause f ends before any machine notices it. Real connections survive a
-// short one, and a simulated suspicion could arrive during the next. With noise, machines notice it anyway.
+// overlooks reports whether no machine notices the partition or pause f. Without noise, that is so if f is shorter than
+// the longest delay of a suspicion. Real connections survive such a fault, and a suspicion that it caused could
+// otherwise arrive during a later fault.
 func (d *detector) overlooks(f *sim.Fault) bool { return d.cfg.NoNoise && f.For < suspicionMax }
 
 // notifyDown tells observer after a random delay that subject is down.
@@ -71,14 +72,20 @@ func (d *detector) deliverPeerNews(e *event) {
 	}
 }
 
-// announce tells m that all other machines are up and, if mutual, tells them that m is up.
-func (d *detector) announce(m *machine, cause uint64, mutual bool) {
+// announceOthers tells m, at the start of the run, that all other machines are up.
+func (d *detector) announceOthers(m *machine) {
 	for _, other := range d.fleet.present {
-		if other == m {
-			continue
+		if other != m {
+			d.notifyUp(m.index, other.index, bootCause)
 		}
-		d.notifyUp(m.index, other.index, cause)
-		if mutual {
+	}
+}
+
+// announce tells m that all other machines are up, and tells them that m is up.
+func (d *detector) announce(m *machine, cause uint64) {
+	for _, other := range d.fleet.present {
+		if other != m {
+			d.notifyUp(m.index, other.index, cause)
 			d.notifyUp(other.index, m.index, cause)
 		}
 	}

@@ -8,11 +8,14 @@ import (
 	"hearsay/sim"
 )
 
+// faultyGrantor is the machine that has the fault in threeGrantors.
+const faultyGrantor = 1
+
 // threeGrantors returns a run of one region with three grantors, one of which has the fault for 16s out of 40s.
 func threeGrantors(spec fault.Spec) sim.Config {
 	return sim.Config{
 		Seed: 1, Nodes: 3, Regions: 1, For: 40 * time.Second, Pace: 50 * time.Millisecond,
-		Faults: []sim.Fault{{ID: 1, Spec: spec, At: 16 * time.Second, For: 16 * time.Second, On: []int{1}}},
+		Faults: []sim.Fault{{ID: 1, Spec: spec, At: 16 * time.Second, For: 16 * time.Second, On: []int{faultyGrantor}}},
 	}
 }
 
@@ -30,7 +33,7 @@ func TestFullDisk(t *testing.T) {
 	refused := 0
 	var hooks sim.Hooks
 	hooks.Trace = func(s sim.Step) {
-		if s.Kind == sim.Refused && s.Machine == 1 {
+		if s.Kind == sim.Refused && s.Machine == faultyGrantor {
 			refused++
 		}
 	}
@@ -38,8 +41,10 @@ func TestFullDisk(t *testing.T) {
 	if refused == 0 {
 		t.Error("the node with the full disk refused no write")
 	}
-	if full, recovered := s.Count("disk_full"), s.Count("disk_space_recovered"); full != 1 || recovered != 1 {
-		t.Errorf("got %d disk_full and %d disk_space_recovered events, want one of each", full, recovered)
+	for _, event := range []string{"disk_full", "disk_space_recovered"} {
+		if got := s.Count(event); got != 1 {
+			t.Errorf("got %d %s events, want 1", got, event)
+		}
 	}
 	checkMostWritesAreRegional(t, s)
 }
@@ -89,8 +94,11 @@ func TestDeferredSyncs(t *testing.T) {
 		unsynced += r.Stats.Unsynced
 		rolledBack += r.Stats.RolledBack
 	}
-	if unsynced == 0 || rolledBack == 0 {
-		t.Errorf("%d steps were not synced and crashes undid %d writes, want some of both", unsynced, rolledBack)
+	if unsynced == 0 {
+		t.Error("every step was synced")
+	}
+	if rolledBack == 0 {
+		t.Error("no crash undid a write")
 	}
 }
 

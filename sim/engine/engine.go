@@ -2,10 +2,13 @@
 // clients and faults. It does not check the guarantees itself, but reports everything that happens to
 // a sim.Observer.
 //
+// A machine is one simulated computer, which runs one node at a time. It processes a batch of inputs in a step,
+// which is open from the call of Node.Prepare until the disk has committed it.
+//
 // To read the code, start at [World.Step], which routes each event to one of the parts that [New] lists.
-// A machine processes its inputs in steps (machine_step.go and steps.go), the messages of a step go
-// through the network (transport.go), and inject.go maps each fault to its effects. DESIGN.md shows how
-// the parts depend on each other, and says how faithful the simulation is.
+// Steps begin in machine_step.go and end in steps.go, their messages go through the network
+// (transport.go), and inject.go maps each fault to its effects. DESIGN.md shows how the parts depend on
+// each other, and says how faithful the simulation is.
 package engine
 
 import (

@@ -1,10 +1,6 @@
 package engine
 
-import (
-	"slices"
-
-	"hearsay/sim"
-)
+import "hearsay/sim"
 
 // diskSwaps carries out the faults that start a node on an outdated or copied disk.
 type diskSwaps struct {
@@ -17,6 +13,7 @@ type diskSwaps struct {
 	images map[int]diskImage // by machine: the disk to which a proc.restore fault will roll back
 }
 
+// takeImage saves the disk of m for restoreImage, if its node is a running member.
 func (ds *diskSwaps) takeImage(m *machine, f *sim.Fault) {
 	if m.node != nil && ds.fleet.latest.isMember(m.peer.ID) {
 		ds.images[m.index] = m.image(f)
@@ -52,18 +49,8 @@ func (ds *diskSwaps) restoreImage(m *machine, f *sim.Fault) {
 // copied disk. If the original machine has stopped, the operator also has the cluster remove the
 // node.
 func (ds *diskSwaps) copyDisk(m *machine, f *sim.Fault) {
-	i := slices.IndexFunc(ds.fleet.present, func(other *machine) bool {
-		return other != m && ds.cfg.regionOf(other.index) == ds.cfg.regionOf(m.index)
-	})
-	latest := &ds.fleet.latest
-	largeEnough := len(latest.epoch.Members) >= sim.MinNodesForCopy
-	if i < 0 || !latest.isMember(m.peer.ID) || !largeEnough || m.lineage.copy != nil {
-		m.deny(f.On, sim.ErrFaultSkipped)
-		return
-	}
-	duplicate := ds.fleet.present[i]
-	survives := ds.survival.survivesLossOf
-	if !survives(m.index) || !survives(duplicate.index) || !survives(m.index, duplicate.index) { // the original may stop too
+	duplicate := ds.regionPeer(m)
+	if duplicate == nil || !ds.survivesCopy(m, duplicate) {
 		m.deny(f.On, sim.ErrFaultSkipped)
 		return
 	}
@@ -74,4 +61,26 @@ func (ds *diskSwaps) copyDisk(m *machine, f *sim.Fault) {
 	m.lineage.markCopied(f)
 	duplicate.installCopy(image, m.peer)
 	ds.supervisor.restart(duplicate, f.ID)
+}
+
+// regionPeer returns the first other machine in the region of m, or nil.
+func (ds *diskSwaps) regionPeer(m *machine) *machine {
+	for _, other := range ds.fleet.present {
+		if other != m && ds.cfg.regionOf(other.index) == ds.cfg.regionOf(m.index) {
+			return other
+		}
+	}
+	return nil
+}
+
+// survivesCopy reports whether the cluster can survive if duplicate starts on a copy of the disk of original.
+// The duplicate loses its own disk, and the original may be rejected too.
+func (ds *diskSwaps) survivesCopy(original, duplicate *machine) bool {
+	latest := &ds.fleet.latest
+	return latest.isMember(original.peer.ID) &&
+		len(latest.epoch.Members) >= sim.MinNodesForCopy &&
+		original.lineage.copiedBy == nil &&
+		ds.survival.survivesLossOf(original.index) &&
+		ds.survival.survivesLossOf(duplicate.index) &&
+		ds.survival.survivesLossOf(original.index, duplicate.index)
 }

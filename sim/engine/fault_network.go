@@ -14,6 +14,7 @@ type networkFaults struct {
 	detector *detector
 }
 
+// impair begins f. If it is a partition, the connections across it break.
 func (n *networkFaults) impair(f *sim.Fault) {
 	n.network.beginFault(f)
 	n.fleet.eachCutPair(f, func(a, b int) {
@@ -29,6 +30,7 @@ func (n *networkFaults) impair(f *sim.Fault) {
 	})
 }
 
+// repair ends f, and lets the machines that it has partitioned connect again.
 func (n *networkFaults) repair(f *sim.Fault) {
 	n.network.endFault(f)
 	n.fleet.eachCutPair(f, func(a, b int) { n.detector.notifyUp(a, b, f.ID) })

@@ -85,7 +85,7 @@ func (p *processFaults) resume(m *machine, f *sim.Fault) {
 		m.setTimer()
 		m.startStep()
 	}
-	p.detector.announce(m, f.ID, true)
+	p.detector.announce(m, f.ID)
 }
 
 // suspend pauses m and stops its monotonic clock.

@@ -1,7 +1,6 @@
 package engine_test
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
@@ -22,20 +21,21 @@ func TestClockFaults(t *testing.T) {
 	}{
 		{fault.ClockNudge{By: 50 * time.Millisecond}, 50 * time.Millisecond, 50 * time.Millisecond},
 		{fault.ClockStep{By: -3 * time.Second}, -3 * time.Second, 0},
-		{fault.ClockDrift{Rate: 8000}, 16 * time.Millisecond, 0},
+		{fault.ClockDrift{Rate: fault.Gaining(8 * time.Millisecond)}, 16 * time.Millisecond, 0},
 	} {
 		t.Run(tt.spec.Kind().Name, func(t *testing.T) {
 			cfg := sim.Config{Seed: 2, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{}}
+			const other, faulty = 0, 1
 			times := []time.Duration{from - time.Second, (from + until) / 2, until + time.Second}
+			want := []time.Duration{0, tt.halfway, tt.afterwards}
 			baseline := clockErrors(cfg, times...)
-			cfg.Faults = []sim.Fault{{ID: 1, Spec: tt.spec, At: from, For: until - from, On: []int{1}}}
+			cfg.Faults = []sim.Fault{{ID: 1, Spec: tt.spec, At: from, For: until - from, On: []int{faulty}}}
 			for i, ahead := range clockErrors(cfg, times...) {
-				want := []time.Duration{0, tt.halfway, tt.afterwards}[i]
-				if got := ahead[1] - baseline[i][1]; (got - want).Abs() > time.Millisecond {
-					t.Errorf("at %v the clock is %v further ahead than without the fault, want %v", times[i], got, want)
+				if got := ahead[faulty] - baseline[i][faulty]; (got - want[i]).Abs() > time.Millisecond {
+					t.Errorf("at %v the clock is %v further ahead than without the fault, want %v", times[i], got, want[i])
 				}
-				if (ahead[0] - baseline[i][0]).Abs() > time.Millisecond {
-					t.Errorf("at %v the clock of another machine is off by %v, want %v", times[i], ahead[0], baseline[i][0])
+				if got := ahead[other] - baseline[i][other]; got.Abs() > time.Millisecond {
+					t.Errorf("at %v the fault has moved the clock of another machine by %v", times[i], got)
 				}
 			}
 		})
@@ -54,52 +54,54 @@ func clockErrors(cfg sim.Config, at ...time.Duration) (samples [][]time.Duration
 	return samples
 }
 
-// countStepsAndEvents runs cfg. It returns how many steps machine 1 takes, and how often the node
-// of machine 0 reports an event, before, during and after the only fault.
-func countStepsAndEvents(t *testing.T, cfg sim.Config, event string) (steps, events [3]int) {
-	t.Helper()
-	f := cfg.Faults[0]
-	var hooks sim.Hooks
-	hooks.Trace = func(s sim.Step) {
-		part := 0
-		if s.At >= f.At+f.For {
-			part = 2
-		} else if s.At >= f.At {
-			part = 1
-		}
-		switch {
-		case s.Kind == sim.Synced && s.Machine == 1:
-			steps[part]++
-		case s.Kind == sim.NodeEvent && s.Machine == 0 && s.Detail == event:
-			events[part]++
-		}
-	}
-	runPassingWith(t, cfg, hooks)
-	return steps, events
-}
-
 // A paused machine takes no steps, and continues after the pause.
 func TestPause(t *testing.T) {
-	steps, _ := countStepsAndEvents(t, sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Spec: fault.ProcPause{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}},
-	}}, "")
-	if steps[0] == 0 || steps[1] > 1 || steps[2] == 0 {
-		t.Errorf("the machine took %d steps before, %d during and %d after its pause, want some, at most 1 and some",
-			steps[0], steps[1], steps[2])
+	const paused = 1
+	pause := sim.Fault{ID: 1, Spec: fault.ProcPause{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{paused}}
+	var steps phaseCount
+	count := func(s sim.Step) {
+		if s.Kind == sim.Synced && s.Machine == paused {
+			steps.add(pause, s.At)
+		}
+	}
+	runPassingWith(t, sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{pause}}, sim.Hooks{Trace: count})
+
+	if steps.before == 0 {
+		t.Error("the machine took no step before its pause")
+	}
+	if steps.during > 1 {
+		t.Errorf("the disk finished %d steps during the pause, want at most the one that was open", steps.during)
+	}
+	if steps.after == 0 {
+		t.Error("the machine took no step after its pause")
 	}
 }
 
 // A node that wrongly suspects a peer reports it as down until the fault ends, while that peer keeps running.
 func TestFalseSuspicion(t *testing.T) {
-	cfg := sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{
-		{ID: 1, Spec: fault.MemberSuspect{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{1}, By: []int{0}},
-	}}
-	steps, down := countStepsAndEvents(t, cfg, "peer_down")
-	_, up := countStepsAndEvents(t, cfg, "peer_up")
-	if got, want := fmt.Sprint(down, up[1:]), "[0 1 0] [0 1]"; got != want {
-		t.Errorf("the counts of peer_down and peer_up in each phase are %s, want %s", got, want)
+	const observer, suspected = 0, 1
+	f := sim.Fault{ID: 1, Spec: fault.MemberSuspect{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{suspected}, By: []int{observer}}
+	var steps, down, up phaseCount
+	count := func(s sim.Step) {
+		isObserverEvent := s.Kind == sim.NodeEvent && s.Machine == observer
+		switch {
+		case s.Kind == sim.Synced && s.Machine == suspected:
+			steps.add(f, s.At)
+		case isObserverEvent && s.Detail == "peer_down":
+			down.add(f, s.At)
+		case isObserverEvent && s.Detail == "peer_up" && s.At >= f.At: // not the first connections
+			up.add(f, s.At)
+		}
 	}
-	if steps[1] == 0 {
+	runPassingWith(t, sim.Config{Seed: 1, Nodes: 3, For: 9 * time.Second, Faults: []sim.Fault{f}}, sim.Hooks{Trace: count})
+
+	if want := (phaseCount{during: 1}); down != want {
+		t.Errorf("the peer_down events are %+v, want %+v", down, want)
+	}
+	if want := (phaseCount{after: 1}); up != want {
+		t.Errorf("the peer_up events are %+v, want %+v", up, want)
+	}
+	if steps.during == 0 {
 		t.Error("the suspected machine took no step during the fault")
 	}
 }
@@ -141,7 +143,7 @@ func TestGrayFailures(t *testing.T) {
 			last := cfg.Faults[0].At
 			var hooks sim.Hooks
 			hooks.Trace = func(s sim.Step) {
-				if s.Kind == sim.Replied && s.Machine == 1 && s.At < cfg.For {
+				if s.Kind == sim.Replied && s.Machine == faultyGrantor && s.At < cfg.For {
 					late = max(late, s.At-last)
 					last = s.At
 				}
@@ -183,66 +185,81 @@ func TestBootstrapWhereAllJoinLater(t *testing.T) {
 }
 
 // The machines of Config.Core converge, although the faults of all other machines are permanent.
-func TestCore(t *testing.T) {
+func TestCoreConvergesAlone(t *testing.T) {
 	const from, lasts = 5 * time.Second, time.Hour
+	const crashed, paused, crashedInCore = 0, 2, 4
 	cfg := sim.Config{Seed: 3, Nodes: 7, Regions: 2, For: 8 * time.Second, Core: []int{1, 4, 6}, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.NetIsolate{}, At: from, For: lasts, On: []int{1, 6}}, // within the core, too
-		{ID: 2, Spec: fault.ProcCrash{}, At: from, For: lasts, On: []int{0, 4}},
-		{ID: 3, Spec: fault.ProcPause{}, At: from, For: lasts, On: []int{2}},
+		{ID: 2, Spec: fault.ProcCrash{}, At: from, For: lasts, On: []int{crashed, crashedInCore}},
+		{ID: 3, Spec: fault.ProcPause{}, At: from, For: lasts, On: []int{paused}},
 		{ID: 4, Spec: fault.NetCut{}, At: from, For: lasts, From: []int{3}, To: []int{0, 1, 2, 4, 5, 6}},
 		{ID: 5, Spec: fault.NetHalfOpen{}, At: from, For: lasts, From: []int{0, 1, 2, 3, 4, 6}, To: []int{5}},
 	}}
-	after := map[int]int{}
-	var hooks sim.Hooks
-	hooks.Trace = func(s sim.Step) {
-		if s.Kind == sim.Synced && s.At > cfg.For {
-			after[s.Machine]++
-		}
+	// stepsAfterHealing runs cfg, and counts the steps of each machine after Config.For.
+	stepsAfterHealing := func(cfg sim.Config) (*sim.Result, map[int]int) {
+		steps := map[int]int{}
+		r := runPassingWith(t, cfg, sim.Hooks{Trace: func(s sim.Step) {
+			if s.Kind == sim.Synced && s.At > cfg.For {
+				steps[s.Machine]++
+			}
+		}})
+		return r, steps
 	}
-	if r := runPassingWith(t, cfg, hooks); r.Converged == 0 {
+	r, withCore := stepsAfterHealing(cfg)
+	cfg.Core = nil
+	_, withoutCore := stepsAfterHealing(cfg)
+
+	if r.Converged == 0 {
 		t.Error("the core was equal at once, want it to take some time")
 	}
-	if after[0]+after[2] > 0 || after[4] == 0 {
-		t.Errorf("after healing, machines 0 and 2 take %d and %d steps and machine 4 of the core takes %d, want 0, 0 and some",
-			after[0], after[2], after[4])
+	if withCore[crashedInCore] == 0 {
+		t.Error("the crashed machine of the core takes no step after healing")
 	}
-	cfg.Core = nil
-	runPassingWith(t, cfg, hooks)
-	if after[0] == 0 || after[2] == 0 {
-		t.Error("without a core, machine 0 or 2 takes no step after healing")
+	for _, machine := range []int{crashed, paused} {
+		if n := withCore[machine]; n > 0 {
+			t.Errorf("machine %d, outside the core, takes %d steps after healing, want none", machine, n)
+		}
+		if withoutCore[machine] == 0 {
+			t.Errorf("without a core, machine %d takes no step after healing", machine)
+		}
 	}
 }
 
+// A cut loses the messages in its own direction while it lasts, and no others.
 func TestCutOneWay(t *testing.T) {
-	const from, until = time.Second, 3 * time.Second
-	var cutSent, cutLost, backLost, after int
-	runPassingWith(t, sim.Config{
-		Seed: 1, Nodes: 3, For: 5 * time.Second,
-		Faults: []sim.Fault{{ID: 1, Spec: fault.NetCut{}, At: from, For: until - from, From: []int{0}, To: []int{1, 2}}},
-	}, sim.Hooks{
-		Trace: func(s sim.Step) {
-			within := s.At > from && s.At < until
-			switch {
-			case s.Kind == sim.Sent && s.Machine == 0 && within:
-				cutSent++
-			case s.Kind == sim.Sent && s.Machine == 0 && s.At > until:
-				after++
-			case s.Kind == sim.Lost && s.Machine == 0 && within:
-				cutLost++
-			case s.Kind == sim.Lost:
-				backLost++
-			}
-		},
-	})
-	if cutSent != 0 || cutLost == 0 || backLost != 0 || after == 0 {
-		t.Errorf("the cut passed %d messages and lost %d, %d others were lost, and %d passed later; want 0, some, 0 and some",
-			cutSent, cutLost, backLost, after)
+	const sender = 0
+	cut := sim.Fault{ID: 1, Spec: fault.NetCut{}, At: time.Second, For: 2 * time.Second, From: []int{sender}, To: []int{1, 2}}
+	var passed, lost phaseCount // the messages of the sender
+	lostOfOthers := 0
+	count := func(s sim.Step) {
+		switch {
+		case s.Kind == sim.Sent && s.Machine == sender:
+			passed.add(cut, s.At)
+		case s.Kind == sim.Lost && s.Machine == sender:
+			lost.add(cut, s.At)
+		case s.Kind == sim.Lost:
+			lostOfOthers++
+		}
+	}
+	runPassingWith(t, sim.Config{Seed: 1, Nodes: 3, For: 5 * time.Second, Faults: []sim.Fault{cut}}, sim.Hooks{Trace: count})
+
+	if passed.during != 0 {
+		t.Errorf("%d messages passed the cut, want none", passed.during)
+	}
+	if lost.during == 0 {
+		t.Error("the cut lost no message")
+	}
+	if n := lost.before + lost.after + lostOfOthers; n != 0 {
+		t.Errorf("%d messages were lost at other times or on other links, want none", n)
+	}
+	if passed.after == 0 {
+		t.Error("no message passed after the cut")
 	}
 }
 
 // Everything that was sent in the last seconds is lost, and no connection breaks. Only the periodic
 // hash of the version vector can tell a node that it missed something.
-func TestSilence(t *testing.T) {
+func TestSilentLossIsRepaired(t *testing.T) {
 	for seed := range uint64(5) {
 		r := runPassing(t, sim.Config{
 			Seed: seed, Nodes: 3, For: 5 * time.Second,
@@ -274,8 +291,11 @@ func TestBlackout(t *testing.T) {
 			{ID: 2, Spec: fault.ProcCrash{}, At: 5 * time.Second, For: time.Second, On: []int{0, 1, 2, 3, 4, 5}},
 		},
 	})
-	if s := &r.Stats; s.StepsSurvived == 0 || s.StepsLost == 0 {
-		t.Errorf("of the open steps %d survived and %d were lost, want some of both", s.StepsSurvived, s.StepsLost)
+	if r.Stats.StepsSurvived == 0 {
+		t.Error("no open step reached the disk")
+	}
+	if r.Stats.StepsLost == 0 {
+		t.Error("no open step was lost")
 	}
 }
 
@@ -287,7 +307,7 @@ func TestSmallestCluster(t *testing.T) {
 
 // Two partitioned regions write the same keys at a low rate, and report the conflicts after the partition. Without
 // the partition, most writes have seen the version that they replace.
-func TestCutLosesUpdates(t *testing.T) {
+func TestPartitionCausesConflicts(t *testing.T) {
 	var cut, connected uint64
 	for seed := range uint64(10) {
 		cfg := sim.Config{Seed: seed, Nodes: 3, Regions: 2, For: 20 * time.Second, Keys: 4, Pace: 2 * time.Second}
@@ -307,7 +327,7 @@ func TestCutLosesUpdates(t *testing.T) {
 			t.Errorf("seed %d: %d conflicts are counted, want %d, one for each losing write", seed, n, len(lost))
 		}
 	}
-	if cut < 10 || cut < 3*connected {
-		t.Errorf("%d conflicts with partitions and %d without, want at least 10, and three times as many", cut, connected)
+	if want := max(10, 3*connected); cut < want {
+		t.Errorf("%d conflicts with partitions and %d without, want at least %d with them", cut, connected, want)
 	}
 }

@@ -11,68 +11,90 @@ import (
 	"hearsay/store"
 )
 
-// splitRegion returns a run in which two of the three nodes of a region are partitioned together for 22s.
+// In splitRegion, the machines 0, 2 and 4 form a region.
+const (
+	connectedMachine = 0
+	splitMachine     = 2
+	otherSplit       = 4
+	splitSpan        = 22 * time.Second
+)
+
+// splitRegion returns a run in which two of the three nodes of a region are partitioned together for splitSpan.
 func splitRegion(seed uint64, at time.Duration) sim.Config {
-	const span = 22 * time.Second
 	return sim.Config{
-		Seed: seed, Nodes: 6, Regions: 2, For: at + span + 2*time.Second,
+		Seed: seed, Nodes: 6, Regions: 2, For: at + splitSpan + 2*time.Second,
 		Pace: 200 * time.Millisecond, Sessions: 1, SyncInterval: sim.SyncAlways,
-		Faults: apart(6, at, span, 2, 4),
+		Faults: apart(6, at, splitSpan, splitMachine, otherSplit),
 	}
+}
+
+// tryToForget asks the node of m to remove members without force, which the simulated operator never does. It
+// returns the node's reply if that comes in the same step. m must have no open step.
+func tryToForget(w *World, m *machine, ids ...store.NodeID) (err error) {
+	forget := node.ForgetRequest{IDs: ids}
+	m.node.Prepare(m.Clock(), []node.Input{forget})
+	out, _ := w.steps.commit(m)
+	for _, r := range out.Replies {
+		if r.Ticket != forget.Ticket {
+			w.clients.reply(m, r) // a client's write that ends in this step
+		} else {
+			err = r.Err
+		}
+	}
+	return err
 }
 
 // The partitioned nodes are a majority of the region's grantors and still respond with the consistency `region`.
 // Removing them for being silent would therefore violate RegionReadYourWrites.
 func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
-	cfg := splitRegion(0, 30*time.Second)
+	const splitAt = 30 * time.Second
+	cfg := splitRegion(0, splitAt)
 	w := newWorld(cfg)
-	next := 33 * time.Second
-	refused := 0
+	machines := w.fleet.machines
+	asked := machines[connectedMachine]
+	nextTry := splitAt + 3*time.Second
+	refused := false
 	for w.Step() {
-		if m := w.fleet.machines[0]; w.now > next && w.now < cfg.For && !m.step.open {
-			next += time.Second / 2
-			forget := node.ForgetRequest{IDs: []store.NodeID{w.fleet.machines[2].peer.ID, w.fleet.machines[4].peer.ID}}
-			m.node.Prepare(m.clocks.read(w.now), []node.Input{forget})
-			out, _ := w.steps.commit(m)
-			for _, r := range out.Replies {
-				if r.Ticket != forget.Ticket {
-					w.clients.reply(m, r) // a client's write that ends in this step
-				} else if errors.Is(r.Err, membership.ErrForget) {
-					refused++
-				}
-			}
+		if w.now > nextTry && w.now < cfg.For && !asked.step.open {
+			nextTry += time.Second / 2
+			err := tryToForget(w, asked, machines[splitMachine].peer.ID, machines[otherSplit].peer.ID)
+			refused = refused || errors.Is(err, membership.ErrForget)
 		}
 	}
 	if v := w.Result().Violation; v != nil {
 		t.Error(v)
 	}
-	if refused == 0 {
+	if !refused {
 		t.Error("no request to forget the partitioned nodes was refused, although they may be serving")
 	}
 }
 
 // Without an operator, the partitioned nodes are removed after the horizon, and have stopped serving by then.
 func TestSilentHalfOfRegionStopsServing(t *testing.T) {
+	const (
+		splitAt  = 20 * time.Second
+		healedAt = splitAt + splitSpan
+	)
 	for seed := range uint64(8) {
-		cfg := splitRegion(seed, 20*time.Second)
+		cfg := splitRegion(seed, splitAt)
 		cfg.Timing.Horizon = 5 * time.Second
 		w := newWorld(cfg)
+		m := w.fleet.machines[connectedMachine]
+		advance(w, healedAt-2*time.Second)
 		var removed, leased bool
-		for w.Step() {
-			if w.now > 40*time.Second && w.now < 42*time.Second {
-				if _, member := w.fleet.machines[0].node.Epoch().Member(w.fleet.machines[2].peer.ID); !member {
-					removed = true
-				}
-				if m := w.fleet.machines[0]; m.readView != nil && m.readView.LeaseValid(m.clocks.read(w.now)) {
-					leased = true
-				}
-			}
+		for w.Step() && w.now < healedAt {
+			_, member := m.node.Epoch().Member(w.fleet.machines[splitMachine].peer.ID)
+			removed = removed || !member
+			leased = leased || (m.readView != nil && m.readView.LeaseValid(m.Clock()))
 		}
-		if v := w.Result().Violation; v != nil {
+		if v := w.Run().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 		}
-		if !removed || !leased {
-			t.Errorf("seed %d: the partitioned nodes are removed: %v, and the third has a lease: %v; want both", seed, removed, leased)
+		if !removed {
+			t.Errorf("seed %d: the partitioned nodes are still members at the end of the partition", seed)
+		}
+		if !leased {
+			t.Errorf("seed %d: the third node of the region has no lease at the end of the partition", seed)
 		}
 	}
 }

@@ -12,19 +12,25 @@ import (
 // A node that leaves is removed without losing a write. In the end another node is a member in its place, which
 // starts on a new disk or archives the old one.
 func TestLeave(t *testing.T) {
+	const nodes, leaveAt = 4, 3 * time.Second
 	for seed := range uint64(16) {
 		span := time.Duration(seed) * time.Second / 2
-		w := newWorld(sim.Config{Seed: seed, Nodes: 4, For: 14 * time.Second, Faults: []sim.Fault{
-			{ID: seed, Spec: fault.MemberLeave{}, At: 3 * time.Second, For: span, On: []int{int(seed % 4)}},
+		w := newWorld(sim.Config{Seed: seed, Nodes: nodes, For: 14 * time.Second, Faults: []sim.Fault{
+			{ID: seed, Spec: fault.MemberLeave{}, At: leaveAt, For: span, On: []int{int(seed % nodes)}},
 		}})
-		m := w.fleet.machines[seed%4]
+		m := w.fleet.machines[seed%nodes]
 		if v := w.Run().Violation; v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 			continue
 		}
-		member, ok := w.fleet.latest.epoch.Member(m.peer.ID)
-		if !ok || member.Since.Wall < sim.RunStart+int64(3*time.Second) || len(w.fleet.latest.epoch.Members) != 4 {
-			t.Errorf("seed %d: members are %v, want %s admitted", seed, w.fleet.latest.epoch.Members, m.peer.ID)
+		epoch := &w.fleet.latest.epoch
+		if member, ok := epoch.Member(m.peer.ID); !ok {
+			t.Errorf("seed %d: the members are %v, want %s among them", seed, epoch.Members, m.peer.ID)
+		} else if member.Since.Wall < sim.RunStart+int64(leaveAt) {
+			t.Errorf("seed %d: %s has been a member since %v, before the drain", seed, m.peer.ID, member.Since)
+		}
+		if len(epoch.Members) != nodes {
+			t.Errorf("seed %d: the members are %v, want %d", seed, epoch.Members, nodes)
 		}
 		if m.lineage.disksLost != 1 {
 			t.Errorf("seed %d: %s has lost %d disks, want 1", seed, m.peer.ID, m.lineage.disksLost)

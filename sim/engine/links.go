@@ -27,11 +27,15 @@ func (ls *links) offer(o outgoing) {
 		ls.lose(o)
 	case ls.cfg.Links == sim.Datagrams:
 		ls.transmit(o, b.enqueue(ls.now, o.packet.size))
-	case b.buffer(o):
-		ls.fillQueue(b)
 	default:
+		if b.buffer(o) {
+			ls.fillQueue(b)
+			return
+		}
 		ls.lose(o)
-		if _, status := o.message.(*gossip.Status); !status && !gossip.IsBulk(o.message) {
+		_, isStatus := o.message.(*gossip.Status)
+		droppable := isStatus || gossip.IsBulk(o.message)
+		if !droppable {
 			ls.schedule(event{at: ls.now, kind: sim.StreamReset, machine: o.link.from, other: o.link.to})
 		}
 	}
@@ -75,15 +79,15 @@ func (ls *links) transmit(o outgoing, queued time.Duration) {
 	id := messageID(o.message, ls.now)
 	delivery := ls.network.randomDelivery(l, id, ls.now, sent.size)
 	if delivery.copies == 0 || ls.network.filters(l, o.message, ls.now) {
-		ls.recordMessage(o, sim.Lost, id, delivery.delays[0])
+		ls.recordMessage(o, sim.Lost, id, delivery.delay)
 		return
 	}
 
 	// Only the first copy keeps its order on a stream; a duplicate may overtake earlier messages.
-	delivery.delays[0] = ls.network.arrival(l, ls.now+queued+delivery.delays[0]) - ls.now
-	delivery.delays[1] += queued
+	delay := ls.network.reserveArrival(l, ls.now+queued+delivery.delay) - ls.now
+	delays := [...]time.Duration{delay, queued + delivery.duplicateDelay}
 	ls.stats.Duplicated += uint64(delivery.copies - 1)
-	ls.recordMessage(o, sim.Sent, id, delivery.delays[0])
+	ls.recordMessage(o, sim.Sent, id, delay)
 
 	if delivery.corruptedBy != nil {
 		frame, err := ls.network.encode(sent.message)
@@ -96,7 +100,7 @@ func (ls *links) transmit(o outgoing, queued time.Duration) {
 		sent, _ = ls.network.decode(corrupt(frame, random))
 		sent.corrupted = true
 	}
-	for _, after := range delivery.delays[:delivery.copies] {
+	for _, after := range delays[:delivery.copies] {
 		ls.schedule(event{
 			at:      ls.now + after,
 			kind:    sim.Arrived,
@@ -128,7 +132,8 @@ func (ls *links) countTraffic(l link, m gossip.Message, bytes int) {
 		return
 	}
 	ls.stats.ByClass[trafficClassOf(m)].Add(bytes)
-	ls.stats.ByRegions[ls.cfg.regionOf(l.from)*ls.cfg.Regions+ls.cfg.regionOf(l.to)].Add(bytes)
+	from, to := ls.cfg.regionOf(l.from), ls.cfg.regionOf(l.to)
+	ls.stats.ByRegions[from*ls.cfg.Regions+to].Add(bytes)
 }
 
 // reachable reports whether a and b can talk now, in both directions.

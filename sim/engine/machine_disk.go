@@ -24,7 +24,7 @@ type diskImage struct {
 
 // image returns a copy of the disk of m, for the fault f.
 func (m *machine) image(f *sim.Fault) diskImage {
-	disk := m.keep(m.disk.Copy().(sim.Disk))
+	disk := m.trackDisk(m.disk.Copy().(sim.Disk))
 	return diskImage{fault: f, node: m.peer.ID, disk: disk, bootHistory: m.bootHistory}
 }
 
@@ -85,7 +85,7 @@ func (m *machine) commitTime() time.Duration {
 func (cfg *config) isAbrupt(f *sim.Fault) bool { return cfg.NoNoise || f.IsAbrupt() }
 
 // keepUnsynced syncs the unsynced writes of m if they survive the fault that stops it. With noise
-// they survive at random, and otherwise only a graceful stop.
+// they survive at random. Without noise, they survive only if the stop is graceful.
 func (m *machine) keepUnsynced(f *sim.Fault) {
 	if !m.disk.Unsynced() {
 		return
@@ -161,12 +161,12 @@ func (m *machine) stageChunk(c *gossip.Chunk) bool {
 	if !m.uploads.receive(c.Piece) {
 		return false
 	}
-	if !c.Missing && sha256.Sum256(c.Data) != c.Hash {
-		m.violated(sim.UniqueWrites, "received a chunk of %v that differs from the one it requested", c.Upload)
-		return false
-	}
 	if c.Missing {
 		return true
+	}
+	if sha256.Sum256(c.Data) != c.Hash {
+		m.violated(sim.UniqueWrites, "received a chunk of %v that differs from the one it requested", c.Upload)
+		return false
 	}
 	if m.diskFaults.reportedFull {
 		return false

@@ -141,8 +141,8 @@ func (m *machine) fireTimer(id uint64) {
 	m.startStep()
 }
 
-// reportDrain reports whether a server would now tell the operator that the drain of m has
-// succeeded. It is called after each step and when the node stops.
+// reportDrain tells the observer if a server would now report to the operator that the drain of m has
+// succeeded, and returns whether it did. It is called after each step and when the node stops.
 func (m *machine) reportDrain() (left bool) {
 	if m.departure.leave == nil {
 		return false

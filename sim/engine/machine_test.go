@@ -2,18 +2,12 @@ package engine
 
 import (
 	"testing"
-	"time"
 
 	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
-
-// healthyWorld returns a world without faults.
-func healthyWorld(seed uint64) *World {
-	return newWorld(sim.Config{Seed: seed, Nodes: 3, For: 5 * time.Second, Faults: []sim.Fault{}})
-}
 
 // untilWritten runs w until machine 0 has a write in an open step, and returns its key.
 func untilWritten(t *testing.T, w *World) store.Key {
@@ -30,50 +24,50 @@ func untilWritten(t *testing.T, w *World) store.Key {
 	return store.Key{}
 }
 
+// durableOwnWrites returns how many writes of its own node the disk of m has.
+func durableOwnWrites(m *machine) (n uint64) {
+	for _, dot := range sim.Must(m.disk.VersionVector()).Of(m.peer.ID) {
+		n += dot.Seq
+	}
+	return n
+}
+
+// The write of a step that a crash interrupts may or may not reach the disk, but it is never acknowledged.
 func TestCrashInOpenStep(t *testing.T) {
-	var survived, dropped int
-	for id := range uint64(40) {
+	const crashes = 40
+	survived := 0
+	for id := range uint64(crashes) { // the ID of the fault decides the fate of the step
 		w := healthyWorld(1)
-		replied := map[uint64]bool{} // by ticket
-		w.hooks.Trace = func(s sim.Step) { replied[s.ID] = replied[s.ID] || (s.Kind == sim.Replied && s.Machine == 0) }
-		untilWritten(t, w)
 		m := w.fleet.machines[0]
-		ticket := m.tickets.last
-		before, err := m.disk.VersionVector()
-		if err != nil {
-			t.Fatal(err)
-		}
-		w.injector.processes.kill(m, &sim.Fault{ID: id, Spec: fault.ProcCrash{}, On: []int{0}})
-		after, err := m.disk.VersionVector()
-		if err != nil {
-			t.Fatal(err)
-		}
-		own := func(vector store.VersionVector) (seq uint64) {
-			for _, dot := range vector {
-				if dot.Origin.Node == m.peer.ID {
-					seq += dot.Seq
-				}
+		replied := map[node.Ticket]bool{}
+		w.hooks.Trace = func(s sim.Step) {
+			if s.Kind == sim.Replied && s.Machine == m.index {
+				replied[node.Ticket(s.ID)] = true
 			}
-			return seq
 		}
-		if own(after) == own(before) {
-			dropped++
-		} else {
+		untilWritten(t, w)
+		ticket := m.tickets.last
+
+		before := durableOwnWrites(m)
+		w.injector.processes.kill(m, &sim.Fault{ID: id, Spec: fault.ProcCrash{}, On: []int{m.index}})
+		if durableOwnWrites(m) != before {
 			survived++
 		}
-		if replied[uint64(ticket)] {
+		if replied[ticket] {
 			t.Fatalf("fault %d: the write of the open step was acknowledged", id)
 		}
+
 		w.supervisor.restart(m, id)
 		if v := w.Run().Violation; v != nil {
 			t.Errorf("fault %d: %v", id, v)
 		}
 	}
-	if survived == 0 || dropped == 0 {
-		t.Errorf("the open step survived %d and was lost %d times of 40, want some of both", survived, dropped)
+	if survived == 0 || survived == crashes {
+		t.Errorf("the open step survived %d of %d crashes, want some but not all", survived, crashes)
 	}
 }
 
+// A write is visible only after its step has been committed.
 func TestReadDuringOpenStep(t *testing.T) {
 	w := healthyWorld(1)
 	key := untilWritten(t, w)
@@ -84,36 +78,59 @@ func TestReadDuringOpenStep(t *testing.T) {
 	}
 	for m.step.open && w.Step() {
 	}
-	if e, err := m.readView.Entries.Get(key); err != nil || e.Version.Origin.Node != m.peer.ID {
-		t.Errorf("after the sync %v holds %v (%v), want the write", key, e, err)
+	e, err := m.readView.Entries.Get(key)
+	if err != nil {
+		t.Fatalf("read of %v after the sync: %v", key, err)
+	}
+	if writer := e.Version.Origin.Node; writer != m.peer.ID {
+		t.Errorf("after the sync, %v has a write of %s, want that of %s", key, writer, m.peer.ID)
 	}
 }
 
-func TestInboxBound(t *testing.T) {
-	w := healthyWorld(1)
+// overfillInbox pauses a machine of w, and sends it excess more requests than its inbox can hold.
+func overfillInbox(w *World, excess uint64) *machine {
+	const firstOrdinal = 1_000_000 // beyond those of the machine's own client
 	m := w.fleet.machines[0]
-	for m.readView == nil {
+	for !m.hasStarted() {
 		w.Step()
 	}
 	m.power.pause()
-	for i := range uint64(maxInbox + 10) {
-		w.clients.writer.submit(m, new(w.cfg.operation(0, 1_000_000+i)))
+	for i := range maxInbox + excess {
+		w.clients.writer.submit(m, new(w.cfg.operation(m.index, firstOrdinal+i)))
 	}
-	if got := len(m.inbox.inputs); got > maxInbox {
-		t.Errorf("inbox holds %d inputs, want at most %d", got, maxInbox)
+	return m
+}
+
+func TestFullInboxDropsRequests(t *testing.T) {
+	const excess = 10
+	w := healthyWorld(1)
+	m := overfillInbox(w, excess)
+	if got := m.inbox.len(); got > maxInbox {
+		t.Errorf("the inbox holds %d inputs, want at most %d", got, maxInbox)
 	}
-	if w.stats.LostAtFullInbox < 10 {
-		t.Errorf("%d inputs found the inbox full, want 10 at least", w.stats.LostAtFullInbox)
+	if got := w.stats.LostAtFullInbox; got < excess {
+		t.Errorf("%d inputs found the inbox full, want at least %d", got, excess)
 	}
-	full := len(m.inbox.inputs)
+	if v := w.Result().Violation; v != nil {
+		t.Error(v)
+	}
+}
+
+func TestFullInboxKeepsLatestNewsOfAPeer(t *testing.T) {
+	w := healthyWorld(1)
+	m := overfillInbox(w, 10)
+	full := m.inbox.len()
 	for range 3 {
 		w.connections.tell(m, sim.PeerDown, 1)
 		w.connections.tell(m, sim.PeerUp, 1)
 	}
-	if got := len(m.inbox.inputs); got > full+1 || m.inbox.inputs[got-1].kind != sim.PeerUp {
-		t.Errorf("three PeerDown and PeerUp for one peer add %d inputs, want only the last PeerUp", got-full)
+	if added := m.inbox.len() - full; added > 1 {
+		t.Errorf("three PeerDown and PeerUp for one peer add %d inputs, want at most 1", added)
 	}
-	if w.verdict.violation != nil {
-		t.Error(w.verdict.violation)
+	if last := m.inbox.inputs[m.inbox.len()-1]; last.kind != sim.PeerUp {
+		t.Errorf("the last input is %v, want %v", last.kind, sim.PeerUp)
+	}
+	if v := w.Result().Violation; v != nil {
+		t.Error(v)
 	}
 }

@@ -1,38 +1,14 @@
 package engine
 
 import (
-	"math"
-	"slices"
 	"testing"
 	"time"
 
-	"hearsay/clock"
-	"hearsay/gossip/membership"
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"
 )
-
-// othersOf returns the machines of n except the given ones.
-func othersOf(n int, but ...int) []int {
-	var all []int
-	for i := range n {
-		if !slices.Contains(but, i) {
-			all = append(all, i)
-		}
-	}
-	return all
-}
-
-// apart returns faults that partition some of n machines from the others.
-func apart(n int, at, span time.Duration, some ...int) []sim.Fault {
-	rest := othersOf(n, some...)
-	return []sim.Fault{
-		{ID: 101, Spec: fault.NetCut{}, At: at, For: span, From: some, To: rest},
-		{ID: 102, Spec: fault.NetCut{}, At: at, For: span, From: rest, To: some},
-	}
-}
 
 // A partitioned node keeps accepting writes while the others remove it, and its machine comes back as another
 // node. Every write that it acknowledged is at the other nodes or in its backup. That holds even though they have
@@ -74,38 +50,61 @@ func TestNoResurrectionAfterRemoval(t *testing.T) {
 			sim.Fault{ID: 105, Spec: fault.DiskFull{}, At: 5 * time.Second, For: 6 * time.Second, On: []int{full}})
 		w := newWorld(cfg)
 		removed := w.fleet.machines[gone].peer.ID
-		deleted := map[store.Key]sim.OperationID{} // the operation that wrote each deleted value
-		author := func(m *machine, e *store.Entry) sim.OperationID {
-			value, err := m.Value(e)
-			if err != nil {
-				t.Fatal(err)
-			}
-			id, _ := w.cfg.authorOf(value)
-			return id
+
+		// From 9s on, machine 0 deletes the values of the removed node that the full disk has.
+		advance(w, 9*time.Second)
+		deleted := valuesWrittenBy(t, w, w.fleet.machines[full], removed)
+		for len(deleted) == 0 && w.Step() {
+			deleted = valuesWrittenBy(t, w, w.fleet.machines[full], removed)
 		}
-		for w.Step() {
-			if len(deleted) > 0 || w.now < 9*time.Second {
-				continue
-			}
-			for _, key := range w.keys.all {
-				if e, err := w.fleet.machines[full].disk.Get(key); err == nil && !e.Tombstone && e.Version.Origin.Node == removed {
-					deleted[key] = author(w.fleet.machines[full], e)
-					op := operation{kind: consistency.Delete, ordinal: 1<<30 + uint64(len(deleted)), key: key, askedAt: w.now}
-					w.clients.writer.submit(w.fleet.machines[0], new(op))
-				}
-			}
+		for i, value := range deleted {
+			const firstOrdinal = 1<<30 + 1 // beyond those of the machine's own client
+			op := operation{kind: consistency.Delete, ordinal: firstOrdinal + uint64(i), key: value.key, askedAt: w.now}
+			w.clients.writer.submit(w.fleet.machines[0], &op)
 		}
-		if w.verdict.violation != nil || len(deleted) == 0 {
-			t.Fatalf("seed %d: %d keys were deleted and the violation is %v, want some and nil", seed, len(deleted), w.verdict.violation)
+		if v := w.Run().Violation; v != nil {
+			t.Fatalf("seed %d: %v", seed, v)
 		}
-		for key, id := range deleted {
+		if len(deleted) == 0 {
+			t.Fatalf("seed %d: the full disk has no value of the removed node", seed)
+		}
+
+		for _, value := range deleted {
 			for _, m := range w.fleet.machines {
-				if e, err := m.readView.Entries.Get(key); err == nil && !e.Tombstone && author(m, e) == id {
-					t.Errorf("seed %d: %v was deleted, and shows again at %s", seed, key, m.peer.ID)
+				if e := m.held(value.key); e != nil && !e.Tombstone && authorAt(t, w, m, e) == value.author {
+					t.Errorf("seed %d: %v was deleted, and shows again at %s", seed, value.key, m.peer.ID)
 				}
 			}
 		}
 	}
+}
+
+// A writtenValue identifies a value by the operation that put it, which stays the same if its version changes.
+type writtenValue struct {
+	key    store.Key
+	author sim.OperationID
+}
+
+// valuesWrittenBy returns the values on the disk of m that the node writer has accepted.
+func valuesWrittenBy(t *testing.T, w *World, m *machine, writer store.NodeID) (values []writtenValue) {
+	t.Helper()
+	for _, key := range w.keys.all {
+		if e, err := m.disk.Get(key); err == nil && !e.Tombstone && e.Version.Origin.Node == writer {
+			values = append(values, writtenValue{key: key, author: authorAt(t, w, m, e)})
+		}
+	}
+	return values
+}
+
+// authorAt returns the operation that put the value of e, which m stores.
+func authorAt(t *testing.T, w *World, m *machine, e *store.Entry) sim.OperationID {
+	t.Helper()
+	value, err := m.Value(e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	id, _ := w.Author(value)
+	return id
 }
 
 // A node is removed although no other node has its first write. A client that has seen that write asks another
@@ -165,10 +164,15 @@ func TestWipedMachineIsReplaced(t *testing.T) {
 		if v := w.Run().Violation; v != nil {
 			t.Fatalf("seed %d: %v", seed, v)
 		}
-		_, hasOld := w.fleet.latest.epoch.Member(w.cfg.Topology.NodeID(m.index))
-		_, hasNew := w.fleet.latest.epoch.Member(m.peer.ID)
-		if !hasNew || hasOld || m.lineage.disksLost != 1 {
-			t.Errorf("seed %d: members are %v, want %s in place of the wiped node", seed, w.fleet.latest.epoch.Members, m.peer.ID)
+		latest := &w.fleet.latest
+		if wiped := w.cfg.Topology.NodeID(m.index); latest.isMember(wiped) {
+			t.Errorf("seed %d: the wiped node %s is still a member", seed, wiped)
+		}
+		if !latest.isMember(m.peer.ID) {
+			t.Errorf("seed %d: the members are %v, want %s among them", seed, latest.epoch.Members, m.peer.ID)
+		}
+		if m.lineage.disksLost != 1 {
+			t.Errorf("seed %d: %s has lost %d disks, want 1", seed, m.peer.ID, m.lineage.disksLost)
 		}
 	}
 }
@@ -196,47 +200,6 @@ func TestMinorityChangesNoMembership(t *testing.T) {
 		}
 		if v := w.Run().Violation; v != nil {
 			t.Fatalf("seed %d: %v", seed, v)
-		}
-	}
-}
-
-// No fault destroys a disk whose loss the cluster would not survive.
-func TestSurvivesLossOf(t *testing.T) {
-	drain := func(w *World) { w.fleet.machines[1].departure.drainBegan(&sim.Fault{}) }
-	interruptDrain := func(w *World) { w.fleet.machines[1].departure.drainInterrupted(w.fleet.latest.epoch.Number) }
-	raiseStable := func(w *World) { w.fleet.latest.stable = clock.Timestamp{Wall: math.MaxInt64} }
-	for _, tt := range []struct {
-		name string
-		harm func(w *World)
-		lost []int
-		want bool
-	}{
-		{"all nodes are healthy", func(*World) {}, []int{0}, true},
-		{"another node is draining", drain, []int{0}, false},
-		{"the draining node loses its disk too", drain, []int{0, 1}, true},
-		{"another node crashed while it was draining", interruptDrain, []int{0}, false},
-		{"no other node holds the stable writes", raiseStable, []int{0}, false},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			w := healthyWorld(1)
-			for w.now < 3*time.Second && w.Step() {
-			}
-			tt.harm(w)
-			if got := w.injector.survival.survivesLossOf(tt.lost...); got != tt.want {
-				t.Errorf("survivesLossOf(%v) = %v, want %v", tt.lost, got, tt.want)
-			}
-		})
-	}
-}
-
-// An accepted epoch may be decided, though no node knows that yet. So it must keep its majority.
-func TestAcceptedEpochKeepsItsMajority(t *testing.T) {
-	w := healthyWorld(1)
-	accepted := membership.Epoch{Number: 3}
-	for i, want := range []bool{true, true, false} {
-		accepted.Members = append(accepted.Members, membership.Member{Node: w.fleet.machines[i].peer.ID})
-		if got := w.injector.survival.losesMajority(&accepted, []int{0}); got != want {
-			t.Errorf("%d members lose their majority with one disk: %v, want %v", i+1, got, want)
 		}
 	}
 }

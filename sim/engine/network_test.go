@@ -29,9 +29,25 @@ func copies(deliveries []delivery) int {
 	return sum
 }
 
+// testNetwork returns a network of datagrams between the first three default regions. home has the region of each
+// machine.
+func testNetwork(home ...int) *network {
+	return &network{Network: newDefaultNetwork(3), seed: 1, regions: home}
+}
+
+// useStreams turns the links of n into streams.
+func useStreams(n *network) { n.lastArrival = make([]time.Duration, len(n.regions)*len(n.regions)) }
+
 func TestNetworkFaults(t *testing.T) {
 	there, back := link{0, 1}, link{1, 0}
-	inside := link{1, 3} // within one region
+	inside := link{1, 3}  // within one region
+	region := []int{1, 3} // the machines of that region
+	cut := sim.Fault{Spec: fault.NetCut{}, From: []int{0}, To: []int{1}}
+	isolation := sim.Fault{Spec: fault.NetIsolate{}, On: region}
+	partition := sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{{0, 2}, region}}
+	halfOpen := sim.Fault{Spec: fault.NetHalfOpen{}, From: []int{0}, To: []int{1}}
+	halfOpenBorder := sim.Fault{Spec: fault.NetHalfOpen{}, On: region}
+	tenthLost := fault.NetDrop{Probability: 0.1}
 	tests := []struct {
 		name        string
 		fault       sim.Fault
@@ -39,27 +55,28 @@ func TestNetworkFaults(t *testing.T) {
 		least, most int // copies that arrive
 	}{
 		{"none", sim.Fault{Spec: fault.ClockNudge{}}, there, messages, messages},
-		{"cut one way, that way", sim.Fault{Spec: fault.NetCut{}, From: []int{0}, To: []int{1}}, there, 0, 0},
-		{"cut one way, the other", sim.Fault{Spec: fault.NetCut{}, From: []int{0}, To: []int{1}}, back, messages, messages},
-		{"region cut, into it", sim.Fault{Spec: fault.NetIsolate{}, On: []int{1, 3}}, there, 0, 0},
-		{"region cut, out of it", sim.Fault{Spec: fault.NetIsolate{}, On: []int{1, 3}}, back, 0, 0},
-		{"partition, there", sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{{0, 2}, {1, 3}}}, there, 0, 0},
-		{"partition, back", sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{{0, 2}, {1, 3}}}, back, 0, 0},
-		{"partition, inside", sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{{0, 2}, {1, 3}}}, inside, messages, messages},
-		{"partition of others", sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{{2}, {1, 3}}}, there, messages, messages},
+		{"cut one way, that way", cut, there, 0, 0},
+		{"cut one way, the other", cut, back, messages, messages},
+		{"region cut, into it", isolation, there, 0, 0},
+		{"region cut, out of it", isolation, back, 0, 0},
+		{"region cut, inside", isolation, inside, messages, messages},
+		{"partition, there", partition, there, 0, 0},
+		{"partition, back", partition, back, 0, 0},
+		{"partition, inside", partition, inside, messages, messages},
+		{"partition of others", sim.Fault{Spec: fault.NetPartition{}, Groups: [][]int{{2}, region}}, there, messages, messages},
 		{"reset", sim.Fault{Spec: fault.NetReset{}}, there, 0, 0},
-		{"region cut, inside", sim.Fault{Spec: fault.NetIsolate{}, On: []int{1, 3}}, inside, messages, messages},
-		{"half open, that way", sim.Fault{Spec: fault.NetHalfOpen{}, From: []int{0}, To: []int{1}}, there, 0, 0},
-		{"half open, the other", sim.Fault{Spec: fault.NetHalfOpen{}, From: []int{0}, To: []int{1}}, back, messages, messages},
-		{"half open at a border, inside", sim.Fault{Spec: fault.NetHalfOpen{}, On: []int{1, 3}}, inside, messages, messages},
-		{"half open at a border, across", sim.Fault{Spec: fault.NetHalfOpen{}, On: []int{1, 3}}, back, 0, 0},
-		{"loss on another link", sim.Fault{Spec: fault.NetDrop{Probability: 0.1}, From: []int{1}, To: []int{0}}, there, messages, messages},
-		{"a tenth lost", sim.Fault{Spec: fault.NetDrop{Probability: 0.1}}, there, messages * 88 / 100, messages * 92 / 100},
+		{"half open, that way", halfOpen, there, 0, 0},
+		{"half open, the other", halfOpen, back, messages, messages},
+		{"half open at a border, inside", halfOpenBorder, inside, messages, messages},
+		{"half open at a border, across", halfOpenBorder, back, 0, 0},
+		{"loss on another link", sim.Fault{Spec: tenthLost, From: []int{1}, To: []int{0}}, there, messages, messages},
+		{"a tenth lost", sim.Fault{Spec: tenthLost}, there, messages * 88 / 100, messages * 92 / 100},
 		{"a tenth duplicated", sim.Fault{Spec: fault.NetDup{Probability: 0.1}}, there, messages * 108 / 100, messages * 112 / 100},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1, 2, 1}, faults: []*sim.Fault{&tt.fault}}
+			n := testNetwork(0, 1, 2, 1)
+			n.beginFault(&tt.fault)
 			if got := copies(deliveries(n, tt.link)); got < tt.least || got > tt.most {
 				t.Errorf("of %d messages %d copies arrive, want %d to %d", messages, got, tt.least, tt.most)
 			}
@@ -71,26 +88,43 @@ func TestNetworkFaults(t *testing.T) {
 	}
 }
 
-// The messages that net.clog holds back arrive when it ends, and net.delay adds to the delay of every message.
-func TestLateMessages(t *testing.T) {
-	l := link{0, 1}
-	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, healAt: time.Hour}
-	before := deliveries(n, l)
-	n.faults = []*sim.Fault{{Spec: fault.NetClog{}, At: 0, For: 7 * time.Second, On: []int{0}}}
-	clogged := deliveries(n, l)
-	n.faults = []*sim.Fault{{Spec: fault.NetDelay{By: time.Second, Jitter: 0.1}, From: []int{0}, To: []int{1}}}
-	delayed := deliveries(n, l)
-	for i, d := range before {
-		if got, want := clogged[i].delays[0], d.delays[0]+7*time.Second; got != want {
-			t.Fatalf("message %d arrives after %v through a clog of 7 s, want %v", i, got, want)
-		}
-		if got := delayed[i].delays[0] - d.delays[0]; got < 900*time.Millisecond || got > 1100*time.Millisecond {
-			t.Fatalf("message %d is delayed by %v, want 1s ± 10%%", i, got)
+// addedDelays returns by how much f delays each of many messages from machine 0 to machine 1.
+func addedDelays(f *sim.Fault) []time.Duration {
+	n := testNetwork(0, 1)
+	n.healAt = time.Hour
+	before := deliveries(n, link{0, 1})
+	n.beginFault(f)
+	var added []time.Duration
+	for i, d := range deliveries(n, link{0, 1}) {
+		added = append(added, d.delay-before[i].delay)
+	}
+	return added
+}
+
+func TestClogHoldsMessagesUntilItEnds(t *testing.T) {
+	clog := &sim.Fault{Spec: fault.NetClog{}, For: 7 * time.Second, On: []int{0}}
+	for i, got := range addedDelays(clog) {
+		if got != clog.For {
+			t.Fatalf("message %d is held for %v, want %v", i, got, clog.For)
 		}
 	}
-	n.faults = []*sim.Fault{{Spec: fault.NetClog{}, At: 0, For: 2 * time.Hour}}
-	if got := n.randomDelivery(l, 1, 0, 0).delays[0]; got > time.Hour+time.Second {
+}
+
+func TestHealingEndsAClog(t *testing.T) {
+	n := testNetwork(0, 1)
+	n.healAt = time.Hour
+	n.beginFault(&sim.Fault{Spec: fault.NetClog{}, For: 2 * n.healAt})
+	if got := n.randomDelivery(link{0, 1}, 1, 0, 0).delay; got > n.healAt+time.Second {
 		t.Errorf("a clog holds a message for %v, want no longer than until the healing", got)
+	}
+}
+
+func TestDelayAffectsEveryMessage(t *testing.T) {
+	delay := &sim.Fault{Spec: fault.NetDelay{By: time.Second, Jitter: 0.1}, From: []int{0}, To: []int{1}}
+	for i, got := range addedDelays(delay) {
+		if got < 900*time.Millisecond || got > 1100*time.Millisecond {
+			t.Fatalf("message %d is delayed by %v, want 1s ± 10%%", i, got)
+		}
 	}
 }
 
@@ -99,7 +133,7 @@ func TestReordering(t *testing.T) {
 		count := 0
 		var latest time.Duration
 		for i, d := range deliveries(n, link{0, 1}) {
-			arrival := time.Duration(i)*20*time.Millisecond + d.delays[0]
+			arrival := time.Duration(i)*20*time.Millisecond + d.delay
 			if arrival < latest {
 				count++
 			}
@@ -107,27 +141,33 @@ func TestReordering(t *testing.T) {
 		}
 		return count
 	}
-	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}}
-	baseline := overtaken(n)
+	n := testNetwork(0, 1)
+	if got := overtaken(n); got > messages/10 {
+		t.Errorf("without a fault, %d of %d messages are overtaken, want few", got, messages)
+	}
 	n.faults = []*sim.Fault{{Spec: fault.NetReorder{Probability: 0.2, Window: time.Second}}}
-	if got := overtaken(n); got < messages/2 || baseline > messages/10 {
-		t.Errorf("of %d messages %d are overtaken, and %d without the fault; want most and few", messages, got, baseline)
+	if got := overtaken(n); got < messages/2 {
+		t.Errorf("with the fault, %d of %d messages are overtaken, want most", got, messages)
 	}
 }
 
 func TestStreamsKeepOrder(t *testing.T) {
-	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, lastArrival: make([]time.Duration, 4)}
+	n := testNetwork(0, 1)
+	useStreams(n)
 	n.faults = []*sim.Fault{{Spec: fault.NetReorder{Probability: 0.2, Window: time.Second}}}
 	var last time.Duration
 	for i, d := range deliveries(n, link{0, 1}) {
-		alone := time.Duration(i)*20*time.Millisecond + d.delays[0]
-		at := n.arrival(link{0, 1}, alone)
-		if (at <= last && i > 0) || at < alone {
-			t.Fatalf("message %d arrives at %v, the one before it at %v, alone at %v", i, at, last, alone)
+		alone := time.Duration(i)*20*time.Millisecond + d.delay
+		at := n.reserveArrival(link{0, 1}, alone)
+		if i > 0 && at <= last {
+			t.Fatalf("message %d arrives at %v, want it after the previous one at %v", i, at, last)
+		}
+		if at < alone {
+			t.Fatalf("message %d arrives at %v, earlier than the %v that it would take alone", i, at, alone)
 		}
 		last = at
 	}
-	if other := n.arrival(link{1, 0}, time.Millisecond); other != time.Millisecond {
+	if other := n.reserveArrival(link{1, 0}, time.Millisecond); other != time.Millisecond {
 		t.Errorf("a message the other way waits until %v", other)
 	}
 }
@@ -136,7 +176,8 @@ func TestStreamsKeepOrder(t *testing.T) {
 func TestFaultChangesOnlyItsMessages(t *testing.T) {
 	loss := &sim.Fault{ID: 1, Spec: fault.NetDrop{Probability: 0.3}}
 	other := &sim.Fault{ID: 2, Spec: fault.NetDrop{Probability: 0.3}}
-	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1}, faults: []*sim.Fault{loss, other}}
+	n := testNetwork(0, 1)
+	n.faults = []*sim.Fault{loss, other}
 	both := deliveries(n, link{0, 1})
 	n.endFault(other)
 	one := deliveries(n, link{0, 1})
@@ -152,23 +193,33 @@ func TestFaultChangesOnlyItsMessages(t *testing.T) {
 }
 
 func TestDelayFollowsTheRegions(t *testing.T) {
-	n := &network{Network: newDefaultNetwork(3), seed: 1, regions: []int{0, 1, 0}}
+	n := testNetwork(0, 1, 0)
 	for _, tt := range []struct {
 		link link
-		want time.Duration
-	}{{link{0, 1}, 46535 * time.Microsecond}, {link{1, 0}, 46305 * time.Microsecond}, {link{0, 2}, 380 * time.Microsecond}} {
+		base time.Duration // half of the round trip in package latency, or between two zones
+	}{
+		{link{0, 1}, 46535 * time.Microsecond},
+		{link{1, 0}, 46305 * time.Microsecond},
+		{link{0, 2}, 380 * time.Microsecond},
+	} {
 		var all []time.Duration
 		for _, d := range deliveries(n, tt.link) {
-			all = append(all, d.delays[0])
+			all = append(all, d.delay)
 		}
 		slices.Sort(all)
-		if all[0] < tt.want || all[messages/2] > tt.want*103/100 || all[messages-1] < tt.want*3/2 {
-			t.Errorf("delay on %v: least %v, median %v, most %v, want %v with a short jitter and a tail",
-				tt.link, all[0], all[messages/2], all[messages-1], tt.want)
+		if least := all[0]; least < tt.base {
+			t.Errorf("the least delay on %v is %v, want at least %v", tt.link, least, tt.base)
+		}
+		if median := all[messages/2]; median > tt.base*103/100 {
+			t.Errorf("the median delay on %v is %v, want at most 3%% above %v", tt.link, median, tt.base)
+		}
+		if most := all[messages-1]; most < tt.base*3/2 {
+			t.Errorf("the longest delay on %v is %v, want a tail of at least 50%% above %v", tt.link, most, tt.base)
 		}
 	}
 }
 
+// Each message takes a second at the rate of the fault.
 func TestBandwidthFaultQueuesEachSender(t *testing.T) {
 	cfg := sim.Config{Nodes: 3, Regions: 1, For: time.Minute, NoJitter: true}.Complete()
 	n := newNetwork(config{cfg})
@@ -182,7 +233,7 @@ func TestBandwidthFaultQueuesEachSender(t *testing.T) {
 		{link{1, 0}, time.Second},
 		{link{0, 1}, 2500 * time.Millisecond}, // the fault ends
 	} {
-		if got := n.randomDelivery(tt.link, uint64(i), 0, 1000).delays[0] - cfg.Network.Paths[0][0].Least; got != tt.wait {
+		if got := n.randomDelivery(tt.link, uint64(i), 0, 1000).delay - cfg.Network.Paths[0][0].Least; got != tt.wait {
 			t.Errorf("message %d waits %v, want %v", i, got, tt.wait)
 		}
 	}
@@ -191,7 +242,11 @@ func TestBandwidthFaultQueuesEachSender(t *testing.T) {
 func TestRetransmissionSucceedsAfterTheFault(t *testing.T) {
 	n := newNetwork(config{sim.Config{Nodes: 3, Regions: 1, Links: sim.Streams}.Complete()})
 	n.beginFault(&sim.Fault{Spec: fault.NetLoss{Probability: 1}, For: time.Second})
-	if delay, lost := n.randomLoss(link{0, 1}, 1, 0); lost || delay != (200+400+800)*time.Millisecond {
-		t.Errorf("the message is delayed by %v (lost: %v), want three timeouts", delay, lost)
+	delay, lost := n.randomLoss(link{0, 1}, 1, 0)
+	if lost {
+		t.Fatal("the message is lost")
+	}
+	if want := (200 + 400 + 800) * time.Millisecond; delay != want {
+		t.Errorf("the message is delayed by %v, want three doubling timeouts, which take %v", delay, want)
 	}
 }

@@ -50,8 +50,8 @@ func (op *operation) readID() uint64 {
 
 func (op *operation) hasMaxStaleness() bool { return op.action != nil && op.action.MaxStaleness() > 0 }
 
-// hasBookmark reports whether the session of op sends its bookmark and replaces it by the one in the response.
-func (op *operation) hasBookmark() bool {
+// keepsBookmark reports whether the session of op sends its bookmark and replaces it by the one in the response.
+func (op *operation) keepsBookmark() bool {
 	if op.action != nil {
 		return op.action.KeepsBookmark()
 	}
@@ -60,7 +60,7 @@ func (op *operation) hasBookmark() bool {
 
 // sendsBookmark reports whether the session of op sends its bookmark, even if it ignores the one in the response.
 func (op *operation) sendsBookmark() bool {
-	return op.hasBookmark() || (op.action != nil && op.action.SendsBookmark())
+	return op.keepsBookmark() || (op.action != nil && op.action.SendsBookmark())
 }
 
 // timeout returns how long the session of op waits for a response.
@@ -157,7 +157,7 @@ var valueSizes = sim.Distribution{
 
 // value returns the value that an operation puts, which is unique to that operation.
 func (cfg *config) value(author int, ordinal uint64) []byte {
-	if ordinal < uint64(len(cfg.Script)) {
+	if ordinal < uint64(len(cfg.Script)) { // an action of a script
 		prefix := binary.BigEndian.AppendUint32(nil, uint32(author))
 		prefix = binary.BigEndian.AppendUint64(prefix, ordinal)
 		return append(prefix, cfg.Script[ordinal].Value...)
@@ -182,7 +182,7 @@ func (cfg *config) value(author int, ordinal uint64) []byte {
 	binary.BigEndian.PutUint32(v, uint32(author))
 	binary.BigEndian.PutUint64(v[authorBytes:], ordinal)
 	for i := valuePrefix; i < len(v); i++ {
-		v[i] = byte(random >> (i % 8 * 8))
+		v[i] = byte(random >> (i % 8 * 8)) // the eight bytes of random, repeated
 	}
 	return v
 }
@@ -196,8 +196,9 @@ func (cfg *config) authorOf(v []byte) (id sim.OperationID, ok bool) {
 	return id, bytes.Equal(v, cfg.value(id.Client, id.Ordinal))
 }
 
-// ackOf returns the acknowledgement level that op requests. For random clients it is usually the
-// default level, or local in runs that delay syncs.
+// ackOf returns the acknowledgement level that op requests. Of 16 writes of random clients, one requires all
+// nodes and two require the region. The others have the default level, except that all but one of them request
+// local in runs that delay syncs.
 func (cfg *config) ackOf(op operation) node.Ack {
 	if op.action != nil {
 		return op.action.Ack()

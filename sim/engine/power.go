@@ -32,14 +32,8 @@ func (p *power) keepOffUntilEndOf(f *sim.Fault) {
 	p.stoppedBy = f
 }
 
-// faultEnded reports whether the machine was kept off until the end of f.
-func (p *power) faultEnded(f *sim.Fault) bool {
-	if p.stoppedBy != f {
-		return false
-	}
-	p.stoppedBy = nil
-	return true
-}
+// clearStop records that the fault of keepOffUntilEndOf has ended.
+func (p *power) clearStop() { p.stoppedBy = nil }
 
 func (p *power) expectLoss(f *sim.Fault) { p.pendingLoss = f }
 

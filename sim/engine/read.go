@@ -168,7 +168,7 @@ func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.
 	}
 	rd.recordStep(sim.Step{Kind: sim.Read, Machine: m.index, Other: op.session, ID: uint64(len(held))})
 	rd.observer.Listed(m, now, live, held)
-	if op.hasBookmark() {
+	if op.keepsBookmark() {
 		rd.observer.SessionListed(m, op.session, from, end, held)
 	}
 	got := rd.throughProfile(m, op, now, held...)
@@ -234,31 +234,31 @@ func (rd *reader) throughProfile(m *machine, op operation, now clock.Reading, he
 	}
 	now = m.Clock()
 	access := func(f func(*profile.Table) error) error { return f(m.profiles) }
-	reader := m.profiles.Settings().NewReader(access, profile.Request{
+	profileReader := m.profiles.Settings().NewReader(access, profile.Request{
 		Namespace:    namespace,
 		Now:          now,
 		Bookmark:     op.sendsBookmark(),
 		MaxStaleness: op.hasMaxStaleness(),
 	})
-	if reader == nil {
+	if profileReader == nil {
 		return stored
 	}
 
-	reader.CacheTTL = rd.cfg.CacheTTL(rd.rand("cache ttl", uint64(op.author), op.ordinal))
+	profileReader.CacheTTL = rd.cfg.CacheTTL(rd.rand("cache ttl", uint64(op.author), op.ordinal))
 	shown := readResult{now: now, claims: new(*m.readView)}
-	shown.claims.Entries = reader
+	shown.claims.Entries = profileReader
 	answers, err := answer(now, shown.claims, op)
 	if err != nil {
 		m.violated("read", "read of %v at %s: %v", op.key, m.peer.ID, err)
 	}
-	reader.Amend(shown.claims)
-	rd.stats.StaleReads += uint64(len(reader.Stale))
+	profileReader.Amend(shown.claims)
+	rd.stats.StaleReads += uint64(len(profileReader.Stale))
 
 	for _, a := range answers {
 		a.Now = now
 		a.Claims = shown.claims
-		a.CacheStatus = reader.CacheStatus
-		a.CacheTTL = reader.CacheTTL
+		a.CacheStatus = profileReader.CacheStatus
+		a.CacheTTL = profileReader.CacheTTL
 		rd.observer.Answered(m, &a)
 		if a.Entry != nil {
 			rd.digest.add(uint64(a.Entry.Version.Timestamp.Wall))
@@ -286,7 +286,7 @@ func answer(now clock.Reading, view *node.ReadView, op operation) (answers []sim
 	for _, e := range visited {
 		isLive := slices.ContainsFunc(live, func(l *store.Entry) bool { return l.Key == e.Key })
 		a := sim.Answer{Key: e.Key, List: true, Live: isLive}
-		if e.Seq > 0 {
+		if e.Seq > 0 { // otherwise e is a placeholder for a key that the profile shows as missing
 			a.Entry = e
 		}
 		answers = append(answers, a)

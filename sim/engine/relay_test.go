@@ -35,31 +35,48 @@ func propagation(t testing.TB, cfg sim.Config) (sim.Stats, *consistency.Samples)
 	return r.Result.Stats, r.Index.Within(started).Propagation("", consistency.Million)
 }
 
+// quantile returns the time within which permille/1000 of the samples lie.
 func quantile(times *consistency.Samples, permille int64) time.Duration {
 	return time.Duration(times.Quantile(1000 * permille).Worst)
 }
 
+// otherRegions is the number of regions to which a write in fiveRegions must cross.
+const otherRegions = 4
+
+// crossings returns the number of writes in a run, and of the batches that crossed between regions. A fresh batch is
+// the first attempt, and the extra ones are hedges and responses to pulls.
+func crossings(t *testing.T, s *sim.Stats) (writes, fresh, extra uint64) {
+	t.Helper()
+	writes = s.Count("write_accepted")
+	if writes == 0 {
+		t.Fatal("no write was accepted")
+	}
+	fresh = s.Count("wan_batch_sent")
+	extra = s.Count("wan_hedge_sent") + s.Count("wan_pull_served")
+	t.Logf("%.2f crossings for each write", float64(fresh)/float64(writes))
+	return writes, fresh, extra
+}
+
 func TestWriteCrossesOnceToEachRegion(t *testing.T) {
 	s := runPassing(t, fiveRegions()).Stats
-	t.Logf("%.2f crossings for each write", float64(s.Count("wan_batch_sent"))/float64(s.Count("write_accepted")))
-	if got, want := s.Count("wan_batch_sent"), 4*s.Count("write_accepted"); got != want || want == 0 {
-		t.Errorf("%d writes crossed %d times in fresh batches, want %d: once to each of 4 regions", s.Count("write_accepted"), got, want)
+	writes, fresh, extra := crossings(t, &s)
+	if want := otherRegions * writes; fresh != want {
+		t.Errorf("%d writes crossed %d times in fresh batches, want %d: once to each other region", writes, fresh, want)
 	}
 	// A long delay may look like a loss, but that is rare.
-	if got := s.Count("wan_hedge_sent") + s.Count("wan_pull_served"); got*20 > s.Count("write_accepted") {
-		t.Errorf("%d extra batches crossed for %d writes although nothing was lost, want at most 5%%", got, s.Count("write_accepted"))
+	if extra*20 > writes {
+		t.Errorf("%d extra batches crossed for %d writes although nothing was lost, want at most 5%%", extra, writes)
 	}
 }
 
 func TestLossAddsFewCrossings(t *testing.T) {
 	s := runPassing(t, fiveRegions(sim.Fault{ID: 1, Spec: fault.NetDrop{Probability: 0.01}, For: 10 * time.Second})).Stats
-	t.Logf("%.2f crossings for each write", float64(s.Count("wan_batch_sent"))/float64(s.Count("write_accepted")))
-	if got := s.Count("wan_batch_sent"); got*10 > 41*s.Count("write_accepted") {
-		t.Errorf("%d writes crossed %d times in fresh batches at 1%% loss, want at most 4.1 each", s.Count("write_accepted"), got)
+	writes, fresh, extra := crossings(t, &s)
+	if fresh*10 > 41*writes {
+		t.Errorf("%d writes crossed %d times in fresh batches at 1%% loss, want at most 4.1 each", writes, fresh)
 	}
-	again := s.Count("wan_hedge_sent") + s.Count("wan_pull_served")
-	if again == 0 || again*5 > s.Count("write_accepted") {
-		t.Errorf("%d extra batches crossed for %d writes at 1%% loss, want some, but at most 20%%", again, s.Count("write_accepted"))
+	if extra == 0 || extra*5 > writes {
+		t.Errorf("%d extra batches crossed for %d writes at 1%% loss, want some, but at most 20%%", extra, writes)
 	}
 }
 
@@ -106,8 +123,8 @@ func TestWriteIsEverywhereAfterOneWay(t *testing.T) {
 	if got := quantile(times, 990); got > limit {
 		t.Errorf("99%% of %d writes are everywhere after %v, want %v at most", times.Count(), got, limit)
 	}
-	if got, want := s.Count("wan_batch_sent"), 4*s.Count("write_accepted"); got > want {
-		t.Errorf("%d writes crossed %d times, want %d at most", s.Count("write_accepted"), got, want)
+	if writes, fresh, _ := crossings(t, &s); fresh > otherRegions*writes {
+		t.Errorf("%d writes crossed %d times, want %d at most", writes, fresh, otherRegions*writes)
 	}
 }
 

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -24,7 +25,9 @@ type stepID struct {
 	at       time.Duration
 }
 
-// trace runs cfg. It returns the delay of each message, which is -1 if the message was lost, and the requests of
+const neverArrives time.Duration = -1
+
+// trace runs cfg. It returns the delay of each message, which is neverArrives for a lost one, and the requests of
 // clients.
 func trace(cfg sim.Config) (sent map[stepID]time.Duration, asked map[stepID]bool) {
 	sent = map[stepID]time.Duration{}
@@ -36,7 +39,7 @@ func trace(cfg sim.Config) (sent map[stepID]time.Duration, asked map[stepID]bool
 		case sim.Sent:
 			sent[key] = s.Delay
 		case sim.Lost:
-			sent[key] = -1
+			sent[key] = neverArrives
 		case sim.ClientRequest:
 			asked[key] = true
 		}
@@ -115,33 +118,36 @@ func TestRunTwice(t *testing.T) {
 // Config.Reseed changes the steps after its time, but neither the earlier steps nor the requests of clients.
 func TestReseed(t *testing.T) {
 	const from = time.Second
-	run := func(reseed *sim.Reseed) (before, after, asked []sim.Step) {
+	type steps struct{ before, after, requests []sim.Step }
+	run := func(reseed *sim.Reseed) (all steps) {
 		cfg := sim.Config{Seed: 3, Nodes: 3, For: 2 * time.Second, Reseed: reseed}
 		engine.New(cfg, invariant.All(), sim.Hooks{Trace: func(s sim.Step) {
-			s.Payload = nil
+			s.Payload = nil // a pointer, which differs between runs
 			switch {
 			case s.Kind == sim.ClientRequest:
-				asked = append(asked, sim.Step{At: s.At, Machine: s.Machine, ID: s.ID})
+				all.requests = append(all.requests, sim.Step{At: s.At, Machine: s.Machine, ID: s.ID})
 			case s.At <= from:
-				before = append(before, s)
+				all.before = append(all.before, s)
 			default:
-				after = append(after, s)
+				all.after = append(all.after, s)
 			}
 		}}).Run()
-		return before, after, asked
+		slices.SortFunc(all.requests, func(a, b sim.Step) int { return cmp.Compare(a.At, b.At) })
+		return all
 	}
-	before, after, asked := run(nil)
-	before2, after2, asked2 := run(&sim.Reseed{From: from, Seed: 99})
-	if !slices.Equal(before, before2) || len(before) == 0 {
-		t.Errorf("the %d steps before the reseed differ from the %d steps of the original run", len(before2), len(before))
+	original := run(nil)
+	reseeded := run(&sim.Reseed{From: from, Seed: 99})
+
+	if len(original.before) == 0 {
+		t.Fatalf("the run has no step before %v", from)
 	}
-	if slices.Equal(after, after2) {
+	if !slices.Equal(original.before, reseeded.before) {
+		t.Error("the reseed changes earlier steps")
+	}
+	if slices.Equal(original.after, reseeded.after) {
 		t.Error("the reseed changes no later step")
 	}
-	byTime := func(a, b sim.Step) int { return int(a.At - b.At) }
-	slices.SortFunc(asked, byTime)
-	slices.SortFunc(asked2, byTime)
-	if !slices.Equal(asked, asked2) {
+	if !slices.Equal(original.requests, reseeded.requests) {
 		t.Error("the reseed changes the requests of clients")
 	}
 }

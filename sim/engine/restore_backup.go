@@ -31,19 +31,23 @@ type backups struct {
 }
 
 const (
-	maxShelved = 4 // the number of backups that the operator keeps
-	// maxRestores is the maximum number of backups that one fault restores. The minimum is two.
-	maxRestores  = 4
-	restoreBatch = 8 // the number of writes that a restore sends at once
+	maxShelved               = 4    // the number of backups that the operator keeps
+	minRestores, maxRestores = 2, 4 // the number of backups that one fault restores
+	restoreBatch             = 8    // the number of writes that a restore sends at once
 	// maxInventedKeys is the maximum number of keys in an invented backup of another cluster.
 	maxInventedKeys = 32
 	// inventedInterval is the time between two writes to a key in the invented cluster.
 	inventedInterval = 50 * time.Millisecond
 )
 
+// shelve adds a backup unless it is empty, and drops the oldest one if there are more than maxShelved.
 func (b *backups) shelve(entries []*store.Entry) {
-	if len(entries) > 0 {
-		b.shelf = append(b.shelf[max(0, len(b.shelf)+1-maxShelved):], entries)
+	if len(entries) == 0 {
+		return
+	}
+	b.shelf = append(b.shelf, entries)
+	if len(b.shelf) > maxShelved {
+		b.shelf = b.shelf[1:]
 	}
 }
 
@@ -103,7 +107,8 @@ func (rs *restores) restoreBackups(m *machine, f *sim.Fault) {
 	if !m.running() || rs.running[m.index] != nil {
 		return
 	}
-	jobs := make([]restoreJob, 2+sim.Below(rs.rand("backups to restore", f.ID, uint64(m.index)), maxRestores-1))
+	random := rs.rand("backups to restore", f.ID, uint64(m.index))
+	jobs := make([]restoreJob, minRestores+sim.Below(random, maxRestores-minRestores+1))
 	for i := range jobs {
 		jobs[i] = rs.chooseBackup(rs.rand("backup", f.ID, uint64(m.index), uint64(i)))
 	}
@@ -146,9 +151,9 @@ func (rs *restores) inventEntry(backup, key uint64) *store.Entry {
 		Seq:     1,
 	}
 	switch sim.Below(rs.rand("invented operation", key, uint64(at)), 8) {
-	case 0, 1:
+	case 0, 1: // a quarter are deletions
 		e.Tombstone = true
-	case 2:
+	case 2: // an eighth expire within a second
 		e.Expires = e.Version.Timestamp.Wall/int64(time.Second) + 1
 	}
 	if sim.Happens(rand("invented restore"), 250) {
@@ -198,8 +203,9 @@ func (rs *restores) continueRestore(m *machine) {
 		}
 		rs.beginRestore(m, r.next)
 	}
-	for ; len(r.left) > 0 && r.pending < restoreBatch; r.pending++ {
+	for len(r.left) > 0 && r.pending < restoreBatch {
 		rs.writer.submit(m, rs.nextRestored(m, r))
+		r.pending++
 	}
 }
 

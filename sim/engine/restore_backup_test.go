@@ -24,7 +24,13 @@ func TestRestoreUnderLoad(t *testing.T) {
 		lost += r.Stats.LostToRestores
 		collected += r.Stats.Count("entries_collected")
 	}
-	if restores == 0 || lost == 0 || collected == 0 {
-		t.Errorf("%d restores ended, %d writes lost to them and %d collections ran, want some of each", restores, lost, collected)
+	if restores == 0 {
+		t.Error("no restore ended")
+	}
+	if lost == 0 {
+		t.Error("no restore overwrote a concurrent write")
+	}
+	if collected == 0 {
+		t.Error("no entry was collected")
 	}
 }

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"testing"
+	"time"
 
 	"hearsay/sim"
 	"hearsay/sim/engine"
@@ -37,4 +38,19 @@ func runPassingWith(t *testing.T, cfg sim.Config, hooks sim.Hooks) *sim.Result {
 		t.Fatal(r.Violation)
 	}
 	return r
+}
+
+// A phaseCount counts what happens before, during and after a fault.
+type phaseCount struct{ before, during, after int }
+
+// add counts something that has happened at the time at.
+func (c *phaseCount) add(f sim.Fault, at time.Duration) {
+	switch {
+	case at < f.At:
+		c.before++
+	case at < f.At+f.For:
+		c.during++
+	default:
+		c.after++
+	}
 }

@@ -86,11 +86,17 @@ func (s *session) finishOp(r consistency.Op) {
 // scheduleTimeout limits the wait for the current operation, unless that has ended.
 func (s *session) scheduleTimeout() {
 	if s.waiting {
-		s.schedule(event{at: s.now + s.op.timeout(), kind: sim.SessionTimeout, machine: s.op.machine, other: s.number, id: s.op.ordinal})
+		s.scheduleForOp(sim.SessionTimeout, s.now+s.op.timeout())
 	}
 }
 
-func (s *session) timedOut(ordinal uint64) {
+// scheduleForOp schedules an event that concerns the current operation.
+func (s *session) scheduleForOp(kind sim.Kind, at time.Duration) {
+	s.schedule(event{at: at, kind: kind, machine: s.op.machine, other: s.number, id: s.op.ordinal})
+}
+
+// timeOut gives up the operation with that ordinal, unless it has ended.
+func (s *session) timeOut(ordinal uint64) {
 	if s.awaits(ordinal) {
 		s.stats.SessionsTimedOut++
 		s.finishOp(consistency.Op{Outcome: consistency.Info})
@@ -105,7 +111,7 @@ func (s *session) retryOrRefuse(why error) {
 		s.refuse(why)
 		return
 	}
-	s.schedule(event{at: at, kind: sim.SessionRetry, machine: s.op.machine, other: s.number, id: s.op.ordinal})
+	s.scheduleForOp(sim.SessionRetry, at)
 }
 
 // retryInterval returns how long s waits before it checks again whether its machine has caught up. A real
@@ -130,9 +136,9 @@ func (s *session) refuse(why error) {
 // sessionOp returns an operation of a random session.
 func (cfg *config) sessionOp(session int, ordinal uint64) operation {
 	random := sim.Rand(cfg.Seed, "session operation", uint64(session), ordinal)
-	place := sim.Rand(cfg.Seed, "session place", uint64(session), ordinal/opsPerMachine)
+	placement := sim.Rand(cfg.Seed, "session place", uint64(session), ordinal/opsPerMachine)
 	op := operation{
-		machine: int(sim.Below(place, uint64(cfg.Nodes))),
+		machine: int(sim.Below(placement, uint64(cfg.Nodes))),
 		ordinal: ordinal,
 		key:     cfg.pickKey(sim.Mix(random)),
 	}
@@ -159,7 +165,7 @@ func (s *session) scheduleRandom(ordinal uint64) {
 func (s *session) beginRandom(ordinal uint64) bool {
 	s.scheduleRandom(ordinal + 1)
 	if s.now >= s.op.askedAt+s.op.timeout() {
-		s.timedOut(s.op.ordinal)
+		s.timeOut(s.op.ordinal)
 	}
 	if s.waiting || !s.cfg.includes(s.author(), ordinal) {
 		return false

@@ -130,12 +130,12 @@ func (ss *sessions) serve(m *machine, s *session, now clock.Reading, bookmark st
 	switch {
 	case op.kind.IsWrite():
 		op.bookmark = bookmark
-		if s.op.hasBookmark() {
+		if s.op.keepsBookmark() {
 			ss.observer.SessionWrites(op.id())
 		}
 		ss.writer.submit(m, new(op))
 		return
-	case op.kind == consistency.Get && !s.op.hasBookmark():
+	case op.kind == consistency.Get && !s.op.keepsBookmark():
 		if r := ss.reader.beginGet(m, op); r != nil {
 			ss.completeGet(m, r)
 		}
@@ -170,7 +170,7 @@ func (ss *sessions) completeGet(m *machine, r *pendingRead) {
 // sent, and out is that bookmark extended by the writes that the session has just read.
 func (ss *sessions) sessionReadDone(m *machine, s *session, in, out store.Bookmark, got readResult) {
 	ss.stats.SessionsServed++
-	if s.op.hasBookmark() {
+	if s.op.keepsBookmark() {
 		out = m.readView.ShortenBookmark(out)
 		s.setToken(ss.bookmarks.Seal(out))
 		ss.observer.BookmarkGiven(m, s.number, out)
@@ -196,7 +196,7 @@ func (ss *sessions) sessionWriteDone(op operation, r node.Reply, ended consisten
 		s.finishOp(ended)
 		return
 	}
-	if s.op.hasBookmark() {
+	if s.op.keepsBookmark() {
 		ss.observer.SessionWrote(s.number, op.key, r.Version)
 		out := op.bookmark.WithWrite(r.Version, r.Seq)
 		ended.Bookmark = consistency.CompareBookmarks(op.bookmark, out)

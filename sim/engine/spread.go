@@ -24,6 +24,7 @@ type receipts struct {
 	at    []receipt // by machine
 }
 
+// A receipt says how one write has reached one machine.
 type receipt struct {
 	live     bool // the machine counts in PushedWrite.Nodes
 	received bool

@@ -12,36 +12,36 @@ import (
 // removed. That holds even if another node of its region restarts meanwhile, and closes no timestamps because its
 // boot check cannot finish.
 func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
-	const gone = 6 * time.Second // by then each region of two has a tiebreaker
+	const crashed, restarted = 4, 1 // two machines of one region
+	const gone = 6 * time.Second    // by then each region of two has a tiebreaker
 	for _, nodes := range []int{6, 9} {
 		w := newWorld(sim.Config{
 			Seed: 1, Nodes: nodes, Regions: 3, For: 20 * time.Second,
 			Faults: []sim.Fault{
-				{ID: 1, Spec: fault.ProcCrash{}, At: gone, For: 20*time.Second - gone, On: []int{4}},
-				{ID: 2, Spec: fault.ProcCrash{}, At: 11 * time.Second, For: 2 * time.Second, On: []int{1}},
+				{ID: 1, Spec: fault.ProcCrash{}, At: gone, For: 20*time.Second - gone, On: []int{crashed}},
+				{ID: 2, Spec: fault.ProcCrash{}, At: 11 * time.Second, For: 2 * time.Second, On: []int{restarted}},
 			},
 		})
 		checkAt := func(end time.Duration) {
-			for w.now < end && w.Step() {
-			}
+			advance(w, end)
 			for _, m := range w.fleet.machines {
-				if m.index == 4 {
+				if m.index == crashed {
 					continue
 				}
-				stale, known := m.readView.Staleness(m.clocks.read(w.now))
-				behind := w.now - time.Duration(m.readView.Resolved.Wall-sim.RunStart)
-				if !known || stale > 2500*time.Millisecond {
-					t.Errorf("%d nodes, at %v: %s has a staleness of %v (known: %v), want at most 2.5s",
-						nodes, end, m.peer.ID, stale, known)
+				if stale, known := m.readView.Staleness(m.Clock()); !known {
+					t.Errorf("%d nodes, at %v: %s does not know its staleness", nodes, end, m.peer.ID)
+				} else if stale > 2500*time.Millisecond {
+					t.Errorf("%d nodes, at %v: %s has a staleness of %v, want at most 2.5s", nodes, end, m.peer.ID, stale)
 				}
+				behind := w.now - time.Duration(m.readView.Resolved.Wall-sim.RunStart)
 				if least := end - gone - time.Second; behind < least {
 					t.Errorf("%d nodes, at %v: the resolved timestamp of %s is %v behind, want at least %v",
 						nodes, end, m.peer.ID, behind, least)
 				}
 			}
 		}
-		checkAt(10 * time.Second)
-		checkAt(19 * time.Second)
+		checkAt(10 * time.Second) // before the restart
+		checkAt(19 * time.Second) // after it
 		if v := w.Run().Violation; v != nil {
 			t.Error(v)
 		}

@@ -8,9 +8,11 @@ import (
 	"hearsay/sim"
 )
 
-// twoRegions is a network of two machines in two regions, 10 ms apart.
+const twoRegionsDelay = 10 * time.Millisecond
+
+// twoRegions returns a network of two machines in two regions, which are always twoRegionsDelay apart.
 func twoRegions() *network {
-	path := sim.Path{Least: 10 * time.Millisecond, Jitter: always(0)}
+	path := sim.Path{Least: twoRegionsDelay, Jitter: always(0)}
 	return &network{Network: &sim.Network{Paths: [][]sim.Path{{path, path}, {path, path}}}, seed: 1, regions: []int{0, 1}}
 }
 
@@ -65,27 +67,31 @@ func TestLossesComeInBursts(t *testing.T) {
 // A stream loses hardly anything, and takes longer for it.
 func TestStreamsRetransmit(t *testing.T) {
 	n := twoRegions()
-	n.lastArrival = make([]time.Duration, 4)
+	useStreams(n)
 	n.Losses = sim.Losses{PerMillion: 100_000}
+	const firstTimeout = 200 * time.Millisecond
 	var once, late int
 	for id := range uint64(messages) {
 		d := n.randomDelivery(link{0, 1}, sim.Mix(id), 0, 0)
 		if d.copies != 1 {
 			t.Fatalf("message %d arrives %d times on a stream that loses a tenth, want once", id, d.copies)
 		}
-		switch d.delays[0] {
-		case 10 * time.Millisecond:
+		switch d.delay {
+		case twoRegionsDelay:
 			once++
-		case 210 * time.Millisecond:
+		case twoRegionsDelay + firstTimeout:
 			late++
 		}
 	}
-	if once < messages*88/100 || once > messages*92/100 || late < messages*8/100 || late > messages*10/100 {
-		t.Errorf("of %d messages %d arrive at once and %d after one retransmission, want about 9000 and 900", messages, once, late)
+	if once < messages*88/100 || once > messages*92/100 {
+		t.Errorf("%d of %d messages arrive at once, want about 90%%", once, messages)
+	}
+	if late < messages*8/100 || late > messages*10/100 {
+		t.Errorf("%d of %d messages arrive after one retransmission, want about 9%%", late, messages)
 	}
 }
 
-func TestTopology(t *testing.T) {
+func TestRunWithCustomTopology(t *testing.T) {
 	path := sim.Path{Least: time.Millisecond, Jitter: always(0)}
 	r := run(sim.Config{
 		Seed: 1, For: 4 * time.Second, Links: sim.Streams,

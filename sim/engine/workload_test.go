@@ -34,7 +34,10 @@ func runWorkloads(t *testing.T, loads ...sim.Workload) []consistency.Op {
 	return all
 }
 
-func TestWorkload(t *testing.T) {
+// regionOf returns the region in which an operation of runWorkloads was served.
+func regionOf(op consistency.Op) uint32 { return op.Node % 2 }
+
+func TestWorkloadHasItsRateAndProportions(t *testing.T) {
 	all := runWorkloads(t, testWorkload())
 	if len(all) < 3800 || len(all) > 4200 {
 		t.Errorf("40 sessions at 10 operations a second did %d in 10 s, want about 4000", len(all))
@@ -44,7 +47,7 @@ func TestWorkload(t *testing.T) {
 		if r.Kind != consistency.Get {
 			writes++
 		}
-		if int(r.Node)%2 == 0 {
+		if regionOf(r) == 0 {
 			east++
 		}
 		if r.Key == "key-3" {
@@ -84,7 +87,10 @@ func TestWorkloadsShareKeys(t *testing.T) {
 			}
 		}
 	}
-	if found*2 < read || read == 0 {
+	if read == 0 {
+		t.Fatal("no read succeeded")
+	}
+	if found*2 < read {
 		t.Errorf("%d of %d reads found what others write, want most", found, read)
 	}
 }
@@ -97,11 +103,14 @@ func countStaleReads(all []consistency.Op) int {
 		if i > 0 && all[i-1].Session != r.Session {
 			clear(wrote)
 		}
-		switch {
-		case r.Kind != consistency.Get && r.Outcome == consistency.OK:
+		if r.Outcome != consistency.OK {
+			continue
+		}
+		own := wrote[r.Key]
+		ownWasCollected := r.Version == store.Version{} && r.CollectedThrough.Compare(own.Timestamp) >= 0
+		if r.Kind != consistency.Get {
 			wrote[r.Key] = r.Version
-		case r.Version == store.Version{} && r.CollectedThrough.Compare(wrote[r.Key].Timestamp) >= 0: // a tombstone was collected
-		case r.Kind == consistency.Get && r.Outcome == consistency.OK && r.Version.Compare(wrote[r.Key]) < 0:
+		} else if r.Version.Compare(own) < 0 && !ownWasCollected {
 			n++
 		}
 	}
@@ -137,7 +146,7 @@ func TestRoamNear(t *testing.T) {
 		if a.Session != b.Session {
 			continue
 		}
-		if a.Node%2 != b.Node%2 {
+		if regionOf(a) != regionOf(b) {
 			t.Fatalf("session %d went from machine %d to %d, which is in another region", a.Session, a.Node, b.Node)
 		}
 		if a.Node != b.Node {

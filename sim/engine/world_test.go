@@ -1,16 +1,29 @@
 package engine
 
 import (
+	"slices"
+	"time"
+
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/invariant"
 )
 
 // newWorld returns a world in which every guarantee is checked.
-func newWorld(cfg sim.Config) *World { return New(cfg, invariant.All(), sim.Hooks{}) }
+func newWorld(cfg sim.Config) *World { return newWorldWith(cfg, sim.Hooks{}) }
 
 func newWorldWith(cfg sim.Config, hooks sim.Hooks) *World { return New(cfg, invariant.All(), hooks) }
 
-func runWith(cfg sim.Config, hooks sim.Hooks) *sim.Result { return newWorldWith(cfg, hooks).Run() }
+// healthyWorld returns a world of three machines without faults.
+func healthyWorld(seed uint64) *World {
+	return newWorld(sim.Config{Seed: seed, Nodes: 3, For: 5 * time.Second, Faults: []sim.Fault{}})
+}
+
+// advance processes the events of w until its time has reached end, or the run is over.
+func advance(w *World, end time.Duration) {
+	for w.now < end && w.Step() {
+	}
+}
 
 // run runs cfg to its end.
 func run(cfg sim.Config) *sim.Result { return Run(cfg, invariant.All()) }
@@ -23,4 +36,24 @@ func always(v int64) sim.Distribution {
 // newDefaultNetwork returns the network that machines have by default.
 func newDefaultNetwork(regions int) *sim.Network {
 	return sim.Config{Nodes: max(regions, sim.MinNodes), Regions: regions}.Complete().Network
+}
+
+// othersOf returns the machines of n except the given ones.
+func othersOf(n int, but ...int) []int {
+	var all []int
+	for i := range n {
+		if !slices.Contains(but, i) {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
+// apart returns faults that partition some of n machines from the others.
+func apart(n int, at, span time.Duration, some ...int) []sim.Fault {
+	rest := othersOf(n, some...)
+	return []sim.Fault{
+		{ID: 101, Spec: fault.NetCut{}, At: at, For: span, From: some, To: rest},
+		{ID: 102, Spec: fault.NetCut{}, At: at, For: span, From: rest, To: some},
+	}
 }

@@ -111,17 +111,26 @@ type batch struct {
 // Commit implements store.Batch.
 func (b *batch) Commit(sync bool) error {
 	f := &b.disk.failure
-	if f.done {
-		return f.err
+	if f.err == nil {
+		return b.commit(sync)
 	}
-	f.done = f.err != nil
-	if f.err == nil || f.kept {
-		if err := b.Batch.Commit(sync || f.done); err != nil {
-			return err
+	if !f.done {
+		f.done = true
+		if f.kept {
+			if err := b.commit(true); err != nil {
+				return err
+			}
 		}
-		b.disk.unsynced = !sync && !f.done
 	}
 	return f.err
+}
+
+func (b *batch) commit(sync bool) error {
+	if err := b.Batch.Commit(sync); err != nil {
+		return err
+	}
+	b.disk.unsynced = !sync
+	return nil
 }
 
 func must(err error) {

@@ -32,8 +32,8 @@ type arrival struct {
 
 // A message is the description of a step's payload.
 type message struct {
-	text  string
-	about bool // whether the message involves a selected key
+	text   string
+	hasKey bool // whether the message involves a selected key
 }
 
 // New returns a tracer for a run of cfg. Each filter has the form node:NAME or key:NAME, and selects
@@ -110,7 +110,8 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 		l.Where = ""
 		l.What += ": " + f.Describe(t.names)
 		machines := f.Machines()
-		selected = (len(machines) == 0 && len(t.nodes) > 0) || slices.ContainsFunc(machines, t.selects)
+		affectsAll := len(machines) == 0
+		selected = (affectsAll && len(t.nodes) > 0) || slices.ContainsFunc(machines, t.selects)
 	case sim.Healed, sim.Probed:
 		l.Where = ""
 	case sim.SessionRequest, sim.SessionRetry:
@@ -121,7 +122,7 @@ func (t *Tracer) Line(s sim.Step) (Line, bool) {
 		}
 	}
 	unfiltered := len(t.nodes) == 0 && len(t.keys) == 0
-	return l, selected || m.about || unfiltered
+	return l, selected || m.hasKey || unfiltered
 }
 
 func (t *Tracer) selects(machine int) bool { return slices.Contains(t.nodes, machine) }
@@ -146,8 +147,8 @@ func (t *Tracer) describe(s *sim.Step) message {
 		text := fmt.Sprintf("%+v", m)
 		text = text[1 : len(text)-1] // without braces
 		// An event prints a key as namespace/name, so a text search finds it.
-		about := slices.ContainsFunc(t.keys, func(key string) bool { return strings.Contains(text+" ", "/"+key+" ") })
-		return message{text: s.Detail + " " + strings.Map(printable, text), about: about}
+		hasKey := slices.ContainsFunc(t.keys, func(key string) bool { return strings.Contains(text+" ", "/"+key+" ") })
+		return message{text: s.Detail + " " + strings.Map(printable, text), hasKey: hasKey}
 	case *store.Entry:
 		if s.Kind != sim.Read || s.Key == (store.Key{}) {
 			break
@@ -156,7 +157,7 @@ func (t *Tracer) describe(s *sim.Step) message {
 		if m != nil {
 			found = fmt.Sprint(m.Version)
 		}
-		return message{text: fmt.Sprintf("%s, finds %s", s.Key.Name, found), about: slices.Contains(t.keys, s.Key.Name)}
+		return message{text: fmt.Sprintf("%s, finds %s", s.Key.Name, found), hasKey: slices.Contains(t.keys, s.Key.Name)}
 	}
 	return message{text: s.Detail}
 }
@@ -173,7 +174,7 @@ func (t *Tracer) describeMessage(m gossip.Message) message {
 	for _, e := range Entries(m) {
 		keys = append(keys, e.Key.Name)
 	}
-	about := slices.ContainsFunc(t.keys, func(key string) bool { return slices.Contains(keys, key) })
+	hasKey := slices.ContainsFunc(t.keys, func(key string) bool { return slices.Contains(keys, key) })
 	const maxKeys = 8
 	if len(keys) > maxKeys {
 		keys = append(keys[:maxKeys], fmt.Sprintf("and %d more", len(keys)-maxKeys))
@@ -181,7 +182,7 @@ func (t *Tracer) describeMessage(m gossip.Message) message {
 	if keys != nil {
 		text += ": " + strings.Join(keys, ", ")
 	}
-	return message{text: text, about: about}
+	return message{text: text, hasKey: hasKey}
 }
 
 // printable replaces unprintable characters, so that binary values do not confuse a terminal or

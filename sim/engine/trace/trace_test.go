@@ -40,44 +40,61 @@ func lines(t *testing.T, cfg sim.Config, filters ...string) []string {
 	return all
 }
 
-func TestTracer(t *testing.T) {
+func TestFilters(t *testing.T) {
 	cfg := shortRun(pause(1, 1, 100*time.Millisecond))
 	all := lines(t, cfg)
-	node := lines(t, cfg, "node:us-east-2")
-	key := lines(t, cfg, "key:k1")
-	if len(key) == 0 || len(node) <= len(key) || len(all) <= len(node) {
-		t.Errorf("%d lines for a key, %d for a node, %d in total, want ascending numbers above 0", len(key), len(node), len(all))
-	}
-	for _, line := range node {
-		if !strings.Contains(line, "us-east-2") {
-			t.Errorf("line of another node: %s", line)
+	ofNode := lines(t, cfg, "node:us-east-2")
+	ofKey := lines(t, cfg, "key:k1")
+
+	t.Run("no filter", func(t *testing.T) {
+		for _, line := range all {
+			if strings.Count(line, "{") != strings.Count(line, "}") {
+				t.Errorf("unbalanced braces: %s", line)
+			}
 		}
-	}
-	for _, line := range all {
-		if strings.Count(line, "{") != strings.Count(line, "}") {
-			t.Errorf("unbalanced braces: %s", line)
+	})
+	t.Run("a node", func(t *testing.T) {
+		if len(ofNode) >= len(all) {
+			t.Errorf("the filter selects %d of %d lines, want fewer", len(ofNode), len(all))
 		}
-	}
-	text := strings.Join(key, "\n")
-	for _, want := range []string{"write_accepted", "sent to", "arrived from", "read: k1"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("no line for key k1 has %q", want)
+		for _, line := range ofNode {
+			if !strings.Contains(line, "us-east-2") {
+				t.Errorf("line of another node: %s", line)
+			}
 		}
-	}
+	})
+	t.Run("a key", func(t *testing.T) {
+		if len(ofKey) >= len(ofNode) {
+			t.Errorf("the filter selects %d lines, want fewer than the %d of a node", len(ofKey), len(ofNode))
+		}
+		text := strings.Join(ofKey, "\n")
+		for _, want := range []string{"write_accepted", "sent to", "arrived from", "read: k1"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("no line has %q", want)
+			}
+		}
+	})
+}
+
+func TestInvalidFiltersAreRefused(t *testing.T) {
 	for _, filter := range []string{"node:nobody", "k1", "key:"} {
-		if _, err := trace.New(cfg, filter); err == nil {
+		if _, err := trace.New(shortRun(), filter); err == nil {
 			t.Errorf("no error for %q", filter)
 		}
 	}
 }
 
-// A selected node has the lines of its faults, but not of others.
-func TestTracerTellsFaults(t *testing.T) {
+func TestNodeFilterSelectsOnlyItsOwnFaults(t *testing.T) {
 	cfg := shortRun(pause(1, 1, time.Millisecond), pause(2, 2, time.Millisecond))
 	name := cfg.NodeIDs()[1]
-	got := slices.DeleteFunc(lines(t, cfg, "node:"+name), func(line string) bool { return !strings.Contains(line, "fault ") })
-	begins := "fault begins: 1s proc.pause on " + name + " for 1ms"
-	if len(got) != 2 || !strings.HasSuffix(got[0], begins) || !strings.Contains(got[1], "fault ends") {
-		t.Errorf("fault lines\n%s\nwant the start and the end of the fault of %s", strings.Join(got, "\n"), name)
+	var got []string
+	for _, line := range lines(t, cfg, "node:"+name) {
+		if i := strings.Index(line, "fault "); i >= 0 {
+			got = append(got, line[i:])
+		}
+	}
+	described := "1s proc.pause on " + name + " for 1ms"
+	if want := []string{"fault begins: " + described, "fault ends: " + described}; !slices.Equal(got, want) {
+		t.Errorf("the lines about faults are %q, want %q", got, want)
 	}
 }

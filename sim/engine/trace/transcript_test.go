@@ -36,7 +36,7 @@ func TestTranscripts(t *testing.T) {
 
 // transcribe runs two regions of two nodes without jitter, and returns the lines between the arguments from and
 // until. The argument put is the time at which a client writes, and cut and leave are the times at which those
-// faults begin.
+// faults begin. The argument for is the length of the cut, and with join the nodes join one after another.
 func transcribe(t *testing.T, d *datadriven.TestData) string {
 	when := func(name string) time.Duration {
 		var text string
@@ -92,19 +92,20 @@ func (p *printer) step(s sim.Step) {
 	if s.At < p.from || s.At > p.until {
 		return
 	}
-	at := fmt.Sprintf("%7.1f ms  %-13s", float64(s.At-p.from)/float64(time.Millisecond), p.names[s.Machine])
+	when := fmt.Sprintf("%7.1f ms  ", float64(s.At-p.from)/float64(time.Millisecond))
+	where := fmt.Sprintf("%-13s", p.names[s.Machine])
 	switch s.Kind {
 	case sim.Sent, sim.Lost:
-		if text := describe(s.Payload.(gossip.Message)); text != "" {
-			p.send(at+text, p.names[s.Other], s.Kind == sim.Lost)
+		if text := describeMessage(s.Payload.(gossip.Message)); text != "" {
+			p.send(when+where+text, p.names[s.Other], s.Kind == sim.Lost)
 		}
 	case sim.NodeEvent:
-		if text := event(s.Payload.(node.Event)); text != "" {
-			p.lines = append(p.lines, at+text)
+		if text := describeEvent(s.Payload.(node.Event)); text != "" {
+			p.lines = append(p.lines, when+where+text)
 			p.last = ""
 		}
 	case sim.FaultBegan, sim.FaultEnded:
-		p.lines = append(p.lines, fmt.Sprintf("%7.1f ms  %v", float64(s.At-p.from)/float64(time.Millisecond), s.Kind))
+		p.lines = append(p.lines, when+s.Kind.String())
 		p.last = ""
 	}
 }
@@ -122,13 +123,13 @@ func (p *printer) send(line, to string, lost bool) {
 	p.last = line
 }
 
-var steps = map[membership.Step]string{
+var stepNames = map[membership.Step]string{
 	membership.JoinRequest: "join", membership.LeaveRequest: "leave", membership.Prepare: "prepare", membership.Promise: "promise",
 	membership.Accept: "accept", membership.Accepted: "accepted", membership.Decided: "decided", membership.Reject: "reject",
 }
 
-// describe returns a few words for the messages that belong to a transcript, empty for others.
-func describe(m gossip.Message) string {
+// describeMessage returns a few words for the messages that belong to a transcript, empty for others.
+func describeMessage(m gossip.Message) string {
 	switch m := m.(type) {
 	case *gossip.LogBatch:
 		if m.Through() == m.From+1 {
@@ -144,15 +145,15 @@ func describe(m gossip.Message) string {
 	case *gossip.SnapshotPage:
 		return "page of a snapshot"
 	case *gossip.MembershipMessage:
-		if name := steps[m.Step]; name != "" {
+		if name := stepNames[m.Step]; name != "" {
 			return fmt.Sprintf("%s epoch %d", name, max(m.Number, m.Value.Number))
 		}
 	}
 	return ""
 }
 
-// event returns a few words for the events that belong to a transcript, empty for others.
-func event(e node.Event) string {
+// describeEvent returns a few words for the events that belong to a transcript, empty for others.
+func describeEvent(e node.Event) string {
 	switch e := e.(type) {
 	case node.WriteAccepted:
 		return "accepts the write, and commits it"
@@ -166,14 +167,15 @@ func event(e node.Event) string {
 	return ""
 }
 
-// The map steps must have a name for every step of the membership protocol.
+// stepNames must have a name for every step of the membership protocol.
 func TestTranscriptsKnowAllSteps(t *testing.T) {
 	known := []membership.Step{membership.CheckQuorum, membership.QuorumAck} // these keep grantors in touch
-	for step := range steps {
+	for step := range stepNames {
 		known = append(known, step)
 	}
-	slices.Sort(known)
-	if len(known) != int(known[len(known)-1]) {
-		t.Errorf("%d steps have names, want %d", len(known), known[len(known)-1])
+	for step := membership.Step(1); step <= slices.Max(known); step++ {
+		if !slices.Contains(known, step) {
+			t.Errorf("step %d has no name", step)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
@@ -13,32 +14,37 @@ import (
 // A node whose clock jumps away from the others accepts no writes until the clock is right again. Such writes
 // would always win, or always lose, against those that other nodes accept at the same time.
 func TestSkewedClockRefusesWrites(t *testing.T) {
-	const from, until = 9 * time.Second, 13 * time.Second
-	for _, amount := range []time.Duration{-2 * time.Second, 2 * time.Second} {
-		var before, within, others, after int
-		runPassingWith(t, sim.Config{
-			Seed: 1, Nodes: 5, Regions: 3, For: 19 * time.Second,
-			Faults: []sim.Fault{{ID: 1, Spec: fault.ClockStep{By: amount}, At: from, For: until - from, On: []int{1}}},
-		}, sim.Hooks{
-			Trace: func(s sim.Step) {
-				switch {
-				case s.Kind != sim.NodeEvent || s.Detail != "write_accepted":
-				case s.Machine != 1 && s.At > from && s.At < until:
-					others++
-				case s.Machine != 1:
-				case s.At < from:
-					before++
-				case s.At < until:
-					within++
-				default:
-					after++
+	const skewed = 1
+	for _, by := range []time.Duration{-2 * time.Second, 2 * time.Second} {
+		t.Run(by.String(), func(t *testing.T) {
+			step := sim.Fault{ID: 1, Spec: fault.ClockStep{By: by}, At: 9 * time.Second, For: 4 * time.Second, On: []int{skewed}}
+			var own, others phaseCount
+			countWrites := func(s sim.Step) {
+				if _, accepted := s.Payload.(node.WriteAccepted); !accepted {
+					return
 				}
-			},
+				if s.Machine == skewed {
+					own.add(step, s.At)
+				} else {
+					others.add(step, s.At)
+				}
+			}
+			cfg := sim.Config{Seed: 1, Nodes: 5, Regions: 3, For: 19 * time.Second, Faults: []sim.Fault{step}}
+			runPassingWith(t, cfg, sim.Hooks{Trace: countWrites})
+
+			if own.before == 0 {
+				t.Error("the node accepted no write before the fault")
+			}
+			if own.during != 0 {
+				t.Errorf("the node accepted %d writes while its clock was wrong, want none", own.during)
+			}
+			if own.after == 0 {
+				t.Error("the node accepted no write after its clock was corrected")
+			}
+			if others.during == 0 {
+				t.Error("the other nodes accepted no write during the fault")
+			}
 		})
-		if before == 0 || within != 0 || others == 0 || after == 0 {
-			t.Errorf("clock off by %v: the node accepted %d writes before, %d during and %d after the fault, want some, 0 and some; "+
-				"the other nodes accepted %d during it, want some", amount, before, within, after, others)
-		}
 	}
 }
 
@@ -71,9 +77,11 @@ func TestNodeWithClockFarAheadIsReplaced(t *testing.T) {
 				{ID: 3, Spec: fault.ProcCrash{}, At: 2500 * time.Millisecond, For: 500 * time.Millisecond, On: []int{2}},
 			},
 		})
-		if r.Stats.DisksArchived == 0 || r.Stats.UnsharedWrites == 0 {
-			t.Errorf("%v ahead: %d disks were archived with %d unshared writes, want some of both",
-				ahead, r.Stats.DisksArchived, r.Stats.UnsharedWrites)
+		if r.Stats.DisksArchived == 0 {
+			t.Errorf("%v ahead: the node was not removed", ahead)
+		}
+		if r.Stats.UnsharedWrites == 0 {
+			t.Errorf("%v ahead: the removed node had no write of its own", ahead)
 		}
 	}
 }
@@ -102,6 +110,8 @@ func TestExpirationFollowsTrueTime(t *testing.T) {
 
 // A stopped member restarts, and misses the first status of the only other member. It must ask again, because it
 // votes only after that status, and its removal needs its vote.
+//
+// The run is a shrunk failure, so its numbers have no meaning beyond producing that order of events.
 func TestStoppedMemberVotesAfterRestart(t *testing.T) {
 	r := runPassing(t, sim.Config{
 		Seed: 410400011, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
@@ -123,8 +133,17 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 	// The later classes of faults would prevent the stop.
 	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
 	r := runPassing(t, cfg)
-	if r.Stats.Count("clock_ahead") == 0 || r.Stats.UnsharedWrites == 0 {
-		t.Errorf("%d members stopped, and backup files have %d writes, want some", r.Stats.Count("clock_ahead"), r.Stats.UnsharedWrites)
+	checkMemberStopped(t, r)
+	if r.Stats.UnsharedWrites == 0 {
+		t.Error("the removed member had no write of its own")
+	}
+}
+
+// checkMemberStopped checks that some member stopped serving during a run, because its timestamps were too far ahead.
+func checkMemberStopped(t *testing.T, r *sim.Result) {
+	t.Helper()
+	if r.Stats.Count("clock_ahead") == 0 {
+		t.Errorf("no member stops under seed %d any longer; choose another seed", r.Config.Seed)
 	}
 }
 
@@ -133,7 +152,7 @@ func TestStoppedMemberThatNeedsASnapshotIsRemoved(t *testing.T) {
 func TestStoppedGrantorLeaves(t *testing.T) {
 	cfg := sim.Config{Seed: 1225003483, Nodes: 6, For: 20 * time.Second}
 	cfg.Faults = planUpTo(cfg, fault.NetSnapshotLoss{})
-	runPassing(t, cfg)
+	checkMemberStopped(t, runPassing(t, cfg))
 }
 
 // The only grantor of a region drains while another member has stopped. The grantor cannot consent to
@@ -142,9 +161,7 @@ func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
 	cfg := sim.Config{Seed: 2026122700065, NoiseSeed: 13}
 	cfg.Faults = planUpTo(cfg, fault.ClusterInit{})
 	r := runPassing(t, cfg)
-	if r.Stats.Count("clock_ahead") == 0 {
-		t.Error("no member stopped")
-	}
+	checkMemberStopped(t, r)
 	// A failed ballot pauses all removals for 8 s.
 	if r.Converged > 20*time.Second {
 		t.Errorf("converged after %v of virtual time, want at most 20s", r.Converged)
@@ -154,6 +171,9 @@ func TestStoppedMemberGoesBeforeLeavingGrantor(t *testing.T) {
 // The only grantor of us-east stops because its clock is behind. It resumes during a partition, so the
 // others still take it for stopped. If they removed it while it granted itself a lease, its reads would
 // miss the writes that us-east-2 then acknowledges.
+//
+// The plan is a failure as 'hearsay sim explore' has shrunk it. The random choices of a fault derive from its id, so
+// the ids and times must stay exactly as they are.
 func TestResumedMemberGrantsNothingUntilTheNextEpoch(t *testing.T) {
 	for _, tt := range []struct {
 		name, join, clog string
@@ -191,9 +211,10 @@ only: [0/0, 0/1, 0/2, 0/3, 0/45, 7/36]
 			if err != nil {
 				t.Fatal(err)
 			}
-			if stats := runPassing(t, c.Config).Stats; stats.Count("clock_ahead") == 0 || (stats.DisksArchived > 0) != tt.removed {
-				t.Errorf("%d members stopped and %d were removed, want a stop and removed = %t",
-					stats.Count("clock_ahead"), stats.DisksArchived, tt.removed)
+			r := runPassing(t, c.Config)
+			checkMemberStopped(t, r)
+			if removed := r.Stats.DisksArchived > 0; removed != tt.removed {
+				t.Errorf("a member was removed: %t, want %t", removed, tt.removed)
 			}
 		})
 	}
