@@ -72,7 +72,9 @@ func TestFailedSync(t *testing.T) {
 // A failed commit may leave a write on the disk. A node that is the only member has closed a later timestamp by
 // the time it restarts, so its first step trims the row of that write.
 func TestFailedSyncLeavesARowToTrim(t *testing.T) {
-	runPassing(t, sim.Config{Seed: 3058, Nodes: 3})
+	if r := runPassing(t, sim.Config{Seed: 3058, Nodes: 3}); r.Stats.FailedSyncs == 0 {
+		t.Error("no commit fails under this seed any longer; choose another one")
+	}
 }
 
 // A crash of a node that delays its syncs loses only the writes that were acknowledged `local` since the last

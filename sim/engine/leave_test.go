@@ -81,18 +81,27 @@ func TestForgottenNodeLeaves(t *testing.T) {
 // The last two members leave together. A request to leave must not make the other member start a ballot that
 // overtakes the ballot of the sender.
 func TestLastTwoMembersLeave(t *testing.T) {
-	w := newWorld(sim.Config{Seed: 1225001022, Nodes: 5, For: 20 * time.Second})
-	if v := w.Run().Violation; v != nil {
-		t.Error(v)
+	runSeed(t, sim.Config{Seed: 1225001022, Nodes: 5, For: 20 * time.Second}, func(w *World) bool {
+		return len(w.fleet.latest.epoch.Members) == 2 && drainingMembers(w) == 2
+	})
+}
+
+// drainingMembers returns the number of members that an operator is draining.
+func drainingMembers(w *World) (n int) {
+	for _, m := range w.fleet.machines {
+		if m.departure.leave != nil && w.fleet.latest.isMember(m.peer.ID) {
+			n++
+		}
 	}
+	return n
 }
 
 // One of two members has accepted the removal of the other, and then asks to leave. The other member cannot
 // complete that ballot, so it must not answer each request with a new one that overtakes the ballot of the sender.
 func TestMemberYieldsToItsOwnRemoval(t *testing.T) {
-	if v := run(sim.Config{Seed: 2026122770389, Nodes: 6, For: 20 * time.Second}).Violation; v != nil {
-		t.Error(v)
-	}
+	runSeed(t, sim.Config{Seed: 2026122770389, Nodes: 6, For: 20 * time.Second}, func(w *World) bool {
+		return len(w.fleet.latest.epoch.Members) == 2 && drainingMembers(w) == 1
+	})
 }
 
 // The drain is interrupted before, while and after the node asks for its removal.

@@ -207,8 +207,7 @@ func TestMinorityChangesNoMembership(t *testing.T) {
 // Five of a region's six nodes are forgotten while they run, and one of them is its only grantor. If the
 // other four become grantors first, their removal takes 37 s.
 func TestOutgoingMembersBecomeNoGrantors(t *testing.T) {
-	w := newWorld(sim.Config{Seed: 1225000588, Nodes: 11, For: 20 * time.Second})
-	if v := w.Run().Violation; v != nil {
-		t.Error(v)
-	}
+	runSeed(t, sim.Config{Seed: 1225000588, Nodes: 11, For: 20 * time.Second}, func(w *World) bool {
+		return w.stats.DisksArchived >= 5
+	})
 }

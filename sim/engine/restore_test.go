@@ -37,7 +37,8 @@ func TestRestoredDiskIsDetected(t *testing.T) {
 // Peers assume that a new member has closed the timestamps up to its admission, so those timestamps do not reveal
 // an older disk. proc.restore must skip such a member until its peers know of later ones.
 func TestNewMemberIsNotRestored(t *testing.T) {
-	if v := run(sim.Config{Seed: 306, Nodes: 6}).Violation; v != nil {
-		t.Error(v)
-	}
+	runSeed(t, sim.Config{Seed: 306, Nodes: 6}, func(w *World) bool {
+		allSkipped := w.stats.Faults["proc.restore"] > 0 && w.stats.Restored == 0
+		return w.faults.healed && allSkipped
+	})
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"testing"
 	"time"
 
 	"hearsay/node/fault"
@@ -27,6 +28,23 @@ func advance(w *World, end time.Duration) {
 
 // run runs cfg to its end.
 func run(cfg sim.Config) *sim.Result { return Run(cfg, invariant.All()) }
+
+// runSeed runs a regression test that is pinned to a seed. A change to the simulator or the protocol can give the seed
+// another run, so runSeed also checks that inSituation is true after some event.
+func runSeed(t *testing.T, cfg sim.Config, inSituation func(*World) bool) {
+	t.Helper()
+	w := newWorld(cfg)
+	reached := false
+	for w.Step() {
+		reached = reached || inSituation(w)
+	}
+	if v := w.Result().Violation; v != nil {
+		t.Error(v)
+	}
+	if !reached {
+		t.Errorf("seed %d no longer leads to the situation of this test; choose another one", cfg.Seed)
+	}
+}
 
 // always returns a distribution whose only outcome is v.
 func always(v int64) sim.Distribution {
