@@ -30,6 +30,12 @@ export interface Series {
 /** The approximate width in pixels of a character in a chart. */
 export const charWidth = 6.3;
 
+// These are in pixels.
+const hoverMargin = 4; // the cursor stays while the pointer is this far outside the box
+const shortestDrag = 6; // a shorter drag is a click
+const tipOffset = 12;
+const tickDistance = 80;
+
 export const paint = (color: string) => `var(--${color})`;
 
 /** Renders its child function with the available width in pixels, and again whenever that changes. */
@@ -90,11 +96,12 @@ export function Plot({ label, width, height, box, x, read, stops, zoom, children
   }
   function onPointerMove(e: PointerEvent) {
     const p = position(e);
-    setCursor(Math.abs(p - clamp(p)) > 4 ? undefined : x.invert(p));
+    setCursor(Math.abs(p - clamp(p)) > hoverMargin ? undefined : x.invert(p));
     if (drag) setDrag([drag[0], clamp(p)]);
   }
   function onPointerUp() {
-    if (drag && Math.abs(drag[1] - drag[0]) > 6) zoom!(x.invert(Math.min(...drag)), x.invert(Math.max(...drag)));
+    if (drag && Math.abs(drag[1] - drag[0]) > shortestDrag)
+      zoom!(x.invert(Math.min(...drag)), x.invert(Math.max(...drag)));
     setDrag(undefined);
   }
   function onKeyDown(e: KeyboardEvent) {
@@ -135,7 +142,7 @@ export function Plot({ label, width, height, box, x, read, stops, zoom, children
           class="tip"
           style={{
             top: `${box.top}px`,
-            ...(at < width / 2 ? { left: `${at + 12}px` } : { right: `${width - at + 12}px` }),
+            ...(at < width / 2 ? { left: `${at + tipOffset}px` } : { right: `${width - at + tipOffset}px` }),
           }}
         >
           <b>{reading.title}</b>
@@ -207,7 +214,7 @@ export function Ticks({
   );
   return (
     <>
-      {x.ticks((box.right - box.left) / 80).map(tick)}
+      {x.ticks((box.right - box.left) / tickDistance).map(tick)}
       <text x={box.right} y={box.bottom + 32} text-anchor="end">
         {label}
       </text>
@@ -251,8 +258,13 @@ export function EndLabels({ box, series, x, y }: { box: Box; series: Series[]; x
     })
     .sort((a, b) => a.y - b.y);
   let lowest = box.top - spacing;
-  for (const label of labels) lowest = label.y = Math.max(label.y, lowest + spacing);
-  const overflow = Math.max(0, Math.min(lowest - box.bottom, box.bottom - box.top - (labels.length - 1) * spacing));
+  for (const label of labels) {
+    label.y = Math.max(label.y, lowest + spacing);
+    lowest = label.y;
+  }
+  // Names that reach below the box move up, as far as there is room.
+  const spare = box.bottom - box.top - (labels.length - 1) * spacing;
+  const overflow = Math.max(0, Math.min(lowest - box.bottom, spare));
   return (
     <>
       {labels.map((label) => (
@@ -322,8 +334,8 @@ export function LineChart({ label, height = 250, x: xAxis, y: yAxis, series, ste
       top: yAxis.label ? 28 : 10,
       bottom: height - (xAxis.label ? 36 : 20),
     };
-    const x = scale(xAxis, box.left, box.right),
-      y = scale(yAxis, box.bottom, box.top);
+    const x = scale(xAxis, box.left, box.right);
+    const y = scale(yAxis, box.bottom, box.top);
     function read(at: number): Reading | undefined {
       const distance = (p: Point) => Math.abs(x(p[0]) - x(at));
       const nearest = series

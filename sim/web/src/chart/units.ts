@@ -8,6 +8,7 @@ export function time(seconds: number | null): string {
   if (seconds === null) return "–";
   const size = Math.abs(seconds);
   if (size === 0) return "0";
+  // Each limit is the value that would be rounded up to 1 ms, 1 s, 2 min and 2 h.
   if (size < 0.9995e-3) return `${digits(seconds * 1e6)} µs`;
   if (size < 0.9995) return `${digits(seconds * 1e3)} ms`;
   if (size < 119.5) return `${digits(seconds)} s`;
@@ -26,5 +27,6 @@ export function bytes(n: number): string {
 export function percent(fraction: number): string {
   if (fraction === 0 || fraction === 1) return `${100 * fraction} %`;
   const distance = Math.min(fraction, 1 - fraction);
-  return `${(100 * fraction).toFixed(Math.max(0, Math.min(4, Math.ceil(-Math.log10(distance)) - 1)))} %`;
+  const decimals = Math.max(0, Math.min(4, Math.ceil(-Math.log10(distance)) - 1));
+  return `${(100 * fraction).toFixed(decimals)} %`;
 }

@@ -134,12 +134,8 @@ function Interfere({ run, message: m }: { run: Recorded; message: Message }) {
   // The learner's changes to later messages are given up, because those messages may no longer be sent.
   const kept = actions.filter((a) => a !== own && !(targetsMessage(a) && a.at > m.sent));
   // A message that waits behind a delayed one is late already, and its own delay must come on top of that.
-  const waits = Math.max(
-    0,
-    ...kept.map((a) =>
-      a.do === "hold" && a.node === m.from && a.to === m.to ? Math.ceil(a.at + (a.for ?? 0) - m.sent) : 0,
-    ),
-  );
+  const holds = kept.flatMap((a) => (a.do === "hold" && a.node === m.from && a.to === m.to ? a : []));
+  const alreadyLate = Math.max(0, ...holds.map((a) => Math.ceil(a.at + (a.for ?? 0) - m.sent)));
   const companions = [...run.recording.messages, ...run.recording.protocol].filter(
     (o) => o !== m && o.sent === m.sent && o.from === m.from && o.to === m.to,
   ).length;
@@ -161,7 +157,7 @@ function Interfere({ run, message: m }: { run: Recorded; message: Message }) {
       )}
       {allowed("hold") && (
         <>
-          <button class="small" onClick={() => apply({ do: "hold", ...target, for: waits + delay })}>
+          <button class="small" onClick={() => apply({ do: "hold", ...target, for: alreadyLate + delay })}>
             Delay it by
           </button>
           <select aria-label="Delay" value={delay} onChange={(e) => setDelay(Number(e.currentTarget.value))}>

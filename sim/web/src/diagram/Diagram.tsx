@@ -48,6 +48,16 @@ interface Props {
 
 const maxZoom = 16;
 
+/** How many pixels the pointer may be away from an item that it selects. */
+const touchReach = 16;
+const mouseReach = 7;
+
+/** Returns a file name for a title, such as two-clocks.svg. */
+function fileNameOf(title: string): string {
+  const hyphenated = title.toLowerCase().replace(/[^\p{L}\p{N}]+/gu, "-");
+  return `${hyphenated.replace(/^-|-$/g, "")}.svg`;
+}
+
 export function Diagram({ figure, title, legend, cursor, selection, open, children }: Props) {
   const frame = useRef<HTMLDivElement>(null);
   const [[available, unit], setSize] = useState([0, 1]);
@@ -82,15 +92,7 @@ export function Diagram({ figure, title, legend, cursor, selection, open, childr
       )),
     [legend],
   );
-  const save = () =>
-    layout &&
-    download(
-      `${title
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}]+/gu, "-")
-        .replace(/^-|-$/g, "")}.svg`,
-      toSVG(layout, title, legend, until),
-    );
+  const save = () => layout && download(fileNameOf(title), toSVG(layout, title, legend, until));
   return (
     <div class="diagram">
       <div ref={frame} class="diagram-frame">
@@ -180,6 +182,7 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
     }),
     [layout, unit],
   );
+  // The moments are drawn again only when the cursor passes one of them, which changes this count.
   const passed = fixed.moments.reduce(
     (n, m) => n + Number(m.at <= time) + Number(m.draft !== undefined && m.draft.at <= time),
     0,
@@ -204,14 +207,22 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
   const scroller = useRef<HTMLDivElement>(null);
   /** Scrolls sideways if a position is out of view. */
   function reveal(position: number) {
-    const box = scroller.current!,
-      left = position * unit - box.scrollLeft;
+    const box = scroller.current!;
+    const left = position * unit - box.scrollLeft;
     if (left < 0 || left > box.clientWidth - lookAhead * unit)
       box.scrollLeft = position * unit - box.clientWidth * (left < 0 ? 0.3 : 0.7);
   }
-  useLayoutEffect(() => void (layout.figure.focus !== undefined && scroller.current!.scrollTo(0, 0)), [layout.figure]);
-  useLayoutEffect(() => void (cursor && wide && reveal(x)), [x, layout.figure]);
-  useLayoutEffect(() => void (selected && reveal(lines.get(selected)![0][0].x)), [selected, zoom]);
+  useLayoutEffect(() => {
+    if (layout.figure.focus !== undefined) scroller.current!.scrollTo(0, 0);
+  }, [layout.figure]);
+  useLayoutEffect(() => {
+    if (cursor && wide) reveal(x);
+  }, [x, layout.figure]);
+  useLayoutEffect(() => {
+    if (!selected) return;
+    const [[start]] = lines.get(selected)!;
+    reveal(start.x);
+  }, [selected, zoom]);
 
   const [hovered, hover] = useState<Item>();
   const isShown = (item: Item) => startOf(item) <= until;
@@ -219,11 +230,9 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
     const box = (event.currentTarget as Element).getBoundingClientRect();
     const scale = box.width / width;
     const p = { x: (event.clientX - box.left) / scale, y: (event.clientY - box.top) / scale };
-    const reach = (event as PointerEvent).pointerType === "touch" ? 16 : 7;
-    return {
-      p,
-      item: p.y < bottom && p.x <= axis.x(until) + 4 * reach ? itemAt(layout, p, reach, isShown) : undefined,
-    };
+    const reach = (event as PointerEvent).pointerType === "touch" ? touchReach : mouseReach;
+    const isNearShown = p.y < bottom && p.x <= axis.x(until) + 4 * reach;
+    return { p, item: isNearShown ? itemAt(layout, p, reach, isShown) : undefined };
   }
   function onClick(event: MouseEvent) {
     const { p, item } = find(event);
@@ -231,8 +240,8 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
     if (!item) cursor?.seek?.(Math.max(0, axis.time(p.x)));
   }
   function onKeyDown(event: KeyboardEvent) {
-    const items = [...lines.keys()].filter(isShown),
-      i = selected ? items.indexOf(selected) : -1;
+    const items = [...lines.keys()].filter(isShown);
+    const i = selected ? items.indexOf(selected) : -1;
     const keys: Record<string, (() => void) | undefined> = {
       ArrowRight: () => select(items[i + 1] ?? selected),
       ArrowLeft: () => select(i < 0 ? items.findLast((item) => startOf(item) <= time) : items[Math.max(i - 1, 0)]),
@@ -313,7 +322,8 @@ function Plot({ layout, unit, wide, zoom, cursor, until, selected, select, open 
 }
 
 /** Returns the part of a line that is to the left of x. */
-const upTo = (line: Line, x: number): Line => [
-  line[0],
-  pointOn(line, Math.max(0, Math.min(1, (x - line[0].x) / (line[1].x - line[0].x || 1)))),
-];
+function upTo(line: Line, x: number): Line {
+  const [from, to] = line;
+  const share = (x - from.x) / (to.x - from.x || 1);
+  return [from, pointOn(line, Math.max(0, Math.min(1, share)))];
+}

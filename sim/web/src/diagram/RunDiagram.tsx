@@ -58,8 +58,8 @@ export function useDiagram(run: Recorded, colours: string[], keys: string[]) {
     if (item && run.playing) run.toggle();
   }
 
-  const frame = useRef<HTMLDivElement>(null),
-    panel = useRef<HTMLElement>(null);
+  const frame = useRef<HTMLDivElement>(null);
+  const panel = useRef<HTMLElement>(null);
   function close() {
     select(undefined);
     frame.current!.querySelector<HTMLElement>("[role=application]")!.focus();

@@ -28,6 +28,8 @@ const tickDistance = 64;
 const longestFlight = 400;
 /** A longer wait is always skipped, because a recording has no routine messages in its middle. */
 const longestWait = 3000;
+/** The default patience of a figure is at most this many ms. */
+const maxPatience = 300;
 
 /** Returns the periods in which something happens, sorted and separated by waits that are worth a break. */
 export function busySpans({ window, arrows, calls, bars, bands, spans = [], patience }: Figure): Span[] {
@@ -44,7 +46,7 @@ export function busySpans({ window, arrows, calls, bars, bands, spans = [], pati
     ...instants.filter(Number.isFinite).map((t): Span => [t, t]),
   ].sort((a, b) => a[0] - b[0]);
   const longest = flights.reduce((most, a) => Math.max(most, a.arrives - a.sent), 0);
-  const bursts = join(all, patience ?? Math.min(3 * longest || Infinity, 300));
+  const bursts = join(all, patience ?? Math.min(3 * longest || Infinity, maxPatience));
   return join(bursts, Math.min(lengthOf(bursts) / 8, longestWait));
 }
 
@@ -87,8 +89,8 @@ export function axisOf(spans: Span[], width: number): Axis {
     left = segment.right + breakWidth;
     return segment;
   });
-  const times = segments.flatMap((s) => [s.from, s.to]),
-    xs = segments.flatMap((s) => [s.left, s.right]);
+  const times = segments.flatMap((s) => [s.from, s.to]);
+  const xs = segments.flatMap((s) => [s.left, s.right]);
   return {
     segments,
     x: (t) => interpolate(times, xs, t),

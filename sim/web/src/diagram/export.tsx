@@ -19,15 +19,21 @@ const palette: Record<string, string> = {
   s5: "#7a7f1f",
 };
 
+// These are in pixels.
 const border = 10;
+const legendRowHeight = 18;
 
 /** Returns the diagram up to the given time as the text of an SVG file. */
 export function toSVG(layout: Layout, title: string, legend: Legend, until: number): string {
   const width = layout.gutter + layout.width;
-  let [x, y] = [0, layout.height + 6];
+  let x = 0;
+  let y = layout.height + 6;
   const entries = entriesOf(legend).map(({ symbol, text }) => {
     const length = 44 + widthOf(text, "note");
-    if (x + length > width) [x, y] = [0, y + 18];
+    if (x + length > width) {
+      x = 0;
+      y += legendRowHeight;
+    }
     x += length;
     return (
       <g transform={`translate(${x - length} ${y})`}>

@@ -1,7 +1,17 @@
 // The geometry of a diagram, in pixels at a root font size of 16.
 
 import { atMost, axisOf, breakWidth, busySpans, lengthOf, type Axis } from "./axis";
-import { isCall, startOf, type Arrow, type Bar, type Call, type Figure, type Item, type Lane } from "./figure";
+import {
+  isCall,
+  startOf,
+  type Arrow,
+  type Bar,
+  type Call,
+  type Figure,
+  type Item,
+  type Lane,
+  type Span,
+} from "./figure";
 
 export interface Point {
   x: number;
@@ -63,6 +73,7 @@ const maxLabelledClients = 12;
 /** With more stripes than this in all lanes together, they are too thin for labels, and show only the colours of the values. */
 const maxLabelledStripes = 10;
 const labelledStripe = 12; // the least thickness
+const thinStripe = 4;
 const maxBold = 100; // arrows among many servers
 const maxLabelledRoutine = 30; // arrows
 /** A wider label appears on only one arrow of its write, because it hides others. */
@@ -73,12 +84,16 @@ const minSegment = 70;
 const maxWidth = 12_000;
 /** Lanes are squeezed by up to this factor rather than made to scroll. */
 const maxSqueeze = 1.7;
+/** The factors by which the lanes of a short history are widened, in turn, to make room for labels. */
 const stretches = [1, 1.4, 2, 2.8];
 /** Lanes that scroll show at least this much beyond the cursor. */
 export const lookAhead = 60;
 const maxStretchedCalls = 20;
 /** The least distance between a request and its response, which can be simultaneous because a client is next to its server. */
 const callWidth = 8;
+/** The room below the axis for its ticks, and after its end for its head. */
+const axisHeight = 21;
+const axisHead = 14;
 
 let pen: CanvasRenderingContext2D | undefined;
 
@@ -104,7 +119,8 @@ export function layOut(figure: Figure, available: number, zoom: number): Layout 
     (gutter + axis.x(focus) + lookAhead < available &&
       labels.every((l) => l.at > focus || gutter + l.x + l.width <= available));
   let stretch = 1;
-  for (const s of window || calls.length > maxStretchedCalls ? [] : stretches) {
+  const candidates = window || calls.length > maxStretchedCalls ? [] : stretches;
+  for (const s of candidates) {
     const layout = layOutAt(figure, available, s);
     if (s > 1 && !showsFocus(layout)) break;
     const labelled = isLabelled(layout);
@@ -114,54 +130,72 @@ export function layOut(figure: Figure, available: number, zoom: number): Layout 
   return layOutAt(figure, available, stretch * zoom);
 }
 
-function layOutAt(figure: Figure, available: number, zoom: number): Layout {
-  const { lanes } = figure;
-  const clients = lanes.filter((l) => l.client).length,
-    servers = lanes.length - clients;
-  const dense = servers > maxDetailed,
-    roomy = clients <= maxLabelledClients;
-  const fine = dense && figure.arrows.length > maxBold;
-  const stripes = Math.max(0, ...figure.bars.map((b) => b.stripe?.[1] ?? 1));
-  const stripe = stripes === 1 ? 14 : servers * stripes <= maxLabelledStripes ? labelledStripe : 4;
-  const track = dense ? Math.min(stripes, 1) * 4 : stripes * stripe;
+/** Returns the vertical measures of a layout. `roomy` says whether the lanes of clients have room for labels. */
+function placeLanes({ lanes, bars }: Figure) {
+  const clients = lanes.filter((l) => l.client).length;
+  const servers = lanes.length - clients;
+  const dense = servers > maxDetailed;
+  const roomy = clients <= maxLabelledClients;
+  const stripes = Math.max(0, ...bars.map(stripesOf));
+  const stripe = stripes === 1 ? 14 : servers * stripes <= maxLabelledStripes ? labelledStripe : thinStripe;
+  const track = dense ? Math.min(stripes, 1) * thinStripe : stripes * stripe;
   const pitch = dense
     ? Math.max(170 / servers, lanes.some((l) => l.group) ? 7 : 14)
     : track + Math.min(42, Math.max(21, 120 / servers));
-  const padding = (lane?: Lane) => (lane?.client && roomy ? 22 : dense ? 12 : 19 + track / 2);
+
+  /** Returns the room between the first or the last lane and the edge of the diagram. */
+  function padding(lane?: Lane) {
+    if (lane?.client && roomy) return 22;
+    return dense ? 12 : 19 + track / 2;
+  }
   function gap(above: Lane, below: Lane) {
     if (!above.client && !below.client) return pitch;
     if (!roomy) return 10.5;
-    const apart = above.site === below.site || dense ? 0 : 12;
-    return apart + (above.client && below.client ? 24 : 22 + track / 2);
+    const betweenSites = above.site === below.site || dense ? 0 : 12;
+    return betweenSites + (above.client && below.client ? 24 : 22 + track / 2);
   }
   const ys = [padding(lanes[0])];
-  for (const [i, lane] of lanes.slice(1).entries())
-    ys.push(ys[i] + gap(lanes[i], lane) + (dense && lanes[i].group !== lane.group ? 4 : 0));
+  for (const [i, lane] of lanes.slice(1).entries()) {
+    const betweenGroups = dense && lanes[i].group !== lane.group ? 4 : 0;
+    ys.push(ys[i] + gap(lanes[i], lane) + betweenGroups);
+  }
   const bottom = ys.at(-1)! + padding(lanes.at(-1));
+  return { ys, bottom, pitch, track, dense, roomy };
+}
+
+/** Returns the width in which the messages and the requests of a figure are readable. */
+function neededWidth(figure: Figure, spans: Span[], available: number, fine: boolean, roomy: boolean): number {
+  if (figure.window || figure.focus !== undefined) return 0;
+  const perMs = fine ? 2 : 0.6;
+  const perSpan = 60;
+  const perCall = roomy ? 85 : 30;
+  const forMessages = Math.min(perMs * lengthOf(spans), 4 * available) + perSpan * spans.length;
+  const forCalls = figure.lanes.map((_, lane) => perCall * figure.calls.filter((c) => c.client === lane).length);
+  return Math.max(forMessages, ...forCalls);
+}
+
+function layOutAt(figure: Figure, available: number, zoom: number): Layout {
+  const { lanes } = figure;
+  const { ys, bottom, pitch, track, dense, roomy } = placeLanes(figure);
+  const fine = dense && figure.arrows.length > maxBold;
 
   const names = namesOf(lanes, ys, pitch).flatMap((name) => (dense || !roomy ? name : wrap(name, available / 6)));
-  const gutter = Math.ceil(Math.min(available / 2, Math.max(30, ...names.map((n) => widthOf(n.text, "name"))) + 9));
+  const widestName = Math.max(30, ...names.map((n) => widthOf(n.text, "name")));
+  const gutter = Math.ceil(Math.min(available / 2, widestName + 9));
   const fitting = Math.max(1, Math.floor((Math.max(zoom, 1) * (available - gutter)) / minSegment));
   const spans = atMost(busySpans(figure), figure.focus === undefined ? Infinity : fitting);
-  const callsOf = (lane: number) => figure.calls.filter((c) => c.client === lane).length;
-  const needed =
-    figure.window || figure.focus !== undefined
-      ? 0
-      : Math.max(
-          Math.min((fine ? 2 : 0.6) * lengthOf(spans), 4 * available) + 60 * spans.length,
-          ...lanes.map((_, lane) => (roomy ? 85 : 30) * callsOf(lane)),
-        );
-  const room = available - gutter,
-    natural = needed > maxSqueeze * room ? needed : room;
+  const needed = neededWidth(figure, spans, available, fine, roomy);
+  const room = available - gutter;
+  const natural = needed > maxSqueeze * room ? needed : room;
   const width = Math.floor(Math.min(Math.max(natural * zoom, room, minSegment * spans.length), maxWidth));
-  const axis = axisOf(spans, width - 14); // leaves room for the head of the axis
+  const axis = axisOf(spans, width - axisHead);
 
   const layout: Layout = {
     figure,
     axis,
     width,
     gutter,
-    height: bottom + 21,
+    height: bottom + axisHeight,
     ys,
     bottom,
     pitch,
@@ -218,8 +252,8 @@ function lineOfArrow({ axis, ys, track }: Layout, a: Arrow): Line {
 function linesOfCall({ axis, ys, track }: Layout, c: Call): Line[] {
   const spread = c.client === undefined ? 0 : Math.max(0, callWidth - axis.x(c.returned) + axis.x(c.invoked)) / 2;
   const [from, to] = [axis.x(c.invoked) - spread, axis.x(c.returned) + spread];
-  const client = ys[c.client ?? c.server],
-    server = ys[c.server] + (Math.sign(client - ys[c.server]) * track) / 2;
+  const client = ys[c.client ?? c.server];
+  const server = ys[c.server] + (Math.sign(client - ys[c.server]) * track) / 2;
   return [
     [
       { x: from, y: client },
@@ -234,6 +268,9 @@ function linesOfCall({ axis, ys, track }: Layout, c: Call): Line[] {
 
 const overlap = (a: Box, b: Box) =>
   a.x < b.x + b.width + 3 && b.x < a.x + a.width + 3 && a.y < b.y + b.height && b.y < a.y + a.height;
+
+/** Returns the number of stripes that share the lane of a bar. */
+export const stripesOf = ({ stripe: [, of] = [0, 1] }: Bar) => of;
 
 /** Returns the vertical middle of a bar's stripe. */
 export const middleOf = ({ lane, stripe: [index, of] = [0, 1] }: Bar, ys: number[], track: number) =>
@@ -280,74 +317,84 @@ function placeLabels(layout: Layout, roomy: boolean) {
     );
   };
 
-  // The label of a request may cross a break, except where the break has its own label.
-  for (const s of axis.segments.slice(1))
-    taken.push({ x: s.left - breakWidth + 6, y: bottom / 2 - 42, width: breakWidth - 12, height: 84 });
-  for (const c of figure.calls) {
-    if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
-    else
-      for (const [a, b] of lines.get(c)!)
-        taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
-  }
-  // A request at either end has the fewest places to choose from.
-  const importance = (c: Call) =>
-    2 * Number(c === figure.calls[0]) + 2 * Number(c === figure.calls.at(-1)) + Number(Boolean(c.bad));
-  for (const [i, c] of [...figure.calls.entries()].sort(([, a], [, b]) => importance(b) - importance(a))) {
-    const [[start]] = lines.get(c)!;
-    const next =
-      c.client === undefined ? undefined : figure.calls.find((other, j) => j > i && other.client === c.client);
-    const followed = next && lines.get(next)![0][0].x - start.x < widthOf(textOfCall(c), "call");
-    if (c.client === undefined)
-      place(c.request, "call", c.invoked, around(start.x, start.y, -1, 8 + Math.max(track / 2, 4)), c);
-    else if (roomy) {
-      const places = around(start.x + callWidth / 2, start.y, start.y > ys[c.server] ? 1 : -1, 10, followed);
-      place(textOfCall(c), "call", c.invoked, places, c) ?? place(c.brief, "call", c.invoked, places, c);
+  function labelCalls() {
+    // The label of a request may cross a break, except where the break has its own label.
+    for (const s of axis.segments.slice(1))
+      taken.push({ x: s.left - breakWidth + 6, y: bottom / 2 - 42, width: breakWidth - 12, height: 84 });
+    for (const c of figure.calls) {
+      if (c.client === undefined) taken.push({ x: axis.x(c.invoked) - 3, y: ys[c.server] - 4, width: 6, height: 8 });
+      else
+        for (const [a, b] of lines.get(c)!)
+          taken.push({ x: a.x - 1, y: Math.min(a.y, b.y), width: 2, height: Math.abs(a.y - b.y) });
+    }
+    // A request at either end has the fewest places to choose from.
+    const importance = (c: Call) =>
+      2 * Number(c === figure.calls[0]) + 2 * Number(c === figure.calls.at(-1)) + Number(Boolean(c.bad));
+    for (const [i, c] of [...figure.calls.entries()].sort(([, a], [, b]) => importance(b) - importance(a))) {
+      const [[start]] = lines.get(c)!;
+      const next =
+        c.client === undefined ? undefined : figure.calls.find((other, j) => j > i && other.client === c.client);
+      const followed = next && lines.get(next)![0][0].x - start.x < widthOf(textOfCall(c), "call");
+      if (c.client === undefined)
+        place(c.request, "call", c.invoked, around(start.x, start.y, -1, 8 + Math.max(track / 2, 4)), c);
+      else if (roomy) {
+        const places = around(start.x + callWidth / 2, start.y, start.y > ys[c.server] ? 1 : -1, 10, followed);
+        place(textOfCall(c), "call", c.invoked, places, c) ?? place(c.brief, "call", c.invoked, places, c);
+      }
     }
   }
+
   /** Returns places from the start of a period onwards. Only with `overflow` may the first few end after the period. */
   const along = (from: number, to: number, rows: number[], overflow: boolean) => (w: number) => {
-    const left = Math.max(0, axis.x(from)),
-      right = Math.min(width, axis.x(to));
+    const left = Math.max(0, axis.x(from));
+    const right = Math.min(width, axis.x(to));
     const shifts = [5, 14, 28, 50, 80, 120].filter((shift, i) => (overflow && i < 4) || left + shift + w <= right);
     return shifts.flatMap((shift) => rows.map((y) => ({ x: left + shift, y })));
   };
-  for (const s of axis.segments.slice(1))
-    taken.push({ x: s.left - breakWidth + 3, y: 0, width: breakWidth - 6, height: bottom });
-  for (const s of figure.stamps?.toSorted((a, b) => Number(!a.colour) - Number(!b.colour)) ?? []) {
-    const x = axis.x(s.at);
-    const rows = [-1, 1].map((side) => ys[s.lane] + side * (track / 2 + 10));
-    const lefts = (w: number) => [x - w / 2, x + 2, x + 10, x - w - 2, x - w - 14, x + 34, x - w - 34];
-    const label = place(s.text, "stamp", s.at, (w) => lefts(w).flatMap((left) => rows.map((y) => ({ x: left, y }))));
-    if (label) label.pin = { x, y: ys[s.lane] + (Math.sign(label.y - ys[s.lane]) * track) / 2, colour: s.colour };
-  }
-  for (const [a, [[, end]]] of lines) {
-    if (dense || isCall(a) || !a.lost || a.weight === "routine") continue;
-    place("lost", "note", axis.time(end.x), () => [{ x: end.x + 9, y: end.y }], a);
-    taken.push({ x: end.x - 20, y: end.y - 8, width: 24, height: 14 });
-  }
-  const outside = 7 + track / 2;
-  for (const b of figure.bands) {
-    const outward = ys[b.lane] > bottom / 2 ? outside : -outside; // fewer arrows pass on that side
-    const rows = [ys[b.lane] + outward, ys[b.lane] - outward];
-    // A fault that begins just before a break has room only for a label that ends within its band.
-    const endingThere = (w: number) => (b.from > 0 ? rows.map((y) => ({ x: axis.x(b.from) + 14 - w, y })) : []);
-    place(b.label, "fault", b.from, (w) => [...along(b.from, b.to, rows, true)(w), ...endingThere(w)]);
-  }
-  if (dense) return;
-  for (const b of figure.bars) {
-    if (track / (b.stripe?.[1] ?? 1) < labelledStripe) continue;
-    const places = along(b.from, b.to, [middleOf(b, ys, track)], false);
-    place(b.label, "bar", b.from, places) ?? place(b.brief, "bar", b.from, places);
+
+  function labelStamps() {
+    for (const s of figure.stamps?.toSorted((a, b) => Number(!a.colour) - Number(!b.colour)) ?? []) {
+      const x = axis.x(s.at);
+      const rows = [-1, 1].map((side) => ys[s.lane] + side * (track / 2 + 10));
+      const lefts = (w: number) => [x - w / 2, x + 2, x + 10, x - w - 2, x - w - 14, x + 34, x - w - 34];
+      const label = place(s.text, "stamp", s.at, (w) => lefts(w).flatMap((left) => rows.map((y) => ({ x: left, y }))));
+      if (label) label.pin = { x, y: ys[s.lane] + (Math.sign(label.y - ys[s.lane]) * track) / 2, colour: s.colour };
+    }
   }
 
-  // The labels of arrows stay between the lanes.
-  for (const y of ys) taken.push({ x: 0, y: y - track / 2 - 1, width, height: track + 2 });
+  function labelLosses() {
+    for (const [a, [[, end]]] of lines) {
+      if (dense || isCall(a) || !a.lost || a.weight === "routine") continue;
+      place("lost", "note", axis.time(end.x), () => [{ x: end.x + 9, y: end.y }], a);
+      taken.push({ x: end.x - 20, y: end.y - 8, width: 24, height: 14 });
+    }
+  }
+
+  function labelBands() {
+    const outside = 7 + track / 2;
+    for (const b of figure.bands) {
+      const outward = ys[b.lane] > bottom / 2 ? outside : -outside; // fewer arrows pass on that side
+      const rows = [ys[b.lane] + outward, ys[b.lane] - outward];
+      // A fault that begins just before a break has room only for a label that ends within its band.
+      const endingThere = (w: number) => (b.from > 0 ? rows.map((y) => ({ x: axis.x(b.from) + 14 - w, y })) : []);
+      place(b.label, "fault", b.from, (w) => [...along(b.from, b.to, rows, true)(w), ...endingThere(w)]);
+    }
+  }
+
+  function labelBars() {
+    for (const b of figure.bars) {
+      if (track / stripesOf(b) < labelledStripe) continue;
+      const places = along(b.from, b.to, [middleOf(b, ys, track)], false);
+      place(b.label, "bar", b.from, places) ?? place(b.brief, "bar", b.from, places);
+    }
+  }
+
   function labelArrows(weight: Arrow["weight"]) {
     for (const [a, [line]] of lines) {
       if (isCall(a) || a.weight !== weight) continue;
       if (labels.some((l) => l.style === "value" && l.text === a.label && l.width > maxRepeated)) continue;
-      const step = Math.sign(a.to - a.from),
-        gaps = Array.from({ length: Math.abs(a.to - a.from) }, (_, i) => a.to - step * i);
+      const step = Math.sign(a.to - a.from);
+      const gaps = Array.from({ length: Math.abs(a.to - a.from) }, (_, i) => a.to - step * i);
       const shares = [0.5, 0.38, 0.62].flatMap((part) =>
         gaps.map((lane) => (ys[lane] + part * (ys[lane - step] - ys[lane]) - line[0].y) / (line[1].y - line[0].y)),
       );
@@ -358,10 +405,31 @@ function placeLabels(layout: Layout, roomy: boolean) {
       place(a.label, style, a.sent, places, a) ?? place(a.brief, style, a.sent, places, a);
     }
   }
+
+  labelCalls();
+  // No other label may cross a break.
+  for (const s of axis.segments.slice(1))
+    taken.push({ x: s.left - breakWidth + 3, y: 0, width: breakWidth - 6, height: bottom });
+  labelStamps();
+  labelLosses();
+  labelBands();
+  if (dense) return;
+  labelBars();
+  // The labels of arrows stay between the lanes.
+  for (const y of ys) taken.push({ x: 0, y: y - track / 2 - 1, width, height: track + 2 });
   labelArrows("write");
   labelArrows("news");
   if ([...lines.keys()].filter((a) => !isCall(a) && a.weight === "routine").length <= maxLabelledRoutine)
     labelArrows("routine");
+}
+
+function distanceToLine(p: Point, line: Line): number {
+  const [a, b] = line;
+  const dx = b.x - a.x;
+  const dy = b.y - a.y;
+  const projection = ((p.x - a.x) * dx + (p.y - a.y) * dy) / (dx * dx + dy * dy || 1);
+  const foot = pointOn(line, Math.max(0, Math.min(1, projection)));
+  return Math.hypot(p.x - foot.x, p.y - foot.y);
 }
 
 /** Returns the item that is nearest to p and at most `reach` away, among those that are eligible. A label counts as part of its item. */
@@ -377,15 +445,11 @@ export function itemAt(
   for (const [item, own] of lines) {
     if (!eligible(item)) continue;
     for (const line of own) {
-      const [a, b] = line,
-        dx = b.x - a.x,
-        dy = b.y - a.y;
-      const foot = pointOn(
-        line,
-        Math.max(0, Math.min(1, ((p.x - a.x) * dx + (p.y - a.y) * dy) / (dx * dx + dy * dy || 1))),
-      );
-      const distance = Math.hypot(p.x - foot.x, p.y - foot.y);
-      if (distance < reach) [nearest, reach] = [item, distance];
+      const distance = distanceToLine(p, line);
+      if (distance < reach) {
+        nearest = item;
+        reach = distance;
+      }
     }
   }
   return nearest;

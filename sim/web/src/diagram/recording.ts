@@ -26,6 +26,8 @@ export interface Options {
 const protocolPatience = 550;
 /** With the protocol's messages, the axis shows at least this much at the start and before each request, which is a round of statuses. */
 const round = 300;
+/** The label of a message with more writes than this only counts them. */
+const maxNamedWrites = 2;
 
 /** Returns the label of a write or a value, such as: page = new. */
 const entry = (key: string, value: string, withKey: boolean) => (withKey ? `${key} = ${value}` : value);
@@ -58,30 +60,8 @@ export function figureOf(lesson: Lesson, recording: Recording, options: Options)
   const others = recording.protocol.filter(
     (m) => detail === "protocol" || (m.kind === "ack" && !m.routine && !aboutConflict && servers.length <= maxDetailed),
   );
-  const effects = new Map(recording.spread?.deliveries.map((d) => [recording.messages[d.message], d.effect]));
-  figure.arrows = [...recording.messages, ...others]
-    .filter((m) => m.sent >= 0)
-    .map((m) => {
-      const carried = m.writes.map((w) => recording.operations[w].value || "deletion");
-      const effect = effects.get(m);
-      const named = m.writes
-        .map((w) => recording.operations[w])
-        .map((o) => (o.value ? entry(o.key, o.value, true) : `deletion of ${o.key}`));
-      const arrow: Arrow = {
-        from: servers[m.from],
-        to: servers[m.to],
-        sent: m.sent,
-        arrives: m.arrives,
-        lost: m.lost,
-        weight: carried.length > 0 ? "write" : m.routine ? "routine" : "news",
-        colour: effect ? effectColours[effect] : colours[m.writes.at(-1)!],
-        duplicate: effect === "duplicate",
-        label: carried.length > 2 ? `${carried.length} writes` : (severalKeys ? named : carried).join(", ") || m.kind,
-        brief: carried.length > 1 ? `${carried.length} writes` : undefined,
-        title: `${kinds[m.kind].name} from ${lesson.nodes[m.from].name} to ${lesson.nodes[m.to].name}`,
-      };
-      return { ...arrow, message: m };
-    });
+  const messages = [...recording.messages, ...others].filter((m) => m.sent >= 0);
+  figure.arrows = arrowsOf(lesson, recording, messages, colours, servers);
   figure.bars = barsOf(recording, options, servers);
   figure.bands = bandsOf(lesson, recording, servers);
   figure.stamps = recording.stamps
@@ -105,20 +85,23 @@ function lanesOf({ nodes, regions, people }: Lesson, { operations }: Recording) 
   for (const [site, { name, region }] of nodes.entries()) {
     const group = regions[region].name;
     const users = [...new Set(operations.filter((o) => o.node === site && o.invoked >= 0).map((o) => o.person))];
-    const add = (person: number) =>
-      clients[site].set(person, lanes.push({ name: people[person], client: true, group, site }) - 1);
+    const add = (person: number) => {
+      clients[site].set(person, lanes.length);
+      lanes.push({ name: people[person], client: true, group, site });
+    };
     // The people of the first and the last node stay on the outside, where no message passes.
     const above = site === 0 ? users.length : site === nodes.length - 1 ? 0 : Math.floor(users.length / 2);
     users.slice(0, above).forEach(add);
-    servers.push(lanes.push({ name, group, site }) - 1);
+    servers.push(lanes.length);
+    lanes.push({ name, group, site });
     users.slice(above).forEach(add);
   }
   return { lanes, servers, clients };
 }
 
 function callOf({ operations }: Recording, i: number, colours: string[], withKey: boolean): Omit<Call, "server"> {
-  const o = operations[i],
-    write = o.do === "put" || o.do === "delete";
+  const o = operations[i];
+  const write = o.do === "put" || o.do === "delete";
   const verb = { put: "write", get: "read", list: "list", delete: "delete" }[o.do];
   const brief = withKey && o.do !== "list" ? `${verb} ${o.key}` : verb;
   const source = write
@@ -139,14 +122,53 @@ function callOf({ operations }: Recording, i: number, colours: string[], withKey
   };
 }
 
+function arrowsOf(
+  lesson: Lesson,
+  recording: Recording,
+  messages: Message[],
+  colours: string[],
+  servers: number[],
+): (Arrow & { message: Message })[] {
+  const severalKeys = hasSeveralKeys(recording);
+  const effects = new Map(recording.spread?.deliveries.map((d) => [recording.messages[d.message], d.effect]));
+  function describe({ key, value }: Operation) {
+    if (value) return entry(key, value, severalKeys);
+    return severalKeys ? `deletion of ${key}` : "deletion";
+  }
+  return messages.map((m) => {
+    const carried = m.writes.map((w) => describe(recording.operations[w]));
+    const counted = `${carried.length} writes`;
+    const effect = effects.get(m);
+    return {
+      from: servers[m.from],
+      to: servers[m.to],
+      sent: m.sent,
+      arrives: m.arrives,
+      lost: m.lost,
+      weight: weightOf(m),
+      colour: effect ? effectColours[effect] : colours[m.writes.at(-1)!],
+      duplicate: effect === "duplicate",
+      label: carried.length > maxNamedWrites ? counted : carried.join(", ") || m.kind,
+      brief: carried.length > 1 ? counted : undefined,
+      title: `${kinds[m.kind].name} from ${lesson.nodes[m.from].name} to ${lesson.nodes[m.to].name}`,
+      message: m,
+    };
+  });
+}
+
+function weightOf({ writes, routine }: Message): Arrow["weight"] {
+  if (writes.length > 0) return "write";
+  return routine ? "routine" : "news";
+}
+
 function barsOf({ values }: Recording, { keys, colours }: Options, servers: number[]): Bar[] {
-  const bars: Bar[] = [],
-    latest = new Map<string, Bar & { write: number }>();
+  const bars: Bar[] = [];
+  const latest = new Map<string, Bar & { write: number }>();
   for (const { at, node, key, value, write: written, collected } of values) {
     const write = collected ? -1 : written;
-    const stripe = keys.indexOf(key),
-      id = `${node} ${key}`,
-      before = latest.get(id);
+    const stripe = keys.indexOf(key);
+    const id = `${node} ${key}`;
+    const before = latest.get(id);
     if (stripe < 0 || (before?.write ?? -1) === write) continue;
     const from = at < 0 ? -Infinity : at;
     if (before) before.to = from;
@@ -170,13 +192,14 @@ function barsOf({ values }: Recording, { keys, colours }: Options, servers: numb
 /** A fault of a link is drawn on the lane of the receiver. Faults of single messages show in those messages. */
 function bandsOf({ nodes }: Lesson, recording: Recording, servers: number[]): Band[] {
   const bands: Band[] = [];
+  const cannotHear = "cannot hear";
   for (const f of recording.faults) {
     if (f.do === "hold" || f.do === "drop" || f.at + f.for <= 0) continue;
-    const sender = nodes[f.node].name,
-      by = duration(Math.abs(f.by ?? 0));
+    const sender = nodes[f.node].name;
+    const by = duration(Math.abs(f.by ?? 0));
     const labels: Record<string, string> = {
-      "net.cut": `cannot hear ${sender}`,
-      "net.half_open": `cannot hear ${sender}`,
+      "net.cut": `${cannotHear} ${sender}`,
+      "net.half_open": `${cannotHear} ${sender}`,
       "net.delay": `hears ${sender} ${by} late`,
       "clock.step": `clock ${by} ${f.by! < 0 ? "behind" : "ahead"}`,
     };
@@ -186,11 +209,10 @@ function bandsOf({ nodes }: Lesson, recording: Recording, servers: number[]): Ba
       to: f.at + f.for < recording.duration ? f.at + f.for : Infinity,
       label: labels[f.do] ?? conditions[f.do],
     };
-    const twin =
-      band.label?.startsWith("cannot hear") &&
-      bands.find(
-        (b) => b.lane === band.lane && b.from === band.from && b.to === band.to && b.label?.startsWith("cannot hear"),
-      );
+    // Links to one node that are cut for the same period share a band, which names all their senders.
+    const isCut = (b: Band) => b.label?.startsWith(cannotHear);
+    const coincides = (b: Band) => b.lane === band.lane && b.from === band.from && b.to === band.to;
+    const twin = isCut(band) && bands.find((b) => isCut(b) && coincides(b));
     if (twin) twin.label = `${twin.label}, ${sender}`;
     else bands.push(band);
   }

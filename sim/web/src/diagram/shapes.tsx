@@ -4,7 +4,17 @@ import type { ComponentChildren, VNode } from "preact";
 import { duration } from "../format";
 import { breakWidth } from "./axis";
 import { isCall, type Arrow, type Call } from "./figure";
-import { fonts, middleOf, pointOn, type Box, type Label, type Layout, type Line, type Point } from "./layout";
+import {
+  fonts,
+  middleOf,
+  pointOn,
+  stripesOf,
+  type Box,
+  type Label,
+  type Layout,
+  type Line,
+  type Point,
+} from "./layout";
 
 const [ink, soft, edge, faint, card, bad] = ["ink", "soft", "edge", "line", "card", "bad"].map(
   (name) => `var(--${name})`,
@@ -32,12 +42,16 @@ export const pathOf = ([a, b]: Line) => `M${at(a)}L${at(b)}`;
 
 /** Returns the path of a line with a head of the given length, which stops `short` pixels before the end. */
 function arrowPath(line: Line, head: number, short: number): string {
-  const [a, b] = line,
-    length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const tip = pointOn(line, 1 - short / length),
-    base = pointOn(line, 1 - (short + head) / length);
-  const [dx, dy] = [(0.36 * head * (b.y - a.y)) / length, (0.36 * head * (a.x - b.x)) / length];
-  return `${pathOf([a, base])}M${at(tip)}L${at({ x: base.x + dx, y: base.y + dy })}L${at({ x: base.x - dx, y: base.y - dy })}z`;
+  const [a, b] = line;
+  const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
+  const tip = pointOn(line, 1 - short / length);
+  const base = pointOn(line, 1 - (short + head) / length);
+  const halfWidth = 0.36 * head;
+  const dx = (halfWidth * (b.y - a.y)) / length;
+  const dy = (halfWidth * (a.x - b.x)) / length;
+  const left = { x: base.x + dx, y: base.y + dy };
+  const right = { x: base.x - dx, y: base.y - dy };
+  return `${pathOf([a, base])}M${at(tip)}L${at(left)}L${at(right)}z`;
 }
 
 const cross = ({ x, y }: Point, r: number) =>
@@ -48,10 +62,12 @@ export const colourOf = (a: Pick<Arrow, "weight" | "colour">) => a.colour ?? (a.
 /** The colours of the messages that spread a single write. */
 export const effectColours = { pushed: "#1f6fd0", fetched: "#e8890c", duplicate: soft };
 
+const strokeWidths: Record<Arrow["weight"], number> = { write: 1.7, news: 1.1, routine: 0.8 };
+
 function message(a: Pick<Arrow, "weight" | "colour" | "lost" | "duplicate">, line: Line, fine: boolean): VNode {
-  const colour = colourOf(a),
-    write = a.weight === "write";
-  const style = { stroke: colour, "stroke-width": (write ? 1.7 : a.weight === "news" ? 1.1 : 0.8) * (fine ? 0.55 : 1) };
+  const colour = colourOf(a);
+  const write = a.weight === "write";
+  const style = { stroke: colour, "stroke-width": strokeWidths[a.weight] * (fine ? 0.55 : 1) };
   if (a.duplicate)
     return (
       <g class="duplicate" stroke={colour}>
@@ -213,7 +229,7 @@ export function Course({ layout }: { layout: Layout }) {
       {figure.bars.map(
         (b) =>
           b.colour &&
-          bar({ ...span(b.from, b.to), height: track / (b.stripe?.[1] ?? 1) }, middleOf(b, ys, track), b.colour, dense),
+          bar({ ...span(b.from, b.to), height: track / stripesOf(b) }, middleOf(b, ys, track), b.colour, dense),
       )}
       {figure.calls.map(
         (c) =>
@@ -354,6 +370,10 @@ const sample: Line = [
   { x: 1, y: 6 },
   { x: 23, y: 6 },
 ];
+const vertical = (x: number, from: number, to: number): Line => [
+  { x, y: from },
+  { x, y: to },
+];
 const blue = "#1f6fd0";
 
 /** The symbols of a legend, each 22 by 12 pixels. */
@@ -366,28 +386,7 @@ export const symbols = {
   routine: () => message({ weight: "routine" }, sample, false),
   lost: () => message({ weight: "write", colour: blue, lost: true }, [sample[0], { x: 16, y: 6 }], false),
   call: () => (
-    <path
-      d={
-        arrowPath(
-          [
-            { x: 7, y: 0 },
-            { x: 7, y: 12 },
-          ],
-          4,
-          1,
-        ) +
-        arrowPath(
-          [
-            { x: 15, y: 12 },
-            { x: 15, y: 0 },
-          ],
-          4,
-          1,
-        )
-      }
-      fill={ink}
-      stroke={ink}
-    />
+    <path d={arrowPath(vertical(7, 0, 12), 4, 1) + arrowPath(vertical(15, 12, 0), 4, 1)} fill={ink} stroke={ink} />
   ),
   band: () => <rect width="22" height="12" {...fault} />,
   square: () => mark({ write: true, colour: blue }, { x: 14, y: 6 }),

@@ -52,8 +52,10 @@ function wasi(memory: () => DataView): WebAssembly.ModuleImports {
     },
     fd_write(_file: number, vector: number, _count: number, written: number) {
       const view = memory();
+      // Only the first element of the I/O vector is written. It is an address followed by a length.
+      const address = view.getUint32(vector, true);
       const length = view.getUint32(vector + 4, true);
-      printed += new TextDecoder().decode(new Uint8Array(view.buffer, view.getUint32(vector, true), length));
+      printed += new TextDecoder().decode(new Uint8Array(view.buffer, address, length));
       view.setUint32(written, length, true);
       return OK;
     },

@@ -3,6 +3,7 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { duration } from "../format";
 import type { Recorded } from "../learn/run";
+import { beforeStart } from "../learn/scene";
 import { Value } from "../map/WorldMap";
 import { partsOf, type Cell, type Part } from "./parts";
 import { stateAt } from "./state";
@@ -65,7 +66,7 @@ function Panel({ run, time, colours, node }: Props) {
   );
 
   // The last step is the one that the cursor has reached most recently. It began where the step before it ended.
-  const since = run.started ? (pace.steps[pace.steps.findLastIndex((t) => t <= time) - 1] ?? -Number.MIN_VALUE) : time;
+  const since = run.started ? (pace.steps[pace.steps.findLastIndex((t) => t <= time) - 1] ?? beforeStart) : time;
   const before = useMemo(
     () => columns.map((n) => stateAt(recording.nodeStates[n], since)),
     [recording, columns, since],

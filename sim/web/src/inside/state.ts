@@ -1,6 +1,6 @@
 // Reads the state of a node at one time from the changes in a recording.
 
-import type { Bookmark, CachedRead, Dot, Entry, NodeState, Lesson, Recording, Timestamp } from "../engine";
+import type { Bookmark, CachedRead, Dot, Entry, NodeState, Lesson, Reading, Recording, Timestamp } from "../engine";
 import { duration } from "../format";
 
 export interface State {
@@ -25,14 +25,8 @@ export const originOf = ({ node, incarnation }: Dot) => `${node} ${incarnation}`
 
 export function stateAt({ readings, entries, vector, cache }: NodeState, time: number): State {
   const past = <T extends { at: number }>(changes: T[]) => changes.filter((c) => c.at <= time);
-  const {
-    at,
-    wall,
-    hybrid,
-    stable,
-    staleness,
-    heard = [],
-  } = readings.findLast((r) => r.at <= time) ?? { at: 0, wall: 0 };
+  const reading: Reading = readings.findLast((r) => r.at <= time) ?? { at: 0, wall: 0 };
+  const { at, wall, hybrid, stable, staleness, heard = [] } = reading;
   const state: State = {
     wall: wall + time - at,
     hybrid,
@@ -75,12 +69,11 @@ export const originName = (lesson: Lesson, { node, incarnation }: Dot) =>
 /** Formats a clock's time, which is negative before the start of the scene. */
 export function clockTime(ms: number): string {
   const size = Math.abs(ms);
-  const text =
-    size < 10_000
-      ? `${size.toFixed(1)}\u00a0ms`
-      : size < 300_000
-        ? `${(size / 1000).toFixed(3)}\u00a0s`
-        : `${(size / 60_000).toFixed(1)}\u00a0min`;
+  let text: string;
+  if (size < 10_000) text = `${size.toFixed(1)}\u00a0ms`;
+  else if (size < 300_000) text = `${(size / 1000).toFixed(3)}\u00a0s`;
+  else text = `${(size / 60_000).toFixed(1)}\u00a0min`;
+  // A time that is rounded to 0.0 ms gets no sign.
   return ms <= -0.05 ? `−${text}` : text;
 }
 

@@ -162,7 +162,9 @@ function FaultForm({ run: { lesson, time }, add, kinds }: FormProps & { kinds: F
   const [node, setNode] = useState(0);
   const [wanted, setTo] = useState(1);
   const others = [...lesson.nodes.keys()].filter((n) => n !== node);
-  const to = kind !== "net.cut" && kind !== "net.delay" ? undefined : wanted === node ? others[0] : wanted;
+  const affectsLink = kind === "net.cut" || kind === "net.delay";
+  const receiver = wanted === node ? others[0] : wanted;
+  const to = affectsLink ? receiver : undefined;
   return (
     <Form submit={() => add({ do: kind, at: time, node, to, by: amounts[kind] })}>
       <Select label="Fault" options={kinds} name={(k) => verbs[k]} value={kind} set={setKind} />

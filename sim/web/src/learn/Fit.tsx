@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 const minZoom = 0.7;
 /** Content that shrinks also gains width and may rearrange itself, so it shrinks in steps. */
 const largestStep = 0.06;
+const slack = 2; // px, because the measured heights are rounded
 
 interface Props {
   class: string;
@@ -28,7 +29,8 @@ export function Fit({ class: name, subject, children }: Props) {
     function shrink() {
       const zoom = Number(content.style.zoom);
       if (outer.scrollHeight <= outer.clientHeight || zoom <= minZoom) return;
-      zoomTo(Math.max(minZoom, zoom - largestStep, (zoom * (outer.clientHeight - 2)) / outer.scrollHeight));
+      const fitting = (zoom * (outer.clientHeight - slack)) / outer.scrollHeight;
+      zoomTo(Math.max(minZoom, zoom - largestStep, fitting));
     }
     const observer = new ResizeObserver(() => {
       cancelAnimationFrame(request);

@@ -16,6 +16,8 @@ import { Citation, Code, showCode } from "./Source";
 import { Stage } from "./Stage";
 import { Comparison, Figures, Slider, useTried } from "./Vary";
 
+type Part = "opening" | "predict" | "fix" | "check";
+
 export function LessonView({ lesson, request, heading, next }: ViewProps) {
   const [plain, fix] = lesson.settings;
   const { opening } = lesson;
@@ -34,13 +36,12 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
     lesson.settings.findIndex((s) => s.id === run.request.setting),
   );
   const tried = useTried(run);
-  const part = run.request.check
-    ? "check"
-    : current > 0 || slid !== undefined
-      ? "fix"
-      : opening && run.request.setting === opening.id
-        ? "opening"
-        : "predict";
+  function currentPart(): Part {
+    if (run.request.check) return "check";
+    if (current > 0 || slid !== undefined) return "fix";
+    return opening && run.request.setting === opening.id ? "opening" : "predict";
+  }
+  const part = currentPart();
   const [guesses, setGuesses] = useState<Record<string, number | undefined>>({});
   const guess = guesses[part];
   // A link can lead straight to a later part, in which case the story has to be shown there.
@@ -52,7 +53,7 @@ export function LessonView({ lesson, request, heading, next }: ViewProps) {
     setGuesses({ ...guesses, [part]: i });
     run.load({}, "play");
   }
-  function go(to: typeof part) {
+  function go(to: Part) {
     setGuesses({ ...guesses, [to]: undefined });
     if (to !== part) setSkipped(false);
     const setting = {

@@ -7,7 +7,7 @@ import { Carried, Marks } from "../inside/marks";
 import { bookmarkAt, originsOf, stateAt } from "../inside/state";
 import { grey, Value, WorldMap, type Flight, type Way } from "../map/WorldMap";
 import type { Recorded } from "./run";
-import { conditions, faultsAt, hasSeveralKeys, quoted, inFlight, isOdd, regionOf } from "./scene";
+import { beforeStart, conditions, faultsAt, hasSeveralKeys, quoted, inFlight, isOdd, regionOf } from "./scene";
 
 /** The number of moments at which the cards are measured in advance. */
 const maxForecast = 60;
@@ -150,7 +150,7 @@ export function SceneMap({ run, time, colours, keys, protocol, onSelect }: Props
 
   const forecast = useMemo(() => {
     const stride = Math.ceil(pace.steps.length / maxForecast);
-    const times = [-Number.MIN_VALUE, ...pace.steps.filter((_, i) => i % stride === 0)];
+    const times = [beforeStart, ...pace.steps.filter((_, i) => i % stride === 0)];
     return (region: string) => times.map((time) => label(region, time));
   }, [recording.digest]);
 
@@ -190,15 +190,14 @@ function Person({
     put: [`is writing${key}`, `wrote ${quoted(o, withKey)}`],
     delete: [`is deleting${key}`, `deleted${key || " it"}`],
   }[o.do];
-  const text =
-    time < o.invoked
-      ? "is here"
-      : time < o.returned
-        ? `${during}\u00a0…`
-        : { ok: after, failed: "got an error", unknown: "got no response" }[o.outcome];
+  function activity() {
+    if (time < o.invoked) return "is here";
+    if (time < o.returned) return `${during}\u00a0…`;
+    return { ok: after, failed: "got an error", unknown: "got no response" }[o.outcome];
+  }
   return (
     <p class={time >= o.returned && isOdd(o) ? "person odd" : "person"}>
-      <b>{name}</b> {text}
+      <b>{name}</b> {activity()}
       {children}
     </p>
   );

@@ -9,7 +9,7 @@ import { pictures } from "../picture/pictures";
 import { Fit } from "./Fit";
 import { Caption } from "./narration";
 import { isRecorded, type Recorded, type Run } from "./run";
-import { coloursOf, keysOf } from "./scene";
+import { beforeStart, coloursOf, keysOf } from "./scene";
 import { SceneMap } from "./SceneMap";
 import { TimeBar } from "./TimeBar";
 import "./stage.css";
@@ -51,7 +51,7 @@ export function Stage({ run }: { run: Run }) {
 
 function Scene({ run }: { run: Recorded }) {
   const { lesson, recording } = run;
-  const time = run.started ? run.time : -Number.MIN_VALUE;
+  const time = run.started ? run.time : beforeStart;
   const colours = useMemo(() => coloursOf(recording), [recording]);
   const keys = useMemo(() => keysOf(recording).slice(-maxKeys), [recording]);
   const inside = useInside();

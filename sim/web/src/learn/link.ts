@@ -6,8 +6,10 @@ export function toHash({ lesson, seed, setting, check, actions }: Request): stri
   const query = new URLSearchParams({ seed: String(seed) });
   if (setting) query.set("setting", setting);
   if (check) query.set("check", "1");
-  if (actions?.length)
-    query.set("actions", btoa(String.fromCharCode(...new TextEncoder().encode(JSON.stringify(actions)))));
+  if (actions?.length) {
+    const bytes = new TextEncoder().encode(JSON.stringify(actions));
+    query.set("actions", btoa(String.fromCharCode(...bytes)));
+  }
   return `#${lesson}?${query}`;
 }
 

@@ -30,6 +30,7 @@ export function paceOf(
   withProtocol: boolean,
 ): Pace {
   const news = protocol.filter((m) => withProtocol && !m.routine);
+  // The times at which the narration has a sentence, which needs time to be read.
   const spoken = new Set([
     0,
     ...notes.map((n) => n.at),
@@ -47,16 +48,12 @@ export function paceOf(
   const film = [0];
   for (const [i, to] of moments.slice(1).entries()) {
     const from = moments[i];
-    const writing = messages.some((m) => inFlight(m, from)),
-      talking = !writing && news.some((m) => inFlight(m, from));
-    film.push(
-      film[i] +
-        clamp(
-          (talking ? perProtocolMs : perFlightMs) * (to - from),
-          spoken.has(from) ? pause : 0,
-          writing || talking ? longestFlight : longestIdle,
-        ),
-    );
+    const writing = messages.some((m) => inFlight(m, from));
+    const talking = !writing && news.some((m) => inFlight(m, from));
+    const stretched = (talking ? perProtocolMs : perFlightMs) * (to - from);
+    const least = spoken.has(from) ? pause : 0;
+    const most = writing || talking ? longestFlight : longestIdle;
+    film.push(film[i] + clamp(stretched, least, most));
   }
   const steps = moments.filter((t, i) => spoken.has(t) || (moments[i + 1] ?? Infinity) - t > shortestStep);
   return {

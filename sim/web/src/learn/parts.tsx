@@ -100,7 +100,11 @@ export function Choices({
   choose: (i: number) => void;
 }) {
   const open = guess === undefined && answer === undefined;
-  const mark = (i: number) => (answer === undefined ? "" : i === answer ? "right" : i === guess ? "wrong" : "");
+  function mark(i: number) {
+    if (answer === undefined) return "";
+    if (i === answer) return "right";
+    return i === guess ? "wrong" : "";
+  }
   return (
     <fieldset class="choices">
       <legend class={question.text.length > longQuestion ? "long" : ""}>{question.text}</legend>
@@ -118,16 +122,11 @@ export function Verdict({ guess, answer }: { guess?: number; answer: number }) {
   return <b class={guess === answer ? "good" : "bad"}>{guess === answer ? "You were right. " : "Not this time. "}</b>;
 }
 
-export const amount = ({ value, unit, failed, unfinished }: Cost) =>
-  unfinished ? (
-    "not yet"
-  ) : failed ? (
-    <span class="bad">{duration(value)}, failed</span>
-  ) : unit === "ms" ? (
-    duration(value)
-  ) : (
-    String(value)
-  );
+export function amount({ value, unit, failed, unfinished }: Cost) {
+  if (unfinished) return "not yet";
+  if (failed) return <span class="bad">{duration(value)}, failed</span>;
+  return unit === "ms" ? duration(value) : String(value);
+}
 
 export function Fold({ title, open, children }: { title: string; open?: boolean; children: ComponentChildren }) {
   return (

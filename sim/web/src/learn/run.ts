@@ -49,6 +49,7 @@ export const isRecorded = (run: Run): run is Recorded => run.recording !== undef
 /** The state in which a new recording starts: waiting for a prediction, paused, or playing. */
 export type Begin = "wait" | "pause" | "play";
 
+/** Returns the state with the cursor at a time. Playback stops at the climax if that lies ahead, and otherwise at the end. */
 function moved(s: State, time: number, playing: boolean): State {
   const end = playing && (!s.watched || s.time < s.climax) ? s.climax : s.recording!.duration;
   return {
@@ -83,7 +84,8 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
   async function load(changes: Partial<Request>, begin: Begin, from = 0): Promise<boolean> {
     const request = { ...state.request, ...changes };
     latest.current?.abort();
-    const { signal } = (latest.current = new AbortController());
+    latest.current = new AbortController();
+    const { signal } = latest.current;
     const changed = Object.keys(changes).length > 0;
     const address = location.hash;
     set((s) => ({ ...s, playing: false, busy: true }));
@@ -117,9 +119,11 @@ export function useRun(lesson: Lesson, first: Request, begin: Begin) {
   // Limiting the length of a frame lets a tab that was hidden resume where it left off.
   const longestFrame = 250;
   useFrames(state.playing, (elapsed) =>
-    set((s) =>
-      s.playing ? moved(s, pace!.toTime(pace!.toFilm(s.time) + speed * Math.min(elapsed, longestFrame)), true) : s,
-    ),
+    set((s) => {
+      if (!s.playing) return s;
+      const film = pace!.toFilm(s.time) + speed * Math.min(elapsed, longestFrame);
+      return moved(s, pace!.toTime(film), true);
+    }),
   );
 
   return {

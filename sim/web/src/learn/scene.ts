@@ -6,6 +6,9 @@ import { colour, grey } from "../map/WorldMap";
 /** A run with more nodes than this is drawn without labels. */
 export const maxDetailed = 10;
 
+/** The time just before a run begins, at which only the events that set the scene have happened. */
+export const beforeStart = -Number.MIN_VALUE;
+
 export const regionOf = (lesson: Lesson, node: number) => lesson.regions[lesson.nodes[node].region].id;
 
 /** Returns the colour of each write, by operation. Writes that set the scene are grey. */
@@ -20,6 +23,7 @@ export const faultsAt = ({ faults, duration }: Recording, time: number) =>
 
 export const inFlight = (m: Message, time: number) => m.sent <= time && time < m.arrives;
 
+/** Reports whether an operation went wrong: it was stale, revealed a lost write, or did not succeed. */
 export const isOdd = (o: Operation) => o.stale || o.lost || o.outcome !== "ok";
 
 export const keysOf = ({ values }: Recording) => [...new Set(values.map((h) => h.key))];

@@ -37,12 +37,16 @@ function forward() {
     if (!run.started) return void run.load({}, "pause");
     // At the climax the page offers its next part. Without one, the steps continue to the end of the run.
     const end = run.watched && onward() ? run.climax : recording.duration;
-    if (time < end)
-      return run.seek(Math.min(pace.steps.find((t) => t > time) ?? end, time < run.climax ? run.climax : end));
+    if (time < end) {
+      const step = pace.steps.find((t) => t > time) ?? end;
+      const limit = time < run.climax ? run.climax : end;
+      return run.seek(Math.min(step, limit));
+    }
   }
   const next = onward();
   if (!next || scrollTowards(next)) return;
-  if (trail.push(location.hash) > maxTrail) trail.shift();
+  trail.push(location.hash);
+  if (trail.length > maxTrail) trail.shift();
   next.click();
 }
 

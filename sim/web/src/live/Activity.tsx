@@ -19,13 +19,23 @@ const charts: { figure: keyof Figures; title: string; about: string; y: Axis }[]
   { figure: "staleness", title: "Staleness", about: "the most that reads report", y: { from: 0, to: 1, format: time } },
 ];
 
-const ago = (seconds: number) => (seconds > -0.5 ? "now" : `−${Math.round(-seconds)} s`);
+/** Labels a time on the x axis, which is in seconds and negative in the past. */
+function ago(seconds: number): string {
+  const age = Math.round(-seconds);
+  return age > 0 ? `−${age} s` : "now";
+}
+
+/** The x axis grows with the history, from this many seconds up to `span`. */
+const shortestSpan = span / 4;
+/** A y axis reaches this factor above its highest value. */
+const headroom = 1.1;
 
 const regionColours = 12; // --s1 to --s6 in chart.css, and the others in live.css
 
 export function Activity({ cluster, history: { samples } }: { cluster: Cluster; history: History }) {
   const end = samples.at(-1)!.at;
-  const x: Axis = { from: -clamp((end - samples[0].at) / 1000, span / 4, span), to: 0, format: ago };
+  const times = samples.map((s) => (s.at - end) / 1000); // in seconds, and 0 for the latest sample
+  const x: Axis = { from: -clamp(-times[0], shortestSpan, span), to: 0, format: ago };
   const regions = cluster.regions.map((name, i) => {
     const nodes = nodesOf(cluster, name).map((n) => n.name);
     return { name, color: `s${1 + (i % regionColours)}`, figures: samples.map((s) => figuresOf(s, nodes)) };
@@ -38,9 +48,10 @@ export function Activity({ cluster, history: { samples } }: { cluster: Cluster; 
             name: r.name,
             color: r.color,
             width: figure === "propagation" ? 5 : 2, // a single write is only a dot
-            points: r.figures.map((f, i) => [(samples[i].at - end) / 1000, f[figure]]),
+            points: r.figures.map((f, i) => [times[i], f[figure]]),
           }));
-          const to = Math.max(y.to, ...series.flatMap((s) => s.points.map(([, value]) => 1.1 * (value ?? 0))));
+          const values = series.flatMap((s) => s.points.map(([, value]) => value ?? 0));
+          const to = Math.max(y.to, headroom * Math.max(0, ...values));
           return (
             <div key={figure}>
               <h2>

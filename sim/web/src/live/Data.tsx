@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { Form, Input, Problem, Select } from "../controls";
 import { useLoad } from "../hooks";
-import { get, kv, send, writeKey, type Change, type Key } from "./api";
+import { get, kv, maxKeyLength, send, writeKey, type Change, type Key } from "./api";
 import { isReady, type Cluster } from "./cluster";
 
 const keysPerPage = 30;
@@ -149,7 +149,7 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
           label="Keys that begin with"
           value={query.prefix}
           set={(prefix) => setQuery({ prefix, cursor: "" })}
-          max={512}
+          max={maxKeyLength}
         />
         <button onClick={() => setQuery({ ...query, cursor: "" })}>List again</button>
         <button onClick={() => setDraft({ key: "", value: "" })}>New key</button>
@@ -170,7 +170,13 @@ function Keys({ path, title, changes, change, watch }: Props & { path: string; t
       </div>
       {draft && (
         <Form submit={() => change(() => write("PUT", draft))}>
-          <Input label="Name" value={draft.key} set={(key) => setDraft({ ...draft, key })} max={512} required />
+          <Input
+            label="Name"
+            value={draft.key}
+            set={(key) => setDraft({ ...draft, key })}
+            max={maxKeyLength}
+            required
+          />
           {draft.value === undefined ? (
             <p class="note full">
               This key cannot be edited here, because its value is too large or not plain text, or its metadata has huge

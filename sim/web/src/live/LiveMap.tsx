@@ -10,8 +10,11 @@ import { isCut, isFailing, linkOf, nodesOf, responds, staleness, type Cluster, t
 import { nodeAction, regionAction } from "./Faults";
 import { colourOf, describeEntry, Held, valuesOf, type ReplicasByNode } from "./Replicas";
 
-const slower = 15; // the slow-motion factor
+const slowMotion = 15; // a replay takes this many times as long as the delay of its link
+const shortestReplay = 400; // ms
+const longestReplay = 2500; // ms
 
+/** The replay of a write's way to a region. It lasts for `ms`, during which the region still shows the replicas of `before`. */
 interface Arrival extends Way {
   colour: string;
   start: number;
@@ -23,20 +26,15 @@ function arrivals(cluster: Cluster, before: ReplicasByNode, after: ReplicasByNod
   return cluster.nodes.flatMap(({ name, region: to }) => {
     const entry = after.get(name)?.holds;
     const from = cluster.nodes.find((n) => n.name === entry?.from)?.region;
-    if (
-      !entry ||
-      !from ||
-      from === to ||
-      !before.has(name) ||
-      entry.write.version === before.get(name)!.holds?.write.version
-    )
-      return [];
+    if (!entry || !from || from === to) return [];
+    const isNew = before.has(name) && entry.write.version !== before.get(name)!.holds?.write.version;
+    if (!isNew) return [];
     return {
       from,
       to,
       colour: colourOf(entry.write),
       start,
-      ms: clamp(slower * (linkOf(cluster, from, to)?.ms ?? 0), 400, 2500),
+      ms: clamp(slowMotion * (linkOf(cluster, from, to)?.ms ?? 0), shortestReplay, longestReplay),
       before,
     };
   });

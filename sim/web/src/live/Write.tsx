@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
 import { has } from "../features";
 import { duration, plural } from "../format";
-import { kv, newestOf, send, writeKey, writerOf, type Change, type Key } from "./api";
+import { kv, maxKeyLength, newestOf, send, writeKey, writerOf, type Change, type Key } from "./api";
 import { isReady, linkOf, msBetween, nodesOf, responds, type Cluster, type Node } from "./cluster";
 import { colourOf, fetchReplica, Held, valuesOf, type ReplicasByNode } from "./Replicas";
 
@@ -47,7 +47,7 @@ export function WriteForm({ cluster, watch, change, setBookmark }: Props) {
   }
   return (
     <Form submit={() => change(submit)}>
-      <Input label="Key" value={key} set={type} max={512} required />
+      <Input label="Key" value={key} set={type} max={maxKeyLength} required />
       <Input label="Value" value={value} set={setValue} max={1024} />
       <Select label="Region" options={cluster.regions} value={region} set={setRegion} />
       <button class="primary">Write</button>
@@ -74,9 +74,12 @@ export function Spread({ cluster, replicas }: { cluster: Cluster; replicas: Repl
     const running = nodes.filter(responds);
     const waiting = running.some((n) => !informed.includes(n));
     const ms = waiting ? undefined : lastArrival(running);
-    const state = running.length === 0 ? "down" : !newest ? "–" : waiting ? "waiting" : "arrived";
+    let state = waiting ? "waiting" : "arrived";
+    if (running.length === 0) state = "down";
+    else if (!newest) state = "–";
     return { region, ms, state, delay: newest && linkOf(cluster, newest.region, region)?.ms };
   });
+  // A lane stands for at least 10 ms, and reaches a fifth beyond the tick of the longest delay.
   const scale = Math.max(10, ...lanes.flatMap((l) => [l.ms ?? 0, 1.2 * (l.delay ?? 0)]));
   const percent = (ms = 0) => `${(100 * ms) / scale}%`;
 

@@ -5,6 +5,9 @@ import { plural } from "../format";
 export const kv = "admin/v1/client/v4/accounts/local/storage/kv";
 export const faults = "admin/v1/chaos/faults";
 
+/** The most characters that an input for a key accepts. */
+export const maxKeyLength = 512;
+
 const timeout = 30_000; // ms
 
 export const request = (path: string, init: RequestInit) =>

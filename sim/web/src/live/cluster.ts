@@ -71,6 +71,8 @@ interface DevCluster {
   profile: string;
 }
 
+const nanosecondsPerMs = 1e6;
+
 async function fetchAll() {
   const { regions, statuses, links, summary, profile } = await get<DevCluster>("v1/cluster");
   const ports = new Map(regions.flatMap((r) => r.nodes ?? []).map((n) => [n.id, n.api]));
@@ -80,7 +82,7 @@ async function fetchAll() {
   });
   return {
     nodes,
-    links: (links ?? []).map((l) => ({ from: l.From, to: l.To, ms: l.Delay / 1e6, cutBy: l.CutBy ?? [] })),
+    links: (links ?? []).map((l) => ({ from: l.From, to: l.To, ms: l.Delay / nanosecondsPerMs, cutBy: l.CutBy ?? [] })),
     summary,
     profile,
   };

@@ -10,8 +10,8 @@ export const span = 120;
 export const maxEvents = 200;
 
 /** The least and the most seconds that a sample covers. After a longer pause, as in a hidden tab, the charts have a gap. */
-const shortest = 1,
-  longest = 10;
+const shortest = 1;
+const longest = 10;
 
 /** The activity of the nodes during the `seconds` before `at`, which is in ms since the epoch. */
 export interface Sample {
@@ -59,7 +59,8 @@ export function observe(now: Cluster, conflicts?: Conflict[]): History {
   if (found.length > 0) events = [...events, ...found].slice(-maxEvents);
   previous = now;
   knownConflicts = conflicts;
-  return (history = { samples, events });
+  history = { samples, events };
+  return history;
 }
 
 /** Returns the earlier status of the same process. A restart resets the totals of a node. */
@@ -101,7 +102,8 @@ const notable: Record<string, Change> = {
 /** Describes what has changed between two states. The first state is compared with a cluster that has no trouble. */
 function changes(before: Cluster | undefined, now: Cluster): Change[] {
   const found: Change[] = [];
-  const [earlier, active] = [before ? otherFaults(before) : [], otherFaults(now)];
+  const earlier = before ? otherFaults(before) : [];
+  const active = otherFaults(now);
   const healed = earlier.filter((f) => !active.includes(f));
   const injected = active.filter((f) => !earlier.includes(f));
   if (healed.length > 0) found.push([`Healed: ${some(healed)}.`, false]);

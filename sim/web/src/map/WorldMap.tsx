@@ -36,6 +36,10 @@ const red = "#e0443a";
 /** More trails than this would hide the map, and take too long to draw. */
 const maxTrails = 40;
 
+/** A pill is the rounded label of a message in flight. These are in pixels. */
+const pillHeight = 18;
+const pillPadding = 14;
+
 const topology = JSON.parse(atlas);
 // The outline is in degrees, and leaves out Antarctica.
 const projection = geoEquirectangular()
@@ -186,7 +190,8 @@ function draw(
   const taken = [...plan.cards];
   /** Returns a free box that has room for a text and contains p, if there is one. */
   function roomFor(text: string, p: Point): Box | undefined {
-    const [width, height] = [pen.measureText(text).width + 14, 18];
+    const width = pen.measureText(text).width + pillPadding;
+    const height = pillHeight;
     const right = pen.canvas.width / devicePixelRatio - width;
     const box = [width / 2, height / 2, width - height / 2]
       .map((left) => ({ x: clamp(p.x - left, 0, right), y: Math.max(0, p.y - height / 2), width, height }))
@@ -197,7 +202,8 @@ function draw(
   Object.assign(pen, { font: "600 11px system-ui", textAlign: "center", textBaseline: "middle" });
   for (const flight of flights) {
     const head = routeOf(flight)(flight.share);
-    pen.fillStyle = pen.strokeStyle = flight.colour;
+    pen.fillStyle = flight.colour;
+    pen.strokeStyle = flight.colour;
     if (flight.lost && flight.share === 1) {
       cross(head);
       continue;

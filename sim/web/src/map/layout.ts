@@ -1,4 +1,5 @@
-// The geometry of the map, in CSS pixels.
+// The geometry of the map, in CSS pixels. Each region has a pin, which is the dot at its location, and a card, which
+// is the box with its values. A slot is the room that is reserved for a card, and a leader is the line from a card to its pin.
 
 import { locate } from "./places";
 
@@ -49,7 +50,8 @@ export function arrange(regions: string[], cards: Size[], map: Size, controls: B
   const area = cards.reduce((sum, card) => sum + Math.min(card.width, map.width) * card.height, 0);
   const least = Math.max(map.height, area / map.width, ...cards.map((card) => card.height + 2 * cardGap));
   const thorough = regions.length <= maxThorough;
-  for (let height = Math.ceil(least); ; height = Math.ceil((thorough ? 1.07 : 1.5) * height)) {
+  const growth = thorough ? 1.07 : 1.5;
+  for (let height = Math.ceil(least); ; height = Math.ceil(growth * height)) {
     const size = { width: map.width, height };
     const obstacles = controls.map((c) => (c.y > map.height / 2 ? { ...c, y: c.y + height - map.height } : c));
     let best: (Plan & { cost: number }) | undefined;
@@ -143,6 +145,9 @@ function optionsOf(pins: Point[], cards: Size[], map: Size, controls: Box[]): Op
   );
 }
 
+const hidesLeader = (a: Option, b: Option) =>
+  overlap(a.leader, b.box, 1) > 0 || overlap(a.box, b.leader, 1) > 0 || overlap(a.leader, b.leader, 1) > 0;
+
 /** Moves each card in turn to its cheapest position. The cost is infinite if some cards still overlap in the end. */
 function placeCards(options: Option[][], order: number[]): { slots: Box[]; cost: number } {
   const failure = { slots: [], cost: Infinity };
@@ -152,16 +157,16 @@ function placeCards(options: Option[][], order: number[]): { slots: Box[]; cost:
   const costs: number[] = [];
   for (const overlapCost of overlapCosts) {
     const conflict = (a: Option, b: Option) =>
-      overlapCost * overlap(a.box, b.box, cardGap) +
-      (overlap(a.leader, b.box, 1) || overlap(a.box, b.leader, 1) || overlap(a.leader, b.leader, 1)
-        ? hiddenLeaderCost
-        : 0);
+      overlapCost * overlap(a.box, b.box, cardGap) + (hidesLeader(a, b) ? hiddenLeaderCost : 0);
     for (const i of order) {
       costs[i] = Infinity;
       for (const option of options[i]) {
         if (option.cost >= costs[i]) break;
         const cost = placed.reduce((sum, other, j) => (j === i ? sum : sum + conflict(option, other)), option.cost);
-        if (cost < costs[i]) [placed[i], costs[i]] = [option, cost];
+        if (cost < costs[i]) {
+          placed[i] = option;
+          costs[i] = cost;
+        }
       }
     }
   }
@@ -186,15 +191,19 @@ function positionsOf(pin: Point, { width, height }: Size, map: Size, regions: nu
 
 /** A longer arc is flatter, so that it stays on the map. */
 const longestArc = 250;
+const loopRadius = 18;
 
 /**
  * Returns the point at a fraction of the way between two pins. The two directions follow different arcs, and a link
  * within a region is a loop.
  */
 export function along(from: Point, to: Point, share: number): Point {
-  if (from === to)
-    return { x: from.x + 18 * Math.sin(2 * Math.PI * share), y: from.y - 18 + 18 * Math.cos(2 * Math.PI * share) };
+  if (from === to) {
+    const angle = 2 * Math.PI * share;
+    return { x: from.x + loopRadius * Math.sin(angle), y: from.y - loopRadius + loopRadius * Math.cos(angle) };
+  }
   const [dx, dy] = [to.x - from.x, to.y - from.y];
-  const bend = share * (1 - share) * (dx > 0 ? 0.45 : -0.65) * Math.min(1, longestArc / distance(from, to));
+  const curvature = dx > 0 ? 0.45 : -0.65;
+  const bend = share * (1 - share) * curvature * Math.min(1, longestArc / distance(from, to));
   return { x: from.x + share * dx + bend * dy, y: from.y + share * dy - bend * dx };
 }

@@ -34,6 +34,7 @@ export function Clocks({ run, time, colours }: PictureProps) {
   const name = (node: number) => lesson.nodes[node].name;
   const readings = (node: number) => recording.nodeStates[node].readings;
 
+  // The axes start at a round time, and leave about a third of room after the last write and above the highest clock.
   const start = 100 * Math.floor(writes[0].at / 100);
   const end = Math.min(recording.duration, Math.max(start + 550, last.at + 0.3 * (last.at - start)));
   const low = Math.min(start, ...writes.map((w) => w.wall));

@@ -53,7 +53,8 @@ interface Message {
 interface WhatIf {
   recording: Recording;
   messages: Message[];
-  lesson: string;
+  /** A sentence that says what the change shows. */
+  moral: string;
   focus: string;
 }
 
@@ -82,11 +83,11 @@ function Composite(props: Props) {
   for (const m of messages) states.push(m.isDelayed ? states.at(-1)! : merge(states.at(-1)!, m.update));
 
   /** Delayed messages stay behind the others. */
-  const rearrange = (changed: Message[], lesson: string, focus: string) =>
+  const rearrange = (changed: Message[], moral: string, focus: string) =>
     setWhatIf({
       recording,
       messages: changed.toSorted((a, b) => Number(!!a.isDelayed) - Number(!!b.isDelayed)),
-      lesson,
+      moral,
       focus,
     });
   function toggleDelay(m: Message) {
@@ -104,7 +105,7 @@ function Composite(props: Props) {
   function outcome() {
     const result = resultOf(states.at(-1)!);
     if (result !== resultOf(stateAfter(updates))) return `${here} has ${result} until the delayed message arrives.`;
-    if (whatIf) return `The ${kind.result} is ${result} again. ${whatIf.lesson}`;
+    if (whatIf) return `The ${kind.result} is ${result} again. ${whatIf.moral}`;
     if (kind !== counter || ofScene.some((u) => !isNumber(recording.operations[u.write].value)))
       return `The ${kind.result} is ${result}. What if the messages arrived differently?`;
     const start = resultOf(stateAfter(updates.filter((u) => !ofScene.includes(u))));

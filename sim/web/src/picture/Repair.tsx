@@ -11,7 +11,7 @@ export function Repair(props: PictureProps) {
   const { repair } = run.recording;
   if (!repair) return null;
 
-  // The other node is the one that reveals the gap.
+  // The other node is the one that reveals the gap. It sends the second message to the node that has the gap, if there is one.
   const other = repair.steps
     .filter((s) => s.message.to === repair.node)
     .slice(0, 2)
@@ -51,7 +51,9 @@ function Replica({ run: { lesson, recording }, time, colours, node }: PicturePro
     const writes = recording.operations
       .flatMap((o, i) => (o.node === origin && o.invoked <= time && repair.numbers[i] > 0 ? i : []))
       .filter((write) => has(write) || isGap(write));
-    const first = Math.max(0, Math.min(writes.length - maxBoxes, ...writes.flatMap((w, i) => (isGap(w) ? i : []))));
+    // A row shows the latest writes, or starts at the gap if that is earlier.
+    const gaps = writes.flatMap((write, i) => (isGap(write) ? i : []));
+    const first = Math.max(0, Math.min(writes.length - maxBoxes, ...gaps));
     return (
       <tr>
         <th scope="row">{name}</th>

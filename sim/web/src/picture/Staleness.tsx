@@ -19,6 +19,7 @@ export function Staleness({ run, time }: PictureProps) {
   const read = recording.operations[bound.read];
   const here = lesson.nodes[read.node].name;
   const states = recording.nodeStates[read.node];
+  // The bound is a sawtooth: it grows with the time from each reading until the next one.
   const teeth = states.readings.map(({ at, staleness }, i) =>
     [at, states.readings[i + 1]?.at ?? recording.duration].map((t): Point => [t, (staleness ?? Infinity) + t - at]),
   );

@@ -23,7 +23,10 @@ export function Tombstones({ run, time, colours }: PictureProps) {
     e.write < 0 && recording.values.some((v) => v.node === node && v.key === key && v.collected);
   const nameOf = (e: Entry) => (e.tombstone ? "tombstone" : recording.operations[e.write].value);
   const partitions = partitionsOf(recording);
-  const rows: [number, number] = [lesson.nodes.length - 0.5, -0.5];
+  // Each node has a row of height 1 around its index, with the first node at the top.
+  const bottom = lesson.nodes.length - 0.5;
+  const top = -0.5;
+  const rows: [number, number] = [bottom, top];
 
   function stored(node: number) {
     const e = histories[node].findLast((e) => e.at <= time);
@@ -90,7 +93,7 @@ export function Tombstones({ run, time, colours }: PictureProps) {
         time={time}
         title={`What each replica stores for the key “${key}”`}
         times={[0, recording.duration]}
-        values={[rows[0], rows[1] - 0.12 * lesson.nodes.length]}
+        values={[bottom, top - 0.12 * lesson.nodes.length]}
         ticks={lesson.nodes.map(({ name }, node) => [node, name])}
         legend={
           <>
@@ -119,7 +122,7 @@ export function Tombstones({ run, time, colours }: PictureProps) {
         {conditions.map(({ at }, i) => (
           <>
             <Curve shape="dashed" colour="var(--ink)" points={rows.map((row) => [at, row])} />
-            <Mark point={[at, rows[1]]}>
+            <Mark point={[at, top]}>
               <circle cy="-.7em" r=".7em" fill="var(--card)" stroke="var(--ink)" />
               <text class="strong" y="-.35em" text-anchor="middle">
                 {i + 1}

@@ -8,11 +8,13 @@ import { DataTable } from "./tables";
 import type { Failure, FailureDiagram, Period, Report } from "./types";
 import { digits } from "../chart/units";
 
+const leastRise = 0.2;
+
 /** Plots the chance of the failure over time, unless it barely rises. */
 function Chances({ chances }: { chances: NonNullable<Failure["chances"]> }) {
-  const first = chances[0],
-    last = chances.at(-1)!;
-  if (last.failed / last.runs - first.failed / first.runs <= 0.2) return null;
+  const first = chances[0];
+  const last = chances.at(-1)!;
+  if (last.failed / last.runs - first.failed / first.runs <= leastRise) return null;
   return (
     <>
       <LineChart
@@ -50,6 +52,8 @@ const legend: Legend = {
 };
 const colour = "var(--s3)";
 
+const ms = (seconds: number) => 1000 * seconds;
+
 const sentence = (n: FailureDiagram["notes"][number]) => `${n.at.toFixed(3)} s: ${n.client ?? ""} ${n.text}`;
 
 /** The clients go above the nodes. The operations and the other notes on a lane are numbered as in the list below the diagram. */
@@ -58,8 +62,8 @@ function figureOf({ nodes, messages = [], holds = [], faults = [], notes }: Fail
   const lane = (node: number) => clients.length + node;
   const period = (p: Period) => ({
     lane: lane(p.node),
-    from: 1000 * (p.from ?? -Infinity),
-    to: 1000 * (p.until ?? Infinity),
+    from: ms(p.from ?? -Infinity),
+    to: ms(p.until ?? Infinity),
     label: p.label,
   });
   return {
@@ -67,8 +71,8 @@ function figureOf({ nodes, messages = [], holds = [], faults = [], notes }: Fail
     arrows: messages.map((m) => ({
       from: lane(m.from),
       to: lane(m.to),
-      sent: 1000 * m.sent,
-      arrives: 1000 * m.arrives,
+      sent: ms(m.sent),
+      arrives: ms(m.arrives),
       lost: m.lost,
       weight: m.chunk ? "news" : "write",
       colour,
@@ -82,8 +86,8 @@ function figureOf({ nodes, messages = [], holds = [], faults = [], notes }: Fail
         : {
             client: n.client ? clients.indexOf(n.client) : undefined,
             server: lane(n.node),
-            invoked: 1000 * n.at,
-            returned: 1000 * n.at,
+            invoked: ms(n.at),
+            returned: ms(n.at),
             request: n.kind ? `${i + 1}. ${n.text}` : `${i + 1}.`,
             write: n.kind === "wrote",
             bad: n.kind === "wrong",

@@ -29,7 +29,8 @@ function initialView(history: Key): View {
 
 const earliest = (history: Key) => Math.max(0, history.events[0].at - 0.1);
 const isWrite = (e: KeyEvent) => e.kind === "put" || e.kind === "delete";
-const versionColor = (version: number) => paint(`s${(Math.max(version - 1, 0) % 5) + 1}`);
+const versionColors = 5; // --s1 to --s5
+const versionColor = (version: number) => paint(`s${(Math.max(version - 1, 0) % versionColors) + 1}`);
 
 /** Reports whether a read missed a write that was acknowledged before the read began. */
 const isStale = (read: KeyEvent, writes: KeyEvent[]) =>
@@ -48,14 +49,15 @@ const legend: Legend = {
 };
 
 function figureOf({ history, from, span }: View): Figure {
-  const to = from + span,
-    ms = (seconds: number) => 1000 * seconds;
+  const to = from + span;
+  const ms = (seconds: number) => 1000 * seconds;
   const events = history.events.filter((e) => from <= e.at && e.at <= to);
-  const writes = history.events.filter(isWrite),
-    operations = events.filter((e) => e.kind !== "held");
+  const writes = history.events.filter(isWrite);
+  const operations = events.filter((e) => e.kind !== "held");
   const isWrong = (e: KeyEvent) => !isWrite(e) && (e.in_witness || isStale(e, writes));
-  const telling = [...operations.filter((e) => e.in_witness), ...operations.filter(isWrong)];
-  const sessions = [...new Set(telling.map((e) => e.session))].filter((s) => s >= 0).slice(0, maxSessions);
+  // The sessions that take part in a violation are the first to get a lane.
+  const notable = [...operations.filter((e) => e.in_witness), ...operations.filter(isWrong)];
+  const sessions = [...new Set(notable.map((e) => e.session))].filter((s) => s >= 0).slice(0, maxSessions);
   const nodes = [...new Set(history.events.map((e) => e.node))].sort((a, b) =>
     a.localeCompare(b, "en", { numeric: true }),
   );
@@ -102,21 +104,22 @@ function figureOf({ history, from, span }: View): Figure {
     };
   });
   // A node keeps the newest version that has reached it.
-  const bars: Bar[] = [],
-    newest = new Map<string, Bar & { version: number }>();
+  const bars: Bar[] = [];
+  const newest = new Map<string, Bar & { version: number }>();
   for (const e of history.events) {
     const before = newest.get(e.node);
     if (e.kind !== "held" || e.at > to || (before && before.version >= e.version)) continue;
     if (before) before.to = ms(e.at);
-    newest.set(e.node, {
+    const bar = {
       lane: lane(e),
       from: ms(e.at),
       to: Infinity,
       colour: versionColor(e.version),
       label: version(e),
       version: e.version,
-    });
-    bars.push(newest.get(e.node)!);
+    };
+    newest.set(e.node, bar);
+    bars.push(bar);
   }
   return {
     lanes: [...sessions.map((s) => ({ name: `session ${s}`, client: true })), ...nodes.map((name) => ({ name }))],

@@ -46,12 +46,17 @@ export function Refusals({ run: { refusals } }: { run: Run }) {
 
 export function Propagation({ run: { propagation: s } }: { run: Run }) {
   if (!s) return null;
-  const line = (name: string, column: number, color: string, width: number): Series => ({
-    name,
-    color,
-    width,
-    points: s.points.map((p) => [p[0], p[column] / s.nodes]),
-  });
+  const curves = [
+    { name: "50 %", color: "s1", width: 2.4 },
+    { name: "90 %", color: "s3", width: 2 },
+    { name: "99 %", color: "s2", width: 1.6 },
+    { name: "slowest", color: "s4", width: 1.4 },
+  ];
+  const series = curves.map((curve, i): Series => ({
+    ...curve,
+    points: s.points.map(([after, ...reached]) => [after, reached[i] / s.nodes]),
+  }));
+  const [longest] = s.points.at(-1)!;
   return (
     <Card
       id="propagation"
@@ -65,18 +70,13 @@ export function Propagation({ run: { propagation: s } }: { run: Run }) {
         <LineChart
           label="Fraction of nodes that have a write, by the time since it was sent"
           steps
-          x={timeAxis(Math.max(s.points.at(-1)![0], 1e-2), "time since the write was sent", "after it was sent")}
+          x={timeAxis(Math.max(longest, 1e-2), "time since the write was sent", "after it was sent")}
           y={{
             ...fractionAxis,
             label: "Nodes that have the write",
             describe: (v) => `${Math.round(v * s.nodes)} of ${s.nodes} nodes`,
           }}
-          series={[
-            line("50 %", 1, "s1", 2.4),
-            line("90 %", 2, "s3", 2),
-            line("99 %", 3, "s2", 1.6),
-            line("slowest", 4, "s4", 1.4),
-          ]}
+          series={series}
         />
         <HeatMap
           title="Time until a region has 99 % of writes"
@@ -115,11 +115,17 @@ function percentileCurve(l: Latency): Point[] {
   return [...points.filter(([at]) => at < l.count), [l.count, l.times.at(-1)!]];
 }
 
+/** Labels a position of percentileCurve. Each power of ten beyond 100 adds a decimal, as in 99.9 % for 1,000. */
+function formatPercentile(position: number): string {
+  const nines = Math.ceil(Math.log10(position) - 1e-9);
+  return `${(100 - 100 / position).toFixed(Math.max(0, nines - 2))} %`;
+}
+
 export function Latencies({ run: { latencies } }: { run: Run }) {
   if (!latencies) return null;
   const overall = latencies.filter((l) => !l.region);
-  const plotted = overall.filter((l) => l.times.at(-1)),
-    instant = overall.filter((l) => !l.times.at(-1)).map((l) => l.kind);
+  const plotted = overall.filter((l) => l.times.at(-1));
+  const instant = overall.filter((l) => !l.times.at(-1)).map((l) => l.kind);
   const column = (q: number): Column<Latency> => [
     `${q === 1 ? "max" : `${digits(100 * q)} %`} (s)`,
     (l) => l.times[quantiles.indexOf(q)],
@@ -143,7 +149,7 @@ export function Latencies({ run: { latencies } }: { run: Run }) {
             from: 1,
             to: Math.max(100, ...plotted.map((l) => l.count)),
             label: "percentile",
-            format: (v) => `${(100 - 100 / v).toFixed(Math.max(0, Math.ceil(Math.log10(v) - 1e-9) - 2))} %`,
+            format: formatPercentile,
           }}
           y={{
             log: true,
@@ -171,8 +177,8 @@ export function Latencies({ run: { latencies } }: { run: Run }) {
 
 export function Traffic({ run: { traffic: t } }: { run: Run }) {
   if (!t) return null;
-  const writes = Math.max(t.writes, 1),
-    largest = Math.max(...t.by_class.map((f) => f.bytes));
+  const writes = Math.max(t.writes, 1);
+  const largest = Math.max(...t.by_class.map((f) => f.bytes));
   const flows = [
     ...t.by_class.map((f) => ({ ...f, from: "", to: "" })),
     ...t.by_regions.map((f) => ({ ...f, class: "" })),

@@ -30,9 +30,9 @@ function FreshnessChart({ points }: { points: FreshnessPoint[] }) {
 }
 
 const levels = [
-  ["90 %", "p90"],
-  ["99 %", "p99"],
-  ["99.9 %", "p999"],
+  { name: "90 %", key: "p90" },
+  { name: "99 %", key: "p99" },
+  { name: "99.9 %", key: "p999" },
 ] as const;
 
 export function Freshness({ run }: { run: Run }) {
@@ -46,15 +46,15 @@ export function Freshness({ run }: { run: Run }) {
         about={`None of the ${count(stale.of)} reads missed a write that was acknowledged before the read began.`}
       />
     );
-  const { overall, pairs } = run.freshness,
-    points = run.freshness.overall.points;
+  const { overall, pairs } = run.freshness;
+  const points = run.freshness.overall.points;
   const reached = levels
-    .filter(([, key]) => overall[key] !== null)
-    .map(([name, key]) => `${name} ${overall[key] ? `after ${time(overall[key])}` : "immediately"}`);
+    .filter(({ key }) => overall[key] !== null)
+    .map(({ name, key }) => `${name} ${overall[key] ? `after ${time(overall[key])}` : "immediately"}`);
   // The heat map shows the highest level, up to 99 %, for which most pairs of regions have enough reads.
   const level = levels
     .slice(0, 2)
-    .findLast(([, key]) => pairs.filter((p) => p[key] !== null).length > pairs.length / 2);
+    .findLast(({ key }) => pairs.filter((p) => p[key] !== null).length > pairs.length / 2);
   return (
     <Card
       id="freshness"
@@ -69,10 +69,10 @@ export function Freshness({ run }: { run: Run }) {
         <FreshnessChart points={points} />
         {level && (
           <HeatMap
-            title={`Time until ${level[0]} of reads see a write`}
+            title={`Time until ${level.name} of reads see a write`}
             corner="written ↓ read →"
             pairs={pairs}
-            value={(p) => p[level[1]]}
+            value={(p) => p[level.key]}
             format={time}
           />
         )}
@@ -110,24 +110,22 @@ export function Freshness({ run }: { run: Run }) {
   );
 }
 
+/** Describes the numbers of writes from `from` up to, but not including, `next`. A `next` of 0 means that there is no limit. */
+function describeRange(from: number, next: number): string {
+  if (next === from + 1) return plural(from, "write");
+  return next ? `${count(from)} to ${count(next - 1)}` : `${count(from)} or more`;
+}
+
 export function Staleness({ run: { staleness: s } }: { run: Run }) {
   if (!s?.ages.length) return null;
-  const ages = s.ages.map((age, i) => ({ age, reads: s.older[i] })),
-    oldest = ages.at(-1)!;
+  const ages = s.ages.map((age, i) => ({ age, reads: s.older[i] }));
+  const oldest = ages.at(-1)!;
   // s.missed is cumulative, so each bar is the difference between two neighbors.
   const bars = s.missed
     .filter(([, reads]) => reads)
     .map(([from, reads], i) => {
       const [next, more] = s.missed[i + 1] ?? [0, 0];
-      return {
-        reads: reads - more,
-        writes:
-          next === from + 1
-            ? plural(from, "write")
-            : next
-              ? `${count(from)} to ${count(next - 1)}`
-              : `${count(from)} or more`,
-      };
+      return { reads: reads - more, writes: describeRange(from, next) };
     });
   const longest = Math.max(...bars.map((b) => b.reads));
   return (

@@ -90,8 +90,8 @@ export function RunPicker({ report, run, select }: { report: Report; run: Run; s
 export function Guarantees({ run, properties }: { run: Run; properties: Report["properties"] }) {
   if (!run.properties.length) return null;
   const asserted = new Set(run.verdicts.filter((v) => v.verb === "always").map((v) => v.subject));
-  const held = run.properties.filter((p) => !p.violations),
-    violated = run.properties.filter((p) => p.violations);
+  const held = run.properties.filter((p) => !p.violations);
+  const violated = run.properties.filter((p) => p.violations);
   const strongest = run.level ? `The strongest that held: ${run.level.map(nameOf).join(", ")}. ` : "";
   const untested = run.untested ? `The consistency model was not tested: ${run.untested}. ` : "";
   return (

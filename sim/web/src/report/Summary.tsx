@@ -99,8 +99,8 @@ function Estimates({ summary, metrics }: { summary: Summary; metrics: Metric[] }
 }
 
 /** These limits keep a report within three screens until the reader unfolds something. */
-const maxPlots = 6,
-  maxRows = 12;
+const maxPlots = 6;
+const maxRows = 12;
 
 /** Shows the metrics that the scenario asks for, or the usual ones if it asks for none. */
 export function Results({ report: { summary, plots = [] } }: { report: Report }) {

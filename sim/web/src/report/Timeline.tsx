@@ -26,12 +26,22 @@ import { type Column, DataTable } from "./tables";
 import type { Bucket, Fault, Timeline as Data } from "./types";
 import { digits, time } from "../chart/units";
 
-/** The names and colors of the outcomes of an operation, indexed by consistency.Outcome. */
-const outcomes: [name: string, color: string][] = [
-  ["succeeded", "ok"],
-  ["failed", "failed"],
-  ["outcome unknown (timeout)", "unknown"],
+// The values of consistency.Outcome.
+const succeeded = 0;
+const failed = 1;
+const unknown = 2;
+
+/** The names and colors of the outcomes of an operation, indexed by those values. */
+const outcomes = [
+  { name: "succeeded", color: "ok" },
+  { name: "failed", color: "failed" },
+  { name: "outcome unknown (timeout)", color: "unknown" },
 ];
+
+/** The values of consistency.Kind for a put and a delete. */
+const writeKinds = [0, 1];
+
+const maxLagOf = ({ resolved_lag: [, max] }: Bucket) => max;
 
 /** Colors a fault by the first part of its name, as in net.cut. */
 const faultColor = (kind: string) =>
@@ -70,8 +80,8 @@ function pack(faults: Fault[]): Span[][] {
   return lanes;
 }
 
-const maxLanes = 14,
-  laneHeight = 21;
+const maxLanes = 14;
+const laneHeight = 21;
 
 /** Returns the lanes for sorted faults. If packing needs too many, each kind of fault gets a single lane. */
 function lanesOf(faults: Fault[]): Span[][] {
@@ -84,12 +94,12 @@ function lanesOf(faults: Fault[]): Span[][] {
 function Lane({ spans, x, box, y }: { spans: Span[]; x: Scale; box: Box; y: number }) {
   const visible = spans.filter((s) => x(s.to) > box.left && x(s.from) < box.right);
   if (!visible.length) return null;
-  const [{ kind }] = visible,
-    baseline = y + laneHeight / 2 + 4;
+  const [{ kind }] = visible;
+  const baseline = y + laneHeight / 2 + 4;
   const bars = visible.map((s, i) => {
-    const left = x(s.from),
-      width = Math.max(3, x(s.to) - left),
-      next = visible[i + 1] ? x(visible[i + 1].from) : box.right;
+    const left = x(s.from);
+    const width = Math.max(3, x(s.to) - left);
+    const next = visible[i + 1] ? x(visible[i + 1].from) : box.right;
     const room = Math.min(left + width, box.right) - Math.max(left, box.left) - 8;
     const inside = [`${kind} ${s.what}`, s.count > 1 && `${s.count} × ${kind}`, kind].find(
       (text) => text && text.length * charWidth < room,
@@ -153,15 +163,15 @@ function Operations({ t, x, box, clip }: Panel) {
   );
   function layer(outcome: number, write: boolean) {
     const d = dots
-      .filter(([, , kind, o]) => o === outcome && kind < 2 === write)
+      .filter(([, , kind, o]) => o === outcome && writeKinds.includes(kind) === write)
       .map(([start, latency]) => `M${x(start).toFixed(1)} ${y(latency).toFixed(1)}h0`);
     return (
       <path
         d={d.join("")}
-        stroke={paint(outcomes[outcome][1])}
+        stroke={paint(outcomes[outcome].color)}
         stroke-width={write ? 3.4 : 3.8}
         stroke-linecap={write ? "square" : "round"}
-        opacity={outcome ? 0.9 : 0.55}
+        opacity={outcome === succeeded ? 0.55 : 0.9}
       />
     );
   }
@@ -169,7 +179,9 @@ function Operations({ t, x, box, clip }: Panel) {
     <>
       <Grid box={box} y={y} format={formatLatency} title="Latency of each operation, log scale" />
       {/* Failures are drawn last, so that they stay visible. */}
-      <g clip-path={clip}>{[0, 2, 1].flatMap((outcome) => [layer(outcome, false), layer(outcome, true)])}</g>
+      <g clip-path={clip}>
+        {[succeeded, unknown, failed].flatMap((outcome) => [layer(outcome, false), layer(outcome, true)])}
+      </g>
     </>
   );
 }
@@ -229,9 +241,9 @@ const Lag = (panel: Panel) => (
 const rate = (t: Data, counts: number[]) => sum(counts, (n) => n) / t.width;
 
 /** The names and colors of the parts of a bar, from the bottom up. */
-const parts: typeof outcomes = [outcomes[0], ["stale read", "stale"], outcomes[1], outcomes[2]];
+const parts = [outcomes[succeeded], { name: "stale read", color: "stale" }, outcomes[failed], outcomes[unknown]];
 
-const partsOf = ({ outcomes: [ok, failed, unknown], stale }: Bucket) => [ok - stale, stale, failed, unknown];
+const partsOf = (b: Bucket) => [b.outcomes[succeeded] - b.stale, b.stale, b.outcomes[failed], b.outcomes[unknown]];
 
 const peakRate = (t: Data, buckets: Bucket[]) => Math.max(1, ...buckets.map((b) => rate(t, b.outcomes)));
 
@@ -247,9 +259,9 @@ function Throughput({
   const y = linear(0, 1.05 * peak, box.bottom, box.top);
   const bars = t.buckets.flatMap((b, i) =>
     partsOf(b).map((n, part, all) => {
-      const left = x(i * t.width),
-        bottom = y(rate(t, all.slice(0, part))),
-        top = y(rate(t, all.slice(0, part + 1)));
+      const left = x(i * t.width);
+      const bottom = y(rate(t, all.slice(0, part)));
+      const top = y(rate(t, all.slice(0, part + 1)));
       return (
         n > 0 && (
           <rect
@@ -257,7 +269,7 @@ function Throughput({
             y={top}
             width={Math.max(1, x((i + 1) * t.width) - left - 1)}
             height={bottom - top}
-            fill={paint(parts[part][1])}
+            fill={paint(parts[part].color)}
           />
         )
       );
@@ -271,22 +283,22 @@ function Throughput({
   );
 }
 
-const regionBars = 50,
-  regionLag = 30,
-  regionGap = 12,
-  regionHeight = regionBars + regionGap + regionLag;
+const regionBars = 50;
+const regionLag = 30;
+const regionGap = 12;
+const regionHeight = regionBars + regionGap + regionLag;
 
 /** Draws the operations of one region, and below them the lag of its slowest node. All regions share their scales. */
 function Region({ t, x, box, clip, name, buckets }: Panel & { name: string; buckets: Bucket[] }) {
-  const all = t.regions!.flatMap((r) => r.buckets),
-    lagBox = { ...box, top: box.bottom - regionLag };
-  const longest = Math.max(1e-3, ...all.map((b) => b.resolved_lag[1] ?? 0)),
-    y = linear(0, longest, lagBox.bottom, lagBox.top);
+  const all = t.regions!.flatMap((r) => r.buckets);
+  const lagBox = { ...box, top: box.bottom - regionLag };
+  const longest = Math.max(1e-3, ...all.map((b) => maxLagOf(b) ?? 0));
+  const y = linear(0, longest, lagBox.bottom, lagBox.top);
   y.ticks = () => [longest]; // there is room for only one label
   const lag: Series = {
     name: "lag",
     color: "s1",
-    points: buckets.map((b, i) => [(i + 0.5) * t.width, b.resolved_lag[1]]),
+    points: buckets.map((b, i) => [(i + 0.5) * t.width, maxLagOf(b)]),
   };
   return (
     <g class="region">
@@ -307,11 +319,11 @@ function Region({ t, x, box, clip, name, buckets }: Panel & { name: string; buck
 }
 
 /** The panels for the whole cluster, each with its height and with a test of whether it has anything to show. */
-const clusterPanels: [(panel: Panel) => JSX.Element, number, (t: Data) => boolean][] = [
-  [Operations, 190, (t) => hasRequests(t.buckets)],
-  [WriteLatency, 130, (t) => t.buckets.some((b) => b.writes[0] !== null)],
-  [Lag, 110, (t) => t.buckets.some((b) => b.resolved_lag[0] !== null)],
-  [Throughput, 90, (t) => hasRequests(t.buckets)],
+const clusterPanels: { Content: (panel: Panel) => JSX.Element; height: number; hasData: (t: Data) => boolean }[] = [
+  { Content: Operations, height: 190, hasData: (t) => hasRequests(t.buckets) },
+  { Content: WriteLatency, height: 130, hasData: (t) => t.buckets.some(({ writes: [p50] }) => p50 !== null) },
+  { Content: Lag, height: 110, hasData: (t) => t.buckets.some(({ resolved_lag: [p50] }) => p50 !== null) },
+  { Content: Throughput, height: 90, hasData: (t) => hasRequests(t.buckets) },
 ];
 const panelGap = 40;
 
@@ -319,26 +331,29 @@ const hasRequests = (buckets: Bucket[]) => buckets.some((b) => b.outcomes.some(B
 
 /** Summarizes the bucket of a region for the tooltip. */
 function describeBucket(b: Bucket) {
-  const problems = ["stale", "failed", "unknown"].map(
-    (name, k) => partsOf(b)[k + 1] > 0 && `${count(partsOf(b)[k + 1])} ${name}`,
-  );
-  return (
-    [...problems, b.resolved_lag[1] !== null && `lag ${time(b.resolved_lag[1])}`].filter(Boolean).join(", ") || "–"
-  );
+  const counts = { stale: b.stale, failed: b.outcomes[failed], unknown: b.outcomes[unknown] };
+  const phrases = Object.entries(counts)
+    .filter(([, n]) => n > 0)
+    .map(([name, n]) => `${count(n)} ${name}`);
+  const lag = maxLagOf(b);
+  if (lag !== null) phrases.push(`lag ${time(lag)}`);
+  return phrases.join(", ") || "–";
 }
+
+const maxFaultsInTooltip = 6;
 
 function readAt(t: Data, at: number): Reading {
   const rows: Reading["rows"] = t.faults
     .filter((f) => f.from <= at && at < f.to)
-    .slice(0, 6)
+    .slice(0, maxFaultsInTooltip)
     .map((f) => [f.kind, f.what]);
   const bucket = t.buckets[Math.floor(at / t.width)];
   if (bucket) {
-    const [p50, , p99] = bucket.writes,
-      [medianLag, maxLag] = bucket.resolved_lag;
+    const [p50, , p99] = bucket.writes;
+    const [medianLag, maxLag] = bucket.resolved_lag;
     rows.push(["operations per second", digits(rate(t, bucket.outcomes))]);
-    for (const outcome of [1, 2])
-      if (bucket.outcomes[outcome]) rows.push([outcomes[outcome][0], count(bucket.outcomes[outcome])]);
+    for (const outcome of [failed, unknown])
+      if (bucket.outcomes[outcome]) rows.push([outcomes[outcome].name, count(bucket.outcomes[outcome])]);
     if (maxLag !== null) rows.push(["lag p50 / max", `${time(medianLag)} / ${time(maxLag)}`]);
     if (p50 !== null) rows.push(["writes p50 / p99", `${time(p50)} / ${time(p99)}`]);
     for (const region of t.regions ?? [])
@@ -374,21 +389,24 @@ function BucketTable({ t, regions }: { t: Data; regions?: Data["regions"] }) {
 
 export function Timeline({ timeline: t, operations }: { timeline: Data; operations: number }) {
   const [zoomed, setZoomed] = useState<[from: number, to: number]>();
-  const clipID = useId(),
-    clip = `url(#${clipID})`;
-  const faults = t.faults.toSorted((a, b) => a.from - b.from),
-    lanes = lanesOf(faults);
+  const clipID = useId();
+  const clip = `url(#${clipID})`;
+  const faults = t.faults.toSorted((a, b) => a.from - b.from);
+  const lanes = lanesOf(faults);
   // Clients stop when the faults heal, so the default view ends shortly after that.
   const [from, to] = zoomed ?? [Math.min(0, faults[0]?.from ?? 0), Math.min(t.to, 1.03 * t.healed)];
-  const top = 8,
-    belowLanes = top + lanes.length * laneHeight;
+  const top = 8;
+  const belowLanes = top + lanes.length * laneHeight;
   // Without a fault, the regions look alike.
   const busy = (t.regions ?? []).filter((region) => faults.length > 0 && hasRequests(region.buckets));
-  const regionPanels = busy.map((region) => [(panel: Panel) => Region({ ...panel, ...region }), regionHeight] as const);
-  const panels = [...clusterPanels.filter(([, , hasData]) => hasData(t)), ...regionPanels];
-  const panelTop = (i: number) => belowLanes + 32 + sum(panels.slice(0, i), ([, h]) => h + panelGap);
-  const bottom = panelTop(panels.length) - panelGap,
-    height = bottom + 38;
+  const regionPanels = busy.map((region) => ({
+    Content: (panel: Panel) => Region({ ...panel, ...region }),
+    height: regionHeight,
+  }));
+  const panels = [...clusterPanels.filter((panel) => panel.hasData(t)), ...regionPanels];
+  const panelTop = (i: number) => belowLanes + 32 + sum(panels.slice(0, i), (panel) => panel.height + panelGap);
+  const bottom = panelTop(panels.length) - panelGap;
+  const height = bottom + 38;
   const sampled = t.dots?.length ?? 0;
 
   function draw(width: number) {
@@ -427,8 +445,8 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
             </>
           )}
         </g>
-        {panels.map(([Content, h], i) => (
-          <Content {...{ t, x, clip }} box={{ ...box, top: panelTop(i), bottom: panelTop(i) + h }} />
+        {panels.map(({ Content, height }, i) => (
+          <Content {...{ t, x, clip }} box={{ ...box, top: panelTop(i), bottom: panelTop(i) + height }} />
         ))}
         <Ticks box={box} x={x} format={(v) => `${Number(v.toFixed(3))} s`} label="time since the workload started" />
       </Plot>
@@ -446,7 +464,13 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
       }
     >
       <div class="spread">
-        <Legend entries={[...parts, ["read", "soft"], ["write", "soft", "square"]]} />
+        <Legend
+          entries={[
+            ...parts.map((p): [string, string] => [p.name, p.color]),
+            ["read", "soft"],
+            ["write", "soft", "square"],
+          ]}
+        />
         {zoomed && (
           <button class="small" onClick={() => setZoomed(undefined)}>
             Reset zoom

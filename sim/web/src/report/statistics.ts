@@ -7,8 +7,8 @@ export function confidenceBand(points: FreshnessPoint[]): [after: number, low: n
   const z = 1.96;
   return points.map(({ after, fit }) => {
     const step = points.filter((p) => p.fit === fit);
-    const n = sum(step, (p) => p.reads),
-      fresh = sum(step, (p) => p.fresh);
+    const n = sum(step, (p) => p.reads);
+    const fresh = sum(step, (p) => p.fresh);
     const middle = (fresh + (z * z) / 2) / (n + z * z);
     const spread = (z / (n + z * z)) * Math.sqrt((fresh * (n - fresh)) / n + (z * z) / 4);
     // The interval is widened to include the fit, because rounding can leave its upper limit just below 1.

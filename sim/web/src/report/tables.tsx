@@ -95,8 +95,8 @@ interface HeatMapProps<Pair> {
 
 /** A table of pairs of regions in which larger values are darker. With many regions, only tooltips show the numbers. */
 export function HeatMap<Pair extends RegionPair>({ title, corner, pairs, value, format }: HeatMapProps<Pair>) {
-  const regions = regionsOf(pairs),
-    dense = regions.length > 10;
+  const regions = regionsOf(pairs);
+  const dense = regions.length > 10;
   if (regions.length < 2) return null;
   const values = new Map(pairs.map((p) => [`${p.from} ${p.to}`, value(p)]));
   const largest = Math.max(...pairs.map((p) => value(p) ?? 0), 1e-9);

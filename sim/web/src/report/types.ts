@@ -88,7 +88,8 @@ export interface Run {
   propagation?: {
     writes: number;
     nodes: number;
-    points: number[][];
+    /** The number of nodes that a write has reached after a time, for three quantiles of the writes and for the slowest. */
+    points: [after: number, p50: number, p90: number, p99: number, slowest: number][];
     pairs: (RegionPair & { cases: number; missing: number; p50: number; p99: number; max: number })[];
   };
   latencies?: Latency[];
@@ -182,10 +183,10 @@ export interface Timeline {
 }
 
 export interface Bucket {
-  outcomes: number[];
+  outcomes: [ok: number, failed: number, unknown: number];
   stale: number;
-  writes: (number | null)[];
-  resolved_lag: (number | null)[];
+  writes: [p50: number | null, p95: number | null, p99: number | null, max: number | null];
+  resolved_lag: [p50: number | null, max: number | null];
 }
 
 export interface Fault {
