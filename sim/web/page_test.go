@@ -45,28 +45,56 @@ func get(h http.Handler, path string, headers ...string) *httptest.ResponseRecor
 func TestEngineIsCompressedAndCacheable(t *testing.T) {
 	h := testSite(t, true).handler(Cluster)
 	tags := map[string]string{}
-	for accept, want := range map[string]string{"gzip, deflate, br": "gzip", "br, GZIP;q=0.5": "gzip", "": "", "br": "", "gzip; q=0": ""} {
+	encodings := map[string]string{ // by Accept-Encoding
+		"gzip, deflate, br": "gzip",
+		"br, GZIP;q=0.5":    "gzip",
+		"":                  "",
+		"br":                "",
+		"gzip; q=0":         "",
+	}
+	for accept, want := range encodings {
 		w := get(h, "/engine.wasm", "Accept-Encoding", accept)
 		body := w.Body.Bytes()
 		header := w.Header()
 		if want == "gzip" {
 			body, _ = decompress(body) // the comparison below fails after an error
 		}
-		if string(body) != engine || header.Get("Content-Encoding") != want || header.Get("Content-Type") != "application/wasm" ||
-			header.Get("Vary") != "Accept-Encoding" || strings.Contains(header.Get("Cache-Control"), "no-store") {
-			t.Errorf("Accept-Encoding %q: got %q with %v, want the cacheable engine with the encoding %q", accept, body, header, want)
+		if string(body) != engine {
+			t.Errorf("Accept-Encoding %q: got %q, want the engine", accept, body)
 		}
+		wantHeader := map[string]string{"Content-Encoding": want, "Content-Type": "application/wasm", "Vary": "Accept-Encoding"}
+		for name, value := range wantHeader {
+			if got := header.Get(name); got != value {
+				t.Errorf("Accept-Encoding %q: %s is %q, want %q", accept, name, got, value)
+			}
+		}
+		if got := header.Get("Cache-Control"); strings.Contains(got, "no-store") {
+			t.Errorf("Accept-Encoding %q: Cache-Control is %q, want the engine to be cacheable", accept, got)
+		}
+
 		tags[want] = header.Get("ETag")
 		again := get(h, "/engine.wasm", "Accept-Encoding", accept, "If-None-Match", tags[want])
-		if again.Code != http.StatusNotModified || again.Body.Len() > 0 || again.Header().Get("Vary") != "Accept-Encoding" {
-			t.Errorf("Accept-Encoding %q: the second request got %d with %v, want 304", accept, again.Code, again.Header())
+		if again.Code != http.StatusNotModified {
+			t.Errorf("Accept-Encoding %q: the second request got status %d, want 304", accept, again.Code)
+		}
+		if again.Body.Len() > 0 {
+			t.Errorf("Accept-Encoding %q: the second response has the body %q, want none", accept, again.Body)
+		}
+		if got := again.Header().Get("Vary"); got != "Accept-Encoding" {
+			t.Errorf("Accept-Encoding %q: the second response varies by %q, want Accept-Encoding", accept, got)
 		}
 	}
 	if tags[""] == tags["gzip"] {
 		t.Errorf("both encodings have the ETag %s", tags[""])
 	}
-	if a, b := get(h, "/"), get(testSite(t, true).handler(Node), "/"); a.Header().Get("ETag") == b.Header().Get("ETag") {
-		t.Error("pages with different features have the same ETag")
+}
+
+func TestPagesWithDifferentFeaturesHaveDifferentETags(t *testing.T) {
+	s := testSite(t, true)
+	clusterTag := get(s.handler(Cluster), "/").Header().Get("ETag")
+	nodeTag := get(s.handler(Node), "/").Header().Get("ETag")
+	if clusterTag == nodeTag {
+		t.Errorf("both pages have the ETag %s", nodeTag)
 	}
 }
 
@@ -82,9 +110,11 @@ func TestLengthMatchesTheBody(t *testing.T) {
 		{"If-None-Match", `"older"`, http.StatusOK},
 	} {
 		w := get(h, "/engine.wasm", "Accept-Encoding", "gzip", c.header, c.value)
-		if length := w.Header().Get("Content-Length"); w.Code != c.status || (length != "" && length != strconv.Itoa(w.Body.Len())) {
-			t.Errorf("%s %s: got status %d and %d bytes with the length %q, want status %d",
-				c.header, c.value, w.Code, w.Body.Len(), length, c.status)
+		if w.Code != c.status {
+			t.Errorf("%s %s: got status %d, want %d", c.header, c.value, w.Code, c.status)
+		}
+		if length := w.Header().Get("Content-Length"); length != "" && length != strconv.Itoa(w.Body.Len()) {
+			t.Errorf("%s %s: Content-Length is %s, but the body has %d bytes", c.header, c.value, length, w.Body.Len())
 		}
 	}
 }
@@ -98,8 +128,12 @@ func TestOnlyThePreviewMayBeFramed(t *testing.T) {
 			t.Errorf("the host %q may be framed", host)
 		}
 	}
-	if h, err := testSite(t, true).preview(nil); err != nil || forbids(h) {
-		t.Errorf("the preview may not be framed (error: %v)", err)
+	h, err := testSite(t, true).preview(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if forbids(h) {
+		t.Error("the preview may not be framed")
 	}
 }
 
@@ -124,23 +158,34 @@ func TestPreviewFollowsTheDraft(t *testing.T) {
 
 func TestExport(t *testing.T) {
 	files, err := testSite(t, true).export([]byte(`["mine"]`))
+	if err != nil {
+		t.Fatal(err)
+	}
 	want := map[string]string{"index.html": `<body data-features="lessons offline">`, "engine.wasm": engine, "lessons.json": `["mine"]`}
-	if err != nil || len(files) != 2*len(want) {
-		t.Fatalf("got %d files and the error %v, want %d files", len(files), err, 2*len(want))
+	if len(files) != 2*len(want) {
+		t.Fatalf("got %d files, want %d and a compressed copy of each", len(files), len(want))
 	}
 	for name, text := range want {
-		if unpacked, err := decompress(files[name+".gz"]); err != nil || string(unpacked) != text || string(files[name]) != text {
-			t.Errorf("%s is %q, and %q with gzip (error: %v), want %q", name, files[name], unpacked, err, text)
+		if got := string(files[name]); got != text {
+			t.Errorf("%s is %q, want %q", name, got, text)
+		}
+		unpacked, err := decompress(files[name+".gz"])
+		if err != nil {
+			t.Fatalf("%s.gz: %v", name, err)
+		}
+		if string(unpacked) != text {
+			t.Errorf("%s.gz contains %q, want %q", name, unpacked, text)
 		}
 	}
 }
 
 func TestWithoutEngine(t *testing.T) {
 	s := testSite(t, false)
-	_, errPreview := s.preview(nil)
-	_, errExport := s.export(nil)
-	if !errors.Is(errPreview, ErrNoEngine) || !errors.Is(errExport, ErrNoEngine) {
-		t.Errorf("got the errors %v and %v, want ErrNoEngine", errPreview, errExport)
+	if _, err := s.preview(nil); !errors.Is(err, ErrNoEngine) {
+		t.Errorf("preview: got the error %v, want ErrNoEngine", err)
+	}
+	if _, err := s.export(nil); !errors.Is(err, ErrNoEngine) {
+		t.Errorf("export: got the error %v, want ErrNoEngine", err)
 	}
 	if page := get(s.handler(Node), "/").Body.String(); !strings.Contains(page, `"live"`) {
 		t.Errorf("the page is %q, want only the feature live", page)
@@ -149,8 +194,13 @@ func TestWithoutEngine(t *testing.T) {
 
 // A node reserves no more memory for a request for a file than for any other, so serving one must not copy it.
 func TestRequestsShareOneCopyOfAFile(t *testing.T) {
-	s := newSite(fstest.MapFS{"app.js": {Data: make([]byte, 2<<20)}})
+	const (
+		fileSize     = 2 << 20
+		maxAllocated = fileSize / 8
+	)
+	s := newSite(fstest.MapFS{"app.js": {Data: make([]byte, fileSize)}})
 	for _, encoding := range []string{"", "gzip"} {
+		// The first request loads the file.
 		get(s, "/app.js", "Accept-Encoding", encoding)
 		w := new(httptest.ResponseRecorder) // it discards the body
 		r := httptest.NewRequest(http.MethodGet, "/app.js", nil)
@@ -159,9 +209,11 @@ func TestRequestsShareOneCopyOfAFile(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		s.ServeHTTP(w, r)
 		runtime.ReadMemStats(&after)
-		if used := after.TotalAlloc - before.TotalAlloc; w.Code != http.StatusOK || used > 256<<10 {
-			t.Errorf("with the encoding %q, the second request has the status %d and allocates %d bytes, want 200 and no copy",
-				encoding, w.Code, used)
+		if w.Code != http.StatusOK {
+			t.Errorf("with the encoding %q, the second request has the status %d, want 200", encoding, w.Code)
+		}
+		if used := after.TotalAlloc - before.TotalAlloc; used > maxAllocated {
+			t.Errorf("with the encoding %q, the second request allocates %d bytes, want at most %d", encoding, used, maxAllocated)
 		}
 	}
 }

@@ -7,9 +7,8 @@
 export function collisions(root) {
   const tolerance = 1; // px
   const leading = 0.18; // the part of a line's height that is empty, above and again below its letters
-  const isShown = (element) =>
-    element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) &&
-    !element.closest(".unseen, select, .diagram-curtain"); // the curtain repeats the labels that it covers
+  const ignored = ".unseen, select, .diagram-curtain"; // the curtain repeats the labels that it covers
+  const isShown = (element) => element.checkVisibility({ visibilityProperty: true, opacityProperty: true }) && !element.closest(ignored);
 
   const labels = [...root.querySelectorAll(".map li, .map > svg circle")].filter(isShown).map((element) => ({
     element,

@@ -2,9 +2,8 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, legible, look, press, sees, visit } from "./harness.js";
+import { button, legible, linkTo, look, press, sees, visit } from "./harness.js";
 
-const link = (lesson, setting, actions) => `#${lesson}?${new URLSearchParams({ setting, actions: btoa(JSON.stringify(actions)) })}`;
 const shown = (page, selector) => page.locator(selector).filter({ visible: true }).allTextContents();
 
 test("vectors appear after the guess, in the picture and on the diagram", async (t) => {
@@ -19,7 +18,7 @@ test("vectors appear after the guess, in the picture and on the diagram", async 
 
 test("the graph keeps to the last six writes", async (t) => {
   const puts = [0, 1, 2, 3].map((i) => ({ do: "put", at: 900 + 20 * i, node: 0, key: "dinner", value: `v${i}` }));
-  const page = await visit(t, link("who-knew-what", "soon", puts));
+  const page = await visit(t, linkTo("who-knew-what", "soon", puts));
   await sees(page.locator(".versions"), "v3");
   await sees(page, "The last 6 writes");
   assert.deepEqual(await shown(page, ".versions .written"), ["pasta", "sushi", "v0", "v1", "v2", "v3"]);
@@ -76,7 +75,7 @@ test("a set has the same result if the keyboard delays, reorders or duplicates i
 });
 
 test("a counter is not called right while a like has not arrived", async (t) => {
-  const page = await visit(t, link("the-like-button", "key-per-node", [{ do: "net.isolate", at: 0, node: 2 }]));
+  const page = await visit(t, linkTo("the-like-button", "key-per-node", [{ do: "net.isolate", at: 0, node: 2 }]));
   await page.locator(".conclusion").waitFor();
   assert.deepEqual(await totals(page), ["10", "11"]);
   assert.deepEqual(await shown(page, ".merge [role=status]"), []);

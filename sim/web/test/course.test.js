@@ -5,23 +5,33 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
-import { button, field, look, phone, press, sees, select, visit } from "./harness.js";
+import { button, field, idle, look, phone, press, sees, select, visit } from "./harness.js";
 
 const lessons = JSON.parse(await readFile(join(process.env.SITE, "lessons.json")));
 
-const idle = (page) => page.locator("[aria-busy=false]").waitFor();
 const link = (scope, name) => scope.getByRole("link", { name });
 const inContents = (page, id) => page.locator(`.contents a[href="#${id}"]`);
 const onward = (page) => link(page, /^Next: /);
 
 /** Moves the focus to target with the Tab key, in the direction in which it lies. It fails if that takes more than maxTabs. */
 async function tabTo(target, maxTabs) {
-  const direction = (e) => (e === document.activeElement ? "" : e.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? "Shift+Tab" : "Tab");
-  for (let tabs = 0, key; (key = await target.evaluate(direction)); tabs++) {
+  function direction(e) {
+    if (e === document.activeElement) return "";
+    const focusIsAfter = e.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING;
+    return focusIsAfter ? "Shift+Tab" : "Tab";
+  }
+  for (let tabs = 0; ; tabs++) {
+    const key = await target.evaluate(direction);
+    if (!key) return;
     assert(tabs < maxTabs, `${target} is more than ${maxTabs} tabs away`);
     await target.page().keyboard.press(key);
   }
 }
+
+// The most tabs that it may take to reach a control.
+const nearby = 8; // the next thing to do within a lesson
+const onPage = 50;
+const inHeader = 100; // from the end of a page
 
 const pointer = { choose: (target, label) => target.selectOption({ label }) };
 
@@ -32,20 +42,17 @@ const modes = {
   keyboard: {
     options: {},
     right: true,
-    async use(target, maxTabs = 50) {
+    async use(target, maxTabs = onPage) {
       await tabTo(target, maxTabs);
       await target.page().keyboard.press("Enter");
     },
     async choose(target, label) {
-      await tabTo(target, 50);
+      await tabTo(target, onPage);
       const index = (await target.locator("option").allTextContents()).indexOf(label);
       for (const key of ["Home", ...Array(index).fill("ArrowDown")]) await target.page().keyboard.press(key);
     },
   },
 };
-
-/** Within a lesson, the next thing to do is never more than this many tabs away. */
-const nearby = 8;
 
 // A player takes one kind of lesson up to the link to the next page. It calls `see` at each point that is worth a look.
 const players = {
@@ -62,7 +69,8 @@ const players = {
       if (await open.isVisible()) {
         const asked = await open.locator("legend").textContent();
         const { choices, answer, explanation } = questions.find((q) => q.text === asked);
-        await mode.use(button(open, choices[mode.right ? answer : (answer + 1) % choices.length].text), step === 1 ? undefined : nearby);
+        const guess = mode.right ? answer : (answer + 1) % choices.length;
+        await mode.use(button(open, choices[guess].text), step === 1 ? undefined : nearby);
         await sees(conclusion, mode.right ? "You were right." : "Not this time.");
         for (const paragraph of explanation.split("\n")) await sees(conclusion, paragraph);
       }
@@ -139,7 +147,7 @@ for (const [turn, [name, mode]] of Object.entries(modes).entries()) {
     await look(page, `${name}-contents`);
     for (const lesson of lessons.filter((_, i) => process.env.MODES === "all" || i % Object.keys(modes).length === turn)) {
       await t.test(lesson.id, async () => {
-        await mode.use(link(page.getByRole("banner"), "Lessons"), 100);
+        await mode.use(link(page.getByRole("banner"), "Lessons"), inHeader);
         await mode.use(inContents(page, lesson.id));
         await sees(page.locator("h1:focus"), lesson.title);
         await sees(page.locator("hgroup"), lesson.concept);
@@ -153,7 +161,7 @@ for (const [turn, [name, mode]] of Object.entries(modes).entries()) {
       });
     }
     for (const id of ["models", "glossary", "beyond"]) {
-      await mode.use(link(page.getByRole("banner"), "Lessons"), 100);
+      await mode.use(link(page.getByRole("banner"), "Lessons"), inHeader);
       await mode.use(inContents(page, id));
       await onward(page).waitFor();
       await look(page, `${name}-${id}`);
@@ -202,10 +210,17 @@ test("the introduction loads the engine, and progress outlasts a reload", async 
   await sees(page, /^0 of \d+ finished/);
 });
 
-for (const [problem, script] of Object.entries({
-  denied: () => Object.defineProperty(window, "localStorage", { get() { throw new DOMException("Access is denied", "SecurityError"); } }),
+const storageProblems = {
+  denied: () =>
+    Object.defineProperty(window, "localStorage", {
+      get() {
+        throw new DOMException("Access is denied", "SecurityError");
+      },
+    }),
   damaged: () => localStorage.setItem("hearsay.finished", "{"),
-})) {
+};
+
+for (const [problem, script] of Object.entries(storageProblems)) {
   test(`progress lasts for one visit if localStorage is ${problem}`, async (t) => {
     const page = await visit(t, "#models");
     await page.addInitScript(script);

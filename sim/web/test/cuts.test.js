@@ -16,12 +16,22 @@ const screens = [
   { map: { width: 343, height: 350 }, card: { width: 102, height: 62 }, pinGap: 20 },
 ];
 
+/** The pixels that the middle of a cross must keep from the top of the map and from a card, so that all of it is visible. */
+const edgeGap = 6;
+const cardGap = 7;
+
 function planOf(count, { map, card }) {
   const regions = places.slice(0, count).map((p) => p.name);
   return arrange(regions, Array(count).fill(card), map, []);
 }
 
-const linksOf = (pin, { pins }) => pins.filter((p) => p !== pin).flatMap((p) => [{ from: pin, to: p }, { from: p, to: pin }]);
+const linksOf = (pin, { pins }) =>
+  pins
+    .filter((p) => p !== pin)
+    .flatMap((p) => [
+      { from: pin, to: p },
+      { from: p, to: pin },
+    ]);
 
 test("each link of an isolated region has one cross, clear of cards and other pins, where its messages end", () => {
   for (const screen of screens) {
@@ -33,9 +43,15 @@ test("each link of an isolated region has one cross, clear of cards and other pi
         assert.equal(cuts.length, count - 1, name);
         for (const { from, to, share } of cuts) {
           const cross = along(from, to, share);
-          assert(cross.y >= 6 && plan.slots.every((slot) => distance(cross, nearest(slot, cross)) >= 7), `${name}: hidden`);
-          assert(plan.pins.every((p) => p === from || p === to || distance(cross, p) >= screen.pinGap), `${name}: beside a pin`);
-          for (const [sender, receiver] of [[from, to], [to, from]]) {
+          assert(cross.y >= edgeGap, `${name}: a cross is off the map`);
+          const fromCards = Math.min(...plan.slots.map((slot) => distance(cross, nearest(slot, cross))));
+          assert(fromCards >= cardGap, `${name}: a cross is behind a card`);
+          const fromPins = Math.min(...plan.pins.filter((p) => p !== from && p !== to).map((p) => distance(cross, p)));
+          assert(fromPins >= screen.pinGap, `${name}: a cross is beside the pin of another region`);
+          for (const [sender, receiver] of [
+            [from, to],
+            [to, from],
+          ]) {
             const route = routeToCross(sender, receiver, plan, cuts);
             assert(distance(route(0), sender) + distance(route(1), cross) < 0.01, `${name}: a message misses the cross`);
           }

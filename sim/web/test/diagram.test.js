@@ -5,15 +5,19 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
 import { runnerImport } from "vite";
-import { button, field, look, open, phone, press, sees, select, visit } from "./harness.js";
+import { button, digest, field, idle, look, open, phone, press, sees, select, visit } from "./harness.js";
 
 const diagram = (page) => page.getByRole("application", { name: "Space-time diagram" });
 const details = (page) => page.getByRole("region", { name: "Selected message" });
 const heading = (page) => details(page).getByRole("heading").textContent();
-const idle = (page) => page.locator("[aria-busy=false]").waitFor();
-const digest = (page) => page.locator("#digest").textContent();
 const texts = (page) => diagram(page).locator("text").allTextContents();
-const valueOf = (page, name) => details(page).getByRole("row").filter({ has: page.getByRole("rowheader", { name, exact: true }) }).getByRole("cell").first().textContent();
+const valueOf = (page, name) =>
+  details(page)
+    .getByRole("row")
+    .filter({ has: page.getByRole("rowheader", { name, exact: true }) })
+    .getByRole("cell")
+    .first()
+    .textContent();
 
 async function act(page, name) {
   const before = await digest(page);
@@ -39,17 +43,36 @@ async function exported(page) {
 test("the axis has one scale, and breaks only long waits", async () => {
   const { axisOf, busySpans } = (await runnerImport(join(import.meta.dirname, "../src/diagram/axis.ts"))).module;
   const flight = (sent) => ({ sent, arrives: sent + 80, weight: "write" });
-  const figure = { arrows: [flight(0), flight(150), flight(60_000), { sent: 30_000, arrives: 30_080, weight: "routine" }], calls: [], bars: [], bands: [] };
-  assert.deepEqual(busySpans(figure), [[0, 230], [60_000, 60_080]]);
+  const figure = {
+    arrows: [flight(0), flight(150), flight(60_000), { sent: 30_000, arrives: 30_080, weight: "routine" }],
+    calls: [],
+    bars: [],
+    bands: [],
+  };
+  assert.deepEqual(busySpans(figure), [
+    [0, 230],
+    [60_000, 60_080],
+  ]);
 
-  for (const spans of [busySpans(figure), [[5, 5]], [[0, 0], [1000, 1000]], [[0, 0.4], [9, 9.2]], [[0, 5000], [5001, 5002], [120_000, 120_001]]]) {
+  // prettier-ignore
+  const cases = {
+    "two bursts of messages": busySpans(figure),
+    "one instant": [[5, 5]],
+    "two instants": [[0, 0], [1000, 1000]],
+    "spans below a millisecond": [[0, 0.4], [9, 9.2]],
+    "a short and a long wait": [[0, 5000], [5001, 5002], [120_000, 120_001]],
+  };
+  for (const [name, spans] of Object.entries(cases)) {
     const { x, time, segments, ticks } = axisOf(spans, 800);
     const scale = (s) => (x(s.to) - x(s.from)) / (s.to - s.from);
-    assert(Math.abs(segments.at(-1).right - 800) < 1e-6);
+    assert(Math.abs(segments.at(-1).right - 800) < 1e-6, `${name}: the axis does not fill its width`);
     for (const [i, s] of segments.entries()) {
-      assert(Math.abs(scale(s) / scale(segments[0]) - 1) < 1e-6, `${spans}: segment ${i} has another scale`);
-      assert(i === 0 || segments[i - 1].to < s.from, `${spans}: break ${i} skips nothing`);
-      assert(ticks.some((tick) => s.left <= tick.x && tick.x <= s.right), `${spans}: segment ${i} has no tick`);
+      assert(Math.abs(scale(s) / scale(segments[0]) - 1) < 1e-6, `${name}: segment ${i} has another scale`);
+      assert(i === 0 || segments[i - 1].to < s.from, `${name}: break ${i} skips nothing`);
+      assert(
+        ticks.some((tick) => s.left <= tick.x && tick.x <= s.right),
+        `${name}: segment ${i} has no tick`,
+      );
     }
     for (const tick of ticks) {
       const [number, unit] = tick.label.split(" ");
@@ -62,9 +85,11 @@ test("every field that the engine decodes has an explanation", async () => {
   const { meaningOf } = (await runnerImport(join(import.meta.dirname, "../src/diagram/glossary.ts"))).module;
   const source = await readFile(join(import.meta.dirname, "../../lesson/play/content.go"), "utf8");
   const all = (pattern) => [...source.matchAll(pattern)].map((match) => match[1]);
-  const types = all(/d\.Type = "(.*?)"/g), names = all(/d\.\w+\("(.*?)"/g);
-  assert(names.length > 30);
-  assert.deepEqual(names.filter((name) => !types.some((type) => meaningOf(type, name))), []);
+  const types = all(/d\.Type = "(.*?)"/g);
+  const names = all(/d\.\w+\("(.*?)"/g);
+  assert(names.length > 30, "the pattern no longer finds the fields in content.go");
+  const unexplained = names.filter((name) => !types.some((type) => meaningOf(type, name)));
+  assert.deepEqual(unexplained, []);
 });
 
 test("a message shows its contents, and can be dropped and delayed by keyboard", async (t) => {
@@ -72,7 +97,8 @@ test("a message shows its contents, and can be dropped and delayed by keyboard",
   await idle(page);
   const untouched = await digest(page);
   await press(page, "To the end");
-  for (const text of ["write “free” → ok", "read → “free”", "free", "ack", "0 ms"]) assert((await texts(page)).includes(text), `${await texts(page)} lacks ${text}`);
+  for (const text of ["write “free” → ok", "read → “free”", "free", "ack", "0 ms"])
+    assert((await texts(page)).includes(text), `${await texts(page)} lacks ${text}`);
   assert(!(await texts(page)).includes("pull"));
 
   await reach(page, /^Push from Virginia to Tokyo/);
@@ -83,6 +109,7 @@ test("a message shows its contents, and can be dropped and delayed by keyboard",
   const usual = await flight();
   await look(page, "diagram-message");
 
+  // Enter moves the focus to the details, where "Drop it" follows the buttons for previous, next and close.
   await page.keyboard.press("Enter");
   for (let tabs = 0; tabs < 4; tabs++) await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
@@ -139,7 +166,8 @@ test("an export needs nothing else, and marks its breaks", async (t) => {
   assert.doesNotMatch(svg, /var\(|<style|<script|href/);
   const file = await open(t, `data:image/svg+xml,${encodeURIComponent(svg)}`);
   const shown = await file.locator("text").allTextContents();
-  for (const text of ["Frankfurt", "Ben", "time", "isolated", "lost", "read → error", "request, response"]) assert(shown.includes(text), `${shown} lacks ${text}`);
+  for (const text of ["Frankfurt", "Ben", "time", "isolated", "lost", "read → error", "request, response"])
+    assert(shown.includes(text), `${shown} lacks ${text}`);
   assert(shown.some((text) => text.endsWith("skipped")));
   assert.equal(await file.locator("parsererror").count(), 0);
 });
@@ -155,16 +183,21 @@ test("on a phone a tap opens a message, and zooming scrolls", async (t) => {
   await press(page, "Zoom in");
   await press(page, "To the start");
   await press(page, "To the end");
-  assert(await diagram(page).evaluate((e) => e.scrollLeft) > (await overflow()) / 2, "the diagram does not follow the cursor");
+  assert((await diagram(page).evaluate((e) => e.scrollLeft)) > (await overflow()) / 2, "the diagram does not follow the cursor");
   await look(page, "diagram-zoomed");
 });
 
 test("the map, the diagram and the nodes' panel fit a laptop together", async (t) => {
   const page = await visit(t, "#the-reload?setting=bookmark");
   await press(page, "Look inside");
-  const [map, lanes, panel] = await Promise.all([page.locator(".map"), diagram(page), page.getByRole("region", { name: "Inside the nodes" })].map((part) => part.boundingBox()));
-  assert(map.x + map.width <= panel.x + 1 && panel.y + panel.height <= lanes.y, "the parts overlap");
-  assert(lanes.y + lanes.height - map.y < 760 && lanes.height > 200 && panel.height > 280);
+  const [map, lanes, panel] = await Promise.all(
+    [page.locator(".map"), diagram(page), page.getByRole("region", { name: "Inside the nodes" })].map((part) => part.boundingBox()),
+  );
+  assert(map.x + map.width <= panel.x + 1, "the map overlaps the panel");
+  assert(panel.y + panel.height <= lanes.y, "the panel overlaps the diagram");
+  assert(lanes.y + lanes.height - map.y < 760, "the parts are too high for a laptop");
+  assert(lanes.height > 200, "the diagram is squeezed");
+  assert(panel.height > 280, "the panel is squeezed");
 
   // A click beside the messages moves the cursor.
   await page.mouse.click(lanes.x + 18, lanes.y + lanes.height - 5);
@@ -177,15 +210,17 @@ test("with 20 nodes, moving the cursor redraws no message", async (t) => {
   await page.getByRole("switch", { name: "All messages" }).check();
   await sees(page, "only the messages that carry writes were recorded");
   assert((await diagram(page).locator(".diagram-course path").count()) > 1000);
-  const changes = await diagram(page).locator(".diagram-course").evaluate(async (course) => {
-    let changes = 0;
-    new MutationObserver((records) => (changes += records.length)).observe(course, { subtree: true, childList: true, attributes: true });
-    for (const name of ["To the start", "Step forward", "Step forward", "Step forward"]) {
-      document.querySelector(`[aria-label="${name}"]`).click();
-      await new Promise(requestAnimationFrame);
-    }
-    return changes;
-  });
+  const changes = await diagram(page)
+    .locator(".diagram-course")
+    .evaluate(async (course) => {
+      let changes = 0;
+      new MutationObserver((records) => (changes += records.length)).observe(course, { subtree: true, childList: true, attributes: true });
+      for (const name of ["To the start", "Step forward", "Step forward", "Step forward"]) {
+        document.querySelector(`[aria-label="${name}"]`).click();
+        await new Promise(requestAnimationFrame);
+      }
+      return changes;
+    });
   assert.equal(changes, 0);
 });
 

@@ -33,7 +33,9 @@ export async function open(t, url, { expected, ...options } = {}) {
   const page = await browser.newPage({ viewport: { width: 1366, height: 820 }, reducedMotion: "reduce", ...options });
   page.setDefaultTimeout(Number(process.env.WEB_TIMEOUT_MS ?? 120_000));
   const errors = [];
-  page.on("console", (m) => m.type() === "error" && !expected?.test(m.text()) && errors.push(`${m.text()} ${m.location().url}`));
+  page.on("console", (m) => {
+    if (m.type() === "error" && !expected?.test(m.text())) errors.push(`${m.text()} ${m.location().url}`);
+  });
   page.on("pageerror", (e) => errors.push(e.stack));
   cleanUp(t, async () => {
     await page.close();
@@ -56,7 +58,8 @@ export async function visit(t, hash = "", options = {}) {
   await once(server.listen(0, "127.0.0.1"), "listening");
   const stopServer = () => server.close().closeAllConnections();
   cleanUp(t, stopServer);
-  return Object.assign(await open(t, `http://127.0.0.1:${server.address().port}${directory}${hash}`, options), { stopServer });
+  const page = await open(t, `http://127.0.0.1:${server.address().port}${directory}${hash}`, options);
+  return Object.assign(page, { stopServer });
 }
 
 const cleanUps = new WeakMap();
@@ -70,7 +73,7 @@ export function cleanUp(t, step) {
 
 /** Returns a directory that is removed after the test. */
 export async function directory(t) {
-  const dir = await mkdtemp(join(tmpdir(), "hearsay lecturer-")); // the space must be quoted in commands
+  const dir = await mkdtemp(join(tmpdir(), "hearsay web-")); // the space must be quoted in commands
   cleanUp(t, () => rm(dir, { recursive: true }));
   return dir;
 }
@@ -88,7 +91,10 @@ export async function freeAddress() {
 
 /** Starts a command that keeps running. It returns the first line of its output, and `stop`. */
 export async function start(t, ...args) {
-  const child = spawn(binary, [...args, "--output", "json"], { env: { ...process.env, HEARSAY_LOG_LEVEL: "error" }, stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn(binary, [...args, "--output", "json"], {
+    env: { ...process.env, HEARSAY_LOG_LEVEL: "error" },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const ended = once(child, "exit");
   async function stop() {
     child.kill();
@@ -106,21 +112,44 @@ export const select = (scope, label, option) => field(scope, label).selectOption
 export const sees = (scope, text) => scope.getByText(text).filter({ visible: true }).first().waitFor();
 export const onMap = (page, city) => page.getByRole("listitem", { name: city, exact: true });
 
-/** Checks that the page fits the width of its window, and that axe-core finds nothing serious. With SHOTS=directory, it also takes a screenshot. */
+/** Waits until the page has recorded its run. */
+export const idle = (page) => page.locator("[aria-busy=false]").waitFor();
+
+/** Returns the digest of the page's run. */
+export const digest = (page) => page.locator("#digest").textContent();
+
+/** Returns the URL fragment of a lesson's run with a setting and the learner's actions. */
+export const linkTo = (lesson, setting, actions) =>
+  `#${lesson}?${new URLSearchParams({ setting, actions: btoa(JSON.stringify(actions)) })}`;
+
+/** Runs the command that the page offers for a terminal, and checks that it prints the digest of the page's run. */
+export async function repeatInTerminal(page, cwd) {
+  const command = await field(page, "Command for the simulator").locator("code").textContent();
+  const { stdout } = await exec("sh", ["-c", command], { cwd, env: { PATH: join(root, "bin") + delimiter + process.env.PATH } });
+  const want = await digest(page);
+  assert(stdout.includes(want), `${command} printed ${stdout}, want ${want}`);
+}
+
+/**
+ * Checks that the page fits the width of its window, and that axe-core finds nothing serious. With SHOTS=directory, it also takes
+ * a screenshot.
+ */
 export async function look(page, name) {
   if (process.env.SHOTS) await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`), fullPage: true });
-  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth), 0, `${name} is too wide`);
+  const excess = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
+  assert.equal(excess, 0, `${name} is too wide`);
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axe.source);
   const violations = await page.evaluate(async () => (await window.axe.run({ resultTypes: ["violations"] })).violations);
   const serious = violations.filter((v) => ["serious", "critical"].includes(v.impact));
-  assert.deepEqual(serious.flatMap((v) => v.nodes.map((n) => `${v.id} at ${n.target}: ${n.failureSummary}`)), [], `${name} is not accessible`);
+  const problems = serious.flatMap((v) => v.nodes.map((n) => `${v.id} at ${n.target}: ${n.failureSummary}`));
+  assert.deepEqual(problems, [], `${name} is not accessible`);
 }
 
 /** Waits until nothing within scope has moved for two frames. A layout that depends on measurements takes a few frames. */
 export const settled = (scope) =>
   scope.evaluate(async (root) => {
     const positions = () => JSON.stringify([...root.querySelectorAll("div, li, svg")].map((e) => e.getBoundingClientRect()));
-    for (let before; before !== positions(); ) {
+    for (let before; before !== positions();) {
       before = positions();
       await new Promise(requestAnimationFrame);
       await new Promise(requestAnimationFrame);

@@ -8,7 +8,12 @@ import { runnerImport } from "vite";
 const load = async (name) => (await runnerImport(join(import.meta.dirname, "../src/live", name))).module;
 
 function state(second, { requests = 0, started = "first", lost = 0 } = {}) {
-  const status = { id: "a", started, events: { write_unconfirmed: lost }, traffic: { requests, received_writes: requests, propagation_seconds: requests / 10 } };
+  const status = {
+    id: "a",
+    started,
+    events: { write_unconfirmed: lost },
+    traffic: { requests, received_writes: requests, propagation_seconds: requests / 10 },
+  };
   const nodes = [{ id: "a", name: "a", region: "r", condition: "ready", staleness_seconds: 1, status }];
   return { nodes, links: [], summary: { partition: "" }, faults: [], seen: new Date(1e12 + 1000 * second) };
 }

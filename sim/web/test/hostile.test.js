@@ -3,11 +3,10 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import test from "node:test";
-import { press, sees, visit } from "./harness.js";
+import { idle, press, sees, visit } from "./harness.js";
 
 const link = (lesson, actions) => `#${lesson}?${new URLSearchParams({ actions: Buffer.from(JSON.stringify(actions)).toString("base64") })}`;
 const follow = (page, hash) => page.evaluate((to) => void (location.hash = to), hash);
-const idle = (page) => page.locator("[aria-busy=false]").waitFor();
 
 test("hostile links neither break the page nor block the engine", async (t) => {
   const page = await visit(t, "#the-reload?seed=-1");
@@ -31,7 +30,10 @@ test("hostile links neither break the page nor block the engine", async (t) => {
       location.hash = "#the-reload";
     };
   });
-  await Promise.all([page.waitForEvent("worker"), follow(page, link("pass-it-on", [{ do: "proc.pause", at: 120_000, for: 120_000, node: 0 }]))]);
+  await Promise.all([
+    page.waitForEvent("worker"),
+    follow(page, link("pass-it-on", [{ do: "proc.pause", at: 120_000, for: 120_000, node: 0 }])),
+  ]);
   await idle(page);
   await sees(page, "Take a guess");
 });
@@ -39,20 +41,23 @@ test("hostile links neither break the page nor block the engine", async (t) => {
 test("a slider that is moved quickly runs only the first and the last setting", async (t) => {
   const page = await visit(t, "#two-clocks?setting=50ms");
   await idle(page);
-  const last = await page.getByRole("slider").first().evaluate(async (slider) => {
-    const { postMessage } = Worker.prototype;
-    window.runs = 0;
-    Worker.prototype.postMessage = function (...args) {
-      window.runs++;
-      postMessage.apply(this, args);
-    };
-    for (const value of [0, 1, 0, 1, 0, slider.max]) {
-      slider.value = value;
-      slider.dispatchEvent(new Event("change"));
-      for (let i = 0; i < 20; i++) await null; // lets a run begin, but not end
-    }
-    return Number(slider.max);
-  });
+  const last = await page
+    .getByRole("slider")
+    .first()
+    .evaluate(async (slider) => {
+      const { postMessage } = Worker.prototype;
+      window.runs = 0;
+      Worker.prototype.postMessage = function (...args) {
+        window.runs++;
+        postMessage.apply(this, args);
+      };
+      for (const value of [0, 1, 0, 1, 0, slider.max]) {
+        slider.value = value;
+        slider.dispatchEvent(new Event("change"));
+        for (let i = 0; i < 20; i++) await null; // these microtasks let a run begin, but not end
+      }
+      return Number(slider.max);
+    });
   await idle(page);
   assert.equal(await page.evaluate(() => window.runs), 2);
   assert.equal(await page.getByRole("slider").first().inputValue(), String(last));

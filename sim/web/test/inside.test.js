@@ -2,15 +2,22 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, look, onMap, phone, press, sees, select, visit } from "./harness.js";
+import { button, linkTo, look, onMap, phone, press, sees, select, visit } from "./harness.js";
 
 const panel = (page) => page.getByRole("region", { name: "Inside the nodes" });
 const plain = (text) => text.replace(/\s+/g, " ").trim();
-const row = (page, name) => panel(page).getByRole("row").filter({ has: page.getByRole("rowheader", { name, exact: true }) });
+const row = (page, name) =>
+  panel(page)
+    .getByRole("row")
+    .filter({ has: page.getByRole("rowheader", { name, exact: true }) });
 const cells = async (page, name) => (await row(page, name).first().getByRole("cell").allTextContents()).map(plain);
-const highlighted = (page, name) => row(page, name).first().getByRole("cell").evaluateAll((all) => all.map((cell) => cell.querySelector("mark") !== null));
-const mark = async (page, city, name) => plain(await onMap(page, city).locator(".marks div", { hasText: name }).locator("dd").textContent());
-const link = (lesson, setting, actions) => `#${lesson}?${new URLSearchParams({ setting, actions: btoa(JSON.stringify(actions)) })}`;
+const highlighted = (page, name) =>
+  row(page, name)
+    .first()
+    .getByRole("cell")
+    .evaluateAll((all) => all.map((cell) => cell.querySelector("mark") !== null));
+const mark = async (page, city, name) =>
+  plain(await onMap(page, city).locator(".marks div", { hasText: name }).locator("dd").textContent());
 
 /** Opens a run, answers its question if it asks one, and opens the panel. */
 async function watch(t, hash, options) {
@@ -49,15 +56,21 @@ test("a bookmark lifts a timestamp above a wrong clock", async (t) => {
 
 test("a power failure loses what is only in memory", async (t) => {
   const page = await watch(t, "#the-receipt?setting=local");
-  await stepUntil(page, async () => (await cells(page, "bill in memory"))[0].startsWith("paid"));
-  assert.deepEqual([(await cells(page, "bill in memory"))[0], await mark(page, "Virginia", "on disk")], ["paid not on disk yet", "unpaid"]);
+  const inVirginia = async (name) => (await cells(page, name))[0];
+  await stepUntil(page, async () => (await inVirginia("bill in memory")).startsWith("paid"));
+  assert.equal(await inVirginia("bill in memory"), "paid not on disk yet");
+  assert.equal(await mark(page, "Virginia", "on disk"), "unpaid");
   await look(page, "inside-disk");
   await stepUntil(page, () => onMap(page, "Virginia").getByText("no power").isVisible());
-  assert.deepEqual([(await cells(page, "bill in memory"))[0], (await cells(page, "bill on disk"))[0]], ["–", "unpaid"]);
+  assert.equal(await inVirginia("bill in memory"), "–");
+  assert.equal(await inVirginia("bill on disk"), "unpaid");
 });
 
 test("a cache keeps “not found” for a minute, on a phone", async (t) => {
-  const page = await watch(t, link("the-photo", "cache", [{ do: "get", at: 61_000, node: 0, key: "other" }]), { ...phone, colorScheme: "dark" });
+  const page = await watch(t, linkTo("the-photo", "cache", [{ do: "get", at: 61_000, node: 0, key: "other" }]), {
+    ...phone,
+    colorScheme: "dark",
+  });
   assert.equal(await mark(page, "Tokyo", "in cache"), "–");
   await stepUntil(page, () => onMap(page, "Tokyo").getByText("cat.jpg").isVisible());
   assert.equal(await mark(page, "Tokyo", "in cache"), "“not found”");
@@ -77,7 +90,9 @@ test("a node that is cut off falls behind, and the keyboard unfolds a part", asy
 
 test("a tombstone is collected once it is stable", async (t) => {
   const page = await watch(t, "#the-deleted-post?setting=100ms");
-  const tombstones = panel(page).getByRole("rowgroup").filter({ has: button(page, "Tombstones") });
+  const tombstones = panel(page)
+    .getByRole("rowgroup")
+    .filter({ has: button(page, "Tombstones") });
   await stepUntil(page, () => tombstones.getByText("tombstone", { exact: true }).and(page.locator(".value")).first().isVisible());
   assert.equal(await tombstones.getByRole("cell", { name: "removed", exact: true }).count(), 0);
   await sees(page.locator(".picture .value"), "tombstone");

@@ -23,6 +23,7 @@ const screens = [
 const keysOf = ({ script }) => new Set(script.steps.filter((s) => s.do === "put").map((s) => s.key));
 const largest = generated.filter((l) => l.topology.regions.length >= 5 && keysOf(l).size === 3).map((l) => l.name);
 
+/** Returns one item in `every`. Each `turn` begins at another item, so that the screens get different lessons. */
 const sample = (items, every, turn) => items.filter((_, i) => process.env.MODES === "all" || (i + turn + 1) % every === 0);
 
 /** Serves generated lessons, followed by the given built-in ones. */
@@ -56,8 +57,9 @@ async function check(page, screen, hash) {
 
 for (const [turn, screen] of screens.entries()) {
   test(`lessons are legible: ${screen.name}`, async (t) => {
-    const [own, ours] = [sample(generated, 22, 4 * turn), sample(builtIn, 10, 2 * turn)];
-    const url = await serve(t, own, ...ours.map((l) => l.id));
+    const someGenerated = sample(generated, 22, 4 * turn);
+    const someBuiltIn = sample(builtIn, 10, 2 * turn);
+    const url = await serve(t, someGenerated, ...someBuiltIn.map((l) => l.id));
     const page = await open(t, `${url}/${screen.query}`, screen.options);
     await page.locator("h1").waitFor();
     for (const key of screen.keys ?? []) await page.keyboard.press(key);
@@ -65,7 +67,8 @@ for (const [turn, screen] of screens.entries()) {
       ...[l.opening, ...l.settings].filter(Boolean).map((s) => `${l.id}?setting=${s.id}`),
       ...(l.check ? [`${l.id}?check=1`] : []),
     ];
-    for (const hash of [...own.map((l) => l.name), ...ours.flatMap(runsOf)]) await t.test(hash, () => check(page, screen, hash));
+    const hashes = [...someGenerated.map((l) => l.name), ...someBuiltIn.flatMap(runsOf)];
+    for (const hash of hashes) await t.test(hash, () => check(page, screen, hash));
   });
 }
 
@@ -106,12 +109,17 @@ test("cards never overlap, whatever their number and size", async () => {
   const apart = (a, b) => a.x + a.width <= b.x || b.x + b.width <= a.x || a.y + a.height <= b.y || b.y + b.height <= a.y;
   for (const count of [1, 2, 6, 10, 11]) {
     for (const width of [240, 1000]) {
+      // The primes scatter the sizes, from 80 to 230 pixels wide and from 40 to 240 high.
       const cards = Array.from({ length: count }, (_, i) => ({ width: 230 - ((37 * i) % 150), height: 40 + ((53 * i) % 200) }));
       const { slots, height } = arrange([...cards.keys()].map(String), cards, { width, height: 100 }, []);
       assert.equal(slots.length, count);
       for (const [i, a] of slots.entries()) {
-        assert(a.x >= 0 && a.y >= 0 && a.x + a.width <= width && a.y + a.height <= height, `card ${i} of ${count} is off the map`);
-        assert(slots.slice(0, i).every((b) => apart(a, b)), `card ${i} of ${count} overlaps another`);
+        assert(a.x >= 0 && a.x + a.width <= width, `card ${i} of ${count} is beside the map`);
+        assert(a.y >= 0 && a.y + a.height <= height, `card ${i} of ${count} is above or below the map`);
+        assert(
+          slots.slice(0, i).every((b) => apart(a, b)),
+          `card ${i} of ${count} overlaps another`,
+        );
       }
     }
   }
@@ -142,7 +150,10 @@ test("the caption follows the cursor, labels name their keys, and nothing moves"
 
 test("the lanes have labels for up to ten values", async (t) => {
   const labelled = { "world-5-places-2-keys": true, "world-6-places-2-keys": false };
-  const url = await serve(t, generated.filter((l) => l.name in labelled));
+  const url = await serve(
+    t,
+    generated.filter((l) => l.name in labelled),
+  );
   for (const [name, want] of Object.entries(labelled)) {
     const page = await open(t, `${url}/#${name}`);
     await sees(page.locator(".diagram"), "Oslo");

@@ -1,30 +1,43 @@
 // Tests the static site, served by a plain file server.
 
 import assert from "node:assert/strict";
-import { mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { readdir, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
 import test from "node:test";
-import { button, cleanUp, exec, field, look, onMap, open, phone, press, root, sees, select, visit } from "./harness.js";
+import {
+  button,
+  digest,
+  directory,
+  field,
+  idle,
+  look,
+  onMap,
+  open,
+  phone,
+  press,
+  repeatInTerminal,
+  sees,
+  select,
+  visit,
+} from "./harness.js";
 
 const site = process.env.SITE;
 const lessons = JSON.parse(await readFile(join(site, "lessons.json"))).filter((l) => l.kind === "lesson");
 
 const clock = (page) => page.locator(".clock:not(:empty)").textContent();
-const digest = (page) => page.locator("#digest").textContent();
 const log = (page) => page.getByRole("log");
 
 /** Clicks a button, and waits for the run that it triggers. */
 async function act(page, name) {
   await press(page, name);
-  await page.locator("[aria-busy=false]").waitFor();
+  await idle(page);
 }
 
 async function stepUntil(page, step, locator) {
   while (!(await locator.first().isVisible())) {
-    const before = await field(page, "Time").inputValue() + await clock(page);
+    const before = (await field(page, "Time").inputValue()) + (await clock(page));
     await press(page, step);
-    assert.notEqual(await field(page, "Time").inputValue() + await clock(page), before, `the run ended without ${locator}`);
+    assert.notEqual((await field(page, "Time").inputValue()) + (await clock(page)), before, `the run ended without ${locator}`);
   }
 }
 
@@ -77,8 +90,7 @@ test("time plays, steps back and scrubs", async (t) => {
   await tokyo("old").waitFor();
 });
 
-test("the sandbox compares models, forks, and shares its run", async (t) => {
-  const page = await visit(t, "#sandbox", { permissions: ["clipboard-read", "clipboard-write"] });
+async function compareModels(page) {
   const ownWrites = page.locator(".broken", { hasText: /read.your.writes/i });
   await sees(page, "Your turn");
   assert.equal(await page.locator(".broken, .odd").count(), 0);
@@ -86,14 +98,21 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await press(ownWrites, "Show me");
   await sees(ownWrites, "But Ann wrote “two”");
   await act(page, "Acknowledged by all");
-  assert.match(await log(page).textContent(), /writes “three”.* and waits\..*Ben .* gets “three”.*Ann gets the acknowledgement after.*São Paulo can reach the others again/);
+  assert.match(
+    await log(page).textContent(),
+    /writes “three”.* and waits\..*Ben .* gets “three”.*Ann gets the acknowledgement after.*São Paulo can reach the others again/,
+  );
   await sees(log(page).locator(".odd"), /Ben .* gets “two”.*Tokyo does not have it yet/);
   await look(page, "story");
   await act(page, "Read-your-writes");
   await ownWrites.waitFor({ state: "detached" });
   await page.getByText("Compare all models").click();
   for (const name of [/^Slowest write/, /^Slowest read/]) await sees(page.getByRole("row", { name }), /^2\ss, failed$/);
-  const states = (name) => page.getByRole("row", { name }).getByRole("img").evaluateAll((marks) => marks.map((m) => m.ariaLabel));
+  const states = (name) =>
+    page
+      .getByRole("row", { name })
+      .getByRole("img")
+      .evaluateAll((marks) => marks.map((m) => m.ariaLabel));
   assert.deepEqual(await states(/^No edit replaces/), Array(6).fill("violated"));
   assert.deepEqual(await states(/^The later write wins/), Array(6).fill("happened to hold"));
   assert.deepEqual(await states(/^You see your own/), ["violated", "violated", "guaranteed", "guaranteed", "violated", "guaranteed"]);
@@ -104,7 +123,9 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await look(page, "comparison-phone");
   await page.setViewportSize(wide);
   await page.getByText("Compare all models").click();
+}
 
+async function sendRequests(page) {
   await field(page, "Value").fill("grüß 'dich'");
   await act(page, "Write");
   await sees(onMap(page, "Oregon"), "grüß");
@@ -116,33 +137,47 @@ test("the sandbox compares models, forks, and shares its run", async (t) => {
   await act(page, "Delete");
   await act(page, "List");
   await sees(onMap(page, "Tokyo"), "Ken found nothing");
-  for (const [fault, sign] of [["Isolate", "isolated"], ["Freeze", "frozen"], ["Power off", "no power"], ["Clock ahead", "wrong clock"]]) {
+}
+
+async function injectAndHealFaults(page) {
+  const signs = { Isolate: "isolated", Freeze: "frozen", "Power off": "no power", "Clock ahead": "wrong clock" };
+  for (const [fault, sign] of Object.entries(signs)) {
     await select(page, "Fault", fault);
     await act(page, "Inject");
     await sees(onMap(page, "Virginia"), sign);
     await act(page, "Heal");
     await onMap(page, "Virginia").getByText(sign).waitFor({ state: "detached" });
   }
+}
 
-  const shared = await digest(page);
+async function forkAndSwitchBack(page) {
+  const original = await digest(page);
   await press(page, "To the start");
   await select(page, "Fault", "Slow one way");
   await act(page, "Inject");
-  assert.notEqual(await digest(page), shared);
+  assert.notEqual(await digest(page), original);
   await act(page, "Switch to it");
-  assert.equal(await digest(page), shared);
+  assert.equal(await digest(page), original);
+}
 
+async function shareRun(t, page) {
   await page.getByText("Share this run").click();
   await press(field(page, "Link"), "Copy");
   await sees(page, "Copied");
   await look(page, "share");
-  assert.equal(await digest(await open(t, await page.evaluate(() => navigator.clipboard.readText()))), shared);
+  const copied = await page.evaluate(() => navigator.clipboard.readText());
+  assert.equal(await digest(await open(t, copied)), await digest(page));
 
-  const cwd = await mkdtemp(join(tmpdir(), "hearsay-page-"));
-  cleanUp(t, () => rm(cwd, { recursive: true }));
-  const command = await field(page, "Command for the simulator").locator("code").textContent();
-  const { stdout } = await exec("sh", ["-c", command], { cwd, env: { PATH: join(root, "bin") + delimiter + process.env.PATH } });
-  assert(stdout.includes(shared), `${command} printed ${stdout}, want ${shared}`);
+  await repeatInTerminal(page, await directory(t));
+}
+
+test("the sandbox compares models, forks, and shares its run", async (t) => {
+  const page = await visit(t, "#sandbox", { permissions: ["clipboard-read", "clipboard-write"] });
+  await compareModels(page);
+  await sendRequests(page);
+  await injectAndHealFaults(page);
+  await forkAndSwitchBack(page);
+  await shareRun(t, page);
 });
 
 test("a level can be lost and won", async (t) => {
@@ -166,7 +201,7 @@ test("a level can be lost and won", async (t) => {
 });
 
 test("a damaged link says so, and a link to a setting tells the story", async (t) => {
-  const page = await visit(t, "#sandbox?actions=W3si");
+  const page = await visit(t, "#sandbox?actions=W3si"); // the base64 of [{"
   await sees(page, "This link is damaged");
   await page.goto(new URL(`#sandbox?actions=${btoa('[{"do":"proc.crash","at":0,"node":99}]')}`, page.url()).href);
   await page.getByRole("link", { name: "Start again" }).click();

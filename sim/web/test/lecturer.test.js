@@ -4,22 +4,31 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import { delimiter, extname, join } from "node:path";
+import { extname, join } from "node:path";
 import test from "node:test";
-import { button, cleanUp, directory, exec, field, hearsay, look, onMap, open, phone, press, root, sees, start } from "./harness.js";
+import {
+  button,
+  cleanUp,
+  directory,
+  field,
+  hearsay,
+  idle,
+  look,
+  onMap,
+  open,
+  phone,
+  press,
+  repeatInTerminal,
+  root,
+  sees,
+  start,
+} from "./harness.js";
 
 /** Serves the starting file, followed by the given built-in lessons. */
 async function serve(t, ...lessons) {
   const file = join(await directory(t), "mine.yaml");
   await hearsay("sim", "lesson", "init", file);
   return { file, ...(await start(t, "sim", "lesson", "serve", file, ...lessons, "--listen", "127.0.0.1:0")) };
-}
-
-/** Checks that the command in the page repeats the page's run. */
-async function repeatInTerminal(page, cwd) {
-  const command = await field(page, "Command for the simulator").locator("code").textContent();
-  const { stdout } = await exec("sh", ["-c", command], { cwd, env: { PATH: join(root, "bin") + delimiter + process.env.PATH } });
-  assert(stdout.includes(await page.locator("#digest").textContent()), `${command} printed ${stdout}`);
 }
 
 test("serve follows the edits of a file, and shows its mistakes", async (t) => {
@@ -44,30 +53,34 @@ test("serve follows the edits of a file, and shows its mistakes", async (t) => {
 
   const engine = await fetch(`${url}/engine.wasm`, { method: "HEAD", headers: { "Accept-Encoding": "gzip" } });
   assert.equal(engine.headers.get("Content-Encoding"), "gzip");
-  assert.equal((await fetch(`${url}/engine.wasm`, { headers: { "Accept-Encoding": "gzip", "If-None-Match": engine.headers.get("ETag") } })).status, 304);
+  const again = await fetch(`${url}/engine.wasm`, { headers: { "Accept-Encoding": "gzip", "If-None-Match": engine.headers.get("ETag") } });
+  assert.equal(again.status, 304);
 });
 
 test("a clicker alone leads through a lesson, and back", async (t) => {
   const { url } = await serve(t, "two-clocks");
   const page = await open(t, `${url}/#the-exam-room`, { viewport: { width: 1366, height: 768 } });
-  const size = () => page.locator(".story").first().evaluate((e) => e.currentCSSZoom * parseFloat(getComputedStyle(e).fontSize));
+  const size = () =>
+    page
+      .locator(".story")
+      .first()
+      .evaluate((e) => e.currentCSSZoom * parseFloat(getComputedStyle(e).fontSize));
   const ordinary = await size();
-  await page.locator("[aria-busy=false]").waitFor();
+  await idle(page);
   await press(page, "Present");
   await button(page, "Leave").waitFor();
   assert((await size()) > 1.25 * ordinary, "the type is not larger");
-  const idle = () => page.locator("[aria-busy=false]").waitFor();
   /** Presses a key until a text appears, and returns how often. */
   async function click(key, text) {
     for (let clicks = 0; ; clicks++) {
       await page.evaluate(() => new Promise(requestAnimationFrame));
-      await idle();
+      await idle(page);
       if (await page.getByText(text).first().isVisible()) return clicks;
       assert(clicks < 100, `${key} does not lead to ${text}`);
       await page.keyboard.press(key);
     }
   }
-  await idle();
+  await idle(page);
   const sentences = page.locator(".story span, .choices legend, .caption, .conclusion span, .diagram").filter({ visible: true });
   assert.equal(await sentences.count(), 1, "a slide has one sentence, and no diagram");
   await look(page, "present-story");
@@ -126,7 +139,7 @@ test("a clicker leads through lessons without a fix, a cost or a last question",
   for (const offer of ["Next: free", "Fix it", "Next: slider", "Try other settings", "Next: unfixed", "One last question", "Next: "]) {
     for (let clicks = 0; ; clicks++) {
       await page.evaluate(() => new Promise(requestAnimationFrame));
-      await page.locator("[aria-busy=false]").waitFor();
+      await idle(page);
       if (await page.locator(".conclusion .primary", { hasText: offer }).isVisible()) break;
       assert(clicks < 50, `the clicker does not lead to ${offer}`);
       await page.keyboard.press("PageDown");
@@ -159,18 +172,27 @@ test("a published lesson can be embedded, and repeated by a student", async (t) 
 
   // The notes are on another origin. Their iframe begins in view and ends far below it.
   const snippet = await field(page, "HTML to embed").locator("code").textContent();
-  await writeFile(join(dir, "notes.html"), `<!doctype html><html lang="en"><title>Notes</title><link rel="icon" href="data:,">
-    <meta name="viewport" content="width=device-width"><main><h1 style="height: 600px">Notes</h1>${snippet}</main>`);
+  await writeFile(
+    join(dir, "notes.html"),
+    `<!doctype html><html lang="en"><title>Notes</title><link rel="icon" href="data:,">
+    <meta name="viewport" content="width=device-width"><main><h1 style="height: 600px">Notes</h1>${snippet}</main>`,
+  );
   for (const [name, options] of Object.entries({ wide: {}, phone })) {
     const notes = await open(t, "about:blank", options);
     // Playwright's own queries count as a use of the frame, so the page reports by itself when the run is over.
-    await notes.addInitScript(() => new MutationObserver(() => document.querySelector(".conclusion") && setTimeout(console.log, 0, "played")).observe(document, { childList: true, subtree: true }));
+    await notes.addInitScript(() => {
+      const observer = new MutationObserver(() => {
+        if (document.querySelector(".conclusion")) setTimeout(console.log, 0, "played");
+      });
+      observer.observe(document, { childList: true, subtree: true });
+    });
     const played = notes.waitForEvent("console", (m) => m.text() === "played");
     await notes.goto(`http://localhost:${port}/notes.html`);
     await played;
     const frame = notes.frameLocator("iframe");
     await sees(frame, "Mia calls later");
-    assert.deepEqual(await notes.evaluate(() => [scrollY, document.activeElement.tagName]), [0, "BODY"], "the frame has scrolled the notes, or taken their focus");
+    assert.equal(await notes.evaluate(() => scrollY), 0, "the frame has scrolled the notes");
+    assert.equal(await notes.evaluate(() => document.activeElement.tagName), "BODY", "the frame has taken the focus");
     assert.equal(await frame.getByRole("navigation").count(), 0);
     await press(frame, "One last question");
     await press(frame, "Room A");

@@ -1,14 +1,21 @@
+// Tests the live view against real nodes: those of `hearsay dev`, and single ones with their admin ports.
+
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test from "node:test";
 import places from "../../../node/wan/latency/regions.json" with { type: "json" };
-import { button, cleanUp, field, freeAddress, hearsay, look, onMap, open, phone, press, sees, select, start } from "./harness.js";
+import { button, directory, field, freeAddress, hearsay, look, onMap, open, phone, press, sees, select, start } from "./harness.js";
 
 const anyPort = "127.0.0.1:0";
 const dev = (t, regions, nodes = 1, ...more) =>
   start(t, "dev", "--listen", anyPort, "--regions", regions, "--nodes-per-region", nodes, ...more);
+
+/** Starts `hearsay node` on free ports. The flags are given without their dashes, and replace the defaults. */
+function startNode(t, flags, ...more) {
+  const all = { ballast: 0, cluster: "c", api: anyPort, peer: anyPort, admin: anyPort, monitor: anyPort, ...flags };
+  return start(t, "node", ...Object.entries(all).flatMap(([name, value]) => [`--${name}`, value]), ...more);
+}
+
 const card = (page, name) => page.getByRole("region", { name, exact: true });
 const says = (page, text) => sees(page.locator("#state"), text);
 const healthy = (page, text) => sees(page.locator("#state:not(.bad)"), text);
@@ -82,7 +89,9 @@ test("a partition shows two values, and then a conflict", async (t) => {
   // The binary also has the lessons, and its content policy lets them run.
   await page.getByRole("link", { name: "Lessons" }).click();
   await page.getByRole("link", { name: /^Start/ }).click();
-  await button(page, /^Why does/).first().waitFor();
+  await button(page, /^Why does/)
+    .first()
+    .waitFor();
 });
 
 const hands = {
@@ -144,7 +153,11 @@ test("three concurrent writes to a long, hostile key are two legible conflicts",
   const update = (begins, version) => ({ begins, version, bytes: begins.length, name: "a", at: new Date(0) });
   const [first, second, third] = [update("first", "1"), update("second", "2"), update("third", "3")];
   const key = await field(page, "Key").inputValue();
-  const conflicts = [[first, third], [first, second], [second, third]].map(([loser, winner]) => ({ title: "notes", key, loser, winner }));
+  const conflicts = [
+    [first, third],
+    [first, second],
+    [second, third],
+  ].map(([loser, winner]) => ({ title: "notes", key, loser, winner }));
   await page.route("**/v1/conflicts", (route) => route.fulfill({ json: { conflicts } }));
   await press(page, "Heal all");
   await sees(card(page, "Conflicts"), "first lost to third");
@@ -160,7 +173,9 @@ test("the console is one screen, works by keyboard, and nothing moves when a fau
     const all = [];
     for (const size of [phone.viewport, laptop]) {
       await resize(page, size);
-      all.push(await boxesOf(page, "#state, .dashboard > *, .map li, .console button:not(.chips > *), .chips > *, .lanes li, .plot, .swatches li"));
+      all.push(
+        await boxesOf(page, "#state, .dashboard > *, .map li, .console button:not(.chips > *), .chips > *, .lanes li, .plot, .swatches li"),
+      );
     }
     assert.equal(await page.evaluate(() => document.documentElement.scrollHeight), laptop.height);
     return all;
@@ -206,8 +221,16 @@ test("no label covers another, whatever the size of the cluster and of the windo
   const builtIn = places.map((p) => p.name);
   const unknown = places.map((_, i) => `data-centre-${i}`);
   const overlap = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
-  const shapes = [[builtIn, 1, 1], [builtIn, 5, 2], [builtIn, 5, 4], [builtIn, 6, 5], [builtIn, 12, 2], [builtIn, 12, 9], [unknown, 8, 3]];
-  for (const [names, count, nodes] of shapes) {
+  const shapes = [
+    { names: builtIn, count: 1, nodes: 1 },
+    { names: builtIn, count: 5, nodes: 2 },
+    { names: builtIn, count: 5, nodes: 4 },
+    { names: builtIn, count: 6, nodes: 5 },
+    { names: builtIn, count: 12, nodes: 2 },
+    { names: builtIn, count: 12, nodes: 9 },
+    { names: unknown, count: 8, nodes: 3 },
+  ];
+  for (const { names, count, nodes } of shapes) {
     const regions = names.slice(0, count);
     const node = (region, i) => ({ id: region + i, name: region + i, region, condition: "connected", staleness_seconds: 1 });
     state.summary.nodes = regions.flatMap((region) => Array.from({ length: nodes }, (_, i) => node(region, i)));
@@ -230,7 +253,8 @@ test("no label covers another, whatever the size of the cluster and of the windo
 
 test("the web UI follows the latest write, and names its namespace", async (t) => {
   const cluster = await dev(t, 2);
-  const write = (namespace, key, body) => fetch(`${cluster.regions[0].nodes[0].api}/${key}`, { method: "PUT", body, headers: { "X-KV-Namespace": namespace } });
+  const write = (namespace, key, body) =>
+    fetch(`${cluster.regions[0].nodes[0].api}/${key}`, { method: "PUT", body, headers: { "X-KV-Namespace": namespace } });
   await write("notes", "hello", "world");
   const page = await open(t, cluster.page);
   await sees(onMap(page, "eu-west"), "world");
@@ -254,12 +278,15 @@ const msOf = (text) => parseFloat(text) * { µs: 1e-3, ms: 1, s: 1e3, min: 6e4 }
 
 /** Checks a rounded time against limits that follow from the order of events, and so hold on a machine of any speed. */
 function assertBetween(text, least, most) {
-  assert(msOf(text) >= 0.99 * least - 2 && msOf(text) <= 1.01 * most + 2, `${text} is not between ${least} and ${most} ms`);
+  // The page rounds a time by up to 1 %, and the limits come from clocks that count whole milliseconds.
+  assert(msOf(text) >= 0.99 * least - 2, `${text} is less than ${least} ms`);
+  assert(msOf(text) <= 1.01 * most + 2, `${text} is more than ${most} ms`);
 }
 
 test("the charts and the arrival times agree with known traffic, also under a partition and a crash", async (t) => {
   const cluster = await dev(t, 3);
   const [us, eu, ap] = cluster.regions.map((r) => r.nodes[0]);
+  const [atUS, atEU, atAP] = [0, 1, 2]; // the page lists the regions in this order
   const page = await open(t, "about:blank", crashes);
   const chaos = (...args) => hearsay("chaos", ...args, "--admin", cluster.page);
   const poll = () => page.waitForRequest("**/v1/cluster");
@@ -283,7 +310,8 @@ test("the charts and the arrival times agree with known traffic, also under a pa
   let clock = Date.now();
   async function sample() {
     await poll();
-    await page.clock.setFixedTime((clock += 2000));
+    clock += 2000;
+    await page.clock.setFixedTime(clock);
     for (let i = 0; i < 3; i++) await poll();
     const values = [];
     for (const name of ["Propagation time", "Staleness"]) {
@@ -314,15 +342,19 @@ test("the charts and the arrival times agree with known traffic, also under a pa
   await everywhere("form");
   const calm = await sample();
   assert.deepEqual(calm.rate, ["0", "3", "0.5"]);
-  assert.equal(calm.propagation[2], "–");
+  assert.equal(calm.propagation[atAP], "–");
   for (const [i, delay] of [70, 95].entries()) {
     assertBetween(calm.propagation[i], delay, Date.now() - began);
     assertBetween((await arrivals())[i], delay, msOf(calm.propagation[i])); // a write arrives before it is readable
   }
-  assert.equal(msOf((await arrivals())[2]), 0);
+  assert.equal(msOf((await arrivals())[atAP]), 0);
 
   // ap-northeast misses the writes of us-east, first because it is cut off and then because it is down.
-  for (const [fault, line, writes] of [["isolate", "is cut off", 4], ["kill", "is down", 2]]) {
+  const outages = [
+    { fault: "isolate", line: "is cut off", writes: 4 },
+    { fault: "kill", line: "is down", writes: 2 },
+  ];
+  for (const { fault, line, writes } of outages) {
     const down = fault === "kill";
     await chaos(fault, "ap-northeast", "--for", "1h");
     await says(page, line);
@@ -334,16 +366,19 @@ test("the charts and the arrival times agree with known traffic, also under a pa
     const least = Date.now() - failed;
     const during = await sample();
     assert.deepEqual(during.rate, [String(writes / 2), "0", down ? "–" : "1.5"]);
-    assert.deepEqual([during.propagation[0], during.propagation[2]], ["–", "–"]);
-    assertBetween(during.propagation[1], 30, Date.now() - failed);
-    assert.equal((await arrivals())[2], down ? "down" : "waiting");
+    assert.deepEqual([during.propagation[atUS], during.propagation[atAP]], ["–", "–"]);
+    assertBetween(during.propagation[atEU], 30, Date.now() - failed);
+    assert.equal((await arrivals())[atAP], down ? "down" : "waiting");
     for (const [i, node] of (down ? [us, eu] : [us, eu, ap]).entries()) {
       const later = await request(node, "GET");
       assertBetween(during.staleness[i], least, 1000 * parseFloat(later.headers.get("Hearsay-Staleness")));
     }
-    if (down) assert.equal(during.staleness[2], "–");
+    if (down) assert.equal(during.staleness[atAP], "–");
     await inSheet(page, "Nodes", async (sheet) => {
-      const behind = sheet.getByRole("row", { name: /^ap-northeast-1/ }).getByRole("cell").nth(3);
+      const behind = sheet
+        .getByRole("row", { name: /^ap-northeast-1/ })
+        .getByRole("cell")
+        .nth(3);
       assert.equal(await behind.textContent(), down ? "–" : String(writes));
     });
 
@@ -352,8 +387,8 @@ test("the charts and the arrival times agree with known traffic, also under a pa
     const arrived = await everywhere(`us-east-1 ${writes}`);
     const after = await sample();
     assert.deepEqual(after.rate, ["0.5", "0.5", down ? "0" : "0.5"]);
-    assertBetween(after.propagation[2], healed - written, Date.now() - failed);
-    assertBetween((await arrivals())[2], healed - written, arrived - failed);
+    assertBetween(after.propagation[atAP], healed - written, Date.now() - failed);
+    assertBetween((await arrivals())[atAP], healed - written, arrived - failed);
     await healthy(page, "3 of 3 nodes ready");
   }
   await look(page, "live-charts");
@@ -442,35 +477,30 @@ test("the web UI outlives nodes and the cluster", async (t) => {
   await inSheet(page, "Details", (sheet) => sees(sheet, "The latest request failed"));
 });
 
-test("a node's admin port edits namespaces and keys", async (t) => {
-  const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
-  cleanUp(t, () => rm(data, { recursive: true }));
-  const run = (name, region, ...more) =>
-    start(t, "node", "--ballast", 0, "--cluster", "c", "--name", name, "--region", region, "--data", join(data, name), "--api", anyPort, "--peer", anyPort, "--admin", anyPort, "--monitor", anyPort, ...more);
-  const admin = await freeAddress();
-  const [node] = await Promise.all([run("a", "attic", "--admin", admin), hearsay("cluster", "init", "--admin", admin, "--wait", "2m")]);
-  const other = await run("b", "cellar", "--join", node.peer);
-  const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion
-  await sees(page, "a is connected to 1 of 1 peer");
-  assert.equal(await button(page, /^(Faults|Crash|Cut off)/).count(), 0);
-  await press(page, "Keys");
-  async function answer(name, text) {
-    page.once("dialog", (dialog) => dialog.accept(text));
-    await press(page, name);
-  }
+/** Presses a button, and accepts the dialog that it opens with the given text. */
+async function answer(page, name, text) {
+  page.once("dialog", (dialog) => dialog.accept(text));
+  await press(page, name);
+}
 
-  await answer("New namespace", "notes");
+async function createNamespace(page) {
+  await answer(page, "New namespace", "notes");
   await sees(page, "The node listed no keys.");
-  await answer("New namespace", "notes");
+  await answer(page, "New namespace", "notes");
   await sees(page, /The request failed: .*already exists/);
   await press(page, "Dismiss");
   await press(page, "Keys");
+}
 
+async function editKeys(page, node) {
   const namespaces = `${node.api}/client/v4/accounts/a/storage/kv/namespaces`;
   const result = async (url) => (await (await fetch(url)).json()).result;
   const notes = `${namespaces}/${(await result(namespaces))[0].id}`;
   const extras = { expiration: Math.floor(Date.now() / 1000) + 86400, metadata: { by: "me" } };
-  const keys = [{ key: "a/<b>?", value: "old", ...extras }, { key: "binary", value: "/w==", base64: true }];
+  const keys = [
+    { key: "a/<b>?", value: "old", ...extras },
+    { key: "binary", value: "/w==", base64: true },
+  ];
   for (let i = 10; i < 40; i++) keys.push({ key: `k${i}`, value: "", metadata: { id: 2 ** 60 } });
   await fetch(`${notes}/bulk`, { method: "PUT", body: JSON.stringify(keys), headers: { "Content-Type": "application/json" } });
 
@@ -486,7 +516,7 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await press(page, "binary");
   await sees(page, "not plain text");
   assert(await button(page, "Write key").isDisabled());
-  await answer("Delete key");
+  await answer(page, "Delete key");
   await button(page, "k38").waitFor(); // it moves up to the first page
   await press(page, "Next keys");
   await press(page, "k39");
@@ -498,16 +528,21 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await field(page, "Name").fill("zebra");
   await press(page, "Write key");
   await button(page, "zebra").waitFor();
+}
 
-  await answer("Rename", "memos");
+async function renameAndDeleteNamespace(page) {
+  await answer(page, "Rename", "memos");
   await select(page, "Namespace", "memos");
-  await answer("Delete namespace");
+  await answer(page, "Delete namespace");
   await field(page, "Namespace").waitFor({ state: "detached" });
+}
 
-  // A member stays on the map after the node has given up connecting to it.
+/** Stops a peer, and checks that it stays on the map after the node has given up connecting to it. */
+async function losePeer(page, node, other) {
   await other.stop();
   await sees(page, "connected to 0 of 1 peer");
-  for (let polls = 0; (await (await fetch(`${node.admin}/admin/v1/status`)).json()).peers?.length; polls++) {
+  const status = async () => (await fetch(`${node.admin}/admin/v1/status`)).json();
+  for (let polls = 0; (await status()).peers?.length; polls++) {
     assert(polls < 600, "the node still lists its peer");
     await page.waitForTimeout(200);
   }
@@ -516,20 +551,40 @@ test("a node's admin port edits namespaces and keys", async (t) => {
   await sees(onMap(page, "cellar"), "no link");
   await says(page, "a cannot reach b.");
   await look(page, "live-node-alone");
+}
+
+test("a node's admin port edits namespaces and keys", async (t) => {
+  const data = await directory(t);
+  const run = (name, region, flags) => startNode(t, { name, region, data: join(data, name), ...flags });
+  const admin = await freeAddress();
+  const [node] = await Promise.all([run("a", "attic", { admin }), hearsay("cluster", "init", "--admin", admin, "--wait", "2m")]);
+  const other = await run("b", "cellar", { join: node.peer });
+  const page = await open(t, node.admin, { expected: /status of 40[04]/ }); // a title twice; a list that meets the deletion
+  await sees(page, "a is connected to 1 of 1 peer");
+  assert.equal(await button(page, /^(Faults|Crash|Cut off)/).count(), 0);
+  await press(page, "Keys");
+  await createNamespace(page);
+  await editKeys(page, node);
+  await renameAndDeleteNamespace(page);
+  await losePeer(page, node, other);
 });
 
 test("the web UI of a node with tokens takes a token as the password, and only an admin injects faults", async (t) => {
-  const data = await mkdtemp(join(tmpdir(), "hearsay-page-"));
-  cleanUp(t, () => rm(data, { recursive: true }));
+  const data = await directory(t);
   const tokens = ["--tokens-file", join(data, "tokens.json")];
   const create = async (name, scope) => (await hearsay("token", "create", name, "--scope", scope, ...tokens)).stdout.trim();
-  const [ops, viewer, admin] = [await create("ops", "admin"), await create("viewer", "read,metrics"), await freeAddress()];
+  const ops = await create("ops", "admin");
+  const viewer = await create("viewer", "read,metrics");
+  const admin = await freeAddress();
   const [node] = await Promise.all([
-    start(t, "node", "--ballast", 0, "--cluster", "c", "--region", "attic", "--data", join(data, "a"), "--api", anyPort, "--peer", anyPort, "--admin", admin, "--monitor", anyPort, "--chaos", "--name", "a", ...tokens),
+    startNode(t, { name: "a", region: "attic", data: join(data, "a"), admin }, "--chaos", ...tokens),
     hearsay("cluster", "init", "--admin", admin, "--wait", "2m", "--token", ops),
   ]);
   for (const path of ["/", "/admin/v1/summary", "/admin/v1/chaos/faults"]) assert.equal((await fetch(node.admin + path)).status, 401);
-  for (const [password, outcome] of [[viewer, /The request failed: .*needs the scope write/], [ops, "The node listed no keys."]]) {
+  for (const [password, outcome] of [
+    [viewer, /The request failed: .*needs the scope write/],
+    [ops, "The node listed no keys."],
+  ]) {
     const page = await open(t, node.admin, { httpCredentials: { username: "", password }, expected: /status of 403/ });
     await says(page, "1 of 1 node ready");
     await press(page, "Keys");

@@ -6,7 +6,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { field, legible, look, phone, press, root, sees, visit } from "./harness.js";
 
-const cells = (page, heading) => page.locator(".conclusion").getByRole("row").filter({ has: page.getByRole("rowheader", { name: heading, exact: true }) }).getByRole("cell");
+const cells = (page, heading) =>
+  page
+    .locator(".conclusion")
+    .getByRole("row")
+    .filter({ has: page.getByRole("rowheader", { name: heading, exact: true }) })
+    .getByRole("cell");
 
 test("the slider works by keyboard, and keeps the figures of each setting", async (t) => {
   const page = await visit(t, "#two-clocks");

@@ -14,6 +14,10 @@ test("the confidence band contains the fitted curve", async () => {
     const points = [0, half, half, reads].map((fresh, after) => ({ after, reads, fresh, fit: fresh / reads }));
     const band = confidenceBand(points);
     assert.equal(band.length, points.length);
-    for (const [i, [, low, high]] of band.entries()) assert(low <= points[i].fit && points[i].fit <= high && low < high, `${reads} reads: ${band[i]}`);
+    for (const [i, [, low, high]] of band.entries()) {
+      const { fit } = points[i];
+      assert(low <= fit && fit <= high, `${reads} reads: ${fit} is not between ${low} and ${high}`);
+      assert(low < high, `${reads} reads: the band at ${fit} is empty`);
+    }
   }
 });
