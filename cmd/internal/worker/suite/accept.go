@@ -44,8 +44,8 @@ func (a Acceptance) String() string {
 	return fmt.Sprintf("- {binding: %s, key: %q, harm: %s,%s reason: %q}", a.Binding, a.Key, a.Harm, route, a.Reason)
 }
 
-// covers reports whether the entry accepts a finding of the request with the given label.
-func (a Acceptance) covers(f finding, request string) bool {
+// accepts reports whether the entry accepts a finding of the request with the given label.
+func (a Acceptance) accepts(f finding, request string) bool {
 	onRoute := a.Route == "" || matches(a.Route, request) || matches("* "+a.Route, request) // a route may omit the method
 	return a.Harm == f.symptom.harm() && a.Binding == f.read.call.Binding && matches(a.Key, f.key()) && onRoute
 }

@@ -25,17 +25,19 @@ type Cause struct {
 	Routes  []string `json:"routes"`
 	Example Example  `json:"example"`
 	Advice  string   `json:"advice"`
-	// Accept has the entries that accept the cause. If its requests do two kinds of harm, each has its own.
+	// Accept has the lines that the project would add to its accept file to tolerate the cause: one for each
+	// combination of a route and a kind of harm.
 	Accept []Acceptance `json:"accept"`
 
-	harms []Harm // of all requests
+	// harms has every kind of harm that the requests do. A takeover, for example, is lasting and also lets a request in.
+	harms []Harm
 
 	// These describe the example.
-	symptom  symptom
-	kinds    int           // the number of kinds of harm that it does
-	lags     int           // the number of requests that lag
-	site     site          // of its read
-	cacheTTL time.Duration // see trace.keptFor
+	symptom   symptom
+	harmCount int           // the number of kinds of harm that its request does
+	lagCount  int           // the number of lagging requests that affect its test
+	site      site          // of its stale read
+	cacheTTL  time.Duration // see trace.keptFor
 }
 
 // An Example is one request that shows a Cause.
@@ -122,8 +124,12 @@ func (f finding) key() string {
 
 // evidence describes the finding f of the request.
 func (c *comparison) evidence(f finding) (sentences []string) {
-	overwrites := (f.symptom <= lostUpdate && f.write.anomaly != nil) || f.read.anomaly == nil
-	if overwrites {
+	// The first sentence describes the anomaly: the overwrite if there is one, and otherwise the stale read. A request
+	// that has merely overlapped with another one has no stale read.
+	describesWrite := (f.symptom.isOverwrite() && f.write.anomaly != nil) || f.read.anomaly == nil
+	var describedWrite *step
+	if describesWrite {
+		describedWrite = f.write
 		sentences = append(sentences, f.write.anomaly.Text)
 	} else {
 		sentences = append(sentences, f.read.anomaly.Text)
@@ -132,13 +138,13 @@ func (c *comparison) evidence(f finding) (sentences []string) {
 		return sentences
 	}
 
-	extra := slices.IndexFunc(c.extra, func(s *step) bool { return !c.fillsCache(s) && (s != f.write || !overwrites) })
+	extra := slices.IndexFunc(c.extra, func(s *step) bool { return s != describedWrite && !c.fillsCache(s) })
 	switch {
 	case f.symptom == skippedWrite:
 		sentences = append(sentences, fmt.Sprintf("Without lag, the request goes on with %v.", f.write))
 	case extra >= 0:
 		sentences = append(sentences, fmt.Sprintf("The request went on with %v, which it does not do without lag.", c.extra[extra]))
-	case f.write != nil && !overwrites:
+	case f.write != nil && !describesWrite:
 		sentences = append(sentences, fmt.Sprintf("The request went on with %v.", f.write))
 	}
 	if !c.endedLike(c.twin) {
@@ -156,13 +162,14 @@ func (r *Report) addCause(c Cause) {
 		c.Key = "*"
 		c.site = site{}
 	}
-	r.Causes = slices.DeleteFunc(r.Causes, func(other Cause) bool {
-		same := c.sameAs(other)
-		if same {
+	distinct := r.Causes[:0]
+	for _, other := range r.Causes {
+		if c.sameAs(other) {
 			c = merge(other, c)
+		} else {
+			distinct = append(distinct, other)
 		}
-		return same
-	})
+	}
 
 	c.Title = fmt.Sprintf(titles[c.symptom], c.Example.Route, fmt.Sprintf("%s %q", c.Binding, c.Key))
 	if c.cacheTTL > profile.DefaultCacheTTL {
@@ -174,7 +181,7 @@ func (r *Report) addCause(c Cause) {
 			c.Accept = append(c.Accept, Acceptance{Binding: c.Binding, Key: c.Key, Harm: harm, Route: route, Reason: noReason})
 		}
 	}
-	r.Causes = append(r.Causes, c)
+	r.Causes = append(distinct, c)
 }
 
 // sameAs reports whether two causes do the same harm to the same kind of key.
@@ -194,8 +201,8 @@ func (c Cause) sameAs(other Cause) bool {
 func merge(a, b Cause) Cause {
 	order := cmp.Or(
 		cmp.Compare(a.symptom, b.symptom),
-		cmp.Compare(b.kinds, a.kinds),
-		cmp.Compare(a.lags, b.lags),
+		cmp.Compare(b.harmCount, a.harmCount),
+		cmp.Compare(a.lagCount, b.lagCount),
 		cmp.Compare(a.Example.Profile, b.Example.Profile),
 	)
 	if order > 0 {
@@ -235,15 +242,15 @@ func (s *Search) judge(r *run, c *comparison) {
 
 	var causes []*Cause
 	byKey := make(map[boundKey]*Cause)
-	grave := make(map[boundKey]bool)
+	hasGraveFinding := make(map[boundKey]bool)
 	for _, f := range found {
 		key := boundKey{binding: f.read.call.Binding, key: f.key()}
 		harm := f.symptom.harm()
-		if harm == Note && grave[key] {
+		if harm == Note && hasGraveFinding[key] {
 			continue
 		}
-		grave[key] = harm != Note
-		if s.report.accept(f, c.trace) {
+		hasGraveFinding[key] = harm != Note
+		if s.report.markAccepted(f, c.trace) {
 			continue
 		}
 		if byKey[key] == nil {
@@ -254,15 +261,15 @@ func (s *Search) judge(r *run, c *comparison) {
 	}
 
 	for _, cause := range causes {
-		cause.kinds = len(cause.harms)
+		cause.harmCount = len(cause.harms)
 		s.report.addCause(*cause)
 	}
 }
 
-// accept reports whether an entry covers a finding of the request t, and records the match.
-func (r *Report) accept(f finding, t *trace) (accepted bool) {
+// markAccepted adds the test of the request t to each acceptance that matches its finding f. It returns false if none does.
+func (r *Report) markAccepted(f finding, t *trace) (accepted bool) {
 	for i, entry := range r.Accepted {
-		if entry.covers(f, t.request.Label) {
+		if entry.accepts(f, t.request.Label) {
 			r.Accepted[i].Tests = union(entry.Tests, []string{t.test})
 			accepted = true
 		}
@@ -272,7 +279,12 @@ func (r *Report) accept(f finding, t *trace) (accepted bool) {
 
 // newCause returns a cause whose example is the finding f of the run r.
 func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
-	example := Example{Test: c.test, Request: c.request.Label, Read: r.log.Locate(f.read.call.Stack), Evidence: c.evidence(f)}
+	example := Example{
+		Test:     c.test,
+		Request:  c.request.Label,
+		Read:     r.log.Locate(f.read.call.Stack),
+		Evidence: c.evidence(f),
+	}
 	switch {
 	case f.write == nil || f.write.call == nil:
 		example.Write = r.log.Locate(f.missedWrite())
@@ -310,7 +322,7 @@ func (s *Search) newCause(r *run, c *comparison, f finding) *Cause {
 		Example:  example,
 		Advice:   f.advice(),
 		symptom:  f.symptom,
-		lags:     len(lags),
+		lagCount: len(lags),
 		site:     f.read.site,
 		cacheTTL: c.keptFor(f.read),
 	}

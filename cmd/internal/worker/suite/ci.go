@@ -169,5 +169,8 @@ func sarifRule(id, description string) object {
 
 func sarifLocation(p hook.Position) object {
 	file := url.URL{Path: p.File}
-	return object{"physicalLocation": object{"artifactLocation": object{"uri": file.String()}, "region": object{"startLine": p.Line}}}
+	return object{"physicalLocation": object{
+		"artifactLocation": object{"uri": file.String()},
+		"region":           object{"startLine": p.Line},
+	}}
 }

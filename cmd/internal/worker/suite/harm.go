@@ -34,38 +34,44 @@ func (h *Harm) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// A symptom is one way in which a stale read shows. Of several symptoms, the lowest describes a request best.
+// A symptom is one way in which a request goes wrong after a stale read. The constants are ordered by gravity: a report
+// describes a request by the first of its symptoms.
 type symptom int
 
 const (
-	replacedKey   symptom = iota // it took the key for missing, and replaced it
-	revivedKey                   // it wrote a deleted key back
-	lostUpdate                   // it changed an old value, and replaced the new one
-	letIn                        // it succeeded, and its twin was refused
-	duplicateKey                 // it created a key, because a list seemed empty
-	extraWrite                   // it succeeded, with a write that its twin did not make
-	skippedWrite                 // it succeeded like its twin, but without one of the twin's writes
-	copiedValue                  // it succeeded and wrote after the stale read, and something shows that the write is wrong
+	replacedKey   symptom = iota // the request took a key for missing, and replaced its value
+	revivedKey                   // the request wrote a deleted key back
+	lostUpdate                   // the request changed an old value, and replaced the new one
+	letIn                        // the request succeeded, and its twin was refused
+	duplicateKey                 // the request created a key, because a list seemed empty
+	extraWrite                   // the request succeeded, with a write that its twin did not make
+	skippedWrite                 // the request succeeded like its twin, but without one of the twin's writes
+	copiedValue                  // the request succeeded and wrote after the stale read, and there is evidence that the write is wrong
 	cachedLong                   // the test fails, and the region keeps the stale result for longCacheTTL or more
-	unnoticedCopy                // it succeeded and wrote after the stale read, but the test passes or the write looks like a log
-	filledCache                  // it differs from its twin only by filling a cache
+	unnoticedCopy                // like copiedValue, but the test passes or the write looks like a log
+	filledCache                  // the request differs from its twin only by filling a cache
 	lateRead                     // the test fails, and nothing else was seen
 )
 
 func (s symptom) harm() Harm {
-	switch {
-	case s == letIn:
+	switch s {
+	case letIn:
 		return LetIn
-	case s <= cachedLong:
+	case unnoticedCopy, filledCache, lateRead:
+		return Note
+	default:
 		return Lasting
 	}
-	return Note
 }
+
+// isOverwrite reports whether the symptom is a put that has replaced a version which its request had not seen.
+func (s symptom) isOverwrite() bool { return s == replacedKey || s == revivedKey || s == lostUpdate }
 
 // A finding is a symptom of one request, with its evidence.
 type finding struct {
 	symptom symptom
-	read    *step
+	// read is the read that is blamed for the symptom.
+	read *step
 	// write is the write that does the harm, or nil. For skippedWrite, it is a step of the twin.
 	write *step
 }
@@ -81,7 +87,7 @@ type comparison struct {
 	// failsTest is true if the test has failed, and this is its last request with a stale read.
 	failsTest bool
 
-	// stale has the stale reads, and deciders has those that may have changed the course of the request.
+	// stale has the stale reads, and deciders has those of them that may have decided which branch the request took.
 	stale, deciders []*step
 	// extra has the writes after the first stale read that the twin lacks, and skipped has those that only the twin has.
 	extra, skipped []*step
@@ -100,13 +106,14 @@ func compare(t, twin *trace, diverged, failsTest bool) *comparison {
 	}
 	c.diverged = diverged || !t.ended || fresh.existed != first.existed
 
-	// Deleting a key again changes nothing. It matters only if the deletion was meant to use the key up.
+	// Deleting a key again changes nothing. It matters only if the key was meant for a single use, like a login code.
 	own, twins := t.writes(), twin.writes()
 	if t.method() == http.MethodDelete || t.endedLike(twin) {
 		own = slices.DeleteFunc(own, (*step).deletesNothing)
 		twins = slices.DeleteFunc(twins, (*step).deletesNothing)
 	}
-	for _, class := range []func(*step) any{byKey, byShape, byCode} {
+	classes := []func(*step) any{byKey, byShape, byCode}
+	for _, class := range classes {
 		own, twins = unmatched(own, twins, class), unmatched(twins, own, class) // each call needs the old value of the other list
 	}
 	c.extra = slices.DeleteFunc(own, func(s *step) bool { return s.index < first.index })
@@ -127,21 +134,24 @@ func byCode(s *step) any {
 	return s.site
 }
 
-// unmatched returns the writes for which others has no write of the same class. Where it has a choice, it
-// returns the fills of a cache, and otherwise the last writes.
+// unmatched pairs each of others with one of writes in the same class, and returns the writes that are left over.
+// Writes that may fill a cache are paired last, so that a harmless write is left over if there is a choice. Apart from
+// that, earlier writes are paired first.
 func unmatched(writes, others []*step, class func(*step) any) []*step {
 	available := make(map[any]int)
 	for _, s := range others {
 		available[class(s)]++
 	}
-	for _, fills := range []bool{false, true} {
-		writes = slices.DeleteFunc(slices.Clone(writes), func(s *step) bool {
-			if s.mayFill() != fills || available[class(s)] == 0 {
-				return false
+	for _, pairFills := range []bool{false, true} {
+		var left []*step
+		for _, s := range writes {
+			if s.mayFill() == pairFills && available[class(s)] > 0 {
+				available[class(s)]--
+			} else {
+				left = append(left, s)
 			}
-			available[class(s)]--
-			return true
-		})
+		}
+		writes = left
 	}
 	return writes
 }
@@ -152,29 +162,35 @@ func (s *step) isDuplicate() bool { return s.anomaly != nil && s.anomaly.Kind ==
 // deletesNothing reports whether s deletes a key that had no value.
 func (s *step) deletesNothing() bool { return s.site.op == worker.Delete && !s.existed }
 
-// mayFill reports whether s is a put that may fill a cache: the request has looked for the key, and then it has
-// either asked another source, or it stores the missing value only for a while. A lone integer is probably a counter.
+// mayFill reports whether s is a put that may fill a cache. The request must have got the key first. Then it has either
+// read the data elsewhere, or it has found no value and stores one that expires. An integer that expires is probably the
+// counter of a rate limiter instead.
 func (s *step) mayFill() bool {
-	if s.site.op != worker.Put || s.basis == nil {
+	if s.site.op != worker.Put || s.priorGet == nil {
 		return false
 	}
-	return s.sourced || (s.expires && !s.basis.found && !s.integer)
+	return s.readElsewhere || (s.hasExpiration && !s.priorGet.found && !s.isInteger)
 }
 
 // fillsCache guesses whether the request's write s only fills a cache.
 func (c *comparison) fillsCache(s *step) bool {
-	unchanged := s.site.op == worker.Put && s.basis != nil && s.basis.stale() && s.anomaly == nil
-	if !s.mayFill() && !unchanged {
+	// The gateway reports no anomaly for a put that repeats the first value of a key which the request has missed.
+	repeatsValue := s.site.op == worker.Put && s.priorGet != nil && s.priorGet.stale() && s.anomaly == nil
+	if !s.mayFill() && !repeatsValue {
 		return false
 	}
 	if c.twin == nil || len(c.stale) == 0 {
-		return !s.basis.found
+		return !s.priorGet.found
 	}
 	if !c.endedLike(c.twin) || !slices.Contains(c.extra, s) {
 		return false
 	}
-	// A test of a cache may well insist on a hit, but so does a test of a secret that is minted on first use.
-	return !c.failsTest || (s.sourced && (s.expires || c.method() == http.MethodGet))
+	if !c.failsTest {
+		return true
+	}
+	// A test of a cache may fail because it insists on a hit, but so does a test of a secret that is created on first use.
+	// A failing test therefore calls for stronger evidence of a cache.
+	return s.readElsewhere && (s.hasExpiration || c.method() == http.MethodGet)
 }
 
 // sameAsTwin reports whether the twin has written the very same value, so that the stale read has not changed it.
@@ -195,27 +211,32 @@ func (c *comparison) findings() []finding {
 	if !c.diverged {
 		found = append(found, c.differences()...)
 	}
-	f, ok := c.weakFinding()
-	if ok && !slices.ContainsFunc(found, func(other finding) bool { return other.read == f.read || f.symptom == lateRead }) {
-		found = append(found, f)
+	fallback, ok := c.fallbackFinding()
+	if !ok {
+		return found
 	}
-	return found
+	alreadyBlamed := slices.ContainsFunc(found, func(f finding) bool { return f.read == fallback.read })
+	failureExplained := fallback.symptom == lateRead && len(found) > 0
+	if alreadyBlamed || failureExplained {
+		return found
+	}
+	return append(found, fallback)
 }
 
 // longCacheTTL is the cacheTtl from which a late read counts as lasting. A few minutes are usually a deliberate choice.
 const longCacheTTL = time.Hour
 
-// weakFinding describes a stale read whose request has ended like its twin or has failed.
-func (c *comparison) weakFinding() (f finding, ok bool) {
+// fallbackFinding returns the symptom, if any, that applies even if the request has overwritten nothing and has made
+// the same kinds of writes as its twin. It rests on weaker evidence, such as the failure of the test.
+func (c *comparison) fallbackFinding() (f finding, ok bool) {
 	fill := slices.IndexFunc(c.extra, c.fillsCache)
 	copied := c.laterWrite()
-	moves := c.method() != http.MethodDelete && slices.ContainsFunc(c.steps, (*step).discardsUnseen)
 	// A read that soon becomes fresh may be the only reason why the test fails.
-	isBrief := slices.ContainsFunc(c.stale, func(s *step) bool { return c.keptFor(s) < longCacheTTL })
+	someBrief := slices.ContainsFunc(c.stale, func(s *step) bool { return c.keptFor(s) < longCacheTTL })
 	switch {
-	case copied != nil && ((c.failsTest && !c.logsMiss(copied)) || moves || c.storesOwnList(copied)):
+	case copied != nil && c.copyIsWrong(copied):
 		f = finding{symptom: copiedValue, write: copied}
-	case !isBrief && c.failsTest:
+	case !someBrief && c.failsTest:
 		return finding{symptom: cachedLong, read: c.stale[0]}, true
 	case copied != nil:
 		f = finding{symptom: unnoticedCopy, write: copied}
@@ -230,24 +251,32 @@ func (c *comparison) weakFinding() (f finding, ok bool) {
 	return f, true
 }
 
+// copyIsWrong reports whether there is evidence that the write s, which follows a stale read, has stored the stale value.
+func (c *comparison) copyIsWrong(s *step) bool {
+	noticedByTest := c.failsTest && !c.logsMiss(s)
+	// A checkout, for example, stores an old cart as an order, and deletes the newer cart.
+	movesOldValue := c.method() != http.MethodDelete && slices.ContainsFunc(c.steps, (*step).discardsUnseen)
+	return noticedByTest || movesOldValue || c.storesOwnList(s)
+}
+
 // overwrites returns the puts that have replaced a version which the request had not seen.
 func (c *comparison) overwrites() (found []finding) {
 	for _, s := range c.writes() {
-		if s.site.op != worker.Put || s.basis == nil || c.sameAsTwin(s) {
+		if s.site.op != worker.Put || s.priorGet == nil || c.sameAsTwin(s) {
 			continue
 		}
 		// The gateway takes the same first value written twice for harmless, but the twin can show that it is not.
-		harmless := s.anomaly == nil && (c.diverged || !s.basis.stale())
+		harmless := s.anomaly == nil && (c.diverged || !s.priorGet.stale())
 		if harmless || s.isDuplicate() {
 			continue
 		}
-		f := finding{symptom: lostUpdate, read: s.basis, write: s}
+		f := finding{symptom: lostUpdate, read: s.priorGet, write: s}
 		switch {
 		case c.fillsCache(s):
 			f.symptom = filledCache
-		case !s.existed && !s.integer: // the reset of a counter is an update like any other
+		case !s.existed && !s.isInteger: // the reset of a counter is an update like any other
 			f.symptom = revivedKey
-		case !s.basis.found && slices.Contains(c.extra, s):
+		case !s.priorGet.found && slices.Contains(c.extra, s):
 			f.symptom = replacedKey
 		}
 		found = append(found, f)
@@ -257,7 +286,18 @@ func (c *comparison) overwrites() (found []finding) {
 
 // differences returns the ways in which a request that reports success differs from its twin. A request that
 // fails has told its client so, and may well count the failure or skip its work.
-func (c *comparison) differences() (found []finding) {
+func (c *comparison) differences() []finding {
+	return slices.Concat(c.admissions(), c.extraWrites(), c.skippedWrites())
+}
+
+// succeededLikeTwin reports whether the request has ended like its twin, and without an error. Unlike trace.succeeded,
+// it accepts a redirect to the login page, which is how a logout succeeds.
+func (c *comparison) succeededLikeTwin() bool {
+	return c.endedLike(c.twin) && c.outcome.Error == "" && c.outcome.Status < http.StatusBadRequest
+}
+
+// admissions returns the findings of a request that has succeeded although its twin was refused.
+func (c *comparison) admissions() (found []finding) {
 	// A DELETE that finds nothing and does nothing often succeeds before it has checked its client.
 	isIdle := c.method() == http.MethodDelete && len(c.writes()) == 0
 	if c.succeeded() && c.twin.refused() && !isIdle {
@@ -265,15 +305,19 @@ func (c *comparison) differences() (found []finding) {
 			found = append(found, finding{symptom: letIn, read: read})
 		}
 	}
+	return found
+}
 
-	// A logout succeeds with the same redirect that is otherwise a refusal.
-	sameSuccess := c.endedLike(c.twin) && c.outcome.Error == "" && c.outcome.Status < http.StatusBadRequest
-	success := c.succeeded() || sameSuccess
+// extraWrites returns the findings for the writes that the twin has not made, at most one for each stale read.
+func (c *comparison) extraWrites() (found []finding) {
+	success := c.succeeded() || c.succeededLikeTwin()
 	blamed := make(map[*step]bool)
-	// A request that uses a key up for the second time does the harm with its other writes, if it has any.
-	others := slices.DeleteFunc(slices.Clone(c.extra), (*step).deletesNothing)
-	for _, s := range slices.Concat(others, c.extra) {
-		if c.fillsCache(s) || (!success && !c.repeatsBeforeCrash(s)) {
+	// A request that redeems a voucher for the second time deletes a key that is already gone. The harm lies in its
+	// other writes, if it has any, so those come first.
+	effective := slices.DeleteFunc(slices.Clone(c.extra), (*step).deletesNothing)
+	for _, s := range slices.Concat(effective, c.extra) {
+		counts := success || c.repeatsBeforeCrash(s)
+		if !counts || c.fillsCache(s) {
 			continue
 		}
 		symptom := extraWrite
@@ -287,17 +331,26 @@ func (c *comparison) differences() (found []finding) {
 			}
 		}
 	}
+	return found
+}
 
-	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.basis.found })
+// skippedWrites returns the findings of a request that reports success, but lacks a write of its twin. Leaving an empty
+// cache unfilled does not count.
+func (c *comparison) skippedWrites() (found []finding) {
+	skipped := slices.IndexFunc(c.skipped, func(s *step) bool { return !s.mayFill() || s.priorGet.found })
+	// A redirect to another target than the twin's may be the way in which the Worker reports a failure.
 	noRedirect := max(c.outcome.Status, c.twin.outcome.Status) < http.StatusMultipleChoices
-	if skipped >= 0 && (sameSuccess || (success && noRedirect)) {
-		last := c.skipped[len(c.skipped)-1]
-		for i, read := range c.suspects(nil) {
-			if i > 0 && c.counterpart(read, c.twin).index > last.index {
-				break // the twin makes this read after those writes
-			}
-			found = append(found, finding{symptom: skippedWrite, read: read, write: c.skipped[skipped]})
+	success := c.succeededLikeTwin() || (c.succeeded() && noRedirect)
+	if skipped < 0 || !success {
+		return nil
+	}
+
+	last := c.skipped[len(c.skipped)-1]
+	for i, read := range c.suspects(nil) {
+		if i > 0 && c.counterpart(read, c.twin).index > last.index {
+			break // the twin makes this read after those writes
 		}
+		found = append(found, finding{symptom: skippedWrite, read: read, write: c.skipped[skipped]})
 	}
 	return found
 }
@@ -311,7 +364,7 @@ func (c *comparison) repeatsBeforeCrash(s *step) bool {
 
 // discardsUnseen reports whether s deletes a newer value than the one that its request has read.
 func (s *step) discardsUnseen() bool {
-	return s.site.op == worker.Delete && s.existed && s.basis != nil && s.basis.found && s.basis.stale()
+	return s.site.op == worker.Delete && s.existed && s.priorGet != nil && s.priorGet.found && s.priorGet.stale()
 }
 
 // laterWrite returns a write of a successful request that may carry the stale value, or nil. An update of
@@ -322,7 +375,7 @@ func (c *comparison) laterWrite() *step {
 	}
 	for _, s := range slices.Backward(c.steps[c.stale[0].index:]) {
 		stores := s.writes && s.site.op != worker.Delete
-		basedOnOwnKey := s.basis != nil && (s.basis.found || s.basis.stale())
+		basedOnOwnKey := s.priorGet != nil && (s.priorGet.found || s.priorGet.stale())
 		if stores && !basedOnOwnKey && !s.mayFill() && !c.sameAsTwin(s) {
 			return s
 		}
@@ -339,16 +392,17 @@ func (t *trace) keptFor(s *step) time.Duration {
 	return s.call.CacheTTL
 }
 
-// storesOwnList reports whether s is a put without a TTL that stores a list which has missed the request's own write.
-// Such a value is a count, or has another size than the twin's. One that differs only by a time or a random id is neither.
+// storesOwnList guesses whether s is a put without a TTL that stores the result of a list which has missed the request's
+// own write. An index of the keys would have another size than the twin's value, and a count would be a small integer.
+// A value that differs from the twin's only by a time or a random id passes neither test.
 func (c *comparison) storesOwnList(s *step) bool {
 	read := c.blame(s)
-	if s.call == nil || s.expires || read.site.op != worker.List || read.missed != c.trace {
+	if s.call == nil || s.hasExpiration || read.site.op != worker.List || read.missed != c.trace {
 		return false
 	}
 	const timeDigits = 10 // of a Unix time in seconds
 	other := c.counterpart(s, c.twin)
-	return other == nil || other.size != s.size || (s.integer && s.size < timeDigits)
+	return other == nil || other.size != s.size || (s.isInteger && s.size < timeDigits)
 }
 
 // logsMiss guesses whether the write s is an access log of a GET that has found no value to copy.
@@ -356,22 +410,24 @@ func (c *comparison) logsMiss(s *step) bool {
 	return s.call == nil && c.method() == http.MethodGet && !c.blame(s).found
 }
 
-// findDeciders returns the stale reads that the twin has also made, one for each kind of key. It prefers those that do
-// more than feed an update which the twin makes too, such as that of a counter.
+// findDeciders returns the stale reads that may have decided the course of the request: those that the twin has also
+// made, one for each kind of key. A read that only feeds an update which the twin makes too, such as the increment of a
+// counter, is returned only if there is no other.
 func (c *comparison) findDeciders() []*step {
 	updated := make(map[*step]bool)
 	for _, s := range c.writes() {
-		updated[s.basis] = s.site.op == worker.Put && !slices.Contains(c.extra, s)
+		updated[s.priorGet] = s.site.op == worker.Put && !slices.Contains(c.extra, s)
 	}
 	var deciders, counters []*step
 	known := make(map[boundKey]bool)
 	for _, s := range c.stale {
 		kind := boundKey{binding: s.call.Binding, key: proposeGlob(s.key, "", nil)}
-		switch {
-		case known[kind] || c.counterpart(s, c.twin) == nil:
-		case updated[s]:
+		if known[kind] || c.counterpart(s, c.twin) == nil {
+			continue
+		}
+		if updated[s] {
 			counters = append(counters, s)
-		default:
+		} else {
 			known[kind] = true
 			deciders = append(deciders, s)
 		}
@@ -385,7 +441,12 @@ func (c *comparison) findDeciders() []*step {
 // suspects returns the stale reads that may have led to a write or, for nil, to the outcome. The evidence cannot
 // tell them apart, so each gets a finding, and accepting one of the keys does not hide the harm.
 func (c *comparison) suspects(write *step) []*step {
-	before := slices.DeleteFunc(slices.Clone(c.deciders), func(s *step) bool { return write != nil && s.index > write.index })
+	var before []*step
+	for _, s := range c.deciders {
+		if write == nil || s.index <= write.index {
+			before = append(before, s)
+		}
+	}
 	if len(before) == 0 {
 		return c.stale[:1]
 	}

@@ -13,13 +13,12 @@ import (
 	"hearsay/node/kv/profile"
 )
 
-const (
-	ttl     = "expiration_ttl=3600"
-	missing = "null"
-)
+// ttl is the query of a put whose value expires.
+const ttl = "expiration_ttl=3600"
 
-// These functions return the routes of the Workers under test.
+// The following handlers are the parts from which the tests build the routes of a Worker.
 
+// do runs f, and responds with 200.
 func do(f func(*client)) handler {
 	return func(c *client) int {
 		f(c)
@@ -28,19 +27,25 @@ func do(f func(*client)) handler {
 }
 
 func respond(status int) handler { return func(*client) int { return status } }
+
+// set puts a value, or a random one if value is empty.
 func set(key, value string, query ...string) handler {
 	return do(func(c *client) { c.put(key, cmp.Or(value, rand.Text()), query...) })
 }
+
+func unset(key string) handler { return do(func(c *client) { c.remove(key) }) }
+
 func redirect(to string) handler {
 	return sequence(do(func(c *client) { c.location = to }), respond(303))
 }
-func unset(key string) handler { return do(func(c *client) { c.remove(key) }) }
 
+// insert writes to a database, and query reads from it.
 var (
 	insert = do(func(c *client) { c.effect("D1 INSERT INTO payouts", true) })
 	query  = do(func(c *client) { c.effect("D1 SELECT FROM products", false) })
 )
 
+// sequence runs all handlers, and responds with the status of the last.
 func sequence(handlers ...handler) handler {
 	return func(c *client) (status int) {
 		for _, h := range handlers {
@@ -50,6 +55,7 @@ func sequence(handlers ...handler) handler {
 	}
 }
 
+// branch gets a key, and continues with one of two handlers.
 func branch(key string, present, absent handler) handler {
 	return func(c *client) int {
 		if c.get(key) == missing {
@@ -59,6 +65,7 @@ func branch(key string, present, absent handler) handler {
 	}
 }
 
+// check gets a key, and responds with one of two statuses. It does not use branch, so that its get has a site of its own.
 func check(key string, present, absent int) handler {
 	return func(c *client) int {
 		if c.get(key) == missing {
@@ -68,8 +75,10 @@ func check(key string, present, absent int) handler {
 	}
 }
 
+// claim creates a key, or responds with the status taken if the key exists.
 func claim(key string, taken int) handler { return branch(key, respond(taken), set(key, "")) }
 
+// increment adds 1 to a counter that expires, as a rate limiter does.
 func increment(key string, status int) handler {
 	return func(c *client) int {
 		n, _ := strconv.Atoi(c.get(key))
@@ -122,13 +131,14 @@ func TestHarm(t *testing.T) {
 	})
 
 	// The key "old" exists at the start, and "new" does not. The writes of the first request lag.
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		first, second handler // second defaults to first
 		method        string  // of the second request; POST by default
 		fails         bool    // whether the test notices
 		want          []symptom
-		keys          string // that are blamed, if there is a choice
+		keys          string // the key that each symptom blames, if there is a choice
 	}{
+		// Lasting damage.
 		"takeover":              {first: claim("new", 409), want: []symptom{replacedKey, letIn, extraWrite}},
 		"takeover inside a 200": {first: claim("new", 200), want: []symptom{replacedKey, extraWrite}},
 		"lock with a fixed value": {
@@ -177,41 +187,27 @@ func TestHarm(t *testing.T) {
 			first: sequence(unset("old"), set("new", "")), second: sequence(branch("new", ok, ok), check("old", 200, 401)),
 			want: []symptom{letIn, letIn}, keys: "new old",
 		},
-		"signing key":                  {first: firstKey, want: []symptom{duplicateKey}},
-		"stale price":                  {first: set("old", "2"), second: invoice, fails: true, want: []symptom{copiedValue}},
-		"index without its own item":   {first: sequence(set("new", ""), index()), second: ok, want: []symptom{copiedValue}},
-		"index with a TTL":             {first: sequence(set("new", ""), index(ttl)), second: ok, want: []symptom{unnoticedCopy}},
-		"index without another's item": {first: set("new", ""), second: index(), want: []symptom{unnoticedCopy}},
-		"cached for an hour":           {first: set("new", ""), second: page("3600"), fails: true, want: []symptom{cachedLong}},
-		"cached for less":              {first: set("new", ""), second: page("3599"), fails: true, want: []symptom{lateRead}},
-		"long cacheTtl is cured":       {first: set("new", ""), second: page("3600", "60"), fails: true, want: []symptom{lateRead}},
-		"brief read beside a long one": {
-			first: sequence(set("new", ""), set("old", "")), second: sequence(page("3600"), check("old", 200, 200)),
-			fails: true, want: []symptom{lateRead},
-		},
-		"random id after a list": {
-			first: sequence(set("new", ""), do(func(c *client) { c.list("new") }), set("audit", "")), second: ok,
-			want: []symptom{unnoticedCopy},
-		},
-		"delete of a missing item": {
-			first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead},
-		},
+		"signing key":                {first: firstKey, want: []symptom{duplicateKey}},
+		"stale price":                {first: set("old", "2"), second: invoice, fails: true, want: []symptom{copiedValue}},
+		"index without its own item": {first: sequence(set("new", ""), index()), second: ok, want: []symptom{copiedValue}},
+		"cached for an hour":         {first: set("new", ""), second: page("3600"), fails: true, want: []symptom{cachedLong}},
 		"read after the skipped write": {
 			first: sequence(set("new", ""), set("old", "")), second: sequence(branch("new", unset("new"), ok), check("old", 200, 200)),
 			want: []symptom{skippedWrite}, keys: "new",
 		},
-		"parallel calls":             {first: unset("old"), second: parallel, want: []symptom{letIn}},
-		"long cacheTtl is tolerated": {first: set("new", ""), second: page("3600")},
-		"secret":                     {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
+		"secret": {first: cache, fails: true, want: []symptom{replacedKey, extraWrite}},
 
+		// Requests that are let in.
 		"logout":                 {first: unset("old"), second: check("old", 200, 401), want: []symptom{letIn}},
 		"logout with a redirect": {first: unset("old"), second: check("old", 200, 302), want: []symptom{letIn}},
 		"ban":                    {first: set("new", ""), second: check("new", 403, 200), want: []symptom{letIn}},
+		"parallel calls":         {first: unset("old"), second: parallel, want: []symptom{letIn}},
 		"logout behind a limiter": {
 			first: sequence(increment("new", 200), unset("old")), second: sequence(increment("new", 200), check("old", 200, 401)),
 			want: []symptom{lostUpdate, letIn}, keys: "new old",
 		},
 
+		// Notes.
 		"login":               {first: set("new", ""), second: check("new", 200, 401), fails: true, want: []symptom{lateRead}},
 		"work is refused":     {first: set("new", ""), second: branch("new", insert, respond(401)), fails: true, want: []symptom{lateRead}},
 		"work is redirected":  {first: set("new", ""), second: branch("new", insert, respond(302)), fails: true, want: []symptom{lateRead}},
@@ -225,18 +221,36 @@ func TestHarm(t *testing.T) {
 		"access log": {
 			first: set("new", ""), second: branch("new", insert, insert), method: "GET", fails: true, want: []symptom{unnoticedCopy},
 		},
+		"index with a TTL":             {first: sequence(set("new", ""), index(ttl)), second: ok, want: []symptom{unnoticedCopy}},
+		"index without another's item": {first: set("new", ""), second: index(), want: []symptom{unnoticedCopy}},
+		"cached for less":              {first: set("new", ""), second: page("3599"), fails: true, want: []symptom{lateRead}},
+		"long cacheTtl is cured":       {first: set("new", ""), second: page("3600", "60"), fails: true, want: []symptom{lateRead}},
+		"brief read beside a long one": {
+			first: sequence(set("new", ""), set("old", "")), second: sequence(page("3600"), check("old", 200, 200)),
+			fails: true, want: []symptom{lateRead},
+		},
+		"random id after a list": {
+			first: sequence(set("new", ""), do(func(c *client) { c.list("new") }), set("audit", "")), second: ok,
+			want: []symptom{unnoticedCopy},
+		},
+		"delete of a missing item": {
+			first: set("new", ""), second: check("new", 403, 200), method: "DELETE", fails: true, want: []symptom{lateRead},
+		},
 		"cache that must hit": {first: readThrough, fails: true, want: []symptom{filledCache}},
 		"unnoticed price":     {first: set("old", "2"), second: invoice, want: []symptom{unnoticedCopy}},
 
-		"failure is counted":        {first: set("new", ""), second: branch("new", ok, increment("failures", 401))},
-		"purged cache":              {first: unset("old"), second: branch("old", ok, set("old", "", ttl))},
-		"deleted twice":             {first: branch("old", unset("old"), respond(404)), method: "DELETE"},
-		"whole replacement":         {first: set("old", "2"), second: branch("old", set("old", "3"), respond(404))},
-		"id that looks like a word": {first: set("new", ""), second: sequence(check("new", 200, 200), newWord)},
-		"fallback page":             {first: set("new", ""), second: branch("new", sequence(insert, redirect("/page")), redirect("/"))},
-		"crash is logged":           {first: set("new", ""), second: branch("new", ok, sequence(insert, respond(500)))},
-		"tolerated":                 {first: set("new", ""), second: check("new", 200, 200)},
-	} {
+		// No finding.
+		"failure is counted":         {first: set("new", ""), second: branch("new", ok, increment("failures", 401))},
+		"long cacheTtl is tolerated": {first: set("new", ""), second: page("3600")},
+		"purged cache":               {first: unset("old"), second: branch("old", ok, set("old", "", ttl))},
+		"deleted twice":              {first: branch("old", unset("old"), respond(404)), method: "DELETE"},
+		"whole replacement":          {first: set("old", "2"), second: branch("old", set("old", "3"), respond(404))},
+		"id that looks like a word":  {first: set("new", ""), second: sequence(check("new", 200, 200), newWord)},
+		"fallback page":              {first: set("new", ""), second: branch("new", sequence(insert, redirect("/page")), redirect("/"))},
+		"crash is logged":            {first: set("new", ""), second: branch("new", ok, sequence(insert, respond(500)))},
+		"tolerated":                  {first: set("new", ""), second: check("new", 200, 200)},
+	}
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			if c.second == nil {
 				c.second = c.first
@@ -264,8 +278,11 @@ func TestHarm(t *testing.T) {
 				keys = append(keys, f.key())
 				t.Log(titles[f.symptom], comparisons[0].evidence(f), f.advice())
 			}
-			if !slices.Equal(got, c.want) || (c.keys != "" && strings.Join(keys, " ") != c.keys) {
-				t.Errorf("got the symptoms %v of %v, want %v %s", got, keys, c.want, c.keys)
+			if !slices.Equal(got, c.want) {
+				t.Errorf("got the symptoms %v of the keys %v, want %v", got, keys, c.want)
+			}
+			if c.keys != "" {
+				want(t, "the blamed keys", strings.Join(keys, " "), c.keys)
 			}
 		})
 	}
@@ -308,8 +325,12 @@ func TestProposeGlob(t *testing.T) {
 		{key: "ann", sibling: "bob", want: "*"},
 		{key: `a?b\c::ü`, want: "*::*"},
 	} {
-		if got := proposeGlob(c.key, c.twin, []string{c.sibling}); got != c.want || !matches(got, c.key) {
+		got := proposeGlob(c.key, c.twin, []string{c.sibling})
+		if got != c.want {
 			t.Errorf("the glob for %q is %q, want %q", c.key, got, c.want)
+		}
+		if !matches(got, c.key) {
+			t.Errorf("the glob %q does not match its key %q", got, c.key)
 		}
 	}
 }

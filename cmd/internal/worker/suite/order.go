@@ -30,8 +30,8 @@ func (r *run) sort() {
 	}
 }
 
-// sortByStart orders the requests of each test by their start, as far as that is known. The requests of a runtime
-// therefore exchange positions only with each other.
+// sortByStart orders the requests of each test by their start. Starts are comparable only within one runtime and Durable
+// Object, so each such group is sorted within the positions that it already occupies.
 func sortByStart(requests []*trace) {
 	type group struct{ test, runtime, object string }
 	groupOf := func(t *trace) group { return group{test: t.test, runtime: t.request.Runtime, object: t.request.Object} }
@@ -68,7 +68,7 @@ func (r *run) targetOfTwin(c *worker.Call) (Target, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	t := r.traces.of(c.Request)
-	r.traces.assignRoles(t, siteOf(c))
+	r.traces.identify(t, siteOf(c))
 	if twin := control.traces.twin(t); twin != nil {
 		if w := control.store.writers[twin.request.ID]; w != nil {
 			return w.Target, true

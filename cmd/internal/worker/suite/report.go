@@ -18,7 +18,7 @@ type Report struct {
 	// run.
 	Passed int       `json:"passed"`
 	Broken []Failure `json:"broken"`
-	// Causes has the gravest cause first. It lacks what the project has accepted.
+	// Causes has the gravest cause first. It omits the findings that the project has accepted.
 	Causes []Cause `json:"causes"`
 	// Accepted has the entries of AcceptFile, each with the tests in which it has matched.
 	Accepted   []Acceptance `json:"accepted"`
@@ -108,7 +108,7 @@ func (r *Report) Err() error {
 	if n := causes[LetIn]; n > 0 {
 		reasons = append(reasons, count(n, "cause")+" of requests that are let in")
 	}
-	notes := causes[Note] + min(len(r.Unexplained), 1)
+	notes := causes[Note] + min(len(r.Unexplained), 1) // all unexplained failures share one note
 	switch c := r.Coverage; {
 	case reasons != nil:
 		return errors.New("found " + strings.Join(reasons, ", and "))
@@ -165,9 +165,12 @@ func newReport(control *run, warnOfWriteRate bool) *Report {
 	return r
 }
 
-// warn folds an anomaly into the warning of its kind. Each gap has a warning of its own.
+// warn folds an anomaly into the warning of its kind. Each worker.Gap, which is a feature that hearsay cannot
+// emulate, has a warning of its own.
 func (r *Report) warn(a worker.Anomaly) {
-	i := slices.IndexFunc(r.Warnings, func(w Warning) bool { return a.Kind == w.Kind && (a.Kind != worker.Gap || a.Text == w.Text) })
+	i := slices.IndexFunc(r.Warnings, func(w Warning) bool {
+		return a.Kind == w.Kind && (a.Kind != worker.Gap || a.Text == w.Text)
+	})
 	if i < 0 {
 		i = len(r.Warnings)
 		r.Warnings = append(r.Warnings, Warning{Anomaly: a})
@@ -251,8 +254,8 @@ func (r *run) failureOf(name string) *Failure {
 	return nil
 }
 
-// addUnexplained adds the failures of a run that follow neither from a stale read of the test, nor from an
-// earlier test of the same file that has failed or written after one.
+// addUnexplained adds the failures of a run that no stale read explains. The tests of a file may share data, so a failure
+// is also explained if an earlier test of its file has failed after a stale read, or if any has written after one.
 func (r *Report) addUnexplained(lagged *run) {
 	disturbed := make(map[string]bool) // by file
 	for _, f := range lagged.failures {

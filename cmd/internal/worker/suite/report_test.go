@@ -3,6 +3,7 @@ package suite
 import (
 	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -27,11 +28,12 @@ func TestExitCode(t *testing.T) {
 		"incomplete":  {report: Report{Coverage: &Coverage{Checked: 1, Left: 1}}, failsStrict: true},
 		"stopped run": {report: Report{Coverage: &Coverage{Checked: 1, Stopped: 1}}, failsStrict: true},
 	} {
-		strict := c.report
-		strict.Strict = true
-		if (c.report.Err() != nil) != c.fails || (strict.Err() != nil) != c.failsStrict {
-			t.Errorf("%s gives %v, and %v under --strict; want failures: %t and %t",
-				name, c.report.Err(), strict.Err(), c.fails, c.failsStrict)
+		if err := c.report.Err(); (err != nil) != c.fails {
+			t.Errorf("%s: got the error %v, want a failure: %t", name, err, c.fails)
+		}
+		c.report.Strict = true
+		if err := c.report.Err(); (err != nil) != c.failsStrict {
+			t.Errorf("%s under --strict: got the error %v, want a failure: %t", name, err, c.failsStrict)
 		}
 	}
 }
@@ -45,46 +47,71 @@ func readAcceptances(t *testing.T, text string) ([]Acceptance, error) {
 	return ReadAcceptances("a.yaml")
 }
 
+// goodEntry is a valid accept file of five lines.
+const goodEntry = `# a comment
+- binding: KV
+  key: 'a:*'
+  harm: let-in
+  reason: fine
+`
+
 func TestReadAcceptances(t *testing.T) {
-	const good = "# a comment\n- binding: KV\n  key: 'a:*'\n  harm: let-in\n  reason: fine\n"
-	entries, err := readAcceptances(t, good+"- {binding: KV, key: b, harm: note, route: GET /b, reason: fine}")
-	if err != nil || len(entries) != 2 || entries[0].Line != 2 || entries[1].Line != 6 || entries[1].Route != "GET /b" {
-		t.Errorf("got %#v and %v, want the entries of lines 2 and 6", entries, err)
+	got, err := readAcceptances(t, goodEntry+"- {binding: KV, key: b, harm: note, route: GET /b, reason: fine}")
+	if err != nil {
+		t.Fatal(err)
 	}
+	want := []Acceptance{
+		{Binding: "KV", Key: "a:*", Harm: LetIn, Reason: "fine", Line: 2},
+		{Binding: "KV", Key: "b", Harm: Note, Route: "GET /b", Reason: "fine", Line: 6},
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %#v, want %#v", got, want)
+	}
+}
+
+func TestAcceptFileMayBeEmpty(t *testing.T) {
 	for _, text := range []string{"", "# nothing yet\n", "[]\n", strings.Repeat("\n", maxAcceptFile)} {
 		if entries, err := readAcceptances(t, text); err != nil || entries != nil {
 			t.Errorf("%.20q gives %v and %v, want no entry and no error", text, entries, err)
 		}
 	}
+}
+
+func TestMistakesInAcceptFileAreLocated(t *testing.T) {
 	for _, c := range []struct{ text, at, says string }{
-		{text: good + "- {binding: KV, key: a, reason: x}", at: "a.yaml:6:", says: "needs the field harm"},
-		{text: good + "- {binding: KV, key: a, harm: note}", at: "a.yaml:6:", says: "needs the field reason"},
-		{text: good + "- {binding: KV, key: a, harm: all, reason: x}", at: "a.yaml:6:", says: "want lasting, let-in or note"},
-		{text: good + "  rout: /a", at: "a.yaml:6:", says: "route"},
-		{text: good + "  line: 3", at: "a.yaml:6:", says: "takes no line"},
-		{text: good + "  route: *a", at: "a.yaml:6:", says: "quotes"},
-		{text: good + " route: a", at: "a.yaml:6:", says: "indentation"},
-		{text: good + "- {binding: KV, key: *, harm: note, reason: x}", at: "a.yaml:6:", says: "quotes"},
-		{text: good + "  route: *\n" + good, at: "a.yaml:", says: "quotes"},
+		{text: goodEntry + "- {binding: KV, key: a, reason: x}", at: "a.yaml:6:", says: "needs the field harm"},
+		{text: goodEntry + "- {binding: KV, key: a, harm: note}", at: "a.yaml:6:", says: "needs the field reason"},
+		{text: goodEntry + "- {binding: KV, key: a, harm: all, reason: x}", at: "a.yaml:6:", says: "want lasting, let-in or note"},
+		{text: goodEntry + "  rout: /a", at: "a.yaml:6:", says: "route"},
+		{text: goodEntry + "  line: 3", at: "a.yaml:6:", says: "takes no line"},
+		{text: goodEntry + "  route: *a", at: "a.yaml:6:", says: "quotes"},
+		{text: goodEntry + " route: a", at: "a.yaml:6:", says: "indentation"},
+		{text: goodEntry + "- {binding: KV, key: *, harm: note, reason: x}", at: "a.yaml:6:", says: "quotes"},
+		{text: goodEntry + "  route: *\n" + goodEntry, at: "a.yaml:", says: "quotes"},
 		{text: "binding: KV", at: "a.yaml:1:", says: "must be a list"},
 		{text: strings.Repeat("\n", maxAcceptFile+1), at: "a.yaml", says: "1 MiB"},
 	} {
 		_, err := readAcceptances(t, c.text)
-		if err == nil || !strings.Contains(err.Error(), c.at) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("got %v, want %s and %q", err, c.at, c.says)
+		if err == nil {
+			t.Errorf("%.200q was accepted", c.text)
+			continue
 		}
+		wantText(t, "the error", err.Error(), c.at)
+		wantText(t, "the error", err.Error(), c.says)
 	}
 }
 
 func TestReportBoundsItsCauses(t *testing.T) {
 	var r Report
-	for i := range maxCauses + 2 {
-		r.addCause(Cause{Harm: Note, Binding: fmt.Sprint(min(i, maxCauses)), Key: fmt.Sprint("key:", i)})
+	for i := range maxCauses {
+		r.addCause(Cause{Harm: Note, Binding: fmt.Sprint(i), Key: fmt.Sprint("key:", i)})
 	}
+	// Beyond the bound, the keys of a binding become one cause, but a new kind of harm is still reported.
+	r.addCause(Cause{Harm: Note, Binding: "KV", Key: "key:a"})
+	r.addCause(Cause{Harm: Note, Binding: "KV", Key: "key:b"})
 	r.addCause(Cause{Harm: Lasting, Key: "key"})
-	if len(r.Causes) != maxCauses+2 || r.Err() == nil {
-		t.Errorf("got %d causes and %v, want %d and a failure", len(r.Causes), r.Err(), maxCauses+2)
-	}
+	want(t, "the number of causes", len(r.Causes), maxCauses+2)
+	wantFailure(t, &r, true)
 }
 
 // awkwardReport has every character that one of the formats must escape.
@@ -104,18 +131,28 @@ func awkwardReport() *Report {
 func TestAnnotations(t *testing.T) {
 	lines := slices.Collect(strings.Lines(awkwardReport().Annotations()))
 	const start = `::error file=apps/api/src/[id] x.ts,line=7,title=Lasting%3A GET / loses updates of KV "a%3Ab%2Cc" (0 tests)::Read`
-	if len(lines) != 2 || !strings.HasPrefix(lines[1], start) || !strings.Contains(lines[1], "100%25%0A%0A::error::") {
-		t.Errorf("got %q, want two annotations with escaped properties and messages", lines)
+	if len(lines) != 2 {
+		t.Fatalf("got %q, want annotations for the broken test and the lasting cause", lines)
 	}
+	if !strings.HasPrefix(lines[1], start) {
+		t.Errorf("the annotation is %q, want it to start with %q", lines[1], start)
+	}
+	wantText(t, "the annotation", lines[1], "100%25%0A%0A::error::")
 }
 
 func TestSummary(t *testing.T) {
+	summary := awkwardReport().Summary()
+	wantText(t, "the summary", summary, "100%&#10;&#10;::error::&lt;/pre&gt;&lt;img&gt;")
+	wantText(t, "the summary", summary, "Note: ")
+}
+
+func TestLongSummaryIsCut(t *testing.T) {
+	const lastParagraph = 100 // bytes, which may exceed maxSummary
 	r := awkwardReport()
-	if got := r.Summary(); !strings.Contains(got, "100%&#10;&#10;::error::&lt;/pre&gt;&lt;img&gt;") || !strings.Contains(got, "Note: ") {
-		t.Errorf("got %s, want escaped HTML and the note", got)
-	}
 	r.Broken = slices.Repeat([]Failure{{Output: strings.Repeat("x", 1000)}}, 2000)
-	if got := r.Summary(); len(got) > maxSummary+100 || !strings.Contains(got, "has the rest") {
-		t.Errorf("a long summary has %d bytes, want it cut at about %d", len(got), maxSummary)
+	summary := r.Summary()
+	if len(summary) > maxSummary+lastParagraph {
+		t.Errorf("a long summary has %d bytes, want it cut at about %d", len(summary), maxSummary)
 	}
+	wantText(t, "the summary", summary, "has the rest")
 }

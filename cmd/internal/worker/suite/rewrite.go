@@ -22,7 +22,7 @@ const maxRewrites = 5
 // noteCheckedRewrites records the puts of a request that follow a stale get of their key, because Search.judge has seen those.
 func (s *Search) noteCheckedRewrites(c *comparison) {
 	for _, w := range c.writes() {
-		if w.basis != nil && (w.basis.stale() || w.anomaly != nil) {
+		if w.priorGet != nil && (w.priorGet.stale() || w.anomaly != nil) {
 			s.checkedRewrites[w.site] = true
 		}
 	}
@@ -37,7 +37,7 @@ func (s *Search) uncheckedRewrites() (all []Rewrite) {
 			continue
 		}
 		for _, w := range t.writes() {
-			rewrites := w.site.op == worker.Put && w.basis != nil && !w.mayFill()
+			rewrites := w.site.op == worker.Put && w.priorGet != nil && !w.mayFill()
 			if !rewrites || s.checkedRewrites[w.site] || listed[w.site] {
 				continue
 			}

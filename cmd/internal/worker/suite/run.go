@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"os/exec"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"hearsay/cmd/internal/command"
@@ -21,15 +19,12 @@ import (
 )
 
 const (
-	// A run keeps at most maxAnomalies anomalies in total, and at most maxOfKind
-	// of each kind for each test.
-	maxAnomalies, maxOfKind = 100_000, 20
+	// maxAnomalies bounds the anomalies that a run keeps.
+	maxAnomalies = 100_000
+	// maxOfKind bounds the anomalies of one kind that a run keeps for one test.
+	maxOfKind = 20
 	// maxTail is the number of lines that are kept of a command's output.
 	maxTail = 30
-	// serverWait bounds the start of the development server, which may include a build.
-	serverWait = 5 * time.Minute
-	// errorWait is the time that a development server gets to print the details of an error.
-	errorWait = 2 * time.Second
 	// progressInterval is the time between two lines of progress within a run.
 	progressInterval = 20 * time.Second
 )
@@ -108,7 +103,7 @@ func (s tracingStore) Serve(w http.ResponseWriter, r *http.Request, c *worker.Ca
 	s.run.mu.Lock()
 	defer s.run.mu.Unlock()
 	switch {
-	case c.Request == nil:
+	case c.Request == nil: // a test has called KV directly
 	case b.written != nil:
 		s.run.traces.addWrite(c, b.written, existed)
 	default:
@@ -251,7 +246,8 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 		}
 	}
 
-	fronts, err := worker.OpenFronts(append([]string{""}, s.Regions...), 0, s.AllowHosts, server.url, g)
+	regions := append([]string{""}, s.Regions...) // the first front, WORKER_URL, names no region
+	fronts, err := worker.OpenFronts(regions, 0, s.AllowHosts, server.url, g)
 	if err != nil {
 		return err
 	}
@@ -291,7 +287,8 @@ func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c co
 	began := time.Now()
 	done := make(chan error)
 	go func() { done <- c.Run(ctx, s.Output, r.tail.add) }()
-	for tick := time.Tick(progressInterval); ; {
+	tick := time.Tick(progressInterval)
+	for {
 		select {
 		case <-tick:
 			s.Progress(fmt.Sprintf("  %s so far, after %v", count(g.Calls(), "KV call"), time.Since(began).Round(time.Second)))
@@ -345,139 +342,4 @@ func (r *run) checkReached() error {
 		reason = errors.New("the tests did not use their KV namespaces; a mock of KV hides them from hearsay")
 	}
 	return fmt.Errorf("no KV call reached hearsay, so nothing was checked: %w", reason)
-}
-
-// A lazyServer is the development server behind WORKER_URL. It is started only
-// by the first request to that URL, because most tests run the Worker
-// themselves and never need it.
-type lazyServer struct {
-	start func() // runs once
-	ready chan struct{}
-	stop  context.CancelFunc
-	abort func() // ends the run
-
-	output tail        // may be read once the server is closed
-	broken atomic.Bool // the server has said that it cannot run the Worker
-
-	mu      sync.Mutex
-	started bool
-	// These are set when ready is closed.
-	server *worker.Server
-	err    error
-}
-
-// newLazyServer returns a server that calls abort if it cannot start.
-func (s *Search) newLazyServer(ctx context.Context, g *worker.Gateway, abort func()) *lazyServer {
-	ctx, stop := context.WithCancel(ctx)
-	l := &lazyServer{ready: make(chan struct{}), stop: stop, abort: abort}
-	l.start = func() {
-		if l.err = s.startServer(ctx, g, l); l.err != nil {
-			l.err = fmt.Errorf("start the Worker for WORKER_URL: %w", l.err)
-			defer abort()
-		}
-		close(l.ready)
-	}
-	return l
-}
-
-// startServer starts the development server of l, and waits until it is ready.
-func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServer) (err error) {
-	if s.server.Args == nil {
-		if s.server, err = worker.NewServerCommand(ctx, s.Serve, s.Progress); err != nil {
-			return err
-		}
-		s.Progress(fmt.Sprintf("  The tests fetch WORKER_URL, so each run starts '%v'.", s.server))
-	}
-
-	settings := g.HookSettings()
-	settings.Isolate = true
-	scan := func(line string) {
-		if ctx.Err() != nil { // what a server prints when it is stopped would displace its error
-			return
-		}
-		l.output.add(line)
-		if worker.FailedToStart(line) {
-			l.broken.Store(true)
-			time.AfterFunc(errorWait, l.abort)
-		}
-	}
-	if l.server, err = worker.StartServer(s.server, settings, nil, s.Output, scan); err != nil {
-		return err
-	}
-
-	starting, cancel := context.WithTimeout(ctx, serverWait)
-	defer cancel()
-	if _, err = l.server.AwaitReady(starting); err != nil {
-		l.server.Close()
-		if l.broken.Load() {
-			return l.brokenError()
-		}
-		return fmt.Errorf("%w\n\n%v\n\nName the right command with --serve", err, l.output)
-	}
-	return nil
-}
-
-func (l *lazyServer) brokenError() error {
-	return fmt.Errorf("the Worker does not build or start. The output of its server ends with:\n\n%v", l.output)
-}
-
-// url implements worker.Upstream. The first call starts the server.
-func (l *lazyServer) url(ctx context.Context) (*url.URL, error) {
-	l.mu.Lock()
-	if !l.started {
-		l.started = true
-		go l.start()
-	}
-	l.mu.Unlock()
-	select {
-	case <-l.ready:
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	if l.err != nil {
-		return nil, l.err
-	}
-	return l.server.URL(ctx)
-}
-
-// seal prevents the server from being started later. If it has already been
-// started, seal waits until that start has succeeded or failed, and returns
-// true.
-func (l *lazyServer) seal() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if !l.started {
-		l.started = true
-		l.err = errOver
-		close(l.ready)
-	}
-	<-l.ready
-	return !errors.Is(l.err, errOver)
-}
-
-// errOver is the error of a lazyServer that no test has used.
-var errOver = errors.New("the run is over")
-
-// finish returns the log of the server's hook, and whether the tests used the
-// server. It returns an error if the server failed to start or has exited.
-func (l *lazyServer) finish() (log hook.Log, started bool, err error) {
-	if !l.seal() {
-		return log, false, nil
-	}
-	if l.err != nil {
-		return log, true, l.err
-	}
-	if l.broken.Load() { // wrangler listens before it has started the Worker
-		l.server.Close()
-		return log, true, l.brokenError()
-	}
-	log, err = l.server.Log()
-	return log, true, cmp.Or(l.server.Err(), err)
-}
-
-func (l *lazyServer) close() {
-	l.stop()
-	if l.seal() && l.err == nil {
-		l.server.Close()
-	}
 }

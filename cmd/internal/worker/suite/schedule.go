@@ -42,9 +42,10 @@ func ParseLag(text string) (Lag, error) {
 	if parts == nil {
 		return Lag{}, errors.New("want TEST#NUMBER, as a report has printed it")
 	}
-	number, _ := strconv.Atoi(parts[2])
-	spared, _ := strconv.Atoi(parts[3]) // 0 if it is absent
-	return Lag{Target: Target{Test: parts[1], Number: number}, Spared: spared}, nil
+	test, numberText, sparedText := parts[1], parts[2], parts[3]
+	number, _ := strconv.Atoi(numberText)
+	spared, _ := strconv.Atoi(sparedText) // 0 if it is absent
+	return Lag{Target: Target{Test: test, Number: number}, Spared: spared}, nil
 }
 
 // A trial is one experiment of the search: one lag under one profile.
@@ -60,15 +61,18 @@ type schedule struct {
 	control *run
 	writers map[Target]*writer // of the control run
 	pending []trial
-	// missed has the trials that could not be made, because their requests were not sent again.
-	missed []trial
+	// abandoned has the trials that could not be made, because their requests were not sent again.
+	abandoned []trial
 	// reaches maps each request to the tests that are known to be affected if its writes lag.
 	reaches map[Target]map[string]bool
-	// tried has the pairs of a lagging writer and a reader that are compared or scheduled, by trace.path.
-	tried map[[2]uint64]bool
+	// tried has the pairs of a lagging writer and a reader that have been compared or are scheduled.
+	tried map[pathPair]bool
 
 	unread, repeated int // as in Coverage
 }
+
+// A pathPair has the trace.codePath of a writer and of a request that reads its writes.
+type pathPair struct{ writer, reader uint64 }
 
 // newSchedule returns the trials that can make a read stale, judging by the reads of
 // the control run. The first trial for each request uses the profile that makes
@@ -80,7 +84,7 @@ func newSchedule(control *run, profiles []profile.Profile) *schedule {
 		control: control,
 		writers: make(map[Target]*writer),
 		reaches: make(map[Target]map[string]bool),
-		tried:   make(map[[2]uint64]bool),
+		tried:   make(map[pathPair]bool),
 	}
 	s.learn(control)
 
@@ -117,24 +121,24 @@ func newSchedule(control *run, profiles []profile.Profile) *schedule {
 	return s
 }
 
-// situation is the same for the turns of a loop: requests of one test to one URL that write the same keys in the
-// same way, and whose readers behave alike.
+// situation returns a text that is equal for the iterations of a loop, of which only the first needs a trial. These are
+// requests of one test to one URL that write the same keys in the same way, and whose readers behave alike.
 func (s *schedule) situation(w *writer) string {
 	t := s.control.traces.byID[w.request]
-	parts := []any{w.Test, t.request.Label, t.path(), w.missed}
+	parts := []any{w.Test, t.request.Label, t.codePath(), w.missed}
 	for _, write := range t.writes() {
 		parts = append(parts, write.key)
 	}
 	for _, r := range w.readers {
-		parts = append(parts, s.control.traces.byID[r.request].path())
+		parts = append(parts, s.control.traces.byID[r.request].codePath())
 	}
 	return fmt.Sprintln(parts...)
 }
 
 // learn updates s.reaches from the run r. It returns the lagging requests that
 // interfered with each other in r, because they affected the same test.
-func (s *schedule) learn(r *run) (met map[Target]bool) {
-	met = make(map[Target]bool)
+func (s *schedule) learn(r *run) (interfered map[Target]bool) {
+	interfered = make(map[Target]bool)
 	first := make(map[string]Target) // the first lagging request that affected each test
 	for _, w := range r.store.order {
 		if s.reaches[w.Target] == nil {
@@ -150,19 +154,19 @@ func (s *schedule) learn(r *run) (met map[Target]bool) {
 			case !ok:
 				first[test] = w.Target
 			case other != w.Target:
-				met[other] = true
-				met[w.Target] = true
+				interfered[other] = true
+				interfered[w.Target] = true
 			}
 		}
 	}
-	return met
+	return interfered
 }
 
 // next returns the plan of the next run, and an estimate of the runs that are left.
 func (s *schedule) next() (p plan, runs int) {
 	p.trials = make(map[Target]trial)
-	taken := make(map[string]bool)
-	counts := make(map[string]int)
+	taken := make(map[string]bool) // the tests that a trial of this plan reaches
+	counts := make(map[string]int) // the pending trials that reach each test, each of which needs a run of its own
 	for _, t := range s.pending {
 		free := true
 		for test := range s.reaches[t.Target] {
@@ -181,17 +185,17 @@ func (s *schedule) next() (p plan, runs int) {
 // finish removes the trials that the run r has made. A trial stays for a later run if it has affected the same
 // test as another trial, or if its test has ended before it sent the request.
 func (s *schedule) finish(r *run, comparisons []*comparison) {
-	met := s.learn(r)
+	interfered := s.learn(r)
 	done := make(map[trial]bool)
 	for _, w := range r.store.order {
 		if w.lags() {
-			done[w.trial] = !met[w.Target]
+			done[w.trial] = !interfered[w.Target]
 		}
 	}
-	if len(done) == 0 {
+	if len(done) == 0 { // none of the planned requests was sent, so another run would make no progress either
 		for _, t := range r.plan.trials {
 			done[t] = true
-			s.missed = append(s.missed, t)
+			s.abandoned = append(s.abandoned, t)
 		}
 	}
 
@@ -199,19 +203,21 @@ func (s *schedule) finish(r *run, comparisons []*comparison) {
 		s.markTried(r, c)
 	}
 
-	var followUps []trial
-	s.pending = slices.DeleteFunc(s.pending, func(t trial) bool {
-		if done[t] && !slices.Contains(s.missed, t) {
+	var remaining, followUps []trial
+	for _, t := range s.pending {
+		switch {
+		case !done[t]:
+			remaining = append(remaining, t)
+		case !slices.Contains(s.abandoned, t):
 			followUps = append(followUps, s.followUp(t)...)
 		}
-		return done[t]
-	})
-	s.pending = append(s.pending, followUps...)
+	}
+	s.pending = append(remaining, followUps...)
 }
 
 // pair returns the key of schedule.tried for a writer of the control run and a request that reads its writes.
-func (s *schedule) pair(w *writer, reader *trace) [2]uint64 {
-	return [2]uint64{s.control.traces.byID[w.request].path(), reader.path()}
+func (s *schedule) pair(w *writer, reader *trace) pathPair {
+	return pathPair{writer: s.control.traces.byID[w.request].codePath(), reader: reader.codePath()}
 }
 
 // markTried records that the request of c has been compared under the lag of each writer that it has missed.
@@ -227,8 +233,8 @@ func (s *schedule) markTried(r *run, c *comparison) {
 }
 
 // followUp returns at most one further trial for the same request. A test often ends at a harmless stale read,
-// before it sends the request that would do damage. The next trial therefore spares the readers before the
-// next one that has not been compared and that does more than look.
+// before it sends the request that would do damage. The follow-up therefore aims at a later reader, and spares
+// all readers before that one. It passes over readers that have been compared already, and over GETs that write nothing.
 func (s *schedule) followUp(t trial) []trial {
 	w := s.writers[t.Target]
 	for t.Spared++; t.Spared < len(w.readers); t.Spared++ {
@@ -245,7 +251,7 @@ func (s *schedule) followUp(t trial) []trial {
 
 func (s *schedule) coverage(runs int) *Coverage {
 	left := make(map[Target]bool)
-	for _, t := range slices.Concat(s.pending, s.missed) {
+	for _, t := range slices.Concat(s.pending, s.abandoned) {
 		left[t.Target] = true
 	}
 	return &Coverage{

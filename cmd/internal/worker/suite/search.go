@@ -1,13 +1,3 @@
-// Package suite uses a project's tests to find the harm that stale reads do to its Worker.
-//
-// A [Search] runs the project's test command several times. In the first run,
-// the control run, KV is strongly consistent. Each later run picks one request
-// of each test and makes its writes lag, which means that other requests do not
-// see them yet. A request that has missed a write is compared with its twin in
-// the control run, and the [Report] groups the results by their [Cause].
-//
-// Read search.go first. store.go says what a lag means for a read, schedule.go
-// chooses the lags, and harm.go has the rule that judges a request.
 package suite
 
 import (
@@ -166,7 +156,8 @@ func (s *Search) lagRequests(ctx context.Context) error {
 			break
 		}
 		p, left := todo.next()
-		r, err := s.rerun(ctx, p, fmt.Sprintf("Run %d of about %d lags %s.", runs+1, runs+left, count(len(p.trials), "request")))
+		announcement := fmt.Sprintf("Run %d of about %d lags %s.", runs+1, runs+left, count(len(p.trials), "request"))
+		r, err := s.rerun(ctx, p, announcement)
 		if err != nil {
 			return err
 		}
@@ -227,6 +218,7 @@ func (s *Search) injectFaults(ctx context.Context) error {
 		p := plan{fault: spec, faultAt: make(map[string]int)}
 		for test, a := range s.control.tests {
 			if n := a.candidates(spec); n > 0 {
+				// A hash, unlike a random generator, chooses the same call in any order of the tests.
 				draw := fnv.New64()
 				fmt.Fprint(draw, s.Seed, "\x00", name, "\x00", test)
 				p.faultAt[test] = 1 + int(draw.Sum64()>>32)%n

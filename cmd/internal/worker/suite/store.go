@@ -37,7 +37,7 @@ type lagStore struct {
 	plan plan
 	// testName shortens the name of a test as the hook reports it.
 	testName func(string) string
-	// targetOfTwin is run.targetOfTwin.
+	// targetOfTwin returns the target that the request of a call had in the control run; see run.targetOfTwin.
 	targetOfTwin func(*worker.Call) (Target, bool)
 
 	mu       sync.Mutex
@@ -76,7 +76,8 @@ type writer struct {
 
 func (w *writer) lags() bool { return w.profile != profile.Fast }
 
-// spares reports whether r is one of the first readers, who see the writes despite the lag, or in the place of one.
+// spares reports whether r sees the writes despite the lag. That is true of the first w.Spared readers, and of any
+// request that runs in the same place as one of them.
 func (w *writer) spares(r reader) bool {
 	return slices.ContainsFunc(w.readers[:min(len(w.readers), w.Spared)], func(first reader) bool {
 		return first == r || (r.place != "" && first.place == r.place)
@@ -359,6 +360,7 @@ func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Rea
 func (st *state) read(op worker.Op, r *reader, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
 	result := func(v *version) worker.Read { return worker.Read{Shown: st.entry(v), Newest: st.entry(newest)} }
 	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {
+		// Find the version that r would see if only the writer of the newest version lagged.
 		v := newest
 		for v != nil && v.writer != nil && v.writer == newest.writer && hides(v, p) {
 			v = v.previous

@@ -214,7 +214,9 @@ func (r *Report) faults() []string {
 	lines := []string{"Injected faults, which do not affect the exit code:"}
 	states := map[string]string{hook.Passed: " The test passed.", hook.Failed: " The test failed."}
 	test := ""
-	for _, f := range slices.SortedStableFunc(slices.Values(r.Faults), func(a, b FaultResult) int { return cmp.Compare(a.Test, b.Test) }) {
+	byTest := slices.Clone(r.Faults)
+	slices.SortStableFunc(byTest, func(a, b FaultResult) int { return cmp.Compare(a.Test, b.Test) })
+	for _, f := range byTest {
 		if f.Test != test {
 			test = f.Test
 			lines = append(lines, "  "+test)

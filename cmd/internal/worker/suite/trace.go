@@ -30,25 +30,30 @@ type trace struct {
 	outcome worker.Outcome
 	ended   bool
 
-	// roles identify the request in another run, the more exact one first. They are set by its first KV call.
-	roles []role
+	// identities recognize the request in another run, the most exact one first. They are set by its first KV call.
+	identities []identity
 	// lastGet has the request's last get of each key that it has not written since.
 	lastGet map[boundKey]*step
-	// lastSource is the index of the last step that has listed keys or read something other than KV.
-	lastSource int
+	// lastReadElsewhere is the index of the last step that has fetched data by other means than a get: a list of keys, or
+	// a read from another service, such as a D1 query.
+	lastReadElsewhere int
 }
 
-// A role says that a request is the nth of its test with a certain name whose first KV call is at a certain site.
-// The name is the request's label or, because a path may have a random id, only its method. The last role of a request has
-// no site, because the first of several parallel RPC calls differs between runs.
-type role struct {
-	test, name string
-	attempt    int
-	site       site
-	n          int
+// An identity describes a request in terms that stay the same from run to run, which its id does not. An example is
+// "the second POST /login of this test whose first KV call is at line 12". A request has up to three identities:
+//
+//  1. Its label and the site of its first KV call.
+//  2. Its method and that site, because a path may contain a random id.
+//  3. Its method alone, because the first of several parallel RPC calls differs between runs.
+type identity struct {
+	test    string
+	attempt int
+	name    string // the label or the method
+	site    site
+	ordinal int // counts from 1 among the requests that agree in all other fields
 }
 
-// A site is the place of a KV call in the code. It includes the caller, because many projects wrap their
+// A site is the position of a KV call in the code. It includes the caller, because many projects wrap their
 // binding. It leaves out the file, because the name of a bundle differs between runs.
 type site struct {
 	binding string
@@ -70,7 +75,7 @@ type boundKey struct{ binding, key string }
 // A step is a list, the get, put or delete of one key, or a worker.Effect.
 type step struct {
 	index int // in trace.steps
-	// shape describes the step without the ids and values that differ between runs.
+	// shape describes the step without the ids and values that differ between runs, as in "KV.put session:".
 	shape  string
 	writes bool
 
@@ -85,16 +90,20 @@ type step struct {
 	// missed is the request whose write the step has not seen, or nil.
 	missed *trace
 
-	// basis is the request's get of the key that it now writes, or nil.
-	basis *step
-	// sourced reports whether the request has read a source (see trace.lastSource) between the basis and this write.
-	sourced bool
-	// These describe the value of a put.
-	digest           uint64
-	size             int
-	expires, integer bool
+	// priorGet is the request's earlier get of the key that this step writes. It is nil for a blind write.
+	priorGet *step
+	// readElsewhere reports whether the request has listed keys or read from another service between priorGet and this
+	// write, as it would to compute a value for a cache.
+	readElsewhere bool
+
+	// These describe the value and the metadata of a put.
+	digest        uint64
+	size          int
+	hasExpiration bool
+	isInteger     bool
 }
 
+// stale reports whether s is a read that has missed a write.
 func (s *step) stale() bool { return !s.writes && s.anomaly != nil }
 
 // String returns the call as the Worker might have written it.
@@ -129,7 +138,9 @@ func (t *trace) succeeded() bool {
 
 // endedLike reports whether a client would take the outcomes of two requests for the same.
 func (t *trace) endedLike(other *trace) bool {
-	return t.outcome.Status == other.outcome.Status && t.succeeded() == other.succeeded() && t.destination() == other.destination()
+	return t.outcome.Status == other.outcome.Status &&
+		t.succeeded() == other.succeeded() &&
+		t.destination() == other.destination()
 }
 
 // A destination is the part of a redirect's target that has no random ids.
@@ -171,8 +182,8 @@ func (t *trace) counterpart(s *step, twin *trace) *step {
 
 var digestSeed = maphash.MakeSeed()
 
-// path returns a digest that is the same for requests which have taken the same path through the code.
-func (t *trace) path() uint64 {
+// codePath returns a digest that is the same for requests which have taken the same path through the code.
+func (t *trace) codePath() uint64 {
 	var h maphash.Hash
 	h.SetSeed(digestSeed)
 	fmt.Fprintln(&h, t.method(), t.outcome.Status)
@@ -184,29 +195,29 @@ func (t *trace) path() uint64 {
 
 // traces has the requests of one run. It is not safe for concurrent use.
 type traces struct {
-	testName func(string) string
-	order    []*trace // the requests that have called KV, in the order of their first calls until run.sort
-	byID     map[string]*trace
-	byRole   map[role]*trace
-	counts   map[role]int          // the last role.n, by the other fields
-	stacks   map[string]hook.Stack // one copy of each stack
-	keys     map[site][]string     // see keysAt
-	steps    int
+	testName   func(string) string
+	order      []*trace // the requests that have called KV, in the order of their first calls until run.sort
+	byID       map[string]*trace
+	byIdentity map[identity]*trace
+	ordinals   map[identity]int      // the last ordinal in use, by the identity without its ordinal
+	stacks     map[string]hook.Stack // one copy of each stack
+	keys       map[site][]string     // see keysAt
+	stepCount  int                   // of all requests, including the steps that were dropped
 }
 
 func newTraces(testName func(string) string) *traces {
 	return &traces{
-		testName: testName,
-		byID:     make(map[string]*trace),
-		byRole:   make(map[role]*trace),
-		counts:   make(map[role]int),
-		stacks:   make(map[string]hook.Stack),
+		testName:   testName,
+		byID:       make(map[string]*trace),
+		byIdentity: make(map[identity]*trace),
+		ordinals:   make(map[identity]int),
+		stacks:     make(map[string]hook.Stack),
 	}
 }
 
 // err returns an error if steps were dropped, because a verdict would then rest on incomplete evidence.
 func (ts *traces) err() error {
-	if ts.steps > maxSteps {
+	if ts.stepCount > maxSteps {
 		return fmt.Errorf("the requests make more than %d calls in one run; run fewer tests at once", maxSteps)
 	}
 	return nil
@@ -227,11 +238,11 @@ func (ts *traces) keysAt(at site) []string {
 	return ts.keys[at]
 }
 
-// twin returns the request that has the same role as t, which is from another run, or nil.
+// twin returns the request that shares an identity with t, which is from another run, or nil.
 func (ts *traces) twin(t *trace) *trace {
-	for _, r := range t.roles {
-		r.attempt = 0 // a test that is retried because of a lag starts again like the control run
-		if twin := ts.byRole[r]; twin != nil && twin.ended && twin.callsAt(t.roles[0].site) {
+	for _, id := range t.identities {
+		id.attempt = 0 // a test that is retried because of a lag starts again like the control run
+		if twin := ts.byIdentity[id]; twin != nil && twin.ended && twin.callsAt(t.identities[0].site) {
 			return twin
 		}
 	}
@@ -240,8 +251,8 @@ func (ts *traces) twin(t *trace) *trace {
 
 // add appends a step to the trace of r, unless the run has made maxSteps steps.
 func (ts *traces) add(r *worker.Request, s *step) {
-	ts.steps++
-	if ts.steps > maxSteps {
+	ts.stepCount++
+	if ts.stepCount > maxSteps {
 		return
 	}
 	t := ts.of(r)
@@ -249,21 +260,21 @@ func (ts *traces) add(r *worker.Request, s *step) {
 	t.steps = append(t.steps, s)
 	if s.call == nil {
 		if !s.writes {
-			t.lastSource = s.index
+			t.lastReadElsewhere = s.index
 		}
 		return
 	}
 
-	ts.assignRoles(t, s.site)
+	ts.identify(t, s.site)
 	key := boundKey{binding: s.call.Binding, key: s.key}
 	switch {
 	case s.call.Op == worker.Get:
 		t.lastGet[key] = s
 	case s.call.Op == worker.List:
-		t.lastSource = s.index
+		t.lastReadElsewhere = s.index
 	case s.writes:
-		s.basis = t.lastGet[key]
-		s.sourced = s.basis != nil && t.lastSource > s.basis.index
+		s.priorGet = t.lastGet[key]
+		s.readElsewhere = s.priorGet != nil && t.lastReadElsewhere > s.priorGet.index
 		delete(t.lastGet, key)
 	}
 }
@@ -278,28 +289,33 @@ func (ts *traces) of(r *worker.Request) *trace {
 	return t
 }
 
-// assignRoles sets the roles of t, unless it has already made a KV call.
-func (ts *traces) assignRoles(t *trace, first site) {
-	if t.roles != nil {
+// identify sets the identities of t from the site of its first KV call. It does nothing at later calls.
+func (ts *traces) identify(t *trace, first site) {
+	if t.identities != nil {
 		return
 	}
 	ts.order = append(ts.order, t)
-	method := t.method()
-	for _, r := range slices.Compact([]role{{name: t.request.Label, site: first}, {name: method, site: first}, {name: method}}) {
-		r.test = t.test
-		r.attempt = t.request.Attempt
-		ts.counts[r]++
-		r.n = ts.counts[r]
-		ts.byRole[r] = t
-		t.roles = append(t.roles, r)
+	candidates := []identity{
+		{name: t.request.Label, site: first},
+		{name: t.method(), site: first},
+		{name: t.method()},
+	}
+	for _, id := range slices.Compact(candidates) { // a label such as "scheduled()" equals its method
+		id.test = t.test
+		id.attempt = t.request.Attempt
+		ts.ordinals[id]++
+		id.ordinal = ts.ordinals[id]
+		ts.byIdentity[id] = t
+		t.identities = append(t.identities, id)
 	}
 }
 
+// newStep returns the step of the call c for one key. It replaces c.Stack by a shared copy, to save memory.
 func (ts *traces) newStep(c *worker.Call, key string) *step {
 	id := fmt.Sprintf("%#v", c.Stack)
 	if known, ok := ts.stacks[id]; ok {
 		c.Stack = known
-	} else if ts.steps < maxSteps {
+	} else if ts.stepCount < maxSteps {
 		ts.stacks[id] = c.Stack
 	}
 	shape := fmt.Sprintf("%s.%s %s", c.Binding, c.Op, keyPrefix(key))
@@ -322,16 +338,18 @@ func (ts *traces) addReads(c *worker.Call, reads []worker.Read) {
 func (ts *traces) addWrite(c *worker.Call, w *node.Write, existed bool) {
 	s := ts.newStep(c, w.Key.Name)
 	s.existed = existed
-	s.digest = maphash.Comparable(digestSeed, [2]uint64{maphash.Bytes(digestSeed, w.Value), maphash.Bytes(digestSeed, w.Metadata)})
+	valueDigest := maphash.Bytes(digestSeed, w.Value)
+	metadataDigest := maphash.Bytes(digestSeed, w.Metadata)
+	s.digest = maphash.Comparable(digestSeed, [2]uint64{valueDigest, metadataDigest})
 	s.size = len(w.Value) + len(w.Metadata)
-	s.expires = w.Expires != 0
-	s.integer = consistency.IsInteger(w.Value)
+	s.hasExpiration = w.Expires != 0
+	s.isInteger = consistency.IsInteger(w.Value)
 	ts.add(c.Request, s)
 }
 
-// addAnomaly attaches a stale read or a damage to the step at which it happened.
+// addAnomaly attaches a stale read, or the damage that a write has done, to the step at which it happened.
 func (ts *traces) addAnomaly(a worker.Anomaly) {
-	if ts.steps > maxSteps {
+	if ts.stepCount > maxSteps {
 		return
 	}
 	for _, s := range slices.Backward(ts.of(a.Call.Request).steps) {
@@ -347,8 +365,8 @@ func (ts *traces) addAnomaly(a worker.Anomaly) {
 
 // end records the outcome of a request. It counts as a step, so that requests without any call are bounded too.
 func (ts *traces) end(r *worker.Request, o worker.Outcome) {
-	ts.steps++
-	if ts.steps <= maxSteps {
+	ts.stepCount++
+	if ts.stepCount <= maxSteps {
 		t := ts.of(r)
 		t.outcome = o
 		t.ended = true
