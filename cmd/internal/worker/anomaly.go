@@ -86,10 +86,10 @@ func (a Anomaly) String() string {
 // calling say. It prints each piece of advice only the first time that it
 // applies.
 func NewLog(say func(string)) func(Anomaly) {
-	advised := map[string]bool{"": true}
+	advised := make(map[string]bool)
 	return func(a Anomaly) {
 		say(strings.ReplaceAll(string(a.Kind), "-", " ") + ": " + a.String())
-		if !advised[a.Advice] {
+		if a.Advice != "" && !advised[a.Advice] {
 			advised[a.Advice] = true
 			say("→ " + a.Advice)
 		}
@@ -128,9 +128,10 @@ const (
 )
 
 const (
-	// maxQuoted and maxQuotedKey limit how many bytes of a value and of a key
-	// are quoted in the text of an anomaly.
-	maxQuoted, maxQuotedKey = 48, 100
+	// maxQuoted is how many bytes of a value the text of an anomaly quotes.
+	maxQuoted = 48
+	// maxQuotedKey is the same limit for a key.
+	maxQuotedKey = 100
 	// quoteContext is how much of two values is shown before their first difference, in bytes.
 	quoteContext = 16
 )

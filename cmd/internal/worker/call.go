@@ -4,6 +4,10 @@
 // gateway applies the limits of Workers KV, passes the call to a [Store], and reports each [Anomaly]. For 'hearsay
 // worker dev' the store is a cluster of real [Nodes]. Package suite has the store for 'hearsay worker test'.
 //
+// Each region has a front (see [Fronts]), which is a reverse proxy that tells the Worker where a request runs. A native KV
+// binding cannot say which request makes a call, so the hook replaces the key by a ticket, a unique placeholder, and sends
+// the real key and the request in a separate message; see ticket.go.
+//
 // Read call.go first, and then gateway.go. DESIGN.md has the reasons.
 package worker
 

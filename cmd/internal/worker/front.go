@@ -133,7 +133,8 @@ var toUpstream = &http.Transport{
 // newFront returns the handler of one region's reverse proxy.
 func newFront(region string, hosts []string, upstream Upstream, g *Gateway) http.Handler {
 	// SettlePath belongs to hearsay, so the application's rules for origins do not protect it.
-	settle := guard.Policy{Kind: guard.Proxy, Hosts: hosts}.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	policy := guard.Policy{Kind: guard.Proxy, Hosts: hosts}
+	settle := policy.Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := g.Settle(r.Context()); err != nil {
 			http.Error(w, "hearsay: "+err.Error(), http.StatusServiceUnavailable)
 			return

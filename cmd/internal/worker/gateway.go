@@ -263,7 +263,10 @@ func (g *Gateway) open(ctx context.Context, storage string) error {
 	g.storages[storage] = true
 
 	ctx = context.WithoutCancel(ctx)
-	dir := storage[:max(strings.LastIndexByte(storage, '#'), 0)] // see Call.Storage
+	dir := "" // see Call.Storage
+	if i := strings.LastIndexByte(storage, '#'); i >= 0 {
+		dir = storage[:i]
+	}
 	namespaces, err := g.project.readState(ctx, dir)
 	if err != nil {
 		g.locked(func() {
@@ -322,7 +325,12 @@ func (g *Gateway) serveCall(w http.ResponseWriter, r *http.Request) error {
 		serve = g.write
 	}
 	out := &response{header: make(http.Header)}
-	attempt := func() error { return cmp.Or(serve(out, r, c), out.err(c)) }
+	attempt := func() error {
+		if err := serve(out, r, c); err != nil {
+			return err
+		}
+		return out.err(c)
+	}
 	if err := failureOf(spec).Around(r.Context(), attempt); err != nil {
 		return err
 	}

@@ -57,11 +57,23 @@ func callGateway(g *Gateway, secret, method, path, body string) *httptest.Respon
 func TestGatewayRequiresTheSecretOfItsRun(t *testing.T) {
 	g := startGateway(t, new(seedCounter), func(Anomaly) {})
 	other := startGateway(t, nil, nil)
-	for secret, want := range map[string]int{g.secret: 200, "": 401, other.secret: 401, g.secret + "x": 401, g.tickets.reserved: 401} {
+	for _, c := range []struct {
+		name, secret string
+		want         int
+	}{
+		{"its own secret", g.secret, http.StatusOK},
+		{"no secret", "", http.StatusUnauthorized},
+		{"the secret of another run", other.secret, http.StatusUnauthorized},
+		{"a longer secret", g.secret + "x", http.StatusUnauthorized},
+		{"the prefix of its tickets", g.tickets.reserved, http.StatusUnauthorized},
+	} {
 		for _, path := range []string{"/key", "/" + g.tickets.reserved} {
-			w := callGateway(g, secret, "GET", path, "{}")
-			if w.Code != want || w.Header().Get("X-Content-Type-Options") != "nosniff" {
-				t.Errorf("%s with the secret %q gets %d %v, want %d with nosniff", path, secret, w.Code, w.Header(), want)
+			w := callGateway(g, c.secret, "GET", path, "{}")
+			if w.Code != c.want {
+				t.Errorf("%s with %s gets %d, want %d", path, c.name, w.Code, c.want)
+			}
+			if w.Header().Get("X-Content-Type-Options") != "nosniff" {
+				t.Errorf("%s with %s gets the header %v, want nosniff", path, c.name, w.Header())
 			}
 		}
 	}
@@ -73,8 +85,11 @@ func TestOtherUsersCannotReadTheSecret(t *testing.T) {
 	h, err := hook.Install(hook.Settings{Secret: "hunter2"})
 	must(t, err)
 	files, _ := filepath.Glob(dir + "/*/settings.json")
-	if len(files) != 1 || strings.Contains(h.Env(), "hunter2") {
-		t.Fatalf("got the files %v and %s, want the secret only in one file", files, h.Env())
+	if len(files) != 1 {
+		t.Fatalf("got the settings files %v, want one", files)
+	}
+	if strings.Contains(h.Env(), "hunter2") {
+		t.Errorf("the environment has the secret: %s", h.Env())
 	}
 	info, err := os.Stat(files[0])
 	must(t, err)
@@ -123,6 +138,7 @@ func TestGatewayReadsOnlyItsProject(t *testing.T) {
 	writeState(t, top+"/temporary")
 	must(t, os.RemoveAll(top+"/temporary/NS")) // a test runner's directory has a database, but no values
 	must(t, os.Symlink(own, top+"/alias"))
+	// In each of these directories, one part of the state is a link to the other project.
 	links := map[string]string{"/all": "", "/index": stateIndex, "/database": stateIndex + "/a.sqlite", "/value": "/NS/blobs/ab"}
 	for dir, part := range links {
 		writeState(t, own+dir)
@@ -132,6 +148,7 @@ func TestGatewayReadsOnlyItsProject(t *testing.T) {
 	t.Chdir(top + "/alias")
 	t.Setenv("HOME", top)
 
+	// The gateway reports a Gap for each directory that it refuses to read.
 	type result struct{ keys, gaps int }
 	for dir, want := range map[string]result{
 		own + "/kv":               {keys: 1},
@@ -203,11 +220,13 @@ func TestFrontGuardsWithoutBreakingTheApplication(t *testing.T) {
 		must(t, err)
 		body, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
+		if resp.StatusCode != c.want {
+			t.Errorf("%+v gets %d %s", c, resp.StatusCode, body)
+		}
 		// The guard's headers would break an application, so only the responses of hearsay itself have them.
-		guarded := resp.Header.Get("X-Content-Type-Options")+resp.Header.Get("Cross-Origin-Resource-Policy") != ""
-		wantGuarded := c.want != http.StatusCreated
-		if resp.StatusCode != c.want || guarded != wantGuarded {
-			t.Errorf("%+v gets %d %v %s, want the guard's headers: %t", c, resp.StatusCode, resp.Header, body, wantGuarded)
+		guarded := resp.Header.Get("X-Content-Type-Options") != "" || resp.Header.Get("Cross-Origin-Resource-Policy") != ""
+		if wantGuarded := c.want != http.StatusCreated; guarded != wantGuarded {
+			t.Errorf("%+v gets the header %v, want the guard's headers: %t", c, resp.Header, wantGuarded)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,8 +21,8 @@ const (
 	// update, or say "another client" instead of naming a request.
 	maxRequests = 4096
 	maxWriters  = 1 << 16
-	// maxNotes bounds the keys, the lists and the faults that are remembered for one request.
-	maxNotes = 10_000
+	// maxPerRequest bounds the keys, the lists and the faults that are remembered for one request.
+	maxPerRequest = 10_000
 )
 
 // A history remembers what each request has read and who wrote each version,
@@ -48,8 +47,8 @@ type namespacedKey struct{ namespace, key string }
 type activity struct {
 	seen       map[namespacedKey]Read // what the last get of each key returned
 	emptyLists []emptyList
-	faults     []*injected // faults injected into its calls that have not been reported yet
-	outcome    string      // how the request ended; empty while it runs
+	faults     []*faultyCall // faults injected into its calls that have not been reported yet
+	outcome    string        // how the request ended; empty while it runs
 }
 
 // An emptyList is a stale list that returned no keys, although a key with its
@@ -59,8 +58,8 @@ type emptyList struct {
 	missed Read
 }
 
-// An injected is a call into which a fault was injected.
-type injected struct {
+// A faultyCall is a call into which a fault was injected.
+type faultyCall struct {
 	call    *Call
 	retried bool // the request has made the same call again
 }
@@ -143,7 +142,7 @@ func (h *history) begin(c *Call, untraced bool) {
 func (h *history) read(c *Call, reads []Read, empty bool) {
 	a := h.activity(c.Request)
 	for _, r := range reads {
-		if c.Op == Get && len(a.seen) < maxNotes {
+		if c.Op == Get && len(a.seen) < maxPerRequest {
 			a.seen[namespacedKey{namespace: c.Namespace, key: r.Key}] = r
 		}
 	}
@@ -152,31 +151,38 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 	if len(stale) == 0 {
 		return
 	}
-	if empty && len(a.emptyLists) < maxNotes {
+	if empty && len(a.emptyLists) < maxPerRequest {
 		a.emptyLists = append(a.emptyLists, emptyList{call: c, missed: stale[0]})
 	}
 
-	// A list or a bulk read may have missed many writes. Group them by the
-	// request that made them, and report one anomaly for each such request.
-	var missed []*Request
+	h.reportStale(c, stale)
+}
+
+// reportStale reports the stale reads of one call. A list or a bulk read may have missed many writes, so it reports one
+// anomaly for each request that has made some of them.
+func (h *history) reportStale(c *Call, stale []Read) {
+	var ids []string // of those requests, in order; "" stands for all unknown writers
 	byWriter := make(map[string][]Read)
 	for _, r := range stale {
-		w := cmp.Or(h.request(r.Newest), &Request{})
-		byWriter[w.ID] = append(byWriter[w.ID], r)
-		if len(byWriter[w.ID]) == 1 {
-			missed = append(missed, w)
+		id := ""
+		if w := h.requestThatWrote(r.Newest); w != nil {
+			id = w.ID
 		}
+		if byWriter[id] == nil {
+			ids = append(ids, id)
+		}
+		byWriter[id] = append(byWriter[id], r)
 	}
-	for _, w := range missed {
-		first := byWriter[w.ID][0]
-		found := Anomaly{Kind: StaleRead, Key: first.Key, Missed: h.request(first.Newest)}
+	for _, id := range ids {
+		first := byWriter[id][0]
+		found := Anomaly{Kind: StaleRead, Key: first.Key, Missed: h.requestThatWrote(first.Newest)}
 		if c.Op == List {
 			found.Text = h.describeList(c, first)
 			found.Advice = adviceList
 		} else {
 			found.Text, found.Advice = h.describeGet(c, first)
 		}
-		if more := len(byWriter[w.ID]) - 1; more > 0 {
+		if more := len(byWriter[id]) - 1; more > 0 {
 			found.Text += fmt.Sprintf(" The same goes for %d more of the keys.", more)
 		}
 		h.report(c, found)
@@ -202,7 +208,7 @@ func (h *history) describeGet(c *Call, r Read) (text, advice string) {
 		result += fmt.Sprintf(" with a cacheTtl of %.0f s", c.CacheTTL.Seconds())
 		advice = adviceLongCache
 	}
-	return fmt.Sprintf("%v returned %s, although %s had %s.", c, result, h.writer(c, r.Newest), change), advice
+	return fmt.Sprintf("%v returned %s, although %s had %s.", c, result, h.describeWriter(c, r.Newest), change), advice
 }
 
 func (h *history) describeList(c *Call, r Read) string {
@@ -215,7 +221,7 @@ func (h *history) describeList(c *Call, r Read) string {
 	default:
 		result, change = "showed old metadata for", "changed"
 	}
-	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.writer(c, r.Newest), change)
+	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.describeWriter(c, r.Newest), change)
 }
 
 // write records that the call c stored the entry written in place of the entry
@@ -232,9 +238,11 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	}
 
 	seen := read.Shown
+	// missed is true if the write replaces something other than what the request has read.
 	missed := wasRead && versionOf(seen) != versionOf(replaced) && Read{Shown: seen, Newest: replaced}.Stale(Get)
-	if w := h.request(replaced); missed && w != nil && w.ID == c.Request.ID {
-		missed = versionOf(read.Newest) == versionOf(replaced) // otherwise the request wrote that version after its read
+	if w := h.requestThatWrote(replaced); missed && w != nil && w.ID == c.Request.ID {
+		// The request knows a version that it has written after its read. Only an earlier one can have been missed.
+		missed = versionOf(read.Newest) == versionOf(replaced)
 	}
 	switch {
 	case c.Op == Delete || (missed && filledTwice(seen, replaced, written)):
@@ -243,21 +251,21 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 		h.report(c, Anomaly{
 			Kind:   LostUpdate,
 			Key:    key.key,
-			Missed: h.request(replaced),
+			Missed: h.requestThatWrote(replaced),
 			Advice: AdviceLost,
 			Text: fmt.Sprintf(
 				"%v lost an update: the request had read %s, and replaced %s, which %s had written, with %s.",
-				c, quote(seen, replaced), quote(replaced, seen), h.writer(c, replaced), quote(written, replaced)),
+				c, quote(seen, replaced), quote(replaced, seen), h.describeWriter(c, replaced), quote(written, replaced)),
 		})
 	case missed && replaced != nil && replaced.Tombstone:
 		h.report(c, Anomaly{
 			Kind:   RevivedKey,
 			Key:    key.key,
-			Missed: h.request(replaced),
+			Missed: h.requestThatWrote(replaced),
 			Advice: AdviceRevived,
 			Text: fmt.Sprintf(
 				"%v revived a deleted key: the request had read %s, although %s had deleted the key.",
-				c, quote(seen, nil), h.writer(c, replaced)),
+				c, quote(seen, nil), h.describeWriter(c, replaced)),
 		})
 	case !Live(replaced):
 		h.checkDuplicate(c, a)
@@ -287,23 +295,23 @@ func (h *history) checkDuplicate(c *Call, a *activity) {
 	h.report(c, Anomaly{
 		Kind:   DuplicateKey,
 		Key:    l.missed.Key,
-		Missed: h.request(l.missed.Newest),
+		Missed: h.requestThatWrote(l.missed.Newest),
 		Advice: adviceDuplicate,
 		Text: fmt.Sprintf(
 			"%v probably created a duplicate: %v had been empty, although %s had written %s.",
-			c, l.call, h.writer(c, l.missed.Newest), quoteKey(l.missed.Key)),
+			c, l.call, h.describeWriter(c, l.missed.Newest), quoteKey(l.missed.Key)),
 	})
 }
 
-// request returns the request that wrote e, or nil.
-func (h *history) request(e *store.Entry) *Request {
+// requestThatWrote returns the request that wrote e, or nil.
+func (h *history) requestThatWrote(e *store.Entry) *Request {
 	w, _ := h.writers.Get(versionOf(e))
 	return w.request
 }
 
-// writer returns a phrase that names the writer of e from the point of view of
+// describeWriter returns a phrase that names the writer of e from the point of view of
 // the call c, such as "the same request" or "an earlier test".
-func (h *history) writer(c *Call, e *store.Entry) string {
+func (h *history) describeWriter(c *Call, e *store.Entry) string {
 	w, known := h.writers.Get(versionOf(e))
 	switch {
 	case !known || (w.request == nil && w.test == ""):
@@ -332,8 +340,8 @@ func (h *history) inject(c *Call, f fault.Spec) {
 			Kind: InjectedFault,
 			Text: fmt.Sprintf("%s in the background, after the Worker had %s.", c.describeFault(), a.outcome),
 		})
-	} else if len(a.faults) < maxNotes {
-		a.faults = append(a.faults, &injected{call: c})
+	} else if len(a.faults) < maxPerRequest {
+		a.faults = append(a.faults, &faultyCall{call: c})
 	}
 }
 

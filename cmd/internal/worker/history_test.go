@@ -16,7 +16,8 @@ import (
 
 // The gateway must decide during a call, and package consistency decides after a run, but the two have
 // one definition. In these cases the writes are numbered from 1, a get names the write that it returns,
-// and a put names its value.
+// and a put names its value. "A get 0" means that the request A finds no value. An unanswered put is applied, but
+// its request gets an error.
 func TestLostUpdates(t *testing.T) {
 	for _, c := range []struct {
 		name, steps string
@@ -43,15 +44,19 @@ func TestLostUpdates(t *testing.T) {
 		{"retry over a later write", "A get 0; A put a unanswered; B get 1; B put b; A put a", []int64{3}},
 		{"unanswered race", "A get 0; B get 0; A put a unanswered; B put b unanswered", []int64{2}},
 	} {
-		if online, offline := findLostUpdates(c.steps); !slices.Equal(online, c.lost) || !slices.Equal(offline, c.lost) {
-			t.Errorf("%s: the gateway finds %v and the checker %v, want %v", c.name, online, offline, c.lost)
+		online, offline := findLostUpdates(c.steps)
+		if !slices.Equal(online, c.lost) {
+			t.Errorf("%s: the gateway finds %v, want %v", c.name, online, c.lost)
+		}
+		if !slices.Equal(offline, c.lost) {
+			t.Errorf("%s: package consistency finds %v, want %v", c.name, offline, c.lost)
 		}
 	}
 }
 
 // findLostUpdates returns the numbers of the lost updates that the gateway and package consistency find in steps.
 func findLostUpdates(steps string) (online, offline []int64) {
-	entries := []*store.Entry{nil}
+	entries := []*store.Entry{nil} // by the number of the write
 	gateway := newHistory(func(a Anomaly) {
 		if a.Kind == LostUpdate || a.Kind == RevivedKey {
 			online = append(online, int64(len(entries)))
@@ -59,10 +64,11 @@ func findLostUpdates(steps string) (online, offline []int64) {
 	})
 	var recorded consistency.History
 	for i, step := range strings.Split(steps, ";") {
-		words := append(strings.Fields(step), "")
-		call := &Call{Op: Op(words[1]), Keys: []string{"k"}, Request: &Request{ID: words[0]}}
-		op := consistency.Op{Session: int(words[0][0] - 'A'), Node: recorded.Node("n", "r"), Key: "k", Invoked: time.Duration(i)}
-		op.Kind, _ = consistency.ParseKind(words[1])
+		words := append(strings.Fields(step), "") // a delete has no argument
+		request, method, argument := words[0], words[1], words[2]
+		call := &Call{Op: Op(method), Keys: []string{"k"}, Request: &Request{ID: request}}
+		op := consistency.Op{Session: int(request[0] - 'A'), Node: recorded.Node("n", "r"), Key: "k", Invoked: time.Duration(i)}
+		op.Kind, _ = consistency.ParseKind(method)
 		if slices.Contains(words, "unanswered") {
 			op.Outcome = consistency.Info
 			gateway.inject(call, fault.ClientLostResponse{})
@@ -70,12 +76,12 @@ func findLostUpdates(steps string) (online, offline []int64) {
 
 		var e *store.Entry
 		if newest := entries[len(entries)-1]; call.Op == Get {
-			n, _ := strconv.Atoi(words[2])
+			n, _ := strconv.Atoi(argument)
 			e = entries[n]
 			gateway.read(call, []Read{{Key: "k", Shown: e, Newest: newest}}, false)
 		} else {
 			version := store.Version{Timestamp: clock.Timestamp{Wall: int64(len(entries))}}
-			e = &store.Entry{Version: version, Value: []byte(words[2]), Tombstone: call.Op == Delete}
+			e = &store.Entry{Version: version, Value: []byte(argument), Tombstone: call.Op == Delete}
 			gateway.write(call, newest, e)
 			entries = append(entries, e)
 		}

@@ -86,7 +86,7 @@ func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
 		return nil
 	}
 
-	earlier := fmt.Sprintf("%s had written the key less than a second before", h.writer(c, replaced))
+	earlier := fmt.Sprintf("%s had written the key less than a second before", h.describeWriter(c, replaced))
 	if !l.EnforceWriteRate {
 		h.report(c, Anomaly{
 			Kind:   WriteRate,

@@ -62,14 +62,16 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 		}
 	}
 
-	hidden := func(s profile.StaleRead) {
+	// The node calls noteHidden for each entry that its profile hides from this call.
+	noteHidden := func(s profile.StaleRead) {
 		if i := slices.IndexFunc(reads, func(r Read) bool { return r.Key == s.Key.Name }); i >= 0 {
 			reads[i].Shown = s.Shown
 		} else {
 			reads = append(reads, Read{Key: s.Key.Name, Shown: s.Shown, Newest: s.Held})
 		}
 	}
-	binding.New(unlimited{Server: local, cluster: n.Cluster}, api.Options{CreateNamespaces: true, StaleRead: hidden}).ServeHTTP(w, r)
+	backend := unlimited{Server: local, cluster: n.Cluster}
+	binding.New(backend, api.Options{CreateNamespaces: true, StaleRead: noteHidden}).ServeHTTP(w, r)
 
 	shown, err := store.ParseVersion(w.Header().Get(api.HeaderVersion))
 	if err == nil && c.Op == Get && shown != versionOf(reads[0].Shown) {

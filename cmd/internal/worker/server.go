@@ -21,11 +21,11 @@ import (
 const (
 	// attachPoll is how often AwaitReady reads the hook's log.
 	attachPoll = 20 * time.Millisecond
-	// attachWait is how long AwaitReady waits for a listening server to start a
-	// Worker by itself. AwaitReady then sends it requests, because some
-	// frameworks start their Worker only on the first request. probeWait is how
-	// long the server may take to respond to those without an error.
-	attachWait, probeWait = 3 * time.Second, 2 * time.Minute
+	// attachWait is how long AwaitReady waits for a listening server to start a Worker by itself. AwaitReady then sends
+	// it requests, because some frameworks start their Worker only on the first request.
+	attachWait = 3 * time.Second
+	// probeWait is how long the server may take to respond to one of those requests without an error.
+	probeWait = 2 * time.Minute
 )
 
 // A Server is a development server of the project, such as 'wrangler dev', that runs under a hook.
@@ -65,7 +65,8 @@ func StartServer(c command.Line, settings hook.Settings, address *url.URL, out i
 	c.Env = append([]string{h.Env()}, c.Env...)
 	go func() {
 		defer close(s.exited)
-		s.err = fmt.Errorf("'%v' has ended: %w", c, cmp.Or(c.Run(ctx, out, scan), errors.New("exit status 0")))
+		err := c.Run(ctx, out, scan)
+		s.err = fmt.Errorf("'%v' has ended: %w", c, cmp.Or(err, errors.New("exit status 0")))
 	}()
 	return s, nil
 }
@@ -113,8 +114,9 @@ func (s *Server) URL(ctx context.Context) (*url.URL, error) {
 // AwaitReady returns the hook's log once the server listens and the hook has attached to a Worker. It fails if
 // the server runs without the hook, because its KV calls would then stay in Miniflare.
 func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
-	var listening, probed time.Time
-	for tick := time.Tick(attachPoll); ; {
+	var listeningSince, lastProbe time.Time
+	tick := time.Tick(attachPoll)
+	for {
 		log, err := s.hook.Log()
 		if err != nil {
 			return log, err
@@ -125,17 +127,17 @@ func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
 		case u == nil || !accepts(ctx, u): // the server does not listen yet
 		case log.Attached:
 			return log, nil
-		case listening.IsZero():
-			listening = time.Now()
-			probed = listening
-		case time.Since(probed) > attachWait:
-			if responds(ctx, u) || time.Since(listening) > probeWait {
+		case listeningSince.IsZero():
+			listeningSince = time.Now()
+			lastProbe = listeningSince
+		case time.Since(lastProbe) > attachWait:
+			if responds(ctx, u) || time.Since(listeningSince) > probeWait {
 				if log, err = s.hook.Log(); err != nil {
 					return log, err
 				}
 				return log, cmp.Or(ctx.Err(), log.Err())
 			}
-			probed = time.Now()
+			lastProbe = time.Now()
 		}
 		select {
 		case <-tick:

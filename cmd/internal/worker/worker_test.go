@@ -56,8 +56,12 @@ func TestPinnedWranglerRunsOnTheUsersNode(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "node"), []byte("#!/bin/sh\necho "+node), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := pinnedWrangler(t.Context()); got != want || (err == nil) != (want != "") {
-			t.Errorf("Node.js %s gets %q, %v; want %q", node, got, err, want)
+		got, err := pinnedWrangler(t.Context())
+		if got != want {
+			t.Errorf("Node.js %s gets %q, want %q", node, got, want)
+		}
+		if tooOld := want == ""; (err != nil) != tooOld {
+			t.Errorf("Node.js %s gets the error %v, want an error: %t", node, err, tooOld)
 		}
 	}
 }
@@ -128,32 +132,40 @@ func TestTicketsForgetTheOldest(t *testing.T) {
 	}
 }
 
-func TestHistoryForgetsTheOldest(t *testing.T) {
-	var reported []Anomaly
-	h := newHistory(func(a Anomaly) { reported = append(reported, a) })
-	call := func(op Op, request int) *Call {
-		return &Call{Op: op, Keys: []string{"key"}, Request: &Request{ID: fmt.Sprint(request), Label: fmt.Sprint("request ", request)}}
-	}
-	entry := func(n int) *store.Entry {
-		return &store.Entry{Value: fmt.Append(nil, "v", n), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(n + 1)}}}
-	}
+// callOf returns a call of the request with the given number.
+func callOf(op Op, request int) *Call {
+	return &Call{Op: op, Keys: []string{"key"}, Request: &Request{ID: fmt.Sprint(request), Label: fmt.Sprint("request ", request)}}
+}
 
+// nthEntry returns the entry of the nth write, counted from 0.
+func nthEntry(n int) *store.Entry {
+	return &store.Entry{Value: fmt.Append(nil, "v", n), Version: store.Version{Timestamp: clock.Timestamp{Wall: int64(n + 1)}}}
+}
+
+func TestHistoryForgetsTheOldestWriter(t *testing.T) {
+	h := newHistory(func(a Anomaly) { t.Errorf("a blind write is reported: %v", a) })
 	for i := range maxWriters + 1 {
-		h.write(call(Put, -1), nil, entry(i))
+		h.write(callOf(Put, 1), nil, nthEntry(i))
 	}
-	oldest := h.writer(call(Get, 0), entry(0))
-	next := h.writer(call(Get, 0), entry(1))
-	if oldest != "another client" || next != "request -1" {
-		t.Errorf("the writers of the two oldest versions are %q and %q, want only the first one forgotten", oldest, next)
+	if got := h.describeWriter(callOf(Get, 2), nthEntry(0)); got != "another client" {
+		t.Errorf("the writer of the oldest version is %q, want it forgotten", got)
 	}
+	if got := h.describeWriter(callOf(Get, 2), nthEntry(1)); got != "request 1" {
+		t.Errorf("the writer of the oldest version within the bound is %q, want request 1", got)
+	}
+}
 
+func TestHistoryForgetsTheOldestRequest(t *testing.T) {
+	var reported []string
+	h := newHistory(func(a Anomaly) { reported = append(reported, a.Request) })
 	for i := range maxRequests + 1 {
-		h.read(call(Get, i), []Read{{Key: "key"}}, false)
+		h.read(callOf(Get, i), []Read{{Key: "key"}}, false)
 	}
-	h.write(call(Put, 1), entry(1), entry(2))
-	h.write(call(Put, 0), entry(2), entry(3))
-	if len(reported) != 1 || reported[0].Request != "request 1" {
-		t.Errorf("got %v, want the lost update of the request within the bound", reported)
+	// Both requests replace a version that they have not seen, but the read of request 0 is forgotten.
+	h.write(callOf(Put, 1), nthEntry(1), nthEntry(2))
+	h.write(callOf(Put, 0), nthEntry(2), nthEntry(3))
+	if want := []string{"request 1"}; !slices.Equal(reported, want) {
+		t.Errorf("got lost updates of %q, want %q", reported, want)
 	}
 }
 
@@ -166,14 +178,20 @@ func TestRandomFaultsFollowTheirSeed(t *testing.T) {
 		return faults
 	}
 	writes := draw(Put, 1)
-	if !slices.Equal(writes, draw(Put, 1)) || slices.Equal(writes, draw(Put, 2)) {
-		t.Error("the faults do not depend on the seed alone")
+	if !slices.Equal(writes, draw(Put, 1)) {
+		t.Error("the same seed gives other faults")
+	}
+	if slices.Equal(writes, draw(Put, 2)) {
+		t.Error("another seed gives the same faults")
 	}
 	kinds := map[fault.Spec]bool{}
 	for _, f := range writes {
 		kinds[f] = true
 	}
-	if len(kinds) != 4 || slices.ContainsFunc(draw(Get, 1), fault.Is[fault.ClientLostResponse]) {
-		t.Errorf("writes get %#v, want all faults and none; reads must not get client.lost_response", kinds)
+	if len(kinds) != 4 {
+		t.Errorf("writes get %#v, want each of the three faults, and nil", kinds)
+	}
+	if slices.ContainsFunc(draw(Get, 1), fault.Is[fault.ClientLostResponse]) {
+		t.Error("a read gets client.lost_response")
 	}
 }

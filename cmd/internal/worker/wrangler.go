@@ -56,7 +56,9 @@ func readManifest() (m manifest) {
 	return m
 }
 
-func (m manifest) uses(name string) bool { return m.Dependencies[name]+m.DevDependencies[name] != "" }
+func (m manifest) uses(name string) bool {
+	return m.Dependencies[name] != "" || m.DevDependencies[name] != ""
+}
 
 // DevArgs returns the command line that starts the development server of the
 // project in the current directory. It prefers the project's own script "dev"
@@ -96,15 +98,17 @@ func withPath(args, dirs []string) command.Line {
 // projectBins returns the directories node_modules/.bin at and above the current one.
 func projectBins() (bins []string) {
 	dir, err := os.Getwd()
-	for ; err == nil; dir = filepath.Dir(dir) {
+	if err != nil {
+		return nil
+	}
+	for ; ; dir = filepath.Dir(dir) {
 		if bin := filepath.Join(dir, "node_modules", ".bin"); exists(bin) {
 			bins = append(bins, bin)
 		}
 		if dir == filepath.Dir(dir) {
-			break
+			return bins
 		}
 	}
-	return bins
 }
 
 func exists(path string) bool {
@@ -152,7 +156,9 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (com
 // mayRunWrangler reports whether a command line, or the script of package.json that it names, mentions wrangler.
 func mayRunWrangler(args []string) bool {
 	scripts := readManifest().Scripts
-	return slices.ContainsFunc(args, func(arg string) bool { return strings.Contains(arg+scripts[arg], "wrangler") })
+	return slices.ContainsFunc(args, func(arg string) bool {
+		return strings.Contains(arg, "wrangler") || strings.Contains(scripts[arg], "wrangler")
+	})
 }
 
 // pinnedWrangler returns the newest of pinnedWranglers that runs on the user's Node.js.

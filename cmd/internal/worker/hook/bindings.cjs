@@ -16,21 +16,29 @@ function kindOf(binding) {
   return product ?? (binding.service && "external");
 }
 
-const kindsOf = (worker) => Object.fromEntries((worker.bindings ?? []).filter(kindOf).map((binding) => [binding.name, kindOf(binding)]));
+// kindsOf returns the kind of each binding that has one, by its name.
+function kindsOf(worker) {
+  const watched = (worker.bindings ?? []).filter(kindOf);
+  return Object.fromEntries(watched.map((binding) => [binding.name, kindOf(binding)]));
+}
 
 // classNames returns the exports of a Worker that may be classes. The entry module must name the exports that it
 // replaces, so they are needed before the code runs.
 function classNames({ modules }) {
   if (modules?.[0]?.esModule === undefined) return [];
-  const names = [], reached = new Set([modules[0]]);
+  // The three forms are `export class A`, `export { a, b as B }` and `export * from "./other.js"`.
+  const exports = /(?:^|(?<=[;}]))[ \t]*export\b\s*(?:(?:const|class)\s+([\w$]+)|\{([^}]*)\}|\*\s*from\s*["']([^"']+))/gm;
+  const exportedName = (item) => item.trim().split(/\s+/).at(-1);
+  const names = [];
+  const reached = new Set([modules[0]]); // the loop also visits the modules that it adds
   for (const { esModule: code = "" } of reached) {
-    const exports = /(?:^|(?<=[;}]))[ \t]*export\b\s*(?:(?:const|class)\s+([\w$]+)|\{([^}]*)\}|\*\s*from\s*["']([^"']+))/gm;
     for (const [, declared, list, from] of code.matchAll(exports)) {
       if (from) reached.add(modules.find(({ name }) => path.basename(name) === path.basename(from)) ?? modules[0]);
-      else names.push(...(declared ?? list).split(",").map((item) => item.trim().split(/\s+/).at(-1)));
+      else names.push(...(declared ?? list).split(",").map(exportedName));
     }
   }
-  return ["default", ...new Set(names.filter((name) => /^(__VITEST_POOL_WORKERS_USER_OBJECT)?[A-Z][\w$]*$/.test(name)))];
+  const looksLikeClass = (name) => /^(__VITEST_POOL_WORKERS_USER_OBJECT)?[A-Z][\w$]*$/.test(name);
+  return ["default", ...new Set(names.filter(looksLikeClass))];
 }
 
 // leadsToFacade reports whether a binding leads to an export that rpc.cjs wraps. `classes` has the result of classNames

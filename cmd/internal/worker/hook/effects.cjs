@@ -3,21 +3,42 @@
 
 // sqlEffects returns one effect for each statement. D1's exec also ends a statement at the end of a line.
 function sqlEffects(sql, separator = ";") {
-  const code = String(sql).replace(/("[^"]*"|`[^`]*`)|'[^']*'|--.*|\/\*[^]*?\*\//g, (_, quotedName) => quotedName ?? " ");
+  const quotedOrComment = /("[^"]*"|`[^`]*`)|'[^']*'|--.*|\/\*[^]*?\*\//g;
+  const triggerBody = /(\bCREATE\s+(?:\w+\s+)?TRIGGER\b[^]*?)\bBEGIN\b[^]*?;\s*END\b/gi;
+  const definition = /^(CREATE|DROP|ALTER)\s+(?:\w+\s+)??(TABLE|INDEX|VIEW|TRIGGER)\s+(?:IF\s+(NOT\s+)?EXISTS\s+)?([^\s(]*)/i;
+  // A write begins its statement, or follows the closing parenthesis of a WITH clause.
   const write = /(?:^|\))\s*(INSERT|REPLACE|UPDATE|DELETE)\s+(?:OR\s+\w+\s+)?(INTO|FROM)?\s*([^\s(]+)/i;
-  const schema = /^(CREATE|DROP|ALTER)\s+(?:\w+\s+)??(TABLE|INDEX|VIEW|TRIGGER)\s+(?:IF\s+(NOT\s+)?EXISTS\s+)?([^\s(]*)/i;
-  const effect = (keywords, table, writes) => {
+  const updatedColumn = /(?:^|\))\s*UPDATE\b[^]*?\bSET\s+([^\s=]+)/i;
+  const read = /\b(FROM)\s+([^\s(),]+)/i;
+
+  function effect(keywords, table, writes) {
     const words = ["D1", ...keywords.map((word) => word?.toUpperCase()), table?.replace(/["`[\]]/g, "")];
     return { shape: words.filter(Boolean).join(" "), writes };
-  };
-  const withoutTriggerBodies = code.replace(/(\bCREATE\s+(?:\w+\s+)?TRIGGER\b[^]*?)\bBEGIN\b[^]*?;\s*END\b/gi, "$1");
-  return withoutTriggerBodies.split(separator).map((statement) => statement.trim()).filter(Boolean).map((statement) => {
-    const defined = schema.exec(statement), written = write.exec(statement), read = /\b(FROM)\s+([^\s(),]+)/i.exec(statement);
-    if (defined) return effect([defined[1], defined[2]], defined[4], !defined[3]);
-    const column = /(?:^|\))\s*UPDATE\b[^]*?\bSET\s+([^\s=]+)/i.exec(statement)?.[1]; // tells a payout from a count of attempts
-    if (written) return effect([written[1], written[2]], column ? `${written[3]} SET ${column}` : written[3], true);
-    return effect([/^\w*/.exec(statement)[0], read?.[1]], read?.[2], false);
-  });
+  }
+
+  function effectOf(statement) {
+    const defined = definition.exec(statement);
+    if (defined) {
+      const [, verb, kind, ifNotExists, name] = defined;
+      return effect([verb, kind], name, !ifNotExists); // IF NOT EXISTS is safe to repeat
+    }
+    const written = write.exec(statement);
+    if (written) {
+      const [, verb, preposition, table] = written;
+      const column = updatedColumn.exec(statement)?.[1]; // tells a payout from a count of attempts
+      return effect([verb, preposition], column ? `${table} SET ${column}` : table, true);
+    }
+    const [verb] = /^\w*/.exec(statement);
+    const [, from, table] = read.exec(statement) ?? [];
+    return effect([verb, from], table, false);
+  }
+
+  // Strings, comments and the bodies of triggers may contain separators and keywords, so they are removed first.
+  const code = String(sql)
+    .replace(quotedOrComment, (_, quotedName) => quotedName ?? " ")
+    .replace(triggerBody, "$1");
+  const statements = code.split(separator).map((statement) => statement.trim());
+  return statements.filter(Boolean).map(effectOf);
 }
 
 // createEffects returns the functions that watch bindings and fetch.
@@ -26,7 +47,8 @@ function sqlEffects(sql, separator = ";") {
 //   intercept  takes an object, the names of some of its methods, and a function around(method, args, proceed). It
 //              returns the object or a stand-in, on which those methods and all RPC methods go through `around`.
 function createEffects({ report, intercept, sqlEffects }) {
-  const statements = new WeakMap(), watchedFetches = new WeakSet();
+  const statements = new WeakMap();
+  const watchedFetches = new WeakSet();
   let fetching = false;
 
   function watchStatement(statement, sql) {

@@ -58,20 +58,29 @@ function createModules({ wrapExport }) {
     // hasOwn, because reading a property of an RPC stub is a remote call.
     if (name === "default" ? isWorker(value) : Object.hasOwn(value, "routes")) wrapExport(value);
     if (name === "Hono") wrapHono(value);
-    if (/^onRequest/.test(name) && typeof value === "function") Object.defineProperty(exports, name, { value: wrapPagesFunction(value) });
+    if (/^onRequest/.test(name) && typeof value === "function") {
+      Object.defineProperty(exports, name, { value: wrapPagesFunction(value) });
+    }
   });
+
+  // watchImports returns a replacement for Vite's import function that wraps the modules of Hono.
+  function watchImports(load) {
+    return (id, ...rest) => {
+      if (typeof id !== "string" || !id.includes("hono")) return load(id, ...rest);
+      return load(id, ...rest).then((exports) => {
+        wrapHonoPackage(exports);
+        return exports;
+      });
+    };
+  }
 
   // wrapCompiled takes the code of a module and the function that Vitest has compiled from it.
   function wrapCompiled(code, body) {
     if (typeof body !== "function" || !String(code).includes("__vite_ssr_exports__")) return body;
     const parameters = /\(([^)]*)\)/.exec(code)?.[1].split(",") ?? [];
-    const watchImports = (load) => (id, ...rest) => (typeof id !== "string" || !id.includes("hono") ? load(id, ...rest)
-      : load(id, ...rest).then((exports) => {
-        wrapHonoPackage(exports);
-        return exports;
-      }));
+    const isImport = (parameter) => /__vite_ssr_(dynamic_)?import__/.test(parameter);
     return async (...args) => {
-      const result = await body(...args.map((arg, i) => (/__vite_ssr_(dynamic_)?import__/.test(parameters[i]) ? watchImports(arg) : arg)));
+      const result = await body(...args.map((arg, i) => (isImport(parameters[i]) ? watchImports(arg) : arg)));
       wrapExports(args.find((arg) => Object.prototype.toString.call(arg) === "[object Module]"));
       return result;
     };

@@ -19,7 +19,8 @@ module.exports = class {
     for (const client of [http, https]) {
       client.request = new Proxy(client.request, {
         apply(...call) {
-          const request = Reflect.apply(...call), headers = request.headersSent ? {} : headersFor(request.host);
+          const request = Reflect.apply(...call);
+          const headers = request.headersSent ? {} : headersFor(request.host);
           for (const [name, value] of Object.entries(headers ?? {})) request.setHeader(name, value);
           return request;
         },
@@ -33,7 +34,9 @@ module.exports = class {
     return () => {
       const info = globals?.currentTestInfo();
       if (!info) return undefined;
-      return { test: nameOf(info.file, info.titlePath.slice(1), info.project.name), attempt: info.retry + 100 * info.repeatEachIndex };
+      const maxRetries = 100; // each retry of each repetition gets a number of its own
+      const attempt = info.repeatEachIndex * maxRetries + info.retry;
+      return { test: nameOf(info.file, info.titlePath.slice(1), info.project.name), attempt };
     };
   }
 

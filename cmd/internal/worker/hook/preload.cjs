@@ -12,7 +12,14 @@ const path = require("node:path");
 const { classNames, isKV, kindsOf, leadsToFacade, leadsToWorker } = require("./bindings.cjs");
 const { nodeScript, viteScripts, workerScript } = require("./sources.cjs");
 // The functions of these files are also copied into workerd.
-const parts = Object.assign({}, ...["runtime", "workerd", "rpc", "modules", "effects", "stacks"].map((name) => require(`./${name}.cjs`)));
+const parts = {
+  ...require("./runtime.cjs"),
+  ...require("./workerd.cjs"),
+  ...require("./rpc.cjs"),
+  ...require("./modules.cjs"),
+  ...require("./effects.cjs"),
+  ...require("./stacks.cjs"),
+};
 // The settings become part of each Worker's source, which a debugger can read, so the secret is kept apart.
 const { secret, ...settings } = require("./settings.json");
 const authorization = `Bearer ${secret}`;
@@ -20,7 +27,7 @@ const authorization = `Bearer ${secret}`;
 const { appendFileSync, readFileSync, writeFileSync } = fs; // tests may mock the module later
 const newInstance = () => randomBytes(6).toString("hex");
 
-// record appends a hook.Event to the file that hearsay reads.
+// record appends an event (see hook.go) to the file that hearsay reads.
 function record(event) {
   try {
     appendFileSync(path.join(__dirname, "events.jsonl"), JSON.stringify(event) + "\n");
@@ -36,8 +43,11 @@ function fail(reason) {
 
 // ---- The configuration of workerd
 
-const USER = "core:user:", VITEST_EVAL = "__VITEST_POOL_WORKERS_UNSAFE_EVAL";
-const namespaceNames = new Set(), storages = new Set(), kinds = {};
+const USER = "core:user:";
+const VITEST_EVAL = "__VITEST_POOL_WORKERS_UNSAFE_EVAL";
+const namespaceNames = new Set();
+const storages = new Set();
+const kinds = {};
 
 // wrangler, the Vite plugin and the Vitest pool run Workers of their own beside those of the user.
 const TOOL = /^(\w*ProxyWorker|__.*|vitest-pool-workers.abort-all|miniflare-observability-collector|dev-registry-proxy)$/;
@@ -50,6 +60,7 @@ function namespaceID({ name, kvNamespace }) {
   return id ?? /^kv:ns:(?!entry$|remote)(.+)$/.exec(kvNamespace.name)?.[1] ?? name.split(":").pop();
 }
 
+// rewrite returns a configuration in which the KV bindings of the user's Workers lead to the gateway.
 function rewrite(config, version) {
   const workers = config.services.filter(isUserWorker);
   const bound = workers.flatMap((s) => s.worker.bindings?.filter(isKV) ?? []);
@@ -63,13 +74,15 @@ function rewrite(config, version) {
   const classes = new Map(workers.map(({ name, worker }) => [name, classNames(worker)]));
 
   // Two instances of Miniflare share their data exactly if they share this directory.
-  const disk = config.services.find((s) => s.name === "kv:storage")?.disk, directory = disk ? path.resolve(disk.path) : "";
+  const disk = config.services.find((s) => s.name === "kv:storage")?.disk;
+  const directory = disk ? path.resolve(disk.path) : "";
   const storage = `${directory}#${incarnation(directory)}`;
   if (bound.length > 0) storages.add(storage);
   const gateways = new Map();
   const redirect = (binding) => {
     if (!isKV(binding)) return binding;
-    const id = namespaceID(binding), name = `hearsay:${id}`;
+    const id = namespaceID(binding);
+    const name = `hearsay:${id}`;
     const injectRequestHeaders = [["X-KV-Namespace", id], ["Hearsay-Storage", storage]]
       .map(([name, text]) => ({ name, value: encodeURIComponent(text) }));
     injectRequestHeaders.push({ name: "Authorization", value: authorization });
@@ -126,6 +139,7 @@ function addRuntime(service, worker, classes) {
     objects: (worker.durableObjectNamespaces ?? []).map((namespace) => namespace.className),
     runner,
   };
+  // setUp returns an expression that creates the runtime inside workerd. `options` is the source of further arguments.
   const setUp = (options) => `((parts) => parts.attachToWorkerd({
     parts, ${options}, worker: ${JSON.stringify(names)}, settings: ${JSON.stringify({ ...settings, instance: newInstance() })},
   }))({ ${Object.entries(parts).map(([name, source]) => `${name}: ${source}`)} })`;
@@ -140,17 +154,33 @@ function addRuntime(service, worker, classes) {
     record({
       gap: "A Worker uses the service-worker syntax, so a KV call counts for the request that arrived last. Send one request at a time.",
     });
-    // The prelude takes no line of its own, so that the lines of stack traces stay right. It is told its own length.
-    const strict = /^(\s|\/\/.*\n|\/\*[^]*?\*\/)*["']use strict["']/.test(worker.serviceWorkerScript.slice(0, 4096)) ? '"use strict";' : "";
-    const code = strict + setUp("current: parts.lastRequest()").replace(/^\s*\/\/.*$|\s\/\/ .*$/gm, "").replaceAll("\n", " ");
-    const length = code.length + 32;
-    return { ...worker, serviceWorkerScript: `${code}.wrapListeners(${length});`.padEnd(length) + worker.serviceWorkerScript };
+    return withPrelude(worker, setUp);
   }
   if (worker.modules?.[0]?.esModule === undefined) {
     record({ gap: "A Worker is not written in JavaScript, so hearsay cannot tell its requests apart. Its KV calls all go to one region." });
     return worker;
   }
-  const { dir, base } = path.posix.parse(worker.modules[0].name), main = JSON.stringify(`./${base}`);
+  return withEntryModule(worker, setUp, { classes: names.classes, runner, runsTests });
+}
+
+// withPrelude puts the runtime before a script in service-worker syntax. The prelude takes no line of its own, so that
+// the lines of stack traces stay right, and it is told its own length, so that the runtime can correct the columns.
+function withPrelude(worker, setUp) {
+  const script = worker.serviceWorkerScript;
+  const HEAD_LENGTH = 4096; // how far to look for a directive, which only comments may precede
+  const isStrict = /^(\s|\/\/.*\n|\/\*[^]*?\*\/)*["']use strict["']/.test(script.slice(0, HEAD_LENGTH));
+  const withoutComments = setUp("current: parts.lastRequest()").replace(/^\s*\/\/.*$|\s\/\/ .*$/gm, "");
+  const code = (isStrict ? '"use strict";' : "") + withoutComments.replaceAll("\n", " ");
+  const CALL_LENGTH = 32; // room for the call of wrapListeners
+  const length = code.length + CALL_LENGTH;
+  return { ...worker, serviceWorkerScript: `${code}.wrapListeners(${length});`.padEnd(length) + script };
+}
+
+// withEntryModule gives a Worker a new main module, which loads the runtime and then exports the wrapped handlers and
+// classes of the original one.
+function withEntryModule(worker, setUp, { classes, runner, runsTests }) {
+  const { dir, base } = path.posix.parse(worker.modules[0].name);
+  const main = JSON.stringify(`./${base}`);
   // Older versions of workerd give the test runner its `env` only in the constructor.
   const runnerClass = `export class ${runner} extends main.${runner} {
     constructor(state, env) { hearsay.attach(env); hearsay.attachExports(state.exports); super(state, env); }
@@ -158,7 +188,7 @@ function addRuntime(service, worker, classes) {
   const entry = `import hearsay from "./hearsay-runtime.mjs"; import * as main from ${main}; export * from ${main};
     hearsay.wrapExports(main);
     ${runner ? runnerClass : ""}
-    ${names.classes.filter((name) => name !== runner).map((name) => `
+    ${classes.filter((name) => name !== runner).map((name) => `
       const _${name} = hearsay.facade(main, "${name}"); export { _${name} as ${name} };`).join("")}`;
   const runtime = `import { AsyncLocalStorage } from "node:async_hooks"; import * as workers from "cloudflare:workers";
     ${runsTests ? 'import unsafe from "workerd:unsafe";' : "const unsafe = undefined;"}

@@ -3,13 +3,15 @@
 // createIntercept returns the `intercept` of createEffects for workerd. It changes objects in place, because a Worker
 // can reach a binding in many ways, and native functions do not accept a stand-in.
 function createIntercept() {
-  const arounds = new WeakMap(), patched = new WeakSet();
+  const arounds = new WeakMap();
+  const patched = new WeakSet();
 
   function patchMethod(holder, method) {
     if (patched.has(holder[method])) return;
     const wrapper = new Proxy(holder[method], {
       apply(native, self, args) {
-        const proceed = (args) => Reflect.apply(native, self, args), around = arounds.get(self)?.get(wrapper);
+        const proceed = (args) => Reflect.apply(native, self, args);
+        const around = arounds.get(self)?.get(wrapper);
         return around ? around(method, args, proceed) : proceed(args);
       },
     });
@@ -49,7 +51,8 @@ function createIntercept() {
 
   return (object, methods, around) => {
     if (arounds.has(object)) return object;
-    const prototype = Object.getPrototypeOf(object), declared = methods.filter((method) => isDeclared(prototype, method));
+    const prototype = Object.getPrototypeOf(object);
+    const declared = methods.filter((method) => isDeclared(prototype, method));
     for (const method of declared) patchMethod(prototype, method);
     arounds.set(object, new Map(declared.map((method) => [prototype[method], around])));
     if (isDeclared(prototype, "connect")) patchStub(object, prototype, around);
@@ -66,7 +69,8 @@ function createRPC({ settings, runtime, current, intercept, workers }) {
 
   // followCalls takes a stub, which must lead to a result of `facade`.
   const followCalls = (stub) => intercept(stub, [], (_, args, proceed) => {
-    const caller = current.getStore(), effects = caller?.effects.splice(0);
+    const caller = current.getStore();
+    const effects = caller?.effects.splice(0);
     const envelope = { request: caller?.request, test: runtime.callingTest(), effects, first: args.slice(0, 1) };
     return proceed([{ [settings.reserved]: envelope }, ...args.slice(1)]);
   });
@@ -79,7 +83,9 @@ function createRPC({ settings, runtime, current, intercept, workers }) {
         if (envelope) args = [...envelope.first, ...args.slice(1)];
         const call = () => Reflect.apply(method, self, args);
         // A call from an unknown caller is not followed. As a request of its own, it would miss the caller's writes.
-        if (objectClass ? EVENTS.test(key) : !envelope?.request && !envelope?.test) return call();
+        // Each RPC call to a Durable Object is a request, and its other events are left to runtime.cjs.
+        const isFollowed = objectClass ? !EVENTS.test(key) : envelope?.request || envelope?.test;
+        if (!isFollowed) return call();
         const invocation = envelope?.request
           ? runtime.newInvocation(envelope.request, { nested: true, effects: envelope.effects })
           : runtime.begin(`${name}.${key}()`, { object: objectClass && `${objectClass} ${self.ctx?.id}`, test: envelope?.test });

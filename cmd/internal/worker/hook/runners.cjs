@@ -53,7 +53,8 @@ function followJest({ withAttach }) {
   if (/[/\\]jest(\.js)?$/.test(script)) {
     addArguments([`--reporters=${REPORTER}`, ...(given(/^--reporters/) ? [] : ["--reporters=default"])]);
   }
-  const { readFileSync } = fs, { createContext } = vm;
+  const { readFileSync } = fs;
+  const { createContext } = vm;
   fs.readFileSync = (file, ...rest) => withAttach(file, readFileSync(file, ...rest));
   // The newest context may be one that a test has created.
   let newest, previous;
@@ -80,7 +81,8 @@ function followMocha({ record, modules }) {
     return `${task.file ?? ""}${groupName(task.parent)} > ${own ? uniqueName(own, siblings) : task.title}`;
   };
   afterRequire(/[/\\]mocha[/\\]lib[/\\]runner\.c?js$/, (exports) => {
-    const { prototype } = exports.Runner ?? exports, { emit } = prototype;
+    const { prototype } = exports.Runner ?? exports;
+    const { emit } = prototype;
     prototype.emit = function (event, task, error, ...more) {
       if (event === "test") running = { test: nameOf(task), attempt: task.currentRetry() };
       if (event === "hook" && running) running.setup = true;
@@ -96,7 +98,8 @@ function followMocha({ record, modules }) {
 // node:test does not export the running test, but each test is an async resource.
 function followNodeTest({ record, modules }) {
   wrapHandlers(modules);
-  const tests = [], running = new WeakMap();
+  const tests = [];
+  const running = new WeakMap();
   createHook({
     init(id, type, trigger, resource) {
       if (type === "Test") tests.push(resource);
@@ -111,9 +114,11 @@ function followNodeTest({ record, modules }) {
   };
   process.on("exit", () => {
     for (const test of tests.filter(isTest)) {
-      const idle = test.skipped || test.isTodo || test.filtered || /subtestsFailed|cancelledByParent/.test(test.error?.failureType);
+      const failedByOthers = /subtestsFailed|cancelledByParent/.test(test.error?.failureType);
+      const skipped = test.skipped || test.isTodo || test.filtered || failedByOthers;
       const error = test.error?.cause ?? test.error;
-      const state = idle ? "skipped" : test.passed ? "passed" : "failed";
+      const verdict = test.passed ? "passed" : "failed";
+      const state = skipped ? "skipped" : verdict;
       record({ result: { test: nameOf(test), state, error: error && String(error.message ?? error) } });
     }
   });
@@ -123,15 +128,20 @@ function followNodeTest({ record, modules }) {
   };
 }
 
+// chooseFollower recognizes the test runner by the main script of this process.
+function chooseFollower() {
+  if (/[/\\](jest(\.js)?$|jest-worker[/\\])/.test(script)) return followJest;
+  if (/[/\\](_?mocha(\.js)?$|mocha[/\\]lib[/\\])/.test(script)) return followMocha;
+  if (/node_modules[/\\](\.bin[/\\]playwright$|@?playwright[/\\])/.test(script)) return require("./playwright.cjs").follow;
+  // An async hook slows promises down, so it stays out of npm, wrangler and other tools.
+  if (/\.[cm]?[jt]sx?$/.test(script) && !script.includes("node_modules")) return followNodeTest;
+  return followVitest;
+}
+
 // follow returns the function that gives the running test.
 exports.follow = (hook) => {
   process[Symbol.for("hearsay.reporter")] = { record: hook.record, recordViteScripts: hook.recordViteScripts, uniqueName };
-  let follower = followVitest;
-  if (/[/\\](jest(\.js)?$|jest-worker[/\\])/.test(script)) follower = followJest;
-  else if (/[/\\](_?mocha(\.js)?$|mocha[/\\]lib[/\\])/.test(script)) follower = followMocha;
-  else if (/node_modules[/\\](\.bin[/\\]playwright$|@?playwright[/\\])/.test(script)) follower = require("./playwright.cjs").follow;
-  // An async hook slows promises down, so it stays out of npm, wrangler and other tools.
-  else if (/\.[cm]?[jt]sx?$/.test(script) && !script.includes("node_modules")) follower = followNodeTest;
+  const follower = chooseFollower();
   const currentTest = follower({ ...hook, headersFor });
 
   // headersFor returns the headers that name the running test, if there is one and the host is this machine.

@@ -1,6 +1,8 @@
 // The code that runs beside a Worker. It tracks which request is being handled, and tells hearsay's gateway about
 // every KV call. preload.cjs uses these functions in Node.js and copies their source text into workerd, so none of
 // them may refer to anything outside its own body.
+//
+// An invocation is the part of a request that one handler serves. A request has several if it crosses service bindings.
 
 // createRuntime returns the part that workerd and Node.js have in common.
 //
@@ -11,12 +13,18 @@
 //   stacks         the result of createStacks
 //   onRequest      is called before each request
 function createRuntime({ settings, current, currentTest, runsTests, stacks, onRequest }) {
-  const wrappers = new WeakSet(), testQueues = new Map();
-  // In a test run, an invocation has only this queue. Its calls and effects then reach the gateway and return in the
-  // order of its code, however busy the machine is. A Durable Object has a queue for each key instead, because
-  // blockConcurrencyWhile keeps its earlier calls from completing.
+  const wrappers = new WeakSet();
+  const testQueues = new Map();
+  const MAX_KEY_BYTES = 512;
+  const MAX_LABEL_PATH = 100;
+  // allCalls is the name of the only queue that an invocation has in a test run. Its calls and effects then reach the
+  // gateway and return in the order of its code, however busy the machine is. A Durable Object has a queue for each key
+  // instead, because blockConcurrencyWhile keeps its earlier calls from completing.
   const allCalls = "";
-  let lastID = 0, inFlight = 0, lastTest, send;
+  let lastID = 0;
+  let inFlight = 0;
+  let lastTest;
+  let send;
   const newID = () => `${settings.instance}.${++lastID}`;
   const identify = () => ({ id: newID(), runtime: settings.instance, started: lastID });
 
@@ -35,7 +43,8 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
       args = [[ticket, ...args[0]], ...args.slice(1)];
     } else {
       key = args.length > 0 && typeof args[0] !== "symbol" ? String(args[0]) : "";
-      if (/^\.{0,2}$/.test(key) || new TextEncoder().encode(key).length > 512) return native(op, args); // workerd refuses it
+      const isInvalid = ["", ".", ".."].includes(key) || new TextEncoder().encode(key).length > MAX_KEY_BYTES;
+      if (isInvalid) return native(op, args); // workerd refuses the key
       args = [ticket, ...args.slice(1)];
     }
     const invocation = current.getStore();
@@ -47,21 +56,26 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     const perform = async () => {
       const announced = tell({ call: { ticket, binding, key, stack, ...call } });
       const described = scripts.map((script) => tell({ script }).catch(() => {})); // A map may be too large.
-      return (await Promise.all([native(op, args), announced, ...described]))[0];
+      const [result] = await Promise.all([native(op, args), announced, ...described]);
+      return result;
     };
     // Miniflare's own KV performs overlapping calls for one key in their order, and completes a write that the
     // Worker does not wait for. A value that is a stream might itself wait for a later call.
     const queues = invocation?.queues ?? (runsTests && inFlight === 0 ? testQueues : new Map());
     const isOrdered = invocation && settings.trace && !invocation.request.object;
-    const queue = isOrdered ? allCalls : key === undefined || op === "list" ? ticket : `${binding} ${key}`;
+    const hasOneKey = key !== undefined && op !== "list";
+    const ownQueue = hasOneKey ? `${binding} ${key}` : ticket;
+    const queue = isOrdered ? allCalls : ownQueue;
     if (invocation) flush(invocation);
     if (queues.has(queue)) args = args.map(copyArgument);
-    const result = enqueue(queues, queue, perform, { holdsUp: !args[1]?.getReader });
+    const putsStream = Boolean(args[1]?.getReader);
+    const result = enqueue(queues, queue, perform, { holdsUp: !putsStream });
     if (op === "put" || op === "delete") invocation?.waitUntil(result.catch(() => {}));
     return rethrow(result);
   }
 
-  // enqueue runs a task after the earlier ones of its queue, and returns its result.
+  // enqueue runs a task after the earlier ones of its queue, and returns its result. Later tasks wait for it
+  // only if `holdsUp` is true.
   function enqueue(queues, queue, task, { holdsUp = true } = {}) {
     const result = queues.has(queue) ? queues.get(queue).then(task) : task();
     if (holdsUp) {
@@ -120,7 +134,7 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     return invocation.queues.get(allCalls);
   }
 
-  // An invocation is the part of a request that one handler serves. It is `nested` behind a service binding.
+  // newInvocation takes additional fields, such as `nested` for an invocation behind a service binding.
   function newInvocation(request, fields) {
     onRequest();
     return { request, calls: 0, effects: [], queues: new Map(), waitUntil() {}, ...fields };
@@ -128,7 +142,8 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
 
   // begin returns the invocation for an event. `header` returns a header of its HTTP request, if it has one.
   function begin(label, { header = () => undefined, object, test = currentTest() }) {
-    const parent = header("hearsay-parent"), named = header("hearsay-test");
+    const parent = header("hearsay-parent");
+    const named = header("hearsay-test");
     // Events without a sender, such as a queue's messages, belong to the test that sent the last request.
     lastTest = named ? { test: decode(named), attempt: Number(header("hearsay-attempt") ?? 0) } : test ?? lastTest;
     const request = parent
@@ -141,11 +156,16 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     try { return decodeURIComponent(text); } catch { return text; }
   }
 
+  function shorten(path) {
+    return path.length > MAX_LABEL_PATH ? `${path.slice(0, MAX_LABEL_PATH)}…` : path;
+  }
+
   // localize removes hearsay's headers from a request, and moves request.cf to the region.
   function localize(request, region) {
     const ours = ["hearsay-region", "hearsay-test", "hearsay-attempt", "hearsay-parent"];
     if (!(request instanceof Request) || !ours.some((name) => request.headers.has(name))) return request;
-    const headers = new Headers(request.headers), location = request.headers.has("hearsay-region") && settings.locations[region];
+    const headers = new Headers(request.headers);
+    const location = request.headers.has("hearsay-region") && settings.locations[region];
     for (const name of ours) headers.delete(name);
     return new Request(request, location ? { headers, cf: { ...request.cf, ...location } } : { headers });
   }
@@ -163,7 +183,10 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
     const returned = (value) => end(isResponse(value) ? { status: value.status, location: value.headers.get?.("location") } : {});
     const threw = (error) => end({ error: `${error}` });
     // Waiting lets other calls into a Durable Object, which could change a result before workerd has copied it.
-    const wait = async (ended) => (invocation.rpc && !invocation.nested && invocation.calls === 0 ? invocation.waitUntil(ended) : ended);
+    async function wait(ended) {
+      const endsInBackground = invocation.rpc && !invocation.nested && invocation.calls === 0;
+      return endsInBackground ? invocation.waitUntil(ended) : ended;
+    }
 
     inFlight++;
     invocation.running = true;
@@ -199,7 +222,7 @@ function createRuntime({ settings, current, currentTest, runsTests, stacks, onRe
         if (path?.startsWith("/__vite_plugin_cloudflare")) return Reflect.apply(handler, self, args);
         if (path === settings.settlePath) return control("settle").then(() => new Response("settled\n"));
 
-        const event = http ? `${http.method} ${path.length > 100 ? `${path.slice(0, 100)}…` : path}` : `${method}()`;
+        const event = http ? `${http.method} ${shorten(path)}` : `${method}()`;
         const invocation = begin(objectClass ? `${event} in ${objectClass}` : event, {
           header: http?.headers.get.bind(http.headers),
           object: objectClass && `${objectClass} ${(self.ctx ?? self.state)?.id}`,
@@ -240,11 +263,14 @@ function vitestTest(uniqueName) {
   if (!task) return undefined;
   const { result, concurrent } = task;
   const setup = task.type === "suite" || result?.hooks?.beforeEach === "run" || result?.hooks?.afterEach === "run";
-  const file = task.file?.filepath ?? task.filepath, names = [];
+  const file = task.file?.filepath ?? task.filepath;
+  const names = [];
   // Vitest does not say which of several concurrent tests is running, so they count as their group.
   if (concurrent && task.type !== "suite") task = task.suite;
   for (; task?.name && !task.filepath; task = task.suite) names.unshift(uniqueName(task, (task.suite ?? task.file)?.tasks));
-  return { test: [file, ...names].join(" > "), attempt: (result?.retryCount ?? 0) + 100 * (result?.repeatCount ?? 0), setup, concurrent };
+  const maxRetries = 100; // each retry of each repetition gets a number of its own
+  const attempt = (result?.repeatCount ?? 0) * maxRetries + (result?.retryCount ?? 0);
+  return { test: [file, ...names].join(" > "), attempt, setup, concurrent };
 }
 
 module.exports = { createRuntime, uniqueName, vitestTest };

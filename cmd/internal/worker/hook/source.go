@@ -138,9 +138,10 @@ func (s *script) original(frame Position) (p Position) {
 		file, _, line, column, _ := m.Source(frame.Line, column)
 		return Position{File: pathOf(file), Line: line, Column: column + 1}
 	}
-	// For code without a mapping, the library returns the last mapping of an earlier line.
-	found := at(frame.Column - 1)
-	if found.File == "" || found.Line < 1 || found == at(-1) {
+	found := at(frame.Column - 1) // the library counts columns from 0
+	// For code without a mapping, the library returns the last mapping of an earlier line, as it does for the column -1.
+	inherited := found == at(-1)
+	if found.File == "" || found.Line < 1 || inherited {
 		return Position{}
 	}
 	if !filepath.IsAbs(found.File) {

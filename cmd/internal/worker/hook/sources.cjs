@@ -5,14 +5,18 @@ const { fileURLToPath, pathToFileURL } = require("node:url");
 
 const lastComment = (code, word) => [...code.matchAll(new RegExp(`^//# ${word}=(.+)`, "gm"))].at(-1)?.[1].trim();
 
-// withMap leaves out a map that would not fit into a line of the log; see maxEvent in hook.go.
+// A longer map might not fit into a line of the log; see maxEvent in hook.go.
+const MAX_MAP_BYTES = 32 << 20;
+
+// withMap describes a script without the text of its sources, and leaves out a map that is too long.
 function withMap(name, file, { sourcesContent, ...map }) {
-  return Buffer.byteLength(JSON.stringify(map)) > 32 << 20 ? { name } : { name, file, map };
+  return Buffer.byteLength(JSON.stringify(map)) > MAX_MAP_BYTES ? { name } : { name, file, map };
 }
 
 // workerScript takes a module of a Worker. Its map must be read now, because wrangler deletes it on exit.
 function workerScript(moduleName, code) {
-  const name = lastComment(code, "sourceURL") ?? moduleName, link = lastComment(code, "sourceMappingURL");
+  const name = lastComment(code, "sourceURL") ?? moduleName;
+  const link = lastComment(code, "sourceMappingURL");
   try {
     const file = name.startsWith("file:") ? new URL(name) : pathToFileURL(name);
     if (!link) return code.startsWith(readFileSync(file, "utf8")) ? { name, file } : { name };

@@ -3,8 +3,11 @@
 // createStacks takes a function that returns the hook.Script for the name and the call site of a script that Vite has
 // not compiled, or undefined if it has none.
 function createStacks(describe) {
-  const NativeError = Error, MAX_FRAMES = 24;
-  const compiled = new Map(), preludes = new Map(), described = new Set();
+  const NativeError = Error;
+  const MAX_FRAMES = 24;
+  const compiled = new Map();
+  const preludes = new Map();
+  const described = new Set();
   const nameOf = (site) => site.getScriptNameOrSourceURL() ?? site.getFileName();
 
   // callSites defines the properties of Error instead of assigning them, because some libraries install setters.
@@ -34,9 +37,11 @@ function createStacks(describe) {
   return {
     // capture returns the current hook.Stack, and the scripts in it that no earlier stack has had.
     capture() {
-      const stack = [], scripts = [];
+      const stack = [];
+      const scripts = [];
       for (const site of callSites()) {
-        const file = nameOf(site), line = site.getLineNumber();
+        const file = nameOf(site);
+        const line = site.getLineNumber();
         const column = site.getColumnNumber() - (line === 1 ? preludes.get(file) ?? 0 : 0);
         if (!file || column < 1 || /^(node|cloudflare)(-internal)?:|hearsay-runtime\.mjs$|hearsay-hook-\d+/.test(file)) continue;
         stack.push({ file, line, column });

@@ -9,24 +9,32 @@
 //   workers  the module cloudflare:workers, except in service-worker syntax
 //   unsafe   the module workerd:unsafe in a runner of Vitest, and otherwise undefined
 function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) {
-  const runsTests = Boolean(unsafe), intercept = parts.createIntercept();
+  const runsTests = Boolean(unsafe);
+  const intercept = parts.createIntercept();
   // The Vitest pool loads packages unchanged, and names them after their paths.
   const stacks = parts.createStacks((name) =>
     runsTests && name.includes("/node_modules/") && { name, file: name.replace(/^(?!file:|\/)/, "/") });
-  const currentTest = () => parts.vitestTest(parts.uniqueName), onRequest = () => settings.trace && effects.watchFetch();
+  const currentTest = () => parts.vitestTest(parts.uniqueName);
+  const onRequest = () => settings.trace && effects.watchFetch();
   const runtime = parts.createRuntime({ settings, current, currentTest, runsTests, stacks, onRequest });
   const effects = parts.createEffects({ report: runtime.reportEffects, intercept, sqlEffects: parts.sqlEffects });
-  const modules = parts.createModules(runtime), rpc = parts.createRPC({ settings, runtime, current, intercept, workers });
+  const modules = parts.createModules(runtime);
+  const rpc = parts.createRPC({ settings, runtime, current, intercept, workers });
   if (settings.trace) effects.watchFetch(); // A library may keep the fetch that it finds when it is loaded.
 
-  const bindings = new WeakMap(), services = new WeakSet(), patched = new WeakSet();
+  const bindings = new WeakMap();
+  const services = new WeakSet();
+  const patched = new WeakSet();
   const unwatched = new Set([...worker.services, ...worker.facades, ...Object.keys(worker.kinds)]);
   let loopback;
 
-  // patchClassOf reports whether a binding has the given native class. Tests and Workers replace bindings by their own objects.
+  // patchClassOf applies `patch` to the native class of a binding, once. It returns false if the binding does not have
+  // that class, because tests and Workers replace bindings by their own objects.
   function patchClassOf(binding, className, patch) {
     const prototype = binding && Object.getPrototypeOf(binding);
-    if (!prototype || prototype.constructor?.name !== className || !String(prototype.constructor).includes("[native code]")) return false;
+    const type = prototype?.constructor;
+    const isNative = type?.name === className && String(type).includes("[native code]");
+    if (!isNative) return false;
     if (!patched.has(prototype)) {
       patched.add(prototype);
       patch(prototype, binding);
@@ -73,7 +81,8 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
   function patchEval(prototype) {
     prototype.eval = new Proxy(prototype.eval, {
       apply(evaluate, self, args) {
-        const [code, file] = args, body = Reflect.apply(evaluate, self, args);
+        const [code, file] = args;
+        const body = Reflect.apply(evaluate, self, args);
         if (settings.trace) stacks.addCompiled(file, code, /^.*?\)\s*=>\s*\{\{?/.exec(code)?.[0].length);
         return runsTests ? modules.wrapCompiled(code, body) : body;
       },
@@ -101,7 +110,8 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
   // attachExports takes ctx.exports, which has a binding to each export of the Worker itself.
   function attachExports(exports) {
     for (const name of worker.classes) {
-      const stub = exports?.[name], type = stub?.constructor?.name;
+      const stub = exports?.[name];
+      const type = stub?.constructor?.name;
       if (type === "LoopbackDurableObjectNamespace" && settings.trace) effects.watch("objects", name, stub);
       if (type !== "LoopbackServiceStub" || services.has(stub)) continue;
       patchClassOf(Object.getPrototypeOf(stub), "Fetcher", patchFetcher);
@@ -119,7 +129,8 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
   const within = (invocation, f) => function (...args) { return current.run(invocation(), () => Reflect.apply(f, this, args)); };
   globalThis.ReadableStream = new Proxy(ReadableStream, {
     construct(type, args, target) {
-      const invocation = current.getStore(), source = args[0];
+      const invocation = current.getStore();
+      const source = args[0];
       if (invocation && typeof source?.pull === "function") {
         const methods = ["start", "pull", "cancel"].filter((name) => typeof source[name] === "function");
         const kept = Object.fromEntries(methods.map((name) => [name, within(() => invocation, source[name].bind(source))]));
@@ -130,7 +141,8 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
     },
   });
   Object.defineProperty(ReadableStream.prototype, "constructor", { value: globalThis.ReadableStream });
-  const { addEventListener, removeEventListener } = EventTarget.prototype, listeners = new WeakMap();
+  const { addEventListener, removeEventListener } = EventTarget.prototype;
+  const listeners = new WeakMap();
   function keepContext(socket, type, listener) {
     const invocation = current.getStore();
     if (!listeners.has(socket)) listeners.set(socket, new Map());
@@ -146,7 +158,8 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
     return addEventListener.call(this, type, keepContext(this, type, listener), ...rest);
   };
   for (const type of ["message", "close"]) {
-    const native = Object.getOwnPropertyDescriptor(WebSocket.prototype, `on${type}`), handlers = new WeakMap();
+    const native = Object.getOwnPropertyDescriptor(WebSocket.prototype, `on${type}`);
+    const handlers = new WeakMap();
     Object.defineProperty(WebSocket.prototype, `on${type}`, {
       configurable: true,
       get() { return native?.get ? native.get.call(this) : handlers.get(this); },
@@ -192,7 +205,7 @@ function attachToWorkerd({ parts, settings, current, worker, workers, unsafe }) 
     }
     const handlers = { [type]: handler };
     runtime.wrapExport(handlers, { onEvent: () => onEvent({ ctx: event }, []) });
-    current.run(undefined, () => {});
+    current.run(undefined, () => {}); // forgets the last request, so that this event begins a new one
     const response = handlers[type](event.request);
     if (response) event.respondWith(response);
   }
