@@ -79,10 +79,11 @@ func BenchmarkWorkerd(b *testing.B) {
 // turns has the seconds of each turn by store. Short turns expose all stores to the same noise.
 type turns map[string][]float64
 
-// take makes n requests to each store, each of which must return want.
+// take makes n requests to each store, for the keys from first on. Each request must return want.
 func (t turns) take(b *testing.B, w worker, operation string, first, n, want int) {
+	turn := first / n
 	for i := range stores {
-		s := stores[(i+first/n)%len(stores)]
+		s := stores[(i+turn)%len(stores)] // each turn begins with another store
 		var g errgroup.Group
 		g.SetLimit(connections)
 		began := time.Now()

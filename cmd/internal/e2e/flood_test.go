@@ -22,62 +22,73 @@ import (
 // new connection. It reports how long those took, and the node's peak memory. It needs Linux, and a limit
 // of more than 15,000 open files.
 func BenchmarkFlood(b *testing.B) {
-	const (
-		idle, slow = 10_000, 5_000
-		upload     = "PUT /k HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: workers\r\nContent-Length: 200000\r\n"
-
-		// These are the headers of a TLS record of 16 KiB, and of a ClientHello of 64 KiB.
-		recordHeader = "\x16\x03\x01\x40\x00"
-		helloHeader  = "\x01\x00\xff\xff"
-	)
-	// Each slow connection sends as much as the node will buffer, and then stalls.
-	padding := strings.Repeat("a", 30<<10)
 	for _, port := range []string{"client", "admin", "monitor"} {
 		for _, kind := range []string{"handshakes", "headers", "bodies", "bodies-with-token"} {
-			b.Run(port+"/"+kind, func(b *testing.B) {
-				n := startSecuredNode(b)
-				secure, err := client.TLSConfig([]byte(readFile(b, n.ca)))
-				if err != nil {
-					b.Fatal(err)
-				}
-				urls := map[string]string{"client": n.API, "admin": n.Admin, "monitor": n.Monitor}
-				addr := strings.TrimPrefix(urls[port], "https://")
-				text := map[string]string{
-					"handshakes":        recordHeader + helloHeader + padding[:16<<10-len(helloHeader)] + recordHeader + padding[:15<<10],
-					"headers":           "GET / HTTP/1.1\r\nX: " + padding,
-					"bodies":            upload + "\r\n" + padding,
-					"bodies-with-token": upload + "Authorization: Bearer " + n.app + "\r\n\r\n" + padding,
-				}[kind]
-
-				var took []time.Duration
-				for b.Loop() {
-					done := make(chan struct{})
-					measured := make(chan []time.Duration)
-					go func() { measured <- n.measure(b, secure, done) }()
-					conns := flood(b, addr, idle, func(net.Conn) {})
-					conns = append(conns, flood(b, addr, slow, func(conn net.Conn) {
-						if kind != "handshakes" {
-							config := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
-							conn = tls.Client(conn, config)
-						}
-						_, _ = io.WriteString(conn, text) // the node may have hung up
-					})...)
-					<-time.After(2 * time.Second)
-					close(done)
-					took = append(took, <-measured...)
-					for _, conn := range conns {
-						conn.Close()
-					}
-				}
-
-				slices.Sort(took)
-				b.ReportMetric(0, "ns/op")
-				b.ReportMetric(float64(len(took)), "requests")
-				b.ReportMetric(took[len(took)/2].Seconds()*1000, "median-ms")
-				b.ReportMetric(took[len(took)-1].Seconds()*1000, "slowest-ms")
-				b.ReportMetric(peakMiB(b, n.pid), "peak-MiB")
-			})
+			b.Run(port+"/"+kind, func(b *testing.B) { benchFlood(b, port, kind) })
 		}
+	}
+}
+
+func benchFlood(b *testing.B, port, kind string) {
+	const idle, slow = 10_000, 5_000
+	n := startSecuredNode(b)
+	secure, err := client.TLSConfig([]byte(readFile(b, n.ca)))
+	if err != nil {
+		b.Fatal(err)
+	}
+	urls := map[string]string{"client": n.API, "admin": n.Admin, "monitor": n.Monitor}
+	addr := strings.TrimPrefix(urls[port], "https://")
+	text := unfinishedText(kind, n.app)
+	stall := func(conn net.Conn) {
+		if kind != "handshakes" {
+			conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}})
+		}
+		_, _ = io.WriteString(conn, text) // the node may have hung up
+	}
+
+	var took []time.Duration
+	for b.Loop() {
+		done := make(chan struct{})
+		measured := make(chan []time.Duration)
+		go func() { measured <- n.measure(b, secure, done) }()
+		conns := flood(b, addr, idle, func(net.Conn) {})
+		conns = append(conns, flood(b, addr, slow, stall)...)
+		<-time.After(2 * time.Second)
+		close(done)
+		took = append(took, <-measured...)
+		for _, conn := range conns {
+			conn.Close()
+		}
+	}
+
+	slices.Sort(took)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(float64(len(took)), "requests")
+	b.ReportMetric(took[len(took)/2].Seconds()*1000, "median-ms")
+	b.ReportMetric(took[len(took)-1].Seconds()*1000, "slowest-ms")
+	b.ReportMetric(peakMiB(b, n.pid), "peak-MiB")
+}
+
+// unfinishedText returns what a slow connection of the given kind sends before it stalls. That is about as much as the
+// node will buffer.
+func unfinishedText(kind, token string) string {
+	const upload = "PUT /k HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: workers\r\nContent-Length: 200000\r\n"
+	padding := strings.Repeat("a", 30<<10)
+	switch kind {
+	case "handshakes":
+		const (
+			recordBytes  = 16 << 10
+			recordHeader = "\x16\x03\x01\x40\x00" // of a TLS record of recordBytes
+			helloHeader  = "\x01\x00\xff\xff"     // of a ClientHello of 64 KiB
+		)
+		complete := recordHeader + helloHeader + padding[:recordBytes-len(helloHeader)]
+		return complete + recordHeader + padding[:15<<10]
+	case "headers":
+		return "GET / HTTP/1.1\r\nX: " + padding
+	case "bodies":
+		return upload + "\r\n" + padding
+	default:
+		return upload + "Authorization: Bearer " + token + "\r\n\r\n" + padding
 	}
 }
 

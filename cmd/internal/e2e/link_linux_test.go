@@ -213,10 +213,11 @@ func (n linkEnd) installedSnapshot(t *testing.T) bool {
 func shapeLink(t *testing.T, kbit int) {
 	system(t, "ip link set lo up mtu 1500")
 	system(t, "tc qdisc add dev lo root handle 1: htb")
+	burst := max(4000, kbit) // bytes: a few packets, or what the link carries in 8 ms
 	for from, to := range map[linkEnd]linkEnd{sender: receiver, receiver: sender} {
 		system(t, fmt.Sprintf("tc class add dev lo parent 1: classid 1:%d htb rate 10gbit quantum 1500", from.number))
 		system(t, fmt.Sprintf("tc qdisc add dev lo parent 1:%d handle %[1]d: tbf rate %dkbit burst %d latency %dms",
-			from.number, kbit, max(4000, kbit), linkQueue.Milliseconds()))
+			from.number, kbit, burst, linkQueue.Milliseconds()))
 		const filter = "tc filter add dev lo parent 1: protocol ip u32 match ip %s %d 0xffff flowid 1:%d"
 		system(t, fmt.Sprintf(filter, "sport", from.port(peerPort), from.number))
 		system(t, fmt.Sprintf(filter, "dport", to.port(peerPort), from.number))
@@ -250,7 +251,8 @@ type transfer struct {
 
 func beginTransfer(t *testing.T, kbit, needed int) *transfer {
 	sent, _ := linkCounters(t)
-	ideal := time.Duration(needed) * 8 * time.Millisecond / time.Duration(kbit)
+	bits := needed * 8
+	ideal := time.Duration(bits) * time.Millisecond / time.Duration(kbit) // a kbit/s is a bit per millisecond
 	return &transfer{needed: needed, sentBefore: sent, began: time.Now(), ideal: ideal}
 }
 

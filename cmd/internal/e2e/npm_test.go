@@ -1,11 +1,9 @@
 package e2e
 
 import (
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -20,7 +18,9 @@ func (p *project) installFromFiles(t *testing.T) {
 	t.Helper()
 	build(t)
 	release := t.TempDir()
-	const archive = `cd "$0" && mkdir "$1" && cp "$2" "$1/hearsay" && cp "$3" "$1" && tar -c "$1" | gzip -1 >"$1.tar.gz"`
+	const archive = `release=$0 name=$1 binary=$2 license=$3
+		cd "$release" && mkdir "$name" && cp "$binary" "$name/hearsay" && cp "$license" "$name" &&
+		tar -c "$name" | gzip -1 >"$name.tar.gz"`
 	license := absolute(t, "../../../LICENSE")
 	for _, platform := range []string{"linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"} {
 		binary := license
@@ -53,33 +53,21 @@ func (p *project) installFromFiles(t *testing.T) {
 // testLauncher checks what the launcher does besides starting the program. It removes the installed binary.
 func (p *project) testLauncher(t *testing.T) {
 	const launcher = "node_modules/.bin/hearsay"
-	if _, err := p.try(t, launcher, "worker", "test", "--budget=0s"); exitCode(err) != 2 {
-		t.Errorf("a usage error ends with %v, want exit code 2", err)
-	}
+	_, err := p.try(t, launcher, "worker", "test", "--budget=0s")
+	wantExit(t, "a usage error", err, exitUsage, "")
 
 	// The test command signals the launcher, which must pass that on.
 	const interrupt = `export LAUNCHER=$$; exec "$0" worker test sh -c 'kill -TERM $LAUNCHER; sleep 600'`
-	if _, err := p.try(t, "sh", "-c", interrupt, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "were interrupted") {
-		t.Errorf("after SIGTERM: %v, want hearsay to say that it was interrupted", err)
-	}
+	_, err = p.try(t, "sh", "-c", interrupt, launcher)
+	wantExit(t, "a run with SIGTERM", err, exitFailed, "were interrupted")
 
 	windows := p.file(t, "windows.cjs", `Object.defineProperty(process, "platform", { value: "win32" });`)
-	if _, err := p.try(t, "node", "--require=./"+windows, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "WSL") {
-		t.Errorf("on Windows: %v, want the advice to use WSL", err)
-	}
+	_, err = p.try(t, "node", "--require=./"+windows, launcher)
+	wantExit(t, "a run on Windows", err, exitFailed, "WSL")
 
 	if err := os.RemoveAll(filepath.Join(p.dir, "node_modules/@hearsay")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.try(t, launcher); exitCode(err) != 1 || !strings.Contains(err.Error(), "is missing") {
-		t.Errorf("without the binary: %v, want to learn that it is missing", err)
-	}
-}
-
-// exitCode returns the exit code in the error of a command, or 0 if it has none.
-func exitCode(err error) int {
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return exit.ExitCode()
-	}
-	return 0
+	_, err = p.try(t, launcher)
+	wantExit(t, "a run without the binary", err, exitFailed, "is missing")
 }

@@ -78,6 +78,33 @@ func (p *project) run(t testing.TB, args ...string) string {
 	return out
 }
 
+// The exit codes that 'hearsay --help' documents.
+const (
+	exitFailed = 1
+	exitUsage  = 2
+)
+
+// wantExit checks that err, which project.try has returned, is that of a command with the given exit code and output.
+func wantExit(t *testing.T, what string, err error, code int, output string) {
+	t.Helper()
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	if !ok || exit.ExitCode() != code {
+		t.Errorf("%s ends with %v\nwant exit code %d", what, err, code)
+		return
+	}
+	wantText(t, what, err.Error(), output)
+}
+
+// wantText checks that text contains each of the parts.
+func wantText(t *testing.T, what, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%s lacks %q:\n%s", what, part, text)
+		}
+	}
+}
+
 var readyLine = regexp.MustCompile(`(?:^|Ready on )(http://127\.0\.0\.1:\d+)`)
 
 // serve runs a command line until the test ends, and returns the URL that it prints.
@@ -94,6 +121,7 @@ func (p *project) serve(t testing.TB, args ...string) worker {
 	}
 }
 
+// file writes a file in the project, and returns its name.
 func (p *project) file(t testing.TB, name, content string) string {
 	t.Helper()
 	if err := os.WriteFile(filepath.Join(p.dir, name), []byte(content), 0o644); err != nil {

@@ -32,7 +32,10 @@ func TestSimulatorMatchesRealNodes(t *testing.T) {
 				t.Errorf("the simulator says %q, and real nodes say %q: %+v", simulated.Verdict, live.Verdict, live.Failure)
 			}
 			for i, check := range simulated.Checks {
-				if other := live.Checks[i]; check.Status != other.Status || check.Status == report.NotChecked {
+				if check.Status == report.NotChecked {
+					t.Errorf("%s was not checked in the simulator", check.Label)
+				}
+				if other := live.Checks[i]; check.Status != other.Status {
 					t.Errorf("%s: %s in the simulator, and %s on real nodes: %s", check.Label, check.Status, other.Status, other.Result)
 				}
 			}

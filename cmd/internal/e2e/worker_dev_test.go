@@ -52,6 +52,7 @@ var freePorts = []string{"--ip", "127.0.0.1", "--port", "0", "--inspector-port",
 func (p *project) dev(t *testing.T, profile string, command ...string) devServer {
 	t.Helper()
 	s := devServer{log: filepath.Join(t.TempDir(), "log")}
+	// The shell redirects the log, because start takes over the standard error of its command.
 	logToFile := []string{"sh", "-c", `exec "$@" 2>"$0"`, s.log}
 	dev := []string{"hearsay", "worker", "dev", "-o=json", "--regions=3", "--port=0", "--listen=127.0.0.1:0", "--profile=" + profile, "--"}
 	cmd := p.command(context.Background(), slices.Concat(logToFile, dev, command)...)
@@ -131,36 +132,41 @@ func TestWorkerDev(t *testing.T) {
 			s.want(t, tokyo, "/put-overlapping/ordered", "20")
 			s.testOverlappingRequests(t)
 			s.testExplanations(t)
-
-			p.file(t, "routes.js", strings.Replace(readFile(t, p.dir, "routes.js"), "version 1", "version 2", 1))
-			tick := time.Tick(20 * time.Millisecond)
-			for end := time.Now().Add(startTime); s.get(virginia, "/version") != "version 2"; <-tick {
-				if time.Now().After(end) {
-					t.Fatal("the Worker was not reloaded")
-				}
-			}
-			s.want(t, tokyo, "/get/key", "new")
-			s.want(t, tokyo, "/where", "NRT,,")
+			s.testReload(t, p)
 		})
 	}
 }
 
+// testReload edits the Worker, and checks that its data and its regions survive the reload.
+func (s devServer) testReload(t *testing.T, p *project) {
+	p.file(t, "routes.js", strings.Replace(readFile(t, p.dir, "routes.js"), "version 1", "version 2", 1))
+	tick := time.Tick(20 * time.Millisecond)
+	for end := time.Now().Add(startTime); s.get(virginia, "/version") != "version 2"; <-tick {
+		if time.Now().After(end) {
+			t.Fatal("the Worker was not reloaded")
+		}
+	}
+	s.want(t, tokyo, "/get/key", "new")
+	s.want(t, tokyo, "/where", "NRT,,")
+}
+
+// testOverlappingRequests checks that concurrent requests keep their own regions.
 func (s devServer) testOverlappingRequests(t *testing.T) {
 	var requests sync.WaitGroup
 	for region := range s.Regions {
 		s.want(t, region, fmt.Sprintf("/put/only-%d/here", region), "here")
 	}
-	const regions, repeats = 3, 5
-	for i := range regions * regions * repeats { // each region reads the key of each region
-		requests.Go(func() {
-			region := i % regions
-			owner := i / regions % regions
-			want := "null"
-			if region == owner {
-				want = "here"
+	const repeats = 5
+	for range repeats {
+		for owner := range s.Regions {
+			for reader := range s.Regions {
+				want := "null"
+				if reader == owner {
+					want = "here"
+				}
+				requests.Go(func() { s.want(t, reader, fmt.Sprintf("/timer/only-%d", owner), want) })
 			}
-			s.want(t, region, fmt.Sprintf("/timer/only-%d", owner), want)
-		})
+		}
 	}
 	requests.Wait()
 }

@@ -41,7 +41,8 @@ func (h *hookTrace) add(r *hworker.Request, step string) {
 
 func (h *hookTrace) Apply(context.Context, hworker.Action, string) error { return nil }
 
-// Serve lets the Worker poll for the end of its request with the key "ended", and a test wait for its last call with "done".
+// Serve records a KV call. Two keys are signals instead: a get of "ended" returns a value once the Worker has responded,
+// and a get of "done" blocks until the Worker has made its last call.
 func (h *hookTrace) Serve(w http.ResponseWriter, r *http.Request, c *hworker.Call) ([]hworker.Read, error) {
 	switch c.Keys[0] {
 	case "ended":
@@ -137,6 +138,7 @@ func (h *hookTrace) runServer(t *testing.T, p *project, settings hook.Settings, 
 func TestWorkerHookTraces(t *testing.T) {
 	t.Parallel()
 	var (
+		// The steps of the request are before, then recent if the tool has those bindings, and then after.
 		before = []string{
 			`KV.get("first")`, "read D1 CREATE TABLE payouts", "write D1 DELETE FROM payouts", "write D1 INSERT INTO payouts",
 			"read D1 SELECT FROM payouts", "write D1 UPDATE payouts SET note", "read R2 FILES.head()", "write R2 FILES.put()",
@@ -224,8 +226,10 @@ func TestWorkerShowsErrorsOfTools(t *testing.T) {
 		p := c.versions.app(t)
 		p.file(t, "index.js", `export { default } from "./misspelled.js";`)
 		_, err := p.try(t, append([]string{"GITHUB_ACTIONS=true", "hearsay", "worker", "test"}, c.args...)...)
-		if text := fmt.Sprint(err); !strings.Contains(text, "misspelled.js") || strings.Contains(text, "::error file") {
-			t.Errorf("got %v\nwant the tool's own error, and no annotation from it", err)
+		output := fmt.Sprint(err)
+		wantText(t, "the output", output, "misspelled.js")
+		if strings.Contains(output, "::error file") {
+			t.Errorf("the tool's own annotation has reached the output:\n%s", output)
 		}
 	}
 }
@@ -235,7 +239,5 @@ func TestWorkerTestWithPlaywright(t *testing.T) {
 	const file = "playwright.spec.js"
 	r := current.app(t).test(t, "playwright", "test", "--timeout=0", file)
 	wantStale(t, r, file, "group > stale")
-	if r.Passed != 2 {
-		t.Errorf("%d tests pass the control run, want 2", r.Passed)
-	}
+	wantPassed(t, r, 2)
 }

@@ -19,8 +19,11 @@ func (p *project) test(t *testing.T, args ...string) *suite.Report {
 	t.Helper()
 	out, err := p.try(t, append([]string{"hearsay", "worker", "test", "-o=json", "-v", "--budget=1h"}, args...)...)
 	report := new(suite.Report)
-	if json.Unmarshal([]byte(out), report) != nil || (err == nil) != (report.Err() == nil) {
+	if json.Unmarshal([]byte(out), report) != nil {
 		t.Fatalf("worker test printed %q and ended with %v", out, err)
+	}
+	if (err == nil) != (report.Err() == nil) {
+		t.Fatalf("worker test ended with %v, but its report says %v", err, report.Err())
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -43,8 +46,22 @@ func wantStale(t *testing.T, r *suite.Report, file string, want ...string) {
 	if !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 		t.Errorf("the findings are in %q, want %q", got, want)
 	}
-	if len(r.Unexplained) > 0 || r.Coverage == nil || r.Coverage.Left+r.Coverage.Stopped > 0 {
-		t.Errorf("unexplained failures: %v; coverage: %+v", r.Unexplained, r.Coverage)
+	if len(r.Unexplained) > 0 {
+		t.Errorf("there are unexplained failures: %v", r.Unexplained)
+	}
+	if r.Coverage == nil {
+		t.Fatal("there was no search")
+	}
+	if r.Coverage.Left > 0 || r.Coverage.Stopped > 0 {
+		t.Errorf("the search is incomplete: %+v", r.Coverage)
+	}
+}
+
+// wantPassed checks the number of tests that pass the control run.
+func wantPassed(t *testing.T, r *suite.Report, want int) {
+	t.Helper()
+	if r.Passed != want {
+		t.Errorf("%d tests pass the control run, want %d", r.Passed, want)
 	}
 }
 
@@ -56,9 +73,15 @@ func TestWorkerTestWithVitestInWorkerd(t *testing.T) {
 			r := v.app(t).test(t, "vitest", "--config=vitest.config.js")
 			wantStale(t, r, "workerd.test.js", "self > stale", "direct > stale", "hono > stale", "pages > stale",
 				"stale with new", "stale with basePath", "stale with factory", "stale in a Durable Object")
-			const second = "workerd.test.js > namesake (2)"
-			if r.Passed != 23 || len(r.Broken)+len(r.Warnings) > 0 || !slices.Equal(r.NotChecked, []string{second}) {
-				t.Errorf("want 23 tests that pass without warnings, of which only %q is not checked", second)
+			wantPassed(t, r, 23)
+			if len(r.Broken) > 0 {
+				t.Errorf("the control run fails in %v", r.Broken)
+			}
+			if len(r.Warnings) > 0 {
+				t.Errorf("got the warnings %v, want none", r.Warnings)
+			}
+			if want := []string{"workerd.test.js > namesake (2)"}; !slices.Equal(r.NotChecked, want) {
+				t.Errorf("%q are not checked, want %q", r.NotChecked, want)
 			}
 		})
 	}
@@ -68,9 +91,7 @@ func TestWorkerTestWithVitestInNode(t *testing.T) {
 	t.Parallel()
 	r := current.app(t).test(t, "vitest", "run", "--config=node.config.js")
 	wantStale(t, r, "node.test.mjs", "harness > stale", "stale with the bindings of getPlatformProxy")
-	if r.Passed != 4 {
-		t.Errorf("%d tests pass the control run, want 4", r.Passed)
-	}
+	wantPassed(t, r, 4)
 }
 
 func TestWorkerTestWithMiniflare(t *testing.T) {
@@ -81,9 +102,7 @@ func TestWorkerTestWithMiniflare(t *testing.T) {
 			p := v.app(t)
 			r := p.test(t, "node", "--test", "miniflare.test.mjs")
 			wantStale(t, r, "miniflare.test.mjs", "stale")
-			if r.Passed != 2 {
-				t.Errorf("%d tests pass the control run, want 2", r.Passed)
-			}
+			wantPassed(t, r, 2)
 			if t.Failed() || v != current { // the flags below have nothing to do with the version of Miniflare
 				return
 			}
@@ -141,27 +160,32 @@ func TestWorkerReports(t *testing.T) {
 			t.Errorf("%q is the example of no cause", name)
 			continue
 		}
-		text := (&suite.Report{Causes: r.Causes[i : i+1], Strict: true}).String()
-		playsDown := want.harm == suite.Lasting && strings.Contains(text, "about a minute")
-		lacksText := slices.ContainsFunc(want.says, func(s string) bool { return !strings.Contains(text, s) })
-		if r.Causes[i].Harm != want.harm || playsDown || lacksText {
-			t.Errorf("got%s\nwant %+v", text, want)
+		if got := r.Causes[i].Harm; got != want.harm {
+			t.Errorf("the harm of %q is %s, want %s", name, got, want.harm)
+		}
+		text := (&suite.Report{Causes: r.Causes[i : i+1], Strict: true}).String() // Strict shows the details of a note too
+		wantText(t, "the report of "+name, text, want.says...)
+		if want.harm == suite.Lasting && strings.Contains(text, "about a minute") {
+			t.Errorf("the report of %q suggests that lasting damage passes:%s", name, text)
 		}
 	}
 	wantStale(t, r, file, names...)
 
-	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" ||
-		!strings.Contains(fmt.Sprint(r.Broken[0].Refusals), "may make only 50 KV operations") {
-		t.Errorf("the control run fails in %v, want only the test with too many operations", r.Broken)
+	if len(r.Broken) != 1 || r.Broken[0].Test != file+" > too many operations" {
+		t.Fatalf("the control run fails in %v, want only the test with too many operations", r.Broken)
 	}
+	wantText(t, "the refusal", fmt.Sprint(r.Broken[0].Refusals), "may make only 50 KV operations")
+
 	var warnings []string
 	for _, w := range r.Warnings {
 		for _, test := range w.Tests {
 			warnings = append(warnings, fmt.Sprint(strings.TrimPrefix(test, file+" > "), ": ", w.Kind))
 		}
 	}
-	if !slices.Contains(warnings, "background writes: write-rate") || !slices.Contains(warnings, "quota: quota") {
-		t.Errorf("the warnings are %q, want the 429 in the background and the quota", warnings)
+	for _, want := range []string{"background writes: write-rate", "quota: quota"} {
+		if !slices.Contains(warnings, want) {
+			t.Errorf("the warnings %q lack %q", warnings, want)
+		}
 	}
 }
 
@@ -195,28 +219,24 @@ func TestWorkerDoesNotRunItself(t *testing.T) {
 	t.Parallel()
 	p := current.app(t)
 	p.file(t, "package.json", `{"scripts": {"test": "hearsay worker test"}}`)
-	if _, err := p.try(t, "hearsay", "worker", "test"); exitCode(err) != 2 || !strings.Contains(err.Error(), "worker test -- vitest run") {
-		t.Errorf("got %v\nwant exit code 2 and the remedy", err)
-	}
-	_, err := p.try(t, "hearsay", "worker", "dev", "--regions=1", "--port=0", "--listen=127.0.0.1:0", "hearsay", "worker", "dev")
-	if err == nil || !strings.Contains(err.Error(), "worker dev -- wrangler dev") {
-		t.Errorf("got %v\nwant the remedy", err)
-	}
+	_, err := p.try(t, "hearsay", "worker", "test")
+	wantExit(t, "a nested worker test", err, exitUsage, "worker test -- vitest run")
+	p.wantFailure(t, "worker dev -- wrangler dev",
+		"hearsay", "worker", "dev", "--regions=1", "--port=0", "--listen=127.0.0.1:0", "hearsay", "worker", "dev")
 }
 
 func TestWorkerTestInjectsFaults(t *testing.T) {
 	t.Parallel()
 	r := pinned.app(t).test(t, "--faults", "--profile=fast", "node", "--test", "faults.test.mjs")
-	for _, want := range []string{
+	if err := r.Err(); err != nil {
+		t.Errorf("injected faults fail the run: %v", err)
+	}
+	wantText(t, "the report", r.String(),
 		`KV.put("a") failed with 500. The Worker repeated the call and responded with 200. The test passed.`,
 		`KV.put("a") took 2s. The Worker responded with 200. The test passed.`,
 		`KV.put("b") failed with 500. The Worker responded with 500. The test failed.`,
 		`KV.put("b") failed with 500 although it was applied. The Worker responded with 500. The test failed.`,
-	} {
-		if !strings.Contains(r.String(), want) || r.Err() != nil {
-			t.Errorf("want a report that passes, with: %s", want)
-		}
-	}
+	)
 }
 
 func TestWorkerFailsLoudly(t *testing.T) {
@@ -249,8 +269,9 @@ func TestWorkerFailsLoudly(t *testing.T) {
 			args = append(args, "--port=0", "--listen=127.0.0.1:0")
 		}
 		out, err := p.try(t, append(args, "node", "--input-type=commonjs", "-e", c.script)...)
-		if exitCode(err) != 1 || out != "" || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("got %v\nwant exit code 1 and %q", err, c.want)
+		wantExit(t, "worker "+c.command, err, exitFailed, c.want)
+		if out != "" {
+			t.Errorf("worker %s prints %q although it fails with %q", c.command, out, c.want)
 		}
 	}
 }
@@ -270,10 +291,17 @@ func TestWorkerExamples(t *testing.T) {
 	p.env = append(p.env, "GITHUB_ACTIONS=true", "GITHUB_STEP_SUMMARY="+filepath.Join(p.dir, "summary.md"))
 	r := p.test(t, "--sarif-file=report.sarif")
 	for _, row := range rows {
-		checkExample(t, r, row[1], row[2], row[3:])
+		dir, test := row[1], row[2]
+		checkExample(t, r, dir, test, exampleResult{staleRead: row[3], harm: row[4], exitCode: row[5]})
 	}
-	if len(r.Broken)+len(r.NotChecked)+len(r.Unexplained)+r.Coverage.Left > 0 {
-		t.Error("want every test to pass the control run, and to be checked")
+	if len(r.Broken) > 0 {
+		t.Errorf("the control run fails in %v", r.Broken)
+	}
+	if len(r.Unexplained) > 0 {
+		t.Errorf("there are unexplained failures: %v", r.Unexplained)
+	}
+	if len(r.NotChecked) > 0 || r.Coverage.Left > 0 {
+		t.Errorf("the tests %q and %d requests are not checked", r.NotChecked, r.Coverage.Left)
 	}
 
 	if got := readFile(t, p.dir, "summary.md"); got != r.Summary() {
@@ -289,8 +317,11 @@ func TestWorkerExamples(t *testing.T) {
 	}
 }
 
-// checkExample compares the causes in one example's directory with the last three columns of its row.
-func checkExample(t *testing.T, all *suite.Report, dir, test string, want []string) {
+// An exampleResult has the last three columns of a row in the table of docs/examples.
+type exampleResult struct{ staleRead, harm, exitCode string }
+
+// checkExample compares the causes in one example's directory with its row.
+func checkExample(t *testing.T, all *suite.Report, dir, test string, want exampleResult) {
 	t.Helper()
 	var own suite.Report
 	for _, c := range all.Causes {
@@ -298,23 +329,23 @@ func checkExample(t *testing.T, all *suite.Report, dir, test string, want []stri
 			own.Causes = append(own.Causes, c)
 		}
 	}
-	got := []string{"none", "none", "0"}
+	got := exampleResult{staleRead: "none", harm: "none", exitCode: "0"}
 	if own.Err() != nil {
-		got[2] = "1"
+		got.exitCode = "1"
 	}
 	i := slices.IndexFunc(own.Causes, func(c suite.Cause) bool { return slices.Contains(c.Tests, dir+"/worker.test.js > "+test) })
 	if i >= 0 {
 		example := own.Causes[i].Example
-		got[0] = map[profile.Profile]string{profile.WorkersKV: "cached", profile.Adversarial: "first"}[example.Profile]
-		got[1] = strings.ReplaceAll(string(own.Causes[0].Harm), "-", " ")
+		got.staleRead = map[profile.Profile]string{profile.WorkersKV: "cached", profile.Adversarial: "first"}[example.Profile]
+		got.harm = strings.ReplaceAll(string(own.Causes[0].Harm), "-", " ")
 		at := example.Read.Project
 		line := strings.Split(readFile(t, examples.dir, at.File), "\n")[at.Line-1]
 		if !strings.Contains(line, own.Causes[i].Binding+".") {
 			t.Errorf("%s: the stale read is not at %v: %s", dir, at, line)
 		}
 	}
-	if !slices.Equal(got, want) {
-		t.Errorf("%s: got %q, but the table says %q", dir, got, want)
+	if got != want {
+		t.Errorf("%s: got %+v, but the table says %+v", dir, got, want)
 	}
 }
 
@@ -348,6 +379,7 @@ func TestWorkerReadme(t *testing.T) {
 	p := &project{dir: t.TempDir(), env: append(os.Environ(), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
 		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
 	p.installFromFiles(t)
+	// The first block creates the project, and ends with a server. A stand-in for npx prints that command instead.
 	if args := p.run(t, "bash", "-c", `npx() { echo "$@"; }; `+create); args != "--no hearsay worker dev\n" {
 		t.Fatalf("the guide runs npx %s, want hearsay worker dev", args)
 	}
@@ -367,8 +399,7 @@ func TestWorkerReadme(t *testing.T) {
 		}
 	})
 	out, err := p.try(t, "bash", "-c", test)
-	if exitCode(err) != 1 || !strings.Contains(out, shown) || !strings.Contains(out, "Repeat   node_modules/.bin/hearsay worker test") {
-		t.Errorf("worker test prints\n%s%v\nwant exit code 1, a command that repeats the cause, and\n%s", out, err, shown)
-	}
+	wantExit(t, "worker test", err, exitFailed, "")
+	wantText(t, "the report", out, shown, "Repeat   node_modules/.bin/hearsay worker test")
 	t.Run("launcher", p.testLauncher)
 }

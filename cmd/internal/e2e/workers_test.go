@@ -150,7 +150,8 @@ func testWorkers(t *testing.T, virginia, tokyo worker) {
 			w.want(t, nil, "get", "absent")
 			w.checkMetadata(t)
 			w.checkBulkReads(t)
-			w.checkLists(t)
+			w.checkPagedList(t)
+			w.checkListedMetadata(t)
 		})
 	}
 
@@ -190,18 +191,24 @@ func (w worker) checkBulkReads(t *testing.T) {
 	}, "getWithMetadata", []string{"meta", "empty", "absent"})
 }
 
-func (w worker) checkLists(t *testing.T) {
+func (w worker) checkPagedList(t *testing.T) {
 	t.Helper()
+	const limit = 3
+	want := []string{"a/b c?d&é", "broken", "bytes", "empty", "json", "last", "meta", "stream", "text"}
 	var names []string
-	for options := (object{"limit": 3}); ; {
+	options := object{"limit": limit}
+	for {
 		got, thrown := w.call(t, "list", options)
 		page, ok := got.(object)
 		if !ok {
 			t.Fatalf("list(%v) = %v, %s", options, got, thrown)
 		}
 		keys, _ := page["keys"].([]any)
-		if len(keys) > 3 || len(names) > 20 {
-			t.Fatalf("list(%v) gave %d keys after %d, want 3 at most and an end", options, len(keys), len(names))
+		if len(keys) > limit {
+			t.Fatalf("list(%v) gave %d keys", options, len(keys))
+		}
+		if len(names) > len(want) {
+			t.Fatalf("list(%v) does not end after %q", options, names)
 		}
 		for _, k := range keys {
 			names = append(names, k.(object)["name"].(string))
@@ -211,11 +218,13 @@ func (w worker) checkLists(t *testing.T) {
 		}
 		options["cursor"] = page["cursor"]
 	}
-	want := []string{"a/b c?d&é", "broken", "bytes", "empty", "json", "last", "meta", "stream", "text"}
 	if !reflect.DeepEqual(names, want) {
 		t.Errorf("list in pages gave %q, want %q", names, want)
 	}
+}
 
+func (w worker) checkListedMetadata(t *testing.T) {
+	t.Helper()
 	got, thrown := w.call(t, "list", object{"prefix": "met"})
 	page, _ := got.(object)
 	keys, _ := page["keys"].([]any)

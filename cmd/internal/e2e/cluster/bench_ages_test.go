@@ -35,8 +35,10 @@ func BenchmarkReadAges(b *testing.B) {
 	}
 	defer c.Close()
 
-	const virginia, tokyo, keys = 1, 4, 21
 	const (
+		virginia, tokyo = 1, 4 // the indexes of the nodes that read
+		keys            = 21   // for each case
+
 		get, get30, get120 = "/KEY", "/KEY?cache_ttl=30", "/KEY?cache_ttl=120"
 		list               = "/?prefix=KEY"
 	)
@@ -84,12 +86,15 @@ func (a ageCase) measure(b *testing.B, c *cluster, key string, delay time.Durati
 	old := read(a.before)
 	<-time.After(delay)
 	askBinding(b, "PUT", writer, "new", "region")
-	for written := time.Now(); !b.Failed() && age < 5*time.Minute; <-time.After(250 * time.Millisecond) {
+	const pollInterval, maxAge = 250 * time.Millisecond, 5 * time.Minute
+	written := time.Now()
+	for !b.Failed() && age < maxAge {
 		began := time.Since(written)
 		if read(a.after) != old {
 			break
 		}
 		age = began
+		<-time.After(pollInterval)
 	}
 	return age
 }

@@ -65,21 +65,21 @@ func benchSecuredRead(b *testing.B, namespaces []string) {
 	b.Cleanup(bare.Close)
 	b.Cleanup(bareTLS.Close)
 
-	sides := []func() time.Duration{
-		timeReads(b, plain, false, path, "", len(value)),
-		timeReads(b, secured, true, securedPath, "Authorization: Bearer "+secret+"\r\n", len(value)),
-		timeReads(b, bare.Listener.Addr().String(), false, path, "", len(value)),
-		timeReads(b, bareTLS.Listener.Addr().String(), true, path, "", len(value)),
+	timePlain := timeReads(b, plain, false, path, "", len(value))
+	timeSecured := timeReads(b, secured, true, securedPath, "Authorization: Bearer "+secret+"\r\n", len(value))
+	timeBare := timeReads(b, bare.Listener.Addr().String(), false, path, "", len(value))
+	timeBareTLS := timeReads(b, bareTLS.Listener.Addr().String(), true, path, "", len(value))
+	results := map[string][]float64{} // by unit
+	measure := func(unit string, turn func() time.Duration) float64 {
+		micros := float64(turn()) / float64(time.Microsecond)
+		results[unit] = append(results[unit], micros)
+		return micros
 	}
-	results := map[string][]float64{}
 	for b.Loop() {
-		var micros [4]float64
-		for i, side := range sides {
-			micros[i] = side().Seconds() * 1e6
-			unit := []string{"plain-µs", "secured-µs", "bare-µs", "bare-tls-µs"}[i]
-			results[unit] = append(results[unit], micros[i])
-		}
-		plain, secured, bare, bareTLS := micros[0], micros[1], micros[2], micros[3]
+		plain := measure("plain-µs", timePlain)
+		secured := measure("secured-µs", timeSecured)
+		bare := measure("bare-µs", timeBare)
+		bareTLS := measure("bare-tls-µs", timeBareTLS)
 		excess := (secured - plain) - (bareTLS - bare)
 		results["excess-%"] = append(results["excess-%"], 100*excess/plain)
 	}

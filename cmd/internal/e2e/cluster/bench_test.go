@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"runtime"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,12 +24,9 @@ import (
 
 func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 	t.Parallel()
-	proc := &nodeProcess{args: []string{
-		"node", "--cluster", "c", "--region", "r", "--name", "one", "--data", t.TempDir(), "--output", "json",
-	}}
+	proc := newProcess(t, "c", "r", "one")
 	proc.start(t)
-	t.Cleanup(func() { _ = proc.kill() })
-	must(t, "kv", "namespace", "create", "notes", "--api", proc.ready.API)
+	must(t, "kv", "namespace", "create", "notes", "--api", proc.API)
 	for _, tt := range []struct {
 		name, want string
 		code       int
@@ -41,11 +37,10 @@ func TestBenchSaysWhatItDidNotMeasure(t *testing.T) {
 		{"no keys", "get: 10 of 10 found no key", exitOK, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			args := []string{"bench", "--api", proc.ready.API, "--namespace", "notes", "--rate", "10", "--for", "1s", "--puts", "0"}
+			args := []string{"bench", "--api", proc.API, "--namespace", "notes", "--rate", "10", "--for", "1s", "--puts", "0"}
 			r := hearsay(t, append(args, tt.flags...)...)
-			if r.code != tt.code || !strings.Contains(r.stdout, tt.want) {
-				t.Errorf("exit code %d with\n%s%swant %d with %q", r.code, r.stdout, r.stderr, tt.code, tt.want)
-			}
+			wantExit(t, r, tt.code)
+			wantText(t, r.stdout, tt.want)
 		})
 	}
 }
@@ -86,7 +81,7 @@ func BenchmarkReady(b *testing.B) {
 // loopback shows it. One writer puts 256 bytes, synced.
 func BenchmarkVisibleAtAllNodes(b *testing.B) {
 	const nodeCount = 6
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0)) // undoes TuneRuntime
 	daemon.TuneRuntime(nodeCount)
 	c := benchCluster(b, wan.Matrix{}, 1, nodeCount)
 	defer stopCluster(b, c)

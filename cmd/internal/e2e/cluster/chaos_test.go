@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"bufio"
 	"encoding/json"
+	"io"
 	"os/exec"
 	"slices"
 	"strings"
@@ -16,135 +16,181 @@ import (
 // Three nodes run with --chaos, so each has a child process that the faults strike.
 func TestChaosNodes(t *testing.T) {
 	t.Parallel()
-	var nodes []nodeReady
-	var processes []*exec.Cmd
-	first := harness.ReservedAddr(t) // the admin port for init
-	start := func(name string, args ...string) {
-		common := []string{
-			"node", "--chaos", "--cluster", "c", "--region", "r" + name, "--name", name, "--data", t.TempDir(),
-			"--api", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--disk-reserve", "1", "-o", "json",
-		}
-		cmd := process(t.Context(), t, append(common, args...)...)
-		out, err := cmd.StdoutPipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		if len(nodes) == 0 {
-			must(t, "cluster", "init", "--admin", first, "--wait", harness.Patience.String())
-		}
-		line, err := bufio.NewReader(out).ReadBytes('\n')
-		if err != nil {
-			t.Fatalf("%s does not say that it is ready: %v", name, err)
-		}
-		var ready nodeReady
-		if err := json.Unmarshal(line, &ready); err != nil {
-			t.Fatal(err)
-		}
-		nodes = append(nodes, ready)
-		processes = append(processes, cmd)
-	}
-	start("a", "--admin", first)
-	start("b", "--join", nodes[0].Peer)
-	start("c", "--join", nodes[0].Peer)
-	admins := strings.Join([]string{nodes[0].Admin, nodes[1].Admin, nodes[2].Admin}, ",")
-	chaos := func(args ...string) string {
-		t.Helper()
-		return must(t, slices.Concat([]string{"chaos"}, args, []string{"--admin", admins})...)
-	}
+	cc := startChaosCluster(t)
+	t.Run("readyz warns that faults can be injected", func(t *testing.T) {
+		_, body := harness.Get(t, cc.a.Monitor+"/readyz")
+		wantText(t, body, `"chaos": true`)
+	})
+	t.Run("commands need all admin ports", cc.testMissingAdminPorts)
+	t.Run("paused nodes still report their names", cc.testAllPaused)
+	t.Run("kill and pause overlap", cc.testKillAndPause)
+	t.Run("wipe", cc.testWipe)
+	t.Run("clock step", func(t *testing.T) {
+		cc.chaos(t, "clock.step", "c", "--by", "-1h")
+		cc.c.awaitReadiness(t, exitFailed, "clock")
+		cc.chaos(t, "heal")
+		cc.c.awaitReadiness(t, exitOK, "")
+	})
+	t.Run("failing fsync", func(t *testing.T) {
+		cc.chaos(t, "disk.fsync_fail", "c")
+		hearsay(t, "kv", "namespace", "create", "notes", "--api", cc.c.API) // needs a sync
+		cc.c.awaitReadiness(t, exitFailed, "down by a fault")
+		cc.chaos(t, "heal")
+		cc.c.awaitReadiness(t, exitOK, "")
+	})
+	t.Run("SIGTERM works during faults", cc.testTermination)
+}
 
-	// await waits until 'cluster ready' exits with code for a node, and has want in its error.
-	await := func(node, code int, want string) {
-		t.Helper()
-		var got result
-		if !harness.AwaitTrue(func() bool {
-			got = hearsay(t, "cluster", "ready", "--admin", nodes[node].Admin)
-			return got.code == code && strings.Contains(got.stderr, want)
-		}) {
-			t.Fatalf("cluster ready at %s = %+v, want exit code %d with %q", nodes[node].Name, got, code, want)
-		}
-	}
-	if _, body := harness.Get(t, nodes[0].Monitor+"/readyz"); !strings.Contains(body, `"chaos": true`) {
-		t.Errorf("GET /readyz = %s, want a warning that faults can be injected", body)
-	}
-	id := func(node int) string {
-		t.Helper()
-		var s client.Status
-		if _, text := harness.Get(t, nodes[node].Admin+client.StatusPath); json.Unmarshal([]byte(text), &s) != nil || s.ID == "" {
-			t.Fatalf("%s has no status: %s", nodes[node].Name, text)
-		}
-		return string(s.ID)
-	}
+// A chaosNode is a running 'hearsay node --chaos'. Unlike a nodeProcess, it lets the system choose its ports, which
+// must stay the same when a fault restarts the child process.
+type chaosNode struct {
+	nodeReady
+	cmd    *exec.Cmd
+	stdout io.Reader
+}
 
+func launchChaosNode(t *testing.T, name string, flags ...string) *chaosNode {
+	t.Helper()
+	args := []string{
+		"node", "--chaos", "--cluster", "c", "--region", "r" + name, "--name", name, "--data", t.TempDir(),
+		"--api", "127.0.0.1:0", "--peer", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--disk-reserve", "1", "-o", "json",
+	}
+	cmd := process(t.Context(), t, append(args, flags...)...)
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	return &chaosNode{cmd: cmd, stdout: stdout}
+}
+
+// readAddresses waits for the line by which the node says that it is ready.
+func (n *chaosNode) readAddresses(t *testing.T) {
+	t.Helper()
+	if err := json.NewDecoder(n.stdout).Decode(&n.nodeReady); err != nil {
+		t.Fatalf("%v does not say that it is ready: %v", n.cmd, err)
+	}
+}
+
+// awaitReadiness waits until 'cluster ready' exits with code for the node, and has want in its error.
+func (n *chaosNode) awaitReadiness(t *testing.T, code int, want string) {
+	t.Helper()
+	var got result
 	if !harness.AwaitTrue(func() bool {
-		return len(members(t, nodes[0].Admin)) == len(nodes)
+		got = hearsay(t, "cluster", "ready", "--admin", n.Admin)
+		return got.code == code && strings.Contains(got.stderr, want)
 	}) {
+		t.Fatalf("cluster ready at %s = %+v, want exit code %d with %q", n.Name, got, code, want)
+	}
+}
+
+// currentID returns the id that the node has now, whereas n.ID is that of its first start.
+func (n *chaosNode) currentID(t *testing.T) string {
+	t.Helper()
+	var s client.Status
+	_, text := harness.Get(t, n.Admin+client.StatusPath)
+	if err := json.Unmarshal([]byte(text), &s); err != nil || s.ID == "" {
+		t.Fatalf("%s has no status: %s", n.Name, text)
+	}
+	return string(s.ID)
+}
+
+// A chaosCluster has the nodes a, b and c in the regions ra, rb and rc.
+type chaosCluster struct{ a, b, c *chaosNode }
+
+func startChaosCluster(t *testing.T) *chaosCluster {
+	t.Helper()
+	admin := harness.ReservedAddr(t) // init needs this port before the node reports it
+	a := launchChaosNode(t, "a", "--admin", admin)
+	must(t, "cluster", "init", "--admin", admin, "--wait", harness.Patience.String())
+	a.readAddresses(t)
+	b := launchChaosNode(t, "b", "--join", a.Peer)
+	b.readAddresses(t)
+	c := launchChaosNode(t, "c", "--join", a.Peer)
+	c.readAddresses(t)
+	if !harness.AwaitTrue(func() bool { return len(members(t, a.Admin)) == 3 }) {
 		t.Fatal("a does not learn of all members")
 	}
+	return &chaosCluster{a: a, b: b, c: c}
+}
+
+func (cc *chaosCluster) admins() string { return cc.a.Admin + "," + cc.b.Admin + "," + cc.c.Admin }
+
+// chaos runs 'hearsay chaos', which must succeed, with the admin ports of all nodes.
+func (cc *chaosCluster) chaos(t *testing.T, args ...string) string {
+	t.Helper()
+	return must(t, slices.Concat([]string{"chaos"}, args, []string{"--admin", cc.admins()})...)
+}
+
+func (cc *chaosCluster) testMissingAdminPorts(t *testing.T) {
 	const lacksPorts = "lacks the admin ports of b, c"
-	if r := hearsay(t, "chaos", "kill", "b", "--admin", nodes[0].Admin); !r.failsWith(exitUsage, lacksPorts) {
-		t.Errorf("with one admin port: exit code %d, %s, want %d and the nodes that are missing", r.code, r.stderr, exitUsage)
-	}
+	r := hearsay(t, "chaos", "kill", "b", "--admin", cc.a.Admin)
+	wantExit(t, r, exitUsage)
+	wantText(t, r.stderr, lacksPorts)
+
 	for _, command := range []string{"list", "heal"} {
-		if r := hearsay(t, "chaos", command, "--admin", nodes[0].Admin); !r.failsWith(exitUsage, lacksPorts) || r.stdout != "" {
-			t.Errorf("%s with one admin port: %+v, want exit code %d and no claim about the other nodes", command, r, exitUsage)
+		r := hearsay(t, "chaos", command, "--admin", cc.a.Admin)
+		wantExit(t, r, exitUsage)
+		wantText(t, r.stderr, lacksPorts)
+		if r.stdout != "" {
+			t.Errorf("%s with one admin port prints %q, want no claim about the other nodes", command, r.stdout)
 		}
 	}
-	oneDead := nodes[0].Admin + "," + nodes[1].Admin + ",127.0.0.1:1"
-	if r := hearsay(t, "chaos", "kill", "b", "--admin", oneDead); r.code != exitNoAnswer || strings.Contains(r.stderr, "lacks") {
-		t.Errorf("with a dead admin port: exit code %d, %s, want %d and no answer", r.code, r.stderr, exitNoAnswer)
-	}
-	await(1, exitOK, "")
 
+	oneDead := cc.a.Admin + "," + cc.b.Admin + ",127.0.0.1:1"
+	r = hearsay(t, "chaos", "kill", "b", "--admin", oneDead)
+	wantExit(t, r, exitNoAnswer)
+	rejectText(t, r.stderr, "lacks")
+	cc.b.awaitReadiness(t, exitOK, "") // none of the commands has killed b
+}
+
+func (cc *chaosCluster) testAllPaused(t *testing.T) {
 	for _, region := range []string{"ra", "rb", "rc"} {
-		chaos("pause", region)
+		cc.chaos(t, "pause", region)
 	}
-	if r := hearsay(t, "chaos", "kill", "nosuchnode", "--admin", admins); !r.failsWith(exitUsage, "ra, rb, rc, a, b, c") {
-		t.Errorf("with all nodes paused: exit code %d, %s, want %d and the names", r.code, r.stderr, exitUsage)
-	}
-	chaos("heal")
-	await(1, exitOK, "")
+	r := hearsay(t, "chaos", "kill", "nosuchnode", "--admin", cc.admins())
+	wantExit(t, r, exitUsage)
+	wantText(t, r.stderr, "ra, rb, rc, a, b, c")
+	cc.chaos(t, "heal")
+	cc.b.awaitReadiness(t, exitOK, "")
+}
 
-	chaos("kill", "b")
-	await(1, exitFailed, "down by a fault")
-	chaos("pause", "rb")
-	killID := strings.Fields(chaos("list"))[5] // the first cell below the table's header
-	chaos("heal", killID)
-	await(1, exitFailed, "paused by a fault")
-	chaos("heal")
-	await(1, exitOK, "")
-	if id(1) != nodes[1].ID {
+func (cc *chaosCluster) testKillAndPause(t *testing.T) {
+	cc.chaos(t, "kill", "b")
+	cc.b.awaitReadiness(t, exitFailed, "down by a fault")
+	cc.chaos(t, "pause", "rb")
+	const headerWords = 5 // of the table, whose first cell is the id of the kill
+	killID := strings.Fields(cc.chaos(t, "list"))[headerWords]
+	cc.chaos(t, "heal", killID)
+	cc.b.awaitReadiness(t, exitFailed, "paused by a fault")
+	cc.chaos(t, "heal")
+	cc.b.awaitReadiness(t, exitOK, "")
+	if cc.b.currentID(t) != cc.b.ID {
 		t.Error("a killed node has another id")
 	}
+}
 
-	chaos("wipe", "b", "--for", "1ms")
+func (cc *chaosCluster) testWipe(t *testing.T) {
+	cc.chaos(t, "wipe", "b", "--for", "1ms")
 	if !harness.AwaitTrue(func() bool {
-		return hearsay(t, "cluster", "ready", "--admin", nodes[1].Admin).code == exitOK && id(1) != nodes[1].ID
+		ready := hearsay(t, "cluster", "ready", "--admin", cc.b.Admin).code == exitOK
+		return ready && cc.b.currentID(t) != cc.b.ID
 	}) {
 		t.Error("a wiped node did not start again without its data")
 	}
+}
 
-	chaos("clock.step", "c", "--by", "-1h")
-	await(2, exitFailed, "clock")
-	chaos("heal")
-	await(2, exitOK, "")
-
-	chaos("disk.fsync_fail", "c")
-	hearsay(t, "kv", "namespace", "create", "notes", "--api", nodes[2].API) // needs a sync
-	await(2, exitFailed, "down by a fault")
-	chaos("heal")
-	await(2, exitOK, "")
-
-	chaos("pause", "b")
-	chaos("disk.stall", "c")
-	for i, p := range processes {
-		if err := p.Process.Signal(syscall.SIGTERM); err != nil {
+func (cc *chaosCluster) testTermination(t *testing.T) {
+	cc.chaos(t, "pause", "b")
+	cc.chaos(t, "disk.stall", "c")
+	for _, n := range []*chaosNode{cc.a, cc.b, cc.c} {
+		if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Error(err)
 		}
-		if err := p.Wait(); err != nil {
-			t.Errorf("%s after SIGTERM: %v, want exit code 0", nodes[i].Name, err)
+		if err := n.cmd.Wait(); err != nil {
+			t.Errorf("%s after SIGTERM: %v, want exit code 0", n.Name, err)
 		}
 	}
 }

@@ -18,14 +18,14 @@ func TestAllClocksJump(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "b-1")
 	for _, proc := range nodes {
-		proc.args = append(proc.args, "--chaos")
+		proc.flags = append(proc.flags, "--chaos")
 	}
 	initProcesses(t, nodes...)
 	for _, proc := range nodes {
-		must(t, "chaos", "clock.step", proc.ready.Name, "--by", "24h", "--for", "1h", "--admin", adminsOf(nodes...))
+		must(t, "chaos", "clock.step", proc.Name, "--by", "24h", "--for", "1h", "--admin", adminsOf(nodes...))
 	}
 	if !harness.AwaitTrue(func() bool {
-		return hearsay(t, "kv", "key", "put", "during", "v", "-n", "load", "--write", "all", "--api", nodes[0].ready.API).code == exitOK
+		return nodes[0].tryKV(t, "put", "during", "v", "--write", "all").code == exitOK
 	}) {
 		t.Fatal("the cluster accepts no write while its clocks agree")
 	}
@@ -36,12 +36,13 @@ func TestAllClocksJump(t *testing.T) {
 		s := proc.awaitStatus(t, "the advice to restore", func(s client.Status) bool {
 			return strings.Contains(s.NotReady, "restore into a new cluster")
 		})
-		if s.Consistency != "stale" || !strings.Contains(s.NotReady, "by 2") {
-			t.Errorf("%s has the consistency %s and says %q, want stale reads and the wait", s.Name, s.Consistency, s.NotReady)
+		if s.Consistency != "stale" {
+			t.Errorf("%s has the consistency %s, want stale", s.Name, s.Consistency)
 		}
-		awaitGet(t, proc, "during")
+		wantText(t, s.NotReady, "by 2") // the beginning of how far the timestamps are ahead, which is about 24 h
+		proc.awaitGet(t, "during")
 		isReady := func() bool {
-			status, _ := harness.Get(t, proc.ready.Monitor+"/readyz")
+			status, _ := harness.Get(t, proc.Monitor+"/readyz")
 			return status == http.StatusOK
 		}
 		if !harness.AwaitTrue(isReady) {
@@ -55,7 +56,7 @@ func TestAllClocksJump(t *testing.T) {
 	servesStaleReads(nodes[1])
 
 	file := filepath.Join(t.TempDir(), "backup")
-	must(t, "cluster", "backup", file, "--admin", nodes[1].ready.Admin)
+	must(t, "cluster", "backup", file, "--admin", nodes[1].Admin)
 	fresh := startDev(t, 1, 1)
 	must(t, "cluster", "restore", file, "--admin", fresh.URL())
 	must(t, "kv", "key", "get", "during", "-n", "load", "--api", fresh.Endpoints().Regions[0].Nodes[0].API)

@@ -15,22 +15,22 @@ import (
 func TestConflictDuringAPartitionIsReported(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 2, 1)
-	e := c.Endpoints()
-	a, b := e.Regions[0], e.Regions[1]
-	must(t, "kv", "namespace", "create", "notes", "--api", a.Nodes[0].API)
-	must(t, "kv", "key", "put", "k", "base", "-n", "notes", "--api", a.Nodes[0].API)
-	must(t, "kv", "key", "get", "k", "-n", "notes", "--api", b.Nodes[0].API, "--wait", harness.Patience.String())
+	regions := c.Endpoints().Regions
+	a, b := regions[0].Nodes[0], regions[1].Nodes[0]
+	must(t, "kv", "namespace", "create", "notes", "--api", a.API)
+	must(t, "kv", "key", "put", "k", "base", "-n", "notes", "--api", a.API)
+	must(t, "kv", "key", "get", "k", "-n", "notes", "--api", b.API, "--wait", harness.Patience.String())
 	if out := must(t, "cluster", "conflicts", "--admin", c.URL()); !strings.HasPrefix(out, "No conflicts") {
 		t.Errorf("cluster conflicts before there are any = %s, want it to say so", out)
 	}
-	must(t, "chaos", "cut", a.Name, b.Name, "--admin", c.URL())
-	must(t, "chaos", "cut", b.Name, a.Name, "--admin", c.URL())
-	must(t, "kv", "key", "put", "k", "one", "-n", "notes", "--api", a.Nodes[0].API)
-	must(t, "kv", "key", "put", "k", "two", "-n", "notes", "--api", b.Nodes[0].API)
+	must(t, "chaos", "cut", regions[0].Name, regions[1].Name, "--admin", c.URL())
+	must(t, "chaos", "cut", regions[1].Name, regions[0].Name, "--admin", c.URL())
+	must(t, "kv", "key", "put", "k", "one", "-n", "notes", "--api", a.API)
+	must(t, "kv", "key", "put", "k", "two", "-n", "notes", "--api", b.API)
 	must(t, "chaos", "heal", "--admin", c.URL())
 
 	var seen struct{ Conflicts []client.MergedConflict }
-	for _, at := range []string{"/nodes/" + a.Nodes[0].ID, "/nodes/" + b.Nodes[0].ID, ""} {
+	for _, at := range []string{"/nodes/" + a.ID, "/nodes/" + b.ID, ""} {
 		seen.Conflicts = nil
 		for end := time.Now().Add(harness.Patience); len(seen.Conflicts) == 0 && time.Now().Before(end); {
 			mustJSON(t, &seen, "cluster", "conflicts", "--admin", c.URL()+at)
@@ -39,11 +39,17 @@ func TestConflictDuringAPartitionIsReported(t *testing.T) {
 			t.Fatalf("conflicts at %q = %+v, want one", at, seen.Conflicts)
 		}
 		got := seen.Conflicts[0]
-		if got.Key != "k" || got.Loser.Name != a.Nodes[0].ID || got.Winner.Name != b.Nodes[0].ID || got.Loser.At.After(got.Winner.At) {
-			t.Errorf("conflict at %q = %+v, want k of %s lost to %s", at, got, a.Nodes[0].ID, b.Nodes[0].ID)
+		if got.Key != "k" {
+			t.Errorf("the conflict at %q is about the key %q, want k", at, got.Key)
+		}
+		if got.Loser.Name != a.ID || got.Winner.Name != b.ID {
+			t.Errorf("the conflict at %q says that %s lost to %s, want %s and %s", at, got.Loser.Name, got.Winner.Name, a.ID, b.ID)
+		}
+		if got.Loser.At.After(got.Winner.At) {
+			t.Errorf("the conflict at %q has a loser of %v, which is after its winner of %v", at, got.Loser.At, got.Winner.At)
 		}
 	}
-	if detectors := seen.Conflicts[0].DetectedAt; !slices.Equal(detectors, []string{a.Nodes[0].ID, b.Nodes[0].ID}) {
+	if detectors := seen.Conflicts[0].DetectedAt; !slices.Equal(detectors, []string{a.ID, b.ID}) {
 		t.Errorf("the conflict was detected at %v, want at both nodes", detectors)
 	}
 	out := must(t, "cluster", "conflicts", "--admin", c.URL())

@@ -20,14 +20,10 @@ func TestNodeSurvivesSIGHUPAndLogsWhyItStops(t *testing.T) {
 		t.Fatal(err)
 	}
 	proc.put(t, "k", "v")
-	if err := errors.Join(proc.cmd.Process.Signal(syscall.SIGTERM), proc.cmd.Wait()); err != nil {
+	if err := proc.terminate(); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"received SIGHUP", `"reason": "terminated`} {
-		if !strings.Contains(proc.stderr.String(), want) {
-			t.Errorf("the log lacks %s:\n%s", want, proc.stderr)
-		}
-	}
+	wantText(t, proc.stderr.String(), "received SIGHUP", `"reason": "terminated`)
 }
 
 func TestNodeOutlivesTheReaderOfItsLog(t *testing.T) {
@@ -55,7 +51,7 @@ func TestNodeOutlivesTheReaderOfItsLog(t *testing.T) {
 		must(t, "cluster", "ready", "--admin", admin, "--wait", harness.Patience.String())
 
 		dropped := func() bool {
-			for range 500 { // each makes a long line
+			for range 500 { // each request makes a long line in the access log, until the pipe and the buffer are full
 				harness.Get(t, "http://"+api+"/client/v4/"+strings.Repeat("x", 1000))
 			}
 			status, metrics := harness.Get(t, "http://"+monitor+"/metrics")

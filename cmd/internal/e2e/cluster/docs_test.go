@@ -124,7 +124,8 @@ func (sh docShell) run(t *testing.T, command, shown string) {
 	want := outputPattern(shown)
 	deadline := time.After(harness.Patience)
 	var first string
-	for tick := time.Tick(200 * time.Millisecond); ; {
+	tick := time.Tick(200 * time.Millisecond)
+	for {
 		output, err := attempt()
 		if err == nil && want.Match(output) {
 			return

@@ -16,15 +16,16 @@ func TestConcurrentInits(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "b-1")
 	launchAll(t, nodes[:2]...)
-	if r := hearsay(t, "cluster", "init", "--admin", nodes[0].ready.Admin); !r.failsWith(exitFailed, nodes[2].ready.Peer) {
-		t.Errorf("init while a node is down: %+v, want a failure that names %s", r, nodes[2].ready.Peer)
+	if r := hearsay(t, "cluster", "init", "--admin", nodes[0].Admin); !r.failsWith(exitFailed, nodes[2].Peer) {
+		t.Errorf("init while a node is down: %+v, want a failure that names %s", r, nodes[2].Peer)
 	}
-	nodes[0].refusesReads(t)
+	nodes[0].checkRefusesReads(t)
 
 	launchAll(t, nodes[2])
-	results := make([]client.InitResponse, 2*len(nodes))
-	errs := concurrently(results, func(i int, _ client.InitResponse) error {
-		r := hearsay(t, "cluster", "init", "--admin", nodes[i/2].ready.Admin, "--wait", harness.Patience.String(), "-o", "json")
+	asked := slices.Repeat(nodes, 2) // each node gets two calls
+	results := make([]client.InitResponse, len(asked))
+	errs := concurrently(asked, func(i int, proc *nodeProcess) error {
+		r := hearsay(t, "cluster", "init", "--admin", proc.Admin, "--wait", harness.Patience.String(), "-o", "json")
 		if r.code != exitOK {
 			return errors.New(r.stderr)
 		}
@@ -59,23 +60,23 @@ func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
 	join := nodes[0].join
 	first.join = ""
 	initProcesses(t, first)
-	id := first.clusterID(t)
+	id := first.status(t).ClusterID
 	killAll(t, first)
 
 	launchAll(t, nodes[1:]...)
 	for _, proc := range nodes[1:] {
-		if r := hearsay(t, "cluster", "init", "--admin", proc.ready.Admin); r.code != exitFailed {
-			t.Errorf("init at %s while the member is down: %+v, want a failure", proc.ready.Name, r)
+		if r := hearsay(t, "cluster", "init", "--admin", proc.Admin); r.code != exitFailed {
+			t.Errorf("init at %s while the member is down: %+v, want a failure", proc.Name, r)
 		}
-		proc.refusesReads(t)
+		proc.checkRefusesReads(t)
 	}
 
 	first.join = join
 	first.start(t)
 	for _, proc := range nodes {
-		awaitGet(t, proc, "first")
-		if got := proc.clusterID(t); got != id {
-			t.Errorf("%s is in cluster %s, want %s", proc.ready.Name, got, id)
+		proc.awaitGet(t, "first")
+		if got := proc.status(t).ClusterID; got != id {
+			t.Errorf("%s is in cluster %s, want %s", proc.Name, got, id)
 		}
 	}
 }
@@ -86,25 +87,25 @@ func TestInitFindsTheCluster(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	initProcesses(t, nodes...)
-	id := nodes[0].clusterID(t)
+	id := nodes[0].status(t).ClusterID
 	loseDisks(t, nodes[0])
 	killAll(t, nodes[1])
 	launchAll(t, nodes[0])
 	marker := filepath.Join(t.TempDir(), "done")
-	got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker-file", marker)
+	got := must(t, "cluster", "init", "--admin", nodes[0].Admin, "--marker-file", marker)
 	if !strings.Contains(got, id+") already exists") {
 		t.Errorf("init says %q, want it to say that cluster %s exists", got, id)
 	}
 	nodes[1].start(t)
-	awaitGet(t, nodes[0], "first")
+	nodes[0].awaitGet(t, "first")
 
 	// With the marker, not even the loss of all disks leads to a new cluster.
 	loseDisks(t, nodes...)
 	launchAll(t, nodes...)
-	if got := must(t, "cluster", "init", "--admin", nodes[0].ready.Admin, "--marker-file", marker); !strings.Contains(got, marker) {
+	if got := must(t, "cluster", "init", "--admin", nodes[0].Admin, "--marker-file", marker); !strings.Contains(got, marker) {
 		t.Errorf("init says %q, want it to name the marker", got)
 	}
-	if got := nodes[0].clusterID(t); got != "" {
+	if got := nodes[0].status(t).ClusterID; got != "" {
 		t.Errorf("init created cluster %s in spite of the marker", got)
 	}
 }
@@ -117,21 +118,21 @@ func TestTwoClustersStayApart(t *testing.T) {
 	for _, proc := range nodes {
 		proc.join = ""
 		initProcesses(t, proc)
-		proc.put(t, "owner", proc.ready.Name)
+		proc.put(t, "owner", proc.Name)
 	}
 	killAll(t, nodes[0])
 	nodes[0].join = join
 	nodes[0].start(t)
 	for i, proc := range nodes {
-		other := nodes[1-i].ready.Name
+		other := nodes[1-i].Name
 		proc.awaitStatus(t, "the other cluster", func(s client.Status) bool { return slices.Contains(s.Network.Foreign, other) })
 	}
 	if r := hearsay(t, "cluster", "ready", "--admin", adminsOf(nodes...)); !r.failsWith(exitFailed, "different clusters") {
 		t.Errorf("cluster ready: %+v, want a failure", r)
 	}
 	for _, proc := range nodes {
-		if got := proc.kv(t, "get", "owner"); got != proc.ready.Name {
-			t.Errorf("%s has the value of %s", proc.ready.Name, got)
+		if got := proc.kv(t, "get", "owner"); got != proc.Name {
+			t.Errorf("%s has the value of %s", proc.Name, got)
 		}
 	}
 }
@@ -139,11 +140,11 @@ func TestTwoClustersStayApart(t *testing.T) {
 // All nodes are down, and the one in everyone's --join stays away.
 func TestMembersFindEachOther(t *testing.T) {
 	t.Parallel()
-	nodes, _ := startProcesses(t)
+	nodes, _ := growRegion(t)
 	killAll(t, nodes...)
 	for _, proc := range nodes[1:] {
 		proc.start(t)
 	}
-	must(t, "kv", "key", "put", "second", "-", "-n", "load", "--api", nodes[1].ready.API)
-	awaitGet(t, nodes[2], "second")
+	must(t, "kv", "key", "put", "second", "-", "-n", "load", "--api", nodes[1].API)
+	nodes[2].awaitGet(t, "second")
 }

@@ -36,6 +36,7 @@ const (
 	largeWithin = 10 * time.Second
 )
 
+// largeValue returns a value of the largest size, whose random bytes depend only on i.
 func largeValue(i int) io.Reader {
 	return io.LimitReader(rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}), node.MaxValue)
 }
@@ -78,7 +79,8 @@ func TestLargeValues(t *testing.T) {
 		}
 		for _, srv := range nodes {
 			got := sha256.New()
-			if n, err := getBody(t.Context(), srv, fmt.Sprint("large-", i), got); err != nil || !slices.Equal(got.Sum(nil), want.Sum(nil)) {
+			n, err := getBody(t.Context(), srv, fmt.Sprint("large-", i), got)
+			if err != nil || !slices.Equal(got.Sum(nil), want.Sum(nil)) {
 				t.Errorf("large-%d at %s: %d bytes (%v), want those that were put", i, srv.Identity().Name, n, err)
 			}
 		}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"hearsay/store"
 )
 
+// members returns the names of the members that the admin port at knows.
 func members(t *testing.T, at string) []string {
 	t.Helper()
 	var seen diagnosis.Status
@@ -29,56 +29,69 @@ func members(t *testing.T, at string) []string {
 func TestNodesLeave(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 3, 1)
-	e := c.Endpoints()
 	page := c.URL()
-	name := func(i int) string { return e.Regions[i].Nodes[0].ID }
-	ports := page + client.NodesPath + name(0) + "," + page + client.NodesPath + name(2) // as if each node had its own admin port
-	for _, tt := range []struct {
-		args []string
-		want string
-	}{
-		{[]string{"forget", "nobody"}, `no member has the name or id "nobody"`},
-		{[]string{"forget", name(1)}, name(1) + " was up less than 5s ago: drain it, wait, or use --force"},
-		{[]string{"forget", name(0), "--force", "--admin", page + "/nodes/" + name(0)}, "drain it, or ask another member"},
-		{[]string{"forget"}, "needs NAME"},
-		{[]string{"drain", "nobody"}, `no node "nobody"`},
-	} {
-		out := hearsay(t, append([]string{"cluster", "--admin", page}, tt.args...)...)
-		if out.code == exitOK || !strings.Contains(out.stderr, tt.want) {
-			t.Errorf("cluster %v = %d %q, want an error with %q", tt.args, out.code, out.stderr, tt.want)
+	regions := c.Endpoints().Regions
+	first, forgotten, drained := regions[0].Nodes[0], regions[1].Nodes[0], regions[2].Nodes[0]
+	adminOf := func(name string) string { return page + client.NodesPath + name }
+	ports := adminOf(first.ID) + "," + adminOf(drained.ID) // as if each node had its own admin port
+
+	t.Run("mistakes", func(t *testing.T) {
+		for _, tt := range []struct {
+			args []string
+			want string
+		}{
+			{[]string{"forget", "nobody"}, `no member has the name or id "nobody"`},
+			{[]string{"forget", forgotten.ID}, forgotten.ID + " was up less than 5s ago: drain it, wait, or use --force"},
+			{[]string{"forget", first.ID, "--force", "--admin", adminOf(first.ID)}, "drain it, or ask another member"},
+			{[]string{"forget"}, "needs NAME"},
+			{[]string{"drain", "nobody"}, `no node "nobody"`},
+		} {
+			out := hearsay(t, append([]string{"cluster", "--admin", page}, tt.args...)...)
+			if out.code == exitOK || !strings.Contains(out.stderr, tt.want) {
+				t.Errorf("cluster %v = %d %q, want an error with %q", tt.args, out.code, out.stderr, tt.want)
+			}
 		}
-	}
+	})
 
-	must(t, "kv", "namespace", "create", "notes", "--api", e.Regions[2].Nodes[0].API)
-	must(t, "kv", "key", "put", "k", "mine", "-n", "notes", "--api", e.Regions[2].Nodes[0].API)
-	var removed struct {
-		Left  []store.NodeID
-		Epoch uint64
-	}
-	mustJSON(t, &removed, "cluster", "drain", name(2), "--admin", ports)
-	for end := time.Now().Add(harness.Patience); len(members(t, page)) > 2 && time.Now().Before(end); {
-		continue // the first node hears of it later
-	}
-	if got := members(t, page); len(removed.Left) != 1 || removed.Epoch == 0 || len(got) != 2 {
-		t.Errorf("drain = %+v, and members are %v, want one node removed and two members left", removed, got)
-	}
-	out := hearsay(t, "kv", "key", "put", "k", "late", "-n", "notes", "--api", e.Regions[2].Nodes[0].API)
-	if out.code == exitOK || !strings.Contains(out.stderr, "The node is not ready: it has left the cluster. Please ask another node.") {
-		t.Errorf("a put after the drain = %d %q, want an error that says why", out.code, out.stderr)
-	}
-	if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", e.Regions[0].Nodes[0].API); got != "mine" {
-		t.Errorf("k = %q at another node, want the value that the drained node wrote", got)
-	}
+	t.Run("drain hands the writes over", func(t *testing.T) {
+		must(t, "kv", "namespace", "create", "notes", "--api", drained.API)
+		must(t, "kv", "key", "put", "k", "mine", "-n", "notes", "--api", drained.API)
+		var removed struct {
+			Left  []store.NodeID
+			Epoch uint64
+		}
+		mustJSON(t, &removed, "cluster", "drain", drained.ID, "--admin", ports)
+		if len(removed.Left) != 1 {
+			t.Errorf("drain has removed %v, want one node", removed.Left)
+		}
+		if removed.Epoch == 0 {
+			t.Error("drain reports no epoch")
+		}
+		// The first node hears of the removal later.
+		if !harness.AwaitTrue(func() bool { return len(members(t, page)) == 2 }) {
+			t.Errorf("the members are %v, want two", members(t, page))
+		}
 
-	if out := must(t, "cluster", "forget", name(1), "--force", "--admin", ports); !strings.Contains(out, "removed: "+name(1)) {
-		t.Errorf("forget = %q, want it to name the removed node", out)
-	}
-	for end := time.Now().Add(harness.Patience); len(members(t, page)) < 2 && time.Now().Before(end); {
-		continue // it is up, and joins again
-	}
-	if out := must(t, "cluster", "drain", name(0), "--admin", page); !strings.Contains(out, "removed: "+name(0)) {
-		t.Errorf("drain of the node that serves the cluster's admin port = %q, want it to name the removed node", out)
-	}
+		out := hearsay(t, "kv", "key", "put", "k", "late", "-n", "notes", "--api", drained.API)
+		if out.code == exitOK {
+			t.Error("the drained node accepts a put")
+		}
+		wantText(t, out.stderr, "The node is not ready: it has left the cluster. Please ask another node.")
+		if got := must(t, "kv", "key", "get", "k", "-n", "notes", "--api", first.API); got != "mine" {
+			t.Errorf("k = %q at another node, want the value that the drained node wrote", got)
+		}
+	})
+
+	t.Run("a running node that is forgotten joins again", func(t *testing.T) {
+		wantText(t, must(t, "cluster", "forget", forgotten.ID, "--force", "--admin", ports), "removed: "+forgotten.ID)
+		if !harness.AwaitTrue(func() bool { return len(members(t, page)) >= 2 }) {
+			t.Errorf("%s does not join again", forgotten.ID)
+		}
+	})
+
+	t.Run("drain of the node that serves the admin port", func(t *testing.T) {
+		wantText(t, must(t, "cluster", "drain", first.ID, "--admin", page), "removed: "+first.ID)
+	})
 }
 
 // A partitioned node has a write that it cannot hand over.
@@ -100,18 +113,14 @@ func TestDrainCanBeCancelled(t *testing.T) {
 	}
 	must(t, "kv", "key", "put", "k", "again", "-n", "notes", "--api", api)
 
+	// Stopping the node also ends a drain.
 	interrupted := make(chan error)
 	go func() {
 		_, err := c.Nodes()[1].Drain(t.Context(), time.Hour)
 		interrupted <- err
 	}()
-	if err := harness.Await(t.Context(), func() error {
-		if c.Nodes()[1].Status().State != "draining" {
-			return errors.New("not draining")
-		}
-		return nil
-	}); err != nil {
-		t.Fatal(err)
+	if !harness.AwaitTrue(func() bool { return c.Nodes()[1].Status().State == "draining" }) {
+		t.Fatal("the node does not begin to drain")
 	}
 	if err := c.Nodes()[1].Close(); err != nil {
 		t.Fatal(err)
@@ -125,16 +134,16 @@ func TestNodeStaysAfterDrain(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	stays, exits := nodes[1], nodes[2]
-	stays.args = append(stays.args, "--stay-after-drain")
+	stays.flags = append(stays.flags, "--stay-after-drain")
 	initProcesses(t, nodes...)
 	for _, proc := range []*nodeProcess{stays, exits} {
-		must(t, "cluster", "drain", proc.ready.Name, "--admin", proc.ready.Admin, "--wait", harness.Patience.String())
+		must(t, "cluster", "drain", proc.Name, "--admin", proc.Admin, "--wait", harness.Patience.String())
 	}
 	if err := exits.cmd.Wait(); err != nil {
 		t.Fatalf("a drained node exited with %v", err)
 	}
 	for path, want := range map[string]int{"/healthz": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
-		if status, body := harness.Get(t, stays.ready.Monitor+path); status != want {
+		if status, body := harness.Get(t, stays.Monitor+path); status != want {
 			t.Errorf("%s of the node that stays = %d %s, want %d", path, status, body, want)
 		}
 	}

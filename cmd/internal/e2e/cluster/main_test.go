@@ -62,6 +62,34 @@ func containsAll(text string, parts ...string) bool {
 	return true
 }
 
+// wantText fails the test if out lacks any of the parts.
+func wantText(t *testing.T, out string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(out, part) {
+			t.Errorf("the output is\n%s\nwant it to say %q", out, part)
+		}
+	}
+}
+
+// rejectText fails the test if out contains any of the parts.
+func rejectText(t *testing.T, out string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if strings.Contains(out, part) {
+			t.Errorf("the output is\n%s\nwant it not to say %q", out, part)
+		}
+	}
+}
+
+// wantExit fails the test unless the command has exited with code.
+func wantExit(t *testing.T, r result, code int) {
+	t.Helper()
+	if r.code != code {
+		t.Errorf("got exit code %d, want %d: %s", r.code, code, r.stderr)
+	}
+}
+
 // hearsay runs the program to its end.
 func hearsay(t *testing.T, args ...string) result {
 	t.Helper()

@@ -99,7 +99,12 @@ func checkDashboard(t *testing.T, p *prometheus) {
 			continue
 		}
 		query := labelValues.FindStringSubmatch(expand(v.Query))
-		if query == nil || !slices.ContainsFunc(p.history(t, query[1]), func(s series) bool { return s.Metric[query[2]] != "" }) {
+		if query == nil {
+			t.Errorf("the variable %s does not use label_values: %s", v.Name, v.Query)
+			continue
+		}
+		selector, label := query[1], query[2]
+		if !slices.ContainsFunc(p.history(t, selector), func(s series) bool { return s.Metric[label] != "" }) {
 			t.Errorf("the variable %s has no values: %s", v.Name, v.Query)
 		}
 	}
@@ -113,9 +118,9 @@ func checkDashboard(t *testing.T, p *prometheus) {
 				t.Errorf("the panel %q has no data: %s", panel.Title, target.Expr)
 				continue
 			}
-			for _, label := range legendLabel.FindAllStringSubmatch(target.LegendFormat, -1) {
-				if found[0].Metric[label[1]] == "" {
-					t.Errorf("the legend of the panel %q uses the label %s, which %v lacks", panel.Title, label[1], found[0].Metric)
+			for _, match := range legendLabel.FindAllStringSubmatch(target.LegendFormat, -1) {
+				if label := match[1]; found[0].Metric[label] == "" {
+					t.Errorf("the legend of the panel %q uses the label %s, which %v lacks", panel.Title, label, found[0].Metric)
 				}
 			}
 		}
@@ -126,11 +131,13 @@ func checkDashboard(t *testing.T, p *prometheus) {
 func checkMetricList(t *testing.T, p *prometheus) {
 	t.Helper()
 	exported := make(map[string]string)
+	// These labels come from Prometheus, from a ServiceMonitor, or from the format of a histogram.
+	undocumented := []string{"__name__", "le", "job", "instance", "namespace", "service", "pod", "endpoint"}
 	histogram := regexp.MustCompile(`_seconds_(bucket|count|sum)$`)
 	for _, s := range p.history(t, `{__name__=~"hearsay_.*"}`) {
 		var labels []string
 		for _, label := range slices.Sorted(maps.Keys(s.Metric)) {
-			if !slices.Contains([]string{"__name__", "le", "job", "instance", "namespace", "service", "pod", "endpoint"}, label) {
+			if !slices.Contains(undocumented, label) {
 				labels = append(labels, "`"+label+"`")
 			}
 		}
@@ -139,13 +146,14 @@ func checkMetricList(t *testing.T, p *prometheus) {
 
 	tableRow := regexp.MustCompile("(?m)^\\| `(hearsay_\\w+)` \\|([^|]*)\\|")
 	for _, row := range tableRow.FindAllStringSubmatch(readText(t, "../../../../docs/monitoring.md"), -1) {
-		switch labels, ok := exported[row[1]]; {
+		name, documented := row[1], strings.TrimSpace(row[2])
+		switch labels, ok := exported[name]; {
 		case !ok:
-			t.Errorf("docs/monitoring.md lists %s, which no node has exported", row[1])
-		case labels != strings.TrimSpace(row[2]):
-			t.Errorf("docs/monitoring.md gives %s the labels %q, want %q", row[1], row[2], labels)
+			t.Errorf("docs/monitoring.md lists %s, which no node has exported", name)
+		case labels != documented:
+			t.Errorf("docs/monitoring.md gives %s the labels %q, want %q", name, documented, labels)
 		}
-		delete(exported, row[1])
+		delete(exported, name)
 	}
 	for name, labels := range exported {
 		t.Errorf("docs/monitoring.md lacks a row that begins with | `%s` | %s |", name, labels)

@@ -201,6 +201,6 @@ func (p *proxy) setNodes(nodes []*nodeProcess) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, proc := range nodes {
-		p.names[proc.proxy.to] = proc.ready.Name
+		p.names[proc.proxy.to] = proc.Name
 	}
 }

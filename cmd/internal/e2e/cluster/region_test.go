@@ -19,6 +19,7 @@ var regionFor = flag.Duration("region", 15*time.Second, "duration of the faults 
 
 const (
 	roamingClients = 16 // clients that use another node each time
+	putPart        = 4  // one request in this many is a put
 	roamingKeys    = 8  // few, so that clients share them
 )
 
@@ -52,8 +53,8 @@ func (a *regionAcks) roam(ctx context.Context, client int, nodes []*nodeProcess,
 	web := &http.Client{Timeout: 10 * time.Second}
 	for n := 0; ctx.Err() == nil; n++ {
 		key := fmt.Sprintf("k%d", r.IntN(roamingKeys))
-		url := nodes[r.IntN(len(nodes))].ready.API + values + key
-		if r.IntN(4) == 0 {
+		url := nodes[r.IntN(len(nodes))].API + values + key
+		if r.IntN(putPart) == 0 {
 			a.put(ctx, web, key, url, fmt.Sprintf("%d-%d", client, n))
 		} else {
 			a.get(ctx, web, key, url)
@@ -107,13 +108,13 @@ func send(ctx context.Context, web *http.Client, method, url, body string) (*htt
 	return resp, err
 }
 
-// TestRegion has clients that change nodes within a region, while nodes are killed, paused and
-// cut off.
+// TestRegion has clients that change nodes within a region, while nodes are killed, paused and cut off. A read with the
+// consistency region must reflect every write that the region had acknowledged before.
 func TestRegion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("injects faults for many seconds")
 	}
-	nodes, values := startProcesses(t, startProxy(t), startProxy(t), startProxy(t))
+	nodes, values := growRegion(t, startProxy(t), startProxy(t), startProxy(t))
 
 	acks := &regionAcks{last: make(map[string]string)}
 	ctx, stop := context.WithCancel(t.Context())
@@ -122,50 +123,16 @@ func TestRegion(t *testing.T) {
 		clients.Go(func() { acks.roam(ctx, i, nodes, values) })
 	}
 
-	r := rand.New(rand.NewPCG(4, 4))
-	upTo := func(ms int) time.Duration { return time.Duration(r.IntN(ms)) * time.Millisecond }
-	var killed, stopped, cut int
+	f := &regionFaults{t: t, nodes: nodes, random: rand.New(rand.NewPCG(4, 4))}
 	for start := time.Now(); time.Since(start) < *regionFor && acks.violation.Load() == nil; {
-		victim := nodes[r.IntN(len(nodes))]
-		other := nodes[r.IntN(len(nodes))]
-		wait(t, time.Millisecond+upTo(2000))
-		switch (killed + stopped + cut) % 3 {
-		case 0:
-			killed++
-			killAll(t, victim)
-			wait(t, upTo(1500))
-			victim.start(t)
-		case 1:
-			stopped++
-			for _, s := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
-				if err := victim.cmd.Process.Signal(s); err != nil {
-					t.Fatal(err)
-				}
-				wait(t, upTo(3000))
-			}
-		default:
-			cut++
-			for _, peer := range nodes {
-				// The victim is cut off from all nodes or from one, in one direction or both.
-				if victim == other || peer == other {
-					victim.proxy.cut(peer.ready.Name)
-					if r.IntN(2) == 0 {
-						peer.proxy.cut(victim.ready.Name)
-					}
-				}
-			}
-			wait(t, upTo(4000))
-			for _, peer := range nodes {
-				peer.proxy.heal()
-			}
-		}
+		f.injectNext()
 	}
 	stop()
 	clients.Wait()
 
 	t.Logf("writes: %d region, %d local. Reads: %d region, %d stale. %d failed requests, %d kills, %d pauses, %d cuts",
 		acks.regionWrites.Load(), acks.localWrites.Load(), acks.regionReads.Load(), acks.staleReads.Load(), acks.failed.Load(),
-		killed, stopped, cut)
+		f.kills, f.pauses, f.cuts)
 	if violation := acks.violation.Load(); violation != nil {
 		t.Error(*violation)
 	}
@@ -174,11 +141,71 @@ func TestRegion(t *testing.T) {
 	}
 }
 
-func wait(t *testing.T, d time.Duration) {
-	t.Helper()
+// regionFaults injects kills, pauses and cuts in turn, and counts them.
+type regionFaults struct {
+	t      *testing.T
+	nodes  []*nodeProcess
+	random *rand.Rand
+
+	kills, pauses, cuts int
+}
+
+// injectNext injects the next fault at a random node, and ends it again.
+func (f *regionFaults) injectNext() {
+	victim := f.nodes[f.random.IntN(len(f.nodes))]
+	other := f.nodes[f.random.IntN(len(f.nodes))]
+	f.waitUpTo(2 * time.Second)
+	switch (f.kills + f.pauses + f.cuts) % 3 {
+	case 0:
+		f.kill(victim)
+	case 1:
+		f.pause(victim)
+	default:
+		f.cut(victim, other)
+	}
+}
+
+func (f *regionFaults) kill(victim *nodeProcess) {
+	f.kills++
+	killAll(f.t, victim)
+	f.waitUpTo(1500 * time.Millisecond)
+	victim.start(f.t)
+}
+
+func (f *regionFaults) pause(victim *nodeProcess) {
+	f.pauses++
+	for _, s := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT} {
+		if err := victim.cmd.Process.Signal(s); err != nil {
+			f.t.Fatal(err)
+		}
+		f.waitUpTo(3 * time.Second)
+	}
+}
+
+// cut cuts the victim off from other or, if that is the victim itself, from all nodes. Each link fails in one
+// direction or in both.
+func (f *regionFaults) cut(victim, other *nodeProcess) {
+	f.cuts++
+	for _, peer := range f.nodes {
+		if victim == other || peer == other {
+			victim.proxy.cut(peer.Name)
+			if f.random.IntN(2) == 0 {
+				peer.proxy.cut(victim.Name)
+			}
+		}
+	}
+	f.waitUpTo(4 * time.Second)
+	for _, peer := range f.nodes {
+		peer.proxy.heal()
+	}
+}
+
+// waitUpTo waits for a random number of milliseconds.
+func (f *regionFaults) waitUpTo(limit time.Duration) {
+	milliseconds := f.random.IntN(int(limit.Milliseconds()))
 	select {
-	case <-time.After(d):
-	case <-t.Context().Done():
-		t.FailNow()
+	case <-time.After(time.Duration(milliseconds) * time.Millisecond):
+	case <-f.t.Context().Done():
+		f.t.FailNow()
 	}
 }

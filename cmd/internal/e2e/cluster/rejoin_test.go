@@ -22,7 +22,6 @@ func awaitRejoin(t *testing.T, port string, former store.NodeID) store.NodeID {
 	defer stop()
 	var s client.Status
 	err := harness.Await(ctx, func() error {
-		s = client.Status{}
 		var err error
 		switch s, err = client.NewAdmin(port).Status(ctx); {
 		case err != nil:
@@ -40,6 +39,8 @@ func awaitRejoin(t *testing.T, port string, former store.NodeID) store.NodeID {
 	return s.ID
 }
 
+// archivesIn returns what removals have left in a data directory: the names of the archived replicas, and the paths of
+// the backups with writes that the cluster has discarded.
 func archivesIn(t *testing.T, dir string) (archives, backups []string) {
 	t.Helper()
 	all, err := os.ReadDir(dir)
@@ -61,26 +62,26 @@ func archivesIn(t *testing.T, dir string) (archives, backups []string) {
 // after a restart.
 func TestRemovedProcessReturns(t *testing.T) {
 	t.Parallel()
-	nodes, _ := startProcesses(t)
+	nodes, _ := growRegion(t)
 	proc := nodes[0] // it was started without --join
 	other := nodes[1]
-	dir := proc.dataDir()
-	must(t, "cluster", "forget", proc.ready.Name, "--force", "--admin", other.ready.Admin)
-	second := awaitRejoin(t, proc.ready.Admin, store.NodeID(proc.ready.ID))
-	awaitGet(t, proc, "first")
+	dir := proc.dataDir
+	must(t, "cluster", "forget", proc.Name, "--force", "--admin", other.Admin)
+	second := awaitRejoin(t, proc.Admin, store.NodeID(proc.ID))
+	proc.awaitGet(t, "first")
 	if archives, backups := archivesIn(t, dir); len(archives) != 1 || len(backups) != 0 {
 		t.Errorf("after the removal %s has %q and %q, want one archive, and no backup of writes that others have too",
 			dir, archives, backups)
 	}
 
-	must(t, "cluster", "drain", proc.ready.Name, "--admin", proc.ready.Admin)
+	must(t, "cluster", "drain", proc.Name, "--admin", proc.Admin)
 	if err := proc.cmd.Wait(); err != nil {
 		t.Errorf("the drained process ended with %v", err)
 	}
 	proc.start(t)
-	awaitRejoin(t, proc.ready.Admin, second)
-	awaitGet(t, proc, "first")
-	if got := members(t, other.ready.Admin); len(got) != len(nodes) {
+	awaitRejoin(t, proc.Admin, second)
+	proc.awaitGet(t, "first")
+	if got := members(t, other.Admin); len(got) != len(nodes) {
 		t.Errorf("members are %v, want %d", got, len(nodes))
 	}
 }
@@ -125,8 +126,11 @@ func TestRemovedNodeKeepsItsWrites(t *testing.T) {
 
 		var r client.RestoreResponse
 		mustJSON(t, &r, "cluster", "restore", file, "--dry-run", "--admin", page)
-		if r.Written != 1 || r.Replaced.Count != 0 || r.Foreign {
-			t.Errorf("a dry run = %+v, want one key to write and none to replace", r)
+		if r.Written != 1 || r.Replaced.Count != 0 {
+			t.Errorf("a dry run would write %d keys and replace %d, want 1 and 0", r.Written, r.Replaced.Count)
+		}
+		if r.Foreign {
+			t.Error("a dry run takes the backup for one of another cluster")
 		}
 		if out := hearsay(t, "kv", "key", "get", key, "-n", "notes", "--api", page); out.code == exitOK {
 			t.Errorf("%s = %q after a dry run, want none", key, out.stdout)

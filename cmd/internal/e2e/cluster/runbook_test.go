@@ -33,7 +33,8 @@ func TestRunbook(t *testing.T) {
 
 	// The longest wait of a rule is 15 minutes before the speedup. Prometheus takes one sample per second.
 	const longestWait, margin = 15 * 60 / drillSpeedup, 5 // seconds
-	d.prometheus.await(t, fmt.Sprintf("count(count_over_time(hearsay:node[1h]) > %d) == 4", longestWait+margin))
+	const nodes = 3 + 1                                   // of both clusters
+	d.prometheus.await(t, fmt.Sprintf("count(count_over_time(hearsay:node[1h]) > %d) == %d", longestWait+margin, nodes))
 	d.finish("a healthy cluster")
 
 	d.sh.run(t, "hearsay chaos net.isolate eu-west --for 1h", "")
@@ -82,13 +83,12 @@ type drill struct {
 func startDrill(t *testing.T) *drill {
 	t.Helper()
 	d := &drill{t: t, nodes: newProcesses(t, "us-east-1", "eu-west-1", "sa-east-1"), sh: newDocShell(t)}
-	var admin, targets []string
+	var targets []string
 	for _, proc := range d.nodes {
-		proc.args = append(proc.args, "--chaos", "--disk-reserve", "1")
-		admin = append(admin, proc.ready.Admin)
-		targets = append(targets, strings.TrimPrefix(proc.ready.Monitor, "http://"))
+		proc.flags = append(proc.flags, "--chaos", "--disk-reserve", "1")
+		targets = append(targets, strings.TrimPrefix(proc.Monitor, "http://"))
 	}
-	d.sh.env = []string{"HEARSAY_ADMIN=" + strings.Join(admin, ",")}
+	d.sh.env = []string{"HEARSAY_ADMIN=" + adminsOf(d.nodes...)}
 	initProcesses(t, d.nodes...)
 	healthy := newProcesses(t, "eu-west-1")
 	initProcesses(t, healthy...)
@@ -111,7 +111,7 @@ scrape_configs:
       - targets: ["%s"]
       - targets: ["%s"]
         labels: {namespace: staging, service: hearsay, pod: eu-west-1, endpoint: monitor}
-`, strings.Join(targets, `", "`), strings.TrimPrefix(healthy[0].ready.Monitor, "http://"))
+`, strings.Join(targets, `", "`), strings.TrimPrefix(healthy[0].Monitor, "http://"))
 	d.prometheus = startPrometheus(t, t.TempDir(), config, rules)
 	return d
 }
@@ -138,8 +138,8 @@ func (d *drill) follow(heading string, repairs ...func()) {
 			heading, len(blocks), machine, len(repairs))
 	}
 	for _, block := range blocks {
-		if block[1] == "console" {
-			d.sh.runBlock(d.t, block[2])
+		if language, body := block[1], block[2]; language == "console" {
+			d.sh.runBlock(d.t, body)
 			continue
 		}
 		repairs[0]()
@@ -159,7 +159,7 @@ func (d *drill) finish(stage string, allowed ...string) {
 	d.nodes[1].put(d.t, key, stage)
 	for _, proc := range d.nodes {
 		for _, key := range d.keys {
-			awaitGet(d.t, proc, key)
+			proc.awaitGet(d.t, key)
 		}
 	}
 	var fired []string

@@ -9,22 +9,47 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
 )
 
-// A sessionClient passes its bookmark along.
+const (
+	statusOK = "200 OK"
+	// statusBehind begins the status line of a node that refuses a bookmark for now.
+	statusBehind = "503 The node does not have all writes of the bookmark yet"
+
+	// These are the times for which a request lets a node wait for writes.
+	noWait    = time.Duration(0)
+	briefWait = 20 * time.Millisecond
+	longWait  = time.Minute
+)
+
+// seconds formats a duration for a header such as Hearsay-Wait.
+func seconds(d time.Duration) string { return fmt.Sprint(d.Seconds()) }
+
+// A sessionClient reads and writes the key "hello", and passes its bookmark along.
 type sessionClient struct{ bookmark string }
 
-// ask makes a request for the key hello, which may wait for the given number of seconds.
-func (c *sessionClient) ask(t *testing.T, method, api, body, wait string) (status, answer string) {
+func (c *sessionClient) get(t *testing.T, api string, wait time.Duration) (status, value string) {
+	t.Helper()
+	return c.send(t, http.MethodGet, api, "", wait)
+}
+
+func (c *sessionClient) put(t *testing.T, api, value string, wait time.Duration) (status string) {
+	t.Helper()
+	status, _ = c.send(t, http.MethodPut, api, value, wait)
+	return status
+}
+
+func (c *sessionClient) send(t *testing.T, method, api, body string, wait time.Duration) (status, answer string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, api+"/hello", strings.NewReader(body))
 	if err != nil {
 		t.Fatal(err)
 	}
 	req.Header.Set("X-KV-Namespace", "notes")
-	req.Header.Set("Hearsay-Wait", wait)
+	req.Header.Set("Hearsay-Wait", seconds(wait))
 	if c.bookmark != "" {
 		req.Header.Set("Hearsay-Bookmark", c.bookmark)
 	}
@@ -43,92 +68,146 @@ func (c *sessionClient) ask(t *testing.T, method, api, body, wait string) (statu
 	return resp.Status, string(text)
 }
 
-// A client hops between regions, one of which receives nothing. With its bookmark, it reads
-// what it wrote or gets a 503.
+// A roamingSession is a cluster of three regions with two clients that move between them: an HTTP client, and
+// 'hearsay kv key' with a bookmark file.
+type roamingSession struct {
+	cluster *cluster
+	apis    map[string]string // by region
+
+	client       sessionClient
+	lastValue    string // that client has put
+	bookmarkFile string
+}
+
+const (
+	homeRegion     = "us-east"
+	isolatedRegion = "eu-west" // receives nothing during the partition
+)
+
+// A client hops between regions, one of which receives nothing. With its bookmark, it reads what it wrote or gets a 503.
 func TestSessionRoamsDuringAPartition(t *testing.T) {
 	t.Parallel()
-	c := startDev(t, 3, 1)
-	apis := map[string]string{}
-	for _, r := range c.Endpoints().Regions {
-		apis[r.Name] = r.Nodes[0].API
+	s := &roamingSession{
+		cluster:      startDev(t, 3, 1),
+		apis:         make(map[string]string),
+		bookmarkFile: filepath.Join(t.TempDir(), "bookmark"),
 	}
-	first := c.Endpoints().Regions[0].Name
-	const isolated = "eu-west"
-	must(t, "kv", "namespace", "create", "notes", "--api", apis[first])
-	var client sessionClient
-	if status, _ := client.ask(t, "PUT", apis[first], "0", "60"); status != "200 OK" {
-		t.Fatalf("put at %s: %s", first, status)
+	for _, r := range s.cluster.Endpoints().Regions {
+		s.apis[r.Name] = r.Nodes[0].API
 	}
-	for name, api := range apis {
-		if status, got := client.ask(t, "GET", api, "", "60"); status != "200 OK" || got != "0" {
-			t.Fatalf("get at %s: %s %q, want 0", name, status, got)
-		}
-	}
+	must(t, "kv", "namespace", "create", "notes", "--api", s.apis[homeRegion])
+	t.Run("before the partition", s.testConnected)
 
-	for name := range apis {
-		if name != isolated {
-			must(t, "chaos", "cut", name, isolated, "--admin", c.URL())
+	for region := range s.apis {
+		if region != isolatedRegion {
+			must(t, "chaos", "cut", region, isolatedRegion, "--admin", s.cluster.URL())
 		}
 	}
-	last := ""
-	for i := range 5 {
-		for name, api := range apis {
-			if name == isolated {
+	t.Run("no region returns an older value", s.testRoaming)
+	t.Run("the isolated region", s.testIsolatedRegion)
+	t.Run("a read waits for the healing", s.testHealing)
+	t.Run("the bookmark file", s.testBookmarkFile)
+}
+
+// kvKey returns the arguments of 'hearsay kv key' at a region, with the session's bookmark file.
+func (s *roamingSession) kvKey(region string, args ...string) []string {
+	flags := []string{"-n", "notes", "--bookmark-file", s.bookmarkFile, "--api", s.apis[region]}
+	return slices.Concat([]string{"kv", "key"}, args, flags)
+}
+
+func (s *roamingSession) put(t *testing.T, region, value string) {
+	t.Helper()
+	if status := s.client.put(t, s.apis[region], value, longWait); status != statusOK {
+		t.Fatalf("put at %s: %s", region, status)
+	}
+	s.lastValue = value
+}
+
+// checkFresh checks that a get at a region has returned the client's last write.
+func (s *roamingSession) checkFresh(t *testing.T, region, status, value string) {
+	t.Helper()
+	if status != statusOK || value != s.lastValue {
+		t.Errorf("get at %s: %s %q, want %q", region, status, value, s.lastValue)
+	}
+}
+
+func (s *roamingSession) testConnected(t *testing.T) {
+	s.put(t, homeRegion, "initial")
+	for region, api := range s.apis {
+		status, value := s.client.get(t, api, longWait)
+		s.checkFresh(t, region, status, value)
+	}
+}
+
+func (s *roamingSession) testRoaming(t *testing.T) {
+	for round := range 5 {
+		for writer := range s.apis {
+			if writer == isolatedRegion {
 				continue
 			}
-			last = fmt.Sprintf("%d by way of %s", i, name)
-			if status, _ := client.ask(t, "PUT", api, last, "60"); status != "200 OK" {
-				t.Fatalf("put at %s: %s", name, status)
-			}
-			for other, api := range apis {
-				status, got := client.ask(t, "GET", api, "", "0.02")
-				late := strings.HasPrefix(status, "503 The node does not have all writes of the bookmark yet")
-				fresh := status == "200 OK" && got == last
-				if !late && (other == isolated || !fresh) {
-					t.Errorf("get at %s of what was put at %s: %s %q, want %q, or at %s a 503", other, name, status, got, last, isolated)
+			s.put(t, writer, fmt.Sprintf("%d by way of %s", round, writer))
+			for reader, api := range s.apis {
+				switch status, value := s.client.get(t, api, briefWait); {
+				case strings.HasPrefix(status, statusBehind): // any region may refuse while the write is on its way
+				case reader == isolatedRegion:
+					t.Errorf("get at %s: %s %q, want a 503", reader, status, value)
+				default:
+					s.checkFresh(t, reader, status, value)
 				}
 			}
 		}
 	}
-	if status, got := (&sessionClient{}).ask(t, "GET", apis[isolated], "", "0"); status != "200 OK" || got == last {
-		t.Errorf("get at %s without a bookmark: %s %q, want an old value, which shows that the cut works", isolated, status, got)
+}
+
+func (s *roamingSession) testIsolatedRegion(t *testing.T) {
+	api := s.apis[isolatedRegion]
+	var stranger sessionClient
+	status, value := stranger.get(t, api, noWait)
+	if status != statusOK {
+		t.Errorf("get without a bookmark: %s", status)
 	}
-	if status, _ := client.ask(t, "PUT", apis[isolated], "blind", "0"); !strings.HasPrefix(status, "503 ") {
-		t.Errorf("put at %s: %s, want a 503, because the client has seen more", isolated, status)
+	if value == s.lastValue {
+		t.Errorf("get without a bookmark returns the new value %q, so the cut does not work", value)
 	}
 
-	bookmarkFile := filepath.Join(t.TempDir(), "bookmark")
-	// inSession returns the arguments of 'hearsay kv key' at a region, with the bookmark in bookmarkFile.
-	inSession := func(region string, args ...string) []string {
-		return slices.Concat([]string{"kv", "key"}, args, []string{"-n", "notes", "--bookmark-file", bookmarkFile, "--api", apis[region]})
-	}
-	must(t, inSession(first, "put", "news", "1")...)
-	if r := hearsay(t, inSession(isolated, "get", "news")...); r.code == exitOK || !strings.Contains(r.stderr, "--wait") {
-		t.Errorf("kv key get --bookmark-file at %s = %+v, want an error that names --wait", isolated, r)
+	if status := s.client.put(t, api, "blind", noWait); !strings.HasPrefix(status, "503 ") {
+		t.Errorf("put: %s, want a 503, because the client has seen more than the region", status)
 	}
 
-	behind := make(chan result, 1)
+	must(t, s.kvKey(homeRegion, "put", "news", "1")...)
+	r := hearsay(t, s.kvKey(isolatedRegion, "get", "news")...)
+	if r.code == exitOK {
+		t.Errorf("kv key get --bookmark-file returns %q, want an error", r.stdout)
+	}
+	wantText(t, r.stderr, "--wait")
+}
+
+func (s *roamingSession) testHealing(t *testing.T) {
+	waiting := make(chan result, 1)
 	go func() {
-		behind <- hearsay(t, inSession(isolated, "get", "news", "--wait", harness.Patience.String())...)
+		waiting <- hearsay(t, s.kvKey(isolatedRegion, "get", "news", "--wait", harness.Patience.String())...)
 	}()
-	client.ask(t, "GET", apis[isolated], "", "2.5") // nodes give up after 2 s by default
-	must(t, "chaos", "heal", "--admin", c.URL())
-	if r := <-behind; r.stdout != "1" {
-		t.Errorf("kv key get --wait --bookmark-file at %s = %+v, want it to wait until the partition heals", isolated, r)
-	}
-	if status, got := client.ask(t, "GET", apis[isolated], "", "60"); status != "200 OK" || got != last {
-		t.Errorf("get at %s after heal: %s %q, want %q", isolated, status, got, last)
+	// The partition must outlast the 2 s that a node waits by default, or the command would succeed without --wait.
+	const beyondDefaultWait = 2500 * time.Millisecond
+	<-time.After(beyondDefaultWait)
+	must(t, "chaos", "heal", "--admin", s.cluster.URL())
+	if r := <-waiting; r.stdout != "1" {
+		t.Errorf("kv key get --wait --bookmark-file = %+v, want it to wait until the partition heals", r)
 	}
 
-	must(t, inSession(isolated, "put", "hello", "again")...)
-	if got := must(t, inSession(first, "get", "hello")...); got != "again" {
-		t.Errorf("kv key get --bookmark-file at %s = %q, want what was put at %s", first, got, isolated)
+	status, value := s.client.get(t, s.apis[isolatedRegion], longWait)
+	s.checkFresh(t, isolatedRegion, status, value)
+}
+
+func (s *roamingSession) testBookmarkFile(t *testing.T) {
+	must(t, s.kvKey(isolatedRegion, "put", "hello", "again")...)
+	if got := must(t, s.kvKey(homeRegion, "get", "hello")...); got != "again" {
+		t.Errorf("kv key get at %s = %q, want what was put at %s", homeRegion, got, isolatedRegion)
 	}
-	if err := os.WriteFile(bookmarkFile, []byte("damaged"), 0o600); err != nil {
+
+	if err := os.WriteFile(s.bookmarkFile, []byte("damaged"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := hearsay(t, inSession(first, "get", "hello")...)
-	if !containsAll(r.stderr, "--bookmark-file "+bookmarkFile+": ", "remove the file") {
-		t.Errorf("kv key get with a damaged bookmark says %q, want the file's name and what to do", r.stderr)
-	}
+	r := hearsay(t, s.kvKey(homeRegion, "get", "hello")...)
+	wantText(t, r.stderr, "--bookmark-file "+s.bookmarkFile+": ", "remove the file")
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"net/http"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,17 +11,19 @@ import (
 	"hearsay/node/client/diagnosis"
 )
 
-// readAt reads with a staleness of at most 2 s, and lets the node wait for the given number of seconds. It returns
-// the status line, and the staleness in seconds.
-func readAt(t *testing.T, api, wait string) (status string, stale float64) {
+// maxStaleness is the staleness that readAt allows.
+const maxStaleness = 2 * time.Second
+
+// readAt reads with a bound of maxStaleness, and lets the node wait. It returns the status line, and the staleness in seconds.
+func readAt(t *testing.T, api string, wait time.Duration) (status string, stale float64) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, api+"/hello", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
 	}
 	req.Header.Set("X-KV-Namespace", "notes")
-	req.Header.Set("Hearsay-Max-Staleness", "2")
-	req.Header.Set("Hearsay-Wait", wait)
+	req.Header.Set("Hearsay-Max-Staleness", seconds(maxStaleness))
+	req.Header.Set("Hearsay-Wait", seconds(wait))
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
@@ -42,6 +43,18 @@ func clusterSeenBy(t *testing.T, c *cluster, name string) diagnosis.Status {
 	return s
 }
 
+// wantFreshRead checks that a node can respond within maxStaleness.
+func wantFreshRead(t *testing.T, when, api string) {
+	t.Helper()
+	status, stale := readAt(t, api, longWait)
+	if status != statusOK {
+		t.Fatalf("a read %s: %s", when, status)
+	}
+	if stale > maxStaleness.Seconds() {
+		t.Fatalf("a read %s is %v s stale, want at most %v", when, stale, maxStaleness)
+	}
+}
+
 // eu-west receives nothing, but the others hear it.
 func TestStalenessOfARegionCutOff(t *testing.T) {
 	t.Parallel()
@@ -57,71 +70,88 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 	must(t, "kv", "namespace", "create", "notes", "--api", here)
 	must(t, "kv", "key", "put", "hello", "world", "-n", "notes", "--api", here)
 	must(t, "kv", "key", "get", "hello", "-n", "notes", "--api", isolated, "--wait", harness.Patience.String())
-	if status, stale := readAt(t, isolated, "60"); status != "200 OK" || stale > 2 {
-		t.Fatalf("before the cut: %s, %v s stale, want 200 OK and at most 2", status, stale)
-	}
+	wantFreshRead(t, "before the cut", isolated)
 
 	for _, r := range e.Regions {
 		if r.Name != "eu-west" {
 			must(t, "chaos", "cut", r.Name, "eu-west", "--admin", c.URL())
 		}
 	}
-	cut := time.Now()
-	// Messages that are in flight may still arrive, so reads succeed for a while.
-	status, last := readAt(t, isolated, "0")
-	for strings.HasPrefix(status, "200") && time.Since(cut) < harness.Patience {
-		status, last = readAt(t, isolated, "0")
-	}
-	const want = "503 The node may be missing writes from the last 2"
-	if !strings.HasPrefix(status, want) || !strings.Contains(status, "Hearsay-Max-Staleness allows 2s") {
-		t.Errorf("read at the region cut off: %q, want %s… because only 2s are allowed", status, want)
-	}
-	if status, stale := readAt(t, isolated, "0.5"); stale < last+0.5 {
-		t.Errorf("half a second later: %s, %v s stale, want at least %v", status, stale, last+0.5)
-	}
-	if status, stale := readAt(t, here, "60"); status != "200 OK" {
-		t.Errorf("read at %s: %s, %v s stale, want 200 OK, because that node hears all others", here, status, stale)
-	}
-
-	readAt(t, isolated, "1") // this waits until the propagation bound has passed
-	if s := clusterSeenBy(t, c, "eu-west-1"); s.ExceededSince.IsZero() || *s.Staleness < 2.5 {
-		t.Errorf("the node cut off sees %+v, want the bound of 2 s exceeded because of others", s)
-	}
-	s := clusterSeenBy(t, c, "us-east-1")
-	if !s.ExceededSince.IsZero() || *harness.NodeIn(s, "eu-west-1").Staleness < 2 || len(s.Nodes) != 3 {
-		t.Errorf("the others see %+v, want the bound kept, and eu-west-1 stale", s)
-	}
-	out := must(t, "cluster", "status", "--admin", c.URL()+"/nodes/eu-west-1")
-	if !strings.Contains(out, "writes exceed the bound of 2 s since 20") {
-		t.Errorf("cluster status = %s, want it to say that the bound is exceeded", out)
-	}
-	_, metrics := harness.Get(t, c.URL()+"/nodes/eu-west-1/metrics")
-	for _, want := range []string{
-		"\nhearsay_propagation_bound_exceeded 1\n",
-		"\nhearsay_staleness_seconds ",
-		`hearsay_events_total{event="propagation_bound_exceeded"} 1`,
-	} {
-		if !strings.Contains(metrics, want) {
-			t.Errorf("the metrics of the node that is cut off lack %q", want)
+	t.Run("the region refuses bounded reads", func(t *testing.T) { testGrowingStaleness(t, isolated) })
+	t.Run("other regions serve them", func(t *testing.T) {
+		if status, stale := readAt(t, here, longWait); status != statusOK {
+			t.Errorf("read at %s: %s, %v s stale, want 200 OK, because that node hears all others", here, status, stale)
 		}
-	}
+	})
+
+	// The node refuses this read after a further second, by which time it has noticed that the propagation bound is exceeded.
+	readAt(t, isolated, time.Second)
+	t.Run("only the region raises the alarm", func(t *testing.T) { testPropagationAlarm(t, c) })
 
 	must(t, "chaos", "heal", "--admin", c.URL())
-	if status, stale := readAt(t, isolated, "60"); status != "200 OK" || stale > 2 {
-		t.Errorf("after heal: %s, %v s stale, want 200 OK and at most 2", status, stale)
+	wantFreshRead(t, "after the healing", isolated)
+	s := clusterSeenBy(t, c, "eu-west-1")
+	if !harness.NodeIn(s, "us-east-1").Member {
+		t.Errorf("after the healing, eu-west-1 does not list us-east-1 as a member: %+v", s)
 	}
-	if s := clusterSeenBy(t, c, "eu-west-1"); !harness.NodeIn(s, "us-east-1").Member || !harness.NodeIn(s, "eu-west-1").Self {
-		t.Errorf("after heal the node sees %+v, want members, itself among them", s)
+	if !harness.NodeIn(s, "eu-west-1").Self {
+		t.Errorf("after the healing, eu-west-1 does not list itself: %+v", s)
 	}
 }
 
-// The other node of a region vouches for a partitioned one, so reads stay fresh. The partitioned node may
-// still have writes at level local, and an operator must see that before forgetting it.
+func testGrowingStaleness(t *testing.T, isolated string) {
+	// Reads succeed until the last message that has arrived is older than maxStaleness.
+	var status string
+	var first float64
+	if !harness.AwaitTrue(func() bool {
+		status, first = readAt(t, isolated, noWait)
+		return status != statusOK
+	}) {
+		t.Fatal("the region that is cut off keeps serving reads")
+	}
+	wantText(t, status, "503 The node may be missing writes from the last 2", "Hearsay-Max-Staleness allows 2s")
+
+	const wait = 500 * time.Millisecond
+	if status, stale := readAt(t, isolated, wait); stale < first+wait.Seconds() {
+		t.Errorf("after a wait of %v: %s, %v s stale, want at least %v", wait, status, stale, first+wait.Seconds())
+	}
+}
+
+func testPropagationAlarm(t *testing.T, c *cluster) {
+	bound := harness.PropagationBound.Seconds()
+	inside := clusterSeenBy(t, c, "eu-west-1")
+	if inside.ExceededSince.IsZero() {
+		t.Errorf("eu-west-1 does not report that the bound is exceeded: %+v", inside)
+	}
+	if want := bound + 0.5; *inside.Staleness < want {
+		t.Errorf("eu-west-1 is %v s stale, want at least %v", *inside.Staleness, want)
+	}
+	wantText(t, must(t, "cluster", "status", "--admin", c.URL()+"/nodes/eu-west-1"), "writes exceed the bound of 2 s since 20")
+	_, metrics := harness.Get(t, c.URL()+"/nodes/eu-west-1/metrics")
+	wantText(t, metrics,
+		"\nhearsay_propagation_bound_exceeded 1\n",
+		"\nhearsay_staleness_seconds ",
+		`hearsay_events_total{event="propagation_bound_exceeded"} 1`)
+
+	outside := clusterSeenBy(t, c, "us-east-1")
+	if !outside.ExceededSince.IsZero() {
+		t.Errorf("us-east-1 reports that the bound is exceeded: %+v", outside)
+	}
+	if stale := *harness.NodeIn(outside, "eu-west-1").Staleness; stale < bound {
+		t.Errorf("us-east-1 says that eu-west-1 is %v s stale, want at least %v", stale, bound)
+	}
+	if len(outside.Nodes) != 3 {
+		t.Errorf("us-east-1 lists %d nodes, want 3", len(outside.Nodes))
+	}
+}
+
+// Reads stay fresh while one node of a region is partitioned, because the others have every write that the region has
+// acknowledged. The partitioned node may still have writes at level local, and an operator must see that before forgetting it.
 func TestCompleteUpToCountsLocalWrites(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
 	for _, proc := range nodes {
-		proc.args = append(proc.args, "--chaos")
+		proc.flags = append(proc.flags, "--chaos")
 	}
 	initProcesses(t, nodes...)
 	nodes[0].awaitStatus(t, "three grantors", func(s client.Status) bool { return len(s.Freshness.Grantors) == 3 })

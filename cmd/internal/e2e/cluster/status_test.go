@@ -23,16 +23,6 @@ func awaitStatusText(t *testing.T, ports string, want ...string) string {
 	return out
 }
 
-// rejectText fails the test if out contains any of the wrong texts.
-func rejectText(t *testing.T, out string, wrong ...string) {
-	t.Helper()
-	for _, w := range wrong {
-		if strings.Contains(out, w) {
-			t.Errorf("the output is\n%s\nwant it not to say %q", out, w)
-		}
-	}
-}
-
 func TestClusterStatusNamesAPartition(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 3, 1)
@@ -97,9 +87,9 @@ func TestReportsSayWhenNodesDidNotRespond(t *testing.T) {
 		{"kv why absent -n notes", "Only 2 of 3 nodes responded"},
 	} {
 		r := hearsay(t, append(strings.Fields(tt.command), "--admin", page)...)
-		if !r.failsWith(exitNoAnswer, "1 of 3 nodes did not respond") || !strings.Contains(r.stdout, tt.want) {
-			t.Errorf("%s: exit code %d, %q and %q; want %d and %q", tt.command, r.code, r.stdout, r.stderr, exitNoAnswer, tt.want)
-		}
+		wantExit(t, r, exitNoAnswer)
+		wantText(t, r.stderr, "1 of 3 nodes did not respond")
+		wantText(t, r.stdout, tt.want)
 	}
 	awaitStatusText(t, page, "1 of the 3 nodes in --admin did not respond")
 	if r := hearsay(t, "cluster", "ready", "--admin", page); r.code == exitOK || !strings.Contains(r.stderr, "us-east-3") {

@@ -9,10 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -100,6 +100,7 @@ func (n *novelties) inspect(frame []byte) {
 	if err != nil {
 		return
 	}
+	// Decoding drops an unknown field, so the message is shorter when this build encodes it again.
 	const lengthPrefix = 4
 	if known, err := wire.NewEncoder().Append(nil, m); err == nil && len(known)-lengthPrefix < len(frame) {
 		n.fields.Add(1)
@@ -122,7 +123,7 @@ func (r *rotation) do(session *client.Session, request func(*client.Client) erro
 	i %= len(r.nodes)
 	defer r.serving[i].RUnlock()
 	return request(&client.Client{
-		URL:         r.nodes[i].ready.API,
+		URL:         r.nodes[i].API,
 		Timeout:     harness.Patience,
 		Session:     session,
 		Level:       client.Region,
@@ -138,8 +139,8 @@ func (r *rotation) restart(t *testing.T, i int, binary string) {
 	r.serving[i].Lock()
 	defer r.serving[i].Unlock()
 	proc := r.nodes[i]
-	if err := errors.Join(proc.cmd.Process.Signal(syscall.SIGTERM), proc.cmd.Wait()); err != nil {
-		t.Fatalf("stop %s: %v: %s", proc.ready.Name, err, proc.stderr)
+	if err := proc.terminate(); err != nil {
+		t.Fatalf("stop %s: %v: %s", proc.Name, err, proc.stderr)
 	}
 	proc.binary = binary
 	proc.start(t)
@@ -148,15 +149,15 @@ func (r *rotation) restart(t *testing.T, i int, binary string) {
 // checkVersions returns an error unless every node shows the version that each node runs.
 func (r *rotation) checkVersions(t *testing.T) error {
 	for _, asked := range r.nodes {
-		table := must(t, "cluster", "status", "--admin", asked.ready.Admin)
+		table := must(t, "cluster", "status", "--admin", asked.Admin)
 		for _, proc := range r.nodes {
 			want := version.String()
 			if proc.binary != "" {
 				want = nextVersion
 			}
-			_, row, _ := strings.Cut(table, " "+proc.ready.Name+" ")
+			_, row, _ := strings.Cut(table, " "+proc.Name+" ")
 			if row, _, _ = strings.Cut(row, "\n"); !strings.HasSuffix(row, " "+want) {
-				return fmt.Errorf("%s does not show that %s runs %s:\n%s", asked.ready.Name, proc.ready.Name, want, table)
+				return fmt.Errorf("%s does not show that %s runs %s:\n%s", asked.Name, proc.Name, want, table)
 			}
 		}
 	}
@@ -181,7 +182,7 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Skip("builds another release, and restarts processes under load")
 	}
 	next := buildNextRelease(t)
-	nodes, _ := startProcesses(t, startProxy(t), startProxy(t), startProxy(t))
+	nodes, _ := growRegion(t, startProxy(t), startProxy(t), startProxy(t))
 	r := &rotation{nodes: nodes}
 	var seen novelties // by the last node, while it runs this build
 	nodes[2].proxy.setTap(seen.inspect)
@@ -196,8 +197,9 @@ func TestRollingUpgrade(t *testing.T) {
 		return err
 	}
 
-	var written [3]atomic.Int64
-	var slowest [3]time.Duration
+	const clients = 3
+	var written [clients]atomic.Int64
+	var slowest [clients]time.Duration
 	var done atomic.Bool
 	var writers sync.WaitGroup
 	defer writers.Wait()
@@ -230,6 +232,8 @@ func TestRollingUpgrade(t *testing.T) {
 		})
 	}
 
+	// roll restarts nodes on another build, one at a time, and lets the clients work after each restart.
+	const thisBuild = ""
 	roll := func(binary string, which ...int) {
 		for _, i := range which {
 			r.restart(t, i, binary)
@@ -242,15 +246,15 @@ func TestRollingUpgrade(t *testing.T) {
 				return r.checkVersions(t)
 			}); err != nil {
 				for _, proc := range nodes {
-					t.Log(hearsay(t, "cluster", "status", "--admin", proc.ready.Admin).stdout)
+					t.Log(hearsay(t, "cluster", "status", "--admin", proc.Admin).stdout)
 				}
-				t.Fatalf("after the restart of %s: %v", nodes[i].ready.Name, err)
+				t.Fatalf("after the restart of %s: %v", nodes[i].Name, err)
 			}
 		}
 	}
 
 	roll(next, 0, 1)
-	roll("", 1, 0)
+	roll(thisBuild, 1, 0)
 	kinds, fields := seen.kinds.Load(), seen.fields.Load()
 	if kinds == 0 || fields == 0 {
 		t.Errorf("this build received %d messages of the new kind and %d with the new field, want some of each", kinds, fields)
@@ -264,13 +268,13 @@ func TestRollingUpgrade(t *testing.T) {
 		for n := range int(written[writer].Load()) {
 			total++
 			for _, proc := range nodes {
-				c := &client.Client{URL: proc.ready.API, RefuseStale: true, ReadWait: client.MaxWait}
+				c := &client.Client{URL: proc.API, RefuseStale: true, ReadWait: client.MaxWait}
 				if err := check(c, writer, n); err != nil {
-					t.Fatalf("key %d of client %d at %s: %v", n, writer, proc.ready.Name, err)
+					t.Fatalf("key %d of client %d at %s: %v", n, writer, proc.Name, err)
 				}
 			}
 		}
 	}
 	t.Logf("%d writes during 7 restarts, of which the slowest took %v; this build skipped %d new messages and %d new fields",
-		total, max(slowest[0], slowest[1], slowest[2]).Round(time.Millisecond), kinds, fields)
+		total, slices.Max(slowest[:]).Round(time.Millisecond), kinds, fields)
 }

@@ -20,7 +20,8 @@ const Patience = 2 * time.Minute
 
 // Await calls done until it returns nil, or until ctx ends.
 func Await(ctx context.Context, done func() error) error {
-	for tick := time.Tick(5 * time.Millisecond); ; {
+	tick := time.Tick(5 * time.Millisecond)
+	for {
 		err := done()
 		if err == nil {
 			return nil
