@@ -96,9 +96,8 @@ func printSkipped(cmd *cobra.Command, skipped []error) {
 	}
 }
 
-// askAll sends query to every node in ports. It prints a
-// warning for each node that does not respond, and returns the number of those
-// nodes as silent.
+// askAll sends query to every node in ports. It prints a warning for each node that does not respond, and
+// returns the number of those nodes as silent.
 func askAll[T any](
 	cmd *cobra.Command,
 	ports *address,

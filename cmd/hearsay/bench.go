@@ -148,8 +148,8 @@ func newBenchResult(r *bench.Result) benchResult {
 			Reasons:    kind.Reasons,
 			Latencies:  make(map[string]float64),
 		}
-		for _, p := range benchPercentiles {
-			if o.Answered > 0 {
+		if o.Answered > 0 {
+			for _, p := range benchPercentiles {
 				o.Latencies[percentileName(p)] = milliseconds(kind.Percentile(p))
 			}
 		}

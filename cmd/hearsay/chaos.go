@@ -126,12 +126,8 @@ func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
 		f := fault.Fault{ID: strings.ToLower(rand.Text()[:faultIDLength]), For: *lasts}
 		switch {
 		case kind.Target == fault.Groups:
-			for _, group := range names {
-				if trimmed := strings.Trim(group, ","); trimmed != group && trimmed != "" {
-					return usageError("the group %q begins or ends with a comma; "+
-						"a space starts the next group, so write a group without spaces", group)
-				}
-				f.Groups = append(f.Groups, strings.FieldsFunc(group, func(r rune) bool { return r == ',' }))
+			if f.Groups, err = parseGroups(names); err != nil {
+				return err
 			}
 		case len(names) == 2:
 			f.From, f.To = names[:1], names[1:]
@@ -162,6 +158,18 @@ func newFaultCommand(spec fault.Spec, ports *address) *cobra.Command {
 		return printFaults(cmd, ports)
 	}
 	return cmd
+}
+
+// parseGroups splits each argument of a partition into the names of its nodes and regions.
+func parseGroups(args []string) (groups [][]string, err error) {
+	for _, group := range args {
+		if trimmed := strings.Trim(group, ","); trimmed != group && trimmed != "" {
+			return nil, usageError("the group %q begins or ends with a comma; "+
+				"a space starts the next group, so write a group without spaces", group)
+		}
+		groups = append(groups, strings.FieldsFunc(group, func(r rune) bool { return r == ',' }))
+	}
+	return groups, nil
 }
 
 // addParamFlags adds a flag for each parameter of spec, and adds the required ones to the command's

@@ -123,11 +123,13 @@ func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account,
 }
 
 func newNamespace(flags *kvFlags) *cobra.Command {
-	return group(&cobra.Command{
+	cmd := &cobra.Command{
 		Use:     "namespace",
 		Short:   "Create, list, rename and delete namespaces, and set their profiles",
 		Example: "  hearsay kv namespace create notes\n  hearsay kv namespace list",
-	}, newNamespaceCreate(flags), newNamespaceList(flags), newNamespaceRename(flags), newNamespaceDelete(flags), newNamespaceProfile(flags))
+	}
+	return group(cmd, newNamespaceCreate(flags), newNamespaceList(flags), newNamespaceRename(flags), newNamespaceDelete(flags),
+		newNamespaceProfile(flags))
 }
 
 func newNamespaceCreate(flags *kvFlags) *cobra.Command {
@@ -168,9 +170,12 @@ func newNamespaceList(flags *kvFlags) *cobra.Command {
 	}
 }
 
-// addNamespace adds the flag --namespace-id. The function that it returns finds the namespace that this flag
-// or the command's argument names.
-func addNamespace(cmd *cobra.Command, flags *kvFlags) func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {
+// A namespaceFinder returns the node's REST API, and the namespace that a command's argument or its
+// flag --namespace-id names.
+type namespaceFinder func(ctx context.Context, args []string) (*client.Account, client.Namespace, error)
+
+// addNamespace adds the flag --namespace-id to a command whose argument is the title of a namespace.
+func addNamespace(cmd *cobra.Command, flags *kvFlags) namespaceFinder {
 	cmd.ValidArgsFunction = firstArgs(1, namespaceNames(flags, title))
 	id := cmd.Flags().String("namespace-id", "", "id of the namespace, instead of its title")
 	return func(ctx context.Context, args []string) (*client.Account, client.Namespace, error) {

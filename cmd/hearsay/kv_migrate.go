@@ -106,7 +106,10 @@ func newExport(flags *kvFlags) *cobra.Command {
 		onResponse := node.OnResponse
 		warned := false
 		node.OnResponse = func(info client.Info) error {
-			warned = warned || warnIfStale(flags.stderr(), info.Staleness)
+			if !warned && info.Staleness > diagnosis.UsualDelay {
+				warnOfStaleExport(flags.stderr(), info.Staleness)
+				warned = true
+			}
 			return onResponse(info)
 		}
 
@@ -130,16 +133,12 @@ func awaitBatches(ctx context.Context, node client.Client) {
 	_, _ = node.Account().Namespaces(ctx)
 }
 
-func warnIfStale(stderr io.Writer, staleness time.Duration) (warned bool) {
-	if staleness <= diagnosis.UsualDelay {
-		return false
-	}
+func warnOfStaleExport(stderr io.Writer, staleness time.Duration) {
 	missing := fmt.Sprintf("writes of the last %.0f seconds", staleness.Seconds())
 	if staleness == client.UnknownStaleness {
 		missing = "writes of any age"
 	}
 	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind; see 'hearsay cluster status'\n", missing)
-	return true
 }
 
 func cloudflareURL() string {
@@ -166,7 +165,8 @@ func (f *kvFlags) cloudflare(arg string) (*migrate.Account, error) {
 	return &migrate.Account{API: api, Log: f.stderr()}, nil
 }
 
-// addCopy adds the flags that import and export share, and returns the function that runs the copy.
+// addCopy adds the flags that import and export share, and returns the function that runs the copy. If ask
+// is set, that function first asks the user for confirmation.
 func addCopy(cmd *cobra.Command, flags *kvFlags) func(to migrate.Destination, from []migrate.Source, ask bool) error {
 	var report copyReport
 	only := cmd.Flags().StringP("namespace", "n", "", "copy only the namespace with this title (default all)")

@@ -61,17 +61,7 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 		"peer ports of other nodes, separated by commas; the list may include this node")
 	cmd.Flags().StringVar(&cfg.Transport.Advertise, "advertise", "",
 		"address at which other nodes reach the peer port, if it differs from --peer; a host name is resolved again periodically")
-	cmd.Flags().StringVar(&cfg.Security.Cert, "tls-cert-file", "",
-		"PEM file with the node's certificate, which makes all ports use TLS; see 'hearsay certs'")
-	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.Key), "tls-key-file", "PEM file with the key of --tls-cert-file")
-	cmd.Flags().StringVar(&cfg.Security.CA, "tls-ca-file", "", "PEM file with the CAs that issue the certificates of the cluster's nodes")
-	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.ClusterKey), "cluster-key-file",
-		"file with the keys that encrypt UDP packets and sign bookmarks, which must be the same on all nodes")
-	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert-file", "",
-		"PEM file with a second certificate, such as one from a public CA, for clients that ask the client port for one of its names")
-	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.APIKey), "api-tls-key-file", "PEM file with the key of --api-tls-cert-file")
-	cmd.Flags().StringVar(&cfg.TokensFile, "tokens-file", "", "token file from 'hearsay token create'; "+
-		"with it, every request except a probe needs a token. The node reloads the file when it changes")
+	addSecurityFlags(cmd, &cfg)
 	reserve := cmd.Flags().Int64("disk-reserve", cfg.DiskReserve/mebibyte,
 		"the node rejects writes while fewer than this many MiB of disk space are free; 0 disables the check")
 	ballast := cmd.Flags().Int64("ballast", 128,
@@ -121,6 +111,21 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 		return runNode(cmd, cfg)
 	}
 	return cmd
+}
+
+// addSecurityFlags adds the flags for the certificates, keys and tokens of a node.
+func addSecurityFlags(cmd *cobra.Command, cfg *server.Config) {
+	cmd.Flags().StringVar(&cfg.Security.Cert, "tls-cert-file", "",
+		"PEM file with the node's certificate, which makes all ports use TLS; see 'hearsay certs'")
+	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.Key), "tls-key-file", "PEM file with the key of --tls-cert-file")
+	cmd.Flags().StringVar(&cfg.Security.CA, "tls-ca-file", "", "PEM file with the CAs that issue the certificates of the cluster's nodes")
+	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.ClusterKey), "cluster-key-file",
+		"file with the keys that encrypt UDP packets and sign bookmarks, which must be the same on all nodes")
+	cmd.Flags().StringVar(&cfg.Security.APICert, "api-tls-cert-file", "",
+		"PEM file with a second certificate, such as one from a public CA, for clients that ask the client port for one of its names")
+	cmd.Flags().Var((*keyFileFlag)(&cfg.Security.APIKey), "api-tls-key-file", "PEM file with the key of --api-tls-cert-file")
+	cmd.Flags().StringVar(&cfg.TokensFile, "tokens-file", "", "token file from 'hearsay token create'; "+
+		"with it, every request except a probe needs a token. The node reloads the file when it changes")
 }
 
 // nodeReady is the line that a node prints when it is ready.
@@ -262,7 +267,7 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 
 // configureLog gives cfg a log on standard error. format and level are the values of --log-format and --log-level.
 func configureLog(cmd *cobra.Command, cfg *server.Config, format, level string) error {
-	least, err := zapcore.ParseLevel(level)
+	lowest, err := zapcore.ParseLevel(level)
 	if err != nil {
 		return usageError("--log-level is %q, want debug, info, warn or error", level)
 	}
@@ -272,7 +277,7 @@ func configureLog(cmd *cobra.Command, cfg *server.Config, format, level string) 
 	if format == "json" {
 		encoder = zapcore.NewJSONEncoder(lines)
 	}
-	log, queue := daemon.NewLog(encoder, diagnostics(cmd.ErrOrStderr()), least)
+	log, queue := daemon.NewLog(encoder, diagnostics(cmd.ErrOrStderr()), lowest)
 	cfg.Log = log
 	cfg.DroppedLogLines = queue.Dropped
 	return nil

@@ -59,7 +59,8 @@ checked; use 'hearsay sim run' for those.
 	keep := addShrinking(cmd, &opt)
 	shard := addShard(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
-		if job.Seeds.Count < 1 || job.Config.For == 0 || opt.Jobs < 1 || job.Failures < 1 || opt.Shrink < 0 {
+		countsPositive := job.Seeds.Count > 0 && opt.Jobs > 0 && job.Failures > 0
+		if !countsPositive || job.Config.For == 0 || opt.Shrink < 0 {
 			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
 		}
 		if len(files) == 1 {
@@ -227,7 +228,7 @@ func (e exploration) String() string {
 type failureReport struct {
 	Seed        uint64        `json:"seed"`
 	Strategy    strategy.Spec `json:"strategy,omitempty"` // the default is relay
-	Like        int           `json:"runs_like_it"`
+	Like        int           `json:"runs_like_it"`       // the number of other runs that fail in the same way
 	Invariant   string        `json:"invariant"`
 	Message     string        `json:"says"`
 	Explanation string        `json:"sentence,omitempty"` // empty for a panic or a nondeterministic run

@@ -74,13 +74,8 @@ nodes with 'hearsay chaos run'.`,
 		if isSameFile(l.File, *planFile) {
 			return usageError("--plan-file %s would replace the lesson; choose another name", *planFile)
 		}
-		request.Actions = make([]play.Action, len(*actions))
-		for i, text := range *actions {
-			d := json.NewDecoder(strings.NewReader(text))
-			d.DisallowUnknownFields()
-			if err := d.Decode(&request.Actions[i]); err != nil {
-				return usageError("--do %s: %w", text, err)
-			}
+		if request.Actions, err = parseActions(*actions); err != nil {
+			return err
 		}
 		// The run is printed even if it contradicts the file, because it shows the author why.
 		if err := playLesson(cmd, l, request, *planFile); err != nil {
@@ -89,6 +84,19 @@ nodes with 'hearsay chaos run'.`,
 		return verifyLessons(cmd.ErrOrStderr(), l)
 	}
 	return cmd
+}
+
+// parseActions decodes the values of --do.
+func parseActions(texts []string) ([]play.Action, error) {
+	actions := make([]play.Action, len(texts))
+	for i, text := range texts {
+		d := json.NewDecoder(strings.NewReader(text))
+		d.DisallowUnknownFields()
+		if err := d.Decode(&actions[i]); err != nil {
+			return nil, usageError("--do %s: %w", text, err)
+		}
+	}
+	return actions, nil
 }
 
 // verifyLessons returns the mistakes in the lessons. If there are none, it writes their warnings to log.
@@ -208,7 +216,10 @@ func (c course) String() string {
 
 type playedLesson struct{ *play.Recording }
 
-func (p playedLesson) String() string {
+func (p playedLesson) String() string { return p.story() + p.lessonTable() + "\n" + p.outcome() }
+
+// story returns the faults, the operations and the notes in the order of their times.
+func (p playedLesson) story() string {
 	type moment struct {
 		at   play.Millis
 		text string
@@ -232,18 +243,28 @@ func (p playedLesson) String() string {
 	for _, m := range moments {
 		fmt.Fprintf(&text, "%7.3fs  %s\n", m.at/1000, m.text)
 	}
-	if t := p.Table; t != nil {
-		var rows []string
-		for _, cells := range slices.Concat([][]string{t.Columns}, t.Rows, [][]string{t.Result}) {
-			rows = append(rows, strings.Join(cells, "\t"))
-		}
-		fmt.Fprintf(&text, "\n%s\n%s\n", t.Title, strings.TrimSpace(table(rows)))
-	}
+	return text.String()
+}
 
+// lessonTable returns the table with which some lessons show their mechanism, or "" if there is none.
+func (p playedLesson) lessonTable() string {
+	t := p.Table
+	if t == nil {
+		return ""
+	}
 	var rows []string
-	for _, b := range p.Guarantees {
-		if b.Broken != nil {
-			rows = append(rows, row("Violated: "+b.Term, b.Broken.Text))
+	for _, cells := range slices.Concat([][]string{t.Columns}, t.Rows, [][]string{t.Result}) {
+		rows = append(rows, strings.Join(cells, "\t"))
+	}
+	return fmt.Sprintf("\n%s\n%s\n", t.Title, strings.TrimSpace(table(rows)))
+}
+
+// outcome returns the violated guarantees, the costs, the verdict and the digest.
+func (p playedLesson) outcome() string {
+	var rows []string
+	for _, g := range p.Guarantees {
+		if g.Broken != nil {
+			rows = append(rows, row("Violated: "+g.Term, g.Broken.Text))
 		}
 	}
 	for _, cost := range p.Costs {
@@ -256,5 +277,5 @@ func (p playedLesson) String() string {
 	if p.Verdict != nil {
 		rows = append(rows, row("Verdict", p.Verdict.Text))
 	}
-	return text.String() + "\n" + table(append(rows, row("Digest", p.Digest)))
+	return table(append(rows, row("Digest", p.Digest)))
 }

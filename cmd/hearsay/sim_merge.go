@@ -151,7 +151,8 @@ func runShard(
 	if err != nil {
 		return err
 	}
-	if size > experiment.MaxLogSize*3/4 {
+	const warnAbove = experiment.MaxLogSize * 3 / 4 // leaves room for the other output in the log
+	if size > warnAbove {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: the results have %d MiB, and Kubernetes keeps only 10 MiB of a log; use more shards\n",
 			size/mebibyte)
 	}

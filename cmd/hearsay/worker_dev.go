@@ -92,10 +92,11 @@ hearsay supports ` + hook.Supported + `.`,
 		if len(args) == 0 {
 			args = worker.DevArgs()
 		}
-		if err := f.run(ctx, cmd, args); ctx.Err() == nil || !errors.Is(err, context.Canceled) {
-			return err
+		err := f.run(ctx, cmd, args)
+		if interrupted := ctx.Err() != nil && errors.Is(err, context.Canceled); interrupted {
+			return nil
 		}
-		return nil // interrupted
+		return err
 	}
 	return cmd
 }
