@@ -18,11 +18,11 @@ func TestBenchReportsPartialSuccess(t *testing.T) {
 		code        int
 		want        string
 	}{
-		{"all succeed", "n", "region", 200, false, exitOK, "put"},
-		{"puts fall back", "n", "local", 200, false, exitOK, "fell back to the level local"},
-		{"only gets succeed", "n", "", 504, false, exitFailed, "requests failed"},
-		{"another server", "", "", 200, false, exitFailed, "not from the client port of a node"},
-		{"interrupted", "n", "region", 200, true, exitInterrupted, "interrupted after"},
+		{"all succeed", "n", "region", http.StatusOK, false, exitOK, "put"},
+		{"puts fall back", "n", "local", http.StatusOK, false, exitOK, "fell back to the level local"},
+		{"only gets succeed", "n", "", http.StatusGatewayTimeout, false, exitFailed, "requests failed"},
+		{"another server", "", "", http.StatusOK, false, exitFailed, "not from the client port of a node"},
+		{"interrupted", "n", "region", http.StatusOK, true, exitInterrupted, "interrupted after"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

@@ -2,7 +2,7 @@ package main
 
 import (
 	"bufio"
-	"encoding/json"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,60 +13,74 @@ import (
 
 	"hearsay/sim/consistency/application"
 	"hearsay/sim/report"
+	"hearsay/sim/scenario"
 )
+
+// A counterRun is the result of running one version of the example application under its scenario.
+type counterRun struct {
+	result
+	app     *application.Result
+	dataDir string // of the report
+}
+
+// runCounter runs a script of the example, which waits up to patienceSeconds for its count to be right.
+func runCounter(t *testing.T, script string, patienceSeconds int) counterRun {
+	t.Helper()
+	const example = "../../docs/examples/chaos-counter/"
+	dir := t.TempDir()
+	cmd := process(t.Context(), t, "chaos", "run", example+"scenario.yaml", "--report", filepath.Join(dir, "r.html"),
+		"--", "node", example+script)
+	cmd.Env = append(cmd.Env, fmt.Sprint("PATIENCE_SECONDS=", patienceSeconds))
+	var log strings.Builder
+	cmd.Stderr = &log
+	out, _ := cmd.Output() // the caller checks the exit code
+	t.Logf("%s%s", log.String(), out)
+
+	dataDir := filepath.Join(dir, "r-data")
+	var r report.Report
+	decode(t, readFile(t, filepath.Join(dataDir, "result.json")), &r)
+	return counterRun{
+		result:  result{code: cmd.ProcessState.ExitCode(), stdout: string(out), stderr: log.String()},
+		app:     r.Runs[0].Application,
+		dataDir: dataDir,
+	}
+}
 
 // TestCounterExample runs both versions of the example application as docs/chaos.md shows.
 func TestCounterExample(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs a scenario in real time, and needs Node.js")
 	}
-	const example = "../../docs/examples/chaos-counter/"
-	run := func(t *testing.T, script, patience string) (code int, stdout string, app *application.Result, data string) {
-		dir := t.TempDir()
-		cmd := process(t.Context(), t, "chaos", "run", example+"scenario.yaml", "--report", filepath.Join(dir, "r.html"),
-			"--", "node", example+script)
-		cmd.Env = append(cmd.Env, "PATIENCE_SECONDS="+patience)
-		var log strings.Builder
-		cmd.Stderr = &log
-		out, _ := cmd.Output() // the exit code is checked below
-		t.Logf("%s%s", log.String(), out)
-		data = filepath.Join(dir, "r-data")
-		var r report.Report
-		text, err := os.ReadFile(filepath.Join(data, "result.json"))
-		if err == nil {
-			err = json.Unmarshal(text, &r)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		return cmd.ProcessState.ExitCode(), string(out), r.Runs[0].Application, data
-	}
 	t.Run("broken", func(t *testing.T) {
 		t.Parallel()
-		code, out, app, data := run(t, "broken.js", "1")
-		if code != 12 || len(app.LostUpdates) == 0 {
-			t.Fatalf("the exit code is %d with %d lost updates, want 12 with some", code, len(app.LostUpdates))
+		r := runCounter(t, "broken.js", 1)
+		r.checkCode(t, int(scenario.Expectation))
+		if len(r.app.LostUpdates) == 0 {
+			t.Fatal("no update was lost")
 		}
-		update := app.LostUpdates[0]
-		byAnotherSession := update.Read.Session == update.Write.Session && update.Lost.Session != update.Write.Session
-		between := update.Read.Version < update.Lost.Version && update.Lost.Version < update.Write.Version
-		if update.Key != "visits" || update.Possible || !byAnotherSession || !between {
-			t.Errorf("the first lost update is %+v, want a write of another session between a read and its write", update)
+		update := r.app.LostUpdates[0]
+		if update.Key != "visits" || update.Possible {
+			t.Errorf("the first lost update is %+v, want a certain one of the key visits", update)
 		}
-		if !strings.Contains(out, update.Lost.Version) || !strings.Contains(out, update.Write.Version) {
-			t.Errorf("the output lacks one of the writes %s and %s", update.Lost.Version, update.Write.Version)
+		if update.Read.Session != update.Write.Session || update.Lost.Session == update.Write.Session {
+			t.Errorf("the first lost update is %+v, want one session to overwrite the write of another", update)
 		}
-		for file, want := range map[string]string{"history.jsonl": `{"op":"put","key":"visits"`, "application.jsonl": update.Lost.Version} {
-			if text, err := os.ReadFile(filepath.Join(data, file)); err != nil || !strings.Contains(string(text), want) {
-				t.Errorf("%s lacks %s: %v", file, want, err)
-			}
+		if update.Lost.Version <= update.Read.Version || update.Lost.Version >= update.Write.Version {
+			t.Errorf("the first lost update is %+v, want the lost write between the read and its write", update)
 		}
+		checkContains(t, r.stdout, update.Lost.Version, update.Write.Version)
+		checkContains(t, readFile(t, filepath.Join(r.dataDir, "history.jsonl")), `{"op":"put","key":"visits"`)
+		checkContains(t, readFile(t, filepath.Join(r.dataDir, "application.jsonl")), update.Lost.Version)
 	})
 	t.Run("fixed", func(t *testing.T) {
 		t.Parallel()
-		code, _, app, _ := run(t, "fixed.js", "50")
-		if code != exitOK || len(app.LostUpdates) > 0 || app.Faults["client.lost_response"] != app.Applied {
-			t.Errorf("the exit code is %d, and the result is %+v; want success and no lost update", code, app)
+		r := runCounter(t, "fixed.js", 50)
+		r.checkCode(t, exitOK)
+		if len(r.app.LostUpdates) > 0 {
+			t.Errorf("the lost updates are %+v, want none", r.app.LostUpdates)
+		}
+		if lost := r.app.Faults["client.lost_response"]; lost != r.app.Applied {
+			t.Errorf("%d responses were lost, and %d failed writes took effect; want equally many", lost, r.app.Applied)
 		}
 	})
 }
@@ -89,7 +103,8 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 		long  = "time: {warmup: 0s, run: 10m}\n"
 		short = "time: {warmup: 0s, run: 1s}\n"
 		late  = "faults: [{at: 9m, for: 1s, do: proc.crash, on: all}]\n"
-		// The command is this program, which takes the node and the namespace from its environment.
+		// In a script, $0 is this program and $1 is a temporary directory. The program takes the node and
+		// the namespace from its environment.
 		put = `"$0" kv key put k v`
 	)
 	page := startDev(t, 1, 3).URL()
@@ -103,7 +118,7 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 		{
 			name:     "passes",
 			scenario: long + delay + "assert: [{always: convergence}, {always: no_lost_acked_write}]",
-			script:   put + ` --api "${HEARSAY_URLS_US_EAST##*,}"`,
+			script:   put + ` --api "${HEARSAY_URLS_US_EAST##*,}"`, // the last URL of the list
 			grace:    "1m",
 			code:     exitOK,
 			want:     "client.delay: ",
@@ -122,7 +137,7 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 			scenario: long + delay,
 			script:   put + "; exit 3",
 			grace:    "1m",
-			code:     12,
+			code:     int(scenario.Expectation),
 			want:     "exited with code 3",
 		},
 		{
@@ -130,7 +145,7 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 			scenario: long + delay + "workload: {sessions: 0}",
 			script:   "true",
 			grace:    "1m",
-			code:     13,
+			code:     int(scenario.Coverage),
 			want:     "sent no request",
 		},
 		{
@@ -138,7 +153,7 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 			scenario: long + late,
 			script:   put,
 			grace:    "1m",
-			code:     13,
+			code:     int(scenario.Coverage),
 			want:     "before the first fault",
 		},
 		{
@@ -154,7 +169,7 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 			scenario: short + delay,
 			script:   "sleep 600",
 			grace:    "1ms",
-			code:     13,
+			code:     int(scenario.Coverage),
 			want:     "no request within",
 		},
 		{
@@ -233,7 +248,7 @@ func TestInterruptStopsTheCommand(t *testing.T) {
 	if err := cmd.Wait(); err == nil || !strings.Contains(log.String(), "interrupted") {
 		t.Errorf("the run ends with %v and prints\n%swant it to be interrupted", err, log.String())
 	}
-	if _, err := io.ReadAll(held); err != nil {
+	if _, err := io.ReadAll(held); err != nil { // returns only once the child is gone
 		t.Error(err)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -50,18 +51,23 @@ func TestChaosRun(t *testing.T) {
 		t.Fatalf("chaos run: %v\n%s%s", err, out, log.String())
 	}
 	var r report.Run
-	if err := json.NewDecoder(strings.NewReader(string(out))).Decode(&r); err != nil || len(r.Verdicts) == 0 { // the summary follows
+	if err := json.NewDecoder(bytes.NewReader(out)).Decode(&r); err != nil { // the summary follows the run
 		t.Fatalf("%v in %s", err, out)
+	}
+	if len(r.Verdicts) == 0 {
+		t.Fatalf("the run has no verdicts: %s", out)
 	}
 	for _, v := range r.Verdicts {
 		t.Logf("%s: %s", v.Text, v.Message)
-		if simulatorOnly := v.Text == "{always: contract}"; v.Holds == simulatorOnly || v.Unchecked != simulatorOnly {
-			t.Errorf("%s: holds is %v and not checked is %v, want %v and %v", v.Text, v.Holds, v.Unchecked, !simulatorOnly, simulatorOnly)
+		simulatorOnly := v.Text == "{always: contract}"
+		if v.Unchecked != simulatorOnly {
+			t.Errorf("%s: Unchecked = %t, want %t", v.Text, v.Unchecked, simulatorOnly)
+		}
+		if want := !simulatorOnly; v.Holds != want {
+			t.Errorf("%s: Holds = %t, want %t", v.Text, v.Holds, want)
 		}
 	}
-	if strings.Contains(string(out), "digest") || strings.Contains(string(out), `"events"`) {
-		t.Errorf("the result has fields of the simulator: %s", out)
-	}
+	checkLacks(t, string(out), "digest", `"events"`) // only the simulator has these fields
 }
 
 // On real nodes, gets take the place of a list, and they prove nothing about snapshots.
@@ -193,8 +199,9 @@ func TestFaultsThatNodesCannotEmulateAreRefused(t *testing.T) {
 			}
 		}
 		r := hearsay(t, "chaos", "run", path, "--dry-run", "--target", "compose", "--real-faults")
-		if (r.code == exitOK) != (name == "net.reset") {
-			t.Errorf("%s as a real fault gives exit code %d and %q", name, r.code, r.stderr)
+		canBeReal := name == "net.reset"
+		if accepted := r.code == exitOK; accepted != canBeReal {
+			t.Errorf("%s as a real fault gives exit code %d and %q, want it accepted: %t", name, r.code, r.stderr, canBeReal)
 		}
 	}
 }
@@ -217,16 +224,19 @@ func TestChaosDryRun(t *testing.T) {
 		t.Errorf("real nodes can run %d scenarios, want at least 20", runnable)
 	}
 	for name, want := range map[string]string{
-		"deleted-keys-come-back":        "store.gc_min_age is 2s",
-		"false-suspicions":              "member.suspect",
-		"packet-loss":                   "TCP",
-		"power-cut-before-sync":         "only a power cut does",
-		"random-faults-on-200-nodes":    "want at most 30",
-		"replace-every-node":            "",
-		"region-hears-but-cannot-speak": "",
+		"deleted-keys-come-back":     "store.gc_min_age is 2s",
+		"false-suspicions":           "member.suspect",
+		"packet-loss":                "TCP",
+		"power-cut-before-sync":      "only a power cut does",
+		"random-faults-on-200-nodes": "want at most 30",
 	} {
-		if got := refused[name]; !strings.Contains(got, want) || (want == "" && got != "") {
+		if got := refused[name]; !strings.Contains(got, want) {
 			t.Errorf("%s is refused with %q, want %q", name, got, want)
+		}
+	}
+	for _, name := range []string{"replace-every-node", "region-hears-but-cannot-speak"} {
+		if reason := refused[name]; reason != "" {
+			t.Errorf("%s is refused: %s", name, reason)
 		}
 	}
 }
@@ -252,19 +262,25 @@ func TestRandomFaults(t *testing.T) {
 	const path = "../../sim/examples/random-faults.yaml"
 	one := must(t, "chaos", "run", path, "--seed", "5", "--dry-run")
 	other := must(t, "chaos", "run", path, "--seed", "7", "--dry-run")
-	if one == other || strings.Contains("\n"+one, "\n-") {
-		t.Errorf("want different faults, and none in the warmup:\n%s\n%s", one, other)
+	if one == other {
+		t.Errorf("two seeds have the same faults:\n%s", one)
+	}
+	for line := range strings.Lines(one) {
+		if strings.HasPrefix(line, "-") { // times count from the end of the warmup
+			t.Errorf("a fault begins in the warmup: %s", line)
+		}
 	}
 	for seed := range 10 { // each seed leaves out some kinds of fault
 		must(t, "chaos", "run", path, "--seed", fmt.Sprint(seed), "--dry-run")
 	}
+}
 
+func TestTargetFileNamesTheNodeThatIsDown(t *testing.T) {
 	down := filepath.Join(t.TempDir(), "down.yaml")
 	writeFile(t, down, "nodes: [{api: 'http://127.0.0.1:1', admin: 'http://127.0.0.1:1'}]")
-	r := hearsay(t, "chaos", "run", path, "--target", down)
-	if !strings.Contains(r.stderr, "127.0.0.1:1") || strings.Contains(r.stderr, "make cluster") {
-		t.Errorf("the error is %q, want the node's address and no advice about containers", r.stderr)
-	}
+	r := hearsay(t, "chaos", "run", "../../sim/examples/random-faults.yaml", "--target", down)
+	checkContains(t, r.stderr, "127.0.0.1:1")
+	checkLacks(t, r.stderr, "make cluster") // that advice is for containers
 }
 
 func TestDryRunJoinsDirections(t *testing.T) {

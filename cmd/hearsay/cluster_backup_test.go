@@ -139,8 +139,11 @@ func TestUndoAsksFirst(t *testing.T) {
 		},
 	} {
 		r := hearsay(t, append([]string{"cluster", "restore", "night.backup"}, tt.flags...)...)
-		if got := must(t, "kv", "key", "get", "k"); r.code != tt.code || !strings.Contains(r.stdout+r.stderr, tt.says) || got != tt.want {
-			t.Errorf("%s: %+v and k = %q, want exit code %d, %q and %q", tt.name, r, got, tt.code, tt.says, tt.want)
+		if r.code != tt.code || !strings.Contains(r.stdout+r.stderr, tt.says) {
+			t.Errorf("%s: got %+v, want exit code %d and %q", tt.name, r, tt.code, tt.says)
+		}
+		if got := must(t, "kv", "key", "get", "k"); got != tt.want {
+			t.Errorf("%s: k = %q afterwards, want %q", tt.name, got, tt.want)
 		}
 	}
 }

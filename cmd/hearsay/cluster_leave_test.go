@@ -27,10 +27,16 @@ func TestDrainFailsWithoutConfirmation(t *testing.T) {
 		"it has only begun": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") },
 		"a proxy responds":  func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) },
 	} {
-		r := hearsay(t, "cluster", "drain", "n3", "--admin", fakeAdmin(t, drain))
-		if r.code == exitOK || r.stdout != "" || !strings.Contains(r.stderr, "Keep its data directory") {
-			t.Errorf("%s: drain = %+v, want a failure that says to keep the data", name, r)
-		}
+		t.Run(name, func(t *testing.T) {
+			r := hearsay(t, "cluster", "drain", "n3", "--admin", fakeAdmin(t, drain))
+			if r.code == exitOK {
+				t.Error("the drain succeeds")
+			}
+			if r.stdout != "" {
+				t.Errorf("the drain prints the result %q", r.stdout)
+			}
+			checkContains(t, r.stderr, "Keep its data directory")
+		})
 	}
 }
 

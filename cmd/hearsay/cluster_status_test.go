@@ -23,16 +23,11 @@ func TestClusterStatusShowsClockRejected(t *testing.T) {
 		ClockRejected: []client.ClockRejected{{ID: "f00d", Name: "eu-west-1", Ahead: 3600, For: 9}},
 		Peers:         []client.Peer{{ID: "b", Name: "eu-west-2", DialError: "another version of the format"}},
 	}})
-	out := s.String()
-	for _, want := range []string{
+	checkContains(t, s.String()+"\n",
 		"us-east-1 is not ready: its clock is off.\n",
 		"eu-west-2 has no connection from us-east-1: another version of the format.\n",
 		"us-east-1 rejects writes of eu-west-1 with timestamps 1h0m0s ahead: check both clocks.\n",
-	} {
-		if !strings.Contains(out+"\n", want) {
-			t.Errorf("the status is\n%s\nwant it to say %q", out, want)
-		}
-	}
+	)
 }
 
 func TestClusterStatusShowsMismatches(t *testing.T) {
@@ -76,12 +71,25 @@ func TestClusterStatusPrefersANodesOwnStatus(t *testing.T) {
 		},
 	})
 	b := harness.NodeIn(s.Status, "b")
-	c := harness.NodeIn(s.Status, "c")
-	if b.Missing == nil || *b.Missing != 2 || *b.Staleness != own || b.Status.Consistency != "stale" || b.Self {
-		t.Errorf("b = %+v, want its own figures: 2 writes behind and %v s stale", b, own)
+	if b.Missing == nil || *b.Missing != 2 {
+		t.Errorf("b = %+v, want it 2 writes behind", b)
 	}
-	if c.Missing != nil || *c.Staleness != old || c.Status != nil {
-		t.Errorf("c = %+v, want the figures of a", c)
+	if *b.Staleness != own {
+		t.Errorf("b has the staleness %v, want its own figure of %v", *b.Staleness, own)
+	}
+	if b.Status.Consistency != "stale" {
+		t.Errorf("b has the consistency %q, want stale", b.Status.Consistency)
+	}
+	if b.Self {
+		t.Error("b is marked as the first node")
+	}
+
+	c := harness.NodeIn(s.Status, "c")
+	if *c.Staleness != old {
+		t.Errorf("c has the staleness %v, want %v, as a last heard it", *c.Staleness, old)
+	}
+	if c.Missing != nil || c.Status != nil {
+		t.Errorf("c = %+v, want none of the figures that only c can report", c)
 	}
 }
 
@@ -102,8 +110,9 @@ func TestClusterStatusShowsMissingGrantors(t *testing.T) {
 	} {
 		s.Freshness.Grantors = tt.grantors
 		out := mergeStatus([]client.Status{s}).String()
-		if !strings.Contains(out, tt.want) || strings.Contains(out, "does not reach") != strings.Contains(tt.want, "does not reach") {
-			t.Errorf("with the grantors %v the status is\n%s\nwant it to say %q", tt.grantors, out, tt.want)
+		checkContains(t, out, tt.want)
+		if !strings.Contains(tt.want, "does not reach") {
+			checkLacks(t, out, "does not reach")
 		}
 	}
 }
@@ -168,9 +177,8 @@ func TestClusterStatusBound(t *testing.T) {
 	} {
 		second := client.Status{ID: "b", Name: "b", Freshness: fresh}
 		tt.change(&second.Freshness)
-		if out := mergeStatus([]client.Status{{ID: "a", Name: "a", Freshness: fresh}, second}).String(); !strings.Contains(out, tt.want) {
-			t.Errorf("the status is\n%s\nwant it to say %q", out, tt.want)
-		}
+		first := client.Status{ID: "a", Name: "a", Freshness: fresh}
+		checkContains(t, mergeStatus([]client.Status{first, second}).String(), tt.want)
 	}
 }
 
@@ -179,9 +187,7 @@ func TestClusterStatusHeadlineAgreesWithItsTable(t *testing.T) {
 	fresh := client.Freshness{Staleness: new(0.7), PropagationBound: 60, MaxSkew: 0.5, Members: []client.Member{{ID: "a"}, {ID: "b"}}}
 	behind := client.Peer{ID: "b", Name: "b", Connected: true, Staleness: new(90.5)}
 	out := mergeStatus([]client.Status{{ID: "a", Name: "a", Freshness: fresh, Peers: []client.Peer{behind}}}).String()
-	if want := "writes exceed the bound of 60 s, and those of the last 90 s may be missing"; !strings.Contains(out, want) {
-		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
-	}
+	checkContains(t, out, "writes exceed the bound of 60 s, and those of the last 90 s may be missing")
 }
 
 // The command to run for lost members depends on whether a majority remains.
@@ -195,17 +201,17 @@ func TestClusterStatusAdviceForLostMembers(t *testing.T) {
 			}
 			s.Freshness.Members = append(s.Freshness.Members, m)
 		}
-		if out := mergeStatus([]client.Status{s}).String(); !strings.Contains(out, want) || strings.Count(out, "'hearsay ") != 1 {
-			t.Errorf("with %d of 6 members lost the status is\n%s\nwant %s as the only command", lost, out, want)
+		out := mergeStatus([]client.Status{s}).String()
+		checkContains(t, out, want)
+		if n := strings.Count(out, "'hearsay "); n != 1 {
+			t.Errorf("with %d of 6 members lost the status suggests %d commands, want 1:\n%s", lost, n, out)
 		}
 	}
 }
 
 func TestClusterStatusShowsNodesThatTheFirstDoesNotKnow(t *testing.T) {
 	out := mergeStatus([]client.Status{{ID: "a", Name: "a"}, {ID: "x", Name: "stranger"}}).String()
-	if want := "stranger is ready, but a does not know it as a member"; !strings.Contains(out, want) {
-		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
-	}
+	checkContains(t, out, "stranger is ready, but a does not know it as a member")
 }
 
 // memberStatus returns the status of a node whose cluster has the members ids, of which those in
@@ -258,14 +264,8 @@ func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			out := mergeStatus(tt.statuses).String()
-			if !strings.Contains(out, tt.want) {
-				t.Errorf("the status is\n%s\nwant it to say %q", out, tt.want)
-			}
-			for _, wrong := range []string{"(new)", "cluster forget", "cluster recover", "resumes by itself"} {
-				if strings.Contains(out, wrong) {
-					t.Errorf("the output is\n%s\nwant it not to say %q", out, wrong)
-				}
-			}
+			checkContains(t, out, tt.want)
+			checkLacks(t, out, "(new)", "cluster forget", "cluster recover", "resumes by itself")
 		})
 	}
 }
@@ -273,17 +273,13 @@ func TestClusterStatusOfNodesOutsideTheCluster(t *testing.T) {
 func TestClusterStatusShowsPendingRemoval(t *testing.T) {
 	s := memberStatus("n1", "c", 4, "n1 n2 n3", "n3")
 	s.Freshness.Members[2].Forgetting = true
-	if out, want := mergeStatus([]client.Status{s}).String(), "n1 is still trying to remove n3"; !strings.Contains(out, want) {
-		t.Errorf("the status is\n%s\nwant it to say %q", out, want)
-	}
+	checkContains(t, mergeStatus([]client.Status{s}).String(), "n1 is still trying to remove n3")
 }
 
 func TestClusterStatusAsksAnAdminPort(t *testing.T) {
 	c := startDev(t, 1, 1)
 	out := must(t, "cluster", "status", "--admin", c.URL())
-	if !strings.Contains(out, "us-east-1  active  itself") || !strings.Contains(out, "within the bound of 2 s") {
-		t.Errorf("cluster status = %s, want an active us-east-1 that is within the bound", out)
-	}
+	checkContains(t, out, "us-east-1  active  itself", "within the bound of 2 s")
 	api := c.Endpoints().Regions[0].Nodes[0].API
 	if r := hearsay(t, "cluster", "status", "--admin", api); !r.exited(exitFailed, "check --admin") {
 		t.Errorf("cluster status at a client port: exit code %d, %q; want %d and advice", r.code, r.stderr, exitFailed)

@@ -4,12 +4,14 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io"
 	"net"
 	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -56,7 +58,7 @@ func TestDevReplicatesToEveryNode(t *testing.T) {
 	}
 }
 
-func TestPage(t *testing.T) {
+func TestDevServesItsPageAndItsNodes(t *testing.T) {
 	c := startDev(t, 2, 2)
 	page := c.URL()
 
@@ -86,11 +88,22 @@ func TestPage(t *testing.T) {
 	if len(view.Regions) != 2 || len(view.Links) != 2 {
 		t.Fatalf("the page shows %d regions and %d links, want 2 and 2: %s", len(view.Regions), len(view.Links), body)
 	}
-	if n := view.Statuses[3]; n.Name != "eu-west-2" || n.NotReady != "" || len(n.Peers) != 3 {
-		t.Errorf("the page shows %+v, want eu-west-2, ready and with 3 peers", n)
+	last := view.Statuses[3]
+	if last.Name != "eu-west-2" {
+		t.Errorf("the last node is %s, want eu-west-2", last.Name)
 	}
-	if l := view.Links[0]; l.CutBy != nil || l.Delay < 20*time.Millisecond || l.Delay > 60*time.Millisecond {
-		t.Errorf("the page shows %+v, want a delay of half the round trip of about 70 ms", l)
+	if last.NotReady != "" {
+		t.Errorf("the last node is %s", last.NotReady)
+	}
+	if len(last.Peers) != 3 {
+		t.Errorf("the last node has %d peers, want 3", len(last.Peers))
+	}
+	link := view.Links[0]
+	if link.CutBy != nil {
+		t.Errorf("the link is cut by %v", link.CutBy)
+	}
+	if link.Delay < 20*time.Millisecond || link.Delay > 60*time.Millisecond {
+		t.Errorf("the link has a delay of %v, want half the round trip of about 70 ms", link.Delay)
 	}
 }
 
@@ -135,39 +148,53 @@ func TestPageRefusesOtherSites(t *testing.T) {
 func TestChaosCommands(t *testing.T) {
 	c := startDev(t, 2, 1)
 	t.Setenv("HEARSAY_ADMIN", c.URL())
+	t.Run("cut and heal", func(t *testing.T) { testCutAndHeal(t, c) })
+	t.Run("kill and restart", func(t *testing.T) { testKillAndRestart(t, c) })
+	t.Run("mistakes", testChaosMistakes)
+}
+
+func testCutAndHeal(t *testing.T, c *nodetest.Cluster) {
 	us := wan.Node{Region: "us-east"}
 	eu := wan.Node{Region: "eu-west"}
+	type cuts struct{ toEU, toUS bool }
+	checkCuts := func(after string, want cuts) {
+		t.Helper()
+		if got := (cuts{toEU: c.Network().IsCut(us, eu), toUS: c.Network().IsCut(eu, us)}); got != want {
+			t.Errorf("after %s the cuts are %+v, want %+v", after, got, want)
+		}
+	}
+
 	var list faultList
 	decode(t, must(t, "chaos", "cut", "us-east", "eu-west", "-o", "json"), &list)
-	if len(list.Faults) != 1 || !c.Network().IsCut(us, eu) || c.Network().IsCut(eu, us) {
-		t.Errorf("after cut us-east eu-west: cut %t, the other way %t, faults %v; want true, false and one",
-			c.Network().IsCut(us, eu), c.Network().IsCut(eu, us), list.Faults)
+	if len(list.Faults) != 1 {
+		t.Fatalf("the faults are %v, want one", list.Faults)
 	}
+	checkCuts("cutting one direction", cuts{toEU: true})
 	must(t, "chaos", "isolate", "eu-west")
-	if !c.Network().IsCut(eu, us) {
-		t.Error("eu-west can still send after it was isolated")
-	}
+	checkCuts("isolating a region", cuts{toEU: true, toUS: true})
 	must(t, "chaos", "heal", list.Faults[0].ID)
-	if !c.Network().IsCut(us, eu) {
-		t.Error("healing one fault has also ended another")
+	checkCuts("healing only the cut", cuts{toEU: true, toUS: true})
+	if out := must(t, "chaos", "heal"); out != "No faults.\n" {
+		t.Errorf("chaos heal prints %q, want no faults", out)
 	}
-	if out := must(t, "chaos", "heal"); out != "No faults.\n" || c.Network().IsCut(us, eu) || c.Network().IsCut(eu, us) {
-		t.Errorf("after heal: %q, want no faults and no cut", out)
-	}
+	checkCuts("healing everything", cuts{})
+
 	must(t, "chaos", "cut", "us-east", "eu-west", "--for", "50ms")
 	if !harness.AwaitTrue(func() bool { return !c.Network().IsCut(us, eu) }) {
 		t.Error("a cut for 50 ms did not end")
 	}
+}
 
+func testKillAndRestart(t *testing.T, c *nodetest.Cluster) {
 	before := c.Nodes()[0]
 	must(t, "chaos", "kill", "us-east-1")
 	if !harness.AwaitTrue(func() bool { return before.Alive() != nil }) {
 		t.Error("a killed node is alive")
 	}
 	r := hearsay(t, "cluster", "status")
-	if !strings.Contains(r.stderr, "us-east-1 is down") || !strings.Contains(r.stdout, "as eu-west-1 sees it") {
-		t.Errorf("cluster status prints\n%s%swant us-east-1 down, and the view of eu-west-1", r.stderr, r.stdout)
-	}
+	checkContains(t, r.stderr, "us-east-1 is down")
+	checkContains(t, r.stdout, "as eu-west-1 sees it")
+
 	must(t, "chaos", "heal") // the page works without its first node
 	if !harness.AwaitTrue(func() bool { return c.Nodes()[0] != before && c.Ready() == nil }) {
 		t.Errorf("a killed node did not start again: %v", c.Ready())
@@ -176,7 +203,9 @@ func TestChaosCommands(t *testing.T) {
 		t.Errorf("a killed node started again as %v at %s, want %v at %s",
 			after.Identity(), after.APIAddr(), before.Identity(), before.APIAddr())
 	}
+}
 
+func testChaosMistakes(t *testing.T) {
 	for _, tt := range []struct {
 		args string
 		code int
@@ -197,11 +226,11 @@ func TestChaosCommands(t *testing.T) {
 
 // The suggested commands must lead to this cluster.
 func TestDevSuggestsVariablesForOtherPorts(t *testing.T) {
-	for page, leads := range map[string]bool{defaultGateway: false, "http://127.0.0.1:8800": true} {
+	for page, want := range map[string]bool{defaultGateway: false, "http://127.0.0.1:8800": true} {
 		nodes := []client.NodeEndpoint{{ID: "us-east-1", API: "http://127.0.0.1:8801"}}
 		e := endpoints{Gateway: page, Regions: []client.RegionEndpoints{{Name: "us-east", Nodes: nodes}}}
-		if got := strings.Contains(e.String(), "export HEARSAY_API=http://127.0.0.1:8801 HEARSAY_ADMIN="+page); got != leads {
-			t.Errorf("with the page at %s it says\n%s, want the variables to export: %v", page, e, leads)
+		if got := strings.Contains(e.String(), "export HEARSAY_API=http://127.0.0.1:8801 HEARSAY_ADMIN="+page); got != want {
+			t.Errorf("with the page at %s it says\n%s, want the variables to export: %v", page, e, want)
 		}
 	}
 }
@@ -244,11 +273,7 @@ func TestDevNamesATakenPort(t *testing.T) {
 			if r.code != tt.code || r.stdout != "" {
 				t.Errorf("exit code %d, standard output %q; want %d and nothing: %s", r.code, r.stdout, tt.code, r.stderr)
 			}
-			for _, w := range tt.want {
-				if !strings.Contains(r.stderr, w) {
-					t.Errorf("standard error %q does not say %q", r.stderr, w)
-				}
-			}
+			checkContains(t, r.stderr, tt.want...)
 		})
 	}
 }
@@ -275,7 +300,7 @@ func TestDevShowsWhyItIsNotReady(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(output, "-1") {
+	if !strings.Contains(output, "-1") { // either us-east-1 or eu-west-1
 		t.Errorf("progress is %q, want the node that is not ready", output)
 	}
 	if err := c.Close(); err != nil {
@@ -342,20 +367,26 @@ func TestDevNamesAStoppedNode(t *testing.T) {
 	}
 	data := filepath.Join(f.cluster.Dir, "us-east-1")
 	old := filepath.Join(t.TempDir(), "old")
-	for _, step := range []func() error{
-		start,
-		func() error { return os.CopyFS(old, os.DirFS(data)) },
-		start,
-		func() error { return os.RemoveAll(data) },
-		func() error { return os.Rename(old, data) },
-	} {
-		if err := step(); err != nil {
-			t.Fatal(err)
-		}
+	if err := start(); err != nil {
+		t.Fatal(err)
 	}
+	if err := os.CopyFS(old, os.DirFS(data)); err != nil {
+		t.Fatal(err)
+	}
+	if err := start(); err != nil { // this run makes the copy outdated
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.RemoveAll(data), os.Rename(old, data)); err != nil {
+		t.Fatal(err)
+	}
+
 	err := start()
-	if err == nil || !strings.Contains(err.Error(), "node us-east-1 stopped") || strings.Count(err.Error(), "not the disk") != 1 {
-		t.Errorf("start on an old copy = %v, want an error that names the node that stopped, and says why once", err)
+	if err == nil {
+		t.Fatal("the cluster starts on an old copy")
+	}
+	checkContains(t, err.Error(), "node us-east-1 stopped")
+	if n := strings.Count(err.Error(), "not the disk"); n != 1 {
+		t.Errorf("the error gives the reason %d times, want once: %v", n, err)
 	}
 }
 
@@ -382,8 +413,14 @@ func TestDevProcess(t *testing.T) {
 		t.Fatalf("first line %q: %v", line, err)
 	}
 
-	if len(e.Regions) != 2 || e.Regions[1].Name != "eu-west" || len(e.Regions[1].Nodes) != 1 || e.Regions[1].Nodes[0].ID != "eu-west-1" {
-		t.Fatalf("first line %q, want us-east with us-east-1 and eu-west with eu-west-1", line)
+	var layout []string
+	for _, r := range e.Regions {
+		for _, n := range r.Nodes {
+			layout = append(layout, n.ID+" in "+r.Name)
+		}
+	}
+	if want := []string{"us-east-1 in us-east", "eu-west-1 in eu-west"}; !slices.Equal(layout, want) {
+		t.Fatalf("the first line has the nodes %q, want %q", layout, want)
 	}
 	temporary := filepath.Join(tempDirOf(t, cmd.Env), "hearsay-dev-*")
 	if dirs, _ := filepath.Glob(temporary); len(dirs) != 1 {

@@ -102,8 +102,11 @@ func TestHelmChart(t *testing.T) {
 				checkFlagsExist(t, pod.Containers[0].Args)
 				secured := values == "insecure=false"
 				hasSecrets := len(pod.Volumes) > 0
-				if secured != hasSecrets || (secured && slices.Contains(pod.Containers[0].Args, "--insecure")) {
-					t.Errorf("%s has the arguments %q and the volumes %v", name, pod.Containers[0].Args, pod.Volumes)
+				if hasSecrets != secured {
+					t.Errorf("%s has the volumes %v, want secrets: %t", name, pod.Volumes, secured)
+				}
+				if secured && slices.Contains(pod.Containers[0].Args, "--insecure") {
+					t.Errorf("%s has the argument --insecure", name)
 				}
 			}
 			if _, ok := objects["ServiceMonitor/kv"]; !ok {

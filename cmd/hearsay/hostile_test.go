@@ -12,6 +12,7 @@ import (
 	"hearsay/node/security/bounded"
 )
 
+// hostileText sets the title of a terminal, returns to the start of the line, clears the screen, and ends with DEL.
 const hostileText = "a\x1b]0;title\a\r\u009b2J\x7f"
 
 func TestEscape(t *testing.T) {
@@ -24,6 +25,9 @@ func TestEscape(t *testing.T) {
 			t.Errorf("escape(%q) = %q, want %q", text, got, want)
 		}
 	}
+}
+
+func TestValuesAreEscapedOnATerminal(t *testing.T) {
 	terminal, err := os.Open(os.DevNull) // a character device, like a terminal
 	if err != nil {
 		t.Fatal(err)
@@ -40,14 +44,17 @@ func TestDataCannotControlTheTerminal(t *testing.T) {
 	must(t, "kv", "namespace", "create", "notes")
 	must(t, "kv", "key", "put", hostileText, hostileText+"\xff")
 	listing := must(t, "kv", "key", "list")
-	for _, text := range []string{listing, must(t, "kv", "key", "list", "-o", "text"), hearsay(t, "sim", "run", hostileText).stderr} {
-		if strings.ContainsAny(text, "\x1b\a\r\u009b\x7f") || !strings.Contains(text, "title") {
-			t.Errorf("the output is %q, want the text without control characters", text)
-		}
+	asTable := must(t, "kv", "key", "list", "-o", "text")
+	errorText := hearsay(t, "sim", "run", hostileText).stderr
+	for _, text := range []string{listing, asTable, errorText} {
+		checkContains(t, text, "title")
+		checkLacks(t, text, "\x1b", "\a", "\r", "\u009b", "\x7f")
 	}
+
 	var keys listedKeys
-	if err := json.Unmarshal([]byte(listing), &keys); err != nil || len(keys) != 1 || keys[0].Name != hostileText {
-		t.Errorf("the JSON has %+v (%v), want the exact key", keys, err)
+	decode(t, listing, &keys)
+	if len(keys) != 1 || keys[0].Name != hostileText {
+		t.Errorf("the JSON has %+v, want the exact key", keys)
 	}
 	if got := must(t, "kv", "key", "get", hostileText); got != hostileText+"\xff" {
 		t.Errorf("the value is %q, want its exact bytes", got)
@@ -109,7 +116,7 @@ func TestBulkLimits(t *testing.T) {
 		t.Errorf("a file above the limit: got %+v, want an error that names the limit", r)
 	}
 	for value, want := range map[string]error{"1": nil, "10": bounded.ErrTooLarge} {
-		held := bounded.Total{Limit: bounded.ItemOverhead + 2}
+		held := bounded.Total{Limit: bounded.ItemOverhead + int64(len("a"+"1"))}
 		if err := make(values).add(values{"a": json.RawMessage(value)}, &held); !errors.Is(err, want) {
 			t.Errorf("a result with the value %s: %v, want %v", value, err, want)
 		}

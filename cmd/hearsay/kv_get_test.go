@@ -40,10 +40,15 @@ func TestGetWaitsForANewValue(t *testing.T) {
 	stillOld := regexp.MustCompile(`after 50ms, eu-west-1 still has the value written \d+\.\d s ago`)
 	for _, condition := range conditions {
 		r := await("50ms", condition...)
-		if r.code != exitNotFound || r.stdout != "" || !stillOld.MatchString(r.stderr) {
-			t.Errorf("get --wait %v behind a cut = %+v, want exit code %d and how old the value there is", condition, r, exitNotFound)
+		r.checkCode(t, exitNotFound)
+		if r.stdout != "" {
+			t.Errorf("get --wait %v behind a cut prints the value %q", condition, r.stdout)
+		}
+		if !stillOld.MatchString(r.stderr) {
+			t.Errorf("get --wait %v behind a cut says %q, want how old the value there is", condition, r.stderr)
 		}
 	}
+
 	must(t, "chaos", "heal")
 	travelled := regexp.MustCompile(`^written \d+\.\d s ago by us-east-1; it took \d+ ms to eu-west-1\n$`)
 	for _, condition := range conditions {
@@ -52,12 +57,17 @@ func TestGetWaitsForANewValue(t *testing.T) {
 		}
 	}
 
-	var got readReport
-	decode(t, await("10s", "-o", "json").stdout, &got)
-	isNew := got.Key == "hello" && got.Value == "new" && got.Version == version
-	if !isNew || got.Node != "eu-west-1" || got.WrittenBy != "us-east-1" || *got.PropagationTime <= 0 {
-		t.Errorf("get -o json = %+v, want new as version %s, from us-east-1", got, version)
+	var report readReport
+	decode(t, await("10s", "-o", "json").stdout, &report)
+	type read struct{ key, value, version, node, writtenBy string }
+	want := read{key: "hello", value: "new", version: version, node: "eu-west-1", writtenBy: "us-east-1"}
+	if got := (read{report.Key, report.Value, report.Version, report.Node, report.WrittenBy}); got != want {
+		t.Errorf("get -o json = %+v, want %+v", got, want)
 	}
+	if *report.PropagationTime <= 0 {
+		t.Errorf("the write travelled for %v s, want more than 0", *report.PropagationTime)
+	}
+
 	r := hearsay(t, "kv", "key", "get", "hello", "--api", near.API, "--wait", "1s")
 	if !strings.HasSuffix(r.stderr, " s ago at us-east-1\n") {
 		t.Errorf("get --wait where it was written says %q, want the age and the node", r.stderr)
@@ -106,13 +116,16 @@ func TestGetWaitBoundsAHeldRead(t *testing.T) {
 	}))
 	defer counted.Close()
 	get := []string{"kv", "key", "get", "hello", "--namespace-id", id, "--api", counted.URL, "--bookmark-file", bookmark}
-	if r := hearsay(t, append(get, "--wait", "200ms")...); reads.Load() != 1 || !strings.Contains(r.stderr, "(waited 200ms)") {
-		t.Errorf("get --wait 200ms = %+v after %d reads, want one read that waited as long", r, reads.Load())
+	checkContains(t, hearsay(t, append(get, "--wait", "200ms")...).stderr, "(waited 200ms)")
+	if n := reads.Load(); n != 1 {
+		t.Errorf("get --wait 200ms sends %d reads, want one that the node delays", n)
 	}
+
+	// The request that looks up a title is delayed too, but the error is about the user's get.
 	byTitle := hearsay(t, "kv", "key", "get", "hello", "-n", "notes", "--api", far.API, "--bookmark-file", bookmark, "--wait", "50ms")
-	if text := byTitle.stderr; !strings.Contains(text, "leave out --bookmark-file") || strings.Contains(text, "list namespaces") {
-		t.Errorf("get --wait behind its bookmark says %q, want advice about flags, and no other request", text)
-	}
+	checkContains(t, byTitle.stderr, "leave out --bookmark-file")
+	checkLacks(t, byTitle.stderr, "list namespaces")
+
 	must(t, "chaos", "heal", "--admin", c.URL())
 	if r := hearsay(t, append(get, "--wait", "1h", "--timeout", "1h")...); r.stdout != "world" {
 		t.Errorf("get --wait 1h = %+v, want world", r)

@@ -23,6 +23,7 @@ func TestExportIgnoresProfile(t *testing.T) {
 	at(0, "kv namespace create notes")
 	at(0, "kv namespace profile notes --set workers-kv --bookmark-file seen")
 	wait := " -n notes --bookmark-file seen --wait " + harness.Patience.String()
+	// The read of the first key shows that node 1 has the profile, which then hides the second key from listings.
 	at(0, "kv key put first v -n notes --bookmark-file seen")
 	at(1, "kv key get first"+wait)
 	at(0, "kv key put hidden v -n notes --bookmark-file seen")
@@ -36,9 +37,13 @@ func TestExportIgnoresProfile(t *testing.T) {
 func TestCopyToCloudflareAndBack(t *testing.T) {
 	t.Setenv("HEARSAY_API", startDev(t, 1, 1).Nodes()[0].APIAddr())
 	other := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: startDev(t, 1, 1).Nodes()[0].APIAddr()})
-	var refused atomic.Bool
+	var refused atomic.Bool // the first write is refused, so that the export has to be resumed
 	cloudflare := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer secret" || (r.Method == http.MethodPut && !refused.Swap(true)) {
+		if r.Header.Get("Authorization") != "Bearer secret" {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		if r.Method == http.MethodPut && refused.CompareAndSwap(false, true) {
 			w.WriteHeader(http.StatusForbidden)
 			return
 		}
@@ -114,12 +119,13 @@ func TestAcceptedExpirationsSurviveEveryCommand(t *testing.T) {
 	t.Setenv("HEARSAY_ADMIN", c.URL())
 	t.Chdir(t.TempDir())
 	must(t, "kv", "namespace", "create", "notes")
+	const lastSecond = "253402300799" // of the year 9999, which is the latest expiration
 	for key, tt := range map[string]struct {
 		flag     string
 		accepted bool
 	}{
 		"int32":        {flag: "--ttl=2147483647", accepted: true},
-		"last":         {flag: "--expiration=253402300799", accepted: true},
+		"last":         {flag: "--expiration=" + lastSecond, accepted: true},
 		"milliseconds": {flag: "--expiration=1900000000000"},
 		"nines":        {flag: "--ttl=999999999999999"},
 	} {
@@ -136,7 +142,7 @@ func TestAcceptedExpirationsSurviveEveryCommand(t *testing.T) {
 	must(t, "cluster", "restore", "backup", "--namespace", "notes", "--as", "restored")
 	want := must(t, "kv", "key", "list", "-n", "notes")
 	for _, namespace := range []string{"copy", "restored"} {
-		if got := must(t, "kv", "key", "list", "-n", namespace); got != want || !strings.Contains(got, "253402300799") {
+		if got := must(t, "kv", "key", "list", "-n", namespace); got != want || !strings.Contains(got, lastSecond) {
 			t.Errorf("the keys of %s are\n%s\nwant\n%s", namespace, got, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/kv"
 )
 
 func TestKVCommands(t *testing.T) {
@@ -48,16 +49,16 @@ func testKey(t *testing.T, id string) {
 
 	var keys []client.Key
 	decode(t, must(t, "kv", "key", "list", "-n", "notes", "--prefix", "a", "-o", "json"), &keys)
-	if len(keys) != 1 || keys[0].Name != "a/b c%" || string(keys[0].Metadata) != `{"by":"me"}` {
-		t.Fatalf("list --prefix a = %+v, want a/b c%% with its metadata", keys)
+	if len(keys) != 1 || keys[0].Name != "a/b c%" {
+		t.Fatalf("list --prefix a = %+v, want only a/b c%%", keys)
+	}
+	if got, want := string(keys[0].Metadata), `{"by":"me"}`; got != want {
+		t.Errorf("the listed metadata is %s, want %s", got, want)
 	}
 	if left := time.Until(time.Unix(keys[0].Expiration, 0)); left < time.Hour-time.Minute || left > time.Hour+time.Minute {
 		t.Errorf("--ttl 3600 expires in %v, want about an hour", left)
 	}
-	text := must(t, "kv", "key", "list", "-n", "notes", "-o", "text")
-	if !strings.Contains(text, "plain") || !strings.Contains(text, "expires 2") {
-		t.Errorf("list = %q, want all keys and when they expire", text)
-	}
+	checkContains(t, must(t, "kv", "key", "list", "-n", "notes", "-o", "text"), "plain", "expires 2")
 
 	must(t, "kv", "key", "delete", "plain", "-n", "notes")
 	for _, args := range [][]string{
@@ -82,7 +83,8 @@ func testBulk(t *testing.T) {
 		pairs = append(pairs, fmt.Sprintf(`{"key":"bulk-%04d","value":"%d"}`, i, i))
 		keys = append(keys, fmt.Sprintf(`"bulk-%04d"`, i))
 	}
-	pairs[0] = `{"key":"bulk-0000","value":"0","metadata":"` + strings.Repeat("<", 1022) + `"}` // at the limit
+	// This metadata is at the limit, which it would exceed if the command escaped "<" for HTML.
+	pairs[0] = `{"key":"bulk-0000","value":"0","metadata":"` + strings.Repeat("<", kv.MaxMetadata-len(`""`)) + `"}`
 	array := func(list []string) string { return "[" + strings.Join(list, ",") + "]" }
 	if r := hearsayIn(t, array(pairs), "kv", "bulk", "put", "-", "-n", "notes"); r.code != exitOK {
 		t.Fatalf("bulk put: exit code %d: %s", r.code, r.stderr)
@@ -92,9 +94,16 @@ func testBulk(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.stdout), &got); err != nil {
 		t.Fatalf("bulk get: %v: %s", err, r.stderr)
 	}
-	if v, ok := got["absent"]; len(got) != n+1 || !ok || v != nil || *got["bulk-1000"] != "1000" {
-		t.Errorf("bulk get returns %d keys, want %d with absent as null", len(got), n+1)
+	if len(got) != n+1 {
+		t.Errorf("bulk get returns %d keys, want %d", len(got), n+1)
 	}
+	if v, ok := got["absent"]; !ok || v != nil {
+		t.Error("bulk get does not return null for an absent key")
+	}
+	if last := *got["bulk-1000"]; last != "1000" {
+		t.Errorf("bulk get returns %q for the last key, want 1000", last)
+	}
+
 	if r := hearsayIn(t, "n\n", "kv", "bulk", "delete", "-", "-n", "notes"); r.code != exitFailed {
 		t.Errorf("bulk delete of input that is not JSON: exit code %d, want %d", r.code, exitFailed)
 	}
@@ -108,16 +117,19 @@ func testBulk(t *testing.T) {
 
 func testNamespace(t *testing.T, id string) {
 	must(t, "kv", "namespace", "rename", "notes", "--new-name", "letters")
-	var all []namespace
+	var all namespaces
 	decode(t, must(t, "kv", "namespace", "list", "-o", "json"), &all)
-	if len(all) != 1 || all[0].ID != id || all[0].Title != "letters" {
-		t.Errorf("after the rename: %+v, want %s as the only namespace, titled letters", all, id)
+	if len(all) != 1 {
+		t.Fatalf("after the rename there are %d namespaces, want 1", len(all))
+	}
+	if all[0].ID != id || all[0].Title != "letters" {
+		t.Errorf("after the rename: %+v, want %s with the title letters", all[0], id)
 	}
 	r := hearsay(t, "kv", "namespace", "delete", "letter", "-y")
-	suggestsTitle := strings.Contains(r.stderr, "did you mean letters?") && !strings.Contains(r.stderr, "create")
-	if !r.exited(exitNotFound, `no such namespace "letter"`) || !suggestsTitle {
-		t.Errorf("delete with a mistyped title: exit code %d, %q; want %d and the similar title", r.code, r.stderr, exitNotFound)
-	}
+	r.checkCode(t, exitNotFound)
+	checkContains(t, r.stderr, `no such namespace "letter"`, "did you mean letters?")
+	checkLacks(t, r.stderr, "create") // only a write gets that advice
+
 	r = hearsay(t, "kv", "key", "put", "k", "v", "-n", "drafts")
 	if !r.exited(exitNotFound, `'hearsay kv namespace create "drafts" --api http://127.0.0.1:`) {
 		t.Errorf("put in a missing namespace: exit code %d, %q; want %d and how to create it", r.code, r.stderr, exitNotFound)

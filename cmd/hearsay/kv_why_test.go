@@ -1,7 +1,7 @@
 package main
 
 import (
-	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -15,10 +15,7 @@ import (
 func askProvenance(t *testing.T, c *nodetest.Cluster, key string) map[string]client.Provenance {
 	t.Helper()
 	var answer struct{ Nodes []client.Provenance }
-	out := must(t, "kv", "why", key, "-n", "notes", "--admin", c.URL(), "-o", "json")
-	if err := json.Unmarshal([]byte(out), &answer); err != nil {
-		t.Fatalf("kv why: %v: %s", err, out)
-	}
+	decode(t, must(t, "kv", "why", key, "-n", "notes", "--admin", c.URL(), "-o", "json"), &answer)
 	nodes := map[string]client.Provenance{}
 	for _, n := range answer.Nodes {
 		nodes[n.Name] = n
@@ -26,7 +23,7 @@ func askProvenance(t *testing.T, c *nodetest.Cluster, key string) map[string]cli
 	return nodes
 }
 
-func TestProvenance(t *testing.T) {
+func TestWhy(t *testing.T) {
 	c := startDev(t, 2, 2)
 	e := c.Endpoints()
 	writer := e.Regions[0].Nodes[0]
@@ -41,57 +38,88 @@ func TestProvenance(t *testing.T) {
 	if len(nodes) != 4 {
 		t.Fatalf("kv why lists %d nodes, want 4", len(nodes))
 	}
-	for name, n := range nodes {
-		held := n.Entry
-		hasValue := held != nil && held.Begins == "world" && held.Bytes == 5 && held.State == "live"
-		if !hasValue || held.Write.Name != writer.ID || held.Request != "r1" {
-			t.Fatalf("%s holds %+v, want world by %s", name, held, writer.ID)
-		}
-		if (name == writer.ID) != (held.Path == client.WrittenHere) || held.Path == "" {
-			t.Errorf("at %s the write has the path %q, want a known path that only the writer reports as its own", name, held.Path)
-		}
-		if name != writer.ID && (held.From == "" || held.Arrived.Before(held.Write.At)) {
-			t.Errorf("at %s the write came from %q at %v, want after it was written at %v", name, held.From, held.Arrived, held.Write.At)
-		}
+	why := func(t *testing.T, flags ...string) result {
+		return hearsay(t, append([]string{"kv", "why", "hello"}, flags...)...)
 	}
 
-	last := e.Regions[1].Nodes[1]
-	must(t, "kv", "key", "delete", "hello", "-n", "notes", "--api", last.API)
-	deletion := askProvenance(t, c, "hello")[last.ID].Entry
-	listed := len(deletion.Replaced) == 1 && deletion.Replaced[0].Name == writer.ID
-	resolved := deletion.Through >= nodes[last.ID].Entry.Write.Version // versions up to the resolved timestamp are not listed
-	if deletion.State != "deleted" || (!listed && !resolved) {
-		t.Errorf("after a delete %s holds %+v, want a deletion that replaced the write of %s", last.ID, deletion, writer.ID)
-	}
-	out := must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL())
-	if !strings.Contains(out, "REPLACED") || !strings.Contains(out, "4 nodes") {
-		t.Errorf("kv why = %s, want a table and a verdict", out)
-	}
-	must(t, "kv", "namespace", "profile", "notes", "--set", "adversarial", "--api", writer.API)
-	if !harness.AwaitTrue(func() bool {
-		return strings.Contains(must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()), "the profile is adversarial")
-	}) {
-		t.Error("kv why does not name the profile")
-	}
-	out = must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.URL())
-	if strings.Count(out, "nothing") != 4 || !strings.Contains(out, "All 4 nodes agree.") {
-		t.Errorf("kv key get --all-nodes of a missing key = %s, want nothing at 4 nodes", out)
-	}
+	t.Run("every node knows how the write arrived", func(t *testing.T) {
+		for name, n := range nodes {
+			checkArrival(t, name, n.Entry, writer.ID)
+		}
+	})
+	t.Run("a deletion names the write that it replaced", func(t *testing.T) {
+		last := e.Regions[1].Nodes[1]
+		must(t, "kv", "key", "delete", "hello", "-n", "notes", "--api", last.API)
+		deletion := askProvenance(t, c, "hello")[last.ID].Entry
+		if deletion.State != "deleted" {
+			t.Errorf("the entry is %s, want deleted", deletion.State)
+		}
+		listed := len(deletion.Replaced) == 1 && deletion.Replaced[0].Name == writer.ID
+		resolved := deletion.Through >= nodes[last.ID].Entry.Write.Version // versions up to the resolved timestamp are not listed
+		if !listed && !resolved {
+			t.Errorf("the deletion is %+v, want it to replace the write of %s", deletion, writer.ID)
+		}
+	})
+	t.Run("the text has a table and a verdict", func(t *testing.T) {
+		checkContains(t, must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()), "REPLACED", "4 nodes")
+	})
+	t.Run("the verdict names the profile", func(t *testing.T) {
+		must(t, "kv", "namespace", "profile", "notes", "--set", "adversarial", "--api", writer.API)
+		namesProfile := func() bool {
+			return strings.Contains(must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()), "the profile is adversarial")
+		}
+		if !harness.AwaitTrue(namesProfile) {
+			t.Error("kv why does not name the profile")
+		}
+	})
+	t.Run("get --all-nodes of a missing key", func(t *testing.T) {
+		out := must(t, "kv", "key", "get", "never", "-n", "notes", "--all-nodes", "--admin", c.URL())
+		if n := strings.Count(out, "nothing"); n != 4 {
+			t.Errorf("%d nodes hold nothing, want 4:\n%s", n, out)
+		}
+		checkContains(t, out, "All 4 nodes agree.")
+	})
+	t.Run("one of two nodes responds", func(t *testing.T) {
+		r := why(t, "-n", "notes", "--admin", c.URL()+"/nodes/"+writer.ID+","+c.URL()+"/nodes/nobody")
+		r.checkCode(t, exitNoResponse)
+		checkContains(t, r.stdout, "Only 1 of 2 nodes responded")
+		checkContains(t, r.stderr, "skipped: ")
+	})
+	t.Run("no node responds", func(t *testing.T) {
+		why(t, "-n", "notes", "--admin", "http://127.0.0.1:1").checkCode(t, exitNoResponse)
+	})
+	t.Run("the namespace does not exist", func(t *testing.T) {
+		r := why(t, "-n", "nodes", "--admin", c.URL())
+		r.checkCode(t, exitNotFound)
+		checkContains(t, r.stderr, `"nodes"`)
+	})
+	t.Run("no namespace is given", func(t *testing.T) { why(t).checkCode(t, exitUsage) })
+}
 
-	two := c.URL() + "/nodes/" + writer.ID + "," + c.URL() + "/nodes/nobody"
-	r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", two)
-	if r.code != exitNoResponse || !strings.Contains(r.stdout, "Only 1 of 2 nodes responded") || !strings.Contains(r.stderr, "skipped: ") {
-		t.Errorf("kv why of two ports, one of them closed: exit code %d, %q and %q, want one node and the closed port",
-			r.code, r.stdout, r.stderr)
+// checkArrival checks the entry that the node with the given name holds for the first write of TestWhy.
+func checkArrival(t *testing.T, name string, held *client.HeldEntry, writer string) {
+	t.Helper()
+	if held == nil {
+		t.Fatalf("%s holds nothing", name)
 	}
-	if r := hearsay(t, "kv", "why", "hello", "-n", "notes", "--admin", "http://127.0.0.1:1"); r.code != exitNoResponse {
-		t.Errorf("kv why where nothing listens: exit code %d, want %d", r.code, exitNoResponse)
+	got := fmt.Sprintf("%s %q of %d bytes by %s in %s", held.State, held.Begins, held.Bytes, held.Write.Name, held.Request)
+	if want := `live "world" of 5 bytes by ` + writer + " in r1"; got != want {
+		t.Errorf("%s holds %s, want %s", name, got, want)
 	}
-	if r := hearsay(t, "kv", "why", "hello", "-n", "nodes", "--admin", c.URL()); !r.exited(exitNotFound, `"nodes"`) {
-		t.Errorf("kv why in a missing namespace: exit code %d, %q, want %d and its name", r.code, r.stderr, exitNotFound)
+	if name == writer {
+		if held.Path != client.WrittenHere {
+			t.Errorf("at its writer the write has the path %q, want %q", held.Path, client.WrittenHere)
+		}
+		return
 	}
-	if r := hearsay(t, "kv", "why", "hello"); r.code != exitUsage {
-		t.Errorf("kv why without a namespace: exit code %d, want %d", r.code, exitUsage)
+	if held.Path == "" || held.Path == client.WrittenHere {
+		t.Errorf("at %s the write has the path %q, want one from another node", name, held.Path)
+	}
+	if held.From == "" {
+		t.Errorf("%s does not know which node sent the write", name)
+	}
+	if held.Arrived.Before(held.Write.At) {
+		t.Errorf("the write arrived at %s at %v, before it was made at %v", name, held.Arrived, held.Write.At)
 	}
 }
 

@@ -45,6 +45,34 @@ func (r result) exited(code int, message string) bool {
 	return r.code == code && strings.Contains(r.stderr, message)
 }
 
+// checkCode ends the test unless the command ended with the given exit code.
+func (r result) checkCode(t *testing.T, want int) {
+	t.Helper()
+	if r.code != want {
+		t.Fatalf("exit code %d, want %d:\n%s%s", r.code, want, r.stdout, r.stderr)
+	}
+}
+
+// checkContains reports each of parts that text lacks.
+func checkContains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing from:\n%s", part, text)
+		}
+	}
+}
+
+// checkLacks reports each of parts that text contains.
+func checkLacks(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if strings.Contains(text, part) {
+			t.Errorf("%q should not be in:\n%s", part, text)
+		}
+	}
+}
+
 // hearsay runs a command line in this process.
 func hearsay(t *testing.T, args ...string) result {
 	t.Helper()
@@ -95,6 +123,15 @@ func decode(t *testing.T, text string, v any) {
 	if err := json.Unmarshal([]byte(text), v); err != nil {
 		t.Fatalf("%v in %s", err, text)
 	}
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
 }
 
 func writeFile(t *testing.T, path, text string) {

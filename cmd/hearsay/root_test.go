@@ -12,7 +12,7 @@ import (
 )
 
 // A command that the user is meant to copy begins like the user's own.
-func TestNextCommandRunsAsItStands(t *testing.T) {
+func TestSuggestedCommandUsesThePathOfTheProgram(t *testing.T) {
 	for called, want := range map[string]string{
 		"bin/hearsay":       "bin/hearsay sim run my.yaml",
 		"/my tools/hearsay": "'/my tools/hearsay' sim run my.yaml",
@@ -59,18 +59,25 @@ func TestEveryCommandHasJSON(t *testing.T) {
 	visit(newRoot())
 }
 
-func TestWriteOfOneNodeIsReported(t *testing.T) {
-	for consistency, want := range map[string]string{"region": "", "local": "only us-east-1 has confirmed the write"} {
+func TestWriteThatOnlyOneNodeConfirmsWarns(t *testing.T) {
+	// put returns the warnings of a write that the node acknowledges with the given consistency.
+	put := func(consistency string) string {
 		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Hearsay-Consistency", consistency)
 			w.Header().Set("Hearsay-Node", "us-east-1")
 			w.Write([]byte(`{"success":true}`))
 		}))
+		defer srv.Close()
 		r := hearsay(t, "kv", "key", "put", "k", "v", "--namespace-id", "n", "--api", srv.URL)
-		srv.Close()
-		if r.code != exitOK || r.stdout != "" || (r.stderr == "") != (want == "") || !strings.Contains(r.stderr, want) {
-			t.Errorf("a write acknowledged %s: exit code %d, %q and %q, want %q", consistency, r.code, r.stdout, r.stderr, want)
+		r.checkCode(t, exitOK)
+		if r.stdout != "" {
+			t.Errorf("a write with the consistency %s prints %q, want nothing", consistency, r.stdout)
 		}
+		return r.stderr
+	}
+	checkContains(t, put("local"), "only us-east-1 has confirmed the write")
+	if warnings := put("region"); warnings != "" {
+		t.Errorf("a write that its region confirms warns: %s", warnings)
 	}
 }
 
@@ -156,8 +163,9 @@ func TestOnlyTheDefaultAddressSuggestsDev(t *testing.T) {
 		{err: client.NoResponseError{URL: "https://10.0.0.1:8704", Endpoint: client.MonitorPort}},
 	} {
 		got := explainError(newRoot(), &tt.err)
-		if strings.Contains(got, "hearsay dev") != tt.dev || !strings.Contains(got, portFlags[tt.err.Endpoint]) {
-			t.Errorf("the advice is %q, want the flag, and 'hearsay dev' only for its own address", got)
+		checkContains(t, got, portFlags[tt.err.Endpoint])
+		if strings.Contains(got, "hearsay dev") != tt.dev {
+			t.Errorf("the advice for %s is %q, want it to suggest 'hearsay dev': %t", tt.err.URL, got, tt.dev)
 		}
 	}
 }

@@ -30,17 +30,10 @@ func newSamples(t *testing.T) []sample {
 	must(t, "certs", "ca")
 	must(t, "certs", "key")
 	must(t, "certs", "node", "n")
-	read := func(path string) string {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.TrimSpace(string(text))
-	}
-	key := read("certs/n.key")
-	clusterKey := read("certs/cluster.key")
+	key := strings.TrimSpace(readFile(t, "certs/n.key"))
+	clusterKey := strings.TrimSpace(readFile(t, "certs/cluster.key"))
 	token := strings.TrimSpace(must(t, "token", "create", "ops", "--scope", "admin"))
-	body := strings.TrimSpace(strings.Split(key, "-----")[2])
+	body := strings.TrimSpace(strings.Split(key, "-----")[2]) // between the BEGIN line and the END line
 	const password = "c0rrect-h0rse"
 	return []sample{
 		{kind: "private key", text: key, private: body},

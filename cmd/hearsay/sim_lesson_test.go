@@ -1,7 +1,7 @@
 package main
 
 import (
-	"os"
+	"maps"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -13,22 +13,26 @@ import (
 	"hearsay/sim/web"
 )
 
+// The command line in a recording repeats its run, even if a value has characters that a shell would interpret.
 func TestLessonCommandReplays(t *testing.T) {
 	out := must(t, "sim", "lesson", "sandbox", "--seed", "5", "--setting", "causal", "--output", "json",
 		"--do", `{"do":"put","at":50.25,"node":1,"key":"k","value":"it's $(exit) \\"}`, "--do", `{"do":"net.cut","at":0,"node":1,"to":0}`)
 	var r play.Recording
 	decode(t, out, &r)
-	words, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+r.Commands.Native).Output()
+	plan := filepath.Join(t.TempDir(), "plan.yaml")
+	args := shellWords(t, r.Commands.Native)[1:] // without the name of the program
+	checkContains(t, must(t, append(args, "--plan-file", plan)...), r.Digest)
+	checkContains(t, must(t, "sim", "run", plan), r.Digest)
+}
+
+// shellWords returns the words into which a real shell splits a command line, without running that line.
+func shellWords(t *testing.T, line string) []string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+line).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	plan := filepath.Join(t.TempDir(), "plan.yaml")
-	again := append(strings.Split(strings.TrimSpace(string(words)), "\n")[1:], "--plan-file", plan)
-	for _, args := range [][]string{again, {"sim", "run", plan}} {
-		if out := must(t, args...); !strings.Contains(out, r.Digest) {
-			t.Errorf("%v prints\n%swant digest %s", args, out, r.Digest)
-		}
-	}
+	return strings.Split(strings.TrimSpace(string(out)), "\n")
 }
 
 // The profile hides the write for 30 s or more, so the stale read does not depend on a race.
@@ -39,27 +43,35 @@ func TestLessonOnRealNodes(t *testing.T) {
 	plan := filepath.Join(t.TempDir(), "plan.yaml")
 	must(t, "sim", "lesson", "the-login-test", "--plan-file", plan, "--do", `{"do":"get","at":1500,"node":2,"key":"account"}`)
 	out, err := process(t.Context(), t, "chaos", "run", plan).CombinedOutput()
-	sawAccount := regexp.MustCompile(`get account .*"active"`).Match(out)
-	if err != nil || !strings.Contains(string(out), "Ann: get account at ap-northeast-1") || sawAccount {
-		t.Errorf("chaos run: %v\n%swant the learner's read, and no read of the account", err, out)
+	if err != nil {
+		t.Errorf("chaos run: %v\n%s", err, out)
+	}
+	checkContains(t, string(out), "Ann: get account at ap-northeast-1")
+	if regexp.MustCompile(`get account .*"active"`).Match(out) {
+		t.Errorf("a read sees the account, which the profile should hide:\n%s", out)
 	}
 }
 
 func TestSiteReplacesNothingImplicitly(t *testing.T) {
-	dir := t.TempDir()
-	content := func(name string) string {
-		text, _ := os.ReadFile(filepath.Join(dir, name)) // a missing file counts as empty
-		return string(text)
-	}
-	if err := writeSite(dir, map[string][]byte{"index.html": []byte("home"), "notes.txt": []byte("notes")}, false); err != nil {
-		t.Fatal(err)
-	}
+	t.Chdir(t.TempDir())
+	writeFile(t, "index.html", "home")
+	writeFile(t, "notes.txt", "notes")
 	site := map[string][]byte{"engine.wasm": []byte("engine"), "index.html": []byte("lessons")}
-	if err := writeSite(dir, site, false); exitCode(err) != exitUsage || content("index.html") != "home" || content("engine.wasm") != "" {
-		t.Errorf("got the error %v, and index.html has %q; want a usage error and no change", err, content("index.html"))
+
+	if err := writeSite(".", site, false); exitCode(err) != exitUsage {
+		t.Errorf("without --overwrite: got %v, want a usage error", err)
 	}
-	if err := writeSite(dir, site, true); err != nil || content("index.html") != "lessons" || content("notes.txt") != "notes" {
-		t.Errorf("with --overwrite: got the error %v, and the files have %q and %q", err, content("index.html"), content("notes.txt"))
+	want := map[string]string{"index.html": "home", "notes.txt": "notes"}
+	if got := filesBelow(t, "."); !maps.Equal(got, want) {
+		t.Errorf("without --overwrite the files are %q, want %q", got, want)
+	}
+
+	if err := writeSite(".", site, true); err != nil {
+		t.Errorf("with --overwrite: %v", err)
+	}
+	want = map[string]string{"engine.wasm": "engine", "index.html": "lessons", "notes.txt": "notes"}
+	if got := filesBelow(t, "."); !maps.Equal(got, want) {
+		t.Errorf("with --overwrite the files are %q, want %q", got, want)
 	}
 }
 
@@ -70,16 +82,20 @@ func TestDraftsFollowTheFile(t *testing.T) {
 	save := func(from, to string) web.Draft {
 		writeFile(t, file, strings.Replace(lesson.Template, from, to, 1))
 		d.current()
-		return d.current()
+		return d.current() // finds the file unchanged, so the log must get no second line
 	}
 	broken := save("answer: 1", "answer: 0")
 	fixed := save("The exam room", "My title")
 	if !strings.HasPrefix(broken.Error, file+":") {
 		t.Errorf("the broken lesson has the error %q, want one that names its file", broken.Error)
 	}
-	if fixed.Error != "" || fixed.Version == broken.Version || !strings.Contains(string(fixed.Lessons), `"title":"My title"`) {
-		t.Errorf("the fixed lesson has the error %q and the version %s, want a new version with the new title", fixed.Error, fixed.Version)
+	if fixed.Error != "" {
+		t.Errorf("the fixed lesson has the error %q", fixed.Error)
 	}
+	if fixed.Version == broken.Version {
+		t.Errorf("the version is still %s after an edit", fixed.Version)
+	}
+	checkContains(t, string(fixed.Lessons), `"title":"My title"`)
 	if want := broken.Error + "\nCompiled 1 lesson.\n"; log.String() != want {
 		t.Errorf("the terminal shows %q, want %q", log.String(), want)
 	}

@@ -85,8 +85,8 @@ func TestMergeEqualsOneRun(t *testing.T) {
 			command: "sim explore my.yaml",
 			dir:     "failures",
 			file:    "failures/my/read_your_writes-seed-1-none/plan.yaml",
-			shards:  7,
-		}, // one shard is empty
+			shards:  7, // for six runs, so one shard is empty
+		},
 	} {
 		inNewDirectory(t, swept)
 		want := hearsay(t, strings.Fields(tt.command)...)
@@ -129,8 +129,11 @@ func TestMergeRefusesForeignShards(t *testing.T) {
 		"explore my.yaml --seeds 1":               "their command",
 	} {
 		r := hearsayIn(t, first+must(t, strings.Fields("sim "+second+" --shard 1/2")...), "sim", "merge")
-		if r.code != exitFailed || r.stdout != "" || !strings.Contains(r.stderr, want) {
-			t.Errorf("with a shard of %q: exit code %d, %s%s; want an error about %s", second, r.code, r.stdout, r.stderr, want)
+		if !r.exited(exitFailed, want) {
+			t.Errorf("with a shard of %q: exit code %d, %s; want an error about %s", second, r.code, r.stderr, want)
+		}
+		if r.stdout != "" {
+			t.Errorf("with a shard of %q the merge prints a result:\n%s", second, r.stdout)
 		}
 	}
 	both := first + must(t, "sim", "run", "my.yaml", "--seed", "1", "--shard", "1/2")
@@ -144,32 +147,39 @@ func TestSummary(t *testing.T) {
 	inNewDirectory(t, strings.Replace(swept, "{always: read_your_writes}, ", "", 1))
 	var got experiment.Answer
 	decode(t, must(t, "sim", "run", "my.yaml", "-o", "json", "--report", "my.html", "--jobs", "3"), &got)
-	e := got.Metrics[1].Estimates[0]
-	sum := 0.0
-	for seed := range 3 {
+	const (
+		readLatency = 1 // the index of the metric
+		seeds       = 3
+	)
+	if got.Outcome != "measured" {
+		t.Errorf("the outcome is %s, want measured", got.Outcome)
+	}
+	if title := got.Metrics[readLatency].Title(); title != "Read latency, p99" {
+		t.Fatalf("the metric is %s, want the p99 of the read latency", title)
+	}
+
+	e := got.Metrics[readLatency].Estimates[0] // of the variant token=rw
+	mean := 0.0
+	for seed := 1; seed <= seeds; seed++ {
 		var one experiment.Answer
-		decode(t, must(t, "sim", "run", "my.yaml", "-o", "json", "--variant", "token=rw", "--seed", fmt.Sprint(1+seed)), &one)
-		sum += one.Metrics[1].Estimates[0].Mean
+		decode(t, must(t, "sim", "run", "my.yaml", "-o", "json", "--variant", "token=rw", "--seed", fmt.Sprint(seed)), &one)
+		mean += one.Metrics[readLatency].Estimates[0].Mean / seeds
 	}
-	isMeanOfSeeds := e.Seeds == 3 && sum != 0 && math.Abs(e.Mean-sum/3) <= 1e-9
-	if got.Outcome != "measured" || got.Metrics[1].Title() != "Read latency, p99" || !isMeanOfSeeds {
-		t.Errorf("%s, %s is %+v; want a measurement of the read latency with the mean %v", got.Outcome, got.Metrics[1].Title(), e, sum/3)
+	if mean == 0 {
+		t.Error("the runs measure no latency")
 	}
+	if e.Seeds != seeds || math.Abs(e.Mean-mean) > 1e-9 {
+		t.Errorf("the estimate is %v over %d seeds, want %v over %d", e.Mean, e.Seeds, mean, seeds)
+	}
+
+	checkContains(t, got.Summary.String(), e.Text, "What does a bookmark cost?")
 	files := filesBelow(t, "my-data")
+	checkContains(t, must(t, "sim", "run", "my.yaml", "--jobs", "1"), got.Summary.String())
+	checkContains(t, must(t, "sim", "run", "my.yaml", "-o", "markdown"), "| "+e.Text+" |")
 	row := fmt.Sprintf("rw,Read latency,p99,s,3,%.9g,%.9g,%.9g,%d,0,false\n", e.Mean, e.Interval.Low, e.Interval.High, e.Samples)
-	for _, tt := range []struct{ text, want string }{
-		{must(t, "sim", "run", "my.yaml", "--jobs", "1"), got.Summary.String()},
-		{got.Summary.String(), e.Text},
-		{got.Summary.String(), "What does a bookmark cost?"},
-		{must(t, "sim", "run", "my.yaml", "-o", "markdown"), "| " + e.Text + " |"},
-		{files["my-data/summary.csv"], row},
-		{files["my-data/plot-read-latency.csv"], row},
-		{files[got.Plots[0]], ">token</text>"},
-	} {
-		if !strings.Contains(tt.text, tt.want) {
-			t.Errorf("want %q in\n%s", tt.want, tt.text)
-		}
-	}
+	checkContains(t, files["my-data/summary.csv"], row)
+	checkContains(t, files["my-data/plot-read-latency.csv"], row)
+	checkContains(t, files[got.Plots[0]], ">token</text>")
 
 	// The next report removes the plots that it does not have.
 	must(t, "sim", "run", "--nodes", "3", "--for", "1s", "--report", "my.html")
@@ -209,9 +219,7 @@ func TestSweepManifest(t *testing.T) {
 // The scenario that fails on purpose is shrunk to the one fault that matters.
 func TestFailsOnPurpose(t *testing.T) {
 	r := hearsay(t, "sim", "run", "../../sim/examples/fails-on-purpose.yaml", "--report", filepath.Join(t.TempDir(), "report.html"))
-	text := strings.Join(strings.Fields(r.stdout), " ")
-	explained := strings.Contains(text, "shrunk to 1 fault, 2 operations") && strings.Contains(text, `because of the fault "net.cut"`)
-	if r.code != int(scenario.Safety) || !explained {
-		t.Errorf("exit code %d, want %d and the partition as the cause:\n%s%s", r.code, scenario.Safety, r.stdout, r.stderr)
-	}
+	r.checkCode(t, int(scenario.Safety))
+	unwrapped := strings.Join(strings.Fields(r.stdout), " ")
+	checkContains(t, unwrapped, "shrunk to 1 fault, 2 operations", `because of the fault "net.cut"`)
 }

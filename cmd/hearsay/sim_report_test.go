@@ -40,6 +40,20 @@ func TestReportInBrowser(t *testing.T) {
 	}
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
+
+	// Each part continues on the page as the previous one has left it.
+	t.Run("summary", func(t *testing.T) { testReportSummary(t, b) })
+	t.Run("failure", func(t *testing.T) { testReportFailure(t, b) })
+	t.Run("plots", func(t *testing.T) { testReportPlots(t, b, filepath.Join(dir, "out", "report-data")) })
+	t.Run("selected run", func(t *testing.T) { testReportSelectedRun(t, b) })
+	t.Run("charts of another run", func(t *testing.T) { testReportCharts(t, b) })
+	t.Run("phone", func(t *testing.T) { testReportOnPhone(t, b) })
+	if len(b.complaints) > 0 {
+		t.Errorf("the console shows %q, want nothing", b.complaints)
+	}
+}
+
+func testReportSummary(t *testing.T, b *browser) {
 	b.await(t, "summary", "✕ Failed in 4 of 4 runs: an assertion needs more than hearsay guarantees")
 	b.await(t, "summary", "set workload: {session: {token: rw}}")
 	if shown := b.eval(t, `String(document.querySelectorAll("#run, #timeline").length)`); shown != "0" {
@@ -49,6 +63,9 @@ func TestReportInBrowser(t *testing.T) {
 	b.await(t, "refusals", "the node is down")
 	b.await(t, "summary", "Clients see their own writes, or newer onesalways: read_your_writesviolated in ")
 	b.await(t, "run", "Selected run: seed 1, rate = 100/s")
+}
+
+func testReportFailure(t *testing.T, b *browser) {
 	b.await(t, "failure", "but the session had")
 	b.await(t, "failure", "When did it become unavoidable?")
 	const missingParts = `["write > path", "request", "tick"].filter((c) => !document.querySelector("#failure .diagram ." + c)).join()`
@@ -56,11 +73,16 @@ func TestReportInBrowser(t *testing.T) {
 		t.Errorf("the diagram lacks: %s", missing)
 	}
 	replay := strings.Fields(b.eval(t, `document.querySelector("#failure .copy code").textContent`))
-	r := hearsay(t, replay[1:]...)
-	if replay[0] != "bin/hearsay" || r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "✗ Clients see their own writes") {
-		t.Errorf("%v: exit code %d, %s%s; want bin/hearsay and the same failure", replay, r.code, r.stdout, r.stderr)
+	if replay[0] != "bin/hearsay" {
+		t.Errorf("the replay is %q, want it to begin with bin/hearsay", replay)
 	}
-	b.await(t, "timeline", "proc.crash on a-1")
+	r := hearsay(t, replay[1:]...)
+	r.checkCode(t, int(scenario.Safety))
+	checkContains(t, r.stdout, "✗ Clients see their own writes")
+}
+
+// testReportPlots checks that the plots can be drawn, and that their downloads equal the files in dataDir.
+func testReportPlots(t *testing.T, b *browser, dataDir string) {
 	b.await(t, "results", "rate = 200/sRead latency, p99")
 	if plot := b.eval(t, `document.querySelector("#results img").decode().then(() => "drawn", String)`); plot != "drawn" {
 		t.Errorf("the plot cannot be drawn: %s", plot)
@@ -68,21 +90,29 @@ func TestReportInBrowser(t *testing.T) {
 	for _, extension := range []string{".svg", ".csv"} {
 		name := "plot-read-latency-p99" + extension
 		offered := b.eval(t, `decodeURIComponent(document.querySelector('#results a[download="`+name+`"]').href.split(",")[1])`)
-		if file, err := os.ReadFile(filepath.Join(dir, "out", "report-data", name)); err != nil || string(file) != offered {
-			t.Errorf("the download of %s differs from the file (%v): %s", name, err, offered)
+		if offered != readFile(t, filepath.Join(dataDir, name)) {
+			t.Errorf("the download of %s differs from the file: %s", name, offered)
 		}
 	}
+}
+
+func testReportSelectedRun(t *testing.T, b *browser) {
+	b.await(t, "timeline", "proc.crash on a-1")
 	b.await(t, "key-history", "a-1")
 	b.await(t, "key-history", "violates “read your writes”")
 
 	// The command under the verdict repeats the shown run only.
 	shown := strings.Fields(b.eval(t, `document.querySelector("#run .copy code").textContent`))
-	if r := hearsay(t, shown[1:]...); strings.Count(r.stdout, "digest") != 1 || !strings.Contains(r.stdout, "reported, rate=100/s") ||
-		!strings.Contains(r.stderr, strings.Join(shown, " ")) {
-		t.Errorf("%v runs %s%s; want the one run that is shown", shown, r.stdout, r.stderr)
+	r := hearsay(t, shown[1:]...)
+	if runs := strings.Count(r.stdout, "digest"); runs != 1 {
+		t.Errorf("%q makes %d runs, want 1:\n%s", shown, runs, r.stdout)
 	}
+	checkContains(t, r.stdout, "reported, rate=100/s")
+	checkContains(t, r.stderr, strings.Join(shown, " "))
+}
 
-	// Another run is one click away, and every chart has a table.
+// testReportCharts selects another run, and checks that every chart has a table and works with the keyboard.
+func testReportCharts(t *testing.T, b *browser) {
 	b.eval(t, `document.querySelectorAll("#run .runs button")[3].click()`)
 	b.await(t, "run", "seed 2, rate = 200/s")
 	b.eval(t, `document.querySelectorAll("details").forEach((d) => { d.open = true; })`)
@@ -100,8 +130,9 @@ func TestReportInBrowser(t *testing.T) {
 		chart.focus();
 		chart.dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight" }))`)
 	b.await(t, "propagation", "of 4 nodes") // the tooltip
+}
 
-	// Everything fits a phone.
+func testReportOnPhone(t *testing.T, b *browser) {
 	phone := map[string]any{"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": true}
 	b.call(t, "Emulation.setDeviceMetricsOverride", phone, nil)
 	if wide := b.eval(t, `String(document.documentElement.scrollWidth)`); wide != "390" {
@@ -113,9 +144,6 @@ func TestReportInBrowser(t *testing.T) {
 		: "hidden"`
 	if notes := b.eval(t, firstNote); !strings.Contains(notes, " writes key-") {
 		t.Errorf("on a phone the notes below the diagram begin with %q, want the write", notes)
-	}
-	if len(b.complaints) > 0 {
-		t.Errorf("the console shows %q, want nothing", b.complaints)
 	}
 }
 
@@ -178,11 +206,9 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || exit.ExitCode() != int(scenario.Coverage) {
 		t.Fatalf("chaos run: %v, want exit code %d\n%s", err, scenario.Coverage, out)
 	}
-	summary := string(out)
-	hasSimulatorFields := strings.Contains(summary, "digest") || strings.Contains(summary, "Messages per")
-	if !strings.Contains(summary, "not checked {always: contract}") || hasSimulatorFields {
-		t.Errorf("want contract not checked, and neither a digest nor traffic:\n%s", summary)
-	}
+	checkContains(t, string(out), "not checked {always: contract}")
+	checkLacks(t, string(out), "digest", "Messages per")
+
 	page, err := filepath.Abs("report.html")
 	if err != nil {
 		t.Fatal(err)
@@ -197,11 +223,7 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	b.eval(t, `document.querySelector("#single-runs summary").click()`)
 	b.await(t, "run", "took")
 	shown := b.eval(t, `[document.title, ...[...document.querySelectorAll("#run dt, h2, footer")].map((e) => e.textContent)].join("\n")`)
-	for _, word := range []string{"hearsay sim", "simulated", "events", "digest", "Traffic", "virtual"} {
-		if strings.Contains(shown, word) {
-			t.Errorf("the report of real nodes says %q:\n%s", word, shown)
-		}
-	}
+	checkLacks(t, shown, "hearsay sim", "simulated", "events", "digest", "Traffic", "virtual")
 	if len(b.complaints) > 0 {
 		t.Errorf("the console shows %q, want nothing", b.complaints)
 	}
@@ -235,33 +257,22 @@ func TestReportKeepsOthersFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for range 2 {
-		if r := hearsay(t, args...); r.code != exitOK || !strings.Contains(r.stdout, "Passed") {
-			t.Errorf("exit code %d, want 0: %s%s", r.code, r.stdout, r.stderr)
-		}
+	for range 2 { // the second report overwrites the first
+		checkContains(t, must(t, args...), "Passed")
 	}
 
 	// Another report in the same directory does not change its data.
-	other := []string{"sim", "run", "--seed", "4", "--nodes", "3", "--for", "2s", "--report", filepath.Join(out, "other.html")}
-	if r := hearsay(t, other...); r.code != exitOK {
-		t.Errorf("another report: exit code %d, want 0: %s%s", r.code, r.stdout, r.stderr)
-	}
+	must(t, "sim", "run", "--seed", "4", "--nodes", "3", "--for", "2s", "--report", filepath.Join(out, "other.html"))
 
 	// The plan of the first report repeats the run on the same kind of disks.
 	plan := filepath.Join(dir, experiment.PlanFile)
-	if r := hearsay(t, "sim", "run", plan); r.code != exitOK || strings.Contains(r.stderr, "has changed") {
-		t.Errorf("replay: exit code %d, %s%s; want the same run", r.code, r.stdout, r.stderr)
-	}
-	for _, name := range []string{experiment.ResultFile, experiment.PlanFile} {
-		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(text), "pebble") {
-			t.Errorf("%s does not say that disks are Pebble: %v", name, err)
-		}
-	}
-	text, err := os.ReadFile(plan)
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, plan, strings.Replace(string(text), "disk: pebble", "disk: floppy", 1))
+	replay := hearsay(t, "sim", "run", plan)
+	replay.checkCode(t, exitOK)
+	checkLacks(t, replay.stderr, "has changed")
+	checkContains(t, readFile(t, filepath.Join(dir, experiment.ResultFile)), "pebble")
+	checkContains(t, readFile(t, plan), "pebble")
+
+	writeFile(t, plan, strings.Replace(readFile(t, plan), "disk: pebble", "disk: floppy", 1))
 	if r := hearsay(t, "sim", "run", plan); !r.exited(int(scenario.InvalidScenario), "floppy, must be memory or pebble") {
 		t.Errorf("replay on a floppy: exit code %d, %s; want %d", r.code, r.stderr, scenario.InvalidScenario)
 	}

@@ -21,6 +21,8 @@ type faulty struct {
 
 func (f faulty) Heard(strategy.Push) { f.mistake() }
 
+// init registers the faulty strategies. The one named global depends on state that outlives a run, so it is
+// not deterministic.
 func init() {
 	var calls atomic.Int64
 	for name, mistake := range map[string]func(*strategy.Node){
@@ -37,15 +39,16 @@ func TestFaultyStrategy(t *testing.T) {
 		inNewDirectory(t, swept+"store: {strategy: "+name+"}\n")
 		writeFile(t, "shards.txt", asLogs(t, 2, "sim", "run", "my.yaml"))
 		for _, command := range []string{"sim run my.yaml", "sim merge shards.txt", "sim explore my.yaml --runs 1"} {
-			r := hearsay(t, strings.Fields(command)...)
-			text := r.stdout + r.stderr
-			if r.code != int(code) || !strings.Contains(text, `strategy "`+name+`"`) || !strings.Contains(text, "replay") {
-				t.Errorf("%s: got %+v, want exit code %d, the name %s and a replay", command, r, code, name)
-			}
+			t.Run(name+"/"+command, func(t *testing.T) {
+				r := hearsay(t, strings.Fields(command)...)
+				r.checkCode(t, int(code))
+				checkContains(t, r.stdout+r.stderr, `strategy "`+name+`"`, "replay")
+			})
 		}
 	}
 }
 
+// A strategy that ends its goroutine makes the command exit, so the test runs itself again as a child process.
 func TestStrategyThatEndsTheProcess(t *testing.T) {
 	if os.Getenv("STRATEGY_TEST_CHILD") != "" {
 		os.Args = strings.Fields("hearsay sim run --seed 7 --strategy exiting")
@@ -58,9 +61,8 @@ func TestStrategyThatEndsTheProcess(t *testing.T) {
 	child := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", "-test.timeout=1m")
 	child.Env = append(os.Environ(), "STRATEGY_TEST_CHILD=1")
 	out, err := child.CombinedOutput()
-	for _, want := range []string{`strategy "exiting" exits`, "--seed 7", "faulty.Heard"} {
-		if child.ProcessState.ExitCode() != int(scenario.Crashed) || !strings.Contains(string(out), want) {
-			t.Errorf("got %v, want exit code %d and %q in:\n%s", err, scenario.Crashed, want, out)
-		}
+	if child.ProcessState.ExitCode() != int(scenario.Crashed) {
+		t.Errorf("the child ends with %v, want exit code %d", err, scenario.Crashed)
 	}
+	checkContains(t, string(out), `strategy "exiting" exits`, "--seed 7", "faulty.Heard")
 }

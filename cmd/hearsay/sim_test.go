@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,20 +17,21 @@ import (
 func TestSimRun(t *testing.T) {
 	callAs(t, "bin/hearsay")
 	text := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--verbose")
-	for _, want := range []string{"Passed.", " bin/hearsay sim run --seed 3 --nodes 3 --for 2s", "events/s"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("the report does not say %q: %s", want, text)
-		}
-	}
+	checkContains(t, text, "Passed.", " bin/hearsay sim run --seed 3 --nodes 3 --for 2s", "events/s")
+
 	var answer experiment.Answer
 	decode(t, must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "-o", "json"), &answer)
-	if answer.Outcome != "passed" || answer.Digest == "" || !strings.Contains(text, answer.Digest+" after ") {
-		t.Errorf("report = %+v, want passed, with the digest of the same run as text: %s", answer, text)
+	if answer.Outcome != "passed" {
+		t.Errorf("the outcome is %s, want passed", answer.Outcome)
 	}
+	if answer.Digest == "" {
+		t.Fatal("the JSON has no digest")
+	}
+	checkContains(t, text, answer.Digest+" after ")
+
 	onPebble := must(t, "sim", "run", "--seed", "3", "--nodes", "3", "--for", "2s", "--disk", "pebble")
-	if !strings.Contains(onPebble, answer.Digest) || strings.Contains(onPebble, "events/s") {
-		t.Errorf("want the same run with Pebble, %s, and no counters: %s", answer.Digest, onPebble)
-	}
+	checkContains(t, onPebble, answer.Digest)
+	checkLacks(t, onPebble, "events/s") // only --verbose prints the counters
 }
 
 // A scenario from a file reports each verdict, and has the right exit code.
@@ -126,34 +126,32 @@ func TestSimExplore(t *testing.T) {
 	writeFile(t, path, stale)
 	callAs(t, "bin/hearsay")
 	r := hearsay(t, "sim", "explore", path, "--keep", keep, "--runs", "300")
-	if r.code != int(scenario.Safety) || !strings.Contains(r.stdout, "seed 1 fails: read_your_writes: 1 of") {
-		t.Fatalf("exit code %d, %s%s; want %d and what fails", r.code, r.stdout, r.stderr, scenario.Safety)
-	}
+	r.checkCode(t, int(scenario.Safety))
 	kept := filepath.Join(keep, "stale", "read_your_writes-seed-1")
+	checkContains(t, r.stdout, "seed 1 fails: read_your_writes: 1 of", "replay: bin/hearsay sim run "+kept)
 	if _, err := os.Stat(filepath.Join(kept, "seed_1_test.go")); err != nil {
 		t.Error(err)
 	}
-	if want := "replay: bin/hearsay sim run " + kept; !strings.Contains(r.stdout, want) {
-		t.Errorf("explore says %s, want %q", r.stdout, want)
-	}
 
-	again := hearsay(t, "sim", "run", filepath.Join(kept, "plan.yaml"), "--verbose")
-	failsAgain := again.code == int(scenario.Safety) && strings.Contains(again.stdout, "FAILS       {always: read_your_writes}: 1 of")
-	if !failsAgain || strings.Contains(again.stderr, "has changed") {
-		t.Errorf("replay: exit code %d, %s%s; want the same failure and digest", again.code, again.stdout, again.stderr)
-	}
-	checkPlanIsExplained(t, r.stdout, kept)
+	t.Run("the plan fails in the same way", func(t *testing.T) {
+		again := hearsay(t, "sim", "run", filepath.Join(kept, "plan.yaml"), "--verbose")
+		again.checkCode(t, int(scenario.Safety))
+		checkContains(t, again.stdout, "FAILS       {always: read_your_writes}: 1 of")
+		checkLacks(t, again.stderr, "has changed") // the warning about another digest
+	})
+	t.Run("the plan is explained", func(t *testing.T) { checkPlanIsExplained(t, r.stdout, kept) })
+}
 
-	r = hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--keep", keep)
-	if r.code != exitOK || !strings.Contains(r.stdout, "2 runs passed") {
-		t.Errorf("two seeds that pass: exit code %d, %s%s", r.code, r.stdout, r.stderr)
-	}
-	r = hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--expect-event", "batch_applied,replica_mismatch")
-	namesOnlyMissing := strings.Contains(r.stdout, "never happened: replica_mismatch") && !strings.Contains(r.stdout, "batch_applied")
-	if r.code != int(scenario.Coverage) || !namesOnlyMissing {
-		t.Errorf("an expected event that never happens: exit code %d, %s%s; want %d and its name",
-			r.code, r.stdout, r.stderr, scenario.Coverage)
-	}
+func TestSimExploreWithoutFailures(t *testing.T) {
+	out := must(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--keep", t.TempDir())
+	checkContains(t, out, "2 runs passed")
+}
+
+func TestSimExploreNamesTheEventThatNeverHappened(t *testing.T) {
+	r := hearsay(t, "sim", "explore", "--seeds", "2", "--nodes", "3", "--for", "1s", "--expect-event", "batch_applied,replica_mismatch")
+	r.checkCode(t, int(scenario.Coverage))
+	checkContains(t, r.stdout, "never happened: replica_mismatch")
+	checkLacks(t, r.stdout, "batch_applied")
 }
 
 func TestSimReportsPanic(t *testing.T) {
@@ -161,10 +159,11 @@ func TestSimReportsPanic(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetErr(&stderr)
 	err := reportPanic(func(*cobra.Command, []string) error { panic("a version vector would go back") })(cmd, nil)
-	hasStack := strings.Contains(stderr.String(), "TestSimReportsPanic")
-	if exitCode(err) != int(scenario.Crashed) || !strings.Contains(err.Error(), "would go back") || !hasStack {
-		t.Errorf("%v after %q; want exit code %d after the stack", err, stderr.String(), scenario.Crashed)
+	if exitCode(err) != int(scenario.Crashed) {
+		t.Fatalf("got %v with exit code %d, want %d", err, exitCode(err), scenario.Crashed)
 	}
+	checkContains(t, err.Error(), "would go back")
+	checkContains(t, stderr.String(), t.Name()) // as a frame of the stack
 }
 
 // checkPlanIsExplained checks the report and the steps of the plan that an exploration saved in dir. explored is
@@ -172,17 +171,24 @@ func TestSimReportsPanic(t *testing.T) {
 func checkPlanIsExplained(t *testing.T, explored, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, "plan.yaml")
-	r := hearsay(t, "sim", "run", path, "--report", filepath.Join(dir, "again.html"))
-	text, err := os.ReadFile(filepath.Join(dir, "again-data", experiment.ResultFile))
+	hearsay(t, "sim", "run", path, "--report", filepath.Join(dir, "again.html")).checkCode(t, int(scenario.Safety))
 	var written report.Report
-	if err := errors.Join(err, json.Unmarshal(text, &written)); err != nil {
-		t.Fatal(err, r.stderr)
-	}
+	decode(t, readFile(t, filepath.Join(dir, "again-data", experiment.ResultFile)), &written)
 	f := written.Runs[0].Failure
-	sameSentence := f != nil && strings.HasPrefix(f.Sentence, "At ") && strings.Contains(explored, f.Sentence)
-	if !sameSentence || f.Diagram == nil || f.TurningPoint == "" {
-		t.Errorf("the report explains the plan by %+v, want a diagram, a turning point and the sentence in\n%s", f, explored)
+	if f == nil {
+		t.Fatal("the report has no failure")
 	}
+	if !strings.HasPrefix(f.Sentence, "At ") {
+		t.Errorf("the explanation is %q, want it to begin with a time", f.Sentence)
+	}
+	checkContains(t, explored, f.Sentence)
+	if f.Diagram == nil {
+		t.Error("the report has no diagram")
+	}
+	if f.TurningPoint == "" {
+		t.Error("the report has no turning point")
+	}
+
 	steps := strings.Split(strings.TrimSpace(must(t, "sim", "run", path, "--until", "100")), "\n")
 	if len(steps) != lastSteps || !strings.HasPrefix(strings.TrimSpace(steps[lastSteps-1]), "100 ") {
 		t.Errorf("--until 100 prints\n%s\nwant %d steps that end with event 100", strings.Join(steps, "\n"), lastSteps)
