@@ -123,16 +123,18 @@ func publishers(all []inspection, ports []string) ([]inspection, error) {
 				killed = append(killed, candidate)
 			}
 		}
-		if up == nil {
-			up = killed
+		matches := up
+		if matches == nil {
+			matches = killed
 		}
-		if len(up) != 1 {
+		if len(matches) != 1 {
 			return nil, fmt.Errorf("no running container publishes port %s; 'make cluster' starts the cluster", port)
 		}
-		if c := up[0]; !c.isUp() && c.State.OOMKilled { // no fault did this, and a restart would hide it
+		c := matches[0]
+		if !c.isUp() && c.State.OOMKilled { // no fault did this, and a restart would hide it
 			return nil, fmt.Errorf("%s ran out of memory; read 'docker logs %.12s', and then start it with 'make cluster'", c.name(), c.ID)
 		}
-		found = append(found, up[0])
+		found = append(found, c)
 	}
 	return found, nil
 }

@@ -2,6 +2,7 @@ package containers
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -19,7 +20,10 @@ func TestOnlyKilledContainersAreStarted(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := publishers(all, []string{"8721"})
-		if (err == nil) != (wantErr == "") || (err != nil && !strings.Contains(err.Error(), wantErr)) {
+		switch {
+		case wantErr == "" && err != nil:
+			t.Errorf("%s: %v", state, err)
+		case !strings.Contains(fmt.Sprint(err), wantErr):
 			t.Errorf("%s: error = %v, want %q", state, err, wantErr)
 		}
 	}

@@ -32,7 +32,7 @@ type Injector struct {
 // An Emulator asks the node in container i to emulate f.
 type Emulator func(ctx context.Context, i int, f fault.Fault) error
 
-// An activeFault is a fault that has begun. Its machine numbers are indexes into Injector.containers.
+// An activeFault is a fault that has begun. It names nodes by their indexes in Injector.containers.
 type activeFault struct {
 	sim.Fault
 	ends    time.Time
@@ -174,9 +174,16 @@ func (in *Injector) reconcile(now time.Time) error {
 			return err
 		}
 	}
-	// A container that starts may get the address of one that was just killed, so the rules must forget
-	// that address first.
-	for _, step := range []func() error{in.kill, in.writeRules, in.pause, in.resume, in.start, in.writeRules, in.sendEmulated} {
+	steps := []func() error{
+		in.kill,
+		in.writeRules, // a container that starts may get the address of one that was just killed, so forget that first
+		in.pause,
+		in.resume,
+		in.start,
+		in.writeRules, // for the containers that have just started
+		in.sendEmulated,
+	}
+	for _, step := range steps {
 		if err := step(); err != nil {
 			return err
 		}
@@ -218,7 +225,8 @@ func (in *Injector) refresh() error {
 
 // kill kills the containers that an active proc.crash affects.
 func (in *Injector) kill() error {
-	return in.change("kill", func(i int, c *container) bool {
+	// Each attempt marks its own containers, because one that was down before may be up by then.
+	markForKill := func(i int, c *container) bool {
 		if !c.isUp() || !hits[fault.ProcCrash](in.active, i) {
 			return false
 		}
@@ -227,7 +235,8 @@ func (in *Injector) kill() error {
 		}
 		c.killed = true
 		return true
-	})
+	}
+	return in.change("kill", markForKill)
 }
 
 // start restarts the killed containers whose faults have ended. Their restart policy does not, because
@@ -261,19 +270,19 @@ func hits[T fault.Spec](faults []*activeFault, i int) bool {
 // container may stop in the meantime, and because a busy machine can fail to freeze a process in time.
 func (in *Injector) change(command string, needs func(int, *container) bool) (err error) {
 	for attempt := 0; ; attempt++ {
-		args := []string{command}
+		var ids []string
 		for i, c := range in.containers {
 			if needs(i, c) {
-				args = append(args, c.ID)
+				ids = append(ids, c.ID)
 			}
 		}
-		if len(args) == 1 {
+		if len(ids) == 0 {
 			return nil
 		}
 		if attempt == maxAttempts {
 			return err
 		}
-		_, err = docker(args...)
+		_, err = docker(append([]string{command}, ids...)...)
 		if refreshErr := in.refresh(); err == nil || refreshErr != nil {
 			return errors.Join(err, refreshErr)
 		}
@@ -289,18 +298,17 @@ func (in *Injector) writeRules() error {
 			addresses[i] = c.addresses()
 		}
 	}
-	for _, onlyEmpty := range []bool{true, false} {
-		err := in.each(func(i int, c *container) error {
-			if onlyEmpty && c.rules != "" {
-				return nil
-			}
-			return c.write(script(in.active, i, addresses))
-		})
-		if err != nil {
-			return err
+	write := func(i int, c *container) error { return c.write(script(in.active, i, addresses)) }
+	writeIfEmpty := func(i int, c *container) error {
+		if c.rules != "" {
+			return nil
 		}
+		return write(i, c)
 	}
-	return nil
+	if err := in.each(writeIfEmpty); err != nil {
+		return err
+	}
+	return in.each(write)
 }
 
 // sendEmulated sends each running node the emulated faults that it does not have. A node that is still
@@ -310,7 +318,7 @@ func (in *Injector) sendEmulated() error {
 		ctx, cancel := context.WithTimeout(context.Background(), emulateTimeout)
 		defer cancel()
 		for _, f := range in.active {
-			if Mechanism(f.Spec) != "" || c.isPaused() || slices.Contains(c.emulated, f) {
+			if f.isReal() || c.isPaused() || slices.Contains(c.emulated, f) {
 				continue
 			}
 			named := f.Named(in.names())

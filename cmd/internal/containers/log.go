@@ -24,7 +24,7 @@ type log struct {
 
 func (l *log) addFault(f *activeFault, took time.Duration) {
 	l.faults = append(l.faults, f)
-	if Mechanism(f.Spec) != "" {
+	if f.isReal() {
 		l.slowest = max(l.slowest, took)
 	}
 }

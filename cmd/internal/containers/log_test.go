@@ -22,7 +22,11 @@ func TestNotes(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	l.addFault(&activeFault{Fault: sim.Fault{Spec: fault.NetCut{}, From: b, To: a}, counter: "back"}, 0)
-	if got := strings.Join(l.notes(), "\n"); strings.Contains(got, "one-way") || !strings.Contains(got, "but none for 1 of 2 faults") {
-		t.Errorf("with both directions, of which one stopped nothing, got\n%s\nwant the idle fault, and no one-way partition", got)
+	got := strings.Join(l.notes(), "\n")
+	if strings.Contains(got, "one-way") {
+		t.Errorf("with cuts in both directions, got\n%s\nwant no one-way partition", got)
+	}
+	if want := "but none for 1 of 2 faults"; !strings.Contains(got, want) {
+		t.Errorf("with a cut that stopped no packet, got\n%s\nwant %q", got, want)
 	}
 }

@@ -34,32 +34,40 @@ func Mechanism(s fault.Spec) string {
 	return ""
 }
 
-func (f *activeFault) needsRules() bool { return f.Spec.Kind().IsNetwork() && Mechanism(f.Spec) != "" }
+func (f *activeFault) isReal() bool     { return Mechanism(f.Spec) != "" }
+func (f *activeFault) needsRules() bool { return f.isReal() && f.Spec.Kind().IsNetwork() }
 
 // blocks reports whether the rules of f stop every packet on its links.
 func (f *activeFault) blocks() bool { return f.needsRules() && !fault.Is[fault.NetLoss](f.Spec) }
 
+// links returns the addresses whose packets to the container self f affects. It also reports whether f
+// affects any link of that container, in either direction.
+func (f *activeFault) links(self int, addresses [][]string) (senders []string, involved bool) {
+	for other := range addresses {
+		if other == self {
+			continue
+		}
+		inbound := f.AffectsLink(other, self)
+		if inbound {
+			senders = append(senders, addresses[other]...)
+		}
+		if inbound || f.AffectsLink(self, other) {
+			involved = true
+		}
+	}
+	return senders, involved
+}
+
 // script returns the nft commands that replace the rules of one container. addresses has the addresses
 // of all containers, and none for those that are down. The counters of earlier faults are kept.
 func script(faults []*activeFault, self int, addresses [][]string) string {
-	counters := []string{"strangers"}
+	counters := []string{"strangers"} // counts the packets from addresses that no known container has
 	var drops, resets []string
 	for _, f := range faults {
 		if !f.needsRules() {
 			continue
 		}
-		var senders []string
-		involved := false
-		for other := range addresses {
-			if other == self {
-				continue
-			}
-			if f.AffectsLink(other, self) {
-				senders = append(senders, addresses[other]...)
-			}
-			involved = involved || f.AffectsLink(other, self) || f.AffectsLink(self, other)
-		}
-
+		senders, involved := f.links(self, addresses)
 		until := fmt.Sprintf("meta time < %d", f.ends.Add(grace).Unix())
 		if involved && f.blocks() {
 			// A container that has just restarted has no rules yet, and may have another address. Ignore it

@@ -14,8 +14,16 @@ import (
 	"hearsay/sim"
 )
 
-// TestRules gives the rules of container 0 to the kernel, and sends packets through them. Addresses on
-// the loopback interface of a private network namespace stand for the containers.
+// Addresses on the loopback interface of a private network namespace stand for the containers.
+const (
+	self      = "127.0.0.1" // container 0, whose rules are tested
+	one       = "127.0.0.2"
+	two       = "127.0.0.3"
+	bystander = "127.0.0.4" // a container that no fault affects
+	stranger  = "127.0.0.9" // not the address of any container
+)
+
+// TestRules gives the rules of container 0 to the kernel, and sends packets through them.
 func TestRules(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs nft and ip")
@@ -23,101 +31,140 @@ func TestRules(t *testing.T) {
 	if !inOwnNetwork(t) {
 		return
 	}
-	const self, one, two, bystander, stranger = "127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.9"
-	addresses := [][]string{{self}, {one}, {two}, {bystander}}
 	const clientPort = 8701
 	peer := listen(t, peerPort)
 	client := listen(t, clientPort)
-	begin := func(name string, lasts time.Duration, spec fault.Spec, from, to int) *activeFault {
-		return &activeFault{
-			Fault:   sim.Fault{Spec: spec, From: []int{from}, To: []int{to}},
-			ends:    time.Now().Add(lasts),
-			counter: "fault_" + name,
+	cut := linkFault("cut", fault.NetCut{}, 1, 0)
+	other := linkFault("other", fault.NetCut{}, 2, 0)
+	var halfLost uint64
+
+	t.Run("a cut blocks only the peer port", func(t *testing.T) {
+		applyRules(t, cut)
+		checkArrivals(t, peer, map[string]int{one: 0, two: 1, stranger: 0})
+		checkArrivals(t, client, map[string]int{one: 1, stranger: 1})
+	})
+	t.Run("two cuts", func(t *testing.T) {
+		applyRules(t, cut, other)
+		checkArrivals(t, peer, map[string]int{one: 0, two: 0})
+	})
+	t.Run("the first cut has ended", func(t *testing.T) {
+		applyRules(t, other)
+		checkArrivals(t, peer, map[string]int{one: 1, two: 0})
+	})
+	t.Run("a cut in the other direction", func(t *testing.T) {
+		applyRules(t, linkFault("outward", fault.NetCut{}, 0, 1))
+		checkArrivals(t, peer, map[string]int{one: 1, stranger: 0})
+	})
+	t.Run("a rule that nobody removed expires", func(t *testing.T) {
+		old := linkFault("old", fault.NetCut{}, 1, 0)
+		old.ends = time.Now().Add(-2 * grace)
+		applyRules(t, old)
+		checkArrivals(t, peer, map[string]int{one: 1, stranger: 1})
+	})
+	t.Run("loss", func(t *testing.T) {
+		applyRules(t, linkFault("all", fault.NetLoss{Probability: 1}, 1, 0), linkFault("half", fault.NetLoss{Probability: 0.5}, 2, 0))
+		checkArrivals(t, peer, map[string]int{one: 0, stranger: 1})
+		halfLost = uint64(100 - countArrivals(t, peer, two, 100))
+		if halfLost < 15 || halfLost > 85 {
+			t.Errorf("%d of 100 datagrams are lost, want about half", halfLost)
 		}
-	}
-	apply := func(faults ...*activeFault) {
-		t.Helper()
-		if _, err := run(script(faults, 0, addresses), "nft", "--file", "-"); err != nil {
+	})
+	t.Run("reset", func(t *testing.T) {
+		applyRules(t, linkFault("reset", fault.NetReset{}, 1, 0))
+		l, err := net.Listen("tcp", peer.LocalAddr().String())
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	// arrivals sends n datagrams, and then one that must arrive. It counts those that arrive before it.
-	arrivals := func(to *net.UDPConn, from string, n int) (count int) {
-		t.Helper()
-		for range n {
-			send(t, from, to, "x")
+		defer l.Close()
+		for from, want := range map[string]error{one: syscall.ECONNREFUSED, two: nil} {
+			dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}, Timeout: time.Minute}
+			conn, err := dialer.Dial("tcp", l.Addr().String())
+			if !errors.Is(err, want) {
+				t.Errorf("a connection from %s gives %v, want %v", from, err, want)
+			}
+			if err == nil {
+				conn.Close()
+			}
 		}
-		send(t, bystander, to, "end")
-		if err := to.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+	})
+	t.Run("the counters of earlier faults are kept", func(t *testing.T) {
+		got := readCounters(t)
+		for name, want := range map[string]uint64{"fault_cut": 2, "fault_half": halfLost, "fault_reset": 1} {
+			if got[name] != want {
+				t.Errorf("%s has counted %d packets, want %d", name, got[name], want)
+			}
+		}
+	})
+	t.Run("the table can be removed", func(t *testing.T) {
+		if _, err := run(removeTable, "nft", "--file", "-"); err != nil {
 			t.Fatal(err)
 		}
-		for packet := make([]byte, 3); ; count++ {
-			size, err := to.Read(packet)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if string(packet[:size]) == "end" {
-				return count
-			}
+		if left := readCounters(t); len(left) > 0 {
+			t.Errorf("the counters %v are left", left)
 		}
-	}
-	expect := func(when string, to *net.UDPConn, want map[string]int) {
-		t.Helper()
-		for from, n := range want {
-			if got := arrivals(to, from, 1); got != n {
-				t.Errorf("%s: %d datagrams from %s arrived at %v, want %d", when, got, from, to.LocalAddr(), n)
-			}
-		}
-	}
+	})
+}
 
-	cut := begin("cut", time.Hour, fault.NetCut{}, 1, 0)
-	other := begin("other", time.Hour, fault.NetCut{}, 2, 0)
-	apply(cut)
-	expect("one cut", peer, map[string]int{one: 0, two: 1, stranger: 0})
-	expect("one cut", client, map[string]int{one: 1, stranger: 1})
-	apply(cut, other)
-	expect("two cuts", peer, map[string]int{one: 0, two: 0})
-	apply(other)
-	expect("the first cut has ended", peer, map[string]int{one: 1, two: 0})
-	apply(begin("outward", time.Hour, fault.NetCut{}, 0, 1))
-	expect("a cut in the other direction", peer, map[string]int{one: 1, stranger: 0})
-	apply(begin("old", -2*grace, fault.NetCut{}, 1, 0))
-	expect("nobody removed the rule", peer, map[string]int{one: 1, stranger: 1})
-	apply(begin("all", time.Hour, fault.NetLoss{Probability: 1}, 1, 0), begin("half", time.Hour, fault.NetLoss{Probability: 0.5}, 2, 0))
-	expect("loss", peer, map[string]int{one: 0, stranger: 1})
-	arrived := arrivals(peer, two, 100)
-	if arrived < 15 || arrived > 85 {
-		t.Errorf("%d of 100 datagrams survived a loss of 50%%", arrived)
+// linkFault returns a fault on the link from one container to another, which outlasts the test.
+func linkFault(name string, spec fault.Spec, from, to int) *activeFault {
+	return &activeFault{
+		Fault:   sim.Fault{Spec: spec, From: []int{from}, To: []int{to}},
+		ends:    time.Now().Add(time.Hour),
+		counter: "fault_" + name,
 	}
+}
 
-	apply(begin("reset", time.Hour, fault.NetReset{}, 1, 0))
-	l, err := net.Listen("tcp", peer.LocalAddr().String())
+func applyRules(t *testing.T, faults ...*activeFault) {
+	t.Helper()
+	addresses := [][]string{{self}, {one}, {two}, {bystander}}
+	if _, err := run(script(faults, 0, addresses), "nft", "--file", "-"); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func readCounters(t *testing.T) map[string]uint64 {
+	t.Helper()
+	out, err := run("", "nft", "--json", "list", "counters")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	for from, want := range map[string]error{one: syscall.ECONNREFUSED, two: nil} {
-		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}, Timeout: time.Minute}
-		if conn, err := dialer.Dial("tcp", l.Addr().String()); !errors.Is(err, want) {
-			t.Errorf("reset: a connection from %s gives %v, want %v", from, err, want)
-		} else if err == nil {
-			conn.Close()
-		}
+	counters, err := parseCounters(out)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return counters
+}
 
-	counters := func() map[string]uint64 {
-		out, err := run("", "nft", "--json", "list", "counters")
-		all, parseErr := parseCounters(out)
-		if err := errors.Join(err, parseErr); err != nil {
+// countArrivals sends n datagrams, and then one that must arrive. It counts those that arrive before it.
+func countArrivals(t *testing.T, to *net.UDPConn, from string, n int) int {
+	t.Helper()
+	const end = "end"
+	for range n {
+		send(t, from, to, "x")
+	}
+	send(t, bystander, to, end)
+	if err := to.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	packet := make([]byte, len(end))
+	for count := 0; ; count++ {
+		size, err := to.Read(packet)
+		if err != nil {
 			t.Fatal(err)
 		}
-		return all
+		if string(packet[:size]) == end {
+			return count
+		}
 	}
-	if got := counters(); got["fault_cut"] != 2 || got["fault_half"] != uint64(100-arrived) || got["fault_reset"] != 1 {
-		t.Errorf("the counters are %v, want 2 for cut, %d for half and 1 for reset", got, 100-arrived)
-	}
-	if _, err := run(removeTable, "nft", "--file", "-"); err != nil || len(counters()) > 0 {
-		t.Errorf("the table was not removed: %v", err)
+}
+
+// checkArrivals sends one datagram from each address in want, and compares how many arrive.
+func checkArrivals(t *testing.T, to *net.UDPConn, want map[string]int) {
+	t.Helper()
+	for from, n := range want {
+		if got := countArrivals(t, to, from, 1); got != n {
+			t.Errorf("%d datagrams from %s arrived at %v, want %d", got, from, to.LocalAddr(), n)
+		}
 	}
 }
 

@@ -105,7 +105,8 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 		app.ended = time.Now()
 		app.stopped = ctx.Err() != nil
 	}()
-	defer time.AfterFunc(a.Grace, app.stop).Stop()
+	grace := time.AfterFunc(a.Grace, app.stop)
+	defer grace.Stop()
 	if err := r.await(p.Began(), app.done, r.cfg.Warmup, onProgress); err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 	return nil
 }
 
-// await reports progress until one of two channels is closed. The time that it reports stops at limit.
+// await reports progress until a or b is closed; b may be nil. The time that it reports stops at limit.
 func (r *run) await(a, b <-chan struct{}, limit time.Duration, onProgress func(time.Duration) error) error {
 	tick := time.Tick(watchInterval)
 	for waiting := true; waiting; {
@@ -184,15 +185,17 @@ func (r *run) finish(ctx context.Context, onProgress func(time.Duration) error) 
 	if r.app == nil {
 		return r.settle(ctx, onProgress)
 	}
-	defer time.AfterFunc(r.app.Grace, r.app.stop).Stop()
+	grace := time.AfterFunc(r.app.Grace, r.app.stop)
+	defer grace.Stop()
+	awaitCommand := func() error { return r.await(r.app.done, nil, math.MaxInt64, onProgress) }
 	if r.cfg.Sessions > 0 {
 		if err := r.settle(ctx, onProgress); err != nil {
 			return err
 		}
-		return r.await(r.app.done, nil, math.MaxInt64, onProgress)
+		return awaitCommand()
 	}
 	// The replicas cannot be compared while the application still writes to their namespace.
-	if err := r.await(r.app.done, nil, math.MaxInt64, onProgress); err != nil {
+	if err := awaitCommand(); err != nil {
 		return err
 	}
 	return r.settle(ctx, onProgress)
@@ -213,7 +216,10 @@ func (r *run) applicationResult() *application.Result {
 	result := recording.Result
 	result.Command = command.Line{Args: r.app.Args}.String()
 	ended := r.app.ended.Sub(r.client.start)
-	result.Passed, result.Unchecked, result.Message = r.app.verdict(r.cfg, ended, recording.Exposure)
+	v := r.app.verdict(r.cfg, ended, recording.Exposure)
+	result.Passed = v.passed
+	result.Unchecked = v.unchecked
+	result.Message = v.message
 	if missed := len(r.cfg.Faults) - len(faultsBefore(r.cfg, ended)); missed > 0 {
 		result.Notes = append(result.Notes,
 			fmt.Sprintf("the command ended before %d of the scenario's %d faults began", missed, len(r.cfg.Faults)))
@@ -224,7 +230,7 @@ func (r *run) applicationResult() *application.Result {
 			op.Version = r.client.shiftVersion(op.Version)
 			r.record(op, 0)
 		}
-		for _, op := range r.unknown { // recordUnknown would identify these writes by their values, which may repeat
+		for _, op := range r.unknown { // recordWrites would identify these writes by their values, which may repeat
 			r.hooks.Record(op)
 		}
 		r.unknown = nil
@@ -237,34 +243,50 @@ func faultsBefore(cfg sim.Config, at time.Duration) []sim.Fault {
 	return slices.DeleteFunc(slices.Clone(cfg.Faults), func(f sim.Fault) bool { return f.At > at })
 }
 
-// verdict says whether the command has shown that it works under the faults of cfg. ended is the time of
-// the run at which it ended.
-func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, exposure proxy.Exposure) (passed, unchecked bool, message string) {
+// A verdict says whether a command has shown that it works under the faults of a run. A command that has
+// neither passed nor gone unchecked has failed.
+type verdict struct {
+	passed    bool
+	unchecked bool // the run proves nothing about the command
+	message   string
+}
+
+func failedVerdict(format string, args ...any) verdict {
+	return verdict{message: fmt.Sprintf(format, args...)}
+}
+
+func uncheckedVerdict(format string, args ...any) verdict {
+	return verdict{unchecked: true, message: fmt.Sprintf(format, args...)}
+}
+
+// verdict judges the command under the faults of cfg. ended is the time of the run at which it ended.
+func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, exposure proxy.Exposure) verdict {
 	exit, exited := errors.AsType[*exec.ExitError](a.err)
 	switch {
 	case a.stopped && exposure == proxy.NoRequest:
-		return false, true, fmt.Sprintf("it sent no request within %v, and was stopped; "+
+		return uncheckedVerdict("it sent no request within %v, and was stopped; "+
 			"have it use the URLs in $HEARSAY_URLS, or raise --grace", a.Grace)
 	case a.stopped:
-		return false, false, fmt.Sprintf("it was still running %v after the end of the scenario, "+
+		return failedVerdict("it was still running %v after the end of the scenario, "+
 			"and was stopped; raise --grace if it needs more time", a.Grace)
 	case exited && exit.Exited():
-		return false, false, fmt.Sprintf("it exited with code %d", exit.ExitCode())
+		return failedVerdict("it exited with code %d", exit.ExitCode())
 	case a.err != nil:
-		return false, false, fmt.Sprintf("it failed: %v", a.err)
+		return failedVerdict("it failed: %v", a.err)
 	case exposure == proxy.NoRequest:
-		return false, true, "it sent no request to the cluster; have it use the URLs in $HEARSAY_URLS"
+		return uncheckedVerdict("it sent no request to the cluster; have it use the URLs in $HEARSAY_URLS")
 	case exposure == proxy.NoKeys:
-		return false, true, "none of its requests read or wrote a key; have it use the namespace in $HEARSAY_NAMESPACE_ID"
+		return uncheckedVerdict("none of its requests read or wrote a key; have it use the namespace in $HEARSAY_NAMESPACE_ID")
 	case len(cfg.Faults) == 0: // there was no fault to meet
 	case len(faultsBefore(cfg, ended)) == 0:
 		after := (ended - cfg.Warmup).Round(time.Millisecond)
-		return false, true, fmt.Sprintf("it ended %v after its first request, before the first fault; "+
+		return uncheckedVerdict("it ended %v after its first request, before the first fault; "+
 			"have it work for $HEARSAY_RUN_SECONDS, or begin the faults earlier", after)
 	case exposure == proxy.OutsideFault:
-		return false, true, "it sent no request while a fault was active; have it work for $HEARSAY_RUN_SECONDS, or make the faults longer"
+		return uncheckedVerdict("it sent no request while a fault was active; " +
+			"have it work for $HEARSAY_RUN_SECONDS, or make the faults longer")
 	case exposure == proxy.Spared:
-		return false, true, "the client faults hit none of its requests; apply them to the nodes that it uses, or raise their p"
+		return uncheckedVerdict("the client faults hit none of its requests; apply them to the nodes that it uses, or raise their p")
 	}
-	return true, false, "it exited with code 0"
+	return verdict{passed: true, message: "it exited with code 0"}
 }

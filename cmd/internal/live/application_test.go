@@ -27,12 +27,12 @@ func TestCommandMustMeetAFault(t *testing.T) {
 		{"outlasts its grace", proxy.MetFault, 30, true, "failed: it was still running"},
 	} {
 		app := &applicationRun{Application: &Application{}, stopped: tt.stopped}
-		passed, unchecked, message := app.verdict(cfg, tt.ended, tt.exposure)
-		got := "failed: " + message
-		if passed {
+		v := app.verdict(cfg, tt.ended, tt.exposure)
+		got := "failed: " + v.message
+		if v.passed {
 			got = "passed"
-		} else if unchecked {
-			got = "unchecked: " + message
+		} else if v.unchecked {
+			got = "unchecked: " + v.message
 		}
 		if !strings.HasPrefix(got, tt.want) {
 			t.Errorf("%s: the verdict is %q, want %q", tt.name, got, tt.want)

@@ -24,9 +24,11 @@ type loggedWrite struct {
 	version   store.Version
 	seq       uint64 // 0 if only its client reported it
 	tombstone bool
-	writer    int                   // the machine that accepted it, or -1 if that is unknown
+	writer    int                   // the machine that accepted it, or unknownWriter
 	arrived   map[int]time.Duration // by machine
 }
+
+const unknownWriter = -1
 
 // An advance says that a version vector included the writes of an origin up to seq from the time at on.
 type advance struct {
@@ -46,7 +48,7 @@ func newArrivalLog(machines int) *arrivalLog {
 func (l *arrivalLog) add(machine int, key string, v store.Version, at time.Duration) *loggedWrite {
 	w := l.writes[v]
 	if w == nil {
-		w = &loggedWrite{key: key, version: v, writer: -1, arrived: map[int]time.Duration{}}
+		w = &loggedWrite{key: key, version: v, writer: unknownWriter, arrived: map[int]time.Duration{}}
 		l.writes[v] = w
 	}
 	if earlier, ok := w.arrived[machine]; !ok || at < earlier {
@@ -85,8 +87,9 @@ func (l *arrivalLog) finish() []*loggedWrite {
 // identify gives the version of w to the last of the unanswered requests for its key that can have caused it.
 func (w *loggedWrite) identify(requests []*consistency.Op) {
 	for _, o := range slices.Backward(requests) {
-		fits := int(o.Node) == w.writer && o.Invoked <= w.arrived[w.writer] && w.tombstone == (o.Kind == consistency.Delete)
-		if fits && o.Version == (store.Version{}) {
+		sentToWriter := int(o.Node) == w.writer && o.Invoked <= w.arrived[w.writer]
+		sameKind := w.tombstone == (o.Kind == consistency.Delete)
+		if sentToWriter && sameKind && o.Version == (store.Version{}) {
 			o.Version = w.version
 			return
 		}

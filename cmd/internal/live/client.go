@@ -36,97 +36,97 @@ type request struct {
 	Timeout      time.Duration
 }
 
-// send executes op, and returns the response and the session's next bookmark.
-func (c *recorder) send(ctx context.Context, kind consistency.Kind, op request) (e client.Entry, next string, err error) {
+// send executes req, and returns the response and the session's next bookmark.
+func (c *recorder) send(ctx context.Context, kind consistency.Kind, req request) (e client.Entry, next string, err error) {
 	node := client.Client{
-		URL:          op.Node,
+		URL:          req.Node,
 		Token:        c.token,
 		Transport:    c.transport,
-		Timeout:      op.Timeout,
-		Level:        client.Level(op.Ack),
-		MaxStaleness: op.MaxStaleness,
-		ReadWait:     op.Timeout * 49 / 50, // the node gives up first, so that its error can say why
-		Session:      &client.Session{Bookmark: op.Bookmark},
+		Timeout:      req.Timeout,
+		Level:        client.Level(req.Ack),
+		MaxStaleness: req.MaxStaleness,
+		ReadWait:     req.Timeout * 49 / 50, // the node gives up first, so that its error can say why
+		Session:      &client.Session{Bookmark: req.Bookmark},
 	}
 	switch {
 	case kind == consistency.Get:
-		e, err = node.Get(ctx, c.namespaceID, op.Key)
+		e, err = node.Get(ctx, c.namespaceID, req.Key)
 	case kind == consistency.Delete:
-		e.Info, err = node.Delete(ctx, c.namespaceID, op.Key)
-	case op.TTL > 0:
-		e.Info, err = node.Put(ctx, c.namespaceID, op.Key, op.Value, client.TTL(op.TTL))
+		e.Info, err = node.Delete(ctx, c.namespaceID, req.Key)
+	case req.TTL > 0:
+		e.Info, err = node.Put(ctx, c.namespaceID, req.Key, req.Value, client.TTL(req.TTL))
 	default:
-		e.Info, err = node.Put(ctx, c.namespaceID, op.Key, op.Value)
+		e.Info, err = node.Put(ctx, c.namespaceID, req.Key, req.Value)
 	}
 	return e, node.Session.Bookmark, bench.Reason(err)
 }
 
-// do executes op, and returns its record and the session's next bookmark. The caller sets the record's
+// do executes req, and returns its record and the session's next bookmark. The caller sets the record's
 // Session, Ordinal and Node.
-func (c *recorder) do(ctx context.Context, kind consistency.Kind, op request) (consistency.Op, string) {
-	r := consistency.Op{Kind: kind, Key: op.Key, Expires: op.TTL > 0, Invoked: time.Since(c.start)}
+func (c *recorder) do(ctx context.Context, kind consistency.Kind, req request) (consistency.Op, string) {
+	op := consistency.Op{Kind: kind, Key: req.Key, Expires: req.TTL > 0, Invoked: time.Since(c.start)}
 	if kind == consistency.Put {
-		r.Hash = sim.HashBytes(0, op.Value)
+		op.Hash = sim.HashBytes(0, req.Value)
 	}
-	if op.Timeout <= 0 {
-		r.Outcome = consistency.Fail
-		r.Returned = r.Invoked
-		r.Refusal = sim.Refusal(sim.ErrQueueTimeout)
-		return r, op.Bookmark
+	if req.Timeout <= 0 {
+		op.Outcome = consistency.Fail
+		op.Returned = op.Invoked
+		op.Refusal = sim.Refusal(sim.ErrQueueTimeout)
+		return op, req.Bookmark
 	}
 
-	e, next, err := c.send(ctx, kind, op)
-	r.Returned = time.Since(c.start)
+	e, next, err := c.send(ctx, kind, req)
+	op.Returned = time.Since(c.start)
 	rejection, rejected := errors.AsType[*client.Error](err)
-	r.Refusal = sim.Refusal(err)
+	op.Refusal = sim.Refusal(err)
 	if rejected && rejection.Message != "" {
-		r.Refusal = sim.Refusal(errors.New(rejection.Message))
+		op.Refusal = sim.Refusal(errors.New(rejection.Message))
 	}
 	absent := errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrNoNamespace)
 	switch {
 	case err == nil, kind == consistency.Get && absent:
-		r.Tombstone = err != nil && e.Version != ""
-		r.Refusal = sim.Refusal(c.read(&r, e, op.Bookmark, next))
-		if r.Refusal == "" {
-			return r, next
+		op.Tombstone = err != nil && e.Version != ""
+		op.Refusal = sim.Refusal(c.fillIn(&op, e, req.Bookmark, next))
+		if op.Refusal == "" {
+			return op, next
 		}
-		r.Outcome = consistency.Info
+		op.Outcome = consistency.Info
 	case errors.Is(err, client.ErrBookmarkLost):
-		r.Outcome = consistency.Fail
-		r.Bookmark = consistency.BookmarkLost
-		return r, ""
+		op.Outcome = consistency.Fail
+		op.Bookmark = consistency.BookmarkLost
+		return op, ""
 	case errors.Is(err, bench.ErrDown), rejected && rejection.Status < http.StatusInternalServerError:
-		r.Outcome = consistency.Fail
+		op.Outcome = consistency.Fail
 	default: // the node may have accepted a write before it gave up
-		r.Outcome = consistency.Info
+		op.Outcome = consistency.Info
 	}
 	if kind == consistency.Get {
-		r.Outcome = consistency.Fail
+		op.Outcome = consistency.Fail
 	}
-	return r, op.Bookmark
+	return op, req.Bookmark
 }
 
-// read fills in the record r from the successful response e. sent and received
+// fillIn completes the record op from the successful response e. sent and received
 // are the bookmarks of the request and of the response.
-func (c *recorder) read(r *consistency.Op, e client.Entry, sent, received string) (err error) {
+func (c *recorder) fillIn(op *consistency.Op, e client.Entry, sent, received string) (err error) {
 	if e.Version != "" {
-		if r.Version, err = store.ParseVersion(e.Version); err != nil {
+		if op.Version, err = store.ParseVersion(e.Version); err != nil {
 			return err
 		}
-		r.Version = c.shiftVersion(r.Version)
+		op.Version = c.shiftVersion(op.Version)
 	} else {
-		r.CollectedThrough = collectedThrough(r.Returned)
+		op.CollectedThrough = collectedThrough(op.Returned)
 	}
 
 	level := client.Level(e.Consistency)
 	replicated := level == client.Region || level == client.All
-	r.Region = r.Kind == consistency.Get && replicated
-	r.Local = r.Kind.IsWrite() && !replicated
-	if r.Kind == consistency.Get && r.Live() {
-		r.Hash = sim.HashBytes(0, e.Value)
+	op.Region = op.Kind == consistency.Get && replicated
+	op.Local = op.Kind.IsWrite() && !replicated
+	if op.Kind == consistency.Get && op.Live() {
+		op.Hash = sim.HashBytes(0, e.Value)
 	}
-	if r.Kind == consistency.Get && e.Staleness != client.UnknownStaleness {
-		r.Staleness = e.Staleness + time.Millisecond // add 1ms, because the node rounded the value
+	if op.Kind == consistency.Get && e.Staleness != client.UnknownStaleness {
+		op.Staleness = e.Staleness + time.Millisecond // the node has rounded the value
 	}
 
 	in, err := c.openBookmark(sent)
@@ -134,14 +134,14 @@ func (c *recorder) read(r *consistency.Op, e client.Entry, sent, received string
 		return err
 	}
 	out, err := c.openBookmark(received)
-	r.Bookmark = consistency.CompareBookmarks(in, out)
+	op.Bookmark = consistency.CompareBookmarks(in, out)
 	return err
 }
 
 // shift moves a timestamp to the time scale of a simulated run, so that reports show seconds since
 // the start.
 func (c *recorder) shift(t clock.Timestamp) clock.Timestamp {
-	if t.Wall > c.start.UnixNano()/2 { // a zero timestamp stays zero
+	if t.Wall > c.start.UnixNano()/2 { // a timestamp at or near zero is not a real time, and stays as it is
 		t.Wall += sim.RunStart - c.start.UnixNano()
 	}
 	return t

@@ -11,6 +11,10 @@
 // in the meantime wait in a queue, and their latency includes that. Timestamps are shifted to the start of a
 // simulated run, so that reports show seconds since the start.
 //
+// As in the simulator, a machine is a node of the scenario, identified by its index. [Cluster.Fit] assigns
+// a real node to each machine. An arrival is the moment at which a node applied a write, and a run polls
+// all nodes for their arrivals to measure propagation.
+//
 // A run may also have an [Application], which is a user's command that reaches the nodes through
 // package proxy. If the scenario has no clients, the application's requests take their place in the
 // checks and in the report.

@@ -20,6 +20,33 @@ import (
 // namespace is the name of the only namespace in the simulator's records.
 const namespace = "sim"
 
+// A run is one run of a scenario.
+type run struct {
+	cluster     *Cluster
+	cfg         sim.Config
+	hooks       sim.Hooks
+	client      recorder
+	namespaceID string
+	app         *applicationRun // nil if the cluster has no Application
+	healed      time.Duration   // the end of the faults; before Config.For if the application ended early
+	nodes       []observedNode  // by machine
+
+	mu        sync.Mutex // guards the following fields, and the calls of hooks
+	result    sim.Result
+	arrivals  *arrivalLog
+	seen      map[content][]store.Version // versions seen by reads, in replicas, or as arriving tombstones
+	written   map[store.Version]bool      // versions that belong to a recorded operation
+	unknown   []consistency.Op            // writes that got no response
+	totals    []scenario.Total
+	samples   []scenario.Sample
+	replicas  []sim.Replica
+	converged time.Duration
+	late      int    // number of operations that started more than lateOperation late
+	forgotten uint64 // received entries that nodes dropped from their lists before they were polled
+}
+
+func (r *run) now() time.Duration { return time.Since(r.client.start) }
+
 // Run implements scenario.Target. It runs cfg as the simulator would, with the same operations and
 // the same faults at the same times.
 func (c *Cluster) Run(cfg sim.Config, hooks sim.Hooks, onProgress func(time.Duration) error) (*scenario.Observation, error) {
@@ -113,33 +140,6 @@ func (r *run) execute(ctx context.Context, stop context.CancelCauseFunc, onProgr
 	return err
 }
 
-// A run is one run of a scenario.
-type run struct {
-	cluster     *Cluster
-	cfg         sim.Config
-	hooks       sim.Hooks
-	client      recorder
-	namespaceID string
-	app         *applicationRun // nil if the cluster has no Application
-	healed      time.Duration   // the end of the faults; before Config.For if the application ended early
-	nodes       []observedNode  // by machine
-
-	mu        sync.Mutex // guards the following fields, and the calls of hooks
-	result    sim.Result
-	arrivals  *arrivalLog
-	seen      map[content][]store.Version // versions seen by reads, in replicas, or as arriving tombstones
-	written   map[store.Version]bool      // versions that belong to a recorded operation
-	unknown   []consistency.Op            // writes that got no response
-	totals    []scenario.Total
-	samples   []scenario.Sample
-	replicas  []sim.Replica
-	converged time.Duration
-	late      int    // number of operations that started more than lateOperation late
-	forgotten uint64 // received entries that nodes dropped from their lists before they were polled
-}
-
-func (r *run) now() time.Duration { return time.Since(r.client.start) }
-
 // sleepUntil waits until the given time of the run. It reports false if ctx ends first.
 func (r *run) sleepUntil(ctx context.Context, at time.Duration) bool {
 	return bench.SleepUntil(ctx, r.client.start.Add(at))
@@ -207,25 +207,25 @@ func (r *run) session(ctx context.Context, c *sim.Client) {
 			return
 		}
 		now := r.now()
-		ask := c.Operation(next.Ordinal)
-		op := request{
+		op := c.Operation(next.Ordinal)
+		req := request{
 			Node:    r.cluster.Nodes[next.Machine].API,
-			Key:     ask.Key,
-			TTL:     ask.TTL,
+			Key:     op.Key,
+			TTL:     op.TTL,
 			Ack:     c.Ack.String(),
 			Timeout: c.Patience(now - next.Due),
 		}
-		if ask.Kind == consistency.List {
-			ask.Kind = consistency.Get
+		if op.Kind == consistency.List { // a real list returns no versions, which the checkers need
+			op.Kind = consistency.Get
 		}
-		if ask.Kind == consistency.Put {
-			op.Value = value(c, next.Ordinal)
+		if op.Kind == consistency.Put {
+			req.Value = value(c, next.Ordinal)
 		}
 		if c.Token {
-			op.Bookmark = bookmark
+			req.Bookmark = bookmark
 		}
 
-		last, bookmark = r.client.do(ctx, ask.Kind, op)
+		last, bookmark = r.client.do(ctx, op.Kind, req)
 		if ctx.Err() != nil {
 			return
 		}
@@ -322,7 +322,7 @@ func (r *run) identifyByContent(o *consistency.Op) bool {
 	begun := sim.RunStart + int64(o.Invoked-r.cfg.MaxSkew)
 	for _, v := range r.seen[content{o.Key, o.Hash}] {
 		w := r.arrivals.writes[v]
-		elsewhere := w != nil && w.writer >= 0 && w.writer != int(o.Node) // all deletes have the same content
+		elsewhere := w != nil && w.writer != unknownWriter && w.writer != int(o.Node) // all deletes have the same content
 		if v.Timestamp.Wall >= begun && !r.written[v] && !elsewhere {
 			o.Version = v
 			r.written[v] = true

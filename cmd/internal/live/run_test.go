@@ -27,7 +27,7 @@ func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
 	r.record(consistency.Op{Kind: consistency.Delete, Key: "k", Outcome: consistency.Info, Invoked: 2 * time.Second}, 0)
 	r.arrived(1, client.ArrivalsPage{Arrivals: []client.Arrival{
 		{Key: "k", Version: at(1 * time.Second).String(), Tombstone: true}, // too early
-		{Key: "k", Version: at(3 * time.Second).String()},
+		{Key: "k", Version: at(3 * time.Second).String()},                  // a put
 		{Key: "k", Version: at(4 * time.Second).String(), Tombstone: true},
 	}}, 0)
 	r.recordWrites()
@@ -36,8 +36,9 @@ func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
 	}
 }
 
-// Nobody has seen the value of the write, and the second node never names it, because it lost a conflict.
-func TestUnansweredLoserArrives(t *testing.T) {
+// A write gets no response, no read sees its value, and it loses a conflict at the second node, which therefore
+// does not report it. It counts as arrived there once that node's version vector includes it.
+func TestUnansweredWriteThatLosesAConflictArrives(t *testing.T) {
 	var got consistency.Op
 	var arrived [2]time.Duration
 	start := time.Unix(0, sim.RunStart)
@@ -54,7 +55,10 @@ func TestUnansweredLoserArrives(t *testing.T) {
 		{Origin: v.Origin.String(), Seq: 7, At: start.Add(30)}, // after a restart
 	}}, 0)
 	r.recordWrites()
-	if got.Version != v || arrived != [2]time.Duration{1, 20} {
-		t.Errorf("the write has version %v and arrived at %v, want %v at 1ns and 20ns", got.Version, arrived, v)
+	if got.Version != v {
+		t.Errorf("the write has version %v, want %v", got.Version, v)
+	}
+	if want := [2]time.Duration{1, 20}; arrived != want {
+		t.Errorf("the write arrived at the nodes at %v, want %v", arrived, want)
 	}
 }

@@ -18,7 +18,9 @@ type person struct {
 	bookmark   string
 }
 
-// script runs all actions of the script, and returns when they have ended.
+// script runs all actions of the script, and returns when they have ended. An action either has a time of its
+// own, or follows the previous action after a pause. Each person performs the former in order, and each of
+// those starts a goroutine for the actions that follow it.
 func (r *run) script(ctx context.Context) {
 	script := r.cfg.Script
 	people := make([]person, r.cfg.Sessions)
@@ -66,22 +68,22 @@ func (r *run) act(ctx context.Context, p *person, ordinal int, due time.Duration
 
 	a := &r.cfg.Script[ordinal]
 	machine := r.cfg.ActionMachine(ordinal)
-	op := request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: sim.Timeout}
+	req := request{Node: r.cluster.Nodes[machine].API, Ack: a.Ack().String(), MaxStaleness: a.MaxStaleness(), Timeout: sim.Timeout}
 	kind := a.Operation
 	keys := []string{a.Key}
 	switch a.Operation {
 	case consistency.Put: // make the value unique to this action
-		op.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
+		req.Value = fmt.Appendf(nil, "%s (%d)", a.Value, ordinal)
 	case consistency.List:
 		kind = consistency.Get
 		keys = listedKeys(r.cfg.Script, a.Key)
 	}
 	for _, key := range keys {
-		op.Key = key
+		req.Key = key
 		if a.SendsBookmark() {
-			op.Bookmark = p.bookmark
+			req.Bookmark = p.bookmark
 		}
-		record, next := r.client.do(ctx, kind, op)
+		record, next := r.client.do(ctx, kind, req)
 		if ctx.Err() != nil {
 			return false
 		}

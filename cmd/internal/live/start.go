@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -20,12 +21,8 @@ import (
 // MaxNodes is how many nodes a run may have. Start starts two processes for each.
 const MaxNodes = 30
 
-const (
-	// portsPerNode counts the client port, the peer port and the admin port, which are assigned in this order.
-	portsPerNode = 3
-	// stopTimeout is how long the nodes may take to exit before they are killed.
-	stopTimeout = 15 * time.Second
-)
+// stopTimeout is how long the nodes may take to exit before they are killed.
+const stopTimeout = 15 * time.Second
 
 // Start runs each node of a scenario as a process on this machine, with fault injection enabled and
 // with the scenario's delays. The nodes write their data and logs to dir.
@@ -38,51 +35,59 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 			return nil, err
 		}
 	}
-	ports, err := freePorts(portsPerNode * cfg.Nodes)
+	ports, err := freeNodePorts(cfg.Nodes)
 	if err != nil {
 		return nil, err
 	}
 
-	ctx, cancel := context.WithCancel(ctx) // also canceled when a node's process exits, because the cluster can then never become ready
+	// The context also ends when the process of a node exits, because the cluster can then never become ready.
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var processes []*process
 	c := &Cluster{name: "scenario", stop: func() error { return stopAll(processes) }}
 	var join []string
-	for i := range cfg.Nodes {
-		join = append(join, ports[portsPerNode*i+1])
+	for _, p := range ports {
+		join = append(join, p.peer)
 	}
 
 	for i, name := range cfg.NodeIDs() {
-		api := ports[portsPerNode*i]
-		peer := ports[portsPerNode*i+1]
-		adminPort := ports[portsPerNode*i+2]
+		at := ports[i]
 		region := cfg.Topology.Regions[cfg.Topology.Home[i]]
-		args := []string{"node", "--chaos", "--ballast", "0",
-			"--cluster", c.name, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
-			"--api", api, "--peer", peer, "--admin", adminPort, "--monitor", "", "--join", strings.Join(join, ","),
-			"--wan", matrix, "--propagation-bound", cfg.PropagationBound.String(), "--disk-reserve", "1",
-			"--propagation", string(cfg.Propagation),
-			"--no-compression", // the values of a workload have their nominal size in the simulator too
-			// The nodes inherit the environment, which may have these settings for another cluster.
-			"--tls-ca-file=", "--tls-cert-file=", "--tls-key-file=", "--api-tls-cert-file=", "--api-tls-key-file=",
-			"--cluster-key-file=", "--tokens-file=", "--advertise="}
-		if cfg.StatusInterval != 0 {
-			args = append(args, "--status-interval", cfg.StatusInterval.String())
+		args := []string{
+			"node", "--cluster", c.name, "--region", region, "--name", name, "--data", filepath.Join(dir, name),
+			"--api", at.api, "--peer", at.peer, "--admin", at.admin, "--join", strings.Join(join, ","), "--wan", matrix,
 		}
-		if cfg.SyncInterval > sim.SyncAlways {
-			args = append(args, "--sync", "interval", "--sync-interval", cfg.SyncInterval.String())
-		}
+		args = append(args, commonFlags(cfg)...)
 		p, err := startProcess(filepath.Join(dir, name), cancel, args...)
 		if err != nil {
 			return nil, errors.Join(err, c.Close())
 		}
 		processes = append(processes, p)
-		c.Nodes = append(c.Nodes, Node{Name: name, Region: region, API: "http://" + api, Admin: "http://" + adminPort})
+		c.Nodes = append(c.Nodes, Node{Name: name, Region: region, API: "http://" + at.api, Admin: "http://" + at.admin})
 	}
 	if err := c.create(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("the nodes did not start: %w; see the logs in %s", err, dir), c.Close())
 	}
 	return c, nil
+}
+
+// commonFlags returns the settings that all nodes of cfg share.
+func commonFlags(cfg sim.Config) []string {
+	flags := []string{
+		"--chaos", "--ballast", "0", "--disk-reserve", "1", "--monitor", "",
+		"--propagation-bound", cfg.PropagationBound.String(), "--propagation", string(cfg.Propagation),
+		"--no-compression", // the values of a workload have their nominal size in the simulator too
+		// The nodes inherit the environment, which may have these settings for another cluster.
+		"--tls-ca-file=", "--tls-cert-file=", "--tls-key-file=", "--api-tls-cert-file=", "--api-tls-key-file=",
+		"--cluster-key-file=", "--tokens-file=", "--advertise=",
+	}
+	if cfg.StatusInterval != 0 {
+		flags = append(flags, "--status-interval", cfg.StatusInterval.String())
+	}
+	if cfg.SyncInterval > sim.SyncAlways {
+		flags = append(flags, "--sync", "interval", "--sync-interval", cfg.SyncInterval.String())
+	}
+	return flags
 }
 
 // create creates the cluster of nodes that have just been started, and waits until they are ready.
@@ -119,6 +124,18 @@ func wanMatrix(cfg sim.Config) []byte {
 	return b.Bytes()
 }
 
+// nodePorts are the addresses at which one node listens.
+type nodePorts struct{ api, peer, admin string }
+
+func freeNodePorts(nodes int) (all []nodePorts, err error) {
+	const perNode = 3
+	free, err := freePorts(perNode * nodes)
+	for p := range slices.Chunk(free, perNode) {
+		all = append(all, nodePorts{api: p[0], peer: p[1], admin: p[2]})
+	}
+	return all, err
+}
+
 // freePorts returns free ports on the loopback interface. They are below the ephemeral range,
 // because an outgoing connection could otherwise take the port of a node that is down.
 func freePorts(n int) (ports []string, err error) {
@@ -132,7 +149,7 @@ func freePorts(n int) (ports []string, err error) {
 		if l, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", first+rand.IntN(count))); err != nil {
 			continue
 		}
-		defer l.Close()
+		defer l.Close() // keeps the port from being drawn twice
 		ports = append(ports, l.Addr().String())
 		if len(ports) == n {
 			return ports, nil
@@ -183,7 +200,7 @@ func stopAll(all []*process) error {
 		case <-p.done:
 		case <-late:
 			errs = append(errs, fmt.Errorf("process %d did not end and was killed", p.cmd.Process.Pid), p.cmd.Process.Kill())
-			late = time.After(time.Millisecond)
+			late = time.After(time.Millisecond) // the others have had their time too
 		}
 	}
 	return errors.Join(errs...)

@@ -137,6 +137,7 @@ func (s *Support) checkSettings(cfg sim.Config) {
 func (s *Support) refuse(format string, args ...any) {
 	addOnce(&s.Refused, fmt.Sprintf(format, args...))
 }
+
 func (s *Support) differ(format string, args ...any) {
 	addOnce(&s.Differs, fmt.Sprintf(format, args...))
 }

@@ -20,10 +20,10 @@ type silence struct{ until time.Duration }
 
 func (silence) Error() string { return "the request was dropped by client.timeout" }
 
-// failure returns the combined effect of the faults on r, which is the request with the given
-// number, and lists the faults that act before r is sent in r.faults. Delays add up. Of several faults
-// that drop the request, the first in the scenario applies.
-func (c *Config) failure(r *request, number uint64) (all Failure) {
+// failure returns the combined effect of the faults on r, which is the request with the given number, and
+// the names of the faults that act before r is sent. Delays add up. Of several faults that drop the request,
+// the first in the scenario applies.
+func (c *Config) failure(r *request, number uint64) (all Failure, names []string) {
 	for i := range c.Faults {
 		f := &c.Faults[i]
 		active := f.At <= r.Invoked && r.Invoked < f.At+f.For
@@ -53,9 +53,9 @@ func (c *Config) failure(r *request, number uint64) (all Failure) {
 			}
 			continue // the fault counts only if the write succeeds
 		}
-		if name := f.Spec.Kind().Name; all != before && !slices.Contains(r.faults, name) {
-			r.faults = append(r.faults, name)
+		if name := f.Spec.Kind().Name; all != before && !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
-	return all
+	return all, names
 }

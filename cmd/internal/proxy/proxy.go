@@ -6,6 +6,8 @@
 //
 // [Listen], [Forward], [Failure] and [ParseError] also serve `hearsay worker`. That command's DESIGN.md
 // explains why it records and checks its calls by itself.
+//
+// As in the simulator, a machine is a node of the scenario, identified by its index.
 package proxy
 
 import (
@@ -203,7 +205,7 @@ func (p *Proxy) begin(call request, machine int) *exchange {
 	call.Invoked = p.now()
 	call.Returned = call.Invoked
 	e := &exchange{proxy: p, number: p.total, call: call}
-	e.failure = p.cfg.failure(&e.call, e.number)
+	e.failure, e.call.faults = p.cfg.failure(&e.call, e.number)
 	p.total++
 	// Once the room is used up it stays negative, so the recorded requests are always the first ones.
 	p.room -= recordSize + len(call.namespace) + len(call.Key) + len(call.session)

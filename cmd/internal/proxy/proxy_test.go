@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -24,7 +25,7 @@ import (
 )
 
 // A fixture is a proxy with two ports, both in front of the client port of one node. The node uses
-// TLS and requires a token. Faults affect only the second port.
+// TLS and requires a token. Faults affect only faultyPort.
 type fixture struct {
 	*Proxy
 	t         *testing.T
@@ -33,6 +34,12 @@ type fixture struct {
 	// hold, if not nil, is called for each request before the node gets it.
 	hold func()
 }
+
+// The ports of a fixture, as indexes into Proxy.URLs.
+const (
+	healthyPort = 0
+	faultyPort  = 1
+)
 
 // start returns a fixture in which each of the faults in specs lasts for the given time.
 func start(t *testing.T, lasts time.Duration, specs ...fault.Spec) *fixture {
@@ -56,13 +63,16 @@ func start(t *testing.T, lasts time.Duration, specs ...fault.Spec) *fixture {
 	const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
 	created := httptest.NewRecorder()
 	port.ServeHTTP(created, httptest.NewRequest("POST", namespaces, strings.NewReader(`{"title": "own"}`)))
-	_, id, _ := strings.Cut(created.Body.String(), `"id":"`)
-	id, _, _ = strings.Cut(id, `"`)
+	var envelope struct{ Result struct{ ID string } }
+	if err := json.Unmarshal(created.Body.Bytes(), &envelope); err != nil {
+		t.Fatal(err)
+	}
+	id := envelope.Result.ID
 	f.namespace = namespaces + "/" + id
 
 	cfg := Config{Nodes: []string{f.node.URL, f.node.URL}, Transport: f.node.Client().Transport, Namespace: []string{id, "own"}}
 	for i, spec := range specs {
-		cfg.Faults = append(cfg.Faults, sim.Fault{ID: uint64(i), Spec: spec, For: lasts, On: []int{1}})
+		cfg.Faults = append(cfg.Faults, sim.Fault{ID: uint64(i), Spec: spec, For: lasts, On: []int{faultyPort}})
 	}
 	var err error
 	if f.Proxy, err = Start(cfg); err != nil {
@@ -95,9 +105,10 @@ func (f *fixture) send(ctx context.Context, port int, method, path, body string,
 	return resp, string(text), err
 }
 
+// must sends a request to healthyPort, and ends the test if there is no response.
 func (f *fixture) must(method, path, body string, header ...string) (*http.Response, string) {
 	f.t.Helper()
-	resp, text, err := f.send(f.t.Context(), 0, method, path, body, header...)
+	resp, text, err := f.send(f.t.Context(), healthyPort, method, path, body, header...)
 	if err != nil {
 		f.t.Fatalf("%s %s: %v", method, path, err)
 	}
@@ -109,7 +120,30 @@ func (f *fixture) last() request {
 	return all[len(all)-1]
 }
 
+// describe returns the kind and the key of a recorded request, followed by a word for each of its properties.
+// The word "version" means that it has the version of the response resp.
+func describe(r request, resp *http.Response) string {
+	var words []string
+	add := func(applies bool, word string) {
+		if applies {
+			words = append(words, word)
+		}
+	}
+	add(r.target == noKey, "other")
+	add(r.target == manyKeys, "bulk")
+	add(r.target != noKey, r.Kind.String())
+	name := strings.TrimPrefix(r.namespace+"/"+r.Key, "/")
+	add(name != "", name)
+	add(r.session != "", "session="+r.session)
+	add(r.Version.String() == resp.Header.Get(api.HeaderVersion), "version")
+	add(r.Kind == consistency.Get && r.Live(), "found")
+	add(r.Expires, "expires")
+	add(r.Outcome != consistency.OK, "failed")
+	return strings.Join(words, " ")
+}
+
 func TestRecordsBothProtocols(t *testing.T) {
+	const largeValue = 3 << 20 // bytes
 	f := start(t, 0)
 	ns := f.namespace
 	for _, tt := range []struct {
@@ -124,7 +158,7 @@ func TestRecordsBothProtocols(t *testing.T) {
 		{"DELETE", ns + "/values/a%2Fb", "", nil, "delete a/b version"},
 		{"GET", ns + "/values/a%2Fb", "", nil, "get a/b version"},
 		{"GET", "/a%2Fb", "", nil, "get a/b version"},
-		{"PUT", ns + "/values/large", strings.Repeat("x", 3<<20), nil, "put large version"},
+		{"PUT", ns + "/values/large", strings.Repeat("x", largeValue), nil, "put large version"},
 		{"PUT", "/k", "1", []string{api.HeaderNamespace, "other"}, "put other/k version"},
 		{"PUT", "/mf/own", "1", []string{"MF-URL", "http://kv/k", "MF-Header-Hearsay-Session", "m"}, "put k session=m version"},
 		{"GET", "/?prefix=a;", "", nil, "bulk list"},
@@ -139,29 +173,12 @@ func TestRecordsBothProtocols(t *testing.T) {
 		{"GET", "/client/v4/accounts/a/storage/kv/namespaces/none/values/k", "", nil, "get none/k failed"},
 	} {
 		resp, _ := f.must(tt.method, tt.path, tt.body, tt.header...)
-		r := f.last()
-		kind := [...]string{oneKey: r.Kind.String(), manyKeys: "bulk " + r.Kind.String(), noKey: "other"}[r.target]
-		got := strings.TrimSpace(kind + " " + strings.TrimPrefix(r.namespace+"/"+r.Key, "/"))
-		for _, flag := range []struct {
-			word string
-			set  bool
-		}{
-			{"session=" + r.session, r.session != ""},
-			{"version", r.Version.String() == resp.Header.Get(api.HeaderVersion)},
-			{"found", r.Kind == consistency.Get && r.Live()},
-			{"expires", r.Expires},
-			{"failed", r.Outcome != consistency.OK},
-		} {
-			if flag.set {
-				got += " " + flag.word
-			}
-		}
-		if got != tt.want {
+		if got := describe(f.last(), resp); got != tt.want {
 			t.Errorf("%s %s (%s) is recorded as %q, want %q", tt.method, tt.path, resp.Status, got, tt.want)
 		}
 	}
-	if _, value := f.must("GET", "/large", ""); len(value) != 3<<20 {
-		t.Errorf("the large value has %d bytes, want %d", len(value), 3<<20)
+	if _, value := f.must("GET", "/large", ""); len(value) != largeValue {
+		t.Errorf("the large value has %d bytes, want %d", len(value), largeValue)
 	}
 }
 
@@ -191,8 +208,11 @@ func TestCacheFillIsNoLostUpdate(t *testing.T) {
 		f.must("GET", "/k", "")
 		r := f.Recording(twoNodes()).Result
 		checkNoThinAir(t, tt.name, r)
-		if len(r.LostUpdates) != tt.lost || r.Findings[0].Checked != 2 {
-			t.Errorf("%s: want %d lost updates in 2 puts:\n%v", tt.name, tt.lost, r)
+		if checked := r.Findings[lostUpdateFinding].Checked; checked != 2 {
+			t.Errorf("%s: %d puts were checked, want 2", tt.name, checked)
+		}
+		if len(r.LostUpdates) != tt.lost {
+			t.Errorf("%s: want %d lost updates:\n%v", tt.name, tt.lost, r)
 		}
 	}
 }
@@ -200,9 +220,15 @@ func TestCacheFillIsNoLostUpdate(t *testing.T) {
 // A Worker sees nothing of an error but the status line.
 func TestKeepsTheReasonInTheStatusLine(t *testing.T) {
 	resp, body := start(t, 0).must("PUT", "/k?expiration_ttl=1", "1")
-	hasReason := strings.Contains(resp.Status, "400 Invalid expiration_ttl") && strings.Contains(body, "Invalid expiration_ttl")
-	if !hasReason || resp.Header.Get("Hearsay-Node") == "" {
-		t.Errorf("the response is %q with %v and %s, want the node's", resp.Status, resp.Header, body)
+	const reason = "Invalid expiration_ttl"
+	if !strings.Contains(resp.Status, "400 "+reason) {
+		t.Errorf("the status line is %q, want %q in it", resp.Status, reason)
+	}
+	if !strings.Contains(body, reason) {
+		t.Errorf("the body is %s, want %q in it", body, reason)
+	}
+	if resp.Header.Get("Hearsay-Node") == "" {
+		t.Errorf("the headers are %v, want those of the node", resp.Header)
 	}
 }
 
@@ -217,7 +243,7 @@ func TestFaultsThatBreakConnections(t *testing.T) {
 	} {
 		f := start(t, time.Hour, tt.spec)
 		name := tt.spec.Kind().Name
-		if _, _, err := f.send(t.Context(), 1, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) {
+		if _, _, err := f.send(t.Context(), faultyPort, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("%s: the put ends with %v, want a reset", name, err)
 		}
 		put := f.last()
@@ -225,10 +251,16 @@ func TestFaultsThatBreakConnections(t *testing.T) {
 		if applied := value == "v"; applied != tt.applied {
 			t.Errorf("%s: the key has %q, want the put applied: %t", name, value, tt.applied)
 		}
-		if put.Outcome != tt.outcome || put.Version != f.last().Version || !slices.Equal(put.faults, []string{name}) {
-			t.Errorf("%s: the put is recorded as %+v, want the outcome %v with the stored version and the fault", name, put, tt.outcome)
+		if put.Outcome != tt.outcome {
+			t.Errorf("%s: the put has the outcome %v, want %v", name, put.Outcome, tt.outcome)
 		}
-		if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); (err == nil) != tt.applied {
+		if stored := f.last().Version; put.Version != stored {
+			t.Errorf("%s: the put has the version %v, want the stored version %v", name, put.Version, stored)
+		}
+		if !slices.Equal(put.faults, []string{name}) {
+			t.Errorf("%s: the put has the faults %q, want only this one", name, put.faults)
+		}
+		if _, _, err := f.send(t.Context(), faultyPort, "GET", "/k", ""); (err == nil) != tt.applied {
 			t.Errorf("%s: a get ends with %v, want success: %t", name, err, tt.applied)
 		}
 	}
@@ -248,23 +280,29 @@ func TestTimeoutIsSilent(t *testing.T) {
 	ctx, giveUp := context.WithCancel(t.Context())
 	result := make(chan error)
 	go func() {
-		_, _, err := f.send(ctx, 1, "PUT", "/k", "v")
+		_, _, err := f.send(ctx, faultyPort, "PUT", "/k", "v")
 		result <- err
 	}()
 	put := f.await()
 	resp, _ := f.must("GET", "/k", "")
 	giveUp()
-	if err := <-result; !errors.Is(err, context.Canceled) || put.Outcome != consistency.Fail || resp.StatusCode != http.StatusNotFound {
-		t.Errorf("the put ends with %v and is recorded as %+v, and the key is %s", err, put, resp.Status)
+	if err := <-result; !errors.Is(err, context.Canceled) {
+		t.Errorf("the put ends with %v, want it to wait until the client gives up", err)
+	}
+	if put.Outcome != consistency.Fail {
+		t.Errorf("the put has the outcome %v, want %v", put.Outcome, consistency.Fail)
+	}
+	if resp.StatusCode != http.StatusNotFound {
+		t.Errorf("a get of the key returns %s, want 404", resp.Status)
 	}
 }
 
 func TestTimeoutEndsWithItsFault(t *testing.T) {
 	f := start(t, 300*time.Millisecond, fault.ClientTimeout{Probability: 1})
-	if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); !errors.Is(err, syscall.ECONNRESET) {
+	if _, _, err := f.send(t.Context(), faultyPort, "GET", "/k", ""); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the get ends with %v, want a reset", err)
 	}
-	if _, _, err := f.send(t.Context(), 1, "GET", "/k", ""); err != nil {
+	if _, _, err := f.send(t.Context(), faultyPort, "GET", "/k", ""); err != nil {
 		t.Errorf("after the fault, a get ends with %v", err)
 	}
 }
@@ -277,13 +315,13 @@ func TestFaultsCombine(t *testing.T) {
 		{ID: 3, At: 20, For: 10, On: on, Spec: fault.ClientReset{Probability: 0.25}},
 	}}
 	for at, want := range map[time.Duration]time.Duration{0: time.Second, 5: 61 * time.Second, 10: time.Minute, 15: 0} {
-		if got := cfg.failure(&request{Op: consistency.Op{Invoked: at}}, 0); got != (Failure{Delay: want}) {
+		if got, _ := cfg.failure(&request{Op: consistency.Op{Invoked: at}}, 0); got != (Failure{Delay: want}) {
 			t.Errorf("at %v the failure is %+v, want a delay of %v", at, got, want)
 		}
 	}
 	resets := 0
 	for number := range uint64(1000) {
-		if cfg.failure(&request{Op: consistency.Op{Invoked: 20}}, number).Before != nil {
+		if got, _ := cfg.failure(&request{Op: consistency.Op{Invoked: 20}}, number); got.Before != nil {
 			resets++
 		}
 	}
@@ -300,33 +338,46 @@ func TestDelayedWriteOutlivesItsClient(t *testing.T) {
 		giveUp()
 		<-gone
 	}
-	_, _, err := f.send(ctx, 1, "DELETE", "/k", "")
+	_, _, err := f.send(ctx, faultyPort, "DELETE", "/k", "")
 	close(gone)
-	r := f.await()
+	if err == nil {
+		t.Error("the client gets a response although it has given up")
+	}
+	deletion := f.await()
 	f.must("GET", "/k", "")
-	if err == nil || r.Version != f.last().Version || r.Version.Timestamp.IsZero() || !slices.Equal(r.faults, []string{"client.delay"}) {
-		t.Errorf("the delete ends with %v and is recorded as %+v, want the version %v", err, r, f.last().Version)
+	if stored := f.last().Version; deletion.Version != stored || stored.Timestamp.IsZero() {
+		t.Errorf("the delete has the version %v, want that of the stored tombstone, %v", deletion.Version, stored)
+	}
+	if want := []string{"client.delay"}; !slices.Equal(deletion.faults, want) {
+		t.Errorf("the delete has the faults %q, want %q", deletion.faults, want)
 	}
 }
 
 func TestNodeIsDown(t *testing.T) {
 	f := start(t, 0)
 	f.node.Close()
-	if _, _, err := f.send(t.Context(), 0, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) || f.last().Outcome != consistency.Fail {
-		t.Errorf("the put ends with %v and is recorded as %+v, want a reset and no effect", err, f.last())
+	if _, _, err := f.send(t.Context(), healthyPort, "PUT", "/k", "v"); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the put ends with %v, want a reset", err)
+	}
+	if got := f.last().Outcome; got != consistency.Fail {
+		t.Errorf("the put has the outcome %v, want %v", got, consistency.Fail)
 	}
 }
 
 func TestRecordingIsBounded(t *testing.T) {
 	f := start(t, 0)
-	f.room = 2*recordSize + 100
+	f.room = 2*recordSize + 100 // too little for the second key; the third would fit, but must not leave a gap
 	for _, key := range []string{"a", strings.Repeat("b", 200), "c"} {
 		if resp, _ := f.must("PUT", "/"+key, "v"); resp.StatusCode != http.StatusOK {
 			t.Errorf("the put of %s gets %s", key, resp.Status)
 		}
 	}
-	if all, omitted := f.recorded(); len(all) != 1 || all[0].Key != "a" || omitted != 2 {
-		t.Errorf("the proxy recorded %+v and omitted %d, want only the first request", all, omitted)
+	all, omitted := f.recorded()
+	if len(all) != 1 || all[0].Key != "a" {
+		t.Errorf("the proxy recorded %+v, want only the first request", all)
+	}
+	if omitted != 2 {
+		t.Errorf("the proxy omitted %d requests, want 2", omitted)
 	}
 }
 
@@ -368,8 +419,11 @@ func TestProxyRefusesWebPages(t *testing.T) {
 			t.Fatal(err)
 		}
 		resp.Body.Close()
-		if resp.StatusCode != tt.want || len(resp.Header["Cross-Origin-Resource-Policy"]) != 1 {
-			t.Errorf("%+v gets %d %v, want its status with one Cross-Origin-Resource-Policy", tt, resp.StatusCode, resp.Header)
+		if resp.StatusCode != tt.want {
+			t.Errorf("%+v gets the status %d", tt, resp.StatusCode)
+		}
+		if policies := resp.Header["Cross-Origin-Resource-Policy"]; len(policies) != 1 {
+			t.Errorf("%+v gets the Cross-Origin-Resource-Policy %q, want exactly one", tt, policies)
 		}
 	}
 	if recorded, _ := p.recorded(); len(recorded) != 1 {

@@ -117,40 +117,44 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 // A key identifies a key across namespaces. Without a name, it stands for the keys of a bulk request.
 type key struct{ namespace, name string }
 
-// checkable returns the requests that can be checked, and counts the others that concern keys. Those include
-// a get that found nothing and may have seen a collected deletion, because its response does not say so. A put
-// that may be based on such a get or on a bulk get is marked as blind.
+// checkable returns the requests that can be checked, and counts the others that concern keys. Those are lists,
+// bulk requests, and gets that found nothing when the key's tombstone may already have been collected, because
+// such a response has no version. A write that follows an unchecked get in its session is marked as blind, so
+// that it is not judged by an older read.
 func checkable(requests []request, collectAfter time.Duration) (kept []request, versionless int) {
-	type use struct {
+	type sessionKey struct {
 		key
 		session string
 	}
-	lastKept := map[use]time.Duration{}    // when the last get that can be checked began
-	lastDropped := map[use]time.Duration{} // the same for a get that cannot
-	removed := map[key]time.Duration{}     // when the key may first have been removed
+	lastChecked := map[sessionKey]time.Duration{}   // when the last get that can be checked began
+	lastUnchecked := map[sessionKey]time.Duration{} // the same for a get that cannot
+	removed := map[key]time.Duration{}              // when the key may first have been removed
 	for _, r := range requests {
-		one := use{key: key{namespace: r.namespace, name: r.Key}, session: r.session}
-		bulk := use{key: key{namespace: r.namespace}, session: r.session}
+		if r.target == noKey {
+			continue
+		}
+		one := sessionKey{key: key{namespace: r.namespace, name: r.Key}, session: r.session}
+		bulk := sessionKey{key: key{namespace: r.namespace}, session: r.session}
 		mayBeCollected := func(k key) bool {
 			since, ok := removed[k]
 			return ok && r.Returned-since >= collectAfter
 		}
+		mayHideTombstone := !r.hasVersion() && (mayBeCollected(one.key) || mayBeCollected(bulk.key))
+
 		keep := r.target == oneKey
 		switch {
-		case r.target == noKey:
-			continue
-		case r.Outcome == consistency.Fail, r.Kind == consistency.List:
+		case r.Outcome == consistency.Fail, r.Kind == consistency.List: // neither affects later requests
 		case r.Kind.IsWrite():
-			r.Blind = max(lastDropped[one], lastDropped[bulk]) > lastKept[one]
+			r.Blind = max(lastUnchecked[one], lastUnchecked[bulk]) > lastChecked[one]
 			mayRemove := r.Kind == consistency.Delete || r.Expires || r.target == manyKeys
 			if _, known := removed[one.key]; !known && mayRemove {
 				removed[one.key] = r.Invoked
 			}
-		case r.target == manyKeys, !r.hasVersion() && (mayBeCollected(one.key) || mayBeCollected(bulk.key)):
+		case r.target == manyKeys, mayHideTombstone:
 			keep = false
-			lastDropped[one] = r.Invoked
+			lastUnchecked[one] = r.Invoked
 		default:
-			lastKept[one] = r.Invoked
+			lastChecked[one] = r.Invoked
 		}
 		if keep {
 			kept = append(kept, r)

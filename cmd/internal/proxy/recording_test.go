@@ -19,6 +19,12 @@ import (
 
 const collectAfter = time.Minute
 
+// Indexes into application.Result.Findings.
+const (
+	lostUpdateFinding   = 0
+	firstSessionFinding = 3 // the remaining findings are the session guarantees
+)
+
 func twoNodes() *consistency.History {
 	h := &consistency.History{}
 	h.Node("a-1", "a")
@@ -153,14 +159,17 @@ func TestLostUpdateNamesItsRequests(t *testing.T) {
   overwrite     at 5.000 s session "B" wrote the key on b-1
                   version %v
 `, version(1), version(2), version(3))
-	if !strings.Contains(r.String(), want) || r.Failed != 1 || r.Applied != 1 {
-		t.Errorf("the result is\n%v\nwant one failed write that took effect, and\n%s", r, want)
+	if !strings.Contains(r.String(), want) {
+		t.Errorf("the result is\n%v\nwant\n%s", r, want)
+	}
+	if r.Failed != 1 || r.Applied != 1 {
+		t.Errorf("%d requests failed, of which %d took effect; want 1 and 1", r.Failed, r.Applied)
 	}
 }
 
 func TestSessionPropertiesNeedTheHeader(t *testing.T) {
 	r := analyze(parse(t, "- put 1; - get 0"))
-	for _, a := range r.Findings[3:] {
+	for _, a := range r.Findings[firstSessionFinding:] {
 		if a.Checked > 0 || !strings.Contains(a.Message, application.HeaderSession) {
 			t.Errorf("%s has %d cases (%s), want not checked because of the header", a.Property, a.Checked, a.Message)
 		}
@@ -169,17 +178,19 @@ func TestSessionPropertiesNeedTheHeader(t *testing.T) {
 
 func TestLostUpdatesAreBounded(t *testing.T) {
 	const limit = application.MaxLostUpdates
+	// Each round loses an update. The first half has no session, so its lost updates are only possible.
 	var steps []string
 	for i := range 2 * limit {
 		session := "A"
 		if i < limit {
 			session = "-"
 		}
-		steps = append(steps, fmt.Sprintf("%s get %d; B put %d; %[1]s put %[4]d", session, 2*i, 2*i+1, 2*i+2))
+		read := 2 * i // the last version of the previous round
+		steps = append(steps, fmt.Sprintf("%s get %d; B put %d; %s put %d", session, read, read+1, session, read+2))
 	}
 	r := analyze(parse(t, strings.Join(steps, ";")))
-	if r.Findings[0].Violations != limit || r.Findings[0].Undecided != limit {
-		t.Errorf("the counts are %+v, want %d certain and as many possible lost updates", r.Findings[0], limit)
+	if f := r.Findings[lostUpdateFinding]; f.Violations != limit || f.Undecided != limit {
+		t.Errorf("the counts are %+v, want %d certain and as many possible lost updates", f, limit)
 	}
 	if len(r.LostUpdates) != limit || slices.ContainsFunc(r.LostUpdates, func(l application.Example) bool { return l.Possible }) {
 		t.Errorf("%d lost updates are described, want the %d certain ones", len(r.LostUpdates), limit)
