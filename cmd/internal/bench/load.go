@@ -118,6 +118,11 @@ func (l *Latencies) add(took time.Duration, err error) {
 	}
 }
 
+// Percentile returns the latency at a percentile of the successful requests.
+func (l *Latencies) Percentile(percent float64) time.Duration {
+	return time.Duration(l.ValueAtQuantile(percent)) * time.Microsecond
+}
+
 // A Result has the measurements of a run.
 type Result struct {
 	Gets, Puts *Latencies
@@ -320,9 +325,4 @@ func (g *generator) everySecond(ctx context.Context) {
 			g.progress(s)
 		}
 	}
-}
-
-// Percentile returns the latency at a percentile of the successful requests.
-func (l *Latencies) Percentile(percent float64) time.Duration {
-	return time.Duration(l.ValueAtQuantile(percent)) * time.Microsecond
 }

@@ -48,32 +48,39 @@ func thousandGets() Config {
 	}
 }
 
-// A generator that waits for each response would see one slow request here.
+// The node stalls for the first 5 s. A generator that waits for each response would see only one slow request.
 func TestNoCoordinatedOmission(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		wakes := time.Now().Add(5 * time.Second)
 		node := fakeNode(func(*http.Request) (int, time.Duration) { return http.StatusOK, time.Until(wakes) })
 		var seconds []Second
 		r := run(t.Context(), thousandGets(), node, func(s Second) { seconds = append(seconds, s) })
-		if got := r.Gets.Percentile(90).Round(100 * time.Millisecond); got != 4*time.Second || r.Gets.TotalCount() != 1000 {
-			t.Errorf("p90 of %d gets is %v, want 4s of 1000", r.Gets.TotalCount(), got)
+		if got := r.Gets.TotalCount(); got != 1000 {
+			t.Errorf("%d gets succeed, want 1000", got)
 		}
-		if len(seconds) < 9 || seconds[2].Succeeded != 0 || seconds[7].Succeeded == 0 {
+		// The slowest tenth of the gets was due in the first second, and waited for 4 s or more.
+		if got := r.Gets.Percentile(90).Round(100 * time.Millisecond); got != 4*time.Second {
+			t.Errorf("p90 is %v, want 4s", got)
+		}
+		if len(seconds) < 9 {
+			t.Fatalf("progress was reported %d times, want once a second", len(seconds))
+		}
+		if seconds[2].Succeeded != 0 || seconds[7].Succeeded == 0 {
 			t.Errorf("the progress is %v, want successes only after 5 s", seconds)
 		}
 	})
 }
 
-func TestMix(t *testing.T) {
+func TestRequestsFollowTheConfig(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
-		seen := map[string]int{}
+		seen := map[string]int{} // the number of requests by node, by path and by kind
 		node := fakeNode(func(r *http.Request) (int, time.Duration) {
 			mu.Lock()
 			defer mu.Unlock()
 			seen[r.URL.Host]++
 			seen[r.URL.Path]++
-			seen[fmt.Sprint(r.Method, r.ContentLength, r.Header.Get("Hearsay-Write"))]++
+			seen[fmt.Sprintf("%s of %d bytes at level %q", r.Method, r.ContentLength, r.Header.Get("Hearsay-Write"))]++
 			return http.StatusNotFound, 0
 		})
 		c := thousandGets()
@@ -82,13 +89,25 @@ func TestMix(t *testing.T) {
 		c.Size = 7
 		c.Level = "all"
 		r := run(t.Context(), c, node, nil)
-		for what, want := range map[string]int{"a": 500, "b": 500, "GET0": 750, "PUT7all": 250, "/key-0": 608, "/key-1": 152} {
-			if got := seen[what]; got < want-40 || got > want+40 {
-				t.Errorf("%d requests have %s, want about %d", got, what, want)
+		const gets, puts = `GET of 0 bytes at level ""`, `PUT of 7 bytes at level "all"`
+		const tolerance = 40
+		for what, want := range map[string]int{
+			"a":      500,
+			"b":      500,
+			gets:     750,
+			puts:     250,
+			"/key-0": 608, // with the exponent 2, key n has the probability 6/π² / (n+1)²
+			"/key-1": 152,
+		} {
+			if got := seen[what]; got < want-tolerance || got > want+tolerance {
+				t.Errorf("%s: %d requests, want about %d", what, got, want)
 			}
 		}
-		if r.Gets.Errors != 0 || int(r.Puts.Reasons["404 Not Found"]) != seen["PUT7all"] {
-			t.Errorf("gets fail with %v and puts with %v, want 404 to fail only puts", r.Gets.Reasons, r.Puts.Reasons)
+		if r.Gets.Errors != 0 {
+			t.Errorf("gets fail with %v, want a missing key to count as a success", r.Gets.Reasons)
+		}
+		if int(r.Puts.Reasons["404 Not Found"]) != seen[puts] {
+			t.Errorf("puts fail with %v, want status 404 for all %d", r.Puts.Reasons, seen[puts])
 		}
 	})
 }
@@ -125,7 +144,7 @@ func TestInterruptionDoesNotWaitForResponses(t *testing.T) {
 }
 
 // The checkers need to know whether a write may have reached its node.
-func TestClientErrors(t *testing.T) {
+func TestReasonTellsALostConnectionFromANodeThatIsDown(t *testing.T) {
 	dies := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer dies.Close()
 	for node, want := range map[string]error{dies.URL: ErrConnectionLost, "http://127.0.0.1:0": ErrDown} {

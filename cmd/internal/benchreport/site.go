@@ -175,6 +175,7 @@ func route(from *os.File, devices []*os.File, roundTrips []time.Duration) {
 		if err != nil {
 			return
 		}
+		// Site i has the address 10.9.0.(i+1); see connectRegions.
 		isIPv4 := data[0]>>4 == 4
 		if to := int(data[hostByte]) - 1; isIPv4 && to >= 0 && to < len(lines) {
 			lines[to] <- packet{data: data[:n], due: time.Now().Add(roundTrips[to] / 2)}

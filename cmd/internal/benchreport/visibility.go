@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// The terms of the comparison, which are the same for every store.
+// The parameters of the comparison, which are the same for every store.
 const (
 	servers     = 6
 	timedWrites = 2000
@@ -106,7 +106,7 @@ func spread(ctx context.Context, replicas []replica, key string, value []byte) e
 	return nil
 }
 
-// replicas is the store of a build of hearsay.
+// replicas starts a cluster of hearsay. It has the type store.
 func (b build) replicas(g *group, sites []site) (all []replica, err error) {
 	nodes, err := startHearsay(g, b, sites...)
 	for _, n := range nodes {

@@ -23,7 +23,16 @@ func TestCommandEndsItsDescendants(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	// The descendant ignores signals, and holds the pipe open for as long as it lives.
-	script := `mkfifo "$0"; echo created; (trap '' INT TERM; exec 3>"$0"; printf '\033[31mopen\033[0m\n'; exec sleep 600) & wait`
+	const script = `
+		mkfifo "$0"
+		echo created
+		(
+			trap '' INT TERM
+			exec 3>"$0"
+			printf '\033[31mopen\033[0m\n' # in red
+			exec sleep 600
+		) &
+		wait`
 	var reader *os.File
 	var lines []string
 	_ = Line{Args: []string{"sh", "-c", script, pipe}}.Run(ctx, io.Discard, func(line string) {
@@ -34,11 +43,14 @@ func TestCommandEndsItsDescendants(t *testing.T) {
 			cancel()
 		}
 	})
-	if err != nil || !slices.Equal(lines, []string{"created", "open"}) {
-		t.Fatalf("the output is %q, %v; want created and open, without color", lines, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := []string{"created", "open"}; !slices.Equal(lines, want) {
+		t.Fatalf("the output is %q, want %q, without color", lines, want)
 	}
 	defer reader.Close()
-	if _, err := io.ReadAll(reader); err != nil {
+	if _, err := io.ReadAll(reader); err != nil { // returns only once the descendant is gone
 		t.Error(err)
 	}
 }

@@ -23,12 +23,19 @@ func TestUnreadLogDropsLinesAndSaysSo(t *testing.T) {
 		log, queue := newTestLog(w)
 		log.Info("first")
 		synctest.Wait() // it is being written
-		const fit, excess = queueBytes / 1024, 7
+		const (
+			lineBytes = 1024 // with the newline
+			fit       = queueBytes / lineBytes
+			excess    = 7
+		)
 		for range fit + excess {
-			log.Info(strings.Repeat("x", 1023))
+			log.Info(strings.Repeat("x", lineBytes-1))
 		}
-		if err := log.Sync(); err == nil || queue.Dropped() != excess {
-			t.Errorf("Sync = %v with %d lines dropped, want an error and %d", err, queue.Dropped(), excess)
+		if err := log.Sync(); err == nil {
+			t.Error("Sync succeeds although nothing reads the log")
+		}
+		if got := queue.Dropped(); got != excess {
+			t.Errorf("%d lines were dropped, want %d", got, excess)
 		}
 
 		var read bytes.Buffer
@@ -38,8 +45,11 @@ func TestUnreadLogDropsLinesAndSaysSo(t *testing.T) {
 		}
 		synctest.Wait()
 		lines := strings.Split(strings.TrimSpace(read.String()), "\n")
-		if last := lines[len(lines)-1]; len(lines) != fit+2 || !strings.Contains(last, `"lines": 7`) {
-			t.Errorf("the reader gets %d lines that end with %.100q, want %d that end with the count", len(lines), last, fit+2)
+		if want := fit + 2; len(lines) != want { // with the first line and the count
+			t.Errorf("the reader gets %d lines, want %d", len(lines), want)
+		}
+		if last := lines[len(lines)-1]; !strings.Contains(last, fmt.Sprint(`"lines": `, excess)) {
+			t.Errorf("the last line is %.100q, want the number of dropped lines", last)
 		}
 	})
 }
@@ -50,20 +60,26 @@ func TestClosedLogCountsItsLines(t *testing.T) {
 	log, queue := newTestLog(w)
 	log.Info("one")
 	log.Info("two")
-	if err := log.Sync(); err != nil || queue.Dropped() != 2 {
-		t.Errorf("Sync = %v with %d lines dropped, want 2", err, queue.Dropped())
+	if err := log.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	if got := queue.Dropped(); got != 2 {
+		t.Errorf("%d lines were dropped, want 2", got)
 	}
 }
 
 func TestBurstOfLinesArrivesInOrder(t *testing.T) {
 	var got, want bytes.Buffer
 	log, _ := newTestLog(&got)
-	for i := range 20_000 {
+	for i := range 20_000 { // together the lines just fit into queueBytes
 		line := fmt.Sprintf("%200d", i)
 		log.Info(line)
 		fmt.Fprintln(&want, line)
 	}
-	if err := log.Sync(); err != nil || !bytes.Equal(got.Bytes(), want.Bytes()) {
-		t.Errorf("Sync = %v, and %d of %d bytes have arrived", err, got.Len(), want.Len())
+	if err := log.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(got.Bytes(), want.Bytes()) {
+		t.Errorf("the log differs from what was written, with %d of %d bytes", got.Len(), want.Len())
 	}
 }

@@ -23,7 +23,7 @@ func writeFile(t *testing.T, dir, name, text string) string {
 
 func TestShardSizeLimit(t *testing.T) {
 	const text = "a line of a log\n"
-	for excess, want := range []error{nil, bounded.ErrTooLarge} {
+	for excess, want := range map[int]error{0: nil, 1: bounded.ErrTooLarge} {
 		limit := int64(len(text) - excess)
 		if _, err := scanShards(strings.NewReader(text), limit); !errors.Is(err, want) {
 			t.Errorf("shards that are %d bytes above the limit: %v, want %v", excess, err, want)
@@ -31,12 +31,13 @@ func TestShardSizeLimit(t *testing.T) {
 	}
 }
 
+// The plots of a previous report are listed in its result, so they stay if that is too large to read.
 func TestPreviousResultLimits(t *testing.T) {
 	for _, tt := range []struct {
 		excess int
 		kept   bool
 	}{
-		{kept: false},
+		{excess: 0, kept: false},
 		{excess: 1, kept: true},
 	} {
 		dir := t.TempDir()

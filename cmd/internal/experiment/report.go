@@ -84,6 +84,15 @@ type failure struct {
 	load     func() (*scenario.Case, error)
 }
 
+// isCoveredBy reports whether explaining an earlier failure also explains f. An expected violation does not
+// stand in for a real failure of the same name.
+func (f failure) isCoveredBy(earlier failure) bool {
+	if earlier.expected && !f.expected {
+		return false
+	}
+	return earlier.name == f.name
+}
+
 // A rank orders runs by how interesting they are to a reader.
 type rank int
 
@@ -100,7 +109,7 @@ func dataDir(path string) string { return strings.TrimSuffix(path, filepath.Ext(
 // fails if the report could not be written, or would overwrite files that are not from a report.
 func PrepareReport(path string) error {
 	switch info, err := os.Stat(path); {
-	case err != nil:
+	case err != nil: // the file need not exist
 	case info.IsDir():
 		return fmt.Errorf("%s is a directory; name a file such as %s", path, filepath.Join(path, "report.html"))
 	case info.Size() > 0 && !web.IsReport(head(path)):
@@ -121,8 +130,12 @@ func hasResult(dir string) bool {
 
 // isDataFile reports whether a report might write or remove a file of this name in its data directory.
 func isDataFile(file fs.DirEntry) bool {
-	return slices.Contains([]string{ResultFile, SummaryFile, HistoryFile, ApplicationFile, PlanFile}, file.Name()) ||
-		strings.HasPrefix(file.Name(), plotPrefix) || strings.HasPrefix(file.Name(), tablePrefix)
+	name := file.Name()
+	switch name {
+	case ResultFile, SummaryFile, HistoryFile, ApplicationFile, PlanFile:
+		return true
+	}
+	return strings.HasPrefix(name, plotPrefix) || strings.HasPrefix(name, tablePrefix)
 }
 
 // headSize is the number of bytes that suffice to recognize a file of a report.
@@ -148,10 +161,8 @@ func (r *Report) add(result *report.Run, from source) error {
 	}
 
 	rank := rankPassed
-	// An expected violation does not stand in for a later failure of the same name.
-	isNew := !slices.ContainsFunc(r.failures, func(old failure) bool { return old.name == f.name && (f.expected || !old.expected) })
 	canExplain := r.Path != "" && !r.Data.Live && len(r.failures) < maxExplained
-	if f.name != "" && isNew && canExplain {
+	if f.name != "" && canExplain && !slices.ContainsFunc(r.failures, f.isCoveredBy) {
 		r.failures = append(r.failures, f)
 		rank = rankExplained
 	}

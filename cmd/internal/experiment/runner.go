@@ -77,11 +77,11 @@ func (a Answer) String() string {
 func (r *Runner) RunSeed(ctx context.Context, cfg sim.Config, replay string) error {
 	cfg.Faults = cfg.Plan()
 	c := &scenario.Case{Config: cfg, Asserts: []scenario.Assertion{scenario.AlwaysContract()}}
-	all := r.newReport(r.ReportPath, report.Report{
+	rep := r.newReport(r.ReportPath, report.Report{
 		Name:     fmt.Sprintf("seed %d", cfg.Seed),
 		Question: "Does every guarantee hold with the random clients and faults of this seed?",
 	})
-	run, err := r.runOnly(ctx, all, c, replay)
+	run, err := r.runOnly(ctx, rep, c, replay)
 	if err != nil {
 		return err
 	}
@@ -101,13 +101,13 @@ func (r *Runner) RunPlan(ctx context.Context, path string, p *scenario.Plan, c *
 	if dir := filepath.Base(filepath.Dir(path)); filepath.Base(path) == PlanFile && dir != "." {
 		name = dir + "-" + name // saved plans differ only in their directories
 	}
-	all := r.newReport(r.reportPath(name), report.Report{
+	rep := r.newReport(r.reportPath(name), report.Report{
 		Name:     path,
 		Question: "Does every guarantee hold under these faults?",
 		Scenario: p.Scenario,
 	})
-	all.Data.SomeSeeds = true
-	run, err := r.runOnly(ctx, all, c, r.commandFor(path)+r.Flags)
+	rep.Data.SomeSeeds = true
+	run, err := r.runOnly(ctx, rep, c, r.commandFor(path)+r.Flags)
 	if err != nil {
 		return err
 	}
@@ -146,30 +146,30 @@ func (r *Runner) planError(path string, p *scenario.Plan, run *scenario.Run) err
 
 // RunJob runs all seeds and variants of job.
 func (r *Runner) RunJob(ctx context.Context, job *Job) error {
-	sweep, all, err := r.prepare(job, r.reportPath(job.reportName()))
+	sweep, rep, err := r.prepare(job, r.reportPath(job.reportName()))
 	if err != nil {
 		return err
 	}
-	if err := r.runSweep(ctx, all, sweep, Whole); err != nil {
+	if err := r.runSweep(ctx, rep, sweep, Whole); err != nil {
 		return err
 	}
-	return r.finishSweep(ctx, all)
+	return r.finishSweep(ctx, rep)
 }
 
 // RunShard runs one shard of job, and adds the results to w. It returns the number of runs, and how many
 // of them did not pass. The report and the verdict are left to Merge. A panic ends the shard, and
 // becomes its last result.
 func (r *Runner) RunShard(ctx context.Context, job *Job, shard Shard, w *ShardWriter) (runs, failed uint64, err error) {
-	sweep, all, err := r.prepare(job, NoReport)
+	sweep, rep, err := r.prepare(job, NoReport)
 	if err != nil {
 		return 0, 0, err
 	}
 	from, _ := shard.Range(sweep.Len())
 	// Only the first runs of the whole job keep their details.
-	all.Data.Detailed = report.MaxDetailed - int(min(from, report.MaxDetailed))
-	all.Added = func(result *report.Run) error { return w.Add(shardRun{Run: *result}) }
-	err = r.runSweep(ctx, all, sweep, shard)
-	summary := all.Data.Summarize()
+	rep.Data.Detailed = report.MaxDetailed - int(min(from, report.MaxDetailed))
+	rep.Added = func(result *report.Run) error { return w.Add(shardRun{Run: *result}) }
+	err = r.runSweep(ctx, rep, sweep, shard)
+	summary := rep.Data.Summarize()
 	runs = uint64(summary.Runs)
 	failed = uint64(summary.Failed)
 	if e, ok := errors.AsType[*Error](err); ok && e.Code != scenario.InvalidScenario {
@@ -181,14 +181,14 @@ func (r *Runner) RunShard(ctx context.Context, job *Job, shard Shard, w *ShardWr
 
 // Merge is like RunJob, for runs that shards have already made.
 func (r *Runner) Merge(ctx context.Context, shards *Shards) error {
-	sweep, all, err := r.prepare(shards.Job, r.reportPath(shards.Job.reportName()))
+	sweep, rep, err := r.prepare(shards.Job, r.reportPath(shards.Job.reportName()))
 	if err != nil {
 		return err
 	}
-	if err := shards.AddTo(all, sweep); err != nil {
+	if err := shards.AddTo(rep, sweep); err != nil {
 		return err
 	}
-	return r.finishSweep(ctx, all)
+	return r.finishSweep(ctx, rep)
 }
 
 // prepare returns the runs of job, and an empty report for them.
@@ -204,8 +204,8 @@ func (r *Runner) prepare(job *Job, reportPath string) (*Sweep, *Report, error) {
 		}
 		return line + r.Flags
 	}
-	all := r.newReport(reportPath, report.Report{Name: f.Name, Question: f.Doc, Scenario: f.Text, SomeSeeds: job.OneSeed})
-	return &Sweep{File: f, Path: job.Path, Disk: job.Config.Disk, Replay: replay}, all, nil
+	rep := r.newReport(reportPath, report.Report{Name: f.Name, Question: f.Doc, Scenario: f.Text, SomeSeeds: job.OneSeed})
+	return &Sweep{File: f, Path: job.Path, Disk: job.Config.Disk, Replay: replay}, rep, nil
 }
 
 // commandFor returns the command that runs the file at path, without flags.
@@ -231,45 +231,45 @@ func (r *Runner) reportPath(name string) string {
 func (r *Runner) newReport(path string, data report.Report) *Report {
 	data.Format = report.Format
 	data.Program = version.String()
-	all := &Report{Data: data, Arrivals: r.Arrivals, ReplayCommand: r.commandFor, Shrinking: r.Display.Shrinking}
+	rep := &Report{Data: data, Arrivals: r.Arrivals, ReplayCommand: r.commandFor, Shrinking: r.Display.Shrinking}
 	if path != "" && path != NoReport {
-		all.Path = path
-		all.Data.Detailed = report.MaxDetailed
+		rep.Path = path
+		rep.Data.Detailed = report.MaxDetailed
 	}
-	return all
+	return rep
 }
 
 // runOnly runs c as the only run of a report, and finishes the report.
-func (r *Runner) runOnly(ctx context.Context, all *Report, c *scenario.Case, replay string) (*scenario.Run, error) {
+func (r *Runner) runOnly(ctx context.Context, rep *Report, c *scenario.Case, replay string) (*scenario.Run, error) {
 	r.Display.Begin(1)
 	e := r.execute(ctx, c, replay)
 	r.Display.End()
-	if err := r.collect(all, e); err != nil {
+	if err := r.collect(rep, e); err != nil {
 		return nil, err
 	}
-	return e.run, r.finish(ctx, all)
+	return e.run, r.finish(ctx, rep)
 }
 
 // finishSweep finishes the report of a scenario, and returns its verdict.
-func (r *Runner) finishSweep(ctx context.Context, all *Report) error {
-	if err := r.finish(ctx, all); err != nil {
+func (r *Runner) finishSweep(ctx context.Context, rep *Report) error {
+	if err := r.finish(ctx, rep); err != nil {
 		return err
 	}
-	for _, c := range all.Data.Summary.Checks {
-		if all.Data.SomeSeeds && c.Status == report.NotSeen {
+	for _, c := range rep.Data.Summary.Checks {
+		if rep.Data.SomeSeeds && c.Status == report.NotSeen {
 			r.Display.Notef("not checked: %s did not happen under this seed; run without --seed to check it", c.Assertion)
 		}
 	}
-	return summaryError(all.Data.Summary)
+	return summaryError(rep.Data.Summary)
 }
 
 // finish writes the report's files and shows the answer, even if the files could not be written.
-func (r *Runner) finish(ctx context.Context, all *Report) error {
-	summary, err := all.Finish(ctx)
+func (r *Runner) finish(ctx context.Context, rep *Report) error {
+	summary, err := rep.Finish(ctx)
 	answer := Answer{Summary: summary}
 	if err == nil {
-		answer.Report = all.Path
-		answer.Plots = all.PlotFiles()
+		answer.Report = rep.Path
+		answer.Plots = rep.PlotFiles()
 	}
 	return errors.Join(err, r.Display.Answer(answer))
 }

@@ -70,6 +70,8 @@ type shardLine struct {
 	Data  []byte `json:"data"`
 }
 
+func (l *shardLine) valid() bool { return l.Shard.valid() && 0 <= l.Line && l.Line < l.Lines }
+
 const (
 	shardFormat = "v1"
 	shardMarker = `{"hearsay_shard":`
@@ -189,17 +191,25 @@ func ReadShards(in io.Reader) (*Shards, error) {
 		present[one.Index] = true
 	}
 
-	var missing []string
-	for i := range first.Count {
-		if !present[i] {
-			missing = append(missing, Shard{Index: i, Count: first.Count}.String())
-		}
-	}
-	if missing != nil {
-		return nil, fmt.Errorf("%d of %d shards are missing, starting with %s; run them with --shard, and merge again",
-			len(missing), first.Count, strings.Join(missing[:min(len(missing), maxListedShards)], ", "))
+	if err := checkComplete(present, first.Count); err != nil {
+		return nil, err
 	}
 	return s, nil
+}
+
+// checkComplete returns an error unless the indexes of all count shards are present.
+func checkComplete(present map[int]bool, count int) error {
+	var missing []string
+	for i := range count {
+		if !present[i] {
+			missing = append(missing, Shard{Index: i, Count: count}.String())
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	return fmt.Errorf("%d of %d shards are missing, starting with %s; run them with --shard, and merge again",
+		len(missing), count, strings.Join(missing[:min(len(missing), maxListedShards)], ", "))
 }
 
 func duplicated(s Shard) error {
@@ -225,7 +235,7 @@ func scanShards(in io.Reader, limit int64) (found []*shardResults, err error) {
 		switch {
 		case line.Format != shardFormat && line.Format != "":
 			return nil, fmt.Errorf("the shards have format %s, want %s; merge them with the build that ran them", line.Format, shardFormat)
-		case err != nil || !line.valid() || line.Line < 0 || line.Line >= line.Lines:
+		case err != nil || !line.valid():
 			return nil, fmt.Errorf("a line of results is damaged: %.100s", scanner.Bytes()[start:])
 		}
 

@@ -47,14 +47,31 @@ func TestReadShards(t *testing.T) {
 	otherCount, _ := printed(t, job, Shard{1, 3})
 	otherPath, _ := printed(t, Job{Build: "1", Scenario: "a", Path: "elsewhere"}, Shard{1, 2})
 	before, data, _ := strings.Cut(b[1], `"data":"`)
+	// Swapping two groups of four characters keeps the base64 valid, so that only the decompression can notice it.
 	flipped := []string{before + `"data":"` + data[4:8] + data[:4] + data[8:]}
+
+	read := func(lines []string) (results []string, err error) {
+		shards, err := ReadShards(strings.NewReader(strings.Join(lines, "")))
+		if err != nil {
+			return nil, err
+		}
+		err = eachResult(shards, func(r *string) error {
+			results = append(results, *r)
+			return nil
+		})
+		return results, err
+	}
+
+	mixed := slices.Concat(b[1:], []string{"progress\n", "12:00 " + a[0]}, a[1:], b[:1])
+	if results, err := read(mixed); err != nil || !slices.Equal(results, []string{first, second}) {
+		t.Errorf("in any order, with other text: %d results, %v; want both in order", len(results), err)
+	}
 
 	for _, tt := range []struct {
 		name  string
 		lines []string
 		want  string // part of the error
 	}{
-		{"in any order, with other text", slices.Concat(b[1:], []string{"progress\n", "12:00 " + a[0]}, a[1:], b[:1]), ""},
 		{"nothing", []string{"progress\n"}, "no results"},
 		{"missing", a, "1 of 2 shards are missing, starting with 1/2"},
 		{"twice", slices.Concat(a, b, b), "shard 1/2 appears twice"},
@@ -67,18 +84,7 @@ func TestReadShards(t *testing.T) {
 		{"another format", []string{strings.Replace(a[0], `"v1"`, `"v2"`, 1)}, "format v2"},
 		{"an endless line", []string{strings.Repeat("x", MaxLogSize+1)}, "limit of 10 MiB"},
 	} {
-		var results []string
-		shards, err := ReadShards(strings.NewReader(strings.Join(tt.lines, "")))
-		if err == nil {
-			err = eachResult(shards, func(r *string) error {
-				results = append(results, *r)
-				return nil
-			})
-		}
-		if tt.want == "" && (err != nil || !slices.Equal(results, []string{first, second})) {
-			t.Errorf("%s: %d results, %v; want both in order", tt.name, len(results), err)
-		}
-		if tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+		if _, err := read(tt.lines); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: error %v, want %q", tt.name, err, tt.want)
 		}
 	}
@@ -113,8 +119,12 @@ func TestParseShard(t *testing.T) {
 		"1":            false,
 		"$(INDEX)/4":   false,
 	} {
-		if s, err := ParseShard(text); (err == nil) != valid || (valid && s.String() != text) {
+		s, err := ParseShard(text)
+		if (err == nil) != valid {
 			t.Errorf("ParseShard(%q) = %v, %v; want valid: %t", text, s, err, valid)
+		}
+		if err == nil && s.String() != text {
+			t.Errorf("ParseShard(%q) = %v", text, s)
 		}
 	}
 }
@@ -163,13 +173,18 @@ func TestShardsExpandWithinLimits(t *testing.T) {
 		_, err := ReadShards(bytes.NewReader(line))
 		return err
 	}
-	full := bytes.Repeat(pack(strings.Repeat("{ }\n", 1<<18)), maxResult>>20)
+	// Concatenated gzip streams are one valid stream, so only one MiB has to be compressed.
+	const (
+		mebibyte = 1 << 20
+		result   = "{ }\n"
+	)
+	full := bytes.Repeat(pack(strings.Repeat(result, mebibyte/len(result))), maxResult/mebibyte)
 	if err := read(full); err != nil {
 		t.Errorf("at the limit: %v", err)
 	}
 	for want, data := range map[string][]byte{
 		"200 times its compressed size": append(full, pack("\n")...),
-		"64 MiB":                        bytes.Repeat(pack(strings.Repeat("a", 1<<20)), maxResult>>20),
+		"64 MiB":                        bytes.Repeat(pack(strings.Repeat("a", mebibyte)), maxResult/mebibyte), // in a single line
 	} {
 		if err := read(data); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("ReadShards = %v, want the limit of %s", err, want)

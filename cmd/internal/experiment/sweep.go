@@ -50,17 +50,17 @@ func (r *Runner) runCase(ctx context.Context, c *scenario.Case) (*scenario.Run, 
 	return c.Run(progress)
 }
 
-// collect shows a finished run and adds it to all.
-func (r *Runner) collect(all *Report, e execution) error {
+// collect shows a finished run and adds it to rep.
+func (r *Runner) collect(rep *Report, e execution) error {
 	if e.err != nil {
 		return e.err
 	}
-	result := all.Data.Analyze(e.run, e.took)
+	result := rep.Data.Analyze(e.run, e.took)
 	result.Replay = e.replay
 	if err := r.Display.Finished(e.run, result, e.took); err != nil {
 		return err
 	}
-	return all.add(result, source{
+	return rep.add(result, source{
 		load: func() (*scenario.Case, error) { return &e.original, nil },
 		run:  func() (*scenario.Run, error) { return e.run, nil },
 	})
@@ -96,8 +96,8 @@ func (s *Sweep) load(n uint64) (*scenario.Case, error) {
 	return c, nil
 }
 
-// runSweep runs the part of s that belongs to shard, and adds the runs to all.
-func (r *Runner) runSweep(ctx context.Context, all *Report, s *Sweep, shard Shard) error {
+// runSweep runs the part of s that belongs to shard, and adds the runs to rep.
+func (r *Runner) runSweep(ctx context.Context, rep *Report, s *Sweep, shard Shard) error {
 	first, end := shard.Range(s.Len())
 	r.Display.Begin(end - first)
 	defer r.Display.End()
@@ -118,7 +118,7 @@ func (r *Runner) runSweep(ctx context.Context, all *Report, s *Sweep, shard Shar
 			queue = append(queue, done)
 			running.Go(func() { done <- r.execute(ctx, c, replay) })
 		}
-		if err := r.collect(all, <-queue[0]); err != nil {
+		if err := r.collect(rep, <-queue[0]); err != nil {
 			return err
 		}
 	}

@@ -44,8 +44,8 @@ func TestForbiddenImports(t *testing.T) {
 	}
 }
 
-// TestCheck plants impure code, and pure code that looks similar.
-func TestCheck(t *testing.T) {
+// TestImpureCodeIsFound plants impure code, and pure code that looks similar.
+func TestImpureCodeIsFound(t *testing.T) {
 	tests := []struct {
 		name    string
 		imports string

@@ -122,7 +122,7 @@ func check(fset *token.FileSet, imp types.Importer, dir string, files []*ast.Fil
 		}
 	}}
 	_, _ = conf.Check(dir, fset, files, c.info) // its errors went to conf.Error
-	changeable := changeable(c.info, files)
+	changeable := changeableVars(c.info, files)
 	for _, f := range files {
 		for _, d := range f.Decls {
 			c.declaration(d, changeable)

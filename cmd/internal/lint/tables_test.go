@@ -41,8 +41,8 @@ func isPlain(typ types.Type) bool {
 	return false
 }
 
-// changeable returns the variables that some code changes, or hands to other code that could.
-func changeable(info *types.Info, files []*ast.File) map[types.Object]bool {
+// changeableVars returns the variables that some code changes, or hands to other code that could.
+func changeableVars(info *types.Info, files []*ast.File) map[types.Object]bool {
 	found := make(map[types.Object]bool)
 	for _, f := range files {
 		var path []ast.Node // from f down to the node
@@ -52,7 +52,7 @@ func changeable(info *types.Info, files []*ast.File) map[types.Object]bool {
 				return true
 			}
 			path = append(path, n)
-			if id, ok := n.(*ast.Ident); ok && info.Uses[id] != nil && !reads(info, path) {
+			if id, ok := n.(*ast.Ident); ok && info.Uses[id] != nil && !isOnlyRead(info, path) {
 				found[info.Uses[id]] = true
 			}
 			return true
@@ -61,9 +61,10 @@ func changeable(info *types.Info, files []*ast.File) map[types.Object]bool {
 	return found
 }
 
-// reads reports whether the identifier at the end of path is only read: by len, by range, or as a
-// plain value.
-func reads(info *types.Info, path []ast.Node) bool {
+// isOnlyRead reports whether the identifier at the end of path is only read: by len, by range, or as a
+// plain value. It walks outward for as long as the expression selects a part of the variable, as t[0].n
+// does, and then judges what happens to that part.
+func isOnlyRead(info *types.Info, path []ast.Node) bool {
 	part := path[len(path)-1].(ast.Expr)
 	for i := len(path) - 2; i >= 0; i-- {
 		switch outer := path[i].(type) {
@@ -104,7 +105,7 @@ func reads(info *types.Info, path []ast.Node) bool {
 				return false
 			}
 		}
-		break
+		break // outer uses the value of part
 	}
 	typ := info.TypeOf(part)
 	if found, ok := typ.(*types.Tuple); ok { // of v, ok := m[k]

@@ -87,61 +87,79 @@ func fileSource(path string, keys map[string]listedKey) Source {
 	if plain, err := url.PathUnescape(title); err == nil {
 		title = plain
 	}
-	return Source{Title: title, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
-		started := after == ""
-		var names []string // names of the first three members, to detect a file that is one bare {"key", "value"} object
-		record := 0
-		err := readItems(path, func(name *string, item []byte) error {
-			record++
-			if name != nil && len(names) < 3 {
-				names = append(names, *name)
-			}
-			p, err := parsePair(name, item, keys)
-			switch {
-			case err != nil:
-				return fmt.Errorf("%s: record %d: %w", path, record, err)
-			case name != nil && p.Value == nil: // 'wrangler kv bulk get' prints null for a key that it did not find
-				return nil
-			case started:
-				return yield(p)
-			}
-			started = p.Key == after
-			return nil
-		})
-
-		slices.Sort(names)
-		if err == nil && len(keys) == 0 && slices.Equal(names, []string{"key", "value"}) {
-			return fmt.Errorf("%s contains a single pair instead of an array; "+
-				"put [ and ] around it, or add --keys-file if 'wrangler kv bulk get' printed it", path)
-		}
-		if err == nil && !started {
-			return fmt.Errorf("%w: %s has no key %q", ErrNoResume, path, after)
-		}
-		return err
-	}}
+	read := func(_ context.Context, after string, yield func(pair) error) error {
+		return readPairs(path, keys, after, yield)
+	}
+	return Source{Title: title, local: true, read: read}
 }
 
-// parsePair parses one item. If name is nil, the item is an array element in
-// the input format of 'wrangler kv bulk put'. Otherwise it is an object member
-// in the output format of 'wrangler kv bulk get'. keys has the metadata and
-// expirations from the file given with --keys-file, and is nil without that flag.
-func parsePair(name *string, item []byte, keys map[string]listedKey) (p pair, err error) {
-	if name == nil {
-		var fields map[string]json.RawMessage
-		switch {
-		case keys != nil:
-			return p, errors.New("this file is in the format of 'wrangler kv bulk put', " +
-				"which already includes metadata and expirations; leave out --keys-file")
-		case json.Unmarshal(item, &fields) == nil && fields["value"] != nil:
-			err = p.setFields(fields)
-		}
-		if err == nil && p.Value == nil {
-			err = fmt.Errorf(`found %.80q, want {"key", "value"} with strings, as for 'wrangler kv bulk put'`, item)
-		}
-		return p, err
-	}
+// readPairs implements Source.read for the JSON file at path.
+func readPairs(path string, keys map[string]listedKey, after string, yield func(pair) error) error {
+	// A file that is one bare pair looks like the output of 'wrangler kv bulk get' for these two keys.
+	barePair := []string{"key", "value"}
+	var names []string // of the first members, if the file is an object; one more than barePair suffices
 
-	k, isListed := keys[*name]
+	started := after == ""
+	record := 0
+	err := readItems(path, func(name *string, item []byte) error {
+		record++
+		if name != nil && len(names) <= len(barePair) {
+			names = append(names, *name)
+		}
+		p, err := parsePair(name, item, keys)
+		switch {
+		case err != nil:
+			return fmt.Errorf("%s: record %d: %w", path, record, err)
+		case name != nil && p.Value == nil: // 'wrangler kv bulk get' prints null for a key that it did not find
+			return nil
+		case started:
+			return yield(p)
+		}
+		started = p.Key == after
+		return nil
+	})
+
+	slices.Sort(names)
+	switch {
+	case err != nil:
+		return err
+	case len(keys) == 0 && slices.Equal(names, barePair):
+		return fmt.Errorf("%s contains a single pair instead of an array; "+
+			"put [ and ] around it, or add --keys-file if 'wrangler kv bulk get' printed it", path)
+	case !started:
+		return fmt.Errorf("%w: %s has no key %q", ErrNoResume, path, after)
+	}
+	return nil
+}
+
+// parsePair parses one item of readItems. keys has the metadata and expirations from the file given with
+// --keys-file, and is nil without that flag.
+func parsePair(name *string, item []byte, keys map[string]listedKey) (pair, error) {
+	switch {
+	case name != nil:
+		return parseBulkGetMember(*name, item, keys)
+	case keys != nil:
+		return pair{}, errors.New("this file is in the format of 'wrangler kv bulk put', " +
+			"which already includes metadata and expirations; leave out --keys-file")
+	}
+	return parseBulkPutElement(item)
+}
+
+// parseBulkPutElement parses an element of the array that 'wrangler kv bulk put' reads.
+func parseBulkPutElement(item []byte) (p pair, err error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(item, &fields) == nil && fields["value"] != nil {
+		err = p.setFields(fields)
+	}
+	if err == nil && p.Value == nil {
+		err = fmt.Errorf(`found %.80q, want {"key", "value"} with strings, as for 'wrangler kv bulk put'`, item)
+	}
+	return p, err
+}
+
+// parseBulkGetMember parses a member of the object that 'wrangler kv bulk get' prints.
+func parseBulkGetMember(name string, item []byte, keys map[string]listedKey) (p pair, err error) {
+	k, isListed := keys[name]
 	p = k.pair()
 	var wrapped map[string]json.RawMessage // the format that wrangler prints with --local
 	switch {
@@ -150,15 +168,15 @@ func parsePair(name *string, item []byte, keys map[string]listedKey) (p pair, er
 	case json.Unmarshal(item, &p.Value) == nil:
 		err = checkEscapes("the value", item)
 	default:
-		return p, fmt.Errorf("key %q has %.80q, want a string, as from 'wrangler kv bulk get'", *name, item)
+		return p, fmt.Errorf("key %q has %.80q, want a string, as from 'wrangler kv bulk get'", name, item)
 	}
-	p.Key = *name
+	p.Key = name
 	switch {
 	case err != nil:
-		return p, fmt.Errorf("key %q: %w", *name, err)
+		return p, fmt.Errorf("key %q: %w", name, err)
 	case keys != nil && !isListed && p.Value != nil:
 		return p, fmt.Errorf("key %q is not in the list of keys, so its expiration is unknown; "+
-			"pass the same list to --keys-file that you passed to 'wrangler kv bulk get'", *name)
+			"pass the same list to --keys-file that you passed to 'wrangler kv bulk get'", name)
 	}
 	return p, nil
 }
@@ -208,7 +226,7 @@ func checkEscapes(what string, text []byte) error {
 		text = text[i:]
 		switch r := escaped(text); {
 		case !utf16.IsSurrogate(r):
-			text = text[2:]
+			text = text[2:] // also skips the escaped character, which may be a backslash
 		case utf16.DecodeRune(r, escaped(text[length:])) != utf8.RuneError:
 			text = text[2*length:]
 		default:

@@ -73,10 +73,18 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // file writes a file with the given name to a new directory, and returns its path.
 func file(t *testing.T, name, content string) string {
 	path := filepath.Join(t.TempDir(), name)
-	return must(path, os.WriteFile(path, []byte(content), 0o600))
+	check(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
 }
 
 // source returns a namespace whose file has the given content.
@@ -149,17 +157,18 @@ func TestRoundTrip(t *testing.T) {
 }
 
 func TestFileNames(t *testing.T) {
+	const longestTitle = maxName - len(".json")
 	from := source(t, "n", "[]")
-	for _, title := range []string{strings.Repeat("用户会话", 8), strings.Repeat("n", 250), "%41+/\\:\n\x00\xff"} {
+	for _, title := range []string{strings.Repeat("用户会话", 8), strings.Repeat("n", longestTitle), "%41+/\\:\n\x00\xff"} {
 		dir := newDirectory(t)
 		from[0].Title = title
 		run(t, dir, from)
-		if must(Open(string(dir), ""))[0].Title != title {
-			t.Errorf("the title %q comes back as %q", title, must(Open(string(dir), "")))
+		if got := must(Open(string(dir), ""))[0].Title; got != title {
+			t.Errorf("the title %q comes back as %q", title, got)
 		}
 	}
 	dir := newDirectory(t)
-	wantError(t, new(Copy).Run(t.Context(), dir, append(from, Source{Title: strings.Repeat("n", 251)})), "--as")
+	wantError(t, new(Copy).Run(t.Context(), dir, append(from, Source{Title: strings.Repeat("n", longestTitle+1)})), "--as")
 	if _, err := os.Stat(dir.partial()); err == nil {
 		t.Error("the export began despite a title that is too long")
 	}
@@ -195,11 +204,12 @@ func TestBulkGetOutput(t *testing.T) {
 
 func TestListingIsBounded(t *testing.T) {
 	path := file(t, "keys.json", `[{"name":"a"},{"name":"b"}]`)
-	if _, err := readListing(path, 2*bounded.ItemOverhead+24); err != nil {
+	const size = 2 * (bounded.ItemOverhead + int64(len(`{"name":"a"}`)))
+	if _, err := readListing(path, size); err != nil {
 		t.Errorf("at the limit: %v", err)
 	}
-	_, err := readListing(path, 2*bounded.ItemOverhead+23)
-	wantError(t, err, "279 bytes")
+	_, err := readListing(path, size-1)
+	wantError(t, err, fmt.Sprint(size-1, " bytes"))
 }
 
 // Without its line in the list, a key would lose its expiration.
@@ -218,33 +228,47 @@ func TestListingMustFitValues(t *testing.T) {
 	}
 }
 
-// A key is overwritten after each of the export's requests in turn.
+// exportDuringOverwrite exports a namespace with the content before, which is overwritten with the content after
+// once the export has made the given number of requests. It returns the exported file.
+func exportDuringOverwrite(t *testing.T, before, after string, requests int, cloudflare bool) string {
+	a := newAccount(t)
+	run(t, a, source(t, "n", before))
+	racing := accountThrough(func(r *http.Request) (*http.Response, error) {
+		resp, err := a.do(r)
+		if cloudflare {
+			likeCloudflare(resp)
+		}
+		requests--
+		if requests == 0 {
+			run(t, a, source(t, "n", after))
+		}
+		return resp, err
+	})
+	return string(must(os.ReadFile(filepath.Join(string(export(t, racing)), "n.json"))))
+}
+
+// A key is overwritten after each of the export's requests in turn. The export must not combine the value of
+// one write with the metadata or the expiration of the other.
 func TestExportHasOneWriteOfEachKey(t *testing.T) {
-	for _, values := range [][2]string{{`"trial"`, `"paid"`}, {`"/wA=","base64":true`, `"/gA=","base64":true`}} {
-		with := array(`{"key":"k","value":` + values[0] + `,"expiration":4000000000,"metadata":1}`)
-		without := array(`{"key":"k","value":` + values[1] + `}`)
-		for _, writes := range [][2]string{{with, without}, {without, with}} {
-			for _, cloudflare := range []bool{false, true} {
-				for after := 1; after <= 5; after++ {
-					a := newAccount(t)
-					run(t, a, source(t, "n", writes[0]))
-					requests := 0
-					racing := accountThrough(func(r *http.Request) (*http.Response, error) {
-						resp, err := a.do(r)
-						if cloudflare {
-							likeCloudflare(resp)
-						}
-						requests++
-						if requests == after {
-							run(t, a, source(t, "n", writes[1]))
-						}
-						return resp, err
-					})
-					got := string(must(os.ReadFile(filepath.Join(string(export(t, racing)), "n.json"))))
-					if got != with && got != without {
-						t.Errorf("overwritten after request %d, at Cloudflare %t: the export has %s, which nobody wrote",
-							after, cloudflare, got)
-					}
+	const maxRequests = 5 // the namespaces, the keys, a bulk read, the value and its metadata
+	var (
+		trial = array(`{"key":"k","value":"trial","expiration":4000000000,"metadata":1}`)
+		paid  = array(`{"key":"k","value":"paid"}`)
+		// Values that are not UTF-8 need a request of their own.
+		binaryTrial = array(`{"key":"k","value":"/wA=","base64":true,"expiration":4000000000,"metadata":1}`)
+		binaryPaid  = array(`{"key":"k","value":"/gA=","base64":true}`)
+	)
+	for _, tt := range []struct{ before, after string }{
+		{trial, paid},
+		{paid, trial},
+		{binaryTrial, binaryPaid},
+		{binaryPaid, binaryTrial},
+	} {
+		for _, cloudflare := range []bool{false, true} {
+			for requests := 1; requests <= maxRequests; requests++ {
+				if got := exportDuringOverwrite(t, tt.before, tt.after, requests, cloudflare); got != tt.before && got != tt.after {
+					t.Errorf("overwritten after request %d, at Cloudflare %t: the export has %s, which nobody wrote",
+						requests, cloudflare, got)
 				}
 			}
 		}
@@ -313,8 +337,9 @@ func TestExpiringKeysAreLeftOut(t *testing.T) {
 	wantFiles(t, export(t, a), array(stays))
 }
 
-// resumed runs a copy, and continues it from the printed position if it fails.
-func resumed(t *testing.T, to Destination, from []Source, keys int) bool {
+// copyAndResume runs a copy of the given number of keys. If that fails, it continues from the printed position,
+// and reports true.
+func copyAndResume(t *testing.T, to Destination, from []Source, keys int) (resumed bool) {
 	t.Helper()
 	var first, second Copy
 	if first.Run(t.Context(), to, from) == nil {
@@ -328,31 +353,51 @@ func resumed(t *testing.T, to Destination, from []Source, keys int) bool {
 		wantError(t, new(Copy).Run(t.Context(), dir, from), "incomplete export")
 	}
 	if at := first.At.String(); at != "" {
-		must(0, second.At.Set(at))
+		check(t, second.At.Set(at))
 	}
-	if err := second.Run(t.Context(), to, from); err != nil || first.Keys+second.Keys != keys {
-		t.Fatalf("resumed at %s: %d and %d keys, %v; want %d", &first.At, first.Keys, second.Keys, err, keys)
+	if err := second.Run(t.Context(), to, from); err != nil {
+		t.Fatalf("resumed at %s: %v", &first.At, err)
+	}
+	if first.Keys+second.Keys != keys {
+		t.Fatalf("resumed at %s: copied %d and %d keys, want %d together", &first.At, first.Keys, second.Keys, keys)
 	}
 	return true
 }
 
+// Each request of a copy fails in turn, until the failure comes too late to hit the copy.
 func TestResumeAfterEachRequest(t *testing.T) {
 	const keys = batchKeys + 2
 	one := numbered(1)
 	many := numbered(batchKeys + 1)
 	files := slices.Concat(source(t, "a", one), source(t, "b", many))
+
 	var a testAccount
-	var imports, exports int
-	for a = newAccount(t); resumed(t, failing(a, imports+1), files, keys); a = newAccount(t) {
+	importRequests := 0
+	for {
+		a = newAccount(t)
+		if !copyAndResume(t, failing(a, importRequests+1), files, keys) {
+			break
+		}
 		wantFiles(t, export(t, a), one+many)
-		imports++
+		importRequests++
 	}
-	for dir := newDirectory(t); resumed(t, dir, must(failing(a, exports+2).Sources(t.Context())), keys); dir = newDirectory(t) {
+	if importRequests != 7 {
+		t.Errorf("an import has %d requests, want 7", importRequests)
+	}
+
+	const sourcesRequests = 1 // Sources lists the namespaces before the copy begins
+	exportRequests := 0
+	for {
+		dir := newDirectory(t)
+		from := must(failing(a, sourcesRequests+exportRequests+1).Sources(t.Context()))
+		if !copyAndResume(t, dir, from, keys) {
+			break
+		}
 		wantFiles(t, dir, one+many)
-		exports++
+		exportRequests++
 	}
-	if imports != 7 || exports != 15 {
-		t.Errorf("an import has %d requests and an export %d, want 7 and 15", imports, exports)
+	if exportRequests != 15 {
+		t.Errorf("an export has %d requests, want 15", exportRequests)
 	}
 }
 
@@ -361,7 +406,7 @@ func TestPositionMustFit(t *testing.T) {
 	filled := newAccount(t)
 	torn := newDirectory(t)
 	run(t, filled, from)
-	must(0, os.Rename(filepath.Dir(file(t, "n.json", `[{"key":"a"`)), torn.partial()))
+	check(t, os.Rename(filepath.Dir(file(t, "n.json", `[{"key":"a"`)), torn.partial()))
 	for name, tt := range map[string]struct {
 		to Destination
 		at Position
@@ -378,16 +423,22 @@ func TestPositionMustFit(t *testing.T) {
 	}
 }
 
+// An export that was interrupted at n/b refuses to resume from any other position, and names the right one.
 func TestExportKnowsItsPosition(t *testing.T) {
 	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`), source(t, "o", `{"a":"1"}`))
 	for _, at := range []Position{{}, {"m", "a"}, {"n", ""}, {"n", "a"}, {"n", "c"}, {"o", ""}} {
 		dir := newDirectory(t)
 		run(t, Directory(dir.partial()), slices.Concat(from[:1], source(t, "n", `{"a":"1","b":"2"}`)))
 		c := Copy{At: at}
-		if err := c.Run(t.Context(), dir, from); err == nil || errors.Is(err, ErrNoResume) || c.At != (Position{"n", "b"}) {
-			t.Errorf("from %s: got %v and the position %s, want an error and n/b", &at, err, &c.At)
-		} else if err := c.Run(t.Context(), dir, from); err != nil || c.Keys != 2 {
-			t.Errorf("from n/b: got %d keys and %v, want 2", c.Keys, err)
+		if err := c.Run(t.Context(), dir, from); err == nil || errors.Is(err, ErrNoResume) {
+			t.Fatalf("from %s: got %v, want an error after which the export can resume", &at, err)
+		}
+		if c.At != (Position{"n", "b"}) {
+			t.Fatalf("from %s: the position is corrected to %s, want n/b", &at, &c.At)
+		}
+		check(t, c.Run(t.Context(), dir, from))
+		if c.Keys != 2 {
+			t.Errorf("from n/b: copied %d keys, want the remaining 2", c.Keys)
 		}
 	}
 }
@@ -434,6 +485,7 @@ func TestRetries(t *testing.T) {
 				w.Header().Set("Retry-After", tt.retryAfter)
 				http.Error(w, tt.body, tt.status)
 			}))
+			// With the short limit, the context ends during the first pause. Its cause has the expected text too.
 			for _, limit := range []time.Duration{24 * time.Hour, time.Millisecond} {
 				ctx, cancel := context.WithTimeoutCause(t.Context(), limit, errors.New(tt.want))
 				defer cancel()

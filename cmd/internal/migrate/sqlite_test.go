@@ -85,7 +85,7 @@ func TestReadIndexRejectsOtherFiles(t *testing.T) {
 	_, err := readIndex(path)
 	wantError(t, err, "not a database")
 
-	must(0, os.Truncate(path, maxDatabase+1))
+	check(t, os.Truncate(path, maxDatabase+1))
 	_, err = readIndex(path)
 	wantError(t, err, "exceeds the limit")
 }
@@ -99,14 +99,14 @@ func TestMiniflareLimits(t *testing.T) {
 	blob := file(t, "blob", "")
 	root := must(os.OpenRoot(filepath.Dir(blob)))
 	defer root.Close()
-	must(0, os.Truncate(blob, kv.MaxValue))
+	check(t, os.Truncate(blob, kv.MaxValue))
 	must(readBlob(root, "blob"))
-	must(0, os.Truncate(blob, kv.MaxValue+1))
+	check(t, os.Truncate(blob, kv.MaxValue+1))
 	_, err = readBlob(root, "blob")
 	wantError(t, err, "limit of 25 MiB")
 
 	pipe := filepath.Join(root.Name(), "pipe")
-	must(0, syscall.Mkfifo(pipe, 0o600))
+	check(t, syscall.Mkfifo(pipe, 0o600))
 	_, err = readBlob(root, "pipe")
 	wantError(t, err, "not a regular file")
 	_, err = readIndex(pipe)

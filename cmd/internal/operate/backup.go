@@ -60,11 +60,11 @@ func AwaitWrites(ctx context.Context, admin *client.Admin, wait time.Duration) (
 		s, err := admin.Hurry(ctx)
 		unheard = nil
 		for _, m := range s.Freshness.Members {
-			if m.CompleteAge != nil && *m.CompleteAge <= elapsed {
+			if m.CompleteAge != nil && *m.CompleteAge <= elapsed { // the node has all that m wrote before start
 				continue
 			}
 			unheard = append(unheard, m.Label())
-			if m.Unreachable == nil {
+			if m.Unreachable == nil { // only a reachable member is worth waiting for
 				err = errBehind
 			}
 		}

@@ -35,9 +35,7 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 		return Choice{}, err
 	}
 
-	if wanted := filter(nodes, func(c Choice) bool { return !c.isAmong(avoid) }); len(wanted) > 0 {
-		nodes = wanted
-	}
+	nodes = prefer(nodes, func(c Choice) bool { return !c.isAmong(avoid) })
 	if serving := filter(nodes, Choice.serves); len(serving) > 0 {
 		nodes = serving
 		if i := slices.IndexFunc(nodes, func(c Choice) bool { return c.status.ClusterID != nodes[0].status.ClusterID }); i >= 0 {
@@ -45,9 +43,7 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 				nodes[0].status.Name, nodes[i].status.Name)
 		}
 	}
-	if ready := filter(nodes, func(c Choice) bool { return c.status.NotReady == "" }); len(ready) > 0 {
-		nodes = ready
-	}
+	nodes = prefer(nodes, func(c Choice) bool { return c.status.NotReady == "" })
 
 	var all []client.Dot
 	for _, c := range nodes {
@@ -61,6 +57,14 @@ func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	})
 	best.Skipped = skipped
 	return best, nil
+}
+
+// prefer returns the nodes that keep accepts, or all of them if it accepts none.
+func prefer(nodes []Choice, keep func(Choice) bool) []Choice {
+	if kept := filter(nodes, keep); len(kept) > 0 {
+		return kept
+	}
+	return nodes
 }
 
 // filter returns the nodes that keep accepts.

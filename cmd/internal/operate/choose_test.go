@@ -88,10 +88,16 @@ func TestChoose(t *testing.T) {
 			if err == nil {
 				err = node.CheckCurrent()
 			}
-			if (err != nil) != (tt.refusal != "") || !strings.Contains(fmt.Sprint(err), tt.refusal) {
-				t.Fatalf("the error is %v, want %q", err, tt.refusal)
+			if tt.refusal != "" {
+				if !strings.Contains(fmt.Sprint(err), tt.refusal) {
+					t.Errorf("the error is %v, want %q", err, tt.refusal)
+				}
+				return
 			}
-			if got := slices.Index(ports, node.Admin); err == nil && got != tt.want {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := slices.Index(ports, node.Admin); got != tt.want {
 				t.Errorf("node %d is chosen, want %d", got, tt.want)
 			}
 		})
@@ -103,11 +109,12 @@ func TestAwaitWritesWaitsOnlyForReachableMembers(t *testing.T) {
 	admin := serve(t, func() client.Status {
 		s := healthy("a")
 		polls++
-		if polls < 3 {
-			s.Freshness.Members[1].CompleteAge = new(3600.0)
+		b, c := &s.Freshness.Members[1], &s.Freshness.Members[2]
+		if polls < 3 { // then the writes of b arrive
+			b.CompleteAge = new(3600.0)
 		}
-		s.Freshness.Members[2].CompleteAge = new(3600.0)
-		s.Freshness.Members[2].Unreachable = new(3600.0)
+		c.CompleteAge = new(3600.0)
+		c.Unreachable = new(3600.0)
 		return s
 	})
 	if unheard, err := operate.AwaitWrites(t.Context(), admin, time.Hour); err != nil || !slices.Equal(unheard, []string{"c"}) {
