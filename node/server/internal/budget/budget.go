@@ -27,7 +27,8 @@ const (
 	callsPerConn = 3.0 / 8
 	minConns     = 8
 	maxConns     = 1 << 14 // keeps the lobby's searches short
-	// bulkPoolBytes is the memory for reservations in which the largest bulk write fits.
+	// bulkPoolBytes is how much memory must be set aside for reservations, so that the
+	// largest bulk write fits.
 	bulkPoolBytes = 140 << 20
 	// There is a turn for every bytesPerTurn of the budget, and at least minTurns: two for
 	// one token, and one for the others.
@@ -73,15 +74,20 @@ type account struct {
 func New(limits Limits, log *zap.Logger) *Budget {
 	bytes := max(limits.Bytes, MinBytes)
 	reservable := max(bytes*2/5, min(bytes/2, bulkPoolBytes))
-	affordable := (bytes - reservable) / (ConnBytes + callsPerConn*CallBytes)
-	conns := min(affordable, int64(max(limits.Conns, minConns)), maxConns)
+
+	const bytesPerConn = ConnBytes + callsPerConn*CallBytes
+	affordableConns := (bytes - reservable) / bytesPerConn
+	descriptors := int64(max(limits.Conns, minConns))
+	conns := min(affordableConns, descriptors, maxConns)
 	seats := conns / 4
+
+	// One token gets three quarters of a semaphore, which should be enough for all processors.
 	processors := int64(runtime.GOMAXPROCS(0))
-	turns := min(processors*4/3+1, bytes/bytesPerTurn) // one token's three quarters can use all processors
+	turns := min(processors*4/3+1, bytes/bytesPerTurn)
 	return &Budget{
 		lobby:    newLobby(int(seats)),
 		places:   semaphore{size: conns - seats},
-		calls:    semaphore{size: int64(callsPerConn * float64(affordable))},
+		calls:    semaphore{size: int64(callsPerConn * float64(affordableConns))},
 		memory:   semaphore{size: reservable},
 		turns:    semaphore{size: max(minTurns, turns)},
 		report:   newReport(log),

@@ -18,7 +18,7 @@ import (
 
 const mib = 1 << 20
 
-// A world has a budget with 256 MiB for reservations, and runs in virtual time.
+// A world has a budget with 256 MiB for reservations, which is two fifths of 640 MiB. It runs in virtual time.
 type world struct {
 	*Budget
 	t   *testing.T
@@ -126,7 +126,7 @@ func TestTokenThatHoldsLeastGoesFirst(t *testing.T) {
 		synctest.Wait()
 		time.AfterFunc(time.Second, blocker.End)
 		w.want("b", 150*mib, nil, time.Second)
-		<-time.After(MaxWait)
+		<-time.After(MaxWait) // until the other request has been refused
 	})
 }
 
@@ -137,7 +137,7 @@ func TestSmallClaimPassesALargeOne(t *testing.T) {
 		synctest.Wait()
 		time.AfterFunc(time.Second, held[0].End)
 		w.want("a", 10*mib, nil, time.Second)
-		<-time.After(MaxWait)
+		<-time.After(MaxWait) // until the other request has been refused
 	})
 }
 
@@ -153,8 +153,11 @@ func TestWaitsOfARequestAddUp(t *testing.T) {
 func TestGrowingRequestsDoNotBlockEachOther(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		conns := w.fill("a", 60*mib)
-		if TryReserve(conns[0].Context(), 200*mib) || w.Reserved() != 180*mib {
-			t.Errorf("%d MiB are reserved after a failed attempt to grow, want 180", w.Reserved()>>20)
+		if TryReserve(conns[0].Context(), 200*mib) {
+			t.Error("a request grows to 200 MiB beside two others of 60")
+		}
+		if got := w.Reserved(); got != 3*60*mib {
+			t.Errorf("%d MiB are reserved after a failed attempt to grow, want 180", got/mib)
 		}
 		var requests sync.WaitGroup
 		for _, c := range conns {
@@ -169,7 +172,8 @@ func TestGrowingRequestsDoNotBlockEachOther(t *testing.T) {
 	})
 }
 
-// Connections that are only kept while Begin allows it leave room for the new ones of every token.
+// Clients that keep their idle connections until Begin tells them to close leave room for the new
+// connections of every token.
 func TestIdleConnectionsBlockNobody(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		for _, tokens := range []int{1, 3} {
@@ -178,9 +182,9 @@ func TestIdleConnectionsBlockNobody(t *testing.T) {
 				if err := c.Admit(c.Context(), fmt.Sprint(i%tokens)); err != nil {
 					t.Fatalf("connection %d of %d tokens: %v", i, tokens, err)
 				}
-				last, _ := c.Begin(c.Context())
+				mustClose, _ := c.Begin(c.Context())
 				c.End()
-				if last {
+				if mustClose {
 					c.Release()
 				}
 			}
@@ -197,8 +201,11 @@ func TestRefusalsAreCountedAndLoggedOnce(t *testing.T) {
 		w.want("a", 0, ErrExhausted, MaxWait)
 		synctest.Wait()
 		lines := w.log.FilterField(zap.String("token", "a")).FilterField(zap.String("remote", "192.0.2.1:1")).Len()
-		if n := w.Stats().Shed[Cause{Token: "a", Reason: Refused}]; n != 2 || lines != 1 {
-			t.Errorf("%d refusals in %d lines of the log, want two in one", n, lines)
+		if lines != 1 {
+			t.Errorf("the log has %d lines about the refusals, want 1", lines)
+		}
+		if n := w.Stats().Shed[Cause{Token: "a", Reason: Refused}]; n != 2 {
+			t.Errorf("%d refusals are counted, want 2, including the one that ends fill", n)
 		}
 	})
 }
@@ -257,9 +264,9 @@ func TestGrantsNeverExceedTheBudget(t *testing.T) {
 			})
 		}
 		clients.Wait()
-		for i, s := range []*semaphore{&w.places, &w.calls, &w.memory, &w.turns} {
+		for name, s := range map[string]*semaphore{"places": &w.places, "calls": &w.calls, "memory": &w.memory, "turns": &w.turns} {
 			if s.used != 0 || len(s.waiting) != 0 {
-				t.Errorf("semaphore %d still has %d units in use and %d queues", i, s.used, len(s.waiting))
+				t.Errorf("%s: %d units are still in use, and %d tokens wait", name, s.used, len(s.waiting))
 			}
 		}
 	})

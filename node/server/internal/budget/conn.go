@@ -20,11 +20,11 @@ type Conn struct {
 	buffer atomic.Int64 // bytes by which the kernel has enlarged the socket's buffers
 
 	mu       sync.Mutex // held while the request waits
-	account  *account   // whose place the connection has, or nil
+	account  *account   // of the token whose place the connection has, or nil
 	inCall   bool
 	inTurn   bool
 	reserved int64         // bytes
-	waited   time.Duration // by the current request
+	waited   time.Duration // how much of MaxWait the current request has used
 }
 
 type connKey struct{}
@@ -55,7 +55,8 @@ func ConnOf(ctx context.Context) *Conn {
 	return c
 }
 
-// Greet records that the first bytes of the connection have been read. The connection that Meter returns calls it.
+// Greet records that the first bytes of the connection have been read. The connection that
+// Meter returns calls it.
 func (c *Conn) Greet() { c.budget.lobby.hear(c, "") }
 
 // Admit waits until c has a place of token. The context ctx is that of the request, and must
@@ -86,10 +87,10 @@ func (c *Conn) Admit(ctx context.Context, token string) error {
 	return nil
 }
 
-// Begin waits for a call, or returns ErrExhausted. It must follow Admit. If last is true, the
+// Begin waits for a call, or returns ErrExhausted. It must follow Admit. If mustClose is true, the
 // token is running out of places, and the response must tell the client to close the
-// connection. A close without notice could meet the client's next request.
-func (c *Conn) Begin(ctx context.Context) (last bool, err error) {
+// connection. If the server closed it without notice, the client's next request could fail.
+func (c *Conn) Begin(ctx context.Context) (mustClose bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	a := c.account
@@ -105,7 +106,8 @@ func (c *Conn) Begin(ctx context.Context) (last bool, err error) {
 
 // await acquires n units within what remains of MaxWait. It requires c.mu.
 func (c *Conn) await(ctx context.Context, token string, from *share, n int64) error {
-	if c.ctx.Err() != nil { // not ctx, which net/http also cancels if the client has merely finished sending
+	// Do not check ctx here, because net/http also cancels it if the client has merely finished sending.
+	if c.ctx.Err() != nil {
 		return ErrExhausted
 	}
 	if from.tryAcquire(n) {

@@ -1,18 +1,24 @@
 // Package budget keeps those who connect to a node from exhausting its memory or its
 // file descriptors, and from locking each other out. All ports share one [Budget].
 //
-// A client that finds something taken waits for it. A request needs these, in order:
+// Resources are charged to the token that a request presents. A connection that has not
+// presented one yet is called a stranger. A request that finds a resource used up waits for
+// it. It needs these, in order:
 //
-//  1. A seat in the lobby, until its connection has a place. While the lobby is full,
-//     new connections wait in the kernel's queue, unless there is a flood (lobby.go).
-//  2. A place, which the connection keeps until it closes; see [Conn.Admit].
-//  3. A call, which includes [CallBytes] of memory; see [Conn.Begin].
-//  4. Memory, if it needs more than that; see [Reserve].
-//  5. Turns on a processor, for long computations; see [Compute].
+//  1. A seat in the lobby, which is the right of a new connection to stay open during its
+//     handshake and its first header. While the lobby is full, new connections wait in the
+//     kernel's queue, unless there is a flood of them (lobby.go).
+//  2. A place, which is the right of a token to keep one connection open. The connection
+//     gives up its seat for it, and keeps it until it closes; see [Conn.Admit].
+//  3. A call, which is the right to have one request in progress. It includes [CallBytes]
+//     of memory; see [Conn.Begin].
+//  4. A reservation of memory, if the request needs more than that; see [Reserve].
+//  5. A turn, which is the right to use a processor for a long computation; see [Compute].
 //
 // The last four are semaphores that tokens share by one rule (semaphore.go). A request
 // never waits for one while it holds the same or a later one, so requests cannot
-// deadlock. After [MaxWait] it is refused, before any of it has been applied.
+// deadlock. After [MaxWait] it is refused, before any of it has been applied. To shed a
+// client is to refuse its request or to close its connection; see [Reason].
 //
 // Nothing is taken away from a token. The node closes a connection that has a place only
 // if its client misses a deadline (pace.go), or if its token is revoked. The kernel's

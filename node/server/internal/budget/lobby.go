@@ -14,11 +14,12 @@ const (
 	// client takes seconds for a burst of handshakes, but not for its first byte.
 	patience       = 5 * time.Second
 	silentPatience = time.Second
-	// floodPatience is patience in a flood, less the time that the newcomer has spent in the kernel's
-	// queue. A weak flood thus leaves a handshake a second, and a strong one cannot block the queue.
+	// floodPatience replaces patience during a flood. The time that the newcomer has spent in the
+	// kernel's queue is subtracted from it, so a weak flood leaves a handshake up to a second, and a
+	// strong one cannot block the queue.
 	floodPatience = time.Second
-	// A stranger has wasted its seat if it is evicted, or leaves without a place after
-	// wasteTime. There is a flood if half a lobby has been wasted within floodTime.
+	// A stranger has wasted its seat if it is evicted, or if it leaves without a place after
+	// wasteTime. There is a flood if more than half of the seats have been wasted within floodTime.
 	wasteTime = 100 * time.Millisecond
 	floodTime = 10 * time.Second
 	// fewGuests is the number of connections that a peer or a browser may be opening at a time.
@@ -32,8 +33,10 @@ const (
 //
 // While the lobby is full, the ports stop accepting, and newcomers wait in the kernel's queue.
 // That queue is not fair, so a guest that has kept its seat for longer than patience is evicted.
-// In a flood the ports hardly wait, and the largest party displaces itself. Guests with a token go
-// first, because they can be told to retry, and then the silent ones.
+//
+// During a flood, guests are evicted sooner, and from the largest party, so that the flood's new
+// connections push out its own older ones. Guests with a token are evicted first, because they can
+// be told to retry, and then those that have sent nothing.
 type lobby struct {
 	seats int
 	// spare is how many of the seats are for evicted connections that have not been
@@ -42,14 +45,14 @@ type lobby struct {
 	spare int
 
 	mu         sync.Mutex
-	changed    sync.Cond     // signals that a seat is free, or that a guest has become evictable
-	guests     []*Conn       // oldest first
-	leaving    int           // spare seats in use
-	parties    map[party]int // the number of guests in each
-	ports      map[int]int   // the number of guests on each
-	stages     [stages]int   // the number of guests at each
-	wasted     []time.Time   // the latest times at which a seat was wasted, for half a lobby
-	turnedAway time.Time     // when a guest with a token was last evicted
+	changed    sync.Cond      // signals that a seat is free, or that a guest has become evictable
+	guests     []*Conn        // oldest first
+	leaving    int            // spare seats in use
+	inParty    map[party]int  // the number of guests in each party
+	onPort     map[int]int    // the number of guests on each port
+	atStage    [numStages]int // the number of guests at each stage
+	wasted     []time.Time    // when the last seats/2+1 seats were wasted, oldest first
+	turnedAway time.Time      // when a guest with a token was last evicted
 }
 
 // A guest is the lobby's record of a connection.
@@ -79,7 +82,7 @@ const (
 	unread              // its first bytes had arrived when it was accepted, but have not been read
 	silent              // no bytes had arrived, which is rare for a real client; see DeferAccept
 	queued              // it has shown a token, and waits for a place
-	stages
+	numStages
 )
 
 // A party is the guests that have shown the same token, or the strangers from one source.
@@ -87,6 +90,9 @@ type party struct {
 	token  string
 	source netip.Prefix // an IPv4 address, or the /64 network that one IPv6 host may own
 }
+
+func (p party) hasToken() bool    { return p.token != "" }
+func (p party) isStrangers() bool { return p.token == "" }
 
 func newGuest(socket net.Conn) (g guest) {
 	if remote, ok := socket.RemoteAddr().(*net.TCPAddr); ok {
@@ -108,7 +114,7 @@ func newGuest(socket net.Conn) (g guest) {
 }
 
 func newLobby(seats int) *lobby {
-	l := &lobby{seats: seats, spare: max(1, seats/8), parties: make(map[party]int), ports: make(map[int]int)}
+	l := &lobby{seats: seats, spare: max(1, seats/8), inParty: make(map[party]int), onPort: make(map[int]int)}
 	l.changed.L = &l.mu
 	return l
 }
@@ -117,8 +123,8 @@ func newLobby(seats int) *lobby {
 func (l *lobby) enter(c *Conn, g guest) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for len(l.guests) >= l.seats-l.spare && l.ports[g.port] >= fewGuests {
-		switch victim, left := l.victim(g); {
+	for len(l.guests) >= l.seats-l.spare && l.onPort[g.port] >= fewGuests {
+		switch victim, left := l.nextVictim(g); {
 		case left > 0:
 			l.waitAtMost(left)
 		case l.leaving >= l.spare:
@@ -152,7 +158,7 @@ func (l *lobby) hear(c *Conn, token string) {
 	l.changed.Broadcast()
 }
 
-// An outcome says why a guest leaves.
+// An outcome says whether a guest leaves the lobby because it has been admitted.
 type outcome bool
 
 const (
@@ -188,30 +194,40 @@ func (l *lobby) ratio() float64 {
 
 // The methods below require l.mu.
 
-// victim returns the guest that is the next to make room in a full lobby, and how long the newcomer
-// has to wait for that. A change in the lobby may end the wait earlier.
-func (l *lobby) victim(newcomer guest) (*Conn, time.Duration) {
-	next, left := l.nextOverdue()
+// nextVictim returns the guest that is the next to make room in a full lobby, and how long the
+// newcomer has to wait for that. A change in the lobby may end the wait earlier.
+func (l *lobby) nextVictim(newcomer guest) (*Conn, time.Duration) {
+	overdue, left := l.nextOverdue()
+	// If many guests are unread, the ports accept faster than the node shakes hands, and evicting
+	// early would only make that worse.
+	if left <= 0 || l.isCrowded(unread) {
+		return overdue, left
+	}
+
 	flood := len(l.wasted) > l.seats/2 && time.Since(l.wasted[0]) < floodTime
-	overrun := time.Since(l.turnedAway) < floodTime // a token asks for more than its places can serve
-	var picked *Conn
+	overrun := time.Since(l.turnedAway) < floodTime // a token opens more connections than it has places
+	var victim *Conn
 	switch {
-	case left <= 0: // the overdue guest goes
-	case l.stages[unread] > l.spare: // the ports are ahead of the handshakes
-	case (flood || overrun) && l.stages[queued] > l.spare:
-		picked = l.pick(func(p party) bool { return p.token != "" })
+	case (flood || overrun) && l.isCrowded(queued):
+		victim = l.pick(party.hasToken)
 	case flood:
-		picked = l.pick(func(p party) bool { return p.token == "" })
+		victim = l.pick(party.isStrangers)
 	}
-	switch {
-	case picked == nil:
-		return next, left
-	case picked.guest.stage == silent, picked.guest.stage == queued && flood:
-		return picked, 0
+	if victim == nil {
+		return overdue, left
 	}
-	delay := min(time.Since(newcomer.connected), floodPatience)
-	return picked, (floodPatience - time.Since(picked.guest.arrived) - delay) / 2 // both times grow
+	if s := victim.guest.stage; s == silent || (s == queued && flood) {
+		return victim, 0
+	}
+
+	// The victim is evicted once these two times add up to floodPatience. Both of them grow
+	// during the wait, so the wait is half of what is missing.
+	inLobby := time.Since(victim.guest.arrived)
+	inKernel := min(time.Since(newcomer.connected), floodPatience)
+	return victim, (floodPatience - inLobby - inKernel) / 2
 }
+
+func (l *lobby) isCrowded(s stage) bool { return l.atStage[s] > l.spare }
 
 // nextOverdue returns the guest whose time in the lobby runs out first, and the time until then.
 func (l *lobby) nextOverdue() (*Conn, time.Duration) {
@@ -226,21 +242,23 @@ func (l *lobby) nextOverdue() (*Conn, time.Duration) {
 }
 
 // pick returns the oldest guest of the largest eligible party, or nil. If there are many silent
-// guests, those go first. Small parties are treated alike, and quiet ports are left alone.
+// guests, it prefers one of those. All parties of up to fewGuests count as equally large, and a
+// port with fewer guests than that loses none.
 func (l *lobby) pick(eligible func(party) bool) (oldest *Conn) {
-	evictable := func(g guest) bool { return eligible(g.party) && l.ports[g.port] >= fewGuests }
+	evictable := func(g guest) bool { return eligible(g.party) && l.onPort[g.port] >= fewGuests }
 	largest := 0
 	for _, c := range l.guests {
 		if evictable(c.guest) {
-			largest = max(largest, l.parties[c.guest.party])
+			largest = max(largest, l.inParty[c.guest.party])
 		}
 	}
 	for _, c := range l.guests {
 		g := c.guest
-		if !evictable(g) || max(l.parties[g.party], fewGuests) < largest {
+		inLargestParty := max(l.inParty[g.party], fewGuests) >= largest
+		if !evictable(g) || !inLargestParty {
 			continue
 		}
-		if g.stage == silent || l.stages[silent] <= l.spare {
+		if g.stage == silent || !l.isCrowded(silent) {
 			return c
 		}
 		oldest = cmp.Or(oldest, c)
@@ -275,6 +293,7 @@ func (l *lobby) waitAtMost(d time.Duration) {
 	l.changed.Wait()
 }
 
+// waste records that a seat was wasted; see wasteTime.
 func (l *lobby) waste() {
 	if len(l.wasted) > l.seats/2 {
 		l.wasted = l.wasted[1:]
@@ -289,10 +308,10 @@ func (l *lobby) remove(c *Conn) {
 }
 
 func (l *lobby) count(g guest, change int) {
-	l.stages[g.stage] += change
-	l.ports[g.port] += change
-	l.parties[g.party] += change
-	if l.parties[g.party] == 0 {
-		delete(l.parties, g.party)
+	l.atStage[g.stage] += change
+	l.onPort[g.port] += change
+	l.inParty[g.party] += change
+	if l.inParty[g.party] == 0 {
+		delete(l.inParty, g.party)
 	}
 }

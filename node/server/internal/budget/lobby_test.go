@@ -12,6 +12,10 @@ import (
 
 const clientPort, monitorPort = 1, 2
 
+// burst is a number of connections that exceeds the seats and the places of a world together.
+const burst = 5000
+
+// A connFrom is a connection from the address ip to a port of the node.
 type connFrom struct {
 	net.Conn
 	ip   string
@@ -41,7 +45,10 @@ func (w world) flood(n int, source func(i int) string, s stage) {
 	}
 }
 
+// from and scattered are sources of a flood: one address, and a new one for each connection.
 func from(ip string) func(int) string { return func(int) string { return ip } }
+
+func scattered(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }
 
 func (w world) wantEvictions(want uint64) {
 	w.t.Helper()
@@ -52,7 +59,7 @@ func (w world) wantEvictions(want uint64) {
 
 func TestBurstOfSlowHandshakesWaits(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
-		for range 5000 {
+		for range burst {
 			c := w.arrive("10.0.0.1", clientPort, heard, 0)
 			time.AfterFunc(patience-time.Millisecond, func() {
 				if err := begin(c, "a", 0); err != nil {
@@ -71,7 +78,7 @@ func TestBurstOfSlowHandshakesWaits(t *testing.T) {
 
 func TestPeersDoNotLookLikeAFlood(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
-		for range 5000 {
+		for range burst {
 			time.AfterFunc(time.Second, w.arrive("10.0.0.1", clientPort, heard, time.Minute).ReleasePeer)
 		}
 		w.wantEvictions(0)
@@ -111,22 +118,23 @@ func TestLobbyWaitsAgainAfterAFlood(t *testing.T) {
 	})
 }
 
-// A client begins a handshake in the middle of a flood, and must outlast some lobbies full of newcomers.
+// A client begins a handshake in the middle of a flood. It must keep its seat for as long as the lobby can tell it
+// from the flood, and otherwise until it has become the oldest guest.
 func TestFloodDisplacesItself(t *testing.T) {
 	const client = "10.0.0.1"
 	for _, tt := range []struct {
 		name    string
 		source  func(i int) string
 		stage   stage
-		port    int // of the client
-		lobbies float64
+		port    int     // of the client
+		lobbies float64 // how many times the later newcomers could fill the lobby
 	}{
 		{"another address", from("10.0.0.2"), heard, clientPort, 10},
 		{"one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, heard, clientPort, 10},
 		{"silent, same address", from(client), silent, clientPort, 10},
 		{"same address, another port", from(client), heard, monitorPort, 10},
 		{"same address", from(client), heard, clientPort, 0.99},
-		{"many addresses", func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }, heard, clientPort, 0.99},
+		{"many addresses", scattered, heard, clientPort, 0.99},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			inWorld(t, func(t *testing.T, w world) {
@@ -147,7 +155,6 @@ func TestFloodDisplacesItself(t *testing.T) {
 // The largest party is on quiet ports, where it is left alone. That must not protect the flood.
 func TestQuietPortsDoNotHideAFlood(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
-		scattered := func(i int) string { return fmt.Sprintf("10.1.%d.%d", i/256, i%256) }
 		w.flood(2*w.maxGuests(), scattered, heard)
 		for range fewGuests - 1 {
 			w.arrive("10.0.0.2", monitorPort, heard, 0)
@@ -187,14 +194,15 @@ func TestPortDoesNotOutrunTheHandshakes(t *testing.T) {
 	})
 }
 
-// The excess connections of a token get an error that can be answered, and displace no handshake.
+// The excess connections of a token are refused with a response instead of being reset. They do not push out
+// a connection that is still in its handshake.
 func TestTokenCannotFillTheLobby(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		var handshake *Conn
 		start := time.Now()
-		for i := range 5000 {
+		for i := range burst {
 			c := w.arrive("10.0.0.1", clientPort, heard, time.Minute)
-			if i == 4000 {
+			if i == burst*4/5 { // by now the token has all the places that it can get
 				handshake = c
 				continue
 			}
@@ -214,8 +222,8 @@ func TestTokenCannotFillTheLobby(t *testing.T) {
 	})
 }
 
-// One stall makes the lobby turn a guest away. The token's later connections must get time to find a place,
-// or each refusal would cause the next one.
+// After a token's connections have been refused because none got a place, its later connections must still get
+// time to find one. Otherwise each refusal would cause the next.
 func TestRefusalsEndWithTheStall(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		queue := func(delay time.Duration) {
@@ -223,7 +231,7 @@ func TestRefusalsEndWithTheStall(t *testing.T) {
 			go c.Admit(c.Context(), "busy") //nolint:errcheck // the report counts the errors
 			synctest.Wait()
 		}
-		for range 5000 {
+		for range burst {
 			queue(time.Minute)
 		}
 		start := time.Now()

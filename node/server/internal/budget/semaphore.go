@@ -13,14 +13,14 @@ import (
 // Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
 // Switches", IEEE/ACM Transactions on Networking 6(2), 1998, with α = 3.
 //
-// Several tokens together would leave almost nothing, so the last eighth is only for
-// tokens that hold at most an eighth of that.
+// Several busy tokens together would leave almost nothing. The last eighth of the semaphore,
+// its headroom, is therefore only for modest tokens, which hold at most an eighth of the headroom.
 type semaphore struct {
 	size int64
 
 	mu      sync.Mutex
 	used    int64
-	waiting []*share // those with a queue; the one that was served last is at the end
+	waiting []*share // the shares that have a queue; the one that was served last is at the end
 }
 
 // alpha is the parameter α of the dynamic thresholds; see semaphore.
@@ -58,8 +58,8 @@ func (sh *share) fits(n int64) bool {
 	return alpha*free >= sh.held && free >= s.headroom()
 }
 
-// crowded reports whether the token is close to its limit. The margins are wider than
-// those of fits, so that units which are only kept while this is false leave room.
+// crowded reports whether the token is close to its limit. It becomes true well before fits
+// becomes false, so that idle connections are told to close before new ones have to wait.
 func (sh *share) crowded() bool {
 	s := sh.of
 	s.mu.Lock()
@@ -117,7 +117,7 @@ func (sh *share) acquire(ctx context.Context, n int64) bool {
 	if i >= 0 {
 		sh.dequeue(i)
 	}
-	return i < 0 // it was granted in the meantime
+	return i < 0 // true if the claim was granted just as ctx ended
 }
 
 // release returns n units.

@@ -44,10 +44,10 @@ type socket struct {
 // megabytes for a fast transfer.
 type kernelBuffer struct {
 	size      func(fd int) (int, error)
-	fix       func(*net.TCPConn, int) error
-	paidFor   int // the size that has been charged
+	setSize   func(*net.TCPConn, int) error
+	charged   int // the size up to which the buffer is accounted for
 	unchecked int // bytes since the last check
-	headroom  int // by how much paidFor exceeded the size at that check
+	slack     int // by how much charged exceeded the size at that check
 }
 
 // Meter wraps the connection that was passed to Accept, so that c also accounts
@@ -59,8 +59,8 @@ func (c *Conn) Meter(accepted net.Conn) net.Conn {
 	}
 	s := &socket{TCPConn: tcp, conn: c}
 	control(s, limitUnsent)
-	s.in = kernelBuffer{size: receiveBuffer, fix: (*net.TCPConn).SetReadBuffer, paidFor: control(s, receiveBuffer)}
-	s.out = kernelBuffer{size: unacknowledged, fix: (*net.TCPConn).SetWriteBuffer, paidFor: freeSendBytes}
+	s.in = kernelBuffer{size: receiveBuffer, setSize: (*net.TCPConn).SetReadBuffer, charged: control(s, receiveBuffer)}
+	s.out = kernelBuffer{size: unacknowledged, setSize: (*net.TCPConn).SetWriteBuffer, charged: freeSendBytes}
 	return s
 }
 
@@ -99,29 +99,32 @@ func (s *socket) Write(p []byte) (int, error) {
 }
 
 // check charges for the growth of a buffer through which n more bytes have passed. If
-// that does not fit, it fixes the buffer at its old size.
+// that does not fit, it sets the buffer to its old size, which also stops the kernel from enlarging it.
 func (s *socket) check(buf *kernelBuffer, n int) {
 	buf.unchecked += n
-	if buf.unchecked < max(checkBytes, buf.headroom) {
+	if buf.unchecked < max(checkBytes, buf.slack) {
 		return
 	}
 	buf.unchecked = 0
 	size := control(s, buf.size)
-	buf.headroom = buf.paidFor - size
+	buf.slack = buf.charged - size
 	switch {
-	case size <= buf.paidFor:
-	case s.conn.chargeBuffer(int64(size - buf.paidFor)):
-		buf.paidFor = size
+	case size <= buf.charged:
+	case s.conn.chargeBuffer(int64(size - buf.charged)):
+		buf.charged = size
 	default:
-		_ = buf.fix(s.TCPConn, buf.paidFor/2) // Linux doubles the value; fails only if the socket is closed
+		_ = buf.setSize(s.TCPConn, buf.charged/2) // Linux doubles the value; fails only if the socket is closed
 	}
 }
 
-// chargeBuffer charges bytes for the life of c, if they are free. All buffers together
-// get only an eighth as much as reservations, because they merely make transfers faster.
+// maxBuffers returns the bytes by which the kernel may enlarge all buffers together. They get only
+// an eighth as much as reservations, because they merely make transfers faster.
+func (b *Budget) maxBuffers() int64 { return b.memory.size / 8 }
+
+// chargeBuffer charges bytes for the life of c, and reports whether they were free.
 func (c *Conn) chargeBuffer(bytes int64) bool {
 	b := c.budget
-	if b.buffers.Add(bytes) > b.memory.size/8 {
+	if b.buffers.Add(bytes) > b.maxBuffers() {
 		b.buffers.Add(-bytes)
 		return false
 	}

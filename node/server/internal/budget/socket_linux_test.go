@@ -36,6 +36,7 @@ func connect(t *testing.T) (client net.Conn, server *socket) {
 	return client, c.Meter(accepted).(*socket)
 }
 
+// A closed socket stays charged until the client has read the rest of its response, or its token is revoked.
 func TestUnreadResponseInTheKernel(t *testing.T) {
 	for _, revoked := range []bool{false, true} {
 		client, server := connect(t)
@@ -60,8 +61,11 @@ func TestUnreadResponseInTheKernel(t *testing.T) {
 			}
 		}
 		n, err := io.Copy(io.Discard, client)
-		if errors.Is(err, syscall.ECONNRESET) != revoked || (int(n) == written) == revoked {
-			t.Errorf("revoked is %v, and the client reads %d of %d bytes: %v", revoked, n, written, err)
+		if reset := errors.Is(err, syscall.ECONNRESET); reset != revoked {
+			t.Errorf("revoked is %v, and the client's read ends with %v", revoked, err)
+		}
+		if truncated := int(n) != written; truncated != revoked {
+			t.Errorf("revoked is %v, and the client reads %d of %d bytes", revoked, n, written)
 		}
 		<-server.conn.Context().Done()
 	}
@@ -71,8 +75,8 @@ func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
 	for _, full := range []bool{false, true} {
 		client, server := connect(t)
 		c := server.conn
-		initial := server.in.paidFor
-		if full && !c.chargeBuffer(c.budget.memory.size/8) {
+		initial := server.in.charged
+		if full && !c.chargeBuffer(c.budget.maxBuffers()) {
 			t.Fatal("buffers do not get their eighth")
 		}
 		before := c.buffer.Load()
@@ -82,8 +86,11 @@ func TestReceiveBufferIsChargedOrFixed(t *testing.T) {
 			t.Fatal(err)
 		}
 		grown := int64(control(server, receiveBuffer) - initial)
-		if grown != c.buffer.Load()-before || (grown == 0) != full {
-			t.Errorf("full is %v: the buffer has grown by %d bytes, and %d are charged", full, grown, c.buffer.Load()-before)
+		if charged := c.buffer.Load() - before; grown != charged {
+			t.Errorf("full is %v: the buffer has grown by %d bytes, and %d are charged", full, grown, charged)
+		}
+		if (grown == 0) != full {
+			t.Errorf("full is %v: the buffer has grown by %d bytes, want growth only if the budget has room", full, grown)
 		}
 	}
 }
@@ -113,8 +120,11 @@ func TestSilentConnectionWaitsInTheKernel(t *testing.T) {
 	if first.RemoteAddr().String() != last.LocalAddr().String() {
 		t.Error("the silent connection is accepted first")
 	}
-	if newGuest(first).stage != unread || newGuest(last).stage != silent {
-		t.Error("only the end with unread data should count as unread")
+	if got := newGuest(first).stage; got != unread {
+		t.Errorf("the end with unread data is at stage %d, want unread", got)
+	}
+	if got := newGuest(last).stage; got != silent {
+		t.Errorf("the end that has received nothing is at stage %d, want silent", got)
 	}
 }
 
@@ -127,7 +137,7 @@ func TestSendBufferIsChargedOrFixed(t *testing.T) {
 		})
 		c := server.conn
 		if full {
-			c.chargeBuffer(c.budget.memory.size / 8)
+			c.chargeBuffer(c.budget.maxBuffers())
 		}
 		before := c.buffer.Load()
 		var err error
@@ -136,8 +146,10 @@ func TestSendBufferIsChargedOrFixed(t *testing.T) {
 			_, err = server.Write(make([]byte, checkBytes))
 		}
 		const segment = 64 << 10
-		if held := int64(control(server, unacknowledged)); held > freeSendBytes+c.buffer.Load()-before+segment+checkBytes {
-			t.Errorf("full is %v: the kernel holds %d bytes, and %d are charged", full, held, c.buffer.Load()-before)
+		const unnoticed = segment + checkBytes // what can be added between two checks
+		held := int64(control(server, unacknowledged))
+		if charged := c.buffer.Load() - before; held > freeSendBytes+charged+unnoticed {
+			t.Errorf("full is %v: the kernel holds %d bytes, and %d are charged", full, held, charged)
 		}
 	}
 }

@@ -69,8 +69,11 @@ func (t *Transport) resolveAdvertise(current netip.AddrPort) (netip.AddrPort, er
 	if slices.Contains(addrs, current) {
 		return current, nil
 	}
-	first := slices.IndexFunc(addrs, func(a netip.AddrPort) bool { return a.Addr().Is4() })
-	return addrs[max(0, first)], nil
+	firstIPv4 := slices.IndexFunc(addrs, func(a netip.AddrPort) bool { return a.Addr().Is4() })
+	if firstIPv4 < 0 {
+		return addrs[0], nil
+	}
+	return addrs[firstIPv4], nil
 }
 
 // isOwn reports whether a network interface of this machine has the address ip.

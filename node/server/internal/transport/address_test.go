@@ -3,6 +3,7 @@ package transport_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"net"
 	"net/netip"
@@ -23,7 +24,7 @@ func TestAddressChanges(t *testing.T) {
 		cfg.Bind, cfg.Advertise = "0.0.0.0:0", "127.0.0.1:0"
 		cfg.ProbeInterval = 300 * time.Millisecond
 		cfg.ProbeTimeout = 150 * time.Millisecond
-		cfg.ReconnectInterval = time.Hour // the name still has the former address
+		cfg.ReconnectInterval = time.Hour // or checkAddress would go back to cfg.Advertise
 		return cfg
 	}
 	a := open(t, quick("a"))
@@ -54,7 +55,7 @@ func TestSuspicionEndsWithTheAddress(t *testing.T) {
 	log, logs := observed()
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
 		cfg.Bind, cfg.Advertise = "0.0.0.0:0", "127.0.0.1:0"
-		cfg.ReconnectInterval = time.Hour // the name still has the former address
+		cfg.ReconnectInterval = time.Hour // or checkAddress would go back to cfg.Advertise
 		if cfg.ID == "b" {
 			cfg.Log = log
 		}
@@ -74,7 +75,8 @@ func TestSuspicionEndsWithTheAddress(t *testing.T) {
 }
 
 // Two nodes swap addresses, like containers that are reconnected to a network.
-// Their names are resolved again, and messages pass.
+// Their names are resolved again, and messages pass. A running node cannot bind
+// another address, so each advertises that of a proxy, and the proxies are swapped.
 func TestAddressesSwapped(t *testing.T) {
 	names := serveNames(t)
 	names.Store(&map[byte]byte{'b': 2, 'c': 3})
@@ -107,10 +109,11 @@ func TestAddressesSwapped(t *testing.T) {
 	first.to.Store(&atC)
 	second.to.Store(&atB)
 	names.Store(&map[byte]byte{'b': 3, 'c': 2})
+	newAddr := map[*node]string{a: a.Addr(), b: second.addr, c: first.addr}
 	for _, n := range nodes {
 		for _, to := range nodes {
-			if addr := map[*node]string{a: a.Addr(), b: second.addr, c: first.addr}[to]; n != to {
-				awaitAt(t, n, to.id, addr)
+			if n != to {
+				awaitAt(t, n, to.id, newAddr[to])
 				awaitDelivery(t, n, to)
 			}
 		}
@@ -121,15 +124,15 @@ func TestAddressesSwapped(t *testing.T) {
 // a node moves.
 func awaitDelivery(t *testing.T, from, to *node) {
 	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); len(to.messages(from.id)) == 0; {
-		select {
-		case <-tick.C:
-			from.send(to.id, pull(0))
-		case <-late:
-			t.Fatalf("no message from %s reaches %s", from.id, to.id)
+	delivered := eventually(func() bool {
+		if len(to.messages(from.id)) > 0 {
+			return true
 		}
+		from.send(to.id, pull(0))
+		return false
+	})
+	if !delivered {
+		t.Fatalf("no message from %s reaches %s", from.id, to.id)
 	}
 }
 
@@ -145,24 +148,44 @@ func serveNames(t *testing.T) *atomic.Pointer[map[byte]byte] {
 		near, far := net.Pipe()
 		go func() {
 			defer far.Close()
-			question := make([]byte, 512)
-			n, err := far.Read(question) // preceded by its length, like any DNS stream
+			const lengthBytes = 2 // a message on a stream is preceded by its length
+			query := make([]byte, 512)
+			n, err := far.Read(query)
 			if err != nil {
 				return
 			}
-			end := bytes.IndexByte(question[14:n], 0) + 14 + 5 // end of the question's name, type and class
-			answer := append([]byte{0, 0}, question[2:end]...)
-			copy(answer[4:], []byte{0x81, 0x80, 0, 1, 0, 0, 0, 0, 0, 0})
-			if question[end-3] == 1 { // a query for an IPv4 address
-				answer[9] = 1
-				answer = append(answer, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, (*names.Load())[question[15]])
-			}
-			answer[1] = byte(len(answer) - 2)
-			far.Write(answer) //nolint:errcheck // a failure shows up in the lookup
+			response := answerDNS(query[lengthBytes:n], *names.Load())
+			length := binary.BigEndian.AppendUint16(nil, uint16(len(response)))
+			far.Write(append(length, response...)) //nolint:errcheck // a failure shows up in the lookup
 		}()
 		return near, nil
 	}}
 	return &names
+}
+
+// answerDNS returns the response to a query, in the format of RFC 1035, section 4.1.
+func answerDNS(query []byte, lastBytes map[byte]byte) []byte {
+	const headerBytes, typeA, classIN = 12, 1, 1
+	id := query[:2]
+	question := query[headerBytes:]
+	nameBytes := bytes.IndexByte(question, 0) + 1
+	question = question[:nameBytes+4] // with its type and class
+	firstLetter := question[1]        // after the length of the first label
+
+	var answers byte
+	var answer []byte
+	if binary.BigEndian.Uint16(question[nameBytes:]) == typeA {
+		answers = 1
+		answer = []byte{
+			0xc0, headerBytes, // a pointer to the name in the question
+			0, typeA, 0, classIN,
+			0, 0, 0, 0, // time to live
+			0, 4, 127, 0, 0, lastBytes[firstLetter], // the length of the address, and the address
+		}
+	}
+	flags := []byte{0x81, 0x80}                    // a response without an error, from a recursive server
+	counts := []byte{0, 1, 0, answers, 0, 0, 0, 0} // of the questions, the answers and two other sections
+	return slices.Concat(id, flags, counts, question, answer)
 }
 
 // A node remembers the addresses of others, and finds them without seeds after

@@ -5,7 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"hearsay/node/wan"
 	"hearsay/store"
@@ -39,23 +41,28 @@ func TestKnownPeersAreBounded(t *testing.T) {
 func TestIntroductionsAreBounded(t *testing.T) {
 	tr := &Transport{peers: make(map[store.NodeID]*peer), inbound: make(map[inboundKey]*inbound)}
 	up := &stream{ctx: t.Context()}
-	tr.peers["aware"] = &peer{member: Member{Addr: "aware"}, alive: true, outbound: up}
-	tr.inbound[inboundKey{node: "aware"}] = new(inbound)
-	tr.peers["away"] = &peer{member: Member{Addr: "away"}, alive: true}
+	// None of these three needs an introduction.
+	tr.peers["two-way"] = &peer{member: Member{Addr: "two-way"}, alive: true, outbound: up}
+	tr.inbound[inboundKey{node: "two-way"}] = new(inbound)
+	tr.peers["unconnected"] = &peer{member: Member{Addr: "unconnected"}, alive: true}
 	tr.peers["dead"] = &peer{member: Member{Addr: "dead"}, outbound: up}
 	for n := range maxIntroductions + 2 {
 		got := tr.oneWayPeers()
-		hasOthers := slices.ContainsFunc(got, func(addr string) bool { return addr[0] != 'u' })
-		if want := min(n, maxIntroductions); len(got) != want || hasOthers {
-			t.Errorf("of %d unaware peers %q are to be joined, want %d of them", n, got, want)
+		if want := min(n, maxIntroductions); len(got) != want {
+			t.Errorf("of %d one-way peers, %q are to be joined, want %d of them", n, got, want)
 		}
-		addr := fmt.Sprint("u", n)
+		for _, addr := range got {
+			if !strings.HasPrefix(addr, "one-way") {
+				t.Errorf("the peer %q is to be joined", addr)
+			}
+		}
+		addr := fmt.Sprint("one-way ", n)
 		tr.peers[store.NodeID(addr)] = &peer{member: Member{Addr: addr}, alive: true, outbound: up}
 	}
 }
 
 func TestPacketsInFlightAreBounded(t *testing.T) {
-	network := eastWest(t, 9000)
+	network := eastWest(t, 9*time.Second) // no packet arrives while the test is sending
 	const addr = "127.0.0.1:1"
 	network.Add(addr, wan.Node{Region: "west"})
 	owner := &Transport{cfg: Config{Region: "east", WAN: network}, ctx: t.Context()}
@@ -65,17 +72,17 @@ func TestPacketsInFlightAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	network.SetFaults([]wan.Fault{{Cut: true}}) // no packet arrives
+	network.SetFaults([]wan.Fault{{Cut: true}}) // nor afterwards
 	if got := tr.inFlight.Load(); got != maxInFlight {
 		t.Errorf("%d packets in flight, want %d", got, maxInFlight)
 	}
 }
 
-// eastWest returns a network of two regions, rtt milliseconds apart.
-func eastWest(t *testing.T, rtt int) *wan.Network {
+// eastWest returns a network of two regions, rtt apart.
+func eastWest(t *testing.T, rtt time.Duration) *wan.Network {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "wan.csv")
-	if err := os.WriteFile(path, fmt.Appendf(nil, "from,to,rtt_ms\neast,west,%d\n", rtt), 0o600); err != nil {
+	if err := os.WriteFile(path, fmt.Appendf(nil, "from,to,rtt_ms\neast,west,%d\n", rtt.Milliseconds()), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	m, err := wan.Load(path)
@@ -109,7 +116,12 @@ func TestMetaRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	for _, bad := range []string{"", "\x94\x02\xa0\xa0\xa0", "\xff", "\xdd\xff\xff\xff\xff"} {
+	for _, bad := range []string{ // in MessagePack
+		"",
+		"\x94\x02\xa0\xa0\xa0", // an array of a number and three strings
+		"\xff",                 // a number
+		"\xdd\xff\xff\xff\xff", // the start of an array of four billion elements
+	} {
 		if m, err := decodeMeta([]byte(bad)); err == nil {
 			t.Errorf("decodeMeta(%q) = %+v, want an error", bad, m)
 		}

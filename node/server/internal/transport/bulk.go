@@ -34,7 +34,7 @@ func (t *Transport) queueBulk(e gossip.Envelope) {
 	defer t.mu.Unlock()
 	p := t.peers[e.To]
 	if p == nil || !p.connected() {
-		t.count.Undelivered.Add(1)
+		t.stats.Undelivered.Add(1)
 		return
 	}
 	size := 0
@@ -44,7 +44,7 @@ func (t *Transport) queueBulk(e gossip.Envelope) {
 	select {
 	case p.chunks <- chunkItem{message: e.Message, arrival: p.outbound.path.send(size)}:
 	default:
-		t.count.Undelivered.Add(1)
+		t.stats.Undelivered.Add(1)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"hearsay/store"
 )
 
+// piece returns the piece number i of a large value, which has 1 MiB.
 func piece(i int) gossip.Piece {
 	return gossip.Piece{
 		Upload: store.Upload{Boot: 1, Number: 2},
@@ -20,11 +21,13 @@ func piece(i int) gossip.Piece {
 	}
 }
 
-// loaded sets a LoadChunk that fills chunks with data, and reports the fourth
-// as missing.
-func loaded(cfg *transport.Config) {
+// missingPiece is the number of the piece whose data is gone.
+const missingPiece = 3
+
+// loadChunks sets a LoadChunk that fills chunks with data, except for missingPiece.
+func loadChunks(cfg *transport.Config) {
 	cfg.LoadChunk = func(c *gossip.Chunk) *gossip.Chunk {
-		if c.Offset == 3<<20 {
+		if c.Offset == piece(missingPiece).Offset {
 			return &gossip.Chunk{Piece: c.Piece, Missing: true}
 		}
 		return &gossip.Chunk{Piece: c.Piece, Data: make([]byte, c.Size)}
@@ -32,7 +35,7 @@ func loaded(cfg *transport.Config) {
 }
 
 func TestChunksArrive(t *testing.T) {
-	a, b := pair(t, loaded)
+	a, b := pair(t, loadChunks)
 	const n = 10
 	for i := range n {
 		a.send("b", &gossip.Chunk{Piece: piece(i)})
@@ -40,17 +43,23 @@ func TestChunksArrive(t *testing.T) {
 	got := b.awaitMessages(t, "a", n)
 	for i := range n {
 		c, ok := got[i].(*gossip.Chunk)
-		if !ok || c.Piece != piece(i) || c.Missing != (i == 3) || (!c.Missing && len(c.Data) != 1<<20) {
-			t.Errorf("message %d is a %T, want chunk %d", i, got[i], i)
+		if !ok || c.Piece != piece(i) {
+			t.Fatalf("message %d is a %T, want chunk %d", i, got[i], i)
+		}
+		if want := i == missingPiece; c.Missing != want {
+			t.Errorf("chunk %d is missing: %v, want %v", i, c.Missing, want)
+		}
+		if !c.Missing && int64(len(c.Data)) != c.Size {
+			t.Errorf("chunk %d has %d bytes, want %d", i, len(c.Data), c.Size)
 		}
 	}
 }
 
 // Small messages overtake chunks.
 func TestChunksDoNotHoldUpMessages(t *testing.T) {
-	a, b, _ := delayedPair(t, 2*time.Millisecond, loaded)
+	a, b, _ := delayedPair(t, 2*time.Millisecond, loadChunks)
 	held := make(chan struct{})
-	b.hold = held
+	b.chunkGate = held
 	for i := range 8 {
 		a.send("b", &gossip.Chunk{Piece: piece(i)})
 	}
@@ -62,9 +71,9 @@ func TestChunksDoNotHoldUpMessages(t *testing.T) {
 
 // The echo of a mark that overtook its chunks would open the window too early.
 func TestBulkMarksStayBehindTheirChunks(t *testing.T) {
-	a, b := pair(t, loaded)
+	a, b := pair(t, loadChunks)
 	held := make(chan struct{})
-	b.hold = held
+	b.chunkGate = held
 	bulk := []gossip.Message{
 		&gossip.Chunk{Piece: piece(0)}, &gossip.Chunk{Piece: piece(1)}, &gossip.Mark{Serial: 1, Bulk: true},
 		&gossip.Chunk{Piece: piece(2)}, &gossip.Mark{Serial: 2, Bulk: true},
@@ -87,9 +96,9 @@ func TestBulkMarksStayBehindTheirChunks(t *testing.T) {
 
 // Chunks that do not fit in the queue are dropped, and the stream stays up.
 func TestChunksAreBounded(t *testing.T) {
-	a, b := pair(t, loaded)
+	a, b := pair(t, loadChunks)
 	held := make(chan struct{})
-	b.hold = held
+	b.chunkGate = held
 	const most = transport.MaxBulk
 	for i := range 2 * most {
 		p := piece(i % 2)

@@ -24,6 +24,7 @@ const (
 
 	lengthBytes = 4
 	headBytes   = 2 // the version and the kind
+	kindOffset  = 1 // in a frame without its length
 )
 
 var compressor = sync.OnceValue(func() *zstd.Encoder {
@@ -64,7 +65,7 @@ func compress(frame []byte) []byte {
 // decompress reverses compress for a result of wire.Reader.Next, which lacks the
 // length. Its error wraps wire.ErrMalformed.
 func decompress(frame []byte) ([]byte, error) {
-	if frame[1] != wire.KindCompressed {
+	if frame[kindOffset] != wire.KindCompressed {
 		return frame, nil
 	}
 	original, err := decompressor().DecodeAll(frame[headBytes:], nil)

@@ -36,7 +36,7 @@ func TestCompression(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			a, b := pair(t, func(cfg *transport.Config) {
-				loaded(cfg)
+				loadChunks(cfg)
 				cfg.NoCompression = tt.off
 				if cfg.ID == "b" {
 					cfg.Region = tt.region
@@ -59,8 +59,9 @@ func TestBadCompressedFrameClosesItsStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	valid := encoder.EncodeAll(encode(t, logBatch(1000))[4:], nil)
-	damaged := encode(t, logBatch(1000))[4:]
+	// A frame is compressed without its length.
+	valid := encoder.EncodeAll(encode(t, logBatch(1000))[lengthBytes:], nil)
+	damaged := encode(t, logBatch(1000))[lengthBytes:]
 	damaged[100]++
 	for name, body := range map[string][]byte{
 		"not Zstandard":       []byte("nonsense"),
@@ -84,8 +85,11 @@ func TestBadCompressedFrameClosesItsStream(t *testing.T) {
 				t.Fatalf("wait for the close: %v", err)
 			}
 			runtime.ReadMemStats(&after)
-			if used := after.TotalAlloc - before.TotalAlloc; used > 32<<20 || a.Stats().Malformed.Load() != 1 {
-				t.Errorf("the frame took %d bytes of memory, and %d were malformed", used, a.Stats().Malformed.Load())
+			if used := after.TotalAlloc - before.TotalAlloc; used > 32<<20 {
+				t.Errorf("the frame took %d bytes of memory, want at most 32 MiB", used)
+			}
+			if got := a.Stats().Malformed.Load(); got != 1 {
+				t.Errorf("%d malformed, want 1", got)
 			}
 			if _, err := good.Write(compressedFrame(valid)); err != nil {
 				t.Fatal(err)
@@ -96,6 +100,6 @@ func TestBadCompressedFrameClosesItsStream(t *testing.T) {
 }
 
 func compressedFrame(body []byte) []byte {
-	frame := binary.BigEndian.AppendUint32(nil, uint32(2+len(body)))
-	return append(append(frame, wire.Version, wire.KindCompressed), body...)
+	frame := append([]byte{wire.Version, wire.KindCompressed}, body...)
+	return append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...)
 }

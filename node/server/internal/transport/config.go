@@ -117,7 +117,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// handshakeTimeout limits a whole handshake or state exchange, so that a stranger
+// handshakeTimeout limits a whole handshake or state exchange, so that an attacker
 // cannot keep a connection by sending a byte now and then. None of them needs more
 // than four round trips.
 func (c Config) handshakeTimeout() time.Duration { return 4 * c.DialTimeout }

@@ -21,6 +21,18 @@
 //	126 ms  a message from a arrives at b
 //	531 ms  b has said goodbye and closed its stream, and a closes the other one
 //
+// # Terms
+//
+//   - A seed is an address through which a node joins its cluster (--join).
+//   - A frame is one encoded message on a stream; see package wire.
+//   - A hello is the first frame in each direction. It says which node is speaking.
+//   - The bulk stream is a second stream to a peer, for the chunks of large values.
+//   - A mark is a message that the engine sends after some data. The peer answers it
+//     with an echo, which tells the engine how long that data took to arrive.
+//   - A stranger is a node that the seeds do not lead to, and rivals are several
+//     clusters that they all lead to. Both matter only to a node without a cluster
+//     (stranger.go).
+//
 // # Invariants
 //
 //   - A peer is up exactly while the stream to it is up. memberlist supplies only

@@ -39,7 +39,8 @@ func isFatal(err error) bool {
 }
 
 // checkDuplicate returns a *duplicateError if another process with the same
-// node ID is connected. t.mu must be held.
+// node ID is connected, and notes on that process's stream when this first
+// happened. t.mu must be held.
 func (t *Transport) checkDuplicate(hello wire.Hello) error {
 	boot := hello.BootHistory.Last()
 	for _, bulk := range []bool{false, true} {

@@ -32,39 +32,34 @@ func openAs(t *testing.T, n *node, history bootcheck.History) (conn net.Conn, ve
 	if _, err := conn.Write(opening); err != nil {
 		t.Fatal(err)
 	}
-	var head [2]byte
-	if _, err := io.ReadFull(conn, head[:1]); err != nil {
-		t.Fatalf("read verdict: %v", err)
-	}
-	if head[0] == accept {
+	if verdict = readVerdict(t, conn); verdict == accept {
 		return conn, accept, ""
 	}
 	reason, err := io.ReadAll(conn)
 	if err != nil || len(reason) == 0 {
 		t.Fatalf("reason %q, %v", reason, err)
 	}
-	return conn, head[0], string(reason[1:])
+	return conn, verdict, string(reason[1:]) // after its length
 }
 
 // awaitVerdict connects as a process with that boot history until the verdict
-// is want.
-func awaitVerdict(t *testing.T, n *node, history bootcheck.History, want byte, retry func()) (reason string) {
+// is want. It calls beforeRetry after each other verdict.
+func awaitVerdict(t *testing.T, n *node, history bootcheck.History, want byte, beforeRetry func()) (reason string) {
 	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); ; {
-		conn, verdict, reason := openAs(t, n, history)
+	var verdict byte
+	ok := eventually(func() bool {
+		var conn net.Conn
+		conn, verdict, reason = openAs(t, n, history)
 		conn.Close()
-		if verdict == want {
-			return reason
+		if verdict != want {
+			beforeRetry()
 		}
-		retry()
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatalf("verdict %d %q for %v, want %d", verdict, reason, patience, want)
-		}
+		return verdict == want
+	})
+	if !ok {
+		t.Fatalf("verdict %d %q for %v, want %d", verdict, reason, patience, want)
 	}
+	return reason
 }
 
 func TestLaterProcessWaitsForTheEarlier(t *testing.T) {
@@ -140,12 +135,12 @@ func TestOtherDiskIsRejectedForGood(t *testing.T) {
 	if got := b.rejectedAsCopy[0]; !strings.Contains(got, "not the disk") {
 		t.Errorf("b got %q, want the reason", got)
 	}
-	for _, in := range []*inbox{in, b.inbox} {
+	for id, in := range map[string]*inbox{"a": in, "b": b.inbox} {
 		in.mu.Lock()
-		defer in.mu.Unlock()
-	}
-	if in.ups > 0 || b.ups > 0 {
-		t.Errorf("%d and %d streams came up, want none", in.ups, b.ups)
+		if in.ups > 0 {
+			t.Errorf("%d streams of %s came up, want none", in.ups, id)
+		}
+		in.mu.Unlock()
 	}
 }
 
@@ -153,9 +148,9 @@ func TestOtherDiskIsRejectedForGood(t *testing.T) {
 // They are accepted.
 func TestMessagesOfALaterReleaseAreAccepted(t *testing.T) {
 	const (
-		lengthBytes, sumBytes = 4, 4
-		kind, fields          = 5, 6 // offsets in a frame
-		null                  = 0xc0 // in MessagePack
+		sumBytes     = 4
+		kind, fields = 5, 6 // offsets in a frame
+		null         = 0xc0 // in MessagePack
 	)
 	heartbeat, err := wire.NewEncoder().AppendHello(nil, wire.Hello{Node: "beat", Seeds: 1}) // with every known field
 	if err != nil {

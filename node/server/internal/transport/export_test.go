@@ -1,6 +1,10 @@
 package transport
 
-import "hearsay/store"
+import (
+	"time"
+
+	"hearsay/store"
+)
 
 // Move changes a transport's address, as checkAddress does.
 var Move = (*Transport).changeAddress
@@ -24,4 +28,10 @@ func DeclareDead(t *Transport, id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.memberDead(id)
+}
+
+// DefaultTimeouts returns how long a handshake may be silent, and how long it may take as a whole.
+func DefaultTimeouts() (silence, handshake time.Duration) {
+	cfg := Config{}.withDefaults()
+	return cfg.DialTimeout, cfg.handshakeTimeout()
 }

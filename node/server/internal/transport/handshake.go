@@ -99,7 +99,7 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 
 // limitHello wraps conn so that at most maxHello bytes can be read from it.
 func (t *Transport) limitHello(conn net.Conn) *limitedConn {
-	return &limitedConn{Conn: conn, count: &t.count.BytesIn, left: maxHello}
+	return &limitedConn{Conn: conn, count: &t.stats.BytesIn, left: maxHello}
 }
 
 // liftLimit replaces the limits of a handshake with IdleTimeout, once the peer is

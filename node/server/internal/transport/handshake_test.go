@@ -1,6 +1,7 @@
 package transport_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -10,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"hearsay/gossip"
@@ -26,6 +26,7 @@ const (
 	reject      = 0
 	accept      = 1
 	rejectFatal = 2
+	lengthBytes = 4 // at the start of each frame
 )
 
 // hello returns the magic followed by the hello of node id.
@@ -38,36 +39,16 @@ func hello(t *testing.T, cluster string, id store.NodeID) []byte {
 	return b
 }
 
-func observed() (*zap.Logger, *observer.ObservedLogs) {
-	core, logs := observer.New(zap.DebugLevel)
-	return zap.New(core), logs
-}
-
-// hasLine reports whether logs have a line that contains text, fields included.
-func hasLine(logs *observer.ObservedLogs, text string) bool {
-	for _, e := range logs.All() {
-		if strings.Contains(fmt.Sprint(e.Message, e.ContextMap()), text) {
-			return true
-		}
-	}
-	return false
-}
-
-func awaitLine(t *testing.T, logs *observer.ObservedLogs, text string) {
-	t.Helper()
-	if !eventually(func() bool { return hasLine(logs, text) }) {
-		t.Fatalf("no log line with %q in %v", text, logs.All())
-	}
-}
-
 func TestRefusals(t *testing.T) {
 	future := hello(t, "c", "x")
-	future[len(magic)+4] = 99
+	future[len(magic)+lengthBytes] = 99 // the version
 	versions := fmt.Sprintf("another version of the format: %d here, 99 there", wire.Version)
 	message, err := wire.NewEncoder().Append([]byte(magic), &gossip.LogTruncated{})
 	if err != nil {
 		t.Fatal(err)
 	}
+	large := binary.BigEndian.AppendUint32([]byte(magic), 4<<20) // announces a frame of 4 MiB
+	large = append(large, make([]byte, 2000)...)                 // and sends more of it than any hello has
 	tests := []struct {
 		name     string
 		opening  []byte
@@ -79,7 +60,7 @@ func TestRefusals(t *testing.T) {
 		{"other version", future, versions, versions},
 		{"bad magic", []byte("hearsaX\n"), "", "unknown protocol"},
 		{"no hello", message, "where a hello belongs", "where a hello belongs"},
-		{"large hello", append([]byte(magic+"\x00\x40\x00\x00"), make([]byte, 2000)...), "", "too much"},
+		{"large hello", large, "", "too much"},
 		{"another protocol", []byte("GET / HTTP/1.1\r\n\r\n"), "", "memberlist"},
 	}
 	for _, tt := range tests {
@@ -94,8 +75,13 @@ func TestRefusals(t *testing.T) {
 				t.Fatal(err)
 			}
 			response, err := io.ReadAll(conn)
-			if tt.response != "" && (err != nil || len(response) < 2 || response[0] != reject || int(response[1]) != len(response)-2) {
-				t.Fatalf("response %q (%v), want a refusal", response, err)
+			if tt.response != "" {
+				if err != nil {
+					t.Fatal(err)
+				}
+				if !isRejection(response) {
+					t.Fatalf("response %q, want a rejection", response)
+				}
 			}
 			if !strings.Contains(string(response), tt.response) {
 				t.Errorf("response %q, want one with %q", response, tt.response)
@@ -107,6 +93,15 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+// isRejection reports whether response consists of the verdict reject, a length and a reason of that length.
+func isRejection(response []byte) bool {
+	if len(response) < 2 {
+		return false
+	}
+	verdict, length, reason := response[0], response[1], response[2:]
+	return verdict == reject && int(length) == len(reason)
+}
+
 // Repeated rejections of unknown dialers produce only one log line.
 func TestRefusalsFillNoDisk(t *testing.T) {
 	log, logs := observed()
@@ -116,7 +111,7 @@ func TestRefusalsFillNoDisk(t *testing.T) {
 	for what, opening := range map[string][]byte{
 		"rejected a connection": []byte("hearsaX\n"),
 		"rejected a stream":     hello(t, "d", "x"),
-		"closed a stream":       append(hello(t, "c", "x"), 0, 0, 0, 1, 99),
+		"closed a stream":       append(hello(t, "c", "x"), 0, 0, 0, 1, 99), // a frame that has only an unknown version
 	} {
 		for range 5 {
 			conn := dial(t, a.Addr())
@@ -156,6 +151,16 @@ func TestOtherClusterNeverMerges(t *testing.T) {
 	}
 }
 
+// readVerdict reads the first byte of the response to a hello.
+func readVerdict(t *testing.T, conn net.Conn) byte {
+	t.Helper()
+	var verdict [1]byte
+	if _, err := io.ReadFull(conn, verdict[:]); err != nil {
+		t.Fatalf("read verdict: %v", err)
+	}
+	return verdict[0]
+}
+
 // join opens an inbound stream to n as node id.
 func join(t *testing.T, n *node, id store.NodeID) net.Conn {
 	t.Helper()
@@ -163,19 +168,19 @@ func join(t *testing.T, n *node, id store.NodeID) net.Conn {
 	if _, err := conn.Write(hello(t, "c", id)); err != nil {
 		t.Fatal(err)
 	}
-	var verdict [1]byte
-	if _, err := io.ReadFull(conn, verdict[:]); err != nil {
-		t.Fatalf("read response: %v", err)
-	}
-	if verdict[0] != accept {
-		t.Fatalf("verdict %d, want accept", verdict[0])
+	if verdict := readVerdict(t, conn); verdict != accept {
+		t.Fatalf("verdict %d, want accept", verdict)
 	}
 	response, err := wire.NewReader(conn).Next()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if h, err := wire.DecodeHello(response); err != nil || h.Node != n.id || h.Cluster != "c" {
-		t.Fatalf("hello %+v, %v, want that of %s", h, err, n.id)
+	h, err := wire.DecodeHello(response)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h.Node != n.id || h.Cluster != "c" {
+		t.Fatalf("hello %+v, want that of %s", h, n.id)
 	}
 	return conn
 }
@@ -192,7 +197,7 @@ func encode(t *testing.T, m gossip.Message) []byte {
 func TestMalformedFrameCloses(t *testing.T) {
 	tests := []struct {
 		name  string
-		bytes string
+		bytes string // a length of four bytes, and then the version and the kind
 	}{
 		{"no checksum", "\x00\x00\x00\x02\x01\x09"},
 		{"other version", "\x00\x00\x00\x02\x63\x04"},
@@ -248,26 +253,16 @@ func TestInboundBound(t *testing.T) {
 		t.Fatalf("response to a second peer: %q (%v), want a refusal", response, err)
 	}
 	first.Close()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); a.Stats().Refused.Load() > 0; {
+	accepted := eventually(func() bool {
 		conn := dial(t, a.Addr())
+		defer conn.Close()
 		if _, err := conn.Write(hello(t, "c", "y")); err != nil {
 			t.Fatal(err)
 		}
-		var verdict [1]byte
-		if _, err := io.ReadFull(conn, verdict[:]); err != nil {
-			t.Fatal(err)
-		}
-		conn.Close()
-		if verdict[0] == accept {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-late:
-			t.Fatal("the place of a closed stream stays taken")
-		}
+		return readVerdict(t, conn) == accept
+	})
+	if !accepted {
+		t.Fatal("the place of a closed stream stays taken")
 	}
 }
 
@@ -287,13 +282,12 @@ func TestMembersShowDialErrors(t *testing.T) {
 	}
 }
 
-// At the limit, a new connection evicts the oldest silent one. The others are
-// closed when they time out.
-func TestSilentConnectionsBound(t *testing.T) {
+func TestNewConnectionEvictsTheOldestSilentOne(t *testing.T) {
 	cfg := config("a")
 	cfg.DialTimeout = patience
 	const limit = 8
-	cfg.Budget = budget.New(budget.Limits{Conns: 4 * (limit + 1)}, cfg.Log) // one seat is spare
+	// The lobby has a quarter of the connections, and keeps one seat for a connection that is closing.
+	cfg.Budget = budget.New(budget.Limits{Conns: 4 * (limit + 1)}, cfg.Log)
 	a := open(t, cfg)
 	conns := make([]net.Conn, limit+1)
 	for i := range conns {
@@ -307,9 +301,11 @@ func TestSilentConnectionsBound(t *testing.T) {
 		t.Errorf("%d connections of %d evicted, want 1", got, limit+1)
 	}
 	join(t, a, "x").Close()
+}
 
+func TestSilentConnectionTimesOut(t *testing.T) {
+	cfg := config("a")
 	cfg.DialTimeout = 50 * time.Millisecond
-	cfg.Budget = nil
 	silent := dial(t, open(t, cfg).Addr())
 	defer silent.Close()
 	if _, err := io.Copy(io.Discard, silent); err != nil {

@@ -3,14 +3,17 @@ package transport_test
 import (
 	"fmt"
 	"hash/fnv"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
@@ -51,7 +54,7 @@ type inbox struct {
 	rejectedAsCopy []string
 	deferred       int
 	gate           chan struct{} // if not nil, Receive blocks on it
-	hold           chan struct{} // like gate, but for chunks
+	chunkGate      chan struct{} // like gate, but for chunks
 }
 
 func newInbox() *inbox {
@@ -103,8 +106,8 @@ func (in *inbox) Receive(from store.NodeID, m gossip.Message, size int) {
 	if in.gate != nil {
 		<-in.gate
 	}
-	if _, chunk := m.(*gossip.Chunk); chunk && in.hold != nil {
-		<-in.hold
+	if _, chunk := m.(*gossip.Chunk); chunk && in.chunkGate != nil {
+		<-in.chunkGate
 	}
 	in.change(func() {
 		in.got[from] = append(in.got[from], m)
@@ -251,6 +254,7 @@ func twoRegions(t testing.TB, rtt time.Duration) *wan.Network {
 	})
 }
 
+// cut blocks the traffic from one region to another, but not in the opposite direction.
 func cut(n *wan.Network, from, to string) {
 	n.SetFaults([]wan.Fault{{From: []string{from}, To: []string{to}, Cut: true}})
 }
@@ -299,4 +303,56 @@ func noChange(*transport.Config) {}
 
 func logTo(log *zap.Logger) func(*transport.Config) {
 	return func(cfg *transport.Config) { cfg.Log = log }
+}
+
+// observed returns a logger, and the lines that it has logged at any level.
+func observed() (*zap.Logger, *observer.ObservedLogs) {
+	core, logs := observer.New(zap.DebugLevel)
+	return zap.New(core), logs
+}
+
+// hasLine reports whether logs have a line that contains text, fields included.
+func hasLine(logs *observer.ObservedLogs, text string) bool {
+	for _, e := range logs.All() {
+		if strings.Contains(fmt.Sprint(e.Message, e.ContextMap()), text) {
+			return true
+		}
+	}
+	return false
+}
+
+func awaitLine(t *testing.T, logs *observer.ObservedLogs, text string) {
+	t.Helper()
+	if !eventually(func() bool { return hasLine(logs, text) }) {
+		t.Fatalf("no log line with %q in %v", text, logs.All())
+	}
+}
+
+// dial connects to addr, with a deadline of patience.
+func dial(t *testing.T, addr string) net.Conn {
+	t.Helper()
+	conn, err := net.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
+		t.Fatal(err)
+	}
+	return conn
+}
+
+func awaitMembers(t *testing.T, n *node, want int) {
+	t.Helper()
+	if !eventually(func() bool { return len(n.Members()) == want }) {
+		t.Fatalf("%s has %d members, want %d", n.id, len(n.Members()), want)
+	}
+}
+
+// awaitAt waits until n lists id at addr and has a stream to it.
+func awaitAt(t *testing.T, n *node, id store.NodeID, addr string) {
+	t.Helper()
+	isThere := func(m transport.Member) bool { return m.ID == id && m.Addr == addr && m.Connected }
+	if !eventually(func() bool { return slices.ContainsFunc(n.Members(), isThere) }) {
+		t.Fatalf("%s has the members %+v, want %s at %s with a stream", n.id, n.Members(), id, addr)
+	}
 }

@@ -66,17 +66,18 @@ func (t *Transport) identifySeed(ctx context.Context, seed string) ([]wire.Hello
 	calls.Wait()
 	hellos = slices.DeleteFunc(hellos, func(h wire.Hello) bool { return h.Node == "" })
 
-	failures := map[bool]error{} // keyed by whether the address is IPv4
+	failures := map[int]error{} // the first failure in each address family, by the length of its addresses
 	for i, addr := range addrs {
-		is4 := addr.Addr().Is4()
-		failures[is4] = cmp.Or(failures[is4], errs[i])
+		family := addr.Addr().BitLen()
+		failures[family] = cmp.Or(failures[family], errs[i])
 	}
 	for _, failure := range failures {
-		if failure == nil {
+		if failure == nil { // all addresses of this family have responded
 			return hellos, nil
 		}
 	}
-	return hellos, cmp.Or(failures[true], failures[false])
+	const ipv4, ipv6 = 32, 128
+	return hellos, cmp.Or(failures[ipv4], failures[ipv6])
 }
 
 func (t *Transport) identify(ctx context.Context, addr netip.AddrPort) (wire.Hello, error) {

@@ -39,7 +39,8 @@ type inboundKey struct {
 // until the stream ends. The magic has already been read.
 func (t *Transport) serve(conn net.Conn) {
 	defer conn.Close()
-	defer t.closeWhenDistrusted(conn)()
+	stopWatching := t.closeWhenDistrusted(conn)
+	defer stopWatching()
 	limited := t.limitHello(conn)
 	frames := wire.NewReader(limited)
 	hello, err := t.readHello(frames)
@@ -51,7 +52,7 @@ func (t *Transport) serve(conn net.Conn) {
 	s := &inbound{conn: conn, boot: hello.BootHistory.Last(), done: make(chan struct{}), opened: time.Now()}
 	defer close(s.done)
 	key := inboundKey{node: hello.Node, bulk: hello.Bulk}
-	older, err := t.acceptConn(key, s, hello)
+	older, err := t.addInbound(key, s, hello)
 	if err != nil {
 		t.reject(conn, hello, err)
 		return
@@ -85,7 +86,7 @@ func (t *Transport) serve(conn net.Conn) {
 	if errors.Is(err, wire.ErrMalformed) || errors.Is(err, wire.ErrTooLarge) || errors.Is(err, wire.ErrVersion) {
 		t.limitedLog.Warn("closed a stream with a malformed message",
 			zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(err),
-			zap.Uint64("since_start", t.count.Malformed.Add(1)))
+			zap.Uint64("since_start", t.stats.Malformed.Add(1)))
 		return
 	}
 	t.log.Debug("stream from peer ended", append(peerFields(hello.Node, hello.Name), zap.Error(err))...)
@@ -101,19 +102,20 @@ func (t *Transport) sendAccept(conn net.Conn, back *path) error {
 	return err
 }
 
+// reject logs reason, and sends it to the dialer as the response to its hello.
 func (t *Transport) reject(conn net.Conn, hello wire.Hello, reason error) {
 	if t.ctx.Err() != nil {
 		return
 	}
 	t.limitedLog.Warn("rejected a stream", zap.Stringer("addr", conn.RemoteAddr()),
 		zap.String("peer", string(hello.Node)), zap.String("name", hello.Name), zap.Error(reason),
-		zap.Uint64("since_start", t.count.Refused.Add(1)))
+		zap.Uint64("since_start", t.stats.Refused.Add(1)))
 	conn.Write(encodeReject(reason)) //nolint:errcheck // best effort
 }
 
-// acceptConn registers s, and returns the older stream that it replaces, if
+// addInbound registers s, and returns the older stream that it replaces, if
 // any.
-func (t *Transport) acceptConn(key inboundKey, s *inbound, hello wire.Hello) (older *inbound, err error) {
+func (t *Transport) addInbound(key inboundKey, s *inbound, hello wire.Hello) (older *inbound, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err := t.checkDuplicate(hello); err != nil {
@@ -207,6 +209,6 @@ func (t *Transport) sendHeartbeat(conn net.Conn) error {
 		return err
 	}
 	n, err := conn.Write(heartbeat)
-	t.count.BytesOut.Add(uint64(n))
+	t.stats.BytesOut.Add(uint64(n))
 	return err
 }

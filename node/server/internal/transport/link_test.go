@@ -38,7 +38,7 @@ func (l *link) open(t *testing.T, id store.NodeID, change func(*transport.Config
 		Cluster: "c", ID: id, Name: "name-" + string(id), Region: "here", Bind: "127.0.0.1:0", Seeds: seeds,
 		BootHistory: bootcheck.History{Cluster: 1}, Log: zap.NewNop(),
 	}
-	loaded(&cfg)
+	loadChunks(&cfg)
 	change(&cfg)
 	in := newInbox()
 	tr, err := transport.OpenWith(cfg, in, l)

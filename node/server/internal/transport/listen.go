@@ -75,7 +75,7 @@ func (t *Transport) bind(at *net.TCPAddr) error {
 	return nil
 }
 
-func (t *Transport) accept() {
+func (t *Transport) acceptLoop() {
 	for {
 		conn, err := t.port.tcp.Accept()
 		if err == nil {
@@ -97,19 +97,19 @@ func (t *Transport) accept() {
 // sniff authenticates socket and reads its first bytes in the background, and
 // dispatches it to the handler for its protocol.
 func (t *Transport) sniff(socket net.Conn) {
-	stranger := t.cfg.Budget.Accept(socket)
+	seat := t.cfg.Budget.Accept(socket) // in the lobby, until the protocol is known
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	started := t.start(func() {
 		stop := context.AfterFunc(t.ctx, func() { socket.Close() })
 		defer stop()
-		conn, head, err := t.readHead(socket, stranger)
+		conn, head, err := t.readHead(socket, seat)
 		if err != nil {
-			stranger.Release()
+			seat.Release()
 			socket.Close()
 			return
 		}
-		stranger.ReleasePeer()
+		seat.ReleasePeer()
 		switch {
 		case string(head) == magic:
 			t.serve(conn)
@@ -125,18 +125,18 @@ func (t *Transport) sniff(socket net.Conn) {
 		}
 	})
 	if !started {
-		stranger.Release()
+		seat.Release()
 		socket.Close()
 	}
 }
 
 // readHead authenticates socket, and reads its first byte, or as many bytes as magic
 // has if it starts like magic.
-func (t *Transport) readHead(socket net.Conn, stranger *budget.Conn) (conn net.Conn, head []byte, err error) {
+func (t *Transport) readHead(socket net.Conn, seat *budget.Conn) (conn net.Conn, head []byte, err error) {
 	raw := t.watch(socket)
 	raw.progress = func() error {
 		raw.progress = nil
-		stranger.Greet()
+		seat.Greet()
 		return nil
 	}
 	if conn, err = t.acceptTLS(raw); err != nil {
@@ -150,9 +150,10 @@ func (t *Transport) readHead(socket net.Conn, stranger *budget.Conn) (conn net.C
 	return conn, head, err
 }
 
+// refuse logs message and closes conn. Unlike reject, it sends no response.
 func (t *Transport) refuse(conn net.Conn, message string, fields ...zap.Field) {
 	t.limitedLog.Warn(message,
-		append(fields, zap.Stringer("addr", conn.RemoteAddr()), zap.Uint64("since_start", t.count.Refused.Add(1)))...)
+		append(fields, zap.Stringer("addr", conn.RemoteAddr()), zap.Uint64("since_start", t.stats.Refused.Add(1)))...)
 	conn.Close()
 }
 
@@ -173,8 +174,8 @@ func (t *Transport) dialTCP(ctx context.Context, addr string, p *path) (net.Conn
 	}
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.DialTimeout)
 	defer cancel()
-	for _, p := range []*path{p, p.back()} {
-		if err := p.await(ctx, wan.Arrival{}); err != nil {
+	for _, direction := range []*path{p, p.back()} {
+		if err := direction.await(ctx, wan.Arrival{}); err != nil {
 			return nil, fmt.Errorf("dial %s: %w", addr, err)
 		}
 	}

@@ -26,8 +26,12 @@ func TestMemberlistLog(t *testing.T) {
 	for _, tt := range tests {
 		core, logs := observer.New(zap.DebugLevel)
 		memberlistLog(zap.New(core)).Printf("%s", tt.line)
-		if got := logs.All(); len(got) != 1 || got[0].Message != tt.text || got[0].Level != tt.level {
-			t.Errorf("%q became %+v, want %v %q", tt.line, got, tt.level, tt.text)
+		got := logs.All()
+		if len(got) != 1 {
+			t.Fatalf("%q became %d lines, want 1", tt.line, len(got))
+		}
+		if line := got[0]; line.Message != tt.text || line.Level != tt.level {
+			t.Errorf("%q became %v %q, want %v %q", tt.line, line.Level, line.Message, tt.level, tt.text)
 		}
 	}
 }
@@ -48,10 +52,11 @@ func TestRandomPacketsLeaveFewLines(t *testing.T) {
 	core, logs := observer.New(zap.DebugLevel)
 	l := memberlistLog(zap.New(core))
 	for i := range 1000 {
-		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q: from=1.2.3.4:5", fmt.Sprintf("%x", i*7919))
+		noise := i * 7919 // varies in its hexadecimal letters too
+		l.Printf("[ERR] memberlist: discarding packet with unacceptable label %q: from=1.2.3.4:5", fmt.Sprintf("%x", noise))
 		l.Printf("[ERR] memberlist: cannot decode label; packet has been truncated at %d from=1.2.3.4:5", i)
 		l.Printf("[ERR] memberlist: msg type (%d) not supported from=1.2.3.4:5", i)
-		l.Printf("[WARN] memberlist: Got invalid checksum for UDP packet: %x, %x", i, i*7919)
+		l.Printf("[WARN] memberlist: Got invalid checksum for UDP packet: %x, %x", i, noise)
 	}
 	l.Print("[WARN] memberlist: something else")
 	if got, want := logs.Len(), 4*sampleFirst+1; got != want {

@@ -99,8 +99,8 @@ func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (n
 	conn = t.owner.wrapForMemberlist(conn, nil)
 	ctx, cancel = context.WithTimeout(ctx, t.owner.cfg.DialTimeout)
 	defer cancel()
-	for _, p := range []*path{p, p.back()} {
-		if err := p.await(ctx, p.send(0)); err != nil {
+	for _, direction := range []*path{p, p.back()} {
+		if err := direction.await(ctx, direction.send(0)); err != nil {
 			conn.Close()
 			return nil, err
 		}

@@ -45,7 +45,8 @@ func (t *Transport) isPresent(p *peer) bool {
 	patience := t.cfg.IdleTimeout / 2 // longer than between two heartbeats
 	lastRead := time.Duration(in.lastRead.Load())
 	if lastRead == 0 {
-		// The peer starts its heartbeats when it has this node's response to its hello, so the first one is a round trip late.
+		// The peer starts its heartbeats when it has this node's response to its hello,
+		// so the first one is a round trip late.
 		patience += t.cfg.DialTimeout
 	}
 	return time.Since(in.opened.Add(lastRead)) < patience
@@ -63,6 +64,11 @@ func (t *Transport) nudge(id store.NodeID) {
 	}
 }
 
+// lossyAfter is how many streams in a row must stall after a large write to suggest
+// an MTU problem. A partition or a hung peer could explain the first stall, but then
+// the second stream would not have opened.
+const lossyAfter = 2
+
 // maintain keeps a stream to p open, redialing with backoff, for as long as p
 // is present.
 func (t *Transport) maintain(p *peer) {
@@ -71,10 +77,10 @@ func (t *Transport) maintain(p *peer) {
 	t.work.Go(func() { t.runBulk(bulk, p) })
 
 	wait := t.cfg.BackoffMin
-	lostLarge := 0 // consecutive streams that stalled after a large write
+	stalls := 0 // consecutive streams that stalled after a large write
 	for {
 		ctx, cancel := context.WithCancelCause(t.ctx)
-		m, ok := t.target(p, cancel)
+		m, ok := t.beginDial(p, cancel)
 		if !ok {
 			cancel(nil)
 			return
@@ -83,27 +89,25 @@ func (t *Transport) maintain(p *peer) {
 		log := t.log.With(peerFields(m.ID, m.Name)...)
 		begun := time.Now()
 		s, err := t.dial(ctx, m, false)
-		lostBefore := lostLarge
-		lostLarge = 0
 		if err == nil {
 			t.setDialError(p, "")
 			log.Info("stream to peer is up", zap.String("region", s.peer.Region), zap.String("addr", m.Addr))
-			// Two streams in a row that stalled after a large write suggest an MTU
-			// problem. A partition or a hung peer could explain the first stall,
-			// but then the second stream would not have opened.
-			const lossyAfter = 2
-			s.lossy.Store(lostBefore >= lossyAfter)
-			if lostBefore == lossyAfter {
+			s.lossy.Store(stalls >= lossyAfter)
+			if stalls == lossyAfter {
 				log.Warn("large messages to a peer are lost, small ones arrive: check the MTU of the path", zap.String("addr", m.Addr))
 			}
 			cause := t.runStream(p, s)
 			log.Info("stream to peer is down", zap.Error(cause))
-			if s.lostLargeWrite() {
-				lostLarge = lostBefore + 1
-			}
-		} else if ctx.Err() == nil && t.setDialError(p, err.Error()) {
+		} else if ctx.Err() == nil {
 			// Log each distinct error once, rather than on every attempt.
-			log.Warn("cannot connect to peer, retrying", zap.String("addr", m.Addr), zap.Error(err))
+			if changed := t.setDialError(p, err.Error()); changed {
+				log.Warn("cannot connect to peer, retrying", zap.String("addr", m.Addr), zap.Error(err))
+			}
+		}
+		if err == nil && s.lostLargeWrite() {
+			stalls++
+		} else {
+			stalls = 0
 		}
 		cancel(nil)
 
@@ -126,10 +130,10 @@ func (t *Transport) setDialError(p *peer, dialError string) bool {
 	return changed
 }
 
-// target returns the member to dial for p, and registers cancel to be called if
+// beginDial returns the member to dial for p, and registers cancel to be called if
 // its address changes. If p is no longer present or the transport is
 // closing, it removes p and returns false.
-func (t *Transport) target(p *peer, cancel context.CancelCauseFunc) (Member, bool) {
+func (t *Transport) beginDial(p *peer, cancel context.CancelCauseFunc) (Member, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closing || !t.isPresent(p) {
@@ -169,14 +173,14 @@ func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, err
 		limit:             t.cfg.QueueBytes,
 		heartbeatInterval: t.cfg.heartbeatInterval(),
 		wake:              make(chan struct{}, 1),
-		sent:              &t.count.BytesOut,
+		sent:              &t.stats.BytesOut,
 		opened:            time.Now(),
 		lastHeard:         time.Now(),
 	}
 	s.ctx, s.fail = context.WithCancelCause(ctx)
-	forget := t.closeWhenDistrusted(conn)
+	stopWatching := t.closeWhenDistrusted(conn)
 	context.AfterFunc(s.ctx, func() {
-		forget()
+		stopWatching()
 		conn.Close()
 	})
 	if err := t.handshake(s, m.ID, bulk); err != nil {
@@ -210,7 +214,7 @@ func (t *Transport) streamUp(p *peer, s *stream) error {
 		return &duplicateError{node: p.id}
 	}
 	p.outbound = s
-	t.count.Streams.Add(1)
+	t.stats.Streams.Add(1)
 	return nil
 }
 

@@ -10,13 +10,16 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/bootcheck"
-	"hearsay/gossip/wire"
 	"hearsay/node/server/internal/transport"
 	"hearsay/node/wan"
 	"hearsay/store"
 )
 
-const kbit = 1000 / 8 // bytes per second
+// Rates of a link, in bytes per second.
+const (
+	kbit      = 1000 / 8
+	unlimited = 1 << 30 // too fast to matter
+)
 
 func chunk(size int64) *gossip.Chunk {
 	return &gossip.Chunk{Piece: gossip.Piece{Upload: piece(0).Upload, Size: size}}
@@ -32,7 +35,7 @@ func withAndWithoutTLS(t *testing.T, test func(t *testing.T, change func(*transp
 	})
 }
 
-// The message takes more than a minute, and one TLS record takes longer than IdleTimeout.
+// At 8 kbit/s the message takes more than a minute, and one TLS record takes longer than IdleTimeout.
 func TestSlowMessageArrives(t *testing.T) {
 	withAndWithoutTLS(t, func(t *testing.T, change func(*transport.Config)) {
 		a, b := (&link{rate: 8 * kbit, delay: 100 * time.Millisecond}).pair(t, change)
@@ -56,7 +59,7 @@ func TestSlowMessageArrivesOverTheEmulatedNetwork(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const rate = 256 * kbit
 				network := twoRegions(t, 0)
-				a, b := (&link{rate: 1 << 30}).pair(t, func(cfg *transport.Config) { cfg.WAN = network })
+				a, b := (&link{rate: unlimited}).pair(t, func(cfg *transport.Config) { cfg.WAN = network })
 				network.SetFaults([]wan.Fault{{From: []string{"name-a"}, Rate: rate}})
 				a.send("b", tt.message)
 				time.Sleep(time.Duration(tt.size) * time.Second / rate) // virtual time
@@ -82,7 +85,7 @@ func TestIdleBulkStreamDeliversItsLastChunk(t *testing.T) {
 // A peer that is alive but reads nothing sends no heartbeats, which ends a blocked write.
 func TestStuckPeerBreaksItsStream(t *testing.T) {
 	withAndWithoutTLS(t, func(t *testing.T, change func(*transport.Config)) {
-		l := &link{rate: 1 << 30}
+		l := &link{rate: unlimited}
 		a := l.open(t, "a", change)
 		b := l.open(t, "b", change, a.Addr())
 		b.gate = make(chan struct{})
@@ -93,13 +96,14 @@ func TestStuckPeerBreaksItsStream(t *testing.T) {
 	})
 }
 
-// Joining, asking a seed who it is, and opening a stream each take several round trips.
+// Joining, asking a seed who it is, and opening a stream each take several round trips. One round trip is
+// shorter than DialTimeout here, but two are longer.
 func TestNewNodeConnectsThroughALongQueue(t *testing.T) {
 	withAndWithoutTLS(t, func(t *testing.T, change func(*transport.Config)) {
 		a, b := (&link{rate: 256 * kbit, delay: 1800 * time.Millisecond}).pair(t, func(cfg *transport.Config) {
 			change(cfg)
 			if cfg.ID == "b" {
-				cfg.BootHistory = bootcheck.History{}
+				cfg.BootHistory = bootcheck.History{} // it has no cluster yet
 			}
 		})
 		if _, err := b.IdentifySeeds(t.Context()); err != nil {
@@ -117,7 +121,7 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, logs := observed()
 		a, b := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, logTo(log))
-		for range 120 {
+		for start := time.Now(); time.Since(start) < 2*time.Minute; {
 			time.Sleep(time.Second) // virtual time
 			if got := a.Members(); len(got) != 1 || !got[0].Connected {
 				t.Fatalf("Members() = %+v, want b with a stream", got)
@@ -135,10 +139,11 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, noChange)
-		for i := range 150 {
+		const threeHeartbeats = 15 * time.Second
+		for start := time.Now(); time.Since(start) < threeHeartbeats; {
 			transport.DeclareDead(a.Transport, "b")
 			if len(a.Members()) != 1 {
-				t.Fatalf("b is missing %d ms after its stream came up", 100*i)
+				t.Fatalf("b is missing %v after its stream came up", time.Since(start))
 			}
 			time.Sleep(100 * time.Millisecond) // virtual time
 		}
@@ -147,25 +152,31 @@ func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
 
 // Bytes extend a handshake only up to a limit, and silence ends it sooner.
 func TestSlowStrangerIsDisconnected(t *testing.T) {
-	hello, err := wire.NewEncoder().AppendHello([]byte(magic), wire.Hello{Cluster: "c", Node: "x", Region: "here"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	const (
+		bytePause = 2 * time.Second // between two bytes of an opening
+		margin    = time.Second
+
+		// Each of these announces more bytes than the test sends.
+		memberlistLabel = "\xf4\xff"             // memberlist's message type 244, for a label of 255 bytes
+		tlsRecord       = "\x16\x03\x01\x01\x00" // the header of a handshake record of 256 bytes
+	)
+	silence, handshake := transport.DefaultTimeouts()
+	filler := string(make([]byte, 2*handshake/bytePause)) // lasts twice as long as a handshake may
 	for _, tt := range []struct {
-		name    string
-		tls     bool
-		opening string // sent at one byte every two seconds
-		within  time.Duration
+		name     string
+		tls      bool
+		opening  string
+		closedAt time.Duration
 	}{
-		{name: "silent", within: 6 * time.Second},
-		{name: "stalled hello", opening: magic[:2], within: 8 * time.Second},
-		{name: "slow hello", opening: string(hello), within: 21 * time.Second},
-		{name: "slow state exchange", opening: "\xf4\xff" + string(make([]byte, 20)), within: 21 * time.Second},
-		{name: "slow TLS", tls: true, opening: "\x16\x03\x01\x01\x00" + string(make([]byte, 20)), within: 21 * time.Second},
+		{name: "silent", closedAt: silence},
+		{name: "stalled hello", opening: magic[:2], closedAt: bytePause + silence},
+		{name: "slow hello", opening: string(hello(t, "c", "x")), closedAt: handshake},
+		{name: "slow state exchange", opening: memberlistLabel + filler, closedAt: handshake},
+		{name: "slow TLS", tls: true, opening: tlsRecord + filler, closedAt: handshake},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := &link{rate: 1 << 30}
+				l := &link{rate: unlimited}
 				change := noChange
 				if tt.tls {
 					change = secured(newCA(t).identity(t))
@@ -179,10 +190,10 @@ func TestSlowStrangerIsDisconnected(t *testing.T) {
 					for _, b := range []byte(tt.opening) {
 						// The write fails once the node has hung up.
 						_, _ = conn.Write([]byte{b})
-						time.Sleep(2 * time.Second) // virtual time
+						time.Sleep(bytePause) // virtual time
 					}
 				}()
-				conn.SetReadDeadline(time.Now().Add(tt.within)) //nolint:errcheck // the connection is open
+				conn.SetReadDeadline(time.Now().Add(tt.closedAt + margin)) //nolint:errcheck // the connection is open
 				if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
 					t.Error("the node kept the connection open")
 				}

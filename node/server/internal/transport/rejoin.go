@@ -74,14 +74,15 @@ func (t *Transport) introduce() {
 func (t *Transport) countUnreachable() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	reached := len(t.inbound) > 0
+	hasOutbound := false
 	for _, p := range t.peers {
-		if !reached && p.connected() {
-			t.unreachableTicks.Add(1)
-			return
-		}
+		hasOutbound = hasOutbound || p.connected()
 	}
-	t.unreachableTicks.Store(0)
+	if hasOutbound && len(t.inbound) == 0 {
+		t.unreachableTicks.Add(1)
+	} else {
+		t.unreachableTicks.Store(0)
+	}
 }
 
 // Unreachable reports whether this node has been connected to others for ten

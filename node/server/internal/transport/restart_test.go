@@ -3,7 +3,6 @@ package transport_test
 import (
 	"io"
 	"net"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -115,13 +114,4 @@ func blackHole(t *testing.T, addr string) {
 		tcp.Close()
 		udp.Close()
 	})
-}
-
-// awaitAt waits until n lists id at addr and has a stream to it.
-func awaitAt(t *testing.T, n *node, id store.NodeID, addr string) {
-	t.Helper()
-	isThere := func(m transport.Member) bool { return m.ID == id && m.Addr == addr && m.Connected }
-	if !eventually(func() bool { return slices.ContainsFunc(n.Members(), isThere) }) {
-		t.Fatalf("%s has the members %+v, want %s at %s with a stream", n.id, n.Members(), id, addr)
-	}
 }

@@ -28,13 +28,13 @@ func (r *rivalry) observe(now time.Time, seed string, live []Stranger) {
 	for _, old := range r.rivals {
 		switch {
 		case slices.ContainsFunc(live, func(s Stranger) bool { return s.Cluster == old.Cluster }):
-			continue
+			continue // it is in next already
 		case len(live) == 0: // this node may be the one that is cut off
 			old.silentSince = time.Time{}
 		case old.silentSince.IsZero():
 			old.silentSince = now
 		case old.Addr == seed && now.Sub(old.silentSince) >= r.timeout:
-			continue
+			continue // it counts as switched off
 		}
 		next = append(next, old)
 	}

@@ -17,9 +17,10 @@ import (
 	"hearsay/gossip/wire"
 )
 
-// A node without a cluster adopts the first epoch that it receives, and grants
-// the first claim of an init. Being dialed says nothing about where it belongs,
-// because it may have got the address of another installation's dead member.
+// A node without a cluster adopts the first epoch that it receives, and agrees to
+// the first 'hearsay cluster init' that asks it. Being dialed says nothing about
+// where it belongs, because it may have inherited the address of a dead member of
+// another installation.
 // Such a node therefore opens and accepts streams only with the nodes that its
 // seeds lead to:
 //
@@ -137,7 +138,7 @@ func (a *seedAnswers) leadTo(peer wire.Hello) bool {
 }
 
 // checkStranger returns an error if this node must not have a stream with
-// peer. It may block for half of DialTimeout.
+// peer, and records a stranger for Transport.Stranger. It may block for half of DialTimeout.
 func (t *Transport) checkStranger(peer wire.Hello) error {
 	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.DialTimeout/2)
 	defer cancel()
@@ -234,5 +235,5 @@ func digestSeeds(seeds []netip.AddrPort, self netip.Addr) uint64 {
 		}
 		fmt.Fprintln(h, seed)
 	}
-	return max(1, h.Sum64())
+	return max(1, h.Sum64()) // 0 means no digest
 }

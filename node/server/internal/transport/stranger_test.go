@@ -12,6 +12,7 @@ import (
 	"hearsay/store"
 )
 
+// The identities of two clusters. A node with the identity 0 has no cluster, and is called empty.
 const production, staging = 0xa1, 0xb2
 
 // member opens a node of the given cluster.
@@ -46,22 +47,25 @@ func deadSeed(t *testing.T) string {
 // wantApart waits until each node has dialed the other, and checks that both dials have failed.
 func wantApart(t *testing.T, a, b *node) {
 	t.Helper()
-	late := time.After(patience)
-	for _, dial := range [][2]*node{{a, b}, {b, a}} {
-		from, to := dial[0], dial[1]
-		for failed, tick := false, time.Tick(time.Millisecond); !failed; {
-			for _, m := range from.Members() {
-				if m.ID == to.id && m.Connected {
+	awaitFailedDial(t, a, b)
+	awaitFailedDial(t, b, a)
+}
+
+func awaitFailedDial(t *testing.T, from, to *node) {
+	t.Helper()
+	failed := eventually(func() bool {
+		for _, m := range from.Members() {
+			if m.ID == to.id {
+				if m.Connected {
 					t.Fatalf("%s has a stream to %s", from.id, to.id)
 				}
-				failed = failed || (m.ID == to.id && m.DialError != "")
-			}
-			select {
-			case <-tick:
-			case <-late:
-				t.Fatalf("%s has not dialed %s", from.id, to.id)
+				return m.DialError != ""
 			}
 		}
+		return false
+	})
+	if !failed {
+		t.Fatalf("%s has not dialed %s", from.id, to.id)
 	}
 }
 
@@ -81,14 +85,17 @@ func TestEmptyNodeRefusesStrangers(t *testing.T) {
 			seed.awaitUp(t, "empty")
 
 			got, refused := empty.Stranger()
-			if refused != (tt.stranger != 0) || (refused && (got.Cluster != tt.stranger || got.Name != "name-stranger")) {
-				t.Errorf("Stranger() = %+v, %v, want the node of cluster %x", got, refused, tt.stranger)
+			if hasCluster := tt.stranger != 0; refused != hasCluster {
+				t.Errorf("Stranger() reports a refused cluster: %v, want %v", refused, hasCluster)
 			}
-			stranger.change(func() {
-				if stranger.deferred > 0 {
-					t.Error("the stranger was rejected, which suspends its lease grants")
-				}
-			})
+			if refused && (got.Cluster != tt.stranger || got.Name != "name-stranger") {
+				t.Errorf("Stranger() = %+v, want the node of cluster %x", got, tt.stranger)
+			}
+			stranger.mu.Lock()
+			defer stranger.mu.Unlock()
+			if stranger.deferred > 0 {
+				t.Error("the stranger was rejected, which suspends its lease grants")
+			}
 		})
 	}
 }

@@ -46,7 +46,7 @@ var (
 		"a node needs --tls-cert-file, --tls-key-file and --tls-ca-file to connect to this one")
 )
 
-// A TLSConn is a TLS connection that is safe to offer to strangers: its
+// A TLSConn is a TLS connection that is safe to offer to anyone: its
 // handshake is limited in size, and Close does not wait for the other end.
 type TLSConn struct {
 	*tls.Conn
@@ -176,7 +176,7 @@ func (t *Transport) logHandshake(conn net.Conn, err error) {
 		message = "rejected a connection without TLS"
 		err = errNoTLS
 	}
-	t.limitedLog.Warn(message, zap.Stringer("addr", conn.RemoteAddr()), zap.Error(err), zap.Uint64("since_start", t.count.Refused.Add(1)))
+	t.limitedLog.Warn(message, zap.Stringer("addr", conn.RemoteAddr()), zap.Error(err), zap.Uint64("since_start", t.stats.Refused.Add(1)))
 }
 
 // closeWhenDistrusted closes conn once the certificate that the peer showed in

@@ -8,6 +8,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/binary"
 	"errors"
 	"io"
 	"net"
@@ -23,6 +24,12 @@ import (
 
 	"hearsay/node/security/certs"
 	"hearsay/node/server/internal/transport"
+)
+
+const (
+	identifyMagic = "hearsay?" // asks a node for its hello
+	// stateExchange is how memberlist begins a connection: a label of one byte (type 244), and a push/pull (type 6).
+	stateExchange = "\xf4\x01c\x06\x00\x00"
 )
 
 // secretName is the cluster's name, which no stranger may see.
@@ -123,10 +130,10 @@ func TestStrangerLearnsNothingOverTCP(t *testing.T) {
 	cfg.Log = log
 	a := open(t, cfg)
 
-	if got := exchange(t, tls.Client(dial(t, a.Addr()), id.Dial), []byte("hearsay?")); !bytes.Contains(got, []byte(secretName)) {
+	if got := exchange(t, tls.Client(dial(t, a.Addr()), id.Dial), []byte(identifyMagic)); !bytes.Contains(got, []byte(secretName)) {
 		t.Fatalf("a peer that asks for the hello gets %q, want the cluster's name", got)
 	}
-	requests := [][]byte{hello(t, secretName, "x"), hello(t, "guess", "x"), []byte("hearsay?"), {244, 1, 'c', 6, 0, 0}}
+	requests := [][]byte{hello(t, secretName, "x"), hello(t, "guess", "x"), []byte(identifyMagic), []byte(stateExchange)}
 	for _, stranger := range []struct {
 		cert            *tls.Certificate // nil for no TLS
 		message, detail string
@@ -242,12 +249,11 @@ func TestStrangerLearnsNothingOverUDP(t *testing.T) {
 		}
 	}
 	awaitLine(t, logs, "no installed keys could decrypt")
+}
 
-	// A stranger who takes over the address of a peer receives its probes.
-	cfg = config("b", a.Addr())
-	secured(id)(&cfg)
-	b := open(t, cfg)
-	a.awaitUp(t, "b")
+// A stranger who takes over the address of a peer receives its probes.
+func TestProbesAreEncrypted(t *testing.T) {
+	_, b := pair(t, secured(newCA(t).identity(t)))
 	b.Close()
 	heir, err := net.ListenPacket("udp", b.Addr())
 	if err != nil {
@@ -259,8 +265,13 @@ func TestStrangerLearnsNothingOverUDP(t *testing.T) {
 	}
 	packet := make([]byte, 64<<10)
 	n, _, err := heir.ReadFrom(packet)
-	if err != nil || bytes.Contains(packet[:n], []byte(secretName)) || bytes.Contains(packet[:n], []byte("SeqNo")) {
-		t.Errorf("received %q, %v; want an encrypted packet", packet[:n], err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, plain := range []string{secretName, "SeqNo"} { // the second is a field of memberlist's pings
+		if bytes.Contains(packet[:n], []byte(plain)) {
+			t.Errorf("received %q, want an encrypted packet", packet[:n])
+		}
 	}
 }
 
@@ -292,25 +303,29 @@ func TestNodeReportsItsOwnExpiry(t *testing.T) {
 	a := open(t, cfg)
 	awaitLine(t, logs, "this node's certificate or its CA has expired")
 
+	// It also reports when a peer does not trust its certificate.
 	exchange(t, tls.Client(dial(t, a.Addr()), newCA(t).identity(t).Dial), nil)
 	awaitLine(t, logs, "rejected this node")
 }
 
 func TestStreamsEndWhenTheirCAIsRemoved(t *testing.T) {
 	previous, next := newCA(t), newCA(t)
-	var ids [2]atomic.Pointer[certs.Identity]
-	ids[0].Store(next.identity(t, previous))
-	ids[1].Store(previous.identity(t, next))
+	var idA, idB atomic.Pointer[certs.Identity]
+	idA.Store(next.identity(t, previous))
+	idB.Store(previous.identity(t, next))
 	a, b := pair(t, func(cfg *transport.Config) {
 		secured(nil)(cfg)
-		cfg.Identity = ids[cfg.ID[0]-'a'].Load
+		cfg.Identity = idA.Load
+		if cfg.ID == "b" {
+			cfg.Identity = idB.Load
+		}
 		cfg.IdleTimeout = 2 * patience
 	})
-	ids[0].Store(next.identity(t))
+	idA.Store(next.identity(t))
 	for _, n := range []*node{a, b} {
 		n.await(t, "the stream to close", func() bool { return len(n.up) == 0 })
 	}
-	ids[1].Store(next.identity(t))
+	idB.Store(next.identity(t))
 	a.awaitUp(t, "b")
 	b.awaitUp(t, "a")
 	b.send("a", pull(0), logBatch(1<<20))
@@ -324,7 +339,7 @@ func TestSessionsAreNotResumed(t *testing.T) {
 	a := open(t, cfg)
 	eager := id.Dial.Clone()
 	eager.ClientSessionCache = tls.NewLRUClientSessionCache(1)
-	exchange(t, tls.Client(dial(t, a.Addr()), eager), []byte("hearsay?"))
+	exchange(t, tls.Client(dial(t, a.Addr()), eager), []byte(identifyMagic))
 	if _, ok := eager.ClientSessionCache.Get(certs.PeerName); ok {
 		t.Error("the node issued a session ticket")
 	}
@@ -333,9 +348,14 @@ func TestSessionsAreNotResumed(t *testing.T) {
 // longHello returns size bytes of TLS records that start a ClientHello of
 // 65,535 bytes.
 func longHello(size int) []byte {
+	const handshakeRecord, clientHelloType = 22, 1
+	message := append([]byte{clientHelloType, 0, 0xff, 0xff}, make([]byte, size)...) // its length has three bytes
 	var records []byte
-	for piece := range slices.Chunk(append([]byte{1, 0, 0xff, 0xff}, make([]byte, size)...), 1<<10) {
-		records = append(append(records, 22, 3, 1, byte(len(piece)>>8), byte(len(piece))), piece...)
+	for piece := range slices.Chunk(message, 1<<10) {
+		records = append(records, handshakeRecord)
+		records = binary.BigEndian.AppendUint16(records, tls.VersionTLS10)
+		records = binary.BigEndian.AppendUint16(records, uint16(len(piece)))
+		records = append(records, piece...)
 	}
 	return records[:size]
 }
@@ -343,25 +363,32 @@ func longHello(size int) []byte {
 func TestHandshakeBound(t *testing.T) {
 	id := newCA(t).identity(t)
 	id.Accept.CurvePreferences = []tls.CurveID{tls.CurveP256} // clients have to send a second ClientHello
-	start := func(want string) net.Conn {
-		log, logs := observed()
-		cfg := config("a")
-		secured(id)(&cfg)
-		cfg.Log = log
-		cfg.DialTimeout = 2 * patience
-		conn := dial(t, open(t, cfg).Addr())
-		t.Cleanup(func() { awaitLine(t, logs, want) })
-		return conn
+	twoHellos := id.Dial.Clone()
+	twoHellos.NextProtos = slices.Repeat([]string{"x"}, 2<<10) // 4 KiB, so that only both together are too long
+	longChain := *id.Certificate
+	longChain.Certificate = [][]byte{longChain.Certificate[0], make([]byte, 32<<10)}
+	handshake := func(cfg *tls.Config) func(*testing.T, net.Conn) {
+		return func(_ *testing.T, conn net.Conn) { _ = tls.Client(conn, cfg).Handshake() } // the node's log has the result
 	}
-	exchange(t, start("longer than 8 KiB"), longHello(8<<10))
-
-	twice := id.Dial.Clone()
-	twice.NextProtos = slices.Repeat([]string{"x"}, 2<<10)
-	_ = tls.Client(start("longer than 8 KiB"), twice).Handshake()
-
-	long := *id.Certificate
-	long.Certificate = [][]byte{long.Certificate[0], make([]byte, 32<<10)}
-	_ = tls.Client(start("longer than 32 KiB"), presenting(&long)).Handshake()
+	for _, tt := range []struct {
+		name   string
+		send   func(*testing.T, net.Conn)
+		logged string
+	}{
+		{"one long ClientHello", func(t *testing.T, conn net.Conn) { exchange(t, conn, longHello(8<<10)) }, "longer than 8 KiB"},
+		{"two ClientHellos", handshake(twoHellos), "longer than 8 KiB"},
+		{"a long chain of certificates", handshake(presenting(&longChain)), "longer than 32 KiB"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			log, logs := observed()
+			cfg := config("a")
+			secured(id)(&cfg)
+			cfg.Log = log
+			cfg.DialTimeout = 2 * patience
+			tt.send(t, dial(t, open(t, cfg).Addr()))
+			awaitLine(t, logs, tt.logged)
+		})
+	}
 }
 
 // clientHello returns the first message of a real TLS client.
@@ -438,7 +465,10 @@ func TestPeerConnectsDuringFlood(t *testing.T) {
 	defer flood.Wait()
 	defer over.Store(true)
 	flood.Go(func() {
-		for i := 0; i < len(conns) && !over.Load() && connect(i); i++ {
+		for i := range conns {
+			if over.Load() || !connect(i) {
+				return
+			}
 		}
 	})
 	b.Close()
@@ -474,8 +504,10 @@ func TestReplayedPacketInAnotherFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Like an acknowledgement, the message ends with a byte that exceeds its length.
-	replayed := gcm.Seal([]byte{0}, nil, bytes.Repeat([]byte{0xc0}, 18), nil)
+	// The oldest format takes the last byte for the length of the padding. As in one of memberlist's
+	// acknowledgements, that byte exceeds the length of the message.
+	const oldestFormat = 0
+	replayed := gcm.Seal([]byte{oldestFormat}, nil, bytes.Repeat([]byte{0xc0}, 18), nil)
 	garbage := bytes.Repeat([]byte{1}, len(replayed))
 	for _, packet := range [][]byte{replayed, garbage} {
 		if _, err := conn.Write(packet); err != nil {

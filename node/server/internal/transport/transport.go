@@ -77,7 +77,7 @@ type Transport struct {
 	bootHistory atomic.Pointer[bootcheck.History]
 	meta        []byte // encoded node metadata for memberlist
 	list        atomic.Pointer[localMemberlist]
-	count       Stats
+	stats       Stats
 	// unreachableTicks counts the consecutive probe intervals in which this node
 	// had outbound streams but no inbound ones.
 	unreachableTicks atomic.Int64
@@ -115,7 +115,7 @@ func Open(cfg Config, in Inbox) (*Transport, error) {
 		t.shut() // no need to wait: open starts its goroutines only once it cannot fail
 		return nil, fmt.Errorf("open transport: %w", err)
 	}
-	t.work.Go(t.accept)
+	t.work.Go(t.acceptLoop)
 	t.work.Go(t.receivePackets)
 	return t, nil
 }
@@ -255,7 +255,7 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 		}
 		s := t.streamTo(e.To)
 		if s == nil {
-			t.count.Undelivered.Add(1)
+			t.stats.Undelivered.Add(1)
 			continue
 		}
 		if e.Message != last {
@@ -271,17 +271,18 @@ func (t *Transport) Send(envelopes []gossip.Envelope) {
 			frame = packed
 		}
 		if frame == nil {
-			t.count.Undelivered.Add(1)
+			t.stats.Undelivered.Add(1)
 			continue
 		}
 
-		_, status := e.Message.(*gossip.Status)
+		queued := s.push(frame, isRoutine(e.Message))
+		_, isStatus := e.Message.(*gossip.Status)
 		switch {
-		case s.push(frame, isRoutine(e.Message)):
-		case status:
-			t.count.Dropped.Add(1)
+		case queued:
+		case isStatus:
+			t.stats.Dropped.Add(1)
 		default:
-			t.count.Resets.Add(1)
+			t.stats.Resets.Add(1)
 			s.fail(errQueueFull)
 		}
 	}
@@ -414,4 +415,4 @@ type Stats struct {
 }
 
 // Stats returns the transport's counters, which continue to be updated.
-func (t *Transport) Stats() *Stats { return &t.count }
+func (t *Transport) Stats() *Stats { return &t.stats }

@@ -46,8 +46,12 @@ func TestAllKindsArrive(t *testing.T) {
 	a, b := pair(t, noChange)
 	a.send("b", logBatch(100), &gossip.Status{Hash: 7}, pull(2))
 	got := b.awaitMessages(t, "a", 3)
-	if f, ok := got[0].(*gossip.LogBatch); !ok || len(f.Entries) != 1 || len(f.Entries[0].Value) != 100 {
-		t.Errorf("message 0 is %+v, want the log batch", got[0])
+	batch, ok := got[0].(*gossip.LogBatch)
+	if !ok || len(batch.Entries) != 1 {
+		t.Fatalf("message 0 is %+v, want the log batch", got[0])
+	}
+	if size := len(batch.Entries[0].Value); size != 100 {
+		t.Errorf("the value in the batch has %d bytes, want 100", size)
 	}
 	if s, ok := got[1].(*gossip.Status); !ok || s.Hash != 7 {
 		t.Errorf("message 1 is %+v, want the status", got[1])
@@ -172,7 +176,8 @@ func TestCloseEndsAllWork(t *testing.T) {
 		cfg.IdleTimeout = time.Hour
 	})
 	var conns []net.Conn
-	for _, opening := range []string{"", "h", "\xf4", magic} {
+	// Connections that stall before their first byte, in the magic, inside memberlist, and before their hello.
+	for _, opening := range []string{"", magic[:1], stateExchange[:1], magic} {
 		conn := dial(t, a.Addr())
 		defer conn.Close()
 		if _, err := conn.Write([]byte(opening)); err != nil {
@@ -195,26 +200,21 @@ func TestCloseEndsAllWork(t *testing.T) {
 			t.Error("a connection stays open")
 		}
 	}
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for late := time.After(patience); ; {
-		stacks := make([]byte, 1<<20)
-		stacks = stacks[:runtime.Stack(stacks, true)]
-		var left []string
-		for g := range strings.SplitSeq(string(stacks), "\n\n") {
-			if strings.Contains(g, "hearsay/node/server/internal/transport.") || strings.Contains(g, "hashicorp/memberlist.") {
-				left = append(left, g)
-			}
-		}
-		if len(left) == 0 {
-			return
-		}
-		select {
-		case <-tick.C: // memberlist ends on its own
-		case <-late:
-			t.Fatalf("after Close %d goroutines still run:\n%s", len(left), strings.Join(left, "\n\n"))
+	if !eventually(func() bool { return len(transportGoroutines()) == 0 }) { // those of memberlist end on their own
+		t.Fatalf("after Close these goroutines still run:\n%s", strings.Join(transportGoroutines(), "\n\n"))
+	}
+}
+
+// transportGoroutines returns the stacks of the goroutines of all transports and their memberlists.
+func transportGoroutines() (stacks []string) {
+	all := make([]byte, 1<<20)
+	all = all[:runtime.Stack(all, true)]
+	for stack := range strings.SplitSeq(string(all), "\n\n") {
+		if strings.Contains(stack, "hearsay/node/server/internal/transport.") || strings.Contains(stack, "hashicorp/memberlist.") {
+			stacks = append(stacks, stack)
 		}
 	}
+	return stacks
 }
 
 func TestOpenRefuses(t *testing.T) {
@@ -247,8 +247,11 @@ func TestAdvertise(t *testing.T) {
 	cfg := config("a")
 	cfg.Advertise = "127.0.0.2:0"
 	host, port, err := net.SplitHostPort(open(t, cfg).Addr())
-	if err != nil || host != "127.0.0.2" || port == "0" {
-		t.Errorf("Addr() = %s:%s (%v), want 127.0.0.2 and the bound port", host, port, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if host != "127.0.0.2" || port == "0" {
+		t.Errorf("Addr() = %s:%s, want 127.0.0.2 and the bound port", host, port)
 	}
 }
 
@@ -277,16 +280,4 @@ func TestPortInUse(t *testing.T) {
 		tr.Close()
 		t.Error("two nodes bound one port")
 	}
-}
-
-func dial(t *testing.T, addr string) net.Conn {
-	t.Helper()
-	conn, err := net.Dial("tcp", addr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
-		t.Fatal(err)
-	}
-	return conn
 }

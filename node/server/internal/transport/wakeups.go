@@ -15,7 +15,8 @@ import (
 // clock. The result is above d, by at most step.
 func roundUp(d, step time.Duration) time.Duration {
 	step = max(step, 1)
-	return d + step - (time.Duration(time.Now().UnixNano())+d)%step
+	end := time.Duration(time.Now().UnixNano()) + d
+	return d + step - end%step
 }
 
 // wakeStep is the distance between two round times. It is the most that the

@@ -14,8 +14,7 @@ import (
 func TestDelay(t *testing.T) {
 	const oneWay = 30 * time.Millisecond
 	a, b, _ := delayedPair(t, 2*oneWay, noChange)
-	for _, nodes := range [][2]*node{{a, b}, {b, a}} {
-		from, to := nodes[0], nodes[1]
+	for from, to := range map[*node]*node{a: b, b: a} {
 		begun := time.Now()
 		from.send(to.id, pull(0))
 		to.awaitMessages(t, from.id, 1)
@@ -177,16 +176,10 @@ func TestHealedPartition(t *testing.T) {
 		n.await(t, "the far streams to break", func() bool { return len(n.up) == 2 })
 	}
 	// Wait until memberlist stops gossiping to dead nodes, because until then it
-	// may heal the partition itself. e1 gets four heartbeats from its two peers
-	// in each third of the idle timeout.
-	awaitHeartbeats(t, e1, 4*4)
+	// may heal the partition itself. In each third of the idle timeout, e1 gets a
+	// heartbeat on both streams of each of its two peers.
+	const intervals, heartbeatsPerInterval = 4, 4
+	awaitHeartbeats(t, e1, intervals*heartbeatsPerInterval)
 	network.SetFaults(nil)
 	awaitConnected()
-}
-
-func awaitMembers(t *testing.T, n *node, want int) {
-	t.Helper()
-	if !eventually(func() bool { return len(n.Members()) == want }) {
-		t.Fatalf("%s has %d members, want %d", n.id, len(n.Members()), want)
-	}
 }

@@ -21,7 +21,9 @@ func Growth() func() int64 {
 	return func() int64 {
 		var now runtime.MemStats
 		runtime.ReadMemStats(&now) // first, because a collection shrinks stacks
-		return int64(collect().HeapAlloc-start.HeapAlloc) + int64(now.StackInuse-start.StackInuse)/stackInflation
+		stacks := int64(now.StackInuse-start.StackInuse) / stackInflation
+		heap := int64(collect().HeapAlloc - start.HeapAlloc)
+		return heap + stacks
 	}
 }
 
@@ -50,7 +52,7 @@ func Measure(t testing.TB, request func(ctx context.Context, check func())) {
 	request(conn.Context(), func() {
 		nowHeld := grown()
 		nowAllowed := b.Reserved() + budget.CallBytes
-		if nowHeld*allowed >= held*nowAllowed {
+		if nowHeld*allowed >= held*nowAllowed { // nowHeld/nowAllowed >= held/allowed
 			held, allowed = nowHeld, nowAllowed
 		}
 	})
@@ -83,7 +85,9 @@ type client struct {
 func (c *client) WriteHeader(status int) { c.status = status }
 
 func (c *client) Write(p []byte) (int, error) {
-	if c.length == 0 || c.length>>20 != (c.length+len(p))>>20 {
+	const mib = 1 << 20
+	crossesMiB := c.length/mib != (c.length+len(p))/mib
+	if c.length == 0 || crossesMiB {
 		c.check()
 	}
 	runtime.KeepAlive(p) // a socket would still need it
