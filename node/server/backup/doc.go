@@ -47,8 +47,8 @@
 //
 // The header records the cluster's identity and those from before its
 // recoveries. Two clusters are related if they share any of these, so a new
-// cluster with the same name is unrelated. An unrelated backup needs the Revive
-// option unless the cluster has no namespaces.
+// cluster with the same name is unrelated. An unrelated backup, called foreign in the
+// report, needs the Revive option unless the cluster has no namespaces.
 //
 // The node makes the decision in the step that would accept the write (see
 // node.Condition), but a write that is in flight from another node can still
@@ -60,10 +60,11 @@
 //
 // # Namespaces
 //
-// A backup has the deciding entry of every namespace ID (see kv.View.NamespaceEntries),
-// but no profile settings. IDs are derived from titles, so in an unrelated
-// cluster an ID may mean a different namespace. For a live namespace of the
-// backup, the first row that applies decides:
+// For every namespace ID, a backup has the one entry that decides its state: its
+// deletion, or else the record with its title (see kv.View.NamespaceEntries). It has
+// no profile settings. IDs are derived from titles, so in an unrelated cluster an ID
+// may mean a different namespace. For a live namespace of the backup, the first row
+// that applies decides:
 //
 //	The cluster has the ID                   The restore
 //	live, and the backup is related          uses it

@@ -97,9 +97,12 @@ func TestRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if !reflect.DeepEqual(got, want.Entry) {
+			t.Errorf("Next = %+v, want %+v", got, want.Entry)
+		}
 		value, err := io.ReadAll(r)
-		if err != nil || string(value) != want.value || !reflect.DeepEqual(got, want.Entry) {
-			t.Errorf("%q: %+v with %d bytes (%v), want %+v with %d", want.Name, got, len(value), err, want.Entry, len(want.value))
+		if err != nil || string(value) != want.value {
+			t.Errorf("%q has a value of %d bytes (%v), want the %d that were written", want.Name, len(value), err, len(want.value))
 		}
 	}
 	if _, err := r.Next(); !errors.Is(err, io.EOF) {
@@ -119,29 +122,29 @@ func TestValuesMayBeSkipped(t *testing.T) {
 }
 
 func TestCutOffAnywhere(t *testing.T) {
-	whole := mustWrite(t, sampleItems())
-	for n := range len(whole) {
-		if _, _, err := backup.Check(bytes.NewReader(whole[:n])); !errors.Is(err, backup.ErrDamaged) {
-			t.Fatalf("Check of the first %d of %d bytes: %v, want ErrDamaged", n, len(whole), err)
+	file := mustWrite(t, sampleItems())
+	for n := range len(file) {
+		if _, _, err := backup.Check(bytes.NewReader(file[:n])); !errors.Is(err, backup.ErrDamaged) {
+			t.Fatalf("Check of the first %d of %d bytes: %v, want ErrDamaged", n, len(file), err)
 		}
 	}
 }
 
 func TestOneBitAnywhere(t *testing.T) {
-	whole := mustWrite(t, sampleItems())
-	for i := range whole {
-		bad := bytes.Clone(whole)
+	file := mustWrite(t, sampleItems())
+	for i := range file {
+		bad := bytes.Clone(file)
 		bad[i] ^= 1 << (i % 8)
 		if _, _, err := backup.Check(bytes.NewReader(bad)); !errors.Is(err, backup.ErrDamaged) {
-			t.Fatalf("Check with byte %d of %d changed: %v, want ErrDamaged", i, len(whole), err)
+			t.Fatalf("Check with byte %d of %d changed: %v, want ErrDamaged", i, len(file), err)
 		}
 	}
 }
 
 // pieces splits a backup after its first line.
-func pieces(whole []byte) (first []byte, all [][]byte) {
-	n := bytes.IndexByte(whole, '\n') + 1
-	first, rest := whole[:n], whole[n:]
+func pieces(file []byte) (first []byte, all [][]byte) {
+	n := bytes.IndexByte(file, '\n') + 1
+	first, rest := file[:n], file[n:]
 	for len(rest) > 0 {
 		const framing = 1 + 4 + 4 // kind, length and checksum
 		n := framing + binary.BigEndian.Uint32(rest[1:])
@@ -159,29 +162,29 @@ func piece(kind byte, payload string) []byte {
 
 func TestInvalidPieceSequences(t *testing.T) {
 	first, all := pieces(mustWrite(t, []item{entry("a", "1"), entry("b", "2"), entry("c", "")}))
-	// header, a, 1, b, 2, c, footer
+	head, a, valueA, b, valueB, c, footer := all[0], all[1], all[2], all[3], all[4], all[5], all[6]
 	join := func(ps ...[]byte) []byte { return append(bytes.Clone(first), bytes.Join(ps, nil)...) }
-	forged := func(e string) []byte { return join(all[0], piece('e', e), all[6]) }
+	forged := func(e string) []byte { return join(head, piece('e', e), footer) }
 	tests := []struct {
 		name string
 		in   []byte
 		want string
 	}{
-		{"an entry is missing", join(all[0], all[1], all[2], all[5], all[6]), "footer says"},
-		{"two entries of one size are swapped", join(all[0], all[3], all[4], all[1], all[2], all[5], all[6]), "checksum does not match"},
-		{"two values are swapped", join(all[0], all[1], all[4], all[3], all[2], all[5], all[6]), "checksum does not match"},
-		{"a value is missing", join(all[0], all[1], all[3], all[4], all[5], all[6]), "a value has 1 bytes left"},
-		{"a value is there twice", join(all[0], all[1], all[2], all[2], all[3], all[4], all[5], all[6]), "instead of an entry"},
-		{"something comes after the footer", join(append(all, all[5])...), "after the footer"},
-		{"no header", join(all[1:]...), "instead of"},
-		{"no footer", join(all[:6]...), "truncated"},
+		{"an entry is missing", join(head, a, valueA, c, footer), "footer says"},
+		{"two entries of one size are swapped", join(head, b, valueB, a, valueA, c, footer), "checksum does not match"},
+		{"two values are swapped", join(head, a, valueB, b, valueA, c, footer), "checksum does not match"},
+		{"a value is missing", join(head, a, b, valueB, c, footer), "a value has 1 bytes left"},
+		{"a value is there twice", join(head, a, valueA, valueA, b, valueB, c, footer), "instead of an entry"},
+		{"something comes after the footer", join(append(all, c)...), "after the footer"},
+		{"no header", join(a, valueA, b, valueB, c, footer), "instead of"},
+		{"no footer", join(head, a, valueA, b, valueB, c), "truncated"},
 		{"an empty file", nil, "truncated"},
 		{"another kind of file", []byte("PK, and more than a line of it"), "does not begin with"},
 		{"a later format", bytes.Replace(join(all...), []byte("backup 1"), []byte("backup 2"), 1), "a later one"},
-		{"a piece of unknown kind", join(all[0], piece('x', "")), "instead of an entry"},
-		{"a piece beyond the bound", join(all[0], []byte{'e', 0x7f, 0xff, 0xff, 0xff}), "the maximum is"},
+		{"a piece of unknown kind", join(head, piece('x', "")), "instead of an entry"},
+		{"a piece beyond the bound", join(head, []byte{'e', 0x7f, 0xff, 0xff, 0xff}), "the maximum is"},
 		{"an entry that is not JSON", forged("{"), "entry"},
-		{"a key too long", forged(`{"namespace":"ns","name":"` + strings.Repeat("AAAA", 171) + `"}`), "key of 513 bytes"},
+		{"a key too long", forged(`{"namespace":"ns","name":"` + strings.Repeat("AAAA", 513/3) + `"}`), "key of 513 bytes"}, // in base64
 		{"no namespace", forged(`{"name":"AAAA"}`), "namespace of 0 bytes"},
 		{"a value too long", forged(`{"namespace":"ns","name":"AAAA","size":26214401}`), "value of 26214401 bytes"},
 		{"no version", forged(`{"namespace":"ns","name":"AAAA"}`), "node ID of 0 bytes"},

@@ -35,4 +35,7 @@ func (r *reservation) grow(ctx context.Context, bytes int) error {
 func catalogCost(e *store.Entry) int { return catalogBytes + 4*len(e.Value) }
 
 // stepCost returns the memory for the step that restores e, which escapes its title.
-func stepCost(e *store.Entry) int { return stepBytes + min(6*len(e.Value), kv.MaxRecord) }
+func stepCost(e *store.Entry) int {
+	const escapedBytes = len(`\u003c`) // the most that one byte takes in JSON
+	return stepBytes + min(escapedBytes*len(e.Value), kv.MaxRecord)
+}

@@ -103,7 +103,7 @@ func TestSaveDoesNotHoldTheNamespaces(t *testing.T) {
 		pieces := 0
 		out := writerFunc(func() {
 			pieces++
-			if pieces == 2000 {
+			if pieces == 2000 { // in the middle of the namespaces
 				check()
 			}
 		})
@@ -119,8 +119,8 @@ func TestRestoreReservesMemoryForNamespaces(t *testing.T) {
 			many := withNamespaces(t, 2000, title)
 			one := newTarget(t)
 			one.create(t, "other")
-			measureRestore(t, many.savedHere(t), one)
-			measureRestore(t, one.savedHere(t), many)
+			measureRestore(t, many.ownBackup(t), one)
+			measureRestore(t, one.ownBackup(t), many)
 		})
 	}
 }
@@ -148,12 +148,14 @@ func TestRestoreThatDoesNotFitIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for namespaces, fits := range map[int]bool{10: true, 2000: false} {
-		file := withNamespaces(t, namespaces, "t").saved(t)
+		file := withNamespaces(t, namespaces, "t").unrelatedBackup(t)
 		operator := begin("operator")
 		_, err := newTarget(t).restore(operator.Context(), file, client.RestoreOptions{})
 		operator.End()
-		if (err == nil) != fits || (err != nil && !strings.Contains(err.Error(), "raise its memory limit")) {
-			t.Errorf("a backup with %d namespaces: %v, want success %t, or else advice about the memory limit", namespaces, err, fits)
+		if !fits {
+			wantError(t, err, "raise its memory limit")
+		} else if err != nil {
+			t.Errorf("a backup with %d namespaces: %v", namespaces, err)
 		}
 	}
 }
@@ -161,8 +163,9 @@ func TestRestoreThatDoesNotFitIsRefused(t *testing.T) {
 // A batch of a restore has up to 512 entries, and counts only the bytes of their values.
 func TestEntriesAreBounded(t *testing.T) {
 	for _, tt := range []struct {
-		metadata, length int
-		valid            bool
+		metadata int // bytes
+		length   int // to which the entry is padded
+		valid    bool
 	}{
 		{metadata: store.MaxMetadata, length: 64 << 10, valid: true},
 		{metadata: store.MaxMetadata + 1},
@@ -185,8 +188,9 @@ func TestEntriesAreBounded(t *testing.T) {
 
 // The report of a restore repeats a title hundreds of times.
 func TestTitlesAreBoundedWhenEscaped(t *testing.T) {
-	for length, want := range map[int]error{kv.MaxRecord/6 - 5: nil, kv.MaxRecord / 6: backup.ErrDamaged} {
-		file := withNamespaces(t, 1, strings.Repeat("<", length)).saved(t)
+	const tooLong = kv.MaxRecord / len(`\u003c`) // these alone fill a record
+	for length, want := range map[int]error{tooLong - 5: nil, tooLong: backup.ErrDamaged} {
+		file := withNamespaces(t, 1, strings.Repeat("<", length)).unrelatedBackup(t)
 		if _, err := newTarget(t).restore(t.Context(), file, client.RestoreOptions{}); !errors.Is(err, want) {
 			t.Errorf("a title of %d bytes: %v, want %v", length, err, want)
 		}

@@ -168,25 +168,30 @@ func (u *undoer) undoEntry(e *Entry) error {
 	return u.put(key, e, held)
 }
 
-// put writes e to key, unless held, the key's live entry or nil, is the same. Large
-// values are compared only by their versions.
+// put writes e to key, unless the key has that content already. held is the key's
+// live entry, or nil. Large values are compared only by their versions.
 func (u *undoer) put(key store.Key, e *Entry, held *store.Entry) error {
+	if held != nil && held.Version == e.Version {
+		u.report.Kept++
+		return nil
+	}
 	w := node.Write{Key: key, Metadata: e.Metadata, Expires: e.Expires}
-	same := held != nil && held.Version == e.Version
 	small := e.Size <= store.MaxInline
-	if !same && (small || !u.DryRun) {
+	if small || !u.DryRun { // a dry run must not stage a large value
 		if err := u.readValue(&w, e.Size); err != nil {
 			return err
 		}
 	}
-	if !same && held != nil && held.Manifest == nil && small {
-		same = held.Expires == w.Expires && bytes.Equal(held.Metadata, w.Metadata) && bytes.Equal(held.Value, w.Value)
-	}
-	if same {
+	if small && held != nil && hasContent(held, w) {
 		u.report.Kept++
 		return nil
 	}
 	return u.write(w, held != nil)
+}
+
+// hasContent reports whether e has the small value, the metadata and the expiration of w.
+func hasContent(e *store.Entry, w node.Write) bool {
+	return e.Manifest == nil && bytes.Equal(e.Value, w.Value) && bytes.Equal(e.Metadata, w.Metadata) && e.Expires == w.Expires
 }
 
 // deleteWhile deletes the cluster's next keys for as long as matches returns true. Afterwards

@@ -39,7 +39,7 @@ func (b target) scramble(t *testing.T, ns string, random *rand.Rand) {
 	b.accept(t, ws...)
 }
 
-// split divides the result of target.shows into the keys that begin with prefix and the others.
+// split divides the result of target.dump into the keys that begin with prefix and the others.
 func split(shown, prefix string) (with, without string) {
 	for line := range strings.Lines(shown) {
 		if strings.HasPrefix(line, `"`+prefix) {
@@ -74,26 +74,26 @@ func TestUndoIsExactAndTouchesNothingElse(t *testing.T) {
 		ns, other := b.create(t, "n"), b.create(t, "other")
 		b.scramble(t, ns, random)
 		b.scramble(t, other, random)
-		whole := b.savedHere(t)
-		saved, _ := split(b.shows(t, ns), prefix)
+		file := b.ownBackup(t)
+		saved, _ := split(b.dump(t, ns), prefix)
 		b.scramble(t, ns, random)
 		b.scramble(t, other, random)
-		before := b.shows(t, ns)
-		untouched := b.shows(t, other)
+		before := b.dump(t, ns)
+		untouched := b.dump(t, other)
 		_, outside := split(before, prefix)
 
-		planned := b.mustRestore(t, whole, client.RestoreOptions{Namespace: "n", Prefix: prefix, DryRun: true})
-		if b.shows(t, ns) != before {
+		planned := b.mustRestore(t, file, client.RestoreOptions{Namespace: "n", Prefix: prefix, DryRun: true})
+		if b.dump(t, ns) != before {
 			t.Fatalf("prefix %q: a dry run has changed keys", prefix)
 		}
-		if done := b.mustRestore(t, whole, client.RestoreOptions{Namespace: ns, Prefix: prefix}); done != planned {
-			t.Errorf("prefix %q: the undo = %+v, but its dry run = %+v", prefix, done, planned)
+		if report := b.mustRestore(t, file, client.RestoreOptions{Namespace: ns, Prefix: prefix}); report != planned {
+			t.Errorf("prefix %q: the undo = %+v, but its dry run = %+v", prefix, report, planned)
 		}
-		with, without := split(b.shows(t, ns), prefix)
+		with, without := split(b.dump(t, ns), prefix)
 		if with != saved {
 			t.Errorf("prefix %q: the keys are\n%.500s\nwant\n%.500s", prefix, with, saved)
 		}
-		if without != outside || b.shows(t, other) != untouched {
+		if without != outside || b.dump(t, other) != untouched {
 			t.Errorf("prefix %q: the undo has changed other keys", prefix)
 		}
 	}
@@ -105,26 +105,30 @@ func TestInterruptedUndoCanBeRepeated(t *testing.T) {
 		b := newTarget(t)
 		ns := b.create(t, "n")
 		b.scramble(t, ns, random)
-		whole := b.savedHere(t)
-		want := b.shows(t, ns)
+		file := b.ownBackup(t)
+		want := b.dump(t, ns)
 		b.scramble(t, ns, random)
 		if deleted {
 			b.deleteNamespace(t, ns)
 		}
 		undo := client.RestoreOptions{Namespace: "n"}
-		_, err := b.restoreThrough(t.Context(), &interruptedTarget{target: b, batches: 2}, whole, undo)
+		_, err := b.restoreThrough(t.Context(), &interruptedTarget{target: b, batches: 2}, file, undo)
 		if !errors.Is(err, errInterrupted) {
 			t.Fatalf("the first undo = %v, want it interrupted", err)
 		}
-		if done := b.mustRestore(t, whole, undo); done.Kept == 0 || done.Namespaces != 0 {
-			t.Errorf("the second undo = %+v, want it to keep what the first has done", done)
+		if report := b.mustRestore(t, file, undo); report.Kept == 0 || report.Namespaces != 0 {
+			t.Errorf("the second undo = %+v, want it to keep what the first has done", report)
 		}
 		v := b.View()
 		n, err := v.ByTitle("n")
 		v.Close()
-		if err != nil || (n.ID != ns) != deleted || b.shows(t, n.ID) != want {
-			t.Errorf("deleted: %v: the namespace is %+v, %v, want the saved keys, under a new id if it was deleted", deleted, n, err)
+		if err != nil {
+			t.Fatal(err)
 		}
+		if hasNewID := n.ID != ns; hasNewID != deleted {
+			t.Errorf("the namespace has a new ID: %v, want one only if it was deleted (%v)", hasNewID, deleted)
+		}
+		b.wantDump(t, n.ID, want)
 	}
 }
 
@@ -135,17 +139,25 @@ func TestUndoListsItsChanges(t *testing.T) {
 		b.put(t, ns, key, "old")
 	}
 	b.accept(t, node.Write{Key: store.Key{Namespace: ns, Name: "expired"}, Expires: b.wall()/int64(time.Second) + 60})
-	whole := b.savedHere(t)
-	b.pass(2 * time.Minute)
+	file := b.ownBackup(t)
+	b.elapse(2 * time.Minute)
 	b.put(t, ns, "rewritten", "old")
 	b.put(t, ns, "changed", "new")
 	b.put(t, ns, "created", "new")
 	b.delete(t, ns, "deleted")
-	done, err := b.restoreThrough(t.Context(), b, whole, client.RestoreOptions{Namespace: "n"})
-	got := strings.ReplaceAll(fmt.Sprint(done.Replaced, done.Added, done.Removed, done.Expired), ` in namespace "n"`, "")
-	want := client.Restored{Written: 2, Deleted: 1, Kept: 2}
-	if err != nil || done.Restored != want || got != `"changed" "deleted" "created" "expired"` {
-		t.Errorf("the undo = %+v, %v and lists %s, want %+v", done.Restored, err, got, want)
+	report := b.mustReport(t, b, file, client.RestoreOptions{Namespace: "n"})
+	if want := (client.Restored{Written: 2, Deleted: 1, Kept: 2}); report.Restored != want {
+		t.Errorf("the undo = %+v, want %+v", report.Restored, want)
+	}
+	for _, list := range []struct{ name, got, key string }{
+		{"replaced", report.Replaced.String(), "changed"},
+		{"added", report.Added.String(), "deleted"},
+		{"removed", report.Removed.String(), "created"},
+		{"expired", report.Expired.String(), "expired"},
+	} {
+		if want := fmt.Sprintf(`%q in namespace "n"`, list.key); list.got != want {
+			t.Errorf("the undo lists %s as %s, want %s", list.got, list.name, want)
+		}
 	}
 }
 
@@ -208,15 +220,17 @@ func TestUndoFindsItsNamespace(t *testing.T) {
 			a, other := b.create(t, "a"), b.create(t, "b")
 			b.put(t, a, "k", "old a")
 			b.put(t, other, "k", "old b")
-			whole := b.savedHere(t)
+			file := b.ownBackup(t)
 			b.put(t, a, "k", "new")
 			b.put(t, other, "k", "new")
 			if tt.since != nil {
 				tt.since(b, a, other)
 			}
-			_, err := b.restore(t.Context(), whole, tt.opt)
-			if (err != nil) != (tt.refusal != "") || !strings.Contains(fmt.Sprint(err), tt.refusal) {
-				t.Errorf("the undo = %v, want the refusal %q", err, tt.refusal)
+			_, err := b.restore(t.Context(), file, tt.opt)
+			if tt.refusal != "" {
+				wantError(t, err, tt.refusal)
+			} else if err != nil {
+				t.Error(err)
 			}
 			if got := b.values(t); !maps.Equal(got, tt.want) {
 				t.Errorf("the namespaces have %v, want %v", got, tt.want)
@@ -237,7 +251,7 @@ func TestUndoRefusesAnIncompleteBackup(t *testing.T) {
 	if _, err := backup.SaveOnly(&partial, v, b.Identity(), func(e *store.Entry) bool { return e.Key.Name == "a" }); err != nil {
 		t.Fatal(err)
 	}
-	whole := b.savedHere(t)
+	whole := b.ownBackup(t)
 	for name, file := range map[string][]byte{"partial": partial.Bytes(), "truncated": whole[:len(whole)*2/3]} {
 		if _, err := b.restore(t.Context(), file, client.RestoreOptions{Namespace: "n"}); err == nil || b.valueOfK(t, ns) != "v" {
 			t.Errorf("an undo from a %s backup = %v, want an error and no change", name, err)
