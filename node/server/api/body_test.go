@@ -18,10 +18,17 @@ func TestReadAll(t *testing.T) {
 		sent := bytes.Repeat([]byte("0123456789abcdef"), n/16+1)[:n]
 		for _, size := range []int64{int64(n), int64(n) + 10, -1} {
 			data, excess, err := api.ReadAll(iotest.HalfReader(bytes.NewReader(sent)), size, keep)
-			if err != nil || !bytes.Equal(data, sent[:min(n, keep)]) || excess != int64(n-min(n, keep)) {
-				t.Errorf("ReadAll of %d bytes with the size %d: %d bytes and %d excess, %v", n, size, len(data), excess, err)
+			if err != nil {
+				t.Fatal(err)
 			}
-			if cap(data) > 2*len(data)+16 {
+			want := sent[:min(n, keep)]
+			if !bytes.Equal(data, want) {
+				t.Errorf("ReadAll of %d bytes with the size %d returns %d, want the first %d", n, size, len(data), len(want))
+			}
+			if wantExcess := int64(n - len(want)); excess != wantExcess {
+				t.Errorf("ReadAll of %d bytes with the size %d has an excess of %d, want %d", n, size, excess, wantExcess)
+			}
+			if cap(data) > 2*len(data)+16 { // the allocator rounds sizes up
 				t.Errorf("ReadAll of %d bytes with the size %d keeps %d", n, size, cap(data))
 			}
 		}

@@ -1,9 +1,7 @@
 package api_test
 
 import (
-	"errors"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -29,15 +27,17 @@ func TestParseAck(t *testing.T) {
 		{[]string{"local"}, nil, node.AckLocal, 0, true},
 		{[]string{"all"}, nil, node.AckAll, 0, true},
 		{[]string{"all"}, []string{"1.5"}, node.AckAll, 1500 * time.Millisecond, true},
-		{[]string{"all"}, []string{"0"}, node.AckAll, 1, true},
+		{[]string{"all"}, []string{"0"}, node.AckAll, time.Nanosecond, true},
 		{[]string{"all"}, []string{"soon"}, 0, 0, false},
 		{[]string{"ALL"}, nil, 0, 0, false},
 		{[]string{"local", "all"}, nil, 0, 0, false},
 	} {
 		ack, timeout, err := api.ParseAck(http.Header{"Hearsay-Write": tt.sent, "Hearsay-Wait": tt.wait})
-		if (err == nil) != tt.ok || (err == nil && (ack != tt.want || timeout != tt.timeout)) {
-			t.Errorf("ParseAck(%q, %q) = %v within %v, %v, want %v within %v, accepted: %v",
-				tt.sent, tt.wait, ack, timeout, err, tt.want, tt.timeout, tt.ok)
+		if (err == nil) != tt.ok {
+			t.Errorf("ParseAck(%q, %q) = %v, want accepted: %v", tt.sent, tt.wait, err, tt.ok)
+		}
+		if err == nil && (ack != tt.want || timeout != tt.timeout) {
+			t.Errorf("ParseAck(%q, %q) = %v within %v, want %v within %v", tt.sent, tt.wait, ack, timeout, tt.want, tt.timeout)
 		}
 	}
 }
@@ -65,46 +65,36 @@ func TestSetAckLevelTakesTheWeakest(t *testing.T) {
 	}
 }
 
-// awaitViewOf returns the result of a read with that Hearsay-On-Stale.
-func awaitViewOf(t *testing.T, b api.Backend, onStale string) (consistency string, err error) {
-	t.Helper()
-	r := httptest.NewRequestWithContext(t.Context(), "GET", "/", nil)
-	r.Header.Set("Hearsay-On-Stale", onStale)
-	w := httptest.NewRecorder()
-	v, err := api.AwaitView(w, r, b)
-	if err == nil {
-		v.Close()
-	}
-	return w.Header().Get("Hearsay-Consistency"), err
-}
-
 func TestAwaitViewSetsConsistency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := apitest.New(t)
+		read := func(onStale string) viewResult { return awaitView(t.Context(), b, "Hearsay-On-Stale", onStale) }
 		b.Advance(2 * time.Second) // the lease expires
-		if got, err := awaitViewOf(t, b, "flag"); got != "stale" || err != nil {
-			t.Errorf("a node without a lease says %q, %v, want stale", got, err)
+		if got := read("flag"); got.err != nil || got.consistency != "stale" {
+			t.Errorf("a node without a lease says %q, %v, want stale", got.consistency, got.err)
 		}
-		start := time.Now()
-		_, err := awaitViewOf(t, b, "refuse")
-		var refusal *kv.Error
-		if !errors.As(err, &refusal) || refusal.Status != 503 || time.Since(start) != 2*time.Second {
-			t.Errorf("a read that refuses stale responses gets %v after %v, want a refusal after 2s", err, time.Since(start))
+
+		got := read("refuse")
+		refusalReason(t, got.err, 503)
+		if got.took != 2*time.Second {
+			t.Errorf("a read that refuses stale responses fails after %v, want 2s", got.took)
 		}
-		go func() {
-			<-time.After(time.Second)
-			b.AwaitLease()
-		}()
-		start = time.Now()
-		if got, err := awaitViewOf(t, b, "refuse"); got != "region" || err != nil || time.Since(start) != time.Second {
-			t.Errorf("a read that waits for the lease gets %q, %v after %v, want region after 1s", got, err, time.Since(start))
+
+		time.AfterFunc(time.Second, b.AwaitLease)
+		got = read("refuse")
+		if got.err != nil || got.consistency != "region" {
+			t.Errorf("a read that waits for the lease gets %q, %v, want region", got.consistency, got.err)
 		}
-		if _, err := awaitViewOf(t, b, "sometimes"); err == nil {
+		if got.took != time.Second {
+			t.Errorf("a read that waits for the lease takes %v, want 1s", got.took)
+		}
+
+		if read("sometimes").err == nil {
 			t.Error("Hearsay-On-Stale: sometimes is accepted")
 		}
 		b.Advance(time.Minute)
-		if got, err := awaitViewOf(t, b, "flag"); got != "stale" || err != nil {
-			t.Errorf("a node whose lease has run out says %q, %v, want stale", got, err)
+		if got := read("flag"); got.err != nil || got.consistency != "stale" {
+			t.Errorf("a node whose lease has run out says %q, %v, want stale", got.consistency, got.err)
 		}
 	})
 }
@@ -133,18 +123,15 @@ func TestOnlyACaughtUpReplicaAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := changedView{Backend: apitest.New(t), change: change}
-			if _, _, _, err := awaitView(t.Context(), b, "Hearsay-On-Stale", "flag"); err != nil {
+			if err := awaitView(t.Context(), b, "Hearsay-On-Stale", "flag").err; err != nil {
 				t.Errorf("a read that accepts any response is refused: %v", err)
 			}
-			r := httptest.NewRequestWithContext(t.Context(), "PUT", "/", nil)
-			r.Header.Set("Hearsay-Wait", "0")
-			_, _, write := api.AwaitWriteView(r, b)
-			_, _, _, read := awaitView(t.Context(), b, "Hearsay-Wait", "0")
-			for _, err := range []error{write, read} {
-				var refusal *kv.Error
-				const reason = "does not have the data of its cluster yet"
-				if !errors.As(err, &refusal) || refusal.Status != 503 || !strings.Contains(refusal.Reason, reason) {
-					t.Errorf("a node that %s says %v, want a 503", name, err)
+			_, _, writeErr := api.AwaitWriteView(newRequest(t.Context(), "PUT", "Hearsay-Wait", "0"), b)
+			readErr := awaitView(t.Context(), b, "Hearsay-Wait", "0").err
+			for _, err := range []error{writeErr, readErr} {
+				const want = "does not have the data of its cluster yet"
+				if reason := refusalReason(t, err, 503); !strings.Contains(reason, want) {
+					t.Errorf("the reason is %q, want %q in it", reason, want)
 				}
 			}
 		})

@@ -230,12 +230,12 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 		return nil
 	}
 
-	var gone error // set if the client has disconnected
+	var writeErr error // set if the client has disconnected
 	err := store.ReadLarge(f.Backend.Staging(), e.Manifest, func(piece []byte) error {
-		_, gone = w.Write(piece)
-		return gone
+		_, writeErr = w.Write(piece)
+		return writeErr
 	})
-	if err != nil && gone == nil {
+	if err != nil && writeErr == nil {
 		if f.Report != nil {
 			f.Report(r, err)
 		}

@@ -73,7 +73,7 @@ func ParseAck(h http.Header) (ack node.Ack, timeout time.Duration, err error) {
 	}
 	timeout, given, err := parseSeconds(h, headerWait)
 	if given {
-		timeout = max(timeout, 1) // 0 would mean the default
+		timeout = max(timeout, time.Nanosecond) // 0 would mean the default
 	}
 	return ack, timeout, err
 }

@@ -69,23 +69,23 @@ type RequestLabels struct {
 }
 
 // Measure wraps the handler of a client port to call done after each request.
-func Measure(port http.Handler, done func(r *http.Request, a RequestLabels, took time.Duration)) http.Handler {
+func Measure(port http.Handler, done func(r *http.Request, labels RequestLabels, took time.Duration)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
 		response := &statusWriter{ResponseWriter: w, status: http.StatusOK}
 		port.ServeHTTP(response, r)
-		a := RequestLabels{API: "other", Method: "other", Status: response.status}
+		labels := RequestLabels{API: "other", Method: "other", Status: response.status}
 		switch {
 		case forBinding(r):
-			a.API = "binding"
+			labels.API = "binding"
 		case forREST(r):
-			a.API = "rest"
+			labels.API = "rest"
 		}
 		switch r.Method {
 		case http.MethodGet, http.MethodPut, http.MethodPost, http.MethodDelete:
-			a.Method = r.Method
+			labels.Method = r.Method
 		}
-		done(r, a, time.Since(start))
+		done(r, labels, time.Since(start))
 	})
 }
 

@@ -81,12 +81,13 @@ func (p *Profiles) Of(scope string) profile.Profile { return p.settings.Load().O
 // SetHeader sets the profile header of a response to the profile of scope.
 func (p *Profiles) SetHeader(h http.Header, scope string) {
 	i := p.Of(scope)
-	h[headerProfile] = profileNames[i : i+1 : i+1]
+	h[headerProfile] = profileNames[i : i+1 : i+1] // without spare capacity, so that an append copies it
 }
 
 // profileNames lets SetHeader avoid an allocation for each response.
 var profileNames = profile.Names()
 
+// access calls f with the table locked, and then reports any new evictions.
 func (p *Profiles) access(f func(*profile.Table) error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

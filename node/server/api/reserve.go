@@ -18,7 +18,7 @@ const maxLoads = 3
 // reserves its worst case, nor holds much memory while it waits.
 func load[T any](ctx context.Context, find func() (result T, bytes int64, err error)) (result T, err error) {
 	for range maxLoads {
-		var missing int64
+		var missing int64 // the reservation that could not be made at once, or 0
 		err = budget.Compute(ctx, func() error {
 			found, bytes, err := find()
 			if err != nil {

@@ -1,7 +1,6 @@
 package api_test
 
 import (
-	"errors"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
@@ -35,9 +34,9 @@ func (b *sessionBackend) View() *kv.View {
 	return v
 }
 
-// seen returns the bookmark of a client that has seen write seq of the other
+// bookmarkOf returns the bookmark of a client that has seen write seq of the other
 // node, which was made at the given time after the epoch.
-func seen(b api.Backend, seq uint64, after time.Duration) string {
+func bookmarkOf(b api.Backend, seq uint64, after time.Duration) string {
 	v := store.Version{Origin: elsewhere, Timestamp: clock.Timestamp{Wall: apitest.Epoch*int64(time.Second) + int64(after)}}
 	return b.BookmarkKey().Seal(store.Bookmark{}.WithWrite(v, seq))
 }
@@ -52,14 +51,14 @@ func TestAwaitViewWaitsForTheBookmark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newSessionBackend(t, 1)
 		b.Advance(time.Second)
-		bookmark := seen(b, 2, 1400*time.Millisecond) // above the resolved timestamp
+		bookmark := bookmarkOf(b, 2, 1400*time.Millisecond) // above the resolved timestamp
 		found := make(chan error)
 		go func() {
-			_, _, took, err := awaitView(t.Context(), b, "Hearsay-Bookmark", bookmark)
-			if took != 30*time.Millisecond {
-				t.Errorf("AwaitView took %v, want the 30ms until the write came", took)
+			got := awaitView(t.Context(), b, "Hearsay-Bookmark", bookmark)
+			if got.took != 30*time.Millisecond {
+				t.Errorf("AwaitView took %v, want the 30ms until the write came", got.took)
 			}
-			found <- err
+			found <- got.err
 		}()
 		<-time.After(10 * time.Millisecond)
 		b.put(t) // a new read view without the write
@@ -80,7 +79,9 @@ func (b *sessionBackend) put(t *testing.T) {
 	}
 }
 
+// The node has one write of the other node, and its clock is one second after the epoch.
 func TestBookmarkIsRefused(t *testing.T) {
+	maxSkew := node.DefaultConfig().MaxSkew
 	tests := []struct {
 		name     string
 		header   []string
@@ -91,7 +92,7 @@ func TestBookmarkIsRefused(t *testing.T) {
 	}{
 		{
 			name:     "a write that has not arrived",
-			bookmark: func(b *sessionBackend) string { return seen(b, 2, time.Second) },
+			bookmark: func(b *sessionBackend) string { return bookmarkOf(b, 2, time.Second) },
 			took:     2 * time.Second,
 			status:   503,
 			want: "The node does not have all writes of the bookmark yet (waited 2s). " +
@@ -100,25 +101,25 @@ func TestBookmarkIsRefused(t *testing.T) {
 		{
 			name:     "a write that has not arrived, without a wait",
 			header:   []string{"Hearsay-Wait", "0"},
-			bookmark: func(b *sessionBackend) string { return seen(b, 2, time.Second) },
+			bookmark: func(b *sessionBackend) string { return bookmarkOf(b, 2, time.Second) },
 			status:   503,
 			want:     "(waited 0s).",
 		},
 		{
 			name:     "a write that was lost",
-			bookmark: func(b *sessionBackend) string { return seen(b, 2, -time.Second) },
+			bookmark: func(b *sessionBackend) string { return bookmarkOf(b, 2, -time.Second) },
 			status:   412,
 			want:     "The bookmark may name a write that was lost with its node. Please start a new session",
 		},
 		{
 			name:     "a timestamp in the future",
-			bookmark: func(b *sessionBackend) string { return seen(b, 1, 1501*time.Millisecond) },
+			bookmark: func(b *sessionBackend) string { return bookmarkOf(b, 1, time.Second+maxSkew+time.Millisecond) },
 			status:   503,
 			want:     "ahead of this node's clock by more than the maximum skew",
 		},
 		{
 			name:     "a bookmark of another cluster",
-			bookmark: func(*sessionBackend) string { return "aGVsbG8" },
+			bookmark: func(*sessionBackend) string { return "aGVsbG8" }, // "hello" in base64
 			status:   400,
 			want:     "Invalid Hearsay-Bookmark: not a bookmark of this cluster",
 		},
@@ -129,22 +130,20 @@ func TestBookmarkIsRefused(t *testing.T) {
 				backend := newSessionBackend(t, 1)
 				backend.Advance(time.Second)
 				header := append([]string{"Hearsay-Bookmark", tt.bookmark(backend)}, tt.header...)
-				_, _, took, err := awaitView(t.Context(), backend, header...)
 				check := func(what string, took time.Duration, err error) {
 					t.Helper()
-					var e *kv.Error
-					if !errors.As(err, &e) || e.Status != tt.status || !strings.Contains(e.Reason, tt.want) || took != tt.took {
-						t.Errorf("%s = %v after %v, want a %d after %v: %s", what, err, took, tt.status, tt.took, tt.want)
+					if reason := refusalReason(t, err, tt.status); !strings.Contains(reason, tt.want) {
+						t.Errorf("%s gives the reason %q, want %q in it", what, reason, tt.want)
+					}
+					if took != tt.took {
+						t.Errorf("%s took %v, want %v", what, took, tt.took)
 					}
 				}
-				check("AwaitView", took, err)
+				read := awaitView(t.Context(), backend, header...)
+				check("AwaitView", read.took, read.err)
 
-				r := httptest.NewRequest("PUT", "/", nil)
-				for i := 0; i < len(header); i += 2 {
-					r.Header.Set(header[i], header[i+1])
-				}
 				start := time.Now()
-				_, _, err = api.AwaitWriteView(r, backend)
+				_, _, err := api.AwaitWriteView(newRequest(t.Context(), "PUT", header...), backend)
 				check("AwaitWriteView", time.Since(start), err)
 			})
 		})
@@ -154,13 +153,13 @@ func TestBookmarkIsRefused(t *testing.T) {
 func TestAwaitWriteViewReturnsTheBookmark(t *testing.T) {
 	b := newSessionBackend(t, 3)
 	r := httptest.NewRequest("PUT", "/", nil)
-	r.Header.Set("Hearsay-Bookmark", seen(b, 3, 0))
+	r.Header.Set("Hearsay-Bookmark", bookmarkOf(b, 3, 0))
 	v, got, err := api.AwaitWriteView(r, b)
 	if err != nil {
 		t.Fatal(err)
 	}
 	v.Close()
-	if b.BookmarkKey().Seal(got) != seen(b, 3, 0) {
+	if b.BookmarkKey().Seal(got) != bookmarkOf(b, 3, 0) {
 		t.Errorf("AwaitWriteView = %+v, want the bookmark of the request", got)
 	}
 }

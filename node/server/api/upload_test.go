@@ -6,12 +6,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/iotest"
 
 	"hearsay/node"
-	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/store"
@@ -36,8 +36,11 @@ func TestUploadOfEveryLength(t *testing.T) {
 		sent := bytes.Repeat([]byte("0123456789abcde"), n/15+1)[:n]
 		for _, size := range []int64{int64(n), -1, int64(n) + 1000} {
 			v, err := u.Read(iotest.HalfReader(bytes.NewReader(sent)), size)
-			if err != nil || v.Excess != 0 || (v.Manifest != nil) != (n > store.MaxInline) {
-				t.Fatalf("Read of %d bytes with the size %d: manifest %v, %d excess, %v", n, size, v.Manifest != nil, v.Excess, err)
+			if err != nil || v.Excess != 0 {
+				t.Fatalf("Read of %d bytes with the size %d: %d excess, %v", n, size, v.Excess, err)
+			}
+			if staged, want := v.Manifest != nil, n > store.MaxInline; staged != want {
+				t.Fatalf("Read of %d bytes with the size %d stages them: %v, want %v", n, size, staged, want)
 			}
 			w := httptest.NewRecorder()
 			e := &store.Entry{Value: v.Value, Manifest: v.Manifest}
@@ -53,35 +56,58 @@ func TestUploadOfEveryLength(t *testing.T) {
 			u.Discard(v.Manifest)
 		}
 	}
+	wantNothingStaged(t, b)
+}
+
+func wantNothingStaged(t *testing.T, b *apitest.Backend) {
+	t.Helper()
 	if left := b.Uploads(); len(left) > 0 {
-		t.Errorf("%d uploads are left when all were discarded", len(left))
+		t.Errorf("%d uploads are left, want none", len(left))
 	}
 }
 
-// A rejected upload leaves no staged data behind.
-func TestUploadsThatFailLeaveNothing(t *testing.T) {
+func TestTooLongAnUploadLeavesNothing(t *testing.T) {
 	b, u := uploads(t)
-	v, err := u.Read(io.LimitReader(endless{}, node.MaxValue+5), -1)
-	if err != nil || v.Excess != node.MaxValue+5 || v.Value != nil || v.Manifest != nil {
-		t.Errorf("Read of 5 bytes too many = %d excess, manifest %v, %v, want all as excess", v.Excess, v.Manifest, err)
+	const size = node.MaxValue + 5
+	got, err := u.Read(io.LimitReader(endless{}, size), -1)
+	if err != nil {
+		t.Fatal(err)
 	}
-	broken := errors.New("broken")
-	var refused *kv.Error
-	_, err = u.Read(io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(broken)), 1<<20)
-	if !errors.As(err, &refused) || refused.Status != 400 {
-		t.Errorf("Read of a body that breaks off = %v, want a refusal", err)
+	if want := (api.Value{Excess: size}); !reflect.DeepEqual(got, want) {
+		t.Errorf("Read = %d bytes, manifest %v, %d excess, want all as excess", len(got.Value), got.Manifest, got.Excess)
 	}
+	wantNothingStaged(t, b)
+}
+
+func TestBrokenUploadLeavesNothing(t *testing.T) {
+	b, u := uploads(t)
+	body := io.MultiReader(io.LimitReader(endless{}, 300<<10), iotest.ErrReader(errors.New("broken")))
+	_, err := u.Read(body, 1<<20)
+	refusalReason(t, err, 400)
+	wantNothingStaged(t, b)
+}
+
+func TestStageAndDropLarge(t *testing.T) {
+	b := apitest.New(t)
 	large := make([]byte, store.MaxInline+1)
-	ws, err := api.StageLarge(b.Staging(), []node.Write{{Value: large}, {Value: []byte("small")}, {Value: large}})
-	if err != nil || ws[0].Manifest == nil || ws[1].Manifest != nil || ws[2].Manifest == nil || ws[0].Value != nil {
-		t.Fatalf("StageLarge = %+v, %v", ws, err)
+	original := []node.Write{{Value: large}, {Value: []byte("small")}, {Value: large}}
+	ws, err := api.StageLarge(b.Staging(), original)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, w := range ws {
+		isLarge := len(original[i].Value) > store.MaxInline
+		if staged := w.Manifest != nil; staged != isLarge {
+			t.Errorf("write %d is staged: %v, want %v", i, staged, isLarge)
+		}
+		if isLarge && w.Value != nil {
+			t.Errorf("write %d still has its value", i)
+		}
 	}
 	if err := api.DropLarge(b.Staging(), ws); err != nil {
 		t.Fatal(err)
 	}
-	if left := b.Uploads(); len(left) > 0 {
-		t.Errorf("%d uploads are left, want none", len(left))
-	}
+	wantNothingStaged(t, b)
 }
 
 // A corrupt value never arrives in full.

@@ -3,6 +3,7 @@ package api_test
 import (
 	"context"
 	"errors"
+	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -10,27 +11,56 @@ import (
 	"time"
 
 	"hearsay/clock"
+	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 )
 
-// awaitView reads from b with the given headers. It returns the staleness of
-// the view, the staleness in the response header, and the time it took.
-func awaitView(ctx context.Context, b api.Backend, header ...string) (stale time.Duration, stated string, took time.Duration, err error) {
-	r := httptest.NewRequest("GET", "/", nil).WithContext(ctx)
+// A viewResult is the outcome of AwaitView.
+type viewResult struct {
+	err         error
+	took        time.Duration
+	stale       time.Duration // the staleness of the view, if err is nil
+	stated      string        // the header Hearsay-Staleness of the response
+	consistency string        // its header Hearsay-Consistency
+}
+
+// newRequest returns a request with the given header, which lists names and values.
+func newRequest(ctx context.Context, method string, header ...string) *http.Request {
+	r := httptest.NewRequestWithContext(ctx, method, "/", nil)
 	for i := 0; i < len(header); i += 2 {
 		r.Header.Add(header[i], header[i+1])
 	}
+	return r
+}
+
+// awaitView reads from b with the given header.
+func awaitView(ctx context.Context, b api.Backend, header ...string) viewResult {
 	start := time.Now()
 	w := httptest.NewRecorder()
-	v, err := api.AwaitView(w, r, b)
-	took = time.Since(start)
+	v, err := api.AwaitView(w, newRequest(ctx, "GET", header...), b)
+	result := viewResult{
+		err:         err,
+		took:        time.Since(start),
+		stated:      w.Header().Get("Hearsay-Staleness"),
+		consistency: w.Header().Get("Hearsay-Consistency"),
+	}
 	if err == nil {
-		stale, _ = v.ReadView.Staleness(v.Now)
+		result.stale, _ = v.ReadView.Staleness(v.Now)
 		v.Close()
 	}
-	return stale, w.Header().Get("Hearsay-Staleness"), took, err
+	return result
+}
+
+// refusalReason returns the reason in err, which must be a *kv.Error with the given status.
+func refusalReason(t *testing.T, err error, status int) string {
+	t.Helper()
+	e, ok := errors.AsType[*kv.Error](err)
+	if !ok || e.Status != status {
+		t.Fatalf("the error is %v, want a refusal with status %d", err, status)
+	}
+	return e.Reason
 }
 
 // newStale returns a backend whose data is d old.
@@ -43,33 +73,38 @@ func newStale(t *testing.T, d time.Duration) *apitest.Backend {
 
 func TestAwaitViewSetsStaleness(t *testing.T) {
 	b := newStale(t, 1250*time.Millisecond)
-	if _, stated, _, err := awaitView(t.Context(), b); err != nil || stated != "1.750" {
-		t.Errorf("AwaitView states %q, %v, want 1.750: the clocks may be half a second apart", stated, err)
-	}
-	_, stated, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "1.75", "Hearsay-Wait", "0")
-	if err != nil || stated != "1.750" {
-		t.Errorf("AwaitView at its limit states %q, %v, want 1.750", stated, err)
-	}
-	if _, stated, _, err := awaitView(t.Context(), unknownStaleness{b}); err != nil || stated != "unknown" {
-		t.Errorf("AwaitView without a known staleness states %q, %v, want unknown", stated, err)
+	for _, tt := range []struct {
+		name    string
+		backend api.Backend
+		header  []string
+		want    string
+	}{
+		{name: "includes half a second of clock skew", backend: b, want: "1.750"},
+		{name: "at the limit", backend: b, header: []string{"Hearsay-Max-Staleness", "1.75", "Hearsay-Wait", "0"}, want: "1.750"},
+		{name: "unknown", backend: unknownStaleness(b), want: "unknown"},
+	} {
+		if got := awaitView(t.Context(), tt.backend, tt.header...); got.err != nil || got.stated != tt.want {
+			t.Errorf("%s: AwaitView states %q, %v, want %s", tt.name, got.stated, got.err, tt.want)
+		}
 	}
 }
 
 func TestAwaitViewWaitsForAFreshView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newStale(t, time.Minute)
-		found := make(chan time.Duration)
-		go func() {
-			stale, stated, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "3", "Hearsay-Wait", "30")
-			if err != nil || stated != "2.500" {
-				t.Errorf("AwaitView states %q, %v, want 2.500: the staleness of what it shows", stated, err)
-			}
-			found <- stale
-		}()
+		results := make(chan viewResult)
+		go func() { results <- awaitView(t.Context(), b, "Hearsay-Max-Staleness", "3", "Hearsay-Wait", "30") }()
 		synctest.Wait()
 		b.StepLate(2 * time.Second)
-		if got := <-found; got != 2500*time.Millisecond {
-			t.Errorf("the view is %v stale, want 2.5s", got)
+		got := <-results
+		if got.err != nil {
+			t.Fatal(got.err)
+		}
+		if got.stale != 2500*time.Millisecond {
+			t.Errorf("the view is %v stale, want 2.5s", got.stale)
+		}
+		if got.stated != "2.500" {
+			t.Errorf("AwaitView states %q, want 2.500: the staleness of the view that it returns", got.stated)
 		}
 	})
 }
@@ -84,9 +119,9 @@ func (b racingBackend) View() *kv.View {
 
 func TestAwaitViewMissesNoFreshView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, _, took, err := awaitView(t.Context(), racingBackend{newStale(t, time.Minute)}, "Hearsay-Max-Staleness", "1")
-		if err != nil || took != 0 {
-			t.Errorf("AwaitView = %v after %v, want the second view at once", err, took)
+		got := awaitView(t.Context(), racingBackend{newStale(t, time.Minute)}, "Hearsay-Max-Staleness", "1")
+		if got.err != nil || got.took != 0 {
+			t.Errorf("AwaitView = %v after %v, want the second view at once", got.err, got.took)
 		}
 	})
 }
@@ -111,13 +146,15 @@ func TestAwaitViewTimesOut(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				_, stated, took, err := awaitView(t.Context(), newStale(t, time.Minute), tt.header...)
-				var e *kv.Error
-				if !errors.As(err, &e) || e.Status != 503 || e.Reason != tt.want {
-					t.Errorf("AwaitView = %v, want a 503: %s", err, tt.want)
+				got := awaitView(t.Context(), newStale(t, time.Minute), tt.header...)
+				if reason := refusalReason(t, got.err, 503); reason != tt.want {
+					t.Errorf("the reason is %q, want %q", reason, tt.want)
 				}
-				if took != tt.took || stated != "60.500" {
-					t.Errorf("AwaitView took %v and states %q, want %v and 60.500", took, stated, tt.took)
+				if got.took != tt.took {
+					t.Errorf("AwaitView took %v, want %v", got.took, tt.took)
+				}
+				if got.stated != "60.500" {
+					t.Errorf("AwaitView states %q, want 60.500", got.stated)
 				}
 			})
 		})
@@ -127,37 +164,32 @@ func TestAwaitViewTimesOut(t *testing.T) {
 func TestAwaitViewSetsStalenessAtTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newStale(t, time.Minute)
-		refused := make(chan error)
-		go func() {
-			_, stated, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "1")
-			if stated != "62.500" {
-				t.Errorf("AwaitView states %q, want 62.500", stated)
-			}
-			refused <- err
-		}()
+		results := make(chan viewResult)
+		go func() { results <- awaitView(t.Context(), b, "Hearsay-Max-Staleness", "1") }()
 		synctest.Wait()
 		b.Advance(2 * time.Second)
-		if err := <-refused; err == nil || !strings.Contains(err.Error(), "the last 1m2.5s,") {
-			t.Errorf("AwaitView = %v, want 1m2.5s: two seconds went by", err)
+		got := <-results
+		if got.stated != "62.500" {
+			t.Errorf("AwaitView states %q, want 62.500", got.stated)
+		}
+		if reason := refusalReason(t, got.err, 503); !strings.Contains(reason, "the last 1m2.5s,") {
+			t.Errorf("the reason is %q, want 1m2.5s: two seconds went by", reason)
 		}
 	})
 }
 
-// unknownStaleness is a backend of unknown staleness.
-type unknownStaleness struct{ *apitest.Backend }
-
-func (u unknownStaleness) View() *kv.View {
-	v := u.Backend.View()
-	readView := *v.ReadView
-	readView.AckedThrough = clock.Timestamp{}
-	v.ReadView = &readView
-	return v
+// unknownStaleness returns b as a backend that does not know how stale it is.
+func unknownStaleness(b *apitest.Backend) api.Backend {
+	return changedView{Backend: b, change: func(view *node.ReadView) { view.AckedThrough = clock.Timestamp{} }}
 }
 
 func TestAwaitViewRejectsUnknownStaleness(t *testing.T) {
-	_, stated, _, err := awaitView(t.Context(), unknownStaleness{apitest.New(t)}, "Hearsay-Max-Staleness", "999999", "Hearsay-Wait", "0")
-	if err == nil || !strings.Contains(err.Error(), "does not know how stale it is") || stated != "unknown" {
-		t.Errorf("AwaitView = %v and states %q, want that it is unknown", err, stated)
+	got := awaitView(t.Context(), unknownStaleness(apitest.New(t)), "Hearsay-Max-Staleness", "999999", "Hearsay-Wait", "0")
+	if reason := refusalReason(t, got.err, 503); !strings.Contains(reason, "does not know how stale it is") {
+		t.Errorf("the reason is %q, want that the staleness is unknown", reason)
+	}
+	if got.stated != "unknown" {
+		t.Errorf("AwaitView states %q, want unknown", got.stated)
 	}
 }
 
@@ -167,8 +199,7 @@ func TestAwaitViewEndsWithItsRequestAndItsNode(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error)
 		wait := func(ctx context.Context) {
-			_, _, _, err := awaitView(ctx, b, "Hearsay-Max-Staleness", "1", "Hearsay-Wait", "60")
-			ended <- err
+			ended <- awaitView(ctx, b, "Hearsay-Max-Staleness", "1", "Hearsay-Wait", "60").err
 		}
 		go wait(ctx)
 		synctest.Wait()
@@ -203,13 +234,12 @@ func TestAwaitViewRejectsBadHeaders(t *testing.T) {
 		{"Hearsay-Wait", "soon", "Invalid Hearsay-Wait of soon." + number},
 		{"Hearsay-Wait", "60.001", "Invalid Hearsay-Wait of 60.001. It must be at most 60 seconds."},
 	} {
-		_, _, _, err := awaitView(t.Context(), b, tt.name, tt.value)
-		var e *kv.Error
-		if !errors.As(err, &e) || e.Status != 400 || e.Reason != tt.want {
-			t.Errorf("%s %q: %v, want a 400: %s", tt.name, tt.value, err, tt.want)
+		got := awaitView(t.Context(), b, tt.name, tt.value)
+		if reason := refusalReason(t, got.err, 400); reason != tt.want {
+			t.Errorf("%s %q is refused with %q, want %q", tt.name, tt.value, reason, tt.want)
 		}
 	}
-	if _, _, _, err := awaitView(t.Context(), b, "Hearsay-Max-Staleness", "9", "Hearsay-Max-Staleness", "1"); err == nil {
+	if awaitView(t.Context(), b, "Hearsay-Max-Staleness", "9", "Hearsay-Max-Staleness", "1").err == nil {
 		t.Error("a request with two limits is accepted, want a refusal")
 	}
 }

@@ -133,9 +133,9 @@ func (h *handler) put(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 	return h.Put(w, r, ns, value, p)
 }
 
-// A listed is a key in a listing, in the format that the runtime expects. Its
+// A listedKey is a key in a listing, in the format that the runtime expects. Its
 // metadata is JSON encoded as a string.
-type listed struct {
+type listedKey struct {
 	Name       string `json:"name"`
 	Expiration int64  `json:"expiration,omitempty"`
 	Metadata   string `json:"metadata,omitempty"`
@@ -150,7 +150,7 @@ func (h *handler) list(w http.ResponseWriter, r *http.Request, ns api.Namespace,
 	s.Literal(`{"keys":`)
 	s.Array(len(page.Keys), func(i int) any {
 		k := page.Keys[i]
-		return listed{Name: k.Name, Expiration: k.Expires, Metadata: string(k.Metadata)}
+		return listedKey{Name: k.Name, Expiration: k.Expires, Metadata: string(k.Metadata)}
 	})
 	s.Literal(`,"list_complete":`)
 	s.Value(page.Cursor == "")

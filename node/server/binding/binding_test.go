@@ -71,6 +71,7 @@ func (c testClient) do(method, path, body string, header ...string) response {
 	return response{status: resp.Status, body: string(text), header: resp.Header}
 }
 
+// want is like do, but checks the status line and, unless that is a client error, the body.
 func (c testClient) want(status, wantBody, method, path, body string, header ...string) response {
 	c.t.Helper()
 	got := c.do(method, path, body, header...)
@@ -78,6 +79,14 @@ func (c testClient) want(status, wantBody, method, path, body string, header ...
 		c.t.Errorf("%s %s: %q with body %q, want %q, %q", method, path, got.status, got.body, status, wantBody)
 	}
 	return got
+}
+
+func (r response) wantHeader(t *testing.T, name, value string) response {
+	t.Helper()
+	if got := r.header.Get(name); got != value {
+		t.Errorf("%s is %q, want %q", name, got, value)
+	}
+	return r
 }
 
 // Exchanges that were recorded between workerd and a server.
@@ -109,7 +118,7 @@ func TestRecordedExchanges(t *testing.T) {
 
 func TestKeysOfEveryKind(t *testing.T) {
 	c := dev(t)
-	// The key as GET and PUT escape it, as DELETE does, and unescaped.
+	// workerd escapes a key differently for GET and PUT (get) than for DELETE (del).
 	tests := []struct{ get, del, key string }{
 		{"%2F", "%2F", "/"},
 		{"%2F%2Fx", "%2F%2Fx", "//x"},
@@ -145,16 +154,20 @@ func TestKeysOfEveryKind(t *testing.T) {
 	}
 }
 
-func TestValuesAndMetadata(t *testing.T) {
+func TestValuesComeBackUnchanged(t *testing.T) {
 	c := dev(t)
 	var binary strings.Builder
 	for i := range 256 {
 		binary.WriteByte(byte(i))
 	}
-	for _, value := range []string{"", "v", binary.String(), "\ufeffwith a mark"} {
+	for _, value := range []string{"", "v", binary.String(), "\ufeffwith a byte order mark"} {
 		c.want("200 OK", "", "PUT", "/k", value)
 		c.want("200 OK", value, "GET", "/k", "")
 	}
+}
+
+func TestMetadataComesBackUnchanged(t *testing.T) {
+	c := dev(t)
 	for _, m := range []string{`{"e":"é🤓"}`, `0`, `false`, `"s"`, `[]`} {
 		c.want("200 OK", "", "PUT", "/k", "v", "CF-KV-Metadata", m)
 		if got := c.want("200 OK", "v", "GET", "/k", "").header.Get("CF-KV-Metadata"); got != m {
@@ -166,12 +179,19 @@ func TestValuesAndMetadata(t *testing.T) {
 	if got, ok := c.want("200 OK", "v", "GET", "/k", "").header["Cf-Kv-Metadata"]; ok {
 		t.Errorf("metadata is %q after a put with null, want none", got)
 	}
-	// A put replaces value, metadata and expiration together.
+}
+
+func TestPutReplacesMetadataAndExpiration(t *testing.T) {
+	c := dev(t)
 	c.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v", "CF-KV-Metadata", "1")
 	listing := fmt.Sprintf(`{"keys":[{"name":"k","expiration":%d,"metadata":"1"}],"list_complete":true}`+"\n", apitest.Epoch+60)
 	c.want("200 OK", listing, "GET", "/?prefix=&cursor=", "")
 	c.want("200 OK", "", "PUT", "/k", "v")
 	c.want("200 OK", `{"keys":[{"name":"k"}],"list_complete":true}`+"\n", "GET", "/", "")
+}
+
+func TestExpiredKeyIsNotFound(t *testing.T) {
+	c := dev(t)
 	c.want("200 OK", "", "PUT", "/k?expiration_ttl=60", "v")
 	c.backend.Advance(time.Minute)
 	c.want("404 Not Found", "", "GET", "/k", "")
@@ -229,18 +249,19 @@ func TestRefusals(t *testing.T) {
 // TestRefusedUploadIsDropped sends invalid requests with large values.
 func TestRefusedUploadIsDropped(t *testing.T) {
 	c := dev(t)
-	for _, header := range [][2]string{
-		{"Hearsay-Write", "bogus"},
-		{"Hearsay-Wait", "bogus"},
-		{"Hearsay-Bookmark", "bogus"},
-		{"Hearsay-Request", "a b"},
-		{"CF-KV-Metadata", "{"},
+	large := strings.Repeat("v", store.MaxInline+1)
+	for name, value := range map[string]string{
+		"Hearsay-Write":    "bogus",
+		"Hearsay-Wait":     "bogus",
+		"Hearsay-Bookmark": "bogus",
+		"Hearsay-Request":  "a b",
+		"CF-KV-Metadata":   "{",
 	} {
-		if got := c.do("PUT", "/k", strings.Repeat("v", store.MaxInline+1), header[0], header[1]); !strings.HasPrefix(got.status, "400") {
-			t.Errorf("PUT with %v = %s, want 400", header, got.status)
+		if got := c.do("PUT", "/k", large, name, value); !strings.HasPrefix(got.status, "400") {
+			t.Errorf("PUT with an invalid %s = %s, want 400", name, got.status)
 		}
 		if left := c.backend.Uploads(); len(left) > 0 {
-			t.Fatalf("%d uploads are left after a PUT with %v, want none", len(left), header)
+			t.Fatalf("%d uploads are left after a PUT with an invalid %s, want none", len(left), name)
 		}
 	}
 }
@@ -308,8 +329,11 @@ func TestNamespaces(t *testing.T) {
 	v := c.backend.View()
 	all, err := v.Namespaces()
 	v.Close()
-	if err != nil || len(all) != 1 || all[0].Title != "demo" {
-		t.Fatalf("Namespaces = %v, %v, want demo", all, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) != 1 || all[0].Title != "demo" {
+		t.Fatalf("Namespaces = %v, want demo", all)
 	}
 	strict := httptest.NewServer(binding.New(c.backend, api.Options{}))
 	defer strict.Close()
@@ -348,10 +372,10 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 		t.Errorf("version is %q when written and %q when read", v, get.Get("Hearsay-Version"))
 	}
 	deleted := c.want("200 OK", "", "DELETE", "/k", "").header.Get("Hearsay-Version")
-	missing := c.do("GET", "/k", "")
-	if v := missing.header.Get("Hearsay-Version"); !strings.HasPrefix(missing.status, "404") || deleted == "" || v != deleted {
-		t.Errorf("a read after the deletion %q is %s with version %q", deleted, missing.status, v)
+	if deleted == "" {
+		t.Error("a deletion has no version")
 	}
+	c.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, "Hearsay-Version", deleted)
 	refused := c.want("405 Method Not Allowed", "", "POST", "/k", "").header
 	hijacked := c.want("400 Invalid cache_ttl of 1. Cache TTL must be at least 30.", "", "GET", "/k?cache_ttl=1", "").header
 	for _, h := range []http.Header{put, get, refused, hijacked} {

@@ -9,8 +9,8 @@ import (
 func TestEveryResponseHasABookmark(t *testing.T) {
 	c := dev(t)
 	key := c.backend.BookmarkKey()
-	bookmark := ""
-	var had store.Bookmark
+	var session []string // the header of the next request
+	var previous store.Bookmark
 	for _, step := range []struct {
 		method, path, body string
 		writes             bool
@@ -23,20 +23,25 @@ func TestEveryResponseHasABookmark(t *testing.T) {
 		{"DELETE", "/k", "", true, "200 OK"},
 		{"GET", "/k", "", false, "404 Not Found"},
 	} {
-		got := c.do(step.method, step.path, step.body, "Hearsay-Bookmark", bookmark)
-		if bookmark == "" {
-			got = c.do(step.method, step.path, step.body)
+		got := c.do(step.method, step.path, step.body, session...)
+		if got.status != step.status {
+			t.Fatalf("%s %s: %s, want %s", step.method, step.path, got.status, step.status)
 		}
-		bookmark = got.header.Get("Hearsay-Bookmark")
+		bookmark := got.header.Get("Hearsay-Bookmark")
+		session = []string{"Hearsay-Bookmark", bookmark}
 		b, err := key.Open(bookmark)
-		if err != nil || got.status != step.status || len(b.Dots) != 1 {
-			t.Fatalf("%s %s: %s with bookmark %+v, %v, want %s with one dot", step.method, step.path, got.status, b, err, step.status)
+		if err != nil || len(b.Dots) != 1 {
+			t.Fatalf("%s %s: bookmark %+v, %v, want one that names one write", step.method, step.path, b, err)
 		}
-		if more := b.MaxTimestamp().Compare(had.MaxTimestamp()) > 0; more != step.writes {
-			t.Errorf("%s %s: bookmark %+v after %+v, want a later one: %v", step.method, step.path, b, had, step.writes)
+		if later := b.MaxTimestamp().Compare(previous.MaxTimestamp()) > 0; later != step.writes {
+			t.Errorf("%s %s: bookmark %+v after %+v, want a later one: %v", step.method, step.path, b, previous, step.writes)
 		}
-		had = b
+		previous = b
 	}
+}
+
+func TestInvalidBookmarkIsRefused(t *testing.T) {
+	c := dev(t)
 	c.want("400 Invalid Hearsay-Bookmark: not a bookmark of this cluster: damaged or truncated. Leave it out to start a new session.",
 		"", "GET", "/k", "", "Hearsay-Bookmark", "x")
 }

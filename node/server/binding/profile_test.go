@@ -19,18 +19,13 @@ func workersKV(t *testing.T, cfg profile.Config) testClient {
 	return startOn(t, apitest.NewWithProfile(t, cfg), api.Options{CreateNamespaces: true})
 }
 
-func (r response) wantHeader(t *testing.T, name, value string) response {
-	t.Helper()
-	if got := r.header.Get(name); got != value {
-		t.Errorf("%s is %q, want %q", name, got, value)
-	}
-	return r
-}
-
-// A node without peers has stale gets only if its own writes are unpromised.
+// A node without peers returns stale values only under profile.Unpromised, where it does not show a client's
+// own writes at once.
 func TestCache(t *testing.T) {
 	const status = "CF-Cache-Status"
 	c := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
+
+	// The absence of a key is cached for 60 s, whichever way it is read.
 	c.want("404 Not Found", "", "GET", "/k", "").wantHeader(t, status, "MISS").wantHeader(t, "Hearsay-Profile", "workers-kv")
 	put := c.want("200 OK", "", "PUT", "/k", "1")
 	c.backend.Advance(59 * time.Second)
@@ -40,10 +35,12 @@ func TestCache(t *testing.T) {
 	c.want("404 Not Found", "", "GET", "/mf/demo", "", "MF-URL", "https://fake-host/k").wantHeader(t, status, "HIT")
 	c.want("200 OK", `{"k":null}`+"\n", "POST", "/bulk/get", `{"keys":["k"]}`)
 
+	// A read with a condition bypasses the cache.
 	c.want("200 OK", "1", "GET", "/k", "", "Hearsay-Bookmark", put.header.Get("Hearsay-Bookmark"))
 	c.want("200 OK", "1", "GET", "/k", "", "Hearsay-Max-Staleness", "5")
 	c.want("200 OK", "1", "GET", "/k", "", "Hearsay-On-Stale", "refuse")
 
+	// The cache_ttl of each read says how old a cached value may be.
 	c.backend.Advance(time.Second)
 	c.want("200 OK", "1", "GET", "/k?cache_ttl=999999999999999", "").wantHeader(t, status, "MISS")
 	c.want("200 OK", "", "PUT", "/k?expiration_ttl=200", "2")
@@ -51,6 +48,8 @@ func TestCache(t *testing.T) {
 	c.want("200 OK", "1", "GET", "/k?cache_ttl=101", "")
 	c.backend.Advance(time.Second)
 	c.want("200 OK", "2", "GET", "/k?cache_ttl=3600", "")
+
+	// A cached value still expires on time, 200 s after its put.
 	c.backend.Advance(99 * time.Second)
 	c.want("404 Not Found", "", "GET", "/k?cache_ttl=3600", "").wantHeader(t, status, "HIT")
 }
@@ -78,8 +77,11 @@ func TestListLagsBehindOwnWrite(t *testing.T) {
 			if seconds, err := strconv.ParseFloat(got.header.Get("Hearsay-Staleness"), 64); err != nil || seconds < 20 {
 				t.Errorf("Hearsay-Staleness is %v, %v; want at least the 20 s since the write", seconds, err)
 			}
-			if len(stale) != 1 || stale[0].Key.Name != "k" || !stale[0].List {
-				t.Errorf("the stale reads are %v, want the list of k", stale)
+			if len(stale) != 1 {
+				t.Fatalf("the stale reads are %v, want one", stale)
+			}
+			if s := stale[0]; s.Key.Name != "k" || !s.List {
+				t.Errorf("the stale read is %v, want the list of k", s)
 			}
 
 			for _, condition := range [][]string{
@@ -98,13 +100,13 @@ func TestListLagsBehindOwnWrite(t *testing.T) {
 func TestOneWriteASecond(t *testing.T) {
 	c := workersKV(t, profile.Config{})
 	c.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
-	c.backend.Advance(time.Second - 1)
-	c.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first")
+	c.backend.Advance(time.Second - time.Nanosecond)
+	c.want("200 OK", "", "PUT", "/k", "1", "Hearsay-Request", "first") // a retry is not a second write
 	c.want("429 Too Many Requests", "", "PUT", "/k", "2").wantHeader(t, "Retry-After", "1")
 	c.want("429 Too Many Requests", "", "DELETE", "/k", "")
 	c.want("200 OK", "1", "GET", "/k", "")
 
-	c.backend.Advance(1)
+	c.backend.Advance(time.Nanosecond)
 	var accepted atomic.Int32
 	var writers sync.WaitGroup
 	for range 8 {
@@ -123,7 +125,8 @@ func TestOneWriteASecond(t *testing.T) {
 
 func TestQuota(t *testing.T) {
 	c := workersKV(t, profile.Config{Quota: profile.Quota{1, 1, 1, 1}})
-	c.backend.Advance(24*time.Hour - apitest.Epoch*time.Second%(24*time.Hour)) // to midnight
+	sinceMidnight := apitest.Epoch * time.Second % (24 * time.Hour)
+	c.backend.Advance(24*time.Hour - sinceMidnight)
 	requests := []struct{ method, path, operation string }{
 		{"GET", "/absent", "get"},
 		{"PUT", "/a", "put"},
@@ -136,18 +139,18 @@ func TestQuota(t *testing.T) {
 				t.Errorf("day %d: the first %v got %s", day, q, got.status)
 			}
 		}
-		c.backend.Advance(24*time.Hour - 1)
+		c.backend.Advance(24*time.Hour - time.Nanosecond)
 		for _, q := range requests {
 			got := c.want("429 KV "+q.operation+"() limit exceeded for the day.", "", q.method, q.path, "")
 			if !strings.Contains(got.body, "10048") {
 				t.Errorf("day %d: the second %v got %s, want code 10048", day, q, got.body)
 			}
 		}
-		c.backend.Advance(1)
+		c.backend.Advance(time.Nanosecond)
 	}
 }
 
-func TestTooSoonIsFree(t *testing.T) {
+func TestRateLimitedWriteUsesNoQuota(t *testing.T) {
 	c := workersKV(t, profile.Config{Quota: profile.Quota{profile.Writes: 2}})
 	c.want("200 OK", "", "PUT", "/k", "1")
 	c.want("429 Too Many Requests", "", "PUT", "/k", "2")

@@ -36,14 +36,15 @@ func TestEveryResponseHasABookmark(t *testing.T) {
 		{"PUT", ns, `{"title":"renamed"}`},
 		{"POST", "", `{"title":"another"}`},
 	} {
-		b := bookmark(write.method, write.path, write.body, 200)
-		if seq := b.Dots[0].Seq; seq <= last {
+		seq := bookmark(write.method, write.path, write.body, 200).Dots[0].Seq
+		if seq <= last {
 			t.Errorf("%s %s: bookmark of write %d after %d", write.method, write.path, seq, last)
-		} else {
-			last = seq
 		}
+		last = seq
 	}
-	k := bookmark("GET", ns+"/values/k", "", 200)
+	ofK := bookmark("GET", ns+"/values/k", "", 200)
+	// A bookmark that already names the last write must not go back.
+	upToDate := key.Seal(ofK.WithWrite(store.Version{Timestamp: ofK.MaxTimestamp(), Origin: ofK.Dots[0].Origin}, last))
 	for _, read := range []struct {
 		method, path, body string
 		code               int
@@ -55,12 +56,13 @@ func TestEveryResponseHasABookmark(t *testing.T) {
 		{"GET", ns + "/metadata/k", "", 200},
 		{"POST", ns + "/bulk/get", `{"keys":["a"]}`, 200},
 	} {
-		if b := bookmark(read.method, read.path, read.body, read.code); b.Dots[0].Seq < k.Dots[0].Seq {
-			t.Errorf("%s %s: bookmark of write %d, want the rename's at least, %d", read.method, read.path, b.Dots[0].Seq, k.Dots[0].Seq)
+		got := bookmark(read.method, read.path, read.body, read.code).Dots[0].Seq
+		if least := ofK.Dots[0].Seq; got < least {
+			t.Errorf("%s %s: bookmark of write %d, want at least that of the rename, %d", read.method, read.path, got, least)
 		}
-		had := key.Seal(k.WithWrite(store.Version{Timestamp: k.MaxTimestamp(), Origin: k.Dots[0].Origin}, last))
-		if b := bookmark(read.method, read.path, read.body, read.code, "Hearsay-Bookmark", had); b.Dots[0].Seq != last {
-			t.Errorf("%s %s with a bookmark of write %d: one of write %d", read.method, read.path, last, b.Dots[0].Seq)
+		got = bookmark(read.method, read.path, read.body, read.code, "Hearsay-Bookmark", upToDate).Dots[0].Seq
+		if got != last {
+			t.Errorf("%s %s: bookmark of write %d, want the one of the request, %d", read.method, read.path, got, last)
 		}
 	}
 }
@@ -71,13 +73,13 @@ func TestWritesCarryTheirBookmark(t *testing.T) {
 	key := c.backend.BookmarkKey()
 	ns := c.create("notes")
 	first := c.do("PUT", ns+"/values/first", "v")
-	had, err := key.Open(first.header.Get("Hearsay-Bookmark"))
+	seen, err := key.Open(first.header.Get("Hearsay-Bookmark"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	// The node has every write up to the resolved timestamp.
-	had.Through = had.MaxTimestamp()
-	had.Dots = nil
+	seen.Through = seen.MaxTimestamp()
+	seen.Dots = nil
 	c.backend.Advance(time.Second)
 	c.backend.Step()
 	for _, write := range []struct{ method, path, body string }{
@@ -86,14 +88,14 @@ func TestWritesCarryTheirBookmark(t *testing.T) {
 		{"POST", ns + "/bulk/delete", `["k"]`},
 		{"DELETE", ns + "/values/k", ""},
 	} {
-		if got := c.do(write.method, write.path, write.body, "Hearsay-Bookmark", key.Seal(had)); got.code != 200 {
+		if got := c.do(write.method, write.path, write.body, "Hearsay-Bookmark", key.Seal(seen)); got.code != 200 {
 			t.Fatalf("%s %s: %d %s", write.method, write.path, got.code, got.body)
 		}
 		v := c.backend.View()
 		e, err := v.ReadView.Entries.Get(store.Key{Namespace: strings.TrimPrefix(ns, "/"), Name: "k"})
 		v.Close()
-		if err != nil || !e.Bookmark.Equal(had) {
-			t.Errorf("%s %s: the entry says that its writer had seen %+v (%v), want %+v", write.method, write.path, e, err, had)
+		if err != nil || !e.Bookmark.Equal(seen) {
+			t.Errorf("%s %s: the entry says that its writer had seen %+v (%v), want %+v", write.method, write.path, e, err, seen)
 		}
 	}
 	if got := c.do("PUT", ns+"/values/k", "v", "Hearsay-Bookmark", "x"); got.code != 400 {

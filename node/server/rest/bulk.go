@@ -46,7 +46,7 @@ func (req request) readBulk() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	elements := bytes.Count(body, []byte(",")) + 1
+	elements := bytes.Count(body, []byte(",")) + 1 // an upper bound
 	return body, budget.Reserve(req.r.Context(), bulkWriteBytes(int64(cap(body)), elements))
 }
 
@@ -65,7 +65,7 @@ func (req request) bulkWrite(what string, parse func(rawjson.Value) (item, error
 	if err := api.RefuseRequestID(req.r.Header); err != nil {
 		return nil, err
 	}
-	if err := req.CheckEarly(req.r, req.live); err != nil {
+	if err := req.CheckEarly(req.r, req.checkNamespace); err != nil {
 		return nil, err
 	}
 	body, err := req.readBulk()
@@ -123,7 +123,7 @@ func (req request) failPartly(ws []node.Write, written int, err error) {
 
 // planItems returns the write for each item, or an error that names the first invalid item.
 func (req request) planItems(v *kv.View, items []item, write itemWriter) (ws []node.Write, err error) {
-	if _, err := req.live(v); err != nil {
+	if _, err := req.checkNamespace(v); err != nil {
 		return nil, err
 	}
 	ws = make([]node.Write, len(items))
@@ -189,7 +189,7 @@ func (req request) bulkGet() (any, error) {
 	if err := api.ReadJSON(req.r, api.MaxBulkGetBody, &body, invalid); err != nil {
 		return nil, err
 	}
-	return responded{}, req.BulkGet(req.w, req.r, req.live, kv.BulkGet{Keys: body.Keys, Type: body.Type}, api.BulkFormat{
+	return responded{}, req.BulkGet(req.w, req.r, req.checkNamespace, kv.BulkGet{Keys: body.Keys, Type: body.Type}, api.BulkFormat{
 		Metadata:   body.WithMetadata,
 		Expiration: body.WithMetadata,
 		Before:     successPrefix + `{"values":`,

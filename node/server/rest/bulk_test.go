@@ -27,6 +27,8 @@ func TestBulk(t *testing.T) {
 	if got := c.do("GET", ns+"/values/b", ""); got.body != "\x00\xff" || got.header.Get("Expiration") != "1900000000" {
 		t.Errorf("b is %q and expires %s, want what base64 said and 1900000000", got.body, got.header.Get("Expiration"))
 	}
+
+	// Bulk gets, also with metadata, of invalid UTF-8, and as JSON.
 	c.want(`{"values":{"d":"the last one wins","absent":null,"a":"text"}}`,
 		"POST", ns+"/bulk/get", `{"keys":["d","absent","a","d"]}`)
 	const withMetadata = `{"values":{"a":{"value":"text","metadata":{"m":1},"expiration":%d},"c":{"value":"1","metadata":null}}}`
@@ -37,6 +39,7 @@ func TestBulk(t *testing.T) {
 	c.want("null", "DELETE", ns+"/values/cut", "")
 	c.want(`{"values":{"c":1}}`, "POST", ns+"/bulk/get", `{"keys":["c"],"type":"json"}`)
 
+	// Both routes for bulk deletes, and an empty list.
 	c.want(`{"successful_key_count":2,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", `["a","absent"]`)
 	c.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "POST", ns+"/bulk/delete", `["b"]`)
 	c.want(`{"successful_key_count":0,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", `[]`)
@@ -224,7 +227,7 @@ func TestBulkRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c := testClient{t: t, backend: c.backend, url: c.url}
+			c := c.in(t)
 			c.refused(tt.status, tt.code, tt.message, tt.method, ns+tt.path, tt.body)
 		})
 	}
@@ -255,7 +258,7 @@ func TestBulkBodyIsBounded(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
 	const limit = 100_000_000
-	list := `["k"` + strings.Repeat(" ", limit-5) + `]`
+	list := `["k"` + strings.Repeat(" ", limit-len(`["k"]`)) + `]`
 	c.want(`{"successful_key_count":1,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", list)
 	c.refused(413, 10012, "bulk delete: 'the body must be at most 100000000 bytes'", "DELETE", ns+"/bulk", " "+list)
 }
@@ -284,7 +287,7 @@ func TestBulkGoesInSlices(t *testing.T) {
 func TestBulkListsFailedKeys(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
-	keys := make([]string, 1002)
+	keys := make([]string, 1002) // the first slice, which succeeds, and two more
 	for i := range keys {
 		keys[i] = fmt.Sprintf(`"k%04d"`, i)
 	}

@@ -87,7 +87,8 @@ func nextPart(form *multipart.Reader, body *io.LimitedReader) (*multipart.Part, 
 	body.N = maxPartHeader
 	part, err := form.NextRawPart() // a value must never be transfer-decoded
 	if body.N == 0 {
-		return nil, fmt.Errorf("the header of a part is too long; keep it below %d KiB", maxPartHeader/2>>10)
+		const safeKiB = maxPartHeader / 2 / 1024 // the other half may be read-ahead
+		return nil, fmt.Errorf("the header of a part is too long; keep it below %d KiB", safeKiB)
 	}
 	body.N = math.MaxInt64
 	return part, err

@@ -9,14 +9,6 @@ import (
 	"hearsay/node/server/api"
 )
 
-// wantFailure checks that r is an error with the status, and that its body contains part.
-func (r response) wantFailure(t *testing.T, status int, part string) {
-	t.Helper()
-	if r.code != status || !strings.Contains(r.body, `"success":false`) || !strings.Contains(r.body, part) {
-		t.Errorf("got %d %.300s, want a failure with status %d and %s", r.code, r.body, status, part)
-	}
-}
-
 func TestUnconfirmedWriteFails(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
@@ -61,9 +53,11 @@ func TestNamespaceOperationsCanBeRetried(t *testing.T) {
 		first := c.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
 		c.backend.Advance(time.Second)
 		retry := c.do(method, path, body, "Hearsay-Request", id, "Hearsay-Write", "region")
-		if first.code != 200 || retry.code != 200 || retry.body != first.body {
-			t.Errorf("%s %s is %d %s, and its retry %d %s; want the same success",
-				method, path, first.code, first.body, retry.code, retry.body)
+		if first.code != 200 {
+			t.Fatalf("%s %s is %d %s, want 200", method, path, first.code, first.body)
+		}
+		if retry.code != 200 || retry.body != first.body {
+			t.Errorf("the retry of %s %s is %d %s, want the same as the first, %s", method, path, retry.code, retry.body, first.body)
 		}
 	}
 	twice("create", "POST", "", `{"title":"new"}`)

@@ -30,8 +30,8 @@ func toNamespace(n kv.Namespace) namespace {
 	return namespace{ID: n.ID, Title: n.Title, SupportsURLEncoding: true}
 }
 
-// pages is the result_info of a paginated list.
-type pages struct {
+// pageInfo is the result_info of a paginated list.
+type pageInfo struct {
 	Page       int `json:"page"`
 	PerPage    int `json:"per_page"`
 	Count      int `json:"count"`
@@ -108,7 +108,7 @@ func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
 	for i := range shown {
 		shown[i] = at(first + i)
 	}
-	info := pages{
+	info := pageInfo{
 		Page:       page,
 		PerPage:    perPage,
 		Count:      len(shown),
@@ -138,7 +138,7 @@ func parseCount(q url.Values, name string, fallback, limit int) (int, error) {
 
 func (req request) getNamespace() (any, error) {
 	n, err := api.Read(req.w, req.r, req.Backend, func(v *kv.View) (kv.Namespace, error) {
-		if _, err := req.live(v); err != nil {
+		if _, err := req.checkNamespace(v); err != nil {
 			return kv.Namespace{}, err
 		}
 		return v.Namespace(req.namespace)

@@ -1,8 +1,8 @@
 package rest_test
 
 import (
-	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -62,11 +62,10 @@ func TestTitleBodies(t *testing.T) {
 	}
 }
 
-// titles lists pages until an empty one, as clients do.
-func (c testClient) titles(query string) (all []string) {
+// titles lists pages until an empty one, as clients do. total is the number of namespaces.
+func (c testClient) titles(query string, total int) (all []string) {
 	c.t.Helper()
 	for page := 1; page < 100; page++ {
-		got := c.do("GET", fmt.Sprintf("?%s&page=%d", query, page), "")
 		var env struct {
 			Result []struct{ Title string }
 			Info   struct {
@@ -77,12 +76,17 @@ func (c testClient) titles(query string) (all []string) {
 				TotalPages int `json:"total_pages"`
 			} `json:"result_info"`
 		}
-		if err := json.Unmarshal([]byte(got.body), &env); err != nil || got.code != 200 || env.Result == nil {
-			c.t.Fatalf("page %d: %d %s", page, got.code, got.body)
+		c.decode("GET", fmt.Sprintf("?%s&page=%d", query, page), "", &env)
+		if env.Result == nil {
+			c.t.Fatalf("page %d is null, want a list", page)
 		}
-		i := env.Info
-		if i.Page != page || i.Count != len(env.Result) || i.TotalCount != 5 || i.TotalPages != (5+i.PerPage-1)/i.PerPage {
-			c.t.Errorf("page %d of %q has the info %+v with %d results", page, query, i, len(env.Result))
+		want := env.Info
+		want.Page = page
+		want.Count = len(env.Result)
+		want.TotalCount = total
+		want.TotalPages = (total + want.PerPage - 1) / want.PerPage
+		if env.Info != want {
+			c.t.Errorf("page %d of %q has the info %+v, want %+v", page, query, env.Info, want)
 		}
 		if len(env.Result) == 0 {
 			return all
@@ -106,12 +110,8 @@ func TestListNamespaces(t *testing.T) {
 	for _, title := range []string{"e", "b", "a", "d", "c"} {
 		byID[c.create(title)] = title
 	}
-	var ids, inOrder []string
-	for id := range byID {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	for _, id := range ids {
+	var inOrder []string
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		inOrder = append(inOrder, byID[id])
 	}
 	reversed := slices.Clone(inOrder)
@@ -129,10 +129,15 @@ func TestListNamespaces(t *testing.T) {
 		{"per_page=2&order=title&direction=desc", []string{"e", "d", "c", "b", "a"}},
 	}
 	for _, tt := range tests {
-		if got := c.titles(tt.query); !slices.Equal(got, tt.want) {
+		if got := c.titles(tt.query, len(byID)); !slices.Equal(got, tt.want) {
 			t.Errorf("list by %q = %q, want %q", tt.query, got, tt.want)
 		}
 	}
+	c.want("[]", "GET", "?page=1073741824&per_page=1000", "") // both at their limits
+}
+
+func TestListNamespacesRefuses(t *testing.T) {
+	c := start(t, api.Options{})
 	for query, message := range map[string]string{
 		"page=0":          "page must be a number from 1 to 1073741824",
 		"page=9999999999": "page must be a number from 1 to 1073741824",
@@ -146,5 +151,4 @@ func TestListNamespaces(t *testing.T) {
 	} {
 		c.refused(400, 10012, "list namespaces: '"+message+"'", "GET", "?"+query, "")
 	}
-	c.want("[]", "GET", "?page=1073741824&per_page=1000", "")
 }

@@ -27,7 +27,7 @@ func (req request) scope(v *kv.View) (string, error) {
 	if req.namespace == "" {
 		return profile.Cluster, nil
 	}
-	return req.live(v)
+	return req.checkNamespace(v)
 }
 
 func (req request) getProfile() (any, error) {

@@ -10,7 +10,7 @@ import (
 // namespace. A proxy can use Resource to understand a request exactly as a node will.
 func Resource(r *http.Request) (namespace, resource, key string) {
 	rt, err := parseRoute(r.URL.EscapedPath())
-	resource, ok := strings.CutPrefix(rt.pattern, namespaces+"/{id}/")
+	resource, ok := strings.CutPrefix(rt.pattern, namespacesPath+"/{id}/")
 	if err != nil || !ok {
 		return "", "", ""
 	}

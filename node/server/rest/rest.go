@@ -29,16 +29,6 @@ type route struct {
 	key       string
 }
 
-// live is an api.Namespace. It returns the route's namespace ID, or an error if
-// there is no such live namespace or the token does not cover it.
-func (req request) live(v *kv.View) (id string, err error) {
-	if err := auth.CheckNamespace(req.r, v, req.namespace); err != nil {
-		return "", err
-	}
-	req.Backend.Profiles().SetHeader(req.w.Header(), req.namespace)
-	return req.namespace, nil
-}
-
 // A request bundles an HTTP request with its parsed route and its response
 // writer.
 type request struct {
@@ -46,6 +36,16 @@ type request struct {
 	route
 	w http.ResponseWriter
 	r *http.Request
+}
+
+// checkNamespace is an api.Namespace. It returns the route's namespace ID, or an error if
+// there is no such live namespace or the token does not cover it.
+func (req request) checkNamespace(v *kv.View) (id string, err error) {
+	if err := auth.CheckNamespace(req.r, v, req.namespace); err != nil {
+		return "", err
+	}
+	req.Backend.Profiles().SetHeader(req.w.Header(), req.namespace)
+	return req.namespace, nil
 }
 
 // An endpoint handles one method on one path. serve returns the result to put
@@ -68,8 +68,8 @@ type paged struct {
 type responded struct{}
 
 const (
-	namespaces     = "/accounts/{account}/storage/kv/namespaces"
-	clusterProfile = "/accounts/{account}/storage/kv/profile"
+	namespacesPath     = "/accounts/{account}/storage/kv/namespaces"
+	clusterProfilePath = "/accounts/{account}/storage/kv/profile"
 )
 
 // Fixed responses for the account endpoints, which clients call before they
@@ -104,38 +104,38 @@ var endpoints = map[string]map[string]endpoint{
 	"/accounts":           {"GET": {rule: auth.NeedToken, serve: listOf(account)}},
 	"/user":               {"GET": {rule: auth.NeedToken, serve: always(user)}},
 	"/user/tokens/verify": {"GET": {rule: auth.NeedToken, serve: always(token)}},
-	namespaces: {
+	namespacesPath: {
 		"GET":  {rule: auth.NeedReadOrWrite, op: "list namespaces", serve: request.listNamespaces},
 		"POST": {rule: auth.NeedWrite, serve: request.createNamespace},
 	},
-	namespaces + "/{id}": {
+	namespacesPath + "/{id}": {
 		"GET":    {rule: auth.NeedReadOrWrite, op: "get namespace", serve: request.getNamespace},
 		"PUT":    {rule: auth.NeedWriteAll, serve: request.renameNamespace},
 		"DELETE": {rule: auth.NeedWriteAll, serve: request.deleteNamespace},
 	},
-	namespaces + "/{id}/keys": {
+	namespacesPath + "/{id}/keys": {
 		"GET": {rule: auth.NeedRead, op: "list keys", serve: request.listKeys},
 	},
-	namespaces + "/{id}/values/{key}": {
+	namespacesPath + "/{id}/values/{key}": {
 		"GET":    {rule: auth.NeedRead, op: "get", serve: request.getValue},
 		"PUT":    {rule: auth.NeedWrite, op: "put", serve: request.putValue},
 		"DELETE": {rule: auth.NeedWrite, op: "remove key", serve: request.deleteValue},
 	},
-	namespaces + "/{id}/metadata/{key}": {
+	namespacesPath + "/{id}/metadata/{key}": {
 		"GET": {rule: auth.NeedRead, op: "get", serve: request.getMetadata},
 	},
-	namespaces + "/{id}/bulk": {
+	namespacesPath + "/{id}/bulk": {
 		"PUT":    {rule: auth.NeedWrite, op: "bulk put", serve: request.bulkPut},
 		"DELETE": {rule: auth.NeedWrite, op: "bulk delete", serve: request.bulkDelete},
 	},
-	namespaces + "/{id}/bulk/delete": {
+	namespacesPath + "/{id}/bulk/delete": {
 		"POST": {rule: auth.NeedWrite, op: "bulk delete", serve: request.bulkDelete},
 	},
-	namespaces + "/{id}/bulk/get": {
+	namespacesPath + "/{id}/bulk/get": {
 		"POST": {rule: auth.NeedRead, op: "bulk get keys", serve: request.bulkGet},
 	},
-	namespaces + "/{id}/profile": profileEndpoints,
-	clusterProfile:               profileEndpoints,
+	namespacesPath + "/{id}/profile": profileEndpoints,
+	clusterProfilePath:               profileEndpoints,
 }
 
 // Routes returns the method and the path of every endpoint, such as
@@ -209,7 +209,7 @@ func parseRoute(path string) (route, error) {
 	}
 	accountID, below, _ := strings.Cut(below, "/")
 	if below == "storage/kv/profile" {
-		return route{pattern: clusterProfile}, nil
+		return route{pattern: clusterProfilePath}, nil
 	}
 	below, ok = strings.CutPrefix(below, "storage/kv/namespaces")
 	switch {
@@ -218,7 +218,7 @@ func parseRoute(path string) (route, error) {
 	case accountID == "":
 		return route{}, misrouted(path)
 	case below == "" || below == "/":
-		return route{pattern: namespaces}, nil
+		return route{pattern: namespacesPath}, nil
 	case below[0] != '/':
 		return route{}, nil
 	}
@@ -228,17 +228,17 @@ func parseRoute(path string) (route, error) {
 		return route{}, misrouted(path)
 	}
 	if !more {
-		return route{pattern: namespaces + "/{id}", namespace: ns}, nil
+		return route{pattern: namespacesPath + "/{id}", namespace: ns}, nil
 	}
 	kind, escaped, _ := strings.Cut(below, "/")
 	if kind != "values" && kind != "metadata" {
-		return route{pattern: namespaces + "/{id}/" + below, namespace: ns}, nil
+		return route{pattern: namespacesPath + "/{id}/" + below, namespace: ns}, nil
 	}
 	key, err := url.PathUnescape(escaped)
 	if err != nil {
 		return route{}, api.Invalid("Could not URL-decode key name")
 	}
-	return route{pattern: namespaces + "/{id}/" + kind + "/{key}", namespace: ns, key: key}, nil
+	return route{pattern: namespacesPath + "/{id}/" + kind + "/{key}", namespace: ns, key: key}, nil
 }
 
 // misrouted returns the error for a path whose account ID or namespace ID is

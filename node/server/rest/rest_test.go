@@ -31,6 +31,12 @@ func start(t *testing.T, opt api.Options) testClient {
 	return testClient{t: t, backend: b, url: srv.URL}
 }
 
+// in returns a copy of c that reports to the subtest t.
+func (c testClient) in(t *testing.T) testClient {
+	c.t = t
+	return c
+}
+
 type response struct {
 	code   int
 	body   string
@@ -74,8 +80,15 @@ func (c testClient) want(result, method, path, body string, header ...string) re
 		Result   json.RawMessage
 	}
 	err := json.Unmarshal([]byte(got.body), &env)
-	if got.code != 200 || err != nil || !env.Success || env.Errors == nil || env.Messages == nil || string(env.Result) != result {
-		c.t.Errorf("%s %s: %d %s, want the result %s", method, path, got.code, got.body, result)
+	switch {
+	case err != nil || got.code != 200:
+		c.t.Errorf("%s %s: %d %s, want 200 with an envelope", method, path, got.code, got.body)
+	case !env.Success:
+		c.t.Errorf("%s %s: %s, want a success", method, path, got.body)
+	case env.Errors == nil || env.Messages == nil:
+		c.t.Errorf("%s %s: %s, want lists of errors and messages instead of null", method, path, got.body)
+	case string(env.Result) != result:
+		c.t.Errorf("%s %s has the result %s, want %s", method, path, env.Result, result)
 	}
 	return got
 }
@@ -94,15 +107,40 @@ func (c testClient) refused(status, code int, message, method, path, body string
 	}
 }
 
+// wantFailure checks that r is an error with the status, and that its body contains part.
+func (r response) wantFailure(t *testing.T, status int, part string) {
+	t.Helper()
+	if r.code != status {
+		t.Errorf("got %d %.300s, want the status %d", r.code, r.body, status)
+	}
+	for _, want := range []string{`"success":false`, part} {
+		if !strings.Contains(r.body, want) {
+			t.Errorf("got %.300s, want %s in it", r.body, want)
+		}
+	}
+}
+
+// decode sends a request that must succeed, and decodes the response into envelope.
+func (c testClient) decode(method, path, body string, envelope any) {
+	c.t.Helper()
+	got := c.do(method, path, body)
+	if got.code != 200 {
+		c.t.Fatalf("%s %s: %d %s, want 200", method, path, got.code, got.body)
+	}
+	if err := json.Unmarshal([]byte(got.body), envelope); err != nil {
+		c.t.Fatalf("%s %s: %v in %s", method, path, err, got.body)
+	}
+}
+
 // create returns the relative path of a new namespace.
 func (c testClient) create(title string) string {
 	c.t.Helper()
-	got := c.do("POST", "", fmt.Sprintf(`{"title":%q}`, title))
 	var env struct {
 		Result struct{ ID string }
 	}
-	if err := json.Unmarshal([]byte(got.body), &env); err != nil || got.code != 200 || env.Result.ID == "" {
-		c.t.Fatalf("create %q: %d %s, want a namespace", title, got.code, got.body)
+	c.decode("POST", "", fmt.Sprintf(`{"title":%q}`, title), &env)
+	if env.Result.ID == "" {
+		c.t.Fatalf("create %q: the namespace has no ID", title)
 	}
 	return "/" + env.Result.ID
 }
@@ -130,23 +168,24 @@ func TestRoutes(t *testing.T) {
 func TestEmptyIdentifiers(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
-	const none, some = "/client/v4/accounts//storage/kv/namespaces", base + "/"
+	const noAccount = "/client/v4/accounts//storage/kv/namespaces"
+	const noNamespace = base + "/"
 	for _, request := range []struct{ method, path, body string }{
-		{"GET", none, ""},
-		{"POST", none, `{"title":"t"}`},
-		{"GET", none + ns, ""},
-		{"PUT", none + ns, `{"title":"t"}`},
-		{"DELETE", none + ns, ""},
-		{"GET", none + ns + "/keys", ""},
-		{"GET", none + ns + "/values/k", ""},
-		{"PUT", none + ns + "/values/k", "v"},
-		{"DELETE", none + ns + "/values/k", ""},
-		{"GET", none + ns + "/metadata/k", ""},
-		{"PUT", none + ns + "/bulk", `[{"key":"k","value":"v"}]`},
-		{"POST", none + ns + "/bulk/get", `{"keys":["k"]}`},
-		{"GET", some + "/keys", ""},
-		{"PUT", some + "/values/k", "v"},
-		{"POST", some + "/bulk/delete", `["k"]`},
+		{"GET", noAccount, ""},
+		{"POST", noAccount, `{"title":"t"}`},
+		{"GET", noAccount + ns, ""},
+		{"PUT", noAccount + ns, `{"title":"t"}`},
+		{"DELETE", noAccount + ns, ""},
+		{"GET", noAccount + ns + "/keys", ""},
+		{"GET", noAccount + ns + "/values/k", ""},
+		{"PUT", noAccount + ns + "/values/k", "v"},
+		{"DELETE", noAccount + ns + "/values/k", ""},
+		{"GET", noAccount + ns + "/metadata/k", ""},
+		{"PUT", noAccount + ns + "/bulk", `[{"key":"k","value":"v"}]`},
+		{"POST", noAccount + ns + "/bulk/get", `{"keys":["k"]}`},
+		{"GET", noNamespace + "/keys", ""},
+		{"PUT", noNamespace + "/values/k", "v"},
+		{"POST", noNamespace + "/bulk/delete", `["k"]`},
 	} {
 		message := "Could not route to " + request.path + ", perhaps your object identifier is invalid?"
 		c.refused(400, 7003, message, request.method, request.path, request.body)
@@ -209,8 +248,14 @@ func TestResponsesNameNodeAndVersion(t *testing.T) {
 	get := c.do("GET", ns+"/values/k", "").header
 	metadata := c.want("null", "GET", ns+"/metadata/k", "").header
 	version := put.Get("Hearsay-Version")
-	if version == "" || get.Get("Hearsay-Version") != version || metadata.Get("Hearsay-Version") != version {
-		t.Errorf("version is %q when written, %q and %q when read", version, get.Get("Hearsay-Version"), metadata.Get("Hearsay-Version"))
+	if version == "" {
+		t.Error("a write has no version")
+	}
+	if got := get.Get("Hearsay-Version"); got != version {
+		t.Errorf("the value has the version %q, want %q", got, version)
+	}
+	if got := metadata.Get("Hearsay-Version"); got != version {
+		t.Errorf("the metadata has the version %q, want %q", got, version)
 	}
 	deleted := c.want("null", "DELETE", ns+"/values/k", "").header.Get("Hearsay-Version")
 	if got := c.do("GET", ns+"/values/k", "").header.Get("Hearsay-Version"); got != deleted {

@@ -23,10 +23,9 @@ func TestReadsRespectMaxStaleness(t *testing.T) {
 	}
 	for _, read := range reads {
 		got := c.do(read.method, read.path, read.body, "Hearsay-Max-Staleness", "10", "Hearsay-Wait", "0")
-		const reason = "may be missing writes from the last 10.5s"
-		if got.code != 503 || !strings.Contains(got.body, reason) || got.header.Get("Retry-After") == "" {
-			t.Errorf("%s %s with a limit of 10 s: %d %s, want 503 with the reason and Retry-After",
-				read.method, read.path, got.code, got.body)
+		got.wantFailure(t, 503, "may be missing writes from the last 10.5s")
+		if got.header.Get("Retry-After") == "" {
+			t.Errorf("%s %s with a limit of 10 s has no Retry-After", read.method, read.path)
 		}
 		got = c.do(read.method, read.path, read.body, "Hearsay-Max-Staleness", "10.5", "Hearsay-Wait", "0")
 		if staleness := got.header.Get("Hearsay-Staleness"); got.code != 200 || staleness != "10.500" {

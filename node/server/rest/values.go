@@ -17,16 +17,16 @@ import (
 // with a separate request could return that of a different write.
 const headerMetadata = "Hearsay-Metadata"
 
-// A listed is a key in a listing.
-type listed struct {
+// A listedKey is a key in a listing.
+type listedKey struct {
 	Name       string          `json:"name"`
 	Expiration int64           `json:"expiration,omitempty"`
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
 }
 
-// cursors is the result_info of a key listing. Most clients read Cursor, but
+// cursorInfo is the result_info of a key listing. Most clients read Cursor, but
 // cloudflare-go v6.6 reads Cursors.After.
-type cursors struct {
+type cursorInfo struct {
 	Count   int    `json:"count"`
 	Cursor  string `json:"cursor"`
 	Cursors struct {
@@ -39,21 +39,21 @@ func (req request) listKeys() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	page, err := req.List(req.w, req.r, req.live, q, "limit")
+	page, err := req.List(req.w, req.r, req.checkNamespace, q, "limit")
 	if err != nil {
 		return nil, err
 	}
 	item := func(i int) any {
 		k := page.Keys[i]
-		return listed{Name: k.Name, Expiration: k.Expires, Metadata: k.Metadata}
+		return listedKey{Name: k.Name, Expiration: k.Expires, Metadata: k.Metadata}
 	}
-	info := cursors{Count: len(page.Keys), Cursor: page.Cursor}
+	info := cursorInfo{Count: len(page.Keys), Cursor: page.Cursor}
 	info.Cursors.After = page.Cursor
 	return paged{count: len(page.Keys), item: item, info: info}, nil
 }
 
 func (req request) entry() (*store.Entry, error) {
-	e, err := api.Find(req.Frontend, req.w, req.r, req.live, func(v *kv.View, id string) (*store.Entry, error) {
+	e, err := api.Find(req.Frontend, req.w, req.r, req.checkNamespace, func(v *kv.View, id string) (*store.Entry, error) {
 		e, err := v.Get(id, req.key)
 		return e, api.DescribeMissing(req.w.Header(), v, id, req.key, err)
 	})
@@ -96,7 +96,7 @@ func (req request) putValue() (any, error) {
 		return nil, err
 	}
 	p := kv.Put{Key: req.key, TTL: q.Get("expiration_ttl"), Expiration: q.Get("expiration")}
-	if err := req.CheckPutEarly(req.r, req.live, p); err != nil {
+	if err := req.CheckPutEarly(req.r, req.checkNamespace, p); err != nil {
 		return nil, err
 	}
 	value, metadata, err := req.parsePut()
@@ -105,9 +105,9 @@ func (req request) putValue() (any, error) {
 		return nil, err
 	}
 	p.Metadata = metadata
-	return nil, req.Put(req.w, req.r, req.live, value, p)
+	return nil, req.Put(req.w, req.r, req.checkNamespace, value, p)
 }
 
 func (req request) deleteValue() (any, error) {
-	return nil, req.Delete(req.w, req.r, req.live, req.key)
+	return nil, req.Delete(req.w, req.r, req.checkNamespace, req.key)
 }

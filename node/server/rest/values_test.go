@@ -1,9 +1,9 @@
 package rest_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http/httptest"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -52,10 +52,10 @@ func TestKeysOfEveryKind(t *testing.T) {
 	c.want("null", "DELETE", ns+"/values/k%2F2", "") // absent
 }
 
+// keys follows the cursors of a listing, and returns the names on all of its pages.
 func (c testClient) keys(ns, query string) (all []string) {
 	c.t.Helper()
 	for cursor, pages := "", 0; pages < 100; pages++ {
-		got := c.do("GET", ns+"/keys?"+query+"&cursor="+cursor, "")
 		var env struct {
 			Result []struct{ Name string }
 			Info   struct {
@@ -64,16 +64,21 @@ func (c testClient) keys(ns, query string) (all []string) {
 				Cursors struct{ After *string }
 			} `json:"result_info"`
 		}
-		if err := json.Unmarshal([]byte(got.body), &env); err != nil || got.code != 200 || env.Result == nil {
-			c.t.Fatalf("list keys: %d %s", got.code, got.body)
+		c.decode("GET", ns+"/keys?"+query+"&cursor="+cursor, "", &env)
+		if env.Result == nil {
+			c.t.Fatal("the keys are null, want a list")
 		}
-		if i := env.Info; i.Count != len(env.Result) || i.Cursor == nil || i.Cursors.After == nil || *i.Cursor != *i.Cursors.After {
-			c.t.Fatalf("list keys: %s, want a count and one cursor twice", got.body)
+		info := env.Info
+		if info.Count != len(env.Result) {
+			c.t.Fatalf("the count is %d for %d keys", info.Count, len(env.Result))
+		}
+		if info.Cursor == nil || !reflect.DeepEqual(info.Cursor, info.Cursors.After) {
+			c.t.Fatal("cursor and cursors.after are missing or differ")
 		}
 		for _, k := range env.Result {
 			all = append(all, k.Name)
 		}
-		if cursor = *env.Info.Cursor; cursor == "" {
+		if cursor = *info.Cursor; cursor == "" {
 			return all
 		}
 	}
@@ -107,6 +112,11 @@ func TestListKeys(t *testing.T) {
 		}
 	}
 	c.want(fmt.Sprintf(`[{"name":"b","expiration":%d,"metadata":{"m":[1]}}]`, apitest.Epoch+60), "GET", ns+"/keys?prefix=b", "")
+}
+
+func TestListKeysRefuses(t *testing.T) {
+	c := start(t, api.Options{})
+	ns := c.create("n")
 	c.refused(400, 10012, "list keys: 'Invalid limit of 1001. Please specify an integer less than 1000.'", "GET", ns+"/keys?limit=1001", "")
 	const badCursor = "Invalid cursor. Please use the cursor from the previous page, or omit it to start from the beginning."
 	c.refused(400, 10012, "list keys: '"+badCursor+"'", "GET", ns+"/keys?cursor=!", "")
@@ -165,10 +175,14 @@ func TestPutAndGet(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
+			c := c.in(t)
 			c.want("null", "PUT", ns+"/values/k", tt.body, "Content-Type", tt.contentType)
 			got := c.do("GET", ns+"/values/k", "")
-			if got.code != 200 || got.body != tt.value || got.header.Get("Content-Type") != "application/octet-stream" {
-				t.Errorf("value is %d %q of type %q, want %q", got.code, got.body, got.header.Get("Content-Type"), tt.value)
+			if got.code != 200 || got.body != tt.value {
+				t.Errorf("value is %d %q, want %q", got.code, got.body, tt.value)
+			}
+			if kind := got.header.Get("Content-Type"); kind != "application/octet-stream" {
+				t.Errorf("Content-Type is %q, want application/octet-stream", kind)
 			}
 			c.want(tt.metadata, "GET", ns+"/metadata/k", "")
 		})
@@ -350,7 +364,7 @@ func TestPutRefuses(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c := testClient{t: t, backend: c.backend, url: c.url}
+			c := c.in(t)
 			c.refused(tt.status, tt.code, tt.message, "PUT", ns+"/values/"+tt.path, tt.body, "Content-Type", tt.contentType)
 		})
 	}
