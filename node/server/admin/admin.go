@@ -81,8 +81,8 @@ type Options struct {
 	Client http.Handler // the client APIs, for the web UI, which cannot reach the client port
 }
 
-// The memory that requests reserve. Those that need the scope admin reserve none, so that
-// an operator can still act while other tokens hold it all.
+// The memory that requests reserve, in bytes. Requests that need the scope admin reserve
+// none, so that an operator can still act while other tokens hold all of the memory.
 const (
 	listBytes     = 4 << 20  // for all conflicts, all faults, or the history of a key
 	arrivalsBytes = 16 << 20 // for a page of arrivals

@@ -83,10 +83,12 @@ func TestReportsStayWithinTheirReservations(t *testing.T) {
 func TestFaultsStayWithinTheirReservation(t *testing.T) {
 	c := chaos.NewController(nil, nil, func(fault.Fault) error { return nil }, func([]fault.Fault) {})
 	defer c.Close()
-	for _, names := range []int{128, 0} { // first until the names are used up, and then the faults
+	// Add faults with many names until the controller refuses more names, and then faults without
+	// names until it refuses more faults.
+	for _, names := range []int{128, 0} {
 		f := fault.Fault{Spec: fault.NetCut{}, For: time.Hour, On: slices.Repeat([]string{escaped(wire.MaxLabel)}, names)}
 		for i := range chaos.MaxFaults {
-			f.ID = fmt.Sprint(escaped(56), names, i)
+			f.ID = fmt.Sprint(escaped(56), names, i) // close to the longest ID
 			_, _ = c.Begin(f)
 		}
 	}
@@ -95,6 +97,12 @@ func TestFaultsStayWithinTheirReservation(t *testing.T) {
 	if status != http.StatusOK || length < 1<<20 {
 		t.Errorf("the list has the status %d and %d bytes, want 200 and more than 1 MiB", status, length)
 	}
+}
+
+func TestInvalidFaultsGetShortErrors(t *testing.T) {
+	c := chaos.NewController(nil, nil, func(fault.Fault) error { return nil }, func([]fault.Fault) {})
+	defer c.Close()
+	h := admin.New(node{}, admin.Options{Chaos: c})
 	for _, body := range []string{
 		`{"do":"` + strings.Repeat("<", 65_000) + `"}`,
 		`{"on":[` + strings.Repeat(`0,`, 32_000) + `0]}`,
@@ -112,7 +120,7 @@ func TestFaultsStayWithinTheirReservation(t *testing.T) {
 
 func TestArrivalsStayWithinTheirReservation(t *testing.T) {
 	var arrivals chaos.Arrivals
-	for range 1 << 15 {
+	for range 1 << 15 { // more than a node keeps
 		arrivals.Arrived(core.Arrival{Key: store.Key{Namespace: strings.Repeat("f", 32), Name: escaped(kv.MaxKey)}})
 	}
 	v := apitest.New(t).View()

@@ -50,7 +50,7 @@ func (f File) index() (map[hash]*Token, error) {
 	byHash := make(map[hash]*Token)
 	names := make(map[string]bool)
 	for _, t := range f.Tokens {
-		switch h, err := t.hash(); {
+		switch h, err := t.validate(); {
 		case err != nil:
 			return nil, fmt.Errorf("token %q: %w", t.Name, err)
 		case names[t.Name]:

@@ -71,7 +71,11 @@ func TestHandwrittenFile(t *testing.T) {
 		path, header string
 		want         int
 	}{
-		{"/", "Bearer abc", 200}, {"/", "bearer  abc", 200}, {"/", "Bearer " + hashOfABC, 401}, {"/", "Bearer ", 401}, {"/", "", 401},
+		{"/", "Bearer abc", 200},
+		{"/", "bearer  abc", 200},
+		{"/", "Bearer " + hashOfABC, 401},
+		{"/", "Bearer ", 401},
+		{"/", "", 401},
 		{"/no-rule", "Bearer abc", 403},
 	} {
 		w := httptest.NewRecorder()
@@ -99,8 +103,15 @@ func TestConcurrentUpdatesLoseNothing(t *testing.T) {
 		updates.Go(func() { errs[i] = create(path, fmt.Sprint(i)) })
 	}
 	updates.Wait()
-	if f, err := auth.ReadFile(path); errors.Join(append(errs, err)...) != nil || len(f.Tokens) != len(errs) {
-		t.Errorf("the file has %d tokens (%v, %v), want %d", len(f.Tokens), errs, err, len(errs))
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	f, err := auth.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(f.Tokens) != len(errs) {
+		t.Errorf("the file has %d tokens, want %d", len(f.Tokens), len(errs))
 	}
 }
 
@@ -113,7 +124,17 @@ func TestUpdateKeepsModeAndLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	f, err := auth.ReadFile(path)
-	if info, statErr := os.Stat(path); errors.Join(err, statErr) != nil || info.Mode() != 0o640 || len(f.Tokens) != 0 {
-		t.Errorf("the file is %v with %v (%v, %v), want no tokens and the mode 0640", info, f, err, statErr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(f.Tokens) != 0 {
+		t.Errorf("the file has the tokens %v after a revocation through the link, want none", f.Tokens)
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode() != 0o640 {
+		t.Errorf("the file has the mode %v, want 0640", info.Mode())
 	}
 }

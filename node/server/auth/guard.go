@@ -25,9 +25,9 @@ type Guard struct {
 	sampled *zap.Logger // for the lines that a client without permission can cause
 }
 
-// maxComplaints is the number of refused requests of each kind that are logged
+// maxLoggedRefusals is the number of refused requests of each kind that are logged
 // per minute.
-const maxComplaints = 10
+const maxLoggedRefusals = 10
 
 // Open returns a Guard for the token file at path, or an error if the file is
 // missing or invalid.
@@ -43,7 +43,7 @@ func Open(path string, log *zap.Logger) (*Guard, error) {
 		return nil, fmt.Errorf("token file: %w", err)
 	}
 	sampled := log.WithOptions(zap.WrapCore(func(c zapcore.Core) zapcore.Core {
-		return zapcore.NewSamplerWithOptions(c, time.Minute, maxComplaints, 0)
+		return zapcore.NewSamplerWithOptions(c, time.Minute, maxLoggedRefusals, 0)
 	}))
 	return &Guard{path: path, tokens: tokens, log: log, sampled: sampled}, nil
 }

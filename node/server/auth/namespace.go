@@ -32,25 +32,31 @@ func CheckNamespace(r *http.Request, v *kv.View, id string) error {
 // that is not covered.
 func Resolve(r *http.Request, v *kv.View, ref string) (id string, err error) {
 	token := TokenOf(r)
-	switch {
-	case !token.Limited() || token.Covers("", ref): // a covered title cannot be the ID of another namespace
+	if !token.Limited() || token.Covers("", ref) { // a covered title cannot be the ID of another namespace
 		return v.Resolve(ref)
-	case token.Covers(ref, ""): // must not fall back to a namespace that has this ID as its title
-		err = v.CheckNamespace(ref)
-	default:
-		if err := checkListed(r, v, ref); err != nil {
+	}
+	if token.Covers(ref, "") { // must not fall back to a namespace that has this ID as its title
+		if err := v.CheckNamespace(ref); err != nil {
 			return "", err
 		}
-		if ref, err = v.Resolve(ref); err == nil {
-			err = CheckNamespace(r, v, ref)
-		} else if isMissing(err) {
-			err = ForbidNamespace(r)
-		}
+		return ref, nil
+	}
+
+	// The token may list the namespace by its title while ref is its ID, or the other way round.
+	if err := checkListed(r, v, ref); err != nil {
+		return "", err
+	}
+	id, err = v.Resolve(ref)
+	if isMissing(err) {
+		return "", ForbidNamespace(r)
 	}
 	if err != nil {
 		return "", err
 	}
-	return ref, nil
+	if err := CheckNamespace(r, v, id); err != nil {
+		return "", err
+	}
+	return id, nil
 }
 
 // checkListed refuses a limited token unless ref is the ID or the title of one

@@ -61,7 +61,8 @@ func (t *Token) Covers(id, title string) bool {
 	}
 	// Anybody who can create namespaces can choose a title that looks like an
 	// ID, so an element is never compared with both.
-	return (slices.Contains(t.Namespaces, id) && isID(id)) || (slices.Contains(t.Namespaces, title) && !isID(title))
+	listsID := slices.Contains(t.Namespaces, id) && isID(id)
+	return listsID || (slices.Contains(t.Namespaces, title) && !isID(title))
 }
 
 // isID reports whether s has the form of a namespace ID.
@@ -77,8 +78,8 @@ func isID(s string) bool {
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
 
-// hash returns t.SHA256 in binary, or an error if any field of t is invalid.
-func (t *Token) hash() (h hash, err error) {
+// validate returns an error if any field of t is invalid, and otherwise t.SHA256 in binary.
+func (t *Token) validate() (h hash, err error) {
 	for _, s := range t.Scopes {
 		if !slices.Contains(Scopes(), s) {
 			return h, fmt.Errorf("unknown scope %q, want read, write, metrics or admin", s)

@@ -16,7 +16,7 @@ import (
 // propagation. It implements server.ArrivalRecorder, and numbers the arrivals from 0.
 type Arrivals struct {
 	// Only the node's loop uses these fields.
-	step   []client.Arrival    // those that no read view shows yet
+	step   []client.Arrival    // the arrivals of the current step, which no read view shows yet
 	vector store.VersionVector // of the last read view
 
 	mu    sync.Mutex

@@ -34,8 +34,12 @@ func TestArrivalsAreBounded(t *testing.T) {
 	}
 	want := func(from uint64, first, next uint64) {
 		t.Helper()
-		if p := page(from); p.From != first || p.Next != next || len(p.Arrivals) != int(next-first) {
-			t.Errorf("from %d: %d arrivals from %d to %d, want from %d to %d", from, len(p.Arrivals), p.From, p.Next, first, next)
+		p := page(from)
+		if p.From != first || p.Next != next {
+			t.Errorf("from %d: the page is from %d to %d, want from %d to %d", from, p.From, p.Next, first, next)
+		}
+		if len(p.Arrivals) != int(next-first) {
+			t.Errorf("from %d: %d arrivals, want %d", from, len(p.Arrivals), next-first)
 		}
 	}
 	want(0, 0, 0)
@@ -45,7 +49,10 @@ func TestArrivalsAreBounded(t *testing.T) {
 	want(kept+1, 0, onPage) // the node has started again since
 	add(1)
 	want(0, 1, 1+onPage)
+}
 
+func TestArrivalsNeedFrom(t *testing.T) {
+	var a chaos.Arrivals
 	w := httptest.NewRecorder()
 	a.ServeHTTP(w, httptest.NewRequest(http.MethodGet, client.ArrivalsPath, nil))
 	if w.Code != http.StatusBadRequest {

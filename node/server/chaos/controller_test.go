@@ -129,6 +129,7 @@ func testControllerOverHTTP(t *testing.T) {
 func TestNamesOfActiveFaultsAreBounded(t *testing.T) {
 	c := newController(new(recorder))
 	defer c.Close()
+	// Four faults with 1024 names each reach the limit. A fault that replaces another does not count twice.
 	for _, id := range []string{"1", "2", "3", "4", "4"} {
 		f := kill(id, time.Hour)
 		f.On = slices.Repeat(f.On, 1024)
@@ -164,12 +165,16 @@ func TestValidate(t *testing.T) {
 		{`{"do":"net.dup","p":"5%"}`, "TCP"},
 		{`{"do":"proc.suspend","on":["a"]}`, "only the simulator"},
 	} {
+		withDuration := strings.Replace(tt.fault, "{", `{"for":"1h",`, 1) // a later "for" replaces this one
 		var f fault.Fault
-		if err := json.Unmarshal([]byte(`{"for":"1h",`+tt.fault[1:]), &f); err != nil {
+		if err := json.Unmarshal([]byte(withDuration), &f); err != nil {
 			t.Fatal(err)
 		}
-		if err := chaos.Validate(f); (err != nil && tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
-			t.Errorf("%.80s: %v, want %q", tt.fault, err, tt.want)
+		switch err := chaos.Validate(f); {
+		case tt.want == "" && err != nil:
+			t.Errorf("%.80s: %v, want no error", tt.fault, err)
+		case !strings.Contains(fmt.Sprint(err), tt.want):
+			t.Errorf("%.80s: %v, want an error with %q", tt.fault, err, tt.want)
 		}
 	}
 }
@@ -198,7 +203,13 @@ func TestIsolateCutsBothWays(t *testing.T) {
 		{Spec: fault.NetIsolate{}, On: []string{"us"}},
 		{Spec: fault.ProcCrash{}, On: []string{"a"}},
 	}))
-	if !n.IsCut(a, far) || !n.IsCut(far, a) || n.IsCut(a, near) {
-		t.Errorf("an isolated region: out %t, in %t, within %t, want true, true, false", n.IsCut(a, far), n.IsCut(far, a), n.IsCut(a, near))
+	if !n.IsCut(a, far) {
+		t.Error("messages leave the isolated region")
+	}
+	if !n.IsCut(far, a) {
+		t.Error("messages enter the isolated region")
+	}
+	if n.IsCut(a, near) {
+		t.Error("messages within the isolated region are blocked")
 	}
 }

@@ -91,7 +91,8 @@ func NetFaults(all []fault.Fault) []wan.Fault {
 		switch {
 		case len(f.Groups) > 0:
 			for i, group := range f.Groups {
-				add(group, slices.Concat(slices.Concat(f.Groups[:i]...), slices.Concat(f.Groups[i+1:]...)))
+				otherGroups := slices.Concat(f.Groups[:i], f.Groups[i+1:])
+				add(group, slices.Concat(otherGroups...))
 			}
 		case len(f.On) > 0:
 			add(f.On, nil)

@@ -55,7 +55,7 @@ const maxPPM = 100_000
 // Apply replaces the faults of m by those in the list that affect it.
 func (m *Machine) Apply(faults []fault.Fault) {
 	m.faults.Store(&faults)
-	on := true
+	powered := true
 	var offset time.Duration
 	var ppm fault.PPM
 	var d diskFaults
@@ -77,12 +77,12 @@ func (m *Machine) Apply(faults []fault.Fault) {
 		case fault.DiskFull:
 			d.full = true
 		case fault.ProcCrash:
-			on = false
+			powered = false
 		}
 	}
 	m.clock.set(offset, min(max(ppm, -maxPPM), maxPPM))
 	m.disk.set(d)
-	m.Power.Set(on)
+	m.Power.Set(powered)
 }
 
 // A Clock reads a machine's clocks, including the errors that faults add. The monotonic clock never
@@ -91,12 +91,12 @@ func (m *Machine) Apply(faults []fault.Fault) {
 type Clock struct {
 	base interface{ Read() clock.Reading }
 
-	mu     sync.Mutex
-	offset time.Duration
-	ppm    fault.PPM
-	since  time.Duration // the real monotonic time at which ppm last changed
-	gained time.Duration // how far the monotonic clock was ahead of the real one at that time
-	ahead  time.Duration // the same for the wall clock; reset to 0 when no drift is active
+	mu       sync.Mutex
+	offset   time.Duration
+	ppm      fault.PPM
+	since    time.Duration // the real monotonic time at which ppm last changed
+	monoGain time.Duration // how far the monotonic clock was ahead of the real one at that time
+	wallGain time.Duration // the same for the wall clock; reset to 0 when no drift is active
 }
 
 // Read reads both clocks at one instant.
@@ -105,8 +105,8 @@ func (c *Clock) Read() clock.Reading {
 	defer c.mu.Unlock()
 	r := c.base.Read()
 	drift := c.drift(r.Mono)
-	r.Wall += int64(c.offset + c.ahead + drift)
-	r.Mono += c.gained + drift
+	r.Wall += int64(c.offset + c.wallGain + drift)
+	r.Mono += c.monoGain + drift
 	return r
 }
 
@@ -125,12 +125,12 @@ func (c *Clock) set(offset time.Duration, ppm fault.PPM) {
 	}
 	now := c.base.Read().Mono
 	drift := c.drift(now)
-	c.gained += drift
-	c.ahead += drift
+	c.monoGain += drift
+	c.wallGain += drift
 	c.since = now
 	c.ppm = ppm
 	if ppm == 0 {
-		c.ahead = 0
+		c.wallGain = 0
 	}
 }
 

@@ -30,6 +30,7 @@ func newMachine() *chaos.Machine {
 	return chaos.NewMachine(wan.Node{Region: "eu", Name: "a"}, systemClock{time.Now()})
 }
 
+// at returns a fault that affects the machine of newMachine.
 func at(s fault.Spec) fault.Fault { return fault.Fault{Spec: s, On: []string{"eu"}} }
 
 func TestClock(t *testing.T) {
@@ -89,8 +90,9 @@ func TestMonotonicClockNeverRunsBack(t *testing.T) {
 			}
 		})
 	}
-	for i := range 2000 {
-		m.Apply([]fault.Fault{at(fault.ClockDrift{Rate: []fault.PPM{-100_000, 100_000}[i%2]})})
+	for range 1000 {
+		m.Apply([]fault.Fault{at(fault.ClockDrift{Rate: -100_000})})
+		m.Apply([]fault.Fault{at(fault.ClockDrift{Rate: 100_000})})
 	}
 	readers.Wait()
 }
@@ -167,8 +169,15 @@ func TestPower(t *testing.T) {
 		p.Set(false)
 		time.AfterFunc(time.Minute, func() { p.Set(true) })
 		start := time.Now()
-		if life, err := p.Await(t.Context()); err != nil || life.Err() != nil || time.Since(start) != time.Minute {
-			t.Errorf("the node may start after %v: %v, want 1m", time.Since(start), err)
+		life, err = p.Await(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if waited := time.Since(start); waited != time.Minute {
+			t.Errorf("the node may start after %v, want 1m", waited)
+		}
+		if life.Err() != nil {
+			t.Error("the node starts with a context that is canceled")
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()

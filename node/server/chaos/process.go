@@ -44,14 +44,14 @@ type Process struct {
 	controller *Controller
 	power      *Power
 
-	mu     sync.Mutex
-	faults []fault.Fault
-	wipe   bool // the data must be removed before the next start
-	// leaves is set once a member.leave fault has affected this child. It stays
+	mu       sync.Mutex
+	faults   []fault.Fault
+	mustWipe bool // the data must be removed before the next start
+	// draining is set once a member.leave fault has affected this child. It stays
 	// set, because the drain may take longer than the fault lasts.
-	leaves  bool
-	endedBy fault.Spec // the fault that made the last child exit, or nil
-	child   *child
+	draining bool
+	endedBy  fault.Spec // the fault that made the last child exit, or nil
+	child    *child
 }
 
 // A child is a running node.
@@ -88,16 +88,16 @@ func (p *Process) Run(ctx context.Context, serve func(http.Handler) (io.Closer, 
 	defer admin.Close()
 
 	for {
-		life, stopped := p.power.Await(ctx)
-		if err := p.wipeData(); err != nil {
+		life, awaitErr := p.power.Await(ctx)
+		if err := p.wipeData(); err != nil { // even if the node does not start again
 			return 0, err
 		}
-		if stopped != nil {
+		if awaitErr != nil { // ctx is canceled, which is a normal stop
 			return 0, nil
 		}
 		exit, err := p.runChild(ctx, life)
-		killed := life.Err() != nil
-		if err != nil || (!killed && p.endedBy == nil) {
+		byFault := life.Err() != nil || p.endedBy != nil
+		if err != nil || !byFault {
 			return exit, err
 		}
 		p.Log.Warn("a fault has stopped the node; it restarts when the fault ends")
@@ -169,7 +169,7 @@ func (p *Process) childStarted(process *os.Process, admin string, faults io.Writ
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.endedBy = nil
-	p.leaves = false
+	p.draining = false
 	p.child = &child{process: process, admin: p.proxy(admin), changed: make(chan struct{}, 1)}
 	go p.inform(p.child.changed, faults)
 	p.update()
@@ -183,7 +183,7 @@ func (p *Process) childExited(exit int) {
 	switch {
 	case exit == ExitSyncFailed:
 		p.endedBy = fault.DiskFsyncFail{}
-	case exit == 0 && p.leaves:
+	case exit == 0 && p.draining:
 		p.endedBy = fault.MemberLeave{}
 	}
 	p.update()
@@ -193,13 +193,13 @@ func (p *Process) apply(faults []fault.Fault) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.faults = faults
-	p.wipe = p.wipe || p.isActive(fault.ProcWipe{})
+	p.mustWipe = p.mustWipe || p.isActive(fault.ProcWipe{})
 	p.update()
 }
 
 // update applies the active faults to the child. The caller holds mu.
 func (p *Process) update() {
-	p.leaves = p.leaves || p.isActive(fault.MemberLeave{})
+	p.draining = p.draining || p.isActive(fault.MemberLeave{})
 	p.power.Set(!p.isActive(fault.ProcCrash{}, fault.ProcWipe{}, p.endedBy))
 	if p.child == nil {
 		return
@@ -244,10 +244,10 @@ func (p *Process) inform(changed <-chan struct{}, to io.Writer) {
 func (p *Process) wipeData() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.wipe {
+	if !p.mustWipe {
 		return nil
 	}
-	p.wipe = false
+	p.mustWipe = false
 	entries, err := os.ReadDir(p.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("wipe: %w", err)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -42,8 +43,11 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// runNode is a small node. It serves its number of faults, and ends by SIGTERM or
-// with the code of /exit.
+// runNode stands in for a node, until it gets SIGTERM. It serves these paths:
+//
+//	/faults  responds with the number of active faults
+//	/data    responds whether the data existed, and then creates it
+//	/exit    exits with the code in the query
 func runNode(c *chaos.Child, dir string) {
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)
@@ -54,7 +58,7 @@ func runNode(c *chaos.Child, dir string) {
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(9)
+		os.Exit(9) // no test expects this code
 	}
 	http.HandleFunc("/faults", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, faults.Load()) })
 	http.HandleFunc("/data", func(w http.ResponseWriter, _ *http.Request) {
@@ -75,7 +79,13 @@ func runNode(c *chaos.Child, dir string) {
 type parent struct {
 	url  string
 	stop context.CancelFunc
-	exit chan string // result of Run
+	done chan result
+}
+
+// A result is what Process.Run has returned.
+type result struct {
+	exit int
+	err  error
 }
 
 func start(dir string) *parent {
@@ -84,7 +94,7 @@ func start(dir string) *parent {
 		panic(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	p := &parent{url: "http://" + l.Addr().String(), stop: stop, exit: make(chan string, 1)}
+	p := &parent{url: "http://" + l.Addr().String(), stop: stop, done: make(chan result, 1)}
 	process := chaos.Process{
 		Node:  wan.Node{Region: "eu", Name: "a"},
 		Dir:   dir,
@@ -98,11 +108,12 @@ func start(dir string) *parent {
 			go func() { _ = s.Serve(l) }() // until Close
 			return s, nil
 		})
-		p.exit <- fmt.Sprint(exit, err)
+		p.done <- result{exit: exit, err: err}
 	}()
 	return p
 }
 
+// run starts a parent that stops with the test, and waits until its node responds.
 func run(t *testing.T) *parent {
 	p := start(filepath.Join(t.TempDir(), "data"))
 	t.Cleanup(p.stop)
@@ -114,7 +125,7 @@ func run(t *testing.T) *parent {
 func (p *parent) await(t *testing.T, path, want string) {
 	t.Helper()
 	got := ""
-	for range 6000 {
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); {
 		if r, err := http.Get(p.url + path); err == nil {
 			body, _ := io.ReadAll(r.Body)
 			r.Body.Close()
@@ -145,7 +156,7 @@ func (p *parent) begin(t *testing.T, id string, spec fault.Spec, d time.Duration
 
 func (p *parent) heal(t *testing.T, id string) {
 	t.Helper()
-	r, err := http.NewRequest(http.MethodDelete, p.url+client.FaultsPath+"?id="+id, nil)
+	r, err := http.NewRequest(http.MethodDelete, p.url+client.FaultsPath+"?id="+url.QueryEscape(id), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,15 +167,21 @@ func (p *parent) heal(t *testing.T, id string) {
 	resp.Body.Close()
 }
 
-func (p *parent) wantExit(t *testing.T, want string) {
+// exitNode makes the node exit with the given code. The request fails, because the node does not respond.
+func (p *parent) exitNode(code int) {
+	// Unlike a GET, a POST is never repeated, so it cannot reach the next child too.
+	_, _ = http.Post(fmt.Sprint(p.url, "/exit?code=", code), "", nil)
+}
+
+func (p *parent) wantExit(t *testing.T, want int) {
 	t.Helper()
 	select {
-	case got := <-p.exit:
-		if got != want {
-			t.Errorf("Run returns %s, want %s", got, want)
+	case got := <-p.done:
+		if got != (result{exit: want}) {
+			t.Errorf("Run = %d, %v, want %d", got.exit, got.err, want)
 		}
 	case <-time.After(time.Minute):
-		t.Fatalf("Run does not return, want %s", want)
+		t.Fatalf("Run does not return, want %d", want)
 	}
 }
 
@@ -178,7 +195,7 @@ func TestProcessFaultsOverlap(t *testing.T) {
 	p.await(t, "/", "down by a fault")
 	p.heal(t, "kill")
 	p.await(t, "/", "down by a fault")
-	p.heal(t, "kill%20again")
+	p.heal(t, "kill again")
 	p.await(t, "/", "paused by a fault") // from its start
 	p.heal(t, "pause")
 	p.await(t, "/faults", "0")
@@ -200,39 +217,39 @@ func TestProcessWipe(t *testing.T) {
 }
 
 func TestProcessEndsByItself(t *testing.T) {
-	for _, code := range []string{"0", "1"} {
+	for _, code := range []int{0, 1} {
 		p := run(t)
 		p.begin(t, "sync", fault.DiskFsyncFail{}, time.Hour) // this is not why it ends
 		p.await(t, "/faults", "1")
-		_, _ = http.Get(p.url + "/exit?code=" + code)
-		p.wantExit(t, code+" <nil>")
+		p.exitNode(code)
+		p.wantExit(t, code)
 	}
 }
 
 func TestProcessStartsAgainAfterFailedSync(t *testing.T) {
 	p := run(t)
 	p.begin(t, "sync", fault.DiskFsyncFail{}, time.Hour)
-	_, _ = http.Get(fmt.Sprint(p.url, "/exit?code=", chaos.ExitSyncFailed))
+	p.exitNode(chaos.ExitSyncFailed)
 	p.await(t, "/", "down by a fault")
 	p.heal(t, "sync")
 	p.await(t, "/faults", "0")
-	_, _ = http.Get(fmt.Sprint(p.url, "/exit?code=", chaos.ExitSyncFailed)) // the fault ended meanwhile
+	p.exitNode(chaos.ExitSyncFailed) // the fault ended meanwhile
 	p.await(t, "/faults", "0")
 }
 
 func TestProcessStartsAgainAfterLeave(t *testing.T) {
 	p := run(t)
 	p.begin(t, "leave", fault.MemberLeave{}, time.Hour)
-	_, _ = http.Post(p.url+"/exit?code=0", "", nil)
+	p.exitNode(0)
 	p.await(t, "/", "down by a fault")
 	p.heal(t, "leave")
 	p.await(t, "/faults", "0")
 	p.begin(t, "leave", fault.MemberLeave{}, time.Hour)
 	p.heal(t, "leave")
-	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // the drain outlasts the fault
+	p.exitNode(0) // the drain outlasts the fault
 	p.await(t, "/faults", "0")
-	_, _ = http.Post(p.url+"/exit?code=0", "", nil) // an operator's drain
-	p.wantExit(t, "0 <nil>")
+	p.exitNode(0) // an operator's drain
+	p.wantExit(t, 0)
 }
 
 func TestProcessStops(t *testing.T) {
@@ -240,7 +257,7 @@ func TestProcessStops(t *testing.T) {
 		p := run(t)
 		p.begin(t, "f", do, time.Hour)
 		p.stop()
-		p.wantExit(t, "0 <nil>")
+		p.wantExit(t, 0)
 	}
 }
 

@@ -31,7 +31,8 @@ func checkTable(t *testing.T, path, table string) {
 	if parts == nil {
 		t.Fatalf("%s lacks the comments that enclose the table", path)
 	}
-	want := parts[1] + "\n" + table + "\n" + parts[2]
+	before, after := parts[1], parts[2]
+	want := before + "\n" + table + "\n" + after
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -53,24 +54,29 @@ func referenceTable(internal bool) string {
 		var params []string
 		for _, p := range fault.Params(spec) {
 			values := p.Range() + ", default " + p.Unit.Format(p.Default)
-			if p.Unit == fault.UnitBool {
+			switch {
+			case p.Unit == fault.UnitBool:
 				values = "default false"
-			} else if p.Required {
+			case p.Required:
 				values = p.Range() + ", required"
 			}
 			params = append(params, fmt.Sprintf("`%s`: %s (%s)", p.Name, p.Help, values))
 		}
 		kind := spec.Kind()
-		onRealNodes := "no"
-		if chaos.Supports(spec) == nil {
-			onRealNodes = "yes"
-		} else if fault.Is[fault.NetReset](spec) {
-			onRealNodes = "with [real faults](#real-faults-on-containers)"
-		} else if kind.IsClient() {
-			onRealNodes = "with a [command](chaos.md#faults-between-the-application-and-the-nodes)"
-		}
 		fmt.Fprintf(&table, "| `%s` | %s | %s | %s | %s |\n",
-			kind.Name, kind.Summary, targets[kind.Target], strings.Join(params, "<br>"), onRealNodes)
+			kind.Name, kind.Summary, targets[kind.Target], strings.Join(params, "<br>"), onRealNodes(spec))
 	}
 	return table.String()
+}
+
+func onRealNodes(spec fault.Spec) string {
+	switch {
+	case chaos.Supports(spec) == nil:
+		return "yes"
+	case fault.Is[fault.NetReset](spec):
+		return "with [real faults](#real-faults-on-containers)"
+	case spec.Kind().IsClient():
+		return "with a [command](chaos.md#faults-between-the-application-and-the-nodes)"
+	}
+	return "no"
 }

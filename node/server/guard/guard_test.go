@@ -81,8 +81,11 @@ func TestOrigins(t *testing.T) {
 		r.Header = http.Header{"Sec-Fetch-Site": {c.site}, "Origin": {c.origin}}
 		w := respond(Policy{}, r)
 		h := w.Header()
-		if w.Code != c.want || h.Get("X-Content-Type-Options") != "nosniff" || h.Get("Cross-Origin-Resource-Policy") != "same-origin" {
-			t.Errorf("%+v gets %d %v, want its status and the headers that forbid embedding", c, w.Code, h)
+		if w.Code != c.want {
+			t.Errorf("%+v gets the status %d", c, w.Code)
+		}
+		if h.Get("X-Content-Type-Options") != "nosniff" || h.Get("Cross-Origin-Resource-Policy") != "same-origin" {
+			t.Errorf("%+v gets the headers %v, want those that forbid embedding", c, h)
 		}
 	}
 }
@@ -126,10 +129,11 @@ func (l *oneConn) Accept() (net.Conn, error) {
 // Each connection must also end, or synctest reports a deadlock.
 func TestServerBoundsHeaders(t *testing.T) {
 	const start, slack = "GET / HTTP/1.1\r\nHost: localhost\r\nX: ", 4096 // net/http allows one more buffer
-	ofSize := func(n int) string { return start + strings.Repeat("x", n-len(start)-4) + "\r\n\r\n" }
+	ofSize := func(n int) string { return start + strings.Repeat("x", n-len(start)-len("\r\n\r\n")) + "\r\n\r\n" }
+	const noResponse = 0
 	for request, want := range map[string]int{
-		"":                            0,
-		start + "x\r\n":               0,
+		"":                            noResponse,
+		start + "x\r\n":               noResponse,
 		ofSize(maxHeader + slack):     200,
 		ofSize(maxHeader + slack + 1): 431,
 		"OPTIONS * HTTP/1.1\r\nHost: evil.example\r\n\r\n": 403,
@@ -138,7 +142,7 @@ func TestServerBoundsHeaders(t *testing.T) {
 			client, server := net.Pipe()
 			_ = Policy{}.Server(accept).Serve(&oneConn{conn: server})
 			go fmt.Fprint(client, request)
-			got := 0
+			got := noResponse
 			if resp, err := http.ReadResponse(bufio.NewReader(client), nil); err == nil {
 				got = resp.StatusCode
 				resp.Body.Close()

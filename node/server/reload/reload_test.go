@@ -30,7 +30,7 @@ func TestPoll(t *testing.T) {
 	for i, step := range []struct {
 		file   string
 		want   int
-		report string
+		report string // part of the reported error, "ok" for nil, or empty for no report
 	}{
 		{"1", 1, ""},
 		{"1", 1, ""},
@@ -60,8 +60,14 @@ func TestPoll(t *testing.T) {
 				t.Errorf("poll %d: Failing is %v after %q", i, v.Failing(), report)
 			}
 		})
-		if v.Get() != step.want || !strings.Contains(report, step.report) || (report == "") != (step.report == "") {
-			t.Errorf("poll %d: got %d and report %q, want %d and %q", i, v.Get(), report, step.want, step.report)
+		if got := v.Get(); got != step.want {
+			t.Errorf("poll %d: Get = %d, want %d", i, got, step.want)
+		}
+		if step.report == "" && report != "" {
+			t.Errorf("poll %d reports %q, want nothing", i, report)
+		}
+		if !strings.Contains(report, step.report) {
+			t.Errorf("poll %d reports %q, want %q", i, report, step.report)
 		}
 	}
 }
