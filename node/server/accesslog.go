@@ -18,8 +18,8 @@ const maxLoggedText = 2 << 10
 func (s *Server) observeRequests() func(*http.Request, api.RequestLabels, time.Duration) {
 	log := s.log.Named("access")
 	clip := func(text string) string { return text[:min(len(text), maxLoggedText)] }
-	return func(r *http.Request, a api.RequestLabels, took time.Duration) {
-		s.metrics.addRequest(a, took)
+	return func(r *http.Request, labels api.RequestLabels, took time.Duration) {
+		s.metrics.addRequest(labels, took)
 		if !s.cfg.AccessLog {
 			return
 		}
@@ -30,7 +30,7 @@ func (s *Server) observeRequests() func(*http.Request, api.RequestLabels, time.D
 			zap.String("method", clip(r.Method)),
 			zap.String("namespace", clip(api.NamespaceOf(r))),
 			zap.String("path", clip(r.URL.EscapedPath())),
-			zap.Int("status", a.Status),
+			zap.Int("status", labels.Status),
 			zap.Duration("duration", took))
 	}
 }

@@ -15,6 +15,7 @@ import (
 )
 
 func TestAccessLog(t *testing.T) {
+	const maxLoggedPath = 2 << 10
 	for _, on := range []bool{false, true} {
 		core, logs := observer.New(zap.InfoLevel)
 		cfg := config(t.TempDir())
@@ -44,7 +45,7 @@ func TestAccessLog(t *testing.T) {
 		}
 		if on {
 			want = "access 192.0.2.1:1234 shop PUT carts /a%0Ab 200\n" +
-				"access 192.0.2.1:1234  GET carts /" + strings.Repeat("x", 2047) + " 401\n"
+				"access 192.0.2.1:1234  GET carts /" + strings.Repeat("x", maxLoggedPath-len("/")) + " 401\n"
 		}
 		if got != want {
 			t.Errorf("with AccessLog %v, the log has\n%s\nwant\n%s", on, got, want)

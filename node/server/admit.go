@@ -38,15 +38,15 @@ func fileLimit() int {
 }
 
 // admit wraps a handler whose requests have been authenticated. It makes each request
-// wait until its token may have another connection and another call, and enforces
-// the minimum rate on its body.
+// wait until the budget allows its token another connection and another request in
+// progress, and enforces the minimum rate on its body.
 func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := api.CheckQuery(r); err != nil {
 			api.Refuse(w, r, err)
 			return
 		}
-		if port.IsProbe(r) { // a probe stays in the lobby, where busy tokens cannot delay it
+		if port.IsProbe(r) { // a probe is charged to no token, so busy tokens cannot delay it
 			api.HangUp(w, r)
 			next.ServeHTTP(w, r)
 			return
@@ -56,7 +56,8 @@ func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 		if conn == nil { // another server, such as that of hearsay dev, has accepted the connection
 			conn = b.Track(r.Context(), r.RemoteAddr)
 			defer conn.Release()
-			defer interruptWhenShed(w, conn)()
+			stop := interruptWhenShed(w, conn)
+			defer stop()
 			r = r.WithContext(conn.Context())
 		}
 		if conn.InRequest() { // one port has passed the request on to another
@@ -72,14 +73,14 @@ func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 			r = r.WithContext(r.Context()) // a copy, because net/http inspects the body of the original
 			r.Body = &pacedBody{ReadCloser: r.Body, control: http.NewResponseController(w), conn: conn}
 		}
-		last, err := conn.Begin(r.Context())
+		mustClose, err := conn.Begin(r.Context())
 		if err != nil {
 			w.Header().Set("Connection", "close")
 			e := api.PrepareError(w, r, nil, err)
 			api.WriteJSON(w, e.Status, api.ErrorEnvelope(e.Code, e.Reason))
 			return
 		}
-		if last {
+		if mustClose {
 			w.Header().Set("Connection", "close")
 		}
 		next.ServeHTTP(w, r)
@@ -139,7 +140,7 @@ func trimHeader(next http.Handler) http.Handler {
 		if ranges := r.Header["Range"]; len(ranges) > 0 && strings.Contains(ranges[0], ",") {
 			delete(r.Header, "Range") // a server may ignore it (RFC 9110, section 14.2)
 		}
-		if len(r.Header) > maxHeaderLines { // they arrived in one read; see httpConn.Read
+		if len(r.Header) > maxHeaderLines { // httpConn.Read misses lines that arrive in a single read
 			r.Header = http.Header{}
 			api.Refuse(w, r, api.Invalid("The request header has more than %d lines.", maxHeaderLines))
 			return

@@ -15,33 +15,6 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// A plan returns the writes of a request.
-type plan func(*kv.View) ([]node.Write, error)
-
-func submit(t *testing.T, s *Server, p plan) {
-	t.Helper()
-	v := s.View()
-	ws, err := p(v)
-	v.Close()
-	if err == nil {
-		_, err = s.Write(t.Context(), ws)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// createNamespace returns the ID of a new namespace.
-func createNamespace(t *testing.T, s *Server, title string) (id string) {
-	t.Helper()
-	submit(t, s, func(v *kv.View) ([]node.Write, error) {
-		ns, ws, err := v.CreateNamespace(title)
-		id = ns.ID
-		return ws, err
-	})
-	return id
-}
-
 // markRemoved changes the closed store in dir as if its cluster had removed the node, and had kept only the given writes.
 func markRemoved(t *testing.T, dir string, kept store.Dot) {
 	t.Helper()
@@ -107,8 +80,14 @@ func TestArchiveSavesChangesOfNamespaces(t *testing.T) {
 			}
 			markRemoved(t, s.dir.store(), kept)
 			archive, err := ArchiveData(cfg.Dir)
-			if changed := tt.change != nil; err != nil || archive.Keys != 0 || (archive.Backup != "") != changed {
-				t.Fatalf("ArchiveData = %+v, %v, want no keys, and a backup: %v", archive, err, changed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if archive.Keys != 0 {
+				t.Errorf("the backup has %d keys, want none", archive.Keys)
+			}
+			if got, want := archive.Backup != "", tt.change != nil; got != want {
+				t.Fatalf("ArchiveData left a backup: %v, want %v", got, want)
 			}
 			if archive.Backup == "" {
 				return

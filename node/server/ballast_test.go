@@ -63,7 +63,7 @@ func TestNodeStartsOnAFullDisk(t *testing.T) {
 	cfg.Store.FS = disk
 	cfg.Ballast = testBallast
 	s := openReady(t, cfg)
-	eventually(t, "the ballast", func() bool { return disk.ballastSize() == testBallast })
+	await(t, "the ballast", func() bool { return disk.ballastSize() == testBallast })
 	if _, err := s.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}, Value: []byte("kept")}}); err != nil {
 		t.Fatal(err)
 	}
@@ -77,14 +77,17 @@ func TestNodeStartsOnAFullDisk(t *testing.T) {
 		t.Fatalf("on a full disk: %v", err)
 	}
 	defer s.Close()
-	eventually(t, "a node that is ready for reads", func() bool { return s.ReadyForReads() == nil })
+	await(t, "a node that is ready for reads", func() bool { return s.ReadyForReads() == nil })
 	v := s.View()
 	defer v.Close()
 	if e, err := v.Get("ns", "k"); err != nil || string(e.Value) != "kept" {
 		t.Errorf("Get = %v, %v, want the value from before the restart", e, err)
 	}
-	if s.Ready() == nil || disk.ballastSize() != 0 {
-		t.Errorf("Ready = %v with a ballast of %d bytes, want a read-only node without one", s.Ready(), disk.ballastSize())
+	if s.Ready() == nil {
+		t.Error("Ready = nil, want a read-only node")
+	}
+	if size := disk.ballastSize(); size != 0 {
+		t.Errorf("the ballast has %d bytes, want it deleted", size)
 	}
 }
 
@@ -99,11 +102,21 @@ func TestBallastReturnsWhenThereIsRoom(t *testing.T) {
 	core, logs := observer.New(zap.WarnLevel)
 	b := ballast{fs: disk, dir: dir, size: testBallast, log: zap.New(core, freeSpaceOnWarning)}
 	b.keep(t.Context(), time.Millisecond)
-	if err := b.releaseIfNeeded(); err != nil || disk.ballastSize() != testBallast || logs.Len() != 1 {
-		t.Errorf("the ballast has %d bytes after %d warnings (%v), want %d after one", disk.ballastSize(), logs.Len(), err, testBallast)
+	if logs.Len() != 1 {
+		t.Errorf("%d warnings, want one for the first attempt", logs.Len())
+	}
+	sizeAfterRestart := func() uint64 {
+		t.Helper()
+		if err := b.releaseIfNeeded(); err != nil {
+			t.Fatal(err)
+		}
+		return disk.ballastSize()
+	}
+	if got := sizeAfterRestart(); got != testBallast {
+		t.Errorf("the ballast has %d bytes, want %d", got, testBallast)
 	}
 	b.size = 0
-	if err := b.releaseIfNeeded(); err != nil || disk.ballastSize() != 0 {
-		t.Errorf("a ballast that is no longer wanted has %d bytes (%v), want none", disk.ballastSize(), err)
+	if got := sizeAfterRestart(); got != 0 {
+		t.Errorf("a ballast that is no longer wanted has %d bytes, want none", got)
 	}
 }

@@ -34,9 +34,11 @@ func TestBootstrapTogether(t *testing.T) {
 				own++
 			}
 		}
-		if !c.Node.Bootstrap || len(c.Node.InitialMembers) != 3 || own != 1 {
-			t.Errorf("%s has Bootstrap %v and the members %v, want true and all three nodes",
-				c.Name, c.Node.Bootstrap, c.Node.InitialMembers)
+		if !c.Node.Bootstrap {
+			t.Errorf("%s does not bootstrap", c.Name)
+		}
+		if len(c.Node.InitialMembers) != 3 || own != 1 {
+			t.Errorf("%s has the members %v, want all three nodes", c.Name, c.Node.InitialMembers)
 		}
 	}
 	if err := os.Mkdir(filepath.Join(dir, "b", "store"), 0o700); err != nil {

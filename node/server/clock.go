@@ -21,7 +21,8 @@ type SystemClock struct{ start time.Time }
 // then share a wake-up.
 func NewSystemClock() SystemClock {
 	now := time.Now()
-	return SystemClock{start: now.Add(-time.Duration(now.UnixNano()) % (100 * time.Millisecond))}
+	sinceRoundTime := time.Duration(now.UnixNano()) % (100 * time.Millisecond)
+	return SystemClock{start: now.Add(-sinceRoundTime)}
 }
 
 // Read implements Clock.

@@ -68,7 +68,8 @@ func (s *Server) Backup(w io.Writer) error {
 // batchWait is how long a backup waits for the writes that other regions have not sent yet.
 const batchWait = 3 * time.Second
 
-// awaitBatches fetches the writes that wait for the next batch of other regions, as far as those respond.
+// awaitBatches asks the other regions to send now the writes that batched propagation holds back, and
+// waits up to batchWait for them.
 func (s *Server) awaitBatches() {
 	if s.cfg.Node.Propagation != node.Batched {
 		return

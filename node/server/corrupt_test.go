@@ -28,7 +28,7 @@ type filledDirectory struct {
 func newFilledDirectory(t *testing.T) filledDirectory {
 	t.Helper()
 	d := filledDirectory{cfg: loneConfig(t), values: map[string][]byte{}}
-	d.cfg.SetCacheSize(1)
+	d.cfg.SetCacheSize(1)  // so that every read goes to the disk
 	for start := range 2 { // the second start moves the log of the first into a table
 		s := openReady(t, d.cfg)
 		sizes := slices.Repeat([]int{2 << 10}, 20)
@@ -109,8 +109,11 @@ func (d filledDirectory) wantAdvice(t *testing.T, err error) {
 	t.Helper()
 	got := fmt.Sprint(err)
 	endsWithAdvice := strings.Count(got, "move "+d.cfg.Dir+" away") == 1 && strings.HasSuffix(got, "restore a backup")
-	if !endsWithAdvice || strings.Contains(got, "carrier") {
+	if !endsWithAdvice {
 		t.Errorf("the node reports %q, want it to end with the advice to replace the node", got)
+	}
+	if strings.Contains(got, "carrier") {
+		t.Errorf("the node reports %q, which shows how Pebble wraps its errors", got)
 	}
 }
 
@@ -161,8 +164,11 @@ func TestEveryFileDamagedBeforeTheStart(t *testing.T) {
 				return
 			}
 			defer s.Close()
-			if err := d.read(s); err != nil || s.Identity().Node != d.id {
-				t.Errorf("node %s started as %s: %v", d.id, s.Identity().Node, err)
+			if got := s.Identity().Node; got != d.id {
+				t.Errorf("node %s started as %s", d.id, got)
+			}
+			if err := d.read(s); err != nil {
+				t.Error(err)
 			}
 		})
 	}
@@ -229,7 +235,7 @@ func TestDamageStopsARunningNode(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer s.Close()
-			eventually(t, "the node to stop", func() bool {
+			await(t, "the node to stop", func() bool {
 				paths, _ := filepath.Glob(filepath.Join(d.cfg.Dir, storePath, tt.files)) // again, because of compactions
 				for _, path := range paths {
 					if err := tt.damage(path); err != nil && !errors.Is(err, fs.ErrNotExist) {

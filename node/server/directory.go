@@ -121,12 +121,13 @@ func (d *directory) damaged(name string) error {
 	return fmt.Errorf("the file %s is damaged or missing. %s", name, replaceAdvice(d.path))
 }
 
+// loadID sets d.isNew, d.id and d.hadStore. It creates the ID if the directory has neither an ID nor a store.
 func (d *directory) loadID() error {
 	_, err := os.Stat(d.store())
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	d.isNew = errors.Is(err, fs.ErrNotExist)
+	if err != nil && !d.isNew {
 		return fmt.Errorf("find store: %w", err)
 	}
-	d.isNew = err != nil
 	if err := d.checkFormat(); err != nil {
 		return err
 	}
@@ -134,10 +135,10 @@ func (d *directory) loadID() error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("read node id: %w", err)
-	case !exists && !d.isNew, exists && len(id) != hex.EncodedLen(idBytes):
-		return d.damaged(idFile)
-	case !exists:
+	case !exists && d.isNew:
 		return d.createID()
+	case !exists, len(id) != hex.EncodedLen(idBytes):
+		return d.damaged(idFile)
 	}
 	d.id = store.NodeID(id)
 	_, d.hadStore, err = d.readChecked(clusterFile)
@@ -158,8 +159,8 @@ func (d *directory) createID() error {
 	return nil
 }
 
-// checkFormat rejects a directory with a different format version, before the
-// store is opened.
+// checkFormat records the format version in a new directory. It rejects any other
+// directory with a different version, before the store is opened.
 func (d *directory) checkFormat() error {
 	if d.isNew {
 		return d.write(formatFile, strconv.Itoa(dataFormat))

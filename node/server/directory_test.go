@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -15,8 +16,11 @@ func TestDirectoryKeepsItsID(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(d.id) != 32 || !d.isNew {
-		t.Errorf("a new directory has id %q, new %v, want 32 digits and new", d.id, d.isNew)
+	if len(d.id) != 2*idBytes {
+		t.Errorf("the ID is %q, want %d hexadecimal digits", d.id, 2*idBytes)
+	}
+	if !d.isNew {
+		t.Error("a directory without a store does not count as new")
 	}
 	if _, err := openDirectory(path); err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("opened twice: %v, want an error that says it is in use", err)
@@ -47,35 +51,32 @@ func TestDirectoryKeepsItsID(t *testing.T) {
 }
 
 func TestDirectoryRejectsUnreadableFiles(t *testing.T) {
+	withContent := func(content string) func(dir string) error {
+		return func(dir string) error { return os.WriteFile(filepath.Join(dir, idFile), []byte(content), 0o600) }
+	}
+	onlyAStore := func(dir string) error {
+		return errors.Join(os.Mkdir(filepath.Join(dir, storePath), 0o700),
+			os.WriteFile(filepath.Join(dir, formatFile), []byte(strconv.Itoa(dataFormat)), 0o600))
+	}
 	tests := []struct {
-		name string
-		id   string // the content of the file; "-" for a store without the file, and "/" for a directory in its place
-		want string
+		name    string
+		prepare func(dir string) error
+		want    string
 	}{
-		{"empty", "", "node-id is damaged"},
-		{"short", "0123", "node-id is damaged"},
-		{"long", strings.Repeat("0", 34), "node-id is damaged"},
-		{"no checksum", strings.Repeat("0", 32) + "\n", "node-id is damaged"},
-		{"no file but a store", "-", "node-id is damaged or missing"},
-		{"a directory", "/", "is a directory"},
+		{"empty", withContent(""), "node-id is damaged"},
+		{"short", withContent("0123"), "node-id is damaged"},
+		{"long", withContent(strings.Repeat("0", 2*idBytes+2)), "node-id is damaged"},
+		{"no checksum", withContent(strings.Repeat("0", 2*idBytes) + "\n"), "node-id is damaged"},
+		{"no file but a store", onlyAStore, "node-id is damaged or missing"},
+		{"a directory", func(dir string) error { return os.Mkdir(filepath.Join(dir, idFile), 0o700) }, "is a directory"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			path := t.TempDir()
-			file := filepath.Join(path, idFile)
-			var err error
-			switch tt.id {
-			case "-":
-				err = errors.Join(os.Mkdir(filepath.Join(path, storePath), 0o700),
-					os.WriteFile(filepath.Join(path, formatFile), []byte(strconv.Itoa(dataFormat)), 0o600))
-			case "/":
-				err = os.Mkdir(file, 0o700)
-			default:
-				err = os.WriteFile(file, []byte(tt.id), 0o600)
-			}
-			if err != nil {
+			if err := tt.prepare(path); err != nil {
 				t.Fatal(err)
 			}
+			file := filepath.Join(path, idFile)
 			before, _ := os.ReadFile(file)
 			for range 2 { // the lock is released, too
 				d, err := openDirectory(path)
@@ -117,8 +118,10 @@ func TestDirectoryRefusesAnotherFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := openDirectory(path)
-		if err == nil || !strings.Contains(err.Error(), advice) || !strings.Contains(err.Error(), "To replace the node") {
-			t.Errorf("a directory of format %s: %v, want the advice %q, or to start empty", format, err, advice)
+		for _, want := range []string{advice, "To replace the node"} {
+			if !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("a directory of format %s: %v, want the advice %q", format, err, want)
+			}
 		}
 		if kept, _, err := d.read(formatFile); err != nil || kept != format {
 			t.Errorf("after the refusal the format is %q, %v, want %q", kept, err, format)

@@ -55,79 +55,76 @@ func TestDiskSpaceAtItsBounds(t *testing.T) {
 // On a full disk the node reports that everywhere, rejects data and serves
 // reads. It recovers by itself when there is space.
 func TestServerOnAFullDisk(t *testing.T) {
+	const plenty, scarce = 1 << 30, 1 << 20 // free bytes, above and below the default reserve
 	disk := vfs.NewMem()
 	setFree := func(free uint64) { disk.TestingSetDiskUsage(vfs.DiskUsage{AvailBytes: free, TotalBytes: 1 << 40}) }
-	setFree(1 << 30)
+	setFree(plenty)
 	cfg := loneConfig(t)
 	cfg.CreateNamespaces = true
 	cfg.Store.FS = disk
 	s := openReady(t, cfg)
 	client := httptest.NewServer(s.ClientHandler())
-	admin := httptest.NewServer(s.AdminHandler())
 	defer client.Close()
+	admin := httptest.NewServer(s.AdminHandler())
 	defer admin.Close()
-	ask := func(method, url, body string) (int, string, http.Header) {
-		t.Helper()
-		req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
-		if err != nil {
-			t.Fatal(err)
-		}
-		req.Header.Set("X-KV-Namespace", "notes")
-		res, err := http.DefaultClient.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer res.Body.Close()
-		text, err := io.ReadAll(res.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return res.StatusCode, res.Status + string(text), res.Header
-	}
-
-	if code, text, _ := ask("PUT", client.URL+"/k", "kept"); code != 200 {
-		t.Fatalf("put with free space: %s", text)
-	}
-
-	setFree(1 << 20)
-	eventually(t, "an unready node", func() bool { return s.Ready() != nil })
-	for _, size := range []int{10, 1 << 20} {
-		code, text, header := ask("PUT", client.URL+"/k", strings.Repeat("x", size))
-		if code != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "disk is full") {
-			t.Errorf("put of %d bytes on a full disk: %.200s, Retry-After %q; want 503 that says so", size, text, header.Get("Retry-After"))
-		}
-	}
-	if code, text, _ := ask("GET", client.URL+"/k", ""); code != 200 || !strings.HasSuffix(text, "kept") {
-		t.Errorf("get on a full disk: %s, want what was put", text)
-	}
 	probes := httptest.NewServer(s.MonitorHandler())
 	defer probes.Close()
-	for path, want := range map[string]int{"/readyz": 200, "/readyz?write": 503} {
-		if code, text, _ := ask("GET", probes.URL+path, ""); code != want || !strings.Contains(text, "disk is full") {
-			t.Errorf("%s on a full disk: %s, want %d that names the problem", path, text, want)
-		}
-	}
-	if code, text, _ := ask("GET", probes.URL+"/healthz", ""); code != 200 {
-		t.Errorf("/healthz on a full disk: %s, want 200: a restart would not help", text)
-	}
-	_, text, _ := ask("GET", admin.URL+"/admin/v1/status", "")
-	for _, want := range []string{fmt.Sprintf(`"free_bytes": %d`, 1<<20), `"full": true`, `"disk_full": 1`} {
-		if !strings.Contains(text, want) {
-			t.Errorf("status of a full disk lacks %s", want)
-		}
-	}
-	_, text, _ = ask("GET", probes.URL+"/metrics", "")
-	for _, want := range []string{"\nhearsay_disk_full 1", "\nhearsay_ready 1", "\nhearsay_writable 0"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("the metrics of a full disk lack %q", want)
-		}
-	}
+	wantResponse(t, "PUT", client.URL+"/k", "kept", 200)
 
-	setFree(1 << 30)
-	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
-	if code, text, _ := ask("PUT", client.URL+"/k", "more"); code != 200 {
-		t.Errorf("put with free space again: %s", text)
+	setFree(scarce)
+	await(t, "an unready node", func() bool { return s.Ready() != nil })
+	t.Run("rejects writes", func(t *testing.T) {
+		for _, size := range []int{10, 1 << 20} {
+			header := wantResponse(t, "PUT", client.URL+"/k", strings.Repeat("x", size), 503, "disk is full")
+			if header.Get("Retry-After") == "" {
+				t.Errorf("the refusal of %d bytes has no Retry-After", size)
+			}
+		}
+	})
+	t.Run("serves reads", func(t *testing.T) {
+		wantResponse(t, "GET", client.URL+"/k", "", 200, "kept")
+	})
+	t.Run("reports the problem", func(t *testing.T) {
+		wantResponse(t, "GET", probes.URL+"/readyz", "", 200, "disk is full")
+		wantResponse(t, "GET", probes.URL+"/readyz?write", "", 503, "disk is full")
+		wantResponse(t, "GET", probes.URL+"/healthz", "", 200) // a restart would not help
+		wantResponse(t, "GET", probes.URL+"/metrics", "", 200, "\nhearsay_disk_full 1", "\nhearsay_ready 1", "\nhearsay_writable 0")
+		wantResponse(t, "GET", admin.URL+"/admin/v1/status", "", 200,
+			fmt.Sprintf(`"free_bytes": %d`, scarce), `"full": true`, `"disk_full": 1`)
+	})
+
+	setFree(plenty)
+	await(t, "a ready node", func() bool { return s.Ready() == nil })
+	wantResponse(t, "PUT", client.URL+"/k", "more", 200)
+}
+
+// wantResponse sends a request for the namespace "notes", and returns the header of the response. It checks the
+// status, and that the body contains each of texts.
+func wantResponse(t *testing.T, method, url, body string, status int, texts ...string) http.Header {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
 	}
+	req.Header.Set("X-KV-Namespace", "notes")
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	got, err := io.ReadAll(res.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if res.StatusCode != status {
+		t.Fatalf("%s %s = %s %.200s, want %d", method, url, res.Status, got, status)
+	}
+	for _, text := range texts {
+		if !strings.Contains(string(got), text) {
+			t.Errorf("%s %s = %.200s, want %q in it", method, url, got, text)
+		}
+	}
+	return res.Header
 }
 
 // After a fatal disk failure the node stops and reports the cause. Leave does
@@ -147,7 +144,7 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a ready node", func() bool { return s.Ready() == nil })
+	await(t, "a ready node", func() bool { return s.Ready() == nil })
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(t.Context()) }()
 	broken.Store(true)
@@ -175,40 +172,75 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	}
 }
 
+func TestStalledDiskAcceptsNoWrites(t *testing.T) {
+	var stall atomic.Bool
+	release := make(chan struct{})
+	cfg := loneConfig(t)
+	cfg.Store.FS = errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if stall.Load() && op.Kind == errorfs.OpFileSyncData {
+			<-release
+		}
+		return nil
+	}))
+	s := openReady(t, cfg)
+	s.status.stallLimit = 200 * time.Millisecond
+	stall.Store(true)
+	written := make(chan error, 1)
+	go func() {
+		_, err := s.Write(t.Context(), []node.Write{{Key: store.Key{Namespace: "ns", Name: "k"}}})
+		written <- err
+	}()
+	await(t, "the status to name the stall", func() bool { return strings.Contains(s.Status().NotReady, "its disk may be stalled") })
+	if err := s.ReadyForReads(); err != nil {
+		t.Errorf("ReadyForReads = %v, want nil, because reads do not wait for the disk", err)
+	}
+	close(release)
+	if err := <-written; err != nil {
+		t.Error(err)
+	}
+	await(t, "a ready node", func() bool { return s.Ready() == nil })
+	if err := s.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
 // BenchmarkLocalWrites compares synced writes with delayed syncs. It measures writes of 256 bytes with
 // level local and 64 writers, on two nodes in alternating slices.
 func BenchmarkLocalWrites(b *testing.B) {
-	var servers [2]*Server
-	for i, interval := range []time.Duration{0, 100 * time.Millisecond} {
+	const writers, writesPerSlice = 64, 2048
+	open := func(syncInterval time.Duration) *Server {
 		cfg := loneConfig(b)
-		cfg.Node.SyncInterval = interval
-		servers[i] = openReady(b, cfg)
+		cfg.Node.SyncInterval = syncInterval
+		return openReady(b, cfg)
 	}
-	const writers, slice = 64, 2048
-	var took [2]time.Duration
+	synced, delayed := open(0), open(100*time.Millisecond)
 	value := make([]byte, 256)
-	b.ResetTimer()
-	for n := range b.N {
-		for side, s := range servers {
-			start := time.Now()
-			var all sync.WaitGroup
-			for i := range writers {
-				all.Go(func() {
-					for j := range slice / writers {
-						key := store.Key{Namespace: "ns", Name: fmt.Sprintf("%d/%d/%d", n, i, j)}
-						if _, err := s.Write(b.Context(), []node.Write{{Key: key, Value: value, Ack: node.AckLocal}}); err != nil {
-							b.Error(err)
-						}
+	writeSlice := func(s *Server, slice int) time.Duration {
+		start := time.Now()
+		var all sync.WaitGroup
+		for i := range writers {
+			all.Go(func() {
+				for j := range writesPerSlice / writers {
+					key := store.Key{Namespace: "ns", Name: fmt.Sprintf("%d/%d/%d", slice, i, j)}
+					if _, err := s.Write(b.Context(), []node.Write{{Key: key, Value: value, Ack: node.AckLocal}}); err != nil {
+						b.Error(err)
 					}
-				})
-			}
-			all.Wait()
-			took[side] += time.Since(start)
+				}
+			})
 		}
+		all.Wait()
+		return time.Since(start)
+	}
+
+	var syncedTime, delayedTime time.Duration
+	b.ResetTimer()
+	for slice := range b.N {
+		syncedTime += writeSlice(synced, slice)
+		delayedTime += writeSlice(delayed, slice)
 	}
 	b.ReportMetric(0, "ns/op")
-	perSecond := func(d time.Duration) float64 { return float64(b.N*slice) / d.Seconds() }
-	b.ReportMetric(perSecond(took[0]), "always/s")
-	b.ReportMetric(perSecond(took[1]), "interval/s")
-	b.ReportMetric(took[0].Seconds()/took[1].Seconds(), "ratio")
+	perSecond := func(d time.Duration) float64 { return float64(b.N*writesPerSlice) / d.Seconds() }
+	b.ReportMetric(perSecond(syncedTime), "always/s")
+	b.ReportMetric(perSecond(delayedTime), "interval/s")
+	b.ReportMetric(syncedTime.Seconds()/delayedTime.Seconds(), "ratio")
 }

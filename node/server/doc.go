@@ -11,7 +11,23 @@
 //	peers ───▶ transport ─────────────────────────┘        └─▶ 3. replies
 //
 // Start reading at [Open] in server.go and at loop.step in loop.go. Shutdown is
-// in stop.go. The keys of deleted namespaces are removed in reaper.go.
+// in stop.go. Every HTTP request first passes the checks in gate.go. The keys of
+// deleted namespaces are removed in reaper.go.
+//
+// # Terms
+//
+// The glossary in docs has the words that users meet. The code also uses these:
+//
+//   - A ticket is the number by which the node's reply refers to a request.
+//   - An upload is the bytes of one large value on disk. Writing them there is called
+//     staging, and deleting them is called dropping.
+//   - A mark is a message that a peer sends after some data, to learn when that data has
+//     arrived; see gossip.Mark.
+//   - The boot history of a disk lists the node's starts on it, so that peers can tell a
+//     restart from a copy of the disk; see package bootcheck.
+//   - A stranger is a node of a cluster that this node's seeds do not lead to. Rivals are
+//     several clusters that the seeds all lead to. See package transport for both.
+//   - The budget's words, such as lobby, call and shed, are defined in package budget.
 //
 // # Related packages
 //

@@ -17,3 +17,8 @@ func (s *Server) StoreIsIdle() bool {
 	stats, err := s.store.Stats()
 	return err == nil && stats.Pebble.Flush.NumInProgress == 0 && stats.Pebble.Compact.NumInProgress == 0
 }
+
+// Patience and Await are shared with the tests in package server_test.
+const Patience = patience
+
+var Await = await

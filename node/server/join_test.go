@@ -2,7 +2,6 @@ package server_test
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -12,13 +11,9 @@ import (
 	"hearsay/node/server"
 )
 
-// deadAddress is a seed at which nothing listens.
-const deadAddress = "127.0.0.1:1"
-
-// named returns the config of a node on an empty directory that waits for a cluster.
-func named(t *testing.T, name string, seeds ...string) server.Config {
-	cfg := config(t.TempDir(), seeds...)
-	cfg.Name = name
+// waitingConfig returns the config of a node on an empty directory that waits for a cluster, even without seeds.
+func waitingConfig(t *testing.T, name string, seeds ...string) server.Config {
+	cfg := namedConfig(t, name, seeds...)
 	cfg.Node.Bootstrap = false
 	return cfg
 }
@@ -27,6 +22,19 @@ func join(t *testing.T, s *server.Server, seed string) {
 	t.Helper()
 	if err := s.Join(seed); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// wantInitFailure checks that err is a failure of Init whose message has each of texts.
+func wantInitFailure(t *testing.T, err error, texts ...string) {
+	t.Helper()
+	if !errors.Is(err, membership.ErrInit) {
+		t.Fatalf("Init = %v, want ErrInit", err)
+	}
+	for _, text := range texts {
+		if !strings.Contains(err.Error(), text) {
+			t.Errorf("Init = %v, want %q in the message", err, text)
+		}
 	}
 }
 
@@ -47,25 +55,30 @@ func awaitRefusal(t *testing.T, s, other *server.Server) {
 func TestEmptyNodeJoinsOnlyTheClusterOfItsSeeds(t *testing.T) {
 	production := open(t, config(t.TempDir()))
 	write(t, production, "owner", "production")
-	first := open(t, named(t, "staging-1", deadAddress))
-	second := open(t, named(t, "staging-2", first.PeerAddr()))
+	first := open(t, waitingConfig(t, "staging-1", deadAddress))
+	second := open(t, waitingConfig(t, "staging-2", first.PeerAddr()))
 	join(t, first, second.PeerAddr())
 	join(t, production, second.PeerAddr())
 	awaitRefusal(t, second, production)
 	awaitRefusal(t, first, production) // it learns of production through gossip
 
 	id := production.Status().ClusterID
-	if _, err := first.Init(t.Context()); !errors.Is(err, membership.ErrInit) || !strings.Contains(err.Error(), id) {
-		t.Errorf("init with a dead seed: %v, want a failure that names cluster %s", err, id)
-	}
+	_, err := first.Init(t.Context()) // one of its seeds is dead
+	wantInitFailure(t, err, id)
 	created, err := second.Init(t.Context())
-	if err != nil || !created.Created || !strings.Contains(created.Refused, id) {
-		t.Fatalf("init: %+v, %v, want a new cluster and the refusal of %s", created, err, id)
+	if err != nil || !created.Created {
+		t.Fatalf("Init = %+v, %v, want a new cluster", created, err)
+	}
+	if !strings.Contains(created.Refused, id) {
+		t.Errorf("Init reports the refusal of %q, want that of cluster %s", created.Refused, id)
 	}
 	write(t, first, "owner", "staging")
 	awaitValue(t, second, "owner", "staging")
-	if got := production.Status().Freshness.Members; len(got) != 1 || read(production, "owner") != "production" {
-		t.Errorf("production has the members %v and the owner %s", got, read(production, "owner"))
+	if got := production.Status().Freshness.Members; len(got) != 1 {
+		t.Errorf("production has the members %v, want only its own node", got)
+	}
+	if got := read(production, "owner"); got != "production" {
+		t.Errorf("production has the owner %q, want its own value", got)
 	}
 }
 
@@ -78,7 +91,7 @@ func TestEmptyNodeBetweenTwoClusters(t *testing.T) {
 		return strings.Contains(text, kept.Status().ClusterID) && strings.Contains(text, other.Status().ClusterID)
 	}
 
-	cfg := named(t, "empty", kept.PeerAddr(), other.PeerAddr())
+	cfg := waitingConfig(t, "empty", kept.PeerAddr(), other.PeerAddr())
 	cfg.Transport.RivalTimeout = 100 * time.Millisecond
 	empty := open(t, cfg)
 	await(t, "a refusal of both clusters", func() bool {
@@ -88,9 +101,8 @@ func TestEmptyNodeBetweenTwoClusters(t *testing.T) {
 		}
 		return namesBoth(status.NotReady)
 	})
-	if _, err := empty.Init(t.Context()); !errors.Is(err, membership.ErrInit) || !namesBoth(err.Error()) {
-		t.Errorf("init: %v, want a failure that names both clusters", err)
-	}
+	_, err := empty.Init(t.Context())
+	wantInitFailure(t, err, kept.Status().ClusterID, other.Status().ClusterID)
 
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
@@ -100,15 +112,12 @@ func TestEmptyNodeBetweenTwoClusters(t *testing.T) {
 
 // An init whose seeds name the node of another installation must not reserve that node.
 func TestInitCannotClaimAStranger(t *testing.T) {
-	staging := open(t, named(t, "staging-1"))
+	staging := open(t, waitingConfig(t, "staging-1"))
 	join(t, staging, staging.PeerAddr())
-	cfg := named(t, "production-1", staging.PeerAddr(), open(t, named(t, "production-2")).PeerAddr())
-	cfg.Node.Gossip.Membership.InitTimeout /= 5
+	cfg := waitingConfig(t, "production-1", staging.PeerAddr(), open(t, waitingConfig(t, "production-2")).PeerAddr())
+	cfg.Node.Gossip.Membership.InitTimeout /= 5 // the test waits for this timeout
 	_, err := open(t, cfg).Init(t.Context())
-	advice := fmt.Sprint(err)
-	if !errors.Is(err, membership.ErrInit) || !strings.Contains(advice, "same --join") || !strings.Contains(advice, "--advertise") {
-		t.Errorf("init of production: %v, want a failure with advice", err)
-	}
+	wantInitFailure(t, err, "same --join", "--advertise")
 	if created, err := staging.Init(t.Context()); err != nil || !created.Created {
 		t.Errorf("init of staging: %+v, %v, want a new cluster", created, err)
 	}
@@ -116,9 +125,9 @@ func TestInitCannotClaimAStranger(t *testing.T) {
 
 // All nodes have the same list with one seed. Init works at another node.
 func TestInitAtANodeThatIsNoSeed(t *testing.T) {
-	seed := open(t, named(t, "seed"))
+	seed := open(t, waitingConfig(t, "seed"))
 	join(t, seed, seed.PeerAddr())
-	other := open(t, named(t, "other", seed.PeerAddr()))
+	other := open(t, waitingConfig(t, "other", seed.PeerAddr()))
 	await(t, "init", func() bool {
 		_, err := other.Init(t.Context())
 		return err == nil
@@ -129,7 +138,7 @@ func TestInitAtANodeThatIsNoSeed(t *testing.T) {
 
 func TestRemovedNodeReturnsWithoutAWorkingSeed(t *testing.T) {
 	first := open(t, config(t.TempDir()))
-	cfg := named(t, "second", first.PeerAddr())
+	cfg := waitingConfig(t, "second", first.PeerAddr())
 	second := open(t, cfg)
 	write(t, second, "k", "v")
 	if _, err := second.Drain(t.Context(), patience); err != nil {
@@ -150,9 +159,9 @@ func TestInitFailsWithoutAMember(t *testing.T) {
 	}
 	cfg := config(t.TempDir())
 	cfg.Name = "only"
-	cfg.Node.Gossip.Membership.MaxMembers = 1
+	cfg.Node.Gossip.Membership.MaxMembers = 1 // so that the second node keeps waiting
 	only := open(t, cfg)
-	waiting := open(t, named(t, "waiting", only.PeerAddr()))
+	waiting := open(t, waitingConfig(t, "waiting", only.PeerAddr()))
 	await(t, "the epoch", func() bool { return waiting.Status().ClusterID != "" })
 	if found, err := waiting.Init(t.Context()); err != nil || found.Created {
 		t.Errorf("init while the member runs: %+v, %v, want the existing cluster", found, err)
@@ -164,7 +173,7 @@ func TestInitFailsWithoutAMember(t *testing.T) {
 		peers := waiting.Status().Peers
 		return len(peers) == 0 || !peers[0].Connected
 	})
-	wiped := open(t, named(t, "only", waiting.PeerAddr()))
+	wiped := open(t, waitingConfig(t, "only", waiting.PeerAddr()))
 	errs := make(chan error)
 	for _, s := range []*server.Server{waiting, wiped} {
 		go func() {
@@ -173,8 +182,6 @@ func TestInitFailsWithoutAMember(t *testing.T) {
 		}()
 	}
 	for range 2 {
-		if err := <-errs; !errors.Is(err, membership.ErrInit) || !strings.Contains(err.Error(), "wipe their data directories") {
-			t.Errorf("init: %v, want a failure that says to wipe the directories", err)
-		}
+		wantInitFailure(t, <-errs, "wipe their data directories")
 	}
 }

@@ -19,7 +19,8 @@ import (
 )
 
 // largeValues reads and writes the chunks of large values outside the loop,
-// both for clients and for peers.
+// both for clients and for peers. It also deletes ("drops") the uploads that the
+// node no longer needs, in a goroutine of its own.
 type largeValues struct {
 	store.Staging
 	log        *zap.Logger
@@ -28,16 +29,20 @@ type largeValues struct {
 	boot       uint64      // random, so that the uploads of this process differ from earlier ones
 	lastUpload atomic.Uint64
 
-	mu           sync.Mutex
-	expected     []gossip.Piece               // chunks requested from peers, oldest first
-	arrived      map[store.NodeID]*chunkGroup // see receive
+	mu sync.Mutex
+
+	// Chunks from peers.
+	expected []gossip.Piece               // those that the node has requested, oldest first
+	groups   map[store.NodeID]*chunkGroup // those that wait for a shared sync; see receive
+
+	// Uploads to drop.
 	dropQueue    []store.Upload
 	dropOverflow sync.Once // logs that dropQueue was full
 	dropping     bool      // dropAll is running
 	dropPauses   int       // number of pauseDrops calls not yet resumed
 	held         map[store.Upload]*hold
-	beingDropped store.Upload
-	dropDone     *sync.Cond // signaled when beingDropped or dropping changes
+	beingDropped store.Upload // the upload that dropAll is deleting, or zero
+	dropDone     *sync.Cond   // signaled when beingDropped or dropping changes
 }
 
 // diskSlots is a semaphore that limits the concurrent reads and writes of
@@ -57,7 +62,7 @@ func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeVa
 		names:   names,
 		full:    func() bool { return false },
 		boot:    rand.Uint64(),
-		arrived: map[store.NodeID]*chunkGroup{},
+		groups:  map[store.NodeID]*chunkGroup{},
 		held:    map[store.Upload]*hold{},
 	}
 	l.dropDone = sync.NewCond(&l.mu)
@@ -173,7 +178,7 @@ const maxGroups = 32
 
 // receive takes a message from a peer's connection for chunks, and returns the
 // messages to pass on to the node. Chunks are too small to be synced one by one,
-// so they wait for the mark that follows them.
+// so they wait for the gossip.Mark that the peer sends after them.
 func (l *largeValues) receive(from store.NodeID, m gossip.Message) []gossip.Message {
 	group := l.takeGroup(from)
 	c, isChunk := m.(*gossip.Chunk)
@@ -193,10 +198,10 @@ func (l *largeValues) receive(from store.NodeID, m gossip.Message) []gossip.Mess
 func (l *largeValues) keepGroup(from store.NodeID, group *chunkGroup) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.arrived) >= maxGroups {
+	if len(l.groups) >= maxGroups {
 		return false
 	}
-	l.arrived[from] = group
+	l.groups[from] = group
 	return true
 }
 
@@ -204,8 +209,8 @@ func (l *largeValues) keepGroup(from store.NodeID, group *chunkGroup) bool {
 func (l *largeValues) takeGroup(from store.NodeID) *chunkGroup {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	group := cmp.Or(l.arrived[from], &chunkGroup{})
-	delete(l.arrived, from)
+	group := cmp.Or(l.groups[from], &chunkGroup{})
+	delete(l.groups, from)
 	return group
 }
 
@@ -314,7 +319,7 @@ func (l *largeValues) resumeDrops() {
 	l.startDropping()
 }
 
-// A hold counts the readers of an upload.
+// A hold delays the drop of an upload while clients are reading it.
 type hold struct {
 	readers int
 	dropped bool // the upload is to be dropped after the last reader
@@ -342,6 +347,7 @@ func (l *largeValues) Hold(u store.Upload) (release func()) {
 	}
 }
 
+// dropAll works through the drop queue until it is empty or paused.
 func (l *largeValues) dropAll() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

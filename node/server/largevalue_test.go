@@ -16,13 +16,8 @@ import (
 )
 
 // An upload that is superseded during a backup stays until the backup ends.
-func TestHeldUploadsAreNotDropped(t *testing.T) {
-	st := memstore.New()
-	defer st.Close()
-	l, err := newLargeValues(st, zap.NewNop(), newNodeNames())
-	if err != nil {
-		t.Fatal(err)
-	}
+func TestDropsWaitWhileTheyArePaused(t *testing.T) {
+	l, _ := watchedLargeValues(t)
 	u := l.NewUpload()
 	if err := l.Stage(u, 0, []byte("value")); err != nil {
 		t.Fatal(err)
@@ -31,7 +26,7 @@ func TestHeldUploadsAreNotDropped(t *testing.T) {
 	l.drop([]store.Upload{u})
 	l.close() // waits for pending drops
 	if err := l.ReadStaged(u, 0, make([]byte, 5)); err != nil {
-		t.Errorf("ReadStaged while it is held: %v", err)
+		t.Errorf("ReadStaged while drops are paused: %v", err)
 	}
 	l.resumeDrops()
 	l.close()
@@ -41,18 +36,14 @@ func TestHeldUploadsAreNotDropped(t *testing.T) {
 }
 
 func TestSlowReaderGetsAValueThatIsDroppedMeanwhile(t *testing.T) {
-	st := memstore.New()
-	defer st.Close()
-	l, err := newLargeValues(st, zap.NewNop(), newNodeNames())
-	if err != nil {
-		t.Fatal(err)
-	}
-	value := make([]byte, 512<<10) // several pieces
-	m := &store.Manifest{Upload: l.NewUpload(), Size: 512 << 10, ChunkBytes: 512 << 10, Hashes: []store.Hash{sha256.Sum256(value)}}
+	l, _ := watchedLargeValues(t)
+	const size = 512 << 10 // ReadLarge needs several reads for this
+	value := make([]byte, size)
+	m := &store.Manifest{Upload: l.NewUpload(), Size: size, ChunkBytes: size, Hashes: []store.Hash{sha256.Sum256(value)}}
 	if err := l.Stage(m.Upload, 0, value); err != nil {
 		t.Fatal(err)
 	}
-	err = store.ReadLarge(l, m, func([]byte) error {
+	err := store.ReadLarge(l, m, func([]byte) error {
 		l.drop([]store.Upload{m.Upload})
 		l.close() // waits for pending drops
 		return nil
@@ -75,13 +66,26 @@ func TestDropQueueIsBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.pauseDrops()
-	for i, us := range [][]store.Upload{make([]store.Upload, maxDropQueue), {excess}, {l.NewUpload()}} {
-		l.drop(us)
+	for _, step := range []struct {
+		name     string
+		uploads  []store.Upload
+		warnings int // so far
+	}{
+		{"as many as fit", make([]store.Upload, maxDropQueue), 0},
+		{"one too many", []store.Upload{excess}, 1},
+		{"two too many", []store.Upload{l.NewUpload()}, 1},
+	} {
+		l.drop(step.uploads)
 		l.close()
-		if len(l.dropQueue) != maxDropQueue || log.Len() != min(i, 1) {
-			t.Errorf("after %d uploads too many, %d are queued and %d warnings logged", i, len(l.dropQueue), log.Len())
+		if len(l.dropQueue) != maxDropQueue {
+			t.Errorf("%s: %d uploads are queued, want %d", step.name, len(l.dropQueue), maxDropQueue)
+		}
+		if log.Len() != step.warnings {
+			t.Errorf("%s: %d warnings, want %d", step.name, log.Len(), step.warnings)
 		}
 	}
+
+	// The next start deletes what did not fit into the queue.
 	if _, err := newLargeValues(disk, zap.NewNop(), newNodeNames()); err != nil {
 		t.Fatal(err)
 	}
@@ -190,21 +194,18 @@ func TestChunkGroupsAreBounded(t *testing.T) {
 					t.Fatalf("chunk %d yields %d messages, want %d", i, len(got), want)
 				}
 			}
-			if disk.unsynced[u] || disk.syncs != 2 || len(l.arrived) > 0 {
-				t.Errorf("%d syncs left %v unsynced and %d groups waiting, want 2 syncs and nothing left",
-					disk.syncs, disk.unsynced, len(l.arrived))
+			if disk.unsynced[u] || disk.syncs != 2 {
+				t.Errorf("%d syncs left %v unsynced, want one sync for each full group", disk.syncs, disk.unsynced)
+			}
+			if len(l.groups) > 0 {
+				t.Errorf("%d groups are waiting, want none", len(l.groups))
 			}
 		})
 	}
 }
 
 func TestWaitingGroupsAreBounded(t *testing.T) {
-	st := memstore.New()
-	defer st.Close()
-	l, err := newLargeValues(st, zap.NewNop(), newNodeNames())
-	if err != nil {
-		t.Fatal(err)
-	}
+	l, _ := watchedLargeValues(t)
 	for i := range maxGroups + 1 {
 		passed := l.receive(store.NodeID(rune('A'+i)), &gossip.Chunk{Missing: true})
 		if waits := len(passed) == 0; waits != (i < maxGroups) {

@@ -94,7 +94,7 @@ func (h *linkHistory) observe(now time.Duration, peers []gossip.Link, written ui
 	if link.Backlog == (client.Backlog{}) || now-h.deliveredAt >= linkSilence {
 		h.unsaturatedAt = now
 	}
-	if h.samples[0].at > h.unsaturatedAt {
+	if periodStart := h.samples[0].at; h.unsaturatedAt < periodStart { // the backlog has lasted for all of linkPeriod
 		link.Saturated = seconds(now - h.unsaturatedAt)
 	}
 	return link
@@ -117,8 +117,8 @@ func (h *linkHistory) rates() (delivered, written float64) {
 	return float64(last.delivered-first.delivered) / elapsed, float64(last.written-first.written) / elapsed
 }
 
-// logSaturation logs the links whose saturation has begun or ended between two samples. It also ends
-// when a link fails, so the log says whether the backlog has drained.
+// logSaturation logs the links whose saturation has begun or ended between two samples. Saturation also
+// ends when a link fails, so the log says whether the backlog has drained.
 func logSaturation(log *zap.Logger, before, after []client.Link) {
 	for _, link := range after {
 		if old, _ := findLink(before, link.Region); link.Saturated > 0 && old.Saturated == 0 {

@@ -75,11 +75,12 @@ func TestLinksAreCombinedByRegion(t *testing.T) {
 	}
 	var meter linkMeter
 	var got []client.Link
+	// For a minute, the node writes 3000 bytes per second. In each second, a receives 100 bytes and b 2000.
 	for i := range uint64(61) {
 		got = meter.observe(time.Duration(i)*time.Second, []gossip.Link{
-			{Peer: "a", Window: 9000, Delivered: (i%7 + 1) * 100, Backlog: gossip.Backlog{Writes: 1}}, // it keeps reconnecting
+			{Peer: "a", Window: 9000, Delivered: (i%7 + 1) * 100, Backlog: gossip.Backlog{Writes: 1}}, // reconnects every 7 s
 			{Peer: "b", Window: 5000, QueueDelay: time.Second / 5, Delivered: i * 2000, Backlog: gossip.Backlog{Writes: 2, Chunks: 4}},
-			{Peer: "c", Window: 7000, Delivered: min(i, 50) * 500},
+			{Peer: "c", Window: 7000, Delivered: min(i, 50) * 500}, // idle for longer than linkPeriod at the end
 		}, i*3000, names)
 	}
 	want := []client.Link{
@@ -109,8 +110,15 @@ func TestSaturationIsLoggedOnce(t *testing.T) {
 			before = after
 		}
 		got := logs.All()
-		if len(got) != 2 || got[0].Level != zap.WarnLevel || got[1].ContextMap()["drained"] != (name == "drained") {
-			t.Errorf("%s: the log has %v, want a warning and a line that says how the saturation ended", name, got)
+		if len(got) != 2 {
+			t.Fatalf("%s: the log has %v, want one line for the beginning and one for the end", name, got)
+		}
+		began, ended := got[0], got[1]
+		if began.Level != zap.WarnLevel {
+			t.Errorf("%s: the beginning is logged at %v, want a warning", name, began.Level)
+		}
+		if drained, want := ended.ContextMap()["drained"], name == "drained"; drained != want {
+			t.Errorf("%s: the end is logged with drained = %v, want %v", name, drained, want)
 		}
 	}
 }

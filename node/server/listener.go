@@ -109,7 +109,9 @@ func (c *httpConn) SetWriteDeadline(deadline time.Time) error {
 // CloseWrite lets net/http deliver a response before it closes a connection with
 // unread input.
 func (c *httpConn) CloseWrite() error {
-	if c.budget.Context().Err() != nil { // others wait for the memory, and net/http now sleeps for 500ms
+	// net/http sleeps for 500ms after this call. A connection that was shed must not keep its memory
+	// for that long, because other requests are waiting for it.
+	if c.budget.Context().Err() != nil {
 		c.budget.End()
 	}
 	if tcp, ok := c.Conn.(interface{ CloseWrite() error }); ok {

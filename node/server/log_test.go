@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -74,8 +73,11 @@ func TestCounts(t *testing.T) {
 	c.add(gossip.PeerUp{})
 	c.add(gossip.PeerUp{})
 	c.add(node.WriteAccepted{})
-	if got := c.snapshot(); got["peer_up"] != 2 || got["write_accepted"] != 1 || got["peer_down"] != 0 {
-		t.Errorf("counts = %v, want peer_up 2, write_accepted 1, peer_down 0", got)
+	got := c.snapshot()
+	for name, want := range map[string]uint64{"peer_up": 2, "write_accepted": 1, "peer_down": 0} {
+		if got[name] != want {
+			t.Errorf("%s is counted %d times, want %d", name, got[name], want)
+		}
 	}
 }
 
@@ -126,14 +128,14 @@ func TestEventLogLevels(t *testing.T) {
 func TestEventLogIsBounded(t *testing.T) {
 	core, lines := observer.New(zap.DebugLevel)
 	l := newEventLog(zap.New(core), newNodeNames())
-	for i := range 100 {
+	for range 100 {
 		l.write(gossip.MessageRefused{From: "p", Why: "too old"})
-		l.write(gossip.MessageRefused{From: "p", Why: fmt.Sprint("once ", i/100)})
+		l.write(gossip.MessageRefused{From: "p", Why: "too new"})
 		l.write(gossip.PeerUp{})
 	}
 	for message, want := range map[string]int{
 		"message rejected: too old": sampleFirst,
-		"message rejected: once 0":  sampleFirst,
+		"message rejected: too new": sampleFirst,
 		"peer is up":                100,
 	} {
 		if got := lines.FilterMessage(message).Len(); got != want {

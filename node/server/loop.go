@@ -174,7 +174,7 @@ func (l *loop) step() error {
 		l.inputs = append(l.inputs, node.Hurry{})
 	}
 	for _, it := range l.items {
-		l.inputs = append(l.inputs, it.input(l))
+		l.inputs = append(l.inputs, l.prepareInput(it))
 	}
 	if tickets := l.abandonedTickets(); len(tickets) > 0 {
 		l.inputs = append(l.inputs, node.Abandoned{Tickets: tickets})
@@ -221,13 +221,13 @@ func (l *loop) abandonedTickets() []node.Ticket {
 // replies.
 func (l *loop) reply(replies []node.Reply) {
 	for _, r := range replies {
-		p, ok := l.pending[r.Ticket]
+		slot, ok := l.pending[r.Ticket]
 		if !ok {
 			panic("server: reply to an unknown ticket")
 		}
 		delete(l.pending, r.Ticket)
-		c := p.call
-		c.replies[p.index] = r
+		c := slot.call
+		c.replies[slot.index] = r
 		c.left--
 		if c.left > 0 {
 			continue
@@ -270,16 +270,16 @@ func (l *loop) end(err error) {
 	l.inbox.closeQueue(&l.inbox.peers, err)
 
 	l.items = l.inbox.take(l.items, math.MaxInt64)
-	open := make(map[*call]bool)
+	unanswered := make(map[*call]bool)
 	for _, it := range l.items {
 		if it.call != nil {
-			open[it.call] = true
+			unanswered[it.call] = true
 		}
 	}
-	for _, p := range l.pending {
-		open[p.call] = true
+	for _, slot := range l.pending {
+		unanswered[slot.call] = true
 	}
-	for c := range open {
+	for c := range unanswered {
 		c.replies = nil
 		c.err = err
 		l.complete(c)
@@ -382,19 +382,20 @@ func newCall(replies int, request func(first node.Ticket) node.Input) *call {
 	return c
 }
 
-// input returns the node's input for the item. For a call, it first assigns
-// tickets.
-func (it item) input(l *loop) node.Input {
-	if it.call == nil {
+// prepareInput returns the node's input for an item. For a call, it first assigns
+// one ticket to each reply, and records those as pending.
+func (l *loop) prepareInput(it item) node.Input {
+	c := it.call
+	if c == nil {
 		return it.notification
 	}
-	it.call.first = l.lastTicket + 1
-	for i := range it.call.replies {
+	c.first = l.lastTicket + 1
+	for i := range c.replies {
 		l.lastTicket++
-		l.pending[l.lastTicket] = replySlot{call: it.call, index: i}
+		l.pending[l.lastTicket] = replySlot{call: c, index: i}
 	}
-	in := it.call.request(it.call.first)
-	it.call.request = nil
+	in := c.request(c.first)
+	c.request = nil
 	return in
 }
 

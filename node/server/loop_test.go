@@ -28,22 +28,22 @@ const forever = 1 << 20
 // A fakeNode is a replica that records its steps. It asks for steps only if every
 // is set.
 type fakeNode struct {
-	t        *testing.T
+	t *testing.T
+
+	// A test sets these.
+	reject     func(node.Write) error // rejects a write and those after it
+	rejectLate func(node.Write) error // rejects only that write, as the node does with large values
+	commit     func() error           // runs in each step, and may fail it
+	hold       int                    // the number of steps by which the replies are delayed
+	every      time.Duration          // the interval at which the node asks for steps, or 0
+
+	// Step records these.
 	accepted int
-	steps    [][]node.Write
-	calls    []string
-	reject   func(node.Write) error // rejects a write and those after it
-	// rejectLate rejects in a separate reply, as the node does with large
-	// values.
-	rejectLate func(node.Write) error
-	// commit runs in each step, if not nil, and may fail it.
-	commit func() error
-	// hold delays the replies by a number of steps.
-	hold  int
-	held  []node.Reply
-	every time.Duration
-	next  time.Duration
-	ticks []time.Duration
+	steps    [][]node.Write  // the writes of each step
+	others   []string        // descriptions of all inputs other than writes
+	ticks    []time.Duration // the times of the steps that the node asked for
+	next     time.Duration   // when it wants the next one
+	held     []node.Reply    // the replies that are delayed
 }
 
 func (f *fakeNode) Step(now clock.Reading, inputs []node.Input) (node.Output, error) {
@@ -57,13 +57,13 @@ func (f *fakeNode) Step(now clock.Reading, inputs []node.Input) (node.Output, er
 		case node.WriteRequest:
 			written = append(written, f.write(in, &out)...)
 		case node.Abandoned:
-			f.calls = append(f.calls, fmt.Sprint(in.Tickets, " abandoned"))
+			f.others = append(f.others, fmt.Sprint(in.Tickets, " abandoned"))
 		case node.Received:
-			f.calls = append(f.calls, fmt.Sprintf("%s: %T", in.From, in.Message))
+			f.others = append(f.others, fmt.Sprintf("%s: %T", in.From, in.Message))
 		case node.PeerUp:
-			f.calls = append(f.calls, fmt.Sprintf("%s up", in.Peer.ID))
+			f.others = append(f.others, fmt.Sprintf("%s up", in.Peer.ID))
 		case node.PeerDown:
-			f.calls = append(f.calls, fmt.Sprintf("%s down", in.ID))
+			f.others = append(f.others, fmt.Sprintf("%s down", in.ID))
 		}
 	}
 	if f.every > 0 && now.Mono >= f.next {
@@ -244,9 +244,14 @@ func TestLoopRefusal(t *testing.T) {
 		} {
 			before := f.accepted
 			replies, err := l.write(t.Context(), tt.ws, time.Second)
-			if !errors.Is(err, refused) || len(replies) != tt.done || f.accepted-before != tt.done {
-				t.Errorf("%d writes = %d replies, %v, with %d accepted; want the first %d done and %v",
-					len(tt.ws), len(replies), err, f.accepted-before, tt.done, refused)
+			if !errors.Is(err, refused) {
+				t.Errorf("%d writes: %v, want %v", len(tt.ws), err, refused)
+			}
+			if len(replies) != tt.done {
+				t.Errorf("%d writes have %d replies, want %d", len(tt.ws), len(replies), tt.done)
+			}
+			if accepted := f.accepted - before; accepted != tt.done {
+				t.Errorf("of %d writes the node accepted %d, want %d", len(tt.ws), accepted, tt.done)
 			}
 		}
 	})
@@ -339,8 +344,8 @@ func TestLoopWriterGoesAway(t *testing.T) {
 			t.Errorf("write = %v, want %v", err, context.DeadlineExceeded)
 		}
 		synctest.Wait()
-		if want := []string{"[1] abandoned"}; !slices.Equal(f.calls, want) {
-			t.Errorf("the node was told %q, want %q", f.calls, want)
+		if want := []string{"[1] abandoned"}; !slices.Equal(f.others, want) {
+			t.Errorf("the node was told %q, want %q", f.others, want)
 		}
 		if held := l.inbox.status("", &l.inbox.clients); held.Count != 1 {
 			t.Errorf("the queue counts %d writes, want the abandoned one until the node replies", held.Count)
@@ -483,7 +488,7 @@ func TestLoopTicks(t *testing.T) {
 	})
 }
 
-func TestLoopOrder(t *testing.T) {
+func TestLoopSendsAfterItCommitsAndPublishes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeNode{}
 		l := newTestLoop(t, f)
@@ -497,18 +502,19 @@ func TestLoopOrder(t *testing.T) {
 			if committed != sent || len(f.steps) != sent {
 				t.Error("messages were sent before their step was committed")
 			}
-			if l.readViews.acquire() == nil {
+			view := l.readViews.acquire()
+			if view == nil {
 				t.Error("messages were sent before their step's view was published")
-			} else {
-				l.readViews.latest.Load().release()
+				return
 			}
+			view.release()
 		}
 		start(t, l)
 		l.enqueue(node.PeerUp{Peer: gossip.Peer{ID: "p", Region: "r"}}, 0)
 		l.enqueue(node.Received{From: "p", Message: &gossip.Pull{}}, 100)
 		l.enqueue(node.PeerDown{ID: "p"}, 0)
 		synctest.Wait()
-		if got, want := fmt.Sprint(f.calls), "[p up p: *gossip.Pull p down]"; got != want {
+		if got, want := fmt.Sprint(f.others), "[p up p: *gossip.Pull p down]"; got != want {
 			t.Errorf("the node got %s, want %s", got, want)
 		}
 		if sent == 0 {
@@ -554,9 +560,17 @@ func TestLoopRemovesAbandonedWritesFromTheQueue(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := l.write(ctx, []node.Write{{Manifest: &store.Manifest{}}}, time.Second)
-	held := l.inbox.status("", &l.inbox.clients)
-	if !errors.Is(err, context.Canceled) || held != (client.Queue{}) || len(l.inbox.queue) != 0 || dropped != 1 {
-		t.Errorf("write = %v, holds %+v and dropped %d uploads, want it canceled and its upload dropped", err, held, dropped)
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("write = %v, want %v", err, context.Canceled)
+	}
+	if held := l.inbox.status("", &l.inbox.clients); held != (client.Queue{}) {
+		t.Errorf("the inbox counts %+v, want nothing", held)
+	}
+	if len(l.inbox.queue) != 0 {
+		t.Errorf("%d inputs are queued, want none", len(l.inbox.queue))
+	}
+	if dropped != 1 {
+		t.Errorf("%d uploads were dropped, want 1", dropped)
 	}
 }
 
@@ -585,6 +599,7 @@ func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeNode{}
 		l := newTestLoop(t, f)
+		// pair returns two writes that count as size bytes together.
 		pair := func(size int) []node.Write {
 			half := put("k", size/2-int(writeSize(put("k", 0))))
 			return []node.Write{half, half}
@@ -598,6 +613,8 @@ func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
 			})
 			synctest.Wait()
 		}
+
+		// The loop is not running yet, so these two fill the queue for bulk writes.
 		write(pair(maxStepBytes))
 		write(pair(maxStepBytes))
 		begun := time.Now()
@@ -605,6 +622,8 @@ func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
 		if waited := time.Since(begun); !errors.Is(err, api.ErrOverloaded) || waited != bulkWait {
 			t.Errorf("a bulk write beyond the bound = %v after %v, want %v after %v", err, waited, api.ErrOverloaded, bulkWait)
 		}
+
+		// Small writes do not wait behind the bulk writes that are waiting for space.
 		for range 10 {
 			write(pair(maxStepBytes))
 		}

@@ -99,9 +99,9 @@ func (m *metrics) addStep(inputs int, took time.Duration) {
 
 func (m *metrics) addSync(took time.Duration) { m.syncs.Observe(took.Seconds()) }
 
-func (m *metrics) addRequest(a api.RequestLabels, took time.Duration) {
+func (m *metrics) addRequest(labels api.RequestLabels, took time.Duration) {
 	m.responses.Add(1)
-	m.requests.WithLabelValues(a.API, a.Method, strconv.Itoa(a.Status)).Observe(took.Seconds())
+	m.requests.WithLabelValues(labels.API, labels.Method, strconv.Itoa(labels.Status)).Observe(took.Seconds())
 }
 
 func (m *metrics) addWrites(acknowledged []node.Reply) {

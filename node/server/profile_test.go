@@ -17,7 +17,8 @@ import (
 	"hearsay/store"
 )
 
-// callREST sends a request below …/storage/kv. A write waits for all nodes.
+// callREST sends a request below …/storage/kv, and checks the status and the Hearsay-Profile of the response. A write
+// waits for all nodes.
 func callREST(t *testing.T, s *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(method, "http://localhost/client/v4/accounts/a/storage/kv"+path, strings.NewReader(body))
@@ -58,8 +59,11 @@ func TestProfileHidesWriteOfAnotherRegion(t *testing.T) {
 	callREST(t, here, 404, "adversarial", "GET", ns+"/values/k", "")
 	got := callREST(t, there, 200, "adversarial", "GET", ns+"/values/k", "")
 	want := url.Values{"key": {"k"}, "shown": {old}, "held": {deleted}}.Encode()
-	if hidden := got.Header().Get("Hearsay-Hidden"); got.Body.String() != "old" || hidden != want {
-		t.Errorf("got %q, Hearsay-Hidden %q; want old, %q", got.Body, hidden, want)
+	if got.Body.String() != "old" {
+		t.Errorf("the other region reads %q, want old", got.Body)
+	}
+	if hidden := got.Header().Get("Hearsay-Hidden"); hidden != want {
+		t.Errorf("Hearsay-Hidden is %q, want %q", hidden, want)
 	}
 
 	callREST(t, there, 200, "adversarial", "PUT", ns+"/values/k", "old, changed")
@@ -85,8 +89,11 @@ func TestListLagsInTheOnlyRegion(t *testing.T) {
 		t.Helper()
 		callREST(t, s, 200, "adversarial", "GET", ns+"/values/"+key, "")
 		got := callREST(t, s, 200, "adversarial", "GET", ns+"/keys?prefix="+key, "")
-		if mark := got.Header().Get("Hearsay-Consistency"); !strings.Contains(got.Body.String(), `"result":[]`) || mark != "stale" {
-			t.Errorf("%s lists %s as %q, want no key and stale", s.Identity().Name, got.Body, mark)
+		if !strings.Contains(got.Body.String(), `"result":[]`) {
+			t.Errorf("%s lists %s, want no key", s.Identity().Name, got.Body)
+		}
+		if consistency := got.Header().Get("Hearsay-Consistency"); consistency != "stale" {
+			t.Errorf("%s lists with the consistency %q, want stale", s.Identity().Name, consistency)
 		}
 	}
 	callREST(t, first, 200, "adversarial", "PUT", ns+"/values/alone", "v")
@@ -117,6 +124,7 @@ func TestProfileSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// Settings survive a restart. A namespace falls back to the cluster's setting, and that to the node's default.
 	cfg.Profile.Default = profile.Adversarial
 	s = open(t, cfg)
 	awaitReady(t, s)
@@ -124,6 +132,7 @@ func TestProfileSettings(t *testing.T) {
 	callREST(t, s, 200, "workers-kv", "DELETE", ns+"/profile", "")
 	callREST(t, s, 200, "adversarial", "DELETE", "/profile", "")
 
+	// A deleted namespace loses its setting.
 	callREST(t, s, 200, "fast", "PUT", ns+"/profile", `{"profile":"fast"}`)
 	callREST(t, s, 200, "fast", "DELETE", ns, "")
 	callREST(t, s, 404, "adversarial", "GET", ns+"/profile", "")
@@ -148,11 +157,12 @@ func TestProfileEvictionsAreLoggedAndCounted(t *testing.T) {
 		r.Header.Set("X-KV-Namespace", "t")
 		s.ClientHandler().ServeHTTP(httptest.NewRecorder(), r)
 	}
-	metrics := httptest.NewRecorder()
-	s.MonitorHandler().ServeHTTP(metrics, httptest.NewRequest("GET", "http://localhost/metrics", nil))
 	n := s.Profiles().Evictions()
-	if want := fmt.Sprintf("\nhearsay_profile_evictions_total %d\n", n); n == 0 || !strings.Contains(metrics.Body.String(), want) {
-		t.Errorf("there are %d evictions, want some, and %q in the metrics", n, want)
+	if n == 0 {
+		t.Error("nothing was evicted")
+	}
+	if want := fmt.Sprintf("\nhearsay_profile_evictions_total %d\n", n); !strings.Contains(getPath(s, "/metrics"), want) {
+		t.Errorf("the metrics lack %q", want)
 	}
 	if logs.FilterMessageSnippet("cache of old values is full").Len() == 0 {
 		t.Errorf("the log has %v, want a line about the evictions", logs.All())

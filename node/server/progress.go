@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/client"
@@ -15,7 +16,7 @@ import (
 // and monitor ports. It is immutable, so any goroutine may read it.
 type progress struct {
 	node.Progress
-	member      bool
+	member      bool          // this node is one of the members
 	clockOffset time.Duration // see node.Node.ClockOffset
 	// lags has an entry for each connected peer.
 	lags map[store.NodeID]gossip.PeerLag
@@ -81,26 +82,7 @@ func (s *Server) refreshProgress(n *node.Node) {
 	for _, lag := range lags {
 		p.lags[lag.Peer] = lag
 	}
-	for _, m := range p.Members {
-		_, connected := p.lags[m.Node]
-		_, wasConnected := old.lags[m.Node]
-		since, known := old.unreachable[m.Node]
-		switch {
-		case m.Node == s.identity.Node:
-			p.member = true
-		case connected:
-		case known:
-			p.unreachable[m.Node] = since
-		case wasConnected:
-			// Estimate when the member became unreachable. Its stream breaks only
-			// some time after a partition begins, but its Complete timestamp
-			// stops advancing at once.
-			silence := time.Duration(reading.Wall - m.Complete.Wall)
-			p.unreachable[m.Node] = now - min(max(silence, 0), maxDetection)
-		default:
-			p.unreachable[m.Node] = now
-		}
-	}
+	p.observeMembers(old, s.identity.Node, reading)
 
 	if p.member {
 		p.catchUp.observe(now, lags)
@@ -108,6 +90,31 @@ func (s *Server) refreshProgress(n *node.Node) {
 		p.catchUp = newCatchUp(now)
 	}
 	s.status.progress.Store(p)
+}
+
+// observeMembers sets p.member and p.unreachable, given the previous progress value
+// and the ID of this node. p.lags must be complete.
+func (p *progress) observeMembers(old *progress, self store.NodeID, now clock.Reading) {
+	for _, m := range p.Members {
+		_, connected := p.lags[m.Node]
+		_, wasConnected := old.lags[m.Node]
+		since, wasUnreachable := old.unreachable[m.Node]
+		switch {
+		case m.Node == self:
+			p.member = true
+		case connected:
+		case wasUnreachable:
+			p.unreachable[m.Node] = since
+		case wasConnected:
+			// Estimate when the member became unreachable. Its stream breaks only
+			// some time after a partition begins, but the timestamp up to which
+			// this node has all of its writes stops advancing at once.
+			silence := time.Duration(now.Wall - m.Complete.Wall)
+			p.unreachable[m.Node] = now.Mono - min(max(silence, 0), maxDetection)
+		default:
+			p.unreachable[m.Node] = now.Mono
+		}
+	}
 }
 
 // cannotJoin reports whether the node is waiting for admission but cannot reach

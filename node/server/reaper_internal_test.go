@@ -11,7 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// A write that began before a deletion, or at a node that had not heard of it, may arrive after the namespace has been emptied.
+// A write that began before a deletion, or at a node that had not heard of it, may arrive after the
+// namespace has been emptied.
 func TestReaperTakesAllPagesAndLateWrites(t *testing.T) {
 	cfg := loneConfig(t)
 	cfg.Ballast = 0
@@ -40,15 +41,15 @@ func TestReaperTakesAllPagesAndLateWrites(t *testing.T) {
 	live := func(id string) int {
 		return len(slices.DeleteFunc(scan(id), func(e *store.Entry) bool { return e.Tombstone }))
 	}
-	fill(doomed, 2500)
+	fill(doomed, 2500) // several pages of keys
 	fill(kept, 3)
 	submit(t, s, func(v *kv.View) ([]node.Write, error) { return v.DeleteNamespace(doomed) })
-	eventually(t, "the keys to be deleted", func() bool { return live(doomed) == 0 })
+	await(t, "the keys to be deleted", func() bool { return live(doomed) == 0 })
 	// A reaper that deleted tombstones again would keep them from being collected.
-	eventually(t, "the tombstones to be collected", func() bool { return len(scan(doomed)) == 0 })
+	await(t, "the tombstones to be collected", func() bool { return len(scan(doomed)) == 0 })
 
 	fill(doomed, 1)
-	eventually(t, "the late write to be deleted", func() bool { return live(doomed) == 0 })
+	await(t, "the late write to be deleted", func() bool { return live(doomed) == 0 })
 	if got := live(kept); got != 3 {
 		t.Errorf("another namespace has %d of its 3 keys", got)
 	}
@@ -75,7 +76,7 @@ func TestReaperTakesAllDeletedNamespaces(t *testing.T) {
 		}
 		return all, nil
 	})
-	eventually(t, "all keys to be deleted", func() bool {
+	await(t, "all keys to be deleted", func() bool {
 		v := s.View()
 		defer v.Close()
 		return !slices.ContainsFunc(keys, func(key store.Key) bool {

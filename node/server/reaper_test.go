@@ -33,6 +33,7 @@ func TestDeletedNamespaceLeavesTheDisks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for two rounds of garbage collection on three nodes")
 	}
+	const emptyDisk = 2 << 20 // bytes; more than a data directory without keys takes
 	var configs []server.Config
 	var nodes []*server.Server
 	var seeds []string
@@ -67,7 +68,8 @@ func TestDeletedNamespaceLeavesTheDisks(t *testing.T) {
 	request(func(v *kv.View) (ws []node.Write, err error) {
 		ns, ws, err = v.CreateNamespace("doomed")
 		random := rand.NewChaCha8([32]byte{})
-		for i, size := range append(slices.Repeat([]int{2 << 10}, 3000), 3<<20) {
+		sizes := append(slices.Repeat([]int{2 << 10}, 3000), 3<<20) // both the small values and the large one exceed emptyDisk
+		for i, size := range sizes {
 			w := node.Write{Key: store.Key{Namespace: ns.ID, Name: fmt.Sprint(i)}, Value: make([]byte, size)}
 			_, _ = random.Read(w.Value) // never fails
 			ws = append(ws, w)
@@ -100,7 +102,9 @@ func TestDeletedNamespaceLeavesTheDisks(t *testing.T) {
 	nodes[reaper] = open(t, configs[reaper])
 
 	for i, s := range nodes {
-		await(t, "the namespace to leave a disk", func() bool { return len(firstEntry(s)) == 0 && diskUsage(configs[i].Dir) < 2<<20 })
+		await(t, "the namespace to leave a disk", func() bool {
+			return len(firstEntry(s)) == 0 && diskUsage(configs[i].Dir) < emptyDisk
+		})
 		awaitValue(t, s, "kept", "v")
 	}
 }

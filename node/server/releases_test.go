@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"io"
+	"math"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -109,12 +110,18 @@ func checkBackup(t *testing.T, dir string) {
 func checkFrames(t *testing.T, dir string) {
 	want := readFixture(t, dir, fixtureFrames)
 	var got []byte
-	for frames := wire.NewReader(bytes.NewReader(want)); len(got) == 0 || len(got) < len(want); {
+	if len(want) == 0 {
+		t.Fatal("the fixture has no frames")
+	}
+	frames := wire.NewReader(bytes.NewReader(want))
+	for len(got) < len(want) {
 		frame := noError(frames.Next())(t)
 		if wire.IsHello(frame) {
-			got = noError(wire.NewEncoder().AppendHello(got, noError(wire.DecodeHello(frame))(t)))(t)
+			hello := noError(wire.DecodeHello(frame))(t)
+			got = noError(wire.NewEncoder().AppendHello(got, hello))(t)
 		} else {
-			got = noError(wire.NewEncoder().Append(got, noError(wire.Decode(frame))(t)))(t)
+			message := noError(wire.Decode(frame))(t)
+			got = noError(wire.NewEncoder().Append(got, message))(t)
 		}
 		if !bytes.HasPrefix(want, got) {
 			t.Fatalf("this build encodes this frame differently:\n%s", hex.Dump(frame))
@@ -154,9 +161,18 @@ func checkContents(t *testing.T, c *client.Client, dir string) {
 	}
 	for key, w := range want {
 		g, ok := got[key]
-		if !ok || !bytes.Equal(g.Value, w.Value) || !bytes.Equal(g.Metadata, w.Metadata) || g.Expiration != w.Expiration {
-			t.Errorf("%s (found: %v) is %.40q with metadata %s and expiration %d, want %.40q, %s and %d",
-				key, ok, g.Value, g.Metadata, g.Expiration, w.Value, w.Metadata, w.Expiration)
+		if !ok {
+			t.Errorf("%s is missing", key)
+			continue
+		}
+		if !bytes.Equal(g.Value, w.Value) {
+			t.Errorf("%s is %.40q, want %.40q", key, g.Value, w.Value)
+		}
+		if !bytes.Equal(g.Metadata, w.Metadata) {
+			t.Errorf("%s has the metadata %s, want %s", key, g.Metadata, w.Metadata)
+		}
+		if g.Expiration != w.Expiration {
+			t.Errorf("%s expires at %d, want %d", key, g.Expiration, w.Expiration)
 		}
 	}
 }
@@ -207,7 +223,8 @@ func writeFixtures(t *testing.T, path string) {
 	// Pebble has moved the earlier writes to tables, and keeps the following ones in its log.
 	first, second = openFixtureNodes(t, dir, lastYear{server.NewSystemClock()})
 	put(second, "plain", []byte("\x00binary\xff"))
-	put(first, "expires", []byte("later"), client.ExpireAt(time.Unix(1<<31-1, 0)), client.Metadata(json.RawMessage(`{"tags":["a","b"]}`)))
+	put(first, "expires", []byte("later"), client.ExpireAt(time.Unix(math.MaxInt32, 0)),
+		client.Metadata(json.RawMessage(`{"tags":["a","b"]}`)))
 	noError(clientOf(t, first).Delete(t.Context(), fixtureNamespace, "deleted"))(t)
 	save(fixtureBookmark, []byte(session.Bookmark))
 	save(fixtureContents, noError(json.Marshal(readContents(t, clientOf(t, first))))(t))
@@ -282,15 +299,4 @@ func adminOf(t *testing.T, s *server.Server) *client.Admin {
 func readFixture(t *testing.T, dir, name string) []byte {
 	t.Helper()
 	return noError(os.ReadFile(filepath.Join(dir, name)))(t)
-}
-
-// noError takes the results of a call, and returns a function that returns the value or fails the test.
-func noError[T any](v T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
 }

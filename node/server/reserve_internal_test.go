@@ -45,12 +45,13 @@ func (deafConn) Read([]byte) (int, error) { return 0, io.EOF }
 // A connection stalls where it holds the most: in its handshake, in its header, or while it waits for a call.
 // Each protocol that a ClientHello offers takes 2 bytes there, and 16 once it is parsed.
 func TestConnectionsStayWithinTheirSize(t *testing.T) {
-	const conns, mostProtocols = 16, 3300
+	const conns = 16
+	const mostProtocols = 3300       // about as many as fit into the longest ClientHello that is accepted
 	const longest = maxHeader + 4000 // net/http allows another 4 KiB
 	const start = "POST / HTTP/1.1\r\nHost: h\r\n"
 	var lines, trailers strings.Builder
-	for i := range maxHeaderLines - 3 {
-		fmt.Fprintf(&lines, "%03d: %s\r\n", i, strings.Repeat("a", longest/maxHeaderLines-7))
+	for i := range maxHeaderLines - 3 { // the others are the two of start, and the empty line at the end
+		fmt.Fprintf(&lines, "%03d: %s\r\n", i, strings.Repeat("a", longest/maxHeaderLines-len("000: \r\n")))
 	}
 	for i := 0; trailers.Len() < longest; i++ {
 		fmt.Fprintf(&trailers, "%x,", i)
@@ -96,8 +97,11 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 				synctest.Wait()
 				each := grown() / conns
 				t.Logf("a connection holds %d KiB", each>>10)
-				if refused := b.Stats().Used[budget.Strangers] == 0; each > budget.ConnBytes || refused != tt.refused {
-					t.Errorf("refused is %v; want %v, and at most %d KiB", refused, tt.refused, budget.ConnBytes>>10)
+				if each > budget.ConnBytes {
+					t.Errorf("want at most %d KiB", budget.ConnBytes>>10)
+				}
+				if refused := b.Stats().Used[budget.Strangers] == 0; refused != tt.refused {
+					t.Errorf("the connections were refused: %v, want %v", refused, tt.refused)
 				}
 			})
 		})

@@ -90,9 +90,9 @@ func (c Security) Check() error {
 // nil if its files are not set.
 type credentials struct {
 	identity   *reload.Value[*certs.Identity]
-	public     *reload.Value[*tls.Certificate]
+	public     *reload.Value[*tls.Certificate] // Security.APICert
 	keys       *reload.Value[clusterKeys]
-	noKeys     bookmark.Key  // signs bookmarks if keys is nil
+	defaultKey bookmark.Key  // signs bookmarks if keys is nil
 	refusedTLS atomic.Uint64 // failed handshakes on the HTTP ports
 }
 
@@ -104,18 +104,22 @@ type clusterKeys struct {
 }
 
 func (c Security) open(cluster string) (*credentials, error) {
-	creds := &credentials{noKeys: bookmark.NewKey(cluster, nil)}
+	creds := &credentials{defaultKey: bookmark.NewKey(cluster, nil)}
 	var err error
 	if c.Cert != "" {
 		parse := func(files [][]byte) (*certs.Identity, error) {
-			return certs.ParseIdentity(files[0], files[1], files[2])
+			cert, key, ca := files[0], files[1], files[2]
+			return certs.ParseIdentity(cert, key, ca)
 		}
 		if creds.identity, err = reload.Open(parse, c.Cert, c.Key, c.CA); err != nil {
 			return nil, fmt.Errorf("--tls-cert-file %s, --tls-key-file %s, --tls-ca-file %s: %w", c.Cert, c.Key, c.CA, err)
 		}
 	}
 	if c.APICert != "" {
-		parse := func(files [][]byte) (*tls.Certificate, error) { return certs.ParsePublic(files[0], files[1]) }
+		parse := func(files [][]byte) (*tls.Certificate, error) {
+			cert, key := files[0], files[1]
+			return certs.ParsePublic(cert, key)
+		}
 		if creds.public, err = reload.Open(parse, c.APICert, c.APIKey); err != nil {
 			return nil, fmt.Errorf("--api-tls-cert-file %s, --api-tls-key-file %s: %w", c.APICert, c.APIKey, err)
 		}
@@ -138,7 +142,7 @@ func (c Security) open(cluster string) (*credentials, error) {
 
 func (c *credentials) bookmarkKey() bookmark.Key {
 	if c.keys == nil {
-		return c.noKeys
+		return c.defaultKey
 	}
 	return c.keys.Get().bookmarks
 }
@@ -225,12 +229,19 @@ func (w metricWriter) reloadFailing(file string, failing bool) {
 // A securer adds TLS to a connection.
 type securer func(conn net.Conn) net.Conn
 
-// securer returns the securer of an HTTP port, or nil if the node has no certificate.
-// With clientPort set, the securer also offers Security.APICert.
+// operatorSecurer returns the securer of the admin and monitor ports, or nil if the node
+// has no certificate.
+func (c *credentials) operatorSecurer() securer { return c.newSecurer(nil) }
+
+// clientSecurer is like operatorSecurer, but also offers Security.APICert.
+func (c *credentials) clientSecurer() securer { return c.newSecurer(c.public) }
+
+// newSecurer returns a securer that presents the certificate public, unless that is nil, to
+// clients that ask for one of its names, and the node's certificate to all others.
 //
 // The ports speak only HTTP/1.1. The budget assumes one request on each connection,
 // whereas HTTP/2 would allow hundreds.
-func (c *credentials) securer(clientPort bool) securer {
+func (c *credentials) newSecurer(public *reload.Value[*tls.Certificate]) securer {
 	if c.identity == nil {
 		return nil
 	}
@@ -238,9 +249,9 @@ func (c *credentials) securer(clientPort bool) securer {
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"http/1.1"},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if clientPort && c.public != nil {
-				if public := c.public.Get(); public.Leaf.VerifyHostname(hello.ServerName) == nil {
-					return public, nil
+			if public != nil {
+				if cert := public.Get(); cert.Leaf.VerifyHostname(hello.ServerName) == nil {
+					return cert, nil
 				}
 			}
 			return c.identity.Get().Certificate, nil

@@ -11,7 +11,6 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,18 +29,10 @@ import (
 	"hearsay/node/server/internal/transport"
 )
 
-// must returns v, for calls that fail only if the test is broken.
-func must[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}
-
 // overwrite copies a file in place, which is not atomic.
 func overwrite(t *testing.T, to, from string) {
 	t.Helper()
-	if err := os.WriteFile(to, must(os.ReadFile(from)), 0o600); err != nil {
+	if err := os.WriteFile(to, noError(os.ReadFile(from))(t), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -66,13 +57,7 @@ func openSecured(t *testing.T, cfg server.Config, dir certs.Dir) securedNode {
 	cfg.Log = zap.New(core)
 	cfg.CreateNamespaces = true
 	s := open(t, cfg)
-	served := make(chan error)
-	go func() { served <- s.Serve(t.Context()) }()
-	t.Cleanup(func() {
-		if err := <-served; err != nil {
-			t.Error(err)
-		}
-	})
+	serve(t, s)
 	return securedNode{Server: s, files: files, logs: logs}
 }
 
@@ -86,17 +71,17 @@ func (n securedNode) install(t *testing.T, to, from, message string) {
 
 func (n securedNode) wantMetric(t *testing.T, line string) {
 	t.Helper()
-	w := httptest.NewRecorder()
-	n.MonitorHandler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost/metrics", nil))
-	if !strings.Contains(w.Body.String(), "\n"+line+"\n") {
+	if !strings.Contains(getPath(n.Server, "/metrics"), "\n"+line+"\n") {
 		t.Errorf("the metrics lack %s", line)
 	}
 }
 
 // trusting returns a transport that trusts the current CAs of dir, and opens a connection for each
 // request.
-func trusting(dir certs.Dir) *http.Transport {
-	return &http.Transport{TLSClientConfig: must(client.TLSConfig(must(os.ReadFile(dir.CAFile())))), DisableKeepAlives: true}
+func trusting(t *testing.T, dir certs.Dir) *http.Transport {
+	t.Helper()
+	cas := noError(os.ReadFile(dir.CAFile()))(t)
+	return &http.Transport{TLSClientConfig: noError(client.TLSConfig(cas))(t), DisableKeepAlives: true}
 }
 
 // Three nodes get a new CA, new certificates and a new cluster key, one node and one file at a time.
@@ -118,15 +103,15 @@ func TestRotationUnderLoad(t *testing.T) {
 	if err := dir.AddCA(later); err != nil {
 		t.Fatal(err)
 	}
-	transport := trusting(dir)
+	transport := trusting(t, dir)
 	at := func(i int, session *client.Session) *client.Client {
 		return &client.Client{
 			URL: "https://" + nodes[i%len(nodes)].APIAddr(), Transport: transport, Session: session,
 			Level: client.Region, ReadWait: 30 * time.Second, WriteWait: 30 * time.Second,
 		}
 	}
-	var idle client.Session
-	must(at(0, &idle).Put(t.Context(), "notes", "k", nil))
+	var idle client.Session // its bookmark stays signed with the first cluster key
+	noError(at(0, &idle).Put(t.Context(), "notes", "k", nil))(t)
 	readAsIdle := func(i int) error {
 		_, err := at(i, &client.Session{Bookmark: idle.Bookmark}).Get(t.Context(), "notes", "k")
 		return err
@@ -167,8 +152,9 @@ func TestRotationUnderLoad(t *testing.T) {
 		n.install(t, n.files.ClusterKey, dir.ClusterKeyFile(), "reloaded the cluster key")
 	}
 
+	// Trust the new CA too, switch to certificates from it, and then stop trusting the old one.
 	everywhere(installCA)
-	renewed := must(dir.RenewNode("node", nil, later))
+	renewed := noError(dir.RenewNode("node", nil, later))(t)
 	everywhere(func(n securedNode) {
 		n.install(t, n.files.Cert, dir.CertFile("node"), "cannot reload the certificate")
 		n.wantMetric(t, `hearsay_file_reload_failing{file="tls"} 1`)
@@ -177,20 +163,21 @@ func TestRotationUnderLoad(t *testing.T) {
 		expires := float64(renewed.NotAfter.Unix())
 		n.wantMetric(t, fmt.Sprintf(`hearsay_tls_certificate_expiry_timestamp_seconds{certificate="node"} %g`, expires))
 	})
-	must(dir.RetireCA())
+	noError(dir.RetireCA())(t)
 	everywhere(installCA)
 	await(t, "the streams of the old CA to close", func() bool { return nodes[0].logs.FilterMessageSnippet("closed a stream").Len() > 0 })
 
-	must(dir.AddKey())
+	// Accept the new cluster key too, sign with it, and then stop accepting the old one.
+	noError(dir.AddKey())(t)
 	everywhere(installKey)
-	must(dir.PromoteKey())
+	noError(dir.PromoteKey())(t)
 	everywhere(installKey)
 	for i := range nodes {
 		if err := readAsIdle(i); err != nil {
 			t.Errorf("a bookmark of the previous key: %v", err)
 		}
 	}
-	keys := must(dir.RetireKey())
+	keys := noError(dir.RetireKey())(t)
 	everywhere(installKey)
 	if err := readAsIdle(0); err == nil || !strings.Contains(err.Error(), "another key") {
 		t.Errorf("a bookmark of the retired key: %v, want a rejection", err)
@@ -211,7 +198,7 @@ func TestRotationUnderLoad(t *testing.T) {
 
 func TestHTTPPortsUseTLS(t *testing.T) {
 	dir, public := nodetest.NewCerts(t), nodetest.NewCerts(t)
-	must(public.CreateNode("web", []string{"kv.example.com"}, time.Now().Add(time.Hour)))
+	noError(public.CreateNode("web", []string{"kv.example.com"}, time.Now().Add(time.Hour)))(t)
 	cfg := config(t.TempDir())
 	cfg.Monitor = "127.0.0.1:0"
 	cfg.Security.APICert, cfg.Security.APIKey = public.CertFile("web"), public.KeyFile("web")
@@ -231,7 +218,7 @@ func TestHTTPPortsUseTLS(t *testing.T) {
 			{"127.0.0.1", public, false},
 			{"kv.example.com", public, addr == n.APIAddr()},
 		} {
-			c := trusting(tt.ca).TLSClientConfig
+			c := trusting(t, tt.ca).TLSClientConfig
 			c.ServerName = tt.name
 			c.NextProtos = []string{"h2", "http/1.1"}
 			conn, err := tls.Dial("tcp", addr, c)
@@ -246,7 +233,7 @@ func TestHTTPPortsUseTLS(t *testing.T) {
 			}
 		}
 	}
-	_, err := (&client.Client{URL: "https://" + n.APIAddr(), Transport: trusting(public)}).Put(t.Context(), "notes", "k", nil)
+	_, err := (&client.Client{URL: "https://" + n.APIAddr(), Transport: trusting(t, public)}).Put(t.Context(), "notes", "k", nil)
 	if e, ok := errors.AsType[*client.NoResponseError](err); !ok || e.Sent {
 		t.Errorf("a write to a node that is not trusted: %v, want an error that says that it was not sent", err)
 	}
@@ -255,14 +242,14 @@ func TestHTTPPortsUseTLS(t *testing.T) {
 func TestClusterMovesToTLS(t *testing.T) {
 	data := t.TempDir()
 	inData := func(cfg *nodetest.Config) { cfg.Dir = data }
-	plain := must(nodetest.Start(t.Context(), nodetest.DefaultConfig(inData)))
+	plain := noError(nodetest.Start(t.Context(), nodetest.DefaultConfig(inData)))(t)
 	_, err := plain.Client("us-east").Put(t.Context(), "notes", "old", []byte("v"))
 	if err := errors.Join(err, plain.Close()); err != nil {
 		t.Fatal(err)
 	}
 	c := nodetest.NewCluster(t, inData, nodetest.TLS(nodetest.NewCerts(t)))
 	large := bytes.Repeat([]byte("v"), 3<<20) // travels on a bulk stream
-	must(c.Client("us-east").Put(t.Context(), "notes", "new", large))
+	noError(c.Client("us-east").Put(t.Context(), "notes", "new", large))(t)
 	if err := c.Settle(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -279,17 +266,17 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	n := openSecured(t, cfg, dir)
 	awaitReady(t, n.Server)
 	const value = "a value that must be found"
-	c := &client.Client{URL: "https://" + n.APIAddr(), Transport: trusting(dir), Session: &client.Session{}}
-	must(c.Put(t.Context(), "notes", "k", []byte(value)))
-	backup := must((&client.Admin{URL: "https://" + n.AdminAddr(), Transport: c.Transport}).Backup(t.Context()))
+	c := &client.Client{URL: "https://" + n.APIAddr(), Transport: trusting(t, dir), Session: &client.Session{}}
+	noError(c.Put(t.Context(), "notes", "k", []byte(value)))(t)
+	backup := noError((&client.Admin{URL: "https://" + n.AdminAddr(), Transport: c.Transport}).Backup(t.Context()))(t)
 	defer backup.Close()
-	written := map[string][]byte{"the backup": must(io.ReadAll(backup))}
+	written := map[string][]byte{"the backup": noError(io.ReadAll(backup))(t)}
 	if err := n.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := filepath.WalkDir(cfg.Dir, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
-			written["the data directory"] = append(written["the data directory"], must(os.ReadFile(path))...)
+			written["the data directory"] = append(written["the data directory"], noError(os.ReadFile(path))(t)...)
 		}
 		return err
 	}); err != nil {
@@ -302,9 +289,9 @@ func TestKeysAreNotWrittenAnywhere(t *testing.T) {
 	}
 	written["the log"] = fmt.Append(nil, n.logs.All())
 
-	clusterKey := bytes.TrimSpace(must(os.ReadFile(dir.ClusterKeyFile())))
-	keyPEM := must(os.ReadFile(dir.KeyFile("node")))
-	keys := must(certs.ParseKeys(clusterKey))
+	clusterKey := bytes.TrimSpace(noError(os.ReadFile(dir.ClusterKeyFile()))(t))
+	keyPEM := noError(os.ReadFile(dir.KeyFile("node")))(t)
+	keys := noError(certs.ParseKeys(clusterKey))(t)
 	block, _ := pem.Decode(keyPEM)
 	secrets := map[string][]byte{
 		"the cluster key":       clusterKey,

@@ -106,7 +106,7 @@ func (c Config) ServeAdmin(l net.Listener, handler http.Handler) (io.Closer, err
 	admin.HandleFaults(mux, handler)
 	mux.Handle("/", auth.NeedToken, handler)
 	server := httpServer(gate.protect(adminPort, mux), c.Log)
-	listener := httpListener{Listener: l, budget: gate.budget, secure: creds.securer(false)}
+	listener := httpListener{Listener: l, budget: gate.budget, secure: creds.operatorSecurer()}
 	ended := serveHTTP(server, listener, "admin port", make(chan error, 1))
 
 	ctx, stop := context.WithCancel(context.Background())
@@ -149,16 +149,16 @@ func (s *Server) Serve(ctx context.Context) error {
 	}
 	// The client port shuts down first, so that the others can say why the node is stopping.
 	if s.monitor != nil {
-		defer serve("monitor port", s.monitor, s.credentials.securer(false), s.MonitorHandler())()
+		defer serve("monitor port", s.monitor, s.credentials.operatorSecurer(), s.MonitorHandler())()
 	}
 	if s.admin != nil {
 		var secure securer
 		if s.cfg.ListenAdmin == nil {
-			secure = s.credentials.securer(false)
+			secure = s.credentials.operatorSecurer()
 		}
 		defer serve("admin port", s.admin, secure, s.AdminHandler())()
 	}
-	defer serve("client port", s.api, s.credentials.securer(true), s.closeWhileLeaving(s.clients))()
+	defer serve("client port", s.api, s.credentials.clientSecurer(), s.closeWhileLeaving(s.clients))()
 
 	select {
 	case <-s.Done():

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -49,15 +51,15 @@ func (p *pipes) Close() error {
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // withConnection calls client in a synctest bubble, with a connection to a port
-// that responds to each request with reply bytes.
-func withConnection(t *testing.T, reply int, client func(t *testing.T, conn net.Conn)) {
+// that responds to each request with replyBytes bytes. A request for /slow takes a minute.
+func withConnection(t *testing.T, replyBytes int, client func(t *testing.T, conn net.Conn)) {
 	t.Helper()
-	withConnections(t, reply, 1024, zap.NewNop(), func(t *testing.T, connect func() net.Conn) { client(t, connect()) })
+	withConnections(t, replyBytes, 1024, zap.NewNop(), func(t *testing.T, connect func() net.Conn) { client(t, connect()) })
 }
 
 // withConnections is like withConnection, but the port has a connection limit,
 // and the client opens connections with connect.
-func withConnections(t *testing.T, reply, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
+func withConnections(t *testing.T, replyBytes, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		b := budget.New(budget.Limits{Conns: limit}, log)
@@ -68,7 +70,7 @@ func withConnections(t *testing.T, reply, limit int, log *zap.Logger, clients fu
 			if r.URL.Path == "/slow" {
 				<-time.After(time.Minute)
 			}
-			_, _ = w.Write(make([]byte, reply)) // the client may be gone
+			_, _ = w.Write(make([]byte, replyBytes)) // the client may be gone
 		})), log)
 		p := newPipes(0)
 		ended := serveHTTP(s, httpListener{Listener: p, budget: b}, "port", nil)
@@ -145,7 +147,7 @@ func TestStalledClientIsCutOff(t *testing.T) {
 	}{
 		{"says nothing", "", headerTimeout},
 		{"in the header", "GET / HTTP/1.1\r\nHost:", headerTimeout},
-		{"in the body", fmt.Sprintf(post, 10) + "123456789", budget.Grace + 9*time.Second/budget.MinRate},
+		{"in the body", fmt.Sprintf(post, 10) + "123456789", budget.Grace + 9*time.Second/budget.MinRate}, // the 9 bytes earn time
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -175,13 +177,13 @@ func TestTricklingClientIsCutOff(t *testing.T) {
 	})
 }
 
-// A request waits for a place and then for a call. If it gets neither, its client is told to retry,
-// and the requests that hold them are not disturbed.
+// A request waits until the budget allows another connection, and then another request in progress. If
+// either takes too long, its client is told to retry, and the requests in progress are not disturbed.
 func TestRequestWaitsAndIsThenRefused(t *testing.T) {
-	for name, descriptors := range map[string]int{"place": 8, "call": 1024} {
+	for name, descriptors := range map[string]int{"too many connections": 8, "too many requests": 1024} {
 		t.Run(name, func(t *testing.T) {
 			withConnections(t, 1, descriptors, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
-				const requests = 60
+				const requests = 60 // more than the smallest budget allows at a time
 				statuses := make(chan int, requests)
 				begun := time.Now()
 				for range requests {
@@ -206,7 +208,7 @@ func TestRequestWaitsAndIsThenRefused(t *testing.T) {
 				for range requests {
 					counts[<-statuses]++
 				}
-				if len(counts) != 2 || counts[http.StatusOK] == 0 || counts[http.StatusServiceUnavailable] == 0 {
+				if got := slices.Sorted(maps.Keys(counts)); !slices.Equal(got, []int{200, 503}) {
 					t.Errorf("the statuses are %v, want some 200 and some 503", counts)
 				}
 			})
@@ -231,7 +233,8 @@ func TestMinimumRateOfResponses(t *testing.T) {
 	}
 }
 
-// A flood of unfinished requests displaces only itself, and leaves a new client time for its request.
+// The connections of a flood of unfinished requests push out only each other. Known clients stay
+// connected, and a new one has time for its request.
 func TestFloodDisplacesItself(t *testing.T) {
 	const limit = 64
 	withConnections(t, 1, limit, zap.NewNop(), func(t *testing.T, connect func() net.Conn) {
@@ -272,11 +275,12 @@ func TestUnreadResponseIsCutOff(t *testing.T) {
 	})
 }
 
-// Neither the call of a request nor the time that its client has saved carry over to the next one.
+// A request leaves nothing to the next one on its connection: neither its share of the budget, nor the
+// time that its client has earned by being faster than the minimum rate.
 func TestEachRequestStartsAfresh(t *testing.T) {
 	withConnection(t, 64<<10, func(t *testing.T, conn net.Conn) {
 		responses := bufio.NewReader(conn)
-		for range budget.MinBytes / budget.CallBytes {
+		for range budget.MinBytes / budget.CallBytes { // would use up the budget if each kept its share
 			send(t, conn, fmt.Sprintf(post, 0))
 			awaitResponse(t, responses)
 		}
@@ -341,8 +345,14 @@ func TestLargeHeaderIsRejected(t *testing.T) {
 				go io.WriteString(conn, "GET / HTTP/1.1\r\nHost: h\r\n"+unfinished) //nolint:errcheck // the server hangs up
 				begun := time.Now()
 				res, err := http.ReadResponse(bufio.NewReader(conn), nil)
-				if err != nil || res.StatusCode/100 != 4 || time.Since(begun) >= headerTimeout {
-					t.Errorf("the response is %v, %v; want a rejection before the header times out", res, err)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if res.StatusCode/100 != 4 {
+					t.Errorf("the response is %s, want a client error", res.Status)
+				}
+				if took := time.Since(begun); took >= headerTimeout {
+					t.Errorf("the response took %v, want it before the header times out", took)
 				}
 				<-time.After(time.Second) // net/http lingers before it closes
 			})
@@ -377,14 +387,17 @@ func (c stuckConn) Close() error {
 // Accept does not wait for evicted connections to close, unless too many of them are closing.
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const limit, closing = 56, 8 // in a lobby for a quarter of 256
+		// The lobby has a quarter of the connections, and keeps an eighth of its seats for those that are closing.
+		const conns = 256
+		const closing = conns / 4 / 8
+		const limit = conns/4 - closing
 		p := newPipes(2 * limit)
 		release := make(chan struct{})
 		for range cap(p.conns) {
 			conn, _ := net.Pipe()
 			p.conns <- stuckConn{conn, release}
 		}
-		l := httpListener{Listener: p, budget: budget.New(budget.Limits{Bytes: 1 << 30, Conns: 256}, zap.NewNop())}
+		l := httpListener{Listener: p, budget: budget.New(budget.Limits{Bytes: 1 << 30, Conns: conns}, zap.NewNop())}
 		accepted := make(chan net.Conn, cap(p.conns))
 		go func() {
 			for range cap(accepted) {
@@ -397,7 +410,7 @@ func TestEvictionDoesNotDelayAccept(t *testing.T) {
 				t.Cleanup(func() { conn.Close() })
 			}
 		}()
-		<-time.After(headerTimeout) // the lobby runs out of patience
+		<-time.After(headerTimeout) // long enough for the lobby to evict its connections
 		if len(accepted) != limit+closing {
 			t.Errorf("accepted %d connections while none can be closed, want %d", len(accepted), limit+closing)
 		}
@@ -419,8 +432,14 @@ func TestHeaderIsTrimmed(t *testing.T) {
 		r.Header.Set("Range", "bytes=0-0,1-1")
 		r.Trailer = http.Header{"A": nil}
 		trimHeader(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, r)
-		if w.Code != want || r.Trailer != nil || len(r.Header) > maxHeaderLines {
-			t.Errorf("%d lines: status %d, and %d lines and the trailer %v remain", lines, w.Code, len(r.Header), r.Trailer)
+		if w.Code != want {
+			t.Errorf("%d lines: status %d, want %d", lines, w.Code, want)
+		}
+		if r.Trailer != nil {
+			t.Errorf("%d lines: the trailer %v remains", lines, r.Trailer)
+		}
+		if len(r.Header) > maxHeaderLines {
+			t.Errorf("%d lines: %d of them remain, want at most %d", lines, len(r.Header), maxHeaderLines)
 		}
 	}
 }

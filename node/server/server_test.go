@@ -7,17 +7,14 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/pprof"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"hearsay/clock"
 	"hearsay/gossip/bootcheck"
 	"hearsay/node"
 	"hearsay/node/kv"
@@ -26,82 +23,7 @@ import (
 	"hearsay/store"
 )
 
-// patience is how long a test waits on a busy machine.
-const patience = 2 * time.Minute
-
-// await waits until ok returns true.
-func await(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	poll := time.NewTicker(2 * time.Millisecond)
-	defer poll.Stop()
-	timeout := time.After(patience)
-	for !ok() {
-		select {
-		case <-poll.C:
-		case <-timeout:
-			t.Fatalf("waited %v for %s", patience, what)
-		}
-	}
-}
-
-func config(dir string, seeds ...string) server.Config {
-	cfg := server.DefaultConfig()
-	cfg.Dir = dir
-	cfg.Cluster = "test"
-	cfg.Region = "here"
-	cfg.Transport.Seeds = seeds
-	cfg.Node.Bootstrap = len(seeds) == 0
-	cfg.Transport.ReconnectInterval = time.Second
-	return cfg
-}
-
-func open(t testing.TB, cfg server.Config) *server.Server {
-	t.Helper()
-	s, err := server.Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return s
-}
-
-func key(name string) store.Key { return store.Key{Namespace: "ns", Name: name} }
-
-func awaitReady(t testing.TB, s *server.Server) {
-	t.Helper()
-	await(t, s.Identity().Name+" to be ready", func() bool { return s.Ready() == nil })
-}
-
-func write(t *testing.T, s *server.Server, name, value string) {
-	t.Helper()
-	awaitReady(t, s)
-	replies, err := s.Write(t.Context(), []node.Write{{Key: key(name), Value: []byte(value)}})
-	if err != nil || len(replies) != 1 {
-		t.Fatalf("write %s: %d replies, %v, want 1", name, len(replies), err)
-	}
-}
-
-// read returns the value of name on s, or the text of the error.
-func read(s *server.Server, name string) string {
-	v := s.View()
-	defer v.Close()
-	e, err := v.Get("ns", name)
-	if err != nil {
-		return err.Error()
-	}
-	return string(e.Value)
-}
-
-func awaitValue(t *testing.T, s *server.Server, name, want string) {
-	t.Helper()
-	await(t, fmt.Sprintf("%s=%s at %s", name, want, s.Identity().Name), func() bool { return read(s, name) == want })
-}
-
-func TestThreeServers(t *testing.T) {
+func TestRestartedNodeCatchesUp(t *testing.T) {
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	first := open(t, config(dirs[0]))
 	second := open(t, config(dirs[1], first.PeerAddr()))
@@ -141,11 +63,12 @@ func TestThreeServers(t *testing.T) {
 	await(t, "statuses that show no lag", func() bool {
 		s := first.Status()
 		for _, p := range s.Peers {
-			if !p.Connected || p.MissingHere == nil || *p.MissingHere != 0 || *p.MissingThere != 0 {
+			inSync := p.MissingHere != nil && *p.MissingHere == 0 && *p.MissingThere == 0
+			if !p.Connected || !inSync {
 				return false
 			}
 		}
-		return len(s.Peers) == 2 && len(s.Vector) == 3
+		return len(s.Peers) == 2 && len(s.Vector) == 3 // each node has written in one incarnation
 	})
 }
 
@@ -153,15 +76,10 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 	before := runtime.NumGoroutine()
 	first := open(t, config(t.TempDir()))
 	second := open(t, config(t.TempDir(), first.PeerAddr()))
-	ctx, cancel := context.WithCancel(t.Context())
-	served := make(chan error)
-	go func() { served <- first.Serve(ctx) }()
+	stop := serve(t, first)
 	write(t, first, "a", "1")
 	awaitValue(t, second, "a", "1")
-	cancel()
-	if err := <-served; err != nil {
-		t.Errorf("Serve = %v, want nil", err)
-	}
+	stop()
 	if err := errors.Join(first.Leave(t.Context()), second.Close(), second.Close()); err != nil {
 		t.Error(err)
 	}
@@ -256,7 +174,13 @@ func TestDirectoryKeepsItsCluster(t *testing.T) {
 		}
 		return s.Close()
 	}
-	if err := errors.Join(start("shpo", false), start("shop", true), start("shop", false)); err != nil {
+	if err := start("mistyped", false); err != nil {
+		t.Fatal(err)
+	}
+	if err := start("shop", true); err != nil {
+		t.Fatalf("a node that was never a member started for another cluster: %v", err)
+	}
+	if err := start("shop", false); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -314,124 +238,11 @@ func TestOpenFailsCleanly(t *testing.T) {
 	}
 }
 
-// fastClock is a clock whose monotonic part is ahead of the machine's.
-type fastClock struct {
-	server.SystemClock
-	by atomic.Int64 // nanoseconds
-}
-
-func (c *fastClock) Read() clock.Reading {
-	now := c.SystemClock.Read()
-	now.Mono += time.Duration(c.by.Load())
-	now.Wall += c.by.Load()
-	return now
-}
-
-func TestReady(t *testing.T) {
-	t.Run("without seeds", func(t *testing.T) {
-		s := open(t, config(t.TempDir()))
-		if err := s.Ready(); err != nil {
-			t.Errorf("Ready = %v, want nil at once", err)
-		}
-	})
-	t.Run("with a seed reached", func(t *testing.T) {
-		first := open(t, config(t.TempDir()))
-		cfg := config(t.TempDir(), first.PeerAddr())
-		cfg.StartWait = time.Hour
-		s := open(t, cfg)
-		await(t, "a peer", func() bool { return s.Ready() == nil })
-		if err := first.Close(); err != nil {
-			t.Fatal(err)
-		}
-		await(t, "the peer to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
-		if err := s.Ready(); err != nil {
-			t.Errorf("Ready = %v after the peer stopped, want nil", err)
-		}
-	})
-	t.Run("a new node that no member admits", func(t *testing.T) {
-		fast := &fastClock{SystemClock: server.NewSystemClock()}
-		cfg := config(t.TempDir(), "127.0.0.1:1") // no listener
-		cfg.Clock = fast
-		s := open(t, cfg)
-		for _, wait := range []time.Duration{0, time.Hour} {
-			fast.by.Store(int64(wait))
-			if err := s.Ready(); !errors.Is(err, node.ErrNotReady) {
-				t.Errorf("Ready = %v after %v, want ErrNotReady", err, wait)
-			}
-		}
-	})
-	t.Run("a member that is cut off from its start", func(t *testing.T) {
-		first := open(t, config(t.TempDir()))
-		dir := t.TempDir()
-		second := open(t, config(dir, first.PeerAddr()))
-		await(t, "both to be members", func() bool { return second.Ready() == nil })
-		for _, s := range []*server.Server{first, second} {
-			if err := s.Close(); err != nil {
-				t.Fatal(err)
-			}
-		}
-		fast := &fastClock{SystemClock: server.NewSystemClock()}
-		cfg := config(dir, first.PeerAddr())
-		cfg.StartWait = time.Hour
-		cfg.Clock = fast
-		fast.by.Store(int64(time.Minute)) // makes its view stale
-		s := open(t, cfg)
-		await(t, "the start to be over", func() bool {
-			v := s.View()
-			defer v.Close()
-			return v.ReadView.NotReady == nil
-		})
-		if err := s.Ready(); err == nil || !strings.Contains(err.Error(), "reaches no other member") {
-			t.Errorf("Ready = %v, want it waiting for other members", err)
-		}
-		fast.by.Store(int64(2 * time.Hour))
-		if err := s.Ready(); err != nil {
-			t.Errorf("Ready = %v when the wait is over, want nil", err)
-		}
-	})
-}
-
-// An isolated member must report that itself, because others cannot.
-func TestIsolatedMemberSaysSo(t *testing.T) {
-	first := open(t, config(t.TempDir()))
-	fast := &fastClock{SystemClock: server.NewSystemClock()}
-	cfg := config(t.TempDir(), first.PeerAddr())
-	cfg.Clock = fast
-	s := open(t, cfg)
-	awaitReady(t, s)
-	probes := httptest.NewServer(s.MonitorHandler())
-	defer probes.Close()
-	says := func(path, what string) func() bool {
-		return func() bool {
-			res, err := http.Get(probes.URL + path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer res.Body.Close()
-			text, err := io.ReadAll(res.Body)
-			return err == nil && res.StatusCode == http.StatusOK && strings.Contains(string(text), what)
-		}
-	}
-	await(t, "hearsay_isolated to be 0 while the other member runs", says("/metrics", "\nhearsay_isolated 0\n"))
-	if err := first.Close(); err != nil {
-		t.Fatal(err)
-	}
-	await(t, "the other member to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
-	isolated := says("/metrics", "\nhearsay_isolated 1\n")
-	await(t, "the metric", func() bool {
-		fast.by.Add(int64(time.Second)) // the node allows its peer some time to restart
-		return isolated()
-	})
-	await(t, "/readyz to report the isolation", says("/readyz", "has reached no other member for "))
-}
-
-func TestServe(t *testing.T) {
+func TestServeOpensAndClosesThePorts(t *testing.T) {
 	cfg := config(t.TempDir())
 	cfg.CreateNamespaces = true
 	s := open(t, cfg)
-	ctx, cancel := context.WithCancel(t.Context())
-	served := make(chan error)
-	go func() { served <- s.Serve(ctx) }()
+	stop := serve(t, s)
 
 	client := &http.Client{Transport: &http.Transport{}}
 	defer client.CloseIdleConnections()
@@ -482,10 +293,7 @@ func TestServe(t *testing.T) {
 			t.Errorf("GET %s = %.300q, want %q in it", tt.path, got, tt.want)
 		}
 	}
-	cancel()
-	if err := <-served; err != nil {
-		t.Errorf("Serve = %v, want nil", err)
-	}
+	stop()
 	if conn, err := net.Dial("tcp", s.APIAddr()); err == nil {
 		conn.Close()
 		t.Error("the client port is open after Serve")
@@ -495,85 +303,13 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// A web page of another site must not change data through a browser.
-func TestOtherSitesChangeNothing(t *testing.T) {
-	s := open(t, config(t.TempDir()))
-	const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
-	for _, tt := range []struct {
-		handler      http.Handler
-		method, path string
-		site         string
-		refused      bool
-	}{
-		{s.AdminHandler(), "POST", "/admin/v1/drain", "cross-site", true},
-		{s.AdminHandler(), "POST", "/admin/v1/drain", "same-origin", false},
-		{s.AdminHandler(), "POST", "/admin/v1/drain", "", false}, // not from a browser
-		{s.AdminHandler(), "GET", "/admin/v1/status", "cross-site", true},
-		{s.ClientHandler(), "POST", namespaces, "cross-site", true},
-		{s.ClientHandler(), "POST", namespaces, "", false},
-		{s.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-site", true},
-		{s.Gateway(http.NotFoundHandler()), "POST", namespaces, "same-origin", false},
-	} {
-		r := httptest.NewRequest(tt.method, tt.path, strings.NewReader("{}"))
-		r.Host = "localhost"
-		if tt.site != "" {
-			r.Header.Set("Sec-Fetch-Site", tt.site)
-		}
-		w := httptest.NewRecorder()
-		tt.handler.ServeHTTP(w, r)
-		if refused := w.Code == http.StatusForbidden && strings.Contains(w.Body.String(), "other sites"); refused != tt.refused {
-			t.Errorf("%s %s from %q = %d %q, want it refused: %v", tt.method, tt.path, tt.site, w.Code, w.Body, tt.refused)
-		}
-	}
-}
-
-// Web pages of strangers must not reach this node by DNS rebinding.
-func TestUnknownHostNamesAreRejected(t *testing.T) {
-	cfg := config(t.TempDir())
-	cfg.AllowHosts = []string{"kv.example.com"}
-	s := open(t, cfg)
-	const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
-	ports := []struct {
-		name, path string
-		handler    http.Handler
-	}{
-		{"admin port", "/admin/v1/status", s.AdminHandler()},
-		{"client port", namespaces, s.ClientHandler()},
-		{"gateway", namespaces, s.Gateway(http.NotFoundHandler())},
-		{"page", "/admin/v1/status", s.Gateway(s.AdminHandler())},
-		{"monitor port", "/metrics", s.MonitorHandler()},
-	}
-	const reason = "hearsay does not accept requests for the host name evil.example. " +
-		"Use its IP address, or start it with --allow-host evil.example."
-	for name, allowed := range map[string]bool{
-		"127.0.0.1:8703":    true,
-		"us-east-1":         true,
-		"kv.example.com":    true,
-		"evil.example:8703": false,
-	} {
-		for _, port := range ports {
-			r := httptest.NewRequest("GET", port.path, nil)
-			r.Host = name
-			w := httptest.NewRecorder()
-			port.handler.ServeHTTP(w, r)
-			switch {
-			case allowed && w.Code != http.StatusOK:
-				t.Errorf("the %s answers %q with %d %s, want 200", port.name, name, w.Code, w.Body)
-			case !allowed && (w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), reason)):
-				t.Errorf("the %s answers %q with %d %s, want 403 and %s", port.name, name, w.Code, w.Body, reason)
-			}
-		}
-	}
-}
-
-// More idle clients than fit into the lobby must not block health checks.
-// An orchestrator would end the healthy node.
+// More idle clients than fit into the lobby must not block health checks, because
+// an orchestrator would then kill a healthy node.
 func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
-	ctx, cancel := context.WithCancel(t.Context())
-	served := make(chan error)
-	go func() { served <- s.Serve(ctx) }()
-	idle := make([]net.Conn, s.Budget().MaxConns()/4+50)
+	stop := serve(t, s)
+	lobbySeats := s.Budget().MaxConns() / 4
+	idle := make([]net.Conn, lobbySeats+50)
 	for i := range idle {
 		var err error
 		if idle[i], err = net.Dial("tcp", s.MonitorAddr()); err != nil {
@@ -593,20 +329,16 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	for _, conn := range idle {
 		conn.Close()
 	}
-	cancel()
-	if err := <-served; err != nil {
-		t.Errorf("Serve = %v, want nil", err)
-	}
+	stop()
 }
 
-// Endless requests on all connections of the admin port must not block other
-// operators.
+// Many requests whose bodies never arrive must not block other operators on the
+// admin port.
 func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
-	ctx, cancel := context.WithCancel(t.Context())
-	served := make(chan error)
-	go func() { served <- s.Serve(ctx) }()
-	for range 80 { // more than fit
+	stop := serve(t, s)
+	const unfinished = 80
+	for range unfinished {
 		conn, err := net.Dial("tcp", s.AdminAddr())
 		if err != nil {
 			t.Fatal(err)
@@ -621,13 +353,10 @@ func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	defer client.CloseIdleConnections()
 	res, err := client.Get("http://" + s.AdminAddr() + "/admin/v1/status")
 	if err != nil {
-		t.Fatalf("beside 80 unfinished requests: %v", err)
+		t.Fatalf("beside %d unfinished requests: %v", unfinished, err)
 	}
 	res.Body.Close()
-	cancel()
-	if err := <-served; err != nil {
-		t.Errorf("Serve = %v, want nil", err)
-	}
+	stop()
 }
 
 func TestManyWriters(t *testing.T) {

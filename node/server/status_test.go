@@ -2,11 +2,11 @@ package server_test
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,45 +14,13 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
 	"hearsay/node/server"
 	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
-
-// getPath returns the status code and the body of a response of the admin port or the monitor
-// port, whichever has the path, in one string.
-func getPath(s *server.Server, path string) string {
-	w := httptest.NewRecorder()
-	port := s.MonitorHandler()
-	if strings.HasPrefix(path, "/admin/") {
-		port = s.AdminHandler()
-	}
-	port.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
-	return fmt.Sprintf("%d %s", w.Code, w.Body)
-}
-
-func awaitPath(t *testing.T, s *server.Server, path string, code int, text string) {
-	t.Helper()
-	var got string
-	defer func() {
-		if t.Failed() {
-			t.Logf("the last response was %s", got)
-		}
-	}()
-	await(t, fmt.Sprintf("%d with %q at %s", code, text, path), func() bool {
-		got = getPath(s, path)
-		return strings.HasPrefix(got, fmt.Sprint(code)) && strings.Contains(got, text)
-	})
-}
-
-func namedConfig(t *testing.T, name string, seeds ...string) server.Config {
-	t.Helper()
-	cfg := config(t.TempDir(), seeds...)
-	cfg.Name = name
-	return cfg
-}
 
 // A node loses an entry together with its digest, so that only its peer can notice.
 func TestMismatchIsReportedUntilItsCauseIsGone(t *testing.T) {
@@ -84,8 +52,12 @@ func TestMismatchIsReportedUntilItsCauseIsGone(t *testing.T) {
 		awaitPath(t, s, "/metrics", 200, "\nhearsay_replica_mismatches 1\n")
 		awaitPath(t, s, "/readyz?write", 200, "")
 	}
-	if got := n1.Status().Mismatches; len(got) != 1 || got[0].Name != "n2" || got[0].EntriesHere != got[0].EntriesThere+1 {
-		t.Errorf("n1 reports %+v, want that n2 has one entry less", got)
+	got := n1.Status().Mismatches
+	if len(got) != 1 {
+		t.Fatalf("n1 reports %+v, want one mismatch", got)
+	}
+	if m := got[0]; m.Name != "n2" || m.EntriesHere != m.EntriesThere+1 {
+		t.Errorf("n1 reports %+v, want that n2 has one entry less", m)
 	}
 	write()
 	awaitPath(t, n1, "/metrics", 200, "\nhearsay_replica_mismatches 0\n")
@@ -159,7 +131,7 @@ func TestReplacementNamesTheMemberThatItWaitsFor(t *testing.T) {
 func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 1 << 40})
-	cfg := config(t.TempDir(), "127.0.0.1:1") // no listener
+	cfg := config(t.TempDir(), deadAddress)
 	cfg.Store.FS = disk
 	cfg.StartWait = 0
 	awaitPath(t, open(t, cfg), "/readyz", 503, "disk is full")
@@ -201,8 +173,14 @@ func TestStoppedPeerKeepsItsName(t *testing.T) {
 	wantName := func(s *server.Server) {
 		t.Helper()
 		p, err := s.Provenance(func(v *kv.View) (string, error) { return v.Resolve("notes") }, "hello")
-		if err != nil || p.Entry.Write.Name != "n2" || p.Entry.Write.Region != "here" || (p.Entry.From != "" && p.Entry.From != "n2") {
-			t.Errorf("Provenance = %+v, %v, want the name and the region of n2", p.Entry, err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if w := p.Entry.Write; w.Name != "n2" || w.Region != "here" {
+			t.Errorf("the writer is %q in %q, want n2 in here", w.Name, w.Region)
+		}
+		if from := p.Entry.From; from != "" && from != "n2" {
+			t.Errorf("the write came from %q, want n2, or no sender after a restart", from)
 		}
 	}
 	wantName(n1)
@@ -219,4 +197,103 @@ func TestStoppedPeerKeepsItsName(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantName(open(t, cfg)) // from the membership on disk
+}
+
+// A fastClock is ahead of the machine's clock, in both wall time and monotonic time.
+type fastClock struct {
+	server.SystemClock
+	by atomic.Int64 // nanoseconds
+}
+
+func (c *fastClock) Read() clock.Reading {
+	now := c.SystemClock.Read()
+	now.Mono += time.Duration(c.by.Load())
+	now.Wall += c.by.Load()
+	return now
+}
+
+func TestReady(t *testing.T) {
+	t.Run("without seeds", func(t *testing.T) {
+		s := open(t, config(t.TempDir()))
+		if err := s.Ready(); err != nil {
+			t.Errorf("Ready = %v, want nil at once", err)
+		}
+	})
+	t.Run("with a seed reached", func(t *testing.T) {
+		first := open(t, config(t.TempDir()))
+		cfg := config(t.TempDir(), first.PeerAddr())
+		cfg.StartWait = time.Hour
+		s := open(t, cfg)
+		await(t, "a peer", func() bool { return s.Ready() == nil })
+		if err := first.Close(); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "the peer to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
+		if err := s.Ready(); err != nil {
+			t.Errorf("Ready = %v after the peer stopped, want nil", err)
+		}
+	})
+	t.Run("a new node that no member admits", func(t *testing.T) {
+		fast := &fastClock{SystemClock: server.NewSystemClock()}
+		cfg := config(t.TempDir(), deadAddress)
+		cfg.Clock = fast
+		s := open(t, cfg)
+		for _, wait := range []time.Duration{0, time.Hour} {
+			fast.by.Store(int64(wait))
+			if err := s.Ready(); !errors.Is(err, node.ErrNotReady) {
+				t.Errorf("Ready = %v after %v, want ErrNotReady", err, wait)
+			}
+		}
+	})
+	t.Run("a member that is cut off from its start", func(t *testing.T) {
+		first := open(t, config(t.TempDir()))
+		dir := t.TempDir()
+		second := open(t, config(dir, first.PeerAddr()))
+		await(t, "both to be members", func() bool { return second.Ready() == nil })
+		for _, s := range []*server.Server{first, second} {
+			if err := s.Close(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		fast := &fastClock{SystemClock: server.NewSystemClock()}
+		cfg := config(dir, first.PeerAddr())
+		cfg.StartWait = time.Hour
+		cfg.Clock = fast
+		fast.by.Store(int64(time.Minute)) // makes its view stale
+		s := open(t, cfg)
+		await(t, "the start to be over", func() bool {
+			v := s.View()
+			defer v.Close()
+			return v.ReadView.NotReady == nil
+		})
+		if err := s.Ready(); err == nil || !strings.Contains(err.Error(), "reaches no other member") {
+			t.Errorf("Ready = %v, want it waiting for other members", err)
+		}
+		fast.by.Store(int64(2 * time.Hour))
+		if err := s.Ready(); err != nil {
+			t.Errorf("Ready = %v when the wait is over, want nil", err)
+		}
+	})
+}
+
+// An isolated member must report that itself, because others cannot.
+func TestIsolatedMemberSaysSo(t *testing.T) {
+	first := open(t, config(t.TempDir()))
+	fast := &fastClock{SystemClock: server.NewSystemClock()}
+	cfg := config(t.TempDir(), first.PeerAddr())
+	cfg.Clock = fast
+	s := open(t, cfg)
+	awaitReady(t, s)
+	awaitPath(t, s, "/metrics", 200, "\nhearsay_isolated 0\n")
+
+	if err := first.Close(); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the other member to be down", func() bool { return s.Status().Events["peer_down"] > 0 })
+	await(t, "hearsay_isolated to be 1", func() bool {
+		fast.by.Add(int64(time.Second)) // the node allows its peer some time to restart
+		got := getPath(s, "/metrics")
+		return strings.HasPrefix(got, "200") && strings.Contains(got, "\nhearsay_isolated 1\n")
+	})
+	awaitPath(t, s, "/readyz", 200, "has reached no other member for ")
 }

@@ -3,7 +3,6 @@ package server_test
 import (
 	"bufio"
 	"cmp"
-	"context"
 	"crypto/tls"
 	"encoding/base64"
 	"fmt"
@@ -68,27 +67,12 @@ func newGuardedNode(t testing.TB, changes ...func(*server.Config)) *guardedNode 
 		t.Fatal(err)
 	}
 	n.transport = &http.Transport{TLSClientConfig: n.tls}
-	n.Server = openAndServe(t, n.cfg)
+	n.Server = open(t, n.cfg)
+	serve(t, n.Server)
+	awaitReady(t, n.Server)
 	t.Cleanup(n.transport.CloseIdleConnections)
 	n.notes = n.createNamespace(t, "admin", "notes")
 	return n
-}
-
-// openAndServe runs a node with its HTTP ports until the test ends, and waits until it is ready.
-func openAndServe(t testing.TB, cfg server.Config) *server.Server {
-	t.Helper()
-	s := open(t, cfg)
-	ctx, stop := context.WithCancel(context.Background())
-	served := make(chan error)
-	go func() { served <- s.Serve(ctx) }()
-	t.Cleanup(func() {
-		stop()
-		if err := <-served; err != nil {
-			t.Errorf("Serve = %v, want nil", err)
-		}
-	})
-	awaitReady(t, s)
-	return s
 }
 
 // create adds a token. If the node is running, it waits until the node knows the token.
@@ -251,76 +235,51 @@ func requestFor(route, namespace string) string {
 	return path.Replace(route) + "?wait=invalid&seconds=1&namespace=" + namespace + "&key=k"
 }
 
+// A frontEnd is one way to reach a set of routes.
+type frontEnd struct {
+	name, addr string
+	routes     []string
+	access     map[string]string
+	// wrap turns a request for a route into the form that this front end expects.
+	wrap func(request string) (wrapped, header string)
+}
+
+func (n *guardedNode) frontEnds() []frontEnd {
+	direct := func(r string) (string, string) { return r, "" }
+	inNotes := func(r string) (string, string) { return r, "X-KV-Namespace: notes" }
+	miniflare := func(r string) (string, string) {
+		method, path, _ := strings.Cut(r, " ")
+		return method + " /mf/notes", "MF-URL: https://fake-host" + path
+	}
+	belowAdmin := func(r string) (string, string) { return strings.Replace(r, " ", " /admin/v1", 1), "" }
+	return []frontEnd{
+		{"REST", n.APIAddr(), rest.Routes(), restAccess, direct},
+		{"binding", n.APIAddr(), binding.Routes(), bindingAccess, inNotes},
+		{"Miniflare", n.APIAddr(), binding.Routes(), bindingAccess, miniflare},
+		{"admin", n.AdminAddr(), n.AdminRoutes(), adminAccess, direct},
+		{"REST for the web UI", n.AdminAddr(), rest.Routes(), restAccess, belowAdmin},
+		{"monitor", n.MonitorAddr(), n.MonitorRoutes(), monitorAccess, direct},
+	}
+}
+
 // Every route of every port is tried with no token, with wrong tokens and with each scope.
 func TestStranger(t *testing.T) {
 	n := newGuardedNode(t)
-	strangers := []string{
-		"", "Authorization: Bearer", "Authorization: Bearer wrong", "Authorization: Basic Og==",
-		n.bearer("admin") + "x", "Authorization: " + n.secrets["admin"], "X-Auth-Key: " + n.secrets["admin"],
-	}
-	direct := func(request string) (string, string) { return request, "" }
-	for _, port := range []struct {
-		name, addr string
-		routes     []string
-		access     map[string]string
-		wrap       func(request string) (wrapped, header string)
-	}{
-		{"REST", n.APIAddr(), rest.Routes(), restAccess, direct},
-		{"binding", n.APIAddr(), binding.Routes(), bindingAccess, func(r string) (string, string) { return r, "X-KV-Namespace: notes" }},
-		{"Miniflare", n.APIAddr(), binding.Routes(), bindingAccess, func(r string) (string, string) {
-			method, path, _ := strings.Cut(r, " ")
-			return method + " /mf/notes", "MF-URL: https://fake-host" + path
-		}},
-		{"admin", n.AdminAddr(), n.AdminRoutes(), adminAccess, direct},
-		{"REST for the web UI", n.AdminAddr(), rest.Routes(), restAccess, func(r string) (string, string) {
-			return strings.Replace(r, " ", " /admin/v1", 1), ""
-		}},
-		{"monitor", n.MonitorAddr(), n.MonitorRoutes(), monitorAccess, direct},
-	} {
-		t.Run(port.name, func(t *testing.T) {
-			if got, want := slices.Sorted(slices.Values(port.routes)), slices.Sorted(maps.Keys(port.access)); !slices.Equal(got, want) {
+	for _, f := range n.frontEnds() {
+		t.Run(f.name, func(t *testing.T) {
+			if got, want := slices.Sorted(slices.Values(f.routes)), slices.Sorted(maps.Keys(f.access)); !slices.Equal(got, want) {
 				t.Errorf("the port has the routes\n%q\nbut this test knows\n%q\nsay in its tables who may use each route", got, want)
 			}
-			refusal := n.ask(t, port.addr, "PATCH /no/such/route", "")
-			if refusal.status != http.StatusUnauthorized || refusal.body != unauthenticated || strings.Contains(refusal.header, "Hearsay") {
+			refusal := n.ask(t, f.addr, "PATCH /no/such/route", "")
+			if refusal.status != http.StatusUnauthorized || refusal.body != unauthenticated {
 				t.Fatalf("an unknown route gets %v, want a 401 that says nothing else", refusal)
 			}
-			statusOnly := reply{
-				status: http.StatusOK,
-				header: "map[Content-Length:[0] Cross-Origin-Resource-Policy:[same-origin] X-Content-Type-Options:[nosniff]]",
+			if strings.Contains(refusal.header, "Hearsay") {
+				t.Fatalf("the refusal has the header %s, which describes the node", refusal.header)
 			}
-			for route, allowed := range port.access {
-				namespace := n.notes
-				if route == "DELETE "+oneNamespace {
-					namespace = "missing"
-				}
-				request, header := port.wrap(requestFor(route, namespace))
-				isProbe := route == "GET /healthz" || route == "GET /readyz"
-				want := refusal
-				if isProbe {
-					want = statusOnly
-				}
-				for _, stranger := range strangers {
-					if got := n.ask(t, port.addr, request, "", header, stranger); got != want {
-						t.Errorf("%s with %q gets %v, want %v", request, stranger, got, want)
-					}
-				}
-				for token := range n.secrets {
-					got := n.ask(t, port.addr, request, "", header, n.bearer(token))
-					forbidden := `"errors":[{"code":10000,"message":"Authentication error: the token ` + token
-					switch {
-					case token == "admin" || slices.Contains(strings.Fields(allowed), token):
-						if got.status == http.StatusUnauthorized || got.status == http.StatusForbidden || (isProbe && got.body == "") {
-							t.Errorf("%s with the token %s gets %v, want it to be served", request, token, got)
-						}
-					case isProbe:
-						if got != statusOnly {
-							t.Errorf("%s with the token %s gets %v, want only a status code", request, token, got)
-						}
-					case got.status != http.StatusForbidden || !strings.Contains(got.body, forbidden):
-						t.Errorf("%s with the token %s gets %v, want 403 with the code 10000", request, token, got)
-					}
-				}
+			for route := range f.access {
+				n.checkWithoutToken(t, f, route, refusal)
+				n.checkWithEachToken(t, f, route)
 			}
 		})
 	}
@@ -332,17 +291,94 @@ func TestStranger(t *testing.T) {
 	}
 }
 
+// statusOnly is the response of a probe to a client that lacks the scope metrics.
+var statusOnly = reply{
+	status: http.StatusOK,
+	header: "map[Content-Length:[0] Cross-Origin-Resource-Policy:[same-origin] X-Content-Type-Options:[nosniff]]",
+}
+
+func isProbe(route string) bool { return route == "GET /healthz" || route == "GET /readyz" }
+
+// request returns a harmless request for a route of f.
+func (n *guardedNode) request(f frontEnd, route string) (request, header string) {
+	if route == "DELETE "+oneNamespace { // the other routes still need the namespace
+		return f.wrap(requestFor(route, "missing"))
+	}
+	return f.wrap(requestFor(route, n.notes))
+}
+
+// checkWithoutToken checks that all requests without a valid token get the same refusal, except for probes.
+func (n *guardedNode) checkWithoutToken(t *testing.T, f frontEnd, route string, refusal reply) {
+	t.Helper()
+	request, header := n.request(f, route)
+	want := refusal
+	if isProbe(route) {
+		want = statusOnly
+	}
+	for _, credentials := range []string{
+		"",
+		"Authorization: Bearer",
+		"Authorization: Bearer wrong",
+		"Authorization: Basic Og==", // an empty name and password
+		n.bearer("admin") + "x",
+		"Authorization: " + n.secrets["admin"],
+		"X-Auth-Key: " + n.secrets["admin"],
+	} {
+		if got := n.ask(t, f.addr, request, "", header, credentials); got != want {
+			t.Errorf("%s with %q gets %v, want %v", request, credentials, got, want)
+		}
+	}
+}
+
+// checkWithEachToken checks that exactly the tokens in f.access may use a route.
+func (n *guardedNode) checkWithEachToken(t *testing.T, f frontEnd, route string) {
+	t.Helper()
+	request, header := n.request(f, route)
+	allowed := append(strings.Fields(f.access[route]), "admin")
+	for token := range n.secrets {
+		got := n.ask(t, f.addr, request, "", header, n.bearer(token))
+		switch {
+		case slices.Contains(allowed, token):
+			if got.status == http.StatusUnauthorized || got.status == http.StatusForbidden {
+				t.Errorf("%s with the token %s gets %v, want it to be served", request, token, got)
+			}
+			if isProbe(route) && got.body == "" {
+				t.Errorf("%s with the token %s gets no body", request, token)
+			}
+		case isProbe(route):
+			if got != statusOnly {
+				t.Errorf("%s with the token %s gets %v, want only a status code", request, token, got)
+			}
+		default:
+			forbidden := `"errors":[{"code":10000,"message":"Authentication error: the token ` + token
+			if got.status != http.StatusForbidden || !strings.Contains(got.body, forbidden) {
+				t.Errorf("%s with the token %s gets %v, want 403 with the code 10000", request, token, got)
+			}
+		}
+	}
+}
+
 // Requests that other checks or the routers would treat specially get the usual 401 too.
 func TestStrangerCannotTellRequestsApart(t *testing.T) {
 	n := newGuardedNode(t)
 	for _, port := range []string{n.APIAddr(), n.AdminAddr(), n.MonitorAddr()} {
 		want := n.ask(t, port, "GET /", "")
-		for _, r := range [][]string{
-			{"GET /healthz/../metrics"}, {"GET //metrics"}, {"GET /admin/v1/chaos"}, {"POST /healthz"}, {"OPTIONS /"},
-			{"GET /", "Host: evil.example"}, {"PUT /k", "Sec-Fetch-Site: cross-site"}, {"GET /mf/notes", "Upgrade: websocket"},
-			{"GET /k", "X-KV-Namespace: notes", "Hearsay-Bookmark: invalid"}, {"GET /k", "X-KV-Namespace: other"},
+		for _, r := range []struct {
+			request string
+			headers []string
+		}{
+			{request: "GET /healthz/../metrics"},
+			{request: "GET //metrics"},
+			{request: "GET /admin/v1/chaos"},
+			{request: "POST /healthz"},
+			{request: "OPTIONS /"},
+			{request: "GET /", headers: []string{"Host: evil.example"}},
+			{request: "PUT /k", headers: []string{"Sec-Fetch-Site: cross-site"}},
+			{request: "GET /mf/notes", headers: []string{"Upgrade: websocket"}},
+			{request: "GET /k", headers: []string{"X-KV-Namespace: notes", "Hearsay-Bookmark: invalid"}},
+			{request: "GET /k", headers: []string{"X-KV-Namespace: other"}},
 		} {
-			if got := n.ask(t, port, r[0], "", r[1:]...); got != want {
+			if got := n.ask(t, port, r.request, "", r.headers...); got != want {
 				t.Errorf("%q gets %v, want %v", r, got, want)
 			}
 		}
@@ -366,10 +402,17 @@ func TestStrangersBodyIsNotRead(t *testing.T) {
 			conn.SetDeadline(time.Now().Add(patience)) //nolint:errcheck // the read would fail too
 			fmt.Fprintf(conn, "GET /healthz HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: notes\r\n%s\r\n\r\n", framing)
 			in := bufio.NewReader(conn)
-			if resp, err := http.ReadResponse(in, nil); err != nil || resp.StatusCode != http.StatusUnauthorized || !resp.Close {
-				t.Errorf("with %q, the response is %v, %v; want 401 and the end of the connection", framing, resp, err)
+			resp, err := http.ReadResponse(in, nil)
+			if err != nil {
+				t.Fatalf("with %q: %v", framing, err)
 			}
-			t.Cleanup(func() {
+			if resp.StatusCode != http.StatusUnauthorized {
+				t.Errorf("with %q, the response is %s, want 401", framing, resp.Status)
+			}
+			if !resp.Close {
+				t.Errorf("with %q, the response is not the last of its connection", framing)
+			}
+			t.Cleanup(func() { // not at once, so that the waits for all connections overlap
 				defer conn.Close()
 				if _, err := io.Copy(io.Discard, in); os.IsTimeout(err) {
 					t.Errorf("with %q, the node keeps the connection open", framing)

@@ -1,12 +1,17 @@
 package server_test
 
 import (
+	"bufio"
+	"crypto/tls"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"hearsay/node/client"
 	"hearsay/node/server/auth"
@@ -45,57 +50,86 @@ func TestOtherNamespacesAreInvisible(t *testing.T) {
 	}
 	n.create(t, "by-title", readWrite, "notes")
 	n.create(t, "by-id", readWrite, n.notes)
-	missing := strings.Repeat("0", len(other))
 	for _, token := range []string{"by-title", "by-id"} {
-		alike := func(what string, ask func(namespace string) reply, namespaces ...string) {
-			t.Helper()
-			want := ask(missing)
-			for _, ns := range namespaces {
-				if got := ask(ns); got != want || got.status != http.StatusForbidden {
-					t.Errorf("%s: %s for %s gets %v, and for a missing namespace %v; want the same 403", token, what, ns, got, want)
+		t.Run(token, func(t *testing.T) {
+			t.Run("cannot tell another namespace from a missing one", func(t *testing.T) { checkSameRefusals(t, n, token, other) })
+			t.Run("lists only its own namespace", func(t *testing.T) { checkListsOnlyNotes(t, n, token, other) })
+			t.Run("uses its own namespace", func(t *testing.T) { checkUsesNotes(t, n, token) })
+			t.Run("cannot rename or delete its own namespace", func(t *testing.T) {
+				account := n.client(token).Account()
+				if _, err := account.RenameNamespace(ctx, n.notes, "mine"); !errors.Is(err, client.ErrForbidden) {
+					t.Errorf("RenameNamespace = %v, want ErrForbidden", err)
 				}
-			}
-		}
-		for _, route := range rest.Routes() {
-			if strings.Contains(route, "{id}") {
-				alike(route, func(ns string) reply {
-					return n.ask(t, n.APIAddr(), requestFor(route, ns), validBody(route), n.bearer(token))
-				}, other)
-			}
-		}
-		for _, route := range binding.Routes() {
-			alike(route, func(ns string) reply {
-				return n.ask(t, n.APIAddr(), requestFor(route, ns), validBody(route), n.bearer(token), "X-KV-Namespace: "+ns)
-			}, other, "other", "nothing")
-		}
-		alike("why", func(ns string) reply {
-			return n.ask(t, n.AdminAddr(), requestFor("GET "+client.WhyPath, ns), "", n.bearer(token))
-		}, other, "other", "nothing")
-		alike("create", func(ns string) reply {
-			return n.ask(t, n.APIAddr(), requestFor("POST "+kvRoot+"/namespaces", ""), `{"title": "`+ns+`"}`, n.bearer(token))
-		}, "other", "nothing")
+				if err := account.DeleteNamespace(ctx, n.notes); !errors.Is(err, client.ErrForbidden) {
+					t.Errorf("DeleteNamespace = %v, want ErrForbidden", err)
+				}
+			})
+		})
+	}
+	p := noError(n.admin("read").Why(ctx, "other", "k"))(t)
+	if p.Entry == nil || p.Entry.Begins != "private" {
+		t.Errorf("afterwards the other namespace has %+v, want it unchanged", p.Entry)
+	}
+}
 
-		list := n.ask(t, n.APIAddr(), requestFor("GET "+kvRoot+"/namespaces", ""), "", n.bearer(token))
-		if !strings.Contains(list.body, n.notes) || strings.Contains(list.body, other) || !strings.Contains(list.body, `"total_count":1,`) {
-			t.Errorf("%s: the list of namespaces is %s, want only notes", token, list.body)
+// checkSameRefusals tries every route with the namespace "other", whose ID is otherID, and with missing namespaces.
+func checkSameRefusals(t *testing.T, n *guardedNode, token, otherID string) {
+	missingID := strings.Repeat("0", len(otherID))
+	alike := func(what string, ask func(namespace string) reply, namespaces ...string) {
+		t.Helper()
+		want := ask(missingID)
+		if want.status != http.StatusForbidden {
+			t.Errorf("%s for a missing namespace gets %v, want 403", what, want)
 		}
-		c := n.client(token)
-		for _, ns := range []string{"notes", n.notes} {
-			_, put := c.Put(ctx, ns, "k", []byte(token))
-			e, get := c.Account().Get(ctx, n.notes, "k")
-			p, why := n.admin(token).Why(ctx, ns, "k")
-			if err := errors.Join(put, get, why); err != nil || string(e.Value) != token || p.Entry == nil {
-				t.Errorf("%s: its own namespace %s has %q and %+v, %v", token, ns, e.Value, p, err)
+		for _, ns := range namespaces {
+			if got := ask(ns); got != want {
+				t.Errorf("%s for %s gets %v, want the same as for a missing namespace, %v", what, ns, got, want)
 			}
-		}
-		_, rename := c.Account().RenameNamespace(ctx, n.notes, "mine")
-		remove := c.Account().DeleteNamespace(ctx, n.notes)
-		if !errors.Is(rename, client.ErrForbidden) || !errors.Is(remove, client.ErrForbidden) {
-			t.Errorf("%s: rename = %v and delete = %v, want ErrForbidden", token, rename, remove)
 		}
 	}
-	if p, err := n.admin("read").Why(ctx, "other", "k"); err != nil || p.Entry == nil || p.Entry.Begins != "private" {
-		t.Errorf("afterwards the other namespace has %+v, %v; want it unchanged", p.Entry, err)
+	for _, route := range rest.Routes() {
+		if strings.Contains(route, "{id}") {
+			alike(route, func(ns string) reply {
+				return n.ask(t, n.APIAddr(), requestFor(route, ns), validBody(route), n.bearer(token))
+			}, otherID)
+		}
+	}
+	for _, route := range binding.Routes() {
+		alike(route, func(ns string) reply {
+			return n.ask(t, n.APIAddr(), requestFor(route, ns), validBody(route), n.bearer(token), "X-KV-Namespace: "+ns)
+		}, otherID, "other", "nothing")
+	}
+	alike("why", func(ns string) reply {
+		return n.ask(t, n.AdminAddr(), requestFor("GET "+client.WhyPath, ns), "", n.bearer(token))
+	}, otherID, "other", "nothing")
+	alike("create", func(ns string) reply {
+		return n.ask(t, n.APIAddr(), requestFor("POST "+kvRoot+"/namespaces", ""), `{"title": "`+ns+`"}`, n.bearer(token))
+	}, "other", "nothing")
+}
+
+func checkListsOnlyNotes(t *testing.T, n *guardedNode, token, otherID string) {
+	list := n.ask(t, n.APIAddr(), requestFor("GET "+kvRoot+"/namespaces", ""), "", n.bearer(token)).body
+	if !strings.Contains(list, n.notes) {
+		t.Errorf("the list lacks notes: %s", list)
+	}
+	if strings.Contains(list, otherID) {
+		t.Errorf("the list has the other namespace: %s", list)
+	}
+	if !strings.Contains(list, `"total_count":1,`) {
+		t.Errorf("the list counts other namespaces: %s", list)
+	}
+}
+
+func checkUsesNotes(t *testing.T, n *guardedNode, token string) {
+	c := n.client(token)
+	for _, ns := range []string{"notes", n.notes} {
+		noError(c.Put(t.Context(), ns, "k", []byte(token)))(t)
+		if e := noError(c.Account().Get(t.Context(), n.notes, "k"))(t); string(e.Value) != token {
+			t.Errorf("after a put in %s, the value is %q, want %q", ns, e.Value, token)
+		}
+		if p := noError(n.admin(token).Why(t.Context(), ns, "k"))(t); p.Entry == nil {
+			t.Errorf("Why in %s finds no entry", ns)
+		}
 	}
 }
 
@@ -163,20 +197,28 @@ func TestTokenFileIsReloaded(t *testing.T) {
 	}
 	await(t, "an error in the log", func() bool { return n.log.FilterMessageSnippet("cannot reload the token file").Len() > 0 })
 	metrics := n.ask(t, n.MonitorAddr(), "GET /metrics", "", n.bearer("metrics"))
-	if !n.knows(t, "write") || n.knows(t, "read") || !strings.Contains(metrics.body, `hearsay_file_reload_failing{file="tokens"} 1`) {
-		t.Errorf("with a broken file, want the previous tokens and a metric; the metrics are %v", metrics)
+	if !n.knows(t, "write") {
+		t.Error("a broken file has revoked a token")
+	}
+	if n.knows(t, "read") {
+		t.Error("a broken file has brought back a revoked token")
+	}
+	if want := `hearsay_file_reload_failing{file="tokens"} 1`; !strings.Contains(metrics.body, want) {
+		t.Errorf("the metrics lack %s", want)
 	}
 }
 
 func TestAdminActionsAreLogged(t *testing.T) {
 	n := newGuardedNode(t)
 	ctx := t.Context()
-	_, status := n.admin("admin").Status(ctx)
-	_, put := n.client("admin").Put(ctx, "notes", "k", nil)
-	backup := n.ask(t, n.AdminAddr(), "GET "+client.BackupPath, "", n.bearer("admin"))
-	remove := n.client("write").Account().DeleteNamespace(ctx, n.notes)
-	if err := errors.Join(status, put, remove); err != nil || backup.status != http.StatusOK {
-		t.Fatal(err, backup.status)
+	// The first two are not admin actions, although their token has that scope.
+	noError(n.admin("admin").Status(ctx))(t)
+	noError(n.client("admin").Put(ctx, "notes", "k", nil))(t)
+	if got := n.ask(t, n.AdminAddr(), "GET "+client.BackupPath, "", n.bearer("admin")); got.status != http.StatusOK {
+		t.Fatalf("the backup gets %d, want 200", got.status)
+	}
+	if err := n.client("write").Account().DeleteNamespace(ctx, n.notes); err != nil {
+		t.Fatal(err)
 	}
 	if _, err := n.admin("write").Restore(ctx, strings.NewReader("x"), client.RestoreOptions{}); !errors.Is(err, client.ErrForbidden) {
 		t.Errorf("Restore with the scope write = %v, want ErrForbidden", err)
@@ -184,7 +226,7 @@ func TestAdminActionsAreLogged(t *testing.T) {
 	var got []string
 	for _, line := range n.log.All() {
 		if f := line.ContextMap(); f["token"] != nil {
-			got = append(got, line.Message+": "+f["token"].(string)+" "+f["method"].(string)+" "+f["path"].(string))
+			got = append(got, fmt.Sprintf("%s: %s %s %s", line.Message, f["token"], f["method"], f["path"]))
 		}
 	}
 	want := "admin action: admin GET /admin/v1/backup\n" +
@@ -207,9 +249,65 @@ func TestProbeNeedsNoToken(t *testing.T) {
 	defer waiting.Close()
 	for token, wantReason := range map[string]bool{"": false, "read": false, "metrics": true} {
 		err := (&client.Admin{URL: waiting.URL, Token: n.secrets[token]}).Probe(t.Context())
-		if !errors.Is(err, client.ErrUnavailable) || strings.Contains(err.Error(), "scope metrics") == wantReason {
-			t.Errorf("Probe with the token %q of a node without a cluster = %v, want ErrUnavailable; with the reason: %v",
-				token, err, wantReason)
+		if !errors.Is(err, client.ErrUnavailable) {
+			t.Fatalf("Probe with the token %q of a node without a cluster = %v, want ErrUnavailable", token, err)
 		}
+		// In place of the reason, the error says which scope would show it.
+		if hasReason := !strings.Contains(err.Error(), "scope metrics"); hasReason != wantReason {
+			t.Errorf("Probe with the token %q = %v, want the reason: %v", token, err, wantReason)
+		}
+	}
+}
+
+func TestRevocationClosesConnections(t *testing.T) {
+	n := newGuardedNode(t)
+	conn, err := tls.Dial("tcp", n.APIAddr(), n.tls)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprintf(conn, "GET /client/v4/user HTTP/1.1\r\nHost: h\r\n%s\r\n\r\n", n.bearer("read"))
+	await(t, "the metric of the token", func() bool {
+		metrics := n.ask(t, n.MonitorAddr(), "GET /metrics", "", n.bearer("metrics")).body
+		return strings.Contains(metrics, `hearsay_client_budget_used_ratio{token="read"} 0.`)
+	})
+	if err := auth.UpdateFile(n.cfg.TokensFile, func(f *auth.File) error { return f.Revoke("read") }); err != nil {
+		t.Fatal(err)
+	}
+	_ = conn.SetDeadline(time.Now().Add(patience))
+	if _, err := io.Copy(io.Discard, conn); os.IsTimeout(err) {
+		t.Error("the connection stays open")
+	}
+}
+
+func TestUnusedTokenHasItsSeries(t *testing.T) {
+	n := newGuardedNode(t)
+	metrics := n.ask(t, n.MonitorAddr(), "GET /metrics", "", n.bearer("metrics")).body
+	for _, reason := range []string{"refused", "slow"} {
+		if want := fmt.Sprintf(`hearsay_client_shed_total{reason=%q,token="write"} 0`, reason); !strings.Contains(metrics, want) {
+			t.Errorf("the metrics lack %s", want)
+		}
+	}
+}
+
+func TestProbeOfAStrangerEndsItsConnection(t *testing.T) {
+	n := newGuardedNode(t)
+	conn, err := tls.Dial("tcp", n.MonitorAddr(), n.tls)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	fmt.Fprint(conn, "GET /healthz HTTP/1.1\r\nHost: h\r\n\r\n")
+	if resp, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil || !resp.Close {
+		t.Errorf("the response is %v, %v; want the last of its connection", resp, err)
+	}
+}
+
+// The log of admin actions shows only the first 256 bytes of a path.
+func TestPaddingCannotHideAnAdminAction(t *testing.T) {
+	n := newGuardedNode(t)
+	padded := "DELETE /client/v4/accounts/" + strings.Repeat("a", 300) + "/storage/kv/namespaces/" + n.notes
+	if got := n.ask(t, n.APIAddr(), padded, "", n.bearer("write")); got.status != http.StatusForbidden {
+		t.Errorf("got %v, want 403", got)
 	}
 }

@@ -74,8 +74,36 @@ func hasRaceDetector() bool {
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
-// These are the figures that docs/overload.md promises.
-func TestNodeKeepsItsPromise(t *testing.T) {
+// putAtOnce makes all clients put concurrently. Each calls inCall once, even if its request fails.
+func putAtOnce(t *testing.T, clients []*keptClient, inCall func()) {
+	var all sync.WaitGroup
+	for _, c := range clients {
+		all.Go(func() {
+			once := sync.OnceFunc(inCall)
+			if err := c.put(once); err != nil {
+				t.Error(err)
+				once()
+			}
+		})
+	}
+	all.Wait()
+}
+
+// connectedFirst returns the clients that have a connection, followed by the others.
+func connectedFirst(clients []*keptClient) []*keptClient {
+	var connected, others []*keptClient
+	for _, c := range clients {
+		if c.conn != nil {
+			connected = append(connected, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	return append(connected, others...)
+}
+
+// A node serves as many connections and concurrent requests as docs/overload.md says, without refusing any.
+func TestNodeServesTheDocumentedLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opens thousands of connections")
 	}
@@ -100,33 +128,24 @@ func TestNodeKeepsItsPromise(t *testing.T) {
 				clients[i] = &keptClient{node: n}
 				defer clients[i].close()
 			}
-			atOnce := func(clients []*keptClient, inCall func()) {
-				var all sync.WaitGroup
-				for _, c := range clients {
-					all.Go(func() {
-						arrive := sync.OnceFunc(inCall)
-						if err := c.put(arrive); err != nil {
-							t.Error(err)
-							arrive()
-						}
-					})
+			t.Run("new connections arrive in bursts", func(t *testing.T) {
+				for burst := range slices.Chunk(clients, tt.newAtOnce) {
+					putAtOnce(t, burst, func() {})
 				}
-				all.Wait()
-			}
-			for burst := range slices.Chunk(clients, tt.newAtOnce) {
-				atOnce(burst, func() {})
-			}
-			atOnce(clients, func() {})
-
-			// No call ends before all of them have begun. Connections that are open go first, because a new one may have
-			// to wait for the place of an idle one. Their number varies: a crowded node closes those of all current calls.
-			open := slices.DeleteFunc(slices.Clone(clients), func(c *keptClient) bool { return c.conn == nil })
-			closed := slices.DeleteFunc(slices.Clone(clients), func(c *keptClient) bool { return c.conn != nil })
-			var begun sync.WaitGroup
-			begun.Add(tt.calls)
-			atOnce(slices.Concat(open, closed)[:tt.calls], func() {
-				begun.Done()
-				begun.Wait()
+			})
+			t.Run("all connections send a request", func(t *testing.T) {
+				putAtOnce(t, clients, func() {})
+			})
+			t.Run("requests are in progress together", func(t *testing.T) {
+				// Close to its limit, the node tells clients to close their connections, so some have none now.
+				// Prefer the others, because a new connection may have to wait until an idle one is closed.
+				callers := connectedFirst(clients)[:tt.calls]
+				var begun sync.WaitGroup
+				begun.Add(len(callers))
+				putAtOnce(t, callers, func() { // no request ends before all have begun
+					begun.Done()
+					begun.Wait()
+				})
 			})
 			if lines := n.log.FilterMessage("shedding a client"); lines.Len() > 0 {
 				t.Errorf("the log blames a busy client: %v", lines.All())

@@ -20,7 +20,7 @@ var (
 	monitorPort = auth.Port{Probes: []string{monitor.HealthPath, monitor.ReadyPath}}
 )
 
-// A gate is the first check of every HTTP request.
+// A gate checks the origin and the token of every HTTP request, and admits it to the budget.
 type gate struct {
 	cfg    Config
 	tokens *auth.Guard // nil without Config.TokensFile
@@ -45,7 +45,8 @@ func (g gate) watch(ctx context.Context) {
 	}
 }
 
-// accounts returns the names under which the budget knows requests.
+// accounts returns the names that the budget charges requests to: those of the tokens, or
+// budget.Everyone if the node has no tokens.
 func (g gate) accounts() []string {
 	if g.tokens == nil {
 		return []string{budget.Everyone}
