@@ -9,10 +9,10 @@ import (
 
 // This file implements every property by its definition, without regard to speed.
 
-// A brute checks a small history.
+// A brute checks a small history by brute force.
 type brute struct {
 	*record
-	ops []bruteOp // those that count
+	ops []bruteOp // those that succeeded, and the writes with an unknown outcome that somebody saw
 }
 
 type bruteOp struct {
@@ -43,7 +43,7 @@ func newBrute(r *record) *brute {
 // seen reports whether a client read the version of w, or a node applied it.
 func (r *record) seen(w consistency.Op) bool {
 	readIt := func(op consistency.Op) bool {
-		return op.Outcome == consistency.OK && op.Kind >= consistency.Get && op.Key == w.Key && op.Version == w.Version
+		return op.Outcome == consistency.OK && !op.Kind.IsWrite() && op.Key == w.Key && op.Version == w.Version
 	}
 	appliedIt := func(a applied) bool { return a.key == w.Key && a.version == w.Version }
 	return slices.ContainsFunc(r.ops, readIt) || slices.ContainsFunc(r.applies, appliedIt)
@@ -75,112 +75,136 @@ func (b *brute) any(is func(op bruteOp) bool) bool { return slices.ContainsFunc(
 
 // violations returns the violating operations for each property of operations.
 func (b *brute) violations() map[consistency.Property][]int {
-	o := b.options
-	// misses reports whether op is older than an operation that it was expected to reflect.
-	misses := func(op bruteOp, expected func(w bruteOp) bool) bool {
-		return b.any(func(w bruteOp) bool { return older(op, w) && expected(w) })
-	}
-	missesOwnWrite := func(r bruteOp) bool {
-		return !r.write && misses(r, func(w bruteOp) bool { return acked(w) && inSession(w, r) })
-	}
-	readsBackwards := func(r bruteOp) bool {
-		return !r.write && misses(r, func(s bruteOp) bool { return !s.write && inSession(s, r) })
-	}
-	// afterReading reports whether r's session had read a write w2 that satisfies the condition.
-	afterReading := func(r bruteOp, is func(w2 bruteOp) bool) bool {
-		return b.any(func(r2 bruteOp) bool {
-			return inSession(r2, r) && b.any(func(w2 bruteOp) bool { return readsFrom(r2, w2) && is(w2) })
-		})
-	}
-	missesEarlierWrite := func(op bruteOp) bool {
-		return misses(op, func(w1 bruteOp) bool {
-			return acked(w1) && ((op.write && inSession(w1, op)) ||
-				(!op.write && afterReading(op, func(w2 bruteOp) bool { return inSession(w1, w2) })))
-		})
-	}
-	missesWritersRead := func(r bruteOp) bool {
-		return !r.write && misses(r, func(r1 bruteOp) bool {
-			return !r1.write && afterReading(r, func(w2 bruteOp) bool { return inSession(r1, w2) })
-		})
-	}
 	past := b.past()
-	// knew reports whether op's session already had w in its past. Reads by op itself matter only
-	// if their write is a violation.
-	knew := func(op, w bruteOp) bool {
-		return b.any(func(p bruteOp) bool { return inProgram(p, op) && (p.id == w.id || past[[2]int{w.id, p.id}]) })
-	}
-	missesItsPast := func(op bruteOp) bool {
-		if op.Session == consistency.NoSession {
-			return false
-		}
-		if missesOwnWrite(op) || readsBackwards(op) || missesEarlierWrite(op) || missesWritersRead(op) {
-			return true
-		}
-		ownRead := func(r bruteOp) bool { return !r.write && inSession(r, op) }
-		inPast := func(p bruteOp) bool {
-			return (acked(p) || !p.write) && p.Session != consistency.NoSession && knew(op, p)
-		}
-		return (op.write && misses(op, ownRead)) || misses(op, inPast)
-	}
-	unwritten := func(r bruteOp) bool {
-		return !r.write && r.Version != (store.Version{}) && !b.any(func(w bruteOp) bool { return readsFrom(r, w) })
-	}
-	thin := func(r bruteOp) bool {
-		return unwritten(r) || b.any(func(w bruteOp) bool {
-			return readsFrom(r, w) && (r.returned < w.invoked || (!w.Tombstone && r.Hash != w.Hash))
-		})
-	}
-	inversion := func(w bruteOp) bool {
-		return acked(w) && b.any(func(a bruteOp) bool { return a.returned < w.invoked && older(w, a) })
-	}
-	resurrected := func(r bruteOp) bool {
-		return !r.write && !r.Tombstone && r.Version != (store.Version{}) && misses(r, func(d bruteOp) bool {
-			afterGrace := o.Grace > 0 && d.returned+int64(o.Grace) < r.invoked
-			afterConvergence := o.ConvergedAt > 0 && d.returned <= o.ConvergedAt && o.ConvergedAt < r.invoked
-			return acked(d) && d.Kind == consistency.Delete && (afterGrace || afterConvergence)
-		})
-	}
-	behind := func(w bruteOp) bool {
-		issued := func(v bruteOp) bool {
-			return acked(v) && v.Node == w.Node && v.returned < w.invoked && v.Version.Timestamp.Compare(w.Version.Timestamp) >= 0
-		}
-		stored := func(a applied) bool {
-			return a.node == w.Node && a.at < w.invoked && a.version.Timestamp.Compare(w.Version.Timestamp) >= 0
-		}
-		return w.write && (b.any(issued) || slices.ContainsFunc(b.applies, stored))
-	}
-	ahead := func(w bruteOp) bool {
-		return acked(w) && o.MaxOffset > 0 && w.Version.Timestamp.Wall-o.ClockStart-w.returned > int64(o.MaxOffset)
-	}
-	tooStale := func(r bruteOp) bool {
-		stale, _ := b.staleness(r)
-		return o.MaxStaleness > 0 && stale > int64(o.MaxStaleness)
-	}
-	replicated := func(w bruteOp) bool { return acked(w) && !w.Local }
-	region := func(r bruteOp) bool { // a node is a region here
-		promised := func(w bruteOp) bool { return replicated(w) && w.Node == r.Node && w.returned < r.invoked }
-		return !r.write && r.Region && misses(r, promised)
-	}
-	dishonest := func(r bruteOp) bool {
-		promised := func(w bruteOp) bool { return replicated(w) && w.returned < r.invoked-int64(r.Staleness) }
-		return !r.write && r.Staleness > 0 && misses(r, promised)
-	}
-
 	return map[consistency.Property][]int{
-		consistency.RegionReadYourWrites: b.which(region),
-		consistency.HonestStaleness:      b.which(dishonest),
-		consistency.ReadYourWrites:       b.which(missesOwnWrite),
-		consistency.MonotonicReads:       b.which(readsBackwards),
-		consistency.MonotonicWrites:      b.which(missesEarlierWrite),
-		consistency.WritesFollowReads:    b.which(missesWritersRead),
-		consistency.Causal:               b.which(missesItsPast),
-		consistency.NoThinAirReads:       b.which(thin),
-		consistency.LWWInversion:         b.which(inversion),
-		consistency.NoResurrection:       b.which(resurrected),
-		consistency.HLCMonotone:          b.which(behind),
-		consistency.HLCBounded:           b.which(ahead),
-		consistency.BoundedStaleness:     b.which(tooStale),
+		consistency.ReadYourWrites:       b.which(b.missesOwnWrite),
+		consistency.MonotonicReads:       b.which(b.readsBackwards),
+		consistency.MonotonicWrites:      b.which(b.missesEarlierWrite),
+		consistency.WritesFollowReads:    b.which(b.missesWritersRead),
+		consistency.Causal:               b.which(func(op bruteOp) bool { return b.missesItsPast(op, past) }),
+		consistency.NoThinAirReads:       b.which(b.readsThinAir),
+		consistency.LWWInversion:         b.which(b.losesToEarlierWrite),
+		consistency.NoResurrection:       b.which(b.readsDeletedValue),
+		consistency.HLCMonotone:          b.which(b.isBehindItsNode),
+		consistency.HLCBounded:           b.which(b.isAheadOfTrueTime),
+		consistency.BoundedStaleness:     b.which(b.isTooStale),
+		consistency.RegionReadYourWrites: b.which(b.missesWriteOfRegion),
+		consistency.HonestStaleness:      b.which(b.isStalerThanStated),
 	}
+}
+
+// misses reports whether op is older than an operation that it was expected to reflect.
+func (b *brute) misses(op bruteOp, expected func(other bruteOp) bool) bool {
+	return b.any(func(other bruteOp) bool { return older(op, other) && expected(other) })
+}
+
+func (b *brute) missesOwnWrite(r bruteOp) bool {
+	return !r.write && b.misses(r, func(w bruteOp) bool { return acked(w) && inSession(w, r) })
+}
+
+func (b *brute) readsBackwards(r bruteOp) bool {
+	return !r.write && b.misses(r, func(earlier bruteOp) bool { return !earlier.write && inSession(earlier, r) })
+}
+
+// hasReadSuccessor reports whether, before r, its session had read a write that follows op in the session of op.
+func (b *brute) hasReadSuccessor(r, op bruteOp) bool {
+	return b.any(func(earlier bruteOp) bool {
+		return inSession(earlier, r) && b.any(func(w bruteOp) bool { return readsFrom(earlier, w) && inSession(op, w) })
+	})
+}
+
+func (b *brute) missesEarlierWrite(op bruteOp) bool {
+	if op.write {
+		return b.misses(op, func(w bruteOp) bool { return acked(w) && inSession(w, op) })
+	}
+	return b.misses(op, func(w bruteOp) bool { return acked(w) && b.hasReadSuccessor(op, w) })
+}
+
+func (b *brute) missesWritersRead(r bruteOp) bool {
+	return !r.write && b.misses(r, func(theirs bruteOp) bool { return !theirs.write && b.hasReadSuccessor(r, theirs) })
+}
+
+// missesItsPast reports whether op is older than an operation in its causal past. past is the result of b.past.
+func (b *brute) missesItsPast(op bruteOp, past map[edge]bool) bool {
+	if op.Session == consistency.NoSession {
+		return false
+	}
+	if b.missesOwnWrite(op) || b.readsBackwards(op) || b.missesEarlierWrite(op) || b.missesWritersRead(op) {
+		return true
+	}
+	ownRead := func(r bruteOp) bool { return !r.write && inSession(r, op) }
+	if op.write && b.misses(op, ownRead) {
+		return true
+	}
+	// Only what the session knew before op counts, and not what op itself reads.
+	knew := func(cause bruteOp) bool {
+		return b.any(func(p bruteOp) bool { return inProgram(p, op) && (p.id == cause.id || past[edge{cause.id, p.id}]) })
+	}
+	return b.misses(op, func(cause bruteOp) bool {
+		return (acked(cause) || !cause.write) && cause.Session != consistency.NoSession && knew(cause)
+	})
+}
+
+func (b *brute) readsThinAir(r bruteOp) bool {
+	written := b.any(func(w bruteOp) bool { return readsFrom(r, w) })
+	if !written {
+		return !r.write && r.Version != (store.Version{})
+	}
+	return b.any(func(w bruteOp) bool {
+		fromTheFuture := r.returned < w.invoked
+		otherContent := !w.Tombstone && r.Hash != w.Hash
+		return readsFrom(r, w) && (fromTheFuture || otherContent)
+	})
+}
+
+func (b *brute) losesToEarlierWrite(w bruteOp) bool {
+	return acked(w) && b.misses(w, func(earlier bruteOp) bool { return earlier.returned < w.invoked })
+}
+
+func (b *brute) readsDeletedValue(r bruteOp) bool {
+	if r.write || r.Tombstone || r.Version == (store.Version{}) {
+		return false
+	}
+	o := b.options
+	return b.misses(r, func(d bruteOp) bool {
+		afterGrace := o.Grace > 0 && d.returned+int64(o.Grace) < r.invoked
+		afterConvergence := o.ConvergedAt > 0 && d.returned <= o.ConvergedAt && o.ConvergedAt < r.invoked
+		return acked(d) && d.Kind == consistency.Delete && (afterGrace || afterConvergence)
+	})
+}
+
+// isBehindItsNode reports whether the timestamp of w fails to exceed one that its node had issued or applied.
+func (b *brute) isBehindItsNode(w bruteOp) bool {
+	notBelow := func(v store.Version) bool { return v.Timestamp.Compare(w.Version.Timestamp) >= 0 }
+	issued := func(v bruteOp) bool {
+		return acked(v) && v.Node == w.Node && v.returned < w.invoked && notBelow(v.Version)
+	}
+	stored := func(a applied) bool { return a.node == w.Node && a.at < w.invoked && notBelow(a.version) }
+	return w.write && (b.any(issued) || slices.ContainsFunc(b.applies, stored))
+}
+
+func (b *brute) isAheadOfTrueTime(w bruteOp) bool {
+	o := b.options
+	ahead := w.Version.Timestamp.Wall - o.ClockStart - w.returned
+	return acked(w) && o.MaxOffset > 0 && ahead > int64(o.MaxOffset)
+}
+
+func (b *brute) isTooStale(r bruteOp) bool {
+	stale, _ := b.staleness(r)
+	return b.options.MaxStaleness > 0 && stale > int64(b.options.MaxStaleness)
+}
+
+func replicated(w bruteOp) bool { return acked(w) && !w.Local }
+
+// missesWriteOfRegion assumes that each node is a region of its own.
+func (b *brute) missesWriteOfRegion(r bruteOp) bool {
+	promised := func(w bruteOp) bool { return replicated(w) && w.Node == r.Node && w.returned < r.invoked }
+	return !r.write && r.Region && b.misses(r, promised)
+}
+
+func (b *brute) isStalerThanStated(r bruteOp) bool {
+	promised := func(w bruteOp) bool { return replicated(w) && w.returned < r.invoked-int64(r.Staleness) }
+	return !r.write && r.Staleness > 0 && b.misses(r, promised)
 }
 
 // staleness returns how long the version that r read had been superseded, and by how many writes.
@@ -194,19 +218,24 @@ func (b *brute) staleness(r bruteOp) (stale int64, missed uint64) {
 	return stale, missed
 }
 
-// past returns the causal order as pairs of IDs. A write with an unknown outcome may never have
+// An edge says that the operation with the id from precedes the one with the id to.
+type edge struct{ from, to int }
+
+// past returns the causal order. A write with an unknown outcome may never have
 // happened, so only the operations that read it depend on it.
-func (b *brute) past() map[[2]int]bool {
-	past := map[[2]int]bool{}
+func (b *brute) past() map[edge]bool {
+	past := map[edge]bool{}
 	for _, x := range b.ops {
 		for _, y := range b.ops {
-			past[[2]int{x.id, y.id}] = inProgram(x, y) || readsFrom(y, x)
+			past[edge{x.id, y.id}] = inProgram(x, y) || readsFrom(y, x)
 		}
 	}
 	for _, via := range b.ops {
 		for _, x := range b.ops {
 			for _, y := range b.ops {
-				past[[2]int{x.id, y.id}] = past[[2]int{x.id, y.id}] || (past[[2]int{x.id, via.id}] && past[[2]int{via.id, y.id}])
+				if past[edge{x.id, via.id}] && past[edge{via.id, y.id}] {
+					past[edge{x.id, y.id}] = true
+				}
 			}
 		}
 	}
@@ -215,12 +244,12 @@ func (b *brute) past() map[[2]int]bool {
 
 func (b *brute) cyclic() bool {
 	past := b.past()
-	return b.any(func(op bruteOp) bool { return past[[2]int{op.id, op.id}] })
+	return b.any(func(op bruteOp) bool { return past[edge{op.id, op.id}] })
 }
 
-// explained reports whether the operations on key have an order that respects real time, in which
+// isLinearizable reports whether the operations on key have an order that respects real time, in which
 // versions rise and every read returns the latest write.
-func (b *brute) explained(key string) bool {
+func (b *brute) isLinearizable(key string) bool {
 	ops := slices.DeleteFunc(slices.Clone(b.ops), func(op bruteOp) bool { return op.Key != key })
 	type state struct {
 		done  int // a bit for each operation that has its place in the order
@@ -236,12 +265,17 @@ func (b *brute) explained(key string) bool {
 			return false
 		}
 		tried[s] = true
+		isDone := func(i int) bool { return s.done&(1<<i) != 0 }
 		for i, op := range ops {
-			blocked := s.done&(1<<i) != 0
+			blocked := isDone(i)
 			for j, other := range ops {
-				blocked = blocked || (s.done&(1<<j) == 0 && other.returned < op.invoked)
+				blocked = blocked || (!isDone(j) && other.returned < op.invoked)
 			}
-			if blocked || (!op.write && op.Version != s.value) || (op.write && op.Version.Compare(s.value) < 0) {
+			fits := op.Version == s.value
+			if op.write {
+				fits = op.Version.Compare(s.value) >= 0
+			}
+			if blocked || !fits {
 				continue
 			}
 			if from(state{done: s.done | 1<<i, value: op.Version}) {

@@ -22,9 +22,9 @@ type causality struct {
 	column []uint32 // the column of each session, or none if it is not followed
 
 	// The operations of the followed sessions, grouped by key.
-	sessionKeys []sessionKey
-	first       []uint32 // by key: its first index in sessionKeys; the last element is len(sessionKeys)
-	steps       []step
+	sessionKeys     []sessionKey
+	firstSessionKey []uint32 // by key: its first index in sessionKeys; the last element is len(sessionKeys)
+	steps           []step
 
 	// past and lastRead are matrices, stored row by row. They have a column for each followed
 	// session, and a row for each session that depends on a followed one.
@@ -33,7 +33,7 @@ type causality struct {
 	lastRead []uint32 // [s][f]: the position of f's latest write that s has read
 
 	// These fields are indexed by slot, that is, by version of a key.
-	wanted     []bool   // whether any read returns the version
+	wasRead    []bool   // whether any read returns the version
 	position   []uint32 // the position of the version's write, or none until that write is visited
 	writerPast []uint32 // the number of the vector clock in pasts that is the writer's causal past, or none
 	// pasts stores the causal past of each write that is read, one vector clock after another.
@@ -41,9 +41,9 @@ type causality struct {
 	// newest has, for each key, the slot of the newest version that has been visited so far.
 	newest []uint32
 
-	// For each session, next is the position to visit next, and reached is the position after the
+	// For each session, next is the position to visit next, and invoked is the position after the
 	// last operation that has been invoked so far.
-	next, reached []uint32
+	next, invoked []uint32
 	// waiting says for each session whether it has read a write that has not been visited yet.
 	waiting []bool
 	// waiters lists, by slot, the sessions that are waiting for that write to be visited.
@@ -52,9 +52,9 @@ type causality struct {
 }
 
 // A sessionKey describes the operations of one followed session on one key. They begin at index
-// from in causality.steps, and those before index reached have been visited.
+// from in causality.steps, and those before the index visited have been visited.
 type sessionKey struct {
-	column, from, reached uint32
+	column, from, visited uint32
 	newest                [2]uint32 // a copy of step.newest from the last operation that was visited
 }
 
@@ -80,7 +80,7 @@ func newCausality(g *guarantees) *causality {
 		guarantees: g,
 		ops:        slices.Concat(x.sessions...),
 		row:        slices.Repeat([]uint32{none}, sessions),
-		wanted:     make([]bool, slots),
+		wasRead:    make([]bool, slots),
 		position:   slices.Repeat([]uint32{none}, slots),
 		writerPast: slices.Repeat([]uint32{none}, slots),
 		newest:     make([]uint32, keys),
@@ -94,19 +94,19 @@ func newCausality(g *guarantees) *causality {
 		position += uint32(len(ops))
 	}
 	c.next = slices.Clone(c.start)
-	c.reached = slices.Clone(c.start)
+	c.invoked = slices.Clone(c.start)
 	c.start = append(c.start, position)
 
-	wanted := 0
+	versionsRead := 0
 	for op, slot := range x.slot {
-		if slot != none && !x.h.ops[op].Kind.IsWrite() && !c.wanted[slot] && x.writer[slot] != none {
-			c.wanted[slot] = true
-			wanted++
+		if slot != none && !x.h.ops[op].Kind.IsWrite() && !c.wasRead[slot] && x.writer[slot] != none {
+			c.wasRead[slot] = true
+			versionsRead++
 		}
 	}
 
 	c.follow()
-	c.pasts = make([]uint32, 0, wanted*c.width)
+	c.pasts = make([]uint32, 0, versionsRead*c.width)
 	c.buildSessionKeys()
 	return c
 }
@@ -128,12 +128,15 @@ func (c *causality) follow() {
 	}
 }
 
-// buildSessionKeys fills sessionKeys, first and steps.
+// buildSessionKeys fills sessionKeys, firstSessionKey and steps.
 func (c *causality) buildSessionKeys() {
 	x := c.x
 	var positions []uint32
 	for s, column := range c.column {
-		for i := c.start[s]; column != none && i < c.start[s+1]; i++ {
+		if column == none {
+			continue
+		}
+		for i := c.start[s]; i < c.start[s+1]; i++ {
 			positions = append(positions, i)
 		}
 	}
@@ -142,14 +145,14 @@ func (c *causality) buildSessionKeys() {
 	c.steps = make([]step, 0, len(positions))
 	for _, positions := range byKey {
 		first := len(c.sessionKeys)
-		c.first = append(c.first, uint32(first))
+		c.firstSessionKey = append(c.firstSessionKey, uint32(first))
 		for _, position := range positions {
 			i := uint32(len(c.steps))
 			op := c.ops[position]
 			st := step{position: position}
 			column := c.column[x.session[op]]
 			if n := len(c.sessionKeys); n == first || c.sessionKeys[n-1].column != column {
-				c.sessionKeys = append(c.sessionKeys, sessionKey{column: column, from: i, reached: i})
+				c.sessionKeys = append(c.sessionKeys, sessionKey{column: column, from: i, visited: i})
 			} else {
 				st.newest = c.steps[i-1].newest
 			}
@@ -162,12 +165,12 @@ func (c *causality) buildSessionKeys() {
 			c.steps = append(c.steps, st)
 		}
 	}
-	c.first = append(c.first, uint32(len(c.sessionKeys)))
+	c.firstSessionKey = append(c.firstSessionKey, uint32(len(c.sessionKeys)))
 }
 
 // sessionKeysOf returns the elements of sessionKeys that describe a key, sorted by column.
 func (c *causality) sessionKeysOf(key uint32) []sessionKey {
-	return c.sessionKeys[c.first[key]:c.first[key+1]]
+	return c.sessionKeys[c.firstSessionKey[key]:c.firstSessionKey[key+1]]
 }
 
 // advanceKey marks the next operation of a followed session on a key as visited.
@@ -175,15 +178,15 @@ func (c *causality) advanceKey(key, column uint32) {
 	sessionKeys := c.sessionKeysOf(key)
 	i, _ := slices.BinarySearchFunc(sessionKeys, column, func(sk sessionKey, column uint32) int { return cmp.Compare(sk.column, column) })
 	sk := &sessionKeys[i]
-	sk.newest = c.steps[sk.reached].newest
-	sk.reached++
+	sk.newest = c.steps[sk.visited].newest
+	sk.visited++
 }
 
 // firstAbove returns the first operation of sk by which its session had written or read, depending
-// on kind, a version newer than slot. The caller ensures that there is such an operation.
-func (c *causality) firstAbove(sk *sessionKey, kind int, slot uint32) step {
-	steps := c.steps[sk.from:sk.reached]
-	return steps[sort.Search(len(steps), func(i int) bool { return steps[i].newest[kind] > slot })]
+// on how, a version newer than slot. The caller ensures that there is such an operation.
+func (c *causality) firstAbove(sk *sessionKey, how int, slot uint32) step {
+	steps := c.steps[sk.from:sk.visited]
+	return steps[sort.Search(len(steps), func(i int) bool { return steps[i].newest[how] > slot })]
 }
 
 // run visits the operations in order of invocation. If a session reads a write that has not been
@@ -195,8 +198,8 @@ func (c *causality) run() {
 		if s == none {
 			continue
 		}
-		c.reached[s]++
-		if at := c.reached[s]; at < c.start[s+1] && c.x.h.ops[c.ops[at]].Invoked == c.x.h.ops[op].Invoked {
+		c.invoked[s]++
+		if at := c.invoked[s]; at < c.start[s+1] && c.x.h.ops[c.ops[at]].Invoked == c.x.h.ops[op].Invoked {
 			continue // more operations were invoked at the same instant
 		}
 		c.ready = append(c.ready, s)
@@ -219,11 +222,16 @@ func (c *causality) run() {
 
 // advance visits the operations of session s that have been invoked so far, until it has to wait.
 func (c *causality) advance(s uint32) {
-	for !c.waiting[s] && c.next[s] < c.reached[s] {
+	for !c.waiting[s] && c.next[s] < c.invoked[s] {
 		from := c.next[s]
 		ops := c.ops[from:c.start[s+1]]
 		ops = ops[:c.x.simultaneous(ops)]
-		if from+uint32(len(ops)) > c.reached[s] || !c.mayRead(s, ops) {
+		if from+uint32(len(ops)) > c.invoked[s] {
+			return
+		}
+		if slot := c.unvisitedWrite(ops); slot != none {
+			c.waiting[s] = true
+			c.waiters[slot] = append(c.waiters[slot], s)
 			return
 		}
 		for _, op := range ops {
@@ -237,8 +245,8 @@ func (c *causality) advance(s uint32) {
 	}
 }
 
-// mayRead reports whether all writes that ops read have been visited. If not, it makes s wait.
-func (c *causality) mayRead(s uint32, ops []uint32) bool {
+// unvisitedWrite returns the slot of the first write that ops read and that has not been visited yet, or none.
+func (c *causality) unvisitedWrite(ops []uint32) uint32 {
 	for _, op := range ops {
 		slot := c.x.slot[op]
 		if c.position[slot] != none || c.x.h.ops[op].Kind.IsWrite() {
@@ -247,11 +255,9 @@ func (c *causality) mayRead(s uint32, ops []uint32) bool {
 		if w := c.x.writer[slot]; w == none || c.x.session[w] == none {
 			continue
 		}
-		c.waiting[s] = true
-		c.waiters[slot] = append(c.waiters[slot], s)
-		return false
+		return slot
 	}
-	return true
+	return none
 }
 
 // check compares an operation of session s with the causal past of that session.
@@ -281,23 +287,23 @@ func (c *causality) check(s, op uint32) {
 	sessionKeys := c.sessionKeysOf(key)
 	for i := range sessionKeys {
 		sk := &sessionKeys[i]
-		for kind, newest := range sk.newest {
+		for how, newest := range sk.newest {
 			if newest <= slot || past[sk.column] == 0 {
 				continue
 			}
-			newer := c.firstAbove(sk, kind, slot)
-			inPast.raise(newer, kind, past[sk.column])
+			newer := c.firstAbove(sk, how, slot)
+			inPast.raise(newer, how, past[sk.column])
 			if isRead {
-				direct[kind].raise(newer, kind, lastRead[sk.column])
+				direct[how].raise(newer, how, lastRead[sk.column])
 			}
 		}
 	}
 
 	if r := direct[byWriting]; r.slot > slot {
-		c.addViolation(monotonicWrites, op, r.slot, writtenByWriter, func() []uint32 { return c.reading(s, r) })
+		c.addViolation(monotonicWrites, op, r.slot, writtenByWriter, func() []uint32 { return c.directWitness(s, r) })
 	}
 	if r := direct[byReading]; r.slot > slot {
-		c.addViolation(writesFollowReads, op, r.slot, readByWriter, func() []uint32 { return c.reading(s, r) })
+		c.addViolation(writesFollowReads, op, r.slot, readByWriter, func() []uint32 { return c.directWitness(s, r) })
 	}
 	if inPast.slot > slot {
 		c.addViolation(causal, op, inPast.slot, inItsPast, func() []uint32 { return c.chain(s, inPast.position) })
@@ -314,18 +320,18 @@ type requirement struct {
 	write uint32
 }
 
-// raise makes r require the version that step s had written or read, depending on kind, if that
+// raise makes r require the version that step s had written or read, as how says, if that
 // version is newer than r.slot and s is at a position below before.
-func (r *requirement) raise(s step, kind int, before uint32) {
-	if s.position < before && s.newest[kind] > r.slot {
-		*r = requirement{slot: s.newest[kind], position: s.position, write: before}
+func (r *requirement) raise(s step, how int, before uint32) {
+	if s.position < before && s.newest[how] > r.slot {
+		*r = requirement{slot: s.newest[how], position: s.position, write: before}
 	}
 }
 
-// reading returns the operations that prove why session s must see the version that r requires: the
+// directWitness returns the operations that prove why session s must see the version that r requires: the
 // operation in which another session wrote or read that version, a later write of that other
 // session, and the operation in which s read that later write.
-func (c *causality) reading(s uint32, r requirement) []uint32 {
+func (c *causality) directWitness(s uint32, r requirement) []uint32 {
 	x := c.x
 	w := c.ops[r.write]
 	read := slices.IndexFunc(x.sessions[s], func(op uint32) bool { return x.slot[op] == x.slot[w] && !x.h.ops[op].Kind.IsWrite() })
@@ -337,7 +343,7 @@ func (c *causality) reading(s uint32, r requirement) []uint32 {
 func (c *causality) chain(s, position uint32) (ops []uint32) {
 	from := c.x.session[c.ops[position]]
 	for s != from {
-		read, written := c.source(s, position)
+		read, written := c.firstLink(s, position)
 		ops = append(ops, read, written)
 		s = c.x.session[written]
 	}
@@ -346,9 +352,9 @@ func (c *causality) chain(s, position uint32) (ops []uint32) {
 	return ops
 }
 
-// source returns the first read through which session s came to depend on the operation at
+// firstLink returns the first read through which session s came to depend on the operation at
 // position, and the write that this read returned.
-func (c *causality) source(s, position uint32) (read, written uint32) {
+func (c *causality) firstLink(s, position uint32) (read, written uint32) {
 	for _, op := range c.x.sessions[s] {
 		if c.showsEffect(op, position) {
 			return op, c.x.writer[c.x.slot[op]]
@@ -370,7 +376,13 @@ func (c *causality) showsEffect(op, position uint32) bool {
 		return true
 	}
 	vector := c.writerPast[slot]
-	return vector != none && c.pasts[int(vector)*c.width+int(c.column[session])] > position
+	return vector != none && c.storedPast(vector)[c.column[session]] > position
+}
+
+// storedPast returns the vector clock with the given number in pasts.
+func (c *causality) storedPast(number uint32) []uint32 {
+	from := int(number) * c.width
+	return c.pasts[from : from+c.width]
 }
 
 // learn records the effects of op, which session s invoked at the given position. A read extends the causal
@@ -391,7 +403,7 @@ func (c *causality) learn(s, op, position uint32) {
 		}
 		return
 	}
-	if c.row[s] != none && c.wanted[slot] {
+	if c.row[s] != none && c.wasRead[slot] {
 		c.writerPast[slot] = uint32(len(c.pasts) / c.width)
 		row := int(c.row[s]) * c.width
 		c.pasts = append(c.pasts, c.past[row:row+c.width]...)
@@ -413,7 +425,7 @@ func (c *causality) learnRead(s, slot, w uint32) {
 	row := c.rowOf(s) * c.width
 	past := c.past[row : row+c.width]
 	if vector := c.writerPast[slot]; vector != none {
-		for i, p := range c.pasts[int(vector)*c.width:][:len(past)] {
+		for i, p := range c.storedPast(vector) {
 			past[i] = max(past[i], p)
 		}
 	}

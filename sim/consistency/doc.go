@@ -11,4 +11,7 @@
 // Record operations with [History.Add] and pass the history to [Check]. To check convergence and
 // measure propagation, also record the state of the replicas with [History.AddApplied],
 // [History.AddFinalNode] and [History.AddFinalVersion]. DESIGN.md defines the properties.
+//
+// To read the code, start at [Index], which numbers the versions of each key. All checks compare those
+// numbers, which are called slots.
 package consistency

@@ -26,7 +26,7 @@ const (
 func (k Kind) String() string { return [...]string{"put", "delete", "get", "list"}[k] }
 
 // IsWrite reports whether k is a put or a delete.
-func (k Kind) IsWrite() bool { return k <= Delete }
+func (k Kind) IsWrite() bool { return k == Put || k == Delete }
 
 // KindNames returns the names of all kinds, starting with the most common one.
 func KindNames() []string { return []string{"get", "put", "delete", "list"} }
@@ -219,7 +219,7 @@ type heldVersion struct {
 	Node, Key uint32
 	Version   version
 	At        int64  // for applied versions, the time at which the node applied it
-	Hash      uint64 // for final versions, the hash of the value, or 0 for a tombstone
+	Hash      uint64 // for final versions, the result of contentHash
 }
 
 // A finalNode is a node that exists at the end of the run, with its stable timestamp.
@@ -401,10 +401,12 @@ func (h *History) AddFinalVersion(node, key uint32, v store.Version, tombstone b
 	h.finalVersions = append(h.finalVersions, heldVersion{Node: node, Key: key, Version: h.version(v), Hash: contentHash(tombstone, hash)})
 }
 
-// contentHash returns a hash that is 0 if and only if the entry is a tombstone.
+const tombstoneHash = 0
+
+// contentHash returns a hash that is tombstoneHash if and only if the entry is a tombstone.
 func contentHash(tombstone bool, hash uint64) uint64 {
 	if tombstone {
-		return 0
+		return tombstoneHash
 	}
 	return hash | 1
 }

@@ -91,8 +91,8 @@ func TestLevel(t *testing.T) {
 	}
 }
 
-// The bounds must match Wilson's formula.
-func TestCurve(t *testing.T) {
+// All reads follow one write by about a second, so they form a single point of the curve.
+func TestIntervalOfFreshReadsMatchesWilson(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for range 30 {
 		n := 1 + rng.IntN(500)
@@ -119,18 +119,30 @@ func TestCurve(t *testing.T) {
 		}
 
 		s := consistency.Check(h, consistency.Options{}).Staleness
-		if len(s.Pairs) != 1 || s.Pairs[0].From != "here" || s.Pairs[0].To != "there" || len(s.Pairs[0].Curve()) != 1 {
-			t.Fatalf("got %+v, want one point from here to there", s.Pairs)
+		if len(s.Pairs) != 1 {
+			t.Fatalf("got the pairs %+v, want one", s.Pairs)
 		}
+		pair := s.Pairs[0]
+		if pair.From != "here" || pair.To != "there" {
+			t.Fatalf("the pair leads from %s to %s, want from here to there", pair.From, pair.To)
+		}
+		curve := pair.Curve()
+		if len(curve) != 1 {
+			t.Fatalf("got the points %+v, want one", curve)
+		}
+		p := curve[0]
+		if p.Reads != uint64(n) || p.Fresh != uint64(fresh) {
+			t.Errorf("%d of %d reads are fresh, want %d of %d", p.Fresh, p.Reads, fresh, n)
+		}
+
 		const z = 1.96
-		p := s.Pairs[0].Curve()[0]
 		k, m := float64(fresh), float64(n)
 		middle := (k + z*z/2) / (m + z*z)
 		spread := z / (m + z*z) * math.Sqrt(k*(m-k)/m+z*z/4)
 		low := consistency.Million * max(middle-spread, 0)
 		high := consistency.Million * min(middle+spread, 1)
 		off := max(math.Abs(float64(p.Low)-low), math.Abs(float64(p.High)-high))
-		if off > 2 || p.Reads != uint64(n) || p.Fresh != uint64(fresh) {
+		if off > 2 { // millionths
 			t.Errorf("%d fresh reads of %d give %+v, want bounds of %.0f and %.0f", fresh, n, p, low, high)
 		}
 		if after := int64(time.Second) - 1; p.After > after || p.After < after*4/5 {
@@ -155,7 +167,9 @@ func TestAvailability(t *testing.T) {
 		flaky := get // fails every other time
 		flaky.Node = b
 		flaky.Returned = at
-		flaky.Outcome = consistency.Outcome(at % 2)
+		if at%2 == 1 {
+			flaky.Outcome = consistency.Fail
+		}
 		h.Add(flaky)
 	}
 	r := consistency.Check(h, consistency.Options{Deadline: 1})
@@ -166,8 +180,12 @@ func TestAvailability(t *testing.T) {
 	if !slices.Equal(r.Availability, want) {
 		t.Errorf("Availability = %+v, want %+v", r.Availability, want)
 	}
-	if f := r.Finding(consistency.Availability); f.Checked != 20 || f.Violations != 8 || !slices.Equal(f.Witness, []uint32{3}) {
-		t.Errorf("%d of %d are violations, witness %d; want 8 of 20, operation 3", f.Violations, f.Checked, f.Witness)
+	f := r.Finding(consistency.Availability)
+	if f.Violations != 8 || f.Checked != 20 {
+		t.Errorf("%d of %d operations are violations, want 8 of 20", f.Violations, f.Checked)
+	}
+	if !slices.Equal(f.Witness, []uint32{3}) {
+		t.Errorf("the witness is %d, want operation 3, the first that fails", f.Witness)
 	}
 }
 

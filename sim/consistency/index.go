@@ -103,8 +103,8 @@ type Index struct {
 	applied    []uint32 // one element for each call of AddApplied
 	finalSlots []uint32 // one element for each call of AddFinalVersion
 	backups    []uint32 // one element for each call of AddBackup; none if no operation wrote the version
-	// duplicates lists the pairs of operations that are different writes but have the same version.
-	duplicates [][2]uint32
+
+	duplicates []duplicate
 
 	session []uint32 // by operation; see splitSessions
 
@@ -116,6 +116,9 @@ type Index struct {
 	byApplied  []uint32
 	appliedKey [][]uint32 // by key
 }
+
+// A duplicate is a pair of operations that are different writes, but have the same version.
+type duplicate struct{ first, second uint32 }
 
 const (
 	// none is the absence of a slot, an operation, a session or any other number.
@@ -277,7 +280,7 @@ func (x *Index) addWrite(w write) {
 		first := x.write(uint32(last))
 		isRetry := first.Hash == op.Hash && first.Session == op.Session && first.Tombstone == op.Tombstone
 		if !isRetry {
-			x.duplicates = append(x.duplicates, [2]uint32{x.writer[last], w.op})
+			x.duplicates = append(x.duplicates, duplicate{first: x.writer[last], second: w.op})
 		}
 		x.began[last] = min(x.began[last], op.Invoked)
 		x.acked[last] = min(x.acked[last], acked)
@@ -339,7 +342,7 @@ func (x *Index) find(key uint32, v version) uint32 {
 func (x *Index) collectedAt(key uint32, stable clock.Timestamp) uint32 {
 	from, to := x.base[key], x.base[key+1]
 	above, _ := slices.BinarySearchFunc(x.versions[from:to], stable, func(v version, stable clock.Timestamp) int {
-		return cmp.Or(v.timestamp().Compare(stable), -1)
+		return cmp.Or(v.timestamp().Compare(stable), -1) // never equal, so the search ends above all versions at stable
 	})
 	slot := from + uint32(above) - 1
 	for slot > from && !x.write(slot).Tombstone && !x.write(slot).Expires {

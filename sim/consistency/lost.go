@@ -122,7 +122,7 @@ func (x *Index) updates() (all []update) {
 			unused[k] = append(reads[dropped:], update{read: number})
 			continue
 		}
-		i := x.basis(op, reads)
+		i := x.readBehind(op, reads)
 		if i < 0 {
 			continue
 		}
@@ -138,9 +138,9 @@ func (x *Index) updates() (all []update) {
 	return all
 }
 
-// basis returns the index of the last of reads that had returned when w began, or -1. It prefers the
-// reads at the node of w.
-func (x *Index) basis(w *operation, reads []update) int {
+// readBehind returns the index in reads of the read on which the write w is based, or -1. That is the last one
+// that had returned when w began, and preferably one at the node of w.
+func (x *Index) readBehind(w *operation, reads []update) int {
 	last := -1
 	for i, u := range slices.Backward(reads) {
 		switch read := &x.h.ops[u.read]; {
@@ -166,8 +166,12 @@ func (x *Index) readsBeforeWrites() []uint32 {
 		if a.Invoked != b.Invoked {
 			return cmp.Compare(a.Invoked, b.Invoked)
 		}
-		return cmp.Or(cmp.Compare(b.Kind, a.Kind), x.h.compare(a.Version, b.Version),
-			cmp.Compare(a.Returned, b.Returned), cmp.Compare(i, j))
+		return cmp.Or(
+			cmp.Compare(b.Kind, a.Kind), // descending: list, get, delete, put
+			x.h.compare(a.Version, b.Version),
+			cmp.Compare(a.Returned, b.Returned),
+			cmp.Compare(i, j),
+		)
 	})
 	return order
 }

@@ -29,12 +29,12 @@ func (x *Index) ThinAir() Finding {
 		}
 	}
 
-	for _, both := range x.duplicates {
-		if !x.inScope(both[1]) {
+	for _, d := range x.duplicates {
+		if !x.inScope(d.second) {
 			continue
 		}
 		f.Checked++
-		x.addViolation(&f, both[1], x.slot[both[0]], sharedVersion, nil)
+		x.addViolation(&f, d.second, x.slot[d.first], sharedVersion, nil)
 	}
 	return f
 }

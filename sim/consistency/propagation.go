@@ -128,9 +128,8 @@ func (x *Index) PropagationByRegions() []RegionPropagation {
 // were sent.
 type PropagationPoint struct {
 	After int64
-	// By has the number of nodes that at least 50 %, 90 %, 99 % and 100 % of the writes had
-	// reached, in that order.
-	By [4]int
+	// P50, P90, P99 and All are the numbers of nodes that at least 50 %, 90 %, 99 % and all of the writes had reached.
+	P50, P90, P99, All int
 }
 
 // PropagationCurve returns the number of writes, and how they spread over time. Nothing changes after
@@ -150,17 +149,25 @@ func (x *Index) PropagationCurve() (writes uint64, points []PropagationPoint) {
 	}
 
 	soFar := make([]uint64, len(reached))
-	for cell := range last + 1 {
-		p := PropagationPoint{After: cellStart(cell + 1)}
-		for n := range soFar {
-			soFar[n] += reached[n][cell]
-			for i, percent := range [...]uint64{50, 90, 99, 100} {
-				if soFar[n]*100 >= writes*percent {
-					p.By[i] = n + 1
-				}
+	nodesReachedBy := func(percent uint64) (nodes int) {
+		for n, count := range soFar {
+			if count*100 >= writes*percent {
+				nodes = n + 1
 			}
 		}
-		points = append(points, p)
+		return nodes
+	}
+	for cell := range last + 1 {
+		for n := range soFar {
+			soFar[n] += reached[n][cell]
+		}
+		points = append(points, PropagationPoint{
+			After: cellStart(cell + 1),
+			P50:   nodesReachedBy(50),
+			P90:   nodesReachedBy(90),
+			P99:   nodesReachedBy(99),
+			All:   nodesReachedBy(100),
+		})
 	}
 	return writes, points
 }

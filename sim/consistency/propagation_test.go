@@ -11,35 +11,32 @@ import (
 	"hearsay/store"
 )
 
-// Two writes of one key reach three nodes. A node with the second write counts for the first.
-func TestPropagation(t *testing.T) {
-	var h consistency.History
+func ms(n int64) int64 { return n * int64(time.Millisecond) }
+
+// twoWrites returns a history in which the node a writes the key k twice. The node b gets both writes, and c only the second.
+func twoWrites() *consistency.History {
+	h := &consistency.History{}
 	a := h.Node("a", "here")
 	b := h.Node("b", "here")
 	c := h.Node("c", "there")
 	key := h.Key("k")
-	version := func(wall int64) store.Version {
-		return store.Version{Timestamp: clock.Timestamp{Wall: wall}, Origin: store.Origin{Node: "a"}}
+	first, second := version("1@a"), version("2@a")
+	put := func(v store.Version, at time.Duration, hash uint64) {
+		acked := at + time.Millisecond
+		h.Add(consistency.Op{Node: a, Key: "k", Kind: consistency.Put, Invoked: at, Returned: acked, Version: v, Hash: hash})
+		h.AddApplied(a, key, v, int64(acked))
 	}
-	ms := func(n int64) int64 { return n * int64(time.Millisecond) }
-	for i, at := range []int64{0, 100} {
-		h.Add(consistency.Op{
-			Node:     a,
-			Key:      "k",
-			Kind:     consistency.Put,
-			Invoked:  time.Duration(ms(at)),
-			Returned: time.Duration(ms(at + 1)),
-			Version:  version(int64(i + 1)),
-			Hash:     uint64(i),
-		})
-		h.AddApplied(a, key, version(int64(i+1)), ms(at+1))
-	}
-	h.AddApplied(b, key, version(1), ms(11))  // 10 ms after its acknowledgement
-	h.AddApplied(b, key, version(2), ms(121)) // 20 ms
-	h.AddApplied(c, key, version(2), ms(501)) // 400 ms after its acknowledgement, 500 ms after that of the first
+	put(first, 0, 0)
+	put(second, 100*time.Millisecond, 1)
+	h.AddApplied(b, key, first, ms(11))   // 10 ms after its acknowledgement
+	h.AddApplied(b, key, second, ms(121)) // 20 ms
+	h.AddApplied(c, key, second, ms(501)) // 400 ms after its acknowledgement, 500 ms after that of the first
+	return h
+}
 
-	x := h.Index(consistency.Options{})
-	writes, points := x.PropagationCurve()
+// A node that has the second write counts for the first too.
+func TestPropagationCurve(t *testing.T) {
+	writes, points := twoWrites().Index(consistency.Options{}).PropagationCurve()
 	if writes != 2 {
 		t.Fatalf("%d writes, want 2", writes)
 	}
@@ -57,19 +54,36 @@ func TestPropagation(t *testing.T) {
 		if i < 0 {
 			i = len(points)
 		}
-		if got := points[max(i-1, 0)].By; got[0] != tt.half || got[3] != tt.all {
+		if got := points[max(i-1, 0)]; got.P50 != tt.half || got.All != tt.all {
 			t.Errorf("after %v, half of the writes are at %d nodes and all at %d, want %d and %d",
-				tt.after, got[0], got[3], tt.half, tt.all)
+				tt.after, got.P50, got.All, tt.half, tt.all)
 		}
 	}
+}
 
-	keyHistory := x.KeyHistory(key)
-	last := consistency.AppliedVersion{Node: c, Rank: 2, At: ms(501)}
-	if !slices.Equal(keyHistory.Ranks, []int{1, 2}) || len(keyHistory.Applied) != 5 || keyHistory.Applied[4] != last {
-		t.Errorf("key history = %+v, want versions 1 and 2, and finally version 2 at c", keyHistory)
+func TestKeyHistory(t *testing.T) {
+	h := twoWrites()
+	got := h.Index(consistency.Options{}).KeyHistory(h.Key("k"))
+	if want := []int{1, 2}; !slices.Equal(got.Ranks, want) {
+		t.Errorf("the operations have the ranks %v, want %v", got.Ranks, want)
 	}
-	if op := h.Op(1); op.Version != version(2) || op.Invoked != 100*time.Millisecond || op.Key != "k" || op.Hash != 1 {
-		t.Errorf("Op(1) = %+v, want the operation that was added", op)
+	last := consistency.AppliedVersion{Node: h.Node("c", "there"), Rank: 2, At: ms(501)}
+	if len(got.Applied) != 5 || got.Applied[4] != last {
+		t.Errorf("the arrivals are %+v, want five that end with %+v", got.Applied, last)
+	}
+}
+
+func TestOpReturnsWhatWasAdded(t *testing.T) {
+	want := consistency.Op{
+		Key:      "k",
+		Kind:     consistency.Put,
+		Invoked:  100 * time.Millisecond,
+		Returned: 101 * time.Millisecond,
+		Version:  version("2@a"),
+		Hash:     1,
+	}
+	if got := twoWrites().Op(1); got != want {
+		t.Errorf("Op(1) = %+v, want %+v", got, want)
 	}
 }
 
@@ -88,11 +102,13 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 			h.Node(string(rune('a'+n)), "here")
 		}
 		var writes []write
-		var has [nodes]uint64
+		var has [nodes]uint64 // a bit for each write
+		everywhere := func() uint64 { return has[0] & has[1] & has[2] & has[3] }
 		var want []int64 // the times of the writes that have reached all nodes
 		for now := int64(1); now <= steps; now++ {
 			node := rng.Uint32N(nodes)
-			before := has[0] & has[1] & has[2] & has[3]
+			before := everywhere()
+			// The node either receives an earlier write, or makes a new one.
 			i := len(writes)
 			if i > 0 && rng.IntN(4) > 0 {
 				i = rng.IntN(i)
@@ -103,7 +119,7 @@ func TestArrivalsMatchDefinition(t *testing.T) {
 			}
 			h.AddApplied(node, h.Key("k"), writes[i].version, now)
 			has[node] |= writes[i].past
-			completed := (has[0] & has[1] & has[2] & has[3]) &^ before
+			completed := everywhere() &^ before
 			for k, w := range writes {
 				if completed>>k&1 == 1 {
 					want = append(want, now-w.sent)

@@ -33,6 +33,21 @@ func randomOf(rng *rand.Rand, operations int) *record {
 	for _, key := range []string{"x", "y"} {
 		r.h.Key(key)
 	}
+	ops := r.randomOperations(rng, operations)
+	chooseResults(rng, ops)
+	for _, op := range ops {
+		r.add(op)
+		if op.Kind.IsWrite() && op.Outcome != consistency.Fail {
+			r.applyAtRandom(rng, op)
+		}
+	}
+	limit := func() time.Duration { return time.Duration(rng.IntN(8)) }
+	r.options = consistency.Options{MaxStaleness: limit(), Grace: limit(), ConvergedAt: int64(limit()), MaxOffset: limit()}
+	return r
+}
+
+// randomOperations returns operations on the nodes and keys of r. Their reads have no results yet.
+func (r *record) randomOperations(rng *rand.Rand, operations int) []consistency.Op {
 	sessions := 1 + rng.IntN(3)
 	keys := 1 + rng.IntN(2)
 	outcomes := append(slices.Repeat([]consistency.Outcome{consistency.OK}, 5), consistency.Info, consistency.Fail)
@@ -65,40 +80,42 @@ func randomOf(rng *rand.Rand, operations int) *record {
 		}
 		ops = append(ops, op)
 	}
+	return ops
+}
 
+// chooseResults makes each read return a random write to its key, or nothing. Rarely, that write has failed or
+// begins after the read, or the read returns other content.
+func chooseResults(rng *rand.Rand, ops []consistency.Op) {
+	rarely := func() bool { return rng.IntN(60) == 0 }
 	for i := range ops {
 		read := &ops[i]
 		if read.Kind.IsWrite() {
 			continue
 		}
 		for _, w := range ops {
-			ordinary := w.Invoked <= read.Returned && w.Outcome != consistency.Fail
-			if w.Kind.IsWrite() && w.Key == read.Key && ((ordinary && rng.IntN(2) == 0) || rng.IntN(60) == 0) {
+			if !w.Kind.IsWrite() || w.Key != read.Key {
+				continue
+			}
+			possible := w.Invoked <= read.Returned && w.Outcome != consistency.Fail
+			if (possible && rng.IntN(2) == 0) || rarely() {
 				read.Version = w.Version
 				read.Hash = w.Hash
 				read.Tombstone = w.Tombstone
 			}
 		}
-		if rng.IntN(60) == 0 {
+		if rarely() {
 			read.Hash++
 		}
 	}
+}
 
-	for _, op := range ops {
-		r.add(op)
-		if op.Kind.IsWrite() && op.Outcome != consistency.Fail {
-			for node := range uint32(2) {
-				if rng.IntN(4) > 0 {
-					a := applied{node: node, key: op.Key, version: op.Version, at: int64(op.Invoked) + rng.Int64N(20)}
-					r.applies = append(r.applies, a)
-					r.h.AddApplied(a.node, r.h.Key(a.key), a.version, a.at)
-				}
-			}
+// applyAtRandom records that a write arrives at each of the two nodes with a probability of three quarters.
+func (r *record) applyAtRandom(rng *rand.Rand, write consistency.Op) {
+	for node := range uint32(2) {
+		if rng.IntN(4) > 0 {
+			r.addApplied(applied{node: node, key: write.Key, version: write.Version, at: int64(write.Invoked) + rng.Int64N(20)})
 		}
 	}
-	limit := func() time.Duration { return time.Duration(rng.IntN(8)) }
-	r.options = consistency.Options{MaxStaleness: limit(), Grace: limit(), ConvergedAt: int64(limit()), MaxOffset: limit()}
-	return r
 }
 
 // failer returns a function like t.Fatalf that also prints the seed and the history.
@@ -171,9 +188,9 @@ func (b *brute) checkOperations(report *consistency.Report, tally func(consisten
 func (b *brute) checkOrders(report *consistency.Report, tally func(consistency.Property, bool), fail func(string, ...any)) {
 	linearizable := true
 	for _, key := range b.keys() {
-		explained := b.explained(key)
-		linearizable = linearizable && explained
-		if explained && !porcupine.CheckOperations(register, b.operations(key)) {
+		inVersionOrder := b.isLinearizable(key)
+		linearizable = linearizable && inVersionOrder
+		if inVersionOrder && !porcupine.CheckOperations(register, b.operations(key)) {
 			fail("key %s is linearizable in the order of versions, but not for Porcupine", key)
 		}
 	}
@@ -181,9 +198,14 @@ func (b *brute) checkOrders(report *consistency.Report, tally func(consistency.P
 	if f := report.Finding(consistency.Linearizable); f.Holds() != linearizable {
 		fail("linearizable holds: %v, want %v; it says %q", f.Holds(), linearizable, f.Message)
 	}
-	for _, p := range implications() {
-		if report.Finding(p[0]).Holds() && !report.Finding(p[1]).Holds() && report.Finding(consistency.NoThinAirReads).Holds() {
-			fail("%s holds but %s does not: %q", p[0], p[1], report.Finding(p[1]).Message)
+	if !report.Finding(consistency.NoThinAirReads).Holds() {
+		return // the implications assume that every read has a write
+	}
+	for _, stronger := range report.Findings {
+		for _, p := range stronger.Property.Implies() {
+			if weaker := report.Finding(p); stronger.Holds() && !weaker.Holds() {
+				fail("%s holds but %s does not: %q", stronger.Property, p, weaker.Message)
+			}
 		}
 	}
 }
@@ -238,9 +260,14 @@ func (b *brute) checkMeasures(report *consistency.Report, fail func(string, ...a
 	st := &report.Staleness
 	gotTime := st.Time.Quantile(consistency.Million).Value
 	gotMissed := st.Missed.Quantile(consistency.Million).Value
-	if st.Stale != stale || gotTime != mostTime || gotMissed != int64(mostMissed) {
-		fail("%d reads are stale, by at most %d, and miss at most %d; want %d, %d, %d",
-			st.Stale, gotTime, gotMissed, stale, mostTime, mostMissed)
+	if st.Stale != stale {
+		fail("%d reads are stale, want %d", st.Stale, stale)
+	}
+	if gotTime != mostTime {
+		fail("the greatest staleness is %d, want %d", gotTime, mostTime)
+	}
+	if gotMissed != int64(mostMissed) {
+		fail("a read misses at most %d writes, want %d", gotMissed, mostMissed)
 	}
 	for _, pair := range st.Pairs {
 		for _, p := range pair.Curve() {
@@ -251,16 +278,6 @@ func (b *brute) checkMeasures(report *consistency.Report, fail func(string, ...a
 	if reads != 0 || fresh != 0 {
 		fail("%d reads and %d fresh ones are missing from the curves", int64(reads), int64(fresh))
 	}
-}
-
-// implications returns all pairs of properties of which the first implies the second.
-func implications() (pairs [][2]consistency.Property) {
-	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {
-		for _, q := range f.Property.Implies() {
-			pairs = append(pairs, [2]consistency.Property{f.Property, q})
-		}
-	}
-	return pairs
 }
 
 // TestLongHistories covers histories that are too long for the brute-force search for an order.
@@ -376,7 +393,8 @@ func newestKept(writes []consistency.Op, entries [2]finalEntry, stable clock.Tim
 		absent := e.version == (store.Version{})
 		for _, w := range writes {
 			collected := absent && w.Kind == consistency.Delete && w.Version.Timestamp.Compare(stable) <= 0
-			sameContent := !absent && w.Tombstone == e.tombstone && (e.tombstone || w.Hash|1 == e.hash|1)
+			sameHash := w.Hash|1 == e.hash|1 // a History does not keep the lowest bit
+			sameContent := !absent && w.Tombstone == e.tombstone && (e.tombstone || sameHash)
 			if w.Outcome != consistency.Fail && (collected || sameContent) {
 				keep(w.Version)
 			}

@@ -69,8 +69,9 @@ type shownVersion struct {
 	hash uint64
 }
 
+// shown returns what a client sees of h.finalVersions[final]. final is none if the node has no entry.
 func (x *Index) shown(final uint32) shownVersion {
-	if final == none || x.h.finalVersions[final].Hash == 0 {
+	if final == none || x.h.finalVersions[final].Hash == tombstoneHash {
 		return shownVersion{}
 	}
 	return shownVersion{slot: x.finalSlots[final], hash: x.h.finalVersions[final].Hash}

@@ -27,17 +27,17 @@ func (c *causality) checkSnapshot(list []uint32) {
 		key := x.h.ops[op].Key
 		slot := x.slot[op]
 		for _, sk := range c.sessionKeysOf(key) {
-			for kind, newest := range sk.newest {
+			for how, newest := range sk.newest {
 				if newest <= slot {
 					continue
 				}
-				cause := c.firstAbove(&sk, kind, slot)
+				cause := c.firstAbove(&sk, how, slot)
 				i := slices.IndexFunc(list, func(read uint32) bool { return read != op && c.showsEffect(read, cause.position) })
 				if i < 0 {
 					continue
 				}
 				effect := x.writer[x.slot[list[i]]]
-				x.addViolation(finding, op, cause.newest[kind], inPastOfList, func() []uint32 {
+				x.addViolation(finding, op, cause.newest[how], inPastOfList, func() []uint32 {
 					return append(c.chain(x.session[effect], cause.position), effect, list[i])
 				})
 				return

@@ -54,7 +54,7 @@ func (b *brute) brokenSnapshots() []int {
 	sameList := func(x, y bruteOp) bool { return x.Session == y.Session && x.Invoked == y.Invoked }
 	missesCause := func(r, effect bruteOp) bool {
 		return r.Key != effect.Key && b.any(func(cause bruteOp) bool {
-			return older(r, cause) && (acked(cause) || !cause.write) && past[[2]int{cause.id, effect.id}]
+			return older(r, cause) && (acked(cause) || !cause.write) && past[edge{cause.id, effect.id}]
 		})
 	}
 	return b.which(func(list bruteOp) bool {

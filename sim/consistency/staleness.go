@@ -153,7 +153,6 @@ type lag struct {
 // Staleness measures stale reads and checks BoundedStaleness.
 func (x *Index) Staleness() (Staleness, Finding) {
 	h := x.h
-	var result Staleness
 	bounded := Finding{Property: BoundedStaleness}
 	regions := len(h.regions.values)
 	lags := map[uint32]lag{} // of the stale requests, by their first operation
@@ -187,24 +186,40 @@ func (x *Index) Staleness() (Staleness, Finding) {
 			missed := len(acked) - older
 			x.checkBound(&bounded, op, stale, missed)
 			if stale > 0 {
-				request := op
-				for request > 0 && h.ops[request].Continues {
-					request--
-				}
+				request := x.requestOf(op)
 				lags[request] = lag{time: max(lags[request].time, stale), missed: lags[request].missed + missed}
 			}
 			if latest != none {
 				from := h.regionOf[h.ops[x.writer[latest]].Node]
 				to := h.regionOf[h.ops[op].Node]
-				pair := &pairs[int(from)*regions+int(to)]
-				if *pair == nil {
-					*pair = &Visibility{From: h.regions.values[from], To: h.regions.values[to]}
+				pair := int(from)*regions + int(to)
+				if pairs[pair] == nil {
+					pairs[pair] = &Visibility{From: h.regions.values[from], To: h.regions.values[to]}
 				}
-				(*pair).add(began-x.acked[latest], slot, latest)
+				pairs[pair].add(began-x.acked[latest], slot, latest)
 			}
 		}
 	}
 
+	result := x.countReads(lags)
+	for _, pair := range pairs {
+		if pair != nil {
+			result.Pairs = append(result.Pairs, *pair)
+		}
+	}
+	return result, bounded
+}
+
+// requestOf returns the first operation of the list to which op belongs, or op itself if that is not part of a list.
+func (x *Index) requestOf(op uint32) uint32 {
+	for op > 0 && x.h.ops[op].Continues {
+		op--
+	}
+	return op
+}
+
+// countReads returns a Staleness without Pairs. lags has the stale requests, by their first operation.
+func (x *Index) countReads(lags map[uint32]lag) (result Staleness) {
 	for i, op := range x.requests {
 		switch {
 		case op.Kind.IsWrite():
@@ -219,12 +234,7 @@ func (x *Index) Staleness() (Staleness, Finding) {
 			result.Missed.Add(int64(l.missed))
 		}
 	}
-	for _, pair := range pairs {
-		if pair != nil {
-			result.Pairs = append(result.Pairs, *pair)
-		}
-	}
-	return result, bounded
+	return result
 }
 
 // checkBound checks BoundedStaleness for a read that was stale by the given time.

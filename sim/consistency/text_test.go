@@ -1,6 +1,8 @@
 package consistency_test
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -48,8 +50,8 @@ func parse(t *testing.T, text string) *record {
 	r := &record{}
 	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
-		if words := strings.Fields(line); len(words) > 0 {
-			if err := r.line(words); err != nil {
+		if w := strings.Fields(line); len(w) > 0 {
+			if err := r.parseLine(w); err != nil {
 				t.Fatalf("line %d, %q: %v", i+1, line, err)
 			}
 		}
@@ -57,35 +59,64 @@ func parse(t *testing.T, text string) *record {
 	return r
 }
 
-func (r *record) line(words []string) error {
-	rest := words[1:]
-	number := func(name string) (n int64) {
-		for _, w := range rest {
-			if text, ok := strings.CutPrefix(w, name+"="); ok {
-				n, _ = strconv.ParseInt(text, 10, 64)
-			}
+// words are the words of one line.
+type words []string
+
+func (w words) has(word string) bool { return slices.Contains(w, word) }
+
+// value returns the text after "name=", and reports whether the line has such a word.
+func (w words) value(name string) (string, bool) {
+	for _, word := range w {
+		if text, ok := strings.CutPrefix(word, name+"="); ok {
+			return text, true
 		}
-		return n
 	}
-	has := func(word string) bool { return slices.Contains(rest, word) }
-	hash := func(v store.Version) uint64 {
-		if n := number("hash"); n != 0 {
-			return uint64(n)
-		}
-		return uint64(v.Timestamp.Wall)
+	return "", false
+}
+
+// number returns the number after "name=", or 0.
+func (w words) number(name string) int64 {
+	text, _ := w.value(name)
+	n, _ := strconv.ParseInt(text, 10, 64)
+	return n
+}
+
+// hash returns the hash that the line gives to the value of v, or the default.
+func (w words) hash(v store.Version) uint64 {
+	return uint64(cmp.Or(w.number("hash"), v.Timestamp.Wall))
+}
+
+// bookmark returns the bookmark after "name=", or the zero bookmark. It has the form node:seq, and names one
+// write, whose timestamp is its sequence number.
+func (w words) bookmark(name string) store.Bookmark {
+	text, ok := w.value(name)
+	if !ok {
+		return store.Bookmark{}
 	}
-	node := func(name string) uint32 {
-		region, _, _ := strings.Cut(name, "/")
-		return r.h.Node(name, region)
-	}
-	switch words[0] {
+	node, seq, _ := strings.Cut(text, ":")
+	n, _ := strconv.ParseUint(seq, 10, 64)
+	return store.Bookmark{}.WithWrite(version(seq+"@"+node), n)
+}
+
+func (r *record) node(name string) uint32 {
+	region, _, _ := strings.Cut(name, "/")
+	return r.h.Node(name, region)
+}
+
+// parseCopy parses a line whose first word is followed by a node, a key and a version.
+func (r *record) parseCopy(w words) (node uint32, key string, v store.Version) {
+	return r.node(w[1]), w[2], version(w[3])
+}
+
+func (r *record) parseLine(w words) error {
+	switch w[0] {
 	case "violates":
-		for _, w := range rest {
-			r.violates = append(r.violates, consistency.Property(w))
+		for _, name := range w[1:] {
+			r.violates = append(r.violates, consistency.Property(name))
 		}
 	case "witness":
-		for _, w := range rest {
-			n, err := strconv.ParseUint(w, 10, 32)
+		for _, number := range w[1:] {
+			n, err := strconv.ParseUint(number, 10, 32)
 			if err != nil {
 				return err
 			}
@@ -93,80 +124,86 @@ func (r *record) line(words []string) error {
 		}
 	case "options":
 		r.options = consistency.Options{
-			MaxStaleness: time.Duration(number("max_staleness")),
-			Grace:        time.Duration(number("grace")),
-			ConvergedAt:  number("converged"),
-			ClockStart:   number("clock_start"),
-			MaxOffset:    time.Duration(number("max_offset")),
-			Deadline:     time.Duration(number("deadline")),
-			Writers:      int(number("writers")),
+			MaxStaleness: time.Duration(w.number("max_staleness")),
+			Grace:        time.Duration(w.number("grace")),
+			ConvergedAt:  w.number("converged"),
+			ClockStart:   w.number("clock_start"),
+			MaxOffset:    time.Duration(w.number("max_offset")),
+			Deadline:     time.Duration(w.number("deadline")),
+			Writers:      int(w.number("writers")),
 		}
 	case "applied":
-		a := applied{node: node(words[1]), key: words[2], version: version(words[3]), at: number("at")}
-		r.applies = append(r.applies, a)
-		r.h.AddApplied(a.node, r.h.Key(a.key), a.version, a.at)
+		node, key, v := r.parseCopy(w)
+		r.addApplied(applied{node: node, key: key, version: v, at: w.number("at")})
 	case "final-node":
-		r.h.AddFinalNode(node(words[1]), clock.Timestamp{Wall: number("stable")})
+		r.h.AddFinalNode(r.node(w[1]), clock.Timestamp{Wall: w.number("stable")})
 	case "final-version":
-		v := version(words[3])
-		r.h.AddFinalVersion(node(words[1]), r.h.Key(words[2]), v, has("tombstone"), hash(v))
+		node, key, v := r.parseCopy(w)
+		r.h.AddFinalVersion(node, r.h.Key(key), v, w.has("tombstone"), w.hash(v))
 	case "backup":
-		r.h.AddBackup(node(words[1]), r.h.Key(words[2]), version(words[3]))
+		node, key, v := r.parseCopy(w)
+		r.h.AddBackup(node, r.h.Key(key), v)
 	default:
-		if len(words) < 6 {
-			return fmt.Errorf("want at least six words")
-		}
-		op := consistency.Op{Session: consistency.NoSession, Node: node(words[2]), Key: words[4]}
-		from, to, _ := strings.Cut(words[0], "-")
-		op.Invoked, _ = time.ParseDuration(from + "ns")
-		op.Returned, _ = time.ParseDuration(to + "ns")
-		if text, ok := strings.CutPrefix(words[1], "s"); ok && words[1] != "someone" {
-			n, err := strconv.ParseUint(text, 10, 32)
-			if err != nil {
-				return err
-			}
-			op.Session = int(n)
-		}
-		kind, err := consistency.ParseKind(words[3])
-		if err != nil {
+		return r.parseOperation(w)
+	}
+	return nil
+}
+
+func (r *record) parseOperation(w words) error {
+	const times, session, node, kind, key, versionAt = 0, 1, 2, 3, 4, 5 // positions in the line
+	if len(w) <= versionAt {
+		return errors.New("want at least six words")
+	}
+	v := version(w[versionAt])
+	op := consistency.Op{
+		Session:          consistency.NoSession,
+		Node:             r.node(w[node]),
+		Key:              w[key],
+		Version:          v,
+		Hash:             w.hash(v),
+		Expires:          w.has("expires"),
+		Local:            w.has("local"),
+		Region:           w.has("region"),
+		Continues:        w.has("continues"),
+		Staleness:        time.Duration(w.number("staleness")),
+		CollectedThrough: clock.Timestamp{Wall: w.number("stable")},
+		Bookmark:         consistency.CompareBookmarks(w.bookmark("in"), w.bookmark("out")),
+	}
+	from, to, _ := strings.Cut(w[times], "-")
+	op.Invoked, _ = time.ParseDuration(from + "ns")
+	op.Returned, _ = time.ParseDuration(to + "ns")
+
+	var err error
+	if w[session] != "someone" {
+		if op.Session, err = strconv.Atoi(strings.TrimPrefix(w[session], "s")); err != nil {
 			return err
 		}
-		op.Kind = kind
-		op.Version = version(words[5])
-		op.Hash = hash(op.Version)
-		switch {
-		case has("info"):
-			op.Outcome = consistency.Info
-		case has("fail"):
-			op.Outcome = consistency.Fail
-		}
-		op.Tombstone = has("tombstone") || op.Kind == consistency.Delete
-		op.Expires = has("expires")
-		op.Local = has("local")
-		op.Region = has("region")
-		op.Staleness = time.Duration(number("staleness"))
-		op.CollectedThrough = clock.Timestamp{Wall: number("stable")}
-		op.Continues = has("continues")
-		var in, out store.Bookmark
-		for _, w := range rest {
-			if text, ok := strings.CutPrefix(w, "in="); ok {
-				in = bookmark(text)
-			} else if text, ok := strings.CutPrefix(w, "out="); ok {
-				out = bookmark(text)
-			}
-		}
-		op.Bookmark = consistency.CompareBookmarks(in, out)
-		if has("lost") {
-			op.Bookmark = consistency.BookmarkLost
-		}
-		r.add(op)
 	}
+	if op.Kind, err = consistency.ParseKind(w[kind]); err != nil {
+		return err
+	}
+	op.Tombstone = w.has("tombstone") || op.Kind == consistency.Delete
+	switch {
+	case w.has("info"):
+		op.Outcome = consistency.Info
+	case w.has("fail"):
+		op.Outcome = consistency.Fail
+	}
+	if w.has("lost") {
+		op.Bookmark = consistency.BookmarkLost
+	}
+	r.add(op)
 	return nil
 }
 
 func (r *record) add(op consistency.Op) {
 	r.ops = append(r.ops, op)
 	r.h.Add(op)
+}
+
+func (r *record) addApplied(a applied) {
+	r.applies = append(r.applies, a)
+	r.h.AddApplied(a.node, r.h.Key(a.key), a.version, a.at)
 }
 
 // version parses wall[.logical]@origin.
@@ -179,13 +216,6 @@ func version(text string) store.Version {
 	w, _ := strconv.ParseInt(wall, 10, 64)
 	l, _ := strconv.ParseUint(logical, 10, 32)
 	return store.Version{Timestamp: clock.Timestamp{Wall: w, Logical: uint32(l)}, Origin: store.Origin{Node: store.NodeID(node)}}
-}
-
-// bookmark parses node:seq, a bookmark of one write. Its timestamp is its number.
-func bookmark(text string) store.Bookmark {
-	node, seq, _ := strings.Cut(text, ":")
-	n, _ := strconv.ParseUint(seq, 10, 64)
-	return store.Bookmark{}.WithWrite(version(fmt.Sprintf("%d@%s", n, node)), n)
 }
 
 // text returns the history for a failure message.

@@ -11,12 +11,20 @@ import (
 type Propagation struct {
 	Writes uint64 `json:"writes"`
 	Nodes  int    `json:"nodes"`
-	// Each element of Points is a time since the write was sent, followed by the number of nodes
-	// that 50, 90, 99 and 100 % of the writes had reached by then.
+	// Each element of Points says how many nodes the writes had reached at one time.
 	Points [][5]float64 `json:"points"`
 	// Pairs has the propagation latency for each pair of regions, or is empty if there are too many.
 	Pairs []PropagationLatency `json:"pairs"`
 }
+
+// Indexes into an element of Propagation.Points.
+const (
+	PointAfter = iota // the time since a write was sent
+	PointP50          // the number of nodes that 50 % of the writes had reached by then
+	PointP90          // the same for 90 %
+	PointP99          // the same for 99 %
+	PointAll          // the same for all writes
+)
 
 // A PropagationLatency is the time that writes made in region From took to reach all nodes in region
 // To. The Missing writes never did, and rank above all others.
@@ -38,11 +46,11 @@ func (r *analyzedRun) propagation() *Propagation {
 	s := &Propagation{Writes: writes, Nodes: len(r.History.Nodes()), Pairs: []PropagationLatency{}}
 	for _, p := range points {
 		s.Points = append(s.Points, [5]float64{
-			seconds(time.Duration(p.After)),
-			float64(p.By[0]),
-			float64(p.By[1]),
-			float64(p.By[2]),
-			float64(p.By[3]),
+			PointAfter: seconds(time.Duration(p.After)),
+			PointP50:   float64(p.P50),
+			PointP90:   float64(p.P90),
+			PointP99:   float64(p.P99),
+			PointAll:   float64(p.All),
 		})
 	}
 	if pairs := r.Index.PropagationByRegions(); len(pairs) <= maxPairs {

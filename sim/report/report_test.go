@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 	"hearsay/sim/web"
 )
 
+// small has four nodes in two regions, which are partitioned from 1 s to 3 s.
 const small = `scenario: v1
 name: small
 doc: Is it small?
@@ -28,11 +30,6 @@ workload: {sessions: 10, arrival: {rate: 200/s}, keys: {count: 5}, roam: {every:
 faults: [{at: 1s, for: 2s, do: net.cut, link: "region:a <-> region:b"}]
 assert: [{always: contract}, {always: convergence}, {measure: propagation}]
 `
-
-func run(t *testing.T, seed uint64) *scenario.Run {
-	t.Helper()
-	return runScenario(t, small, seed)
-}
 
 func runScenario(t *testing.T, text string, seed uint64) *scenario.Run {
 	t.Helper()
@@ -61,106 +58,149 @@ func newReport(name string, runs ...*scenario.Run) *report.Report {
 	return r
 }
 
-// Every section of a report has the same numbers as the run.
-func TestMeasurements(t *testing.T) {
-	r := run(t, 1)
-	made := newReport("small", r)
+// Every section of a report has the same numbers as the run. The subtests share one simulation.
+func TestReportMatchesItsRun(t *testing.T) {
+	run := runScenario(t, small, 1)
+	made := newReport("small", run)
 	text, err := made.JSON()
 	if err != nil {
 		t.Fatal(err)
 	}
-	var read report.Report
-	if err := json.Unmarshal(text, &read); err != nil {
+	var decoded report.Report
+	if err := json.Unmarshal(text, &decoded); err != nil {
 		t.Fatal(err)
 	}
-	got := read.Runs[0]
-	stats := &r.Result.Stats
-	if got.Outcome != "passed" || got.Digest != r.Result.Digest.String() || len(got.Verdicts) != 3 {
-		t.Errorf("outcome %s, digest %s, %d verdicts; want passed, %v, 3", got.Outcome, got.Digest, len(got.Verdicts), r.Result.Digest)
-	}
+	got := decoded.Runs[0]
 
-	operations := uint64(0)
-	for _, b := range got.Timeline.Buckets {
-		operations += uint64(b.Outcomes[0] + b.Outcomes[1] + b.Outcomes[2])
+	t.Run("outcome", func(t *testing.T) { checkOutcome(t, got, run) })
+	t.Run("timeline", func(t *testing.T) { checkTimeline(t, got.Timeline, run) })
+	t.Run("freshness", func(t *testing.T) { checkFreshness(t, got.Freshness, run) })
+	t.Run("staleness", func(t *testing.T) { checkStaleness(t, got.Staleness, run) })
+	t.Run("traffic", func(t *testing.T) { checkTraffic(t, got.Traffic, run) })
+	t.Run("propagation", func(t *testing.T) {
+		last := got.Propagation.Points[len(got.Propagation.Points)-1]
+		if nodes := last[report.PointAll]; nodes != 4 {
+			t.Errorf("in the end the slowest write is on %v nodes, want all 4", nodes)
+		}
+	})
+	t.Run("tables", func(t *testing.T) { checkTables(t, made.Tables(), run) })
+	t.Run("Markdown", func(t *testing.T) {
+		markdown := made.Summarize().Markdown()
+		for _, want := range []string{"**Passed.**", "- ✓ All nodes are equal at the end"} {
+			if !strings.Contains(markdown, want) {
+				t.Errorf("%q is missing from:\n%s", want, markdown)
+			}
+		}
+	})
+}
+
+// checkCount compares two counts, and fails if they agree only because the run had nothing to count.
+func checkCount(t *testing.T, what string, got, want uint64) {
+	t.Helper()
+	if want == 0 {
+		t.Errorf("the run has no %s", what)
 	}
-	var reads, fresh uint64
-	for _, p := range got.Freshness.Overall.Points {
+	if got != want {
+		t.Errorf("the report has %d %s, want %d", got, what, want)
+	}
+}
+
+func checkOutcome(t *testing.T, got *report.Run, run *scenario.Run) {
+	if got.Outcome != "passed" {
+		t.Errorf("the outcome is %s, want passed", got.Outcome)
+	}
+	if want := run.Result.Digest.String(); got.Digest != want {
+		t.Errorf("the digest is %s, want %s", got.Digest, want)
+	}
+	if len(got.Verdicts) != 3 {
+		t.Errorf("got %d verdicts, want one for each of the 3 assertions", len(got.Verdicts))
+	}
+}
+
+func checkTimeline(t *testing.T, got *report.Timeline, run *scenario.Run) {
+	var operations uint64
+	var largestLag float64
+	for _, b := range got.Buckets {
+		for _, n := range b.Outcomes {
+			operations += uint64(n)
+		}
+		if lag := b.ResolvedLag[report.SlowestNode]; lag != nil {
+			largestLag = max(largestLag, *lag)
+		}
+	}
+	checkCount(t, "operations", operations, uint64(run.History.Len()))
+	if largestLag < 1.8 || largestLag > 4 {
+		t.Errorf("the largest lag is %v s, want about 2, the length of the partition", largestLag)
+	}
+	want := []report.Fault{{Kind: "net.partition", From: 1, To: 3, What: "between a and b"}}
+	if !slices.Equal(got.Faults, want) {
+		t.Errorf("the faults are %+v, want %+v", got.Faults, want)
+	}
+}
+
+func checkFreshness(t *testing.T, got *report.Freshness, run *scenario.Run) {
+	var reads, fresh, byPair uint64
+	for _, p := range got.Overall.Points {
 		reads += p.Reads
 		fresh += p.Fresh
 	}
-	missed := uint64(0)
-	if len(got.Staleness.Missed) > 0 {
-		missed = got.Staleness.Missed[0][1]
+	for _, pair := range got.Pairs {
+		byPair += pair.Reads
 	}
-	var byPair, byClass, byRegions uint64
-	for _, p := range got.Freshness.Pairs {
-		byPair += p.Reads
-	}
-	for _, f := range got.Traffic.ByClass {
-		byClass += f.Bytes
-	}
-	for _, f := range got.Traffic.ByRegions {
-		byRegions += f.Bytes
-	}
-	for _, tt := range []struct {
-		name      string
-		got, want uint64
-	}{
-		{"operations in the timeline", operations, uint64(r.History.Len())},
-		{"reads by pair", byPair, reads},
-		{"stale reads by age", got.Staleness.Older[0], r.Report.Staleness.Stale},
-		{"stale reads by what they missed", missed, r.Report.Staleness.Stale},
-		{"bytes by class", byClass, stats.Traffic().Bytes},
-		{"bytes by regions", byRegions, stats.Traffic().Bytes},
-		{"nodes with the slowest write at the end", uint64(got.Propagation.Points[len(got.Propagation.Points)-1][4]), 4},
-		{"faults", uint64(len(got.Timeline.Faults)), 1},
-	} {
-		if tt.got != tt.want || tt.want == 0 {
-			t.Errorf("%s: %d, want %d", tt.name, tt.got, tt.want)
-		}
-	}
+	checkCount(t, "reads by pair of regions", byPair, reads)
 	// A read that misses the latest write is stale, and so are some others.
-	if stale := r.Report.Staleness.Stale; reads-fresh > stale {
+	if stale := run.Report.Staleness.Stale; reads-fresh > stale {
 		t.Errorf("%d reads are not fresh, but only %d are stale", reads-fresh, stale)
 	}
-	// The two sides do not hear from each other for two seconds.
-	most := 0.0
-	for _, b := range got.Timeline.Buckets {
-		if slowest := b.ResolvedLag[1]; slowest != nil {
-			most = max(most, *slowest)
-		}
-	}
-	if most < 1.8 || most > 4 {
-		t.Errorf("the largest lag is %v s, want about 2, the length of the partition", most)
-	}
-	if f := got.Timeline.Faults[0]; f.From != 1 || f.To != 3 || f.What != "between a and b" {
-		t.Errorf("first fault %+v, want one between a and b, lasting from 1 to 3 s", f)
-	}
+}
 
-	for _, table := range made.Tables() {
+// Both distributions begin with a bound that every stale read exceeds.
+func checkStaleness(t *testing.T, got *report.Staleness, run *scenario.Run) {
+	stale := run.Report.Staleness.Stale
+	checkCount(t, "reads with an age above 0", got.Older[0], stale)
+	checkCount(t, "reads that missed a write", got.Missed[0][report.MissedByReads], stale)
+}
+
+func checkTraffic(t *testing.T, got *report.Traffic, run *scenario.Run) {
+	total := func(flows []report.Flow) (sum uint64) {
+		for _, f := range flows {
+			sum += f.Bytes
+		}
+		return sum
+	}
+	want := run.Result.Stats.Traffic().Bytes
+	checkCount(t, "bytes by class", total(got.ByClass), want)
+	checkCount(t, "bytes by regions", total(got.ByRegions), want)
+}
+
+func checkTables(t *testing.T, tables []*report.Table, run *scenario.Run) {
+	for _, table := range tables {
 		if header, last := table.Rows[0], table.Rows[len(table.Rows)-1]; len(last) != len(header) {
 			t.Errorf("table %s has the columns %q, but the row %q", table.Name, header, last)
 		}
 	}
-	rows := made.Tables()[0].Rows
-	i := slices.IndexFunc(rows, func(row []string) bool { return row[2] == "converged" })
-	if want := r.Result.Converged.Seconds(); i < 0 || rows[i][3] != fmt.Sprint(want) {
-		t.Errorf("converged: row %d of %v, want %v", i, rows, want)
+
+	metrics := tables[0].Rows
+	name := slices.Index(metrics[0], "metric")
+	value := slices.Index(metrics[0], "value")
+	i := slices.IndexFunc(metrics, func(row []string) bool { return row[name] == "converged" })
+	if i < 0 {
+		t.Fatalf("the metric converged is missing from %q", metrics)
 	}
-	markdown := made.Summarize().Markdown()
-	if !strings.Contains(markdown, "**Passed.**") || !strings.Contains(markdown, "- ✓ All nodes are equal at the end") {
-		t.Errorf("Markdown lacks the verdict: %s", markdown)
+	if got, want := metrics[i][value], fmt.Sprint(run.Result.Converged.Seconds()); got != want {
+		t.Errorf("converged is %s, want %s", got, want)
 	}
 }
 
 // An aborted run has only the faults up to its end.
 func TestAbortedRun(t *testing.T) {
-	r := run(t, 1)
+	r := runScenario(t, small, 1)
 	result := *r.Result
 	r.Result = &result
-	result.At = 5500 * time.Millisecond
+	result.At = 5500 * time.Millisecond                         // during the slow disk, and before the crash
+	const slowBy = 51*time.Millisecond + 644057*time.Nanosecond // not round, like the parameters of random faults
 	result.Config.Faults = append(slices.Clone(result.Config.Faults),
-		sim.Fault{Spec: fault.DiskSlow{By: 51644057}, On: []int{0}, At: 4500 * time.Millisecond, For: time.Second},
+		sim.Fault{Spec: fault.DiskSlow{By: slowBy}, On: []int{0}, At: 4500 * time.Millisecond, For: time.Second},
 		sim.Fault{Spec: fault.ProcCrash{}, At: 6 * time.Second, For: time.Second},
 	)
 	made := newReport("small", r)
@@ -175,79 +215,109 @@ func TestAbortedRun(t *testing.T) {
 }
 
 func TestOmittedRunsMayHaveFailed(t *testing.T) {
-	r := run(t, 2)
+	r := runScenario(t, small, 2)
 	r.Verdicts[1].Holds = false
-	made := newReport("small", slices.Repeat([]*scenario.Run{r}, 1001)...)
-	const want = "**Failed in 1001 of 1001 runs"
-	if text := made.Summarize().Markdown(); !strings.Contains(text, want) || made.OmittedFailed != 1 {
-		t.Errorf("%d failed runs are omitted, and Markdown is %q; want 1 and %s", made.OmittedFailed, text, want)
+	const runs = report.MaxRuns + 1
+	made := newReport("small", slices.Repeat([]*scenario.Run{r}, runs)...)
+	if made.OmittedFailed != 1 {
+		t.Errorf("%d failed runs are omitted, want 1", made.OmittedFailed)
+	}
+	want := fmt.Sprintf("**Failed in %d of %d runs", runs, runs)
+	if text := made.Summarize().Markdown(); !strings.Contains(text, want) {
+		t.Errorf("%q is missing from:\n%s", want, text)
 	}
 }
 
-// The HTML report contains the JSON and loads nothing. It stays small for any number of runs, and
-// never drops a failed run in favor of one that passed.
-func TestPage(t *testing.T) {
-	r := run(t, 2)
-	failing := *r
-	failing.Verdicts = slices.Clone(r.Verdicts)
+// The report has more runs than it can keep, of which only the last fails. Its name is an attempt to inject HTML.
+func TestPageOfManyRuns(t *testing.T) {
+	passing := runScenario(t, small, 2)
+	failing := *passing
+	failing.Verdicts = slices.Clone(passing.Verdicts)
 	failing.Verdicts[1].Holds = false
-	const runs = 1100
-	made := newReport("</script><b>small", append(slices.Repeat([]*scenario.Run{r}, runs-1), &failing)...)
-	if last := made.Runs[len(made.Runs)-1]; last.Outcome != "safety" || last.Timeline == nil || len(made.Runs)+made.Omitted != runs {
-		t.Errorf("%d runs and %d omitted, the last one %s; want %d in total, and the failed one last",
-			len(made.Runs), made.Omitted, last.Outcome, runs)
-	}
-	if text, want := made.Summarize().Markdown(), "**Failed in 1 of 1100 runs"; !strings.Contains(text, want) {
-		t.Errorf("Markdown starts with %q, want %s", text[:80], want)
-	}
-	want, err := made.JSON()
+	const runs = report.MaxRuns + 100
+	made := newReport("</script><b>small", append(slices.Repeat([]*scenario.Run{passing}, runs-1), &failing)...)
+	text, err := made.JSON()
 	if err != nil {
 		t.Fatal(err)
 	}
-	html, err := web.Report(want)
+	html, err := web.Report(text)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if most := 2_000_000; len(html) > most {
-		t.Errorf("the page has %d bytes, want at most %d", len(html), most)
-	}
-	for _, way := range []string{"src=\"http", "href=\"http", "@import", "url(http", "fetch(", "<b>small"} {
-		if bytes.Contains(html, []byte(way)) {
-			t.Errorf("the page contains %s", way)
+
+	t.Run("keeps the failed run", func(t *testing.T) {
+		last := made.Runs[len(made.Runs)-1]
+		if last.Outcome != "safety" {
+			t.Errorf("the last run has the outcome %s, want safety", last.Outcome)
 		}
-	}
-	_, rest, _ := strings.Cut(string(html), `id="data">`)
-	packed, _, _ := strings.Cut(rest, "<")
-	data, err := io.ReadAll(flate.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed))))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(data, want) {
-		t.Errorf("the page has %d bytes of data that differ from the %d of the JSON", len(data), len(want))
-	}
+		if last.Timeline == nil {
+			t.Error("the last run has no charts")
+		}
+	})
+	t.Run("counts the omitted runs", func(t *testing.T) {
+		if len(made.Runs)+made.Omitted != runs {
+			t.Errorf("%d runs are kept and %d omitted, want %d in total", len(made.Runs), made.Omitted, runs)
+		}
+		want := fmt.Sprintf("**Failed in 1 of %d runs", runs)
+		if markdown := made.Summarize().Markdown(); !strings.Contains(markdown, want) {
+			t.Errorf("%q is missing from:\n%s", want, markdown)
+		}
+	})
+	t.Run("stays small", func(t *testing.T) {
+		if most := 2_000_000; len(html) > most {
+			t.Errorf("the page has %d bytes, want at most %d", len(html), most)
+		}
+	})
+	t.Run("loads nothing and escapes the name", func(t *testing.T) {
+		for _, forbidden := range []string{`src="http`, `href="http`, "@import", "url(http", "fetch(", "<b>small"} {
+			if bytes.Contains(html, []byte(forbidden)) {
+				t.Errorf("the page contains %s", forbidden)
+			}
+		}
+	})
+	t.Run("contains the JSON", func(t *testing.T) {
+		_, rest, _ := strings.Cut(string(html), `id="data">`)
+		packed, _, _ := strings.Cut(rest, "<")
+		data, err := io.ReadAll(flate.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed))))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Equal(data, text) {
+			t.Errorf("the page has %d bytes of data that differ from the %d of the JSON", len(data), len(text))
+		}
+	})
 }
 
-// The report explains why operations failed. It distinguishes a violated guarantee from an assertion
-// that needs more than hearsay guarantees.
-func TestReasons(t *testing.T) {
-	text := strings.NewReplacer(`do: net.cut, link: "region:a <-> region:b"`, `do: proc.crash, on: a-1, restart_after: 2s`,
-		"{always: contract}", "{always: read_your_writes}, {measure: availability}").Replace(small)
+// A node crashes, and the scenario asserts read-your-writes for clients without bookmarks.
+func TestReportExplainsFailures(t *testing.T) {
+	text := strings.NewReplacer(
+		`do: net.cut, link: "region:a <-> region:b"`, `do: proc.crash, on: a-1, restart_after: 2s`,
+		"{always: contract}", "{always: read_your_writes}, {measure: availability}",
+	).Replace(small)
 	r := runScenario(t, text, 1)
-	made := newReport("small", r)
-	got := made.Runs[0]
-	if got.Outcome != "unpromised" || !strings.Contains(got.Verdicts[0].Note, "{token: rw}") {
-		t.Errorf("outcome %s, verdict %+v; want unpromised, and the advice to use a bookmark", got.Outcome, got.Verdicts[0])
-	}
-	missing := uint64(0)
-	for _, refusal := range got.Refusals {
-		missing += refusal.Count
-	}
-	availability := got.Measurements[0]
-	want := uint64(float64(availability.Of)*(1-availability.Value) + 0.5)
-	if missing != want || want == 0 || got.Refusals[0].Reason != "the node is down" {
-		t.Errorf("%d failed operations have a reason, want %d, mostly that a node is down: %+v", missing, want, got.Refusals)
-	}
-	if text := r.Summary(); !strings.Contains(text, "in a: the node is down\n") {
-		t.Errorf("the text of the run lacks the reason: %s", text)
-	}
+	got := newReport("small", r).Runs[0]
+
+	t.Run("an assertion that needs more than hearsay guarantees", func(t *testing.T) {
+		if got.Outcome != "unpromised" {
+			t.Errorf("the outcome is %s, want unpromised", got.Outcome)
+		}
+		if note := got.Verdicts[0].Note; !strings.Contains(note, "{token: rw}") {
+			t.Errorf("the note is %q, want the advice to use a bookmark", note)
+		}
+	})
+	t.Run("failed operations", func(t *testing.T) {
+		var explained uint64
+		for _, refusal := range got.Refusals {
+			explained += refusal.Count
+		}
+		availability := got.Measurements[0]
+		failed := math.Round(float64(availability.Of) * (1 - availability.Value))
+		checkCount(t, "failed operations with a reason", explained, uint64(failed))
+		if reason := got.Refusals[0].Reason; reason != "the node is down" {
+			t.Errorf("the most frequent reason is %q, want that the node is down", reason)
+		}
+		if summary := r.Summary(); !strings.Contains(summary, "in a: the node is down\n") {
+			t.Errorf("the summary of the run lacks the reason: %s", summary)
+		}
+	})
 }

@@ -9,10 +9,16 @@ type Staleness struct {
 	// are empty if all reads were fresh.
 	Ages  []float64 `json:"ages"`
 	Older []uint64  `json:"older"`
-	// Each element of Missed is a number of acknowledged writes, followed by the number of reads
-	// that missed at least that many. The list stops after the first element with no reads.
+	// Missed says how many reads missed at least 1, 2, 3 or more acknowledged writes. The list stops
+	// after the first element with no reads.
 	Missed [][2]uint64 `json:"missed"`
 }
+
+// Indexes into an element of Staleness.Missed.
+const (
+	MissedWrites  = iota // a number of acknowledged writes
+	MissedByReads        // the number of reads that missed at least that many
+)
 
 func (r *analyzedRun) staleness() *Staleness {
 	found := &r.Report.Staleness
@@ -24,9 +30,10 @@ func (r *analyzedRun) staleness() *Staleness {
 		s.Older = append(s.Older, older)
 		age = max(age+age/8, firstAge)
 	}
-	for _, writes := range [...]int64{1, 2, 3, 4, 5, 10, 20, 50, 100, 1000} {
+	thresholds := [...]int64{1, 2, 3, 4, 5, 10, 20, 50, 100, 1000}
+	for _, writes := range thresholds {
 		reads := found.Missed.Above(writes - 1)
-		s.Missed = append(s.Missed, [2]uint64{uint64(writes), reads})
+		s.Missed = append(s.Missed, [2]uint64{MissedWrites: uint64(writes), MissedByReads: reads})
 		if reads == 0 {
 			break
 		}

@@ -271,18 +271,18 @@ func (r *Report) Summarize() *Summary {
 		Notes:        t.notes,
 		Applications: t.applications,
 	}
-	measures := len(s.Metrics) > 0 || len(s.OverTime) > 0
+	hasMetrics := len(s.Metrics) > 0 || len(s.OverTime) > 0
 	if t.denied != "" && r.Scenario != "" { // among random faults, refused ones are normal
 		s.Notes = slices.Concat(t.notes, []string{"not every fault took place, and --verbose lists which; the first was " + t.denied})
 	}
 
-	asserts := false // whether there is an assertion other than the contract
+	hasAssertions := false // whether there is an assertion other than the contract
 	missing := false
 	for _, c := range t.checks {
 		check := c.result()
 		check.Missing = c.first.Verb == string(scenario.Sometimes) && check.Status != Holds && !r.SomeSeeds
 		s.Checks = append(s.Checks, check)
-		asserts = asserts || c.first.Subject != scenario.Contract
+		hasAssertions = hasAssertions || c.first.Subject != scenario.Contract
 		missing = missing || check.Missing
 	}
 	switch {
@@ -293,14 +293,14 @@ func (r *Report) Summarize() *Summary {
 	case missing:
 		s.Outcome = outcomeMissing
 		s.Code = scenario.Coverage
-	case !asserts && (measures || len(s.Checks) == 0):
+	case !hasAssertions && (hasMetrics || len(s.Checks) == 0):
 		s.Outcome = outcomeMeasured
 	default:
 		s.Outcome = outcomePassed
 	}
 
 	s.Others = slices.DeleteFunc(s.Others, func(m Metric) bool { return t.metrics.byKey[m.key()] != nil })
-	if !asserts && !measures {
+	if !hasAssertions && !hasMetrics {
 		s.Metrics = s.Others
 		s.Others = nil
 	}
@@ -419,13 +419,14 @@ func (t *metricTallies) estimates(variants []Variant) []Metric {
 	return all
 }
 
-// A sample has the mean of n values and the sum of their squared deviations, by Welford's method.
+// A sample is a statistical sample with one value for each seed. It has the mean of n values and the sum of
+// their squared deviations, by Welford's method.
 type sample struct {
 	n             int
 	mean, squares float64
 
 	of, missing uint64 // summed over the measurements
-	fate        string
+	fate        string // see scenario.Measurement.Fate
 	censored    bool
 }
 

@@ -12,18 +12,25 @@ import (
 // 1.3.6.7.2, for 1, 2, 9, 30 and 100 degrees of freedom.
 func TestConfidenceInterval(t *testing.T) {
 	for n, quantile := range map[int]float64{2: 12.706, 3: 4.303, 10: 2.262, 31: 2.042, 101: 1.984} {
+		const first = 1e6 // large, so that a formula that loses precision fails
 		var s sample
 		for i := range n {
-			s = s.with(scenario.Measurement{Value: 1e6 + float64(i)})
+			s = s.with(scenario.Measurement{Value: first + float64(i)})
 		}
 		// The sample variance of n consecutive integers is n(n+1)/12.
 		e := s.estimate("")
 		standardError := math.Sqrt(float64(n+1) / 12)
 		margin := (e.Interval.High - e.Interval.Low) / 2
-		if math.Abs(e.Mean-1e6-float64(n-1)/2) > 1e-6 || math.Abs(margin/standardError-quantile) > 0.001 {
-			t.Errorf("%d values: %v ± %v standard errors, want ± %v", n, e.Mean, margin/standardError, quantile)
+		if want := first + float64(n-1)/2; math.Abs(e.Mean-want) > 1e-6 {
+			t.Errorf("%d values: the mean is %v, want %v", n, e.Mean, want)
+		}
+		if got := margin / standardError; math.Abs(got-quantile) > 0.001 {
+			t.Errorf("%d values: the margin is %v standard errors, want %v", n, got, quantile)
 		}
 	}
+}
+
+func TestOneValueHasNoInterval(t *testing.T) {
 	if e := (sample{}).with(scenario.Measurement{Value: 3}).estimate(""); e.Interval != nil || e.Text != "3" {
 		t.Errorf("one value gives %+v, want no interval", e)
 	}
@@ -41,8 +48,11 @@ func TestIntervalHasOnlyPossibleValues(t *testing.T) {
 		{a: 1, b: 3, unit: "s", low: 0, high: 14.706, text: "2.00 s (0.00 to 14.71)"},
 	} {
 		e := sample{}.with(scenario.Measurement{Value: tt.a}).with(scenario.Measurement{Value: tt.b}).estimate(tt.unit)
-		if math.Abs(e.Interval.Low-tt.low) > 0.001 || math.Abs(e.Interval.High-tt.high) > 0.001 || e.Text != tt.text {
-			t.Errorf("got %q and %+v, want %+v", e.Text, *e.Interval, tt)
+		if math.Abs(e.Interval.Low-tt.low) > 0.001 || math.Abs(e.Interval.High-tt.high) > 0.001 {
+			t.Errorf("%v and %v give the interval %+v, want %v to %v", tt.a, tt.b, *e.Interval, tt.low, tt.high)
+		}
+		if e.Text != tt.text {
+			t.Errorf("%v and %v give the text %q, want %q", tt.a, tt.b, e.Text, tt.text)
 		}
 	}
 }
@@ -119,8 +129,11 @@ func TestWideTable(t *testing.T) {
 	for _, table := range fit(rows, 1) {
 		last := table[len(table)-1]
 		values += strings.Count(last, "value")
-		if width(table[len(table)-2]) > lineWidth || !strings.HasPrefix(last, "5% ") {
-			t.Errorf("want the variant and at most %d columns:\n%s", lineWidth, strings.Join(table, "\n"))
+		if rule := table[len(table)-2]; width(rule) > lineWidth {
+			t.Errorf("the table is wider than %d columns:\n%s", lineWidth, strings.Join(table, "\n"))
+		}
+		if !strings.HasPrefix(last, "5% ") {
+			t.Errorf("the row %q does not begin with the variant", last)
 		}
 	}
 	if values != 12 {
@@ -128,14 +141,18 @@ func TestWideTable(t *testing.T) {
 	}
 }
 
-// Wherever a shard begins, it keeps the details of every run for which the whole report does.
+// A shard is a Report of the runs from some number on; see Report.Add. Wherever a shard begins, it keeps the
+// details of every run for which the whole report does.
 func TestShardsKeepEnoughDetails(t *testing.T) {
+	// The details grow from run to run, so that they reach maxDetail after about 28 runs, well before MaxDetailed.
+	detailBytes := func(run int) int { return maxDetail / 400 * (run % 40) }
+	const runsPerFailure = 13
 	hasDetails := func(from int) map[int]bool {
 		r := &Report{Detailed: max(MaxDetailed-from, 0)}
 		has := map[int]bool{}
 		for i := from; i < 100; i++ {
-			run := &Run{Details: Details{Keys: []Key{{Name: strings.Repeat("k", maxDetail/400*(i%40))}}}}
-			if i%13 == 12 {
+			run := &Run{Details: Details{Keys: []Key{{Name: strings.Repeat("k", detailBytes(i))}}}}
+			if (i+1)%runsPerFailure == 0 {
 				run.Code = scenario.Safety
 			}
 			r.Add(run)
@@ -143,9 +160,18 @@ func TestShardsKeepEnoughDetails(t *testing.T) {
 		}
 		return has
 	}
+
 	whole := hasDetails(0)
-	if !whole[20] || whole[MaxDetailed-1] || !whole[64] || whole[77] {
-		t.Fatalf("want details for the first runs up to the size limit, and for five failures: %v", whole)
+	const lastDetailedFailure = maxDetailedFailures*runsPerFailure - 1
+	for run, want := range map[int]bool{
+		20:                                   true,  // within the size limit
+		MaxDetailed - 1:                      false, // beyond it
+		lastDetailedFailure:                  true,
+		lastDetailedFailure + runsPerFailure: false,
+	} {
+		if whole[run] != want {
+			t.Fatalf("the whole report has details for run %d: %t, want %t", run, whole[run], want)
+		}
 	}
 	for _, from := range []int{10, 30, 60} {
 		for i, has := range hasDetails(from) {

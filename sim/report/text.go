@@ -92,7 +92,7 @@ func (c *Check) line() string {
 // table returns the estimates with a header, or nil if there are none. It has a row for each variant
 // or, if there is only one variant, for each metric.
 func (s *Summary) table() [][]string {
-	metrics := slices.Concat(s.Metrics, s.ranges())
+	metrics := slices.Concat(s.Metrics, s.rangesOverTime())
 	if len(metrics) == 0 {
 		return nil
 	}
@@ -122,9 +122,9 @@ func (s *Summary) table() [][]string {
 	return rows
 }
 
-// ranges returns one metric for each series of s.OverTime. Its estimates have only a Text, with the lowest and the highest
+// rangesOverTime returns one metric for each series of s.OverTime. Its estimates have only a Text, with the lowest and the highest
 // mean of any period.
-func (s *Summary) ranges() (all []Metric) {
+func (s *Summary) rangesOverTime() (all []Metric) {
 	for _, m := range s.OverTime {
 		if slices.ContainsFunc(all, func(other Metric) bool { return other.Title() == m.Title() }) {
 			continue
@@ -138,7 +138,7 @@ func (s *Summary) ranges() (all []Metric) {
 	return all
 }
 
-// rangeOf returns an estimate for ranges, or nil if no period has a value.
+// rangeOf returns an estimate for rangesOverTime, or nil if no period has a value.
 func (s *Summary) rangeOf(series *Metric, variant int) *Estimate {
 	var periods []*Estimate
 	for _, m := range s.OverTime {
@@ -215,52 +215,68 @@ const (
 	headerWidth = 20 // a header is wrapped at this width, unless its column is wider
 )
 
+// A column is one column of a table, ready to be laid out.
+type column struct {
+	header []string // wrapped into lines
+	cells  []string
+	width  int
+}
+
 // fit wraps the header of a table, and splits the table into as many as it takes to stay within
 // lineWidth. Each of them repeats the first keys columns.
 func fit(rows [][]string, keys int) (tables [][]string) {
-	var columns [][]string // the wrapped headers
-	var widths []int
-	for i, header := range rows[0] {
-		widest := 0
-		for _, row := range rows[1:] {
-			widest = max(widest, width(row[i]))
+	columns := columnsOf(rows)
+	for rest := columns[keys:]; len(rest) > 0; {
+		picked := slices.Clone(columns[:keys])
+		for len(rest) > 0 && (len(picked) == keys || usedWidth(picked)+rest[0].width <= lineWidth) {
+			picked = append(picked, rest[0])
+			rest = rest[1:]
 		}
-		columns = append(columns, wrap(header, max(widest, headerWidth)))
-		for _, line := range columns[i] {
-			widest = max(widest, width(line))
-		}
-		widths = append(widths, widest)
-	}
-
-	for next := keys; next < len(columns); {
-		var picked []int
-		var used, height int
-		for i := range columns {
-			if i > next && used+widths[i] > lineWidth {
-				break
-			}
-			if i < keys || i >= next {
-				picked = append(picked, i)
-				used += widths[i] + columnGap
-				height = max(height, len(columns[i]))
-			}
-		}
-		next = picked[len(picked)-1] + 1
-
-		table := make([][]string, height+len(rows))
-		for _, i := range picked {
-			padding := make([]string, height-len(columns[i])) // aligns the last lines of the headers
-			cells := slices.Concat(padding, columns[i], []string{strings.Repeat("-", widths[i])})
-			for _, row := range rows[1:] {
-				cells = append(cells, row[i])
-			}
-			for line, text := range cells {
-				table[line] = append(table[line], text)
-			}
-		}
-		tables = append(tables, align(table))
+		tables = append(tables, layOut(picked))
 	}
 	return tables
+}
+
+// columnsOf returns the columns of a table whose first row is the header.
+func columnsOf(rows [][]string) (columns []column) {
+	for i, header := range rows[0] {
+		var c column
+		for _, row := range rows[1:] {
+			c.cells = append(c.cells, row[i])
+			c.width = max(c.width, width(row[i]))
+		}
+		c.header = wrap(header, max(c.width, headerWidth))
+		for _, line := range c.header {
+			c.width = max(c.width, width(line))
+		}
+		columns = append(columns, c)
+	}
+	return columns
+}
+
+// usedWidth returns the width of columns, including the gap after each.
+func usedWidth(columns []column) (total int) {
+	for _, c := range columns {
+		total += c.width + columnGap
+	}
+	return total
+}
+
+// layOut returns the lines of a table, with a rule between the header and the cells.
+func layOut(columns []column) []string {
+	headerLines := 0
+	for _, c := range columns {
+		headerLines = max(headerLines, len(c.header))
+	}
+	table := make([][]string, headerLines+1+len(columns[0].cells))
+	for _, c := range columns {
+		padding := make([]string, headerLines-len(c.header)) // aligns the last lines of the headers
+		rule := []string{strings.Repeat("-", c.width)}
+		for line, text := range slices.Concat(padding, c.header, rule, c.cells) {
+			table[line] = append(table[line], text)
+		}
+	}
+	return align(table)
 }
 
 // maxColumn limits the width to which cells are padded, so that one long name cannot enlarge every line.

@@ -60,6 +60,12 @@ type Bucket struct {
 	ResolvedLag [2]*float64 `json:"resolved_lag"`
 }
 
+// Indexes into Bucket.ResolvedLag.
+const (
+	MedianNode = iota
+	SlowestNode
+)
+
 const (
 	minBuckets   = 10
 	maxBuckets   = 100
@@ -83,7 +89,8 @@ func (r *analyzedRun) timeline() *Timeline {
 
 	// place divides the span into n equal parts, and returns the part that contains at.
 	place := func(at time.Duration, n int) int {
-		return int(min(max(at-r.workloadStart, 0), span-1) * time.Duration(n) / span)
+		offset := min(max(at-r.workloadStart, 0), span-1)
+		return int(offset * time.Duration(n) / span)
 	}
 	bucketOf := func(at time.Duration) int { return place(at, buckets) }
 	samples := slices.DeleteFunc(slices.Clone(r.Samples), func(s scenario.Sample) bool {
@@ -167,7 +174,8 @@ func (b *Bucket) addLag(up []time.Duration) {
 		return
 	}
 	slices.Sort(up)
-	for i, lag := range [...]time.Duration{up[(len(up)-1)/2], up[len(up)-1]} {
+	lags := [...]time.Duration{MedianNode: up[(len(up)-1)/2], SlowestNode: up[len(up)-1]}
+	for i, lag := range lags {
 		if s := seconds(lag); b.ResolvedLag[i] == nil || s > *b.ResolvedLag[i] {
 			b.ResolvedLag[i] = &s
 		}
@@ -184,7 +192,8 @@ func (r *analyzedRun) dots(ops []uint32) [][4]float64 {
 	n := min(len(ops), dotsInEach)
 	var dots [][4]float64
 	for k := range n {
-		op := r.History.Op(ops[k*(len(ops)-1)/max(n-1, 1)])
+		rank := k * (len(ops) - 1) / max(n-1, 1) // evenly spaced from the first to the last
+		op := r.History.Op(ops[rank])
 		dots = append(dots, [4]float64{
 			r.since(int64(op.Invoked)),
 			seconds(op.Returned - op.Invoked),
@@ -200,7 +209,8 @@ func quantiles(times *consistency.Samples) (all [4]*float64) {
 	if times.Count() == 0 {
 		return all
 	}
-	for i, q := range [...]int64{500_000, 950_000, 990_000, consistency.Million} {
+	millionths := [...]int64{500_000, 950_000, 990_000, consistency.Million}
+	for i, q := range millionths {
 		all[i] = new(quantile(times, q))
 	}
 	return all
@@ -224,14 +234,28 @@ func (r *analyzedRun) faults() []Fault {
 				f.Spec = fault.NetPartition{}
 			}
 		}
-		named := fault.Fault{On: r.describeNodes(f.On), From: r.describeNodes(f.From), To: r.describeNodes(f.To), By: r.describeNodes(f.By)}
-		for _, group := range f.Groups {
-			named.Groups = append(named.Groups, r.describeNodes(group))
-		}
-		what := strings.Join(append(fault.Args(f.Spec), named.Where()), " ")
-		faults = append(faults, Fault{Kind: f.Spec.Kind().Name, From: r.since(int64(f.At)), To: r.since(int64(f.At + f.For)), What: what})
+		faults = append(faults, Fault{
+			Kind: f.Spec.Kind().Name,
+			From: r.since(int64(f.At)),
+			To:   r.since(int64(f.At + f.For)),
+			What: r.describeFault(f),
+		})
 	}
 	return faults
+}
+
+// describeFault returns the parameters of f and the nodes that it affects, such as "by=50ms on a-1".
+func (r *analyzedRun) describeFault(f sim.Fault) string {
+	named := fault.Fault{
+		On:   r.describeNodes(f.On),
+		From: r.describeNodes(f.From),
+		To:   r.describeNodes(f.To),
+		By:   r.describeNodes(f.By),
+	}
+	for _, group := range f.Groups {
+		named.Groups = append(named.Groups, r.describeNodes(group))
+	}
+	return strings.Join(append(fault.Args(f.Spec), named.Where()), " ")
 }
 
 // isReverse reports whether g is the same fault as f, but in the opposite direction.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/sim/consistency"
 	"hearsay/sim/report"
 )
 
@@ -12,15 +13,25 @@ import (
 func TestTimelineSeparatesRegions(t *testing.T) {
 	oneWay := strings.NewReplacer("region:a <-> region:b", "b -> a", ", roam: {every: 1s}", "", "count: 5", "count: 50")
 	timeline := timelineOf(t, oneWay.Replace(small))
-	if len(timeline.Regions) != 2 || len(timeline.Faults) != 1 || timeline.Faults[0].What != "from b to a" {
-		t.Fatalf("%d regions and the faults %v, want 2 regions and one fault from b to a", len(timeline.Regions), timeline.Faults)
+	if len(timeline.Regions) != 2 {
+		t.Fatalf("got %d regions, want 2", len(timeline.Regions))
 	}
+	if f := timeline.Faults; len(f) != 1 || f[0].What != "from b to a" {
+		t.Fatalf("got the faults %v, want one from b to a", f)
+	}
+	succeeded := func(b report.Bucket) int { return b.Outcomes[consistency.OK] }
+	lag := func(b report.Bucket) float64 { return *b.ResolvedLag[report.SlowestNode] }
 	var staleInA, staleInB int
 	for i, all := range timeline.Buckets {
 		a, b := timeline.Regions[0].Buckets[i], timeline.Regions[1].Buckets[i]
-		countsAddUp := a.Stale+b.Stale == all.Stale && a.Outcomes[0]+b.Outcomes[0] == all.Outcomes[0]
-		if !countsAddUp || max(*a.ResolvedLag[1], *b.ResolvedLag[1]) != *all.ResolvedLag[1] {
-			t.Errorf("bucket %d: %+v and %+v do not add up to %+v", i, a, b, all)
+		if a.Stale+b.Stale != all.Stale {
+			t.Errorf("bucket %d: the regions have %d and %d stale reads, want %d in total", i, a.Stale, b.Stale, all.Stale)
+		}
+		if succeeded(a)+succeeded(b) != succeeded(all) {
+			t.Errorf("bucket %d: %d and %d operations succeed, want %d in total", i, succeeded(a), succeeded(b), succeeded(all))
+		}
+		if max(lag(a), lag(b)) != lag(all) {
+			t.Errorf("bucket %d: the regions lag by %v and %v s, want a maximum of %v s", i, lag(a), lag(b), lag(all))
 		}
 		if at := float64(i) * timeline.Width; at >= 1 && at < 3 {
 			staleInA += a.Stale
@@ -59,7 +70,7 @@ assert: [{always: convergence}]
 
 func TestTimelineLimitsRegions(t *testing.T) {
 	var regions []string
-	for i := range 21 {
+	for i := range report.MaxTimelines + 1 {
 		regions = append(regions, fmt.Sprintf("{id: r%d, at: [50, %d], nodes: 1}", i, i))
 	}
 	timeline := timelineOf(t, `scenario: v1
@@ -70,8 +81,8 @@ workload: {sessions: 1, arrival: {rate: 10/s}}
 faults: [{for: 100ms, do: net.partition, groups: [[r0, r1], r2, r3]}]
 assert: [{always: contract}]
 `)
-	if len(timeline.Regions) != 20 || timeline.OmittedRegions != 1 {
-		t.Errorf("%d regions and %d omitted, want 20 and 1", len(timeline.Regions), timeline.OmittedRegions)
+	if len(timeline.Regions) != report.MaxTimelines || timeline.OmittedRegions != 1 {
+		t.Errorf("%d regions and %d omitted, want %d and 1", len(timeline.Regions), timeline.OmittedRegions, report.MaxTimelines)
 	}
 	if f := timeline.Faults; len(f) != 1 || f[0].What != "between (r0-1, r1-1) and r2-1 and r3-1" {
 		t.Errorf("faults %v, want one partition with three sides", f)

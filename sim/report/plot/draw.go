@@ -88,23 +88,26 @@ func (f *figure) svg(s *report.Summary) (string, error) {
 	x := f.xAxis(s.Units[f.x])
 	series := split(f.points, f.others)
 	labeled := x.named && len(f.points) <= maxLabeledBars
-	y := f.valueAxis(x.named, logRatioY)
-	if labeled { // the labels show the small values
-		y = f.valueAxis(true, neverLogarithmic)
+	logRatio := float64(logRatioY)
+	if labeled {
+		logRatio = neverLogarithmic // the labels show the small values
 	}
+	y := f.valueAxis(x.named, logRatio)
 
 	var expected limits
 	for i, points := range series {
 		var data errorPoints
 		barWidth := min(barGroupWidth/float64(len(series)), maxBarWidth)
+		fromMiddle := float64(i) - float64(len(series)-1)/2 // in series
+		var shift float64
+		switch {
+		case x.named:
+			shift = fromMiddle * barWidth
+		case y.intervals:
+			shift = fromMiddle * dodge * (slices.Max(x.positions) - slices.Min(x.positions))
+		}
 		for _, pt := range points {
-			at := x.positions[slices.Index(x.values, pt.value(f.x))]
-			switch offset := float64(i) - float64(len(series)-1)/2; {
-			case x.named:
-				at += offset * barWidth
-			case y.intervals:
-				at += offset * dodge * (slices.Max(x.positions) - slices.Min(x.positions))
-			}
+			at := x.positions[slices.Index(x.values, pt.value(f.x))] + shift
 			low, high := y.interval(pt)
 			data = append(data, errorPoint{x: at, y: pt.Mean * y.factor, low: low, high: high, label: pt.label(labeled)})
 			expected.add(pt, y, at, at)
@@ -131,8 +134,10 @@ func (f *figure) svg(s *report.Summary) (string, error) {
 
 // wrap breaks a title into lines that fit a side of the figure with the given length.
 func wrap(title string, style draw.TextStyle, side vg.Length) (text string) {
+	// A wider font extends only the right end of a centered line, so both ends need the extra room.
+	const allowance = 2*widerFont - 1
 	for _, word := range strings.Fields(title) {
-		if (2*widerFont-1)*style.Width(text+" "+word) > side { // a wider font extends only the right end of a centered line
+		if allowance*style.Width(text+" "+word) > side {
 			text += "\n" + word
 		} else {
 			text = strings.TrimSpace(text + " " + word)

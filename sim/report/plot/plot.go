@@ -118,7 +118,8 @@ func layOut(s *report.Summary, metrics []report.Metric) (figures []*figure) {
 			if e == nil {
 				continue
 			}
-			p := point{Estimate: e, metric: &metrics[i], variant: variant, at: slices.Concat(s.Variants[variant].Settings, metrics[i].Part)}
+			at := slices.Concat(s.Variants[variant].Settings, metrics[i].Part)
+			p := point{Estimate: e, metric: &metrics[i], variant: variant, at: at}
 			points = append(points, p)
 			for _, setting := range p.at {
 				if !slices.Contains(dimensions, setting.Name) {

@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,7 +14,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// summary returns a summary with one metric, for variants such as "a=1 b=x".
+// summary returns a summary with one metric, for variants such as "a=1 b=x". Variant i has the estimate
+// mean(i) ± margin, or no interval if margin is nil.
 func summary(mean func(i int) float64, margin *float64, variants ...string) *report.Summary {
 	s := &report.Summary{Metrics: []report.Metric{{Label: "A <metric>", Unit: "s"}}}
 	for i, text := range variants {
@@ -34,16 +34,29 @@ func summary(mean func(i int) float64, margin *float64, variants ...string) *rep
 	return s
 }
 
+// means returns a function that gives each variant one of the values.
+func means(values ...float64) func(int) float64 { return func(i int) float64 { return values[i] } }
+
 func rising(i int) float64 { return 0.01 * float64(1+i) }
+
+// mustPlot returns the plots of s, and checks their number.
+func mustPlot(t *testing.T, s *report.Summary, want int) []report.Plot {
+	t.Helper()
+	plots, err := All(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(plots) != want {
+		t.Fatalf("got %d plots, want %d", len(plots), want)
+	}
+	return plots
+}
 
 // drawn parses the only plot of s. It returns the x coordinate of each text's left edge, and the
 // number of shapes.
 func drawn(t *testing.T, s *report.Summary) (texts map[string]float64, paths int) {
 	t.Helper()
-	plots, err := All(s)
-	if err != nil || len(plots) != 1 {
-		t.Fatalf("%d plots, %v; want one", len(plots), err)
-	}
+	plots := mustPlot(t, s, 1)
 	var svg struct {
 		Paths []struct{} `xml:"g>path"`
 		Texts []struct {
@@ -51,8 +64,11 @@ func drawn(t *testing.T, s *report.Summary) (texts map[string]float64, paths int
 			Text string  `xml:",chardata"`
 		} `xml:"g>text"`
 	}
-	if err := xml.Unmarshal([]byte(plots[0].SVG), &svg); err != nil || strings.Contains(plots[0].SVG, "NaN") {
+	if err := xml.Unmarshal([]byte(plots[0].SVG), &svg); err != nil {
 		t.Fatalf("%v in %s", err, plots[0].SVG)
+	}
+	if strings.Contains(plots[0].SVG, "NaN") {
+		t.Fatalf("the plot has a NaN: %s", plots[0].SVG)
 	}
 	texts = map[string]float64{}
 	for _, text := range svg.Texts {
@@ -110,7 +126,7 @@ func requireTexts(t *testing.T, s *report.Summary, want ...string) {
 }
 
 func TestFewBarsShowTheirValues(t *testing.T) {
-	s := summary(func(i int) float64 { return []float64{0.035, 9.6}[i] }, nil, "p=a", "p=b")
+	s := summary(means(0.035, 9.6), nil, "p=a", "p=b")
 	s.Metrics[0].Estimates[1].Censored = true
 	requireTexts(t, s, "35 ms", "9.60 s or more", "0 ")
 }
@@ -138,15 +154,15 @@ func TestOverTime(t *testing.T) {
 
 func TestYAxisHasAUnitAndDoesNotRepeatTheTitle(t *testing.T) {
 	for unit, name := range map[string]string{"": "number", "s": "milliseconds", "share": "percent", "B": "bytes"} {
-		s := summary(func(i int) float64 { return []float64{0.001, 0.3}[i] }, new(0.0001), "p=1", "p=2")
+		s := summary(means(0.001, 0.3), new(0.0001), "p=1", "p=2")
 		s.Metrics[0].Label = "Cost"
 		s.Metrics[0].Unit = unit
-		plots, err := All(s)
-		if err != nil {
-			t.Fatal(err)
+		svg := mustPlot(t, s, 1)[0].SVG
+		if n := strings.Count(svg, ">Cost<"); n != 1 {
+			t.Errorf("unit %q: the title appears %d times, want once", unit, n)
 		}
-		if svg := plots[0].SVG; strings.Count(svg, ">Cost<") != 1 || !strings.Contains(svg, ">"+name+" (mean, 95 % interval; log scale)<") {
-			t.Errorf("the y axis repeats the title, or lacks the unit %s or the log scale", name)
+		if label := name + " (mean, 95 % interval; log scale)"; !strings.Contains(svg, ">"+label+"<") {
+			t.Errorf("unit %q: the plot lacks the label %q", unit, label)
 		}
 	}
 }
@@ -164,7 +180,7 @@ func TestErrorBars(t *testing.T) {
 }
 
 func TestErrorBarRunsOffALogarithmicAxis(t *testing.T) {
-	s := summary(func(i int) float64 { return []float64{0.002, 0.3}[i] }, new(0.0009), "p=1", "p=2")
+	s := summary(means(0.002, 0.3), new(0.0009), "p=1", "p=2")
 	s.Metrics[0].Estimates[1].Interval.Low = 0.001
 	_, capped := drawn(t, s)
 	s.Metrics[0].Estimates[1].Interval.Low = 0
@@ -174,13 +190,13 @@ func TestErrorBarRunsOffALogarithmicAxis(t *testing.T) {
 }
 
 func TestLogAxisHasFullHeight(t *testing.T) {
-	plots, err := All(summary(func(i int) float64 { return []float64{0.001, 0.3}[i] }, new(0.0001), "p=1", "p=2"))
-	if err != nil {
-		t.Fatal(err)
+	svg := mustPlot(t, summary(means(0.001, 0.3), new(0.0001), "p=1", "p=2"), 1)[0].SVG
+	if !strings.Contains(svg, ">milliseconds (mean, 95 % interval; log scale)<") {
+		t.Fatalf("the plot lacks the label of the y axis: %s", svg)
 	}
-	top := regexp.MustCompile(`y="-([0-9.]+)"[^>]*>1000 <`).FindStringSubmatch(plots[0].SVG)
-	if top == nil || !strings.Contains(plots[0].SVG, ">milliseconds (mean, 95 % interval; log scale)<") {
-		t.Fatalf("the plot lacks the top tick or the label of the y axis: %s", plots[0].SVG)
+	top := regexp.MustCompile(`y="-([0-9.]+)"[^>]*>1000 <`).FindStringSubmatch(svg)
+	if top == nil {
+		t.Fatalf("the plot lacks the tick for 1000 ms: %s", svg)
 	}
 	if y, err := strconv.ParseFloat(top[1], 64); err != nil || y < 0.8*float64(height) {
 		t.Errorf("the top tick is at %s of %v points, want it just below the title", top[1], height)
@@ -191,7 +207,7 @@ func TestExtremeValues(t *testing.T) {
 	for _, mean := range []func(int) float64{
 		func(int) float64 { return 0 },
 		func(i int) float64 { return float64(i) * 1e-9 },
-		func(i int) float64 { return []float64{0.001, 100}[i] }, // logarithmic, with an interval that reaches below 0
+		means(0.001, 100), // logarithmic, with an interval that reaches below 0
 	} {
 		for _, margin := range []*float64{nil, new(0.0), new(5.0)} {
 			drawn(t, summary(mean, margin, "p=1", "p=2"))
@@ -201,25 +217,38 @@ func TestExtremeValues(t *testing.T) {
 	}
 }
 
-func TestNumberOfPlots(t *testing.T) {
+func TestSingleValueHasNoPlot(t *testing.T) { mustPlot(t, summary(rising, nil, ""), 0) }
+
+// The 12 combinations of a and b are more than there are colors, so each value of b gets its own plot.
+func TestTooManySeriesBecomeSeveralPlots(t *testing.T) {
 	var variants []string
-	for i := range 2 * 4 * 3 {
-		variants = append(variants, fmt.Sprintf("x=%d a=a%d b=b%d", i%2, i/2%4, i/8))
+	for b := range 3 {
+		for a := range 4 {
+			for x := range 2 {
+				variants = append(variants, fmt.Sprintf("x=%d a=a%d b=b%d", x, a, b))
+			}
+		}
 	}
-	many := summary(rising, nil, "p=1", "p=2")
+	checkUniqueNames(t, mustPlot(t, summary(rising, nil, variants...), 3))
+}
+
+func TestNumberOfPlotsIsLimited(t *testing.T) {
+	s := summary(rising, nil, "p=1", "p=2")
 	for i := range maxFigures {
-		many.Metrics = append(many.Metrics, report.Metric{Label: "A metric" + strings.Repeat("!", i), Estimates: many.Metrics[0].Estimates})
+		label := "A metric" + strings.Repeat("!", i) // all labels give the same file name
+		s.Metrics = append(s.Metrics, report.Metric{Label: label, Estimates: s.Metrics[0].Estimates})
 	}
-	for want, s := range map[int]*report.Summary{0: summary(rising, nil, ""), 3: summary(rising, nil, variants...), maxFigures: many} {
-		plots, err := All(s)
-		var names []string
-		for _, p := range plots {
-			names = append(names, p.Name)
+	checkUniqueNames(t, mustPlot(t, s, maxFigures))
+}
+
+func checkUniqueNames(t *testing.T, plots []report.Plot) {
+	t.Helper()
+	seen := map[string]bool{}
+	for _, p := range plots {
+		if seen[p.Name] {
+			t.Errorf("several plots have the name %s", p.Name)
 		}
-		slices.Sort(names)
-		if err != nil || len(slices.Compact(names)) != want {
-			t.Errorf("plots %q, %v; want %d with different names", names, err, want)
-		}
+		seen[p.Name] = true
 	}
 }
 
@@ -227,12 +256,15 @@ func TestSpeedAgainstCost(t *testing.T) {
 	s := summary(rising, new(0.001), "strategy=relay", "strategy=serf", "strategy=pull")
 	s.Metrics[0].Estimates[2].Censored = true
 	s.Metrics = append(s.Metrics, report.Metric{Label: "Cost", Unit: "B", Estimates: s.Metrics[0].Estimates})
-	plots, err := All(s)
-	if err != nil || len(plots) != 3 || plots[2].Name != "speed-against-cost" {
-		t.Fatalf("%d plots, %v; want one for each metric and one for both", len(plots), err)
+	both := mustPlot(t, s, 3)[2] // it follows the plot of each metric
+	if both.Name != "speed-against-cost" {
+		t.Fatalf("the last plot is %s, want speed-against-cost", both.Name)
 	}
-	if svg := plots[2].SVG; !strings.Contains(svg, ">serf<") || strings.Contains(svg, ">pull<") {
-		t.Errorf("want a dot for serf, and none for the lower bound of pull, in %s", svg)
+	if !strings.Contains(both.SVG, ">serf<") {
+		t.Errorf("serf has no dot in %s", both.SVG)
+	}
+	if strings.Contains(both.SVG, ">pull<") {
+		t.Errorf("pull has only a lower bound, but has a dot in %s", both.SVG)
 	}
 }
 
@@ -241,8 +273,11 @@ func TestNamesOfEqualDotsDoNotOverlap(t *testing.T) {
 	var taken []vg.Rectangle
 	for i := range maxDots {
 		box := placeName(area.Max, vg.Point{X: 80, Y: 12}, area, taken)
-		if box.Max.X > area.Max.X || box.Max.Y > area.Max.Y || (i > 0 && box.Max.Y > taken[i-1].Min.Y) {
-			t.Errorf("name %d is at %v, want it within %v and below %v", i, box, area, taken)
+		if box.Max.X > area.Max.X || box.Max.Y > area.Max.Y {
+			t.Errorf("name %d is at %v, want it within %v", i, box, area)
+		}
+		if i > 0 && box.Max.Y > taken[i-1].Min.Y {
+			t.Errorf("name %d is at %v, want it below the previous one at %v", i, box, taken[i-1])
 		}
 		taken = append(taken, box)
 	}

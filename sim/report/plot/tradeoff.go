@@ -132,14 +132,18 @@ func placeName(dot, size vg.Point, area vg.Rectangle, taken []vg.Rectangle) vg.R
 	}
 	left := -nameGap - size.X
 	for lines := range 2 * maxDots {
-		for _, box := range []vg.Rectangle{boxAt(nameGap, lines), boxAt(left, lines), boxAt(nameGap, -lines), boxAt(left, -lines)} {
-			inside := area.Min.X <= box.Min.X && box.Max.X <= area.Max.X && area.Min.Y <= box.Min.Y && box.Max.Y <= area.Max.Y
-			if inside && !slices.ContainsFunc(taken, func(other vg.Rectangle) bool { return overlap(box, other) }) {
+		candidates := []vg.Rectangle{boxAt(nameGap, lines), boxAt(left, lines), boxAt(nameGap, -lines), boxAt(left, -lines)}
+		for _, box := range candidates {
+			if contains(area, box) && !slices.ContainsFunc(taken, func(other vg.Rectangle) bool { return overlap(box, other) }) {
 				return box
 			}
 		}
 	}
 	return boxAt(nameGap, 0)
+}
+
+func contains(outer, inner vg.Rectangle) bool {
+	return outer.Min.X <= inner.Min.X && inner.Max.X <= outer.Max.X && outer.Min.Y <= inner.Min.Y && inner.Max.Y <= outer.Max.Y
 }
 
 func overlap(a, b vg.Rectangle) bool {

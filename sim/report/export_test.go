@@ -1,0 +1,7 @@
+package report
+
+// Limits that the tests exceed.
+const (
+	MaxRuns      = maxRuns
+	MaxTimelines = maxTimelines
+)
