@@ -120,6 +120,8 @@ type FailedCase struct {
 	scenario.Outcome
 }
 
+func byNumber(a, b FailedCase) int { return cmp.Compare(a.Number, b.Number) }
+
 // Merge adds the findings from another part of the same space.
 func (f *Findings) Merge(other *Findings) {
 	if f.Asserts == nil {
@@ -146,6 +148,7 @@ func Search(s Space, from, to uint64, o Options) (*Findings, error) {
 // Conclude is the second half of Explore. It shrinks the failures or, if there are none, lists what
 // the runs left untested.
 func Conclude(s Space, found *Findings, o Options) (*Outcome, error) {
+	slices.SortFunc(found.Failed, byNumber) // parts may have been merged in any order
 	e := &explorer{Space: s, Options: o, found: found}
 	out := &Outcome{Runs: found.Runs, Events: found.Events}
 	for _, kind := range e.kinds() {
@@ -228,8 +231,14 @@ func (e *explorer) record(n uint64, c *scenario.Case, o scenario.Outcome) {
 	e.progress.Events = e.found.Events
 	if o.Failure != "" {
 		e.found.Failed = append(e.found.Failed, FailedCase{Number: n, Outcome: o})
+		slices.SortFunc(e.found.Failed, byNumber) // runs finish in any order
 		e.progress.Failed++
-		e.progress.Kinds = len(e.kinds())
+		kinds := e.kinds()
+		e.progress.Kinds = len(kinds)
+		if e.isEnough(kinds) {
+			lastKind := kinds[len(kinds)-1]
+			e.end = lastKind[0].Number + 1
+		}
 	}
 	if e.Progress != nil {
 		e.Progress(e.progress)
@@ -238,11 +247,13 @@ func (e *explorer) record(n uint64, c *scenario.Case, o scenario.Outcome) {
 
 func (e *explorer) stopped() bool { return e.Stop != nil && e.Stop() }
 
-// kinds groups the failed cases by invariant and reason, in the order of their case numbers. Once it
-// has found enough groups, it ignores all later cases and lowers e.end, so that the result does not
-// depend on which concurrent runs happened to finish.
+// isEnough reports whether the search has found as many distinct failures as it is meant to.
+func (e *explorer) isEnough(kinds [][]FailedCase) bool { return len(kinds) == max(e.Failures, 1) }
+
+// kinds groups the failed cases, which must be sorted by their numbers, by invariant and reason. Once it
+// has enough groups, it ignores all later cases, so that the result does not depend on which concurrent
+// runs happened to finish.
 func (e *explorer) kinds() [][]FailedCase {
-	slices.SortFunc(e.found.Failed, func(a, b FailedCase) int { return cmp.Compare(a.Number, b.Number) })
 	var kinds [][]FailedCase
 	for _, f := range e.found.Failed {
 		i := slices.IndexFunc(kinds, func(k []FailedCase) bool { return k[0].Failure == f.Failure && k[0].Kind == f.Kind })
@@ -251,8 +262,7 @@ func (e *explorer) kinds() [][]FailedCase {
 			continue
 		}
 		kinds = append(kinds, []FailedCase{f})
-		if len(kinds) == max(e.Failures, 1) {
-			e.end = f.Number + 1
+		if e.isEnough(kinds) {
 			break
 		}
 	}

@@ -31,24 +31,42 @@ faults: [{at: 1s, for: 2s, do: proc.pause, on: a-1}]
 assert: [{always: read_your_writes}]
 `
 
-// Explore finds the failure and shrinks it. Its plan fails in the same way.
-func TestExplore(t *testing.T) {
-	f, err := scenario.Parse([]byte(stale))
+// spaceOf returns the space of a scenario.
+func spaceOf(t *testing.T, text string) explore.Space {
+	t.Helper()
+	f, err := scenario.Parse([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := explore.Explore(explore.ScenarioSpace(f, stale), explore.Options{Jobs: 2, Shrink: 400})
-	if err != nil || len(out.Failures) != 1 {
-		t.Fatalf("Explore = %+v, %v; want one failure", out, err)
+	return explore.ScenarioSpace(f, text)
+}
+
+// mustExplore explores s, and checks the number of distinct failures.
+func mustExplore(t *testing.T, s explore.Space, o explore.Options, failures int) *explore.Outcome {
+	t.Helper()
+	out, err := explore.Explore(s, o)
+	if err != nil {
+		t.Fatal(err)
 	}
-	got := out.Failures[0]
-	if got.Seed != 1 || got.Case.Variant.String() != "token=none" || got.Shrunk.Failure != "read_your_writes" {
-		t.Errorf("found %s with seed %d and %v, want read_your_writes with seed 1 and token=none",
-			got.Shrunk.Failure, got.Seed, got.Case.Variant)
+	if len(out.Failures) != failures {
+		t.Fatalf("with %d jobs, Explore = %+v, want %d failures", o.Jobs, out, failures)
+	}
+	return out
+}
+
+// Explore finds the failure and shrinks it. Its plan fails in the same way.
+func TestExplore(t *testing.T) {
+	got := mustExplore(t, spaceOf(t, stale), explore.Options{Jobs: 2, Shrink: 400}, 1).Failures[0]
+	if got.Seed != 1 || got.Case.Variant.String() != "token=none" {
+		t.Errorf("found the failure with seed %d and %v, want seed 1 and token=none", got.Seed, got.Case.Variant)
+	}
+	if got.Shrunk.Failure != "read_your_writes" {
+		t.Errorf("found %s, want read_your_writes", got.Shrunk.Failure)
 	}
 	if to := got.Shrunk.To; to.Faults != 0 || to.Operations > 4 || to.Machines > 3 {
-		t.Errorf("shrunk to %+v in %d runs, want no fault, a write and a read, two or three machines", to, got.Shrunk.Runs)
+		t.Errorf("shrunk to %v in %d runs, want no fault, at most 4 operations and at most 3 nodes", to, got.Shrunk.Runs)
 	}
+
 	c, err := got.Plan.Case()
 	if err != nil {
 		t.Fatal(err)
@@ -61,27 +79,36 @@ func TestExplore(t *testing.T) {
 	}
 }
 
-// Explore finds the lowest seed for any number of jobs.
-func TestExploreFindsTheLeast(t *testing.T) {
-	short := func(fails func(seed uint64) bool) explore.Space {
-		return explore.Space{First: 10, Seeds: 20, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
-			c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 3, For: 100 * time.Millisecond, Settle: 20 * time.Second}}
-			if fails(seed) {
-				c.Config.Settle = time.Millisecond // too short to converge
-			}
-			return c, nil
-		}}
-	}
+// failingSeeds returns a space of short runs with the seeds 10 to 29, of which the given ones do not converge.
+func failingSeeds(seeds ...uint64) explore.Space {
+	return explore.Space{First: 10, Seeds: 20, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
+		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 3, For: 100 * time.Millisecond, Settle: 20 * time.Second}}
+		if slices.Contains(seeds, seed) {
+			c.Config.Settle = time.Millisecond
+		}
+		return c, nil
+	}}
+}
+
+func TestExploreFindsTheLowestSeed(t *testing.T) {
 	for _, jobs := range []int{1, 4} {
-		out, err := explore.Explore(short(func(seed uint64) bool { return seed == 13 || seed == 15 }), explore.Options{Jobs: jobs})
-		if err != nil || len(out.Failures) != 1 || out.Failures[0].Seed != 13 || out.Failures[0].Plan.Failure != "Convergence" {
-			t.Errorf("%d jobs: found %+v, %v; want Convergence with seed 13", jobs, out, err)
-		}
-		out, err = explore.Explore(short(func(uint64) bool { return false }), explore.Options{Jobs: jobs})
-		if err != nil || len(out.Failures) != 0 || out.Runs != 20 || out.Events == 0 {
-			t.Errorf("%d jobs without a failure: found %+v, %v; want 20 runs", jobs, out, err)
+		got := mustExplore(t, failingSeeds(13, 15), explore.Options{Jobs: jobs}, 1).Failures[0]
+		if got.Seed != 13 || got.Plan.Failure != "Convergence" {
+			t.Errorf("%d jobs: found %s with seed %d, want Convergence with seed 13", jobs, got.Plan.Failure, got.Seed)
 		}
 	}
+}
+
+func TestExploreRunsAllSeedsIfNoneFails(t *testing.T) {
+	for _, jobs := range []int{1, 4} {
+		out := mustExplore(t, failingSeeds(), explore.Options{Jobs: jobs}, 0)
+		if out.Runs != 20 || out.Events == 0 {
+			t.Errorf("%d jobs: %d runs with %d events, want 20 runs with some events", jobs, out.Runs, out.Events)
+		}
+	}
+}
+
+func TestExploreReturnsTheErrorOfACase(t *testing.T) {
 	wrong := errors.New("no such case")
 	broken := explore.Space{Seeds: 1, Cases: 1, Case: func(uint64, int) (*scenario.Case, error) { return nil, wrong }}
 	if _, err := explore.Explore(broken, explore.Options{}); !errors.Is(err, wrong) {
@@ -90,31 +117,27 @@ func TestExploreFindsTheLeast(t *testing.T) {
 }
 
 // Explore shrinks the failure of the lowest seed, even if another is found first.
-func TestExploreShrinksTheLeast(t *testing.T) {
-	f, err := scenario.Parse([]byte(strings.Replace(stale, "[causal, none]", "none", 1)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	inOrder, err := explore.Explore(explore.ScenarioSpace(f, ""), explore.Options{Jobs: 1, Shrink: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	space := explore.ScenarioSpace(f, "")
-	others := make(chan struct{})
-	read := space.Case
-	release := sync.OnceFunc(func() { close(others) })
-	space.Case = func(seed uint64, n int) (*scenario.Case, error) {
+func TestExploreShrinksTheLowestSeed(t *testing.T) {
+	space := spaceOf(t, strings.Replace(stale, "[causal, none]", "none", 1))
+	want := mustExplore(t, space, explore.Options{Jobs: 1, Shrink: 1}, 1).Failures[0].Shrunk
+
+	// The lowest seed now starts only when another run has reported its progress.
+	otherFinished := make(chan struct{})
+	release := sync.OnceFunc(func() { close(otherFinished) })
+	delayed := space
+	delayed.Case = func(seed uint64, n int) (*scenario.Case, error) {
 		if seed == space.First {
-			<-others
+			<-otherFinished
 		}
-		return read(seed, n)
+		return space.Case(seed, n)
 	}
-	late, err := explore.Explore(space, explore.Options{Jobs: 2, Shrink: 1, Progress: func(explore.Progress) { release() }})
-	if err != nil {
-		t.Fatal(err)
+	o := explore.Options{Jobs: 2, Shrink: 1, Progress: func(explore.Progress) { release() }}
+	got := mustExplore(t, delayed, o, 1).Failures[0].Shrunk
+	if got.At != want.At {
+		t.Errorf("the shrunk run fails at %v, want %v", got.At, want.At)
 	}
-	if got, want := late.Failures[0].Shrunk, inOrder.Failures[0].Shrunk; got.At != want.At || got.From != want.From || got.To != want.To {
-		t.Errorf("if found last, the lowest seed is shrunk from %+v to %+v, want from %+v to %+v", got.From, got.To, want.From, want.To)
+	if got.From != want.From || got.To != want.To {
+		t.Errorf("shrunk from %v to %v, want from %v to %v", got.From, got.To, want.From, want.To)
 	}
 }
 
@@ -155,18 +178,15 @@ func TestExploreTellsFailuresApart(t *testing.T) {
 
 // Missing has the sometimes assertions that never held.
 func TestExploreMisses(t *testing.T) {
-	f, err := scenario.Parse([]byte(strings.Replace(stale, "assert: [{always: read_your_writes}]", `assert:
+	space := spaceOf(t, strings.Replace(stale, "assert: [{always: read_your_writes}]", `assert:
   - {sometimes: event.batch_applied}
   - {sometimes: event.replica_mismatch}
   - {sometimes: read_your_writes.violated, when: {token: none}}
-  - {sometimes: monotonic_reads.violated, when: {token: causal}}`, 1)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := explore.Explore(explore.ScenarioSpace(f, ""), explore.Options{Jobs: 2})
+  - {sometimes: monotonic_reads.violated, when: {token: causal}}`, 1))
+	out := mustExplore(t, space, explore.Options{Jobs: 2}, 0)
 	want := []string{"{sometimes: event.replica_mismatch}", "{sometimes: monotonic_reads.violated, when: {token: causal}}"}
-	if err != nil || len(out.Failures) > 0 || !slices.Equal(out.Missing, want) {
-		t.Errorf("Missing = %q of %+v, %v; want %q", out.Missing, out, err, want)
+	if !slices.Equal(out.Missing, want) {
+		t.Errorf("Missing = %q, want %q", out.Missing, want)
 	}
 }
 
@@ -185,14 +205,15 @@ func TestExploreCrashes(t *testing.T) {
 				panic("out of order")
 			}
 		}
-		out, err := explore.Explore(explore.Space{Seeds: 1, Cases: 1, Case: func(uint64, int) (*scenario.Case, error) {
+		space := explore.Space{Seeds: 1, Cases: 1, Case: func(uint64, int) (*scenario.Case, error) {
 			return &scenario.Case{Config: sim.Config{Nodes: 3, For: 100 * time.Millisecond}, Trace: crash}, nil
-		}}, explore.Options{Shrink: 10})
-		if err != nil || len(out.Failures) != 1 || out.Failures[0].Plan.Failure != tt.want {
-			t.Errorf("a run that panics %d times: found %+v, %v; want %s", tt.times, out, err, tt.want)
+		}}
+		plan := mustExplore(t, space, explore.Options{Shrink: 10}, 1).Failures[0].Plan
+		if plan.Failure != tt.want {
+			t.Errorf("a run that panics %d times has the failure %s, want %s", tt.times, plan.Failure, tt.want)
 		}
-		if tt.want == scenario.Crash && !strings.Contains(out.Failures[0].Plan.Message, "out of order") {
-			t.Errorf("message %q, want the reason of the panic", out.Failures[0].Plan.Message)
+		if tt.want == scenario.Crash && !strings.Contains(plan.Message, "out of order") {
+			t.Errorf("message %q, want the reason of the panic", plan.Message)
 		}
 	}
 }

@@ -40,25 +40,25 @@ func (o *Options) stopped() bool { return o.Stop != nil && o.Stop() }
 // the first two estimates.
 //
 // The idea of rewinding a run to measure the probability of a failure comes from Antithesis.
-func FailureChances(c *scenario.Case, s *Explanation, o Options) []FailureChance {
-	chances := []FailureChance{s.estimate(c, 0, o), s.estimate(c, s.At, o)}
+func FailureChances(c *scenario.Case, e *Explanation, o Options) []FailureChance {
+	chances := []FailureChance{e.estimate(c, 0, o), e.estimate(c, e.At, o)}
 	if o.stopped() {
 		return nil
 	}
 	for len(chances) < o.Moments {
 		i := steepest(chances)
-		middle, ok := s.momentBetween(chances[i-1].From, chances[i].From)
+		middle, ok := e.momentBetween(chances[i-1].From, chances[i].From)
 		if !ok || rise(chances, i) <= o.Runs/noiseDivisor {
 			break
 		}
-		chance := s.estimate(c, middle, o)
+		chance := e.estimate(c, middle, o)
 		if o.stopped() {
 			break
 		}
 		chances = slices.Insert(chances, i, chance)
 	}
 	for i := range chances {
-		chances[i].From -= s.workloadStart
+		chances[i].From -= e.workloadStart
 	}
 	return chances
 }
@@ -83,9 +83,9 @@ func steepest(chances []FailureChance) int {
 
 // momentBetween returns a time between from and to, preferring one that appears in the diagram. It
 // reports false if the interval is too short to split.
-func (s *Explanation) momentBetween(from, to time.Duration) (time.Duration, bool) {
+func (e *Explanation) momentBetween(from, to time.Duration) (time.Duration, bool) {
 	var inside []time.Duration
-	for _, at := range s.moments {
+	for _, at := range e.moments {
 		if from < at && at < to {
 			inside = append(inside, at)
 		}
@@ -97,14 +97,14 @@ func (s *Explanation) momentBetween(from, to time.Duration) (time.Duration, bool
 }
 
 // estimate runs c o.Runs times, each time with different random delays after from.
-func (s *Explanation) estimate(c *scenario.Case, from time.Duration, o Options) FailureChance {
+func (e *Explanation) estimate(c *scenario.Case, from time.Duration, o Options) FailureChance {
 	part := *c
 	part.Stop = o.Stop
 	var failed atomic.Int64
 	parallel.Do(o.Jobs, uint64(o.Runs), func(i uint64) bool {
 		cfg := c.Config
 		cfg.Reseed = &sim.Reseed{From: from, Seed: sim.Rand(cfg.Seed, "reseed", i)}
-		if failure, _ := part.Fails(cfg); failure == s.Failure {
+		if failure, _ := part.Fails(cfg); failure == e.Failure {
 			failed.Add(1)
 		}
 		return !o.stopped()

@@ -5,6 +5,10 @@
 // follows that write from the client that made it to the machine that lacks it. Explanations are
 // clearest for a case that package shrink has reduced. Start at Explain, then see FailureChances.
 //
+// A machine is a simulated computer that runs one node, and is identified by its index. An explanation is
+// built in three steps: a failure says what the checkers found, a story adds what happened to the missing
+// write, and a scene selects the parts of the story that fit into a diagram.
+//
 // The package keeps its own model of a run instead of sharing one with trace and report, because the
 // three read different things: trace streams every step and keeps none, report reads only the
 // clients' history, and explain keeps the path of a single write.
@@ -67,10 +71,10 @@ type failure struct {
 	session  int // or consistency.NoSession
 	// missing is the write that machine lacks, or nil if the failure is of another kind.
 	missing *sim.MissingWrite
-	// read is set if the failure is a client's read of the key on machine, and since is then the
-	// time at which that read began.
-	read    bool
-	since   time.Duration
+	// read is set if the failure is a client's read of the key on machine.
+	read bool
+	// began is when the failing operation began. Without such an operation, it equals at.
+	began   time.Duration
 	records []consistency.Op // all client operations of the run
 }
 
@@ -80,7 +84,7 @@ func findFailure(c *scenario.Case) (*failure, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &failure{session: consistency.NoSession, records: run.History.Ops(), at: run.Result.At, since: run.Result.At}
+	f := &failure{session: consistency.NoSession, records: run.History.Ops(), at: run.Result.At, began: run.Result.At}
 	if v := run.Result.Violation; v != nil {
 		f.fromViolation(v, c.Config.NodeIDs())
 		return f, nil
@@ -103,7 +107,7 @@ func (f *failure) fromViolation(v *sim.Violation, ids []string) {
 	f.violated = v.Invariant
 	f.message = v.Message
 	f.at = v.At
-	f.since = v.At
+	f.began = v.At
 	f.missing = v.Missing
 	for i, id := range ids {
 		// A machine that has lost its disk gets a new node ID, such as name.1.
@@ -139,7 +143,7 @@ func (f *failure) fromFinding(found *consistency.Finding) {
 	}
 
 	f.at = last.Returned
-	f.since = last.Invoked
+	f.began = last.Invoked
 	f.session = last.Session
 	f.read = !last.Kind.IsWrite()
 	if newest.Compare(last.Version) <= 0 {

@@ -42,30 +42,55 @@ func caseOf(t *testing.T, text string) *scenario.Case {
 	return c
 }
 
-func TestExplain(t *testing.T) {
-	s, err := explain.Explain(newCase(t, "read_your_writes"))
+func mustExplain(t *testing.T, c *scenario.Case) *explain.Explanation {
+	t.Helper()
+	s, err := explain.Explain(c)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+func TestReadBeforeTheWriteArrives(t *testing.T) {
+	s := mustExplain(t, newCase(t, "read_your_writes"))
 	sentence := regexp.MustCompile(`^At \S+ s session \d+ read key-\d+ on [ab]-\d and found .*, ` +
 		`but the session had (written|deleted) key-\d+ on [ab]-\d at .* s\. .* too late\.$`)
-	if s.Failure != "read_your_writes" || !sentence.MatchString(s.Sentence) {
-		t.Errorf("got %s: %s\nwant read_your_writes: %s", s.Failure, s.Sentence, sentence)
+	if s.Failure != "read_your_writes" {
+		t.Errorf("the failure is %s, want read_your_writes", s.Failure)
 	}
+	if !sentence.MatchString(s.Sentence) {
+		t.Errorf("got  %s\nwant %s", s.Sentence, sentence)
+	}
+
 	d := s.Diagram
 	notes := map[string]int{}
 	for _, n := range d.Notes {
 		notes[n.Kind]++
 	}
-	if len(d.Nodes) < 1 || len(d.Nodes) > 5 || len(d.Messages) > 30 || notes["wrong"] != 1 || notes["wrote"] != 1 {
-		t.Fatalf("the diagram is %+v, want 1 to 5 nodes, at most 30 messages, one write and one failure", d)
+	if len(d.Nodes) < 1 || len(d.Nodes) > 5 {
+		t.Errorf("the diagram has %d nodes, want 1 to 5", len(d.Nodes))
+	}
+	if len(d.Messages) > 30 {
+		t.Errorf("the diagram has %d messages, want at most 30", len(d.Messages))
+	}
+	if notes["wrote"] != 1 || notes["wrong"] != 1 {
+		t.Fatalf("the notes are %+v, want one write and one failure", d.Notes)
 	}
 	write := d.Notes[0]
 	failure := d.Notes[slices.IndexFunc(d.Notes, func(n report.DiagramNote) bool { return n.Kind == "wrong" })]
-	late := slices.ContainsFunc(d.Messages, func(m report.DiagramMessage) bool { return m.To == failure.Node && m.Arrives > failure.At })
-	if write.Kind != "wrote" || write.Client == "" || failure.Client != write.Client || !late {
-		t.Errorf("the diagram is %+v, want a session that reads before its write arrives", d)
+	if write.Kind != "wrote" || write.Client == "" {
+		t.Errorf("the first note is %+v, want the write of a session", write)
 	}
+	if failure.Client != write.Client {
+		t.Errorf("%s reads, want the writer, %s", failure.Client, write.Client)
+	}
+	isLate := func(m report.DiagramMessage) bool { return m.To == failure.Node && m.Arrives > failure.At }
+	if !slices.ContainsFunc(d.Messages, isLate) {
+		t.Errorf("the messages are %+v, want one that arrives after the read, %+v", d.Messages, failure)
+	}
+}
+
+func TestPassingRunHasNoExplanation(t *testing.T) {
 	if _, err := explain.Explain(newCase(t, "no_thin_air_reads")); !errors.Is(err, explain.ErrPassed) {
 		t.Errorf("for a run that passes: %v, want %v", err, explain.ErrPassed)
 	}
@@ -82,10 +107,7 @@ workload: {sessions: 30, arrival: {rate: 1000/s}, keys: {count: 5000}, mix: {put
 faults: [{at: 1s, do: proc.crash, on: all, restart_after: 200ms, abrupt: true}]
 assert: [{always: no_lost_acked_write}]
 `)
-	s, err := explain.Explain(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := mustExplain(t, c)
 	sentence := regexp.MustCompile(`^At \S+ s (a-\d) still showed .* had written \S+ on (a-\d) at .*\. ` +
 		`a-\d had the newer value from \S+ s on and lost it after \S+ m?s because of the fault "proc.crash" \(1\.000 s to 1\.200 s\)\.$`)
 	if m := sentence.FindStringSubmatch(s.Sentence); m == nil || m[1] != m[2] {
@@ -95,15 +117,13 @@ assert: [{always: no_lost_acked_write}]
 
 // The sentence and the diagram show the fault that delayed the write.
 func TestClog(t *testing.T) {
-	s, err := explain.Explain(caseOf(t, strings.NewReplacer("ASSERTED", "read_your_writes", "count: 5", "count: 50",
-		"assert:", `faults: [{for: 1s, do: net.clog, on: "region:a"}]
-assert:`).Replace(roaming)))
-	if err != nil {
-		t.Fatal(err)
+	text := strings.NewReplacer("ASSERTED", "read_your_writes", "count: 5", "count: 50").Replace(roaming)
+	s := mustExplain(t, caseOf(t, text+`faults: [{for: 1s, do: net.clog, on: "region:a"}]`))
+	if want := `, delayed by the fault "net.clog" (0.000 s to 1.000 s), and arrived `; !strings.Contains(s.Sentence, want) {
+		t.Errorf("got  %s\nwant …%s…", s.Sentence, want)
 	}
-	drawn := slices.ContainsFunc(s.Diagram.Faults, func(p report.DiagramPeriod) bool { return p.Label == "net.clog" })
-	if !strings.Contains(s.Sentence, `, delayed by the fault "net.clog" (0.000 s to 1.000 s), and arrived `) || !drawn {
-		t.Errorf("want net.clog in the sentence and in the diagram, got:\n%s\n%+v", s.Sentence, s.Diagram)
+	if !slices.ContainsFunc(s.Diagram.Faults, func(p report.DiagramPeriod) bool { return p.Label == "net.clog" }) {
+		t.Errorf("the diagram has the faults %+v, want net.clog", s.Diagram.Faults)
 	}
 }
 
@@ -142,14 +162,17 @@ assert: [{always: read_your_writes, after: 500ms}]
 // The failure is certain at its own time, and less likely before.
 func TestFailureChances(t *testing.T) {
 	c := newCase(t, "read_your_writes")
-	s, err := explain.Explain(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := mustExplain(t, c)
 	chances := explain.FailureChances(c, s, explain.Options{Runs: 4, Moments: 3, Jobs: 2})
 	first, last := chances[0], chances[len(chances)-1]
-	if first.From != -c.Config.Warmup || last.From != s.At-c.Config.Warmup || last.Failed != last.Runs {
-		t.Errorf("chances %v, want them to start with the warmup and to be certain at %v", chances, s.At-c.Config.Warmup)
+	if first.From != -c.Config.Warmup {
+		t.Errorf("the first estimate is for %v, want the start of the warmup", first.From)
+	}
+	if want := s.At - c.Config.Warmup; last.From != want {
+		t.Errorf("the last estimate is for %v, want the time of the failure, %v", last.From, want)
+	}
+	if last.Failed != last.Runs {
+		t.Errorf("at the time of the failure, %d of %d runs fail, want all", last.Failed, last.Runs)
 	}
 }
 
@@ -177,12 +200,9 @@ func TestTurningPoint(t *testing.T) {
 }
 
 // All times in an explanation count from the start of the workload.
-func TestOneClock(t *testing.T) {
+func TestTimesExcludeTheWarmup(t *testing.T) {
 	c := newCase(t, "read_your_writes")
-	s, err := explain.Explain(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := mustExplain(t, c)
 	chances := explain.FailureChances(c, s, explain.Options{Runs: 1, Moments: 2, Jobs: 1})
 	text := fmt.Sprintf("%s %.3f s", s.Sentence, chances[1].From.Seconds())
 	for _, n := range s.Diagram.Notes {
@@ -190,11 +210,14 @@ func TestOneClock(t *testing.T) {
 	}
 	moments := regexp.MustCompile(`\b\d+\.\d{3} s`).FindAllString(text, -1)
 	for _, moment := range moments {
-		if moment >= "1.100 s" {
+		if moment >= "1.100 s" { // the workload lasts 1 s, and the warmup 4 s
 			t.Errorf("found the time %s, want at most 1.1 s: %s", moment, s.Sentence)
 		}
 	}
-	if len(moments) < 5 || chances[0].From != -c.Config.Warmup {
-		t.Errorf("found %d times, and a run that starts at %v; want at least 5, and %v", len(moments), chances[0].From, -c.Config.Warmup)
+	if len(moments) < 5 {
+		t.Errorf("found only %d times in %q, want at least 5", len(moments), text)
+	}
+	if chances[0].From != -c.Config.Warmup {
+		t.Errorf("the run starts at %v, want %v", chances[0].From, -c.Config.Warmup)
 	}
 }

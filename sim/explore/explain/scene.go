@@ -93,12 +93,12 @@ func (t *story) noteWrite(s *scene) {
 	}
 	for _, r := range t.evidence() {
 		who := sessionText(r.Session)
-		switch here := r.Key == t.missing.Key.Name; {
-		case here && !r.Kind.IsWrite():
+		switch sameKey := r.Key == t.missing.Key.Name; {
+		case sameKey && !r.Kind.IsWrite():
 			s.noteClient(r.Returned, int(r.Node), observed, who, "sees %s", t.newestText())
-		case !here && r.Kind.IsWrite():
+		case !sameKey && r.Kind.IsWrite():
 			s.noteClient(r.Returned, int(r.Node), observed, who, "writes %s", r.Key)
-		case !here:
+		case !sameKey:
 			s.noteClient(r.Returned, int(r.Node), observed, who, "reads this %s", r.Key)
 		}
 	}
@@ -142,8 +142,12 @@ func (t *story) choosePath(s *scene) {
 			s.addLane(msg.from)
 		}
 	}
-	for m := range t.names { // if no machine sent the write, show those that could have
-		if first == nil && len(s.lanes) < maxIdleLanes && t.holdsAt(m, t.at) {
+	if first != nil {
+		return
+	}
+	// No machine sent the write, so show those that could have.
+	for m := range t.names {
+		if len(s.lanes) < maxIdleLanes && t.holdsAt(m, t.at) {
 			s.addLane(m)
 		}
 	}
@@ -161,16 +165,22 @@ func (t *story) firstDelivery(m int) *delivery {
 	return first
 }
 
-// chooseArrows adds an arrow for the first message that brought the write to each machine. For the
-// failing machine, it also adds lost messages and chunks.
+// isWorthAnArrow reports whether msg is the first message that brought the write to a machine, or else
+// a lost message or a chunk that was sent to the failing machine before the failure.
+func (t *story) isWorthAnArrow(msg *delivery) bool {
+	if msg == t.firstDelivery(msg.to) {
+		return true
+	}
+	return msg.to == t.machine && msg.sent <= t.at && (msg.lost() || msg.chunk)
+}
+
+// chooseArrows adds the arrows between the lanes of s, and notes about those that lead to the failing machine.
 func (t *story) chooseArrows(s *scene) {
 	notedLoss := false
 	for i := range t.deliveries {
 		msg := &t.deliveries[i]
-		first := msg == t.firstDelivery(msg.to)
-		partial := msg.to == t.machine && msg.sent <= t.at && (msg.lost() || msg.chunk)
 		hasLanes := slices.Contains(s.lanes, msg.from) && slices.Contains(s.lanes, msg.to)
-		if (!first && !partial) || !hasLanes || len(s.arrows) == maxArrows {
+		if !hasLanes || !t.isWorthAnArrow(msg) || len(s.arrows) == maxArrows {
 			continue
 		}
 		s.arrows = append(s.arrows, *msg)
@@ -222,9 +232,10 @@ func (t *story) chooseMoments(s *scene) {
 		s.note(max(f.At, from), allMachines, plain, "%v, %s to %s", f.Spec.Kind().Name, t.moment(f.At), t.moment(f.At+f.For))
 		s.moments = append(s.moments, max(f.At, from), min(f.At+f.For, to))
 	}
+	clamp := func(at time.Duration) time.Duration { return min(max(at, from), to) }
 	for _, m := range s.lanes {
 		for _, p := range t.holds[m] {
-			s.moments = append(s.moments, min(max(p.from, from), to), min(max(p.until, from), to))
+			s.moments = append(s.moments, clamp(p.from), clamp(p.until))
 		}
 	}
 	slices.Sort(s.moments)

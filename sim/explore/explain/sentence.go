@@ -118,7 +118,7 @@ func (t *story) whyExpected() string {
 func (t *story) why() string {
 	here := t.names[t.machine]
 	newest := t.newestText()
-	if p := t.held(t.machine, t.at); p != nil {
+	if p := t.lastPeriod(t.machine, t.at); p != nil {
 		if t.at < p.until {
 			return fmt.Sprintf("%s had %s since %s but responded without it", here, newest, t.moment(p.from))
 		}
@@ -241,7 +241,7 @@ func (t *story) whyNotSent() string {
 func (t *story) whyOlderWon() string {
 	here := t.names[t.machine]
 	cause := fmt.Sprintf("the older write had not reached %s yet, and the clock there", here)
-	if p := t.held(t.machine, t.at); p != nil && t.at < p.until {
+	if p := t.lastPeriod(t.machine, t.at); p != nil && t.at < p.until {
 		cause = fmt.Sprintf("%s had the older write since %s, but", here, t.moment(p.from))
 	}
 	behind := time.Duration(t.newest().Timestamp.Wall - t.missing.Version.Timestamp.Wall)

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -29,9 +30,9 @@ type story struct {
 
 	// These fields describe what the failing machine, which lacks the write, did before the failure.
 	rejections   map[arrival]string // why it rejected each message
-	pausedOrigin bool
-	applied      time.Duration // when it last applied a batch from the write's origin
-	synced       time.Duration // when it last synced
+	pausedOrigin bool               // it held back the writes of the origin, whose timestamps were in the future
+	applied      time.Duration      // when it last applied a batch from the write's origin
+	synced       time.Duration      // when it last synced
 }
 
 // A write is a put or a delete that a machine accepted.
@@ -62,7 +63,7 @@ type arrival struct {
 type period struct{ from, until time.Duration }
 
 const (
-	never       = 1<<63 - 1
+	never       = math.MaxInt64
 	allMachines = -1
 )
 
@@ -91,7 +92,9 @@ func watch(cfg sim.Config, f *failure) *story {
 		case sim.Sent, sim.Lost:
 			t.recordDelivery(&s, uploads)
 		case sim.Read:
-			t.read = t.read || (s.At == t.at && s.Machine == t.machine && s.Key == t.missing.Key)
+			if s.At == t.at && s.Machine == t.machine && s.Key == t.missing.Key {
+				t.read = true
+			}
 		case sim.Synced:
 			if s.Machine == t.machine && s.At <= t.at {
 				t.synced = s.At
@@ -188,9 +191,9 @@ func (t *story) writeOf(v store.Version) *write {
 	return find(t.writes, func(w *write) bool { return w.version == v })
 }
 
-// held returns the latest period in which machine m showed the write, among those that began no
+// lastPeriod returns the latest period in which machine m showed the write, among those that began no
 // later than at. It returns nil if there is none.
-func (t *story) held(m int, at time.Duration) *period {
+func (t *story) lastPeriod(m int, at time.Duration) *period {
 	for i, p := range slices.Backward(t.holds[m]) {
 		if p.from <= at {
 			return &t.holds[m][i]
@@ -200,7 +203,7 @@ func (t *story) held(m int, at time.Duration) *period {
 }
 
 func (t *story) holdsAt(m int, at time.Duration) bool {
-	p := t.held(m, at)
+	p := t.lastPeriod(m, at)
 	return p != nil && at < p.until
 }
 
@@ -219,7 +222,7 @@ func (t *story) evidence() []*consistency.Op {
 	if t.session == consistency.NoSession {
 		return nil
 	}
-	if r := t.firstSeen(t.session, t.since); r != nil {
+	if r := t.firstSeen(t.session, t.began); r != nil {
 		return []*consistency.Op{r}
 	}
 	writes := map[store.Version]*consistency.Op{}
@@ -230,7 +233,7 @@ func (t *story) evidence() []*consistency.Op {
 	}
 	for i := range t.records {
 		r := &t.records[i]
-		if r.Session != t.session || r.Kind.IsWrite() || r.Returned > t.since {
+		if r.Session != t.session || r.Kind.IsWrite() || r.Returned > t.began {
 			continue
 		}
 		if w := writes[r.Version]; w != nil && r.Version != (store.Version{}) {

@@ -116,13 +116,14 @@ func Shrink(cfg sim.Config, check Check, o Options) Result {
 		s.tryWitness()
 	}
 
-	for before := (Size{}); s.failure != "" && before != s.size() && s.hasBudget(); {
+	var before Size
+	for s.failure != "" && s.size() != before && s.hasBudget() {
 		before = s.size()
 		s.shorten()
-		minimize(s, s.best.Faults, 0, func(cfg *sim.Config, left []sim.Fault) { cfg.Faults = left })
-		minimize(s, clientsOf(s.best.Only), 0, keepClients)
+		s.removeFaults()
+		s.removeClients()
 		s.limitLogs()
-		minimize(s, s.best.Only, 0, func(cfg *sim.Config, left []sim.OperationID) { cfg.Only = left })
+		s.removeOperations()
 		s.removeMachines()
 		if s.size() == before { // these steps need many runs, so they wait until the runs are short
 			s.narrowFaults()
@@ -283,6 +284,16 @@ func (s *shrinker) limitLogs() {
 	s.try(candidates...)
 }
 
+func (s *shrinker) removeFaults() {
+	minimize(s, s.best.Faults, 0, func(cfg *sim.Config, left []sim.Fault) { cfg.Faults = left })
+}
+
+func (s *shrinker) removeClients() { minimize(s, clientsOf(s.best.Only), 0, keepClients) }
+
+func (s *shrinker) removeOperations() {
+	minimize(s, s.best.Only, 0, func(cfg *sim.Config, left []sim.OperationID) { cfg.Only = left })
+}
+
 func (s *shrinker) removeMachines() {
 	var all []int
 	for machine := range s.best.NodeIDs() {
@@ -328,7 +339,7 @@ func ownFault(cfg *sim.Config, i int) *sim.Fault {
 
 // removeNoise tries to simplify one setting after another.
 func (s *shrinker) removeNoise() {
-	for _, simplify := range []func(*sim.Config){
+	simplifications := []func(*sim.Config){
 		func(cfg *sim.Config) { cfg.NoJitter = true },
 		func(cfg *sim.Config) { cfg.SyncInterval = sim.SyncAlways },
 		func(cfg *sim.Config) { cfg.GCMinAge = max(cfg.GCMinAge, sim.RealGCAge) },
@@ -336,7 +347,8 @@ func (s *shrinker) removeNoise() {
 		func(cfg *sim.Config) { cfg.MaxValue = 1 },
 		func(cfg *sim.Config) { cfg.MaxLogRows = 0 },
 		func(cfg *sim.Config) { cfg.MaxBatchRows = 0 },
-	} {
+	}
+	for _, simplify := range simplifications {
 		cfg := s.best
 		simplify(&cfg)
 		if s.hasBudget() {
@@ -353,12 +365,12 @@ const reseeds = 16
 // once the delays are different.
 func (s *shrinker) reseed() {
 	items := len(s.best.Only) + len(s.best.Faults)
-	for try := 0; try < reseeds*items && items > 1 && s.hasBudget(); {
+	for attempt := 0; attempt < reseeds*items && items > 1 && s.hasBudget(); {
 		var candidates []sim.Config
-		for ; len(candidates) < batch; try++ {
+		for ; len(candidates) < batch; attempt++ {
 			cfg := s.best
-			cfg.NoiseSeed = sim.Rand(s.best.NoiseSeed, "shrink luck", uint64(try))
-			oneIn := uint64(2) << (try % 4) // 2, 4, 8 or 16
+			cfg.NoiseSeed = sim.Rand(s.best.NoiseSeed, "shrink luck", uint64(attempt))
+			oneIn := uint64(2) << (attempt % 4) // 2, 4, 8 or 16
 			cfg.Only = thinOut(cfg.Only, cfg.NoiseSeed, oneIn)
 			cfg.Faults = thinOut(cfg.Faults, ^cfg.NoiseSeed, oneIn)
 			if sizeOf(cfg) != s.size() {

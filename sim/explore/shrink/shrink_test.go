@@ -94,10 +94,16 @@ func TestShrinkKnown(t *testing.T) {
 	}
 	blind := shrink.Shrink(largeRun(), failsWithFewParts, shrink.Options{Runs: 2000, Jobs: 1})
 	r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known})
-	if r.To != blind.To || r.Runs > blind.Runs*2/3 || longest > 13*time.Second {
-		t.Errorf("shrunk to %+v after %d runs of at most %v; want %+v, at most two thirds of %d runs, and 13s",
-			r.To, r.Runs, longest, blind.To, blind.Runs)
+	if r.To != blind.To {
+		t.Errorf("shrunk to %v, want %v", r.To, blind.To)
 	}
+	if r.Runs > blind.Runs*2/3 {
+		t.Errorf("took %d runs, want at most two thirds of %d", r.Runs, blind.Runs)
+	}
+	if longest > known.At+time.Second {
+		t.Errorf("the longest run lasted %v, want it to end soon after the failure at %v", longest, known.At)
+	}
+
 	known.At = 5 * time.Second // the known time may be wrong
 	if r := shrink.Shrink(largeRun(), failsWithFewParts, shrink.Options{Runs: 2000, Jobs: 1, KnownFailure: known}); r.To != blind.To {
 		t.Errorf("with a wrong time: shrunk to %+v, want %+v", r.To, blind.To)
@@ -117,7 +123,8 @@ func TestShrinkIsDeterministic(t *testing.T) {
 			if got != first {
 				t.Errorf("%d runs, %d jobs: %s, want the result of one job: %s", runs, jobs, got, first)
 			}
-			if r.Runs > runs+8 {
+			const overshoot = 8 // two batches
+			if r.Runs > runs+overshoot {
 				t.Errorf("%d runs, want about %d at most", r.Runs, runs)
 			}
 		}
@@ -127,16 +134,20 @@ func TestShrinkIsDeterministic(t *testing.T) {
 // If a failure needs many operations with one noise seed but only one with another, shrinking
 // finds the latter.
 func TestShrinkTriesOtherSeeds(t *testing.T) {
+	isLucky := func(noiseSeed uint64) bool { return noiseSeed%16 == 5 } // one in 16, and not the original 0
 	check := func(c sim.Config) (string, time.Duration) {
 		hasOperation := slices.Contains(c.Only, sim.OperationID{Client: 3, Ordinal: 7})
-		if hasOperation && (len(c.Only) > 9 || c.NoiseSeed%16 == 5) {
+		if hasOperation && (len(c.Only) > 9 || isLucky(c.NoiseSeed)) {
 			return "Durability", c.For
 		}
 		return "", 0
 	}
 	r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1})
-	if r.To.Operations != 1 || r.Config.NoiseSeed%16 != 5 || r.Failure != "Durability" {
-		t.Errorf("shrunk to %+v with noise seed %d, want one operation and another seed", r.To, r.Config.NoiseSeed)
+	if r.To.Operations != 1 || r.Failure != "Durability" {
+		t.Errorf("shrunk to %v with the failure %q, want one operation and Durability", r.To, r.Failure)
+	}
+	if !isLucky(r.Config.NoiseSeed) {
+		t.Errorf("the result has the noise seed %d, with which one operation is not enough", r.Config.NoiseSeed)
 	}
 }
 
@@ -162,9 +173,12 @@ func TestShrinkMakesLogsShort(t *testing.T) {
 			return "", 0
 		}
 		r := shrink.Shrink(largeRun(), check, shrink.Options{Runs: 2000, Jobs: 1})
-		if r.To.Operations != tt.operations || r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
-			t.Errorf("needs logs of %d rows: %d operations, logs of %d and batches of %d rows; want %d, %d and 0",
-				tt.least, r.To.Operations, r.Config.MaxLogRows, r.Config.MaxBatchRows, tt.operations, tt.logs)
+		if r.To.Operations != tt.operations {
+			t.Errorf("needs logs of %d rows: %d operations are left, want %d", tt.least, r.To.Operations, tt.operations)
+		}
+		if r.Config.MaxLogRows != tt.logs || r.Config.MaxBatchRows != 0 {
+			t.Errorf("needs logs of %d rows: MaxLogRows is %d and MaxBatchRows %d, want %d and 0",
+				tt.least, r.Config.MaxLogRows, r.Config.MaxBatchRows, tt.logs)
 		}
 	}
 }
@@ -202,7 +216,10 @@ func TestShrinkARun(t *testing.T) {
 		return failure, at
 	}
 	r := shrink.Shrink(c, check, shrink.Options{Runs: 400, Jobs: 2})
-	if r.To.Faults != 1 || r.Config.Faults[0].ID != 2 || r.To.Operations != 1 || r.To.Machines != 2 {
-		t.Errorf("shrunk to %+v, %v; want only the cut, one operation and two machines", r.To, r.Config.Faults)
+	if r.To.Faults != 1 || r.Config.Faults[0].ID != 2 {
+		t.Errorf("the faults %v are left, want only the cut", r.Config.Faults)
+	}
+	if r.To.Operations != 1 || r.To.Machines != 2 {
+		t.Errorf("shrunk to %v, want one operation and two nodes", r.To)
 	}
 }
