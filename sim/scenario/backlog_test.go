@@ -126,8 +126,11 @@ network: {matrix_rtt_ms: {a-b: [%d, %[1]d, %[1]d]}, bandwidth: {inter_region: 10
 workload: {until: 1500ms, sessions: 1, weights: {a: 1}, arrival: {model: closed, think: 1s}, values: {bytes: 50kB}, mix: {put: 100%%}}
 assert: [{always: contract}]
 `, rtt))
-		if writes := r.Result.Stats.Writes; r.Violated() != want || writes != 1 {
-			t.Errorf("round trip of %d ms: %d writes and the violation %v, want 1 and %q", rtt, writes, r.Result.Violation, want)
+		if writes := r.Result.Stats.Writes; writes != 1 {
+			t.Errorf("round trip of %d ms: %d writes, want 1", rtt, writes)
+		}
+		if r.Violated() != want {
+			t.Errorf("round trip of %d ms: the violation is %v, want %q", rtt, r.Result.Violation, want)
 		}
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"hearsay/sim"
 )
 
+// drawShift converts between a random 64-bit number and a probability below sim.Certain, which is in its top 16 bits.
+const drawShift = 48
+
 // table samples a quantile function, which maps a probability u to a value. The steps are even at
 // first, and get smaller towards the tail.
 func table(value func(u float64) float64) sim.Distribution {
@@ -19,10 +22,9 @@ func table(value func(u float64) float64) sim.Distribution {
 	}
 	for below := uint64(0); below < sim.Certain; {
 		add(below, max(float64(below)/sim.Certain, margin))
-		switch left := sim.Certain - below; {
-		case left > step:
+		if left := sim.Certain - below; left > step {
 			below += step
-		default:
+		} else {
 			below += max(left/4, 1)
 		}
 	}

@@ -63,11 +63,11 @@ func (r *Run) Code() Code {
 	code := Passed
 	for _, v := range r.Verdicts {
 		switch verb := v.Assertion.Verb; {
-		case !v.Fails() || verb == Sometimes || verb == Measure:
-		case (verb == Expect || verb == Command) && code == Passed:
-			code = Expectation
+		case !v.Fails():
 		case verb == Always || verb == Never:
-			code = Safety
+			return Safety
+		case verb == Expect || verb == Command:
+			code = Expectation
 		}
 	}
 	if code == Passed && r.Unchecked() != "" {
@@ -103,7 +103,8 @@ func (r *Run) Unchecked() string {
 	return cmp.Or(simulatorOnly, r.measuredNothing())
 }
 
-// measuredNothing says why a pure measurement has no value at all. It returns "" for any other run.
+// measuredNothing says why a run has no value at all, although its scenario does nothing but measure. It returns
+// "" for any other run.
 func (r *Run) measuredNothing() (why string) {
 	for _, v := range r.Verdicts {
 		switch {

@@ -51,14 +51,15 @@ func mustFloat(text string) float64 {
 }
 
 func allCities() []place {
+	const code, name, zone, latitude, longitude = 0, 1, 3, 4, 5 // columns
 	var all []place
 	for _, row := range rows(cities) {
 		all = append(all, place{
-			code:      strings.ToLower(row[0]),
-			city:      cityID(row[1]),
-			zone:      row[3],
-			latitude:  mustFloat(row[4]),
-			longitude: mustFloat(row[5]),
+			code:      strings.ToLower(row[code]),
+			city:      cityID(row[name]),
+			zone:      row[zone],
+			latitude:  mustFloat(row[latitude]),
+			longitude: mustFloat(row[longitude]),
 		})
 	}
 	return all
@@ -129,11 +130,12 @@ type geo struct {
 }
 
 func inflationFactors() map[[2]string]float64 {
+	const a, b, factor = 0, 1, 2 // columns
 	factors := map[[2]string]float64{}
 	for _, row := range rows(inflation) {
-		k := mustFloat(row[2])
-		factors[[2]string{row[0], row[1]}] = k
-		factors[[2]string{row[1], row[0]}] = k
+		k := mustFloat(row[factor])
+		factors[[2]string{row[a], row[b]}] = k
+		factors[[2]string{row[b], row[a]}] = k
 	}
 	return factors
 }
@@ -151,7 +153,7 @@ func (g *geo) path(a, b place) sim.Path {
 		sigma  = 0.15 // of the pair's factor, which is log-normal
 	)
 	first, second := min(a.code, b.code), max(a.code, b.code)
-	draw := sim.Rand(0, "pair of "+first+" and "+second) >> 48 // below sim.Certain
+	draw := sim.Rand(0, "pair of "+first+" and "+second) >> drawShift
 	u := (float64(draw) + 0.5) / sim.Certain
 	detour := exp(float64(sigma * normalQuantile(u)))
 	delay := max(float64((access+float64(k*light))*detour), light)
@@ -167,8 +169,8 @@ const (
 	belowP999 = 65470
 )
 
-// backbone returns the jitter of noise, in thousandths of the delay. Up to the 95th percentile it
-// follows the median pair of Azure's regions in 2026, and above that it follows AWS in 2013.
+// backbone returns the jitter between regions in a scenario with "noise: true", in thousandths of the delay. Up to
+// the 95th percentile it follows the median pair of Azure's regions in 2026, and above that it follows AWS in 2013.
 func backbone() sim.Distribution {
 	return sim.Distribution{
 		{Below: 0, Value: 0},

@@ -6,31 +6,32 @@ import (
 	"testing"
 )
 
-func TestLimitsOfFiles(t *testing.T) {
-	const header = "scenario: v1\nname: x\n"
-	repeat := strings.Repeat
-	for _, tt := range []struct {
-		want  string // part of the error above the limit
-		limit int
-		text  func(n int) string
-	}{
-		{want: "4 MiB", limit: maxSubstituted >> 16, text: func(n int) string {
-			return header + "vary: {a: [" + repeat("x", 1<<16) + "]}\ntime:\n  run: " + repeat("${a}", n)
-		}},
-		{want: "names, want at most 64", limit: maxVariables, text: func(n int) string {
-			text := header + "vary:\n"
-			for i := range n {
-				text += fmt.Sprintf("  v%d: [1]\n", i)
-			}
-			return text
-		}},
-	} {
-		for _, n := range []int{tt.limit, tt.limit + 1} {
-			if _, err := Parse([]byte(tt.text(n))); strings.Contains(fmt.Sprint(err), tt.want) != (n > tt.limit) {
-				t.Errorf("Parse with %d = %.200v, want an error with %q only above %d", n, err, tt.want, tt.limit)
-			}
-		}
+// checkLimit checks that parsing text(n) gives an error with want if n exceeds limit, but not if n equals it.
+func checkLimit(t *testing.T, limit int, want string, text func(n int) string) {
+	t.Helper()
+	if _, err := Parse([]byte(text(limit))); strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("at the limit of %d, Parse = %.200v", limit, err)
 	}
+	if _, err := Parse([]byte(text(limit + 1))); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("above the limit of %d, Parse = %.200v, want an error with %q", limit, err, want)
+	}
+}
+
+func TestSubstitutionIsLimited(t *testing.T) {
+	value := strings.Repeat("x", 64<<10)
+	checkLimit(t, maxSubstituted/len(value), "4 MiB", func(uses int) string {
+		return "scenario: v1\nname: x\nvary: {a: [" + value + "]}\ntime:\n  run: " + strings.Repeat("${a}", uses)
+	})
+}
+
+func TestVariablesAreLimited(t *testing.T) {
+	checkLimit(t, maxVariables, "names, want at most 64", func(variables int) string {
+		text := "scenario: v1\nname: x\nvary:\n"
+		for i := range variables {
+			text += fmt.Sprintf("  v%d: [1]\n", i)
+		}
+		return text
+	})
 }
 
 func TestVariablesAreSubstitutedOnce(t *testing.T) {
@@ -54,6 +55,7 @@ func TestFileOfAnotherTypeIsNotParsed(t *testing.T) {
 	}
 }
 
+// An error must not quote a list of mappings, whose text can be quadratic in the size of the file; see describeNode.
 func TestSmallFilesDoNotExpand(t *testing.T) {
 	pairs := "[" + strings.Repeat("a: 1,", 100) + "]"
 	for text, want := range map[string]string{
@@ -66,6 +68,7 @@ func TestSmallFilesDoNotExpand(t *testing.T) {
 	}
 }
 
+// The list has some mistakes, the number 7, and one more mistake. The decoder reaches the 7 only if it has not stopped.
 func TestDecoderStopsAtItsLimit(t *testing.T) {
 	for mistakes, want := range map[int]int{MaxErrors - 1: 7, MaxErrors: 0} {
 		root, err := parseYAML("[" + strings.Repeat("a,", mistakes) + "7, a]")
@@ -75,8 +78,11 @@ func TestDecoderStopsAtItsLimit(t *testing.T) {
 		var d Decoder
 		var numbers []int
 		d.Decode(root, &numbers)
-		if len(d.Errors) != MaxErrors || numbers[mistakes] != want {
-			t.Errorf("got %d errors, and %d after %d mistakes, want %d and %d", len(d.Errors), numbers[mistakes], mistakes, MaxErrors, want)
+		if len(d.Errors) != MaxErrors {
+			t.Errorf("%d mistakes and one more give %d errors, want %d", mistakes, len(d.Errors), MaxErrors)
+		}
+		if got := numbers[mistakes]; got != want {
+			t.Errorf("the number after %d mistakes is %d, want %d", mistakes, got, want)
 		}
 	}
 }

@@ -30,6 +30,7 @@ script:
 	return text + "    - {after: 1ms, who: Ann, node: b-1, do: list, key: c}\n"
 }
 
+// A simulated list returns a page of at most eight keys.
 func TestOmittedKeysAreReads(t *testing.T) {
 	for _, tt := range []struct {
 		name, inB, inA string
@@ -61,10 +62,11 @@ func TestOmittedKeysAreBounded(t *testing.T) {
 		}
 		r := run(t, listAfter(nil, keys))
 		omitted := slices.DeleteFunc(r.History.Ops(), func(op consistency.Op) bool { return !op.Omitted })
-		noted := strings.Contains(strings.Join(r.Notes, " "), "omitted keys")
-		if len(omitted) != sim.MaxOmitted || noted != (n > sim.MaxOmitted) {
-			t.Errorf("%d of %d omitted keys are recorded with the notes %q, want %d and a note if there are more",
-				len(omitted), n, r.Notes, sim.MaxOmitted)
+		if len(omitted) != sim.MaxOmitted {
+			t.Errorf("%d of %d omitted keys are recorded, want %d", len(omitted), n, sim.MaxOmitted)
+		}
+		if noted := strings.Contains(strings.Join(r.Notes, " "), "omitted keys"); noted != (n > sim.MaxOmitted) {
+			t.Errorf("%d omitted keys give the notes %q, want a note only above %d", n, r.Notes, sim.MaxOmitted)
 		}
 	}
 }
@@ -110,10 +112,15 @@ faults:
   - {at: 15s, do: proc.crash, on: a-1, restart_after: 2s}
 `)
 	for seed, variant := range f.Variants {
-		r := sim.Must(sim.Must(f.Case(variant, uint64(seed))).Run(nil))
-		omits := slices.ContainsFunc(r.History.Ops(), func(op consistency.Op) bool { return op.Omitted })
-		if r.Result.Violation != nil || !omits || r.Result.Stats.Count("entries_collected") == 0 {
-			t.Fatalf("%v: want a passing run with omitted and collected keys: %s", variant, r.Summary())
+		r := runCase(t, mustCase(t, f, variant, uint64(seed)))
+		if r.Result.Violation != nil {
+			t.Fatalf("%v: %v", variant, r.Result.Violation)
+		}
+		if !slices.ContainsFunc(r.History.Ops(), func(op consistency.Op) bool { return op.Omitted }) {
+			t.Fatalf("%v: no list omits a key", variant)
+		}
+		if r.Result.Stats.Count("entries_collected") == 0 {
+			t.Fatalf("%v: no key is collected", variant)
 		}
 		guarantees := []consistency.Property{
 			consistency.NoThinAirReads, consistency.SessionTokens, consistency.RegionReadYourWrites, consistency.HonestStaleness,

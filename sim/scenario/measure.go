@@ -54,24 +54,25 @@ func (a *Assertion) limits(m metric) (l Limits) {
 
 // Overview returns the metrics that are of interest for every run.
 func (r *Run) Overview() []Measurement {
+	const noQuantile, p50, p99 = 0, 500, 990
 	return []Measurement{
-		r.Metric("availability", 0),
-		r.Metric("stale_reads", 0),
-		r.Metric("staleness", 990),
-		r.Metric("lost_updates", 0),
-		r.Metric("propagation", 500),
-		r.Metric("propagation", 990),
-		r.Metric("conflicts", 0),
-		r.Metric("messages_per_write", 0),
-		r.Metric("bytes_per_write", 0),
-		r.Metric("converged", 0),
+		r.Metric("availability", noQuantile),
+		r.Metric("stale_reads", noQuantile),
+		r.Metric("staleness", p99),
+		r.Metric("lost_updates", noQuantile),
+		r.Metric("propagation", p50),
+		r.Metric("propagation", p99),
+		r.Metric("conflicts", noQuantile),
+		r.Metric("messages_per_write", noQuantile),
+		r.Metric("bytes_per_write", noQuantile),
+		r.Metric("converged", noQuantile),
 	}
 }
 
 // measurement measures m at one time and one quantile.
 func (r *Run) measurement(m metric, a *Assertion) (Measurement, consistency.Statistic) {
 	var s consistency.Statistic
-	if r.lacks(m.needs) == "" {
+	if r.whyUnavailable(m.needs) == "" {
 		s = m.measure(r, a)
 	}
 	result := Measurement{Value: float64(s.Value) / m.parts, Unit: m.unit, Of: s.Of, Missing: s.Missing, Censored: s.Censored}
@@ -84,10 +85,10 @@ func (r *Run) measurement(m metric, a *Assertion) (Measurement, consistency.Stat
 	return result, s
 }
 
-// lacks says why the run does not have some evidence, or returns "" if it does.
-func (r *Run) lacks(e evidence) string {
+// whyUnavailable says why the run does not have some evidence, or returns "" if it does.
+func (r *Run) whyUnavailable(e evidence) string {
 	switch {
-	case e >= messages && r.Live:
+	case e.simulatorOnly() && r.Live:
 		return "only the simulator can measure this"
 	case e == arrivals && !r.Index.HasArrivals():
 		return "the history has no arrivals of writes"
@@ -98,15 +99,15 @@ func (r *Run) lacks(e evidence) string {
 // whyNotMeasured explains why m has no samples. The text has no figures, so that a summary of many runs shows it once.
 func (r *Run) whyNotMeasured(m metric, a *Assertion) string {
 	switch answered, asked := r.answered(a.Kind); {
-	case r.lacks(m.needs) != "":
-		return r.lacks(m.needs)
+	case r.whyUnavailable(m.needs) != "":
+		return r.whyUnavailable(m.needs)
 	case m.name == drainRatio && r.Result.Config.Network.Rate == 0:
 		return "the ideal link is unlimited and ignores net.bandwidth faults: set network.bandwidth.inter_region"
 	case m.name == recoveryPoint:
-		return cmp.Or(r.lacksRecoveryPoint(), "no such write was acknowledged")
+		return cmp.Or(r.whyNoRecoveryPoint(), "no such write was acknowledged")
 	case m.needs == arrivals:
 		return "no such write had to reach another node"
-	case m.needs != operations:
+	case m.needs != operations: // the following reasons are about the operations of clients
 	case asked == 0:
 		return "no such operation"
 	case answered == 0:
@@ -139,7 +140,7 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 			inconclusive = true
 			text = result.NotMeasured
 		case a.Verb == Measure:
-		case s.Censored && !a.allows(s.Worst), !s.Censored && !a.allows(s.Value):
+		case a.isViolatedBy(s):
 			violated = true
 		case !a.allows(s.Value) || !a.allows(s.Worst):
 			inconclusive = true
@@ -150,7 +151,7 @@ func (r *Run) measure(a Assertion, v *Verdict) {
 	}
 	v.Holds = a.Verb == Measure || (!violated && !inconclusive)
 	v.Unchecked = !v.Holds && !violated
-	v.SimulatorOnly = r.Live && m.needs >= messages
+	v.SimulatorOnly = r.Live && m.needs.simulatorOnly()
 	v.Message = strings.Join(texts, "; ")
 	if m.has("kind") {
 		v.note(r.refusal(a.Kind))
@@ -191,6 +192,14 @@ func (a *Assertion) points(yield func(Variant, *Assertion) bool) {
 			}
 		}
 	}
+}
+
+// isViolatedBy reports whether s fails an Expect. A lower bound counts as the worst value that it stands for.
+func (a *Assertion) isViolatedBy(s consistency.Statistic) bool {
+	if s.Censored {
+		return !a.allows(s.Worst)
+	}
+	return !a.allows(s.Value)
 }
 
 // allows reports whether a value is within the limits of an Expect.

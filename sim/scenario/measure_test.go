@@ -1,34 +1,11 @@
 package scenario_test
 
 import (
-	"strings"
 	"testing"
 
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )
-
-// wantVerdicts runs a scenario with the keys of want as its assertions. The line of the summary that
-// describes an assertion must contain all of the texts that want lists for it.
-func wantVerdicts(t *testing.T, text string, want map[string][]string) *scenario.Run {
-	t.Helper()
-	text += "\nassert:\n"
-	for assertion := range want {
-		text += "  - " + assertion + "\n"
-	}
-	r := run(t, text)
-	for assertion, parts := range want {
-		before, after, _ := strings.Cut(r.Summary(), assertion+":")
-		message, _, _ := strings.Cut(after, "\n")
-		line := before[strings.LastIndex(before, "\n")+1:] + message
-		for _, part := range parts {
-			if !strings.Contains(line, part) {
-				t.Errorf("%s: %s; want %q", assertion, line, part)
-			}
-		}
-	}
-	return r
-}
 
 // A few busy clients take as many samples as many idle ones.
 func TestRequestsQueue(t *testing.T) {

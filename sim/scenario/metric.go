@@ -22,7 +22,7 @@ type metric struct {
 	missing string // says what became of the samples that have no value
 }
 
-// An evidence is what a target has to record for a metric. Only the simulator has the kinds from messages on.
+// An evidence is what a target has to record for a metric.
 type evidence uint8
 
 const (
@@ -32,6 +32,9 @@ const (
 	messages                   // only the simulator counts them
 	idealLinks                 // a backlog.Meter, which the simulator runs only if a metric needs it
 )
+
+// simulatorOnly reports whether real nodes cannot provide e.
+func (e evidence) simulatorOnly() bool { return e == messages || e == idealLinks }
 
 // A scale converts the integer value of a metric to its unit, which is "s", "share", "B", or empty
 // for a count. parts is the integer value that equals one unit, for example 1e9 for seconds.
@@ -63,7 +66,10 @@ func percent(v int64) string {
 }
 
 // hundredths formats thousandths with two decimal places.
-func hundredths(v int64) string { return fmt.Sprintf("%d.%02d", (v+5)/thousand, (v+5)/10%100) }
+func hundredths(v int64) string {
+	rounded := (v + 5) / 10
+	return fmt.Sprintf("%d.%02d", rounded/100, rounded%100)
+}
 
 // The metrics to which other code refers.
 const (
@@ -109,7 +115,8 @@ var clientMetrics = []metric{{
 		return r.staleness().VisibilityAt(int64(a.At[0]), a.From)
 	},
 }, {
-	name: "lost_updates", label: "Updates that replace a version they had not read", scale: shares, fields: scopeFields, missing: undecided,
+	name: "lost_updates", label: "Updates that replace a version they had not read", scale: shares,
+	fields: scopeFields, missing: undecided,
 	measure: violations(consistency.NoLostUpdates),
 }, {
 	name: "lost_increments", label: "Increments missing at the end", scale: shares, fields: scopeFields,
@@ -147,7 +154,7 @@ var arrivalMetrics = []metric{{
 }, {
 	name: recoveryPoint, label: "Age of the oldest lost write", scale: times, needs: arrivals, fields: scopeFields,
 	measure: func(r *Run, _ *Assertion) consistency.Statistic {
-		if r.lacksRecoveryPoint() != "" {
+		if r.whyNoRecoveryPoint() != "" {
 			return consistency.Statistic{}
 		}
 		return r.Index.RecoveryPoint()
@@ -245,8 +252,8 @@ func (r *Run) lateness(a *Assertion) (late consistency.Statistic, writes uint64)
 	return all.Excess(int64(r.Result.Config.PropagationBound)).Quantile(a.quantile()), all.Count()
 }
 
-// lacksRecoveryPoint says why the run cannot tell which writes it has lost, or returns "" if it can.
-func (r *Run) lacksRecoveryPoint() string {
+// whyNoRecoveryPoint says why the run cannot tell which writes it has lost, or returns "" if it can.
+func (r *Run) whyNoRecoveryPoint() string {
 	switch {
 	case r.Case.diskLosses(r.Result) == nil:
 		return "no fault destroyed data: use proc.wipe, or proc.crash with store.sync_interval"

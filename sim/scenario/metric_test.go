@@ -1,22 +1,13 @@
 package scenario_test
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"testing"
 
 	"hearsay/sim/scenario"
 )
-
-// run runs the first variant of a scenario with its first seed.
-func run(t *testing.T, text string) *scenario.Run {
-	t.Helper()
-	r, err := firstCase(t, text).Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
 
 // The write of an increment follows its read immediately. So a slow rate in one region loses almost
 // nothing, however many sessions share it.
@@ -39,7 +30,8 @@ func TestTrafficExcludesWarmup(t *testing.T) {
 	short := run(t, small+"time: {warmup: 5s, run: 5s}\n")
 	long := run(t, small+"time: {warmup: 60s, run: 5s}\n")
 	for _, metric := range []string{"messages_per_write", "bytes_per_write", "messages_per_second"} {
-		if a, b := short.Metric(metric, 0).Value, long.Metric(metric, 0).Value; a == 0 || b < 0.9*a || b > 1.1*a {
+		a, b := short.Metric(metric, 0).Value, long.Metric(metric, 0).Value
+		if a == 0 || math.Abs(b-a) > 0.1*a {
 			t.Errorf("%s is %v after a short warmup and %v after a long one, want the same within 10 %%", metric, a, b)
 		}
 	}
@@ -54,10 +46,7 @@ func TestSessionsArePlacedEvenly(t *testing.T) {
 	} {
 		f := parse(t, small+"workload: {"+workload+"}\n")
 		for seed := range uint64(10) {
-			c, err := f.Case(nil, seed)
-			if err != nil {
-				t.Fatal(err)
-			}
+			c := mustCase(t, f, nil, seed)
 			got := make([]int, len(want))
 			for _, client := range c.Config.Clients() {
 				first, _ := client.Next(0, false)
@@ -83,6 +72,9 @@ workload: {sessions: 10, arrival: {rate: 10/s}, mix: {put: 100%}, write: local}
 			t.Errorf("warmup: %s: the summary advises a longer warmup: %v, want %v\n%s", warmup, !want, want, got)
 		}
 	}
+}
+
+func TestLateJoinerIsNoUnformedCluster(t *testing.T) {
 	if r := run(t, small+"time: {run: 3s}\nfaults: [{at: 1s, do: member.join, on: a-2}]\n"); r.Notes != nil {
 		t.Errorf("a node that is meant to join later causes the notes %q, want none", r.Notes)
 	}
@@ -100,9 +92,7 @@ topology: {generate: {regions: 10, nodes: 100, per_region: uniform}}
 network: {loss: {model: iid, p: 5%}}
 assert: [{always: contract}]
 `)
-	if r.Code() != scenario.Passed {
-		t.Error(r.Summary())
-	}
+	wantCode(t, r, scenario.Passed)
 }
 
 // The tail of a distribution is cut off where its values would overflow.
@@ -110,22 +100,11 @@ func TestWidestDistributions(t *testing.T) {
 	c := firstCase(t, small+`workload: {values: {ttl: "lognormal(24h, 5)"}, sessions: 100000, arrival: {rate: 0.001/s}}`)
 	w := c.Config.Workloads[0]
 	for u := range uint64(1 << 16) {
-		if ttl, interval := w.TTL.Sample(u<<48), w.Interval.Sample(u<<48); ttl < 0 || interval < 0 {
+		draw := u << 48 // Sample uses the top 16 bits
+		if ttl, interval := w.TTL.Sample(draw), w.Interval.Sample(draw); ttl < 0 || interval < 0 {
 			t.Fatalf("draw %d gives the TTL %d and the interval %d, want no negative value", u, ttl, interval)
 		}
 	}
-}
-
-// values returns the measurements of each assertion of r.
-func values(r *scenario.Run) (all [][]float64) {
-	for _, v := range r.Verdicts {
-		var one []float64
-		for _, m := range v.Measurements {
-			one = append(one, m.Value)
-		}
-		all = append(all, one)
-	}
-	return all
 }
 
 func TestMetricsOfOneWorkload(t *testing.T) {
@@ -139,15 +118,22 @@ assert:
   - {measure: read_your_writes.violated}
   - {always: read_your_writes, workload: settled}
 `)
-	v := values(r)
-	settled, roaming := v[0][0], v[0][1]
-	onlyRoaming := v[1][0]
-	all := v[2][0]
-	if settled != 0 || roaming != onlyRoaming || all <= 0 || all >= roaming || r.Code() != scenario.Passed {
-		t.Errorf("want only roaming clients to miss their writes:\n%s", r.Summary())
+	wantCode(t, r, scenario.Passed)
+	byWorkload := r.Verdicts[0].Measurements
+	settled, roaming := byWorkload[0], byWorkload[1]
+	onlyRoaming := measured(r, 1)
+	all := measured(r, 2)
+	if settled.Value != 0 {
+		t.Errorf("the share %v of the settled clients' reads misses their writes, want none", settled.Value)
 	}
-	if parts := r.Verdicts[0].Measurements; parts[0].Of+parts[1].Of != r.Verdicts[2].Measurements[0].Of {
-		t.Errorf("the reads of the workloads do not add up:\n%s", r.Summary())
+	if roaming.Value != onlyRoaming.Value {
+		t.Errorf("by: workload gives %v for the roaming clients, but workload: roaming gives %v", roaming.Value, onlyRoaming.Value)
+	}
+	if all.Value <= 0 || all.Value >= roaming.Value {
+		t.Errorf("all clients together have the share %v, want one between 0 and %v", all.Value, roaming.Value)
+	}
+	if settled.Of+roaming.Of != all.Of {
+		t.Errorf("the workloads have %d and %d reads, want %d in total", settled.Of, roaming.Of, all.Of)
 	}
 }
 
@@ -158,8 +144,16 @@ assert:
   - {measure: propagation, quantile: 10%}
   - {measure: propagation, quantile: 100%}
 `)
-	if v := values(r); !slices.Equal(v[0], []float64{v[1][0], v[2][0]}) || v[1][0] >= v[2][0] {
-		t.Errorf("want the list to equal the single quantiles:\n%s", r.Summary())
+	var list []float64
+	for _, m := range r.Verdicts[0].Measurements {
+		list = append(list, m.Value)
+	}
+	p10, p100 := measured(r, 1).Value, measured(r, 2).Value
+	if want := []float64{p10, p100}; !slices.Equal(list, want) {
+		t.Errorf("the list gives %v, but the single quantiles %v", list, want)
+	}
+	if p10 >= p100 {
+		t.Errorf("the 10th percentile is %v, want less than the maximum, %v", p10, p100)
 	}
 }
 
@@ -173,30 +167,40 @@ assert:
   - {measure: bytes_per_write, after: 3s}
   - {measure: messages_per_second, after: 1h}
 `)
-	const during, after, whole, perWriteAfter, beyondTheEnd = 0, 1, 2, 3, 4
-	got := func(i int) scenario.Measurement { return r.Verdicts[i].Measurements[0] }
-	if got(during).Value < 10*got(after).Value || got(after).Value == 0 || got(during).Of+got(after).Of != got(whole).Of {
-		t.Errorf("want much traffic during the writes, little afterwards, and both to add up:\n%s", r.Summary())
+	during, after, whole := measured(r, 0), measured(r, 1), measured(r, 2)
+	if after.Value == 0 || during.Value < 10*after.Value {
+		t.Errorf("the traffic is %v B/s during the writes and %v afterwards, want much and then a little", during.Value, after.Value)
 	}
-	if got(perWriteAfter).Of != 0 || got(beyondTheEnd).Of != 0 {
-		t.Errorf("want no samples for a period without writes, and for one after the run:\n%s", r.Summary())
+	if during.Of+after.Of != whole.Of {
+		t.Errorf("the periods have %d and %d messages, want %d in total", during.Of, after.Of, whole.Of)
+	}
+	if n := measured(r, 3).Of; n != 0 {
+		t.Errorf("a period without writes has %d samples of bytes_per_write, want none", n)
+	}
+	if n := measured(r, 4).Of; n != 0 {
+		t.Errorf("a period after the run has %d samples, want none", n)
 	}
 }
 
-// Regions can be named instead of located, and a cluster can be as small as one node.
-func TestNamedRegions(t *testing.T) {
-	const head = "scenario: v1\nname: x\ntime: {run: 3s}\n"
-	for regions, want := range map[string][2]float64{ // the median time to reach every node, in seconds
-		"us-east, eu-west":                     {0.034, 0.045}, // half of the measured round trip of 69.6 ms
-		"frankfurt, syd":                       {0.090, 0.250},
-		"eu-central, {id: b, at: [50.1, 8.7]}": {0.001, 0.015},
-	} {
-		r := run(t, head+"topology: {regions: ["+regions+"]}\nassert: [{measure: propagation, quantile: 50%}, {always: contract}]\n")
-		if got := values(r)[0][0]; got < want[0] || got > want[1] || r.Code() != scenario.Passed {
-			t.Errorf("%s: want a propagation of %v s:\n%s", regions, want, r.Summary())
-		}
-	}
-	if r := run(t, head+"topology: {regions: [tokyo]}\nassert: [{always: linearizable}]\n"); r.Code() != scenario.Passed {
-		t.Errorf("want one node to be linearizable:\n%s", r.Summary())
-	}
+// A machine that has not joined yet does not count for furthest_behind.
+func TestJoiningNodeHasNoLag(t *testing.T) {
+	r := run(t, small+`time: {warmup: 1s, run: 6s}
+workload: {arrival: {rate: 10/s}}
+faults: [{at: 0s, for: 3s, do: member.join, on: a-2}]
+assert: [{expect: furthest_behind, le: 10s}]
+`)
+	wantCode(t, r, scenario.Passed)
+}
+
+// The metric ready is the time until a node first responds.
+func TestReady(t *testing.T) {
+	r := run(t, small+`time: {warmup: 2s, run: 10s}
+workload: {sessions: 20, arrival: {rate: 100/s}}
+faults: [{at: 1s, do: proc.crash, on: a-1, restart_after: 4s}]
+assert:
+  - {expect: ready, on: a-1, after: 2s, ge: 2.9s, le: 6s}
+  - {expect: ready, on: a-1, after: 2s, within: 1s, ge: 0.8s}
+  - {expect: ready, on: a-2, after: 2s, le: 2s}
+`)
+	wantCode(t, r, scenario.Passed)
 }

@@ -20,7 +20,7 @@ func traceRun(t *testing.T, text string, visit func(sim.Step)) {
 			visit(s)
 		}
 	}
-	sim.Must(c.Run(nil))
+	runCase(t, c)
 }
 
 // On a quiet stream, a loss of 10% delays a tenth of the messages by at least one timeout, and loses none.
@@ -38,13 +38,19 @@ func TestOneModelOfPacketLoss(t *testing.T) {
 				lost++
 			case s.Kind != sim.Sent:
 				return
-			case s.Delay >= 300*time.Millisecond:
+			case s.Delay >= 300*time.Millisecond: // 100 ms on the link, and a timeout
 				delayed++
 			}
 			all++
 		})
-		if all < 2000 || math.Abs(delayed/all-want.delayed) > want.delayed/5 || math.Abs(lost/all-want.lost) > want.lost/5 {
-			t.Errorf("%s\nof %v messages, %v are delayed and %v lost, want the fractions %+v", text, all, delayed, lost, want)
+		if all < 2000 {
+			t.Errorf("%s\nsends only %v messages, want at least 2000", text, all)
+		}
+		if got := delayed / all; math.Abs(got-want.delayed) > want.delayed/5 {
+			t.Errorf("%s\ndelays the share %v of the messages, want about %v", text, got, want.delayed)
+		}
+		if got := lost / all; math.Abs(got-want.lost) > want.lost/5 {
+			t.Errorf("%s\nloses the share %v of the messages, want about %v", text, got, want.lost)
 		}
 	}
 }

@@ -1,12 +1,12 @@
 package scenario_test
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"hearsay/sim"
 	"hearsay/sim/scenario"
 )
 
@@ -47,7 +47,7 @@ func failedVerdicts(t *testing.T, text string) (messages []string) {
 	t.Helper()
 	f := parse(t, text)
 	for seed := range uint64(10) {
-		r := sim.Must(sim.Must(f.Case(nil, seed)).Run(nil))
+		r := runCase(t, mustCase(t, f, nil, seed))
 		if r.Result.Violation != nil {
 			t.Fatal(r.Result.Violation)
 		}
@@ -77,11 +77,18 @@ func TestClockError(t *testing.T) {
 		r := mustHold(t, cluster+text+"\nassert: [{always: contract}, {always: hlc_bounded}, {always: availability}]")
 		first := r.Samples[0].ClockErrors
 		last := r.Samples[len(r.Samples)-1].ClockErrors
-		if worst := max(slices.Max(last), -slices.Min(last)); worst > limit || worst < limit/2 || !slices.Equal(first, last) {
-			t.Errorf("%s: the errors go from %v to %v, want constant ones of up to %v", text, first, last, limit)
+		if worst := max(slices.Max(last), -slices.Min(last)); worst < limit/2 || worst > limit {
+			t.Errorf("%s: the largest error is %v, want %v to %v", text, worst, limit/2, limit)
+		}
+		if !slices.Equal(first, last) {
+			t.Errorf("%s: the errors go from %v to %v, want constant ones", text, first, last)
 		}
 	}
-	_, err := scenario.Parse([]byte(cluster + "machines: {clock_error: 251ms}"))
+}
+
+// The default of store.max_skew is 500 ms.
+func TestClockErrorIsAtMostHalfTheSkew(t *testing.T) {
+	_, err := scenario.Parse([]byte(small + "machines: {clock_error: 251ms}"))
 	if err == nil || !strings.Contains(err.Error(), "clock.step") {
 		t.Errorf("clocks beyond the maximum skew give the error %v, want the advice to use clock.step", err)
 	}
@@ -89,7 +96,7 @@ func TestClockError(t *testing.T) {
 
 func TestJitterIsWhatTheFileSays(t *testing.T) {
 	const ms = time.Millisecond
-	// The delays at the quantiles 0, 50% and 87.5%, and the greatest.
+	draws := [4]uint64{0, 1 << 63, 7 << 61, math.MaxUint64} // the quantiles 0, 50 %, 87.5 % and 100 %
 	for network, want := range map[string][4]time.Duration{
 		"geo: {floor: 200ms}":                                        {200 * ms, 200 * ms, 200 * ms, 200 * ms},
 		"geo: {floor: 200ms}, jitter: {sigma: 0}":                    {200 * ms, 200 * ms, 200 * ms, 200 * ms},
@@ -98,11 +105,12 @@ func TestJitterIsWhatTheFileSays(t *testing.T) {
 		"matrix_rtt_ms: {a-b: [200, 200, 200]}":                      {100 * ms, 100 * ms, 100 * ms, 100 * ms},
 	} {
 		paths := firstCase(t, small+"network: {"+network+"}").Config.Network.Paths[0]
-		for i, random := range []uint64{0, 1 << 63, 7 << 61, 1<<64 - 1} {
-			inside := paths[0].Delay(random)
-			between := paths[1].Delay(random).Round(ms)
-			if inside != ms/5 || between != want[i] {
-				t.Errorf("%s: delay %d is %v within a region and %v between two, want 200µs and %v", network, i, inside, between, want[i])
+		for i, random := range draws {
+			if got := paths[0].Delay(random); got != 200*time.Microsecond {
+				t.Errorf("%s: delay %d is %v within a region, want 200µs", network, i, got)
+			}
+			if got := paths[1].Delay(random).Round(ms); got != want[i] {
+				t.Errorf("%s: delay %d is %v between two regions, want %v", network, i, got, want[i])
 			}
 		}
 	}

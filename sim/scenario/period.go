@@ -52,12 +52,12 @@ func (p *planner) divide(every duration, a *Assertion, warmup time.Duration) {
 		return
 	}
 
-	periodsOf := func(whole Assertion) (periods []Assertion) {
+	periodsOf := func(undivided Assertion) (periods []Assertion) {
 		for start := from; start < to; start += length {
 			end := min(start+length, to)
-			scope := *cmp.Or(whole.Scope, &consistency.Scope{})
+			scope := *cmp.Or(undivided.Scope, &consistency.Scope{})
 			scope.From, scope.To = int64(start), int64(end)
-			one := whole
+			one := undivided
 			one.Scope = &scope
 			one.Period = Period{From: (start - warmup).Seconds(), To: (end - warmup).Seconds()}
 			periods = append(periods, one)
@@ -85,7 +85,8 @@ func (r *Run) evaluatePeriods(a Assertion) Verdict {
 			all.Measurements = append(all.Measurements, m)
 			measured = measured || m.Of > 0
 		}
-		if all.require(&last) {
+		if all.isDecidedBy(&last) {
+			all.adopt(&last)
 			all.Message = fmt.Sprintf("from %v: %s", one.Period, last.Message)
 			all.Note = last.Note
 		}

@@ -17,11 +17,15 @@ func TestPeriodsEqualScopes(t *testing.T) {
 	for _, metric := range []string{"availability, on: b", "stale_reads", "propagation", "bytes_per_second", "event.write_accepted"} {
 		r := run(t, outage+"assert: [{measure: "+metric+", after: 1s, every: 4s}, {measure: "+metric+", after: 5s, within: 4s}]")
 		periods := r.Verdicts[0].Measurements
-		want := r.Verdicts[1].Measurements[0]
+		want := measured(r, 1)
 		if len(periods) != 3 || periods[2].Period != (scenario.Period{From: 9, To: 10}) {
 			t.Fatalf("%s has the periods %+v, want three of which the last is shorter", metric, periods)
 		}
-		if got := periods[1]; got.Of == 0 || got.Value != want.Value || got.Of != want.Of {
+		got := periods[1]
+		if got.Of == 0 {
+			t.Errorf("%s has no samples from %v", metric, got.Period)
+		}
+		if got.Value != want.Value || got.Of != want.Of {
 			t.Errorf("%s from %v is %+v, want %+v", metric, got.Period, got, want)
 		}
 	}
@@ -44,10 +48,16 @@ func TestInvalidPeriods(t *testing.T) {
 		"always: causal, every: 1s":                      "every",
 	} {
 		_, err := scenario.Parse([]byte(outage + "assert: [{" + assertion + "}]"))
-		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+		switch {
+		case want == "" && err != nil:
+			t.Errorf("%s: %v", assertion, err)
+		case want != "" && (err == nil || !strings.Contains(err.Error(), want)):
 			t.Errorf("%s: the error is %v, want %q", assertion, err, want)
 		}
 	}
+}
+
+func TestSeriesAreLimited(t *testing.T) {
 	for nodes, fits := range map[string]bool{"25": true, "26": false} {
 		text := "scenario: v1\nname: x\ntopology: {generate: {nodes: " + nodes + "}}\nassert: [{measure: latency, by: node, every: 1s}]"
 		if _, err := scenario.Parse([]byte(text)); (err == nil) != fits {

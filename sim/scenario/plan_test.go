@@ -66,10 +66,7 @@ func TestPlanReplayOfScenario(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, v := range f.Variants {
-		c, err := f.Case(v, 3)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := mustCase(t, f, v, 3)
 		c.Config.For = 8 * time.Second
 		p := roundTrip(t, c.Config, string(text), v)
 		if d := engine.Run(c.Config, invariant.All()).Compare(engine.Run(p.Config, invariant.All())); d != nil {
@@ -92,8 +89,11 @@ assert: [{always: contract}, {sometimes: read_your_writes.violated}]
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := c.Asserts[1]; a.Verb != scenario.Always || a.Subject != "read_your_writes" || c.Asserts[0].Subject != scenario.Contract {
-		t.Errorf("assertions %+v, want always: contract and always: read_your_writes", c.Asserts)
+	if a := c.Asserts[0]; a.Subject != scenario.Contract {
+		t.Errorf("the first assertion is %s: %s, want it unchanged", a.Verb, a.Subject)
+	}
+	if a := c.Asserts[1]; a.Verb != scenario.Always || a.Subject != "read_your_writes" {
+		t.Errorf("the second assertion is %s: %s, want always: read_your_writes", a.Verb, a.Subject)
 	}
 }
 
@@ -149,6 +149,9 @@ func TestPlanWarnings(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", fields, got, want)
 		}
 	}
+}
+
+func TestRandomPlansHaveNoWarnings(t *testing.T) {
 	for seed := range uint64(100) {
 		if got := scenario.NewPlan(sim.Config{Seed: seed}, "", nil).Warnings(); got != nil {
 			t.Errorf("the plan of seed %d has warnings: %q", seed, got)
@@ -198,12 +201,21 @@ func TestConfigRoundTrip(t *testing.T) {
 	digest := func(cfg sim.Config) string { return new(scenario.Case).Check(cfg).Digest }
 	for i, cfg := range configs {
 		var decoded sim.Config
-		if err := json.Unmarshal(sim.Must(json.Marshal(cfg)), &decoded); err != nil || !reflect.DeepEqual(decoded, cfg) {
-			t.Errorf("config %d: JSON gives %+v and the error %v, want %+v", i, decoded, err, cfg)
+		if err := json.Unmarshal(sim.Must(json.Marshal(cfg)), &decoded); err != nil {
+			t.Fatalf("config %d: %v", i, err)
 		}
-		planned := roundTrip(t, cfg, "", nil).Config
-		if want := digest(cfg); want == "" || digest(decoded) != want || digest(planned) != want {
-			t.Errorf("config %d has digest %q, but %q after JSON and %q as a plan", i, want, digest(decoded), digest(planned))
+		if !reflect.DeepEqual(decoded, cfg) {
+			t.Errorf("config %d: JSON gives %+v, want %+v", i, decoded, cfg)
+		}
+		want := digest(cfg)
+		if want == "" {
+			t.Fatalf("config %d panics", i)
+		}
+		if got := digest(decoded); got != want {
+			t.Errorf("config %d has the digest %s after JSON, want %s", i, got, want)
+		}
+		if got := digest(roundTrip(t, cfg, "", nil).Config); got != want {
+			t.Errorf("config %d has the digest %s as a plan, want %s", i, got, want)
 		}
 	}
 }

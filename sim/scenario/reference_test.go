@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
+
+	"hearsay/sim/scenario"
 )
 
 func TestExamplesOfTheReference(t *testing.T) {
@@ -35,6 +38,42 @@ func TestExamplesOfTheReference(t *testing.T) {
 		}
 		for _, example := range examples {
 			firstCase(t, fmt.Sprintf(tt.scenario, example[1]))
+		}
+	}
+}
+
+// docs/scenarios.md mentions every name.
+func TestReference(t *testing.T) {
+	text, err := os.ReadFile("../../docs/scenarios.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Errors list all valid names.
+	const unknown = "xxxxxxxxxxxxxxxx"
+	for _, format := range []string{
+		"faults: [{do: net.cut, %s: 1}]",
+		"assert: [{measure: %s}]",
+		"assert: [{always: %s}]",
+		"%s: 1",
+		"workload: {%s: 1}",
+		"store: {%s: 1}",
+		"network: {%s: 1}",
+		"time: {%s: 1}",
+	} {
+		wrong := fmt.Sprintf(format, unknown)
+		_, err := scenario.Parse([]byte(small + wrong + "\n"))
+		if err == nil {
+			t.Fatalf("no error for %s", wrong)
+		}
+		_, list, found := strings.Cut(err.Error(), ", want ")
+		names := regexp.MustCompile(`[a-z_]+(\.[a-z_]+)?`).FindAllString(strings.Replace(list, " or ", ", ", 1), -1)
+		if !found || len(names) < 3 {
+			t.Errorf("%s: %v, want a list of all names", wrong, err)
+		}
+		for _, name := range names {
+			if !regexp.MustCompile("`[^`\n]*\\b" + regexp.QuoteMeta(name) + "\\b[^`\n]*`").Match(text) {
+				t.Errorf("docs/scenarios.md lacks %s", name)
+			}
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestFailoverToAnotherRegion(t *testing.T) {
 workload: {sessions: 30, weights: {a: 1}, arrival: {rate: 20/s}, mix: {get: 100%}, session: {failover: 100ms, `+c.session+`}}
 faults: [{at: 1s, for: 39s, do: proc.crash, on: "`+c.down+`"}]
 assert: [{measure: latency, quantile: 25%, after: 25s}]`)
-			if got := r.Verdicts[0].Measurements[0]; got.Censored || got.Value != c.latency {
+			if got := measured(r, 0); got.Censored || got.Value != c.latency {
 				t.Errorf("the latency is %s, want %g s", r.Verdicts[0].Message, c.latency)
 			}
 		})
@@ -50,7 +50,7 @@ func TestClientAvoidsTheNodeThatFailed(t *testing.T) {
 	}
 }
 
-func TestPairsDoNotBatchSilently(t *testing.T) {
+func TestBatchingWithARegionOfTwoIsNoted(t *testing.T) {
 	r := run(t, strings.Replace(threeRegions, "nodes: 3", "nodes: 2", 1)+"time: {formed: true, run: 1s}\nstore: {propagation: batched}")
 	if !strings.Contains(r.Summary(), "hardly batches") {
 		t.Errorf("want a note about the region of two nodes: %s", r.Summary())
@@ -105,8 +105,9 @@ store: {`+c.store+`}
 workload: {sessions: 30, arrival: {rate: 90/s}, keys: {count: 2}, mix: {put: 100%}, write: `+cmp.Or(c.write, "prefer-region")+`}
 faults: [`+c.faults+`]
 assert: [{measure: recovery_point}]`)
-			if got := r.Verdicts[0].Measurements[0]; r.Code() != scenario.Passed || math.Abs(got.Value-c.want) > c.tolerance {
-				t.Errorf("want %g ± %g s: %s", c.want, c.tolerance, r.Summary())
+			wantCode(t, r, scenario.Passed)
+			if got := measured(r, 0).Value; math.Abs(got-c.want) > c.tolerance {
+				t.Errorf("the recovery point is %g s, want %g ± %g s", got, c.want, c.tolerance)
 			}
 		})
 	}
@@ -130,9 +131,10 @@ workload: {weights: {a: 1}, mix: {put: 100%}}
 faults: [{at: 0s, for: 500ms, every: 1s, until: 14s, do: `+fault+`, on: b}]
 assert: [{expect: event.peer_down, le: 0}, {expect: propagation, quantile: 95%, le: 1s}]`)
 		noted := slices.ContainsFunc(r.Notes, func(note string) bool { return strings.Contains(note, "lower bounds") })
-		if r.Code() != scenario.Passed || noted != isLowerBound {
-			t.Errorf("%s: want a pass, and a note about lower bounds: %t\n%s", fault, isLowerBound, r.Summary())
+		if noted != isLowerBound {
+			t.Errorf("%s: the notes are %q, want one about lower bounds: %t", fault, r.Notes, isLowerBound)
 		}
+		wantCode(t, r, scenario.Passed)
 	}
 }
 
@@ -157,8 +159,16 @@ func TestOrderIsNotTestedWithoutReadsAndWrites(t *testing.T) {
 		r := run(t, far+`time: {formed: true, run: 2s}
 workload: {mix: {`+mix+`: 100%}}
 assert: [{always: linearizable}, {always: causal}]`)
-		if r.Report.Untested != want || r.Report.Level() != nil || !r.Verdicts[0].Unchecked || !r.Verdicts[1].Unchecked {
-			t.Errorf("%s: the level is %v, untested for %q, want %q: %s", mix, r.Report.Level(), r.Report.Untested, want, r.Summary())
+		if r.Report.Untested != want {
+			t.Errorf("%s: Untested is %q, want %q", mix, r.Report.Untested, want)
+		}
+		if level := r.Report.Level(); level != nil {
+			t.Errorf("%s: the level is %v, want none", mix, level)
+		}
+		for _, v := range r.Verdicts {
+			if !v.Unchecked {
+				t.Errorf("%s: %s counts as checked: %s", mix, v.Assertion.Text, v.Message)
+			}
 		}
 	}
 }

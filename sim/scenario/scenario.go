@@ -2,6 +2,11 @@
 // clients, the faults and the expected results of an experiment. [Parse] returns a [File],
 // [File.Case] selects a variant and a seed, and [Case.Run] runs it. docs/scenarios.md describes the
 // format. A [Plan] stores a single run.
+//
+// The code follows the same path. format.go has the structs of a file, and a reader turns them into a
+// sim.Config and assertions, beginning in reader.compile. A [Target] runs that config, and verdict.go and
+// measure.go evaluate the assertions. A machine is the computer on which one node runs, and is identified by
+// its index in sim.Config.NodeIDs.
 package scenario
 
 import (

@@ -174,7 +174,7 @@ func (p *planner) faultWindows(n text, c *Case) []consistency.Window {
 	occurrence := uint64(0)
 	for _, f := range c.Config.Faults {
 		switch from, to := int64(f.At), int64(f.At+f.For); {
-		case f.ID>>itemShift != uint64(number+1):
+		case FaultIndex(f) != uint64(number):
 		case all != nil && f.ID>>occurrenceShift == occurrence: // another direction of the same occurrence
 			w := &all[len(all)-1]
 			w.From = min(w.From, from)

@@ -34,9 +34,14 @@ func TestScript(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := r.Transcript()
-		last := "0.500s Ben: get k at b-1, 0 ms: " + want
-		if len(got) != 3 || !strings.HasSuffix(got[1], "0 ms: nothing") || got[2] != last {
-			t.Errorf("%v: the transcript is %q, want a put, a get that finds nothing, and %q", c.Variant, got, last)
+		if len(got) != 3 {
+			t.Fatalf("%v: the transcript is %q, want a line for each of the three steps", c.Variant, got)
+		}
+		if !strings.HasSuffix(got[1], "0 ms: nothing") {
+			t.Errorf("%v: Ann's get is %q, want it to find nothing", c.Variant, got[1])
+		}
+		if last := "0.500s Ben: get k at b-1, 0 ms: " + want; got[2] != last {
+			t.Errorf("%v: Ben's get is %q, want %q", c.Variant, got[2], last)
 		}
 	}
 }

@@ -23,26 +23,6 @@ assert: [{always: contract}, %s]
 `, regions, nodes, store, writesPerSecond, strings.Join(asserts, ", "))
 }
 
-// mustHold runs a scenario, and fails the test unless all of its assertions hold.
-func mustHold(t *testing.T, text string) *scenario.Run {
-	t.Helper()
-	r := run(t, text)
-	for _, v := range r.Verdicts {
-		if !v.Holds {
-			t.Errorf("%s: %s", v.Assertion.Text, v.Message)
-		}
-	}
-	return r
-}
-
-// near returns an assertion that a metric is within the given fraction of want.
-func near(metric string, want, tolerance float64) string {
-	if metric == "residue" {
-		return fmt.Sprintf("{expect: residue, ge: %.3f%%, le: %.3f%%}", 100*want*(1-tolerance), min(100*want*(1+tolerance), 100))
-	}
-	return fmt.Sprintf("{expect: %s, ge: %.3f, le: %.3f}", metric, want*(1-tolerance), want*(1+tolerance))
-}
-
 func TestCostOfEachStrategy(t *testing.T) {
 	const regions, nodes = 3, 9
 	for store, asserts := range map[string][]string{
@@ -91,10 +71,7 @@ func TestShippedResidueLimits(t *testing.T) {
 	f := parse(t, string(text))
 	for i, v := range f.Variants {
 		fanout := i + 2
-		c, err := f.Case(v, f.Seeds.From)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := mustCase(t, f, v, f.Seeds.From)
 		a := c.Asserts[slices.IndexFunc(c.Asserts, func(a scenario.Assertion) bool { return a.Verb == scenario.Expect })]
 		want := 1e6 * predictedResidue(fanout)
 		if math.Abs(float64(a.Least)/want-0.75) > 0.01 || math.Abs(float64(a.Most)/want-1.25) > 0.01 {
@@ -110,9 +87,11 @@ func TestRunWaitsForPushes(t *testing.T) {
 		t.Errorf("the notes are %q, want none", notes)
 	}
 	cut := run(t, strings.Replace(text, "run: 2s", "run: 2s, settle: 8s", 1))
-	if !strings.Contains(fmt.Sprint(cut.Notes), "still have been pushing") || cut.Verdicts[2].Holds {
-		t.Errorf("a run that is cut short has the notes %q and the verdict %q, want a warning and no pass",
-			cut.Notes, cut.Verdicts[2].Message)
+	if !strings.Contains(fmt.Sprint(cut.Notes), "still have been pushing") {
+		t.Errorf("a run that is cut short has the notes %q, want a warning", cut.Notes)
+	}
+	if v := cut.Verdicts[2]; v.Holds {
+		t.Errorf("%s holds in a run that is cut short: %s", v.Assertion.Text, v.Message)
 	}
 }
 
@@ -141,7 +120,7 @@ func TestPropagationToSomeNodes(t *testing.T) {
 	r := mustHold(t, spreading(3, 9, 20, "strategy: relay",
 		"{expect: propagation, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: propagation, nodes: 34%, quantile: 50%, ge: 8ms}",
 		"{measure: propagation, nodes: 1, quantile: 50%}", "{measure: propagation, quantile: 50%}"))
-	if all, want := r.Verdicts[3].Measurements[0], r.Verdicts[4].Measurements[0]; all.Of != want.Of || all.Value != want.Value {
+	if all, want := measured(r, 3), measured(r, 4); all.Of != want.Of || all.Value != want.Value {
 		t.Errorf("the propagation to 100 %% of the nodes is %+v, but the default is %+v", all, want)
 	}
 	for i, want := range map[int]string{1: "on 33% of the nodes", 3: "on 100% of the nodes", 4: "on every node"} {

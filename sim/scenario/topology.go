@@ -168,7 +168,7 @@ func (r *reader) hardware(s *machinesSpec, cfg *sim.Config) {
 }
 
 // withinRegion is the distribution of round trips between zones of AWS in 2013. Its median is the default
-// within a region, and noise adds its tail.
+// within a region, and a scenario with "noise: true" also gets its tail.
 var withinRegion = percentiles{
 	p50:  400 * time.Microsecond,
 	p99:  4 * time.Millisecond,
@@ -177,7 +177,7 @@ var withinRegion = percentiles{
 }
 
 func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Network, sim.Links) {
-	between := r.between(s, regions, r.jitter(s.Jitter, noise))
+	interRegion := r.interRegion(s, regions, r.jitter(s.Jitter, noise))
 	inside := r.intraRegion(s.IntraRegion, noise)
 	n := &sim.Network{
 		Losses: r.losses(s.Loss),
@@ -189,7 +189,7 @@ func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Net
 		for j, to := range regions {
 			path := inside.path()
 			if i != j {
-				path = between(from, to)
+				path = interRegion(from, to)
 			}
 			if path.Least > sim.MaxDelay {
 				r.fail(cmp.Or(s.Geo.Floor, s.IntraRegion, from.node),
@@ -205,9 +205,9 @@ func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Net
 	return n, sim.Streams
 }
 
-// between returns a function that gives the delays between two regions. It prefers the file's matrix to
+// interRegion returns a function that gives the delays between two regions. It prefers the file's matrix to
 // measured round trips, and those to an estimate from the distance.
-func (r *reader) between(s *networkSpec, regions []region, jitter sim.Distribution) func(from, to region) sim.Path {
+func (r *reader) interRegion(s *networkSpec, regions []region, jitter sim.Distribution) func(from, to region) sim.Path {
 	matrix := r.matrix(s.Matrix, regions)
 	preset := r.choice(s.Preset, "", "wan/aws", "wan/aws-2013")
 	if preset == "" {
@@ -354,7 +354,7 @@ func (r *reader) jitter(n object[jitterSpec], noise bool) sim.Distribution {
 		defaultUpTo  = 4 * thousand       // four times the base delay
 	)
 	from := uint64(sim.Certain - sim.Certain*r.share(tail.P, defaultShare)/million)
-	draw := min(from, sim.Certain-1) << 48 // Sample uses the top 16 bits
+	draw := min(from, sim.Certain-1) << drawShift
 	start := sim.Quantile{Below: from, Value: t.Sample(draw)}
 	end := sim.Quantile{Below: sim.Certain, Value: permille(tail.UpTo, defaultUpTo)}
 	t = slices.DeleteFunc(t, func(q sim.Quantile) bool { return q.Below >= from })

@@ -24,8 +24,8 @@ func NewTotal(at time.Duration, s sim.Stats) Total {
 	return Total{At: at, Stats: s}
 }
 
-// marks returns, in ascending order, the times at which an assertion's period begins or ends.
-func (c *Case) marks() (all []time.Duration) {
+// periodBounds returns, in ascending order, the times at which an assertion's period begins or ends.
+func (c *Case) periodBounds() (all []time.Duration) {
 	for _, a := range c.Asserts {
 		from, to := a.period()
 		all = append(all, from, to)
@@ -62,7 +62,8 @@ func (r *Run) increase(a *Assertion, count counter) uint64 {
 
 // lasted returns the length of the period that a selects, between the warmup and the time end.
 func (r *Run) lasted(a *Assertion, end time.Duration) time.Duration {
-	return time.Duration(r.increase(a, func(t *Total) uint64 { return uint64(max(min(t.At, end)-r.Result.Config.Warmup, 0)) }))
+	sinceWarmup := func(t *Total) uint64 { return uint64(max(min(t.At, end)-r.Result.Config.Warmup, 0)) }
+	return time.Duration(r.increase(a, sinceWarmup))
 }
 
 func acceptedWrites(t *Total) uint64 { return t.Count("write_accepted") }

@@ -14,18 +14,12 @@ import (
 // These tests compare each metric with a value that was worked out on paper. docs/validity.md explains
 // the formulas, and shows the tables that the tests print with -v.
 
-// pair begins a scenario with the nodes a-1 and b-1. In far, a message between them takes delay.
 const (
-	pair = `scenario: v1
-name: validity
-topology: {regions: [{id: a, at: [0, 0]}, {id: b, at: [0, 1]}]}
-`
-	far = pair + "network: {matrix_rtt_ms: {a-b: 200}}\n"
 	// split has a partition for half of its run, which is long enough to neglect the time to reconnect.
 	split = far + `time: {formed: true, run: 400s}
 faults: [{at: 100s, for: 200s, do: net.cut, link: "a <-> b"}]
 `
-	delay    = 0.1    // seconds
+	delay    = 0.1    // seconds that a message takes in far
 	syncTime = 0.0005 // seconds
 )
 
@@ -269,12 +263,13 @@ func TestMetricsMatchTheory(t *testing.T) {
 			}
 			table := ""
 			for i, p := range e.predictions {
-				got := r.Verdicts[i].Measurements[0]
+				got := measured(r, i)
 				allowed := p.tolerance
 				if p.want != 0 {
 					allowed *= p.want
 				}
-				if got.Of == 0 || got.Censored || math.Abs(got.Value-p.want) > allowed {
+				hasValue := got.Of > 0 && !got.Censored
+				if !hasValue || math.Abs(got.Value-p.want) > allowed {
 					t.Errorf("%s is %s, want %s = %.4g ± %.2g", p.metric, r.Verdicts[i].Message, p.formula, p.want, allowed)
 				}
 				want := scenario.Measurement{Value: p.want, Unit: got.Unit, Of: 1}

@@ -37,17 +37,16 @@ func (v *Verdict) notChecked(reason string) {
 	v.Message = reason
 }
 
-// require makes v depend on the verdict of one of its parts, and reports whether that part now decides it. The
-// first failure takes precedence over parts that were not checked.
-func (v *Verdict) require(part *Verdict) bool {
-	if part.Holds || v.Fails() {
-		return false
-	}
+// isDecidedBy reports whether the verdict of one more part or period determines that of the whole assertion, v.
+// The first failure takes precedence over parts that were not checked.
+func (v *Verdict) isDecidedBy(part *Verdict) bool { return !part.Holds && !v.Fails() }
+
+// adopt gives v the result of a part that decides it.
+func (v *Verdict) adopt(part *Verdict) {
 	v.Holds = false
 	v.Unchecked = part.Unchecked
 	v.SimulatorOnly = part.SimulatorOnly
 	v.Finding = part.Finding
-	return true
 }
 
 // within returns r as it appears if only the operations in s count. A nil s selects all.
@@ -97,7 +96,9 @@ func (r *Run) evaluate(a Assertion) Verdict {
 			m.Part = slices.Concat([]Setting{{Name: part.By, Value: part.Part}}, m.Part)
 			all.Measurements = append(all.Measurements, m)
 		}
-		all.require(&v)
+		if all.isDecidedBy(&v) {
+			all.adopt(&v)
+		}
 		all.Parts = append(all.Parts, v)
 	}
 	all.Message = strings.Join(message, "; ")
@@ -147,7 +148,7 @@ func (r *Run) checkProperty(a Assertion, p consistency.Property, v *Verdict) {
 	case !f.Holds():
 		v.Message = fmt.Sprintf("%d of %d; first: %s", f.Violations, f.Checked, f.Message)
 		if a.Verb == Always && !strings.HasSuffix(a.Subject, ".violated") {
-			v.note(r.lacksBookmark(f))
+			v.note(r.bookmarkAdvice(f))
 		}
 	case !r.Report.Tested(p):
 		v.notChecked(r.whyUnchecked(a, p))
@@ -178,8 +179,8 @@ func (r *Run) whyUnchecked(a Assertion, p consistency.Property) string {
 	return o.WhyUnchecked(p)
 }
 
-// lacksBookmark explains a violated session guarantee if the client had no bookmark.
-func (r *Run) lacksBookmark(f *consistency.Finding) string {
+// bookmarkAdvice explains a violated session guarantee if the client had no bookmark.
+func (r *Run) bookmarkAdvice(f *consistency.Finding) string {
 	switch f.Property {
 	case consistency.ReadYourWrites, consistency.MonotonicReads,
 		consistency.MonotonicWrites, consistency.WritesFollowReads, consistency.Causal:

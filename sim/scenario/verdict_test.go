@@ -1,6 +1,9 @@
 package scenario_test
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,13 +30,23 @@ func TestUncheckedAssertions(t *testing.T) {
 		{readers, "always: convergence", "no key was written"},
 		{"workload: {from: 1h}\n", "always: contract", "no operation of a client succeeded"},
 	} {
-		r := run(t, small+"time: {run: 2s}\n"+tt.setup+"assert: [{"+tt.assertion+"}]\n")
-		v := r.Verdicts[0]
-		explained := strings.Contains(v.Message, tt.reason) && strings.Contains(r.Summary(), "  not checked {")
-		if v.Holds || !v.Unchecked || !explained || r.Code() != scenario.Coverage || r.Failed() != nil {
-			t.Errorf("%s: code %d, want %d and not checked because of %q:\n%s",
-				tt.assertion, r.Code(), scenario.Coverage, tt.reason, r.Summary())
-		}
+		t.Run(tt.assertion, func(t *testing.T) {
+			r := run(t, small+"time: {run: 2s}\n"+tt.setup+"assert: [{"+tt.assertion+"}]\n")
+			v := r.Verdicts[0]
+			if v.Holds || !v.Unchecked {
+				t.Errorf("Holds is %t and Unchecked is %t, want only the latter", v.Holds, v.Unchecked)
+			}
+			if !strings.Contains(v.Message, tt.reason) {
+				t.Errorf("the message is %q, want %q", v.Message, tt.reason)
+			}
+			if !strings.Contains(r.Summary(), "  not checked {") {
+				t.Errorf("the summary does not say that the assertion was not checked:\n%s", r.Summary())
+			}
+			if failed := r.Failed(); failed != nil {
+				t.Errorf("%s counts as failed", failed.Assertion.Text)
+			}
+			wantCode(t, r, scenario.Coverage)
+		})
 	}
 }
 
@@ -52,12 +65,10 @@ func TestSkippedFaultDoesNotPass(t *testing.T) {
 	if !c.Check(c.Config).SkippedFault {
 		t.Error("Check does not report the skipped fault")
 	}
-	r, err := c.Run(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if r.Code() != scenario.Coverage || !strings.Contains(r.Unchecked(), "fault skipped") {
-		t.Errorf("code %d because of %q, want %d and the skipped fault", r.Code(), r.Unchecked(), scenario.Coverage)
+	r := runCase(t, c)
+	wantCode(t, r, scenario.Coverage)
+	if why := r.Unchecked(); !strings.Contains(why, "fault skipped") {
+		t.Errorf("the run is unchecked because of %q, want the skipped fault", why)
 	}
 }
 
@@ -77,8 +88,154 @@ func TestRealNodesNeedAnAssertionThatTheyCanCheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Code() != want || r.Verdicts[0].Holds {
-			t.Errorf("%s: code %d, want %d and contract not checked:\n%s", asserts, r.Code(), want, r.Summary())
+		wantCode(t, r, want)
+		if r.Verdicts[0].Holds {
+			t.Errorf("%s: the contract holds, although real nodes cannot check it", asserts)
+		}
+	}
+}
+
+func TestVerdictOfEachVerb(t *testing.T) {
+	f := parse(t, small+`time: {warmup: 4s, run: 6s}
+vary: {token: [none, causal]}
+workload:
+  sessions: 10
+  arrival: {rate: 1000/s}
+  roam: {every: 200ms}
+  session: {token: "${token}"}
+assert:
+  - {always: contract}
+  - {always: causal, when: {token: causal}}
+  - {never: causal, when: {token: none}}
+  - {sometimes: read_your_writes.violated, when: {token: none}}
+  - {sometimes: event.batch_applied}
+  - {sometimes: event.replica_mismatch}
+  - {expect: availability, ge: 98%}
+  - {expect: messages_per_write, le: 1}
+  - {measure: propagation, quantile: 50%}
+`)
+	if len(f.Variants) != 2 {
+		t.Fatalf("%d variants, want 2", len(f.Variants))
+	}
+	for i, want := range []string{
+		"contract true, causal true, read_your_writes.violated true, event.batch_applied true, " +
+			"event.replica_mismatch false, availability true, messages_per_write false, propagation true",
+		"contract true, causal true, event.batch_applied true, " +
+			"event.replica_mismatch false, availability true, messages_per_write false, propagation true",
+	} {
+		c := mustCase(t, f, f.Variants[i], f.Seeds.From)
+		r := runCase(t, c)
+		var got, message []string
+		for _, v := range r.Verdicts {
+			got = append(got, fmt.Sprint(v.Assertion.Subject, " ", v.Holds))
+			message = append(message, v.Assertion.Text+": "+v.Message)
+		}
+		if text := strings.Join(got, ", "); text != want {
+			t.Errorf("%v: verdicts are\n%s, want\n%s:\n%s", f.Variants[i], text, want, strings.Join(message, "\n"))
+		}
+		if r.Code() != scenario.Expectation {
+			t.Errorf("%v: code %d with more than one message for each write, want %d", f.Variants[i], r.Code(), scenario.Expectation)
+		}
+	}
+}
+
+// Assertions can select nodes, times and fault-free periods, and repeat for each region, node or
+// time after a write.
+func TestScopes(t *testing.T) {
+	c := firstCase(t, `scenario: v1
+name: x
+time: {warmup: 2s, run: 10s, settle: 30s}
+topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], nodes: 2}]}
+workload: {sessions: 20, arrival: {rate: 400/s}}
+faults: [{id: full, at: 3s, for: 3s, do: disk.full, on: "region:a"}]
+assert:
+  - {expect: availability, kind: put, le: 95%}
+  - {expect: availability, kind: put, except: full, ge: 99%}
+  - {expect: availability, kind: put, on: "region:b", ge: 99%}
+  - {expect: availability, kind: put, after: 3s, within: 3s, on: "region:a", le: 5%}
+  - {expect: availability, kind: put, by: region, ge: 99%}
+  - {expect: latency, kind: get, quantile: 50%, le: 0s}
+  - {expect: latency, kind: put, quantile: 10%, ge: 100us, le: 1s}
+  - {measure: t_visibility, at: [100ms, 500ms], by: [region_pair]}
+  - {measure: stale_reads, by: node}
+  - {always: convergence, within: 20s}
+  - {always: convergence, within: 1ns}
+  - {always: no_lost_acked_write, scope: region}
+  - {expect: furthest_behind, ge: 3s, le: 9s}
+  - {measure: messages_per_second}
+`)
+	r := runCase(t, c)
+	if r.Result.Violation != nil {
+		t.Fatal(r.Result.Violation)
+	}
+	var fails []string
+	for _, v := range r.Verdicts {
+		if !v.Holds {
+			fails = append(fails, v.Assertion.Text)
+		}
+	}
+	want := []string{"{expect: availability, kind: put, by: region, ge: 99%}", "{always: convergence, within: 1ns}"}
+	if !slices.Equal(fails, want) {
+		t.Errorf("failed: %q, want %q; %s", fails, want, r.Summary())
+	}
+	for _, line := range []string{"a: ", "b -> a: 100ms ", "a-3: ", "; 500ms 100.00 %, of "} {
+		if !strings.Contains(r.Summary(), line) {
+			t.Errorf("no line has %q in %s", line, r.Summary())
+		}
+	}
+}
+
+// A verdict explains why operations failed, and distinguishes that from having no operations.
+func TestVerdictsSayWhy(t *testing.T) {
+	r := run(t, small+`time: {warmup: 2s, run: 10s}
+store: {bound: 2s}
+workload: {sessions: 20, arrival: {rate: 400/s}, mix: {get: 50%, put: 50%}}
+faults:
+  - {at: 1s, for: 5s, do: disk.full, on: "region:a"}
+  - {at: 1s, for: 7s, do: net.cut, on: "region:b"}
+assert:
+  - {expect: availability, kind: put, on: "region:a", ge: 99%}
+  - {measure: latency, kind: put, on: "region:a", after: 2s, within: 1s}
+  - {measure: latency, kind: delete}
+  - {measure: t_visibility, at: 1h}
+  - {always: bounded_staleness}
+`)
+	for i, want := range []string{
+		`^[\d.]+ %, of \d+; \d+ times: not ready: its disk is full, so it rejects writes until space is freed$`,
+		`^more than 2s, of \d+, of which \d+ failed; \d+ times: not ready: its disk is full`,
+		`^no such operation$`,
+		`^it needs 20 reads`,
+		`; the read is [\d.]+s stale and misses \d+ acknowledged writes$`,
+	} {
+		if v := r.Verdicts[i]; !regexp.MustCompile(want).MatchString(v.Message) {
+			t.Errorf("%s: message %q, want %s", v.Assertion.Text, v.Message, want)
+		}
+	}
+}
+
+// If a client had no bookmark, a violated session guarantee says so.
+func TestNeedsBookmark(t *testing.T) {
+	verdicts := func(token string) (session, convergence scenario.Verdict) {
+		r := run(t, small+`time: {warmup: 4s, run: 6s}
+workload: {sessions: 10, arrival: {rate: 1000/s}, roam: {every: 200ms}, session: {token: `+token+`}}
+assert: [{always: read_your_writes}, {always: convergence}]
+`)
+		return r.Verdicts[0], r.Verdicts[1]
+	}
+	const advice = "workload: {session: {token: rw}}"
+	for token, hasBookmark := range map[string]bool{"none": false, "rw": true} {
+		session, convergence := verdicts(token)
+		if session.Holds != hasBookmark {
+			t.Errorf("token: %s: read_your_writes holds: %t, want %t", token, session.Holds, hasBookmark)
+		}
+		if strings.Contains(session.Note, advice) == hasBookmark {
+			t.Errorf("token: %s: the note is %q, want %q only without a bookmark", token, session.Note, advice)
+		}
+		if !strings.HasSuffix(session.Message, session.Note) {
+			t.Errorf("token: %s: the message %q does not end with the note %q", token, session.Message, session.Note)
+		}
+		if convergence.Note != "" {
+			t.Errorf("token: %s: convergence has the note %q, want none", token, convergence.Note)
 		}
 	}
 }

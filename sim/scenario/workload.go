@@ -100,10 +100,11 @@ func (r *reader) noteBusyClients(n ast.Node, w *sim.Workload, network *sim.Netwo
 	if r.err != nil || w.Failback == 0 || w.ClosedLoop || w.Sessions == 0 || len(network.Paths) < 2 {
 		return
 	}
-	const median = 1 << 63 // the middle one of all random draws
-	gap := time.Duration(w.Interval.Sample(median))
+	const median = 1 << 63                          // the middle one of all random draws
+	gap := time.Duration(w.Interval.Sample(median)) // between two requests of a client
 	for region, weight := range w.Weights {
-		roundTrip := network.RoundTrip(region, network.ByDistance(region)[len(w.Weights)-1])
+		farthest := network.ByDistance(region)[len(w.Weights)-1]
+		roundTrip := network.RoundTrip(region, farthest)
 		if weight > 0 && roundTrip > gap*3/4 { // the client is then busy for about half of the time
 			r.note(n, "after a failover, requests would wait for each other, because each client sends one at a time "+
 				"and the round trip to another region is long: raise sessions")

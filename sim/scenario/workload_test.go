@@ -1,0 +1,88 @@
+package scenario_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"hearsay/sim/consistency"
+	"hearsay/sim/scenario"
+)
+
+// The fields place and weights decide in which regions sessions start.
+func TestWeights(t *testing.T) {
+	for text, want := range map[string][]int{
+		"place: evenly":  {1, 1},
+		"place: by-node": {2, 1},
+		"place: by-region-weight, weights: {b: 3}": {0, 3},
+	} {
+		if got := firstCase(t, small+"workload: {"+text+"}\n").Config.Workloads[0].Weights; !slices.Equal(got, want) {
+			t.Errorf("%s: weights are %v, want %v", text, got, want)
+		}
+	}
+}
+
+// A workload sends requests only between from and until.
+func TestWorkloadWindow(t *testing.T) {
+	r := run(t, small+`time: {warmup: 1s, run: 6s}
+workload: [{until: 2s, mix: {put: 100%}}, {from: 4s, mix: {get: 100%}}]
+`)
+	count := map[consistency.Kind]int{}
+	for _, op := range r.History.Ops() {
+		count[op.Kind]++
+		from, until := 0*time.Second, 2*time.Second
+		if op.Kind == consistency.Get {
+			from, until = 4*time.Second, 6*time.Second
+		}
+		if at := op.Invoked - r.Case.Config.Warmup; at < from || at >= until {
+			t.Errorf("a %v is sent at %v, want %v to %v", op.Kind, at, from, until)
+		}
+	}
+	if min(count[consistency.Put], count[consistency.Get]) < 10 {
+		t.Errorf("the operations are %v, want at least 10 of each workload", count)
+	}
+}
+
+// With failover, clients leave a node that is down or hangs.
+func TestFailover(t *testing.T) {
+	for _, fault := range []string{"proc.crash", "proc.pause"} {
+		for failover, want := range map[string]scenario.Code{"0s": scenario.Expectation, "200ms": scenario.Passed} {
+			r := run(t, small+`time: {warmup: 2s, run: 10s}
+workload: {weights: {a: 1}, arrival: {rate: 100/s}, session: {failover: `+failover+`}}
+faults: [{for: 8s, on: a-1, do: `+fault+`}]
+assert:
+  - {expect: availability, kind: get, ge: 90%}
+`)
+			if r.Code() != want {
+				t.Errorf("%s, failover: %s: code %v, want %v; %s", fault, failover, r.Code(), want, r.Summary())
+			}
+		}
+	}
+}
+
+// A single counting client loses nothing. Several lose concurrent increments, even with bookmarks.
+func TestCounter(t *testing.T) {
+	lost := func(workload string) (float64, uint64) {
+		r := run(t, small+`time: {warmup: 2s, run: 10s}
+workload: {counter: true, keys: {count: 1}, arrival: {model: closed, think: 20ms}, `+workload+`}
+assert: [{measure: lost_increments}, {always: contract}]
+`)
+		if r.Code() != scenario.Passed {
+			t.Fatal(r.Summary())
+		}
+		f := measured(r, 0)
+		return f.Value, f.Of
+	}
+	if share, of := lost("sessions: 1"); share != 0 || of < 100 {
+		t.Errorf("one session loses %v of %d increments, want none of at least 100", share, of)
+	}
+	for _, token := range []string{"none", "rw"} {
+		share, of := lost("sessions: 6, session: {token: " + token + "}")
+		if of < 300 {
+			t.Errorf("token: %s: six sessions make %d increments, want at least 300", token, of)
+		}
+		if share < 0.3 || share >= 1 {
+			t.Errorf("token: %s: six sessions lose the share %v of their increments, want between a third and all", token, share)
+		}
+	}
+}
