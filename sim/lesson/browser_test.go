@@ -20,6 +20,7 @@ import (
 // seldom runs uses sort.SliceStable.
 const maxDownload = 2_320_000
 
+// driver is a Node.js program that plays the calls on its standard input, and prints the results and the size of the download.
 const driver = `
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
@@ -94,9 +95,12 @@ func runDriver(t *testing.T, calls, result any) {
 		Outfile:  dir + "/driver.mjs",
 		Write:    true,
 	})
+	if len(built.Errors) > 0 {
+		t.Fatalf("bundle the driver: %v", built.Errors)
+	}
 	in, err := json.Marshal(calls)
-	if err != nil || len(built.Errors) > 0 {
-		t.Fatal(err, built.Errors)
+	if err != nil {
+		t.Fatal(err)
 	}
 	node := exec.CommandContext(t.Context(), "node", "driver.mjs")
 	node.Dir = dir

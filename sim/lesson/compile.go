@@ -115,7 +115,7 @@ func (c *checker) readFields(l *Lesson) {
 	}
 }
 
-// A run is a part of a lesson that has its own scene.
+// A run is a part of a lesson that is simulated separately: a setting, the opening question or the final question.
 type run struct {
 	*play.Setting
 	path         string // of the setting in the file
@@ -161,8 +161,8 @@ func (l *Lesson) runs() (all []run) {
 	return all
 }
 
-// parts lists, for each kind of lesson, the fields that its view in the web UI depends on.
-var parts = map[string][]string{
+// requiredFields lists, for each kind of lesson, the fields that its view in the web UI depends on.
+var requiredFields = map[string][]string{
 	"lesson":  {"question"},
 	"sandbox": {},
 	"break":   {"anomaly", "rules"},
@@ -190,10 +190,10 @@ func (c *checker) checkID(path, id string, taken []string) {
 // checkParts checks that l has everything that the web UI needs to show it.
 func (c *checker) checkParts(l *Lesson) {
 	c.checkID("name", l.ID, pages)
-	if !c.oneOf("lesson.kind", l.Kind, slices.Sorted(maps.Keys(parts))) {
+	if !c.oneOf("lesson.kind", l.Kind, slices.Sorted(maps.Keys(requiredFields))) {
 		return
 	}
-	for _, name := range parts[l.Kind] {
+	for _, name := range requiredFields[l.Kind] {
 		if !c.has("lesson." + name) {
 			c.reject("lesson", "needs the field %s, because its kind is %s", name, l.Kind)
 		}
@@ -308,7 +308,8 @@ func (c *checker) checkQuestion(l *Lesson, r run) {
 	}
 }
 
-// addScenes fills in everything that follows from the scenario.
+// addScenes fills in the scene of each run, which is everything that follows from the scenario: the config of the
+// simulator, and the people, nodes and keys.
 func (c *checker) addScenes(l *Lesson) {
 	for _, r := range l.runs() {
 		variant, err := l.file.CaseWith(r.Variant, firstSeed)
@@ -362,8 +363,7 @@ func (c *checker) checkFaults(r run) {
 		}
 		// The names without a dot are shorthands that only a learner can use.
 		inScenarios := slices.DeleteFunc(play.FaultNames(), func(do string) bool { return !strings.Contains(do, ".") })
-		item := f.ID>>32 - 1 // the upper half of an ID is the number of the item in the file, counted from 1
-		c.reject(fmt.Sprintf("faults[%d]", item), "is a %s, which the page cannot show: use one of %s",
+		c.reject(fmt.Sprintf("faults[%d]", scenario.FaultIndex(f)), "is a %s, which the page cannot show: use one of %s",
 			name, strings.Join(inScenarios, ", "))
 	}
 }

@@ -16,6 +16,11 @@ import (
 	"hearsay/sim/scenario"
 )
 
+// editTemplate returns the template with some replacements, which are pairs of an old and a new text.
+func editTemplate(edits ...string) []byte {
+	return []byte(strings.NewReplacer(edits...).Replace(Template))
+}
+
 func compileAndVerify(text string) error {
 	l, err := Compile("mine.yaml", []byte(text))
 	if err != nil {
@@ -177,22 +182,34 @@ func TestMistakes(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	t.Parallel()
-	for want, edits := range map[string][]string{
-		"": nil,
-		"Mia gets from Oslo to Singapore in 10 ms, but light takes 33 ms": {"after: 60ms, who: Noah", "after: 10ms, who: Mia"},
-		"lesson.check.answer is right with seed 1, which learners get, but depends on chance": {
-			"at: 80ms, who: Noah, node: singapore-1", "at: 60ms, who: Noah, node: any", "check}\n    answer: 0", "check}\n    answer: 1",
-		},
-	} {
-		l, err := Compile("mine.yaml", []byte(strings.NewReplacer(edits...).Replace(Template)))
-		if err == nil {
-			err = Verify(l)
-		}
+	warnings := func(edits ...string) string {
+		t.Helper()
+		l, err := Compile("mine.yaml", editTemplate(edits...))
 		if err != nil {
-			t.Errorf("with %q: %v", edits, err)
-		} else if got := strings.Join(l.Warnings(), "\n"); !strings.Contains(got, want) || (want == "" && got != "") {
-			t.Errorf("with %q: got %q, want %q", edits, got, want)
+			t.Fatal(err)
 		}
+		if err := Verify(l); err != nil {
+			t.Fatal(err)
+		}
+		return strings.Join(l.Warnings(), "\n")
+	}
+
+	if got := warnings(); got != "" {
+		t.Errorf("the template has the warnings %q, want none", got)
+	}
+
+	got := warnings("after: 60ms, who: Noah", "after: 10ms, who: Mia")
+	if want := "Mia gets from Oslo to Singapore in 10 ms, but light takes 33 ms"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	// The read of the final question goes to a random node, while the write is still on its way to some of them.
+	got = warnings(
+		"at: 80ms, who: Noah, node: singapore-1", "at: 60ms, who: Noah, node: any",
+		"check}\n    answer: 0", "check}\n    answer: 1",
+	)
+	if want := "lesson.check.answer is right with seed 1, which learners get, but depends on chance"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
@@ -212,7 +229,7 @@ func TestEverySettingReachesTheBrowser(t *testing.T) {
 			"{model: all}", "{model: all, detour: 2}",
 		},
 	} {
-		l, err := Compile("mine.yaml", []byte(strings.NewReplacer(edits...).Replace(Template)))
+		l, err := Compile("mine.yaml", editTemplate(edits...))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -234,8 +251,11 @@ func TestEverySettingReachesTheBrowser(t *testing.T) {
 }
 
 func TestSettingsShareTheTopology(t *testing.T) {
-	edits := []string{"check]}", "check], n: [1, 2]}", "{model: all}", "{model: all, n: 2}", "id: toronto,", "id: toronto, nodes: '${n}',"}
-	_, err := Compile("mine.yaml", []byte(strings.NewReplacer(edits...).Replace(Template)))
+	_, err := Compile("mine.yaml", editTemplate(
+		"check]}", "check], n: [1, 2]}",
+		"{model: all}", "{model: all, n: 2}",
+		"id: toronto,", "id: toronto, nodes: '${n}',",
+	))
 	if want := "topology differs between the runs"; !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
@@ -274,9 +294,14 @@ func TestEncodeCopiesExcerpts(t *testing.T) {
 		t.Fatal(err)
 	}
 	course := `[{}, {"source": {"code": [{"function": "clock.HLC.Now", "note": "theirs", "file": "hlc.go", "text": "func"}]}}]`
-	if got, err := Encode([]*Lesson{l}, []byte(course)); !strings.Contains(string(got), `"note":"mine","file":"hlc.go","text":"func"`) {
-		t.Errorf("got %s and the error %v, want the excerpt of the course with its own note", got, err)
+	got, err := Encode([]*Lesson{l}, []byte(course))
+	if err != nil {
+		t.Fatal(err)
 	}
+	if !strings.Contains(string(got), `"note":"mine","file":"hlc.go","text":"func"`) {
+		t.Errorf("got %s, want the excerpt of the course with the lesson's own note", got)
+	}
+
 	_, err = Encode([]*Lesson{l}, []byte(strings.Replace(course, "clock.HLC.Now", "node.Step", 1)))
 	if want := `lesson.source.code[0].function is "clock.HLC.Now", want node.Step`; !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want %s", err, want)
@@ -290,7 +315,7 @@ func TestGuideIsComplete(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	words := slices.Concat(play.Mechanisms(), slices.Collect(maps.Keys(parts)))
+	words := slices.Concat(play.Mechanisms(), slices.Collect(maps.Keys(requiredFields)))
 	var addFields func(reflect.Type)
 	addFields = func(typ reflect.Type) {
 		for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {

@@ -45,7 +45,8 @@ func (s scene) claimVectors(want string) {
 				below = below && a.Vector[node] <= b.Vector[node]
 			}
 			truth := s.happensBefore(a.Write, b.Write)
-			s.claim(below == truth && slices.Contains(b.Seen, j) == truth, "%v → %v is %v", a.Vector, b.Vector, truth)
+			s.claim(below == truth, "whether %v is below %v is %t", a.Vector, b.Vector, truth)
+			s.claim(slices.Contains(b.Seen, j) == truth, "whether %v has seen %v is %t", b.Vector, a.Vector, truth)
 		}
 	}
 	s.claim(fmt.Sprint(got...) == want, "the vectors are %s, not %v", want, got)
@@ -61,8 +62,8 @@ func (s scene) readBefore(write int) string {
 	return ""
 }
 
-// claimMerge checks what the picture shows at the decisive moment. Its updates must give the entries that every node
-// really has, and those of the scene must add the given amount to a counter.
+// claimMerge checks Recording.Composite at the decisive moment. Merging its updates must give the entries that every
+// node really has, and the updates from time 0 on must add the given amount to a counter.
 func (s scene) claimMerge(added int64) {
 	s.t.Helper()
 	winners := map[string]play.Update{}
@@ -113,19 +114,23 @@ func TestSeedsOfWhoKnewWhat(t *testing.T) {
 func TestSeedsOfTwoPeopleOneCart(t *testing.T) {
 	eachSeed(t, "two-people-one-cart", func(scenes map[string]scene) {
 		for id, s := range scenes {
-			ann, ken := s.Graph.Versions[1].Write, s.Graph.Versions[2].Write
+			const annsCart, kensCart = 1, 2 // indexes into Graph.Versions, after the initial cart
+			ann, ken := s.Graph.Versions[annsCart].Write, s.Graph.Versions[kensCart].Write
 			s.claim(s.readBefore(ann) == "tea", "Ann sees tea")
 			s.claim(s.Operations[ken].Value == "eggs, "+s.readBefore(ken), "Ken adds eggs to what he has read")
-			s.claim(s.Graph.Winner == 2 && s.lastRead().Value == s.Operations[ken].Value, "Ken's cart wins")
+			s.claim(s.Graph.Winner == kensCart, "Ken's cart wins")
+			s.claim(s.lastRead().Value == s.Operations[ken].Value, "the last read returns Ken's cart")
 			s.claim(s.Graph.Merged == "eggs, milk, tea", "the union has all three items")
 			lost := s.Breach(string(consistency.NoLostUpdates)) != nil
 			if id == "in-turn" {
 				s.claimVectors("[1 0 0] [2 0 0] [2 0 1]")
-				s.claim(!lost && slices.Equal(s.Graph.Siblings, []int{2}), "both rules keep only Ken's cart")
+				s.claim(!lost, "no update is lost")
+				s.claim(slices.Equal(s.Graph.Siblings, []int{kensCart}), "a store with siblings would keep only Ken's cart too")
 			} else {
 				s.claimVectors("[1 0 0] [2 0 0] [1 0 1]")
 				s.says("would return both, and the application would merge them")
-				s.claim(lost && slices.Equal(s.Graph.Siblings, []int{1, 2}), "the lost update would be a sibling")
+				s.claim(lost, "an update is lost")
+				s.claim(slices.Equal(s.Graph.Siblings, []int{annsCart, kensCart}), "the lost update would be a sibling")
 			}
 		}
 	})

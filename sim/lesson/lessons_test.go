@@ -12,6 +12,9 @@ import (
 
 var seeds = flag.Uint64("seeds", 10, "number of seeds with which each lesson is checked")
 
+// fewSeeds returns a tenth of -seeds, for expensive checks that hardly depend on the seed.
+func fewSeeds() uint64 { return (*seeds + 9) / 10 }
+
 var compiled = sync.OnceValues(All)
 
 // all returns the built-in lessons.
@@ -50,7 +53,7 @@ func mustPlay(t *testing.T, l *Lesson, q play.Request) *play.Recording {
 	return r
 }
 
-// requests returns a request for each scene of l.
+// requests returns a request for each setting of l, followed by those for its final and its opening question.
 func requests(l *Lesson, seed uint64) (all []play.Request) {
 	for _, s := range l.Settings {
 		all = append(all, play.Request{Seed: seed, Setting: s.ID})
@@ -97,7 +100,7 @@ func TestSeedsOfLessons(t *testing.T) {
 	}
 }
 
-// The first guess of a lesson is a real one only if it sometimes ends well.
+// If every opening question had the anomaly, a learner could win by always expecting the worst.
 func TestOpeningsEndWell(t *testing.T) {
 	openings := 0
 	for _, l := range all(t) {

@@ -10,7 +10,7 @@ import (
 
 func TestLightTime(t *testing.T) {
 	// Virginia and Tokyo are about 10,900 km apart.
-	if got := lightTime(find(t, "near-and-far"), 0, 2); got.String() != "36 ms" {
+	if got := lightTime(find(t, "near-and-far"), virginia, tokyo); got.String() != "36 ms" {
 		t.Errorf("light takes %v from Virginia to Tokyo, want 36 ms", got)
 	}
 }
@@ -19,8 +19,7 @@ func TestSeedsOfSpeedOfLight(t *testing.T) {
 	for _, l := range all(t) {
 		t.Run(l.ID, func(t *testing.T) {
 			t.Parallel()
-			// The seed matters little here, and every seed plays all scenes of the course.
-			for seed := range (*seeds + 9) / 10 {
+			for seed := range fewSeeds() {
 				for _, q := range requests(l, seed+1) {
 					checkSpeeds(t, l, mustPlay(t, l, q))
 				}

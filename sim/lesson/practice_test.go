@@ -18,10 +18,10 @@ func TestSeedsOfBreakIt(t *testing.T) {
 			t.Parallel()
 			solution := l.Rules.Solution
 			losing := [][]play.Action{
-				solution[1:],
-				solution[:len(solution)-1],
-				slices.Concat(solution, solution[:1]),
-				{{Do: "net.isolate", Node: 2}},
+				solution[1:],                          // without the first fault
+				solution[:len(solution)-1],            // without the last
+				slices.Concat(solution, solution[:1]), // with one too many
+				{{Do: "net.isolate", Node: tokyo}},    // with a fault that the rules forbid
 			}
 			for from := range l.Nodes {
 				for to := range l.Nodes {
@@ -78,7 +78,7 @@ func TestSeedsOfTasks(t *testing.T) {
 			if len(l.Tasks) == 0 {
 				t.Error("the sandbox has no task")
 			}
-			for seed := range (*seeds + 9) / 10 {
+			for seed := range fewSeeds() {
 				untouched := mustPlay(t, l, play.Request{Seed: seed + 1})
 				for i, task := range l.Tasks {
 					if v := untouched.Tasks[i]; v.Won || v.Text == "" {
@@ -138,7 +138,8 @@ func TestNameTheGuarantee(t *testing.T) {
 			forward = forward && op.Value >= seen[op.Person]
 			seen[op.Person] = op.Value
 		}
-		if want := slices.Index([]bool{fresh, own && forward, own, forward, true}, true); r.Answer != want {
+		held := []bool{fresh, own && forward, own, forward, true} // by choice, from linearizable to eventual
+		if want := slices.Index(held, true); r.Answer != want {
 			t.Fatalf("%s: the answer is %d, want %d", r.Commands.Native, r.Answer, want)
 		}
 		counts[r.Answer]++

@@ -28,8 +28,8 @@ func Verify(lessons ...*Lesson) error {
 	return errors.Join(errs...)
 }
 
-// subjects describes, for each topic, the event that it narrates.
-var subjects = map[play.Topic]string{
+// topicNeeds describes, for each topic, the event that it narrates.
+var topicNeeds = map[play.Topic]string{
 	play.Spreading:  "a write after 0s",
 	play.Repairing:  "a write whose message is lost after 0s",
 	play.Clocks:     "a write after 0s",
@@ -58,7 +58,7 @@ func (c *checker) verify(l *Lesson) {
 		case l.Topic != "" && i < len(l.Settings) && recording.Notes == nil && recording.Table == nil:
 			c.reject("lesson.topic",
 				"is %s, which needs %s, but the run of %s has none: change the script or the faults. This command prints the run: %s",
-				l.Topic, subjects[l.Topic], r.path, recording.Commands.Native)
+				l.Topic, topicNeeds[l.Topic], r.path, recording.Commands.Native)
 			return
 		case r.question == nil: // there is no answer to verify
 		case len(recording.Operations) < len(r.Config.Script):

@@ -81,9 +81,12 @@ func lightTime(l *Lesson, from, to int) play.Millis {
 	const earthRadius = 6371        // km
 	const speedOfLight = 299.792458 // km per ms
 	const degree = math.Pi / 180
+	const latitude, longitude = 0, 1 // indexes into play.Region.At
 	a := l.Regions[l.Nodes[from].Region].At
 	b := l.Regions[l.Nodes[to].Region].At
 	haversine := func(degrees float64) float64 { return (1 - math.Cos(degrees*degree)) / 2 }
-	h := haversine(b[0]-a[0]) + math.Cos(a[0]*degree)*math.Cos(b[0]*degree)*haversine(b[1]-a[1])
+	northSouth := haversine(b[latitude] - a[latitude])
+	eastWest := haversine(b[longitude] - a[longitude])
+	h := northSouth + math.Cos(a[latitude]*degree)*math.Cos(b[latitude]*degree)*eastWest
 	return play.Millis(2 * earthRadius * math.Asin(math.Sqrt(h)) / speedOfLight)
 }

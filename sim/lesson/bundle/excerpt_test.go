@@ -50,10 +50,18 @@ func TestExtract(t *testing.T) {
 		"a/b/one.go":    {Data: []byte("package b\n\nfunc (U) Do() {}\n")},
 		"a/b/two.go":    {Data: []byte("// Package b is small.\npackage b\n\n" + method + "\n\n" + function + "\n")},
 	}
-	for name, want := range map[string]string{"a/b.T.Do": method, "a/b.Do": function, "a/b.T.Gone": "", "a/b.Helper": "", "gone.Do": ""} {
+	for name, want := range map[string]string{"a/b.T.Do": method, "a/b.Do": function} {
 		path, code, err := extract(name, root)
-		if code != want || (err != nil) != (want == "") || (err == nil && path != "a/b/two.go") {
-			t.Errorf("%s: got %q from %q and error %v, want %q", name, code, path, err, want)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if code != want || path != "a/b/two.go" {
+			t.Errorf("%s: got %q from %s, want %q from a/b/two.go", name, code, path, want)
+		}
+	}
+	for _, name := range []string{"a/b.T.Gone", "a/b.Helper", "gone.Do"} {
+		if _, code, err := extract(name, root); err == nil || code != "" {
+			t.Errorf("%s: got %q and the error %v, want only an error", name, code, err)
 		}
 	}
 }

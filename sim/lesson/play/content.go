@@ -20,8 +20,8 @@ type Content struct {
 	Fields []Field `json:"fields"`
 }
 
-// A Field is the name of a field of the message's Go type, and its value. The elements of a list are
-// on separate lines. The web UI explains each name in sim/web/src/diagram/glossary.ts.
+// A Field is a JSON pair: the name of a field of the message's Go type, and its value. The elements
+// of a list are on separate lines. The web UI explains each name in sim/web/src/diagram/glossary.ts.
 type Field [2]string
 
 // maxLines limits the elements of a list that a Field shows.
@@ -110,7 +110,7 @@ func (d *decoder) status(m *gossip.Status) {
 	d.add("Full", m.Full, true)
 	d.add("RequestFull", m.RequestFull, true)
 	d.add("RequestAnswer", m.RequestAnswer, true)
-	d.add("Hash", m.Hash != 0, fmt.Sprintf("%016x", m.Hash))
+	d.add("Hash", !isAck(m), fmt.Sprintf("%016x", m.Hash))
 	d.vector("Applied", m.Applied)
 	d.progress(m.Progress)
 	d.facts(m.Facts)
@@ -150,7 +150,8 @@ func (d *decoder) facts(f gossip.Facts) {
 }
 
 func (d *decoder) comparison(m *gossip.Comparison) {
-	d.add("Step", true, [...]string{compare.Sums: "Sums", compare.Check: "Check", compare.CheckReply: "CheckReply"}[m.Step])
+	stepNames := [...]string{compare.Sums: "Sums", compare.Check: "Check", compare.CheckReply: "CheckReply"}
+	d.add("Step", true, stepNames[m.Step])
 	d.timestamp("Through", m.Through)
 	d.add("Prefix", m.Depth > 0, fmt.Sprintf("%0*x", m.Depth, m.Prefix))
 	d.list("Sums", len(m.Sums), func(i int) string { return fmt.Sprintf("%x: %016x", i, m.Sums[i]) })

@@ -159,7 +159,7 @@ func (r *recorder) listFaults() {
 	sort.SliceStable(r.out.Faults, func(i, j int) bool { return r.out.Faults[i].At < r.out.Faults[j].At })
 }
 
-// describeFault converts a simulator fault to the form that the web UI shows.
+// describeFault converts a simulator fault to the form that the web UI shows, with one Fault for each node or link.
 func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	var k faultKind
 	for _, other := range faultKinds() {
@@ -199,7 +199,8 @@ func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 		return strings.ReplaceAll(text, "$node", r.name(a.Node))
 	}
 
-	for _, a.Node = range slices.Concat(f.On, f.From) {
+	for _, node := range slices.Concat(f.On, f.From) {
+		a.Node = node
 		if !k.link {
 			all = append(all, Fault{Action: a, Text: fill(k.text), Ends: fill(k.ends)})
 		}

@@ -124,8 +124,8 @@ func (r *recorder) history(final []sim.Replica) *consistency.History {
 	for _, n := range r.lesson.Nodes {
 		h.Node(n.ID, r.lesson.Regions[n.Region].ID)
 	}
-	for _, s := range r.steps {
-		for _, o := range s.records {
+	for _, result := range r.results {
+		for _, o := range result.records {
 			h.Add(o)
 		}
 	}
@@ -139,7 +139,7 @@ func (r *recorder) history(final []sim.Replica) *consistency.History {
 // the violation. It begins with a write, and ends with the operation that should have respected
 // that write.
 func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
-	b := &Breach{Operations: []int{r.steps[witness[0]].index, r.steps[witness[len(witness)-1]].index}}
+	b := &Breach{Operations: []int{r.results[witness[0]].index, r.results[witness[len(witness)-1]].index}}
 	write := r.out.Operations[b.Operations[0]]
 	op := r.out.Operations[b.Operations[1]]
 	seen, hasSeen := r.earlierRead(op, witness[0])
@@ -181,11 +181,11 @@ func (r *recorder) breach(p consistency.Property, witness []int) *Breach {
 // earlierRead looks for an operation before op in which the same person had already read the given
 // write, and returns its index.
 func (r *recorder) earlierRead(op Operation, write int) (index int, found bool) {
-	version := r.steps[write].records[0].Version
-	for _, s := range r.steps {
-		for _, o := range s.records {
+	version := r.results[write].records[0].Version
+	for _, result := range r.results {
+		for _, o := range result.records {
 			if !o.Kind.IsWrite() && o.Session == op.Person && o.Version == version && r.since(o.Returned) < op.Invoked {
-				return s.index, true
+				return result.index, true
 			}
 		}
 	}

@@ -3,7 +3,8 @@
 //
 // The JSON encoding of these types is the interface to the web UI, and is mirrored in
 // sim/web/src/engine/types.ts. Nodes, people, operations and messages are referred to by their index
-// in the corresponding list.
+// in the corresponding list. Times are relative to time 0, the end of the warmup, which is where the
+// learner begins to watch. A lesson's script may also write before time 0, to set the scene.
 package play
 
 import "hearsay/sim"

@@ -49,7 +49,7 @@ func (r *Recording) Confirms(c Choice) bool {
 
 // outcome returns the result of the script's last step; see Recording.Outcomes.
 func (r *recorder) outcome() string {
-	last := r.steps[r.scripted-1]
+	last := r.lastScripted()
 	if last.records == nil {
 		return ""
 	}
@@ -116,14 +116,14 @@ func (r *recorder) checkGame(actions []Action) *Verdict {
 // whyNotBroken explains why the player's faults did not affect the script's last step, which must be
 // a read.
 func (r *recorder) whyNotBroken(actions []Action) string {
-	read := r.out.Operations[r.steps[r.scripted-1].index]
-	arrival := slices.IndexFunc(r.out.Values, func(v ReplicaValue) bool {
+	read := r.out.Operations[r.lastScripted().index]
+	shown := slices.IndexFunc(r.out.Values, func(v ReplicaValue) bool {
 		return v.Node == read.Node && v.Key == read.Key && v.Value == read.Value
 	})
 	for _, a := range actions {
-		if arrival >= 0 && read.Value != "" && a.At >= r.out.Values[arrival].At {
+		if shown >= 0 && read.Value != "" && a.At >= r.out.Values[shown].At {
 			return fmt.Sprintf("%s Your fault at %v came too late: %s had %s at %v. Undo it, and rewind.",
-				read.Text, a.At, r.name(read.Node), quote(read.Value), r.out.Values[arrival].At)
+				read.Text, a.At, r.name(read.Node), quote(read.Value), r.out.Values[shown].At)
 		}
 	}
 	return read.Text + " Watch which route the write takes."

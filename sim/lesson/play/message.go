@@ -60,31 +60,58 @@ type route struct {
 
 // traffic is the state that the recorder needs for messages.
 type traffic struct {
-	told      map[[2]int]store.VersionVector // what the statuses on each link have reported so far
-	flying    map[landing]report             // the statuses in flight that may have news
-	origins   []store.Origin                 // in the order in which they first appeared
-	lastEvent time.Duration                  // when a message that is not routine was last sent
-	last      gossip.Message                 // the message that was decoded last
+	reported      map[link]store.VersionVector // the merge of the vectors in all statuses on a link that were not lost
+	inFlight      map[arrival]pendingStatus
+	origins       []store.Origin // in the order in which they first appeared
+	lastImportant time.Duration  // when a message that is not routine was last sent
+	lastDecoded   gossip.Message
 }
 
-// A landing identifies a message by its arrival. No two messages arrive on one link at the same time.
-type landing struct {
-	from, to int
-	at       Millis
+// A link is one direction between two nodes.
+type link struct{ from, to int }
+
+// An arrival identifies a message, because no two messages arrive on one link at the same time.
+type arrival struct {
+	link link
+	at   Millis
 }
 
-// A report is the version vector in a status, together with the position of that status in the recording.
-type report struct {
-	index  int
+// A pendingStatus is a status in flight that reports writes which its receiver lacked when it was sent.
+type pendingStatus struct {
+	index  int // into Recording.Protocol
 	vector store.VersionVector
+}
+
+func (m *Message) link() link { return link{from: m.From, to: m.To} }
+
+// hasNews reports whether vector has writes that no earlier status on the link has reported.
+func (t *traffic) hasNews(l link, vector store.VersionVector) bool {
+	reported := t.reported[l]
+	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return dot.Seq > reported.At(dot.Origin) })
+}
+
+// addReported records that a status has reported vector on the link.
+func (t *traffic) addReported(l link, vector store.VersionVector) {
+	reported := t.reported[l]
+	for _, dot := range vector {
+		if dot.Seq > reported.At(dot.Origin) {
+			reported.Set(dot.Origin, dot.Seq)
+		}
+	}
+	t.reported[l] = reported
+}
+
+// hasWrites reports whether node currently has all writes in vector.
+func (r *recorder) hasWrites(node int, vector store.VersionVector) bool {
+	return r.inspector.nodes[node].vector.Covers(vector)
 }
 
 // arrived marks a status as routine if its receiver has meanwhile got all the writes that it reports.
 func (r *recorder) arrived(s sim.Step) {
-	at := landing{from: s.Other, to: s.Machine, at: r.since(s.At)}
-	if status, ok := r.traffic.flying[at]; ok {
-		r.out.Protocol[status.index].Routine = r.inspector.nodes[s.Machine].vector.Covers(status.vector)
-		delete(r.traffic.flying, at)
+	id := arrival{link: link{from: s.Other, to: s.Machine}, at: r.since(s.At)}
+	if status, ok := r.traffic.inFlight[id]; ok {
+		r.out.Protocol[status.index].Routine = r.hasWrites(s.Machine, status.vector)
+		delete(r.traffic.inFlight, id)
 	}
 }
 
@@ -112,9 +139,13 @@ func (r *recorder) sent(s sim.Step) {
 		Lost:    s.Kind == sim.Lost,
 		Writes:  []int{},
 	}
-	m.Kind, m.Routine = r.classify(payload, &m)
+	m.Kind = r.kindOf(payload, m.From)
+	m.Routine = r.isRoutine(&m, payload)
 	if !m.Routine {
-		r.traffic.lastEvent = r.now
+		r.traffic.lastImportant = r.now
+	}
+	if status, ok := payload.(*gossip.Status); ok && !m.Lost {
+		r.traffic.addReported(m.link(), status.Vector)
 	}
 
 	entries := trace.Entries(payload)
@@ -130,54 +161,65 @@ func (r *recorder) sent(s sim.Step) {
 	m.Content = r.content(payload)
 	r.out.Messages = append(r.out.Messages, m)
 	for _, e := range entries {
-		r.explain(e.Key.Name, m.To)
+		r.recordValue(e.Key.Name, m.To)
 	}
 }
 
-// classify returns the kind of a message, and whether it is routine. It notes what a status tells its receiver.
-func (r *recorder) classify(payload gossip.Message, m *Message) (kind MessageKind, routine bool) {
+// kindOf returns the kind of a message that the given node sends.
+func (r *recorder) kindOf(payload gossip.Message, sender int) MessageKind {
 	switch p := payload.(type) {
 	case *gossip.LogBatch:
 		switch {
 		case p.Kind == gossip.PulledBatch:
-			return Resend, false
-		case string(p.Origin.Node) == r.lesson.Nodes[m.From].ID:
-			return Push, false
+			return Resend
+		case string(p.Origin.Node) == r.lesson.Nodes[sender].ID:
+			return Push
 		}
-		return Forward, false
+		return Forward
 	case *gossip.Status:
-		link := [2]int{m.From, m.To}
-		told := r.traffic.told[link]
-		news := false
-		for _, dot := range p.Vector {
-			if dot.Seq > told.At(dot.Origin) {
-				news = true
-				if !m.Lost {
-					told.Set(dot.Origin, dot.Seq)
-				}
-			}
+		if isAck(p) {
+			return Ack
 		}
-		r.traffic.told[link] = told
-		if p.Hash == 0 {
-			return Ack, !news
-		}
-		return Status, !news || r.inspector.nodes[m.To].vector.Covers(p.Vector)
+		return Status
 	case *gossip.Pull:
-		return Pull, false
+		return Pull
 	case *gossip.Comparison:
-		return Comparison, p.Step == compare.Sums && p.Depth == 0
+		return Comparison
 	case *gossip.LeaseMessage:
-		return Lease, true
+		return Lease
 	case *gossip.MembershipMessage:
-		return Membership, p.Step == membership.CheckQuorum || p.Step == membership.QuorumAck
+		return Membership
 	}
-	return Snapshot, false
+	return Snapshot
+}
+
+// isAck reports whether s only confirms log batches. Package gossip calls such a status an answer, and marks it
+// by omitting the hash; see gossip.Status.Hash.
+func isAck(s *gossip.Status) bool { return s.Hash == 0 }
+
+// isRoutine returns the value of m.Routine at the time when m is sent.
+func (r *recorder) isRoutine(m *Message, payload gossip.Message) bool {
+	switch p := payload.(type) {
+	case *gossip.Status:
+		if !r.traffic.hasNews(m.link(), p.Vector) {
+			return true
+		}
+		// The point of an ack is to tell the receiver that its own writes have arrived.
+		return !isAck(p) && r.hasWrites(m.To, p.Vector)
+	case *gossip.Comparison:
+		return p.Step == compare.Sums && p.Depth == 0 // deeper steps follow only if the replicas differ
+	case *gossip.LeaseMessage:
+		return true
+	case *gossip.MembershipMessage:
+		return p.Step == membership.CheckQuorum || p.Step == membership.QuorumAck
+	}
+	return false
 }
 
 // addProtocol records a message that carries no write, unless it is routine and nothing else happens
 // around that time.
 func (r *recorder) addProtocol(m Message, payload gossip.Message) {
-	if m.Sent < 0 || (m.Routine && !r.eventful()) {
+	if m.Sent < 0 || (m.Routine && !r.isNearEvent()) {
 		return
 	}
 	if len(r.out.Protocol) >= MaxProtocol {
@@ -188,16 +230,17 @@ func (r *recorder) addProtocol(m Message, payload gossip.Message) {
 	}
 	m.Content = r.content(payload)
 	if status, ok := payload.(*gossip.Status); ok && m.Kind == Status && !m.Routine && !m.Lost {
-		at := landing{from: m.From, to: m.To, at: m.Arrives}
-		r.traffic.flying[at] = report{index: len(r.out.Protocol), vector: status.Vector}
+		id := arrival{link: m.link(), at: m.Arrives}
+		r.traffic.inFlight[id] = pendingStatus{index: len(r.out.Protocol), vector: status.Vector}
 	}
 	r.out.Protocol = append(r.out.Protocol, m)
 }
 
-// eventful reports whether the present is within routineWindow of an event.
-func (r *recorder) eventful() bool {
+// isNearEvent reports whether the present is within routineWindow of an event: time 0, an operation, the
+// beginning or end of a fault, or a message that is not routine.
+func (r *recorder) isNearEvent() bool {
 	near := func(t time.Duration) bool { return (r.now - t).Abs() <= routineWindow }
-	if near(r.cfg.Warmup) || near(r.traffic.lastEvent) {
+	if near(r.cfg.Warmup) || near(r.traffic.lastImportant) {
 		return true
 	}
 	for _, a := range r.cfg.Script {
@@ -211,8 +254,8 @@ func (r *recorder) eventful() bool {
 // content returns the index of the contents of m. A node sends one message to several peers in a
 // row, and those share their contents.
 func (r *recorder) content(m gossip.Message) int {
-	if m != r.traffic.last {
-		r.traffic.last = m
+	if m != r.traffic.lastDecoded {
+		r.traffic.lastDecoded = m
 		r.out.Contents = append(r.out.Contents, r.decode(m))
 	}
 	return len(r.out.Contents) - 1

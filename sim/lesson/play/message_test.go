@@ -55,15 +55,24 @@ func TestALongWaitHasNoRoutineMessages(t *testing.T) {
 	between := func(from, to play.Millis) bool {
 		return slices.ContainsFunc(r.Protocol, func(m play.Message) bool { return m.Routine && from < m.Sent && m.Sent < to })
 	}
-	if between(10_000, 28_000) || !between(29_000, 30_000) || r.ProtocolEnds != nil {
-		t.Errorf("got %d messages, want routine ones around the operations only", len(r.Protocol))
+	if between(10_000, 28_000) {
+		t.Error("routine messages are recorded in the middle of the wait")
+	}
+	if !between(29_000, 30_000) {
+		t.Error("no routine message is recorded in the second before the get")
+	}
+	if r.ProtocolEnds != nil {
+		t.Errorf("the protocol ends at %v, want it to last for the whole run", *r.ProtocolEnds)
 	}
 }
 
 func TestProtocolIsBounded(t *testing.T) {
 	reads := []play.Action{{Do: "get", At: 3000, Key: "k"}, {Do: "get", At: 6000, Key: "k"}}
 	r := playIn(t, loadLesson("pass-it-on"), play.Request{Seed: 1, Actions: reads})
-	if len(r.Protocol) != play.MaxProtocol || r.ProtocolEnds == nil || *r.ProtocolEnds < r.Protocol[len(r.Protocol)-1].Sent {
-		t.Errorf("got %d messages that end at %v, want %d and an end after the last", len(r.Protocol), r.ProtocolEnds, play.MaxProtocol)
+	if len(r.Protocol) != play.MaxProtocol {
+		t.Fatalf("got %d messages, want %d", len(r.Protocol), play.MaxProtocol)
+	}
+	if last := r.Protocol[len(r.Protocol)-1]; r.ProtocolEnds == nil || *r.ProtocolEnds < last.Sent {
+		t.Errorf("the protocol ends at %v, want an end after its last message at %v", r.ProtocolEnds, last.Sent)
 	}
 }

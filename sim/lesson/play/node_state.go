@@ -157,7 +157,8 @@ func (in *inspector) Start(c sim.Cluster, stats *sim.Stats) {
 
 func (in *inspector) StepEnded(m sim.Machine, published bool) {
 	in.Observer.StepEnded(m, published)
-	in.inspect(m, published || m.Disk().Unsynced() != in.nodes[m.Index()].unsynced)
+	syncChanged := m.Disk().Unsynced() != in.nodes[m.Index()].unsynced
+	in.inspect(m, published || syncChanged)
 }
 
 func (in *inspector) Crashed(m sim.Machine) {
@@ -181,15 +182,15 @@ func (in *inspector) eventEnded() {
 	in.faulted = false
 }
 
-// inspect records what has changed on m. wrote says that its store may have changed.
-func (in *inspector) inspect(m sim.Machine, wrote bool) {
+// inspect records what has changed on m. It reads the store only if storeChanged is set.
+func (in *inspector) inspect(m sim.Machine, storeChanged bool) {
 	if in.r.now >= in.r.cfg.For {
 		return
 	}
 	out := &in.r.out.NodeStates[m.Index()]
 	last := &in.nodes[m.Index()]
 	before := len(out.Entries) + len(out.Vector)
-	if wrote {
+	if storeChanged {
 		in.readEntries(m, out, last)
 		in.readVector(m, out, last)
 	}
@@ -206,7 +207,7 @@ func (in *inspector) readEntries(m sim.Machine, out *NodeState, last *inspected)
 			next.Write = in.r.writers[e.Version]
 			next.Timestamp = in.r.timestamp(e.Version.Timestamp)
 			next.Tombstone = e.Tombstone
-			in.r.steps[next.Write].entry = e
+			in.r.results[next.Write].entry = e
 			// A sync covers all earlier commits, so an entry that was synced once stays synced.
 			next.Unsynced = last.unsynced && (!had || old.Write != next.Write || old.Unsynced)
 		}
@@ -292,9 +293,10 @@ func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, 
 	count := len(out.Readings)
 	next := Reading{At: in.r.since(in.r.now), Wall: in.r.wall(now.Wall)}
 	running := m.ReadView() != nil
-	always := dataChanged || count == 0 || running != last.running || next.jumpedSince(&out.Readings[count-1])
-	usedShare := count*len(in.nodes) >= maxHeard/len(in.nodes)
-	if !always && usedShare && next.At < out.Readings[count-1].At+sparseInterval {
+	mustRecord := dataChanged || count == 0 || running != last.running || next.jumpedSince(&out.Readings[count-1])
+	timestamps := count * len(in.nodes) // each Reading has one in Heard for every node
+	usedShare := timestamps >= maxHeard/len(in.nodes)
+	if !mustRecord && usedShare && next.At < out.Readings[count-1].At+sparseInterval {
 		if out.Sparse == nil {
 			out.Sparse = new(next.At)
 		}
@@ -313,7 +315,7 @@ func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, 
 		members = all.Members
 		staleness, current.bounded = view.Staleness(now)
 	}
-	if !always && current == last.clocks && slices.Equal(members, last.members) {
+	if !mustRecord && current == last.clocks && slices.Equal(members, last.members) {
 		return
 	}
 
@@ -391,7 +393,7 @@ func (in *inspector) addBookmark(person int, b store.Bookmark) {
 func (in *inspector) finish() {
 	convert := func(write *int) {
 		if *write >= 0 {
-			*write = in.r.steps[*write].index
+			*write = in.r.results[*write].index
 		}
 	}
 	for _, out := range in.r.out.NodeStates {

@@ -1,7 +1,9 @@
 package play_test
 
 import (
+	"maps"
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -30,12 +32,14 @@ func entryAt(r *play.Recording, node int, key string, at play.Millis) (last play
 	return last
 }
 
-// vectorAt returns the sequence numbers in the version vector of node, by node and incarnation.
-func vectorAt(r *play.Recording, node int, at play.Millis) map[[2]int]uint64 {
-	vector := map[[2]int]uint64{}
+type origin struct{ node, incarnation int }
+
+// vectorAt returns the version vector of node.
+func vectorAt(r *play.Recording, node int, at play.Millis) map[origin]uint64 {
+	vector := map[origin]uint64{}
 	for _, d := range r.NodeStates[node].Vector {
 		if d.At <= at {
-			vector[[2]int{d.Node, d.Incarnation}] = d.Seq
+			vector[origin{node: d.Node, incarnation: d.Incarnation}] = d.Seq
 		}
 	}
 	return vector
@@ -59,14 +63,21 @@ func TestHybridClockOutlastsAWallClockThatJumpsBack(t *testing.T) {
 		play.Action{Do: "put", At: 501, Node: tokyo, Key: "k", Value: "x"},
 	)
 	before, after := readingAt(r, tokyo, 499), readingAt(r, tokyo, 500)
-	if jump := after.Wall - after.At - (before.Wall - before.At); after.At != 500 || math.Abs(float64(jump+200)) > 1 {
-		t.Errorf("the wall clock jumps by %v at %v, want -200 ms at 500 ms", jump, after.At)
+	if after.At != 500 {
+		t.Errorf("the latest reading is from %v, want one at the step of the clock", after.At)
 	}
+	offset := func(r play.Reading) play.Millis { return r.Wall - r.At }
+	if jump := offset(after) - offset(before); math.Abs(float64(jump+200)) > 1 {
+		t.Errorf("the wall clock jumps by %v, want -200 ms", jump)
+	}
+
 	e := entryAt(r, tokyo, "k", 600)
 	now := readingAt(r, tokyo, e.At)
-	if e.Timestamp.Wall <= now.Wall || e.Timestamp.Logical == 0 || now.Hybrid.Wall < e.Timestamp.Wall {
-		t.Errorf("the entry is %+v at the wall clock %v and the hybrid clock %+v, want a timestamp between the two",
-			e, now.Wall, now.Hybrid)
+	if e.Timestamp.Wall <= now.Wall || e.Timestamp.Logical == 0 {
+		t.Errorf("the write has the timestamp %v, want a counter and a time ahead of the wall clock, %v", e.Timestamp, now.Wall)
+	}
+	if now.Hybrid.Wall < e.Timestamp.Wall {
+		t.Errorf("the hybrid clock is at %v, behind the write at %v", now.Hybrid, e.Timestamp)
 	}
 }
 
@@ -75,10 +86,12 @@ func TestRestartBeginsAnIncarnation(t *testing.T) {
 		play.Action{Do: "proc.crash", At: 500, For: new(play.Millis(100))},
 		play.Action{Do: "put", At: 4000, Key: "k", Value: "x"},
 	)
-	if got := vectorAt(r, tokyo, r.Duration); len(got) != 2 || got[[2]int{virginia, 0}] != 2 || got[[2]int{virginia, 1}] != 1 {
-		t.Errorf("the vector is %v, want 2 writes of Virginia's first incarnation and 1 of its second", got)
+	want := map[origin]uint64{{node: virginia, incarnation: 0}: 2, {node: virginia, incarnation: 1}: 1}
+	if got := vectorAt(r, tokyo, r.Duration); !maps.Equal(got, want) {
+		t.Errorf("the vector is %v, want %v", got, want)
 	}
-	if got := readingAt(r, virginia, 550); got.Hybrid != nil || got.Staleness != nil || got.Heard != nil {
+	got := readingAt(r, virginia, 550)
+	if !reflect.DeepEqual(got, play.Reading{At: got.At, Wall: got.Wall}) {
 		t.Errorf("without power, Virginia has %+v, want only a wall clock", got)
 	}
 }
@@ -87,23 +100,31 @@ func TestStalenessFollowsTheSilentNode(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "net.isolate", At: 500, Node: tokyo})
 	got := readingAt(r, virginia, 3000)
 	silent := got.Wall - *got.Heard[tokyo]
-	if silent < 2000 || got.Wall-*got.Heard[frankfurt] > 1000 || math.Abs(float64(*got.Staleness-silent-500)) > 1 {
-		t.Errorf("at %v, Virginia has heard from Frankfurt up to %v and from Tokyo up to %v, and is %v stale; "+
-			"want the age of Tokyo's silence plus 500 ms",
-			got.Wall, *got.Heard[frankfurt], *got.Heard[tokyo], *got.Staleness)
+	if silent < 2000 {
+		t.Errorf("Virginia's news of Tokyo is %v old, want at least 2 s", silent)
+	}
+	if age := got.Wall - *got.Heard[frankfurt]; age > 1000 {
+		t.Errorf("Virginia's news of Frankfurt is %v old, want at most 1 s", age)
+	}
+	const maxSkew = 500
+	if math.Abs(float64(*got.Staleness-silent-maxSkew)) > 1 {
+		t.Errorf("Virginia is %v stale, want Tokyo's silence of %v plus the maximum skew", *got.Staleness, silent)
 	}
 }
 
 func TestCrashLosesTheUnsyncedEntry(t *testing.T) {
 	r := playIn(t, loadLesson("the-receipt"), play.Request{Seed: 1})
 	crash := r.Faults[slices.IndexFunc(r.Faults, func(f play.Fault) bool { return f.Do == "proc.crash" })].At
-	if e := entryAt(r, virginia, "bill", crash-0.001); r.Operations[e.Write].Value != "paid" || !e.Unsynced {
+	justBefore := crash - 0.001
+	if e := entryAt(r, virginia, "bill", justBefore); r.Operations[e.Write].Value != "paid" || !e.Unsynced {
 		t.Errorf("before the crash Virginia has %+v, want the unsynced write", e)
 	}
 	if e := entryAt(r, virginia, "bill", crash); r.Operations[e.Write].Value != "unpaid" || e.Unsynced {
 		t.Errorf("after the crash Virginia has %+v, want the older, synced write", e)
 	}
-	if before, after := vectorAt(r, virginia, crash-0.001), vectorAt(r, virginia, crash); before[[2]int{}] != 2 || after[[2]int{}] != 1 {
+	first := origin{node: virginia}
+	before, after := vectorAt(r, virginia, justBefore), vectorAt(r, virginia, crash)
+	if before[first] != 2 || after[first] != 1 {
 		t.Errorf("the vector goes from %v to %v, want 2 and then 1", before, after)
 	}
 }
@@ -124,9 +145,11 @@ func TestTombstoneStaysUntilItIsStable(t *testing.T) {
 		t.Errorf("in the end Tokyo has %+v, want no entry once the tombstone is stable", gone)
 	}
 	v := valueAt(r, tokyo, r.Duration)
-	blamesCollection := strings.HasSuffix(v.Why, "Tokyo has removed its tombstone.") && !strings.Contains(v.Why, "power")
-	if v.At != gone.At || v.Stale || !blamesCollection {
-		t.Errorf("Tokyo shows %+v, want the collection of the tombstone as the reason", v)
+	if v.At != gone.At || v.Stale {
+		t.Errorf("Tokyo shows %+v, want a value that is up to date since the collection at %v", v, gone.At)
+	}
+	if !strings.HasSuffix(v.Why, "Tokyo has removed its tombstone.") || strings.Contains(v.Why, "power") {
+		t.Errorf("the reason is %q, want the collection of the tombstone and no power failure", v.Why)
 	}
 }
 
@@ -137,8 +160,11 @@ func TestCacheKeepsNotFoundUntilALocalWrite(t *testing.T) {
 	if len(cache) != 2 || len(r.NodeStates[virginia].Cache) != 0 {
 		t.Fatalf("the caches are %+v and %+v, want two changes in Tokyo and none in Virginia", cache, r.NodeStates[virginia].Cache)
 	}
-	if c := cache[0]; c.At != r.Operations[0].Returned || c.Write != -1 || (c.Until-c.At).String() != "60.0 s" {
-		t.Errorf("the read caches %+v, want “not found” for a minute", c)
+	if c := cache[0]; c.At != r.Operations[0].Returned || c.Write != -1 {
+		t.Errorf("the read caches %+v, want “not found” from its response on", c)
+	}
+	if lasts := cache[0].Until - cache[0].At; lasts.String() != "60.0 s" {
+		t.Errorf("the response is cached for %v, want a minute", lasts)
 	}
 	if c := cache[1]; c.At < 1500 || c.Until != c.At {
 		t.Errorf("the write leaves %+v, want it to drop the cached response", c)
@@ -153,26 +179,42 @@ func TestBookmarkNamesWhatAPersonHasSeen(t *testing.T) {
 	if len(r.Bookmarks) != 1 {
 		t.Fatalf("got the bookmarks %+v, want one", r.Bookmarks)
 	}
-	if b := r.Bookmarks[0]; b.At != 900 || b.Person != 1 || len(b.Writes) != 1 || r.Operations[b.Writes[0]].Value != "new" {
+	b := r.Bookmarks[0]
+	if b.At != 900 || b.Person != 1 {
+		t.Errorf("person %d gets the bookmark at %v, want the reader at the time of the read", b.Person, b.At)
+	}
+	if len(b.Writes) != 1 || r.Operations[b.Writes[0]].Value != "new" {
 		t.Fatalf("got the bookmark %+v, want one that names the write which the person has read", b)
 	}
-	if d := r.Bookmarks[0].Dots[0]; d.Node != virginia || d.Seq != 2 {
+	if d := b.Dots[0]; d.Node != virginia || d.Seq != 2 {
 		t.Errorf("the dot is %+v, want Virginia's second write", d)
 	}
 }
 
 func TestReadingsOfALongRunAreBounded(t *testing.T) {
 	const share = 12_000 / 3 / 3 // maxHeard, shared by three nodes whose readings have three timestamps each
+	const sparseInterval = 250
 	r := mustPlay(t, play.Action{Do: "put", At: play.MaxTime, For: new(play.MaxTime), Key: "k", Value: "x"})
 	for node, state := range r.NodeStates {
-		if most := share + int(r.Duration/250) + 2; state.Sparse == nil || len(state.Readings) <= share || len(state.Readings) > most {
-			t.Errorf("node %d has %d readings, want %d to %d", node, len(state.Readings), share+1, most)
+		if state.Sparse == nil {
+			t.Errorf("node %d is not marked as sparse", node)
+		}
+		most := share + int(r.Duration/sparseInterval) + 2
+		if n := len(state.Readings); n <= share || n > most {
+			t.Errorf("node %d has %d readings, want %d to %d", node, n, share+1, most)
 		}
 		if e := entryAt(r, node, "k", r.Duration); readingAt(r, node, e.At).Hybrid.Wall < e.Timestamp.Wall {
 			t.Errorf("the clock of node %d is behind its entry %+v", node, e)
 		}
 	}
-	if state := mustPlay(t).NodeStates[tokyo]; state.Sparse != nil || state.Readings[0].At >= 0 || state.Readings[1].At < 0 {
-		t.Errorf("a short run has %+v, want every reading, and only one before time 0", state)
+}
+
+func TestShortRunHasEveryReading(t *testing.T) {
+	state := mustPlay(t).NodeStates[tokyo]
+	if state.Sparse != nil {
+		t.Errorf("the readings are sparse from %v on", *state.Sparse)
+	}
+	if first, second := state.Readings[0].At, state.Readings[1].At; first >= 0 || second < 0 {
+		t.Errorf("the first readings are at %v and %v, want exactly one before time 0", first, second)
 	}
 }

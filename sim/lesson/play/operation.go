@@ -49,15 +49,15 @@ const succeeded = "ok"
 // longWait is the shortest wait that a text mentions. Nearly every write waits a little for the disk.
 const longWait Millis = 5
 
-// A step is the result of one action in the script.
-type step struct {
+// An actionResult is what became of one action in the script.
+type actionResult struct {
 	records   []consistency.Op // one per key, or nil if the operation never finished
 	why       []string         // for each key read, why it had that value
 	lost      bool             // the read returned a write that overwrote a concurrent one
 	origin    int              // the node that accepted a write
 	entry     *store.Entry     // the entry of a write, once a node has stored it
 	accepted  Millis           // when the origin gave the write its timestamp
-	conflicts int              // how many the nodes had reported when the operation ended
+	conflicts int              // the length of recorder.conflicts when the operation ended
 	setUp     bool             // the write came before time 0, so the learner has not seen it
 	index     int              // the index in Recording.Operations
 }
@@ -110,9 +110,9 @@ func quote(value string) string {
 
 // record notes the result of an operation for one key, and the explanation of a read.
 func (r *recorder) record(o consistency.Op) {
-	s := &r.steps[o.Ordinal]
-	s.records = append(s.records, o)
-	s.conflicts = len(r.conflicts)
+	result := &r.results[o.Ordinal]
+	result.records = append(result.records, o)
+	result.conflicts = len(r.conflicts)
 	if o.Kind.IsWrite() || o.Outcome != consistency.OK || o.Omitted {
 		return
 	}
@@ -120,28 +120,28 @@ func (r *recorder) record(o consistency.Op) {
 	for _, conflict := range slices.Backward(r.conflicts) {
 		if conflict.Winner == o.Version {
 			// Not every node notices a conflict, so the explanation of its value may not mention it.
-			s.lost = true
+			result.lost = true
 			if !conflictShown {
 				why += r.whyWon(conflict)
 			}
 			break
 		}
 	}
-	s.why = append(s.why, why)
+	result.why = append(result.why, why)
 }
 
 // whyShown explains the result of a read, and reports whether the explanation mentions a conflict.
 func (r *recorder) whyShown(o consistency.Op) (why string, conflictShown bool) {
-	copies := r.copies[o.Key]
+	replicas := r.replicas[o.Key]
 	here := r.name(int(o.Node))
-	if copies == nil || copies[o.Node].why == "" {
-		return r.source(o.Key, &replica{}, int(o.Node)), false
+	if replicas == nil || replicas[o.Node].why == "" {
+		return r.whyPresent(o.Key, &replica{}, int(o.Node)), false
 	}
-	c := copies[o.Node]
+	state := replicas[o.Node]
 	var reason string
 	switch {
-	case c.version == o.Version || r.cfg.Profile == profile.Fast:
-		return c.why, c.conflictShown
+	case state.version == o.Version || r.cfg.Profile == profile.Fast:
+		return state.why, state.conflictShown
 	case r.cacheStatus == "MISS":
 		reason = "a write from elsewhere can take a few seconds to show"
 	case r.cacheStatus == "HIT":
@@ -151,29 +151,30 @@ func (r *recorder) whyShown(o consistency.Op) (why string, conflictShown bool) {
 	default:
 		reason = "its lists lag behind for up to a minute"
 	}
-	return fmt.Sprintf("%s already has %s, but %s.", here, r.mention(r.writers[c.version]), reason), false
+	return fmt.Sprintf("%s already has %s, but %s.", here, r.mention(r.writers[state.version]), reason), false
 }
 
 // listOperations adds the operations that have ended to the recording, in the order in which they began.
 func (r *recorder) listOperations() {
-	var ended []*step
-	for i := range r.steps {
-		if r.steps[i].records != nil {
-			ended = append(ended, &r.steps[i])
+	var ended []*actionResult
+	for i := range r.results {
+		if r.results[i].records != nil {
+			ended = append(ended, &r.results[i])
 		}
 	}
 	sort.SliceStable(ended, func(i, j int) bool { return ended[i].records[0].Invoked < ended[j].records[0].Invoked })
-	for i, s := range ended {
-		s.index = i
-		r.out.Operations = append(r.out.Operations, r.operation(s))
+	for i, result := range ended {
+		result.index = i
+		r.out.Operations = append(r.out.Operations, r.operation(result))
 	}
 }
 
-// operation describes a step that has ended.
-func (r *recorder) operation(s *step) Operation {
-	first := s.records[0]
+// operation describes an action that has ended.
+func (r *recorder) operation(result *actionResult) Operation {
+	first := result.records[0]
 	ordinal := int(first.Ordinal)
 	a := &r.cfg.Script[ordinal]
+	outcomes := [...]string{consistency.OK: succeeded, consistency.Fail: "failed", consistency.Info: "unknown"}
 	op := Operation{
 		Do:       a.Operation,
 		Person:   a.Session,
@@ -181,36 +182,36 @@ func (r *recorder) operation(s *step) Operation {
 		Key:      a.Key,
 		Invoked:  r.since(first.Invoked),
 		Returned: r.since(first.Returned),
-		Outcome:  [...]string{consistency.OK: succeeded, consistency.Fail: "failed", consistency.Info: "unknown"}[first.Outcome],
+		Outcome:  outcomes[first.Outcome],
 		Value:    r.value(ordinal),
 	}
 
 	asks := fmt.Sprintf("%s %s in %s", r.person(ordinal), does(a), r.name(op.Node))
 	waited := op.Returned - op.Invoked
-	var result string
+	var phrase string
 	switch {
 	case first.Outcome == consistency.Info:
-		result = "gets no response"
+		phrase = "gets no response"
 		op.Why = "No acknowledgement came within 2 s. The write may still take effect."
 	case first.Outcome == consistency.Fail:
-		result = "gets an error"
+		phrase = "gets an error"
 		op.Why = r.name(op.Node) + " " + whyRefused(first.Refusal)
 	case a.Operation.IsWrite():
-		result = "gets the acknowledgement"
+		phrase = "gets the acknowledgement"
 		op.Why = fmt.Sprintf("%s acknowledged the write after %v. %s", r.name(op.Node), waited, whyAcknowledged(a.Ack()))
 	default:
-		result = r.describeRead(&op, s)
+		phrase = r.describeRead(&op, result)
 	}
 
 	switch {
 	case waited >= longWait:
-		op.Text = fmt.Sprintf("%s, waits %v and %s.", asks, waited, result)
+		op.Text = fmt.Sprintf("%s, waits %v and %s.", asks, waited, phrase)
 		op.Begins = asks + " and waits."
-		op.Ends = fmt.Sprintf("%s %s after %v.", r.person(ordinal), result, waited)
+		op.Ends = fmt.Sprintf("%s %s after %v.", r.person(ordinal), phrase, waited)
 	case a.Operation.IsWrite() && first.Outcome == consistency.OK:
 		op.Text = asks + "."
 	default:
-		op.Text = asks + " and " + result + "."
+		op.Text = asks + " and " + phrase + "."
 	}
 	return op
 }
@@ -229,10 +230,10 @@ func does(a *sim.Action) string {
 }
 
 // describeRead fills in the result of a successful read, and returns it as a verb phrase.
-func (r *recorder) describeRead(op *Operation, s *step) (result string) {
+func (r *recorder) describeRead(op *Operation, result *actionResult) (phrase string) {
 	var values, entries []string
 	var listed []KeyValue
-	for _, o := range s.records {
+	for _, o := range result.records {
 		if o.Live() {
 			value := r.value(r.writers[o.Version])
 			values = append(values, value)
@@ -242,8 +243,8 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 		op.Stale = op.Stale || r.isStale(o)
 	}
 	op.Value = strings.Join(values, ", ")
-	op.Why = strings.Join(s.why, " ")
-	op.Lost = s.lost
+	op.Why = strings.Join(result.why, " ")
+	op.Lost = result.lost
 	if op.Returned > op.Invoked {
 		op.Why = fmt.Sprintf("The read waited %v for %s to catch up. %s", op.Returned-op.Invoked, r.name(op.Node), op.Why)
 	}
@@ -258,8 +259,8 @@ func (r *recorder) describeRead(op *Operation, s *step) (result string) {
 func (r *recorder) isStale(read consistency.Op) bool {
 	shown := read.Version
 	var newest store.Version
-	for _, s := range r.steps {
-		for _, o := range s.records {
+	for _, result := range r.results {
+		for _, o := range result.records {
 			if o.Key != read.Key {
 				continue
 			}
@@ -316,11 +317,11 @@ func (r *recorder) costs() []Cost {
 	write := Cost{ID: "write", Label: "Slowest write", Unit: "ms"}
 	read := Cost{ID: "read", Label: "Slowest read", Unit: "ms"}
 	var failed, keysRead int
-	for _, s := range r.steps {
-		if s.records == nil || r.out.Operations[s.index].Invoked < 0 {
+	for _, result := range r.results {
+		if result.records == nil || r.out.Operations[result.index].Invoked < 0 {
 			continue
 		}
-		op := r.out.Operations[s.index]
+		op := r.out.Operations[result.index]
 		slowest := &read
 		if op.Do.IsWrite() {
 			slowest = &write
@@ -332,7 +333,7 @@ func (r *recorder) costs() []Cost {
 		if op.Outcome != succeeded {
 			failed++
 		}
-		keysRead += len(s.why)
+		keysRead += len(result.why)
 	}
 	return []Cost{
 		write, read,

@@ -73,11 +73,11 @@ func (l *Lesson) Play(q Request) (*Recording, error) {
 		lesson:   l,
 		scripted: len(s.Config.Script),
 		cfg:      cfg,
-		steps:    make([]step, len(cfg.Script)),
+		results:  make([]actionResult, len(cfg.Script)),
 		writers:  map[store.Version]int{},
-		copies:   map[string][]replica{},
+		replicas: map[string][]replica{},
 		routes:   map[route][]int{},
-		traffic:  traffic{told: map[[2]int]store.VersionVector{}, flying: map[landing]report{}},
+		traffic:  traffic{reported: map[link]store.VersionVector{}, inFlight: map[arrival]pendingStatus{}},
 		// The lists are not nil, because the web UI needs arrays in the JSON.
 		out: Recording{
 			Operations: []Operation{},
@@ -115,10 +115,10 @@ type recorder struct {
 
 	inspector *inspector
 
-	steps       []step                // indexed by ordinal
+	results     []actionResult        // indexed by ordinal
 	writers     map[store.Version]int // the ordinal of the write that created each version
 	keys        []store.Key           // the keys that have been written
-	copies      map[string][]replica  // indexed by key and node
+	replicas    map[string][]replica  // indexed by key and node
 	routes      map[route][]int       // the messages that carried each write to each node
 	traffic     traffic
 	conflicts   []node.ConflictResolved
@@ -143,20 +143,20 @@ func (r *recorder) trace(s sim.Step) {
 	}
 	if e, ok := s.Payload.(node.ConflictResolved); ok {
 		r.conflicts = append(r.conflicts, e)
-		r.copies[e.Key.Name][s.Machine].beaten = e
+		r.replicas[e.Key.Name][s.Machine].lastConflict = e
 	}
 }
 
 func (r *recorder) WriteAccepted(m sim.Machine, w *sim.ClientWrite, covered store.VersionVector) {
 	r.Observer.WriteAccepted(m, w, covered)
 	r.writers[w.Version] = int(w.ID.Ordinal)
-	s := &r.steps[w.ID.Ordinal]
-	s.origin = m.Index()
-	s.accepted = r.since(r.now)
-	s.setUp = r.now < r.cfg.Warmup
+	result := &r.results[w.ID.Ordinal]
+	result.origin = m.Index()
+	result.accepted = r.since(r.now)
+	result.setUp = r.now < r.cfg.Warmup
 	if !slices.Contains(r.keys, w.Key) {
 		r.keys = append(r.keys, w.Key)
-		r.copies[w.Key.Name] = make([]replica, len(r.lesson.Nodes))
+		r.replicas[w.Key.Name] = make([]replica, len(r.lesson.Nodes))
 	}
 }
 
@@ -182,12 +182,12 @@ func (r *recorder) finish(world *engine.World) {
 	r.inspector.finish()
 	for _, m := range r.out.Messages {
 		for i, ordinal := range m.Writes {
-			m.Writes[i] = r.steps[ordinal].index
+			m.Writes[i] = r.results[ordinal].index
 		}
 	}
 	for i, v := range r.out.Values {
 		if v.Write >= 0 {
-			r.out.Values[i].Write = r.steps[v.Write].index
+			r.out.Values[i].Write = r.results[v.Write].index
 		}
 	}
 

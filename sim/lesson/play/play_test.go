@@ -59,9 +59,13 @@ func TestHoldAndDropOneMessage(t *testing.T) {
 	m := calm.Messages[i]
 	a := play.Action{Do: "hold", At: m.Sent, Node: m.From, To: &m.To, For: new(play.Millis(50))}
 	held := mustPlay(t, a)
-	if late := held.Messages[i].Arrives - m.Arrives; late.String() != "50 ms" || !reflect.DeepEqual(held.Faults[0].Action, a) {
-		t.Errorf("the message is %v late because of %+v, want 50 ms because of %+v", late, held.Faults, a)
+	if late := held.Messages[i].Arrives - m.Arrives; late.String() != "50 ms" {
+		t.Errorf("the held message is %v late, want 50 ms", late)
 	}
+	if got := held.Faults[0].Action; !reflect.DeepEqual(got, a) {
+		t.Errorf("the recording has the fault %+v, want %+v", got, a)
+	}
+
 	a.Do = "drop"
 	dropped := mustPlay(t, a)
 	for j, m := range dropped.Messages {
@@ -78,9 +82,14 @@ func TestWhyFollowsADetour(t *testing.T) {
 		t.Errorf("at first Tokyo has %+v, want the stale value with the reason %q", v, why)
 	}
 	v := valueAt(r, tokyo, r.Duration)
-	viaFrankfurt := len(v.Path) == 2 && r.Messages[v.Path[0]].To == frankfurt && strings.HasSuffix(v.Why, "by way of Frankfurt.")
-	if v.Stale || r.Operations[v.Write].Value != "new" || !viaFrankfurt {
-		t.Errorf("in the end Tokyo has %+v, want the new value by way of Frankfurt", v)
+	if v.Stale || r.Operations[v.Write].Value != "new" {
+		t.Errorf("in the end Tokyo has %+v, want the new value", v)
+	}
+	if len(v.Path) != 2 || r.Messages[v.Path[0]].To != frankfurt {
+		t.Errorf("the value came with the messages %v, want two, of which the first goes to Frankfurt", v.Path)
+	}
+	if !strings.HasSuffix(v.Why, "by way of Frankfurt.") {
+		t.Errorf("the reason is %q, want it to name Frankfurt", v.Why)
 	}
 }
 
@@ -102,8 +111,11 @@ func TestVerdictNamesBothReads(t *testing.T) {
 		named := r.Verdict.Operations
 		first := r.Operations[named[len(named)-2]]
 		second := r.Operations[named[len(named)-1]]
-		if first.Do != consistency.Get || second.Do != consistency.Get || first.Person != second.Person || first.Value <= second.Value {
-			t.Errorf("%q names %q and %q, want two reads that go back", r.Verdict.Text, first.Text, second.Text)
+		if first.Do != consistency.Get || second.Do != consistency.Get {
+			t.Errorf("%q names %q and %q, want two reads", r.Verdict.Text, first.Text, second.Text)
+		}
+		if first.Person != second.Person || first.Value <= second.Value {
+			t.Errorf("%q names %q and %q, want one person who goes back in time", r.Verdict.Text, first.Text, second.Text)
 		}
 		return
 	}
@@ -113,8 +125,11 @@ func TestVerdictNamesBothReads(t *testing.T) {
 func TestListMissesAKey(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "put", At: 500, Key: "b", Value: "x"}, play.Action{Do: "list", At: 540, Node: tokyo, Key: "a"})
 	const want = "Ann lists the keys starting at “a” in Tokyo and finds page = “new”. But Ann wrote b = “x”"
-	if b := r.Breach("read_your_writes"); b == nil || !strings.HasPrefix(b.Text, want) || !r.Operations[3].Stale {
-		t.Errorf("the breach is %+v, and the list %+v; want a stale list and %q", b, r.Operations[3], want)
+	if b := r.Breach("read_your_writes"); b == nil || !strings.HasPrefix(b.Text, want) {
+		t.Errorf("the breach is %+v, want %q", b, want)
+	}
+	if list := r.Operations[3]; !list.Stale {
+		t.Errorf("the list is %+v, want it to be stale", list)
 	}
 }
 
@@ -151,16 +166,25 @@ func TestPeopleAskOneThingAtATime(t *testing.T) {
 	r := mustPlay(t, play.Action{Do: "proc.crash", At: 400, Node: tokyo},
 		play.Action{Do: "put", At: 500, Key: "k", Value: "x", Model: sim.WriteAll}, play.Action{Do: "get", At: 600, Key: "k"})
 	put, get := r.Operations[2], r.Operations[3]
-	if put.Outcome != "unknown" || put.Returned != 2500 || get.Invoked != 2500.001 || get.Value != "x" {
-		t.Errorf("got %+v and %+v, want the get to begin when the put has timed out", put, get)
+	if put.Outcome != "unknown" || put.Returned != 2500 {
+		t.Errorf("the put is %+v, want a timeout after 2 s", put)
+	}
+	if get.Invoked != 2500.001 {
+		t.Errorf("the get begins at %g ms, want a microsecond after the timeout", get.Invoked)
+	}
+	if get.Value != "x" {
+		t.Errorf("the get returns %q, want the value of the put", get.Value)
 	}
 }
 
 func TestCutsAroundANodeAreOneFault(t *testing.T) {
 	const text, ends = "Frankfurt is partitioned from the other nodes.", "Frankfurt can reach the others again."
 	got := playIn(t, loadLesson("the-broken-cable"), play.Request{}).Faults
-	if len(got) != 1 || got[0].Text != text || got[0].Ends != ends {
-		t.Errorf("got the faults %+v, want one that isolates Frankfurt", got)
+	if len(got) != 1 {
+		t.Fatalf("got the faults %+v, want one", got)
+	}
+	if got[0].Text != text || got[0].Ends != ends {
+		t.Errorf("the fault is narrated as %q and %q, want %q and %q", got[0].Text, got[0].Ends, text, ends)
 	}
 }
 
@@ -178,13 +202,24 @@ func TestTextOfTheLastOperation(t *testing.T) {
 }
 
 func TestReadOfAConflictNamesTheTimestamps(t *testing.T) {
-	// In each pair of settings, the first loses an update and the second does not.
-	for id, first := range map[string]int{"the-like-button": 0, "two-clocks": 2} {
-		for i, s := range loadLesson(id).Settings[first : first+2] {
-			ops := playIn(t, loadLesson(id), play.Request{Seed: 1, Setting: s.ID}).Operations
-			if op := ops[len(ops)-1]; op.Lost != (i == 0) || op.Lost != (strings.Count(op.Why, " stamped ") == 2) {
-				t.Errorf("%s with %s ends with %+v, want both timestamps only if an update is lost", id, s.ID, op)
-			}
+	for _, tt := range []struct {
+		lesson  string
+		setting int
+		lost    bool
+	}{
+		{lesson: "the-like-button", setting: 0, lost: true},
+		{lesson: "the-like-button", setting: 1, lost: false},
+		{lesson: "two-clocks", setting: 2, lost: true},
+		{lesson: "two-clocks", setting: 3, lost: false},
+	} {
+		l := loadLesson(tt.lesson)
+		r := playIn(t, l, play.Request{Seed: 1, Setting: l.Settings[tt.setting].ID})
+		read := r.Operations[len(r.Operations)-1]
+		if read.Lost != tt.lost {
+			t.Errorf("%s: Lost is %t, want %t", r.Commands.Native, read.Lost, tt.lost)
+		}
+		if namesBoth := strings.Count(read.Why, " stamped ") == 2; namesBoth != tt.lost {
+			t.Errorf("%s: the reason is %q, want both timestamps only if an update is lost", r.Commands.Native, read.Why)
 		}
 	}
 }

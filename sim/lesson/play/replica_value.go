@@ -27,10 +27,10 @@ type ReplicaValue struct {
 // A replica is the state of one key on one node.
 type replica struct {
 	version       store.Version
-	path          []int
+	path          []int                 // the messages that carried that version here
 	rolledBack    store.Version         // the newer version that a crash lost, if any
 	collected     bool                  // version is a deletion whose tombstone the node has collected
-	beaten        node.ConflictResolved // the last conflict that the node reported for this key
+	lastConflict  node.ConflictResolved // the last conflict that the node reported for this key
 	why           string                // the explanation last shown for this key on this node
 	conflictShown bool                  // that explanation mentions the conflict
 }
@@ -38,17 +38,17 @@ type replica struct {
 func (r *recorder) StepEnded(m sim.Machine, published bool) {
 	r.Observer.StepEnded(m, published)
 	if published {
-		r.look(m, m.ReadView().Entries.Get)
+		r.noteChanges(m, m.ReadView().Entries.Get)
 	}
 }
 
 func (r *recorder) Crashed(m sim.Machine) {
 	r.Observer.Crashed(m)
-	r.look(m, m.Disk().Get)
+	r.noteChanges(m, m.Disk().Get)
 }
 
-// look records the changes of m's values, which it reads with get.
-func (r *recorder) look(m sim.Machine, get func(store.Key) (*store.Entry, error)) {
+// noteChanges records the changes of m's values, which it reads with get.
+func (r *recorder) noteChanges(m sim.Machine, get func(store.Key) (*store.Entry, error)) {
 	if r.now >= r.cfg.For {
 		return
 	}
@@ -57,13 +57,13 @@ func (r *recorder) look(m sim.Machine, get func(store.Key) (*store.Entry, error)
 		if e, err := get(key); err == nil {
 			held = e.Version
 		}
-		c := &r.copies[key.Name][m.Index()]
-		collected := held == store.Version{} && r.isCollected(c.version, m)
-		if held != c.version && !collected {
+		state := &r.replicas[key.Name][m.Index()]
+		collected := held == store.Version{} && r.isCollected(state.version, m)
+		if held != state.version && !collected {
 			r.replace(key.Name, m.Index(), held)
-		} else if c.beaten.Key == key || collected != c.collected {
-			c.collected = collected
-			r.explain(key.Name, m.Index())
+		} else if state.lastConflict.Key == key || collected != state.collected {
+			state.collected = collected
+			r.recordValue(key.Name, m.Index())
 		}
 	}
 }
@@ -78,31 +78,31 @@ func (r *recorder) isCollected(v store.Version, m sim.Machine) bool {
 	if view := m.ReadView(); view != nil && v.Timestamp.Compare(view.Stable) <= 0 {
 		return true
 	}
-	return r.copies[r.cfg.Script[ordinal].Key][m.Index()].collected
+	return r.replicas[r.cfg.Script[ordinal].Key][m.Index()].collected
 }
 
-// replace records that a node now has the version v of key.
-func (r *recorder) replace(key string, at int, v store.Version) {
-	c := &r.copies[key][at]
-	next := replica{version: v, path: r.path(route{version: v, to: at}, r.since(r.now)), beaten: c.beaten}
-	if v.Compare(c.version) < 0 {
-		next.rolledBack = c.version
+// replace records that node now has the version v of key.
+func (r *recorder) replace(key string, node int, v store.Version) {
+	state := &r.replicas[key][node]
+	next := replica{version: v, path: r.path(route{version: v, to: node}, r.since(r.now)), lastConflict: state.lastConflict}
+	if v.Compare(state.version) < 0 {
+		next.rolledBack = state.version
 	}
 	newest := r.newest(key)
-	*c = next
+	*state = next
 	if r.newest(key) == newest {
-		r.explain(key, at) // the other nodes lack the same version as before
+		r.recordValue(key, node) // the other nodes lack the same version as before
 		return
 	}
-	for n := range r.copies[key] {
-		r.explain(key, n)
+	for n := range r.replicas[key] {
+		r.recordValue(key, n)
 	}
 }
 
 // newest returns the highest version of key that any node has.
 func (r *recorder) newest(key string) (v store.Version) {
-	for i := range r.copies[key] {
-		if other := r.copies[key][i].version; other.Compare(v) > 0 {
+	for i := range r.replicas[key] {
+		if other := r.replicas[key][i].version; other.Compare(v) > 0 {
 			v = other
 		}
 	}
@@ -117,39 +117,46 @@ func (r *recorder) path(way route, by Millis) []int {
 			last = i
 		}
 	}
-	if last < 0 || r.steps[r.writers[way.version]].origin == way.to {
+	if last < 0 || r.results[r.writers[way.version]].origin == way.to {
 		return nil
 	}
 	m := r.out.Messages[last]
 	return append(r.path(route{version: way.version, to: m.From}, m.Sent), last)
 }
 
-// explain records the node's value for key, if that value or the reason for it has changed.
-func (r *recorder) explain(key string, at int) {
-	c := &r.copies[key][at]
-	shown := ReplicaValue{At: r.since(r.now), Node: at, Key: key, Write: -1, Why: r.source(key, c, at), Path: append([]int{}, c.path...)}
-	if ordinal, written := r.writers[c.version]; written {
+// recordValue records the node's value for key, if that value or the reason for it has changed.
+func (r *recorder) recordValue(key string, node int) {
+	state := &r.replicas[key][node]
+	shown := ReplicaValue{
+		At:    r.since(r.now),
+		Node:  node,
+		Key:   key,
+		Write: -1,
+		Why:   r.whyPresent(key, state, node),
+		Path:  append([]int{}, state.path...),
+	}
+	if ordinal, written := r.writers[state.version]; written {
 		shown.Write = ordinal
 		shown.Value = r.value(ordinal)
 	}
-	if _, ok := r.writers[c.rolledBack]; ok {
-		shown.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.mention(r.writers[c.rolledBack]), shown.Why)
+	if lost, ok := r.writers[state.rolledBack]; ok {
+		shown.Why = fmt.Sprintf("The power failed before %s was on the disk. %s", r.mention(lost), shown.Why)
 	}
-	if c.collected {
+	if state.collected {
 		shown.Collected = true
-		shown.Why += fmt.Sprintf(" Every node has the deletion, so %s has removed its tombstone.", r.name(at))
+		shown.Why += fmt.Sprintf(" Every node has the deletion, so %s has removed its tombstone.", r.name(node))
 	}
-	c.conflictShown = shown.Write >= 0 && c.beaten.Winner == c.version
-	if c.conflictShown {
-		shown.Why += r.whyWon(c.beaten)
+	state.conflictShown = shown.Write >= 0 && state.lastConflict.Winner == state.version
+	if state.conflictShown {
+		shown.Why += r.whyWon(state.lastConflict)
 	}
 	newest := r.newest(key)
-	shown.Stale = newest != c.version
+	shown.Stale = newest != state.version
 	if shown.Stale {
-		shown.Why = r.missing(route{version: newest, to: at}) + " " + shown.Why
+		shown.Why = r.whyMissing(route{version: newest, to: node}) + " " + shown.Why
 	}
-	if shown.Why != c.why {
-		c.why = shown.Why
+	if shown.Why != state.why {
+		state.why = shown.Why
 		r.addValue(shown)
 	}
 }
@@ -159,7 +166,7 @@ func (r *recorder) explain(key string, at int) {
 func (r *recorder) whyWon(conflict node.ConflictResolved) string {
 	stamp := func(v store.Version) string {
 		return fmt.Sprintf("%s stamped %s with %.0f ms",
-			r.name(r.steps[r.writers[v]].origin), r.quoteVersion(v), r.wall(v.Timestamp.Wall))
+			r.name(r.results[r.writers[v]].origin), r.quoteVersion(v), r.wall(v.Timestamp.Wall))
 	}
 	text := " The later timestamp wins: " + stamp(conflict.Winner) + ", and " + stamp(conflict.Loser) + "."
 	if conflict.Winner.Timestamp == conflict.Loser.Timestamp {
@@ -181,30 +188,30 @@ func (r *recorder) addValue(v ReplicaValue) {
 	r.out.Values = append(r.out.Values, v)
 }
 
-// source explains where the value of key at a node has come from.
-func (r *recorder) source(key string, c *replica, at int) string {
-	ordinal, written := r.writers[c.version]
+// whyPresent explains where the value of key at node has come from.
+func (r *recorder) whyPresent(key string, state *replica, node int) string {
+	ordinal, written := r.writers[state.version]
 	if !written {
-		return r.name(at) + " has no value for the key " + quote(key) + "."
+		return r.name(node) + " has no value for the key " + quote(key) + "."
 	}
-	if r.steps[ordinal].setUp {
-		return fmt.Sprintf("%s still has %s, which %s wrote earlier.", r.name(at), r.mention(ordinal), r.person(ordinal))
+	if r.results[ordinal].setUp {
+		return fmt.Sprintf("%s still has %s, which %s wrote earlier.", r.name(node), r.mention(ordinal), r.person(ordinal))
 	}
-	text := fmt.Sprintf("%s in %s.", r.wrote(ordinal), r.name(r.steps[ordinal].origin))
-	if len(c.path) == 0 {
+	text := fmt.Sprintf("%s in %s.", r.wrote(ordinal), r.name(r.results[ordinal].origin))
+	if len(state.path) == 0 {
 		return text
 	}
-	first := r.out.Messages[c.path[0]]
-	last := r.out.Messages[c.path[len(c.path)-1]]
-	text += fmt.Sprintf(" The write travelled to %s in %v", r.name(at), last.Arrives-first.Sent)
-	if len(c.path) > 1 {
+	first := r.out.Messages[state.path[0]]
+	last := r.out.Messages[state.path[len(state.path)-1]]
+	text += fmt.Sprintf(" The write travelled to %s in %v", r.name(node), last.Arrives-first.Sent)
+	if len(state.path) > 1 {
 		text += ", by way of " + r.name(last.From)
 	}
 	return text + "."
 }
 
-// missing explains why a node lacks a write.
-func (r *recorder) missing(way route) string {
+// whyMissing explains why a node lacks a write.
+func (r *recorder) whyMissing(way route) string {
 	value := r.mention(r.writers[way.version])
 	here := r.name(way.to)
 	messages := r.routes[way]

@@ -102,32 +102,41 @@ func (r *recorder) decide(at Millis, format string, args ...any) {
 	}
 }
 
-// foretell returns a sentence, with a leading space, about the script's last step if that is a read
-// after the given time. Questions ask about that read, so an earlier caption has to give its result.
-func (r *recorder) foretell(at Millis) string {
-	last := r.steps[r.scripted-1]
+// lastScripted returns the result of the last step in the lesson's own script, which is the step that questions ask about.
+func (r *recorder) lastScripted() actionResult { return r.results[r.scripted-1] }
+
+// finalRead returns the last step of the script, and reports whether that is a successful read.
+func (r *recorder) finalRead() (Operation, bool) {
+	last := r.lastScripted()
 	if last.records == nil {
-		return ""
+		return Operation{}, false
 	}
 	op := r.out.Operations[last.index]
-	if op.Do.IsWrite() || op.Outcome != succeeded || op.Invoked <= at {
+	return op, !op.Do.IsWrite() && op.Outcome == succeeded
+}
+
+// describeLaterRead returns a sentence, with a leading space, about the final read if that begins after
+// the given time. Questions ask about that read, so an earlier caption has to give its result.
+func (r *recorder) describeLaterRead(at Millis) string {
+	read, ok := r.finalRead()
+	if !ok || read.Invoked <= at {
 		return ""
 	}
-	return fmt.Sprintf(" %s later reads %s.", r.lesson.People[op.Person], quote(cmp.Or(op.Value, "not found")))
+	return fmt.Sprintf(" %s later reads %s.", r.lesson.People[read.Person], quote(cmp.Or(read.Value, "not found")))
 }
 
 func (r *recorder) addOutcome(outcome string) { r.out.Outcomes = append(r.out.Outcomes, outcome) }
 
-func count(id, label string, n int) Cost { return Cost{ID: id, Label: label, Value: float64(n)} }
+func countCost(id, label string, n int) Cost { return Cost{ID: id, Label: label, Value: float64(n)} }
 
-func span(id, label string, d Millis) Cost {
+func timeCost(id, label string, d Millis) Cost {
 	return Cost{ID: id, Label: label, Value: float64(d), Unit: "ms"}
 }
 
-// until measures the time between two events. If the second never happened, it measures up to the
+// costUntil measures the time between two events. If the second never happened, it measures up to the
 // end of the run.
-func (r *recorder) until(id, label string, from, to Millis) Cost {
-	cost := span(id, label, min(to, r.out.Duration)-from)
+func (r *recorder) costUntil(id, label string, from, to Millis) Cost {
+	cost := timeCost(id, label, min(to, r.out.Duration)-from)
 	cost.Unfinished = to == never
 	return cost
 }
@@ -158,7 +167,7 @@ func (r *Recording) stored(node, write int) Entry {
 // received returns when node first had a write, whether it stored the write or discarded it as older.
 func (r *recorder) received(node, write int) Millis {
 	at := r.out.stored(node, write).At
-	entry := r.stepOf(write).entry
+	entry := r.resultOf(write).entry
 	if entry == nil {
 		return never
 	}
@@ -171,9 +180,10 @@ func (r *recorder) received(node, write int) Millis {
 	return at
 }
 
-// stepOf returns the step of a recorded operation.
-func (r *recorder) stepOf(operation int) step {
-	return r.steps[slices.IndexFunc(r.steps, func(s step) bool { return s.records != nil && s.index == operation })]
+// resultOf returns the result behind an element of Recording.Operations.
+func (r *recorder) resultOf(operation int) actionResult {
+	i := slices.IndexFunc(r.results, func(result actionResult) bool { return result.records != nil && result.index == operation })
+	return r.results[i]
 }
 
 // entryAt returns what node stores for key at a time. Its Write is -1 if it stores nothing.

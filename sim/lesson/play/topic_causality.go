@@ -81,8 +81,8 @@ func (r *recorder) nodeNames() (names []string) {
 
 // nodeSaw reports whether the causal context of a write's real entry has an earlier write.
 func (r *recorder) nodeSaw(write, earlier int) bool {
-	entry := r.stepOf(write).entry
-	other := r.stepOf(earlier).entry
+	entry := r.resultOf(write).entry
+	other := r.resultOf(earlier).entry
 	saw, _ := entry.Saw(other.Version)
 	return saw && entry.Supersedes(other)
 }
@@ -169,7 +169,7 @@ func (r *recorder) analyzeCausality() {
 	r.addOutcome(formatVector(last.Vector))
 	r.out.Graph = g
 	r.out.Costs = []Cost{
-		count("concurrent", "Pairs of concurrent writes", concurrent),
-		count("numbers", "Numbers per vector", len(last.Vector)),
+		countCost("concurrent", "Pairs of concurrent writes", concurrent),
+		countCost("numbers", "Numbers per vector", len(last.Vector)),
 	}
 }

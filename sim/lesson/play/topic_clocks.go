@@ -44,7 +44,7 @@ func (r *recorder) analyzeClocks() {
 	var lead Millis
 	for _, w := range writes {
 		table.Rows = append(table.Rows, []string{r.quoteWrite(w.Write), w.At.exact(), w.Timestamp.String(), w.Wall.exact()})
-		if r.stepOf(w.Write).entry.Supersedes(r.stepOf(byHybrid.Write).entry) {
+		if r.resultOf(w.Write).entry.Supersedes(r.resultOf(byHybrid.Write).entry) {
 			byHybrid = w
 		}
 		if w.Wall > byWall.Wall {
@@ -66,8 +66,8 @@ func (r *recorder) analyzeClocks() {
 	r.out.Ordering = &Ordering{Writes: writes, Winner: byHybrid.Write}
 	r.out.Table = table
 	r.out.Costs = []Cost{
-		span("lead", "Timestamp ahead of its node’s clock by", lead),
-		span("wait", "The last write takes", op.Returned-op.Invoked),
+		timeCost("lead", "Timestamp ahead of its node’s clock by", lead),
+		timeCost("wait", "The last write takes", op.Returned-op.Invoked),
 	}
 }
 
@@ -75,7 +75,7 @@ func (r *recorder) analyzeClocks() {
 func (r *recorder) noteTimestamp(write int) StampedWrite {
 	node := r.out.Operations[write].Node
 	entry := r.out.stored(node, write)
-	w := StampedWrite{Write: write, At: r.stepOf(write).accepted, Wall: entry.Timestamp.Wall, Timestamp: entry.Timestamp}
+	w := StampedWrite{Write: write, At: r.resultOf(write).accepted, Wall: entry.Timestamp.Wall, Timestamp: entry.Timestamp}
 	if w.Timestamp.Logical == 0 {
 		r.note(entry.At, "%s has stamped %s with %v: its wall clock in ms, and a counter of 0. It had seen no later timestamp.",
 			r.name(node), r.quoteWrite(write), w.Timestamp)

@@ -132,7 +132,7 @@ func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool)
 	}
 
 	slices.SortFunc(c.Updates, func(a, b Update) int {
-		return r.stepOf(a.Write).entry.Version.Compare(r.stepOf(b.Write).entry.Version)
+		return r.resultOf(a.Write).entry.Version.Compare(r.resultOf(b.Write).entry.Version)
 	})
 	for i := range c.Updates {
 		c.Updates[i].Rank = i
@@ -146,7 +146,7 @@ func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool)
 		}
 	}
 	r.out.Composite = c
-	r.out.Costs = []Cost{count("keys", "Keys in each replica", len(c.Keys))}
+	r.out.Costs = []Cost{countCost("keys", "Keys in each replica", len(c.Keys))}
 	return read, values, true
 }
 
@@ -163,7 +163,7 @@ func (r *recorder) describeLosses(read Operation) string {
 		}
 	}
 	var losers []string
-	for _, c := range r.conflicts[:r.steps[r.scripted-1].conflicts] {
+	for _, c := range r.conflicts[:r.lastScripted().conflicts] {
 		loser := r.writers[c.Loser]
 		bothDelete := r.value(loser) == "" && r.value(r.writers[c.Winner]) == ""
 		if !bothDelete && slices.Contains(keys, c.Key.Name) && !slices.Contains(losers, r.person(loser)) {

@@ -71,8 +71,8 @@ func (r *recorder) analyzeRepair() {
 		}
 	}
 	r.out.Costs = []Cost{
-		r.until("repaired", "Time until repaired", lost.Sent, repaired),
-		count("statuses", fmt.Sprint("Statuses sent in ", r.out.Duration), statuses),
+		r.costUntil("repaired", "Time until repaired", lost.Sent, repaired),
+		countCost("statuses", fmt.Sprint("Statuses sent in ", r.out.Duration), statuses),
 	}
 }
 
@@ -95,7 +95,7 @@ func (r *recorder) noteStatus(p *Repair, repaired Millis) Millis {
 		r.decide(first.Arrives, "%s’s regular status reports the version vector %s. %s has only %s, so it knows that it lacks "+
 			"%s’s write #%d, and will pull it.%s",
 			r.name(first.From), theirs, r.name(p.Node), r.out.vectorText(p.Node, first.Arrives),
-			r.name(writer), seq, r.foretell(first.Arrives))
+			r.name(writer), seq, r.describeLaterRead(first.Arrives))
 	}
 	return first.Arrives
 }

@@ -29,7 +29,7 @@ func (r *recorder) analyzeSiblings() {
 		if r.received(read.Node, v.Write) > read.Returned {
 			continue
 		}
-		if g.Siblings == nil || r.stepOf(v.Write).entry.Supersedes(r.stepOf(g.Versions[g.Winner].Write).entry) {
+		if g.Siblings == nil || r.resultOf(v.Write).entry.Supersedes(r.resultOf(g.Versions[g.Winner].Write).entry) {
 			g.Winner = i
 		}
 		g.Siblings = slices.DeleteFunc(g.Siblings, func(older int) bool { return slices.Contains(v.Seen, older) })
@@ -67,8 +67,8 @@ func (r *recorder) analyzeSiblings() {
 	r.addOutcome("merged " + cmp.Or(g.Merged, "nothing"))
 	r.out.Graph = g
 	r.out.Costs = []Cost{
-		count("dropped", "Concurrent writes dropped", len(dropped)),
-		count("siblings", "What if: values to keep", len(g.Siblings)),
+		countCost("dropped", "Concurrent writes dropped", len(dropped)),
+		countCost("siblings", "What if: values to keep", len(g.Siblings)),
 	}
 }
 
@@ -86,20 +86,12 @@ func (g *VersionGraph) hasConcurrentWritesOfOneWriter() bool {
 // authorSaw reports whether the author of a write had read an earlier one, or had written it.
 func (r *recorder) authorSaw(write, earlier int) bool {
 	op := r.out.Operations[write]
-	version := r.stepOf(earlier).entry.Version
+	version := r.resultOf(earlier).entry.Version
 	shows := func(o consistency.Op) bool { return o.Session == op.Person && o.Version == version }
-	return r.out.Operations[earlier].Person == op.Person ||
-		slices.ContainsFunc(r.steps, func(s step) bool { return s.index < write && slices.ContainsFunc(s.records, shows) })
-}
-
-// finalRead returns the last step of the script, and reports whether that is a successful read.
-func (r *recorder) finalRead() (Operation, bool) {
-	last := r.steps[r.scripted-1]
-	if last.records == nil {
-		return Operation{}, false
+	shownBefore := func(result actionResult) bool {
+		return result.index < write && slices.ContainsFunc(result.records, shows)
 	}
-	op := r.out.Operations[last.index]
-	return op, !op.Do.IsWrite() && op.Outcome == succeeded
+	return r.out.Operations[earlier].Person == op.Person || slices.ContainsFunc(r.results, shownBefore)
 }
 
 // union lists each of the items once, in alphabetical order. It ignores empty ones.

@@ -54,35 +54,21 @@ func (r *recorder) analyzeSpreading() {
 		}
 	}
 
-	var copies, far int
-	var pulled, spreads bool // spreads: before any pull, the write is passed on or leaves its region
-	for _, m := range r.out.Messages {
-		if !slices.Contains(m.Writes, write) {
-			continue
-		}
-		copies++
-		if r.isFar(m) {
-			far++
-		}
-		pulled = pulled || m.Kind == Resend
-		if !pulled && (m.Kind == Forward || r.isFar(m)) {
-			spreads = true
-		}
-	}
+	copies, far := r.countMessages(write)
 	var everywhere Millis
 	for node := range nodes {
 		everywhere = max(everywhere, r.received(node, write))
 	}
 
 	reached := 1 + effects[Pushed]
-	replaced := r.noteNewRelay(write)
+	newRelay := r.noteNewRelay(write)
 	switch {
 	case reached == nodes:
 		r.decide(lastPush, "Pushes alone have brought %s to all %d nodes. That took %d messages (%d between cities), "+
 			"of which %s wasted on a node that already knew.", r.quoteWrite(write), nodes, copies, far, were(effects[Duplicate]))
-	case replaced != "":
-		r.decide(lastPush, "%s%s", replaced, r.foretell(lastPush))
-	case !spreads && everywhere != never:
+	case newRelay != "":
+		r.decide(lastPush, "%s%s", newRelay, r.describeLaterRead(lastPush))
+	case !r.spreadsBeforePull(write) && everywhere != never:
 		r.decide(everywhere, "No push has left %s. The other nodes had to find out that they lack %s, and fetch it. "+
 			"That reaches everybody, but took %v.",
 			r.lesson.Regions[r.lesson.Nodes[op.Node].Region].Name, r.quoteWrite(write), everywhere-op.Invoked)
@@ -101,11 +87,39 @@ func (r *recorder) analyzeSpreading() {
 		r.addOutcome("some missed")
 	}
 	r.out.Costs = []Cost{
-		r.until("everywhere", "Time to reach all", op.Invoked, everywhere),
-		count("copies", "Messages with the write", copies),
-		count("far", "Of those, between cities", far),
-		count("missed", "Nodes left to fetch it", nodes-reached),
+		r.costUntil("everywhere", "Time to reach all", op.Invoked, everywhere),
+		countCost("copies", "Messages with the write", copies),
+		countCost("far", "Of those, between cities", far),
+		countCost("missed", "Nodes left to fetch it", nodes-reached),
 	}
+}
+
+// countMessages returns how many messages carry a write, and how many of those travel between regions.
+func (r *recorder) countMessages(write int) (all, far int) {
+	for _, m := range r.out.Messages {
+		if !slices.Contains(m.Writes, write) {
+			continue
+		}
+		all++
+		if r.isFar(m) {
+			far++
+		}
+	}
+	return all, far
+}
+
+// spreadsBeforePull reports whether a write is forwarded or leaves its region before any node pulls it.
+func (r *recorder) spreadsBeforePull(write int) bool {
+	for _, m := range r.out.Messages {
+		switch {
+		case !slices.Contains(m.Writes, write):
+		case m.Kind == Resend:
+			return false
+		case m.Kind == Forward || r.isFar(m):
+			return true
+		}
+	}
+	return false
 }
 
 // were returns a phrase such as "1 was" or "3 were".
@@ -160,24 +174,24 @@ func (r *recorder) deliveries(write int) (all []Delivery, lastPush Millis) {
 
 // noteNewRelay narrates each push of a write that replaces an unacknowledged one. If a relay never
 // stores the write, it returns a sentence about its replacement.
-func (r *recorder) noteNewRelay(write int) (replaced string) {
-	told := map[int]Message{} // the latest push to each other region
+func (r *recorder) noteNewRelay(write int) (newRelay string) {
+	lastPush := map[int]Message{} // the latest push to each other region
 	for _, m := range r.out.Messages {
 		if m.Kind != Push || !r.isFar(m) || !slices.Contains(m.Writes, write) {
 			continue
 		}
 		region := r.lesson.Nodes[m.To].Region
-		if earlier, ok := told[region]; ok && m.Sent > earlier.Sent+longWait {
+		if earlier, ok := lastPush[region]; ok && m.Sent > earlier.Sent+longWait {
 			origin := r.name(m.From)
 			old := r.name(earlier.To)
 			next := r.name(m.To)
 			r.note(m.Sent, "%s has no ack from %s, so it sends the write to %s instead.", origin, old, next)
 			if r.received(earlier.To, write) == never {
-				replaced = fmt.Sprintf("The relay %s sent no ack for %v, so %s suspected a failure and pushed %s to %s instead.",
+				newRelay = fmt.Sprintf("The relay %s sent no ack for %v, so %s suspected a failure and pushed %s to %s instead.",
 					old, m.Sent-earlier.Sent, origin, r.quoteWrite(write), next)
 			}
 		}
-		told[region] = m
+		lastPush[region] = m
 	}
-	return replaced
+	return newRelay
 }

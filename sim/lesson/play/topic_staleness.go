@@ -24,7 +24,7 @@ type Lag struct {
 // analyzeStaleness explains the staleness that the response to the script's last step states, which
 // must be a get. The outcome is "within N s", with that bound rounded up to whole seconds.
 func (r *recorder) analyzeStaleness() {
-	last := r.steps[r.scripted-1]
+	last := r.lastScripted()
 	if last.records == nil || last.records[0].Kind != consistency.Get || last.records[0].Staleness == 0 {
 		return
 	}
@@ -38,7 +38,7 @@ func (r *recorder) analyzeStaleness() {
 
 	bound := &Bound{Read: last.index, Margin: millis(r.cfg.Complete().MaxSkew), Lags: []Lag{}}
 	for member, heard := range reading.Heard {
-		if heard != nil {
+		if heard != nil && member != node {
 			r.notePromise(node, member, *heard)
 		}
 	}
@@ -72,21 +72,20 @@ func (r *recorder) analyzeStaleness() {
 		here, (stated - bound.Margin).exact(), r.lesson.People[read.Person], stated.exact(), truth)
 	r.out.Bound = bound
 	r.out.Costs = []Cost{
-		span("stated", "Stated: at most", stated),
-		span("actual", "Really stale by", actual),
-		span("silence", "What if: time since any message", now-lastContact),
+		timeCost("stated", "Stated: at most", stated),
+		timeCost("actual", "Really stale by", actual),
+		timeCost("silence", "What if: time since any message", now-lastContact),
 	}
 }
 
-// notePromise narrates how node learned that it has all writes of member up to a timestamp.
+// notePromise narrates how node learned that it has all writes of another member up to a timestamp. Lessons
+// call the member's closed timestamp a promise.
 func (r *recorder) notePromise(node, member int, upTo Millis) {
 	readings := r.out.NodeStates[node].Readings
 	i := slices.IndexFunc(readings, func(reading Reading) bool {
 		return reading.Heard != nil && reading.Heard[member] != nil && *reading.Heard[member] >= upTo
 	})
-	if member != node {
-		r.note(readings[i].At,
-			"%s learns of %s’s promise to stamp all future writes later than %s. It has all of %[2]s’s writes up to that time.",
-			r.name(node), r.name(member), upTo.exact())
-	}
+	r.note(readings[i].At,
+		"%s learns of %s’s promise to stamp all future writes later than %s. It has all of %[2]s’s writes up to that time.",
+		r.name(node), r.name(member), upTo.exact())
 }

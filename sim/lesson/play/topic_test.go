@@ -60,7 +60,8 @@ func TestTopicWithoutItsOperation(t *testing.T) {
 	setting := l.Settings[0]
 	setting.Config.Script = []sim.Action{{At: setting.Config.Warmup, Operation: consistency.List, Key: "a", Model: sim.Eventual}}
 	l.Settings = []play.Setting{setting}
-	for _, l.Topic = range play.Topics() {
+	for _, topic := range play.Topics() {
+		l.Topic = topic
 		if r := playIn(t, &l, play.Request{Seed: 1}); r.Notes != nil || r.Table != nil {
 			t.Errorf("the topic %s explains %v and %v, want nothing", l.Topic, r.Notes, r.Table)
 		}

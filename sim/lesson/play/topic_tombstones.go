@@ -36,28 +36,13 @@ func (r *recorder) analyzeTombstones() {
 	firstRemoved := Millis(never)
 	var lastRemoved Millis
 	left := 0 // the nodes that still have the tombstone at the end
-	for node, state := range r.out.NodeStates {
-		before := Entry{Write: -1}
-		for _, e := range state.Entries {
-			if e.Key != op.Key {
-				continue
-			}
-			switch {
-			case e.Write == write && before.Write >= 0 && before.Write != write && node != op.Node:
-				r.note(e.At, "The tombstone reaches %s. It is newer than %s, so it takes its place.",
-					r.name(node), r.quoteWrite(before.Write))
-			case e.Write < 0 && before.Write == write:
-				if stable := r.out.readingAt(node, e.At).Stable; stable != nil {
-					r.note(e.At,
-						"%s removes its tombstone, which is old enough. Every node is known to have all writes up to at least %v.",
-						r.name(node), stable)
-					firstRemoved = min(firstRemoved, e.At)
-					lastRemoved = max(lastRemoved, e.At)
-				}
-			}
-			before = e
+	for node := range r.out.NodeStates {
+		removals, kept := r.followTombstone(node, write)
+		for _, at := range removals {
+			firstRemoved = min(firstRemoved, at)
+			lastRemoved = max(lastRemoved, at)
 		}
-		if before.Write == write {
+		if kept {
 			left++
 		}
 		if at := r.received(node, write); at > deletion.Everywhere {
@@ -71,7 +56,7 @@ func (r *recorder) analyzeTombstones() {
 	case firstRemoved != never:
 		r.decide(lastRemoved, "The tombstone has reached %s too, and is over %s old. "+
 			"No replica can bring the key “%s” back now, so the tombstones are collected.%s",
-			r.name(slowest), minAge.age(), op.Key, r.foretell(lastRemoved))
+			r.name(slowest), minAge.age(), op.Key, r.describeLaterRead(lastRemoved))
 	case left == 0: // a later write has replaced the tombstones
 	case deletion.Everywhere == never:
 		r.decide(r.out.Duration, "The deletion has not reached %s. For all that the others know, it has an older value of “%s”, "+
@@ -93,9 +78,35 @@ func (r *recorder) analyzeTombstones() {
 		r.mergeWithoutTombstones(op.Key, deletion.Everywhere)
 	}
 	r.out.Costs = []Cost{
-		r.until("kept", "First tombstone removed after", made.At, firstRemoved),
-		count("left", "Tombstones left at the end", left),
+		r.costUntil("kept", "First tombstone removed after", made.At, firstRemoved),
+		countCost("left", "Tombstones left at the end", left),
 	}
+}
+
+// followTombstone narrates how the tombstone of a delete reaches node and is collected there. It returns the
+// times at which node collected the tombstone, and whether node has the tombstone at the end.
+func (r *recorder) followTombstone(node, write int) (removals []Millis, kept bool) {
+	op := r.out.Operations[write]
+	before := Entry{Write: -1}
+	for _, e := range r.out.NodeStates[node].Entries {
+		if e.Key != op.Key {
+			continue
+		}
+		hadOtherWrite := before.Write >= 0 && before.Write != write
+		switch {
+		case e.Write == write && hadOtherWrite && node != op.Node:
+			r.note(e.At, "The tombstone reaches %s. It is newer than %s, so it takes its place.", r.name(node), r.quoteWrite(before.Write))
+		case e.Write < 0 && before.Write == write:
+			// A node without a stable timestamp has lost the tombstone in a crash.
+			if stable := r.out.readingAt(node, e.At).Stable; stable != nil {
+				r.note(e.At, "%s removes its tombstone, which is old enough. Every node is known to have all writes up to at least %v.",
+					r.name(node), stable)
+				removals = append(removals, e.At)
+			}
+		}
+		before = e
+	}
+	return removals, before.Write == write
 }
 
 // age formats a setting, which is usually a round number.
