@@ -166,7 +166,7 @@ var (
 	})
 	someMembershipMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
 		m := &gossip.MembershipMessage{Message: membership.Message{
-			Step:          membership.Step(rapid.IntRange(1, 10).Draw(t, "step")),
+			Step:          membership.Step(rapid.IntRange(1, int(membership.Introduction)).Draw(t, "step")),
 			Number:        someNumbers.Draw(t, "number"),
 			Ballot:        someBallots.Draw(t, "ballot"),
 			Held:          someRanges.Draw(t, "held"),
@@ -345,6 +345,27 @@ func (h *hostileTarget) deliver(t *rapid.T, from store.NodeID, frame []byte) {
 		}
 	}
 	h.Apply(h.now, node.Received{From: from, Message: message})
+}
+
+// A peer announces an epoch in which the only grantor of a region is not a member. The node then tries to change the grantors.
+func TestGrantorThatIsNoMemberDoesNotStopANode(t *testing.T) {
+	n := open(t, "a", memstore.New())
+	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
+	epoch := membership.Epoch{
+		Number:      1,
+		Cluster:     1,
+		Proposer:    "a",
+		Members:     []membership.Member{{Node: "a", Region: "r"}},
+		GrantorSets: []membership.GrantorSet{{Region: "r", Grantors: []store.NodeID{"b"}}},
+	}
+	announcement := &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: epoch}}
+	n.Apply(at(1), node.Received{From: "b", Message: announcement})
+	for second := range int64(10) {
+		step(t, n, at(2+second))
+	}
+	if got := n.Epoch().Number; got != epoch.Number {
+		t.Errorf("the node is in epoch %d, want the announced epoch %d", got, epoch.Number)
+	}
 }
 
 // No well-formed message may stop a node, because a relayed message could then

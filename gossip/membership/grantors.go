@@ -106,7 +106,8 @@ func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) 
 		}
 		if !set.hasMajority(e.hasMember) {
 			set = current.GrantorSets[i]
-			if !p.replaceGrantors(&set, e, horizon) {
+			// Without removals, only a malformed epoch lacks the majority, and removing fewer members cannot repair that.
+			if !p.replaceGrantors(&set, e, horizon) && len(p.removals) > 0 {
 				return false
 			}
 		}
