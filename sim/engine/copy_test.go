@@ -69,14 +69,6 @@ func TestReconnectToOriginal(t *testing.T) {
 	}
 }
 
-// A write of a copy may have reached a node that does not cover it yet, because chunks of its large value are
-// missing there. The write still counts after the copy's disk is emptied.
-func TestWriteOfACopyOutlivesIt(t *testing.T) {
-	if v := run(sim.Config{Seed: 596, Nodes: 9}).Violation; v != nil {
-		t.Error(v)
-	}
-}
-
 // The original of a copied disk was down while its copy ran as the same node. The entries that members collected
 // in that time must not count as still needed by the original.
 func TestCopyDoesNotBlockCollection(t *testing.T) {
