@@ -215,9 +215,9 @@ $(GOTESTSUM):
 	$(INSTALL_TOOL) gotest.tools/gotestsum@$(GOTESTSUM_VERSION)
 	mv .cache/bin/gotestsum $@
 
-race: $(GOTESTSUM) ## the packages with goroutines, under the race detector
+race: $(GOTESTSUM) ## the packages with goroutines, under the race detector; ARGS=-short
 	@$(call need,gcc,gcc libc6-dev)
-	CGO_ENABLED=1 $(TEST) -race $(RACE)
+	CGO_ENABLED=1 $(TEST) -race $(RACE) $(ARGS)
 
 differential: ## 20,000 random calls on hearsay and on Miniflare's KV; ARGS=-seed=2
 	@$(call need,npm,npm)
@@ -319,8 +319,9 @@ cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golde
 	GOOS=js GOARCH=wasm go test ./sim -run '^(TestGolden|TestSeeds)$$' -count=1 -exec "$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -args -seeds=2
 	CGO_ENABLED=1 $(GOLDEN) -race
 
-# CI runs cluster-test too, but passes without it if it cannot start a container engine.
-CHECKS ?= vulncheck cross-all differential lessons monitoring-test guides-test overload-test cluster-test kubernetes-test validity live
+# CI runs parts of the first three.
+CHECKS ?= test-long race sim scenarios fuzz vulncheck cross-all differential lessons \
+	monitoring-test guides-test overload-test cluster-test kubernetes-test validity live
 
 release-check: ## the slow checks that CI omits, with a summary; CHECKS="validity live" selects some
 	@.ci/release-check $(CHECKS)

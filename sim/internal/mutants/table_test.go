@@ -22,12 +22,12 @@ The first %[1]d seeds find %[2]d of the %[3]d bugs. Ordinary tests find the rest
 That is not the probability that the seeds find a new bug, because the simulator was improved until it found most of these.
 In one trial with 14 new bugs, ten of them chosen to be hard, 200 seeds found 3, unit tests found 8 more, and nothing found the last 3.
 
-    go test ./sim/internal/mutants                                        # as in CI: the seeds and tests below
+    go test ./sim/internal/mutants                                        # check the seeds and tests below
     go test ./sim/internal/mutants -reseed -timeout 1h                    # search again after seeds have changed their meaning
     go test ./sim/internal/mutants -update -timeout 2h                    # also shrink every failure, which is much slower
     go test ./sim/internal/mutants -update -run /bugs/two-holder-sets     # a single bug
 
-The last three commands write this page. CI starts at the recorded seed, and tries the following seeds if that one no longer fails.
+The last three commands write this page. The first starts at the recorded seed, and tries later seeds if that one no longer fails.
 
 The bugs are never in the source. 'go build -overlay' adds them to a test build ([overlay_test.go](overlay_test.go)).
 If you change a line that a bug changes, a test fails until you update the diff. To plant a bug, add a file and run the last command for it.
@@ -36,7 +36,7 @@ A line such as "test: gossip/lease TestLease" names an ordinary test that fails 
 
 ## Bugs that the seeds do not find
 
-CI checks that each of these tests fails with its bug and passes without it. Only '-reseed' and '-update' try the seeds again.
+Each of these tests must fail with its bug and pass without it. Only '-reseed' and '-update' try the seeds again.
 
 | bug | mistake | violates | found by |
 |---|---|---|---|
