@@ -323,7 +323,7 @@ cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golde
 CHECKS ?= test-long race sim scenarios fuzz vulncheck cross-all differential lessons \
 	monitoring-test guides-test overload-test cluster-test kubernetes-test validity live
 
-release-check: ## the slow checks that CI omits, with a summary; CHECKS="validity live" selects some
+release-check: ## the slow checks that CI omits or shortens, with a summary; CHECKS="validity live" selects some
 	@.ci/release-check $(CHECKS)
 
 clean: ## remove what was built and downloaded here

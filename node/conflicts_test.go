@@ -70,10 +70,10 @@ func (n *testNode) put(t *testing.T, now clock.Reading, value string) {
 	n.write(t, now, value, put("k", value))
 }
 
-// delete deletes the key k. A deletion has no value, so name takes its place.
+// delete deletes the key k. The write has name as its value, which the tombstone must not keep.
 func (n *testNode) delete(t *testing.T, now clock.Reading, name string) {
 	t.Helper()
-	n.write(t, now, name, node.Write{Key: key("k"), Delete: true})
+	n.write(t, now, name, node.Write{Key: key("k"), Value: []byte(name), Delete: true})
 }
 
 func (n *testNode) write(t *testing.T, now clock.Reading, value string, w node.Write) {

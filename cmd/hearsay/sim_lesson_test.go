@@ -54,8 +54,9 @@ func TestLessonOnRealNodes(t *testing.T) {
 
 func TestSiteReplacesNothingImplicitly(t *testing.T) {
 	t.Chdir(t.TempDir())
-	writeFile(t, "index.html", "home")
-	writeFile(t, "notes.txt", "notes")
+	if err := writeSite(".", map[string][]byte{"index.html": []byte("home"), "notes.txt": []byte("notes")}, false); err != nil {
+		t.Fatalf("an empty directory needs no --overwrite: %v", err)
+	}
 	site := map[string][]byte{"engine.wasm": []byte("engine"), "index.html": []byte("lessons")}
 
 	if err := writeSite(".", site, false); exitCode(err) != exitUsage {

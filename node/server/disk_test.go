@@ -82,7 +82,10 @@ func TestServerOnAFullDisk(t *testing.T) {
 		}
 	})
 	t.Run("serves reads", func(t *testing.T) {
-		wantResponse(t, "GET", client.URL+"/k", "", 200, "kept")
+		header := wantResponse(t, "GET", client.URL+"/k", "", 200, "kept")
+		if length := header.Get("Content-Length"); length != "4" {
+			t.Errorf("the value has %s bytes, want only the 4 that were accepted", length)
+		}
 	})
 	t.Run("reports the problem", func(t *testing.T) {
 		wantResponse(t, "GET", probes.URL+"/readyz", "", 200, "disk is full")

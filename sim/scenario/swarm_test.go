@@ -91,7 +91,7 @@ swarm:
 		for _, f := range c.Config.Faults {
 			kinds[f.Spec.Kind().Name] = true
 			step, _ := f.Spec.(fault.ClockStep)
-			if f.At < c.Config.Warmup || f.At > c.Config.For {
+			if f.At < 10*time.Second || f.At > 50*time.Second {
 				t.Errorf("seed %d has %v, outside the run", seed, &f)
 			}
 			if step.By.Abs() > 5*time.Second {

@@ -83,6 +83,7 @@ func newProcesses(t *testing.T, names ...string) []*nodeProcess {
 	for _, name := range names {
 		region := strings.TrimRight(name, "-0123456789")
 		proc := newProcess(t, "shop", region, name)
+		proc.flags = []string{"--ballast", "0"}
 		nodes = append(nodes, proc)
 		join = append(join, proc.Peer)
 	}
@@ -212,7 +213,7 @@ func (proc *nodeProcess) launch(t *testing.T) {
 
 func (proc *nodeProcess) args() []string {
 	args := []string{
-		"node", "--output", "json", "--ballast", "0",
+		"node", "--output", "json",
 		"--cluster", proc.cluster,
 		"--region", proc.region,
 		"--name", proc.Name,
