@@ -253,13 +253,13 @@ test("no label covers another, whatever the size of the cluster and of the windo
 
 test("the web UI follows the latest write, and names its namespace", async (t) => {
   const cluster = await dev(t, 2);
-  const write = (namespace, key, body) =>
+  const put = (namespace, key, body) =>
     fetch(`${cluster.regions[0].nodes[0].api}/${key}`, { method: "PUT", body, headers: { "X-KV-Namespace": namespace } });
-  await write("notes", "hello", "world");
+  await put("notes", "hello", "world");
   const page = await open(t, cluster.page);
   await sees(onMap(page, "eu-west"), "world");
   await sees(page, "“hello” in notes");
-  await write("carts", "mine", "book");
+  await put("carts", "mine", "book");
   await sees(page, "“mine” in carts");
 
   // A key that the user has opened stays.
@@ -267,7 +267,7 @@ test("the web UI follows the latest write, and names its namespace", async (t) =
     await select(sheet, "Namespace", "notes");
     await press(sheet, "hello");
   });
-  await write("carts", "yours", "lamp");
+  await put("carts", "yours", "lamp");
   await sees(page, "“hello” in notes");
   await press(page, "Follow the latest write");
   await sees(page, "“yours” in carts");
@@ -283,114 +283,186 @@ function assertBetween(text, least, most) {
   assert(msOf(text) <= 1.01 * most + 2, `${text} is more than ${most} ms`);
 }
 
-test("the charts and the arrival times agree with known traffic, also under a partition and a crash", async (t) => {
-  const cluster = await dev(t, 3);
-  const [us, eu, ap] = cluster.regions.map((r) => r.nodes[0]);
-  const [atUS, atEU, atAP] = [0, 1, 2]; // the page lists the regions in this order
-  const page = await open(t, "about:blank", crashes);
-  const chaos = (...args) => hearsay("chaos", ...args, "--admin", cluster.page);
-  const poll = () => page.waitForRequest("**/v1/cluster");
-  async function request(node, method, times = 1) {
-    const headers = { "X-KV-Namespace": "notes" };
-    let response;
-    for (let i = 0; i < times; i++) {
-      response = await fetch(`${node.api}/hello`, { method, headers, body: method === "PUT" ? `${node.id} ${i + 1}` : undefined });
-      assert(response.ok, await response.text());
-    }
-    return response;
-  }
-  /** Waits until all nodes have the value, and returns the time. */
-  async function everywhere(value) {
-    for (const { name } of cluster.regions) await sees(onMap(page, name), value);
-    return Date.now();
-  }
-  const arrivals = () => page.locator(".lanes li > :last-child").allTextContents();
+/** The page lists the regions of a cluster of three in this order. */
+const [atUS, atEU, atAP] = [0, 1, 2];
+/** No message between these regions is faster than this, in ms. */
+const leastDelay = { apToUS: 70, apToEU: 95, usToEU: 30 };
+/** What the page shows if it has no figure. */
+const noFigure = "–";
+const sampleSeconds = 2;
 
-  // The page's clock stands still, so the test decides which traffic belongs to a sample, and each sample lasts 2 s.
+/** Returns the rate that the page shows for a number of requests in one sample. */
+const rateOf = (requests) => String(requests / sampleSeconds);
+const arrivalTimes = (page) => page.locator(".lanes li > :last-child").allTextContents();
+const chaos = (cluster, ...args) => hearsay("chaos", ...args, "--admin", cluster.page);
+const firstNodes = (cluster) => cluster.regions.map((r) => r.nodes[0]);
+
+/** Sends requests for the key "hello", and returns the last response. A PUT writes the node's ID and a count from 1. */
+async function sendRequests(node, method, times = 1) {
+  const headers = { "X-KV-Namespace": "notes" };
+  let response;
+  for (let i = 0; i < times; i++) {
+    response = await fetch(`${node.api}/hello`, { method, headers, body: method === "PUT" ? `${node.id} ${i + 1}` : undefined });
+    assert(response.ok, await response.text());
+  }
+  return response;
+}
+
+async function seesEverywhere({ cluster, page }, value) {
+  for (const { name } of cluster.regions) await sees(onMap(page, name), value);
+}
+
+/** Returns the texts in one column of the table of nodes. */
+async function nodesColumn(page, header) {
+  let texts;
+  await inSheet(page, "Nodes", async (sheet) => {
+    await sheet.getByRole("table").waitFor();
+    const headers = await sheet.locator("thead tr > *").allTextContents();
+    assert(headers.includes(header), `the table of nodes has no column ${header}`);
+    texts = await sheet.locator(`tbody tr > :nth-child(${headers.indexOf(header) + 1})`).allTextContents();
+  });
+  return texts;
+}
+
+/** Returns the newest value of each region in a chart, from the tip at its right edge. */
+async function newestInChart(page, name) {
+  const chart = page.getByRole("img", { name, exact: true });
+  await chart.hover({ position: { x: (await chart.boundingBox()).width - 12, y: 50 } });
+  const tip = chart.locator("..").locator(".tip");
+  await sees(tip, "now");
+  return tip.locator("span:last-child").allTextContents();
+}
+
+/**
+ * Stops the page's clock, so that the test decides which traffic belongs to a sample. Returns a function that ends the
+ * current sample by advancing the clock, and returns the figures of each region.
+ */
+async function sampleByHand(page) {
+  const poll = () => page.waitForRequest("**/v1/cluster");
   let clock = Date.now();
-  async function sample() {
+  await page.clock.setFixedTime(clock);
+  return async () => {
     await poll();
-    clock += 2000;
+    clock += 1000 * sampleSeconds;
     await page.clock.setFixedTime(clock);
     for (let i = 0; i < 3; i++) await poll();
-    const values = [];
-    for (const name of ["Propagation time", "Staleness"]) {
-      const chart = page.getByRole("img", { name, exact: true });
-      await chart.hover({ position: { x: (await chart.boundingBox()).width - 12, y: 50 } });
-      const tip = chart.locator("..").locator(".tip");
-      await sees(tip, "now");
-      values.push(await tip.locator("span:last-child").allTextContents());
-    }
-    const [propagation, staleness] = values;
-    let rate;
-    await inSheet(page, "Nodes", async (sheet) => {
-      await sheet.getByRole("table").waitFor();
-      rate = await sheet.locator("tbody td:nth-child(6)").allTextContents();
-    });
+    const propagation = await newestInChart(page, "Propagation time");
+    const staleness = await newestInChart(page, "Staleness");
+    const rate = await nodesColumn(page, "Requests/s");
     return { rate, propagation, staleness };
-  }
-  await request(us, "PUT");
-  await page.clock.setFixedTime(clock);
-  await page.goto(cluster.page);
-  await everywhere("us-east-1 1");
-  assert.deepEqual((await sample()).rate, ["0", "0", "0"], "the page itself sends no client requests");
+  };
+}
 
-  // A write from the form counts in its region. It cannot be faster than the network, whose delays are above 70 and 95 ms.
+/** A write from the form counts in its region, and cannot be faster than the network. */
+async function checkCalm(view) {
+  const { cluster, page, sample } = view;
+  const readsInEU = 6;
   const began = Date.now();
   await write(page, "ap-northeast", "form");
-  await request(eu, "GET", 6);
-  await everywhere("form");
-  const calm = await sample();
-  assert.deepEqual(calm.rate, ["0", "3", "0.5"]);
-  assert.equal(calm.propagation[atAP], "–");
-  for (const [i, delay] of [70, 95].entries()) {
-    assertBetween(calm.propagation[i], delay, Date.now() - began);
-    assertBetween((await arrivals())[i], delay, msOf(calm.propagation[i])); // a write arrives before it is readable
-  }
-  assert.equal(msOf((await arrivals())[atAP]), 0);
+  await sendRequests(firstNodes(cluster)[atEU], "GET", readsInEU);
+  await seesEverywhere(view, "form");
 
-  // ap-northeast misses the writes of us-east, first because it is cut off and then because it is down.
-  const outages = [
-    { fault: "isolate", line: "is cut off", writes: 4 },
-    { fault: "kill", line: "is down", writes: 2 },
-  ];
-  for (const { fault, line, writes } of outages) {
-    const down = fault === "kill";
-    await chaos(fault, "ap-northeast", "--for", "1h");
-    await says(page, line);
-    const failed = Date.now();
-    await request(us, "PUT", writes);
-    const written = Date.now();
-    if (!down) await request(ap, "GET", 3);
-    await sees(onMap(page, "eu-west"), `us-east-1 ${writes}`);
-    const least = Date.now() - failed;
-    const during = await sample();
-    assert.deepEqual(during.rate, [String(writes / 2), "0", down ? "–" : "1.5"]);
-    assert.deepEqual([during.propagation[atUS], during.propagation[atAP]], ["–", "–"]);
-    assertBetween(during.propagation[atEU], 30, Date.now() - failed);
-    assert.equal((await arrivals())[atAP], down ? "down" : "waiting");
-    for (const [i, node] of (down ? [us, eu] : [us, eu, ap]).entries()) {
-      const later = await request(node, "GET");
-      assertBetween(during.staleness[i], least, 1000 * parseFloat(later.headers.get("Hearsay-Staleness")));
-    }
-    if (down) assert.equal(during.staleness[atAP], "–");
-    await inSheet(page, "Nodes", async (sheet) => {
-      const behind = sheet
-        .getByRole("row", { name: /^ap-northeast-1/ })
-        .getByRole("cell")
-        .nth(3);
-      assert.equal(await behind.textContent(), down ? "–" : String(writes));
-    });
+  const { rate, propagation } = await sample();
+  assert.deepEqual(rate, [0, readsInEU, 1].map(rateOf));
+  assert.equal(propagation[atAP], noFigure);
+  assertBetween(propagation[atUS], leastDelay.apToUS, Date.now() - began);
+  assertBetween(propagation[atEU], leastDelay.apToEU, Date.now() - began);
 
-    const healed = Date.now();
-    await chaos("heal");
-    const arrived = await everywhere(`us-east-1 ${writes}`);
-    const after = await sample();
-    assert.deepEqual(after.rate, ["0.5", "0.5", down ? "0" : "0.5"]);
-    assertBetween(after.propagation[atAP], healed - written, Date.now() - failed);
-    assertBetween((await arrivals())[atAP], healed - written, arrived - failed);
-    await healthy(page, "3 of 3 nodes ready");
+  // A write arrives before it is readable.
+  const arrivals = await arrivalTimes(page);
+  assertBetween(arrivals[atUS], leastDelay.apToUS, msOf(propagation[atUS]));
+  assertBetween(arrivals[atEU], leastDelay.apToEU, msOf(propagation[atEU]));
+  assert.equal(msOf(arrivals[atAP]), 0);
+}
+
+/** Injects a fault in ap-northeast, and then writes in us-east. Returns the last value, and when the writes began and ended. */
+async function writeDuringOutage({ cluster, page }, { fault, stateLine, writes }) {
+  await chaos(cluster, fault, "ap-northeast", "--for", "1h");
+  await says(page, stateLine);
+  const began = Date.now();
+  await sendRequests(firstNodes(cluster)[atUS], "PUT", writes);
+  const ended = Date.now();
+  const value = `us-east-1 ${writes}`;
+  await sees(onMap(page, "eu-west"), value);
+  return { value, began, ended };
+}
+
+/**
+ * Takes a sample while ap-northeast lacks the missed writes, checks its times, and returns it. To check the staleness,
+ * it sends one request to each running region, which counts in the next sample.
+ */
+async function sampleOutage({ cluster, sample }, missed, runningRegions) {
+  const leastStaleness = Date.now() - missed.began;
+  const during = await sample();
+  assert.equal(during.propagation[atUS], noFigure);
+  assertBetween(during.propagation[atEU], leastDelay.usToEU, Date.now() - missed.began);
+  assert.equal(during.propagation[atAP], noFigure);
+  for (const region of runningRegions) {
+    const later = await sendRequests(firstNodes(cluster)[region], "GET");
+    assertBetween(during.staleness[region], leastStaleness, 1000 * parseFloat(later.headers.get("Hearsay-Staleness")));
   }
+  return during;
+}
+
+/** Ends the outage, checks the times at which the missed writes reach ap-northeast, and returns the sample. */
+async function healAndSample(view, missed) {
+  const { cluster, page, sample } = view;
+  const leastWait = Date.now() - missed.ended;
+  await chaos(cluster, "heal");
+  await seesEverywhere(view, missed.value);
+  const arrived = Date.now();
+  const after = await sample();
+  assertBetween(after.propagation[atAP], leastWait, Date.now() - missed.began);
+  assertBetween((await arrivalTimes(page))[atAP], leastWait, arrived - missed.began);
+  await healthy(page, "3 of 3 nodes ready");
+  return after;
+}
+
+/** A region that is cut off still serves reads, and its figures show what it misses. */
+async function checkPartition(view) {
+  const { cluster, page } = view;
+  const writes = 4;
+  const readsInAP = 3;
+  const missed = await writeDuringOutage(view, { fault: "isolate", stateLine: "is cut off", writes });
+  await sendRequests(firstNodes(cluster)[atAP], "GET", readsInAP);
+
+  const during = await sampleOutage(view, missed, [atUS, atEU, atAP]);
+  assert.deepEqual(during.rate, [writes, 0, readsInAP].map(rateOf));
+  assert.equal((await arrivalTimes(page))[atAP], "waiting");
+  assert.equal((await nodesColumn(page, "Behind"))[atAP], String(writes));
+
+  const after = await healAndSample(view, missed);
+  assert.deepEqual(after.rate, [1, 1, 1].map(rateOf), "only the requests of sampleOutage count");
+}
+
+/** A region that is down has no figures. */
+async function checkCrash(view) {
+  const { page } = view;
+  const writes = 2;
+  const missed = await writeDuringOutage(view, { fault: "kill", stateLine: "is down", writes });
+
+  const during = await sampleOutage(view, missed, [atUS, atEU]);
+  assert.deepEqual(during.rate, [rateOf(writes), rateOf(0), noFigure]);
+  assert.equal(during.staleness[atAP], noFigure);
+  assert.equal((await arrivalTimes(page))[atAP], "down");
+  assert.equal((await nodesColumn(page, "Behind"))[atAP], noFigure);
+
+  const after = await healAndSample(view, missed);
+  assert.deepEqual(after.rate, [1, 1, 0].map(rateOf), "only the requests of sampleOutage count");
+}
+
+test("the charts and the arrival times agree with known traffic, also under a partition and a crash", async (t) => {
+  const cluster = await dev(t, 3);
+  const page = await open(t, "about:blank", crashes);
+  await sendRequests(firstNodes(cluster)[atUS], "PUT");
+  const view = { cluster, page, sample: await sampleByHand(page) };
+  await page.goto(cluster.page);
+  await seesEverywhere(view, "us-east-1 1");
+  assert.deepEqual((await view.sample()).rate, [0, 0, 0].map(rateOf), "the page itself sends no client requests");
+
+  await checkCalm(view);
+  await checkPartition(view);
+  await checkCrash(view);
   await look(page, "live-charts");
 });
 
@@ -581,24 +653,25 @@ test("the web UI of a node with tokens takes a token as the password, and only a
     hearsay("cluster", "init", "--admin", admin, "--wait", "2m", "--token", ops),
   ]);
   for (const path of ["/", "/admin/v1/summary", "/admin/v1/chaos/faults"]) assert.equal((await fetch(node.admin + path)).status, 401);
-  for (const [password, outcome] of [
-    [viewer, /The request failed: .*needs the scope write/],
-    [ops, "The node listed no keys."],
-  ]) {
+
+  /** Signs in with a token, tries to create a namespace and expects the outcome, and then tries to inject a fault. */
+  async function createAndInject(password, outcomeOfCreating) {
     const page = await open(t, node.admin, { httpCredentials: { username: "", password }, expected: /status of 403/ });
     await says(page, "1 of 1 node ready");
     await press(page, "Keys");
     page.once("dialog", (dialog) => dialog.accept("notes"));
     await press(page, "New namespace");
-    await sees(page, outcome);
+    await sees(page, outcomeOfCreating);
     await page.reload();
     await inSheet(page, "Faults", (sheet) => press(sheet, "Inject"));
-    if (password === viewer) {
-      await sees(page, /The request failed: .*needs the scope admin/);
-      continue;
-    }
-    await sees(card(page, "Events"), "Injected: disk.slow");
-    await press(page, "Heal this node");
-    await sees(card(page, "Events"), "Healed: disk.slow");
+    return page;
   }
+
+  const viewerPage = await createAndInject(viewer, /The request failed: .*needs the scope write/);
+  await sees(viewerPage, /The request failed: .*needs the scope admin/);
+
+  const opsPage = await createAndInject(ops, "The node listed no keys.");
+  await sees(card(opsPage, "Events"), "Injected: disk.slow");
+  await press(opsPage, "Heal this node");
+  await sees(card(opsPage, "Events"), "Healed: disk.slow");
 });

@@ -45,34 +45,48 @@ export function Inside(props: Props) {
   return useMemo(() => <Panel {...props} />, [run.recording, run.playing, run.started, moment, node]);
 }
 
+/** Returns the nodes that the columns show at first. They are in different regions, if there are enough of those. */
+function initialColumns({ regions, nodes }: Recorded["lesson"]): number[] {
+  const firstOfEachRegion = regions.map((_, region) => nodes.findIndex((n) => n.region === region));
+  const byPreference = [...new Set([...firstOfEachRegion, ...nodes.keys()])];
+  return byPreference.slice(0, maxColumns).sort((a, b) => a - b);
+}
+
+/** Returns columns that show node. If it is missing, it becomes the first column and the last one is dropped. */
+function withNode(columns: number[], node?: number): number[] {
+  if (node === undefined || columns.includes(node)) return columns;
+  return [node, ...columns.slice(0, -1)];
+}
+
+/** Returns the start of the step that the cursor has reached most recently, which is the end of the step before it. */
+function startOfLastStep(stepEnds: number[], time: number): number {
+  const lastStep = stepEnds.findLastIndex((end) => end <= time);
+  return stepEnds[lastStep - 1] ?? beforeStart;
+}
+
 function Panel({ run, time, colours, node }: Props) {
   const { lesson, recording, pace } = run;
-  const wanted = (part: Part) => part.mechanisms.some((m) => lesson.show?.includes(m));
-  const parts = useMemo(
-    () => partsOf(lesson, recording).sort((a, b) => Number(wanted(b)) - Number(wanted(a))),
-    [recording],
-  );
+
+  // The parts that the lesson is about come first, and start open.
+  const isFeatured = (part: Part) => part.mechanisms.some((m) => lesson.show?.includes(m));
+  const parts = useMemo(() => {
+    const all = partsOf(lesson, recording);
+    return [...all.filter(isFeatured), ...all.filter((part) => !isFeatured(part))];
+  }, [recording]);
+  const startsOpen = (part: Part) => (parts.some(isFeatured) ? isFeatured(part) : part.openByDefault === true);
   const [toggled, setToggled] = useState<Record<string, boolean>>({});
-  const isOpen = (part: Part) => toggled[part.title] ?? (parts.some(wanted) ? wanted(part) : part.title === "Entries");
+  const isOpen = (part: Part) => toggled[part.title] ?? startsOpen(part);
 
-  // The first columns are in different regions, if there are enough of those.
-  const [columns, setColumns] = useState(() => {
-    const firsts = lesson.regions.map((_, region) => lesson.nodes.findIndex((n) => n.region === region));
-    return [...new Set([...firsts, ...lesson.nodes.keys()])].slice(0, maxColumns).sort((a, b) => a - b);
-  });
-  useEffect(
-    () => setColumns((now) => (node === undefined || now.includes(node) ? now : [node, ...now.slice(0, -1)])),
-    [node],
-  );
+  const [columns, setColumns] = useState(() => initialColumns(lesson));
+  useEffect(() => setColumns((current) => withNode(current, node)), [node]);
 
-  // The last step is the one that the cursor has reached most recently. It began where the step before it ended.
-  const since = run.started ? (pace.steps[pace.steps.findLastIndex((t) => t <= time) - 1] ?? beforeStart) : time;
+  const since = run.started ? startOfLastStep(pace.steps, time) : time;
   const before = useMemo(
     () => columns.map((n) => stateAt(recording.nodeStates[n], since)),
     [recording, columns, since],
   );
   const states = columns.map((n) => stateAt(recording.nodeStates[n], time));
-  const sparse = Math.min(...columns.map((n) => recording.nodeStates[n].sparse ?? Infinity));
+  const sparseFrom = Math.min(...columns.map((n) => recording.nodeStates[n].sparse ?? Infinity));
 
   function heading(n: number, column: number) {
     if (lesson.nodes.length <= maxColumns) return lesson.nodes[n].name;
@@ -107,9 +121,9 @@ function Panel({ run, time, colours, node }: Props) {
       <p class="note spread">
         The scene starts at time 0. <mark>Changed by the last step</mark>
       </p>
-      {time >= sparse && (
+      {time >= sparseFrom && (
         <p class="note">
-          From {duration(sparse)} on, this large run records the hybrid clock and the staleness only four times a
+          From {duration(sparseFrom)} on, this large run records the hybrid clock and the staleness only four times a
           second.
         </p>
       )}

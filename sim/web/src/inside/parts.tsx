@@ -35,6 +35,8 @@ export interface Row {
 export interface Part {
   /** The part starts open in a lesson that shows one of these. */
   mechanisms: Mechanism[];
+  /** The part starts open in a lesson that shows the mechanisms of no part. */
+  openByDefault?: boolean;
   title: string;
   about: ComponentChildren;
   rows: Row[];
@@ -65,6 +67,7 @@ export function partsOf(lesson: Lesson, recording: Recording): Part[] {
   const parts: Part[] = [
     {
       mechanisms: ["clocks", "cache", "vectors", "bookmarks"],
+      openByDefault: true,
       title: "Entries",
       about: (
         <>
