@@ -21,65 +21,66 @@ const missing = "null"
 
 // A client makes KV calls as the hook's runtime does. Without a request, they are the calls of a test.
 type client struct {
-	hook     hook.Settings
-	storage  string
-	test     string
-	request  *worker.Request
-	calls    int
+	hook    hook.Settings
+	fatal   func(...any) // ends the test if the gateway cannot be reached
+	storage string
+	test    string
+	request *worker.Request
+	calls   int
+	// location is the Location header of the response to request. A handler sets it to redirect.
 	location string
 }
 
 // lastID is the last number that was used for the id of a request or for a ticket.
 var lastID int
 
-// at returns a client for a new request in a region, which may be empty.
-func (c *client) at(region string) *client {
+// requestIn returns a client for a new request in a region, which may be empty.
+func (c *client) requestIn(region string) *client {
 	lastID++
 	r := &worker.Request{ID: fmt.Sprint(lastID), Label: "GET /", Region: region, Test: c.test}
-	return &client{hook: c.hook, storage: c.storage, test: c.test, request: r}
+	return &client{hook: c.hook, fatal: c.fatal, storage: c.storage, test: c.test, request: r}
 }
 
 // anywhere returns a client for a new request that names no region.
-func (c *client) anywhere() *client { return c.at("") }
+func (c *client) anywhere() *client { return c.requestIn("") }
 
 // A handler is a route of a Worker. It returns the status.
 type handler func(*client) int
 
-// call sends a request to a handler. The status 302 stands for a redirect to the login page, and 303
-// for one to client.location.
-func (c *client) call(label string, h handler) int {
+// fetch sends a request to a handler, reports the outcome to the gateway, and returns the status.
+func (c *client) fetch(label string, h handler) int {
 	r := c.anywhere()
 	r.request.Label = label
-	outcome := worker.Outcome{Status: h(r)}
-	outcome.Location = r.location
-	if outcome.Status == http.StatusFound {
-		outcome.Location = "/login?next=/"
-	}
-	r.tell(map[string]any{"end": map[string]any{"request": r.request, "outcome": outcome}})
-	return outcome.Status
+	status := h(r)
+	outcome := worker.Outcome{Status: status, Location: r.location}
+	r.tellGateway(map[string]any{"end": map[string]any{"request": r.request, "outcome": outcome}})
+	return status
 }
 
-func (c *client) effect(shape string, writes bool) {
-	c.tell(map[string]any{"effects": []worker.Effect{{Request: c.request, Shape: shape, Writes: writes}}})
+// reportEffect reports a call to something other than KV, such as a database.
+func (c *client) reportEffect(shape string, writes bool) {
+	c.tellGateway(map[string]any{"effects": []worker.Effect{{Request: c.request, Shape: shape, Writes: writes}}})
 }
 
-// send returns the body of the response, missing, or the status of an error.
+// send returns what the gateway has answered: the body after a success, which is empty for a write, missing
+// for status 404, and otherwise the status line. It ends the test if there is no answer.
 func (c *client) send(method, path, body string) string {
 	r, err := http.NewRequest(method, "http://"+c.hook.Gateway+path, strings.NewReader(body))
 	if err != nil {
-		return err.Error()
+		c.fatal(err)
 	}
 	r.Header = http.Header{"X-Kv-Namespace": {"notes"}, "Hearsay-Storage": {cmp.Or(c.storage, "none")}}
 	r.Header.Set("Authorization", "Bearer "+c.hook.Secret)
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
-		return err.Error()
+		c.fatal(err)
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		c.fatal(err)
+	}
 	switch {
-	case err != nil:
-		return err.Error()
 	case response.StatusCode == http.StatusNotFound:
 		return missing
 	case response.StatusCode != http.StatusOK:
@@ -88,13 +89,16 @@ func (c *client) send(method, path, body string) string {
 	return string(text)
 }
 
-// tell sends a message of the runtime to the gateway.
-func (c *client) tell(message map[string]any) string {
+// tellGateway sends a message of the runtime to the gateway.
+func (c *client) tellGateway(message map[string]any) string {
 	text, _ := json.Marshal(message)
 	return c.send(http.MethodPut, "/"+url.PathEscape(c.hook.Reserved), string(text))
 }
 
-func (c *client) apply(a worker.Action) string { return c.tell(map[string]any{"action": a}) }
+// runAction makes the gateway carry out an action of the test runner. It returns "" or the status line of an error.
+func (c *client) runAction(a worker.Action) string {
+	return c.tellGateway(map[string]any{"action": a})
+}
 
 // ticket announces a call, and returns the ticket that stands for its key. The site of the call is the line that has
 // called get, put, remove or list.
@@ -103,7 +107,7 @@ func (c *client) ticket(key string) string {
 	c.calls++
 	ticket := fmt.Sprint(c.hook.Reserved, lastID)
 	_, file, line, _ := runtime.Caller(2)
-	c.tell(map[string]any{"call": map[string]any{
+	c.tellGateway(map[string]any{"call": map[string]any{
 		"ticket": ticket, "key": key, "binding": "KV", "request": c.request, "number": c.calls, "test": c.test,
 		"stack": hook.Stack{{File: file, Line: line}},
 	}})
@@ -151,7 +155,7 @@ func connect(t *testing.T, r *run, limits worker.Limits) *client {
 		t.Fatal(err)
 	}
 	t.Cleanup(g.Close)
-	return &client{hook: g.HookSettings()}
+	return &client{hook: g.HookSettings(), fatal: t.Fatal}
 }
 
 func want[T comparable](t *testing.T, what string, got, want T) {

@@ -35,14 +35,16 @@ func set(key, value string, query ...string) handler {
 
 func unset(key string) handler { return do(func(c *client) { c.remove(key) }) }
 
-func redirect(to string) handler {
-	return sequence(do(func(c *client) { c.location = to }), respond(303))
+func redirect(status int, to string) handler {
+	return sequence(do(func(c *client) { c.location = to }), respond(status))
 }
+
+var toLoginPage = redirect(302, "/login?next=/")
 
 // insert writes to a database, and query reads from it.
 var (
-	insert = do(func(c *client) { c.effect("D1 INSERT INTO payouts", true) })
-	query  = do(func(c *client) { c.effect("D1 SELECT FROM products", false) })
+	insert = do(func(c *client) { c.reportEffect("D1 INSERT INTO payouts", true) })
+	query  = do(func(c *client) { c.reportEffect("D1 SELECT FROM products", false) })
 )
 
 // sequence runs all handlers, and responds with the status of the last.
@@ -199,7 +201,7 @@ func TestHarm(t *testing.T) {
 
 		// Requests that are let in.
 		"logout":                 {first: unset("old"), second: check("old", 200, 401), want: []symptom{letIn}},
-		"logout with a redirect": {first: unset("old"), second: check("old", 200, 302), want: []symptom{letIn}},
+		"logout with a redirect": {first: unset("old"), second: branch("old", ok, toLoginPage), want: []symptom{letIn}},
 		"ban":                    {first: set("new", ""), second: check("new", 403, 200), want: []symptom{letIn}},
 		"parallel calls":         {first: unset("old"), second: parallel, want: []symptom{letIn}},
 		"logout behind a limiter": {
@@ -210,7 +212,7 @@ func TestHarm(t *testing.T) {
 		// Notes.
 		"login":               {first: set("new", ""), second: check("new", 200, 401), fails: true, want: []symptom{lateRead}},
 		"work is refused":     {first: set("new", ""), second: branch("new", insert, respond(401)), fails: true, want: []symptom{lateRead}},
-		"work is redirected":  {first: set("new", ""), second: branch("new", insert, respond(302)), fails: true, want: []symptom{lateRead}},
+		"work is redirected":  {first: set("new", ""), second: branch("new", insert, toLoginPage), fails: true, want: []symptom{lateRead}},
 		"cache":               {first: cache, want: []symptom{filledCache}},
 		"cache without a TTL": {first: branch("new", ok, sequence(query, set("new", ""))), want: []symptom{filledCache}},
 		"default value":       {first: branch("new", ok, set("new", "default")), want: []symptom{filledCache}},
@@ -246,9 +248,12 @@ func TestHarm(t *testing.T) {
 		"deleted twice":              {first: branch("old", unset("old"), respond(404)), method: "DELETE"},
 		"whole replacement":          {first: set("old", "2"), second: branch("old", set("old", "3"), respond(404))},
 		"id that looks like a word":  {first: set("new", ""), second: sequence(check("new", 200, 200), newWord)},
-		"fallback page":              {first: set("new", ""), second: branch("new", sequence(insert, redirect("/page")), redirect("/"))},
-		"crash is logged":            {first: set("new", ""), second: branch("new", ok, sequence(insert, respond(500)))},
-		"tolerated":                  {first: set("new", ""), second: check("new", 200, 200)},
+		"fallback page": {
+			first:  set("new", ""),
+			second: branch("new", sequence(insert, redirect(303, "/page")), redirect(303, "/")),
+		},
+		"crash is logged": {first: set("new", ""), second: branch("new", ok, sequence(insert, respond(500)))},
+		"tolerated":       {first: set("new", ""), second: check("new", 200, 200)},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -260,8 +265,8 @@ func TestHarm(t *testing.T) {
 			for _, r := range []*run{control, lagged} {
 				test := connect(t, r, worker.Limits{})
 				test.put("old", "1")
-				test.call("POST /"+rand.Text(), c.first)
-				test.call(cmp.Or(c.method, "POST")+" /"+rand.Text(), c.second)
+				test.fetch("POST /"+rand.Text(), c.first)
+				test.fetch(cmp.Or(c.method, "POST")+" /"+rand.Text(), c.second)
 			}
 			if c.fails {
 				lagged.failures = []Failure{{}}
@@ -294,12 +299,12 @@ func TestOnlyOverwritesCountAfterATestDiverges(t *testing.T) {
 	lagged := newRun(lagging(1, profile.Adversarial), sameName)
 	for _, r := range []*run{control, lagged} {
 		test := connect(t, r, worker.Limits{})
-		test.call("POST /order", sequence(set("order", ""), increment("hits", 200)))
+		test.fetch("POST /order", sequence(set("order", ""), increment("hits", 200)))
 		work := respond(200)
-		if test.call("GET /order", check("order", 200, 404)) == 404 {
+		if test.fetch("GET /order", check("order", 200, 404)) == 404 {
 			work = insert
 		}
-		test.call("POST /sync", sequence(increment("hits", 200), work))
+		test.fetch("POST /sync", sequence(increment("hits", 200), work))
 	}
 	var got []symptom
 	for _, c := range lagged.comparisons(control) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -81,40 +82,40 @@ var fakeSuites = map[string][]struct {
 	"masked": {
 		// The harmless stale read ends the test before it sends the request that does the damage.
 		{"one admin", func(c *client) bool {
-			return c.call("POST /register", claim("admin", 409)) == 200 &&
-				c.call("GET /admin", check("admin", 200, 404)) == 200 &&
-				c.call("POST /register", claim("admin", 409)) == 409
+			return c.fetch("POST /register", claim("admin", 409)) == 200 &&
+				c.fetch("GET /admin", check("admin", 200, 404)) == 200 &&
+				c.fetch("POST /register", claim("admin", 409)) == 409
 		}},
 	},
 	"loop": {
 		{"many attempts", func(c *client) bool {
 			for range 20 {
-				c.call("POST /login", increment("attempts:192.0.2.1", 401))
+				c.fetch("POST /login", increment("attempts:192.0.2.1", 401))
 			}
 			return true
 		}},
 		{"two attempts", func(c *client) bool {
-			c.call("POST /login", increment("attempts:192.0.2.2", 401))
-			return c.call("POST /login", increment("attempts:192.0.2.2", 401)) == 401
+			c.fetch("POST /login", increment("attempts:192.0.2.2", 401))
+			return c.fetch("POST /login", increment("attempts:192.0.2.2", 401)) == 401
 		}},
 		{"another route", func(c *client) bool {
-			c.call("POST /log/1", set("log", ""))
-			return c.call("POST /login", increment("attempts:3", 401)) == c.call("POST /reset", increment("attempts:3", 401))
+			c.fetch("POST /log/1", set("log", ""))
+			return c.fetch("POST /login", increment("attempts:3", 401)) == c.fetch("POST /reset", increment("attempts:3", 401))
 		}},
 		{"calls KV itself", func(c *client) bool { return c.put("key", "x") == "" }},
 		{"has no use for KV", func(*client) bool { return true }},
 	},
 	"rewrites": {
 		{"checked", func(c *client) bool {
-			first := c.call("POST /hit", countHit)
-			return c.call("POST /hit", countHit) == first
+			first := c.fetch("POST /hit", countHit)
+			return c.fetch("POST /hit", countHit) == first
 		}},
 		{"the same key elsewhere", func(c *client) bool {
-			return c.call("POST /bonus", do(func(c *client) { c.put("hits:2", c.get("hits:2")+"0") })) == 200
+			return c.fetch("POST /bonus", do(func(c *client) { c.put("hits:2", c.get("hits:2")+"0") })) == 200
 		}},
 		{"harmless", func(c *client) bool {
 			cache := branch("rate", respond(200), set("rate", "1.5", ttl))
-			return c.call("GET /rate", cache) == 200 && c.call("PUT /theme", set("theme", "")) == 200
+			return c.fetch("GET /rate", cache) == 200 && c.fetch("PUT /theme", set("theme", "")) == 200
 		}},
 	},
 	// The second run writes in the other order, as overlapping requests may.
@@ -125,10 +126,10 @@ var fakeSuites = map[string][]struct {
 				slices.Reverse(keys)
 			}
 			for _, key := range keys {
-				c.call("PUT /"+key, set(key+":1", ""))
+				c.fetch("PUT /"+key, set(key+":1", ""))
 			}
-			a := c.call("GET /a", check("a:1", 200, 404))
-			b := c.call("GET /b", check("b:1", 200, 404))
+			a := c.fetch("GET /a", check("a:1", 200, 404))
+			b := c.fetch("GET /b", check("b:1", 200, 404))
 			return a == 200 && b == 200
 		}},
 	},
@@ -175,16 +176,16 @@ func runFakeSuite(name string) (failure error) {
 	if err := cmp.Or(err, json.Unmarshal(text, &settings)); err != nil {
 		return err
 	}
-	log := `{"miniflare": "4.0.0"}` + "\n"
+	events := `{"miniflare": "4.0.0"}` + "\n"
 	for _, test := range fakeSuites[name] {
 		state := hook.Passed
-		if !test.run(&client{hook: settings, test: "file > " + test.name}) {
+		if !test.run(&client{hook: settings, fatal: log.Fatal, test: "file > " + test.name}) {
 			state = hook.Failed
 			failure = fmt.Errorf("%s has failed", test.name)
 		}
-		log += fmt.Sprintf(`{"result": {"test": "file > %s", "state": %q}}`+"\n", test.name, state)
+		events += fmt.Sprintf(`{"result": {"test": "file > %s", "state": %q}}`+"\n", test.name, state)
 	}
-	return cmp.Or(os.WriteFile(filepath.Join(dir, "events.jsonl"), []byte(log), 0o600), failure)
+	return cmp.Or(os.WriteFile(filepath.Join(dir, "events.jsonl"), []byte(events), 0o600), failure)
 }
 
 // search runs a Search on one of fakeSuites, after change has adjusted it.
@@ -349,7 +350,7 @@ func TestRunIsSortedByFileAndStart(t *testing.T) {
 		{ID: "2", Test: "a > test", Started: 1, Runtime: "another"},
 		{ID: "1", Test: "a > test", Started: 2},
 	} {
-		(&client{hook: test.hook, request: &request}).put("key", "value")
+		(&client{hook: test.hook, fatal: t.Fatal, request: &request}).put("key", "value")
 	}
 	r.sort()
 	r.numberWriters()

@@ -17,22 +17,22 @@ func TestWhoMissesALaggingWrite(t *testing.T) {
 		t.Run(lag.String(), func(t *testing.T) {
 			test, _ := open(t, lag, worker.Limits{})
 			test.put("key", "old")
-			want(t, "a seed", test.at("cached").get("key"), "old")
-			writer := test.at("home")
+			want(t, "a seed", test.requestIn("cached").get("key"), "old")
+			writer := test.requestIn("home")
 			writer.put("key", "new")
 			writer.put("added", "new")
 
 			want(t, "the writer's get", writer.get("key"), "new")
-			want(t, "a get in its region", test.at("home").get("key"), "new")
+			want(t, "a get in its region", test.requestIn("home").get("key"), "new")
 			want(t, "the test's own get", test.get("key"), "new")
 			want(t, "the test's own list", test.list(""), "[{added} {key}]")
-			want(t, "a cached get", test.at("cached").get("key"), "old")
-			want(t, "a first get", test.at("other").get("key"), firstRead)
+			want(t, "a cached get", test.requestIn("cached").get("key"), "old")
+			want(t, "a first get", test.requestIn("other").get("key"), firstRead)
 			want(t, "the writer's list", writer.list(""), "[{key}]")
 
-			test.apply(worker.Settle)
-			want(t, "a cached get after settle", test.at("cached").get("key"), "new")
-			want(t, "another get after settle", test.at("other").get("key"), "new")
+			test.runAction(worker.Settle)
+			want(t, "a cached get after settle", test.requestIn("cached").get("key"), "new")
+			want(t, "another get after settle", test.requestIn("other").get("key"), "new")
 			want(t, "a list after settle", test.anywhere().list(""), "[{added} {key}]")
 		})
 	}
@@ -49,8 +49,8 @@ func TestALaterWriteOvertakesALaggingOne(t *testing.T) {
 func TestSettleAgesByAMinute(t *testing.T) {
 	test, _ := open(t, profile.WorkersKV, worker.Limits{EnforceWriteRate: true})
 	const threeMinutes = "cache_ttl=180"
-	test.at("long").get("key", threeMinutes)
-	test.at("shortened").get("key", threeMinutes)
+	test.requestIn("long").get("key", threeMinutes)
+	test.requestIn("shortened").get("key", threeMinutes)
 	test.anywhere().put("key", "new")
 	test.put("brief", "here", "expiration_ttl=150")
 	for _, c := range []struct{ after, cached, brief string }{
@@ -58,10 +58,10 @@ func TestSettleAgesByAMinute(t *testing.T) {
 		{after: "2 minutes", cached: missing, brief: "here"},
 		{after: "3 minutes", cached: "new", brief: missing},
 	} {
-		test.apply(worker.Settle)
-		want(t, "the cached key after "+c.after, test.at("long").get("key", threeMinutes), c.cached)
+		test.runAction(worker.Settle)
+		want(t, "the cached key after "+c.after, test.requestIn("long").get("key", threeMinutes), c.cached)
 		want(t, "the expiring key after "+c.after, test.get("brief"), c.brief)
-		want(t, "a get with the default cacheTtl after "+c.after, test.at("shortened").get("key"), "new")
+		want(t, "a get with the default cacheTtl after "+c.after, test.requestIn("shortened").get("key"), "new")
 	}
 
 	// The three minutes that have passed do not count against a later write.
@@ -74,14 +74,14 @@ func TestSettleAgesByAMinute(t *testing.T) {
 func TestIsolation(t *testing.T) {
 	test, _ := open(t, profile.Adversarial, worker.Limits{})
 	test.put("shared", "seed", "expiration_ttl=60")
-	test.apply(worker.Push)
+	test.runAction(worker.Push)
 	test.anywhere().put("own", "x")
-	test.apply(worker.Settle)
-	test.apply(worker.Pop)
+	test.runAction(worker.Settle)
+	test.runAction(worker.Pop)
 	want(t, "the keys after pop", test.list(""), "[{shared}]")
-	want(t, "a pop too many", test.apply(worker.Pop), `503 hearsay: cannot apply the action "pop" to the storage directory`)
-	want(t, "another storage", (&client{hook: test.hook, storage: "other"}).list(""), "[]")
-	test.apply(worker.Reset)
+	want(t, "a pop too many", test.runAction(worker.Pop), `503 hearsay: cannot apply the action "pop" to the storage directory`)
+	want(t, "another storage", (&client{hook: test.hook, fatal: t.Fatal, storage: "other"}).list(""), "[]")
+	test.runAction(worker.Reset)
 	want(t, "the keys after reset", test.list(""), "[]")
 }
 
