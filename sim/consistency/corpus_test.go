@@ -10,50 +10,64 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// TestCorpus checks histories with known violations. Every property has at least one, which
-// violates only the properties that it lists.
-func TestCorpus(t *testing.T) {
+// readCorpus returns the histories in testdata, by the names of their files.
+func readCorpus(t *testing.T) map[string]*record {
+	t.Helper()
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no histories in testdata: %v", err)
 	}
-	violated := map[consistency.Property]bool{}
-	var all []consistency.Finding
+	corpus := map[string]*record{}
 	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r := parse(t, string(text))
-			report := consistency.Check(&r.h, r.options)
-			all = report.Findings
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		corpus[strings.TrimSuffix(filepath.Base(file), ".txt")] = parse(t, string(text))
+	}
+	return corpus
+}
+
+// TestCorpus checks that each history in testdata violates exactly the properties that it lists.
+func TestCorpus(t *testing.T) {
+	for name, example := range readCorpus(t) {
+		t.Run(name, func(t *testing.T) {
+			report := consistency.Check(&example.history, example.options)
 			for _, f := range report.Findings {
-				switch want := slices.Contains(r.violates, f.Property); {
+				switch want := slices.Contains(example.violates, f.Property); {
 				case want && f.Holds():
 					t.Errorf("%s holds, want a violation", f.Property)
 				case !want && !f.Holds():
 					t.Errorf("%s is violated: %s", f.Property, f.Message)
-				case want && (f.Message == "" || f.Violations > f.Checked):
-					t.Errorf("%s: %d violations in %d cases with the message %q, want a message and at most one for each case",
-						f.Property, f.Violations, f.Checked, f.Message)
-				}
-				if !f.Holds() {
-					violated[f.Property] = true
+				case want && f.Message == "":
+					t.Errorf("%s is violated, but has no message", f.Property)
+				case want && f.Violations > f.Checked:
+					t.Errorf("%s: %d violations in %d cases, want at most one for each case", f.Property, f.Violations, f.Checked)
 				}
 			}
-			for i, p := range r.violates {
+			for i, p := range example.violates {
 				f := report.Finding(p)
 				if f == nil {
 					t.Errorf("the file names the unknown property %s", p)
-				} else if i == 0 && !slices.Equal(f.Witness, r.witness) {
-					t.Errorf("%s: the witness is %d, want %d; it says %q", p, f.Witness, r.witness, f.Message)
+					continue
+				}
+				hasWitness := i == 0 // a file gives the witness of its first property only
+				if hasWitness && !slices.Equal(f.Witness, example.witness) {
+					t.Errorf("%s: the witness is %d, want %d; it says %q", p, f.Witness, example.witness, f.Message)
 				}
 			}
 		})
 	}
-	for _, f := range all {
-		if !violated[f.Property] {
+}
+
+func TestCorpusViolatesEveryProperty(t *testing.T) {
+	var violated []consistency.Property
+	for _, example := range readCorpus(t) {
+		violated = append(violated, example.violates...)
+	}
+	// A report has a finding for every property, even if its history is empty.
+	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {
+		if !slices.Contains(violated, f.Property) {
 			t.Errorf("no history in testdata violates %s", f.Property)
 		}
 	}

@@ -84,7 +84,7 @@ func TestLevel(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			r := parse(t, tt.text)
-			if got := consistency.Check(&r.h, r.options).Level(); !slices.Equal(got, tt.want) {
+			if got := consistency.Check(&r.history, r.options).Level(); !slices.Equal(got, tt.want) {
 				t.Errorf("Level() = %q, want %q", got, tt.want)
 			}
 		})
@@ -243,7 +243,7 @@ func TestScopesArePartsOfTheWhole(t *testing.T) {
 	violations := 0
 	for seed := range uint64(500) {
 		r := random(seed)
-		whole := consistency.Check(&r.h, r.options)
+		whole := consistency.Check(&r.history, r.options)
 		for name, parts := range map[string][2]consistency.Scope{
 			"nodes":   {{Nodes: []uint32{0}}, {Nodes: []uint32{1, 2, 3}}},
 			"time":    {{To: 7}, {From: 7}},
@@ -253,7 +253,7 @@ func TestScopesArePartsOfTheWhole(t *testing.T) {
 			for i, scope := range parts {
 				o := r.options
 				o.Scope = scope
-				got[i] = consistency.Check(&r.h, o)
+				got[i] = consistency.Check(&r.history, o)
 			}
 			for i, f := range whole.Findings {
 				a, b := got[0].Findings[i], got[1].Findings[i]
@@ -290,7 +290,7 @@ func TestReplicatedOnly(t *testing.T) {
 	} {
 		r := parse(t, "0-1 s0 a put x 1@a\n2-3 s0 a put x 2@a"+tt.write+"\nfinal-node b\nfinal-version b x 1@a")
 		r.options.Scope.ReplicatedOnly = tt.replicatedOnly
-		if f := consistency.Check(&r.h, r.options).Finding(consistency.NoLostAckedWrite); f.Violations != tt.lost {
+		if f := consistency.Check(&r.history, r.options).Finding(consistency.NoLostAckedWrite); f.Violations != tt.lost {
 			t.Errorf("put%s, ReplicatedOnly %v: %d keys lost a write, want %d: %s",
 				tt.write, tt.replicatedOnly, f.Violations, tt.lost, f.Message)
 		}
@@ -302,7 +302,7 @@ func TestSkewedNodes(t *testing.T) {
 	r := parse(t, "0-1 s0 a put x 200@a\n0-1 s1 b put y 300@b")
 	r.options.MaxOffset = 50
 	r.options.SkewedNodes = []uint32{0}
-	f := consistency.Check(&r.h, r.options).Finding(consistency.HLCBounded)
+	f := consistency.Check(&r.history, r.options).Finding(consistency.HLCBounded)
 	if f.Checked != 1 || !slices.Equal(f.Witness, []uint32{1}) {
 		t.Errorf("%d were checked and the witness is %d, want 1 and operation 1", f.Checked, f.Witness)
 	}
@@ -311,7 +311,7 @@ func TestSkewedNodes(t *testing.T) {
 // TestMessage pins the text of violations.
 func TestMessage(t *testing.T) {
 	r := parse(t, "0-1 s0 a put x 10@a\n2-3 s0 b list x -\n2-3 someone b get x -\n4-5 s0 b delete x 5@b")
-	report := consistency.Check(&r.h, consistency.Options{MaxStaleness: 1})
+	report := consistency.Check(&r.history, consistency.Options{MaxStaleness: 1})
 	for p, want := range map[consistency.Property]string{
 		consistency.ReadYourWrites: "session 0 listed x at b (operation 1) and found nothing, " +
 			"but its session had already written 10ns@a (operation 0)",

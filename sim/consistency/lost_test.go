@@ -13,7 +13,7 @@ import (
 
 func lostUpdates(t *testing.T, text string, scope consistency.Scope) *consistency.Finding {
 	t.Helper()
-	return consistency.Check(&parse(t, text).h, consistency.Options{Scope: scope}).Finding(consistency.NoLostUpdates)
+	return consistency.Check(&parse(t, text).history, consistency.Options{Scope: scope}).Finding(consistency.NoLostUpdates)
 }
 
 // Each side of a partition reads only its own writes, so every change of sides loses an update.

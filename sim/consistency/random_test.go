@@ -28,10 +28,10 @@ func random(seed uint64) *record {
 func randomOf(rng *rand.Rand, operations int) *record {
 	r := &record{}
 	for _, node := range []string{"a", "b"} {
-		r.h.Node(node, node)
+		r.history.Node(node, node)
 	}
 	for _, key := range []string{"x", "y"} {
-		r.h.Key(key)
+		r.history.Key(key)
 	}
 	ops := r.randomOperations(rng, operations)
 	chooseResults(rng, ops)
@@ -56,7 +56,7 @@ func (r *record) randomOperations(rng *rand.Rand, operations int) []consistency.
 	var ops []consistency.Op
 	for range operations {
 		s := rng.IntN(sessions)
-		op := consistency.Op{Session: s, Node: uint32(rng.IntN(2)), Key: r.h.KeyName(uint32(rng.IntN(keys)))}
+		op := consistency.Op{Session: s, Node: uint32(rng.IntN(2)), Key: r.history.KeyName(uint32(rng.IntN(keys)))}
 		op.Invoked = time.Duration(free[s] + rng.Int64N(4))
 		op.Returned = op.Invoked + time.Duration(rng.Int64N(8))
 		free[s] = int64(op.Returned) + 1
@@ -132,7 +132,7 @@ func TestAgainstDefinitions(t *testing.T) {
 	verdicts := map[consistency.Property]count{}
 	for seed := range uint64(*histories) {
 		r := random(seed)
-		report := consistency.Check(&r.h, r.options)
+		report := consistency.Check(&r.history, r.options)
 		b := newBrute(r)
 		fail := r.failer(t, seed)
 		tally := func(p consistency.Property, violated bool) {
@@ -286,7 +286,7 @@ func TestLongHistories(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 4))
 		r := randomOf(rng, 40)
 		noTally := func(consistency.Property, bool) {}
-		newBrute(r).checkOperations(consistency.Check(&r.h, r.options), noTally, r.failer(t, seed))
+		newBrute(r).checkOperations(consistency.Check(&r.history, r.options), noTally, r.failer(t, seed))
 	}
 }
 
@@ -294,7 +294,7 @@ func TestLongHistories(t *testing.T) {
 func (r *record) altered(factor int64, rng *rand.Rand) *record {
 	a := &record{options: r.options}
 	for _, name := range []string{"a", "b"} {
-		a.h.Node(name, name)
+		a.history.Node(name, name)
 	}
 	stretch := func(v *store.Version) { v.Timestamp.Wall *= factor }
 	for _, d := range []*time.Duration{&a.options.MaxStaleness, &a.options.Grace, &a.options.MaxOffset} {
@@ -302,7 +302,7 @@ func (r *record) altered(factor int64, rng *rand.Rand) *record {
 	}
 	a.options.ConvergedAt *= factor
 	for _, name := range []string{"x", "y"} {
-		a.h.Key(name)
+		a.history.Key(name)
 	}
 	for _, i := range rng.Perm(len(r.ops)) {
 		op := r.ops[i]
@@ -315,7 +315,7 @@ func (r *record) altered(factor int64, rng *rand.Rand) *record {
 	for _, i := range rng.Perm(len(r.applies)) {
 		v := r.applies[i]
 		stretch(&v.version)
-		a.h.AddApplied(v.node, a.h.Key(v.key), v.version, v.at*factor)
+		a.history.AddApplied(v.node, a.history.Key(v.key), v.version, v.at*factor)
 	}
 	return a
 }
@@ -324,10 +324,10 @@ func (r *record) altered(factor int64, rng *rand.Rand) *record {
 func TestUnitsAndOrderDoNotMatter(t *testing.T) {
 	for seed := range uint64(500) {
 		r := random(seed)
-		want := consistency.Check(&r.h, r.options)
+		want := consistency.Check(&r.history, r.options)
 		factor := int64(1) << (seed % 40)
 		a := r.altered(factor, rand.New(rand.NewPCG(seed, 2)))
-		got := consistency.Check(&a.h, a.options)
+		got := consistency.Check(&a.history, a.options)
 		for i, f := range want.Findings {
 			if g := got.Findings[i]; g.Violations != f.Violations || g.Checked != f.Checked {
 				t.Errorf("seed %d, times %d: %s has %d violations of %d, want %d of %d\n%s", seed, factor, f.Property,
@@ -343,9 +343,9 @@ func TestFewWriters(t *testing.T) {
 	missed := 0
 	for seed := range uint64(1000) {
 		r := random(seed)
-		exact := consistency.Check(&r.h, r.options)
+		exact := consistency.Check(&r.history, r.options)
 		r.options.Writers = 1
-		for i, f := range consistency.Check(&r.h, r.options).Findings {
+		for i, f := range consistency.Check(&r.history, r.options).Findings {
 			all := exact.Findings[i]
 			if f.Violations > all.Violations {
 				t.Errorf("seed %d: %s has %d violations, but %d if all sessions are followed",
@@ -412,7 +412,7 @@ func TestFinalStateAgainstDefinitions(t *testing.T) {
 		var writes [2][]consistency.Op // by key
 		for _, op := range r.ops {
 			if op.Kind.IsWrite() {
-				key := r.h.Key(op.Key)
+				key := r.history.Key(op.Key)
 				writes[key] = append(writes[key], op)
 			}
 		}
@@ -420,7 +420,7 @@ func TestFinalStateAgainstDefinitions(t *testing.T) {
 		// Each node gets three quarters of the acknowledged writes.
 		var held [2][2]finalEntry // by key and node
 		for node := range uint32(2) {
-			r.h.AddFinalNode(node, stable)
+			r.history.AddFinalNode(node, stable)
 			for key := range uint32(2) {
 				e := &held[key][node]
 				for _, w := range writes[key] {
@@ -429,7 +429,7 @@ func TestFinalStateAgainstDefinitions(t *testing.T) {
 					}
 				}
 				if e.version != (store.Version{}) {
-					r.h.AddFinalVersion(node, key, e.version, e.tombstone, e.hash)
+					r.history.AddFinalVersion(node, key, e.version, e.tombstone, e.hash)
 				}
 			}
 		}
@@ -446,7 +446,7 @@ func TestFinalStateAgainstDefinitions(t *testing.T) {
 			}
 		}
 
-		report := consistency.Check(&r.h, r.options)
+		report := consistency.Check(&r.history, r.options)
 		if f := report.Finding(consistency.Convergence); f.Violations != differ {
 			t.Errorf("seed %d: %d keys differ, want %d: %s\n%s", seed, f.Violations, differ, f.Message, r.text())
 		}

@@ -14,7 +14,7 @@ func randomLists(seed uint64) *record {
 	rng := rand.New(rand.NewPCG(seed, 5))
 	r := &record{}
 	keys := []string{"x", "y", "z"}
-	r.h.Node("a", "a")
+	r.history.Node("a", "a")
 	read := func(op consistency.Op) {
 		for _, w := range r.ops {
 			if w.Kind.IsWrite() && w.Key == op.Key && rng.IntN(3) > 0 {
@@ -70,7 +70,7 @@ func TestListsAgainstDefinitions(t *testing.T) {
 	violated := 0
 	for seed := range uint64(seeds) {
 		r := randomLists(seed)
-		report := consistency.Check(&r.h, r.options)
+		report := consistency.Check(&r.history, r.options)
 		b := newBrute(r)
 		if got, want := report.Finding(consistency.Causal).Violations, b.violations()[consistency.Causal]; int(got) != len(want) {
 			t.Fatalf("seed %d: causal has %d violations, want operations %v\n%s", seed, got, want, r.text())

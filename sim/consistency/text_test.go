@@ -34,7 +34,7 @@ type record struct {
 	witness  []uint32
 	options  consistency.Options
 	ops      []consistency.Op
-	h        consistency.History
+	history  consistency.History
 	applies  []applied
 }
 
@@ -100,7 +100,7 @@ func (w words) bookmark(name string) store.Bookmark {
 
 func (r *record) node(name string) uint32 {
 	region, _, _ := strings.Cut(name, "/")
-	return r.h.Node(name, region)
+	return r.history.Node(name, region)
 }
 
 // parseCopy parses a line whose first word is followed by a node, a key and a version.
@@ -136,13 +136,13 @@ func (r *record) parseLine(w words) error {
 		node, key, v := r.parseCopy(w)
 		r.addApplied(applied{node: node, key: key, version: v, at: w.number("at")})
 	case "final-node":
-		r.h.AddFinalNode(r.node(w[1]), clock.Timestamp{Wall: w.number("stable")})
+		r.history.AddFinalNode(r.node(w[1]), clock.Timestamp{Wall: w.number("stable")})
 	case "final-version":
 		node, key, v := r.parseCopy(w)
-		r.h.AddFinalVersion(node, r.h.Key(key), v, w.has("tombstone"), w.hash(v))
+		r.history.AddFinalVersion(node, r.history.Key(key), v, w.has("tombstone"), w.hash(v))
 	case "backup":
 		node, key, v := r.parseCopy(w)
-		r.h.AddBackup(node, r.h.Key(key), v)
+		r.history.AddBackup(node, r.history.Key(key), v)
 	default:
 		return r.parseOperation(w)
 	}
@@ -198,12 +198,12 @@ func (r *record) parseOperation(w words) error {
 
 func (r *record) add(op consistency.Op) {
 	r.ops = append(r.ops, op)
-	r.h.Add(op)
+	r.history.Add(op)
 }
 
 func (r *record) addApplied(a applied) {
 	r.applies = append(r.applies, a)
-	r.h.AddApplied(a.node, r.h.Key(a.key), a.version, a.at)
+	r.history.AddApplied(a.node, r.history.Key(a.key), a.version, a.at)
 }
 
 // version parses wall[.logical]@origin.
