@@ -234,12 +234,12 @@ func TestCopyOfRunningNodeIsDetected(t *testing.T) {
 
 // Members that know the original reject a node on a copied disk. If that node is alone in its
 // region, only the rejection keeps it from holding the region's lease.
-func TestDeferredNodeHoldsNoLease(t *testing.T) {
+func TestRefusedNodeHoldsNoLease(t *testing.T) {
 	n := newCluster(t, "a1", "b1", "b2")
 	a := n.sites[0]
 	n.until("a1 holds its region's lease", func() bool { return a.Lease().Valid(n.now) })
 	for range 3 {
-		a.Deferred(n.now)
+		a.RefusedByPeer(n.now)
 		n.run(2 * time.Second)
 		if a.Lease().Valid(n.now) {
 			t.Fatal("a1 holds its region's lease 2 s after a peer rejected it")

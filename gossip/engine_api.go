@@ -156,10 +156,10 @@ func (e *Engine) Confirmed() store.Dot { return e.leases.Confirmed() }
 // before TakeMessages is called. The caller owns the result.
 func (e *Engine) SaveLeases() ([]LeaseState, bool) { return e.leases.Save() }
 
-// Deferred tells the engine that a peer is refusing this node's connection for now, because another
+// RefusedByPeer tells the engine that a peer is refusing this node's connection for now, because another
 // process uses the same node ID. This node may be running on a copy of that process's disk, and cannot
 // know which writes the other process is acknowledging. It therefore grants no leases for a while.
-func (e *Engine) Deferred(now clock.Reading) { e.leases.Defer(now) }
+func (e *Engine) RefusedByPeer(now clock.Reading) { e.leases.Defer(now) }
 
 // Hurry makes the node exchange with the other regions in the next round, if it or they batch; see
 // Config.ExchangeInterval. The owner repeats the call for as long as somebody is waiting.

@@ -2,9 +2,6 @@ package gossip
 
 import "hearsay/store"
 
-// IsAnswer reports whether s only confirms log batches.
-func (s *Status) IsAnswer() bool { return s.isAnswer() }
-
 // KnowsClock reports whether the engine treats the clock of the peer id as known, and whether the table
 // of clocks really has a reading of it. Both are false if id is not connected.
 func (e *Engine) KnowsClock(id store.NodeID) (known, inTable bool) {

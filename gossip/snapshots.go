@@ -304,7 +304,7 @@ func (s *snapshots) request(now clock.Reading, donor *peer) {
 	install.tries++
 	install.due = now.Mono + time.Duration(install.tries)*s.peers.Timeout(donor)
 	s.out.Send(donor.ID, install.pages.Request(s.cfg.MaxWindow))
-	if donor.rtt == 0 || install.tries > 1 {
+	if !donor.HasRTT() || install.tries > 1 {
 		s.windows.Ping(now.Mono, donor)
 	}
 }

@@ -274,15 +274,15 @@ func (s *statuses) Receive(now clock.Reading, p *peer, status *Status, measured 
 			s.Acknowledge(p, dot)
 		}
 	}
-	if status.RequestAnswer || !status.isAnswer() {
+	if status.RequestAnswer || !status.IsAnswer() {
 		state.confirmUntil = now.Mono + answerEvery*s.cfg.StatusInterval
 	}
 	switch {
-	case status.isAnswer():
+	case status.IsAnswer():
 		// A full status is answered immediately, which yields a first round-trip time.
 		took := now.Mono - state.fullSentAt
 		answersFull := state.fullSentAt > 0 && took < answerEvery*s.cfg.StatusInterval
-		if answersFull && p.far && !measured && p.rtt == 0 {
+		if answersFull && p.far && !measured && !p.HasRTT() {
 			s.peers.SampleRTT(p, took)
 		}
 		state.fullSentAt = 0

@@ -25,7 +25,7 @@ type clocks struct {
 	bound, restartBound clock.Timestamp
 	// waitsSince is the monotonic time from which the startup timeouts clockWait
 	// and statusWait count. It is set by the first input, and reset by each
-	// Deferred input.
+	// RefusedByPeer input.
 	waitsSince   time.Duration
 	compared     bool          // the node no longer waits for its peers' clocks; see awaitingClocks
 	skewReported bool          // ClockSkewDetected was emitted, and not yet ClockSkewResolved

@@ -50,7 +50,7 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 // A node that reaches no peer after starting accepts writes after a timeout. If
 // a peer defers it, the timeout restarts, because another process of this node
 // may be connected to that peer.
-func TestDeferredNodeAcceptsNoWrites(t *testing.T) {
+func TestRefusedNodeAcceptsNoWrites(t *testing.T) {
 	p := formedPair(t)
 	p.partitioned = true
 	p.start("b")
@@ -59,7 +59,7 @@ func TestDeferredNodeAcceptsNoWrites(t *testing.T) {
 		if err := p.nodes["b"].Ready(p.now); !errors.Is(err, node.ErrNotReady) {
 			t.Fatalf("Ready within 4 s of a deferral = %v, want ErrNotReady", err)
 		}
-		p.nodes["b"].Apply(p.now, node.Deferred{})
+		p.nodes["b"].Apply(p.now, node.RefusedByPeer{})
 	}
 	p.run(6 * time.Second)
 	if err := p.nodes["b"].Ready(p.now); err != nil {

@@ -90,6 +90,9 @@ func Between(random uint64, least, most time.Duration) time.Duration {
 // result can differ between processors.
 type Distribution []Quantile
 
+// Min returns the least outcome of t, which must not be empty.
+func (t Distribution) Min() int64 { return t[0].Value }
+
 // valid reports whether t is absent, or a complete table without negative values.
 func (t Distribution) valid() bool {
 	for i, q := range t {

@@ -76,11 +76,12 @@ type Stats struct {
 	Collected                int    // entries that were garbage collected, summed over all machines
 
 	// The cluster as a whole.
-	LongestInbox                      int               // the most inputs that one inbox had
-	Faults                            map[string]uint64 // by the name of the fault
-	ClustersCreated                   uint64            // 1 for the initial cluster, plus 1 for each `cluster recover` that succeeded
-	Restored, Copied, StaleDisksFound uint64            // disks that were rolled back or copied, and nodes that stopped because of that
-	NodeEvents                        map[string]uint64 // events reported by all nodes, counted by name
+	LongestInbox            int               // the most inputs that one inbox had
+	Faults                  map[string]uint64 // by the name of the fault
+	ClustersCreated         uint64            // 1 for the initial cluster, plus 1 for each `cluster recover` that succeeded
+	DisksRolledBack, Copied uint64            // disks that were replaced by an older state, and disks that were copied
+	StaleDisksFound         uint64            // nodes that stopped because their disk was rolled back or copied
+	NodeEvents              map[string]uint64 // events reported by all nodes, counted by name
 	// AlarmTime is how long nodes reported that they exceed the bound, between Config.Warmup and
 	// Config.For, summed over all nodes. A node reports that whenever it cannot prove that it has all
 	// writes, so there can be alarms without a late write.

@@ -58,10 +58,13 @@ type Path struct {
 // interval of a link is either good or bad. This simplifies the model of Gilbert (1960) and Elliott
 // (1963), whose state can change with each message.
 type Losses struct {
-	PerMillion    int // messages lost per million while a link is good
-	Bad           int // bad intervals per million
-	BadPerMillion int // messages lost per million while a link is bad
+	PerMillion    int // the loss rate in a good interval, in messages per million
+	Bad           int // the probability that an interval is bad, in intervals per million
+	BadPerMillion int // the loss rate in a bad interval, in messages per million
 }
+
+// InBursts reports whether a link has bad intervals.
+func (l Losses) InBursts() bool { return l.Bad > 0 }
 
 // regionNames selects the default regions from package latency. They are far apart.
 var regionNames = [...]string{"us-east", "eu-central", "ap-northeast", "us-west", "sa-east"}

@@ -27,6 +27,9 @@ type History struct {
 // A Boot is one start of a node.
 type Boot struct{ Number, Nonce uint64 }
 
+// HasCluster reports whether the disk belongs to a cluster.
+func (h History) HasCluster() bool { return h.Cluster != 0 }
+
 // Next returns the history with one more boot.
 func (h History) Next(nonce uint64) History {
 	h.Boots++

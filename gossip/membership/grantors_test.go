@@ -84,7 +84,9 @@ func TestNodeSilentForOneMemberStays(t *testing.T) {
 	w.run(time.Second)
 	w.advance(horizon / 2)
 	witness := w.sites[7] // the only member that hears from n4
-	witness.membership.ObservePeer(w.now, "n4", witness.disk.Epoch.Number)
+	// A check counts as a sign of life only if its epoch has been neither decided nor accepted.
+	const futureEpoch = 1 << 40
+	witness.membership.Receive(w.now, "n4", &membership.Message{Step: membership.CheckQuorum, Number: futureEpoch})
 	w.run(time.Second)
 	w.advance(horizon / 2)
 	w.run(time.Minute) // each member tries once

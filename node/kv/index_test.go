@@ -158,7 +158,7 @@ func TestLookupInTheIndexExtendsTheBookmark(t *testing.T) {
 	n := create(t, b, "old")
 	rename(t, b, n.ID, "new")
 	v, _ := indexed(t, b)
-	v.Watch(store.Bookmark{})
+	v.TrackReads(store.Bookmark{})
 	_, err := v.Resolve("unknown")
 	wantRefusal(t, "Resolve", err, notFound)
 	if dots := v.Seen().Dots; len(dots) != 1 || dots[0].Dot != v.ReadView.Vector[0] {
@@ -180,7 +180,7 @@ func TestIndexForgetsDiscardedWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.Index = index
-	v.Watch(store.Bookmark{})
+	v.TrackReads(store.Bookmark{})
 	if _, err := v.ReadIndex(); err != nil || len(v.Seen().Dots) > 0 {
 		t.Errorf("ReadIndex = %v with the bookmark %+v, want no write in it", err, v.Seen())
 	}

@@ -32,7 +32,7 @@ const (
 )
 
 // A View provides the Workers KV operations on one read view of a replica. It
-// is safe for concurrent use until Close, unless Watch has been called. When
+// is safe for concurrent use until Close, unless TrackReads has been called. When
 // creating a View, read the clock for Now before obtaining ReadView.
 type View struct {
 	Now      clock.Reading
@@ -56,21 +56,21 @@ type View struct {
 	reader  *profile.Reader // nil if reads return the newest entries
 }
 
-// Watch makes v track its further reads, starting from seen, which is the
+// TrackReads makes v track its further reads, starting from seen, which is the
 // client's bookmark. Call Seen to get the updated bookmark.
-func (v *View) Watch(seen store.Bookmark) {
+func (v *View) TrackReads(seen store.Bookmark) {
 	v.ReadView, v.tracker = v.ReadView.TrackReads(seen)
 }
 
-// Through routes all further reads through the profile reader r. It must be
-// called after Watch, and afterwards only r's namespace may be read.
-func (v *View) Through(r *profile.Reader) {
+// UseProfile routes all further reads through the profile reader r. It must be
+// called after TrackReads, and afterwards only r's namespace may be read.
+func (v *View) UseProfile(r *profile.Reader) {
 	v.reader = r
 	v.tracker.Snapshot = r
 }
 
 // Seen returns the client's updated bookmark, omitting the writes that every
-// member already has. Watch must have been called.
+// member already has. TrackReads must have been called.
 func (v *View) Seen() store.Bookmark {
 	seen := v.ReadView.ShortenBookmark(v.tracker.Bookmark)
 	if v.reader != nil {

@@ -33,7 +33,7 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 	for name, lookUp := range lookups {
 		for _, ref := range []string{"notes", notes.ID, "new", renamed.ID, "old", ns} {
 			plain := viewOf(t, b)
-			plain.Watch(store.Bookmark{})
+			plain.TrackReads(store.Bookmark{})
 			want, wantErr := lookUp(plain, ref)
 
 			// The first lookup fills the cache. The second must not read the store, unless the lookup fails.
@@ -45,7 +45,7 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 					view.Entries = unreadable{}
 					v.ReadView = &view
 				}
-				v.Watch(store.Bookmark{})
+				v.TrackReads(store.Bookmark{})
 				got, err := lookUp(v, ref)
 				call := fmt.Sprintf("%s(%q), cached %v", name, ref, cached)
 				if got != want || (err == nil) != (wantErr == nil) {

@@ -95,7 +95,7 @@ func (c *collector) collectFromMemory(out metricWriter) {
 	out.gauge("node_info", "Always 1. The labels identify the node.", 1,
 		prometheus.Labels{"hearsay_cluster": s.Cluster, "id": string(s.ID), "name": s.Name, "region": s.Region})
 	out.gauge("state", "Always 1. The label is the node's current state.", 1, prometheus.Labels{"state": s.State})
-	out.flag("ready", "1 while /readyz succeeds, else 0.", server.readyForReads(v) == nil)
+	out.flag("ready", "1 while /readyz succeeds, else 0.", server.updateReadiness(v) == nil)
 	out.flag("writable", "1 while /readyz?write succeeds, else 0.", s.NotReady == "")
 	for name, n := range s.Events {
 		out.counter("events_total", "Events in the node since it started.", n, prometheus.Labels{"event": name})

@@ -26,8 +26,8 @@ func (s *Server) RejectedAsCopy(by store.NodeID, reason string) {
 	s.loop.enqueue(node.RejectedAsCopy{By: by, Reason: reason}, 0)
 }
 
-// Deferred implements transport.Inbox.
-func (s *Server) Deferred() { s.loop.enqueue(node.Deferred{}, 0) }
+// RefusedByPeer implements transport.Inbox.
+func (s *Server) RefusedByPeer() { s.loop.enqueue(node.RefusedByPeer{}, 0) }
 
 // PeerUp implements transport.Inbox.
 func (s *Server) PeerUp(p gossip.Peer) {

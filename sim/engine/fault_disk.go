@@ -37,7 +37,7 @@ func (ds *diskSwaps) restoreImage(m *machine, f *sim.Fault) {
 		return
 	}
 
-	ds.stats.Restored++
+	ds.stats.DisksRolledBack++
 	ds.processes.kill(m, f)
 	m.installImage(image)
 	ds.supervisor.restart(m, f.ID)

@@ -21,8 +21,9 @@ func TestRestoredDiskIsDetected(t *testing.T) {
 			t.Errorf("seed %d: %v", seed, v)
 			continue
 		}
-		if w.stats.Restored != w.stats.StaleDisksFound {
-			t.Errorf("seed %d: %d disks were rolled back and %d were detected, want all", seed, w.stats.Restored, w.stats.StaleDisksFound)
+		if w.stats.DisksRolledBack != w.stats.StaleDisksFound {
+			t.Errorf("seed %d: %d disks were rolled back and %d were detected, want all",
+				seed, w.stats.DisksRolledBack, w.stats.StaleDisksFound)
 		}
 		found += int(w.stats.StaleDisksFound)
 		if w.stats.StaleDisksFound > 0 && m.peer.ID == w.cfg.Topology.NodeID(m.index) {
@@ -38,7 +39,7 @@ func TestRestoredDiskIsDetected(t *testing.T) {
 // an older disk. proc.restore must skip such a member until its peers know of later ones.
 func TestNewMemberIsNotRestored(t *testing.T) {
 	runSeed(t, sim.Config{Seed: 306, Nodes: 6}, func(w *World) bool {
-		allSkipped := w.stats.Faults["proc.restore"] > 0 && w.stats.Restored == 0
+		allSkipped := w.stats.Faults["proc.restore"] > 0 && w.stats.DisksRolledBack == 0
 		return w.faults.healed && allSkipped
 	})
 }

@@ -80,7 +80,7 @@ func (c *checker) haveEqualData() bool {
 // loss, some lease in a large cluster is always being renewed late. In that case it is enough that
 // each machine has had its lease at some point since the faults ended.
 func (c *checker) noteLeases() {
-	lossy := c.cfg.Network.Losses.PerMillion > 0 || c.cfg.Network.Losses.Bad > 0
+	lossy := c.cfg.Network.Losses.PerMillion > 0 || c.cfg.Network.Losses.InBursts()
 	for _, m := range c.cluster.Machines() {
 		state := &c.state[m.Index()]
 		view := m.ReadView()

@@ -9,6 +9,7 @@ import (
 	"hearsay/cmd/internal/containers"
 	"hearsay/node"
 	"hearsay/node/fault"
+	"hearsay/node/kv"
 	"hearsay/node/kv/profile"
 	"hearsay/node/server/chaos"
 	"hearsay/sim"
@@ -22,7 +23,11 @@ type Support struct {
 }
 
 // minTTL is the shortest TTL that Workers KV allows.
-const minTTL = time.Minute
+const minTTL = kv.MinTTL * time.Second
+
+// negligibleDelay is the longest delay within a region that is not worth a remark, although real nodes
+// add none. The simulator's default is below it.
+const negligibleDelay = 500 * time.Microsecond
 
 // A Setup says what a run has, apart from its nodes, that can inject faults.
 type Setup struct {
@@ -51,7 +56,7 @@ func Check(cfg sim.Config, setup Setup) Support {
 		if err := chaos.Supports(f.Spec); err != nil && !setup.injects(f.Spec) {
 			s.refuse("%v", err)
 		}
-		if f.For < time.Microsecond && fault.Is[fault.NetDelay](f.Spec) {
+		if holdsOneMessage(f) {
 			s.differ("hold: real nodes cannot single out a message, so it may pass")
 		}
 		if fault.Is[fault.ProcCrash](f.Spec) && cfg.SyncInterval > sim.SyncAlways {
@@ -59,7 +64,7 @@ func Check(cfg sim.Config, setup Setup) Support {
 		}
 	}
 	for _, w := range cfg.Workloads {
-		if w.TTL != nil && w.TTL[0].Value < int64(minTTL) {
+		if w.TTL != nil && time.Duration(w.TTL.Min()) < minTTL {
 			s.refuse("values.ttl: real nodes keep a value for at least %v", minTTL)
 		}
 		if w.Mix.List > 0 {
@@ -77,20 +82,32 @@ func Check(cfg sim.Config, setup Setup) Support {
 	return s
 }
 
+// holdsOneMessage reports whether f is the action "hold" of a lesson. That is a net.delay which lasts
+// only nanoseconds, so that it hits a single message.
+func holdsOneMessage(f sim.Fault) bool {
+	return fault.Is[fault.NetDelay](f.Spec) && f.For < time.Microsecond
+}
+
+// hasJitter reports whether messages on p can have different delays.
+func hasJitter(p sim.Path) bool {
+	const fastestDraw, slowestDraw = 0, math.MaxUint64
+	return p.Delay(fastestDraw) != p.Delay(slowestDraw)
+}
+
 // checkNetwork handles the parts of the network that wanMatrix and backgroundFaults leave out.
 func (s *Support) checkNetwork(cfg sim.Config) {
 	isLoss := func(f sim.Fault) bool { return fault.Is[fault.NetLoss](f.Spec) }
 	if cfg.Links == sim.Datagrams && (cfg.Network.Losses.PerMillion > 0 || slices.ContainsFunc(cfg.Faults, isLoss)) {
 		s.refuse("network.transport: real nodes use TCP, which retransmits lost packets")
 	}
-	if cfg.Network.Losses.Bad > 0 {
+	if cfg.Network.Losses.InBursts() {
 		s.refuse("network.loss: real nodes cannot emulate bursts, only the model iid")
 	}
-	varies := func(p sim.Path) bool { return p.Delay(0) != p.Delay(math.MaxUint64) }
-	if slices.ContainsFunc(slices.Concat(cfg.Network.Paths...), varies) {
+	if slices.ContainsFunc(slices.Concat(cfg.Network.Paths...), hasJitter) {
 		s.differ("network: real nodes have the median delay of each link, without the scenario's jitter")
 	}
-	if cfg.Network.Paths[0][0].Least > time.Millisecond/2 {
+	withinFirstRegion := cfg.Network.Paths[0][0]
+	if withinFirstRegion.Least > negligibleDelay {
 		s.differ("network.intra_region: real nodes add no delay within a region")
 	}
 	if cfg.Network.Rate > 0 {

@@ -67,7 +67,7 @@ func Find[T any](
 			return found, err
 		}
 		if reader := f.Backend.Profiles().reader(r, v, id); reader != nil {
-			v.Through(reader)
+			v.UseProfile(reader)
 			defer f.describeReads(w.Header(), v, reader)
 		}
 		return find(v, id)

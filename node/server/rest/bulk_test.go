@@ -266,20 +266,20 @@ func TestBulkBodyIsBounded(t *testing.T) {
 func TestBulkGoesInSlices(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")
-	before := len(c.backend.Writes())
+	before := len(c.backend.BatchSizes())
 	many := "[" + strings.Repeat(`"k",`, 2499) + `"k"]`
 	c.want(`{"successful_key_count":2500,"unsuccessful_keys":[]}`, "DELETE", ns+"/bulk", many)
-	if got := c.backend.Writes()[before:]; !slices.Equal(got, []int{1000, 1000, 500}) {
+	if got := c.backend.BatchSizes()[before:]; !slices.Equal(got, []int{1000, 1000, 500}) {
 		t.Errorf("2500 deletes went in slices of %v, want 1000, 1000, 500", got)
 	}
 
-	before = len(c.backend.Writes())
+	before = len(c.backend.BatchSizes())
 	item := func(key string, bytes int) string {
 		return fmt.Sprintf(`{"key":%q,"value":%q}`, key, strings.Repeat("v", bytes))
 	}
 	large := "[" + strings.Join([]string{item("a", 1<<20-1), item("b", 1), item("c", 2<<20), item("d", 1)}, ",") + "]"
 	c.want(`{"successful_key_count":4,"unsuccessful_keys":[]}`, "PUT", ns+"/bulk", large)
-	if got := c.backend.Writes()[before:]; !slices.Equal(got, []int{1, 1, 1, 1}) {
+	if got := c.backend.BatchSizes()[before:]; !slices.Equal(got, []int{1, 1, 1, 1}) {
 		t.Errorf("large values went in slices of %v, want each alone", got)
 	}
 }

@@ -110,7 +110,7 @@ func (d *decoder) status(m *gossip.Status) {
 	d.add("Full", m.Full, true)
 	d.add("RequestFull", m.RequestFull, true)
 	d.add("RequestAnswer", m.RequestAnswer, true)
-	d.add("Hash", !isAck(m), fmt.Sprintf("%016x", m.Hash))
+	d.add("Hash", !m.IsAnswer(), fmt.Sprintf("%016x", m.Hash))
 	d.vector("Applied", m.Applied)
 	d.progress(m.Progress)
 	d.facts(m.Facts)

@@ -177,7 +177,7 @@ func (r *recorder) kindOf(payload gossip.Message, sender int) MessageKind {
 		}
 		return Forward
 	case *gossip.Status:
-		if isAck(p) {
+		if p.IsAnswer() {
 			return Ack
 		}
 		return Status
@@ -193,10 +193,6 @@ func (r *recorder) kindOf(payload gossip.Message, sender int) MessageKind {
 	return Snapshot
 }
 
-// isAck reports whether s only confirms log batches. Package gossip calls such a status an answer, and marks it
-// by omitting the hash; see gossip.Status.Hash.
-func isAck(s *gossip.Status) bool { return s.Hash == 0 }
-
 // isRoutine returns the value of m.Routine at the time when m is sent.
 func (r *recorder) isRoutine(m *Message, payload gossip.Message) bool {
 	switch p := payload.(type) {
@@ -205,7 +201,7 @@ func (r *recorder) isRoutine(m *Message, payload gossip.Message) bool {
 			return true
 		}
 		// The point of an ack is to tell the receiver that its own writes have arrived.
-		return !isAck(p) && r.hasWrites(m.To, p.Vector)
+		return !p.IsAnswer() && r.hasWrites(m.To, p.Vector)
 	case *gossip.Comparison:
 		return p.Step == compare.Sums && p.Depth == 0 // deeper steps follow only if the replicas differ
 	case *gossip.LeaseMessage:

@@ -34,7 +34,7 @@ var nextRelease = []struct{ file, anchor, insert string }{
 	{"gossip/wire/batch.go", `&b.Tag, 0, math.MaxUint32)`, `
 		if zone := "a new field"; c.More(true) { c.label("zone", &zone) }`},
 	{"gossip/wire/wire.go", `"log batch", c.logBatch) ||`, `
-		isKind(c, m, 200, "news", func(what string, n *News) { defer c.End(c.Begin(what)); c.label("text", &n.Text) }) ||`},
+		tryKind(c, m, 200, "news", func(what string, n *News) { defer c.End(c.Begin(what)); c.label("text", &n.Text) }) ||`},
 	{"gossip/wire/wire.go", `type Encoder struct{ c codec }`, `
 		type News struct{ Text string }
 		func (*News) GossipMessage() {}`},

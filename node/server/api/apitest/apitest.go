@@ -126,8 +126,8 @@ func (b *Backend) FailAfter(n int, err error) {
 	b.fail = err
 }
 
-// Writes returns the number of writes in each call to Write so far.
-func (b *Backend) Writes() []int {
+// BatchSizes returns the number of writes in each call to Write so far.
+func (b *Backend) BatchSizes() []int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.sizes)

@@ -55,9 +55,9 @@ func ConnOf(ctx context.Context) *Conn {
 	return c
 }
 
-// Greet records that the first bytes of the connection have been read. The connection that
+// MarkRead records that the first bytes of the connection have been read. The connection that
 // Meter returns calls it.
-func (c *Conn) Greet() { c.budget.lobby.hear(c, "") }
+func (c *Conn) MarkRead() { c.budget.lobby.hear(c, "") }
 
 // Admit waits until c has a place of token. The context ctx is that of the request, and must
 // be derived from c's. After ErrExhausted, the owner must respond and close the connection

@@ -185,7 +185,7 @@ func TestPortDoesNotOutrunTheHandshakes(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		w.flood(2*w.maxGuests(), from("10.0.0.1"), heard)
 		w.flood(w.lobby.spare, from("10.0.0.1"), unread)
-		time.AfterFunc(time.Second, w.arrive("10.0.0.1", clientPort, unread, time.Minute).Greet)
+		time.AfterFunc(time.Second, w.arrive("10.0.0.1", clientPort, unread, time.Minute).MarkRead)
 		start := time.Now()
 		w.flood(1, from("10.0.0.1"), unread)
 		if got := time.Since(start); got != time.Second {

@@ -35,7 +35,7 @@ func DeferAccept(l net.Listener) {
 type socket struct {
 	*net.TCPConn
 	conn      *Conn
-	greetOnce sync.Once
+	firstRead sync.Once
 	closeOnce sync.Once
 	in, out   kernelBuffer // only Read uses in, and only Write uses out
 }
@@ -86,7 +86,7 @@ func receiveBuffer(fd int) (int, error) {
 func (s *socket) Read(p []byte) (int, error) {
 	n, err := s.TCPConn.Read(p)
 	if n > 0 {
-		s.greetOnce.Do(s.conn.Greet)
+		s.firstRead.Do(s.conn.MarkRead)
 	}
 	s.check(&s.in, n)
 	return n, err

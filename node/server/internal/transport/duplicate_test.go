@@ -103,7 +103,7 @@ func TestEarlierProcessThatRunsWins(t *testing.T) {
 }
 
 // A temporary rejection is not reported as a copied disk.
-func TestDeferred(t *testing.T) {
+func TestRefusedByPeer(t *testing.T) {
 	a := open(t, config("a"))
 	cfg := config("x", a.Addr())
 	cfg.BootHistory = bootcheck.History{}.Next(1)
@@ -112,7 +112,7 @@ func TestDeferred(t *testing.T) {
 	}
 	cfg.BootHistory = cfg.BootHistory.Next(2)
 	x := open(t, cfg)
-	x.await(t, "a temporary rejection", func() bool { return x.deferred > 0 })
+	x.await(t, "a temporary rejection", func() bool { return x.refusals > 0 })
 	if len(x.rejectedAsCopy) > 0 {
 		t.Errorf("x is rejected as a copy: %q", x.rejectedAsCopy)
 	}

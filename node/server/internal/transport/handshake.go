@@ -165,7 +165,7 @@ func (t *Transport) readVerdict(r io.Reader, from store.NodeID) error {
 	if verdict[0] == rejectFatal {
 		t.inbox.RejectedAsCopy(from, reason)
 	} else {
-		t.inbox.Deferred()
+		t.inbox.RefusedByPeer()
 	}
 	if err != nil {
 		return fmt.Errorf("read reason of rejection: %w", err)

@@ -52,7 +52,7 @@ type inbox struct {
 	// verifyDisk implements VerifyDisk.
 	verifyDisk     func(store.NodeID, bootcheck.History) error
 	rejectedAsCopy []string
-	deferred       int
+	refusals       int
 	gate           chan struct{} // if not nil, Receive blocks on it
 	chunkGate      chan struct{} // like gate, but for chunks
 }
@@ -93,7 +93,7 @@ func (in *inbox) RejectedAsCopy(by store.NodeID, reason string) {
 	in.change(func() { in.rejectedAsCopy = append(in.rejectedAsCopy, reason) })
 }
 
-func (in *inbox) Deferred() { in.change(func() { in.deferred++ }) }
+func (in *inbox) RefusedByPeer() { in.change(func() { in.refusals++ }) }
 
 func (in *inbox) PeerDown(id store.NodeID) {
 	in.change(func() {

@@ -136,7 +136,7 @@ func (t *Transport) readHead(socket net.Conn, seat *budget.Conn) (conn net.Conn,
 	raw := t.watch(socket)
 	raw.progress = func() error {
 		raw.progress = nil
-		seat.Greet()
+		seat.MarkRead()
 		return nil
 	}
 	if conn, err = t.acceptTLS(raw); err != nil {

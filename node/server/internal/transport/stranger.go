@@ -64,7 +64,7 @@ func (t *Transport) Stranger() (Stranger, bool) {
 // Rivals returns one node of each live cluster at the seeds, if this node has no
 // cluster and has found more than one there.
 func (t *Transport) Rivals() []Stranger {
-	if t.bootHistory.Load().Cluster != 0 {
+	if t.bootHistory.Load().HasCluster() {
 		return nil
 	}
 	return t.seedAnswers.listRivals()
@@ -162,7 +162,7 @@ func (t *Transport) checkStranger(peer wire.Hello) error {
 // seeds lead to several. Unless it finds rivals, it waits for the seeds only once,
 // so that a dead seed cannot make every handshake on a slow link time out.
 func (t *Transport) checkRivals(ctx context.Context, cluster uint64) error {
-	if t.bootHistory.Load().Cluster != 0 || cluster == 0 || cluster == t.cfg.PreviousCluster {
+	if t.bootHistory.Load().HasCluster() || cluster == 0 || cluster == t.cfg.PreviousCluster {
 		return nil
 	}
 	t.askSeeds(ctx, func() bool { return t.seedAnswers.compared.Load() && t.Rivals() == nil })
@@ -176,7 +176,7 @@ func (t *Transport) checkRivals(ctx context.Context, cluster uint64) error {
 // recognizes reports whether peer is known not to be a stranger.
 func (t *Transport) recognizes(peer wire.Hello) bool {
 	cluster := peer.BootHistory.Cluster
-	return t.bootHistory.Load().Cluster != 0 ||
+	return t.bootHistory.Load().HasCluster() ||
 		len(t.seedList()) == 0 ||
 		(cluster != 0 && cluster == t.cfg.PreviousCluster) ||
 		(peer.Seeds != 0 && peer.Seeds == t.seedDigest.Load()) ||

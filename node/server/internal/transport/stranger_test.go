@@ -93,7 +93,7 @@ func TestEmptyNodeRefusesStrangers(t *testing.T) {
 			}
 			stranger.mu.Lock()
 			defer stranger.mu.Unlock()
-			if stranger.deferred > 0 {
+			if stranger.refusals > 0 {
 				t.Error("the stranger was rejected, which suspends its lease grants")
 			}
 		})

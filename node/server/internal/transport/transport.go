@@ -40,8 +40,8 @@ type Inbox interface {
 	// because this node's data directory is a copy or an old backup. The
 	// argument by is the ID of that peer.
 	RejectedAsCopy(by store.NodeID, reason string)
-	// Deferred reports that a peer has temporarily rejected this node.
-	Deferred()
+	// RefusedByPeer reports that a peer has temporarily rejected this node.
+	RefusedByPeer()
 	// Receive delivers a message whose encoding had size bytes before compression. The
 	// stream is not read while it blocks.
 	Receive(from store.NodeID, m gossip.Message, size int)
