@@ -314,9 +314,10 @@ var mayImport = map[string]importRule{
 	"cmd/internal/containers": {internal: []string{"node/fault", "sim"}},
 	"cmd/internal/live": {
 		internal: []string{
-			"clock", "store", "gossip", "node", "node/client", "node/fault", "node/kv/bookmark", "node/kv/profile", "node/nodetest",
-			"node/security/bounded", "node/security/secret", "node/server/backup", "node/server/chaos", "sim", "sim/consistency",
-			"sim/consistency/application", "sim/scenario", "cmd/internal/bench", "cmd/internal/command", "cmd/internal/containers",
+			"clock", "store", "gossip", "node", "node/client", "node/fault", "node/kv", "node/kv/bookmark", "node/kv/profile",
+			"node/nodetest", "node/security/bounded", "node/security/secret", "node/server/backup", "node/server/chaos",
+			"sim", "sim/consistency", "sim/consistency/application", "sim/scenario",
+			"cmd/internal/bench", "cmd/internal/command", "cmd/internal/containers",
 			"cmd/internal/proxy",
 		},
 	},
