@@ -45,7 +45,8 @@ func (deafConn) Read([]byte) (int, error) { return 0, io.EOF }
 // A connection stalls where it holds the most: in its handshake, in its header, or while it waits for a call.
 // Each protocol that a ClientHello offers takes 2 bytes there, and 16 once it is parsed.
 func TestConnectionsStayWithinTheirSize(t *testing.T) {
-	const conns = 16
+	// The runtime counts stacks in spans of 32 KiB, and each processor caches some. Many connections make that error small.
+	const conns = 128
 	const mostProtocols = 3300       // about as many as fit into the longest ClientHello that is accepted
 	const longest = maxHeader + 4000 // net/http allows another 4 KiB
 	const start = "POST / HTTP/1.1\r\nHost: h\r\n"
@@ -74,7 +75,7 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			defer debug.SetGCPercent(debug.SetGCPercent(-1)) // so that stacks keep the size that the handshake needed
 			synctest.Test(t, func(t *testing.T) {
-				b := budget.New(budget.Limits{Conns: 1024}, zap.NewNop())
+				b := budget.New(budget.Limits{Bytes: 4 << 30, Conns: 1 << 16}, zap.NewNop()) // its lobby has room for all
 				config := selfSigned(t)
 				s := httpServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }), zap.NewNop())
 				defer s.Close()

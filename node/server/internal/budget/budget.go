@@ -13,7 +13,7 @@ import (
 const (
 	// ConnBytes is the most that a connection holds outside a handler: its stacks,
 	// the buffers of TLS and HTTP, and the header of a request.
-	ConnBytes = 136 << 10
+	ConnBytes = 140 << 10
 	// CallBytes is what a request may hold without a reservation.
 	CallBytes = 128 << 10
 	// MinBytes is the smallest budget. It fits every request but a large bulk write.
