@@ -80,8 +80,8 @@ type Config struct {
 	// MaxRows limits the total length of all logs. Beyond it the longest log is trimmed, and a node
 	// that needs the trimmed rows takes a snapshot. The default is 1,000,000.
 	MaxRows int
-	// Sweep is how many logs or entries garbage collection processes in one step. It must be the same
-	// on all nodes. The default is 256.
+	// Sweep is how many logs or entries garbage collection processes in one step, and how many keys a
+	// snapshot clears in one step. It must be the same on all nodes. The default is 256.
 	Sweep int
 	// CompareInterval is the time between two comparisons that this node starts with a peer. Scrub is
 	// how many of its own buckets it checks against their digests each time. The defaults are 1
@@ -163,7 +163,8 @@ func (c Config) Validate() error {
 	return c.Lease.Validate()
 }
 
-// checkPositive returns an error if a numeric field of config is not positive.
+// checkPositive returns an error if a numeric field of config is not positive. It skips ExchangeInterval,
+// for which zero means immediate propagation.
 func checkPositive(prefix string, config any) error {
 	fields := reflect.ValueOf(config)
 	for i := range fields.NumField() {

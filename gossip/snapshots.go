@@ -68,9 +68,9 @@ type snapshotInstall struct {
 	tries       int           // the number of requests since the last page arrived
 	pausedUntil time.Duration // no page is merged before this time
 
-	loaded  bool      // the entries of the first queued page have been merged
-	cleared store.Key // where to resume deleting the local keys that this page lacks
-	entries uint64    // the number of entries merged so far
+	pageLoaded bool      // the entries of the first queued page have been merged
+	cleared    store.Key // where to resume deleting the local keys that this page lacks
+	entries    uint64    // the number of entries merged so far
 }
 
 // A snapshotOutcome tells the Engine what it must do after snapshots.Tick.
@@ -84,8 +84,12 @@ const (
 	snapshotUnnecessary                        // end the snapshot, because another peer's log had the missing rows
 )
 
-// maxDonorTries is how many times a donor is asked for a page before another donor is chosen.
-const maxDonorTries = 4
+const (
+	// maxDonorTries is how many times a donor is asked for a page before another donor is chosen.
+	maxDonorTries = 4
+	// maxResumeTries is the number of tries after which a snapshot that no peer can continue is restarted.
+	maxResumeTries = 2 * maxDonorTries
+)
 
 // Active reports whether a snapshot is in progress.
 func (s *snapshots) Active() bool { return s.current != nil }
@@ -157,17 +161,17 @@ func (s *snapshots) Require(now time.Duration) {
 // Restart makes the snapshot in progress, if any, begin again at the first key. The entries that it has
 // merged stay in the replica, because they are valid writes.
 func (s *snapshots) Restart() {
-	old := s.current
-	if old == nil {
+	install := s.current
+	if install == nil {
 		return
 	}
-	old.pages.Restart()
-	*s.current = snapshotInstall{
-		required:  old.required,
-		truncated: old.truncated,
-		startedAt: old.startedAt,
-		donor:     old.donor,
-		pages:     old.pages,
+	install.pages.Restart()
+	*install = snapshotInstall{ // in place, because callers keep using their pointer
+		required:  install.required,
+		truncated: install.truncated,
+		startedAt: install.startedAt,
+		donor:     install.donor,
+		pages:     install.pages,
 	}
 	s.applied.EndSnapshotWaits()
 }
@@ -255,7 +259,7 @@ func (s *snapshots) ChooseDonor(now clock.Reading) {
 	if donor == nil && install.pages.Begun() {
 		// The old donor may be reconnecting, and needs some time to report its version vector.
 		install.tries++
-		if install.tries < 2*maxDonorTries {
+		if install.tries < maxResumeTries {
 			return
 		}
 		s.Restart()
@@ -358,7 +362,7 @@ func (s *snapshots) acceptPage(now clock.Reading, donor *peer, page *SnapshotPag
 func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 	install := s.current
 	page := install.pages.First()
-	if !install.loaded {
+	if !install.pageLoaded {
 		if !s.downloads.HasRoomFor(page.Entries) {
 			install.pausedUntil = now.Mono + downloadsFullPause
 			return s.checkStalled(now)
@@ -375,7 +379,7 @@ func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 	}
 
 	install.pages.Merged()
-	install.loaded = false
+	install.pageLoaded = false
 	install.due = now.Mono
 	if donor := s.peers.Get(install.donor); donor != nil {
 		if install.pages.NeedsRequest(s.cfg.MaxWindow) {
@@ -412,7 +416,7 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 		}
 	}
 	install.entries += uint64(len(page.Entries))
-	install.loaded = true
+	install.pageLoaded = true
 	install.cleared = page.From
 	return true
 }

@@ -37,30 +37,30 @@ func TestMarksAreASliceOfTimestamps(t *testing.T) {
 				}
 				rose = m.raiseToLags(from, to, r.Lags, &units)
 			}
-			same := slices.Equal(plain, want)
-			if rose == same {
-				t.Fatalf("seed %d: from %v to %v: rose = %v", seed, plain, want, rose)
+			changed := !slices.Equal(plain, want)
+			if rose != changed {
+				t.Fatalf("seed %d, round %d: from %v to %v: rose = %v", seed, round, plain, want, rose)
 			}
-			if m.equal(&before) != same {
-				t.Fatalf("seed %d: from %v to %v: equal = %v", seed, plain, want, !same)
+			if equal := m.equal(&before); equal == changed {
+				t.Fatalf("seed %d, round %d: from %v to %v: equal = %v", seed, round, plain, want, equal)
 			}
 			plain = want
 
 			for i := range plain {
 				if m.at(i) != plain[i] {
-					t.Fatalf("seed %d: at(%d) = %v, want %v", seed, i, m.at(i), plain[i])
+					t.Fatalf("seed %d, round %d: at(%d) = %v, want %v", seed, round, i, m.at(i), plain[i])
 				}
 			}
 			sorted := slices.SortedFunc(slices.Values(plain), clock.Timestamp.Compare)
 			below, _ := slices.BinarySearchFunc(sorted, c, clock.Timestamp.Compare)
 			if got := m.least(); got != sorted[0] {
-				t.Fatalf("seed %d: least of %v = %v, want %v", seed, plain, got, sorted[0])
+				t.Fatalf("seed %d, round %d: least of %v = %v, want %v", seed, round, plain, got, sorted[0])
 			}
 			if got := m.countBelow(c); got != below {
-				t.Fatalf("seed %d: countBelow(%v) of %v = %d, want %d", seed, c, plain, got, below)
+				t.Fatalf("seed %d, round %d: countBelow(%v) of %v = %d, want %d", seed, round, c, plain, got, below)
 			}
 			if got := m.sorted(); !slices.Equal(got, sorted) {
-				t.Fatalf("seed %d: sorted = %v, want %v", seed, got, sorted)
+				t.Fatalf("seed %d, round %d: sorted = %v, want %v", seed, round, got, sorted)
 			}
 		}
 	}
