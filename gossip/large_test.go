@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/gossip"
 	"hearsay/store"
 )
@@ -257,6 +258,35 @@ func TestOfferReachesTheRegion(t *testing.T) {
 	n.run(time.Second)
 	if !a.Offered(second.Upload) {
 		t.Error("Offered = false although the node that lacks the value requests nothing, want true")
+	}
+}
+
+// The writer's patience begins anew when a request for a chunk arrives, however long the writer was idle before.
+func TestOfferWaitsFromTheLastRequest(t *testing.T) {
+	cfg := gossip.DefaultConfig()
+	n := newNet(t, cfg, "a1", "a2")
+	a := n.sites[0]
+	m := manifestOf(1, 5)
+	a.Offer(n.now, m)
+	tick := func(now clock.Reading) {
+		t.Helper()
+		if err := a.Tick(now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	after := func(d time.Duration) clock.Reading {
+		return clock.Reading{Wall: n.now.Wall + int64(d), Mono: n.now.Mono + d}
+	}
+	tick(n.now)
+
+	offset, size := m.Chunk(0)
+	fetch := &gossip.Fetch{Pieces: []gossip.Piece{{Upload: m.Upload, Offset: offset, Size: size, Hash: m.Hashes[0]}}}
+	if err := a.Receive(after(cfg.OfferPatience/2), "a2", fetch); err != nil {
+		t.Fatal(err)
+	}
+	tick(after(cfg.OfferPatience))
+	if a.Offered(m.Upload) {
+		t.Error("Offered = true half of OfferPatience after a request, want false")
 	}
 }
 
