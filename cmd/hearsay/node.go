@@ -91,8 +91,13 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 		if cfg.AccessLog && !cfg.Log.Core().Enabled(zap.InfoLevel) {
 			return usageError("--access-log needs --log-level info or debug")
 		}
-		cfg.DiskReserve = *reserve * mebibyte
-		cfg.Ballast = *ballast * mebibyte
+		var err error
+		if cfg.DiskReserve, err = bytesOfFlag("disk-reserve", *reserve); err != nil {
+			return err
+		}
+		if cfg.Ballast, err = bytesOfFlag("ballast", *ballast); err != nil {
+			return err
+		}
 		if err := cfg.Validate(); err != nil {
 			return usageError("%w", err)
 		}
@@ -111,6 +116,15 @@ stop it. The node reloads its certificates, keys and tokens whenever their files
 		return runNode(cmd, cfg)
 	}
 	return cmd
+}
+
+// bytesOfFlag converts the value of a flag for an amount of disk space from MiB to bytes.
+func bytesOfFlag(name string, mib int64) (int64, error) {
+	const most = 1 << 30 // a pebibyte, so that sums of such sizes cannot overflow
+	if mib < 0 || mib > most {
+		return 0, usageError("--%s is %d, want a number of MiB from 0 to %d", name, mib, most)
+	}
+	return mib * mebibyte, nil
 }
 
 // addSecurityFlags adds the flags for the certificates, keys and tokens of a node.
