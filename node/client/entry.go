@@ -44,8 +44,8 @@ type HeldEntry struct {
 	// and Through account for.
 	Doubtful bool `json:"replaced_doubtful"`
 	// Path is how the entry arrived: WrittenHere, "fresh" (sent by its writer),
-	// "relay" (forwarded within the region) or "pull" (requested by this node).
-	// It is empty if the node no longer remembers.
+	// "relay" (forwarded within the region), "pull" (requested by this node) or
+	// "snapshot". It is empty if the node no longer remembers.
 	Path string `json:"path"`
 	// OutOfOrder is true if the entry arrived before earlier writes of the same node.
 	OutOfOrder bool      `json:"ahead"`

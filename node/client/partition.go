@@ -15,16 +15,21 @@ func (m Member) Label() string { return cmp.Or(m.Name, string(m.ID)) }
 // Unreachable returns the members to which the node has no connection, ordered by region and name.
 func (f Freshness) Unreachable() []Member {
 	members := slices.DeleteFunc(slices.Clone(f.Members), func(m Member) bool { return m.Unreachable == nil })
-	slices.SortFunc(members, func(a, b Member) int { return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(members, func(a, b Member) int {
+		return cmp.Or(cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
+	})
 	return members
 }
+
+// reachable returns the number of members that the node reaches, counting itself if it is one.
+func (f Freshness) reachable() int { return len(f.Members) - len(f.Unreachable()) }
 
 // Majority returns the number of members that have to be reachable for the membership to change.
 func (f Freshness) Majority() int { return len(f.Members)/2 + 1 }
 
 // ReachesMajority reports whether the node reaches a majority of the members, counting itself if it
 // is one. It is false if the node knows of no cluster.
-func (f Freshness) ReachesMajority() bool { return len(f.Members)-len(f.Unreachable()) >= f.Majority() }
+func (f Freshness) ReachesMajority() bool { return f.reachable() >= f.Majority() }
 
 // DescribeUnreachable names the unreachable members, or their region if that is unreachable as a
 // whole, and says for how long: for example, "region eu (eu-1, eu-2) for about 21s".
@@ -46,8 +51,8 @@ func (f Freshness) DescribeUnreachable() string {
 		if !slices.ContainsFunc(f.Members, reachableInRegion) {
 			who = fmt.Sprintf("region %s (%s)", region, who)
 		}
-		rounded := time.Duration(max(shortest, 1)) * time.Second
-		parts = append(parts, fmt.Sprintf("%s for about %v", who, rounded))
+		wholeSeconds := time.Duration(max(shortest, 1)) * time.Second
+		parts = append(parts, fmt.Sprintf("%s for about %v", who, wholeSeconds))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -56,7 +61,7 @@ func (f Freshness) DescribeUnreachable() string {
 func (f Freshness) DescribeMinority() string {
 	return fmt.Sprintf("%d of %d members, which is not a majority: "+
 		"no node can join or be removed until %d are reachable, but members still serve reads and accept writes",
-		len(f.Members)-len(f.Unreachable()), len(f.Members), f.Majority())
+		f.reachable(), len(f.Members), f.Majority())
 }
 
 // IsMember reports whether the node is a member of its cluster, as far as the node itself knows.

@@ -2,10 +2,8 @@ package diagnosis
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"hearsay/node/client"
 )
@@ -25,9 +23,7 @@ func (c Status) sides() []side {
 			continue
 		}
 		view := n.Status.Freshness
-		i := slices.IndexFunc(sides, func(s side) bool {
-			return slices.EqualFunc(s.view.Unreachable(), view.Unreachable(), func(a, b client.Member) bool { return a.ID == b.ID })
-		})
+		i := slices.IndexFunc(sides, func(s side) bool { return sameUnreachable(s.view, view) })
 		if i < 0 {
 			i = len(sides)
 			sides = append(sides, side{view: view})
@@ -35,6 +31,12 @@ func (c Status) sides() []side {
 		sides[i].nodes = append(sides[i].nodes, c.label(n))
 	}
 	return sides
+}
+
+// sameUnreachable reports whether two nodes fail to reach the same members.
+func sameUnreachable(a, b client.Freshness) bool {
+	sameID := func(x, y client.Member) bool { return x.ID == y.ID }
+	return slices.EqualFunc(a.Unreachable(), b.Unreachable(), sameID)
 }
 
 // explainSides returns the sentences of explain for each side. If a member that some side cannot reach has
@@ -80,6 +82,9 @@ func (c Status) explain(s side) (lines, running []string) {
 		lines = append(lines, List(departed)+" left this cluster in a recovery, and will not return.")
 	}
 
+	// Departed members do not count as lost. They already form a recovered cluster, which a second
+	// recovery would compete with.
+	majorityIsLost := len(s.view.Members)-len(silent) < s.view.Majority()
 	namesAre := List(silent) + " " + Agree(silent, "is", "are")
 	theyAre := Agree(silent, "it is", "they are")
 	switch {
@@ -88,7 +93,7 @@ func (c Status) explain(s side) (lines, running []string) {
 		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. "+
 			"If %s permanently lost, run 'hearsay cluster forget %s' with --admin set to a member.",
 			namesAre, theyAre, strings.Join(silent, " ")))
-	case len(s.view.Members)-len(silent) < s.view.Majority(): // otherwise repairing the network restores the majority
+	case majorityIsLost: // otherwise repairing the network restores the majority
 		lines = append(lines, fmt.Sprintf("Check whether %s down or partitioned. "+
 			"Only if %s permanently lost, run 'hearsay cluster recover --lost %s' with --admin set to a survivor, "+
 			"which builds a new cluster from the data of the surviving members.",
@@ -112,77 +117,6 @@ func (c Status) list(labels []string) string {
 		}
 	}
 	return fmt.Sprintf("%d nodes in %s", len(labels), List(regions))
-}
-
-// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster, once it has left its
-// region. A longer delay is the first sign of a partition, because nodes need some seconds more to notice that their
-// connections are broken.
-const UsualDelay = 5 * time.Second
-
-// A Timeliness says whether writes arrive within the propagation bound.
-type Timeliness string
-
-// The values of Timeliness.
-const (
-	OnTime  Timeliness = "on time"
-	Delayed Timeliness = "delayed" // slower than usual or unknown, but not known to exceed the bound
-	Late    Timeliness = "late"    // the bound is exceeded
-)
-
-// DescribeBound says whether writes arrive within the propagation bound. It
-// says that writes arrive in time only if every node whose staleness is known
-// confirms it.
-func (c Status) DescribeBound() string {
-	_, text := c.timeliness()
-	return text
-}
-
-func (c Status) timeliness() (Timeliness, string) {
-	var exceeded, unknown []string
-	var first *client.Freshness // status of the node that exceeded the bound first
-	var worst float64           // age of the oldest write that a node may lack
-	for _, n := range c.Nodes {
-		if n.Foreign || n.Removed {
-			continue
-		}
-		if n.Status == nil {
-			if n.Member && n.Staleness != nil { // second-hand, and up to an exchange interval old
-				worst = max(worst, *n.Staleness-c.maxSkew-c.exchangeInterval)
-			}
-			continue
-		}
-		switch f := &n.Status.Freshness; {
-		case !f.ExceededSince.IsZero():
-			exceeded = append(exceeded, c.label(n))
-			if first == nil || f.ExceededSince.Before(first.ExceededSince) {
-				first = f
-			}
-		case f.Staleness == nil:
-			unknown = append(unknown, c.label(n))
-		default:
-			worst = max(worst, *f.Staleness-f.MaxSkew)
-		}
-	}
-
-	switch {
-	case first != nil:
-		return Late, fmt.Sprintf("writes exceed the bound of %v s since %s at %s",
-			first.PropagationBound, first.ExceededSince.Format(time.RFC3339), c.list(exceeded))
-	case worst > c.PropagationBound: // a node that has just started does not yet say that it exceeds the bound
-		return Late, fmt.Sprintf("writes exceed the bound of %v s, and those of the last %.0f s may be missing",
-			c.PropagationBound, worst)
-	case len(unknown) > 0:
-		return Delayed, fmt.Sprintf("it is unknown whether writes reach %s in the %v s that the bound allows",
-			c.list(unknown), c.PropagationBound)
-	case len(c.sides()) > 0, worst > UsualDelay.Seconds()+c.exchangeInterval:
-		return Delayed, fmt.Sprintf("writes of the last %.0f s may be missing; the bound of %v s is not exceeded so far",
-			math.Ceil(worst), c.PropagationBound)
-	}
-	text := fmt.Sprintf("writes arrive within the bound of %v s", c.PropagationBound)
-	if c.exchangeInterval > 0 {
-		text += fmt.Sprintf(", in batches every %v s", c.exchangeInterval)
-	}
-	return OnTime, text
 }
 
 // label returns the name of n for a sentence. If n is not a member but has the name of one, label adds
