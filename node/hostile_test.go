@@ -148,7 +148,7 @@ var (
 	})
 	someComparisons = rapid.Custom(func(t *rapid.T) gossip.Message {
 		m := &gossip.Comparison{
-			Step:    compare.Step(rapid.IntRange(1, 5).Draw(t, "step")),
+			Step:    compare.Step(rapid.IntRange(1, int(compare.CheckReply)).Draw(t, "step")),
 			Epoch:   1,
 			Through: someTimestamps.Draw(t, "through"),
 		}
@@ -219,7 +219,7 @@ var (
 	})
 	someLeaseMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
 		return &gossip.LeaseMessage{Region: rapid.SampledFrom([]string{"r", "s"}).Draw(t, "region"), Message: lease.Message{
-			Step:         lease.Step(rapid.IntRange(1, 2).Draw(t, "step")),
+			Step:         lease.Step(rapid.IntRange(1, int(lease.Reply)).Draw(t, "step")),
 			Holders:      someHolderSets.Draw(t, "holders"),
 			Round:        someNumbers.Draw(t, "round"),
 			GrantorEpoch: someNumbers.Draw(t, "grantor epoch"),
@@ -251,7 +251,7 @@ var (
 		}
 	})
 	someOthers = rapid.Custom(func(t *rapid.T) gossip.Message {
-		switch rapid.IntRange(0, 10).Draw(t, "other") {
+		switch rapid.IntRange(0, 11).Draw(t, "other") {
 		case 0:
 			return somePulls.Draw(t, "pull")
 		case 1:
@@ -277,6 +277,9 @@ var (
 			return p
 		case 9:
 			return &gossip.Offer{Manifest: manifest(someSizes.Draw(t, "size"))}
+		case 10:
+			rumor := gossip.Rumor(someNumbers.Draw(t, "rumor"))
+			return &gossip.Signal{Kind: rapid.Uint8().Draw(t, "kind"), Rumors: []gossip.Rumor{rumor}}
 		default:
 			return &gossip.Has{Upload: someUploads.Draw(t, "upload")}
 		}

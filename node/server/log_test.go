@@ -116,12 +116,17 @@ func TestEventLogLevels(t *testing.T) {
 		if !ok {
 			level = zap.DebugLevel
 		}
-		if got := lines.All(); len(got) != 1 || got[0].Level != level {
+		delete(want, e.EventName())
+		got := lines.All()
+		if len(got) != 1 || got[0].Level != level {
 			t.Errorf("%s is logged as %v, want one line at %v", e.EventName(), got, level)
 		}
-		if got := lines.All(); len(got) == 1 && len(got[0].Context) == 0 {
+		if len(got) == 1 && len(got[0].Context) == 0 {
 			t.Errorf("%s is logged without any field", e.EventName())
 		}
+	}
+	for name := range want {
+		t.Errorf("the test expects a level for %s, but no event has that name", name)
 	}
 }
 

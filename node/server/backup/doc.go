@@ -26,8 +26,8 @@
 // its later backups. A restore compares original versions, so the latest write
 // or deletion in a set of backups wins in any order. An entry that has expired
 // is restored as a deletion. An entry counts as written no later than its backup
-// was taken, plus twice the maximum skew. The outcome for each key depends on
-// what the node has:
+// was taken, plus twice the maximum skew, so that a wrong clock cannot make it
+// win over later writes. The outcome for each key depends on what the node has:
 //
 //	The node has                                          The restore
 //	an earlier write or deletion                          writes the key
@@ -66,13 +66,13 @@
 // may mean a different namespace. For a live namespace of the backup, the first row
 // that applies decides:
 //
-//	The cluster has the ID                   The restore
-//	live, and the backup is related          uses it
-//	live, and written by an earlier restore  uses it
-//	deleted                                  skips it
-//	otherwise, and a namespace has the title uses that namespace
-//	unused                                   creates the title under that ID
-//	otherwise                                creates the title under a new ID
+//	The cluster has the ID                    The restore
+//	live, and the backup is related           uses it
+//	live, and written by an earlier restore   uses it
+//	deleted                                   skips it
+//	otherwise, and a namespace has the title  uses that namespace
+//	unused                                    creates the title under that ID
+//	otherwise                                 creates the title under a new ID
 //
 // Two namespaces of a backup never become one: if the namespace with the title
 // receives another's keys, the title becomes "title (id)". A related cluster also

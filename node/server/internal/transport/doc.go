@@ -29,15 +29,18 @@
 //   - The bulk stream is a second stream to a peer, for the chunks of large values.
 //   - A mark is a message that the engine sends after some data. The peer answers it
 //     with an echo, which tells the engine how long that data took to arrive.
-//   - A stranger is a node that the seeds do not lead to, and rivals are several
-//     clusters that they all lead to. Both matter only to a node without a cluster
-//     (stranger.go).
+//   - A stranger is a node that the seeds do not lead to. It matters only to a node
+//     without a cluster (stranger.go).
+//   - Rivals are the clusters among which such a node cannot choose, because its seeds
+//     lead to more than one (rivalry.go).
+//   - A shared wake-up is an instant at which the periodic messages of an idle node
+//     are sent together (wakeups.go).
 //
 // # Invariants
 //
 //   - A peer is up exactly while the stream to it is up. memberlist supplies only
 //     names and addresses, so it is harmless if it wrongly declares a peer dead.
-//     A peer whose stream delivers bytes stays a member, whatever the probes say.
+//     A peer whose stream delivers bytes stays listed, whatever the probes say.
 //   - The messages of a stream arrive in order, or the stream breaks. A new stream
 //     starts with an empty queue, and the engine resynchronizes after PeerDown.
 //   - Send never blocks. If a peer's queue is full, a Status is dropped, and any
