@@ -10,28 +10,29 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// readCorpus returns the histories in testdata, by the names of their files.
-func readCorpus(t *testing.T) map[string]*record {
+// readCorpus returns the texts of the histories in testdata, by the names of their files.
+func readCorpus(t *testing.T) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no histories in testdata: %v", err)
 	}
-	corpus := map[string]*record{}
+	corpus := map[string]string{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		corpus[strings.TrimSuffix(filepath.Base(file), ".txt")] = parse(t, string(text))
+		corpus[strings.TrimSuffix(filepath.Base(file), ".txt")] = string(text)
 	}
 	return corpus
 }
 
 // TestCorpus checks that each history in testdata violates exactly the properties that it lists.
 func TestCorpus(t *testing.T) {
-	for name, example := range readCorpus(t) {
+	for name, text := range readCorpus(t) {
 		t.Run(name, func(t *testing.T) {
+			example := parse(t, text)
 			report := consistency.Check(&example.history, example.options)
 			for _, f := range report.Findings {
 				switch want := slices.Contains(example.violates, f.Property); {
@@ -62,8 +63,8 @@ func TestCorpus(t *testing.T) {
 
 func TestCorpusViolatesEveryProperty(t *testing.T) {
 	var violated []consistency.Property
-	for _, example := range readCorpus(t) {
-		violated = append(violated, example.violates...)
+	for _, text := range readCorpus(t) {
+		violated = append(violated, parse(t, text).violates...)
 	}
 	// A report has a finding for every property, even if its history is empty.
 	for _, f := range consistency.Check(&consistency.History{}, consistency.Options{}).Findings {

@@ -77,7 +77,7 @@ type Finding struct {
 }
 
 // ReasonWith returns the cause of the earliest violation, in which expected describes the expected write.
-func (f Finding) ReasonWith(expected string) string {
+func (f *Finding) ReasonWith(expected string) string {
 	return strings.Replace(f.Reason, "%s", expected, 1)
 }
 
@@ -103,7 +103,7 @@ func (x *Index) addViolation(f *Finding, op, expected uint32, reason string, via
 	if expected == none {
 		f.Message += ", but " + reason
 	} else {
-		f.Message += ", but " + fmt.Sprintf(reason, x.describeVersion(expected))
+		f.Message += ", but " + f.ReasonWith(x.describeVersion(expected))
 		f.Expected = x.h.storeVersion(x.versions[expected])
 		f.addWitness(x.writer[expected])
 	}

@@ -16,8 +16,9 @@ const (
 	connectedMachine = 0
 	splitMachine     = 2
 	otherSplit       = 4
-	splitSpan        = 22 * time.Second
 )
+
+const splitSpan = 22 * time.Second
 
 // splitRegion returns a run in which two of the three nodes of a region are partitioned together for splitSpan.
 func splitRegion(seed uint64, at time.Duration) sim.Config {
@@ -29,7 +30,7 @@ func splitRegion(seed uint64, at time.Duration) sim.Config {
 }
 
 // tryToForget asks the node of m to remove members without force, which the simulated operator never does. It
-// returns the node's reply if that comes in the same step. m must have no open step.
+// returns the node's reply if that comes in the same step, whose messages are lost. m must have no open step.
 func tryToForget(w *World, m *machine, ids ...store.NodeID) (err error) {
 	forget := node.ForgetRequest{IDs: ids}
 	m.node.Prepare(m.Clock(), []node.Input{forget})
@@ -46,7 +47,7 @@ func tryToForget(w *World, m *machine, ids ...store.NodeID) (err error) {
 
 // The partitioned nodes are a majority of the region's grantors and still respond with the consistency `region`.
 // Removing them for being silent would therefore violate RegionReadYourWrites.
-func TestForgottenHalfOfRegionStopsServing(t *testing.T) {
+func TestServingMajorityOfARegionCannotBeForgotten(t *testing.T) {
 	const splitAt = 30 * time.Second
 	cfg := splitRegion(0, splitAt)
 	w := newWorld(cfg)

@@ -330,12 +330,12 @@ func (m Replication) resolved(s *ReplicationState, n uint8, r *replica) uint8 {
 	least := s.count
 	for k := range uint8(nodes) {
 		if s.member(node.epoch, k) {
-			least = min(least, m.closed(s, n, k, r, false))
+			least = min(least, m.closed(s, n, k, r, currentMember))
 		}
 		// A removed member keeps holding back the resolved timestamp until r has all of that
 		// member's writes that the cluster keeps.
 		if m.has(FetchToCutoff) && s.unfetched(node.epoch, k, r) {
-			least = min(least, m.closed(s, n, k, r, true))
+			least = min(least, m.closed(s, n, k, r, removedMember))
 		}
 	}
 	return max(least, r.peerResolved)
@@ -352,6 +352,12 @@ func (s *ReplicationState) unfetched(e, k uint8, r *replica) bool {
 	}
 	return false
 }
+
+// The values of the argument removed of closed.
+const (
+	currentMember = false
+	removedMember = true
+)
 
 // closed returns the greatest closed timestamp of node k that node n may rely on, given the data in
 // r. A removed node can rejoin as a new member, so the argument removed selects between the two: if
@@ -464,7 +470,7 @@ func (m Replication) merge(s *ReplicationState, r *replica, rank uint8) {
 
 // logOutOfOrder adds a write to the log of r but not to its version vector. This is for a write
 // that arrived before an earlier write of its origin, or that was sent along with the row of
-// another write.
+// another write. It does nothing in a model without removals, or at or below the stable timestamp.
 func (m Replication) logOutOfOrder(r *replica, rank uint8) {
 	if m.Bounds.Removals > 0 && rank > r.stable {
 		r.rows |= bit(rank)

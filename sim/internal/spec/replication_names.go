@@ -27,7 +27,8 @@ func (m Replication) Rename(s *ReplicationState, to renaming) ReplicationState {
 		}
 	}
 	for i := range t.epochs {
-		renameEpoch(&t.epochs[i], i > 0 && i <= int(s.epoch))
+		decided := i > 0 && i <= int(s.epoch)
+		renameEpoch(&t.epochs[i], decided)
 	}
 	renameEpoch(&t.proposal.epoch, s.proposal.running)
 	t.proposal.reported = to.set(s.proposal.reported)
@@ -45,7 +46,7 @@ func (m Replication) Rename(s *ReplicationState, to renaming) ReplicationState {
 // increases when an earlier one is inserted.
 func (m Replication) Describe(s, next *ReplicationState, step Step) string {
 	line := step.String()
-	if strings.Contains(line, "{event}") { //nolint:staticcheck // other steps have another Arg
+	if strings.Contains(line, "{event}") { //nolint:staticcheck // Arg is a rank only in the steps that mention {event}
 		line = strings.Replace(line, "{event}", next.describe(step.Arg), 1)
 	}
 	resolved := m.resolved(next, step.Node, &next.nodes[step.Node].memory)
