@@ -40,7 +40,11 @@ func (p *project) installFromFiles(t *testing.T) {
 	isolated := project{dir: p.dir, env: append(slices.Clone(p.env), "npm_config_registry="+registry.URL,
 		"npm_config_cache="+t.TempDir(), "npm_config_audit=false", "npm_config_update_notifier=false")}
 	installSection := regexp.MustCompile("(?s)\n## Install\n.*?```sh\n(.*?)```")
-	commands := installSection.FindStringSubmatch(readFile(t, "../../../docs/workers.md"))[1]
+	match := installSection.FindStringSubmatch(readFile(t, "../../../docs/workers.md"))
+	if match == nil {
+		t.Fatal("docs/workers.md has no section Install with a block of shell commands")
+	}
+	commands := match[1]
 	isolated.run(t, "sh", "-ec", commands+"npm ci && npx --no hearsay version")
 	if installed, _ := filepath.Glob(filepath.Join(p.dir, "node_modules/@hearsay/*")); len(installed) != 1 {
 		t.Errorf("npm has installed %v, want one binary", installed)

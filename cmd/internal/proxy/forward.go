@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"log"
@@ -35,19 +34,19 @@ func Listen(port int, policy guard.Policy, h http.Handler) (s *http.Server, addr
 // Forward returns it, and the caller must respond.
 //
 // The server gets the request as the client sent it, including its Host and Authorization headers and
-// any part of its URL that net/http considers malformed.
+// any part of its URL that net/http considers malformed. Only the hop-by-hop headers are removed.
 func Forward(w http.ResponseWriter, r *http.Request, target *url.URL, via http.RoundTripper) (err error) {
 	proxy := httputil.ReverseProxy{
 		Transport:      via,
 		ErrorLog:       log.New(io.Discard, "", 0), // it would log every client that disconnects
 		ErrorHandler:   func(_ http.ResponseWriter, _ *http.Request, failure error) { err = failure },
 		ModifyResponse: guard.Relay(w),
-		Rewrite: func(r *httputil.ProxyRequest) {
-			*r.Out.URL = *r.In.URL
-			r.Out.URL.Scheme = target.Scheme
-			r.Out.URL.Host = target.Host
+		Rewrite: func(pr *httputil.ProxyRequest) {
+			*pr.Out.URL = *pr.In.URL
+			pr.Out.URL.Scheme = target.Scheme
+			pr.Out.URL.Host = target.Host
 			for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
-				r.Out.Header[name] = r.In.Header[name] // restore these headers, which ReverseProxy removes
+				pr.Out.Header[name] = pr.In.Header[name] // restore these headers, which ReverseProxy removes
 			}
 		},
 	}
@@ -59,31 +58,4 @@ func Forward(w http.ResponseWriter, r *http.Request, target *url.URL, via http.R
 		_, _ = io.Copy(io.Discard, r.Body)
 	}
 	return err
-}
-
-// A Failure is what goes wrong with one KV call. The zero value is no failure.
-type Failure struct {
-	// Delay is how long the call is held back.
-	Delay time.Duration
-	// Before, if not nil, ends the call before it has any effect. After, if not nil, replaces the
-	// result of a call that has succeeded.
-	Before, After error
-}
-
-// Around calls serve with the failure injected, and returns the error that the client should get.
-func (f Failure) Around(ctx context.Context, serve func() error) error {
-	if f.Delay > 0 {
-		select {
-		case <-time.After(f.Delay):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	if f.Before != nil {
-		return f.Before
-	}
-	if err := serve(); err != nil {
-		return err
-	}
-	return f.After
 }
