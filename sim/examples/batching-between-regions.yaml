@@ -20,6 +20,7 @@ faults:
   - {at: 49800ms, for: 5s, do: proc.wipe, on: "region:tyo"}
 assert:
   - {always: contract}
+  - {always: convergence}
   - {measure: wan_messages_per_second, after: 7s, within: 30s}
   - {measure: wan_bytes_per_second, after: 7s, within: 30s}
   - {measure: stale_reads}

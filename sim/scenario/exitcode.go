@@ -85,7 +85,9 @@ func (r *Run) Unchecked() string {
 	simulatorOnly := ""
 	for _, v := range r.Verdicts {
 		switch verb := v.Assertion.Verb; {
-		case verb == Sometimes || verb == Measure:
+		case verb == Measure:
+		case verb == Sometimes: // whether it ever happened is decided over all runs
+			checked = checked || !v.SimulatorOnly
 		case v.SimulatorOnly:
 			simulatorOnly = v.Assertion.Text + ": " + v.Message + ", and the scenario asserts nothing else"
 		case v.Unchecked:

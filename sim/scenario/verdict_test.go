@@ -81,8 +81,9 @@ func (asLive) Run(cfg sim.Config, hooks sim.Hooks, _ func(time.Duration) error) 
 
 func TestRealNodesNeedAnAssertionThatTheyCanCheck(t *testing.T) {
 	for asserts, want := range map[string]scenario.Code{
-		"{always: contract}, {measure: latency}":          scenario.Coverage,
-		"{always: contract}, {always: no_thin_air_reads}": scenario.Passed,
+		"{always: contract}, {measure: latency}":                    scenario.Coverage,
+		"{always: contract}, {always: no_thin_air_reads}":           scenario.Passed,
+		"{always: contract}, {sometimes: monotonic_reads.violated}": scenario.Passed,
 	} {
 		r, err := firstCase(t, small+"time: {run: 2s}\nassert: ["+asserts+"]\n").RunOn(asLive{}, nil)
 		if err != nil {
