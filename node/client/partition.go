@@ -51,8 +51,8 @@ func (f Freshness) DescribeUnreachable() string {
 		if !slices.ContainsFunc(f.Members, reachableInRegion) {
 			who = fmt.Sprintf("region %s (%s)", region, who)
 		}
-		wholeSeconds := time.Duration(max(shortest, 1)) * time.Second
-		parts = append(parts, fmt.Sprintf("%s for about %v", who, wholeSeconds))
+		truncated := time.Duration(max(shortest, 1)) * time.Second
+		parts = append(parts, fmt.Sprintf("%s for about %v", who, truncated))
 	}
 	return strings.Join(parts, " and ")
 }
