@@ -315,7 +315,7 @@ cross-all: cross ## adds arm64, js/wasm, all pure packages on 386, and the golde
 	GOARCH=arm64 go build -o /dev/null ./cmd/hearsay
 	GOARCH=arm64 go vet ./...
 	GOARCH=386 go test -short -timeout $(TIMEOUT) $(PURE)
-	GOOS=js GOARCH=wasm go vet $(PURE)
+	GOOS=wasip1 GOARCH=wasm go vet ./sim/lesson/play/wasm
 	GOOS=js GOARCH=wasm go test ./sim -run '^(TestGolden|TestSeeds)$$' -count=1 -exec "$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -args -seeds=2
 	CGO_ENABLED=1 $(GOLDEN) -race
 

@@ -1,5 +1,3 @@
-//go:build !js && !386
-
 // Package pebbledisk implements the simulator's disks with the real Pebble. Its file system is in
 // memory and loses unsynced data in a crash.
 //

@@ -1,5 +1,3 @@
-//go:build !js && !386
-
 package pebbledisk_test
 
 import (
