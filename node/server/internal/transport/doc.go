@@ -33,8 +33,8 @@
 //     without a cluster (stranger.go).
 //   - Rivals are the clusters among which such a node cannot choose, because its seeds
 //     lead to more than one (rivalry.go).
-//   - A shared wake-up is an instant at which the periodic messages of an idle node
-//     are sent together (wakeups.go).
+//   - A shared wake-up is a round time at which the inexact timers of all nodes in a
+//     process expire together (wakeups.go).
 //
 // # Invariants
 //
