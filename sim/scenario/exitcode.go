@@ -87,7 +87,7 @@ func (r *Run) Unchecked() string {
 		switch verb := v.Assertion.Verb; {
 		case verb == Measure:
 		case verb == Sometimes: // whether it ever happened is decided over all runs
-			checked = checked || !v.SimulatorOnly
+			checked = checked || !v.Unchecked
 		case v.SimulatorOnly:
 			simulatorOnly = v.Assertion.Text + ": " + v.Message + ", and the scenario asserts nothing else"
 		case v.Unchecked:

@@ -83,6 +83,7 @@ func TestRealNodesNeedAnAssertionThatTheyCanCheck(t *testing.T) {
 	for asserts, want := range map[string]scenario.Code{
 		"{always: contract}, {measure: latency}":                    scenario.Coverage,
 		"{always: contract}, {always: no_thin_air_reads}":           scenario.Passed,
+		"{always: contract}, {sometimes: no_resurrection.violated}": scenario.Coverage, // nothing is deleted
 		"{always: contract}, {sometimes: monotonic_reads.violated}": scenario.Passed,
 	} {
 		r, err := firstCase(t, small+"time: {run: 2s}\nassert: ["+asserts+"]\n").RunOn(asLive{}, nil)
