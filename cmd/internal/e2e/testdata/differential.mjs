@@ -6,11 +6,18 @@ export default {
     const draw = generator(seed);
     const differences = [];
     const outcomes = {};
+    const large = new Set(); // the keys that have a large value
     for (let i = 0; i < operations && differences.length < 5; i++) {
       const [method, ...args] = draw();
       const [local, hearsay] = await Promise.all([env.LOCAL, env.KV].map((kv) => call(kv, method, args)));
       let outcome = `${Array.isArray(args[0]) ? "bulk " : ""}${method} ${hearsay.error ? "refused" : "answered"}`;
-      if (show(local) !== show(hearsay)) {
+      if (outcome === "put answered" || outcome === "delete answered") {
+        large.delete(args[0]);
+        if (args[1] === largeValue) large.add(args[0]);
+      }
+      if (isOtherOfTwoErrors(args, local, hearsay, large)) {
+        outcome = "the other of two errors";
+      } else if (show(local) !== show(hearsay)) {
         outcome = "known fault of Miniflare";
         if (show(local) !== show(withMiniflareFaults(args, hearsay))) {
           differences.push(`call ${i}: ${method} ${show(args)}\nMiniflare: ${show(local)}\nhearsay:   ${show(hearsay)}`);
@@ -21,6 +28,15 @@ export default {
     return Response.json({ differences, outcomes });
   },
 };
+
+const largeValue = "€".repeat(30_000);
+
+// A bulk read may have both a large value that is not JSON and, after it, an invalid key. Miniflare reports the
+// value. hearsay reports the key, because it loads large values only after it has checked all keys.
+function isOtherOfTwoErrors([keys], local, hearsay, large) {
+  const readsLarge = Array.isArray(keys) && keys.some((key) => large.has(key));
+  return readsLarge && /non-json value/.test(local.error) && /Key names|key name|key length/.test(hearsay.error);
+}
 
 // Turns a right answer into Miniflare's. In each case, Miniflare contradicts its own single get.
 function withMiniflareFaults([first, options], answer) {
@@ -80,7 +96,7 @@ function generator(state) {
   const key = () => rarely(pick("", ".", "..", "/", "bulk/get", "__proto__", "42", "é".repeat(256), "k".repeat(513), word(6)), pick(...keys));
   const json = () => pick(0, -1.5, 1e21, false, null, "", word(4), [word(2), 1], { [word(2)]: { n: below(9) } });
   const bytes = () => Uint8Array.from(many(below(8), () => pick(0, 0x61, 0x80, 0x82, 0x9f, 0xa0, 0xc0, 0xc3, 0xe2, 0xed, 0xf0, 0xf4, 0xff)));
-  const oddValue = () => pick("", "\ufeffa", " 1 ", '{"a":1,"a":2}', "€".repeat(30_000), Uint8Array.of(0x22, ...bytes(), 0x22));
+  const oddValue = () => pick("", "\ufeffa", " 1 ", '{"a":1,"a":2}', largeValue, Uint8Array.of(0x22, ...bytes(), 0x22));
   const value = () => rarely(oddValue(), pick(word(8), bytes(), JSON.stringify(json()), JSON.stringify(json())));
   // This is a limit of hearsay: net/http refuses a header with DEL, and workerd does not escape it.
   const metadata = () => JSON.parse(JSON.stringify(json()).replaceAll("\x7f", ""));
