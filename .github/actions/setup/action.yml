@@ -8,7 +8,7 @@ runs:
         go-version-file: go.mod
     - uses: actions/setup-node@v6
       with:
-        node-version: 22
+        node-version: 20 # the oldest that hearsay supports; the tests of current clients install their own
     - name: Let tests create network namespaces without root
       run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
