@@ -81,8 +81,8 @@ const (
 // requests go to different nodes. A node that is behind the session waits, or returns ErrUnavailable.
 // The zero value is a new session. A Session must not be used by two requests at the same time.
 type Session struct {
-	// Bookmark is an opaque token for everything that the session has read or written. Each response
-	// updates it. Store it, for example in a cookie, to continue the session elsewhere.
+	// Bookmark is an opaque string that stands for everything that the session has read or written. Each
+	// response updates it. Store it, for example in a cookie, to continue the session elsewhere.
 	Bookmark string
 }
 
