@@ -16,5 +16,7 @@ faults:
 assert:
   - {always: contract}
   - {always: no_lost_acked_write}
-  - {expect: furthest_behind, quantile: 100%, le: 4s}
+  # The lag is typically 2 s. A detour may take 4 s for each link, and the path over the bridge has two.
+  # Without the bridge, the lag would grow for all 25 s of the cut.
+  - {expect: furthest_behind, quantile: 100%, le: 8s}
   - {measure: propagation, quantile: 99%}
