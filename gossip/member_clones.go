@@ -77,7 +77,7 @@ func (d *cloneDetector) MayHandle(from store.NodeID, m Message) bool {
 	case *LeaseMessage:
 		return d.check.Trusts(from)
 	case *MembershipMessage:
-		asksForPromise := m.Step == membership.Prepare || m.Step == membership.Accept || m.Step == membership.CheckQuorum
+		asksForPromise := m.Step == membership.Prepare || m.Step == membership.Accept
 		return !asksForPromise || d.check.Trusts(from)
 	}
 	return true

@@ -18,7 +18,7 @@ type leases struct {
 	cfg        *Config
 	rand       Rand
 	out        *outbox
-	membership quorumState
+	membership leaseMembership
 	peers      *peerSet
 	own        *ownWrites
 	progress   leaseProgress
@@ -36,10 +36,9 @@ type LeaseState struct {
 	HardState lease.HardState
 }
 
-// quorumState is the part of the membership that leases depend on.
-type quorumState interface {
+// leaseMembership is the part of the membership that leases depend on.
+type leaseMembership interface {
 	epochSource
-	HasQuorum(now clock.Reading) bool
 	WasFenced() bool
 }
 
@@ -267,8 +266,7 @@ func (l *leases) lacksOlderGrantor(since clock.Timestamp) bool {
 
 // mustNotGrant reports whether this node must refrain from granting leases in group. It must if:
 //
-//   - it has been fenced in this epoch, or peers are refusing its connections;
-//   - it has been out of touch with a majority for so long that it may have been removed; or
+//   - it has been fenced in this epoch, or peers are refusing its connections; or
 //   - it lacks writes that were acknowledged by the grantors that it replaced.
 func (l *leases) mustNotGrant(now clock.Reading, group *leaseGroup) bool {
 	minResolved := group.minResolved
@@ -277,7 +275,7 @@ func (l *leases) mustNotGrant(now clock.Reading, group *leaseGroup) bool {
 	}
 	deferred := now.Mono < l.deferredUntil
 	lacksWrites := l.progress.EverResolved().Compare(minResolved) < 0
-	return l.membership.WasFenced() || deferred || !l.membership.HasQuorum(now) || lacksWrites
+	return l.membership.WasFenced() || deferred || lacksWrites
 }
 
 // Save returns the lease state that must be made durable, if it has changed since the last call.

@@ -9,14 +9,13 @@ import (
 	"hearsay/store"
 )
 
-// leaseOwner is a member with a quorum, whose epoch and resolved timestamp a test can set.
+// leaseOwner is a member whose epoch and resolved timestamp a test can set.
 type leaseOwner struct {
 	epoch    membership.Epoch
 	resolved clock.Timestamp
 }
 
 func (o *leaseOwner) Epoch() *membership.Epoch      { return &o.epoch }
-func (o *leaseOwner) HasQuorum(clock.Reading) bool  { return true }
 func (o *leaseOwner) WasFenced() bool               { return false }
 func (o *leaseOwner) Members() []membership.Member  { return o.epoch.Members }
 func (o *leaseOwner) Self() int                     { return 0 }

@@ -181,34 +181,6 @@ func TestFailedReadForAPromiseIsFatal(t *testing.T) {
 	}
 }
 
-// Although a node caches the encoding of each epoch, the saved state is the
-// ordinary JSON of the whole HardState.
-func TestSavedMembershipIsPlainJSON(t *testing.T) {
-	disk := bootstrapped(t, "b")
-	n := open(t, "b", disk)
-	check := func(after string, promised uint64) {
-		t.Helper()
-		commit(t, n)
-		saved, err := node.ReadSavedState(disk)
-		got, metaErr := disk.Meta("membership")
-		saved.Membership.Epoch = *n.Epoch()
-		saved.Membership.Promised.Round = promised
-		want, jsonErr := json.Marshal(saved.Membership)
-		if err := errors.Join(err, metaErr, jsonErr); err != nil || string(got) != string(want) {
-			t.Errorf("after %s the disk has %s, %v, want %s", after, got, err, want)
-		}
-	}
-	n.Prepare(at(1), nil)
-	check("the start", 0)
-	installEpoch(n, at(2), nil, "a", "b")
-	check("a new epoch", 0)
-	prepare := membership.Message{Step: membership.Prepare, Number: 3, Ballot: membership.Ballot{Round: 7, Node: "a"}}
-	n.Apply(at(2), node.Received{From: "a", Message: &gossip.MembershipMessage{Message: prepare}})
-	check("a promise", 7)
-	installEpoch(n, at(3), nil, "a", "b", "c")
-	check("the next epoch", 0)
-}
-
 // drainUntilRequested drains b until it has asked for its removal, and partitions it before a has decided.
 func drainUntilRequested(t *testing.T) *pair {
 	t.Helper()

@@ -151,14 +151,13 @@ type Config struct {
 // Timing holds the nodes' settings of the same names in gossip.Config and membership.Config. Zero
 // selects the default; see Config.RealDefaults.
 type Timing struct {
-	GCStep           time.Duration
-	CompareInterval  time.Duration
-	Silence, Horizon time.Duration
+	GCStep          time.Duration
+	CompareInterval time.Duration
+	Silence         time.Duration
 }
 
 // HasOwnSettings reports whether the run chooses the settings of its nodes. The seed then does not limit
-// the bandwidth of links, align the nodes' timers, choose their relays, or shorten the time until silent
-// members are removed.
+// the bandwidth of links, align the nodes' timers, choose their relays, or split a region.
 func (cfg *Config) HasOwnSettings() bool { return cfg.RealDefaults || cfg.Timing != Timing{} }
 
 // A DiskKind names a storage engine.
@@ -366,7 +365,6 @@ func (cfg Config) Validate() error {
 		checkRange("Timing.GCStep", cfg.Timing.GCStep, 0, math.MaxInt64),
 		checkRange("Timing.CompareInterval", cfg.Timing.CompareInterval, 0, math.MaxInt64),
 		checkRange("Timing.Silence", cfg.Timing.Silence, 0, math.MaxInt64),
-		checkRange("Timing.Horizon", cfg.Timing.Horizon, 0, math.MaxInt64),
 		checkEither("Disk", cfg.Disk, MemoryDisk, PebbleDisk),
 		checkEither("Links", cfg.Links, Datagrams, Streams),
 		checkEither("Start", cfg.Start, StartByJoining, StartAsMembers),
@@ -474,7 +472,6 @@ func (cfg *Config) ApplyGossip(c *gossip.Config) {
 	c.GCStep = cmp.Or(cfg.Timing.GCStep, c.GCStep)
 	c.CompareInterval = cmp.Or(cfg.Timing.CompareInterval, c.CompareInterval)
 	c.Membership.Silence = cmp.Or(cfg.Timing.Silence, c.Membership.Silence)
-	c.Membership.Horizon = cmp.Or(cfg.Timing.Horizon, c.Membership.Horizon)
 }
 
 // BoundWarning returns the result of node.Config.BoundWarning for the nodes of the run. cfg must be
@@ -621,11 +618,14 @@ func (cfg Config) NodeIDs() []string {
 	return ids
 }
 
-// RemovesSilentMembers reports whether this seed tests the automatic removal of unreachable
-// members. Such a run removes a member once nobody has heard from it for a few seconds, and its
-// only fault splits a region.
-func (cfg Config) RemovesSilentMembers() bool {
+// splitsRegion reports whether this seed tests the removal of most of a region's grantors; see regionSplit.
+func (cfg Config) splitsRegion() bool {
 	// The machines that are split off must be fewer than half of the cluster.
 	canSplit := cfg.Regions > 1 && cfg.Nodes >= 3*cfg.Regions
+	// Renaming the draw would change the meaning of the seeds that tests and mutants have recorded.
 	return !cfg.HasOwnSettings() && canSplit && Happens(Rand(cfg.Seed, "short horizon"), 300)
 }
+
+// DeclaresSwitchedOff reports whether member.forget declares stopped machines switched off. It does not among
+// independent random faults, which may restart such machines behind a partition and so make the declaration false.
+func (cfg Config) DeclaresSwitchedOff() bool { return cfg.HasOwnSettings() || cfg.splitsRegion() }

@@ -57,7 +57,7 @@ func RandomStrategy(seed uint64) strategy.Spec {
 // Plan draws the faults of cfg.Seed. All of them end within cfg.For.
 func (cfg Config) Plan() []Fault {
 	cfg = cfg.Complete()
-	if cfg.RemovesSilentMembers() {
+	if cfg.splitsRegion() {
 		return cfg.regionSplit()
 	}
 	if plan := cfg.situation(); plan != nil {
@@ -243,12 +243,19 @@ func (cfg Config) someRegion(random uint64) []int {
 	return cfg.Topology.Machines(int(Below(random, uint64(cfg.Regions))))
 }
 
-// regionSplit returns the only fault of a run that tests the automatic removal of unreachable
-// members. It isolates all machines of a region except the first for half of the run.
+// regionSplit isolates all machines of a region except the first. An operator asks to remove them while they
+// still serve, which must fail, and again after switching them off. They restart once the network has healed.
 func (cfg Config) regionSplit() []Fault {
 	region := cfg.someRegion(Rand(cfg.Seed, "split region"))
 	isolated := region[min(1, len(region)-1):]
-	return []Fault{{ID: 1, Spec: fault.NetIsolate{}, At: cfg.For * 2 / 5, For: cfg.For / 2, On: isolated}}
+	asked := cfg.otherMachines(isolated)[:1]
+	percent := cfg.For / 100
+	return []Fault{
+		{ID: 1, Spec: fault.NetIsolate{}, At: 35 * percent, For: 45 * percent, On: isolated},
+		{ID: 2, Spec: fault.MemberForget{}, At: 50 * percent, For: time.Millisecond, On: isolated, By: asked},
+		{ID: 3, Spec: fault.ProcCrash{Abrupt: true}, At: 60 * percent, For: 30 * percent, On: isolated},
+		{ID: 4, Spec: fault.MemberForget{}, At: 65 * percent, For: time.Millisecond, On: isolated, By: asked},
+	}
 }
 
 // combinedFaults draws groups of faults that occur together in practice.

@@ -105,11 +105,6 @@ func (cfg *Config) randomBandwidth() (rate, queue int64) {
 	regionSize := int64(len(cfg.Topology.Machines(0)))              // the first region is the largest
 	rateFactor := int64(1) << Below(Rand(cfg.Seed, "link rate"), 3) // 1, 2 or 4
 	rate = thinRate * regionSize * rateFactor
-	if cfg.RemovesSilentMembers() {
-		// Each grantor then polls every member four times per second instead of twice per day, which is
-		// about 50 more messages per second for each machine.
-		rate += thinRate * regionSize
-	}
 	if !cfg.Strategy.IsRelay() {
 		rate *= regionSize // a write may cross once for each receiver
 	}

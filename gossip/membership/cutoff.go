@@ -3,7 +3,6 @@ package membership
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"hearsay/clock"
 	"hearsay/store"
@@ -103,7 +102,7 @@ func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool 
 // recordRemovals adds the members that p removes to e, the successor of the current epoch. It also
 // recomputes the surviving writes of members that were removed earlier, because a member that is leaving
 // now may be the only one that has some of them.
-func (e *Epoch) recordRemovals(current *Epoch, p *proposal, horizon time.Duration) {
+func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 	if len(p.removals) == 0 {
 		return
 	}
@@ -133,7 +132,7 @@ func (e *Epoch) recordRemovals(current *Epoch, p *proposal, horizon time.Duratio
 			Epoch:        e.Number,
 			Resolved:     resolved,
 			MaxTimestamp: maxTimestamp,
-			Offline:      p.isOffline(id, horizon),
+			Offline:      p.isOffline(id),
 			Ranges:       Union(reportedRanges(remaining, id)),
 		})
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"hearsay/clock"
 	"hearsay/store"
@@ -16,7 +15,7 @@ import (
 // Grantors are added or removed one at a time, with the consent of a majority of them. The old and
 // the new majority then share a grantor, as in Raft's single-server changes (Ongaro, 2014, §4.1). If
 // no majority is left, all missing grantors are removed at once, but only when they can no longer be
-// granting leases (see quorum.go).
+// granting leases (see findOffline).
 
 // MaxGrantors bounds the grantors of a region.
 const MaxGrantors = 5
@@ -87,7 +86,7 @@ func (e *Epoch) regions() []string {
 // setGrantors derives the grantors of e from those of the current epoch. It makes only the changes that
 // are safe according to the promises that p has collected. It reports false if e removes more grantors
 // than is safe.
-func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) bool {
+func (e *Epoch) setGrantors(current *Epoch, p *proposal) bool {
 	e.GrantorSets = nil
 	for _, name := range e.regions() {
 		i, existed := current.findGrantorSet(name)
@@ -107,7 +106,7 @@ func (e *Epoch) setGrantors(current *Epoch, p *proposal, horizon time.Duration) 
 		if !set.hasMajority(e.hasMember) {
 			set = current.GrantorSets[i]
 			// Without removals, only a malformed epoch lacks the majority, and removing fewer members cannot repair that.
-			if !p.replaceGrantors(&set, e, horizon) && len(p.removals) > 0 {
+			if !p.replaceGrantors(&set, e) && len(p.removals) > 0 {
 				return false
 			}
 		}
@@ -158,8 +157,8 @@ func (p *proposal) reportOf(id store.NodeID) memberReport {
 // replaceGrantors removes from set, all at once, the grantors that are not members of e. It reports
 // false if that is unsafe, for example because those grantors are a majority and could still be granting
 // leases. It sets MinResolved, so that the new grantors first catch up with every remaining member.
-func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch, horizon time.Duration) bool {
-	offline := func(id store.NodeID) bool { return e.wasOffline(id) || p.isOffline(id, horizon) }
+func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch) bool {
+	offline := func(id store.NodeID) bool { return e.wasOffline(id) || p.isOffline(id) }
 	if set.hasMajority(func(id store.NodeID) bool { return !e.hasMember(id) && !offline(id) }) {
 		return false
 	}
@@ -178,8 +177,8 @@ func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch, horizon time.Durat
 }
 
 // isOffline reports whether p removes the node id and that node can no longer be granting leases.
-func (p *proposal) isOffline(id store.NodeID, horizon time.Duration) bool {
-	return slices.Contains(p.removals, id) && (p.silence >= horizon || slices.Contains(p.offline, id))
+func (p *proposal) isOffline(id store.NodeID) bool {
+	return slices.Contains(p.removals, id) && slices.Contains(p.offline, id)
 }
 
 // wasOffline reports whether the removed node id is known to grant no more leases. Either that was known
@@ -299,7 +298,7 @@ func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
 // those could still be granting leases.
 func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 	mayStillGrant := func(id store.NodeID) bool {
-		return slices.Contains(ids, id) && m.silent(id) && !m.isOff(id) && m.silence(id) < m.cfg.Horizon
+		return slices.Contains(ids, id) && m.silent(id) && !m.isOff(id)
 	}
 	remains := func(id store.NodeID) bool { return !slices.Contains(ids, id) }
 	e := &m.hardState.Epoch
@@ -346,9 +345,6 @@ func (m *Membership) removeFewer(p *proposal) {
 
 	p.removals = nil
 	m.removal.notBefore = m.now + removalPause*m.cfg.RetryTimeout
-	if p.silence < m.cfg.Horizon {
-		m.removal.silentForAllAt = m.now + m.cfg.Horizon - p.silence
-	}
 	if m.checkGrantorsRemain(m.Forgetting()) != nil {
 		m.removal.forget = nil
 	}

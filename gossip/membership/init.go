@@ -86,7 +86,7 @@ func (m *Membership) Bootstrap(members ...Member) {
 		members = []Member{self}
 	}
 	e := Epoch{Number: 1, Cluster: nonceOf(members), Members: members, Proposer: members[0].Node}
-	e.setGrantors(&Epoch{}, &proposal{}, 0)
+	e.setGrantors(&Epoch{}, &proposal{})
 	m.adopt(e)
 }
 

@@ -137,6 +137,7 @@ func TestMinTimestampHoldsUntilTheEpochIsDecided(t *testing.T) {
 	w.run(10 * time.Second)
 	a := w.sites[0]
 	newcomer := w.add("n9", "", "r0")
+	newcomer.down = true // so that it asks no other member, which could admit it first
 	hasMinTimestamp := func() bool {
 		_, has := a.membership.MinTimestamp()
 		return has

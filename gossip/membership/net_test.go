@@ -52,7 +52,6 @@ func epochOf(number uint64, proposer store.NodeID, members ...store.NodeID) memb
 
 // A net is a cluster of sites in virtual time, drawn from one seed.
 type net struct {
-	slept   time.Duration // how far the wall clocks have moved while the monotonic ones stood still
 	rng     *rand.Rand
 	now     time.Duration
 	sites   []*site
@@ -208,11 +207,6 @@ func (w *net) advance(d time.Duration) {
 	}
 }
 
-// reading returns what the clocks of all sites show.
-func (w *net) reading() clock.Reading {
-	return clock.Reading{Wall: int64(w.now+w.slept) + 1, Mono: w.now}
-}
-
 // nearest returns the first site of another region, or the last one if distances are reversed for
 // s.
 func (w *net) nearest(s *site) (nearest store.NodeID) {
@@ -265,7 +259,7 @@ func (o owner) Fenced([]store.NodeID) ([]store.NodeID, bool) {
 	return o.net.fenced, false
 }
 
-func (o owner) Wall() int64 { return o.net.reading().Wall }
+func (o owner) Wall() int64 { return int64(o.net.now) + 1 }
 
 func (o owner) Resolved() clock.Timestamp {
 	if o.net.resolvedStuck {

@@ -23,9 +23,6 @@ type removal struct {
 	leave     []store.NodeID  // members that asked to leave in this epoch, sorted
 	notBefore time.Duration   // no ballot for a removal starts before this time
 	failures  int             // the number of consecutive failed ballots
-	// silentForAllAt is the earliest time at which all members will have been out of touch with the
-	// disconnected members for Config.Horizon. Those are not removed automatically before then.
-	silentForAllAt time.Duration
 	// proposed lists the members that the most recent removal ballot, by any proposer, tried to remove.
 	proposed   []store.NodeID
 	proposedAt time.Duration
@@ -274,11 +271,9 @@ func (m *Membership) mayConsent() bool {
 	return ready || m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout
 }
 
-// isGone reports whether member i has been disconnected for too long, or has been replaced.
+// isGone reports whether member i is silent and has been replaced. Silence alone never removes a member.
 func (m *Membership) isGone(i int) bool {
-	silence := m.silenceSince(m.lastSeen[i])
-	pastHorizon := silence >= m.cfg.Horizon && m.now >= m.removal.silentForAllAt
-	return pastHorizon || (silence >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i]))
+	return m.silenceSince(m.lastSeen[i]) >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i])
 }
 
 // isReplaced reports whether a connected newcomer has the name and region of member.

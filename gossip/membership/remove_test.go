@@ -132,24 +132,16 @@ func TestFindByNameOrID(t *testing.T) {
 	}
 }
 
-func TestNodeSilentPastTheHorizonIsRemoved(t *testing.T) {
+func TestSilentMemberStays(t *testing.T) {
+	const year = 365 * 24 * time.Hour
 	w := grownNet(t, 1, 4)
-	gone := w.sites[0] // the lowest id, which would start the ballot
-	gone.down = true
+	silent := w.sites[3]
+	silent.down = true
 	w.run(time.Second) // so that none of its messages are in flight
-	horizon := membership.DefaultConfig().Horizon
-	w.now += horizon - 10*time.Second
-	for _, s := range w.sites {
-		for _, other := range w.sites[1:] {
-			s.membership.ObservePeer(w.now, other.id, other.disk.Epoch.Number)
-		}
-	}
-	w.run(5 * time.Second)
-	if !w.allInclude(gone.id) {
-		t.Fatal("the silent node was removed before the horizon")
-	}
-	if !w.until(20*time.Second, func() bool { return w.allExclude(gone.id) }) {
-		t.Error("the silent node is still a member after the horizon")
+	w.advance(year)
+	w.run(time.Minute)
+	if !w.allInclude(silent.id) {
+		t.Error("the silent member was removed, although nobody asked for that")
 	}
 }
 

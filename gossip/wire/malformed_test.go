@@ -504,12 +504,12 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 			body: packedMembership[:membershipSilence],
 			want: "membership message: silence: missing",
 		},
-		{"step 0", kindMembership, with(packedMembership, 0, membershipStep), "membership message: step: 0, must be 1 to 15"},
+		{"step 0", kindMembership, with(packedMembership, 0, membershipStep), "membership message: step: 0, must be 1 to 13"},
 		{
 			name: "a step past the last",
 			kind: kindMembership,
 			body: with(packedMembership, int(membership.Introduction)+1, membershipStep),
-			want: "membership message: step: 16 exceeds the maximum of 15",
+			want: "membership message: step: 14 exceeds the maximum of 13",
 		},
 		{
 			name: "an introduction without a cluster",
@@ -551,7 +551,7 @@ func TestDecodeRejectsMalformed(t *testing.T) {
 			name: "a step beyond 8 bits",
 			kind: kindMembership,
 			body: with(packedMembership, 256+int(membership.JoinRequest), membershipStep),
-			want: "membership message: step: 257 exceeds the maximum of 15",
+			want: "membership message: step: 257 exceeds the maximum of 13",
 		},
 		{
 			name: "nil for a ballot",

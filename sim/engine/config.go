@@ -133,10 +133,6 @@ func (cfg *config) largeConfig(c *node.Config) {
 	}
 }
 
-// shortHorizon is how long a member must be unreachable before the others remove it automatically.
-// It applies only to the runs that test this; see sim.Config.RemovesSilentMembers.
-const shortHorizon = 4 * time.Second
-
 // replaceAfterSilence is how long a member must be unreachable before another node may take its
 // name.
 const replaceAfterSilence = time.Second

@@ -7,6 +7,7 @@ import (
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/fault"
 	"hearsay/sim"
 	"hearsay/store"
 )
@@ -70,15 +71,20 @@ func TestServingMajorityOfARegionCannotBeForgotten(t *testing.T) {
 	}
 }
 
-// Without an operator, the partitioned nodes are removed after the horizon, and have stopped serving by then.
-func TestSilentHalfOfRegionStopsServing(t *testing.T) {
+// Once an operator has switched off and forgotten the partitioned nodes, the third node serves the region alone.
+func TestRegionServesAfterItsStoppedMajorityIsForgotten(t *testing.T) {
 	const (
-		splitAt  = 20 * time.Second
-		healedAt = splitAt + splitSpan
+		splitAt   = 20 * time.Second
+		stoppedAt = splitAt + 5*time.Second
+		healedAt  = splitAt + splitSpan
 	)
 	for seed := range uint64(8) {
 		cfg := splitRegion(seed, splitAt)
-		cfg.Timing.Horizon = 5 * time.Second
+		cfg.Timing.Silence = time.Second // a run with its own settings, like a scenario
+		split := []int{splitMachine, otherSplit}
+		cfg.Faults = append(cfg.Faults,
+			sim.Fault{ID: 1001, Spec: fault.ProcCrash{}, At: stoppedAt, For: healedAt + time.Second - stoppedAt, On: split},
+			sim.Fault{ID: 1002, Spec: fault.MemberForget{}, At: stoppedAt + 3*time.Second, On: split, By: []int{connectedMachine}})
 		w := newWorld(cfg)
 		m := w.fleet.machines[connectedMachine]
 		advance(w, healedAt-2*time.Second)

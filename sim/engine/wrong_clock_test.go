@@ -114,11 +114,11 @@ func TestExpirationFollowsTrueTime(t *testing.T) {
 // The run is a shrunk failure, so its numbers have no meaning beyond producing that order of events.
 func TestFencedMemberVotesAfterRestart(t *testing.T) {
 	r := runPassing(t, sim.Config{
-		Seed: 410400011, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
+		Seed: 1916, Nodes: 4, Absent: []int{2, 3}, For: 2812500 * time.Microsecond, MaxValue: 1,
 		Links: sim.Streams, GCMinAge: sim.ShortGCAge, Only: []sim.OperationID{{Client: 1, Ordinal: 17}},
 		Faults: []sim.Fault{
 			{ID: 1, Spec: fault.ClockStep{By: 2103 * time.Millisecond}, At: 220 * time.Millisecond, For: time.Millisecond, On: []int{0}},
-			{Spec: fault.ProcCrash{}, At: 2456 * time.Millisecond, For: 194 * time.Millisecond, On: []int{1}},
+			{Spec: fault.ProcCrash{}, At: 1700 * time.Millisecond, For: 194 * time.Millisecond, On: []int{0}},
 		},
 	})
 	if r.Stats.DisksArchived != 1 {

@@ -219,7 +219,7 @@ func TestEverySettingReachesTheBrowser(t *testing.T) {
 	const run = "time: {run: 1s}"
 	for _, edits := range [][]string{ // pairs of an old and a new text
 		{run, run + "\nstore: {max_skew: 50ms, bound: 5s}"},
-		{run, run + "\nstore: {horizon: 1h, silence: 9s, compare_interval: 1s}"},
+		{run, run + "\nstore: {silence: 9s, compare_interval: 1s}"},
 		{run, "time: {run: 1s, formed: true}"},
 		{run, run + "\nnetwork: {transport: datagram}"},
 		{run, run + "\nmachines: {disk_latency: 3ms, clock_error: 10ms}"},

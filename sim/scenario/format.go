@@ -98,15 +98,15 @@ type lossSpec struct {
 }
 
 type storeSpec struct {
-	Profile, Strategy       text
-	Propagation             text
-	Bound, Silence, Horizon duration
-	MaxSkew                 duration
-	SyncInterval            duration
-	StatusInterval          duration
-	CompareInterval         duration
-	GCMinAge                duration
-	GCStep                  duration
+	Profile, Strategy text
+	Propagation       text
+	Bound, Silence    duration
+	MaxSkew           duration
+	SyncInterval      duration
+	StatusInterval    duration
+	CompareInterval   duration
+	GCMinAge          duration
+	GCStep            duration
 }
 
 type workloadSpec struct {

@@ -194,6 +194,5 @@ func (r *reader) store(s *storeSpec, cfg *sim.Config) {
 		GCStep:          r.durationIn(s.GCStep, defaults.GCStep, time.Millisecond, sim.MaxFor),
 		CompareInterval: r.duration(s.CompareInterval, 0),
 		Silence:         r.duration(s.Silence, 0),
-		Horizon:         r.duration(s.Horizon, 0),
 	}
 }

@@ -91,7 +91,6 @@ var treatments = map[string]struct {
 	"store.status_interval":  {`store: {status_interval: <200ms|1s>}`, applied, refused("status_interval")},
 	"store.compare_interval": {`store: {compare_interval: 9s}`, noted("compare"), noted("compare")},
 	"store.silence":          {`store: {silence: 9s}`, refused("silence"), refused("silence")},
-	"store.horizon":          {`store: {horizon: 9s}`, refused("horizon"), refused("horizon")},
 	"store.max_skew":         {`store: {max_skew: 9s}`, refused("max_skew"), refused("max_skew")},
 	"store.gc_min_age":       {`store: {gc_min_age: 9s}`, refused("gc_min_age"), refused("gc_min_age")},
 	"store.gc_step":          {`store: {gc_step: 9s}`, refused("gc_step"), refused("gc_step")},

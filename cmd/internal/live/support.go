@@ -179,7 +179,6 @@ func (s *Support) checkSettings(cfg sim.Config) {
 	require("gc_min_age", cfg.GCMinAge, defaults.Gossip.GCMinAge)
 	require("gc_step", cfg.Timing.GCStep, defaults.Gossip.GCStep)
 	require("silence", cfg.Timing.Silence, defaults.Gossip.Membership.Silence)
-	require("horizon", cfg.Timing.Horizon, defaults.Gossip.Membership.Horizon)
 	if want, has := cfg.Timing.CompareInterval, defaults.Gossip.CompareInterval; want != 0 && want != has {
 		s.differ("store.compare_interval: real nodes have %v", has)
 	}

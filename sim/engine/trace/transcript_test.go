@@ -3,7 +3,6 @@ package trace_test
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -165,17 +164,4 @@ func describeEvent(e node.Event) string {
 		return strings.ReplaceAll(e.EventName(), "_", " ")
 	}
 	return ""
-}
-
-// stepNames must have a name for every step of the membership protocol.
-func TestTranscriptsKnowAllSteps(t *testing.T) {
-	known := []membership.Step{membership.CheckQuorum, membership.QuorumAck} // these keep grantors in touch
-	for step := range stepNames {
-		known = append(known, step)
-	}
-	for step := membership.Step(1); step <= slices.Max(known); step++ {
-		if !slices.Contains(known, step) {
-			t.Errorf("step %d has no name", step)
-		}
-	}
 }

@@ -6,9 +6,11 @@ import "math/bits"
 type LeaseClause uint32
 
 // The clauses of Leases. A holder set is a numbered set of the nodes that may hold leases at the
-// same time. A node confirms a write by telling the writer that it has the write. A grantor is
-// silent if it has lost contact with the majority of the cluster, and the horizon is how long it
-// must be silent before the others replace it. gossip/lease/DESIGN.md describes the protocol.
+// same time. A node confirms a write by telling the writer that it has the write.
+// gossip/lease/DESIGN.md describes the protocol.
+//
+// StoppedGrantsNothing, StoppedConfirmsNothing and RelearnGrantors are assumptions, which no node can
+// enforce. An operator vouches for them by declaring grantors switched off.
 const (
 	// HolderExpiresFirst says that a lease expires at its holder before it expires at its grantor.
 	HolderExpiresFirst LeaseClause = 1 << iota
@@ -45,13 +47,12 @@ const (
 	ConsentFree
 	// ConsentHeld says that each consenting grantor has every write that any of them has.
 	ConsentHeld
-	// HalfHorizon says that a grantor that has lost contact with the majority stops granting in half the
-	// time after which the others replace it.
-	HalfHorizon
-	// SilentReport says that a grantor that has lost contact with the majority also stops confirming
-	// writes.
-	SilentReport
-	// RelearnGrantors says that a grantor that regains contact learns the current grantor set before it
+	// StoppedGrantsNothing says that grantors which are replaced without their consent have stopped, and
+	// that their grants have expired.
+	StoppedGrantsNothing
+	// StoppedConfirmsNothing says that such a grantor confirms no writes either.
+	StoppedConfirmsNothing
+	// RelearnGrantors says that such a grantor, if it returns, learns the current grantor set before it
 	// does anything else.
 	RelearnGrantors
 	// UnionFirst says that before unreachable grantors are replaced, the new grantors must have every
@@ -86,7 +87,7 @@ type LeaseBounds struct {
 	Slow       int // reads that pause between checking the clock and reading the store
 	Changes    int // changes of the grantor set; at most 2
 	Grantors   int // the initial number of grantors; 0 means all three nodes
-	Silent     int // how many nodes may be unreachable for so long that they are replaced as grantors
+	Stopped    int // how many nodes may stop and be replaced as grantors
 }
 
 // Leases models one region with three nodes and one key.
@@ -117,7 +118,7 @@ type leaseNode struct {
 	granted      uint8 // the number of the latest set of lease holders to which the node has granted leases
 	forgot       bool  // it crashed, and no longer knows which of its grants may still be valid
 	suspended    bool
-	silent       bool  // the node has been cut off from the majority for so long that it has stopped granting
+	stopped      bool  // the node has stopped, and was replaced as a grantor
 	grantorEpoch uint8 // the latest grantor set that it has adopted
 	grants       [leaseNodes]grant
 }

@@ -103,14 +103,14 @@ func (m Leases) acknowledge(s *LeaseState) {
 			continue
 		}
 		writer := s.writers[w]
-		if m.has(SilentReport) {
+		if m.has(StoppedConfirmsNothing) {
 			for n, node := range s.nodes {
-				if node.silent {
+				if node.stopped {
 					// A writer gives up long before a node counts as unreachable, so the old confirmation is void.
 					s.ackedBy[w] &^= 1 << n
 				}
 			}
-			if s.nodes[writer].silent {
+			if s.nodes[writer].stopped {
 				s.ackedBy[w] = 0
 				continue
 			}
@@ -122,7 +122,7 @@ func (m Leases) acknowledge(s *LeaseState) {
 				held = node.has
 			}
 			knowsLaterGrantors := node.grantorEpoch > s.nodes[writer].grantorEpoch
-			if (m.has(ReportBehind) && knowsLaterGrantors) || (m.has(SilentReport) && node.silent) {
+			if (m.has(ReportBehind) && knowsLaterGrantors) || (m.has(StoppedConfirmsNothing) && node.stopped) {
 				continue
 			}
 			if contains(held, w) && (node.granted == granted || !m.has(AckTagged)) {
@@ -147,7 +147,7 @@ func (m Leases) acknowledge(s *LeaseState) {
 // to a new one.
 func (m Leases) leaseSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
-	if node.silent {
+	if node.stopped {
 		return
 	}
 	if int(s.proposed) <= m.Bounds.HolderSets {
@@ -345,22 +345,22 @@ func (m Leases) grantorChanges(s *LeaseState, yield func(*LeaseState, Step)) {
 			}
 			// Alternatively, all grantors that do not consent have been unreachable for a long
 			// time, and are removed together.
-			silent := current &^ consent
-			removesAllSilent := silent != 0 && set&silent == 0
-			if removesAllSilent && (set == consent || consent == 0) {
-				m.changeGrantors(s, set, consent, silent, yield)
+			stopped := current &^ consent
+			removesAllStopped := stopped != 0 && set&stopped == 0
+			if removesAllStopped && (set == consent || consent == 0) {
+				m.changeGrantors(s, set, consent, stopped, yield)
 			}
 		}
 	}
 }
 
 // changeGrantors yields the step that makes set the new grantor set, if the clauses allow it.
-// consent is the bit set of the grantors that have agreed to the change, and silent is the bit set
-// of the grantors that are replaced because they have been unreachable for a long time.
-func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield func(*LeaseState, Step)) {
-	unreachable := silent // including the nodes that fell silent earlier
+// consent is the bit set of the grantors that have agreed to the change, and stopped is the bit set
+// of the grantors that are replaced because they are declared switched off.
+func (m Leases) changeGrantors(s *LeaseState, set, consent, stopped uint8, yield func(*LeaseState, Step)) {
+	unreachable := stopped // including the nodes that stopped earlier
 	for n, node := range s.nodes {
-		if node.silent {
+		if node.stopped {
 			unreachable |= 1 << n
 		}
 	}
@@ -375,14 +375,14 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 		}
 	}
 	added := set &^ s.grantorSets[s.grantorEpoch]
-	if (consent|added)&unreachable != 0 || bits.OnesCount8(unreachable) > m.Bounds.Silent {
+	if (consent|added)&unreachable != 0 || bits.OnesCount8(unreachable) > m.Bounds.Stopped {
 		return
 	}
 
 	next := *s
 	for n := range next.nodes {
 		node := &next.nodes[n]
-		if silent != 0 && contains(set, n) && m.has(UnionFirst) && reachable&^node.has != 0 {
+		if stopped != 0 && contains(set, n) && m.has(UnionFirst) && reachable&^node.has != 0 {
 			return
 		}
 		switch {
@@ -396,13 +396,13 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 			if m.has(ConsentFree) {
 				next.expireBehind(uint8(n), node.grantorEpoch)
 			}
-		case contains(silent, n) && m.has(HalfHorizon):
-			node.silent = true
+		case contains(stopped, n) && m.has(StoppedGrantsNothing):
+			node.stopped = true
 			next.expireBehind(uint8(n), maxGrantorSets)
 		}
 	}
 
-	if silent != 0 {
+	if stopped != 0 {
 		// Writes that only the unreachable nodes have are lost. This is allowed, because the
 		// guarantee assumes a reachable majority.
 		next.acked &= reachable
@@ -410,9 +410,9 @@ func (m Leases) changeGrantors(s *LeaseState, set, consent, silent uint8, yield 
 	next.grantorEpoch++
 	next.grantorSets[next.grantorEpoch] = set
 	m.acknowledge(&next)
-	step := Step{Text: "the grantors change to {set}; {nodes} consent", Node: consent, Peer: silent, Arg: set}
-	if silent != 0 {
-		step.Text = "the grantors change to {set}; {peers} have been silent for the horizon"
+	step := Step{Text: "the grantors change to {set}; {nodes} consent", Node: consent, Peer: stopped, Arg: set}
+	if stopped != 0 {
+		step.Text = "the grantors change to {set}; {peers} are declared switched off"
 	}
 	yield(&next, step)
 }
@@ -430,14 +430,14 @@ func (s *LeaseState) expireBehind(grantor, grantorEpoch uint8) {
 // having been unreachable.
 func (m Leases) learnSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
-	if node.grantorEpoch < s.grantorEpoch && !node.silent {
+	if node.grantorEpoch < s.grantorEpoch && !node.stopped {
 		next := *s
 		m.learn(&next, n, node.grantorEpoch+1)
 		yield(&next, Step{Text: "{node} learns of grantor set {arg}", Node: n, Arg: node.grantorEpoch + 1})
 	}
-	if node.silent {
+	if node.stopped {
 		next := *s
-		next.nodes[n].silent = false
+		next.nodes[n].stopped = false
 		if m.has(RelearnGrantors) {
 			m.learn(&next, n, s.grantorEpoch)
 		}

@@ -169,14 +169,14 @@ func TestLeasesHold(t *testing.T) {
 		{Writes: 1, HolderSets: 1, Suspends: 1, Slow: 1},
 		{Writes: 2, HolderSets: 1, Crashes: 1},
 		{Writes: 1, HolderSets: 2, Crashes: 1},
-		{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2},
-		{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2, Grantors: 2},
+		{Writes: 1, HolderSets: 1, Changes: 1, Stopped: 2},
+		{Writes: 1, HolderSets: 1, Changes: 1, Stopped: 2, Grantors: 2},
 	}
 	if *wide {
 		all = append(all,
 			spec.LeaseBounds{Writes: 3, HolderSets: 1, Crashes: 1},
 			spec.LeaseBounds{Writes: 2, HolderSets: 2, Crashes: 1},
-			spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 2, Silent: 2},
+			spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 2, Stopped: 2},
 			spec.LeaseBounds{Writes: 1, HolderSets: 2, Changes: 1},
 			spec.LeaseBounds{Writes: 1, HolderSets: 2, Crashes: 1, Suspends: 1, Slow: 1})
 	}
@@ -194,7 +194,7 @@ func TestEveryLeaseClauseIsNeeded(t *testing.T) {
 	crash := spec.LeaseBounds{Writes: 1, HolderSets: 1, Crashes: 1}
 	change := spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1}
 	changes := spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 2}
-	silent := spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1, Silent: 2}
+	stopped := spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1, Stopped: 2}
 	tests := []struct {
 		name   string
 		off    spec.LeaseClause
@@ -217,10 +217,10 @@ func TestEveryLeaseClauseIsNeeded(t *testing.T) {
 		{"ConsentKnown", spec.ConsentKnown, changes, 8},
 		{"ConsentFree", spec.ConsentFree, changes, 9},
 		{"ConsentHeld", spec.ConsentHeld, changes, 10},
-		{"HalfHorizon", spec.HalfHorizon, silent, 6},
-		{"SilentReport", spec.SilentReport, silent, 7},
-		{"RelearnGrantors", spec.RelearnGrantors, silent, 8},
-		{"UnionFirst", spec.UnionFirst, spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1, Silent: 1, Grantors: 1}, 6},
+		{"StoppedGrantsNothing", spec.StoppedGrantsNothing, stopped, 6},
+		{"StoppedConfirmsNothing", spec.StoppedConfirmsNothing, stopped, 7},
+		{"RelearnGrantors", spec.RelearnGrantors, stopped, 8},
+		{"UnionFirst", spec.UnionFirst, spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 1, Stopped: 1, Grantors: 1}, 6},
 		{"RejectBehind", spec.RejectBehind, changes, 9},
 		{"ReportBehind", spec.ReportBehind, changes, 10},
 		{"RegrantOnChange", spec.RegrantOnChange, spec.LeaseBounds{Writes: 1, HolderSets: 1, Changes: 2, Grantors: 1}, 10},

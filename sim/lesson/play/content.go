@@ -49,7 +49,7 @@ func (c *Content) list(name string, n int, line func(i int) string) {
 // membershipSteps names the values of membership.Step, from 1 on.
 var membershipSteps = [...]string{
 	"JoinRequest", "Prepare", "Promise", "Reject", "Accept", "Accepted", "Decided",
-	"LeaveRequest", "CheckQuorum", "QuorumAck", "Claim", "ClaimGranted", "ClaimRefused", "ClaimReleased", "Introduction",
+	"LeaveRequest", "Claim", "ClaimGranted", "ClaimRefused", "ClaimReleased", "Introduction",
 }
 
 // A decoder turns a message into named fields that a learner can read.

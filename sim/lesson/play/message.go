@@ -6,7 +6,6 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/gossip/compare"
-	"hearsay/gossip/membership"
 	"hearsay/sim"
 	"hearsay/sim/engine/trace"
 	"hearsay/store"
@@ -210,8 +209,6 @@ func (r *recorder) isRoutine(m *Message, payload gossip.Message) bool {
 		return p.Step == compare.Sums && p.Depth == 0 // deeper steps follow only if the replicas differ
 	case *gossip.LeaseMessage:
 		return true
-	case *gossip.MembershipMessage:
-		return p.Step == membership.CheckQuorum || p.Step == membership.QuorumAck
 	}
 	return false
 }
