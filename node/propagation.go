@@ -132,6 +132,9 @@ type Progress struct {
 	// Forgetting lists the members for which a ForgetRequest to this node is
 	// pending, sorted.
 	Forgetting []store.NodeID
+	// ForgetRefusals maps each member for which the last ForgetRequest was refused
+	// to a member that still reached it.
+	ForgetRefusals map[store.NodeID]store.NodeID
 	// Mismatches lists the members whose entries differ from this node's although
 	// both have received the same writes, sorted by node ID.
 	Mismatches []gossip.Mismatch
@@ -163,6 +166,7 @@ func (n *Node) Progress() Progress {
 		ClockRejections: n.engine.ClockRejections(),
 		Foreign:         n.engine.Foreign(),
 		Forgetting:      n.engine.Membership().Forgetting(),
+		ForgetRefusals:  n.engine.Membership().ForgetRefusals(),
 		Mismatches:      n.engine.Mismatches(),
 		Damaged:         n.engine.Damaged(),
 		Links:           n.engine.Links(),

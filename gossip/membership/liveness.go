@@ -78,12 +78,15 @@ func (m *Membership) silentMembers() (silent []store.NodeID) {
 	return silent
 }
 
-func (m *Membership) leastSilence(ids []store.NodeID) time.Duration {
-	least := never
-	for _, id := range ids {
-		least = min(least, m.silence(id))
+// reportSilence returns the Message.Silence for a ballot that removes ids.
+func (m *Membership) reportSilence(ids []store.NodeID) []time.Duration {
+	silence := make([]time.Duration, len(ids))
+	for i, id := range ids {
+		if id != m.self.Node && !m.owner.Connected(id) { // lastSeen is only as recent as the last Tick
+			silence[i] = m.silence(id)
+		}
 	}
-	return least
+	return silence
 }
 
 func (m *Membership) silent(id store.NodeID) bool { return m.silence(id) >= m.cfg.Silence }

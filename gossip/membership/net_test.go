@@ -29,6 +29,11 @@ type site struct {
 	inSnapshot    bool                  // it installs a snapshot
 	resolved      clock.Timestamp       // zero if it misses nothing
 	down          bool
+	cutFrom       []*site // the sites to which its links are broken, in both directions
+}
+
+func (s *site) linkWorks(other *site) bool {
+	return !slices.Contains(s.cutFrom, other) && !slices.Contains(other.cutFrom, s)
 }
 
 var nodeA = membership.Member{Node: "a", Region: "r"}
@@ -99,6 +104,10 @@ func (w *net) add(id, name, region string) *site {
 	return s
 }
 
+func (w *net) site(id store.NodeID) *site {
+	return w.sites[slices.IndexFunc(w.sites, func(s *site) bool { return s.id == id })]
+}
+
 // boot starts or restarts s with what is on its disk.
 func (w *net) boot(s *site) {
 	s.down = false
@@ -145,8 +154,7 @@ func (w *net) delays(packet) (delays []time.Duration) {
 func (w *net) step() {
 	w.now += 10 * time.Millisecond
 	w.network.Deliver(w.now, func(p packet) {
-		i := slices.IndexFunc(w.sites, func(s *site) bool { return s.id == p.To })
-		if to := w.sites[i]; !to.down {
+		if to := w.site(p.To); !to.down && to.linkWorks(w.site(p.From)) {
 			to.membership.Receive(w.now, p.From, &p.Message)
 			w.flush(to)
 		}
@@ -157,7 +165,7 @@ func (w *net) step() {
 		}
 		var peers []store.NodeID
 		for _, other := range w.sites {
-			if other == s || other.down {
+			if other == s || other.down || !s.linkWorks(other) {
 				continue
 			}
 			peers = append(peers, other.id)
@@ -230,6 +238,7 @@ func (s stubOwner) Held(store.NodeID) ([]membership.SeqRange, bool) { return nil
 func (s stubOwner) Tiebreaker() store.NodeID                        { return "" }
 func (s stubOwner) Fenced([]store.NodeID) ([]store.NodeID, bool)    { return nil, false }
 func (s stubOwner) ClocksAgree(store.NodeID) bool                   { return true }
+func (s stubOwner) Connected(store.NodeID) bool                     { return false }
 func (s stubOwner) Wall() int64                                     { return 1 }
 
 // owner implements membership.Owner for a site.
@@ -257,6 +266,11 @@ func (o owner) Fenced([]store.NodeID) ([]store.NodeID, bool) {
 		return nil, false
 	}
 	return o.net.fenced, false
+}
+
+func (o owner) Connected(id store.NodeID) bool {
+	other := o.net.site(id)
+	return !other.down && o.site.linkWorks(other)
 }
 
 func (o owner) Wall() int64 { return int64(o.net.now) + 1 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,7 @@ type removal struct {
 	// proposed lists the members that the most recent removal ballot, by any proposer, tried to remove.
 	proposed   []store.NodeID
 	proposedAt time.Duration
+	refusedBy  map[store.NodeID]store.NodeID // see ForgetRefusals
 }
 
 // A forgetRequest is an operator's request to remove a member.
@@ -59,7 +61,7 @@ func (e *Epoch) Find(name string) (store.NodeID, error) {
 
 // Forget starts to remove the members ids, which must be silent unless force is set. The removal is
 // complete when Epoch no longer lists them. Without force, the request for a member ends if that member
-// connects again before its removal is proposed.
+// connects again before its removal is proposed, or if another member still reaches it; see ForgetRefusals.
 func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) error {
 	m.advanceTo(now)
 	e := &m.hardState.Epoch
@@ -102,6 +104,7 @@ func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 	for _, id := range ids {
 		m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return r.node == id })
 		m.removal.forget = append(m.removal.forget, forgetRequest{node: id, force: force})
+		delete(m.removal.refusedBy, id)
 	}
 	m.removal.notBefore = 0
 	m.due = m.now
@@ -114,6 +117,40 @@ func (m *Membership) Forgetting() (ids []store.NodeID) {
 		ids = insert(ids, r.node)
 	}
 	return ids
+}
+
+// ForgetRefusals maps each member for which the last call of Forget was refused during its ballot to a
+// member that still reached it. The caller owns the result.
+func (m *Membership) ForgetRefusals() map[store.NodeID]store.NodeID {
+	return maps.Clone(m.removal.refusedBy)
+}
+
+// confirmForgets reports whether every member that p forgets without force is also silent for the member
+// from, whose Promise has the given Message.Silence. It refuses the requests for those that from reaches.
+// If from has lost such a member only recently, the request remains, and the next ballot asks again.
+func (m *Membership) confirmForgets(p *proposal, from store.NodeID, silence []time.Duration) bool {
+	confirmed := true
+	for i, id := range p.removals {
+		unforced := slices.Contains(m.removal.forget, forgetRequest{node: id, force: false})
+		if !unforced || silence[i] >= m.cfg.Silence {
+			continue
+		}
+		confirmed = false
+		if silence[i] == 0 {
+			m.refuseForget(id, from)
+		}
+	}
+	return confirmed
+}
+
+// refuseForget ends the request to forget target, which witness reaches. It replaces the ballot at once,
+// because the members that have promised it reject the writes of target until the next epoch.
+func (m *Membership) refuseForget(target, witness store.NodeID) {
+	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return r.node == target })
+	m.removal.refusedBy[target] = witness
+	m.switchedOff = slices.DeleteFunc(m.switchedOff, func(id store.NodeID) bool { return id == target })
+	m.proposal = nil
+	m.due = m.now
 }
 
 // endOutdatedForgets ends the requests that rest on the silence of a member which has returned. It also

@@ -2,6 +2,7 @@ package membership_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -288,5 +289,59 @@ func TestForgetEndsWhenItsTargetReturns(t *testing.T) {
 		if got := asked.membership.Forgetting(); len(got) > 0 {
 			t.Errorf("with force %v, Forgetting = %v in the end, want none", force, got)
 		}
+	}
+}
+
+// The request names a member that is lost, and a running one that only a single other member reaches.
+func TestForgetBehindABrokenLink(t *testing.T) {
+	w := grownNet(t, 1, 6)
+	asked, witness, lost, running := w.sites[0], w.sites[3], w.sites[4], w.sites[5]
+	lost.down = true
+	running.cutFrom = w.sites[:3]
+	w.run(10 * time.Second)
+	ids := []store.NodeID{lost.id, running.id}
+	if err := asked.membership.Forget(w.now, ids, unforced); err != nil {
+		t.Fatal(err)
+	}
+	w.run(3 * time.Second)
+	want := map[store.NodeID]store.NodeID{running.id: witness.id}
+	if got := asked.membership.ForgetRefusals(); !maps.Equal(got, want) {
+		t.Errorf("ForgetRefusals = %v, want %v", got, want)
+	}
+	if witness.membership.RejectsWrites(running.id) {
+		t.Error("the writes of the running member are still rejected after the refusal")
+	}
+	w.run(time.Minute)
+	if !w.allInclude(running.id) {
+		t.Fatal("the running member was removed without force")
+	}
+
+	if err := asked.membership.Forget(w.now, ids, forced); err != nil {
+		t.Fatal(err)
+	}
+	if got := asked.membership.ForgetRefusals(); len(got) > 0 {
+		t.Errorf("ForgetRefusals = %v after a new request, want none", got)
+	}
+	if !w.until(20*time.Second, func() bool { return w.allExclude(ids...) }) {
+		t.Error("the forced request does not remove both members")
+	}
+}
+
+// Members notice a loss at different times, which is no reason to refuse the request.
+func TestForgetWaitsUntilItsTargetIsSilentForAll(t *testing.T) {
+	w := grownNet(t, 1, 5)
+	asked, target := w.sites[0], w.sites[4]
+	target.cutFrom = []*site{asked}
+	w.run(10 * time.Second)
+	target.down = true
+	if err := asked.membership.Forget(w.now, []store.NodeID{target.id}, unforced); err != nil {
+		t.Fatal(err)
+	}
+	removed := func() bool { return w.removed(target.id) }
+	if w.until(membership.DefaultConfig().Silence-time.Second, removed) {
+		t.Error("the member was removed before it was silent for the others")
+	}
+	if !w.until(20*time.Second, removed) {
+		t.Errorf("the lost member is not removed; the refusals are %v", asked.membership.ForgetRefusals())
 	}
 }

@@ -143,7 +143,7 @@ var (
 	packedGrantorSet = fields{"r", list{"a", "b"}, 2, fields{4, 1}}
 	packedMembership = fields{
 		int(membership.Promise), 2, fields{2, "b"}, fields{1, "a"}, packedEpoch, nil,
-		fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, 9, 0,
+		fields{3, 0}, nil, "z", list{"d", "e"}, list{packedRange}, fields{8, 0}, list{9}, 0,
 	}
 	packedTag   = fields{3, "a", 2}
 	packedLease = fields{
@@ -154,7 +154,7 @@ var (
 	packedRange       = fields{fields{"d", 1, 0, 0}, 0, 3}
 	packedJoinRequest = fields{
 		int(membership.JoinRequest), 0, fields{0, ""}, fields{0, ""}, nil, fields{"c", "r", "three", 4, 0},
-		nil, nil, "", list{}, list{}, nil, 0,
+		nil, nil, "", list{}, list{}, nil, list{},
 	}
 	packedHello = fields{"cluster", "node", "name", "region", true, 2, list{7, 8}, 9, 10}
 

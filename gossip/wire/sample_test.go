@@ -349,7 +349,7 @@ func samples() map[string]gossip.Message {
 			Value:     epoch(3),
 			Held:      heldRanges(),
 			Timestamp: at(9, 0),
-			Silence:   7 * 24 * time.Hour,
+			Silence:   []time.Duration{0, time.Hour},
 		}),
 		"membership-reject": membershipMessage(membership.Message{Step: membership.Reject, Number: 8, Ballot: ballot}),
 		"membership-accept": membershipMessage(membership.Message{

@@ -168,7 +168,7 @@ type ForgetResponse struct {
 }
 
 // Forget starts to remove members. The removal is complete when Status shows a later epoch without them.
-// Member.Forgetting says whether it is still pending.
+// Member.Forgetting says whether it is still pending, and Member.ForgetRefusedBy whether it was refused.
 func (a *Admin) Forget(ctx context.Context, in ForgetRequest) (result ForgetResponse, err error) {
 	r := a.request(http.MethodPost, ForgetPath, nil, in)
 	err = a.call(ctx, r, 0, &result, func() bool { return len(result.IDs) > 0 })

@@ -155,6 +155,9 @@ type Member struct {
 	// Forgetting is true while the node is trying to remove the member because
 	// of a ForgetRequest.
 	Forgetting bool `json:"forgetting,omitempty"`
+	// ForgetRefusedBy is set if the last ForgetRequest for the member has ended
+	// because another member still reached it. It is the id of that other member.
+	ForgetRefusedBy store.NodeID `json:"forget_refused_by,omitempty"`
 	// Unreachable estimates how long the member has been unreachable. It is
 	// nil while there is a connection, and for the node itself.
 	Unreachable *float64 `json:"unreachable_seconds,omitempty"`

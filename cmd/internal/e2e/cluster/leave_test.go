@@ -155,3 +155,28 @@ func TestNodeStaysAfterDrain(t *testing.T) {
 	}
 	nodes[0].awaitStatus(t, "one member", func(s client.Status) bool { return len(s.Freshness.Members) == 1 })
 }
+
+func TestForgetRefusesAMemberBehindABrokenLink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits until a member is silent")
+	}
+	t.Parallel()
+	nodes := newProcesses(t, "a-1", "b-1", "c-1")
+	for _, proc := range nodes {
+		proc.flags = append(proc.flags, "--chaos")
+	}
+	initProcesses(t, nodes...)
+	asked := nodes[0]
+	must(t, "chaos", "net.partition", "a-1", "c-1", "--for", "1h", "--admin", adminsOf(nodes...))
+
+	var refusal string
+	silent := harness.AwaitTrue(func() bool {
+		refusal = hearsay(t, "cluster", "forget", "c-1", "--admin", asked.Admin).stderr
+		return !strings.Contains(refusal, "was up less than")
+	})
+	if !silent {
+		t.Fatal("c-1 does not fall silent for a-1")
+	}
+	wantText(t, refusal, "c-1 is running, and b-1 still reaches it")
+	wantText(t, must(t, "cluster", "forget", "c-1", "--force", "--admin", asked.Admin), "removed: c-1")
+}
