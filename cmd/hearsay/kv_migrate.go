@@ -25,9 +25,9 @@ Cloudflare's API. Missing namespaces are created, existing keys are overwritten,
 deleted. If the command is interrupted, it prints a value for --resume to continue from.`
 
 const (
-	// exportStaleness is the limit on staleness for the reads of an export. It should never be
-	// reached: with any limit, a node bypasses the profile of the namespace.
-	exportStaleness = 7 * 24 * time.Hour
+	// exportStaleness is the limit on staleness for the reads of an export. With any limit, a node
+	// bypasses the profile of the namespace. This one is never reached, however long a member is silent.
+	exportStaleness = 100 * 365 * 24 * time.Hour
 	// batchStaleness is a limit on staleness that is low enough to make a node fetch waiting batches.
 	batchStaleness = 2 * time.Second
 )

@@ -7,6 +7,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -96,12 +97,17 @@ func TestCopyOntoItselfIsRefused(t *testing.T) {
 }
 
 func TestStaleExportWarns(t *testing.T) {
-	for staleness, warnings := range map[string]int{"1.500": 0, "61.000": 1, "unknown": 1} {
+	const year = "31536000.000"
+	for staleness, warnings := range map[string]int{"1.500": 0, "61.000": 1, year: 1, "unknown": 1} {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Hearsay-Staleness", staleness)
 			result := `[{"id": "1", "title": "notes"}]`
 			if strings.HasSuffix(r.URL.Path, "/keys") {
 				result = "[]"
+				limit, _ := strconv.ParseFloat(r.Header.Get("Hearsay-Max-Staleness"), 64)
+				if seconds, err := strconv.ParseFloat(staleness, 64); err == nil && seconds > limit {
+					t.Errorf("a node that is %s s behind would refuse the export's limit of %.0f s", staleness, limit)
+				}
 			}
 			fmt.Fprintf(w, `{"success": true, "result": %s}`, result)
 		}))
