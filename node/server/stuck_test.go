@@ -60,6 +60,16 @@ func (q keyRequest) wantOK(t *testing.T, s *server.Server) {
 	}
 }
 
+// wantBurstOK sends q twice as often as s has calls, all at once.
+func (q keyRequest) wantBurstOK(t *testing.T, s *server.Server) {
+	t.Helper()
+	var all sync.WaitGroup
+	for range 2 * s.Budget().MaxCalls() {
+		all.Go(func() { q.wantOK(t, s) })
+	}
+	all.Wait()
+}
+
 // crowd sends q twice as often as s has calls, and returns when half of these requests have failed. The others may wait
 // until the test ends.
 func (q keyRequest) crowd(t *testing.T, s *server.Server) {
@@ -82,13 +92,7 @@ func TestWaitsForALostMemberLeaveRoomForLocalRequests(t *testing.T) {
 	s := open(t, smallConfig(t))
 	lost := openElsewhere(t, s)
 	writeAll := keyRequest{method: "PUT", header: "Hearsay-Write: all"}
-	t.Run("all writes of a burst succeed while the member is up", func(t *testing.T) {
-		var all sync.WaitGroup
-		for range 2 * s.Budget().MaxCalls() {
-			all.Go(func() { writeAll.wantOK(t, s) })
-		}
-		all.Wait()
-	})
+	t.Run("all writes of a burst succeed while the member is up", func(t *testing.T) { writeAll.wantBurstOK(t, s) })
 
 	if err := lost.Close(); err != nil {
 		t.Fatal(err)
@@ -143,5 +147,41 @@ func TestWritesOnAStalledDiskLeaveRoomForReads(t *testing.T) {
 			put.crowd(t, s)
 			keyRequest{method: "GET"}.wantOK(t, s)
 		})
+	}
+}
+
+// While a region is lost, waits for it count as stuck. Requests that need only their own region must not be taken for such waits.
+func TestBurstsWithinARegionSucceedWhileAnotherIsLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits until a region has three grantors, and another has been lost for three seconds")
+	}
+	s := open(t, smallConfig(t))
+	neighbor := open(t, config(t.TempDir(), s.PeerAddr()))
+	awaitReady(t, neighbor)
+	awaitReady(t, open(t, config(t.TempDir(), s.PeerAddr())))
+	lost := openElsewhere(t, s)
+	await(t, "three grantors", func() bool { return len(s.Status().Freshness.Grantors) == 3 })
+	writeRegion := keyRequest{method: "PUT", header: "Hearsay-Write: region"}
+	writeRegion.wantOK(t, s) // creates the namespace
+	if err := lost.Close(); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "waits to count as stuck", func() bool { return s.WaitIsStuck(false) })
+
+	written := writeRegion.send(t.Context(), neighbor)
+	if written.Code != http.StatusOK {
+		t.Fatalf("PUT at another node of the region: %d %s, want 200", written.Code, written.Body)
+	}
+	bookmark := "Hearsay-Bookmark: " + written.Header().Get("Hearsay-Bookmark")
+	for name, request := range map[string]keyRequest{
+		"writes at the default level":     {method: "PUT"},
+		"writes at level local":           {method: "PUT", header: "Hearsay-Write: local"},
+		"writes at level region":          writeRegion,
+		"writes with a bookmark":          {method: "PUT", header: bookmark},
+		"reads with a bookmark":           {method: "GET", header: bookmark},
+		"reads that refuse to be stale":   {method: "GET", header: "Hearsay-On-Stale: refuse"},
+		"reads with a limit on staleness": {method: "GET", header: "Hearsay-Max-Staleness: 3600"},
+	} {
+		t.Run(name, func(t *testing.T) { request.wantBurstOK(t, s) })
 	}
 }
