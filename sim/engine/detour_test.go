@@ -2,12 +2,15 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"hearsay/gossip"
 	"hearsay/node/fault"
 	"hearsay/sim"
+	"hearsay/sim/engine"
+	"hearsay/sim/invariant"
 )
 
 // TestWritesArriveInEveryGraph cuts each subset of the six links between two regions of two nodes. The invariant
@@ -53,6 +56,74 @@ func TestHealthyClusterAsksNoSilentMember(t *testing.T) {
 			change(&cfg)
 			if asked := runPassing(t, cfg).Stats.Count("silent_member_asked"); asked > 0 {
 				t.Errorf("members were asked %d times, want never", asked)
+			}
+		})
+	}
+}
+
+// onlyLinksOfFirst returns a fault that cuts every link of a cluster except those of machine 0.
+func onlyLinksOfFirst(machines int, at, span time.Duration) sim.Fault {
+	f := sim.Fault{Spec: fault.NetPartition{}, At: at, For: span}
+	for i := 1; i < machines; i++ {
+		f.Groups = append(f.Groups, []int{i})
+	}
+	return f
+}
+
+// All writes travel through one node. The limits on asking silent members are those of gossip/DESIGN.md.
+func TestDetoursCostLittleTraffic(t *testing.T) {
+	const (
+		round = 200 * time.Millisecond
+		bound = 8 * time.Second
+	)
+	layout := gossip.Layout{Regions: 3, RegionSize: 3, Latency: 40 * time.Millisecond}
+	for mode, exchange := range map[sim.Propagation]time.Duration{sim.Immediate: 0, sim.Batched: bound / 4} {
+		t.Run(string(mode), func(t *testing.T) {
+			cfg := evenCluster(layout)
+			cfg.Propagation = mode
+			cfg.StatusInterval = round
+			cfg.PropagationBound = bound
+			cfg.Pace = time.Second
+			cfg.For = 30 * time.Second
+			healthy := runPassing(t, cfg).Stats
+
+			cfg.Faults = []sim.Fault{onlyLinksOfFirst(layout.Regions*layout.RegionSize, 2*time.Second, cfg.For)}
+			ids := cfg.NodeIDs()
+			lastByNode := map[int]time.Duration{}
+			lastByPair := map[[2]int]time.Duration{}
+			var hooks sim.Hooks
+			hooks.Trace = func(s sim.Step) {
+				asked, ok := s.Payload.(gossip.SilentMemberAsked)
+				if !ok {
+					return
+				}
+				member := slices.Index(ids, string(asked.Member))
+				pair := [2]int{s.Machine, member}
+				patience := 10 * round
+				if cfg.Topology.Home[s.Machine] != cfg.Topology.Home[member] {
+					patience += exchange
+				}
+				if gap := s.At - lastByNode[s.Machine]; gap < round/2 { // rounds are not evenly spaced
+					t.Errorf("at %v, %s asks two members within %v, want one per round", s.At, ids[s.Machine], gap)
+				}
+				if gap := s.At - lastByPair[pair]; gap < patience-round/2 {
+					t.Errorf("at %v, %s asks %s again after %v, want %v", s.At, ids[s.Machine], asked.Member, gap, patience)
+				}
+				lastByNode[s.Machine] = s.At
+				lastByPair[pair] = s.At
+			}
+			r := engine.New(cfg, invariant.All(), hooks).Run()
+			if r.Violation != nil {
+				t.Fatal(r.Violation)
+			}
+			if len(lastByPair) == 0 {
+				t.Error("no member was asked, so the run does not test the limits on that")
+			}
+			if repeated := r.Stats.Spread.Redundant; repeated > r.Stats.Applied/20 {
+				t.Errorf("%d of %d writes reached a node that had them already, want at most 5%%", repeated, r.Stats.Applied)
+			}
+			if sent := r.Stats.SentBytes; sent > healthy.SentBytes*7/4 {
+				t.Errorf("the nodes sent %d bytes, want at most 1.75 times the %d of a healthy cluster", sent, healthy.SentBytes)
 			}
 		})
 	}
