@@ -60,7 +60,7 @@ func (x *Index) ResponseClaims() []Finding {
 }
 
 // isReplicated reports whether op is a write that was on more than one node when it was
-// acknowledged. It is false for a write that ended up in the backup file of a removed node.
+// acknowledged.
 func (x *Index) isReplicated(op uint32) bool {
 	return x.h.ops[op].Kind.IsWrite() && !x.h.ops[op].Local && x.acked[x.slot[op]] < never
 }

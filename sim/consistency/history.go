@@ -212,9 +212,9 @@ type History struct {
 	origins                        numbering[store.Origin] // number 0 is the zero Origin
 	regionOf                       []uint32                // by node
 
-	ops                             []operation
-	applied, finalVersions, backups []heldVersion
-	finalNodes                      []finalNode
+	ops                    []operation
+	applied, finalVersions []heldVersion
+	finalNodes             []finalNode
 }
 
 // A heldVersion records that a node stores a version of a key.
@@ -412,12 +412,6 @@ func contentHash(tombstone bool, hash uint64) uint64 {
 		return tombstoneHash
 	}
 	return hash | 1
-}
-
-// AddBackup records that the backup file of a removed node contains version v of key. The checks
-// then treat that write as neither acknowledged nor lost.
-func (h *History) AddBackup(node, key uint32, v store.Version) {
-	h.backups = append(h.backups, heldVersion{Node: node, Key: key, Version: h.version(v)})
 }
 
 // A Copy is a version of a key at a node.

@@ -96,7 +96,7 @@ type Index struct {
 	versions     []version
 	writer       []uint32
 	began        []int64  // when the write was invoked; never if it may not have happened
-	acked        []int64  // when the write was acknowledged; never if it was not, or if it is in a backup file
+	acked        []int64  // when the write was acknowledged; never if it was not
 	supersededBy []uint32 // the slot of the newer version that was acknowledged first, or none
 	deletedBy    []uint32 // the slot of the newer delete that was acknowledged first, or none
 
@@ -104,7 +104,6 @@ type Index struct {
 	slot       []uint32 // by operation: the version that it wrote or read; none if the checks ignore the operation
 	applied    []uint32 // one element for each call of AddApplied
 	finalSlots []uint32 // one element for each call of AddFinalVersion
-	backups    []uint32 // one element for each call of AddBackup; none if no operation wrote the version
 
 	duplicates []duplicate
 
@@ -217,13 +216,6 @@ func (x *Index) assignSlots(others []write) (unwritten []write) {
 	}
 	x.base = append(x.base, uint32(len(x.writer)))
 
-	for _, held := range h.backups {
-		slot := x.find(held.Key, held.Version)
-		x.backups = append(x.backups, slot)
-		if slot != none {
-			x.acked[slot] = never
-		}
-	}
 	x.supersededBy = x.successors(func(*operation) bool { return true })
 	x.deletedBy = x.successors(func(w *operation) bool { return w.Tombstone })
 	return x.findObserved()

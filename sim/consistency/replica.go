@@ -6,8 +6,8 @@ import (
 )
 
 // Replicas checks the final state of the replicas. Convergence requires all nodes to show the same
-// data. NoLostAckedWrite requires every acknowledged write, or a newer one, to be on some node or
-// in a backup file. A write also counts as present if its content is stored under another version.
+// data. NoLostAckedWrite requires every acknowledged write, or a newer one, to be on some node.
+// A write also counts as present if its content is stored under another version.
 func (x *Index) Replicas() []Finding {
 	h := x.h
 	converged := Finding{Property: Convergence}
@@ -16,13 +16,6 @@ func (x *Index) Replicas() []Finding {
 		return []Finding{converged, kept}
 	}
 	newest := slices.Clone(x.base) // by key: the slot of the newest version that is stored anywhere
-	for i, slot := range x.backups {
-		if slot != none {
-			key := h.backups[i].Key
-			newest[key] = max(newest[key], slot)
-		}
-	}
-
 	byKey := groupBy(indices(len(h.finalVersions)), len(h.keys.values), func(i uint32) uint32 { return h.finalVersions[i].Key })
 	for key, finals := range byKey {
 		held := slices.Repeat([]uint32{none}, len(h.nodes.values)) // by node: its index in h.finalVersions

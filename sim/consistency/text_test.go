@@ -25,7 +25,6 @@ import (
 //	applied a x 10@a at=7
 //	final-node a [stable=N]
 //	final-version a x 10@a [tombstone] [hash=N]
-//	backup a x 10@a
 //
 // An operation has times, session, node, kind, key and version. "-" is no version, "someone" no
 // session. Node a/2 is in region a, like node a. The default hash is the version's wall clock.
@@ -140,9 +139,6 @@ func (r *record) parseLine(w words) error {
 	case "final-version":
 		node, key, v := r.parseCopy(w)
 		r.history.AddFinalVersion(node, r.history.Key(key), v, w.has("tombstone"), w.hash(v))
-	case "backup":
-		node, key, v := r.parseCopy(w)
-		r.history.AddBackup(node, r.history.Key(key), v)
 	default:
 		return r.parseOperation(w)
 	}

@@ -112,6 +112,8 @@ type Run struct {
 	// Notes lists the circumstances that make the result less accurate, mostly for runs on real
 	// nodes.
 	Notes []string `json:"notes,omitempty"`
+	// LateWrites counts the writes that missed the propagation bound, for whatever reason.
+	LateWrites consistency.LateWrites `json:"late_writes,omitzero"`
 	// Transcript has the steps of a script and their results.
 	Transcript []string `json:"transcript,omitempty"`
 	// Units is scenario.Case.Units. Faults is set if the scenario measures something over time.
@@ -212,6 +214,7 @@ func (r *Report) Analyze(run *scenario.Run, took time.Duration) *Run {
 		Units:        run.Case.Units,
 		Denied:       run.Denied(),
 		Notes:        run.Notes,
+		LateWrites:   run.LateWrites,
 		Measurements: slices.DeleteFunc(run.Overview(), func(m scenario.Measurement) bool { return m.Of == 0 }),
 		Curves:       run.Curves(),
 		Refusals:     run.Report.Refusals[:min(len(run.Report.Refusals), maxRefusals)],

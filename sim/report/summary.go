@@ -10,6 +10,7 @@ import (
 
 	"gonum.org/v1/gonum/mathext"
 
+	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
 )
 
@@ -179,7 +180,9 @@ type tally struct {
 	units            map[string]string
 	checks           []*checkTally
 	notes            []string
-	denied           string // the first fault that was refused
+	lateWrites       consistency.LateWrites // of lateRuns
+	lateRuns         int                    // runs with a late write
+	denied           string                 // the first fault that was refused
 	applications     []ApplicationRun
 	worst            *Run
 }
@@ -225,6 +228,10 @@ func (t *tally) add(run *Run) {
 	}
 
 	t.addApplication(run)
+	if run.LateWrites.Late > 0 {
+		t.lateWrites.Add(run.LateWrites)
+		t.lateRuns++
+	}
 	for _, note := range run.Notes {
 		t.note(note)
 	}
@@ -279,6 +286,17 @@ func (t *tally) note(text string) {
 	}
 }
 
+// lateNote returns a single note about the late writes of all runs, or nil if there were none.
+func (t *tally) lateNote() []string {
+	switch {
+	case t.lateRuns == 0:
+		return nil
+	case t.runs == 1:
+		return []string{t.lateWrites.String()}
+	}
+	return []string{fmt.Sprintf("in %d of the %d runs, a total of %v", t.lateRuns, t.runs, t.lateWrites)}
+}
+
 // Summarize sets r.Summary from the runs that have been added, and returns it.
 func (r *Report) Summarize() *Summary {
 	t := &r.tally
@@ -295,12 +313,12 @@ func (r *Report) Summarize() *Summary {
 		Curves:       slices.DeleteFunc(t.curves.estimates(t.variants), Metric.hasNoEstimate),
 		Units:        t.units,
 		Checks:       []Check{},
-		Notes:        t.notes,
+		Notes:        slices.Concat(t.lateNote(), t.notes),
 		Applications: t.applications,
 	}
 	hasMetrics := len(s.Metrics) > 0 || len(s.OverTime) > 0
 	if t.denied != "" && r.Scenario != "" { // among random faults, refused ones are normal
-		s.Notes = slices.Concat(t.notes, []string{"not every fault took place, and --verbose lists which; the first was " + t.denied})
+		s.Notes = append(s.Notes, "not every fault took place, and --verbose lists which; the first was "+t.denied)
 	}
 
 	hasAssertions := false // whether there is an assertion other than the contract

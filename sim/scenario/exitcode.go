@@ -148,6 +148,9 @@ func (r *Run) Summary() string {
 	}
 	b.WriteByte('\n')
 
+	if r.LateWrites.Late > 0 {
+		fmt.Fprintf(&b, "  note        %v\n", r.LateWrites)
+	}
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "  note        %s\n", note)
 	}

@@ -1,7 +1,6 @@
 package scenario_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -89,16 +88,4 @@ assert: [{always: `+asserted+`}]
 				asserted, f.Violations, f.Checked, holds, f.Message)
 		}
 	}
-}
-
-// A write from a wrong clock gets a new version, and is not lost.
-func TestReissuedWriteIsNotLost(t *testing.T) {
-	r := run(t, strings.Replace(small, "nodes: 2", "nodes: 3", 1)+`time: {warmup: 2s, run: 15s, settle: 60s}
-workload: {sessions: 10, keys: {count: 500000}, mix: {put: 100%}}
-faults:
-  - {at: 2s, for: 6s, do: clock.step, on: a-2, by: 1h}
-  - {at: 2s, for: 6s, do: clock.step, on: a-3, by: 1h}
-assert: [{always: no_lost_acked_write}]
-`)
-	wantCode(t, r, scenario.Passed)
 }

@@ -225,7 +225,7 @@ func (r *run) backups() (all []sim.Replica, notes []string) {
 			}
 			if err != nil {
 				notes = append(notes,
-					fmt.Sprintf("writes that only %s had when it was removed may be counted as lost: %v", r.cluster.Nodes[i].Name, err))
+					fmt.Sprintf("%s was removed, and its backup file may have writes that never reached another node: %v", r.cluster.Nodes[i].Name, err))
 				continue
 			}
 			all = append(all, held)

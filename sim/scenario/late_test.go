@@ -1,0 +1,47 @@
+package scenario_test
+
+import (
+	"strings"
+	"testing"
+
+	"hearsay/sim/consistency"
+)
+
+// In each case b-1 acknowledges three writes in the fifth second, and a-1 one write long before.
+func TestLateWritesAreCountedDespiteExcuses(t *testing.T) {
+	const text = far + `time: {run: 45s}
+store: {bound: 10s}
+script:
+  steps:
+    - {at: 0s, who: ann, do: put, key: price, value: "1", node: a-1}
+    - {at: 4s, who: bob, do: put, key: order, value: "1", node: b-1}
+    - {at: 4.1s, who: bob, do: put, key: order, value: "2", node: b-1}
+    - {at: 4.2s, who: bob, do: put, key: invoice, value: "1", node: b-1}
+    - {at: 40s, who: cy, do: get, key: order, node: a-1}
+`
+	const (
+		kept = "{always: no_lost_acked_write}, {expect: stale_reads, le: 0%}"
+		lost = "{expect: no_lost_acked_write.violated, ge: 66%, le: 67%}, {expect: stale_reads, ge: 100%}"
+	)
+	for _, tt := range []struct {
+		name, fault, asserts string
+		want                 consistency.LateWrites
+	}{
+		{"a partition ends within the bound", "for: 6s, do: net.isolate", kept, consistency.LateWrites{Acknowledged: 4}},
+		{"a partition outlasts the bound", "for: 20s, do: net.isolate", kept, consistency.LateWrites{Acknowledged: 4, Late: 3}},
+		{
+			"a wrong clock gets the node removed", "for: 4s, do: clock.step, by: 1h", lost,
+			consistency.LateWrites{Acknowledged: 4, Late: 3, NeverArrived: 3, InBackups: 3},
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := mustHold(t, text+"faults: [{at: 2s, on: b, "+tt.fault+"}]\nassert: [{always: contract}, "+tt.asserts+"]")
+			if r.LateWrites != tt.want {
+				t.Errorf("got %#v, want %#v", r.LateWrites, tt.want)
+			}
+			if noted := strings.Contains(r.Summary(), "3 of 4 acknowledged writes"); noted != (tt.want.Late > 0) {
+				t.Errorf("want a note only if writes were late:\n%s", r.Summary())
+			}
+		})
+	}
+}
