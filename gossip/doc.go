@@ -39,7 +39,7 @@
 //
 //	send_        sending writes     relays, forwarder, rumors, streams, windows, batchReader
 //	receive_     receiving writes   appliedRows, gaps, fetchDedup, snapshots
-//	largevalue_  large values       downloads, offers
+//	largevalue_  large values       downloads, fallbacks, offers
 //	peer_        tracking peers     peerSet, routes, statuses, silences, confirmations, foreignPeers
 //	time_        timestamps         progressTracker, collector, coverage, clocks, fences
 //	damage_      finding damage     comparisons

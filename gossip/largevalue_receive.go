@@ -23,11 +23,12 @@ type downloads struct {
 	cutoffs *cutoffs
 	dedup   *fetchDedup
 
-	list       []*download    // in the order in which they started
-	awake      bool           // the next Tick has work to do, regardless of deadlines
-	lastTick   time.Duration  // when Tick last did any work
-	progressAt time.Duration  // when a download last started or received a chunk
-	unused     []store.Upload // the uploads whose staged chunks can be deleted
+	list       []*download            // in the order in which they started
+	awake      bool                   // the next Tick has work to do, regardless of deadlines
+	lastTick   time.Duration          // when Tick last did any work
+	progressAt time.Duration          // when a download last started or received a chunk
+	unused     []store.Upload         // the uploads whose staged chunks can be deleted
+	avoidUntil perPeer[time.Duration] // see avoid
 }
 
 // A download is the transfer of one large value to this node. It lasts until the value's entry, or a
@@ -79,6 +80,7 @@ func (ds *downloads) dropSource(d *download, retryAt time.Duration) {
 		ds.out.Send(d.source, &Cancel{Upload: d.Upload()})
 	}
 	d.source = ""
+	d.nextSource = ""
 	d.idleSince = retryAt
 	d.Cancel()
 }
@@ -166,7 +168,7 @@ func (ds *downloads) Start(now clock.Reading, entry *store.Entry, via Via) {
 		case d.entry.Version.Compare(entry.Version) >= 0:
 			ds.replica.RecordConflict(entry, d.entry)
 			return
-		case !d.HasStarted():
+		case !d.HasStarted() && d.source == "":
 			ds.replica.RecordConflict(d.entry, entry)
 			ds.discard(d) // an earlier attempt may have staged some chunks
 			ds.Start(now, entry, via)
@@ -185,6 +187,63 @@ func (ds *downloads) StartFromSender(now clock.Reading, entry *store.Entry, via 
 	if d := ds.find(entry.Manifest.Upload); d != nil {
 		d.holder = via.From
 	}
+}
+
+// avoid records that source has been silent or too slow. For the next Config.FetchTimeout, another peer's older value of a
+// key is better than waiting for a newer one from source.
+func (ds *downloads) avoid(now clock.Reading, source *peer) {
+	*ds.avoidUntil.of(source) = now.Mono + ds.cfg.FetchTimeout
+}
+
+// MayDeliver reports whether p is connected and is not being avoided.
+func (ds *downloads) MayDeliver(now clock.Reading, p *peer) bool {
+	until := ds.avoidUntil[p]
+	return p != nil && (until == nil || now.Mono >= *until)
+}
+
+// Stranded returns the newest entry of each key that has downloads, but no source that may deliver any of them.
+func (ds *downloads) Stranded(now clock.Reading) map[store.Key]*store.Entry {
+	stranded := map[store.Key]*store.Entry{}
+	for _, d := range ds.list {
+		if d.entry != nil && d.entry.Supersedes(stranded[d.entry.Key]) {
+			stranded[d.entry.Key] = d.entry
+		}
+	}
+	for _, d := range ds.list {
+		if d.entry != nil && ds.MayDeliver(now, ds.peers.Get(cmp.Or(d.source, d.nextSource))) {
+			delete(stranded, d.entry.Key)
+		}
+	}
+	return stranded
+}
+
+// FallBack fetches the value of entry from via.From, even if its key has a newer download. That key must be stranded. The
+// download replaces the one that was in progress.
+func (ds *downloads) FallBack(now clock.Reading, entry *store.Entry, via Via) {
+	ds.Start(now, entry, via)
+	hasKey := func(d *download) bool { return d.entry != nil && d.entry.Key == entry.Key }
+	place := slices.IndexFunc(ds.list, hasKey)
+	var chosen *download
+	for _, d := range slices.Clone(ds.list) {
+		if !hasKey(d) {
+			continue
+		}
+		ds.dropSource(d, now.Mono)
+		if d.isFor(entry) {
+			chosen = d
+		} else if ds.isOutdated(d) {
+			ds.abandon(d)
+		}
+	}
+	if chosen == nil {
+		chosen = ds.add(now, entry.Manifest)
+		chosen.entry = entry
+		chosen.via = via
+	}
+	chosen.holder = via.From
+	chosen.source = via.From
+	chosen.lastChunkAt = now.Mono
+	ds.moveTo(place, chosen.Upload())
 }
 
 // EndSuperseded is called when visible has become the current entry of its key. It ends the download of
@@ -214,6 +273,7 @@ func (ds *downloads) DiscardEntries() {
 // RemovePeer looks for new sources for the downloads from a peer whose connection broke.
 func (ds *downloads) RemovePeer(now clock.Reading, p *peer) {
 	ds.Wake()
+	delete(ds.avoidUntil, p)
 	for _, d := range ds.list {
 		if d.source == p.ID {
 			ds.dropSource(d, now.Mono)
@@ -343,6 +403,7 @@ func (ds *downloads) tickDownload(now clock.Reading, d *download) {
 	case stuck && ds.isOutdated(d):
 		ds.abandon(d)
 	case d.isFetching() && now.Mono >= ds.deadline(d):
+		ds.avoid(now, ds.peers.Get(d.source))
 		ds.failSource(now, d)
 	case d.isFetching() && ds.peers.Get(d.source).far && ds.yieldsToFetcher(d):
 		ds.dropSource(d, now.Mono)
@@ -506,10 +567,10 @@ func (ds *downloads) fillWindow(now clock.Reading, d *download, windows *perPeer
 	}
 }
 
-// waitsForOlder reports whether d must wait for another download of its key that has already started.
+// waitsForOlder reports whether d must wait for another download of its key that is in progress.
 func (ds *downloads) waitsForOlder(d *download) bool {
 	return d.entry != nil && !d.HasStarted() && slices.ContainsFunc(ds.list, func(other *download) bool {
-		return other != d && other.entry != nil && other.entry.Key == d.entry.Key && other.HasStarted()
+		return other != d && other.entry != nil && other.entry.Key == d.entry.Key && other.source != ""
 	})
 }
 
@@ -529,6 +590,9 @@ func (ds *downloads) takeDetour(now clock.Reading, d *download) (moved bool) {
 	p := ds.peers.NearestIdle(now.Mono, ds.holders(d.entry), d.entry.Version.Origin, source)
 	if p == nil {
 		return false
+	}
+	if ds.isOutdated(d) {
+		ds.avoid(now, source) // p may have skipped this version, and the next one would be as slow
 	}
 	ds.dropSource(d, now.Mono)
 	d.source = p.ID

@@ -1,6 +1,7 @@
 package gossip_test
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -367,4 +368,53 @@ func (n *net) chunksSent() (count int) {
 		}
 	}
 	return count
+}
+
+// A node that fails before anybody has its value must not keep an older write of the key, from a healthy node, out of reach.
+func TestOlderValueIsFetchedIfNewestIsOutOfReach(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
+	a, b, c := n.sites[0], n.sites[1], n.sites[2]
+	n.lose = loseAll
+	older := n.writeLarge(a, "k", 2)
+	n.run(time.Millisecond)
+	newer := n.writeLarge(b, "k", 2)
+	n.deliver("b1", "c1", logBatch(newer))
+	n.lose = isolate("b1")
+	n.run(12 * time.Second) // one attempt has timed out
+	n.checkCovered(c, a.origin, 1)
+	if got := c.replica.entries[older.Key]; got != older {
+		t.Errorf("c shows %v, want the older value", got)
+	}
+
+	n.lose = nil
+	n.run(5 * time.Second)
+	if got := c.replica.entries[newer.Key]; got != newer {
+		t.Errorf("c shows %v after b has returned, want the newer value", got)
+	}
+}
+
+// One pull asks for at most MaxSpans rows again, and later pulls ask for the rest.
+func TestManyKeysFallBack(t *testing.T) {
+	const keys = gossip.MaxSpans + 1
+	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
+	a, b, c := n.sites[0], n.sites[1], n.sites[2]
+	n.lose = loseAll
+	for i := range keys {
+		n.writeLarge(a, strconv.Itoa(i), 1)
+		n.write(a, "between", 10)
+		n.run(time.Millisecond)
+		n.deliver("b1", "c1", logBatch(n.writeLarge(b, strconv.Itoa(i), 1)))
+	}
+	longest := 0
+	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
+		if pull, ok := m.(*gossip.Pull); ok && len(pull.Held) > 0 {
+			longest = max(longest, len(pull.Held[0]))
+		}
+		return isolate("b1")(from, to, m)
+	}
+	n.run(15 * time.Second)
+	n.checkCovered(c, a.origin, 2*keys)
+	if longest != gossip.MaxSpans {
+		t.Errorf("the longest pull has %d spans, want %d", longest, gossip.MaxSpans)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"hearsay/store"
 )
@@ -34,6 +35,7 @@ type valueWait struct {
 	seq     uint64
 	key     store.Key
 	version store.Version
+	since   time.Duration // the Reading.Mono at which the row was applied
 }
 
 func newAppliedRows(cfg *Config, replica BatchApplier) *appliedRows {
@@ -125,8 +127,9 @@ func (a *appliedRows) Reset() store.VersionVector {
 }
 
 // AwaitValues records a wait for each applied row of batch whose large value has not been downloaded
-// yet, so that the version vector stops before that row.
-func (a *appliedRows) AwaitValues(batch *LogBatch, result ApplyResult) {
+// yet, so that the version vector stops before that row. The row waits only for its own write, although it may have come
+// with a later one.
+func (a *appliedRows) AwaitValues(now time.Duration, batch *LogBatch, result ApplyResult) {
 	covered := a.replica.VersionVector().At(batch.Origin)
 	for i, row := range batch.Rows {
 		seq := batch.From + 1 + uint64(i)
@@ -136,7 +139,11 @@ func (a *appliedRows) AwaitValues(batch *LogBatch, result ApplyResult) {
 		if seq <= covered || !result.Incomplete[row.Entry] {
 			continue
 		}
-		a.addWait(batch.Origin, seq, batch.Entries[row.Entry])
+		key := batch.Entries[row.Entry].Key
+		wrote := store.Version{Timestamp: row.Timestamp, Origin: batch.Origin}
+		if stored := a.replica.Current(key); stored == nil || stored.Version.Compare(wrote) < 0 {
+			a.addWait(valueWait{origin: batch.Origin, seq: seq, key: key, version: wrote, since: now})
+		}
 	}
 }
 
@@ -150,7 +157,7 @@ func (a *appliedRows) AwaitSnapshotValue(entry *store.Entry) {
 		}
 		seq = wait.seq + 1
 	}
-	a.addWait(store.Origin{}, seq, entry)
+	a.addWait(valueWait{seq: seq, key: entry.Key, version: entry.Version})
 }
 
 // SnapshotIsWaiting reports whether the snapshot is waiting for any large value.
@@ -180,6 +187,13 @@ func (a *appliedRows) EndWaitsFor(visible *store.Entry) (origins []store.Origin)
 	return origins
 }
 
+// Waits returns the rows of origin that are waiting for large values, in order. The caller must not modify them.
+func (a *appliedRows) Waits(origin store.Origin) []valueWait {
+	from, _ := a.findWait(origin, 0)
+	to, _ := a.findWait(origin, lastRow)
+	return a.waits[from:to]
+}
+
 // WaitCount returns how many rows are waiting for large values.
 func (a *appliedRows) WaitCount() int { return len(a.waits) }
 
@@ -205,9 +219,9 @@ func (a *appliedRows) NextVisible() *store.Entry {
 	return entry
 }
 
-func (a *appliedRows) addWait(origin store.Origin, seq uint64, entry *store.Entry) {
-	if i, found := a.findWait(origin, seq); !found {
-		a.waits = slices.Insert(a.waits, i, valueWait{origin: origin, seq: seq, key: entry.Key, version: entry.Version})
+func (a *appliedRows) addWait(wait valueWait) {
+	if i, found := a.findWait(wait.origin, wait.seq); !found {
+		a.waits = slices.Insert(a.waits, i, wait)
 	}
 }
 

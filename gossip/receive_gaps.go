@@ -355,6 +355,26 @@ func (g *gaps) addPull(now clock.Reading, missing *gap, pull *Pull) {
 	pull.From = append(pull.From, store.Dot{Origin: missing.origin, Seq: g.applied.Through(missing.origin)})
 }
 
+// PullAgain asks p for rows of origin that this node has applied before. They must be in order, and at most MaxSpans. A pull
+// replaces the earlier ones, so it also repeats the request for a gap that p is filling.
+func (g *gaps) PullAgain(p *peer, origin store.Origin, rows []uint64) {
+	held := spanSet{{From: rows[0], Through: lastRow}}
+	if gap := g.of(origin); gap != nil && gap.source == p.ID {
+		held.Remove(Span{From: g.applied.Through(origin), Through: lastRow})
+		for _, span := range g.applied.OutOfOrder(origin) {
+			held.Add(span)
+		}
+	}
+	for _, seq := range rows {
+		held.Remove(Span{From: seq - 1, Through: seq})
+	}
+	g.out.Send(p.ID, &Pull{
+		From: store.VersionVector{{Origin: origin, Seq: rows[0] - 1}},
+		Held: [][]Span{held[:min(len(held), MaxSpans)]},
+	})
+	g.out.Observe(PullSent{To: p.ID, Origins: 1})
+}
+
 // NextTick returns when Tick next has work to do.
 func (g *gaps) NextTick(mode mode) time.Duration {
 	next := never

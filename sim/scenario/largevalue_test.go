@@ -1,0 +1,27 @@
+package scenario_test
+
+import "testing"
+
+// A version of 200 kB takes 1.6 s to cross a link of 1 Mbit/s. It may first wait as long for the version in progress.
+func TestRewrittenLargeValueReachesEveryNode(t *testing.T) {
+	const text = `scenario: v1
+name: feed
+time: {warmup: 8s, run: 40s}
+network: {bandwidth: {inter_region: 1Mbit}}
+workload: {from: 6s, sessions: 1, weights: {us-east: 1}, arrival: {model: closed, think: 250ms}, keys: {count: 1},
+  mix: {put: 100%}, values: {bytes: 200kB}}
+`
+	const detour = "topology: {regions: [us-east, eu-west, {id: ap-northeast, nodes: 3}]}\n"
+	for name, rest := range map[string]string{
+		"behind a relay": `topology: {regions: [us-east, {id: eu-west, nodes: 3}]}
+assert: [{expect: propagation, quantile: 100%, le: 4s}]`,
+		"at the end of a detour": detour + `faults: [{for: 40s, do: net.cut, link: "us-east <-> ap-northeast"}]
+assert: [{expect: propagation, quantile: 100%, le: 10s}]`,
+		"around a link that only seems to work": detour + `faults: [{for: 40s, do: net.half_open, link: "us-east <-> ap-northeast"}]
+assert: [{expect: propagation, quantile: 100%, le: 20s}]`,
+		"around a link that is too slow": detour + `faults: [{for: 40s, do: net.bandwidth, rate: 64Kbit, link: "us-east -> ap-northeast"}]
+assert: [{expect: propagation, quantile: 100%, le: 20s}]`,
+	} {
+		t.Run(name, func(t *testing.T) { wantCode(t, mustHold(t, text+rest), 0) })
+	}
+}
