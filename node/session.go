@@ -32,6 +32,13 @@ var (
 // with bookmark b has seen. Otherwise the error wraps ErrBookmarkBehind,
 // ErrBookmarkAhead or ErrBookmarkLost.
 func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
+	// This check comes first, because a write that was discarded for its wrong timestamp is also ahead, possibly for hours.
+	for _, s := range b.Dots {
+		if view.Epoch.DiscardsAny(s.Origin, s.Seq) {
+			return fmt.Errorf("%w: it covers write %d of %v, whose node was removed before its writes were fully replicated",
+				ErrBookmarkLost, s.Seq, s.Origin)
+		}
+	}
 	// A cluster of one honors its own timestamps, even those from before its clock was set back.
 	ownTimestamps := view.alone() && b.MaxTimestamp().Compare(view.LastTimestamp) <= 0
 	if err := checkAhead(now, b, view.MaxSkew); err != nil && !ownTimestamps {
@@ -52,9 +59,6 @@ func (view *ReadView) CheckBookmark(now clock.Reading, b store.Bookmark) error {
 	var behind error
 	for _, s := range b.Dots {
 		switch covered := view.Vector.At(s.Origin); {
-		case view.Epoch.DiscardsAny(s.Origin, s.Seq):
-			return fmt.Errorf("%w: it covers write %d of %v, whose node was removed before its writes were fully replicated",
-				ErrBookmarkLost, s.Seq, s.Origin)
 		case covered >= s.Seq:
 			// The view has the write.
 		case s.Timestamp.Compare(view.Resolved) > 0:

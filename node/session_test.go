@@ -113,7 +113,7 @@ func TestCheckBookmark(t *testing.T) {
 
 		{"ahead by the maximum skew", bookmarkOf("a", 5, 20).Merge(aheadBy(view.MaxSkew)), nil},
 		{"ahead by more than the maximum skew", aheadBy(view.MaxSkew + 1), node.ErrBookmarkAhead},
-		{"too far ahead, and after a discarded write", bookmarkOf("e", 5, 21), node.ErrBookmarkAhead},
+		{"too far ahead, and after a discarded write", bookmarkOf("e", 5, 21), node.ErrBookmarkLost},
 		{"Through too far ahead", store.Bookmark{Through: timestamp(21)}, node.ErrBookmarkAhead},
 	}
 	for _, tt := range tests {
