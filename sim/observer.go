@@ -183,9 +183,6 @@ type Cluster interface {
 	// FaultsSince returns the faults that have been active at any moment since that time. Each fault has
 	// the same pointer for the whole run.
 	FaultsSince(since time.Duration) []*Fault
-	// IntactSince reports whether no removal of a member has been in progress since that time. Other
-	// nodes accept no writes from such a member until its removal is decided.
-	IntactSince(since time.Duration) bool
 	// Damaged reports whether a disk.bit_rot fault has damaged an entry of a node, or the node has
 	// received a snapshot from such a node.
 	Damaged(id store.NodeID) bool
@@ -211,9 +208,6 @@ type Machine interface {
 	// machine got its current disk.
 	Votes() *Votes
 
-	// OnlyClockSteppedSince reports whether the only faults in the whole cluster since that time, if
-	// any, were steps of this machine's clock.
-	OnlyClockSteppedSince(since time.Duration) bool
 	// DiskFull reports whether the node has been told that its disk is full.
 	DiskFull() bool
 	// DiskInDoubt reports whether the disk was copied or rolled back, and the cluster has not

@@ -72,10 +72,6 @@ func (w *World) Bookmark(session int) (store.Bookmark, error) {
 // FaultsSince implements sim.Cluster.
 func (w *World) FaultsSince(since time.Duration) []*sim.Fault { return w.faults.between(since, w.now) }
 
-// IntactSince implements sim.Cluster. The cluster does not count as intact while a member is fenced
-// serving or has lost its disk, because such a member is about to be removed.
-func (w *World) IntactSince(since time.Duration) bool { return w.fleet.intactSince(since) }
-
 // Replicas returns the contents of all running machines or, with Config.Core, of those in the core.
 func (w *World) Replicas() []sim.Replica {
 	var all []sim.Replica

@@ -5,45 +5,56 @@ import (
 	"slices"
 	"time"
 
-	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
 // This file derives from the faults of a run which machines must get a write. It never asks the nodes whom they
 // are connected to, or whom they have chosen as relays.
 
-// A chain is a sequence of links that have all worked in both directions, between machines that have all been up.
+// A chain is a sequence of links that have all worked in both directions, between machines that have all been fit.
 type chain struct {
-	links  int
-	detour time.Duration // how long a write may take along the chain, even if the bound is shorter
+	links     int
+	detour    time.Duration // how long a write may take along the chain, even if the bound is shorter
+	largeWait time.Duration // what a large value adds to detour
 }
 
-// isHealthy reports whether ch is the zero chain, which connects any two machines of a cluster without faults.
+// isHealthy reports whether ch is the zero chain, on which no fault can have delayed a write; see isUntouched.
 func (ch chain) isHealthy() bool { return ch == chain{} }
 
 func (ch chain) String() string {
 	switch {
 	case ch.isHealthy():
-		return "no fault was active"
+		return "no fault has been in its way"
 	case ch.links == 1:
 		return "the link to its writer has worked"
 	}
 	return fmt.Sprintf("a chain of %d links to its writer has worked", ch.links)
 }
 
-// A graph describes the machines and links that have worked throughout some period.
+// A graph describes the machines and links at their worst during some period.
 type graph struct {
-	up   []bool       // by machine
-	cuts []*sim.Fault // the partitions of that period
+	unfit  []bool // by machine
+	faults []*sim.Fault
+}
+
+// graphSince returns the graph of the period from the given time until now.
+func (c *checker) graphSince(since time.Duration) graph {
+	g := graph{unfit: slices.Repeat([]bool{true}, c.cfg.Nodes), faults: c.cluster.FaultsSince(since)}
+	for _, m := range c.cluster.Machines() {
+		g.unfit[m.Index()] = c.fitSince(m) > since
+	}
+	return g
 }
 
 func (g graph) equal(other graph) bool {
-	return slices.Equal(g.up, other.up) && slices.Equal(g.cuts, other.cuts)
+	return slices.Equal(g.unfit, other.unfit) && slices.Equal(g.faults, other.faults)
 }
 
-func (g graph) linked(a, b int) bool {
-	blocks := func(f *sim.Fault) bool { return f.BlocksLink(a, b) || f.BlocksLink(b, a) }
-	return g.up[a] && g.up[b] && !slices.ContainsFunc(g.cuts, blocks)
+func (g graph) link(a, b int) link {
+	if g.unfit[a] || g.unfit[b] {
+		return link{quality: broken}
+	}
+	return linkUnder(g.faults, a, b)
 }
 
 // A chainCache has the result of the last fastestChains for one machine. A long partition makes many writes late,
@@ -53,59 +64,47 @@ type chainCache struct {
 	byWriter map[int]chain
 }
 
-// findChain returns the fastest chain that has led from writer to m ever since the given time. It returns false if
-// there is none, or if the effect of some fault is unknown; see graphOf.
-func (c *checker) findChain(writer, m sim.Machine, since time.Duration) (chain, bool) {
-	faults := c.cluster.FaultsSince(since)
-	if len(faults) == 0 {
+// findChain returns the fastest chain in g that brings the write a to m, or false if there is none.
+func (c *checker) findChain(g graph, a *ack, m sim.Machine) (chain, bool) {
+	if c.isLost(a.Origin.Node) {
+		return chain{}, false
+	}
+	if c.isUntouched(g, a, m) {
 		return chain{}, true
 	}
-	g, known := c.graphOf(faults, since)
-	if !known {
-		return chain{}, false
+	if c.cfg.Links == sim.Datagrams && c.cfg.Network.Queue > 0 {
+		return chain{}, false // unlike TCP, such links lose much of the extra load of a detour
 	}
 	cache := &c.state[m.Index()].chains
 	if !g.equal(cache.graph) {
 		*cache = chainCache{graph: g, byWriter: c.fastestChains(g, m.Index())}
 	}
-	route, found := cache.byWriter[writer.Index()]
+	route, found := cache.byWriter[c.cluster.Machine(a.Origin.Node).Index()]
+	if found && c.largestSince(a) > 0 {
+		route.detour += route.largeWait
+	}
 	return route, found
 }
 
-// graphOf returns what the faults have left working since the given time. It returns false if a fault does anything
-// other than to cut links or to take machines down. For example, a link that is slow or half open can hold up a
-// transfer although another path exists, and the writes from a wrong clock are held back on purpose.
-func (c *checker) graphOf(faults []*sim.Fault, since time.Duration) (graph, bool) {
-	if c.cfg.Links == sim.Datagrams && c.cfg.Network.Queue > 0 {
-		return graph{}, false // unlike TCP, such links lose much of the extra load of a detour
-	}
-	g := graph{up: make([]bool, c.cfg.Nodes)}
-	for _, m := range c.cluster.Machines() {
-		g.up[m.Index()] = m.ReadView() != nil && c.caughtUpAt(m) <= since
-	}
-	for _, f := range faults {
-		switch {
-		case f.IsPartition():
-			g.cuts = append(g.cuts, f)
-		case takesDown(f):
-			for _, machine := range f.On {
-				g.up[machine] = false
+// isUntouched reports whether no fault in g can have delayed the write a on its way to m. A small write depends on the links
+// within and between the regions of its writer and of m. The region of m may fetch a large value over any of its links.
+func (c *checker) isUntouched(g graph, a *ack, m sim.Machine) bool {
+	home := c.cfg.Topology.Home
+	from, to := home[c.cluster.Machine(a.Origin.Node).Index()], home[m.Index()]
+	onPath := func(x sim.Machine) bool { return home[x.Index()] == from || home[x.Index()] == to }
+	isLarge := c.largestSince(a) > 0
+	for _, x := range c.cluster.Machines() {
+		if !onPath(x) {
+			continue
+		}
+		for _, y := range c.cluster.Machines() {
+			matters := onPath(y) || (isLarge && home[x.Index()] == to)
+			if matters && x != y && g.link(x.Index(), y.Index()).quality != healthy {
+				return false
 			}
-		default:
-			return graph{}, false
 		}
 	}
-	return g, true
-}
-
-// takesDown reports whether the only effect of f is that its machines do not run.
-func takesDown(f *sim.Fault) bool {
-	switch f.Spec.(type) {
-	case fault.ProcCrash, fault.ProcCrashOnVote, fault.ProcCrashOnSnapshot, fault.ProcStop, fault.ProcPause,
-		fault.ProcSuspend, fault.DiskFsyncFail, fault.MemberJoin:
-		return true
-	}
-	return false
+	return true
 }
 
 // fastestChains returns the fastest chain to the machine reader from each other machine that has one. It is the
@@ -116,10 +115,14 @@ func (c *checker) fastestChains(g graph, reader int) map[int]chain {
 	for queue := []int{reader}; len(queue) > 0; queue = queue[1:] {
 		near := queue[0]
 		rest := chains[near]
-		for far := range g.up {
-			longer := chain{links: rest.links + 1, detour: rest.detour + linkTime(near, far)}
-			best, found := chains[far]
-			if (!found || longer.detour < best.detour) && g.linked(near, far) {
+		largeWait := rest.largeWait + g.largeValueWait(near)
+		for far := range g.unfit {
+			l := g.link(near, far)
+			if l.quality > slow {
+				continue
+			}
+			longer := chain{links: rest.links + 1, detour: rest.detour + linkTime(near, far, l.delay), largeWait: largeWait}
+			if best, found := chains[far]; !found || longer.detour < best.detour {
 				chains[far] = longer
 				queue = append(queue, far)
 			}
@@ -129,23 +132,37 @@ func (c *checker) fastestChains(g graph, reader int) map[int]chain {
 	return chains
 }
 
-// detourTime returns how long the write a may take along route. On each link, a large value may first wait in vain for
-// a relay that has been cut off. That also delays the earlier writes of its key, whose values are no longer sent.
-func (c *checker) detourTime(route chain, a *ack) time.Duration {
-	isLarge := func(id writeID) bool {
-		w := c.findWrite(id.Origin, id.seq)
-		return w != nil && w.entry != nil && w.entry.Manifest != nil
+// largestSince returns the size of the largest large value among the write a and the later versions of its key, or 0 if
+// they are all small. A later version delays a, whose own value is then no longer sent.
+func (c *checker) largestSince(a *ack) (bytes int64) {
+	i, _ := a.key.find(a.Version)
+	for _, id := range a.key.versions[i:] {
+		if w := c.findWrite(id.Origin, id.seq); w != nil && w.entry != nil && w.entry.Manifest != nil {
+			bytes = max(bytes, w.entry.ValueSize())
+		}
 	}
-	if i, _ := a.key.find(a.Version); slices.ContainsFunc(a.key.versions[i:], isLarge) {
-		return route.detour + time.Duration(route.links)*largeValueWait
-	}
-	return route.detour
+	return bytes
 }
 
-const largeValueWait = 5 * time.Second // see docs/guarantees.md
+// The extra waits of a large value, as docs/guarantees.md states them.
+const (
+	relayWait   = 5 * time.Second  // on each link, for a relay that has been cut off
+	attemptWait = 10 * time.Second // for each attempt over a link that only seems to work
+)
+
+// largeValueWait returns how much longer the given machine may take to fetch a large value than a small one.
+func (g graph) largeValueWait(machine int) time.Duration {
+	wait := relayWait
+	for source := range g.unfit {
+		if source != machine && g.link(source, machine).quality == unreliable {
+			wait += attemptWait
+		}
+	}
+	return wait
+}
 
 // linkTimes returns a function that gives the cost of one link of a detour, as docs/guarantees.md states it.
-func (c *checker) linkTimes() func(a, b int) time.Duration {
+func (c *checker) linkTimes() func(a, b int, delay time.Duration) time.Duration {
 	const (
 		rounds     = 20 // to notice that a peer is silent, and to ask it
 		roundTrips = 3  // for its status, the writes, and their large values
@@ -157,9 +174,9 @@ func (c *checker) linkTimes() func(a, b int) time.Duration {
 	}
 	home := c.cfg.Topology.Home
 	paths := c.cfg.Network.Paths
-	return func(a, b int) time.Duration {
+	return func(a, b int, delay time.Duration) time.Duration {
 		from, to := home[a], home[b]
-		cost := notice + roundTrips*(paths[from][to].Least+paths[to][from].Least)
+		cost := notice + roundTrips*(paths[from][to].Least+paths[to][from].Least+delay)
 		if from != to {
 			cost += batch
 		}

@@ -1,47 +1,144 @@
 package invariant
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"hearsay/node/fault"
 	"hearsay/sim"
+	"hearsay/sim/engine"
+	"hearsay/store"
 )
 
-// A faultyCluster claims that the given faults have been active all the time.
+// A faultyCluster claims that the given faults have been active from the start. Those without a duration never end.
 type faultyCluster struct {
 	sim.Cluster
 	faults []*sim.Fault
 }
 
-func (c faultyCluster) FaultsSince(time.Duration) []*sim.Fault { return c.faults }
+func (c faultyCluster) FaultsSince(since time.Duration) []*sim.Fault {
+	return slices.DeleteFunc(slices.Clone(c.faults), func(f *sim.Fault) bool { return f.For > 0 && f.For < since })
+}
 
-func TestChainsFollowFromTheFaults(t *testing.T) {
-	const writer, bridge, reader = 0, 1, 2
-	cut := func(from, to int) *sim.Fault {
-		return &sim.Fault{Spec: fault.NetCut{}, From: []int{from}, To: []int{to}}
+// The machines of starvedReader, each in a region of its own.
+const writer, bridge, reader = 0, 1, 2
+
+// starvedReader returns the checker of a healthy run, in which the writer has just acknowledged a small write that the
+// reader will never get.
+func starvedReader(t *testing.T) (*checker, *ack) {
+	t.Helper()
+	c := newChecker()
+	cfg := sim.Config{Seed: 1, Nodes: 3, Regions: 3, Links: sim.Streams, RealDefaults: true, Faults: []sim.Fault{}}
+	w := engine.New(cfg, c, sim.Hooks{})
+	for w.Now() < 5*time.Second && w.Step() {
 	}
-	crash := func(machine int) *sim.Fault { return &sim.Fault{Spec: fault.ProcCrash{}, On: []int{machine}} }
-	c := healthyRun(t)
+	if c.violation != nil {
+		t.Fatal(c.violation)
+	}
+	c.acks = []ack{addWrite(c, 100)}
+	c.state[reader].examinedAcks = 0
+	return c, &c.acks[0]
+}
+
+// addWrite records that the writer has written a value of the given size, which no other machine gets.
+func addWrite(c *checker, size int) ack {
+	origin := c.cluster.Machines()[writer].ReadView().Vector.Of(c.cluster.Machines()[writer].ID())[0].Origin
+	h := c.keyHistory(store.Key{Name: "starved"})
+	log := c.originLog(origin)
+	now := c.cluster.Now()
+	e := &store.Entry{Key: h.key, Value: make([]byte, size), Seq: uint64(len(log.writes) + 1)}
+	e.Version.Origin = origin
+	e.Version.Timestamp.Wall = sim.RunStart + int64(now)
+	log.writes = append(log.writes, write{key: h, at: now, entry: e})
+	c.timeline.writes = append(c.timeline.writes, idOf(e))
+	return ack{at: now, writeID: idOf(e), key: h}
+}
+
+// timeToViolation lets up to a minute pass under the faults, and returns when the reader is first found to be late, or 0.
+func timeToViolation(c *checker, faults []*sim.Fault, eachTick func()) time.Duration {
+	const tick = 100 * time.Millisecond
 	run := c.cluster
+	for passed := tick; passed <= time.Minute; passed += tick {
+		c.cluster = faultyCluster{Cluster: laterCluster{run, passed}, faults: faults}
+		eachTick()
+		if c.checkArrivals(run.Machines()[reader]); c.violation != nil {
+			return passed
+		}
+	}
+	return 0
+}
+
+func onLink(spec fault.Spec, from, to int) *sim.Fault {
+	return &sim.Fault{Spec: spec, From: []int{from}, To: []int{to}}
+}
+
+func onMachine(spec fault.Spec, machine int) *sim.Fault {
+	return &sim.Fault{Spec: spec, On: []int{machine}}
+}
+
+// The bound is 4 s, and a link of a detour takes 4 s and three round trips of at most 0.23 s. After a fault, the check looks
+// for a chain once per second, and allows 4 s for the recovery.
+func TestFaultsExcuseOnlyWhatTheyAffect(t *testing.T) {
+	type faults = []*sim.Fault
+	cut := onLink(fault.NetCut{}, writer, reader)
 	for _, tt := range []struct {
-		name   string
-		faults []*sim.Fault
-		links  int // 0 if there is no chain
+		name    string
+		faults  faults
+		seconds int // until the violation, rounded down; 0 for never
 	}{
-		{"another link is cut", []*sim.Fault{cut(writer, bridge)}, 1},
-		{"another node is dead", []*sim.Fault{crash(bridge)}, 1},
-		{"the direct link is cut", []*sim.Fault{cut(writer, reader)}, 2},
-		{"only the way back is cut", []*sim.Fault{cut(reader, writer)}, 2},
-		{"the detour is cut too", []*sim.Fault{cut(writer, reader), cut(bridge, reader)}, 0},
-		{"the detour leads through a dead node", []*sim.Fault{cut(writer, reader), crash(bridge)}, 0},
-		{"the writer is dead", []*sim.Fault{crash(writer)}, 0},
-		{"a link is half open", []*sim.Fault{{Spec: fault.NetHalfOpen{}, On: []int{bridge}}}, 0},
+		{"no fault", nil, 4},
+		{"the reader's clock drifts a little", faults{onMachine(fault.ClockDrift{Rate: 1}, reader)}, 4},
+		{"all messages are duplicated", faults{{Spec: fault.NetDup{Probability: 1}}}, 4},
+		{"all links lose a few packets", faults{{Spec: fault.NetLoss{Probability: 0.01}}}, 4},
+		{"another link is cut", faults{onLink(fault.NetCut{}, writer, bridge)}, 4},
+		{"another node is dead", faults{onMachine(fault.ProcCrash{}, bridge)}, 4},
+		{"another node has lost its disk", faults{onMachine(fault.ProcWipe{}, bridge)}, 4},
+		{"the links of another node are half open", faults{onMachine(fault.NetHalfOpen{}, bridge)}, 4},
+		{"the direct link takes a second longer", faults{onLink(fault.NetDelay{By: time.Second}, writer, reader)}, 7},
+		{"the direct link is cut", faults{cut}, 9},
+		{"only the way back is cut", faults{onLink(fault.NetCut{}, reader, writer)}, 9},
+		{"the direct link is half open", faults{onLink(fault.NetHalfOpen{}, writer, reader)}, 9},
+		{"the detour is cut too", faults{cut, onLink(fault.NetCut{}, bridge, reader)}, 0},
+		{"the detour leads through a dead node", faults{cut, onMachine(fault.ProcCrash{}, bridge)}, 0},
+		{"the writer is dead", faults{onMachine(fault.ProcCrash{}, writer)}, 0},
+		{"the reader's disk is full", faults{onMachine(fault.DiskFull{}, reader)}, 0},
+		{"a partition ends 20 s after the write", faults{{Spec: fault.NetIsolate{}, On: []int{reader}, For: 25 * time.Second}}, 29},
 	} {
-		c.cluster = faultyCluster{Cluster: run, faults: tt.faults}
-		route, found := c.findChain(run.Machines()[writer], run.Machines()[reader], run.Now())
-		if route.links != tt.links || found != (tt.links > 0) {
-			t.Errorf("%s: found = %v with %d links, want %d links", tt.name, found, route.links, tt.links)
+		t.Run(tt.name, func(t *testing.T) {
+			c, _ := starvedReader(t)
+			if got := timeToViolation(c, tt.faults, func() {}); int(got.Seconds()) != tt.seconds {
+				t.Errorf("the write is late after %v, want about %d s", got, tt.seconds)
+			}
+		})
+	}
+}
+
+func TestLaterWritesDoNotPostponeTheDeadline(t *testing.T) {
+	const rate = 100_000
+	deadline := func(bytesPerTick int) time.Duration {
+		c, _ := starvedReader(t)
+		c.cfg.Network.Rate = rate
+		c.noteCoverage(c.cluster.Machines()[reader])
+		return timeToViolation(c, []*sim.Fault{onLink(fault.NetCut{}, writer, reader)}, func() { addWrite(c, bytesPerTick) })
+	}
+	if idle, overloaded := deadline(0), deadline(rate/2); idle == 0 || overloaded != idle {
+		t.Errorf("the write is late after %v on an idle detour, and after %v on an overloaded one; want the same", idle, overloaded)
+	}
+}
+
+func TestCorrectedClockStopsExcusingStaleness(t *testing.T) {
+	for since, want := range map[time.Duration]bool{time.Second: false, clockMemory + 5*time.Second: true} {
+		c, a := starvedReader(t)
+		c.regionAcks = []regionAck{{ack: *a}}
+		c.state[reader].coveredAcks = 0
+		machines := c.cluster.Machines()
+		stepWithClockOff(c, machines[bridge], time.Hour)
+
+		c.cluster = laterCluster{c.cluster, since}
+		machines[reader].ReadView().AckedThrough.Wall = sim.RunStart + int64(c.cluster.Now())
+		if c.checkAckedThrough(machines[reader]); (c.violation != nil) != want {
+			t.Errorf("%v after a clock was an hour ahead, a false claim gives the violation %v", since, c.violation)
 		}
 	}
 }

@@ -67,7 +67,7 @@ type checker struct {
 	// region. The region may have new members by now.
 	regionRemoved map[store.NodeID]bool
 	clockErrors   struct{ ahead, behind time.Duration } // the greatest true errors of any wall clock
-	maxClockLead  time.Duration                         // the most that any wall clock or timestamp has been ahead of the true time
+	leads         leadHistory                           // how far the wall clocks and timestamps have been ahead of the true time
 	gcTimestamps  map[store.Version]clock.Timestamp     // the stable timestamp from which each deleted or expiring version may be collected
 	expiries      []expiry                              // deletes and expiring writes that cannot be collected yet, earliest first
 }
@@ -94,15 +94,16 @@ type machineState struct {
 	// shownAcks is the number of elements at the start of checker.regionAcks that checkReportsDelay
 	// has found on this machine since the node started.
 	shownAcks int
-	// settledAcks is the number of elements at the start of checker.acks that checkArrivals has found
-	// on this machine, or has excused, since the node started.
-	settledAcks int
-	snapshotAt  time.Duration // when it was last seen receiving a snapshot or catching up
-	stepWall    int64         // its wall clock at the start of the last step
-	firstWall   int64         // its wall clock in the first step since it started, or 0
-	clock       clockDoubt
-	backlog     backlogState
-	chains      chainCache
+	// examinedAcks is the number of elements at the start of checker.acks that checkArrivals has found
+	// on this machine, or has put into overdue, since the node started.
+	examinedAcks int
+	overdue      []*overdueQueue
+	unfitAt      time.Duration // when it last ended a step without being fit; see isFit
+	stepWall     int64         // its wall clock at the start of the last step
+	firstWall    int64         // its wall clock in the first step since it started, or 0
+	clock        clockDoubt
+	vectors      vectorHistory // kept only if a backlog can form
+	chains       chainCache
 }
 
 func newMachineState() machineState {
@@ -308,7 +309,8 @@ func (c *checker) Crashed(m sim.Machine) {
 	state.clock.step = clock.Reading{}
 	state.coveredAcks = 0
 	state.shownAcks = 0
-	state.settledAcks = 0
+	state.examinedAcks = 0
+	state.overdue = nil
 	state.firstWall = 0
 	clear(state.gets)
 

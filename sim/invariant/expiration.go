@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/clock"
@@ -35,6 +36,8 @@ type clockDoubt struct {
 	// passed is a true time that the machine must know to have passed, because it then accepted a
 	// write with a correct clock. Its own timestamps contradict a clock that shows an earlier time.
 	passed time.Duration
+	// wrongAt is when it last began a step with a wall clock that was off by more than half of the maximum skew, or 0.
+	wrongAt time.Duration
 
 	stepAt   time.Duration // the true time at which the last step began
 	step     clock.Reading // the clocks at that time, or zero if the node has not stepped since it started
@@ -69,6 +72,9 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 		d.ahead += max(0, gained)
 		d.behind += max(0, -gained)
 	}
+	if off.Abs() > c.cfg.MaxSkew/2 {
+		d.wrongAt = at
+	}
 	d.ahead = max(d.ahead, off)
 	d.maxAhead = max(d.maxAhead, off)
 	if -off > c.tolerance() && c.peersSeeClock(m) {
@@ -85,17 +91,18 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 func (c *checker) peersSeeClock(m sim.Machine) bool {
 	now := c.cluster.Now()
 	hasMetPeers := now-m.BootedAt() > meetPeers+2*c.cfg.StatusInterval
-	return len(c.epoch.Members) >= 3 && hasMetPeers && m.OnlyClockSteppedSince(now-clockMemory)
+	return len(c.epoch.Members) >= 3 && hasMetPeers && c.hearsCorrectClocks(m)
 }
 
 // settleClock stops allowing for the past errors of the clock of m. It does so once that clock is correct again, and
-// either m has accepted a write or the cluster has been healthy for a while. It is called at the end of a step.
+// either m has accepted a write or it has heard correct clocks for a while. It is called at the end of a step.
 func (c *checker) settleClock(m sim.Machine, published bool) {
 	d := &c.state[m.Index()].clock
 	off := trueTime(d.step.Wall) - d.stepAt
 	if published && off.Abs() <= c.cfg.MaxSkew/2 {
 		unsettled := max(d.ahead, d.behind) > c.cfg.MaxSkew
-		if d.accepted || (unsettled && c.healthySince(c.cluster.Now()-clockMemory)) {
+		longCorrect := c.fitSince(m) < d.stepAt-clockMemory
+		if d.accepted || (unsettled && longCorrect && c.hearsCorrectClocks(m)) {
 			d.ahead = max(0, off)
 			d.behind = max(0, -off)
 		}
@@ -135,7 +142,13 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	}
 }
 
-// healthySince reports whether there has been neither a fault nor a removal of a member since that time.
-func (c *checker) healthySince(since time.Duration) bool {
-	return len(c.cluster.FaultsSince(since)) == 0 && c.cluster.IntactSince(since)
+// hearsCorrectClocks reports whether, for the last clockMemory, no fault has affected a link of m, and all other machines
+// have been running with correct clocks.
+func (c *checker) hearsCorrectClocks(m sim.Machine) bool {
+	since := max(c.cluster.Now()-clockMemory, 0)
+	misleads := func(other sim.Machine) bool {
+		wasDown := other.ReadView() == nil || other.BootedAt() > since
+		return other.Index() != m.Index() && (wasDown || c.state[other.Index()].clock.wrongAt > since)
+	}
+	return !c.hadFaultyLink(m, since) && !slices.ContainsFunc(c.cluster.Machines(), misleads)
 }

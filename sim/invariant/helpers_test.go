@@ -260,7 +260,7 @@ func loseAcked(t *testing.T, c *checker, m *harmedMachine) {
 	m.ReadView().Stable = clock.Timestamp{}
 	c.state[m.Index()].stable = clock.Timestamp{}
 	c.state[m.Index()].shownAcks = 0
-	c.state[m.Index()].settledAcks = 0
+	c.state[m.Index()].examinedAcks = 0
 }
 
 // oneChunk returns the manifest of a large value that no machine has staged.

@@ -13,7 +13,7 @@ import (
 // checkAckedThrough checks the AckedThrough timestamp of the new read view of m.
 //
 // That timestamp is based on wall clocks, so the check allows for the largest amount by which any
-// clock has been ahead. Clients are told a staleness that has the maximum skew added. As long as no
+// clock has lately been ahead. Clients are told a staleness that has the maximum skew added. As long as no
 // clock has been ahead by more than half the maximum skew, this check is therefore stricter than
 // the guarantee to clients.
 func (c *checker) checkAckedThrough(m sim.Machine) {
@@ -22,7 +22,8 @@ func (c *checker) checkAckedThrough(m sim.Machine) {
 		c.violated(sim.HonestStaleness, m, "has resolved %v, but claims to have all acknowledged writes only up to %v",
 			view.Resolved, view.AckedThrough)
 	}
-	c.checkCoversAcked(m, trueTime(view.AckedThrough.Wall)-c.maxClockLead)
+	through := trueTime(view.AckedThrough.Wall)
+	c.checkCoversAcked(m, through-c.clockLead(through))
 }
 
 // checkStaleness checks the staleness that m reports for a read.
@@ -55,7 +56,7 @@ func (c *checker) trueStaleness(m sim.Machine, at time.Duration, wall int64) (ti
 func (c *checker) claimedBefore(at time.Duration, now clock.Reading, stale time.Duration) time.Duration {
 	allowedError := c.cfg.MaxSkew / 2
 	began := min(at, trueTime(now.Wall)+allowedError)
-	return began - stale - max(0, c.maxClockLead-allowedError)
+	return began - stale - max(0, c.clockLead(began-stale)-allowedError)
 }
 
 // checkCoversAcked checks that the version vector in the read view of m includes every write that a

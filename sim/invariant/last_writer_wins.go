@@ -50,12 +50,12 @@ func (c *checker) checkTimestamp(m sim.Machine, v store.Version) {
 			"assigns a timestamp that is off by %v, although its clock is off by %v and no clock has been more than %v ahead",
 			ahead, own, c.clockErrors.ahead)
 	}
-	c.maxClockLead = max(c.maxClockLead, ahead)
+	c.leads.add(now, ahead)
 	c.writes[v].farAhead = ahead > c.cfg.MaxSkew
 }
 
 // checkFenced checks that m is fenced because of its timestamps only if some clock really was
-// wrong. Other checks excuse a cluster that has a fenced member.
+// wrong. Other checks excuse a fenced member.
 func (c *checker) checkFenced(m sim.Machine) {
 	if spread := c.clockErrors.ahead + c.clockErrors.behind; m.ReadView().Fenced && spread <= c.cfg.MaxSkew {
 		c.violated(sim.LastWriterWins, m, "is fenced because its timestamps are ahead, although all clocks have been within %v of each other",

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"hearsay/sim"
@@ -17,8 +18,8 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	if state.firstWall == 0 {
 		state.firstWall = state.stepWall
 	}
-	if m.Node().TakingSnapshot() || m.ReadView() == nil || !m.ReadView().CaughtUp() {
-		state.snapshotAt = c.cluster.Now()
+	if !c.isFit(m) {
+		state.unfitAt = c.cluster.Now()
 	}
 	for _, id := range m.Node().PendingRemovals() {
 		c.removalPendingAt[id] = c.cluster.Now()
@@ -30,45 +31,96 @@ func (c *checker) checkPropagation(m sim.Machine) {
 	}
 }
 
+// An overdueQueue has the writes of one origin that a machine lacked when their bound had passed.
+type overdueQueue struct {
+	acks []*ack // in the order of acknowledgement; never empty
+	// restart is the time from which the bound runs again, because no chain led to the writer before then.
+	restart time.Duration
+	due     time.Duration // when to examine the first write again; deadlines are too expensive to compute at every step
+}
+
 // checkArrivals examines each acknowledged write once the bound has passed, and keeps examining it until
-// m shows it or the faults excuse m.
+// m shows it. A fault postpones the deadline of a write, but never cancels it.
 func (c *checker) checkArrivals(m sim.Machine) {
 	state := &c.state[m.Index()]
 	now := c.cluster.Now()
-	for ; state.settledAcks < len(c.acks); state.settledAcks++ {
-		a := &c.acks[state.settledAcks]
-		since := c.boundStart(m, a)
-		if now <= since+c.cfg.PropagationBound {
-			return
+	for ; state.examinedAcks < len(c.acks); state.examinedAcks++ {
+		a := &c.acks[state.examinedAcks]
+		if now <= max(a.at, c.fitSince(m))+c.cfg.PropagationBound {
+			break
 		}
-		if c.showsAck(m, a) || c.findWrite(a.Origin, a.seq) == nil { // a crash may undo a `local` write
+		if !c.lacks(m, a) {
 			continue
 		}
-		writer := c.cluster.Machine(a.Origin.Node)
-		route, found := c.findChain(writer, m, since)
-		if !found || !c.cluster.IntactSince(since) {
-			continue
+		i := slices.IndexFunc(state.overdue, func(q *overdueQueue) bool { return q.acks[0].Origin == a.Origin })
+		if i < 0 {
+			i = len(state.overdue)
+			state.overdue = append(state.overdue, &overdueQueue{})
 		}
+		state.overdue[i].acks = append(state.overdue[i].acks, a)
+	}
+	for _, q := range state.overdue {
+		if now > q.due {
+			c.checkOverdue(m, q)
+		}
+	}
+	state.overdue = slices.DeleteFunc(state.overdue, func(q *overdueQueue) bool { return len(q.acks) == 0 })
+}
 
-		allowed := max(c.cfg.PropagationBound, c.detourTime(route, a))
-		if now > since+allowed && !c.waitsForBacklog(m, route, since, allowed) {
-			c.violatedMissing(sim.PropagationBound, m, a.missingAt(m),
-				"does not show write %d of %v, acknowledged at %v, although %v for %v",
-				a.seq, a.Origin, a.at-c.cfg.Warmup, route, allowed.Round(time.Millisecond))
-		}
+// lacks reports whether m has yet to get the write a. A crash of its writer may have undone a `local` write.
+func (c *checker) lacks(m sim.Machine, a *ack) bool {
+	return !c.showsAck(m, a) && c.findWrite(a.Origin, a.seq) != nil
+}
+
+// checkOverdue removes the writes that have arrived from the front of q, and checks the deadline of the next one.
+func (c *checker) checkOverdue(m sim.Machine, q *overdueQueue) {
+	for len(q.acks) > 0 && !c.lacks(m, q.acks[0]) {
+		q.acks = q.acks[1:]
+	}
+	if len(q.acks) == 0 {
 		return
+	}
+	a := q.acks[0]
+	now := c.cluster.Now()
+	since := max(c.boundStart(m, a), q.restart)
+	allowed, route, found := c.allowedTime(m, a, since)
+	if !found {
+		// Look again for a chain that has lasted for a whole bound by then.
+		q.due = now + c.cfg.PropagationBound/4
+		q.restart = q.due - c.cfg.PropagationBound
+		return
+	}
+	if since == q.restart {
+		allowed += recoveryTime
+	}
+	q.due = since + allowed
+	if now > q.due {
+		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m),
+			"does not show write %d of %v, acknowledged at %v, although %v for %v",
+			a.seq, a.Origin, a.at-c.cfg.Warmup, route, allowed.Round(time.Millisecond))
 	}
 }
 
-// boundStart returns the time from which the bound runs for the write a on m. That is normally its acknowledgement.
-// It is later if m was catching up, or if the members tried in vain to remove the writer.
-func (c *checker) boundStart(m sim.Machine, a *ack) time.Duration {
-	return max(a.at, c.caughtUpAt(m), c.removalPendingAt[a.Origin.Node])
+// recoveryTime is how long nodes may take to connect again and to resume their transfers after a fault has ended.
+const recoveryTime = 4 * time.Second
+
+// allowedTime returns how long the write a may take to reach m, counted from since. It returns false if no chain has led
+// from its writer to m ever since then.
+func (c *checker) allowedTime(m sim.Machine, a *ack, since time.Duration) (time.Duration, chain, bool) {
+	route, found := c.findChain(c.graphSince(since), a, m)
+	if !found {
+		return 0, chain{}, false
+	}
+	backlog := c.batchTime(m, since) + c.slowStartTime(m, a) + c.transferTime(m, a, route, since)
+	return max(c.cfg.PropagationBound, route.detour) + backlog, route, true
 }
 
-// caughtUpAt returns when m last started, or finished catching up with the cluster.
-func (c *checker) caughtUpAt(m sim.Machine) time.Duration {
-	return max(m.BootedAt(), c.state[m.Index()].snapshotAt)
+// boundStart returns the time from which the bound runs for the write a on m. That is normally its acknowledgement.
+// It is later if m was catching up, or if the members tried in vain to remove the writer. A timestamp from a clock that
+// was ahead is held back on purpose until its time has come.
+func (c *checker) boundStart(m sim.Machine, a *ack) time.Duration {
+	acceptable := trueTime(a.Timestamp.Wall) - c.cfg.MaxSkew
+	return max(a.at, acceptable, c.fitSince(m), c.removalPendingAt[a.Origin.Node])
 }
 
 // checkReportsDelay checks that m reports that it exceeds the bound while it lacks an overdue write that a
@@ -84,7 +136,7 @@ func (c *checker) checkReportsDelay(m sim.Machine) {
 	if a == nil {
 		return
 	}
-	due := max(sim.RunStart+int64(a.at+c.maxClockLead), state.firstWall) + int64(bound)
+	due := max(sim.RunStart+int64(a.at+c.clockLead(a.at)), state.firstWall) + int64(bound)
 	if state.stepWall > due && !m.Node().ExceedsBound() {
 		c.violatedMissing(sim.PropagationBound, m, a.missingAt(m),
 			"does not show write %d of %v, acknowledged at %v, and has not reported that the bound of %v is exceeded",
@@ -141,7 +193,10 @@ func (a *ack) missingAt(m sim.Machine) *sim.MissingWrite {
 func (c *checker) noteWallClock(m sim.Machine, wall int64) {
 	c.state[m.Index()].stepWall = wall
 	off := trueTime(wall) - c.cluster.Now()
-	c.maxClockLead = max(c.maxClockLead, off)
+	c.leads.add(c.cluster.Now(), off)
+	if view := m.ReadView(); view != nil && view.Fenced { // its timestamps are still ahead
+		c.leads.add(c.cluster.Now(), c.clockErrors.ahead)
+	}
 	c.clockErrors.ahead = max(c.clockErrors.ahead, off)
 	c.clockErrors.behind = max(c.clockErrors.behind, -off)
 }

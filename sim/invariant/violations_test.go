@@ -85,7 +85,7 @@ func TestViolationsOfPropagationBound(t *testing.T) {
 			loseAcked(t, c, m)
 			c.cluster = laterCluster{c.cluster, 2 * c.cfg.PropagationBound}
 			c.state[m.Index()].stepWall += int64(2 * c.cfg.PropagationBound)
-			c.state[m.Index()].snapshotAt = c.cluster.Now() // it may lack writes, but must report that
+			c.state[m.Index()].unfitAt = c.cluster.Now() // it may lack writes, but must report that
 			c.checkPropagation(m)
 		}},
 		{"a late write although no fault was active", func(t *testing.T, c *checker, m *harmedMachine) {

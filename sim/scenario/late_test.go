@@ -45,3 +45,7 @@ script:
 		})
 	}
 }
+
+func TestSlightDriftLeavesStalenessChecked(t *testing.T) {
+	mustHold(t, far+"time: {run: 5s}\nfaults: [{for: 5s, do: clock.drift, ppm: 1, on: b}]\nassert: [{always: honest_staleness}]")
+}

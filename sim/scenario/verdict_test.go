@@ -25,7 +25,7 @@ func TestUncheckedAssertions(t *testing.T) {
 		{"", "always: causal_snapshot", "no session listed keys"},
 		{"", "expect: latency, kind: list, le: 1s", "no such operation"},
 		{"workload: {weights: {a: 1}}\n", "always: monotonic_reads, by: region", "b the assertion selects no operation"},
-		{"faults: [{for: 1s, do: clock.drift, on: a-1}]\n", "always: honest_staleness", "clock faults"},
+		{"faults: [{for: 1s, do: clock.step, by: 1s, on: a-1}]\n", "always: honest_staleness", "clock faults"},
 		{readers, "always: no_lost_acked_write", "no write was acknowledged"},
 		{readers, "always: convergence", "no key was written"},
 		{"workload: {from: 1h}\n", "always: contract", "no operation of a client succeeded"},
