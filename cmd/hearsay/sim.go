@@ -34,8 +34,8 @@ func newSim() *cobra.Command {
 		Use:   "sim",
 		Short: "Simulate a cluster in virtual time, with random faults from a seed",
 		Long: `Simulate a cluster in virtual time. Simulated nodes run the same code as real ones, and every
-run checks all guarantees. A seed determines the clients and the faults, so the same seed
-always produces the same run.`,
+run checks the guarantees wherever they apply. A seed determines the clients and the faults, so
+the same seed always produces the same run.`,
 		Example: `  hearsay sim run --seed 1 --nodes 20 --for 1m
   hearsay sim explore --seeds 200
   hearsay sim run --seed 7 --report out/report.html`,

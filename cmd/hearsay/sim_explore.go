@@ -6,6 +6,7 @@ import (
 	"math"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +27,10 @@ func newSimExplore() *cobra.Command {
 unless a SCENARIO defines them. A SCENARIO runs as it is written, so give it "noise: true" to add
 the wrong clocks, slow disks and badly timed crashes that make bugs more likely.
 
+Most seeds have about 50 faults in 20 seconds, so few of their writes are required to arrive in
+time. With --calm, each seed instead draws a scenario with at most two lasting faults, values of
+real sizes and the timeouts of real nodes. Such runs find writes that are late for no reason.
+
 A failing run is shrunk to the fewest faults, operations and nodes that still fail in the same
 way. The result is saved under --keep as a failing Go test and as a plan. 'hearsay sim run PLAN'
 repeats the failure, and writes a report with a diagram of it.
@@ -37,6 +42,7 @@ checked; use 'hearsay sim run' for those.
 
 ` + shardHelp + "\n\n" + simExits,
 		Example: `  hearsay sim explore --seeds 200
+  hearsay sim explore --seeds 200 --calm
   hearsay sim explore --seeds 200 --strategy epidemic
   hearsay sim explore --seeds 1000 --failures 10 --expect-event snapshot_installed
   hearsay sim explore sim/examples/fails-on-purpose.yaml
@@ -46,6 +52,7 @@ checked; use 'hearsay sim run' for those.
 	job := &experiment.Job{Explore: true}
 	cmd.Flags().Uint64Var(&job.Seeds.Count, "seeds", 100, "number of seeds")
 	cmd.Flags().Uint64Var(&job.Seeds.From, "first-seed", 1, "first seed")
+	cmd.Flags().BoolVar(&job.Calm, "calm", false, "draw a scenario with at most two faults from each seed; only without a SCENARIO")
 	cmd.Flags().IntVar(&job.Config.Nodes, "nodes", 0,
 		"number of nodes; only without a SCENARIO (by default most seeds use 6, and a few use 36)")
 	cmd.Flags().DurationVar(&job.Config.For, "for", 20*time.Second,
@@ -63,8 +70,12 @@ checked; use 'hearsay sim run' for those.
 		if !countsPositive || job.Config.For == 0 || opt.Shrink < 0 {
 			return usageError("--seeds, --for, --jobs and --failures must be positive, and --runs must not be negative")
 		}
+		ownChoices := append([]string{"expect-event"}, randomRunFlags...)
+		if i := slices.IndexFunc(ownChoices, cmd.Flags().Changed); i >= 0 && job.Calm {
+			return usageError("--%s cannot be used with --calm, whose seeds draw whole scenarios; omit one of the two", ownChoices[i])
+		}
 		if len(files) == 1 {
-			if err := rejectFlags(cmd, "scenario", "expect-event", "profile", "nodes", "for", "strategy"); err != nil {
+			if err := rejectFlags(cmd, "scenario", append(ownChoices, "calm")...); err != nil {
 				return err
 			}
 			f, err := experiment.ReadScenario(files[0])
@@ -166,6 +177,8 @@ func exploreJob(cmd *cobra.Command, job *experiment.Job, merged *explore.Finding
 	}
 	if job.Path != "" { // each scenario gets its own directory, because two may fail in the same way with the same seed
 		keep = filepath.Join(keep, experiment.BaseName(job.Path))
+	} else if job.Calm {
+		keep = filepath.Join(keep, "calm")
 	}
 
 	var out *explore.Outcome

@@ -23,9 +23,6 @@ type Space struct {
 	// concurrent use.
 	Cases int
 	Case  func(seed uint64, n int) (*scenario.Case, error)
-	// Scenario is the text of the scenario file, or empty for random runs. It is copied into the
-	// plans of failures.
-	Scenario string
 }
 
 // ExpectsMetrics reports whether a case has an "expect" assertion, which Explore does not check.
@@ -298,7 +295,7 @@ func (e *explorer) shrink(kind []FailedCase) (*Failure, error) {
 	}
 
 	shrunk := c.Check(f.Shrunk.Config)
-	f.Plan = scenario.NewPlan(f.Shrunk.Config, e.Scenario, c.Variant)
+	f.Plan = scenario.NewPlan(f.Shrunk.Config, c.Scenario, c.Variant)
 	f.Plan.Logs = c.Logs
 	f.Plan.Failure = f.Shrunk.Failure
 	f.Plan.Digest = shrunk.Digest
@@ -341,12 +338,11 @@ func (s Space) WithStrategy(spec strategy.Spec) Space {
 }
 
 // ScenarioSpace returns the space of all variants and seeds of a scenario.
-func ScenarioSpace(f *scenario.File, text string) Space {
+func ScenarioSpace(f *scenario.File) Space {
 	return Space{
-		First:    f.Seeds.From,
-		Seeds:    f.Seeds.Count,
-		Cases:    len(f.Variants),
-		Scenario: text,
+		First: f.Seeds.From,
+		Seeds: f.Seeds.Count,
+		Cases: len(f.Variants),
 		Case: func(seed uint64, n int) (*scenario.Case, error) {
 			return f.Case(f.Variants[n], seed)
 		},

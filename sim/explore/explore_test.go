@@ -38,7 +38,7 @@ func spaceOf(t *testing.T, text string) explore.Space {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return explore.ScenarioSpace(f, text)
+	return explore.ScenarioSpace(f)
 }
 
 // mustExplore explores s, and checks the number of distinct failures.

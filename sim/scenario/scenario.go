@@ -90,6 +90,8 @@ func (v Variant) value(name string) (string, bool) {
 type Case struct {
 	Config  sim.Config
 	Variant Variant
+	// Scenario is the text of the file, or empty for a run with random clients.
+	Scenario string
 	// Units has the units that the file gives to the plain numbers among the values of each variable, such as
 	// "ms" for a variable in network.matrix_rtt_ms.
 	Units   map[string]string
@@ -264,6 +266,7 @@ func (f *File) read(v Variant, seed uint64) (*Case, []*Error, error) {
 	if err := c.Config.Validate(); err != nil {
 		return nil, nil, &Error{Line: 1, Column: 1, Text: err.Error()}
 	}
+	c.Scenario = f.Text
 	c.Drawn = r.drawn
 	c.Units = r.units
 	c.Logs = f.Logs

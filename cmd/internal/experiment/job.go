@@ -32,6 +32,7 @@ type Job struct {
 	Variant map[string]string
 
 	// The flags of `sim explore`.
+	Calm     bool
 	Events   []string
 	Failures int
 }
@@ -112,6 +113,9 @@ var errNoRuns = errors.New("the results of the shards are damaged: their job has
 
 // Space returns the runs of an exploration.
 func (j *Job) Space() (explore.Space, error) {
+	if j.Calm {
+		return explore.Calm(j.Seeds.From, j.Seeds.Count), nil
+	}
 	if j.Scenario == "" {
 		space := explore.Random(j.Seeds.From, j.Seeds.Count, j.Config.Nodes, j.Config.For, j.Config.Profile, j.Events...)
 		if j.Config.Strategy != "" {
@@ -126,7 +130,7 @@ func (j *Job) Space() (explore.Space, error) {
 	if len(f.Variants) == 0 {
 		return explore.Space{}, errNoRuns
 	}
-	return explore.ScenarioSpace(f, f.Text), nil
+	return explore.ScenarioSpace(f), nil
 }
 
 // Findings returns what the shards of an exploration have found.

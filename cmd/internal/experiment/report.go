@@ -246,10 +246,9 @@ func (r *Report) explain(ctx context.Context, c *scenario.Case) (*report.Failure
 		}
 	}
 	space := explore.Space{
-		Seeds:    1,
-		Cases:    1,
-		Scenario: r.Data.Scenario,
-		Case:     func(uint64, int) (*scenario.Case, error) { return c, nil },
+		Seeds: 1,
+		Cases: 1,
+		Case:  func(uint64, int) (*scenario.Case, error) { return c, nil },
 	}
 	out, err := explore.Explore(space, explore.Options{Jobs: jobs, Shrink: shrinkRuns, Stop: stop, Progress: progress})
 	if err != nil || len(out.Failures) == 0 {

@@ -13,7 +13,7 @@ type mutant struct {
 	name     string // of the file, without its extension
 	message  string // a sentence about the mistake
 	violates string // the violated guarantee or invariant, or crash for a panic
-	profile  string // the profile under which it can be found
+	flags    string // of 'sim explore', which select the runs that can find it
 	test     namedTest
 	changes  []change
 }
@@ -53,7 +53,7 @@ func readMutants() ([]*mutant, error) {
 }
 
 // parseMutant parses a file such as the following. The lines profile and test are optional, and there may be
-// several changes.
+// several changes. "runs: calm" may replace the line profile.
 //
 //	says: A sentence about the mistake.
 //	breaks: Durability
@@ -65,7 +65,7 @@ func readMutants() ([]*mutant, error) {
 //	-a line that is removed
 //	+a line that is added
 func parseMutant(text string) (*mutant, error) {
-	m := &mutant{profile: "fast"}
+	m := &mutant{flags: "--strategy relay"}
 	head, diff, _ := strings.Cut(text, "\n\n")
 	for line := range strings.Lines(head) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -75,7 +75,9 @@ func parseMutant(text string) (*mutant, error) {
 		case "breaks":
 			m.violates = value
 		case "profile":
-			m.profile = value
+			m.flags += " --profile " + value
+		case "runs":
+			m.flags = "--" + value
 		case "test":
 			m.test.dir, m.test.name, _ = strings.Cut(value, " ")
 			if m.test.name == "" {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 
@@ -37,8 +38,8 @@ func TestMutants(t *testing.T) {
 	mutants, recorded := load(t)
 	program := build(t, writeOverlay(t, mutants), "build", "hearsay/cmd/hearsay")
 	type run struct {
-		seed    uint64
-		profile string
+		seed  uint64
+		flags string
 	}
 	var mu sync.Mutex
 	runs := map[run]bool{}
@@ -60,7 +61,7 @@ func TestMutants(t *testing.T) {
 				mu.Lock()
 				defer mu.Unlock()
 				if d.found() {
-					runs[run{seed: d.seed, profile: m.profile}] = true
+					runs[run{seed: d.seed, flags: m.flags}] = true
 				}
 				if rewrite {
 					table[m.name] = d
@@ -72,8 +73,8 @@ func TestMutants(t *testing.T) {
 		}
 	})
 	for r := range runs {
-		if d := explore(t, program, "", r.profile, r.seed, 1, 0); d != nil {
-			t.Errorf("seed %d also fails under %s without a mutant: %s", r.seed, r.profile, d.message)
+		if d := explore(t, program, "", r.flags, r.seed, 1, 0); d != nil {
+			t.Errorf("seed %d also fails with %s without a mutant: %s", r.seed, r.flags, d.message)
 		}
 	}
 }
@@ -108,7 +109,7 @@ func search(t *testing.T, program string, m *mutant, old detection) detection {
 	case d == nil:
 		return detection{}
 	case *update:
-		return *explore(t, program, m.name, m.profile, d.seed, 1, maxShrinkRuns)
+		return *explore(t, program, m.name, m.flags, d.seed, 1, maxShrinkRuns)
 	}
 	old.seed = d.seed
 	return old
@@ -210,7 +211,7 @@ func load(t *testing.T) ([]*mutant, map[string]detection) {
 func findSeed(t *testing.T, program string, m *mutant, first, seeds uint64) *detection {
 	t.Helper()
 	for seed := first; seed < first+seeds; {
-		d := explore(t, program, m.name, m.profile, seed, first+seeds-seed, 0)
+		d := explore(t, program, m.name, m.flags, seed, first+seeds-seed, 0)
 		if d == nil {
 			break
 		}
@@ -263,12 +264,12 @@ var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 
 // explore runs seeds with a mutant, or with none if mutant is empty, until one fails. It shrinks that failure in up to
 // runs runs. It returns nil if no seed fails.
-func explore(t *testing.T, program, mutant, profile string, first, seeds uint64, runs int) *detection {
+func explore(t *testing.T, program, mutant, flags string, first, seeds uint64, runs int) *detection {
 	t.Helper()
 	keep := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), program, "sim", "explore", "--keep", keep, "--jobs", "1",
-		"--profile", profile, "--strategy", "relay",
 		"--first-seed", fmt.Sprint(first), "--seeds", fmt.Sprint(seeds), "--runs", fmt.Sprint(runs))
+	cmd.Args = append(cmd.Args, strings.Fields(flags)...)
 	cmd.Env = append(os.Environ(), mutantVariable+"="+mutant)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -280,6 +281,9 @@ func explore(t *testing.T, program, mutant, profile string, first, seeds uint64,
 		t.Fatal(err)
 	}
 
+	if flags == "--calm" {
+		keep = filepath.Join(keep, "calm")
+	}
 	paths, err := filepath.Glob(filepath.Join(keep, "*", "plan.yaml"))
 	if err != nil || len(paths) != 1 {
 		const tailBytes = 4000

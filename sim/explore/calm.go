@@ -1,0 +1,284 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hearsay/sim"
+	"hearsay/sim/scenario"
+)
+
+// Calm returns a space of runs that resemble the scenarios of users. Each seed draws a scenario with at most two lasting faults,
+// values of real sizes, and mostly the settings of real nodes. The plan of a failure includes that scenario.
+//
+// The runs of [Random] have so many faults that few of their writes are ever required to arrive in time. Calm runs find the bugs
+// that make a write late although nothing is in its way.
+func Calm(first, seeds uint64) Space {
+	return Space{First: first, Seeds: seeds, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
+		text := calmScenario(seed)
+		f, err := scenario.Parse([]byte(text))
+		if err != nil {
+			return nil, fmt.Errorf("calm seed %d: %w, in\n%s", seed, err, text)
+		}
+		return f.Case(f.Variants[0], seed)
+	}}
+}
+
+// A draw is a seed from which the choices for one part of a scenario are derived, each by its purpose.
+type draw uint64
+
+func (d draw) part(name string, index int) draw {
+	return draw(sim.Rand(uint64(d), name, uint64(index)))
+}
+
+func (d draw) happens(purpose string, percent int) bool {
+	return sim.Happens(sim.Rand(uint64(d), purpose), 10*percent)
+}
+
+// pick draws one of the choices. A repeated choice is more likely.
+func pick[T any](d draw, purpose string, choices ...T) T {
+	return choices[sim.Below(sim.Rand(uint64(d), purpose), uint64(len(choices)))]
+}
+
+// fields are the fields of a YAML mapping, each in the form "name: value".
+type fields []string
+
+func (f *fields) add(format string, args ...any) { *f = append(*f, fmt.Sprintf(format, args...)) }
+
+// maybe adds the named field to percent of the scenarios, with one of the values.
+func (f *fields) maybe(d draw, percent int, name string, values ...string) {
+	if d.happens("has "+name, percent) {
+		f.add("%s: %s", name, pick(d, name, values...))
+	}
+}
+
+func (f *fields) String() string { return "{" + strings.Join(*f, ", ") + "}" }
+
+// A calmRun has the choices on which several parts of a calm scenario depend.
+type calmRun struct {
+	bound, run     time.Duration
+	regions, nodes []string
+	largestRegion  int // in nodes
+	load           int // the bytes that all clients write per second
+	largestValue   int // in bytes
+	hasThinLinks   bool
+}
+
+// calmScenario returns the text of the scenario of a seed.
+func calmScenario(seed uint64) string {
+	d := draw(seed).part("calm", 0)
+	r := &calmRun{
+		bound:        pick[time.Duration](d, "bound", 4, 4, 8, 8, 8, 15, 15, 60) * time.Second,
+		hasThinLinks: d.happens("thin links", 40),
+	}
+	r.run = 30*time.Second + r.bound
+
+	var text strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
+	line("scenario: v1")
+	line("name: calm-%d", seed)
+	line("seeds: {from: %d}", seed)
+	line("time: {run: %v, settle: 2m}", r.run)
+	line("noise: %v", d.happens("noise", 30))
+	line("topology: {regions: [%s]}", r.drawRegions(d))
+	line("store: %v", r.drawStore(d))
+	line("workload:")
+	workloads := pick(d, "workloads", 1, 1, 2, 3)
+	if d.happens("feed", 20) {
+		line("  - %v", r.drawFeed(d.part("feed", 0)))
+		workloads--
+	}
+	for i := range workloads {
+		line("  - %v", r.drawWorkload(d.part("workload", i)))
+	}
+	line("network: %v", r.drawNetwork(d))
+	if faults := r.drawFaults(d); faults != nil {
+		line("faults:\n  - %s", strings.Join(faults, "\n  - "))
+	}
+	line("assert: [{always: contract}]")
+	return text.String()
+}
+
+// drawRegions draws one to seven regions of unequal sizes, with at least three nodes in all.
+func (r *calmRun) drawRegions(d draw) string {
+	places := []string{"us-east", "eu-west", "ap-northeast", "sa-east", "us-west", "af-south", "ap-south"}
+	count := pick(d, "regions", 1, 2, 2, 2, 3, 3, 3, 3, 4, len(places))
+	var all []string
+	for i := range count {
+		region := d.part("region", i)
+		name := pick(region, "place", without(places, r.regions...)...)
+		size := pick(region, "nodes", 1, 1, 1, 2, 2, 3, 4)
+		if i == count-1 {
+			size = max(size, sim.MinNodes-len(r.nodes))
+		}
+		for n := range size {
+			r.nodes = append(r.nodes, fmt.Sprintf("%s-%d", name, n+1))
+		}
+		r.regions = append(r.regions, name)
+		r.largestRegion = max(r.largestRegion, size)
+		all = append(all, fmt.Sprintf("{id: %s, nodes: %d}", name, size))
+	}
+	return strings.Join(all, ", ")
+}
+
+func without(names []string, omitted ...string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(omitted, name) })
+}
+
+func (r *calmRun) drawStore(d draw) *fields {
+	f := &fields{}
+	f.add("bound: %v", r.bound)
+	f.maybe(d, 20, "propagation", "batched")
+	f.maybe(d, 15, "profile", "workers-kv", "adversarial")
+	f.maybe(d, 15, "max_skew", "250ms", "1s")
+	f.maybe(d, 15, "status_interval", "100ms", "500ms")
+	f.maybe(d, 20, "sync_interval", "10ms", "100ms")
+	f.maybe(d, 20, "compare_interval", "2s", "10s")
+	if d.happens("collects garbage", 40) {
+		f.add("gc_min_age: %s, gc_step: %s", pick(d, "gc age", "2s", "10s"), pick(d, "gc step", "1s", "5s"))
+	}
+	return f
+}
+
+// bytesPerWorkload limits what a workload stores on all nodes together, which keeps a run at about a second of processor time.
+const bytesPerWorkload = 100_000_000
+
+// mostPuts returns how many values of a size fit into bytesPerWorkload.
+func (r *calmRun) mostPuts(size int) int { return bytesPerWorkload / (size * len(r.nodes)) }
+
+// drawInterval draws the time between two requests of a workload from some numbers of milliseconds.
+func (r *calmRun) drawInterval(d draw, size int, choices ...time.Duration) time.Duration {
+	shortest := r.run / time.Duration(r.mostPuts(size))
+	return max(pick(d, "interval", choices...)*time.Millisecond, shortest.Round(time.Millisecond))
+}
+
+// drawFeed draws a client that keeps rewriting one large value. Links need not carry every version, so it adds little to the load.
+func (r *calmRun) drawFeed(d draw) *fields {
+	size := pick(d, "size", 66_000, 66_000, 200_000)
+	r.load += size / 2
+	r.largestValue = max(r.largestValue, size)
+	f := &fields{}
+	f.add("sessions: 1, weights: {%s: 1}", pick(d, "region", r.regions...))
+	f.add("arrival: {model: closed, think: %v}", r.drawInterval(d, size, 50, 100, 500))
+	f.add("keys: {count: 1}, values: {bytes: %dB}, mix: {put: 100%%}", size)
+	return f
+}
+
+func (r *calmRun) drawWorkload(d draw) *fields {
+	size := pick(d, "size", 100, 100, 3000, 60_000, 66_000, 66_000, 200_000, 1_000_000)
+	interval := r.drawInterval(d, size, 50, 100, 100, 300, 2000)
+	const bytesPerWrite = 200 // in addition to its value
+	r.load += (size + bytesPerWrite) * 1000 / int(interval.Milliseconds())
+	r.largestValue = max(r.largestValue, size)
+
+	f := &fields{}
+	sessions := pick(d, "sessions", 1, 3, 8)
+	f.add("sessions: %d", sessions)
+	if d.happens("steady", 50) { // a steady pace leaves no gap in which a starved node could catch up
+		f.add("arrival: {model: closed, think: %v}", time.Duration(sessions)*interval)
+	} else {
+		f.add("arrival: {rate: %.2f/s}", 1/interval.Seconds())
+	}
+
+	isCounter := size <= 100 && d.happens("counter", 30)
+	keys := pick(d, "keys", 1, 1, 1, 3, 20, 500)
+	preload := !isCounter && !r.hasThinLinks && keys <= r.mostPuts(size)/10 && d.happens("preload", 20)
+	f.add("keys: {count: %d, popularity: %s, preload: %v}", keys, pick(d, "popularity", "uniform", "zipf(1.2)"), preload)
+	if isCounter {
+		f.add("counter: true")
+	} else {
+		values := &fields{}
+		values.add(pick(d, "sizes", "bytes: %dB", "bytes: %dB", "bytes: uniform(20B..%dB)"), size)
+		values.maybe(d, 25, "ttl", "1s", "3s", "10s", "60s")
+		f.add("values: %v", values)
+		f.add("mix: {%s}", pick(d, "mix", "put: 100%", "put: 100%", "get: 50%, put: 50%", "get: 30%, put: 40%, delete: 20%, list: 10%"))
+	}
+
+	session := &fields{}
+	session.maybe(d, 30, "bookmark", "causal")
+	session.maybe(d, 20, "sticky", "false")
+	if d.happens("failover", 15) {
+		session.add("failover: 500ms, failback: 5s")
+	}
+	f.add("session: %v", session)
+	f.maybe(d, 30, "write", "local", "region", "all")
+	if d.happens("one region", 50) {
+		f.add("weights: {%s: 1}", pick(d, "region", r.regions...))
+	} else if len(r.regions) > 1 {
+		f.maybe(d, 25, "roam", "{every: 3s, to: other_region}")
+	}
+	return f
+}
+
+func (r *calmRun) drawNetwork(d draw) *fields {
+	f := &fields{}
+	if r.hasThinLinks {
+		f.add("bandwidth: {inter_region: %s}", r.drawBandwidth(d))
+	}
+	f.maybe(d, 15, "jitter", "{median: 10%, sigma: 0.5}")
+	f.maybe(d, 10, "loss", "{p: 0.1%}", "{p: 1%}")
+	return f
+}
+
+// drawBandwidth draws a bandwidth of which the clients use at most half, and which carries any value within two seconds.
+func (r *calmRun) drawBandwidth(d draw) string {
+	const statusBytes = 16_000 // per second and node, with room to spare
+	bytes := max(r.load*pick(d, "headroom", 2, 4, 10), r.largestValue/2) + statusBytes*r.largestRegion
+	return fmt.Sprintf("%dKbit", bytes*8/1000)
+}
+
+// drawFaults draws up to two faults. Some of them repeat.
+func (r *calmRun) drawFaults(d draw) (all []string) {
+	if d.happens("loses majority", 3) { // it comes alone, because the recovery needs all survivors
+		return []string{"{at: 5s, for: 3s, do: cluster.lose_majority, on: majority}"}
+	}
+	for i := range pick(d, "faults", 0, 1, 1, 1, 2, 2) {
+		all = append(all, r.drawFault(d.part("fault", i)).String())
+	}
+	return all
+}
+
+// drawFault draws one fault. It is never disk.bit_rot, which violates the guarantees by design.
+func (r *calmRun) drawFault(d draw) *fields {
+	node := pick(d, "node", r.nodes...)
+	other := pick(d, "other node", without(r.nodes, node)...)
+	from, to := node, other
+	if len(r.regions) > 1 && d.happens("whole regions", 50) {
+		from = pick(d, "region", r.regions...)
+		to = pick(d, "other region", without(r.regions, from)...)
+	}
+
+	f := &fields{}
+	at := pick[time.Duration](d, "at", 2, 3, 5, 8) * time.Second
+	f.add("at: %v", at)
+	mayRepeat := true
+	switch pick(d, "target", "link", "link", "link", "partition", "node", "node", "node", "member") {
+	case "link":
+		f.add(`link: "%s %s %s"`, from, pick(d, "direction", "->", "<->"), to)
+		f.add("do: %s", pick(d, "do", "net.cut", "net.cut", "net.cut", "net.reset", "net.half_open", "net.clog",
+			"net.delay, by: 200ms", "net.delay, by: 1s", "net.loss, p: 2%", "net.loss, p: 10%", "net.drop, p: 5%", "net.dup, p: 20%",
+			"net.reorder, p: 20%", "net.bandwidth, rate: "+r.drawBandwidth(d)))
+	case "partition":
+		f.add("do: %s", pick(d, "do", "net.isolate, on: "+from, "net.cut, shape: "+pick(d, "shape", "halves", "bridge", "one-way")))
+	case "node":
+		f.add("on: %s", node)
+		f.add("do: %s", pick(d, "do", "proc.crash", "proc.crash", "proc.stop", "proc.pause", "proc.suspend",
+			"disk.slow, by: 50ms", "disk.stall", "disk.full", "disk.fsync_fail", "member.suspect, by: "+other,
+			"clock.step, by: "+pick(d, "ahead", "2s", "1h"), "clock.step, by: "+pick(d, "behind", "-2s", "-1h"), "clock.drift, ppm: 5000"))
+	case "member":
+		mayRepeat = false
+		do := pick(d, "do", "member.join", "member.leave", "member.forget, by: "+other, "proc.wipe", "proc.restore")
+		f.add("on: %s, do: %s", node, do)
+		if do == "member.join" {
+			return f
+		}
+	}
+	if mayRepeat && d.happens("repeats", 10) {
+		f.add("for: 3s, every: 6s, until: %v", r.run/2)
+	} else {
+		f.add("for: %v", pick(d, "for", 3*time.Second, 8*time.Second, r.run/2, r.run-at))
+	}
+	return f
+}

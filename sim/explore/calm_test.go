@@ -1,0 +1,50 @@
+package explore_test
+
+import (
+	"testing"
+
+	"hearsay/sim/explore"
+	"hearsay/sim/scenario"
+)
+
+func TestCalmSeedsAreValidAndDrawWhatOtherSeedsDoNot(t *testing.T) {
+	space := explore.Calm(1, 300)
+	drawn := map[string]bool{}
+	for i := range space.Seeds {
+		c, err := space.Case(space.First+i, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range c.Config.Faults {
+			drawn[f.Spec.Kind().Name] = true
+		}
+		for _, w := range c.Config.Workloads {
+			drawn["counter"] = drawn["counter"] || w.Counter
+			drawn["preload"] = drawn["preload"] || w.Preload
+			drawn["failover"] = drawn["failover"] || w.Failover > 0
+		}
+	}
+	for _, want := range []string{"net.loss", "net.reset", "net.bandwidth", "cluster.lose_majority", "counter", "preload", "failover"} {
+		if !drawn[want] {
+			t.Errorf("no seed draws %s", want)
+		}
+	}
+}
+
+func TestPlanRepeatsCalmRun(t *testing.T) {
+	c, err := explore.Calm(1, 1).Case(1, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := scenario.NewPlan(c.Config, c.Scenario, c.Variant).Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := scenario.ParsePlan(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := c.Check(plan.Config).Digest, c.Check(c.Config).Digest; got != want || got == "" {
+		t.Errorf("the plan has the digest %q, want %q", got, want)
+	}
+}
