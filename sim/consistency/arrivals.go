@@ -56,7 +56,7 @@ func (x *Index) arrivals(key uint32) *arrivalTable {
 
 	t.shared = make([]uint32, len(t.byWriter))
 	for _, i := range x.appliedKey[key] {
-		if w := bySlot[x.applied[i]-first]; w != nil && w.node != x.h.applied[i].Node {
+		if w := bySlot[x.applied[i]-first]; w != nil && x.isShared(w.node, x.h.applied[i].Node) {
 			t.shared[w.writer] = max(t.shared[w.writer], w.number)
 		}
 	}
@@ -73,13 +73,20 @@ func (x *Index) arrivals(key uint32) *arrivalTable {
 	return t
 }
 
+// isShared reports whether a write has left its writer by arriving at node. Nodes that were removed count as one, because
+// they may have exchanged writes that the cluster then discarded.
+func (x *Index) isShared(writer, node uint32) bool {
+	bothRemoved := slices.Contains(x.o.Removed, writer) && slices.Contains(x.o.Removed, node)
+	return writer != node && !bothRemoved
+}
+
 // arrive records that w, and with it the writes in its past, arrived at a node.
 func (t *arrivalTable) arrive(w *spreadWrite, node uint32, at int64) {
 	if w.past == nil {
 		w.past = t.hadBefore(w.node, at)
 		w.past[w.writer] = w.number
 		if w.number <= t.shared[w.writer] {
-			// If w left its node and earlier writes never did, then a crash or a wipe had destroyed those.
+			// If w left its node and earlier writes never did, then a crash, a wipe or a removal had destroyed those.
 			for writer, count := range t.shared {
 				w.past[writer] = min(w.past[writer], count)
 			}

@@ -38,6 +38,8 @@ type Options struct {
 	Absences []Absence
 	// DiskLosses lists the faults that destroyed data, in the order of their ends.
 	DiskLosses []DiskLoss
+	// Removed lists the nodes that the cluster removed at some time, and that then gave up their data.
+	Removed []uint32
 	// Writers is the maximum number of writing sessions whose causal dependencies are tracked. With
 	// more writers than this, some violations may be missed, but none is reported falsely. The
 	// default is 64.

@@ -12,7 +12,7 @@ type LateWrites struct {
 	Acknowledged uint64 `json:"acknowledged"`
 	Late         uint64 `json:"late"`          // not on every node within the bound
 	NeverArrived uint64 `json:"never_arrived"` // still missing on some node when the run ended
-	InBackups    uint64 `json:"in_backups"`    // the backup file of its node has the write, or a newer one of its key
+	InBackups    uint64 `json:"in_backups"`    // the backup file of a removed node has the write, or a newer one of its key
 }
 
 // LateWrites counts the writes in scope that took longer than bound. backups lists the contents of the backup files of removed
@@ -46,7 +46,7 @@ func (x *Index) LateWrites(bound time.Duration, backups []Copy) (count LateWrite
 		}
 		count.NeverArrived++
 		op := x.h.Op(x.writer[slot])
-		hasWrite := func(c Copy) bool { return c.Node == op.Node && c.Version.Compare(op.Version) >= 0 }
+		hasWrite := func(c Copy) bool { return c.Version.Compare(op.Version) >= 0 }
 		if slices.ContainsFunc(saved[op.Key], hasWrite) {
 			count.InBackups++
 		}

@@ -49,3 +49,18 @@ script:
 func TestSlightDriftLeavesStalenessChecked(t *testing.T) {
 	mustHold(t, far+"time: {run: 5s}\nfaults: [{for: 5s, do: clock.drift, ppm: 1, on: b}]\nassert: [{always: honest_staleness}]")
 }
+
+// The nodes of a share their writes with each other, and write the same key again after they have joined anew.
+func TestDiscardedWritesNeverArriveAlthoughTheirKeyIsRewritten(t *testing.T) {
+	count := func(keys string) consistency.LateWrites {
+		return run(t, strings.Replace(small, "nodes: 1", "nodes: 3", 1)+`time: {run: 30s}
+workload: {arrival: {rate: 10/s}, keys: {count: `+keys+`}, mix: {put: 100%}}
+faults:
+  - {at: 2s, for: 15s, do: net.isolate, on: a}
+  - {at: 10s, for: 1s, do: member.forget, on: a, by: b-1}
+`).LateWrites
+	}
+	if one, many := count("1"), count("100000"); one != many || many.InBackups == 0 {
+		t.Errorf("got %#v with one key, and %#v with many; want the same, with writes in backup files", one, many)
+	}
+}
