@@ -453,8 +453,8 @@ func TestReachableNodeIsNotForgotten(t *testing.T) {
 	n.until("both are members", b.Membership().IsMember)
 	for range 30 {
 		n.run(100 * time.Millisecond)
-		if err := a.Forget(n.now, []store.NodeID{b.peer.ID}, false); err == nil || !strings.Contains(err.Error(), "was up") {
-			t.Fatalf("Forget of a connected member = %v, want an error that says that it was up", err)
+		if err := a.Forget(n.now, []store.NodeID{b.peer.ID}, false); err == nil || !strings.Contains(err.Error(), "still had a connection") {
+			t.Fatalf("Forget of a connected member = %v, want an error that says that it still had a connection", err)
 		}
 	}
 }

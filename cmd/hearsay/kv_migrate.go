@@ -138,7 +138,8 @@ func warnOfStaleExport(stderr io.Writer, staleness time.Duration) {
 	if staleness == client.UnknownStaleness {
 		missing = "writes of any age"
 	}
-	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind; see 'hearsay cluster status'\n", missing)
+	fmt.Fprintf(stderr, "warning: the export may lack %s, because the node is behind or a member is silent; see 'hearsay cluster status'\n",
+		missing)
 }
 
 func cloudflareURL() string {

@@ -220,7 +220,7 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
 	b.await(t, "summary", "? Not checked")
-	b.await(t, "summary", "?All of hearsay's guarantees holdalways: contractnot checked: only the simulator can check this")
+	b.await(t, "summary", "?All of hearsay's guarantees hold where they applyalways: contractnot checked: only the simulator can check this")
 	b.await(t, "summary", "✓All nodes are equal at the end")
 	b.await(t, "summary", "not checked: the assertion selects no operation")
 	b.await(t, "brand", "hearsay chaos")

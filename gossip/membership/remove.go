@@ -78,7 +78,8 @@ func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 			return fmt.Errorf("%w: %s is the node that got the request: drain it, or ask another member", ErrForget, member.label())
 		case member.Node == m.self.Node:
 		case !m.silent(member.Node) && forgotten && !force:
-			return fmt.Errorf("%w: %s was up less than %v ago: drain it, wait, or use --force", ErrForget, member.label(), m.cfg.Silence)
+			return fmt.Errorf("%w: %s still had a connection less than %v ago: drain it, wait, or use --force",
+				ErrForget, member.label(), m.cfg.Silence)
 		case !m.silent(member.Node):
 			up++
 		case !forgotten:

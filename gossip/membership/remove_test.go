@@ -101,7 +101,7 @@ func TestForgetExplainsRejection(t *testing.T) {
 	}{
 		{[]store.NodeID{"n3"}, false, "also silent: n4"},
 		{[]store.NodeID{"n0"}, true, "n0 is the node that got the request"},
-		{[]store.NodeID{"n1"}, false, "n1 was up less than 5s ago"},
+		{[]store.NodeID{"n1"}, false, "n1 still had a connection less than 5s ago"},
 		{[]store.NodeID{"n9"}, false, "n9 is not a member"},
 		{[]store.NodeID{"n3", "n4"}, false, ""},
 	}

@@ -11,7 +11,7 @@ import (
 
 // propertyLabels states each property as a sentence.
 var propertyLabels = map[string]string{
-	Contract:                  "All of hearsay's guarantees hold",
+	Contract:                  "All of hearsay's guarantees hold where they apply",
 	"no_thin_air_reads":       "Reads only return values that were written",
 	"read_your_writes":        "Clients see their own writes, or newer ones",
 	"monotonic_reads":         "A client's reads never go back in time",
@@ -50,7 +50,7 @@ var violationLabels = map[string]string{
 var eventLabels = map[string]string{
 	"clock_skew_detected": "a node notices that its clock is wrong",
 	"entries_collected":   "tombstones are collected",
-	"origin_removed":      "a node is removed from the cluster",
+	"origin_removed":      "the log of a removed or restarted node is garbage collected",
 	"pull_sent":           "a node asks for missing writes",
 	"conflict_resolved":   "a node resolves a conflict",
 }

@@ -49,7 +49,7 @@ func TestNodesLeave(t *testing.T) {
 			want string
 		}{
 			{[]string{"forget", "nobody"}, `no member has the name or id "nobody"`},
-			{[]string{"forget", forgotten.ID}, forgotten.ID + " was up less than 5s ago: drain it, wait, or use --force"},
+			{[]string{"forget", forgotten.ID}, forgotten.ID + " still had a connection less than 5s ago: drain it, wait, or use --force"},
 			{[]string{"forget", first.ID, "--force", "--admin", adminOf(first.ID)}, "drain it, or ask another member"},
 			{[]string{"forget"}, "needs NAME"},
 			{[]string{"drain", "nobody"}, `no node "nobody"`},
@@ -172,7 +172,7 @@ func TestForgetRefusesAMemberBehindABrokenLink(t *testing.T) {
 	var refusal string
 	silent := harness.AwaitTrue(func() bool {
 		refusal = hearsay(t, "cluster", "forget", "c-1", "--admin", asked.Admin).stderr
-		return !strings.Contains(refusal, "was up less than")
+		return !strings.Contains(refusal, "still had a connection less than")
 	})
 	if !silent {
 		t.Fatal("c-1 does not fall silent for a-1")
