@@ -144,12 +144,15 @@ func (m *Membership) confirmForgets(p *proposal, from store.NodeID, silence []ti
 	return confirmed
 }
 
-// refuseForget ends the request to forget target, which witness reaches. It replaces the ballot at once,
+// refuseForget ends the request to forget target, which witness reaches. The other requests without force end too, because
+// they would otherwise remove their members long after the command has failed. It replaces the ballot at once,
 // because the members that have promised it reject the writes of target until the next epoch.
 func (m *Membership) refuseForget(target, witness store.NodeID) {
-	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return r.node == target })
 	m.removal.refusedBy[target] = witness
-	m.switchedOff = slices.DeleteFunc(m.switchedOff, func(id store.NodeID) bool { return id == target })
+	m.switchedOff = slices.DeleteFunc(m.switchedOff, func(id store.NodeID) bool {
+		return slices.Contains(m.removal.forget, forgetRequest{node: id, force: false})
+	})
+	m.removal.forget = slices.DeleteFunc(m.removal.forget, func(r forgetRequest) bool { return !r.force })
 	m.proposal = nil
 	m.due = m.now
 }

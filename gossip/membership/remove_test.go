@@ -345,3 +345,20 @@ func TestForgetWaitsUntilItsTargetIsSilentForAll(t *testing.T) {
 		t.Errorf("the lost member is not removed; the refusals are %v", asked.membership.ForgetRefusals())
 	}
 }
+
+func TestRefusedForgetRemovesNoneOfItsMembers(t *testing.T) {
+	w := grownNet(t, 1, 6)
+	asked, lost, running := w.sites[0], w.sites[4], w.sites[5]
+	lost.down = true
+	running.cutFrom = w.sites[:3]
+	w.run(10 * time.Second)
+	if err := asked.membership.Forget(w.now, []store.NodeID{lost.id, running.id}, unforced); err != nil {
+		t.Fatal(err)
+	}
+	w.run(10 * time.Second)
+	running.cutFrom = nil
+	w.run(time.Minute)
+	if !w.allInclude(lost.id) || !w.allInclude(running.id) {
+		t.Error("a member was removed although the request had been refused")
+	}
+}
