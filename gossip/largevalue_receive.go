@@ -484,10 +484,13 @@ func (ds *downloads) isOutdated(d *download) bool {
 	return d.entry != nil && ds.Newest(d.entry.Key) != d.entry
 }
 
-// abandon discards an outdated download in favor of the newest one of its key.
+// abandon discards an outdated download in favor of the newest one of its key, which takes its place in the order.
 func (ds *downloads) abandon(d *download) {
-	ds.replica.RecordConflict(d.entry, ds.Newest(d.entry.Key))
+	newest := ds.Newest(d.entry.Key)
+	place := slices.Index(ds.list, d)
+	ds.replica.RecordConflict(d.entry, newest)
 	ds.discard(d)
+	ds.moveTo(place, newest.Manifest.Upload)
 }
 
 func (ds *downloads) failSource(now clock.Reading, d *download) {
@@ -621,7 +624,7 @@ func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 		return best
 	}
 
-	hasRow := func(p *peer) bool { return !p.far && p.AppliedThrough(origin) >= d.entry.Seq }
+	hasRow := func(p *peer) bool { return !p.far && (p.ID == d.via.From || p.AppliedThrough(origin) >= d.entry.Seq) }
 	awaitsRelay := now.Mono < d.startedAt+ds.cfg.FetchPatience && slices.ContainsFunc(ds.peers.WithHoldings(), hasRow)
 	if ds.yieldsToFetcher(d) || awaitsRelay {
 		return nil
