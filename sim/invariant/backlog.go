@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 	"time"
@@ -40,19 +41,18 @@ func (c *checker) batchTime(m sim.Machine, since time.Duration) time.Duration {
 
 // slowStartTime returns how long the congestion window needs to grow for the large value of a, on its way to m. That is two
 // round trips for each doubling of a chunk, whatever the bandwidth.
-func (c *checker) slowStartTime(m sim.Machine, a *ack) time.Duration {
-	home := c.cfg.Topology.Home
-	writer := c.cluster.Machine(a.Origin.Node)
+func (c *checker) slowStartTime(m sim.Machine, a *ack, route chain) time.Duration {
+	direct := c.roundTrip(c.cluster.Machine(a.Origin.Node).Index(), m.Index())
 	doublings := bits.Len64(uint64(c.largestSince(a) / store.ChunkBytes))
-	return 2 * time.Duration(doublings) * c.cfg.Network.RoundTrip(home[writer.Index()], home[m.Index()])
+	return 2 * time.Duration(doublings) * max(direct, route.roundTrip)
 }
 
 // transferTime returns how long links of limited bandwidth need for the writes that m lacked at the time since. Each
 // write counts once for each link, however often the nodes have sent it, so congestion of their own making is no excuse.
 //
-// Normally the writes of each region have a link of their own. If a link of m or of route is faulty, those of all regions
-// may share each link of route, and later writes may take half of it. However much is written later, the result does not grow,
-// except that a larger version of its key may travel in place of the write a.
+// Normally the writes of each region have a link of their own. If a fault has affected route or has caused the backlog, those
+// of all regions may share each link of route, and later writes may take half of it. However much is written later, the result
+// does not grow, except that a larger version of its key may travel in place of the write a.
 func (c *checker) transferTime(m sim.Machine, a *ack, route chain, since time.Duration) time.Duration {
 	rate := c.cfg.Network.Rate
 	if rate == 0 {
@@ -61,29 +61,51 @@ func (c *checker) transferTime(m sim.Machine, a *ack, route chain, since time.Du
 	home := c.cfg.Topology.Home
 	byRegion := make([]int64, c.cfg.Regions)
 	var total int64
-	for _, e := range c.lacked(m, since) {
+	oldest := since
+	for _, w := range withoutSkipped(c.lacked(m, since)) {
+		e := w.entry
+		oldest = min(oldest, w.at)
 		writer := c.cluster.Machine(e.Version.Origin.Node)
 		byRegion[home[writer.Index()]] += sizeWithChunks(e)
 		total += sizeWithChunks(e)
 	}
 	byRegion[home[m.Index()]] = 0
 	bytes := slices.Max(byRegion) + c.largestSince(a)
-	if !route.isHealthy() || c.hadFaultyLink(m, since) {
+	if !route.isHealthy() || c.hadFaultyLink(m, min(oldest, a.at)) {
 		bytes = 2 * int64(max(route.links, 1)) * (total + c.largestSince(a))
 	}
 	return time.Duration(bytes*1000/rate) * time.Millisecond
 }
 
-// lacked returns the entries that had been written by the given time, and that m did not have then.
-func (c *checker) lacked(m sim.Machine, at time.Duration) (entries []*store.Entry) {
+// lacked returns the writes that had been made by the given time, and that m did not have then.
+func (c *checker) lacked(m sim.Machine, at time.Duration) (writes []*write) {
 	vector, stable := c.state[m.Index()].vectors.at(at)
 	for _, id := range c.timeline.writes {
 		w := c.findWrite(id.Origin, id.seq)
 		if w != nil && w.entry != nil && w.at <= at && !c.covers(vector, stable, id.Origin, id.seq) {
-			entries = append(entries, w.entry)
+			writes = append(writes, w)
 		}
 	}
-	return entries
+	return writes
+}
+
+// withoutSkipped leaves out the large values that need not travel. Of those that one origin has written to one key, a node
+// fetches at most the one in progress and the newest, so the two largest remain.
+func withoutSkipped(writes []*write) []*write {
+	type stream struct {
+		key    *keyHistory
+		origin store.Origin
+	}
+	count := map[stream]int{}
+	slices.SortStableFunc(writes, func(a, b *write) int { return cmp.Compare(b.entry.ValueSize(), a.entry.ValueSize()) })
+	return slices.DeleteFunc(writes, func(w *write) bool {
+		if w.entry.Manifest == nil {
+			return false
+		}
+		s := stream{key: w.key, origin: w.entry.Version.Origin}
+		count[s]++
+		return count[s] > 2
+	})
 }
 
 // sizeWithChunks is like Entry.Size, but includes the chunks of a large value.

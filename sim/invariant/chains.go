@@ -16,6 +16,7 @@ type chain struct {
 	links     int
 	detour    time.Duration // how long a write may take along the chain, even if the bound is shorter
 	largeWait time.Duration // what a large value adds to detour
+	roundTrip time.Duration // the sum over its links, with the delays of faults
 }
 
 // isHealthy reports whether ch is the zero chain, on which no fault can have delayed a write; see isUntouched.
@@ -33,13 +34,22 @@ func (ch chain) String() string {
 
 // A graph describes the machines and links at their worst during some period.
 type graph struct {
-	unfit  []bool // by machine
+	unfit []bool // by machine
+	*linkTable
+}
+
+// A linkTable caches the results of linkUnder for some faults. All machines usually ask about the same ones.
+type linkTable struct {
 	faults []*sim.Fault
+	rows   [][]link // by machine; nil until it is needed
 }
 
 // graphSince returns the graph of the period from the given time until now.
 func (c *checker) graphSince(since time.Duration) graph {
-	g := graph{unfit: slices.Repeat([]bool{true}, c.cfg.Nodes), faults: c.cluster.FaultsSince(since)}
+	if faults := c.cluster.FaultsSince(since); c.links == nil || !slices.Equal(faults, c.links.faults) {
+		c.links = &linkTable{faults: faults, rows: make([][]link, c.cfg.Nodes)}
+	}
+	g := graph{unfit: slices.Repeat([]bool{true}, c.cfg.Nodes), linkTable: c.links}
 	for _, m := range c.cluster.Machines() {
 		g.unfit[m.Index()] = c.fitSince(m) > since
 	}
@@ -54,7 +64,12 @@ func (g graph) link(a, b int) link {
 	if g.unfit[a] || g.unfit[b] {
 		return link{quality: broken}
 	}
-	return linkUnder(g.faults, a, b)
+	if g.rows[a] == nil {
+		for other := range g.rows {
+			g.rows[a] = append(g.rows[a], linkUnder(g.faults, a, other))
+		}
+	}
+	return g.rows[a][b]
 }
 
 // A chainCache has the result of the last fastestChains for one machine. A long partition makes many writes late,
@@ -121,7 +136,12 @@ func (c *checker) fastestChains(g graph, reader int) map[int]chain {
 			if l.quality > slow {
 				continue
 			}
-			longer := chain{links: rest.links + 1, detour: rest.detour + linkTime(near, far, l.delay), largeWait: largeWait}
+			longer := chain{
+				links:     rest.links + 1,
+				detour:    rest.detour + linkTime(near, far, l.delay),
+				largeWait: largeWait,
+				roundTrip: rest.roundTrip + c.roundTrip(near, far) + l.delay,
+			}
 			if best, found := chains[far]; !found || longer.detour < best.detour {
 				chains[far] = longer
 				queue = append(queue, far)
@@ -154,11 +174,17 @@ const (
 func (g graph) largeValueWait(machine int) time.Duration {
 	wait := relayWait
 	for source := range g.unfit {
-		if source != machine && g.link(source, machine).quality == unreliable {
+		if source != machine && g.link(machine, source).quality == unreliable {
 			wait += attemptWait
 		}
 	}
 	return wait
+}
+
+// roundTrip returns the round-trip time between two machines, without jitter and faults.
+func (c *checker) roundTrip(a, b int) time.Duration {
+	from, to := c.cfg.Topology.Home[a], c.cfg.Topology.Home[b]
+	return c.cfg.Network.Paths[from][to].Least + c.cfg.Network.Paths[to][from].Least
 }
 
 // linkTimes returns a function that gives the cost of one link of a detour, as docs/guarantees.md states it.
@@ -173,11 +199,9 @@ func (c *checker) linkTimes() func(a, b int, delay time.Duration) time.Duration 
 		batch = c.cfg.ExchangeInterval()
 	}
 	home := c.cfg.Topology.Home
-	paths := c.cfg.Network.Paths
 	return func(a, b int, delay time.Duration) time.Duration {
-		from, to := home[a], home[b]
-		cost := notice + roundTrips*(paths[from][to].Least+paths[to][from].Least+delay)
-		if from != to {
+		cost := notice + roundTrips*(c.roundTrip(a, b)+delay)
+		if home[a] != home[b] {
 			cost += batch
 		}
 		return cost

@@ -61,6 +61,7 @@ type checker struct {
 
 	acks       []ack       // all acknowledged writes, in order of acknowledgement
 	regionAcks []regionAck // those of them that a region has acknowledged
+	links      *linkTable  // of the latest graph
 	// removalPendingAt is the last time at which some node was waiting for the decision on a member's removal.
 	removalPendingAt map[store.NodeID]time.Duration
 	// regionRemoved is true for a node that was removed together with all other members of its

@@ -30,6 +30,10 @@ type link struct {
 // lightLoss is the highest fraction of lost messages at which a link still counts as working.
 const lightLoss fault.Fraction = 0.02
 
+// slowestSync is the longest extra time for a sync at which a node still counts as working. The congestion window cannot tell
+// a slower disk from a full queue, and may shrink to one message for each sync.
+const slowestSync = 200 * time.Millisecond
+
 // linkUnder returns the link between the machines a and b under the given faults.
 func linkUnder(faults []*sim.Fault, a, b int) (l link) {
 	for _, f := range faults {
@@ -103,6 +107,9 @@ func machineEffect(f *sim.Fault) link {
 	case fault.DiskStall, fault.DiskFull, fault.ProcSlow:
 		return link{quality: unreliable}
 	case fault.DiskSlow:
+		if s.By > slowestSync {
+			return link{quality: unreliable}
+		}
 		return link{quality: slow, delay: 2 * s.By} // a message waits for the sync in progress, and then for its own
 	}
 	return link{}

@@ -85,8 +85,10 @@ func (c *checker) checkOverdue(m sim.Machine, q *overdueQueue) {
 	since := max(c.boundStart(m, a), q.restart)
 	allowed, route, found := c.allowedTime(m, a, since)
 	if !found {
-		// Look again for a chain that has lasted for a whole bound by then.
-		q.due = now + c.cfg.PropagationBound/4
+		// Look again for a chain that has lasted for a whole bound by then. All queues do so at the same times, and so
+		// share their graph.
+		interval := c.cfg.PropagationBound / 4
+		q.due = now.Truncate(interval) + interval
 		q.restart = q.due - c.cfg.PropagationBound
 		return
 	}
@@ -111,7 +113,7 @@ func (c *checker) allowedTime(m sim.Machine, a *ack, since time.Duration) (time.
 	if !found {
 		return 0, chain{}, false
 	}
-	backlog := c.batchTime(m, since) + c.slowStartTime(m, a) + c.transferTime(m, a, route, since)
+	backlog := c.batchTime(m, since) + c.slowStartTime(m, a, route) + c.transferTime(m, a, route, since)
 	return max(c.cfg.PropagationBound, route.detour) + backlog, route, true
 }
 
