@@ -16,7 +16,8 @@ type LateWrites struct {
 }
 
 // LateWrites counts the writes in scope that took longer than bound. backups lists the contents of the backup files of removed
-// nodes. If the history has no final state, the run was cut short, and a write that still had time to arrive is not late.
+// nodes. If the history has no final state, the run was cut short, so a write that still had time to arrive is not late, and
+// any write might have arrived yet.
 func (x *Index) LateWrites(bound time.Duration, backups []Copy) (count LateWrites) {
 	if !x.HasArrivals() {
 		return count
@@ -41,7 +42,7 @@ func (x *Index) LateWrites(bound time.Duration, backups []Copy) (count LateWrite
 			continue
 		}
 		count.Late++
-		if took < never {
+		if took < never || cutShort {
 			continue
 		}
 		count.NeverArrived++

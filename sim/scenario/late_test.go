@@ -64,3 +64,32 @@ faults:
 		t.Errorf("got %#v with one key, and %#v with many; want the same, with writes in backup files", one, many)
 	}
 }
+
+func TestWritesNeedNotReachForgottenDeadNode(t *testing.T) {
+	r := run(t, small+`store: {bound: 10s}
+faults:
+  - {at: 1s, for: 29s, do: proc.crash, on: a-2}
+  - {at: 8s, for: 1s, do: member.forget, on: a-2, by: a-1}
+`)
+	if r.LateWrites.Late > 0 || r.LateWrites.Acknowledged == 0 {
+		t.Errorf("%v, want none", r.LateWrites)
+	}
+}
+
+// These runs are slow for a reason that the guarantee names, so the check must wait for them.
+func TestSlowRunsKeepTheContract(t *testing.T) {
+	for name, rest := range map[string]string{
+		"a large value starts slowly on a delayed link": `faults: [{for: 40s, do: net.delay, by: 1s}]
+workload: {weights: {a: 1}, arrival: {rate: 0.3/s}, mix: {put: 100%}, values: {bytes: 2MB}}`,
+		"new writes overtake the backlog of a partition": `faults: [{for: 40s, do: net.isolate, on: b}]
+network: {bandwidth: {inter_region: 1Mbit}}
+workload: {weights: {a: 1}, arrival: {rate: 20/s}, keys: {count: 10000}, mix: {put: 100%}, values: {bytes: 5kB}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := mustHold(t, small+"time: {run: 100s, settle: 100s}\nstore: {bound: 4s}\nassert: [{always: contract}]\n"+rest)
+			if r.LateWrites.Late == 0 {
+				t.Error("no write was late, so the run needed no excuse")
+			}
+		})
+	}
+}
