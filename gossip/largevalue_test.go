@@ -418,3 +418,23 @@ func TestManyKeysFallBack(t *testing.T) {
 		t.Errorf("the longest pull has %d spans, want %d", longest, gossip.MaxSpans)
 	}
 }
+
+// The marks behind chunks confirm no log batch, so they must not make an old batch seem to be still on its way.
+func TestOldRowsArePulledWhileChunksFlow(t *testing.T) {
+	cfg := gossip.DefaultConfig()
+	cfg.MaxWindow = 256 << 10
+	n := newNet(t, cfg, "a1", "b1")
+	a := n.sites[0]
+	n.delay = wanDelay(100 * time.Millisecond)
+	n.writeLarge(a, "large", 1500)
+	n.run(2 * time.Second)
+	small := n.write(a, "small", 10)
+	n.run(time.Second)
+
+	served := a.replica.count("wan_pull_served")
+	n.deliver("b1", "a1", &gossip.Pull{From: store.VersionVector{{Origin: a.origin, Seq: small.Seq - 1}}})
+	n.run(time.Second)
+	if a.replica.count("wan_pull_served") == served {
+		t.Error("a pull gets no response, although its row was sent five round trips ago")
+	}
+}

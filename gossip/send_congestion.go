@@ -33,8 +33,9 @@ type windows struct {
 // A window is the state of congestion control for one peer.
 type window struct {
 	congestion.Window
-	batches []sentBatch // the log batches in flight, oldest first
-	early   earlyEntries
+	batches  []sentBatch // the log batches in flight, oldest first
+	lastMark uint64      // the serial number of the last mark on their connection, which is not that of chunks
+	early    earlyEntries
 
 	// Pushes are served first in each step. While the peer also waits for data that it has requested,
 	// pushLead counts by how many bytes the pushes are ahead of that data.
@@ -181,6 +182,9 @@ func (ws *windows) send(now time.Duration, p *peer, size int, class congestion.C
 }
 
 func (ws *windows) sendMark(p *peer, mark *Mark) {
+	if !mark.Bulk {
+		p.window.lastMark = mark.Serial
+	}
 	ws.out.Send(p.ID, mark)
 	ws.activate(p)
 }
@@ -242,7 +246,7 @@ func (ws *windows) SkipInFlight(p *peer, origin store.Origin, rows *spanSet) {
 	}
 	w := p.window
 	for _, batch := range w.batches {
-		if batch.origin == origin && batch.afterMark < w.Serial() {
+		if batch.origin == origin && batch.afterMark < w.lastMark {
 			rows.Remove(batch.rows)
 		}
 	}
@@ -260,7 +264,7 @@ func (ws *windows) BusyUntil(p *peer) time.Duration {
 func (ws *windows) Tick(now time.Duration) {
 	for _, p := range ws.active {
 		for _, mark := range p.window.Tick(now) {
-			ws.out.Send(p.ID, mark)
+			ws.sendMark(p, mark)
 		}
 		p.window.early.Expire(now)
 	}

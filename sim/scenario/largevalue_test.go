@@ -1,6 +1,10 @@
 package scenario_test
 
-import "testing"
+import (
+	"testing"
+
+	"hearsay/sim/scenario"
+)
 
 // A version of 200 kB takes 1.6 s to cross a link of 1 Mbit/s. It may first wait as long for the version in progress.
 func TestRewrittenLargeValueReachesEveryNode(t *testing.T) {
@@ -22,6 +26,6 @@ assert: [{expect: propagation, quantile: 100%, le: 20s}]`,
 		"around a link that is too slow": detour + `faults: [{for: 40s, do: net.bandwidth, rate: 64Kbit, link: "us-east -> ap-northeast"}]
 assert: [{expect: propagation, quantile: 100%, le: 20s}]`,
 	} {
-		t.Run(name, func(t *testing.T) { wantCode(t, mustHold(t, text+rest), 0) })
+		t.Run(name, func(t *testing.T) { wantCode(t, mustHold(t, text+rest), scenario.Passed) })
 	}
 }
