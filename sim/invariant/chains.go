@@ -79,6 +79,9 @@ type chainCache struct {
 	byWriter map[int]chain
 }
 
+// slowLinkWait is how long a node stays with a slow link to the writer before it takes a faster detour; see docs/guarantees.md.
+const slowLinkWait = 10 * time.Second
+
 // findChain returns the fastest chain in g that brings the write a to m, or false if there is none.
 func (c *checker) findChain(g graph, a *ack, m sim.Machine) (chain, bool) {
 	if c.isLost(a.Origin.Node) {
@@ -94,7 +97,11 @@ func (c *checker) findChain(g graph, a *ack, m sim.Machine) (chain, bool) {
 	if !g.equal(cache.graph) {
 		*cache = chainCache{graph: g, byWriter: c.fastestChains(g, m.Index())}
 	}
-	route, found := cache.byWriter[c.cluster.Machine(a.Origin.Node).Index()]
+	writer := c.cluster.Machine(a.Origin.Node).Index()
+	route, found := cache.byWriter[writer]
+	if route.links > 1 && g.link(m.Index(), writer).quality == slow {
+		route.detour += slowLinkWait
+	}
 	if found && c.largestSince(a) > 0 {
 		route.detour += route.largeWait
 	}

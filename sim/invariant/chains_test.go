@@ -96,6 +96,7 @@ func TestFaultsExcuseOnlyWhatTheyAffect(t *testing.T) {
 		{"another node has lost its disk", faults{onMachine(fault.ProcWipe{}, bridge)}, 4},
 		{"the links of another node are half open", faults{onMachine(fault.NetHalfOpen{}, bridge)}, 4},
 		{"the direct link takes a second longer", faults{onLink(fault.NetDelay{By: time.Second}, writer, reader)}, 7},
+		{"the direct link is slower than a detour", faults{onLink(fault.NetDelay{By: time.Minute}, writer, reader)}, 19},
 		{"the direct link is cut", faults{cut}, 9},
 		{"only the way back is cut", faults{onLink(fault.NetCut{}, reader, writer)}, 9},
 		{"the direct link is half open", faults{onLink(fault.NetHalfOpen{}, writer, reader)}, 9},
