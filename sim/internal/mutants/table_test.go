@@ -17,7 +17,7 @@ const page = `# Planted bugs
 Planted bugs test the simulator (mutation testing). Each file in [bugs](bugs) describes a mistake and has a small diff.
 A seed finds a bug if 'hearsay sim explore --strategy relay' reports the violation that the file names, and the same seed passes
 without the bug.
-The first %[1]d seeds find %[2]d of the %[3]d bugs. Ordinary tests find the rest.
+Seeds find %[2]d of the %[3]d bugs, and a search tries the first %[1]d. Ordinary tests find the rest.
 
 That is not the probability that the seeds find a new bug, because the simulator was improved until it found most of these.
 In one trial with 14 new bugs, ten of them chosen to be hard, 200 seeds found 3, unit tests found 8 more, and nothing found the last 3.
