@@ -7,6 +7,30 @@ import (
 	"time"
 )
 
+// A node sends statuses until it has left. If they are more frequent than the delay of a link, its queue is never empty.
+func TestLeaveWhileSending(t *testing.T) {
+	a, b, _ := delayedPair(t, 600*time.Millisecond, noChange)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	a.send("b", pull(0))
+	left := make(chan error)
+	go func() { left <- a.Leave(ctx) }()
+
+	tick := time.Tick(10 * time.Millisecond)
+	for i := 1; ; i++ {
+		select {
+		case <-tick:
+			a.send("b", pull(i))
+		case err := <-left:
+			if err != nil {
+				t.Fatalf("Leave: %v", err)
+			}
+			wantOrder(t, b.awaitMessages(t, "a", 1))
+			return
+		}
+	}
+}
+
 // A node that left may return at once, with its id and address.
 func TestLeftNodeReturns(t *testing.T) {
 	a, b := pair(t, noChange)

@@ -50,7 +50,7 @@ type stream struct {
 	mu        sync.Mutex
 	items     []item
 	queued    int  // bytes not yet written
-	finishing bool // close the stream once the queue is empty
+	finishing bool // see finish
 }
 
 // An item is an encoded message, which several streams may share.
@@ -120,6 +120,8 @@ func (s *stream) push(frame []byte, routine bool) bool {
 	return true
 }
 
+// finish closes the stream once the items that are queued now have been written. Later items may be lost. The node keeps
+// sending, so on a long or busy link the queue might never be empty.
 func (s *stream) finish() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,13 +154,13 @@ func (s *stream) write() error {
 		if err := s.writeItems(out, items); err != nil {
 			return err
 		}
-		if len(items) > 0 {
-			continue
-		}
 		if finishing {
 			ctx, cancel := context.WithTimeout(s.ctx, closeTimeout)
 			defer cancel()
 			return cmp.Or(s.closeGracefully(ctx), errLeaving)
+		}
+		if len(items) > 0 {
+			continue
 		}
 		idle.Reset(s.heartbeatInterval)
 		select {
