@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,14 +53,33 @@ func connContext(_ context.Context, conn net.Conn) context.Context {
 	return conn.(*httpConn).budget.Context()
 }
 
-// trackState is the callback for http.Server.ConnState.
-func trackState(conn net.Conn, state http.ConnState) {
+// A connTracker follows the states of the connections of one http.Server.
+type connTracker struct {
+	unused sync.Map // its keys are the *httpConn whose first request has not been read
+}
+
+// track is the callback for http.Server.ConnState.
+func (t *connTracker) track(conn net.Conn, state http.ConnState) {
 	c := conn.(*httpConn)
+	if state == http.StateNew {
+		t.unused.Store(c, nil)
+	} else {
+		t.unused.Delete(c)
+	}
+
 	c.active.Store(state == http.StateActive)
 	c.lines.Store(0)
 	if state == http.StateIdle {
 		c.response = budget.Pace{}
 		c.budget.End()
+	}
+}
+
+// closeUnused closes the connections that clients have opened in advance. http.Server.Shutdown would
+// wait five seconds for them, although it serves no request that arrives in that time.
+func (t *connTracker) closeUnused() {
+	for c := range t.unused.Range {
+		c.(*httpConn).Close()
 	}
 }
 

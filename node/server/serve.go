@@ -195,10 +195,11 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 	if err != nil {
 		panic(err) // cannot fail
 	}
-	return &http.Server{
+	conns := new(connTracker)
+	server := &http.Server{
 		Handler:           trimHeader(handler),
 		ConnContext:       connContext,
-		ConnState:         trackState,
+		ConnState:         conns.track,
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       headerTimeout, // only for a body that no handler reads; see pacedBody
 		IdleTimeout:       idleTimeout,
@@ -207,6 +208,8 @@ func httpServer(handler http.Handler, log *zap.Logger) *http.Server {
 
 		DisableGeneralOptionsHandler: true, // it would answer "OPTIONS *" without a token
 	}
+	server.RegisterOnShutdown(conns.closeUnused)
+	return server
 }
 
 // serveHTTP runs s on l in the background, and returns a channel that is closed

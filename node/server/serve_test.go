@@ -2,6 +2,7 @@ package server
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -442,4 +443,39 @@ func TestHeaderIsTrimmed(t *testing.T) {
 			t.Errorf("%d lines: %d of them remain, want at most %d", lines, len(r.Header), maxHeaderLines)
 		}
 	}
+}
+
+// Proxies and browsers open connections in advance. A stopping node waits only for those that carry a request.
+func TestShutdownWaitsOnlyForRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		respond := make(chan struct{})
+		s := httpServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-respond }), zap.NewNop())
+		defer s.Close()
+		p := newPipes(0)
+		serveHTTP(s, httpListener{Listener: p, budget: budget.New(budget.Limits{Conns: 1024}, zap.NewNop())}, "port", nil)
+		connect := func() net.Conn {
+			near, far := net.Pipe()
+			t.Cleanup(func() { near.Close() })
+			p.conns <- far
+			return near
+		}
+		connect()
+		busy := connect()
+		send(t, busy, "GET / HTTP/1.1\r\nHost: h\r\n\r\n")
+		synctest.Wait()
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		stopped := make(chan error)
+		go func() { stopped <- s.Shutdown(ctx) }()
+		synctest.Wait()
+		close(respond)
+
+		if response, err := io.ReadAll(busy); err != nil || !strings.HasPrefix(string(response), "HTTP/1.1 200") {
+			t.Errorf("the request in flight got %q, %v, want its response", response, err)
+		}
+		if err := <-stopped; err != nil {
+			t.Errorf("Shutdown: %v", err)
+		}
+	})
 }
