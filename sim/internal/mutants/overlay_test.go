@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"testing"
 )
 
 // The mutants are only in the build, never in the source: go build -overlay replaces files for the
@@ -79,6 +80,7 @@ func mutate(path, source string, mutants []*mutant) (text, name string, err erro
 	}
 	branches := map[int]string{} // by offset
 	for _, m := range mutants {
+		changed := map[*ast.FuncDecl]bool{}
 		for _, c := range m.changes {
 			if c.file != path {
 				continue
@@ -87,8 +89,12 @@ func mutate(path, source string, mutants []*mutant) (text, name string, err erro
 			if err != nil {
 				return "", "", fmt.Errorf("mutant %s: %w; update sim/internal/mutants/bugs/%s.diff", m.name, err, m.name)
 			}
-			body := file.Decls[i].(*ast.FuncDecl).Body
-			branches[fset.Position(body.Lbrace).Offset+1] += fmt.Sprintf(" if planted == %q { %s };", m.name, branch)
+			f := file.Decls[i].(*ast.FuncDecl)
+			if changed[f] { // the first branch returns, so the second would never run
+				return "", "", fmt.Errorf("mutant %s has two changes in %s; merge them into one", m.name, f.Name)
+			}
+			changed[f] = true
+			branches[fset.Position(f.Body.Lbrace).Offset+1] += fmt.Sprintf(" if planted == %q { %s };", m.name, branch)
 		}
 	}
 	for _, at := range slices.Backward(slices.Sorted(maps.Keys(branches))) {
@@ -121,4 +127,18 @@ func mutatedBody(source string, c change) (decl int, branch string, err error) {
 		return decl, "return func() " + part(r.Pos(), r.End()) + part(f.Body.Pos(), f.Body.End()) + "()", nil
 	}
 	return decl, "func() " + part(f.Body.Pos(), f.Body.End()) + "(); return", nil
+}
+
+func TestTwoChangesInOneFunctionAreRefused(t *testing.T) {
+	m := &mutant{name: "twice", changes: []change{
+		{file: "p.go", before: "first()", after: ""},
+		{file: "p.go", before: "second()", after: ""},
+	}}
+	if _, _, err := mutate("p.go", "package p; func f() { first() }; func g() { second() }", []*mutant{m}); err != nil {
+		t.Errorf("changes in two functions: %v", err)
+	}
+	_, _, err := mutate("p.go", "package p; func f() { first(); second() }", []*mutant{m})
+	if err == nil || !strings.Contains(err.Error(), "two changes in f") {
+		t.Errorf("changes in one function: %v, want an error that names it", err)
+	}
 }
