@@ -47,6 +47,8 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: wait for what is to happen (a channel, a deadline), or run in a testing/synctest bubble
+        - pattern: ^synctest\.Test$
+          msg: use bubble.Test, which does not crash the race detector
     gocritic:
       disabled-checks:
         - appendAssign

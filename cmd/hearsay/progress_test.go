@@ -3,15 +3,16 @@ package main
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"hearsay/node/nodetest/bubble"
 )
 
 // A log file gets no control characters, and nothing at all from a command that finishes quickly.
 func TestProgressWithoutTerminal(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var stderr strings.Builder
 		cmd := new(cobra.Command)
 		cmd.SetErr(&stderr)

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"testing/synctest"
 
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/security/bounded"
 	"hearsay/node/security/secret"
 )
@@ -42,7 +42,7 @@ func TestHostileListings(t *testing.T) {
 }
 
 func TestSilentBackupEnds(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		silent, _ := io.Pipe()
 		for _, body := range []io.ReadCloser{nil, silent} {
 			a := Admin{URL: "http://node", Transport: hostileServer{body: body}}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/node"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/store"
 )
 
@@ -120,7 +121,7 @@ func TestInboxBounds(t *testing.T) {
 }
 
 func TestInboxWaitsInOrder(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		q := smallInbox()
 		mustPut(t, q, q.client("a", 50), q.client("b", 50))
 		for _, late := range []item{q.client("c", 80), q.client("d", 10)} {
@@ -155,7 +156,7 @@ func TestInboxStopsWaiting(t *testing.T) {
 		return q
 	}
 	t.Run("after the timeout", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			q := full(t)
 			begun := time.Now()
 			err := q.put(t.Context(), q.client("x", 1), 2*time.Second, errTimeout)
@@ -168,7 +169,7 @@ func TestInboxStopsWaiting(t *testing.T) {
 		})
 	})
 	t.Run("when the context ends", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			q := full(t)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -178,7 +179,7 @@ func TestInboxStopsWaiting(t *testing.T) {
 		})
 	})
 	t.Run("when an earlier waiter gives up", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			q := smallInbox()
 			mustPut(t, q, q.client("a", 50))
 			go func() { _ = q.put(t.Context(), q.client("large", 60), time.Second, errTimeout) }()
@@ -191,7 +192,7 @@ func TestInboxStopsWaiting(t *testing.T) {
 }
 
 func TestInboxCloseQueue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		q := smallInbox()
 		mustPut(t, q, q.client("a", 100))
 		waiting := make(chan error)

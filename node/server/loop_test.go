@@ -18,6 +18,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/client"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/store"
 )
@@ -155,7 +156,7 @@ func put(name string, size int) node.Write {
 }
 
 func TestLoopWritesShareAStep(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{}
 		entered, leave := f.pauseCommits()
 		l := newTestLoop(t, f)
@@ -195,7 +196,7 @@ func TestLoopWriteSizes(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				f := &fakeNode{}
 				l := newTestLoop(t, f)
 				start(t, l)
@@ -224,7 +225,7 @@ func TestLoopWriteSizes(t *testing.T) {
 }
 
 func TestLoopRefusal(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
 		f := &fakeNode{reject: func(w node.Write) error {
 			if w.Key.Name == "bad" {
@@ -259,7 +260,7 @@ func TestLoopRefusal(t *testing.T) {
 
 // The node rejects an accepted write in its reply, and accepts the next one.
 func TestLoopRefusalInAReply(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		refused := errors.New("refused")
 		l := newTestLoop(t, &fakeNode{rejectLate: func(w node.Write) error {
 			if w.Manifest != nil {
@@ -281,7 +282,7 @@ func TestLoopRefusalInAReply(t *testing.T) {
 }
 
 func TestLoopReplyComesStepsLater(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{hold: 3, every: time.Second}
 		l := newTestLoop(t, f)
 		start(t, l)
@@ -296,7 +297,7 @@ func TestLoopReplyComesStepsLater(t *testing.T) {
 }
 
 func TestLoopUnansweredWritesAreBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{hold: forever}
 		l := newTestLoop(t, f)
 		l.inbox.clients.limit.count = 2
@@ -316,7 +317,7 @@ func TestLoopUnansweredWritesAreBounded(t *testing.T) {
 // A committed write that is waiting for its reply does not count toward the
 // queue's size in bytes.
 func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{hold: forever}
 		l := newTestLoop(t, f)
 		w := put("a", 1000)
@@ -333,7 +334,7 @@ func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 }
 
 func TestLoopWriterGoesAway(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{hold: 2, every: time.Minute}
 		l := newTestLoop(t, f)
 		f.next = time.Minute
@@ -362,7 +363,7 @@ func TestLoopWriterGoesAway(t *testing.T) {
 // still waiting.
 func TestLoopDropsRejectedUploads(t *testing.T) {
 	for _, patience := range []time.Duration{time.Hour, time.Second} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			f := &fakeNode{
 				reject: func(w node.Write) error {
 					if w.Manifest != nil {
@@ -404,7 +405,7 @@ func TestLoopDropsRejectedUploads(t *testing.T) {
 }
 
 func TestLoopCommitFails(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		broken := errors.New("no space left")
 		entered, leave := make(chan struct{}), make(chan struct{})
 		f := &fakeNode{hold: forever}
@@ -451,7 +452,7 @@ func TestLoopCommitFails(t *testing.T) {
 }
 
 func TestLoopEndsWithWritesWaiting(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		l := newTestLoop(t, &fakeNode{hold: forever})
 		l.inbox.clients.limit.count = 1
 		start(t, l)
@@ -476,7 +477,7 @@ func TestLoopEndsWithWritesWaiting(t *testing.T) {
 }
 
 func TestLoopTicks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{every: 10 * time.Millisecond}
 		l := newTestLoop(t, f)
 		start(t, l)
@@ -489,7 +490,7 @@ func TestLoopTicks(t *testing.T) {
 }
 
 func TestLoopSendsAfterItCommitsAndPublishes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{}
 		l := newTestLoop(t, f)
 		committed, sent := 0, 0
@@ -524,7 +525,7 @@ func TestLoopSendsAfterItCommitsAndPublishes(t *testing.T) {
 }
 
 func TestLoopPeersWaitForRoom(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{}
 		entered, leave := f.pauseCommits()
 		l := newTestLoop(t, f)
@@ -576,7 +577,7 @@ func TestLoopRemovesAbandonedWritesFromTheQueue(t *testing.T) {
 
 // The fake keeps every write and never replies, so the call stays too.
 func TestLoopRetainsNoMemoryOfARequest(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		l := newTestLoop(t, &fakeNode{hold: forever})
 		start(t, l)
 		request := make([]byte, 32<<10)
@@ -596,7 +597,7 @@ func TestLoopRetainsNoMemoryOfARequest(t *testing.T) {
 }
 
 func TestLoopSmallWritesPassBulkWrites(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{}
 		l := newTestLoop(t, f)
 		// pair returns two writes that count as size bytes together.

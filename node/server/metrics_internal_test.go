@@ -11,6 +11,7 @@ import (
 
 	"hearsay/gossip"
 	"hearsay/node"
+	"hearsay/node/nodetest/bubble"
 )
 
 func TestVisibilityByRegion(t *testing.T) {
@@ -51,7 +52,7 @@ func TestVisibilityByRegion(t *testing.T) {
 }
 
 func TestSamplerDoesNotWaitForAStuckRead(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		values := make(chan int, 1)
 		reads := 0
 		s := sampler[int]{read: func() *int {

@@ -5,11 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"hearsay/node/nodetest/bubble"
 )
 
 func TestLoosePermissionsAreLogged(t *testing.T) {
@@ -35,7 +36,7 @@ func TestLoosePermissionsAreLogged(t *testing.T) {
 		"CA":          {cfg: Config{Security: Security{CA: path}}, warnings: public},
 		"tokens":      {cfg: Config{TokensFile: path}, warnings: public},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			core, logs := observer.New(zap.WarnLevel)
 			chmod := func(mode fs.FileMode) {
 				if err := os.Chmod(target, mode); err != nil {

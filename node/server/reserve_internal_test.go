@@ -21,6 +21,7 @@ import (
 
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/internal/budget"
 	"hearsay/node/server/internal/budget/budgettest"
 	"hearsay/node/server/monitor"
@@ -74,7 +75,7 @@ func TestConnectionsStayWithinTheirSize(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			defer debug.SetGCPercent(debug.SetGCPercent(-1)) // so that stacks keep the size that the handshake needed
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				b := budget.New(budget.Limits{Bytes: 4 << 30, Conns: 1 << 16}, zap.NewNop()) // its pending set has room for all
 				config := selfSigned(t)
 				s := httpServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-t.Context().Done() }), zap.NewNop())

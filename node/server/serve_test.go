@@ -19,6 +19,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/auth"
 	"hearsay/node/server/internal/budget"
 )
@@ -62,7 +63,7 @@ func withConnection(t *testing.T, replyBytes int, client func(t *testing.T, conn
 // and the client opens connections with connect.
 func withConnections(t *testing.T, replyBytes, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := budget.New(budget.Limits{Conns: limit}, log)
 		s := httpServer(admit(b, auth.Port{}, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if _, err := io.Copy(io.Discard, r.Body); err != nil {
@@ -299,7 +300,7 @@ func TestEachRequestStartsAfresh(t *testing.T) {
 }
 
 func TestSheddingInterruptsARequestOfAnotherServer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := budget.New(budget.Limits{}, zap.NewNop())
 		written := make(chan error, 1)
 		s := &http.Server{Handler: admit(b, auth.Port{}, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -387,7 +388,7 @@ func (c stuckConn) Close() error {
 
 // Accept does not wait for evicted connections to close, unless too many of them are closing.
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		// The pending set has a quarter of the connections, and keeps an eighth of its slots for those that are closing.
 		const conns = 256
 		const closing = conns / 4 / 8
@@ -447,7 +448,7 @@ func TestHeaderIsTrimmed(t *testing.T) {
 
 // Proxies and browsers open connections in advance. A stopping node waits only for those that carry a request.
 func TestShutdownWaitsOnlyForRequests(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		respond := make(chan struct{})
 		s := httpServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-respond }), zap.NewNop())
 		defer s.Close()

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/wan"
 )
 
@@ -139,7 +140,7 @@ func TestBandwidth(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := wan.New(m, constant(0))
 		const travel = 5 * time.Millisecond
 		for _, tt := range []struct {
@@ -242,7 +243,7 @@ func TestFaultsDelay(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				n := wan.New(wan.AWS(), constant(tt.bits))
 				n.SetFaults([]wan.Fault{tt.fault})
 				if got := delay(n, us, eu, 1000); got != tt.want {
@@ -264,7 +265,7 @@ func TestAwait(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				n := wan.New(wan.AWS(), constant(0))
 				n.SetFaults([]wan.Fault{{Cut: true}})
 				ctx, end := context.WithCancelCause(t.Context())
@@ -289,7 +290,7 @@ func TestAwait(t *testing.T) {
 
 // The delay of a fault ends with it. That of the path stays.
 func TestFaultDelayEndsWithFault(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := wan.New(wan.AWS(), constant(0))
 		us, eu := at("us-east"), at("eu-west")
 		n.SetFaults([]wan.Fault{{Rate: 1000}})
@@ -316,7 +317,7 @@ func TestFaultDelayEndsWithFault(t *testing.T) {
 }
 
 func TestOtherFaultOnTheLinkKeepsOnlyItsOwnDelay(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		n := wan.New(wan.AWS(), constant(0))
 		us, eu := at("us-east"), at("eu-west")
 		lasting := wan.Fault{ID: "lasting", Delay: 3 * time.Second}

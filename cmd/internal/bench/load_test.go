@@ -11,10 +11,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/nodetest/bubble"
 )
 
 // A fakeNode returns the status of its response, and how long that takes in virtual time.
@@ -50,7 +50,7 @@ func thousandGets() Config {
 
 // The node stalls for the first 5 s. A generator that waits for each response would see only one slow request.
 func TestNoCoordinatedOmission(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		wakes := time.Now().Add(5 * time.Second)
 		node := fakeNode(func(*http.Request) (int, time.Duration) { return http.StatusOK, time.Until(wakes) })
 		var seconds []Second
@@ -72,7 +72,7 @@ func TestNoCoordinatedOmission(t *testing.T) {
 }
 
 func TestRequestsFollowTheConfig(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
 		seen := map[string]int{} // the number of requests by node, by path and by kind
 		node := fakeNode(func(r *http.Request) (int, time.Duration) {
@@ -113,7 +113,7 @@ func TestRequestsFollowTheConfig(t *testing.T) {
 }
 
 func TestPendingRequestsAreBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		c := thousandGets()
 		c.MaxPending = 30
 		got := run(t.Context(), c, fakeNode(hangs), nil).Gets.Reasons
@@ -134,7 +134,7 @@ func TestReasonsAreBounded(t *testing.T) {
 }
 
 func TestInterruptionDoesNotWaitForResponses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if r := run(ctx, thousandGets(), fakeNode(hangs), nil); r.Took != time.Second || r.Gets.Errors != 0 {

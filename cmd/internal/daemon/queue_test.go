@@ -11,6 +11,8 @@ import (
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
+
+	"hearsay/node/nodetest/bubble"
 )
 
 func newTestLog(to io.Writer) (*zap.Logger, *Queue) {
@@ -18,7 +20,7 @@ func newTestLog(to io.Writer) (*zap.Logger, *Queue) {
 }
 
 func TestUnreadLogDropsLinesAndSaysSo(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, w := io.Pipe()
 		log, queue := newTestLog(w)
 		log.Info("first")

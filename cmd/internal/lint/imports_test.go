@@ -176,6 +176,7 @@ var mayImport = map[string]importRule{
 
 	"node/server/internal/budget/budgettest": {internal: []string{"node/server/internal/budget"}, external: []string{zap}},
 
+	"node/nodetest/bubble": {},
 	"node/nodetest": {
 		internal: []string{
 			"store", "node", "node/client", "node/fault", "node/kv", "node/kv/profile",

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/chaos"
 	"hearsay/sim"
 )
@@ -90,7 +90,7 @@ func TestAudit(t *testing.T) {
 				continue
 			}
 			t.Run(tt.name+" "+route, func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
+				bubble.Test(t, func(t *testing.T) {
 					r, node := auditedRun(t, viaConsole)
 					stop := r.audit.start(t.Context())
 					sendErr := r.send(t.Context(), isolation(time.Hour))

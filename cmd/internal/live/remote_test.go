@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )
@@ -40,7 +40,7 @@ func TestClientEmulatesTheLinkToADistantNode(t *testing.T) {
 		"a lost response": {faults: oneWay(fault.NetCut{}, 0, 1), served: 60 * ms, latency: sim.Timeout, outcome: consistency.Info},
 		"a failover":      {faults: oneWay(fault.NetCut{}, 1, 0), failover: true, served: 60 * ms, latency: 100 * ms, outcome: consistency.OK},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			node := &agreeableNode{asked: time.Now()}
 			network := &sim.Network{Paths: [][]sim.Path{{{}, {Least: 40 * ms}}, {{Least: 60 * ms}, {}}}}
 			r := &run{

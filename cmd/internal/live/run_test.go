@@ -9,11 +9,11 @@ import (
 	"net/http/httptest"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/node/client"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/store"
@@ -113,7 +113,7 @@ func (n batchingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // Reading a replica makes the regions exchange their batches, which would shorten the propagation of the last writes.
 func TestReplicasAreReadOnlyAfterTheLastBatch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()
 		c := &Cluster{Nodes: []Node{
 			{Admin: "http://writer", Transport: batchingNode{t: t, batchAt: start}},

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/security/bounded"
 )
 
@@ -30,7 +30,7 @@ func TestStateLimits(t *testing.T) {
 
 func TestDatabaseTimeLimit(t *testing.T) {
 	path := database(t, createEntries)
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		for delay, want := range map[time.Duration]error{time.Minute - 1: nil, time.Minute + 1: bounded.ErrTooSlow} {
 			err := queryDatabase(path, func(ctx context.Context, conn *sql.Conn) error {
 				<-time.After(delay)

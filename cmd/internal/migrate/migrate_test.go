@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/node/client"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/security/bounded"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
@@ -480,7 +480,7 @@ func TestRetries(t *testing.T) {
 			want:   "not written",
 		},
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			a := accountOf(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Retry-After", tt.retryAfter)
 				http.Error(w, tt.body, tt.status)

@@ -8,8 +8,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"hearsay/node/nodetest/bubble"
 )
 
 func wantError(t *testing.T, err error, text string) {
@@ -65,7 +66,7 @@ func TestNamedPipe(t *testing.T) {
 }
 
 func TestTimeLimits(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		r, w := io.Pipe()
 		go func() {
 			for range 3 {

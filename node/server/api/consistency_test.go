@@ -4,12 +4,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 )
@@ -66,7 +66,7 @@ func TestSetAckLevelTakesTheWeakest(t *testing.T) {
 }
 
 func TestAwaitViewSetsConsistency(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := apitest.New(t)
 		read := func(onStale string) viewResult { return awaitView(t.Context(), b, "Hearsay-On-Stale", onStale) }
 		b.Advance(2 * time.Second) // the lease expires

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/store"
@@ -48,7 +48,7 @@ func newSessionBackend(t *testing.T, writes uint64) *sessionBackend {
 }
 
 func TestAwaitViewWaitsForTheBookmark(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newSessionBackend(t, 1)
 		b.Advance(time.Second)
 		bookmark := bookmarkOf(b, 2, 1400*time.Millisecond) // above the resolved timestamp
@@ -126,7 +126,7 @@ func TestBookmarkIsRefused(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				backend := newSessionBackend(t, 1)
 				backend.Advance(time.Second)
 				header := append([]string{"Hearsay-Bookmark", tt.bookmark(backend)}, tt.header...)

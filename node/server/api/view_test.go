@@ -13,6 +13,7 @@ import (
 	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 )
@@ -90,7 +91,7 @@ func TestAwaitViewSetsStaleness(t *testing.T) {
 }
 
 func TestAwaitViewWaitsForAFreshView(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newStale(t, time.Minute)
 		results := make(chan viewResult)
 		go func() { results <- awaitView(t.Context(), b, "Hearsay-Max-Staleness", "3", "Hearsay-Wait", "30") }()
@@ -118,7 +119,7 @@ func (b racingBackend) View() *kv.View {
 }
 
 func TestAwaitViewMissesNoFreshView(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		got := awaitView(t.Context(), racingBackend{newStale(t, time.Minute)}, "Hearsay-Max-Staleness", "1")
 		if got.err != nil || got.took != 0 {
 			t.Errorf("AwaitView = %v after %v, want the second view at once", got.err, got.took)
@@ -145,7 +146,7 @@ func TestAwaitViewTimesOut(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				got := awaitView(t.Context(), newStale(t, time.Minute), tt.header...)
 				if reason := refusalReason(t, got.err, 503); reason != tt.want {
 					t.Errorf("the reason is %q, want %q", reason, tt.want)
@@ -162,7 +163,7 @@ func TestAwaitViewTimesOut(t *testing.T) {
 }
 
 func TestAwaitViewSetsStalenessAtTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newStale(t, time.Minute)
 		results := make(chan viewResult)
 		go func() { results <- awaitView(t.Context(), b, "Hearsay-Max-Staleness", "1") }()
@@ -194,7 +195,7 @@ func TestAwaitViewRejectsUnknownStaleness(t *testing.T) {
 }
 
 func TestAwaitViewEndsWithItsRequestAndItsNode(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		b := newStale(t, time.Minute)
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error)

@@ -15,6 +15,7 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/chaos"
 	"hearsay/node/wan"
 )
@@ -47,7 +48,7 @@ func kill(id string, d time.Duration) fault.Fault {
 }
 
 func TestFaultsEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var r recorder
 		c := newController(&r)
 		start := time.Now()
@@ -79,7 +80,7 @@ func TestFaultsEnd(t *testing.T) {
 }
 
 func TestFaultsAreBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		var r recorder
 		c := newController(&r)
 		for i := range chaos.MaxFaults {
@@ -97,7 +98,7 @@ func TestFaultsAreBounded(t *testing.T) {
 	})
 }
 
-func TestControllerOverHTTP(t *testing.T) { synctest.Test(t, testControllerOverHTTP) }
+func TestControllerOverHTTP(t *testing.T) { bubble.Test(t, testControllerOverHTTP) }
 
 func testControllerOverHTTP(t *testing.T) {
 	var r recorder

@@ -13,6 +13,7 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/bubble"
 )
 
 // A faultPort is an admin port that needs no network, so that tests can use virtual time.
@@ -55,7 +56,7 @@ type testFleet struct {
 }
 
 func withFleet(t *testing.T, test func(*testing.T, *testFleet)) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		f := &testFleet{t: t, console: newFaultPort(), a: newFaultPort(), b: newFaultPort()}
 		f.connect()
 		go f.Watch(t.Context())

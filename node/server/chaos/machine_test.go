@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -14,6 +13,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/chaos"
 	"hearsay/node/wan"
 )
@@ -53,7 +53,7 @@ func TestClock(t *testing.T) {
 		{"more drift than the maximum", []fault.Fault{slow, slow, slow}, -time.Second, -time.Second},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				m := newMachine()
 				m.Apply(tt.faults)
 				<-time.After(10 * time.Second)
@@ -113,7 +113,7 @@ func TestDisk(t *testing.T) {
 		{"failing, but no log", "1.sst", fault.DiskFsyncFail{}, 0, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				m := newMachine()
 				f, err := m.FS().Create(filepath.Join(t.TempDir(), tt.file), vfs.WriteCategoryUnspecified)
 				if err != nil {
@@ -155,7 +155,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 func TestPower(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		p := chaos.NewPower()
 		life, err := p.Await(t.Context())
 		if err != nil || life.Err() != nil {

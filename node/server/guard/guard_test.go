@@ -9,7 +9,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"testing/synctest"
+
+	"hearsay/node/nodetest/bubble"
 )
 
 var accept = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
@@ -138,7 +139,7 @@ func TestServerBoundsHeaders(t *testing.T) {
 		ofSize(maxHeader + slack + 1): 431,
 		"OPTIONS * HTTP/1.1\r\nHost: evil.example\r\n\r\n": 403,
 	} {
-		synctest.Test(t, func(t *testing.T) {
+		bubble.Test(t, func(t *testing.T) {
 			client, server := net.Pipe()
 			_ = Policy{}.Server(accept).Serve(&oneConn{conn: server})
 			go fmt.Fprint(client, request)

@@ -14,6 +14,8 @@ import (
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
+
+	"hearsay/node/nodetest/bubble"
 )
 
 const mib = 1 << 20
@@ -27,7 +29,7 @@ type world struct {
 
 func inWorld(t *testing.T, test func(t *testing.T, w world)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		core, log := observer.New(zap.WarnLevel)
 		test(t, world{Budget: New(Limits{Bytes: 640 * mib, Conns: maxConns}, zap.New(core)), t: t, log: log})
 	})

@@ -5,11 +5,11 @@ import (
 	"io"
 	"os"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/gossip"
 	"hearsay/gossip/clonecheck"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/server/internal/transport"
 	"hearsay/node/wan"
 	"hearsay/store"
@@ -28,10 +28,10 @@ func chunk(size int64) *gossip.Chunk {
 // withAndWithoutTLS runs test in two bubbles, and passes it the change that secures a node, if any.
 func withAndWithoutTLS(t *testing.T, test func(t *testing.T, change func(*transport.Config))) {
 	t.Run("plain", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) { test(t, noChange) })
+		bubble.Test(t, func(t *testing.T) { test(t, noChange) })
 	})
 	t.Run("TLS", func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) { test(t, secured(newCA(t).identity(t))) })
+		bubble.Test(t, func(t *testing.T) { test(t, secured(newCA(t).identity(t))) })
 	})
 }
 
@@ -56,7 +56,7 @@ func TestSlowMessageArrivesOverTheEmulatedNetwork(t *testing.T) {
 		{name: "longer than DialTimeout", message: chunk(256 << 10), size: 256 << 10},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				const rate = 256 * kbit
 				network := twoRegions(t, 0)
 				a, b := (&link{rate: unlimited}).pair(t, func(cfg *transport.Config) { cfg.WAN = network })
@@ -118,7 +118,7 @@ func TestNewNodeConnectsThroughALongQueue(t *testing.T) {
 
 // All of memberlist's probes fail here: those over UDP are lost, and those over TCP are late.
 func TestPeerThatDeliversStaysAMember(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		log, logs := observed()
 		a, b := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, logTo(log))
 		for start := time.Now(); time.Since(start) < 2*time.Minute; {
@@ -137,7 +137,7 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 
 // The first heartbeat of a stream arrives a round trip later than the interval between heartbeats suggests.
 func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		a, _ := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, noChange)
 		const threeHeartbeats = 15 * time.Second
 		for start := time.Now(); time.Since(start) < threeHeartbeats; {
@@ -175,7 +175,7 @@ func TestSlowUnidentifiedPeerIsDisconnected(t *testing.T) {
 		{name: "slow TLS", tls: true, opening: tlsRecord + filler, closedAt: handshake},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				l := &link{rate: unlimited}
 				change := noChange
 				if tt.tls {

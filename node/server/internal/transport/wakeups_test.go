@@ -2,11 +2,11 @@ package transport
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hearsay/gossip"
 	"hearsay/gossip/lease"
+	"hearsay/node/nodetest/bubble"
 	"hearsay/node/wan"
 	"hearsay/store"
 )
@@ -47,7 +47,7 @@ func TestOnlyRoutineMessagesWaitForARoundTime(t *testing.T) {
 		{"urgent message before the arrival", []bool{true}, delay / 2, delay},
 		{"urgent message after the arrival", []bool{true}, 2 * delay, 2 * delay},
 	} {
-		synctest.Test(t, func(t *testing.T) { // virtual time starts at a round time
+		bubble.Test(t, func(t *testing.T) { // virtual time starts at a round time
 			network := wan.New(wan.Matrix{}, func(string, uint64, uint64) uint64 { return 0 })
 			s := &stream{ctx: t.Context(), path: &path{net: network}, wake: make(chan struct{}, 1)}
 			start := time.Now()
