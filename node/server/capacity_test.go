@@ -7,12 +7,12 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"hearsay/node/nodetest/race"
 	"hearsay/node/server"
 )
 
@@ -69,11 +69,6 @@ func (c *keptClient) close() {
 
 const maxConnectionsWithRace = 400
 
-func hasRaceDetector() bool {
-	info, ok := debug.ReadBuildInfo()
-	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
-}
-
 // putAtOnce makes all clients put concurrently. Each calls inCall once, even if its request fails.
 func putAtOnce(t *testing.T, clients []*keptClient, inCall func()) {
 	var all sync.WaitGroup
@@ -115,7 +110,7 @@ func TestNodeServesTheDocumentedLoad(t *testing.T) {
 		{memory: 256 << 20, cache: 64 << 20, connections: 400, newAtOnce: 200, calls: 80},
 	} {
 		t.Run(fmt.Sprint(tt.memory>>20, " MiB"), func(t *testing.T) {
-			if tt.connections > maxConnectionsWithRace && hasRaceDetector() {
+			if tt.connections > maxConnectionsWithRace && race.Enabled() {
 				t.Skip("the race detector makes this many handshakes outlast the wait of a request")
 			}
 			n := newGuardedNode(t, func(cfg *server.Config) {

@@ -174,9 +174,14 @@ var mayImport = map[string]importRule{
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
-	"node/server/internal/budget/budgettest": {internal: []string{"node/server/internal/budget"}, external: []string{zap}},
+	"node/nodetest/race":   {},
+	"node/nodetest/bubble": {internal: []string{"node/nodetest/race"}},
 
-	"node/nodetest/bubble": {},
+	"node/server/internal/budget/budgettest": {
+		internal: []string{"node/nodetest/race", "node/server/internal/budget"},
+		external: []string{zap},
+	},
+
 	"node/nodetest": {
 		internal: []string{
 			"store", "node", "node/client", "node/fault", "node/kv", "node/kv/profile",

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"hearsay/node/nodetest/race"
 	"hearsay/node/server/internal/budget"
 )
 
@@ -21,7 +22,10 @@ func Growth() func() int64 {
 	return func() int64 {
 		var now runtime.MemStats
 		runtime.ReadMemStats(&now) // first, because a collection shrinks stacks
-		stacks := int64(now.StackInuse-start.StackInuse) / stackInflation
+		stacks := int64(now.StackInuse - start.StackInuse)
+		if race.Enabled() {
+			stacks /= 2 // the race detector needs larger frames than a release
+		}
 		heap := int64(collect().HeapAlloc - start.HeapAlloc)
 		return heap + stacks
 	}

@@ -1,5 +1,0 @@
-//go:build !race
-
-package budgettest
-
-const stackInflation = 1
