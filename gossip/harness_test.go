@@ -47,7 +47,16 @@ func fixedRand(_ string, a, b uint64) uint64 { return ((a ^ b) * 0x9e3779b97f4a7
 // first letter of a name is its region.
 func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	t.Helper()
-	n := newUnclustered(t, cfg, names...)
+	n := newUnclustered(t, cfg)
+	n.form(names...)
+	return n
+}
+
+// form adds the sites of newNet to an empty net. Sites measure their round trips as soon as they meet, so a test whose links
+// have delays from the start sets them first.
+func (n *net) form(names ...string) {
+	n.t.Helper()
+	n.meet(names...)
 	var members []membership.Member
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		id := store.NodeID(name)
@@ -56,7 +65,6 @@ func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	for _, s := range n.sites {
 		s.Membership().Bootstrap(members...)
 	}
-	return n
 }
 
 // newCluster returns sites with the default settings that have formed a cluster in the way that real nodes do.
@@ -110,6 +118,13 @@ func newUnclustered(t testing.TB, cfg gossip.Config, names ...string) *net {
 	t.Helper()
 	n := &net{t: t, cfg: cfg, now: clock.Reading{Wall: startWall}}
 	n.network.Delays = n.delays
+	n.meet(names...)
+	return n
+}
+
+// meet adds sites to an empty net, and connects them.
+func (n *net) meet(names ...string) {
+	n.t.Helper()
 	for _, name := range names {
 		n.add(name)
 	}
@@ -117,7 +132,6 @@ func newUnclustered(t testing.TB, cfg gossip.Config, names ...string) *net {
 		n.connect(s)
 	}
 	n.settle()
-	return n
 }
 
 // add adds a site without peers.

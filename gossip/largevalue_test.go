@@ -82,14 +82,14 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 	const chunks = 40
 	cfg := gossip.DefaultConfig()
 	cfg.FetchPatience = time.Second
-	n := newNet(t, cfg, "a1", "b1", "b2")
+	n := newNet(t, cfg)
 	crossed := map[store.NodeID]int{}
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		_, fetching := m.(*gossip.Fetching)
 		return fetching
 	}
 	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
-		if !gossip.IsBulk(m) || from != "a1" {
+		if from != "a1" {
 			return 0
 		}
 		if c, chunk := m.(*gossip.Chunk); chunk && !c.IsProbe() {
@@ -97,6 +97,7 @@ func TestFetchSwitchesToLocalPeer(t *testing.T) {
 		}
 		return 200 * time.Millisecond
 	}
+	n.form("a1", "b1", "b2")
 	value := n.writeLarge(n.sites[0], "large", chunks)
 	n.run(2500 * time.Millisecond)
 	for _, s := range n.sites[1:] {

@@ -175,6 +175,22 @@ func TestNoPromiseBeforeCloneCheck(t *testing.T) {
 	}
 }
 
+// A fenced member restarts, and misses the first full statuses of the only other member. It must ask again, because it votes
+// only after such a status, and its removal needs its vote.
+func TestFencedMemberRepeatsItsCloneCheck(t *testing.T) {
+	n := newCluster(t, "a1", "a2")
+	a, other := n.sites[0], n.sites[1]
+	n.lose = func(_, to store.NodeID, m gossip.Message) bool {
+		status, ok := m.(*gossip.Status)
+		return ok && status.Full && to == a.peer.ID
+	}
+	n.restart(a)
+	a.SetFenced(true)
+	n.run(4 * time.Second) // a regular status brings the wall clock, so nothing else calls for a full one
+	n.lose = nil
+	n.until("the fenced member is removed", func() bool { return len(other.Membership().Epoch().Members) == 1 })
+}
+
 // The only grantor of a region is removed and then restarts, perhaps on an old disk. No member
 // remembers its closed timestamp, so it must not give itself the region's lease.
 func TestRemovedNodeHoldsNoLease(t *testing.T) {

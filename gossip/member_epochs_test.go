@@ -28,8 +28,9 @@ func TestEpochIsRepeatedWithBackoff(t *testing.T) {
 		{name: "to a non-member", peer: "c1", status: regular, want: []int64{650, 1950, 3950, 5950}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1")
-			n.lose = loseAll
+			n := newNet(t, gossip.DefaultConfig())
+			n.lose = loseAll // so that no round trip is measured
+			n.form("a1", "a2", "b1")
 			n.join("c1")
 			n.settle()
 			var got []int64

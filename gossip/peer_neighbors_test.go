@@ -247,6 +247,22 @@ func TestRoundTripIsMeasuredWhenPeersMeet(t *testing.T) {
 	}
 }
 
+// A new connection often loses its first statuses. A node that took the wait for an answer for the distance would move its
+// region's tiebreaker to a region that is further away.
+func TestLostStatusesDoNotLengthenTheDistance(t *testing.T) {
+	const oneWay = 30 * time.Millisecond
+	n := newCluster(t, "b1")
+	n.delay = wanDelay(oneWay)
+	a := n.join("a1")
+	n.lose = isolate("a1")
+	n.run(500 * time.Millisecond)
+	n.lose = nil
+	n.run(2 * time.Second)
+	if got := a.Layout().Latency; got != oneWay {
+		t.Errorf("a1 believes that region b is %v away, want %v", got, oneWay)
+	}
+}
+
 // relayOfSent returns the receiver of the first log batch.
 func relayOfSent(n *net) store.NodeID {
 	for _, m := range n.sent {

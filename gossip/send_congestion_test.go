@@ -81,9 +81,10 @@ func TestBacklogCrossesOnce(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1", "b2", "b3")
-			a := n.sites[0]
+			n := newNet(t, gossip.DefaultConfig())
 			n.shape(thin)
+			n.form("a1", "a2", "b1", "b2", "b3")
+			a := n.sites[0]
 			n.run(time.Second)
 			create(n, a)
 			n.run(5 * time.Second)
@@ -112,9 +113,10 @@ func TestBacklogCrossesOnce(t *testing.T) {
 }
 
 func TestOnlyLostBatchesAreSentAgain(t *testing.T) {
-	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
-	a := n.sites[0]
+	n := newNet(t, gossip.DefaultConfig())
 	n.shape(thin)
+	n.form("a1", "b1")
+	a := n.sites[0]
 	var batches, lost int
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		if !isLogBatch(m) {
@@ -141,14 +143,15 @@ func TestOnlyLostBatchesAreSentAgain(t *testing.T) {
 
 // A link that delivers, but too slowly, must not hold writes back while another path is free.
 func TestBacklogTakesADetour(t *testing.T) {
-	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
-	a := n.sites[0]
+	n := newNet(t, gossip.DefaultConfig())
 	n.shape(func(from, to string) int {
 		if from == "a" && to == "b" {
 			return 16_000
 		}
 		return 10_000_000
 	})
+	n.form("a1", "b1", "c1")
+	a := n.sites[0]
 	n.run(time.Second)
 	n.burst(a, 500, 4000) // 125 s on the direct link
 	n.run(15 * time.Second)
@@ -205,8 +208,9 @@ func TestCancelEmptiesTheBacklog(t *testing.T) {
 }
 
 func TestIdleNodesSendNoMarks(t *testing.T) {
-	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1", "b2")
+	n := newNet(t, gossip.DefaultConfig())
 	n.shape(thin)
+	n.form("a1", "a2", "b1", "b2")
 	n.burst(n.sites[0], 100, 4000)
 	n.run(15 * time.Second)
 	n.sent = nil
@@ -224,9 +228,10 @@ func TestIdleNodesSendNoMarks(t *testing.T) {
 func TestOverwrittenValuesCrossOnce(t *testing.T) {
 	const keys, size, writes = 10, 10_000, 500
 	for _, lost := range []int{0, 3} { // the number of the batch that is lost, or 0 for none
-		n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2")
-		a := n.sites[0]
+		n := newNet(t, gossip.DefaultConfig())
 		n.shape(thin)
+		n.form("a1", "b1", "b2")
+		a := n.sites[0]
 		batches := 0
 		n.lose = func(from, _ store.NodeID, m gossip.Message) bool {
 			if from != "a1" || !isLogBatch(m) {
@@ -270,9 +275,10 @@ func TestStubIsNeverStored(t *testing.T) {
 
 // Small writes keep overtaking although each of them leaves another gap at the relay.
 func TestSmallWritesOvertakeUnderLastingOverload(t *testing.T) {
-	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
-	a, b := n.sites[0], n.sites[1]
+	n := newNet(t, gossip.DefaultConfig())
 	n.shape(thin)
+	n.form("a1", "b1")
+	a, b := n.sites[0], n.sites[1]
 	var small *store.Entry
 	for i := range 2 * gossip.MaxSpans {
 		n.write(a, fmt.Sprint("large", i), 8000)
@@ -289,10 +295,14 @@ func TestSmallWritesOvertakeUnderLastingOverload(t *testing.T) {
 
 func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
 	const chunks = 160
-	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "b3", "b4")
-	a := n.sites[0]
-	relayOf(n, a).SetReadOnly(true)
+	n := newNet(t, gossip.DefaultConfig())
 	n.shape(thin)
+	n.form("a1", "b1", "b2", "b3", "b4")
+	n.run(time.Second)
+	a := n.sites[0]
+	relay := relayOf(n, a)
+	n.run(time.Second)
+	relay.SetReadOnly(true)
 	n.writeLarge(a, "large", chunks)
 	n.run(55 * time.Second)
 	if got := n.crossed() / store.ChunkBytes; got < chunks || got > chunks*115/100 {

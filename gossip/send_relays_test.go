@@ -117,13 +117,16 @@ func otherThan(n *net, relay *site) *site {
 
 func TestSilentRelayIsHedged(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	n := newNet(t, cfg, "a1", "b1", "b2", "b3")
+	n := newNet(t, cfg)
 	const oneWay = 50 * time.Millisecond
 	n.delay = wanDelay(oneWay)
+	n.form("a1", "b1", "b2", "b3")
+	n.run(time.Second) // pings measure the round trip
 	a := n.sites[0]
 	n.sent = nil
 	n.write(a, "k", 10)
-	n.run(time.Second) // the answer measures the round trip
+	n.settle()
+	n.run(time.Second)
 	silent := n.site(batchesFrom(n, "a1")[0])
 	n.lose = isolate(silent.peer.ID)
 	n.sent = nil
@@ -187,13 +190,17 @@ func TestSlowRelayDoesNotTimeOut(t *testing.T) {
 }
 
 func TestNoHedgeForReceivedRows(t *testing.T) {
-	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2")
+	n := newNet(t, gossip.DefaultConfig())
+	n.delay = wanDelay(400 * time.Millisecond) // the relay's timeout leaves time for a round of statuses
+	n.form("a1", "b1", "b2")
+	n.run(2 * time.Second)
 	a := n.sites[0]
 	relay := relayOf(n, a).peer.ID
+	n.run(time.Second)
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return from == relay && to == "a1" }
 	n.write(a, "k", 10)
 	n.settle()
-	n.run(time.Second) // the other node's status names the write
+	n.run(2 * time.Second) // the other node's status names the write
 	n.checkEvents(a, "relay_timed_out", 1)
 	n.checkEvents(a, "wan_hedge_sent", 0)
 }
@@ -265,7 +272,10 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	cfg.MaxBatchBytes = 2000
 	cfg.MaxWindow = 10_000 // so that catching up takes a while
 
-	n := newClusterWith(t, cfg, "a1", "a2", "a3", "b1", "b2", "b3", "b4") // no region needs a tiebreaker
+	n := newNet(t, cfg)
+	n.delay = wanDelay(150 * time.Millisecond)
+	n.form("a1", "a2", "a3", "b1", "b2", "b3", "b4") // no region needs a tiebreaker
+	n.run(2 * time.Second)
 	n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return regionOf(from) != regionOf(to) }
 	const rows = 100
 	for i := range rows {
@@ -277,7 +287,6 @@ func TestHealedRegionPullsOnce(t *testing.T) {
 	n.run(time.Second)
 	n.lose = nil
 	n.sent = nil
-	n.delay = wanDelay(150 * time.Millisecond)
 	n.run(10 * time.Second)
 
 	var crossed, forwarded int
@@ -451,9 +460,10 @@ func TestPullFromPeerThatIsBehindDoesNotTimeOut(t *testing.T) {
 
 func TestEngineWakesWhenRelayTimesOut(t *testing.T) {
 	cfg := gossip.DefaultConfig()
-	n := newNet(t, cfg, "a1", "b1", "b2")
+	n := newNet(t, cfg)
 	const oneWay = 10 * time.Millisecond
 	n.delay = wanDelay(oneWay)
+	n.form("a1", "b1", "b2")
 	a := n.sites[0]
 	relayOf(n, a)
 	n.run(2 * oneWay) // the answer measures the round trip

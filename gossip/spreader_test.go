@@ -139,15 +139,14 @@ func TestBroadcastIgnoresOutdatedFacts(t *testing.T) {
 }
 
 func TestLayout(t *testing.T) {
-	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "c1")
+	n := newNet(t, gossip.DefaultConfig())
 	n.delay = func(from, to store.NodeID, _ gossip.Message) time.Duration {
 		if from == "c1" || to == "c1" {
 			return 100 * time.Millisecond
 		}
 		return 10 * time.Millisecond
 	}
-	n.run(time.Second)
-	n.write(n.sites[0], "k", 10)
+	n.form("a1", "b1", "b2", "c1")
 	n.run(time.Second)
 	if got, want := n.sites[0].Layout(), (gossip.Layout{Regions: 3, RegionSize: 2, Latency: 100 * time.Millisecond}); got != want {
 		t.Errorf("Layout() = %+v, want %+v", got, want)
