@@ -143,6 +143,31 @@ func TestStatusReachesAllRegions(t *testing.T) {
 	}
 }
 
+// A node tells every peer that it meets that it needs a snapshot, but afterwards sends statuses only to its neighbors. The
+// other peers must still find out that it wants their writes.
+func TestPushesResumeAfterASnapshot(t *testing.T) {
+	var cities []string
+	for r := 'a'; r <= 'r'; r++ {
+		cities = append(cities, string(r)+"1")
+	}
+	for name, names := range map[string][]string{"among 18 regions": cities, "in a region of 9 nodes": region(9)} {
+		t.Run(name, func(t *testing.T) {
+			n := newNet(t, gossip.DefaultConfig(), names...)
+			n.run(time.Second)
+			joined := n.sites[0]
+			for _, s := range n.sites[1:] {
+				n.deliver(joined.peer.ID, s.peer.ID, &gossip.Status{Facts: gossip.Facts{NeedsSnapshot: true}})
+			}
+			n.run(2 * time.Second)
+			for _, s := range n.sites[1:] {
+				n.write(s, "k", 10)
+				n.settle() // no time passes, so only a push can deliver the write
+				n.checkCovered(joined, s.origin, 1)
+			}
+		})
+	}
+}
+
 func TestOneNeighborInEachOtherRegion(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "b1", "b2", "b3", "c1", "c2", "c3")
 	to := n.neighbors()
