@@ -61,7 +61,7 @@ func (f *foreignPeers) Add(info Peer) {
 	f.membership.AnnounceEpoch(info.ID)
 }
 
-// Remove records that the node id has disconnected.
+// Remove records that the node id has disconnected, or is no longer foreign.
 func (f *foreignPeers) Remove(id store.NodeID) {
 	if i, found := f.find(id); found {
 		f.peers = slices.Delete(slices.Clone(f.peers), i, i+1)

@@ -110,3 +110,74 @@ func TestForeignNodesAreBounded(t *testing.T) {
 		t.Errorf("Foreign of a = %v, want b0", got)
 	}
 }
+
+// recoverWithout destroys the sites in lost, and has the first site recover the cluster.
+func (n *net) recoverWithout(lost ...store.NodeID) {
+	n.sites = slices.DeleteFunc(n.sites, func(s *site) bool { return slices.Contains(lost, s.peer.ID) })
+	for _, s := range n.sites {
+		for _, id := range lost {
+			s.PeerDown(n.now, id)
+		}
+	}
+	n.sites[0].Membership().Recover(n.now.Mono, lost)
+}
+
+// connectAs connects other to s, and states that other belongs to the given cluster.
+func (n *net) connectAs(s, other *site, cluster uint64) {
+	n.t.Helper()
+	if err := s.VerifyDisk(other.peer.ID, clonecheck.History{Cluster: cluster}); err != nil {
+		n.t.Fatal(err)
+	}
+	n.connectBoth(s, other)
+}
+
+// A replacement hears of a recovery before one of the survivors does, to which it therefore seems foreign at first.
+func TestSurvivorAcceptsReplacementThatWasAheadOfIt(t *testing.T) {
+	n := newCluster(t, "a1", "a2", "b1", "b2")
+	first, late := n.sites[0], n.sites[1]
+	old := first.Membership().Epoch().Cluster
+	lost := []store.NodeID{"b1", "b2"}
+	isLost := func(from, to store.NodeID, _ gossip.Message) bool {
+		return slices.Contains(lost, from) || slices.Contains(lost, to)
+	}
+	n.lose = func(from, to store.NodeID, m gossip.Message) bool {
+		return isLost(from, to, m) || (to == late.peer.ID && isDecided(m))
+	}
+	n.recoverWithout(lost...)
+	n.until("a1 has recovered the cluster", func() bool { return first.Membership().Epoch().Cluster != old })
+
+	replacement := n.add("b3")
+	n.connectBoth(first, replacement)
+	n.connectAs(late, replacement, first.Membership().Epoch().Cluster)
+	if got := late.Foreign(); len(got) != 1 {
+		t.Fatalf("before a2 knows of the recovery, its foreign nodes are %v, want b3", got)
+	}
+
+	n.lose = isLost
+	n.awaitAdmission()
+	if got := late.Foreign(); len(got) > 0 {
+		t.Errorf("after the recovery, the foreign nodes of a2 are %v, want none", got)
+	}
+	n.write(late, "k", 10)
+	n.settle() // no time passes, so only a push can deliver the write
+	n.checkCoveredByAll(late.origin, 1)
+}
+
+// A node of another cluster loses its disk, and reconnects before its old connection has timed out.
+func TestForeignNodeThatReturnsEmptyIsNoLongerReminded(t *testing.T) {
+	n := newCluster(t, "a1")
+	a, b := n.sites[0], n.add("b1")
+	const otherCluster, noCluster = 7, 0
+	n.connectAs(a, b, otherCluster)
+	n.connectAs(a, b, noCluster)
+	n.awaitAdmission()
+	if got := a.Foreign(); len(got) > 0 {
+		t.Errorf("the foreign nodes of a1 are %v, want none", got)
+	}
+	n.run(5 * time.Second)
+	n.sent = nil
+	n.run(10 * time.Second)
+	if slices.ContainsFunc(n.sent, func(m sent) bool { return isDecided(m.Message) }) {
+		t.Error("a1 still sends its epoch to b1, long after b1 has joined")
+	}
+}
