@@ -7,6 +7,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/membership"
+	"hearsay/node/fault"
 	"hearsay/sim"
 )
 
@@ -47,5 +48,23 @@ func TestAcceptedEpochKeepsItsMajority(t *testing.T) {
 		if got := w.injector.survival.losesMajority(&accepted, []int{0}); got != want {
 			t.Errorf("%d members lose their majority with one disk: %v, want %v", i+1, got, want)
 		}
+	}
+}
+
+// A recovery starts from a member that has kept its disk.
+func TestMajorityIsLostOnlyIfAMemberRemains(t *testing.T) {
+	w := healthyWorld(1)
+	advance(w, 3*time.Second)
+	f := &sim.Fault{Spec: fault.ClusterLoseMajority{}}
+	for i := range len(w.fleet.machines) - 1 {
+		f.On = append(f.On, i)
+	}
+	if !w.injector.survival.survives(f) {
+		t.Error("the fault is skipped although a member remains")
+	}
+	last := w.fleet.machines[len(f.On)]
+	w.injector.processes.wipe(last, f)
+	if w.injector.survival.survives(f) {
+		t.Error("the fault begins although the only other machine is not a member")
 	}
 }
