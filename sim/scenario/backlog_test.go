@@ -82,7 +82,7 @@ func TestBacklogThatNeverDrains(t *testing.T) {
 	c := backlogCase{keys: 10, bytes: 20_000, fault: cutUntilTheEnd, settle: "100ms"}
 	r := run(t, c.text("{expect: drain_ratio, le: 100}", "{expect: wan_bytes_ratio, le: 100}", "{expect: propagation, le: 1h}"))
 	for _, v := range r.Verdicts {
-		if !v.Fails() || !strings.Contains(v.Message, "never arrived") {
+		if !v.Fails() || !strings.Contains(v.Message, "had not arrived") {
 			t.Errorf("%s: %s; want a failure that says why", v.Assertion.Text, v.Message)
 		}
 	}
