@@ -64,51 +64,68 @@ func (n *net) burst(s *site, count, size int) {
 	}
 }
 
+// tryBytes is the most that one try of a waiting node can cost: what a thin link carries in 3 s.
+const tryBytes = 3 * thinRate
+
 // Whatever a backlog consists of, it crosses a thin link once and without a timeout, and a small write
-// overtakes it. It lasts longer than Config.FetchPatience.
+// overtakes it. Both backlogs last longer than Config.FetchPatience, and the long one has two tries.
 func TestBacklogCrossesOnce(t *testing.T) {
-	const backlog = 160 * store.ChunkBytes
-	for name, create := range map[string]func(*net, *site){
-		"pushes":        func(n *net, a *site) { n.burst(a, 640, backlog/640) },
-		"large entries": func(n *net, a *site) { n.burst(a, 80, backlog/80) },
-		"chunks":        func(n *net, a *site) { n.writeLarge(a, "large", 160) },
-		"pulls": func(n *net, a *site) {
+	for name, create := range map[string]func(n *net, a *site, bytes int){
+		"pushes":        func(n *net, a *site, bytes int) { n.burst(a, bytes/4096, 4096) },
+		"large entries": func(n *net, a *site, bytes int) { n.burst(a, bytes/32768, 32768) },
+		"chunks":        func(n *net, a *site, bytes int) { n.writeLarge(a, "large", bytes/store.ChunkBytes) },
+		"pulls": func(n *net, a *site, bytes int) {
 			n.lose = func(from, to store.NodeID, _ gossip.Message) bool { return regionOf(from) != regionOf(to) }
-			n.burst(a, 640, backlog/640)
+			n.burst(a, bytes/4096, 4096)
 			n.run(10 * time.Second)
 			n.lose = nil
 			n.sent = nil
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			n := newNet(t, gossip.DefaultConfig())
-			n.shape(thin)
-			n.form("a1", "a2", "b1", "b2", "b3")
-			a := n.sites[0]
-			n.run(time.Second)
-			create(n, a)
-			n.run(5 * time.Second)
-			for _, s := range n.sites {
-				s.replica.events = nil
-			}
-			small := n.write(a, "small", 10)
-			n.run(1500 * time.Millisecond)
-			for _, s := range n.sites {
-				if s.replica.entries[small.Key] == nil {
-					t.Errorf("%s lacks the small write after 1.5s", s.peer.ID)
-				}
-			}
-			n.run(backlog * time.Second / thinRate)
-			n.checkCoveredByAll(a.origin, small.Seq)
-			if got := n.crossed(); got > backlog*103/100 {
-				t.Errorf("%d bytes crossed, want %d", got, backlog)
-			}
-			for _, s := range n.sites {
-				if got := s.replica.count("pull_timed_out") + s.replica.count("fetch_failed"); got > 0 {
-					t.Errorf("%d requests of %s timed out on a link that was delivering", got, s.peer.ID)
-				}
-			}
-		})
+		for _, tt := range []struct {
+			length       string
+			bytes, tries int
+		}{
+			{length: "8 s", bytes: 32 * store.ChunkBytes},
+			{length: "41 s", bytes: 160 * store.ChunkBytes, tries: 2},
+		} {
+			t.Run(name+" for "+tt.length, func(t *testing.T) {
+				n := newNet(t, gossip.DefaultConfig())
+				n.shape(thin)
+				n.form("a1", "a2", "b1", "b2", "b3")
+				n.run(5 * time.Second) // the tiebreaker of region a becomes its relay
+				create(n, n.sites[0], tt.bytes)
+				n.checkDrains(n.sites[0], tt.bytes, tt.tries)
+			})
+		}
+	}
+}
+
+// checkDrains lets a backlog of the site a cross a thin link. It may exceed its size by the given number of tries. The first
+// request of a try may time out, because its node has not measured the queue that the response waits in.
+func (n *net) checkDrains(a *site, backlog, tries int) {
+	n.t.Helper()
+	n.run(5 * time.Second)
+	for _, s := range n.sites {
+		s.replica.events = nil
+	}
+	small := n.write(a, "small", 10)
+	n.run(1500 * time.Millisecond)
+	for _, s := range n.sites {
+		if s.replica.entries[small.Key] == nil {
+			n.t.Errorf("%s lacks the small write after 1.5s", s.peer.ID)
+		}
+	}
+	want := backlog + tries*tryBytes
+	n.run(time.Duration(want) * time.Second / thinRate)
+	n.checkCoveredByAll(a.origin, small.Seq)
+	if got := n.crossed(); got > want+backlog*3/100 {
+		n.t.Errorf("%d bytes crossed, want at most %d", got, want)
+	}
+	for _, s := range n.sites {
+		if got := s.replica.count("pull_timed_out") + s.replica.count("fetch_failed"); got > tries {
+			n.t.Errorf("%d requests of %s timed out on a link that was delivering", got, s.peer.ID)
+		}
 	}
 }
 
@@ -294,7 +311,7 @@ func TestSmallWritesOvertakeUnderLastingOverload(t *testing.T) {
 }
 
 func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
-	const chunks = 160
+	const chunks, tries = 160, 2
 	n := newNet(t, gossip.DefaultConfig())
 	n.shape(thin)
 	n.form("a1", "b1", "b2", "b3", "b4")
@@ -305,8 +322,9 @@ func TestValueCrossesOnceWithoutTheRelay(t *testing.T) {
 	relay.SetReadOnly(true)
 	n.writeLarge(a, "large", chunks)
 	n.run(55 * time.Second)
-	if got := n.crossed() / store.ChunkBytes; got < chunks || got > chunks*115/100 {
-		t.Errorf("%d chunks crossed, want about %d", got, chunks)
+	most := chunks*115/100 + tries*tryBytes/store.ChunkBytes
+	if got := n.crossed() / store.ChunkBytes; got < chunks || got > most {
+		t.Errorf("%d chunks crossed, want %d to %d", got, chunks, most)
 	}
 }
 
@@ -363,4 +381,27 @@ func TestRowsStuckOnTheWayToTheRelayGoToItsNeighbor(t *testing.T) {
 	e := n.write(a, "k", 8000)
 	n.run(8 * time.Second)
 	n.checkCoveredByAll(a.origin, e.Seq)
+}
+
+// Only the link between two nodes of one region is thin. Its rows keep arriving in order, and no node announces a fetch.
+func TestTrickleDoesNotPostponeAPullForever(t *testing.T) {
+	n := newNet(t, gossip.DefaultConfig())
+	var emptyAt time.Duration
+	n.delay = func(from, to store.NodeID, m gossip.Message) time.Duration {
+		if from != "a1" || to != "a2" {
+			return 0
+		}
+		emptyAt = max(emptyAt, n.now.Mono) + time.Duration(dataBytes(m))*time.Second/thinRate
+		return emptyAt - n.now.Mono
+	}
+	n.form("a1", "a2", "a3")
+	n.run(time.Second)
+	a := n.sites[0]
+	const writes = 500 // they take 31 s on the thin link
+	for i := range writes {
+		n.write(a, fmt.Sprint(i), 4000)
+		n.settle()
+	}
+	n.run(12 * time.Second)
+	n.checkCoveredByAll(a.origin, writes)
 }

@@ -1,0 +1,75 @@
+package scenario_test
+
+import (
+	"fmt"
+	"testing"
+
+	"hearsay/sim/scenario"
+)
+
+// The link from Cape Town to the relay in Tokyo carries less than the client writes. The relay's neighbor has a fast link, so
+// it waits for 10 s, and then needs a few round trips of 0.4 s.
+func TestDegradedLinkDoesNotHoldBackItsRegion(t *testing.T) {
+	const text = `scenario: v1
+name: degraded-link
+time: {run: 45s}
+topology: {regions: [af-south, {id: ap-northeast, nodes: 2}]}
+workload: {sessions: 1, weights: {af-south: 1}, arrival: {model: closed, think: %s}, keys: {count: 100000},
+  mix: {put: 100%%}, values: {bytes: %s}}
+faults: [{at: 2s, for: 43s, link: "af-south -> ap-northeast-2", do: %s}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, ge: 5s, le: 15s}]`
+	for _, tt := range []struct{ name, think, size, fault string }{
+		{name: "a thin link", think: "100ms", size: "10kB", fault: "net.bandwidth, rate: 256Kbit"},
+		{name: "a lossy link", think: "100ms", size: "10kB", fault: "net.loss, p: 30%"},
+		{name: "a stream of large values", think: "500ms", size: "200kB", fault: "net.bandwidth, rate: 1Mbit"},
+		{name: "one large value", think: "25s", size: "1MB", fault: "net.bandwidth, rate: 128Kbit"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			wantCode(t, mustHold(t, fmt.Sprintf(text, tt.think, tt.size, tt.fault)), scenario.Passed)
+		})
+	}
+}
+
+// If all nodes share the thin link, a try gains nothing. A backlog of three minutes has four of them, whether the values are
+// small or large. Without the doubling of the waits it would have thirteen.
+func TestTriesCostLittleOnASharedLink(t *testing.T) {
+	const text = `scenario: v1
+name: shared-link
+time: {formed: true, warmup: 3s, run: 10s, settle: 600s}
+topology: {regions: [fra, {id: nyc, nodes: 3}]}
+network: {bandwidth: {inter_region: 400Kbit, queue: 1MiB}}
+workload: {from: 1s, until: 7s, sessions: 1, weights: {fra: 1}, arrival: {model: closed, think: %s}, keys: {count: 100000},
+  mix: {put: 100%%}, values: {bytes: %s}, write: local}
+faults: [{for: 8s, do: net.cut, link: "fra <-> nyc"}]
+assert: [{always: contract}, {expect: ideal_drain_time, ge: 150s}, {expect: drain_ratio, le: 1.2}]`
+	for size, think := range map[string]string{"10kB": "6ms", "200kB": "130ms"} {
+		t.Run(size, func(t *testing.T) { wantCode(t, mustHold(t, fmt.Sprintf(text, think, size)), scenario.Passed) })
+	}
+}
+
+// Only two nodes take part in a try. If all six waiting nodes did, a write would cross 1.44 times.
+func TestTriesCostNoMoreInALargeRegion(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: large-region
+time: {formed: true, warmup: 3s, run: 5s, settle: 300s}
+topology: {regions: [{id: fra, nodes: 3}, {id: nyc, nodes: 7}]}
+network: {bandwidth: {inter_region: 1Mbit}}
+workload: {until: 4s, sessions: 6, weights: {fra: 1}, arrival: {rate: 25/s}, keys: {count: 100000},
+  mix: {put: 100%}, values: {bytes: 50kB}, write: local}
+assert: [{always: contract}, {expect: wan_bytes_ratio, le: 1.25}]`)
+}
+
+// Of five nodes only one has a fast link. It has its turn in the first try or in the second, which begins after 33 s.
+func TestEveryNodeHasATurn(t *testing.T) {
+	const text = `scenario: v1
+name: one-fast-link
+time: {run: 50s}
+topology: {regions: [fra, {id: nyc, nodes: 5}]}
+workload: {sessions: 1, weights: {fra: 1}, arrival: {model: closed, think: 250ms}, keys: {count: 100000},
+  mix: {put: 100%%}, values: {bytes: 10kB}}
+faults: [{at: 2s, for: 48s, link: "fra -> all_but(%s)", do: net.bandwidth, rate: 64Kbit}]
+assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: 36s}]`
+	for _, fast := range []string{"nyc-1", "nyc-3", "nyc-5"} {
+		t.Run(fast, func(t *testing.T) { wantCode(t, mustHold(t, fmt.Sprintf(text, fast)), scenario.Passed) })
+	}
+}
