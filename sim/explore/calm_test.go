@@ -3,6 +3,7 @@ package explore_test
 import (
 	"testing"
 
+	"hearsay/node/fault"
 	"hearsay/sim/explore"
 	"hearsay/sim/scenario"
 )
@@ -17,6 +18,7 @@ func TestCalmSeedsAreValidAndDrawWhatOtherSeedsDoNot(t *testing.T) {
 		}
 		for _, f := range c.Config.Faults {
 			drawn[f.Spec.Kind().Name] = true
+			drawn["degraded link"] = drawn["degraded link"] || f.Spec == fault.NetLoss{Probability: 0.3}
 		}
 		for _, w := range c.Config.Workloads {
 			drawn["counter"] = drawn["counter"] || w.Counter
@@ -26,7 +28,8 @@ func TestCalmSeedsAreValidAndDrawWhatOtherSeedsDoNot(t *testing.T) {
 		}
 	}
 	for _, want := range []string{
-		"net.loss", "net.reset", "net.bandwidth", "cluster.lose_majority", "counter", "preload", "failover", "primary", "primary-writes",
+		"net.loss", "net.reset", "net.bandwidth", "degraded link", "cluster.lose_majority",
+		"counter", "preload", "failover", "primary", "primary-writes",
 	} {
 		if !drawn[want] {
 			t.Errorf("no seed draws %s", want)
