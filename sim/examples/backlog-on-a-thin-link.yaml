@@ -19,5 +19,7 @@ assert:
   - {measure: ideal_drain_time}
   # The grace is eight round trips.
   - {expect: drain_ratio, grace: 800ms, le: 1.2}
-  - {expect: wan_bytes_ratio, le: 1.15}
+  # After 10 s, the second node of nyc tries its own link for 3 s. The faster links have finished by then.
+  - {expect: wan_bytes_ratio, le: 1.2}
+  - {expect: wan_bytes_ratio, le: 1.15, when: {bandwidth: [2Mbit, 4Mbit]}}
   - {expect: propagation, workload: small, quantile: 99%, le: 1.5s}

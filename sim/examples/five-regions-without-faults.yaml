@@ -45,5 +45,6 @@ assert:
   - {measure: t_visibility, at: [50ms, 100ms, 250ms]}
   - {expect: t_visibility, at: 2s, ge: 99.9%}
   - {measure: stale_reads, by: region}
-  - {expect: propagation, quantile: 99%, le: 600ms}
+  # The longest delay is that between Tokyo and Sao Paulo.
+  - {expect: propagation, quantile: 99%, le: 200ms}
   - {expect: messages_per_write, le: 2000}

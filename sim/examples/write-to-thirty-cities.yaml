@@ -13,7 +13,8 @@ workload:
 assert:
   - {always: contract}
   - {always: convergence}
-  - {expect: propagation, quantile: 99%, le: 2s}
-  - {measure: propagation, quantile: 50%}
+  # A write takes one trip, and the longest of those takes 325 ms.
+  - {expect: propagation, quantile: 99%, le: 330ms}
+  - {expect: propagation, quantile: 50%, le: 200ms}
   - {measure: t_visibility, at: [50ms, 100ms, 200ms, 400ms]}
   - {measure: messages_per_write}
