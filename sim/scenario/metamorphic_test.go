@@ -27,6 +27,7 @@ type wording struct {
 	Warmup                int    // seconds
 	Idle, Quiet           int    // seconds of the run without clients, before and after the experiment
 	Sessions              int
+	Joins                 bool // the nodes form the cluster during the warmup, instead of starting as its members
 }
 
 var usualWording = wording{Europe: "eu-central", America: "new-york", Asia: "ap-northeast", Warmup: 8, Quiet: 2, Sessions: 90}
@@ -42,16 +43,21 @@ func (w wording) Clients() string {
 // Think returns the pause with which the sessions of a closed loop make 90 requests a second.
 func (w wording) Think() string { return fmt.Sprintf("%ds", w.Sessions/90) }
 
-func (w wording) header() string {
+// header returns the beginning of a scenario. It has three regions of three nodes, unless the experiment has its own topology.
+func (w wording) header(experiment string) string {
+	header := fmt.Sprintf(`scenario: v1
+name: metamorphic
+time: {formed: %v, warmup: %ds, run: %s, settle: 60s}
+`, !w.Joins, w.Warmup, w.At(20+w.Quiet))
+	if strings.Contains(experiment, "topology:") {
+		return header
+	}
 	regions := []string{w.Europe, w.America, w.Asia}
 	if w.Reversed {
 		slices.Reverse(regions)
 	}
-	return fmt.Sprintf(`scenario: v1
-name: metamorphic
-time: {formed: true, warmup: %ds, run: %s, settle: 60s}
-topology: {regions: [{id: %s, nodes: 3}, {id: %s, nodes: 3}, {id: %s, nodes: 3}]}
-`, w.Warmup, w.At(20+w.Quiet), regions[0], regions[1], regions[2])
+	const topology = "topology: {regions: [{id: %s, nodes: 3}, {id: %s, nodes: 3}, {id: %s, nodes: 3}]}\n"
+	return header + fmt.Sprintf(topology, regions[0], regions[1], regions[2])
 }
 
 // overTheWholeRun lists the metrics that include the time without clients, unless an assertion selects a period.
@@ -62,6 +68,10 @@ var overTheWholeRun = []string{
 
 // countNodeIDs lists the metrics that include the IDs of nodes, which begin with the names of their regions.
 var countNodeIDs = []string{"bytes_per_second", "wan_bytes_per_second", "bytes_per_write", "wan_bytes_per_write", "wan_bytes_ratio"}
+
+// countHedges lists the metrics that are 0 unless a batch is sent twice. A node of a formed cluster has not measured the round trip
+// to a region without a neighbor, so it hedges its first write if that region is very distant.
+var countHedges = []string{"push_redundancy", "redundant_per_write"}
 
 var rewordings = []struct {
 	name   string
@@ -74,6 +84,7 @@ var rewordings = []struct {
 	{name: "a longer warmup", change: func(w *wording) { w.Warmup += 7 }},
 	{name: "a later start", change: func(w *wording) { w.Idle += 13 }},
 	{name: "more sessions", change: func(w *wording) { w.Sessions *= 10 }},
+	{name: "a cluster that joins", change: func(w *wording) { w.Joins = true }},
 }
 
 // rewordedExperiments are templates for a wording.
@@ -105,6 +116,10 @@ workload: { {{.Clients}}, arrival: {rate: 90/s}, keys: {count: 30}}`,
 workload: { {{.Clients}}, arrival: {rate: 20/s}, write: local}`,
 }
 
+// wideExperiment has more regions than a node has neighbors in, and a region with more nodes than a node has neighbors there.
+const wideExperiment = `topology: {generate: {regions: 18, nodes: 30, per_region: zipf(1.5)}}
+workload: { {{.Clients}}, place: by-node, arrival: {rate: 10/s}}`
+
 func TestMetricsIgnoreWhatShouldNotMatter(t *testing.T) {
 	if !*metamorphic {
 		t.Skip("makes hundreds of runs; use make validity")
@@ -116,19 +131,38 @@ func TestMetricsIgnoreWhatShouldNotMatter(t *testing.T) {
 			for _, rewording := range rewordings {
 				w := usualWording
 				rewording.change(&w)
-				for q, got := range measureAll(t, text, w) {
-					want := usual[q]
-					if !got.isLike(want) && !slices.Contains(rewording.except, q.metric) {
-						t.Errorf("with %s, %s %s is %v instead of %v", rewording.name, q.metric, q.part, got, want)
-					}
-					compared[q.metric] = compared[q.metric] || stat.Mean(want, nil) > 0
-				}
+				wantAlike(t, rewording.name, measureAll(t, text, w), usual, rewording.except)
+			}
+			for q, values := range usual {
+				compared[q.metric] = compared[q.metric] || stat.Mean(values, nil) > 0
 			}
 		})
 	}
 	for _, metric := range scenario.MetricNames() {
 		if !compared[metric] {
 			t.Errorf("no experiment has a value for %s", metric)
+		}
+	}
+}
+
+// Among many nodes, a node that joins meets peers that it will never send a regular status.
+func TestJoiningShouldNotMatter(t *testing.T) {
+	if !*metamorphic {
+		t.Skip("makes two dozen runs of 30 nodes; use make validity")
+	}
+	formed := usualWording
+	formed.Warmup = 20 // long enough for 30 nodes to join
+	joins := formed
+	joins.Joins = true
+	wantAlike(t, "a cluster that joins", measureAll(t, wideExperiment, joins), measureAll(t, wideExperiment, formed), countHedges)
+}
+
+// wantAlike compares the results of an experiment after the named change with the usual ones, except for some metrics.
+func wantAlike(t *testing.T, change string, changed, usual map[quantity]seedValues, except []string) {
+	t.Helper()
+	for q, got := range changed {
+		if want := usual[q]; !got.isLike(want) && !slices.Contains(except, q.metric) {
+			t.Errorf("with %s, %s %s is %v instead of %v", change, q.metric, q.part, got, want)
 		}
 	}
 }
@@ -171,7 +205,7 @@ func TestDependentMetricsAreDocumented(t *testing.T) {
 	}
 	_, section, _ := strings.Cut(string(page), "\n## What should not matter")
 	section, _, _ = strings.Cut(section, "\n## ")
-	for _, metric := range slices.Concat(overTheWholeRun, countNodeIDs) {
+	for _, metric := range slices.Concat(overTheWholeRun, countNodeIDs, countHedges) {
 		if !strings.Contains(section, "`"+metric+"`") {
 			t.Errorf("docs/validity.md does not say what %s depends on", metric)
 		}
@@ -187,7 +221,7 @@ const metamorphicSeeds = 12
 func measureAll(t *testing.T, experiment string, w wording) map[quantity]seedValues {
 	t.Helper()
 	var text strings.Builder
-	text.WriteString(w.header())
+	text.WriteString(w.header(experiment))
 	if err := template.Must(template.New("").Parse(experiment)).Execute(&text, w); err != nil {
 		t.Fatal(err)
 	}

@@ -14,16 +14,16 @@ import (
 	"hearsay/sim/report"
 )
 
-var validity = flag.Bool("validity", false, "run TestSimulatorMatchesRealNodes, which takes about ten minutes")
+var validity = flag.Bool("validity", false, "run TestSimulatorMatchesRealNodes, which takes about twelve minutes")
 
 // TestSimulatorMatchesRealNodes runs each scenario on both targets. Every assertion must have the same
 // result, and the metrics must agree. With -v, it prints the tables of docs/validity.md.
 func TestSimulatorMatchesRealNodes(t *testing.T) {
 	if !*validity {
-		t.Skip("takes about ten minutes on an idle machine; run it with 'make validity'")
+		t.Skip("takes about twelve minutes on an idle machine; run it with 'make validity'")
 	}
 	build(t)
-	for _, name := range []string{"partition", "crash", "overload", "clock", "region"} {
+	for _, name := range []string{"partition", "crash", "overload", "clock", "region", "cities"} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join("testdata", "validity", name+".yaml")
 			simulated := summarize(t, "sim", file)
