@@ -17,10 +17,11 @@ var (
 	firstSeed = flag.Uint64("first-seed", 1, "the first of them")
 )
 
-// A run of TestFullSpeedSeeds has faults until faultsEnd, and is examined from checkFrom until its end.
+// A run of TestFullSpeedSeeds has faults until faultsEnd, and is examined from checkFrom until its end. The slowest
+// recovery is that from a lost majority of wideTopology, whose regions then regain one grantor every 3 s.
 const (
 	faultsEnd = 18 * time.Second
-	checkFrom = faultsEnd + 15*time.Second
+	checkFrom = faultsEnd + 20*time.Second
 	checkFor  = 4 * time.Second
 )
 
