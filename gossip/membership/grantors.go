@@ -121,15 +121,29 @@ func (e *Epoch) firstGrantors(region string) []store.NodeID {
 	return slices.Clone(own[:min(len(own), MaxGrantors)]) // a copy, so that the epoch does not retain the rest
 }
 
-// hasMajority reports whether a majority of the grantors match.
-func (set *GrantorSet) hasMajority(match func(store.NodeID) bool) bool {
+// count returns the number of grantors that match.
+func (set *GrantorSet) count(match func(store.NodeID) bool) int {
 	n := 0
 	for _, id := range set.Grantors {
 		if match(id) {
 			n++
 		}
 	}
-	return n > len(set.Grantors)/2
+	return n
+}
+
+// hasMajority reports whether a majority of the grantors match.
+func (set *GrantorSet) hasMajority(match func(store.NodeID) bool) bool {
+	return set.count(match) > len(set.Grantors)/2
+}
+
+// mayHaveOldMajority reports whether the grantors that match could still grant leases by the previous
+// set, if they have missed the last change. That takes half of this set, because the two differ by one
+// grantor. For example, a is half of {a, b}, but all of {a}, and together with c a majority of {a, b, c}.
+// Earlier sets do not matter, because a majority knew the previous set when it consented to the change.
+func (set *GrantorSet) mayHaveOldMajority(match func(store.NodeID) bool) bool {
+	n := set.count(match)
+	return n > 0 && 2*n >= len(set.Grantors)
 }
 
 // grantorsConsent reports whether a majority of the grantors in set is ready for the set to change. Each
@@ -155,11 +169,12 @@ func (p *proposal) reportOf(id store.NodeID) memberReport {
 }
 
 // replaceGrantors removes from set, all at once, the grantors that are not members of e. It reports
-// false if that is unsafe, for example because those grantors are a majority and could still be granting
-// leases. It sets MinResolved, so that the new grantors first catch up with every remaining member.
+// false if that is unsafe, for example because those grantors could still be granting leases without the
+// others. It sets MinResolved, so that the new grantors first catch up with every remaining member.
 func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch) bool {
-	offline := func(id store.NodeID) bool { return e.wasOffline(id) || p.isOffline(id) }
-	if set.hasMajority(func(id store.NodeID) bool { return !e.hasMember(id) && !offline(id) }) {
+	mayRun := func(id store.NodeID) bool { return !e.hasMember(id) && !e.wasOffline(id) && !p.isOffline(id) }
+	mayUseOldSet := func(id store.NodeID) bool { return mayRun(id) && p.reportOf(id).grantsExpired.IsZero() }
+	if set.hasMajority(mayRun) || set.mayHaveOldMajority(mayUseOldSet) {
 		return false
 	}
 	remaining := slices.DeleteFunc(slices.Clone(set.Grantors), func(id store.NodeID) bool { return !e.hasMember(id) })
@@ -294,7 +309,7 @@ func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
 	})
 }
 
-// checkGrantorsRemain returns an error if ids includes a majority of some region's grantors, and
+// checkGrantorsRemain returns an error if ids includes at least half of some region's grantors, and
 // those could still be granting leases.
 func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 	mayStillGrant := func(id store.NodeID) bool {
@@ -304,7 +319,7 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 	e := &m.hardState.Epoch
 	for i := range e.GrantorSets {
 		set := &e.GrantorSets[i]
-		if !set.hasMajority(mayStillGrant) || !slices.ContainsFunc(e.Nodes(set.Region), remains) {
+		if !set.mayHaveOldMajority(mayStillGrant) || !slices.ContainsFunc(e.Nodes(set.Region), remains) {
 			continue
 		}
 		var names []string
@@ -314,7 +329,7 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 				names = append(names, member.label())
 			}
 		}
-		return fmt.Errorf("%w: a majority of the lease grantors of region %s (%s) may still be serving reads behind a partition: "+
+		return fmt.Errorf("%w: at least half of the lease grantors of region %s (%s) may still be serving reads behind a partition: "+
 			"repair that, or use --switched-off if the machines are powered off", ErrForget, set.Region, strings.Join(names, ", "))
 	}
 	return nil

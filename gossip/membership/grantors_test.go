@@ -44,6 +44,59 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	}
 }
 
+// A majority of a region's grantors is cut off just before the region gains another grantor. They are
+// only half of the new set, but they do not know that, and keep granting leases by the old one.
+func TestGrantorsThatMissedAChangeAreNotForgotten(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		grantors []string
+		cutOff   []store.NodeID
+	}{
+		{name: "one grantor becomes two", grantors: []string{"b"}, cutOff: []store.NodeID{"b"}},
+		{name: "three grantors become four", grantors: []string{"b", "c", "d"}, cutOff: []store.NodeID{"b", "c"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			w := newNet(1, 0, 0)
+			asked := w.add("x", "x", "r1").membership
+			for _, id := range tt.grantors {
+				w.add(id, id, "r0")
+			}
+			w.bootstrap()
+			w.await(t, "the cluster", w.hasFormed)
+			newcomer := w.add("a", "a", "r0")
+			w.await(t, "the proposal of a new grantor", func() bool {
+				return slices.Contains(newcomer.disk.Value.GrantorSet("r0").Grantors, "a")
+			})
+			others := slices.DeleteFunc(slices.Clone(w.sites), func(s *site) bool { return slices.Contains(tt.cutOff, s.id) })
+			for _, id := range tt.cutOff {
+				w.site(id).cutFrom = others
+			}
+			w.await(t, "the new grantor", func() bool { return slices.Contains(w.grantors().Grantors, "a") })
+
+			// The nodes are not silent yet, so only the ballot can refuse this request.
+			if err := asked.Forget(w.now, tt.cutOff, forced); err != nil {
+				t.Fatal(err)
+			}
+			w.run(time.Minute)
+			if w.failure != "" {
+				t.Fatal(w.failure)
+			}
+			if err := asked.Forget(w.now, tt.cutOff, forced); err == nil || !strings.Contains(err.Error(), "--switched-off") {
+				t.Fatalf("Forget = %v, want a rejection that names --switched-off", err)
+			}
+
+			for _, id := range tt.cutOff {
+				w.site(id).down = true
+			}
+			asked.SetSwitchedOff(tt.cutOff)
+			if err := asked.Forget(w.now, tt.cutOff, unforced); err != nil {
+				t.Fatal(err)
+			}
+			w.await(t, "the removal", func() bool { return w.allExclude(tt.cutOff...) })
+		})
+	}
+}
+
 func TestWholeRegionIsForgotten(t *testing.T) {
 	w := newNet(1, 6, 3)
 	if !w.until(time.Minute, w.hasFormed) {
