@@ -94,7 +94,7 @@ func TestCheckBookmark(t *testing.T) {
 		{"an origin that is not known here yet", bookmarkOf("c", 1, 12), node.ErrBookmarkBehind},
 
 		{"Through at the resolved timestamp", store.Bookmark{Through: timestamp(10)}, nil},
-		{"Through above the resolved timestamp", store.Bookmark{Through: timestamp(10).Next()}, node.ErrBookmarkBehind},
+		{"Through above the resolved timestamp", store.Bookmark{Through: timestamp(10).Next()}, node.ErrBookmarkSummarized},
 		{"Stable at the resolved timestamp", store.Bookmark{Stable: timestamp(10)}, nil},
 		{"Stable above the resolved timestamp", store.Bookmark{Stable: timestamp(10).Next()}, node.ErrBookmarkBehind},
 

@@ -238,9 +238,7 @@ func (e *Entry) Size() int {
 	if e.Manifest != nil {
 		n += manifestOverhead + len(e.Manifest.Hashes)*len(Hash{})
 	}
-	for _, s := range e.Bookmark.Dots {
-		n += dotOverhead + len(s.Origin.Node)
-	}
+	n += e.Bookmark.Size()
 	if e.Restored != nil {
 		n += restoredOverhead + len(e.Restored.Original.Origin.Node)
 	}

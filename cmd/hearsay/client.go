@@ -159,7 +159,7 @@ func explainError(cmd *cobra.Command, err error) string {
 	case e.Status == http.StatusUnprocessableEntity && cmd.Flag("request-id") != nil:
 		text += "\nChoose another --request-id."
 	case e.Code == kv.CodeBehindBookmark:
-		text += "\nIt may be partitioned from the node that has them. Choose another node with --api, or leave out --bookmark-file."
+		text += "\nThe node may be partitioned from another member. Choose another node with --api, or leave out --bookmark-file."
 	case badBookmark && cmd.Flag("bookmark-file") != nil:
 		text += fmt.Sprintf("\n--bookmark-file %s: the bookmark is not valid here; remove the file to start a new session",
 			cmd.Flag("bookmark-file").Value)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/node/server/api"
+	"hearsay/node/server/api/apitest"
 	"hearsay/store"
 )
 
@@ -100,5 +101,20 @@ func TestWritesCarryTheirBookmark(t *testing.T) {
 	}
 	if got := c.do("PUT", ns+"/values/k", "v", "Hearsay-Bookmark", "x"); got.code != 400 {
 		t.Errorf("put with a bad bookmark: %d %s, want 400", got.code, got.body)
+	}
+}
+
+// Each entry stores the bookmark, so 200 small writes with a bookmark of 11 kB are more than two slices.
+func TestBulkSliceCountsTheBookmark(t *testing.T) {
+	c := start(t, api.Options{})
+	ns := c.create("n")
+	before := len(c.backend.BatchSizes())
+	bookmark := c.backend.BookmarkKey().Seal(apitest.BookmarkOfOrigins(160, time.Unix(apitest.Epoch, 0)))
+	keys := "[" + strings.Repeat(`"k",`, 199) + `"k"]`
+	if got := c.do("DELETE", ns+"/bulk", keys, "Hearsay-Bookmark", bookmark); got.code != 200 {
+		t.Fatalf("bulk delete: %d %s", got.code, got.body)
+	}
+	if got := c.backend.BatchSizes()[before:]; len(got) != 3 {
+		t.Errorf("the deletes went in slices of %v, want three slices", got)
 	}
 }

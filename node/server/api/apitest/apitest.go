@@ -5,6 +5,8 @@ package apitest
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"math"
 	"net/http/httptest"
 	"slices"
 	"sync"
@@ -298,4 +300,21 @@ func (b *Backend) AwaitLease() {
 		}
 	}
 	b.t.Fatal("the node has no lease in its region after a second")
+}
+
+// BookmarkOfOrigins returns the bookmark of a client that has seen n made-up origins just after the
+// time at. Each dot is as long as that of a real node after billions of writes. It has the sequence
+// number 0, so that no node lacks its write.
+func BookmarkOfOrigins(n int, at time.Time) store.Bookmark {
+	var b store.Bookmark
+	for i := range n {
+		t := clock.Timestamp{Wall: at.UnixNano() + int64(i)}
+		origin := store.Origin{
+			Node:        store.NodeID(fmt.Sprintf("%032x", i)),
+			Incarnation: store.Incarnation{Start: t, Nonce: math.MaxUint32},
+		}
+		t.Logical = math.MaxUint32 // takes the bytes that the sequence number saves
+		b = b.WithWrite(store.Version{Timestamp: t, Origin: origin}, 0)
+	}
+	return b
 }
