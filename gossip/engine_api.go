@@ -53,6 +53,9 @@ func (e *Engine) Stable() clock.Timestamp { return e.progress.Stable() }
 // result.
 func (e *Engine) Progress() []MemberProgress { return e.progress.ByMember() }
 
+// Connected reports whether this node is connected to the node id.
+func (e *Engine) Connected(id store.NodeID) bool { return e.peers.Get(id) != nil }
+
 // StatusReceived reports whether this node has received a status from a member since it started.
 // Statuses from an epoch that this node does not know yet do not count.
 func (e *Engine) StatusReceived() bool { return e.progress.HeardFromMember() }

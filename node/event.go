@@ -110,9 +110,7 @@ type (
 	PropagationBoundExceeded struct {
 		Bound        time.Duration
 		AckedThrough clock.Timestamp // writes acknowledged after this may be missing; see ReadView
-		// Laggard is the member whose writes are furthest behind on this node, or
-		// empty if there is none.
-		Laggard store.NodeID
+		Laggard      store.NodeID    // see Progress.Laggard
 	}
 	// PropagationBoundMet is emitted when the node is within the propagation
 	// bound again. After is how long the bound was exceeded.

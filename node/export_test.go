@@ -2,6 +2,8 @@ package node
 
 import (
 	"hearsay/clock"
+	"hearsay/gossip"
+	"hearsay/store"
 )
 
 // Apply applies inputs without committing, so that tests can inspect the node
@@ -41,3 +43,6 @@ func (n *Node) Drain(now clock.Reading) error {
 
 // SavedWall returns the wall time on the node's disk.
 func (n *Node) SavedWall() int64 { return n.clocks.savedWall }
+
+// Laggard returns the member that the node would blame if its members had this progress.
+func (n *Node) Laggard(members []gossip.MemberProgress) store.NodeID { return n.laggard(members) }

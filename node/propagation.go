@@ -120,6 +120,9 @@ type Progress struct {
 	// LateSince is the time at which the propagation bound was exceeded, in
 	// nanoseconds since the Unix epoch, or 0 while the bound is met.
 	LateSince int64
+	// Laggard is the member that is most likely in the way if the bound is exceeded.
+	// It is empty if the node knows no members.
+	Laggard store.NodeID
 	// Snapshot says how far the node is in downloading a copy of a peer's
 	// replica. It is nil if there is no such download.
 	Snapshot *gossip.SnapshotProgress
@@ -155,12 +158,14 @@ func (n *Node) Progress() Progress {
 	if progress, ok := n.engine.SnapshotProgress(); ok {
 		snapshot = &progress
 	}
+	members := n.engine.Progress()
 	return Progress{
 		Snapshot:        snapshot,
 		Resolved:        n.engine.Resolved(),
 		Clock:           n.hlc.Last(),
 		Epoch:           n.Epoch().Number,
-		Members:         n.engine.Progress(),
+		Members:         members,
+		Laggard:         n.laggard(members),
 		Grantors:        slices.Clone(n.Epoch().GrantorSet(n.cfg.Region).Grantors),
 		LateSince:       n.propagation.lateSince,
 		ClockRejections: n.engine.ClockRejections(),
@@ -220,7 +225,7 @@ func (n *Node) watchPropagationBound() {
 		n.observe(PropagationBoundExceeded{
 			Bound:        n.cfg.PropagationBound,
 			AckedThrough: ackedThrough,
-			Laggard:      laggard(n.engine.Progress()),
+			Laggard:      n.laggard(n.engine.Progress()),
 		})
 	case !late && n.propagation.lateSince != 0:
 		n.observe(PropagationBoundMet{After: time.Duration(max(wall-n.propagation.lateSince, 0))})
@@ -228,13 +233,33 @@ func (n *Node) watchPropagationBound() {
 	}
 }
 
-// laggard returns the member whose writes are furthest behind on this node, or
-// "" if members is empty.
-func laggard(members []gossip.MemberProgress) store.NodeID {
+// laggard returns the member that most likely keeps this node from meeting its bound, or "" if
+// members is empty.
+//
+// The oldest AckedThrough alone would often blame a healthy member. A member that has restarted closes
+// no timestamp until all others have confirmed its disk, so it falls behind together with a dead one.
+// Its region may vouch for both, which makes them look as fresh as the rest, although vouching counts
+// only for a minority. A disconnected member therefore goes first, unless it is vouched for while
+// another member is overdue.
+func (n *Node) laggard(members []gossip.MemberProgress) store.NodeID {
 	if len(members) == 0 {
 		return ""
 	}
-	return slices.MinFunc(members, func(a, b gossip.MemberProgress) int { return a.AckedThrough.Compare(b.AckedThrough) }).Node
+	suspects := prefer(members, func(m gossip.MemberProgress) bool {
+		return m.AckedThrough.Wall+int64(n.cfg.PropagationBound) < n.step.now.Wall
+	})
+	suspects = prefer(suspects, func(m gossip.MemberProgress) bool {
+		return m.Node != n.cfg.ID && !n.engine.Connected(m.Node)
+	})
+	return slices.MinFunc(suspects, func(a, b gossip.MemberProgress) int { return a.AckedThrough.Compare(b.AckedThrough) }).Node
+}
+
+// prefer returns the members that match, or all of them if none does.
+func prefer(members []gossip.MemberProgress, match func(gossip.MemberProgress) bool) []gossip.MemberProgress {
+	if !slices.ContainsFunc(members, match) {
+		return members
+	}
+	return slices.DeleteFunc(slices.Clone(members), func(m gossip.MemberProgress) bool { return !match(m) })
 }
 
 // UnconfirmedRegions returns the other regions that have not confirmed all writes of this node, sorted by name. The

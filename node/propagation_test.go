@@ -10,6 +10,7 @@ import (
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
 	"hearsay/node"
+	"hearsay/store"
 	"hearsay/store/memstore"
 )
 
@@ -104,4 +105,32 @@ func TestUnadmittedNodeExceedsBound(t *testing.T) {
 	w.wantWithinBound(t, 100)
 	w.wantWithinBound(t, 110)
 	w.wantLateSince(t, 111, 110, "exceeded 10s by ")
+}
+
+// At second 100, node a reaches b but not c, and writes from before second 90 are overdue.
+func TestLaggard(t *testing.T) {
+	w := newBoundWatcher(t, true)
+	w.wantWithinBound(t, 98)
+	w.admitMember(t, 99)
+	for _, tt := range []struct {
+		name    string
+		a, b, c int64 // AckedThrough, in seconds
+		want    store.NodeID
+	}{
+		{name: "a restarted member waits for a dead one", a: 100, b: 50, c: 51, want: "c"},
+		{name: "the node itself waits for a dead member", a: 50, b: 100, c: 51, want: "c"},
+		{name: "the region vouches for both", a: 99, b: 98, c: 100, want: "c"},
+		{name: "a member is stuck, while the dead one is vouched for", a: 100, b: 50, c: 100, want: "b"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			got := w.Laggard([]gossip.MemberProgress{
+				{Node: "a", AckedThrough: timestamp(tt.a)},
+				{Node: "b", AckedThrough: timestamp(tt.b)},
+				{Node: "c", AckedThrough: timestamp(tt.c)},
+			})
+			if got != tt.want {
+				t.Errorf("the laggard is %s, want %s", got, tt.want)
+			}
+		})
+	}
 }

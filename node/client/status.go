@@ -76,6 +76,9 @@ type Freshness struct {
 	Snapshot         *Snapshot `json:"snapshot,omitempty"`                 // nil unless the node needs a snapshot
 	Epoch            uint64    `json:"epoch"`
 	Members          []Member  `json:"members"`
+	// Laggard is the member that is most likely in the way while the propagation bound is exceeded. It is
+	// empty while the bound is met, and if the node's own disk has stalled.
+	Laggard store.NodeID `json:"laggard,omitempty"`
 	// Grantors are the nodes that grant the region's leases. Reads are marked stale unless a majority of
 	// them has granted this node a lease.
 	Grantors []store.NodeID `json:"grantors"`

@@ -6,7 +6,6 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -143,21 +142,15 @@ func (c Status) findProblems() []string {
 	return append(problems, c.mismatches()...)
 }
 
-// explainLate names the member whose writes are furthest behind at a node that exceeds the propagation
-// bound.
+// explainLate names the member that is in the way at a node that exceeds the propagation bound.
 func explainLate(s *client.Status) string {
 	const exceeded = "The propagation bound is exceeded."
-	if len(s.Freshness.Members) == 0 {
-		return exceeded
-	}
-	age := func(m client.Member) float64 {
-		if m.Age == nil {
-			return math.Inf(1)
+	for _, m := range s.Freshness.Members {
+		if m.ID == s.Freshness.Laggard {
+			return fmt.Sprintf("%s %s has waited longest for the writes of %s.", exceeded, s.Name, m.Label())
 		}
-		return *m.Age
 	}
-	slowest := slices.MaxFunc(s.Freshness.Members, func(a, b client.Member) int { return cmp.Compare(age(a), age(b)) })
-	return fmt.Sprintf("%s %s has waited longest for the writes of %s.", exceeded, s.Name, slowest.Label())
+	return exceeded
 }
 
 // knowsCluster reports whether n has responded, and its view of the cluster is a sound basis for advice. That
