@@ -187,6 +187,7 @@ type DrainResponse struct {
 
 // Drain makes the node hand over its writes and leave the cluster. It fails unless the node confirms
 // within wait that it has left, but the node keeps trying. If wait is 0, Drain only starts the drain.
+// A node that does not reach all members refuses to begin, and stays in service.
 func (a *Admin) Drain(ctx context.Context, wait time.Duration) (result DrainResponse, err error) {
 	r := a.request(http.MethodPost, DrainPath, waitQuery(wait), nil)
 	err = a.call(ctx, r, wait, &result, func() bool { return result.Left || wait == 0 })

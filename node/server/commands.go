@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"go.uber.org/zap"
@@ -130,19 +132,70 @@ func (s *Server) Forget(in client.ForgetRequest) (client.ForgetResponse, error) 
 
 // Drain implements admin.Source.
 func (s *Server) Drain(ctx context.Context, wait time.Duration) (left client.DrainResponse, err error) {
+	began := time.Now()
+	if err := s.awaitAllMembers(ctx, wait); err != nil {
+		return left, err
+	}
 	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil || wait == 0 {
 		return left, err
 	}
 	timeout := fmt.Errorf("the node has not left after %v, and keeps trying without accepting writes; "+
 		"a node can leave only while all other members are reachable", wait)
-	err = s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
+	err = s.awaitView(ctx, wait-time.Since(began), timeout, func(v *node.ReadView) (bool, error) {
 		done, err := node.DrainResult(v)
 		if done && err == nil {
 			left = client.DrainResponse{Left: true, Epoch: v.Epoch.Number}
 		}
 		return done, err
 	})
+	if names, _ := s.unreachableMembers(); errors.Is(err, timeout) && names != "" {
+		err = fmt.Errorf("%w, and it does not reach %s", err, names)
+	}
 	return left, err
+}
+
+// restartTime is how long a member may be unreachable before a drain no longer expects it back soon.
+const restartTime = 10 * time.Second
+
+// awaitAllMembers returns an error that wraps node.ErrDrain if a drain would take this node out of
+// service without being able to finish, because a removal needs every remaining member. It waits up to
+// wait for members that may only be restarting.
+func (s *Server) awaitAllMembers(ctx context.Context, wait time.Duration) error {
+	v := s.View()
+	state := v.ReadView.State
+	v.Close()
+	if state == node.Draining || !s.status.progress.Load().member {
+		return nil // it is out of service already
+	}
+
+	deadline := time.Now().Add(wait)
+	for {
+		names, longest := s.unreachableMembers()
+		if names == "" {
+			return nil
+		}
+		if longest >= restartTime || !time.Now().Before(deadline) {
+			return fmt.Errorf("%w: the node does not reach %s, and can leave only while it reaches all members: "+
+				"start or reconnect what is missing, or remove it with 'hearsay cluster forget'", node.ErrDrain, names)
+		}
+		select {
+		case <-time.After(progressInterval):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// unreachableMembers returns the names of the members that this node is not connected to, separated by
+// commas, and the longest time for which one of them has been unreachable.
+func (s *Server) unreachableMembers() (names string, longest time.Duration) {
+	var labels []string
+	for id, since := range s.status.progress.Load().unreachable {
+		labels = append(labels, s.names.label(id))
+		longest = max(longest, s.cfg.Clock.Read().Mono-since)
+	}
+	slices.Sort(labels)
+	return strings.Join(labels, ", "), longest
 }
 
 // CancelDrain implements admin.Source.

@@ -63,7 +63,8 @@ type Source interface {
 	// complete when Status reports a later epoch that does not list them.
 	Forget(client.ForgetRequest) (client.ForgetResponse, error)
 	// Drain makes the node leave the cluster, and fails unless it has left within
-	// wait. If wait is 0, Drain returns as soon as the drain has started.
+	// wait. If wait is 0, Drain returns as soon as the drain has started. It
+	// refuses to start while the node does not reach all members.
 	Drain(ctx context.Context, wait time.Duration) (client.DrainResponse, error)
 	// CancelDrain cancels a drain, and fails unless it is certain within wait
 	// that the node remains a member.

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,7 +101,7 @@ func TestNodesLeave(t *testing.T) {
 	})
 }
 
-// A partitioned node has a write that it cannot hand over.
+// A node has a write that it cannot hand over, because the other node's disk is full.
 func TestDrainCanBeCancelled(t *testing.T) {
 	t.Parallel()
 	c := startDev(t, 2, 1)
@@ -109,7 +110,10 @@ func TestDrainCanBeCancelled(t *testing.T) {
 	name := region.Nodes[0].ID
 	api := region.Nodes[0].API
 	must(t, "kv", "namespace", "create", "notes", "--api", api)
-	must(t, "chaos", "isolate", c.Nodes()[1].Identity().Region, "--admin", page)
+	must(t, "chaos", "disk.full", c.Nodes()[0].Identity().Region, "--for", "1h", "--admin", page)
+	if !harness.AwaitTrue(func() bool { return c.Nodes()[0].Status().State == "read-only" }) {
+		t.Fatal("the other node does not notice that its disk is full")
+	}
 	must(t, "kv", "key", "put", "k", "only here", "-n", "notes", "--api", api)
 	if out := hearsay(t, "cluster", "drain", name, "--wait", "100ms", "--admin", page); !out.failsWith(exitFailed, "--cancel") {
 		t.Fatalf("drain = %+v, want a failure that names --cancel", out)
@@ -133,6 +137,49 @@ func TestDrainCanBeCancelled(t *testing.T) {
 	}
 	if err := <-interrupted; err == nil || !strings.Contains(err.Error(), "stopped before it had left") {
 		t.Errorf("Drain of a node that stops = %v, want an error that says so", err)
+	}
+}
+
+// One of three nodes is dead, and another restarts, so that it waits for the dead one too.
+func TestDeadMemberIsNamed(t *testing.T) {
+	t.Parallel()
+	nodes := newProcesses(t, "a-1", "a-2", "a-3")
+	for _, proc := range nodes {
+		proc.flags = append(proc.flags, "--propagation-bound", "2s")
+	}
+	initProcesses(t, nodes...)
+	restarted, drained, dead := nodes[0], nodes[1], nodes[2]
+	killAll(t, dead, restarted)
+	restarted.launch(t)
+	for _, proc := range []*nodeProcess{restarted, drained} {
+		proc.awaitStatus(t, "a-3 as the laggard", func(s client.Status) bool { return string(s.Freshness.Laggard) == dead.ID })
+	}
+	status := hearsay(t, "cluster", "status", "--admin", adminsOf(restarted, drained))
+	wantText(t, status.stdout, "waited longest for the writes of a-3")
+
+	refusal := hearsay(t, "cluster", "drain", drained.Name, "--wait", "200ms", "--admin", drained.Admin)
+	wantExit(t, refusal, exitFailed)
+	wantText(t, refusal.stderr, "a-2 stays in service", "does not reach a-3")
+	drained.put(t, "k", "still accepted")
+}
+
+func TestDrainWaitsForARestartingMember(t *testing.T) {
+	t.Parallel()
+	nodes := newProcesses(t, "a-1", "a-2", "a-3")
+	initProcesses(t, nodes...)
+	drained, restarting := nodes[1], nodes[2]
+	killAll(t, restarting)
+	drained.awaitStatus(t, "an unreachable member", func(s client.Status) bool {
+		return slices.ContainsFunc(s.Freshness.Members, func(m client.Member) bool { return m.Unreachable != nil })
+	})
+	done := make(chan error, 1)
+	go func() {
+		_, err := client.NewAdmin(drained.Admin).Drain(t.Context(), harness.Patience)
+		done <- err
+	}()
+	restarting.start(t)
+	if err := <-done; err != nil {
+		t.Errorf("Drain = %v, want it to wait for a-3", err)
 	}
 }
 
