@@ -57,6 +57,8 @@ type Observer interface {
 	WriteAccepted(m Machine, w *ClientWrite, covered store.VersionVector)
 	// Replied is called when a write is acknowledged.
 	Replied(m Machine, w *ClientWrite, r node.Reply)
+	// WriteRefused is called when m replies that it has rejected a write.
+	WriteRefused(m Machine, w *ClientWrite, why error)
 	// RestoreSkipped is called when m replies that it has skipped a write of a restore.
 	RestoreSkipped(m Machine, w *ClientWrite, why node.Skip)
 	// RestoreEnded is called when a restore at m has finished. written lists its writes, and lost
@@ -117,8 +119,9 @@ const (
 type ClientWrite struct {
 	node.Write // as the client sent it, including its value
 	ID         OperationID
-	Ticket     node.Ticket // numbers the requests to that machine in order
-	Large      bool        // its value is stored in chunks, so the node assigns its version only after all other inputs of the step
+	Ticket     node.Ticket   // numbers the requests to that machine in order
+	ArrivedAt  time.Duration // when it was passed to the node
+	Large      bool          // its value is stored in chunks, so the node assigns its version only after all other inputs of the step
 	// Shown is the version that the machine had for the key when the write arrived.
 	Shown store.Version
 	// Version is zero until the node has accepted the write. Retry says that the node recognized a

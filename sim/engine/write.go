@@ -41,7 +41,7 @@ func (wr *writer) applyInput(machine int, in *input) {
 	}
 	staged := m.stage(write)
 	p := &pendingWrite{
-		ClientWrite: sim.ClientWrite{Write: write, ID: op.id(), Large: staged.Manifest != nil, Source: op.source},
+		ClientWrite: sim.ClientWrite{Write: write, ID: op.id(), ArrivedAt: wr.now, Large: staged.Manifest != nil, Source: op.source},
 		op:          op,
 	}
 	if e := m.held(op.key); e != nil {
@@ -112,6 +112,7 @@ func (wr *writer) outcome(m *machine, p *pendingWrite, r node.Reply) consistency
 		if !p.Version.Timestamp.IsZero() {
 			m.violated("reply", "refused a write to %v after assigning it the version %v", p.Key, p.Version)
 		}
+		wr.observer.WriteRefused(m, &p.ClientWrite, r.Err)
 		wr.stats.Refused++
 		wr.recordStep(sim.Step{Kind: sim.Refused, Machine: m.index, ID: p.op.ordinal, Detail: r.Err.Error()}, errorCode(r.Err))
 		return consistency.Op{Outcome: consistency.Fail, Refusal: sim.Refusal(r.Err)}

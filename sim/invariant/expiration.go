@@ -38,6 +38,9 @@ type clockDoubt struct {
 	passed time.Duration
 	// wrongAt is when it last began a step with a wall clock that was off by more than half of the maximum skew, or 0.
 	wrongAt time.Duration
+	// inexactAt is the same for a quarter of the maximum skew. Two clocks within that limit never differ by the half at which
+	// a node doubts its clock.
+	inexactAt time.Duration
 
 	stepAt   time.Duration // the true time at which the last step began
 	step     clock.Reading // the clocks at that time, or zero if the node has not stepped since it started
@@ -74,6 +77,9 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 	}
 	if off.Abs() > c.cfg.MaxSkew/2 {
 		d.wrongAt = at
+	}
+	if off.Abs() > c.cfg.MaxSkew/4 {
+		d.inexactAt = at
 	}
 	d.ahead = max(d.ahead, off)
 	d.maxAhead = max(d.maxAhead, off)

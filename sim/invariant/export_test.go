@@ -6,13 +6,17 @@ import (
 	"hearsay/sim"
 )
 
-// A BoundMeter is a checker that also counts the pairs of an acknowledged write and another machine for which it has enforced
+// A Meter is a checker that also counts the pairs of an acknowledged write and another machine for which it has enforced
 // the propagation bound. That is so if the first deadline of the write has passed, while clients were still active, without a
 // fault that postponed it. The run would then have failed if the write had not arrived.
-type BoundMeter struct {
+//
+// It also sums the time of all machines during which they had to serve their clients.
+type Meter struct {
 	*checker
-	Enforced int
-	cursors  map[int]boundCursor // by machine
+	Enforced  int
+	MustServe time.Duration
+	steppedAt map[int]time.Duration // by machine: the end of its last step, if it had to serve then
+	cursors   map[int]boundCursor   // by machine
 }
 
 // A boundCursor is the index of the next acknowledgement to count for a machine, and the time at which to look at it.
@@ -21,15 +25,37 @@ type boundCursor struct {
 	due  time.Duration
 }
 
-func NewBoundMeter() *BoundMeter {
-	return &BoundMeter{checker: newChecker(), cursors: map[int]boundCursor{}}
+func NewMeter() *Meter {
+	return &Meter{checker: newChecker(), cursors: map[int]boundCursor{}, steppedAt: map[int]time.Duration{}}
 }
 
 // Pairs returns the number of all pairs.
-func (b *BoundMeter) Pairs() int { return len(b.acks) * (b.cfg.Nodes - 1) }
+func (b *Meter) Pairs() int { return len(b.acks) * (b.cfg.Nodes - 1) }
 
-func (b *BoundMeter) StepEnded(m sim.Machine, published bool) {
+func (b *Meter) StepEnded(m sim.Machine, published bool) {
 	b.checker.StepEnded(m, published)
+	b.countServing(m)
+	b.countEnforced(m)
+}
+
+// NodeTime returns the time of all machines from the end of the warmup until the clients stop.
+func (b *Meter) NodeTime() time.Duration {
+	return time.Duration(b.cfg.Nodes) * (b.cfg.For - b.cfg.Warmup)
+}
+
+// countServing counts the time since the last step of m, unless that is so long ago that m was down or paused.
+func (b *Meter) countServing(m sim.Machine) {
+	now := min(max(b.cluster.Now(), b.cfg.Warmup), b.cfg.For)
+	if last, served := b.steppedAt[m.Index()]; served && now-last <= time.Second {
+		b.MustServe += now - last
+	}
+	delete(b.steppedAt, m.Index())
+	if b.mustServe(m) {
+		b.steppedAt[m.Index()] = now
+	}
+}
+
+func (b *Meter) countEnforced(m sim.Machine) {
 	now := b.cluster.Now()
 	cursor := b.cursors[m.Index()]
 	if b.cfg.MeasureBound || now > b.cfg.For || now <= cursor.due {

@@ -40,6 +40,31 @@ func checkNotices(t *testing.T, invariant string, planted []plantedError) {
 	}
 }
 
+func TestViolationsOfLocalAvailability(t *testing.T) {
+	checkNotices(t, sim.LocalAvailability, []plantedError{
+		{"a node that stops accepting writes", func(t *testing.T, c *checker, m *harmedMachine) {
+			m.ReadView().State = node.ReadOnly
+			c.published(m)
+		}},
+		{"a node that stops serving reads", func(t *testing.T, c *checker, m *harmedMachine) {
+			m.ReadView().AwaitingStatus = true
+			c.published(m)
+		}},
+		{"a node that gives in to one wrong clock", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.state[m.Index()+1].clock.inexactAt = c.cluster.Now()
+			m.ReadView().State = node.ReadOnly
+			c.published(m)
+		}},
+		{"an active node that refuses a write", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.WriteRefused(m, &sim.ClientWrite{ArrivedAt: c.cluster.Now()}, node.ErrNotReady)
+		}},
+		{"a bookmark that waits for writes which its session has not seen", func(t *testing.T, c *checker, m *harmedMachine) {
+			c.sessions[0].given = store.Bookmark{}
+			c.BookmarkGiven(m, 0, store.Bookmark{Through: m.ReadView().Resolved.Next()})
+		}},
+	})
+}
+
 func TestViolationsOfRegionReadYourWrites(t *testing.T) {
 	checkNotices(t, sim.RegionReadYourWrites, []plantedError{
 		{"a lease grant that is forgotten in a crash", func(t *testing.T, c *checker, m *harmedMachine) {
