@@ -29,9 +29,24 @@ func newClocks(cfg *Config, out *outbox, local Clock, peers *peerSet) *clocks {
 
 // Record records the wall clock that p has sent in a status, if the status had one.
 func (c *clocks) Record(now clock.Reading, p *peer, wall int64) {
-	if wall > 0 {
-		c.table.Add(now, p.ID, wall)
-		p.NoteClockSent()
+	if wall <= 0 {
+		return
+	}
+	p.NoteClockSent()
+	if c.table.NeedsProbe(now, wall) {
+		c.out.Send(p.ID, &ClockProbe{Sent: now.Mono})
+		return
+	}
+	c.table.Add(now, p.ID, wall)
+}
+
+// ReceiveProbe answers a request for the local clock, or records the response to one.
+func (c *clocks) ReceiveProbe(now clock.Reading, p *peer, probe *ClockProbe) {
+	switch {
+	case probe.Wall > 0:
+		c.table.AddProbe(now, p.ID, probe.Sent, probe.Wall)
+	case now.Wall > 0: // otherwise the response would look like a request
+		c.out.Send(p.ID, &ClockProbe{Sent: probe.Sent, Wall: now.Wall})
 	}
 }
 

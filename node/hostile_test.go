@@ -238,7 +238,7 @@ var (
 	})
 	someCongestionMessages = rapid.Custom(func(t *rapid.T) gossip.Message {
 		number := someNumbers.Draw(t, "number")
-		switch rapid.IntRange(0, 3).Draw(t, "kind") {
+		switch rapid.IntRange(0, 4).Draw(t, "kind") {
 		case 0:
 			return &gossip.Echo{Serial: number, At: time.Duration(someInt64s.Draw(t, "at"))}
 		case 1:
@@ -246,6 +246,8 @@ var (
 			return &gossip.Mark{Serial: number, Bulk: rapid.Bool().Draw(t, "bulk"), Patience: patience}
 		case 2:
 			return &gossip.Cancel{Origin: someOrigins.Draw(t, "origin"), Upload: someUploads.Draw(t, "upload"), Snapshot: number}
+		case 3:
+			return &gossip.ClockProbe{Sent: time.Duration(someInt64s.Draw(t, "sent")), Wall: someInt64s.Draw(t, "wall")}
 		default:
 			return &gossip.Fetching{Writes: someVectors.Draw(t, "writes")}
 		}

@@ -364,6 +364,8 @@ func TestAppendAtBounds(t *testing.T) {
 		}},
 		{"patience", 0, 1, func(n int) gossip.Message { return &gossip.Mark{Patience: gossip.MaxPatience + time.Duration(n)} }},
 		{"minimum of patience", 0, -1, func(n int) gossip.Message { return &gossip.Mark{Patience: time.Duration(n)} }},
+		{"time of a clock probe", 0, -1, func(n int) gossip.Message { return &gossip.ClockProbe{Sent: time.Duration(n)} }},
+		{"wall clock of a clock probe", 0, -1, func(n int) gossip.Message { return &gossip.ClockProbe{Wall: int64(n)} }},
 		{"time of an echo", 0, -1, func(n int) gossip.Message { return &gossip.Echo{At: time.Duration(n)} }},
 		{"node id of a cancel", store.MaxNodeID, store.MaxNodeID + 1, func(n int) gossip.Message {
 			return &gossip.Cancel{Origin: origin(store.NodeID(textOf(n)))}

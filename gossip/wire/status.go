@@ -98,3 +98,9 @@ func (c *codec) stableVotes(what string, v *progress.Votes) {
 	c.Timestamp("at", &v.At)
 	c.Bytes("have", &v.Have, 1, maxStableVotes)
 }
+
+func (c *codec) clockProbe(what string, m *gossip.ClockProbe) {
+	defer c.End(c.Begin(what))
+	msgpack.Number(&c.Cursor, "sent", &m.Sent, 0, math.MaxInt64)
+	msgpack.Number(&c.Cursor, "wall", &m.Wall, 0, math.MaxInt64)
+}

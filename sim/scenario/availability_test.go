@@ -17,3 +17,40 @@ assert:
   - {expect: availability, on: per, after: 11s, within: 2s, ge: 100%}
   - {expect: availability, on: all_but(per), ge: 100%}`)
 }
+
+// A late status makes its sender's clock seem behind, and two such peers would outvote a correct clock.
+func TestLateMessagesAreNotTakenForAWrongClock(t *testing.T) {
+	for name, faults := range map[string]string{
+		"all links are slow":         "{for: 60s, do: net.delay, by: 2s}",
+		"only the way there is slow": `{for: 60s, do: net.delay, by: 16s, link: "all_but(fra) -> fra"}`,
+		"a slow link reconnects":     "{for: 60s, do: net.delay, by: 2s, on: fra}, {at: 5s, for: 15s, do: net.isolate, on: fra}",
+		"the other disks are slow":   "{for: 60s, do: disk.slow, by: 8s, on: all_but(fra)}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustHold(t, threeCities+"faults: ["+faults+"]\nassert: [{always: contract}, {expect: availability, on: fra, ge: 100%}]")
+		})
+	}
+}
+
+func TestClockThatIsAheadIsFoundOnASlowLink(t *testing.T) {
+	mustHold(t, threeCities+`faults: [{for: 60s, do: net.delay, by: 2s}, {at: 5s, for: 55s, do: clock.step, by: 10s, on: fra}]
+assert: [{always: contract}, {expect: availability, on: fra, le: 0%}, {expect: availability, on: nyc, ge: 100%}]`)
+}
+
+// The timestamps of a clock that was ahead stay ahead, however long ago it was corrected.
+func TestFencedNodeNeedNotServe(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: fenced
+time: {run: 60s, settle: 90s}
+topology: {regions: [fra, nyc]}
+faults: [{at: 5s, for: 10s, do: clock.step, by: 1h, on: fra}, {at: 10s, for: 40s, do: proc.pause, on: fra}]
+assert: [{always: contract}, {sometimes: event.clock_ahead}]`)
+}
+
+// threeCities writes only once the nodes have forgotten the clock readings from before the faults.
+const threeCities = `scenario: v1
+name: three-cities
+time: {run: 60s, settle: 90s}
+topology: {regions: [fra, nyc, tokyo]}
+workload: {from: 30s, until: 59s, arrival: {rate: 5/s}, mix: {put: 100%}, write: local}
+`

@@ -69,6 +69,29 @@ func (t *Table) Add(now clock.Reading, id store.NodeID, wall int64) {
 	}
 }
 
+// NeedsProbe reports whether a reading is so far behind that it would count against the local clock,
+// although a slow link or disk could explain it. Such a reading must not be added. The caller asks
+// the peer for its clock instead, and passes the response to AddProbe.
+func (t *Table) NeedsProbe(now clock.Reading, wall int64) bool {
+	behind := time.Duration(now.Wall - wall)
+	return t.unknownRTT+maxLate < behind && behind < farSkew
+}
+
+// AddProbe is like Add, for the response to a request that was sent at the Reading.Mono sent.
+//
+// The peer read its clock after that moment, so the clock now shows at most wall plus the round trip
+// (Cristian, "Probabilistic Clock Synchronization", 1989). However slow the link is, a correct clock
+// therefore does not seem behind. An upper bound cannot prove that a clock is ahead, so the reading is
+// capped at the local clock.
+func (t *Table) AddProbe(now clock.Reading, id store.NodeID, sent time.Duration, wall int64) {
+	roundTrip := int64(now.Mono - sent)
+	if roundTrip < 0 {
+		return // an earlier process has sent the request
+	}
+	behind := max(now.Wall-wall-roundTrip, 0)
+	t.Add(now, id, now.Wall-behind)
+}
+
 // Remove forgets the readings of a peer.
 func (t *Table) Remove(id store.NodeID) {
 	if i, known := t.find(id); known {
