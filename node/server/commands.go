@@ -136,8 +136,12 @@ func (s *Server) Drain(ctx context.Context, wait time.Duration) (left client.Dra
 	if err := s.awaitAllMembers(ctx, wait); err != nil {
 		return left, err
 	}
-	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil || wait == 0 {
+	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.DrainRequest{Ticket: t} }); err != nil {
 		return left, err
+	}
+	s.log.Info("draining: the node rejects writes until it has left, or the drain is cancelled")
+	if wait == 0 {
+		return left, nil
 	}
 	timeout := fmt.Errorf("the node has not left after %v, and keeps trying without accepting writes; "+
 		"a node can leave only while all other members are reachable", wait)
@@ -176,7 +180,7 @@ func (s *Server) awaitAllMembers(ctx context.Context, wait time.Duration) error 
 		}
 		if longest >= restartTime || !time.Now().Before(deadline) {
 			return fmt.Errorf("%w: the node does not reach %s, and can leave only while it reaches all members: "+
-				"start or reconnect what is missing, or remove it with 'hearsay cluster forget'", node.ErrDrain, names)
+				"start or reconnect what is missing, or run 'hearsay cluster forget' if it is permanently lost", node.ErrDrain, names)
 		}
 		select {
 		case <-time.After(progressInterval):
@@ -189,10 +193,21 @@ func (s *Server) awaitAllMembers(ctx context.Context, wait time.Duration) error 
 // unreachableMembers returns the names of the members that this node is not connected to, separated by
 // commas, and the longest time for which one of them has been unreachable.
 func (s *Server) unreachableMembers() (names string, longest time.Duration) {
+	// The progress can be a moment old, so it would miss a member that has just stopped.
+	connected := map[store.NodeID]bool{s.identity.Node: true}
+	for _, peer := range s.transport.Members() {
+		connected[peer.ID] = peer.Connected
+	}
 	var labels []string
-	for id, since := range s.status.progress.Load().unreachable {
-		labels = append(labels, s.names.label(id))
-		longest = max(longest, s.cfg.Clock.Read().Mono-since)
+	p := s.status.progress.Load()
+	for _, m := range p.Members {
+		since, known := p.unreachable[m.Node]
+		if known || !connected[m.Node] {
+			labels = append(labels, s.names.label(m.Node))
+		}
+		if known {
+			longest = max(longest, s.cfg.Clock.Read().Mono-since)
+		}
 	}
 	slices.Sort(labels)
 	return strings.Join(labels, ", "), longest
@@ -203,6 +218,7 @@ func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
 	if err := s.loop.ask(func(t node.Ticket) node.Input { return node.CancelDrainRequest{Ticket: t} }); err != nil {
 		return err
 	}
+	s.log.Info("cancelling the drain")
 	timeout := fmt.Errorf("the node had already asked for its removal, "+
 		"and no majority has confirmed within %v that it stays; it keeps trying without accepting writes", wait)
 	return s.awaitView(ctx, wait, timeout, func(v *node.ReadView) (bool, error) {
