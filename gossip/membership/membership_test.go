@@ -382,3 +382,12 @@ func TestManyProposersDecide(t *testing.T) {
 		t.Error(w.failure)
 	}
 }
+
+func TestEveryStepHasAName(t *testing.T) {
+	for step := range membership.Introduction + 2 {
+		exists := membership.JoinRequest <= step && step <= membership.Introduction
+		if named := step.String() != "unknown"; named != exists {
+			t.Errorf("step %d has the name %q", step, step)
+		}
+	}
+}

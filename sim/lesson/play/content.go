@@ -46,12 +46,6 @@ func (c *Content) list(name string, n int, line func(i int) string) {
 	c.add(name, n > 0, strings.Join(lines, "\n"))
 }
 
-// membershipSteps names the values of membership.Step, from 1 on.
-var membershipSteps = [...]string{
-	"JoinRequest", "Prepare", "Promise", "Reject", "Accept", "Accepted", "Decided",
-	"LeaveRequest", "Claim", "ClaimGranted", "ClaimRefused", "ClaimReleased", "Introduction",
-}
-
 // A decoder turns a message into named fields that a learner can read.
 type decoder struct {
 	Content
@@ -97,7 +91,7 @@ func (r *recorder) decode(message gossip.Message) Content {
 		d.lease(m)
 	case *gossip.MembershipMessage:
 		d.Type = "membership.Message"
-		d.add("Step", true, membershipSteps[m.Step-1])
+		d.add("Step", true, m.Step.String())
 		d.add("Number", true, m.Number)
 		d.nodes("Removals", m.Removals)
 		d.timestamp("Timestamp", m.Timestamp)
