@@ -180,7 +180,8 @@ func (t *story) chooseArrows(s *scene) {
 	for i := range t.deliveries {
 		msg := &t.deliveries[i]
 		hasLanes := slices.Contains(s.lanes, msg.from) && slices.Contains(s.lanes, msg.to)
-		if !hasLanes || !t.isWorthAnArrow(msg) || len(s.arrows) == maxArrows {
+		repairsLoss := notedLoss && msg.sent > t.at // the loss is the explanation, so the diagram ends at the failure
+		if repairsLoss || !hasLanes || !t.isWorthAnArrow(msg) || len(s.arrows) == maxArrows {
 			continue
 		}
 		s.arrows = append(s.arrows, *msg)
