@@ -5,12 +5,13 @@
 scenario: v1
 name: my-scenario
 doc: >
-  Two regions are partitioned from each other, while clients use both. Do all writes survive, and how
-  does the length of the partition affect the staleness of reads?
+  One of three regions is cut off, while clients use all of them. Do they stay available, and how does
+  the length of the partition affect the staleness of reads?
 
 # Every value makes a variant of the run, in which it replaces "${partition}". The plots have these
-# values on their x axis. A second parameter would add a line for each of its values.
-vary: {partition: [1s, 5s, 10s]}
+# values on their x axis. A second parameter would add a line for each of its values. With 0s,
+# there is no fault.
+vary: {partition: [0s, 5s, 10s]}
 
 # Each variant runs with this many seeds. More seeds give narrower confidence intervals.
 seeds: {count: 3}
@@ -23,20 +24,22 @@ noise: false
 
 # The name of a region determines its network delays. It can be a large city, an airport code, or a
 # region of 'hearsay dev' such as us-east. For any other place, add at: [latitude, longitude].
+# These are the nodes of 'docker compose up', so 'hearsay chaos run THIS-FILE --target dev' works there.
 topology:
   regions:
-    - {id: frankfurt, nodes: 2}
-    - {id: new-york, nodes: 2}
+    - {id: us-east, nodes: 3}
+    - {id: eu-west, nodes: 3}
+    - {id: ap-northeast, nodes: 3}
 
 workload:
-  sessions: 20
+  sessions: 90 # each sends one request at a time
   arrival: {rate: 100/s}
   keys: {count: 100}
   mix: {get: 70%, put: 25%, delete: 5%}
   session: {bookmark: read-your-writes} # clients pass their bookmark along; with none, they may miss their own writes
 
 faults:
-  - {at: 2s, for: "${partition}", do: net.cut, link: "frankfurt <-> new-york"}
+  - {at: 2s, for: "${partition}", do: net.isolate, on: ap-northeast}
 
 # "always" and "expect" decide whether a run passes. Each "measure" and "expect" gets a plot.
 assert:

@@ -81,8 +81,11 @@ func (f *runFlags) job(path string) (*experiment.Job, error) {
 		}
 		return nil, usageError("%s has no such variant; its variants are %q", path, file.Variants)
 	}
-	for _, note := range file.Notes {
-		fmt.Fprintf(f.cmd.ErrOrStderr(), "%s:%v\n", path, note)
+	// The results have these notes too, but real nodes take minutes to produce them, and a dry run has none.
+	if onRealNodes := f.cmd.Flag("target") != nil; onRealNodes {
+		for _, note := range file.Notes {
+			fmt.Fprintf(f.cmd.ErrOrStderr(), "%s:%v\n", path, note)
+		}
 	}
 	job := &experiment.Job{Path: path, Scenario: file.Text, Logs: file.Logs, Seeds: file.Seeds, Variant: f.variant}
 	if f.cmd.Flags().Changed("seed") {
@@ -100,8 +103,10 @@ type runDisplay struct {
 	tick     func(format string, args ...any)
 	appendix strings.Builder // the runs of --verbose, which follow the summary in Markdown
 
-	mu       sync.Mutex
-	progress *progress // of simulated runs
+	mu        sync.Mutex
+	progress  *progress // of simulated runs
+	activity  []string  // of a run on real nodes, as last printed
+	printedAt time.Time
 }
 
 func (d *runDisplay) Begin(runs uint64) {
@@ -118,10 +123,22 @@ func (d *runDisplay) Running(c *scenario.Case, now time.Duration) {
 		d.progress.set(d.progress.done, state)
 		return
 	}
-	for _, activity := range d.target.Activity(c, now) {
-		state += "; " + activity
+	d.printActivity(time.Now(), state, d.target.Activity(c, now))
+}
+
+// printActivity prints the state of a run on real nodes whenever its activity changes. In between, it prints a
+// line each second on a terminal, and every ten seconds in a pipe.
+func (d *runDisplay) printActivity(now time.Time, state string, activity []string) {
+	interval := 10 * time.Second
+	if isTerminal(d.cmd.ErrOrStderr()) {
+		interval = time.Second
 	}
-	d.tick("%s", state)
+	if now.Sub(d.printedAt) < interval && slices.Equal(activity, d.activity) {
+		return
+	}
+	d.printedAt = now
+	d.activity = activity
+	d.Notef("%s", strings.Join(append([]string{state}, activity...), "; "))
 }
 
 func (d *runDisplay) Finished(run *scenario.Run, result *report.Run, took time.Duration) error {

@@ -77,7 +77,7 @@ func (u Unit) info() unitInfo {
 		UnitBandwidth: {
 			goType:   reflect.TypeFor[Bandwidth](),
 			example:  "10Mbit",
-			suffixes: []suffix{{"Mbit", 1e6 / 8}, {"Kbit", 1e3 / 8}, {"Gbit", 1e9 / 8}},
+			suffixes: []suffix{{"Mbit", 1e6 / 8}, {"Kbit", 1e3 / 8}, {"kbit", 1e3 / 8}, {"Gbit", 1e9 / 8}},
 		},
 		UnitPPM: {
 			goType:   reflect.TypeFor[PPM](),

@@ -4,7 +4,7 @@ name: both-sides-of-a-cut-write
 # https://github.com/weaviate/weaviate/issues/10698
 doc: >
   An ocean cable breaks for a minute, and both sides update the same few keys. How many updates are
-  lost, how stale do reads get, and do both sides converge soon afterwards?
+  lost, who reads stale values, and do both sides converge soon afterwards?
 seeds: {from: 1, count: 3}
 time: {run: 90s}
 topology:
@@ -13,7 +13,7 @@ topology:
     - {id: eu-west, nodes: 3}
     - {id: ap-northeast, nodes: 3}
 workload:
-  sessions: 20
+  sessions: 27
   arrival: {rate: 20/s}
   counter: true # each write is based on a read
   keys: {count: 10}
@@ -26,8 +26,10 @@ assert:
   - {sometimes: event.conflict_resolved}
   - {expect: converged, le: 5s}
   - {expect: availability, kind: get, ge: 99%}
-  - {measure: staleness, quantile: 99%}
+  - {measure: lost_updates, every: 10s}
+  - {measure: stale_reads, by: region, every: 10s}
   - {measure: lost_updates, within: 10s} # on real nodes, it depends on the speed of the machine
   - {expect: lost_updates, after: 10s, within: 1m, ge: 40%}
+  - {measure: lost_increments}
   - {measure: conflicts, within: 10s}
   - {measure: conflicts, after: 10s, within: 1m}

@@ -25,6 +25,9 @@ func (s *Summary) Markdown() string {
 		}
 		fmt.Fprintf(&b, "\n%s\n\n", s.Basis)
 	}
+	if s.Defaults != "" {
+		fmt.Fprintf(&b, "%s\n\n", s.Defaults)
+	}
 	if lines := s.applicationLines(); lines != nil {
 		fmt.Fprintf(&b, "    %s\n\n", strings.Join(lines, "\n    "))
 	}
@@ -37,6 +40,10 @@ func (s *Summary) Markdown() string {
 	fmt.Fprintf(&b, "\n**%s**\n", s.Verdict)
 	if f := s.Failure; f != nil {
 		fmt.Fprintf(&b, "\n%s\n\n`%s`\n", cmp.Or(f.Explanation, f.Message), f.Replay)
+	}
+	if s.scenario != "" { // indented instead of fenced, because the file may contain a fence
+		indented := strings.ReplaceAll(strings.TrimSpace(s.scenario), "\n", "\n    ")
+		fmt.Fprintf(&b, "\n<details><summary>The scenario</summary>\n\n    %s\n\n</details>\n", indented)
 	}
 	return b.String()
 }

@@ -29,14 +29,16 @@ func (s *Summary) String() string {
 		}
 		paragraphs = append(paragraphs, v.Transcript)
 	}
+	var basis []string
 	if rows := s.table(); rows != nil {
 		if len(s.Variants) == 1 {
 			paragraphs = append(paragraphs, align(rows[1:]))
 		} else {
 			paragraphs = append(paragraphs, fit(rows, len(s.Variants[0].Settings))...)
 		}
-		paragraphs = append(paragraphs, wrap(s.Basis, lineWidth))
+		basis = wrap(s.Basis, lineWidth)
 	}
+	paragraphs = append(paragraphs, append(basis, wrap(s.Defaults, lineWidth)...))
 
 	var checks []string
 	for _, c := range s.Checks {

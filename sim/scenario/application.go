@@ -14,6 +14,7 @@ const Command Verb = "command"
 func (c *Case) DropDefaultWorkload() {
 	if c.defaultWorkload {
 		c.Config.Workloads = []sim.Workload{}
+		c.Defaults = Defaults{}
 	}
 }
 

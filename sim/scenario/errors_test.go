@@ -515,19 +515,3 @@ func TestErrors(t *testing.T) {
 		})
 	}
 }
-
-func TestFormerNamesLeadToCurrentOnes(t *testing.T) {
-	for line, current := range map[string]string{
-		"workload: {session: {token: rw}}":              "bookmark",
-		"workload: {session: {bookmark: rw}}":           "read-your-writes",
-		"assert: [{always: session_tokens}]":            "monotonic_bookmarks",
-		"assert: [{measure: session_tokens.violated}]":  "monotonic_bookmarks",
-		"assert: [{always: lww_inversion}]":             "no_lww_inversion",
-		"assert: [{sometimes: lww_inversion.violated}]": "no_lww_inversion",
-	} {
-		_, err := scenario.Parse([]byte(small + line))
-		if err == nil || !strings.Contains(err.Error(), "is now called "+current) {
-			t.Errorf("%s: got %v, want an error that names %s", line, err, current)
-		}
-	}
-}

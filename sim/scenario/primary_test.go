@@ -176,15 +176,6 @@ func TestInvalidPrimaryIsRefused(t *testing.T) {
 	parse(t, small+"workload: {session: {primary: a-2, route: local, failover: 1s}}")
 }
 
-func TestClientsThatQueueForAPrimaryAreNoted(t *testing.T) {
-	for sessions, want := range map[string]int{"100": 1, "1000": 0} {
-		f := parse(t, far+"workload: {sessions: "+sessions+", arrival: {rate: 100/s}, session: {route: primary}}")
-		if len(f.Notes) != want {
-			t.Errorf("%s sessions: the notes are %v, want %d", sessions, f.Notes, want)
-		}
-	}
-}
-
 func TestReplayGoesToThePrimary(t *testing.T) {
 	const log = logHeader + "0.01,b,put,k,5\n0.02,b,put,k,5\n0.03,b,get,k,\n"
 	for sessions, queues := range map[string]bool{"1": true, "3": false} {
@@ -193,12 +184,13 @@ func TestReplayGoesToThePrimary(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if (f.Notes != nil) != queues {
-			t.Errorf("%s sessions: the notes are %v, want one about queues: %t", sessions, f.Notes, queues)
+		r := runCase(t, mustCase(t, f, nil, 1))
+		if (r.Notes != nil) != queues {
+			t.Errorf("%s sessions: the notes are %v, want one about queues: %t", sessions, r.Notes, queues)
 		}
 
 		var servers []uint32
-		for _, op := range runCase(t, mustCase(t, f, nil, 1)).History.Ops() {
+		for _, op := range r.History.Ops() {
 			servers = append(servers, op.Node)
 		}
 		slices.Sort(servers)

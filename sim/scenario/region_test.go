@@ -132,16 +132,6 @@ func TestBatchingWithARegionOfTwoIsNoted(t *testing.T) {
 	}
 }
 
-func TestBusyClientsAreNoted(t *testing.T) {
-	for sessions, want := range map[string]int{"10": 1, "100": 0, "5, 10, 100": 1} {
-		f := parse(t, threeRegions+"vary: {n: ["+sessions+`]}
-workload: {sessions: "${n}", arrival: {rate: 100/s}, session: {failover: 1s, failback: 5s}}`)
-		if len(f.Notes) != want {
-			t.Errorf("%s sessions: the notes are %v, want %d", sessions, f.Notes, want)
-		}
-	}
-}
-
 func TestRecoveryPoint(t *testing.T) {
 	const cutOff = "{at: 2s, for: 8s, do: net.isolate, on: a}, "
 	for name, c := range map[string]struct {

@@ -35,16 +35,16 @@ func defaulted(s *storeSpec, cfg *sim.Config) (defaults NodeSettings) {
 // Inherit gives c the settings of a running cluster, except those that its scenario or its plan states.
 func (c *Case) Inherit(cluster NodeSettings) {
 	cfg := &c.Config
-	if cfg.Propagation == c.defaults.Propagation {
+	if cfg.Propagation == c.nodeDefaults.Propagation {
 		cfg.Propagation = cluster.Propagation
 	}
-	if cfg.PropagationBound == c.defaults.PropagationBound {
+	if cfg.PropagationBound == c.nodeDefaults.PropagationBound {
 		cfg.PropagationBound = cluster.PropagationBound
 	}
-	if cfg.SyncInterval == c.defaults.SyncInterval {
+	if cfg.SyncInterval == c.nodeDefaults.SyncInterval {
 		cfg.SyncInterval = cluster.SyncInterval
 	}
-	if cfg.StatusInterval == c.defaults.StatusInterval {
+	if cfg.StatusInterval == c.nodeDefaults.StatusInterval {
 		cfg.StatusInterval = cluster.StatusInterval
 	}
 }

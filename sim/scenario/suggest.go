@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -15,26 +14,8 @@ func Suggest(name string, known []string) string {
 	return ", want " + oneOf(known)
 }
 
-// currentName returns the name that has replaced a former one, or "".
-func currentName(former string) string {
-	switch former {
-	case "token":
-		return "bookmark"
-	case "rw":
-		return "read-your-writes"
-	case "session_tokens":
-		return "monotonic_bookmarks"
-	case "lww_inversion":
-		return "no_lww_inversion"
-	}
-	return ""
-}
-
-// didYouMean suggests a similar name or the successor of a former one, or returns "".
+// didYouMean suggests a similar name, or returns "".
 func didYouMean(name string, known []string) string {
-	if current := currentName(name); current != "" && slices.Contains(known, current) {
-		return fmt.Sprintf("; %s is now called %s", name, current)
-	}
 	const maxEdits = 2
 	best := ""
 	least := min(len(name)/3, maxEdits) + 1 // allows one edit for every three letters

@@ -329,6 +329,9 @@ func (r *reader) matrix(n byName[list[number]], regions []region) map[[2]string]
 			if len(given) == 0 {
 				continue
 			}
+			if a.code == b.code {
+				r.fail(given[0], "matrix_rtt_ms has %s, but applies only between regions: use network.intra_region", name)
+			}
 			ms := func(i int) time.Duration {
 				micros := r.number(given[min(i, len(given)-1)], milliseconds, 0, 0, maxMatrixRTT.Microseconds())
 				return time.Duration(micros) * time.Microsecond

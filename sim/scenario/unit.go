@@ -73,9 +73,10 @@ var (
 	).called("bytes")
 
 	// rate reads a bandwidth in bytes per second.
-	rate = scaled("a bandwidth like 100Mbit",
+	rate = scaled("a bandwidth like 100Mbit or 500kbit",
 		suffix{name: "Mbit", factor: 1e6 / 8},
 		suffix{name: "Kbit", factor: 1e3 / 8},
+		suffix{name: "kbit", factor: 1e3 / 8}, // as tc spells it
 		suffix{name: "Gbit", factor: 1e9 / 8},
 	)
 

@@ -301,7 +301,7 @@ func cutUnit(values []string, plainUnit string) (numbers []string, unit string) 
 func unitName(symbol string) string {
 	names := map[string]string{
 		"h": "hours", "m": "minutes", "s": "seconds", "ms": "milliseconds", "us": "microseconds",
-		"%": "percent", "B": "bytes", "/s": "per second", "Kbit": "kbit/s", "Mbit": "Mbit/s", "Gbit": "Gbit/s",
+		"%": "percent", "B": "bytes", "/s": "per second", "Kbit": "kbit/s", "kbit": "kbit/s", "Mbit": "Mbit/s", "Gbit": "Gbit/s",
 	}
 	return cmp.Or(names[symbol], symbol)
 }

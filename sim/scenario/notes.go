@@ -1,0 +1,94 @@
+package scenario
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"hearsay/node/fault"
+	"hearsay/node/kv/profile"
+	"hearsay/sim/consistency"
+)
+
+// This file has the notes which say that a result describes the set-up of a run, and not only the store.
+
+// length returns the time for which the clients ran.
+func (r *Run) length() time.Duration { return r.Result.Config.For - r.Result.Config.Warmup }
+
+// cacheNotes says so if the caches of workers-kv were filling up for more than half of the run.
+func (r *Run) cacheNotes() []string {
+	var ttl time.Duration
+	for _, w := range r.Case.Config.Workloads {
+		gets := w.Mix.Get > 0 || w.Counter || w.Replay != nil
+		if gets && w.Sessions > 0 && !w.Bookmark && !w.Preload {
+			ttl = max(ttl, cmp.Or(w.CacheTTL, profile.DefaultCacheTTL))
+		}
+	}
+	if r.Case.Config.Profile != profile.WorkersKV || r.length() >= 2*ttl {
+		return nil
+	}
+	if _, asked := r.answered(consistency.Get.String()); asked == 0 { // a log may have only writes
+		return nil
+	}
+	return []string{fmt.Sprintf("caches begin empty and keep a value for %s, so this run understates how often and how far reads are stale: "+
+		"raise time.run to at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
+}
+
+// The clients' queues deserve a note if they delay more than one part in queueParts by more than queueDelay.
+// With one part in a hundred, 13 of the examples had the note, mostly without cause.
+const (
+	queueParts = 10
+	queueDelay = 10 * time.Millisecond
+)
+
+// queueNotes says so if the results depend on requests having waited for their own client. More sessions are
+// not always the remedy, because each of them then has less of a past for its bookmark to name.
+func (r *Run) queueNotes() []string {
+	if r.Case.Config.Script != nil {
+		return nil
+	}
+	if !r.oftenQueued() && !slices.ContainsFunc(r.Case.Asserts, r.measuresQueues) {
+		return nil
+	}
+	note := "requests waited for their own client, which sends one request at a time; that affects latencies, failures " +
+		"and lost updates: raise sessions, unless you study bookmarks or what a single client sees"
+	if !r.Case.Logs.IsZero() {
+		note += "; in a log, also leave the column client empty"
+	}
+	return []string{note}
+}
+
+// oftenQueued reports whether many requests were sent late.
+func (r *Run) oftenQueued() bool {
+	late := 0
+	for i := range uint32(r.History.Len()) {
+		op := r.History.Op(i)
+		if op.Queued > queueDelay && !op.Continues && op.Invoked >= r.Case.PreloadEnd() {
+			late++
+		}
+	}
+	return late > r.Requests()/queueParts
+}
+
+// measuresQueues reports whether a, or one of its parts, is about a latency that the queues have clearly raised.
+// A few late requests are enough for that at a high quantile.
+func (r *Run) measuresQueues(a Assertion) bool {
+	switch {
+	case a.Subject != "latency":
+		return false
+	case a.Parts != nil:
+		return slices.ContainsFunc(a.Parts, r.measuresQueues)
+	}
+	index := r.within(a.Scope).Index
+	withQueues := index.Latency(a.Kind)
+	withoutQueues := index.ServiceTime(a.Kind)
+	for _, one := range a.points {
+		served := withoutQueues.Quantile(one.quantile()).Value
+		added := withQueues.Quantile(one.quantile()).Value - served
+		if added > max(served/queueParts, int64(queueDelay)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,118 @@
+package scenario_test
+
+import (
+	"strings"
+	"testing"
+
+	"hearsay/sim/scenario"
+)
+
+func TestNotesAboutTheSetUp(t *testing.T) {
+	const (
+		short   = "time: {run: 5s}\n"
+		cached  = "store: {profile: workers-kv}\n"
+		readP99 = "\nassert: [{measure: latency, kind: get}]"
+		queued  = "waited for their own client"
+	)
+	for _, tt := range []struct{ name, text, want string }{
+		{"a fault is cut short", short + "faults: [{at: 1s, for: 43s, do: net.delay}]", "lasts only 4s of its 43s"},
+		{"a fault from the start is cut short", short + "faults: [{for: 43s, do: net.delay}]", "lasts only 5s of its 43s"},
+		{"a fault ends with the run", short + "faults: [{at: 1s, for: 4s, do: net.delay}]", ""},
+		{"repetitions are left out", short + "faults: [{every: 2s, until: 9s, for: 1s, do: net.delay}]", "repeats only until 5s"},
+		{"a fault has no duration", short + "faults: [{do: net.delay}]", "has no for, so it lasts 1s"},
+		{"that fault is in another variant", short + "vary: {x: [a, b]}\nfaults: [{do: net.delay, when: {x: b}}]", ""},
+
+		{"caches are still filling", cached + "time: {run: 59s}\nworkload: {cache_ttl: 30s}", "raise time.run to at least 1m"},
+		{"the run lasts for two TTLs", cached + "time: {run: 60s}\nworkload: {cache_ttl: 30s}", ""},
+		{"bookmarks bypass the caches", cached + short + "workload: {session: {bookmark: causal}}", ""},
+
+		{"many requests wait for a primary", short + "workload: {arrival: {rate: 100/s}, session: {route: primary}}", queued},
+		{"a few waits raise a quantile", short + "workload: {sessions: 100, arrival: {rate: 100/s}, write: all}" + readP99, queued},
+		{"nothing measures those waits", short + "workload: {sessions: 100, arrival: {rate: 100/s}, write: all}", ""},
+		{"there are enough sessions", short + "workload: {sessions: 5000, arrival: {rate: 100/s}, write: all}" + readP99, ""},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			got := strings.Join(run(t, far+tt.text).Notes, "\n")
+			if !strings.Contains(got, tt.want) || (tt.want == "" && got != "") {
+				t.Errorf("the notes are %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+func TestStalenessLimitNeedsALongerRun(t *testing.T) {
+	for text, want := range map[string]scenario.Code{
+		"assert: [{expect: staleness, le: 5s}]":                     scenario.Coverage,
+		"assert: [{expect: staleness, le: 4s}]":                     scenario.Passed,
+		"assert: [{expect: staleness, ge: 0s}]":                     scenario.Passed,
+		"assert: [{always: bounded_staleness}]":                     scenario.Coverage,
+		"assert: [{always: bounded_staleness}]\nstore: {bound: 4s}": scenario.Passed,
+	} {
+		t.Run(text, func(t *testing.T) { wantCode(t, run(t, far+"time: {run: 5s}\n"+text), want) })
+	}
+}
+
+func TestDefaultsAreNamed(t *testing.T) {
+	const (
+		head     = "scenario: v1\nname: x\n"
+		three    = head + "time: {run: 5s}\ntopology: {regions: [fra, nyc, tokyo]}\n"
+		explicit = "arrival: {rate: 1/s}, keys: {count: 1}, mix: {get: 100%}"
+	)
+	for _, tt := range []struct{ name, text, want string }{
+		{
+			name: "no workload",
+			text: head + "topology: {regions: [fra, nyc, tokyo]}",
+			want: "21 sessions, 20 requests a second, 100 keys, no hot keys, 30 % writes, values of 100 bytes, a run of 30s.",
+		},
+		{name: "counters", text: three + "workload: {sessions: 3, counter: true, keys: {count: 1}}", want: "20 increments a second."},
+		{name: "one region has clients", text: three + "workload: {weights: {fra: 1}, " + explicit + "}", want: "20 sessions."},
+		{name: "the file says everything", text: three + "workload: {sessions: 3, " + explicit + "}"},
+		{
+			name: "every node of a sweep has a client",
+			text: head + "time: {run: 5s}\nworkload: {" + explicit + `}
+vary: {n: [3, 9, 27]}
+topology: {generate: {regions: 3, nodes: "${n}"}}`,
+			want: "21 to 27 sessions.",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			f := parse(t, tt.text)
+			var all scenario.Defaults
+			for _, v := range f.Variants {
+				all.Add(mustCase(t, f, v, 1).Defaults)
+			}
+			if got := strings.TrimPrefix(all.Sentence(), "Defaults in use: "); got != tt.want {
+				t.Errorf("the defaults are %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+func TestSweepOverAFaultStartsAtZero(t *testing.T) {
+	for fault, values := range map[string]string{
+		`for: 1s, do: net.loss, p: "${x}"`:            "0%, 5%",
+		`for: 1s, do: net.drop, p: "${x}"`:            "0, 0.05",
+		`for: 1s, do: disk.slow, on: a, by: "${x}ms"`: "0, 5",
+		`for: "${x}", do: net.isolate, on: a`:         "0s, 5s",
+	} {
+		f := parse(t, far+"vary: {x: ["+values+"]}\nfaults: [{"+fault+"}]")
+		for want, v := range f.Variants {
+			if got := mustCase(t, f, v, 1).Config.Faults; len(got) != want {
+				t.Errorf("%s with %v has the faults %v, want %d", fault, v, got, want)
+			}
+		}
+	}
+}
+
+func TestInputThatWouldMisleadIsRefused(t *testing.T) {
+	const regions = "scenario: v1\nname: x\ntopology: {regions: [fra, nyc]}\n"
+	for text, want := range map[string]string{
+		"faults: [{do: net.loss, p: 0%}]":                                   "want 0.0001% to 100%",
+		"vary: {x: [0kbit]}\nfaults: [{do: net.bandwidth, rate: \"${x}\"}]": "is 0kbit, want 0.008Mbit",
+		"workload: {mix: {get: 99.78%, put: 0.22%}}":                        "is 99.78%, want a multiple of 0.1%",
+		"network: {matrix_rtt_ms: {fra-fra: 5, fra-nyc: 70}}":               "use network.intra_region",
+	} {
+		_, err := scenario.Parse([]byte(regions + text))
+		wantError(t, err, want)
+	}
+}
