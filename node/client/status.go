@@ -50,7 +50,8 @@ const Stopped = "stopped"
 // means. The node's metrics have the same figures as histograms.
 type Traffic struct {
 	Requests uint64 `json:"requests"` // completed client requests, including those that failed
-	// ReceivedWrites counts the writes of other nodes, except those that arrived by snapshot.
+	// ReceivedWrites counts the writes from other regions, except those that arrived by snapshot. Writes
+	// from the node's own region count only if there is no other, or a partition would lower the mean.
 	// Propagation is the sum of the times from their timestamps until they were readable at this node.
 	ReceivedWrites uint64  `json:"received_writes"`
 	Propagation    float64 `json:"propagation_seconds"`

@@ -163,3 +163,21 @@ func TestSaturatedLinkIsReported(t *testing.T) {
 		t.Errorf("clients write %.0f bytes per second, want about %d", got, size/8)
 	}
 }
+
+// The live page plots the mean of these totals, which must not fall to that of local writes in a partition.
+func TestTrafficCountsWritesOfOtherRegions(t *testing.T) {
+	for _, regions := range []int{1, 2} {
+		c := nodetest.NewCluster(t, nodetest.Regions(regions), nodetest.NodesPerRegion(2))
+		neighbor := c.NodesOf("us-east")[1]
+		for tick := time.Tick(20 * time.Millisecond); len(neighbor.Status().Freshness.Members) < 2*regions; {
+			<-tick
+		}
+		if _, err := c.Client("us-east-1").Put(t.Context(), "notes", "k", []byte("v")); err != nil {
+			t.Fatal(err)
+		}
+		awaitMetric(t, c, "us-east-2", `write_visibility_seconds_count{source_region="us-east"`, 1, unbounded)
+		if got := neighbor.Status().Traffic.ReceivedWrites; (got > 0) != (regions == 1) {
+			t.Errorf("with %d regions, %d writes of the node's own region count", regions, got)
+		}
+	}
+}

@@ -125,13 +125,14 @@ type visibility struct {
 	arrived    []arrivedWrite // the arrivals of the current step
 
 	mu      sync.Mutex
-	writes  uint64  // the count of all histograms together
-	seconds float64 // their sum
+	writes  uint64  // see client.Traffic
+	seconds float64 // the sum of their delays
 }
 
 type arrivedWrite struct {
 	histogram prometheus.Observer
 	written   int64 // wall time of the write's timestamp
+	inTotals  bool
 }
 
 // maxSourceRegions limits the number of regions that get a histogram of their
@@ -150,8 +151,9 @@ func newVisibility(factory promauto.Factory) *visibility {
 }
 
 // add notes a write from a node in region. It ignores the entries of snapshots,
-// whose age says nothing about the speed of replication.
-func (v *visibility) add(a node.Arrival, region string) {
+// whose age says nothing about the speed of replication. inTotals says whether the write
+// counts in the totals, and not only in its histogram.
+func (v *visibility) add(a node.Arrival, region string, inTotals bool) {
 	if a.Via.Path == gossip.PathSnapshot {
 		return
 	}
@@ -164,7 +166,7 @@ func (v *visibility) add(a node.Arrival, region string) {
 		histogram = v.histograms.WithLabelValues(labelValue(region))
 		v.byRegion[region] = histogram
 	}
-	v.arrived = append(v.arrived, arrivedWrite{histogram: histogram, written: a.Version.Timestamp.Wall})
+	v.arrived = append(v.arrived, arrivedWrite{histogram: histogram, written: a.Version.Timestamp.Wall, inTotals: inTotals})
 }
 
 // published records that the writes of the current step became readable at the
@@ -175,8 +177,10 @@ func (v *visibility) published(wall int64) {
 	for _, w := range v.arrived {
 		seconds := time.Duration(max(wall-w.written, 0)).Seconds() // the writer's clock may be ahead
 		w.histogram.Observe(seconds)
-		v.writes++
-		v.seconds += seconds
+		if w.inTotals {
+			v.writes++
+			v.seconds += seconds
+		}
 	}
 	v.arrived = v.arrived[:0]
 }

@@ -13,7 +13,7 @@ const charts: { figure: keyof Figures; title: string; about: string; y: Axis }[]
   {
     figure: "propagation",
     title: "Propagation time",
-    about: "mean, by receiver",
+    about: "mean, into each region",
     y: { from: 0.001, to: 1, log: true, format: time }, // a write takes milliseconds, or as long as a partition
   },
   { figure: "staleness", title: "Staleness", about: "the most that reads report", y: { from: 0, to: 1, format: time } },

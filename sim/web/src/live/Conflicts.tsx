@@ -34,7 +34,7 @@ export function Conflicts({ value: conflicts = [], error }: Loaded<Conflict[]>) 
       <Problem text={error} />
       {!error && conflicts.length === 0 && (
         <p class="empty">
-          None so far.
+          None in the existing namespaces.
           {has("cluster") &&
             " To cause one, cut a region off, write the same key there and elsewhere, and reconnect it."}
         </p>

@@ -8,7 +8,7 @@ import { messageOf } from "../format";
 import { useLoad } from "../hooks";
 import { Activity, EventLog } from "./Activity";
 import { describeKey, kv, send, type Change, type Key } from "./api";
-import { fetchCluster, isReady, type Cluster, type Node } from "./cluster";
+import { fetchCluster, isReady, runsExperiment, type Cluster, type Node } from "./cluster";
 import { Conflicts, fetchConflicts } from "./Conflicts";
 import { Data } from "./Data";
 import { Faults, heal } from "./Faults";
@@ -79,7 +79,8 @@ export function Live() {
       </p>
     );
   const { cluster, replicas, subject } = value;
-  const { line, healthy, details } = cluster.summary;
+  const { healthy, details } = cluster.summary;
+  const line = (runsExperiment(cluster) ? "An experiment is running, so change no faults. " : "") + cluster.summary.line;
   const silent =
     error && `No response since ${cluster.seen.toLocaleTimeString("en-GB")}. Check that hearsay is running.`;
   const watch = (pinned: boolean) => (key: Key) => choose({ key, pinned, latest: cluster.latest?.version });

@@ -97,6 +97,17 @@ async function fetchOne() {
   return { nodes, links: [], summary };
 }
 
+/** A run that was killed leaves its namespace behind, so it no longer counts this many ms after its last write. */
+const experimentSilence = 60_000;
+
+/** Reports whether `hearsay chaos run` is using the cluster. It writes to a namespace of its own, and deletes that at the end. */
+export const runsExperiment = ({ nodes, seen }: Cluster) =>
+  nodes.some(({ status }) => {
+    const write = status?.latest_write;
+    if (!write || !/^experiment-.*-\d{19}(-application)?$/.test(write.namespace)) return false;
+    return seen.getTime() - parseInt(write.version) / nanosecondsPerMs < experimentSilence;
+  });
+
 export const isCut = (link: Link) => link.cutBy.length > 0;
 
 /**

@@ -167,7 +167,7 @@ const some = (items: string[]) => list(items.length > 3 ? [...items.slice(0, 2),
 export interface Figures {
   /** Client requests per second, at all of the nodes together. */
   requests: number | null;
-  /** The mean seconds from a write's timestamp until it was readable at one of the nodes. */
+  /** The mean seconds from the timestamp of another region's write until it was readable at one of the nodes. */
   propagation: number | null;
   /** The highest staleness in seconds. */
   staleness: number | null;

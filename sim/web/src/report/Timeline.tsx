@@ -392,7 +392,14 @@ function BucketTable({ t, regions }: { t: Data; regions?: Data["regions"] }) {
   );
 }
 
-export function Timeline({ timeline: t, operations }: { timeline: Data; operations: number }) {
+interface TimelineProps {
+  id?: string;
+  title?: string;
+  timeline: Data;
+  operations: number;
+}
+
+export function Timeline({ id = "timeline", title = "Timeline", timeline: t, operations }: TimelineProps) {
   const [zoomed, setZoomed] = useState<[from: number, to: number]>();
   const clipID = useId();
   const clip = `url(#${clipID})`;
@@ -460,8 +467,8 @@ export function Timeline({ timeline: t, operations }: { timeline: Data; operatio
 
   return (
     <Card
-      id="timeline"
-      title="Timeline"
+      id={id}
+      title={title}
       about={
         "Times are in seconds since the workload started. " +
         (faults.length ? "Faults are at the top, and their effects on clients are below. " : "") +

@@ -7,7 +7,7 @@ import { Application } from "./Application";
 import { Explanation } from "./Explanation";
 import { KeyHistory } from "./KeyHistory";
 import { Clocks, Refusals, Traffic } from "./Metrics";
-import { Guarantees, RunPicker } from "./Run";
+import { Guarantees, runName, RunPicker } from "./Run";
 import { Curves, Fold, Results, Verdict } from "./Summary";
 import { Timeline } from "./Timeline";
 import type { Report, Run } from "./types";
@@ -39,6 +39,13 @@ function Details({ run }: { run: Run }) {
   );
 }
 
+/** Gives a report without plots of its own a picture to open with. */
+function Overview({ run }: { run: Run }) {
+  if (!run.timeline || run.operations === 0) return null;
+  const title = `Timeline of ${runName(run)}`;
+  return <Timeline id="overview" title={title} timeline={run.timeline} operations={run.operations} />;
+}
+
 function App({ report, tool }: { report: Report; tool: string }) {
   const explained = report.runs.find((r) => r.failure);
   const [run, setRun] = useState(report.runs.find((r) => r.outcome !== "passed") ?? explained ?? report.runs[0]);
@@ -46,6 +53,7 @@ function App({ report, tool }: { report: Report; tool: string }) {
   const hasOwnPlots = report.plots?.some((plot) => !plot.curve);
   // A failure comes before any measurement, because it may have cut runs short.
   const resultsFirst = !report.summary.failure && (hasOwnPlots || report.summary.metrics.length > 0);
+  const succeeded = ["passed", "measured"].includes(report.summary.outcome);
   return (
     <>
       <header>
@@ -56,10 +64,13 @@ function App({ report, tool }: { report: Report; tool: string }) {
       <main class="stack">
         <h1>{report.name}</h1>
         {report.question && <p class="about">{report.question}</p>}
+        {report.summary.defaults && <p class="about">{report.summary.defaults}</p>}
+        {!hasOwnPlots && succeeded && <Overview run={report.runs[0]} />}
         {resultsFirst && <Results report={report} />}
         <Verdict summary={report.summary} />
         <Application run={run} named={report.runs.length > 1} />
         {failure && <Explanation failure={failure} properties={report.properties} />}
+        {!hasOwnPlots && !succeeded && !failure && <Overview run={run} />}
         {!resultsFirst && <Results report={report} />}
         <Curves report={report} />
         <Fold id="single-runs" title={report.runs.length > 1 ? "Details of single runs" : "Details of the run"}>

@@ -28,6 +28,7 @@ export interface Summary {
   over_time?: Metric[];
   curves?: Metric[];
   basis: string;
+  defaults?: string;
   checks: Check[];
   notes?: string[];
   outcome: Outcome | "missing" | "measured";
