@@ -230,6 +230,9 @@ func newChaosHeal(ports *address) *cobra.Command {
 		if incomplete := cmp.Or(incomplete, healErr); incomplete != nil {
 			return fmt.Errorf("the nodes that responded were healed, but the others may still have faults: %w", incomplete)
 		}
+		if len(list.Faults) > 0 && outputFormat(cmd) != "json" {
+			fmt.Fprintf(cmd.OutOrStdout(), "Healed %s.\n", plural(cmp.Or(len(ids), len(list.Faults)), "fault"))
+		}
 		return printFaults(cmd, ports)
 	}
 	return cmd
@@ -246,7 +249,7 @@ func newChaosList(ports *address) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if len(list.Faults) == 0 { // "No faults." is only true if every node responded
+			if len(list.Faults) == 0 { // "No faults" is only true if every node responded
 				if err := checkPorts(cmd.Context(), ports, list, responded); err != nil {
 					return fmt.Errorf("the nodes that responded have no faults, but the others may have some: %w", err)
 				}
@@ -299,7 +302,7 @@ func (l faultList) print(cmd *cobra.Command) error {
 
 func (l faultList) String() string {
 	if len(l.Faults) == 0 {
-		return "No faults."
+		return "No faults are active."
 	}
 	rows := []string{"FAULT\tKIND\tWHERE\tENDS IN"}
 	for _, f := range l.Faults {

@@ -47,7 +47,7 @@ func TestChaosRunListsRealFaults(t *testing.T) {
 }
 
 func TestChaosRulesIsList(t *testing.T) {
-	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).URL()); out != "No faults.\n" {
+	if out := must(t, "chaos", "rules", "--admin", startDev(t, 1, 1).URL()); out != "No faults are active.\n" {
 		t.Errorf("chaos rules prints %q, want the empty list of faults", out)
 	}
 }

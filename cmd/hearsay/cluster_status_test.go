@@ -15,7 +15,9 @@ import (
 	"hearsay/store"
 )
 
-func mergeStatus(all []client.Status) clusterStatus { return clusterStatus{diagnosis.MergeStatus(all)} }
+func mergeStatus(all []client.Status) clusterStatus {
+	return clusterStatus{Status: diagnosis.MergeStatus(all)}
+}
 
 func TestClusterStatusShowsClockRejected(t *testing.T) {
 	s := mergeStatus([]client.Status{{

@@ -174,7 +174,7 @@ func testCutAndHeal(t *testing.T, c *nodetest.Cluster) {
 	checkCuts("isolating a region", cuts{toEU: true, toUS: true})
 	must(t, "chaos", "heal", list.Faults[0].ID)
 	checkCuts("healing only the cut", cuts{toEU: true, toUS: true})
-	if out := must(t, "chaos", "heal"); out != "No faults.\n" {
+	if out := must(t, "chaos", "heal"); out != "Healed 1 fault.\nNo faults are active.\n" {
 		t.Errorf("chaos heal prints %q, want no faults", out)
 	}
 	checkCuts("healing everything", cuts{})

@@ -25,9 +25,8 @@ AFTER     time from the write to its arrival, measured with the clocks of both n
 PATH      fresh: sent by the writer; relay: forwarded by another node; pull: sent on request
           early: it arrived before older writes of the same node
           forgotten: unknown, because the node has since restarted or received thousands of writes
-REPLACED  earlier versions of the key that the writer had seen. Any other version is in
-          conflict; see 'hearsay cluster conflicts'. "any over 0.4 s older" means that the
-          writer had seen every version that is at least 0.4 s older than this one.
+HAD SEEN  the earlier versions of the key that the writer had seen, by their time or their
+          writer. Any other version is in conflict; see 'hearsay cluster conflicts'.
 
 The command queries the nodes in --admin, by default all nodes of 'hearsay dev'. If some nodes
 do not respond, it shows the others and exits with code 4.`,
@@ -81,7 +80,7 @@ type provenances struct {
 }
 
 func (p provenances) String() string {
-	rows := []string{"REGION\tNODE\tHOLDS\tWRITTEN BY\tAT\tAFTER\tPATH\tREPLACED"}
+	rows := []string{"REGION\tNODE\tHOLDS\tWRITTEN BY\tAT\tAFTER\tPATH\tHAD SEEN"}
 	versions := make(map[string]bool)
 	for _, n := range p.Nodes {
 		held := n.Entry
@@ -139,10 +138,11 @@ func describeEntry(held *client.HeldEntry) string {
 func describeReplaced(held *client.HeldEntry) string {
 	var which []string
 	if through, err := clock.ParseTimestamp(held.Through); err == nil {
-		which = append(which, fmt.Sprintf("any over %.1f s older", held.Write.At.Sub(time.Unix(0, through.Wall)).Seconds()))
+		before := held.Write.At.Sub(time.Unix(0, through.Wall))
+		which = append(which, fmt.Sprintf("all writes until %.1f s before", before.Seconds()))
 	}
 	for _, r := range held.Replaced {
-		which = append(which, r.Writer())
+		which = append(which, "the write of "+r.Writer())
 	}
 	if held.Doubtful {
 		which = append(which, "perhaps others")

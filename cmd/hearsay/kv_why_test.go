@@ -61,7 +61,7 @@ func TestWhy(t *testing.T) {
 		}
 	})
 	t.Run("the text has a table and a verdict", func(t *testing.T) {
-		checkContains(t, must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()), "REPLACED", "4 nodes")
+		checkContains(t, must(t, "kv", "why", "hello", "-n", "notes", "--admin", c.URL()), "HAD SEEN", "4 nodes")
 	})
 	t.Run("the verdict names the profile", func(t *testing.T) {
 		must(t, "kv", "namespace", "profile", "notes", "--set", "adversarial", "--api", writer.API)
@@ -132,12 +132,12 @@ func TestDescribeReplaced(t *testing.T) {
 		want     string
 	}{
 		{want: ""},
-		{through: clock.Timestamp{Wall: 100e9}.String(), want: "any over 0.5 s older"},
+		{through: clock.Timestamp{Wall: 100e9}.String(), want: "all writes until 0.5 s before"},
 		{
 			through:  clock.Timestamp{Wall: 99e9}.String(),
 			doubtful: true,
 			replaced: []client.Write{{Name: "a"}, {Node: "b"}},
-			want:     "any over 1.5 s older, a, b, perhaps others",
+			want:     "all writes until 1.5 s before, the write of a, the write of b, perhaps others",
 		},
 	} {
 		h.Through = tt.through
@@ -172,7 +172,7 @@ func TestProvenanceColumnsStayAligned(t *testing.T) {
 	}}.String()
 	lines := strings.Split(out, "\n")
 	if strings.Index(lines[0], "PATH") != strings.Index(lines[2], "fresh") ||
-		strings.Index(lines[0], "REPLACED") != strings.Index(lines[3], "perhaps") {
+		strings.Index(lines[0], "HAD SEEN") != strings.Index(lines[3], "perhaps") {
 		t.Errorf("kv why prints\n%s\nwant each cell below its header", out)
 	}
 }

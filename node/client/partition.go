@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -32,29 +31,36 @@ func (f Freshness) Majority() int { return len(f.Members)/2 + 1 }
 func (f Freshness) ReachesMajority() bool { return f.reachable() >= f.Majority() }
 
 // DescribeUnreachable names the unreachable members, or their region if that is unreachable as a
-// whole, and says for how long: for example, "region eu (eu-1, eu-2) for about 21s".
+// whole, and says for how long: for example, "us-2 and region eu for about 21s". There must
+// be such a member.
 func (f Freshness) DescribeUnreachable() string {
-	byRegion := make(map[string][]Member)
+	var regions, nodes []string
+	var seconds []float64
 	for _, m := range f.Unreachable() {
-		byRegion[m.Region] = append(byRegion[m.Region], m)
-	}
-	var parts []string
-	for _, region := range slices.Sorted(maps.Keys(byRegion)) {
-		var names []string
-		shortest := *byRegion[region][0].Unreachable
-		for _, m := range byRegion[region] {
-			names = append(names, m.Label())
-			shortest = min(shortest, *m.Unreachable)
+		reachableInRegion := func(other Member) bool { return other.Region == m.Region && other.Unreachable == nil }
+		if slices.ContainsFunc(f.Members, reachableInRegion) {
+			nodes = append(nodes, m.Label())
+		} else {
+			regions = append(regions, m.Region)
 		}
-		who := strings.Join(names, ", ")
-		reachableInRegion := func(m Member) bool { return m.Region == region && m.Unreachable == nil }
-		if !slices.ContainsFunc(f.Members, reachableInRegion) {
-			who = fmt.Sprintf("region %s (%s)", region, who)
-		}
-		truncated := time.Duration(max(shortest, 1)) * time.Second
-		parts = append(parts, fmt.Sprintf("%s for about %v", who, truncated))
+		seconds = append(seconds, max(*m.Unreachable, 1))
 	}
-	return strings.Join(parts, " and ")
+
+	var who []string
+	if len(nodes) > 0 {
+		who = append(who, strings.Join(nodes, ", "))
+	}
+	if regions = slices.Compact(regions); len(regions) == 1 {
+		who = append(who, "region "+regions[0])
+	} else if len(regions) > 1 {
+		who = append(who, "regions "+strings.Join(regions, ", "))
+	}
+	shortest := slices.Min(seconds)
+	text := fmt.Sprintf("%s for about %v", strings.Join(who, " and "), time.Duration(shortest)*time.Second)
+	if slices.Max(seconds) > 2*shortest {
+		text += " or longer"
+	}
+	return text
 }
 
 // DescribeMinority says how many members a node without a majority reaches, and what that prevents.

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,6 +12,34 @@ import (
 
 // A Cut is a direction between two regions in which all messages are lost.
 type Cut struct{ From, To string }
+
+// ObservedCuts returns the cuts that the nodes have noticed, for a caller that does not control the network.
+// It returns none unless the statuses are those of all members, because a member without one may be down,
+// or may offer a detour.
+func ObservedCuts(statuses []client.Status) (cuts []Cut) {
+	connected := make(map[Cut]bool)
+	for _, s := range statuses {
+		for _, m := range s.Freshness.Members {
+			isOfMember := func(other client.Status) bool { return other.ID == m.ID && other.ClusterID == s.ClusterID }
+			if !slices.ContainsFunc(statuses, isOfMember) {
+				return nil
+			}
+			if isRunning(s) && m.Region != s.Region {
+				link := Cut{From: m.Region, To: s.Region}
+				connected[link] = connected[link] || m.Unreachable == nil
+			}
+		}
+	}
+	// A connection carries both directions, so it is enough that one end has noticed its loss.
+	for link := range connected {
+		back, known := connected[Cut{From: link.To, To: link.From}]
+		if known && (!connected[link] || !back) {
+			cuts = append(cuts, link)
+		}
+	}
+	slices.SortFunc(cuts, func(a, b Cut) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) })
+	return cuts
+}
 
 // An Isolation says how a region is separated from the largest part of its cluster.
 type Isolation string

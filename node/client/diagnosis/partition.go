@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,10 +13,10 @@ import (
 // such as one side of a partition.
 type side struct {
 	nodes []string
-	view  client.Freshness // the cluster as the first of the nodes sees it
+	view  client.Freshness // the cluster as the node sees it that has missed those members longest
 }
 
-// sides groups the nodes that responded by the members that they cannot reach.
+// sides groups the nodes that responded by the members that they cannot reach, the largest group first.
 func (c Status) sides() []side {
 	var sides []side
 	for _, n := range c.Nodes {
@@ -28,8 +29,12 @@ func (c Status) sides() []side {
 			i = len(sides)
 			sides = append(sides, side{view: view})
 		}
+		if *view.Unreachable()[0].Unreachable > *sides[i].view.Unreachable()[0].Unreachable {
+			sides[i].view = view // a node that has restarted counts only from its start
+		}
 		sides[i].nodes = append(sides[i].nodes, c.label(n))
 	}
+	slices.SortStableFunc(sides, func(a, b side) int { return cmp.Compare(len(b.nodes), len(a.nodes)) })
 	return sides
 }
 
@@ -39,11 +44,21 @@ func sameUnreachable(a, b client.Freshness) bool {
 	return slices.EqualFunc(a.Unreachable(), b.Unreachable(), sameID)
 }
 
-// explainSides returns the sentences of explain for each side. If a member that some side cannot reach is
-// running, the cause must be a partition, which a final sentence says.
+// mirrors reports whether other fails to reach just the nodes of s, and the other way round.
+func (s side) mirrors(other side) bool {
+	isMember := func(m client.Member, name string) bool { return m.Label() == name }
+	return slices.EqualFunc(s.view.Unreachable(), other.nodes, isMember) && slices.EqualFunc(other.view.Unreachable(), s.nodes, isMember)
+}
+
+// explainSides says which members each side cannot reach, followed by the sentences of explain. If such a
+// member is running, the cause must be a partition, which the first sentence says.
 func (c Status) explainSides() (lines []string) {
 	var running []string
-	for _, s := range c.sides() {
+	sides := c.sides()
+	for i, s := range sides {
+		if !slices.ContainsFunc(sides[:i], s.mirrors) {
+			lines = append(lines, fmt.Sprintf("%s %s not reached %s.", c.list(s.nodes), Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable()))
+		}
 		explanation, responded := c.explain(s)
 		lines = append(lines, explanation...)
 		running = append(running, responded...)
@@ -57,8 +72,8 @@ func (c Status) explainSides() (lines []string) {
 	if c.detoursReach(running) {
 		outcome = "Writes take a detour through other nodes, but those at level all can fail until that is repaired."
 	}
-	return append(lines, fmt.Sprintf("%s %s running, so the network is partitioned. %s",
-		c.list(running), Agree(running, "is", "are"), outcome))
+	conclusion := fmt.Sprintf("%s %s running, so the network is partitioned. %s", c.list(running), Agree(running, "is", "are"), outcome)
+	return append([]string{conclusion}, lines...)
 }
 
 // detoursReach reports whether each node that cannot reach one of the named members gets that member's writes anyway.
@@ -86,14 +101,12 @@ func (c Status) arrivesByDetour(m client.Member) bool {
 	return recent && *m.CompleteAge+c.maxSkew+1 < *m.Unreachable // with a second for the error of that estimate
 }
 
-// explain returns sentences that say which members s cannot reach, what that prevents, and what to
+// explain returns sentences that say what the members that s cannot reach prevent, and what to
 // do. A node cannot tell a partition from members that are down, so the advice also depends on which
 // of those members responded to the caller or are heard through other nodes. The result running has their names.
 func (c Status) explain(s side) (lines, running []string) {
-	who := c.list(s.nodes)
-	lines = []string{fmt.Sprintf("%s %s not reached %s.", who, Agree(s.nodes, "has", "have"), s.view.DescribeUnreachable())}
 	if !s.view.ReachesMajority() {
-		lines = append(lines, fmt.Sprintf("%s %s %s.", who, Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
+		lines = append(lines, fmt.Sprintf("%s %s %s.", c.list(s.nodes), Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
 	}
 
 	var silent, departed []string
@@ -138,6 +151,9 @@ const maxListed = 4
 func (c Status) list(labels []string) string {
 	if len(labels) <= maxListed {
 		return List(labels)
+	}
+	if len(labels) == len(c.Nodes) {
+		return fmt.Sprintf("All %d nodes", len(labels))
 	}
 	var regions []string
 	for _, n := range c.Nodes {

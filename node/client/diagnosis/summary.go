@@ -15,6 +15,8 @@ import (
 type Summary struct {
 	Line    string `json:"line"`
 	Healthy bool   `json:"healthy"`
+	// Trouble is the part of Line that says what is wrong, or empty if nothing is.
+	Trouble string `json:"-"`
 	// Partition is the sentence of Line that describes the cut links, or empty if there are none.
 	Partition string               `json:"partition"`
 	CutOff    map[string]Isolation `json:"cut_off"` // by region
@@ -73,7 +75,8 @@ func Summarize(statuses []client.Status, cuts []Cut) Summary {
 		s.Nodes = append(s.Nodes, n)
 	}
 	if len(running) == 0 {
-		s.Line = "No node is running."
+		s.Trouble = "No node is running."
+		s.Line = s.Trouble
 		return s
 	}
 
@@ -88,6 +91,7 @@ func Summarize(statuses []client.Status, cuts []Cut) Summary {
 	s.Details = slices.Concat(network.explain(), []string{boundSentence}, merged.Problems)
 
 	trouble := s.trouble(merged)
+	s.Trouble = strings.Join(trouble, " ")
 	s.Healthy = len(trouble) == 0
 	s.Line = strings.Join(append(trouble, s.countNodes()), " ")
 	return s
@@ -182,7 +186,7 @@ func (c Status) describeUnreachable(stopped []string) string {
 	if len(sides) == 0 {
 		return ""
 	}
-	largest := slices.MaxFunc(sides, func(a, b side) int { return cmp.Compare(len(a.nodes), len(b.nodes)) })
+	largest := sides[0]
 	var names []string
 	for _, m := range largest.view.Unreachable() {
 		if !slices.Contains(stopped, m.Label()) {

@@ -96,10 +96,23 @@ func TestDetailsDoNotRepeatThemselves(t *testing.T) {
 		}
 	}
 	details := strings.Join(Summarize(statuses, nil).Details, "\n")
-	for _, want := range []string{"5 nodes in b and c have not reached region a", "so the network is partitioned", "b1"} {
+	for _, want := range []string{"5 nodes in b and c have not reached region a", "so the network is partitioned", "for about"} {
 		if strings.Count(details, want) != 1 {
 			t.Errorf("want %q once in:\n%s", want, details)
 		}
+	}
+}
+
+func TestCutsAreObserved(t *testing.T) {
+	statuses := healthy("a1", "a2", "b1", "c1")
+	for _, s := range statuses[:3] { // c1 has not noticed yet
+		s.Freshness.Members[3].Unreachable = new(9.0)
+	}
+	if got, want := Summarize(statuses, ObservedCuts(statuses)).Trouble, "c is cut off."; got != want {
+		t.Errorf("the trouble is %q, want %q", got, want)
+	}
+	if cuts := ObservedCuts(statuses[:3]); cuts != nil {
+		t.Errorf("the cuts are %v, want none, because c1 may be down", cuts)
 	}
 }
 

@@ -30,13 +30,14 @@ func TestClusterStatusNamesAPartition(t *testing.T) {
 	must(t, "chaos", "isolate", "ap-northeast", "--admin", page)
 
 	out := awaitStatusText(t, page,
-		"eu-west-1 and us-east-1 have not reached region ap-northeast (ap-northeast-1) for about ",
+		"ap-northeast is cut off.",
+		"eu-west-1 and us-east-1 have not reached region ap-northeast for about ",
 		"ap-northeast-1 reaches 1 of 3 members, which is not a majority",
 		"the network is partitioned", "writes exceed the bound of 2 s")
 	rejectText(t, out, "within the bound", "start", "cluster forget", "cluster recover")
 
 	out = awaitStatusText(t, page+client.NodesPath+"ap-northeast-1",
-		"has not reached region eu-west (eu-west-1) for about ", "not a majority")
+		"has not reached regions eu-west, us-east for about ", "not a majority")
 	rejectText(t, out, "within the bound", "start", "cluster forget")
 
 	must(t, "chaos", "heal", "--admin", page)
