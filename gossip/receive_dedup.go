@@ -48,6 +48,11 @@ type fetcher struct {
 	through uint64        // the last row that it expects
 	until   time.Duration // the Reading.Mono at which its announcement expires
 	try     try           // it carries over if another node takes the fetcher's place
+
+	// turns counts the tries that have begun since one caught up. A try often changes the fetcher, with a pause in the
+	// announcements. The count outlasts such a pause, or else the same nodes would have every turn.
+	turns   int
+	expired bool // the announcement has expired, and only turns is still valid
 }
 
 // A try is the current or next attempt of the region to get the writes of an origin without its fetcher.
@@ -65,11 +70,17 @@ func nextTry(now time.Duration, failures int) try {
 	return try{at: now + firstWait<<min(failures, maxDoublings), failures: failures}
 }
 
-// Tick forgets the fetchers whose announcements have expired, and begins and ends the tries. It is called once per round.
+// Tick lets announcements expire, and begins and ends the tries. It is called once per round.
 func (d *fetchDedup) Tick(now time.Duration) {
-	maps.DeleteFunc(d.byOthers, func(_ store.Origin, other *fetcher) bool { return now >= other.until })
 	for _, origin := range slices.SortedFunc(maps.Keys(d.byOthers), store.Origin.Compare) {
-		d.tickTry(now, origin)
+		switch other := d.byOthers[origin]; {
+		case now >= other.until+firstWait:
+			delete(d.byOthers, origin)
+		case now >= other.until:
+			other.expired = true
+		default:
+			d.tickTry(now, origin)
+		}
 	}
 }
 
@@ -78,30 +89,38 @@ func (d *fetchDedup) tickTry(now time.Duration, origin store.Origin) {
 	switch t := &other.try; {
 	case !t.running && now >= t.at:
 		t.running = true
-		t.takesPart = d.hasTurn(other.id, t.failures)
+		t.takesPart = d.hasTurn(origin, other)
+		other.turns++
 		t.goal = d.peers.MaxApplied(origin)
 	case !t.running, now < t.at+tryFor:
 		// The wait or the try goes on.
 	case d.hasCaughtUp(origin, t):
 		*t = nextTry(now, 0)
+		other.turns = 0
 	default:
 		*t = nextTry(now, t.failures+1)
 	}
 }
 
-// hasTurn reports whether this node takes part in the try that follows the given number of failures. The waiting nodes form a
-// ring in the order of their IDs, and each failure passes the turn on to the next nodesPerTry. The nodes need not agree on the
-// count: by its own count, each of them has a turn once per lap.
-func (d *fetchDedup) hasTurn(fetcher store.NodeID, failures int) bool {
-	waiting := []store.NodeID{d.routes.self.ID}
+// hasTurn reports whether this node takes part in the next try for origin. The nodes other than the relay form a ring in the
+// order of their IDs, and each try passes the turn on to the next nodesPerTry. If another node is the fetcher, the relay takes
+// its place, so that the rest of the ring does not shift. The nodes need not agree on the count: by its own count, each of them
+// has a turn once per lap.
+func (d *fetchDedup) hasTurn(origin store.Origin, other *fetcher) bool {
+	relay := d.routes.RelayOf(origin.Node)
+	place := d.routes.self.ID
+	if place == relay {
+		place = other.id
+	}
+	ring := []store.NodeID{place}
 	for _, p := range d.peers.Local() {
-		if p.ID != fetcher {
-			waiting = append(waiting, p.ID)
+		if p.ID != relay && p.ID != place {
+			ring = append(ring, p.ID)
 		}
 	}
-	slices.Sort(waiting)
+	slices.Sort(ring)
 	for i := range nodesPerTry {
-		if waiting[(failures*nodesPerTry+i)%len(waiting)] == d.routes.self.ID {
+		if ring[(other.turns*nodesPerTry+i)%len(ring)] == place {
 			return true
 		}
 	}
@@ -141,6 +160,8 @@ func (d *fetchDedup) Receive(now time.Duration, p *peer, m *Fetching) {
 		case other == nil:
 			other = &fetcher{try: nextTry(now, 0)}
 			d.byOthers[dot.Origin] = other
+		case other.expired:
+			*other = fetcher{try: nextTry(now, 0), turns: other.turns}
 		case d.Precedes(other.id, p.ID, dot.Origin):
 			continue
 		}
@@ -161,7 +182,7 @@ func (d *fetchDedup) Precedes(a, b store.NodeID, origin store.Origin) bool {
 // beyond. It returns the empty ID if there is none, and while this node takes part in a try.
 func (d *fetchDedup) Fetcher(origin store.Origin, seq uint64) store.NodeID {
 	other := d.byOthers[origin]
-	if other == nil || other.through < seq || other.try.takesPart {
+	if other == nil || other.expired || other.through < seq || other.try.takesPart {
 		return ""
 	}
 	return other.id
@@ -170,5 +191,5 @@ func (d *fetchDedup) Fetcher(origin store.Origin, seq uint64) store.NodeID {
 // IsTrying reports whether this node is taking part in a try for the writes of origin.
 func (d *fetchDedup) IsTrying(origin store.Origin) bool {
 	other := d.byOthers[origin]
-	return other != nil && other.try.takesPart
+	return other != nil && !other.expired && other.try.takesPart
 }

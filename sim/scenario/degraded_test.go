@@ -60,6 +60,7 @@ assert: [{always: contract}, {expect: wan_bytes_ratio, le: 1.25}]`)
 }
 
 // Of five nodes only one has a fast link. It has its turn in the first try or in the second, which begins after 33 s.
+// That also holds if the first try changes the fetcher.
 func TestEveryNodeHasATurn(t *testing.T) {
 	const text = `scenario: v1
 name: one-fast-link
@@ -69,7 +70,7 @@ workload: {sessions: 1, weights: {fra: 1}, arrival: {model: closed, think: 250ms
   mix: {put: 100%%}, values: {bytes: 10kB}}
 faults: [{at: 2s, for: 48s, link: "fra -> all_but(%s)", do: net.bandwidth, rate: 64Kbit}]
 assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: 36s}]`
-	for _, fast := range []string{"nyc-1", "nyc-3", "nyc-5"} {
+	for _, fast := range []string{"nyc-1", "nyc-2", "nyc-3", "nyc-4", "nyc-5"} {
 		t.Run(fast, func(t *testing.T) { wantCode(t, mustHold(t, fmt.Sprintf(text, fast)), scenario.Passed) })
 	}
 }
