@@ -19,6 +19,9 @@ const (
 	expirationTolerance = 1500 * time.Millisecond
 	// clockMemory is how long a wrong clock may affect what other nodes think of their own clocks.
 	clockMemory = 25 * time.Second
+	// ordinaryDrift is the error of a correct monotonic clock during clockMemory, at 100 ppm. Nodes age
+	// their readings of other clocks by it, which matters with a maximum skew of a few milliseconds.
+	ordinaryDrift = clockMemory / 10_000
 	// meetPeers is the time within which a node of a healthy cluster has heard its peers' clocks, in
 	// addition to two status intervals.
 	meetPeers = 3 * time.Second
@@ -78,7 +81,7 @@ func (c *checker) noteClock(m sim.Machine, now clock.Reading) {
 	if off.Abs() > c.cfg.MaxSkew/2 {
 		d.wrongAt = at
 	}
-	if off.Abs() > c.cfg.MaxSkew/4 {
+	if off.Abs()+ordinaryDrift > c.cfg.MaxSkew/4 {
 		d.inexactAt = at
 	}
 	d.ahead = max(d.ahead, off)
