@@ -5,8 +5,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
 	"hearsay/sim/scenario"
@@ -230,6 +234,40 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	checkLacks(t, shown, "hearsay sim", "simulated", "events", "digest", "Traffic", "virtual")
 	if len(b.complaints) > 0 {
 		t.Errorf("the console shows %q, want nothing", b.complaints)
+	}
+}
+
+func TestReportWithoutPlotsOpensWithATimeline(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Chromium")
+	}
+	dir := t.TempDir()
+	path := filepath.Join(dir, "plain.yaml")
+	page := filepath.Join(dir, "plain.html")
+	writeFile(t, path, "scenario: v1\nname: plain\ntime: {run: 2s}\ntopology: {regions: [fra, nyc]}\nassert: [{measure: stale_reads}]")
+	must(t, "sim", "run", path, "--report", page)
+	b := startBrowser(t)
+	b.open(t, "file://"+page)
+	b.await(t, "overview", "Timeline of seed 1")
+	if first := b.eval(t, `document.querySelector("main section").id`); first != "overview" {
+		t.Errorf("the report opens with %q, want the timeline", first)
+	}
+	checkContains(t, b.eval(t, `document.querySelector("main").textContent`), "Defaults in use: 20 sessions")
+}
+
+func TestPipeGetsFewLinesOfProgress(t *testing.T) {
+	var out strings.Builder
+	d := &runDisplay{cmd: &cobra.Command{}}
+	d.cmd.SetErr(&out)
+	for second := range 20 {
+		var activity []string
+		if second >= 3 {
+			activity = []string{"cut"}
+		}
+		d.printActivity(time.Unix(int64(second), 0), strconv.Itoa(second), activity)
+	}
+	if want := "0\n3; cut\n13; cut\n"; out.String() != want {
+		t.Errorf("the progress is %q, want %q", out.String(), want)
 	}
 }
 

@@ -1,6 +1,7 @@
 // Tests the live view against real nodes: those of `hearsay dev`, and single ones with their admin ports.
 
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
 import places from "../../../node/wan/latency/regions.json" with { type: "json" };
@@ -486,6 +487,19 @@ test("one line describes a partition, and the details are those of cluster statu
   await sees(card(page, "Events"), "Writes exceed the propagation bound.");
   await press(page, "Heal all");
   await healthy(page, "3 of 3 nodes ready");
+});
+
+test("the page says when an experiment is running", async (t) => {
+  const cluster = await dev(t, 2);
+  const page = await open(t, cluster.page, { expected: /status of 404/ }); // the run deletes the namespace that the page shows
+  await healthy(page, "2 of 2 nodes ready");
+  const file = join(await directory(t), "brief.yaml");
+  await writeFile(file, "scenario: v1\nname: brief\ntime: {warmup: 1s, run: 4s}\ntopology: {regions: [us-east, eu-west]}\n");
+  await Promise.all([
+    hearsay("chaos", "run", file, "--target", "dev", "--admin", cluster.page, "--report", "none"),
+    says(page, "An experiment is running"),
+  ]);
+  await says(page, /^2 of 2 nodes ready/);
 });
 
 test("faults and the profile can be changed", async (t) => {
