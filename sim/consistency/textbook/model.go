@@ -30,6 +30,9 @@ type Verdict struct {
 	Counterexample []int `json:"counterexample,omitempty"`
 	// Client is, under Causal and FIFO, the first client that has no legal order within Counterexample.
 	Client int `json:"client"`
+	// Cycle shows why Counterexample has no such order: each step begins where the one before it ends, and the last leads back to the
+	// first. It is empty in the rare case that no single circle shows that.
+	Cycle []Step `json:"cycle,omitempty"`
 }
 
 // Check returns a verdict for each Model on a history that Parse has returned.
@@ -42,7 +45,8 @@ func (h *History) check(m Model) Verdict {
 	if !allowed {
 		part := h.counterexample(m)
 		found, _ := h.orders(m, part)
-		return Verdict{Counterexample: part.members(), Client: len(found)}
+		client := len(found)
+		return Verdict{Counterexample: part.members(), Client: client, Cycle: h.cycle(m, part, h.views(m)[client])}
 	}
 	v := Verdict{Allowed: true, Orders: orders}
 	if m == Linearizable {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // The limits of a history bound the time of the search, and the size of its picture.
@@ -30,6 +31,7 @@ type Operation struct {
 	Write  bool   `json:"write"`
 	Key    string `json:"key"`
 	Value  string `json:"value"`
+	Label  string `json:"label"` // as it was typed, without bars and dashes
 	// Source is the index of the write of Value, or Initial. A write is its own source.
 	Source int `json:"source"`
 	// The operation occupies the columns from From up to but excluding To, counted from 0.
@@ -85,6 +87,7 @@ func (h *History) addLine(s *scanner) error {
 		}
 		op.Client = len(h.Clients) - 1
 		h.Operations = append(h.Operations, op)
+		s.accept(",")
 	}
 	return nil
 }
@@ -137,32 +140,74 @@ type scanner struct {
 	line, column int // counted from 0
 }
 
-func (s *scanner) operation() (Operation, error) {
-	op := Operation{From: s.column, line: s.line}
+// operation reads an operation with the dashes after it, or between bars as in |--Wx1--|.
+func (s *scanner) operation() (op Operation, err error) {
+	op = Operation{From: s.column, line: s.line}
+	hasBars := s.accept("|")
+	if hasBars {
+		s.take(isDash)
+	}
+
+	start := s.column
 	op.Write = s.accept("Ww")
 	if !op.Write && !s.accept("Rr") {
 		return op, s.errorf("expected a write such as W(x)1, or a read such as R(x)1")
 	}
-	if !s.accept("(") {
-		return op, s.errorf("expected an opening parenthesis, as in W(x)1")
+	if s.accept("(") {
+		op.Key, op.Value, err = s.arguments()
+	} else {
+		op.Key, op.Value, err = s.shortArguments()
 	}
-	op.Key = s.word()
-	if op.Key == "" {
-		return op, s.errorf("expected a key, such as the x in W(x)1")
+	if err != nil {
+		return op, err
 	}
-	if !s.accept(")") {
-		return op, s.errorf("expected a closing parenthesis, as in W(x)1")
-	}
-	op.Value = s.word()
-	if op.Value == "" {
-		return op, s.errorf("expected a value, such as the 1 in W(x)1")
-	}
-	if s.accept("(") { // the value has swallowed the letter of the next operation
-		return op, errorAt(s.line, s.column-len("W("), "put a space between two operations")
-	}
+	op.Label = string(s.text[start:s.column])
+
 	s.take(isDash)
+	if hasBars && !s.accept("|") {
+		return op, s.errorf("expected a closing bar, as in |--Wx1--|")
+	}
 	op.To = s.column
 	return op, nil
+}
+
+// arguments reads what follows the opening parenthesis of W(x)1, W(x)=1 or W(x,1).
+func (s *scanner) arguments() (key, value string, err error) {
+	key = s.word()
+	if key == "" {
+		return "", "", s.errorf("expected a key, such as the x in W(x)1")
+	}
+	valueInside := s.accept(",")
+	switch {
+	case valueInside:
+		s.take(unicode.IsSpace)
+	case s.accept(")"):
+		s.accept("=")
+	default:
+		return "", "", s.errorf("expected a closing parenthesis, as in W(x)1")
+	}
+
+	value = s.word()
+	switch {
+	case value == "":
+		return "", "", s.errorf("expected a value, such as the 1 in W(x)1")
+	case valueInside && !s.accept(")"):
+		return "", "", s.errorf("expected a closing parenthesis, as in W(x,1)")
+	case !valueInside && s.accept("("): // the value has swallowed the letter of the next operation
+		return "", "", errorAt(s.line, s.column-len("W("), "put a space between two operations")
+	}
+	return key, value, nil
+}
+
+// shortArguments reads the x1 of Wx1. The key is one letter and the value a number, so that a word such as Write1 is refused.
+func (s *scanner) shortArguments() (key, value string, err error) {
+	start := s.column
+	key = s.take(unicode.IsLetter)
+	value = s.take(unicode.IsDigit)
+	if utf8.RuneCountInString(key) != 1 || value == "" {
+		return "", "", errorAt(s.line, start, "expected an opening parenthesis as in W(x)1, or one letter and a number as in Wx1")
+	}
+	return key, value, nil
 }
 
 // isDash includes the long dashes into which phones and word processors turn two hyphens.

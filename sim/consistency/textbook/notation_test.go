@@ -18,12 +18,22 @@ func mustParse(t testing.TB, text string) *History {
 func TestPastedText(t *testing.T) {
 	h := mustParse(t, "\r\n Zoë:\u00a0w(seat_1)mine-—\r\nP2:r(seat_1)NIL R(seat_1)mine \rराम:\n")
 	want := []Operation{
-		{Client: 0, Write: true, Key: "seat_1", Value: "mine", Source: 0, From: 6, To: 21, line: 1},
-		{Client: 1, Key: "seat_1", Value: "NIL", Source: Initial, From: 3, To: 15, line: 2},
-		{Client: 1, Key: "seat_1", Value: "mine", Source: 0, From: 16, To: 29, line: 2},
+		{Client: 0, Write: true, Key: "seat_1", Value: "mine", Label: "w(seat_1)mine", Source: 0, From: 6, To: 21, line: 1},
+		{Client: 1, Key: "seat_1", Value: "NIL", Label: "r(seat_1)NIL", Source: Initial, From: 3, To: 15, line: 2},
+		{Client: 1, Key: "seat_1", Value: "mine", Label: "R(seat_1)mine", Source: 0, From: 16, To: 29, line: 2},
 	}
 	if !slices.Equal(h.Operations, want) || !slices.Equal(h.Clients, []string{"Zoë", "P2", "राम"}) {
 		t.Errorf("got %+v, want three clients and %+v", h, want)
+	}
+}
+
+func TestNotations(t *testing.T) {
+	for _, spelling := range []string{"W(k)17", "W(k)=17", "W(k,17)", "W(k, 17)--", "Wk17", "|--Wk17--|", "|W(k)17|"} {
+		h := mustParse(t, "A: "+spelling+", R(k)17")
+		want := Operation{Write: true, Key: "k", Value: "17", Label: strings.Trim(spelling, "|-"), From: 3, To: 3 + len(spelling)}
+		if len(h.Operations) != 2 || h.Operations[0] != want {
+			t.Errorf("%s: got %+v, want %+v and a read", spelling, h.Operations, want)
+		}
 	}
 }
 
@@ -34,9 +44,14 @@ func TestMistakes(t *testing.T) {
 		"A: W(x)1\n\nA: R(x)1": "line 3, column 1: A already has a line",
 		"A:\tW(x)1":            "line 1, column 3: use spaces",
 		"Zoë: X(x)1":           "line 1, column 6: expected a write",
-		"A: Wx1":               "line 1, column 5: expected an opening",
+		"A: Write1":            "line 1, column 5: expected an opening",
+		"A: Wx":                "line 1, column 5: expected an opening",
+		"A: |--Wx1--":          "line 1, column 12: expected a closing bar",
+		"A: W(x)1; R(x)1":      "line 1, column 9: expected a write",
+		"A: |-Wx0-|":           "line 1, column 4: every key starts at 0",
+		"A: W(x 1)":            "line 1, column 7: expected a closing",
 		"A: W()1":              "line 1, column 6: expected a key",
-		"A: W(x,1)":            "line 1, column 7: expected a closing",
+		"A: W(x,1":             "line 1, column 9: expected a closing",
 		"A: W(x)":              "line 1, column 8: expected a value",
 		"A: W(x)1R(x)1":        "line 1, column 9: put a space",
 		"A: W(x)0":             "line 1, column 4: every key starts at 0",

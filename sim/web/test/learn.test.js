@@ -186,6 +186,7 @@ test("requests travel to a single primary, and either direction can lose one", a
   const page = await visit(t, "#sandbox?setting=primary");
   await sees(page, "Your turn");
   assert.equal(await field(page, "with a bookmark").count(), 0);
+  await sees(onMap(page, "Virginia"), /^primary$/);
   await page.locator(".badges li", { hasText: "Every request is served" }).getByRole("img", { name: "held so far" }).waitFor();
   await press(page, "To the end");
   await sees(log(page), "Ken, in Tokyo, reads the key “page” at the Virginia node");

@@ -41,7 +41,12 @@ test("a clicker leads through the example histories", async (t) => {
   await editor(page).fill("A: W(x)1\nB: W(a)1 W(b)1 W(c)1 W(d)1 W(e)1\nC: R(x)1 R(x)0\nD: W(x)2");
   await idle(page);
   await press(page, "Causal");
-  await sees(page, "Causal: no. Among the marked operations, client C has no order");
+  await sees(page, "Causal: no. For C, any order that respects cause and effect would go in a circle:");
+  assert.deepEqual(await page.locator(".cycle li").allTextContents(), [
+    "A’s W(x)1 precedes C’s R(x)1, which returns its value.",
+    "C’s R(x)1 precedes C’s R(x)0, which C did later.",
+    "C’s R(x)0 precedes A’s W(x)1, which overwrites the initial 0.",
+  ]);
   const bars = page.locator(".proof rect");
   assert.notEqual(await bars.first().getAttribute("fill"), await bars.last().getAttribute("fill"));
 });

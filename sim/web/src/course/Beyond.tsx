@@ -107,6 +107,10 @@ export function Beyond({ outline, heading, next }: PageProps) {
             minority accepts none during a partition. hearsay uses consensus for its list of members, but never for
             writes.
           </p>
+          <p>
+            When a primary fails, consensus also lets the nodes promote one backup, and never two. A transaction across
+            shards adds two-phase commit, in which every shard must promise to commit before any does.
+          </p>
         </Topic>
       </div>
       <Onward from={beyondPage.id} next={next} />

@@ -8,8 +8,9 @@ import { models } from "./content";
 
 type History = Judgement["history"];
 type Operation = History["operations"][number];
+type Step = NonNullable<Judgement["verdicts"][number]["cycle"]>[number];
 
-const labelOf = (o: Operation) => `${o.write ? "W" : "R"}(${o.key})${o.value}`;
+const nameOf = ({ clients, operations }: History, i: number) => `${clients[operations[i].client]}’s ${operations[i].label}`;
 
 /** A read has the colour of the write that it returns. The writes to a key get consecutive colours, so that six can differ. */
 function colourOf({ operations }: History, { source }: Operation): string {
@@ -25,13 +26,14 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
   if (model === undefined) return <Lanes history={history} />;
 
   const { name, perClient, respects } = models[model];
-  const { allowed, orders, instants, counterexample } = verdicts[model];
+  const { allowed, orders, instants, counterexample, cycle } = verdicts[model];
   const yes = perClient
     ? "Each client has an order of its reads and all writes"
     : "There is an order of all operations";
   const no = perClient
     ? `Among the marked operations, client ${clients[verdicts[model].client]} has no order of its reads and all writes`
     : "The marked operations have no order";
+  const whose = perClient ? `For ${clients[verdicts[model].client]}, any order that` : "Any order that";
   return (
     <>
       <Lanes history={history} order={orders?.[perClient ? client : 0]} instants={instants} marked={counterexample} />
@@ -39,8 +41,25 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
         <b class={allowed ? "good" : "bad"}>
           {name}: {allowed ? "yes" : "no"}.
         </b>{" "}
-        {allowed ? yes : no} that respects <b>{respects}</b>, and in which each read returns the latest write.
+        {cycle ? (
+          <>
+            {whose} respects <b>{respects}</b> would go in a circle:
+          </>
+        ) : (
+          <>
+            {allowed ? yes : no} that respects <b>{respects}</b>, and in which each read returns the latest write.
+          </>
+        )}
       </p>
+      {cycle && (
+        <ol class="cycle">
+          {cycle.map((step) => (
+            <li>
+              {nameOf(history, step.from)} precedes {nameOf(history, step.to)}, {reasonOf(history, step)}.
+            </li>
+          ))}
+        </ol>
+      )}
       <div class="orders">
         {orders?.map((order, i) => (
           <div>
@@ -49,12 +68,31 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
                 {clients[i]}
               </button>
             )}
-            <code>{order.map((o) => labelOf(operations[o])).join(" → ")}</code>
+            <code>{order.map((o) => operations[o].label).join(" → ")}</code>
           </div>
         ))}
       </div>
     </>
   );
+}
+
+/** Returns the end of the sentence "FROM precedes TO, …". */
+function reasonOf(history: History, step: Step): string {
+  const from = history.operations[step.from];
+  const to = history.operations[step.to];
+  switch (step.reason) {
+    case "own order":
+      return `which ${history.clients[to.client]} did later`;
+    case "real time":
+      return "which began after it had ended";
+    case "read by":
+      return "which returns its value";
+    case "overwritten":
+      if (from.source < 0) return `which overwrites the initial ${from.value}`;
+      return `which follows ${history.operations[from.source].label} and so overwrites its value`;
+    case "read after both":
+      return `because ${nameOf(history, step.read)} follows both and returns ${to.value}`;
+  }
 }
 
 // The geometry, in the units of the SVG. A column is a little wider than a character of a label.
@@ -84,7 +122,7 @@ function Lanes({ history, order = [], instants, marked = [] }: LanesProps) {
     const { from, to, client } = operations[i];
     return [(instants?.[position] ?? (from + to) / 2) * columnWidth, yOf(client)];
   });
-  const named = marked.map((i) => `${clients[operations[i].client]}’s ${labelOf(operations[i])}`);
+  const named = marked.map((i) => nameOf(history, i));
   function classOf(i: number) {
     if (marked.includes(i)) return "marked";
     const hasProof = marked.length + order.length > 0;
@@ -120,7 +158,7 @@ function Lanes({ history, order = [], instants, marked = [] }: LanesProps) {
         <polyline points={points.join(" ")} />
         {operations.map((o, i) => (
           <text class={classOf(i)} x={o.from * columnWidth} y={yOf(o.client) - barHeight}>
-            {labelOf(o)}
+            {o.label}
             {marked.includes(i) && <tspan dx={3}>✗</tspan>}
           </text>
         ))}

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { Form, Input, Select } from "../controls";
 import type { Action, Ask, Fault, Lesson } from "../engine";
 import { duration, plural } from "../format";
-import type { Recorded } from "./run";
+import { settingOf, type Recorded } from "./run";
 
 const verbs: Record<Action["do"], string> = {
   put: "Write",
@@ -120,8 +120,7 @@ function AskForm({ run: { lesson, request, time }, add }: FormProps) {
   const [key, setKey] = useState(lesson.keys[0]);
   const [value, setValue] = useState("hello");
   const [bookmark, setBookmark] = useState(false);
-  const setting = lesson.settings.find((s) => s.id === request.setting) ?? lesson.settings[0];
-  const offersBookmark = setting.model !== "primary";
+  const offersBookmark = settingOf({ lesson, request }).model !== "primary";
   const ask = (kind: Ask["do"]) =>
     add({
       do: kind,

@@ -7,13 +7,13 @@ import { useLoad } from "../hooks";
 import { Log } from "./narration";
 import { Actions } from "./Actions";
 import { amount, Badges, Fold, Layout, Legend, Mark, Share, stateOf, type ViewProps } from "./parts";
-import { isRecorded, record, useRun } from "./run";
+import { settingOf, isRecorded, record, useRun } from "./run";
 import { Stage } from "./Stage";
 import { Tasks } from "./Tasks";
 
 export function Sandbox({ lesson, request, heading, next }: ViewProps) {
   const run = useRun(lesson, request, "pause");
-  const setting = lesson.settings.find((s) => s.id === run.request.setting) ?? lesson.settings[0];
+  const setting = settingOf(run);
   // The comparison needs one run per model, so it is computed only while it is open.
   const [comparing, compare] = useState(false);
   const comparison = useMemo(() => <Comparison lesson={lesson} request={run.request} />, [run.request]);

@@ -53,6 +53,10 @@ export type Run = ReturnType<typeof useRun>;
 export type Recorded = Run & { recording: Recording; pace: Pace };
 export const isRecorded = (run: Run): run is Recorded => run.recording !== undefined;
 
+/** Returns the setting under which a run takes place. */
+export const settingOf = ({ lesson, request }: Pick<Run, "lesson" | "request">) =>
+  lesson.settings.find((s) => s.id === request.setting) ?? lesson.settings[0];
+
 /** The state in which a new recording starts: waiting for a prediction, paused, or playing. */
 export type Begin = "wait" | "pause" | "play";
 
