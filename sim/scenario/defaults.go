@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"hearsay/node/fault"
+	"hearsay/node/kv/profile"
 	"hearsay/sim"
 )
 
@@ -49,14 +51,17 @@ func (d *Defaults) Sentence() string {
 }
 
 // defaultsOf returns the defaults that have an effect on w, which was read from s. A log has its own requests.
-func defaultsOf(s *workloadSpec, w *sim.Workload) (d Defaults) {
+func defaultsOf(s *workloadSpec, w *sim.Workload, cfg *sim.Config) (d Defaults) {
+	add := func(format string, args ...any) { d.Others = append(d.Others, fmt.Sprintf(format, args...)) }
+	if readsCaches(cfg, w) && w.CacheTTL == 0 {
+		add("a cache_ttl of %s", fault.FormatDuration(profile.DefaultCacheTTL))
+	}
 	if s.Replay != nil || w.Sessions == 0 {
 		return d
 	}
 	if s.Sessions == nil {
 		d.Sessions = []int{w.Sessions}
 	}
-	add := func(format string, args ...any) { d.Others = append(d.Others, fmt.Sprintf(format, args...)) }
 	switch pace := cmp.Or(field(s.Arrival, "rate"), field(s.Arrival, "think")); {
 	case pace != nil:
 	case w.ClosedLoop:

@@ -8,6 +8,7 @@ import (
 
 	"hearsay/node/fault"
 	"hearsay/node/kv/profile"
+	"hearsay/sim"
 	"hearsay/sim/consistency"
 )
 
@@ -16,16 +17,21 @@ import (
 // length returns the time for which the clients ran.
 func (r *Run) length() time.Duration { return r.Result.Config.For - r.Result.Config.Warmup }
 
+// readsCaches reports whether w may have gets that the caches of workers-kv answer.
+func readsCaches(cfg *sim.Config, w *sim.Workload) bool {
+	gets := w.Mix.Get > 0 || w.Counter || w.Replay != nil
+	return cfg.Profile == profile.WorkersKV && gets && w.Sessions > 0 && !w.Bookmark && !w.Preload
+}
+
 // cacheNotes says so if the caches of workers-kv were filling up for more than half of the run.
 func (r *Run) cacheNotes() []string {
 	var ttl time.Duration
 	for _, w := range r.Case.Config.Workloads {
-		gets := w.Mix.Get > 0 || w.Counter || w.Replay != nil
-		if gets && w.Sessions > 0 && !w.Bookmark && !w.Preload {
+		if readsCaches(&r.Case.Config, &w) {
 			ttl = max(ttl, cmp.Or(w.CacheTTL, profile.DefaultCacheTTL))
 		}
 	}
-	if r.Case.Config.Profile != profile.WorkersKV || r.length() >= 2*ttl {
+	if r.length() >= 2*ttl {
 		return nil
 	}
 	if _, asked := r.answered(consistency.Get.String()); asked == 0 { // a log may have only writes
@@ -59,16 +65,28 @@ func (r *Run) queueNotes() []string {
 	return []string{note}
 }
 
-// oftenQueued reports whether many requests were sent late.
+// oftenQueued reports whether many requests of some workload were sent late.
 func (r *Run) oftenQueued() bool {
-	late := 0
-	for i := range uint32(r.History.Len()) {
-		op := r.History.Op(i)
-		if op.Queued > queueDelay && !op.Continues && op.Invoked >= r.Case.PreloadEnd() {
-			late++
+	type tally struct{ sent, late int }
+	tallies := make([]tally, len(r.Case.Config.Workloads))
+	var bySession []*tally
+	for i, w := range r.Case.Config.Workloads {
+		for range w.Sessions {
+			bySession = append(bySession, &tallies[i])
 		}
 	}
-	return late > r.Requests()/queueParts
+	for i := range uint32(r.History.Len()) {
+		op := r.History.Op(i)
+		inWorkload := op.Session >= 0 && op.Session < len(bySession)
+		if !inWorkload || op.Continues || op.Invoked < r.Case.PreloadEnd() {
+			continue
+		}
+		bySession[op.Session].sent++
+		if op.Queued > queueDelay {
+			bySession[op.Session].late++
+		}
+	}
+	return slices.ContainsFunc(tallies, func(t tally) bool { return t.late > t.sent/queueParts })
 }
 
 // measuresQueues reports whether a, or one of its parts, is about a latency that the queues have clearly raised.

@@ -19,6 +19,7 @@ func TestNotesAboutTheSetUp(t *testing.T) {
 		{"a fault from the start is cut short", short + "faults: [{for: 43s, do: net.delay}]", "lasts only 5s of its 43s"},
 		{"a fault ends with the run", short + "faults: [{at: 1s, for: 4s, do: net.delay}]", ""},
 		{"repetitions are left out", short + "faults: [{every: 2s, until: 9s, for: 1s, do: net.delay}]", "repeats only until 5s"},
+		{"the last repetition is cut short", short + "faults: [{every: 4s, until: 5s, for: 3s, do: net.delay}]", "lasts only 1s"},
 		{"a fault has no duration", short + "faults: [{do: net.delay}]", "has no for, so it lasts 1s"},
 		{"that fault is in another variant", short + "vary: {x: [a, b]}\nfaults: [{do: net.delay, when: {x: b}}]", ""},
 
@@ -28,6 +29,7 @@ func TestNotesAboutTheSetUp(t *testing.T) {
 
 		{"many requests wait for a primary", short + "workload: {arrival: {rate: 100/s}, session: {route: primary}}", queued},
 		{"a few waits raise a quantile", short + "workload: {sessions: 100, arrival: {rate: 100/s}, write: all}" + readP99, queued},
+		{"only a small workload waits", short + "workload: [{arrival: {rate: 300/s}}, {sessions: 1, write: all}]", queued},
 		{"nothing measures those waits", short + "workload: {sessions: 100, arrival: {rate: 100/s}, write: all}", ""},
 		{"there are enough sessions", short + "workload: {sessions: 5000, arrival: {rate: 100/s}, write: all}" + readP99, ""},
 	} {
@@ -66,6 +68,12 @@ func TestDefaultsAreNamed(t *testing.T) {
 		},
 		{name: "counters", text: three + "workload: {sessions: 3, counter: true, keys: {count: 1}}", want: "20 increments a second."},
 		{name: "one region has clients", text: three + "workload: {weights: {fra: 1}, " + explicit + "}", want: "20 sessions."},
+		{name: "a light region has a client", text: three + "workload: {weights: {fra: 98, nyc: 2}, " + explicit + "}", want: "50 sessions."},
+		{
+			name: "reads are cached",
+			text: three + "store: {profile: workers-kv}\nworkload: {sessions: 3, " + explicit + "}",
+			want: "a cache_ttl of 1m.",
+		},
 		{name: "the file says everything", text: three + "workload: {sessions: 3, " + explicit + "}"},
 		{
 			name: "every node of a sweep has a client",
@@ -90,10 +98,11 @@ topology: {generate: {regions: 3, nodes: "${n}"}}`,
 
 func TestSweepOverAFaultStartsAtZero(t *testing.T) {
 	for fault, values := range map[string]string{
-		`for: 1s, do: net.loss, p: "${x}"`:            "0%, 5%",
-		`for: 1s, do: net.drop, p: "${x}"`:            "0, 0.05",
-		`for: 1s, do: disk.slow, on: a, by: "${x}ms"`: "0, 5",
-		`for: "${x}", do: net.isolate, on: a`:         "0s, 5s",
+		`for: 1s, do: net.loss, p: "${x}"`:             "0%, 5%",
+		`for: 1s, do: net.drop, p: "${x}"`:             "0, 0.05",
+		`for: 1s, do: disk.slow, on: a, by: "${x}ms"`:  "0, 5",
+		`restart_after: "${x}", do: proc.crash, on: a`: "0s, 5s",
+		`for: "${x}", do: net.isolate, on: a`:          "0s, 5s",
 	} {
 		f := parse(t, far+"vary: {x: ["+values+"]}\nfaults: [{"+fault+"}]")
 		for want, v := range f.Variants {
