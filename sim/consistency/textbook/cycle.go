@@ -9,6 +9,9 @@ type Step struct {
 	Reason Reason `json:"reason"`
 	// Read is the read that forces a step with the reason ReadAfterBoth.
 	Read int `json:"read"`
+	// Via has the operations through which earlier steps lead from the source of From to To, if the
+	// reason is Overwritten, or from From to Read, if it is ReadAfterBoth.
+	Via []int `json:"via,omitempty"`
 }
 
 // A Reason says why a Step holds.
@@ -39,7 +42,7 @@ func (h *History) cycle(m Model, part, view set) []Step {
 		if found := shortestCycle(steps); found != nil {
 			return found
 		}
-		derived := h.derivedSteps(part&view, successors(steps))
+		derived := h.derivedSteps(part&view, steps)
 		if len(derived) == 0 {
 			return nil
 		}
@@ -66,8 +69,9 @@ func (h *History) givenSteps(m Model, part, view set) (steps []Step) {
 }
 
 // derivedSteps returns the new steps that keep another write from lying between a read and its
-// source. after has the known successors of each operation.
-func (h *History) derivedSteps(operations set, after [maxOperations]set) (steps []Step) {
+// source.
+func (h *History) derivedSteps(operations set, known []Step) (steps []Step) {
+	after := successors(known)
 	for _, r := range operations.members() {
 		for _, w := range operations.members() {
 			read, write := &h.Operations[r], &h.Operations[w]
@@ -76,9 +80,9 @@ func (h *History) derivedSteps(operations set, after [maxOperations]set) (steps 
 			}
 			switch followsSource := read.Source == Initial || after[read.Source].has(w); {
 			case followsSource && !after[r].has(w):
-				steps = append(steps, Step{From: r, To: w, Reason: Overwritten})
+				steps = append(steps, Step{From: r, To: w, Reason: Overwritten, Via: between(known, read.Source, w)})
 			case !followsSource && after[w].has(r) && !after[w].has(read.Source):
-				steps = append(steps, Step{From: w, To: read.Source, Reason: ReadAfterBoth, Read: r})
+				steps = append(steps, Step{From: w, To: read.Source, Reason: ReadAfterBoth, Read: r, Via: between(known, w, r)})
 			}
 		}
 	}
@@ -97,8 +101,24 @@ func successors(steps []Step) (after [maxOperations]set) {
 	return after
 }
 
-// shortestCycle searches breadth first from all steps at once. It returns nil if there is no circle.
+// between returns the operations inside a shortest chain of steps, without its ends.
+func between(steps []Step, from, to int) (operations []int) {
+	for _, s := range shortestPath(steps, func(first, last int) bool { return first == from && last == to }) {
+		if s.To != to {
+			operations = append(operations, s.To)
+		}
+	}
+	return operations
+}
+
+// shortestCycle returns nil if there is no circle.
 func shortestCycle(steps []Step) []Step {
+	return shortestPath(steps, func(first, last int) bool { return first == last })
+}
+
+// shortestPath returns a shortest chain of steps with the wanted ends, or nil. It searches breadth
+// first from all steps at once.
+func shortestPath(steps []Step, wanted func(first, last int) bool) []Step {
 	var paths [][]Step
 	for _, s := range steps {
 		paths = append(paths, []Step{s})
@@ -107,7 +127,7 @@ func shortestCycle(steps []Step) []Step {
 	for ; len(paths) > 0; paths = paths[1:] {
 		path := paths[0]
 		first, last := path[0].From, path[len(path)-1].To
-		if first == last {
+		if wanted(first, last) {
 			return path
 		}
 		for _, s := range steps {

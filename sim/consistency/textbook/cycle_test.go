@@ -2,6 +2,7 @@ package textbook
 
 import (
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 )
@@ -56,14 +57,27 @@ func (d definition) confirms(s Step, view []int) bool {
 	case Overwritten:
 		overwrites := to.Write && to.Key == from.Key && to.Value != from.Value
 		sourceIsEarlier := from.Value == "0" || slices.ContainsFunc(d.part, func(source int) bool {
-			return d.isReadBy(source, s.From) && d.isForced(source, s.To, view)
+			return d.isReadBy(source, s.From) && d.leads(source, s.Via, s.To, view)
 		})
 		return !from.Write && slices.Contains(view, s.From) && overwrites && sourceIsEarlier
 	case ReadAfterBoth:
 		competes := from.Write && from.Key == to.Key && from.Value != to.Value
-		return competes && slices.Contains(view, s.Read) && d.isReadBy(s.To, s.Read) && d.isForced(s.From, s.Read, view)
+		return competes && slices.Contains(view, s.Read) && d.isReadBy(s.To, s.Read) && d.leads(s.From, s.Via, s.Read, view)
 	}
 	return false
+}
+
+// leads reports whether from must precede to, and each link of the chain through via holds.
+func (d definition) leads(from int, via []int, to int, view []int) bool {
+	a := from
+	for _, b := range append(slices.Clone(via), to) {
+		inView := slices.Contains(view, a) && slices.Contains(view, b)
+		if !d.mustPrecede(a, b) && !(inView && d.isForced(a, b, view)) {
+			return false
+		}
+		a = b
+	}
+	return d.isForced(from, to, view)
 }
 
 // isForced reports whether a must precede b. A forbidden part has no legal order, so anything would
@@ -107,7 +121,7 @@ func (d definition) relaxedOrders(prefix, view []int, legal set) (orders [][]int
 
 func TestShortestCycleTakesAShortcut(t *testing.T) {
 	steps := []Step{{From: 0, To: 1}, {From: 1, To: 2}, {From: 2, To: 3}, {From: 3, To: 0}, {From: 3, To: 1}}
-	if got, want := shortestCycle(steps), []Step{steps[1], steps[2], steps[4]}; !slices.Equal(got, want) {
+	if got, want := shortestCycle(steps), []Step{steps[1], steps[2], steps[4]}; !reflect.DeepEqual(got, want) {
 		t.Errorf("the circle is %v, want %v", got, want)
 	}
 }

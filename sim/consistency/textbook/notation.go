@@ -151,6 +151,9 @@ func (s *scanner) operation() (op Operation, err error) {
 	start := s.column
 	op.Write = s.accept("Ww")
 	if !op.Write && !s.accept("Rr") {
+		if slices.Contains(s.text, '|') {
+			return op, s.errorf("expected an operation between two bars of its own and without spaces, as in |--Wx1--| |--Rx1--|")
+		}
 		return op, s.errorf("expected a write such as W(x)1, or a read such as R(x)1")
 	}
 	if s.accept("(") {

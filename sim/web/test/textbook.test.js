@@ -43,9 +43,9 @@ test("a clicker leads through the example histories", async (t) => {
   await press(page, "Causal");
   await sees(page, "Causal: no. For C, any order that respects cause and effect would go in a circle:");
   assert.deepEqual(await page.locator(".cycle li").allTextContents(), [
-    "A’s W(x)1 precedes C’s R(x)1, which returns its value.",
-    "C’s R(x)1 precedes C’s R(x)0, which C did later.",
-    "C’s R(x)0 precedes A’s W(x)1, which overwrites the initial 0.",
+    "A’s W(x)1 must precede C’s R(x)1, which returns its value.",
+    "C’s R(x)1 must precede C’s R(x)0, which C did later.",
+    "C’s R(x)0 must precede A’s W(x)1, which overwrites the initial 0.",
   ]);
   const bars = page.locator(".proof rect");
   assert.notEqual(await bars.first().getAttribute("fill"), await bars.last().getAttribute("fill"));

@@ -10,7 +10,16 @@ type History = Judgement["history"];
 type Operation = History["operations"][number];
 type Step = NonNullable<Judgement["verdicts"][number]["cycle"]>[number];
 
-const nameOf = ({ clients, operations }: History, i: number) => `${clients[operations[i].client]}’s ${operations[i].label}`;
+const ordinals = ["first", "second", "third"];
+
+/** For example "C’s R(x)1", or "C’s second R(x)1" if the client has several. */
+function nameOf({ clients, operations }: History, i: number): string {
+  const { client, label } = operations[i];
+  const alike = operations.filter((o) => o.client === client && o.label === label);
+  const position = alike.indexOf(operations[i]);
+  const which = alike.length > 1 ? `${ordinals[position] ?? `${position + 1}th`} ` : "";
+  return `${clients[client]}’s ${which}${label}`;
+}
 
 /** A read has the colour of the write that it returns. The writes to a key get consecutive colours, so that six can differ. */
 function colourOf({ operations }: History, { source }: Operation): string {
@@ -55,7 +64,7 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
         <ol class="cycle">
           {cycle.map((step) => (
             <li>
-              {nameOf(history, step.from)} precedes {nameOf(history, step.to)}, {reasonOf(history, step)}.
+              {nameOf(history, step.from)} must precede {nameOf(history, step.to)}, {reasonOf(history, step)}.
             </li>
           ))}
         </ol>
@@ -76,22 +85,23 @@ export function Proof({ judgement: { history, verdicts }, model }: { judgement: 
   );
 }
 
-/** Returns the end of the sentence "FROM precedes TO, …". */
+/** Returns the end of the sentence "FROM must precede TO, …". */
 function reasonOf(history: History, step: Step): string {
   const from = history.operations[step.from];
   const to = history.operations[step.to];
+  const via = step.via ? ` (by way of ${step.via.map((i) => nameOf(history, i)).join(", then ")})` : "";
   switch (step.reason) {
     case "own order":
       return `which ${history.clients[to.client]} did later`;
     case "real time":
-      return "which began after it had ended";
+      return "which lies entirely after it in real time";
     case "read by":
       return "which returns its value";
     case "overwritten":
       if (from.source < 0) return `which overwrites the initial ${from.value}`;
-      return `which follows ${history.operations[from.source].label} and so overwrites its value`;
+      return `which follows ${history.operations[from.source].label}${via} and so overwrites its value`;
     case "read after both":
-      return `because ${nameOf(history, step.read)} follows both and returns ${to.value}`;
+      return `because ${nameOf(history, step.read)} follows both${via} and returns ${to.value}`;
   }
 }
 

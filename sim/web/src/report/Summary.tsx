@@ -208,13 +208,6 @@ export function Verdict({ summary }: { summary: Summary }) {
           ))}
         </ul>
       )}
-      {summary.notes && (
-        <ul class="note">
-          {summary.notes.map((note) => (
-            <li>Note: {note}</li>
-          ))}
-        </ul>
-      )}
     </Card>
   );
 }

@@ -65,6 +65,13 @@ function App({ report, tool }: { report: Report; tool: string }) {
         <h1>{report.name}</h1>
         {report.question && <p class="about">{report.question}</p>}
         {report.summary.defaults && <p class="about">{report.summary.defaults}</p>}
+        {report.summary.notes && (
+          <ul class="note">
+            {report.summary.notes.map((note) => (
+              <li>Note: {note}</li>
+            ))}
+          </ul>
+        )}
         {!hasOwnPlots && succeeded && <Overview run={report.runs[0]} />}
         {resultsFirst && <Results report={report} />}
         <Verdict summary={report.summary} />
