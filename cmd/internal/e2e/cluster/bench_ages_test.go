@@ -15,7 +15,8 @@ import (
 	"hearsay/node/wan"
 )
 
-// An ageCase is a row of the table of read ages in docs/guarantees.md. Its reads are paths, with KEY for the key.
+// An ageCase is a row of the table of read ages in node/kv/profile/DESIGN.md. Its reads are paths,
+// with KEY for the key.
 type ageCase struct {
 	name, documented string
 	node             int           // the node that reads; node 0 writes
