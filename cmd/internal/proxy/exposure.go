@@ -7,6 +7,12 @@ import (
 )
 
 // An Exposure says how close a request came to being tested by a fault.
+//
+// A fault is within the application's reach if it acts in or between the regions that the
+// application uses at any time. A fault elsewhere counts only for a request that gets a 5xx
+// response, or that waits for all regions with "Hearsay-Write: all" or Hearsay-Max-Staleness.
+// A request meets such a fault if it reads or writes keys while the fault acts, except that a
+// client.* fault must hit the request.
 type Exposure uint8
 
 // The exposures, in increasing order.
