@@ -15,6 +15,17 @@ import (
 // large value is still being downloaded.
 //
 // A download delays only the version vector: later rows are still applied and sent to peers.
+//
+// Suppose that rows 1 to 5 and 8 of an origin arrive, and that row 4 has a large value:
+//
+//	after            version vector  vector  outOfOrder  waits
+//	rows 1-5 and 8   3               5       (7, 8]      row 4
+//	rows 6 and 7     3               8       none        row 4
+//	the value of 4   8               none    none        none
+//
+// In the first state, clients can already read writes 5 and 8. A pull asks for the rows after 5
+// except 8, since row 4 itself need not come again. But the node confirms only writes 1 to 3
+// towards a write level, because it cannot serve write 4 yet.
 type appliedRows struct {
 	cfg     *Config
 	replica BatchApplier
