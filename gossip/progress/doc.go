@@ -6,8 +6,10 @@
 //
 //   - The resolved timestamp is the minimum over all members. The node has every write at or below it,
 //     so reads use it to state their staleness.
-//   - The stable timestamp is the minimum of all members' resolved timestamps. No write at or below it
-//     is ever sent again, so it is the limit for garbage collection.
+//   - The stable timestamp is the minimum of all members' resolved timestamps. Every member has
+//     every write at or below it, so it is the limit for garbage collection. Such a write can still
+//     arrive, in a snapshot or a late batch. A node that has adopted the stable timestamp drops it,
+//     because the tombstone that superseded it may be gone.
 //
 // For example, a node that has a's writes up to 9, b's up to 7 and c's up to 8 has resolved 7. If the
 // other two nodes have resolved 6 and 8, the stable timestamp can rise to 6.
