@@ -104,6 +104,19 @@ func (c *cutoffs) HeldRanges(id store.NodeID) (ranges []membership.SeqRange, ok 
 // returns the row up to which the log is now contiguous, or 0 if it must wait for missing rows.
 // Discarded writes would leave holes in the log before seqs, so FillLog fills each hole with a copy of
 // the first row of seqs. Peers can then pull the log like any other.
+//
+// If writes 1, 4 and 5 survive, the log changes like this, with a key and a timestamp in each row:
+//
+//	row     1      2      3      4      5
+//	before  j, 10  -      -      m, 40  n, 50
+//	after   j, 10  m, 40  m, 40  m, 40  n, 50
+//
+// A copy is harmless because a row has no value. It only says that its key has an entry at least
+// that new, which visiblePrefix has checked. A peer that pulls row 2 gets the current entry of m,
+// with that entry's own version and sequence number, just as it does for row 4. Merging an entry
+// again changes nothing. The timestamps also stay in order, which collector.lastStableRow needs.
+//
+// The version vector then covers writes 2 and 3, so only the epoch says that they were discarded.
 func (c *cutoffs) FillLog(seqs membership.SeqRange) (through uint64, err error) {
 	covered := c.replica.VersionVector().At(seqs.Origin)
 	if covered < seqs.From && !c.allDiscarded(seqs.Origin, covered, seqs.From) {
