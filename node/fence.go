@@ -27,8 +27,9 @@ func (n *Node) allAhead(now clock.Reading) bool {
 	return n.fenced != nil && n.engine.MajorityFenced() && !n.clockSkewed(now)
 }
 
-// maxAhead returns the furthest that a valid timestamp can be ahead of this
-// machine's clock. Two correct clocks are never further apart than this.
+// maxAhead returns the furthest that a valid timestamp can be ahead of this machine's clock. That
+// is twice the maximum skew: the writer's clock may be ahead of this one by the skew, and the
+// writer may have accepted a timestamp that is as far ahead of its own.
 func (n *Node) maxAhead() time.Duration { return 2 * n.cfg.MaxSkew }
 
 // alone reports whether the node is the only member of its cluster.
