@@ -158,6 +158,14 @@ func (n *Node) sendReplies(list []pendingReply, confirmed uint64, ack Ack) []pen
 
 // finishWrite replies to a write with the level that it reached, which may be
 // weaker than the requested one.
+//
+// A level that the client has named is a requirement, so falling short of it is an error. Only the
+// default, AckPreferRegion, succeeds at AckLocal, because a Worker cannot set the header that
+// chooses a level, and Workers KV accepts writes during a partition.
+//
+// The two cases differ only in what is reported. The write was committed before it began to wait,
+// so clients may have read it, and peers may have it although their confirmations have not arrived.
+// It is not rolled back, and the error says that it may still take effect.
 func (n *Node) finishWrite(p pendingReply, reached Ack) {
 	p.reply.Ack = reached
 	switch {

@@ -187,8 +187,11 @@ func (l *loop) step() error {
 		return fmt.Errorf("step: %w", err)
 	}
 
-	// Publish the view before the replies, so that a client can read a write as
-	// soon as it is acknowledged.
+	// Publish the view before the replies, so that a client can read a write as soon as it is
+	// acknowledged. Publish it before the messages too, because they can make another node
+	// acknowledge a write. If this step confirms a peer's write, the peer may reply at once, and
+	// its client may read here next. The previous view lacks the write but may still have a valid
+	// lease, so a `region` read would miss an acknowledged write.
 	if out.ReadView != nil {
 		if err := l.beforePublish(out.ReadView); err != nil {
 			return errors.Join(fmt.Errorf("publish: %w", err), out.ReadView.Entries.Close())
