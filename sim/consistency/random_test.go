@@ -409,9 +409,7 @@ func newestKept(writes []consistency.Op, entries [2]finalEntry, stable clock.Tim
 		absent := e.version == (store.Version{})
 		for _, w := range writes {
 			collected := absent && w.Kind == consistency.Delete && w.Version.Timestamp.Compare(stable) <= 0
-			sameHash := w.Hash|1 == e.hash|1 // a History does not keep the lowest bit
-			sameContent := !absent && w.Tombstone == e.tombstone && (e.tombstone || sameHash)
-			if w.Outcome != consistency.Fail && (collected || sameContent) {
+			if w.Outcome != consistency.Fail && collected {
 				keep(w.Version)
 			}
 		}
