@@ -13,6 +13,23 @@ import (
 // session's causal past is therefore a vector clock with one position for each writing session. To
 // bound memory, the vectors have a column for at most Options.Writers sessions, which are called
 // the followed sessions. As in Index, a slot is the number of a version.
+//
+// Here A and B are followed, and C misses a write that it depends on through B. The last two
+// columns show the session's rows after each operation, as [A B]:
+//
+//	position  session  operation       past   lastRead
+//	0         A        put x
+//	1         A        put y
+//	2         B        get y           [2 0]  [1 0]
+//	3         B        put z           [2 0]  [1 0]
+//	4         C        get z           [2 4]  [0 3]
+//	5         C        get x: nothing  [2 4]  [0 3]
+//
+// A read merges the past of the write that it returned, so C inherits the 2 from B. lastRead is not
+// inherited. At position 5, check does a binary search in each followed session for the first
+// operation with a newer version of x, and finds position 0 of A. requirement.raise compares that
+// with both rows of C. It is below the 2 in past, so Causal is violated. It is not below the 0 in
+// lastRead, so MonotonicWrites holds. Had C read y itself, that would be violated too.
 type causality struct {
 	*guarantees
 	ops   []uint32 // the operations of all sessions, one session after another
