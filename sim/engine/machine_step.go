@@ -66,7 +66,22 @@ func (m *machine) checkInbox() {
 
 // startStep begins a step of m. It calls Node.Prepare now, and schedules Node.Commit for when the
 // disk has finished. It does nothing while a step is open or the machine is paused. A step is open
-// from Prepare until Commit.
+// from Prepare until Commit, or ends at once if Prepare leaves nothing to commit.
+//
+// The simulation goes on while the step is open. New inputs wait in the inbox, a Wake event starts
+// no step, and reads use the previous read view. The step ends in one of three ways:
+//
+//	normally  Prepare ─────────── Synced: Commit, send
+//	paused    Prepare ── pause ── Synced: only noted ── resume: Commit, send
+//	crashed   Prepare ── powerOff: perhaps Commit ── Synced: ignored
+//
+// In the first two, steps.finishStep sends the replies and messages, unless Commit fails and the
+// node stops. After a crash nothing is sent, but steps.powerOff commits half of the steps unless
+// the fault is abrupt. A write can thus be durable although nobody has heard of it. The Synced
+// event stays in the queue, and its outdated m.boots keeps it from ending a step after the restart.
+//
+// A crash can also wait for a step with a client's write (see processFaults.crash). Such a step
+// schedules its own PowerLoss event, at a random time before Synced.
 func (m *machine) startStep() {
 	if !m.running() || m.step.open {
 		return
