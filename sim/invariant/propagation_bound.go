@@ -108,6 +108,24 @@ const recoveryTime = 4 * time.Second
 
 // allowedTime returns how long the write a may take to reach m, counted from since. It returns false if no chain has led
 // from its writer to m ever since then.
+//
+// Two terms are the time that the protocol takes to get around a fault. The bound includes that
+// time, so they replace the bound if they are longer, and otherwise excuse nothing. They add up,
+// because a detour begins only when the patience has run out.
+//
+//   - patienceTime: the region of m takes a clogged or half-open link from the writer for a slow
+//     one, and waits 1 s per 4 KiB of a small value that the writer has just sent.
+//   - route.detour: on each link of the chain, a node notices that a peer is silent, asks it, and
+//     pulls. findChain adds the waits for a slow link and for a large value.
+//
+// The other three are the time to move the data. The bound applies only while the links can carry
+// the writes, so these are added to it, with or without a fault.
+//
+//   - batchTime: in seeds with small batches, each batch of the backlog takes a round trip.
+//   - slowStartTime: the congestion window has to grow for a large value, or for the small ones
+//     that piled up during the detour. That takes round trips of the chain at any bandwidth.
+//   - transferTime: links of limited bandwidth carry the writes that m lacked. This ignores the
+//     actual queues, because nodes that fill them with duplicates would excuse themselves.
 func (c *checker) allowedTime(m sim.Machine, a *ack, since time.Duration) (time.Duration, chain, bool) {
 	g := c.graphSince(since)
 	route, found := c.findChain(g, a, m)
