@@ -157,7 +157,8 @@ func (w *Window) Room(now time.Duration) int {
 	return max(w.size/8, min(w.size/2, 2*quantum))
 }
 
-// HasUrgentRoom reports whether Urgent data may be sent. It may exceed the window by an eighth.
+// HasUrgentRoom reports whether Urgent data may be sent. Such data has an allowance on top of the
+// window: an eighth of its size or 4 KiB, whichever is more, but at most an eighth of Config.Max.
 func (w *Window) HasUrgentRoom() bool {
 	return w.inFlight.urgent <= min(max(w.size/8, 2*quantum), w.cfg.Max/8)
 }
