@@ -309,8 +309,28 @@ func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
 	}
 }
 
-// resize adapts the window to the queueing delay. The window grows only if it was used, because the delay
-// otherwise says nothing about a larger one.
+// resize adapts the window to the queueing delay. The window grows only if it was used, because the
+// delay otherwise says nothing about a larger one.
+//
+// By Little's law, the right size is the link's rate times the sum of the base round trip and the
+// target. That is suitable, with inFlight/RTT as the rate. The echoes of one round trip confirm
+// about one window, so their values of towardsTarget add up to the rate times (target - queued),
+// and those of gain to one quantum. Likewise, a change of arrived doubles the window in a round
+// trip, and -arrived/2 halves it. With 1000 KiB/s, a base round trip of 100 ms and a target of
+// 200 ms, the right size is 300 KiB:
+//
+//	time   KiB  queued
+//	0.1 s   16    0 ms  the first echoes are about to arrive
+//	0.4 s  129   38 ms  the window has doubled three times, and the link is full
+//	0.7 s  389  106 ms  doubling has ended, but late: an echo describes an earlier queue
+//	1.4 s  372  324 ms  the default case is removing the excess
+//	3.0 s  291  221 ms  the window stays near this size
+//
+// The other fractions do not follow from that law, and only tests support them. Without the
+// division by 2 in the default case, TestLatecomersDoNotLengthenTheQueue fails.
+// TestWindowAdaptsToChanges fails without the 2 in 2*suitable, or if doubling ends at target/4. The
+// tests of this package do not depend on the exact values of 4*target, -arrived/2, or the two
+// limits on transmission.
 func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 	size := int64(w.size)
 	arrived := int64(r.Bytes)
