@@ -12,6 +12,7 @@ linters:
     - gocritic
     - govet
     - ineffassign
+    - lll
     - misspell
     - nolintlint
     - revive
@@ -55,6 +56,9 @@ linters:
         - exitAfterDefer
         - ifElseChain
         - singleCaseSwitch
+    lll:
+      line-length: 100
+      tab-width: 4
     nolintlint:
       require-explanation: true
       require-specific: true
@@ -77,6 +81,11 @@ linters:
   exclusions:
     presets: [std-error-handling] # Close, Flush, os.Remove, os.Setenv, Print
     rules:
+      # The width applies to the prose of comments, and not to code, indented blocks or the output of examples.
+      - linters: [lll]
+        source: '^\s*([^/\s]|/[^/]|//\t)'
+      - linters: [lll]
+        path: sim/consistency/example_test\.go
       # The model shows results and errors side by side.
       - linters: [errorlint]
         path: store/storetest/

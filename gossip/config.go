@@ -18,36 +18,37 @@ type Rand func(purpose string, a, b uint64) uint64
 // never is the deadline of a part that has no work scheduled.
 const never = time.Duration(math.MaxInt64)
 
-// MaxExchangeInterval is the longest Config.ExchangeInterval. Statuses carry the readings of a node's clock,
-// which its peers forget after 20 seconds.
+// MaxExchangeInterval is the longest Config.ExchangeInterval. Statuses carry the readings of a
+// node's clock, which its peers forget after 20 seconds.
 const MaxExchangeInterval = 15 * time.Second
 
 // Config holds the settings of an Engine. Start from DefaultConfig. All values must be positive,
 // except RingSalt.
 type Config struct {
-	// NewSpreader, if not nil, creates the Spreader that pushes new writes in place of relays. It must be the
-	// same on all nodes. Only the simulator sets it.
+	// NewSpreader, if not nil, creates the Spreader that pushes new writes in place of relays. It
+	// must be the same on all nodes. Only the simulator sets it.
 	NewSpreader func(Host) Spreader
-	// RingSalt changes which nodes are each other's relays and neighbors. It must be the same on all nodes.
-	// Only the simulator sets it, because its node IDs, unlike real ones, are not random.
+	// RingSalt changes which nodes are each other's relays and neighbors. It must be the same on
+	// all nodes. Only the simulator sets it, because its node IDs, unlike real ones, are not
+	// random.
 	RingSalt uint64
 	// StatusInterval is the time between two rounds of statuses. It bounds how long the loss of a
 	// writer's last log batch goes unnoticed. The default is 200ms.
 	StatusInterval time.Duration
-	// Batches makes the node batch its traffic between regions. The node then pushes no writes there, and
-	// tells the other regions only once per ExchangeInterval what they can pull, unless somebody is waiting.
-	// Nodes may disagree about it. The default is false.
+	// Batches makes the node batch its traffic between regions. The node then pushes no writes
+	// there, and tells the other regions only once per ExchangeInterval what they can pull, unless
+	// somebody is waiting. Nodes may disagree about it. The default is false.
 	Batches bool
-	// ExchangeInterval is the time between two batches, both those of this node and those that it expects
-	// from its peers. The default and the maximum is MaxExchangeInterval.
+	// ExchangeInterval is the time between two batches, both those of this node and those that it
+	// expects from its peers. The default and the maximum is MaxExchangeInterval.
 	ExchangeInterval time.Duration
-	// AlignRounds starts each round at a multiple of a quarter of StatusInterval on the monotonic clock,
-	// which can shorten a round but never lengthens it. Nodes that share a clock then wake up together,
-	// which takes much less processor time. The default is false.
+	// AlignRounds starts each round at a multiple of a quarter of StatusInterval on the monotonic
+	// clock, which can shorten a round but never lengthens it. Nodes that share a clock then wake
+	// up together, which takes much less processor time. The default is false.
 	AlignRounds bool
-	// Grace is how long a node waits before it pulls rows that it has heard of, because such rows are
-	// usually in flight already. It does not wait if the news comes from the peer that should have
-	// sent the rows. The default is 200ms.
+	// Grace is how long a node waits before it pulls rows that it has heard of, because such rows
+	// are usually in flight already. It does not wait if the news comes from the peer that should
+	// have sent the rows. The default is 200ms.
 	Grace time.Duration
 	// PullTimeout is the extra time that a node waits for the response to a pull. After 1.5*RTT +
 	// PullTimeout without progress, it asks another peer. The default is 150ms.
@@ -62,47 +63,47 @@ type Config struct {
 	// MaxBatchBytes limits the unencoded size of the entries in a log batch or a snapshot page. An
 	// entry that is larger is sent on its own. The default is 256 KiB.
 	MaxBatchBytes int
-	// MaxBatchRows limits the rows in a log batch and the entries in a snapshot page. The default is
-	// 1024.
+	// MaxBatchRows limits the rows in a log batch and the entries in a snapshot page. The default
+	// is 1024.
 	MaxBatchRows int
-	// MaxWindow limits the bytes of log batches, snapshot pages and chunks in flight to one peer. Small
-	// writes may exceed it by an eighth, and the total must fit into the transport's send queue. The
-	// default is 6 MiB, which allows 250 Mbit/s at a round-trip time of 200ms.
+	// MaxWindow limits the bytes of log batches, snapshot pages and chunks in flight to one peer.
+	// Small writes may exceed it by an eighth, and the total must fit into the transport's send
+	// queue. The default is 6 MiB, which allows 250 Mbit/s at a round-trip time of 200ms.
 	MaxWindow int
-	// QueueDelay is how long data should wait in the queues of a saturated link between regions. Statuses,
-	// leases and small writes wait about as long. The default is 200ms.
+	// QueueDelay is how long data should wait in the queues of a saturated link between regions.
+	// Statuses, leases and small writes wait about as long. The default is 200ms.
 	QueueDelay time.Duration
-	// StepBytes limits the pulled data that one step sends to all peers together, so that steps stay
-	// short. A step may exceed it by one message. The default is 1 MiB.
+	// StepBytes limits the pulled data that one step sends to all peers together, so that steps
+	// stay short. A step may exceed it by one message. The default is 1 MiB.
 	StepBytes int
-	// GCMinAge is how far the stable timestamp must stay behind the wall clock. Tombstones are therefore
-	// kept at least this long, even if all members have them. The default is 10 minutes.
+	// GCMinAge is how far the stable timestamp must stay behind the wall clock. Tombstones are
+	// therefore kept at least this long, even if all members have them. The default is 10 minutes.
 	GCMinAge time.Duration
 	// GCStep is the granularity of the stable timestamp. Because that timestamp advances in coarse
-	// steps, most nodes agree on it at any time. GCStep must be the same on all nodes, and well above
-	// the time that an update takes to reach all members, which is a second or two in a large cluster.
-	// The default is 1 minute.
+	// steps, most nodes agree on it at any time. GCStep must be the same on all nodes, and well
+	// above the time that an update takes to reach all members, which is a second or two in a large
+	// cluster. The default is 1 minute.
 	GCStep time.Duration
 	// MaxRows limits the total length of all logs. Beyond it the longest log is trimmed, and a node
 	// that needs the trimmed rows takes a snapshot. The default is 1,000,000.
 	MaxRows int
-	// Sweep is how many logs or entries garbage collection processes in one step, and how many keys a
-	// snapshot clears in one step. It must be the same on all nodes. The default is 256.
+	// Sweep is how many logs or entries garbage collection processes in one step, and how many keys
+	// a snapshot clears in one step. It must be the same on all nodes. The default is 256.
 	Sweep int
-	// CompareInterval is the time between two comparisons that this node starts with a peer. Scrub is
-	// how many of its own buckets it checks against their digests each time. The defaults are 1
+	// CompareInterval is the time between two comparisons that this node starts with a peer. Scrub
+	// is how many of its own buckets it checks against their digests each time. The defaults are 1
 	// minute and 1.
 	CompareInterval time.Duration
 	Scrub           int
-	// MaxOrigins limits the origins that are tracked for one peer, and the origins with rows waiting
-	// to be forwarded. A message that would exceed it is refused. The default is 65,536.
+	// MaxOrigins limits the origins that are tracked for one peer, and the origins with rows
+	// waiting to be forwarded. A message that would exceed it is refused. The default is 65,536.
 	MaxOrigins int
 	// FetchTimeout is the extra time that a node waits for a chunk. After 1.5*RTT + FetchTimeout
 	// without progress, it asks another peer. The default is 10s.
 	FetchTimeout time.Duration
 	// FetchPatience is how long a node waits for its region's relay to fetch a large value from
-	// another region. After that it fetches the value across the WAN itself, unless the relay says that
-	// it is still receiving data. The default is 5s.
+	// another region. After that it fetches the value across the WAN itself, unless the relay says
+	// that it is still receiving data. The default is 5s.
 	FetchPatience time.Duration
 	// OfferPatience is how long the write of a large value waits for a node of its region that
 	// requests no chunks. After that the write proceeds without that node. The default is 1s.

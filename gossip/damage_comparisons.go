@@ -8,7 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// comparisons periodically compares the replica with that of a random peer. It implements compare.Node.
+// comparisons periodically compares the replica with that of a random peer. It implements
+// compare.Node.
 type comparisons struct {
 	compare.Replica
 	rand       Rand
@@ -21,7 +22,8 @@ type comparisons struct {
 
 // newComparisons gives each node a random phase, to spread the comparisons of a cluster over time.
 //
-// The purposes of the random draws are called "repair". Renaming them would change the run of every seed.
+// The purposes of the random draws are called "repair". Renaming them would change the run of every
+// seed.
 func newComparisons(
 	self store.NodeID,
 	cfg *Config,
@@ -52,8 +54,8 @@ func (c *comparisons) Tick(now clock.Reading, facts Facts, canCompare bool) erro
 	return c.comparer.Begin(c, p.ID, facts.Epoch, facts.Stable, facts.Resolved)
 }
 
-// Receive continues a comparison. It drops m if the two replicas may legitimately differ, because they
-// have different epochs or stable timestamps or because this node is behind.
+// Receive continues a comparison. It drops m if the two replicas may legitimately differ, because
+// they have different epochs or stable timestamps or because this node is behind.
 func (c *comparisons) Receive(now clock.Reading, facts Facts, p *peer, m *Comparison) error {
 	if m.Epoch != facts.Epoch || m.Stable != facts.Stable || facts.Resolved.Compare(m.Through) < 0 {
 		return nil
@@ -64,7 +66,8 @@ func (c *comparisons) Receive(now clock.Reading, facts Facts, p *peer, m *Compar
 // Mismatches returns the members whose entries differ from this node's, sorted by node ID.
 func (c *comparisons) Mismatches() []Mismatch { return c.comparer.Mismatches() }
 
-// Damaged reports whether this node has found that the entries on its disk are not those that it wrote.
+// Damaged reports whether this node has found that the entries on its disk are not those that it
+// wrote.
 func (c *comparisons) Damaged() bool { return c.comparer.Damaged() }
 
 func (c *comparisons) Rand(purpose string, a, b uint64) uint64 { return c.rand(purpose, a, b) }

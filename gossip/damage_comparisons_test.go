@@ -11,7 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// newComparing returns a cluster that compares replicas often. Every site holds the given number of entries.
+// newComparing returns a cluster that compares replicas often. Every site holds the given number of
+// entries.
 func newComparing(t *testing.T, entries int, names ...string) *net {
 	t.Helper()
 	cfg := gossip.DefaultConfig()
@@ -40,7 +41,8 @@ func (n *net) countEvents(event string) (count int) {
 	return count
 }
 
-// The nodes report a lost entry and leave it lost, because they cannot tell it from a collected one.
+// The nodes report a lost entry and leave it lost, because they cannot tell it from a collected
+// one.
 func TestLostEntryIsReported(t *testing.T) {
 	n := newComparing(t, 300, "a1", "b1")
 	e := n.wrote[123]

@@ -1,8 +1,8 @@
 package gossip
 
-// A mode lists the conditions that currently restrict an engine. They are independent of each other,
-// and the zero mode is normal operation. The Engine passes the mode by value to the parts whose
-// behavior depends on it.
+// A mode lists the conditions that currently restrict an engine. They are independent of each
+// other, and the zero mode is normal operation. The Engine passes the mode by value to the parts
+// whose behavior depends on it.
 type mode struct {
 	// joining is set while the node is not a member of the epoch that it follows. The node neither
 	// fetches entries nor closes timestamps.
@@ -13,8 +13,8 @@ type mode struct {
 	// needsSnapshot is set while the node may store values whose tombstones the cluster has already
 	// collected. The node exchanges no entries, other than the pages of its snapshot.
 	needsSnapshot bool
-	// fenced is set while the node's timestamps are far ahead of the cluster's clocks. The node votes
-	// and serves the data that it has, but it closes no timestamps and grants no leases.
+	// fenced is set while the node's timestamps are far ahead of the cluster's clocks. The node
+	// votes and serves the data that it has, but it closes no timestamps and grants no leases.
 	fenced bool
 }
 

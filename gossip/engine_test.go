@@ -334,7 +334,8 @@ func TestSilentPeerClosesItsWindow(t *testing.T) {
 			bytes += batch.Size()
 		}
 	}
-	// Small writes may exceed the window by an eighth, and each of the two limits may be passed by one batch.
+	// Small writes may exceed the window by an eighth, and each of the two limits may be passed by
+	// one batch.
 	if limit := cfg.MaxWindow*9/8 + 2*valueSize; bytes > limit {
 		t.Errorf("%d bytes of unconfirmed fresh batches, want at most %d", bytes, limit)
 	}

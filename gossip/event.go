@@ -17,8 +17,8 @@ type (
 	PeerUp struct{ Peer Peer }
 	// PeerDown reports that a peer has disconnected.
 	PeerDown struct{ Peer Peer }
-	// BatchApplied reports that a log batch was applied. If OutOfOrder is set, earlier rows are still
-	// missing.
+	// BatchApplied reports that a log batch was applied. If OutOfOrder is set, earlier rows are
+	// still missing.
 	BatchApplied struct {
 		From       store.NodeID
 		Origin     store.Origin
@@ -72,8 +72,8 @@ type (
 		Origin        store.Origin
 		Applied, From uint64
 	}
-	// SilentMemberAsked reports that this node asked a connected member for its status, because no news of
-	// that member had arrived through its neighbors.
+	// SilentMemberAsked reports that this node asked a connected member for its status, because no
+	// news of that member had arrived through its neighbors.
 	SilentMemberAsked struct{ Member store.NodeID }
 	// PullSent reports that this node asked a peer for the missing rows of some origins.
 	PullSent struct {
@@ -111,12 +111,13 @@ type (
 		From   store.NodeID
 		Origin store.Origin
 	}
-	// SnapshotNeeded reports that this node starts a snapshot, because it cannot catch up from logs.
-	// If Required is set, the node exchanges no other entries until the snapshot is installed.
+	// SnapshotNeeded reports that this node starts a snapshot, because it cannot catch up from
+	// logs. If Required is set, the node exchanges no other entries until the snapshot is
+	// installed.
 	SnapshotNeeded struct{ Required bool }
-	// SnapshotRestarted reports that a snapshot starts over, because the donor has collected garbage
-	// in the meantime or because the large values did not arrive. Entries counts those merged before
-	// the restart.
+	// SnapshotRestarted reports that a snapshot starts over, because the donor has collected
+	// garbage in the meantime or because the large values did not arrive. Entries counts those
+	// merged before the restart.
 	SnapshotRestarted struct {
 		From    store.NodeID
 		Entries uint64

@@ -88,7 +88,8 @@ func (n *net) countStatuses(from, to *site, matches func(*gossip.Status) bool) (
 	return count
 }
 
-// checkEvents fails the test unless s has reported the event with the given name exactly want times.
+// checkEvents fails the test unless s has reported the event with the given name exactly want
+// times.
 func (n *net) checkEvents(s *site, name string, want int) {
 	n.t.Helper()
 	if got := s.replica.count(name); got != want {

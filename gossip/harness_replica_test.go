@@ -192,7 +192,8 @@ func (r *replica) Apply(_ clock.Reading, batch *gossip.LogBatch, via gossip.Via)
 	return result
 }
 
-// merge stores e if it supersedes the current entry. It reports true instead if e's large value is incomplete.
+// merge stores e if it supersedes the current entry. It reports true instead if e's large value is
+// incomplete.
 func (r *replica) merge(e *store.Entry) (incomplete bool) {
 	if !e.Supersedes(r.entries[e.Key]) {
 		return false

@@ -12,8 +12,8 @@ import (
 	"hearsay/store"
 )
 
-// This file has the network in which the tests run engines. harness_replica_test.go has the replica that each
-// engine works for, and harness_checks_test.go has the checks that several tests share.
+// This file has the network in which the tests run engines. harness_replica_test.go has the replica
+// that each engine works for, and harness_checks_test.go has the checks that several tests share.
 
 // A site is an engine with its replica.
 type site struct {
@@ -40,11 +40,12 @@ type net struct {
 // A sent is a message with its sender and receiver.
 type sent = testnet.Packet[store.NodeID, gossip.Message]
 
-// fixedRand is a gossip.Rand that ignores the purpose. It scatters its arguments by Fibonacci hashing.
+// fixedRand is a gossip.Rand that ignores the purpose. It scatters its arguments by Fibonacci
+// hashing.
 func fixedRand(_ string, a, b uint64) uint64 { return ((a ^ b) * 0x9e3779b97f4a7c15) >> 3 }
 
-// newNet returns connected sites that are members of one cluster from the start, so no time has passed. The
-// first letter of a name is its region.
+// newNet returns connected sites that are members of one cluster from the start, so no time has
+// passed. The first letter of a name is its region.
 func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	t.Helper()
 	n := newUnclustered(t, cfg)
@@ -52,8 +53,8 @@ func newNet(t testing.TB, cfg gossip.Config, names ...string) *net {
 	return n
 }
 
-// form adds the sites of newNet to an empty net. Sites measure their round trips as soon as they meet, so a test whose links
-// have delays from the start sets them first.
+// form adds the sites of newNet to an empty net. Sites measure their round trips as soon as they
+// meet, so a test whose links have delays from the start sets them first.
 func (n *net) form(names ...string) {
 	n.t.Helper()
 	n.meet(names...)
@@ -67,13 +68,15 @@ func (n *net) form(names ...string) {
 	}
 }
 
-// newCluster returns sites with the default settings that have formed a cluster in the way that real nodes do.
+// newCluster returns sites with the default settings that have formed a cluster in the way that
+// real nodes do.
 func newCluster(t *testing.T, names ...string) *net {
 	t.Helper()
 	return newClusterWith(t, gossip.DefaultConfig(), names...)
 }
 
-// newClusterWith is like newCluster, with the given settings. The first site creates the cluster and admits the others.
+// newClusterWith is like newCluster, with the given settings. The first site creates the cluster
+// and admits the others.
 func newClusterWith(t *testing.T, cfg gossip.Config, names ...string) *net {
 	t.Helper()
 	n := newUnclustered(t, cfg, names...)
@@ -408,7 +411,8 @@ func decided(epoch membership.Epoch) *gossip.MembershipMessage {
 	return &gossip.MembershipMessage{Message: membership.Message{Step: membership.Decided, Value: epoch}}
 }
 
-// anyHash is a Status.Hash that matches no version vector. It makes a status a regular one instead of an answer.
+// anyHash is a Status.Hash that matches no version vector. It makes a status a regular one instead
+// of an answer.
 const anyHash = 1
 
 // stableAboveResolved returns a status whose stable timestamp makes s need a snapshot.

@@ -9,10 +9,11 @@ import (
 	"hearsay/store"
 )
 
-// fallbacks finds another version of a key whose newest large value is out of reach. Rows travel faster than values, so if a
-// key is rewritten often, no node between its writer and this one ever has the newest value. The writer of that value may also
-// have failed. This node then pulls a waiting row again, from a peer whose version vector covers it. The row comes with the
-// entry that the peer stores, whose value it can send.
+// fallbacks finds another version of a key whose newest large value is out of reach. Rows travel
+// faster than values, so if a key is rewritten often, no node between its writer and this one ever
+// has the newest value. The writer of that value may also have failed. This node then pulls a
+// waiting row again, from a peer whose version vector covers it. The row comes with the entry that
+// the peer stores, whose value it can send.
 type fallbacks struct {
 	cfg       *Config
 	peers     *peerSet
@@ -62,8 +63,9 @@ func holdsRow(p *peer, origin store.Origin, seq uint64) bool {
 	return p.ID == origin.Node || p.Holds(origin, seq)
 }
 
-// chooseHolder returns the peer from which to pull the row of wait again, or nil. newest is the newest entry of its key. The
-// nearest peer is the best, but a link may only seem to work, so peers that do not respond take turns with the others.
+// chooseHolder returns the peer from which to pull the row of wait again, or nil. newest is the
+// newest entry of its key. The nearest peer is the best, but a link may only seem to work, so peers
+// that do not respond take turns with the others.
 func (f *fallbacks) chooseHolder(now clock.Reading, wait valueWait, newest *store.Entry) *peer {
 	mayCross := f.mayCross(now, wait, newest.Version.Origin)
 	candidates := slices.Concat(f.peers.WithHoldings(), []*peer{f.peers.Get(wait.origin.Node)})
@@ -78,10 +80,12 @@ func (f *fallbacks) chooseHolder(now clock.Reading, wait valueWait, newest *stor
 	return f.peers.Nearest(holders, wait.origin, "")
 }
 
-// mayCross reports whether this node may turn to another region for the row of wait, whose key was last written by writer.
+// mayCross reports whether this node may turn to another region for the row of wait, whose key was
+// last written by writer.
 //
-// A value should cross the WAN only once. Only the relay therefore does so at once, and only if writer is out of reach.
-// Otherwise a node waits for Config.FetchPatience, and for as long as another node of its region may be receiving the key.
+// A value should cross the WAN only once. Only the relay therefore does so at once, and only if
+// writer is out of reach. Otherwise a node waits for Config.FetchPatience, and for as long as
+// another node of its region may be receiving the key.
 func (f *fallbacks) mayCross(now clock.Reading, wait valueWait, writer store.Origin) bool {
 	const anyWrite = 1 // an announcement lags behind the newest write
 	if f.dedup.Fetcher(wait.origin, wait.seq) != "" || f.dedup.Fetcher(writer, anyWrite) != "" {
@@ -91,7 +95,8 @@ func (f *fallbacks) mayCross(now clock.Reading, wait valueWait, writer store.Ori
 	return !leftToRelay || now.Mono >= wait.since+f.cfg.FetchPatience
 }
 
-// NoteBatch records that p, which may be nil, has sent batch. It reports whether batch repeats rows that Pull would request.
+// NoteBatch records that p, which may be nil, has sent batch. It reports whether batch repeats rows
+// that Pull would request.
 func (f *fallbacks) NoteBatch(now clock.Reading, p *peer, batch *LogBatch) (isResponse bool) {
 	if p == nil || batch.Kind != PulledBatch {
 		return false

@@ -11,8 +11,8 @@ import (
 )
 
 // downloads fetches large values, of which a log batch carries only the manifest. Each value is
-// requested in chunks from one peer that has all of it. The data does not pass through the engine: the
-// node's driver stages each requested chunk on disk and then reports it.
+// requested in chunks from one peer that has all of it. The data does not pass through the engine:
+// the node's driver stages each requested chunk on disk and then reports it.
 type downloads struct {
 	cfg     *Config
 	out     *outbox
@@ -31,10 +31,10 @@ type downloads struct {
 	avoidUntil perPeer[time.Duration] // see avoid
 }
 
-// A download is the transfer of one large value to this node. It lasts until the value's entry, or a
-// newer entry of the same key, has been stored. A writer can offer a value before its entry exists; if
-// that entry never arrives, the download ends after Config.KeepOffered. All times are values of
-// Reading.Mono.
+// A download is the transfer of one large value to this node. It lasts until the value's entry, or
+// a newer entry of the same key, has been stored. A writer can offer a value before its entry
+// exists; if that entry never arrives, the download ends after Config.KeepOffered. All times are
+// values of Reading.Mono.
 type download struct {
 	largevalue.Transfer
 	entry     *store.Entry // nil if the value has only been offered so far
@@ -58,16 +58,17 @@ type download struct {
 // downloads.
 const downloadsFullPause = time.Second
 
-// A download that has received nothing for peerSet.LongRTT + probeAfter sends a probe to its source, which finds
-// out whether chunks were lost or are only slow. It repeats the probe every probeInterval.
+// A download that has received nothing for peerSet.LongRTT + probeAfter sends a probe to its
+// source, which finds out whether chunks were lost or are only slow. It repeats the probe every
+// probeInterval.
 const (
 	probeAfter    = 200 * time.Millisecond
 	probeInterval = time.Second
 )
 
-// isFor reports whether d downloads the value of entry. A correct node never writes two keys with the
-// same upload. If that happens anyway, each key gets its own download, because a row without an entry
-// would be fatal to the node that forwards it.
+// isFor reports whether d downloads the value of entry. A correct node never writes two keys with
+// the same upload. If that happens anyway, each key gets its own download, because a row without an
+// entry would be fatal to the node that forwards it.
 func (d *download) isFor(entry *store.Entry) bool {
 	return entry.Manifest != nil && entry.Manifest.Upload == d.Upload() && (d.entry == nil || d.entry.Key == entry.Key)
 }
@@ -108,24 +109,26 @@ func (ds *downloads) IsComplete(upload store.Upload) bool {
 	return d != nil && d.IsComplete()
 }
 
-// IsFull reports whether the downloads, or the rows that wait for them, have reached Config.MaxDownloads.
+// IsFull reports whether the downloads, or the rows that wait for them, have reached
+// Config.MaxDownloads.
 func (ds *downloads) IsFull() bool {
 	return len(ds.list) >= ds.cfg.MaxDownloads || ds.applied.WaitCount() >= ds.cfg.MaxDownloads
 }
 
-// HasRoomFor reports whether entries can be merged now. That is always so if none has a large value.
+// HasRoomFor reports whether entries can be merged now. That is always so if none has a large
+// value.
 func (ds *downloads) HasRoomFor(entries []*store.Entry) bool {
 	return !ds.IsFull() || !slices.ContainsFunc(entries, func(entry *store.Entry) bool { return entry.Manifest != nil })
 }
 
-// Stalled reports whether there are no downloads, or no chunk has arrived for so long that the values
-// have probably been superseded and deleted on all other nodes.
+// Stalled reports whether there are no downloads, or no chunk has arrived for so long that the
+// values have probably been superseded and deleted on all other nodes.
 func (ds *downloads) Stalled(now clock.Reading) bool {
 	return ds.IsEmpty() || now.Mono >= ds.progressAt+ds.cfg.FetchPatience+2*ds.cfg.FetchTimeout
 }
 
-// HasRejectedEntry reports whether any download belongs to a write that the removal of its writer has
-// discarded or may still discard.
+// HasRejectedEntry reports whether any download belongs to a write that the removal of its writer
+// has discarded or may still discard.
 func (ds *downloads) HasRejectedEntry() bool {
 	return slices.ContainsFunc(ds.list, func(d *download) bool { return d.entry != nil && ds.cutoffs.RejectsEntry(d.entry) })
 }
@@ -151,10 +154,10 @@ func (ds *downloads) TakeUnused() []store.Upload {
 // Wake makes the next Tick examine all downloads.
 func (ds *downloads) Wake() { ds.awake = true }
 
-// Start downloads the value of entry. A key has at most two downloads: the newest one, and an older one
-// that has already started. The older one is finished first, because otherwise a key that is written
-// faster than it can be downloaded would never show a new value. For the same reason, a download takes the
-// place in the order of the one that it replaces.
+// Start downloads the value of entry. A key has at most two downloads: the newest one, and an older
+// one that has already started. The older one is finished first, because otherwise a key that is
+// written faster than it can be downloaded would never show a new value. For the same reason, a
+// download takes the place in the order of the one that it replaces.
 func (ds *downloads) Start(now clock.Reading, entry *store.Entry, via Via) {
 	ds.Wake()
 	for i, d := range ds.list {
@@ -189,8 +192,8 @@ func (ds *downloads) StartFromSender(now clock.Reading, entry *store.Entry, via 
 	}
 }
 
-// avoid records that source has been silent or too slow. For the next Config.FetchTimeout, another peer's older value of a
-// key is better than waiting for a newer one from source.
+// avoid records that source has been silent or too slow. For the next Config.FetchTimeout, another
+// peer's older value of a key is better than waiting for a newer one from source.
 func (ds *downloads) avoid(now clock.Reading, source *peer) {
 	*ds.avoidUntil.of(source) = now.Mono + ds.cfg.FetchTimeout
 }
@@ -201,7 +204,8 @@ func (ds *downloads) MayDeliver(now clock.Reading, p *peer) bool {
 	return p != nil && (until == nil || now.Mono >= *until)
 }
 
-// Stranded returns the newest entry of each key that has downloads, but no source that may deliver any of them.
+// Stranded returns the newest entry of each key that has downloads, but no source that may deliver
+// any of them.
 func (ds *downloads) Stranded(now clock.Reading) map[store.Key]*store.Entry {
 	stranded := map[store.Key]*store.Entry{}
 	for _, d := range ds.list {
@@ -217,8 +221,8 @@ func (ds *downloads) Stranded(now clock.Reading) map[store.Key]*store.Entry {
 	return stranded
 }
 
-// FallBack fetches the value of entry from via.From, even if its key has a newer download. That key must be stranded. The
-// download replaces the one that was in progress.
+// FallBack fetches the value of entry from via.From, even if its key has a newer download. That key
+// must be stranded. The download replaces the one that was in progress.
 func (ds *downloads) FallBack(now clock.Reading, entry *store.Entry, via Via) {
 	ds.Start(now, entry, via)
 	hasKey := func(d *download) bool { return d.entry != nil && d.entry.Key == entry.Key }
@@ -246,8 +250,8 @@ func (ds *downloads) FallBack(now clock.Reading, entry *store.Entry, via Via) {
 	ds.moveTo(place, chosen.Upload())
 }
 
-// EndSuperseded is called when visible has become the current entry of its key. It ends the download of
-// that entry's value, and discards the downloads for older entries of the key.
+// EndSuperseded is called when visible has become the current entry of its key. It ends the
+// download of that entry's value, and discards the downloads for older entries of the key.
 func (ds *downloads) EndSuperseded(visible *store.Entry) {
 	for _, d := range slices.Clone(ds.list) {
 		switch {
@@ -260,8 +264,8 @@ func (ds *downloads) EndSuperseded(visible *store.Entry) {
 	}
 }
 
-// DiscardEntries discards every download that has an entry. It keeps the downloads of offered values
-// whose entries have not arrived yet.
+// DiscardEntries discards every download that has an entry. It keeps the downloads of offered
+// values whose entries have not arrived yet.
 func (ds *downloads) DiscardEntries() {
 	for _, d := range slices.Clone(ds.list) {
 		if d.entry != nil {
@@ -298,8 +302,8 @@ func (ds *downloads) ReceiveOffer(now clock.Reading, mode mode, p *peer, offer *
 	d.announced = false
 }
 
-// ReceiveHas records that p has all chunks of a value. The download switches to p if it has no source,
-// or if p is in this region and the current source is not.
+// ReceiveHas records that p has all chunks of a value. The download switches to p if it has no
+// source, or if p is in this region and the current source is not.
 func (ds *downloads) ReceiveHas(now clock.Reading, p *peer, has *Has) {
 	d := ds.find(has.Upload)
 	if d == nil {
@@ -312,8 +316,8 @@ func (ds *downloads) ReceiveHas(now clock.Reading, p *peer, has *Has) {
 	}
 }
 
-// ReceiveChunk records that a chunk has been staged, that p does not have it, or that p has responded to
-// a probe.
+// ReceiveChunk records that a chunk has been staged, that p does not have it, or that p has
+// responded to a probe.
 func (ds *downloads) ReceiveChunk(now clock.Reading, p *peer, chunk *Chunk) {
 	d := ds.find(chunk.Upload)
 	if d == nil {
@@ -347,9 +351,9 @@ func (ds *downloads) ReceiveChunk(now clock.Reading, p *peer, chunk *Chunk) {
 	}
 }
 
-// noteProgress records that a chunk of d has arrived from p. The chunks of other values may be queued
-// behind it, so no download from p times out. A download that started before d has been overtaken and may
-// have lost a chunk, so its probe is not postponed.
+// noteProgress records that a chunk of d has arrived from p. The chunks of other values may be
+// queued behind it, so no download from p times out. A download that started before d has been
+// overtaken and may have lost a chunk, so its probe is not postponed.
 func (ds *downloads) noteProgress(now clock.Reading, p *peer, d *download) {
 	d.lastChunkAt = now.Mono
 	ds.progressAt = now.Mono
@@ -458,8 +462,8 @@ func (ds *downloads) probeDue(d *download) time.Duration {
 	return d.nextProbe
 }
 
-// finish merges the entry of a complete download into the replica. If the entry must be rejected because
-// its writer is being removed, the download stays until the next epoch instead.
+// finish merges the entry of a complete download into the replica. If the entry must be rejected
+// because its writer is being removed, the download stays until the next epoch instead.
 func (ds *downloads) finish(now clock.Reading, d *download) {
 	if ds.cutoffs.RejectsEntry(d.entry) {
 		return
@@ -470,7 +474,8 @@ func (ds *downloads) finish(now clock.Reading, d *download) {
 	} else {
 		ds.discard(d) // a newer value of the key was completed in the same step
 	}
-	// If the value crossed the WAN, the rest of this region is probably waiting to fetch it from here.
+	// If the value crossed the WAN, the rest of this region is probably waiting to fetch it from
+	// here.
 	if source := ds.peers.Get(d.source); source != nil && source.far {
 		for _, p := range ds.peers.Local() {
 			ds.out.Send(p.ID, &Has{Upload: d.Upload()})
@@ -478,13 +483,14 @@ func (ds *downloads) finish(now clock.Reading, d *download) {
 	}
 }
 
-// isOutdated reports whether the key of d has a newer download. If such a download gets stuck, the other nodes
-// have probably deleted its value.
+// isOutdated reports whether the key of d has a newer download. If such a download gets stuck, the
+// other nodes have probably deleted its value.
 func (ds *downloads) isOutdated(d *download) bool {
 	return d.entry != nil && ds.Newest(d.entry.Key) != d.entry
 }
 
-// abandon discards an outdated download in favor of the newest one of its key, which takes its place in the order.
+// abandon discards an outdated download in favor of the newest one of its key, which takes its
+// place in the order.
 func (ds *downloads) abandon(d *download) {
 	newest := ds.Newest(d.entry.Key)
 	place := slices.Index(ds.list, d)
@@ -582,8 +588,8 @@ func (ds *downloads) holders(entry *store.Entry) []*peer {
 	return peersWhere(ds.peers.WithHoldings(), func(p *peer) bool { return p.Holds(entry.Version.Origin, entry.Seq) })
 }
 
-// takeDetour switches a slow download to another peer that has the value and whose link is idle, if there
-// is one.
+// takeDetour switches a slow download to another peer that has the value and whose link is idle, if
+// there is one.
 func (ds *downloads) takeDetour(now clock.Reading, d *download) (moved bool) {
 	d.detourAt = now.Mono.Truncate(probeInterval) + probeInterval // all downloads look at the same time
 	source := ds.peers.Get(d.source)
@@ -606,8 +612,8 @@ func (ds *downloads) takeDetour(now clock.Reading, d *download) (moved bool) {
 // nearestHolder returns the nearest peer that has the whole value, or nil if there is none.
 //
 // If that peer is in another region and this region's relay is expected to fetch the value,
-// nearestHolder returns nil during the first Config.FetchPatience of the download, and for as long as
-// another node of the region is receiving the value. The value then crosses the WAN only once.
+// nearestHolder returns nil during the first Config.FetchPatience of the download, and for as long
+// as another node of the region is receiving the value. The value then crosses the WAN only once.
 func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 	if d.entry == nil {
 		return ds.peers.Get(d.offeredBy)
@@ -632,8 +638,8 @@ func (ds *downloads) nearestHolder(now clock.Reading, d *download) *peer {
 	return best
 }
 
-// yieldsToFetcher reports whether this node should leave the value of d to another node of its region that is
-// receiving it. If both have started, the one with precedence continues.
+// yieldsToFetcher reports whether this node should leave the value of d to another node of its
+// region that is receiving it. If both have started, the one with precedence continues.
 func (ds *downloads) yieldsToFetcher(d *download) bool {
 	if d.entry == nil {
 		return false

@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// offers is the sending side of large values. It offers a value to the other nodes of the region before
-// the value is written.
+// offers is the sending side of large values. It offers a value to the other nodes of the region
+// before the value is written.
 type offers struct {
 	cfg   *Config
 	out   *outbox
@@ -27,7 +27,8 @@ func (o *offers) Add(now clock.Reading, manifest *store.Manifest) {
 	o.open.Add(now.Mono, manifest, ids)
 }
 
-// Finish reports whether an offer has ended, because every node has the value or is no longer waited for.
+// Finish reports whether an offer has ended, because every node has the value or is no longer
+// waited for.
 func (o *offers) Finish(upload store.Upload) bool { return o.open.Finish(upload) }
 
 // Clear cancels all offers.

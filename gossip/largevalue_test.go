@@ -194,8 +194,8 @@ func TestOneUploadUnderTwoKeys(t *testing.T) {
 	}
 }
 
-// All downloads of a node have lost their source. The node must move on to the values that superseded
-// them.
+// All downloads of a node have lost their source. The node must move on to the values that
+// superseded them.
 func TestDownloadsWithoutSourceAreAbandoned(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxDownloads = 3
@@ -263,7 +263,8 @@ func TestOfferReachesTheRegion(t *testing.T) {
 	}
 }
 
-// The writer's patience begins anew when a request for a chunk arrives, however long the writer was idle before.
+// The writer's patience begins anew when a request for a chunk arrives, however long the writer was
+// idle before.
 func TestOfferWaitsFromTheLastRequest(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	n := newNet(t, cfg, "a1", "a2")
@@ -292,7 +293,8 @@ func TestOfferWaitsFromTheLastRequest(t *testing.T) {
 	}
 }
 
-// A lost chunk or a lost request is noticed long before FetchTimeout, and only what was lost is sent again.
+// A lost chunk or a lost request is noticed long before FetchTimeout, and only what was lost is
+// sent again.
 func TestLostChunkIsRequestedAgain(t *testing.T) {
 	const chunks = 6
 	isChunk := func(i int64) func(gossip.Message) bool {
@@ -371,7 +373,8 @@ func (n *net) chunksSent() (count int) {
 	return count
 }
 
-// A node that fails before anybody has its value must not keep an older write of the key, from a healthy node, out of reach.
+// A node that fails before anybody has its value must not keep an older write of the key, from a
+// healthy node, out of reach.
 func TestOlderValueIsFetchedIfNewestIsOutOfReach(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "c1")
 	a, b, c := n.sites[0], n.sites[1], n.sites[2]
@@ -420,7 +423,8 @@ func TestManyKeysFallBack(t *testing.T) {
 	}
 }
 
-// The marks behind chunks confirm no log batch, so they must not make an old batch seem to be still on its way.
+// The marks behind chunks confirm no log batch, so they must not make an old batch seem to be still
+// on its way.
 func TestOldRowsArePulledWhileChunksFlow(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxWindow = 256 << 10

@@ -115,8 +115,8 @@ func (d *duplicates) check() {
 	}
 }
 
-// newDuplicates returns a cluster in which a1 has been stopped, and started again on two copies of its disk.
-// Neither copy is connected yet.
+// newDuplicates returns a cluster in which a1 has been stopped, and started again on two copies of
+// its disk. Neither copy is connected yet.
 func newDuplicates(t *testing.T) *duplicates {
 	t.Helper()
 	d := &duplicates{net: newCluster(t, "a1", "a2", "b1"), id: "a1", connected: map[store.NodeID]int{}}
@@ -162,8 +162,9 @@ func (d *duplicates) writeForASecond() {
 	}
 }
 
-// Two nodes run on copies of one disk, made while its node was down. The other two members take turns at
-// connecting to one of the copies. The test tries every order, with and without a partition between those members.
+// Two nodes run on copies of one disk, made while its node was down. The other two members take
+// turns at connecting to one of the copies. The test tries every order, with and without a
+// partition between those members.
 func TestTwoCopiesKeepResolvedCorrect(t *testing.T) {
 	const connections = 5
 	for _, partitioned := range []bool{false, true} {

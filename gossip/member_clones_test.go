@@ -175,8 +175,8 @@ func TestNoPromiseBeforeCloneCheck(t *testing.T) {
 	}
 }
 
-// A fenced member restarts, and misses the first full statuses of the only other member. It must ask again, because it votes
-// only after such a status, and its removal needs its vote.
+// A fenced member restarts, and misses the first full statuses of the only other member. It must
+// ask again, because it votes only after such a status, and its removal needs its vote.
 func TestFencedMemberRepeatsItsCloneCheck(t *testing.T) {
 	n := newCluster(t, "a1", "a2")
 	a, other := n.sites[0], n.sites[1]

@@ -9,9 +9,9 @@ import (
 	"hearsay/store"
 )
 
-// cutoffs enforces the removal of members. The epoch that removes a member lists which of its writes
-// survive, and the last surviving write of an origin is that origin's cutoff. All other writes of the
-// member are discarded. cutoffs has no state of its own.
+// cutoffs enforces the removal of members. The epoch that removes a member lists which of its
+// writes survive, and the last surviving write of an origin is that origin's cutoff. All other
+// writes of the member are discarded. cutoffs has no state of its own.
 type cutoffs struct {
 	cfg        *Config
 	replica    RemovalLog
@@ -43,15 +43,15 @@ func (c *cutoffs) RejectReason(batch *LogBatch) string {
 	return ""
 }
 
-// RejectsEntry reports whether entry must be rejected, because the removal of its writer has discarded it
-// or may still do so.
+// RejectsEntry reports whether entry must be rejected, because the removal of its writer has
+// discarded it or may still do so.
 func (c *cutoffs) RejectsEntry(entry *store.Entry) bool {
 	origin := entry.Version.Origin
 	return c.membership.RejectsWrites(origin.Node) || c.membership.Epoch().IsDiscarded(origin, entry.Seq)
 }
 
-// AnyFrozen reports whether vector has an origin that is frozen. An origin is frozen while a ballot to
-// remove a member is undecided, and this node accepts none of its writes until the next epoch.
+// AnyFrozen reports whether vector has an origin that is frozen. An origin is frozen while a ballot
+// to remove a member is undecided, and this node accepts none of its writes until the next epoch.
 func (c *cutoffs) AnyFrozen(vector store.VersionVector) bool {
 	return slices.ContainsFunc(vector, func(dot store.Dot) bool { return c.membership.RejectsWrites(dot.Origin.Node) })
 }
@@ -62,7 +62,8 @@ func (c *cutoffs) Limits(origin store.Origin) bool {
 	return hasCutoff
 }
 
-// Clamp returns vector with each dot lowered to the cutoff of its origin. It does not modify vector.
+// Clamp returns vector with each dot lowered to the cutoff of its origin. It does not modify
+// vector.
 func (c *cutoffs) Clamp(vector store.VersionVector) store.VersionVector {
 	epoch := c.membership.Epoch()
 	if len(epoch.Removed) == 0 {
@@ -84,8 +85,8 @@ func (c *cutoffs) Clamp(vector store.VersionVector) store.VersionVector {
 // counted in the version vector.
 const maxRowsAboveGaps = 1 << 16
 
-// HeldRanges lists which writes of the node id this node has, for a ballot that removes that node. It
-// reports false if too many of those writes arrived out of order to be listed.
+// HeldRanges lists which writes of the node id this node has, for a ballot that removes that node.
+// It reports false if too many of those writes arrived out of order to be listed.
 func (c *cutoffs) HeldRanges(id store.NodeID) (ranges []membership.SeqRange, ok bool) {
 	above := c.replica.RowsAboveGaps(id, maxRowsAboveGaps)
 	if len(above) == maxRowsAboveGaps {
@@ -100,10 +101,10 @@ func (c *cutoffs) HeldRanges(id store.NodeID) (ranges []membership.SeqRange, ok 
 	return membership.Union(ranges), true
 }
 
-// FillLog extends the log of a removed member towards the end of seqs, a range of surviving writes. It
-// returns the row up to which the log is now contiguous, or 0 if it must wait for missing rows.
-// Discarded writes would leave holes in the log before seqs, so FillLog fills each hole with a copy of
-// the first row of seqs. Peers can then pull the log like any other.
+// FillLog extends the log of a removed member towards the end of seqs, a range of surviving writes.
+// It returns the row up to which the log is now contiguous, or 0 if it must wait for missing rows.
+// Discarded writes would leave holes in the log before seqs, so FillLog fills each hole with a copy
+// of the first row of seqs. Peers can then pull the log like any other.
 //
 // If writes 1, 4 and 5 survive, the log changes like this, with a key and a timestamp in each row:
 //
@@ -151,8 +152,8 @@ func (c *cutoffs) allDiscarded(origin store.Origin, from, through uint64) bool {
 	})
 }
 
-// visiblePrefix cuts rows off before the first row whose write is not readable on this node yet. A write
-// counts as readable if the stored entry of its key has the same version or a later one.
+// visiblePrefix cuts rows off before the first row whose write is not readable on this node yet. A
+// write counts as readable if the stored entry of its key has the same version or a later one.
 func (c *cutoffs) visiblePrefix(origin store.Origin, rows []store.Row) ([]store.Row, error) {
 	for i, row := range rows {
 		stored, err := c.replica.Get(row.Key)

@@ -12,8 +12,8 @@ import (
 	"hearsay/store"
 )
 
-// In these tests, a member's report is the list of the writes that it has of a member that is being removed. It
-// is part of a Paxos promise; see membership/remove.go.
+// In these tests, a member's report is the list of the writes that it has of a member that is being
+// removed. It is part of a Paxos promise; see membership/remove.go.
 
 // beginRemoval returns a cluster of three in which the first member starts to remove the last. The
 // second has reported its writes, but the report was lost: nothing is decided.
@@ -47,7 +47,8 @@ func (n *net) adoptRemoval(s *site, gone *site, surviving ...membership.SeqRange
 	n.deliver(n.sites[0].peer.ID, s.peer.ID, decided(next))
 }
 
-// adoptUnchangedEpoch gives s the next epoch, which removes nobody. That is how a failed removal ends.
+// adoptUnchangedEpoch gives s the next epoch, which removes nobody. That is how a failed removal
+// ends.
 func (n *net) adoptUnchangedEpoch(s *site) {
 	n.t.Helper()
 	next := *s.Membership().Epoch()
@@ -64,8 +65,8 @@ func logBatch(entries ...*store.Entry) *gossip.LogBatch {
 	return batch
 }
 
-// A node that is being removed keeps sending. A member that has reported rejects its later writes, so
-// the ranges in the epoch are exactly the writes that the members have.
+// A node that is being removed keeps sending. A member that has reported rejects its later writes,
+// so the ranges in the epoch are exactly the writes that the members have.
 func TestReporterRejectsWritesOfRemovedMember(t *testing.T) {
 	for _, restarted := range []bool{false, true} {
 		n, b, gone := beginRemoval(t)
@@ -131,8 +132,8 @@ func TestReporterRejectsPageWithWritesOfRemovedMember(t *testing.T) {
 	n.until("b has its snapshot", b.hasSnapshot)
 }
 
-// requestReport sends s a Prepare that removes gone. It returns the writes of gone that s reports in its
-// Promise, and whether s reports at all.
+// requestReport sends s a Prepare that removes gone. It returns the writes of gone that s reports
+// in its Promise, and whether s reports at all.
 func (n *net) requestReport(s, gone *site) (held []membership.SeqRange, ok bool) {
 	n.t.Helper()
 	m := membership.Message{
@@ -201,7 +202,8 @@ func TestNoReportDuringASnapshot(t *testing.T) {
 	}
 }
 
-// A snapshot that begins after a report waits for the removal, so the next ballot must not wait for the snapshot.
+// A snapshot that begins after a report waits for the removal, so the next ballot must not wait for
+// the snapshot.
 func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
 	for _, reportedBefore := range []bool{false, true} {
 		n := newCluster(t, "a1", "a2", "a3")
@@ -220,8 +222,8 @@ func TestReportIsRepeatedDuringASnapshot(t *testing.T) {
 	}
 }
 
-// Members fetch the surviving writes above a gap, and skip the discarded numbers a bounded amount at
-// a time. The resolved timestamp waits until they have finished.
+// Members fetch the surviving writes above a gap, and skip the discarded numbers a bounded amount
+// at a time. The resolved timestamp waits until they have finished.
 func TestDiscardedNumbersAreSkipped(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchRows = 16
@@ -358,8 +360,8 @@ func TestWriteComesWithTheEpoch(t *testing.T) {
 	n.checkCovered(b, gone.origin, 1)
 }
 
-// A large value of a removed node may become complete only after the report. It stays invisible until
-// the epoch says whether it survives.
+// A large value of a removed node may become complete only after the report. It stays invisible
+// until the epoch says whether it survives.
 func TestLargeValueOfRemovedMemberWaitsForEpoch(t *testing.T) {
 	for _, tt := range []struct {
 		name           string

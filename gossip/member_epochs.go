@@ -4,10 +4,11 @@ import "time"
 
 // epochRepeats limits how often the current epoch is sent to a peer that seems to have missed it.
 //
-// Every message that a peer sends before the epoch reaches it is outdated, and an epoch lists all members.
-// Answering each of those messages would fill a thin link, and so delay the copy that is already on its way.
-// A node therefore waits one round trip for the proposer's announcement to take effect, and twice as long
-// after each copy of its own. Round trips within a region are short, so a peer usually gets a lost epoch there.
+// Every message that a peer sends before the epoch reaches it is outdated, and an epoch lists all
+// members. Answering each of those messages would fill a thin link, and so delay the copy that is
+// already on its way. A node therefore waits one round trip for the proposer's announcement to take
+// effect, and twice as long after each copy of its own. Round trips within a region are short, so a
+// peer usually gets a lost epoch there.
 type epochRepeats struct {
 	cfg      *Config
 	peers    *peerSet
@@ -23,7 +24,8 @@ type contactChecker interface {
 	IsContactOf(now time.Duration, p *peer) bool
 }
 
-// An epochCopy records when an epoch was sent to a peer, and how long to wait before sending it again.
+// An epochCopy records when an epoch was sent to a peer, and how long to wait before sending it
+// again.
 type epochCopy struct{ sentAt, wait time.Duration }
 
 // Follow records the number of the current epoch.

@@ -12,8 +12,9 @@ import (
 
 // A peer that never receives the epoch sends an outdated status every 50 ms.
 func TestEpochIsRepeatedWithBackoff(t *testing.T) {
-	// Between regions, the first wait is 650 ms: 1.5 times Config.UnknownRTT, plus Config.QueueDelay. Each
-	// further wait is twice as long, up to the RetryTimeout of 2 s. A node that is no relay always waits that long.
+	// Between regions, the first wait is 650 ms: 1.5 times Config.UnknownRTT, plus
+	// Config.QueueDelay. Each further wait is twice as long, up to the RetryTimeout of 2 s. A node
+	// that is no relay always waits that long.
 	const interval = 50 * time.Millisecond
 	regular, answer := &gossip.Status{Hash: anyHash}, &gossip.Status{}
 	for _, tt := range []struct {
@@ -72,7 +73,8 @@ func TestNewcomerGetsOneEpochFromEachRegion(t *testing.T) {
 	}
 }
 
-// Neither node had a cluster at the time of the handshake, and b2 still has none when a2 introduces itself.
+// Neither node had a cluster at the time of the handshake, and b2 still has none when a2 introduces
+// itself.
 func TestIntroductionSeparatesClusters(t *testing.T) {
 	n := newUnclustered(t, gossip.DefaultConfig(), "a2", "b2")
 	n.lose = func(_, to store.NodeID, m gossip.Message) bool { return to == "a1" || to == "b1" || isDecided(m) }

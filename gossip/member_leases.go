@@ -11,8 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// leases runs this node's lease groups (see package lease): the group of its own region, and those of
-// the regions for which it is the tiebreaker.
+// leases runs this node's lease groups (see package lease): the group of its own region, and those
+// of the regions for which it is the tiebreaker.
 type leases struct {
 	self       Peer
 	cfg        *Config
@@ -97,13 +97,13 @@ func (l *leases) Confirmed() store.Dot {
 	return store.Dot{}
 }
 
-// Tiebreaker returns the node of another region that is a grantor for this node's region, or the empty
-// ID if there is none.
+// Tiebreaker returns the node of another region that is a grantor for this node's region, or the
+// empty ID if there is none.
 func (l *leases) Tiebreaker() store.NodeID { return l.tiebreaker }
 
-// PreferredTiebreaker returns the nearest remote peer. It keeps the current tiebreaker unless that peer is
-// at most half as far away, because the region's writes are slower while the tiebreaker is being replaced.
-// Distances exclude queues, so congestion does not replace a tiebreaker.
+// PreferredTiebreaker returns the nearest remote peer. It keeps the current tiebreaker unless that
+// peer is at most half as far away, because the region's writes are slower while the tiebreaker is
+// being replaced. Distances exclude queues, so congestion does not replace a tiebreaker.
 func (l *leases) PreferredTiebreaker() store.NodeID {
 	distance := l.peers.Distance
 	isNearer := func(p, other *peer) bool {
@@ -171,8 +171,8 @@ func (l *leases) Receive(now clock.Reading, from store.NodeID, m *LeaseMessage) 
 	}
 }
 
-// Tick requests the leases that are due. It first reconfigures the groups if the epoch has changed, and
-// reports whether it did.
+// Tick requests the leases that are due. It first reconfigures the groups if the epoch has changed,
+// and reports whether it did.
 func (l *leases) Tick(now clock.Reading, mode mode) (reconfigured bool) {
 	if epoch := l.membership.Epoch(); epoch.Number != l.epoch {
 		l.reconfigure(now, mode, epoch)
@@ -198,7 +198,8 @@ func (l *leases) NextTick(mode mode) time.Duration {
 	return next
 }
 
-// reconfigure joins the groups in which epoch gives this node a part, and tells all groups their nodes and grantors.
+// reconfigure joins the groups in which epoch gives this node a part, and tells all groups their
+// nodes and grantors.
 func (l *leases) reconfigure(now clock.Reading, mode mode, epoch *membership.Epoch) {
 	l.epoch = epoch.Number
 	for _, set := range epoch.GrantorSets {
@@ -236,10 +237,10 @@ func (l *leases) reconfigure(now clock.Reading, mode mode, epoch *membership.Epo
 	}
 }
 
-// mayRequest reports whether this node may request leases. Normally the grantors tell a new lease holder
-// which acknowledged writes it must fetch first. In two cases that is not enough, and the node must
-// wait: if it needs a snapshot, and if all earlier grantors of its region have left and the node has not
-// yet caught up to the time at which it joined.
+// mayRequest reports whether this node may request leases. Normally the grantors tell a new lease
+// holder which acknowledged writes it must fetch first. In two cases that is not enough, and the
+// node must wait: if it needs a snapshot, and if all earlier grantors of its region have left and
+// the node has not yet caught up to the time at which it joined.
 func (l *leases) mayRequest(mode mode) bool {
 	if mode.needsSnapshot {
 		return false
@@ -251,10 +252,10 @@ func (l *leases) mayRequest(mode mode) bool {
 	return l.progress.AckedThrough().Compare(admitted) >= 0 || !l.lacksOlderGrantor(admitted)
 }
 
-// lacksOlderGrantor reports whether all grantors of this node's region joined at or after since. If so,
-// none of them knows which writes the region acknowledged before that time. The result is false if no
-// member was ever removed, because the region then had no earlier nodes that could have acknowledged
-// writes.
+// lacksOlderGrantor reports whether all grantors of this node's region joined at or after since. If
+// so, none of them knows which writes the region acknowledged before that time. The result is false
+// if no member was ever removed, because the region then had no earlier nodes that could have
+// acknowledged writes.
 func (l *leases) lacksOlderGrantor(since clock.Timestamp) bool {
 	epoch := l.membership.Epoch()
 	isOlder := func(id store.NodeID) bool {
@@ -306,8 +307,8 @@ func (l *leases) savedState(region string) *LeaseState {
 	return nil
 }
 
-// Send sends the messages of all lease groups, whose hard states must be durable by now. It returns the
-// regions whose lease tags have changed; see lease.Tag.
+// Send sends the messages of all lease groups, whose hard states must be durable by now. It returns
+// the regions whose lease tags have changed; see lease.Tag.
 func (l *leases) Send(coverage *coverage) (retagged []string) {
 	for _, group := range l.groups {
 		var last *LeaseMessage

@@ -22,8 +22,9 @@ func (o *leaseOwner) Self() int                     { return 0 }
 func (o *leaseOwner) AckedThrough() clock.Timestamp { return o.resolved }
 func (o *leaseOwner) EverResolved() clock.Timestamp { return o.resolved }
 
-// Each lease group keeps a copy of its GrantorSet.MinResolved. The latest epoch must decide whether the
-// node grants leases, both before and after the Tick that reconfigures the groups for that epoch.
+// Each lease group keeps a copy of its GrantorSet.MinResolved. The latest epoch must decide whether
+// the node grants leases, both before and after the Tick that reconfigures the groups for that
+// epoch.
 func TestGrantsWaitForMinResolvedOfLatestEpoch(t *testing.T) {
 	cfg := DefaultConfig()
 	self := Peer{ID: "a1", Region: "a"}

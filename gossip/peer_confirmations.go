@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// confirmations finds out whether peers have this node's writes. It asks a peer if
-// its confirmation was lost, or if the peer had no reason to send one.
+// confirmations finds out whether peers have this node's writes. It asks a peer if its confirmation
+// was lost, or if the peer had no reason to send one.
 type confirmations struct {
 	self     Peer
 	replica  VectorReader
@@ -22,14 +22,15 @@ type confirmations struct {
 	awaitLocal uint64
 	// awaitAll is the last write whose client is waiting until all members have it.
 	awaitAll uint64
-	// settled is set if all connected peers have confirmed these writes, so none needs to be checked.
+	// settled is set if all connected peers have confirmed these writes, so none needs to be
+	// checked.
 	settled  bool
 	backoffs perPeer[backoff]
-	// laggard is the index of the member that was last found to lack an awaited write. The next search
-	// starts there, because that member probably still lacks the write.
+	// laggard is the index of the member that was last found to lack an awaited write. The next
+	// search starts there, because that member probably still lacks the write.
 	laggard int
-	// leftComplete has the regions of the members that had all writes of this node when they disconnected. The
-	// next write clears it.
+	// leftComplete has the regions of the members that had all writes of this node when they
+	// disconnected. The next write clears it.
 	leftComplete map[string]bool
 }
 
@@ -63,8 +64,8 @@ func (c *confirmations) RemovePeer(p *peer) {
 	}
 }
 
-// RequestMissing asks the peers that have not confirmed the awaited writes for an answer. A full status
-// would do too, but it grows with the cluster. RequestMissing is called once per round.
+// RequestMissing asks the peers that have not confirmed the awaited writes for an answer. A full
+// status would do too, but it grows with the cluster. RequestMissing is called once per round.
 func (c *confirmations) RequestMissing(now time.Duration, tiebreaker store.NodeID) {
 	if !c.settled {
 		c.settled = c.awaitLocal == c.own.Last()
@@ -84,9 +85,9 @@ func (c *confirmations) RequestMissing(now time.Duration, tiebreaker store.NodeI
 	c.awaitLocal = c.own.Last()
 }
 
-// HeldByAll returns the sequence number up to which all members have this node's writes, or 0 if that is
-// below oldest. A member that knows a later epoch confirms nothing until this node knows that epoch too,
-// because it may have further members.
+// HeldByAll returns the sequence number up to which all members have this node's writes, or 0 if
+// that is below oldest. A member that knows a later epoch confirms nothing until this node knows
+// that epoch too, because it may have further members.
 func (c *confirmations) HeldByAll(epoch *membership.Epoch, oldest uint64) uint64 {
 	members := epoch.Members
 	least := c.own.Last()
@@ -107,14 +108,15 @@ func (c *confirmations) HeldByAll(epoch *membership.Epoch, oldest uint64) uint64
 	return least
 }
 
-// hasOwnWrites reports whether p is a member, and has confirmed all writes of this node, including those from before a
-// restart.
+// hasOwnWrites reports whether p is a member, and has confirmed all writes of this node, including
+// those from before a restart.
 func (c *confirmations) hasOwnWrites(p *peer) bool {
 	return p.memberIndex >= 0 && p.HoldsAll(c.replica.VersionVector().Of(c.self.ID))
 }
 
-// UnconfirmedRegions returns the other regions of epoch in which no member has confirmed all writes of this node, sorted
-// by name. It returns none if this node is not a member, because the cluster then accepts no more of its writes.
+// UnconfirmedRegions returns the other regions of epoch in which no member has confirmed all writes
+// of this node, sorted by name. It returns none if this node is not a member, because the cluster
+// then accepts no more of its writes.
 func (c *confirmations) UnconfirmedRegions(epoch *membership.Epoch) []string {
 	_, member := epoch.Member(c.self.ID)
 	if !member || len(c.replica.VersionVector().Of(c.self.ID)) == 0 {
@@ -130,7 +132,8 @@ func (c *confirmations) UnconfirmedRegions(epoch *membership.Epoch) []string {
 	})
 }
 
-// AskUnconfirmedRegions requests an answer from the peers in UnconfirmedRegions, and reports whether there are any.
+// AskUnconfirmedRegions requests an answer from the peers in UnconfirmedRegions, and reports
+// whether there are any.
 func (c *confirmations) AskUnconfirmedRegions(epoch *membership.Epoch) (asked bool) {
 	for _, region := range c.UnconfirmedRegions(epoch) {
 		for _, p := range c.peers.InRegion(region) {
@@ -144,8 +147,8 @@ func (c *confirmations) AskUnconfirmedRegions(epoch *membership.Epoch) (asked bo
 // handoverCopies is how many other members must have the writes of a node before it leaves.
 const handoverCopies = 2
 
-// HandedOver reports whether enough other members have the writes in this node's version vector for this
-// node to leave without losing data. Engine.HandedOver gives the rule.
+// HandedOver reports whether enough other members have the writes in this node's version vector for
+// this node to leave without losing data. Engine.HandedOver gives the rule.
 func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool {
 	need := min(handoverCopies, members-1)
 	if need < 1 {
@@ -168,8 +171,8 @@ func (c *confirmations) HandedOver(vector store.VersionVector, members int) bool
 	return need <= 0
 }
 
-// MajorityKnows reports whether a majority of the members of epoch have said that they have adopted that
-// epoch. It requests a status from each connected member that has not said so yet.
+// MajorityKnows reports whether a majority of the members of epoch have said that they have adopted
+// that epoch. It requests a status from each connected member that has not said so yet.
 func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
 	know := 0
 	for _, member := range epoch.Members {
@@ -184,9 +187,9 @@ func (c *confirmations) MajorityKnows(epoch *membership.Epoch) bool {
 	return know > len(epoch.Members)/2
 }
 
-// A peer that makes no progress is asked eagerRequests times, a round trip apart, in case a response
-// was lost. After that it is asked only once in backoffRounds, because its disk may be full for hours
-// while every writer in the cluster is waiting for it.
+// A peer that makes no progress is asked eagerRequests times, a round trip apart, in case a
+// response was lost. After that it is asked only once in backoffRounds, because its disk may be
+// full for hours while every writer in the cluster is waiting for it.
 const (
 	eagerRequests = 8
 	backoffRounds = 64
@@ -200,8 +203,8 @@ type backoff struct {
 	answerDue time.Duration // the Reading.Mono by which the last request should have been answered
 }
 
-// shouldRequest reports whether to ask the peer for an answer in this round. have is the last of this
-// node's writes that the peer has confirmed.
+// shouldRequest reports whether to ask the peer for an answer in this round. have is the last of
+// this node's writes that the peer has confirmed.
 func (b *backoff) shouldRequest(now time.Duration, have uint64, roundTrip time.Duration) bool {
 	if have != b.have {
 		b.have = have

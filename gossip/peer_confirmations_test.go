@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// awaitAll returns a writer that has just begun to wait until all members have its first write, and a remote
-// node with which it exchanges no regular statuses.
+// awaitAll returns a writer that has just begun to wait until all members have its first write, and
+// a remote node with which it exchanges no regular statuses.
 func awaitAll(t *testing.T) (n *net, writer, remote *site) {
 	t.Helper()
 	n = newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3", "b1", "b2", "b3", "b4", "b5")

@@ -8,8 +8,8 @@ import (
 )
 
 // foreignPeers tracks the connected nodes that belong to another cluster with the same name. A node
-// states its cluster when it connects (see clonecheck.History), and again when it introduces itself to a
-// non-member. Epochs are the only messages that are exchanged with a foreign node.
+// states its cluster when it connects (see clonecheck.History), and again when it introduces itself
+// to a non-member. Epochs are the only messages that are exchanged with a foreign node.
 type foreignPeers struct {
 	out        *outbox
 	membership foreignMembership
@@ -35,11 +35,13 @@ func newForeignPeers(out *outbox, membership foreignMembership, clones clusterRe
 	return &foreignPeers{out: out, membership: membership, clones: clones, cluster: membership.Epoch().Cluster}
 }
 
-// All returns the connected nodes of other clusters, sorted by ID. The caller must not modify the result.
+// All returns the connected nodes of other clusters, sorted by ID. The caller must not modify the
+// result.
 func (f *foreignPeers) All() []Peer { return f.peers }
 
-// IsForeign reports whether the node id belongs to another cluster. That includes a former member that
-// was declared lost when this cluster was recovered, and a member that has moved on to a successor.
+// IsForeign reports whether the node id belongs to another cluster. That includes a former member
+// that was declared lost when this cluster was recovered, and a member that has moved on to a
+// successor.
 func (f *foreignPeers) IsForeign(id store.NodeID) bool {
 	return f.clones.InOtherCluster(id) || f.membership.Epoch().WasLost(id) || f.membership.Departed(id)
 }
@@ -51,8 +53,8 @@ func (f *foreignPeers) FollowCluster() (changed bool) {
 	return f.cluster != old
 }
 
-// Add records a connection to a foreign node and sends it this node's epoch, from which it can learn
-// that a recovery has replaced its cluster.
+// Add records a connection to a foreign node and sends it this node's epoch, from which it can
+// learn that a recovery has replaced its cluster.
 func (f *foreignPeers) Add(info Peer) {
 	if i, found := f.find(info.ID); !found {
 		f.peers = slices.Insert(slices.Clone(f.peers), i, info)
@@ -71,8 +73,8 @@ func (f *foreignPeers) Remove(id store.NodeID) {
 // remindEvery is the number of status rounds between two announcements to foreign nodes.
 const remindEvery = 15
 
-// Remind periodically sends this node's epoch to the foreign nodes again. A node that has missed the
-// announcement of a recovery would otherwise never learn that this node has left its cluster.
+// Remind periodically sends this node's epoch to the foreign nodes again. A node that has missed
+// the announcement of a recovery would otherwise never learn that this node has left its cluster.
 func (f *foreignPeers) Remind(round uint64) {
 	if round%remindEvery != 0 {
 		return

@@ -17,9 +17,9 @@ func (n *net) connectBoth(a, b *site) {
 	b.PeerUp(n.now, a.peer)
 }
 
-// A member is partitioned from another member, which writes. It then meets nodes of a foreign cluster
-// with the same name. Its gap must remain, neither cluster may accept the other's writes, and the
-// member must still ignore the foreign nodes after a restart.
+// A member is partitioned from another member, which writes. It then meets nodes of a foreign
+// cluster with the same name. Its gap must remain, neither cluster may accept the other's writes,
+// and the member must still ignore the foreign nodes after a restart.
 func TestForeignClusterIsNotBelieved(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	a, away := n.sites[0], n.sites[2]
@@ -131,7 +131,8 @@ func (n *net) connectAs(s, other *site, cluster uint64) {
 	n.connectBoth(s, other)
 }
 
-// A replacement hears of a recovery before one of the survivors does, to which it therefore seems foreign at first.
+// A replacement hears of a recovery before one of the survivors does, to which it therefore seems
+// foreign at first.
 func TestSurvivorAcceptsReplacementThatWasAheadOfIt(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "b1", "b2")
 	first, late := n.sites[0], n.sites[1]

@@ -10,18 +10,19 @@ import (
 // A PeerLag compares this node's writes with those of a connected peer.
 type PeerLag struct {
 	Peer store.NodeID
-	// Known reports whether the other fields are set. Computing them requires the peer's whole version
-	// vector, and a node knows that only for the few peers that send it regular statuses.
+	// Known reports whether the other fields are set. Computing them requires the peer's whole
+	// version vector, and a node knows that only for the few peers that send it regular statuses.
 	Known bool
 	// MissingHere counts the writes that the peer has and this node lacks, and MissingThere the
 	// reverse.
 	MissingHere, MissingThere uint64
-	// AckedThrough is a timestamp up to which the peer is known to have all writes that were acknowledged
-	// at level `region`. It is zero if unknown.
+	// AckedThrough is a timestamp up to which the peer is known to have all writes that were
+	// acknowledged at level `region`. It is zero if unknown.
 	AckedThrough clock.Timestamp
 }
 
-// peerLags compares this node's writes with those of each connected peer, in the order of their IDs.
+// peerLags compares this node's writes with those of each connected peer, in the order of their
+// IDs.
 func peerLags(now time.Duration, peers []*peer, coverage *coverage) []PeerLag {
 	lags := make([]PeerLag, len(peers))
 	own := coverage.Vector()

@@ -8,7 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// checkPeerLag fails the test unless s knows the lag of its only peer, and counts the given missing writes.
+// checkPeerLag fails the test unless s knows the lag of its only peer, and counts the given missing
+// writes.
 func checkPeerLag(t *testing.T, s *site, missingHere, missingThere uint64) {
 	t.Helper()
 	got := s.PeerLags()[0]

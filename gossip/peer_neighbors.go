@@ -20,21 +20,22 @@ type Layout struct {
 	Latency    time.Duration // the longest one-way delay between two regions
 }
 
-// ProgressDelay estimates how old a node's knowledge of the other members' progress gets in a healthy
-// cluster that uses relays. That knowledge travels from neighbor to neighbor, and waits up to statusInterval
-// at each hop. A test in package sim/engine confirms that the estimate errs on the high side, for
-// latencies of up to 600ms.
+// ProgressDelay estimates how old a node's knowledge of the other members' progress gets in a
+// healthy cluster that uses relays. That knowledge travels from neighbor to neighbor, and waits up
+// to statusInterval at each hop. A test in package sim/engine confirms that the estimate errs on
+// the high side, for latencies of up to 600ms.
 func (l Layout) ProgressDelay(statusInterval time.Duration) time.Duration {
 	wan := hops(l.Regions-1, maxNeighborRegions)
 	local := hops(l.RegionSize-1, maxLocalNeighbors)
 	delay := time.Duration(wan)*(statusInterval+l.Latency) + time.Duration(local)*statusInterval
-	// A progress.Report rounds short lags up to eighths of a second, and longer ones by about a third.
+	// A progress.Report rounds short lags up to eighths of a second, and longer ones by about a
+	// third.
 	const minRounding = 250 * time.Millisecond
 	return delay + max(minRounding, delay/3)
 }
 
-// hops returns about how many rounds a status needs to reach a number of other nodes or regions, if all
-// of them are neighbors up to the given limit; see ringNeighbors.
+// hops returns about how many rounds a status needs to reach a number of other nodes or regions, if
+// all of them are neighbors up to the given limit; see ringNeighbors.
 func hops(others, limit int) int {
 	switch {
 	case others <= 0:
@@ -57,13 +58,13 @@ func cubeRoot(n int) int {
 // chooseNeighbors returns the peers that get regular statuses. All other nodes learn of this node's
 // progress indirectly, through them. The neighbors are:
 //
-//   - Some nodes of the same region, both adjacent and distant on a hash ring. The ring keeps the region
-//     connected whichever nodes fail, and the distant neighbors keep paths short.
-//   - In other regions, the highest-ranked peer that can relay and all peers ranked above it. Those stay
-//     neighbors so that this node notices when they recover.
+//   - Some nodes of the same region, both adjacent and distant on a hash ring. The ring keeps the
+//     region connected whichever nodes fail, and the distant neighbors keep paths short.
+//   - In other regions, the highest-ranked peer that can relay and all peers ranked above it. Those
+//     stay neighbors so that this node notices when they recover.
 //
-// Among many regions it chooses only some, unless the node batches, because each hop would then take
-// a whole interval.
+// Among many regions it chooses only some, unless the node batches, because each hop would then
+// take a whole interval.
 func chooseNeighbors(self Peer, cfg *Config, peers *peerSet) []*peer {
 	chosen := ringNeighbors(peers.Local(), maxLocalNeighbors, cfg.ringPosition(string(self.ID)), func(p *peer) uint64 { return p.ringPos })
 	remote := slices.DeleteFunc(slices.Clone(peers.Regions()), func(r *region) bool { return r.name == self.Region })
@@ -81,9 +82,9 @@ func chooseNeighbors(self Peer, cfg *Config, peers *peerSet) []*peer {
 	return chosen
 }
 
-// ringNeighbors returns all candidates if there are at most limit. Otherwise it places them on a hash
-// ring, on which own is this node's position, and returns six: in each direction the nearest one and two
-// more distant ones.
+// ringNeighbors returns all candidates if there are at most limit. Otherwise it places them on a
+// hash ring, on which own is this node's position, and returns six: in each direction the nearest
+// one and two more distant ones.
 func ringNeighbors[T any](candidates []T, limit int, own uint64, position func(T) uint64) []T {
 	ring := slices.Clone(candidates)
 	if len(ring) <= limit {
@@ -91,8 +92,8 @@ func ringNeighbors[T any](candidates []T, limit int, own uint64, position func(T
 	}
 	// Sort clockwise, starting after own.
 	slices.SortFunc(ring, func(a, b T) int { return cmp.Compare(position(a)-own, position(b)-own) })
-	// With strides of 1, a and a², where a is the cube root of the ring's size, every position is within
-	// about 3a/2 hops.
+	// With strides of 1, a and a², where a is the cube root of the ring's size, every position is
+	// within about 3a/2 hops.
 	a := cubeRoot(len(ring) + 1)
 	var neighbors []T
 	for _, stride := range []int{1, a, a * a} {

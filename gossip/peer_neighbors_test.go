@@ -19,7 +19,8 @@ func isRegularOrFull(m gossip.Message) bool {
 	return ok && !s.IsAnswer()
 }
 
-// neighbors runs one status interval, and returns the sites to which each site sent a regular or full status.
+// neighbors runs one status interval, and returns the sites to which each site sent a regular or
+// full status.
 func (n *net) neighbors() map[store.NodeID][]store.NodeID {
 	n.t.Helper()
 	n.sent = nil
@@ -143,8 +144,8 @@ func TestStatusReachesAllRegions(t *testing.T) {
 	}
 }
 
-// A node tells every peer that it meets that it needs a snapshot, but afterwards sends statuses only to its neighbors. The
-// other peers must still find out that it wants their writes.
+// A node tells every peer that it meets that it needs a snapshot, but afterwards sends statuses
+// only to its neighbors. The other peers must still find out that it wants their writes.
 func TestPushesResumeAfterASnapshot(t *testing.T) {
 	var cities []string
 	for r := 'a'; r <= 'r'; r++ {
@@ -272,8 +273,8 @@ func TestRoundTripIsMeasuredWhenPeersMeet(t *testing.T) {
 	}
 }
 
-// A new connection often loses its first statuses. A node that took the wait for an answer for the distance would move its
-// region's tiebreaker to a region that is further away.
+// A new connection often loses its first statuses. A node that took the wait for an answer for the
+// distance would move its region's tiebreaker to a region that is further away.
 func TestLostStatusesDoNotLengthenTheDistance(t *testing.T) {
 	const oneWay = 30 * time.Millisecond
 	n := newCluster(t, "b1")
@@ -298,8 +299,8 @@ func relayOfSent(n *net) store.NodeID {
 	return ""
 }
 
-// A status that announces a new lease tag may be lost. The version vector of a later status must not
-// be attributed to the old tag.
+// A status that announces a new lease tag may be lost. The version vector of a later status must
+// not be attributed to the old tag.
 func TestVectorComesWithItsLeaseTag(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3")
 	a := n.sites[0]

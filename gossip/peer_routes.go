@@ -5,8 +5,8 @@ import (
 	"hearsay/store"
 )
 
-// routes computes which node of this region is the relay for a writer. Even with a Spreader, that node
-// pulls the rows that the whole region lacks. routes has no state of its own.
+// routes computes which node of this region is the relay for a writer. Even with a Spreader, that
+// node pulls the rows that the whole region lacks. routes has no state of its own.
 type routes struct {
 	self       Peer
 	cfg        *Config
@@ -19,8 +19,8 @@ type epochSource interface {
 	Epoch() *membership.Epoch
 }
 
-// RelayedByOther reports whether another node of this region is the relay for origin. If so, it is that
-// relay's job to pull missing rows from other regions, and this node waits for it.
+// RelayedByOther reports whether another node of this region is the relay for origin. If so, it is
+// that relay's job to pull missing rows from other regions, and this node waits for it.
 func (r *routes) RelayedByOther(origin store.Origin) bool { return r.RelayOf(origin.Node) != r.self.ID }
 
 // Upstream returns the node that pushes this node the rows of writer, which is in another region.
@@ -48,8 +48,8 @@ func (r *routes) RelayOf(writer store.NodeID) store.NodeID {
 	return best
 }
 
-// localTiebreakerOf returns the tiebreaker of writer's region if that is this node or a connected node
-// of this region. Otherwise it returns the empty ID.
+// localTiebreakerOf returns the tiebreaker of writer's region if that is this node or a connected
+// node of this region. Otherwise it returns the empty ID.
 func (r *routes) localTiebreakerOf(writer store.NodeID) store.NodeID {
 	epoch := r.membership.Epoch()
 	w, member := epoch.Member(writer)

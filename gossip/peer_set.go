@@ -39,8 +39,8 @@ func (s *peerSet) Get(id store.NodeID) *peer { return s.byID[id] }
 // All returns the peers, sorted by ID. The caller must not modify the slice.
 func (s *peerSet) All() []*peer { return s.all }
 
-// WithHoldings returns the peers that have told this node which writes they have, sorted by ID. No other
-// peer is known to have any write, or to be fenced. The caller must not modify the slice.
+// WithHoldings returns the peers that have told this node which writes they have, sorted by ID. No
+// other peer is known to have any write, or to be fenced. The caller must not modify the slice.
 func (s *peerSet) WithHoldings() []*peer { return s.withHoldings }
 
 // holdingsOf returns the record of which writes p has, and creates it if necessary.
@@ -62,7 +62,8 @@ func (s *peerSet) IDs() []store.NodeID {
 	return ids
 }
 
-// Regions returns the regions that have peers, sorted by name. The caller must not modify the slice.
+// Regions returns the regions that have peers, sorted by name. The caller must not modify the
+// slice.
 func (s *peerSet) Regions() []*region { return s.regions }
 
 // InRegion returns the peers of a region, sorted by rank. The caller must not modify the slice.
@@ -80,8 +81,8 @@ func (s *peerSet) Local() []*peer { return s.InRegion(s.self.Region) }
 // may affect whether it can relay.
 func (s *peerSet) Generation() uint64 { return s.generation }
 
-// Add adds a peer. If the peer has reconnected, the new connection replaces the old one and inherits its
-// round-trip time.
+// Add adds a peer. If the peer has reconnected, the new connection replaces the old one and
+// inherits its round-trip time.
 func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 	p := &peer{
 		Peer:        info,
@@ -109,8 +110,8 @@ func (s *peerSet) Add(info Peer, memberIndex int) *peer {
 	return p
 }
 
-// Retire stops routing to a peer's old connection after the peer has reconnected. Get still returns the
-// old peer until Add replaces it.
+// Retire stops routing to a peer's old connection after the peer has reconnected. Get still returns
+// the old peer until Add replaces it.
 func (s *peerSet) Retire(p *peer) {
 	i, _ := s.findRegion(p.Region)
 	r := s.regions[i]
@@ -183,8 +184,8 @@ func (s *peerSet) NoteFacts(p *peer, facts Facts) {
 	}
 }
 
-// NoteHeld records that p's version vector has reached dot. It reports false if p would then have more
-// than Config.MaxOrigins origins.
+// NoteHeld records that p's version vector has reached dot. It reports false if p would then have
+// more than Config.MaxOrigins origins.
 func (s *peerSet) NoteHeld(p *peer, dot store.Dot) bool {
 	held := s.holdingsOf(p)
 	old := held.vector.At(dot.Origin)
@@ -203,8 +204,8 @@ func (s *peerSet) NoteHeld(p *peer, dot store.Dot) bool {
 	return true
 }
 
-// NoteApplied records that p has applied all rows up to dot, although its version vector may not cover
-// them yet. It reports false if p would then have more than Config.MaxOrigins origins.
+// NoteApplied records that p has applied all rows up to dot, although its version vector may not
+// cover them yet. It reports false if p would then have more than Config.MaxOrigins origins.
 func (s *peerSet) NoteApplied(p *peer, dot store.Dot) bool {
 	held := s.holdingsOf(p)
 	old := p.AppliedThrough(dot.Origin)
@@ -223,8 +224,8 @@ func (s *peerSet) NoteTruncated(p *peer, dot store.Dot) {
 	s.holdingsOf(p).truncated.Set(dot.Origin, dot.Seq)
 }
 
-// ForgetTruncated forgets how far the peers have trimmed their logs, so that they can be asked for any row
-// again.
+// ForgetTruncated forgets how far the peers have trimmed their logs, so that they can be asked for
+// any row again.
 func (s *peerSet) ForgetTruncated() {
 	for _, p := range s.withHoldings {
 		p.holdings.truncated = nil
@@ -269,9 +270,9 @@ func (s *peerSet) SampleRTT(p *peer, sample time.Duration) {
 // maxEchoExcess limits by how much the sample from an echo may exceed the current round-trip time.
 const maxEchoExcess = 2 * time.Second
 
-// SampleEcho updates the round-trip time of p with the time that p took to echo a Mark. That time is
-// exact, but includes any stall of the peer, so a long sample has a limited effect, and a short one undoes
-// that effect.
+// SampleEcho updates the round-trip time of p with the time that p took to echo a Mark. That time
+// is exact, but includes any stall of the peer, so a long sample has a limited effect, and a short
+// one undoes that effect.
 func (s *peerSet) SampleEcho(p *peer, sample time.Duration) {
 	s.SampleRTT(p, min(sample, s.RTT(p)+maxEchoExcess))
 	most := 2*sample + 2*s.cfg.QueueDelay
@@ -279,8 +280,8 @@ func (s *peerSet) SampleEcho(p *peer, sample time.Duration) {
 	p.rttDeviation = min(p.rttDeviation, most/2)
 }
 
-// Distance returns the lowest round-trip time that any peer in the region of p has had, or 0 if none was
-// measured. It outlasts connections, because a new one may be congested from the start.
+// Distance returns the lowest round-trip time that any peer in the region of p has had, or 0 if
+// none was measured. It outlasts connections, because a new one may be congested from the start.
 func (s *peerSet) Distance(p *peer) time.Duration { return s.distances[p.Region] }
 
 // RTT returns the round-trip time to p. Until one is measured, it assumes 0 within the region and
@@ -320,15 +321,17 @@ func (s *peerSet) MeasuredRTT(id store.NodeID) time.Duration {
 	return 0
 }
 
-// LongRTT returns a time that few round trips to p exceed. That is 1.5*RTT, or more while queues make them vary.
+// LongRTT returns a time that few round trips to p exceed. That is 1.5*RTT, or more while queues
+// make them vary.
 func (s *peerSet) LongRTT(p *peer) time.Duration { return s.RTT(p) + max(s.RTT(p)/2, 4*p.rttDeviation) }
 
 // Timeout returns how long a request to p may go without a response.
 func (s *peerSet) Timeout(p *peer) time.Duration { return s.LongRTT(p) + s.cfg.PullTimeout }
 
-// Nearest returns the candidate with the shortest round-trip time, or nil if there is none.
-// failed is the ID of a peer that has just failed to deliver, which is chosen only if there is no
-// alternative. Ties are broken differently for each origin, so that equally near peers share the load.
+// Nearest returns the candidate with the shortest round-trip time, or nil if there is none. failed
+// is the ID of a peer that has just failed to deliver, which is chosen only if there is no
+// alternative. Ties are broken differently for each origin, so that equally near peers share the
+// load.
 func (s *peerSet) Nearest(candidates []*peer, origin store.Origin, failed store.NodeID) *peer {
 	var best *peer
 	for _, p := range candidates {
@@ -339,8 +342,8 @@ func (s *peerSet) Nearest(candidates []*peer, origin store.Origin, failed store.
 	return best
 }
 
-// NearestIdle returns the nearest candidate whose link to this node is idle, or nil. It omits the region
-// of the peer slow, and the other regions that are sending data here.
+// NearestIdle returns the nearest candidate whose link to this node is idle, or nil. It omits the
+// region of the peer slow, and the other regions that are sending data here.
 func (s *peerSet) NearestIdle(now time.Duration, candidates []*peer, origin store.Origin, slow *peer) *peer {
 	isSending := func(p *peer) bool { return p.far && now < p.sendingUntil }
 	idle := peersWhere(candidates, func(p *peer) bool {

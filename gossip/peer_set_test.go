@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// WithHoldings and HeldByAll avoid looking at every peer. Their results must be those of a loop that does,
-// while peers connect, reconnect, disconnect and confirm writes.
+// WithHoldings and HeldByAll avoid looking at every peer. Their results must be those of a loop
+// that does, while peers connect, reconnect, disconnect and confirm writes.
 func TestShortcutsAgreeWithAllPeers(t *testing.T) {
 	const last = 4 // this node's last write
 	members := []membership.Member{{Node: "a"}, {Node: "b"}, {Node: "c"}, {Node: "d"}}

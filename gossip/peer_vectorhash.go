@@ -65,9 +65,9 @@ func mix(x uint64) uint64 {
 // ringPosition returns the position of a node or a region on its hash ring.
 func (c *Config) ringPosition(name string) uint64 { return mix(hashText(name) + c.RingSalt) }
 
-// relayRank ranks a node as a relay for writer, which prefers the highest rank in each region. This is
-// rendezvous hashing: all nodes compute the same ranks, each writer has its own order so that the load
-// is shared, and a node that joins or leaves does not affect the order of the others.
+// relayRank ranks a node as a relay for writer, which prefers the highest rank in each region. This
+// is rendezvous hashing: all nodes compute the same ranks, each writer has its own order so that
+// the load is shared, and a node that joins or leaves does not affect the order of the others.
 //
 // The arguments are the hashText of the writer's ID and the ringPosition of the relay.
 func relayRank(writer, relay uint64) uint64 { return mix(writer + relay) }

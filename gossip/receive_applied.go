@@ -10,9 +10,9 @@ import (
 	"hearsay/store"
 )
 
-// appliedRows tracks the log rows that this node has applied but cannot count in its version vector yet,
-// and advances the vector when it can. The vector cannot advance past a missing row, or past a row whose
-// large value is still being downloaded.
+// appliedRows tracks the log rows that this node has applied but cannot count in its version vector
+// yet, and advances the vector when it can. The vector cannot advance past a missing row, or past a
+// row whose large value is still being downloaded.
 //
 // A download delays only the version vector: later rows are still applied and sent to peers.
 //
@@ -30,7 +30,8 @@ type appliedRows struct {
 	cfg     *Config
 	replica BatchApplier
 
-	// vector has the last applied row of each origin whose applied rows go beyond the version vector.
+	// vector has the last applied row of each origin whose applied rows go beyond the version
+	// vector.
 	vector     store.VersionVector
 	outOfOrder map[store.Origin]spanSet // the rows that were applied above a gap
 	waits      []valueWait              // sorted by origin and sequence number
@@ -38,9 +39,9 @@ type appliedRows struct {
 	visible []*store.Entry
 }
 
-// A valueWait is a log row that is waiting for a large value. The version vector cannot advance past the
-// row until the replica stores the given version of key, or a later one. Entries from a snapshot have no
-// rows, so their waits are stored under the zero origin.
+// A valueWait is a log row that is waiting for a large value. The version vector cannot advance
+// past the row until the replica stores the given version of key, or a later one. Entries from a
+// snapshot have no rows, so their waits are stored under the zero origin.
 type valueWait struct {
 	origin  store.Origin
 	seq     uint64
@@ -86,12 +87,13 @@ func (a *appliedRows) AdvanceVector(origin store.Origin) (old, seq uint64) {
 	return old, seq
 }
 
-// OutOfOrder returns the rows of origin that were applied above a gap. The caller must not modify them.
+// OutOfOrder returns the rows of origin that were applied above a gap. The caller must not modify
+// them.
 func (a *appliedRows) OutOfOrder(origin store.Origin) spanSet { return a.outOfOrder[origin] }
 
-// AddOutOfOrder records rows that were applied above a gap. It keeps the lowest MaxSpans spans of each
-// origin, for at most Config.MaxOrigins origins. Forgetting a span is harmless, because its rows are
-// then pulled again in order.
+// AddOutOfOrder records rows that were applied above a gap. It keeps the lowest MaxSpans spans of
+// each origin, for at most Config.MaxOrigins origins. Forgetting a span is harmless, because its
+// rows are then pulled again in order.
 func (a *appliedRows) AddOutOfOrder(origin store.Origin, s Span) {
 	spans, known := a.outOfOrder[origin]
 	if s.Through <= s.From || (!known && len(a.outOfOrder) >= a.cfg.MaxOrigins) {
@@ -102,8 +104,8 @@ func (a *appliedRows) AddOutOfOrder(origin store.Origin, s Span) {
 }
 
 // Join is called when the rows of origin have been applied in order up to through. It removes the
-// out-of-order spans that no longer have a gap below them, and returns the last row up to which there is
-// now no gap.
+// out-of-order spans that no longer have a gap below them, and returns the last row up to which
+// there is now no gap.
 func (a *appliedRows) Join(origin store.Origin, through uint64) uint64 {
 	spans := a.outOfOrder[origin]
 	for len(spans) > 0 && spans[0].From <= through {
@@ -121,14 +123,15 @@ func (a *appliedRows) Join(origin store.Origin, through uint64) uint64 {
 // RemoveOrigin drops the out-of-order spans of an origin that has been garbage collected.
 func (a *appliedRows) RemoveOrigin(origin store.Origin) { delete(a.outOfOrder, origin) }
 
-// ForgetOrigins forgets which rows were applied beyond the version vector, for the origins that match.
+// ForgetOrigins forgets which rows were applied beyond the version vector, for the origins that
+// match.
 func (a *appliedRows) ForgetOrigins(match func(store.Origin) bool) {
 	maps.DeleteFunc(a.outOfOrder, func(origin store.Origin, _ spanSet) bool { return match(origin) })
 	a.vector = slices.DeleteFunc(a.vector, func(dot store.Dot) bool { return match(dot.Origin) })
 }
 
-// Reset forgets all rows beyond the version vector, including those that wait for large values. It returns
-// the last applied row of each origin that was ahead of the vector.
+// Reset forgets all rows beyond the version vector, including those that wait for large values. It
+// returns the last applied row of each origin that was ahead of the vector.
 func (a *appliedRows) Reset() store.VersionVector {
 	dropped := a.vector
 	a.vector = nil
@@ -137,9 +140,9 @@ func (a *appliedRows) Reset() store.VersionVector {
 	return dropped
 }
 
-// AwaitValues records a wait for each applied row of batch whose large value has not been downloaded
-// yet, so that the version vector stops before that row. The row waits only for its own write, although it may have come
-// with a later one.
+// AwaitValues records a wait for each applied row of batch whose large value has not been
+// downloaded yet, so that the version vector stops before that row. The row waits only for its own
+// write, although it may have come with a later one.
 func (a *appliedRows) AwaitValues(now time.Duration, batch *LogBatch, result ApplyResult) {
 	covered := a.replica.VersionVector().At(batch.Origin)
 	for i, row := range batch.Rows {
@@ -158,8 +161,8 @@ func (a *appliedRows) AwaitValues(now time.Duration, batch *LogBatch, result App
 	}
 }
 
-// AwaitSnapshotValue records that the snapshot being received cannot be installed until the large value
-// of entry has been downloaded.
+// AwaitSnapshotValue records that the snapshot being received cannot be installed until the large
+// value of entry has been downloaded.
 func (a *appliedRows) AwaitSnapshotValue(entry *store.Entry) {
 	seq := uint64(1)
 	for _, wait := range a.waits {
@@ -185,8 +188,9 @@ func (a *appliedRows) EndWaits(origin store.Origin, through uint64) {
 	a.waits = slices.DeleteFunc(a.waits, func(wait valueWait) bool { return wait.origin == origin && wait.seq <= through })
 }
 
-// EndWaitsFor is called when visible has become the current entry of its key. It ends the waits for that
-// version of the key and for older ones, and returns the origins of the rows that were waiting.
+// EndWaitsFor is called when visible has become the current entry of its key. It ends the waits for
+// that version of the key and for older ones, and returns the origins of the rows that were
+// waiting.
 func (a *appliedRows) EndWaitsFor(visible *store.Entry) (origins []store.Origin) {
 	a.waits = slices.DeleteFunc(a.waits, func(wait valueWait) bool {
 		satisfied := wait.key == visible.Key && wait.version.Compare(visible.Version) <= 0
@@ -198,7 +202,8 @@ func (a *appliedRows) EndWaitsFor(visible *store.Entry) (origins []store.Origin)
 	return origins
 }
 
-// Waits returns the rows of origin that are waiting for large values, in order. The caller must not modify them.
+// Waits returns the rows of origin that are waiting for large values, in order. The caller must not
+// modify them.
 func (a *appliedRows) Waits(origin store.Origin) []valueWait {
 	from, _ := a.findWait(origin, 0)
 	to, _ := a.findWait(origin, lastRow)
@@ -208,18 +213,19 @@ func (a *appliedRows) Waits(origin store.Origin) []valueWait {
 // WaitCount returns how many rows are waiting for large values.
 func (a *appliedRows) WaitCount() int { return len(a.waits) }
 
-// NoteVisible queues an entry that has become the current entry of its key. The replica reports such
-// entries in the middle of a merge, so the waits are ended later, when the Engine drains the queue.
+// NoteVisible queues an entry that has become the current entry of its key. The replica reports
+// such entries in the middle of a merge, so the waits are ended later, when the Engine drains the
+// queue.
 func (a *appliedRows) NoteVisible(entry *store.Entry) { a.visible = append(a.visible, entry) }
 
-// JustBecameVisible reports whether entry has become the current entry of its key, and the Engine has yet
-// to process that change.
+// JustBecameVisible reports whether entry has become the current entry of its key, and the Engine
+// has yet to process that change.
 func (a *appliedRows) JustBecameVisible(entry *store.Entry) bool {
 	return slices.Contains(a.visible, entry)
 }
 
-// NextVisible dequeues the next entry that has become the current entry of its key. It returns nil if
-// there is none.
+// NextVisible dequeues the next entry that has become the current entry of its key. It returns nil
+// if there is none.
 func (a *appliedRows) NextVisible() *store.Entry {
 	if len(a.visible) == 0 {
 		a.visible = nil

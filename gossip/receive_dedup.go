@@ -8,30 +8,35 @@ import (
 	"hearsay/store"
 )
 
-// dedupRounds is the number of status rounds for which a node waits after another node of its region has
-// announced that it is fetching the same writes.
+// dedupRounds is the number of status rounds for which a node waits after another node of its
+// region has announced that it is fetching the same writes.
 const dedupRounds = 4
 
 // A region that waits for a fetcher interrupts the wait with tries; see fetchDedup.
 const (
 	firstWait = detourAfter
 	tryFor    = 3 * time.Second
-	// maxDoublings limits a wait to 80 s. Otherwise hours of a saturated link would be followed by hours without a try.
+	// maxDoublings limits a wait to 80 s. Otherwise hours of a saturated link would be followed by
+	// hours without a try.
 	maxDoublings = 3
-	// nodesPerTry limits the cost of a try. Each node that takes part has at least one message in flight from each
-	// writer, and six nodes with five writers kept a shared link busy for much longer than tryFor.
+	// nodesPerTry limits the cost of a try. Each node that takes part has at least one message in
+	// flight from each writer, and six nodes with five writers kept a shared link busy for much
+	// longer than tryFor.
 	nodesPerTry = 2
 )
 
-// A fetchDedup keeps the nodes of a region from fetching the same writes over a slow link. A node that is
-// receiving a backlog from another region says so in each round, and the others wait for that fetcher.
+// A fetchDedup keeps the nodes of a region from fetching the same writes over a slow link. A node
+// that is receiving a backlog from another region says so in each round, and the others wait for
+// that fetcher.
 //
-// A waiting node cannot tell whether the whole region shares the slow link, or only the fetcher has it. After
-// firstWait it therefore makes a try: it ignores the fetcher for tryFor. If its own link is fast, it catches up in that
-// time. If it does not catch up, the try has probably only taken bandwidth from the fetcher, so the next wait is
-// twice as long. On a shared link, the tries thus begin after 10 s, 33 s and 76 s, and then every 83 s.
+// A waiting node cannot tell whether the whole region shares the slow link, or only the fetcher has
+// it. After firstWait it therefore makes a try: it ignores the fetcher for tryFor. If its own link
+// is fast, it catches up in that time. If it does not catch up, the try has probably only taken
+// bandwidth from the fetcher, so the next wait is twice as long. On a shared link, the tries thus
+// begin after 10 s, 33 s and 76 s, and then every 83 s.
 //
-// If more than nodesPerTry nodes are waiting, they take turns, and the others get the writes from those whose turn it is.
+// If more than nodesPerTry nodes are waiting, they take turns, and the others get the writes from
+// those whose turn it is.
 type fetchDedup struct {
 	cfg     *Config
 	out     *outbox
@@ -49,13 +54,15 @@ type fetcher struct {
 	until   time.Duration // the Reading.Mono at which its announcement expires
 	try     try           // it carries over if another node takes the fetcher's place
 
-	// turns counts the tries that have begun since one caught up. A try often changes the fetcher, with a pause in the
-	// announcements. The count outlasts such a pause, or else the same nodes would have every turn.
+	// turns counts the tries that have begun since one caught up. A try often changes the fetcher,
+	// with a pause in the announcements. The count outlasts such a pause, or else the same nodes
+	// would have every turn.
 	turns   int
 	expired bool // the announcement has expired, and only turns is still valid
 }
 
-// A try is the current or next attempt of the region to get the writes of an origin without its fetcher.
+// A try is the current or next attempt of the region to get the writes of an origin without its
+// fetcher.
 type try struct {
 	at       time.Duration // the Reading.Mono at which it is due
 	failures int           // the tries in a row before it that did not catch up
@@ -102,10 +109,11 @@ func (d *fetchDedup) tickTry(now time.Duration, origin store.Origin) {
 	}
 }
 
-// hasTurn reports whether this node takes part in the next try for origin. The nodes other than the relay form a ring in the
-// order of their IDs, and each try passes the turn on to the next nodesPerTry. If another node is the fetcher, the relay takes
-// its place, so that the rest of the ring does not shift. The nodes need not agree on the count: by its own count, each of them
-// has a turn once per lap.
+// hasTurn reports whether this node takes part in the next try for origin. The nodes other than the
+// relay form a ring in the order of their IDs, and each try passes the turn on to the next
+// nodesPerTry. If another node is the fetcher, the relay takes its place, so that the rest of the
+// ring does not shift. The nodes need not agree on the count: by its own count, each of them has a
+// turn once per lap.
 func (d *fetchDedup) hasTurn(origin store.Origin, other *fetcher) bool {
 	relay := d.routes.RelayOf(origin.Node)
 	place := d.routes.self.ID
@@ -127,9 +135,10 @@ func (d *fetchDedup) hasTurn(origin store.Origin, other *fetcher) bool {
 	return false
 }
 
-// hasCaughtUp reports whether this node has the rows of origin that it knew of when the try t began, and their large values.
-// A value does not count if it was still left to the relay then, which lasts for Config.FetchPatience. Otherwise no try would
-// succeed during a stream of large values.
+// hasCaughtUp reports whether this node has the rows of origin that it knew of when the try t
+// began, and their large values. A value does not count if it was still left to the relay then,
+// which lasts for Config.FetchPatience. Otherwise no try would succeed during a stream of large
+// values.
 func (d *fetchDedup) hasCaughtUp(origin store.Origin, t *try) bool {
 	wasDue := func(wait valueWait) bool { return wait.since+d.cfg.FetchPatience <= t.at }
 	return d.applied.Through(origin) >= t.goal && !slices.ContainsFunc(d.applied.Waits(origin), wasDue)
@@ -146,8 +155,8 @@ func (d *fetchDedup) Announce(writes store.VersionVector) {
 	}
 }
 
-// Receive records which writes p is fetching from other regions. If several nodes fetch the same origin,
-// it remembers the one that will continue; see Precedes.
+// Receive records which writes p is fetching from other regions. If several nodes fetch the same
+// origin, it remembers the one that will continue; see Precedes.
 func (d *fetchDedup) Receive(now time.Duration, p *peer, m *Fetching) {
 	if p.far {
 		return
@@ -171,8 +180,8 @@ func (d *fetchDedup) Receive(now time.Duration, p *peer, m *Fetching) {
 	}
 }
 
-// Precedes reports whether node a rather than node b should fetch origin. The relay comes first, and then
-// the lower ID.
+// Precedes reports whether node a rather than node b should fetch origin. The relay comes first,
+// and then the lower ID.
 func (d *fetchDedup) Precedes(a, b store.NodeID, origin store.Origin) bool {
 	relay := d.routes.RelayOf(origin.Node)
 	return b != relay && (a == relay || a < b)

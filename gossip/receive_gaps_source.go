@@ -18,11 +18,13 @@ func (g *gaps) sources(origin store.Origin) []*peer {
 	})
 }
 
-// chooseSource returns the peer to pull a gap from, or nil. After nearestTries timeouts all sources take
-// turns, because the nearest ones may be unreachable or may have discarded the rows that they announced.
+// chooseSource returns the peer to pull a gap from, or nil. After nearestTries timeouts all sources
+// take turns, because the nearest ones may be unreachable or may have discarded the rows that they
+// announced.
 //
-// The nearest source is normally the best. A backlog comes from the writer's region instead, so that it
-// loads the links as the pushes would have. The writer itself also knows which rows it is pushing.
+// The nearest source is normally the best. A backlog comes from the writer's region instead, so
+// that it loads the links as the pushes would have. The writer itself also knows which rows it is
+// pushing.
 func (g *gaps) chooseSource(now clock.Reading, missing *gap) *peer {
 	origin := missing.origin
 	sources := g.sources(origin)
@@ -47,8 +49,9 @@ func (g *gaps) chooseSource(now clock.Reading, missing *gap) *peer {
 	return cmp.Or(g.peers.Nearest(nearWriter, origin, ""), nearest)
 }
 
-// detour returns a peer that has all rows of a gap and is behind an idle link, if the current source has
-// taken long. It returns nil otherwise. This lets writes bypass one link that cannot carry them.
+// detour returns a peer that has all rows of a gap and is behind an idle link, if the current
+// source has taken long. It returns nil otherwise. This lets writes bypass one link that cannot
+// carry them.
 func (g *gaps) detour(now clock.Reading, missing *gap, source *peer) *peer {
 	if now.Mono < missing.detourAt || !source.far {
 		return nil
@@ -57,9 +60,9 @@ func (g *gaps) detour(now clock.Reading, missing *gap, source *peer) *peer {
 	return g.peers.NearestIdle(now.Mono, sources, missing.origin, source)
 }
 
-// noteOtherSender handles a batch from a busy remote peer that is not the source of the origin's gap, which
-// may be nil. Such a peer is pushing a backlog, or is still serving an earlier pull. It either becomes the
-// source or is stopped, so that the rows do not cross twice.
+// noteOtherSender handles a batch from a busy remote peer that is not the source of the origin's
+// gap, which may be nil. Such a peer is pushing a backlog, or is still serving an earlier pull. It
+// either becomes the source or is stopped, so that the rows do not cross twice.
 func (g *gaps) noteOtherSender(now clock.Reading, gap *gap, p *peer, batch *LogBatch, applied uint64) {
 	pulled := batch.Kind == PulledBatch
 	var source *peer
@@ -94,13 +97,14 @@ func (g *gaps) AddFetches(now clock.Reading, writes *store.VersionVector) {
 	}
 }
 
-// fetcher returns another node of this region that is receiving the first row of a gap, or the empty ID.
+// fetcher returns another node of this region that is receiving the first row of a gap, or the
+// empty ID.
 func (g *gaps) fetcher(missing *gap) store.NodeID {
 	return g.dedup.Fetcher(missing.origin, g.applied.Through(missing.origin)+1)
 }
 
-// mustYield reports whether this node and another one of its region are receiving the same rows from other
-// regions, and the other has precedence.
+// mustYield reports whether this node and another one of its region are receiving the same rows
+// from other regions, and the other has precedence.
 func (g *gaps) mustYield(missing *gap) bool {
 	source := g.peers.Get(missing.source)
 	other := g.fetcher(missing)

@@ -11,14 +11,14 @@ import (
 	"hearsay/store"
 )
 
-// snapshots downloads a snapshot, which is a copy of a whole replica, from a peer called the donor. This
-// node needs one when it cannot catch up from logs because its peers have trimmed them. Pages are merged
-// into the replica as they arrive.
+// snapshots downloads a snapshot, which is a copy of a whole replica, from a peer called the donor.
+// This node needs one when it cannot catch up from logs because its peers have trimmed them. Pages
+// are merged into the replica as they arrive.
 //
-// A snapshot is required if the cluster has also collected tombstones that this node has not seen. That
-// happens to a new member, to a restored backup, and to any node whose resolved timestamp is below the
-// stable timestamp. Such a node may store deleted values, so it stays in the needsSnapshot mode, even
-// across restarts, until the snapshot is installed.
+// A snapshot is required if the cluster has also collected tombstones that this node has not seen.
+// That happens to a new member, to a restored backup, and to any node whose resolved timestamp is
+// below the stable timestamp. Such a node may store deleted values, so it stays in the
+// needsSnapshot mode, even across restarts, until the snapshot is installed.
 type snapshots struct {
 	self      store.NodeID
 	cfg       *Config
@@ -36,8 +36,8 @@ type snapshots struct {
 
 // SnapshotProgress describes a snapshot in progress.
 type SnapshotProgress struct {
-	// Required is set if the cluster has collected tombstones that the node has not seen. Otherwise the
-	// node only lacks trimmed log rows, and keeps serving while it takes the snapshot.
+	// Required is set if the cluster has collected tombstones that the node has not seen. Otherwise
+	// the node only lacks trimmed log rows, and keeps serving while it takes the snapshot.
 	Required bool
 	Donor    store.NodeID  // the peer that sends the snapshot, or empty while there is none
 	Entries  uint64        // the number of entries merged so far
@@ -55,9 +55,9 @@ type snapshotDownloads interface {
 // A snapshotInstall is a snapshot in progress. All times are values of Reading.Mono.
 type snapshotInstall struct {
 	required bool
-	// truncated is the log position that made the snapshot necessary: a peer had trimmed its log up to
-	// this row, so this node could not pull it. The snapshot is abandoned if the rows arrive from
-	// another peer. truncated is zero for a required snapshot, which no log can replace.
+	// truncated is the log position that made the snapshot necessary: a peer had trimmed its log up
+	// to this row, so this node could not pull it. The snapshot is abandoned if the rows arrive
+	// from another peer. truncated is zero for a required snapshot, which no log can replace.
 	truncated store.Dot
 	startedAt time.Duration
 
@@ -87,15 +87,16 @@ const (
 const (
 	// maxDonorTries is how many times a donor is asked for a page before another donor is chosen.
 	maxDonorTries = 4
-	// maxResumeTries is the number of tries after which a snapshot that no peer can continue is restarted.
+	// maxResumeTries is the number of tries after which a snapshot that no peer can continue is
+	// restarted.
 	maxResumeTries = 2 * maxDonorTries
 )
 
 // Active reports whether a snapshot is in progress.
 func (s *snapshots) Active() bool { return s.current != nil }
 
-// Required reports whether this node may have missed deletions, and so must install a snapshot before it
-// serves reads.
+// Required reports whether this node may have missed deletions, and so must install a snapshot
+// before it serves reads.
 func (s *snapshots) Required() bool { return s.current != nil && s.current.required }
 
 // IsDonor reports whether the node id is the current donor.
@@ -116,10 +117,10 @@ func (s *snapshots) Progress(now time.Duration) (SnapshotProgress, bool) {
 	}, true
 }
 
-// WillCover reports whether a required snapshot is in progress and will include write seq of origin.
-// That is also the case if the donor has garbage collected the origin, which it does only when it has
-// all of the origin's writes. Such an origin began below the donor's stable timestamp and is absent from
-// its version vector.
+// WillCover reports whether a required snapshot is in progress and will include write seq of
+// origin. That is also the case if the donor has garbage collected the origin, which it does only
+// when it has all of the origin's writes. Such an origin began below the donor's stable timestamp
+// and is absent from its version vector.
 func (s *snapshots) WillCover(origin store.Origin, seq uint64) bool {
 	if !s.Required() {
 		return false
@@ -128,7 +129,8 @@ func (s *snapshots) WillCover(origin store.Origin, seq uint64) bool {
 	return seq <= covered || (!found && beganBelow(origin, s.current.pages.Stable()))
 }
 
-// CheckRecovery returns an error if a snapshot is in progress, because the replica is then incomplete.
+// CheckRecovery returns an error if a snapshot is in progress, because the replica is then
+// incomplete.
 func (s *snapshots) CheckRecovery() error {
 	switch {
 	case s.Required():
@@ -141,7 +143,8 @@ func (s *snapshots) CheckRecovery() error {
 	return nil
 }
 
-// Begin starts a snapshot because a peer has trimmed its log up to truncated, unless one is in progress.
+// Begin starts a snapshot because a peer has trimmed its log up to truncated, unless one is in
+// progress.
 func (s *snapshots) Begin(now clock.Reading, truncated store.Dot) {
 	if s.current == nil {
 		s.current = &snapshotInstall{truncated: truncated, startedAt: now.Mono}
@@ -158,8 +161,8 @@ func (s *snapshots) Require(now time.Duration) {
 	s.current.truncated = store.Dot{}
 }
 
-// Restart makes the snapshot in progress, if any, begin again at the first key. The entries that it has
-// merged stay in the replica, because they are valid writes.
+// Restart makes the snapshot in progress, if any, begin again at the first key. The entries that it
+// has merged stay in the replica, because they are valid writes.
 func (s *snapshots) Restart() {
 	install := s.current
 	if install == nil {
@@ -176,8 +179,8 @@ func (s *snapshots) Restart() {
 	s.applied.EndSnapshotWaits()
 }
 
-// Vector returns the version vector that this node adopts when it installs the snapshot in progress. It
-// excludes the discarded writes of removed members.
+// Vector returns the version vector that this node adopts when it installs the snapshot in
+// progress. It excludes the discarded writes of removed members.
 func (s *snapshots) Vector() store.VersionVector { return s.cutoffs.Clamp(s.current.pages.Vector()) }
 
 // Timestamps returns the resolved and stable timestamps of the snapshot in progress.
@@ -230,8 +233,8 @@ func (s *snapshots) retry(now clock.Reading, mode mode) snapshotOutcome {
 	install := s.current
 	install.due = now.Mono + s.cfg.StatusInterval
 	if mode.joining {
-		// Wait until this node is a member. Garbage collection does not wait for non-members, so the
-		// node could need another snapshot right after this one.
+		// Wait until this node is a member. Garbage collection does not wait for non-members, so
+		// the node could need another snapshot right after this one.
 		return snapshotContinues
 	}
 	donor := s.peers.Get(install.donor)
@@ -239,7 +242,8 @@ func (s *snapshots) retry(now clock.Reading, mode mode) snapshotOutcome {
 		return snapshotNeedsDonor
 	}
 	if !install.pages.HasEarly() && now.Mono < donor.DeliversBy(install.progressAt) {
-		// The next page is probably queued. Repeating the request does no harm, and it may have been lost.
+		// The next page is probably queued. Repeating the request does no harm, and it may have
+		// been lost.
 		install.due = min(now.Mono+repeatInterval, donor.DeliversBy(install.progressAt))
 		s.out.Send(donor.ID, install.pages.Request(s.cfg.MaxWindow))
 		return snapshotContinues
@@ -282,8 +286,8 @@ func (s *snapshots) canDonate(p *peer) bool {
 		p.Holds(install.truncated.Origin, install.truncated.Seq) && p.HoldsAll(install.pages.Vector())
 }
 
-// nearestDonor returns the nearest peer that can send the rest of the snapshot, or nil. A member that
-// is fenced because of a wrong clock is chosen only if no other node has the data.
+// nearestDonor returns the nearest peer that can send the rest of the snapshot, or nil. A member
+// that is fenced because of a wrong clock is chosen only if no other node has the data.
 func (s *snapshots) nearestDonor() *peer {
 	tiebreak := store.Origin{Node: s.self}
 	failed := s.current.donor
@@ -295,7 +299,8 @@ func (s *snapshots) nearestDonor() *peer {
 	return s.peers.Nearest(donors, tiebreak, failed)
 }
 
-// renumber gives the next request a new number, which makes the donor seek to the next expected page.
+// renumber gives the next request a new number, which makes the donor seek to the next expected
+// page.
 func (s *snapshots) renumber(now clock.Reading) {
 	s.current.progressAt = now.Mono
 	pages := &s.current.pages
@@ -313,11 +318,11 @@ func (s *snapshots) request(now clock.Reading, donor *peer) {
 	}
 }
 
-// ReceivePage queues a page from the donor, followed by any later pages that arrived before it. own is
-// this node's view of the cluster.
+// ReceivePage queues a page from the donor, followed by any later pages that arrived before it. own
+// is this node's view of the cluster.
 //
-// It reports true if the donor's stable timestamp is above this node's resolved timestamp. This node may
-// then have missed tombstones, and the caller must turn the snapshot into a required one.
+// It reports true if the donor's stable timestamp is above this node's resolved timestamp. This
+// node may then have missed tombstones, and the caller must turn the snapshot into a required one.
 func (s *snapshots) ReceivePage(now clock.Reading, own Facts, p *peer, page *SnapshotPage) (tooFarBehind bool) {
 	install := s.current
 	if !s.IsDonor(p.ID) {
@@ -344,7 +349,8 @@ func (s *snapshots) ReceivePage(now clock.Reading, own Facts, p *peer, page *Sna
 }
 
 // acceptPage queues the next expected page. It restarts the snapshot instead if the donor has since
-// collected tombstones that are newer than the snapshot, because this node could miss those deletions.
+// collected tombstones that are newer than the snapshot, because this node could miss those
+// deletions.
 func (s *snapshots) acceptPage(now clock.Reading, donor *peer, page *SnapshotPage) {
 	install := s.current
 	if !install.pages.Accept(page) {
@@ -392,13 +398,14 @@ func (s *snapshots) mergePage(now clock.Reading) snapshotOutcome {
 	return snapshotContinues
 }
 
-// loadPage merges the entries of page. It reports false if the page has to be requested again later.
+// loadPage merges the entries of page. It reports false if the page has to be requested again
+// later.
 func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool) {
 	install := s.current
 	via := Via{From: install.donor, Path: PathSnapshot}
 	var incomplete []bool
-	// If the page has a write of a member that is being removed, the page is not loaded. It is requested
-	// again after this pause, by when the removal may have been decided.
+	// If the page has a write of a member that is being removed, the page is not loaded. It is
+	// requested again after this pause, by when the removal may have been decided.
 	pause := s.cfg.StatusInterval
 	if !slices.ContainsFunc(page.Entries, s.cutoffs.RejectsEntry) {
 		incomplete, pause = s.replica.Load(now, page.Entries, via)
@@ -421,8 +428,9 @@ func (s *snapshots) loadPage(now clock.Reading, page *SnapshotPage) (loaded bool
 	return true
 }
 
-// checkLoaded is called when all pages are merged. The snapshot can be installed once its large values
-// have been downloaded, unless it has writes of a member whose removal is still being decided.
+// checkLoaded is called when all pages are merged. The snapshot can be installed once its large
+// values have been downloaded, unless it has writes of a member whose removal is still being
+// decided.
 func (s *snapshots) checkLoaded(now clock.Reading) snapshotOutcome {
 	if !s.applied.SnapshotIsWaiting() && !s.cutoffs.AnyFrozen(s.Vector()) {
 		return snapshotLoaded
@@ -431,7 +439,8 @@ func (s *snapshots) checkLoaded(now clock.Reading) snapshotOutcome {
 	return s.checkStalled(now)
 }
 
-// checkStalled gives up on the snapshot if it is waiting for large values and none of them progresses.
+// checkStalled gives up on the snapshot if it is waiting for large values and none of them
+// progresses.
 func (s *snapshots) checkStalled(now clock.Reading) snapshotOutcome {
 	if !s.applied.SnapshotIsWaiting() || !s.downloads.Stalled(now) {
 		return snapshotContinues

@@ -13,7 +13,8 @@ import (
 	"hearsay/store"
 )
 
-// A donor is the peer that sends a snapshot, and a scan is its pass over its keys in response to one request.
+// A donor is the peer that sends a snapshot, and a scan is its pass over its keys in response to
+// one request.
 
 // newCollected returns a cluster that has written count keys and deleted one, "dead". The tombstone
 // is collected, and all logs are trimmed.
@@ -348,8 +349,9 @@ func TestPagesOfTwoScansAreNotMixed(t *testing.T) {
 	firsts := 0 // the first pages so far, and so the number of the scan
 	wrote := len(n.wrote)
 
-	// The first scan loses its first page. Its other pages are delayed by a second, and a key in them is
-	// overwritten meanwhile. Later scans deliver only their first pages until the delayed ones have arrived.
+	// The first scan loses its first page. Its other pages are delayed by a second, and a key in
+	// them is overwritten meanwhile. Later scans deliver only their first pages until the delayed
+	// ones have arrived.
 	n.lose = func(_, _ store.NodeID, m gossip.Message) bool {
 		p, page := m.(*gossip.SnapshotPage)
 		if page && p.From == (store.Key{}) {
@@ -685,8 +687,8 @@ func TestRowsComeAgainAfterASnapshotWasGivenUp(t *testing.T) {
 	}
 }
 
-// No peer pulls from a node that needs a snapshot. After the snapshot they do, even if its status has
-// nothing new.
+// No peer pulls from a node that needs a snapshot. After the snapshot they do, even if its status
+// has nothing new.
 func TestNodeServesPullsAgainAfterItsSnapshot(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1")
 	a := n.sites[0]

@@ -14,7 +14,8 @@ const lastRow = math.MaxUint64
 // MaxSpans limits the spans above a gap that a node remembers for one origin, and lists in a Pull.
 const MaxSpans = 256
 
-// A spanSet is a set of rows of one log. Its spans are sorted and not empty, and no two of them touch.
+// A spanSet is a set of rows of one log. Its spans are sorted and not empty, and no two of them
+// touch.
 type spanSet []Span
 
 // Add adds the rows of s.

@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// A Replica is the node that an Engine works for. Only NewEngine sees the whole interface; each part
-// of the engine receives the subset that it uses.
+// A Replica is the node that an Engine works for. Only NewEngine sees the whole interface; each
+// part of the engine receives the subset that it uses.
 //
 // The "open step" is the step in progress, whose changes are not committed yet. An error from a
 // method means that the store has failed. Methods that change the open step return no error: if one
@@ -38,10 +38,10 @@ type VectorReader interface {
 // A BatchApplier applies the log batches that peers send.
 type BatchApplier interface {
 	VectorReader
-	// Apply merges the entries of batch that are above the stable timestamp, and adds the new rows to
-	// the log. It does not advance the version vector. It stops before the first row that is ahead of
-	// the local clock by more than the maximum skew, and it does not merge an entry whose large value
-	// has not been downloaded yet.
+	// Apply merges the entries of batch that are above the stable timestamp, and adds the new rows
+	// to the log. It does not advance the version vector. It stops before the first row that is
+	// ahead of the local clock by more than the maximum skew, and it does not merge an entry whose
+	// large value has not been downloaded yet.
 	Apply(now clock.Reading, batch *LogBatch, via Via) ApplyResult
 	// Current returns the entry of key, including the open step, or nil if there is none.
 	Current(key store.Key) *store.Entry
@@ -58,8 +58,8 @@ type ApplyResult struct {
 
 // A LogReader reads the logs, from which the engine builds log batches.
 type LogReader interface {
-	// Trimmed returns, for each origin, the sequence number up to which its log has been trimmed. It
-	// includes the open step. The engine does not modify the result.
+	// Trimmed returns, for each origin, the sequence number up to which its log has been trimmed.
+	// It includes the open step. The engine does not modify the result.
 	Trimmed() store.VersionVector
 	// Rows and Get read committed data; see store.Store.
 	Rows(origin store.Origin, after uint64, limit int) ([]store.Row, error)
@@ -70,8 +70,8 @@ type LogReader interface {
 type ValueAdopter interface {
 	// Adopt merges an entry whose large value is now complete.
 	Adopt(now clock.Reading, entry *store.Entry, via Via)
-	// RecordConflict records that this node has seen two entries of the same key and keeps only winner.
-	// The node uses that to detect conflicts.
+	// RecordConflict records that this node has seen two entries of the same key and keeps only
+	// winner. The node uses that to detect conflicts.
 	RecordConflict(loser, winner *store.Entry)
 }
 
@@ -85,17 +85,18 @@ type SnapshotSource interface {
 
 // A SnapshotLoader merges the pages of a snapshot into the replica.
 type SnapshotLoader interface {
-	// Load merges entries, which are in key order, by the same rules as Apply. If any of them is too
-	// far ahead of the local clock, Load changes nothing and returns how long to wait.
+	// Load merges entries, which are in key order, by the same rules as Apply. If any of them is
+	// too far ahead of the local clock, Load changes nothing and returns how long to wait.
 	Load(now clock.Reading, entries []*store.Entry, via Via) (incomplete []bool, pause time.Duration)
-	// Clear deletes the local keys that the donor of a snapshot no longer has. These are the keys in
-	// [start, page.Next) that are absent from page and were written at or below resolved. The donor has
-	// every write up to resolved, so it can lack such a key only because the key was deleted. Clear
-	// checks at most limit keys and returns the key at which to continue.
+	// Clear deletes the local keys that the donor of a snapshot no longer has. These are the keys
+	// in [start, page.Next) that are absent from page and were written at or below resolved. The
+	// donor has every write up to resolved, so it can lack such a key only because the key was
+	// deleted. Clear checks at most limit keys and returns the key at which to continue.
 	Clear(start store.Key, page *SnapshotPage, resolved clock.Timestamp, limit int) (next store.Key)
 }
 
-// A GarbageCollector removes the data that no node needs any more. store.Batch describes its methods.
+// A GarbageCollector removes the data that no node needs any more. store.Batch describes its
+// methods.
 type GarbageCollector interface {
 	VectorReader
 	LogReader
@@ -108,10 +109,10 @@ type GarbageCollector interface {
 type RemovalLog interface {
 	VectorReader
 	LogReader
-	// RowsAboveGaps returns up to limit rows of node's logs that are beyond the version vector, sorted
-	// by origin and sequence number and including the open step. The replica has each of these writes,
-	// or one that superseded it. If the result has limit rows, there may be more. If the read fails,
-	// the node must send nothing in this step.
+	// RowsAboveGaps returns up to limit rows of node's logs that are beyond the version vector,
+	// sorted by origin and sequence number and including the open step. The replica has each of
+	// these writes, or one that superseded it. If the result has limit rows, there may be more. If
+	// the read fails, the node must send nothing in this step.
 	RowsAboveGaps(node store.NodeID, limit int) []store.LogRow
 	// Log adds a row to the log of origin.
 	Log(origin store.Origin, row store.Row)
@@ -121,10 +122,11 @@ type RemovalLog interface {
 type Clock interface {
 	// NextTimestamp returns a timestamp above all that the node has assigned or received.
 	NextTimestamp() clock.Timestamp
-	// Close returns a closed timestamp. Once the step is committed, the node never writes at or below
-	// it, even after a restart.
+	// Close returns a closed timestamp. Once the step is committed, the node never writes at or
+	// below it, even after a restart.
 	Close() clock.Timestamp
-	// IsTooFarAhead reports whether t is ahead of the local clock by more than twice the maximum skew.
+	// IsTooFarAhead reports whether t is ahead of the local clock by more than twice the maximum
+	// skew.
 	IsTooFarAhead(t clock.Timestamp) bool
 }
 
@@ -137,8 +139,8 @@ type ProgressSaver interface {
 // SavedProgress is the part of a node's progress that survives a restart.
 type SavedProgress struct {
 	// Resolved is the node's resolved timestamp as of the last time that it crossed a multiple of
-	// Config.GCStep. The stable timestamp is rounded down to such a multiple, so after a restart the
-	// node is not behind a stable timestamp that it voted for.
+	// Config.GCStep. The stable timestamp is rounded down to such a multiple, so after a restart
+	// the node is not behind a stable timestamp that it voted for.
 	Resolved clock.Timestamp
 	Stable   clock.Timestamp
 	// NeedsSnapshot is set if the cluster has collected tombstones that the node has not seen.

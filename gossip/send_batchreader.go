@@ -22,12 +22,12 @@ type pendingEntries interface {
 // Trimmed returns the last row of origin that has been trimmed, and so cannot be read.
 func (r *batchReader) Trimmed(origin store.Origin) uint64 { return r.replica.Trimmed().At(origin) }
 
-// Read returns a batch with the first rows of span, all of which this node must have applied. The batch
-// has at least one row, and ends at about maxBytes or at the limits in the Config.
+// Read returns a batch with the first rows of span, all of which this node must have applied. The
+// batch has at least one row, and ends at about maxBytes or at the limits in the Config.
 //
-// A log row names only the key that was written, so Read attaches the key's current entry. That entry
-// may come from a later write, even one by another origin. The receiver thus gets every row, but never a
-// value that has been overwritten.
+// A log row names only the key that was written, so Read attaches the key's current entry. That
+// entry may come from a later write, even one by another origin. The receiver thus gets every row,
+// but never a value that has been overwritten.
 func (r *batchReader) Read(origin store.Origin, span Span, maxBytes int) (*LogBatch, error) {
 	after := span.From
 	maxRows := min(r.cfg.MaxBatchRows, maxBytes/rowOverhead+1)
@@ -47,9 +47,9 @@ func (r *batchReader) Read(origin store.Origin, span Span, maxBytes int) (*LogBa
 		i, included := index[row.Key]
 		wrote := store.Version{Timestamp: row.Timestamp, Origin: origin}
 		if included && batch.Entries[i].Version.Compare(wrote) < 0 {
-			// This row is newer than the entry that the batch already has for its key, because the row's
-			// large value is still being downloaded. A batch has only one entry per key, so the row goes
-			// into the next batch.
+			// This row is newer than the entry that the batch already has for its key, because the
+			// row's large value is still being downloaded. A batch has only one entry per key, so
+			// the row goes into the next batch.
 			break
 		}
 		if !included {
@@ -71,8 +71,8 @@ func (r *batchReader) Read(origin store.Origin, span Span, maxBytes int) (*LogBa
 	return batch, nil
 }
 
-// entryFor returns an entry of key that is at least as new as the version wrote. It prefers the stored
-// entry, and falls back to an entry whose large value is still being downloaded.
+// entryFor returns an entry of key that is at least as new as the version wrote. It prefers the
+// stored entry, and falls back to an entry whose large value is still being downloaded.
 func (r *batchReader) entryFor(key store.Key, wrote store.Version) (*store.Entry, error) {
 	stored, err := r.replica.Get(key)
 	if err == nil && stored.Version.Compare(wrote) >= 0 {

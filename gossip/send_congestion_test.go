@@ -9,7 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// shape gives each direction between two regions a queue that drains at rate(from, to) bytes per second.
+// shape gives each direction between two regions a queue that drains at rate(from, to) bytes per
+// second.
 func (n *net) shape(rate func(from, to string) int) {
 	const latency = 50 * time.Millisecond
 	type direction struct{ from, to string }
@@ -67,8 +68,9 @@ func (n *net) burst(s *site, count, size int) {
 // tryBytes is the most that one try of a waiting node can cost: what a thin link carries in 3 s.
 const tryBytes = 3 * thinRate
 
-// Whatever a backlog consists of, it crosses a thin link once and without a timeout, and a small write
-// overtakes it. Both backlogs last longer than Config.FetchPatience, and the long one has two tries.
+// Whatever a backlog consists of, it crosses a thin link once and without a timeout, and a small
+// write overtakes it. Both backlogs last longer than Config.FetchPatience, and the long one has two
+// tries.
 func TestBacklogCrossesOnce(t *testing.T) {
 	for name, create := range map[string]func(n *net, a *site, bytes int){
 		"pushes":        func(n *net, a *site, bytes int) { n.burst(a, bytes/4096, 4096) },
@@ -101,8 +103,9 @@ func TestBacklogCrossesOnce(t *testing.T) {
 	}
 }
 
-// checkDrains lets a backlog of the site a cross a thin link. It may exceed its size by the given number of tries. The first
-// request of a try may time out, because its node has not measured the queue that the response waits in.
+// checkDrains lets a backlog of the site a cross a thin link. It may exceed its size by the given
+// number of tries. The first request of a try may time out, because its node has not measured the
+// queue that the response waits in.
 func (n *net) checkDrains(a *site, backlog, tries int) {
 	n.t.Helper()
 	n.run(5 * time.Second)
@@ -240,8 +243,8 @@ func TestIdleNodesSendNoMarks(t *testing.T) {
 	}
 }
 
-// A backlog of many writes to a few keys costs little more than their current values, even if the batch
-// that has one of those values is lost.
+// A backlog of many writes to a few keys costs little more than their current values, even if the
+// batch that has one of those values is lost.
 func TestOverwrittenValuesCrossOnce(t *testing.T) {
 	const keys, size, writes = 10, 10_000, 500
 	for _, lost := range []int{0, 3} { // the number of the batch that is lost, or 0 for none
@@ -344,7 +347,8 @@ func TestSnapshotWaitsForQueuedValues(t *testing.T) {
 	n.checkEvents(b, "snapshot_restarted", 0)
 }
 
-// The later batches of a backlog have stubs for the entries of the first, and are useless if that one is lost.
+// The later batches of a backlog have stubs for the entries of the first, and are useless if that
+// one is lost.
 func TestPullIsRepeatedAtOnceIfStubsCannotBeFilled(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	cfg.MaxBatchRows = 2
@@ -371,7 +375,8 @@ func TestPullIsRepeatedAtOnceIfStubsCannotBeFilled(t *testing.T) {
 	n.checkCovered(b, a.origin, 6)
 }
 
-// The writer does not give up on a relay from which it is receiving data, even if nothing arrives in the other direction.
+// The writer does not give up on a relay from which it is receiving data, even if nothing arrives
+// in the other direction.
 func TestRowsStuckOnTheWayToTheRelayGoToItsNeighbor(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "b1", "b2", "b3")
 	a := n.sites[0]
@@ -383,7 +388,8 @@ func TestRowsStuckOnTheWayToTheRelayGoToItsNeighbor(t *testing.T) {
 	n.checkCoveredByAll(a.origin, e.Seq)
 }
 
-// Only the link between two nodes of one region is thin. Its rows keep arriving in order, and no node announces a fetch.
+// Only the link between two nodes of one region is thin. Its rows keep arriving in order, and no
+// node announces a fetch.
 func TestTrickleDoesNotPostponeAPullForever(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig())
 	var emptyAt time.Duration

@@ -7,8 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// A forwarder does this node's work as a relay: it pushes the rows that arrive from other regions to
-// the other nodes of this region.
+// A forwarder does this node's work as a relay: it pushes the rows that arrive from other regions
+// to the other nodes of this region.
 type forwarder struct {
 	cfg     *Config
 	out     *outbox
@@ -28,9 +28,9 @@ type forward struct {
 }
 
 // NoteBatch queues a batch from another region for forwarding, if this node is acting as the relay:
-// either the writer sent the batch directly, or this node is the origin's relay and pulled it. applied
-// is the last row that this node has applied. Any rows between applied and the batch are queued too, so
-// that the rest of the region need not pull them across the WAN.
+// either the writer sent the batch directly, or this node is the origin's relay and pulled it.
+// applied is the last row that this node has applied. Any rows between applied and the batch are
+// queued too, so that the rest of the region need not pull them across the WAN.
 func (f *forwarder) NoteBatch(p *peer, batch *LogBatch, applied uint64) {
 	if batch.Kind != PulledBatch && !f.cfg.usesRelays() {
 		return
@@ -72,15 +72,15 @@ func (f *forwarder) Send(now time.Duration) error {
 	return nil
 }
 
-// SendOutOfOrder immediately forwards a batch that a remote writer pushed and that arrived above a gap.
-// The region can then read the new writes before the gap is filled. Send later forwards the same rows
-// again, in order.
+// SendOutOfOrder immediately forwards a batch that a remote writer pushed and that arrived above a
+// gap. The region can then read the new writes before the gap is filled. Send later forwards the
+// same rows again, in order.
 func (f *forwarder) SendOutOfOrder(now time.Duration, from store.NodeID, batch *LogBatch) {
 	if batch.Kind == PulledBatch || from != batch.Origin.Node || !f.cfg.usesRelays() {
 		return
 	}
-	// The writer may not be a peer yet, because its connection to this node can be up before the one in the
-	// other direction. Its region therefore comes from the epoch.
+	// The writer may not be a peer yet, because its connection to this node can be up before the
+	// one in the other direction. Its region therefore comes from the epoch.
 	writer, member := f.routes.membership.Epoch().Member(from)
 	if !member || writer.Region == f.routes.self.Region {
 		return
@@ -90,7 +90,8 @@ func (f *forwarder) SendOutOfOrder(now time.Duration, from store.NodeID, batch *
 	}
 }
 
-// push sends batch to the local peers that are not known to have it, and reports whether any took it.
+// push sends batch to the local peers that are not known to have it, and reports whether any took
+// it.
 func (f *forwarder) push(now time.Duration, batch *LogBatch) bool {
 	sent := 0
 	for _, p := range f.peers.Local() {

@@ -481,8 +481,8 @@ func TestEngineWakesWhenRelayTimesOut(t *testing.T) {
 	t.Errorf("NextTick never returned %v, the time at which the relay times out", late)
 }
 
-// A region that was unreachable gets the most recent writes together with the next one. If it pulled
-// them in order, they would arrive only after everything else that it missed.
+// A region that was unreachable gets the most recent writes together with the next one. If it
+// pulled them in order, they would arrive only after everything else that it missed.
 func TestLatestWritesGoFirst(t *testing.T) {
 	for _, tt := range []struct {
 		name string

@@ -7,8 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// rumors connects the Spreader to the engine. It presents log batches to the Spreader as rumors, and sends
-// the messages that the Spreader asks for. On a node that uses relays, it does nothing.
+// rumors connects the Spreader to the engine. It presents log batches to the Spreader as rumors,
+// and sends the messages that the Spreader asks for. On a node that uses relays, it does nothing.
 type rumors struct {
 	cfg     *Config
 	out     *outbox
@@ -27,9 +27,9 @@ func newRumors(self Peer, cfg *Config, rand Rand, out *outbox, peers *peerSet, w
 	return r
 }
 
-// Start hands a batch of this node's own writes to the Spreader. Whatever the Spreader does, the batch also
-// goes to the confirmers, which are the peers whose confirmations clients may be waiting for. If the
-// Spreader pushes it to one of them at once, a single message serves both purposes.
+// Start hands a batch of this node's own writes to the Spreader. Whatever the Spreader does, the
+// batch also goes to the confirmers, which are the peers whose confirmations clients may be waiting
+// for. If the Spreader pushes it to one of them at once, a single message serves both purposes.
 func (r *rumors) Start(now time.Duration, batch *LogBatch, confirmers []*peer) {
 	r.hear(now, batch.Origin.Node, batch)
 	id := rumorOf(batch)
@@ -46,9 +46,9 @@ func (r *rumors) Start(now time.Duration, batch *LogBatch, confirmers []*peer) {
 	r.send(now, sends)
 }
 
-// NoteBatch tells the Spreader about a batch whose rows this node has applied, if another Spreader pushed it.
-// The batch is news even if this node had already pulled its rows, because a rumor would otherwise die out
-// sooner the faster nodes pull.
+// NoteBatch tells the Spreader about a batch whose rows this node has applied, if another Spreader
+// pushed it. The batch is news even if this node had already pulled its rows, because a rumor would
+// otherwise die out sooner the faster nodes pull.
 func (r *rumors) NoteBatch(now time.Duration, from store.NodeID, batch *LogBatch) {
 	if r.spreader != nil && batch.IsRumor && len(batch.Rows) > 0 && batch.fits(r.cfg.MaxBatchBytes) {
 		r.hear(now, from, batch)
@@ -90,7 +90,8 @@ func (r *rumors) NextTick() time.Duration {
 	return r.spreader.NextTick()
 }
 
-// Send sends the messages that the Spreader has asked for, or drops them if the node may not send entries.
+// Send sends the messages that the Spreader has asked for, or drops them if the node may not send
+// entries.
 func (r *rumors) Send(now time.Duration, mode mode) {
 	if r.spreader == nil {
 		return
@@ -101,8 +102,9 @@ func (r *rumors) Send(now time.Duration, mode mode) {
 	}
 }
 
-// send carries out sends, except those for unknown peers or rumors. Rumors on different paths overtake each other,
-// so they travel as OutOfOrderBatch, which does not make the receiver pull the earlier rows at once.
+// send carries out sends, except those for unknown peers or rumors. Rumors on different paths
+// overtake each other, so they travel as OutOfOrderBatch, which does not make the receiver pull the
+// earlier rows at once.
 func (r *rumors) send(now time.Duration, sends []Send) {
 	for _, s := range sends {
 		switch p := r.peers.Get(s.To); {
@@ -121,12 +123,12 @@ func (r *rumors) push(now time.Duration, p *peer, batch *LogBatch) {
 	}
 }
 
-// rumorOf identifies a batch by its last write. That is enough because rumors are passed on as their writer
-// made them.
+// rumorOf identifies a batch by its last write. That is enough because rumors are passed on as
+// their writer made them.
 func rumorOf(batch *LogBatch) Rumor { return Rumor(HashDot(batch.Origin, batch.Through())) }
 
-// A rumorTable has the batches of the newest MaxRumors rumors. The log cannot serve that purpose, because it
-// lacks the batches above a gap and includes the ones that were pulled.
+// A rumorTable has the batches of the newest MaxRumors rumors. The log cannot serve that purpose,
+// because it lacks the batches above a gap and includes the ones that were pulled.
 type rumorTable struct {
 	batches map[Rumor]*LogBatch
 	byAge   []*LogBatch // oldest first
@@ -138,8 +140,9 @@ func (t *rumorTable) Batch(id Rumor) *LogBatch { return t.batches[id] }
 // Has reports whether the table has a rumor.
 func (t *rumorTable) Has(id Rumor) bool { return t.batches[id] != nil }
 
-// Add records a rumor and reports whether it is new. Once the table is full, a rumor that is older than all of
-// its entries does not count as new. No rumor is therefore new twice, whatever the load.
+// Add records a rumor and reports whether it is new. Once the table is full, a rumor that is older
+// than all of its entries does not count as new. No rumor is therefore new twice, whatever the
+// load.
 func (t *rumorTable) Add(id Rumor, batch *LogBatch) bool {
 	if t.Has(id) {
 		return false

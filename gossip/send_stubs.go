@@ -7,9 +7,10 @@ import (
 	"hearsay/store"
 )
 
-// Each row of a log batch comes with the current entry of its key. The batches on a slow link are small, so
-// a backlog in which a key was written a thousand times would carry the same entry a thousand times. The
-// sender therefore replaces an entry that the peer has been sent by a stub; see LogBatch.Stubs.
+// Each row of a log batch comes with the current entry of its key. The batches on a slow link are
+// small, so a backlog in which a key was written a thousand times would carry the same entry a
+// thousand times. The sender therefore replaces an entry that the peer has been sent by a stub; see
+// LogBatch.Stubs.
 
 const (
 	// maxEarlyEntries limits how many sent entries are remembered for one peer.
@@ -18,8 +19,8 @@ const (
 	keepEarlyEntries = 30 * time.Second
 )
 
-// earlyEntries remembers the entries that one peer was sent with the rows of older writes. The rows of their
-// own writes are still to come.
+// earlyEntries remembers the entries that one peer was sent with the rows of older writes. The rows
+// of their own writes are still to come.
 type earlyEntries struct {
 	byKey  map[store.Key]earlyEntry
 	usedAt time.Duration
@@ -31,7 +32,8 @@ type earlyEntry struct {
 	sentWith store.Dot // the row that carried the entry
 }
 
-// Abridge returns batch with stubs for the entries that the peer does not need, and remembers the others.
+// Abridge returns batch with stubs for the entries that the peer does not need, and remembers the
+// others.
 func (ee *earlyEntries) Abridge(now time.Duration, batch *LogBatch) *LogBatch {
 	lastRows := make([]int, len(batch.Entries))
 	for i, row := range batch.Rows {
@@ -80,8 +82,8 @@ func (ee *earlyEntries) Expire(now time.Duration) {
 // IsEmpty reports whether there is nothing left for Expire to free.
 func (ee *earlyEntries) IsEmpty() bool { return ee.byKey == nil }
 
-// fillStubs returns batch with the replica's own entries in place of the stubs. It reports false if one of
-// those is missing or too old, because an earlier batch was lost or rejected.
+// fillStubs returns batch with the replica's own entries in place of the stubs. It reports false if
+// one of those is missing or too old, because an earlier batch was lost or rejected.
 func fillStubs(batch *LogBatch, replica BatchApplier) (*LogBatch, bool) {
 	if len(batch.Stubs) == 0 {
 		return batch, true

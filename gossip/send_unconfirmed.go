@@ -5,8 +5,8 @@ import "time"
 // maxUnconfirmed limits the unconfirmed batches that are tracked separately for one relay.
 const maxUnconfirmed = 1024
 
-// unconfirmedPushes lists the batches of this node's writes that a relay is not known to have applied. An
-// echo is not enough for that, because the relay may have rejected a batch.
+// unconfirmedPushes lists the batches of this node's writes that a relay is not known to have
+// applied. An echo is not enough for that, because the relay may have rejected a batch.
 type unconfirmedPushes struct {
 	batches    []pushedBatch // in the order of their rows
 	applied    uint64        // the last row that the relay has applied
@@ -28,7 +28,8 @@ type pushedBatch struct {
 	timed  bool // the relay can confirm it on arrival, because no row below it is missing
 }
 
-// Add records a batch. A hedge of earlier rows, or a batch beyond the limit, extends the known ones.
+// Add records a batch. A hedge of earlier rows, or a batch beyond the limit, extends the known
+// ones.
 func (u *unconfirmedPushes) Add(now time.Duration, rows Span) {
 	batch := pushedBatch{rows: rows, sentAt: now, timed: rows.From <= u.applied}
 	if len(u.batches) > 0 {
@@ -44,8 +45,8 @@ func (u *unconfirmedPushes) Add(now time.Duration, rows Span) {
 	u.batches = append(u.batches, batch)
 }
 
-// Confirm drops the batches up to the row applied, and reports whether there were any. rtt is the round
-// trip that the last of them has taken, or 0 if it had to wait for other rows.
+// Confirm drops the batches up to the row applied, and reports whether there were any. rtt is the
+// round trip that the last of them has taken, or 0 if it had to wait for other rows.
 func (u *unconfirmedPushes) Confirm(now time.Duration, applied uint64) (rtt time.Duration, confirmed bool) {
 	if applied > u.applied {
 		u.applied = applied
@@ -70,5 +71,6 @@ func (u *unconfirmedPushes) Rows() (Span, bool) {
 	return Span{From: u.batches[0].rows.From, Through: u.batches[len(u.batches)-1].rows.Through}, true
 }
 
-// IdleSince returns the time since which the relay has made no progress. There must be unconfirmed rows.
+// IdleSince returns the time since which the relay has made no progress. There must be unconfirmed
+// rows.
 func (u *unconfirmedPushes) IdleSince() time.Duration { return max(u.batches[0].sentAt, u.progressAt) }

@@ -6,12 +6,13 @@ import (
 	"hearsay/store"
 )
 
-// A Spreader decides, in place of relays, to which peers one node pushes new writes. Only the simulator has
-// one, which runs the strategies of package sim/strategy. All times are values of Reading.Mono.
+// A Spreader decides, in place of relays, to which peers one node pushes new writes. Only the
+// simulator has one, which runs the strategies of package sim/strategy. All times are values of
+// Reading.Mono.
 //
-// A Spreader sees neither keys nor the replica, and is told only about the messages of other Spreaders.
-// Underneath it, a writer still pushes to its own region, and a node still pulls the writes that it lacks.
-// A Spreader can therefore make writes slow, but cannot lose or change them.
+// A Spreader sees neither keys nor the replica, and is told only about the messages of other
+// Spreaders. Underneath it, a writer still pushes to its own region, and a node still pulls the
+// writes that it lacks. A Spreader can therefore make writes slow, but cannot lose or change them.
 type Spreader interface {
 	Heard(now time.Duration, push Push)
 	Signaled(now time.Duration, from store.NodeID, signal Signal)
@@ -30,7 +31,8 @@ type Host struct {
 	Knows func(Rumor) bool
 }
 
-// A Rumor identifies the writes that one node made in one step. Except under load, that is one write.
+// A Rumor identifies the writes that one node made in one step. Except under load, that is one
+// write.
 type Rumor uint64
 
 // MaxRumors is the number of rumors that a node remembers, and the most that a Signal may list.
@@ -44,8 +46,8 @@ type Push struct {
 	Tag   uint32       // a number that the sender has attached, such as a hop count; 0 by default
 }
 
-// A Signal is a control message between Spreaders, which define its meaning and must cope with its loss.
-// Real nodes ignore it.
+// A Signal is a control message between Spreaders, which define its meaning and must cope with its
+// loss. Real nodes ignore it.
 type Signal struct {
 	Kind   uint8
 	Tag    uint32
@@ -58,7 +60,8 @@ func (s *Signal) size() int {
 	return headerBytes + rumorBytes*len(s.Rumors)
 }
 
-// A Send asks for a message to a peer: Signal if that is not nil, and otherwise the writes of Rumor with Tag.
+// A Send asks for a message to a peer: Signal if that is not nil, and otherwise the writes of Rumor
+// with Tag.
 type Send struct {
 	To     store.NodeID
 	Rumor  Rumor

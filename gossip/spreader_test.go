@@ -63,7 +63,8 @@ func TestEveryStrategyRepairsLostPushes(t *testing.T) {
 	}
 }
 
-// A region of two nodes needs its tiebreaker for a majority, so no strategy may leave that node to pull.
+// A region of two nodes needs its tiebreaker for a majority, so no strategy may leave that node to
+// pull.
 func TestTiebreakerIsPushedToWithoutRelays(t *testing.T) {
 	for _, spec := range []strategy.Spec{"broadcast", "epidemic fanout=1", "pull"} {
 		cfg := gossip.DefaultConfig()
@@ -91,8 +92,9 @@ func TestTiebreakerIsPushedToWithoutRelays(t *testing.T) {
 	}
 }
 
-// The version vector does not include a batch above a gap, so it cannot tell a node that it has passed
-// that batch on before. The gap is no reason to pull either, because batches overtake each other.
+// The version vector does not include a batch above a gap, so it cannot tell a node that it has
+// passed that batch on before. The gap is no reason to pull either, because batches overtake each
+// other.
 func TestEpidemicAboveAGap(t *testing.T) {
 	n := newStrategyNet(t, "epidemic fanout=8")
 	a := n.sites[0]
@@ -124,7 +126,8 @@ func TestEpidemicAboveAGap(t *testing.T) {
 	}
 }
 
-// A remote peer that is not a neighbor never says that it has installed the snapshot that it once needed.
+// A remote peer that is not a neighbor never says that it has installed the snapshot that it once
+// needed.
 func TestBroadcastIgnoresOutdatedFacts(t *testing.T) {
 	n := newStrategyNet(t, "broadcast")
 	a := n.sites[0]

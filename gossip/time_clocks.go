@@ -19,8 +19,8 @@ type clocks struct {
 	rejections clockcheck.Rejections
 }
 
-// A ClockRejection records that this node rejects the writes of another node because their timestamps
-// are too far in the future.
+// A ClockRejection records that this node rejects the writes of another node because their
+// timestamps are too far in the future.
 type ClockRejection = clockcheck.Rejection
 
 func newClocks(cfg *Config, out *outbox, local Clock, peers *peerSet) *clocks {
@@ -53,27 +53,29 @@ func (c *clocks) ReceiveProbe(now clock.Reading, p *peer, probe *ClockProbe) {
 // RemovePeer forgets the clock of a peer that has disconnected.
 func (c *clocks) RemovePeer(p *peer) { c.table.Remove(p.ID) }
 
-// Knows reports whether p has reported its clock, on this connection or on the one that it replaced.
+// Knows reports whether p has reported its clock, on this connection or on the one that it
+// replaced.
 func (c *clocks) Knows(p *peer) bool { return p.clockSent || c.table.Has(p.ID) }
 
 // Count returns how many connected peers have reported their wall clocks.
 func (c *clocks) Count() int { return c.table.Len() }
 
-// Skew returns a lower bound on how far the median of the cluster's clocks is ahead of the local clock, or
-// 0 if they differ by at most within.
+// Skew returns a lower bound on how far the median of the cluster's clocks is ahead of the local
+// clock, or 0 if they differ by at most within.
 func (c *clocks) Skew(now clock.Reading, within time.Duration) time.Duration {
 	return c.table.Skew(now, within, c.peers.MeasuredRTT)
 }
 
-// Median returns a lower bound on how far the median of the cluster's clocks is ahead of the local clock.
-// Unlike Skew, it changes no state.
+// Median returns a lower bound on how far the median of the cluster's clocks is ahead of the local
+// clock. Unlike Skew, it changes no state.
 func (c *clocks) Median(now clock.Reading) time.Duration {
 	median, _ := c.table.Median(now, c.peers.MeasuredRTT)
 	return median
 }
 
-// Agree reports whether both the wall clock of the node id and this node's closed timestamp are close
-// enough to the local wall clock. If the other node's clock is not known yet, only closed is checked.
+// Agree reports whether both the wall clock of the node id and this node's closed timestamp are
+// close enough to the local wall clock. If the other node's clock is not known yet, only closed is
+// checked.
 func (c *clocks) Agree(now clock.Reading, id store.NodeID, closed clock.Timestamp) bool {
 	if c.local.IsTooFarAhead(closed) {
 		return false
@@ -82,9 +84,9 @@ func (c *clocks) Agree(now clock.Reading, id store.NodeID, closed clock.Timestam
 	return !known || !c.local.IsTooFarAhead(clock.Timestamp{Wall: now.Wall + int64(offset.Abs())})
 }
 
-// WithoutFutureClaims returns status unchanged, unless one of its timestamps is so far in the future
-// that it must come from a wrong clock. In that case it returns a copy without the resolved and stable
-// timestamps, the progress report and the votes.
+// WithoutFutureClaims returns status unchanged, unless one of its timestamps is so far in the
+// future that it must come from a wrong clock. In that case it returns a copy without the resolved
+// and stable timestamps, the progress report and the votes.
 func (c *clocks) WithoutFutureClaims(status *Status) *Status {
 	latest := clock.Later(status.Facts.Resolved, status.Facts.Stable)
 	if status.Progress != nil {

@@ -45,9 +45,9 @@ func TestClockRejectionsAreBounded(t *testing.T) {
 	}
 }
 
-// A new node is not admitted if its clock or its timestamps are far from the proposer's, because one
-// of the two would write timestamps that the other rejects. A node whose own timestamps are too far
-// ahead admits nobody.
+// A new node is not admitted if its clock or its timestamps are far from the proposer's, because
+// one of the two would write timestamps that the other rejects. A node whose own timestamps are too
+// far ahead admits nobody.
 func TestNodeFarAheadIsNotAdmitted(t *testing.T) {
 	tests := []struct {
 		name         string

@@ -9,7 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// timeToReadClocks is long enough for a few readings of each peer's clock, which statuses carry every 3 s.
+// timeToReadClocks is long enough for a few readings of each peer's clock, which statuses carry
+// every 3 s.
 const timeToReadClocks = 9 * time.Second
 
 func TestClockSkew(t *testing.T) {
@@ -93,8 +94,8 @@ func TestLateReadingsDoNotCount(t *testing.T) {
 	}
 }
 
-// A flag on each peer saves a search in the table of clocks. The two must agree while connections come
-// up, are replaced and go down, and while statuses are lost.
+// A flag on each peer saves a search in the table of clocks. The two must agree while connections
+// come up, are replaced and go down, and while statuses are lost.
 func TestKnownClocksAreThoseInTheTable(t *testing.T) {
 	n := newNet(t, gossip.DefaultConfig(), "a1", "a2", "a3", "b1")
 	random := rand.New(rand.NewPCG(1, 0))

@@ -24,7 +24,8 @@ type timestamps interface {
 // Vector returns the version vector. The caller must not modify it.
 func (c *coverage) Vector() store.VersionVector { return c.replica.VersionVector() }
 
-// Holds reports whether this node has the writes of origin up to seq, or writes that superseded them.
+// Holds reports whether this node has the writes of origin up to seq, or writes that superseded
+// them.
 func (c *coverage) Holds(origin store.Origin, seq uint64) bool {
 	return c.Vector().At(origin) >= seq || c.OriginRemoved(origin)
 }
@@ -55,14 +56,15 @@ func (c *coverage) OriginRemoved(origin store.Origin) bool {
 	return beganBelow(origin, c.progress.Stable()) && c.Vector().At(origin) == 0
 }
 
-// BelowStable reports whether a write with timestamp t may have been garbage collected on this node.
+// BelowStable reports whether a write with timestamp t may have been garbage collected on this
+// node.
 func (c *coverage) BelowStable(t clock.Timestamp) bool {
 	stable := c.progress.Stable()
 	return !stable.IsZero() && t.Compare(stable) <= 0
 }
 
-// RowsBelowStable returns the position, counting from 1, of the last row of batch that is at or below
-// the stable timestamp. It returns 0 if there is no such row.
+// RowsBelowStable returns the position, counting from 1, of the last row of batch that is at or
+// below the stable timestamp. It returns 0 if there is no such row.
 func (c *coverage) RowsBelowStable(batch *LogBatch) int {
 	n := len(batch.Rows)
 	for n > 0 && !c.BelowStable(batch.Rows[n-1].Timestamp) {
@@ -71,9 +73,9 @@ func (c *coverage) RowsBelowStable(batch *LogBatch) int {
 	return n
 }
 
-// removableOrigins returns the dots of vector whose origins can be dropped from version vectors. Such an
-// origin has ended, and every node that has reached the given stable timestamp has all of its writes.
-// All nodes in the same epoch get the same result.
+// removableOrigins returns the dots of vector whose origins can be dropped from version vectors.
+// Such an origin has ended, and every node that has reached the given stable timestamp has all of
+// its writes. All nodes in the same epoch get the same result.
 func removableOrigins(epoch *membership.Epoch, vector store.VersionVector, stable clock.Timestamp) store.VersionVector {
 	var removable store.VersionVector
 	for i, dot := range vector {

@@ -11,8 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// fences decides when to remove the members that are fenced because their timestamps ran far ahead of
-// the cluster's clocks.
+// fences decides when to remove the members that are fenced because their timestamps ran far ahead
+// of the cluster's clocks.
 type fences struct {
 	self     store.NodeID
 	cfg      *Config
@@ -62,15 +62,15 @@ func (f *fences) isFenced(mode mode, id store.NodeID) bool {
 	return (id == f.self && mode.fenced) || (p != nil && p.fenced)
 }
 
-// DueForRemoval returns the fenced members that should be removed now. A member that was fenced only
-// because its own clock was behind resumes by itself once that clock is corrected. DueForRemoval
-// therefore returns none until all members have been connected, with agreeing clocks, for
-// membership.Config.Silence, and sets waiting during that time. It does not wait for the members in
-// removable, which are being removed for other reasons.
+// DueForRemoval returns the fenced members that should be removed now. A member that was fenced
+// only because its own clock was behind resumes by itself once that clock is corrected.
+// DueForRemoval therefore returns none until all members have been connected, with agreeing clocks,
+// for membership.Config.Silence, and sets waiting during that time. It does not wait for the
+// members in removable, which are being removed for other reasons.
 //
-// The caller may assume that the returned members have no leases outstanding, and grant none before the
-// epoch after the given one. They must therefore have reported their fence in this very epoch (see
-// membership.Membership.WasFenced), and the wait starts again when another member is fenced.
+// The caller may assume that the returned members have no leases outstanding, and grant none before
+// the epoch after the given one. They must therefore have reported their fence in this very epoch
+// (see membership.Membership.WasFenced), and the wait starts again when another member is fenced.
 func (f *fences) DueForRemoval(
 	now clock.Reading,
 	mode mode,
@@ -106,8 +106,8 @@ func (f *fences) DueForRemoval(
 	return fenced, false
 }
 
-// candidates returns the fenced members, provided that every member outside removable is connected and
-// has a correct clock.
+// candidates returns the fenced members, provided that every member outside removable is connected
+// and has a correct clock.
 func (f *fences) candidates(now clock.Reading, mode mode, progress closedProgress, removable []store.NodeID) []store.NodeID {
 	if !slices.ContainsFunc(f.peers.WithHoldings(), func(p *peer) bool { return p.fenced }) {
 		return nil // the common case needs no comparison of clocks
@@ -132,12 +132,12 @@ func (f *fences) candidates(now clock.Reading, mode mode, progress closedProgres
 	return fenced
 }
 
-// FetchedAllFrom reports whether this node has fetched everything that it can from the node id, which
-// is fenced because of a wrong clock. Writes from the first one with a future timestamp onwards cannot
-// be applied, so they do not count.
+// FetchedAllFrom reports whether this node has fetched everything that it can from the node id,
+// which is fenced because of a wrong clock. Writes from the first one with a future timestamp
+// onwards cannot be applied, so they do not count.
 //
-// The result is true if that node is disconnected or is not fenced. It is also true if that node needs
-// a snapshot, because it then sends nothing; its writes go into its backup file instead.
+// The result is true if that node is disconnected or is not fenced. It is also true if that node
+// needs a snapshot, because it then sends nothing; its writes go into its backup file instead.
 func (f *fences) FetchedAllFrom(id store.NodeID) bool {
 	p := f.peers.Get(id)
 	if p == nil || !p.fenced || p.needsSnapshot {

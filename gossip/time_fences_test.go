@@ -128,8 +128,9 @@ func TestOnlyFencedMemberIsAskedForFullStatus(t *testing.T) {
 	}
 }
 
-// A fenced member cannot finish a snapshot, and so may never say which writes of a lost member it has. Ballots for the
-// lost member alone would fail, and each failure would restart the wait for the removal of the fenced one.
+// A fenced member cannot finish a snapshot, and so may never say which writes of a lost member it
+// has. Ballots for the lost member alone would fail, and each failure would restart the wait for
+// the removal of the fenced one.
 func TestLostMemberIsRemovedTogetherWithFencedOne(t *testing.T) {
 	n := newCluster(t, "a1", "a2", "a3", "a4", "a5")
 	a := n.sites[0]

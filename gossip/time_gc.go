@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// A collector does garbage collection. It removes the log rows, tombstones and expired entries at or
-// below the stable timestamp, and the rows beyond Config.MaxRows.
+// A collector does garbage collection. It removes the log rows, tombstones and expired entries at
+// or below the stable timestamp, and the rows beyond Config.MaxRows.
 type collector struct {
 	cfg       *Config
 	replica   GarbageCollector
@@ -105,8 +105,8 @@ func (c *collector) sweepLogs() error {
 }
 
 // lastStableRow returns the last row of dot's origin whose timestamp is at or below the stable
-// timestamp. dot is the end of that origin's log. The rows of a log are in timestamp order, so a binary
-// search finds the row.
+// timestamp. dot is the end of that origin's log. The rows of a log are in timestamp order, so a
+// binary search finds the row.
 func (c *collector) lastStableRow(dot store.Dot) (uint64, error) {
 	trimmed := c.replica.Trimmed().At(dot.Origin)
 	var failed error
@@ -115,15 +115,15 @@ func (c *collector) lastStableRow(dot store.Dot) (uint64, error) {
 		if err != nil {
 			failed = err
 		}
-		// Rows added in this step are not committed and cannot be read yet, but they are newer than the
-		// stable timestamp anyway.
+		// Rows added in this step are not committed and cannot be read yet, but they are newer than
+		// the stable timestamp anyway.
 		return len(rows) == 0 || rows[0].Timestamp.Compare(c.sweep.stable) > 0
 	})
 	return trimmed + uint64(n), failed
 }
 
-// trimMarginDivisor sets how much enforceMaxRows trims beyond the excess, as a fraction of Config.MaxRows.
-// Without that margin, its search for the longest log would run in every step.
+// trimMarginDivisor sets how much enforceMaxRows trims beyond the excess, as a fraction of
+// Config.MaxRows. Without that margin, its search for the longest log would run in every step.
 const trimMarginDivisor = 64
 
 // enforceMaxRows trims the longest log if the logs together exceed Config.MaxRows.
@@ -165,15 +165,16 @@ func (c *collector) Trim(origin store.Origin, seq uint64) {
 	c.replica.Trim(origin, seq)
 }
 
-// TrimBelowStable trims the rows of a newly applied batch that are at or below the stable timestamp.
-// Their entries were not merged, and a row must not refer to a missing entry.
+// TrimBelowStable trims the rows of a newly applied batch that are at or below the stable
+// timestamp. Their entries were not merged, and a row must not refer to a missing entry.
 func (c *collector) TrimBelowStable(batch *LogBatch) {
 	if n := c.coverage.RowsBelowStable(batch); n > 0 {
 		c.Trim(batch.Origin, batch.From+uint64(n))
 	}
 }
 
-// RemovableOrigins returns the last write of each origin that has ended and that every member has in full.
+// RemovableOrigins returns the last write of each origin that has ended and that every member has
+// in full.
 func (c *collector) RemovableOrigins(epoch *membership.Epoch) store.VersionVector {
 	return removableOrigins(epoch, c.replica.VersionVector(), c.progress.Stable())
 }

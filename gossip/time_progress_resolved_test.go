@@ -22,8 +22,9 @@ func reportIn(m gossip.Message) *progress.Report {
 	return nil
 }
 
-// closedItself reports whether the member at the given index, which has sent the report, promises in it never to
-// write at or below Report.Closed. Without that promise, the report does not give the member's own progress.
+// closedItself reports whether the member at the given index, which has sent the report, promises
+// in it never to write at or below Report.Closed. Without that promise, the report does not give
+// the member's own progress.
 func closedItself(report *progress.Report, member int) bool { return !report.Through(member).IsZero() }
 
 func TestResolvedIsUnknownOutsideACluster(t *testing.T) {

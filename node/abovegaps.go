@@ -7,11 +7,10 @@ import (
 	"hearsay/store"
 )
 
-// A node can receive a write before earlier writes of the same origin, which
-// leaves a gap in its copy of that origin's log. The node still adds a row to
-// the log for the write. If the writer is later removed from the cluster, the
-// node tells the other members about the rows above the gap, so that the
-// removal keeps those writes instead of discarding them.
+// A node can receive a write before earlier writes of the same origin, which leaves a gap in its
+// copy of that origin's log. The node still adds a row to the log for the write. If the writer is
+// later removed from the cluster, the node tells the other members about the rows above the gap, so
+// that the removal keeps those writes instead of discarding them.
 
 // Log implements gossip.Replica.
 func (r replica) Log(origin store.Origin, row store.Row) {
@@ -21,10 +20,9 @@ func (r replica) Log(origin store.Origin, row store.Row) {
 	r.n.step.logged = append(r.n.step.logged, store.LogRow{Origin: origin, Row: row})
 }
 
-// logEntry records e in the log of the origin that wrote it, if the engine
-// needs that row. An entry normally arrives together with its row. logEntry is
-// for the exceptions: an entry that arrives in a snapshot, or with the row of
-// an older write to the same key.
+// logEntry records e in the log of the origin that wrote it, if the engine needs that row. An entry
+// normally arrives together with its row. logEntry is for the exceptions: an entry that arrives in
+// a snapshot, or with the row of an older write to the same key.
 func (r replica) logEntry(e *store.Entry, result outcome) {
 	if result != mergeIncomplete && r.n.engine.NeedsOwnRow(e) {
 		r.Log(e.Version.Origin, store.Row{Seq: e.Seq, Key: e.Key, Timestamp: e.Version.Timestamp})

@@ -10,29 +10,26 @@ import (
 	"hearsay/clock"
 )
 
-// An Ack is a write level, which specifies the nodes that must have synced a
-// write before it is acknowledged. A Write requests a level, and its Reply
-// reports the level that was reached: AckLocal, AckRegion or AckAll. These
-// three are ordered from the weakest to the strongest.
+// An Ack is a write level, which specifies the nodes that must have synced a write before it is
+// acknowledged. A Write requests a level, and its Reply reports the level that was reached:
+// AckLocal, AckRegion or AckAll. These three are ordered from the weakest to the strongest.
 type Ack uint8
 
 const (
-	// AckPreferRegion is the default level. The write waits for its region as
-	// with AckRegion, but if the region does not confirm it in time, it is
-	// acknowledged at AckLocal instead of failing.
+	// AckPreferRegion is the default level. The write waits for its region as with AckRegion, but
+	// if the region does not confirm it in time, it is acknowledged at AckLocal instead of failing.
 	AckPreferRegion Ack = iota
-	// AckLocal requires only this node. If Config.SyncInterval is set, the write
-	// may be acknowledged before it is synced.
+	// AckLocal requires only this node. If Config.SyncInterval is set, the write may be
+	// acknowledged before it is synced.
 	AckLocal
-	// AckRegion requires every node in the writer's region that holds a lease,
-	// and a majority of the region's grantors (see gossip/lease).
+	// AckRegion requires every node in the writer's region that holds a lease, and a majority of
+	// the region's grantors (see gossip/lease).
 	AckRegion
 	// AckAll requires every member of the cluster.
 	AckAll
 )
 
-// AckNames returns the names of all levels, indexed by Ack. The first is the
-// default.
+// AckNames returns the names of all levels, indexed by Ack. The first is the default.
 func AckNames() []string { return []string{"prefer-region", "local", "region", "all"} }
 
 // ParseAck returns the level with the given name, and false if there is none.
@@ -43,37 +40,32 @@ func ParseAck(name string) (Ack, bool) {
 
 func (a Ack) String() string { return AckNames()[a] }
 
-// requiresPeers reports whether a write that requests level a fails unless other
-// nodes confirm it.
+// requiresPeers reports whether a write that requests level a fails unless other nodes confirm it.
 func (a Ack) requiresPeers() bool { return a == AckRegion || a == AckAll }
 
-// An UnconfirmedError reports that a write did not reach its required level.
-// Unlike a rejected write, the write is stored and replicated, so it may still
-// take effect everywhere.
+// An UnconfirmedError reports that a write did not reach its required level. Unlike a rejected
+// write, the write is stored and replicated, so it may still take effect everywhere.
 type UnconfirmedError struct{ Required, Reached Ack }
 
 func (e *UnconfirmedError) Error() string {
 	return fmt.Sprintf("node: the write reached level %v instead of %v, and may still take effect", e.Reached, e.Required)
 }
 
-// ErrAbandoned is the result of a write whose client has stopped waiting for it;
-// see Abandoned. The write is stored and replicated.
+// ErrAbandoned is the result of a write whose client has stopped waiting for it; see Abandoned. The
+// write is stored and replicated.
 var ErrAbandoned = errors.New("node: the write was abandoned before it was confirmed")
 
-// A pendingReply is the reply to a write that is waiting for confirmation from
-// other nodes.
+// A pendingReply is the reply to a write that is waiting for confirmation from other nodes.
 type pendingReply struct {
 	reply Reply
 	want  Ack
 	due   time.Duration // deadline for the confirmation, on the monotonic clock
 }
 
-// pendingReplies has the replies that wait for the region, and those that wait
-// for all members.
+// pendingReplies has the replies that wait for the region, and those that wait for all members.
 type pendingReplies struct{ region, all []pendingReply }
 
-// nextDue returns the earliest deadline of any reply, or limit if that is
-// earlier.
+// nextDue returns the earliest deadline of any reply, or limit if that is earlier.
 func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
 	for _, list := range [...][]pendingReply{p.region, p.all} {
 		for i := range list {
@@ -83,8 +75,8 @@ func (p *pendingReplies) nextDue(limit time.Duration) time.Duration {
 	return limit
 }
 
-// scheduleReply sends the reply r in this step if its write asks only for
-// AckLocal. Otherwise it queues r until enough nodes have confirmed the write.
+// scheduleReply sends the reply r in this step if its write asks only for AckLocal. Otherwise it
+// queues r until enough nodes have confirmed the write.
 func (n *Node) scheduleReply(r Reply, w Write) {
 	if w.Ack == AckLocal {
 		if n.cfg.SyncInterval == 0 && n.unsynced.any {
@@ -118,13 +110,11 @@ func (n *Node) ackTimeout(w Write) time.Duration {
 	case n.engine.Lease().Valid(n.step.now):
 		return forRegion
 	}
-	// A node without a lease is probably partitioned, so waiting would only delay
-	// the client.
+	// A node without a lease is probably partitioned, so waiting would only delay the client.
 	return 0
 }
 
-// acknowledge sends the pending replies whose writes are confirmed or have
-// timed out.
+// acknowledge sends the pending replies whose writes are confirmed or have timed out.
 func (n *Node) acknowledge() {
 	if len(n.pendingReplies.region) > 0 {
 		n.pendingReplies.region = n.sendReplies(n.pendingReplies.region, n.heldByRegion(), AckRegion)
@@ -134,10 +124,9 @@ func (n *Node) acknowledge() {
 	}
 }
 
-// sendReplies acknowledges, at level ack, the writes in list whose sequence
-// numbers are at most confirmed. A write that has timed out gets a reply with the
-// level that it has reached so far. sendReplies returns the replies that are
-// still pending.
+// sendReplies acknowledges, at level ack, the writes in list whose sequence numbers are at most
+// confirmed. A write that has timed out gets a reply with the level that it has reached so far.
+// sendReplies returns the replies that are still pending.
 func (n *Node) sendReplies(list []pendingReply, confirmed uint64, ack Ack) []pendingReply {
 	return slices.DeleteFunc(list, func(p pendingReply) bool {
 		switch {
@@ -156,8 +145,8 @@ func (n *Node) sendReplies(list []pendingReply, confirmed uint64, ack Ack) []pen
 	})
 }
 
-// finishWrite replies to a write with the level that it reached, which may be
-// weaker than the requested one.
+// finishWrite replies to a write with the level that it reached, which may be weaker than the
+// requested one.
 //
 // A level that the client has named is a requirement, so falling short of it is an error. Only the
 // default, AckPreferRegion, succeeds at AckLocal, because a Worker cannot set the header that
@@ -178,8 +167,8 @@ func (n *Node) finishWrite(p pendingReply, reached Ack) {
 	n.reply(p.reply)
 }
 
-// apply ends the wait of the abandoned writes. It emits no event, because the
-// cluster has not failed to confirm anything.
+// apply ends the wait of the abandoned writes. It emits no event, because the cluster has not
+// failed to confirm anything.
 func (a Abandoned) apply(n *Node, now clock.Reading) {
 	n.advanceTo(now)
 	release := func(p pendingReply) bool {
@@ -205,8 +194,8 @@ func (a Abandoned) has(t Ticket) bool {
 	return found
 }
 
-// heldByAll returns the sequence number up to which all members have synced
-// this node's writes, or 0 if that is too low for any pending reply.
+// heldByAll returns the sequence number up to which all members have synced this node's writes, or
+// 0 if that is too low for any pending reply.
 func (n *Node) heldByAll() uint64 {
 	oldest := n.own.seq
 	for i := range n.pendingReplies.all {
@@ -215,8 +204,7 @@ func (n *Node) heldByAll() uint64 {
 	return n.engine.HeldByAll(oldest)
 }
 
-// heldByRegion returns the sequence number up to which the region has synced
-// this node's writes.
+// heldByRegion returns the sequence number up to which the region has synced this node's writes.
 func (n *Node) heldByRegion() uint64 {
 	if c := n.engine.Confirmed(); c.Origin == n.own.origin {
 		return c.Seq

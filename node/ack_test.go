@@ -19,8 +19,8 @@ func TestWriteLevels(t *testing.T) {
 		notBefore, by time.Duration // the reply comes between these times
 		want          string
 	}{
-		// By default, a write waits for its region for twice the lease of 1 s. The propagation bound, here 5 s,
-		// is both the default for AckAll and the limit of every timeout.
+		// By default, a write waits for its region for twice the lease of 1 s. The propagation
+		// bound, here 5 s, is both the default for AckAll and the limit of every timeout.
 		{healthy, node.AckPreferRegion, 0, 0, 50 * ms, "region"},
 		{healthy, node.AckLocal, 0, 0, 10 * ms, "local"},
 		{healthy, node.AckRegion, 0, 0, 50 * ms, "region"},
@@ -70,8 +70,7 @@ func TestWritesTimeOutIndependently(t *testing.T) {
 	p.wantOutcome("the earlier write with the default timeout", patient, "waiting")
 }
 
-// A node that is alone in its region confirms writes as soon as it accepts
-// them.
+// A node that is alone in its region confirms writes as soon as it accepts them.
 func TestLoneNodeNeverDowngrades(t *testing.T) {
 	p := newPair(t)
 	p.partitioned = true // b is never admitted
@@ -95,8 +94,8 @@ func TestLoneNodeNeverDowngrades(t *testing.T) {
 	p.wantOutcome("the first write after a pause", writeOnceReady(), "region")
 }
 
-// A node has given up its lease by the time that it replies, and the other node gets a new lease without
-// waiting for the old one to expire.
+// A node has given up its lease by the time that it replies, and the other node gets a new lease
+// without waiting for the old one to expire.
 func TestReleaseHandsBackTheLease(t *testing.T) {
 	p := formedPair(t)
 	release := p.release("a")

@@ -9,7 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// betweenBatches returns two regions that have just exchanged a batch, and in which a has made a write since.
+// betweenBatches returns two regions that have just exchanged a batch, and in which a has made a
+// write since.
 func betweenBatches(t *testing.T, onlyABatches bool) *pair {
 	t.Helper()
 	p := newPair(t, func(p *pair) {

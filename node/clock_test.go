@@ -18,13 +18,15 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 	corrected.Wall = 3700 * nanosPerSecond
 	allSetBack := readView
 	allSetBack.AckedThrough.Wall = 160 * nanosPerSecond
-	// steppedBy returns the reading a second after the view, from a wall clock that was stepped meanwhile.
+	// steppedBy returns the reading a second after the view, from a wall clock that was stepped
+	// meanwhile.
 	steppedBy := func(by time.Duration) clock.Reading {
 		now := at(101)
 		now.Wall += int64(by)
 		return now
 	}
-	// The staleness is the age of AckedThrough, 3 s, plus MaxSkew. A step of up to half of MaxSkew is tolerated.
+	// The staleness is the age of AckedThrough, 3 s, plus MaxSkew. A step of up to half of MaxSkew
+	// is tolerated.
 	tests := []struct {
 		name     string
 		readView node.ReadView
@@ -47,9 +49,8 @@ func TestStalenessNeedsACorrectClock(t *testing.T) {
 	}
 }
 
-// A node that reaches no peer after starting accepts writes after a timeout. If
-// a peer defers it, the timeout restarts, because another process of this node
-// may be connected to that peer.
+// A node that reaches no peer after starting accepts writes after a timeout. If a peer defers it,
+// the timeout restarts, because another process of this node may be connected to that peer.
 func TestRefusedNodeAcceptsNoWrites(t *testing.T) {
 	p := formedPair(t)
 	p.partitioned = true
@@ -67,8 +68,8 @@ func TestRefusedNodeAcceptsNoWrites(t *testing.T) {
 	}
 }
 
-// The cluster may have removed a node while it was down, so the node waits to
-// hear from a member before it serves reads.
+// The cluster may have removed a node while it was down, so the node waits to hear from a member
+// before it serves reads.
 func TestReadsAwaitStatusAfterStart(t *testing.T) {
 	p := formedPair(t)
 	p.start("b")

@@ -22,7 +22,8 @@ type testNode struct {
 	listed   []node.ConflictResolved     // the conflicts in the node's latest read view
 }
 
-// relay is the only peer of each testNode. It receives all log batches, and the test delivers them in its name.
+// relay is the only peer of each testNode. It receives all log batches, and the test delivers them
+// in its name.
 const relay store.NodeID = "relay"
 
 // newTestNodes returns nodes with these names and new stores.
@@ -55,7 +56,8 @@ func (n *testNode) start(t *testing.T, id store.NodeID, st store.Store) {
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: relay}})
 }
 
-// describe formats c as "loser<winner", using the values of its two writes. A question mark means uncertain.
+// describe formats c as "loser<winner", using the values of its two writes. A question mark means
+// uncertain.
 func (n *testNode) describe(c node.ConflictResolved) string {
 	text := fmt.Sprintf("%s<%s", n.names[c.Loser], n.names[c.Winner])
 	if c.Uncertain {
@@ -130,8 +132,7 @@ func TestConcurrentWriteIsReportedAsConflict(t *testing.T) {
 	nodes["d"].wantConflicts(t, "")
 }
 
-// An overwritten value is gone, so a conflict includes the first bytes of
-// both values.
+// An overwritten value is gone, so a conflict includes the first bytes of both values.
 func TestConflictKeepsBothValues(t *testing.T) {
 	nodes := newTestNodes(t, "a", "b")
 	nodes["a"].put(t, at(10), strings.Repeat("é", 40))
@@ -158,7 +159,8 @@ func TestDeletesConflictLikePuts(t *testing.T) {
 	nodes["b"].wantConflicts(t, "meanwhile<second deletion")
 }
 
-// Two writes do not conflict if the winner's origin had seen the loser, in whatever order the two arrive.
+// Two writes do not conflict if the winner's origin had seen the loser, in whatever order the two
+// arrive.
 func TestOverwriteOfSeenWriteIsNoConflict(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -240,8 +242,7 @@ func TestOverwriteOfSeenWriteIsNoConflict(t *testing.T) {
 	}
 }
 
-// A restart forgets the conflicts, so those with the node's next writes
-// are reported as uncertain.
+// A restart forgets the conflicts, so those with the node's next writes are reported as uncertain.
 func TestRestartMakesConflictsUncertain(t *testing.T) {
 	nodes := newTestNodes(t, "a", "c", "d")
 	st := bootstrapped(t, "b")

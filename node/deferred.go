@@ -7,10 +7,9 @@ import (
 	"hearsay/gossip"
 )
 
-// Every step has a fixed cost, however few inputs it has. In a large cluster
-// most messages only refresh timestamps and leases, and each peer sends several
-// per second. The node defers such messages to its next step instead of running
-// a step for each.
+// Every step has a fixed cost, however few inputs it has. In a large cluster most messages only
+// refresh timestamps and leases, and each peer sends several per second. The node defers such
+// messages to its next step instead of running a step for each.
 
 const (
 	// maxDeferral is the longest that a message is deferred.
@@ -19,8 +18,7 @@ const (
 	maxDeferred = 64
 )
 
-// deferMessage queues r for the next step if it can be deferred, and reports
-// whether it did.
+// deferMessage queues r for the next step if it can be deferred, and reports whether it did.
 func (n *Node) deferMessage(now clock.Reading, r Received) bool {
 	if n.step.dirty || len(n.deferred) == maxDeferred || !gossip.Deferrable(r.Message) {
 		return false

@@ -8,8 +8,7 @@ import (
 	"hearsay/node"
 )
 
-// A status with no new information does not cause a step of its own, but is
-// still delivered soon.
+// A status with no new information does not cause a step of its own, but is still delivered soon.
 func TestRoutineStatusIsDeferred(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})

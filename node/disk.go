@@ -7,8 +7,7 @@ import (
 	"hearsay/clock"
 )
 
-// ErrDiskFull accompanies ErrNotReady when the node's disk is low on free
-// space.
+// ErrDiskFull accompanies ErrNotReady when the node's disk is low on free space.
 var ErrDiskFull = errors.New("its disk is full")
 
 // diskState records whether the disk is full, and since when.
@@ -17,11 +16,10 @@ type diskState struct {
 	fullSince time.Duration // monotonic time at which the disk became full
 }
 
-// apply makes the node read-only while the disk is full: it accepts neither
-// writes from clients nor entries from peers. The remaining space is reserved
-// for the node's metadata and the store's compactions. The node gives up its
-// lease, keeps serving reads with their staleness, and catches up once space is
-// available.
+// apply makes the node read-only while the disk is full: it accepts neither writes from clients nor
+// entries from peers. The remaining space is reserved for the node's metadata and the store's
+// compactions. The node gives up its lease, keeps serving reads with their staleness, and catches
+// up once space is available.
 func (d DiskSpace) apply(n *Node, now clock.Reading) {
 	if d.Full == n.disk.full {
 		return
@@ -38,11 +36,10 @@ func (d DiskSpace) apply(n *Node, now clock.Reading) {
 }
 
 type (
-	// DiskFull is emitted when the node becomes read-only because its disk is low
-	// on free space.
+	// DiskFull is emitted when the node becomes read-only because its disk is low on free space.
 	DiskFull struct{}
-	// DiskSpaceRecovered is emitted when the disk has free space again. After is
-	// how long it was full.
+	// DiskSpaceRecovered is emitted when the disk has free space again. After is how long it was
+	// full.
 	DiskSpaceRecovered struct{ After time.Duration }
 )
 

@@ -10,8 +10,7 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A node with a full disk accepts no writes from clients or peers, but still
-// serves reads.
+// A node with a full disk accepts no writes from clients or peers, but still serves reads.
 func TestFullDiskAcceptsNoWrites(t *testing.T) {
 	a := open(t, "a", bootstrapped(t, "a"))
 	a.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b"}})
@@ -58,7 +57,8 @@ func wantUnsynced(t *testing.T, st *memstore.Store, out node.Output) {
 	}
 }
 
-// wantSyncedAndSent checks that the step with the output out has synced st, and has sent one log batch.
+// wantSyncedAndSent checks that the step with the output out has synced st, and has sent one log
+// batch.
 func wantSyncedAndSent(t *testing.T, st *memstore.Store, out node.Output) {
 	t.Helper()
 	if st.Unsynced() {
@@ -69,9 +69,8 @@ func wantSyncedAndSent(t *testing.T, st *memstore.Store, out node.Output) {
 	}
 }
 
-// With SyncInterval, a write with AckLocal is readable and acknowledged
-// immediately. It is not replicated before the sync, which happens when it is
-// due or when a client waits for it.
+// With SyncInterval, a write with AckLocal is readable and acknowledged immediately. It is not
+// replicated before the sync, which happens when it is due or when a client waits for it.
 func TestSyncInterval(t *testing.T) {
 	// start returns a node that has accepted one write at 100 s, and has not synced it.
 	start := func(t *testing.T) (*node.Node, *memstore.Store) {
@@ -136,9 +135,8 @@ func TestSyncInterval(t *testing.T) {
 	})
 }
 
-// An entry from a peer is readable before this node syncs it, because the peer
-// has already synced it. This node confirms the entry only after its own sync,
-// which follows immediately.
+// An entry from a peer is readable before this node syncs it, because the peer has already synced
+// it. This node confirms the entry only after its own sync, which follows immediately.
 func TestRemoteEntriesAreVisibleBeforeSync(t *testing.T) {
 	a := open(t, "a", bootstrapped(t, "a"))
 	st := bootstrapped(t, "b")

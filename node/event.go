@@ -11,8 +11,8 @@ import (
 // An Event is something that a node reports for logs, metrics and traces.
 type Event = gossip.Event
 
-// Events returns the zero value of every event type. The simulator identifies
-// event types by their index in this list, so add new ones at the end.
+// Events returns the zero value of every event type. The simulator identifies event types by their
+// index in this list, so add new ones at the end.
 func Events() []Event {
 	return []Event{
 		gossip.PeerUp{},
@@ -64,8 +64,8 @@ func Events() []Event {
 }
 
 type (
-	// WriteAccepted is emitted when a client's write is assigned its version. The
-	// write is not durable until its Reply has been released.
+	// WriteAccepted is emitted when a client's write is assigned its version. The write is not
+	// durable until its Reply has been released.
 	WriteAccepted struct {
 		Ticket  Ticket
 		Key     store.Key
@@ -73,15 +73,15 @@ type (
 		Seq     uint64
 		Delete  bool
 	}
-	// WriteDeduplicated is emitted when a write is recognized by its Request as a
-	// retry of the key's current entry, so that nothing is written.
+	// WriteDeduplicated is emitted when a write is recognized by its Request as a retry of the
+	// key's current entry, so that nothing is written.
 	WriteDeduplicated struct {
 		Ticket  Ticket
 		Key     store.Key
 		Version store.Version
 	}
-	// WriteDowngraded is emitted when a write with AckPreferRegion is
-	// acknowledged at AckLocal, because its region did not confirm it.
+	// WriteDowngraded is emitted when a write with AckPreferRegion is acknowledged at AckLocal,
+	// because its region did not confirm it.
 	WriteDowngraded struct {
 		Ticket  Ticket
 		Version store.Version
@@ -92,40 +92,39 @@ type (
 		Version  store.Version
 		Required Ack
 	}
-	// EntriesMerged is emitted for each log batch that is applied. Offered counts
-	// its entries, and Won counts those that were newer than the local version.
+	// EntriesMerged is emitted for each log batch that is applied. Offered counts its entries, and
+	// Won counts those that were newer than the local version.
 	EntriesMerged struct{ Offered, Won int }
-	// EntriesCollected is emitted when tombstones and expired entries are garbage
-	// collected, which happens once every member has them.
+	// EntriesCollected is emitted when tombstones and expired entries are garbage collected, which
+	// happens once every member has them.
 	EntriesCollected struct{ Entries []*store.Entry }
-	// LateEntryDropped is emitted when an entry at or below the stable timestamp
-	// arrives and is ignored. Every member has already seen it, and applying it
-	// again could resurrect a deleted key.
+	// LateEntryDropped is emitted when an entry at or below the stable timestamp arrives and is
+	// ignored. Every member has already seen it, and applying it again could resurrect a deleted
+	// key.
 	LateEntryDropped struct {
 		Key     store.Key
 		Version store.Version
 	}
-	// PropagationBoundExceeded is emitted when this node may be missing writes
-	// that were acknowledged more than Bound ago.
+	// PropagationBoundExceeded is emitted when this node may be missing writes that were
+	// acknowledged more than Bound ago.
 	PropagationBoundExceeded struct {
 		Bound        time.Duration
 		AckedThrough clock.Timestamp // writes acknowledged after this may be missing; see ReadView
 		Laggard      store.NodeID    // see Progress.Laggard
 	}
-	// PropagationBoundMet is emitted when the node is within the propagation
-	// bound again. After is how long the bound was exceeded.
+	// PropagationBoundMet is emitted when the node is within the propagation bound again. After is
+	// how long the bound was exceeded.
 	PropagationBoundMet struct{ After time.Duration }
-	// ConflictResolved is emitted when a write loses to another whose node
-	// had not seen it. It is emitted once for each pair of versions.
+	// ConflictResolved is emitted when a write loses to another whose node had not seen it. It is
+	// emitted once for each pair of versions.
 	ConflictResolved struct {
 		Key           store.Key
 		Loser, Winner store.Version
 		// LoserExcerpt and WinnerExcerpt summarize the two values.
 		LoserExcerpt, WinnerExcerpt Excerpt
-		// Uncertain is set if the node that wrote the winner may have seen the
-		// loser after all, so there was no conflict. The winner's causal context
-		// leaves this open if that node had restarted, or had seen more versions
-		// than a context can list.
+		// Uncertain is set if the node that wrote the winner may have seen the loser after all, so
+		// there was no conflict. The winner's causal context leaves this open if that node had
+		// restarted, or had seen more versions than a context can list.
 		Uncertain bool
 	}
 )
@@ -141,8 +140,7 @@ func (PropagationBoundExceeded) EventName() string { return "propagation_bound_e
 func (PropagationBoundMet) EventName() string      { return "propagation_bound_met" }
 func (ConflictResolved) EventName() string         { return "conflict_resolved" }
 
-// An Arrival describes an entry from a peer that became the current version of
-// its key.
+// An Arrival describes an entry from a peer that became the current version of its key.
 type Arrival struct {
 	Key       store.Key
 	Version   store.Version

@@ -10,8 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// The clock of a cluster of one is a day ahead for a moment. Once the clock is corrected, values do not
-// expire early, and the write with the future timestamp does not trigger the rate limit.
+// The clock of a cluster of one is a day ahead for a moment. Once the clock is corrected, values do
+// not expire early, and the write with the future timestamp does not trigger the rate limit.
 func TestCorrectedClockIsTrusted(t *testing.T) {
 	disk := bootstrapped(t, "a")
 	n := open(t, "a", disk)
@@ -52,7 +52,8 @@ func TestValuesExpireWhileClockIsSetBack(t *testing.T) {
 	}
 }
 
-// The wall time on disk says when the node last ran, even if the node is partitioned and restarts in quick succession.
+// The wall time on disk says when the node last ran, even if the node is partitioned and restarts
+// in quick succession.
 func TestSavedWallFollowsTheClock(t *testing.T) {
 	p := formedPair(t)
 	p.partitioned = true
@@ -74,7 +75,8 @@ func TestWrongClockMarksReadsStale(t *testing.T) {
 	}
 }
 
-// The rate limit applies to a write whose timestamp is as far ahead as that of a correct clock can be.
+// The rate limit applies to a write whose timestamp is as far ahead as that of a correct clock can
+// be.
 func TestRateLimitAllowsForSkew(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	w := put("k", "v")
@@ -85,7 +87,8 @@ func TestRateLimitAllowsForSkew(t *testing.T) {
 	}
 }
 
-// A cluster of one keeps the timestamps that it took from a clock that was a day ahead. Its clients must not suffer from that.
+// A cluster of one keeps the timestamps that it took from a clock that was a day ahead. Its clients
+// must not suffer from that.
 func TestClusterOfOneWithTimestampsAhead(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	ahead := at(10)

@@ -6,8 +6,8 @@ import (
 	"hearsay/store"
 )
 
-// Apply applies inputs without committing, so that tests can inspect the node
-// in the middle of a step.
+// Apply applies inputs without committing, so that tests can inspect the node in the middle of a
+// step.
 func (n *Node) Apply(now clock.Reading, inputs ...Input) {
 	for _, in := range inputs {
 		in.apply(n, now)
@@ -17,8 +17,8 @@ func (n *Node) Apply(now clock.Reading, inputs ...Input) {
 // Pending reports whether the open step has anything to commit.
 func (n *Node) Pending() bool { return n.step.dirty }
 
-// Write applies a single write without committing. If the node rejects the
-// write, it returns the error that the Reply would have.
+// Write applies a single write without committing. If the node rejects the write, it returns the
+// error that the Reply would have.
 func (n *Node) Write(now clock.Reading, t Ticket, w Write) error {
 	n.Apply(now, WriteRequest{Ticket: t, Writes: []Write{w}})
 	last := len(n.step.replies) - 1

@@ -7,19 +7,18 @@ import (
 	"hearsay/clock"
 )
 
-// A node fences itself when its timestamps have run far ahead of the
-// cluster's clocks. This happens if its clock was wrong while it had no peer to
-// compare it with. A fenced node keeps running, but it rejects writes, and
-// marks its reads as stale. The members that are not fenced remove it, and it
-// rejoins as a new node (see gossip/DESIGN.md). If a majority is fenced, the
-// nodes instead resume once their clocks have caught up with their timestamps.
+// A node fences itself when its timestamps have run far ahead of the cluster's clocks. This happens
+// if its clock was wrong while it had no peer to compare it with. A fenced node keeps running, but
+// it rejects writes, and marks its reads as stale. The members that are not fenced remove it, and
+// it rejoins as a new node (see gossip/DESIGN.md). If a majority is fenced, the nodes instead
+// resume once their clocks have caught up with their timestamps.
 
-// ErrAllAhead accompanies ErrNotReady if no member is left that could remove this
-// node. Clients then have no better node to read from.
+// ErrAllAhead accompanies ErrNotReady if no member is left that could remove this node. Clients
+// then have no better node to read from.
 var ErrAllAhead = errors.New("the timestamps of all reachable members are ahead of their clocks")
 
-// allAhead reports whether ErrAllAhead applies. A node without other members is never
-// fenced, but after a restart it waits for its clock in the same way.
+// allAhead reports whether ErrAllAhead applies. A node without other members is never fenced, but
+// after a restart it waits for its clock in the same way.
 func (n *Node) allAhead(now clock.Reading) bool {
 	if n.alone() && now.Ahead(n.clocks.restartBound) > n.maxAhead()+clockBoundLead {
 		return true
@@ -38,9 +37,9 @@ func (n *Node) alone() bool {
 	return len(members) == 1 && members[0].Node == n.cfg.ID
 }
 
-// lead returns how far the node's timestamps are ahead of its clock, or 0 if
-// there is no other member that could reject them. The result is meaningful
-// only while the clock is known to be correct.
+// lead returns how far the node's timestamps are ahead of its clock, or 0 if there is no other
+// member that could reject them. The result is meaningful only while the clock is known to be
+// correct.
 func (n *Node) lead(now clock.Reading) time.Duration {
 	if n.alone() {
 		return 0
@@ -54,10 +53,9 @@ type fence struct {
 	at   clock.Reading // when the node was fenced, or when it restarted if that is later
 }
 
-// watchLead marks the node as fenced if its timestamps are too far ahead of
-// its clock, and lets it resume when that is safe. The threshold includes
-// clockBoundLead, because an ordinary restart can put the timestamps ahead by
-// that much.
+// watchLead marks the node as fenced if its timestamps are too far ahead of its clock, and lets it
+// resume when that is safe. The threshold includes clockBoundLead, because an ordinary restart can
+// put the timestamps ahead by that much.
 func (n *Node) watchLead(now clock.Reading) {
 	if n.awaitingClocks(now) || n.clockSkewed(now) {
 		return
@@ -72,9 +70,9 @@ func (n *Node) watchLead(now clock.Reading) {
 	}
 }
 
-// wasBehind reports whether the wall clock has been stepped forward since the
-// node was fenced, by about as much as the timestamps were ahead of it. In that
-// case the timestamps were correct, and the clock was behind.
+// wasBehind reports whether the wall clock has been stepped forward since the node was fenced, by
+// about as much as the timestamps were ahead of it. In that case the timestamps were correct, and
+// the clock was behind.
 func (n *Node) wasBehind(now clock.Reading) bool {
 	return n.fenced.Lead-clockStep(n.fenced.at, now) <= n.maxAhead()
 }
@@ -87,8 +85,8 @@ func (n *Node) setFenced(f *fence) {
 	n.saveMeta(metaFenced, f)
 }
 
-// ClockAhead is emitted when the node stops accepting writes because its
-// timestamps are too far ahead of the cluster's clocks. By is the difference.
+// ClockAhead is emitted when the node stops accepting writes because its timestamps are too far
+// ahead of the cluster's clocks. By is the difference.
 type ClockAhead struct{ By time.Duration }
 
 func (ClockAhead) EventName() string { return "clock_ahead" }

@@ -11,8 +11,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// An entry whose timestamp is up to twice the maximum skew ahead is delayed.
-// One that is further ahead is rejected and reported.
+// An entry whose timestamp is up to twice the maximum skew ahead is delayed. One that is further
+// ahead is rejected and reported.
 func TestFarFutureWriteIsRejected(t *testing.T) {
 	tests := []struct {
 		ahead      time.Duration
@@ -55,7 +55,8 @@ func TestSingleNodeMayRunAhead(t *testing.T) {
 	}
 }
 
-// After a restart, a single node that ran ahead has to wait for its clock, and its error says what to do.
+// After a restart, a single node that ran ahead has to wait for its clock, and its error says what
+// to do.
 func TestSingleNodeThatRanAheadSaysWhatToDo(t *testing.T) {
 	disk := bootstrapped(t, "a")
 	n := open(t, "a", disk)
@@ -66,7 +67,8 @@ func TestSingleNodeThatRanAheadSaysWhatToDo(t *testing.T) {
 	}
 }
 
-// A clockedNode is member a of a cluster of two, with a clock that tests set. Its timestamps are at second 3600.
+// A clockedNode is member a of a cluster of two, with a clock that tests set. Its timestamps are at
+// second 3600.
 type clockedNode struct {
 	*node.Node
 	t       *testing.T
@@ -130,9 +132,8 @@ func (c *clockedNode) run(d time.Duration) {
 	}
 }
 
-// A node is fenced if its timestamps are far ahead of a correct clock. It stays
-// fenced after the clock has caught up, even across restarts, because the
-// other members are going to remove it.
+// A node is fenced if its timestamps are far ahead of a correct clock. It stays fenced after the
+// clock has caught up, even across restarts, because the other members are going to remove it.
 func TestNodeWithTimestampsAheadIsFenced(t *testing.T) {
 	c := newClockedNode(t)
 	c.peerUp = true
@@ -159,8 +160,8 @@ func TestNodeWithTimestampsAheadIsFenced(t *testing.T) {
 	}
 }
 
-// A partitioned node cannot detect that its clock is behind. It resumes once
-// the clock is corrected.
+// A partitioned node cannot detect that its clock is behind. It resumes once the clock is
+// corrected.
 func TestNodeWhoseClockWasBehindResumes(t *testing.T) {
 	c := newClockedNode(t)
 	c.now.Wall = 10 * nanosPerSecond

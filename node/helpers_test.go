@@ -159,7 +159,8 @@ func onlyReply(t *testing.T, replies []node.Reply) node.Reply {
 	return replies[0]
 }
 
-// wantReply checks that replies has only the reply to ticket, and that its error is want, which may be nil.
+// wantReply checks that replies has only the reply to ticket, and that its error is want, which may
+// be nil.
 func wantReply(t *testing.T, replies []node.Reply, ticket node.Ticket, want error) {
 	t.Helper()
 	reply := onlyReply(t, replies)

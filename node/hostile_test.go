@@ -23,8 +23,8 @@ import (
 	"hearsay/store/memstore"
 )
 
-// These generators draw from only a few nodes, keys and times, so that messages
-// often collide. The numbers include the extremes of every range.
+// These generators draw from only a few nodes, keys and times, so that messages often collide. The
+// numbers include the extremes of every range.
 var (
 	someIDs     = rapid.SampledFrom([]store.NodeID{"a", "b", "c", "d"})
 	someNumbers = rapid.OneOf(
@@ -109,7 +109,8 @@ var (
 	})
 )
 
-// These generators draw whole messages. The test discards those that the encoder refuses as invalid.
+// These generators draw whole messages. The test discards those that the encoder refuses as
+// invalid.
 var (
 	someLogBatches = rapid.Custom(func(t *rapid.T) gossip.Message {
 		batch := &gossip.LogBatch{Origin: someOrigins.Draw(t, "origin"), From: someNumbers.Draw(t, "from")}
@@ -288,8 +289,8 @@ var (
 	})
 )
 
-// A batch is rejected if an entry is older than its row. Otherwise the version
-// vector would cover a write that the node does not have.
+// A batch is rejected if an entry is older than its row. Otherwise the version vector would cover a
+// write that the node does not have.
 func TestLogBatchMustMatchItsRows(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
@@ -305,8 +306,8 @@ func TestLogBatchMustMatchItsRows(t *testing.T) {
 	}
 }
 
-// A hostileTarget is a node that receives random messages. It remembers the numbers in the node's own
-// requests, because the node would ignore nearly all responses with random numbers.
+// A hostileTarget is a node that receives random messages. It remembers the numbers in the node's
+// own requests, because the node would ignore nearly all responses with random numbers.
 type hostileTarget struct {
 	*node.Node
 	now      clock.Reading
@@ -352,7 +353,8 @@ func (h *hostileTarget) deliver(t *rapid.T, from store.NodeID, frame []byte) {
 	h.Apply(h.now, node.Received{From: from, Message: message})
 }
 
-// A peer announces an epoch in which the only grantor of a region is not a member. The node then tries to change the grantors.
+// A peer announces an epoch in which the only grantor of a region is not a member. The node then
+// tries to change the grantors.
 func TestGrantorThatIsNoMemberDoesNotStopANode(t *testing.T) {
 	n := open(t, "a", memstore.New())
 	n.Apply(at(1), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
@@ -373,8 +375,7 @@ func TestGrantorThatIsNoMemberDoesNotStopANode(t *testing.T) {
 	}
 }
 
-// No well-formed message may stop a node, because a relayed message could then
-// stop every node.
+// No well-formed message may stop a node, because a relayed message could then stop every node.
 func TestNoMessageStopsANode(t *testing.T) {
 	messages := rapid.OneOf(
 		someLogBatches, someStatuses, someComparisons, someMembershipMessages, someLeaseMessages, someCongestionMessages, someOthers,

@@ -41,8 +41,8 @@ func TestInitCreatesOneCluster(t *testing.T) {
 	wantReply(t, repliesAt(9, node.InitRequest{Ticket: 4}), 4, membership.ErrClusterExists)
 }
 
-// The first member timestamps its writes with the current time rather than
-// 1970, although it has no peer to compare its clock with.
+// The first member timestamps its writes with the current time rather than 1970, although it has no
+// peer to compare its clock with.
 func TestInitRightAfterTheStart(t *testing.T) {
 	n, err := node.New(config("a"), memstore.New())
 	if err != nil {

@@ -8,14 +8,12 @@ import (
 	"hearsay/store"
 )
 
-// A large value is replicated in chunks, separately from its entry. The entry
-// has only a manifest, which lists the chunks, and the chunks of one value
-// together are called an upload. The writer first offers the upload to the
-// other nodes of its region, and timestamps the write only after they have
-// fetched it. An upload is dropped once no entry refers to it.
+// A large value is replicated in chunks, separately from its entry. The entry has only a manifest,
+// which lists the chunks, and the chunks of one value together are called an upload. The writer
+// first offers the upload to the other nodes of its region, and timestamps the write only after
+// they have fetched it. An upload is dropped once no entry refers to it.
 
-// largeWrites tracks the large values that are waiting to be written or
-// dropped.
+// largeWrites tracks the large values that are waiting to be written or dropped.
 type largeWrites struct {
 	offered         []offeredWrite     // writes that wait for the region to fetch their chunks, oldest first
 	superseded      []supersededUpload // overwritten values that are still kept, oldest first
@@ -30,8 +28,8 @@ type offeredWrite struct {
 	write  Write
 }
 
-// A supersededUpload is an overwritten large value. It is kept for
-// Config.KeepSuperseded, because open read views may still refer to it.
+// A supersededUpload is an overwritten large value. It is kept for Config.KeepSuperseded, because
+// open read views may still refer to it.
 type supersededUpload struct {
 	upload store.Upload
 	size   int64
@@ -44,9 +42,9 @@ func (n *Node) offerLarge(now clock.Reading, t Ticket, w Write) {
 	n.large.offered = append(n.large.offered, offeredWrite{ticket: t, write: w})
 }
 
-// acceptOffered accepts the offered writes whose chunks the region has fetched.
-// If the node cannot issue timestamps now, it rejects all offered writes,
-// because timestamping them later would let them win over newer writes.
+// acceptOffered accepts the offered writes whose chunks the region has fetched. If the node cannot
+// issue timestamps now, it rejects all offered writes, because timestamping them later would let
+// them win over newer writes.
 func (n *Node) acceptOffered(now clock.Reading) {
 	if len(n.large.offered) == 0 {
 		return
@@ -93,8 +91,8 @@ func (n *Node) remove(old *store.Entry) {
 	n.releaseUpload(old)
 }
 
-// releaseUpload schedules the large value of old, if any, to be dropped. It is
-// called when old stops being the entry of its key.
+// releaseUpload schedules the large value of old, if any, to be dropped. It is called when old
+// stops being the entry of its key.
 func (n *Node) releaseUpload(old *store.Entry) {
 	if old.Manifest == nil {
 		return
@@ -133,8 +131,7 @@ func sameUpload(old, e *store.Entry) bool {
 	return old != nil && old.Manifest != nil && e.Manifest != nil && old.Manifest.Upload == e.Manifest.Upload
 }
 
-// uploadsToDrop returns the uploads that are no longer needed as of the last
-// commit.
+// uploadsToDrop returns the uploads that are no longer needed as of the last commit.
 func (n *Node) uploadsToDrop() []store.Upload {
 	for len(n.large.superseded) > 0 && n.large.superseded[0].until <= n.step.now.Mono {
 		n.large.dropOldest()

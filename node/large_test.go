@@ -18,8 +18,8 @@ func large(name string) node.Write {
 	return w
 }
 
-// TestOfferedWriteIsRefused sets the clock back while the region fetches a large value. The node refuses the write:
-// a later timestamp would win over newer writes.
+// TestOfferedWriteIsRefused sets the clock back while the region fetches a large value. The node
+// refuses the write: a later timestamp would win over newer writes.
 func TestOfferedWriteIsRefused(t *testing.T) {
 	st := bootstrapped(t, "a")
 	before := open(t, "a", st)
@@ -97,9 +97,8 @@ func TestLateChunkDoesNotDropAnOverwrittenValue(t *testing.T) {
 	}
 }
 
-// TestDrainCompletesOfferedWrites drains a node while its region fetches a large
-// value. The node completes the write, and remains a member until others have
-// it.
+// TestDrainCompletesOfferedWrites drains a node while its region fetches a large value. The node
+// completes the write, and remains a member until others have it.
 func TestDrainCompletesOfferedWrites(t *testing.T) {
 	n := newBoundWatcher(t, true)
 	n.wantWithinBound(t, 9)

@@ -73,8 +73,8 @@ func TestOlderWriteNeverShowsThrough(t *testing.T) {
 	}
 }
 
-// After a crash, a node with a clock that was set back takes no writes until the clock has passed all timestamps
-// that the node may have closed.
+// After a crash, a node with a clock that was set back takes no writes until the clock has passed
+// all timestamps that the node may have closed.
 func TestRestartWaitsForClockBound(t *testing.T) {
 	st := memstore.New()
 	n := open(t, "a", st)
@@ -95,9 +95,8 @@ func TestRestartWaitsForClockBound(t *testing.T) {
 	}
 }
 
-// Every member had the entries at or below the stable timestamp, and may have
-// garbage collected them. A late copy is therefore dropped, but its row still
-// advances the version vector.
+// Every member had the entries at or below the stable timestamp, and may have garbage collected
+// them. A late copy is therefore dropped, but its row still advances the version vector.
 func TestLateEntryBelowStableIsDropped(t *testing.T) {
 	var dropped int
 	cfg := config("a")

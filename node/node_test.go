@@ -162,8 +162,7 @@ func TestStepWithAFailedCallIsNotCommitted(t *testing.T) {
 	}
 }
 
-// recording is a store that records the order of its commits and of the reads that
-// build messages.
+// recording is a store that records the order of its commits and of the reads that build messages.
 type recording struct {
 	store.Store
 	calls *[]string
@@ -230,8 +229,8 @@ func TestRestartBeginsANewOrigin(t *testing.T) {
 	}
 }
 
-// If a member crashes before it has closed any timestamp, only its saved epoch
-// records the timestamp at which it was admitted.
+// If a member crashes before it has closed any timestamp, only its saved epoch records the
+// timestamp at which it was admitted.
 func TestRestartedMemberWritesAboveItsAdmission(t *testing.T) {
 	st := memstore.New()
 	since := clock.Timestamp{Wall: 100 * nanosPerSecond}

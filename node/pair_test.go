@@ -27,7 +27,8 @@ type pair struct {
 	lastTicket   node.Ticket
 }
 
-// newPair starts and connects the nodes. In its first steps, a creates a cluster, and b asks to join.
+// newPair starts and connects the nodes. In its first steps, a creates a cluster, and b asks to
+// join.
 func newPair(t *testing.T, changes ...func(*pair)) *pair {
 	p := &pair{
 		t:       t,
@@ -138,8 +139,9 @@ func (p *pair) wantOutcome(what string, ticket node.Ticket, want string) {
 	}
 }
 
-// outcome describes the state of a request: "waiting", the level that a write has reached, "unconfirmed"
-// or another error. The events about the level follow, as in "local, write_downgraded".
+// outcome describes the state of a request: "waiting", the level that a write has reached,
+// "unconfirmed" or another error. The events about the level follow, as in "local,
+// write_downgraded".
 func (p *pair) outcome(t node.Ticket) string {
 	r, replied := p.replies[t]
 	_, unconfirmed := errors.AsType[*node.UnconfirmedError](r.Err)

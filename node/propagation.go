@@ -10,21 +10,21 @@ import (
 	"hearsay/store"
 )
 
-// MinPropagationBound is the smallest valid Config.PropagationBound. A node
-// could not tell whether it meets a tighter bound, because its peers tell it
-// their progress only a few times per second and may be on another continent.
+// MinPropagationBound is the smallest valid Config.PropagationBound. A node could not tell whether
+// it meets a tighter bound, because its peers tell it their progress only a few times per second
+// and may be on another continent.
 const MinPropagationBound = time.Second
 
-// A Propagation is a way in which a node's writes travel to other regions. All guarantees hold for both values, even
-// if the nodes of a cluster use different ones.
+// A Propagation is a way in which a node's writes travel to other regions. All guarantees hold for
+// both values, even if the nodes of a cluster use different ones.
 type Propagation uint8
 
 const (
 	// Immediate pushes each write to all regions.
 	Immediate Propagation = iota
-	// Batched lets the other regions fetch the writes once per Config.ExchangeInterval, or at once if a
-	// request is waiting for them. That saves messages, and the values that were overwritten in the meantime.
-	// But a destroyed region loses the writes of its last interval.
+	// Batched lets the other regions fetch the writes once per Config.ExchangeInterval, or at once
+	// if a request is waiting for them. That saves messages, and the values that were overwritten
+	// in the meantime. But a destroyed region loses the writes of its last interval.
 	Batched
 )
 
@@ -44,15 +44,15 @@ func ParsePropagation(name string) (Propagation, bool) {
 func (p Propagation) String() string { return PropagationNames()[p] }
 
 const (
-	// MinBatchedBound is the smallest valid Config.PropagationBound with Batched. A shorter one leaves no time to
-	// fetch a batch.
+	// MinBatchedBound is the smallest valid Config.PropagationBound with Batched. A shorter one
+	// leaves no time to fetch a batch.
 	MinBatchedBound = 4 * time.Second
 	// exchangesPerBound leaves time for a batch to arrive even if an exchange is lost.
 	exchangesPerBound = 4
 )
 
-// ExchangeInterval returns the time between two batches, which is a quarter of the propagation bound and at most
-// 15 seconds. It is 0 with Immediate.
+// ExchangeInterval returns the time between two batches, which is a quarter of the propagation
+// bound and at most 15 seconds. It is 0 with Immediate.
 func (c Config) ExchangeInterval() time.Duration {
 	if c.Propagation == Immediate {
 		return 0
@@ -64,31 +64,29 @@ func exchangeIntervalFor(bound time.Duration) time.Duration {
 	return min(bound/exchangesPerBound, gossip.MaxExchangeInterval)
 }
 
-// The range of gossip.Config.StatusInterval on real nodes. The simulator accepts
-// any value.
+// The range of gossip.Config.StatusInterval on real nodes. The simulator accepts any value.
 const (
 	MinStatusInterval = 10 * time.Millisecond
 	MaxStatusInterval = 2 * time.Second
 )
 
-// ProvableBound returns the shortest propagation bound that the nodes of a
-// healthy cluster with the given layout can be expected to prove. A node
-// compares its own clock with the timestamps in its peers' statuses, so the age
-// of those timestamps and the clock skew add up.
+// ProvableBound returns the shortest propagation bound that the nodes of a healthy cluster with the
+// given layout can be expected to prove. A node compares its own clock with the timestamps in its
+// peers' statuses, so the age of those timestamps and the clock skew add up.
 func (c Config) ProvableBound(layout gossip.Layout) time.Duration {
 	need := layout.ProgressDelay(c.Gossip.StatusInterval) + c.MaxSkew
 	if c.Propagation == Immediate {
 		return need
 	}
 	need += 2 * layout.Latency // for the pull
-	// A write also waits for the next exchange. That wait is a fraction of the bound itself,
-	// unless the limit on the interval applies.
+	// A write also waits for the next exchange. That wait is a fraction of the bound itself, unless
+	// the limit on the interval applies.
 	withFraction := need * exchangesPerBound / (exchangesPerBound - 1)
 	return min(withFraction, need+gossip.MaxExchangeInterval)
 }
 
-// BoundWarning returns a warning if c.PropagationBound is below ProvableBound,
-// and otherwise the empty string.
+// BoundWarning returns a warning if c.PropagationBound is below ProvableBound, and otherwise the
+// empty string.
 func (c Config) BoundWarning(layout gossip.Layout) string {
 	need := c.ProvableBound(layout)
 	if c.PropagationBound >= need {
@@ -117,42 +115,40 @@ type Progress struct {
 	Members []gossip.MemberProgress
 	// Grantors lists the lease grantors of the node's region, sorted.
 	Grantors []store.NodeID
-	// LateSince is the time at which the propagation bound was exceeded, in
-	// nanoseconds since the Unix epoch, or 0 while the bound is met.
+	// LateSince is the time at which the propagation bound was exceeded, in nanoseconds since the
+	// Unix epoch, or 0 while the bound is met.
 	LateSince int64
-	// Laggard is the member that is most likely in the way if the bound is exceeded.
-	// It is empty if the node knows no members.
+	// Laggard is the member that is most likely in the way if the bound is exceeded. It is empty if
+	// the node knows no members.
 	Laggard store.NodeID
-	// Snapshot says how far the node is in downloading a copy of a peer's
-	// replica. It is nil if there is no such download.
+	// Snapshot says how far the node is in downloading a copy of a peer's replica. It is nil if
+	// there is no such download.
 	Snapshot *gossip.SnapshotProgress
-	// ClockRejections lists the nodes whose timestamps this node rejects because
-	// they are too far ahead of its clock, sorted by node ID.
+	// ClockRejections lists the nodes whose timestamps this node rejects because they are too far
+	// ahead of its clock, sorted by node ID.
 	ClockRejections []gossip.ClockRejection
-	// Foreign lists the connected nodes that belong to a different cluster with
-	// the same name, sorted.
+	// Foreign lists the connected nodes that belong to a different cluster with the same name,
+	// sorted.
 	Foreign []gossip.Peer
-	// Forgetting lists the members for which a ForgetRequest to this node is
-	// pending, sorted.
+	// Forgetting lists the members for which a ForgetRequest to this node is pending, sorted.
 	Forgetting []store.NodeID
-	// ForgetRefusals maps each member for which the last ForgetRequest was refused
-	// to a member that still reached it.
+	// ForgetRefusals maps each member for which the last ForgetRequest was refused to a member that
+	// still reached it.
 	ForgetRefusals map[store.NodeID]store.NodeID
-	// Mismatches lists the members whose entries differ from this node's although
-	// both have received the same writes, sorted by node ID.
+	// Mismatches lists the members whose entries differ from this node's although both have
+	// received the same writes, sorted by node ID.
 	Mismatches []gossip.Mismatch
-	// Damaged is true if the node has found, since it started, that the entries
-	// on its disk are not those that it wrote.
+	// Damaged is true if the node has found, since it started, that the entries on its disk are not
+	// those that it wrote.
 	Damaged bool
 	// Links describes the data that the node sends to peers in other regions.
 	Links []gossip.Link
-	// WrittenBytes is the total size of the node's own writes since it started,
-	// measured like gossip.Link.Delivered. Each other region needs that much data.
+	// WrittenBytes is the total size of the node's own writes since it started, measured like
+	// gossip.Link.Delivered. Each other region needs that much data.
 	WrittenBytes uint64
 }
 
-// Progress returns the node's progress as of the last Commit. The caller owns
-// the result.
+// Progress returns the node's progress as of the last Commit. The caller owns the result.
 func (n *Node) Progress() Progress {
 	var snapshot *gossip.SnapshotProgress
 	if progress, ok := n.engine.SnapshotProgress(); ok {
@@ -179,8 +175,8 @@ func (n *Node) Progress() Progress {
 	}
 }
 
-// PeerLags returns the replication lag between the node and each connected peer
-// as of the last Commit, sorted by node ID. The caller owns the result.
+// PeerLags returns the replication lag between the node and each connected peer as of the last
+// Commit, sorted by node ID. The caller owns the result.
 func (n *Node) PeerLags() []gossip.PeerLag { return n.engine.PeerLags() }
 
 // TakingSnapshot reports whether the node is installing a snapshot.
@@ -189,15 +185,15 @@ func (n *Node) TakingSnapshot() bool {
 	return taking
 }
 
-// ExceedsBound reports whether the node may be missing a write that is older
-// than Config.PropagationBound.
+// ExceedsBound reports whether the node may be missing a write that is older than
+// Config.PropagationBound.
 func (n *Node) ExceedsBound() bool { return n.propagation.lateSince != 0 }
 
-// propagation tracks whether writes become readable on this node within
-// Config.PropagationBound of their acknowledgment.
+// propagation tracks whether writes become readable on this node within Config.PropagationBound of
+// their acknowledgment.
 type propagation struct {
-	// startWall is the wall time of the first commit, from which a new node gets
-	// one propagation bound to catch up. It is lowered if the clock steps back.
+	// startWall is the wall time of the first commit, from which a new node gets one propagation
+	// bound to catch up. It is lowered if the clock steps back.
 	startWall int64
 	lateSince int64 // see Progress.LateSince
 
@@ -205,9 +201,8 @@ type propagation struct {
 	releases     []pendingRelease
 }
 
-// watchPropagationBound emits an event when the propagation bound is exceeded
-// and when it is met again. A node that has just started is given the length of
-// the bound to catch up.
+// watchPropagationBound emits an event when the propagation bound is exceeded and when it is met
+// again. A node that has just started is given the length of the bound to catch up.
 func (n *Node) watchPropagationBound() {
 	wall := n.step.now.Wall
 	if n.clocks.skewReported {
@@ -236,11 +231,11 @@ func (n *Node) watchPropagationBound() {
 // laggard returns the member that most likely keeps this node from meeting its bound, or "" if
 // members is empty.
 //
-// The oldest AckedThrough alone would often blame a healthy member. A member that has restarted closes
-// no timestamp until all others have confirmed its disk, so it falls behind together with a dead one.
-// Its region may vouch for both, which makes them look as fresh as the rest, although vouching counts
-// only for a minority. A disconnected member therefore goes first, unless it is vouched for while
-// another member is overdue.
+// The oldest AckedThrough alone would often blame a healthy member. A member that has restarted
+// closes no timestamp until all others have confirmed its disk, so it falls behind together with a
+// dead one. Its region may vouch for both, which makes them look as fresh as the rest, although
+// vouching counts only for a minority. A disconnected member therefore goes first, unless it is
+// vouched for while another member is overdue.
 func (n *Node) laggard(members []gossip.MemberProgress) store.NodeID {
 	if len(members) == 0 {
 		return ""
@@ -262,11 +257,12 @@ func prefer(members []gossip.MemberProgress, match func(gossip.MemberProgress) b
 	return slices.DeleteFunc(slices.Clone(members), func(m gossip.MemberProgress) bool { return !match(m) })
 }
 
-// UnconfirmedRegions returns the other regions that have not confirmed all writes of this node, sorted by name. The
-// caller owns the result.
+// UnconfirmedRegions returns the other regions that have not confirmed all writes of this node,
+// sorted by name. The caller owns the result.
 func (n *Node) UnconfirmedRegions() []string { return n.engine.UnconfirmedRegions() }
 
-// maxReleaseWait is how long a node that is about to stop waits for the other regions to confirm its writes.
+// maxReleaseWait is how long a node that is about to stop waits for the other regions to confirm
+// its writes.
 const maxReleaseWait = 5 * time.Second
 
 // A pendingRelease is a ReleaseRequest that has not been answered yet.

@@ -42,14 +42,15 @@ func newBoundWatcher(t *testing.T, bootstrap bool) *boundWatcher {
 	return w
 }
 
-// wantWithinBound runs a step at s seconds, and checks that the node then meets its bound, and that it has
-// emitted these events since the last check.
+// wantWithinBound runs a step at s seconds, and checks that the node then meets its bound, and that
+// it has emitted these events since the last check.
 func (w *boundWatcher) wantWithinBound(t *testing.T, s int64, events ...string) {
 	t.Helper()
 	w.wantLateSince(t, s, 0, events...)
 }
 
-// wantLateSince is like wantWithinBound, for a node that has exceeded its bound since the given second.
+// wantLateSince is like wantWithinBound, for a node that has exceeded its bound since the given
+// second.
 func (w *boundWatcher) wantLateSince(t *testing.T, s, since int64, events ...string) {
 	t.Helper()
 	step(t, w.Node, at(s))
@@ -62,8 +63,7 @@ func (w *boundWatcher) wantLateSince(t *testing.T, s, since int64, events ...str
 	}
 }
 
-// admitMember adds b to the cluster of a, and returns the number of the new
-// epoch.
+// admitMember adds b to the cluster of a, and returns the number of the new epoch.
 func (w *boundWatcher) admitMember(t *testing.T, s int64) uint64 {
 	t.Helper()
 	w.Apply(at(s), node.PeerUp{Peer: gossip.Peer{ID: "b", Region: "r"}})
@@ -77,7 +77,8 @@ func (w *boundWatcher) admitMember(t *testing.T, s int64) uint64 {
 	return p.Epoch
 }
 
-// statusClosing returns a status in which b, which writes nothing and knows nothing of a, closes second s.
+// statusClosing returns a status in which b, which writes nothing and knows nothing of a, closes
+// second s.
 func statusClosing(epoch uint64, s int64) *gossip.Status {
 	const lags = 0x0f // the low half says that the lag of a is unknown, and the high half that b has none
 	closed := &progress.Report{Closed: timestamp(s), Lags: []byte{lags}}

@@ -35,8 +35,7 @@ func TestRemovedNodeFails(t *testing.T) {
 	}
 }
 
-// A drained node is removed at its own request, and keeps responding until its
-// process exits.
+// A drained node is removed at its own request, and keeps responding until its process exits.
 func TestDrainedNodeKeepsRunning(t *testing.T) {
 	p := formedPair(t)
 	b := p.nodes["b"]
@@ -61,8 +60,7 @@ func TestDrainedNodeKeepsRunning(t *testing.T) {
 	}
 }
 
-// A node with the name of a live member would wait forever to be admitted, so
-// it has to report why.
+// A node with the name of a live member would wait forever to be admitted, so it has to report why.
 func TestNodeSaysThatItsNameIsTaken(t *testing.T) {
 	cfg := config("c")
 	cfg.Name = "one"
@@ -79,8 +77,7 @@ func TestNodeSaysThatItsNameIsTaken(t *testing.T) {
 	}
 }
 
-// The backup of a removed node's disk has only the entries that the removal
-// discarded.
+// The backup of a removed node's disk has only the entries that the removal discarded.
 func TestUnreplicated(t *testing.T) {
 	late := store.Origin{Node: "d", Incarnation: store.Incarnation{Start: timestamp(6)}}
 	collected := store.Origin{Node: "d", Incarnation: store.Incarnation{Start: timestamp(5)}}
@@ -121,8 +118,8 @@ func TestUnreplicated(t *testing.T) {
 	}
 }
 
-// prepareRemovalOfX returns the message with which b starts a ballot to remove x. The node responds with a
-// promise, which lists the writes of x that it holds.
+// prepareRemovalOfX returns the message with which b starts a ballot to remove x. The node responds
+// with a promise, which lists the writes of x that it holds.
 func prepareRemovalOfX(n *node.Node) node.Received {
 	return node.Received{From: "b", Message: &gossip.MembershipMessage{Message: membership.Message{
 		Step:     membership.Prepare,
@@ -132,7 +129,8 @@ func prepareRemovalOfX(n *node.Node) node.Received {
 	}}}
 }
 
-// reportedWritesOfX ends the open step with a ballot to remove x, and returns the writes that the node lists in its promise.
+// reportedWritesOfX ends the open step with a ballot to remove x, and returns the writes that the
+// node lists in its promise.
 func reportedWritesOfX(t *testing.T, n *node.Node, now clock.Reading) []membership.SeqRange {
 	t.Helper()
 	n.Apply(now, prepareRemovalOfX(n))
@@ -145,9 +143,9 @@ func reportedWritesOfX(t *testing.T, n *node.Node, now clock.Reading) []membersh
 	return held
 }
 
-// A node reports the writes of a member that it has above a gap, including
-// those from the current step. It omits a write whose large value is
-// incomplete, because possibly no node can ever complete it.
+// A node reports the writes of a member that it has above a gap, including those from the current
+// step. It omits a write whose large value is incomplete, because possibly no node can ever
+// complete it.
 func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	from := origin("x")
 	row := func(seq uint64, name string) *gossip.LogBatch { return singleWrite(from, seq, timestamp(2), name) }
@@ -171,8 +169,9 @@ func TestPromiseReportsRowsAboveGaps(t *testing.T) {
 	}
 }
 
-// The first row of a batch brings the entry of the third write. The node must report that write even if it does not reach
-// the third row. Otherwise the removal would discard a write that the node shows, and its snapshots would be rejected forever.
+// The first row of a batch brings the entry of the third write. The node must report that write
+// even if it does not reach the third row. Otherwise the removal would discard a write that the
+// node shows, and its snapshots would be rejected forever.
 func TestPromiseReportsWritesOfPartlyAppliedBatch(t *testing.T) {
 	from := origin("x")
 	tests := []struct {
@@ -212,8 +211,8 @@ func TestPromiseReportsWritesOfPartlyAppliedBatch(t *testing.T) {
 	}
 }
 
-// A node that cannot read its log of a member's writes fails. Otherwise it
-// would silently block that member's removal.
+// A node that cannot read its log of a member's writes fails. Otherwise it would silently block
+// that member's removal.
 func TestFailedReadForAPromiseIsFatal(t *testing.T) {
 	st := &faulty{Store: memstore.New()}
 	n := open(t, "a", st)
@@ -230,7 +229,8 @@ func TestFailedReadForAPromiseIsFatal(t *testing.T) {
 	}
 }
 
-// drainUntilRequested drains b until it has asked for its removal, and partitions it before a has decided.
+// drainUntilRequested drains b until it has asked for its removal, and partitions it before a has
+// decided.
 func drainUntilRequested(t *testing.T) *pair {
 	t.Helper()
 	p := formedPair(t)
@@ -252,7 +252,8 @@ func drainUntilRequested(t *testing.T) *pair {
 	return nil
 }
 
-// The other member may act on the request at any time, and would discard a write that b accepts meanwhile.
+// The other member may act on the request at any time, and would discard a write that b accepts
+// meanwhile.
 func TestInterruptedDrainAcceptsNoWritesUntilDecided(t *testing.T) {
 	for name, interrupt := range map[string]func(*pair){
 		"cancel":  func(p *pair) { p.nodes["b"].Apply(p.now, node.CancelDrainRequest{}) },

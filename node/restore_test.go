@@ -84,8 +84,8 @@ func TestRestoreOfInvalidVersionIsRefused(t *testing.T) {
 	wantReply(t, out.Replies, 1, node.ErrWrite)
 }
 
-// Node b writes during a partition, and node a then restores the same key. The restore must report that
-// key, but neither a key that it did not write, nor one that b wrote after the restore.
+// Node b writes during a partition, and node a then restores the same key. The restore must report
+// that key, but neither a key that it did not write, nor one that b wrote after the restore.
 func TestRestoreFindsWriteThatWasInFlight(t *testing.T) {
 	p := formedPair(t)
 	var lost []store.Key

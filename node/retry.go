@@ -9,17 +9,16 @@ import (
 	"hearsay/store"
 )
 
-// A client may give a write an ID, Write.Request, which is stored in the entry.
-// A later write with the same ID is treated as a retry as long as that entry is
-// the key's current version. A retry must ask for the same change as the first
-// attempt, and it normally writes nothing.
+// A client may give a write an ID, Write.Request, which is stored in the entry. A later write with
+// the same ID is treated as a retry as long as that entry is the key's current version. A retry
+// must ask for the same change as the first attempt, and it normally writes nothing.
 
 // MaxRequestID is the maximum length of Write.Request, in bytes.
 const MaxRequestID = 64
 
-// storedRequest returns the value of store.Entry.Request for w: its ID,
-// followed by its TTL if it has one. The TTL is stored because the entry's
-// Expires alone cannot distinguish a retry from a write with a different TTL.
+// storedRequest returns the value of store.Entry.Request for w: its ID, followed by its TTL if it
+// has one. The TTL is stored because the entry's Expires alone cannot distinguish a retry from a
+// write with a different TTL.
 func (w Write) storedRequest() string {
 	if w.Request == "" || w.TTL == 0 {
 		return w.Request
@@ -33,8 +32,8 @@ func (w Write) retries(old *store.Entry) bool {
 	return w.Request != "" && w.Request == id
 }
 
-// reusesRequest reports whether the current entry of w's key has the same
-// request ID as w but different content.
+// reusesRequest reports whether the current entry of w's key has the same request ID as w but
+// different content.
 func (n *Node) reusesRequest(w Write) bool {
 	if w.Request == "" || n.err != nil {
 		return false
@@ -59,11 +58,10 @@ func (w Write) hasValueOf(e *store.Entry) bool {
 	return w.Manifest == nil && e.Manifest == nil && bytes.Equal(w.Value, e.Value)
 }
 
-// satisfies reports whether a retried write can reach the given level without
-// being written again. first is the entry of the first attempt. Peers confirm
-// only the writes of this node's current incarnation. So if the first attempt
-// went to another node, or to this node before a restart, a retry that requires
-// AckRegion or AckAll has to write the entry again.
+// satisfies reports whether a retried write can reach the given level without being written again.
+// first is the entry of the first attempt. Peers confirm only the writes of this node's current
+// incarnation. So if the first attempt went to another node, or to this node before a restart, a
+// retry that requires AckRegion or AckAll has to write the entry again.
 func (n *Node) satisfies(first *store.Entry, level Ack) bool {
 	return !level.requiresPeers() || first.Version.Origin == n.own.origin
 }

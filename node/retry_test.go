@@ -45,8 +45,7 @@ func TestRetryIsNotWrittenAgain(t *testing.T) {
 	}
 }
 
-// A retry counts as a new write if another write has replaced its first
-// attempt.
+// A retry counts as a new write if another write has replaced its first attempt.
 func TestRetryAfterOverwrite(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	w := put("k", "v")
@@ -152,8 +151,8 @@ func TestRequestIDIsNotReused(t *testing.T) {
 			first.Request, second.Request = "id", "id"
 			tt.first(&first)
 			tt.second(&second)
-			// Both writes are in one step, so a large value conflicts with the other
-			// write only after it has been offered.
+			// Both writes are in one step, so a large value conflicts with the other write only
+			// after it has been offered.
 			out, err := n.Step(at(10), []node.Input{
 				node.WriteRequest{Ticket: 1, Writes: []node.Write{first}},
 				node.WriteRequest{Ticket: 2, Writes: []node.Write{second}},

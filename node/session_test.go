@@ -16,14 +16,15 @@ func bookmarkOf(id store.NodeID, seq uint64, s int64) store.Bookmark {
 	return store.Bookmark{}.WithWrite(store.Version{Timestamp: timestamp(s), Origin: origin(id)}, seq)
 }
 
-// bookmarkOfFirst returns the bookmark of a client that has seen the first write of an origin of id that began at s.
+// bookmarkOfFirst returns the bookmark of a client that has seen the first write of an origin of id
+// that began at s.
 func bookmarkOfFirst(id store.NodeID, s int64) store.Bookmark {
 	o := store.Origin{Node: id, Incarnation: store.Incarnation{Start: timestamp(s)}}
 	return store.Bookmark{}.WithWrite(store.Version{Timestamp: timestamp(s), Origin: o}, 1)
 }
 
-// epochWithRemovals returns an epoch that removed d and e. All origins of d up
-// to second 5 were garbage collected, and writes 1, 2, 5 and 6 of e were kept.
+// epochWithRemovals returns an epoch that removed d and e. All origins of d up to second 5 were
+// garbage collected, and writes 1, 2, 5 and 6 of e were kept.
 func epochWithRemovals() membership.Epoch {
 	kept := []membership.SeqRange{{Origin: origin("e"), Through: 2}, {Origin: origin("e"), From: 4, Through: 6}}
 	return membership.Epoch{Number: 2, Removed: []membership.Removed{
@@ -32,9 +33,8 @@ func epochWithRemovals() membership.Epoch {
 	}}
 }
 
-// A bookmark keeps discarded writes even below the stable timestamp. A node
-// that does not know that it was removed still serves those writes, so its
-// clients would read backwards on other nodes.
+// A bookmark keeps discarded writes even below the stable timestamp. A node that does not know that
+// it was removed still serves those writes, so its clients would read backwards on other nodes.
 func TestShortenBookmark(t *testing.T) {
 	view := &node.ReadView{
 		Vector:   store.VersionVector{{Origin: origin("a"), Seq: 5}, {Origin: origin("e"), Seq: 6}},
@@ -76,7 +76,8 @@ func TestCheckBookmark(t *testing.T) {
 		MaxSkew:  500 * time.Millisecond,
 		Epoch:    epochWithRemovals(),
 	}
-	// aheadBy returns a bookmark with a write that the node has, whose timestamp is d ahead of the node's clock.
+	// aheadBy returns a bookmark with a write that the node has, whose timestamp is d ahead of the
+	// node's clock.
 	aheadBy := func(d time.Duration) store.Bookmark {
 		return store.Bookmark{}.WithWrite(store.Version{Timestamp: clock.Timestamp{Wall: later(20, d).Wall}, Origin: origin("b")}, 3)
 	}
@@ -125,8 +126,8 @@ func TestCheckBookmark(t *testing.T) {
 	}
 }
 
-// A node without a resolved timestamp cannot tell whether it has the older
-// writes that bookmarks omit.
+// A node without a resolved timestamp cannot tell whether it has the older writes that bookmarks
+// omit.
 func TestNewMemberServesNoBookmark(t *testing.T) {
 	view := &node.ReadView{Vector: store.VersionVector{{Origin: origin("a"), Seq: 5}}, MaxSkew: time.Second}
 	if err := view.CheckBookmark(at(20), bookmarkOf("a", 5, 12)); !errors.Is(err, node.ErrBookmarkBehind) {
@@ -176,7 +177,8 @@ func TestWriteRefusesABookmarkFromTheFuture(t *testing.T) {
 	}
 }
 
-// A read adds the entry and its writer's bookmark. A tombstone counts too, and every entry that a list passes over.
+// A read adds the entry and its writer's bookmark. A tombstone counts too, and every entry that a
+// list passes over.
 func TestTrackReads(t *testing.T) {
 	n := open(t, "a", bootstrapped(t, "a"))
 	w := put("k", "v")

@@ -34,8 +34,8 @@ func (r replica) Clear(start store.Key, p *gossip.SnapshotPage, resolved clock.T
 	for _, old := range local {
 		_, inPage := slices.BinarySearchFunc(p.Entries, old.Key, func(e *store.Entry, k store.Key) int { return e.Key.Compare(k) })
 		if inPage || old.Version.Timestamp.Compare(resolved) > 0 {
-			// The entry stays. It may lack a row, if it came in an earlier,
-			// abandoned snapshot whose version vector included it.
+			// The entry stays. It may lack a row, if it came in an earlier, abandoned snapshot
+			// whose version vector included it.
 			r.logEntry(old, mergeWon)
 		} else {
 			r.n.remove(old)

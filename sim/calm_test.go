@@ -13,7 +13,8 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// TestCalmSeeds runs scenarios with few faults, in which most writes are required to arrive in time.
+// TestCalmSeeds runs scenarios with few faults, in which most writes are required to arrive in
+// time.
 func TestCalmSeeds(t *testing.T) {
 	space := explore.Calm(*firstSeed, uint64(*seeds))
 	if testing.Short() {

@@ -10,8 +10,8 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// This example partitions one of three nodes while another one crashes. Random clients read and write
-// throughout, and the simulator checks the guarantees after every event.
+// This example partitions one of three nodes while another one crashes. Random clients read and
+// write throughout, and the simulator checks the guarantees after every event.
 func Example() {
 	cfg := sim.Config{
 		Seed: 1, Nodes: 3, Regions: 3, For: 5 * time.Second,

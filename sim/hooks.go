@@ -12,13 +12,13 @@ type Hooks struct {
 	// Record is called for every operation that has ended. Op.Node is the index of the machine. The
 	// random client that belongs to each machine has no session.
 	Record func(consistency.Op)
-	// Applied is called when a machine's version vector first includes a write. If the write overtakes
-	// earlier ones and becomes visible before that, Applied is called then too. A machine that loses a write
-	// with its disk receives it again.
+	// Applied is called when a machine's version vector first includes a write. If the write
+	// overtakes earlier ones and becomes visible before that, Applied is called then too. A machine
+	// that loses a write with its disk receives it again.
 	Applied func(machine int, key store.Key, v store.Version, at time.Duration)
 	// Trace is called for every event and effect, in order.
 	Trace func(Step)
-	// NewPebble must be pebbledisk.New if Config.Disk is PebbleDisk. The engine does not import Pebble
-	// itself, because it also runs in the browser.
+	// NewPebble must be pebbledisk.New if Config.Disk is PebbleDisk. The engine does not import
+	// Pebble itself, because it also runs in the browser.
 	NewPebble func() Disk
 }

@@ -5,7 +5,8 @@ import "time"
 // DiskLatency is how long a sync takes by default in a run without noise. It is typical of an SSD.
 const DiskLatency = 500 * time.Microsecond
 
-// noisyDisk is how long a sync takes by default in a run with noise, in nanoseconds. Its median is DiskLatency.
+// noisyDisk is how long a sync takes by default in a run with noise, in nanoseconds. Its median is
+// DiskLatency.
 var noisyDisk = Distribution{
 	{0, 100_000},
 	{median, 500_000},

@@ -154,7 +154,8 @@ type ClientRead struct {
 type Answer struct {
 	Key store.Key
 	Now clock.Reading
-	// Entry may be deleted or expired, and is nil for none. Live says that the client gets its value.
+	// Entry may be deleted or expired, and is nil for none. Live says that the client gets its
+	// value.
 	Entry *store.Entry
 	Live  bool
 	// Claims is the read view from which the response's stated staleness and consistency are
@@ -183,8 +184,8 @@ type Cluster interface {
 	Author(value []byte) (OperationID, bool)
 	// Bookmark decodes the current bookmark of a session.
 	Bookmark(session int) (store.Bookmark, error)
-	// FaultsSince returns the faults that have been active at any moment since that time. Each fault has
-	// the same pointer for the whole run.
+	// FaultsSince returns the faults that have been active at any moment since that time. Each
+	// fault has the same pointer for the whole run.
 	FaultsSince(since time.Duration) []*Fault
 	// Damaged reports whether a disk.bit_rot fault has damaged an entry of a node, or the node has
 	// received a snapshot from such a node.
@@ -226,14 +227,14 @@ type Machine interface {
 	Interrupted() bool
 }
 
-// Votes records the latest votes on epochs and the latest lease grants that a node has sent. A vote is a
-// Paxos promise or acceptance. The node must still know about them after a crash.
+// Votes records the latest votes on epochs and the latest lease grants that a node has sent. A vote
+// is a Paxos promise or acceptance. The node must still know about them after a crash.
 type Votes struct {
 	Epoch              uint64 // the number of the epoch that Promised and Accepted are votes on
 	Promised, Accepted membership.Ballot
 	Leave              uint64 // the epoch from which the node has asked to be removed
-	// Leases has, for each region, the latest set of lease holders in any of the node's messages, and the
-	// latest set that the node has granted.
+	// Leases has, for each region, the latest set of lease holders in any of the node's messages,
+	// and the latest set that the node has granted.
 	Leases []gossip.LeaseState
 }
 

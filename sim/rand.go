@@ -22,8 +22,8 @@ func Rand(seed uint64, purpose string, ids ...uint64) uint64 {
 // fnvPrime spreads a byte over 64 bits (Fowler, Noll and Vo).
 const fnvPrime = 1099511628211
 
-// Mix is the output function of SplitMix64 (Steele, Lea and Flood, "Fast
-// splittable pseudorandom number generators", 2014).
+// Mix is the output function of SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom
+// number generators", 2014).
 func Mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -121,15 +121,15 @@ const (
 	p999   = 65470
 )
 
-// A Quantile says that the fraction Below/Certain of all outcomes is less than Value. A table starts
-// with the minimum at 0, and ends with the maximum at Certain.
+// A Quantile says that the fraction Below/Certain of all outcomes is less than Value. A table
+// starts with the minimum at 0, and ends with the maximum at Certain.
 type Quantile struct {
 	Below uint64
 	Value int64
 }
 
-// Sample converts a result of Rand to an outcome, interpolating linearly between quantiles.
-// An empty table always gives 0.
+// Sample converts a result of Rand to an outcome, interpolating linearly between quantiles. An
+// empty table always gives 0.
 func (t Distribution) Sample(random uint64) int64 {
 	if len(t) == 0 {
 		return 0

@@ -33,7 +33,8 @@ func (w *Workload) validateReplay(regions int) error {
 	return nil
 }
 
-// nextRow is Next for a client that replays a log. The ordinal of an operation is the index of its row.
+// nextRow is Next for a client that replays a log. The ordinal of an operation is the index of its
+// row.
 func (c *Client) nextRow(now time.Duration) (Request, bool) {
 	ordinal := c.next
 	if ordinal == uint64(len(c.rows)) {

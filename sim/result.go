@@ -27,8 +27,8 @@ type Result struct {
 	Converged time.Duration
 	Stats     Stats
 	Denials   []Denial // skipped faults and refused requests; at most the first 100
-	// Writes has the accepted writes in order. StillPushing says that the run ended while its strategy may have
-	// had more pushes to make.
+	// Writes has the accepted writes in order. StillPushing says that the run ended while its
+	// strategy may have had more pushes to make.
 	Writes       []PushedWrite
 	StillPushing bool
 }
@@ -83,8 +83,8 @@ type Stats struct {
 	StaleDisksFound         uint64            // nodes that stopped because their disk was rolled back or copied
 	NodeEvents              map[string]uint64 // events reported by all nodes, counted by name
 	// AlarmTime is how long nodes reported that they exceed the bound, between Config.Warmup and
-	// Config.For, summed over all nodes. A node reports that whenever it cannot prove that it has all
-	// writes, so there can be alarms without a late write.
+	// Config.For, summed over all nodes. A node reports that whenever it cannot prove that it has
+	// all writes, so there can be alarms without a late write.
 	AlarmTime time.Duration
 	Spread    Spread
 }
@@ -98,11 +98,13 @@ type Spread struct {
 	Signals      uint64 // the control messages that the strategy has sent
 }
 
-// A PushedWrite describes how far the pushes of the gossip strategy have brought a write. Only chains of such
-// pushes that begin at the writer count, so it does not matter which nodes have pulled the write.
+// A PushedWrite describes how far the pushes of the gossip strategy have brought a write. Only
+// chains of such pushes that begin at the writer count, so it does not matter which nodes have
+// pulled the write.
 type PushedWrite struct {
 	At time.Duration // when the write was accepted
-	// Nodes is the number of nodes that were running and had joined at that time. The other fields ignore the rest.
+	// Nodes is the number of nodes that were running and had joined at that time. The other fields
+	// ignore the rest.
 	Nodes   int
 	Reached []time.Duration // how long the write took to each node that it reached, ascending; the first is the writer
 	Repeats int             // pushes to nodes that had been reached before
@@ -151,7 +153,8 @@ func (cfg *Config) Flags() string {
 	return line
 }
 
-// Counters lists the raw counters of the run. took is the real time that the run took, or 0 if it is unknown.
+// Counters lists the raw counters of the run. took is the real time that the run took, or 0 if it
+// is unknown.
 func (r *Result) Counters(took time.Duration) string {
 	var b strings.Builder
 	line := func(name, format string, args ...any) {

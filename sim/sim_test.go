@@ -23,8 +23,8 @@ var (
 	firstSeed = flag.Uint64("first-seed", 1, "the first of them")
 )
 
-// seedConfig returns the run of TestSeeds for a seed. It sets only the fields that the replay command
-// can pass.
+// seedConfig returns the run of TestSeeds for a seed. It sets only the fields that the replay
+// command can pass.
 func seedConfig(seed uint64) sim.Config {
 	// Most clusters are small, so that many seeds can run.
 	sizes := [...]int{6, 7, 8, 9, 3, 4, 5, 6, 7, 8, 3, 4, 5, 6, 9, 3, 4, 5, 12, 20}
@@ -58,8 +58,8 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// checkCoverage checks that each kind of fault and each notable situation occurred in some run. The seeds only test
-// what occurs in them.
+// checkCoverage checks that each kind of fault and each notable situation occurred in some run. The
+// seeds only test what occurs in them.
 func checkCoverage(t *testing.T, all []*sim.Stats) {
 	t.Helper()
 	occurred := map[string]bool{}

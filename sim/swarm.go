@@ -9,12 +9,12 @@ import (
 	"hearsay/sim/strategy"
 )
 
-// faultInterval is the period in which a seed draws at most one fault of each class. A class is an element of
-// RandomFaults.
+// faultInterval is the period in which a seed draws at most one fault of each class. A class is an
+// element of RandomFaults.
 const faultInterval = 4 * time.Second
 
-// The first IDs of the faults that a seed draws in groups. Independent faults have smaller IDs, which consist of
-// their class and their faultInterval.
+// The first IDs of the faults that a seed draws in groups. Independent faults have smaller IDs,
+// which consist of their class and their faultInterval.
 const (
 	situationID = 1 << 59
 	mildID      = 1 << 61
@@ -44,8 +44,9 @@ func RandomFaults() []fault.Spec {
 	}
 }
 
-// RandomStrategy draws the strategy with which a search for failures runs a seed. Three seeds in four
-// get relay, because real nodes use it. The list is fixed, so that a new strategy does not change any seed.
+// RandomStrategy draws the strategy with which a search for failures runs a seed. Three seeds in
+// four get relay, because real nodes use it. The list is fixed, so that a new strategy does not
+// change any seed.
 func RandomStrategy(seed uint64) strategy.Spec {
 	if Pick([]int{3, 1}, Rand(seed, "strategy")) == 0 {
 		return ""
@@ -243,8 +244,9 @@ func (cfg Config) someRegion(random uint64) []int {
 	return cfg.Topology.Machines(int(Below(random, uint64(cfg.Regions))))
 }
 
-// regionSplit isolates all machines of a region except the first. An operator asks to remove them while they
-// still serve, which must fail, and again after switching them off. They restart once the network has healed.
+// regionSplit isolates all machines of a region except the first. An operator asks to remove them
+// while they still serve, which must fail, and again after switching them off. They restart once
+// the network has healed.
 func (cfg Config) regionSplit() []Fault {
 	region := cfg.someRegion(Rand(cfg.Seed, "split region"))
 	isolated := region[min(1, len(region)-1):]

@@ -25,8 +25,8 @@ type Network struct {
 	Loss int
 	// Rate is the bandwidth from one region to another in bytes per second, or 0 for no limit. It
 	// is shared by all machines of the two regions, separately for each direction. Queue is how
-	// many bytes may wait in one direction, or 0 for no limit. If the queue is full, a datagram
-	// is lost, and a stream waits in its sender's buffer.
+	// many bytes may wait in one direction, or 0 for no limit. If the queue is full, a datagram is
+	// lost, and a stream waits in its sender's buffer.
 	Rate, Queue int64
 }
 
@@ -39,7 +39,8 @@ func (n *Network) MedianDelay(from, to int) time.Duration {
 	return n.Paths[from][to].Delay(medianDraw)
 }
 
-// ByDistance returns the region from, followed by all others in the order of their round trips to it.
+// ByDistance returns the region from, followed by all others in the order of their round trips to
+// it.
 func (n *Network) ByDistance(from int) []int {
 	regions := []int{from}
 	for region := range n.Paths {
@@ -93,13 +94,14 @@ func defaultNetwork(regions int) *Network {
 	return n
 }
 
-// thinRate is the least bandwidth of a random link for each machine of a region, in bytes per second. It is about twice
-// what a machine sends at the default Pace, so queues build up after faults and large values, but always drain again.
+// thinRate is the least bandwidth of a random link for each machine of a region, in bytes per
+// second. It is about twice what a machine sends at the default Pace, so queues build up after
+// faults and large values, but always drain again.
 const thinRate = 16_000
 
-// randomBandwidth returns Network.Rate and Network.Queue for the default network. One seed in eight has thin links,
-// whose queues hold between a quarter of a second and four seconds. Runs that choose their own clients or settings, or
-// that measure traffic, have no limit.
+// randomBandwidth returns Network.Rate and Network.Queue for the default network. One seed in eight
+// has thin links, whose queues hold between a quarter of a second and four seconds. Runs that
+// choose their own clients or settings, or that measure traffic, have no limit.
 func (cfg *Config) randomBandwidth() (rate, queue int64) {
 	custom := cfg.Workloads != nil || cfg.Pace < defaultPace || cfg.HasOwnSettings() || cfg.RareComparisons
 	if custom || cfg.Regions == 1 || !Happens(Rand(cfg.Seed, "thin links"), 125) {
@@ -133,8 +135,8 @@ func (t *Topology) validate() error {
 	return nil
 }
 
-// validate checks that each pair of regions has a path that does not exceed MaxDelay. Package scenario
-// checks the other fields, because it can report the line in the file.
+// validate checks that each pair of regions has a path that does not exceed MaxDelay. Package
+// scenario checks the other fields, because it can report the line in the file.
 func (n *Network) validate(regions int) error {
 	if len(n.Paths) != regions || slices.ContainsFunc(n.Paths, func(row []Path) bool { return len(row) != regions }) {
 		return invalid("Network.Paths", "must have a row and a column for each of the %d regions", regions)

@@ -42,7 +42,8 @@ func (c CausalContext) Merge(d CausalContext) CausalContext {
 	return c.merge(d, buffer[:0]).clone()
 }
 
-// A versionBuffer has room for the versions of two contexts. It keeps intermediate results on the stack.
+// A versionBuffer has room for the versions of two contexts. It keeps intermediate results on the
+// stack.
 type versionBuffer [2 * MaxContextVersions]Version
 
 // merge is like Merge, but the result's versions are appended to buffer.
@@ -94,8 +95,8 @@ func (c CausalContext) ForOrigin(o Origin, resolved clock.Timestamp) CausalConte
 	return c.trim()
 }
 
-// Summarized returns a smaller, less precise context. It has no list of versions, and its MaybeThrough
-// is at or above every version that c knows.
+// Summarized returns a smaller, less precise context. It has no list of versions, and its
+// MaybeThrough is at or above every version that c knows.
 func (c CausalContext) Summarized() CausalContext {
 	for _, v := range c.Versions {
 		c.MaybeThrough = clock.Later(c.MaybeThrough, v.Timestamp)
@@ -107,9 +108,9 @@ func (c CausalContext) find(o Origin) (int, bool) {
 	return slices.BinarySearchFunc(c.Versions, o, func(v Version, o Origin) int { return v.Origin.Compare(o) })
 }
 
-// trim removes the versions at or below Through, which are redundant. If more than MaxContextVersions
-// remain, it also removes the oldest and raises MaybeThrough to the newest of those. It modifies
-// c.Versions in place.
+// trim removes the versions at or below Through, which are redundant. If more than
+// MaxContextVersions remain, it also removes the oldest and raises MaybeThrough to the newest of
+// those. It modifies c.Versions in place.
 func (c CausalContext) trim() CausalContext {
 	c.Versions = slices.DeleteFunc(c.Versions, c.summarizes)
 	for len(c.Versions) > MaxContextVersions {

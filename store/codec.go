@@ -71,8 +71,8 @@ func (c *Codec) identity(name string, o *Origin, seq *uint64, minSeq uint64, t *
 	c.Timestamp("timestamp", t)
 }
 
-// omittedVersion encodes or decodes nil in place of the version and sequence number of e if they are
-// implied, and reports whether it did.
+// omittedVersion encodes or decodes nil in place of the version and sequence number of e if they
+// are implied, and reports whether it did.
 func (c *Codec) omittedVersion(e *Entry, implied *Implied) bool {
 	omitted := implied.Seq != 0 && c.Null(e.Seq == implied.Seq && e.Version == implied.Version)
 	if omitted && c.Reading() {
@@ -82,7 +82,8 @@ func (c *Codec) omittedVersion(e *Entry, implied *Implied) bool {
 	return omitted
 }
 
-// omittedText encodes or decodes nil in place of a part of a key that is implied, and reports whether it did.
+// omittedText encodes or decodes nil in place of a part of a key that is implied, and reports
+// whether it did.
 func (c *Codec) omittedText(s *string, isImplied bool, implied string) bool {
 	omitted := isImplied && c.Null(*s == implied)
 	if omitted && c.Reading() {
@@ -209,8 +210,8 @@ func (c *Codec) OriginTable(name string, lo, hi int, entries []*Entry) {
 	c.hasTable = true
 }
 
-// maxReusedOrigins is the size of the largest table whose memory is reused. Clearing a map takes time
-// proportional to its capacity.
+// maxReusedOrigins is the size of the largest table whose memory is reused. Clearing a map takes
+// time proportional to its capacity.
 const maxReusedOrigins = 1024
 
 // ForgetOrigins empties the table of origins. It keeps the memory for reuse unless the table was

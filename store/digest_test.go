@@ -70,7 +70,8 @@ func TestFingerprintDependsOnEveryField(t *testing.T) {
 }
 
 func TestKeysSpreadEvenlyOverBuckets(t *testing.T) {
-	// The standard deviation of a bucket's count is 10, so these limits allow for 5 to 6 times that.
+	// The standard deviation of a bucket's count is 10, so these limits allow for 5 to 6 times
+	// that.
 	const mean, least, most = 100, 50, 160
 	counts := make([]int, store.Buckets)
 	for i := range mean * store.Buckets {

@@ -20,12 +20,14 @@ type NodeID string
 // MaxNodeID is the maximum length of a NodeID, in bytes.
 const MaxNodeID = 64
 
-// MaxExpires is the latest expiration that a write may have, in seconds since the Unix epoch. It is the
-// end of the year 9999, the last time that RFC 3339 can express. A current time in milliseconds exceeds it.
+// MaxExpires is the latest expiration that a write may have, in seconds since the Unix epoch. It is
+// the end of the year 9999, the last time that RFC 3339 can express. A current time in milliseconds
+// exceeds it.
 const MaxExpires = 253402300799
 
-// An Incarnation identifies one run of a node's process. It begins with the node's first write after a
-// start. The nonce distinguishes processes that started at the same time from copies of one disk.
+// An Incarnation identifies one run of a node's process. It begins with the node's first write
+// after a start. The nonce distinguishes processes that started at the same time from copies of one
+// disk.
 type Incarnation struct {
 	Start clock.Timestamp // the timestamp of the first write
 	Nonce uint32
@@ -171,9 +173,9 @@ type Entry struct {
 	// Bookmark is the bookmark of the client that wrote the entry. A client that reads the entry
 	// adds it to its own bookmark.
 	Bookmark Bookmark
-	// Restored is set if a restore copied the entry from a backup. It is nil for the writes of clients,
-	// and for those of a restore that overwrites unconditionally. Replication ignores it: Version alone
-	// decides which entry wins.
+	// Restored is set if a restore copied the entry from a backup. It is nil for the writes of
+	// clients, and for those of a restore that overwrites unconditionally. Replication ignores it:
+	// Version alone decides which entry wins.
 	Restored *Restoration
 }
 
@@ -183,7 +185,8 @@ type Restoration struct {
 	// cluster. It stays the same through any number of backups and restores.
 	Original Version
 	// Placeholder is true for a tombstone that was written for an absent key, or over another
-	// placeholder. The key may have had a later deletion, whose tombstone had been garbage collected.
+	// placeholder. The key may have had a later deletion, whose tombstone had been garbage
+	// collected.
 	Placeholder bool
 }
 

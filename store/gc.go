@@ -14,8 +14,8 @@ const SystemPrefix = "system/"
 
 // GCTimestamp returns the timestamp that the stable timestamp must reach before e may be garbage
 // collected. For a tombstone, this is the timestamp of the delete. For an expiring entry, it is the
-// later of the write and the expiration. The boolean is false for any other entry, which stays until it
-// is overwritten.
+// later of the write and the expiration. The boolean is false for any other entry, which stays
+// until it is overwritten.
 func (e *Entry) GCTimestamp() (clock.Timestamp, bool) {
 	t := e.Version.Timestamp
 	switch {

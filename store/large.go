@@ -15,8 +15,8 @@ const (
 	MaxChunk  = 1 << 20  // the longest chunk of a large value
 )
 
-// ChunkBytes is the size of the chunks in which a node stages a large value. A chunk cannot be split, so it
-// delays other messages by half a second on a link of 256 kbit/s.
+// ChunkBytes is the size of the chunks in which a node stages a large value. A chunk cannot be
+// split, so it delays other messages by half a second on a link of 256 kbit/s.
 const ChunkBytes = 16 << 10
 
 // MaxChunks is the maximum number of chunks in one value.
@@ -81,9 +81,9 @@ func (m *Manifest) Equal(n *Manifest) bool {
 	return m.Upload == n.Upload && m.Size == n.Size && m.ChunkBytes == n.ChunkBytes && slices.Equal(m.Hashes, n.Hashes)
 }
 
-// A Staging stores the bytes of large values outside the entries. An upload starts out temporary, which
-// means that Drop and Sweep may delete it. When Batch.Put stores an entry that refers to the upload, the
-// upload becomes retained, and is safe from both until Batch.Release.
+// A Staging stores the bytes of large values outside the entries. An upload starts out temporary,
+// which means that Drop and Sweep may delete it. When Batch.Put stores an entry that refers to the
+// upload, the upload becomes retained, and is safe from both until Batch.Release.
 type Staging interface {
 	// Stage writes data to u at offset. The parts of an upload may be written in any order. A crash
 	// may lose any part that was not synced.
@@ -100,17 +100,17 @@ type Staging interface {
 	Sweep() error
 }
 
-// A Holder is a Staging that can postpone the Drop of an upload until release is called, so that a slow
-// reader gets the whole value even if its key is overwritten meanwhile.
+// A Holder is a Staging that can postpone the Drop of an upload until release is called, so that a
+// slow reader gets the whole value even if its key is overwritten meanwhile.
 type Holder interface {
 	Hold(u Upload) (release func())
 }
 
-// A Verifier is a Staging that can tell whether a value is unreadable because the store is corrupt. The
-// other possible reason is that the value has been overwritten and dropped.
+// A Verifier is a Staging that can tell whether a value is unreadable because the store is corrupt.
+// The other possible reason is that the value has been overwritten and dropped.
 type Verifier interface {
-	// Verify reads u, and returns an error that wraps ErrCorrupt if the store has an entry that refers
-	// to u and the bytes are not those of that entry.
+	// Verify reads u, and returns an error that wraps ErrCorrupt if the store has an entry that
+	// refers to u and the bytes are not those of that entry.
 	Verify(u Upload) error
 }
 
@@ -119,8 +119,8 @@ const pieceBytes = 128 << 10
 
 // ReadLarge reads the value that m describes and passes it to f in pieces, which f must not retain.
 // It verifies the hash of each chunk before passing on the chunk's last piece, so f never receives
-// the whole of a corrupt value. If the value is unreadable and s is a Verifier, ReadLarge lets s find
-// out why.
+// the whole of a corrupt value. If the value is unreadable and s is a Verifier, ReadLarge lets s
+// find out why.
 func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	if h, ok := s.(Holder); ok {
 		defer h.Hold(m.Upload)()
@@ -154,8 +154,8 @@ func ReadLarge(s Staging, m *Manifest, f func(piece []byte) error) error {
 	return nil
 }
 
-// explain returns the best explanation for readErr, a failure to read u. That is the corruption that s
-// finds in u if there is any, and otherwise readErr itself.
+// explain returns the best explanation for readErr, a failure to read u. That is the corruption
+// that s finds in u if there is any, and otherwise readErr itself.
 func explain(s Staging, u Upload, readErr error) error {
 	if v, ok := s.(Verifier); ok {
 		return cmp.Or(v.Verify(u), readErr)

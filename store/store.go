@@ -39,9 +39,9 @@ type Reader interface {
 	Scan(start, end Key, limit int) ([]*Entry, error)
 }
 
-// A Snapshot is a point-in-time view of a replica's entries, like a Pebble snapshot. It is unrelated to
-// the snapshots that package gossip transfers between nodes. It is safe for concurrent use, and it holds
-// resources until it is closed.
+// A Snapshot is a point-in-time view of a replica's entries, like a Pebble snapshot. It is
+// unrelated to the snapshots that package gossip transfers between nodes. It is safe for concurrent
+// use, and it holds resources until it is closed.
 type Snapshot interface {
 	Reader
 	Close() error
@@ -92,9 +92,9 @@ type Batch interface {
 type Store interface {
 	Reader
 	Staging
-	// Rows returns up to limit consecutive rows of origin's log, starting at after+1 and stopping at the
-	// first gap. It returns an error if those rows have been trimmed, or if a row is missing although
-	// the version vector says that the log is complete up to it.
+	// Rows returns up to limit consecutive rows of origin's log, starting at after+1 and stopping
+	// at the first gap. It returns an error if those rows have been trimmed, or if a row is missing
+	// although the version vector says that the log is complete up to it.
 	Rows(origin Origin, after uint64, limit int) ([]Row, error)
 	// RowsAboveGaps returns up to limit rows of node's logs that arrived out of order and are
 	// therefore not yet covered by the version vector. They are sorted by origin, then by Seq.
@@ -109,8 +109,8 @@ type Store interface {
 	Newest() (clock.Timestamp, error)
 	// Meta returns the value that Batch.SetMeta stored under name, or nil if there is none.
 	Meta(name string) ([]byte, error)
-	// Digest returns all buckets, which together summarize the committed entries. The slice is valid
-	// until the next commit and must not be modified.
+	// Digest returns all buckets, which together summarize the committed entries. The slice is
+	// valid until the next commit and must not be modified.
 	Digest() ([]Bucket, error)
 	// Bucket returns the entries in bucket i, sorted by Key.Hash. It reads the entries themselves,
 	// so its result can be used to verify the digest.

@@ -19,12 +19,13 @@ type Dot struct {
 // sorted by origin, so that iteration is deterministic.
 type VersionVector []Dot
 
-// maxLinear is the length up to which a list of origins is searched linearly. Comparing incarnations is faster
-// than a binary search, which has to follow the pointer in each node ID that it compares.
+// maxLinear is the length up to which a list of origins is searched linearly. Comparing
+// incarnations is faster than a binary search, which has to follow the pointer in each node ID that
+// it compares.
 const maxLinear = 64
 
-// index returns the index of o, or -1 if v does not list it. It is the most frequently called function
-// of the store.
+// index returns the index of o, or -1 if v does not list it. It is the most frequently called
+// function of the store.
 func (v VersionVector) index(o *Origin) int {
 	if len(v) > maxLinear {
 		if i := v.search(o); i < len(v) && v[i].Origin == *o {
@@ -40,7 +41,8 @@ func (v VersionVector) index(o *Origin) int {
 	return -1
 }
 
-// equal is like ==, but starts with the field that is the cheapest to compare and almost always differs.
+// equal is like ==, but starts with the field that is the cheapest to compare and almost always
+// differs.
 func (o *Origin) equal(p *Origin) bool { return o.Incarnation.Nonce == p.Incarnation.Nonce && *o == *p }
 
 // search returns the index of the first origin that does not sort before o. Unlike

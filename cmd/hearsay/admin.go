@@ -13,7 +13,8 @@ import (
 	"hearsay/node/client"
 )
 
-// defaultGateway is the web UI of 'hearsay dev' or of Compose, which also forwards to the nodes' admin ports.
+// defaultGateway is the web UI of 'hearsay dev' or of Compose, which also forwards to the nodes'
+// admin ports.
 const defaultGateway = "http://127.0.0.1:8700"
 
 // An address is a flag for the URL of a server, together with the credentials for that server.
@@ -63,8 +64,8 @@ func addAdmin(cmd *cobra.Command, c *credentials) *address {
 	return ports
 }
 
-// chooseNode returns the node for a command that needs only one; see operate.Choose. It prints a warning
-// for each node that does not respond.
+// chooseNode returns the node for a command that needs only one; see operate.Choose. It prints a
+// warning for each node that does not respond.
 func chooseNode(cmd *cobra.Command, ports *address, avoid ...string) (operate.Choice, error) {
 	node, err := operate.Choose(cmd.Context(), ports.admins(), avoid...)
 	printSkipped(cmd, node.Skipped)
@@ -77,8 +78,8 @@ func printSkipped(cmd *cobra.Command, skipped []error) {
 	}
 }
 
-// askAll sends query to every node in ports. It prints a warning for each node that does not respond, and
-// returns the number of those nodes as silent.
+// askAll sends query to every node in ports. It prints a warning for each node that does not
+// respond, and returns the number of those nodes as silent.
 func askAll[T any](
 	cmd *cobra.Command,
 	ports *address,

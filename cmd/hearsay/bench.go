@@ -63,7 +63,8 @@ but exits with an error if any request failed or if the run was interrupted.`,
 	return cmd
 }
 
-// runBench runs the benchmark and prints its result. It fails if the run was interrupted, or if any request failed.
+// runBench runs the benchmark and prints its result. It fails if the run was interrupted, or if any
+// request failed.
 func runBench(cmd *cobra.Command, cfg bench.Config) error {
 	ctx, stop := untilStopped(cmd.Context())
 	defer stop()

@@ -16,8 +16,8 @@ import (
 // browserWait is how long a page may take to show what a test expects.
 const browserWait = 20 * time.Second
 
-// A browser is Chromium, controlled by its devtools protocol over two pipes. Messages are JSON
-// with a zero byte at the end.
+// A browser is Chromium, controlled by its devtools protocol over two pipes. Messages are JSON with
+// a zero byte at the end.
 type browser struct {
 	to         io.Writer
 	from       *bufio.Reader

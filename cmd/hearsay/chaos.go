@@ -38,9 +38,8 @@ Otherwise it must list the admin ports of all nodes.`,
 	ports := addAdmin(cmd, addCredentials(cmd.PersistentFlags()))
 	var all []*cobra.Command
 	for _, spec := range fault.Specs() {
-		// member.leave gets no command here. On real nodes that fault only
-		// restarts a drained node, and the drain itself is 'hearsay cluster
-		// drain'.
+		// member.leave gets no command here. On real nodes that fault only restarts a drained node,
+		// and the drain itself is 'hearsay cluster drain'.
 		if chaos.Supports(spec) == nil && !fault.Is[fault.MemberLeave](spec) {
 			all = append(all, newFaultCommand(spec, ports))
 		}
@@ -67,7 +66,8 @@ Otherwise it must list the admin ports of all nodes.`,
 	return cmd
 }
 
-// describeFault returns a command with only the names and the help for faults of the same kind as spec.
+// describeFault returns a command with only the names and the help for faults of the same kind as
+// spec.
 func describeFault(spec fault.Spec) *cobra.Command {
 	kind := spec.Kind()
 	_, shortName, _ := strings.Cut(kind.Name, ".")
@@ -311,9 +311,8 @@ func (l faultList) String() string {
 	return table(rows)
 }
 
-// listMembers returns the region of each member by its name, according to the
-// first admin port that responds. It may have to try several, because a node
-// that a fault has stopped does not respond.
+// listMembers returns the region of each member by its name, according to the first admin port that
+// responds. It may have to try several, because a node that a fault has stopped does not respond.
 func listMembers(ctx context.Context, ports *address) map[string]string {
 	for _, admin := range ports.admins() {
 		s, err := admin.Status(ctx)
@@ -382,8 +381,8 @@ func checkPlaces(cmd *cobra.Command, ports *address, names []string) error {
 	return checkPorts(cmd.Context(), ports, list, responded)
 }
 
-// checkPorts returns an error unless the admin ports that responded account for
-// every member of the cluster. list and responded are the results of listFaults.
+// checkPorts returns an error unless the admin ports that responded account for every member of the
+// cluster. list and responded are the results of listFaults.
 func checkPorts(ctx context.Context, ports *address, list faultList, responded int) error {
 	nodes, _ := listPlaces(ctx, ports)
 	missing := slices.DeleteFunc(nodes, func(name string) bool { return slices.Contains(list.Nodes, name) })

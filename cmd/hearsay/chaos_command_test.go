@@ -25,7 +25,8 @@ type counterRun struct {
 	dataDir string // of the report
 }
 
-// runCounter runs a script of the example, which waits up to patienceSeconds for its count to be right.
+// runCounter runs a script of the example, which waits up to patienceSeconds for its count to be
+// right.
 func runCounter(t *testing.T, script string, patienceSeconds int) counterRun {
 	t.Helper()
 	const example = "../../docs/examples/chaos-counter/"
@@ -105,8 +106,8 @@ func TestCommandDecidesTheVerdict(t *testing.T) {
 		long  = "time: {warmup: 0s, run: 10m}\n"
 		short = "time: {warmup: 0s, run: 1s}\n"
 		late  = "faults: [{at: 9m, for: 1s, do: proc.crash, on: all}]\n"
-		// In a script, $0 is this program and $1 is a temporary directory. The program takes the node and
-		// the namespace from its environment.
+		// In a script, $0 is this program and $1 is a temporary directory. The program takes the
+		// node and the namespace from its environment.
 		put = `"$0" kv key put k v`
 	)
 	page := startDev(t, 1, 3).URL()

@@ -109,7 +109,8 @@ the faults, and if this command is killed, its next run does.
 	return cmd
 }
 
-// completeTarget checks the flags of target, and tells it where its nodes are. It does not contact them.
+// completeTarget checks the flags of target, and tells it where its nodes are. It does not contact
+// them.
 func completeTarget(cmd *cobra.Command, target *live.Target) (err error) {
 	if target.RealFaults && target.Name != live.Dev {
 		return usageError("--real-faults needs --target dev, with the containers of 'docker compose up'")
@@ -134,8 +135,8 @@ func completeTarget(cmd *cobra.Command, target *live.Target) (err error) {
 // maxPreviewedSeeds limits the time that previewJob takes. Each run checks its own case again.
 const maxPreviewedSeeds = 100
 
-// previewJob returns the previews of all variants under the job's first seed. Because seeds may draw other faults, it
-// returns those of a later seed if that is the first to be refused.
+// previewJob returns the previews of all variants under the job's first seed. Because seeds may
+// draw other faults, it returns those of a later seed if that is the first to be refused.
 func previewJob(survey *live.Survey, job *experiment.Job) (first previews, err error) {
 	f, err := job.File()
 	if err != nil {
@@ -187,7 +188,8 @@ func (all previews) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// check returns an error if one of the variants of the file at path is refused. If show is set, it first prints them.
+// check returns an error if one of the variants of the file at path is refused. If show is set, it
+// first prints them.
 func (all previews) check(cmd *cobra.Command, path string, show bool) error {
 	if show {
 		if err := printResult(cmd, all); err != nil {

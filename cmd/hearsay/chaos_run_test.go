@@ -119,7 +119,8 @@ func TestChaosRunOnDev(t *testing.T) {
 	}
 }
 
-// The foreign fault outlasts the first seed. The run must report that seed, leave the fault alone, and refuse to begin again.
+// The foreign fault outlasts the first seed. The run must report that seed, leave the fault alone,
+// and refuse to begin again.
 func TestDisturbedRunIsNotChecked(t *testing.T) {
 	t.Setenv("HEARSAY_ADMIN", startDev(t, 1, 3).URL())
 	path := commandScenario(t, `seeds: {count: 2}

@@ -51,9 +51,9 @@ func addKVFlags(cmd *cobra.Command) *kvFlags {
 	return f
 }
 
-// client returns a client for the first node in --api. The client keeps the
-// bookmark file up to date. It also tells the user if a write fell back to
-// level local, or if a profile hid a newer write from a read.
+// client returns a client for the first node in --api. The client keeps the bookmark file up to
+// date. It also tells the user if a write fell back to level local, or if a profile hid a newer
+// write from a read.
 func (f *kvFlags) client() (*client.Client, error) {
 	if f.timeout <= 0 {
 		return nil, usageError("--timeout is %v, want more than 0", f.timeout)
@@ -119,7 +119,8 @@ func (f *kvFlags) saveBookmark(session *client.Session) error {
 // portFlags has the flag that selects each kind of port.
 var portFlags = map[client.Endpoint]string{client.ClientPort: "--api", client.AdminPort: "--admin", client.MonitorPort: "--monitor"}
 
-// findNodeAdvice says what to do if nothing responds at url, which should be a port of the given kind.
+// findNodeAdvice says what to do if nothing responds at url, which should be a port of the given
+// kind.
 func findNodeAdvice(url string, port client.Endpoint) string {
 	if url == "http://"+defaultAPI || url == defaultGateway {
 		return fmt.Sprintf("If no cluster is running, start one with 'hearsay dev' or 'docker compose up'. Otherwise set %s to %s.",
@@ -129,8 +130,8 @@ func findNodeAdvice(url string, port client.Endpoint) string {
 		"If the node has exited, its log says why.", portFlags[port], port)
 }
 
-// explainError returns the text of err. For an error of package client, it adds what to do about it on
-// the command line.
+// explainError returns the text of err. For an error of package client, it adds what to do about it
+// on the command line.
 func explainError(cmd *cobra.Command, err error) string {
 	text := err.Error()
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && cmd.Flag("tls-ca-file") != nil {

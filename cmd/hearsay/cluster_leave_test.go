@@ -10,7 +10,8 @@ import (
 	"hearsay/node/client"
 )
 
-// fakeAdmin serves the status of a node n3 that knows no cluster, and handles other requests with command.
+// fakeAdmin serves the status of a node n3 that knows no cluster, and handles other requests with
+// command.
 func fakeAdmin(t *testing.T, command http.HandlerFunc) string {
 	t.Helper()
 	mux := http.NewServeMux()

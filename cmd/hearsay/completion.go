@@ -19,9 +19,8 @@ const (
 	maxCompletions = 100
 )
 
-// completeWith returns a shell completion that offers the names which list
-// fetches from the running cluster. If no cluster is running, it offers
-// nothing.
+// completeWith returns a shell completion that offers the names which list fetches from the running
+// cluster. If no cluster is running, it offers nothing.
 func completeWith(list func(ctx context.Context, typed string) []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		if setFromEnv(cmd.Flags(), os.Getenv) != nil { // cobra does not run PersistentPreRunE for completions

@@ -138,8 +138,9 @@ func listenUntil(ctx context.Context, address string) (net.Listener, error) {
 const missingNodeAdvice = "Start that node, or read why it has failed in its log. " +
 	"With Docker, 'docker compose ps --all' lists the nodes, and 'docker compose logs NODE' shows a log."
 
-// connect waits for the nodes. A usual start takes some seconds, so it prints the reason only now and then. Nodes that
-// respond but do not become ready are served anyway, because their repair needs the console.
+// connect waits for the nodes. A usual start takes some seconds, so it prints the reason only now
+// and then. Nodes that respond but do not become ready are served anyway, because their repair
+// needs the console.
 func (f *consoleFlags) connect(ctx context.Context, stderr io.Writer, port *console.Port, nodes []console.Ports) (*console.Cluster, error) {
 	const reportInterval = 10 * time.Second
 	reported := time.Now()

@@ -59,8 +59,9 @@ func (c *credentials) setCA(pem []byte) (err error) {
 	return nil
 }
 
-// url adds the default scheme to an address that has none. A token leaves the machine unencrypted only
-// if the address says http://, so that forgetting --tls-ca-file does not reveal the token to the network.
+// url adds the default scheme to an address that has none. A token leaves the machine unencrypted
+// only if the address says http://, so that forgetting --tls-ca-file does not reveal the token to
+// the network.
 func (c *credentials) url(address string) string {
 	switch {
 	case strings.Contains(address, "://"):
@@ -102,8 +103,8 @@ type fileFlag struct {
 	use    func(content []byte) error // receives the content of the file
 }
 
-// errNoSecretFile means that the value of a flag for a secret file names no file. The value may then be
-// the secret itself, in any form, so it must not be quoted.
+// errNoSecretFile means that the value of a flag for a secret file names no file. The value may
+// then be the secret itself, in any form, so it must not be quoted.
 var errNoSecretFile = errors.New("give the path of a file, not its contents (the value is not shown, because it may be a secret)")
 
 func (f *fileFlag) Type() string   { return "file" }

@@ -103,8 +103,8 @@ func (f devFlags) config() (nodetest.Config, error) {
 	return cfg, checkListen(cfg.Listen, cfg.Node.Insecure, len(cfg.Regions)*cfg.NodesPerRegion)
 }
 
-// warnAboutBound prints a warning if the nodes of cfg will be unable to prove their propagation bound.
-// They log the same warning, but at a level that 'hearsay dev' hides by default.
+// warnAboutBound prints a warning if the nodes of cfg will be unable to prove their propagation
+// bound. They log the same warning, but at a level that 'hearsay dev' hides by default.
 func (f devFlags) warnAboutBound(cmd *cobra.Command, cfg nodetest.Config) error {
 	delays, err := readDelays(f.wan)
 	if err != nil {
@@ -123,7 +123,8 @@ func (f devFlags) warnAboutBound(cmd *cobra.Command, cfg nodetest.Config) error 
 	return nil
 }
 
-// checkListen checks the value of --listen, which must leave room for the given number of ports after it.
+// checkListen checks the value of --listen, which must leave room for the given number of ports
+// after it.
 func checkListen(listen string, insecure bool, ports int) error {
 	host, text, err := net.SplitHostPort(listen)
 	port, portErr := strconv.ParseUint(text, 10, 16)

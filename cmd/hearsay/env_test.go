@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// sharedVariables lists the variables that set flags with different help texts, and the one meaning that
-// these flags have.
+// sharedVariables lists the variables that set flags with different help texts, and the one meaning
+// that these flags have.
 var sharedVariables = map[string]string{
 	"HEARSAY_ALLOW_HOST":   "further host names to accept",
 	"HEARSAY_API":          "the client ports to contact",

@@ -11,8 +11,8 @@ import (
 )
 
 // An escaper keeps text from data, such as a key or a server's error, from sending commands to a
-// terminal. Standard output and standard error are always escapers, because a pipe or a log often ends
-// on a terminal too. Each write must consist of whole characters.
+// terminal. Standard output and standard error are always escapers, because a pipe or a log often
+// ends on a terminal too. Each write must consist of whole characters.
 type escaper struct{ to io.Writer }
 
 func (e escaper) Write(text []byte) (int, error) {
@@ -22,8 +22,8 @@ func (e escaper) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// escape spells out invalid UTF-8, and all control characters except tabs and line endings. It uses the
-// notation of JSON for characters, so JSON text keeps its meaning.
+// escape spells out invalid UTF-8, and all control characters except tabs and line endings. It uses
+// the notation of JSON for characters, so JSON text keeps its meaning.
 func escape(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for len(text) > 0 {
@@ -42,11 +42,12 @@ func escape(text []byte) []byte {
 	return out
 }
 
-// diagnostics returns the writer for errors, warnings and logs, which hides secrets and then escapes the text.
+// diagnostics returns the writer for errors, warnings and logs, which hides secrets and then
+// escapes the text.
 func diagnostics(w io.Writer) io.Writer { return secret.Writer{To: escaper{to: unescaped(w)}} }
 
-// unescaped returns the writer behind an escaper or diagnostics. It is for the progress bar, and for the
-// colored output of the user's own commands.
+// unescaped returns the writer behind an escaper or diagnostics. It is for the progress bar, and
+// for the colored output of the user's own commands.
 func unescaped(w io.Writer) io.Writer {
 	switch w := w.(type) {
 	case secret.Writer:
@@ -57,7 +58,8 @@ func unescaped(w io.Writer) io.Writer {
 	return w
 }
 
-// binaryOutput returns the writer for a value or a backup, whose bytes stay exact unless w is a terminal.
+// binaryOutput returns the writer for a value or a backup, whose bytes stay exact unless w is a
+// terminal.
 func binaryOutput(w io.Writer) io.Writer {
 	if isTerminal(w) {
 		return w

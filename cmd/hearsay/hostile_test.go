@@ -12,7 +12,8 @@ import (
 	"hearsay/node/security/bounded"
 )
 
-// hostileText sets the title of a terminal, returns to the start of the line, clears the screen, and ends with DEL.
+// hostileText sets the title of a terminal, returns to the start of the line, clears the screen,
+// and ends with DEL.
 const hostileText = "a\x1b]0;title\a\r\u009b2J\x7f"
 
 func TestEscape(t *testing.T) {

@@ -99,8 +99,8 @@ func (all namespaces) String() string {
 	return table(rows)
 }
 
-// namespaceByTitle returns the namespace with the given title. If there is
-// none, the error suggests similar titles.
+// namespaceByTitle returns the namespace with the given title. If there is none, the error suggests
+// similar titles.
 func (f *kvFlags) namespaceByTitle(ctx context.Context, account *client.Account, title string) (client.Namespace, error) {
 	all, err := account.Namespaces(ctx)
 	if err != nil {
@@ -174,7 +174,8 @@ func newNamespaceList(flags *kvFlags) *cobra.Command {
 // flag --namespace-id names.
 type namespaceFinder func(ctx context.Context, args []string) (*client.Account, client.Namespace, error)
 
-// addNamespace adds the flag --namespace-id to a command whose argument is the title of a namespace.
+// addNamespace adds the flag --namespace-id to a command whose argument is the title of a
+// namespace.
 func addNamespace(cmd *cobra.Command, flags *kvFlags) namespaceFinder {
 	cmd.ValidArgsFunction = firstArgs(1, namespaceNames(flags, title))
 	id := cmd.Flags().String("namespace-id", "", "id of the namespace, instead of its title")
@@ -254,7 +255,8 @@ and waits while any member is down.`,
 	return cmd
 }
 
-// confirm returns an error unless the user answers yes. flag names the flag that skips the question.
+// confirm returns an error unless the user answers yes. flag names the flag that skips the
+// question.
 func confirm(cmd *cobra.Command, question, flag string) error {
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s [y/N] ", question)
 	const maxAnswer = 1024

@@ -120,7 +120,8 @@ func (t *target) write(cmd *cobra.Command, key string, send func(*client.Account
 	return printData(cmd, writeReport{Key: key, responseReport: newResponseReport(info)})
 }
 
-// valueToPut returns the value for 'kv key put', from the arguments after the key or from the file at path.
+// valueToPut returns the value for 'kv key put', from the arguments after the key or from the file
+// at path.
 func valueToPut(cmd *cobra.Command, args []string, path string) ([]byte, error) {
 	switch {
 	case len(args) > 0 && path != "":
@@ -315,8 +316,8 @@ type readReport struct {
 	Base64 bool   `json:"base64,omitempty"`
 	responseReport
 	Staleness *float64 `json:"staleness_seconds"` // null if unknown
-	// Written is the time of the write by the writer's clock. WrittenBy and
-	// PropagationTime are set only if an admin port responded.
+	// Written is the time of the write by the writer's clock. WrittenBy and PropagationTime are set
+	// only if an admin port responded.
 	Written         time.Time `json:"written"`
 	WrittenBy       string    `json:"written_by,omitempty"`
 	PropagationTime *float64  `json:"travelled_seconds,omitempty"`

@@ -24,7 +24,8 @@ func TestExportIgnoresProfile(t *testing.T) {
 	at(0, "kv namespace create notes")
 	at(0, "kv namespace profile notes --set workers-kv --bookmark-file seen")
 	wait := " -n notes --bookmark-file seen --wait " + harness.Patience.String()
-	// The read of the first key shows that node 1 has the profile, which then hides the second key from listings.
+	// The read of the first key shows that node 1 has the profile, which then hides the second key
+	// from listings.
 	at(0, "kv key put first v -n notes --bookmark-file seen")
 	at(1, "kv key get first"+wait)
 	at(0, "kv key put hidden v -n notes --bookmark-file seen")

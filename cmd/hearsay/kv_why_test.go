@@ -96,7 +96,8 @@ func TestWhy(t *testing.T) {
 	t.Run("no namespace is given", func(t *testing.T) { why(t).checkCode(t, exitUsage) })
 }
 
-// checkArrival checks the entry that the node with the given name holds for the first write of TestWhy.
+// checkArrival checks the entry that the node with the given name holds for the first write of
+// TestWhy.
 func checkArrival(t *testing.T, name string, held *client.HeldEntry, writer string) {
 	t.Helper()
 	if held == nil {

@@ -40,7 +40,8 @@ type result struct {
 	stdout, stderr string
 }
 
-// exited reports whether the command ended with the given exit code, and printed message to standard error.
+// exited reports whether the command ended with the given exit code, and printed message to
+// standard error.
 func (r result) exited(code int, message string) bool {
 	return r.code == code && strings.Contains(r.stderr, message)
 }

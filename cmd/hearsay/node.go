@@ -204,8 +204,8 @@ func runNode(cmd *cobra.Command, cfg server.Config) error {
 	return explainPortInUse(err, "--api, --peer, --admin or --monitor")
 }
 
-// explainPortInUse adds advice to err if it reports a port that is in use. flags names the flags that
-// choose the port.
+// explainPortInUse adds advice to err if it reports a port that is in use. flags names the flags
+// that choose the port.
 func explainPortInUse(err error, flags string) error {
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w; stop the program that uses the port, or choose another port with %s; "+
@@ -214,8 +214,8 @@ func explainPortInUse(err error, flags string) error {
 	return err
 }
 
-// dialAddress returns an address at which this machine can connect to a
-// listener. It replaces a wildcard host such as 0.0.0.0 by 127.0.0.1.
+// dialAddress returns an address at which this machine can connect to a listener. It replaces a
+// wildcard host such as 0.0.0.0 by 127.0.0.1.
 func dialAddress(listener string) string {
 	if at, err := netip.ParseAddrPort(listener); err == nil && at.Addr().IsUnspecified() {
 		return fmt.Sprintf("127.0.0.1:%d", at.Port())
@@ -280,7 +280,8 @@ func addNodeFlags(cmd *cobra.Command, cfg *server.Config, logLevel string) func(
 	}
 }
 
-// configureLog gives cfg a log on standard error. format and level are the values of --log-format and --log-level.
+// configureLog gives cfg a log on standard error. format and level are the values of --log-format
+// and --log-level.
 func configureLog(cmd *cobra.Command, cfg *server.Config, format, level string) error {
 	lowest, err := zapcore.ParseLevel(level)
 	if err != nil {
@@ -298,8 +299,8 @@ func configureLog(cmd *cobra.Command, cfg *server.Config, format, level string) 
 	return nil
 }
 
-// flushLog writes the last lines of log. If nothing reads them, it also discards the command's error
-// message, so that the process can exit.
+// flushLog writes the last lines of log. If nothing reads them, it also discards the command's
+// error message, so that the process can exit.
 func flushLog(cmd *cobra.Command, log *zap.Logger) {
 	if log.Sync() != nil {
 		cmd.SetErr(io.Discard)

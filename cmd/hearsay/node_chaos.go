@@ -32,8 +32,8 @@ func (f *chaosFlags) add(cmd *cobra.Command) {
 		"aws (measured medians), none, or a CSV file with the columns from,to,rtt_ms and optionally mbit_s")
 }
 
-// run runs the node with emulated faults. The command runs twice: a parent process serves the fault API,
-// and starts the same command line as a child process that it can pause and kill.
+// run runs the node with emulated faults. The command runs twice: a parent process serves the fault
+// API, and starts the same command line as a child process that it can pause and kill.
 func (f *chaosFlags) run(cmd *cobra.Command, cfg server.Config) error {
 	switch {
 	case cfg.Name == "" || cfg.Admin == "":

@@ -53,13 +53,14 @@ func addOutput(cmd *cobra.Command, formats ...string) *string {
 
 func outputFormat(cmd *cobra.Command) string { return cmd.Flag("output").Value.String() }
 
-// printResult prints result in the format of --output. If its text is empty, it prints nothing. It hides
-// secrets, because a result may repeat a secret that was given in place of a name.
+// printResult prints result in the format of --output. If its text is empty, it prints nothing. It
+// hides secrets, because a result may repeat a secret that was given in place of a name.
 func printResult(cmd *cobra.Command, result fmt.Stringer) error {
 	return printTo(secret.Writer{To: cmd.OutOrStdout()}, outputFormat(cmd), result)
 }
 
-// printData is like printResult, but hides nothing. It is for stored keys and values, and for a new token.
+// printData is like printResult, but hides nothing. It is for stored keys and values, and for a new
+// token.
 func printData(cmd *cobra.Command, result fmt.Stringer) error {
 	return printTo(cmd.OutOrStdout(), outputFormat(cmd), result)
 }
@@ -76,9 +77,8 @@ func printTo(w io.Writer, format string, result fmt.Stringer) error {
 	return err
 }
 
-// printListing is like printData. But if standard output is a pipe or a file
-// and --output is not set, it prints JSON in wrangler's format, because
-// existing scripts parse that.
+// printListing is like printData. But if standard output is a pipe or a file and --output is not
+// set, it prints JSON in wrangler's format, because existing scripts parse that.
 func printListing(cmd *cobra.Command, result fmt.Stringer) error {
 	if cmd.Flag("output").Changed || isTerminal(cmd.OutOrStdout()) {
 		return printData(cmd, result)
@@ -102,8 +102,8 @@ func isTerminal(w io.Writer) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// maxAligned is the number of bytes that an aligned row may have before its last cell. Otherwise one long
-// key would add its length to every row.
+// maxAligned is the number of bytes that an aligned row may have before its last cell. Otherwise
+// one long key would add its length to every row.
 const maxAligned = 256
 
 // table aligns the columns of rows, whose cells are separated by tabs.
@@ -153,8 +153,8 @@ func plural[N int | uint64](n N, noun string) string {
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e3 }
 
-// programName returns the word with which a command for the user to copy begins. That is the path by
-// which this program was called, because it may not be in the PATH.
+// programName returns the word with which a command for the user to copy begins. That is the path
+// by which this program was called, because it may not be in the PATH.
 func programName() string {
 	if filepath.Base(os.Args[0]) == "hearsay" {
 		return command.Quote(os.Args[0])
@@ -169,8 +169,8 @@ func didYouMean(similar []string) string {
 	return "; did you mean " + strings.Join(similar, " or ") + "?"
 }
 
-// similarCommands returns the commands named word at any depth, shortest path first. If there are none, it
-// returns the commands with a similar name in the nearest group.
+// similarCommands returns the commands named word at any depth, shortest path first. If there are
+// none, it returns the commands with a similar name in the nearest group.
 func similarCommands(cmd *cobra.Command, word string) []string {
 	var found []string
 	var visit func(*cobra.Command)
@@ -201,7 +201,8 @@ func similarCommands(cmd *cobra.Command, word string) []string {
 // maxTypos is the greatest edit distance at which a name is suggested for a mistyped word.
 const maxTypos = 2
 
-// similar returns those of names that the user may have meant by word. It borrows the matching of cobra's commands.
+// similar returns those of names that the user may have meant by word. It borrows the matching of
+// cobra's commands.
 func similar(word string, names []string) []string {
 	all := &cobra.Command{SuggestionsMinimumDistance: maxTypos}
 	for _, name := range names {

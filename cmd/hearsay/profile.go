@@ -9,8 +9,7 @@ import (
 	"hearsay/node/kv/profile"
 )
 
-// addProfileFlags adds --profile and its related flags to a command that runs
-// nodes.
+// addProfileFlags adds --profile and its related flags to a command that runs nodes.
 func addProfileFlags(cmd *cobra.Command, cfg *profile.Config) {
 	cmd.Flags().Var(&cfg.Default, "profile", "how stale reads are: fast, workers-kv or adversarial; "+
 		"'hearsay kv namespace profile' overrides this, and its --help explains the profiles")

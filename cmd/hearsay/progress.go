@@ -11,8 +11,7 @@ import (
 	"hearsay/cmd/internal/operate"
 )
 
-// unknownTotal is the value of progress.total if the amount of work is not
-// known in advance.
+// unknownTotal is the value of progress.total if the amount of work is not known in advance.
 const unknownTotal = -1
 
 const (
@@ -20,8 +19,8 @@ const (
 	barRedraw = 100 * time.Millisecond // minimum time between two updates of a bar that counts bytes
 )
 
-// A progress shows how far a long command has come, on standard error. On a terminal it is a bar, which
-// disappears at the end. Elsewhere it is a plain line at most once a second.
+// A progress shows how far a long command has come, on standard error. On a terminal it is a bar,
+// which disappears at the end. Elsewhere it is a plain line at most once a second.
 type progress struct {
 	label string
 	unit  string // "bytes", "seconds", or another plural noun such as "keys"
@@ -33,8 +32,7 @@ type progress struct {
 	tick func(format string, args ...any)
 }
 
-// newProgress starts a progress display. The caller must close it before
-// printing anything else.
+// newProgress starts a progress display. The caller must close it before printing anything else.
 func newProgress(cmd *cobra.Command, label string, total int64, unit string) *progress {
 	p := &progress{label: label, unit: unit, total: total, out: cmd.ErrOrStderr(), tick: newTicker(cmd)}
 	if total != 0 && isTerminal(cmd.ErrOrStderr()) {
@@ -57,8 +55,8 @@ func newProgress(cmd *cobra.Command, label string, total int64, unit string) *pr
 	return p
 }
 
-// set updates the display to show that the given number of units is complete.
-// If detail is not empty, it is shown too.
+// set updates the display to show that the given number of units is complete. If detail is not
+// empty, it is shown too.
 func (p *progress) set(done int64, detail string) {
 	p.done = done
 	if detail != "" {
@@ -101,8 +99,8 @@ func (p *progress) close() {
 	}
 }
 
-// newRetry returns an operate.Retry that keeps trying for the duration wait,
-// and meanwhile prints why the attempts fail.
+// newRetry returns an operate.Retry that keeps trying for the duration wait, and meanwhile prints
+// why the attempts fail.
 func newRetry(cmd *cobra.Command, wait time.Duration) operate.Retry {
 	tick := newTicker(cmd)
 	return operate.Retry{Wait: wait, Progress: func(err error) { tick("waiting: %v", err) }}

@@ -64,7 +64,8 @@ Exit codes:
 	return root
 }
 
-// finishSetup adds the argument check and --output to cmd and all its subcommands, except for groups.
+// finishSetup adds the argument check and --output to cmd and all its subcommands, except for
+// groups.
 func finishSetup(cmd *cobra.Command) {
 	if isGroup := cmd.HasSubCommands() && cmd.Use == cmd.Name(); !isGroup {
 		cmd.Args = checkArgs
@@ -82,9 +83,8 @@ func group(parent *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	parent.AddCommand(children...)
 	parent.Args = cobra.ArbitraryArgs
 	parent.SuggestionsMinimumDistance = maxTypos
-	// Tolerate unknown flags. They may belong to the subcommand that the user
-	// mistyped, and an error that suggests this subcommand helps more than one
-	// about its flags.
+	// Tolerate unknown flags. They may belong to the subcommand that the user mistyped, and an
+	// error that suggests this subcommand helps more than one about its flags.
 	parent.FParseErrWhitelist.UnknownFlags = true
 	parent.RunE = func(cmd *cobra.Command, args []string) error {
 		var names []string

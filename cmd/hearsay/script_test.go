@@ -11,8 +11,8 @@ import (
 )
 
 // TestScripts runs the files in testdata/script, which test commands that need no cluster. The
-// testscript package documents their syntax. To run a single file, use -run TestScripts/NAME.
-// In a script, $SCENARIOS is the directory of the shipped scenarios.
+// testscript package documents their syntax. To run a single file, use -run TestScripts/NAME. In a
+// script, $SCENARIOS is the directory of the shipped scenarios.
 func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
 
 // TestSimulatorScripts runs the files in testdata/sim, which test 'hearsay sim' in the same way.

@@ -23,7 +23,8 @@ type sample struct {
 	private    string // the part of text that must not be shown
 }
 
-// newSamples creates a node's files in a new working directory, and returns their secrets in many forms.
+// newSamples creates a node's files in a new working directory, and returns their secrets in many
+// forms.
 func newSamples(t *testing.T) []sample {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -59,8 +60,8 @@ func (s sample) checkHidden(t *testing.T, where, output string) {
 	}
 }
 
-// outputOf runs a command that is interrupted from the start. It returns both of its streams, which are also
-// what Kubernetes copies into the termination message of a pod.
+// outputOf runs a command that is interrupted from the start. It returns both of its streams, which
+// are also what Kubernetes copies into the termination message of a pod.
 func outputOf(t *testing.T, root *cobra.Command, args ...string) (code int, output string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

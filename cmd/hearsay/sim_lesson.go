@@ -99,7 +99,8 @@ func parseActions(texts []string) ([]play.Action, error) {
 	return actions, nil
 }
 
-// verifyLessons returns the mistakes in the lessons. If there are none, it writes their warnings to log.
+// verifyLessons returns the mistakes in the lessons. If there are none, it writes their warnings to
+// log.
 func verifyLessons(log io.Writer, lessons ...*lesson.Lesson) error {
 	if err := lesson.Verify(lessons...); err != nil {
 		return invalidLesson(err)
@@ -246,7 +247,8 @@ func (p playedLesson) story() string {
 	return text.String()
 }
 
-// lessonTable returns the table with which some lessons show their mechanism, or "" if there is none.
+// lessonTable returns the table with which some lessons show their mechanism, or "" if there is
+// none.
 func (p playedLesson) lessonTable() string {
 	t := p.Table
 	if t == nil {

@@ -139,8 +139,9 @@ reloads. Mistakes appear both in the terminal and in the page. Ctrl-C stops the 
 	return cmd
 }
 
-// watchInterval is how often 'hearsay sim lesson serve' reads its files. They are few and small, and
-// unlike notifications, polling also works with editors that replace a file and on network drives.
+// watchInterval is how often 'hearsay sim lesson serve' reads its files. They are few and small,
+// and unlike notifications, polling also works with editors that replace a file and on network
+// drives.
 const watchInterval = 300 * time.Millisecond
 
 func serveLessons(cmd *cobra.Command, listener net.Listener, server *http.Server, d *drafts) error {

@@ -13,7 +13,8 @@ import (
 	"hearsay/sim/web"
 )
 
-// The command line in a recording repeats its run, even if a value has characters that a shell would interpret.
+// The command line in a recording repeats its run, even if a value has characters that a shell
+// would interpret.
 func TestLessonCommandReplays(t *testing.T) {
 	out := must(t, "sim", "lesson", "sandbox", "--seed", "5", "--setting", "causal", "--output", "json",
 		"--do", `{"do":"put","at":50.25,"node":1,"key":"k","value":"it's $(exit) \\"}`, "--do", `{"do":"net.cut","at":0,"node":1,"to":0}`)
@@ -25,7 +26,8 @@ func TestLessonCommandReplays(t *testing.T) {
 	checkContains(t, must(t, "sim", "run", plan), r.Digest)
 }
 
-// shellWords returns the words into which a real shell splits a command line, without running that line.
+// shellWords returns the words into which a real shell splits a command line, without running that
+// line.
 func shellWords(t *testing.T, line string) []string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+line).Output()

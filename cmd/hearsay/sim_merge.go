@@ -131,8 +131,8 @@ func (s *shardFlag) Set(text string) (err error) {
 	return err
 }
 
-// runShard calls run to collect the results of a shard, and prints them. run returns how many runs it
-// made, and how many of them did not pass.
+// runShard calls run to collect the results of a shard, and prints them. run returns how many runs
+// it made, and how many of them did not pass.
 func runShard(
 	cmd *cobra.Command,
 	job *experiment.Job,

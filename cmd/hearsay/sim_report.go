@@ -17,7 +17,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// runFlags has the flags that 'sim run' and 'chaos run' share. 'sim merge' has only those of the report.
+// runFlags has the flags that 'sim run' and 'chaos run' share. 'sim merge' has only those of the
+// report.
 type runFlags struct {
 	cmd *cobra.Command
 
@@ -51,8 +52,8 @@ func addRunFlags(cmd *cobra.Command) *runFlags {
 // namesReport reports whether --report names a file.
 func (f *runFlags) namesReport() bool { return f.report != "" && f.report != experiment.NoReport }
 
-// runner returns a runner for target, or for the simulator if target is nil. It checks --report, so that
-// a bad path fails before anything runs.
+// runner returns a runner for target, or for the simulator if target is nil. It checks --report, so
+// that a bad path fails before anything runs.
 func (f *runFlags) runner(target *live.Target) (*experiment.Runner, error) {
 	if f.namesReport() {
 		if err := experiment.PrepareReport(f.report); err != nil {
@@ -81,7 +82,8 @@ func (f *runFlags) job(path string) (*experiment.Job, error) {
 		}
 		return nil, usageError("%s has no such variant; its variants are %q", path, file.Variants)
 	}
-	// The results have these notes too, but real nodes take minutes to produce them, and a dry run has none.
+	// The results have these notes too, but real nodes take minutes to produce them, and a dry run
+	// has none.
 	if onRealNodes := f.cmd.Flag("target") != nil; onRealNodes {
 		for _, note := range file.Notes {
 			fmt.Fprintf(f.cmd.ErrOrStderr(), "%s:%v\n", path, note)
@@ -126,8 +128,8 @@ func (d *runDisplay) Running(c *scenario.Case, now time.Duration) {
 	d.printActivity(time.Now(), state, d.target.Activity(c, now))
 }
 
-// printActivity prints the state of a run on real nodes whenever its activity changes. In between, it prints a
-// line each second on a terminal, and every ten seconds in a pipe.
+// printActivity prints the state of a run on real nodes whenever its activity changes. In between,
+// it prints a line each second on a terminal, and every ten seconds in a pipe.
 func (d *runDisplay) printActivity(now time.Time, state string, activity []string) {
 	interval := 10 * time.Second
 	if isTerminal(d.cmd.ErrOrStderr()) {
@@ -186,7 +188,8 @@ func (d *runDisplay) Notef(format string, args ...any) {
 	fmt.Fprintf(d.cmd.ErrOrStderr(), format+"\n", args...)
 }
 
-// targetFlags returns the flags that say where a run takes place, followed by its COMMAND if it has one.
+// targetFlags returns the flags that say where a run takes place, followed by its COMMAND if it has
+// one.
 func targetFlags(cmd *cobra.Command) (line string) {
 	for _, name := range []string{"disk", "target", "admin", "grace"} {
 		if f := cmd.Flag(name); f != nil && f.Changed {

@@ -16,8 +16,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// reported is a scenario that fails, because clients change regions faster than their writes travel, and
-// have no bookmark.
+// reported is a scenario that fails, because clients change regions faster than their writes
+// travel, and have no bookmark.
 const reported = `scenario: v1
 name: reported
 doc: What does a page show?
@@ -85,7 +85,8 @@ func testReportFailure(t *testing.T, b *browser) {
 	checkContains(t, r.stdout, "✗ Clients see their own writes")
 }
 
-// testReportPlots checks that the plots can be drawn, and that their downloads equal the files in dataDir.
+// testReportPlots checks that the plots can be drawn, and that their downloads equal the files in
+// dataDir.
 func testReportPlots(t *testing.T, b *browser, dataDir string) {
 	b.await(t, "results", "rate = 200/sRead latency, p99")
 	if plot := b.eval(t, `document.querySelector("#results img").decode().then(() => "drawn", String)`); plot != "drawn" {
@@ -115,7 +116,8 @@ func testReportSelectedRun(t *testing.T, b *browser) {
 	checkContains(t, r.stderr, strings.Join(shown, " "))
 }
 
-// testReportCharts selects another run, and checks that every chart has a table and works with the keyboard.
+// testReportCharts selects another run, and checks that every chart has a table and works with the
+// keyboard.
 func testReportCharts(t *testing.T, b *browser) {
 	b.eval(t, `document.querySelectorAll("#run .runs button")[3].click()`)
 	b.await(t, "run", "seed 2, rate = 200/s")

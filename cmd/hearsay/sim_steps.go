@@ -32,8 +32,8 @@ func (f *stepFlags) wanted() bool { return f.until != "" || f.filters != nil }
 // lastSteps is the number of steps that --until prints when there is no --trace.
 const lastSteps = 20
 
-// print prints the steps that match the --trace filters or, without filters, the last steps
-// before --until. It reports whether it reached the end of the run.
+// print prints the steps that match the --trace filters or, without filters, the last steps before
+// --until. It reports whether it reached the end of the run.
 func (f *stepFlags) print(ctx context.Context, cmd *cobra.Command, cfg sim.Config) (whole bool, err error) {
 	limit, err := trace.ParseLimit(f.until)
 	if err != nil {

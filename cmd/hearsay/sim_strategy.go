@@ -21,7 +21,8 @@ func addStrategyFlag(cmd *cobra.Command, spec *strategy.Spec, defaultHelp string
 	completeFlag(cmd, "strategy", cobra.FixedCompletions(strategy.Names(), cobra.ShellCompDirectiveNoFileComp))
 }
 
-// abortSimulation implements strategy.Abort. It prints all stacks, one of which shows where the strategy is stuck.
+// abortSimulation implements strategy.Abort. It prints all stacks, one of which shows where the
+// strategy is stuck.
 func abortSimulation(seed uint64, err error) {
 	stacks := make([]byte, mebibyte)
 	stacks = stacks[:runtime.Stack(stacks, true)]

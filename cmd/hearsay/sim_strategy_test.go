@@ -21,8 +21,8 @@ type faulty struct {
 
 func (f faulty) Heard(strategy.Push) { f.mistake() }
 
-// init registers the faulty strategies. The one named global depends on state that outlives a run, so it is
-// not deterministic.
+// init registers the faulty strategies. The one named global depends on state that outlives a run,
+// so it is not deterministic.
 func init() {
 	var calls atomic.Int64
 	for name, mistake := range map[string]func(*strategy.Node){
@@ -48,7 +48,8 @@ func TestFaultyStrategy(t *testing.T) {
 	}
 }
 
-// A strategy that ends its goroutine makes the command exit, so the test runs itself again as a child process.
+// A strategy that ends its goroutine makes the command exit, so the test runs itself again as a
+// child process.
 func TestStrategyThatEndsTheProcess(t *testing.T) {
 	if os.Getenv("STRATEGY_TEST_CHILD") != "" {
 		os.Args = strings.Fields("hearsay sim run --seed 7 --strategy exiting")

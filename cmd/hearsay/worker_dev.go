@@ -26,8 +26,8 @@ import (
 	"hearsay/node/nodetest"
 )
 
-// urlHintAfter is how long the user's development server may run without
-// printing its URL before hearsay suggests --upstream.
+// urlHintAfter is how long the user's development server may run without printing its URL before
+// hearsay suggests --upstream.
 const urlHintAfter = 30 * time.Second
 
 type workerDevFlags struct {
@@ -86,7 +86,8 @@ hearsay supports ` + hook.Supported + `.`,
 		if err := hook.CheckNotNested(); err != nil {
 			return usageError("%w; in a script of package.json, name the server, as in 'hearsay worker dev -- wrangler dev'", err)
 		}
-		// npm passes Ctrl-C on, so it may arrive twice. The second one must not prevent the clean-up.
+		// npm passes Ctrl-C on, so it may arrive twice. The second one must not prevent the
+		// clean-up.
 		ctx, stop := untilStopped(cmd.Context())
 		defer stop()
 		if len(args) == 0 {
@@ -174,8 +175,8 @@ func (f *workerDevFlags) run(ctx context.Context, cmd *cobra.Command, args []str
 	return f.serve(ctx, cmd, cluster, gateway, server, say)
 }
 
-// serve opens a port for each region, and prints their URLs once the development server is ready. It returns
-// when the server exits, the cluster stops, or ctx ends.
+// serve opens a port for each region, and prints their URLs once the development server is ready.
+// It returns when the server exits, the cluster stops, or ctx ends.
 func (f *workerDevFlags) serve(
 	ctx context.Context,
 	cmd *cobra.Command,
@@ -227,9 +228,8 @@ func (f *workerDevFlags) serve(
 	return nil
 }
 
-// freePageAddress returns an address for the web UI. It prefers the one that
-// the other commands use by default, but picks a free port if that is taken,
-// for example by 'hearsay dev'.
+// freePageAddress returns an address for the web UI. It prefers the one that the other commands use
+// by default, but picks a free port if that is taken, for example by 'hearsay dev'.
 func freePageAddress() string {
 	ln, err := net.Listen("tcp", strings.TrimPrefix(defaultGateway, "http://"))
 	if err != nil {

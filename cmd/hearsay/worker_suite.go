@@ -126,8 +126,9 @@ func (f *workerTestFlags) writeSARIF(report *suite.Report) error {
 	return os.WriteFile(f.sarifFile, text, 0o666)
 }
 
-// reportToGitHub writes the annotations and the job summary if the command runs under GitHub Actions. The runner
-// also reads annotations from standard error, which keeps them out of a JSON report.
+// reportToGitHub writes the annotations and the job summary if the command runs under GitHub
+// Actions. The runner also reads annotations from standard error, which keeps them out of a JSON
+// report.
 func reportToGitHub(cmd *cobra.Command, report *suite.Report) error {
 	if os.Getenv("GITHUB_ACTIONS") != "true" {
 		return nil
@@ -204,9 +205,8 @@ func (f *workerTestFlags) configure(cmd *cobra.Command, args []string) (err erro
 	return nil
 }
 
-// repeatCommand returns the function for suite.Search.Repeat, which builds a
-// command line that repeats a finding. That command line includes those of the
-// user's flags that affect a run.
+// repeatCommand returns the function for suite.Search.Repeat, which builds a command line that
+// repeats a finding. That command line includes those of the user's flags that affect a run.
 func repeatCommand(cmd *cobra.Command, args []string) func(flags ...string) string {
 	var kept []string
 	cmd.Flags().Visit(func(f *pflag.Flag) {

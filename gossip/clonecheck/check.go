@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// A Check determines whether a restarted node still has every write that it ever made. It passes once
-// each other member has reported two things:
+// A Check determines whether a restarted node still has every write that it ever made. It passes
+// once each other member has reported two things:
 //
 //   - The last timestamp that it knows the node to have closed. The disk stores a bound above all
 //     closed timestamps, so a disk with a lower bound is out of date.
@@ -22,8 +22,9 @@ type Check struct {
 	self    store.NodeID
 	pending bool
 	bound   clock.Timestamp // above every timestamp that this disk has closed
-	// answered lists the members that have said which timestamp they last saw this node close. confirmed
-	// lists those of them that also have no write by this node that is missing from this disk.
+	// answered lists the members that have said which timestamp they last saw this node close.
+	// confirmed lists those of them that also have no write by this node that is missing from this
+	// disk.
 	answered, confirmed []store.NodeID
 }
 
@@ -52,9 +53,9 @@ func (c *Check) Answer(id store.NodeID, closed clock.Timestamp) error {
 	return nil
 }
 
-// Trusts reports whether this node may vote or grant leases in response to the node id. It may once that
-// node has answered, because the answer would have revealed an old disk that lacks earlier votes and
-// grants.
+// Trusts reports whether this node may vote or grant leases in response to the node id. It may once
+// that node has answered, because the answer would have revealed an old disk that lacks earlier
+// votes and grants.
 func (c *Check) Trusts(id store.NodeID) bool { return !c.pending || slices.Contains(c.answered, id) }
 
 // TrustsMajority reports whether a majority of the given number of members, counting this node, has

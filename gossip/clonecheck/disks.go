@@ -32,8 +32,8 @@ type nonMember struct {
 	cluster uint64 // the cluster that its disk belongs to, or 0
 }
 
-// NewDisks returns a Disks with the boots that were saved before the restart. It tracks at most limit
-// non-members.
+// NewDisks returns a Disks with the boots that were saved before the restart. It tracks at most
+// limit non-members.
 func NewDisks(known []KnownBoot, limit int) *Disks {
 	return &Disks{known: known, nonMembers: map[store.NodeID]nonMember{}, limit: limit}
 }
@@ -96,8 +96,8 @@ func (d *Disks) add(b KnownBoot) {
 	d.changed = true
 }
 
-// SetEpoch forgets the members that epoch removes. For each new member, it records the boot that was
-// seen before the admission, so that the member cannot switch to another disk.
+// SetEpoch forgets the members that epoch removes. For each new member, it records the boot that
+// was seen before the admission, so that the member cannot switch to another disk.
 func (d *Disks) SetEpoch(epoch *membership.Epoch) {
 	before := len(d.known)
 	d.known = slices.DeleteFunc(d.known, func(b KnownBoot) bool {

@@ -6,8 +6,8 @@ import "errors"
 // but a copy or an old state of it. The node must not run.
 var ErrOtherDisk = errors.New("clonecheck: this is not the disk that the cluster knows for this node ID")
 
-// Remedy says what an operator can do about ErrOtherDisk. The node that stops adds it to the error, so
-// that the reason which a peer sends stays short.
+// Remedy says what an operator can do about ErrOtherDisk. The node that stops adds it to the error,
+// so that the reason which a peer sends stays short.
 const Remedy = "to replace the node, move its data directory away, and start it on an empty directory with the same --name and --join; " +
 	"if another copy is running, stop one of the two and remove the node with 'hearsay cluster forget'"
 
@@ -40,8 +40,8 @@ func (h History) Next(nonce uint64) History {
 // Last returns the last boot.
 func (h History) Last() Boot { return Boot{Number: h.Boots, Nonce: h.Nonces[h.Boots%MaxBoots]} }
 
-// Contains reports whether boot happened on this disk. It assumes so for a boot that is too old to be
-// remembered.
+// Contains reports whether boot happened on this disk. It assumes so for a boot that is too old to
+// be remembered.
 func (h History) Contains(boot Boot) bool {
 	if boot.Number > h.Boots {
 		return false

@@ -14,8 +14,8 @@ type Replica interface {
 	// Digest and Bucket read committed data; see store.Store.
 	Digest() ([]store.Bucket, error)
 	Bucket(i int) ([]*store.Entry, error)
-	// SetBucket corrects bucket i of the digest. If the current step has uncommitted writes, which c
-	// would not include, it does nothing and returns false.
+	// SetBucket corrects bucket i of the digest. If the current step has uncommitted writes, which
+	// c would not include, it does nothing and returns false.
 	SetBucket(i int, c store.Bucket) bool
 }
 
@@ -64,8 +64,8 @@ func New(cfg Config, first time.Duration) *Comparer {
 // NextTick returns when the next comparison is due.
 func (c *Comparer) NextTick() time.Duration { return c.next }
 
-// Damaged reports whether the node has found, since it started, that its entries are not those that it
-// wrote.
+// Damaged reports whether the node has found, since it started, that its entries are not those that
+// it wrote.
 func (c *Comparer) Damaged() bool { return c.damaged }
 
 // Mismatches returns the current mismatches, sorted by peer. The caller owns the result.
@@ -78,8 +78,8 @@ func (c *Comparer) Mismatches() (all []Mismatch) {
 	return all
 }
 
-// Tick forgets the differences with former members, and scrubs the next few buckets. It must be called
-// when NextTick is reached, and before Begin.
+// Tick forgets the differences with former members, and scrubs the next few buckets. It must be
+// called when NextTick is reached, and before Begin.
 func (c *Comparer) Tick(now clock.Reading, n Node) error {
 	c.next = now.Mono + c.cfg.Interval
 	for i, d := range slices.Backward(c.differences) {
@@ -93,14 +93,16 @@ func (c *Comparer) Tick(now clock.Reading, n Node) error {
 	return c.scrub(n)
 }
 
-// firstBucket returns the bucket that the scrub of a full store would have reached if it had run since the Unix epoch.
-// A pass takes days, so a node that always began at the same bucket, and restarted daily, would never finish one.
+// firstBucket returns the bucket that the scrub of a full store would have reached if it had run
+// since the Unix epoch. A pass takes days, so a node that always began at the same bucket, and
+// restarted daily, would never finish one.
 func (c *Comparer) firstBucket(now clock.Reading) int {
 	ticks := uint64(now.Wall) / uint64(c.cfg.Interval)
 	return int(ticks * uint64(c.cfg.Scrub) % store.Buckets)
 }
 
-// scrub rereads the next Config.Scrub buckets that are not empty, and corrects the digests that contradict them.
+// scrub rereads the next Config.Scrub buckets that are not empty, and corrects the digests that
+// contradict them.
 func (c *Comparer) scrub(n Node) error {
 	digest, err := n.Digest()
 	if err != nil {
@@ -137,8 +139,8 @@ func recount(n Node, digest []store.Bucket, i int) (store.Bucket, error) {
 	return counted, err
 }
 
-// Begin starts a comparison with peer, and checks all known differences again. It does nothing if this
-// node has no resolved timestamp yet.
+// Begin starts a comparison with peer, and checks all known differences again. It does nothing if
+// this node has no resolved timestamp yet.
 func (c *Comparer) Begin(n Node, peer store.NodeID, epoch uint64, stable, resolved clock.Timestamp) error {
 	if resolved.Wall <= int64(settleTime) {
 		return nil
@@ -187,7 +189,8 @@ func describe(n Node, m *Message) error {
 		m.Sums = sums(digest, m)
 		return nil
 	}
-	// A check reads the entries, so that a digest which the scrub has not corrected yet raises no alarm.
+	// A check reads the entries, so that a digest which the scrub has not corrected yet raises no
+	// alarm.
 	counted, err := recount(n, digest, int(m.Prefix))
 	if err != nil {
 		return err
@@ -212,7 +215,8 @@ func sums(digest []store.Bucket, m *Message) []uint64 {
 		start := first + i*bucketsPerPart
 		for _, b := range digest[start : start+bucketsPerPart] {
 			if b.Newest.Compare(m.Through) > 0 {
-				// A write to this bucket may be in flight. Alone it is skipped, and among others it counts as empty.
+				// A write to this bucket may be in flight. Alone it is skipped, and among others it
+				// counts as empty.
 				if bucketsPerPart == 1 {
 					continue
 				}

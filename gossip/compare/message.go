@@ -11,12 +11,13 @@ type Message struct {
 	Epoch   uint64
 	Stable  clock.Timestamp
 	Through clock.Timestamp
-	// Prefix has the top 4·Depth bits of the numbers of the buckets that are being compared. In a Check
-	// and its reply, Depth is BucketDepth and Prefix is therefore the bucket.
+	// Prefix has the top 4·Depth bits of the numbers of the buckets that are being compared. In a
+	// Check and its reply, Depth is BucketDepth and Prefix is therefore the bucket.
 	Prefix uint16
 	Depth  uint8
-	// Sums has a checksum for each of the sixteen parts of Prefix, which is 0 for a bucket that cannot
-	// be compared. In a Check and its reply, it has only the checksum of the bucket's entries.
+	// Sums has a checksum for each of the sixteen parts of Prefix, which is 0 for a bucket that
+	// cannot be compared. In a Check and its reply, it has only the checksum of the bucket's
+	// entries.
 	Sums []uint64
 
 	// The remaining fields are set only in a Check and its reply.
@@ -68,8 +69,8 @@ type Mismatch struct {
 type Event interface{ EventName() string }
 
 type (
-	// DigestMismatch reports that the entries in a bucket of this node's disk are not those that the
-	// node wrote.
+	// DigestMismatch reports that the entries in a bucket of this node's disk are not those that
+	// the node wrote.
 	DigestMismatch struct{ Bucket int }
 	// ReplicaMismatch reports that a Mismatch has begun.
 	ReplicaMismatch Mismatch

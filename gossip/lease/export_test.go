@@ -1,4 +1,5 @@
 package lease
 
-// Holders returns the holder set with the highest ID that this node knows. The caller must not change it.
+// Holders returns the holder set with the highest ID that this node knows. The caller must not
+// change it.
 func (g *Group) Holders() *HolderSet { return &g.hardState.Holders }

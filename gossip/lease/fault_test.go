@@ -62,8 +62,8 @@ func (w *net) partition() {
 	}
 }
 
-// isolateAndCrash cuts one site off, and crashes either that site or all others. The messages that are on their
-// way to the isolated site arrive late.
+// isolateAndCrash cuts one site off, and crashes either that site or all others. The messages that
+// are on their way to the isolated site arrive late.
 func (w *net) isolateAndCrash() {
 	isolated := w.randomSite()
 	crashesOthers := w.oneIn(2)
@@ -86,7 +86,8 @@ func (w *net) pauseProcess() {
 	s.pausedUntil = w.now + w.randomTicks(3*time.Second)
 }
 
-// suspendMachine suspends a machine too briefly to be noticed, for part of a lease, or for longer than a lease.
+// suspendMachine suspends a machine too briefly to be noticed, for part of a lease, or for longer
+// than a lease.
 func (w *net) suspendMachine() {
 	s := w.randomSite()
 	limits := []time.Duration{10 * time.Millisecond, 600 * time.Millisecond, 3 * time.Second}

@@ -22,8 +22,8 @@ const (
 // grantExpiry is longer than any lease, by any clock.
 const grantExpiry = 1200 * time.Millisecond
 
-// spreadGrantors lets some sites learn of the next set of grantors. Sites that the last change does not affect
-// learn of it much later.
+// spreadGrantors lets some sites learn of the next set of grantors. Sites that the last change does
+// not affect learn of it much later.
 func (w *net) spreadGrantors() {
 	for _, s := range w.sites {
 		meanTicks := 20
@@ -109,7 +109,8 @@ func (s *site) configure() {
 	s.group.Configure(uint64(s.grantorSet), ids(w.nodes()), grantors)
 }
 
-// largeShape returns one of the shapes with four or more nodes, which leave room for different sets of grantors.
+// largeShape returns one of the shapes with four or more nodes, which leave room for different sets
+// of grantors.
 func largeShape(seed uint64) shape {
 	large := shapes[3:]
 	return large[int(seed)%len(large)]

@@ -9,16 +9,16 @@ import (
 	"hearsay/store"
 )
 
-// A Group is one node's share of a region's lease protocol. The node may belong to the region, be one
-// of its grantors, or both. A Group is not safe for concurrent use.
+// A Group is one node's share of a region's lease protocol. The node may belong to the region, be
+// one of its grantors, or both. A Group is not safe for concurrent use.
 type Group struct {
 	self store.NodeID
 	cfg  Config
 	rand func(purpose string, a, b uint64) uint64
 
-	// round numbers this node's lease requests, starting after firstRound. firstRound is random, so that
-	// replies to an earlier process of this node are ignored. rounds has the times at which the most
-	// recent requests were sent.
+	// round numbers this node's lease requests, starting after firstRound. firstRound is random, so
+	// that replies to an earlier process of this node are ignored. rounds has the times at which
+	// the most recent requests were sent.
 	firstRound, round uint64
 	rounds            [32]clock.Reading
 
@@ -42,8 +42,8 @@ type Group struct {
 	proposeAt   time.Duration  // the Reading.Mono at which to propose nextHolders
 	nextCheck   time.Duration  // the Reading.Mono at which to run checkHolders again
 
-	// reachableUntil is the Reading.Mono before which no peer can have fallen silent. It saves a grantor
-	// from examining every node of the region for each request; see unreachable.
+	// reachableUntil is the Reading.Mono before which no peer can have fallen silent. It saves a
+	// grantor from examining every node of the region for each request; see unreachable.
 	reachableUntil time.Duration
 
 	readOnly     bool // the disk is full
@@ -106,8 +106,8 @@ func New(self store.NodeID, cfg Config, hardState HardState, now clock.Reading, 
 	return g
 }
 
-// Configure sets the nodes of the region and its grantors, which package membership chooses. The same
-// grantorEpoch must always come with the same grantors.
+// Configure sets the nodes of the region and its grantors, which package membership chooses. The
+// same grantorEpoch must always come with the same grantors.
 func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 	old := g.peers
 	grantorsChanged := grantorEpoch != g.grantorEpoch
@@ -124,8 +124,8 @@ func (g *Group) Configure(grantorEpoch uint64, nodes, grantors []store.NodeID) {
 			p = &peer{id: id, lastRequest: longAgo, lastReply: longAgo}
 		}
 		if grantorsChanged {
-			// The vector that came with the old grant may lack writes that were acknowledged under the
-			// new grantors, so start over.
+			// The vector that came with the old grant may lack writes that were acknowledged under
+			// the new grantors, so start over.
 			p.grant = grant{}
 		}
 		p.inRegion = slices.Contains(nodes, id)
@@ -162,14 +162,14 @@ func (g *Group) majority() int { return len(g.grantors)/2 + 1 }
 // Tag returns the Tag that this node must attach when it tells a peer which writes it has.
 func (g *Group) Tag() Tag { return Tag{Granted: g.hardState.Granted, GrantorEpoch: g.grantorEpoch} }
 
-// SetReadOnly sets whether this node is unable to apply writes. If so, the others choose a holder set
-// without it, so that their writes do not wait for it.
+// SetReadOnly sets whether this node is unable to apply writes. If so, the others choose a holder
+// set without it, so that their writes do not wait for it.
 func (g *Group) SetReadOnly(readOnly bool) { g.readOnly = readOnly }
 
 // Release hands back this node's lease, because the node is about to stop. The next Tick proposes a
-// holder set without this node, so that the region's writes need not wait for the lease to expire. The
-// node stays out of later sets until it restarts, but it continues to grant leases. If it is the only
-// holder, no write waits for it, and it keeps its lease.
+// holder set without this node, so that the region's writes need not wait for the lease to expire.
+// The node stays out of later sets until it restarts, but it continues to grant leases. If it is
+// the only holder, no write waits for it, and it keeps its lease.
 func (g *Group) Release() {
 	g.stopping = true
 	g.nextCheck = g.now.Mono
@@ -205,8 +205,8 @@ func (g *Group) Receive(now clock.Reading, from store.NodeID, m *Message) {
 	}
 }
 
-// adoptHolders switches to the holder set next if its ID is higher than that of the current one. This
-// node then gives up the grants that it received under the old set.
+// adoptHolders switches to the holder set next if its ID is higher than that of the current one.
+// This node then gives up the grants that it received under the old set.
 func (g *Group) adoptHolders(next HolderSet) {
 	if next.Compare(g.hardState.Holders.ID) <= 0 || len(next.Nodes) == 0 {
 		return
@@ -253,8 +253,9 @@ func (g *Group) NextTick() time.Duration {
 }
 
 // TakeMessages updates Lease and Confirmed, and returns the messages to send. The HardState and the
-// writes that vector covers must be durable before they are sent. The result is valid until the next
-// call on the Group. covers reports whether this node has every write of another version vector.
+// writes that vector covers must be durable before they are sent. The result is valid until the
+// next call on the Group. covers reports whether this node has every write of another version
+// vector.
 func (g *Group) TakeMessages(vector store.VersionVector, covers func(store.VersionVector) bool) []Envelope {
 	g.updateLease(covers)
 	g.updateConfirmed()
@@ -272,7 +273,8 @@ func (g *Group) TakeMessages(vector store.VersionVector, covers func(store.Versi
 	return out
 }
 
-// send queues m for p, together with the current holder set. It omits the nodes of a set that p already knows.
+// send queues m for p, together with the current holder set. It omits the nodes of a set that p
+// already knows.
 func (g *Group) send(p *peer, m Message) {
 	m.Holders = g.hardState.Holders
 	if p.knownHolders == m.Holders.ID {

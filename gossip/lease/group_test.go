@@ -22,22 +22,23 @@ func healthyNet(t *testing.T, seed uint64, sh shape) *net {
 	return w
 }
 
-// failover is the time within which a region must recover from the loss of a node: one lease with its slack, and
-// a few round trips for the next holder set.
+// failover is the time within which a region must recover from the loss of a node: one lease with
+// its slack, and a few round trips for the next holder set.
 const failover = 1300 * time.Millisecond
 
 // without returns sites without the one at index i.
 func without(sites []*site, i int) []*site { return slices.Delete(slices.Clone(sites), i, i+1) }
 
-// runRandomly runs w for a random part of a lease, so that the next fault meets the timers in any phase.
+// runRandomly runs w for a random part of a lease, so that the next fault meets the timers in any
+// phase.
 func (w *net) runRandomly() {
 	for range w.rng.IntN(700) {
 		w.step()
 	}
 }
 
-// awaitRecovery makes each of sites write. It fails the test unless, within d, exactly these sites have leases
-// and their writes are acknowledged at level `region`. It returns how long that took.
+// awaitRecovery makes each of sites write. It fails the test unless, within d, exactly these sites
+// have leases and their writes are acknowledged at level `region`. It returns how long that took.
 func awaitRecovery(t *testing.T, w *net, d time.Duration, sites []*site) time.Duration {
 	t.Helper()
 	for _, s := range sites {
@@ -182,7 +183,8 @@ func TestReturningNodeCostsNoLease(t *testing.T) {
 	}
 }
 
-// In each partition, the nodes that reach a majority of the grantors and each other get leases, and no others do.
+// In each partition, the nodes that reach a majority of the grantors and each other get leases, and
+// no others do.
 func TestPartition(t *testing.T) {
 	tests := []struct {
 		name    string
@@ -390,8 +392,9 @@ func TestGrantorOutlastsHolder(t *testing.T) {
 	}
 }
 
-// pair returns the Group of a, in a region of a and b where only b grants. Both are in firstHolders. The nonce is
-// the result of all random draws, and so tells one process of a from another.
+// pair returns the Group of a, in a region of a and b where only b grants. Both are in
+// firstHolders. The nonce is the result of all random draws, and so tells one process of a from
+// another.
 func pair(nonce uint64) *lease.Group {
 	rand := func(string, uint64, uint64) uint64 { return nonce }
 	g := lease.New("a", lease.DefaultConfig(), lease.HardState{Holders: firstHolders}, clock.Reading{}, rand)
@@ -643,7 +646,8 @@ func TestReadOnlyNodeCostsOneLease(t *testing.T) {
 	}
 }
 
-// A stopping node that is the only grantor could otherwise choose a set with no other holder than itself.
+// A stopping node that is the only grantor could otherwise choose a set with no other holder than
+// itself.
 func TestStoppingGrantorDoesNotReturn(t *testing.T) {
 	all := []store.NodeID{"a", "b"}
 	cfg := lease.DefaultConfig()
@@ -659,7 +663,8 @@ func TestStoppingGrantorDoesNotReturn(t *testing.T) {
 	}
 }
 
-// A new holder set ends all leases of the region, so a stopping node proposes one only if others would wait for it.
+// A new holder set ends all leases of the region, so a stopping node proposes one only if others
+// would wait for it.
 func TestStoppingNodeProposesNoNeedlessSet(t *testing.T) {
 	all := []store.NodeID{"a", "b", "c"}
 	tests := map[string]struct{ region, holders []store.NodeID }{

@@ -1,10 +1,10 @@
-// Package lease decides which nodes may serve `region` reads: those that have every write that their
-// region has acknowledged. The leases follow "Paxos Quorum Leases" (Moraru et al., SoCC 2014),
-// without the Paxos.
+// Package lease decides which nodes may serve `region` reads: those that have every write that
+// their region has acknowledged. The leases follow "Paxos Quorum Leases" (Moraru et al., SoCC
+// 2014), without the Paxos.
 //
-// The nodes of a region that may hold leases at the same time are its holder set. Up to five nodes are the
-// region's grantors, and a lease needs grants from a majority of them. A node is silent if it has not been
-// heard from for Config.Silence.
+// The nodes of a region that may hold leases at the same time are its holder set. Up to five nodes
+// are the region's grantors, and a lease needs grants from a majority of them. A node is silent if
+// it has not been heard from for Config.Silence.
 //
 // A Group is a state machine that does no I/O. Its owner must make the HardState durable before it
 // sends the messages that TakeMessages returns. DESIGN.md lists the rules.
@@ -31,9 +31,9 @@ func (id ID) Compare(other ID) int {
 	return cmp.Or(cmp.Compare(id.Number, other.Number), cmp.Compare(id.Proposer, other.Proposer))
 }
 
-// A Tag is attached whenever a node tells a writer which writes it has. It identifies the last holder
-// set under which the node had granted leases at that time, and the grantors that it knew. From the
-// tags, the writer can tell whether nodes outside its own holder set may have leases.
+// A Tag is attached whenever a node tells a writer which writes it has. It identifies the last
+// holder set under which the node had granted leases at that time, and the grantors that it knew.
+// From the tags, the writer can tell whether nodes outside its own holder set may have leases.
 type Tag struct {
 	Granted      ID
 	GrantorEpoch uint64
@@ -54,8 +54,8 @@ func (s *HolderSet) Has(node store.NodeID) bool {
 
 // HardState is the state that must survive a restart.
 type HardState struct {
-	// Holders is the holder set with the highest ID that the node knows. The node never requests a lease
-	// under a lower set, and never proposes another set with the same number.
+	// Holders is the holder set with the highest ID that the node knows. The node never requests a
+	// lease under a lower set, and never proposes another set with the same number.
 	Holders HolderSet
 	// Granted is the latest holder set under which the node has granted a lease.
 	Granted ID
@@ -77,31 +77,32 @@ func (l Lease) Valid(now clock.Reading) bool {
 
 func clockOffset(r clock.Reading) time.Duration { return time.Duration(r.Wall) - r.Mono }
 
-// Config holds the settings of a Group. All values must be positive. Lease and Slack must be the same
-// on all nodes of a region and on its grantors.
+// Config holds the settings of a Group. All values must be positive. Lease and Slack must be the
+// same on all nodes of a region and on its grantors.
 type Config struct {
-	// Lease is how long a grant lasts. The holder counts from the time of its request. The default is
-	// 1s.
+	// Lease is how long a grant lasts. The holder counts from the time of its request. The default
+	// is 1s.
 	Lease time.Duration
-	// Slack is how much longer the grantor honors a grant, counting from its reply. Half of it allows
-	// for differing clock rates, and half for undetected suspensions. The default is 50ms.
+	// Slack is how much longer the grantor honors a grant, counting from its reply. Half of it
+	// allows for differing clock rates, and half for undetected suspensions. The default is 50ms.
 	Slack time.Duration
 	// Renew is the time between requests while the node has a lease, and Retry while it has none.
 	// Renew must be at least Retry. The defaults are 300ms and 50ms.
 	Renew, Retry time.Duration
-	// Silence is how long a node may fail to respond, or leave writes unconfirmed, before the others
-	// propose a holder set without it. It must be at least twice Renew and less than Lease. Waiting this
-	// long costs nothing, because the node's lease has to expire first anyway. The default is 600ms.
+	// Silence is how long a node may fail to respond, or leave writes unconfirmed, before the
+	// others propose a holder set without it. It must be at least twice Renew and less than Lease.
+	// Waiting this long costs nothing, because the node's lease has to expire first anyway. The
+	// default is 600ms.
 	Silence time.Duration
-	// Settle is how long a grantor's choice of a new holder set must remain unchanged before the grantor
-	// proposes it. The default is 100ms.
+	// Settle is how long a grantor's choice of a new holder set must remain unchanged before the
+	// grantor proposes it. The default is 100ms.
 	Settle time.Duration
-	// MaxNodes limits the size of a holder set. Further nodes of the region get no lease. The default
-	// is 128.
+	// MaxNodes limits the size of a holder set. Further nodes of the region get no lease. The
+	// default is 128.
 	MaxNodes int
 	// AlignTimers schedules renewals and the periodic check of the holder set at multiples of their
-	// intervals on the monotonic clock, so that they share a wake-up. It never makes them later. The
-	// default is false.
+	// intervals on the monotonic clock, so that they share a wake-up. It never makes them later.
+	// The default is false.
 	AlignTimers bool
 }
 
@@ -119,7 +120,8 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate returns an error if two settings contradict each other. It assumes that all are positive.
+// Validate returns an error if two settings contradict each other. It assumes that all are
+// positive.
 func (c Config) Validate() error {
 	switch {
 	case c.Renew < c.Retry:
@@ -145,25 +147,26 @@ const (
 // A Message is sent from one node's Group to another's. It may be lost, delayed or duplicated.
 type Message struct {
 	Step Step
-	// Holders is the holder set with the highest ID that the sender knows. Its Nodes are omitted if the
-	// receiver already knows that set.
+	// Holders is the holder set with the highest ID that the sender knows. Its Nodes are omitted if
+	// the receiver already knows that set.
 	Holders HolderSet
 	// Round numbers the requests of one process. A Reply echoes it.
 	Round uint64
 	// GrantorEpoch is the epoch of the latest grantors that the sender of a Request knows.
 	GrantorEpoch uint64
-	// Unreachable lists, in sorted order, the nodes that the sender cannot reach or that do not confirm
-	// its writes. They cannot be in the same holder set as the sender.
+	// Unreachable lists, in sorted order, the nodes that the sender cannot reach or that do not
+	// confirm its writes. They cannot be in the same holder set as the sender.
 	Unreachable []store.NodeID
 	// Granted is set in a Reply that grants the request.
 	Granted bool
-	// Vector is the grantor's durable version vector. It is omitted if Known is set, which means that
-	// the requester already has a vector from this grantor for this set.
+	// Vector is the grantor's durable version vector. It is omitted if Known is set, which means
+	// that the requester already has a vector from this grantor for this set.
 	Vector store.VersionVector
 	Known  bool
 }
 
-// IsRoutine reports whether m only renews a lease, or grants that renewal, and has no news of a failure.
+// IsRoutine reports whether m only renews a lease, or grants that renewal, and has no news of a
+// failure.
 func (m *Message) IsRoutine() bool {
 	return m.Known && len(m.Unreachable) == 0 && (m.Step == Request || m.Granted)
 }

@@ -11,7 +11,8 @@ const seeds = 500
 // runLength is the virtual time that a run with faults lasts.
 const runLength = 15 * time.Second
 
-// newFaultyNet returns a net that loses messages, and in which sites rarely sync the writes of others.
+// newFaultyNet returns a net that loses messages, and in which sites rarely sync the writes of
+// others.
 func newFaultyNet(seed uint64, sh shape, b breach) *net {
 	w := newNet(seed, sh, 5*time.Millisecond)
 	w.breach = b
@@ -20,7 +21,8 @@ func newFaultyNet(seed uint64, sh shape, b breach) *net {
 	if b == reportUnsynced {
 		w.syncEvery = 400 // with rare syncs, more writes are at risk
 	}
-	// With rare writes, fewer losses are hidden by later writes. The rate changes once all shapes have had a turn.
+	// With rare writes, fewer losses are hidden by later writes. The rate changes once all shapes
+	// have had a turn.
 	intervals := []int{30, 100, 300, 1000}
 	w.writeEvery = intervals[int(seed)/len(shapes)%len(intervals)]
 	return w

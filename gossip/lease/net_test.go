@@ -12,10 +12,12 @@ import (
 	"hearsay/store"
 )
 
-// These tests simulate one region with a single key. They check that a read which a node serves with its lease,
-// a "`region` read", returns every write that was acknowledged at level `region` before the read began.
+// These tests simulate one region with a single key. They check that a read which a node serves
+// with its lease, a "`region` read", returns every write that was acknowledged at level `region`
+// before the read began.
 //
-// This file has the network, site_test.go has the nodes and their clients, and fault_test.go has the faults.
+// This file has the network, site_test.go has the nodes and their clients, and fault_test.go has
+// the faults.
 
 // A shape is a region to test, given by its numbers of nodes and grantors. If there is one more
 // grantor than nodes, it is a tiebreaker.
@@ -49,7 +51,8 @@ type net struct {
 	network testnet.Network[int, any]
 	cut     map[link]int // the tick at which each link works again
 
-	// grantorSets has the indexes of the sites in each set of grantors so far. It is nil if they never change.
+	// grantorSets has the indexes of the sites in each set of grantors so far. It is nil if they
+	// never change.
 	grantorSets [][]int
 
 	// These are the mean intervals between random events.
@@ -133,7 +136,8 @@ func (w *net) send(from, to int, message any) { w.network.Send(w.elapsed(), from
 // oneIn reports true with a probability of 1/n.
 func (w *net) oneIn(n int) bool { return w.rng.IntN(n) == 0 }
 
-// delays loses, delays and duplicates messages at random. A net that loses none delays each by at most three ticks.
+// delays loses, delays and duplicates messages at random. A net that loses none delays each by at
+// most three ticks.
 func (w *net) delays(p packet) (delays []time.Duration) {
 	const (
 		delayEvery, duplicateEvery = 40, 40 // in messages

@@ -11,9 +11,9 @@ import (
 // checksPerSilence is how often a grantor checks the holder set within Config.Silence.
 const checksPerSilence = 4
 
-// checkHolders works out which nodes should hold leases. If that differs from the current holder set and
-// stays the same for Config.Settle, it proposes the new set. Only grantors that belong to the region
-// make such proposals. A stopping node only proposes to leave itself out.
+// checkHolders works out which nodes should hold leases. If that differs from the current holder
+// set and stays the same for Config.Settle, it proposes the new set. Only grantors that belong to
+// the region make such proposals. A stopping node only proposes to leave itself out.
 func (g *Group) checkHolders() {
 	if holders := &g.hardState.Holders; g.stopping && g.own != nil && g.isHolder && len(holders.Nodes) > 1 {
 		g.propose(slices.DeleteFunc(slices.Clone(holders.Nodes), func(id store.NodeID) bool { return id == g.self }))
@@ -57,8 +57,8 @@ func (g *Group) propose(set []store.NodeID) {
 	}
 }
 
-// proposalDelay returns a randomized delay, so that grantors rarely propose at the same time. A node
-// that is alone need not wait.
+// proposalDelay returns a randomized delay, so that grantors rarely propose at the same time. A
+// node that is alone need not wait.
 func (g *Group) proposalDelay() time.Duration {
 	if g.alone() {
 		return 0
@@ -74,9 +74,9 @@ type candidate struct {
 	complaints  int // the number of candidates that cannot reach it
 }
 
-// bestHolders returns a set of nodes that can reach each other and a majority of the grantors. If two
-// nodes cannot reach each other, it keeps the one that more of the other candidates can reach. The
-// choice is deterministic, so that grantors do not keep replacing each other's sets.
+// bestHolders returns a set of nodes that can reach each other and a majority of the grantors. If
+// two nodes cannot reach each other, it keeps the one that more of the other candidates can reach.
+// The choice is deterministic, so that grantors do not keep replacing each other's sets.
 func (g *Group) bestHolders() []store.NodeID {
 	all := g.candidates()
 	compareID := func(c candidate, id store.NodeID) int { return cmp.Compare(c.id, id) }
@@ -111,7 +111,8 @@ func (g *Group) bestHolders() []store.NodeID {
 	return set
 }
 
-// candidates returns the nodes of the region that can reach a majority of the grantors, sorted by ID.
+// candidates returns the nodes of the region that can reach a majority of the grantors, sorted by
+// ID.
 func (g *Group) candidates() []candidate {
 	all := make([]candidate, 0, len(g.peers))
 	for _, p := range g.peers {
@@ -126,8 +127,8 @@ func (g *Group) candidates() []candidate {
 				all = append(all, candidate{id: p.id, unreachable: p.unreachable})
 			}
 		case g.countSupporters(p) >= g.majority():
-			// Other grantors can reach p but this node cannot, so only one of the two can be a holder.
-			// Keep p as a candidate, so that both nodes make the same choice between them.
+			// Other grantors can reach p but this node cannot, so only one of the two can be a
+			// holder. Keep p as a candidate, so that both nodes make the same choice between them.
 			all = append(all, candidate{id: p.id, unreachable: []store.NodeID{g.self}})
 		}
 	}
@@ -182,8 +183,9 @@ func (g *Group) unreachable() []store.NodeID {
 	return unreachable
 }
 
-// waitingSince returns the Reading.Mono since which this node has been waiting for a reply, a request or
-// an acknowledgement from p. It returns the current time if this node expects none of them.
+// waitingSince returns the Reading.Mono since which this node has been waiting for a reply, a
+// request or an acknowledgement from p. It returns the current time if this node expects none of
+// them.
 func (g *Group) waitingSince(p *peer) time.Duration {
 	self := g.own
 	since := g.now.Mono

@@ -334,7 +334,8 @@ func (s *site) read() {
 	s.reads = slices.DeleteFunc(s.reads, isDue)
 }
 
-// finishRead serves r, and fails the run if that is a `region` read which misses an acknowledged write.
+// finishRead serves r, and fails the run if that is a `region` read which misses an acknowledged
+// write.
 func (s *site) finishRead(now clock.Reading, r read) {
 	w := s.net
 	view := s.readView

@@ -15,8 +15,8 @@ type ack struct {
 	seq uint64
 }
 
-// A pendingAck is a write of this node that a peer has not confirmed. since is the Reading.Mono at which
-// this node began to wait for that confirmation.
+// A pendingAck is a write of this node that a peer has not confirmed. since is the Reading.Mono at
+// which this node began to wait for that confirmation.
 type pendingAck struct {
 	seq   uint64
 	since time.Duration
@@ -38,8 +38,8 @@ func (g *Group) RecordWrite(now clock.Reading, dot store.Dot) {
 	}
 }
 
-// RecordAck records that a peer has durably stored this node's writes up to dot, and that it had the
-// given tag at that time.
+// RecordAck records that a peer has durably stored this node's writes up to dot, and that it had
+// the given tag at that time.
 func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, tag Tag) {
 	g.now = now
 	p := g.peer(from)
@@ -47,7 +47,8 @@ func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, t
 		return
 	}
 	p.ack.seq = max(p.ack.seq, dot.Seq)
-	// Both parts of a node's tag only increase, so keeping the maximum makes a delayed message harmless.
+	// Both parts of a node's tag only increase, so keeping the maximum makes a delayed message
+	// harmless.
 	if tag.Granted.Compare(p.ack.tag.Granted) > 0 {
 		p.ack.tag.Granted = tag.Granted
 	}
@@ -55,7 +56,8 @@ func (g *Group) RecordAck(now clock.Reading, from store.NodeID, dot store.Dot, t
 	p.expectAck(g.lastWrite.Seq, now.Mono)
 }
 
-// expectAck starts to wait for p's confirmation of write seq, unless an earlier confirmation is still outstanding.
+// expectAck starts to wait for p's confirmation of write seq, unless an earlier confirmation is
+// still outstanding.
 func (p *peer) expectAck(seq uint64, now time.Duration) {
 	if p.ack.seq >= p.pendingAck.seq {
 		p.pendingAck = pendingAck{seq: seq, since: now}
@@ -63,10 +65,10 @@ func (p *peer) expectAck(seq uint64, now time.Duration) {
 }
 
 // updateConfirmed finds the last write that may be acknowledged at level `region`. All nodes of the
-// holder set must have stored it, and so must a majority of the grantors, each with a tag that names the
-// current holder set. A tag with a later grantor epoch does not count until this node knows that epoch.
-// Nothing is confirmed while this node has no lease, because the grantors may have been replaced without
-// its knowledge.
+// holder set must have stored it, and so must a majority of the grantors, each with a tag that
+// names the current holder set. A tag with a later grantor epoch does not count until this node
+// knows that epoch. Nothing is confirmed while this node has no lease, because the grantors may
+// have been replaced without its knowledge.
 func (g *Group) updateConfirmed() {
 	if g.confirmed == g.lastWrite.Seq || !g.lease.Valid(g.now) {
 		return
@@ -100,8 +102,8 @@ func (g *Group) ackedBy(id store.NodeID) uint64 {
 	return 0
 }
 
-// Confirmed returns the last write of this node that may be acknowledged at level `region`, as of the
-// last TakeMessages.
+// Confirmed returns the last write of this node that may be acknowledged at level `region`, as of
+// the last TakeMessages.
 func (g *Group) Confirmed() store.Dot {
 	return store.Dot{Origin: g.lastWrite.Origin, Seq: g.confirmed}
 }

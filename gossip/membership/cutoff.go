@@ -18,9 +18,9 @@ type Removed struct {
 	Name   string
 	Epoch  uint64 // the epoch that removed it
 	// Resolved is the highest resolved timestamp that any remaining member had at the removal. It
-	// decides the fate of an origin that Ranges does not list. If the origin began at or below Resolved,
-	// it had already been garbage collected, and all of its writes survive. Otherwise all of its writes
-	// are discarded.
+	// decides the fate of an origin that Ranges does not list. If the origin began at or below
+	// Resolved, it had already been garbage collected, and all of its writes survive. Otherwise all
+	// of its writes are discarded.
 	Resolved     clock.Timestamp
 	MaxTimestamp clock.Timestamp // above every surviving write
 	Offline      bool            // it was known to grant no more leases; see proposal.isOffline
@@ -92,16 +92,16 @@ func (e *Epoch) DiscardsAny(origin store.Origin, seq uint64) bool {
 	return seqRange.From > 0 || seq > seqRange.Through
 }
 
-// IsCollectable reports whether the node of origin was removed and all of its surviving writes are at
-// or below stable.
+// IsCollectable reports whether the node of origin was removed and all of its surviving writes are
+// at or below stable.
 func (e *Epoch) IsCollectable(origin store.Origin, stable clock.Timestamp) bool {
 	i, removed := e.findRemoved(origin.Node)
 	return removed && e.Removed[i].MaxTimestamp.Compare(stable) <= 0
 }
 
 // recordRemovals adds the members that p removes to e, the successor of the current epoch. It also
-// recomputes the surviving writes of members that were removed earlier, because a member that is leaving
-// now may be the only one that has some of them.
+// recomputes the surviving writes of members that were removed earlier, because a member that is
+// leaving now may be the only one that has some of them.
 func (e *Epoch) recordRemovals(current *Epoch, p *proposal) {
 	if len(p.removals) == 0 {
 		return
@@ -157,8 +157,8 @@ func (p *proposal) remainingReports() []memberReport {
 	return slices.DeleteFunc(slices.Clone(p.reports), func(report memberReport) bool { return slices.Contains(p.removals, report.node) })
 }
 
-// reportedRanges returns the writes of the node id that the remaining members have, except those of garbage
-// collected origins. The ranges may overlap.
+// reportedRanges returns the writes of the node id that the remaining members have, except those of
+// garbage collected origins. The ranges may overlap.
 func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 	var ranges []SeqRange
 	for _, report := range remaining {
@@ -171,9 +171,9 @@ func reportedRanges(remaining []memberReport, id store.NodeID) []SeqRange {
 	return ranges
 }
 
-// isCollected reports whether a remaining member has garbage collected origin. That is the case if the
-// member lists no write of the origin, even though its resolved timestamp shows that it received the
-// first one.
+// isCollected reports whether a remaining member has garbage collected origin. That is the case if
+// the member lists no write of the origin, even though its resolved timestamp shows that it
+// received the first one.
 func isCollected(remaining []memberReport, origin store.Origin) bool {
 	return slices.ContainsFunc(remaining, func(report memberReport) bool {
 		named := slices.ContainsFunc(report.held, func(r SeqRange) bool { return r.Origin == origin })
@@ -182,7 +182,8 @@ func isCollected(remaining []memberReport, origin store.Origin) bool {
 }
 
 // intersect returns the writes that are in both a and b. recordRemovals uses it so that a discarded
-// write cannot come back: version vectors skip over discarded writes, so members appear to have them.
+// write cannot come back: version vectors skip over discarded writes, so members appear to have
+// them.
 func intersect(a, b []SeqRange) []SeqRange {
 	var all []SeqRange
 	for _, x := range a {

@@ -395,8 +395,8 @@ func TestRemovedNodeStaysOut(t *testing.T) {
 	}
 }
 
-// No member has received the request to leave, so nothing else calls for a new epoch. The node has to
-// decide one without any change, or it would never know that the request has expired.
+// No member has received the request to leave, so nothing else calls for a new epoch. The node has
+// to decide one without any change, or it would never know that the request has expired.
 func TestNodeThatStaysDecidesNextEpoch(t *testing.T) {
 	w := grownNet(t, 1, 3)
 	w.run(time.Minute) // the grantors settle

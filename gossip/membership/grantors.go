@@ -13,22 +13,22 @@ import (
 // package lease).
 //
 // Grantors are added or removed one at a time, with the consent of a majority of them. The old and
-// the new majority then share a grantor, as in Raft's single-server changes (Ongaro, 2014, §4.1). If
-// no majority is left, all missing grantors are removed at once, but only when they can no longer be
-// granting leases (see findOffline).
+// the new majority then share a grantor, as in Raft's single-server changes (Ongaro, 2014, §4.1).
+// If no majority is left, all missing grantors are removed at once, but only when they can no
+// longer be granting leases (see findOffline).
 
 // MaxGrantors bounds the grantors of a region.
 const MaxGrantors = 5
 
-// A GrantorSet lists the grantors of a region, which are up to MaxGrantors of its nodes. A region of
-// two nodes gets a third grantor, the tiebreaker, from another region.
+// A GrantorSet lists the grantors of a region, which are up to MaxGrantors of its nodes. A region
+// of two nodes gets a third grantor, the tiebreaker, from another region.
 type GrantorSet struct {
 	Region   string
 	Grantors []store.NodeID // sorted
 	Epoch    uint64         // the epoch in which the set last changed
 	// MinResolved is set if several unreachable grantors were removed at once. They may have
-	// acknowledged writes that the remaining grantors lack, so each remaining grantor grants nothing
-	// until its resolved timestamp has reached MinResolved.
+	// acknowledged writes that the remaining grantors lack, so each remaining grantor grants
+	// nothing until its resolved timestamp has reached MinResolved.
 	MinResolved clock.Timestamp
 }
 
@@ -36,14 +36,14 @@ type GrantorSet struct {
 // always means this information.
 type memberReport struct {
 	node store.NodeID
-	// grantsExpired is zero while leases that the node granted before the last change of grantors may
-	// still be valid. Once they have expired, it is set to a timestamp above every write that the node
-	// had at that moment.
+	// grantsExpired is zero while leases that the node granted before the last change of grantors
+	// may still be valid. Once they have expired, it is set to a timestamp above every write that
+	// the node had at that moment.
 	grantsExpired clock.Timestamp
 	resolved      clock.Timestamp
 	held          []SeqRange // which writes of the removed members it has; see Message.Held
-	// maxTimestamp is above every write that the node has. It is zero if the Promise did not list the
-	// writes of removed members, in which case held is meaningless.
+	// maxTimestamp is above every write that the node has. It is zero if the Promise did not list
+	// the writes of removed members, in which case held is meaningless.
 	maxTimestamp clock.Timestamp
 }
 
@@ -83,9 +83,9 @@ func (e *Epoch) regions() []string {
 	return slices.Compact(names)
 }
 
-// setGrantors derives the grantors of e from those of the current epoch. It makes only the changes that
-// are safe according to the promises that p has collected. It reports false if e removes more grantors
-// than is safe.
+// setGrantors derives the grantors of e from those of the current epoch. It makes only the changes
+// that are safe according to the promises that p has collected. It reports false if e removes more
+// grantors than is safe.
 func (e *Epoch) setGrantors(current *Epoch, p *proposal) bool {
 	e.GrantorSets = nil
 	for _, name := range e.regions() {
@@ -105,7 +105,8 @@ func (e *Epoch) setGrantors(current *Epoch, p *proposal) bool {
 		}
 		if !set.hasMajority(e.hasMember) {
 			set = current.GrantorSets[i]
-			// Without removals, only a malformed epoch lacks the majority, and removing fewer members cannot repair that.
+			// Without removals, only a malformed epoch lacks the majority, and removing fewer
+			// members cannot repair that.
 			if !p.replaceGrantors(&set, e) && len(p.removals) > 0 {
 				return false
 			}
@@ -137,18 +138,20 @@ func (set *GrantorSet) hasMajority(match func(store.NodeID) bool) bool {
 	return set.count(match) > len(set.Grantors)/2
 }
 
-// mayHaveOldMajority reports whether the grantors that match could still grant leases by the previous
-// set, if they have missed the last change. That takes half of this set, because the two differ by one
-// grantor. For example, a is half of {a, b}, but all of {a}, and together with c a majority of {a, b, c}.
-// Earlier sets do not matter, because a majority knew the previous set when it consented to the change.
+// mayHaveOldMajority reports whether the grantors that match could still grant leases by the
+// previous set, if they have missed the last change. That takes half of this set, because the two
+// differ by one grantor. For example, a is half of {a, b}, but all of {a}, and together with c a
+// majority of {a, b, c}. Earlier sets do not matter, because a majority knew the previous set when
+// it consented to the change.
 func (set *GrantorSet) mayHaveOldMajority(match func(store.NodeID) bool) bool {
 	n := set.count(match)
 	return n > 0 && 2*n >= len(set.Grantors)
 }
 
-// grantorsConsent reports whether a majority of the grantors in set is ready for the set to change. Each
-// grantor of that majority must know the current set, the leases that it granted before must have
-// expired, and it must have every write that the others in the majority had when their leases expired.
+// grantorsConsent reports whether a majority of the grantors in set is ready for the set to change.
+// Each grantor of that majority must know the current set, the leases that it granted before must
+// have expired, and it must have every write that the others in the majority had when their leases
+// expired.
 func (p *proposal) grantorsConsent(set *GrantorSet) bool {
 	return slices.ContainsFunc(set.Grantors, func(id store.NodeID) bool {
 		latest := p.reportOf(id).grantsExpired
@@ -169,8 +172,9 @@ func (p *proposal) reportOf(id store.NodeID) memberReport {
 }
 
 // replaceGrantors removes from set, all at once, the grantors that are not members of e. It reports
-// false if that is unsafe, for example because those grantors could still be granting leases without the
-// others. It sets MinResolved, so that the new grantors first catch up with every remaining member.
+// false if that is unsafe, for example because those grantors could still be granting leases
+// without the others. It sets MinResolved, so that the new grantors first catch up with every
+// remaining member.
 func (p *proposal) replaceGrantors(set *GrantorSet, e *Epoch) bool {
 	mayRun := func(id store.NodeID) bool { return !e.hasMember(id) && !e.wasOffline(id) && !p.isOffline(id) }
 	mayUseOldSet := func(id store.NodeID) bool { return mayRun(id) && p.reportOf(id).grantsExpired.IsZero() }
@@ -196,9 +200,9 @@ func (p *proposal) isOffline(id store.NodeID) bool {
 	return slices.Contains(p.removals, id) && slices.Contains(p.offline, id)
 }
 
-// wasOffline reports whether the removed node id is known to grant no more leases. Either that was known
-// at its removal, or a node with the same name and region has joined since, even if that successor has
-// been removed in turn.
+// wasOffline reports whether the removed node id is known to grant no more leases. Either that was
+// known at its removal, or a node with the same name and region has joined since, even if that
+// successor has been removed in turn.
 func (e *Epoch) wasOffline(id store.NodeID) bool {
 	was, removed := e.WasRemoved(id)
 	if !removed {
@@ -212,9 +216,9 @@ func (e *Epoch) wasOffline(id store.NodeID) bool {
 	return was.Offline || replacedByMember || replacedByRemoved
 }
 
-// changeOne returns the set with one grantor added or removed, if the members of e call for a change. It
-// never adds a node in outgoing, which lists the members that are about to be removed, because removing
-// that grantor again would take further epochs.
+// changeOne returns the set with one grantor added or removed, if the members of e call for a
+// change. It never adds a node in outgoing, which lists the members that are about to be removed,
+// because removing that grantor again would take further epochs.
 func (set GrantorSet) changeOne(e *Epoch, tiebreaker store.NodeID, outgoing []store.NodeID) GrantorSet {
 	own := e.Nodes(set.Region)
 	if i := slices.IndexFunc(set.Grantors, func(id store.NodeID) bool { return !e.hasMember(id) }); i >= 0 && len(set.Grantors) > 1 {
@@ -291,15 +295,15 @@ func (m *Membership) shouldChangeGrantors(peers []store.NodeID) bool {
 // such a member cancels the declaration for that member.
 func (m *Membership) SetSwitchedOff(ids []store.NodeID) { m.switchedOff = slices.Clone(ids) }
 
-// isOff reports whether the member id takes no further part in this cluster, because an operator has
-// declared it switched off or because it has departed.
+// isOff reports whether the member id takes no further part in this cluster, because an operator
+// has declared it switched off or because it has departed.
 func (m *Membership) isOff(id store.NodeID) bool {
 	return slices.Contains(m.switchedOff, id) || m.Departed(id)
 }
 
-// findOffline returns the nodes among ids that can no longer be granting leases. That is so if isOff
-// says so, if the node is disconnected and a newcomer has its name, or if it was fenced because of a wrong
-// clock and its grants have had time to expire.
+// findOffline returns the nodes among ids that can no longer be granting leases. That is so if
+// isOff says so, if the node is disconnected and a newcomer has its name, or if it was fenced
+// because of a wrong clock and its grants have had time to expire.
 func (m *Membership) findOffline(ids []store.NodeID) []store.NodeID {
 	fenced, _ := m.owner.Fenced(m.removable())
 	return slices.DeleteFunc(slices.Clone(ids), func(id store.NodeID) bool {
@@ -335,14 +339,14 @@ func (m *Membership) checkGrantorsRemain(ids []store.NodeID) error {
 	return nil
 }
 
-// removeFewer shortens the list of members that p removes, because removing all of them would take too
-// many grantors from a region. It drops the last one from the list. If that member, which now stays, has
-// not said which writes it has, no member is removed.
+// removeFewer shortens the list of members that p removes, because removing all of them would take
+// too many grantors from a region. It drops the last one from the list. If that member, which now
+// stays, has not said which writes it has, no member is removed.
 //
 // Members that are fenced because of a wrong clock are an exception. They are removed together,
 // because one that stayed would make the writes of the others survive. They are also removed first,
-// because they keep the resolved timestamp from rising, and the grantors cannot consent to any other
-// removal until it rises.
+// because they keep the resolved timestamp from rising, and the grantors cannot consent to any
+// other removal until it rises.
 func (m *Membership) removeFewer(p *proposal) {
 	fenced, _ := m.owner.Fenced(m.removable())
 	remains := func(id store.NodeID) bool { return !slices.Contains(p.removals, id) }

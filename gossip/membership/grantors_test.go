@@ -44,8 +44,8 @@ func TestMostGrantorsAreForgottenOnlyIfSwitchedOff(t *testing.T) {
 	}
 }
 
-// A majority of a region's grantors is cut off just before the region gains another grantor. They are
-// only half of the new set, but they do not know that, and keep granting leases by the old one.
+// A majority of a region's grantors is cut off just before the region gains another grantor. They
+// are only half of the new set, but they do not know that, and keep granting leases by the old one.
 func TestGrantorsThatMissedAChangeAreNotForgotten(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
@@ -113,7 +113,8 @@ func TestWholeRegionIsForgotten(t *testing.T) {
 	}
 }
 
-// A grantor that a namesake has replaced grants no more leases, even if the replacement is removed too.
+// A grantor that a namesake has replaced grants no more leases, even if the replacement is removed
+// too.
 func TestReplacedGrantorIsOffline(t *testing.T) {
 	w := newNet(1, 0, 1)
 	for _, id := range []string{"a", "b", "c"} {

@@ -12,13 +12,13 @@ import (
 
 // This file creates a cluster.
 //
-// A node creates a cluster only when an operator asks it to, and only after it has claimed itself and
-// a set of other nodes. A node grants one claim at a time and keeps the grant on disk, so two attempts
-// that have a node in common cannot both succeed.
+// A node creates a cluster only when an operator asks it to, and only after it has claimed itself
+// and a set of other nodes. A node grants one claim at a time and keeps the grant on disk, so two
+// attempts that have a node in common cannot both succeed.
 //
 // A grant never expires, because the claimant may have created the cluster just before it became
-// unreachable. The claimed node instead repeats its grant until the claimant responds, either with the
-// cluster or with a release. These grants have nothing to do with leases.
+// unreachable. The claimed node instead repeats its grant until the claimant responds, either with
+// the cluster or with a release. These grants have nothing to do with leases.
 
 var (
 	// ErrClusterExists is the result of Init if the node belongs to a cluster, or learns of one.
@@ -47,9 +47,9 @@ type initAttempt struct {
 	result error
 }
 
-// Init starts to create a cluster with this node as its only member, provided that all of nodes grant
-// a claim within Config.InitTimeout. InitResult reports the outcome. Init must not be called again
-// before then.
+// Init starts to create a cluster with this node as its only member, provided that all of nodes
+// grant a claim within Config.InitTimeout. InitResult reports the outcome. Init must not be called
+// again before then.
 func (m *Membership) Init(now time.Duration, nodes []store.NodeID) {
 	m.advanceTo(now)
 	others := slices.Compact(slices.Sorted(slices.Values(nodes)))
@@ -73,8 +73,8 @@ func (m *Membership) InitResult() (done bool, err error) {
 	return true, attempt.result
 }
 
-// Bootstrap creates a cluster of the given members without claiming any node. It does nothing if this
-// node already knows a cluster. If no members are given, this node is the only one. Nodes that
+// Bootstrap creates a cluster of the given members without claiming any node. It does nothing if
+// this node already knows a cluster. If no members are given, this node is the only one. Nodes that
 // bootstrap together must pass the same members, sorted by node.
 func (m *Membership) Bootstrap(members ...Member) {
 	if m.hardState.Epoch.Number > 0 {
@@ -162,16 +162,16 @@ func (m *Membership) createIfGranted() {
 	}
 }
 
-// finishInit ends the attempt, if there is one. The nodes that granted its claim are told when they next
-// repeat their grants.
+// finishInit ends the attempt, if there is one. The nodes that granted its claim are told when they
+// next repeat their grants.
 func (m *Membership) finishInit(result error) {
 	if attempt := m.init; attempt != nil && !attempt.done {
 		*attempt = initAttempt{done: true, result: result}
 	}
 }
 
-// yieldTo ends the current round of claims if rival has priority, that is, a lower ID. Otherwise two
-// attempts could deadlock, each holding a node that the other one needs.
+// yieldTo ends the current round of claims if rival has priority, that is, a lower ID. Otherwise
+// two attempts could deadlock, each holding a node that the other one needs.
 func (m *Membership) yieldTo(rival store.NodeID) {
 	attempt := m.init
 	if rival != m.self.Node {

@@ -65,7 +65,8 @@ func TestConcurrentInits(t *testing.T) {
 }
 
 // A claimant that has become unreachable may have created the cluster, so its claim neither expires
-// nor ends with a restart of the claimed node. It ends when the claimant says that it created nothing.
+// nor ends with a restart of the claimed node. It ends when the claimant says that it created
+// nothing.
 func TestClaimOutlivesItsClaimant(t *testing.T) {
 	w, ids := newEmptyNet(1, 4)
 	first := w.sites[0]

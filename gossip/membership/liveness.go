@@ -6,8 +6,8 @@ import (
 	"hearsay/store"
 )
 
-// seenAt returns the time at which the node id was last connected, for the caller to read or update. It
-// returns nil unless id is a member or a newcomer.
+// seenAt returns the time at which the node id was last connected, for the caller to read or
+// update. It returns nil unless id is a member or a newcomer.
 func (m *Membership) seenAt(id store.NodeID) *time.Duration {
 	if i, isMember := m.hardState.Epoch.find(id); isMember {
 		return &m.lastSeen[i]
@@ -24,7 +24,8 @@ func (m *Membership) markSeen(id store.NodeID) {
 	}
 }
 
-// markAllSeen calls markSeen for each of ids. It needs no search where ids lists consecutive members.
+// markAllSeen calls markSeen for each of ids. It needs no search where ids lists consecutive
+// members.
 func (m *Membership) markAllSeen(ids []store.NodeID) {
 	members := m.hardState.Epoch.Members
 	next := 0
@@ -55,8 +56,8 @@ func (m *Membership) resetLastSeen(old *Epoch) {
 	m.lastSeen = lastSeen
 }
 
-// silence returns how long the node id has been disconnected. It is at most the time since this node
-// started.
+// silence returns how long the node id has been disconnected. It is at most the time since this
+// node started.
 func (m *Membership) silence(id store.NodeID) time.Duration {
 	if at := m.seenAt(id); at != nil {
 		return m.silenceSince(*at)

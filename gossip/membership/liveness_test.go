@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// A Membership stores its own place in the epoch, and when it saw each member by that member's index.
-// Both must agree with a lookup by ID, while the members change.
+// A Membership stores its own place in the epoch, and when it saw each member by that member's
+// index. Both must agree with a lookup by ID, while the members change.
 func TestIndexesFollowTheEpoch(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
 	all := []store.NodeID{"a", "b", "c", "d", "e", "f"}

@@ -22,7 +22,8 @@ func TestNewcomersAreAdmitted(t *testing.T) {
 }
 
 // Ballots compete if a newcomer asks twice while its proposer is busy, or if members start ballots
-// during another one. A cluster of 300 nodes would then need 20 epochs and a million messages to form.
+// during another one. A cluster of 300 nodes would then need 20 epochs and a million messages to
+// form.
 func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 	for seed := range uint64(5) {
 		w := newNet(seed, 60, 5)
@@ -298,7 +299,8 @@ func TestEpochOfOthersLeavesNoRoom(t *testing.T) {
 	}
 }
 
-// Grantors consent to a change only once their resolved timestamps show that they have each other's writes.
+// Grantors consent to a change only once their resolved timestamps show that they have each other's
+// writes.
 func TestGrantorsChangeOnlyWhenCaughtUp(t *testing.T) {
 	w := newNet(1, 3, 1)
 	w.resolvedStuck = true
@@ -315,7 +317,8 @@ func TestGrantorsChangeOnlyWhenCaughtUp(t *testing.T) {
 	}
 }
 
-// A member reports that its grants have expired only Config.GrantExpiry after its start or a change of grantors.
+// A member reports that its grants have expired only Config.GrantExpiry after its start or a change
+// of grantors.
 func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 	cfg := membership.DefaultConfig()
 	hardState := membership.HardState{Epoch: epochOf(1, "b", "a", "b")}
@@ -358,8 +361,8 @@ func TestGrantsExpireBeforeTheNextChange(t *testing.T) {
 	}
 }
 
-// If a proposer fails after its Accept, every member tries to complete the ballot. In a large cluster they
-// must not keep interrupting each other.
+// If a proposer fails after its Accept, every member tries to complete the ballot. In a large
+// cluster they must not keep interrupting each other.
 func TestManyProposersDecide(t *testing.T) {
 	w := newNet(1, 0, 1)
 	var members []membership.Member

@@ -77,8 +77,8 @@ type grant struct{ holder, grantor store.NodeID }
 
 type packet = testnet.Packet[store.NodeID, membership.Message]
 
-// newNet returns n sites, which take turns at the given number of regions. The first site has created a cluster,
-// and the others are about to ask it for admission.
+// newNet returns n sites, which take turns at the given number of regions. The first site has
+// created a cluster, and the others are about to ask it for admission.
 func newNet(seed uint64, n, regions int) *net {
 	w := &net{rng: rand.New(rand.NewPCG(seed, 1)), decided: map[uint64]string{}, grantedUntil: map[grant]time.Duration{}}
 	w.network.Delays = w.delays
@@ -150,7 +150,8 @@ func (w *net) delays(packet) (delays []time.Duration) {
 	return delays
 }
 
-// step advances the time by 10 ms, delivers the messages that are due, and ticks all sites that are up.
+// step advances the time by 10 ms, delivers the messages that are due, and ticks all sites that are
+// up.
 func (w *net) step() {
 	w.now += 10 * time.Millisecond
 	w.network.Deliver(w.now, func(p packet) {
@@ -312,8 +313,8 @@ func (w *net) checkGrantors() {
 	}
 }
 
-// compareGrantors fails if a and b could each get a lease from a majority of the grantors that they know, without
-// using the same grantor.
+// compareGrantors fails if a and b could each get a lease from a majority of the grantors that they
+// know, without using the same grantor.
 func (w *net) compareGrantors(a, b *site) {
 	ofA := a.disk.Epoch.GrantorSet(a.region).Grantors
 	ofB := b.disk.Epoch.GrantorSet(a.region).Grantors
@@ -406,7 +407,8 @@ func (w *net) removed(id store.NodeID) bool {
 	return removed
 }
 
-// grownNet returns a cluster of n members in two regions. Site i holds the first i+1 writes of every site.
+// grownNet returns a cluster of n members in two regions. Site i holds the first i+1 writes of
+// every site.
 func grownNet(t *testing.T, seed uint64, n int) *net {
 	t.Helper()
 	w := newNet(seed, n, 2)

@@ -14,8 +14,8 @@ import (
 
 // This file removes members. Each remaining member first reports which writes of the removed member
 // it has, and from then on accepts no more of them. The next epoch lists the union of the reports.
-// Reports from a majority would not be enough, because another member may have further writes and may
-// have served them to clients.
+// Reports from a majority would not be enough, because another member may have further writes and
+// may have served them to clients.
 
 // removal tracks which members this node was asked to remove, and when it may start a ballot for
 // that.
@@ -24,7 +24,8 @@ type removal struct {
 	leave     []store.NodeID  // members that asked to leave in this epoch, sorted
 	notBefore time.Duration   // no ballot for a removal starts before this time
 	failures  int             // the number of consecutive failed ballots
-	// proposed lists the members that the most recent removal ballot, by any proposer, tried to remove.
+	// proposed lists the members that the most recent removal ballot, by any proposer, tried to
+	// remove.
 	proposed   []store.NodeID
 	proposedAt time.Duration
 	refusedBy  map[store.NodeID]store.NodeID // see ForgetRefusals
@@ -60,8 +61,9 @@ func (e *Epoch) Find(name string) (store.NodeID, error) {
 }
 
 // Forget starts to remove the members ids, which must be silent unless force is set. The removal is
-// complete when Epoch no longer lists them. Without force, the request for a member ends if that member
-// connects again before its removal is proposed, or if another member still reaches it; see ForgetRefusals.
+// complete when Epoch no longer lists them. Without force, the request for a member ends if that
+// member connects again before its removal is proposed, or if another member still reaches it; see
+// ForgetRefusals.
 func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) error {
 	m.advanceTo(now)
 	e := &m.hardState.Epoch
@@ -112,7 +114,8 @@ func (m *Membership) Forget(now time.Duration, ids []store.NodeID, force bool) e
 	return nil
 }
 
-// Forgetting returns the members that this node is trying to remove because of calls to Forget, sorted.
+// Forgetting returns the members that this node is trying to remove because of calls to Forget,
+// sorted.
 func (m *Membership) Forgetting() (ids []store.NodeID) {
 	for _, r := range m.removal.forget {
 		ids = insert(ids, r.node)
@@ -120,15 +123,16 @@ func (m *Membership) Forgetting() (ids []store.NodeID) {
 	return ids
 }
 
-// ForgetRefusals maps each member for which the last call of Forget was refused during its ballot to a
-// member that still reached it. The caller owns the result.
+// ForgetRefusals maps each member for which the last call of Forget was refused during its ballot
+// to a member that still reached it. The caller owns the result.
 func (m *Membership) ForgetRefusals() map[store.NodeID]store.NodeID {
 	return maps.Clone(m.removal.refusedBy)
 }
 
-// confirmForgets reports whether every member that p forgets without force is also silent for the member
-// from, whose Promise has the given Message.Silence. It refuses the requests for those that from reaches.
-// If from has lost such a member only recently, the request remains, and the next ballot asks again.
+// confirmForgets reports whether every member that p forgets without force is also silent for the
+// member from, whose Promise has the given Message.Silence. It refuses the requests for those that
+// from reaches. If from has lost such a member only recently, the request remains, and the next
+// ballot asks again.
 func (m *Membership) confirmForgets(p *proposal, from store.NodeID, silence []time.Duration) bool {
 	confirmed := true
 	for i, id := range p.removals {
@@ -144,9 +148,10 @@ func (m *Membership) confirmForgets(p *proposal, from store.NodeID, silence []ti
 	return confirmed
 }
 
-// refuseForget ends the request to forget target, which witness reaches. The other requests without force end too, because
-// they would otherwise remove their members long after the command has failed. It replaces the ballot at once,
-// because the members that have promised it reject the writes of target until the next epoch.
+// refuseForget ends the request to forget target, which witness reaches. The other requests without
+// force end too, because they would otherwise remove their members long after the command has
+// failed. It replaces the ballot at once, because the members that have promised it reject the
+// writes of target until the next epoch.
 func (m *Membership) refuseForget(target, witness store.NodeID) {
 	m.removal.refusedBy[target] = witness
 	m.switchedOff = slices.DeleteFunc(m.switchedOff, func(id store.NodeID) bool {
@@ -157,8 +162,9 @@ func (m *Membership) refuseForget(target, witness store.NodeID) {
 	m.due = m.now
 }
 
-// endOutdatedForgets ends the requests that rest on the silence of a member which has returned. It also
-// abandons a ballot that would remove such a member, unless others may have accepted that ballot.
+// endOutdatedForgets ends the requests that rest on the silence of a member which has returned. It
+// also abandons a ballot that would remove such a member, unless others may have accepted that
+// ballot.
 func (m *Membership) endOutdatedForgets() {
 	outdated := func(r forgetRequest) bool { return !r.force && !m.silent(r.node) }
 	for _, r := range m.removal.forget {
@@ -169,8 +175,8 @@ func (m *Membership) endOutdatedForgets() {
 	m.removal.forget = slices.DeleteFunc(m.removal.forget, outdated)
 }
 
-// Leave starts to remove this node. The owner must first make sure that other members have the node's
-// writes.
+// Leave starts to remove this node. The owner must first make sure that other members have the
+// node's writes.
 func (m *Membership) Leave(now time.Duration) {
 	m.advanceTo(now)
 	if !m.leaving && m.IsMember() {
@@ -190,8 +196,8 @@ func (m *Membership) Stay(now time.Duration) {
 
 // LeavePending reports whether another member may still remove this node at the node's own request,
 // even after Stay or a restart. A request cannot be withdrawn, but it is valid only for the next
-// epoch. A node that wants to stay therefore proposes that epoch itself, and accepts no writes until
-// it is decided.
+// epoch. A node that wants to stay therefore proposes that epoch itself, and accepts no writes
+// until it is decided.
 func (m *Membership) LeavePending() bool { return m.hardState.LeaveRequested }
 
 // SetFenced records whether this node is fenced because its timestamps ran ahead of the cluster's
@@ -207,9 +213,10 @@ func (m *Membership) SetFenced(fenced bool) {
 	m.fenced = fenced
 }
 
-// WasFenced reports whether this node has been fenced at any time in the current epoch. It must then
-// grant no leases, even if it has resumed, because the next epoch may remove it on the assumption that it
-// grants none. Like a node that cancels its request to leave, it proposes that epoch itself.
+// WasFenced reports whether this node has been fenced at any time in the current epoch. It must
+// then grant no leases, even if it has resumed, because the next epoch may remove it on the
+// assumption that it grants none. Like a node that cancels its request to leave, it proposes that
+// epoch itself.
 func (m *Membership) WasFenced() bool { return m.hardState.WasFenced }
 
 // staying reports whether this node needs a new epoch, to be sure that it remains a member.
@@ -241,10 +248,10 @@ func (m *Membership) receiveLeaveRequest(from store.NodeID, msg *Message) {
 	}
 }
 
-// RejectsWrites reports whether this node currently rejects the writes of the node id. Once this node
-// has told a proposer which writes of a member it has, it accepts no more of them until the next epoch,
-// so that its answer stays true. The answer also lists the writes of all members that were removed
-// earlier, so theirs are rejected too.
+// RejectsWrites reports whether this node currently rejects the writes of the node id. Once this
+// node has told a proposer which writes of a member it has, it accepts no more of them until the
+// next epoch, so that its answer stays true. The answer also lists the writes of all members that
+// were removed earlier, so theirs are rejected too.
 func (m *Membership) RejectsWrites(id store.NodeID) bool {
 	if len(m.hardState.RejectedNodes) == 0 {
 		return false
@@ -254,17 +261,17 @@ func (m *Membership) RejectsWrites(id store.NodeID) bool {
 	return rejected || removed
 }
 
-// RejectedNodes returns the members whose writes this node rejects until their removal is decided. The
-// caller must not modify the result.
+// RejectedNodes returns the members whose writes this node rejects until their removal is decided.
+// The caller must not modify the result.
 func (m *Membership) RejectedNodes() []store.NodeID { return m.hardState.RejectedNodes }
 
 // label returns what an error message calls the member.
 func (member Member) label() string { return cmp.Or(member.Name, string(member.Node)) }
 
 // nextRemovals returns the members to remove. It returns none while a member that would remain is
-// disconnected, because each remaining member must say which writes it has. It also returns none until
-// the leases from before the last change of grantors have expired, because the grantors cannot consent
-// before then and a failed ballot would restart that wait.
+// disconnected, because each remaining member must say which writes it has. It also returns none
+// until the leases from before the last change of grantors have expired, because the grantors
+// cannot consent before then and a failed ballot would restart that wait.
 func (m *Membership) nextRemovals() []store.NodeID {
 	if m.now < m.removal.notBefore || m.grantsExpired.IsZero() {
 		return nil
@@ -272,8 +279,8 @@ func (m *Membership) nextRemovals() []store.NodeID {
 	removals := m.removable()
 	fenced, waiting := m.owner.Fenced(removals)
 	if waiting {
-		// A fenced member may be unable to say which writes it has. A ballot that keeps it would then
-		// fail, and the epoch that ends such a ballot would restart the wait.
+		// A fenced member may be unable to say which writes it has. A ballot that keeps it would
+		// then fail, and the epoch that ends such a ballot would restart the wait.
 		return nil
 	}
 	for _, id := range fenced {
@@ -304,15 +311,17 @@ func (m *Membership) removable() (removable []store.NodeID) {
 	return removable
 }
 
-// mayConsent estimates from this node's own state whether the grantors would agree to a change now; see
-// grantorsConsent. A member's request to leave is held back until then, because a failed ballot would
-// make the grantors start waiting again. After removalPause, mayConsent returns true regardless.
+// mayConsent estimates from this node's own state whether the grantors would agree to a change now;
+// see grantorsConsent. A member's request to leave is held back until then, because a failed ballot
+// would make the grantors start waiting again. After removalPause, mayConsent returns true
+// regardless.
 func (m *Membership) mayConsent() bool {
 	ready := !m.grantsExpired.IsZero() && m.owner.Resolved().Compare(m.grantsExpired) >= 0
 	return ready || m.now-m.adoptedAt >= removalPause*m.cfg.RetryTimeout
 }
 
-// isGone reports whether member i is silent and has been replaced. Silence alone never removes a member.
+// isGone reports whether member i is silent and has been replaced. Silence alone never removes a
+// member.
 func (m *Membership) isGone(i int) bool {
 	return m.silenceSince(m.lastSeen[i]) >= m.cfg.Silence && m.isReplaced(m.hardState.Epoch.Members[i])
 }
@@ -326,8 +335,8 @@ func without(members []Member, removals []store.NodeID) []Member {
 	return slices.DeleteFunc(slices.Clone(members), func(member Member) bool { return slices.Contains(removals, member.Node) })
 }
 
-// countFailedRemoval pauses removals after maxFailedRemovals consecutive failures, so that members do
-// not reject writes or delay newcomers indefinitely.
+// countFailedRemoval pauses removals after maxFailedRemovals consecutive failures, so that members
+// do not reject writes or delay newcomers indefinitely.
 func (m *Membership) countFailedRemoval() {
 	m.removal.failures++
 	if m.removal.failures < maxFailedRemovals {
@@ -344,8 +353,8 @@ const (
 	removalPause = 4
 )
 
-// outgoing returns the members that a recent ballot tried to remove. The proposer of that ballot will
-// try again after a pause.
+// outgoing returns the members that a recent ballot tried to remove. The proposer of that ballot
+// will try again after a pause.
 func (m *Membership) outgoing() []store.NodeID {
 	if m.now-m.removal.proposedAt > 2*removalPause*m.cfg.RetryTimeout {
 		return nil
@@ -353,9 +362,9 @@ func (m *Membership) outgoing() []store.NodeID {
 	return m.removal.proposed
 }
 
-// reportHeld lists which writes this node has of the members in removals and of all members that were
-// removed earlier. From then on it rejects further writes of those members. It returns false if the node
-// cannot tell yet.
+// reportHeld lists which writes this node has of the members in removals and of all members that
+// were removed earlier. From then on it rejects further writes of those members. It returns false
+// if the node cannot tell yet.
 func (m *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bool) {
 	ids := slices.Clone(removals)
 	for _, removed := range m.hardState.Epoch.Removed {
@@ -374,7 +383,8 @@ func (m *Membership) reportHeld(removals []store.NodeID) (held []SeqRange, ok bo
 	return held, true
 }
 
-// awaitsReports reports whether p removes members, and a remaining member of e has yet to list their writes.
+// awaitsReports reports whether p removes members, and a remaining member of e has yet to list
+// their writes.
 func (p *proposal) awaitsReports(e *Epoch) bool {
 	return len(p.removals) > 0 && slices.ContainsFunc(e.Members, func(member Member) bool {
 		return !slices.Contains(p.removals, member.Node) && p.reportOf(member.Node).maxTimestamp.IsZero()

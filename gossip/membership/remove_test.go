@@ -181,8 +181,8 @@ func TestNewcomerReplacesSilentNamesake(t *testing.T) {
 	}
 }
 
-// Silent members can only be removed together, so one member must hear from all of their replacements.
-// That must not be left to chance if the last proposer is among the lost members.
+// Silent members can only be removed together, so one member must hear from all of their
+// replacements. That must not be left to chance if the last proposer is among the lost members.
 func TestManyNewcomersReplaceTheirNamesakes(t *testing.T) {
 	const members, lost = 17, 8
 	w := newNet(1, 0, 1)
@@ -262,8 +262,8 @@ func TestManyMembersRemoveOne(t *testing.T) {
 	}
 }
 
-// A removal cannot finish while another member installs a snapshot, and the silent member returns in the
-// meantime. Only a forced request may still remove it.
+// A removal cannot finish while another member installs a snapshot, and the silent member returns
+// in the meantime. Only a forced request may still remove it.
 func TestForgetEndsWhenItsTargetReturns(t *testing.T) {
 	for _, force := range []bool{false, true} {
 		w := grownNet(t, 1, 5)
@@ -292,7 +292,8 @@ func TestForgetEndsWhenItsTargetReturns(t *testing.T) {
 	}
 }
 
-// The request names a member that is lost, and a running one that only a single other member reaches.
+// The request names a member that is lost, and a running one that only a single other member
+// reaches.
 func TestForgetBehindABrokenLink(t *testing.T) {
 	w := grownNet(t, 1, 6)
 	asked, witness, lost, running := w.sites[0], w.sites[3], w.sites[4], w.sites[5]

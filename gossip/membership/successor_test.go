@@ -79,8 +79,8 @@ func TestForeignEpoch(t *testing.T) {
 	}
 }
 
-// Two of the three nodes of a region have left in a mistaken recovery. They grant no more leases in the old
-// cluster, so it can remove them although they are running and keep announcing their epoch.
+// Two of the three nodes of a region have left in a mistaken recovery. They grant no more leases in
+// the old cluster, so it can remove them although they are running and keep announcing their epoch.
 func TestDepartedMembersCanBeForgotten(t *testing.T) {
 	w := grownNet(t, 1, 6)
 	asked := w.sites[0]

@@ -2,17 +2,17 @@ package progress
 
 import "hearsay/clock"
 
-// leastAcked returns the timestamp up to which this node has every write that any member acknowledged at
-// level `region`.
+// leastAcked returns the timestamp up to which this node has every write that any member
+// acknowledged at level `region`.
 //
 // For most members this node knows that from the member's own closed timestamp. For an unresponsive
-// member it can rely on another node that vouches for it (see Vouch), but only for a minority of the
-// members.
+// member it can rely on another node that vouches for it (see Vouch), but only for a minority of
+// the members.
 //
-// That limit guards against a new member that this node has not heard of. A majority admitted the new
-// member before it acknowledged any write, and closed no timestamps while the admission was pending. At
-// least one node of that majority is counted here by its own closed timestamp, which keeps the result
-// below the new member's writes.
+// That limit guards against a new member that this node has not heard of. A majority admitted the
+// new member before it acknowledged any write, and closed no timestamps while the admission was
+// pending. At least one node of that majority is counted here by its own closed timestamp, which
+// keeps the result below the new member's writes.
 func (t *Table) leastAcked() clock.Timestamp {
 	least := t.acked.least()
 	majority := len(t.members)/2 + 1

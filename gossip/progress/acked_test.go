@@ -7,7 +7,8 @@ import (
 	"hearsay/gossip/membership"
 )
 
-// tableOf returns a table with the given wall times in Table.complete and Table.acked, one for each member.
+// tableOf returns a table with the given wall times in Table.complete and Table.acked, one for each
+// member.
 func tableOf(complete, acked []int64) *Table {
 	n := len(complete)
 	t := &Table{self: -1, members: make([]membership.Member, n), complete: newMarks(n), acked: newMarks(n)}

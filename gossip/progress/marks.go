@@ -9,8 +9,8 @@ import (
 // marks stores a high-water mark for each member, that is, a timestamp that only rises.
 //
 // Every progress report raises most of the timestamps, and a cluster can have a thousand members. A
-// report has only whole multiples of lagUnit, so marks keeps those in a compact slice of their own, and
-// the loops over all members rarely need the exact values.
+// report has only whole multiples of lagUnit, so marks keeps those in a compact slice of their own,
+// and the loops over all members rarely need the exact values.
 type marks struct {
 	units []int64           // the wall time of each timestamp in lagUnits, rounded down
 	exact []clock.Timestamp // the highest argument of raise, which a report may have overtaken since
@@ -39,8 +39,8 @@ func (m *marks) raise(i int, c clock.Timestamp) bool {
 	return true
 }
 
-// raiseToLags raises the timestamps of the members in [from, to) to those that lags encodes, and reports
-// whether any rose. units is the result of Report.units.
+// raiseToLags raises the timestamps of the members in [from, to) to those that lags encodes, and
+// reports whether any rose. units is the result of Report.units.
 func (m *marks) raiseToLags(from, to int, lags []byte, units *[lagCodes]int64) bool {
 	var rise int64
 	raise := func(own *int64, step byte) {

@@ -8,8 +8,8 @@ import (
 	"hearsay/clock"
 )
 
-// marks must behave like a plain slice of timestamps. The timestamps are drawn from a narrow range, so
-// that many share a unit or lie exactly on one.
+// marks must behave like a plain slice of timestamps. The timestamps are drawn from a narrow range,
+// so that many share a unit or lie exactly on one.
 func TestMarksAreASliceOfTimestamps(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))

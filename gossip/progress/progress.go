@@ -37,9 +37,9 @@ func New(resolved, stable clock.Timestamp) *Table {
 	return &Table{self: -1, own: resolved, ownAcked: resolved, stable: stable}
 }
 
-// SetMembers switches to the members of a new epoch, which must be sorted by node. A new member writes
-// only above the timestamp of its admission, so this node trivially has all of its writes up to that
-// timestamp.
+// SetMembers switches to the members of a new epoch, which must be sorted by node. A new member
+// writes only above the timestamp of its admission, so this node trivially has all of its writes up
+// to that timestamp.
 func (t *Table) SetMembers(members []membership.Member, self store.NodeID) {
 	old := *t
 	n := len(members)
@@ -87,8 +87,8 @@ func (t *Table) Acked(i int) clock.Timestamp { return clock.Later(t.acked.at(i),
 // Closed returns the highest timestamp that was passed to Close.
 func (t *Table) Closed() clock.Timestamp { return t.closed }
 
-// Close records this node's promise to make no more writes at or below c. If promise is false, the node
-// makes no such promise, and c is only the base from which its progress reports measure lag.
+// Close records this node's promise to make no more writes at or below c. If promise is false, the
+// node makes no such promise, and c is only the base from which its progress reports measure lag.
 func (t *Table) Close(c clock.Timestamp, promise bool) {
 	t.closed = clock.Later(t.closed, c)
 	if promise {
@@ -104,19 +104,20 @@ func (t *Table) raise(i int, c clock.Timestamp) {
 	}
 }
 
-// vouchAfter is how far a member's closed timestamp must lag before another node vouches for it; see
-// Vouch. Vouching sooner would not help, because a recent closed timestamp says more, and vouching makes
-// progress reports longer.
+// vouchAfter is how far a member's closed timestamp must lag before another node vouches for it;
+// see Vouch. Vouching sooner would not help, because a recent closed timestamp says more, and
+// vouching makes progress reports longer.
 const vouchAfter = time.Second
 
-// Vouch handles the members of region whose closed timestamps have stopped arriving. It records that
-// this node nevertheless has every write that they have acknowledged at level `region` so far. The
-// caller must hold the region's lease, because no such write is acknowledged until all lease holders
-// have it.
+// Vouch handles the members of region whose closed timestamps have stopped arriving. It records
+// that this node nevertheless has every write that they have acknowledged at level `region` so far.
+// The caller must hold the region's lease, because no such write is acknowledged until all lease
+// holders have it.
 func (t *Table) Vouch(region string) {
 	limit := t.closed.Wall - int64(vouchAfter)
 	for i, units := range t.complete.units {
-		// The first condition follows from the last one, but it is cheaper and rules out most members.
+		// The first condition follows from the last one, but it is cheaper and rules out most
+		// members.
 		silent := units*lagUnit < limit && t.members[i].Region == region && t.complete.at(i).Wall < limit
 		if silent && t.acked.raise(i, t.closed) {
 			t.anyVouched = true
@@ -143,11 +144,12 @@ func (t *Table) Install(resolved clock.Timestamp) {
 // Recheck forces the next Resolve to recompute its result, because its argument may have changed.
 func (t *Table) Recheck() { t.changed = true }
 
-// Resolve recomputes the resolved timestamp. It takes the higher of two values: the minimum of Complete
-// over all members, and the resolved timestamp of any peer that has no write this node lacks.
+// Resolve recomputes the resolved timestamp. It takes the higher of two values: the minimum of
+// Complete over all members, and the resolved timestamp of any peer that has no write this node
+// lacks.
 //
-// The minimum says nothing about the writes of removed members. It is therefore used only if removedHeld
-// is set, which means that this node has all of their surviving writes.
+// The minimum says nothing about the writes of removed members. It is therefore used only if
+// removedHeld is set, which means that this node has all of their surviving writes.
 func (t *Table) Resolve(removedHeld bool) {
 	if !t.changed || t.self < 0 {
 		return

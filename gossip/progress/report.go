@@ -17,22 +17,23 @@ type Facts struct {
 	NeedsSnapshot bool
 	// Fenced is set if the node's timestamps have run ahead of the cluster's clocks.
 	Fenced bool
-	// Batches is set if the sender's writes wait for an exchange, unless it is asked for a full status.
+	// Batches is set if the sender's writes wait for an exchange, unless it is asked for a full
+	// status.
 	Batches bool
 }
 
-// A Report is a node's progress report. For each member of an epoch, it gives a timestamp such that the
-// sender has all of that member's writes up to it, and the member will make no more. Each timestamp is
-// encoded in half a byte, as a lag behind Closed.
+// A Report is a node's progress report. For each member of an epoch, it gives a timestamp such that
+// the sender has all of that member's writes up to it, and the member will make no more. Each
+// timestamp is encoded in half a byte, as a lag behind Closed.
 type Report struct {
-	// Closed is the timestamp from which the lags are measured. If the sender's lag for itself is zero,
-	// Closed is also its promise never to write at or below that timestamp again.
+	// Closed is the timestamp from which the lags are measured. If the sender's lag for itself is
+	// zero, Closed is also its promise never to write at or below that timestamp again.
 	Closed clock.Timestamp
 	// Lags has each member's distance behind Closed, as an index into lagSteps. The lags are in the
 	// order of the epoch's members, starting with the low half of the first byte.
 	Lags []byte
-	// Acked is like Lags, but considers only writes that were acknowledged at level `region`. It is nil
-	// if it would equal Lags.
+	// Acked is like Lags, but considers only writes that were acknowledged at level `region`. It is
+	// nil if it would equal Lags.
 	Acked []byte
 }
 
@@ -41,8 +42,8 @@ type Report struct {
 // no rounding error of their own.
 const lagUnit = int64(125 * time.Millisecond)
 
-// lagSteps are the lags that a report can express, in units of lagUnit. Any longer lag is reported as
-// lagUnknown. The fine steps cover information that is a few hops old, and the coarse ones cover
+// lagSteps are the lags that a report can express, in units of lagUnit. Any longer lag is reported
+// as lagUnknown. The fine steps cover information that is a few hops old, and the coarse ones cover
 // large clusters and slow paths.
 var lagSteps = [...]int64{0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 13, 17, 23, 32, longestLag}
 
@@ -90,13 +91,14 @@ func (r *Report) units() (units [lagCodes]int64) {
 	return units
 }
 
-// Through returns the timestamp up to which the sender has all writes of member i, or the zero timestamp
-// if the sender does not know.
+// Through returns the timestamp up to which the sender has all writes of member i, or the zero
+// timestamp if the sender does not know.
 func (r *Report) Through(i int) clock.Timestamp {
 	return clock.Timestamp{Wall: r.units()[lag(r.Lags, i)] * lagUnit}
 }
 
-// Report returns this node's progress report, or nil if it has not closed a timestamp as a member yet.
+// Report returns this node's progress report, or nil if it has not closed a timestamp as a member
+// yet.
 func (t *Table) Report() *Report {
 	if t.closed.IsZero() || len(t.members) == 0 {
 		return nil
@@ -111,8 +113,8 @@ func (t *Table) Report() *Report {
 	return r
 }
 
-// A Claim is a peer's statement of how current it is. The statement is also true of any node that has
-// every write that the peer has, so such a node can adopt it.
+// A Claim is a peer's statement of how current it is. The statement is also true of any node that
+// has every write that the peer has, so such a node can adopt it.
 type Claim struct {
 	Sender   int    // the peer's index, or -1 if it is not a member
 	Epoch    uint64 // the peer's epoch
@@ -123,9 +125,9 @@ type Claim struct {
 	Missing store.VersionVector
 }
 
-// Merge adopts what a peer claims about each member, except for the members of which this node lacks
-// writes that the peer has (see Claim.Missing). If this node lacks none, it adopts the peer's resolved
-// timestamp too. epoch is this node's epoch.
+// Merge adopts what a peer claims about each member, except for the members of which this node
+// lacks writes that the peer has (see Claim.Missing). If this node lacks none, it adopts the peer's
+// resolved timestamp too. epoch is this node's epoch.
 func (t *Table) Merge(c *Claim, epoch uint64) {
 	if len(c.Missing) == 0 && c.Resolved.Compare(t.reported) > 0 {
 		t.reported = c.Resolved

@@ -2,28 +2,28 @@ package progress
 
 import "hearsay/clock"
 
-// Votes lists the members of an epoch whose resolved timestamps have reached At. Once that is true of
-// all members, At becomes the stable timestamp. A node hears from most members only indirectly, so each
-// node passes on all votes that it knows.
+// Votes lists the members of an epoch whose resolved timestamps have reached At. Once that is true
+// of all members, At becomes the stable timestamp. A node hears from most members only indirectly,
+// so each node passes on all votes that it knows.
 type Votes struct {
 	At clock.Timestamp
-	// Have has one bit for each member, in the order of the epoch's members, starting with the lowest
-	// bit of the first byte.
+	// Have has one bit for each member, in the order of the epoch's members, starting with the
+	// lowest bit of the first byte.
 	Have []byte
 }
 
 // VoteBytes returns the length of Votes.Have for the given number of members.
 func VoteBytes(members int) int { return (members + 7) / 8 }
 
-// Stable returns the stable timestamp: every member has every write at or below it. It is zero if none
-// is known.
+// Stable returns the stable timestamp: every member has every write at or below it. It is zero if
+// none is known.
 func (t *Table) Stable() clock.Timestamp { return t.stable }
 
 // Votes returns the votes for the next stable timestamp, or nil if none is due.
 func (t *Table) Votes() *Votes { return t.votes }
 
-// DropVotes clears the votes. A node that needs a snapshot calls it, because it takes no part in the
-// next stable timestamp.
+// DropVotes clears the votes. A node that needs a snapshot calls it, because it takes no part in
+// the next stable timestamp.
 func (t *Table) DropVotes() { t.votes = nil }
 
 // NoteResolved records that the resolved timestamp of member i is at least c.
@@ -43,9 +43,9 @@ func (t *Table) Count(v *Votes) {
 	}
 }
 
-// Stabilize raises the stable timestamp to the lowest resolved timestamp of any member, but no higher
-// than latest, and rounded down to a multiple of step nanoseconds. It reports whether the timestamp
-// rose.
+// Stabilize raises the stable timestamp to the lowest resolved timestamp of any member, but no
+// higher than latest, and rounded down to a multiple of step nanoseconds. It reports whether the
+// timestamp rose.
 func (t *Table) Stabilize(latest clock.Timestamp, step int64) bool {
 	t.NoteResolved(t.self, t.own)
 	t.votes = nil

@@ -10,8 +10,8 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// A table holds the state for encoding or decoding the entries of one message. An entry omits the fields
-// that can be derived from this state, such as a repeated namespace.
+// A table holds the state for encoding or decoding the entries of one message. An entry omits the
+// fields that can be derived from this state, such as a repeated namespace.
 type table struct {
 	batch     *gossip.LogBatch // nil for a snapshot page
 	lastRows  []int            // for each entry, the last row that refers to it, counting from 1; empty if row i refers to entry i
@@ -20,13 +20,14 @@ type table struct {
 	keys      map[store.Key]struct{}
 }
 
-// maxKeptTable is the largest number of keys or rows for which a table keeps its memory between messages.
+// maxKeptTable is the largest number of keys or rows for which a table keeps its memory between
+// messages.
 const maxKeptTable = 1024
 
 // resetTable drops all references to the current message.
 func (c *codec) resetTable() {
-	// Large tables are freed, because a codec lives as long as its stream, and because clearing a map
-	// takes time in proportion to its capacity.
+	// Large tables are freed, because a codec lives as long as its stream, and because clearing a
+	// map takes time in proportion to its capacity.
 	if max(len(c.keys), len(c.lastRows)) > maxKeptTable {
 		c.table = table{}
 	}
@@ -125,8 +126,8 @@ func (c *codec) checkKeys(entries []*store.Entry) {
 	}
 }
 
-// entry encodes or decodes one entry. It omits the namespace if that equals the previous entry's, and
-// the version if that equals the version of the last row that refers to the entry.
+// entry encodes or decodes one entry. It omits the namespace if that equals the previous entry's,
+// and the version if that equals the version of the last row that refers to the entry.
 func (c *codec) entry(what string, p **store.Entry) {
 	implied := store.Implied{Key: store.Key{Namespace: c.namespace}, HasNamespace: c.entries > 0}
 	if b := c.batch; b != nil {

@@ -28,7 +28,8 @@ const (
 	maxVotes = (wire.MaxMembers + 7) / 8
 )
 
-// Each case puts a value of the greatest valid size at path in a valid body, and then one that is just too large.
+// Each case puts a value of the greatest valid size at path in a valid body, and then one that is
+// just too large.
 func TestDecodeAtBounds(t *testing.T) {
 	text := func(n int) any { return strings.Repeat("x", n) }
 	data := func(n int) any { return make([]byte, n) }
@@ -206,7 +207,8 @@ func rangesOf(id store.NodeID, n int) (ranges []membership.SeqRange) {
 	return ranges
 }
 
-// pullOf returns a pull with the given number of held spans for each origin. Their numbers take the most space.
+// pullOf returns a pull with the given number of held spans for each origin. Their numbers take the
+// most space.
 func pullOf(origins, spans int) *gossip.Pull {
 	var held []gossip.Span
 	for i := range uint64(spans) {
@@ -215,8 +217,8 @@ func pullOf(origins, spans int) *gossip.Pull {
 	return &gossip.Pull{From: vectorOf(origins), Held: slices.Repeat([][]gossip.Span{held}, origins)}
 }
 
-// The sender must check what the receiver checks. Each case builds a message from a number that is just valid, and
-// from one that is just invalid.
+// The sender must check what the receiver checks. Each case builds a message from a number that is
+// just valid, and from one that is just invalid.
 func TestAppendAtBounds(t *testing.T) {
 	bytesOf := func(n int) []byte { return make([]byte, n) }
 	textOf := func(n int) string { return strings.Repeat("x", n) }
@@ -529,7 +531,8 @@ func TestAppendHelloChecksBounds(t *testing.T) {
 
 func TestMaxFrame(t *testing.T) {
 	const each, overhead = store.MaxInline / 2, 100 // the bytes of a value, and more than the rest of its entry
-	// filled returns a batch whose frame has exactly the given size. Its first two values take up the difference.
+	// filled returns a batch whose frame has exactly the given size. Its first two values take up
+	// the difference.
 	filled := func(size int) *gossip.LogBatch {
 		batch := batchOf(wire.MaxFrame / (each + overhead))
 		for _, e := range batch.Entries {

@@ -23,8 +23,8 @@ var update = flag.Bool("update", false, "write the golden frames that wire.Versi
 const changed = "The previous release must understand version %d, so add a field only at the end, " +
 	"and omit it if it is zero; see docs/upgrades.md."
 
-// writeGolden writes a frame as hexadecimal text with 16 bytes in each line. It keeps an existing file, because
-// running nodes may use that version.
+// writeGolden writes a frame as hexadecimal text with 16 bytes in each line. It keeps an existing
+// file, because running nodes may use that version.
 func writeGolden(t *testing.T, name string, frame []byte) {
 	t.Helper()
 	if _, err := os.Stat(goldenPath(name)); err == nil {

@@ -15,15 +15,15 @@ type Hello struct {
 	Region      string
 	Bulk        bool // the connection carries the chunks of large values
 	BootHistory clonecheck.History
-	// Seeds is a digest of the addresses through which the node joins its cluster, or 0 if it has none or
-	// cannot resolve all of them.
+	// Seeds is a digest of the addresses through which the node joins its cluster, or 0 if it has
+	// none or cannot resolve all of them.
 	Seeds uint64
 }
 
 const kindHello = 1
 
-// KindCompressed is reserved for a frame that contains another frame in compressed form. The transport
-// unwraps such a frame before it decodes the message.
+// KindCompressed is reserved for a frame that contains another frame in compressed form. The
+// transport unwraps such a frame before it decodes the message.
 const KindCompressed = 28
 
 // AppendHello is like Append, for a Hello.

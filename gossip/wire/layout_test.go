@@ -1,6 +1,7 @@
 package wire_test
 
-// This file repeats the layout of frames, so that the tests do not depend on the code that they check.
+// This file repeats the layout of frames, so that the tests do not depend on the code that they
+// check.
 
 // These are the sizes of the parts around a frame's body, and the positions in its head.
 const (
@@ -17,8 +18,8 @@ const (
 	leaseFlagBits = 2  // the flags below the step of a lease message
 )
 
-// The remaining constants are the positions of the fields in each array. A timestamp takes two fields, one for its
-// wall time and one for its logical part.
+// The remaining constants are the positions of the fields in each array. A timestamp takes two
+// fields, one for its wall time and one for its logical part.
 
 // The fields of a log batch.
 const (

@@ -41,8 +41,8 @@ func (c *codec) snapshotPage(what string, p *gossip.SnapshotPage) {
 	}
 }
 
-// key encodes a key or the bound of a key range. The name of a bound may be one byte longer than that
-// of a key.
+// key encodes a key or the bound of a key range. The name of a bound may be one byte longer than
+// that of a key.
 func (c *codec) key(what string, k *store.Key) {
 	defer c.End(c.Begin(what))
 	c.Text("namespace", &k.Namespace, 0, store.MaxNamespace)

@@ -73,8 +73,8 @@ const (
 	maxStableVotes = (MaxMembers + 7) / 8
 )
 
-// progress encodes the closed wall time relative to the sender's resolved timestamp, because the two
-// usually differ by less than a second.
+// progress encodes the closed wall time relative to the sender's resolved timestamp, because the
+// two usually differ by less than a second.
 func (c *codec) progress(what string, r *progress.Report, resolved clock.Timestamp) {
 	defer c.End(c.Begin(what))
 	offset := r.Closed.Wall - resolved.Wall

@@ -17,8 +17,8 @@ import (
 	"hearsay/node/security/bounded"
 )
 
-// An Account is the REST API of Workers KV, at a node or at Cloudflare. Its methods identify a namespace
-// by its id.
+// An Account is the REST API of Workers KV, at a node or at Cloudflare. Its methods identify a
+// namespace by its id.
 type Account struct {
 	client   *Client
 	endpoint Endpoint
@@ -33,9 +33,9 @@ func (c *Client) Account() *Account {
 // CloudflareURL is the base URL of Cloudflare's API.
 const CloudflareURL = "https://api.cloudflare.com/client/v4"
 
-// Cloudflare returns an account at Cloudflare. The URL of c is the base URL of the API, which is usually
-// CloudflareURL, and its Token is an API token. Cloudflare ignores the settings for consistency, and has
-// no profiles.
+// Cloudflare returns an account at Cloudflare. The URL of c is the base URL of the API, which is
+// usually CloudflareURL, and its Token is an API token. Cloudflare ignores the settings for
+// consistency, and has no profiles.
 func Cloudflare(c *Client, accountID string) *Account {
 	return &Account{client: c, endpoint: CloudflareAPI, path: "/accounts/" + url.PathEscape(accountID)}
 }
@@ -109,13 +109,14 @@ func (a *Account) DeleteNamespace(ctx context.Context, id string) error {
 	return err
 }
 
-// Profile returns the name of the profile that applies to a namespace, or to the cluster if id is empty.
+// Profile returns the name of the profile that applies to a namespace, or to the cluster if id is
+// empty.
 func (a *Account) Profile(ctx context.Context, id string) (string, error) {
 	return a.profile(ctx, http.MethodGet, id, nil)
 }
 
-// SetProfile sets the profile of a namespace, or of the cluster if id is empty. An empty name removes
-// the setting. SetProfile returns the name of the profile that applies afterwards.
+// SetProfile sets the profile of a namespace, or of the cluster if id is empty. An empty name
+// removes the setting. SetProfile returns the name of the profile that applies afterwards.
 func (a *Account) SetProfile(ctx context.Context, id, name string) (string, error) {
 	if name == "" {
 		return a.profile(ctx, http.MethodDelete, id, nil)
@@ -137,8 +138,8 @@ func (a *Account) profile(ctx context.Context, method, id string, body any) (str
 // headerMetadata asks a node to add the metadata of a value to the response, as JSON in base64.
 const headerMetadata = "Hearsay-Metadata"
 
-// Get reads a key, or returns ErrNotFound. Cloudflare returns no metadata with a value, so the entry's
-// Metadata and Version are empty there; call Metadata for it.
+// Get reads a key, or returns ErrNotFound. Cloudflare returns no metadata with a value, so the
+// entry's Metadata and Version are empty there; call Metadata for it.
 func (a *Account) Get(ctx context.Context, id, key string) (e Entry, err error) {
 	r := a.request(http.MethodGet, "namespaces", id, "values", key)
 	r.setHeader(headerMetadata, "true")
@@ -216,9 +217,9 @@ func (a *Account) List(ctx context.Context, id, prefix, cursor string) (keys []K
 	return keys, env.ResultInfo.Cursor, err
 }
 
-// GetBulk reads up to kv.MaxBulkKeys keys at once. Each value is a JSON string, or null if the key is
-// absent. With withMetadata, it is an object with "value", "metadata" and "expiration" instead of a
-// string. Bytes that are not valid UTF-8 are replaced, so read binary values with Get.
+// GetBulk reads up to kv.MaxBulkKeys keys at once. Each value is a JSON string, or null if the key
+// is absent. With withMetadata, it is an object with "value", "metadata" and "expiration" instead
+// of a string. Bytes that are not valid UTF-8 are replaced, so read binary values with Get.
 func (a *Account) GetBulk(ctx context.Context, id string, keys []string, withMetadata bool) (map[string]json.RawMessage, error) {
 	if err := checkBulkKeys(keys); err != nil {
 		return nil, err
@@ -232,13 +233,14 @@ func (a *Account) GetBulk(ctx context.Context, id string, keys []string, withMet
 }
 
 // PutBulk writes many keys at once, but not atomically. Each pair is a JSON object in the format of
-// 'wrangler kv bulk put'. Cloudflare may skip some keys, which PutBulk returns so that the caller can
-// retry; a node never does.
+// 'wrangler kv bulk put'. Cloudflare may skip some keys, which PutBulk returns so that the caller
+// can retry; a node never does.
 func (a *Account) PutBulk(ctx context.Context, id string, pairs []json.RawMessage) (skipped []string, err error) {
 	return a.writeBulk(ctx, http.MethodPut, id, nonNil(pairs))
 }
 
-// DeleteBulk deletes many keys at once, but not atomically. It returns the skipped keys, like PutBulk.
+// DeleteBulk deletes many keys at once, but not atomically. It returns the skipped keys, like
+// PutBulk.
 func (a *Account) DeleteBulk(ctx context.Context, id string, keys []string) (skipped []string, err error) {
 	if err := checkBulkKeys(keys); err != nil {
 		return nil, err
@@ -311,7 +313,8 @@ func (a *Account) call(ctx context.Context, r *request, result any) (env envelop
 	return env, err
 }
 
-// An envelope wraps every response of the REST API except a value, and every error of a client port.
+// An envelope wraps every response of the REST API except a value, and every error of a client
+// port.
 type envelope struct {
 	Success bool
 	Errors  []struct {

@@ -36,9 +36,9 @@ type Admin struct {
 	Token string
 	// Transport sends the requests. The default is http.DefaultTransport.
 	Transport http.RoundTripper
-	// Timeout bounds each request, not counting the time that the node is expected to wait. When it runs
-	// out, the request fails with a NoResponseError. It does not apply to Backup and Restore, which take
-	// as long as their data needs. The default is 10s.
+	// Timeout bounds each request, not counting the time that the node is expected to wait. When it
+	// runs out, the request fails with a NoResponseError. It does not apply to Backup and Restore,
+	// which take as long as their data needs. The default is 10s.
 	Timeout time.Duration
 }
 
@@ -48,8 +48,8 @@ const defaultAdminTimeout = 10 * time.Second
 // NewAdmin returns an Admin with default settings for the admin port at url.
 func NewAdmin(url string) *Admin { return &Admin{URL: strings.TrimSuffix(url, "/")} }
 
-// Ready returns the id of the node's cluster if the node serves reads and accepts writes. Otherwise it
-// returns ErrUnavailable with the reason.
+// Ready returns the id of the node's cluster if the node serves reads and accepts writes. Otherwise
+// it returns ErrUnavailable with the reason.
 func (a *Admin) Ready(ctx context.Context) (clusterID string, err error) {
 	s, err := a.Status(ctx)
 	if err == nil && s.NotReady != "" {
@@ -64,7 +64,8 @@ func (a *Admin) Status(ctx context.Context) (s Status, err error) {
 	return s, err
 }
 
-// Flush is like Status, but also makes the node fetch the writes that wait for a batch in other regions.
+// Flush is like Status, but also makes the node fetch the writes that wait for a batch in other
+// regions.
 func (a *Admin) Flush(ctx context.Context) (s Status, err error) {
 	r := a.request(http.MethodGet, StatusPath, url.Values{"flush": {""}}, nil)
 	err = a.call(ctx, r, 0, &s, func() bool { return s.ID != "" })
@@ -77,7 +78,8 @@ func (a *Admin) Conflicts(ctx context.Context) (c Conflicts, err error) {
 	return c, err
 }
 
-// Why returns the node's entry for a key and how it arrived there. The namespace is an id or a title.
+// Why returns the node's entry for a key and how it arrived there. The namespace is an id or a
+// title.
 func (a *Admin) Why(ctx context.Context, namespace, key string) (p Provenance, err error) {
 	r := a.request(http.MethodGet, WhyPath, url.Values{"namespace": {namespace}, "key": {key}}, nil)
 	err = a.call(ctx, r, 0, &p, func() bool { return p.Node != "" })
@@ -90,19 +92,19 @@ type InitResponse struct {
 	Created   bool   `json:"created"`
 	Cluster   string `json:"cluster"`    // the cluster's name
 	ClusterID string `json:"cluster_id"` // as in Status
-	// Refused describes another cluster with the same name, which contacted the node before it created this
-	// one. It is empty if there was none.
+	// Refused describes another cluster with the same name, which contacted the node before it
+	// created this one. It is empty if there was none.
 	Refused string `json:"refused,omitempty"`
 }
 
-// initWait is the extra time that Init allows the node for its two waits, which
-// take up to 5s each: for its --join addresses to respond, and for the other
-// nodes to agree that it may create the cluster, or for a member to connect.
+// initWait is the extra time that Init allows the node for its two waits, which take up to 5s each:
+// for its --join addresses to respond, and for the other nodes to agree that it may create the
+// cluster, or for a member to connect.
 const initWait = 20 * time.Second
 
-// Init creates a cluster with the node as its first member, unless this node,
-// or a node at its --join addresses, already knows a cluster. It then fails
-// unless the node reaches a member of that cluster. It is safe to repeat.
+// Init creates a cluster with the node as its first member, unless this node, or a node at its
+// --join addresses, already knows a cluster. It then fails unless the node reaches a member of that
+// cluster. It is safe to repeat.
 func (a *Admin) Init(ctx context.Context) (result InitResponse, err error) {
 	r := a.request(http.MethodPost, InitPath, nil, nil)
 	err = a.call(ctx, r, initWait, &result, func() bool { return result.ClusterID != "" })
@@ -154,9 +156,8 @@ type ForgetRequest struct {
 	Nodes []string `json:"nodes"`
 	// Force also removes members that are running.
 	Force bool `json:"force"`
-	// SwitchedOff confirms that the members are permanently off, and not merely
-	// partitioned. It is required if the request removes a majority of a
-	// region's nodes while leaving some.
+	// SwitchedOff confirms that the members are permanently off, and not merely partitioned. It is
+	// required if the request removes a majority of a region's nodes while leaving some.
 	SwitchedOff bool `json:"switched_off"`
 }
 
@@ -167,8 +168,9 @@ type ForgetResponse struct {
 	Epoch uint64 `json:"epoch"`
 }
 
-// Forget starts to remove members. The removal is complete when Status shows a later epoch without them.
-// Member.Forgetting says whether it is still pending, and Member.ForgetRefusedBy whether it was refused.
+// Forget starts to remove members. The removal is complete when Status shows a later epoch without
+// them. Member.Forgetting says whether it is still pending, and Member.ForgetRefusedBy whether it
+// was refused.
 func (a *Admin) Forget(ctx context.Context, in ForgetRequest) (result ForgetResponse, err error) {
 	r := a.request(http.MethodPost, ForgetPath, nil, in)
 	err = a.call(ctx, r, 0, &result, func() bool { return len(result.IDs) > 0 })
@@ -177,17 +179,17 @@ func (a *Admin) Forget(ctx context.Context, in ForgetRequest) (result ForgetResp
 
 // A DrainResponse is the result of starting or cancelling a drain.
 type DrainResponse struct {
-	// Left confirms that other nodes have all of the node's writes, and that it is no longer a member as
-	// of Epoch.
+	// Left confirms that other nodes have all of the node's writes, and that it is no longer a
+	// member as of Epoch.
 	Left  bool   `json:"left,omitempty"`
 	Epoch uint64 `json:"epoch,omitempty"`
 	// Cancelled confirms that the node remains a member.
 	Cancelled bool `json:"cancelled,omitempty"`
 }
 
-// Drain makes the node hand over its writes and leave the cluster. It fails unless the node confirms
-// within wait that it has left, but the node keeps trying. If wait is 0, Drain only starts the drain.
-// A node that does not reach all members refuses to begin, and stays in service.
+// Drain makes the node hand over its writes and leave the cluster. It fails unless the node
+// confirms within wait that it has left, but the node keeps trying. If wait is 0, Drain only starts
+// the drain. A node that does not reach all members refuses to begin, and stays in service.
 func (a *Admin) Drain(ctx context.Context, wait time.Duration) (result DrainResponse, err error) {
 	r := a.request(http.MethodPost, DrainPath, waitQuery(wait), nil)
 	err = a.call(ctx, r, wait, &result, func() bool { return result.Left || wait == 0 })
@@ -212,10 +214,9 @@ func (a *Admin) request(method, path string, query url.Values, body any) *reques
 	return &request{base: a.URL, endpoint: AdminPort, method: method, path: path, query: query, json: body}
 }
 
-// call sends r and decodes the response into out. wait is how long the node may
-// take to respond, in addition to the timeout. Any JSON object decodes without
-// an error, even one from the wrong server, so the function confirmed must
-// check that out has the fields of a real result.
+// call sends r and decodes the response into out. wait is how long the node may take to respond, in
+// addition to the timeout. Any JSON object decodes without an error, even one from the wrong
+// server, so the function confirmed must check that out has the fields of a real result.
 func (a *Admin) call(ctx context.Context, r *request, wait time.Duration, out any, confirmed func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, defaultAdminTimeout)+wait)
 	defer cancel()

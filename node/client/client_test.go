@@ -156,8 +156,8 @@ func TestOtherServersConfirmNothing(t *testing.T) {
 	}
 }
 
-// wantNoResponse checks that err, the result of a write, is a NoResponseError, and that both its field Sent
-// and its text say whether the write may take effect.
+// wantNoResponse checks that err, the result of a write, is a NoResponseError, and that both its
+// field Sent and its text say whether the write may take effect.
 func wantNoResponse(t *testing.T, err error, sent bool) {
 	t.Helper()
 	e, ok := errors.AsType[*client.NoResponseError](err)

@@ -13,7 +13,8 @@ const (
 	NodesPath = "/nodes/"
 )
 
-// Endpoints are the addresses of a cluster behind a gateway, as in 'hearsay dev' and 'hearsay console'.
+// Endpoints are the addresses of a cluster behind a gateway, as in 'hearsay dev' and 'hearsay
+// console'.
 type Endpoints struct {
 	// Gateway is the URL that serves the web UI and forwards to the nodes' admin ports.
 	Gateway string            `json:"page"`

@@ -17,8 +17,7 @@ type Provenance struct {
 	// Namespace is the id of the key's namespace, or empty if the node does not know the namespace.
 	Namespace string `json:"namespace"`
 	Key       string `json:"key"`
-	// Profile is the name of the namespace's profile. It is empty for the
-	// profile "fast".
+	// Profile is the name of the namespace's profile. It is empty for the profile "fast".
 	Profile string `json:"profile,omitempty"`
 	// Entry is nil if the node has no entry for the key.
 	Entry *HeldEntry `json:"holds"`
@@ -32,20 +31,21 @@ type HeldEntry struct {
 	Begins  string    `json:"begins"` // first bytes of the value
 	Expires time.Time `json:"expires,omitzero"`
 	Request string    `json:"request,omitempty"` // the write's RequestID
-	// Original is the write of a client that the entry repeats, if the entry was restored from a backup.
+	// Original is the write of a client that the entry repeats, if the entry was restored from a
+	// backup.
 	Original *Write `json:"original,omitempty"`
-	// Replaced lists the earlier versions that the writer had seen, with the latest from each origin.
+	// Replaced lists the earlier versions that the writer had seen, with the latest from each
+	// origin.
 	Replaced []Write `json:"replaced"`
-	// Through is a timestamp such that the writer had seen every version of the
-	// key up to it, in addition to those in Replaced. It is empty if there is no
-	// such timestamp.
+	// Through is a timestamp such that the writer had seen every version of the key up to it, in
+	// addition to those in Replaced. It is empty if there is no such timestamp.
 	Through string `json:"replaced_through"`
-	// Doubtful is true if the writer may have seen more versions than Replaced
-	// and Through account for.
+	// Doubtful is true if the writer may have seen more versions than Replaced and Through account
+	// for.
 	Doubtful bool `json:"replaced_doubtful"`
-	// Path is how the entry arrived: WrittenHere, "fresh" (sent by its writer),
-	// "relay" (forwarded within the region), "pull" (requested by this node) or
-	// "snapshot". It is empty if the node no longer remembers.
+	// Path is how the entry arrived: WrittenHere, "fresh" (sent by its writer), "relay" (forwarded
+	// within the region), "pull" (requested by this node) or "snapshot". It is empty if the node no
+	// longer remembers.
 	Path string `json:"path"`
 	// OutOfOrder is true if the entry arrived before earlier writes of the same node.
 	OutOfOrder bool      `json:"ahead"`
@@ -69,7 +69,8 @@ type Conflict struct {
 	Key       string `json:"key"`
 	Loser     Update `json:"loser"`
 	Winner    Update `json:"winner"`
-	// Doubtful is true if the winner's writer may have seen the loser, in which case nothing was lost.
+	// Doubtful is true if the winner's writer may have seen the loser, in which case nothing was
+	// lost.
 	Doubtful bool `json:"doubtful"`
 }
 

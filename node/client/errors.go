@@ -18,26 +18,28 @@ var (
 	ErrNotFound = errors.New("key not found")
 	// ErrNoNamespace means that the node has no such namespace.
 	ErrNoNamespace = errors.New("no such namespace")
-	// ErrUnavailable means that the node cannot serve the request now, for example because it is starting
-	// or lacks writes that the session has seen. Retry later or at another node.
+	// ErrUnavailable means that the node cannot serve the request now, for example because it is
+	// starting or lacks writes that the session has seen. Retry later or at another node.
 	ErrUnavailable = errors.New("node unavailable")
 	// ErrUnconfirmed means that a write did not reach its Level in time. It may still take effect.
 	ErrUnconfirmed = errors.New("write not confirmed")
-	// ErrBookmarkLost means that the cluster can never satisfy the session's bookmark, for example after
-	// a recovery. Start a new Session.
+	// ErrBookmarkLost means that the cluster can never satisfy the session's bookmark, for example
+	// after a recovery. Start a new Session.
 	ErrBookmarkLost = errors.New("bookmark lost")
 	// ErrRateLimited means that the request exceeded a rate limit or a daily quota.
 	ErrRateLimited = errors.New("rate limited")
-	// ErrUnauthenticated means that the node requires a token, and the request had none or an unknown one.
+	// ErrUnauthenticated means that the node requires a token, and the request had none or an
+	// unknown one.
 	ErrUnauthenticated = errors.New("no valid token")
 	// ErrForbidden means that the token lacks a scope, or is limited to other namespaces.
 	ErrForbidden = errors.New("the token does not allow the request")
-	// ErrWrongEndpoint means that the response is not part of the expected API, which usually points to
-	// a wrong address or to a proxy's error page.
+	// ErrWrongEndpoint means that the response is not part of the expected API, which usually
+	// points to a wrong address or to a proxy's error page.
 	ErrWrongEndpoint = errors.New("wrong endpoint")
 )
 
-// An Endpoint is the kind of server that a request is meant for. Its value is a phrase for messages.
+// An Endpoint is the kind of server that a request is meant for. Its value is a phrase for
+// messages.
 type Endpoint string
 
 // The kinds of servers.
@@ -53,9 +55,11 @@ type Error struct {
 	URL      string // base URL of the server
 	Endpoint Endpoint
 	Status   int // HTTP status code
-	// Code is the Workers KV error code, such as kv.CodeKeyNotFound. Most errors of an admin port have none.
+	// Code is the Workers KV error code, such as kv.CodeKeyNotFound. Most errors of an admin port
+	// have none.
 	Code int
-	// Message is the server's explanation. It is empty if the response is not part of the expected API.
+	// Message is the server's explanation. It is empty if the response is not part of the expected
+	// API.
 	Message string
 	// RetryAfter is how long the server asks the client to wait, or 0.
 	RetryAfter time.Duration

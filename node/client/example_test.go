@@ -42,8 +42,8 @@ func Example() {
 	// true
 }
 
-// A session reads its own writes in any region. A node that lacks them fails instead of returning an old
-// value.
+// A session reads its own writes in any region. A node that lacks them fails instead of returning
+// an old value.
 func ExampleSession() {
 	ctx := context.Background()
 	cluster := startCluster(ctx)

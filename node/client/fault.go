@@ -10,11 +10,10 @@ import (
 	"hearsay/node/fault"
 )
 
-// The paths of the fault API. Only a gateway and a node that was started with --chaos serve
-// them.
+// The paths of the fault API. Only a gateway and a node that was started with --chaos serve them.
 const (
-	// FaultsPath lists the active faults on GET, injects one on POST, and on DELETE heals those named by
-	// ?id=, or all of them. Each responds with a FaultList.
+	// FaultsPath lists the active faults on GET, injects one on POST, and on DELETE heals those
+	// named by ?id=, or all of them. Each responds with a FaultList.
 	FaultsPath = "/admin/v1/chaos/faults"
 	// ArrivalsPath responds to GET ?from=N with an ArrivalsPage.
 	ArrivalsPath = "/admin/v1/chaos/arrivals"
@@ -22,7 +21,8 @@ const (
 
 // A FaultList has the faults that are active at one admin port.
 type FaultList struct {
-	// Instance is random, and changes when the process that keeps the list stops or restarts, and so drops faults.
+	// Instance is random, and changes when the process that keeps the list stops or restarts, and
+	// so drops faults.
 	Instance string        `json:"instance,omitempty"`
 	Nodes    []string      `json:"nodes,omitempty"`   // the nodes that this port controls
 	Regions  []string      `json:"regions,omitempty"` // their regions, which a paused node could not report itself
@@ -37,9 +37,8 @@ func (a *Admin) Faults(ctx context.Context) (FaultList, error) {
 	return a.callFaults(ctx, a.request(http.MethodGet, FaultsPath, nil, nil))
 }
 
-// Inject starts a fault, replacing any active fault with the same ID. A node
-// applies only the part that concerns it, so send the fault to every node. One
-// request to a gateway reaches all nodes.
+// Inject starts a fault, replacing any active fault with the same ID. A node applies only the part
+// that concerns it, so send the fault to every node. One request to a gateway reaches all nodes.
 func (a *Admin) Inject(ctx context.Context, f fault.Fault) error {
 	_, err := a.callFaults(ctx, a.request(http.MethodPost, FaultsPath, nil, f))
 	return err
@@ -56,8 +55,8 @@ func (a *Admin) callFaults(ctx context.Context, r *request) (list FaultList, err
 	return list, err
 }
 
-// An Arrival says that writes have reached a node. With a Version, it is one write that became the current
-// version of its key. With an Origin, it stands for all writes of that origin up to Seq.
+// An Arrival says that writes have reached a node. With a Version, it is one write that became the
+// current version of its key. With an Origin, it stands for all writes of that origin up to Seq.
 type Arrival struct {
 	Namespace string `json:"namespace,omitempty"` // id
 	Key       string `json:"key,omitempty"`

@@ -31,8 +31,8 @@ func (f Freshness) Majority() int { return len(f.Members)/2 + 1 }
 func (f Freshness) ReachesMajority() bool { return f.reachable() >= f.Majority() }
 
 // DescribeUnreachable names the unreachable members, or their region if that is unreachable as a
-// whole, and says for how long: for example, "us-2 and region eu for about 21s". There must
-// be such a member.
+// whole, and says for how long: for example, "us-2 and region eu for about 21s". There must be such
+// a member.
 func (f Freshness) DescribeUnreachable() string {
 	var regions, nodes []string
 	var seconds []float64

@@ -8,9 +8,10 @@ import (
 	"net/url"
 )
 
-// Probe returns nil if the node serves reads and accepts writes, and otherwise ErrUnavailable. Unlike the
-// other methods, it needs a.URL to be the node's monitor port, and works without a token. The error has
-// the node's reason only if the token has the scope metrics, or if the node has no tokens.
+// Probe returns nil if the node serves reads and accepts writes, and otherwise ErrUnavailable.
+// Unlike the other methods, it needs a.URL to be the node's monitor port, and works without a
+// token. The error has the node's reason only if the token has the scope metrics, or if the node
+// has no tokens.
 func (a *Admin) Probe(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(a.Timeout, defaultAdminTimeout))
 	defer cancel()

@@ -33,8 +33,8 @@ type request struct {
 	json any
 }
 
-// send returns the response, whatever its status. Errors in reading the body are NoResponseErrors too.
-// The caller closes the body.
+// send returns the response, whatever its status. Errors in reading the body are NoResponseErrors
+// too. The caller closes the body.
 func (r *request) send(ctx context.Context, transport http.RoundTripper, token string) (*http.Response, error) {
 	body := r.body
 	if r.json != nil {

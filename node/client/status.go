@@ -9,15 +9,16 @@ import (
 	"hearsay/store"
 )
 
-// A Status describes a node and its view of the cluster. Durations here and in its parts are in seconds.
+// A Status describes a node and its view of the cluster. Durations here and in its parts are in
+// seconds.
 type Status struct {
 	ID      store.NodeID `json:"id"`
 	Name    string       `json:"name"`
 	Region  string       `json:"region"`
 	Cluster string       `json:"cluster"`
 	Version string       `json:"version"` // the node's release and commit, such as "0.1.0+4d01e9b5"
-	// ClusterID tells apart clusters of the same name, and is empty until the node knows its cluster.
-	// Replaces is the ClusterID before the last recovery, if there was one.
+	// ClusterID tells apart clusters of the same name, and is empty until the node knows its
+	// cluster. Replaces is the ClusterID before the last recovery, if there was one.
 	ClusterID string    `json:"cluster_id"`
 	Replaces  string    `json:"replaces,omitempty"`
 	Started   time.Time `json:"started"`
@@ -36,8 +37,8 @@ type Status struct {
 	Links         []Link          `json:"links,omitempty"` // sorted by region
 	Queues        []Queue         `json:"queues"`
 	Disk          Disk            `json:"disk"`
-	// RemovedBackups lists the backup files in the data directory. Each has the writes that only this
-	// node had when it was removed from the cluster.
+	// RemovedBackups lists the backup files in the data directory. Each has the writes that only
+	// this node had when it was removed from the cluster.
 	RemovedBackups []string          `json:"removed,omitempty"`
 	Events         map[string]uint64 `json:"events"` // counts by name since the node started
 	Traffic        Traffic           `json:"traffic"`
@@ -50,9 +51,10 @@ const Stopped = "stopped"
 // means. The node's metrics have the same figures as histograms.
 type Traffic struct {
 	Requests uint64 `json:"requests"` // completed client requests, including those that failed
-	// ReceivedWrites counts the writes from other regions, except those that arrived by snapshot. Writes
-	// from the node's own region count only if there is no other, or a partition would lower the mean.
-	// Propagation is the sum of the times from their timestamps until they were readable at this node.
+	// ReceivedWrites counts the writes from other regions, except those that arrived by snapshot.
+	// Writes from the node's own region count only if there is no other, or a partition would lower
+	// the mean. Propagation is the sum of the times from their timestamps until they were readable
+	// at this node.
 	ReceivedWrites uint64  `json:"received_writes"`
 	Propagation    float64 `json:"propagation_seconds"`
 }
@@ -66,7 +68,8 @@ type LatestWrite struct {
 
 // Freshness describes how far the node may be behind the other members.
 type Freshness struct {
-	// Resolved is the timestamp up to which the node has every acknowledged write, or empty if unknown.
+	// Resolved is the timestamp up to which the node has every acknowledged write, or empty if
+	// unknown.
 	Resolved         string    `json:"resolved"`
 	Staleness        *float64  `json:"staleness_seconds"` // the staleness of a read at this node now; nil if unknown
 	PropagationBound float64   `json:"bound_seconds"`     // met while Staleness minus MaxSkew is at most this
@@ -77,16 +80,16 @@ type Freshness struct {
 	Snapshot         *Snapshot `json:"snapshot,omitempty"`                 // nil unless the node needs a snapshot
 	Epoch            uint64    `json:"epoch"`
 	Members          []Member  `json:"members"`
-	// Laggard is the member that is most likely in the way while the propagation bound is exceeded. It is
-	// empty while the bound is met, and if the node's own disk has stalled.
+	// Laggard is the member that is most likely in the way while the propagation bound is exceeded.
+	// It is empty while the bound is met, and if the node's own disk has stalled.
 	Laggard store.NodeID `json:"laggard,omitempty"`
-	// Grantors are the nodes that grant the region's leases. Reads are marked stale unless a majority of
-	// them has granted this node a lease.
+	// Grantors are the nodes that grant the region's leases. Reads are marked stale unless a
+	// majority of them has granted this node a lease.
 	Grantors []store.NodeID `json:"grantors"`
 }
 
-// A ClockRejected is a peer whose writes this node rejects, because their timestamps are ahead by more
-// than twice the maximum skew.
+// A ClockRejected is a peer whose writes this node rejects, because their timestamps are ahead by
+// more than twice the maximum skew.
 type ClockRejected struct {
 	ID    store.NodeID `json:"id"`
 	Name  string       `json:"name"`
@@ -99,13 +102,13 @@ func (r ClockRejected) String() string {
 	return fmt.Sprintf("rejects writes of %s with timestamps %v ahead: check both clocks", cmp.Or(r.Name, string(r.ID)), ahead)
 }
 
-// A Mismatch is a member whose entries differ from this node's, although both have received the same
-// writes. One of the two is damaged.
+// A Mismatch is a member whose entries differ from this node's, although both have received the
+// same writes. One of the two is damaged.
 type Mismatch struct {
 	ID   store.NodeID `json:"id"`
 	Name string       `json:"name"`
-	// EntriesHere and EntriesThere count the keys of this node and of the member when they were last
-	// compared, including deleted and expired keys that have not been collected yet.
+	// EntriesHere and EntriesThere count the keys of this node and of the member when they were
+	// last compared, including deleted and expired keys that have not been collected yet.
 	EntriesHere  uint64 `json:"entries_here"`
 	EntriesThere uint64 `json:"entries_there"`
 }
@@ -114,14 +117,14 @@ type Mismatch struct {
 const ReplaceAdvice = "to replace the node, stop it, check its disk, move its data directory away, " +
 	"and start it again with the same --name and --join"
 
-// A Snapshot is the progress of a node that catches up from a copy of another node's entries, because the
-// logs that it would need have been trimmed.
+// A Snapshot is the progress of a node that catches up from a copy of another node's entries,
+// because the logs that it would need have been trimmed.
 type Snapshot struct {
-	// Required is true if the node may have entries that were deleted elsewhere. It rejects writes until
-	// the snapshot is complete.
+	// Required is true if the node may have entries that were deleted elsewhere. It rejects writes
+	// until the snapshot is complete.
 	Required bool `json:"required"`
-	// Blocking is true if the node is not ready until the snapshot is complete, because the snapshot is
-	// required or the node has not been ready since it started.
+	// Blocking is true if the node is not ready until the snapshot is complete, because the
+	// snapshot is required or the node has not been ready since it started.
 	Blocking  bool         `json:"blocking"`
 	Donor     store.NodeID `json:"donor"` // the sender, or empty until one is chosen
 	DonorName string       `json:"donor_name,omitempty"`
@@ -146,29 +149,27 @@ type Member struct {
 	ID     store.NodeID `json:"id"`
 	Name   string       `json:"name"`
 	Region string       `json:"region"`
-	// AckedThrough says how current this node's copy of the member's writes is:
-	// the node has every write that, as far as the member knows, its region
-	// acknowledged before this timestamp. Age is how long ago AckedThrough was.
-	// The highest Age among the members determines the node's staleness. Both
-	// are empty if unknown.
+	// AckedThrough says how current this node's copy of the member's writes is: the node has every
+	// write that, as far as the member knows, its region acknowledged before this timestamp. Age is
+	// how long ago AckedThrough was. The highest Age among the members determines the node's
+	// staleness. Both are empty if unknown.
 	AckedThrough string   `json:"closed"`
 	Age          *float64 `json:"age_seconds"`
-	// CompleteAge is the age up to which the node has all writes of the member,
-	// including those that were acknowledged only `local`. It is nil if unknown.
+	// CompleteAge is the age up to which the node has all writes of the member, including those
+	// that were acknowledged only `local`. It is nil if unknown.
 	CompleteAge *float64 `json:"complete_age_seconds"`
-	// Forgetting is true while the node is trying to remove the member because
-	// of a ForgetRequest.
+	// Forgetting is true while the node is trying to remove the member because of a ForgetRequest.
 	Forgetting bool `json:"forgetting,omitempty"`
-	// ForgetRefusedBy is set if the last ForgetRequest for the member has ended
-	// because another member still reached it. It is the id of that other member.
+	// ForgetRefusedBy is set if the last ForgetRequest for the member has ended because another
+	// member still reached it. It is the id of that other member.
 	ForgetRefusedBy store.NodeID `json:"forget_refused_by,omitempty"`
-	// Unreachable estimates how long the member has been unreachable. It is
-	// nil while there is a connection, and for the node itself.
+	// Unreachable estimates how long the member has been unreachable. It is nil while there is a
+	// connection, and for the node itself.
 	Unreachable *float64 `json:"unreachable_seconds,omitempty"`
 }
 
-// A Dot is an element of a version vector: the number of writes that the node has from one incarnation
-// of a member.
+// A Dot is an element of a version vector: the number of writes that the node has from one
+// incarnation of a member.
 type Dot struct {
 	Node        store.NodeID `json:"node"`
 	Incarnation string       `json:"incarnation"`
@@ -187,9 +188,8 @@ type Peer struct {
 	DialError string       `json:"trouble,omitempty"` // why the last dial failed
 	// Foreign is true if the peer is connected, but belongs to another cluster.
 	Foreign bool `json:"foreign,omitempty"`
-	// MissingHere is the number of writes that the peer has and this node lacks,
-	// and MissingThere is the reverse. Both are nil if the peer does not send
-	// its status to this node.
+	// MissingHere is the number of writes that the peer has and this node lacks, and MissingThere
+	// is the reverse. Both are nil if the peer does not send its status to this node.
 	MissingHere  *uint64  `json:"ahead"`
 	MissingThere *uint64  `json:"behind"`
 	Staleness    *float64 `json:"staleness_seconds"` // the peer's own staleness, as of its last status; nil if unknown
@@ -198,17 +198,17 @@ type Peer struct {
 // A Link describes the data that this node sends to the peers in one other region.
 type Link struct {
 	Region string `json:"region"`
-	// Window is how many bytes may be in flight, and QueueDelay is how long data waits in the queues of the
-	// network. Both belong to the peer that was last sent the most data.
+	// Window is how many bytes may be in flight, and QueueDelay is how long data waits in the
+	// queues of the network. Both belong to the peer that was last sent the most data.
 	Window     int     `json:"window_bytes"`
 	QueueDelay float64 `json:"queue_delay_seconds"`
-	// DeliveryRate is how fast data has crossed the link in the last few seconds, and WriteRate is how fast
-	// this node's clients have written new data in that time. Both use estimated sizes.
+	// DeliveryRate is how fast data has crossed the link in the last few seconds, and WriteRate is
+	// how fast this node's clients have written new data in that time. Both use estimated sizes.
 	DeliveryRate float64 `json:"delivered_bytes_per_second"`
 	WriteRate    float64 `json:"written_bytes_per_second"`
 	Backlog      Backlog `json:"backlog"`
-	// Saturated is how long there has been a backlog although the link is delivering data. It is 0 until
-	// that has lasted for several seconds.
+	// Saturated is how long there has been a backlog although the link is delivering data. It is 0
+	// until that has lasted for several seconds.
 	Saturated float64 `json:"saturated_seconds,omitempty"`
 }
 
@@ -233,12 +233,11 @@ type Disk struct {
 	// Reserve is the free space below which the node accepts no data.
 	Reserve uint64 `json:"reserve_bytes"`
 	Full    bool   `json:"full"`
-	// Damaged is true if the node has found, since it started, that its store has
-	// lost or changed entries.
+	// Damaged is true if the node has found, since it started, that its store has lost or changed
+	// entries.
 	Damaged bool `json:"damaged,omitempty"`
-	// SyncInterval is how long a write that was acknowledged at level Local may
-	// remain unsynced, so that a crash would lose it. It is 0 if every write is
-	// synced before its acknowledgment.
+	// SyncInterval is how long a write that was acknowledged at level Local may remain unsynced, so
+	// that a crash would lose it. It is 0 if every write is synced before its acknowledgment.
 	SyncInterval float64 `json:"sync_interval_seconds"`
 }
 
@@ -254,12 +253,11 @@ type Queue struct {
 type Network struct {
 	// Isolated is how long the node has reached no other member, in seconds.
 	Isolated float64 `json:"isolated_seconds,omitempty"`
-	// Unreachable is the address of the node's own peer port if no other node
-	// can connect to it, although the node can connect to others. Otherwise it
-	// is empty.
+	// Unreachable is the address of the node's own peer port if no other node can connect to it,
+	// although the node can connect to others. Otherwise it is empty.
 	Unreachable string `json:"unreachable,omitempty"`
-	// Lossy names the nodes to which this node's large messages are lost while
-	// small ones arrive, which suggests a problem with the MTU.
+	// Lossy names the nodes to which this node's large messages are lost while small ones arrive,
+	// which suggests a problem with the MTU.
 	Lossy []string `json:"lossy,omitempty"`
 	// Foreign names nodes of another cluster with the same name.
 	Foreign []string `json:"foreign,omitempty"`

@@ -10,10 +10,10 @@ import (
 // TLSConfig returns a configuration that trusts only the CAs in ca, which is the content of a PEM
 // file. Use it as the TLSClientConfig of the Transport of a Client or an Admin.
 //
-// It accepts the certificate of any node of the cluster, which it recognizes by certs.PeerName. A node
-// can therefore be reached at an address that was unknown when its certificate was issued, such as
-// the IP address of a pod or a forwarded port. Any other server, such as a proxy, must be addressed by
-// a DNS name that its certificate has.
+// It accepts the certificate of any node of the cluster, which it recognizes by certs.PeerName. A
+// node can therefore be reached at an address that was unknown when its certificate was issued,
+// such as the IP address of a pod or a forwarded port. Any other server, such as a proxy, must be
+// addressed by a DNS name that its certificate has.
 func TLSConfig(ca []byte) (*tls.Config, error) {
 	roots, err := certs.ParseCAs(ca)
 	if err != nil {
@@ -24,7 +24,8 @@ func TLSConfig(ca []byte) (*tls.Config, error) {
 		VerifyConnection: func(s tls.ConnectionState) error {
 			leaf := s.PeerCertificates[0]
 			opt := x509.VerifyOptions{DNSName: s.ServerName, Roots: roots, Intermediates: x509.NewCertPool()}
-			// ServerName is empty for an IP address, and an empty DNSName would match every certificate.
+			// ServerName is empty for an IP address, and an empty DNSName would match every
+			// certificate.
 			if s.ServerName == "" || leaf.VerifyHostname(certs.PeerName) == nil {
 				opt.DNSName = certs.PeerName
 			}

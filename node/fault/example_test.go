@@ -8,7 +8,8 @@ import (
 	"hearsay/node/fault"
 )
 
-// The Inject method of a nodetest.Cluster takes a Fault, and the admin port of a node takes its JSON.
+// The Inject method of a nodetest.Cluster takes a Fault, and the admin port of a node takes its
+// JSON.
 func ExampleFault() {
 	f := fault.Fault{For: time.Minute, From: []string{"us-east"}, To: []string{"eu-west"}, Spec: fault.NetLoss{Probability: 0.05}}
 	text, _ := json.Marshal(f)

@@ -45,8 +45,8 @@ func (f Fault) Names() []string {
 // [Kind.IsClient].
 var ErrNeedsApplication = errors.New("this fault affects an application's requests, so it needs 'hearsay chaos run SCENARIO -- COMMAND'")
 
-// Validate checks that the parameters of f are within their ranges, that its times are not negative,
-// and that it selects nodes in the way that its kind requires.
+// Validate checks that the parameters of f are within their ranges, that its times are not
+// negative, and that it selects nodes in the way that its kind requires.
 func (f Fault) Validate() error {
 	if f.Spec == nil || reflect.TypeOf(f.Spec) != reflect.TypeOf(Lookup(f.Spec.Kind().Name)) {
 		return errors.New("the Spec of a fault must be a struct of package fault, such as fault.NetCut{}")
@@ -89,7 +89,8 @@ func (f Fault) validateGroups() error {
 	return nil
 }
 
-// Where describes the nodes that f affects, such as "on a, b", "from a to b" or "between (a, b) and c".
+// Where describes the nodes that f affects, such as "on a, b", "from a to b" or "between (a, b) and
+// c".
 func (f Fault) Where() string {
 	var words []string
 	for _, field := range f.nodeFields() {
@@ -152,8 +153,9 @@ func (f Fault) nodeFields() []Field {
 	return slices.DeleteFunc(all, func(field Field) bool { return len(field.Nodes.([]string)) == 0 })
 }
 
-// Decode builds a fault from an object that a JSON or YAML library has decoded. It returns the errors
-// of [New], and an error for a malformed time or list of nodes. It does not call [Fault.Validate].
+// Decode builds a fault from an object that a JSON or YAML library has decoded. It returns the
+// errors of [New], and an error for a malformed time or list of nodes. It does not call
+// [Fault.Validate].
 func Decode(object map[string]any) (Fault, error) {
 	var f Fault
 	var name string

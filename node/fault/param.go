@@ -25,7 +25,8 @@ func (f Fraction) PerMillion() int { return int(math.Round(float64(f) * 1e6)) }
 // FromPermille returns n thousandths.
 func FromPermille(n int) Fraction { return Fraction(n) / 1000 }
 
-// A Bandwidth is a number of bytes per second. In text it is written in bits per second, as 100Mbit.
+// A Bandwidth is a number of bytes per second. In text it is written in bits per second, as
+// 100Mbit.
 type Bandwidth int64
 
 // PPM is the error of a clock's rate in parts per million, or microseconds per second.
@@ -50,8 +51,8 @@ const (
 	UnitPPM                   // PPM: parts per billion
 )
 
-// A suffix is the unit that follows a number in text, such as "%" or "Mbit".
-// Multiplying the number by factor gives the parameter's integer value.
+// A suffix is the unit that follows a number in text, such as "%" or "Mbit". Multiplying the number
+// by factor gives the parameter's integer value.
 type suffix struct {
 	text   string
 	factor float64
@@ -100,7 +101,8 @@ func unitOf(t reflect.Type) Unit {
 // Example returns a typical value as text.
 func (u Unit) Example() string { return u.info().example }
 
-// Parse converts text to an integer value. It reports false if the text is not a value of this unit.
+// Parse converts text to an integer value. It reports false if the text is not a value of this
+// unit.
 func (u Unit) Parse(text string) (int64, bool) {
 	switch u {
 	case UnitBool:
@@ -200,7 +202,8 @@ func (p Param) Range() string { return p.Unit.Format(p.Min) + " to " + p.Unit.Fo
 
 // New returns the fault with the given name. It reads the parameters from values, which maps their
 // names to text, and uses the defaults for the others. It returns an error if the fault or a
-// parameter is unknown, if a required parameter is missing, or if a value is malformed or out of range.
+// parameter is unknown, if a required parameter is missing, or if a value is malformed or out of
+// range.
 func New(name string, values map[string]string) (Spec, error) {
 	s := Lookup(name)
 	if s == nil {
@@ -235,8 +238,8 @@ func checkRanges(s Spec) error {
 	return nil
 }
 
-// Args returns the parameters of s as text, such as "p=5%". It omits a
-// parameter if both its value in s and its default are zero.
+// Args returns the parameters of s as text, such as "p=5%". It omits a parameter if both its value
+// in s and its default are zero.
 func Args(s Spec) []string {
 	var args []string
 	for _, f := range paramFields(s) {

@@ -20,9 +20,8 @@ type Found struct {
 	Entry *store.Entry // nil if absent
 }
 
-// BulkGet returns a result for each distinct key of q, in request order. It
-// returns an *Error if the request is invalid or the values exceed
-// MaxBulkBytes.
+// BulkGet returns a result for each distinct key of q, in request order. It returns an *Error if
+// the request is invalid or the values exceed MaxBulkBytes.
 func (v *View) BulkGet(ns string, q BulkGet) ([]Found, error) {
 	found, err := v.FindBulk(ns, q)
 	if err == nil {
@@ -73,8 +72,8 @@ func (v *View) FindBulk(ns string, q BulkGet) ([]Found, error) {
 	return found, nil
 }
 
-// LoadBulk is the second half of BulkGet. It loads the large values in found, and
-// checks their type.
+// LoadBulk is the second half of BulkGet. It loads the large values in found, and checks their
+// type.
 func (v *View) LoadBulk(found []Found, q BulkGet) error {
 	for i, f := range found {
 		if f.Entry == nil || f.Entry.Manifest == nil {

@@ -2,8 +2,8 @@ package kv
 
 import "fmt"
 
-// Error codes of the Workers KV REST API. CodeInvalid is used wherever
-// Cloudflare does not document the code.
+// Error codes of the Workers KV REST API. CodeInvalid is used wherever Cloudflare does not document
+// the code.
 const (
 	CodeAuthentication    = 10000
 	CodeKeyNotFound       = 10009
@@ -30,8 +30,8 @@ const (
 	statusURITooLong = 414
 )
 
-// An Error is a rejection of a request, worded as Workers KV words it. A
-// rejected request changes nothing.
+// An Error is a rejection of a request, worded as Workers KV words it. A rejected request changes
+// nothing.
 type Error struct {
 	Status int    // HTTP status code
 	Code   int    // REST API error code

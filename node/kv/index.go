@@ -8,23 +8,22 @@ import (
 	"hearsay/store"
 )
 
-// An Index has the live namespaces of a read view in memory, so that no request
-// has to scan them. It is immutable, and therefore safe for concurrent use.
+// An Index has the live namespaces of a read view in memory, so that no request has to scan them.
+// It is immutable, and therefore safe for concurrent use.
 type Index struct {
-	// Both lists have the stored titles, not the displayed ones; see Namespace.Title.
-	// Among the namespaces with the same title, the one that keeps that title comes
-	// first in byTitle.
+	// Both lists have the stored titles, not the displayed ones; see Namespace.Title. Among the
+	// namespaces with the same title, the one that keeps that title comes first in byTitle.
 	byID, byTitle []*Namespace
 	// seen has the entries that the index was made from.
 	seen  store.Bookmark
 	epoch uint64 // the number of the view's membership epoch
-	// deleted counts the deleted namespaces. Below MaxDeletedNamespaces it may be
-	// too high, because two nodes can delete the same one.
+	// deleted counts the deleted namespaces. Below MaxDeletedNamespaces it may be too high, because
+	// two nodes can delete the same one.
 	deleted int
 }
 
-// NewIndex scans the namespaces of view. Its time also grows with the number of
-// deleted namespaces, but its memory does not.
+// NewIndex scans the namespaces of view. Its time also grows with the number of deleted namespaces,
+// but its memory does not.
 func NewIndex(view *node.ReadView) (*Index, error) {
 	x := &Index{epoch: view.Epoch.Number}
 	v := &View{ReadView: view}
@@ -52,15 +51,14 @@ func (x *Index) countDeleted(v *View) error {
 	return nil
 }
 
-// Next returns the index of view, which must directly follow the view of x. It
-// normally reads only the namespaces that have changed, and returns x itself if
-// nothing has.
+// Next returns the index of view, which must directly follow the view of x. It normally reads only
+// the namespaces that have changed, and returns x itself if nothing has.
 func (x *Index) Next(view *node.ReadView) (*Index, error) {
 	if view.Epoch.Number == x.epoch && !slices.ContainsFunc(view.SystemChanges, IsNamespace) {
 		return x, nil
 	}
-	// No node can serve a bookmark with a discarded write, so x.seen must not
-	// name such a write after its entry has been replaced.
+	// No node can serve a bookmark with a discarded write, so x.seen must not name such a write
+	// after its entry has been replaced.
 	if slices.ContainsFunc(x.seen.Dots, func(s store.SeenWrite) bool { return view.Epoch.DiscardsAny(s.Origin, s.Seq) }) {
 		return NewIndex(view)
 	}
@@ -133,8 +131,8 @@ func (x *Index) Len() int { return len(x.byID) }
 // InIDOrder returns the namespace at position i in the order of the IDs.
 func (x *Index) InIDOrder(i int) Namespace { return x.displayed(x.byID[i]) }
 
-// InTitleOrder returns the namespace at position i in the order of the titles. A
-// namespace that has lost its title follows the one that keeps it.
+// InTitleOrder returns the namespace at position i in the order of the titles. A namespace that has
+// lost its title follows the one that keeps it.
 func (x *Index) InTitleOrder(i int) Namespace { return x.displayed(x.byTitle[i]) }
 
 // ByID returns the namespace with the given ID, or false if there is none.
@@ -145,8 +143,7 @@ func (x *Index) ByID(id string) (Namespace, bool) {
 	return Namespace{}, false
 }
 
-// ByTitle returns the namespace that is displayed with the given title, or false
-// if there is none.
+// ByTitle returns the namespace that is displayed with the given title, or false if there is none.
 func (x *Index) ByTitle(title string) (Namespace, bool) {
 	if i, found := x.searchTitle(title); found {
 		return *x.byTitle[i], true
@@ -176,8 +173,7 @@ func (x *Index) searchTitle(title string) (int, bool) {
 	return slices.BinarySearchFunc(x.byTitle, title, func(n *Namespace, title string) int { return strings.Compare(n.Title, title) })
 }
 
-// ReadIndex returns the index of v, and adds all namespaces to the client's
-// bookmark.
+// ReadIndex returns the index of v, and adds all namespaces to the client's bookmark.
 func (v *View) ReadIndex() (*Index, error) {
 	x, err := v.PeekIndex()
 	if err != nil {
@@ -187,8 +183,8 @@ func (v *View) ReadIndex() (*Index, error) {
 	return x, nil
 }
 
-// PeekIndex returns the index of v for a decision that does not show its contents
-// to the client, whose bookmark therefore need not cover them.
+// PeekIndex returns the index of v for a decision that does not show its contents to the client,
+// whose bookmark therefore need not cover them.
 func (v *View) PeekIndex() (*Index, error) {
 	if v.Index != nil {
 		return v.Index, nil

@@ -76,7 +76,8 @@ func TestDeletedNamespacesAreBounded(t *testing.T) {
 	disk := memstore.New()
 	defer disk.Close()
 	v := &kv.View{Index: new(kv.Index)}
-	// deleteIDs stores the deletions of the namespaces with these numbers as IDs, and advances v and its index.
+	// deleteIDs stores the deletions of the namespaces with these numbers as IDs, and advances v
+	// and its index.
 	deleteIDs := func(first, last int) {
 		t.Helper()
 		v.ReadView = new(node.ReadView)
@@ -171,7 +172,8 @@ func TestIndexForgetsDiscardedWrites(t *testing.T) {
 	create(t, b, "lost")
 	before, _ := indexed(t, b)
 
-	// The next view lacks the namespace, because the cluster has removed its creator and discarded the write.
+	// The next view lacks the namespace, because the cluster has removed its creator and discarded
+	// the write.
 	v, _ := indexed(t, apitest.New(t))
 	v.ReadView.Epoch.Number++
 	v.ReadView.Epoch.Removed = []membership.Removed{{Node: before.ReadView.Vector[0].Origin.Node}}

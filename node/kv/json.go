@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// A JSONKey is a key name that fails to decode from JSON unless it is valid
-// Unicode. With a plain string, encoding/json would replace the invalid parts
-// with U+FFFD, so a request could modify a different key than it named.
+// A JSONKey is a key name that fails to decode from JSON unless it is valid Unicode. With a plain
+// string, encoding/json would replace the invalid parts with U+FFFD, so a request could modify a
+// different key than it named.
 type JSONKey string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -32,8 +32,8 @@ const (
 	surrogatesEnd  = 0xe000
 )
 
-// hasLoneSurrogate reports whether a valid JSON string contains an escape for
-// one half of a UTF-16 surrogate pair without the other half.
+// hasLoneSurrogate reports whether a valid JSON string contains an escape for one half of a UTF-16
+// surrogate pair without the other half.
 func hasLoneSurrogate(text []byte) bool {
 	inPair := false // the previous character was a high surrogate
 	for i := 0; i < len(text); i++ {

@@ -11,19 +11,18 @@ import (
 )
 
 const (
-	// maxVisits is the maximum number of entries that a call to List visits. The
-	// limit is needed because a namespace may have millions of tombstones.
+	// maxVisits is the maximum number of entries that a call to List visits. The limit is needed
+	// because a namespace may have millions of tombstones.
 	maxVisits = 4096
-	// scanStep is the maximum number of entries, with their values, that a scan
-	// loads at a time.
+	// scanStep is the maximum number of entries, with their values, that a scan loads at a time.
 	scanStep = 64
 )
 
 // A Page is one page of a listing. A page before the last may be empty.
 type Page struct {
 	Keys []Listed
-	// Cursor continues the listing, and is empty on the last page. It may be used
-	// with a different prefix or limit.
+	// Cursor continues the listing, and is empty on the last page. It may be used with a different
+	// prefix or limit.
 	Cursor string
 }
 
@@ -34,8 +33,8 @@ type Listed struct {
 	Metadata []byte // JSON text, or nil
 }
 
-// listedBytes is the memory of a Listed without its name and metadata. It includes
-// the spare capacity of a growing page.
+// listedBytes is the memory of a Listed without its name and metadata. It includes the spare
+// capacity of a growing page.
 const listedBytes = 128
 
 // Bytes returns the memory that p takes.
@@ -46,8 +45,8 @@ func (p Page) Bytes() (n int64) {
 	return n
 }
 
-// List returns up to limit live keys that have the given prefix, in byte order,
-// starting after cursor. limit must be between 1 and MaxList; see ParseLimit.
+// List returns up to limit live keys that have the given prefix, in byte order, starting after
+// cursor. limit must be between 1 and MaxList; see ParseLimit.
 func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 	prefix = string(DecodeText([]byte(prefix)))
 	if err := checkKeyLength(prefix); err != nil {
@@ -61,8 +60,7 @@ func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 		}
 		start.Name = max(prefix, after+"\x00")
 	}
-	// The byte 0xff never occurs in UTF-8, so this sorts after every key with the
-	// prefix.
+	// The byte 0xff never occurs in UTF-8, so this sorts after every key with the prefix.
 	end := store.Key{Namespace: ns, Name: prefix + "\xff"}
 
 	var page Page
@@ -96,8 +94,8 @@ func (v *View) List(ns, prefix string, limit int, cursor string) (Page, error) {
 	return page, nil
 }
 
-// ParseLimit parses the page size of a listing, which defaults to MaxList.
-// param is the name of the request parameter, for use in errors.
+// ParseLimit parses the page size of a listing, which defaults to MaxList. param is the name of the
+// request parameter, for use in errors.
 func ParseLimit(param, text string) (int, error) {
 	if text == "" {
 		return MaxList, nil
@@ -123,8 +121,8 @@ func parseCursor(cursor string) (key string, err error) {
 	return string(b), nil
 }
 
-// DecodeText converts b to valid UTF-8 as a browser or a Worker would. Each
-// truncated character and each other invalid byte becomes one U+FFFD.
+// DecodeText converts b to valid UTF-8 as a browser or a Worker would. Each truncated character and
+// each other invalid byte becomes one U+FFFD.
 func DecodeText(b []byte) []byte {
 	if utf8.Valid(b) {
 		return b

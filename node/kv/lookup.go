@@ -7,11 +7,10 @@ import (
 	"hearsay/store"
 )
 
-// A LookupCache stores the results of View.CheckNamespace, View.Resolve and
-// View.Title, one of which precedes every read and write. A *sync.Map is
-// suitable. Only views with the same entries in system namespaces may share a
-// cache, so it needs no invalidation. It stores no failures, and therefore has
-// only a few elements for each live namespace.
+// A LookupCache stores the results of View.CheckNamespace, View.Resolve and View.Title, one of
+// which precedes every read and write. A *sync.Map is suitable. Only views with the same entries in
+// system namespaces may share a cache, so it needs no invalidation. It stores no failures, and
+// therefore has only a few elements for each live namespace.
 type LookupCache interface {
 	Load(key any) (value any, ok bool)
 	Store(key, value any)
@@ -26,8 +25,8 @@ type (
 
 type lookupResult struct {
 	text string
-	// seen has the entries that the lookup read. A client that gets the result
-	// from the cache depends on them too.
+	// seen has the entries that the lookup read. A client that gets the result from the cache
+	// depends on them too.
 	seen store.Bookmark
 }
 
@@ -56,8 +55,8 @@ func lookUp[Key ~string](v *View, ref Key, find func(v *View, ref string) (strin
 	return text, err
 }
 
-// see adds entries to the client's bookmark. It is for results from the Index or the
-// LookupCache, which depend on entries that this view has not read itself.
+// see adds entries to the client's bookmark. It is for results from the Index or the LookupCache,
+// which depend on entries that this view has not read itself.
 func (v *View) see(entries store.Bookmark) {
 	if v.tracker != nil {
 		v.tracker.Bookmark = v.tracker.Bookmark.Merge(entries)

@@ -36,7 +36,8 @@ func TestCachedLookupHasTheSameResultAndBookmark(t *testing.T) {
 			plain.TrackReads(store.Bookmark{})
 			want, wantErr := lookUp(plain, ref)
 
-			// The first lookup fills the cache. The second must not read the store, unless the lookup fails.
+			// The first lookup fills the cache. The second must not read the store, unless the
+			// lookup fails.
 			for _, cached := range []bool{false, wantErr == nil} {
 				v := viewOf(t, b)
 				v.Lookups = cache

@@ -60,7 +60,8 @@ func (r replica) view(t *testing.T, now int) *kv.View {
 type model struct {
 	titles           map[string]string // of the live namespaces
 	renamed, deleted map[string]bool
-	// partial is true if the replica has only some entries of an action. The model ignores that action.
+	// partial is true if the replica has only some entries of an action. The model ignores that
+	// action.
 	partial bool
 }
 
@@ -123,8 +124,8 @@ func (r replica) check(t *testing.T, history []action) []kv.Namespace {
 	return all
 }
 
-// checkTitle checks the title with which v lists and shows n. If several namespaces have one title, the
-// title resolves to the one that keeps it, and the others are shown with their IDs.
+// checkTitle checks the title with which v lists and shows n. If several namespaces have one title,
+// the title resolves to the one that keeps it, and the others are shown with their IDs.
 func (m model) checkTitle(v *kv.View, n kv.Namespace) error {
 	title := m.titles[n.ID]
 	keeper, err := v.Resolve(title)

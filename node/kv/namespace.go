@@ -17,11 +17,11 @@ import (
 	"hearsay/store"
 )
 
-// Namespaces are stored as ordinary entries in system namespaces, which clients
-// cannot access. An ID has up to three entries, and the first one in the order
-// below that exists decides its state, whatever their timestamps. A creation
-// therefore cannot undo a rename, and nothing can undo a deletion. Any of the
-// three may reach a replica without the others. An ID is called used if it has any of them.
+// Namespaces are stored as ordinary entries in system namespaces, which clients cannot access. An
+// ID has up to three entries, and the first one in the order below that exists decides its state,
+// whatever their timestamps. A creation therefore cannot undo a rename, and nothing can undo a
+// deletion. Any of the three may reach a replica without the others. An ID is called used if it has
+// any of them.
 const (
 	// systemDeleted has a tombstone for each deleted namespace.
 	systemDeleted = store.SystemPrefix + "deleted"
@@ -34,42 +34,40 @@ const (
 // precedence lists the system namespaces that have the entries of an ID.
 var precedence = [...]string{systemDeleted, systemTitles, systemCreated}
 
-// systemRenamed contains the hash of every title that a namespace was ever
-// renamed to. ByTitle has to search the Index for such a title. It can look up
-// any other title directly, because a namespace's ID is derived from its
-// original title.
+// systemRenamed contains the hash of every title that a namespace was ever renamed to. ByTitle has
+// to search the Index for such a title. It can look up any other title directly, because a
+// namespace's ID is derived from its original title.
 const systemRenamed = store.SystemPrefix + "renamed"
 
 const (
 	// MaxTitle is the maximum length of a title, in characters.
 	MaxTitle = 512
-	// MaxNamespaces is the number of live namespaces at which a node refuses to
-	// create another. It is four times the limit of a Cloudflare account. Concurrent
-	// creations and restores can exceed it.
+	// MaxNamespaces is the number of live namespaces at which a node refuses to create another. It
+	// is four times the limit of a Cloudflare account. Concurrent creations and restores can exceed
+	// it.
 	MaxNamespaces = 4000
-	// MaxDeletedNamespaces is the number of deleted namespaces at which a node
-	// refuses to create another. Their records stay forever, because a late write
-	// or a restore could otherwise revive an ID, and a restore must hold them all.
+	// MaxDeletedNamespaces is the number of deleted namespaces at which a node refuses to create
+	// another. Their records stay forever, because a late write or a restore could otherwise revive
+	// an ID, and a restore must hold them all.
 	MaxDeletedNamespaces = 100_000
 	// idLen is the length of a namespace ID in hexadecimal digits (128 bits).
 	idLen = 32
 	// maxNumber limits the counter from which an ID is derived; see Namespace.ID.
 	maxNumber = 1 << 16
-	// directNumbers is how many values of that counter are tried one by one, before
-	// a lookup resorts to the Index and a creation to a binary search.
+	// directNumbers is how many values of that counter are tried one by one, before a lookup
+	// resorts to the Index and a creation to a binary search.
 	directNumbers = 8
 )
 
 // A Namespace is a set of keys with a title.
 type Namespace struct {
-	// ID is a hash of the cluster, the original title and a counter. The counter
-	// is the lowest number for which the creating node does not know the
-	// resulting ID yet. Two regions that concurrently create the same title
-	// therefore create the same namespace.
+	// ID is a hash of the cluster, the original title and a counter. The counter is the lowest
+	// number for which the creating node does not know the resulting ID yet. Two regions that
+	// concurrently create the same title therefore create the same namespace.
 	ID string
-	// Title is the name that clients see. If two namespaces end up with the same
-	// title, one keeps it and the other is shown as "title (id)". A renamed
-	// namespace takes precedence, and otherwise the older one does.
+	// Title is the name that clients see. If two namespaces end up with the same title, one keeps
+	// it and the other is shown as "title (id)". A renamed namespace takes precedence, and
+	// otherwise the older one does.
 	Title string
 	// Created is the creation time, in nanoseconds since the Unix epoch.
 	Created int64
@@ -104,8 +102,8 @@ func (v *View) Namespaces() ([]Namespace, error) {
 	return all, nil
 }
 
-// LiveNamespaces returns the live namespaces with their displayed titles, given
-// the entries from NamespaceEntries.
+// LiveNamespaces returns the live namespaces with their displayed titles, given the entries from
+// NamespaceEntries.
 func LiveNamespaces(deciding []*store.Entry) ([]Namespace, error) {
 	var all []Namespace
 	for _, e := range deciding {
@@ -132,8 +130,7 @@ func LiveNamespaces(deciding []*store.Entry) ([]Namespace, error) {
 	return all, nil
 }
 
-// Namespace returns the live namespace with the given ID, or an *Error if there
-// is none.
+// Namespace returns the live namespace with the given ID, or an *Error if there is none.
 func (v *View) Namespace(id string) (Namespace, error) {
 	n, err := v.live(id)
 	if err != nil {
@@ -157,9 +154,9 @@ func (v *View) Title(id string) (string, error) {
 	})
 }
 
-// ByTitle returns the live namespace with the given title, or an *Error if
-// there is none. It first tries the IDs that are derived from the title, because
-// a result from the Index makes the client's bookmark depend on all namespaces.
+// ByTitle returns the live namespace with the given title, or an *Error if there is none. It first
+// tries the IDs that are derived from the title, because a result from the Index makes the client's
+// bookmark depend on all namespaces.
 func (v *View) ByTitle(title string) (Namespace, error) {
 	renamed, err := v.entry(renamedKey(title))
 	if err != nil {
@@ -198,8 +195,7 @@ func (v *View) ByTitle(title string) (Namespace, error) {
 	return keeper, nil
 }
 
-// CheckNamespace returns an *Error if there is no live namespace with the given
-// ID.
+// CheckNamespace returns an *Error if there is no live namespace with the given ID.
 func (v *View) CheckNamespace(id string) error {
 	_, err := lookUp(v, checkLookup(id), func(v *View, id string) (string, error) {
 		_, err := v.liveEntry(id)
@@ -208,8 +204,8 @@ func (v *View) CheckNamespace(id string) error {
 	return err
 }
 
-// Resolve returns the ID of the live namespace whose ID or title is ref, or an
-// *Error if there is none.
+// Resolve returns the ID of the live namespace whose ID or title is ref, or an *Error if there is
+// none.
 func (v *View) Resolve(ref string) (id string, err error) {
 	return lookUp(v, resolveLookup(ref), func(v *View, ref string) (string, error) {
 		if err := v.CheckNamespace(ref); !isCode(err, CodeNamespaceNotFound) {
@@ -251,10 +247,10 @@ func (v *View) CreateNamespace(title string) (Namespace, []node.Write, error) {
 	return n, []node.Write{n.write()}, nil
 }
 
-// NewID returns the first ID derived from title that is neither used nor
-// reserved, or an *Error. The counters of a title are used in ascending order, so
-// NewID switches to a binary search after directNumbers. That search may skip an ID
-// that only seems unused, because its entry has not arrived from another node yet.
+// NewID returns the first ID derived from title that is neither used nor reserved, or an *Error.
+// The counters of a title are used in ascending order, so NewID switches to a binary search after
+// directNumbers. That search may skip an ID that only seems unused, because its entry has not
+// arrived from another node yet.
 func (v *View) NewID(title string, reserved func(id string) bool) (string, error) {
 	var failure error
 	isFree := func(number int) bool {
@@ -280,10 +276,10 @@ func (v *View) NewID(title string, reserved func(id string) bool) (string, error
 		"Too many namespaces have been created with this title. Please use a different title.")
 }
 
-// retryCreate handles a request to create a namespace whose title is already in
-// use. If an earlier attempt with the same v.Request created that namespace,
-// retryCreate returns the namespace and repeats the write. Otherwise it returns
-// its argument taken, which is the error for a duplicate title.
+// retryCreate handles a request to create a namespace whose title is already in use. If an earlier
+// attempt with the same v.Request created that namespace, retryCreate returns the namespace and
+// repeats the write. Otherwise it returns its argument taken, which is the error for a duplicate
+// title.
 func (v *View) retryCreate(title string, taken error) (Namespace, []node.Write, error) {
 	n, err := v.ByTitle(title)
 	if err != nil {
@@ -335,9 +331,9 @@ func (v *View) DeleteNamespace(id string) ([]node.Write, error) {
 	return v.Deletion(id)
 }
 
-// checkNotReused returns node.ErrRequestReused if the request, which writes the
-// entry of id in system, has the ID of another kind of operation on that
-// namespace. The node compares request IDs only within one key.
+// checkNotReused returns node.ErrRequestReused if the request, which writes the entry of id in
+// system, has the ID of another kind of operation on that namespace. The node compares request IDs
+// only within one key.
 func (v *View) checkNotReused(id, system string) error {
 	e, err := v.decidingEntry(id)
 	sameRequest := e != nil && v.Request != "" && e.Request == v.Request
@@ -358,9 +354,8 @@ func (v *View) Deletion(id string) ([]node.Write, error) {
 	return ws, err
 }
 
-// checkTitle returns an *Error if title is invalid, or if another namespace has
-// it. self is the ID of the namespace that is to get the title, or empty for a
-// new one.
+// checkTitle returns an *Error if title is invalid, or if another namespace has it. self is the ID
+// of the namespace that is to get the title, or empty for a new one.
 func (v *View) checkTitle(title, self string) error {
 	switch {
 	case title == "":
@@ -392,8 +387,8 @@ func (v *View) searchIndex(title string) (Namespace, error) {
 	return n, nil
 }
 
-// live returns a live namespace with its stored title, which differs from the
-// displayed title if there is a conflict.
+// live returns a live namespace with its stored title, which differs from the displayed title if
+// there is a conflict.
 func (v *View) live(id string) (Namespace, error) {
 	e, err := v.liveEntry(id)
 	if err != nil {
@@ -416,8 +411,8 @@ func (v *View) liveEntry(id string) (*store.Entry, error) {
 	return e, nil
 }
 
-// decidingEntry returns the entry that decides the state of id, or nil if the ID
-// is unused. The entry of a deleted namespace is a tombstone.
+// decidingEntry returns the entry that decides the state of id, or nil if the ID is unused. The
+// entry of a deleted namespace is a tombstone.
 func (v *View) decidingEntry(id string) (*store.Entry, error) {
 	for _, system := range precedence {
 		e, err := v.entry(store.Key{Namespace: system, Name: id})
@@ -428,8 +423,8 @@ func (v *View) decidingEntry(id string) (*store.Entry, error) {
 	return nil, nil
 }
 
-// NamespaceEntries yields the entry that decides the state of each used ID. The
-// entry of a deleted namespace is a tombstone. It ends after an error.
+// NamespaceEntries yields the entry that decides the state of each used ID. The entry of a deleted
+// namespace is a tombstone. It ends after an error.
 func (v *View) NamespaceEntries() iter.Seq2[*store.Entry, error] {
 	return func(yield func(*store.Entry, error) bool) {
 		for _, system := range precedence {
@@ -450,8 +445,8 @@ func (v *View) NamespaceEntries() iter.Seq2[*store.Entry, error] {
 	}
 }
 
-// systemEntries yields all entries of a system namespace, including tombstones.
-// It ends after an error.
+// systemEntries yields all entries of a system namespace, including tombstones. It ends after an
+// error.
 func (v *View) systemEntries(system string) iter.Seq2[*store.Entry, error] {
 	return func(yield func(*store.Entry, error) bool) {
 		for next := (store.Key{Namespace: system}); next != (store.Key{}); {
@@ -470,9 +465,9 @@ func (v *View) systemEntries(system string) iter.Seq2[*store.Entry, error] {
 	}
 }
 
-// scanNamespace returns up to scanStep entries of start's namespace, beginning at
-// start and including tombstones. next is the start of the following page, or
-// the zero Key after the last one.
+// scanNamespace returns up to scanStep entries of start's namespace, beginning at start and
+// including tombstones. next is the start of the following page, or the zero Key after the last
+// one.
 func (v *View) scanNamespace(start store.Key) (page []*store.Entry, next store.Key, err error) {
 	page, err = v.ReadView.Entries.Scan(start, store.Key{Namespace: start.Namespace + "\x00"}, scanStep)
 	if err != nil {
@@ -485,8 +480,7 @@ func (v *View) scanNamespace(start store.Key) (page []*store.Entry, next store.K
 	return page, next, nil
 }
 
-// entry returns the entry of key, even if it is a tombstone, or nil if there is
-// none.
+// entry returns the entry of key, even if it is a tombstone, or nil if there is none.
 func (v *View) entry(key store.Key) (*store.Entry, error) {
 	e, err := v.ReadView.Entries.Get(key)
 	if errors.Is(err, store.ErrNotFound) {
@@ -504,8 +498,8 @@ func renamedKey(title string) store.Key {
 	return store.Key{Namespace: systemRenamed, Name: digest(title)}
 }
 
-// digest hashes parts. Each part is prefixed with its length, so that different
-// lists cannot produce the same input to the hash.
+// digest hashes parts. Each part is prefixed with its length, so that different lists cannot
+// produce the same input to the hash.
 func digest(parts ...string) string {
 	var b []byte
 	for _, p := range parts {
@@ -537,8 +531,7 @@ func parseNamespace(e *store.Entry) (Namespace, error) {
 	return Namespace{ID: e.Key.Name, Title: r.Title, Created: r.Created, Renamed: IsRename(e.Key)}, nil
 }
 
-// ConflictTitle returns the title that n is shown with if another namespace
-// keeps n.Title.
+// ConflictTitle returns the title that n is shown with if another namespace keeps n.Title.
 func (n Namespace) ConflictTitle() string {
 	return n.Title + " (" + n.ID + ")"
 }

@@ -45,8 +45,7 @@ func remove(t *testing.T, b *apitest.Backend, id string) {
 	accept(t, b, ws...)
 }
 
-// wantAll checks every way of looking up namespaces against want, which maps
-// IDs to titles.
+// wantAll checks every way of looking up namespaces against want, which maps IDs to titles.
 func wantAll(t *testing.T, b *apitest.Backend, want map[string]string) {
 	t.Helper()
 	v := viewOf(t, b)
@@ -171,7 +170,8 @@ func TestClustersGiveOneTitleDifferentIDs(t *testing.T) {
 func TestTwoNamespacesWithOneTitle(t *testing.T) {
 	tests := []struct {
 		name string
-		// Each region creates a namespace with its first title, and renames it to the second one, if any.
+		// Each region creates a namespace with its first title, and renames it to the second one,
+		// if any.
 		here, there []string
 		title       string // the title that the namespace of here keeps, and that the other one has with its ID
 	}{
@@ -229,7 +229,8 @@ func BenchmarkResolve(b *testing.B) {
 	}
 }
 
-// awaitStable lets 15 minutes pass, which is enough for the stable timestamp to reach all earlier writes.
+// awaitStable lets 15 minutes pass, which is enough for the stable timestamp to reach all earlier
+// writes.
 func awaitStable(b *apitest.Backend) {
 	for range 15 {
 		b.Advance(time.Minute)

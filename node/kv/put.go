@@ -19,21 +19,20 @@ type Put struct {
 	Namespace string // namespace ID
 	Key       string
 	Value     []byte // retained by the write
-	// Manifest is set instead of Value if the value exceeds store.MaxInline
-	// bytes.
+	// Manifest is set instead of Value if the value exceeds store.MaxInline bytes.
 	Manifest *store.Manifest
-	// Excess is the number of bytes that the caller discarded from an oversized
-	// value. It lets the error report the full length.
+	// Excess is the number of bytes that the caller discarded from an oversized value. It lets the
+	// error report the full length.
 	Excess   int64
 	Metadata []byte // JSON text; nil and "null" mean none
-	// TTL is in seconds from now, and Expiration is in seconds since the Unix
-	// epoch. Both are unparsed and optional. TTL takes precedence.
+	// TTL is in seconds from now, and Expiration is in seconds since the Unix epoch. Both are
+	// unparsed and optional. TTL takes precedence.
 	TTL        string
 	Expiration string
 }
 
-// Put returns the write for p, or an *Error if p is invalid. A TTL is relative
-// to the current clock.
+// Put returns the write for p, or an *Error if p is invalid. A TTL is relative to the current
+// clock.
 func (v *View) Put(p Put) (node.Write, error) {
 	if err := checkKey(p.Key); err != nil {
 		return node.Write{}, err
@@ -71,11 +70,13 @@ func (v *View) Delete(ns, key string) (node.Write, error) {
 // tooLate ends the message for an expiration beyond store.MaxExpires.
 const tooLate = "Keys must expire before the year 10000. Please specify seconds, not milliseconds."
 
-// expires returns the expiration time of a put in seconds since the Unix epoch, or 0 if it has none.
+// expires returns the expiration time of a put in seconds since the Unix epoch, or 0 if it has
+// none.
 func (v *View) expires(ttl, expiration string) (int64, error) {
 	now := v.Now.Wall / int64(time.Second)
 	if v.ReadView.ClockSkewed {
-		// The node will reject the write because of its clock. Do not blame the client's expiration first.
+		// The node will reject the write because of its clock. Do not blame the client's expiration
+		// first.
 		now = v.ReadView.Wall / int64(time.Second)
 	}
 
@@ -110,8 +111,8 @@ func (v *View) expires(ttl, expiration string) (int64, error) {
 	return n, nil
 }
 
-// checkMetadata validates metadata and compacts it to a single line, because it
-// is sent in an HTTP header.
+// checkMetadata validates metadata and compacts it to a single line, because it is sent in an HTTP
+// header.
 func checkMetadata(text []byte) ([]byte, error) {
 	none := text == nil
 	text = bytes.TrimSpace(text)
@@ -139,12 +140,12 @@ func parseCacheTTL(text string) (time.Duration, error) {
 	return time.Duration(min(n, math.MaxInt32)) * time.Second, nil
 }
 
-// maxDigits is the maximum number of digits in an integer parameter. It
-// prevents overflow, and keeps numbers exact in JavaScript.
+// maxDigits is the maximum number of digits in an integer parameter. It prevents overflow, and
+// keeps numbers exact in JavaScript.
 const maxDigits = 15
 
-// leadingInt parses the integer at the start of text and ignores the rest, like
-// JavaScript's parseInt. For example, a TTL of 60.9 means 60.
+// leadingInt parses the integer at the start of text and ignores the rest, like JavaScript's
+// parseInt. For example, a TTL of 60.9 means 60.
 func leadingInt(text string) (n int64, ok bool) {
 	digits := text
 	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "+") {

@@ -12,8 +12,8 @@ import (
 	"hearsay/store"
 )
 
-// In these tests the clock shows epoch, which is 1800000000. The year 9999 ends at 253402300799, which is
-// 251602300799 seconds later.
+// In these tests the clock shows epoch, which is 1800000000. The year 9999 ends at 253402300799,
+// which is 251602300799 seconds later.
 
 func TestPutRefuses(t *testing.T) {
 	invalidTTL := func(reason string) kv.Error { return kv.Error{Status: 400, Code: kv.CodeInvalidTTL, Reason: reason} }
@@ -234,7 +234,8 @@ func TestTTLIgnoresTheClockOfTheView(t *testing.T) {
 	}
 }
 
-// The clock is known to be a day ahead, so the node will reject the write, but its expiration is valid.
+// The clock is known to be a day ahead, so the node will reject the write, but its expiration is
+// valid.
 func TestWrongClockIsNotBlamedOnTheExpiration(t *testing.T) {
 	v := viewOf(t, apitest.New(t))
 	view := *v.ReadView

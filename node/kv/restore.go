@@ -8,23 +8,21 @@ import (
 	"hearsay/store"
 )
 
-// MaxRecord is the maximum length of the record that a restore writes for a
-// namespace, in bytes. It fits a title of MaxTitle escaped characters, and the IDs
-// that conflicts have added to it.
+// MaxRecord is the maximum length of the record that a restore writes for a namespace, in bytes. It
+// fits a title of MaxTitle escaped characters, and the IDs that conflicts have added to it.
 const MaxRecord = 4 << 10
 
-// IsNamespace reports whether key is the key of one of the entries that define a
-// namespace. The name of such a key is the namespace's ID.
+// IsNamespace reports whether key is the key of one of the entries that define a namespace. The
+// name of such a key is the namespace's ID.
 func IsNamespace(key store.Key) bool {
 	return key.Namespace == systemDeleted || key.Namespace == systemTitles || key.Namespace == systemCreated
 }
 
-// IsRename reports whether key is the key of the entry that a rename or a
-// restore writes.
+// IsRename reports whether key is the key of the entry that a rename or a restore writes.
 func IsRename(key store.Key) bool { return key.Namespace == systemTitles }
 
-// ValidateNamespace returns an error if e, for whose key IsNamespace is true, is
-// not an entry that this package writes.
+// ValidateNamespace returns an error if e, for whose key IsNamespace is true, is not an entry that
+// this package writes.
 func ValidateNamespace(e *store.Entry) error {
 	id := e.Key.Name
 	switch {
@@ -43,11 +41,11 @@ func ValidateNamespace(e *store.Entry) error {
 	return err
 }
 
-// Retitle returns the writes that give the namespace n.ID the title of n, and
-// that create it if the ID is unused. It does not check that the title is free.
+// Retitle returns the writes that give the namespace n.ID the title of n, and that create it if the
+// ID is unused. It does not check that the title is free.
 //
-// The last write stores the record. The entry in systemRenamed precedes it, so
-// that replicas have that entry by the time they have the title.
+// The last write stores the record. The entry in systemRenamed precedes it, so that replicas have
+// that entry by the time they have the title.
 func (n Namespace) Retitle() []node.Write {
 	n.Renamed = true
 	return []node.Write{{Key: renamedKey(n.Title)}, n.write()}

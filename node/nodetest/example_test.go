@@ -8,8 +8,8 @@ import (
 	"hearsay/node/nodetest"
 )
 
-// A partitioned region keeps serving the old value, and catches up once the network heals. In a test,
-// use NewCluster instead of Start and Close.
+// A partitioned region keeps serving the old value, and catches up once the network heals. In a
+// test, use NewCluster instead of Start and Close.
 func Example() {
 	ctx := context.Background()
 	c, err := nodetest.Start(ctx, nodetest.DefaultConfig(nodetest.Regions(2)))

@@ -12,8 +12,8 @@ import (
 	"hearsay/node/wan"
 )
 
-// Isolate partitions a region or a node from all others, in both directions, until Heal. Clients can still
-// reach it. Isolate panics if there is no such node or region.
+// Isolate partitions a region or a node from all others, in both directions, until Heal. Clients
+// can still reach it. Isolate panics if there is no such node or region.
 func (c *Cluster) Isolate(name string) {
 	c.node(name) // panics for an unknown name
 	isolation := fault.Fault{ID: "isolate-" + name, Spec: fault.NetIsolate{}, On: []string{name}, For: chaos.MaxFor}
@@ -22,8 +22,9 @@ func (c *Cluster) Isolate(name string) {
 	}
 }
 
-// Inject starts a fault, which lasts for its duration or until Heal. It returns an error if the fault is
-// invalid or not Supported, or if it names a node or region that the cluster does not have.
+// Inject starts a fault, which lasts for its duration or until Heal. It returns an error if the
+// fault is invalid or not Supported, or if it names a node or region that the cluster does not
+// have.
 func (c *Cluster) Inject(f fault.Fault) error {
 	for _, name := range f.Names() {
 		matches := func(n *server.Server) bool { return n.Identity().Name == name || n.Identity().Region == name }
@@ -54,7 +55,8 @@ func Supported(f fault.Fault) error {
 	return nil
 }
 
-// enableFaults gives each node an emulated clock and disk, and adds the fault API to its admin port.
+// enableFaults gives each node an emulated clock and disk, and adds the fault API to its admin
+// port.
 func (c *Cluster) enableFaults(configs []server.Config) {
 	var names, regions []string
 	for _, cfg := range configs {

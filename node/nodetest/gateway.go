@@ -63,7 +63,8 @@ func (l *localNode) Profile(context.Context) string {
 	return l.running.Load().Profiles().Of(profile.Cluster).String()
 }
 
-// monitorPaths are served together with the admin port, because the nodes have no monitor ports of their own.
+// monitorPaths are served together with the admin port, because the nodes have no monitor ports of
+// their own.
 var monitorPaths = []string{monitor.HealthPath, monitor.ReadyPath, monitor.MetricsPath}
 
 func (l *localNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -17,8 +17,8 @@ import (
 // unbounded is an upper bound that no metric reaches.
 const unbounded = 1e9
 
-// awaitMetric waits until a node has a series that begins with the regular expression series, and whose
-// value is from least to most.
+// awaitMetric waits until a node has a series that begins with the regular expression series, and
+// whose value is from least to most.
 func awaitMetric(t *testing.T, c *nodetest.Cluster, node, series string, least, most float64) {
 	t.Helper()
 	pattern := regexp.MustCompile(`(?m)^hearsay_` + series + `\S* (\S+)$`)
@@ -56,7 +56,8 @@ func inject(t *testing.T, c *nodetest.Cluster, spec fault.Spec, on string) {
 	}
 }
 
-// The subtests share a cluster, and must run in this order, because the first one counts all requests.
+// The subtests share a cluster, and must run in this order, because the first one counts all
+// requests.
 func TestMetricsFollowTheCluster(t *testing.T) {
 	c := nodetest.NewCluster(t, nodetest.Regions(3), nodetest.NodesPerRegion(1))
 	t.Run("writes", func(t *testing.T) { testMetricsOfWrites(t, c) })
@@ -164,7 +165,8 @@ func TestSaturatedLinkIsReported(t *testing.T) {
 	}
 }
 
-// The live page plots the mean of these totals, which must not fall to that of local writes in a partition.
+// The live page plots the mean of these totals, which must not fall to that of local writes in a
+// partition.
 func TestTrafficCountsWritesOfOtherRegions(t *testing.T) {
 	for _, regions := range []int{1, 2} {
 		c := nodetest.NewCluster(t, nodetest.Regions(regions), nodetest.NodesPerRegion(2))

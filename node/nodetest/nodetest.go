@@ -1,6 +1,6 @@
 // Package nodetest runs a multi-region hearsay cluster inside one process, for tests and for
-// 'hearsay dev'. The nodes are real: each has its own store on disk and its own loopback ports. Only the
-// network between them is emulated, so it can be delayed and partitioned.
+// 'hearsay dev'. The nodes are real: each has its own store on disk and its own loopback ports.
+// Only the network between them is emulated, so it can be delayed and partitioned.
 //
 // In a test, call [NewCluster]. Elsewhere, call [Start] and [Cluster.Close].
 //
@@ -11,8 +11,8 @@
 //	c.Heal()
 //	c.Settle(ctx) // now every region returns "v"
 //
-// Regions are named us-east, eu-west, ap-northeast and so on, and their nodes us-east-1, us-east-2 and so
-// on. A namespace is created when a client first uses it.
+// Regions are named us-east, eu-west, ap-northeast and so on, and their nodes us-east-1, us-east-2
+// and so on. A namespace is created when a client first uses it.
 package nodetest
 
 import (
@@ -29,26 +29,29 @@ import (
 
 // Config describes a cluster. Start from DefaultConfig.
 type Config struct {
-	// Regions has the names of the regions. There must be at least one. The default is us-east and eu-west.
+	// Regions has the names of the regions. There must be at least one. The default is us-east and
+	// eu-west.
 	Regions []string
 	// NodesPerRegion must be at least 1, which is the default.
 	NodesPerRegion int
 	// Network connects the nodes. The default, nil, is a new network without latency.
 	Network *wan.Network
-	// Node has the settings that all nodes share. Start sets each node's identity, directory and ports.
-	// The cache size is for all nodes together: they share one block cache, and divide Node.EntryCacheBytes.
+	// Node has the settings that all nodes share. Start sets each node's identity, directory and
+	// ports. The cache size is for all nodes together: they share one block cache, and divide
+	// Node.EntryCacheBytes.
 	Node server.Config
 
-	// Listen is the host:port of the gateway; see Cluster.URL. The nodes' client
-	// ports get the next higher port numbers. If the port is 0, the gateway and
-	// the nodes all pick free ports. The default is "127.0.0.1:0".
+	// Listen is the host:port of the gateway; see Cluster.URL. The nodes' client ports get the next
+	// higher port numbers. If the port is 0, the gateway and the nodes all pick free ports. The
+	// default is "127.0.0.1:0".
 	Listen string
-	// Dir is the parent of the nodes' data directories. A later cluster can continue from it. The default
-	// is a temporary directory, which Close removes.
+	// Dir is the parent of the nodes' data directories. A later cluster can continue from it. The
+	// default is a temporary directory, which Close removes.
 	Dir string
 	// UI, if it is not nil, serves the web UI at the root of the gateway.
 	UI http.Handler
-	// Progress, if it is not nil, is called repeatedly with the reason why the cluster is not ready yet.
+	// Progress, if it is not nil, is called repeatedly with the reason why the cluster is not ready
+	// yet.
 	Progress func(reason error)
 }
 
@@ -66,8 +69,7 @@ func DefaultConfig(opts ...Option) Config {
 	return cfg
 }
 
-// An Option changes a Config. For a setting that has no predefined option,
-// write your own.
+// An Option changes a Config. For a setting that has no predefined option, write your own.
 type Option func(*Config)
 
 // Regions selects the first n regions of wan.AWS. It panics if there are fewer.
@@ -93,8 +95,9 @@ func NewNetwork(m wan.Matrix) *wan.Network {
 	return wan.New(m, func(string, uint64, uint64) uint64 { return rand.Uint64() })
 }
 
-// NewCluster starts a cluster and closes it when the test ends. It returns once all nodes are ready and
-// their profiles have taken effect. The test fails if the cluster does not start or if a node fails.
+// NewCluster starts a cluster and closes it when the test ends. It returns once all nodes are ready
+// and their profiles have taken effect. The test fails if the cluster does not start or if a node
+// fails.
 func NewCluster(t testing.TB, opts ...Option) *Cluster {
 	t.Helper()
 	c, err := Start(t.Context(), DefaultConfig(opts...))

@@ -35,7 +35,8 @@ func TLS(dir certs.Dir) Option {
 	return func(cfg *Config) { cfg.Node.Security = server.SecurityIn(dir, "node") }
 }
 
-// newTransport returns a transport for clients of nodes with these settings, or nil for the default.
+// newTransport returns a transport for clients of nodes with these settings, or nil for the
+// default.
 func newTransport(s server.Security) (http.RoundTripper, error) {
 	if s.CA == "" {
 		return nil, nil

@@ -159,8 +159,8 @@ const (
 	oneNamespace = kvRoot + "/namespaces/{id}"
 )
 
-// Who may use each route. These tables repeat the rules on purpose: a route cannot be added, and its rule
-// cannot be changed, without a change here.
+// Who may use each route. These tables repeat the rules on purpose: a route cannot be added, and
+// its rule cannot be changed, without a change here.
 var (
 	restAccess = map[string]string{
 		"GET /client/v4/accounts":                  anybody,
@@ -307,7 +307,8 @@ func (n *guardedNode) request(f frontEnd, route string) (request, header string)
 	return f.wrap(requestFor(route, n.notes))
 }
 
-// checkWithoutToken checks that all requests without a valid token get the same refusal, except for probes.
+// checkWithoutToken checks that all requests without a valid token get the same refusal, except for
+// probes.
 func (n *guardedNode) checkWithoutToken(t *testing.T, f frontEnd, route string, refusal reply) {
 	t.Helper()
 	request, header := n.request(f, route)
@@ -385,7 +386,8 @@ func TestUnauthenticatedClientCannotTellRequestsApart(t *testing.T) {
 	}
 }
 
-// The node responds to an unauthenticated client without waiting for the body or asking for it, and then hangs up.
+// The node responds to an unauthenticated client without waiting for the body or asking for it, and
+// then hangs up.
 func TestUnauthenticatedBodyIsNotRead(t *testing.T) {
 	n := newGuardedNode(t)
 	for _, port := range []string{n.APIAddr(), n.AdminAddr(), n.MonitorAddr()} {
@@ -451,7 +453,8 @@ func TestFaultsOfAParentProcessNeedAdmin(t *testing.T) {
 	}
 }
 
-// A browser sends the token as a password, which only the admin port accepts, and only from its own page.
+// A browser sends the token as a password, which only the admin port accepts, and only from its own
+// page.
 func TestBasicAuthentication(t *testing.T) {
 	n := newGuardedNode(t)
 	basic := "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("anybody:"+n.secrets["admin"]))

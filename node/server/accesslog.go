@@ -9,12 +9,12 @@ import (
 	"hearsay/node/server/api"
 )
 
-// maxLoggedText limits each field of the access log that a client chooses, in
-// bytes. It leaves room for the longest key, even if every byte is escaped.
+// maxLoggedText limits each field of the access log that a client chooses, in bytes. It leaves room
+// for the longest key, even if every byte is escaped.
 const maxLoggedText = 2 << 10
 
-// observeRequests returns the function that records each completed client
-// request in the metrics and, if Config.AccessLog is set, in the log.
+// observeRequests returns the function that records each completed client request in the metrics
+// and, if Config.AccessLog is set, in the log.
 func (s *Server) observeRequests() func(*http.Request, api.RequestLabels, time.Duration) {
 	log := s.log.Named("access")
 	clip := func(text string) string { return text[:min(len(text), maxLoggedText)] }

@@ -12,13 +12,13 @@ import (
 	"hearsay/store"
 )
 
-// A node saves the addresses of its peers, so that the members can find each
-// other after all of them have been down.
+// A node saves the addresses of its peers, so that the members can find each other after all of
+// them have been down.
 
 const addressFile = "addresses" // one "id host:port" per line
 
-// knownMembers returns the saved addresses of the other members, or of all
-// saved peers if n does not belong to a cluster.
+// knownMembers returns the saved addresses of the other members, or of all saved peers if n does
+// not belong to a cluster.
 func (s *Server) knownMembers(n *node.Node) []transport.Member {
 	e := n.Epoch()
 	return slices.DeleteFunc(s.readAddresses(), func(m transport.Member) bool {

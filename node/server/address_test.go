@@ -13,8 +13,7 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A member dials only the other members, whereas a node without a cluster
-// dials all saved peers.
+// A member dials only the other members, whereas a node without a cluster dials all saved peers.
 func TestSavedAddresses(t *testing.T) {
 	start := func(bootstrap bool) *node.Node {
 		cfg := node.DefaultConfig()

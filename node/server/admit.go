@@ -14,13 +14,14 @@ import (
 	"hearsay/node/server/internal/budget"
 )
 
-// HeapRatio is the fraction of Config.MemoryLimit that the Go runtime should be
-// allowed to use. The rest is for socket buffers and the page cache: the kernel holds
-// up to 128 KiB for each request that waits.
+// HeapRatio is the fraction of Config.MemoryLimit that the Go runtime should be allowed to use. The
+// rest is for socket buffers and the page cache: the kernel holds up to 128 KiB for each request
+// that waits.
 const HeapRatio = 2.0 / 3
 
-// clientLimits returns the resources for clients and for peers that are not identified yet. They get the
-// heap that the caches leave, and half of the file descriptors. The store and the peers get a quarter each.
+// clientLimits returns the resources for clients and for peers that are not identified yet. They
+// get the heap that the caches leave, and half of the file descriptors. The store and the peers get
+// a quarter each.
 func (c Config) clientLimits() budget.Limits {
 	heap := int64(float64(c.MemoryLimit)*HeapRatio) - c.Store.CacheBytes - c.EntryCacheBytes
 	return budget.Limits{Bytes: heap, Conns: c.FileLimit / 2, OverdueAfter: overdueWait(c.Node)}
@@ -37,9 +38,9 @@ func fileLimit() int {
 	return int(min(limit.Cur, highest))
 }
 
-// admit wraps a handler whose requests have been authenticated. It makes each request
-// wait until the budget allows its token another connection and another request in
-// progress, and enforces the minimum rate on its body.
+// admit wraps a handler whose requests have been authenticated. It makes each request wait until
+// the budget allows its token another connection and another request in progress, and enforces the
+// minimum rate on its body.
 func admit(b *budget.Budget, port auth.Port, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := api.CheckQuery(r); err != nil {
@@ -94,8 +95,8 @@ func accountOf(r *http.Request) string {
 	return budget.Everyone
 }
 
-// interruptWhenShed makes the reads and writes of a request fail once conn is shed.
-// The handler must call stop before it returns.
+// interruptWhenShed makes the reads and writes of a request fail once conn is shed. The handler
+// must call stop before it returns.
 func interruptWhenShed(w http.ResponseWriter, conn *budget.Conn) (stop func()) {
 	done := make(chan struct{})
 	cancel := context.AfterFunc(conn.Context(), func() {
@@ -132,8 +133,8 @@ func (b *pacedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// trimHeader drops or refuses the parts of a header that take many times their
-// length once they are parsed. It runs before the token is checked.
+// trimHeader drops or refuses the parts of a header that take many times their length once they are
+// parsed. It runs before the token is checked.
 func trimHeader(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Trailer = nil

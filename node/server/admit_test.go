@@ -54,7 +54,8 @@ func openWithNamespace(t *testing.T, memory int64) (s *server.Server, path strin
 	return s, namespacesPath + "/" + created.Result.ID
 }
 
-// A stalledClient calls stalled at the first byte of a response and after its first MiB, and discards it.
+// A stalledClient calls stalled at the first byte of a response and after its first MiB, and
+// discards it.
 type stalledClient struct {
 	*httptest.ResponseRecorder
 	stalled func()
@@ -109,8 +110,8 @@ type largeRequest struct {
 	stallsInBody                bool // the client stalls before the last byte of its body, instead of in the response
 }
 
-// measure returns the bytes that the request holds and those that it may hold. For a request that is refused,
-// used is everything that it has allocated.
+// measure returns the bytes that the request holds and those that it may hold. For a request that
+// is refused, used is everything that it has allocated.
 func (r largeRequest) measure(t *testing.T, s *server.Server) (used, allowed int64) {
 	t.Helper()
 	await(t, "the end of compactions, whose buffers would be measured too", s.StoreIsIdle)
@@ -139,8 +140,8 @@ func (r largeRequest) measure(t *testing.T, s *server.Server) (used, allowed int
 	return used, allowed
 }
 
-// The Go runtime says what the largest requests really take. A response may hold no more than it has reserved
-// while its client stalls, and a request that is refused may not even allocate more.
+// The Go runtime says what the largest requests really take. A response may hold no more than it
+// has reserved while its client stalls, and a request that is refused may not even allocate more.
 func TestRequestsStayWithinTheirReservations(t *testing.T) {
 	s, ns := openWithNamespace(t, 1<<30)
 	fillWithWorstCases(t, s, ns)
@@ -213,7 +214,8 @@ func (b watchedBody) Read(p []byte) (int, error) {
 	return b.Reader.Read(p)
 }
 
-// The body of a request that will be refused is only discarded. Any other body reserves memory, on each port.
+// The body of a request that will be refused is only discarded. Any other body reserves memory, on
+// each port.
 func TestBodiesReserveMemoryUnlessRefused(t *testing.T) {
 	s, ns := openWithNamespace(t, 1<<30)
 	for request, want := range map[string]int{

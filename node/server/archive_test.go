@@ -15,7 +15,8 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// markRemoved changes the closed store in dir as if its cluster had removed the node, and had kept only the given writes.
+// markRemoved changes the closed store in dir as if its cluster had removed the node, and had kept
+// only the given writes.
 func markRemoved(t *testing.T, dir string, kept store.Dot) {
 	t.Helper()
 	st, err := pebblestore.Open(dir, pebblestore.DefaultOptions())
@@ -33,7 +34,8 @@ func markRemoved(t *testing.T, dir string, kept store.Dot) {
 	}
 }
 
-// A removed node leaves a backup even if it is the only one to know of a change to a namespace, and has no key to save.
+// A removed node leaves a backup even if it is the only one to know of a change to a namespace, and
+// has no key to save.
 func TestArchiveSavesChangesOfNamespaces(t *testing.T) {
 	tests := map[string]struct {
 		change func(v *kv.View, id string) ([]node.Write, error)

@@ -12,10 +12,9 @@ import (
 	"go.uber.org/zap"
 )
 
-// A ballast is a file that only takes up space, as in CockroachDB. Pebble
-// cannot open on a full disk, because it first has to flush its write-ahead log
-// to a table. A node that starts on a full disk therefore deletes the ballast,
-// and recreates it once there is enough space.
+// A ballast is a file that only takes up space, as in CockroachDB. Pebble cannot open on a full
+// disk, because it first has to flush its write-ahead log to a table. A node that starts on a full
+// disk therefore deletes the ballast, and recreates it once there is enough space.
 type ballast struct {
 	fs      vfs.FS
 	dir     string
@@ -41,8 +40,8 @@ func (s *Server) newBallast() ballast {
 
 func (b ballast) path() string { return b.fs.PathJoin(b.dir, ballastFile) }
 
-// releaseIfNeeded deletes the ballast if the disk has less free space than the
-// ballast's size, or if the file does not have the configured size.
+// releaseIfNeeded deletes the ballast if the disk has less free space than the ballast's size, or
+// if the file does not have the configured size.
 func (b ballast) releaseIfNeeded() error {
 	info, err := b.fs.Stat(b.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -62,8 +61,7 @@ func (b ballast) releaseIfNeeded() error {
 	return b.fs.Remove(b.path())
 }
 
-// keep creates the ballast if it is missing, retrying until it succeeds or ctx
-// is done.
+// keep creates the ballast if it is missing, retrying until it succeeds or ctx is done.
 func (b ballast) keep(ctx context.Context, retry time.Duration) {
 	if _, err := b.fs.Stat(b.path()); err == nil || b.size == 0 {
 		return
@@ -84,9 +82,9 @@ func (b ballast) keep(ctx context.Context, retry time.Duration) {
 	}
 }
 
-// create writes the ballast file. The content is random, because a sparse or
-// compressed file would not take up the space. It fails if the file would leave
-// so little space that the node could become read-only.
+// create writes the ballast file. The content is random, because a sparse or compressed file would
+// not take up the space. It fails if the file would leave so little space that the node could
+// become read-only.
 func (b ballast) create(ctx context.Context) error {
 	usage, err := b.fs.GetDiskUsage(b.dir)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// All nodes bootstrap the cluster together on empty disks. If one of them has
-// run before, none does, because a cluster may exist.
+// All nodes bootstrap the cluster together on empty disks. If one of them has run before, none
+// does, because a cluster may exist.
 func TestBootstrapTogether(t *testing.T) {
 	dir := t.TempDir()
 	nodes := func() []Config {

@@ -16,8 +16,8 @@ import (
 	"hearsay/node/server"
 )
 
-// A keptClient has one connection, which it replaces only if a response says so. Unlike http.Client, it
-// never repeats a request.
+// A keptClient has one connection, which it replaces only if a response says so. Unlike
+// http.Client, it never repeats a request.
 type keptClient struct {
 	node      *guardedNode
 	conn      net.Conn
@@ -97,7 +97,8 @@ func connectedFirst(clients []*keptClient) []*keptClient {
 	return append(connected, others...)
 }
 
-// A node serves as many connections and concurrent requests as docs/overload.md says, without refusing any.
+// A node serves as many connections and concurrent requests as docs/overload.md says, without
+// refusing any.
 func TestNodeServesTheDocumentedLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opens thousands of connections")
@@ -132,8 +133,9 @@ func TestNodeServesTheDocumentedLoad(t *testing.T) {
 				putAtOnce(t, clients, func() {})
 			})
 			t.Run("requests are in progress together", func(t *testing.T) {
-				// Close to its limit, the node tells clients to close their connections, so some have none now.
-				// Prefer the others, because a new connection may have to wait until an idle one is closed.
+				// Close to its limit, the node tells clients to close their connections, so some
+				// have none now. Prefer the others, because a new connection may have to wait until
+				// an idle one is closed.
 				callers := connectedFirst(clients)[:tt.calls]
 				var begun sync.WaitGroup
 				begun.Add(len(callers))

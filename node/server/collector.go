@@ -18,10 +18,9 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// A collector exports the metrics that are computed at each scrape. A scrape
-// waits neither for the loop nor for a stalled disk, because those are the
-// times at which its metrics are needed most. docs/monitoring.md lists every
-// metric.
+// A collector exports the metrics that are computed at each scrape. A scrape waits neither for the
+// loop nor for a stalled disk, because those are the times at which its metrics are needed most.
+// docs/monitoring.md lists every metric.
 type collector struct {
 	server *Server
 	disk   sampler[diskStats]
@@ -33,8 +32,7 @@ type diskStats struct {
 	removedBackups int
 }
 
-// diskStatsWait is how long a scrape waits for diskStats before it reports the
-// previous ones.
+// diskStatsWait is how long a scrape waits for diskStats before it reports the previous ones.
 const diskStatsWait = 500 * time.Millisecond
 
 func newCollector(s *Server) *collector {
@@ -55,8 +53,8 @@ func (s *Server) ScrapeBytes() int64 {
 	return scrapeBytes(nodes, origins, len(s.gate.accounts()))
 }
 
-// scrapeBytes allows for eight series for each node and four for each token. The
-// origins have none, but are part of the status from which the series are made.
+// scrapeBytes allows for eight series for each node and four for each token. The origins have none,
+// but are part of the status from which the series are made.
 func scrapeBytes(nodes, origins, tokens int) int64 {
 	const (
 		fixedBytes     = 2 << 20
@@ -67,8 +65,8 @@ func scrapeBytes(nodes, origins, tokens int) int64 {
 	return int64(fixedBytes + series*bytesPerSeries + origins*bytesPerOrigin)
 }
 
-// Describe implements prometheus.Collector. It describes nothing, which makes
-// this an unchecked collector whose set of metrics may vary between scrapes.
+// Describe implements prometheus.Collector. It describes nothing, which makes this an unchecked
+// collector whose set of metrics may vary between scrapes.
 func (*collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -91,7 +89,8 @@ func (c *collector) collectFromMemory(out metricWriter) {
 
 	out.gauge("build_info", "Always 1. The labels describe the node's build.", 1,
 		prometheus.Labels{"version": version.Number(), "commit": version.Commit(), "goversion": runtime.Version()})
-	// The label is not called cluster, because many Prometheus servers give every target a label of that name.
+	// The label is not called cluster, because many Prometheus servers give every target a label of
+	// that name.
 	out.gauge("node_info", "Always 1. The labels identify the node.", 1,
 		prometheus.Labels{"hearsay_cluster": s.Cluster, "id": string(s.ID), "name": s.Name, "region": s.Region})
 	out.gauge("state", "Always 1. The label is the node's current state.", 1, prometheus.Labels{"state": s.State})
@@ -130,8 +129,8 @@ func (c *collector) collectFromMemory(out metricWriter) {
 // A metricWriter emits the metrics of one scrape.
 type metricWriter chan<- prometheus.Metric
 
-// peerLabels returns the labels of a metric about another node. They include its
-// ID, because a replacement node has the same name as its predecessor.
+// peerLabels returns the labels of a metric about another node. They include its ID, because a
+// replacement node has the same name as its predecessor.
 func peerLabels(id store.NodeID, name, region string) prometheus.Labels {
 	return prometheus.Labels{"peer": name, "peer_region": region, "peer_id": string(id)}
 }
@@ -141,7 +140,8 @@ func (w metricWriter) membership(s client.Status) {
 	w.gauge("epoch", "Number of the latest membership epoch that this node knows.", float64(s.Freshness.Epoch), nil)
 	w.gauge("members", "Number of members in the latest epoch that this node knows.", float64(len(s.Freshness.Members)), nil)
 	w.gauge("unreachable_members", "Members to which this node has no connection.", float64(len(unreachable)), nil)
-	// Reachable members have no series, because a cluster would otherwise have one for each pair of nodes.
+	// Reachable members have no series, because a cluster would otherwise have one for each pair of
+	// nodes.
 	for _, m := range unreachable {
 		w.gauge("member_unreachable_seconds", "How long a member has been unreachable. Absent for reachable members.",
 			*m.Unreachable, peerLabels(m.ID, m.Label(), m.Region))
@@ -203,7 +203,8 @@ func (w metricWriter) peers(peers []client.Peer) {
 	w.gauge("peers", help, float64(len(peers)-connected), prometheus.Labels{"connected": "false"})
 }
 
-// links emits series for regions instead of peers, because a cluster would otherwise have one for each pair of nodes.
+// links emits series for regions instead of peers, because a cluster would otherwise have one for
+// each pair of nodes.
 func (w metricWriter) links(links []client.Link) {
 	for _, l := range links {
 		to := prometheus.Labels{"peer_region": l.Region}
@@ -307,12 +308,12 @@ func (w metricWriter) write(name, help string, kind prometheus.ValueType, value 
 	w <- prometheus.MustNewConstMetric(prometheus.NewDesc("hearsay_"+name, help, nil, labels), kind, value)
 }
 
-// labelValue makes text valid as the value of a label. The names that peers send
-// can contain any bytes, and the Prometheus client panics unless they are UTF-8.
+// labelValue makes text valid as the value of a label. The names that peers send can contain any
+// bytes, and the Prometheus client panics unless they are UTF-8.
 func labelValue(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
-// A sampler reads a value that may take arbitrarily long to read. At most one
-// read runs at a time. It is safe for concurrent use.
+// A sampler reads a value that may take arbitrarily long to read. At most one read runs at a time.
+// It is safe for concurrent use.
 type sampler[T any] struct {
 	read func() *T
 
@@ -321,8 +322,8 @@ type sampler[T any] struct {
 	latest *T
 }
 
-// get returns a fresh value if that takes at most wait. Otherwise it returns the
-// previous value, or nil if there is none.
+// get returns a fresh value if that takes at most wait. Otherwise it returns the previous value, or
+// nil if there is none.
 func (s *sampler[T]) get(wait time.Duration) *T {
 	s.mu.Lock()
 	if s.done == nil {

@@ -19,19 +19,17 @@ import (
 	"hearsay/store"
 )
 
-// errBackupRunning limits a node to one backup or restore at a time, because a
-// backup keeps old data on disk while it runs, and a restore puts load on the
-// write queue.
+// errBackupRunning limits a node to one backup or restore at a time, because a backup keeps old
+// data on disk while it runs, and a restore puts load on the write queue.
 var errBackupRunning = errors.New("a backup or restore is already running on this node: wait for it, or use another node")
 
 var errNoData = errors.New("the node does not have the data of its cluster yet: back up another node, or retry later")
 
-// backupWait is how long a backup waits for the node to have its cluster's data. A node that has just
-// started first waits up to 1.5 s for the status of another member.
+// backupWait is how long a backup waits for the node to have its cluster's data. A node that has
+// just started first waits up to 1.5 s for the status of another member.
 const backupWait = 5 * time.Second
 
-// Backup implements admin.Source. Overwritten large values are not dropped
-// while the backup runs.
+// Backup implements admin.Source. Overwritten large values are not dropped while the backup runs.
 func (s *Server) Backup(w io.Writer) error {
 	if err := s.Alive(); err != nil {
 		return err
@@ -70,8 +68,8 @@ func (s *Server) Backup(w io.Writer) error {
 // batchWait is how long a backup waits for the writes that other regions have not sent yet.
 const batchWait = 3 * time.Second
 
-// awaitBatches asks the other regions to send now the writes that batched propagation holds back, and
-// waits up to batchWait for them.
+// awaitBatches asks the other regions to send now the writes that batched propagation holds back,
+// and waits up to batchWait for them.
 func (s *Server) awaitBatches() {
 	if s.cfg.Node.Propagation != node.Batched {
 		return
@@ -102,8 +100,8 @@ func (s *Server) Restore(ctx context.Context, r io.Reader, opt client.RestoreOpt
 	return report, err
 }
 
-// A restoreTarget adds access to the store's logs to a Server. The logs are
-// safe to read while a view is open, because that keeps the store open.
+// A restoreTarget adds access to the store's logs to a Server. The logs are safe to read while a
+// view is open, because that keeps the store open.
 type restoreTarget struct {
 	*Server
 	node.Log
@@ -158,12 +156,13 @@ func (s *Server) Drain(ctx context.Context, wait time.Duration) (left client.Dra
 	return left, err
 }
 
-// restartTime is how long a member may be unreachable before a drain no longer expects it back soon.
+// restartTime is how long a member may be unreachable before a drain no longer expects it back
+// soon.
 const restartTime = 10 * time.Second
 
 // awaitAllMembers returns an error that wraps node.ErrDrain if a drain would take this node out of
-// service without being able to finish, because a removal needs every remaining member. It waits up to
-// wait for members that may only be restarting.
+// service without being able to finish, because a removal needs every remaining member. It waits up
+// to wait for members that may only be restarting.
 func (s *Server) awaitAllMembers(ctx context.Context, wait time.Duration) error {
 	v := s.View()
 	state := v.ReadView.State
@@ -190,8 +189,8 @@ func (s *Server) awaitAllMembers(ctx context.Context, wait time.Duration) error 
 	}
 }
 
-// unreachableMembers returns the names of the members that this node is not connected to, separated by
-// commas, and the longest time for which one of them has been unreachable.
+// unreachableMembers returns the names of the members that this node is not connected to, separated
+// by commas, and the longest time for which one of them has been unreachable.
 func (s *Server) unreachableMembers() (names string, longest time.Duration) {
 	// The progress can be a moment old, so it would miss a member that has just stopped.
 	connected := map[store.NodeID]bool{s.identity.Node: true}
@@ -229,9 +228,9 @@ func (s *Server) CancelDrain(ctx context.Context, wait time.Duration) error {
 	})
 }
 
-// awaitView calls check with the latest read view and with each new one, until check
-// reports that it is done, and then returns check's error. Once the node has stopped, it
-// calls check one last time with a nil view. If wait elapses first, it returns timeoutErr.
+// awaitView calls check with the latest read view and with each new one, until check reports that
+// it is done, and then returns check's error. Once the node has stopped, it calls check one last
+// time with a nil view. If wait elapses first, it returns timeoutErr.
 func (s *Server) awaitView(
 	ctx context.Context,
 	wait time.Duration,
@@ -260,6 +259,5 @@ func (s *Server) awaitView(
 	}
 }
 
-// Drained returns a channel that is closed once the node has left the cluster
-// after Drain.
+// Drained returns a channel that is closed once the node has left the cluster after Drain.
 func (s *Server) Drained() <-chan struct{} { return s.life.drained.Done() }

@@ -20,101 +20,93 @@ import (
 
 // Config configures a Server. Start from DefaultConfig.
 type Config struct {
-	// Dir is the data directory. Open creates it if necessary, and locks it until
-	// Close. It is required.
+	// Dir is the data directory. Open creates it if necessary, and locks it until Close. It is
+	// required.
 	Dir string
-	// Cluster is the cluster's name, which must be the same on every node and
-	// have 1 to 64 bytes.
+	// Cluster is the cluster's name, which must be the same on every node and have 1 to 64 bytes.
 	Cluster string
 	// Region is the name of the node's region, which must have 1 to 64 bytes.
 	Region string
-	// Name is a human-readable label of at most 64 bytes. The default is a prefix
-	// of the node's ID.
+	// Name is a human-readable label of at most 64 bytes. The default is a prefix of the node's ID.
 	Name string
 
-	// API, Admin and Monitor are the host:port addresses of the client port, the
-	// admin port, and the port for probes and metrics. Port 0 selects a free port.
-	// If Admin or Monitor is empty, there is no such port.
+	// API, Admin and Monitor are the host:port addresses of the client port, the admin port, and
+	// the port for probes and metrics. Port 0 selects a free port. If Admin or Monitor is empty,
+	// there is no such port.
 	API, Admin, Monitor string
-	// TokensFile is the path of a token file, which the node reloads when it
-	// changes; see package auth. If it is empty, every request is allowed.
+	// TokensFile is the path of a token file, which the node reloads when it changes; see package
+	// auth. If it is empty, every request is allowed.
 	TokensFile string
-	// AllowHosts lists additional host names that the node accepts in the Host
-	// header. IP addresses, private names such as localhost, and the hosts in
-	// this configuration are always accepted. With TokensFile, every name is.
+	// AllowHosts lists additional host names that the node accepts in the Host header. IP
+	// addresses, private names such as localhost, and the hosts in this configuration are always
+	// accepted. With TokensFile, every name is.
 	AllowHosts []string
 	// Security names the node's certificates and keys.
 	Security Security
-	// Insecure allows listening on addresses other than loopback although the
-	// ports lack encryption or authentication. Set it only on a trusted network.
+	// Insecure allows listening on addresses other than loopback although the ports lack encryption
+	// or authentication. Set it only on a trusted network.
 	Insecure bool
-	// CreateNamespaces makes the server create a binding's namespace on first
-	// use. It is meant for development.
+	// CreateNamespaces makes the server create a binding's namespace on first use. It is meant for
+	// development.
 	CreateNamespaces bool
 	// Profile makes reads on the client port deliberately stale, for testing.
 	Profile profile.Config
 
-	// MemoryLimit is the memory that the process may use, in bytes, and FileLimit the
-	// number of files that it may open. The budget for clients follows from them. The
-	// defaults are 1 GiB and the process's RLIMIT_NOFILE.
+	// MemoryLimit is the memory that the process may use, in bytes, and FileLimit the number of
+	// files that it may open. The budget for clients follows from them. The defaults are 1 GiB and
+	// the process's RLIMIT_NOFILE.
 	MemoryLimit int64
 	FileLimit   int
 
-	// DiskReserve is the free disk space, in bytes, below which the node rejects
-	// writes and replicated data. 0 disables the check. The default is 256 MiB.
+	// DiskReserve is the free disk space, in bytes, below which the node rejects writes and
+	// replicated data. 0 disables the check. The default is 256 MiB.
 	DiskReserve int64
-	// Ballast is the size, in bytes, of a file that the node deletes if it has to
-	// start on a full disk. It should exceed four times Store.MemTableBytes. The
-	// default is 0, for no file.
+	// Ballast is the size, in bytes, of a file that the node deletes if it has to start on a full
+	// disk. It should exceed four times Store.MemTableBytes. The default is 0, for no file.
 	Ballast int64
 
-	// StartWait limits how long a starting member stays unready if it cannot
-	// catch up, for example because it is partitioned. Once the node has made no
-	// progress for this long, it reports ready and serves the data that it has.
-	// The default is 10s.
+	// StartWait limits how long a starting member stays unready if it cannot catch up, for example
+	// because it is partitioned. Once the node has made no progress for this long, it reports ready
+	// and serves the data that it has. The default is 10s.
 	StartWait time.Duration
-	// ShutdownDelay is how long a stopping node keeps serving clients while it
-	// reports that it is not ready, which gives load balancers time to move
-	// traffic away. The default is 0.
+	// ShutdownDelay is how long a stopping node keeps serving clients while it reports that it is
+	// not ready, which gives load balancers time to move traffic away. The default is 0.
 	ShutdownDelay time.Duration
-	// StopWait is the longest that a stopping node waits for requests in flight
-	// before it aborts them. It then waits as long again for readers to close
-	// their read views. The default is 5s.
+	// StopWait is the longest that a stopping node waits for requests in flight before it aborts
+	// them. It then waits as long again for readers to close their read views. The default is 5s.
 	StopWait time.Duration
 
-	// Transport configures the peer port. Open sets the fields that describe the node,
-	// its credentials and its saved peers, as well as Budget, LoadChunk and Log.
+	// Transport configures the peer port. Open sets the fields that describe the node, its
+	// credentials and its saved peers, as well as Budget, LoadChunk and Log.
 	Transport transport.Config
-	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe
-	// and Arrived.
+	// Node configures the replica. Open sets its ID, Region, Name, Rand, Observe and Arrived.
 	Node node.Config
-	// Store configures Pebble. Open sets its Events, Fatal, Corrupt, Synced, MustExist
-	// and Owner, and lowers MaxOpenFiles to a quarter of FileLimit.
+	// Store configures Pebble. Open sets its Events, Fatal, Corrupt, Synced, MustExist and Owner,
+	// and lowers MaxOpenFiles to a quarter of FileLimit.
 	Store pebblestore.Options
-	// EntryCacheBytes is the size of the cache of decoded entries, which serves
-	// repeated reads without Pebble. 0 disables it. See SetCacheSize.
+	// EntryCacheBytes is the size of the cache of decoded entries, which serves repeated reads
+	// without Pebble. 0 disables it. See SetCacheSize.
 	EntryCacheBytes int64
 
-	// ListenAdmin, if not nil, opens the admin port instead of net.Listen. The
-	// server adds no TLS to it, because it is for a process that uses ServeAdmin.
+	// ListenAdmin, if not nil, opens the admin port instead of net.Listen. The server adds no TLS
+	// to it, because it is for a process that uses ServeAdmin.
 	ListenAdmin func() (net.Listener, error)
 	// Page, if not nil, serves the web UI at the root of the admin port.
 	Page http.Handler
-	// Chaos, if not nil, serves the fault injection API under /admin/v1/chaos/.
-	// Arrivals, if not nil, is told when writes reach the node. Faults, if not nil,
-	// returns the active faults for the metrics.
+	// Chaos, if not nil, serves the fault injection API under /admin/v1/chaos/. Arrivals, if not
+	// nil, is told when writes reach the node. Faults, if not nil, returns the active faults for
+	// the metrics.
 	Chaos    http.Handler
 	Arrivals ArrivalRecorder
 	Faults   func() []fault.Fault
 
-	// AccessLog makes the node write a line to Log for each client request, at
-	// level info.
+	// AccessLog makes the node write a line to Log for each client request, at level info.
 	AccessLog bool
 
 	// Clock is the source of the node's time. The default is a SystemClock.
 	Clock Clock
-	// Log is called from the node's loop, so it must not block. DroppedLogLines, if
-	// not nil, returns how many lines it has dropped instead, for the metrics.
+	// Log is called from the node's loop, so it must not block. DroppedLogLines, if not nil,
+	// returns how many lines it has dropped instead, for the metrics.
 	Log             *zap.Logger
 	DroppedLogLines func() uint64
 }
@@ -123,8 +115,8 @@ const minFileLimit = 256 // Pebble alone may keep 74 files open
 
 const maxLabel = 64 // maximum length of Cluster, Region and Name, in bytes
 
-// DefaultConfig returns a configuration that listens on free loopback ports.
-// The caller must set Dir, Cluster and Region.
+// DefaultConfig returns a configuration that listens on free loopback ports. The caller must set
+// Dir, Cluster and Region.
 func DefaultConfig() Config {
 	c := Config{
 		API:         "127.0.0.1:0",
@@ -148,15 +140,15 @@ func DefaultConfig() Config {
 	return c
 }
 
-// SetCacheSize divides the given number of bytes between the cache of decoded
-// entries, which gets a quarter, and Pebble's block cache. The default is 64 MiB.
+// SetCacheSize divides the given number of bytes between the cache of decoded entries, which gets a
+// quarter, and Pebble's block cache. The default is 64 MiB.
 func (c *Config) SetCacheSize(bytes int64) {
 	c.EntryCacheBytes = bytes / 4
 	c.Store.CacheBytes = bytes - c.EntryCacheBytes
 }
 
-// Validate returns an error that names the first invalid field. Most of
-// Transport is validated only by Open.
+// Validate returns an error that names the first invalid field. Most of Transport is validated only
+// by Open.
 func (c Config) Validate() error {
 	for _, l := range []struct {
 		name, value string
@@ -233,9 +225,11 @@ func isLoopback(host string) bool {
 	return host == "localhost" || (err == nil && ip.IsLoopback())
 }
 
-// An ArrivalRecorder measures when writes reach a node. The node's loop calls it, so it must not block.
+// An ArrivalRecorder measures when writes reach a node. The node's loop calls it, so it must not
+// block.
 type ArrivalRecorder interface {
-	// Accepted and Arrived are called during a step, for the node's own writes and for those of its peers.
+	// Accepted and Arrived are called during a step, for the node's own writes and for those of its
+	// peers.
 	Accepted(node.WriteAccepted)
 	Arrived(node.Arrival)
 	// Published is called when those writes become visible in a read view.

@@ -11,9 +11,9 @@ import (
 	"hearsay/store"
 )
 
-// storeCorrupt stops the node when its store finds damage. Otherwise a node
-// whose reads or compactions fail would continue to look healthy. During Open
-// it does nothing, because the failed read makes Open fail.
+// storeCorrupt stops the node when its store finds damage. Otherwise a node whose reads or
+// compactions fail would continue to look healthy. During Open it does nothing, because the failed
+// read makes Open fail.
 func (s *Server) storeCorrupt(err error) {
 	if !s.life.opened.Load() || s.Alive() != nil {
 		return
@@ -23,8 +23,8 @@ func (s *Server) storeCorrupt(err error) {
 	s.life.stop(fmt.Errorf("%w: %w", api.ErrStopped, err))
 }
 
-// explainCorruption adds replaceAdvice to err if it reports corruption in the
-// data directory dir, and returns other errors unchanged.
+// explainCorruption adds replaceAdvice to err if it reports corruption in the data directory dir,
+// and returns other errors unchanged.
 func explainCorruption(err error, dir string) error {
 	if !errors.Is(err, store.ErrCorrupt) && !pebble.IsCorruptionError(err) {
 		return err
@@ -32,8 +32,7 @@ func explainCorruption(err error, dir string) error {
 	return fmt.Errorf("%w. %s", err, replaceAdvice(dir))
 }
 
-// replaceAdvice says what to do about a node that cannot use its data directory
-// dir.
+// replaceAdvice says what to do about a node that cannot use its data directory dir.
 func replaceAdvice(dir string) string {
 	return "To replace the node, check its disk, move " + dir + " away, and start the node again with the same --name and --join: " +
 		"it copies the data from the other members. Keep the old directory until it is ready. " +

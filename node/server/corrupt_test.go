@@ -62,8 +62,8 @@ func (d filledDirectory) clone(t *testing.T) filledDirectory {
 	return d
 }
 
-// files returns the contents of the files in d by their relative paths. It omits the locks, which a node
-// creates before anything else.
+// files returns the contents of the files in d by their relative paths. It omits the locks, which a
+// node creates before anything else.
 func (d filledDirectory) files(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}

@@ -22,14 +22,13 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// A directory is a locked data directory. The node's ID is stored next to the
-// store, so that the two are always copied or lost together.
+// A directory is a locked data directory. The node's ID is stored next to the store, so that the
+// two are always copied or lost together.
 type directory struct {
 	path  string
 	id    store.NodeID
 	isNew bool // there is no store yet
-	// hadStore is true if a node with this ID has opened its store, which must
-	// therefore exist.
+	// hadStore is true if a node with this ID has opened its store, which must therefore exist.
 	hadStore bool
 	lock     io.Closer
 }
@@ -43,13 +42,13 @@ const (
 	idBytes     = 16
 )
 
-// dataFormat is the format version of the data directory. Increment it whenever
-// the previous release would misread a directory of this one. This release must
-// then convert the previous format; see docs/upgrades.md.
+// dataFormat is the format version of the data directory. Increment it whenever the previous
+// release would misread a directory of this one. This release must then convert the previous
+// format; see docs/upgrades.md.
 const dataFormat = 5
 
-// openDirectory opens and locks the directory at path, creating it if
-// necessary. It generates a node ID only if the directory has no store yet.
+// openDirectory opens and locks the directory at path, creating it if necessary. It generates a
+// node ID only if the directory has no store yet.
 func openDirectory(path string) (*directory, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
@@ -75,8 +74,7 @@ func (d *directory) close() error { return d.lock.Close() }
 // defaultName returns the name of a node that was given none, which is a prefix of its ID.
 func (d *directory) defaultName() string { return string(d.id[:8]) }
 
-// read returns the content of a file in the directory, without the final
-// newline.
+// read returns the content of a file in the directory, without the final newline.
 func (d *directory) read(name string) (line string, exists bool, err error) {
 	text, err := bounded.ReadRegular(filepath.Join(d.path, name), bounded.MaxConfig)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -122,7 +120,8 @@ func (d *directory) damaged(name string) error {
 	return fmt.Errorf("the file %s is damaged or missing. %s", name, replaceAdvice(d.path))
 }
 
-// loadID sets d.isNew, d.id and d.hadStore. It creates the ID if the directory has neither an ID nor a store.
+// loadID sets d.isNew, d.id and d.hadStore. It creates the ID if the directory has neither an ID
+// nor a store.
 func (d *directory) loadID() error {
 	_, err := os.Stat(d.store())
 	d.isNew = errors.Is(err, fs.ErrNotExist)
@@ -160,8 +159,8 @@ func (d *directory) createID() error {
 	return nil
 }
 
-// checkFormat records the format version in a new directory. It rejects any other
-// directory with a different version, before the store is opened.
+// checkFormat records the format version in a new directory. It rejects any other directory with a
+// different version, before the store is opened.
 func (d *directory) checkFormat() error {
 	if d.isNew {
 		return d.write(formatFile, strconv.Itoa(dataFormat))
@@ -184,8 +183,8 @@ func (d *directory) checkFormat() error {
 	return nil
 }
 
-// checkCluster records the name of the cluster. It rejects a change of name
-// once the node is a member, because that would mix the data of two clusters.
+// checkCluster records the name of the cluster. It rejects a change of name once the node is a
+// member, because that would mix the data of two clusters.
 func (d *directory) checkCluster(name string, member bool) error {
 	found, exists, err := d.readChecked(clusterFile)
 	switch {

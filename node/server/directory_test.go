@@ -129,8 +129,7 @@ func TestDirectoryRefusesAnotherFormat(t *testing.T) {
 	}
 }
 
-// After ArchiveData a node has a new id and no store. Only the last archive is
-// kept.
+// After ArchiveData a node has a new id and no store. Only the last archive is kept.
 func TestArchiveData(t *testing.T) {
 	path := t.TempDir()
 	begin := func() string {

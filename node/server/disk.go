@@ -11,12 +11,11 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// The store needs space for its write-ahead log, its compactions and the node's
-// metadata, so the node starts rejecting data before the disk is completely
-// full.
+// The store needs space for its write-ahead log, its compactions and the node's metadata, so the
+// node starts rejecting data before the disk is completely full.
 
-// A diskSpace tracks the free disk space. The loop updates it, and any
-// goroutine may read free and full.
+// A diskSpace tracks the free disk space. The loop updates it, and any goroutine may read free and
+// full.
 type diskSpace struct {
 	reserve  uint64
 	readFree func() (uint64, error)
@@ -26,8 +25,8 @@ type diskSpace struct {
 	full atomic.Bool
 }
 
-// diskCheckInterval is how often the free space is measured. It is short so
-// that little data can be written between two checks.
+// diskCheckInterval is how often the free space is measured. It is short so that little data can be
+// written between two checks.
 const diskCheckInterval = 100 * time.Millisecond
 
 func newDiskSpace(s *pebblestore.Store, reserve int64, log *zap.Logger) *diskSpace {
@@ -39,9 +38,9 @@ func newDiskSpace(s *pebblestore.Store, reserve int64, log *zap.Logger) *diskSpa
 	return space
 }
 
-// check measures the free space if a check is due, and reports whether the disk
-// is full. To avoid flapping, a full disk counts as recovered only when the
-// free space exceeds the reserve by an eighth.
+// check measures the free space if a check is due, and reports whether the disk is full. To avoid
+// flapping, a full disk counts as recovered only when the free space exceeds the reserve by an
+// eighth.
 func (s *diskSpace) check(now clock.Reading) (full bool) {
 	if s.readFree == nil || now.Mono < s.due {
 		return s.full.Load()

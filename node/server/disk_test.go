@@ -52,8 +52,8 @@ func TestDiskSpaceAtItsBounds(t *testing.T) {
 	}
 }
 
-// On a full disk the node reports that everywhere, rejects data and serves
-// reads. It recovers by itself when there is space.
+// On a full disk the node reports that everywhere, rejects data and serves reads. It recovers by
+// itself when there is space.
 func TestServerOnAFullDisk(t *testing.T) {
 	const plenty, scarce = 1 << 30, 1 << 20 // free bytes, above and below the default reserve
 	disk := vfs.NewMem()
@@ -101,8 +101,8 @@ func TestServerOnAFullDisk(t *testing.T) {
 	wantResponse(t, "PUT", client.URL+"/k", "more", 200)
 }
 
-// wantResponse sends a request for the namespace "notes", and returns the header of the response. It checks the
-// status, and that the body contains each of texts.
+// wantResponse sends a request for the namespace "notes", and returns the header of the response.
+// It checks the status, and that the body contains each of texts.
 func wantResponse(t *testing.T, method, url, body string, status int, texts ...string) http.Header {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
@@ -130,8 +130,8 @@ func wantResponse(t *testing.T, method, url, body string, status int, texts ...s
 	return res.Header
 }
 
-// After a fatal disk failure the node stops and reports the cause. Leave does
-// not wait for the store.
+// After a fatal disk failure the node stops and reports the cause. Leave does not wait for the
+// store.
 func TestServerOnAFailedDisk(t *testing.T) {
 	var broken atomic.Bool
 	cfg := loneConfig(t)
@@ -207,8 +207,8 @@ func TestStalledDiskAcceptsNoWrites(t *testing.T) {
 	}
 }
 
-// BenchmarkLocalWrites compares synced writes with delayed syncs. It measures writes of 256 bytes with
-// level local and 64 writers, on two nodes in alternating slices.
+// BenchmarkLocalWrites compares synced writes with delayed syncs. It measures writes of 256 bytes
+// with level local and 64 writers, on two nodes in alternating slices.
 func BenchmarkLocalWrites(b *testing.B) {
 	const writers, writesPerSlice = 64, 2048
 	open := func(syncInterval time.Duration) *Server {

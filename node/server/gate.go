@@ -54,8 +54,7 @@ func (g gate) accounts() []string {
 	return g.tokens.Names()
 }
 
-// Describe implements prometheus.Collector. Like collector, it describes
-// nothing.
+// Describe implements prometheus.Collector. Like collector, it describes nothing.
 func (gate) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -79,8 +78,8 @@ func (w metricWriter) budget(stats budget.Stats) {
 	}
 }
 
-// protect puts handler behind the guard against web pages, requires a valid token if
-// the node has tokens, and admits the request to the budget.
+// protect puts handler behind the guard against web pages, requires a valid token if the node has
+// tokens, and admits the request to the budget.
 func (g gate) protect(port auth.Port, handler http.Handler) http.Handler {
 	own := []string{g.cfg.API, g.cfg.Admin, g.cfg.Monitor, g.cfg.Transport.Bind, g.cfg.Transport.Advertise}
 	policy := guard.Policy{Hosts: append(own, g.cfg.AllowHosts...)}

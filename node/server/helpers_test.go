@@ -59,8 +59,8 @@ func open(t testing.TB, cfg server.Config) *server.Server {
 	return s
 }
 
-// serve runs s.Serve in the background. The function stop ends it, and checks that it returns nil. The
-// end of the test does the same.
+// serve runs s.Serve in the background. The function stop ends it, and checks that it returns nil.
+// The end of the test does the same.
 func serve(t testing.TB, s *server.Server) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	served := make(chan error)
@@ -146,7 +146,8 @@ func awaitPath(t *testing.T, s *server.Server, path string, code int, text strin
 	})
 }
 
-// noError takes the results of a call, and returns a function that returns the value or fails the test.
+// noError takes the results of a call, and returns a function that returns the value or fails the
+// test.
 func noError[T any](v T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()

@@ -10,8 +10,7 @@ import (
 	"hearsay/node/client"
 )
 
-// limit is the capacity of a queue. An empty queue accepts an input of any
-// size.
+// limit is the capacity of a queue. An empty queue accepts an input of any size.
 type limit struct {
 	count int
 	bytes int64
@@ -20,14 +19,13 @@ type limit struct {
 var (
 	clientLimit = limit{count: 1 << 16, bytes: 64 << 20}
 	peerLimit   = limit{count: 1 << 14, bytes: 64 << 20}
-	// bulkLimit admits one batch for the current step and one for the next. More
-	// would not raise the throughput, but would delay all later inputs.
+	// bulkLimit admits one batch for the current step and one for the next. More would not raise
+	// the throughput, but would delay all later inputs.
 	bulkLimit = limit{count: 1 << 14, bytes: 2 * maxStepBytes}
 )
 
-// An inbox queues the node's inputs in order of arrival. Bulk writes, other
-// writes of clients and the inputs from peers have separate limits, so that none
-// of them can starve the others.
+// An inbox queues the node's inputs in order of arrival. Bulk writes, other writes of clients and
+// the inputs from peers have separate limits, so that none of them can starve the others.
 type inbox struct {
 	wake chan struct{} // buffered; signals that the queue may be non-empty
 
@@ -36,14 +34,13 @@ type inbox struct {
 	clients queueLimit
 	bulk    queueLimit
 	peers   queueLimit
-	// abandoned has the calls that left the queue and have lost their callers
-	// since the last step.
+	// abandoned has the calls that left the queue and have lost their callers since the last step.
 	abandoned []*call
 }
 
-// A queueLimit tracks how much of the inbox is used by one kind of input. A call is
-// counted until it has all of its replies, and any other input until the end of the step
-// that handles it. The bytes of every input are released at the end of that step.
+// A queueLimit tracks how much of the inbox is used by one kind of input. A call is counted until
+// it has all of its replies, and any other input until the end of the step that handles it. The
+// bytes of every input are released at the end of that step.
 type queueLimit struct {
 	limit   limit
 	count   int
@@ -53,8 +50,7 @@ type queueLimit struct {
 	drained chan struct{} // closed once the queue is closed and count is 0
 }
 
-// An item is a queued input: either a notification, which needs no reply, or a
-// call.
+// An item is a queued input: either a notification, which needs no reply, or a call.
 type item struct {
 	notification node.Input
 	call         *call
@@ -77,9 +73,8 @@ func newInbox(clients, peers limit) *inbox {
 	}
 }
 
-// put queues an item, waiting for space if necessary. It gives up when ctx is
-// done, or with timeoutErr after timeout, unless timeout is 0. If it returns an
-// error, the item was not queued.
+// put queues an item, waiting for space if necessary. It gives up when ctx is done, or with
+// timeoutErr after timeout, unless timeout is 0. If it returns an error, the item was not queued.
 func (q *inbox) put(ctx context.Context, it item, timeout time.Duration, timeoutErr error) error {
 	w, err := q.tryPut(it)
 	if w == nil {
@@ -101,8 +96,8 @@ func (q *inbox) put(ctx context.Context, it item, timeout time.Duration, timeout
 	return <-w.done // the item was queued or rejected just before withdraw, so return that result
 }
 
-// tryPut queues an item if there is space. Otherwise it returns a waiter, or an
-// error if the queue is closed.
+// tryPut queues an item if there is space. Otherwise it returns a waiter, or an error if the queue
+// is closed.
 func (q *inbox) tryPut(it item) (*waiter, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -133,8 +128,8 @@ func (q *inbox) withdraw(w *waiter) bool {
 	return true
 }
 
-// take appends the inputs for one step to buf. It takes up to maxBytes, but at
-// least one input unless the queue is empty.
+// take appends the inputs for one step to buf. It takes up to maxBytes, but at least one input
+// unless the queue is empty.
 func (q *inbox) take(buf []item, maxBytes int64) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -152,9 +147,9 @@ func (q *inbox) take(buf []item, maxBytes int64) []item {
 	return buf
 }
 
-// abandon gives up a call that put has accepted. If the call is still queued,
-// abandon removes it and returns true, and the caller must release its space.
-// Otherwise the next takeAbandoned returns the call.
+// abandon gives up a call that put has accepted. If the call is still queued, abandon removes it
+// and returns true, and the caller must release its space. Otherwise the next takeAbandoned returns
+// the call.
 func (q *inbox) abandon(c *call) (removed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -193,8 +188,7 @@ func (q *inbox) closeWrites(err error) {
 	q.closeQueue(&q.bulk, err)
 }
 
-// awaitWrites waits until all writes have completed after closeWrites, or until
-// ctx is done.
+// awaitWrites waits until all writes have completed after closeWrites, or until ctx is done.
 func (q *inbox) awaitWrites(ctx context.Context) {
 	for _, l := range []*queueLimit{&q.clients, &q.bulk} {
 		select {
@@ -204,8 +198,8 @@ func (q *inbox) awaitWrites(ctx context.Context) {
 	}
 }
 
-// closeQueue rejects waiting and future inputs with err. l.drained is closed
-// once all queued inputs have completed.
+// closeQueue rejects waiting and future inputs with err. l.drained is closed once all queued inputs
+// have completed.
 func (q *inbox) closeQueue(l *queueLimit, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -11,7 +11,8 @@ import (
 	"hearsay/node/server"
 )
 
-// waitingConfig returns the config of a node on an empty directory that waits for a cluster, even without seeds.
+// waitingConfig returns the config of a node on an empty directory that waits for a cluster, even
+// without seeds.
 func waitingConfig(t *testing.T, name string, seeds ...string) server.Config {
 	cfg := namedConfig(t, name, seeds...)
 	cfg.Node.Bootstrap = false

@@ -19,9 +19,9 @@ import (
 	"hearsay/store"
 )
 
-// largeValues reads and writes the chunks of large values outside the loop,
-// both for clients and for peers. It also deletes ("drops") the uploads that the
-// node no longer needs, in a goroutine of its own.
+// largeValues reads and writes the chunks of large values outside the loop, both for clients and
+// for peers. It also deletes ("drops") the uploads that the node no longer needs, in a goroutine of
+// its own.
 type largeValues struct {
 	store.Staging
 	log        *zap.Logger
@@ -47,14 +47,13 @@ type largeValues struct {
 	dropDone     *sync.Cond   // signaled when beingDropped or dropping changes
 }
 
-// diskSlots is a semaphore that limits the concurrent reads and writes of
-// chunks in the whole process. A blocking system call occupies one of the
-// GOMAXPROCS processors for up to 10 ms, so the limit leaves one processor free
-// for small reads.
+// diskSlots is a semaphore that limits the concurrent reads and writes of chunks in the whole
+// process. A blocking system call occupies one of the GOMAXPROCS processors for up to 10 ms, so the
+// limit leaves one processor free for small reads.
 var diskSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)-1))
 
-// maxExpected is the maximum length of largeValues.expected. A chunk that is
-// evicted from it is ignored on arrival, and requested again.
+// maxExpected is the maximum length of largeValues.expected. A chunk that is evicted from it is
+// ignored on arrival, and requested again.
 const maxExpected = 64 * gossip.MaxPieces
 
 func newLargeValues(s store.Staging, log *zap.Logger, names nodeNames) (*largeValues, error) {
@@ -76,12 +75,13 @@ var errDiskFull = fmt.Errorf("%w: %w", node.ErrNotReady, node.ErrDiskFull)
 
 var errDiskStalled = fmt.Errorf("%w: its disk may be stalled", node.ErrNotReady)
 
-// stallCheckInterval is how often a wait for one of the diskSlots checks whether the disk has stalled.
+// stallCheckInterval is how often a wait for one of the diskSlots checks whether the disk has
+// stalled.
 const stallCheckInterval = 100 * time.Millisecond
 
-// takeDiskSlot waits for one of the diskSlots. It returns false if the disk has
-// stalled, because the writes that have the slots may then never return. Further
-// writes should fail, and reads should go ahead without a slot.
+// takeDiskSlot waits for one of the diskSlots. It returns false if the disk has stalled, because
+// the writes that have the slots may then never return. Further writes should fail, and reads
+// should go ahead without a slot.
 func (l *largeValues) takeDiskSlot() bool {
 	for !l.stalled() {
 		select {
@@ -141,7 +141,8 @@ func (l *largeValues) NewUpload() store.Upload {
 	return store.Upload{Boot: l.boot, Number: l.lastUpload.Add(1)}
 }
 
-// expectFetched notes which chunks the outgoing messages request, because only those are accepted from peers.
+// expectFetched notes which chunks the outgoing messages request, because only those are accepted
+// from peers.
 func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 	for _, e := range envelopes {
 		fetch, ok := e.Message.(*gossip.Fetch)
@@ -162,8 +163,8 @@ func (l *largeValues) expectFetched(envelopes []gossip.Envelope) {
 	}
 }
 
-// cancelDrop removes u from the drop queue because it is being fetched again,
-// and waits for a drop of u that is already running. l.mu must be held.
+// cancelDrop removes u from the drop queue because it is being fetched again, and waits for a drop
+// of u that is already running. l.mu must be held.
 func (l *largeValues) cancelDrop(u store.Upload) {
 	l.dropQueue = slices.DeleteFunc(l.dropQueue, func(v store.Upload) bool { return v == u })
 	if h := l.held[u]; h != nil {
@@ -206,9 +207,9 @@ const maxGroupBytes = 1 << 20
 // maxGroups limits the peers whose chunks wait in memory.
 const maxGroups = 32
 
-// receive takes a message from a peer's connection for chunks, and returns the
-// messages to pass on to the node. Chunks are too small to be synced one by one,
-// so they wait for the gossip.Mark that the peer sends after them.
+// receive takes a message from a peer's connection for chunks, and returns the messages to pass on
+// to the node. Chunks are too small to be synced one by one, so they wait for the gossip.Mark that
+// the peer sends after them.
 func (l *largeValues) receive(from store.NodeID, m gossip.Message) []gossip.Message {
 	group := l.takeGroup(from)
 	c, isChunk := m.(*gossip.Chunk)
@@ -266,8 +267,8 @@ func (l *largeValues) stageGroup(from store.NodeID, group *chunkGroup) (messages
 	return messages
 }
 
-// stageChunk writes a chunk that a peer sent to disk, without a sync. It returns
-// the chunk without its data, or nil if the node should be told nothing.
+// stageChunk writes a chunk that a peer sent to disk, without a sync. It returns the chunk without
+// its data, or nil if the node should be told nothing.
 func (l *largeValues) stageChunk(from store.NodeID, c *gossip.Chunk) *gossip.Chunk {
 	if !c.IsProbe() && !l.takeExpected(c.Piece) {
 		return nil
@@ -300,9 +301,9 @@ func (l *largeValues) takeExpected(p gossip.Piece) bool {
 	return true
 }
 
-// maxDropQueue is the maximum length of largeValues.dropQueue, which grows during a
-// backup. It stands for at least 16 GiB on disk. Further uploads are left to the sweep
-// at the next start, because waiting for room would stop the node's loop.
+// maxDropQueue is the maximum length of largeValues.dropQueue, which grows during a backup. It
+// stands for at least 16 GiB on disk. Further uploads are left to the sweep at the next start,
+// because waiting for room would stop the node's loop.
 const maxDropQueue = 1 << 18
 
 // drop deletes uploads in the background.
@@ -319,14 +320,14 @@ func (l *largeValues) drop(uploads []store.Upload) {
 			l.log.Warn("too many large values wait for their removal; restart the node to free their disk space")
 		})
 	}
-	// Stop expecting the chunks of these uploads. A chunk that was stored after
-	// its upload had been dropped would stay on disk.
+	// Stop expecting the chunks of these uploads. A chunk that was stored after its upload had been
+	// dropped would stay on disk.
 	l.expected = slices.DeleteFunc(l.expected, func(p gossip.Piece) bool { return slices.Contains(uploads, p.Upload) })
 	l.startDropping()
 }
 
-// startDropping starts the goroutine that drains the drop queue, unless it is
-// running. l.mu must be held.
+// startDropping starts the goroutine that drains the drop queue, unless it is running. l.mu must be
+// held.
 func (l *largeValues) startDropping() {
 	if !l.dropping {
 		l.dropping = true
@@ -334,8 +335,8 @@ func (l *largeValues) startDropping() {
 	}
 }
 
-// pauseDrops suspends drops until resumeDrops, so that the large values of any
-// view taken in between stay readable.
+// pauseDrops suspends drops until resumeDrops, so that the large values of any view taken in
+// between stay readable.
 func (l *largeValues) pauseDrops() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,17 +14,18 @@ import (
 )
 
 const (
-	// linkPeriod is how long a backlog must last before its link counts as saturated. Rates are averaged
-	// over the same period, so the rate of a saturated link includes no idle time.
+	// linkPeriod is how long a backlog must last before its link counts as saturated. Rates are
+	// averaged over the same period, so the rate of a saturated link includes no idle time.
 	linkPeriod = 8 * time.Second
-	// linkSilence is how long a link may deliver nothing before it counts as broken rather than slow. That
-	// is enough for the largest entry at 128 kbit/s. It is less than linkPeriod, so the backlog that an
-	// outage causes is never reported.
+	// linkSilence is how long a link may deliver nothing before it counts as broken rather than
+	// slow. That is enough for the largest entry at 128 kbit/s. It is less than linkPeriod, so the
+	// backlog that an outage causes is never reported.
 	linkSilence = 5 * time.Second
 )
 
-// A linkMeter derives rates and saturation from samples of the engine's links. It combines the peers of a
-// region, because they share a path and take turns as the relay. The zero value is ready to use.
+// A linkMeter derives rates and saturation from samples of the engine's links. It combines the
+// peers of a region, because they share a path and take turns as the relay. The zero value is ready
+// to use.
 type linkMeter struct {
 	delivered map[store.NodeID]uint64 // the last gossip.Link.Delivered of each peer
 	regions   map[string]*linkHistory
@@ -44,7 +45,8 @@ type linkSample struct {
 	delivered, written uint64
 }
 
-// observe takes a sample of node.Progress.Links and WrittenBytes. It returns the links, sorted by region.
+// observe takes a sample of node.Progress.Links and WrittenBytes. It returns the links, sorted by
+// region.
 func (m *linkMeter) observe(now time.Duration, links []gossip.Link, written uint64, names nodeNames) (shown []client.Link) {
 	old := *m
 	*m = linkMeter{delivered: map[store.NodeID]uint64{}, regions: map[string]*linkHistory{}}
@@ -66,7 +68,8 @@ func (m *linkMeter) observe(now time.Duration, links []gossip.Link, written uint
 	return shown
 }
 
-// observe takes a sample of the peers in one region, in which Delivered counts from the previous sample.
+// observe takes a sample of the peers in one region, in which Delivered counts from the previous
+// sample.
 func (h *linkHistory) observe(now time.Duration, peers []gossip.Link, written uint64) (link client.Link) {
 	var delivered, most uint64
 	for _, p := range peers {
@@ -117,8 +120,8 @@ func (h *linkHistory) rates() (delivered, written float64) {
 	return float64(last.delivered-first.delivered) / elapsed, float64(last.written-first.written) / elapsed
 }
 
-// logSaturation logs the links whose saturation has begun or ended between two samples. Saturation also
-// ends when a link fails, so the log says whether the backlog has drained.
+// logSaturation logs the links whose saturation has begun or ended between two samples. Saturation
+// also ends when a link fails, so the log says whether the backlog has drained.
 func logSaturation(log *zap.Logger, before, after []client.Link) {
 	for _, link := range after {
 		if old, _ := findLink(before, link.Region); link.Saturated > 0 && old.Saturated == 0 {

@@ -13,8 +13,9 @@ import (
 )
 
 func TestLinkSaturation(t *testing.T) {
-	// Each character is one second: '.' is idle, '-' delivers without a backlog, '#' delivers with one, and
-	// 'x' has a backlog and delivers nothing. 'S' marks the seconds in which the link counts as saturated.
+	// Each character is one second: '.' is idle, '-' delivers without a backlog, '#' delivers with
+	// one, and 'x' has a backlog and delivers nothing. 'S' marks the seconds in which the link
+	// counts as saturated.
 	for _, tt := range []struct{ name, link, want string }{
 		{
 			name: "a link that keeps up",
@@ -75,7 +76,8 @@ func TestLinksAreCombinedByRegion(t *testing.T) {
 	}
 	var meter linkMeter
 	var got []client.Link
-	// For a minute, the node writes 3000 bytes per second. In each second, a receives 100 bytes and b 2000.
+	// For a minute, the node writes 3000 bytes per second. In each second, a receives 100 bytes and
+	// b 2000.
 	for i := range uint64(61) {
 		got = meter.observe(time.Duration(i)*time.Second, []gossip.Link{
 			{Peer: "a", Window: 9000, Delivered: (i%7 + 1) * 100, Backlog: gossip.Backlog{Writes: 1}}, // reconnects every 7 s

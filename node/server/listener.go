@@ -14,8 +14,8 @@ import (
 	"hearsay/node/server/internal/budget"
 )
 
-// An httpListener accepts the connections of an HTTP port into a budget. It hides
-// TLS from net/http, so that an httpConn sees the plain text of requests.
+// An httpListener accepts the connections of an HTTP port into a budget. It hides TLS from
+// net/http, so that an httpConn sees the plain text of requests.
 type httpListener struct {
 	net.Listener
 	budget *budget.Budget
@@ -37,9 +37,9 @@ func (l httpListener) Accept() (net.Conn, error) {
 	return &httpConn{Conn: conn, budget: tracked}, nil
 }
 
-// An httpConn enforces the minimum rate on responses, and rejects a request whose
-// header has more than maxHeaderLines lines. net/http limits only the size of a
-// header in bytes, but once parsed, a short line takes many times its size.
+// An httpConn enforces the minimum rate on responses, and rejects a request whose header has more
+// than maxHeaderLines lines. net/http limits only the size of a header in bytes, but once parsed, a
+// short line takes many times its size.
 type httpConn struct {
 	net.Conn
 	budget   *budget.Conn
@@ -75,8 +75,8 @@ func (t *connTracker) track(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// closeUnused closes the connections that clients have opened in advance. http.Server.Shutdown would
-// wait five seconds for them, although it serves no request that arrives in that time.
+// closeUnused closes the connections that clients have opened in advance. http.Server.Shutdown
+// would wait five seconds for them, although it serves no request that arrives in that time.
 func (t *connTracker) closeUnused() {
 	for c := range t.unused.Range {
 		c.(*httpConn).Close()
@@ -85,8 +85,8 @@ func (t *connTracker) closeUnused() {
 
 var errHeaderLines = errors.New("the request header has too many lines")
 
-// Read checks the limit only before it reads, because the read that completes a
-// header may also return lines of the body.
+// Read checks the limit only before it reads, because the read that completes a header may also
+// return lines of the body.
 func (c *httpConn) Read(p []byte) (int, error) {
 	if c.active.Load() {
 		return c.Conn.Read(p)
@@ -99,8 +99,8 @@ func (c *httpConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// pacedBytes is how much is read or written under one deadline. At the minimum
-// rate, that takes less than budget.Grace.
+// pacedBytes is how much is read or written under one deadline. At the minimum rate, that takes
+// less than budget.Grace.
 const pacedBytes = 64 << 10
 
 func (c *httpConn) Write(p []byte) (written int, err error) {
@@ -117,8 +117,8 @@ func (c *httpConn) Write(p []byte) (written int, err error) {
 	return written, nil
 }
 
-// SetWriteDeadline keeps a deadline when net/http clears it after a response,
-// because TLS also writes during a Read, to answer a key update.
+// SetWriteDeadline keeps a deadline when net/http clears it after a response, because TLS also
+// writes during a Read, to answer a key update.
 func (c *httpConn) SetWriteDeadline(deadline time.Time) error {
 	if deadline.IsZero() {
 		deadline = time.Now().Add(idleTimeout)
@@ -126,11 +126,10 @@ func (c *httpConn) SetWriteDeadline(deadline time.Time) error {
 	return c.Conn.SetWriteDeadline(deadline)
 }
 
-// CloseWrite lets net/http deliver a response before it closes a connection with
-// unread input.
+// CloseWrite lets net/http deliver a response before it closes a connection with unread input.
 func (c *httpConn) CloseWrite() error {
-	// net/http sleeps for 500ms after this call. A connection that was shed must not keep its memory
-	// for that long, because other requests are waiting for it.
+	// net/http sleeps for 500ms after this call. A connection that was shed must not keep its
+	// memory for that long, because other requests are waiting for it.
 	if c.budget.Context().Err() != nil {
 		c.budget.End()
 	}

@@ -17,8 +17,7 @@ import (
 	"hearsay/node"
 )
 
-// declaredEvents returns the names of all events that the given packages
-// declare.
+// declaredEvents returns the names of all events that the given packages declare.
 func declaredEvents(t *testing.T, dirs ...string) []string {
 	t.Helper()
 	var names []string

@@ -18,17 +18,16 @@ import (
 	"hearsay/store"
 )
 
-// maxStepBytes limits the total size of a step's inputs. A larger input gets a
-// step of its own. The limit is small because all queued inputs have to wait
-// for the step's commit.
+// maxStepBytes limits the total size of a step's inputs. A larger input gets a step of its own. The
+// limit is small because all queued inputs have to wait for the step's commit.
 const maxStepBytes = 1 << 20
 
 const (
-	// maxSmallBatch is the size in bytes above which a batch of several writes
-	// counts against bulkLimit.
+	// maxSmallBatch is the size in bytes above which a batch of several writes counts against
+	// bulkLimit.
 	maxSmallBatch = 4 << 10
-	// bulkWait is how long such a batch waits for space in the inbox. Concurrent
-	// bulk writes take turns, so it has to cover one step for each of them.
+	// bulkWait is how long such a batch waits for space in the inbox. Concurrent bulk writes take
+	// turns, so it has to cover one step for each of them.
 	bulkWait = 30 * time.Second
 )
 
@@ -38,22 +37,20 @@ type replica interface {
 	NextStep() time.Duration
 }
 
-// A loop owns a node and runs its steps in a single goroutine. Inputs that
-// arrive during a step are batched into the next step, so they share one
-// commit.
+// A loop owns a node and runs its steps in a single goroutine. Inputs that arrive during a step are
+// batched into the next step, so they share one commit.
 type loop struct {
 	node      replica
 	clock     Clock
 	readViews *readViews
 	// send delivers a step's messages. It must not block.
 	send func([]gossip.Envelope)
-	// drop deletes uploads. It must not block, and may be called from any
-	// goroutine.
+	// drop deletes uploads. It must not block, and may be called from any goroutine.
 	drop      func([]store.Upload)
 	diskFull  func(now clock.Reading) bool
 	afterStep func(inputs int, took time.Duration)
-	// beforePublish is called before a new read view is published, and beforeEnd
-	// before the loop exits. The previous view is still open during both calls.
+	// beforePublish is called before a new read view is published, and beforeEnd before the loop
+	// exits. The previous view is still open during both calls.
 	beforePublish func(*node.ReadView) error
 	beforeEnd     func()
 
@@ -61,12 +58,11 @@ type loop struct {
 	stop  chan struct{} // closed to stop the loop
 	done  chan struct{} // closed when the loop has exited
 	err   error         // the error of the failed step, if any; valid after done is closed
-	// stepStart is when the current step began, or nil between steps. It comes
-	// from the system clock rather than from loop.clock, which tests and faults
-	// can manipulate.
+	// stepStart is when the current step began, or nil between steps. It comes from the system
+	// clock rather than from loop.clock, which tests and faults can manipulate.
 	stepStart atomic.Pointer[time.Time]
-	// flush makes the next step get a node.Flush. Any number of waiting requests can
-	// set it without taking room in the inbox.
+	// flush makes the next step get a node.Flush. Any number of waiting requests can set it without
+	// taking room in the inbox.
 	flush atomic.Bool
 
 	items      []item       // items of the current step
@@ -75,17 +71,16 @@ type loop struct {
 	pending    map[node.Ticket]replySlot
 }
 
-// A call is a request that is waiting for its replies. The loop owns its fields
-// until done is closed.
+// A call is a request that is waiting for its replies. The loop owns its fields until done is
+// closed.
 type call struct {
 	item
-	// request builds the node's input, given the first of the consecutive tickets
-	// for its replies. It is nil after its use, so that the call does not retain
-	// the input.
+	// request builds the node's input, given the first of the consecutive tickets for its replies.
+	// It is nil after its use, so that the call does not retain the input.
 	request func(first node.Ticket) node.Input
 	first   node.Ticket
-	// replies has the replies in ticket order. If err is set, it has only those
-	// that precede the failure.
+	// replies has the replies in ticket order. If err is set, it has only those that precede the
+	// failure.
 	replies []node.Reply
 	left    int   // number of replies outstanding
 	err     error // why the remaining requests failed, or have an unknown outcome
@@ -138,9 +133,8 @@ func (l *loop) run() {
 	}
 }
 
-// halt stops the loop after the current step and waits for it to exit. Pass
-// false for running if run was never called; halt then does the loop's cleanup
-// itself.
+// halt stops the loop after the current step and waits for it to exit. Pass false for running if
+// run was never called; halt then does the loop's cleanup itself.
 func (l *loop) halt(running bool) {
 	if !running {
 		l.end(api.ErrStopped)
@@ -153,8 +147,8 @@ func (l *loop) halt(running bool) {
 
 func (l *loop) untilStep() time.Duration { return l.node.NextStep() - l.clock.Read().Mono }
 
-// stepDuration returns how long the current step has been running, or 0 between
-// steps. It may be called from any goroutine.
+// stepDuration returns how long the current step has been running, or 0 between steps. It may be
+// called from any goroutine.
 func (l *loop) stepDuration() time.Duration {
 	if start := l.stepStart.Load(); start != nil {
 		return time.Since(*start)
@@ -162,8 +156,8 @@ func (l *loop) stepDuration() time.Duration {
 	return 0
 }
 
-// step runs one step of the node and delivers its output. If it returns an
-// error, nothing was delivered and the node must stop.
+// step runs one step of the node and delivers its output. If it returns an error, nothing was
+// delivered and the node must stop.
 func (l *loop) step() error {
 	l.stepStart.Store(new(time.Now()))
 	defer l.stepStart.Store(nil)
@@ -208,8 +202,7 @@ func (l *loop) step() error {
 	return nil
 }
 
-// abandonedTickets returns the sorted tickets of the calls that were abandoned
-// since the last step.
+// abandonedTickets returns the sorted tickets of the calls that were abandoned since the last step.
 func (l *loop) abandonedTickets() []node.Ticket {
 	var tickets []node.Ticket
 	for _, c := range l.inbox.takeAbandoned() {
@@ -221,8 +214,7 @@ func (l *loop) abandonedTickets() []node.Ticket {
 	return tickets
 }
 
-// reply records replies, and completes each call that has received all of its
-// replies.
+// reply records replies, and completes each call that has received all of its replies.
 func (l *loop) reply(replies []node.Reply) {
 	for _, r := range replies {
 		slot, ok := l.pending[r.Ticket]
@@ -244,10 +236,9 @@ func (l *loop) reply(replies []node.Reply) {
 	}
 }
 
-// releaseInputs frees the space in the inbox that the step's inputs occupied. A
-// call counts against the limit on the number of inputs until it has its
-// replies. Its bytes are released now, however, so that large writes that wait
-// for an unreachable member do not block other writes.
+// releaseInputs frees the space in the inbox that the step's inputs occupied. A call counts against
+// the limit on the number of inputs until it has its replies. Its bytes are released now, however,
+// so that large writes that wait for an unreachable member do not block other writes.
 func (l *loop) releaseInputs() {
 	for _, it := range l.items {
 		count := 1
@@ -265,8 +256,8 @@ func (l *loop) complete(c *call) {
 	l.inbox.release(c.queueLimit, 1, 0)
 }
 
-// end shuts the loop down. It fails all queued and pending calls with err, and
-// their outcome is unknown.
+// end shuts the loop down. It fails all queued and pending calls with err, and their outcome is
+// unknown.
 func (l *loop) end(err error) {
 	l.beforeEnd()
 	l.readViews.close()
@@ -292,9 +283,9 @@ func (l *loop) end(err error) {
 	l.releaseInputs()
 }
 
-// write submits ws in batches of at most maxStepBytes; see Server.Write. It
-// deletes the chunks of any large values in the writes that it could not
-// submit. A batch waits up to timeout for space in the inbox, or up to bulkWait.
+// write submits ws in batches of at most maxStepBytes; see Server.Write. It deletes the chunks of
+// any large values in the writes that it could not submit. A batch waits up to timeout for space in
+// the inbox, or up to bulkWait.
 func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration) ([]node.Reply, error) {
 	defer func() { l.dropUploads(ws) }() // ws shrinks to the writes not yet submitted
 	replies := make([]node.Reply, 0, len(ws))
@@ -328,8 +319,7 @@ func (l *loop) write(ctx context.Context, ws []node.Write, timeout time.Duration
 	return replies, nil
 }
 
-// abandon gives up the call c for batch, because ctx is done, and returns the
-// error for the client.
+// abandon gives up the call c for batch, because ctx is done, and returns the error for the client.
 func (l *loop) abandon(ctx context.Context, c *call, batch []node.Write) error {
 	if withdrawn := l.inbox.abandon(c); withdrawn {
 		l.inbox.release(c.queueLimit, 1, c.size)
@@ -342,9 +332,9 @@ func (l *loop) abandon(ctx context.Context, c *call, batch []node.Write) error {
 	return fmt.Errorf("outcome of the write unknown: %w", ctx.Err())
 }
 
-// cloneWrites copies ws with the texts that came from a request. The node keeps
-// them in tables that count only their lengths, but a key of one byte may be part
-// of a long request line, and a value part of a large body.
+// cloneWrites copies ws with the texts that came from a request. The node keeps them in tables that
+// count only their lengths, but a key of one byte may be part of a long request line, and a value
+// part of a large body.
 func cloneWrites(ws []node.Write) []node.Write {
 	ws = slices.Clone(ws)
 	for i := range ws {
@@ -378,8 +368,7 @@ func nextBatch(ws []node.Write) (n int, size int64) {
 	return n, size
 }
 
-// writeOverhead is the approximate size of a write in bytes, excluding its key,
-// value and metadata.
+// writeOverhead is the approximate size of a write in bytes, excluding its key, value and metadata.
 const writeOverhead = 128
 
 func writeSize(w node.Write) int64 {
@@ -396,8 +385,8 @@ func newCall(replies int, request func(first node.Ticket) node.Input) *call {
 	return c
 }
 
-// prepareInput returns the node's input for an item. For a call, it first assigns
-// one ticket to each reply, and records those as pending.
+// prepareInput returns the node's input for an item. For a call, it first assigns one ticket to
+// each reply, and records those as pending.
 func (l *loop) prepareInput(it item) node.Input {
 	c := it.call
 	if c == nil {
@@ -413,8 +402,8 @@ func (l *loop) prepareInput(it item) node.Input {
 	return in
 }
 
-// ask submits a request from a peer or an operator, waits for the reply, and
-// returns the reply's error.
+// ask submits a request from a peer or an operator, waits for the reply, and returns the reply's
+// error.
 func (l *loop) ask(request func(t node.Ticket) node.Input) error {
 	c := newCall(1, request)
 	c.queueLimit = &l.inbox.peers
@@ -425,8 +414,8 @@ func (l *loop) ask(request func(t node.Ticket) node.Input) error {
 	return c.err
 }
 
-// enqueue queues an input that needs no reply, waiting for space if necessary.
-// It does nothing once the loop has exited.
+// enqueue queues an input that needs no reply, waiting for space if necessary. It does nothing once
+// the loop has exited.
 func (l *loop) enqueue(in node.Input, size int) {
 	it := item{notification: in, size: int64(size), queueLimit: &l.inbox.peers}
 	_ = l.inbox.put(context.Background(), it, 0, nil)

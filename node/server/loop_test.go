@@ -26,8 +26,7 @@ import (
 // forever is a value of fakeNode.hold that no test outlasts.
 const forever = 1 << 20
 
-// A fakeNode is a replica that records its steps. It asks for steps only if every
-// is set.
+// A fakeNode is a replica that records its steps. It asks for steps only if every is set.
 type fakeNode struct {
 	t *testing.T
 
@@ -314,8 +313,7 @@ func TestLoopUnansweredWritesAreBounded(t *testing.T) {
 	})
 }
 
-// A committed write that is waiting for its reply does not count toward the
-// queue's size in bytes.
+// A committed write that is waiting for its reply does not count toward the queue's size in bytes.
 func TestLoopUnansweredWritesHoldNoBytes(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		f := &fakeNode{hold: forever}
@@ -359,8 +357,7 @@ func TestLoopWriterGoesAway(t *testing.T) {
 	})
 }
 
-// The upload of a rejected large value is dropped, whether or not its client is
-// still waiting.
+// The upload of a rejected large value is dropped, whether or not its client is still waiting.
 func TestLoopDropsRejectedUploads(t *testing.T) {
 	for _, patience := range []time.Duration{time.Hour, time.Second} {
 		bubble.Test(t, func(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 	"hearsay/node/server/api"
 )
 
-// counts counts events by name. The map is never modified after newCounts, so
-// it is safe for concurrent use.
+// counts counts events by name. The map is never modified after newCounts, so it is safe for
+// concurrent use.
 type counts map[string]*atomic.Uint64
 
 func newCounts() counts {
@@ -42,8 +42,8 @@ func (c counts) snapshot() map[string]uint64 {
 	return s
 }
 
-// metrics has the node's registry, and the metrics that are updated with each step,
-// request or write. The collector computes all others at each scrape.
+// metrics has the node's registry, and the metrics that are updated with each step, request or
+// write. The collector computes all others at each scrape.
 type metrics struct {
 	registry   *prometheus.Registry
 	steps      prometheus.Histogram
@@ -117,8 +117,8 @@ func (m *metrics) traffic() client.Traffic {
 	return client.Traffic{Requests: m.responses.Load(), ReceivedWrites: writes, Propagation: seconds}
 }
 
-// visibility measures how long the writes of other nodes take to become readable
-// on this node. Only the loop may call add and published.
+// visibility measures how long the writes of other nodes take to become readable on this node. Only
+// the loop may call add and published.
 type visibility struct {
 	histograms *prometheus.HistogramVec
 	byRegion   map[string]prometheus.Observer
@@ -135,8 +135,8 @@ type arrivedWrite struct {
 	inTotals  bool
 }
 
-// maxSourceRegions limits the number of regions that get a histogram of their
-// own. Further regions, and writers whose region is unknown, share one.
+// maxSourceRegions limits the number of regions that get a histogram of their own. Further regions,
+// and writers whose region is unknown, share one.
 const maxSourceRegions = 32
 
 func newVisibility(factory promauto.Factory) *visibility {
@@ -150,9 +150,9 @@ func newVisibility(factory promauto.Factory) *visibility {
 	}
 }
 
-// add notes a write from a node in region. It ignores the entries of snapshots,
-// whose age says nothing about the speed of replication. inTotals says whether the write
-// counts in the totals, and not only in its histogram.
+// add notes a write from a node in region. It ignores the entries of snapshots, whose age says
+// nothing about the speed of replication. inTotals says whether the write counts in the totals, and
+// not only in its histogram.
 func (v *visibility) add(a node.Arrival, region string, inTotals bool) {
 	if a.Via.Path == gossip.PathSnapshot {
 		return
@@ -169,8 +169,7 @@ func (v *visibility) add(a node.Arrival, region string, inTotals bool) {
 	v.arrived = append(v.arrived, arrivedWrite{histogram: histogram, written: a.Version.Timestamp.Wall, inTotals: inTotals})
 }
 
-// published records that the writes of the current step became readable at the
-// given wall time.
+// published records that the writes of the current step became readable at the given wall time.
 func (v *visibility) published(wall int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

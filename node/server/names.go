@@ -11,14 +11,15 @@ import (
 	"hearsay/store"
 )
 
-// nodeNames maps the IDs of nodes to their names and regions. It keeps nodes that are unreachable or
-// were removed, because logs and stored writes still refer to them. It is safe for concurrent use.
+// nodeNames maps the IDs of nodes to their names and regions. It keeps nodes that are unreachable
+// or were removed, because logs and stored writes still refer to them. It is safe for concurrent
+// use.
 type nodeNames struct {
 	cache *lru.Cache[store.NodeID, gossip.Peer]
 }
 
-// maxNames is the capacity of nodeNames, several times the size of the largest
-// cluster. Beyond it, the least recently used name is evicted.
+// maxNames is the capacity of nodeNames, several times the size of the largest cluster. Beyond it,
+// the least recently used name is evicted.
 const maxNames = 8192
 
 func newNodeNames() nodeNames {
@@ -31,8 +32,7 @@ func newNodeNames() nodeNames {
 
 func (n nodeNames) add(p gossip.Peer) { n.cache.Add(p.ID, p) }
 
-// lookup returns the node with the given ID. If the node is unknown, its name
-// and region are empty.
+// lookup returns the node with the given ID. If the node is unknown, its name and region are empty.
 func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
 	if p, known := n.cache.Get(id); known {
 		return p
@@ -43,8 +43,8 @@ func (n nodeNames) lookup(id store.NodeID) gossip.Peer {
 // label returns the name of a node, or its ID if the name is unknown.
 func (n nodeNames) label(id store.NodeID) string { return cmp.Or(n.lookup(id).Name, string(id)) }
 
-// peerField returns a log field with both the name and the ID of a node. The
-// name alone is ambiguous, because a replacement node reuses it.
+// peerField returns a log field with both the name and the ID of a node. The name alone is
+// ambiguous, because a replacement node reuses it.
 func (n nodeNames) peerField(id store.NodeID) zap.Field {
 	return inlineFields(zap.String("peer", n.label(id)), zap.String("peer_id", string(id)))
 }

@@ -11,7 +11,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// permissionsInterval is how often a node checks the modes of its files, which a rotation may change.
+// permissionsInterval is how often a node checks the modes of its files, which a rotation may
+// change.
 const permissionsInterval = 10 * time.Second
 
 // Bits of a file's mode.
@@ -20,9 +21,9 @@ const (
 	groupOrOthersWrite fs.FileMode = 0o022
 )
 
-// watchPermissions warns about keys that other users can read, and about credentials that they can change,
-// until ctx is done. It repeats a warning only if the mode changes. The group may read a key, because that is
-// how Kubernetes and the systemd unit give it to the node.
+// watchPermissions warns about keys that other users can read, and about credentials that they can
+// change, until ctx is done. It repeats a warning only if the mode changes. The group may read a
+// key, because that is how Kubernetes and the systemd unit give it to the node.
 func (c *Config) watchPermissions(ctx context.Context, log *zap.Logger) {
 	keys := []string{c.Security.Key, c.Security.APIKey, c.Security.ClusterKey}
 	all := append([]string{c.TokensFile, c.Security.CA, c.Security.Cert, c.Security.APICert}, keys...)

@@ -17,8 +17,8 @@ import (
 	"hearsay/store"
 )
 
-// callREST sends a request below …/storage/kv, and checks the status and the Hearsay-Profile of the response. A write
-// waits for all nodes.
+// callREST sends a request below …/storage/kv, and checks the status and the Hearsay-Profile of the
+// response. A write waits for all nodes.
 func callREST(t *testing.T, s *server.Server, wantStatus int, wantProfile, method, path, body string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(method, "http://localhost/client/v4/accounts/a/storage/kv"+path, strings.NewReader(body))
@@ -124,7 +124,8 @@ func TestProfileSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Settings survive a restart. A namespace falls back to the cluster's setting, and that to the node's default.
+	// Settings survive a restart. A namespace falls back to the cluster's setting, and that to the
+	// node's default.
 	cfg.Profile.Default = profile.Adversarial
 	s = open(t, cfg)
 	awaitReady(t, s)

@@ -12,16 +12,16 @@ import (
 	"hearsay/store"
 )
 
-// progress is a copy of the node's state that the loop publishes for the admin
-// and monitor ports. It is immutable, so any goroutine may read it.
+// progress is a copy of the node's state that the loop publishes for the admin and monitor ports.
+// It is immutable, so any goroutine may read it.
 type progress struct {
 	node.Progress
 	member      bool          // this node is one of the members
 	clockOffset time.Duration // see node.Node.ClockOffset
 	// lags has an entry for each connected peer.
 	lags map[store.NodeID]gossip.PeerLag
-	// unreachable maps each disconnected member to the monotonic time at which
-	// it became unreachable.
+	// unreachable maps each disconnected member to the monotonic time at which it became
+	// unreachable.
 	unreachable map[store.NodeID]time.Duration
 	regionLinks []client.Link
 	catchUp     catchUp
@@ -30,17 +30,14 @@ type progress struct {
 	boundWarned bool          // the node has logged that it cannot prove its propagation bound
 }
 
-// progressInterval is how often the loop publishes a new progress value. The
-// cost of building one grows with the number of members, so refreshing it after
-// every step would be too slow.
+// progressInterval is how often the loop publishes a new progress value. The cost of building one
+// grows with the number of members, so refreshing it after every step would be too slow.
 const progressInterval = 100 * time.Millisecond
 
-// maxDetection is roughly the longest that the transport takes to detect an
-// unresponsive peer.
+// maxDetection is roughly the longest that the transport takes to detect an unresponsive peer.
 const maxDetection = 20 * time.Second
 
-// refreshProgress publishes a new progress value if one is due. Only the loop
-// may call it.
+// refreshProgress publishes a new progress value if one is due. Only the loop may call it.
 func (s *Server) refreshProgress(n *node.Node) {
 	reading := s.cfg.Clock.Read()
 	now := reading.Mono
@@ -71,7 +68,8 @@ func (s *Server) refreshProgress(n *node.Node) {
 		}
 	}
 
-	// The latency is only known once the node has measured it, so the check cannot be made at startup.
+	// The latency is only known once the node has measured it, so the check cannot be made at
+	// startup.
 	if !p.boundWarned {
 		if warning := s.cfg.Node.BoundWarning(layout); warning != "" {
 			s.cfg.Log.Warn(warning)
@@ -96,8 +94,8 @@ func (s *Server) refreshProgress(n *node.Node) {
 	s.status.progress.Store(p)
 }
 
-// observeMembers sets p.member and p.unreachable, given the previous progress value
-// and the ID of this node. p.lags must be complete.
+// observeMembers sets p.member and p.unreachable, given the previous progress value and the ID of
+// this node. p.lags must be complete.
 func (p *progress) observeMembers(old *progress, self store.NodeID, now clock.Reading) {
 	for _, m := range p.Members {
 		_, connected := p.lags[m.Node]
@@ -110,9 +108,9 @@ func (p *progress) observeMembers(old *progress, self store.NodeID, now clock.Re
 		case wasUnreachable:
 			p.unreachable[m.Node] = since
 		case wasConnected:
-			// Estimate when the member became unreachable. Its stream breaks only
-			// some time after a partition begins, but the timestamp up to which
-			// this node has all of its writes stops advancing at once.
+			// Estimate when the member became unreachable. Its stream breaks only some time after a
+			// partition begins, but the timestamp up to which this node has all of its writes stops
+			// advancing at once.
 			silence := time.Duration(now.Wall - m.Complete.Wall)
 			p.unreachable[m.Node] = now.Mono - min(max(silence, 0), maxDetection)
 		default:
@@ -121,14 +119,13 @@ func (p *progress) observeMembers(old *progress, self store.NodeID, now clock.Re
 	}
 }
 
-// cannotJoin reports whether the node is waiting for admission but cannot reach
-// a majority of the members.
+// cannotJoin reports whether the node is waiting for admission but cannot reach a majority of the
+// members.
 func (p *progress) cannotJoin() bool {
 	return !p.member && len(p.Members) > 0 && 2*len(p.unreachable) >= len(p.Members)
 }
 
-// isolatedFor returns how long all other members have been unreachable, or 0 if
-// any is reachable.
+// isolatedFor returns how long all other members have been unreachable, or 0 if any is reachable.
 func (p *progress) isolatedFor(now time.Duration) time.Duration {
 	others := len(p.Members)
 	if p.member {
@@ -144,12 +141,12 @@ func (p *progress) isolatedFor(now time.Duration) time.Duration {
 	return now - last
 }
 
-// catchUp tracks whether a starting node is still making progress in receiving
-// the writes that it missed.
+// catchUp tracks whether a starting node is still making progress in receiving the writes that it
+// missed.
 type catchUp struct {
-	// advancedAt is the monotonic time of the last progress, from which
-	// Config.StartWait counts. Progress means that the node became a member, or
-	// that its backlog fell to a new minimum but not yet to zero.
+	// advancedAt is the monotonic time of the last progress, from which Config.StartWait counts.
+	// Progress means that the node became a member, or that its backlog fell to a new minimum but
+	// not yet to zero.
 	advancedAt time.Duration
 	backlog    uint64 // the smallest number of missing writes so far
 }
@@ -172,9 +169,8 @@ func (c *catchUp) observe(now time.Duration, lags []gossip.PeerLag) {
 	}
 }
 
-// A latestWrite identifies the newest client write that the node has accepted
-// or received since it started. The web UI uses it to show how a write
-// propagates.
+// A latestWrite identifies the newest client write that the node has accepted or received since it
+// started. The web UI uses it to show how a write propagates.
 type latestWrite struct {
 	key     store.Key
 	version store.Version

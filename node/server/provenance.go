@@ -13,8 +13,8 @@ import (
 	"hearsay/store"
 )
 
-// Provenance describes the node's entry for key and how it arrived. A
-// namespace that does not exist is not an error.
+// Provenance describes the node's entry for key and how it arrived. A namespace that does not exist
+// is not an error.
 func (s *Server) Provenance(ns api.Namespace, key string) (client.Provenance, error) {
 	v := s.View()
 	defer v.Close()
@@ -95,8 +95,8 @@ func (s *Server) describeWrite(v store.Version) client.Write {
 	}
 }
 
-// Conflicts returns the most recent conflicts that the node has detected
-// since it started, oldest first. There are at most node.MaxConflicts.
+// Conflicts returns the most recent conflicts that the node has detected since it started, oldest
+// first. There are at most node.MaxConflicts.
 func (s *Server) Conflicts() []client.Conflict {
 	v := s.View()
 	defer v.Close()

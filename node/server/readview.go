@@ -9,16 +9,15 @@ import (
 	"hearsay/store"
 )
 
-// readViews publishes the latest read view, and closes the Pebble snapshots of
-// older views once they are no longer in use.
+// readViews publishes the latest read view, and closes the Pebble snapshots of older views once
+// they are no longer in use.
 //
-// Views are reference counted without a lock. A count that has reached zero is
-// never incremented again: the view is closed, and the reader retries with the
-// newer one.
+// Views are reference counted without a lock. A count that has reached zero is never incremented
+// again: the view is closed, and the reader retries with the newer one.
 type readViews struct {
 	latest atomic.Pointer[readView]
-	// open is the number of views whose Pebble snapshots are still open, plus
-	// one until close is called.
+	// open is the number of views whose Pebble snapshots are still open, plus one until close is
+	// called.
 	open         atomic.Int64
 	drained      chan struct{} // closed when open reaches 0
 	onCloseError func(error)
@@ -41,8 +40,8 @@ func newReadViews(onCloseError func(error)) *readViews {
 	return v
 }
 
-// publish makes v the latest view and takes ownership of it. Calls to publish
-// and close must not be concurrent.
+// publish makes v the latest view and takes ownership of it. Calls to publish and close must not be
+// concurrent.
 func (vs *readViews) publish(v *node.ReadView) {
 	next := &readView{ReadView: *v, replaced: make(chan struct{})}
 	next.follow(vs.latest.Load())
@@ -55,9 +54,9 @@ func (vs *readViews) publish(v *node.ReadView) {
 	}
 }
 
-// follow derives the index and the lookups of v from those of the previous view,
-// which is nil for the first one. It ignores errors, because a request that finds
-// no index tries to build one, and reports the error itself.
+// follow derives the index and the lookups of v from those of the previous view, which is nil for
+// the first one. It ignores errors, because a request that finds no index tries to build one, and
+// reports the error itself.
 func (v *readView) follow(previous *readView) {
 	unchanged := previous != nil && len(v.SystemChanges) == 0
 	switch {
@@ -73,9 +72,8 @@ func (v *readView) follow(previous *readView) {
 	}
 }
 
-// viewChanged returns a channel that is closed when the latest view is replaced
-// or withdrawn, or nil if there is no view. Call it before acquire, so that no
-// change is missed.
+// viewChanged returns a channel that is closed when the latest view is replaced or withdrawn, or
+// nil if there is no view. Call it before acquire, so that no change is missed.
 func (vs *readViews) viewChanged() <-chan struct{} {
 	if v := vs.latest.Load(); v != nil {
 		return v.replaced
@@ -83,8 +81,8 @@ func (vs *readViews) viewChanged() <-chan struct{} {
 	return nil
 }
 
-// acquire returns the latest view, which the caller must release exactly once.
-// It returns nil before the first publish and after close.
+// acquire returns the latest view, which the caller must release exactly once. It returns nil
+// before the first publish and after close.
 func (vs *readViews) acquire() *readView {
 	for {
 		v := vs.latest.Load()
@@ -107,8 +105,7 @@ func (vs *readViews) release(v *readView) {
 	vs.closeOne()
 }
 
-// close withdraws the latest view. Once drained is closed, the store may be
-// closed.
+// close withdraws the latest view. Once drained is closed, the store may be closed.
 func (vs *readViews) close() {
 	if v := vs.latest.Swap(nil); v != nil {
 		close(v.replaced)
@@ -137,8 +134,7 @@ func (v *readView) retain() bool {
 	}
 }
 
-// closedSnapshot is a store.Snapshot whose reads all fail. It is used when
-// there is no read view.
+// closedSnapshot is a store.Snapshot whose reads all fail. It is used when there is no read view.
 type closedSnapshot struct{ err error }
 
 func (s closedSnapshot) Get(store.Key) (*store.Entry, error) { return nil, s.err }

@@ -12,15 +12,15 @@ import (
 	"hearsay/store"
 )
 
-// The reaper deletes the keys of deleted namespaces with ordinary writes, which
-// are replicated and garbage collected like those of a client. It keeps no state,
-// so after a crash or a change of members the next pass does whatever is left.
+// The reaper deletes the keys of deleted namespaces with ordinary writes, which are replicated and
+// garbage collected like those of a client. It keeps no state, so after a crash or a change of
+// members the next pass does whatever is left.
 //
-// Each node could instead drop the range of keys locally. But replicas would then
-// differ at the same version vector, and the step would have to scan the range.
+// Each node could instead drop the range of keys locally. But replicas would then differ at the
+// same version vector, and the step would have to scan the range.
 
-// everyGCStep calls task as often as the stable timestamp advances, until the
-// node stops. If task fails, it logs the error with the given message.
+// everyGCStep calls task as often as the stable timestamp advances, until the node stops. If task
+// fails, it logs the error with the given message.
 func (s *Server) everyGCStep(failure string, task func(context.Context) error) {
 	ctx := s.life.stopped
 	for {
@@ -55,8 +55,8 @@ func (s *Server) reap(ctx context.Context) error {
 	}
 }
 
-// namespacesToReap returns nothing unless this node is the first member. Two
-// reapers would do no harm, but their writes would be reported as conflicts.
+// namespacesToReap returns nothing unless this node is the first member. Two reapers would do no
+// harm, but their writes would be reported as conflicts.
 func (s *Server) namespacesToReap(start string) (ids []string, next string, err error) {
 	v := s.View()
 	defer v.Close()

@@ -10,9 +10,9 @@ import (
 	"hearsay/store"
 )
 
-// VerifyDisk implements transport.Inbox. It returns once the node has compared
-// the peer's boot history (the starts that its disk has recorded) with what it
-// knows of that peer, and has persisted the result.
+// VerifyDisk implements transport.Inbox. It returns once the node has compared the peer's boot
+// history (the starts that its disk has recorded) with what it knows of that peer, and has
+// persisted the result.
 func (s *Server) VerifyDisk(id store.NodeID, history clonecheck.History) error {
 	err := s.loop.ask(func(t node.Ticket) node.Input { return node.VerifyDisk{Ticket: t, ID: id, History: history} })
 	if errors.Is(err, api.ErrStopped) {

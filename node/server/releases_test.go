@@ -40,13 +40,14 @@ const (
 	fixtureKey      = "cluster.key" // which has signed the bookmark
 	fixtureFrames   = "frames"      // the golden frames of gossip/wire, as a stream
 
-	// The nodes dial the ports that they had before, where they must not find the cluster of another test.
+	// The nodes dial the ports that they had before, where they must not find the cluster of
+	// another test.
 	fixtureCluster   = "fixtures"
 	fixtureNamespace = "notes"
 )
 
-// TestReleases enforces docs/upgrades.md: this build must read what the releases in testdata/releases
-// have written.
+// TestReleases enforces docs/upgrades.md: this build must read what the releases in
+// testdata/releases have written.
 func TestReleases(t *testing.T) {
 	if *writeRelease {
 		writeFixtures(t, filepath.Join("testdata", "releases", version.Number()+".zip"))
@@ -70,8 +71,8 @@ func TestReleases(t *testing.T) {
 	}
 }
 
-// checkState looks for fields that were renamed or removed. Nodes store their state as JSON, so a node
-// would forget such a field, which may be a vote, without any error.
+// checkState looks for fields that were renamed or removed. Nodes store their state as JSON, so a
+// node would forget such a field, which may be a vote, without any error.
 func checkState(t *testing.T, dir string) {
 	in := json.NewDecoder(bytes.NewReader(readFixture(t, dir, fixtureState)))
 	in.DisallowUnknownFields()
@@ -105,8 +106,8 @@ func checkBackup(t *testing.T, dir string) {
 	checkContents(t, clientOf(t, s), dir)
 }
 
-// checkFrames decodes each frame and encodes it again. The result must be the same, because this build
-// also has to send messages that the release understands.
+// checkFrames decodes each frame and encodes it again. The result must be the same, because this
+// build also has to send messages that the release understands.
 func checkFrames(t *testing.T, dir string) {
 	want := readFixture(t, dir, fixtureFrames)
 	var got []byte
@@ -271,8 +272,8 @@ func openFixtureNodes(t *testing.T, dir string, c server.Clock) (first, second *
 	return first, second
 }
 
-// savedState reads the state of the first node from a copy of its store, so that the node itself is the
-// first to open the original.
+// savedState reads the state of the first node from a copy of its store, so that the node itself is
+// the first to open the original.
 func savedState(t *testing.T, dir string) gossip.SavedState {
 	t.Helper()
 	copied := t.TempDir()

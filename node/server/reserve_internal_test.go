@@ -43,10 +43,12 @@ type deafConn struct{ net.Conn }
 
 func (deafConn) Read([]byte) (int, error) { return 0, io.EOF }
 
-// A connection stalls where it holds the most: in its handshake, in its header, or while it waits for a call.
-// Each protocol that a ClientHello offers takes 2 bytes there, and 16 once it is parsed.
+// A connection stalls where it holds the most: in its handshake, in its header, or while it waits
+// for a call. Each protocol that a ClientHello offers takes 2 bytes there, and 16 once it is
+// parsed.
 func TestConnectionsStayWithinTheirSize(t *testing.T) {
-	// The runtime counts stacks in spans of 32 KiB, and each processor caches some. Many connections make that error small.
+	// The runtime counts stacks in spans of 32 KiB, and each processor caches some. Many
+	// connections make that error small.
 	const conns = 128
 	const mostProtocols = 3300       // about as many as fit into the longest ClientHello that is accepted
 	const longest = maxHeader + 4000 // net/http allows another 4 KiB

@@ -21,20 +21,20 @@ import (
 	"hearsay/node/server/reload"
 )
 
-// Security names the files with a node's certificates and keys. The node
-// reloads them when they change, and keeps the previous contents if the new ones
-// are unusable. The zero value means no encryption.
+// Security names the files with a node's certificates and keys. The node reloads them when they
+// change, and keeps the previous contents if the new ones are unusable. The zero value means no
+// encryption.
 type Security struct {
-	// Cert, Key and CA are PEM files with the node's certificate, its key and the
-	// cluster's CAs; see certs.ParseIdentity. If they are set, all ports use TLS,
-	// and the peer port requires a certificate from the other end too.
+	// Cert, Key and CA are PEM files with the node's certificate, its key and the cluster's CAs;
+	// see certs.ParseIdentity. If they are set, all ports use TLS, and the peer port requires a
+	// certificate from the other end too.
 	Cert, Key, CA string
-	// ClusterKey is a file with the secrets that encrypt memberlist's packets and
-	// sign bookmarks; see certs.ParseKeys. TLS requires it. Without it, anyone can
-	// forge a bookmark that makes clients wait.
+	// ClusterKey is a file with the secrets that encrypt memberlist's packets and sign bookmarks;
+	// see certs.ParseKeys. TLS requires it. Without it, anyone can forge a bookmark that makes
+	// clients wait.
 	ClusterKey string
-	// APICert and APIKey are an optional second certificate, usually from a public
-	// CA. The client port presents it to clients that ask for one of its names.
+	// APICert and APIKey are an optional second certificate, usually from a public CA. The client
+	// port presents it to clients that ask for one of its names.
 	APICert, APIKey string
 }
 
@@ -86,8 +86,8 @@ func (c Security) Check() error {
 	return err
 }
 
-// credentials are the current contents of the files of a Security. A field is
-// nil if its files are not set.
+// credentials are the current contents of the files of a Security. A field is nil if its files are
+// not set.
 type credentials struct {
 	identity   *reload.Value[*certs.Identity]
 	public     *reload.Value[*tls.Certificate] // Security.APICert
@@ -157,8 +157,7 @@ func (c *credentials) configure(cfg *transport.Config) {
 	}
 }
 
-// watch reloads the files until ctx is done, and passes new keys for memberlist
-// to setKeys.
+// watch reloads the files until ctx is done, and passes new keys for memberlist to setKeys.
 func (c *credentials) watch(ctx context.Context, log *zap.Logger, setKeys func([][]byte) error) {
 	var watches sync.WaitGroup
 	defer watches.Wait()
@@ -190,8 +189,7 @@ func (c *credentials) watch(ctx context.Context, log *zap.Logger, setKeys func([
 	}
 }
 
-// Describe implements prometheus.Collector. Like collector, it describes
-// nothing.
+// Describe implements prometheus.Collector. Like collector, it describes nothing.
 func (*credentials) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -229,18 +227,18 @@ func (w metricWriter) reloadFailing(file string, failing bool) {
 // A securer adds TLS to a connection.
 type securer func(conn net.Conn) net.Conn
 
-// operatorSecurer returns the securer of the admin and monitor ports, or nil if the node
-// has no certificate.
+// operatorSecurer returns the securer of the admin and monitor ports, or nil if the node has no
+// certificate.
 func (c *credentials) operatorSecurer() securer { return c.newSecurer(nil) }
 
 // clientSecurer is like operatorSecurer, but also offers Security.APICert.
 func (c *credentials) clientSecurer() securer { return c.newSecurer(c.public) }
 
-// newSecurer returns a securer that presents the certificate public, unless that is nil, to
-// clients that ask for one of its names, and the node's certificate to all others.
+// newSecurer returns a securer that presents the certificate public, unless that is nil, to clients
+// that ask for one of its names, and the node's certificate to all others.
 //
-// The ports speak only HTTP/1.1. The budget assumes one request on each connection,
-// whereas HTTP/2 would allow hundreds.
+// The ports speak only HTTP/1.1. The budget assumes one request on each connection, whereas HTTP/2
+// would allow hundreds.
 func (c *credentials) newSecurer(public *reload.Value[*tls.Certificate]) securer {
 	if c.identity == nil {
 		return nil
@@ -275,15 +273,14 @@ func (c *credentials) serveTLS(conn net.Conn, config *tls.Config) net.Conn {
 	})}
 }
 
-// plainHTTPResponse has the error format of both the client port and the admin
-// port.
+// plainHTTPResponse has the error format of both the client port and the admin port.
 const plainHTTPResponse = "HTTP/1.0 400 This port requires TLS\r\nContent-Type: application/json\r\n\r\n" +
 	`{"success":false,"error":"` + useTLS + `","errors":[{"code":10000,"message":"` + useTLS + `"}]}` + "\n"
 
 const useTLS = "This port requires TLS. Use an https:// address, and --tls-ca-file if the cluster has its own CA."
 
-// An httpsConn runs the handshake in its first Read, and so under the deadline
-// for the header of the first request.
+// An httpsConn runs the handshake in its first Read, and so under the deadline for the header of
+// the first request.
 type httpsConn struct {
 	*transport.TLSConn
 	handshake func() error

@@ -84,8 +84,9 @@ func trusting(t *testing.T, dir certs.Dir) *http.Transport {
 	return &http.Transport{TLSClientConfig: noError(client.TLSConfig(cas))(t), DisableKeepAlives: true}
 }
 
-// Three nodes get a new CA, new certificates and a new cluster key, one node and one file at a time.
-// Meanwhile, a session writes at level region to each node in turn, and reads from the next one.
+// Three nodes get a new CA, new certificates and a new cluster key, one node and one file at a
+// time. Meanwhile, a session writes at level region to each node in turn, and reads from the next
+// one.
 func TestRotationUnderLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for about twenty reloads")

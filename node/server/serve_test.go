@@ -24,8 +24,8 @@ import (
 	"hearsay/node/server/internal/budget"
 )
 
-// pipes is a listener with in-memory connections, so that time in a synctest
-// bubble advances while they block.
+// pipes is a listener with in-memory connections, so that time in a synctest bubble advances while
+// they block.
 type pipes struct {
 	conns  chan net.Conn
 	closed chan struct{}
@@ -52,15 +52,15 @@ func (p *pipes) Close() error {
 
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// withConnection calls client in a synctest bubble, with a connection to a port
-// that responds to each request with replyBytes bytes. A request for /slow takes a minute.
+// withConnection calls client in a synctest bubble, with a connection to a port that responds to
+// each request with replyBytes bytes. A request for /slow takes a minute.
 func withConnection(t *testing.T, replyBytes int, client func(t *testing.T, conn net.Conn)) {
 	t.Helper()
 	withConnections(t, replyBytes, 1024, zap.NewNop(), func(t *testing.T, connect func() net.Conn) { client(t, connect()) })
 }
 
-// withConnections is like withConnection, but the port has a connection limit,
-// and the client opens connections with connect.
+// withConnections is like withConnection, but the port has a connection limit, and the client opens
+// connections with connect.
 func withConnections(t *testing.T, replyBytes, limit int, log *zap.Logger, clients func(t *testing.T, connect func() net.Conn)) {
 	t.Helper()
 	bubble.Test(t, func(t *testing.T) {
@@ -179,8 +179,9 @@ func TestTricklingClientIsCutOff(t *testing.T) {
 	})
 }
 
-// A request waits until the budget allows another connection, and then another request in progress. If
-// either takes too long, its client is told to retry, and the requests in progress are not disturbed.
+// A request waits until the budget allows another connection, and then another request in progress.
+// If either takes too long, its client is told to retry, and the requests in progress are not
+// disturbed.
 func TestRequestWaitsAndIsThenRefused(t *testing.T) {
 	for name, descriptors := range map[string]int{"too many connections": 8, "too many requests": 1024} {
 		t.Run(name, func(t *testing.T) {
@@ -277,8 +278,8 @@ func TestUnreadResponseIsCutOff(t *testing.T) {
 	})
 }
 
-// A request leaves nothing to the next one on its connection: neither its share of the budget, nor the
-// time that its client has earned by being faster than the minimum rate.
+// A request leaves nothing to the next one on its connection: neither its share of the budget, nor
+// the time that its client has earned by being faster than the minimum rate.
 func TestEachRequestStartsAfresh(t *testing.T) {
 	withConnection(t, 64<<10, func(t *testing.T, conn net.Conn) {
 		responses := bufio.NewReader(conn)
@@ -321,8 +322,7 @@ func TestSheddingInterruptsARequestOfAnotherServer(t *testing.T) {
 	})
 }
 
-// An idle connection outlives the 5 s after which workerd closes it, but is
-// closed in the end.
+// An idle connection outlives the 5 s after which workerd closes it, but is closed in the end.
 func TestIdleConnection(t *testing.T) {
 	withConnection(t, 1, func(t *testing.T, conn net.Conn) {
 		r := bufio.NewReader(conn)
@@ -389,7 +389,8 @@ func (c stuckConn) Close() error {
 // Accept does not wait for evicted connections to close, unless too many of them are closing.
 func TestEvictionDoesNotDelayAccept(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		// The pending set has a quarter of the connections, and keeps an eighth of its slots for those that are closing.
+		// The pending set has a quarter of the connections, and keeps an eighth of its slots for
+		// those that are closing.
 		const conns = 256
 		const closing = conns / 4 / 8
 		const limit = conns/4 - closing
@@ -446,7 +447,8 @@ func TestHeaderIsTrimmed(t *testing.T) {
 	}
 }
 
-// Proxies and browsers open connections in advance. A stopping node waits only for those that carry a request.
+// Proxies and browsers open connections in advance. A stopping node waits only for those that carry
+// a request.
 func TestShutdownWaitsOnlyForRequests(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		respond := make(chan struct{})

@@ -160,8 +160,8 @@ func TestDirectoryIsLocked(t *testing.T) {
 	}
 }
 
-// A member refuses to start with a different cluster name, but a node that was
-// never admitted accepts one.
+// A member refuses to start with a different cluster name, but a node that was never admitted
+// accepts one.
 func TestDirectoryKeepsItsCluster(t *testing.T) {
 	dir := t.TempDir()
 	start := func(cluster string, bootstrap bool) error {
@@ -303,8 +303,8 @@ func TestServeOpensAndClosesThePorts(t *testing.T) {
 	}
 }
 
-// More idle clients than fit into the pending set must not block health checks, because
-// an orchestrator would then kill a healthy node.
+// More idle clients than fit into the pending set must not block health checks, because an
+// orchestrator would then kill a healthy node.
 func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
 	stop := serve(t, s)
@@ -332,8 +332,7 @@ func TestIdleConnectionsLeaveRoom(t *testing.T) {
 	stop()
 }
 
-// Many requests whose bodies never arrive must not block other operators on the
-// admin port.
+// Many requests whose bodies never arrive must not block other operators on the admin port.
 func TestUnfinishedRequestsLeaveRoom(t *testing.T) {
 	s := open(t, config(t.TempDir()))
 	stop := serve(t, s)
@@ -404,9 +403,8 @@ func TestRefusedWrite(t *testing.T) {
 	}
 }
 
-// A node on an old copy of its disk stops while a healthy peer is connecting.
-// Its error must not reach that peer as a verdict on the peer's disk, because
-// that would stop the peer too.
+// A node on an old copy of its disk stops while a healthy peer is connecting. Its error must not
+// reach that peer as a verdict on the peer's disk, because that would stop the peer too.
 func TestStoppedNodeBlamesNoDisk(t *testing.T) {
 	s := open(t, config(t.TempDir()))
 	s.RejectedAsCopy("peer", "an old backup")

@@ -126,8 +126,8 @@ func TestReplacementNamesTheMemberThatItWaitsFor(t *testing.T) {
 	awaitPath(t, replacement, "/readyz", 503, "another --name")
 }
 
-// A full disk does not make a node unready for reads, but it must not mask the
-// fact that the node has no data.
+// A full disk does not make a node unready for reads, but it must not mask the fact that the node
+// has no data.
 func TestEmptyNodeWithAFullDiskIsNotReady(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 1 << 40})

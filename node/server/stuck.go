@@ -7,11 +7,11 @@ import (
 	"hearsay/node"
 )
 
-// This file decides which waiting requests are unlikely to succeed soon. Those
-// give up early if they keep other requests out; see budget.Yielding.
+// This file decides which waiting requests are unlikely to succeed soon. Those give up early if
+// they keep other requests out; see budget.Yielding.
 
-// overdueWait returns how long a request may wait for other nodes in a healthy
-// cluster. Batches do not matter, because a waiting request makes the node flush them.
+// overdueWait returns how long a request may wait for other nodes in a healthy cluster. Batches do
+// not matter, because a waiting request makes the node flush them.
 func overdueWait(cfg node.Config) time.Duration {
 	const least, rounds = 2 * time.Second, 10
 	return max(least, rounds*cfg.Gossip.StatusInterval)
@@ -27,9 +27,9 @@ func usualLag(cfg node.Config, layout gossip.Layout, anyBatches bool) time.Durat
 	return lag
 }
 
-// WaitIsStuck implements api.Backend. A wait is stuck if waits have been overdue
-// recently, or if the writes of some region have stopped arriving. A node that is
-// down does not count while the rest of its region carries on.
+// WaitIsStuck implements api.Backend. A wait is stuck if waits have been overdue recently, or if
+// the writes of some region have stopped arriving. A node that is down does not count while the
+// rest of its region carries on.
 func (s *Server) WaitIsStuck(overdue bool) bool {
 	v := s.View()
 	defer v.Close()

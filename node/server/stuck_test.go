@@ -70,8 +70,8 @@ func (q keyRequest) wantBurstOK(t *testing.T, s *server.Server) {
 	all.Wait()
 }
 
-// crowd sends q twice as often as s has calls, and returns when half of these requests have failed. The others may wait
-// until the test ends.
+// crowd sends q twice as often as s has calls, and returns when half of these requests have failed.
+// The others may wait until the test ends.
 func (q keyRequest) crowd(t *testing.T, s *server.Server) {
 	t.Helper()
 	calls := s.Budget().MaxCalls()
@@ -107,7 +107,8 @@ func TestWaitsForALostMemberLeaveRoomForLocalRequests(t *testing.T) {
 	}
 }
 
-// The progress of a peer that batches is normally many seconds old, even on a node that does not batch itself.
+// The progress of a peer that batches is normally many seconds old, even on a node that does not
+// batch itself.
 func TestWaitForAPeerThatBatchesIsNotStuck(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until a batch is five seconds old")
@@ -150,7 +151,8 @@ func TestWritesOnAStalledDiskLeaveRoomForReads(t *testing.T) {
 	}
 }
 
-// While a region is lost, waits for it count as stuck. Requests that need only their own region must not be taken for such waits.
+// While a region is lost, waits for it count as stuck. Requests that need only their own region
+// must not be taken for such waits.
 func TestBurstsWithinARegionSucceedWhileAnotherIsLost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits until a region has three grantors, and another has been lost for three seconds")

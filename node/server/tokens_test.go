@@ -72,7 +72,8 @@ func TestOtherNamespacesAreInvisible(t *testing.T) {
 	}
 }
 
-// checkSameRefusals tries every route with the namespace "other", whose ID is otherID, and with missing namespaces.
+// checkSameRefusals tries every route with the namespace "other", whose ID is otherID, and with
+// missing namespaces.
 func checkSameRefusals(t *testing.T, n *guardedNode, token, otherID string) {
 	missingID := strings.Repeat("0", len(otherID))
 	alike := func(what string, ask func(namespace string) reply, namespaces ...string) {

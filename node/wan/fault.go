@@ -46,8 +46,8 @@ func includes(list []string, n Node) bool {
 	return slices.Contains(list, n.Region) || (n.Name != "" && slices.Contains(list, n.Name))
 }
 
-// faults is the list of rules from one call to SetFaults. The rules never
-// change, but the queues that emulate their bandwidth limits do.
+// faults is the list of rules from one call to SetFaults. The rules never change, but the queues
+// that emulate their bandwidth limits do.
 type faults struct {
 	list     []Fault
 	queues   []queue       // one for each fault
@@ -103,7 +103,8 @@ func (n *Network) PacketDelay(from, to Node, bytes int) (d time.Duration, arrive
 	return d, d <= maxPacketDelay
 }
 
-// faultDelay returns the delay and the queueing that rule i of f adds to a message which is sent now.
+// faultDelay returns the delay and the queueing that rule i of f adds to a message which is sent
+// now.
 func (n *Network) faultDelay(f *faults, i, bytes int) time.Duration {
 	rule := &f.list[i]
 	jitter := time.Duration((2*n.draw() - 1) * float64(rule.Jitter))

@@ -1,8 +1,8 @@
-// Package wan emulates a wide-area network for real nodes: the delay and the bandwidth between regions,
-// and network faults.
+// Package wan emulates a wide-area network for real nodes: the delay and the bandwidth between
+// regions, and network faults.
 //
-// The package carries no traffic. The transport asks a [Network] how long each message takes, and holds
-// the message back for that long.
+// The package carries no traffic. The transport asks a [Network] how long each message takes, and
+// holds the message back for that long.
 package wan
 
 import (
@@ -117,7 +117,8 @@ const (
 	columnMbit
 )
 
-// add adds one row of a CSV file. Its checks of ranges are negated as a whole, so that they also refuse NaN.
+// add adds one row of a CSV file. Its checks of ranges are negated as a whole, so that they also
+// refuse NaN.
 func (m *Matrix) add(fields []string) error {
 	p := pair{from: fields[columnFrom], to: fields[columnTo]}
 	if p.from == p.to {

@@ -93,8 +93,8 @@ func (n *Network) nodesByRegion() map[string][]Node {
 	return nodes
 }
 
-// An Arrival says when a message arrives. Its delay after the time Sent is Path, plus the
-// delays of those Faults that have not ended yet.
+// An Arrival says when a message arrives. Its delay after the time Sent is Path, plus the delays of
+// those Faults that have not ended yet.
 type Arrival struct {
 	Sent   time.Time
 	Path   time.Duration
@@ -108,8 +108,8 @@ type FaultDelay struct {
 	Delay time.Duration
 }
 
-// Before returns the arrival of the message without its last n bytes, which is earlier by the time that
-// those bytes take at Rate. Rate must not be 0.
+// Before returns the arrival of the message without its last n bytes, which is earlier by the time
+// that those bytes take at Rate. Rate must not be 0.
 func (a Arrival) Before(n int) Arrival {
 	a.Sent = a.Sent.Add(-time.Duration(int64(n) * int64(time.Second) / a.Rate))
 	return a

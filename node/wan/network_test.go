@@ -164,8 +164,8 @@ func TestBandwidth(t *testing.T) {
 	})
 }
 
-// Each packet of each direction draws with its own key, so that traffic in one
-// direction does not change another.
+// Each packet of each direction draws with its own key, so that traffic in one direction does not
+// change another.
 func TestDelayKeys(t *testing.T) {
 	type key struct{ a, b uint64 }
 	seen := make(map[key]bool)

@@ -106,7 +106,8 @@ func (b *brute) readsBackwards(r bruteOp) bool {
 	return !r.write && b.misses(r, func(earlier bruteOp) bool { return !earlier.write && inSession(earlier, r) })
 }
 
-// hasReadSuccessor reports whether, before r, its session had read a write that follows op in the session of op.
+// hasReadSuccessor reports whether, before r, its session had read a write that follows op in the
+// session of op.
 func (b *brute) hasReadSuccessor(r, op bruteOp) bool {
 	return b.any(func(earlier bruteOp) bool {
 		return inSession(earlier, r) && b.any(func(w bruteOp) bool { return readsFrom(earlier, w) && inSession(op, w) })
@@ -124,7 +125,8 @@ func (b *brute) missesWritersRead(r bruteOp) bool {
 	return !r.write && b.misses(r, func(theirs bruteOp) bool { return !theirs.write && b.hasReadSuccessor(r, theirs) })
 }
 
-// missesItsPast reports whether op is older than an operation in its causal past. past is the result of b.past.
+// missesItsPast reports whether op is older than an operation in its causal past. past is the
+// result of b.past.
 func (b *brute) missesItsPast(op bruteOp, past map[edge]bool) bool {
 	if op.Session == consistency.NoSession {
 		return false
@@ -173,7 +175,8 @@ func (b *brute) readsDeletedValue(r bruteOp) bool {
 	})
 }
 
-// isBehindItsNode reports whether the timestamp of w fails to exceed one that its node had issued or applied.
+// isBehindItsNode reports whether the timestamp of w fails to exceed one that its node had issued
+// or applied.
 func (b *brute) isBehindItsNode(w bruteOp) bool {
 	notBelow := func(v store.Version) bool { return v.Timestamp.Compare(w.Version.Timestamp) >= 0 }
 	issued := func(v bruteOp) bool {
@@ -221,8 +224,8 @@ func (b *brute) staleness(r bruteOp) (stale int64, missed uint64) {
 // An edge says that the operation with the id from precedes the one with the id to.
 type edge struct{ from, to int }
 
-// past returns the causal order. A write with an unknown outcome may never have
-// happened, so only the operations that read it depend on it.
+// past returns the causal order. A write with an unknown outcome may never have happened, so only
+// the operations that read it depend on it.
 func (b *brute) past() map[edge]bool {
 	past := map[edge]bool{}
 	for _, x := range b.ops {
@@ -247,8 +250,8 @@ func (b *brute) cyclic() bool {
 	return b.any(func(op bruteOp) bool { return past[edge{op.id, op.id}] })
 }
 
-// isLinearizable reports whether the operations on key have an order that respects real time, in which
-// versions rise and every read returns the latest write.
+// isLinearizable reports whether the operations on key have an order that respects real time, in
+// which versions rise and every read returns the latest write.
 func (b *brute) isLinearizable(key string) bool {
 	ops := slices.DeleteFunc(slices.Clone(b.ops), func(op bruteOp) bool { return op.Key != key })
 	type state struct {

@@ -262,7 +262,8 @@ func (c *causality) advance(s uint32) {
 	}
 }
 
-// unvisitedWrite returns the slot of the first write that ops read and that has not been visited yet, or none.
+// unvisitedWrite returns the slot of the first write that ops read and that has not been visited
+// yet, or none.
 func (c *causality) unvisitedWrite(ops []uint32) uint32 {
 	for _, op := range ops {
 		slot := c.x.slot[op]
@@ -332,22 +333,22 @@ func (c *causality) check(s, op uint32) {
 // identifies the operation that wrote or read it.
 type requirement struct {
 	slot, position uint32
-	// write is the bound that was passed to raise. If that came from lastRead, it is the position of a
-	// later write that the session has read.
+	// write is the bound that was passed to raise. If that came from lastRead, it is the position
+	// of a later write that the session has read.
 	write uint32
 }
 
-// raise makes r require the version that step s had written or read, as how says, if that
-// version is newer than r.slot and s is at a position below before.
+// raise makes r require the version that step s had written or read, as how says, if that version
+// is newer than r.slot and s is at a position below before.
 func (r *requirement) raise(s step, how int, before uint32) {
 	if s.position < before && s.newest[how] > r.slot {
 		*r = requirement{slot: s.newest[how], position: s.position, write: before}
 	}
 }
 
-// directWitness returns the operations that prove why session s must see the version that r requires: the
-// operation in which another session wrote or read that version, a later write of that other
-// session, and the operation in which s read that later write.
+// directWitness returns the operations that prove why session s must see the version that r
+// requires: the operation in which another session wrote or read that version, a later write of
+// that other session, and the operation in which s read that later write.
 func (c *causality) directWitness(s uint32, r requirement) []uint32 {
 	x := c.x
 	w := c.ops[r.write]
@@ -402,8 +403,8 @@ func (c *causality) storedPast(number uint32) []uint32 {
 	return c.pasts[from : from+c.width]
 }
 
-// learn records the effects of op, which session s invoked at the given position. A read extends the causal
-// past of s, and a write wakes the sessions that wait for it.
+// learn records the effects of op, which session s invoked at the given position. A read extends
+// the causal past of s, and a write wakes the sessions that wait for it.
 func (c *causality) learn(s, op, position uint32) {
 	x := c.x
 	key := x.h.ops[op].Key

@@ -8,7 +8,8 @@ type Report struct {
 	Staleness    Staleness
 	Availability []RegionAvailability
 	Refusals     []Refusal // the most frequent first
-	// Untested is "no reads" or "no writes" if the history cannot show in which order clients see writes.
+	// Untested is "no reads" or "no writes" if the history cannot show in which order clients see
+	// writes.
 	Untested string
 }
 
@@ -37,8 +38,8 @@ func (x *Index) Check() *Report {
 	return r
 }
 
-// Tested reports whether the history could have shown a violation of p. The order in which clients see writes
-// needs both reads and writes, although a violation without them still counts.
+// Tested reports whether the history could have shown a violation of p. The order in which clients
+// see writes needs both reads and writes, although a violation without them still counts.
 func (r *Report) Tested(p Property) bool {
 	f := r.Finding(p)
 	if !f.Holds() {
@@ -68,8 +69,8 @@ func (r *Report) Finding(p Property) *Finding {
 	return nil
 }
 
-// WhyUnchecked explains why the check of p found nothing to examine. Use it if Report.Tested
-// is false.
+// WhyUnchecked explains why the check of p found nothing to examine. Use it if Report.Tested is
+// false.
 func (o *Options) WhyUnchecked(p Property) string {
 	switch p {
 	case Linearizable, Causal, ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads:
@@ -116,7 +117,8 @@ func (p Property) Implies() []Property {
 	return nil
 }
 
-// orderingProperties returns the properties from which Report.Level chooses. Each comes before the ones that it implies.
+// orderingProperties returns the properties from which Report.Level chooses. Each comes before the
+// ones that it implies.
 func orderingProperties() []Property {
 	return []Property{Linearizable, Causal, NoLWWInversion, MonotonicWrites, WritesFollowReads, ReadYourWrites, MonotonicReads}
 }

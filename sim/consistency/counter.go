@@ -2,9 +2,10 @@ package consistency
 
 import "slices"
 
-// LostIncrements returns the fraction of the acknowledged increments in scope that are missing from the
-// final counters. In a session for which counts returns true, a put writes one more than the preceding
-// read returned. The increments that survive are therefore the chain that leads to a key's last version.
+// LostIncrements returns the fraction of the acknowledged increments in scope that are missing from
+// the final counters. In a session for which counts returns true, a put writes one more than the
+// preceding read returned. The increments that survive are therefore the chain that leads to a
+// key's last version.
 func (x *Index) LostIncrements(counts func(session int) bool) Statistic {
 	if len(x.h.finalNodes) == 0 {
 		return Statistic{}

@@ -56,8 +56,8 @@ const (
 type Finding struct {
 	Property Property `json:"name"`
 	// Checked is the number of cases to which the property applies, and Violations is the number
-	// that violate it. A case is an operation, except for Convergence and NoLostAckedWrite,
-	// where it is a key, and for CausalSnapshot, where it is a whole list.
+	// that violate it. A case is an operation, except for Convergence and NoLostAckedWrite, where
+	// it is a key, and for CausalSnapshot, where it is a whole list.
 	Checked    uint64 `json:"checked"`
 	Violations uint64 `json:"violations"`
 	// Undecided is the number of cases that are only possibly a lost update.
@@ -65,18 +65,20 @@ type Finding struct {
 	// Witness lists the numbers of the operations that prove the earliest violation. The violating
 	// operation comes last.
 	Witness []uint32 `json:"-"`
-	// Message describes the earliest violation. If there is none, it may say why cases are undecided or
-	// why nothing was checked.
+	// Message describes the earliest violation. If there is none, it may say why cases are
+	// undecided or why nothing was checked.
 	Message string `json:"message,omitempty"`
 	// Reason is the cause of that violation without any names or times, so it can be used to group
-	// similar violations. It may have a placeholder for the expected write, which ReasonWith fills in.
+	// similar violations. It may have a placeholder for the expected write, which ReasonWith fills
+	// in.
 	Reason string `json:"-"`
 	// Expected is the oldest version that the violating operation was allowed to see, or zero if
 	// the violation is not about a version. It corresponds to the %s in Reason.
 	Expected store.Version `json:"-"`
 }
 
-// ReasonWith returns the cause of the earliest violation, in which expected describes the expected write.
+// ReasonWith returns the cause of the earliest violation, in which expected describes the expected
+// write.
 func (f *Finding) ReasonWith(expected string) string {
 	return strings.Replace(f.Reason, "%s", expected, 1)
 }
@@ -127,7 +129,8 @@ func (f *Finding) addWitness(ops ...uint32) {
 	}
 }
 
-// describe says who invoked an operation, on which key and node, and which version it wrote or found.
+// describe says who invoked an operation, on which key and node, and which version it wrote or
+// found.
 func (x *Index) describe(op uint32) string {
 	h := x.h
 	o := &h.ops[op]

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// LateWrites counts the acknowledged writes that missed the propagation bound. It goes by the measured arrivals alone, so a
-// write is late even if a partition explains the delay. Each field counts a subset of the previous one.
+// LateWrites counts the acknowledged writes that missed the propagation bound. It goes by the
+// measured arrivals alone, so a write is late even if a partition explains the delay. Each field
+// counts a subset of the previous one.
 type LateWrites struct {
 	Acknowledged uint64 `json:"acknowledged"`
 	Late         uint64 `json:"late"`          // not on every node within the bound
@@ -15,9 +16,9 @@ type LateWrites struct {
 	InBackups    uint64 `json:"in_backups"`    // the backup file of a removed node has the write, or a newer one of its key
 }
 
-// LateWrites counts the writes in scope that took longer than bound. backups lists the contents of the backup files of removed
-// nodes. If the history has no final state, the run was cut short, so a write that still had time to arrive is not late, and
-// any write might have arrived yet.
+// LateWrites counts the writes in scope that took longer than bound. backups lists the contents of
+// the backup files of removed nodes. If the history has no final state, the run was cut short, so a
+// write that still had time to arrive is not late, and any write might have arrived yet.
 func (x *Index) LateWrites(bound time.Duration, backups []Copy) (count LateWrites) {
 	if !x.HasArrivals() {
 		return count

@@ -8,8 +8,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// The cases of the definition are in TestLostUpdates of cmd/internal/worker, which gives them both to
-// this package and to the Worker gateway.
+// The cases of the definition are in TestLostUpdates of cmd/internal/worker, which gives them both
+// to this package and to the Worker gateway.
 
 func lostUpdates(t *testing.T, text string, scope consistency.Scope) *consistency.Finding {
 	t.Helper()

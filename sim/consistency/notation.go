@@ -10,7 +10,8 @@ import (
 )
 
 // A Notation writes timestamps and versions for people, such as 2.5s@us-east-1 for a version that
-// us-east-1 made 2.5 seconds after Start. A logical counter other than 0 follows the time, as in 2.5s+1.
+// us-east-1 made 2.5 seconds after Start. A logical counter other than 0 follows the time, as in
+// 2.5s+1.
 type Notation struct {
 	Start int64 // a wall time, in nanoseconds since the Unix epoch
 }
@@ -35,8 +36,8 @@ func (n Notation) Version(v store.Version) string {
 	return n.Timestamp(v.Timestamp) + "@" + string(v.Origin.Node)
 }
 
-// Sprintf is like fmt.Sprintf, but writes the timestamps and versions among args in this notation, and
-// origins as the names of their nodes.
+// Sprintf is like fmt.Sprintf, but writes the timestamps and versions among args in this notation,
+// and origins as the names of their nodes.
 func (n Notation) Sprintf(format string, args ...any) string {
 	args = slices.Clone(args)
 	for i, arg := range args {

@@ -39,7 +39,8 @@ func (x *Index) ThinAir() Finding {
 	return f
 }
 
-// hasContentOf reports whether op, a read, returned what w wrote. A value that expires may be read as a tombstone.
+// hasContentOf reports whether op, a read, returned what w wrote. A value that expires may be read
+// as a tombstone.
 func (op *operation) hasContentOf(w *operation) bool {
 	if op.Tombstone {
 		return w.Tombstone || w.Expires

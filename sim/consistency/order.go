@@ -1,8 +1,8 @@
 package consistency
 
-// Order checks two properties of real-time order. NoLWWInversion requires that no acknowledged write
-// loses to a write that completed before it began. Linearizable requires the operations on each key
-// to be linearizable in version order.
+// Order checks two properties of real-time order. NoLWWInversion requires that no acknowledged
+// write loses to a write that completed before it began. Linearizable requires the operations on
+// each key to be linearizable in version order.
 func (x *Index) Order() []Finding {
 	inversion := Finding{Property: NoLWWInversion}
 	linear := Finding{Property: Linearizable}

@@ -13,7 +13,8 @@ import (
 
 func ms(n int64) int64 { return n * int64(time.Millisecond) }
 
-// twoWrites returns a history in which the node a writes the key k twice. The node b gets both writes, and c only the second.
+// twoWrites returns a history in which the node a writes the key k twice. The node b gets both
+// writes, and c only the second.
 func twoWrites() *consistency.History {
 	h := &consistency.History{}
 	a := h.Node("a", "here")
@@ -76,7 +77,8 @@ func TestOpReturnsWhatWasAdded(t *testing.T) {
 	}
 }
 
-// The test keeps an explicit set of the writes that each node has, and applies the definitions to those.
+// The test keeps an explicit set of the writes that each node has, and applies the definitions to
+// those.
 func TestArrivalsMatchDefinition(t *testing.T) {
 	const nodes, steps = 4, 60
 	type write struct {

@@ -26,7 +26,8 @@ func random(seed uint64) *record {
 	return randomOf(rng, 2+rng.IntN(7))
 }
 
-// randomOf returns a history of the given length. Its reads return random writes, and rarely impossible ones.
+// randomOf returns a history of the given length. Its reads return random writes, and rarely
+// impossible ones.
 func randomOf(rng *rand.Rand, operations int) *record {
 	r := &record{}
 	for _, node := range []string{"a", "b"} {
@@ -85,8 +86,8 @@ func (r *record) randomOperations(rng *rand.Rand, operations int) []consistency.
 	return ops
 }
 
-// chooseResults makes each read return a random write to its key, or nothing. Rarely, that write has failed or
-// begins after the read, or the read returns other content.
+// chooseResults makes each read return a random write to its key, or nothing. Rarely, that write
+// has failed or begins after the read, or the read returns other content.
 func chooseResults(rng *rand.Rand, ops []consistency.Op) {
 	rarely := func() bool { return rng.IntN(60) == 0 }
 	for i := range ops {
@@ -111,7 +112,8 @@ func chooseResults(rng *rand.Rand, ops []consistency.Op) {
 	}
 }
 
-// applyAtRandom records that a write arrives at each of the two nodes with a probability of three quarters.
+// applyAtRandom records that a write arrives at each of the two nodes with a probability of three
+// quarters.
 func (r *record) applyAtRandom(rng *rand.Rand, write consistency.Op) {
 	for node := range uint32(2) {
 		if rng.IntN(4) > 0 {

@@ -2,7 +2,8 @@ package consistency
 
 import "slices"
 
-// checkSnapshots checks CausalSnapshot for each list among ops, which a session invoked at the same instant.
+// checkSnapshots checks CausalSnapshot for each list among ops, which a session invoked at the same
+// instant.
 func (c *causality) checkSnapshots(ops []uint32) {
 	x := c.x
 	for len(ops) > 0 {
@@ -17,8 +18,8 @@ func (c *causality) checkSnapshots(ops []uint32) {
 	}
 }
 
-// checkSnapshot counts one violation if the list returns a write, and shows another key in an older version than
-// the causal past of that write has.
+// checkSnapshot counts one violation if the list returns a write, and shows another key in an older
+// version than the causal past of that write has.
 func (c *causality) checkSnapshot(list []uint32) {
 	x := c.x
 	finding := &c.findings[causalSnapshot]

@@ -9,10 +9,11 @@ import (
 type Statistic struct {
 	// Value is in nanoseconds for a time, and in millionths for a fraction.
 	Value int64
-	// Of is the number of samples, and 0 if there was nothing to measure. Missing counts those among
-	// them that have no value, such as the writes that never arrived.
+	// Of is the number of samples, and 0 if there was nothing to measure. Missing counts those
+	// among them that have no value, such as the writes that never arrived.
 	Of, Missing uint64
-	// Worst is what Value would be if each missing sample had the worst possible value. It may be Infinite.
+	// Worst is what Value would be if each missing sample had the worst possible value. It may be
+	// Infinite.
 	Worst int64
 	// Censored is true if Value is only a lower bound, because it is that of a missing sample.
 	Censored bool
@@ -59,8 +60,8 @@ func (s *Samples) Count() uint64 { return uint64(len(s.values)) + s.Missing() }
 // Missing returns the number of missing samples.
 func (s *Samples) Missing() uint64 { return uint64(len(s.waited)) }
 
-// Quantile returns the smallest sample that at least the fraction q of all samples do not exceed. That
-// is definition 1 in Hyndman and Fan, "Sample Quantiles in Statistical Packages", 1996.
+// Quantile returns the smallest sample that at least the fraction q of all samples do not exceed.
+// That is definition 1 in Hyndman and Fan, "Sample Quantiles in Statistical Packages", 1996.
 func (s *Samples) Quantile(q int64) Statistic {
 	result := s.ranked(rank(s.Count(), q))
 	result.Of = s.Count()

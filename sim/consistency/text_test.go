@@ -85,8 +85,8 @@ func (w words) hash(v store.Version) uint64 {
 	return uint64(cmp.Or(w.number("hash"), v.Timestamp.Wall))
 }
 
-// bookmark returns the bookmark after "name=", or the zero bookmark. It has the form node:seq, and names one
-// write, whose timestamp is its sequence number.
+// bookmark returns the bookmark after "name=", or the zero bookmark. It has the form node:seq, and
+// names one write, whose timestamp is its sequence number.
 func (w words) bookmark(name string) store.Bookmark {
 	text, ok := w.value(name)
 	if !ok {

@@ -22,15 +22,16 @@ type Probe struct {
 // MinProbes is how many reads VisibilityAt needs on each side of the time t.
 const MinProbes = 20
 
-// VisibilityAt estimates t-visibility: the probability that a read sees the latest write to its key, if
-// it begins the time t after that write was acknowledged (Bailis et al., "Probabilistically Bounded
-// Staleness for Practical Partial Quorums", 2012). Unless from is empty, only the writes of that
-// region count.
+// VisibilityAt estimates t-visibility: the probability that a read sees the latest write to its
+// key, if it begins the time t after that write was acknowledged (Bailis et al., "Probabilistically
+// Bounded Staleness for Practical Partial Quorums", 2012). Unless from is empty, only the writes of
+// that region count.
 //
-// No read begins at exactly that time, and fixed bins would blur the steps that link delays cause. The
-// estimate is therefore the non-decreasing curve that fits the reads best, which is found by pooling
-// adjacent violators (Ayer et al., "An Empirical Distribution Function for Sampling with Incomplete
-// Information", 1955). Only the reads between t/2 and 3t/2 take part, because faults can make the true curve fall.
+// No read begins at exactly that time, and fixed bins would blur the steps that link delays cause.
+// The estimate is therefore the non-decreasing curve that fits the reads best, which is found by
+// pooling adjacent violators (Ayer et al., "An Empirical Distribution Function for Sampling with
+// Incomplete Information", 1955). Only the reads between t/2 and 3t/2 take part, because faults can
+// make the true curve fall.
 func (s *Staleness) VisibilityAt(t int64, from string) Statistic {
 	var probes []Probe
 	for _, pair := range s.Pairs {
@@ -63,7 +64,8 @@ type pool struct {
 	reads, fresh uint64
 }
 
-// poolViolators divides probes, which are sorted by age, into pools with rising fractions of fresh reads.
+// poolViolators divides probes, which are sorted by age, into pools with rising fractions of fresh
+// reads.
 func poolViolators(probes []Probe) (pools []pool) {
 	for len(probes) > 0 {
 		next := pool{from: probes[0].Age}

@@ -45,8 +45,8 @@ func BenchmarkEvents(b *testing.B) {
 	}
 }
 
-// BenchmarkHealthy runs healthy clusters whose nodes are already connected; one op is a few seconds of virtual
-// time. A light load is about one write a second for every 100 machines.
+// BenchmarkHealthy runs healthy clusters whose nodes are already connected; one op is a few seconds
+// of virtual time. A light load is about one write a second for every 100 machines.
 func BenchmarkHealthy(b *testing.B) {
 	for _, load := range []struct {
 		name  string
@@ -90,8 +90,8 @@ func BenchmarkHealthy(b *testing.B) {
 	}
 }
 
-// BenchmarkPropagation measures, in virtual time, how long after its commit a write is visible everywhere. There
-// are two nodes in each of five regions, and the links have jitter.
+// BenchmarkPropagation measures, in virtual time, how long after its commit a write is visible
+// everywhere. There are two nodes in each of five regions, and the links have jitter.
 func BenchmarkPropagation(b *testing.B) {
 	for _, permille := range []int{0, 10} {
 		b.Run(fmt.Sprintf("loss=%d‰", permille), func(b *testing.B) {

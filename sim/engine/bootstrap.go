@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// founders decides which machines create the cluster, and which join it later. A machine that a member.join
-// fault keeps off at the start is called a newcomer.
+// founders decides which machines create the cluster, and which join it later. A machine that a
+// member.join fault keeps off at the start is called a newcomer.
 type founders struct {
 	*env
 	faults *faultSchedule
@@ -81,8 +81,8 @@ func (fo *founders) startsByInit() bool {
 }
 
 // joinList returns the nodes at the --join addresses. These are the machines that do not wait for a
-// member.join fault, and those that have become members since. Init is safe only while a node in the list
-// has its disk, so the operator keeps the list up to date.
+// member.join fault, and those that have become members since. Init is safe only while a node in
+// the list has its disk, so the operator keeps the list up to date.
 func (fo *founders) joinList() []store.NodeID {
 	var ids []store.NodeID
 	for _, m := range fo.fleet.present {

@@ -29,7 +29,8 @@ func TestConcurrentInitsCreateOneCluster(t *testing.T) {
 	}
 }
 
-// checkWipeCreatedNoCluster checks that one disk was wiped in a run, and that no second cluster resulted.
+// checkWipeCreatedNoCluster checks that one disk was wiped in a run, and that no second cluster
+// resulted.
 func checkWipeCreatedNoCluster(t *testing.T, r *sim.Result) {
 	t.Helper()
 	if r.Violation != nil {
@@ -67,8 +68,9 @@ func TestEmptyNodeWaitsDuringPartition(t *testing.T) {
 	}
 }
 
-// The founder loses its disk after all other members have joined late, and an operator runs init on it at
-// once. Its --join must by then name those members, or nothing could tell it that the cluster exists.
+// The founder loses its disk after all other members have joined late, and an operator runs init on
+// it at once. Its --join must by then name those members, or nothing could tell it that the cluster
+// exists.
 func TestInitFindsMemberThatJoinedLater(t *testing.T) {
 	r := run(sim.Config{Seed: 1, Nodes: 3, For: 8 * time.Second, Faults: []sim.Fault{
 		{ID: 1, Spec: fault.MemberJoin{}, For: time.Second, On: []int{1, 2}},
@@ -79,8 +81,8 @@ func TestInitFindsMemberThatJoinedLater(t *testing.T) {
 
 var recoverySeeds = flag.Uint("recovery-seeds", 24, "number of seeds for TestRecovery")
 
-// Half of the members or more lose their disks under load. Messages are lost before and after, so the
-// survivors differ and have writes above gaps, and a survivor crashes during the recovery. The
+// Half of the members or more lose their disks under load. Messages are lost before and after, so
+// the survivors differ and have writes above gaps, and a survivor crashes during the recovery. The
 // checker verifies that every write of a survivor is kept and that nothing deleted returns.
 func TestRecovery(t *testing.T) {
 	if testing.Short() {
@@ -109,8 +111,9 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// majorityLoss returns a run of TestRecovery. Successive seeds cycle through clusters of 3 to 6 nodes, through the
-// machines that are lost, and through a loss of 0, 15 and 30% of the messages during the recovery.
+// majorityLoss returns a run of TestRecovery. Successive seeds cycle through clusters of 3 to 6
+// nodes, through the machines that are lost, and through a loss of 0, 15 and 30% of the messages
+// during the recovery.
 func majorityLoss(seed uint64) sim.Config {
 	const lostAt = 10 * time.Second
 	nodes := 3 + int(seed%4)

@@ -21,8 +21,8 @@ const segmentBytes = 1448
 const turnsPerQueue = 64
 
 // A bottleneck carries all messages from one region to another at a limited rate. It consists of a
-// first-in, first-out queue, like that of a router, and the send buffers of the streams that wait for
-// room in that queue.
+// first-in, first-out queue, like that of a router, and the send buffers of the streams that wait
+// for room in that queue.
 type bottleneck struct {
 	rate      int64         // in bytes per second
 	queue     int64         // the capacity of the queue in bytes, or 0 for no limit
@@ -58,7 +58,8 @@ func (b *bottleneck) transferTime(bytes int64) time.Duration {
 	return time.Duration(bytes * int64(time.Second) / b.rate)
 }
 
-// roomAt returns the time from which the queue has room for that many bytes. An empty queue has room for any number.
+// roomAt returns the time from which the queue has room for that many bytes. An empty queue has
+// room for any number.
 func (b *bottleneck) roomAt(bytes int) time.Duration {
 	if b.queue == 0 {
 		return 0
@@ -72,8 +73,8 @@ func (b *bottleneck) enqueue(now time.Duration, bytes int) time.Duration {
 	return b.busyUntil - now
 }
 
-// buffer adds o to the send buffer of its connection, or reports false if that buffer is full. An empty
-// buffer accepts a message of any size.
+// buffer adds o to the send buffer of its connection, or reports false if that buffer is full. An
+// empty buffer accepts a message of any size.
 func (b *bottleneck) buffer(o outgoing) bool {
 	c := connection{link: o.link, chunks: gossip.IsBulk(o.message)}
 	i := slices.IndexFunc(b.waiting, func(s *sendBuffer) bool { return s.connection == c })
@@ -90,8 +91,8 @@ func (b *bottleneck) buffer(o outgoing) bool {
 	return true
 }
 
-// turnBytes returns how many bytes a connection may add to the queue in one turn. That is a small part of the
-// queue, so that waiting for a turn adds little to the delay of the queue itself.
+// turnBytes returns how many bytes a connection may add to the queue in one turn. That is a small
+// part of the queue, so that waiting for a turn adds little to the delay of the queue itself.
 func (b *bottleneck) turnBytes() int {
 	if b.queue == 0 {
 		return math.MaxInt
@@ -99,9 +100,9 @@ func (b *bottleneck) turnBytes() int {
 	return int(min(max(b.queue/turnsPerQueue, segmentBytes), b.queue))
 }
 
-// fill moves bytes from the send buffers to the queue, in turns, until the queue is full. It calls entered for each
-// message whose last byte has entered, with the time that this byte spends in the queue. If a buffer is still waiting
-// afterwards, fill returns the time at which to call it again.
+// fill moves bytes from the send buffers to the queue, in turns, until the queue is full. It calls
+// entered for each message whose last byte has entered, with the time that this byte spends in the
+// queue. If a buffer is still waiting afterwards, fill returns the time at which to call it again.
 func (b *bottleneck) fill(now time.Duration, entered func(o outgoing, queued time.Duration)) (again time.Duration, waiting bool) {
 	for len(b.waiting) > 0 {
 		s := b.waiting[0]

@@ -11,8 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// A testLink is a world with machines 0 and 2 in one region and 1 and 3 in another, whose link carries a byte each
-// microsecond. Only the network runs, and the test sends the messages.
+// A testLink is a world with machines 0 and 2 in one region and 1 and 3 in another, whose link
+// carries a byte each microsecond. Only the network runs, and the test sends the messages.
 type testLink struct {
 	*World
 	arrivals map[gossip.Message]time.Duration
@@ -93,7 +93,8 @@ func TestFullQueueLosesDatagramsAndDelaysStreams(t *testing.T) {
 	}
 }
 
-// All links from one region to another share a queue. The opposite direction has its own, and a region has none.
+// All links from one region to another share a queue. The opposite direction has its own, and a
+// region has none.
 func TestRegionsShareRate(t *testing.T) {
 	l := newTestLink(sim.Streams, 0)
 	for _, tt := range []struct {
@@ -116,8 +117,8 @@ func TestRegionsShareRate(t *testing.T) {
 	}
 }
 
-// A backlog in one send buffer delays other connections only by the time of a full queue. Chunks have a connection of
-// their own, even between the same two machines.
+// A backlog in one send buffer delays other connections only by the time of a full queue. Chunks
+// have a connection of their own, even between the same two machines.
 func TestBacklogDelaysOthersByTheQueue(t *testing.T) {
 	for _, queue := range []int64{10_000, 100_000, 1_000_000} {
 		l := newTestLink(sim.Streams, queue)
@@ -217,7 +218,8 @@ func TestBrokenConnectionLosesItsBuffer(t *testing.T) {
 	}
 }
 
-// The values of a workload travel in chunks only above the limit of real nodes, and the chunks have their real size.
+// The values of a workload travel in chunks only above the limit of real nodes, and the chunks have
+// their real size.
 func TestWorkloadsHaveRealSizes(t *testing.T) {
 	const receivers = 2
 	for size, chunks := range map[int64]uint64{store.MaxInline - valuePrefix: 0, 5*store.ChunkBytes - valuePrefix: 5} {

@@ -13,8 +13,8 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// evenCluster returns a run without faults, in which all regions have the same size and are equally far
-// apart. Each node has a client that writes now and then.
+// evenCluster returns a run without faults, in which all regions have the same size and are equally
+// far apart. Each node has a client that writes now and then.
 func evenCluster(l gossip.Layout) sim.Config {
 	topology := &sim.Topology{}
 	network := &sim.Network{Paths: make([][]sim.Path, l.Regions)}
@@ -35,8 +35,8 @@ func evenCluster(l gossip.Layout) sim.Config {
 	}
 }
 
-// TestProvableBound compares the estimate behind the warning with the alarms that nodes raise. There must
-// be none at the estimate, and some at two fifths of it.
+// TestProvableBound compares the estimate behind the warning with the alarms that nodes raise.
+// There must be none at the estimate, and some at two fifths of it.
 func TestProvableBound(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tt := range []struct {
@@ -79,8 +79,8 @@ func TestProvableBound(t *testing.T) {
 	}
 }
 
-// A partition makes writes late by about its length minus the bound, and every node raises an alarm for
-// about as long. A node that is down raises none.
+// A partition makes writes late by about its length minus the bound, and every node raises an alarm
+// for about as long. A node that is down raises none.
 func TestLateWritesAndAlarms(t *testing.T) {
 	const s = time.Second
 	cfg := evenCluster(gossip.Layout{Regions: 3, RegionSize: 1, Latency: 50 * time.Millisecond})
@@ -117,8 +117,8 @@ func TestLateWritesAndAlarms(t *testing.T) {
 	}
 }
 
-// In these seeds, full statuses for writes at level `all`, or copies of new epochs, would fill the thin links if
-// nodes sent them freely.
+// In these seeds, full statuses for writes at level `all`, or copies of new epochs, would fill the
+// thin links if nodes sent them freely.
 func TestControlMessagesLeaveRoomOnThinLinks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates 36 nodes")

@@ -33,8 +33,9 @@ const (
 // lateWriter is the session that begins to write when the partition ends.
 const lateWriter = 2
 
-// catchUp returns a run in which clients write in us-east and ap-northeast while eu-central is partitioned. After
-// the partition, a third client writes small values in us-east. home has the region of each machine.
+// catchUp returns a run in which clients write in us-east and ap-northeast while eu-central is
+// partitioned. After the partition, a third client writes small values in us-east. home has the
+// region of each machine.
 func catchUp(home []int) sim.Config {
 	workload := func(region int, begin, interval time.Duration, size int64) sim.Workload {
 		w := sim.Workload{
@@ -69,7 +70,8 @@ func catchUp(home []int) sim.Config {
 	return cfg
 }
 
-// A catchUpResult describes the time from the end of the partition until the partitioned region had all earlier writes.
+// A catchUpResult describes the time from the end of the partition until the partitioned region had
+// all earlier writes.
 type catchUpResult struct {
 	took       time.Duration
 	bySnapshot bool
@@ -128,8 +130,8 @@ func measureCatchUp(t *testing.T, cfg sim.Config) (result catchUpResult) {
 	return result
 }
 
-// A region that was partitioned fetches what it has missed as fast as the links allow. Meanwhile, each of its
-// nodes shows new writes without much delay.
+// A region that was partitioned fetches what it has missed as fast as the links allow. Meanwhile,
+// each of its nodes shows new writes without much delay.
 func TestNewWritesOvertakeCatchUp(t *testing.T) {
 	for _, tt := range []struct {
 		name     string

@@ -30,9 +30,9 @@ type clocks struct {
 // maxDrift is the rate error of an ordinary quartz, in ppm.
 const maxDrift = 100
 
-// newClocks returns the clocks of a machine. They drift only in a run with noise, and then by at most
-// a quarter of the largest offset. By default, two wall clocks therefore differ by at most half of the
-// maximum skew, even after clock.nudge faults.
+// newClocks returns the clocks of a machine. They drift only in a run with noise, and then by at
+// most a quarter of the largest offset. By default, two wall clocks therefore differ by at most
+// half of the maximum skew, even after clock.nudge faults.
 func newClocks(cfg *sim.Config, machine int) clocks {
 	c := clocks{offset: cfg.ClockOffset(machine)}
 	if most := cfg.MaxClockOffset(); most > 0 && !cfg.NoNoise {

@@ -7,8 +7,8 @@ import (
 	"hearsay/sim"
 )
 
-// forEachDrift runs test with clocks that started at 1s: exact ones, and those that are as slow and as fast as a quartz
-// or a clock.drift fault can make them.
+// forEachDrift runs test with clocks that started at 1s: exact ones, and those that are as slow and
+// as fast as a quartz or a clock.drift fault can make them.
 func forEachDrift(t *testing.T, test func(*testing.T, *clocks)) {
 	const faultyRate = 24 * time.Millisecond // in each second; the most that leases tolerate
 	for _, tt := range []struct {
@@ -54,8 +54,8 @@ func TestTimeAtInvertsTheMonotonicClock(t *testing.T) {
 	})
 }
 
-// Both clocks gain time during a clock.drift fault. The wall clock is corrected when the fault ends, but the
-// monotonic clock keeps its gain.
+// Both clocks gain time during a clock.drift fault. The wall clock is corrected when the fault
+// ends, but the monotonic clock keeps its gain.
 func TestDrift(t *testing.T) {
 	c := clocks{booted: time.Second}
 	c.changeRate(10*time.Second, 8*time.Millisecond)

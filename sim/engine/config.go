@@ -77,7 +77,8 @@ func (cfg *config) limitConfig(c *gossip.Config) {
 const (
 	gcStep       = time.Second // lets the stable timestamp pass most writes even in a short run
 	sweepEntries = 64          // in place of gossip.Config.Sweep
-	// shortLogRows is how many rows a short log keeps for each machine at shortLogPace. Faster clients get more.
+	// shortLogRows is how many rows a short log keeps for each machine at shortLogPace. Faster
+	// clients get more.
 	shortLogRows = 24
 	shortLogPace = 150 * time.Millisecond
 )
@@ -103,17 +104,19 @@ const (
 	scrubBuckets    = 8 // in each comparison
 )
 
-// Random clients write small values, so their runs scale large values down in order to have many of them.
+// Random clients write small values, so their runs scale large values down in order to have many of
+// them.
 const (
 	scaledInline = 4 << 10 // in place of store.MaxInline
 	scaledChunk  = 3 << 10 // in place of store.ChunkBytes
 )
 
-// scalesValues reports whether the run scales large values down. Runs with workloads use the sizes of real nodes.
+// scalesValues reports whether the run scales large values down. Runs with workloads use the sizes
+// of real nodes.
 func (cfg *config) scalesValues() bool { return cfg.Workloads == nil }
 
-// valueLimits returns the size of the largest value that is stored inside its entry, and the size of the chunks of
-// larger ones.
+// valueLimits returns the size of the largest value that is stored inside its entry, and the size
+// of the chunks of larger ones.
 func (cfg *config) valueLimits() (inline int, chunk int64) {
 	if cfg.scalesValues() {
 		return scaledInline, scaledChunk
@@ -136,8 +139,8 @@ func (cfg *config) largeConfig(c *node.Config) {
 	}
 }
 
-// keepStaleValues makes a node keep overwritten large values for as long as the profile may show them. Otherwise reads
-// of large values would be fresher than those of small ones.
+// keepStaleValues makes a node keep overwritten large values for as long as the profile may show
+// them. Otherwise reads of large values would be fresher than those of small ones.
 func (cfg *config) keepStaleValues(c *node.Config) {
 	if cfg.Profile == profile.Fast {
 		return
@@ -165,11 +168,12 @@ func (cfg *config) batchConfig(c *gossip.Config) {
 	}
 }
 
-// alignmentSalt is arbitrary, but the seeds that regression tests, mutants and documents name depend on it.
+// alignmentSalt is arbitrary, but the seeds that regression tests, mutants and documents name
+// depend on it.
 const alignmentSalt = 162635873
 
-// timerConfig aligns the periodic timers in four seeds in ten, as real nodes do. The other seeds try
-// every phase. Runs that choose their own settings or measure traffic are left as they are.
+// timerConfig aligns the periodic timers in four seeds in ten, as real nodes do. The other seeds
+// try every phase. Runs that choose their own settings or measure traffic are left as they are.
 func (cfg *config) timerConfig(c *gossip.Config) {
 	if !cfg.HasOwnSettings() && !cfg.RareComparisons && sim.Happens(sim.Rand(cfg.Seed, "aligned timers", alignmentSalt), 400) {
 		c.AlignRounds = true
@@ -177,16 +181,17 @@ func (cfg *config) timerConfig(c *gossip.Config) {
 	}
 }
 
-// ringConfig lets the seed choose who is whose relay, as the random IDs of real nodes do. Scenarios, and other runs
-// that choose their own settings or measure traffic, keep the relays that follow from the names of their nodes.
+// ringConfig lets the seed choose who is whose relay, as the random IDs of real nodes do.
+// Scenarios, and other runs that choose their own settings or measure traffic, keep the relays that
+// follow from the names of their nodes.
 func (cfg *config) ringConfig(c *gossip.Config) {
 	if !cfg.HasOwnSettings() && !cfg.RareComparisons {
 		c.RingSalt = sim.Rand(cfg.Seed, "ring salt")
 	}
 }
 
-// restoreClient returns the client number of the operator who restores backups, which follows those of
-// the machines and the sessions.
+// restoreClient returns the client number of the operator who restores backups, which follows those
+// of the machines and the sessions.
 func (cfg *config) restoreClient() int { return cfg.Nodes + cfg.Sessions }
 
 const namespace = sim.Namespace

@@ -30,7 +30,8 @@ func TestSomeSeedsAlignTheirTimers(t *testing.T) {
 	}
 }
 
-// Half of the random runs make their batches small. The invariants must not expect that of nodes with real settings.
+// Half of the random runs make their batches small. The invariants must not expect that of nodes
+// with real settings.
 func TestRealDefaultsKeepTheirBatchLimits(t *testing.T) {
 	want := gossip.DefaultConfig()
 	for seed := range uint64(10) {

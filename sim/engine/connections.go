@@ -14,7 +14,8 @@ type connections struct {
 	fleet *fleet
 	links *links
 
-	// peerIDs[a][b] is the ID of the node at machine b if machine a is connected to it, and otherwise empty.
+	// peerIDs[a][b] is the ID of the node at machine b if machine a is connected to it, and
+	// otherwise empty.
 	peerIDs [][]store.NodeID
 }
 
@@ -157,8 +158,8 @@ func (c *connections) recipient(m *machine, id store.NodeID) (int, bool) {
 	return i, ok
 }
 
-// accepts reports whether m accepts the message in. Of two machines that run as the same node, it listens
-// only to the one to which it is connected.
+// accepts reports whether m accepts the message in. Of two machines that run as the same node, it
+// listens only to the one to which it is connected.
 func (c *connections) accepts(m *machine, in *input) bool {
 	return c.peerIDs[m.index][in.other] == in.from || !c.fleet.machines[in.other].IsDuplicate()
 }

@@ -12,8 +12,8 @@ import (
 	"hearsay/sim"
 )
 
-// A second machine starts on a copy of a disk. One of the two stops, even if the original is down or partitioned
-// while the copy starts. In the end each machine runs a node of its own.
+// A second machine starts on a copy of a disk. One of the two stops, even if the original is down
+// or partitioned while the copy starts. In the end each machine runs a node of its own.
 func TestCopiedDiskIsDetected(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
@@ -53,8 +53,8 @@ func TestCopiedDiskIsDetected(t *testing.T) {
 	}
 }
 
-// A peer has a stream to the copy, and reconnects to the original before the copy's machine is back as another
-// node. The peer keeps the new stream.
+// A peer has a stream to the copy, and reconnects to the original before the copy's machine is back
+// as another node. The peer keeps the new stream.
 func TestReconnectToOriginal(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(sim.Config{Seed: seed, Nodes: 5, Regions: 1, For: 8 * time.Second, Faults: []sim.Fault{
@@ -69,11 +69,11 @@ func TestReconnectToOriginal(t *testing.T) {
 	}
 }
 
-// The original of a copied disk was down while its copy ran as the same node. The entries that members collected
-// in that time must not count as still needed by the original.
+// The original of a copied disk was down while its copy ran as the same node. The entries that
+// members collected in that time must not count as still needed by the original.
 func TestCopyDoesNotBlockCollection(t *testing.T) {
-	// The run is a shrunk failure. The random choices of a fault derive from its ID, so the IDs and times must stay
-	// exactly as they are.
+	// The run is a shrunk failure. The random choices of a fault derive from its ID, so the IDs and
+	// times must stay exactly as they are.
 	const original = 2
 	at := func(text string) time.Duration { return sim.Must(time.ParseDuration(text)) }
 	cfg := sim.Config{
@@ -100,8 +100,8 @@ func TestCopyDoesNotBlockCollection(t *testing.T) {
 	}
 }
 
-// A copied disk may cost both machines their data, because one disk is overwritten and the original may be
-// rejected too. The fault is therefore skipped unless a third machine holds all writes.
+// A copied disk may cost both machines their data, because one disk is overwritten and the original
+// may be rejected too. The fault is therefore skipped unless a third machine holds all writes.
 func TestCopyNeedsAThirdReplica(t *testing.T) {
 	w := newWorld(sim.Config{Seed: 1, Nodes: 5, Regions: 1, Faults: []sim.Fault{}})
 	advance(w, 5*time.Second)

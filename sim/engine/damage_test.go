@@ -14,8 +14,8 @@ import (
 
 const damagedMachine = 2
 
-// rotting returns a run in which one disk loses or changes an entry at the very end, so that no client
-// reads or overwrites the entry afterwards.
+// rotting returns a run in which one disk loses or changes an entry at the very end, so that no
+// client reads or overwrites the entry afterwards.
 func rotting(spec fault.DiskBitRot) sim.Config {
 	const span = 8 * time.Second
 	return sim.Config{

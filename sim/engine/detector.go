@@ -6,7 +6,8 @@ import (
 	"hearsay/sim"
 )
 
-// A detector is the failure detector of all machines. It decides when each one learns that a peer has come or gone.
+// A detector is the failure detector of all machines. It decides when each one learns that a peer
+// has come or gone.
 type detector struct {
 	*env
 	fleet       *fleet
@@ -45,9 +46,9 @@ func (d *detector) notifyUp(observer, subject int, cause uint64) {
 	d.schedule(event{at: d.now + after, kind: sim.PeerUp, machine: observer, other: subject, id: cause})
 }
 
-// overlooks reports whether no machine notices the partition or pause f. Without noise, that is so if f is shorter than
-// the longest delay of a suspicion. Real connections survive such a fault, and a suspicion that it caused could
-// otherwise arrive during a later fault.
+// overlooks reports whether no machine notices the partition or pause f. Without noise, that is so
+// if f is shorter than the longest delay of a suspicion. Real connections survive such a fault, and
+// a suspicion that it caused could otherwise arrive during a later fault.
 func (d *detector) overlooks(f *sim.Fault) bool { return d.cfg.NoNoise && f.For < suspicionMax }
 
 // notifyDown tells observer after a random delay that subject is down.
@@ -117,7 +118,8 @@ func (d *detector) endFalseSuspicion(m *machine, f *sim.Fault) {
 	}
 }
 
-// resetStream breaks a stream whose send buffer has overflowed. Its sender notices that at once, and connects again.
+// resetStream breaks a stream whose send buffer has overflowed. Its sender notices that at once,
+// and connects again.
 func (d *detector) resetStream(l link) {
 	d.links.discardBuffered(l)
 	d.connections.tell(d.fleet.machines[l.from], sim.PeerDown, l.to)

@@ -13,8 +13,8 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// TestWritesArriveInEveryGraph cuts each subset of the six links between two regions of two nodes. The invariant
-// PropagationBound derives from the cuts which nodes must get each write.
+// TestWritesArriveInEveryGraph cuts each subset of the six links between two regions of two nodes.
+// The invariant PropagationBound derives from the cuts which nodes must get each write.
 func TestWritesArriveInEveryGraph(t *testing.T) {
 	links := [][2]int{{0, 1}, {0, 2}, {0, 3}, {1, 2}, {1, 3}, {2, 3}}
 	for _, mode := range []sim.Propagation{sim.Immediate, sim.Batched} {
@@ -70,7 +70,8 @@ func onlyLinksOfFirst(machines int, at, span time.Duration) sim.Fault {
 	return f
 }
 
-// All writes travel through one node. The limits on asking silent members are those of gossip/DESIGN.md.
+// All writes travel through one node. The limits on asking silent members are those of
+// gossip/DESIGN.md.
 func TestDetoursCostLittleTraffic(t *testing.T) {
 	const (
 		round = 200 * time.Millisecond

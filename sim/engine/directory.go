@@ -12,7 +12,8 @@ type directory struct {
 	copies []diskCopy
 }
 
-// A diskCopy is a machine that runs on a copy of another machine's disk, and therefore as the same node.
+// A diskCopy is a machine that runs on a copy of another machine's disk, and therefore as the same
+// node.
 type diskCopy struct {
 	machine int
 	node    store.NodeID

@@ -11,7 +11,8 @@ import (
 // faultyGrantor is the machine that has the fault in threeGrantors.
 const faultyGrantor = 1
 
-// threeGrantors returns a run of one region with three grantors, one of which has the fault for 16s out of 40s.
+// threeGrantors returns a run of one region with three grantors, one of which has the fault for 16s
+// out of 40s.
 func threeGrantors(spec fault.Spec) sim.Config {
 	return sim.Config{
 		Seed: 1, Nodes: 3, Regions: 1, For: 40 * time.Second, Pace: 50 * time.Millisecond,
@@ -55,8 +56,8 @@ func TestSlowDisk(t *testing.T) {
 	checkMostWritesAreRegional(t, &r.Stats)
 }
 
-// A node stops when a commit fails, whether or not that commit has reached the disk. After the restart it has
-// every write that it had acknowledged.
+// A node stops when a commit fails, whether or not that commit has reached the disk. After the
+// restart it has every write that it had acknowledged.
 func TestFailedSync(t *testing.T) {
 	for seed := range uint64(3) {
 		cfg := threeGrantors(fault.DiskFsyncFail{})
@@ -69,16 +70,16 @@ func TestFailedSync(t *testing.T) {
 	}
 }
 
-// A failed commit may leave a write on the disk. A node that is the only member has closed a later timestamp by
-// the time it restarts, so its first step trims the row of that write.
+// A failed commit may leave a write on the disk. A node that is the only member has closed a later
+// timestamp by the time it restarts, so its first step trims the row of that write.
 func TestFailedSyncLeavesARowToTrim(t *testing.T) {
 	if r := runPassing(t, sim.Config{Seed: 3058, Nodes: 3}); r.Stats.FailedSyncs == 0 {
 		t.Error("no commit fails under this seed any longer; choose another one")
 	}
 }
 
-// A crash of a node that delays its syncs loses only the writes that were acknowledged `local` since the last
-// sync.
+// A crash of a node that delays its syncs loses only the writes that were acknowledged `local`
+// since the last sync.
 func TestDeferredSyncs(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many writes under several seeds")

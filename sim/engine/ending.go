@@ -7,7 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// An ending is the last phase of a run, in which the faults are over and the replicas must converge.
+// An ending is the last phase of a run, in which the faults are over and the replicas must
+// converge.
 type ending struct {
 	*env
 	fleet    *fleet
@@ -56,7 +57,8 @@ func (en *ending) detectionTime(m *machine) time.Duration {
 
 // probe asks the observer whether the replicas have converged, and ends the run if so. It first
 // waits for the last operations of the workloads or the script. Pulls may make the replicas equal
-// while a strategy is still pushing, so the run then goes on until the pushes stop or Config.Settle is over.
+// while a strategy is still pushing, so the run then goes on until the pushes stop or Config.Settle
+// is over.
 func (en *ending) probe() {
 	agreement := sim.Different
 	awaitsPushes := en.spread.mayPushAgain() && en.now < en.cfg.For+en.cfg.Settle

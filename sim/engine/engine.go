@@ -1,14 +1,14 @@
-// Package engine runs a simulated cluster: machines with disks and clocks, the network between them,
-// clients and faults. It does not check the guarantees itself, but reports everything that happens to
-// a sim.Observer.
+// Package engine runs a simulated cluster: machines with disks and clocks, the network between
+// them, clients and faults. It does not check the guarantees itself, but reports everything that
+// happens to a sim.Observer.
 //
-// A machine is one simulated computer, which runs one node at a time. It processes a batch of inputs in a step,
-// which is open from the call of Node.Prepare until the disk has committed it.
+// A machine is one simulated computer, which runs one node at a time. It processes a batch of
+// inputs in a step, which is open from the call of Node.Prepare until the disk has committed it.
 //
-// To read the code, start at [World.Step], which routes each event to one of the parts that [New] lists.
-// Steps begin in machine_step.go and end in steps.go, their messages go through the network
-// (transport.go), and inject.go maps each fault to its effects. DESIGN.md shows how the parts depend on
-// each other, and says how faithful the simulation is.
+// To read the code, start at [World.Step], which routes each event to one of the parts that [New]
+// lists. Steps begin in machine_step.go and end in steps.go, their messages go through the network
+// (transport.go), and inject.go maps each fault to its effects. DESIGN.md shows how the parts
+// depend on each other, and says how faithful the simulation is.
 package engine
 
 import (
@@ -23,8 +23,8 @@ func Run(cfg sim.Config, observer sim.Observer) *sim.Result {
 	return New(cfg, observer, sim.Hooks{}).Run()
 }
 
-// Run takes steps until the run ends or the observer reports a violation. If a node panics, Run adds
-// the time and the seed to the panic.
+// Run takes steps until the run ends or the observer reports a violation. If a node panics, Run
+// adds the time and the seed to the panic.
 func (w *World) Run() *sim.Result { return w.RunUntil(nil) }
 
 // stopInterval is the number of events between two calls of the stop function of RunUntil.

@@ -73,8 +73,8 @@ func (ds *diskSwaps) regionPeer(m *machine) *machine {
 	return nil
 }
 
-// survivesCopy reports whether the cluster can survive if duplicate starts on a copy of the disk of original.
-// The duplicate loses its own disk, and the original may be rejected too.
+// survivesCopy reports whether the cluster can survive if duplicate starts on a copy of the disk of
+// original. The duplicate loses its own disk, and the original may be rejected too.
 func (ds *diskSwaps) survivesCopy(original, duplicate *machine) bool {
 	latest := &ds.fleet.latest
 	return latest.isMember(original.peer.ID) &&

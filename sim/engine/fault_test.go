@@ -77,7 +77,8 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// A node that wrongly suspects a peer reports it as down until the fault ends, while that peer keeps running.
+// A node that wrongly suspects a peer reports it as down until the fault ends, while that peer
+// keeps running.
 func TestFalseSuspicion(t *testing.T) {
 	const observer, suspected = 0, 1
 	f := sim.Fault{ID: 1, Spec: fault.MemberSuspect{}, At: 3 * time.Second, For: 3 * time.Second, On: []int{suspected}, By: []int{observer}}
@@ -106,8 +107,9 @@ func TestFalseSuspicion(t *testing.T) {
 	}
 }
 
-// Leases expire by the monotonic clock, which stands still while a machine is suspended. After the machine wakes
-// up, its node must nevertheless not claim the consistency `region` under the old lease.
+// Leases expire by the monotonic clock, which stands still while a machine is suspended. After the
+// machine wakes up, its node must nevertheless not claim the consistency `region` under the old
+// lease.
 func TestSuspend(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many writes under several seeds")
@@ -305,8 +307,8 @@ func TestSmallestCluster(t *testing.T) {
 	}
 }
 
-// Two partitioned regions write the same keys at a low rate, and report the conflicts after the partition. Without
-// the partition, most writes have seen the version that they replace.
+// Two partitioned regions write the same keys at a low rate, and report the conflicts after the
+// partition. Without the partition, most writes have seen the version that they replace.
 func TestPartitionCausesConflicts(t *testing.T) {
 	var cut, connected uint64
 	for seed := range uint64(10) {

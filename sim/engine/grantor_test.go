@@ -21,7 +21,8 @@ const (
 
 const splitSpan = 22 * time.Second
 
-// splitRegion returns a run in which two of the three nodes of a region are partitioned together for splitSpan.
+// splitRegion returns a run in which two of the three nodes of a region are partitioned together
+// for splitSpan.
 func splitRegion(seed uint64, at time.Duration) sim.Config {
 	return sim.Config{
 		Seed: seed, Nodes: 6, Regions: 2, For: at + splitSpan + 2*time.Second,
@@ -30,8 +31,9 @@ func splitRegion(seed uint64, at time.Duration) sim.Config {
 	}
 }
 
-// tryToForget asks the node of m to remove members without force, which the simulated operator never does. It
-// returns the node's reply if that comes in the same step, whose messages are lost. m must have no open step.
+// tryToForget asks the node of m to remove members without force, which the simulated operator
+// never does. It returns the node's reply if that comes in the same step, whose messages are lost.
+// m must have no open step.
 func tryToForget(w *World, m *machine, ids ...store.NodeID) (err error) {
 	forget := node.ForgetRequest{IDs: ids}
 	m.node.Prepare(m.Clock(), []node.Input{forget})
@@ -46,8 +48,9 @@ func tryToForget(w *World, m *machine, ids ...store.NodeID) (err error) {
 	return err
 }
 
-// The partitioned nodes are a majority of the region's grantors and still respond with the consistency `region`.
-// Removing them for being silent would therefore violate RegionReadYourWrites.
+// The partitioned nodes are a majority of the region's grantors and still respond with the
+// consistency `region`. Removing them for being silent would therefore violate
+// RegionReadYourWrites.
 func TestServingMajorityOfARegionCannotBeForgotten(t *testing.T) {
 	const splitAt = 30 * time.Second
 	cfg := splitRegion(0, splitAt)
@@ -71,7 +74,8 @@ func TestServingMajorityOfARegionCannotBeForgotten(t *testing.T) {
 	}
 }
 
-// Once an operator has switched off and forgotten the partitioned nodes, the third node serves the region alone.
+// Once an operator has switched off and forgotten the partitioned nodes, the third node serves the
+// region alone.
 func TestRegionServesAfterItsStoppedMajorityIsForgotten(t *testing.T) {
 	const (
 		splitAt   = 20 * time.Second

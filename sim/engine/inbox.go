@@ -27,8 +27,8 @@ type input struct {
 	packet packet // the message of an Arrived
 }
 
-// An inputSource is a part that gives inputs to machines. What an input means for a node depends on the
-// moment at which it leaves the inbox, so the machine then passes it back to its source.
+// An inputSource is a part that gives inputs to machines. What an input means for a node depends on
+// the moment at which it leaves the inbox, so the machine then passes it back to its source.
 type inputSource interface {
 	// applyInput feeds in to the step that the machine with that index is preparing.
 	applyInput(machine int, in *input)

@@ -9,8 +9,8 @@ import (
 	"hearsay/sim"
 )
 
-// A node that leaves is removed without losing a write. In the end another node is a member in its place, which
-// starts on a new disk or archives the old one.
+// A node that leaves is removed without losing a write. In the end another node is a member in its
+// place, which starts on a new disk or archives the old one.
 func TestLeave(t *testing.T) {
 	const nodes, leaveAt = 4, 3 * time.Second
 	for seed := range uint64(16) {
@@ -38,8 +38,8 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// A partitioned node is removed while it accepts writes. It is asked to leave either before its removal or after
-// the partition. The writes that only its disk has go into a backup.
+// A partitioned node is removed while it accepts writes. It is asked to leave either before its
+// removal or after the partition. The writes that only its disk has go into a backup.
 func TestForgottenNodeLeaves(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many seeds")
@@ -78,8 +78,8 @@ func TestForgottenNodeLeaves(t *testing.T) {
 	}
 }
 
-// The last two members leave together. A request to leave must not make the other member start a ballot that
-// overtakes the ballot of the sender.
+// The last two members leave together. A request to leave must not make the other member start a
+// ballot that overtakes the ballot of the sender.
 func TestLastTwoMembersLeave(t *testing.T) {
 	runSeed(t, sim.Config{Seed: 1225001022, Nodes: 5, For: 20 * time.Second}, func(w *World) bool {
 		return len(w.fleet.latest.epoch.Members) == 2 && drainingMembers(w) == 2
@@ -96,8 +96,9 @@ func drainingMembers(w *World) (n int) {
 	return n
 }
 
-// One of two members has accepted the removal of the other, and then asks to leave. The other member cannot
-// complete that ballot, so it must not answer each request with a new one that overtakes the ballot of the sender.
+// One of two members has accepted the removal of the other, and then asks to leave. The other
+// member cannot complete that ballot, so it must not answer each request with a new one that
+// overtakes the ballot of the sender.
 func TestMemberYieldsToItsOwnRemoval(t *testing.T) {
 	runSeed(t, sim.Config{Seed: 2026122770389, Nodes: 6, For: 20 * time.Second}, func(w *World) bool {
 		return len(w.fleet.latest.epoch.Members) == 2 && drainingMembers(w) == 1

@@ -6,11 +6,12 @@ import (
 	"hearsay/sim"
 )
 
-// A lineage records where the disk of a machine came from, and whether peers have a reason to reject it.
+// A lineage records where the disk of a machine came from, and whether peers have a reason to
+// reject it.
 //
-// A disk is outdated if its node has acted since the state that the disk has, because the disk was rolled back or
-// because another machine ran on a copy of it. A peer that notices this rejects the disk. The node then stops, and the
-// operator has the cluster remove it.
+// A disk is outdated if its node has acted since the state that the disk has, because the disk was
+// rolled back or because another machine ran on a copy of it. A peer that notices this rejects the
+// disk. The node then stops, and the operator has the cluster remove it.
 type lineage struct {
 	disksLost int // how often the disk has been replaced
 
@@ -40,8 +41,8 @@ func (l *lineage) markOutdated(f *sim.Fault) { l.outdatedBy = f }
 // handToOperator records that a peer has rejected the disk.
 func (l *lineage) handToOperator() { l.rejectedFor = cmp.Or(l.outdatedBy, l.copiedBy) }
 
-// markRejected records that the node has stopped on its rejected disk. The disk stays in doubt, because
-// a peer that does not know of the node's removal rejects it again.
+// markRejected records that the node has stopped on its rejected disk. The disk stays in doubt,
+// because a peer that does not know of the node's removal rejects it again.
 func (l *lineage) markRejected() {
 	l.outdatedBy = nil
 	l.copiedBy = l.rejectedFor

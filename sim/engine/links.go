@@ -7,8 +7,8 @@ import (
 	"hearsay/sim"
 )
 
-// links carries encoded messages through the send buffers and bottlenecks of the network, and schedules
-// their arrival.
+// links carries encoded messages through the send buffers and bottlenecks of the network, and
+// schedules their arrival.
 type links struct {
 	*env
 	fleet   *fleet
@@ -16,8 +16,9 @@ type links struct {
 	spread  *spreadMeter
 }
 
-// offer hands a message to its link. If the queue of a bottleneck is full, a datagram is lost, and a stream waits in its
-// send buffer. If that is full too, the stream breaks, unless the message is one that a real transport drops.
+// offer hands a message to its link. If the queue of a bottleneck is full, a datagram is lost, and
+// a stream waits in its send buffer. If that is full too, the stream breaks, unless the message is
+// one that a real transport drops.
 func (ls *links) offer(o outgoing) {
 	b := ls.network.bottleneck(o.link)
 	switch {
@@ -41,7 +42,8 @@ func (ls *links) offer(o outgoing) {
 	}
 }
 
-// fillQueue transmits the buffered messages for which the queue of b has room, and schedules the next attempt.
+// fillQueue transmits the buffered messages for which the queue of b has room, and schedules the
+// next attempt.
 func (ls *links) fillQueue(b *bottleneck) {
 	if b.scheduled {
 		return
@@ -61,7 +63,8 @@ func (ls *links) linkReady(l link) {
 	ls.fillQueue(b)
 }
 
-// discardBuffered loses the messages that wait in the send buffers of l, because its connections have broken.
+// discardBuffered loses the messages that wait in the send buffers of l, because its connections
+// have broken.
 func (ls *links) discardBuffered(l link) {
 	if b := ls.network.bottleneck(l); b != nil {
 		for _, o := range b.discard(l) {
@@ -70,7 +73,8 @@ func (ls *links) discardBuffered(l link) {
 	}
 }
 
-// transmit sends a message on its way. The argument queued is the time that it spends in the queue of a bottleneck.
+// transmit sends a message on its way. The argument queued is the time that it spends in the queue
+// of a bottleneck.
 func (ls *links) transmit(o outgoing, queued time.Duration) {
 	l := o.link
 	sent := o.packet
@@ -96,7 +100,8 @@ func (ls *links) transmit(o outgoing, queued time.Duration) {
 			return
 		}
 		random := ls.noise("flipped", delivery.corruptedBy.ID, uint64(l.from), uint64(l.to), id)
-		// The decoder should fail, which leaves the packet without a message; see checkRefusesCorrupted.
+		// The decoder should fail, which leaves the packet without a message; see
+		// checkRefusesCorrupted.
 		sent, _ = ls.network.decode(corrupt(frame, random))
 		sent.corrupted = true
 	}

@@ -15,8 +15,8 @@ func (m *machine) attach(n *node.Node, cfg node.Config, cause uint64) {
 	m.clocks.boot(m.now)
 }
 
-// halt discards the node of m, and whatever f does not let its disk keep. It returns the writes that
-// will never get a reply.
+// halt discards the node of m, and whatever f does not let its disk keep. It returns the writes
+// that will never get a reply.
 func (m *machine) halt(f *sim.Fault) (unanswered []*pendingWrite) {
 	m.closeReadView()
 	m.reportDrain()
@@ -135,8 +135,8 @@ func (m *machine) losePowerAfter(after time.Duration, f *sim.Fault) {
 	m.schedule(event{at: m.now + after, kind: sim.PowerLoss, machine: m.index, id: m.boots})
 }
 
-// setTimer wakes m at the time that its node asks for. If the timer is set to an earlier time, it is
-// left alone and set again when it fires.
+// setTimer wakes m at the time that its node asks for. If the timer is set to an earlier time, it
+// is left alone and set again when it fires.
 func (m *machine) setTimer() {
 	at := max(m.now, m.clocks.timeAt(m.node.NextStep()))
 	if id, changed := m.timer.arm(at); changed {
@@ -156,8 +156,8 @@ func (m *machine) fireTimer(id uint64) {
 	m.startStep()
 }
 
-// reportDrain tells the observer if a server would now report to the operator that the drain of m has
-// succeeded, and returns whether it did. It is called after each step and when the node stops.
+// reportDrain tells the observer if a server would now report to the operator that the drain of m
+// has succeeded, and returns whether it did. It is called after each step and when the node stops.
 func (m *machine) reportDrain() (left bool) {
 	if m.departure.leave == nil {
 		return false

@@ -32,7 +32,8 @@ func durableOwnWrites(m *machine) (n uint64) {
 	return n
 }
 
-// The write of a step that a crash interrupts may or may not reach the disk, but it is never acknowledged.
+// The write of a step that a crash interrupts may or may not reach the disk, but it is never
+// acknowledged.
 func TestCrashInOpenStep(t *testing.T) {
 	const crashes = 40
 	survived := 0

@@ -29,8 +29,8 @@ func copies(deliveries []delivery) int {
 	return sum
 }
 
-// testNetwork returns a network of datagrams between the first three default regions. home has the region of each
-// machine.
+// testNetwork returns a network of datagrams between the first three default regions. home has the
+// region of each machine.
 func testNetwork(home ...int) *network {
 	return &network{Network: newDefaultNetwork(3), seed: 1, regions: home}
 }

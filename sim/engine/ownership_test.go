@@ -13,7 +13,8 @@ import (
 	"hearsay/sim"
 )
 
-// records are the types that parts pass to each other as plain data. Whoever holds one may change it.
+// records are the types that parts pass to each other as plain data. Whoever holds one may change
+// it.
 var records = []string{"delivery", "event", "input", "operation", "packet", "pendingWrite", "readResult"}
 
 // keptBy maps a type whose values are the private state of one part to that part.
@@ -66,7 +67,8 @@ func changedBy(n ast.Node) []ast.Expr {
 	return nil
 }
 
-// lastField returns the last field of one of the engine's types in an expression such as a.b[i].c, or nil.
+// lastField returns the last field of one of the engine's types in an expression such as a.b[i].c,
+// or nil.
 func lastField(e ast.Expr, info *types.Info) types.Object {
 	switch e := e.(type) {
 	case *ast.IndexExpr:

@@ -9,8 +9,8 @@ import (
 	"hearsay/sim"
 )
 
-// All machines lose power at once. The cluster comes back, even if its founder returns last and with an empty
-// disk.
+// All machines lose power at once. The cluster comes back, even if its founder returns last and
+// with an empty disk.
 func TestFounderReturnsLastAfterBlackout(t *testing.T) {
 	founderFaults := []fault.Spec{fault.ProcCrash{}, fault.ProcWipe{}}
 	for seed := range uint64(4) {

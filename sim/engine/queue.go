@@ -36,9 +36,9 @@ func (e *event) identity() uint64 {
 
 // A queue stores the future events, in a heap with the earliest event on top.
 //
-// A large cluster has tens of thousands of events in the queue, so the time goes into cache misses. The
-// heap therefore stores each event's time next to its pointer, and gives each element four children,
-// which share a cache line. Package container/heap does not allow that.
+// A large cluster has tens of thousands of events in the queue, so the time goes into cache misses.
+// The heap therefore stores each event's time next to its pointer, and gives each element four
+// children, which share a cache line. Package container/heap does not allow that.
 type queue struct {
 	heap   []queued
 	pushed uint64

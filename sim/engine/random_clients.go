@@ -5,8 +5,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// randomClients runs the client that belongs to each machine. It sends random operations to that machine,
-// without a bookmark and without waiting for responses.
+// randomClients runs the client that belongs to each machine. It sends random operations to that
+// machine, without a bookmark and without waiting for responses.
 type randomClients struct {
 	*env
 	history *history
@@ -52,7 +52,7 @@ func (rc *randomClients) completeGet(m *machine, r *pendingRead) {
 	if rc.hooks.Record != nil { // making the record reads and hashes the whole value
 		rc.history.record(r.op, rc.reader.readRecords(m, r.op, got)[0])
 	}
-	// Random sessions send a bookmark with each list, and a bookmark bypasses the profile. Run
-	// an extra list here so that lists under a profile are tested too.
+	// Random sessions send a bookmark with each list, and a bookmark bypasses the profile. Run an
+	// extra list here so that lists under a profile are tested too.
 	rc.reader.throughProfile(m, operation{kind: consistency.List, key: r.op.key}, r.Now)
 }

@@ -48,8 +48,8 @@ var readDelay = sim.Distribution{
 	{Below: sim.Certain, Value: 40_000_000},
 }
 
-// beginGet begins a read at m. It runs concurrently with any step that m has in progress. If the read
-// has to wait, beginGet returns nil, and resumeGet returns the read later.
+// beginGet begins a read at m. It runs concurrently with any step that m has in progress. If the
+// read has to wait, beginGet returns nil, and resumeGet returns the read later.
 func (rd *reader) beginGet(m *machine, op operation) *pendingRead {
 	r := rd.startRead(m, op)
 	after := m.inputDelay
@@ -68,7 +68,8 @@ func (rd *reader) beginGet(m *machine, op operation) *pendingRead {
 // pausedReadInterval is how often a pending read checks whether its machine is still paused.
 const pausedReadInterval = 20 * time.Millisecond
 
-// resumeGet returns a pending read that can now finish, or nil. It postpones the read while m is paused.
+// resumeGet returns a pending read that can now finish, or nil. It postpones the read while m is
+// paused.
 func (rd *reader) resumeGet(m *machine, id uint64) *pendingRead {
 	key := readKey{machine: m.index, id: id}
 	r, pending := rd.pending[key]
@@ -104,8 +105,8 @@ func (rd *reader) finishGet(m *machine, r *pendingRead) (readResult, error) {
 	return rd.throughProfile(m, r.op, r.Now, m.held(r.op.key)), nil
 }
 
-// bulkGet repeats the read r as a bulk get, with a second key. Only the observer sees the result, so
-// the run and its digest do not depend on it.
+// bulkGet repeats the read r as a bulk get, with a second key. Only the observer sees the result,
+// so the run and its digest do not depend on it.
 func (rd *reader) bulkGet(m *machine, r *pendingRead) {
 	random := rd.rand("bulk get", uint64(r.op.author), r.op.ordinal)
 	if !sim.Happens(random, 250) {
@@ -152,7 +153,8 @@ func (rd *reader) trackedGet(m *machine, op operation, view *node.ReadView) *sto
 // afterAllKeys returns a key that is greater than every key of a run.
 func afterAllKeys() store.Key { return store.Key{Namespace: namespace, Name: "\xff"} }
 
-// list lists up to sim.MaxListed keys of view, starting at the key of op, and returns what the client sees.
+// list lists up to sim.MaxListed keys of view, starting at the key of op, and returns what the
+// client sees.
 func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.Reading) readResult {
 	from, end := op.key, afterAllKeys()
 	live, next, err := node.Scan(now, view, from, end, sim.MaxListed)
@@ -176,8 +178,8 @@ func (rd *reader) list(m *machine, op operation, view *node.ReadView, now clock.
 	return got
 }
 
-// readRecords returns the records of a get or a list at m. A list has one for each entry that it visited, followed by one
-// for each key that it omitted.
+// readRecords returns the records of a get or a list at m. A list has one for each entry that it
+// visited, followed by one for each key that it omitted.
 func (rd *reader) readRecords(m *machine, op operation, got readResult) []consistency.Op {
 	entries := got.entries
 	if len(entries) == 0 {

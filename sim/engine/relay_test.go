@@ -20,7 +20,8 @@ func fiveRegions(faults ...sim.Fault) sim.Config {
 	}
 }
 
-// propagation runs cfg, and returns its counters and the time that each write took to reach every node.
+// propagation runs cfg, and returns its counters and the time that each write took to reach every
+// node.
 func propagation(t testing.TB, cfg sim.Config) (sim.Stats, *consistency.Samples) {
 	t.Helper()
 	r, err := (&scenario.Case{Config: cfg}).Run(nil)
@@ -43,8 +44,8 @@ func quantile(times *consistency.Samples, permille int64) time.Duration {
 // otherRegions is the number of regions to which a write in fiveRegions must cross.
 const otherRegions = 4
 
-// crossings returns the number of writes in a run, and of the batches that crossed between regions. A fresh batch is
-// the first attempt, and the extra ones are hedges and responses to pulls.
+// crossings returns the number of writes in a run, and of the batches that crossed between regions.
+// A fresh batch is the first attempt, and the extra ones are hedges and responses to pulls.
 func crossings(t *testing.T, s *sim.Stats) (writes, fresh, extra uint64) {
 	t.Helper()
 	writes = s.Count("write_accepted")
@@ -80,8 +81,8 @@ func TestLossAddsFewCrossings(t *testing.T) {
 	}
 }
 
-// For two seconds one machine receives nothing from other regions, and no node suspects it. The writes that it
-// should have relayed arrive in time through another node.
+// For two seconds one machine receives nothing from other regions, and no node suspects it. The
+// writes that it should have relayed arrive in time through another node.
 func TestIsolatedRelay(t *testing.T) {
 	const relay = 4 // in sa-east, the furthest region
 	var remote []int

@@ -2,11 +2,12 @@ package engine
 
 import "time"
 
-// A remoteCall is the state of an operation whose client is not next to the machine that serves it. The request crosses
-// the link from the client's machine, and the response crosses it back.
+// A remoteCall is the state of an operation whose client is not next to the machine that serves it.
+// The request crosses the link from the client's machine, and the response crosses it back.
 //
-// The fate of a response is decided when the machine sends it. If it will arrive, the operation enters the history at
-// that moment, with its later end, so that a hook can still see the state from which the machine has served it.
+// The fate of a response is decided when the machine sends it. If it will arrive, the operation
+// enters the history at that moment, with its later end, so that a hook can still see the state
+// from which the machine has served it.
 type remoteCall struct {
 	from      int      // the machine next to which the client is; it need not be running
 	response  *journey // nil until the machine responds

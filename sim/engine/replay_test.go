@@ -27,8 +27,8 @@ type stepID struct {
 
 const neverArrives time.Duration = -1
 
-// trace runs cfg. It returns the delay of each message, which is neverArrives for a lost one, and the requests of
-// clients.
+// trace runs cfg. It returns the delay of each message, which is neverArrives for a lost one, and
+// the requests of clients.
 func trace(cfg sim.Config) (sent map[stepID]time.Duration, asked map[stepID]bool) {
 	sent = map[stepID]time.Duration{}
 	asked = map[stepID]bool{}
@@ -115,7 +115,8 @@ func TestRunTwice(t *testing.T) {
 	runTwice(t, sim.Config{Seed: 1, Nodes: 7}, sim.Hooks{})
 }
 
-// Config.Reseed changes the steps after its time, but neither the earlier steps nor the requests of clients.
+// Config.Reseed changes the steps after its time, but neither the earlier steps nor the requests of
+// clients.
 func TestReseed(t *testing.T) {
 	const from = time.Second
 	type steps struct{ before, after, requests []sim.Step }

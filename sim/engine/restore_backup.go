@@ -40,7 +40,8 @@ const (
 	inventedInterval = 50 * time.Millisecond
 )
 
-// shelve adds a backup unless it is empty, and drops the oldest one if there are more than maxShelved.
+// shelve adds a backup unless it is empty, and drops the oldest one if there are more than
+// maxShelved.
 func (b *backups) shelve(entries []*store.Entry) {
 	if len(entries) == 0 {
 		return
@@ -115,9 +116,9 @@ func (rs *restores) restoreBackups(m *machine, f *sim.Fault) {
 	rs.beginRestore(m, jobs)
 }
 
-// chooseBackup draws a backup and the options of its restore. The cluster already has most writes of
-// its own backups, so two backups in three are invented. Those come from an unrelated cluster, or from
-// one that a recovery has split from this cluster.
+// chooseBackup draws a backup and the options of its restore. The cluster already has most writes
+// of its own backups, so two backups in three are invented. Those come from an unrelated cluster,
+// or from one that a recovery has split from this cluster.
 func (rs *restores) chooseBackup(id uint64) restoreJob {
 	job := restoreJob{id: id, policy: node.RestorePolicy{Revive: sim.Happens(rs.rand("restore revives", id), 100)}}
 	if shelf := rs.backups.shelf; len(shelf) > 0 && sim.Happens(rs.rand("own backup", id), 333) {
@@ -134,7 +135,8 @@ func (rs *restores) chooseBackup(id uint64) restoreJob {
 
 // inventEntry returns the entry of a key in a backup of an invented cluster, whose clients put,
 // delete or briefly set every key in each inventedInterval. Most entries are recent, so that they
-// compete with the writes of this cluster, and some are from the future. Some were themselves restored.
+// compete with the writes of this cluster, and some are from the future. Some were themselves
+// restored.
 func (rs *restores) inventEntry(backup, key uint64) *store.Entry {
 	rand := func(what string) uint64 { return rs.rand(what, backup, key) }
 	versionAt := func(at time.Duration, writer store.NodeID) store.Version {

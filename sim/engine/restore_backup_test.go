@@ -8,8 +8,8 @@ import (
 	"hearsay/sim"
 )
 
-// The backups are old enough for later deletions to be collected. Two restores run at a time, and clients in other
-// regions race with them.
+// The backups are old enough for later deletions to be collected. Two restores run at a time, and
+// clients in other regions race with them.
 func TestRestoreUnderLoad(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates many writes under several seeds")

@@ -8,8 +8,8 @@ import (
 	"hearsay/sim"
 )
 
-// The first peer that meets a node on a rolled-back disk detects that. The cluster removes the node, and its
-// machine comes back as another one.
+// The first peer that meets a node on a rolled-back disk detects that. The cluster removes the
+// node, and its machine comes back as another one.
 func TestRestoredDiskIsDetected(t *testing.T) {
 	var found int
 	for seed := range uint64(12) {
@@ -35,8 +35,9 @@ func TestRestoredDiskIsDetected(t *testing.T) {
 	}
 }
 
-// Peers assume that a new member has closed the timestamps up to its admission, so those timestamps do not reveal
-// an older disk. proc.restore must skip such a member until its peers know of later ones.
+// Peers assume that a new member has closed the timestamps up to its admission, so those timestamps
+// do not reveal an older disk. proc.restore must skip such a member until its peers know of later
+// ones.
 func TestNewMemberIsNotRestored(t *testing.T) {
 	runSeed(t, sim.Config{Seed: 306, Nodes: 6}, func(w *World) bool {
 		allSkipped := w.stats.Faults["proc.restore"] > 0 && w.stats.DisksRolledBack == 0

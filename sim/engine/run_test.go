@@ -19,8 +19,8 @@ func runTwice(t *testing.T, cfg sim.Config, hooks sim.Hooks) *sim.Result {
 	return r
 }
 
-// runPassing runs cfg and fails the test on a violation. The long form of the tests also checks that
-// the run is deterministic.
+// runPassing runs cfg and fails the test on a violation. The long form of the tests also checks
+// that the run is deterministic.
 func runPassing(t *testing.T, cfg sim.Config) *sim.Result {
 	t.Helper()
 	return runPassingWith(t, cfg, sim.Hooks{})

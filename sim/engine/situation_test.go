@@ -45,8 +45,8 @@ func TestSeedsRestartGrantorsOfPartitionedHolder(t *testing.T) {
 	reachesState(t, isAbruptCrash, hasLeaseOfRestartedGrantor)
 }
 
-// hasLeaseOfRestartedGrantor reports whether holder has a valid lease, although one of its grantors has just restarted
-// behind a partition.
+// hasLeaseOfRestartedGrantor reports whether holder has a valid lease, although one of its grantors
+// has just restarted behind a partition.
 func hasLeaseOfRestartedGrantor(w *World, holder *machine) bool {
 	if holder.readView == nil || !holder.readView.LeaseValid(holder.Clock()) {
 		return false
@@ -64,7 +64,8 @@ func TestSeedsLetNewNodeWriteBeforeMembersKnowIt(t *testing.T) {
 	reachesState(t, losesEpochs, wroteUnknownToAMember)
 }
 
-// wroteUnknownToAMember reports whether newcomer has made a write, while a member that it can reach does not know it.
+// wroteUnknownToAMember reports whether newcomer has made a write, while a member that it can reach
+// does not know it.
 func wroteUnknownToAMember(w *World, newcomer *machine) bool {
 	// Without the fault all members would know the new node long before this.
 	if newcomer.readView == nil || w.now-newcomer.BootedAt() < 3*time.Second {

@@ -8,7 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// A spreadMeter measures how writes spread, and what that costs; see sim.Spread and sim.PushedWrite.
+// A spreadMeter measures how writes spread, and what that costs; see sim.Spread and
+// sim.PushedWrite.
 type spreadMeter struct {
 	*env
 	fleet *fleet
@@ -109,8 +110,8 @@ func (sm *spreadMeter) countData(l link, m gossip.Message, bytes int) {
 	}
 }
 
-// mayPushAgain reports whether the strategy has pushed so recently that it may not have finished. It allows for
-// two of the strategy's timers, and for a second in which messages travel.
+// mayPushAgain reports whether the strategy has pushed so recently that it may not have finished.
+// It allows for two of the strategy's timers, and for a second in which messages travel.
 func (sm *spreadMeter) mayPushAgain() bool {
 	return !sm.cfg.Strategy.IsRelay() && sm.now < sm.lastPush+2*sm.strategy.LongestTimer()+time.Second
 }

@@ -8,9 +8,9 @@ import (
 	"hearsay/sim"
 )
 
-// Reads do not get staler while a node is down, although the resolved timestamps stand still until that node is
-// removed. That holds even if another node of its region restarts meanwhile, and closes no timestamps because its
-// clone check cannot finish.
+// Reads do not get staler while a node is down, although the resolved timestamps stand still until
+// that node is removed. That holds even if another node of its region restarts meanwhile, and
+// closes no timestamps because its clone check cannot finish.
 func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 	const crashed, restarted = 4, 1 // two machines of one region
 	const gone = 6 * time.Second    // by then each region of two has a tiebreaker
@@ -48,8 +48,9 @@ func TestCrashedNodeKeepsOthersFresh(t *testing.T) {
 	}
 }
 
-// A member has missed the epoch that admitted a third node, and writes at level `all`. The confirmation of
-// the only other member that it knows must not complete the write, because the new member lacks it.
+// A member has missed the epoch that admitted a third node, and writes at level `all`. The
+// confirmation of the only other member that it knows must not complete the write, because the new
+// member lacks it.
 func TestAllWaitsForMembersOfLaterEpoch(t *testing.T) {
 	const joinAt, learnAt = 6 * time.Second, 14 * time.Second
 	r := run(sim.Config{

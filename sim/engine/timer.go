@@ -10,8 +10,8 @@ type timer struct {
 	id    uint64
 }
 
-// arm sets the timer to at and returns the ID for its event. It reports false if the timer is already
-// set to fire no later than that.
+// arm sets the timer to at and returns the ID for its event. It reports false if the timer is
+// already set to fire no later than that.
 func (t *timer) arm(at time.Duration) (id uint64, changed bool) {
 	if t.armed && t.at <= at {
 		return 0, false

@@ -10,7 +10,8 @@ import (
 
 const twoRegionsDelay = 10 * time.Millisecond
 
-// twoRegions returns a network of two machines in two regions, which are always twoRegionsDelay apart.
+// twoRegions returns a network of two machines in two regions, which are always twoRegionsDelay
+// apart.
 func twoRegions() *network {
 	path := sim.Path{Least: twoRegionsDelay, Jitter: always(0)}
 	return &network{Network: &sim.Network{Paths: [][]sim.Path{{path, path}, {path, path}}}, seed: 1, regions: []int{0, 1}}

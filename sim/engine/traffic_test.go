@@ -11,8 +11,8 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// runFrom runs cfg, and returns a result whose duration and traffic count from the time begin. lags has samples of
-// how far the resolved timestamps were behind.
+// runFrom runs cfg, and returns a result whose duration and traffic count from the time begin. lags
+// has samples of how far the resolved timestamps were behind.
 func runFrom(t *testing.T, cfg sim.Config, begin time.Duration) (r *sim.Result, lags consistency.Samples) {
 	t.Helper()
 	w := engine.New(cfg, invariant.All(), sim.Hooks{})
@@ -37,8 +37,8 @@ func runFrom(t *testing.T, cfg sim.Config, begin time.Duration) (r *sim.Result, 
 	return r, lags
 }
 
-// An idle node sends statuses only to a few neighbors, whatever the size of the cluster. The stable timestamp
-// rises once a minute, as on real nodes.
+// An idle node sends statuses only to a few neighbors, whatever the size of the cluster. The stable
+// timestamp rises once a minute, as on real nodes.
 func TestIdleTraffic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates 100 nodes for a minute")

@@ -21,8 +21,8 @@ func testWorkload() sim.Workload {
 	}
 }
 
-// runWorkloads runs loads on six machines in two regions, and returns all operations, ordered by session and then
-// by time.
+// runWorkloads runs loads on six machines in two regions, and returns all operations, ordered by
+// session and then by time.
 func runWorkloads(t *testing.T, loads ...sim.Workload) []consistency.Op {
 	t.Helper()
 	var all []consistency.Op
@@ -141,7 +141,8 @@ func TestRoamNear(t *testing.T) {
 	workload.Roam = uniform(int64(time.Second), int64(time.Second))
 	all := runWorkloads(t, workload)
 	moves := make([]int, workload.Sessions)
-	// Each session moves at its own point of every second, which is after earliest and no later than latest.
+	// Each session moves at its own point of every second, which is after earliest and no later
+	// than latest.
 	earliest := make([]time.Duration, workload.Sessions)
 	latest := slices.Repeat([]time.Duration{time.Minute}, workload.Sessions)
 	for i := 1; i < len(all); i++ {
@@ -188,8 +189,8 @@ func TestClosedLoopWorkload(t *testing.T) {
 	}
 }
 
-// Machine 2 gets the writes of machine 0 late, through machine 1, but those of machine 1 at once. A session that
-// has read at machine 1 may depend on both, and then has to wait at machine 2.
+// Machine 2 gets the writes of machine 0 late, through machine 1, but those of machine 1 at once. A
+// session that has read at machine 1 may depend on both, and then has to wait at machine 2.
 func TestSessionsFollowWhatTheyRead(t *testing.T) {
 	var waited uint64
 	for seed := range uint64(4) {

@@ -7,7 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// This file has the methods by which the observer and the caller look at a run. None of them affects it.
+// This file has the methods by which the observer and the caller look at a run. None of them
+// affects it.
 
 // Result returns the result of the run so far.
 func (w *World) Result() *sim.Result {
@@ -82,7 +83,8 @@ func (w *World) Replicas() []sim.Replica {
 		r := sim.Replica{Machine: m.index, Stable: m.readView.Stable}
 		for _, key := range w.keys.all {
 			if e := m.held(key); e != nil {
-				// Use the true time, or equal replicas could disagree about a value that is just expiring.
+				// Use the true time, or equal replicas could disagree about a value that is just
+				// expiring.
 				live := e.Live(sim.RunStart + int64(w.now))
 				content := m.readRecord(m.Clock(), m.readView, e).Hash
 				r.Entries = append(r.Entries, sim.Holding{Key: key, Version: e.Version, Live: live, Content: content})

@@ -29,8 +29,9 @@ func advance(w *World, end time.Duration) {
 // run runs cfg to its end.
 func run(cfg sim.Config) *sim.Result { return Run(cfg, invariant.All()) }
 
-// runSeed runs a regression test that is pinned to a seed. A change to the simulator or the protocol can give the seed
-// another run, so runSeed also checks that inSituation is true after some event.
+// runSeed runs a regression test that is pinned to a seed. A change to the simulator or the
+// protocol can give the seed another run, so runSeed also checks that inSituation is true after
+// some event.
 func runSeed(t *testing.T, cfg sim.Config, inSituation func(*World) bool) {
 	t.Helper()
 	w := newWorld(cfg)

@@ -17,8 +17,8 @@
 // NoiseSeed. The result is saved as a scenario.Plan, which `hearsay sim run` accepts.
 //
 // Package explain repeats the plan and follows the write that a client should have seen to the
-// machine that lacks it. It then redraws all random delays from various moments on, to find out when
-// the failure became unavoidable. To teach it a new cause, extend story.why in
+// machine that lacks it. It then redraws all random delays from various moments on, to find out
+// when the failure became unavoidable. To teach it a new cause, extend story.why in
 // sim/explore/explain/sentence.go and TestWhy.
 //
 // For a closer look, `hearsay sim run PLAN --trace` prints the steps of a plan with package trace.

@@ -79,7 +79,8 @@ func TestExplore(t *testing.T) {
 	}
 }
 
-// failingSeeds returns a space of short runs with the seeds 10 to 29, of which the given ones do not converge.
+// failingSeeds returns a space of short runs with the seeds 10 to 29, of which the given ones do
+// not converge.
 func failingSeeds(seeds ...uint64) explore.Space {
 	return explore.Space{First: 10, Seeds: 20, Cases: 1, Case: func(seed uint64, _ int) (*scenario.Case, error) {
 		c := &scenario.Case{Config: sim.Config{Seed: seed, Nodes: 3, For: 100 * time.Millisecond, Settle: 20 * time.Second}}

@@ -17,25 +17,28 @@ var (
 	firstSeed = flag.Uint64("first-seed", 1, "the first of them")
 )
 
-// A run of TestFullSpeedSeeds has faults until faultsEnd, and is examined from checkFrom until its end. The slowest
-// recovery is that from a lost majority of wideTopology, whose regions then regain one grantor every 3 s.
+// A run of TestFullSpeedSeeds has faults until faultsEnd, and is examined from checkFrom until its
+// end. The slowest recovery is that from a lost majority of wideTopology, whose regions then regain
+// one grantor every 3 s.
 const (
 	faultsEnd = 18 * time.Second
 	checkFrom = faultsEnd + 20*time.Second
 	checkFor  = 4 * time.Second
 )
 
-// localTime is what a write may take apart from its way between regions: the syncs, and a hop within a region.
+// localTime is what a write may take apart from its way between regions: the syncs, and a hop
+// within a region.
 const localTime = 5 * time.Millisecond
 
-// wideTopology has more regions than a node has neighbors in, a region with more nodes than a node has neighbors there, and
-// regions of two nodes, which need a tiebreaker. Every fourth seed uses it.
+// wideTopology has more regions than a node has neighbors in, a region with more nodes than a node
+// has neighbors there, and regions of two nodes, which need a tiebreaker. Every fourth seed uses
+// it.
 const wideTopology = "{generate: {regions: 18, nodes: 30, per_region: zipf(1.5)}}"
 
-// Pulls repair whatever pushes miss, well within the bound, so a cluster can stay slow for good without violating a
-// guarantee. This test gives a cluster the faults of a calm run, and soon afterwards demands the speed of one that never
-// had any. It has no excuses, so its links have no jitter and keep messages in order. A status that overtook its batch would
-// rightly cause a pull.
+// Pulls repair whatever pushes miss, well within the bound, so a cluster can stay slow for good
+// without violating a guarantee. This test gives a cluster the faults of a calm run, and soon
+// afterwards demands the speed of one that never had any. It has no excuses, so its links have no
+// jitter and keep messages in order. A status that overtook its batch would rightly cause a pull.
 func TestFullSpeedSeeds(t *testing.T) {
 	count := *seeds
 	if count == 0 {
@@ -58,7 +61,8 @@ func TestFullSpeedSeeds(t *testing.T) {
 	}
 }
 
-// checkFullSpeed runs c, whose assertions must hold and whose nodes must need no repair from checkFrom on.
+// checkFullSpeed runs c, whose assertions must hold and whose nodes must need no repair from
+// checkFrom on.
 func checkFullSpeed(t *testing.T, c *scenario.Case) {
 	t.Helper()
 	repairs := map[string]int{} // by the type of the message
@@ -113,8 +117,8 @@ func fullSpeedScenario(t *testing.T, seed uint64) string {
 	cfg := mustCase(t, text.String(), seed).Config.Complete()
 	layout := layoutOf(&cfg)
 
-	// Every node writes. In half of the seeds the clients pause after the faults, because their writes correct some
-	// of what nodes remember.
+	// Every node writes. In half of the seeds the clients pause after the faults, because their
+	// writes correct some of what nodes remember.
 	clients := fmt.Sprintf("sessions: %d, place: by-node, arrival: {model: closed, think: 2s}, mix: {put: 100%%}", cfg.Nodes)
 	line("workload:")
 	line("  - {%s, until: %v}", clients, pick(d, "clients pause at", faultsEnd, checkFrom))

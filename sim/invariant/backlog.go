@@ -11,8 +11,9 @@ import (
 	"hearsay/store"
 )
 
-// PropagationBound holds only while the links can carry the writes. This file extends the deadline of a machine
-// that has a backlog to fetch, over links of limited bandwidth or in the small batches that some seeds choose.
+// PropagationBound holds only while the links can carry the writes. This file extends the deadline
+// of a machine that has a backlog to fetch, over links of limited bandwidth or in the small batches
+// that some seeds choose.
 
 func (c *checker) noteCoverage(m sim.Machine) {
 	if c.cfg.Network.Rate > 0 || c.hasSmallBatches() {
@@ -29,7 +30,8 @@ func (c *checker) hasSmallBatches() bool {
 // longRoundTrip is the round-trip time between the most distant regions, including some jitter.
 const longRoundTrip = 400 * time.Millisecond
 
-// batchTime returns a round trip for each small batch of the writes that m lacked at the time since.
+// batchTime returns a round trip for each small batch of the writes that m lacked at the time
+// since.
 func (c *checker) batchTime(m sim.Machine, since time.Duration) time.Duration {
 	if !c.hasSmallBatches() {
 		return 0
@@ -39,8 +41,9 @@ func (c *checker) batchTime(m sim.Machine, since time.Duration) time.Duration {
 	return time.Duration(batches) * longRoundTrip
 }
 
-// slowStartTime returns how long the congestion window needs to grow for the large value of a, or for the backlog of a detour,
-// on its way to m. That is two round trips for each doubling of a chunk, whatever the bandwidth.
+// slowStartTime returns how long the congestion window needs to grow for the large value of a, or
+// for the backlog of a detour, on its way to m. That is two round trips for each doubling of a
+// chunk, whatever the bandwidth.
 func (c *checker) slowStartTime(m sim.Machine, a *ack, route chain) time.Duration {
 	direct := c.roundTrip(c.cluster.Machine(a.Origin.Node).Index(), m.Index())
 	bytes := max(c.largestSince(a), c.detourBacklog(a, route))
@@ -48,8 +51,9 @@ func (c *checker) slowStartTime(m sim.Machine, a *ack, route chain) time.Duratio
 	return 2 * time.Duration(doublings) * max(direct, route.roundTrip)
 }
 
-// detourBacklog returns the size of the small values that the writer of a may have piled up, up to a, while the nodes were
-// looking for route. They then cross a connection that may have been idle. A healthy route has no such backlog.
+// detourBacklog returns the size of the small values that the writer of a may have piled up, up to
+// a, while the nodes were looking for route. They then cross a connection that may have been idle.
+// A healthy route has no such backlog.
 func (c *checker) detourBacklog(a *ack, route chain) (bytes int64) {
 	for _, w := range c.writesUpTo(a, route.detour) {
 		bytes += int64(len(w.entry.Value))
@@ -71,12 +75,14 @@ func (c *checker) writesUpTo(a *ack, period time.Duration) (writes []*write) {
 	return writes
 }
 
-// transferTime returns how long links of limited bandwidth need for the writes that m lacked at the time since. Each
-// write counts once for each link, however often the nodes have sent it, so congestion of their own making is no excuse.
+// transferTime returns how long links of limited bandwidth need for the writes that m lacked at the
+// time since. Each write counts once for each link, however often the nodes have sent it, so
+// congestion of their own making is no excuse.
 //
-// Normally the writes of each region have a link of their own. If a fault has affected route or has caused the backlog, those
-// of all regions may share each link of route, and later writes may take half of it. However much is written later, the result
-// does not grow, except that a larger version of its key may travel in place of the write a.
+// Normally the writes of each region have a link of their own. If a fault has affected route or has
+// caused the backlog, those of all regions may share each link of route, and later writes may take
+// half of it. However much is written later, the result does not grow, except that a larger version
+// of its key may travel in place of the write a.
 func (c *checker) transferTime(m sim.Machine, a *ack, route chain, since time.Duration) time.Duration {
 	rate := c.cfg.Network.Rate
 	if rate == 0 {
@@ -113,8 +119,9 @@ func (c *checker) lacked(m sim.Machine, at time.Duration) (writes []*write) {
 	return writes
 }
 
-// withoutSkipped leaves out the large values that need not travel. Of those that one origin has written to one key, a node
-// fetches at most the one in progress and the newest, so the two largest remain.
+// withoutSkipped leaves out the large values that need not travel. Of those that one origin has
+// written to one key, a node fetches at most the one in progress and the newest, so the two largest
+// remain.
 func withoutSkipped(writes []*write) []*write {
 	type stream struct {
 		key    *keyHistory

@@ -40,7 +40,8 @@ func (c *checker) checkIdle(m sim.Machine) {
 }
 
 // checkBatchSize checks the size of a batch that m received. A batch with a single entry may exceed
-// the byte limit. Whatever Entry.Size says, an entry counts for at least the bytes that its client sent.
+// the byte limit. Whatever Entry.Size says, an entry counts for at least the bytes that its client
+// sent.
 func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	bytes := 0
 	for _, e := range b.Entries {
@@ -52,7 +53,8 @@ func (c *checker) checkBatchSize(m sim.Machine, b *gossip.LogBatch) {
 	}
 }
 
-// checkDiskNotFull checks that m, which has applied a batch, has not been told that its disk is full.
+// checkDiskNotFull checks that m, which has applied a batch, has not been told that its disk is
+// full.
 func (c *checker) checkDiskNotFull(m sim.Machine, e gossip.BatchApplied) {
 	if m.DiskFull() {
 		c.violated(sim.Durability, m, "applies %d rows of %v although its disk is full", e.Rows, e.Origin)

@@ -9,8 +9,8 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// A check can pass because it never applied. This test fails if the excuses, or the faults that calm runs draw, leave the
-// checks of the propagation bound and of availability too little to do.
+// A check can pass because it never applied. This test fails if the excuses, or the faults that
+// calm runs draw, leave the checks of the propagation bound and of availability too little to do.
 func TestCalmRunsEnforceTheGuarantees(t *testing.T) {
 	space := explore.Calm(1, 100)
 	if testing.Short() {

@@ -80,8 +80,8 @@ func TestSessionMayMissRolledBackWrite(t *testing.T) {
 	}
 }
 
-// A session that finds no value because a tombstone was garbage collected must have that in its bookmark.
-// Otherwise a node that has been removed in the meantime could show it the deleted value.
+// A session that finds no value because a tombstone was garbage collected must have that in its
+// bookmark. Otherwise a node that has been removed in the meantime could show it the deleted value.
 func TestEmptyReadIsMonotonic(t *testing.T) {
 	const nodes, removed = 5, 1
 	cfg := sim.Config{
@@ -101,7 +101,8 @@ func TestEmptyReadIsMonotonic(t *testing.T) {
 			continue
 		}
 		for _, h := range c.histories {
-			// Find a key whose tombstone the member has collected, and whose deleted value the former member shows.
+			// Find a key whose tombstone the member has collected, and whose deleted value the
+			// former member shows.
 			if _, err := member.ReadView().Entries.Get(h.key); err == nil || h.collectable.Timestamp.IsZero() {
 				continue
 			}
@@ -127,8 +128,9 @@ func TestEmptyReadIsMonotonic(t *testing.T) {
 	}
 }
 
-// A machine on a copied disk has made a write, and its disk is then emptied. The write still counts if another machine has
-// logged it, even if that machine does not cover it yet because chunks of its large value are missing.
+// A machine on a copied disk has made a write, and its disk is then emptied. The write still counts
+// if another machine has logged it, even if that machine does not cover it yet because chunks of
+// its large value are missing.
 func TestWriteOfACopyOutlivesIt(t *testing.T) {
 	for name, logged := range map[string]bool{"a peer has logged it": true, "nobody has received it": false} {
 		t.Run(name, func(t *testing.T) {

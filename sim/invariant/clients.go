@@ -150,7 +150,8 @@ func (h *clientHistory) addWrites() {
 		}
 		h.Add(op)
 	}
-	// checkClients can run twice: when a step stops the run, and again if that step then violates an invariant.
+	// checkClients can run twice: when a step stops the run, and again if that step then violates
+	// an invariant.
 	h.writes = nil
 }
 

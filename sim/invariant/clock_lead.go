@@ -5,14 +5,15 @@ import (
 	"time"
 )
 
-// clockLead returns how far a timestamp that claims the given time may have been ahead of the true time. A wrong clock stops
-// counting clockMemory after its correction, because nodes with correct clocks reject timestamps from the future.
+// clockLead returns how far a timestamp that claims the given time may have been ahead of the true
+// time. A wrong clock stops counting clockMemory after its correction, because nodes with correct
+// clocks reject timestamps from the future.
 func (c *checker) clockLead(claimed time.Duration) time.Duration {
 	return c.leads.since(min(claimed, c.cluster.Now()) - clockMemory)
 }
 
-// A leadHistory records how far the wall clocks and timestamps have been ahead of the true time. It keeps only the leads that
-// exceed all later ones, so the times ascend and the leads descend.
+// A leadHistory records how far the wall clocks and timestamps have been ahead of the true time. It
+// keeps only the leads that exceed all later ones, so the times ascend and the leads descend.
 type leadHistory []lead
 
 type lead struct{ at, by time.Duration }

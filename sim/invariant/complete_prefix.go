@@ -5,12 +5,13 @@ import (
 	"hearsay/store"
 )
 
-// CompletePrefix: a node stores every write that its version vector covers, or a newer write
-// to the same key.
+// CompletePrefix: a node stores every write that its version vector covers, or a newer write to the
+// same key.
 
 // checkVector checks the difference between the old and the new version vector of m.
 func (c *checker) checkVector(m sim.Machine, old, vector store.VersionVector) {
-	// Walk both vectors in the order of their origins. An origin that one of them lacks counts as 0 there.
+	// Walk both vectors in the order of their origins. An origin that one of them lacks counts as 0
+	// there.
 	rest := vector
 	for len(old) > 0 || len(rest) > 0 {
 		var from, to store.Dot

@@ -11,8 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// ConflictsReported: a node reports the conflicts that it resolves, and every reported conflict
-// is real. Two writes that never meet at a node need not be reported.
+// ConflictsReported: a node reports the conflicts that it resolves, and every reported conflict is
+// real. Two writes that never meet at a node need not be reported.
 
 // A causalHistory is the set of writes to one key that a node knows, represented by the latest
 // write of each origin. It is immutable, so machines with the same knowledge can share one. A nil
@@ -80,8 +80,7 @@ func (h *causalHistory) covers(other *causalHistory) bool {
 	return true
 }
 
-// A conflictLog tracks what one machine knows about each key, and which conflicts it has
-// reported.
+// A conflictLog tracks what one machine knows about each key, and which conflicts it has reported.
 type conflictLog struct {
 	keys    []keyContext            // indexed by keyHistory.number, and grown on demand
 	touched []*keyHistory           // the keys that may have changed since the last read view
@@ -98,13 +97,14 @@ type conflictLog struct {
 type keyContext struct {
 	held *store.Entry // the entry in the last read view, or nil
 	// certain has the writes that the machine has definitely seen: those that were in its read
-	// views or that it reported as losers, and all writes that the authors of those had
-	// definitely seen.
+	// views or that it reported as losers, and all writes that the authors of those had definitely
+	// seen.
 	certain *causalHistory
 	// possible has the writes that the machine may have seen: those that arrived in a message,
 	// whether or not they were applied, and those that its version vector includes.
 	possible *causalHistory
-	// covered is at least the timestamp of every write to the key that the machine's version vector has listed.
+	// covered is at least the timestamp of every write to the key that the machine's version vector
+	// has listed.
 	covered clock.Timestamp
 }
 
@@ -154,8 +154,8 @@ func (c *checker) queueReceived(m sim.Machine, e *store.Entry) {
 	conflicts.received = append(conflicts.received, receivedEntry{after: conflicts.lastTicket, entry: e})
 }
 
-// noteSeenBefore records that m may have seen the entries which its node had processed by the time it
-// assigned a version to w.
+// noteSeenBefore records that m may have seen the entries which its node had processed by the time
+// it assigned a version to w.
 func (c *checker) noteSeenBefore(m sim.Machine, w *sim.ClientWrite) {
 	if w.Large {
 		c.notePossiblySeen(m, allTickets)
@@ -164,8 +164,8 @@ func (c *checker) noteSeenBefore(m sim.Machine, w *sim.ClientWrite) {
 	}
 }
 
-// notePossiblySeen records that m may have seen the entries which it received before the write request with
-// the given ticket. Tickets number a machine's requests in order.
+// notePossiblySeen records that m may have seen the entries which it received before the write
+// request with the given ticket. Tickets number a machine's requests in order.
 func (c *checker) notePossiblySeen(m sim.Machine, before node.Ticket) {
 	conflicts := &c.state[m.Index()].conflicts
 	learned := 0
@@ -207,8 +207,8 @@ func (c *checker) noteContext(m sim.Machine, key store.Key, v, hidden store.Vers
 	conflicts.touched = append(conflicts.touched, h)
 }
 
-// conflictResolved checks that a write which m reports as lost was really overwritten by a concurrent
-// write.
+// conflictResolved checks that a write which m reports as lost was really overwritten by a
+// concurrent write.
 func (c *checker) conflictResolved(m sim.Machine, e node.ConflictResolved) {
 	conflicts := &c.state[m.Index()].conflicts
 	loser, winner := c.contexts[e.Loser], c.contexts[e.Winner]

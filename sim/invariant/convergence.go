@@ -10,8 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// Convergence: after the network heals, all replicas become equal, except for those
-// whose disks the simulator has damaged; see damage.go.
+// Convergence: after the network heals, all replicas become equal, except for those whose disks the
+// simulator has damaged; see damage.go.
 
 // Probe compares the replicas after all faults have been healed. If late is true, the time for
 // converging is up, and any difference is a violation.
@@ -50,12 +50,14 @@ func (c *checker) Probe(late bool) sim.Agreement {
 	return agreement
 }
 
-// statusRounds is the number of statuses that it may take until equal replicas know that they are equal.
+// statusRounds is the number of statuses that it may take until equal replicas know that they are
+// equal.
 const statusRounds = 5
 
-// extendDeadline is called at each probe after Config.Settle, and reports whether the run may go on. A scenario
-// chooses Settle for the delivery of its data, but may make statuses so rare that the nodes learn only later that they
-// have all writes. If the data was equal in time, they therefore get statusRounds more statuses.
+// extendDeadline is called at each probe after Config.Settle, and reports whether the run may go
+// on. A scenario chooses Settle for the delivery of its data, but may make statuses so rare that
+// the nodes learn only later that they have all writes. If the data was equal in time, they
+// therefore get statusRounds more statuses.
 func (c *checker) extendDeadline() bool {
 	if !c.cfg.RealDefaults || c.cfg.Core != nil {
 		return false

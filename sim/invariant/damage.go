@@ -7,11 +7,12 @@ import (
 	"hearsay/store"
 )
 
-// The nodes do not repair a damaged replica, so Convergence instead requires that they report it, and
-// that they report nothing else. The checks rely on the simulator's record of the disks that it has
-// damaged and on the entries themselves, and not on digests.
+// The nodes do not repair a damaged replica, so Convergence instead requires that they report it,
+// and that they report nothing else. The checks rely on the simulator's record of the disks that it
+// has damaged and on the entries themselves, and not on digests.
 
-// intact returns those of machines whose disks are not damaged. The caller must not modify the result.
+// intact returns those of machines whose disks are not damaged. The caller must not modify the
+// result.
 func (c *checker) intact(machines []sim.Machine) []sim.Machine {
 	if !slices.ContainsFunc(machines, c.isDamaged) {
 		return machines
@@ -36,8 +37,8 @@ func (c *checker) checkEitherIsDamaged(m sim.Machine, peer store.NodeID) {
 }
 
 // misreportedDamage describes a machine that reports a mismatch whose cause is gone, or a damaged
-// machine whose difference from the others is not reported both by itself and by a peer. It returns nil
-// if there is neither. All machines must be up, and must cover the same writes.
+// machine whose difference from the others is not reported both by itself and by a peer. It returns
+// nil if there is neither. All machines must be up, and must cover the same writes.
 func (c *checker) misreportedDamage(machines []sim.Machine) *difference {
 	if c.cfg.Core != nil {
 		return nil // the resolved timestamps may never reach the damaged entry

@@ -5,8 +5,8 @@ import (
 	"hearsay/store"
 )
 
-// DeterministicMerge: the winning entry does not depend on the order in which entries arrive,
-// so replicas that have the same writes are equal.
+// DeterministicMerge: the winning entry does not depend on the order in which entries arrive, so
+// replicas that have the same writes are equal.
 
 // maxRecent is the number of entries of each key that checkMergeOrder keeps.
 const maxRecent = 4
@@ -41,10 +41,10 @@ func winner(entries ...*store.Entry) *store.Entry {
 	return best
 }
 
-// checkBuckets compares the hashes of the buckets of keys between machines that
-// have equal stable timestamps. A bucket must be equal on two machines if both have resolved the
-// timestamps of all entries in it. Entries that may be garbage collected are ignored, because one
-// machine may already have collected them.
+// checkBuckets compares the hashes of the buckets of keys between machines that have equal stable
+// timestamps. A bucket must be equal on two machines if both have resolved the timestamps of all
+// entries in it. Entries that may be garbage collected are ignored, because one machine may already
+// have collected them.
 func (c *checker) checkBuckets() {
 	var last sim.Machine
 	for _, m := range c.intact(c.cluster.Machines()) {

@@ -11,9 +11,9 @@ import (
 	"hearsay/store"
 )
 
-// Durability: an acknowledged write survives crashes, and no write is sent to a peer before it
-// is durable. The exception is a write acknowledged at level `local`, which a crash may lose until
-// the next sync.
+// Durability: an acknowledged write survives crashes, and no write is sent to a peer before it is
+// durable. The exception is a write acknowledged at level `local`, which a crash may lose until the
+// next sync.
 
 // An ackedWrite is a write that a machine has acknowledged.
 type ackedWrite struct {
@@ -92,7 +92,8 @@ func (c *checker) checkKeepsAcked(m sim.Machine) {
 	}
 }
 
-// checkDurability checks, at the end of a run, that every intact machine holds every acknowledged write.
+// checkDurability checks, at the end of a run, that every intact machine holds every acknowledged
+// write.
 func (c *checker) checkDurability() {
 	if m, missing := c.missingAcked(c.intact(c.cluster.Machines())); missing != nil {
 		c.violatedMissing(sim.Durability, m, missing, "lacks the acknowledged write %v of %v, and holds %v instead",
@@ -175,7 +176,8 @@ func (c *checker) checkCutoff(m sim.Machine, before *membership.Epoch, removed m
 }
 
 // checkDiscardsAny checks Epoch.DiscardsAny for the writes of a removed node against
-// Epoch.IsDiscarded, which checkCutoff has verified. Several checks rely on DiscardsAny to excuse a missing write.
+// Epoch.IsDiscarded, which checkCutoff has verified. Several checks rely on DiscardsAny to excuse a
+// missing write.
 func (c *checker) checkDiscardsAny(m sim.Machine, removed store.NodeID) {
 	for _, origin := range c.origins {
 		if origin.Node != removed {

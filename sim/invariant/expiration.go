@@ -11,19 +11,20 @@ import (
 
 // Expiration: a value expires at its expiration time, even if a clock is set back.
 //
-// The check compares with the true time. It excuses a machine only for errors that its clocks really
-// had, and never asks the node what time it is or whether it trusts its clock.
+// The check compares with the true time. It excuses a machine only for errors that its clocks
+// really had, and never asks the node what time it is or whether it trusts its clock.
 
 const (
 	// expirationTolerance is the accuracy that the guarantee states for the default maximum skew.
 	expirationTolerance = 1500 * time.Millisecond
 	// clockMemory is how long a wrong clock may affect what other nodes think of their own clocks.
 	clockMemory = 25 * time.Second
-	// ordinaryDrift is the error of a correct monotonic clock during clockMemory, at 100 ppm. Nodes age
-	// their readings of other clocks by it, which matters with a maximum skew of a few milliseconds.
+	// ordinaryDrift is the error of a correct monotonic clock during clockMemory, at 100 ppm. Nodes
+	// age their readings of other clocks by it, which matters with a maximum skew of a few
+	// milliseconds.
 	ordinaryDrift = clockMemory / 10_000
-	// meetPeers is the time within which a node of a healthy cluster has heard its peers' clocks, in
-	// addition to two status intervals.
+	// meetPeers is the time within which a node of a healthy cluster has heard its peers' clocks,
+	// in addition to two status intervals.
 	meetPeers = 3 * time.Second
 	// clockDrift is the allowance for the drift of a machine's clocks since its last step.
 	clockDrift = 100 * time.Millisecond
@@ -31,18 +32,20 @@ const (
 
 // A clockDoubt describes how wrong a machine's idea of the time may be.
 type clockDoubt struct {
-	// ahead and behind are the greatest errors of its wall clock that the machine may still believe,
-	// plus what its monotonic clock has gained or lost since.
+	// ahead and behind are the greatest errors of its wall clock that the machine may still
+	// believe, plus what its monotonic clock has gained or lost since.
 	ahead, behind time.Duration
-	// maxAhead is the most that its wall clock has ever been ahead. Garbage collection cannot be undone.
+	// maxAhead is the most that its wall clock has ever been ahead. Garbage collection cannot be
+	// undone.
 	maxAhead time.Duration
 	// passed is a true time that the machine must know to have passed, because it then accepted a
 	// write with a correct clock. Its own timestamps contradict a clock that shows an earlier time.
 	passed time.Duration
-	// wrongAt is when it last began a step with a wall clock that was off by more than half of the maximum skew, or 0.
+	// wrongAt is when it last began a step with a wall clock that was off by more than half of the
+	// maximum skew, or 0.
 	wrongAt time.Duration
-	// inexactAt is the same for a quarter of the maximum skew. Two clocks within that limit never differ by the half at which
-	// a node doubts its clock.
+	// inexactAt is the same for a quarter of the maximum skew. Two clocks within that limit never
+	// differ by the half at which a node doubts its clock.
 	inexactAt time.Duration
 
 	stepAt   time.Duration // the true time at which the last step began
@@ -50,7 +53,8 @@ type clockDoubt struct {
 	accepted bool          // whether that step has accepted a write
 }
 
-// monoGain returns how much the monotonic clock has gained since the last step, if it shows now at the true time at.
+// monoGain returns how much the monotonic clock has gained since the last step, if it shows now at
+// the true time at.
 func (d *clockDoubt) monoGain(now clock.Reading, at time.Duration) time.Duration {
 	return (now.Mono - d.step.Mono) - (at - d.stepAt)
 }
@@ -103,8 +107,9 @@ func (c *checker) peersSeeClock(m sim.Machine) bool {
 	return len(c.epoch.Members) >= 3 && hasMetPeers && c.hearsCorrectClocks(m)
 }
 
-// settleClock stops allowing for the past errors of the clock of m. It does so once that clock is correct again, and
-// either m has accepted a write or it has heard correct clocks for a while. It is called at the end of a step.
+// settleClock stops allowing for the past errors of the clock of m. It does so once that clock is
+// correct again, and either m has accepted a write or it has heard correct clocks for a while. It
+// is called at the end of a step.
 func (c *checker) settleClock(m sim.Machine, published bool) {
 	d := &c.state[m.Index()].clock
 	off := trueTime(d.step.Wall) - d.stepAt
@@ -134,8 +139,9 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	d := &c.state[m.Index()].clock
 	off := trueTime(now.Wall) - at
 	gained := d.monoGain(now, at)
-	// The machine may believe any time from earliest to latest. It may be ahead by the greater of the present and the
-	// past errors of its clock. It may be behind only by the smaller, because it never goes back to an earlier time.
+	// The machine may believe any time from earliest to latest. It may be ahead by the greater of
+	// the present and the past errors of its clock. It may be behind only by the smaller, because
+	// it never goes back to an earlier time.
 	pastAhead := d.ahead + max(0, gained)
 	pastBehind := d.behind + max(0, -gained)
 	latest := at + max(off, pastAhead) + clockDrift
@@ -151,8 +157,8 @@ func (c *checker) checkExpiration(m sim.Machine, at time.Duration, now clock.Rea
 	}
 }
 
-// hearsCorrectClocks reports whether, for the last clockMemory, no fault has affected a link of m, and all other machines
-// have been running with correct clocks.
+// hearsCorrectClocks reports whether, for the last clockMemory, no fault has affected a link of m,
+// and all other machines have been running with correct clocks.
 func (c *checker) hearsCorrectClocks(m sim.Machine) bool {
 	since := max(c.cluster.Now()-clockMemory, 0)
 	misleads := func(other sim.Machine) bool {

@@ -6,9 +6,10 @@ import (
 	"hearsay/sim"
 )
 
-// A Meter is a checker that also counts the pairs of an acknowledged write and another machine for which it has enforced
-// the propagation bound. That is so if the first deadline of the write has passed, while clients were still active, without a
-// fault that postponed it. The run would then have failed if the write had not arrived.
+// A Meter is a checker that also counts the pairs of an acknowledged write and another machine for
+// which it has enforced the propagation bound. That is so if the first deadline of the write has
+// passed, while clients were still active, without a fault that postponed it. The run would then
+// have failed if the write had not arrived.
 //
 // It also sums the time of all machines during which they had to serve their clients.
 type Meter struct {
@@ -19,7 +20,8 @@ type Meter struct {
 	cursors   map[int]boundCursor   // by machine
 }
 
-// A boundCursor is the index of the next acknowledgement to count for a machine, and the time at which to look at it.
+// A boundCursor is the index of the next acknowledgement to count for a machine, and the time at
+// which to look at it.
 type boundCursor struct {
 	next int
 	due  time.Duration
@@ -43,7 +45,8 @@ func (b *Meter) NodeTime() time.Duration {
 	return time.Duration(b.cfg.Nodes) * (b.cfg.For - b.cfg.Warmup)
 }
 
-// countServing counts the time since the last step of m, unless that is so long ago that m was down or paused.
+// countServing counts the time since the last step of m, unless that is so long ago that m was down
+// or paused.
 func (b *Meter) countServing(m sim.Machine) {
 	now := min(max(b.cluster.Now(), b.cfg.Warmup), b.cfg.For)
 	if last, served := b.steppedAt[m.Index()]; served && now-last <= time.Second {

@@ -8,8 +8,9 @@ import (
 	"hearsay/sim"
 )
 
-// This file says what each fault can do to the link between two machines. A fault that it does not list excuses no late
-// write by itself. Wrong clocks, copied disks and removals count by their true effect on a machine; see isFit.
+// This file says what each fault can do to the link between two machines. A fault that it does not
+// list excuses no late write by itself. Wrong clocks, copied disks and removals count by their true
+// effect on a machine; see isFit.
 
 // A linkQuality says how well a link works. Greater values are worse.
 type linkQuality uint8
@@ -31,8 +32,9 @@ type link struct {
 // lightLoss is the highest fraction of lost messages at which a link still counts as working.
 const lightLoss fault.Fraction = 0.02
 
-// slowestSync is the longest extra time for a sync at which a node still counts as working. The congestion window cannot tell
-// a slower disk from a full queue, and may shrink to one message for each sync.
+// slowestSync is the longest extra time for a sync at which a node still counts as working. The
+// congestion window cannot tell a slower disk from a full queue, and may shrink to one message for
+// each sync.
 const slowestSync = 200 * time.Millisecond
 
 // linkUnder returns the link between the machines a and b under the given faults.
@@ -47,7 +49,8 @@ func linkUnder(faults []*sim.Fault, a, b int) (l link) {
 	return l
 }
 
-// hadFaultyLink reports whether a fault has affected a link between m and another machine since the given time.
+// hadFaultyLink reports whether a fault has affected a link between m and another machine since the
+// given time.
 func (c *checker) hadFaultyLink(m sim.Machine, since time.Duration) bool {
 	faults := c.cluster.FaultsSince(since)
 	return slices.ContainsFunc(c.cluster.Machines(), func(other sim.Machine) bool {
@@ -119,8 +122,8 @@ func machineEffect(f *sim.Fault) link {
 	return link{}
 }
 
-// isFit reports whether m, which has just ended a step, can be expected to exchange writes. It must be a member that has caught
-// up, with a correct clock and a disk of its own.
+// isFit reports whether m, which has just ended a step, can be expected to exchange writes. It must
+// be a member that has caught up, with a correct clock and a disk of its own.
 func (c *checker) isFit(m sim.Machine) bool {
 	view := m.ReadView()
 	if view == nil || !view.CaughtUp() || view.Fenced || m.Node().TakingSnapshot() {

@@ -88,8 +88,9 @@ func twoVersions(t *testing.T, c *checker) (older, newer store.Version) {
 	return older, newer
 }
 
-// restoreNear returns a write that restores a key which m shows. The entry in the backup is newer than that of m by
-// offset, or older if offset is negative. The restore itself happens two hours later.
+// restoreNear returns a write that restores a key which m shows. The entry in the backup is newer
+// than that of m by offset, or older if offset is negative. The restore itself happens two hours
+// later.
 func restoreNear(t *testing.T, m sim.Machine, offset time.Duration) *sim.ClientWrite {
 	t.Helper()
 	e := firstEntry(t, m)
@@ -127,7 +128,8 @@ func expiring(t *testing.T, m sim.Machine, at time.Duration) *store.Entry {
 	return &e
 }
 
-// stepWithClockOff lets m begin a step while its wall clock is off by the given amount, and returns its reading.
+// stepWithClockOff lets m begin a step while its wall clock is off by the given amount, and returns
+// its reading.
 func stepWithClockOff(c *checker, m sim.Machine, by time.Duration) clock.Reading {
 	now := m.Clock()
 	now.Wall += int64(by)
@@ -242,7 +244,8 @@ func unknownWrite(m sim.Machine) writeID {
 	return writeID{Version: store.Version{Origin: origin}, seq: 1}
 }
 
-// ackUnknownWrite makes the next acknowledgement that is checked for m that of an unknownWrite, at the given time.
+// ackUnknownWrite makes the next acknowledgement that is checked for m that of an unknownWrite, at
+// the given time.
 func ackUnknownWrite(c *checker, m sim.Machine, at time.Duration) {
 	checked := c.regionAcks[:c.state[m.Index()].coveredAcks]
 	c.regionAcks = append(checked, regionAck{ack: ack{at: at, writeID: unknownWrite(m), key: c.histories[0]}})

@@ -68,8 +68,8 @@ type keyHistory struct {
 	regionAcks []regionAck     // the versions that a region acknowledged, in ascending order
 	recent     []*store.Entry  // the last few entries, for checkMergeOrder
 
-	// collectable is the greatest version that may have been garbage collected, and collectableAt is the stable
-	// timestamp at which that first became possible.
+	// collectable is the greatest version that may have been garbage collected, and collectableAt
+	// is the stable timestamp at which that first became possible.
 	collectable   store.Version
 	collectableAt clock.Timestamp
 }
@@ -184,8 +184,8 @@ func (c *checker) coveredBy(m sim.Machine, origin store.Origin, seq uint64) bool
 	return c.covers(view.Vector, view.Stable, origin, seq)
 }
 
-// lastCovered is like coveredBy, but uses the last read view that m published, so it also works while
-// m is down.
+// lastCovered is like coveredBy, but uses the last read view that m published, so it also works
+// while m is down.
 func (c *checker) lastCovered(m sim.Machine, origin store.Origin, seq uint64) bool {
 	state := &c.state[m.Index()]
 	return c.covers(state.vector, state.stable, origin, seq)
@@ -263,8 +263,8 @@ func (c *checker) isDiscarded(w writeID) bool { return c.epoch.IsDiscarded(w.Ori
 // view of m, or zero. It ignores writes with timestamps far in the future, because a later write
 // may legitimately have a lower timestamp.
 func (c *checker) newest(m sim.Machine, key store.Key) store.Version {
-	// Skip the writes that have not reached m, of which a long partition leaves thousands. A version vector includes
-	// stable writes without listing them.
+	// Skip the writes that have not reached m, of which a long partition leaves thousands. A
+	// version vector includes stable writes without listing them.
 	h := c.keyHistory(key)
 	limit := clock.Later(c.state[m.Index()].conflicts.context(h).covered, m.ReadView().Stable)
 	for _, w := range slices.Backward(h.through(limit)) {
@@ -275,7 +275,8 @@ func (c *checker) newest(m sim.Machine, key store.Key) store.Version {
 	return store.Version{}
 }
 
-// noteCovered records that the version vector of m may list the writes to a key up to the timestamp t.
+// noteCovered records that the version vector of m may list the writes to a key up to the timestamp
+// t.
 func (c *checker) noteCovered(m sim.Machine, h *keyHistory, t clock.Timestamp) {
 	known := c.state[m.Index()].conflicts.context(h)
 	known.covered = clock.Later(known.covered, t)
@@ -418,7 +419,8 @@ func (c *checker) hasReceivedAny(m sim.Machine, origin store.Origin) bool {
 	if m.Node() != nil && m.Node().VersionVector().At(origin) > 0 {
 		return true // in a step that has not ended yet
 	}
-	// m may have logged writes that its version vector omits, because their large values are incomplete.
+	// m may have logged writes that its version vector omits, because their large values are
+	// incomplete.
 	rows, err := m.Disk().Rows(origin, 0, 1)
 	return err != nil || len(rows) > 0
 }

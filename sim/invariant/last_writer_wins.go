@@ -7,8 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// LastWriterWins: a write wins over every version that its node had shown, and its timestamp
-// never changes.
+// LastWriterWins: a write wins over every version that its node had shown, and its timestamp never
+// changes.
 
 // checkWins checks that an acknowledged write wins over the version that its node showed when the
 // request arrived.
@@ -37,10 +37,10 @@ func (c *checker) checkRequested(m sim.Machine, key store.Key, v store.Version) 
 	return requested
 }
 
-// checkTimestamp checks that the timestamp of v, which m has just assigned, is close to the true time,
-// so that a much later write wins over it. A timestamp can be a little ahead even if all clocks are
-// correct, because a new member's timestamps must exceed the minimum set by its epoch. Other checks
-// allow for that lead, so without this one a wrong timestamp would excuse itself.
+// checkTimestamp checks that the timestamp of v, which m has just assigned, is close to the true
+// time, so that a much later write wins over it. A timestamp can be a little ahead even if all
+// clocks are correct, because a new member's timestamps must exceed the minimum set by its epoch.
+// Other checks allow for that lead, so without this one a wrong timestamp would excuse itself.
 func (c *checker) checkTimestamp(m sim.Machine, v store.Version) {
 	now := c.cluster.Now()
 	ahead := trueTime(v.Timestamp.Wall) - now

@@ -7,10 +7,11 @@ import (
 	"hearsay/sim"
 )
 
-// PropagationBound: a write of any level is readable within the bound on every running node to which a
-// chain of working links leads from its writer (see chains.go). A node's own alarm is no excuse, unless
-// the run only measures the bound (see sim.Config.MeasureBound). With or without a chain, a node must
-// raise that alarm if it lacks a write that a region acknowledged longer ago than the bound.
+// PropagationBound: a write of any level is readable within the bound on every running node to
+// which a chain of working links leads from its writer (see chains.go). A node's own alarm is no
+// excuse, unless the run only measures the bound (see sim.Config.MeasureBound). With or without a
+// chain, a node must raise that alarm if it lacks a write that a region acknowledged longer ago
+// than the bound.
 
 // checkPropagation checks the read view of m at the end of a step.
 func (c *checker) checkPropagation(m sim.Machine) {
@@ -34,13 +35,14 @@ func (c *checker) checkPropagation(m sim.Machine) {
 // An overdueQueue has the writes of one origin that a machine lacked when their bound had passed.
 type overdueQueue struct {
 	acks []*ack // in the order of acknowledgement; never empty
-	// restart is the time from which the bound runs again, because no chain led to the writer before then.
+	// restart is the time from which the bound runs again, because no chain led to the writer
+	// before then.
 	restart time.Duration
 	due     time.Duration // when to examine the first write again; deadlines are too expensive to compute at every step
 }
 
-// checkArrivals examines each acknowledged write once the bound has passed, and keeps examining it until
-// m shows it. A fault postpones the deadline of a write, but never cancels it.
+// checkArrivals examines each acknowledged write once the bound has passed, and keeps examining it
+// until m shows it. A fault postpones the deadline of a write, but never cancels it.
 func (c *checker) checkArrivals(m sim.Machine) {
 	state := &c.state[m.Index()]
 	now := c.cluster.Now()
@@ -67,12 +69,14 @@ func (c *checker) checkArrivals(m sim.Machine) {
 	state.overdue = slices.DeleteFunc(state.overdue, func(q *overdueQueue) bool { return len(q.acks) == 0 })
 }
 
-// lacks reports whether m has yet to get the write a. A crash of its writer may have undone a `local` write.
+// lacks reports whether m has yet to get the write a. A crash of its writer may have undone a
+// `local` write.
 func (c *checker) lacks(m sim.Machine, a *ack) bool {
 	return !c.showsAck(m, a) && c.findWrite(a.Origin, a.seq) != nil
 }
 
-// checkOverdue removes the writes that have arrived from the front of q, and checks the deadline of the next one.
+// checkOverdue removes the writes that have arrived from the front of q, and checks the deadline of
+// the next one.
 func (c *checker) checkOverdue(m sim.Machine, q *overdueQueue) {
 	for len(q.acks) > 0 && !c.lacks(m, q.acks[0]) {
 		q.acks = q.acks[1:]
@@ -85,8 +89,8 @@ func (c *checker) checkOverdue(m sim.Machine, q *overdueQueue) {
 	since := max(c.boundStart(m, a), q.restart)
 	allowed, route, found := c.allowedTime(m, a, since)
 	if !found {
-		// Look again for a chain that has lasted for a whole bound by then. All queues do so at the same times, and so
-		// share their graph.
+		// Look again for a chain that has lasted for a whole bound by then. All queues do so at the
+		// same times, and so share their graph.
 		interval := c.cfg.PropagationBound / 4
 		q.due = now.Truncate(interval) + interval
 		q.restart = q.due - c.cfg.PropagationBound
@@ -103,11 +107,12 @@ func (c *checker) checkOverdue(m sim.Machine, q *overdueQueue) {
 	}
 }
 
-// recoveryTime is how long nodes may take to connect again and to resume their transfers after a fault has ended.
+// recoveryTime is how long nodes may take to connect again and to resume their transfers after a
+// fault has ended.
 const recoveryTime = 4 * time.Second
 
-// allowedTime returns how long the write a may take to reach m, counted from since. It returns false if no chain has led
-// from its writer to m ever since then.
+// allowedTime returns how long the write a may take to reach m, counted from since. It returns
+// false if no chain has led from its writer to m ever since then.
 //
 // Two terms are the time that the protocol takes to get around a fault. The bound includes that
 // time, so they replace the bound if they are longer, and otherwise excuse nothing. They add up,
@@ -136,16 +141,16 @@ func (c *checker) allowedTime(m sim.Machine, a *ack, since time.Duration) (time.
 	return max(c.cfg.PropagationBound, route.detour+c.patienceTime(g, m, a)) + backlog, route, true
 }
 
-// boundStart returns the time from which the bound runs for the write a on m. That is normally its acknowledgement.
-// It is later if m was catching up, or if the members tried in vain to remove the writer. A timestamp from a clock that
-// was ahead is held back on purpose until its time has come.
+// boundStart returns the time from which the bound runs for the write a on m. That is normally its
+// acknowledgement. It is later if m was catching up, or if the members tried in vain to remove the
+// writer. A timestamp from a clock that was ahead is held back on purpose until its time has come.
 func (c *checker) boundStart(m sim.Machine, a *ack) time.Duration {
 	acceptable := trueTime(a.Timestamp.Wall) - c.cfg.MaxSkew
 	return max(a.at, acceptable, c.fitSince(m), c.removalPendingAt[a.Origin.Node])
 }
 
-// checkReportsDelay checks that m reports that it exceeds the bound while it lacks an overdue write that a
-// region has acknowledged.
+// checkReportsDelay checks that m reports that it exceeds the bound while it lacks an overdue write
+// that a region has acknowledged.
 //
 // A node notices that it is behind by comparing its own clock with the timestamps of other nodes.
 // Those timestamps may be ahead of the true time, so the check gives the node that much longer to
@@ -179,8 +184,8 @@ func (c *checker) checkAlarm(m sim.Machine) {
 	}
 }
 
-// firstUnshown returns the first write that a region acknowledged before the given time and that m does not
-// show, or nil.
+// firstUnshown returns the first write that a region acknowledged before the given time and that m
+// does not show, or nil.
 func (c *checker) firstUnshown(m sim.Machine, before time.Duration) *ack {
 	state := &c.state[m.Index()]
 	for ; state.shownAcks < len(c.regionAcks); state.shownAcks++ {

@@ -11,11 +11,11 @@ import (
 	"hearsay/store"
 )
 
-// RegionReadYourWrites: a read whose response states the consistency `region` sees every write
-// that its region acknowledged before the read began. The reads themselves are checked on the
-// clients' history (see clients.go). This file determines to which reads and writes the guarantee
-// applies, and checks the leases that implement it. The nodes of a region that may hold leases at
-// the same time form a numbered holder set, which is replaced when a node fails or returns.
+// RegionReadYourWrites: a read whose response states the consistency `region` sees every write that
+// its region acknowledged before the read began. The reads themselves are checked on the clients'
+// history (see clients.go). This file determines to which reads and writes the guarantee applies,
+// and checks the leases that implement it. The nodes of a region that may hold leases at the same
+// time form a numbered holder set, which is replaced when a node fails or returns.
 
 // A regionAck records that a write was acknowledged to a client at level `region` or `all`.
 type regionAck struct {

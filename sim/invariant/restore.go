@@ -10,15 +10,15 @@ import (
 )
 
 // A restore from a backup must satisfy LastWriterWins and NoResurrection, even though its writes
-// get new timestamps: of the writes and deletions that clients made, in this cluster or in that of a
-// backup, the latest wins, whatever the order of the restores. So a restore replaces nothing later,
-// and skips nothing without a reason.
+// get new timestamps: of the writes and deletions that clients made, in this cluster or in that of
+// a backup, the latest wins, whatever the order of the restores. So a restore replaces nothing
+// later, and skips nothing without a reason.
 //
 // The checks trace each restored write back to a client's write through what the operator did (see
 // sim.Source). They use neither the original version that a node stores nor the node.Condition.
 //
-// A deletion is forgotten once its tombstone may have been garbage collected. A restore revives a key if it
-// brings back a value that such a deletion had removed, which the operator can allow.
+// A deletion is forgotten once its tombstone may have been garbage collected. A restore revives a
+// key if it brings back a value that such a deletion had removed, which the operator can allow.
 
 // A restoreHistory records which client's write each version repeats.
 type restoreHistory struct {
@@ -55,14 +55,15 @@ func (h *restoreHistory) writtenIn(s *sim.Source) store.Version {
 	return h.written(s.Version)
 }
 
-// isLater reports whether the content of v is later than that of s. Timestamps decide, except that a
-// client's write is also later if the content of s already existed when the client wrote.
+// isLater reports whether the content of v is later than that of s. Timestamps decide, except that
+// a client's write is also later if the content of s already existed when the client wrote.
 func (h *restoreHistory) isLater(v store.Version, s *sim.Source) bool {
 	existed := v.Compare(s.Version) > 0 || v.Timestamp.Wall >= s.Began
 	return h.written(v).Compare(h.writtenIn(s)) > 0 || (h.restored[v] == nil && existed)
 }
 
-// hadReceived reports whether the node that made the restored write r had received version v of key.
+// hadReceived reports whether the node that made the restored write r had received version v of
+// key.
 func (c *checker) hadReceived(r store.Version, key store.Key, v store.Version) bool {
 	id := c.keyHistory(key).id(v)
 	restored := c.restores.restored[r]
@@ -89,8 +90,9 @@ func (c *checker) wasOverruled(v store.Version, w *sim.ClientWrite) bool {
 	})
 }
 
-// isUndone reports whether version v of key was discarded with its node, or rolled back by a crash. restorer is the
-// origin that is restoring. A write of that origin may not be durable merely because its step is still open.
+// isUndone reports whether version v of key was discarded with its node, or rolled back by a crash.
+// restorer is the origin that is restoring. A write of that origin may not be durable merely
+// because its step is still open.
 func (c *checker) isUndone(key store.Key, v store.Version, restorer store.Origin) bool {
 	id := c.keyHistory(key).id(v)
 	if id.seq == 0 {
@@ -120,8 +122,9 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 		if !h.isLater(v, w.Source) || c.isUndone(w.Key, v, w.Version.Origin) || !c.hadReceived(w.Version, w.Key, v) {
 			continue
 		}
-		// Once the cluster may have forgotten a deletion, the operator can revive the key, and deleting
-		// it again is harmless. Nor does the cluster remember that a restored deletion came from the future.
+		// Once the cluster may have forgotten a deletion, the operator can revive the key, and
+		// deleting it again is harmless. Nor does the cluster remember that a restored deletion
+		// came from the future.
 		excusedIfForgotten := w.Source.Revive || w.Delete || v.Compare(written) < 0
 		if (excusedIfForgotten && c.isForgotten(w.Key, v)) || c.wasOverruled(v, w) {
 			continue
@@ -134,9 +137,9 @@ func (c *checker) checkRestored(m sim.Machine, w *sim.ClientWrite, covered store
 	}
 }
 
-// RestoreSkipped checks that the cluster has had the same or a later write of the key that a restore
-// has skipped. The alternative is that the node reports the key as possibly deleted, which it may do
-// only if the key has no value, and if a later deletion could have been forgotten.
+// RestoreSkipped checks that the cluster has had the same or a later write of the key that a
+// restore has skipped. The alternative is that the node reports the key as possibly deleted, which
+// it may do only if the key has no value, and if a later deletion could have been forgotten.
 func (c *checker) RestoreSkipped(m sim.Machine, w *sim.ClientWrite, why node.Skip) {
 	h := &c.restores
 	written := h.writtenIn(w.Source)

@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// SafeCollection: an entry is garbage collected only when every member has it, so that no
-// member still stores an older version of its key.
+// SafeCollection: an entry is garbage collected only when every member has it, so that no member
+// still stores an older version of its key.
 
 // checkStable checks that the stable timestamp in the new read view of m has not gone backwards and
 // does not exceed the resolved timestamp.

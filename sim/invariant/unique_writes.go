@@ -45,7 +45,8 @@ func (c *checker) recordSurvived(m sim.Machine) {
 func (c *checker) batchReceived(m sim.Machine, b *gossip.LogBatch) {
 	c.checkBatchSize(m, b)
 	for i := range b.Entries {
-		// A stub has only a key and a version. A node that stored one would fail the checks of its disk.
+		// A stub has only a key and a version. A node that stored one would fail the checks of its
+		// disk.
 		if !slices.Contains(b.Stubs, i) {
 			c.entriesReceived(m, b.Entries[i:i+1])
 		}

@@ -7,8 +7,8 @@ import (
 	"hearsay/store"
 )
 
-// A vectorHistory says which writes a machine had at any time. It stores only the dots that have moved, because whole
-// version vectors would double the memory of a run with many regions.
+// A vectorHistory says which writes a machine had at any time. It stores only the dots that have
+// moved, because whole version vectors would double the memory of a run with many regions.
 type vectorHistory struct {
 	changes []vectorChange      // in the order of time
 	latest  store.VersionVector // their result
@@ -22,7 +22,8 @@ type vectorChange struct {
 
 // add records a vector, which the caller must not modify afterwards.
 func (h *vectorHistory) add(now time.Duration, vector store.VersionVector, stable clock.Timestamp) {
-	// Origins rarely come or go, so most have the same position in both vectors, and need no search.
+	// Origins rarely come or go, so most have the same position in both vectors, and need no
+	// search.
 	var moved []store.Dot
 	for i, old := range h.latest {
 		inPlace := i < len(vector) && vector[i].Origin == old.Origin

@@ -17,13 +17,15 @@ import (
 	"hearsay/store/memstore"
 )
 
-// A plantedError is something that must never happen. harm makes it happen at a machine of a healthy run.
+// A plantedError is something that must never happen. harm makes it happen at a machine of a
+// healthy run.
 type plantedError struct {
 	name string
 	harm func(t *testing.T, c *checker, m *harmedMachine)
 }
 
-// checkNotices plants each error in a run of its own, and checks that it is reported as a violation of invariant.
+// checkNotices plants each error in a run of its own, and checks that it is reported as a violation
+// of invariant.
 func checkNotices(t *testing.T, invariant string, planted []plantedError) {
 	for _, p := range planted {
 		t.Run(p.name, func(t *testing.T) {

@@ -20,7 +20,8 @@ import (
 // seldom runs uses sort.SliceStable.
 const maxDownload = 2_420_000
 
-// driver is a Node.js program that plays the calls on its standard input, and prints the results and the size of the download.
+// driver is a Node.js program that plays the calls on its standard input, and prints the results
+// and the size of the download.
 const driver = `
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
@@ -34,7 +35,8 @@ for (const { Lesson, Request } of JSON.parse(readFileSync(0))) {
 console.log(JSON.stringify({ results, download: gzipSync(Buffer.concat([wasm, lessons]), { level: 9 }).length }))
 `
 
-// The output of 'make engine', run by the web UI's own host code, produces the same recordings as native code.
+// The output of 'make engine', run by the web UI's own host code, produces the same recordings as
+// native code.
 func TestWebAssemblyEqualsNative(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the WebAssembly engine, and needs Node.js")
@@ -80,7 +82,8 @@ func TestWebAssemblyEqualsNative(t *testing.T) {
 	}
 }
 
-// runDriver builds the engine, plays the calls in it under Node.js, and decodes the driver's output into result.
+// runDriver builds the engine, plays the calls in it under Node.js, and decodes the driver's output
+// into result.
 func runDriver(t *testing.T, calls, result any) {
 	t.Helper()
 	dir := t.TempDir()

@@ -28,9 +28,9 @@ const (
 // firstSeed is the seed that the web UI plays unless a link names another.
 const firstSeed = 1
 
-// Compile compiles a lesson that is not built in. It checks that the browser can play the lesson, but
-// not what the lesson claims. The file name appears in errors and in the commands that repeat a run.
-// An error has a line of the form "name:line:column: text" for each mistake.
+// Compile compiles a lesson that is not built in. It checks that the browser can play the lesson,
+// but not what the lesson claims. The file name appears in errors and in the commands that repeat a
+// run. An error has a line of the form "name:line:column: text" for each mistake.
 func Compile(name string, text []byte) (*Lesson, error) {
 	l, err := compile(name, text)
 	if err != nil {
@@ -46,7 +46,8 @@ func Compile(name string, text []byte) (*Lesson, error) {
 	return l, c.err()
 }
 
-// compile is the part of Compile that needs no simulation. It is all that the built-in lessons go through at run time.
+// compile is the part of Compile that needs no simulation. It is all that the built-in lessons go
+// through at run time.
 func compile(name string, text []byte) (*Lesson, error) {
 	file, err := scenario.Parse(text)
 	if err != nil {
@@ -67,8 +68,8 @@ func compile(name string, text []byte) (*Lesson, error) {
 	return l, nil
 }
 
-// checkSections checks the top level of the file. The sections of a scenario that are not listed here
-// describe experiments with many runs, or with random clients and faults.
+// checkSections checks the top level of the file. The sections of a scenario that are not listed
+// here describe experiments with many runs, or with random clients and faults.
 func (c *checker) checkSections(*Lesson) {
 	if !c.has("lesson") {
 		c.reject("lesson",
@@ -115,7 +116,8 @@ func (c *checker) readFields(l *Lesson) {
 	}
 }
 
-// A run is a part of a lesson that is simulated separately: a setting, the opening question or the final question.
+// A run is a part of a lesson that is simulated separately: a setting, the opening question or the
+// final question.
 type run struct {
 	*play.Setting
 	path         string // of the setting in the file
@@ -263,7 +265,8 @@ func (c *checker) checkURL(path, url string) {
 	}
 }
 
-// checkVariant checks that the variant of r uses only names and values that the scenario lists under vary.
+// checkVariant checks that the variant of r uses only names and values that the scenario lists
+// under vary.
 func (c *checker) checkVariant(l *Lesson, r run) {
 	declared := map[string][]string{}
 	for _, v := range l.file.Variants {
@@ -306,8 +309,8 @@ func (c *checker) checkQuestion(r run) {
 	}
 }
 
-// addScenes fills in the scene of each run, which is everything that follows from the scenario: the config of the
-// simulator, and the people, nodes and keys.
+// addScenes fills in the scene of each run, which is everything that follows from the scenario: the
+// config of the simulator, and the people, nodes and keys.
 func (c *checker) addScenes(l *Lesson) {
 	for _, r := range l.runs() {
 		variant, err := l.file.CaseWith(r.Variant, firstSeed)
@@ -339,7 +342,8 @@ func (c *checker) addScenes(l *Lesson) {
 	}
 }
 
-// checkTimes checks that r is short enough for a browser, and that its warmup is long enough for the nodes.
+// checkTimes checks that r is short enough for a browser, and that its warmup is long enough for
+// the nodes.
 func (c *checker) checkTimes(r run) {
 	if r.Config.Warmup > maxRun || r.Config.For-r.Config.Warmup > maxRun {
 		c.reject("time", "is too long for the browser: want at most %v each for run and warmup", maxRun)
@@ -369,8 +373,8 @@ func (c *checker) checkFaults(r run) {
 // comparedSeeds is the number of seeds that checkSeeds compares.
 const comparedSeeds = 5
 
-// checkSeeds rejects a scenario that draws a value from the seed. The browser gets the config of the first
-// seed, and would use that value with every other seed too.
+// checkSeeds rejects a scenario that draws a value from the seed. The browser gets the config of
+// the first seed, and would use that value with every other seed too.
 func (c *checker) checkSeeds(l *Lesson) {
 	for _, r := range l.runs() {
 		for want := r.Config; want.Seed < firstSeed+comparedSeeds; want.Seed++ {
@@ -387,8 +391,8 @@ func (c *checker) checkSeeds(l *Lesson) {
 	}
 }
 
-// checkEffort rejects a lesson that would keep the browser busy for too long. Many settings multiply
-// the work of a run, so it counts the events instead of limiting each setting.
+// checkEffort rejects a lesson that would keep the browser busy for too long. Many settings
+// multiply the work of a run, so it counts the events instead of limiting each setting.
 func (c *checker) checkEffort(l *Lesson) {
 	for _, r := range l.runs() {
 		cfg, err := l.Config(r.Setting, r.request)
@@ -407,7 +411,8 @@ func (c *checker) checkEffort(l *Lesson) {
 	}
 }
 
-// addScene gives s the config of its variant c, and adds the people, nodes and keys of that variant to l.
+// addScene gives s the config of its variant c, and adds the people, nodes and keys of that variant
+// to l.
 func (l *Lesson) addScene(s *play.Setting, c *scenario.Case) {
 	cfg := c.Config
 	s.Config = cfg

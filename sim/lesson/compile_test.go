@@ -16,7 +16,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// editTemplate returns the template with some replacements, which are pairs of an old and a new text.
+// editTemplate returns the template with some replacements, which are pairs of an old and a new
+// text.
 func editTemplate(edits ...string) []byte {
 	return []byte(strings.NewReplacer(edits...).Replace(Template))
 }
@@ -203,7 +204,8 @@ func TestWarnings(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
-	// The read of the final question goes to a random node, while the write is still on its way to some of them.
+	// The read of the final question goes to a random node, while the write is still on its way to
+	// some of them.
 	got = warnings(
 		"at: 80ms, who: Noah, node: singapore-1", "at: 60ms, who: Noah, node: any",
 		"check}\n    answer: 0", "check}\n    answer: 1",

@@ -12,11 +12,11 @@ import (
 	"hearsay/sim/lesson/play"
 )
 
-// The tests in this file check what the chapter on conflicts claims. A script has fixed values, so they
-// also check that each write is the one that an application would have made after its read.
+// The tests in this file check what the chapter on conflicts claims. A script has fixed values, so
+// they also check that each write is the one that an application would have made after its read.
 
-// happensBefore applies Lamport's definition to the messages of the run. Unlike the topic, it does not
-// look at the causal contexts of the entries.
+// happensBefore applies Lamport's definition to the messages of the run. Unlike the topic, it does
+// not look at the causal contexts of the entries.
 func (s scene) happensBefore(a, b int) bool {
 	for via := a; via < b; via++ {
 		if !s.Operations[via].Do.IsWrite() {
@@ -62,8 +62,9 @@ func (s scene) readBefore(write int) string {
 	return ""
 }
 
-// claimMerge checks Recording.Composite at the decisive moment. Merging its updates must give the entries that every
-// node really has, and the updates from time 0 on must add the given amount to a counter.
+// claimMerge checks Recording.Composite at the decisive moment. Merging its updates must give the
+// entries that every node really has, and the updates from time 0 on must add the given amount to a
+// counter.
 func (s scene) claimMerge(added int64) {
 	s.t.Helper()
 	winners := map[string]play.Update{}

@@ -70,9 +70,10 @@ func All() ([]*Lesson, error) {
 // Text returns the text of the lesson's file.
 func (l *Lesson) Text() string { return l.file.Text }
 
-// Encode returns the file lessons.json for the given lessons. Only `make engine` has hearsay's source
-// code, so Encode takes the functions that the lessons quote from course, which is the lessons.json
-// that `make engine` has written. An error names the line of a function that the course does not quote.
+// Encode returns the file lessons.json for the given lessons. Only `make engine` has hearsay's
+// source code, so Encode takes the functions that the lessons quote from course, which is the
+// lessons.json that `make engine` has written. An error names the line of a function that the
+// course does not quote.
 func Encode(lessons []*Lesson, course []byte) ([]byte, error) {
 	var builtIn []struct{ Source play.Source }
 	if err := json.Unmarshal(course, &builtIn); err != nil {

@@ -35,7 +35,8 @@ func find(t *testing.T, id string) *Lesson {
 	return all(t)[slices.IndexFunc(all(t), func(l *Lesson) bool { return l.ID == id })]
 }
 
-// mustPlay plays a lesson, and checks that the run violates neither an invariant nor a guarantee of its model.
+// mustPlay plays a lesson, and checks that the run violates neither an invariant nor a guarantee of
+// its model.
 func mustPlay(t *testing.T, l *Lesson, q play.Request) *play.Recording {
 	t.Helper()
 	r, err := l.Play(q)
@@ -53,7 +54,8 @@ func mustPlay(t *testing.T, l *Lesson, q play.Request) *play.Recording {
 	return r
 }
 
-// requests returns a request for each setting of l, followed by those for its final and its opening question.
+// requests returns a request for each setting of l, followed by those for its final and its opening
+// question.
 func requests(l *Lesson, seed uint64) (all []play.Request) {
 	for _, s := range l.Settings {
 		all = append(all, play.Request{Seed: seed, Setting: s.ID})
@@ -67,7 +69,8 @@ func requests(l *Lesson, seed uint64) (all []play.Request) {
 	return all
 }
 
-// The anomaly occurs without the fix and never with it. The fix has a cost, and each explanation matches its run.
+// The anomaly occurs without the fix and never with it. The fix has a cost, and each explanation
+// matches its run.
 func TestSeedsOfLessons(t *testing.T) {
 	for _, l := range all(t) {
 		if l.Kind != "lesson" || l.Anomaly == "" {

@@ -14,7 +14,8 @@ import (
 // The tests in this file check what the texts of the chapter "How it works" claim. They look at the
 // messages and the state of the nodes, and compare the results of each topic with those.
 
-// The cluster of the lesson pass-it-on. Nodes are numbered city by city, and node 0 makes the write.
+// The cluster of the lesson pass-it-on. Nodes are numbered city by city, and node 0 makes the
+// write.
 const (
 	cities   = 5
 	perCity  = 4
@@ -85,7 +86,8 @@ func TestSeedsOfPassItOn(t *testing.T) {
 	}
 }
 
-// claimDeliveries compares Recording.Spread with the messages and the replicas, and counts the deliveries by their effect.
+// claimDeliveries compares Recording.Spread with the messages and the replicas, and counts the
+// deliveries by their effect.
 func (s scene) claimDeliveries() map[play.Effect]int {
 	write := s.write("Snow!")
 	effects := map[play.Effect]int{}
@@ -111,7 +113,8 @@ func (s scene) claimDeliveries() map[play.Effect]int {
 	return effects
 }
 
-// claimAllAreInformed checks that the write reaches every node under a setting, and that the caption says how.
+// claimAllAreInformed checks that the write reaches every node under a setting, and that the
+// caption says how.
 func (s scene) claimAllAreInformed(setting string, effects map[play.Effect]int) {
 	s.claim(s.cost("everywhere") < s.lastRead().Invoked, "all nodes have the write in the end")
 	s.claim(int(s.cost("copies")) == len(s.Messages), "all %d messages are counted", len(s.Messages))
@@ -132,7 +135,8 @@ func (s scene) claimFanout(fanout int) {
 	for _, m := range slices.Concat(s.messages(play.Push), s.messages(play.Forward)) {
 		passedOn[m.From]++
 	}
-	// The writer also tells its city. A node there gets only one message, and starts no rumour unless it was chosen.
+	// The writer also tells its city. A node there gets only one message, and starts no rumour
+	// unless it was chosen.
 	told := passedOn[writer]
 	s.claim(max(fanout, perCity-1) <= told && told < fanout+perCity, "the writer tells its city and %d nodes, not %d", fanout, told)
 
@@ -170,7 +174,8 @@ func (s scene) claimFrozenRelayIsReplaced() {
 	s.claim(second.Sent > first.Sent+roundTrip, "the second relay is tried only when the confirmation is overdue")
 }
 
-// The caption must not say that no push has left Virginia if a node other than the writer has sent one.
+// The caption must not say that no push has left Virginia if a node other than the writer has sent
+// one.
 func TestRumourThatLeavesItsCityOnTheSecondHop(t *testing.T) {
 	const seed = 22 // the writer happens to choose a node of its own city
 	s := scene{Recording: mustPlay(t, find(t, "pass-it-on"), play.Request{Seed: seed}), t: t}
@@ -211,7 +216,8 @@ func TestSeedsOfTheLostMessage(t *testing.T) {
 	}
 }
 
-// claimTokyoPulls checks that Tokyo gets the lost write only by pulling it. It returns the pull, and when Tokyo stores the write.
+// claimTokyoPulls checks that Tokyo gets the lost write only by pulling it. It returns the pull,
+// and when Tokyo stores the write.
 func (s scene) claimTokyoPulls() (pull play.Message, repaired play.Millis) {
 	write := s.write("Room 9")
 	for _, m := range s.Messages {
@@ -269,7 +275,8 @@ func (s scene) claimStatusRevealsGap(pull play.Message) {
 	s.claim(slices.Contains(s.Outcomes, "status"), "the outcome is status, not %v", s.Outcomes)
 }
 
-// Virginia, whose clock is ahead, stores the proposal “Monday”. Afterwards Frankfurt stores the reply “Friday”.
+// Virginia, whose clock is ahead, stores the proposal “Monday”. Afterwards Frankfurt stores the
+// reply “Friday”.
 func TestSeedsOfTwoClocks(t *testing.T) {
 	eachSeed(t, "two-clocks", func(scenes map[string]scene) {
 		for id, s := range scenes {
@@ -299,7 +306,8 @@ func TestSeedsOfTwoClocks(t *testing.T) {
 	})
 }
 
-// claimLaterWrite checks the timestamps of the two writes, given the later write according to each kind of clock.
+// claimLaterWrite checks the timestamps of the two writes, given the later write according to each
+// kind of clock.
 func (s scene) claimLaterWrite(byHybrid, byWall string) {
 	monday := s.stored(virginia, s.write("Monday")).Timestamp
 	friday := s.stored(frankfurt, s.write("Friday")).Timestamp
@@ -355,7 +363,8 @@ func TestSeedsOfTheDeletedPost(t *testing.T) {
 	})
 }
 
-// claimTombstonesWaitForTokyo checks that no node collects its tombstone before the time inTokyo, when Tokyo stores the deletion.
+// claimTombstonesWaitForTokyo checks that no node collects its tombstone before the time inTokyo,
+// when Tokyo stores the deletion.
 func (s scene) claimTombstonesWaitForTokyo(setting string, inTokyo play.Millis) {
 	read := s.lastRead()
 	s.claim(s.stored(tokyo, s.write("I quit!")).At < 0, "Tokyo has the post from the start")
@@ -433,7 +442,8 @@ func (s scene) heardBy(node int, at play.Millis) (heard []*play.Millis) {
 	return heard
 }
 
-// claimBoundCoversLags checks that the staleness which node would state always exceeds the real one, and returns its maximum.
+// claimBoundCoversLags checks that the staleness which node would state always exceeds the real
+// one, and returns its maximum.
 func (s scene) claimBoundCoversLags(node int) (peak play.Millis) {
 	for _, reading := range s.NodeStates[node].Readings {
 		peak = max(peak, *reading.Staleness)

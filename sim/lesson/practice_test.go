@@ -7,8 +7,8 @@ import (
 	"hearsay/sim/lesson/play"
 )
 
-// A level is won by its solution, but not by doing nothing, by breaking the rules, or with one fault
-// fewer. A level that allows two faults cannot be won by cutting a single link.
+// A level is won by its solution, but not by doing nothing, by breaking the rules, or with one
+// fault fewer. A level that allows two faults cannot be won by cutting a single link.
 func TestSeedsOfBreakIt(t *testing.T) {
 	for _, l := range all(t) {
 		if l.Kind != "break" {
@@ -31,7 +31,8 @@ func TestSeedsOfBreakIt(t *testing.T) {
 				}
 			}
 			for seed := range *seeds {
-				// Each seed tries the solution, doing nothing, and two of the other attempts in turn.
+				// Each seed tries the solution, doing nothing, and two of the other attempts in
+				// turn.
 				turn := func(n uint64) []play.Action { return losing[n%uint64(len(losing))] }
 				attempts := [][]play.Action{solution, nil, turn(2 * seed), turn(2*seed + 1)}
 				for i, actions := range attempts {
@@ -44,7 +45,8 @@ func TestSeedsOfBreakIt(t *testing.T) {
 	}
 }
 
-// Level 1 explains that repair needs both directions of a link. An open route from Virginia through Frankfurt to Tokyo is not enough.
+// Level 1 explains that repair needs both directions of a link. An open route from Virginia through
+// Frankfurt to Tokyo is not enough.
 func TestRepairNeedsBothDirections(t *testing.T) {
 	for _, c := range []struct {
 		from, to int

@@ -13,7 +13,8 @@ import (
 	"hearsay/sim/lesson/play"
 )
 
-// primaryLesson compiles a sandbox with a primary, given the number of nodes in Virginia and further sections.
+// primaryLesson compiles a sandbox with a primary, given the number of nodes in Virginia and
+// further sections.
 func primaryLesson(t *testing.T, nodes int, sections ...string) *Lesson {
 	t.Helper()
 	const text = `scenario: v1
@@ -115,7 +116,8 @@ func TestTimeoutDoesNotHideTheRoundTrip(t *testing.T) {
 	}
 }
 
-// A primary guarantees causal consistency and fails a read, but that must not solve the task about causal sessions.
+// A primary guarantees causal consistency and fails a read, but that must not solve the task about
+// causal sessions.
 func TestPrimarySolvesOnlyTheTaskAboutStaleness(t *testing.T) {
 	l := find(t, "sandbox")
 	for i, verdict := range mustPlay(t, l, play.Request{Seed: 1, Setting: "primary"}).Tasks {
@@ -155,7 +157,8 @@ func TestPrimaryClaimsNothingThatItMayBreak(t *testing.T) {
 	}
 }
 
-// Each seed draws a lecturer's settings and a learner's actions. mustPlay checks whatever is marked as guaranteed.
+// Each seed draws a lecturer's settings and a learner's actions. mustPlay checks whatever is marked
+// as guaranteed.
 func TestSeedsOfPrimary(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
@@ -177,7 +180,8 @@ func TestSeedsOfPrimary(t *testing.T) {
 	}
 }
 
-// harmlessActions returns random requests, and faults of every kind but clock.step. Most faults affect the primary.
+// harmlessActions returns random requests, and faults of every kind but clock.step. Most faults
+// affect the primary.
 func harmlessActions(l *Lesson, seed uint64) (all []play.Action) {
 	requests := []string{"get", "get", "put", "put", "delete", "list"}
 	faults := slices.DeleteFunc(play.FaultNames(), func(do string) bool { return do == "clock.step" })

@@ -15,7 +15,8 @@ import (
 // The nodes of most lessons.
 const virginia, frankfurt, tokyo = 0, 1, 2
 
-// A scene is the recording of one setting or question of a lesson, with methods that check claims about it.
+// A scene is the recording of one setting or question of a lesson, with methods that check claims
+// about it.
 type scene struct {
 	*play.Recording
 	t *testing.T
@@ -92,7 +93,8 @@ func (s scene) says(format string, args ...any) {
 	s.claim(strings.Contains(s.Decisive.Text, text), "%q in the caption %q", text, s.Decisive.Text)
 }
 
-// lastStored returns the write that a node has stored last at the decisive moment, or -1 if it has no entry.
+// lastStored returns the write that a node has stored last at the decisive moment, or -1 if it has
+// no entry.
 func (s scene) lastStored(node int) int {
 	write := -1
 	for _, e := range s.NodeStates[node].Entries {

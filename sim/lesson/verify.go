@@ -10,9 +10,9 @@ import (
 	"hearsay/sim/lesson/play"
 )
 
-// Verify plays each lesson that is not built in, with the seed that the web UI starts with. It returns
-// an error if a run contradicts what its file claims, or if two lessons have the same name. The error
-// has the same form as that of Compile.
+// Verify plays each lesson that is not built in, with the seed that the web UI starts with. It
+// returns an error if a run contradicts what its file claims, or if two lessons have the same name.
+// The error has the same form as that of Compile.
 func Verify(lessons ...*Lesson) error {
 	var errs []error
 	var ids []string
@@ -149,7 +149,8 @@ func (c *checker) verifyAnswer(l *Lesson, r run, recording *play.Recording) {
 	}
 }
 
-// verifyAnomaly checks that the run without a fix violates a guarantee, and that the fixed run, if there is one, keeps it.
+// verifyAnomaly checks that the run without a fix violates a guarantee, and that the fixed run, if
+// there is one, keeps it.
 func (c *checker) verifyAnomaly(id string, without *play.Recording, fixed []*play.Recording) {
 	isBroken := func(g play.GuaranteeResult) bool { return g.Broken != nil }
 	suitable := func(g play.GuaranteeResult) bool {

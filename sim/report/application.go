@@ -16,8 +16,8 @@ type ApplicationRun struct {
 	*application.Result
 }
 
-// addApplication keeps one run of each variant: the first in which the command did not pass, or else
-// the first of all.
+// addApplication keeps one run of each variant: the first in which the command did not pass, or
+// else the first of all.
 func (t *tally) addApplication(run *Run) {
 	if run.Application == nil {
 		return

@@ -33,8 +33,8 @@ type DiagramPeriod struct {
 type DiagramNote struct {
 	At   float64 `json:"at"`
 	Node int     `json:"node"` // -1 if the note is not about one node
-	// Kind is "wrote" for the missing write, "observed" for an operation that depends on it, "wrong"
-	// for the failure itself, and empty otherwise.
+	// Kind is "wrote" for the missing write, "observed" for an operation that depends on it,
+	// "wrong" for the failure itself, and empty otherwise.
 	Kind string `json:"kind,omitempty"`
 	// Client is the client that the note is about, if any. Text then continues the sentence.
 	Client string `json:"client,omitempty"`

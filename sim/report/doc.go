@@ -13,6 +13,6 @@
 // denominator. A report keeps up to 1000 runs, and has charts only for the first few, so that the
 // HTML file stays below 2 MB.
 //
-// Tables and plots have the same source. To show a new number, add a metric to package scenario, and
-// list it in Run.Overview or Run.Curves there if every report should have it.
+// Tables and plots have the same source. To show a new number, add a metric to package scenario,
+// and list it in Run.Overview or Run.Curves there if every report should have it.
 package report

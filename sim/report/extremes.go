@@ -8,8 +8,9 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// extremes shortens the metrics that have a value for each of many regions or nodes, so that they fit on a screen. Of each
-// it keeps the lowest part, the median and the highest few, and says so in their titles.
+// extremes shortens the metrics that have a value for each of many regions or nodes, so that they
+// fit on a screen. Of each it keeps the lowest part, the median and the highest few, and says so in
+// their titles.
 func extremes(metrics []Metric) (shown []Metric) {
 	series := map[string][]Metric{}
 	for _, m := range metrics {
@@ -26,7 +27,8 @@ func extremes(metrics []Metric) (shown []Metric) {
 	return shown
 }
 
-// seriesName is equal for the metrics that differ only in their first part, which is that of the field "by" if there is one.
+// seriesName is equal for the metrics that differ only in their first part, which is that of the
+// field "by" if there is one.
 func (m *Metric) seriesName() string {
 	rest := Metric{Label: m.Label, Part: m.Part[min(len(m.Part), 1):]}
 	return rest.Title()

@@ -41,9 +41,11 @@ const (
 	maxEvents = 1200 // per key
 	maxLanes  = 12   // nodes per key
 
-	// minBusyKeys is the number of keys that are chosen for their writes, however many keys have violations.
+	// minBusyKeys is the number of keys that are chosen for their writes, however many keys have
+	// violations.
 	minBusyKeys = 2
-	// defaultSpan is the number of seconds that the report shows first, and witnessZoom leaves a margin around a violation.
+	// defaultSpan is the number of seconds that the report shows first, and witnessZoom leaves a
+	// margin around a violation.
 	defaultSpan = 0.9
 	witnessZoom = 1.2
 )
@@ -73,8 +75,8 @@ func (r *analyzedRun) keys() []Key {
 	return keys
 }
 
-// violatedKeys returns the first few keys that are involved in violations, the finding for each of them, and
-// the set of operations that prove those findings.
+// violatedKeys returns the first few keys that are involved in violations, the finding for each of
+// them, and the set of operations that prove those findings.
 func (r *analyzedRun) violatedKeys() (picked []uint32, violated map[uint32]*consistency.Finding, witness map[uint32]bool) {
 	h := r.History
 	violated = map[uint32]*consistency.Finding{}
@@ -103,8 +105,8 @@ func (r *analyzedRun) violatedKeys() (picked []uint32, violated map[uint32]*cons
 	return picked, violated, witness
 }
 
-// focus chooses the period that the report shows first, and keeps only the events around it. violation is nil
-// unless the key is involved in one.
+// focus chooses the period that the report shows first, and keeps only the events around it.
+// violation is nil unless the key is involved in one.
 func (k *Key) focus(violation *consistency.Finding) {
 	k.At = k.Events[len(k.Events)/2].At
 	k.Span = defaultSpan
@@ -122,8 +124,8 @@ func (k *Key) focus(violation *consistency.Finding) {
 	k.Events = k.Events[from:min(from+maxEvents, len(k.Events))]
 }
 
-// findings returns the findings of the run in the order in which a reader cares about them: those of
-// failed assertions, those of other assertions, and then all of them.
+// findings returns the findings of the run in the order in which a reader cares about them: those
+// of failed assertions, those of other assertions, and then all of them.
 func (r *analyzedRun) findings() []*consistency.Finding {
 	var failed, others []*consistency.Finding
 	for _, v := range r.Verdicts {
@@ -191,7 +193,8 @@ func (r *analyzedRun) events(history *consistency.KeyHistory, witness map[uint32
 	return slices.DeleteFunc(events, func(e KeyEvent) bool { return !slices.Contains(shown, e.Node) })
 }
 
-// lanes returns the nodes that a diagram of events has room for. It prefers those in a violation, and then those with clients.
+// lanes returns the nodes that a diagram of events has room for. It prefers those in a violation,
+// and then those with clients.
 func lanes(events []KeyEvent) (nodes []string) {
 	add := func(selects func(KeyEvent) bool) {
 		for _, e := range events {

@@ -87,7 +87,8 @@ func TestReportMatchesItsRun(t *testing.T) {
 	})
 }
 
-// checkCount compares two counts, and fails if they agree only because the run had nothing to count.
+// checkCount compares two counts, and fails if they agree only because the run had nothing to
+// count.
 func checkCount(t *testing.T, what string, got, want uint64) {
 	t.Helper()
 	if want == 0 {
@@ -165,7 +166,8 @@ func checkTables(t *testing.T, tables []*report.Table, run *scenario.Run) {
 	}
 }
 
-// Region a writes until 6 s, and is cut off from 5 s on, so the share of fresh reads falls with the time since the write.
+// Region a writes until 6 s, and is cut off from 5 s on, so the share of fresh reads falls with the
+// time since the write.
 func TestCurvesHaveTheValuesOfTheMetrics(t *testing.T) {
 	const text = `scenario: v1
 name: falling
@@ -267,7 +269,8 @@ func TestOmittedRunsMayHaveFailed(t *testing.T) {
 	}
 }
 
-// The report has more runs than it can keep, of which only the last fails. Its name is an attempt to inject HTML.
+// The report has more runs than it can keep, of which only the last fails. Its name is an attempt
+// to inject HTML.
 func TestPageOfManyRuns(t *testing.T) {
 	passing := runScenario(t, small, 2)
 	failing := *passing

@@ -8,8 +8,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// The quantiles of Student's t are from the NIST/SEMATECH e-Handbook of Statistical Methods, section
-// 1.3.6.7.2, for 1, 2, 9, 30 and 100 degrees of freedom.
+// The quantiles of Student's t are from the NIST/SEMATECH e-Handbook of Statistical Methods,
+// section 1.3.6.7.2, for 1, 2, 9, 30 and 100 degrees of freedom.
 func TestConfidenceInterval(t *testing.T) {
 	for n, quantile := range map[int]float64{2: 12.706, 3: 4.303, 10: 2.262, 31: 2.042, 101: 1.984} {
 		const first = 1e6 // large, so that a formula that loses precision fails
@@ -141,10 +141,11 @@ func TestWideTable(t *testing.T) {
 	}
 }
 
-// A shard is a Report of the runs from some number on; see Report.Add. Wherever a shard begins, it keeps the
-// details of every run for which the whole report does.
+// A shard is a Report of the runs from some number on; see Report.Add. Wherever a shard begins, it
+// keeps the details of every run for which the whole report does.
 func TestShardsKeepEnoughDetails(t *testing.T) {
-	// The details grow from run to run, so that they reach maxDetail after about 28 runs, well before MaxDetailed.
+	// The details grow from run to run, so that they reach maxDetail after about 28 runs, well
+	// before MaxDetailed.
 	detailBytes := func(run int) int { return maxDetail / 400 * (run % 40) }
 	const runsPerFailure = 13
 	hasDetails := func(from int) map[int]bool {

@@ -91,8 +91,8 @@ func (c *Check) line() string {
 	return c.Label + " [" + result + "]"
 }
 
-// table returns the estimates with a header, or nil if there are none. It has a row for each variant
-// or, if there is only one variant, for each metric.
+// table returns the estimates with a header, or nil if there are none. It has a row for each
+// variant or, if there is only one variant, for each metric.
 func (s *Summary) table() [][]string {
 	metrics := slices.Concat(extremes(s.Metrics), s.rangesOverTime())
 	if len(metrics) == 0 {
@@ -124,8 +124,8 @@ func (s *Summary) table() [][]string {
 	return rows
 }
 
-// rangesOverTime returns one metric for each series of s.OverTime. Its estimates have only a Text, with the lowest and the highest
-// mean of any period.
+// rangesOverTime returns one metric for each series of s.OverTime. Its estimates have only a Text,
+// with the lowest and the highest mean of any period.
 func (s *Summary) rangesOverTime() (all []Metric) {
 	for _, m := range s.OverTime {
 		if slices.ContainsFunc(all, func(other Metric) bool { return other.Title() == m.Title() }) {
@@ -281,7 +281,8 @@ func layOut(columns []column) []string {
 	return align(table)
 }
 
-// maxColumn limits the width to which cells are padded, so that one long name cannot enlarge every line.
+// maxColumn limits the width to which cells are padded, so that one long name cannot enlarge every
+// line.
 const maxColumn = 256
 
 // align pads the cells of each column to the same width.
@@ -316,8 +317,9 @@ func wrap(text string, limit int) (lines []string) {
 	return lines
 }
 
-// Scale returns the unit in which a value of the given unit reads best, such as "ms" for 0.03 s, and
-// the factor that converts to it. The thresholds are the values that round to 1000 with three digits.
+// Scale returns the unit in which a value of the given unit reads best, such as "ms" for 0.03 s,
+// and the factor that converts to it. The thresholds are the values that round to 1000 with three
+// digits.
 func Scale(value float64, unit string) (name string, factor float64) {
 	switch {
 	case unit == "share":
@@ -333,8 +335,8 @@ func Scale(value float64, unit string) (name string, factor float64) {
 }
 
 // formatEstimate formats a mean with three significant digits, or with as many as it takes to tell
-// a fraction from 100 %. If mean ± margin includes impossible values, it shows the limits of the interval
-// instead of the margin. margin may be nil.
+// a fraction from 100 %. If mean ± margin includes impossible values, it shows the limits of the
+// interval instead of the margin. margin may be nil.
 func formatEstimate(mean float64, margin *float64, unit string) string {
 	name, factor := Scale(mean, unit)
 	scaled := mean * factor

@@ -5,8 +5,8 @@ import (
 	"hearsay/sim/consistency/application"
 )
 
-// Command is the verb of the assertion that an application's command succeeds. A file cannot use it:
-// a run has that assertion if its Target ran an application.
+// Command is the verb of the assertion that an application's command succeeds. A file cannot use
+// it: a run has that assertion if its Target ran an application.
 const Command Verb = "command"
 
 // DropDefaultWorkload removes the clients that c has only because its file names neither a workload

@@ -18,7 +18,8 @@ assert:
   - {expect: availability, on: all_but(per), ge: 100%}`)
 }
 
-// A late status makes its sender's clock seem behind, and two such peers would outvote a correct clock.
+// A late status makes its sender's clock seem behind, and two such peers would outvote a correct
+// clock.
 func TestLateMessagesAreNotTakenForAWrongClock(t *testing.T) {
 	for name, faults := range map[string]string{
 		"all links are slow":         "{for: 60s, do: net.delay, by: 2s}",

@@ -5,7 +5,8 @@ import (
 	"hearsay/sim/internal/backlog"
 )
 
-// linkMetrics compare how a backlog crosses the links between regions with what an ideal link would achieve.
+// linkMetrics compare how a backlog crosses the links between regions with what an ideal link would
+// achieve.
 var linkMetrics = []metric{{
 	name: "drain_time", label: "Time to drain a backlog", scale: times,
 	needs: idealLinks, fields: periodFields, missing: neverArrived,
@@ -38,8 +39,8 @@ var linkMetrics = []metric{{
 	},
 }}
 
-// drainCost returns a cost of draining b. If b never drained, that is only a lower bound, because a run
-// that gives up early would otherwise look thrifty.
+// drainCost returns a cost of draining b. If b never drained, that is only a lower bound, because a
+// run that gives up early would otherwise look thrifty.
 func drainCost(b backlog.Result, cost int64) consistency.Statistic {
 	if b.Undelivered == 0 {
 		return consistency.Exactly(cost, b.Crossings)

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// A backlogCase has a link of 1 MB/s from region a to region b. In the first second, a client in a overwrites
-// each key many times, so the backlog after an outage has exactly one value for each key.
+// A backlogCase has a link of 1 MB/s from region a to region b. In the first second, a client in a
+// overwrites each key many times, so the backlog after an outage has exactly one value for each
+// key.
 type backlogCase struct {
 	keys, bytes int
 	receivers   int    // the nodes of b; default 1
@@ -50,7 +51,8 @@ func TestDrainTime(t *testing.T) {
 	}
 }
 
-// A region needs the entries again if it loses its only disk, but not if another of its nodes has them.
+// A region needs the entries again if it loses its only disk, but not if another of its nodes has
+// them.
 func TestBacklogAfterLostDisk(t *testing.T) {
 	c := backlogCase{keys: 10, bytes: 2000, fault: "{at: 6s, for: 1s, do: proc.wipe, on: b-1}"}
 	alone := mustHold(t, c.text("{expect: ideal_drain_time, ge: 20ms, le: 22ms}", "{sometimes: event.snapshot_installed}",
@@ -62,7 +64,8 @@ func TestBacklogAfterLostDisk(t *testing.T) {
 	}
 }
 
-// A value of 10 kB takes 100 ms to send at 800 kbit, and 100 ms to travel. A broadcast sends it once for each node.
+// A value of 10 kB takes 100 ms to send at 800 kbit, and 100 ms to travel. A broadcast sends it
+// once for each node.
 func TestRatiosOfSingleWrites(t *testing.T) {
 	for strategy, copies := range map[string]float64{"relay": 1, "broadcast": 2} {
 		mustHold(t, fmt.Sprintf(`scenario: v1

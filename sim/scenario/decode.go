@@ -53,9 +53,9 @@ func (f Field) Errorf(format string, args ...any) *Error {
 	return errorAt(cmp.Or(f.Key, f.Value), format, args...)
 }
 
-// FieldName returns the name of a struct field in a file, or "" if a file cannot set it. The name comes
-// from the yaml tag, or else the json tag, or else it is the name in snake case. A field is optional if
-// its tag says omitempty.
+// FieldName returns the name of a struct field in a file, or "" if a file cannot set it. The name
+// comes from the yaml tag, or else the json tag, or else it is the name in snake case. A field is
+// optional if its tag says omitempty.
 func FieldName(f reflect.StructField) (name string, optional bool) {
 	name, options, _ := strings.Cut(cmp.Or(f.Tag.Get("yaml"), f.Tag.Get("json")), ",")
 	if name == "-" || f.Anonymous || !f.IsExported() {
@@ -80,8 +80,8 @@ func snakeCase(name string) string {
 // MaxErrors limits the number of mistakes that are reported for one file.
 const MaxErrors = 100
 
-// A Decoder stores the YAML of scenarios, plans and lessons in Go values. Unlike the YAML library, it
-// reports every mistake and says what it expects.
+// A Decoder stores the YAML of scenarios, plans and lessons in Go values. Unlike the YAML library,
+// it reports every mistake and says what it expects.
 type Decoder struct {
 	// AllowUnknown accepts fields that the struct lacks.
 	AllowUnknown bool
@@ -91,8 +91,8 @@ type Decoder struct {
 	Errors []*Error
 }
 
-// Decode stores the value of f in the variable to which target points. Struct fields that the file omits
-// keep their values, and those of type ast.Node receive the syntax tree.
+// Decode stores the value of f in the variable to which target points. Struct fields that the file
+// omits keep their values, and those of type ast.Node receive the syntax tree.
 func (d *Decoder) Decode(f Field, target any) { d.decode(f, reflect.ValueOf(target).Elem()) }
 
 func (d *Decoder) stopped() bool { return len(d.Errors) >= MaxErrors }

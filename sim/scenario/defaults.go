@@ -11,9 +11,11 @@ import (
 	"hearsay/sim"
 )
 
-// Defaults lists the settings that shape the requests of some runs, although their file does not have them.
+// Defaults lists the settings that shape the requests of some runs, although their file does not
+// have them.
 type Defaults struct {
-	// Sessions has the default numbers of sessions, which can differ between workloads and variants.
+	// Sessions has the default numbers of sessions, which can differ between workloads and
+	// variants.
 	Sessions []int `json:"sessions,omitempty"`
 	// Others describes each of the other settings, as in "100 keys".
 	Others []string `json:"others,omitempty"`
@@ -35,7 +37,8 @@ func appendNew[T comparable](list, more []T) []T {
 	return list
 }
 
-// Sentence returns a sentence such as "Defaults in use: 21 sessions, 100 keys.", or "" if there are none.
+// Sentence returns a sentence such as "Defaults in use: 21 sessions, 100 keys.", or "" if there are
+// none.
 func (d *Defaults) Sentence() string {
 	var all []string
 	if len(d.Sessions) == 1 {
@@ -50,7 +53,8 @@ func (d *Defaults) Sentence() string {
 	return "Defaults in use: " + strings.Join(all, ", ") + "."
 }
 
-// defaultsOf returns the defaults that have an effect on w, which was read from s. A log has its own requests.
+// defaultsOf returns the defaults that have an effect on w, which was read from s. A log has its
+// own requests.
 func defaultsOf(s *workloadSpec, w *sim.Workload, cfg *sim.Config) (d Defaults) {
 	add := func(format string, args ...any) { d.Others = append(d.Others, fmt.Sprintf(format, args...)) }
 	if readsCaches(cfg, w) && w.CacheTTL == 0 {

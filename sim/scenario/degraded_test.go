@@ -7,8 +7,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// The link from Cape Town to the relay in Tokyo carries less than the client writes. The relay's neighbor has a fast link, so
-// it waits for 10 s, and then needs a few round trips of 0.4 s.
+// The link from Cape Town to the relay in Tokyo carries less than the client writes. The relay's
+// neighbor has a fast link, so it waits for 10 s, and then needs a few round trips of 0.4 s.
 func TestDegradedLinkDoesNotHoldBackItsRegion(t *testing.T) {
 	const text = `scenario: v1
 name: degraded-link
@@ -30,8 +30,9 @@ assert: [{always: contract}, {expect: propagation, quantile: 100%%, ge: 5s, le: 
 	}
 }
 
-// If all nodes share the thin link, a try gains nothing. A backlog of three minutes has four of them, whether the values are
-// small or large. Without the doubling of the waits it would have thirteen.
+// If all nodes share the thin link, a try gains nothing. A backlog of three minutes has four of
+// them, whether the values are small or large. Without the doubling of the waits it would have
+// thirteen.
 func TestTriesCostLittleOnASharedLink(t *testing.T) {
 	const text = `scenario: v1
 name: shared-link
@@ -59,8 +60,8 @@ workload: {until: 4s, sessions: 6, weights: {fra: 1}, arrival: {rate: 25/s}, key
 assert: [{always: contract}, {expect: wan_bytes_ratio, le: 1.25}]`)
 }
 
-// Of five nodes only one has a fast link. It has its turn in the first try or in the second, which begins after 33 s.
-// That also holds if the first try changes the fetcher.
+// Of five nodes only one has a fast link. It has its turn in the first try or in the second, which
+// begins after 33 s. That also holds if the first try changes the fetcher.
 func TestEveryNodeHasATurn(t *testing.T) {
 	const text = `scenario: v1
 name: one-fast-link

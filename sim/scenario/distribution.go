@@ -6,7 +6,8 @@ import (
 	"hearsay/sim"
 )
 
-// drawShift converts between a random 64-bit number and a probability below sim.Certain, which is in its top 16 bits.
+// drawShift converts between a random 64-bit number and a probability below sim.Certain, which is
+// in its top 16 bits.
 const drawShift = 48
 
 // table samples a quantile function, which maps a probability u to a value. The steps are even at

@@ -15,8 +15,9 @@ import (
 	"hearsay/sim"
 )
 
-// encode returns a part of a sim.Config as one line of YAML that a Decoder reads back exactly. The YAML
-// library cannot do that: it writes nil and empty lists alike, and omits quotes that some texts need.
+// encode returns a part of a sim.Config as one line of YAML that a Decoder reads back exactly. The
+// YAML library cannot do that: it writes nil and empty lists alike, and omits quotes that some
+// texts need.
 func encode(v reflect.Value) string {
 	if (v.Kind() == reflect.Pointer || v.Kind() == reflect.Slice) && v.IsNil() {
 		return "null"
@@ -74,7 +75,8 @@ func encodeFault(f fault.Fault) string {
 	return "{" + strings.Join(parts, ", ") + "}"
 }
 
-// encodeField returns a field at the top level of a file. Each fault and each action gets its own line.
+// encodeField returns a field at the top level of a file. Each fault and each action gets its own
+// line.
 func encodeField(name string, value any) string {
 	v := reflect.ValueOf(value)
 	switch value.(type) {

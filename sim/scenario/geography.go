@@ -83,12 +83,12 @@ func cityID(name string) string {
 	}, strings.ToLower(name))
 }
 
-// airports has the entry in cities.csv for a city that the table lists under another name or code, and
-// for a name that two cities share.
+// airports has the entry in cities.csv for a city that the table lists under another name or code,
+// and for a name that two cities share.
 var airports = map[string]string{"new-york": "ewr", "nyc": "ewr", "lon": "lhr", "san-jose": "sjc"}
 
-// placeNamed returns the place of a region whose id is a region of `hearsay dev`, an airport code or
-// a city. The code of the result is always id.
+// placeNamed returns the place of a region whose id is a region of `hearsay dev`, an airport code
+// or a city. The code of the result is always id.
 func placeNamed(id string) (place, bool) {
 	region, _ := latency.Lookup(id)
 	name := cmp.Or(strings.ToLower(region.Airport), airports[id], id)
@@ -101,7 +101,8 @@ func placeNamed(id string) (place, bool) {
 	return place{code: id}, false
 }
 
-// measuredRegion returns the region of package latency that is in the same city as p, or "" if there is none.
+// measuredRegion returns the region of package latency that is in the same city as p, or "" if
+// there is none.
 func measuredRegion(p place) string {
 	const sameCity = 100 // kilometers; Tokyo's airport is 60 km from its center
 	return measuredAtlas().closest(p, sameCity).code
@@ -127,8 +128,8 @@ func placeNames() []string {
 	return names
 }
 
-// suggestPlace returns the end of an error message about an unknown id, or "". For a region of AWS, the most similar name
-// may be far away: ap-southeast-1 is Singapore, but ap-southeast is Sydney.
+// suggestPlace returns the end of an error message about an unknown id, or "". For a region of AWS,
+// the most similar name may be far away: ap-southeast-1 is Singapore, but ap-southeast is Sydney.
 func suggestPlace(id string) string {
 	for _, name := range latency.Regions() {
 		region, _ := latency.Lookup(name)
@@ -199,8 +200,9 @@ const (
 	belowP999 = 65470
 )
 
-// backbone returns the jitter between regions in a scenario with "noise: true", in thousandths of the delay. Up to
-// the 95th percentile it follows the median pair of Azure's regions in 2026, and above that it follows AWS in 2013.
+// backbone returns the jitter between regions in a scenario with "noise: true", in thousandths of
+// the delay. Up to the 95th percentile it follows the median pair of Azure's regions in 2026, and
+// above that it follows AWS in 2013.
 func backbone() sim.Distribution {
 	return sim.Distribution{
 		{Below: 0, Value: 0},
@@ -294,8 +296,8 @@ func (a vector) dot(b vector) float64 {
 	return float64(a.x*b.x) + float64(a.y*b.y) + float64(a.z*b.z)
 }
 
-// An atlas is a list of places that can be searched by location. It compares vectors, because kilometers is too slow to
-// call for every city.
+// An atlas is a list of places that can be searched by location. It compares vectors, because
+// kilometers is too slow to call for every city.
 type atlas struct {
 	places  []place
 	vectors []vector

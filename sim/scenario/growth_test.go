@@ -25,8 +25,8 @@ type experimentSize struct {
 	regions        int
 }
 
-// text returns a scenario of this size. One region updates a popular key that all regions read, including the one that
-// is cut off. Other clients do everything, everywhere.
+// text returns a scenario of this size. One region updates a popular key that all regions read,
+// including the one that is cut off. Other clients do everything, everywhere.
 func (s experimentSize) text() string {
 	cities := []string{"tokyo", "fra", "nyc", "syd", "gru", "sin", "lhr", "sjc", "jnb", "bom", "ord", "mad"}[:s.regions]
 	lines := []string{
@@ -57,8 +57,9 @@ func (s experimentSize) text() string {
 	return strings.Join(lines, "\n")
 }
 
-// BenchmarkGrowth quadruples one dimension of an experiment at a time, and reports the factors by which the CPU time and the
-// allocated memory grow. Fix the cause of a factor above 6, or state it in docs/benchmarks.md.
+// BenchmarkGrowth quadruples one dimension of an experiment at a time, and reports the factors by
+// which the CPU time and the allocated memory grow. Fix the cause of a factor above 6, or state it
+// in docs/benchmarks.md.
 func BenchmarkGrowth(b *testing.B) {
 	dimensions := []struct {
 		name  string

@@ -17,7 +17,8 @@ topology:
     - {id: b, at: [40, -74], nodes: 1}
 `
 
-// variedBookmark gives a scenario one variant without bookmarks and one with them. It has two lines.
+// variedBookmark gives a scenario one variant without bookmarks and one with them. It has two
+// lines.
 const variedBookmark = `vary: {bookmark: [none, read-your-writes]}
 workload: {session: {bookmark: "${bookmark}"}}
 `
@@ -91,8 +92,8 @@ func mustHold(t *testing.T, text string) *scenario.Run {
 	return r
 }
 
-// wantVerdicts runs a scenario with the keys of want as its assertions. The line of the summary that
-// describes an assertion must contain all of the texts that want lists for it.
+// wantVerdicts runs a scenario with the keys of want as its assertions. The line of the summary
+// that describes an assertion must contain all of the texts that want lists for it.
 func wantVerdicts(t *testing.T, text string, want map[string][]string) *scenario.Run {
 	t.Helper()
 	text += "\nassert:\n"

@@ -50,7 +50,8 @@ func TestSlightDriftLeavesStalenessChecked(t *testing.T) {
 	mustHold(t, far+"time: {run: 5s}\nfaults: [{for: 5s, do: clock.drift, ppm: 1, on: b}]\nassert: [{always: honest_staleness}]")
 }
 
-// The nodes of a share their writes with each other, and write the same key again after they have joined anew.
+// The nodes of a share their writes with each other, and write the same key again after they have
+// joined anew.
 func TestDiscardedWritesNeverArriveAlthoughTheirKeyIsRewritten(t *testing.T) {
 	count := func(keys string) consistency.LateWrites {
 		return run(t, strings.Replace(small, "nodes: 1", "nodes: 3", 1)+`time: {run: 30s}

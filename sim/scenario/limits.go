@@ -7,12 +7,12 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// maxNesting limits the open brackets, and the column of a list's dash. The YAML parser stores the whole
-// path with each value, so its memory is quadratic in the depth.
+// maxNesting limits the open brackets, and the column of a list's dash. The YAML parser stores the
+// whole path with each value, so its memory is quadratic in the depth.
 const maxNesting = 100
 
-// tokenize returns the tokens of text up to the first invalid one, which the parser will report. The
-// library's own lexer would continue, and make a token of every invalid character.
+// tokenize returns the tokens of text up to the first invalid one, which the parser will report.
+// The library's own lexer would continue, and make a token of every invalid character.
 func tokenize(text string) (tokens token.Tokens, _ *Error) {
 	var s scanner.Scanner
 	s.Init(text)

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// checkLimit checks that parsing text(n) gives an error with want if n exceeds limit, but not if n equals it.
+// checkLimit checks that parsing text(n) gives an error with want if n exceeds limit, but not if n
+// equals it.
 func checkLimit(t *testing.T, limit int, want string, text func(n int) string) {
 	t.Helper()
 	if _, err := Parse([]byte(text(limit))); strings.Contains(fmt.Sprint(err), want) {
@@ -55,7 +56,8 @@ func TestFileOfAnotherTypeIsNotParsed(t *testing.T) {
 	}
 }
 
-// An error must not quote a list of mappings, whose text can be quadratic in the size of the file; see describeNode.
+// An error must not quote a list of mappings, whose text can be quadratic in the size of the file;
+// see describeNode.
 func TestSmallFilesDoNotExpand(t *testing.T) {
 	pairs := "[" + strings.Repeat("a: 1,", 100) + "]"
 	for text, want := range map[string]string{
@@ -68,7 +70,8 @@ func TestSmallFilesDoNotExpand(t *testing.T) {
 	}
 }
 
-// The list has some mistakes, the number 7, and one more mistake. The decoder reaches the 7 only if it has not stopped.
+// The list has some mistakes, the number 7, and one more mistake. The decoder reaches the 7 only if
+// it has not stopped.
 func TestDecoderStopsAtItsLimit(t *testing.T) {
 	for mistakes, want := range map[int]int{MaxErrors - 1: 7, MaxErrors: 0} {
 		root, err := parseYAML("[" + strings.Repeat("a,", mistakes) + "7, a]")

@@ -10,8 +10,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// listAfter returns a scenario in which Ann writes some keys in region b and others in region a, which is
-// partitioned, and then lists the keys from "c" on in b.
+// listAfter returns a scenario in which Ann writes some keys in region b and others in region a,
+// which is partitioned, and then lists the keys from "c" on in b.
 func listAfter(inB, inA []string) string {
 	text := small + `time: {run: 10s}
 faults: [{at: 0s, for: 10s, do: net.cut, link: "a <-> b"}]
@@ -71,7 +71,8 @@ func TestOmittedKeysAreBounded(t *testing.T) {
 	}
 }
 
-// The reply overtakes the question. Ken's first list has only the reply, and his second waits for the question.
+// The reply overtakes the question. Ken's first list has only the reply, and his second waits for
+// the question.
 func TestListIsNotACausalSnapshot(t *testing.T) {
 	r := run(t, small+`    - {id: c, at: [42, -88]}
 time: {run: 3s}
@@ -93,7 +94,8 @@ script:
 	}
 }
 
-// Lists omit keys that are collected, hidden by a profile or still on their way. None of that violates a guarantee.
+// Lists omit keys that are collected, hidden by a profile or still on their way. None of that
+// violates a guarantee.
 func TestOmittedKeysRaiseNoFalseAlarm(t *testing.T) {
 	f := parse(t, small+`time: {run: 25s}
 noise: true

@@ -43,7 +43,8 @@ workload: {sessions: 1, arrival: {rate: 100/s}, counter: true, write: all}`)
 	}
 }
 
-// Each side overwrites the keys of the other within milliseconds, which must not pass for an arrival.
+// Each side overwrites the keys of the other within milliseconds, which must not pass for an
+// arrival.
 func TestHotKeysDoNotHideAPartition(t *testing.T) {
 	wantVerdicts(t, small+`time: {run: 10s}
 faults: [{at: 1s, for: 8s, do: net.cut, link: "a <-> b"}]

@@ -15,12 +15,14 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// This is a metamorphic test (Chen et al., "Metamorphic Testing: A Review of Challenges and Opportunities", 2018). It
-// needs no formula: it words the same experiment in another way, and expects the same results.
+// This is a metamorphic test (Chen et al., "Metamorphic Testing: A Review of Challenges and
+// Opportunities", 2018). It needs no formula: it words the same experiment in another way, and
+// expects the same results.
 
 var metamorphic = flag.Bool("metamorphic", false, "run TestMetricsIgnoreWhatShouldNotMatter, as make validity does")
 
-// A wording has the choices that the author of a scenario makes without meaning to change the experiment.
+// A wording has the choices that the author of a scenario makes without meaning to change the
+// experiment.
 type wording struct {
 	Europe, America, Asia string // the ids of three regions
 	Reversed              bool   // the file lists them in the opposite order
@@ -43,7 +45,8 @@ func (w wording) Clients() string {
 // Think returns the pause with which the sessions of a closed loop make 90 requests a second.
 func (w wording) Think() string { return fmt.Sprintf("%ds", w.Sessions/90) }
 
-// header returns the beginning of a scenario. It has three regions of three nodes, unless the experiment has its own topology.
+// header returns the beginning of a scenario. It has three regions of three nodes, unless the
+// experiment has its own topology.
 func (w wording) header(experiment string) string {
 	header := fmt.Sprintf(`scenario: v1
 name: metamorphic
@@ -60,17 +63,20 @@ time: {formed: %v, warmup: %ds, run: %s, settle: 60s}
 	return header + fmt.Sprintf(topology, regions[0], regions[1], regions[2])
 }
 
-// overTheWholeRun lists the metrics that include the time without clients, unless an assertion selects a period.
+// overTheWholeRun lists the metrics that include the time without clients, unless an assertion
+// selects a period.
 var overTheWholeRun = []string{
 	"messages_per_second", "bytes_per_second", "wan_messages_per_second", "wan_bytes_per_second",
 	"messages_per_write", "bytes_per_write", "alarm_time", "furthest_behind",
 }
 
-// countNodeIDs lists the metrics that include the IDs of nodes, which begin with the names of their regions.
+// countNodeIDs lists the metrics that include the IDs of nodes, which begin with the names of their
+// regions.
 var countNodeIDs = []string{"bytes_per_second", "wan_bytes_per_second", "bytes_per_write", "wan_bytes_per_write", "wan_bytes_ratio"}
 
-// countHedges lists the metrics that are 0 unless a batch is sent twice. A node of a formed cluster has not measured the round trip
-// to a region without a neighbor, so it hedges its first write if that region is very distant.
+// countHedges lists the metrics that are 0 unless a batch is sent twice. A node of a formed cluster
+// has not measured the round trip to a region without a neighbor, so it hedges its first write if
+// that region is very distant.
 var countHedges = []string{"push_redundancy", "redundant_per_write"}
 
 var rewordings = []struct {
@@ -116,7 +122,8 @@ workload: { {{.Clients}}, arrival: {rate: 90/s}, keys: {count: 30}}`,
 workload: { {{.Clients}}, arrival: {rate: 20/s}, write: local}`,
 }
 
-// wideExperiment has more regions than a node has neighbors in, and a region with more nodes than a node has neighbors there.
+// wideExperiment has more regions than a node has neighbors in, and a region with more nodes than a
+// node has neighbors there.
 const wideExperiment = `topology: {generate: {regions: 18, nodes: 30, per_region: zipf(1.5)}}
 workload: { {{.Clients}}, place: by-node, arrival: {rate: 10/s}}`
 
@@ -157,7 +164,8 @@ func TestJoiningShouldNotMatter(t *testing.T) {
 	wantAlike(t, "a cluster that joins", measureAll(t, wideExperiment, joins), measureAll(t, wideExperiment, formed), countHedges)
 }
 
-// wantAlike compares the results of an experiment after the named change with the usual ones, except for some metrics.
+// wantAlike compares the results of an experiment after the named change with the usual ones,
+// except for some metrics.
 func wantAlike(t *testing.T, change string, changed, usual map[quantity]seedValues, except []string) {
 	t.Helper()
 	for q, got := range changed {
@@ -167,8 +175,8 @@ func wantAlike(t *testing.T, change string, changed, usual map[quantity]seedValu
 	}
 }
 
-// Region b reads each key before and after region a changes it, so every second read is stale. Each case exceeds one of the
-// limits with which a real node protects its memory and its disk.
+// Region b reads each key before and after region a changes it, so every second read is stale. Each
+// case exceeds one of the limits with which a real node protects its memory and its disk.
 func TestSizeOfValuesShouldNotMatter(t *testing.T) {
 	for name, tt := range map[string]struct {
 		keys, bytes int
@@ -265,8 +273,9 @@ type seedValues []float64
 
 func (v seedValues) standardError() float64 { return stat.StdErr(stat.StdDev(v, nil), float64(len(v))) }
 
-// isLike reports whether two means are equal within their noise. The test makes over a thousand comparisons, so it allows
-// four standard errors of the difference, and 1 % for the metrics that have no noise.
+// isLike reports whether two means are equal within their noise. The test makes over a thousand
+// comparisons, so it allows four standard errors of the difference, and 1 % for the metrics that
+// have no noise.
 func (v seedValues) isLike(other seedValues) bool {
 	if min(len(v), len(other)) < metamorphicSeeds/3 { // too few for a mean, which must then not be easy to get in the other wording
 		return max(len(v), len(other)) < metamorphicSeeds

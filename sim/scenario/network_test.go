@@ -10,7 +10,8 @@ import (
 	"hearsay/sim"
 )
 
-// traceRun runs a scenario, and calls visit for each step that happens while its clients are active.
+// traceRun runs a scenario, and calls visit for each step that happens while its clients are
+// active.
 func traceRun(t *testing.T, text string, visit func(sim.Step)) {
 	t.Helper()
 	c := firstCase(t, text)
@@ -23,7 +24,8 @@ func traceRun(t *testing.T, text string, visit func(sim.Step)) {
 	runCase(t, c)
 }
 
-// On a quiet stream, a loss of 10% delays a tenth of the messages by at least one timeout, and loses none.
+// On a quiet stream, a loss of 10% delays a tenth of the messages by at least one timeout, and
+// loses none.
 func TestOneModelOfPacketLoss(t *testing.T) {
 	quiet := strings.Replace(twoSites, "run: 4s", "run: 20m", 1) + "store: {status_interval: 1s}\nworkload: {sessions: 0}\n"
 	for text, want := range map[string]struct{ delayed, lost float64 }{

@@ -18,7 +18,8 @@ topology: {regions: [fra, nyc]}
 network: {matrix_rtt_ms: {fra-nyc: 200}}
 `
 
-// Each of these assertions holds for the system that the file describes, and noise breaks it in some seed.
+// Each of these assertions holds for the system that the file describes, and noise breaks it in
+// some seed.
 func TestNoiseIsOffUnlessAskedFor(t *testing.T) {
 	for name, text := range map[string]string{
 		"reads do not pause": `workload: {arrival: {rate: 50/s}, mix: {get: 100%}}

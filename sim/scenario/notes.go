@@ -12,7 +12,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// This file has the notes which say that a result describes the set-up of a run, and not only the store.
+// This file has the notes which say that a result describes the set-up of a run, and not only the
+// store.
 
 // length returns the time for which the clients ran.
 func (r *Run) length() time.Duration { return r.Result.Config.For - r.Result.Config.Warmup }
@@ -41,15 +42,16 @@ func (r *Run) cacheNotes() []string {
 		"raise time.run to at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
 }
 
-// The clients' queues deserve a note if they delay more than one part in queueParts by more than queueDelay.
-// With one part in a hundred, 13 of the examples had the note, mostly without cause.
+// The clients' queues deserve a note if they delay more than one part in queueParts by more than
+// queueDelay. With one part in a hundred, 13 of the examples had the note, mostly without cause.
 const (
 	queueParts = 10
 	queueDelay = 10 * time.Millisecond
 )
 
-// queueNotes says so if the results depend on requests having waited for their own client. More sessions are
-// not always the remedy, because each of them then has less of a past for its bookmark to name.
+// queueNotes says so if the results depend on requests having waited for their own client. More
+// sessions are not always the remedy, because each of them then has less of a past for its bookmark
+// to name.
 func (r *Run) queueNotes() []string {
 	if r.Case.Config.Script != nil {
 		return nil
@@ -89,8 +91,8 @@ func (r *Run) oftenQueued() bool {
 	return slices.ContainsFunc(tallies, func(t tally) bool { return t.late > t.sent/queueParts })
 }
 
-// measuresQueues reports whether a, or one of its parts, is about a latency that the queues have clearly raised.
-// A few late requests are enough for that at a high quantile.
+// measuresQueues reports whether a, or one of its parts, is about a latency that the queues have
+// clearly raised. A few late requests are enough for that at a high quantile.
 func (r *Run) measuresQueues(a Assertion) bool {
 	switch {
 	case a.Subject != "latency":

@@ -12,7 +12,8 @@ import (
 
 // This file implements the field "every", which measures a metric over time.
 
-// A Period is a part of a run, in seconds since the start of the workload. It includes From but not To.
+// A Period is a part of a run, in seconds since the start of the workload. It includes From but not
+// To.
 type Period struct {
 	From float64 `json:"from"`
 	To   float64 `json:"to"`
@@ -72,8 +73,8 @@ func (p *planner) divide(every duration, a *Assertion, warmup time.Duration) {
 	}
 }
 
-// evaluatePeriods returns the verdict of an assertion that has Periods. Its message describes the period that
-// decides it.
+// evaluatePeriods returns the verdict of an assertion that has Periods. Its message describes the
+// period that decides it.
 func (r *Run) evaluatePeriods(a Assertion) Verdict {
 	all := Verdict{Assertion: a, Holds: true, Message: fmt.Sprintf("in %d periods", len(a.Periods))}
 	measured := false

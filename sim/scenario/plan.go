@@ -16,16 +16,17 @@ import (
 
 // A Plan is one run, stored as a file so that it can be repeated or edited.
 //
-// The file has the fields of sim.Config in snake case, except for those that follow from the seed and the
-// scenario. It always lists the faults, so it is not affected by changes to how a seed draws them.
+// The file has the fields of sim.Config in snake case, except for those that follow from the seed
+// and the scenario. It always lists the faults, so it is not affected by changes to how a seed
+// draws them.
 type Plan struct {
 	Version string `yaml:"plan"`
 	// Failure is the name of the violated guarantee or property, or empty. Message explains it.
 	Failure string `yaml:"failure,omitempty"`
 	Message string `yaml:"says,omitempty"`
 	Digest  string `yaml:"digest,omitempty"`
-	// Scenario is the text of the file from which the run began, and which has its assertions. It is
-	// empty for a run with random clients.
+	// Scenario is the text of the file from which the run began, and which has its assertions. It
+	// is empty for a run with random clients.
 	Scenario string            `yaml:"scenario,omitempty"`
 	Variant  map[string]string `yaml:"variant,omitempty"`
 	// Logs must be that of the scenario. A relative Logs.Dir counts from the working directory.
@@ -39,7 +40,8 @@ const planVersion = "v1"
 // MaxPlanBytes limits the text of a plan.
 const MaxPlanBytes = 4 << 20
 
-// NewPlan returns the plan of a run that began as a variant of the scenario with the given text, which may be empty.
+// NewPlan returns the plan of a run that began as a variant of the scenario with the given text,
+// which may be empty.
 func NewPlan(cfg sim.Config, scenario string, v Variant) *Plan {
 	cfg = cfg.Complete()
 	if cfg.Faults == nil {
@@ -88,7 +90,8 @@ func (p *Plan) Case() (*Case, error) {
 	return c, nil
 }
 
-// Warnings describes the faults of p that are probably mistakes, but do not prevent it from running.
+// Warnings describes the faults of p that are probably mistakes, but do not prevent it from
+// running.
 func (p *Plan) Warnings() (all []string) {
 	uses := map[uint64]int{}
 	for _, f := range p.Faults {
@@ -129,8 +132,9 @@ func (p *Plan) Text() ([]byte, error) {
 	return append(text, encodeField("faults", faults)...), nil
 }
 
-// changedFields returns the fields of cfg that must be copied to origin to get the same run. Defaults
-// depend on other fields, so it resets one field at a time and checks that the completed result is unchanged.
+// changedFields returns the fields of cfg that must be copied to origin to get the same run.
+// Defaults depend on other fields, so it resets one field at a time and checks that the completed
+// result is unchanged.
 func changedFields(origin, cfg sim.Config) (changed []reflect.StructField) {
 	want := cfg.Complete()
 	adopt := func(simpler sim.Config) bool {
@@ -174,7 +178,8 @@ func ParsePlan(text []byte) (*Plan, error) {
 		Plan
 		Faults []ast.Node // they name their nodes, so they need the rest of the plan
 	}
-	// The first pass finds the origin of the run, and the second one applies the file's changes to it.
+	// The first pass finds the origin of the run, and the second one applies the file's changes to
+	// it.
 	var d Decoder
 	d.Decode(root, &file)
 	if d.Errors != nil {
@@ -214,8 +219,9 @@ func (p *Plan) setFaults(root ast.Node, items []ast.Node) *Error {
 	return nil
 }
 
-// configError rewords an error of sim.Config.Validate with the name and the position that its field has in
-// the plan at root. If the plan omits the field, the position is that of the closest field around it.
+// configError rewords an error of sim.Config.Validate with the name and the position that its field
+// has in the plan at root. If the plan omits the field, the position is that of the closest field
+// around it.
 func configError(root ast.Node, err error) *Error {
 	invalid, ok := errors.AsType[*sim.FieldError](err)
 	if !ok {
@@ -250,8 +256,8 @@ func decodeFault(n ast.Node, names []string) (sim.Fault, error) {
 	return sim.ResolveFault(named, names)
 }
 
-// Test returns the source of a Go test for package scenario_test, which fails for as long as the run of
-// p fails.
+// Test returns the source of a Go test for package scenario_test, which fails for as long as the
+// run of p fails.
 func (p *Plan) Test(name string) ([]byte, error) {
 	text, err := p.Text()
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// This file implements keys.preload, as one more workload that makes ordinary puts during the warmup. Filling the disks
-// directly would bypass the history and the invariants, and would not work on real nodes.
+// This file implements keys.preload, as one more workload that makes ordinary puts during the
+// warmup. Filling the disks directly would bypass the history and the invariants, and would not
+// work on real nodes.
 
 const (
 	maxPreloaded      = 100_000 // keys
@@ -26,8 +27,8 @@ func (r *reader) asksForPreload(workloads list[workloadSpec]) bool {
 	})
 }
 
-// preloadWarmup returns the default warmup of a run that preloads keys. The cluster forms in its first quarter, the puts take
-// the second, and they become readable everywhere in the rest.
+// preloadWarmup returns the default warmup of a run that preloads keys. The cluster forms in its
+// first quarter, the puts take the second, and they become readable everywhere in the rest.
 func preloadWarmup(cfg *sim.Config) time.Duration {
 	const enoughToForm = 4 * time.Second
 	untilReadable := hiddenFor(cfg)
@@ -37,7 +38,8 @@ func preloadWarmup(cfg *sim.Config) time.Duration {
 	return 4*enoughToForm + 2*untilReadable
 }
 
-// hiddenFor returns how long the profile may hide a write that has arrived, from a read that no cache serves.
+// hiddenFor returns how long the profile may hide a write that has arrived, from a read that no
+// cache serves.
 func hiddenFor(cfg *sim.Config) time.Duration {
 	switch cfg.Profile {
 	case profile.WorkersKV:
@@ -48,7 +50,8 @@ func hiddenFor(cfg *sim.Config) time.Duration {
 	return 0
 }
 
-// preload adds the workload that loads the keys of the others, if any asks for that. cfg must have its faults.
+// preload adds the workload that loads the keys of the others, if any asks for that. cfg must have
+// its faults.
 func (r *reader) preload(workloads list[workloadSpec], cfg *sim.Config) {
 	var puts []sim.Row
 	var bytes int64
@@ -90,8 +93,8 @@ func (r *reader) preload(workloads list[workloadSpec], cfg *sim.Config) {
 	cfg.Workloads = append(cfg.Workloads, w)
 }
 
-// initialKeys returns the keys and sizes with which w wants the store to begin. A log shows that a key existed before it if
-// its first request is a get that returned some bytes.
+// initialKeys returns the keys and sizes with which w wants the store to begin. A log shows that a
+// key existed before it if its first request is a get that returned some bytes.
 func (r *reader) initialKeys(s *workloadSpec, w *sim.Workload) (all []sim.Row) {
 	if w.Counter {
 		r.reject(s.Keys.Preload, "cannot be combined with counter, because counters begin at 0")
@@ -139,7 +142,8 @@ func completeRegion(cfg *sim.Config) int {
 	return max(slices.Index(lacksNode, false), 0)
 }
 
-// PreloadEnd returns the time before which operations only fill the store, or 0 if c preloads no keys.
+// PreloadEnd returns the time before which operations only fill the store, or 0 if c preloads no
+// keys.
 func (c *Case) PreloadEnd() time.Duration {
 	if slices.ContainsFunc(c.Config.Workloads, func(w sim.Workload) bool { return w.Preload }) {
 		return c.Config.Warmup
@@ -147,7 +151,8 @@ func (c *Case) PreloadEnd() time.Duration {
 	return 0
 }
 
-// whyNotPreloaded says why the run did not begin with the data that its scenario asks for, or returns "".
+// whyNotPreloaded says why the run did not begin with the data that its scenario asks for, or
+// returns "".
 func (r *Run) whyNotPreloaded() string {
 	cfg := &r.Result.Config
 	isShrunk := cfg.Only != nil || cfg.Absent != nil

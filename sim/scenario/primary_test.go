@@ -13,8 +13,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// faultyPrimary has the faults that a single copy survives. Few requests have an unknown outcome, because each of those
-// can double Porcupine's work.
+// faultyPrimary has the faults that a single copy survives. Few requests have an unknown outcome,
+// because each of those can double Porcupine's work.
 const faultyPrimary = `scenario: v1
 name: faulty-primary
 vary: {route: [local, primary-writes, primary]}
@@ -57,8 +57,8 @@ var register = porcupine.Model{
 	},
 }
 
-// porcupineAccepts reports whether the history of each key is linearizable. Unlike the property linearizable, it goes by the
-// values that clients saw, and not by the order of versions.
+// porcupineAccepts reports whether the history of each key is linearizable. Unlike the property
+// linearizable, it goes by the values that clients saw, and not by the order of versions.
 func porcupineAccepts(ops []consistency.Op) bool {
 	byKey := map[string][]porcupine.Operation{}
 	for _, op := range ops {
@@ -82,7 +82,8 @@ func porcupineAccepts(ops []consistency.Op) bool {
 	return true
 }
 
-// tookEffectUnanswered reports whether op is a write that a node has accepted, although its client got no response.
+// tookEffectUnanswered reports whether op is a write that a node has accepted, although its client
+// got no response.
 func tookEffectUnanswered(op consistency.Op) bool {
 	return op.Kind.IsWrite() && op.Outcome == consistency.Info && !op.Version.Timestamp.IsZero()
 }
@@ -147,7 +148,8 @@ faults: [{at: 0s, for: 5s, do: `+c.fault+`}]`).History.Ops()
 	}
 }
 
-// If a client learned the bookmark of a write whose response is lost, its local reads would wait for the partition to end.
+// If a client learned the bookmark of a write whose response is lost, its local reads would wait
+// for the partition to end.
 func TestLostResponseGivesNoBookmark(t *testing.T) {
 	mustHold(t, far+`time: {formed: true, run: 30s}
 workload: {weights: {b: 1}, until: 25s, arrival: {model: closed, think: 1s}, session: {route: primary-writes, bookmark: causal}}

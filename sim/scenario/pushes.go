@@ -7,8 +7,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// pushMetrics describe the pushes of the gossip strategy alone, without the repair underneath it. A period selects
-// the writes that were accepted in it, whenever their pushes arrive.
+// pushMetrics describe the pushes of the gossip strategy alone, without the repair underneath it. A
+// period selects the writes that were accepted in it, whenever their pushes arrive.
 var pushMetrics = []metric{{
 	name: "residue", label: "Nodes that no push reaches", scale: shares,
 	needs: messages, fields: periodFields, measure: (*Run).residue,
@@ -36,7 +36,8 @@ func (r *Run) residue(a *Assertion) consistency.Statistic {
 	return consistency.Exactly(consistency.Fraction(missed, all).Value, uint64(len(writes)))
 }
 
-// pushTime returns a quantile of the time until pushes had brought a write to the fraction a.Reach of the live nodes.
+// pushTime returns a quantile of the time until pushes had brought a write to the fraction a.Reach
+// of the live nodes.
 func (r *Run) pushTime(a *Assertion) consistency.Statistic {
 	var took consistency.Samples
 	for _, w := range r.pushedWrites(a) {
@@ -50,8 +51,9 @@ func (r *Run) pushTime(a *Assertion) consistency.Statistic {
 	return took.Quantile(a.quantile())
 }
 
-// pushRedundancy returns the relative message redundancy of Leitão, Pereira and Rodrigues, "Epidemic Broadcast
-// Trees", SRDS 2007. It is only a lower bound if the strategy was still pushing at the end.
+// pushRedundancy returns the relative message redundancy of Leitão, Pereira and Rodrigues,
+// "Epidemic Broadcast Trees", SRDS 2007. It is only a lower bound if the strategy was still pushing
+// at the end.
 func (r *Run) pushRedundancy(a *Assertion) consistency.Statistic {
 	var repeats, useful int64
 	for _, w := range r.pushedWrites(a) {

@@ -42,7 +42,8 @@ assert: [{measure: latency, quantile: 25%, after: 25s}]`)
 	}
 }
 
-// Trying each of three nodes again every 5 s costs 3 of 500 reads. Frozen nodes also swallow the reads of the first 200 ms.
+// Trying each of three nodes again every 5 s costs 3 of 500 reads. Frozen nodes also swallow the
+// reads of the first 200 ms.
 func TestFailoverCostsTheSameForAnyNumberOfSessions(t *testing.T) {
 	for _, fault := range []string{"proc.crash", "proc.pause"} {
 		for _, sessions := range []string{"30", "3000"} {
@@ -176,7 +177,8 @@ assert: [{measure: recovery_point}]`)
 	}
 }
 
-// A crash destroys nothing, and a recovery point of 0 would seem to say that a lost region costs nothing.
+// A crash destroys nothing, and a recovery point of 0 would seem to say that a lost region costs
+// nothing.
 func TestRecoveryPointNeedsALoss(t *testing.T) {
 	r := run(t, threeRegions+`time: {formed: true, run: 3s}
 faults: [{at: 1s, for: 1s, do: proc.crash, on: a}]

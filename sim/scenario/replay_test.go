@@ -124,7 +124,8 @@ func TestReplaySaysWhenNoReadCanBeStale(t *testing.T) {
 	}
 }
 
-// A get misses when it is the first, after the TTL, and after a write in its region. Puts and lists do not count.
+// A get misses when it is the first, after the TTL, and after a write in its region. Puts and lists
+// do not count.
 func TestCacheHits(t *testing.T) {
 	const log = logHeader + `0.0,a,get,k,
 1.5,a,get,k,
@@ -251,8 +252,8 @@ func TestPlanRefusesAChangedLog(t *testing.T) {
 	wantError(t, err, "log.csv has changed")
 }
 
-// BenchmarkReplay compares a million rows with as many generated requests: 5,000 a second on nine nodes, of which 5 % are
-// writes. To compare their memory, run each in a process of its own.
+// BenchmarkReplay compares a million rows with as many generated requests: 5,000 a second on nine
+// nodes, of which 5 % are writes. To compare their memory, run each in a process of its own.
 func BenchmarkReplay(b *testing.B) {
 	const head = `scenario: v1
 name: million

@@ -26,9 +26,11 @@ import (
 
 // Logs identifies the request logs of a scenario. Plans and shards carry it instead of the rows.
 type Logs struct {
-	// Dir is the directory of the scenario. People share scenarios, so a log must be a regular file below it.
+	// Dir is the directory of the scenario. People share scenarios, so a log must be a regular file
+	// below it.
 	Dir string `yaml:"dir"`
-	// SHA256 has the checksum of each log, by its path below Dir. If it is not nil, all other logs are refused.
+	// SHA256 has the checksum of each log, by its path below Dir. If it is not nil, all other logs
+	// are refused.
 	SHA256 map[string]string `yaml:"sha256"`
 
 	parsed map[string]*requestLog // by path; all variants and seeds share them
@@ -50,7 +52,8 @@ type requestLog struct {
 	// The times of rows count from the first one, and their regions are indexes of regions.
 	rows    []sim.Row
 	regions []logRegion
-	// clients has the number of the client of each row, or anonymous. The numbers are those below namedClients.
+	// clients has the number of the client of each row, or anonymous. The numbers are those below
+	// namedClients.
 	clients      []int32
 	namedClients int
 	spread       bool // see spreadWholeSeconds
@@ -75,7 +78,8 @@ func (l *Logs) load(path string) (*requestLog, error) {
 	}
 	defer f.Close()
 
-	// The checksum comes first, so that the errors of somebody else's plan cannot quote a private file.
+	// The checksum comes first, so that the errors of somebody else's plan cannot quote a private
+	// file.
 	hash := sha256.New()
 	if _, err := io.Copy(hash, io.NewSectionReader(f, 0, size)); err != nil {
 		return nil, err
@@ -122,7 +126,8 @@ func (l *Logs) open(path string) (f *os.File, size int64, err error) {
 	return f, info.Size(), err
 }
 
-// pinned returns l with the checksums of the logs that it has loaded, or the zero value if there are none.
+// pinned returns l with the checksums of the logs that it has loaded, or the zero value if there
+// are none.
 func (l *Logs) pinned() Logs {
 	if len(l.parsed) == 0 {
 		return Logs{}
@@ -148,8 +153,8 @@ type logParser struct {
 // parseLog reads a log. An error begins with the number of its line.
 func parseLog(from io.Reader) (*requestLog, error) {
 	p := &logParser{log: &requestLog{}, keys: map[string]string{}, regions: map[string]int16{}, clients: map[string]int32{}}
-	// Package csv has no limit on a row, and a stray quote would make one row of the whole file. It therefore gets one line
-	// at a time.
+	// Package csv has no limit on a row, and a stray quote would make one row of the whole file. It
+	// therefore gets one line at a time.
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, maxRowBytes)
 	var line strings.Reader
@@ -239,7 +244,8 @@ func (p *logParser) readRow(record []string) (err error) {
 	return nil
 }
 
-// time returns the time since the first row. It avoids floats, which have too few digits for a Unix time in nanoseconds.
+// time returns the time since the first row. It avoids floats, which have too few digits for a Unix
+// time in nanoseconds.
 func (p *logParser) time(text string) (time.Duration, error) {
 	at, err := time.ParseDuration(text + "s")
 	if err != nil || strings.Trim(text, "0123456789.") != "" {
@@ -324,8 +330,9 @@ func (p *logParser) client(name string) int32 {
 	return number
 }
 
-// spreadWholeSeconds spreads the rows of each second evenly over it, if all times are whole seconds. Such a log has rounded
-// its times, and would otherwise be a series of bursts. It reports whether it has moved a row.
+// spreadWholeSeconds spreads the rows of each second evenly over it, if all times are whole
+// seconds. Such a log has rounded its times, and would otherwise be a series of bursts. It reports
+// whether it has moved a row.
 func spreadWholeSeconds(rows []sim.Row) (moved bool) {
 	if slices.ContainsFunc(rows, func(row sim.Row) bool { return row.At%time.Second != 0 }) {
 		return false

@@ -35,8 +35,8 @@ assert: [{always: hlc_bounded}]
 	}
 }
 
-// Under random faults, clients have the guarantees that their responses state. The session guarantees start
-// afresh for a session that has lost its bookmark.
+// Under random faults, clients have the guarantees that their responses state. The session
+// guarantees start afresh for a session that has lost its bookmark.
 func TestGuaranteesInChaos(t *testing.T) {
 	lost := uint64(0)
 	checked := map[consistency.Property]uint64{}

@@ -115,7 +115,8 @@ func (p *planner) workloadParts(n ast.Node, a Assertion, s consistency.Scope, c 
 	return all
 }
 
-// parts returns one assertion for each node, region, pair of regions or continent in s. An error points to n.
+// parts returns one assertion for each node, region, pair of regions or continent in s. An error
+// points to n.
 func (p *planner) parts(n ast.Node, a Assertion, s consistency.Scope, nodes []int) []Assertion {
 	var all []Assertion
 	add := func(name string, machines []int) {

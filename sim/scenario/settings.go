@@ -6,8 +6,8 @@ import (
 	"hearsay/sim"
 )
 
-// NodeSettings are the fields of a scenario's store that are also flags of a real node. They have the same meaning as
-// in sim.Config.
+// NodeSettings are the fields of a scenario's store that are also flags of a real node. They have
+// the same meaning as in sim.Config.
 type NodeSettings struct {
 	Propagation      sim.Propagation
 	PropagationBound time.Duration
@@ -15,7 +15,8 @@ type NodeSettings struct {
 	StatusInterval   time.Duration
 }
 
-// defaulted returns the values that cfg has for the fields which s leaves out. The other fields are zero.
+// defaulted returns the values that cfg has for the fields which s leaves out. The other fields are
+// zero.
 func defaulted(s *storeSpec, cfg *sim.Config) (defaults NodeSettings) {
 	if s.Propagation == nil {
 		defaults.Propagation = cfg.Propagation
@@ -32,7 +33,8 @@ func defaulted(s *storeSpec, cfg *sim.Config) (defaults NodeSettings) {
 	return defaults
 }
 
-// Inherit gives c the settings of a running cluster, except those that its scenario or its plan states.
+// Inherit gives c the settings of a running cluster, except those that its scenario or its plan
+// states.
 func (c *Case) Inherit(cluster NodeSettings) {
 	cfg := &c.Config
 	if cfg.Propagation == c.nodeDefaults.Propagation {

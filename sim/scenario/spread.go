@@ -37,9 +37,10 @@ func (r *reader) propagation(s *storeSpec, cfg *sim.Config) {
 	}
 }
 
-// drawBatchPhase lengthens the warmup by a random part of the time between two batches, because a fault does not know
-// when the last batch left. Batches follow the wall clock, so all seeds would otherwise share their phase: a simulation
-// always begins at sim.RunStart, and a run on real nodes begins when the last batch of the previous run has arrived.
+// drawBatchPhase lengthens the warmup by a random part of the time between two batches, because a
+// fault does not know when the last batch left. Batches follow the wall clock, so all seeds would
+// otherwise share their phase: a simulation always begins at sim.RunStart, and a run on real nodes
+// begins when the last batch of the previous run has arrived.
 func (r *reader) drawBatchPhase(cfg *sim.Config) {
 	if cfg.Propagation != sim.Batched {
 		return
@@ -50,8 +51,8 @@ func (r *reader) drawBatchPhase(cfg *sim.Config) {
 	cfg.For += phase
 }
 
-// measureBound makes a case that asks about late writes count them instead of failing at the first one.
-// It warns about a file that varies the bound but cannot see any effect of that.
+// measureBound makes a case that asks about late writes count them instead of failing at the first
+// one. It warns about a file that varies the bound but cannot see any effect of that.
 func (r *reader) measureBound(s *storeSpec, c *Case) {
 	asks := func(subjects ...string) bool {
 		return slices.ContainsFunc(c.Asserts, func(a Assertion) bool { return slices.Contains(subjects, a.Subject) })

@@ -11,7 +11,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// spreading returns a scenario in which all nodes write, with the given store settings and assertions.
+// spreading returns a scenario in which all nodes write, with the given store settings and
+// assertions.
 func spreading(regions, nodes, writesPerSecond int, store string, asserts ...string) string {
 	return fmt.Sprintf(`scenario: v1
 name: spreading
@@ -39,9 +40,9 @@ func TestCostOfEachStrategy(t *testing.T) {
 	}
 }
 
-// predictedResidue solves s = exp(-f·(1-s)). Demers et al. show in "Epidemic Algorithms for Replicated
-// Database Maintenance" (PODC 1987, section 1.4) that m random pushes per node miss the fraction exp(-m).
-// Here m is f·(1-s), because each node that is reached pushes f times.
+// predictedResidue solves s = exp(-f·(1-s)). Demers et al. show in "Epidemic Algorithms for
+// Replicated Database Maintenance" (PODC 1987, section 1.4) that m random pushes per node miss the
+// fraction exp(-m). Here m is f·(1-s), because each node that is reached pushes f times.
 func predictedResidue(fanout int) float64 {
 	s := 0.0
 	for range 1000 {
@@ -115,7 +116,8 @@ func TestPushTimeRanksUnreachedWritesLast(t *testing.T) {
 	}
 }
 
-// The writer's region is a third of the nodes. One node more than that needs a trip to another region.
+// The writer's region is a third of the nodes. One node more than that needs a trip to another
+// region.
 func TestPropagationToSomeNodes(t *testing.T) {
 	r := mustHold(t, spreading(3, 9, 20, "strategy: relay",
 		"{expect: propagation, nodes: 33%, quantile: 50%, le: 8ms}", "{expect: propagation, nodes: 34%, quantile: 50%, ge: 8ms}",

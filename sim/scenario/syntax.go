@@ -35,7 +35,8 @@ func errorAt(n ast.Node, format string, args ...any) *Error {
 	return e
 }
 
-// ParseYAML parses a file that has one YAML document of at most maxBytes. Errors are of type *Error.
+// ParseYAML parses a file that has one YAML document of at most maxBytes. Errors are of type
+// *Error.
 func ParseYAML(text []byte, maxBytes int) (Field, error) {
 	if len(text) > maxBytes {
 		return Field{}, errorAt(nil, "the file is longer than %d MiB", maxBytes>>20)
@@ -137,8 +138,8 @@ func (r *reader) prepare(n ast.Node, path string) ast.Node {
 // decode decodes n, which may be nil, into a struct of type T.
 func decode[T any](r *reader, n ast.Node) T { return decodeWith[T](r, n, Decoder{}) }
 
-// decodeKnown is like decode, but skips unknown fields. It is for mappings whose valid fields depend on
-// the value of one of them, and the caller checks them with reader.only.
+// decodeKnown is like decode, but skips unknown fields. It is for mappings whose valid fields
+// depend on the value of one of them, and the caller checks them with reader.only.
 func decodeKnown[T any](r *reader, n ast.Node) T {
 	return decodeWith[T](r, n, Decoder{AllowUnknown: true})
 }
@@ -198,8 +199,8 @@ func nameOf(pair *ast.MappingValueNode) string { return pair.Key.GetToken().Valu
 
 func pathOf(n ast.Node) string { return cmp.Or(n.GetPath(), "the file") }
 
-// describeNode describes a value that is not a mapping. It avoids Node.String, whose result can be quadratic
-// in the size of the file.
+// describeNode describes a value that is not a mapping. It avoids Node.String, whose result can be
+// quadratic in the size of the file.
 func describeNode(n ast.Node) string {
 	if n.Type() == ast.SequenceType {
 		return "a list"

@@ -12,7 +12,8 @@ import (
 	"hearsay/sim"
 )
 
-// A direction selects the links of one network fault, like the fields of the same names in sim.Fault.
+// A direction selects the links of one network fault, like the fields of the same names in
+// sim.Fault.
 type direction struct{ on, from, to []int }
 
 func oneDirection(from, to []int) []direction { return []direction{{from: from, to: to}} }
@@ -162,7 +163,8 @@ func (p *planner) all() []int {
 	return all
 }
 
-// shuffled returns all machines in an order that depends only on the seed and on id. n is the field that asks for it.
+// shuffled returns all machines in an order that depends only on the seed and on id. n is the field
+// that asks for it.
 func (p *planner) shuffled(n ast.Node, id uint64) []int {
 	p.drawn = cmp.Or(p.drawn, n.GetPath())
 	all := p.all()
@@ -240,7 +242,8 @@ func (p *planner) suggestSelector(selector string) string {
 
 func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// continentNames returns the continents that have regions. It reports an error at n if they are unknown.
+// continentNames returns the continents that have regions. It reports an error at n if they are
+// unknown.
 func (p *planner) continentNames(n ast.Node) []string {
 	if p.continents == nil {
 		p.reject(n, "needs the continent of every region: name each after a city, or give it at: [latitude, longitude]")

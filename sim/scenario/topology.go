@@ -167,8 +167,8 @@ func (r *reader) hardware(s *machinesSpec, cfg *sim.Config) {
 	}
 }
 
-// withinRegion is the distribution of round trips between zones of AWS in 2013. Its median is the default
-// within a region, and a scenario with "noise: true" also gets its tail.
+// withinRegion is the distribution of round trips between zones of AWS in 2013. Its median is the
+// default within a region, and a scenario with "noise: true" also gets its tail.
 var withinRegion = percentiles{
 	p50:  400 * time.Microsecond,
 	p99:  4 * time.Millisecond,
@@ -205,8 +205,8 @@ func (r *reader) network(s *networkSpec, regions []region, noise bool) (*sim.Net
 	return n, sim.Streams
 }
 
-// interRegion returns a function that gives the delays between two regions. It prefers the file's matrix to
-// measured round trips, and those to an estimate from the distance.
+// interRegion returns a function that gives the delays between two regions. It prefers the file's
+// matrix to measured round trips, and those to an estimate from the distance.
 func (r *reader) interRegion(s *networkSpec, regions []region, jitter sim.Distribution) func(from, to region) sim.Path {
 	matrix := r.matrix(s.Matrix, regions)
 	preset := r.choice(s.Preset, "", "wan/aws", "wan/aws-2013")

@@ -24,7 +24,8 @@ func NewTotal(at time.Duration, s sim.Stats) Total {
 	return Total{At: at, Stats: s}
 }
 
-// periodBounds returns, in ascending order, the times at which an assertion's period begins or ends.
+// periodBounds returns, in ascending order, the times at which an assertion's period begins or
+// ends.
 func (c *Case) periodBounds() (all []time.Duration) {
 	all = append(all, c.PreloadEnd())
 	for _, a := range c.Asserts {
@@ -105,7 +106,8 @@ func perWrite(name, noun string, s scale, count counter) metric {
 	return metric{name: name, label: noun + " per write", scale: s, needs: messages, fields: periodFields, measure: measure}
 }
 
-// perNodeAndSecond returns the metric that divides a counter by the number of nodes and by the time.
+// perNodeAndSecond returns the metric that divides a counter by the number of nodes and by the
+// time.
 func perNodeAndSecond(name, noun string, s scale, count counter) metric {
 	measure := func(r *Run, a *Assertion) consistency.Statistic {
 		nodeMillis := int64(r.Result.Config.Nodes) * r.lasted(a, r.Result.At).Milliseconds()
@@ -128,7 +130,8 @@ func occurrences(event string) func(*Run, *Assertion) consistency.Statistic {
 	}
 }
 
-// alarmTime returns the mean fraction of the time for which a node reported that it exceeds the bound.
+// alarmTime returns the mean fraction of the time for which a node reported that it exceeds the
+// bound.
 func (r *Run) alarmTime(a *Assertion) consistency.Statistic {
 	nodes := uint64(r.Result.Config.Nodes)
 	lasted := r.lasted(a, r.Result.Config.For).Microseconds()

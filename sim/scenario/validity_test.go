@@ -11,11 +11,12 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// These tests compare each metric with a value that was worked out on paper. docs/validity.md explains
-// the formulas, and shows the tables that the tests print with -v.
+// These tests compare each metric with a value that was worked out on paper. docs/validity.md
+// explains the formulas, and shows the tables that the tests print with -v.
 
 const (
-	// split has a partition for half of its run, which is long enough to neglect the time to reconnect.
+	// split has a partition for half of its run, which is long enough to neglect the time to
+	// reconnect.
 	split = far + `time: {formed: true, run: 400s}
 faults: [{at: 100s, for: 200s, do: net.cut, link: "a <-> b"}]
 `
@@ -23,7 +24,8 @@ faults: [{at: 100s, for: 200s, do: net.cut, link: "a <-> b"}]
 	syncTime = 0.0005 // seconds
 )
 
-// triangle returns a scenario whose primary is in a, whose writers are in b, and whose readers are in c.
+// triangle returns a scenario whose primary is in a, whose writers are in b, and whose readers are
+// in c.
 func triangle(route string) string {
 	return `scenario: v1
 name: validity
@@ -53,8 +55,9 @@ func predict(metric, formula string, want, tolerance float64) prediction {
 	return prediction{metric: metric, formula: formula, want: want, tolerance: tolerance}
 }
 
-// staler returns the probability that a read is more than s seconds stale, if each node writes its key
-// at the rate mu. That takes a remote write with an age between s and the delay, and no later local one.
+// staler returns the probability that a read is more than s seconds stale, if each node writes its
+// key at the rate mu. That takes a remote write with an age between s and the delay, and no later
+// local one.
 func staler(mu, s float64) float64 { return math.Exp(-mu*s) * (1 - math.Exp(-2*mu*(delay-s))) / 2 }
 
 func stalenessQuantile(mu, q float64) (s float64) {
@@ -76,7 +79,8 @@ func zipfStaleReads(keys int, exponent, writesPerNode float64) (stale float64) {
 	return stale
 }
 
-// cachedStaleReads returns the fraction of stale reads behind a cache with a TTL in seconds, for the rates of "Cache TTLs".
+// cachedStaleReads returns the fraction of stale reads behind a cache with a TTL in seconds, for
+// the rates of "Cache TTLs".
 func cachedStaleReads(ttl float64) float64 {
 	const lambda, mu, hidden = 0.5, 1.0 / 60, 1.0
 	freshHits := lambda * (1 - math.Exp(-mu*ttl)) / mu

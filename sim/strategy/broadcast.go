@@ -4,8 +4,8 @@ func init() {
 	Register("broadcast", func(n *Node) Strategy { return &broadcast{node: n} })
 }
 
-// broadcast pushes a write from its writer to every node. This is "direct mail" in Demers et al., "Epidemic
-// Algorithms for Replicated Database Maintenance", PODC 1987, section 1.2.
+// broadcast pushes a write from its writer to every node. This is "direct mail" in Demers et al.,
+// "Epidemic Algorithms for Replicated Database Maintenance", PODC 1987, section 1.2.
 type broadcast struct {
 	Silent
 	node *Node

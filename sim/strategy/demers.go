@@ -8,12 +8,14 @@ import (
 
 func init() { Register("demers", newDemers) }
 
-// demers is rumor mongering with feedback and a counter, from Demers et al., "Epidemic Algorithms for Replicated
-// Database Maintenance", PODC 1987, section 1.4 and table 1. In each round, a node pushes each hot rumor to one
-// random peer. It loses interest in a rumor after k pushes in a row that the peer did not need.
+// demers is rumor mongering with feedback and a counter, from Demers et al., "Epidemic Algorithms
+// for Replicated Database Maintenance", PODC 1987, section 1.4 and table 1. In each round, a node
+// pushes each hot rumor to one random peer. It loses interest in a rumor after k pushes in a row
+// that the peer did not need.
 //
-// The table assumes rounds in lockstep, in which a peer needs a rumor if it lacked it when the round began.
-// Rounds follow the monotonic clock, so they are in lockstep on nodes that have started together.
+// The table assumes rounds in lockstep, in which a peer needs a rumor if it lacked it when the
+// round began. Rounds follow the monotonic clock, so they are in lockstep on nodes that have
+// started together.
 type demers struct {
 	Silent
 	node     *Node

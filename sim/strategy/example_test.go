@@ -8,7 +8,8 @@ import (
 	"hearsay/sim/strategy"
 )
 
-// directMail lets the writer push each write to all peers (Demers et al., "Epidemic Algorithms", 1987, section 1.2).
+// directMail lets the writer push each write to all peers (Demers et al., "Epidemic Algorithms",
+// 1987, section 1.2).
 type directMail struct {
 	strategy.Silent // ignores signals and changes of peers
 	node            *strategy.Node
@@ -27,7 +28,8 @@ func init() {
 	strategy.Register("direct-mail", func(n *strategy.Node) strategy.Strategy { return &directMail{node: n} })
 }
 
-// A scenario selects a registered strategy by its name. The residue is the share of the nodes that no push reaches.
+// A scenario selects a registered strategy by its name. The residue is the share of the nodes that
+// no push reaches.
 func Example() {
 	file, err := scenario.Parse([]byte(`
 scenario: v1

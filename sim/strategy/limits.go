@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// A node may make actionsPerSecond messages and timers in each second. In addition, each new rumor earns it
-// actionsPerRumor and actionsPerPeer for each peer, which it may spend at any later time.
+// A node may make actionsPerSecond messages and timers in each second. In addition, each new rumor
+// earns it actionsPerRumor and actionsPerPeer for each peer, which it may spend at any later time.
 const (
 	actionsPerSecond = 5000
 	actionsPerRumor  = 100
 	actionsPerPeer   = 4
 )
 
-// A budget limits the actions of one node, which are its messages and timers. It grows with the number of writes, so
-// that a heavy load is not mistaken for a strategy that floods the network.
+// A budget limits the actions of one node, which are its messages and timers. It grows with the
+// number of writes, so that a heavy load is not mistaken for a strategy that floods the network.
 type budget struct {
 	renewal time.Duration // when free is next renewed
 	free    int           // what is left of actionsPerSecond
@@ -38,8 +38,9 @@ func (b *budget) spend(now time.Duration, actions int) bool {
 // maxCallSeconds is the number of seconds of real time that one call of a strategy may take.
 const maxCallSeconds = 10
 
-// A watchdog calls expired, in another goroutine, if a call of a strategy does not return. Go cannot interrupt that call.
-// It counts single seconds, so that suspending the process does not look like a loop.
+// A watchdog calls expired, in another goroutine, if a call of a strategy does not return. Go
+// cannot interrupt that call. It counts single seconds, so that suspending the process does not
+// look like a loop.
 type watchdog struct {
 	expired func()
 	timer   *time.Timer

@@ -12,8 +12,8 @@ import (
 
 // A Node is a simulated node as its Strategy sees it.
 //
-// Pushes and signals may be lost, repeated or reordered. The node itself drops them if the peer is not
-// connected, or if the congestion window to the peer is full.
+// Pushes and signals may be lost, repeated or reordered. The node itself drops them if the peer is
+// not connected, or if the congestion window to the peer is full.
 type Node struct {
 	Params
 	view     *view
@@ -57,7 +57,8 @@ func (n *Node) RandomPeers(count int) []NodeID {
 // Region returns the region of this node or of a peer.
 func (n *Node) Region(id NodeID) string { return n.view.regions[id] }
 
-// Knows reports whether the strategy has heard a rumor. A node remembers the newest gossip.MaxRumors.
+// Knows reports whether the strategy has heard a rumor. A node remembers the newest
+// gossip.MaxRumors.
 func (n *Node) Knows(rumor Rumor) bool { return n.view.Knows(rumor) }
 
 // Push sends the write of a rumor to a peer. It does nothing unless this node knows the rumor.
@@ -99,7 +100,8 @@ func (n *Node) After(d time.Duration, f func()) {
 	n.checkActions()
 }
 
-// Every calls f once in each interval, forever. Each node begins at a random moment of the first interval.
+// Every calls f once in each interval, forever. Each node begins at a random moment of the first
+// interval.
 func (n *Node) Every(interval time.Duration, f func()) {
 	var round func()
 	round = func() {
@@ -114,7 +116,8 @@ func (n *Node) send(s gossip.Send) {
 	n.checkActions()
 }
 
-// maxActions limits the messages and timers of one call, so that a loop ends before the memory does.
+// maxActions limits the messages and timers of one call, so that a loop ends before the memory
+// does.
 const maxActions = 1 << 18
 
 func (n *Node) checkActions() {
@@ -123,7 +126,8 @@ func (n *Node) checkActions() {
 	}
 }
 
-// takeActions returns the messages and the timers that the strategy has asked for since the last call.
+// takeActions returns the messages and the timers that the strategy has asked for since the last
+// call.
 func (n *Node) takeActions() (sends []gossip.Send, waits []time.Duration) {
 	sends = n.sends
 	waits = n.waits
@@ -140,8 +144,8 @@ func (n *Node) start(create Constructor) {
 	}
 }
 
-// reseed makes the next random numbers depend on a rumor and not on earlier draws. Removing one write from a
-// failing run then leaves the paths of most others as they were.
+// reseed makes the next random numbers depend on a rumor and not on earlier draws. Removing one
+// write from a failing run then leaves the paths of most others as they were.
 func (n *Node) reseed(rumor Rumor) {
 	n.source.Seed(n.view.Rand("strategy", uint64(rumor), 0), uint64(rumor))
 }

@@ -8,10 +8,11 @@ import (
 
 func init() { Register("plumtree", newPlumtree) }
 
-// plumtree is the protocol of Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees", SRDS 2007, with one shared
-// tree and without the optimization. A node pushes a rumor to its eager neighbors, and only announces it to the
-// lazy ones. A link that delivers a duplicate becomes lazy, so the eager links converge to a tree. A link becomes
-// eager again if a rumor that it has announced does not arrive. A random symmetric overlay stands in for HyParView.
+// plumtree is the protocol of Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees", SRDS 2007,
+// with one shared tree and without the optimization. A node pushes a rumor to its eager neighbors,
+// and only announces it to the lazy ones. A link that delivers a duplicate becomes lazy, so the
+// eager links converge to a tree. A link becomes eager again if a rumor that it has announced does
+// not arrive. A random symmetric overlay stands in for HyParView.
 type plumtree struct {
 	node      *Node
 	links     int                // the least number of neighbors
@@ -100,7 +101,8 @@ func (t *plumtree) await(rumor Rumor, from NodeID) {
 	t.announced[rumor] = append(t.announced[rumor], from)
 }
 
-// graft asks the next neighbor that has announced a missing rumor for it, and adds that link to the tree.
+// graft asks the next neighbor that has announced a missing rumor for it, and adds that link to the
+// tree.
 func (t *plumtree) graft(rumor Rumor) {
 	sources := t.announced[rumor]
 	if len(sources) == 0 {

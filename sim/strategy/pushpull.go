@@ -7,9 +7,9 @@ import (
 
 func init() { Register("push-pull", newPushPull) }
 
-// pushPull is anti-entropy with lists of recent updates, from Demers et al., "Epidemic Algorithms for Replicated
-// Database Maintenance", PODC 1987, section 1.3. In each round, a node and a random peer exchange the lists of
-// their recent rumors, and each asks for the ones that it lacks.
+// pushPull is anti-entropy with lists of recent updates, from Demers et al., "Epidemic Algorithms
+// for Replicated Database Maintenance", PODC 1987, section 1.3. In each round, a node and a random
+// peer exchange the lists of their recent rumors, and each asks for the ones that it lacks.
 type pushPull struct {
 	Silent
 	node   *Node

@@ -24,8 +24,9 @@ func NewCluster(spec Spec, seed uint64) *Cluster {
 	return c
 }
 
-// Abort ends the program when a call of a strategy will never return, so that its run cannot fail in the usual
-// way. seed is that of the run, or 0 during Spec.Validate. A program may replace Abort before its first run.
+// Abort ends the program when a call of a strategy will never return, so that its run cannot fail
+// in the usual way. seed is that of the run, or 0 during Spec.Validate. A program may replace Abort
+// before its first run.
 var Abort = func(seed uint64, err error) {
 	go panic(fmt.Sprintf("%v, in seed %d", err, seed)) // in a new goroutine, where nothing can recover it
 	select {}
@@ -33,8 +34,8 @@ var Abort = func(seed uint64, err error) {
 
 func (c *Cluster) abort(m mistake) { Abort(c.seed, fmt.Errorf("strategy %q %w", c.spec, m)) }
 
-// Configure makes a node run the strategy. If the strategy panics, loops, floods or is not deterministic, that
-// node panics with an error that names the strategy.
+// Configure makes a node run the strategy. If the strategy panics, loops, floods or is not
+// deterministic, that node panics with an error that names the strategy.
 func (c *Cluster) Configure(cfg *gossip.Config) {
 	if c.create != nil {
 		cfg.NewSpreader = func(host gossip.Host) gossip.Spreader { return c.newRunner(host) }
@@ -46,8 +47,9 @@ func (c *Cluster) LongestTimer() time.Duration { return c.longestTimer }
 
 // A runner implements gossip.Spreader for one start of one node.
 //
-// It runs two copies of the strategy on the same inputs and compares what they do. That finds nondeterminism
-// in the call where it first matters, in every run, and costs far less than simulating the run twice.
+// It runs two copies of the strategy on the same inputs and compares what they do. That finds
+// nondeterminism in the call where it first matters, in every run, and costs far less than
+// simulating the run twice.
 type runner struct {
 	cluster    *Cluster
 	view       view
@@ -56,12 +58,14 @@ type runner struct {
 	sends      []gossip.Send
 }
 
-// A mistake is the value of a panic that this package raises about a strategy. It begins with a verb.
+// A mistake is the value of a panic that this package raises about a strategy. It begins with a
+// verb.
 type mistake string
 
 func (m mistake) Error() string { return string(m) }
 
-// ErrNondeterministic is wrapped by the panic about a strategy whose two copies have acted differently.
+// ErrNondeterministic is wrapped by the panic about a strategy whose two copies have acted
+// differently.
 var ErrNondeterministic error = mistake("is not deterministic: two copies acted differently on the same inputs; " +
 	"sort the keys of a map before ranging over it, use Node.Rand and Node.Now, and avoid global variables")
 
@@ -150,8 +154,8 @@ func (r *runner) call(now time.Duration, input func(*Node)) {
 	returned = true
 }
 
-// fail reports a call that has ended with the panic p, or with runtime.Goexit if p is nil. The stack still
-// shows where that happened.
+// fail reports a call that has ended with the panic p, or with runtime.Goexit if p is nil. The
+// stack still shows where that happened.
 func (r *runner) fail(p any) {
 	switch p := p.(type) {
 	case nil:

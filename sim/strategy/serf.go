@@ -4,10 +4,11 @@ import "strconv"
 
 func init() { Register("serf", newSerf) }
 
-// serf gossips like HashiCorp's Serf and memberlist, with their defaults for a LAN. They extend Das, Gupta and
-// Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership Protocol", DSN 2002,
-// section 4.1. In each round, a node pushes all queued rumors to a few random peers. It drops a rumor after
-// retransmit · ⌈log₁₀(nodes + 1)⌉ pushes. Unlike memberlist, it does not limit a round to one packet per peer.
+// serf gossips like HashiCorp's Serf and memberlist, with their defaults for a LAN. They extend
+// Das, Gupta and Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group
+// Membership Protocol", DSN 2002, section 4.1. In each round, a node pushes all queued rumors to a
+// few random peers. It drops a rumor after retransmit · ⌈log₁₀(nodes + 1)⌉ pushes. Unlike
+// memberlist, it does not limit a round to one packet per peer.
 type serf struct {
 	Silent
 	node               *Node

@@ -12,8 +12,8 @@ import (
 	"hearsay/gossip"
 )
 
-// A Spec is the name of a strategy followed by its parameters, such as "serf fanout=4 interval=100ms". The
-// empty Spec means Relay.
+// A Spec is the name of a strategy followed by its parameters, such as "serf fanout=4
+// interval=100ms". The empty Spec means Relay.
 type Spec string
 
 // Relay is how real nodes spread writes. It is part of package gossip, and has no parameters.
@@ -28,8 +28,8 @@ func (s Spec) Name() string {
 	return cmp.Or(name, string(Relay))
 }
 
-// Validate checks the name and the parameters. It learns which parameters exist by creating the strategy once.
-// The error continues a sentence that quotes s, such as `--strategy is "surf", `.
+// Validate checks the name and the parameters. It learns which parameters exist by creating the
+// strategy once. The error continues a sentence that quotes s, such as `--strategy is "surf", `.
 func (s Spec) Validate() (err error) {
 	if _, known := constructors[s.Name()]; !known {
 		return fmt.Errorf("want one of %s", strings.Join(Names(), ", "))
@@ -53,8 +53,8 @@ func (s Spec) Validate() (err error) {
 	return nil
 }
 
-// Params are the parameters of a Spec. Each method returns the value of one parameter, or fallback if
-// the Spec omits that parameter.
+// Params are the parameters of a Spec. Each method returns the value of one parameter, or fallback
+// if the Spec omits that parameter.
 type Params struct {
 	given map[string]string
 	read  []string // the names that the strategy has asked for
@@ -110,7 +110,8 @@ func (p *Params) positive(name string, fallback int) int {
 	return value
 }
 
-// interval returns the length of a round. The timers of much shorter rounds would by themselves exceed actionsPerSecond.
+// interval returns the length of a round. The timers of much shorter rounds would by themselves
+// exceed actionsPerSecond.
 func (p *Params) interval() time.Duration {
 	const fallback = 200 * time.Millisecond
 	value := p.Duration("interval", fallback)
@@ -120,7 +121,8 @@ func (p *Params) interval() time.Duration {
 	return value
 }
 
-// use records that the strategy has a parameter, and reports whether the Spec gives it a valid value.
+// use records that the strategy has a parameter, and reports whether the Spec gives it a valid
+// value.
 func (p *Params) use(name string, valid bool, want string) bool {
 	if !slices.Contains(p.read, name) {
 		p.read = append(p.read, name)
@@ -132,7 +134,8 @@ func (p *Params) use(name string, valid bool, want string) bool {
 	return valid
 }
 
-// check returns an error if the Spec has an invalid value, or a parameter that the strategy has not asked for.
+// check returns an error if the Spec has an invalid value, or a parameter that the strategy has not
+// asked for.
 func (p *Params) check() error {
 	for _, name := range slices.Sorted(maps.Keys(p.given)) {
 		if !slices.Contains(p.read, name) {

@@ -38,8 +38,8 @@ func register(name string, heard func(*strategy.Node, strategy.Push)) {
 	})
 }
 
-// newHostile passes few new rumors on, and keeps pushing old ones, long after their keys were deleted or their
-// writers removed. It also names peers and rumors that do not exist.
+// newHostile passes few new rumors on, and keeps pushing old ones, long after their keys were
+// deleted or their writers removed. It also names peers and rumors that do not exist.
 func newHostile(n *strategy.Node) strategy.Strategy {
 	all := []strategy.Rumor{12345} // the first one belongs to no write
 	n.Every(30*time.Millisecond, func() {
@@ -171,8 +171,8 @@ func TestCallThatNeverReturns(t *testing.T) {
 	}
 }
 
-// The strategy two-hops counts hops in the tag. Each peer of the writer therefore pushes a write to all of its own
-// peers once more, and there the write stops.
+// The strategy two-hops counts hops in the tag. Each peer of the writer therefore pushes a write to
+// all of its own peers once more, and there the write stops.
 func TestTagsTravelWithPushes(t *testing.T) {
 	cfg := healthy("two-hops")
 	writes := run(cfg).Writes

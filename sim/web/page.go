@@ -14,14 +14,14 @@ import (
 	"sync"
 )
 
-// The pattern matches all of dist except engine.wasm, because engine.wasm.gz has the same content in
-// a fifth of the size.
+// The pattern matches all of dist except engine.wasm, because engine.wasm.gz has the same content
+// in a fifth of the size.
 //
 //go:embed dist/*[^m]
 var embedded embed.FS
 
-// dist has the files of the web app. It includes the engine and the lessons only if they existed when
-// this package was compiled, which `make build` ensures.
+// dist has the files of the web app. It includes the engine and the lessons only if they existed
+// when this package was compiled, which `make build` ensures.
 var dist = sync.OnceValue(func() site {
 	files, err := fs.Sub(embedded, "dist")
 	if err != nil {
@@ -57,8 +57,8 @@ const (
 // Handler serves the web UI at "/", with its assets next to it.
 func Handler(host Host) http.Handler { return dist().handler(host) }
 
-// Course returns the lessons.json of the built-in lessons. It fails with ErrNoEngine if the binary has
-// no engine.
+// Course returns the lessons.json of the built-in lessons. It fails with ErrNoEngine if the binary
+// has no engine.
 func Course() ([]byte, error) {
 	if dist()[lessonsFile] == nil {
 		return nil, ErrNoEngine
@@ -76,9 +76,9 @@ type Draft struct {
 	Lessons []byte `json:"-"`
 }
 
-// Preview serves the web UI with the lessons that current returns. It calls current whenever the page
-// loads, and twice a second while the page is open. Other sites may embed the page, because it has no
-// control over anything. The only error is ErrNoEngine.
+// Preview serves the web UI with the lessons that current returns. It calls current whenever the
+// page loads, and twice a second while the page is open. Other sites may embed the page, because it
+// has no control over anything. The only error is ErrNoEngine.
 func Preview(current func() Draft) (http.Handler, error) { return dist().preview(current) }
 
 // Site returns the files of a static site with the given content of lessons.json, indexed by name.

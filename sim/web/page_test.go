@@ -192,7 +192,8 @@ func TestWithoutEngine(t *testing.T) {
 	}
 }
 
-// A node reserves no more memory for a request for a file than for any other, so serving one must not copy it.
+// A node reserves no more memory for a request for a file than for any other, so serving one must
+// not copy it.
 func TestRequestsShareOneCopyOfAFile(t *testing.T) {
 	const (
 		fileSize     = 2 << 20

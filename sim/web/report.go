@@ -28,8 +28,8 @@ func Report(data []byte) ([]byte, error) {
 	return bytes.Replace(template, []byte("REPORT_DATA"), base64.StdEncoding.AppendEncode(nil, packed.Bytes()), 1), nil
 }
 
-// IsReport reports whether a file that starts with head is a result of [Report]. The first kilobyte of
-// the file is enough.
+// IsReport reports whether a file that starts with head is a result of [Report]. The first kilobyte
+// of the file is enough.
 func IsReport(head []byte) bool {
 	return bytes.Contains(head, []byte("<title>hearsay</title>")) &&
 		bytes.Contains(head, []byte(`<script type="application/octet-stream" id="data">`))

@@ -1,14 +1,14 @@
-// Package entrycache wraps a store.Store with a cache of decoded entries, which all of its snapshots
-// share.
+// Package entrycache wraps a store.Store with a cache of decoded entries, which all of its
+// snapshots share.
 //
-// A snapshot returns exactly what the wrapped store's snapshot would. Commits are numbered, and each
-// snapshot knows the number of a commit that it includes. The cache maintains one invariant:
+// A snapshot returns exactly what the wrapped store's snapshot would. Commits are numbered, and
+// each snapshot knows the number of a commit that it includes. The cache maintains one invariant:
 //
 //	A cached key has not changed in any commit after item.since.
 //
-// Two rules maintain it. A commit removes its keys from the cache before it changes them in the store.
-// And a snapshot adds a key only if no later commit has removed keys from the key's shard. A snapshot can
-// therefore use every item whose since is not above its own number.
+// Two rules maintain it. A commit removes its keys from the cache before it changes them in the
+// store. And a snapshot adds a key only if no later commit has removed keys from the key's shard. A
+// snapshot can therefore use every item whose since is not above its own number.
 package entrycache
 
 import (
@@ -26,16 +26,16 @@ import (
 )
 
 const (
-	// shardCount is the number of parts of the cache. More shards mean less contention for their locks,
-	// and let more reads fill the cache during a commit.
+	// shardCount is the number of parts of the cache. More shards mean less contention for their
+	// locks, and let more reads fill the cache during a commit.
 	shardCount = 64
 	// itemOverhead is the approximate memory that an item takes in addition to store.Entry.Size, in
 	// bytes: the rest of the Entry struct, a list element and a slot in a map.
 	itemOverhead = 450
 )
 
-// A Store is a store.Store whose snapshots cache the results of Get, including ErrNotFound. All other
-// reads bypass the cache.
+// A Store is a store.Store whose snapshots cache the results of Get, including ErrNotFound. All
+// other reads bypass the cache.
 type Store struct {
 	store.Store
 	commits atomic.Uint64 // the number of completed commits
@@ -78,8 +78,8 @@ func (c *Store) Stats() (total Stats) {
 
 // Snapshot implements store.Store.
 func (c *Store) Snapshot() (store.Snapshot, error) {
-	// The number is read first, so a concurrent commit can only make it too low. That is safe, because
-	// the snapshot then uses and adds only keys that this commit did not change.
+	// The number is read first, so a concurrent commit can only make it too low. That is safe,
+	// because the snapshot then uses and adds only keys that this commit did not change.
 	commit := c.commits.Load()
 	inner, err := c.Store.Snapshot()
 	if err != nil {

@@ -62,8 +62,8 @@ func snapshot(t *testing.T, s store.Store) store.Snapshot {
 	return snap
 }
 
-// A yielding store lets other goroutines run around each commit, snapshot and read, which is where they
-// could interfere with the cache.
+// A yielding store lets other goroutines run around each commit, snapshot and read, which is where
+// they could interfere with the cache.
 type yielding struct{ store.Store }
 
 func (s yielding) NewBatch() store.Batch { return yieldingBatch{s.Store.NewBatch()} }
@@ -90,8 +90,8 @@ func (s yieldingSnapshot) Get(key store.Key) (*store.Entry, error) {
 	return s.Snapshot.Get(key)
 }
 
-// Readers take snapshots at any moment of a commit, and keep them across later commits. Scan bypasses the
-// cache, so it tells what each Get must return.
+// Readers take snapshots at any moment of a commit, and keep them across later commits. Scan
+// bypasses the cache, so it tells what each Get must return.
 func TestEveryReadEqualsTheUncachedSnapshot(t *testing.T) {
 	const keys, readers, commits = 8, 4, 1500
 	opt := pebblestore.DefaultOptions() // memstore is not safe for concurrent use

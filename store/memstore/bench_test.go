@@ -16,8 +16,8 @@ func Benchmark(b *testing.B) {
 	storetest.Benchmark(b, func(*testing.B) store.Store { return memstore.New() })
 }
 
-// BenchmarkReplicaMemory reports the memory of one replica whose entries are
-// shared: 10,000 keys of 1,000 origins.
+// BenchmarkReplicaMemory reports the memory of one replica whose entries are shared: 10,000 keys of
+// 1,000 origins.
 func BenchmarkReplicaMemory(b *testing.B) {
 	const keys, origins = 10_000, 1_000
 	const stride = 7919 // a prime, so that the keys are not inserted in order

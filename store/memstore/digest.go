@@ -7,9 +7,9 @@ import (
 	"hearsay/store"
 )
 
-// A digest stores the buckets of a replica. It begins as a map of the buckets that are in use, because a
-// simulation may have a thousand replicas with only a few keys each. It becomes a slice once that is no
-// larger, or when all buckets are read. The zero value is an empty digest.
+// A digest stores the buckets of a replica. It begins as a map of the buckets that are in use,
+// because a simulation may have a thousand replicas with only a few keys each. It becomes a slice
+// once that is no larger, or when all buckets are read. The zero value is an empty digest.
 type digest struct {
 	sparse map[int]store.Bucket // nil once dense is set
 	dense  []store.Bucket

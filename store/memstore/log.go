@@ -8,8 +8,8 @@ import (
 	"hearsay/store"
 )
 
-// A log holds the rows of one origin. The slice lines has the rows that follow base without a gap, and
-// the map ahead has the rows that arrived out of order.
+// A log holds the rows of one origin. The slice lines has the rows that follow base without a gap,
+// and the map ahead has the rows that arrived out of order.
 type log struct {
 	base  uint64 // the rows up to this sequence number have been trimmed
 	lines []line

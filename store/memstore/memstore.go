@@ -54,9 +54,9 @@ func New() *Store {
 	}
 }
 
-// A Shared lets several stores keep a single copy of equal values of Batch.SetMeta. In a simulation,
-// every node saves the same list of members. The map has the last value that any store saved under each
-// name. The stores must all be used by the same goroutine.
+// A Shared lets several stores keep a single copy of equal values of Batch.SetMeta. In a
+// simulation, every node saves the same list of members. The map has the last value that any store
+// saved under each name. The stores must all be used by the same goroutine.
 type Shared map[string][]byte
 
 // New returns an empty store that shares values with the other stores of s.
@@ -165,8 +165,7 @@ func (s *Store) Snapshot() (store.Snapshot, error) {
 	return &snapshot{s.frozen}, nil
 }
 
-// Close implements store.Store and frees the memory. To simulate a restart,
-// call Crash instead.
+// Close implements store.Store and frees the memory. To simulate a restart, call Crash instead.
 func (s *Store) Close() error {
 	err := s.usable()
 	*s = Store{}

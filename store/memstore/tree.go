@@ -9,8 +9,8 @@ import (
 // A tree is a copy-on-write B-tree of entries.
 type tree = btree.BTreeG[item]
 
-// An item is an entry in a tree. The key has a pointer of its own, so that a search needs to allocate
-// only a key instead of a whole entry.
+// An item is an entry in a tree. The key has a pointer of its own, so that a search needs to
+// allocate only a key instead of a whole entry.
 type item struct {
 	key   *store.Key
 	entry *store.Entry // nil in the argument of a search by key
@@ -18,8 +18,8 @@ type item struct {
 
 func itemOf(e *store.Entry) item { return item{key: &e.Key, entry: e} }
 
-// degree keeps the nodes of a tree small, because the first write after each snapshot copies the nodes
-// on its path.
+// degree keeps the nodes of a tree small, because the first write after each snapshot copies the
+// nodes on its path.
 const degree = 8
 
 func newTree(less func(a, b item) bool) *tree {

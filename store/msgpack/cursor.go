@@ -4,7 +4,8 @@
 // The Encoder and Decoder of github.com/vmihailenco/msgpack write and read the individual values.
 // Because the input may come from an untrusted peer, this package adds three protections:
 //
-//   - Every number and length has bounds, and a length is checked before memory is allocated for it.
+//   - Every number and length has bounds, and a length is checked before memory is allocated for
+//     it.
 //   - The type of every value is checked. The library would read nil or a negative number as an
 //     unsigned number.
 //   - Unknown fields are skipped in a loop. Decoder.Skip recurses, so deeply nested input would
@@ -23,13 +24,14 @@ import (
 // function that lists its fields in order, with their bounds, and serves both directions. When
 // encoding, that function must not modify the value, because other goroutines may be reading it.
 //
-// Errors are sticky. After the first one, a Cursor decodes zeros and empty lists, so callers need to
-// check Err only at the end. The name passed with each field appears in the error message.
+// Errors are sticky. After the first one, a Cursor decodes zeros and empty lists, so callers need
+// to check Err only at the end. The name passed with each field appears in the error message.
 type Cursor struct {
 	mode Mode
 	buf  *bytes.Buffer // the output so far, or the unread input
 
-	// Exactly one of enc and dec is set. Errors from enc are ignored, because a write to buf cannot fail.
+	// Exactly one of enc and dec is set. Errors from enc are ignored, because a write to buf cannot
+	// fail.
 	enc *msgpack.Encoder
 	dec *msgpack.Decoder
 
@@ -45,8 +47,8 @@ type Mode bool
 const (
 	// Strict enforces all bounds in both directions, so whatever is encoded can also be decoded.
 	Strict Mode = false
-	// Lenient encodes any value. When decoding, it accepts numbers, strings and bytes that are out of
-	// bounds, and sets that are not sorted. It still checks types and the lengths of arrays.
+	// Lenient encodes any value. When decoding, it accepts numbers, strings and bytes that are out
+	// of bounds, and sets that are not sorted. It still checks types and the lengths of arrays.
 	Lenient Mode = true
 )
 
@@ -62,8 +64,8 @@ func Reader(b []byte, mode Mode) Cursor {
 	return Cursor{mode: mode, buf: buf, dec: msgpack.NewDecoder(buf), fields: math.MaxInt}
 }
 
-// Reset makes c start again with b, as if it had just been returned by Writer or Reader, but without
-// allocating. It keeps the direction and the mode of c.
+// Reset makes c start again with b, as if it had just been returned by Writer or Reader, but
+// without allocating. It keeps the direction and the mode of c.
 func (c *Cursor) Reset(b []byte) {
 	*c.buf = *bytes.NewBuffer(b)
 	c.fields = 0
@@ -170,8 +172,8 @@ func (c *Cursor) More(present bool) bool {
 	return present
 }
 
-// Null handles an optional field, and reports whether the field is nil. When encoding, it writes nil
-// if absent is true. When decoding, it consumes the next value if that is nil.
+// Null handles an optional field, and reports whether the field is nil. When encoding, it writes
+// nil if absent is true. When decoding, it consumes the next value if that is nil.
 func (c *Cursor) Null(absent bool) bool {
 	if !c.Reading() {
 		if absent {
@@ -232,12 +234,13 @@ func (c *Cursor) Text(name string, s *string, lo, hi int) {
 	}
 }
 
-// ShareLabels makes Label reuse the strings that c has decoded recently. That costs 4 kB, and pays for
-// itself if c decodes many inputs; see Reset.
+// ShareLabels makes Label reuse the strings that c has decoded recently. That costs 4 kB, and pays
+// for itself if c decodes many inputs; see Reset.
 func (c *Cursor) ShareLabels() { c.labels = new([256]string) }
 
-// Label is like Text, for a short string that recurs in many inputs, such as a node ID. Sharing such a
-// string saves an allocation, and equal strings at the same address are compared without reading them.
+// Label is like Text, for a short string that recurs in many inputs, such as a node ID. Sharing
+// such a string saves an allocation, and equal strings at the same address are compared without
+// reading them.
 func (c *Cursor) Label(name string, s *string, lo, hi int) {
 	if c.labels == nil || !c.Reading() {
 		c.Text(name, s, lo, hi)
@@ -315,9 +318,10 @@ func (c *Cursor) Repeat(name string, n int, element func(i int)) {
 	c.fields = fields
 }
 
-// List encodes or decodes a slice of lo to hi elements. An empty array leaves *list unchanged. element
-// encodes or decodes one element, and should be a method value that is bound to the Cursor. It does not
-// take the Cursor as an argument, because that would make the Cursor escape to the heap.
+// List encodes or decodes a slice of lo to hi elements. An empty array leaves *list unchanged.
+// element encodes or decodes one element, and should be a method value that is bound to the Cursor.
+// It does not take the Cursor as an argument, because that would make the Cursor escape to the
+// heap.
 func List[T any](c *Cursor, name string, list *[]T, lo, hi int, element func(name string, v *T)) {
 	n := c.arrayLength(name, len(*list), lo, hi)
 	fields := c.fields

@@ -102,8 +102,9 @@ func (c *Cursor) readText(name string, lo, hi int) []byte {
 	return c.buf.Next(c.checkLength(name, kindString, n, lo, hi))
 }
 
-// readLength reads the header of a value of kind k, and returns the number of its bytes or elements.
-// Every element takes at least one byte, so a length that exceeds the rest of the input is an error.
+// readLength reads the header of a value of kind k, and returns the number of its bytes or
+// elements. Every element takes at least one byte, so a length that exceeds the rest of the input
+// is an error.
 func (c *Cursor) readLength(name string, k kind) (n int) {
 	if !c.expect(name, k) {
 		return 0

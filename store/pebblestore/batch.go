@@ -52,8 +52,8 @@ var workspaces = sync.Pool{New: func() any {
 	}
 }}
 
-// maxReused is the greatest number of map elements in a workspace that is reused. Maps do not shrink,
-// so a larger workspace would slow down the small batches that follow.
+// maxReused is the greatest number of map elements in a workspace that is reused. Maps do not
+// shrink, so a larger workspace would slow down the small batches that follow.
 const maxReused = 256
 
 func (w *workspace) release() {
@@ -85,8 +85,9 @@ func (b *batch) usable() error {
 func (b *batch) set(key, value []byte) { _ = b.writes.Set(key, value, nil) }
 func (b *batch) delete(key []byte)     { _ = b.writes.Delete(key, nil) }
 
-// deleteRange deletes the keys from first to last, inclusive. Successive ranges should not overlap, because
-// Pebble splits n nested ranges in a memtable into n²/2 fragments, and does so again after each new one.
+// deleteRange deletes the keys from first to last, inclusive. Successive ranges should not overlap,
+// because Pebble splits n nested ranges in a memtable into n²/2 fragments, and does so again after
+// each new one.
 func (b *batch) deleteRange(first, last []byte) {
 	end := append(last, 0) // the next possible key, because Pebble excludes the end
 	_ = b.writes.DeleteRange(first, end, nil)
@@ -158,9 +159,9 @@ func (b *batch) Remove(key store.Key) error {
 	return nil
 }
 
-// Collect implements store.Batch by scanning the index of GC timestamps. An index record is not deleted
-// when its entry is overwritten, because that would slow down every write. Collect therefore checks each
-// entry before it removes it.
+// Collect implements store.Batch by scanning the index of GC timestamps. An index record is not
+// deleted when its entry is overwritten, because that would slow down every write. Collect
+// therefore checks each entry before it removes it.
 func (b *batch) Collect(stable clock.Timestamp, limit int) (removed []*store.Entry, more bool, err error) {
 	var keys []store.Key
 	var first, last []byte
@@ -301,7 +302,8 @@ func (b *batch) Commit(sync bool) error {
 	return nil
 }
 
-// publish applies the committed batch to the state that the store keeps in memory. The caller holds Store.mu.
+// publish applies the committed batch to the state that the store keeps in memory. The caller holds
+// Store.mu.
 func (b *batch) publish() {
 	s := b.store
 	for i, bucket := range b.buckets {

@@ -12,12 +12,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Pebble mistakes a damaged or truncated MANIFEST or WAL for one that a crash has cut short, and opens
-// without the commits that it has lost. To notice that, the store counts its commits in three ways:
+// Pebble mistakes a damaged or truncated MANIFEST or WAL for one that a crash has cut short, and
+// opens without the commits that it has lost. To notice that, the store counts its commits in three
+// ways:
 //
 //   - Each commit sets the key kindLastCommit to its number.
-//   - Each commit adds 1 to the key kindCommits with a merge. If older commits are lost, this sum is
-//     less than the number of the last commit.
+//   - Each commit adds 1 to the key kindCommits with a merge. If older commits are lost, this sum
+//     is less than the number of the last commit.
 //   - After each sync, the number goes to syncedFile. If the newest commits are lost, this file is
 //     ahead of the last commit. The file itself is never synced, so it may be behind or unreadable
 //     after a power failure, and then it proves nothing.

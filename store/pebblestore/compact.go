@@ -13,22 +13,24 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Pebble compacts in response to writes, so an idle store would keep deleted data forever. The store
-// therefore counts the bytes that it deletes, and Compact requests a compaction where they have become a
-// large share of the data. The counters are on disk, so that a crash forgets no garbage.
+// Pebble compacts in response to writes, so an idle store would keep deleted data forever. The
+// store therefore counts the bytes that it deletes, and Compact requests a compaction where they
+// have become a large share of the data. The counters are on disk, so that a crash forgets no
+// garbage.
 
 const (
 	// garbageRatio is the greatest number of bytes that Compact rewrites for each byte of garbage.
 	garbageRatio = 10
 	// minGarbage is the least total garbage, in bytes, that is worth a compaction.
 	minGarbage = 1 << 20
-	// compactionBytes is the approximate size of one compaction. It limits the extra disk space that
-	// Compact needs, and how long Close may have to wait for Pebble.
+	// compactionBytes is the approximate size of one compaction. It limits the extra disk space
+	// that Compact needs, and how long Close may have to wait for Pebble.
 	compactionBytes = 64 << 20
 )
 
-// A span is a prefix of Pebble keys whose garbage is counted together. Its last byte is not 0xff. The logs
-// and the index of GC timestamps need no span, because Pebble itself drops what a range tombstone covers.
+// A span is a prefix of Pebble keys whose garbage is counted together. Its last byte is not 0xff.
+// The logs and the index of GC timestamps need no span, because Pebble itself drops what a range
+// tombstone covers.
 type span string
 
 const hashSpan = span(kindHash)
@@ -48,8 +50,8 @@ type garbage map[span]uint64
 
 // compaction is the state that Compact shares with commits and snapshots.
 type compaction struct {
-	// done is the garbage that Compact has freed. The next commit subtracts it from the counters, so that
-	// the database has only one writer.
+	// done is the garbage that Compact has freed. The next commit subtracts it from the counters,
+	// so that the database has only one writer.
 	done      garbage
 	deletions uint64 // the number of commits since Open that have deleted something
 	pinning   int    // the number of open snapshots that precede the latest such commit, and so can still read garbage
@@ -108,12 +110,12 @@ func parseGarbage(b []byte) (bytes uint64, err error) {
 	return bytes, err
 }
 
-// Compact frees the disk space of deleted and collected entries, in each namespace where such garbage is at
-// least a tenth of the data. It does nothing while a snapshot can still read the garbage, or if there has been
-// no commit since it last freed anything, so call it periodically.
+// Compact frees the disk space of deleted and collected entries, in each namespace where such
+// garbage is at least a tenth of the data. It does nothing while a snapshot can still read the
+// garbage, or if there has been no commit since it last freed anything, so call it periodically.
 //
-// Compact may run concurrently with a batch, but not with another Compact. Close waits for Compact to return,
-// so cancel ctx first.
+// Compact may run concurrently with a batch, but not with another Compact. Close waits for Compact
+// to return, so cancel ctx first.
 func (s *Store) Compact(ctx context.Context) error {
 	return s.whileOpen(func() error {
 		if s.compactionState().done != nil {
@@ -191,8 +193,8 @@ func (s *Store) compactSpan(ctx context.Context, p span) error {
 	return nil
 }
 
-// cutPoints returns keys that divide p into pieces with about compactionBytes in the last level, which has
-// most of the data. The first and last keys are the bounds of p.
+// cutPoints returns keys that divide p into pieces with about compactionBytes in the last level,
+// which has most of the data. The first and last keys are the bounds of p.
 func (s *Store) cutPoints(p span) ([][]byte, error) {
 	start, end := p.bounds()
 	levels, err := s.db.SSTables(pebble.WithKeyRangeFilter(start, end))
@@ -211,9 +213,9 @@ func (s *Store) cutPoints(p span) ([][]byte, error) {
 	return append(cuts, end), nil
 }
 
-// emptyRecycledWALs frees the space of the WAL files that Pebble keeps for recycling. After a burst of
-// writes there are five such files, which still contain the deleted values. Emptying them takes two
-// rounds, because the flush of the first round makes one of those files the current WAL.
+// emptyRecycledWALs frees the space of the WAL files that Pebble keeps for recycling. After a burst
+// of writes there are five such files, which still contain the deleted values. Emptying them takes
+// two rounds, because the flush of the first round makes one of those files the current WAL.
 func (s *Store) emptyRecycledWALs(ctx context.Context) error {
 	for range 2 {
 		before, err := s.fs.List(s.dir)
@@ -242,9 +244,9 @@ func (s *Store) emptyRecycledWALs(ctx context.Context) error {
 	return nil
 }
 
-// emptyWAL replaces an obsolete WAL file with an empty one. Pebble may rename the file for reuse at any time,
-// so the name must not disappear, and the file itself must not be truncated. If Pebble wins the race, an
-// empty file remains until the next Open.
+// emptyWAL replaces an obsolete WAL file with an empty one. Pebble may rename the file for reuse at
+// any time, so the name must not disappear, and the file itself must not be truncated. If Pebble
+// wins the race, an empty file remains until the next Open.
 func (s *Store) emptyWAL(path string) error {
 	_, err := s.fs.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {

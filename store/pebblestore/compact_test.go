@@ -16,8 +16,8 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// valueBytes is the size of each value in these tests. It takes 32 values to reach the least garbage that
-// Compact frees, which is 1 MiB.
+// valueBytes is the size of each value in these tests. It takes 32 values to reach the least
+// garbage that Compact frees, which is 1 MiB.
 const valueBytes = 32 << 10
 
 // change commits one batch that calls f for n keys of a namespace.
@@ -132,7 +132,8 @@ func TestCompactRemembersGarbageAcrossARestart(t *testing.T) {
 	wantCompacted(t, open(t, fs), 0)
 }
 
-// A compaction would move the values that a snapshot can read to the last level, where they would stay.
+// A compaction would move the values that a snapshot can read to the last level, where they would
+// stay.
 func TestCompactWaitsForOlderSnapshots(t *testing.T) {
 	s := filled(t, vfs.NewMem(), map[string]int{"a": 40})
 	older, olderErr := s.Snapshot()

@@ -25,16 +25,18 @@ var refusals = []syscall.Errno{
 	syscall.EAGAIN, syscall.EINTR, syscall.EBUSY, syscall.ETIMEDOUT,
 }
 
-// IsDamage reports whether err, the failure to read a file that must exist, means that the file is damaged.
-// Pebble marks only some kinds of damage as corruption, and each file system has its own codes for it. So
-// every error counts, except for refusals such as a lack of permissions or of file descriptors.
+// IsDamage reports whether err, the failure to read a file that must exist, means that the file is
+// damaged. Pebble marks only some kinds of damage as corruption, and each file system has its own
+// codes for it. So every error counts, except for refusals such as a lack of permissions or of file
+// descriptors.
 func IsDamage(err error) bool {
 	errno, _ := errors.AsType[syscall.Errno](err)
 	refused := errors.Is(err, fs.ErrPermission) || slices.Contains(refusals, errno)
 	return err != nil && !refused
 }
 
-// corrupt wraps store.ErrCorrupt around an error from reading the store's files, if it means damage.
+// corrupt wraps store.ErrCorrupt around an error from reading the store's files, if it means
+// damage.
 func corrupt(err error) error {
 	if err == nil || errors.Is(err, store.ErrCorrupt) {
 		return err
@@ -64,12 +66,13 @@ func watchCorruption(events *pebble.EventListener, report func(error)) {
 	}
 }
 
-// suspectFile exists if damage was found while the store was open. The next Open then ignores the limit
-// Options.VerifyBytes. Otherwise a supervisor would restart the node each time that it reads the damaged file.
+// suspectFile exists if damage was found while the store was open. The next Open then ignores the
+// limit Options.VerifyBytes. Otherwise a supervisor would restart the node each time that it reads
+// the damaged file.
 const suspectFile = "suspect"
 
-// reportCorruption creates suspectFile and passes err to Options.Corrupt, if err wraps store.ErrCorrupt and
-// the store is open.
+// reportCorruption creates suspectFile and passes err to Options.Corrupt, if err wraps
+// store.ErrCorrupt and the store is open.
 func (s *Store) reportCorruption(err error) {
 	if !errors.Is(err, store.ErrCorrupt) || !s.fatal.opened.Load() {
 		return
@@ -83,9 +86,9 @@ func (s *Store) reportCorruption(err error) {
 	}
 }
 
-// verify checks the store in dir, and changes no file unless the store is intact. It must precede a normal
-// open, in which Pebble deletes every file that the MANIFEST does not mention. If abandoned is true, Pebble
-// may still be running, so the caller must not release the lock.
+// verify checks the store in dir, and changes no file unless the store is intact. It must precede a
+// normal open, in which Pebble deletes every file that the MANIFEST does not mention. If abandoned
+// is true, Pebble may still be running, so the caller must not release the lock.
 func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err error) {
 	fatal := newFatalHandler(nil)
 	pebbleOpt := opt.pebble(fatal, func(error) {})
@@ -124,7 +127,8 @@ func verify(dir string, lock *pebble.Lock, opt Options) (abandoned bool, err err
 	return false, err
 }
 
-// checkOwner returns an error if the database belongs to a node other than owner. An empty owner matches any node.
+// checkOwner returns an error if the database belongs to a node other than owner. An empty owner
+// matches any node.
 func checkOwner(db *pebble.DB, owner store.NodeID) error {
 	return eachOfKind(db, kindOwner, func(_, found []byte) (bool, error) {
 		if owner != "" && store.NodeID(found) != owner {
@@ -134,7 +138,8 @@ func checkOwner(db *pebble.DB, owner store.NodeID) error {
 	})
 }
 
-// setOwner records the node to which the store belongs, unless owner is empty. The next sync makes that durable.
+// setOwner records the node to which the store belongs, unless owner is empty. The next sync makes
+// that durable.
 func (s *Store) setOwner(owner store.NodeID) error {
 	if owner == "" {
 		return nil
@@ -142,8 +147,8 @@ func (s *Store) setOwner(owner store.NodeID) error {
 	return s.db.Set([]byte{kindOwner}, []byte(owner), pebble.NoSync)
 }
 
-// verifyUnused checks that dir, in which Pebble finds no database, has never had one. Pebble creates
-// the marker of its MANIFEST before any of the files that verifyUnused looks for.
+// verifyUnused checks that dir, in which Pebble finds no database, has never had one. Pebble
+// creates the marker of its MANIFEST before any of the files that verifyUnused looks for.
 func verifyUnused(dir string, opt Options) error {
 	names, err := opt.FS.List(dir)
 	if err != nil {

@@ -110,7 +110,8 @@ func (d disk) write(path, content string) {
 	d.must(err, f.Close())
 }
 
-// wantRefusal checks that Open reports the store as corrupt for the given reason, and changes no file.
+// wantRefusal checks that Open reports the store as corrupt for the given reason, and changes no
+// file.
 func (d disk) wantRefusal(opt Options, reason string) {
 	d.t.Helper()
 	before := d.files()
@@ -131,8 +132,8 @@ func small(name string) *store.Entry {
 	return &store.Entry{Key: store.Key{Namespace: "ns", Name: name}, Value: []byte(rand.Text())}
 }
 
-// The MANIFEST loses the record of a table. Later commits have rewritten the digest of every bucket that
-// the table touched, as they do in a busy store, so the digests cannot reveal the loss.
+// The MANIFEST loses the record of a table. Later commits have rewritten the digest of every bucket
+// that the table touched, as they do in a busy store, so the digests cannot reveal the loss.
 func TestLostTableIsFoundAlthoughItsBucketsWereRewritten(t *testing.T) {
 	d := newDisk(t)
 	s := d.open()
@@ -266,7 +267,8 @@ func TestVerificationIsBounded(t *testing.T) {
 	}
 }
 
-// Without the directory, a node could never again receive a large value, nor any write that follows one.
+// Without the directory, a node could never again receive a large value, nor any write that follows
+// one.
 func TestLostStagingDirectoryIsDamage(t *testing.T) {
 	d := newDisk(t)
 	s := d.open()

@@ -37,7 +37,8 @@ func TestContract(t *testing.T) {
 	}
 }
 
-// openUnverified opens a store without verifying its large values, whose manifests storetest makes up.
+// openUnverified opens a store without verifying its large values, whose manifests storetest makes
+// up.
 func openUnverified(t *testing.T, fs vfs.FS) *pebblestore.Store {
 	t.Helper()
 	opt := pebblestore.DefaultOptions()
@@ -45,8 +46,8 @@ func openUnverified(t *testing.T, fs vfs.FS) *pebblestore.Store {
 	return openWith(t, fs, opt)
 }
 
-// The power may fail at any sync of a run that flushes and compacts. Each such
-// disk must open with every synced commit and a prefix of the later ones.
+// The power may fail at any sync of a run that flushes and compacts. Each such disk must open with
+// every synced commit and a prefix of the later ones.
 func TestPowerLossAtAnySync(t *testing.T) {
 	disk := vfs.NewCrashableMem()
 	var mu sync.Mutex // guards the variables below: Pebble syncs from several goroutines
@@ -98,7 +99,8 @@ type powerLoss struct {
 	acknowledged int
 }
 
-// check opens the disk, which must hold a prefix of the commits that includes all acknowledged ones.
+// check opens the disk, which must hold a prefix of the commits that includes all acknowledged
+// ones.
 func (loss powerLoss) check(t *testing.T) error {
 	s := openSmall(t, loss.fs)
 	defer s.Close()

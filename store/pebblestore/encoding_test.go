@@ -91,7 +91,8 @@ func TestTruncatedEntryIsRefused(t *testing.T) {
 }
 
 func TestMalformedEntryIsRefused(t *testing.T) {
-	// The encoder cannot produce most of these records, so they are assembled from pieces of MessagePack.
+	// The encoder cannot produce most of these records, so they are assembled from pieces of
+	// MessagePack.
 	const (
 		null      = "\xc0"
 		zero, one = "\x00", "\x01"

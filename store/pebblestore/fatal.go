@@ -13,8 +13,8 @@ import (
 // calling runtime.Goexit would then crash the process with a message that hides the cause. The
 // store therefore passes the error to Options.Fatal first, on the goroutine that failed.
 
-// A fatalHandler passes the disk failures that Pebble cannot survive to Options.Fatal. While the store
-// is still opening, it makes Open return them instead. It also serves as Pebble's logger.
+// A fatalHandler passes the disk failures that Pebble cannot survive to Options.Fatal. While the
+// store is still opening, it makes Open return them instead. It also serves as Pebble's logger.
 type fatalHandler struct {
 	onFatal func(error) // may be nil
 	opened  atomic.Bool
@@ -113,7 +113,8 @@ func (h *fatalHandler) watchEvents(events *pebble.EventListener) {
 	}
 }
 
-// walFS wraps each WAL file in a paddedFile, and in a walFile to detect a WAL that cannot be closed.
+// walFS wraps each WAL file in a paddedFile, and in a walFile to detect a WAL that cannot be
+// closed.
 type walFS struct {
 	vfs.FS
 	fatal *fatalHandler

@@ -16,8 +16,8 @@ import (
 	"hearsay/store/pebblestore"
 )
 
-// When a disk fails, a commit returns the error, or the caller gets it through
-// Options.Fatal. The acknowledged writes survive.
+// When a disk fails, a commit returns the error, or the caller gets it through Options.Fatal. The
+// acknowledged writes survive.
 func TestFailingDisk(t *testing.T) {
 	in := func(file string, kinds ...errorfs.OpKind) func(errorfs.Op) bool {
 		return func(op errorfs.Op) bool { return slices.Contains(kinds, op.Kind) && strings.Contains(op.Path, file) }
@@ -57,9 +57,9 @@ func TestFailingDisk(t *testing.T) {
 	}
 }
 
-// writeUntilFailure commits writes to a new store. After the first hundred, the disk is full for the
-// operations that fails selects. It returns the state after a crash at the first failure, and the error
-// that the store reported, which is nil if no failure occurred.
+// writeUntilFailure commits writes to a new store. After the first hundred, the disk is full for
+// the operations that fails selects. It returns the state after a crash at the first failure, and
+// the error that the store reported, which is nil if no failure occurred.
 func writeUntilFailure(t *testing.T, fails func(errorfs.Op) bool, sync bool) (powerLoss, error) {
 	const healthyCommits, maxCommits = 100, 5000
 	disk := vfs.NewCrashableMem()

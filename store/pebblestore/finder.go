@@ -8,12 +8,14 @@ import (
 	"hearsay/store"
 )
 
-// A finder does the lookups that precede the writes of a batch. They share one iterator, which has two
-// advantages over DB.Get. It uses the filters of the last level, so a new key rarely loads a block. And if the
-// keys ascend, as in the pages of a snapshot, each seek continues from the previous one.
+// A finder does the lookups that precede the writes of a batch. They share one iterator, which has
+// two advantages over DB.Get. It uses the filters of the last level, so a new key rarely loads a
+// block. And if the keys ascend, as in the pages of a snapshot, each seek continues from the
+// previous one.
 //
-// The iterator does not see later commits, and keeps Pebble from deleting obsolete tables, so every batch
-// ends with a reset. The finder nevertheless belongs to the store, which may be closed before its batch.
+// The iterator does not see later commits, and keeps Pebble from deleting obsolete tables, so every
+// batch ends with a reset. The finder nevertheless belongs to the store, which may be closed before
+// its batch.
 type finder struct {
 	iter *pebble.Iterator // nil until the first lookup
 }

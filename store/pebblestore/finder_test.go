@@ -37,8 +37,9 @@ func TestNewKeysAreFilteredInTheLastLevel(t *testing.T) {
 	}
 }
 
-// While the pages of a snapshot arrive in key order, pushes write keys ahead of them. A page must find those
-// in whichever level they are, or it would overwrite newer writes and count their keys twice in the digest.
+// While the pages of a snapshot arrive in key order, pushes write keys ahead of them. A page must
+// find those in whichever level they are, or it would overwrite newer writes and count their keys
+// twice in the digest.
 func TestPagesFindPushedEntries(t *testing.T) {
 	const pageSize, pages = 200, 9
 	d := newDisk(t)
@@ -48,7 +49,8 @@ func TestPagesFindPushedEntries(t *testing.T) {
 	for page := range pages {
 		first := page * pageSize
 		pushes := s.NewBatch()
-		// Push the first key of this page, a key inside each of the next two, and the last key of those.
+		// Push the first key of this page, a key inside each of the next two, and the last key of
+		// those.
 		for _, offset := range []int{0, pageSize + 7, 2*pageSize + 8, 3*pageSize - 1} {
 			i := first + offset
 			d.must(pushes.Put(ascending(i)))

@@ -18,7 +18,8 @@ type Options struct {
 	// CacheBytes is the size of Pebble's block cache. Pebble counts the memtables against it. The
 	// default is 64 MiB.
 	CacheBytes int64
-	// SharedCache, if not nil, is a block cache that several stores use. CacheBytes is then ignored.
+	// SharedCache, if not nil, is a block cache that several stores use. CacheBytes is then
+	// ignored.
 	SharedCache *pebble.Cache
 	// MemTableBytes is the size of one memtable. Commits stall when four memtables are waiting to
 	// be flushed, and a restart may have to replay that much of the WAL. It must be between 256 KiB
@@ -27,15 +28,17 @@ type Options struct {
 	// Compactions is the maximum number of concurrent compactions, from 1 to 64. The default is the
 	// number of cores, but at most 4.
 	Compactions int
-	// MaxOpenFiles is the approximate limit on the files that Pebble keeps open. The default is 1,000.
+	// MaxOpenFiles is the approximate limit on the files that Pebble keeps open. The default is
+	// 1,000.
 	MaxOpenFiles int
 	// VerifyBytes limits how much Open reads to verify the checksums of tables and large values. It
-	// begins no further file after that many bytes, so that a large store still opens quickly, unless
-	// damage was found while the store was last open. The default is 1 GiB.
+	// begins no further file after that many bytes, so that a large store still opens quickly,
+	// unless damage was found while the store was last open. The default is 1 GiB.
 	VerifyBytes int64
 	// MustExist makes Open report a missing store as corrupt instead of creating it.
 	MustExist bool
-	// Owner, if not empty, is the node that opens the store. Open reports the store of another node as corrupt.
+	// Owner, if not empty, is the node that opens the store. Open reports the store of another node
+	// as corrupt.
 	Owner store.NodeID
 	// FS is the file system. If it is nil, the store uses the operating system's.
 	FS vfs.FS
@@ -46,8 +49,8 @@ type Options struct {
 	// error. It must end the process or block forever, and pending calls to the store never return.
 	// Synced writes are safe. If Fatal is nil, the process crashes.
 	Fatal func(error)
-	// Corrupt, if not nil, is called whenever a read or a compaction of the open store finds damage,
-	// with an error that wraps store.ErrCorrupt. It must not call the store.
+	// Corrupt, if not nil, is called whenever a read or a compaction of the open store finds
+	// damage, with an error that wraps store.ErrCorrupt. It must not call the store.
 	Corrupt func(error)
 	// Synced, if not nil, is called with the duration of each commit that syncs.
 	Synced func(took time.Duration)
@@ -121,8 +124,9 @@ func (o Options) pebble(fatal *fatalHandler, onCorrupt func(error)) *pebble.Opti
 		p.Levels[i].FilterPolicy = bloom.FilterPolicy(bitsPerKey)
 	}
 
-	// Entries get tables of their own. Every commit also writes keys on both sides of them, so a shared table
-	// would overlap all older entries even if the new ones ascend, and its compaction would rewrite them.
+	// Entries get tables of their own. Every commit also writes keys on both sides of them, so a
+	// shared table would overlap all older entries even if the new ones ascend, and its compaction
+	// would rewrite them.
 	entries := pebble.KeyRange{Start: []byte{kindEntry}, End: []byte{kindEntry + 1}}
 	p.Experimental.SpanPolicyFunc = pebble.MakeStaticSpanPolicyFunc(bytes.Compare, entries, pebble.SpanPolicy{})
 	return p

@@ -170,8 +170,8 @@ func scan(r pebble.Reader, start, end store.Key, limit int) (found []*store.Entr
 	return found, err
 }
 
-// readRows reads consecutive rows and stops at the first gap. covered is the origin's sequence number in
-// the version vector, and is used only to preallocate the result.
+// readRows reads consecutive rows and stops at the first gap. covered is the origin's sequence
+// number in the version vector, and is used only to preallocate the result.
 func readRows(r pebble.Reader, origin store.Origin, after, covered uint64, limit int) (found []store.Row, err error) {
 	if limit <= 0 {
 		return nil, nil

@@ -79,8 +79,8 @@ func (r *record) bucket(b *store.Bucket) {
 	r.Timestamp("newest", &b.Newest)
 }
 
-// The functions below that encode a record take an encoder, and their result is valid until its next
-// use. Those that parse a record do not retain b.
+// The functions below that encode a record take an encoder, and their result is valid until its
+// next use. Those that parse a record do not retain b.
 
 func entryRecord(r *record, e *store.Entry) []byte {
 	r.create()

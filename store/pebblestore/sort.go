@@ -11,10 +11,10 @@ import (
 // minSorted is the least number of records in a batch that is worth sorting.
 const minSorted = 256
 
-// sortWrites puts the records of a large batch in key order. Pebble inserts a record into the memtable
-// without a search if it belongs right after the previous one, and otherwise finds the path to a nearby key in
-// the processor's cache. A batch that deletes anything keeps its order, because a range tombstone must stay
-// between the records that it deletes and those that it spares.
+// sortWrites puts the records of a large batch in key order. Pebble inserts a record into the
+// memtable without a search if it belongs right after the previous one, and otherwise finds the
+// path to a nearby key in the processor's cache. A batch that deletes anything keeps its order,
+// because a range tombstone must stay between the records that it deletes and those that it spares.
 func (b *batch) sortWrites() error {
 	unsorted := b.writes
 	if unsorted.Count() < minSorted {

@@ -4,14 +4,14 @@ import "github.com/cockroachdb/pebble/v2"
 
 // Stats describes the contents of a Store and the work that Pebble has done.
 type Stats struct {
-	// Entries is the number of entries, including tombstones and expired entries
-	// that have not been collected yet.
+	// Entries is the number of entries, including tombstones and expired entries that have not been
+	// collected yet.
 	Entries uint64
 	Pebble  *pebble.Metrics
 }
 
-// Stats returns the current statistics. It reads nothing from disk, but it can
-// block while the disk is stalled, because Pebble waits for its manifest.
+// Stats returns the current statistics. It reads nothing from disk, but it can block while the disk
+// is stalled, because Pebble waits for its manifest.
 func (s *Store) Stats() (Stats, error) {
 	return read(s, func() (Stats, error) {
 		stats := Stats{Pebble: s.db.Metrics()}

@@ -9,7 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// cases cover the behavior that the random operations do not reach. Each gets the results of an Opener.
+// cases cover the behavior that the random operations do not reach. Each gets the results of an
+// Opener.
 var cases = []struct {
 	name string
 	test func(t *testing.T, s store.Store, crash func() store.Store)
@@ -189,7 +190,8 @@ func testUploadIsRetained(t *testing.T, s store.Store, crash func() store.Store)
 	must(t, b.Put(large("b", discarded)))
 	must(t, b.Close())
 
-	// An upload stays retained if its entry is overwritten, or if it is released and then put again.
+	// An upload stays retained if its entry is overwritten, or if it is released and then put
+	// again.
 	commit(t, s, true, func(b store.Batch) error {
 		must(t, b.Put(large("a", released)))
 		must(t, b.Put(large("a", kept)))

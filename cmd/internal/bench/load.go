@@ -1,8 +1,8 @@
 // Package bench measures the latency of a cluster under a fixed request rate.
 //
-// Each request is sent when it is due, whether or not earlier requests have completed, and its latency is
-// measured from that time. A node that stalls therefore shows up in every request that it delays, which
-// avoids coordinated omission (Tene, "How NOT to Measure Latency", 2013).
+// Each request is sent when it is due, whether or not earlier requests have completed, and its
+// latency is measured from that time. A node that stalls therefore shows up in every request that
+// it delays, which avoids coordinated omission (Tene, "How NOT to Measure Latency", 2013).
 package bench
 
 import (
@@ -40,15 +40,15 @@ type Config struct {
 	Puts float64
 	// Keys is the number of distinct keys.
 	Keys int
-	// Skew is the exponent of the Zipf distribution of keys, which must be above 1. If it is 0, all keys are
-	// equally likely.
+	// Skew is the exponent of the Zipf distribution of keys, which must be above 1. If it is 0, all
+	// keys are equally likely.
 	Skew float64
 	// Size is the length of each value in bytes.
 	Size int
 	// Level is the level that the puts wait for.
 	Level client.Level
-	// MaxPending bounds the number of requests in flight. A request that is due while the limit is reached
-	// is not sent, and counts as an error.
+	// MaxPending bounds the number of requests in flight. A request that is due while the limit is
+	// reached is not sent, and counts as an error.
 	MaxPending int
 	// Timeout bounds each request.
 	Timeout time.Duration
@@ -64,8 +64,8 @@ const (
 	maxSkew = 10
 )
 
-// validate returns an error for the first invalid field. The conditions on floating-point numbers are negated so
-// that NaN fails them.
+// validate returns an error for the first invalid field. The conditions on floating-point numbers
+// are negated so that NaN fails them.
 func (c Config) validate() error {
 	switch {
 	case len(c.Nodes) == 0:
@@ -92,7 +92,8 @@ const maxLatency = int64(time.Hour / time.Microsecond)
 // significantDigits is the precision of a recorded latency.
 const significantDigits = 3
 
-// Latencies are the results of one kind of request. The histogram counts the successes, in microseconds.
+// Latencies are the results of one kind of request. The histogram counts the successes, in
+// microseconds.
 type Latencies struct {
 	*hdrhistogram.Histogram
 	Errors  uint64
@@ -103,8 +104,8 @@ func newLatencies() *Latencies {
 	return &Latencies{Histogram: hdrhistogram.New(1, maxLatency, significantDigits), Reasons: make(map[string]uint64)}
 }
 
-// maxReasons limits the number of distinct reasons in Latencies.Reasons. An
-// error with yet another reason is counted only in Latencies.Errors.
+// maxReasons limits the number of distinct reasons in Latencies.Reasons. An error with yet another
+// reason is counted only in Latencies.Errors.
 const maxReasons = 20
 
 func (l *Latencies) add(took time.Duration, err error) {
@@ -137,8 +138,8 @@ type Second struct {
 	P50, P99          time.Duration // of the successful requests
 }
 
-// Run sends the requests. It calls progress after each second, unless that is nil. If ctx ends early, Run
-// returns the measurements so far. It fails only if c is invalid.
+// Run sends the requests. It calls progress after each second, unless that is nil. If ctx ends
+// early, Run returns the measurements so far. It fails only if c is invalid.
 func Run(ctx context.Context, c Config, progress func(Second)) (*Result, error) {
 	if err := c.validate(); err != nil {
 		return nil, err
@@ -237,7 +238,8 @@ func (g *generator) request(ctx context.Context, node, key string, put bool, val
 		Token:     g.Token,
 		Transport: g.transport,
 		Timeout:   g.Timeout,
-		// A node that cannot serve the read should respond with the reason before the client gives up.
+		// A node that cannot serve the read should respond with the reason before the client gives
+		// up.
 		ReadWait: g.Timeout * 9 / 10,
 		Level:    g.Level,
 	}
@@ -264,15 +266,16 @@ func (g *generator) request(ctx context.Context, node, key string, put bool, val
 	return Reason(err)
 }
 
-// These are the reasons for a request without a response. They contain no address, so that they can be
-// counted. Only ErrDown implies that a write had no effect.
+// These are the reasons for a request without a response. They contain no address, so that they can
+// be counted. Only ErrDown implies that a write had no effect.
 var (
 	ErrDown           = errors.New("the node is down")
 	ErrTimeout        = errors.New("the request timed out")
 	ErrConnectionLost = errors.New("the connection was lost")
 )
 
-// Reason returns ErrDown, ErrTimeout or ErrConnectionLost for a client.NoResponseError, and err otherwise.
+// Reason returns ErrDown, ErrTimeout or ErrConnectionLost for a client.NoResponseError, and err
+// otherwise.
 func Reason(err error) error {
 	e, ok := errors.AsType[*client.NoResponseError](err)
 	switch {

@@ -48,7 +48,8 @@ func thousandGets() Config {
 	}
 }
 
-// The node stalls for the first 5 s. A generator that waits for each response would see only one slow request.
+// The node stalls for the first 5 s. A generator that waits for each response would see only one
+// slow request.
 func TestNoCoordinatedOmission(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		wakes := time.Now().Add(5 * time.Second)

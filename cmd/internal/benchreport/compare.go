@@ -15,15 +15,15 @@ type metric struct {
 	x      int
 }
 
-// A contender is one side of a comparison. Its function measures once, and returns a value for each of
-// the comparison's metrics.
+// A contender is one side of a comparison. Its function measures once, and returns a value for each
+// of the comparison's metrics.
 type contender struct {
 	name    string
 	measure func() ([]float64, error)
 }
 
-// A result has all values of one metric. The first series is that of hearsay, and any others are its
-// baselines.
+// A result has all values of one metric. The first series is that of hearsay, and any others are
+// its baselines.
 type result struct {
 	metric
 	series []series
@@ -35,8 +35,8 @@ type series struct {
 	values []float64
 }
 
-// compare measures each contender once per round, and adds a result for each metric. Each round starts
-// with the next contender, so that none always runs in the wake of the same one.
+// compare measures each contender once per round, and adds a result for each metric. Each round
+// starts with the next contender, so that none always runs in the wake of the same one.
 func (b *bench) compare(ctx context.Context, metrics []metric, contenders []contender) error {
 	results := make([]result, len(metrics))
 	for i, m := range metrics {

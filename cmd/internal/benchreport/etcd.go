@@ -13,7 +13,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// startEtcd starts a cluster of voting members, which sync every write by default. It makes the first one the leader.
+// startEtcd starts a cluster of voting members, which sync every write by default. It makes the
+// first one the leader.
 func startEtcd(g *group, sites []site) (all []replica, err error) {
 	clients := freeAddressesAt(sites)
 	peers := freeAddressesAt(sites)

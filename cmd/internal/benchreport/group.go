@@ -18,7 +18,8 @@ const patience = time.Minute
 // retryPause is the pause between two attempts of group.await.
 const retryPause = 50 * time.Millisecond
 
-// A group is a set of server processes and their clients, with a temporary directory for their data.
+// A group is a set of server processes and their clients, with a temporary directory for their
+// data.
 type group struct {
 	ctx     context.Context
 	dir     string
@@ -113,8 +114,8 @@ func (g *group) await(try func() error) error {
 	}
 }
 
-// The ports of the servers are below the kernel's ephemeral range, so that no outgoing connection takes
-// one before its server has started.
+// The ports of the servers are below the kernel's ephemeral range, so that no outgoing connection
+// takes one before its server has started.
 const (
 	lowestPort = 20_000
 	portCount  = 10_000

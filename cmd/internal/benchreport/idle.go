@@ -63,8 +63,8 @@ func (g *group) cpuUsage(pid int, period time.Duration) (float64, error) {
 	return float64(after-before) / float64(period), err
 }
 
-// cpuTime returns the processor time of a process's threads. It reads the scheduler's statistics, because
-// /proc/PID/stat counts only in steps of 10 ms.
+// cpuTime returns the processor time of a process's threads. It reads the scheduler's statistics,
+// because /proc/PID/stat counts only in steps of 10 ms.
 func cpuTime(pid int) (total time.Duration, err error) {
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid)) // the pattern is valid
 	if len(files) == 0 {

@@ -14,8 +14,8 @@ const (
 	checkedKeys = 100 // how many of them are read at the new node
 )
 
-// join measures how fast one node loads a million keys in random order, and how fast an empty node then
-// copies them.
+// join measures how fast one node loads a million keys in random order, and how fast an empty node
+// then copies them.
 func (b *bench) join(ctx context.Context) error {
 	os.Setenv("HEARSAY_CACHE_SIZE", "128")
 	defer os.Unsetenv("HEARSAY_CACHE_SIZE")
@@ -67,8 +67,8 @@ func loadAndJoin(g *group, b build) ([]float64, error) {
 // scatteredKey returns key number i of a sequence whose order is random.
 func scatteredKey(i int) string { return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, i))) }
 
-// keyRates returns the keys that the node has stored per second of elapsed time, and per second of its
-// processor time. The latter includes the compactions that it had yet to do.
+// keyRates returns the keys that the node has stored per second of elapsed time, and per second of
+// its processor time. The latter includes the compactions that it had yet to do.
 func (n *node) keyRates(g *group, elapsed time.Duration) ([]float64, error) {
 	if err := n.awaitIdle(g); err != nil {
 		return nil, err

@@ -1,12 +1,12 @@
-// Command benchreport is the program behind `make bench-report`. It measures hearsay, and compares it
-// with a bare net/http handler and with Redis, NATS and etcd. It prints one table, and draws how the
-// costs grow with the number of keys, writers and nodes.
+// Command benchreport is the program behind `make bench-report`. It measures hearsay, and compares
+// it with a bare net/http handler and with Redis, NATS and etcd. It prints one table, and draws how
+// the costs grow with the number of keys, writers and nodes.
 //
 // The speed of a shared machine drifts, so the sides of a comparison take turns, and a ratio is the
 // median of the ratios within each round. Start at the list of experiments below.
 //
-// The command is a module of its own, which keeps the other stores out of hearsay's dependencies. It
-// uses hearsay only through its command line and HTTP. It needs Linux, with wrk, redis-server,
+// The command is a module of its own, which keeps the other stores out of hearsay's dependencies.
+// It uses hearsay only through its command line and HTTP. It needs Linux, with wrk, redis-server,
 // nats-server and etcd in PATH. The experiment with regions also needs root and ip.
 package main
 
@@ -35,12 +35,12 @@ var experiments = map[string]func(*bench, context.Context) error{
 	"simulator":  (*bench).simulator,
 }
 
-// The simulator comes first, while this process is small. Linux counts the memory of a parent toward the
-// peak of its children.
+// The simulator comes first, while this process is small. Linux counts the memory of a parent
+// toward the peak of its children.
 const allExperiments = "simulator,regions,reads,writes,join,visibility,idle"
 
-// A build is a directory with the programs to measure: hearsay, and engine.test, which is the test binary
-// of sim/engine.
+// A build is a directory with the programs to measure: hearsay, and engine.test, which is the test
+// binary of sim/engine.
 type build string
 
 func (b build) program(name string) string { return filepath.Join(string(b), name) }

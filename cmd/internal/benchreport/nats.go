@@ -17,8 +17,8 @@ jetstream { store_dir: ".", domain: %s, sync_interval: always }
 leafnodes { %s }
 `
 
-// startNATS starts a hub with a JetStream bucket, and leaf nodes that each have a mirror of it. This is
-// the topology that NATS offers for local reads at the edge. All servers sync every write.
+// startNATS starts a hub with a JetStream bucket, and leaf nodes that each have a mirror of it.
+// This is the topology that NATS offers for local reads at the edge. All servers sync every write.
 func startNATS(g *group, sites []site) (all []replica, err error) {
 	const hub = "nats0"
 	hubAddress := sites[0].freeAddress()

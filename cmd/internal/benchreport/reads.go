@@ -24,7 +24,8 @@ var readsFigure = &figure{
 const baselineKeys = 10_000
 
 // reads measures GET requests at a single node, whose data grows until it is four times as large as
-// the cache. With baselineKeys it also measures a bare net/http handler that sends the same response.
+// the cache. With baselineKeys it also measures a bare net/http handler that sends the same
+// response.
 func (b *bench) reads(ctx context.Context) error {
 	os.Setenv("HEARSAY_CACHE_SIZE", "64")
 	defer os.Unsetenv("HEARSAY_CACHE_SIZE")
@@ -61,8 +62,8 @@ func (b *bench) readsIn(g *group) error {
 	return nil
 }
 
-// measureAfresh restarts the node, warms its caches, and applies the load. With a new process for each
-// run, a single slow process cannot decide all rounds.
+// measureAfresh restarts the node, warms its caches, and applies the load. With a new process for
+// each run, a single slow process cannot decide all rounds.
 func (n *node) measureAfresh(g *group, l load) ([]float64, error) {
 	if err := n.restart(); err != nil {
 		return nil, err
@@ -70,8 +71,8 @@ func (n *node) measureAfresh(g *group, l load) ([]float64, error) {
 	if _, _, err := g.run(n.Path, "cluster", "ready", "--admin", n.admin, "--wait", patience.String()); err != nil {
 		return nil, err
 	}
-	// The kernel may have evicted the tables from its page cache while the other contenders ran. A table
-	// that a compaction deletes meanwhile does not matter.
+	// The kernel may have evicted the tables from its page cache while the other contenders ran. A
+	// table that a compaction deletes meanwhile does not matter.
 	if _, _, err := g.run("sh", "-c", `find "$0" -name '*.sst' -exec cat {} + >/dev/null || true`, n.Dir); err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// startRedis starts a primary and its asynchronous replicas. All of them sync their append-only file
-// after every write.
+// startRedis starts a primary and its asynchronous replicas. All of them sync their append-only
+// file after every write.
 func startRedis(g *group, sites []site) (all []replica, err error) {
 	addresses := freeAddressesAt(sites)
 	for i, address := range addresses {
@@ -35,8 +35,8 @@ func startRedis(g *group, sites []site) (all []replica, err error) {
 			return c
 		}
 		c := connect(address)
-		// A new replica first copies the primary's data and rewrites its append-only file, and it does not
-		// sync its writes until then.
+		// A new replica first copies the primary's data and rewrites its append-only file, and it
+		// does not sync its writes until then.
 		err := g.await(func() error {
 			info, err := c.Info(g.ctx).Result()
 			rewriting := strings.Contains(info, "aof_rewrite_in_progress:1") || strings.Contains(info, "aof_rewrite_scheduled:1")

@@ -27,8 +27,8 @@ const (
 	pollPause    = time.Millisecond
 )
 
-// regions measures each store with one server in each of three regions. A client in each region in turn makes
-// writes, while clients in all regions poll their own servers.
+// regions measures each store with one server in each of three regions. A client in each region in
+// turn makes writes, while clients in all regions poll their own servers.
 func (b *bench) regions(ctx context.Context) error {
 	var metrics []metric
 	for _, region := range regionNames {
@@ -60,7 +60,8 @@ func (b *bench) regions(ctx context.Context) error {
 	}))
 }
 
-// timeWrite returns how long it takes until writer has acknowledged a write, and until all replicas have returned it.
+// timeWrite returns how long it takes until writer has acknowledged a write, and until all replicas
+// have returned it.
 func timeWrite(ctx context.Context, writer replica, replicas []replica, key string) (ack, everywhere time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

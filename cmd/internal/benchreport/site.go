@@ -89,8 +89,8 @@ func (g *group) runAt(s site, program string, args ...string) error {
 	})
 }
 
-// connectRegions creates a site for each region, and delays the packets between sites i and j by half of
-// roundTrips[i][j]. It needs root.
+// connectRegions creates a site for each region, and delays the packets between sites i and j by
+// half of roundTrips[i][j]. It needs root.
 func (g *group) connectRegions(regions []string, roundTrips [][]time.Duration) ([]site, error) {
 	sites := make([]site, len(regions))
 	devices := make([]*os.File, len(regions))
@@ -110,8 +110,8 @@ func (g *group) connectRegions(regions []string, roundTrips [][]time.Duration) (
 	return sites, nil
 }
 
-// createNetwork moves the calling thread to a new network namespace. It returns that, and the TUN device through
-// which the packets for other hosts leave.
+// createNetwork moves the calling thread to a new network namespace. It returns that, and the TUN
+// device through which the packets for other hosts leave.
 func (g *group) createNetwork(host string) (network, device *os.File, err error) {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return nil, nil, err

@@ -21,15 +21,15 @@ const (
 
 // A replica is a client of one server.
 type replica interface {
-	// put returns once the server has synced the write, at the weakest level of replication that the
-	// store offers.
+	// put returns once the server has synced the write, at the weakest level of replication that
+	// the store offers.
 	put(ctx context.Context, key string, value []byte) error
 	// get reads the server's own copy, and returns nil if that has no such key.
 	get(ctx context.Context, key string) ([]byte, error)
 }
 
-// A store starts a server at each site, and returns a client at each. All servers sync every write. If the
-// store has a leader, that is the first server.
+// A store starts a server at each site, and returns a client at each. All servers sync every write.
+// If the store has a leader, that is the first server.
 type store func(g *group, sites []site) ([]replica, error)
 
 // stores returns a contender for each store, which calls measure with a new group.
@@ -47,8 +47,8 @@ func (b *bench) stores(ctx context.Context, measure func(*group, store) ([]float
 	}
 }
 
-// visibility measures the time from the start of a write at one server until all the others have returned
-// its value to a client.
+// visibility measures the time from the start of a write at one server until all the others have
+// returned its value to a client.
 func (b *bench) visibility(ctx context.Context) error {
 	contenders := b.stores(ctx, func(g *group, start store) ([]float64, error) {
 		replicas, err := start(g, slices.Repeat([]site{loopback}, servers))
@@ -61,7 +61,8 @@ func (b *bench) visibility(ctx context.Context) error {
 	return b.compare(ctx, []metric{{title: title + "p50 in ms"}, {title: title + "p99 in ms"}}, contenders)
 }
 
-// timeWrites returns the median and the 99th percentile of the time that writes take to spread, in ms.
+// timeWrites returns the median and the 99th percentile of the time that writes take to spread, in
+// ms.
 func timeWrites(g *group, replicas []replica) ([]float64, error) {
 	var times []float64
 	value := make([]byte, valueBytes)
@@ -86,8 +87,9 @@ func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
 
 // spread writes at the first replica, and then polls each of the others until it returns the value.
 //
-// It sends one request at a time, because concurrent pollers would take the processors from the servers.
-// It does not pause between polls, because Go rounds a short sleep up to about a millisecond.
+// It sends one request at a time, because concurrent pollers would take the processors from the
+// servers. It does not pause between polls, because Go rounds a short sleep up to about a
+// millisecond.
 func spread(ctx context.Context, replicas []replica, key string, value []byte) error {
 	if err := replicas[0].put(ctx, key, value); err != nil {
 		return err

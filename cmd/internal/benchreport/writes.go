@@ -12,8 +12,8 @@ var writesFigure = &figure{
 	yLabel: "writes per second",
 }
 
-// writes measures PUT requests at a single node, which syncs each write before acknowledging it. Every
-// run starts on an empty disk.
+// writes measures PUT requests at a single node, which syncs each write before acknowledging it.
+// Every run starts on an empty disk.
 func (b *bench) writes(ctx context.Context) error {
 	for _, connections := range []int{1, 8, 64, 256} {
 		measure := func() ([]float64, error) {

@@ -1,5 +1,5 @@
-// Package command runs a user's command line for `hearsay worker` and `hearsay chaos run`, and makes
-// sure that none of its processes outlives the run.
+// Package command runs a user's command line for `hearsay worker` and `hearsay chaos run`, and
+// makes sure that none of its processes outlives the run.
 package command
 
 import (
@@ -21,8 +21,8 @@ import (
 const (
 	// stopWait is the time that a command gets to end after an interrupt, before it is killed.
 	stopWait = 5 * time.Second
-	// leftoverWait is the time that a command's remaining child processes get to
-	// exit after the command itself has ended, before they are killed.
+	// leftoverWait is the time that a command's remaining child processes get to exit after the
+	// command itself has ended, before they are killed.
 	leftoverWait = 250 * time.Millisecond
 	// leftoverPoll is how often those processes are signaled meanwhile.
 	leftoverPoll = 10 * time.Millisecond
@@ -39,8 +39,8 @@ type Line struct {
 	Env []string
 }
 
-// String returns the command line, quoted for a shell.
-// It hides secrets, because the result goes into messages and reports.
+// String returns the command line, quoted for a shell. It hides secrets, because the result goes
+// into messages and reports.
 func (c Line) String() string {
 	var words []string
 	for _, arg := range c.Args {
@@ -51,7 +51,8 @@ func (c Line) String() string {
 
 var assignment = regexp.MustCompile(`^\w+=`)
 
-// program returns the first word that is not an assignment such as NAME=VALUE, or "" if there is none.
+// program returns the first word that is not an assignment such as NAME=VALUE, or "" if there is
+// none.
 func (c Line) program() string {
 	for _, word := range c.Args {
 		if !assignment.MatchString(word) {
@@ -63,8 +64,7 @@ func (c Line) program() string {
 
 var plainWord = regexp.MustCompile(`^[\pL\p{Nd}_@%+=:,./-]+$`)
 
-// Quote quotes word if necessary, so that a POSIX shell reads it as a
-// single, literal argument.
+// Quote quotes word if necessary, so that a POSIX shell reads it as a single, literal argument.
 func Quote(word string) string {
 	if plainWord.MatchString(word) {
 		return word
@@ -74,8 +74,9 @@ func Quote(word string) string {
 
 var color = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 
-// execArgs returns the arguments with which to start c. They normally begin with env(1), so that the program is looked
-// up in the PATH that c.Env sets. Package exec would search the PATH of this process instead.
+// execArgs returns the arguments with which to start c. They normally begin with env(1), so that
+// the program is looked up in the PATH that c.Env sets. Package exec would search the PATH of this
+// process instead.
 func (c Line) execArgs() []string {
 	if _, err := exec.LookPath("env"); err != nil {
 		return c.Args // a small container image may lack it
@@ -86,9 +87,9 @@ func (c Line) execArgs() []string {
 	return append([]string{"env"}, c.Args...)
 }
 
-// Run runs c until it exits or ctx ends, and then ends all its descendants. It
-// copies the command's output to out, and also passes each line, with color
-// codes removed, to onLine, which may be nil. If the command fails, Run returns an *exec.ExitError.
+// Run runs c until it exits or ctx ends, and then ends all its descendants. It copies the command's
+// output to out, and also passes each line, with color codes removed, to onLine, which may be nil.
+// If the command fails, Run returns an *exec.ExitError.
 func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error {
 	if secret.In(c.program()) { // env(1) would quote it in its error
 		return fmt.Errorf("start '%v': a secret is in the place of the program", c)
@@ -97,8 +98,8 @@ func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error
 	args := c.execArgs()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), c.Env...)
-	// Run the command in its own process group and signal the whole group,
-	// because npm does not forward signals to all its descendants.
+	// Run the command in its own process group and signal the whole group, because npm does not
+	// forward signals to all its descendants.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.WaitDelay = stopWait
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
@@ -139,11 +140,10 @@ func (c Line) Run(ctx context.Context, out io.Writer, onLine func(string)) error
 	}
 }
 
-// guardGroup ensures that the process group id is terminated even if this
-// process is killed. It starts a shell that waits for its standard input to
-// close, which happens when this process dies, and then signals the group. The
-// returned function stops that shell. If no shell can be started, the group is
-// left unguarded.
+// guardGroup ensures that the process group id is terminated even if this process is killed. It
+// starts a shell that waits for its standard input to close, which happens when this process dies,
+// and then signals the group. The returned function stops that shell. If no shell can be started,
+// the group is left unguarded.
 func guardGroup(id int) (stop func()) {
 	guard := exec.Command("sh", "-c", fmt.Sprintf("read line; kill -TERM -%d", id))
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -156,8 +156,8 @@ func guardGroup(id int) (stop func()) {
 	}
 }
 
-// endGroup terminates the remaining processes of the process group id. They get
-// leftoverWait to remove their temporary files before they are killed.
+// endGroup terminates the remaining processes of the process group id. They get leftoverWait to
+// remove their temporary files before they are killed.
 func endGroup(id int) {
 	tick := time.Tick(leftoverPoll)
 	end := time.Now().Add(leftoverWait)

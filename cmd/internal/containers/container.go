@@ -61,8 +61,8 @@ func (i *inspection) wasKilled() bool {
 	return i.State.Status == "exited" && i.State.ExitCode == exitKilled
 }
 
-// isVisible reports whether the container's process still exists, and on this machine. Docker mounts
-// files from a directory that is named after the container.
+// isVisible reports whether the container's process still exists, and on this machine. Docker
+// mounts files from a directory that is named after the container.
 func (i *inspection) isVisible() bool {
 	mounts, err := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", i.State.Pid))
 	return err == nil && strings.Contains(string(mounts), i.ID)
@@ -92,8 +92,8 @@ func (i *inspection) check() error {
 	return nil
 }
 
-// find returns the container that publishes each of the ports. A stopped container counts only if it
-// was killed and no other container has its port.
+// find returns the container that publishes each of the ports. A stopped container counts only if
+// it was killed and no other container has its port.
 func find(ports []string) ([]inspection, error) {
 	ids, err := docker("ps", "--all", "--quiet", "--filter", "label="+serviceLabel)
 	if err != nil {
@@ -166,7 +166,8 @@ func (c *container) write(script string) error {
 	return nil
 }
 
-// counters returns the packet counters of our table by name. If the table exists, it has at least one.
+// counters returns the packet counters of our table by name. If the table exists, it has at least
+// one.
 func (c *container) counters() (map[string]uint64, error) {
 	out, err := c.nft("", "--json", "list", "counters")
 	if err != nil {

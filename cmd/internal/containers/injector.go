@@ -42,8 +42,8 @@ type activeFault struct {
 }
 
 const (
-	// watchInterval is how often the Injector looks for faults that have ended and containers that have
-	// restarted.
+	// watchInterval is how often the Injector looks for faults that have ended and containers that
+	// have restarted.
 	watchInterval = 100 * time.Millisecond
 	// inspectInterval is how often it asks Docker whether somebody else has changed a container.
 	inspectInterval = time.Second
@@ -51,9 +51,9 @@ const (
 	maxAttempts = 5
 )
 
-// Open finds the containers that publish the given ports on the host, one for each port. It removes the
-// faults that an earlier Injector left behind, and returns a description of each. It returns
-// an error that says what is missing if real faults are not possible on this machine.
+// Open finds the containers that publish the given ports on the host, one for each port. It removes
+// the faults that an earlier Injector left behind, and returns a description of each. It returns an
+// error that says what is missing if real faults are not possible on this machine.
 func Open(ports []string) (in *Injector, leftovers []string, err error) {
 	if err := CheckHost(); err != nil {
 		return nil, nil, err
@@ -110,8 +110,8 @@ func (in *Injector) adopt(ports []string) (leftovers []string, err error) {
 	return leftovers, in.restore()
 }
 
-// Inject begins f, which lasts for f.For, and is in force when Inject returns. A fault without a Mechanism is only
-// recorded for Notes, and the caller must send it to the nodes.
+// Inject begins f, which lasts for f.For, and is in force when Inject returns. A fault without a
+// Mechanism is only recorded for Notes, and the caller must send it to the nodes.
 func (in *Injector) Inject(f fault.Fault) error {
 	asked := time.Now()
 	in.mu.Lock()
@@ -130,7 +130,8 @@ func (in *Injector) Inject(f fault.Fault) error {
 	return cmp.Or(in.err, err)
 }
 
-// Heal ends all real faults. It also fails if the Injector could not end or reapply a fault earlier.
+// Heal ends all real faults. It also fails if the Injector could not end or reapply a fault
+// earlier.
 func (in *Injector) Heal() error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -146,15 +147,16 @@ func (in *Injector) Close() error {
 	return errors.Join(in.restore(), in.lock.Close())
 }
 
-// Notes describes the faults so far: which were real, what they did, and which were emulated. The counts
-// of packets are complete only after Heal.
+// Notes describes the faults so far: which were real, what they did, and which were emulated. The
+// counts of packets are complete only after Heal.
 func (in *Injector) Notes() []string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.log.notes()
 }
 
-// Interference describes the first change to a container that the Injector has not made, or returns "".
+// Interference describes the first change to a container that the Injector has not made, or returns
+// "".
 func (in *Injector) Interference() string {
 	if what := in.interference.Load(); what != nil {
 		return *what
@@ -204,7 +206,8 @@ func (in *Injector) reconcile(now time.Time) error {
 	return nil
 }
 
-// restore ends all faults and deletes our tables. It carries on after an error, to undo what it can.
+// restore ends all faults and deletes our tables. It carries on after an error, to undo what it
+// can.
 func (in *Injector) restore() error {
 	in.active = nil
 	removeRules := func(_ int, c *container) error {
@@ -236,8 +239,8 @@ func (in *Injector) refresh() error {
 	return err
 }
 
-// foreignChange says what has happened to container i since the last refresh, or returns "" if the active faults
-// account for its latest state.
+// foreignChange says what has happened to container i since the last refresh, or returns "" if the
+// active faults account for its latest state.
 func (in *Injector) foreignChange(i int, latest inspection) string {
 	c := in.containers[i]
 	switch {
@@ -268,8 +271,8 @@ func (in *Injector) kill() error {
 	return in.change("kill", markForKill)
 }
 
-// start restarts the killed containers whose faults have ended. Their restart policy does not, because
-// Docker treats `docker kill` as a deliberate stop.
+// start restarts the killed containers whose faults have ended. Their restart policy does not,
+// because Docker treats `docker kill` as a deliberate stop.
 func (in *Injector) start() error {
 	err := in.change("start", func(i int, c *container) bool {
 		return c.killed && !c.isUp() && !hits[fault.ProcCrash](in.active, i)
@@ -296,7 +299,8 @@ func hits[T fault.Spec](faults []*activeFault, i int) bool {
 }
 
 // change runs a docker command on the containers that need it. It makes several attempts, because a
-// container may stop in the meantime, and because a busy machine can fail to freeze a process in time.
+// container may stop in the meantime, and because a busy machine can fail to freeze a process in
+// time.
 func (in *Injector) change(command string, needs func(int, *container) bool) (err error) {
 	for attempt := 0; ; attempt++ {
 		var ids []string
@@ -318,8 +322,8 @@ func (in *Injector) change(command string, needs func(int, *container) bool) (er
 	}
 }
 
-// writeRules updates the rules of all containers. Those with an empty namespace come first, because the
-// others accept their packets again afterwards.
+// writeRules updates the rules of all containers. Those with an empty namespace come first, because
+// the others accept their packets again afterwards.
 func (in *Injector) writeRules() error {
 	addresses := make([][]string, len(in.containers))
 	for i, c := range in.containers {
@@ -350,8 +354,8 @@ func (in *Injector) collect(c *container) error {
 	return err
 }
 
-// each calls f concurrently for the containers that are up. It ignores the errors of containers that
-// have stopped in the meantime, because the next round deals with them.
+// each calls f concurrently for the containers that are up. It ignores the errors of containers
+// that have stopped in the meantime, because the next round deals with them.
 func (in *Injector) each(f func(int, *container) error) error {
 	errs := make([]error, len(in.containers))
 	var calls sync.WaitGroup

@@ -73,7 +73,8 @@ func (l *log) notes() []string {
 	return notes
 }
 
-// matches says how many packets the rules of some faults matched, or returns "" if they have no rules.
+// matches says how many packets the rules of some faults matched, or returns "" if they have no
+// rules.
 func (l *log) matches(faults []*activeFault) string {
 	if !faults[0].needsRules() {
 		return ""
@@ -92,7 +93,8 @@ func (l *log) matches(faults []*activeFault) string {
 	return text
 }
 
-// isOneWay reports whether f blocks a link, and no simultaneous fault blocks the opposite direction.
+// isOneWay reports whether f blocks a link, and no simultaneous fault blocks the opposite
+// direction.
 func (l *log) isOneWay(f *activeFault) bool {
 	if !f.blocks() || f.From == nil {
 		return false

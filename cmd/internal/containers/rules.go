@@ -40,8 +40,8 @@ func (f *activeFault) needsRules() bool { return f.isReal() && f.Spec.Kind().IsN
 // blocks reports whether the rules of f stop every packet on its links.
 func (f *activeFault) blocks() bool { return f.needsRules() && !fault.Is[fault.NetLoss](f.Spec) }
 
-// links returns the addresses whose packets to the container self f affects. It also reports whether f
-// affects any link of that container, in either direction.
+// links returns the addresses whose packets to the container self f affects. It also reports
+// whether f affects any link of that container, in either direction.
 func (f *activeFault) links(self int, addresses [][]string) (senders []string, involved bool) {
 	for other := range addresses {
 		if other == self {
@@ -58,8 +58,9 @@ func (f *activeFault) links(self int, addresses [][]string) (senders []string, i
 	return senders, involved
 }
 
-// script returns the nft commands that replace the rules of one container. addresses has the addresses
-// of all containers, and none for those that are down. The counters of earlier faults are kept.
+// script returns the nft commands that replace the rules of one container. addresses has the
+// addresses of all containers, and none for those that are down. The counters of earlier faults are
+// kept.
 func script(faults []*activeFault, self int, addresses [][]string) string {
 	counters := []string{"unknown"} // counts the packets from addresses that no known container has
 	var drops, resets []string
@@ -70,8 +71,9 @@ func script(faults []*activeFault, self int, addresses [][]string) string {
 		senders, involved := f.links(self, addresses)
 		until := fmt.Sprintf("meta time < %d", f.ends.Add(grace).Unix())
 		if involved && f.blocks() {
-			// A container that has just restarted has no rules yet, and may have another address. Ignore it
-			// until it has its rules, or writes would cross the partition in the meantime.
+			// A container that has just restarted has no rules yet, and may have another address.
+			// Ignore it until it has its rules, or writes would cross the partition in the
+			// meantime.
 			drops = append(drops, fmt.Sprintf("%s ip saddr != %s counter name unknown drop", until, set(slices.Concat(addresses...))))
 		}
 		if senders == nil {

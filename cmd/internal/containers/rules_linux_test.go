@@ -135,7 +135,8 @@ func readCounters(t *testing.T) map[string]uint64 {
 	return counters
 }
 
-// countArrivals sends n datagrams, and then one that must arrive. It counts those that arrive before it.
+// countArrivals sends n datagrams, and then one that must arrive. It counts those that arrive
+// before it.
 func countArrivals(t *testing.T, to *net.UDPConn, from string, n int) int {
 	t.Helper()
 	const end = "end"
@@ -168,8 +169,8 @@ func checkArrivals(t *testing.T, to *net.UDPConn, want map[string]int) {
 	}
 }
 
-// inOwnNetwork reports whether the test runs in a network namespace of its own. If not, it runs the test
-// there, as a child process.
+// inOwnNetwork reports whether the test runs in a network namespace of its own. If not, it runs the
+// test there, as a child process.
 func inOwnNetwork(t *testing.T) bool {
 	const marker = "HEARSAY_TEST_OWN_NETWORK"
 	if os.Getenv(marker) != "" {

@@ -15,29 +15,31 @@ import (
 )
 
 const (
-	// leaveWait bounds the time that a stopping node spends on finishing its
-	// pending writes and telling its peers that it is shutting down.
+	// leaveWait bounds the time that a stopping node spends on finishing its pending writes and
+	// telling its peers that it is shutting down.
 	leaveWait = 10 * time.Second
 	// readyPoll is how often a starting node is asked whether it is ready.
 	readyPoll = 5 * time.Millisecond
-	// A node that is not ready logs the reason after firstReport, and then after each reportInterval.
+	// A node that is not ready logs the reason after firstReport, and then after each
+	// reportInterval.
 	firstReport    = 15 * time.Second
 	reportInterval = time.Minute
 )
 
-// Hooks tell the caller about the stages in the life of a node. They are called again after each restart.
+// Hooks tell the caller about the stages in the life of a node. They are called again after each
+// restart.
 type Hooks struct {
 	// Uninitialized is called if the node starts without knowing a cluster.
 	Uninitialized func(*server.Server)
 	// Ready is called once the node accepts writes. An error stops the node.
 	Ready func(*server.Server) error
-	// Drained is called once the node has left its cluster after a drain. The node then stops, unless the
-	// result is true. A nil hook stops it.
+	// Drained is called once the node has left its cluster after a drain. The node then stops,
+	// unless the result is true. A nil hook stops it.
 	Drained func() (stay bool)
 }
 
-// Run runs a node until ctx ends, the node is drained, or it fails. It restarts a node that has to rejoin
-// its cluster.
+// Run runs a node until ctx ends, the node is drained, or it fails. It restarts a node that has to
+// rejoin its cluster.
 func Run(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	TuneRuntime(1)
 	limitMemory(cfg, builtWithCgo())
@@ -101,7 +103,8 @@ func runOnce(ctx context.Context, cfg server.Config, hooks Hooks) error {
 	return errors.Join(hookErr, err, n.Leave(leaving))
 }
 
-// awaitReady reports whether n became ready before ctx ended. Meanwhile it logs what n is waiting for.
+// awaitReady reports whether n became ready before ctx ended. Meanwhile it logs what n is waiting
+// for.
 func awaitReady(ctx context.Context, n *server.Server, log *zap.Logger) bool {
 	poll := time.Tick(readyPoll)
 	report := time.After(firstReport)

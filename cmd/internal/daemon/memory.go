@@ -12,8 +12,9 @@ import (
 	"hearsay/node/server"
 )
 
-// limitMemory makes the garbage collector work harder as the heap nears its part of cfg.MemoryLimit,
-// instead of letting it double until the kernel kills the process. It never raises the limit.
+// limitMemory makes the garbage collector work harder as the heap nears its part of
+// cfg.MemoryLimit, instead of letting it double until the kernel kills the process. It never raises
+// the limit.
 func limitMemory(cfg server.Config, cgo bool) {
 	limit := int64(float64(cfg.MemoryLimit) * server.HeapRatio)
 	if cgo { // Pebble then keeps its blocks outside the heap
@@ -34,8 +35,8 @@ func builtWithCgo() bool {
 }
 
 // The default cache takes an eighth of the memory, within these limits. The share is small because
-// the cache is part of the Go heap, which grows to twice its live size between collections, and because
-// the kernel's page cache has the same files.
+// the cache is part of the Go heap, which grows to twice its live size between collections, and
+// because the kernel's page cache has the same files.
 const (
 	cacheShare    = 8
 	minCacheBytes = 64 << 20 // two memtables take half of this
@@ -58,8 +59,8 @@ func fromEnvironment() (uint64, error) {
 	return uint64(float64(heap) / gomemlimitRatio), nil
 }
 
-// lowestLimit returns the lowest of the limits, or 0 if there is none. It ignores a provider that fails,
-// which is how a provider reports that there is no limit.
+// lowestLimit returns the lowest of the limits, or 0 if there is none. It ignores a provider that
+// fails, which is how a provider reports that there is no limit.
 func lowestLimit(providers ...memlimit.Provider) (lowest uint64) {
 	for _, provider := range providers {
 		if limit, err := provider(); err == nil && (lowest == 0 || limit < lowest) {
@@ -74,8 +75,9 @@ func DefaultCacheBytes(memory uint64) int64 {
 	return int64(min(max(memory/cacheShare, minCacheBytes), maxCacheBytes))
 }
 
-// MaxCacheBytes returns the largest cache that fits the given result of Memory. A larger cache would fill
-// up over time, until the garbage collector ran without a pause or the kernel killed the process.
+// MaxCacheBytes returns the largest cache that fits the given result of Memory. A larger cache
+// would fill up over time, until the garbage collector ran without a pause or the kernel killed the
+// process.
 func MaxCacheBytes(memory uint64) int64 {
 	const most = 1 << 40 // the limit of pebblestore
 	if memory == 0 {

@@ -14,8 +14,8 @@ import (
 // statusPoll is how often the status that systemd shows is brought up to date.
 const statusPoll = time.Second
 
-// notifySystemd reports on n to systemd until ctx ends; see sd_notify(3). It returns at once unless the
-// process was started by a unit with Type=notify.
+// notifySystemd reports on n to systemd until ctx ends; see sd_notify(3). It returns at once unless
+// the process was started by a unit with Type=notify.
 //
 // The service counts as started once its ports are open, not once the node is ready, because a new
 // cluster becomes ready only after 'hearsay cluster init', which needs running nodes.

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// queueBytes bounds the lines that wait in a Queue. It fits about 20,000 lines of the access log.
+	// queueBytes bounds the lines that wait in a Queue. It fits about 20,000 lines of the access
+	// log.
 	queueBytes = 4 << 20
 	// syncWait is how long a stopping process waits for its last lines to be read.
 	syncWait = 2 * time.Second
@@ -22,7 +23,8 @@ const (
 // cannot stop a node. It drops and counts the lines that do not fit. It is safe for concurrent use.
 type Queue struct {
 	to io.Writer
-	// resumed, if it is not nil, is called with the number of dropped lines once the stream is read again.
+	// resumed, if it is not nil, is called with the number of dropped lines once the stream is read
+	// again.
 	resumed func(dropped uint64)
 
 	mu                sync.Mutex
@@ -34,7 +36,8 @@ type Queue struct {
 // NewQueue returns a queue that writes to the stream to.
 func NewQueue(to io.Writer) *Queue { return &Queue{to: to} }
 
-// NewLog returns a logger that writes to the stream to through a queue, and logs how many lines that has dropped.
+// NewLog returns a logger that writes to the stream to through a queue, and logs how many lines
+// that has dropped.
 func NewLog(encoder zapcore.Encoder, to io.Writer, least zapcore.Level) (*zap.Logger, *Queue) {
 	q := NewQueue(to)
 	log := zap.New(zapcore.NewCore(encoder, q, least))
@@ -82,8 +85,8 @@ func (q *Queue) take() []byte {
 	return lines
 }
 
-// account records the outcome of writing lines. After a success, it returns the number of dropped lines that
-// have not been reported yet.
+// account records the outcome of writing lines. After a success, it returns the number of dropped
+// lines that have not been reported yet.
 func (q *Queue) account(lines []byte, err error) (unreported uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -9,8 +9,8 @@ import (
 )
 
 // TuneRuntime adapts the Go runtime to a process that runs the given number of nodes. It sets
-// GOMAXPROCS and GOGC, unless the environment specifies them. These apply to the whole process, so only
-// commands call it, and a program that imports package nodetest keeps its own settings.
+// GOMAXPROCS and GOGC, unless the environment specifies them. These apply to the whole process, so
+// only commands call it, and a program that imports package nodetest keeps its own settings.
 func TuneRuntime(nodes int) {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(cores + spareProcessors(nodes))
@@ -21,36 +21,35 @@ func TuneRuntime(nodes int) {
 // cores is the initial GOMAXPROCS.
 var cores = runtime.GOMAXPROCS(0)
 
-// maxSpareProcessors limits the spare processors, because the threads of the
-// scheduler and the garbage collector grow with GOMAXPROCS.
+// maxSpareProcessors limits the spare processors, because the threads of the scheduler and the
+// garbage collector grow with GOMAXPROCS.
 const maxSpareProcessors = 8
 
 // spareProcessors returns one Go processor for the WAL of each node, and one for other disk work.
 //
-// A goroutine that waits for a sync keeps its processor until the runtime takes it away, which can take
-// 10 ms. A write makes all nodes sync at the same time, so without spare processors the nodes of one
-// process could occupy all of them, and stall the last node that has yet to apply the write.
+// A goroutine that waits for a sync keeps its processor until the runtime takes it away, which can
+// take 10 ms. A write makes all nodes sync at the same time, so without spare processors the nodes
+// of one process could occupy all of them, and stall the last node that has yet to apply the write.
 func spareProcessors(nodes int) int { return min(nodes+1, maxSpareProcessors) }
 
-// minHeadroom is the least number of bytes that the process may allocate between
-// two garbage collections, unless a memory limit requires an earlier one.
+// minHeadroom is the least number of bytes that the process may allocate between two garbage
+// collections, unless a memory limit requires an earlier one.
 //
-// By default the headroom equals the live heap, which is only a few megabytes
-// in a node with little data. Such a node would collect every few hundred
-// writes, and a collection on any node delays the write that is in flight.
+// By default the headroom equals the live heap, which is only a few megabytes in a node with little
+// data. Such a node would collect every few hundred writes, and a collection on any node delays the
+// write that is in flight.
 const minHeadroom = 64 << 20
 
-// startPacing enforces minHeadroom from now on, unless the environment specifies
-// GOGC.
+// startPacing enforces minHeadroom from now on, unless the environment specifies GOGC.
 var startPacing = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		paceCollections()
 	}
 })
 
-// paceCollections sets GOGC for the current live heap, and runs again after each
-// collection. The runtime has no setting for a minimum heap size, and a large
-// constant GOGC would also multiply Pebble's block cache, which is on the heap.
+// paceCollections sets GOGC for the current live heap, and runs again after each collection. The
+// runtime has no setting for a minimum heap size, and a large constant GOGC would also multiply
+// Pebble's block cache, which is on the heap.
 func paceCollections() {
 	samples := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	runtimemetrics.Read(samples)
@@ -60,13 +59,13 @@ func paceCollections() {
 	}
 	debug.SetGCPercent(gcPercent(live))
 
-	// The next collection frees this object. It contains a pointer, so that the
-	// runtime does not put it into one block with objects that live longer.
+	// The next collection frees this object. It contains a pointer, so that the runtime does not
+	// put it into one block with objects that live longer.
 	runtime.AddCleanup(new(*byte), func(struct{}) { paceCollections() }, struct{}{})
 }
 
-// gcPercent returns the GOGC that leaves minHeadroom above the given number of
-// live bytes, or Go's default if that leaves more.
+// gcPercent returns the GOGC that leaves minHeadroom above the given number of live bytes, or Go's
+// default if that leaves more.
 func gcPercent(live uint64) int {
 	const (
 		defaultPercent = 100

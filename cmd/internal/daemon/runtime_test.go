@@ -26,8 +26,7 @@ func TestGCPercent(t *testing.T) {
 	}
 }
 
-// If GOGC kept the value for a small heap, a large heap would grow to many
-// times its live size.
+// If GOGC kept the value for a small heap, a large heap would grow to many times its live size.
 func TestGCPercentFollowsTheLiveHeap(t *testing.T) {
 	await := func(what string, done func(percent uint64) bool) {
 		t.Helper()

@@ -9,8 +9,9 @@ import (
 	"go.uber.org/zap"
 )
 
-// UntilTerminated returns a context that ends with the first SIGINT or SIGTERM. A second one ends the
-// process at once. From now on, the process survives SIGHUP, and SIGPIPE from an output that was closed.
+// UntilTerminated returns a context that ends with the first SIGINT or SIGTERM. A second one ends
+// the process at once. From now on, the process survives SIGHUP, and SIGPIPE from an output that
+// was closed.
 func UntilTerminated(ctx context.Context, log *zap.Logger) (context.Context, context.CancelFunc) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a child process would inherit signal.Ignore

@@ -32,7 +32,8 @@ const (
 // bookmarkNamespace is the namespace that config.capnp binds.
 const bookmarkNamespace = "workers"
 
-// sessionWith returns a client at us-east that has just seen writes of this many origins, including that of its node.
+// sessionWith returns a client at us-east that has just seen writes of this many origins, including
+// that of its node.
 func sessionWith(c *nodetest.Cluster, origins int) *client.Client {
 	seen := apitest.BookmarkOfOrigins(origins-1, time.Now())
 	session := c.Client("us-east")
@@ -54,7 +55,8 @@ func mustGet(t *testing.T, c *client.Client, key string) {
 	}
 }
 
-// beginSession returns a client at us-east whose first request, which has no bookmark, has read key.
+// beginSession returns a client at us-east whose first request, which has no bookmark, has read
+// key.
 func beginSession(t *testing.T, c *nodetest.Cluster, key string) *client.Client {
 	t.Helper()
 	session := c.Client("us-east")
@@ -63,7 +65,8 @@ func beginSession(t *testing.T, c *nodetest.Cluster, key string) *client.Client 
 	return session
 }
 
-// wantSummaryRefused checks that the node of c refuses its bookmark, says why, and says how to go on.
+// wantSummaryRefused checks that the node of c refuses its bookmark, says why, and says how to go
+// on.
 func wantSummaryRefused(t *testing.T, c client.Client) {
 	t.Helper()
 	c.ReadWait = time.Millisecond
@@ -98,7 +101,8 @@ func TestSessionBesideASilentMember(t *testing.T) {
 	mustGet(t, tooLong, "k")
 }
 
-// A request without a bookmark gets a short one. Its node serves that in a partition, unless it restarts there.
+// A request without a bookmark gets a short one. Its node serves that in a partition, unless it
+// restarts there.
 func TestFirstBookmarkIsSummarized(t *testing.T) {
 	t.Parallel()
 	const never = 10 * 365 * 24 * time.Hour
@@ -190,7 +194,8 @@ func TestLargestBookmarkPasses(t *testing.T) {
 	})
 }
 
-// startHAProxy runs deploy/haproxy.cfg with the node at api in place of all servers, and returns the URL of a region.
+// startHAProxy runs deploy/haproxy.cfg with the node at api in place of all servers, and returns
+// the URL of a region.
 func startHAProxy(t *testing.T, api string) (url string) {
 	t.Helper()
 	shipped, err := os.ReadFile("../../../deploy/haproxy.cfg")

@@ -18,7 +18,8 @@ import (
 	"testing"
 	"time"
 
-	// The tests run the built program. These imports make go test discard its cached results when that code changes.
+	// The tests run the built program. These imports make go test discard its cached results when
+	// that code changes.
 	_ "hearsay/cmd/internal/worker/suite"
 	_ "hearsay/node/server"
 )
@@ -43,7 +44,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// build builds the program into binDir. Every test of a real client needs it, so -short skips them here.
+// build builds the program into binDir. Every test of a real client needs it, so -short skips them
+// here.
 func build(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -158,8 +160,8 @@ func nextLine(t testing.TB, cmd *exec.Cmd, lines *bufio.Scanner) []byte {
 	return lines.Bytes()
 }
 
-// start runs cmd until the test ends, then interrupts it and waits. It closes pipe, which
-// belongs to cmd from then on. The test fails if the process exits with an error.
+// start runs cmd until the test ends, then interrupts it and waits. It closes pipe, which belongs
+// to cmd from then on. The test fails if the process exits with an error.
 func start(t testing.TB, cmd *exec.Cmd, pipe *os.File) {
 	t.Helper()
 	var stderr bytes.Buffer

@@ -17,10 +17,10 @@ import (
 	"hearsay/node/client"
 )
 
-// BenchmarkFlood opens 10,000 idle and 5,000 slow connections to one HTTP port of a secured node. Meanwhile,
-// and for two seconds afterwards, it keeps making a write, a read, a status request and a probe, each on a
-// new connection. It reports how long those took, and the node's peak memory. It needs Linux, and a limit
-// of more than 15,000 open files.
+// BenchmarkFlood opens 10,000 idle and 5,000 slow connections to one HTTP port of a secured node.
+// Meanwhile, and for two seconds afterwards, it keeps making a write, a read, a status request and
+// a probe, each on a new connection. It reports how long those took, and the node's peak memory. It
+// needs Linux, and a limit of more than 15,000 open files.
 func BenchmarkFlood(b *testing.B) {
 	for _, port := range []string{"client", "admin", "monitor"} {
 		for _, kind := range []string{"handshakes", "headers", "bodies", "bodies-with-token"} {
@@ -69,8 +69,8 @@ func benchFlood(b *testing.B, port, kind string) {
 	b.ReportMetric(peakMiB(b, n.pid), "peak-MiB")
 }
 
-// unfinishedText returns what a slow connection of the given kind sends before it stalls. That is about as much as the
-// node will buffer.
+// unfinishedText returns what a slow connection of the given kind sends before it stalls. That is
+// about as much as the node will buffer.
 func unfinishedText(kind, token string) string {
 	const upload = "PUT /k HTTP/1.1\r\nHost: h\r\nX-KV-Namespace: workers\r\nContent-Length: 200000\r\n"
 	padding := strings.Repeat("a", 30<<10)

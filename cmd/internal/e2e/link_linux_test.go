@@ -28,7 +28,8 @@ var (
 	linkRatio  = flag.Float64("link.ratio", 1.15, "most bytes that TestThinLink allows on the link for each byte of a value")
 )
 
-// TestThinLink replicates between two processes over a link that the kernel shapes, and checks that the data crosses only once.
+// TestThinLink replicates between two processes over a link that the kernel shapes, and checks that
+// the data crosses only once.
 func TestThinLink(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs tc, and waits for slow links")
@@ -92,8 +93,9 @@ func TestThinLink(t *testing.T) {
 	}
 }
 
-// inOwnNetwork reports whether the test runs in a network namespace of its own. If not, it runs the test there, as a
-// child process. That process also gets its own process IDs, so that the nodes end with it.
+// inOwnNetwork reports whether the test runs in a network namespace of its own. If not, it runs the
+// test there, as a child process. That process also gets its own process IDs, so that the nodes end
+// with it.
 func inOwnNetwork(t *testing.T) bool {
 	const marker = "HEARSAY_TEST_OWN_NETWORK"
 	if os.Getenv(marker) != "" {
@@ -131,7 +133,8 @@ func system(t *testing.T, line string) string {
 	return (&project{env: []string{"PATH=" + os.Getenv("PATH")}}).run(t, strings.Fields(line)...)
 }
 
-// A linkEnd is the node at one end of the link. Its number determines its ports, and the handle of the queue that it sends through.
+// A linkEnd is the node at one end of the link. Its number determines its ports, and the handle of
+// the queue that it sends through.
 type linkEnd struct {
 	number int
 	region string
@@ -152,7 +155,8 @@ func (n linkEnd) address(base int) string { return fmt.Sprint("127.0.0.1:", n.po
 
 func (n linkEnd) client() *client.Client { return client.New("http://" + n.address(apiPort)) }
 
-// start runs the node until the test ends. The nodes emulate the delay themselves, because many kernels lack netem.
+// start runs the node until the test ends. The nodes emulate the delay themselves, because many
+// kernels lack netem.
 func (n linkEnd) start(t *testing.T) {
 	cmd := exec.Command("hearsay", "node", "--cluster", "c", "--region", n.region, "--data", t.TempDir(), "--ballast", "0",
 		"--api", n.address(apiPort), "--peer", n.address(peerPort), "--admin", n.address(adminPort), "--monitor", n.address(monitorPort),
@@ -169,7 +173,8 @@ func randomBytes(size int) []byte {
 	return value
 }
 
-// shoppingCart returns JSON with random article numbers, prices and times, which is padded to the given size.
+// shoppingCart returns JSON with random article numbers, prices and times, which is padded to the
+// given size.
 func shoppingCart(size int) []byte {
 	const maxItem = 80
 	cart := []byte(`[null`)
@@ -209,7 +214,8 @@ func (n linkEnd) installedSnapshot(t *testing.T) bool {
 	return found && !strings.HasPrefix(count, "0")
 }
 
-// shapeLink sends the traffic of the peer ports through a token bucket for each direction. Clients bypass them.
+// shapeLink sends the traffic of the peer ports through a token bucket for each direction. Clients
+// bypass them.
 func shapeLink(t *testing.T, kbit int) {
 	system(t, "ip link set lo up mtu 1500")
 	system(t, "tc qdisc add dev lo root handle 1: htb")
@@ -224,7 +230,8 @@ func shapeLink(t *testing.T, kbit int) {
 	}
 }
 
-// linkCounters returns how many bytes have crossed from the sender to the receiver, including all headers, and how many are queued.
+// linkCounters returns how many bytes have crossed from the sender to the receiver, including all
+// headers, and how many are queued.
 func linkCounters(t *testing.T) (sent, queued int) {
 	var queues []struct {
 		Handle         string
@@ -262,7 +269,8 @@ func (tr *transfer) ratio(t *testing.T) float64 {
 	return float64(sent-tr.sentBefore) / float64(tr.needed)
 }
 
-// checkBytes returns the final ratio. A ratio below least means that the data has bypassed the link.
+// checkBytes returns the final ratio. A ratio below least means that the data has bypassed the
+// link.
 func (tr *transfer) checkBytes(t *testing.T, least, most float64) float64 {
 	ratio := tr.ratio(t)
 	if ratio < least || ratio > most {
@@ -271,7 +279,8 @@ func (tr *transfer) checkBytes(t *testing.T, least, most float64) float64 {
 	return ratio
 }
 
-// await waits until done returns true. It gives up as soon as the link has carried too much, or if the transfer hangs.
+// await waits until done returns true. It gives up as soon as the link has carried too much, or if
+// the transfer hangs.
 func (tr *transfer) await(t *testing.T, what string, done func() bool) {
 	t.Helper()
 	tick := time.NewTicker(100 * time.Millisecond)
@@ -285,7 +294,8 @@ func (tr *transfer) await(t *testing.T, what string, done func() bool) {
 	}
 }
 
-// flush waits for a new key to cross and for the queue to empty, so that duplicates which are still on their way count too.
+// flush waits for a new key to cross and for the queue to empty, so that duplicates which are still
+// on their way count too.
 func (tr *transfer) flush(t *testing.T, key string) {
 	t.Helper()
 	sender.put(t, key, []byte(key))

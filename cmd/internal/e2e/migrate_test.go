@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// testMigration takes a file to wrangler's local state, from there to hearsay, and back to the same file.
+// testMigration takes a file to wrangler's local state, from there to hearsay, and back to the same
+// file.
 func testMigration(t *testing.T, p *project) {
 	var items []string
 	const item = `{"key":"k/é%02d","value":"%d","expiration":2147483647,"metadata":{"m":"%s"}}`

@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// installFromFiles packs the program for npm as 'make release' does, and installs it with the commands of
-// docs/workers.md. The packages of the other platforms have no real binary.
+// installFromFiles packs the program for npm as 'make release' does, and installs it with the
+// commands of docs/workers.md. The packages of the other platforms have no real binary.
 func (p *project) installFromFiles(t *testing.T) {
 	t.Helper()
 	build(t)
@@ -54,7 +54,8 @@ func (p *project) installFromFiles(t *testing.T) {
 	}
 }
 
-// testLauncher checks what the launcher does besides starting the program. It removes the installed binary.
+// testLauncher checks what the launcher does besides starting the program. It removes the installed
+// binary.
 func (p *project) testLauncher(t *testing.T) {
 	const launcher = "node_modules/.bin/hearsay"
 	_, err := p.try(t, launcher, "worker", "test", "--budget=0s")

@@ -13,8 +13,8 @@ import (
 	"testing"
 )
 
-// A project is a user's directory: the files of testdata, installed clients, and an environment that
-// points them at one node.
+// A project is a user's directory: the files of testdata, installed clients, and an environment
+// that points them at one node.
 type project struct {
 	dir string
 	env []string
@@ -87,7 +87,8 @@ const (
 	exitUsage  = 2
 )
 
-// wantExit checks that err, which project.try has returned, is that of a command with the given exit code and output.
+// wantExit checks that err, which project.try has returned, is that of a command with the given
+// exit code and output.
 func wantExit(t *testing.T, what string, err error, code int, output string) {
 	t.Helper()
 	exit, ok := errors.AsType[*exec.ExitError](err)

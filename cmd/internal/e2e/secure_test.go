@@ -16,8 +16,8 @@ type securedNode struct {
 	API, Admin, Monitor string // URLs
 	pid                 int
 	ca                  string // path of the CA's certificate
-	// The secrets of its tokens. The token app may read and write all namespaces, and reader may only read
-	// the namespace "workers".
+	// The secrets of its tokens. The token app may read and write all namespaces, and reader may
+	// only read the namespace "workers".
 	ops, app, reader string
 }
 

@@ -16,8 +16,8 @@ import (
 
 var validity = flag.Bool("validity", false, "run TestSimulatorMatchesRealNodes, which takes about twelve minutes")
 
-// TestSimulatorMatchesRealNodes runs each scenario on both targets. Every assertion must have the same
-// result, and the metrics must agree. With -v, it prints the tables of docs/validity.md.
+// TestSimulatorMatchesRealNodes runs each scenario on both targets. Every assertion must have the
+// same result, and the metrics must agree. With -v, it prints the tables of docs/validity.md.
 func TestSimulatorMatchesRealNodes(t *testing.T) {
 	if !*validity {
 		t.Skip("takes about twelve minutes on an idle machine; run it with 'make validity'")
@@ -60,7 +60,8 @@ func TestSimulatorMatchesRealNodes(t *testing.T) {
 	}
 }
 
-// summarize returns the result of 'hearsay sim run' or 'hearsay chaos run', whether or not the scenario passes.
+// summarize returns the result of 'hearsay sim run' or 'hearsay chaos run', whether or not the
+// scenario passes.
 func summarize(t *testing.T, target, file string) (s report.Summary) {
 	t.Helper()
 	var log strings.Builder
@@ -74,7 +75,8 @@ func summarize(t *testing.T, target, file string) (s report.Summary) {
 	return s
 }
 
-// agree reports whether two estimates are within 10 % of each other, or their confidence intervals overlap.
+// agree reports whether two estimates are within 10 % of each other, or their confidence intervals
+// overlap.
 func agree(a, b *report.Estimate) bool {
 	if a.Censored || b.Censored {
 		return a.Censored == b.Censored

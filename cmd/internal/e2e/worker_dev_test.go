@@ -97,7 +97,8 @@ func (s devServer) wantLog(t *testing.T, want string) {
 	}
 }
 
-// testRegions needs the profile adversarial. It checks that the given routes read in the region of their request.
+// testRegions needs the profile adversarial. It checks that the given routes read in the region of
+// their request.
 func (s devServer) testRegions(t *testing.T, routes ...string) {
 	t.Helper()
 	s.want(t, tokyo, "/put/key/new", "new")

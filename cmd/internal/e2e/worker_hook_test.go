@@ -41,8 +41,8 @@ func (h *hookTrace) add(r *hworker.Request, step string) {
 
 func (h *hookTrace) Apply(context.Context, hworker.Action, string) error { return nil }
 
-// Serve records a KV call. Two keys are signals instead: a get of "ended" returns a value once the Worker has responded,
-// and a get of "done" blocks until the Worker has made its last call.
+// Serve records a KV call. Two keys are signals instead: a get of "ended" returns a value once the
+// Worker has responded, and a get of "done" blocks until the Worker has made its last call.
 func (h *hookTrace) Serve(w http.ResponseWriter, r *http.Request, c *hworker.Call) ([]hworker.Read, error) {
 	switch c.Keys[0] {
 	case "ended":
@@ -134,11 +134,13 @@ func (h *hookTrace) runServer(t *testing.T, p *project, settings hook.Settings, 
 	return s.Log()
 }
 
-// TestWorkerHookTraces checks the order, the requests and the source lines of a Worker's calls under each tool.
+// TestWorkerHookTraces checks the order, the requests and the source lines of a Worker's calls
+// under each tool.
 func TestWorkerHookTraces(t *testing.T) {
 	t.Parallel()
 	var (
-		// The steps of the request are before, then recent if the tool has those bindings, and then after.
+		// The steps of the request are before, then recent if the tool has those bindings, and then
+		// after.
 		before = []string{
 			`KV.get("first")`, "read D1 CREATE TABLE payouts", "write D1 DELETE FROM payouts", "write D1 INSERT INTO payouts",
 			"read D1 SELECT FROM payouts", "write D1 UPDATE payouts SET note", "read R2 FILES.head()", "write R2 FILES.put()",
@@ -211,7 +213,8 @@ func (h *hookTrace) check(t *testing.T, log hook.Log, want []string) {
 	}
 }
 
-// TestWorkerShowsErrorsOfTools checks that the user sees why Vitest or wrangler cannot start the Worker.
+// TestWorkerShowsErrorsOfTools checks that the user sees why Vitest or wrangler cannot start the
+// Worker.
 func TestWorkerShowsErrorsOfTools(t *testing.T) {
 	t.Parallel()
 	const neverEnds = `fetch(process.env.WORKER_URL).catch(() => {}); setInterval(() => {}, 1000)`

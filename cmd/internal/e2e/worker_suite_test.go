@@ -33,7 +33,8 @@ func (p *project) test(t *testing.T, args ...string) *suite.Report {
 	return report
 }
 
-// wantStale checks that exactly these tests of a file show a cause, and that the search was complete.
+// wantStale checks that exactly these tests of a file show a cause, and that the search was
+// complete.
 func wantStale(t *testing.T, r *suite.Report, file string, want ...string) {
 	t.Helper()
 	var got []string
@@ -126,7 +127,8 @@ func TestWorkerTestWithOtherRunners(t *testing.T) {
 	wantStale(t, p.test(t, "jest", "--testTimeout=120000", "--transform={}", "--testMatch=**/"+file), file, "group stale")
 }
 
-// TestWorkerReports checks the verdict and the advice for each of the faults that real Workers have had.
+// TestWorkerReports checks the verdict and the advice for each of the faults that real Workers have
+// had.
 func TestWorkerReports(t *testing.T) {
 	t.Parallel()
 	const file = "url.test.mjs"
@@ -189,7 +191,8 @@ func TestWorkerReports(t *testing.T) {
 	}
 }
 
-// The calls of one request race with each other and with the next request, unless the hook orders them.
+// The calls of one request race with each other and with the next request, unless the hook orders
+// them.
 func TestWorkerReportIsAlwaysTheSame(t *testing.T) {
 	t.Parallel()
 	p := current.app(t)
@@ -358,8 +361,8 @@ func absolute(t *testing.T, path string) string {
 	return path
 }
 
-// TestWorkerFirstExample runs the guide's first example. The directory has no packages,
-// so hearsay installs wrangler. It installs hearsay itself from npm packages, as the guide says.
+// TestWorkerFirstExample runs the guide's first example. The directory has no packages, so hearsay
+// installs wrangler. It installs hearsay itself from npm packages, as the guide says.
 func TestWorkerFirstExample(t *testing.T) {
 	t.Parallel()
 	_, section, _ := strings.Cut(readFile(t, "../../../docs/workers.md"), "\n## A first example\n")
@@ -376,7 +379,8 @@ func TestWorkerFirstExample(t *testing.T) {
 	p := &project{dir: t.TempDir(), env: append(os.Environ(), "XDG_CACHE_HOME="+absolute(t, "../../../.cache/clients"),
 		"CLOUDFLARE_CF_FETCH_ENABLED=false", "WRANGLER_SEND_METRICS=false")}
 	p.installFromFiles(t)
-	// The first block creates the project, and ends with a server. A stand-in for npx prints that command instead.
+	// The first block creates the project, and ends with a server. A stand-in for npx prints that
+	// command instead.
 	if args := p.run(t, "bash", "-c", `npx() { echo "$@"; }; `+create); args != "--no hearsay worker dev\n" {
 		t.Fatalf("the guide runs npx %s, want hearsay worker dev", args)
 	}

@@ -16,8 +16,8 @@ import (
 // A worker is the URL of worker.mjs in one region.
 type worker string
 
-// startWorkers runs config.capnp on workerd. The namespaces of its Workers are at two nodes,
-// given by the URLs of their client ports.
+// startWorkers runs config.capnp on workerd. The namespaces of its Workers are at two nodes, given
+// by the URLs of their client ports.
 func startWorkers(t *testing.T, modules, virginiaAPI, tokyoAPI string) (virginia, tokyo worker) {
 	t.Helper()
 	urls := startWorkerd(t, modules, "config.capnp",
@@ -25,8 +25,8 @@ func startWorkers(t *testing.T, modules, virginiaAPI, tokyoAPI string) (virginia
 	return urls["virginia"], urls["tokyo"]
 }
 
-// startWorkerd runs a configuration that has one socket for each external service, and returns the URLs of
-// the sockets by name. Each element of externals has the form SERVICE=ADDRESS.
+// startWorkerd runs a configuration that has one socket for each external service, and returns the
+// URLs of the sockets by name. Each element of externals has the form SERVICE=ADDRESS.
 func startWorkerd(t *testing.T, modules, config string, externals ...string) map[string]worker {
 	t.Helper()
 	bins, err := filepath.Glob(filepath.Join(modules, "@cloudflare", "workerd-*", "bin", "workerd"))
@@ -55,8 +55,8 @@ func startWorkerd(t *testing.T, modules, config string, externals ...string) map
 	return urls
 }
 
-// call makes the Worker call a method of its namespace. It returns the result or the text of
-// the thrown error.
+// call makes the Worker call a method of its namespace. It returns the result or the text of the
+// thrown error.
 func (w worker) call(t *testing.T, method string, args ...any) (result any, thrown string) {
 	t.Helper()
 	var answer struct {
@@ -163,7 +163,8 @@ func testWorkers(t *testing.T, virginia, tokyo worker) {
 	testWorkerErrors(t, virginia)
 }
 
-// checkMetadata checks a get with metadata, except for its cache status, which depends on the profile.
+// checkMetadata checks a get with metadata, except for its cache status, which depends on the
+// profile.
 func (w worker) checkMetadata(t *testing.T) {
 	t.Helper()
 	for key, want := range map[string]object{
@@ -241,7 +242,8 @@ func (w worker) checkListedMetadata(t *testing.T) {
 	}
 }
 
-// testWorkerErrors checks the error texts that applications match. workerd takes them from the HTTP reason phrase.
+// testWorkerErrors checks the error texts that applications match. workerd takes them from the HTTP
+// reason phrase.
 func testWorkerErrors(t *testing.T, w worker) {
 	t.Helper()
 	w.wantError(t, "Error: KV PUT failed: 400 Invalid expiration_ttl of 59. Expiration TTL must be at least 60.",

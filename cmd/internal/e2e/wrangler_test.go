@@ -168,7 +168,8 @@ type wranglerKey struct {
 	Expiration int64
 }
 
-// keys runs a command that lists keys, and checks that hearsay prints the same for the same arguments.
+// keys runs a command that lists keys, and checks that hearsay prints the same for the same
+// arguments.
 func (w *wrangler) keys(t *testing.T, args ...string) (keys []wranglerKey) {
 	t.Helper()
 	out := w.run(t, args...)

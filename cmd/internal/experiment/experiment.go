@@ -71,8 +71,8 @@ func ReadScenario(path string) (*scenario.File, error) {
 	})
 }
 
-// IsPlan reports whether the file at path is a plan, as opposed to a scenario. A pipe can be read only
-// once, so it counts as a scenario.
+// IsPlan reports whether the file at path is a plan, as opposed to a scenario. A pipe can be read
+// only once, so it counts as a scenario.
 func IsPlan(path string) bool {
 	text, err := bounded.ReadRegularText(path, scenario.MaxPlanBytes)
 	return err == nil && planHeader.Match(text)
@@ -94,10 +94,9 @@ func ReadPlan(path string) (*scenario.Plan, *scenario.Case, error) {
 	return p, c, nil
 }
 
-// ReadReplay is like ReadPlan, but for a shrunk plan it keeps only two
-// assertions: "contract", which checks hearsay's own guarantees, and the one
-// that failed. Shrinking removed the operations that the other assertions would
-// have examined.
+// ReadReplay is like ReadPlan, but for a shrunk plan it keeps only two assertions: "contract",
+// which checks hearsay's own guarantees, and the one that failed. Shrinking removed the operations
+// that the other assertions would have examined.
 func ReadReplay(path string) (*scenario.Plan, *scenario.Case, error) {
 	p, c, err := ReadPlan(path)
 	if err == nil && p.Only != nil {

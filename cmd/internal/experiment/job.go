@@ -38,8 +38,8 @@ type Job struct {
 }
 
 // Build identifies the code of this program, whose release and commit are given. It includes the
-// digest of a short simulation, which is the same on all platforms, and which tells most builds apart
-// that have no commit.
+// digest of a short simulation, which is the same on all platforms, and which tells most builds
+// apart that have no commit.
 func Build(version string) string {
 	c := &scenario.Case{Config: sim.Config{Seed: 1, Nodes: sim.MinNodes, For: time.Second}}
 	return version + " " + c.Check(c.Config).Digest
@@ -96,8 +96,9 @@ func (j *Job) Cases(seed uint64) ([]*scenario.Case, error) {
 	return all, nil
 }
 
-// reportName returns the default name of the job's report. If the job has only some of the scenario's
-// runs, the name says which, so that repeating a run leaves the report of all runs alone.
+// reportName returns the default name of the job's report. If the job has only some of the
+// scenario's runs, the name says which, so that repeating a run leaves the report of all runs
+// alone.
 func (j *Job) reportName() string {
 	name := BaseName(j.Path)
 	if j.OneSeed {
@@ -187,7 +188,8 @@ func (s *Shards) AddTo(r *Report, sweep *Sweep) error {
 	return err
 }
 
-// repeat makes run n again, and fails if it differs from the result that a shard has reported for it.
+// repeat makes run n again, and fails if it differs from the result that a shard has reported for
+// it.
 func (s *Sweep) repeat(n uint64, result *report.Run) (*scenario.Run, error) {
 	c, err := s.load(n)
 	if err != nil {

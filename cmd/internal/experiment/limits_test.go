@@ -31,7 +31,8 @@ func TestShardSizeLimit(t *testing.T) {
 	}
 }
 
-// The plots of a previous report are listed in its result, so they stay if that is too large to read.
+// The plots of a previous report are listed in its result, so they stay if that is too large to
+// read.
 func TestPreviousResultLimits(t *testing.T) {
 	for _, tt := range []struct {
 		excess int

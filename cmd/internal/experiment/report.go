@@ -84,8 +84,8 @@ type failure struct {
 	load     func() (*scenario.Case, error)
 }
 
-// isCoveredBy reports whether explaining an earlier failure also explains f. An expected violation does not
-// stand in for a real failure of the same name.
+// isCoveredBy reports whether explaining an earlier failure also explains f. An expected violation
+// does not stand in for a real failure of the same name.
 func (f failure) isCoveredBy(earlier failure) bool {
 	if earlier.expected && !f.expected {
 		return false
@@ -128,7 +128,8 @@ func hasResult(dir string) bool {
 	return bytes.HasPrefix(head(filepath.Join(dir, ResultFile)), []byte(`{"hearsay_report"`))
 }
 
-// isDataFile reports whether a report might write or remove a file of this name in its data directory.
+// isDataFile reports whether a report might write or remove a file of this name in its data
+// directory.
 func isDataFile(file fs.DirEntry) bool {
 	name := file.Name()
 	switch name {
@@ -196,8 +197,8 @@ func expectedViolation(result *report.Run) string {
 }
 
 // Finish returns the summary of all runs, of which there must be at least one. If the report has a
-// Path, Finish also explains the failures and writes the files. It still returns the summary if that
-// fails.
+// Path, Finish also explains the failures and writes the files. It still returns the summary if
+// that fails.
 func (r *Report) Finish(ctx context.Context) (*report.Summary, error) {
 	var err error
 	for _, f := range r.failures {

@@ -28,8 +28,8 @@ type Shard struct {
 // Whole is the shard that has all runs.
 var Whole = Shard{Index: 0, Count: 1}
 
-// maxShards is the limit of Kubernetes on the completions of an Indexed Job with a backoff limit for
-// each index.
+// maxShards is the limit of Kubernetes on the completions of an Indexed Job with a backoff limit
+// for each index.
 const maxShards = 100_000
 
 // ParseShard parses "I/N".
@@ -84,10 +84,12 @@ const (
 	// MaxLogSize is the size at which the kubelet rotates a container's log by default. After that,
 	// `kubectl logs` shows only the newer part.
 	MaxLogSize = 10 << 20
-	// maxShardInput limits the text that ReadShards reads, and maxResult one decompressed result, in bytes.
+	// maxShardInput limits the text that ReadShards reads, and maxResult one decompressed result,
+	// in bytes.
 	maxShardInput = 1 << 30
 	maxResult     = 64 << 20
-	// All shards together may expand to maxExpansion times their compressed size, or else to maxResult.
+	// All shards together may expand to maxExpansion times their compressed size, or else to
+	// maxResult.
 	maxExpansion = 200
 )
 
@@ -113,7 +115,8 @@ func NewShardWriter(job *Job, shard Shard) (*ShardWriter, error) {
 // Add appends a result.
 func (w *ShardWriter) Add(result any) error { return json.NewEncoder(w.gzip).Encode(result) }
 
-// WriteTo prints the results, with one call of out.Write for each line. It must be called only once.
+// WriteTo prints the results, with one call of out.Write for each line. It must be called only
+// once.
 func (w *ShardWriter) WriteTo(out io.Writer) (written int64, err error) {
 	if err := w.gzip.Close(); err != nil {
 		return 0, err

@@ -47,7 +47,8 @@ func TestReadShards(t *testing.T) {
 	otherCount, _ := printed(t, job, Shard{1, 3})
 	otherPath, _ := printed(t, Job{Build: "1", Scenario: "a", Path: "elsewhere"}, Shard{1, 2})
 	before, data, _ := strings.Cut(b[1], `"data":"`)
-	// Swapping two groups of four characters keeps the base64 valid, so that only the decompression can notice it.
+	// Swapping two groups of four characters keeps the base64 valid, so that only the decompression
+	// can notice it.
 	flipped := []string{before + `"data":"` + data[4:8] + data[:4] + data[8:]}
 
 	read := func(lines []string) (results []string, err error) {

@@ -74,8 +74,8 @@ func (r *Runner) collect(rep *Report, e execution) error {
 	})
 }
 
-// A Sweep is every variant of a scenario with every seed. Its runs are numbered from 0, seed by seed,
-// so that any consecutive part has about equally many runs of each variant.
+// A Sweep is every variant of a scenario with every seed. Its runs are numbered from 0, seed by
+// seed, so that any consecutive part has about equally many runs of each variant.
 type Sweep struct {
 	File *scenario.File
 	Path string // the file that File was read from
@@ -104,8 +104,8 @@ func (s *Sweep) load(n uint64) (*scenario.Case, error) {
 	return c, nil
 }
 
-// runSweep runs the part of s that belongs to shard, and adds the runs to rep. If ctx ends first, it
-// marks rep as incomplete, and returns an error for which isInterruption is true.
+// runSweep runs the part of s that belongs to shard, and adds the runs to rep. If ctx ends first,
+// it marks rep as incomplete, and returns an error for which isInterruption is true.
 func (r *Runner) runSweep(ctx context.Context, rep *Report, s *Sweep, shard Shard) error {
 	first, end := shard.Range(s.Len())
 	r.Display.Begin(end - first)

@@ -14,7 +14,8 @@ import (
 )
 
 var (
-	// mdLink matches a link within this repository: its file, its heading, and the Go name that may follow it.
+	// mdLink matches a link within this repository: its file, its heading, and the Go name that may
+	// follow it.
 	mdLink    = regexp.MustCompile("\\]\\(([\\w./-]*)(?:#([\\w-]+))?\\)(?: `(\\w+)`)?")
 	mdHeading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	// notInAnchor matches the characters of a heading that GitHub omits from its anchor.
@@ -56,8 +57,8 @@ func anchors(t *testing.T, file string) (all []string) {
 	return all
 }
 
-// declared returns the names of the types, functions, methods, fields, variables and constants
-// in Go files.
+// declared returns the names of the types, functions, methods, fields, variables and constants in
+// Go files.
 func declared(t *testing.T, files ...string) map[string]bool {
 	t.Helper()
 	names := make(map[string]bool)
@@ -117,8 +118,8 @@ func readFile(t *testing.T, name string) string {
 	return string(text)
 }
 
-// TestSupportedPackages checks that each package in the list of docs/go.md has an example whose output is tested, and that
-// the guides import no other package.
+// TestSupportedPackages checks that each package in the list of docs/go.md has an example whose
+// output is tested, and that the guides import no other package.
 func TestSupportedPackages(t *testing.T) {
 	listed := regexp.MustCompile("(?m)^\\| \\[`hearsay/([\\w/]+)`")
 	imported := regexp.MustCompile(`"hearsay/([\w/]+)"`)

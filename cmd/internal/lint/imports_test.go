@@ -18,8 +18,8 @@ import (
 type importRule struct {
 	internal []string // packages of this module
 	external []string // other modules
-	// A pure package takes time, random numbers and messages as arguments, and returns values, so that
-	// the simulator can run hundreds of nodes, and replay any run.
+	// A pure package takes time, random numbers and messages as arguments, and returns values, so
+	// that the simulator can run hundreds of nodes, and replay any run.
 	pure bool
 }
 
@@ -197,7 +197,8 @@ var mayImport = map[string]importRule{
 
 	"sim/consistency/jsonl": {internal: []string{"store", "node/fault", "sim/consistency"}},
 
-	// Not pure, because it has a registry and a watchdog. It checks at run time that strategies are deterministic.
+	// Not pure, because it has a registry and a watchdog. It checks at run time that strategies are
+	// deterministic.
 	"sim/strategy": {internal: []string{"store", "gossip"}},
 
 	"sim": {
@@ -208,7 +209,8 @@ var mayImport = map[string]importRule{
 		},
 	},
 
-	// The engine, which runs the nodes, and the invariants, which check them, must not know each other.
+	// The engine, which runs the nodes, and the invariants, which check them, must not know each
+	// other.
 	"sim/engine": {
 		pure: true,
 		internal: []string{
@@ -438,8 +440,8 @@ func forbiddenImports(dir string, rule importRule, imports []string) (problems [
 	return problems
 }
 
-// pureStdlib is the part of the standard library that only computes, apart from the functions
-// in impure.
+// pureStdlib is the part of the standard library that only computes, apart from the functions in
+// impure.
 var pureStdlib = []string{
 	"bufio", "bytes", "cmp", "compress/flate", "container/heap", "container/list", "crypto/hmac", "crypto/sha256", "embed",
 	"encoding/base32", "encoding/base64", "encoding/binary", "encoding/csv", "encoding/hex", "encoding/json", "errors",

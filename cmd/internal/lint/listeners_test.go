@@ -60,7 +60,8 @@ func TestUnguardedListenersAreFound(t *testing.T) {
 	}
 }
 
-// serversIn returns the places at which a file creates an HTTP server. It reads the file if source is nil.
+// serversIn returns the places at which a file creates an HTTP server. It reads the file if source
+// is nil.
 func serversIn(t *testing.T, file string, source any) (found []token.Position) {
 	t.Helper()
 	positions := token.NewFileSet()

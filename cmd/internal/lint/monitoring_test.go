@@ -9,8 +9,8 @@ import (
 	goyaml "github.com/goccy/go-yaml"
 )
 
-// TestAlerts checks that each alert links to an entry of the runbook, that the runbook's table leads to
-// the same entry, and that the alert has a test.
+// TestAlerts checks that each alert links to an entry of the runbook, that the runbook's table
+// leads to the same entry, and that the alert has a test.
 func TestAlerts(t *testing.T) {
 	const runbook = "docs/runbook.md"
 	var file struct {
@@ -55,8 +55,8 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// TestMetricNames checks that the rules and the runbook use only metrics that docs/monitoring.md lists.
-// TestMonitoring in cmd/internal/e2e/cluster compares that list with real nodes.
+// TestMetricNames checks that the rules and the runbook use only metrics that docs/monitoring.md
+// lists. TestMonitoring in cmd/internal/e2e/cluster compares that list with real nodes.
 func TestMetricNames(t *testing.T) {
 	list := readFile(t, "docs/monitoring.md")
 	metric := regexp.MustCompile(`\b(hearsay_\w+?)(?:_bucket|_count|_sum)?\b`)

@@ -102,8 +102,9 @@ type checker struct {
 	vars     []string // package-level variables that are not sentinel errors
 }
 
-// check finds the impure code in the files of package dir. It reads them under all build tags at once, so
-// a name may be declared twice and then have no type. A loop over such a value counts as a problem too.
+// check finds the impure code in the files of package dir. It reads them under all build tags at
+// once, so a name may be declared twice and then have no type. A loop over such a value counts as a
+// problem too.
 func check(fset *token.FileSet, imp types.Importer, dir string, files []*ast.File) *checker {
 	c := &checker{
 		dir:  dir,
@@ -209,8 +210,8 @@ func (c *checker) node(n ast.Node) bool {
 	return true
 }
 
-// call notes map iterations that are sorted at once. SortedFunc suffices only for keys, because values may
-// compare as equal, and their order is then random.
+// call notes map iterations that are sorted at once. SortedFunc suffices only for keys, because
+// values may compare as equal, and their order is then random.
 func (c *checker) call(n *ast.CallExpr) {
 	if len(n.Args) == 0 {
 		return
@@ -260,8 +261,8 @@ func (c *checker) rangeOver(n *ast.RangeStmt) {
 	}
 }
 
-// dominantType returns the underlying type of typ. For a type parameter it is that of the first type
-// of the constraint: a loop needs all of them to be of one kind.
+// dominantType returns the underlying type of typ. For a type parameter it is that of the first
+// type of the constraint: a loop needs all of them to be of one kind.
 func dominantType(typ types.Type) types.Type {
 	param, ok := types.Unalias(typ).(*types.TypeParam)
 	if !ok {

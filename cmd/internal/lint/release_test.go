@@ -43,7 +43,8 @@ func TestReleaseCheckSucceedsOnlyIfEveryCheckPassed(t *testing.T) {
 	}
 }
 
-// Docker does not pull a tag that it already has, so a tag without the patch version may be too old for go.mod.
+// Docker does not pull a tag that it already has, so a tag without the patch version may be too old
+// for go.mod.
 func TestImageHasTheGoOfTheModule(t *testing.T) {
 	version := regexp.MustCompile(`(?m)^go (\S+)$`).FindStringSubmatch(readFile(t, "go.mod"))[1]
 	want := "ARG GO_IMAGE=golang:" + version + "\n"

@@ -61,9 +61,9 @@ func changeableVars(info *types.Info, files []*ast.File) map[types.Object]bool {
 	return found
 }
 
-// isOnlyRead reports whether the identifier at the end of path is only read: by len, by range, or as a
-// plain value. It walks outward for as long as the expression selects a part of the variable, as t[0].n
-// does, and then judges what happens to that part.
+// isOnlyRead reports whether the identifier at the end of path is only read: by len, by range, or
+// as a plain value. It walks outward for as long as the expression selects a part of the variable,
+// as t[0].n does, and then judges what happens to that part.
 func isOnlyRead(info *types.Info, path []ast.Node) bool {
 	part := path[len(path)-1].(ast.Expr)
 	for i := len(path) - 2; i >= 0; i-- {

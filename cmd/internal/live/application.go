@@ -22,12 +22,12 @@ import (
 )
 
 // An Application is a command that uses the cluster during a run. It starts when the scenario's
-// warmup ends, and reaches the nodes through a proxy.Proxy. The rest of the scenario begins with its first
-// request.
+// warmup ends, and reaches the nodes through a proxy.Proxy. The rest of the scenario begins with
+// its first request.
 type Application struct {
 	Args []string
-	// Grace is how long the command may take to send its first request, and how long it may continue
-	// after the scenario has ended. It is then stopped, and counts as failed.
+	// Grace is how long the command may take to send its first request, and how long it may
+	// continue after the scenario has ended. It is then stopped, and counts as failed.
 	Grace time.Duration
 	// Output receives the command's standard output and standard error.
 	Output io.Writer
@@ -50,8 +50,8 @@ type applicationRun struct {
 }
 
 // applicationNamespace returns the namespace for the cluster's Application. If the scenario has no
-// clients, that is own, the namespace whose replicas the run examines. Otherwise the application gets
-// another one, so that it neither sees nor disturbs the keys of those clients.
+// clients, that is own, the namespace whose replicas the run examines. Otherwise the application
+// gets another one, so that it neither sees nor disturbs the keys of those clients.
 func (c *Cluster) applicationNamespace(ctx context.Context, cfg sim.Config, own runNamespace) (runNamespace, error) {
 	if c.Application == nil || cfg.Sessions == 0 {
 		return own, nil
@@ -59,9 +59,10 @@ func (c *Cluster) applicationNamespace(ctx context.Context, cfg sim.Config, own 
 	return c.prepareNamespace(ctx, own.title+"-application", cfg.Profile)
 }
 
-// startApplication waits for the warmup, starts the command, and waits for its first request. It then
-// sets the clock of the run so that this request came at the end of the warmup, because a command that
-// is slow to start would otherwise miss the faults. The caller must call closeApplication.
+// startApplication waits for the warmup, starts the command, and waits for its first request. It
+// then sets the clock of the run so that this request came at the end of the warmup, because a
+// command that is slow to start would otherwise miss the faults. The caller must call
+// closeApplication.
 func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress func(time.Duration) error) error {
 	a := r.cluster.Application
 	if a == nil {
@@ -115,7 +116,8 @@ func (r *run) startApplication(ctx context.Context, ns runNamespace, onProgress 
 	return nil
 }
 
-// await reports progress until a or b is closed; b may be nil. The time that it reports stops at limit.
+// await reports progress until a or b is closed; b may be nil. The time that it reports stops at
+// limit.
 func (r *run) await(a, b <-chan struct{}, limit time.Duration, onProgress func(time.Duration) error) error {
 	tick := time.Tick(watchInterval)
 	for waiting := true; waiting; {
@@ -133,7 +135,8 @@ func (r *run) await(a, b <-chan struct{}, limit time.Duration, onProgress func(t
 	return nil
 }
 
-// closeApplication stops the command if it is still running, and waits until its processes are gone.
+// closeApplication stops the command if it is still running, and waits until its processes are
+// gone.
 func (r *run) closeApplication() {
 	if r.app != nil {
 		r.app.stop()
@@ -144,8 +147,8 @@ func (r *run) closeApplication() {
 var notInVariable = regexp.MustCompile(`[^A-Z0-9]`)
 
 // environment returns the variables that tell the command about the cluster. urls is indexed by
-// machine. The names of the lists avoid HEARSAY_NODES and HEARSAY_REGIONS, which would set flags of any
-// hearsay command that the application runs.
+// machine. The names of the lists avoid HEARSAY_NODES and HEARSAY_REGIONS, which would set flags of
+// any hearsay command that the application runs.
 func environment(cfg sim.Config, urls []string, namespaceID string) []string {
 	env := []string{
 		"HEARSAY_API=" + urls[0],
@@ -167,12 +170,12 @@ func environment(cfg sim.Config, urls []string, namespaceID string) []string {
 	return env
 }
 
-// idle reports whether the command has ended in a run that has no other clients. The remaining faults
-// would then test nothing.
+// idle reports whether the command has ended in a run that has no other clients. The remaining
+// faults would then test nothing.
 func (r *run) idle() bool { return r.app != nil && r.cfg.Sessions == 0 && isClosed(r.app.done) }
 
-// finish runs after the faults are healed. It waits for the replicas to converge, and for the command
-// to end.
+// finish runs after the faults are healed. It waits for the replicas to converge, and for the
+// command to end.
 func (r *run) finish(ctx context.Context, onProgress func(time.Duration) error) error {
 	if r.app == nil {
 		return r.settle(ctx, onProgress)
@@ -193,9 +196,9 @@ func (r *run) finish(ctx context.Context, onProgress func(time.Duration) error) 
 	return r.settle(ctx, onProgress)
 }
 
-// applicationResult analyzes the requests of the command, which has ended. It returns nil if the run
-// has no command. If the scenario has no clients of its own, the requests also become the operations of
-// the run, to which the scenario's assertions and the charts of the report apply.
+// applicationResult analyzes the requests of the command, which has ended. It returns nil if the
+// run has no command. If the scenario has no clients of its own, the requests also become the
+// operations of the run, to which the scenario's assertions and the charts of the report apply.
 func (r *run) applicationResult() *application.Result {
 	if r.app == nil {
 		return nil
@@ -234,8 +237,8 @@ func faultsBefore(cfg sim.Config, at time.Duration) []sim.Fault {
 	return slices.DeleteFunc(slices.Clone(cfg.Faults), func(f sim.Fault) bool { return f.At > at })
 }
 
-// A verdict says whether a command has shown that it works under the faults of a run. A command that has
-// neither passed nor gone unchecked has failed.
+// A verdict says whether a command has shown that it works under the faults of a run. A command
+// that has neither passed nor gone unchecked has failed.
 type verdict struct {
 	passed    bool
 	unchecked bool // the run proves nothing about the command
@@ -250,7 +253,8 @@ func uncheckedVerdict(format string, args ...any) verdict {
 	return verdict{unchecked: true, message: fmt.Sprintf(format, args...)}
 }
 
-// verdict judges the command under the faults of cfg. ended is the time of the run at which it ended.
+// verdict judges the command under the faults of cfg. ended is the time of the run at which it
+// ended.
 func (a *applicationRun) verdict(cfg sim.Config, ended time.Duration, exposure proxy.Exposure) verdict {
 	exit, exited := errors.AsType[*exec.ExitError](a.err)
 	isMissed := func(f sim.Fault) bool { return ended < f.At && f.At < cfg.For }

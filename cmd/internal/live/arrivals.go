@@ -10,11 +10,13 @@ import (
 	"hearsay/store"
 )
 
-// An arrivalLog combines the reports of all nodes into the time at which each write arrived at each node.
+// An arrivalLog combines the reports of all nodes into the time at which each write arrived at each
+// node.
 //
-// A node reports a write by name only if the write becomes the current version of its key. The others,
-// which lost a conflict or were overwritten on their way, arrive when the node's version vector includes them.
-// A machine that returns with an empty disk has a new replica, at which all writes arrive again.
+// A node reports a write by name only if the write becomes the current version of its key. The
+// others, which lost a conflict or were overwritten on their way, arrive when the node's version
+// vector includes them. A machine that returns with an empty disk has a new replica, at which all
+// writes arrive again.
 type arrivalLog struct {
 	writes   map[store.Version]*loggedWrite
 	replicas []replicaLog
@@ -39,7 +41,8 @@ type loggedWrite struct {
 
 const unknownWriter = -1
 
-// An advance says that a version vector included the writes of an origin up to seq from the time at on.
+// An advance says that a version vector included the writes of an origin up to seq from the time at
+// on.
 type advance struct {
 	seq uint64
 	at  time.Duration
@@ -85,7 +88,8 @@ func (l *arrivalLog) advance(machine int, origin string, a advance) {
 	}
 }
 
-// finish adds the arrivals that follow from the version vectors, and returns all writes, oldest first.
+// finish adds the arrivals that follow from the version vectors, and returns all writes, oldest
+// first.
 func (l *arrivalLog) finish() []*loggedWrite {
 	writes := slices.SortedFunc(maps.Values(l.writes), func(a, b *loggedWrite) int { return a.version.Compare(b.version) })
 	last := map[string]uint64{}
@@ -104,7 +108,8 @@ func (l *arrivalLog) finish() []*loggedWrite {
 	return writes
 }
 
-// identify gives the version of w to the last of the unanswered requests for its key that can have caused it.
+// identify gives the version of w to the last of the unanswered requests for its key that can have
+// caused it.
 func (w *loggedWrite) identify(requests []*consistency.Op) {
 	for _, o := range slices.Backward(requests) {
 		sentToWriter := int(o.Node) == w.writer && o.Invoked <= w.accepted

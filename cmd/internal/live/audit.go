@@ -14,16 +14,18 @@ import (
 )
 
 const (
-	// auditInterval is how often a run reads the lists of faults. It can miss a shorter foreign fault.
+	// auditInterval is how often a run reads the lists of faults. It can miss a shorter foreign
+	// fault.
 	auditInterval = 200 * time.Millisecond
 	// restartTimeout is how long a container may take to respond again after a real crash or pause.
 	restartTimeout = 30 * time.Second
 )
 
-// An audit verifies that the nodes have the faults of one run, and no others. It is safe for concurrent use.
+// An audit verifies that the nodes have the faults of one run, and no others. It is safe for
+// concurrent use.
 //
-// A node that stops or restarts counts as a foreign fault. Emulated crashes are not mistaken for that, because the
-// process that keeps the list of faults survives them.
+// A node that stops or restarts counts as a foreign fault. Emulated crashes are not mistaken for
+// that, because the process that keeps the list of faults survives them.
 type audit struct {
 	cluster *Cluster
 	prefix  string // of the IDs of this run's faults
@@ -76,8 +78,8 @@ func (a *audit) expectNone() {
 	a.expected = nil
 }
 
-// excuse records that the run is about to kill or pause the containers of some nodes. The injector of real faults
-// still notices if somebody else changes them.
+// excuse records that the run is about to kill or pause the containers of some nodes. The injector
+// of real faults still notices if somebody else changes them.
 func (a *audit) excuse(names []string, lasts time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -111,8 +113,8 @@ func (a *audit) report(reason string) {
 	}
 }
 
-// unlessDown returns the error of a request to a fault port. If the port is down, it reports a disturbance instead, so
-// that the run can finish.
+// unlessDown returns the error of a request to a fault port. If the port is down, it reports a
+// disturbance instead, so that the run can finish.
 func (a *audit) unlessDown(ctx context.Context, port Node, err error) error {
 	if !isDown(err) || ctx.Err() != nil {
 		return err
@@ -134,8 +136,8 @@ func (a *audit) nameOf(port Node) string {
 	return port.Name
 }
 
-// start reads the faults at all ports until the returned function is called, and once more at that time. That
-// function may be called repeatedly.
+// start reads the faults at all ports until the returned function is called, and once more at that
+// time. That function may be called repeatedly.
 func (a *audit) start(ctx context.Context) (stop func()) {
 	done := make(chan struct{})
 	var watchers sync.WaitGroup
@@ -184,8 +186,8 @@ func (a *audit) check(ctx context.Context, port Node, previous *client.FaultList
 	return &list
 }
 
-// compare returns what is wrong with a list that was requested at the time asked, or "". A missing fault is proof only if
-// it should have been active from the request until now.
+// compare returns what is wrong with a list that was requested at the time asked, or "". A missing
+// fault is proof only if it should have been active from the request until now.
 func (a *audit) compare(list, previous *client.FaultList, asked time.Time) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -215,7 +217,8 @@ func (a *audit) compare(list, previous *client.FaultList, asked time.Time) strin
 	return ""
 }
 
-// describe returns d as a sentence. start is the end of the warmup, from which a scenario counts its times.
+// describe returns d as a sentence. start is the end of the warmup, from which a scenario counts
+// its times.
 func (d *disturbance) describe(start time.Time) string {
 	if d.at.Before(start) {
 		return "during the warmup, " + d.reason

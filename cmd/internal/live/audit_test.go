@@ -35,7 +35,8 @@ func (p *faultPort) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// A slowLink delays requests and responses, so that faults begin and end while a list is on its way.
+// A slowLink delays requests and responses, so that faults begin and end while a list is on its
+// way.
 type slowLink struct{ http.RoundTripper }
 
 func (l slowLink) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -23,17 +23,17 @@ import (
 type Node struct {
 	Name, Region string
 	API, Admin   string // URLs of its client port and its admin port
-	// Token is the secret of a token with the scope admin, if the node has tokens.
-	// Transport, if it is not nil, reaches the node over TLS and adds no token.
-	// All nodes of a cluster have the same.
+	// Token is the secret of a token with the scope admin, if the node has tokens. Transport, if it
+	// is not nil, reaches the node over TLS and adds no token. All nodes of a cluster have the
+	// same.
 	Token     string
 	Transport http.RoundTripper
 
 	settings scenario.NodeSettings // set by Connect
 }
 
-// A Cluster is the set of nodes under test. After Fit, Nodes[i] is the real
-// node that plays machine i of the scenario.
+// A Cluster is the set of nodes under test. After Fit, Nodes[i] is the real node that plays machine
+// i of the scenario.
 type Cluster struct {
 	Nodes []Node
 	// Application, if not nil, runs against the nodes during each Run.
@@ -41,7 +41,8 @@ type Cluster struct {
 
 	name string // the name of the cluster, as in --cluster
 	stop func() error
-	// sharesFaults is true if the admin port of any node injects and heals the faults of all, as behind a gateway.
+	// sharesFaults is true if the admin port of any node injects and heals the faults of all, as
+	// behind a gateway.
 	sharesFaults bool
 
 	containers *containers.Injector // nil if the nodes emulate all faults
@@ -197,7 +198,8 @@ func (n Node) faults(ctx context.Context) (client.FaultList, error) {
 	return admin.Faults(ctx)
 }
 
-// isDown reports whether err says that a node is not running or cannot be reached, and not that it refuses a request.
+// isDown reports whether err says that a node is not running or cannot be reached, and not that it
+// refuses a request.
 func isDown(err error) bool {
 	if refusal, ok := errors.AsType[*client.Error](err); ok {
 		return refusal.Status >= http.StatusInternalServerError
@@ -232,8 +234,8 @@ func (c *Cluster) createNamespace(ctx context.Context, title string) (string, er
 // A runNamespace is a namespace that a run has created.
 type runNamespace struct{ id, title string }
 
-// prepareNamespace creates a namespace for the current run. It sets even the fast profile explicitly,
-// because the namespace would otherwise inherit the cluster's.
+// prepareNamespace creates a namespace for the current run. It sets even the fast profile
+// explicitly, because the namespace would otherwise inherit the cluster's.
 func (c *Cluster) prepareNamespace(ctx context.Context, title string, p profile.Profile) (runNamespace, error) {
 	id, err := c.createNamespace(ctx, title)
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 	"hearsay/cmd/internal/containers"
 )
 
-// claimContainers removes the real faults that an earlier run has left in the containers of nodes, and keeps other runs
-// away until the caller closes the injector. Without access to the containers it returns nil, or an error for RealFaults.
+// claimContainers removes the real faults that an earlier run has left in the containers of nodes,
+// and keeps other runs away until the caller closes the injector. Without access to the containers
+// it returns nil, or an error for RealFaults.
 func (t *Target) claimContainers(ctx context.Context, nodes []Node) (*containers.Injector, error) {
 	injector, leftovers, err := openContainers(nodes)
 	switch {

@@ -10,8 +10,8 @@ import (
 	"hearsay/sim"
 )
 
-// backgroundFaults returns the faults that give real nodes the clock offsets and the packet loss that the
-// simulator has during the whole run.
+// backgroundFaults returns the faults that give real nodes the clock offsets and the packet loss
+// that the simulator has during the whole run.
 func backgroundFaults(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
 	for machine := range cfg.Nodes {
 		if offset := cfg.ClockOffset(machine); offset != 0 {
@@ -22,7 +22,8 @@ func backgroundFaults(cfg sim.Config, lasts time.Duration) (all []sim.Fault) {
 		return all
 	}
 
-	// Each region loses what it sends. Faults with On would affect every link twice, once for each end.
+	// Each region loses what it sends. Faults with On would affect every link twice, once for each
+	// end.
 	loss := fault.NetLoss{Probability: fault.Fraction(cfg.Network.Loss) / 1e6}
 	for region := range cfg.Regions {
 		f := sim.Fault{Spec: loss, For: lasts, From: cfg.Topology.Machines(region)}
@@ -44,8 +45,8 @@ func (c *Cluster) faultPorts() []Node {
 	return c.Nodes
 }
 
-// send gives a fault to Docker and the kernel if it is real. Otherwise it sends the fault to all nodes, and each applies
-// the part that concerns it.
+// send gives a fault to Docker and the kernel if it is real. Otherwise it sends the fault to all
+// nodes, and each applies the part that concerns it.
 func (r *run) send(ctx context.Context, f sim.Fault) error {
 	c := r.cluster
 	named := f.Named(c.names())
@@ -69,8 +70,8 @@ func (r *run) send(ctx context.Context, f sim.Fault) error {
 	return err
 }
 
-// inject begins a fault. For member.leave it also asks the nodes to drain. If a
-// node refuses, inject records a sim.Denial, as the simulator does.
+// inject begins a fault. For member.leave it also asks the nodes to drain. If a node refuses,
+// inject records a sim.Denial, as the simulator does.
 func (r *run) inject(ctx context.Context, f sim.Fault) error {
 	r.saveArrivals(ctx, f.On)
 	if err := r.send(ctx, f); err != nil || !fault.Is[fault.MemberLeave](f.Spec) {
@@ -86,7 +87,8 @@ func (r *run) inject(ctx context.Context, f sim.Fault) error {
 	return nil
 }
 
-// heal ends the faults of this run. It leaves other faults alone, because they may belong to another run.
+// heal ends the faults of this run. It leaves other faults alone, because they may belong to
+// another run.
 func (r *run) heal(ctx context.Context) error {
 	c := r.cluster
 	r.audit.expectNone()

@@ -31,10 +31,11 @@ func regionsOf(cfg sim.Config) (regions []region) {
 	return regions
 }
 
-// Fit assigns a real node to each machine of cfg. A region or node plays the one of the same name, and the others
-// are matched in order. For those, Fit returns roles such as "us-east plays fra".
+// Fit assigns a real node to each machine of cfg. A region or node plays the one of the same name,
+// and the others are matched in order. For those, Fit returns roles such as "us-east plays fra".
 //
-// It returns an error unless the cluster has the same shape, because a spare node would relay writes around a partition.
+// It returns an error unless the cluster has the same shape, because a spare node would relay
+// writes around a partition.
 func (c *Cluster) Fit(cfg sim.Config) (roles []string, err error) {
 	needed := regionsOf(cfg)
 	var present []region
@@ -70,8 +71,9 @@ func (c *Cluster) Fit(cfg sim.Config) (roles []string, err error) {
 	return roles, nil
 }
 
-// match returns a player for each role. That is its namesake if there is one, and otherwise the first player that fits
-// and has no role of its own. match returns nil if a namesake does not fit, or if a role or a player is left over.
+// match returns a player for each role. That is its namesake if there is one, and otherwise the
+// first player that fits and has no role of its own. match returns nil if a namesake does not fit,
+// or if a role or a player is left over.
 func match[T any](roles, players []T, name func(T) string, fits func(role, player T) bool) (matched []T) {
 	namesake := func(list []T, of T) int {
 		return slices.IndexFunc(list, func(other T) bool { return name(other) == name(of) })

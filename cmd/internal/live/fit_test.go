@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// nodesNamed returns nodes with the default settings. Each is in the region before the dash in its name.
+// nodesNamed returns nodes with the default settings. Each is in the region before the dash in its
+// name.
 func nodesNamed(t *testing.T, names string) (nodes []Node) {
 	t.Helper()
 	for name := range strings.FieldsSeq(names) {

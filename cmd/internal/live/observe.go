@@ -42,8 +42,8 @@ func (r *run) observe(ctx context.Context, machine int) {
 	}
 }
 
-// saveArrivals polls machines once more before a fault, which may make them forget their arrivals. It
-// does not hold the fault up for a node that is slow to respond.
+// saveArrivals polls machines once more before a fault, which may make them forget their arrivals.
+// It does not hold the fault up for a node that is slow to respond.
 func (r *run) saveArrivals(ctx context.Context, machines []int) {
 	ctx, cancel := context.WithTimeout(ctx, timerSlack)
 	defer cancel()
@@ -54,7 +54,8 @@ func (r *run) saveArrivals(ctx context.Context, machines []int) {
 	polls.Wait()
 }
 
-// poll fetches the state, the event counts and the new arrivals of a machine, unless another call is doing so.
+// poll fetches the state, the event counts and the new arrivals of a machine, unless another call
+// is doing so.
 func (r *run) poll(ctx context.Context, machine int) {
 	n := &r.nodes[machine]
 	if !n.polling.TryLock() {
@@ -92,7 +93,8 @@ func (r *run) poll(ctx context.Context, machine int) {
 	r.pollArrivals(ctx, machine)
 }
 
-// pollArrivals fetches the arrivals that a machine has not reported yet. The caller holds its polling lock.
+// pollArrivals fetches the arrivals that a machine has not reported yet. The caller holds its
+// polling lock.
 func (r *run) pollArrivals(ctx context.Context, machine int) {
 	n := &r.nodes[machine]
 	for {
@@ -109,7 +111,8 @@ func (r *run) pollArrivals(ctx context.Context, machine int) {
 	}
 }
 
-// arrived records a page of the arrivals at a machine. forgotten is the number of earlier ones that it has dropped.
+// arrived records a page of the arrivals at a machine. forgotten is the number of earlier ones that
+// it has dropped.
 func (r *run) arrived(machine int, page client.ArrivalsPage, forgotten uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -149,7 +152,8 @@ func (r *run) sample() {
 	r.totals = append(r.totals, scenario.NewTotal(s.At, r.result.Stats))
 }
 
-// awaitLogs waits until every node has the writes that any node has now, but at most until the given time of the run.
+// awaitLogs waits until every node has the writes that any node has now, but at most until the
+// given time of the run.
 func (r *run) awaitLogs(ctx context.Context, until time.Duration, onProgress func(time.Duration) error) error {
 	var dots []client.Dot
 	for _, n := range r.cluster.Nodes {

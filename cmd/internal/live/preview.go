@@ -17,7 +17,8 @@ type Preview struct {
 	Support
 }
 
-// Preview describes the run of a case, which it leaves unchanged. It refuses what the run would refuse.
+// Preview describes the run of a case, which it leaves unchanged. It refuses what the run would
+// refuse.
 func (s *Survey) Preview(original *scenario.Case) Preview {
 	c := new(*original)
 	p := Preview{Variant: c.Variant.String(), Faults: []string{}}
@@ -40,7 +41,8 @@ func (s *Survey) Preview(original *scenario.Case) Preview {
 	return p
 }
 
-// Activity says what a run of c is doing at the time now, which is usually a list of its active faults.
+// Activity says what a run of c is doing at the time now, which is usually a list of its active
+// faults.
 func (t *Target) Activity(c *scenario.Case, now time.Duration) []string {
 	switch disturbance := t.disturbance.Load(); {
 	case disturbance != nil:

@@ -16,8 +16,8 @@ type path struct {
 
 func (p path) reversed() path { return path{from: p.to, to: p.from, bypassesFaults: p.bypassesFaults} }
 
-// call sends req along p, and returns its record and the session's next bookmark. The caller sets the record's Session
-// and Ordinal.
+// call sends req along p, and returns its record and the session's next bookmark. The caller sets
+// the record's Session and Ordinal.
 func (r *run) call(ctx context.Context, p path, kind consistency.Kind, req request) (op consistency.Op, bookmark string) {
 	if p.from == p.to || req.Timeout <= 0 {
 		op, bookmark = r.client.do(ctx, kind, req)
@@ -29,7 +29,8 @@ func (r *run) call(ctx context.Context, p path, kind consistency.Kind, req reque
 	return op, bookmark
 }
 
-// callRemote emulates the link between a client and a distant node, because nodes delay only their own traffic.
+// callRemote emulates the link between a client and a distant node, because nodes delay only their
+// own traffic.
 func (r *run) callRemote(ctx context.Context, p path, kind consistency.Kind, req request) (consistency.Op, string) {
 	unanswered := r.client.begin(kind, req)
 	unanswered.Outcome = consistency.Fail // so that recordWrites does not mistake another write for one that never arrived
@@ -56,8 +57,9 @@ func (r *run) callRemote(ctx context.Context, p path, kind consistency.Kind, req
 	return unanswered, req.Bookmark
 }
 
-// travel waits while a request or a response goes along p, and reports whether it has arrived before the deadline. Of the
-// faults, it obeys partitions and delays, at the times for which they were planned.
+// travel waits while a request or a response goes along p, and reports whether it has arrived
+// before the deadline. Of the faults, it obeys partitions and delays, at the times for which they
+// were planned.
 func (r *run) travel(ctx context.Context, p path, deadline time.Duration) bool {
 	now := r.now()
 	home := r.cfg.Topology.Home

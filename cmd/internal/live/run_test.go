@@ -19,7 +19,8 @@ import (
 	"hearsay/store"
 )
 
-// Without the version of the delete, the write that it removed would count as lost once the tombstone is collected.
+// Without the version of the delete, the write that it removed would count as lost once the
+// tombstone is collected.
 func TestUnansweredDeleteGetsItsVersionFromAnArrival(t *testing.T) {
 	var got consistency.Op
 	r := &run{
@@ -61,8 +62,9 @@ func TestWriteArrivesAgainOnAnEmptyDisk(t *testing.T) {
 	}
 }
 
-// A write gets no response, no read sees its value, and it loses a conflict at the second node, which therefore
-// does not report it. It counts as arrived there once that node's version vector includes it.
+// A write gets no response, no read sees its value, and it loses a conflict at the second node,
+// which therefore does not report it. It counts as arrived there once that node's version vector
+// includes it.
 func TestUnansweredWriteThatLosesAConflictArrives(t *testing.T) {
 	var got consistency.Op
 	var arrived [2]time.Duration
@@ -88,7 +90,8 @@ func TestUnansweredWriteThatLosesAConflictArrives(t *testing.T) {
 	}
 }
 
-// A batchingNode gets its only write at a given time, and fails the test if anything but its status is read before.
+// A batchingNode gets its only write at a given time, and fails the test if anything but its status
+// is read before.
 type batchingNode struct {
 	t       *testing.T
 	batchAt time.Time
@@ -111,7 +114,8 @@ func (n batchingNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), err
 }
 
-// Reading a replica makes the regions exchange their batches, which would shorten the propagation of the last writes.
+// Reading a replica makes the regions exchange their batches, which would shorten the propagation
+// of the last writes.
 func TestReplicasAreReadOnlyAfterTheLastBatch(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		start := time.Now()

@@ -12,7 +12,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// A running cluster supplies the settings that a scenario leaves out, and must have those that it states.
+// A running cluster supplies the settings that a scenario leaves out, and must have those that it
+// states.
 
 func settingsOf(s client.Status) scenario.NodeSettings {
 	duration := func(seconds float64) time.Duration {
@@ -40,7 +41,8 @@ func settingsIn(cfg sim.Config) scenario.NodeSettings {
 	}
 }
 
-// flagsFor returns the flags that give a node the settings s. It omits the two intervals if they are the defaults.
+// flagsFor returns the flags that give a node the settings s. It omits the two intervals if they
+// are the defaults.
 func flagsFor(s scenario.NodeSettings) string {
 	flags := fmt.Sprintf("--propagation %s --propagation-bound %v", s.Propagation, s.PropagationBound)
 	if s.SyncInterval > sim.SyncAlways {
@@ -86,8 +88,8 @@ func (s *Support) checkCluster(nodes []Node, want scenario.NodeSettings) {
 	}
 }
 
-// fittingCommand returns a command that starts a cluster for cfg, or "" if there is none. It prefers Compose for a
-// user of containers.
+// fittingCommand returns a command that starts a cluster for cfg, or "" if there is none. It
+// prefers Compose for a user of containers.
 func fittingCommand(cfg sim.Config, usesContainers bool) string {
 	const composeRegions, composeNodes = 3, 3 // see compose.yaml
 	regions := regionsOf(cfg)

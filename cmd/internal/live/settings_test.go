@@ -10,7 +10,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// surveyOf returns the survey of a running cluster with the topology of caseOf and the default settings.
+// surveyOf returns the survey of a running cluster with the topology of caseOf and the default
+// settings.
 func surveyOf(t *testing.T) *Survey {
 	t.Helper()
 	return &Survey{target: &Target{Name: Dev}, cluster: &Cluster{Nodes: nodesNamed(t, "fra-1 fra-2 nyc-1")}}

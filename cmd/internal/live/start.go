@@ -22,8 +22,8 @@ import (
 // MaxNodes is how many nodes a run may have. Start starts two processes for each.
 const MaxNodes = 30
 
-// stopTimeout is how long the nodes may take to exit before they are killed. It must exceed their own limits, which are
-// 5s for pending requests and then 10s to tell their peers.
+// stopTimeout is how long the nodes may take to exit before they are killed. It must exceed their
+// own limits, which are 5s for pending requests and then 10s to tell their peers.
 const stopTimeout = 30 * time.Second
 
 // Start runs each node of a scenario as a process on this machine, with fault injection enabled and
@@ -42,7 +42,8 @@ func Start(ctx context.Context, cfg sim.Config, dir string) (*Cluster, error) {
 		return nil, err
 	}
 
-	// The context also ends when the process of a node exits, because the cluster can then never become ready.
+	// The context also ends when the process of a node exits, because the cluster can then never
+	// become ready.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var processes []*process
@@ -104,8 +105,8 @@ func (c *Cluster) create(ctx context.Context) error {
 	return c.AwaitReady(ctx)
 }
 
-// wanMatrix returns the median delays of a scenario as a file for --wan. That file lists round trips, so
-// each one-way delay is doubled.
+// wanMatrix returns the median delays of a scenario as a file for --wan. That file lists round
+// trips, so each one-way delay is doubled.
 func wanMatrix(cfg sim.Config) []byte {
 	var b bytes.Buffer
 	b.WriteString("from,to,rtt_ms,mbit_s\n")
@@ -164,7 +165,8 @@ type process struct {
 	done chan struct{} // closed when the process has exited
 }
 
-// startProcess runs this program with args, and writes its output to the path log with ".log" appended.
+// startProcess runs this program with args, and writes its output to the path log with ".log"
+// appended.
 func startProcess(log string, onExit func(), args ...string) (*process, error) {
 	self, err := os.Executable()
 	if err != nil {

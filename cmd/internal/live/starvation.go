@@ -8,7 +8,8 @@ import (
 // timerSlack is how late something may happen in a run without distorting its results.
 const timerSlack = 20 * time.Millisecond
 
-// A starvation measures how long this process waits for a processor, by how late it wakes from short sleeps.
+// A starvation measures how long this process waits for a processor, by how late it wakes from
+// short sleeps.
 type starvation struct {
 	elapsed, overslept time.Duration
 }

@@ -13,8 +13,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// A Survey is what a Target has found out about its nodes before a run. The run and its preview decide by the same Survey
-// methods, so they give the same answer.
+// A Survey is what a Target has found out about its nodes before a run. The run and its preview
+// decide by the same Survey methods, so they give the same answer.
 type Survey struct {
 	target     *Target
 	nodes      []Node
@@ -78,8 +78,8 @@ func (s *Survey) askGateway(ctx context.Context) error {
 	return nil
 }
 
-// checkNoFaults returns an error that names the active faults, if there are any. It does not heal them, because they
-// may belong to another run.
+// checkNoFaults returns an error that names the active faults, if there are any. It does not heal
+// them, because they may belong to another run.
 func (s *Survey) checkNoFaults(ctx context.Context) error {
 	var active []string
 	seen := map[string]bool{}
@@ -114,8 +114,9 @@ func (t *Target) adminPorts() string {
 	return strings.Join(ports, ",")
 }
 
-// adapt prepares c for the nodes, and returns how well they can run it. If they are running, it also fits s.cluster to c,
-// and returns a sentence on the regions and nodes that play a role of another name.
+// adapt prepares c for the nodes, and returns how well they can run it. If they are running, it
+// also fits s.cluster to c, and returns a sentence on the regions and nodes that play a role of
+// another name.
 func (s *Survey) adapt(c *scenario.Case) (support Support, roles string) {
 	t := s.target
 	if t.Application != nil {
@@ -155,7 +156,8 @@ func (s *Survey) adapt(c *scenario.Case) (support Support, roles string) {
 	return support, roles
 }
 
-// checkEmulation refuses what the running nodes cannot emulate, although nodes that a run starts could.
+// checkEmulation refuses what the running nodes cannot emulate, although nodes that a run starts
+// could.
 func (s *Survey) checkEmulation(cfg sim.Config, support *Support) {
 	if cfg.Network.Rate > 0 {
 		support.refuse("network.bandwidth: a running cluster keeps its own, so use the fault net.bandwidth instead")

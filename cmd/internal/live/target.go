@@ -27,7 +27,8 @@ type Target struct {
 	// Gateway is set for the target Dev, and Nodes for a file.
 	Gateway *client.Admin
 	Nodes   []Node
-	// RealFaults injects faults into containers with nftables and Docker, instead of emulating them.
+	// RealFaults injects faults into containers with nftables and Docker, instead of emulating
+	// them.
 	RealFaults bool
 	// Application is the user's command, or nil if only the scenario's clients send requests.
 	Application *Application
@@ -37,8 +38,9 @@ type Target struct {
 	disturbance atomic.Pointer[string] // of the current run, for Activity
 }
 
-// Run runs c on the target. If the run does not pass, its data is kept for inspection. progress must fail once ctx
-// has ended. If that happens after the warmup, Run returns what it has observed so far, as an interrupted run.
+// Run runs c on the target. If the run does not pass, its data is kept for inspection. progress
+// must fail once ctx has ended. If that happens after the warmup, Run returns what it has observed
+// so far, as an interrupted run.
 func (t *Target) Run(ctx context.Context, c *scenario.Case, progress func(time.Duration) error) (run *scenario.Run, err error) {
 	t.disturbance.Store(nil)
 	cluster, cleanUp, err := t.Open(ctx, c)
@@ -56,8 +58,8 @@ func (t *Target) Run(ctx context.Context, c *scenario.Case, progress func(time.D
 	return c.RunOn(cluster, progress)
 }
 
-// Open starts the nodes of a scenario, or connects to running ones, whose settings c then inherits. The returned
-// function cleans up, and keeps the data for inspection if the run has not passed.
+// Open starts the nodes of a scenario, or connects to running ones, whose settings c then inherits.
+// The returned function cleans up, and keeps the data for inspection if the run has not passed.
 func (t *Target) Open(ctx context.Context, c *scenario.Case) (*Cluster, func(passed bool) error, error) {
 	if t.Name == Local {
 		return t.start(ctx, c)

@@ -95,7 +95,8 @@ func fileSource(path string, keys map[string]listedKey) Source {
 
 // readPairs implements Source.read for the JSON file at path.
 func readPairs(path string, keys map[string]listedKey, after string, yield func(pair) error) error {
-	// A file that is one bare pair looks like the output of 'wrangler kv bulk get' for these two keys.
+	// A file that is one bare pair looks like the output of 'wrangler kv bulk get' for these two
+	// keys.
 	barePair := []string{"key", "value"}
 	var names []string // of the first members, if the file is an object; one more than barePair suffices
 
@@ -132,8 +133,8 @@ func readPairs(path string, keys map[string]listedKey, after string, yield func(
 	return nil
 }
 
-// parsePair parses one item of readItems. keys has the metadata and expirations from the file given with
-// --keys-file, and is nil without that flag.
+// parsePair parses one item of readItems. keys has the metadata and expirations from the file given
+// with --keys-file, and is nil without that flag.
 func parsePair(name *string, item []byte, keys map[string]listedKey) (pair, error) {
 	switch {
 	case name != nil:
@@ -272,7 +273,8 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 		if opening == json.Delim('{') {
 			start := d.InputOffset()
 			token, err := d.Token()
-			// The decoder silently replaces invalid UTF-8, so read the name's raw bytes to check them.
+			// The decoder silently replaces invalid UTF-8, so read the name's raw bytes to check
+			// them.
 			raw := make([]byte, d.InputOffset()-start)
 			_, readErr := content.ReadAt(raw, start)
 			if err != nil || readErr != nil || !utf8.Valid(raw) {
@@ -295,8 +297,7 @@ func readItems(path string, yield func(name *string, item []byte) error) error {
 
 	_, closeErr := d.Token()
 	rest, err := bounded.ReadAll(io.MultiReader(d.Buffered(), in), maxItem)
-	// Tolerate "Success!" after the JSON, because wrangler 4.86 prints it after
-	// a bulk read.
+	// Tolerate "Success!" after the JSON, because wrangler 4.86 prints it after a bulk read.
 	if text := strings.TrimSpace(string(rest)); closeErr != nil || (text != "" && text != "Success!") {
 		return invalid()
 	}

@@ -20,9 +20,8 @@ const (
 // A Source is a namespace to copy.
 type Source struct {
 	Title string
-	// read calls yield for each key-value pair, in the same order every time. If
-	// the argument after is not empty, read skips all pairs up to and including
-	// that key.
+	// read calls yield for each key-value pair, in the same order every time. If the argument after
+	// is not empty, read skips all pairs up to and including that key.
 	read func(ctx context.Context, after string, yield func(pair) error) error
 	// local is true for a source on the local disk. Its content has not been validated by a server,
 	// and it is cheap to read twice, so Run validates it before writing anything.
@@ -33,10 +32,9 @@ func (s Source) String() string { return s.Title }
 
 // A Destination is an *Account or a Directory.
 type Destination interface {
-	// begin is called before a copy, and end after it has succeeded. The
-	// argument at is the position from which the copy resumes. If the
-	// destination can tell that this position is wrong, begin corrects *at and
-	// returns an error.
+	// begin is called before a copy, and end after it has succeeded. The argument at is the
+	// position from which the copy resumes. If the destination can tell that this position is
+	// wrong, begin corrects *at and returns an error.
 	begin(from []Source, at *Position) error
 	end() error
 	// open returns a writer for a namespace. It creates the namespace if necessary, unless the copy

@@ -174,8 +174,8 @@ func TestFileNames(t *testing.T) {
 	}
 }
 
-// As JSON text, the longest value would exceed the size of a request. Together with a second value, it
-// exceeds that of a bulk read.
+// As JSON text, the longest value would exceed the size of a request. Together with a second value,
+// it exceeds that of a bulk read.
 func TestLongestValue(t *testing.T) {
 	if testing.Short() {
 		t.Skip("imports and exports a value of 25 MiB")
@@ -228,8 +228,9 @@ func TestListingMustFitValues(t *testing.T) {
 	}
 }
 
-// exportDuringOverwrite exports a namespace with the content before, which is overwritten with the content after
-// once the export has made the given number of requests. It returns the exported file.
+// exportDuringOverwrite exports a namespace with the content before, which is overwritten with the
+// content after once the export has made the given number of requests. It returns the exported
+// file.
 func exportDuringOverwrite(t *testing.T, before, after string, requests int, cloudflare bool) string {
 	a := newAccount(t)
 	run(t, a, source(t, "n", before))
@@ -247,8 +248,8 @@ func exportDuringOverwrite(t *testing.T, before, after string, requests int, clo
 	return string(must(os.ReadFile(filepath.Join(string(export(t, racing)), "n.json"))))
 }
 
-// A key is overwritten after each of the export's requests in turn. The export must not combine the value of
-// one write with the metadata or the expiration of the other.
+// A key is overwritten after each of the export's requests in turn. The export must not combine the
+// value of one write with the metadata or the expiration of the other.
 func TestExportHasOneWriteOfEachKey(t *testing.T) {
 	const maxRequests = 5 // the namespaces, the keys, a bulk read, the value and its metadata
 	var (
@@ -337,8 +338,8 @@ func TestExpiringKeysAreLeftOut(t *testing.T) {
 	wantFiles(t, export(t, a), array(stays))
 }
 
-// copyAndResume runs a copy of the given number of keys. If that fails, it continues from the printed position,
-// and reports true.
+// copyAndResume runs a copy of the given number of keys. If that fails, it continues from the
+// printed position, and reports true.
 func copyAndResume(t *testing.T, to Destination, from []Source, keys int) (resumed bool) {
 	t.Helper()
 	var first, second Copy
@@ -423,7 +424,8 @@ func TestPositionMustFit(t *testing.T) {
 	}
 }
 
-// An export that was interrupted at n/b refuses to resume from any other position, and names the right one.
+// An export that was interrupted at n/b refuses to resume from any other position, and names the
+// right one.
 func TestExportKnowsItsPosition(t *testing.T) {
 	from := slices.Concat(source(t, "m", `{"a":"1"}`), source(t, "n", `{"a":"1","b":"2","c":"3"}`), source(t, "o", `{"a":"1"}`))
 	for _, at := range []Position{{}, {"m", "a"}, {"n", ""}, {"n", "a"}, {"n", "c"}, {"o", ""}} {
@@ -485,7 +487,8 @@ func TestRetries(t *testing.T) {
 				w.Header().Set("Retry-After", tt.retryAfter)
 				http.Error(w, tt.body, tt.status)
 			}))
-			// With the short limit, the context ends during the first pause. Its cause has the expected text too.
+			// With the short limit, the context ends during the first pause. Its cause has the
+			// expected text too.
 			for _, limit := range []time.Duration{24 * time.Hour, time.Millisecond} {
 				ctx, cancel := context.WithTimeoutCause(t.Context(), limit, errors.New(tt.want))
 				defer cancel()

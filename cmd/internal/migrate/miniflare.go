@@ -94,7 +94,8 @@ func openMiniflare(dir string) (sources []Source, err error) {
 	return sources, nil
 }
 
-// blobSource returns the namespace with the given id and entries, whose values are in files below dir.
+// blobSource returns the namespace with the given id and entries, whose values are in files below
+// dir.
 func blobSource(dir, id string, entries []entry) Source {
 	return Source{Title: id, local: true, read: func(_ context.Context, after string, yield func(pair) error) error {
 		root, err := os.OpenRoot(dir) // prevents a symbolic link from exposing files outside dir

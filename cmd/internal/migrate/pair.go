@@ -18,8 +18,8 @@ import (
 // JSON escapes can make text six times as long, and a request is limited to 100 MB.
 const maxText = 4 << 20
 
-// A pair is a key with its value, metadata and expiration, in the JSON format
-// of 'wrangler kv bulk put'.
+// A pair is a key with its value, metadata and expiration, in the JSON format of 'wrangler kv bulk
+// put'.
 type pair struct {
 	Key        string   `json:"key"`
 	Value      *string  `json:"value"`

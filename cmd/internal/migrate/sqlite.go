@@ -28,7 +28,8 @@ import (
 const (
 	// maxDatabase is the maximum size in bytes of a SQLite file or its write-ahead log (WAL).
 	maxDatabase = 1 << 30
-	// maxCell is the maximum size in bytes of a value in the database. Keys and metadata are much smaller.
+	// maxCell is the maximum size in bytes of a value in the database. Keys and metadata are much
+	// smaller.
 	maxCell = 1 << 20
 	// maxQueryTime is how long SQLite may take to read a database.
 	maxQueryTime = time.Minute
@@ -41,8 +42,8 @@ type entry struct {
 }
 
 // readIndex returns the entries in one of Miniflare's SQLite files, sorted by key. It works on a
-// temporary copy, because SQLite creates or changes files next to a database in WAL mode even when it
-// only reads.
+// temporary copy, because SQLite creates or changes files next to a database in WAL mode even when
+// it only reads.
 func readIndex(path string) ([]entry, error) {
 	dir, err := os.MkdirTemp("", "hearsay-miniflare-")
 	if err != nil {
@@ -63,7 +64,8 @@ func readIndex(path string) ([]entry, error) {
 	return entries, err
 }
 
-// queryDatabase calls query with a read-only connection, which is limited by maxQueryTime and maxCell.
+// queryDatabase calls query with a read-only connection, which is limited by maxQueryTime and
+// maxCell.
 func queryDatabase(path string, query func(context.Context, *sql.Conn) error) error {
 	uri := url.URL{Scheme: "file", OmitHost: true, Path: filepath.ToSlash(path), RawQuery: "mode=ro"}
 	db, err := sql.Open("sqlite", uri.String())
@@ -88,8 +90,9 @@ func queryDatabase(path string, query func(context.Context, *sql.Conn) error) er
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-// copyDatabase copies a SQLite file and its WAL, which holds Miniflare's most recent writes, and returns
-// their total size. It takes no lock, so it fails if the WAL changes while the database is being read.
+// copyDatabase copies a SQLite file and its WAL, which holds Miniflare's most recent writes, and
+// returns their total size. It takes no lock, so it fails if the WAL changes while the database is
+// being read.
 func copyDatabase(from, to string) (size int, err error) {
 	copyWAL := func() (size int64, sum []byte, err error) {
 		hash := sha256.New()
@@ -141,10 +144,9 @@ func copyFile(from, to string, limit int64, sum io.Writer) (size int64, err erro
 
 var errUnknownIndex = errors.New("the table of keys is not in the format of Miniflare 3, 4 or 5")
 
-// queryEntries reads Miniflare's table of keys, and returns nothing if there is
-// no such table. The file may come from an untrusted repository, so a view or virtual table
-// with the table's name is ignored, and the rows together may not exceed size,
-// which is the size of the database in bytes.
+// queryEntries reads Miniflare's table of keys, and returns nothing if there is no such table. The
+// file may come from an untrusted repository, so a view or virtual table with the table's name is
+// ignored, and the rows together may not exceed size, which is the size of the database in bytes.
 func queryEntries(ctx context.Context, db *sql.Conn, size int) (entries []entry, err error) {
 	const findTable = `SELECT count(*) FROM sqlite_schema WHERE name = '_mf_entries' AND type = 'table' AND sql LIKE 'CREATE TABLE%'`
 	var tables int

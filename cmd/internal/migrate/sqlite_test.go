@@ -16,8 +16,8 @@ import (
 
 const createEntries = `CREATE TABLE _mf_entries (key TEXT PRIMARY KEY, blob_id TEXT NOT NULL, expiration INTEGER, metadata TEXT);`
 
-// database runs a script in a new database and returns its path. The database stays open, as it does
-// under wrangler dev, so its recent commits are only in the WAL.
+// database runs a script in a new database and returns its path. The database stays open, as it
+// does under wrangler dev, so its recent commits are only in the WAL.
 func database(t *testing.T, script string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "index.sqlite")

@@ -49,8 +49,9 @@ func SaveBackup(ctx context.Context, admin *client.Admin, path string, progress 
 	return b, err
 }
 
-// AwaitWrites waits until the node has every write that the members which it reaches have made so far, or until
-// the duration wait has passed. It returns the names of the members whose writes may still be missing.
+// AwaitWrites waits until the node has every write that the members which it reaches have made so
+// far, or until the duration wait has passed. It returns the names of the members whose writes may
+// still be missing.
 func AwaitWrites(ctx context.Context, admin *client.Admin, wait time.Duration) (unheard []string, err error) {
 	start := time.Now()
 	errBehind := errors.New("the node is behind")

@@ -19,9 +19,10 @@ type Choice struct {
 	status  *client.Status // nil if the operator has named only this node
 }
 
-// Choose returns the only node in ports, or else the freshest one that responds. That is a ready node,
-// among those the one that reaches the most members, and then the one that lacks the fewest writes.
-// Nodes whose names or ids are in avoid come last. Choose fails if nodes that serve clients belong to different clusters.
+// Choose returns the only node in ports, or else the freshest one that responds. That is a ready
+// node, among those the one that reaches the most members, and then the one that lacks the fewest
+// writes. Nodes whose names or ids are in avoid come last. Choose fails if nodes that serve clients
+// belong to different clusters.
 func Choose(ctx context.Context, ports Ports, avoid ...string) (Choice, error) {
 	ports = ports.expand(ctx)
 	if len(ports) == 1 {
@@ -87,8 +88,8 @@ func (c Choice) reaches() int {
 	return len(c.status.Freshness.Members) - len(c.status.Freshness.Unreachable())
 }
 
-// CheckCurrent returns an error unless the node serves clients and is within the propagation bound, so that it has
-// the cluster's data. A node that the operator has named alone is not checked.
+// CheckCurrent returns an error unless the node serves clients and is within the propagation bound,
+// so that it has the cluster's data. A node that the operator has named alone is not checked.
 func (c Choice) CheckCurrent() error {
 	if c.status == nil {
 		return nil

@@ -47,8 +47,8 @@ func collectKeys(list func(cursor string) (page []client.Key, next string, err e
 	}
 }
 
-// readPoll is the pause between two reads of AwaitEntry. It is short compared to the latency between
-// regions, so that the wait measures propagation.
+// readPoll is the pause between two reads of AwaitEntry. It is short compared to the latency
+// between regions, so that the wait measures propagation.
 const readPoll = 2 * time.Millisecond
 
 // IsMissing reports whether err means that a node lacks a key or its namespace.
@@ -59,11 +59,10 @@ func IsMissing(err error) bool {
 // isTemporary reports whether a read that has failed with err may succeed later.
 func isTemporary(err error) bool { return IsMissing(err) || errors.Is(err, client.ErrUnavailable) }
 
-// AwaitEntry calls get repeatedly until it returns an entry that the function
-// wanted accepts, or an error that waiting cannot fix. Once the duration wait
-// has passed, AwaitEntry returns the last result with timedOut set. The first
-// call to get may take longer than wait, so that even a short wait has a
-// result.
+// AwaitEntry calls get repeatedly until it returns an entry that the function wanted accepts, or an
+// error that waiting cannot fix. Once the duration wait has passed, AwaitEntry returns the last
+// result with timedOut set. The first call to get may take longer than wait, so that even a short
+// wait has a result.
 func AwaitEntry(
 	ctx context.Context,
 	wait time.Duration,

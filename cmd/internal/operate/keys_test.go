@@ -9,7 +9,8 @@ import (
 )
 
 func TestListingLimit(t *testing.T) {
-	// Each page has one key, and counts as exactly pageSize. The name of the last key is the only excess.
+	// Each page has one key, and counts as exactly pageSize. The name of the last key is the only
+	// excess.
 	const pageSize = 1 << 20
 	metadata := make([]byte, pageSize-pageOverhead-2*bounded.ItemOverhead)
 	for lastName, want := range map[string]error{"": nil, "a": bounded.ErrTooLarge} {

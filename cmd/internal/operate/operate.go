@@ -1,6 +1,6 @@
-// Package operate implements the operator's procedures that take more than one request: querying all
-// nodes, creating and recovering a cluster, removing nodes, and saving backups.
-// It is the logic behind 'hearsay cluster' and parts of 'hearsay kv', and it prints nothing.
+// Package operate implements the operator's procedures that take more than one request: querying
+// all nodes, creating and recovering a cluster, removing nodes, and saving backups. It is the logic
+// behind 'hearsay cluster' and parts of 'hearsay kv', and it prints nothing.
 package operate
 
 import (
@@ -13,8 +13,8 @@ import (
 	"hearsay/node/client"
 )
 
-// Ports are clients for admin ports. A single port may also be the gateway of 'hearsay dev', which stands
-// for all its nodes. There is always at least one.
+// Ports are clients for admin ports. A single port may also be the gateway of 'hearsay dev', which
+// stands for all its nodes. There is always at least one.
 type Ports []*client.Admin
 
 // First returns a client for the first port.
@@ -51,8 +51,8 @@ func (p Ports) ForEach(f func(i int, admin *client.Admin) error) []error {
 	return errs
 }
 
-// AskAll sends a query to all nodes concurrently. It returns the results of those that responded, in the
-// order of ports, and the errors of the others. It fails only if no node responds.
+// AskAll sends a query to all nodes concurrently. It returns the results of those that responded,
+// in the order of ports, and the errors of the others. It fails only if no node responds.
 func AskAll[T any](
 	ctx context.Context,
 	ports Ports,
@@ -77,8 +77,8 @@ func AskAll[T any](
 	return results, skipped, nil
 }
 
-// Ready returns nil if all nodes accept writes and belong to the same cluster. It asks them concurrently,
-// so that a node that was ready earlier and has failed since does not count.
+// Ready returns nil if all nodes accept writes and belong to the same cluster. It asks them
+// concurrently, so that a node that was ready earlier and has failed since does not count.
 func Ready(ctx context.Context, ports Ports) error {
 	ports = ports.expand(ctx)
 	ids := make([]string, len(ports))
@@ -98,7 +98,8 @@ func Ready(ctx context.Context, ports Ports) error {
 	return nil
 }
 
-// Probe returns nil if all nodes accept writes. Unlike Ready, it takes monitor ports and needs no token.
+// Probe returns nil if all nodes accept writes. Unlike Ready, it takes monitor ports and needs no
+// token.
 func Probe(ctx context.Context, monitors Ports) error {
 	return errors.Join(monitors.ForEach(func(_ int, monitor *client.Admin) error { return monitor.Probe(ctx) })...)
 }
@@ -111,7 +112,8 @@ const retryPause = 200 * time.Millisecond
 
 // A Retry repeats an attempt until it succeeds.
 type Retry struct {
-	// Wait is the time after which no further attempt starts. If it is 0, there is a single attempt.
+	// Wait is the time after which no further attempt starts. If it is 0, there is a single
+	// attempt.
 	Wait time.Duration
 	// Progress, if it is not nil, is called with the error of each attempt that is repeated.
 	Progress func(error)

@@ -10,8 +10,8 @@ import (
 //
 // A fault is within the application's reach if it acts in or between the regions that the
 // application uses at any time. A fault elsewhere counts only for a request that gets a 5xx
-// response, or that waits for all regions with "Hearsay-Write: all" or Hearsay-Max-Staleness.
-// A request meets such a fault if it reads or writes keys while the fault acts, except that a
+// response, or that waits for all regions with "Hearsay-Write: all" or Hearsay-Max-Staleness. A
+// request meets such a fault if it reads or writes keys while the fault acts, except that a
 // client.* fault must hit the request.
 type Exposure uint8
 
@@ -25,7 +25,8 @@ const (
 	MetFault
 )
 
-// exposure returns the greatest exposure of the recorded requests, and of the given number of omitted ones.
+// exposure returns the greatest exposure of the recorded requests, and of the given number of
+// omitted ones.
 func (p *Proxy) exposure(requests []request, omitted uint64) (greatest Exposure) {
 	machines := p.machinesOfUsedRegions()
 	near := slices.DeleteFunc(slices.Clone(p.cfg.Faults), func(f sim.Fault) bool { return !actsAmong(f, machines) })
@@ -44,7 +45,8 @@ func (p *Proxy) exposure(requests []request, omitted uint64) (greatest Exposure)
 	return greatest
 }
 
-// machinesOfUsedRegions returns all machines of the regions in which the application has read or written keys.
+// machinesOfUsedRegions returns all machines of the regions in which the application has read or
+// written keys.
 func (p *Proxy) machinesOfUsedRegions() (machines []int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,7 +74,8 @@ func actsAmong(f sim.Fault, machines []int) bool {
 	})
 }
 
-// exposure returns the exposure of r to all faults. near has those that act in or between the application's regions.
+// exposure returns the exposure of r to all faults. near has those that act in or between the
+// application's regions.
 func (r *request) exposure(all, near []sim.Fault) Exposure {
 	if r.global {
 		near = all

@@ -20,9 +20,9 @@ type silence struct{ until time.Duration }
 
 func (silence) Error() string { return "the request was dropped by client.timeout" }
 
-// failure returns the combined effect of the faults on r, which is the request with the given number, and
-// the names of the faults that act before r is sent. Delays add up. Of several faults that drop the request,
-// the first in the scenario applies.
+// failure returns the combined effect of the faults on r, which is the request with the given
+// number, and the names of the faults that act before r is sent. Delays add up. Of several faults
+// that drop the request, the first in the scenario applies.
 func (c *Config) failure(r *request, number uint64) (all Failure, names []string) {
 	for i := range c.Faults {
 		f := &c.Faults[i]

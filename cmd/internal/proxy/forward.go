@@ -33,8 +33,9 @@ func Listen(port int, policy guard.Policy, h http.Handler) (s *http.Server, addr
 // Forward sends r to the server at target, and streams the response to w. If via returns an error,
 // Forward returns it, and the caller must respond.
 //
-// The server gets the request as the client sent it, including its Host and Authorization headers and
-// any part of its URL that net/http considers malformed. Only the hop-by-hop headers are removed.
+// The server gets the request as the client sent it, including its Host and Authorization headers
+// and any part of its URL that net/http considers malformed. Only the hop-by-hop headers are
+// removed.
 func Forward(w http.ResponseWriter, r *http.Request, target *url.URL, via http.RoundTripper) (err error) {
 	proxy := httputil.ReverseProxy{
 		Transport:      via,

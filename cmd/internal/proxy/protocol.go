@@ -116,8 +116,8 @@ func peek(body *io.ReadCloser, limit int64) []byte {
 	return head
 }
 
-// hashValue returns the Hash and the Integer of the put r. The hash covers the value and its metadata.
-// It is 0 for a large value, which the Worker gateway does not compare either.
+// hashValue returns the Hash and the Integer of the put r. The hash covers the value and its
+// metadata. It is 0 for a large value, which the Worker gateway does not compare either.
 func hashValue(r *http.Request, salt maphash.Seed) (hash uint64, integer bool) {
 	value := peek(&r.Body, store.MaxInline+1)
 	inner, namespace, err := binding.Unwrap(r)
@@ -148,8 +148,8 @@ func ParseError(status int, body []byte) *kv.Error {
 	return &kv.Error{Status: status, Code: envelope.Errors[0].Code, Reason: envelope.Errors[0].Message}
 }
 
-// hasOwnReason reports whether the status line of resp has the message of an error, as in the binding
-// protocol. Forward cannot pass such a line on, but api.WriteError can write it again.
+// hasOwnReason reports whether the status line of resp has the message of an error, as in the
+// binding protocol. Forward cannot pass such a line on, but api.WriteError can write it again.
 func hasOwnReason(resp *http.Response) bool {
 	return resp.Status != fmt.Sprint(resp.StatusCode, " ", http.StatusText(resp.StatusCode))
 }

@@ -1,11 +1,12 @@
 // Package proxy stands between an application and hearsay.
 //
-// A [Proxy] serves `hearsay chaos run SCENARIO -- COMMAND`. It forwards the application's requests to
-// real nodes, injects the faults named client.* into them, and records them as a
-// consistency.History. Of the bodies it keeps only error messages, and salted hashes of small values.
+// A [Proxy] serves `hearsay chaos run SCENARIO -- COMMAND`. It forwards the application's requests
+// to real nodes, injects the faults named client.* into them, and records them as a
+// consistency.History. Of the bodies it keeps only error messages, and salted hashes of small
+// values.
 //
-// [Listen], [Forward], [Failure] and [ParseError] also serve `hearsay worker`. That command's DESIGN.md
-// explains why it records and checks its calls by itself.
+// [Listen], [Forward], [Failure] and [ParseError] also serve `hearsay worker`. That command's
+// DESIGN.md explains why it records and checks its calls by itself.
 //
 // As in the simulator, a machine is a node of the scenario, identified by its index.
 package proxy
@@ -37,14 +38,14 @@ import (
 const (
 	// maxInFlight bounds the requests that a proxy handles at once. It rejects others with 503.
 	maxInFlight = 4096
-	// maxRecorded bounds the memory of the recorded requests, in bytes. Each counts as recordSize plus
-	// its texts, so about 400,000 requests with short keys fit.
+	// maxRecorded bounds the memory of the recorded requests, in bytes. Each counts as recordSize
+	// plus its texts, so about 400,000 requests with short keys fit.
 	maxRecorded = 128 << 20
 	recordSize  = 300
 	// maxError bounds the recorded message of an error, in bytes.
 	maxError = 200
-	// maxWait bounds the time that a request waits for its node, in addition to any injected delay. A
-	// node that is running responds to every request well before that.
+	// maxWait bounds the time that a request waits for its node, in addition to any injected delay.
+	// A node that is running responds to every request well before that.
 	maxWait = 10 * time.Minute
 )
 
@@ -59,8 +60,8 @@ type Config struct {
 	Transport http.RoundTripper
 	// Namespace has the ID and the title of the run's namespace, which is recorded without a name.
 	Namespace []string
-	// FirstAt is the time of the run at which the first request arrives, whenever that happens. This sets
-	// the clock for Faults and for the recorded requests.
+	// FirstAt is the time of the run at which the first request arrives, whenever that happens.
+	// This sets the clock for Faults and for the recorded requests.
 	FirstAt time.Duration
 	// Faults are the faults of the run. The proxy injects those that are about clients.
 	Faults []sim.Fault
@@ -70,8 +71,8 @@ type Config struct {
 	Seed uint64
 }
 
-// A Proxy has one port on the loopback interface for each node. The ports use plain HTTP, even if the
-// nodes use TLS.
+// A Proxy has one port on the loopback interface for each node. The ports use plain HTTP, even if
+// the nodes use TLS.
 type Proxy struct {
 	// URLs has the URL of each port, indexed by machine.
 	URLs []string
@@ -139,7 +140,8 @@ func (p *Proxy) Close() {
 }
 
 // recorded returns the recorded requests in the order in which they began, and the number of later
-// ones for which there was no room. A request that is still in flight is listed as having had no response.
+// ones for which there was no room. A request that is still in flight is listed as having had no
+// response.
 func (p *Proxy) recorded() (recorded []request, omitted uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -149,20 +151,20 @@ func (p *Proxy) recorded() (recorded []request, omitted uint64) {
 // Began returns a channel that is closed when the first request arrives.
 func (p *Proxy) Began() <-chan struct{} { return p.began }
 
-// Origin returns the moment at which the run's clock was zero. If no request has arrived yet, it starts
-// that clock as if the first one had just done so.
+// Origin returns the moment at which the run's clock was zero. If no request has arrived yet, it
+// starts that clock as if the first one had just done so.
 func (p *Proxy) Origin() time.Time { return p.origin() }
 
 func (p *Proxy) now() time.Duration { return time.Since(p.origin()) }
 
-// An exchange is one request on its way through the proxy. It is the transport that Forward uses for
-// that request.
+// An exchange is one request on its way through the proxy. It is the transport that Forward uses
+// for that request.
 type exchange struct {
 	proxy  *Proxy
 	number uint64 // the position among all requests
 	call   request
-	// ctx is the context of the request to the node. For a write it outlives the client, so that the
-	// proxy learns the version of a write that the client has given up on.
+	// ctx is the context of the request to the node. For a write it outlives the client, so that
+	// the proxy learns the version of a write that the client has given up on.
 	ctx     context.Context
 	failure Failure
 }
@@ -214,7 +216,8 @@ func (p *Proxy) begin(call request, machine int) *exchange {
 	if call.target != noKey {
 		p.used[machine] = true
 	}
-	// Once the room is used up it stays negative, so the recorded requests are always the first ones.
+	// Once the room is used up it stays negative, so the recorded requests are always the first
+	// ones.
 	p.room -= recordSize + len(call.namespace) + len(call.Key) + len(call.session)
 	if p.room >= 0 {
 		p.requests = append(p.requests, e.call)
@@ -251,8 +254,8 @@ func (e *exchange) end(outcome consistency.Outcome, err error) {
 	}
 }
 
-// RoundTrip implements http.RoundTripper. It sends r to the node with the faults injected, and records
-// the result.
+// RoundTrip implements http.RoundTripper. It sends r to the node with the faults injected, and
+// records the result.
 func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	var resp *http.Response
 	var refusal *kv.Error
@@ -303,8 +306,8 @@ func (e *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, err
 }
 
-// The recorded reasons for network errors. The errors of package net have addresses in them, so equal
-// causes would not have equal texts.
+// The recorded reasons for network errors. The errors of package net have addresses in them, so
+// equal causes would not have equal texts.
 var (
 	errDown   = errors.New("the node accepts no connections")
 	errBroken = errors.New("the connection to the node broke")

@@ -82,7 +82,8 @@ func start(t *testing.T, lasts time.Duration, specs ...fault.Spec) *fixture {
 	return f
 }
 
-// send sends a request to a port. A path that is not part of the REST API uses the binding protocol.
+// send sends a request to a port. A path that is not part of the REST API uses the binding
+// protocol.
 func (f *fixture) send(ctx context.Context, port int, method, path, body string, header ...string) (*http.Response, string, error) {
 	r, err := http.NewRequestWithContext(ctx, method, f.URLs[port]+path, strings.NewReader(body))
 	if err != nil {
@@ -120,8 +121,8 @@ func (f *fixture) last() request {
 	return all[len(all)-1]
 }
 
-// describe returns the kind and the key of a recorded request, followed by a word for each of its properties.
-// The word "version" means that it has the version of the response resp.
+// describe returns the kind and the key of a recorded request, followed by a word for each of its
+// properties. The word "version" means that it has the version of the response resp.
 func describe(r request, resp *http.Response) string {
 	var words []string
 	add := func(applies bool, word string) {

@@ -10,20 +10,21 @@ import (
 	"hearsay/store"
 )
 
-// A request is an operation together with what only the proxy needs to know about it. The outcome of a
-// write is Info if its response was lost, but it has a version if the proxy saw that response.
+// A request is an operation together with what only the proxy needs to know about it. The outcome
+// of a write is Info if its response was lost, but it has a version if the proxy saw that response.
 type request struct {
 	consistency.Op
 	target    target
 	namespace string   // the ID or title that the request named; empty for the run's namespace
 	session   string   // the value of application.HeaderSession
 	faults    []string // the names of the faults that were injected
-	// global says that the request may depend on all regions, because it waits for them or its node could not serve it.
+	// global says that the request may depend on all regions, because it waits for them or its node
+	// could not serve it.
 	global bool
 }
 
-// A target is what a request reads or writes. Only the response for one key has a version, so the other
-// requests are counted but not checked.
+// A target is what a request reads or writes. Only the response for one key has a version, so the
+// other requests are counted but not checked.
 type target uint8
 
 const (
@@ -44,7 +45,8 @@ type Recording struct {
 	Exposure Exposure
 }
 
-// Recording adds the operations so far to h, which must have a node for each machine, and checks them.
+// Recording adds the operations so far to h, which must have a node for each machine, and checks
+// them.
 func (p *Proxy) Recording(h *consistency.History) Recording {
 	requests, omitted := p.recorded()
 	result := &application.Result{Requests: len(requests), Faults: map[string]int{}, History: h, Start: p.cfg.FirstAt}
@@ -85,13 +87,14 @@ func (p *Proxy) Recording(h *consistency.History) Recording {
 	return all
 }
 
-// A key identifies a key across namespaces. Without a name, it stands for the keys of a bulk request.
+// A key identifies a key across namespaces. Without a name, it stands for the keys of a bulk
+// request.
 type key struct{ namespace, name string }
 
-// checkable returns the requests that can be checked, and counts the others that concern keys. Those are lists,
-// bulk requests, and gets that found nothing when the key's tombstone may already have been collected, because
-// such a response has no version. A write that follows an unchecked get in its session is marked as blind, so
-// that it is not judged by an older read.
+// checkable returns the requests that can be checked, and counts the others that concern keys.
+// Those are lists, bulk requests, and gets that found nothing when the key's tombstone may already
+// have been collected, because such a response has no version. A write that follows an unchecked
+// get in its session is marked as blind, so that it is not judged by an older read.
 func checkable(requests []request, collectAfter time.Duration) (kept []request, versionless int) {
 	type sessionKey struct {
 		key
@@ -136,8 +139,8 @@ func checkable(requests []request, collectAfter time.Duration) (kept []request, 
 	return kept, versionless
 }
 
-// numberSessions sets the Session of each request, and returns the names of the sessions. It marks and counts
-// the requests that overlap an earlier one of their session.
+// numberSessions sets the Session of each request, and returns the names of the sessions. It marks
+// and counts the requests that overlap an earlier one of their session.
 func numberSessions(requests []request) (names []string, overlapping int) {
 	numbers := map[string]int{"": consistency.NoSession}
 	busyUntil := map[string]time.Duration{}
@@ -158,8 +161,8 @@ func numberSessions(requests []request) (names []string, overlapping int) {
 	return names, overlapping
 }
 
-// matchWrites gives each read the hash of the write that has its version. A retry with the same Hearsay-Request
-// has that version too, and is the same write whatever its value and session.
+// matchWrites gives each read the hash of the write that has its version. A retry with the same
+// Hearsay-Request has that version too, and is the same write whatever its value and session.
 func matchWrites(requests []request) {
 	type write struct {
 		key

@@ -58,10 +58,10 @@ func checkNoThinAir(t *testing.T, name string, r *application.Result) {
 	}
 }
 
-// parse reads requests for one key that follow each other, such as "A get 1; B put 2 lost". Each has a
-// session ("-" for none), an operation, a version (0 for none), and any of these words: lost (the
-// response), refused, missing (a get found nothing), b (sent to the second node), overlaps, and later
-// (after collectAfter).
+// parse reads requests for one key that follow each other, such as "A get 1; B put 2 lost". Each
+// has a session ("-" for none), an operation, a version (0 for none), and any of these words: lost
+// (the response), refused, missing (a get found nothing), b (sent to the second node), overlaps,
+// and later (after collectAfter).
 func parse(t *testing.T, text string) (all []request) {
 	t.Helper()
 	var now time.Duration
@@ -176,7 +176,8 @@ func TestSessionPropertiesNeedTheHeader(t *testing.T) {
 
 func TestLostUpdatesAreBounded(t *testing.T) {
 	const limit = application.MaxLostUpdates
-	// Each round loses an update. The first half has no session, so its lost updates are only possible.
+	// Each round loses an update. The first half has no session, so its lost updates are only
+	// possible.
 	var steps []string
 	for i := range 2 * limit {
 		session := "A"

@@ -18,16 +18,17 @@ type Kind string
 const (
 	// StaleRead is a get or a list that missed a write.
 	StaleRead Kind = "stale-read"
-	// LostUpdate is a write that replaced a version which its request had not
-	// seen, because the request had read an older version of the key.
+	// LostUpdate is a write that replaced a version which its request had not seen, because the
+	// request had read an older version of the key.
 	LostUpdate Kind = "lost-update"
 	// RevivedKey is a LostUpdate whose newer version was a deletion.
 	RevivedKey Kind = "revived-key"
-	// DuplicateKey is a new key that a request wrote after a stale list had shown no key with its prefix.
+	// DuplicateKey is a new key that a request wrote after a stale list had shown no key with its
+	// prefix.
 	DuplicateKey Kind = "duplicate-key"
 
-	// WriteRate is a write that succeeded although its key had been written less
-	// than a second earlier. WriteRefused is such a write that was rejected.
+	// WriteRate is a write that succeeded although its key had been written less than a second
+	// earlier. WriteRefused is such a write that was rejected.
 	WriteRate    Kind = "write-rate"
 	WriteRefused Kind = "write-refused"
 	// OperationLimit is the first call that exceeded Limits.MaxOperations.
@@ -35,39 +36,40 @@ const (
 	// QuotaExceeded is a call that exceeded Limits.Quota.
 	QuotaExceeded Kind = "quota"
 
-	// InjectedFault describes a fault that was injected into a call, and how the
-	// Worker reacted.
+	// InjectedFault describes a fault that was injected into a call, and how the Worker reacted.
 	InjectedFault Kind = "fault"
 	// Gap is something that hearsay cannot check or emulate in this project.
 	Gap Kind = "gap"
 )
 
-// MissesWrite reports whether an anomaly of this kind comes from a write that the request has not seen.
+// MissesWrite reports whether an anomaly of this kind comes from a write that the request has not
+// seen.
 func (k Kind) MissesWrite() bool {
 	return k == StaleRead || k == LostUpdate || k == RevivedKey || k == DuplicateKey
 }
 
-// Refusal reports whether an anomaly of this kind is a call that failed because
-// it exceeded a limit of Workers KV.
+// Refusal reports whether an anomaly of this kind is a call that failed because it exceeded a limit
+// of Workers KV.
 func (k Kind) Refusal() bool { return k == WriteRefused || k == OperationLimit || k == QuotaExceeded }
 
-// An Anomaly is something that happened to one KV call and can happen in
-// production, but never with wrangler's local KV. A stale read is an example.
+// An Anomaly is something that happened to one KV call and can happen in production, but never with
+// wrangler's local KV. A stale read is an example.
 type Anomaly struct {
 	Kind Kind `json:"kind"`
 	// Test, Request and Region say where the call was made. Each may be empty.
 	Test    string `json:"test,omitempty"`
 	Request string `json:"request,omitempty"`
 	Region  string `json:"region,omitempty"`
-	// Key is the key whose read was stale, or whose data the call damaged. For a
-	// DuplicateKey, it is the existing key that the stale list did not show.
+	// Key is the key whose read was stale, or whose data the call damaged. For a DuplicateKey, it
+	// is the existing key that the stale list did not show.
 	Key    string `json:"key,omitempty"`
 	Text   string `json:"text"`
 	Advice string `json:"advice,omitempty"`
 
 	// Call is nil for a Gap that concerns no call.
 	Call *Call `json:"-"`
-	// Missed is the request whose write the call did not see. It is nil if there is none, or if it is unknown.
+	// Missed is the request whose write the call did not see. It is nil if there is none, or if it
+	// is unknown.
 	Missed *Request `json:"-"`
 }
 
@@ -82,9 +84,8 @@ func (a Anomaly) String() string {
 	return a.Request + " in " + a.Region + ": " + a.Text
 }
 
-// NewLog returns a function for Options.Report that prints each anomaly by
-// calling say. It prints each piece of advice only the first time that it
-// applies.
+// NewLog returns a function for Options.Report that prints each anomaly by calling say. It prints
+// each piece of advice only the first time that it applies.
 func NewLog(say func(string)) func(Anomaly) {
 	advised := make(map[string]bool)
 	return func(a Anomaly) {
@@ -138,9 +139,9 @@ const (
 
 func quoteKey(key string) string { return excerpt([]byte(key), 0, maxQuotedKey) }
 
-// quote describes the value that a get returns for the entry e. other is the
-// entry that e is being compared with, or nil. If a value is too long to show
-// in full, quote shows the part where the two first differ.
+// quote describes the value that a get returns for the entry e. other is the entry that e is being
+// compared with, or nil. If a value is too long to show in full, quote shows the part where the two
+// first differ.
 func quote(e, other *store.Entry) string {
 	switch {
 	case !Live(e):
@@ -157,7 +158,8 @@ func quote(e, other *store.Entry) string {
 	return excerptAtDifference(e.Value, other.Value)
 }
 
-// excerptAtDifference quotes text. If it is too long, the excerpt begins shortly before its first difference from other.
+// excerptAtDifference quotes text. If it is too long, the excerpt begins shortly before its first
+// difference from other.
 func excerptAtDifference(text, other []byte) string {
 	same := 0
 	for same < min(len(text), len(other)) && text[same] == other[same] {
@@ -170,8 +172,8 @@ func excerptAtDifference(text, other []byte) string {
 	return excerpt(text, same-quoteContext, maxQuoted)
 }
 
-// excerpt returns about size bytes of text in quotes, beginning at the offset
-// start. An ellipsis marks each end at which text was cut.
+// excerpt returns about size bytes of text in quotes, beginning at the offset start. An ellipsis
+// marks each end at which text was cut.
 func excerpt(text []byte, start, size int) string {
 	end := min(start+size, len(text))
 	for start > 0 && !utf8.RuneStart(text[start]) {

@@ -12,8 +12,8 @@ import (
 	"hearsay/node/kv"
 )
 
-// slowCall is how long client.delay holds a call back. That is long enough to trigger a short timeout in
-// a Worker, but below Vitest's limit of 5 s for a test.
+// slowCall is how long client.delay holds a call back. That is long enough to trigger a short
+// timeout in a Worker, but below Vitest's limit of 5 s for a test.
 const slowCall = 2 * time.Second
 
 // Faults returns the faults that a gateway can inject into an op.
@@ -25,7 +25,8 @@ func Faults(op Op) []fault.Spec {
 	return faults
 }
 
-// errInjected takes the place of a broken connection, because a Worker sees only that its call throws.
+// errInjected takes the place of a broken connection, because a Worker sees only that its call
+// throws.
 var errInjected = &kv.Error{Status: http.StatusInternalServerError, Reason: http.StatusText(http.StatusInternalServerError)}
 
 // failureOf returns the effect of f on a call. A nil f has none.
@@ -52,9 +53,8 @@ func (c *Call) describeFault() string {
 	return fmt.Sprintf("%v failed with 500", c)
 }
 
-// RandomFaults returns an Options.Observe that injects a random fault into each
-// call with the given probability. The same seed and the same order of calls
-// give the same faults.
+// RandomFaults returns an Options.Observe that injects a random fault into each call with the given
+// probability. The same seed and the same order of calls give the same faults.
 func RandomFaults(probability float64, seed uint64) func(*Call) fault.Spec {
 	var calls atomic.Uint64
 	return func(c *Call) fault.Spec {

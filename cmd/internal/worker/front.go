@@ -15,13 +15,13 @@ import (
 	"hearsay/node/wan/latency"
 )
 
-// SettlePath is the URL path at which a request performs the action Settle,
-// which has the effect of waiting for a minute. It cannot collide with a route
-// of the Worker, because Cloudflare reserves /cdn-cgi/.
+// SettlePath is the URL path at which a request performs the action Settle, which has the effect of
+// waiting for a minute. It cannot collide with a route of the Worker, because Cloudflare reserves
+// /cdn-cgi/.
 const SettlePath = "/cdn-cgi/hearsay/settle"
 
-// headerRegion is the header that selects the region of a request. The hook's
-// script in workerd removes it before the Worker sees the request.
+// headerRegion is the header that selects the region of a request. The hook's script in workerd
+// removes it before the Worker sees the request.
 const headerRegion = "Hearsay-Region"
 
 // A location has the fields of request.cf that differ between regions.
@@ -74,9 +74,8 @@ type Endpoint struct {
 	URL    string `json:"url"`
 }
 
-// Fronts are reverse proxies in front of the project's development server, one
-// for each region. Each sets the header Hearsay-Region to its region, unless a
-// request already has that header.
+// Fronts are reverse proxies in front of the project's development server, one for each region.
+// Each sets the header Hearsay-Region to its region, unless a request already has that header.
 type Fronts struct {
 	Endpoints []Endpoint
 	servers   []*http.Server
@@ -88,10 +87,10 @@ type Upstream func(context.Context) (*url.URL, error)
 // ErrPortInUse is wrapped by the error of OpenFronts if another program has one of the ports.
 var ErrPortInUse = errors.New("is in use")
 
-// OpenFronts starts a reverse proxy for each region. The proxies listen on
-// consecutive ports that begin with port, or on free ports if port is 0. If the
-// name of a region is empty, its proxy sets no region. The proxies accept the
-// names in hosts in addition to local ones. The caller must close the result.
+// OpenFronts starts a reverse proxy for each region. The proxies listen on consecutive ports that
+// begin with port, or on free ports if port is 0. If the name of a region is empty, its proxy sets
+// no region. The proxies accept the names in hosts in addition to local ones. The caller must close
+// the result.
 func OpenFronts(regions []string, port int, hosts []string, upstream Upstream, g *Gateway) (*Fronts, error) {
 	f := new(Fronts)
 	policy := guard.Policy{Kind: guard.Application, Hosts: hosts}
@@ -120,9 +119,9 @@ func (f *Fronts) Close() {
 	}
 }
 
-// toUpstream is the transport to the development server. It opens a new
-// connection for each request, because workerd closes idle connections, and a
-// POST that fails on a closed connection cannot be retried.
+// toUpstream is the transport to the development server. It opens a new connection for each
+// request, because workerd closes idle connections, and a POST that fails on a closed connection
+// cannot be retried.
 var toUpstream = &http.Transport{
 	DisableKeepAlives:  true,
 	DisableCompression: true,
@@ -152,7 +151,8 @@ func newFront(region string, hosts []string, upstream Upstream, g *Gateway) http
 		}
 		target, err := upstream(r.Context())
 		if err == nil {
-			// The Worker gets the client's Host header, so its redirects and links lead back to this region's port.
+			// The Worker gets the client's Host header, so its redirects and links lead back to
+			// this region's port.
 			err = proxy.Forward(w, r, target, toUpstream)
 		}
 		if err != nil {
@@ -162,9 +162,9 @@ func newFront(region string, hosts []string, upstream Upstream, g *Gateway) http
 	})
 }
 
-// A lenientConn ignores failed writes. A Worker may respond without reading the
-// request's body, and net/http would report the broken pipe instead of that
-// response. If the connection has really failed, the next read reports that.
+// A lenientConn ignores failed writes. A Worker may respond without reading the request's body, and
+// net/http would report the broken pipe instead of that response. If the connection has really
+// failed, the next read reports that.
 type lenientConn struct{ net.Conn }
 
 func (c lenientConn) Write(p []byte) (int, error) {

@@ -31,7 +31,8 @@ import (
 const (
 	// closeWait is the time that calls in flight get when a gateway closes.
 	closeWait = 5 * time.Second
-	// maxStorages bounds the storage directories of one gateway. A test runner uses one for each file or test.
+	// maxStorages bounds the storage directories of one gateway. A test runner uses one for each
+	// file or test.
 	maxStorages = 100_000
 	// writeLocks is the number of locks among which the keys are divided.
 	writeLocks = 64
@@ -41,21 +42,20 @@ const (
 type Options struct {
 	Store  Store
 	Limits Limits
-	// Observe is called for every KV call, and returns the fault to inject into
-	// it, or nil. The fault is ignored if the call was made outside a request. Observe
-	// may be nil.
+	// Observe is called for every KV call, and returns the fault to inject into it, or nil. The
+	// fault is ignored if the call was made outside a request. Observe may be nil.
 	Observe func(*Call) fault.Spec
 	// Ended is called when a request has ended. It may be nil.
 	Ended func(*Request, Outcome)
-	// Effect is called for each Effect, before any KV call that the request makes later. It may be nil.
+	// Effect is called for each Effect, before any KV call that the request makes later. It may be
+	// nil.
 	Effect func(Effect)
-	// Report is called for each anomaly, before the Worker gets the result of
-	// the KV call that caused it. It is never called concurrently.
+	// Report is called for each anomaly, before the Worker gets the result of the KV call that
+	// caused it. It is never called concurrently.
 	Report func(Anomaly)
 }
 
-// A Gateway is the HTTP server that receives the KV calls of a command which
-// runs with a hook.Hook.
+// A Gateway is the HTTP server that receives the KV calls of a command which runs with a hook.Hook.
 type Gateway struct {
 	opt     Options
 	addr    string
@@ -65,7 +65,8 @@ type Gateway struct {
 	tickets *tickets
 	calls   atomic.Int64
 
-	// writing serializes the writes to a key, so that the gateway knows which entry each of them replaces.
+	// writing serializes the writes to a key, so that the gateway knows which entry each of them
+	// replaces.
 	writing  [writeLocks]sync.Mutex
 	lockSeed maphash.Seed // for the hash that selects a key's lock
 
@@ -78,7 +79,8 @@ type Gateway struct {
 	log     hook.Log
 }
 
-// NewGateway starts a Gateway on a free local port, for the project in the current directory. The caller closes it.
+// NewGateway starts a Gateway on a free local port, for the project in the current directory. The
+// caller closes it.
 func NewGateway(opt Options) (*Gateway, error) {
 	project, err := findProject()
 	if err != nil {
@@ -98,7 +100,8 @@ func NewGateway(opt Options) (*Gateway, error) {
 	return g, err
 }
 
-// requireSecret refuses requests that do not come from the hook of this run, without reading their bodies.
+// requireSecret refuses requests that do not come from the hook of this run, without reading their
+// bodies.
 func (g *Gateway) requireSecret(next http.Handler) http.Handler {
 	want := []byte("Bearer " + g.secret)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -131,13 +134,15 @@ func (g *Gateway) HookSettings() hook.Settings {
 // Calls returns the number of KV calls that have reached g.
 func (g *Gateway) Calls() int { return int(g.calls.Load()) }
 
-// Log returns the source maps that the hook has sent to g, because workerd cannot write to the hook's own log.
+// Log returns the source maps that the hook has sent to g, because workerd cannot write to the
+// hook's own log.
 func (g *Gateway) Log() (log hook.Log) {
 	g.locked(func() { log.Merge(g.log) })
 	return log
 }
 
-// Close stops g. No callback of its options is called afterwards, unless a call is stuck for several seconds.
+// Close stops g. No callback of its options is called afterwards, unless a call is stuck for
+// several seconds.
 func (g *Gateway) Close() {
 	g.tickets.close()
 	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
@@ -164,9 +169,9 @@ func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	api.WriteError(w, api.PrepareError(w, r, nil, refusal))
 }
 
-// A message is a notification from the hook's scripts. Exactly one of Call, End,
-// Effects, Script and Action is set: Call announces a KV call, End says that a request has
-// ended, and Action asks for an action such as Settle.
+// A message is a notification from the hook's scripts. Exactly one of Call, End, Effects, Script
+// and Action is set: Call announces a KV call, End says that a request has ended, and Action asks
+// for an action such as Settle.
 type message struct {
 	Call *announcement
 	End  *struct {
@@ -176,9 +181,8 @@ type message struct {
 	Effects []Effect
 	Script  *hook.Script
 	Action  Action
-	// Storages lists the storage directories to which Action applies. It is
-	// ignored if the message was sent through a KV binding, whose own directory
-	// is used instead.
+	// Storages lists the storage directories to which Action applies. It is ignored if the message
+	// was sent through a KV binding, whose own directory is used instead.
 	Storages []string
 }
 
@@ -227,8 +231,8 @@ func (g *Gateway) serveMessage(r *http.Request) error {
 // Settle has the effect of waiting for a minute, in all storage directories.
 func (g *Gateway) Settle(ctx context.Context) error { return g.apply(ctx, Settle, nil) }
 
-// apply performs the action a on the given storage directories, or on all known
-// directories if the list is empty.
+// apply performs the action a on the given storage directories, or on all known directories if the
+// list is empty.
 func (g *Gateway) apply(ctx context.Context, a Action, storages []string) error {
 	if len(storages) == 0 {
 		g.opening.Lock()
@@ -249,8 +253,8 @@ func (g *Gateway) apply(ctx context.Context, a Action, storages []string) error 
 	return nil
 }
 
-// open copies the keys that Miniflare has in a directory to the store, once. The Worker therefore starts with
-// the data that it would have had without hearsay.
+// open copies the keys that Miniflare has in a directory to the store, once. The Worker therefore
+// starts with the data that it would have had without hearsay.
 func (g *Gateway) open(ctx context.Context, storage string) error {
 	g.opening.Lock()
 	defer g.opening.Unlock()
@@ -355,7 +359,8 @@ func (g *Gateway) read(out *response, r *http.Request, c *Call) error {
 
 // write passes a put or a delete to the store, and records which entry it has replaced.
 func (g *Gateway) write(out *response, r *http.Request, c *Call) error {
-	// The value may be a stream that waits for another call, so it is read before the lock is taken.
+	// The value may be a stream that waits for another call, so it is read before the lock is
+	// taken.
 	value, err := io.ReadAll(io.LimitReader(r.Body, kv.MaxValue+1))
 	if err != nil {
 		return fmt.Errorf("read the value: %w", err)
@@ -402,8 +407,8 @@ func (r *response) Header() http.Header         { return r.header }
 func (r *response) WriteHeader(status int)      { r.status = status }
 func (r *response) Write(p []byte) (int, error) { return r.body.Write(p) }
 
-// err returns the error with which the store refused the call c, or nil if the
-// call succeeded. A missing key is not an error.
+// err returns the error with which the store refused the call c, or nil if the call succeeded. A
+// missing key is not an error.
 func (r *response) err(c *Call) error {
 	if r.status < http.StatusBadRequest || (r.status == http.StatusNotFound && c.Op == Get) {
 		return nil

@@ -223,7 +223,8 @@ func TestFrontGuardsWithoutBreakingTheApplication(t *testing.T) {
 		if resp.StatusCode != c.want {
 			t.Errorf("%+v gets %d %s", c, resp.StatusCode, body)
 		}
-		// The guard's headers would break an application, so only the responses of hearsay itself have them.
+		// The guard's headers would break an application, so only the responses of hearsay itself
+		// have them.
 		guarded := resp.Header.Get("X-Content-Type-Options") != "" || resp.Header.Get("Cross-Origin-Resource-Policy") != ""
 		if wantGuarded := c.want != http.StatusCreated; guarded != wantGuarded {
 			t.Errorf("%+v gets the header %v, want the guard's headers: %t", c, resp.Header, wantGuarded)

@@ -16,17 +16,17 @@ import (
 )
 
 const (
-	// maxRequests and maxWriters limit how many requests and writes a history
-	// remembers. Beyond them it forgets the oldest, and may then miss a lost
-	// update, or say "another client" instead of naming a request.
+	// maxRequests and maxWriters limit how many requests and writes a history remembers. Beyond
+	// them it forgets the oldest, and may then miss a lost update, or say "another client" instead
+	// of naming a request.
 	maxRequests = 4096
 	maxWriters  = 1 << 16
 	// maxPerRequest bounds the keys, the lists and the faults that are remembered for one request.
 	maxPerRequest = 10_000
 )
 
-// A history remembers what each request has read and who wrote each version,
-// and uses this to detect anomalies. It is not safe for concurrent use.
+// A history remembers what each request has read and who wrote each version, and uses this to
+// detect anomalies. It is not safe for concurrent use.
 type history struct {
 	requests *simplelru.LRU[string, *activity] // by Request.ID
 	writers  *simplelru.LRU[store.Version, writer]
@@ -51,8 +51,7 @@ type activity struct {
 	outcome    string        // how the request ended; empty while it runs
 }
 
-// An emptyList is a stale list that returned no keys, although a key with its
-// prefix existed.
+// An emptyList is a stale list that returned no keys, although a key with its prefix existed.
 type emptyList struct {
 	call   *Call
 	missed Read
@@ -73,9 +72,8 @@ func newHistory(deliver func(Anomaly)) *history {
 	}
 }
 
-// activity returns what the request r has done so far. If r is nil, it returns
-// a new, empty activity, because calls outside requests are unrelated to each
-// other.
+// activity returns what the request r has done so far. If r is nil, it returns a new, empty
+// activity, because calls outside requests are unrelated to each other.
 func (h *history) activity(r *Request) *activity {
 	if r != nil {
 		if a, ok := h.requests.Get(r.ID); ok {
@@ -89,8 +87,8 @@ func (h *history) activity(r *Request) *activity {
 	return a
 }
 
-// report fills in the test, the request and the region of the anomaly a from
-// the call c, and delivers a.
+// report fills in the test, the request and the region of the anomaly a from the call c, and
+// delivers a.
 func (h *history) report(c *Call, a Anomaly) {
 	a.Call = c
 	a.Test = c.Test
@@ -109,10 +107,9 @@ func (h *history) reportGap(c *Call, id, text string) {
 	}
 }
 
-// begin must be called for every call before it is served. It reports what
-// hearsay cannot emulate about the call, and notes whether the call repeats one
-// that got a fault. untraced is true if the Worker made the call outside any
-// request that the hook can follow.
+// begin must be called for every call before it is served. It reports what hearsay cannot emulate
+// about the call, and notes whether the call repeats one that got a fault. untraced is true if the
+// Worker made the call outside any request that the hook can follow.
 func (h *history) begin(c *Call, untraced bool) {
 	if c.Request == nil {
 		if untraced {
@@ -137,8 +134,8 @@ func (h *history) begin(c *Call, untraced bool) {
 	}
 }
 
-// read records the results of a get or a list, and reports the stale ones.
-// empty is true if c is a list that returned no keys.
+// read records the results of a get or a list, and reports the stale ones. empty is true if c is a
+// list that returned no keys.
 func (h *history) read(c *Call, reads []Read, empty bool) {
 	a := h.activity(c.Request)
 	for _, r := range reads {
@@ -158,8 +155,8 @@ func (h *history) read(c *Call, reads []Read, empty bool) {
 	h.reportStale(c, stale)
 }
 
-// reportStale reports the stale reads of one call. A list or a bulk read may have missed many writes, so it reports one
-// anomaly for each request that has made some of them.
+// reportStale reports the stale reads of one call. A list or a bulk read may have missed many
+// writes, so it reports one anomaly for each request that has made some of them.
 func (h *history) reportStale(c *Call, stale []Read) {
 	var ids []string // of those requests, in order; "" stands for all unknown writers
 	byWriter := make(map[string][]Read)
@@ -224,10 +221,10 @@ func (h *history) describeList(c *Call, r Read) string {
 	return fmt.Sprintf("%v %s %s, which %s had %s.", c, result, quoteKey(r.Key), h.describeWriter(c, r.Newest), change)
 }
 
-// write records that the call c stored the entry written in place of the entry
-// replaced, which may be nil, and reports any damage that this did. An update
-// counts as lost only if the request had first read an older version of the
-// key, so a write without a preceding read is never reported as one.
+// write records that the call c stored the entry written in place of the entry replaced, which may
+// be nil, and reports any damage that this did. An update counts as lost only if the request had
+// first read an older version of the key, so a write without a preceding read is never reported as
+// one.
 func (h *history) write(c *Call, replaced, written *store.Entry) {
 	h.writers.Add(written.Version, writer{request: c.Request, test: c.Test, at: time.Now()})
 	a := h.activity(c.Request)
@@ -241,7 +238,8 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	// missed is true if the write replaces something other than what the request has read.
 	missed := wasRead && versionOf(seen) != versionOf(replaced) && Read{Shown: seen, Newest: replaced}.Stale(Get)
 	if w := h.requestThatWrote(replaced); missed && w != nil && w.ID == c.Request.ID {
-		// The request knows a version that it has written after its read. Only an earlier one can have been missed.
+		// The request knows a version that it has written after its read. Only an earlier one can
+		// have been missed.
 		missed = versionOf(read.Newest) == versionOf(replaced)
 	}
 	switch {
@@ -272,17 +270,15 @@ func (h *history) write(c *Call, replaced, written *store.Entry) {
 	}
 }
 
-// filledTwice reports whether two requests both found a key missing and then
-// wrote the same value, as they do when they fill a cache. That loses nothing.
-// The exception is an integer, which is probably a counter that both requests
-// incremented from zero.
+// filledTwice reports whether two requests both found a key missing and then wrote the same value,
+// as they do when they fill a cache. That loses nothing. The exception is an integer, which is
+// probably a counter that both requests incremented from zero.
 func filledTwice(seen, replaced, written *store.Entry) bool {
 	return !Live(seen) && Live(replaced) && sameContent(replaced, written) && !consistency.IsInteger(written.Value)
 }
 
-// checkDuplicate examines c, a put that creates a key. It reports a
-// DuplicateKey if the same request had earlier listed a prefix of that key and
-// got a stale, empty result.
+// checkDuplicate examines c, a put that creates a key. It reports a DuplicateKey if the same
+// request had earlier listed a prefix of that key and got a stale, empty result.
 func (h *history) checkDuplicate(c *Call, a *activity) {
 	i := slices.IndexFunc(a.emptyLists, func(l emptyList) bool {
 		return l.call.Namespace == c.Namespace && strings.HasPrefix(c.Keys[0], l.call.Keys[0])
@@ -309,8 +305,8 @@ func (h *history) requestThatWrote(e *store.Entry) *Request {
 	return w.request
 }
 
-// describeWriter returns a phrase that names the writer of e from the point of view of
-// the call c, such as "the same request" or "an earlier test".
+// describeWriter returns a phrase that names the writer of e from the point of view of the call c,
+// such as "the same request" or "an earlier test".
 func (h *history) describeWriter(c *Call, e *store.Entry) string {
 	w, known := h.writers.Get(versionOf(e))
 	switch {
@@ -330,8 +326,8 @@ func (h *history) describeWriter(c *Call, e *store.Entry) string {
 	return w.request.Label
 }
 
-// inject records that the fault f is injected into the call c. The fault is
-// reported when the call's request ends, or at once if it has already ended.
+// inject records that the fault f is injected into the call c. The fault is reported when the
+// call's request ends, or at once if it has already ended.
 func (h *history) inject(c *Call, f fault.Spec) {
 	c.fault = f
 	a := h.activity(c.Request)
@@ -345,8 +341,8 @@ func (h *history) inject(c *Call, f fault.Spec) {
 	}
 }
 
-// end records the outcome of a request, such as "responded with 200", and
-// reports the faults that were injected into its calls.
+// end records the outcome of a request, such as "responded with 200", and reports the faults that
+// were injected into its calls.
 func (h *history) end(r *Request, outcome string) {
 	a := h.activity(r)
 	for _, f := range a.faults {

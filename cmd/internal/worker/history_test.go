@@ -14,10 +14,10 @@ import (
 	"hearsay/store"
 )
 
-// The gateway must decide during a call, and package consistency decides after a run, but the two have
-// one definition. In these cases the writes are numbered from 1, a get names the write that it returns,
-// and a put names its value. "A get 0" means that the request A finds no value. An unanswered put is applied, but
-// its request gets an error.
+// The gateway must decide during a call, and package consistency decides after a run, but the two
+// have one definition. In these cases the writes are numbered from 1, a get names the write that it
+// returns, and a put names its value. "A get 0" means that the request A finds no value. An
+// unanswered put is applied, but its request gets an error.
 func TestLostUpdates(t *testing.T) {
 	for _, c := range []struct {
 		name, steps string
@@ -54,7 +54,8 @@ func TestLostUpdates(t *testing.T) {
 	}
 }
 
-// findLostUpdates returns the numbers of the lost updates that the gateway and package consistency find in steps.
+// findLostUpdates returns the numbers of the lost updates that the gateway and package consistency
+// find in steps.
 func findLostUpdates(steps string) (online, offline []int64) {
 	entries := []*store.Entry{nil} // by the number of the write
 	gateway := newHistory(func(a Anomaly) {

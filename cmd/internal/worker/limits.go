@@ -11,20 +11,21 @@ import (
 	"hearsay/store"
 )
 
-// DefaultMaxOperations is the number of KV operations that Workers KV allows in one invocation of a Worker. The
-// source is the page "Limits" of its documentation.
+// DefaultMaxOperations is the number of KV operations that Workers KV allows in one invocation of a
+// Worker. The source is the page "Limits" of its documentation.
 const DefaultMaxOperations = 1000
 
-// Limits are the limits of Workers KV that depend on more than one call. They
-// apply only to the calls that a Worker makes while it handles a request, and
-// not to a test's own calls.
+// Limits are the limits of Workers KV that depend on more than one call. They apply only to the
+// calls that a Worker makes while it handles a request, and not to a test's own calls.
 type Limits struct {
-	// MaxOperations bounds the KV calls of one invocation. A bulk read counts once. Zero means no limit.
+	// MaxOperations bounds the KV calls of one invocation. A bulk read counts once. Zero means no
+	// limit.
 	MaxOperations int
 	// Quota limits the number of operations of each kind per day.
 	Quota profile.Quota
-	// EnforceWriteRate refuses a second write to a key within a second, as production may. Otherwise such a
-	// write succeeds and is reported, because tests and scripts run much faster than users act.
+	// EnforceWriteRate refuses a second write to a key within a second, as production may.
+	// Otherwise such a write succeeds and is reported, because tests and scripts run much faster
+	// than users act.
 	EnforceWriteRate bool
 }
 
@@ -37,13 +38,13 @@ type limiter struct {
 
 func newLimiter(l Limits) limiter { return limiter{Limits: l, settled: make(map[string]time.Time)} }
 
-// settle records a Settle action. Earlier writes then no longer count toward
-// the limit of one write per second.
+// settle records a Settle action. Earlier writes then no longer count toward the limit of one write
+// per second.
 func (l *limiter) settle(storage string) { l.settled[storage] = time.Now() }
 
-// admit checks c against the limit on operations and the daily quota. It
-// returns the error that production would return, or nil. The hook's script in
-// workerd recognizes these errors by their text.
+// admit checks c against the limit on operations and the daily quota. It returns the error that
+// production would return, or nil. The hook's script in workerd recognizes these errors by their
+// text.
 func (l *limiter) admit(c *Call, h *history) error {
 	if c.Request == nil {
 		return nil
@@ -75,8 +76,8 @@ func (l *limiter) admit(c *Call, h *history) error {
 	return nil
 }
 
-// admitWrite applies the limit of one write per key per second to the write c.
-// replaced is the key's current entry, or nil.
+// admitWrite applies the limit of one write per key per second to the write c. replaced is the
+// key's current entry, or nil.
 func (l *limiter) admitWrite(c *Call, replaced *store.Entry, h *history) error {
 	previous, known := h.writers.Get(versionOf(replaced))
 	if c.Request == nil || !known || previous.request == nil {

@@ -19,20 +19,20 @@ import (
 )
 
 const (
-	// settleWait limits how long the action Settle waits for replication. It is
-	// far longer than a write needs between regions that are not partitioned.
+	// settleWait limits how long the action Settle waits for replication. It is far longer than a
+	// write needs between regions that are not partitioned.
 	settleWait = 10 * time.Second
-	// faultWait limits how long a write under the profile "fast" waits to reach
-	// all regions while a fault is active. Otherwise the limit is settleWait, so
-	// that a slow disk or a busy machine does not cause stale reads.
+	// faultWait limits how long a write under the profile "fast" waits to reach all regions while a
+	// fault is active. Otherwise the limit is settleWait, so that a slow disk or a busy machine
+	// does not cause stale reads.
 	faultWait = time.Second
 	// seedBatch is the maximum number of keys that Seed writes at a time.
 	seedBatch = 1000
 )
 
-// Nodes is a Store on a cluster that runs in this process and has one node in each region. The first node also
-// serves the calls that have no region. All storage directories share the cluster's namespaces, whose titles are the
-// ids in the project's configuration.
+// Nodes is a Store on a cluster that runs in this process and has one node in each region. The
+// first node also serves the calls that have no region. All storage directories share the cluster's
+// namespaces, whose titles are the ids in the project's configuration.
 type Nodes struct{ Cluster *nodetest.Cluster }
 
 // of returns the node in the region of r, or the first node if there is none. r may be nil.
@@ -47,8 +47,8 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 	local := n.of(c.Request)
 	var reads []Read
 	if c.Op == Get {
-		// A read is also stale if it misses a write that has not reached this
-		// node yet, so compare it with the newest entry in any region.
+		// A read is also stale if it misses a write that has not reached this node yet, so compare
+		// it with the newest entry in any region.
 		for _, key := range c.Keys[:min(len(c.Keys), kv.MaxBulkKeys)] {
 			newest, err := n.Newest(c, key)
 			if err != nil {
@@ -75,8 +75,8 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 
 	shown, err := store.ParseVersion(w.Header().Get(api.HeaderVersion))
 	if err == nil && c.Op == Get && shown != versionOf(reads[0].Shown) {
-		// The node returned a different version than the one looked up above, so
-		// a write arrived in between.
+		// The node returned a different version than the one looked up above, so a write arrived in
+		// between.
 		arrived, err := entryAt(local, c.Namespace, c.Keys[0])
 		if err != nil || versionOf(arrived) != shown {
 			return nil, err
@@ -91,9 +91,9 @@ func (n Nodes) Serve(w http.ResponseWriter, r *http.Request, c *Call) ([]Read, e
 	return reads, nil
 }
 
-// unlimited wraps a node so that it does not enforce the limit of one write per
-// key per second, because the gateway does that. Under the profile "fast", it
-// also makes each write wait for all regions, so that no read is stale.
+// unlimited wraps a node so that it does not enforce the limit of one write per key per second,
+// because the gateway does that. Under the profile "fast", it also makes each write wait for all
+// regions, so that no read is stale.
 type unlimited struct {
 	*server.Server
 	cluster *nodetest.Cluster
@@ -134,8 +134,8 @@ func (n Nodes) Newest(c *Call, key string) (newest *store.Entry, err error) {
 	return newest, nil
 }
 
-// entryAt returns the entry of key that the node b stores, even if a profile
-// hides it from reads, or nil if there is none.
+// entryAt returns the entry of key that the node b stores, even if a profile hides it from reads,
+// or nil if there is none.
 func entryAt(b api.Backend, namespace, key string) (*store.Entry, error) {
 	v := b.View()
 	defer v.Close()
@@ -176,9 +176,9 @@ func (n Nodes) Seed(ctx context.Context, _, namespace string, ws []node.Write) e
 	return n.Apply(ctx, Settle, "")
 }
 
-// Apply implements Store. Real nodes cannot undo a write, so they support only
-// Settle. That action reveals the writes that a profile is hiding and ages
-// cached reads by a minute. It does not make keys expire sooner.
+// Apply implements Store. Real nodes cannot undo a write, so they support only Settle. That action
+// reveals the writes that a profile is hiding and ages cached reads by a minute. It does not make
+// keys expire sooner.
 func (n Nodes) Apply(ctx context.Context, a Action, _ string) error {
 	if a != Settle {
 		return errors.New("'hearsay worker dev' cannot isolate tests; run them with 'hearsay worker test'")

@@ -33,7 +33,8 @@ func findProject() (project, error) {
 	return project(current), nil
 }
 
-// PathInProject returns the current directory relative to the root of its Git repository, or "." outside one.
+// PathInProject returns the current directory relative to the root of its Git repository, or "."
+// outside one.
 func PathInProject() (string, error) {
 	root, err := findProject()
 	if err != nil {
@@ -70,7 +71,8 @@ func (p project) readState(ctx context.Context, dir string) (map[string][]node.W
 	return migrate.ReadMiniflare(ctx, dir)
 }
 
-// checkInside returns an error unless path is inside the project, after its links have been resolved.
+// checkInside returns an error unless path is inside the project, after its links have been
+// resolved.
 func (p project) checkInside(path string) error {
 	target, err := realPath(path)
 	if err != nil {

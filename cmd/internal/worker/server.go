@@ -21,10 +21,12 @@ import (
 const (
 	// attachPoll is how often AwaitReady reads the hook's log.
 	attachPoll = 20 * time.Millisecond
-	// attachWait is how long AwaitReady waits for a listening server to start a Worker by itself. AwaitReady then sends
-	// it requests, because some frameworks start their Worker only on the first request.
+	// attachWait is how long AwaitReady waits for a listening server to start a Worker by itself.
+	// AwaitReady then sends it requests, because some frameworks start their Worker only on the
+	// first request.
 	attachWait = 3 * time.Second
-	// probeWait is how long the server may take to respond to one of those requests without an error.
+	// probeWait is how long the server may take to respond to one of those requests without an
+	// error.
 	probeWait = 2 * time.Minute
 )
 
@@ -42,10 +44,9 @@ type Server struct {
 	err    error // why the command exited; valid once exited is closed
 }
 
-// StartServer runs the command c with a hook. The server's URL is address or,
-// if that is nil, the first local URL that the command prints. The arguments
-// out and line receive the command's output, as in command.Line.Run. The caller must
-// close the server.
+// StartServer runs the command c with a hook. The server's URL is address or, if that is nil, the
+// first local URL that the command prints. The arguments out and line receive the command's output,
+// as in command.Line.Run. The caller must close the server.
 func StartServer(c command.Line, settings hook.Settings, address *url.URL, out io.Writer, line func(string)) (*Server, error) {
 	h, err := hook.Install(settings)
 	if err != nil {
@@ -72,10 +73,9 @@ func StartServer(c command.Line, settings hook.Settings, address *url.URL, out i
 }
 
 var (
-	// announcedURL matches the lines with which wrangler, Vite and most other
-	// servers say where they listen. It also matches a line that begins with a
-	// URL. It does not match a URL in quotes, which is how wrangler prints the
-	// values of variables.
+	// announcedURL matches the lines with which wrangler, Vite and most other servers say where
+	// they listen. It also matches a line that begins with a URL. It does not match a URL in
+	// quotes, which is how wrangler prints the values of variables.
 	announcedURL = regexp.MustCompile(`(?i)(?:^|\b(?:ready|local|listening|running|started|serving|server)\b[^"']*?)\s*` +
 		`(https?://(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):\d+)`)
 	otherService = regexp.MustCompile(`(?i)debug|inspect|explorer|devtools`)
@@ -87,8 +87,8 @@ func (s *Server) scan(line string) {
 	if m == nil || otherService.MatchString(line) {
 		return
 	}
-	// If a script starts several servers, prefer wrangler's, which prints "Ready
-	// on", because that one runs the Worker.
+	// If a script starts several servers, prefer wrangler's, which prints "Ready on", because that
+	// one runs the Worker.
 	if u, err := url.Parse(m[1]); err == nil && (s.url.Load() == nil || strings.Contains(line, "Ready on")) {
 		s.setURL(u)
 	}
@@ -111,8 +111,8 @@ func (s *Server) URL(ctx context.Context) (*url.URL, error) {
 	}
 }
 
-// AwaitReady returns the hook's log once the server listens and the hook has attached to a Worker. It fails if
-// the server runs without the hook, because its KV calls would then stay in Miniflare.
+// AwaitReady returns the hook's log once the server listens and the hook has attached to a Worker.
+// It fails if the server runs without the hook, because its KV calls would then stay in Miniflare.
 func (s *Server) AwaitReady(ctx context.Context) (hook.Log, error) {
 	var listeningSince, lastProbe time.Time
 	tick := time.Tick(attachPoll)
@@ -159,9 +159,9 @@ func accepts(ctx context.Context, u *url.URL) bool {
 	return true
 }
 
-// responds sends a request to the server, and reports whether the server has
-// finished starting. A status of 500 or above means that it has not; Nuxt, for
-// example, responds with 503 while it starts.
+// responds sends a request to the server, and reports whether the server has finished starting. A
+// status of 500 or above means that it has not; Nuxt, for example, responds with 503 while it
+// starts.
 func responds(ctx context.Context, u *url.URL) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeWait)
 	defer cancel()
@@ -179,8 +179,8 @@ func (s *Server) Log() (hook.Log, error) { return s.hook.Log() }
 
 var startFailure = regexp.MustCompile(`\[ERROR\] .*(Build failed with \d+ error|Failed to build|The Workers runtime failed to start)`)
 
-// FailedToStart reports whether a line of wrangler's output says that the Worker cannot be built or started.
-// wrangler then keeps running, and waits for a file to change.
+// FailedToStart reports whether a line of wrangler's output says that the Worker cannot be built or
+// started. wrangler then keeps running, and waits for a file to change.
 func FailedToStart(line string) bool { return startFailure.MatchString(line) }
 
 // Exited returns a channel that is closed when the command has ended.

@@ -24,41 +24,39 @@ import (
 )
 
 const (
-	// headerStorage is the request header that carries Call.Storage,
-	// percent-encoded.
+	// headerStorage is the request header that carries Call.Storage, percent-encoded.
 	headerStorage = "Hearsay-Storage"
-	// maxTickets limits the number of announcements that are waiting for their
-	// KV calls. A call never arrives if workerd has rejected its arguments, so
-	// its announcement stays until it is evicted.
+	// maxTickets limits the number of announcements that are waiting for their KV calls. A call
+	// never arrives if workerd has rejected its arguments, so its announcement stays until it is
+	// evicted.
 	maxTickets = 1 << 16
-	// ticketWait is the longest that a KV call waits for its announcement. The
-	// hook sends the announcement first, but the call may overtake it.
+	// ticketWait is the longest that a KV call waits for its announcement. The hook sends the
+	// announcement first, but the call may overtake it.
 	ticketWait = 30 * time.Second
 	// maxBulkRequest bounds the body of a bulk read, in bytes.
 	maxBulkRequest = 1 << 20
 )
 
-// An announcement is a message in which the hook describes a KV call that is
-// about to be made: its real key, its binding and the request that makes it.
+// An announcement is a message in which the hook describes a KV call that is about to be made: its
+// real key, its binding and the request that makes it.
 type announcement struct {
-	// Ticket is a unique string that the hook passes to the KV call in place of
-	// Key, which is the real key or list prefix. A bulk read keeps its keys, and
-	// gets the ticket as an additional first key.
+	// Ticket is a unique string that the hook passes to the KV call in place of Key, which is the
+	// real key or list prefix. A bulk read keeps its keys, and gets the ticket as an additional
+	// first key.
 	Ticket, Key string
 	Binding     string
 	Request     *Request
 	Number      int
 	Stack       hook.Stack
-	// The remaining fields describe a call that has no Request. Test and Setup
-	// are as in Call. Untraced is true if the Worker made the call, and false if
-	// a test did.
+	// The remaining fields describe a call that has no Request. Test and Setup are as in Call.
+	// Untraced is true if the Worker made the call, and false if a test did.
 	Test            string
 	Setup, Untraced bool
 }
 
-// tickets matches each KV call with its announcement. A call through workerd's
-// own KV binding cannot carry extra headers, so the hook describes the call in
-// a separate message, and links the two by a ticket (see announcement.Ticket).
+// tickets matches each KV call with its announcement. A call through workerd's own KV binding
+// cannot carry extra headers, so the hook describes the call in a separate message, and links the
+// two by a ticket (see announcement.Ticket).
 type tickets struct {
 	reserved string // the beginning of every ticket
 	closed   context.Context
@@ -74,9 +72,9 @@ func newTickets(reserved string) *tickets {
 	return t
 }
 
-// channel returns the channel on which the announcement for ticket is passed to
-// its KV call. It is called once for the announcement and once for the call, in
-// either order, and forgets the ticket the second time.
+// channel returns the channel on which the announcement for ticket is passed to its KV call. It is
+// called once for the announcement and once for the call, in either order, and forgets the ticket
+// the second time.
 func (t *tickets) channel(ticket string) chan *announcement {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -92,9 +90,9 @@ func (t *tickets) channel(ticket string) chan *announcement {
 
 func (t *tickets) announce(a *announcement) { t.channel(a.Ticket) <- a }
 
-// await waits for the announcement of the KV call whose key, as received, is
-// key. If key is not a ticket, the Worker runs without the hook's script and no
-// announcement will come, so await returns one that is marked Untraced.
+// await waits for the announcement of the KV call whose key, as received, is key. If key is not a
+// ticket, the Worker runs without the hook's script and no announcement will come, so await returns
+// one that is marked Untraced.
 func (t *tickets) await(ctx context.Context, key string) (*announcement, error) {
 	if !strings.HasPrefix(key, t.reserved) {
 		return &announcement{Key: key, Untraced: true}, nil
@@ -109,8 +107,8 @@ func (t *tickets) await(ctx context.Context, key string) (*announcement, error) 
 	return nil, errors.New("the hook did not announce this call")
 }
 
-// redeem returns the KV call that the HTTP request r makes, together with its
-// announcement. It replaces the ticket in r by the real key.
+// redeem returns the KV call that the HTTP request r makes, together with its announcement. It
+// replaces the ticket in r by the real key.
 func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) {
 	c = &Call{
 		Op:        Op(strings.ToLower(r.Method)),
@@ -161,7 +159,8 @@ func (t *tickets) redeem(r *http.Request) (c *Call, a *announcement, err error) 
 	return c, a, nil
 }
 
-// redeemBulk is the part of redeem for a bulk read, whose ticket is an additional first key in the body.
+// redeemBulk is the part of redeem for a bulk read, whose ticket is an additional first key in the
+// body.
 func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 	var body struct {
 		Keys         []string `json:"keys"`
@@ -194,9 +193,8 @@ func (t *tickets) redeemBulk(r *http.Request, c *Call) (*announcement, error) {
 	return a, nil
 }
 
-// parseCacheTTL converts a number of seconds to a duration, and returns the
-// default if text is not a number. It rejects nothing, because the Store
-// validates the parameter.
+// parseCacheTTL converts a number of seconds to a duration, and returns the default if text is not
+// a number. It rejects nothing, because the Store validates the parameter.
 func parseCacheTTL(text string) time.Duration {
 	seconds, err := strconv.Atoi(text)
 	if err != nil {
@@ -205,7 +203,8 @@ func parseCacheTTL(text string) time.Duration {
 	return time.Duration(min(seconds, math.MaxInt32)) * time.Second
 }
 
-// unescapeHeader returns the value of a percent-encoded header, or its raw value if that is not validly encoded.
+// unescapeHeader returns the value of a percent-encoded header, or its raw value if that is not
+// validly encoded.
 func unescapeHeader(r *http.Request, name string) string {
 	text, err := url.PathUnescape(r.Header.Get(name))
 	if err != nil {
@@ -214,7 +213,8 @@ func unescapeHeader(r *http.Request, name string) string {
 	return text
 }
 
-// newLRU returns a cache that evicts the least recently used key. It is not safe for concurrent use.
+// newLRU returns a cache that evicts the least recently used key. It is not safe for concurrent
+// use.
 func newLRU[K comparable, V any](size int) *simplelru.LRU[K, V] {
 	lru, err := simplelru.NewLRU[K, V](size, nil)
 	if err != nil {

@@ -161,7 +161,8 @@ func TestHistoryForgetsTheOldestRequest(t *testing.T) {
 	for i := range maxRequests + 1 {
 		h.read(callOf(Get, i), []Read{{Key: "key"}}, false)
 	}
-	// Both requests replace a version that they have not seen, but the read of request 0 is forgotten.
+	// Both requests replace a version that they have not seen, but the read of request 0 is
+	// forgotten.
 	h.write(callOf(Put, 1), nthEntry(1), nthEntry(2))
 	h.write(callOf(Put, 0), nthEntry(2), nthEntry(3))
 	if want := []string{"request 1"}; !slices.Equal(reported, want) {

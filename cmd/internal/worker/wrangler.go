@@ -18,9 +18,8 @@ import (
 	"hearsay/node/security/bounded"
 )
 
-// pinnedWranglers are the versions of wrangler that hearsay installs for a
-// project that has none. It picks the first that supports the user's Node.js.
-// cmd/internal/e2e tests both versions.
+// pinnedWranglers are the versions of wrangler that hearsay installs for a project that has none.
+// It picks the first that supports the user's Node.js. cmd/internal/e2e tests both versions.
 var pinnedWranglers = []struct {
 	version string
 	node    []int // major and minor number of the oldest Node.js that it supports
@@ -41,14 +40,16 @@ var (
 
 const vitePlugin = "@cloudflare/vite-plugin"
 
-// adapters are the packages with which the development server of a framework gets the bindings of a Worker.
+// adapters are the packages with which the development server of a framework gets the bindings of a
+// Worker.
 var adapters = []string{vitePlugin, "@astrojs/cloudflare", "@sveltejs/adapter-cloudflare",
 	"@opennextjs/cloudflare", "@cloudflare/next-on-pages", "nuxt"}
 
 // A manifest is the project's package.json.
 type manifest struct{ Scripts, Dependencies, DevDependencies map[string]string }
 
-// readManifest returns an empty manifest if the file is missing or broken. wrangler works without it.
+// readManifest returns an empty manifest if the file is missing or broken. wrangler works without
+// it.
 func readManifest() (m manifest) {
 	if text, err := bounded.ReadRegularText("package.json", bounded.MaxConfig); err == nil {
 		_ = json.Unmarshal(text, &m)
@@ -60,11 +61,10 @@ func (m manifest) uses(name string) bool {
 	return m.Dependencies[name] != "" || m.DevDependencies[name] != ""
 }
 
-// DevArgs returns the command line that starts the development server of the
-// project in the current directory. It prefers the project's own script "dev"
-// or "start", if that runs wrangler or a framework with an adapter for
-// Cloudflare. Otherwise it returns 'vite dev', 'wrangler pages dev' or
-// 'wrangler dev'.
+// DevArgs returns the command line that starts the development server of the project in the current
+// directory. It prefers the project's own script "dev" or "start", if that runs wrangler or a
+// framework with an adapter for Cloudflare. Otherwise it returns 'vite dev', 'wrangler pages dev'
+// or 'wrangler dev'.
 func DevArgs() []string {
 	m := readManifest()
 	for _, name := range []string{"dev", "start"} {
@@ -85,8 +85,8 @@ func DevArgs() []string {
 	return []string{"wrangler", "dev"}
 }
 
-// NewCommand returns a command whose PATH includes the project's
-// node_modules/.bin directories, like that of an npm script.
+// NewCommand returns a command whose PATH includes the project's node_modules/.bin directories,
+// like that of an npm script.
 func NewCommand(args []string) command.Line { return withPath(args, projectBins()) }
 
 // withPath returns a command whose PATH begins with dirs.
@@ -116,10 +116,9 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// NewServerCommand is like NewCommand, for a command that may run wrangler. If
-// wrangler is neither in the project nor in the PATH, it adds one of
-// pinnedWranglers from the user's cache directory, installing it there if
-// necessary. It tells the user about this by calling say.
+// NewServerCommand is like NewCommand, for a command that may run wrangler. If wrangler is neither
+// in the project nor in the PATH, it adds one of pinnedWranglers from the user's cache directory,
+// installing it there if necessary. It tells the user about this by calling say.
 func NewServerCommand(ctx context.Context, args []string, say func(string)) (command.Line, error) {
 	bins := projectBins()
 	_, err := exec.LookPath("wrangler")
@@ -153,7 +152,8 @@ func NewServerCommand(ctx context.Context, args []string, say func(string)) (com
 	return withPath(args, append(bins, filepath.Join(dir, "node_modules", ".bin"))), nil
 }
 
-// mayRunWrangler reports whether a command line, or the script of package.json that it names, mentions wrangler.
+// mayRunWrangler reports whether a command line, or the script of package.json that it names,
+// mentions wrangler.
 func mayRunWrangler(args []string) bool {
 	scripts := readManifest().Scripts
 	return slices.ContainsFunc(args, func(arg string) bool {
@@ -179,9 +179,8 @@ func pinnedWrangler(ctx context.Context) (string, error) {
 		"install Node.js 20.3 or later", strings.TrimSpace(string(out)))
 }
 
-// installWrangler installs a version of wrangler into dir. It installs into a
-// temporary directory and renames that, so that dir never has a partial
-// installation.
+// installWrangler installs a version of wrangler into dir. It installs into a temporary directory
+// and renames that, so that dir never has a partial installation.
 func installWrangler(ctx context.Context, version, dir string) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err

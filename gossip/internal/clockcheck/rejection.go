@@ -19,8 +19,8 @@ type Rejection struct {
 	last  time.Duration // the Reading.Mono of the last rejection
 }
 
-// expiry is how long a Rejection lasts after the last rejected timestamp. A delayed write is retried
-// every second.
+// expiry is how long a Rejection lasts after the last rejected timestamp. A delayed write is
+// retried every second.
 const expiry = 5 * time.Second
 
 // Rejections is a set of rejections, at most one for each node. The zero value is empty.

@@ -11,28 +11,28 @@ import (
 )
 
 const (
-	// window is the length of the intervals in which readings are grouped. A reading is used for one
-	// to two windows.
+	// window is the length of the intervals in which readings are grouped. A reading is used for
+	// one to two windows.
 	window = 10 * time.Second
 	// maxLate is the longest that the least delayed reading of a window is assumed to have been in
-	// flight, on top of one round trip. Delays of 0.6s have been measured in busy clusters with correct
-	// clocks.
+	// flight, on top of one round trip. Delays of 0.6s have been measured in busy clusters with
+	// correct clocks.
 	maxLate = 1250 * time.Millisecond
-	// minReadings is how many readings of a peer are needed, because the first may have been delayed.
-	// A single reading suffices if it is off by farSkew, which no delay explains.
+	// minReadings is how many readings of a peer are needed, because the first may have been
+	// delayed. A single reading suffices if it is off by farSkew, which no delay explains.
 	minReadings = 2
 	farSkew     = 30 * time.Second
 )
 
-// usualClocks is the initial capacity of a list with an element for each clock. A constant capacity keeps
-// the list on the stack unless the cluster is larger.
+// usualClocks is the initial capacity of a list with an element for each clock. A constant capacity
+// keeps the list on the stack unless the cluster is larger.
 const usualClocks = 64
 
 // An RTT returns the round-trip time to a peer, or 0 if it has not been measured.
 type RTT func(store.NodeID) time.Duration
 
-// A Table stores readings of the peers' wall clocks. Network delay makes a peer's clock appear to be
-// behind, so the reading that is furthest ahead is the most accurate.
+// A Table stores readings of the peers' wall clocks. Network delay makes a peer's clock appear to
+// be behind, so the reading that is furthest ahead is the most accurate.
 type Table struct {
 	unknownRTT time.Duration
 	clocks     []peerClock // sorted by node
@@ -45,8 +45,9 @@ func NewTable(unknownRTT time.Duration) *Table { return &Table{unknownRTT: unkno
 // A peerClock has the recent readings of one peer's wall clock.
 type peerClock struct {
 	node store.NodeID
-	// current and previous are the best readings of this window and of the one before. Each is stored as the
-	// peer's wall time minus the local Reading.Mono, so that readings from different times are comparable.
+	// current and previous are the best readings of this window and of the one before. Each is
+	// stored as the peer's wall time minus the local Reading.Mono, so that readings from different
+	// times are comparable.
 	current, previous int64
 
 	since    time.Duration // Reading.Mono at which this window began
@@ -69,9 +70,9 @@ func (t *Table) Add(now clock.Reading, id store.NodeID, wall int64) {
 	}
 }
 
-// NeedsProbe reports whether a reading is so far behind that it would count against the local clock,
-// although a slow link or disk could explain it. Such a reading must not be added. The caller asks
-// the peer for its clock instead, and passes the response to AddProbe.
+// NeedsProbe reports whether a reading is so far behind that it would count against the local
+// clock, although a slow link or disk could explain it. Such a reading must not be added. The
+// caller asks the peer for its clock instead, and passes the response to AddProbe.
 func (t *Table) NeedsProbe(now clock.Reading, wall int64) bool {
 	behind := time.Duration(now.Wall - wall)
 	return t.unknownRTT+maxLate < behind && behind < farSkew
@@ -79,10 +80,10 @@ func (t *Table) NeedsProbe(now clock.Reading, wall int64) bool {
 
 // AddProbe is like Add, for the response to a request that was sent at the Reading.Mono sent.
 //
-// The peer read its clock after that moment, so the clock now shows at most wall plus the round trip
-// (Cristian, "Probabilistic Clock Synchronization", 1989). However slow the link is, a correct clock
-// therefore does not seem behind. An upper bound cannot prove that a clock is ahead, so the reading is
-// capped at the local clock.
+// The peer read its clock after that moment, so the clock now shows at most wall plus the round
+// trip (Cristian, "Probabilistic Clock Synchronization", 1989). However slow the link is, a correct
+// clock therefore does not seem behind. An upper bound cannot prove that a clock is ahead, so the
+// reading is capped at the local clock.
 func (t *Table) AddProbe(now clock.Reading, id store.NodeID, sent time.Duration, wall int64) {
 	roundTrip := int64(now.Mono - sent)
 	if roundTrip < 0 {
@@ -109,8 +110,9 @@ func (t *Table) Has(id store.NodeID) bool {
 	return known
 }
 
-// add records a reading and reports whether it changed the estimate. A clock that was set far back begins a
-// new window, because its earlier readings would hide the correction until the window ends.
+// add records a reading and reports whether it changed the estimate. A clock that was set far back
+// begins a new window, because its earlier readings would hide the correction until the window
+// ends.
 func (c *peerClock) add(now clock.Reading, wall int64) bool {
 	old := *c
 	shown := wall - int64(now.Mono)
@@ -133,8 +135,8 @@ func (c *peerClock) add(now clock.Reading, wall int64) bool {
 
 func (c *peerClock) expired(now clock.Reading) bool { return now.Mono-c.since > 2*window }
 
-// offset returns a conservative estimate of how far the clock c is ahead of the local clock, which is
-// negative if c is behind. reading is one of the readings of c. offset reports false if there
+// offset returns a conservative estimate of how far the clock c is ahead of the local clock, which
+// is negative if c is behind. reading is one of the readings of c. offset reports false if there
 // are too few recent readings.
 func (t *Table) offset(c *peerClock, reading int64, now clock.Reading, rtt RTT) (time.Duration, bool) {
 	if c.expired(now) {
@@ -151,8 +153,8 @@ func (t *Table) offset(c *peerClock, reading int64, now clock.Reading, rtt RTT) 
 }
 
 // RecentOffset returns a conservative estimate of how far the clock of the peer id is ahead of the
-// local clock, which is negative if it is behind. It uses only the current window, so that it notices
-// a corrected clock quickly. It reports false if there are too few recent readings.
+// local clock, which is negative if it is behind. It uses only the current window, so that it
+// notices a corrected clock quickly. It reports false if there are too few recent readings.
 func (t *Table) RecentOffset(now clock.Reading, id store.NodeID, rtt time.Duration) (time.Duration, bool) {
 	i, known := t.find(id)
 	if !known {
@@ -174,10 +176,10 @@ func (t *Table) Skew(now clock.Reading, within time.Duration, rtt RTT) time.Dura
 	return skew
 }
 
-// Median returns a conservative estimate of how far the median of all wall clocks, including the local
-// one, is ahead of the local clock. It is negative if the median is behind. With an even number of
-// clocks, the middle clock that is nearer to the local one is used, so that a single peer cannot
-// overrule this node. until is the Reading.Mono at which the first peer's readings expire.
+// Median returns a conservative estimate of how far the median of all wall clocks, including the
+// local one, is ahead of the local clock. It is negative if the median is behind. With an even
+// number of clocks, the middle clock that is nearer to the local one is used, so that a single peer
+// cannot overrule this node. until is the Reading.Mono at which the first peer's readings expire.
 func (t *Table) Median(now clock.Reading, rtt RTT) (skew, until time.Duration) {
 	until = math.MaxInt64
 	offsets := make([]time.Duration, 1, usualClocks) // the first offset is that of the local clock

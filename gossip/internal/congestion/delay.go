@@ -16,8 +16,8 @@ func (s sample) least(t sample) sample {
 	return sample{oneWay: min(s.oneWay, t.oneWay), roundTrip: min(s.roundTrip, t.roundTrip)}
 }
 
-// A delayFilter splits travel times into the base delay, which the path has when it is empty, and the
-// time spent in queues.
+// A delayFilter splits travel times into the base delay, which the path has when it is empty, and
+// the time spent in queues.
 type delayFilter struct {
 	base       sample // the minimum since the last pause; zero before the first sample
 	last       sample
@@ -43,8 +43,8 @@ func (f *delayFilter) add(now time.Duration, s sample, target time.Duration) {
 	f.lower(s)
 	f.last = s
 
-	// Half of the queue on the way back counts too, because it delays the echoes. If each direction looked
-	// only at its own queue, the two would take turns at starving each other.
+	// Half of the queue on the way back counts too, because it delays the echoes. If each direction
+	// looked only at its own queue, the two would take turns at starving each other.
 	both := s.roundTrip - f.base.roundTrip
 	forward := min(max(s.oneWay-f.base.oneWay, 0), both)
 	queued := forward + (both-forward)/2
@@ -55,8 +55,8 @@ func (f *delayFilter) add(now time.Duration, s sample, target time.Duration) {
 	}
 }
 
-// queued returns the queueing delay. A single late mark, such as one that TCP has retransmitted, raises
-// the result to the target at most.
+// queued returns the queueing delay. A single late mark, such as one that TCP has retransmitted,
+// raises the result to the target at most.
 func (f *delayFilter) queued(target time.Duration) time.Duration {
 	return max(slices.Min(f.recent[:]), min(f.recent[0], target))
 }

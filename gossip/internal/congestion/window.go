@@ -31,22 +31,25 @@ const (
 )
 
 const (
-	// quantum is the least number of bytes that is worth a mark, and what a window gains in two round trips
-	// regardless of its size. That gain makes the windows that share a link converge.
+	// quantum is the least number of bytes that is worth a mark, and what a window gains in two
+	// round trips regardless of its size. That gain makes the windows that share a link converge.
 	quantum = 2 << 10
 	// maxUnmarked limits the data between two marks, unless it is a single message.
 	maxUnmarked = 32 << 10
 	// maxMarks limits the marks that wait for an echo.
 	maxMarks = 1024
-	// slowestRate is the lowest throughput that a working link is assumed to have, in bytes per second.
+	// slowestRate is the lowest throughput that a working link is assumed to have, in bytes per
+	// second.
 	slowestRate = 4 << 10
 	// initialRTT is assumed until the first echo (RFC 6298, section 2.1).
 	initialRTT = time.Second
-	// maxProbeInterval limits the backoff of probes, and so the time that a window stays shut after an outage.
+	// maxProbeInterval limits the backoff of probes, and so the time that a window stays shut after
+	// an outage.
 	maxProbeInterval = time.Second
 	// maxProbeDoublings limits how often the interval between probes is doubled.
 	maxProbeDoublings = 4
-	// halfLife is the time after which a window that is not used is halved (RFC 7661, section 4.4.3).
+	// halfLife is the time after which a window that is not used is halved (RFC 7661, section
+	// 4.4.3).
 	halfLife = 10 * time.Second
 )
 
@@ -75,9 +78,9 @@ type Window struct {
 	oversized oversizedMessage
 }
 
-// An oversizedMessage is much larger than Window.Room allows, because it cannot be split. On a slow link
-// it fills the window by itself. Waiting for its echo would leave the link idle for a round trip, so the
-// next message may follow once this one should have left the queue.
+// An oversizedMessage is much larger than Window.Room allows, because it cannot be split. On a slow
+// link it fills the window by itself. Waiting for its echo would leave the link idle for a round
+// trip, so the next message may follow once this one should have left the queue.
 type oversizedMessage struct {
 	bytes    int           // the size of the last one, or 0 once it is confirmed
 	serial   uint64        // the serial number of the mark that follows it
@@ -86,7 +89,8 @@ type oversizedMessage struct {
 	took     time.Duration // how long the last confirmed one took to leave the queue, or 0
 }
 
-// begin records that an oversized message is being sent, unless it is not known yet how long one takes.
+// begin records that an oversized message is being sent, unless it is not known yet how long one
+// takes.
 func (m *oversizedMessage) begin(now time.Duration, bytes int, serial uint64) {
 	if m.took > 0 {
 		*m = oversizedMessage{bytes: bytes, serial: serial, leavesAt: now + m.took, took: m.took}
@@ -121,8 +125,8 @@ const (
 	probe                          // nothing, because it may wait behind an oversized message
 )
 
-// NewWindow returns an empty window. Its marks are numbered from serial+1. That number should be random,
-// because echoes for an earlier window to the same peer may still arrive.
+// NewWindow returns an empty window. Its marks are numbered from serial+1. That number should be
+// random, because echoes for an earlier window to the same peer may still arrive.
 func NewWindow(cfg Config, serial uint64) Window {
 	return Window{cfg: cfg, size: cfg.Initial, serial: serial, delay: delayFilter{lowestRTT: cfg.BaseRTT}}
 }
@@ -144,8 +148,8 @@ func (w *Window) QueueDelay(now time.Duration) time.Duration {
 	return w.delay.queued(w.cfg.Target)
 }
 
-// Room returns the size that the next message should not exceed, or 0 if the window is full. That size
-// is a fraction of the window, so that several echoes arrive in each round trip.
+// Room returns the size that the next message should not exceed, or 0 if the window is full. That
+// size is a fraction of the window, so that several echoes arrive in each round trip.
 func (w *Window) Room(now time.Duration) int {
 	bytes := w.inFlight.bytes - w.inFlight.urgent
 	if w.oversized.left && bytes < w.oversized.bytes+quantum {
@@ -163,7 +167,8 @@ func (w *Window) HasUrgentRoom() bool {
 	return w.inFlight.urgent <= min(max(w.size/8, 2*quantum), w.cfg.Max/8)
 }
 
-// Send records a message. It returns the marks to send before and after it, either of which may be nil.
+// Send records a message. It returns the marks to send before and after it, either of which may be
+// nil.
 func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after *Mark) {
 	if halvings := (now - w.usedAt) / halfLife; halvings > 0 && w.size > w.cfg.Initial {
 		w.size = max(w.size>>halvings, w.cfg.Initial)
@@ -171,8 +176,8 @@ func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after 
 	}
 	mark := sentMark{at: now, bulk: class == Bulk}
 
-	// A message that cannot be split may take longer to transmit than the target allows. The queue is then
-	// measured ahead of the message, and so is the base delay of a new window.
+	// A message that cannot be split may take longer to transmit than the target allows. The queue
+	// is then measured ahead of the message, and so is the base delay of a new window.
 	oversized := bytes > max(w.size/8, 4*quantum)
 	unmeasured := w.rtt == 0 && len(w.marks) == 0
 	if oversized || (unmeasured && bytes >= w.markInterval()) {
@@ -208,7 +213,8 @@ func (w *Window) Send(now time.Duration, bytes int, class Class) (before, after 
 	return before, after
 }
 
-// needsMark reports whether the unmarked data must be followed by a mark. A full window always has one.
+// needsMark reports whether the unmarked data must be followed by a mark. A full window always has
+// one.
 func (w *Window) needsMark() bool {
 	return w.unmarked.bytes >= w.markInterval() || (w.unmarked.urgent > 0 && !w.HasUrgentRoom())
 }
@@ -275,8 +281,8 @@ func (w *Window) Receive(reading clock.Reading, echo *Echo) (Receipt, bool) {
 	return receipt, true
 }
 
-// confirmThrough drops last and the earlier marks on its connection. It returns the size of their data, which is
-// no longer in flight.
+// confirmThrough drops last and the earlier marks on its connection. It returns the size of their
+// data, which is no longer in flight.
 func (w *Window) confirmThrough(last sentMark) (bytes int) {
 	unconfirmed := w.marks[:0]
 	for _, m := range w.marks {
@@ -316,8 +322,8 @@ func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
 // target. That is suitable, with inFlight/RTT as the rate. The echoes of one round trip confirm
 // about one window, so their values of towardsTarget add up to the rate times (target - queued),
 // and those of gain to one quantum. Likewise, a change of arrived doubles the window in a round
-// trip, and -arrived/2 halves it. With 1000 KiB/s, a base round trip of 100 ms and a target of
-// 200 ms, the right size is 300 KiB:
+// trip, and -arrived/2 halves it. With 1000 KiB/s, a base round trip of 100 ms and a target of 200
+// ms, the right size is 300 KiB:
 //
 //	time   KiB  queued
 //	0.1 s   16    0 ms  the first echoes are about to arrive
@@ -363,7 +369,8 @@ func (w *Window) resize(r Receipt, mark sentMark, used bool) {
 }
 
 // planPause schedules the next regular pause if it is near and there is a queue. If the window has
-// collapsed without lowering the delay, the path has probably changed, and the pause starts at once.
+// collapsed without lowering the delay, the path has probably changed, and the pause starts at
+// once.
 func (w *Window) planPause(now clock.Reading) {
 	wait := pauseInterval - time.Duration(now.Wall)%pauseInterval
 	collapsed := w.peak > 2*w.cfg.Initial && w.size < w.peak/3
@@ -379,8 +386,8 @@ func (w *Window) planPause(now clock.Reading) {
 	w.peak = 0
 }
 
-// patience returns how long a message of the given size may take to be confirmed. It allows for a link
-// that has become four times slower than the window suggests.
+// patience returns how long a message of the given size may take to be confirmed. It allows for a
+// link that has become four times slower than the window suggests.
 func (w *Window) patience(bytes int) time.Duration {
 	rtt := cmp.Or(w.rtt, initialRTT)
 	rate := int64(slowestRate) // in bytes per second
@@ -398,8 +405,8 @@ func (w *Window) AwaitsEcho() bool { return w.inFlight.bytes > w.unmarked.bytes 
 // IsLoaded reports whether enough data is in flight to delay other messages on a slow link.
 func (w *Window) IsLoaded() bool { return w.AwaitsEcho() && w.inFlight.bytes > quantum*3/2 }
 
-// StallsAt returns the time until which the data in flight explains why the peer confirms nothing. It
-// returns 0 unless the window IsLoaded.
+// StallsAt returns the time until which the data in flight explains why the peer confirms nothing.
+// It returns 0 unless the window IsLoaded.
 func (w *Window) StallsAt() time.Duration {
 	if !w.IsLoaded() {
 		return 0
@@ -417,8 +424,8 @@ func (w *Window) NextTick() (time.Duration, bool) {
 	return next, next != never
 }
 
-// Tick returns the marks that are due. Those are the marks of a pause, and probes, which are sent because
-// the last mark or its echo may have been lost.
+// Tick returns the marks that are due. Those are the marks of a pause, and probes, which are sent
+// because the last mark or its echo may have been lost.
 func (w *Window) Tick(now time.Duration) (marks []*Mark) {
 	w.oversized.left = now >= w.oversized.leavesAt
 	if now >= w.pause.pingDue() {

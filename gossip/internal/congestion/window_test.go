@@ -17,7 +17,8 @@ const shortQueue = 300 * ms
 
 var config = Config{Min: 4 << 10, Initial: 16 << 10, Max: 6 << 20, Target: 200 * ms}
 
-// A link is a queue of unlimited length that drains at a fixed rate. Its senders always have more data.
+// A link is a queue of unlimited length that drains at a fixed rate. Its senders always have more
+// data.
 type link struct {
 	rate    int // in bytes per second
 	rtt     time.Duration
@@ -78,7 +79,8 @@ func (l *link) run(d time.Duration) (used float64, queue time.Duration) {
 	return busy.Seconds() / d.Seconds(), queue / (d / ms)
 }
 
-// check runs the link for a minute, and fails the test unless it is busy and its mean queue is at most maxQueue.
+// check runs the link for a minute, and fails the test unless it is busy and its mean queue is at
+// most maxQueue.
 func (l *link) check(t *testing.T, maxQueue time.Duration) {
 	t.Helper()
 	used, queue := l.run(time.Minute)

@@ -101,10 +101,10 @@ func (t *Transfer) Cancel() {
 	}
 }
 
-// Probe returns an empty piece, whose Offset is the number of the probe. A peer responds to requests in
-// order, so when its response to the probe arrives, the chunks that were requested before the probe have
-// either arrived or been lost. Probe returns the same piece again until all of those chunks are accounted
-// for, because the probe itself may be lost.
+// Probe returns an empty piece, whose Offset is the number of the probe. A peer responds to
+// requests in order, so when its response to the probe arrives, the chunks that were requested
+// before the probe have either arrived or been lost. Probe returns the same piece again until all
+// of those chunks are accounted for, because the probe itself may be lost.
 func (t *Transfer) Probe() Piece {
 	if !slices.Contains(t.chunks, probed) {
 		t.probe++
@@ -117,7 +117,8 @@ func (t *Transfer) Probe() Piece {
 	return Piece{Upload: t.manifest.Upload, Offset: int64(t.probe)}
 }
 
-// ReceiveProbe handles the response to a probe. It marks the chunks that were lost as missing again.
+// ReceiveProbe handles the response to a probe. It marks the chunks that were lost as missing
+// again.
 func (t *Transfer) ReceiveProbe(p Piece) {
 	if p.Offset != int64(t.probe) {
 		return

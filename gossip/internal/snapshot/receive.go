@@ -18,8 +18,8 @@ type Pages struct {
 	limit    uint64 // the Limit of the last request
 	starts   int    // the requests under number that were made before the first page had arrived
 
-	// These fields come from the first page. Another donor can continue the snapshot only if it has all
-	// writes up to vector.
+	// These fields come from the first page. Another donor can continue the snapshot only if it has
+	// all writes up to vector.
 	begun    bool
 	vector   store.VersionVector
 	resolved clock.Timestamp
@@ -37,15 +37,15 @@ func (p *Pages) Begun() bool { return p.begun }
 // Complete reports whether the last page has arrived.
 func (p *Pages) Complete() bool { return p.complete }
 
-// Vector returns the donor's version vector from the start of the scan. The snapshot includes all writes
-// up to it. It is nil before the first page has arrived.
+// Vector returns the donor's version vector from the start of the scan. The snapshot includes all
+// writes up to it. It is nil before the first page has arrived.
 func (p *Pages) Vector() store.VersionVector { return p.vector }
 
 // Resolved returns the resolved timestamp of the first donor.
 func (p *Pages) Resolved() clock.Timestamp { return p.resolved }
 
-// Stable returns the highest stable timestamp of any donor. Tombstones at or below it may be missing
-// from the pages.
+// Stable returns the highest stable timestamp of any donor. Tombstones at or below it may be
+// missing from the pages.
 func (p *Pages) Stable() clock.Timestamp { return p.stable }
 
 // Total returns the approximate number of entries in the snapshot, or 0 if it is unknown.
@@ -57,8 +57,8 @@ func (p *Pages) HasEarly() bool { return len(p.early) > 0 }
 // Restart forgets all pages.
 func (p *Pages) Restart() { *p = Pages{number: p.number + 1} }
 
-// Renew changes the number of future requests, which makes the donor start again at the next expected
-// page.
+// Renew changes the number of future requests, which makes the donor start again at the next
+// expected page.
 func (p *Pages) Renew(number uint64) {
 	p.number = number
 	p.early = nil
@@ -70,8 +70,8 @@ func (p *Pages) Renew(number uint64) {
 // Number returns the number of the current request.
 func (p *Pages) Number() uint64 { return p.number }
 
-// Request returns a request for the pages from the next expected one. It lets the donor get ahead of the
-// merged pages by buffer bytes.
+// Request returns a request for the pages from the next expected one. It lets the donor get ahead
+// of the merged pages by buffer bytes.
 func (p *Pages) Request(buffer int) *Request {
 	if !p.begun {
 		p.starts++
@@ -102,8 +102,8 @@ func (p *Pages) IsDue(page *Page) bool {
 	return false
 }
 
-// NextEarly removes and returns the next expected page if it has arrived early. Otherwise it returns
-// nil.
+// NextEarly removes and returns the next expected page if it has arrived early. Otherwise it
+// returns nil.
 func (p *Pages) NextEarly() *Page {
 	i := slices.IndexFunc(p.early, func(page *Page) bool { return page.From == p.next })
 	if i < 0 {
@@ -114,9 +114,9 @@ func (p *Pages) NextEarly() *Page {
 	return page
 }
 
-// Accept queues the next expected page. It reports false if the snapshot must restart, because the donor
-// has collected tombstones that are newer than the first page's resolved timestamp. The receiver could
-// otherwise miss those deletions.
+// Accept queues the next expected page. It reports false if the snapshot must restart, because the
+// donor has collected tombstones that are newer than the first page's resolved timestamp. The
+// receiver could otherwise miss those deletions.
 func (p *Pages) Accept(page *Page) bool {
 	if !p.begun {
 		p.begun = true
@@ -134,7 +134,8 @@ func (p *Pages) Accept(page *Page) bool {
 	p.next = page.Next
 	p.complete = page.Next == store.Key{}
 	if p.starts > 1 {
-		// Each of those requests may have started a scan, and the pages of an earlier one need not cover this vector.
+		// Each of those requests may have started a scan, and the pages of an earlier one need not
+		// cover this vector.
 		p.Renew(p.number + 1)
 	}
 	return true

@@ -12,8 +12,8 @@ type Replica interface {
 	Scan(start, end store.Key, limit int) ([]*store.Entry, error)
 }
 
-// A Cursor is the donor's state for one snapshot. It is only a position in the key space and pins no
-// data, so a slow receiver costs nothing.
+// A Cursor is the donor's state for one snapshot. It is only a position in the key space and pins
+// no data, so a slow receiver costs nothing.
 type Cursor struct {
 	number      uint64
 	next        store.Key
@@ -62,7 +62,8 @@ func (c *Cursor) Next(r Replica, facts progress.Facts, maxEntries, maxBytes int)
 // once, and the first one may already fill the page.
 const scanStep = 32
 
-// fill reads entries from p.From onwards until the page is full, and sets p.Next to the first key that it left out.
+// fill reads entries from p.From onwards until the page is full, and sets p.Next to the first key
+// that it left out.
 func (p *Page) fill(r Replica, maxEntries, maxBytes int) error {
 	var bytes, read int
 	p.Next = p.From

@@ -177,7 +177,8 @@ func TestCursorStartsOncePerNumber(t *testing.T) {
 	}
 }
 
-// A donor forgets its cursor when it reconnects, so a repeated request makes it scan again under the same number.
+// A donor forgets its cursor when it reconnects, so a repeated request makes it scan again under
+// the same number.
 func TestDelayedPageIsNotCombinedWithALaterVector(t *testing.T) {
 	var pages snapshot.Pages
 	pages.Renew(1)

@@ -1,5 +1,6 @@
-// Package testnet is the network in the tests of gossip and its subpackages. It carries messages of any
-// type in virtual time, and lets a test lose, delay and duplicate them. Each test supplies its own nodes.
+// Package testnet is the network in the tests of gossip and its subpackages. It carries messages of
+// any type in virtual time, and lets a test lose, delay and duplicate them. Each test supplies its
+// own nodes.
 //
 // The network has no connections or bandwidth. Tests that need those use the simulator.
 package testnet
@@ -15,10 +16,11 @@ type Packet[A, M any] struct {
 
 // A Network holds packets until they are due. The zero value loses nothing and has no delay.
 type Network[A, M any] struct {
-	// Delays, if set, returns the delay of each copy of a packet. An empty result loses the packet, and
-	// more than one delay duplicates it.
+	// Delays, if set, returns the delay of each copy of a packet. An empty result loses the packet,
+	// and more than one delay duplicates it.
 	Delays func(Packet[A, M]) []time.Duration
-	// InFlight has the packets that have not arrived yet. A test may change it between calls of Deliver.
+	// InFlight has the packets that have not arrived yet. A test may change it between calls of
+	// Deliver.
 	InFlight []Packet[A, M]
 
 	spare []Packet[A, M] // a buffer that Deliver reuses
@@ -37,8 +39,8 @@ func (n *Network[A, M]) Send(now time.Duration, from, to A, message M) {
 	}
 }
 
-// Deliver passes the packets that are due at now to receive, and reports whether there were any. The
-// packets that receive sends wait for a later call.
+// Deliver passes the packets that are due at now to receive, and reports whether there were any.
+// The packets that receive sends wait for a later call.
 func (n *Network[A, M]) Deliver(now time.Duration, receive func(Packet[A, M])) (delivered bool) {
 	packets := n.InFlight
 	n.InFlight = n.spare[:0]

@@ -15,8 +15,8 @@ type regionLink struct {
 	client.Link
 }
 
-// saturatedLinks describes each direction between two regions that any sender reports as saturated. The
-// figures include the other senders, which share the link.
+// saturatedLinks describes each direction between two regions that any sender reports as saturated.
+// The figures include the other senders, which share the link.
 func (c Status) saturatedLinks() (lines []string) {
 	var sums []regionLink
 	for _, n := range c.Nodes {
@@ -47,7 +47,8 @@ func (l *regionLink) add(other client.Link) {
 	l.Saturated = max(l.Saturated, other.Saturated)
 }
 
-// rateTolerance is the fraction by which two measured rates must differ before one counts as higher.
+// rateTolerance is the fraction by which two measured rates must differ before one counts as
+// higher.
 const rateTolerance = 0.1
 
 func (l *regionLink) describe() string {

@@ -13,9 +13,9 @@ import (
 // A Cut is a direction between two regions in which all messages are lost.
 type Cut struct{ From, To string }
 
-// ObservedCuts returns the cuts that the nodes have noticed, for a caller that does not control the network.
-// It returns none unless the statuses are those of all members, because a member without one may be down,
-// or may offer a detour.
+// ObservedCuts returns the cuts that the nodes have noticed, for a caller that does not control the
+// network. It returns none unless the statuses are those of all members, because a member without
+// one may be down, or may offer a detour.
 func ObservedCuts(statuses []client.Status) (cuts []Cut) {
 	connected := make(map[Cut]bool)
 	for _, s := range statuses {
@@ -51,8 +51,8 @@ const (
 	CannotReceive Isolation = "cannot receive"
 )
 
-// A network is the regions that have a running node, and the cuts between them. Staleness cannot show which
-// of them are cut off, because both sides of a partition are equally stale.
+// A network is the regions that have a running node, and the cuts between them. Staleness cannot
+// show which of them are cut off, because both sides of a partition are equally stale.
 type network struct {
 	regions []string       // sorted
 	sizes   map[string]int // running nodes by region
@@ -96,8 +96,8 @@ func (n network) hasDetour(c Cut) bool {
 	return slices.Contains(n.reach(c.From, carries), c.To)
 }
 
-// parts groups the regions that can exchange messages in both directions, if necessary through other regions.
-// These are the strongly connected components of the network.
+// parts groups the regions that can exchange messages in both directions, if necessary through
+// other regions. These are the strongly connected components of the network.
 func (n network) parts() (parts [][]string) {
 	backwards := func(from, to string) bool { return n.isOpen(to, from) }
 	for _, region := range n.regions {
@@ -112,8 +112,8 @@ func (n network) parts() (parts [][]string) {
 	return parts
 }
 
-// cutOff returns the regions that cannot exchange messages with the largest part of the cluster, not even
-// through other regions. Parts that tie for the largest are all cut off.
+// cutOff returns the regions that cannot exchange messages with the largest part of the cluster,
+// not even through other regions. Parts that tie for the largest are all cut off.
 func (n network) cutOff() map[string]Isolation {
 	reached := make(map[string][]string)
 	for _, region := range n.regions {

@@ -9,14 +9,15 @@ import (
 	"hearsay/node/client"
 )
 
-// A side is a group of nodes for which the same set of members is unreachable,
-// such as one side of a partition.
+// A side is a group of nodes for which the same set of members is unreachable, such as one side of
+// a partition.
 type side struct {
 	nodes []string
 	view  client.Freshness // the cluster as the node sees it that has missed those members longest
 }
 
-// sides groups the nodes that responded by the members that they cannot reach, the largest group first.
+// sides groups the nodes that responded by the members that they cannot reach, the largest group
+// first.
 func (c Status) sides() []side {
 	var sides []side
 	for _, n := range c.Nodes {
@@ -50,8 +51,8 @@ func (s side) mirrors(other side) bool {
 	return slices.EqualFunc(s.view.Unreachable(), other.nodes, isMember) && slices.EqualFunc(other.view.Unreachable(), s.nodes, isMember)
 }
 
-// explainSides says which members each side cannot reach, followed by the sentences of explain. If such a
-// member is running, the cause must be a partition, which the first sentence says.
+// explainSides says which members each side cannot reach, followed by the sentences of explain. If
+// such a member is running, the cause must be a partition, which the first sentence says.
 func (c Status) explainSides() (lines []string) {
 	var running []string
 	sides := c.sides()
@@ -76,7 +77,8 @@ func (c Status) explainSides() (lines []string) {
 	return append([]string{conclusion}, lines...)
 }
 
-// detoursReach reports whether each node that cannot reach one of the named members gets that member's writes anyway.
+// detoursReach reports whether each node that cannot reach one of the named members gets that
+// member's writes anyway.
 func (c Status) detoursReach(names []string) bool {
 	for _, n := range c.Nodes {
 		if !n.knowsCluster() {
@@ -91,7 +93,8 @@ func (c Status) detoursReach(names []string) bool {
 	return true
 }
 
-// arrivesByDetour reports whether a node has recent writes of the unreachable member m, from after their connection broke.
+// arrivesByDetour reports whether a node has recent writes of the unreachable member m, from after
+// their connection broke.
 func (c Status) arrivesByDetour(m client.Member) bool {
 	if m.CompleteAge == nil {
 		return false
@@ -101,9 +104,10 @@ func (c Status) arrivesByDetour(m client.Member) bool {
 	return recent && *m.CompleteAge+c.maxSkew+1 < *m.Unreachable // with a second for the error of that estimate
 }
 
-// explain returns sentences that say what the members that s cannot reach prevent, and what to
-// do. A node cannot tell a partition from members that are down, so the advice also depends on which
-// of those members responded to the caller or are heard through other nodes. The result running has their names.
+// explain returns sentences that say what the members that s cannot reach prevent, and what to do.
+// A node cannot tell a partition from members that are down, so the advice also depends on which of
+// those members responded to the caller or are heard through other nodes. The result running has
+// their names.
 func (c Status) explain(s side) (lines, running []string) {
 	if !s.view.ReachesMajority() {
 		lines = append(lines, fmt.Sprintf("%s %s %s.", c.list(s.nodes), Agree(s.nodes, "reaches", "reach"), s.view.DescribeMinority()))
@@ -147,7 +151,8 @@ func (c Status) explain(s side) (lines, running []string) {
 // maxListed is the number of nodes that a sentence names.
 const maxListed = 4
 
-// list names the nodes with the given labels or, if they are many, their regions, as in "6 nodes in eu-west and us-east".
+// list names the nodes with the given labels or, if they are many, their regions, as in "6 nodes in
+// eu-west and us-east".
 func (c Status) list(labels []string) string {
 	if len(labels) <= maxListed {
 		return List(labels)
@@ -164,8 +169,8 @@ func (c Status) list(labels []string) string {
 	return fmt.Sprintf("%d nodes in %s", len(labels), List(regions))
 }
 
-// label returns the name of n for a sentence. If n is not a member but has the name of one, label adds
-// how the two differ.
+// label returns the name of n for a sentence. If n is not a member but has the name of one, label
+// adds how the two differ.
 func (c Status) label(n NodeStatus) string {
 	switch {
 	case n.Member || !slices.ContainsFunc(c.Nodes, func(m NodeStatus) bool { return m.Member && m.Name == n.Name }):

@@ -1,6 +1,6 @@
 // Package diagnosis says what is wrong with a cluster, given the statuses of some of its nodes.
-// [MergeStatus] finds the problems that 'hearsay cluster status' prints, and [Summarize] condenses them into
-// one line for the web UI.
+// [MergeStatus] finds the problems that 'hearsay cluster status' prints, and [Summarize] condenses
+// them into one line for the web UI.
 package diagnosis
 
 import (
@@ -43,14 +43,15 @@ type NodeStatus struct {
 	Missing     *uint64      `json:"behind"`               // writes that the SeenBy node has and this one lacks; null if unknown
 	CompleteAge *float64     `json:"complete_age_seconds"` // age up to which the SeenBy node has all writes of this one; null if unknown
 	Staleness   *float64     `json:"staleness_seconds"`    // null if unknown
-	// Removed is true if the node believes that it is a member, although a later epoch does not list it.
+	// Removed is true if the node believes that it is a member, although a later epoch does not
+	// list it.
 	Removed bool `json:"removed"`
 	// Status is the node's own status, or nil if the node was not asked or did not respond.
 	Status *client.Status `json:"status"`
 }
 
-// MergeStatus returns the cluster as the first node sees it. Where a node's own status is among statuses,
-// its own figures replace the first node's.
+// MergeStatus returns the cluster as the first node sees it. Where a node's own status is among
+// statuses, its own figures replace the first node's.
 func MergeStatus(statuses []client.Status) Status {
 	c := newStatus(statuses[0])
 	for _, own := range statuses {
@@ -107,7 +108,8 @@ func (c *Status) addOwn(own, first client.Status) {
 	c.exchangeInterval = max(c.exchangeInterval, own.Freshness.ExchangeInterval)
 	i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.ID == own.ID })
 	if i < 0 {
-		// The first node does not know this one, which may be new, partitioned, or of another cluster.
+		// The first node does not know this one, which may be new, partitioned, or of another
+		// cluster.
 		i = len(c.Nodes)
 		c.Nodes = append(c.Nodes, NodeStatus{ID: own.ID, Name: own.Name, Region: own.Region})
 	}
@@ -153,20 +155,22 @@ func explainLate(s *client.Status) string {
 	return exceeded
 }
 
-// knowsCluster reports whether n has responded, and its view of the cluster is a sound basis for advice. That
-// excludes a node of another cluster, one that a recovery has stopped, and one that does not know of its own removal.
+// knowsCluster reports whether n has responded, and its view of the cluster is a sound basis for
+// advice. That excludes a node of another cluster, one that a recovery has stopped, and one that
+// does not know of its own removal.
 func (n NodeStatus) knowsCluster() bool {
 	return n.Status != nil && !n.Foreign && !n.Removed && !n.hasYielded()
 }
 
-// hasYielded reports whether a recovery has replaced the cluster of n, which has therefore stopped serving.
+// hasYielded reports whether a recovery has replaced the cluster of n, which has therefore stopped
+// serving.
 func (n NodeStatus) hasYielded() bool {
 	return n.Status.State == node.Recovering.String() && len(n.Status.Network.Foreign) > 0
 }
 
-// MissingWrites compares two version vectors. It returns the number of writes
-// that are in the second one but not in the first. The second one may be a
-// concatenation of vectors, which stands for their union.
+// MissingWrites compares two version vectors. It returns the number of writes that are in the
+// second one but not in the first. The second one may be a concatenation of vectors, which stands
+// for their union.
 func MissingWrites(vector, other []client.Dot) (missing uint64) {
 	have := make(map[client.Dot]uint64, len(vector)) // by origin
 	for _, d := range vector {
@@ -182,9 +186,9 @@ func MissingWrites(vector, other []client.Dot) (missing uint64) {
 	return missing
 }
 
-// missingGrantors explains why the node with status s serves stale reads. If it
-// has no lease because too many of its region's grantors are unreachable,
-// missingGrantors returns their names. Otherwise it returns nil.
+// missingGrantors explains why the node with status s serves stale reads. If it has no lease
+// because too many of its region's grantors are unreachable, missingGrantors returns their names.
+// Otherwise it returns nil.
 func missingGrantors(s *client.Status) []string {
 	var unreachable []string
 	for _, id := range s.Freshness.Grantors {

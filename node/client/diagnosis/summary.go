@@ -21,7 +21,8 @@ type Summary struct {
 	Partition string               `json:"partition"`
 	CutOff    map[string]Isolation `json:"cut_off"` // by region
 	Writes    Timeliness           `json:"writes"`
-	// Details has sentences about the links that are cut, and then those of 'hearsay cluster status'.
+	// Details has sentences about the links that are cut, and then those of 'hearsay cluster
+	// status'.
 	Details []string      `json:"details"`
 	Nodes   []NodeSummary `json:"nodes"` // in the order of the statuses, followed by the other nodes
 }
@@ -61,8 +62,8 @@ func conditionOf(s client.Status) Condition {
 	return Ready
 }
 
-// Summarize diagnoses a cluster from the statuses of one or more nodes. Nodes need many seconds to notice a
-// partition, so a caller that controls the network also passes the links that it has cut.
+// Summarize diagnoses a cluster from the statuses of one or more nodes. Nodes need many seconds to
+// notice a partition, so a caller that controls the network also passes the links that it has cut.
 func Summarize(statuses []client.Status, cuts []Cut) Summary {
 	running := slices.DeleteFunc(slices.Clone(statuses), func(s client.Status) bool { return !isRunning(s) })
 	s := Summary{Writes: OnTime, Details: []string{}, CutOff: map[string]Isolation{}}
@@ -99,8 +100,8 @@ func Summarize(statuses []client.Status, cuts []Cut) Summary {
 
 func isRunning(s client.Status) bool { return conditionOf(s) == Ready || conditionOf(s) == NotReady }
 
-// behind counts the writes that own lacks and another running node has. If there is no other status, it
-// relies on what the node's peers have told it.
+// behind counts the writes that own lacks and another running node has. If there is no other
+// status, it relies on what the node's peers have told it.
 func behind(own client.Status, running []client.Status) (writes uint64) {
 	if len(running) == 1 {
 		for _, p := range own.Peers {
@@ -144,8 +145,8 @@ func (s *Summary) names(conditions ...Condition) (names []string) {
 	return names
 }
 
-// trouble returns short sentences about what is wrong. It mentions a symptom only if it knows no cause,
-// except that an exceeded bound is always mentioned.
+// trouble returns short sentences about what is wrong. It mentions a symptom only if it knows no
+// cause, except that an exceeded bound is always mentioned.
 func (s *Summary) trouble(merged Status) (sentences []string) {
 	if partition := cmp.Or(s.Partition, merged.describeUnreachable(s.names(Down, Left))); partition != "" {
 		sentences = append(sentences, partition)
@@ -179,8 +180,8 @@ func (s *Summary) countNodes() string {
 	return fmt.Sprintf("%d of %d %s ready.", len(s.names(Ready)), len(all), Agree(all, "node", "nodes"))
 }
 
-// describeUnreachable names the members that the largest side does not reach, except for those that are
-// known to have stopped. It returns "" if there are none.
+// describeUnreachable names the members that the largest side does not reach, except for those that
+// are known to have stopped. It returns "" if there are none.
 func (c Status) describeUnreachable(stopped []string) string {
 	sides := c.sides()
 	if len(sides) == 0 {

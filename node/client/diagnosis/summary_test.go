@@ -11,7 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// healthy returns the statuses of a healthy cluster. The first letter of a node's name is its region.
+// healthy returns the statuses of a healthy cluster. The first letter of a node's name is its
+// region.
 func healthy(names ...string) (all []client.Status) {
 	for _, name := range names {
 		s := client.Status{ID: store.NodeID(name), Name: name, Region: name[:1]}

@@ -8,9 +8,9 @@ import (
 	"hearsay/node/client"
 )
 
-// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster, once it has left its
-// region. A longer delay is the first sign of a partition, because nodes need some seconds more to notice that their
-// connections are broken.
+// UsualDelay is an upper bound for how long a write takes to spread in a healthy cluster, once it
+// has left its region. A longer delay is the first sign of a partition, because nodes need some
+// seconds more to notice that their connections are broken.
 const UsualDelay = 5 * time.Second
 
 // A Timeliness says whether writes arrive within the propagation bound.
@@ -23,9 +23,8 @@ const (
 	Late    Timeliness = "late"    // the bound is exceeded
 )
 
-// DescribeBound says whether writes arrive within the propagation bound. It
-// says that writes arrive in time only if every node whose staleness is known
-// confirms it.
+// DescribeBound says whether writes arrive within the propagation bound. It says that writes arrive
+// in time only if every node whose staleness is known confirms it.
 func (c Status) DescribeBound() string {
 	_, text := c.timeliness()
 	return text

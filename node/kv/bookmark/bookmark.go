@@ -1,6 +1,5 @@
-// Package bookmark encodes bookmarks as text for URLs and headers. The text is
-// signed, because a forged bookmark could make other clients wait for writes
-// that never happened.
+// Package bookmark encodes bookmarks as text for URLs and headers. The text is signed, because a
+// forged bookmark could make other clients wait for writes that never happened.
 package bookmark
 
 import (
@@ -16,12 +15,11 @@ import (
 	"hearsay/store/msgpack"
 )
 
-// ErrInvalid is returned for text that was not issued by a node of this
-// cluster.
+// ErrInvalid is returned for text that was not issued by a node of this cluster.
 var ErrInvalid = errors.New("not a bookmark of this cluster")
 
-// The text is the base64 encoding of a version byte, the bookmark as encoded by
-// store.Codec, and a signature.
+// The text is the base64 encoding of a version byte, the bookmark as encoded by store.Codec, and a
+// signature.
 const (
 	version        = 3
 	signatureBytes = 16 // an HMAC-SHA256 truncated to half
@@ -46,9 +44,8 @@ type Key struct {
 	secrets [][]byte // HMAC keys, each derived from the cluster's name and one of its secrets
 }
 
-// NewKey returns the key of a cluster. It signs with the first secret, which
-// must be given, and accepts the signatures of all. If a secret is empty, anyone
-// can forge a bookmark.
+// NewKey returns the key of a cluster. It signs with the first secret, which must be given, and
+// accepts the signatures of all. If a secret is empty, anyone can forge a bookmark.
 func NewKey(cluster string, secrets ...[]byte) Key {
 	var k Key
 	for _, secret := range secrets {
@@ -62,10 +59,9 @@ func NewKey(cluster string, secrets ...[]byte) Key {
 // Seal encodes and signs b.
 func (k Key) Seal(b store.Bookmark) string { return new(Sealer).Seal(k, b) }
 
-// A Sealer seals a series of bookmarks faster than Key.Seal. It reuses its
-// buffers and the state of the HMAC, and signs a bookmark only if it differs from
-// the previous one. The zero value is ready to use. A Sealer is not safe for
-// concurrent use.
+// A Sealer seals a series of bookmarks faster than Key.Seal. It reuses its buffers and the state of
+// the HMAC, and signs a bookmark only if it differs from the previous one. The zero value is ready
+// to use. A Sealer is not safe for concurrent use.
 type Sealer struct {
 	secret []byte // the key of mac
 	mac    hash.Hash
@@ -102,8 +98,8 @@ func (s *Sealer) Seal(k Key, b store.Bookmark) string {
 	return s.text
 }
 
-// Open verifies and decodes text from Seal. For any other text it returns an
-// error that wraps ErrInvalid.
+// Open verifies and decodes text from Seal. For any other text it returns an error that wraps
+// ErrInvalid.
 func (k Key) Open(text string) (store.Bookmark, error) {
 	body, signature, err := split(text)
 	if err != nil {
@@ -117,8 +113,8 @@ func (k Key) Open(text string) (store.Bookmark, error) {
 	return store.Bookmark{}, fmt.Errorf("%w: signed by another cluster, or with another key", ErrInvalid)
 }
 
-// Decode is like Open, but does not verify the signature. It is for tools that
-// inspect the bookmarks in a node's responses, and do not have the key.
+// Decode is like Open, but does not verify the signature. It is for tools that inspect the
+// bookmarks in a node's responses, and do not have the key.
 func Decode(text string) (store.Bookmark, error) {
 	body, _, err := split(text)
 	if err != nil {
@@ -133,8 +129,8 @@ func split(text string) (body, signature []byte, err error) {
 		return nil, nil, fmt.Errorf("%w: %d bytes, the maximum is %d", ErrInvalid, len(text), maxText)
 	}
 	in, err := base64.RawURLEncoding.Strict().DecodeString(text)
-	// Even a strict decoder skips line breaks, so compare the lengths to ensure
-	// that each bookmark has only one valid encoding.
+	// Even a strict decoder skips line breaks, so compare the lengths to ensure that each bookmark
+	// has only one valid encoding.
 	if err != nil || len(in) <= signatureBytes || base64.RawURLEncoding.EncodedLen(len(in)) != len(text) {
 		return nil, nil, fmt.Errorf("%w: damaged or truncated", ErrInvalid)
 	}
@@ -148,8 +144,8 @@ func sign(mac hash.Hash, dst, body []byte) []byte {
 	return mac.Sum(dst)[:len(dst)+signatureBytes]
 }
 
-// parse decodes and validates body. A valid signature does not make body
-// trustworthy, because the secret may be empty.
+// parse decodes and validates body. A valid signature does not make body trustworthy, because the
+// secret may be empty.
 func parse(body []byte) (b store.Bookmark, err error) {
 	if body[0] != version {
 		return b, fmt.Errorf("%w: format version is %d, but this node supports %d", ErrInvalid, body[0], version)

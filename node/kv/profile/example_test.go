@@ -11,7 +11,8 @@ import (
 	"hearsay/node/nodetest"
 )
 
-// Under WorkersKV, a node caches that a key is missing, so it hides a write that it has already received.
+// Under WorkersKV, a node caches that a key is missing, so it hides a write that it has already
+// received.
 func ExampleProfile() {
 	ctx := context.Background()
 	c, err := nodetest.Start(ctx, nodetest.DefaultConfig(nodetest.Regions(2), nodetest.Profile(profile.WorkersKV)))

@@ -25,8 +25,8 @@ func QuotaMessage(kind int) string {
 	return "KV " + method + "() limit exceeded for the day."
 }
 
-// A Quota limits how many operations of each kind a node serves per UTC day
-// under WorkersKV. A limit of 0 means unlimited. *Quota implements pflag.Value.
+// A Quota limits how many operations of each kind a node serves per UTC day under WorkersKV. A
+// limit of 0 means unlimited. *Quota implements pflag.Value.
 type Quota [4]uint64
 
 // The kinds of operations, which are the indexes of a Quota.
@@ -49,8 +49,8 @@ func (q *Quota) String() string {
 	return strings.Join(parts, ",")
 }
 
-// Set implements pflag.Value. It accepts "free" for the limits of Cloudflare's
-// free plan, or a list such as "reads=100,writes=10".
+// Set implements pflag.Value. It accepts "free" for the limits of Cloudflare's free plan, or a list
+// such as "reads=100,writes=10".
 func (q *Quota) Set(text string) error {
 	if text == "free" {
 		*q = Quota{Reads: 100_000, Writes: 1000, Deletes: 1000, Lists: 1000}
@@ -77,8 +77,8 @@ type Usage struct {
 	used Quota
 }
 
-// Charge adds cost to the usage of the day that contains now. If that would exceed one of the limits,
-// Charge counts nothing and returns a QuotaError.
+// Charge adds cost to the usage of the day that contains now. If that would exceed one of the
+// limits, Charge counts nothing and returns a QuotaError.
 func (u *Usage) Charge(now clock.Reading, limits, cost Quota) error {
 	if day := now.Wall / int64(24*time.Hour); day != u.day {
 		*u = Usage{day: day}

@@ -66,8 +66,8 @@ func (r *replica) wait(d time.Duration) {
 	r.check(err, vectorErr, r.table.Advance(new(r.view)))
 }
 
-// receive applies a write that was made age ago, and publishes a view. That takes a nanosecond, which the
-// tests subtract from their waits where the exact time matters.
+// receive applies a write that was made age ago, and publishes a view. That takes a nanosecond,
+// which the tests subtract from their waits where the exact time matters.
 func (r *replica) receive(from store.NodeID, age time.Duration, w node.Write) {
 	v := store.Version{Timestamp: clock.Timestamp{Wall: r.now.Wall - int64(age)}, Origin: store.Origin{Node: from}}
 	e := &store.Entry{
@@ -111,7 +111,8 @@ func (r *replica) get(reader *profile.Reader, name string) string {
 	return string(e.Value)
 }
 
-// getWithStaleness gets a key, and returns its value, the staleness of the response, and the reader.
+// getWithStaleness gets a key, and returns its value, the staleness of the response, and the
+// reader.
 func (r *replica) getWithStaleness(name string) (string, time.Duration, *profile.Reader) {
 	reader := r.reader()
 	view := r.view
@@ -121,7 +122,8 @@ func (r *replica) getWithStaleness(name string) (string, time.Duration, *profile
 	return value, stale, reader
 }
 
-// want gets a key and checks its value, which is empty for none. Under WorkersKV, this also caches the result.
+// want gets a key and checks its value, which is empty for none. Under WorkersKV, this also caches
+// the result.
 func (r *replica) want(name, value string) {
 	r.t.Helper()
 	if got := r.get(r.reader(), name); got != value {
@@ -427,7 +429,8 @@ func TestFullTableEvictsTheOldest(t *testing.T) {
 	})
 }
 
-// docs/guarantees.md describes this: each value stays for 30 to 60 s, and is then replaced by the newest one.
+// docs/guarantees.md describes this: each value stays for 30 to 60 s, and is then replaced by the
+// newest one.
 func TestAdversarialShowsABusyKeyInJumps(t *testing.T) {
 	r := newReplica(t, profile.Config{Default: profile.Adversarial})
 	shown := ""

@@ -1,5 +1,5 @@
-// Package atomicfile replaces files atomically and durably. A reader sees either the old content or the
-// new one, even after a crash.
+// Package atomicfile replaces files atomically and durably. A reader sees either the old content or
+// the new one, even after a crash.
 package atomicfile
 
 import (
@@ -11,11 +11,12 @@ import (
 	"syscall"
 )
 
-// Write creates or replaces the file at path with what fill writes. If fill fails, the old file stays as it
-// was. A symbolic link at path is replaced, not followed.
+// Write creates or replaces the file at path with what fill writes. If fill fails, the old file
+// stays as it was. A symbolic link at path is replaced, not followed.
 //
-// The new file has the mode 0600 unless fill changes it. Until it is complete, its name is path followed by
-// ".part-" and a number. That name is not hidden, because a killed process may leave a large file behind.
+// The new file has the mode 0600 unless fill changes it. Until it is complete, its name is path
+// followed by ".part-" and a number. That name is not hidden, because a killed process may leave a
+// large file behind.
 func Write(path string, fill func(*os.File) error) error {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, filepath.Base(path)+".part-*")

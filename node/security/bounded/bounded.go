@@ -1,8 +1,9 @@
-// Package bounded reads files and responses within limits on size and time. Its
-// errors name the limit. docs/security.md lists the limit of each input.
+// Package bounded reads files and responses within limits on size and time. Its errors name the
+// limit. docs/security.md lists the limit of each input.
 //
 // A path that the user has typed may be a pipe, so read it with Open or ReadFile. A path that the
-// program has found in a directory has no reason to be one, so read it with OpenRegular or ReadRegular.
+// program has found in a directory has no reason to be one, so read it with OpenRegular or
+// ReadRegular.
 package bounded
 
 import (
@@ -30,7 +31,8 @@ func TooLarge(limit int64) error {
 // TooSlow returns the error for input that has taken longer than limit.
 func TooSlow(limit time.Duration) error { return fmt.Errorf("%w of %v", ErrTooSlow, limit) }
 
-// Reader is like io.LimitReader, but fails if r has more than limit bytes, instead of truncating it.
+// Reader is like io.LimitReader, but fails if r has more than limit bytes, instead of truncating
+// it.
 func Reader(r io.Reader, limit int64) io.Reader {
 	return &reader{r: r, limit: limit}
 }
@@ -56,7 +58,8 @@ func (r *reader) Read(p []byte) (int, error) {
 // ReadAll is like io.ReadAll, but fails if r has more than limit bytes.
 func ReadAll(r io.Reader, limit int64) ([]byte, error) { return io.ReadAll(Reader(r, limit)) }
 
-// ItemOverhead is the number of bytes that a Total adds for each item, so that empty items count too.
+// ItemOverhead is the number of bytes that a Total adds for each item, so that empty items count
+// too.
 const ItemOverhead = 128
 
 // A Total limits the size of items that are collected in memory, such as the keys of a listing.
@@ -74,8 +77,8 @@ func (t *Total) Add(size int) error {
 	return nil
 }
 
-// WithIdleTimeout returns a reader that fails if one read of r takes longer than limit. Closing r must
-// interrupt that read.
+// WithIdleTimeout returns a reader that fails if one read of r takes longer than limit. Closing r
+// must interrupt that read.
 func WithIdleTimeout(r io.ReadCloser, limit time.Duration) io.ReadCloser {
 	return idleReader{ReadCloser: r, limit: limit}
 }

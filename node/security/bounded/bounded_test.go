@@ -92,8 +92,8 @@ func TestElementLimit(t *testing.T) {
 }
 
 func TestLimitOfFieldsAndBrackets(t *testing.T) {
-	// Each repetition has three parts: a field, an array and an object. The outer object and its last field
-	// are two more. The colon in the name of that field must not count.
+	// Each repetition has three parts: a field, an array and an object. The outer object and its
+	// last field are two more. The colon in the name of that field must not count.
 	fields := strings.Repeat(`"":[{}],`, (maxParts-2)/3)
 	if err := CheckJSON([]byte("{" + fields + `":":0}`)); err != nil {
 		t.Errorf("at the limit: %v", err)

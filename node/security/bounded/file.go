@@ -19,9 +19,9 @@ const (
 // ErrNotRegular is wrapped by the error for a pipe or a device in the place of a regular file.
 var ErrNotRegular = errors.New("not a regular file")
 
-// Open opens a file for reading. A named pipe or a device fails once it has been silent for MaxSilence.
-// That limit does not apply to what the shell passes, such as <(command), because the user has chosen
-// the command, and it may work for hours before it prints.
+// Open opens a file for reading. A named pipe or a device fails once it has been silent for
+// MaxSilence. That limit does not apply to what the shell passes, such as <(command), because the
+// user has chosen the command, and it may work for hours before it prints.
 func Open(path string) (io.ReadCloser, error) {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode().IsRegular() || isInherited(path) {

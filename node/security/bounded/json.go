@@ -8,11 +8,12 @@ import (
 )
 
 const (
-	// MaxElements limits the total number of elements in the arrays of a JSON text. They are counted by
-	// their commas, so the first element of each array is free. A limit on bytes is not enough, because
-	// the two bytes "0," can add a large struct to a slice.
+	// MaxElements limits the total number of elements in the arrays of a JSON text. They are
+	// counted by their commas, so the first element of each array is free. A limit on bytes is not
+	// enough, because the two bytes "0," can add a large struct to a slice.
 	MaxElements = 500_000
-	// maxParts limits the fields, objects and arrays of a JSON text, each of which can take an allocation.
+	// maxParts limits the fields, objects and arrays of a JSON text, each of which can take an
+	// allocation.
 	maxParts = 2_000_000
 	// maxIndent is the deepest nesting that Indent shows.
 	maxIndent = 16
@@ -50,8 +51,8 @@ func Unmarshal(text []byte, v any) error {
 	return json.Unmarshal(text, v)
 }
 
-// Indent indents a JSON text by two spaces for each level. It returns text unchanged if it is invalid or
-// deeply nested, because indentation would turn 1 KiB of brackets into 500 KiB.
+// Indent indents a JSON text by two spaces for each level. It returns text unchanged if it is
+// invalid or deeply nested, because indentation would turn 1 KiB of brackets into 500 KiB.
 func Indent(text []byte) []byte {
 	for _, open := range punctuation(text) {
 		if len(open) > maxIndent {
@@ -65,8 +66,9 @@ func Indent(text []byte) []byte {
 	return indented.Bytes()
 }
 
-// punctuation yields each opening bracket, comma and colon of a JSON text that is outside strings. With each
-// mark it yields the brackets that are open after that mark, of which there is at least one.
+// punctuation yields each opening bracket, comma and colon of a JSON text that is outside strings.
+// With each mark it yields the brackets that are open after that mark, of which there is at least
+// one.
 func punctuation(text []byte) iter.Seq2[byte, []byte] {
 	return func(yield func(mark byte, open []byte) bool) {
 		var open []byte

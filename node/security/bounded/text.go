@@ -8,8 +8,9 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Text normalizes the content of a text file that may come from Windows. It removes a byte order mark,
-// decodes UTF-16 if there is such a mark, and replaces CRLF by LF. Other content is returned as it is.
+// Text normalizes the content of a text file that may come from Windows. It removes a byte order
+// mark, decodes UTF-16 if there is such a mark, and replaces CRLF by LF. Other content is returned
+// as it is.
 func Text(content []byte) []byte {
 	if len(content) > 0 && content[0] >= 0xef { // every mark begins with such a byte
 		content, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), content) // it replaces invalid input instead of failing
@@ -20,12 +21,14 @@ func Text(content []byte) []byte {
 	return content
 }
 
-// TextReader is like Text for a stream, but keeps CRLF. It suits JSON, in which that is white space.
+// TextReader is like Text for a stream, but keeps CRLF. It suits JSON, in which that is white
+// space.
 func TextReader(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
 }
 
-// ReadText is like ReadFile, but passes the content through Text. Use it for every file that a person may have edited.
+// ReadText is like ReadFile, but passes the content through Text. Use it for every file that a
+// person may have edited.
 func ReadText(path string, limit int64) ([]byte, error) {
 	content, err := ReadFile(path, limit)
 	return Text(content), err

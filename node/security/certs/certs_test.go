@@ -166,7 +166,8 @@ func TestKeyRotation(t *testing.T) {
 	d := newDir(t)
 	ids := func() []string { return must(certs.ParseKeys(read(d.ClusterKeyFile()))).IDs() }
 	steps := map[string]func() (certs.Keys, error){"add": d.AddKey, "promote": d.PromoteKey, "retire": d.RetireKey}
-	// advance checks that the other steps are refused, runs the named one, and returns the IDs in the file.
+	// advance checks that the other steps are refused, runs the named one, and returns the IDs in
+	// the file.
 	advance := func(due string) []string {
 		for name, step := range steps {
 			if name != due {

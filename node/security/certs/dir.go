@@ -36,8 +36,8 @@ import (
 //	NAME.key     its key
 //	cluster.key  the cluster key
 //
-// Only their owner can read new keys. Each file is replaced atomically, so running nodes may use the
-// directory. Concurrent changes wait for each other.
+// Only their owner can read new keys. Each file is replaced atomically, so running nodes may use
+// the directory. Concurrent changes wait for each other.
 type Dir string
 
 // CAFile returns the path of the CA's certificate.
@@ -93,8 +93,8 @@ func (d Dir) AddCA(until time.Time) error {
 	return d.writeCA(until, encodeCertificate(trusted[0].Raw))
 }
 
-// RetireCA ends a rotation by removing the previous CA, and returns the expiry of the remaining one.
-// It fails while the directory has a node certificate that is valid only with the previous CA.
+// RetireCA ends a rotation by removing the previous CA, and returns the expiry of the remaining
+// one. It fails while the directory has a node certificate that is valid only with the previous CA.
 func (d Dir) RetireCA() (time.Time, error) {
 	lock, err := d.lock()
 	if err != nil {
@@ -127,7 +127,8 @@ func (d Dir) RetireCA() (time.Time, error) {
 	return ca.Leaf.NotAfter, write(d.CAFile(), encodeCertificate(ca.Leaf.Raw), publicMode)
 }
 
-// validWith reports whether the directory has a node certificate of that name which these CAs accept.
+// validWith reports whether the directory has a node certificate of that name which these CAs
+// accept.
 func (d Dir) validWith(name string, cas ...*x509.Certificate) bool {
 	chain, err := readCertificates(d.CertFile(name))
 	if err == nil {
@@ -178,8 +179,8 @@ var (
 	dnsName  = regexp.MustCompile(`^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 )
 
-// CheckNode returns an error unless name can name the files of a node, and each host is an IP address
-// or a DNS name, which may start with a wildcard.
+// CheckNode returns an error unless name can name the files of a node, and each host is an IP
+// address or a DNS name, which may start with a wildcard.
 func CheckNode(name string, hosts []string) error {
 	if !fileName.MatchString(name) || strings.EqualFold(name, "ca") || strings.EqualFold(name, "cluster") {
 		return fmt.Errorf("the name is %q, want one like us-east-1, other than ca and cluster", name)
@@ -192,9 +193,9 @@ func CheckNode(name string, hosts []string) error {
 	return nil
 }
 
-// CreateNode creates a node's key, and a certificate for PeerName, the loopback addresses and hosts.
-// The certificate is valid until the given time, but no longer than the CA. If the files exist,
-// CreateNode returns an error that wraps fs.ErrExist.
+// CreateNode creates a node's key, and a certificate for PeerName, the loopback addresses and
+// hosts. The certificate is valid until the given time, but no longer than the CA. If the files
+// exist, CreateNode returns an error that wraps fs.ErrExist.
 func (d Dir) CreateNode(name string, hosts []string, until time.Time) (*x509.Certificate, error) {
 	lock, err := d.lock()
 	if err != nil {
@@ -306,7 +307,8 @@ const (
 	previousKey = "previous"
 )
 
-// CreateKey creates the cluster key. If it exists, CreateKey returns an error that wraps fs.ErrExist.
+// CreateKey creates the cluster key. If it exists, CreateKey returns an error that wraps
+// fs.ErrExist.
 func (d Dir) CreateKey() (Keys, error) {
 	if err := os.MkdirAll(filepath.Clean(string(d)), dirMode); err != nil {
 		return Keys{}, err
@@ -336,7 +338,8 @@ func (d Dir) AddKey() (Keys, error) {
 	return d.writeKeys(lines[0], keyLine{secret: secret.New(secret.ClusterKeyPrefix), comment: nextKey})
 }
 
-// PromoteKey is the second step. It makes nodes use the added key, and still accept the previous one.
+// PromoteKey is the second step. It makes nodes use the added key, and still accept the previous
+// one.
 func (d Dir) PromoteKey() (Keys, error) {
 	lock, err := d.lock()
 	if err != nil {
@@ -431,8 +434,9 @@ const (
 	groupRead  = 0o040
 )
 
-// write creates or replaces a file atomically. A replaced file keeps its owner, its group and the group's
-// permission to read, because a node that runs as another user must still be able to load it.
+// write creates or replaces a file atomically. A replaced file keeps its owner, its group and the
+// group's permission to read, because a node that runs as another user must still be able to load
+// it.
 func write(path string, data []byte, mode fs.FileMode) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
@@ -449,8 +453,9 @@ func write(path string, data []byte, mode fs.FileMode) error {
 	})
 }
 
-// lock waits until no other call is changing the directory. Otherwise two calls could both report success,
-// and leave the certificate of one with the key of the other. Closing the result releases the lock.
+// lock waits until no other call is changing the directory. Otherwise two calls could both report
+// success, and leave the certificate of one with the key of the other. Closing the result releases
+// the lock.
 func (d Dir) lock() (io.Closer, error) {
 	dir, err := os.Open(filepath.Clean(string(d)))
 	if err != nil {

@@ -10,6 +10,6 @@
 //
 // # Cluster key
 //
-// TLS cannot protect memberlist's UDP packets or the bookmarks that clients keep. Both use keys that
-// are derived from a shared secret with HKDF; see [Keys].
+// TLS cannot protect memberlist's UDP packets or the bookmarks that clients keep. Both use keys
+// that are derived from a shared secret with HKDF; see [Keys].
 package certs

@@ -36,7 +36,8 @@ type Identity struct {
 }
 
 // ParseIdentity parses PEM files. In cert, intermediate certificates may follow the node's own, and
-// ca may list several CAs. It fails unless a peer with the same ca would accept the certificate now.
+// ca may list several CAs. It fails unless a peer with the same ca would accept the certificate
+// now.
 func ParseIdentity(cert, key, ca []byte) (*Identity, error) {
 	own, chain, err := parsePair(cert, key)
 	if err != nil {
@@ -95,8 +96,8 @@ func (id *Identity) Trusts(chains [][]*x509.Certificate, now time.Time) error {
 	return err
 }
 
-// ParsePublic parses a certificate that clients verify with their own CAs, so it need not be that of
-// a node. It fails if the certificate is not valid now, or has no DNS name.
+// ParsePublic parses a certificate that clients verify with their own CAs, so it need not be that
+// of a node. It fails if the certificate is not valid now, or has no DNS name.
 func ParsePublic(cert, key []byte) (*tls.Certificate, error) {
 	own, _, err := parsePair(cert, key)
 	if err != nil {
@@ -192,8 +193,8 @@ func parsePair(cert, key []byte) (*tls.Certificate, []*x509.Certificate, error) 
 
 const pemCertificate = "CERTIFICATE"
 
-// parseCertificates returns the certificates of a PEM file. Unlike the standard library, it does not
-// skip damaged ones, because a truncated bundle would silently lack a CA. The text of an error
+// parseCertificates returns the certificates of a PEM file. Unlike the standard library, it does
+// not skip damaged ones, because a truncated bundle would silently lack a CA. The text of an error
 // continues a sentence about the file.
 func parseCertificates(text []byte) ([]*x509.Certificate, error) {
 	var all []*x509.Certificate

@@ -26,8 +26,8 @@ type Keys struct{ lines []keyLine }
 type keyLine struct{ secret, comment string }
 
 // ParseKeys parses a cluster key file, which has one to eight keys, each on its own line. A key is
-// random text of at least 32 characters, such as the result of secret.New. A comment
-// starts with a # that is at the start of a line or follows a space. No error quotes a key.
+// random text of at least 32 characters, such as the result of secret.New. A comment starts with a
+// # that is at the start of a line or follows a space. No error quotes a key.
 func ParseKeys(text []byte) (Keys, error) {
 	var k Keys
 	for i, line := range strings.Split(string(text), "\n") {

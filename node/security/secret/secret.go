@@ -6,8 +6,8 @@
 //   - a token or a cluster key that hearsay has made, which starts with hearsay_
 //   - the password in a URL
 //
-// It does not guess at other forms, because hashes, ids and temporary directories are random too. Code
-// that knows that a value may be a secret must therefore still not quote it.
+// It does not guess at other forms, because hashes, ids and temporary directories are random too.
+// Code that knows that a value may be a secret must therefore still not quote it.
 package secret
 
 import (
@@ -39,7 +39,8 @@ var (
 	// string, or else with the text.
 	pemKey   = regexp.MustCompile(`-----BEGIN[A-Z0-9 +%]*PRIVATE(?: |\+|%20)KEY(?:[^"\\]|\\[^"])*?(?:-----END[A-Z0-9 +%]*-----|(\\?")|$)`)
 	prefixed = regexp.MustCompile(TokenPrefix + `(?:key_)?[A-Z2-7]{16,}`)
-	// People forget to escape passwords, so one may contain @ and /. Digits before a /, ? or # are a port.
+	// People forget to escape passwords, so one may contain @ and /. Digits before a /, ? or # are
+	// a port.
 	password = regexp.MustCompile(`(:(?://|%2F%2F)[^\s"\\/:\[]*:)\d*(?:[^\s"\\\d/,?#](?:[^\s"\\]|\\[^"])*)?@`)
 )
 

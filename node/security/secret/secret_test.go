@@ -51,7 +51,8 @@ func TestOrdinaryTextIsNotRedacted(t *testing.T) {
 func TestRedactedJSONIsValid(t *testing.T) {
 	texts := []string{header + `\`, "\x1b" + New(TokenPrefix), "http://u:p"}
 	for _, text := range slices.AppendSeq(texts, maps.Keys(redactions)) {
-		// A match that ran past the end of the first string could take the @ for the end of a password.
+		// A match that ran past the end of the first string could take the @ for the end of a
+		// password.
 		line, _ := json.Marshal([]string{text, "@next"})
 		var got []string
 		redacted := Redact(string(line))

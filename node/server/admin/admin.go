@@ -1,24 +1,21 @@
-// Package admin implements the HTTP API of a node's admin port: status,
-// cluster operations, backups, profiles and fault injection.
+// Package admin implements the HTTP API of a node's admin port: status, cluster operations,
+// backups, profiles and fault injection.
 //
-// The handlers only translate requests into calls to a Source, which
-// node/server implements. Package node/client defines the paths and the JSON
-// types. Scripts depend on the JSON field names, so those must not change even
-// where they differ from the Go names. An error response has the form
+// The handlers only translate requests into calls to a Source, which node/server implements.
+// Package node/client defines the paths and the JSON types. Scripts depend on the JSON field names,
+// so those must not change even where they differ from the Go names. An error response has the form
 // {"error": "..."}.
 //
-// Each route has a rule that says which tokens may use it; see package auth. A
-// request that its token does not allow gets an error in the format of
-// Cloudflare's API, as on the client port.
+// Each route has a rule that says which tokens may use it; see package auth. A request that its
+// token does not allow gets an error in the format of Cloudflare's API, as on the client port.
 //
-// Most requests return immediately. For example, forget only starts a removal,
-// and the status shows when it is complete. A drain can instead wait for its
-// result, because a drained node exits, so only a request that is already
-// waiting can confirm that it has left.
+// Most requests return immediately. For example, forget only starts a removal, and the status shows
+// when it is complete. A drain can instead wait for its result, because a drained node exits, so
+// only a request that is already waiting can confirm that it has left.
 //
-// Backup and restore have no overall timeout, but the minimum rate of all
-// requests applies to them. A backup that fails after its first byte can only
-// abort the connection, so the client must verify the footer.
+// Backup and restore have no overall timeout, but the minimum rate of all requests applies to them.
+// A backup that fails after its first byte can only abort the connection, so the client must verify
+// the footer.
 package admin
 
 import (
@@ -39,11 +36,10 @@ import (
 	"hearsay/node/server/auth"
 )
 
-// A Source is the node that the admin port operates on. Only Init, Drain,
-// CancelDrain, Backup and Restore may block for long.
+// A Source is the node that the admin port operates on. Only Init, Drain, CancelDrain, Backup and
+// Restore may block for long.
 type Source interface {
-	// Alive returns nil while the node is running, and afterwards the reason why
-	// it stopped.
+	// Alive returns nil while the node is running, and afterwards the reason why it stopped.
 	Alive() error
 	Status() client.Status
 	// Flush makes the regions exchange their batches; see node.Flush.
@@ -54,20 +50,19 @@ type Source interface {
 	Conflicts() []client.Conflict
 	// Provenance describes the node's entry for a key and how it arrived.
 	Provenance(namespace api.Namespace, key string) (client.Provenance, error)
-	// Init creates the cluster unless it already exists. It may block for several
-	// seconds.
+	// Init creates the cluster unless it already exists. It may block for several seconds.
 	Init(context.Context) (client.InitResponse, error)
 	// Recover validates a recovery, starts it, or reports its progress.
 	Recover(client.RecoverRequest) (client.RecoverResponse, error)
-	// Forget starts the removal of members, given by name or ID. The removal is
-	// complete when Status reports a later epoch that does not list them.
+	// Forget starts the removal of members, given by name or ID. The removal is complete when
+	// Status reports a later epoch that does not list them.
 	Forget(client.ForgetRequest) (client.ForgetResponse, error)
-	// Drain makes the node leave the cluster, and fails unless it has left within
-	// wait. If wait is 0, Drain returns as soon as the drain has started. It
-	// refuses to start while the node does not reach all members.
+	// Drain makes the node leave the cluster, and fails unless it has left within wait. If wait is
+	// 0, Drain returns as soon as the drain has started. It refuses to start while the node does
+	// not reach all members.
 	Drain(ctx context.Context, wait time.Duration) (client.DrainResponse, error)
-	// CancelDrain cancels a drain, and fails unless it is certain within wait
-	// that the node remains a member.
+	// CancelDrain cancels a drain, and fails unless it is certain within wait that the node remains
+	// a member.
 	CancelDrain(ctx context.Context, wait time.Duration) error
 	// Backup writes a backup to w. On error the output is invalid.
 	Backup(w io.Writer) error
@@ -82,8 +77,8 @@ type Options struct {
 	Client http.Handler // the client APIs, for the web UI, which cannot reach the client port
 }
 
-// The memory that requests reserve, in bytes. Requests that need the scope admin reserve
-// none, so that an operator can still act while other tokens hold all of the memory.
+// The memory that requests reserve, in bytes. Requests that need the scope admin reserve none, so
+// that an operator can still act while other tokens hold all of the memory.
 const (
 	listBytes     = 4 << 20  // for all conflicts, all faults, or the history of a key
 	arrivalsBytes = 16 << 20 // for a page of arrivals
@@ -236,8 +231,7 @@ func writeError(w http.ResponseWriter, status int, reason string) {
 	writeJSON(w, status, map[string]string{"error": api.Shorten(reason)})
 }
 
-// writeResult responds with result, or with errStatus and err if err is not
-// nil.
+// writeResult responds with result, or with errStatus and err if err is not nil.
 func writeResult(w http.ResponseWriter, result any, err error, errStatus int) {
 	if err != nil {
 		writeError(w, errStatus, err.Error())

@@ -1,6 +1,5 @@
-// Package api contains the code that the HTTP front ends of a node share:
-// request headers, bookmarks, waiting for a suitable read view, reserving memory
-// and error responses.
+// Package api contains the code that the HTTP front ends of a node share: request headers,
+// bookmarks, waiting for a suitable read view, reserving memory and error responses.
 package api
 
 import (
@@ -14,11 +13,11 @@ import (
 )
 
 var (
-	// ErrOverloaded means that a request was rejected because no queue space
-	// became available in time. Nothing was changed.
+	// ErrOverloaded means that a request was rejected because no queue space became available in
+	// time. Nothing was changed.
 	ErrOverloaded = errors.New("api: the node is overloaded")
-	// ErrStopped means that the node is stopping or has stopped. A write that
-	// fails with it may still have been accepted.
+	// ErrStopped means that the node is stopping or has stopped. A write that fails with it may
+	// still have been accepted.
 	ErrStopped = errors.New("api: the node is stopping")
 )
 
@@ -26,19 +25,17 @@ var (
 type Backend interface {
 	// View returns the latest view, which the caller must close.
 	View() *kv.View
-	// ViewChanged returns a channel that is closed when there is a newer view, or
-	// nil if the node has stopped. Call it before View, so that no change is
-	// missed.
+	// ViewChanged returns a channel that is closed when there is a newer view, or nil if the node
+	// has stopped. Call it before View, so that no change is missed.
 	ViewChanged() <-chan struct{}
 	// Flush says that a request is waiting for a newer view; see node.Flush.
 	Flush()
-	// WaitIsStuck reports whether a wait for a newer view is unlikely to succeed
-	// soon. overdue says that the client's recent waits have been unusually long.
+	// WaitIsStuck reports whether a wait for a newer view is unlikely to succeed soon. overdue says
+	// that the client's recent waits have been unusually long.
 	WaitIsStuck(overdue bool) bool
-	// Write submits ws and waits for their acknowledgements, which it returns in
-	// the same order. On error it returns the replies of the leading writes that
-	// succeeded. The node retains the data of ws, and takes ownership of their
-	// uploads even on error.
+	// Write submits ws and waits for their acknowledgements, which it returns in the same order. On
+	// error it returns the replies of the leading writes that succeeded. The node retains the data
+	// of ws, and takes ownership of their uploads even on error.
 	Write(ctx context.Context, ws []node.Write) ([]node.Reply, error)
 	Identity() Identity
 	// BookmarkKey returns the key that signs the cluster's bookmarks.

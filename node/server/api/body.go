@@ -13,14 +13,13 @@ import (
 	"hearsay/node/server/internal/budget"
 )
 
-// maxDiscard is the most that the server reads and discards of an unwanted
-// body, in bytes. It reads the body at all because a client may miss a response
-// that arrives before it has finished sending.
+// maxDiscard is the most that the server reads and discards of an unwanted body, in bytes. It reads
+// the body at all because a client may miss a response that arrives before it has finished sending.
 const maxDiscard = 256 << 20
 
-// ReadBody reads the body of r, and fails if it exceeds limit bytes. It first reserves
-// cost(size), the memory for a body of that size and for all that is made from it.
-// A long body of unknown size costs as much as the largest one.
+// ReadBody reads the body of r, and fails if it exceeds limit bytes. It first reserves cost(size),
+// the memory for a body of that size and for all that is made from it. A long body of unknown size
+// costs as much as the largest one.
 func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte, error) {
 	tooLong := &kv.Error{
 		Status: http.StatusRequestEntityTooLarge,
@@ -54,13 +53,13 @@ func ReadBody(r *http.Request, limit int64, cost func(size int64) int64) ([]byte
 	return data, err
 }
 
-// jsonFactor is how many times its size a body can take while encoding/json decodes
-// it. An invalid byte becomes three, in a buffer that doubles, and is copied again.
+// jsonFactor is how many times its size a body can take while encoding/json decodes it. An invalid
+// byte becomes three, in a buffer that doubles, and is copied again.
 const jsonFactor = 16
 
-// ReadJSON decodes a body of at most limit bytes into target, which must have no
-// maps and no slices of unlimited length. If the body cannot be decoded, the function
-// invalid makes the error for the client.
+// ReadJSON decodes a body of at most limit bytes into target, which must have no maps and no slices
+// of unlimited length. If the body cannot be decoded, the function invalid makes the error for the
+// client.
 func ReadJSON(r *http.Request, limit int64, target any, invalid func(error) error) error {
 	data, err := ReadBody(r, limit, func(size int64) int64 { return jsonFactor * size })
 	if err != nil {
@@ -77,10 +76,9 @@ func ReadJSON(r *http.Request, limit int64, target any, invalid func(error) erro
 // initialSize is the size of the first buffer for a body of unknown length.
 const initialSize = 64 << 10
 
-// ReadAll reads body to the end. It returns at most keep bytes from the start
-// of the body, and the number of further bytes that it discarded. size is an
-// upper bound on the body's length, or negative if that is unknown. A read
-// error is returned as a *kv.Error.
+// ReadAll reads body to the end. It returns at most keep bytes from the start of the body, and the
+// number of further bytes that it discarded. size is an upper bound on the body's length, or
+// negative if that is unknown. A read error is returned as a *kv.Error.
 func ReadAll(body io.Reader, size, keep int64) (data []byte, excess int64, err error) {
 	if size >= 0 {
 		keep = min(keep, size)
@@ -104,9 +102,9 @@ func readInto(buf []byte, body io.Reader) (data []byte, excess int64, err error)
 	return data, excess, err
 }
 
-// readFull reads from body until buf is at capacity or the body ends. more is
-// false at the end of the body and on error. Unlike io.ReadFull, it
-// distinguishes a short body from a broken connection.
+// readFull reads from body until buf is at capacity or the body ends. more is false at the end of
+// the body and on error. Unlike io.ReadFull, it distinguishes a short body from a broken
+// connection.
 func readFull(body io.Reader, buf []byte) (data []byte, more bool, err error) {
 	for len(buf) < cap(buf) && err == nil {
 		var n int
@@ -125,8 +123,8 @@ func discardRest(body io.Reader) (int64, error) {
 	return n, bodyError(err)
 }
 
-// bodyError converts an error from reading a body into an error for the client.
-// It returns nil for io.EOF.
+// bodyError converts an error from reading a body into an error for the client. It returns nil for
+// io.EOF.
 func bodyError(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return nil

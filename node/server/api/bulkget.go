@@ -11,12 +11,11 @@ import (
 	"hearsay/store"
 )
 
-// MaxBulkGetBody is the maximum size of a bulk read's body. It fits 100 fully
-// escaped keys.
+// MaxBulkGetBody is the maximum size of a bulk read's body. It fits 100 fully escaped keys.
 const MaxBulkGetBody = 1 << 20
 
-// BulkKeys are the keys in the body of a bulk read. Decoding stops at the first
-// key beyond kv.MaxBulkKeys, which is enough to refuse the request.
+// BulkKeys are the keys in the body of a bulk read. Decoding stops at the first key beyond
+// kv.MaxBulkKeys, which is enough to refuse the request.
 type BulkKeys []string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -81,8 +80,8 @@ type BulkFormat struct {
 	Before, After string // enclose the results
 }
 
-// Write responds with the results in found as a JSON object. A Worker receives
-// the object as a Map in the same order.
+// Write responds with the results in found as a JSON object. A Worker receives the object as a Map
+// in the same order.
 func (format BulkFormat) Write(s *Stream, found []kv.Found) {
 	s.Literal(format.Before + "{")
 	for i, f := range found {

@@ -28,8 +28,8 @@ func (p *pieceRecorder) Write(b []byte) (int, error) {
 	return p.ResponseRecorder.Write(b)
 }
 
-// TestBulkFormatIsWrittenInPieces uses characters that straddle the boundaries
-// of pieces, and a value that is not valid UTF-8.
+// TestBulkFormatIsWrittenInPieces uses characters that straddle the boundaries of pieces, and a
+// value that is not valid UTF-8.
 func TestBulkFormatIsWrittenInPieces(t *testing.T) {
 	many := func(s string) string { return strings.Repeat(s, 1<<17) }
 	const twoBytes, threeBytes, fourBytes = "é", "語", "\U0001F980"

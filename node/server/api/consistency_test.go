@@ -113,8 +113,7 @@ func (b changedView) View() *kv.View {
 	return v
 }
 
-// A replica that has not caught up may have deleted values, so it must not
-// serve them by default.
+// A replica that has not caught up may have deleted values, so it must not serve them by default.
 func TestOnlyACaughtUpReplicaAnswers(t *testing.T) {
 	for name, change := range map[string]func(*node.ReadView){
 		"needs a snapshot":    func(view *node.ReadView) { view.NeedsSnapshot = true },

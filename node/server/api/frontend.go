@@ -16,30 +16,26 @@ import (
 
 // Options configure the front ends. The zero value is valid.
 type Options struct {
-	// Uploads reads values from request bodies. If it is nil, the front end
-	// creates its own.
+	// Uploads reads values from request bodies. If it is nil, the front end creates its own.
 	Uploads *Uploads
-	// Report, if not nil, is called for each request that fails with an internal
-	// error. It may be called concurrently.
+	// Report, if not nil, is called for each request that fails with an internal error. It may be
+	// called concurrently.
 	Report func(r *http.Request, err error)
-	// CreateNamespaces makes a binding create a namespace on first use of its
-	// title, instead of responding with 404.
+	// CreateNamespaces makes a binding create a namespace on first use of its title, instead of
+	// responding with 404.
 	CreateNamespaces bool
-	// StaleRead, if not nil, is called for each key for which a profile returned
-	// an outdated entry (see profile.Reader.Stale), before the response is sent.
-	// It may be called concurrently.
+	// StaleRead, if not nil, is called for each key for which a profile returned an outdated entry
+	// (see profile.Reader.Stale), before the response is sent. It may be called concurrently.
 	StaleRead func(profile.StaleRead)
 }
 
-// A Frontend implements the operations that the binding protocol and the REST
-// API have in common.
+// A Frontend implements the operations that the binding protocol and the REST API have in common.
 type Frontend struct {
 	Backend Backend
 	Options
 }
 
-// NewFrontend returns a Frontend for b, using defaults for the unset fields of
-// opt.
+// NewFrontend returns a Frontend for b, using defaults for the unset fields of opt.
 func NewFrontend(b Backend, opt Options) *Frontend {
 	if opt.Uploads == nil {
 		opt.Uploads = NewUploads(b.Staging())
@@ -47,13 +43,12 @@ func NewFrontend(b Backend, opt Options) *Frontend {
 	return &Frontend{Backend: b, Options: opt}
 }
 
-// A Namespace resolves a request's namespace to its ID. It returns an error if
-// there is no such live namespace.
+// A Namespace resolves a request's namespace to its ID. It returns an error if there is no such
+// live namespace.
 type Namespace func(*kv.View) (id string, err error)
 
-// Find is like Read, but for a read within a namespace. It resolves ns to an
-// ID, applies the namespace's profile to the view, and calls the function find
-// with the view and the ID.
+// Find is like Read, but for a read within a namespace. It resolves ns to an ID, applies the
+// namespace's profile to the view, and calls the function find with the view and the ID.
 func Find[T any](
 	f *Frontend,
 	w http.ResponseWriter,
@@ -74,8 +69,8 @@ func Find[T any](
 	})
 }
 
-// List returns the page of keys that the query q asks for. limitName is the
-// name of the page size parameter, which differs between the protocols.
+// List returns the page of keys that the query q asks for. limitName is the name of the page size
+// parameter, which differs between the protocols.
 func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q url.Values, limitName string) (kv.Page, error) {
 	limit, err := kv.ParseLimit(limitName, q.Get(limitName))
 	if err != nil {
@@ -89,9 +84,9 @@ func (f *Frontend) List(w http.ResponseWriter, r *http.Request, ns Namespace, q 
 	})
 }
 
-// CheckEarly checks the headers and the namespace of a write before its body is
-// read, so that nothing is staged or parsed for a request that will be refused. It
-// skips a small body, for which the second check would cost more than it saves.
+// CheckEarly checks the headers and the namespace of a write before its body is read, so that
+// nothing is staged or parsed for a request that will be refused. It skips a small body, for which
+// the second check would cost more than it saves.
 func (f *Frontend) CheckEarly(r *http.Request, ns Namespace) error {
 	if r.ContentLength >= 0 && r.ContentLength <= store.MaxInline {
 		return nil
@@ -114,8 +109,8 @@ func (f *Frontend) CheckPutEarly(r *http.Request, ns Namespace, p kv.Put) error 
 	})
 }
 
-// Put stores value, taking the key and the options from p. If the request is
-// rejected, it discards the staged value.
+// Put stores value, taking the key and the options from p. If the request is rejected, it discards
+// the staged value.
 func (f *Frontend) Put(w http.ResponseWriter, r *http.Request, ns Namespace, value Value, p kv.Put) error {
 	p.Value = value.Value
 	p.Manifest = value.Manifest
@@ -148,9 +143,8 @@ func (f *Frontend) Delete(w http.ResponseWriter, r *http.Request, ns Namespace, 
 	})
 }
 
-// Write submits the writes that plan returns for r. It then sets the response
-// headers for the version of the last write, the level that was reached and the
-// client's bookmark.
+// Write submits the writes that plan returns for r. It then sets the response headers for the
+// version of the last write, the level that was reached and the client's bookmark.
 func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.View) ([]node.Write, error)) error {
 	ws, bookmark, err := f.Plan(r, func(v *kv.View) ([]node.Write, error) {
 		ws, err := plan(v)
@@ -172,10 +166,9 @@ func (f *Frontend) Write(w http.ResponseWriter, r *http.Request, plan func(*kv.V
 	return nil
 }
 
-// Plan calls plan with a view that satisfies the client's bookmark, applies the
-// write options in the headers of r to the resulting writes, and charges them
-// to the quota. It returns the writes and the bookmark, but does not submit
-// anything.
+// Plan calls plan with a view that satisfies the client's bookmark, applies the write options in
+// the headers of r to the resulting writes, and charges them to the quota. It returns the writes
+// and the bookmark, but does not submit anything.
 func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, error)) (ws []node.Write, bookmark store.Bookmark, err error) {
 	id, err := RequestID(r.Header)
 	if err != nil {
@@ -211,10 +204,9 @@ func (f *Frontend) Plan(r *http.Request, plan func(*kv.View) ([]node.Write, erro
 	return ws, bookmark, nil
 }
 
-// WriteValue responds with the version and the value of e, streaming the value
-// if it is large. If a large value turns out to be unreadable or corrupt,
-// WriteValue reports the error and aborts the connection. It returns an error only
-// if it has not begun the response.
+// WriteValue responds with the version and the value of e, streaming the value if it is large. If a
+// large value turns out to be unreadable or corrupt, WriteValue reports the error and aborts the
+// connection. It returns an error only if it has not begun the response.
 func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.Entry) error {
 	if e.Manifest != nil {
 		if err := budget.Reserve(r.Context(), transferBytes); err != nil {
@@ -244,12 +236,11 @@ func (f *Frontend) WriteValue(w http.ResponseWriter, r *http.Request, e *store.E
 	return nil
 }
 
-// escapes matches a percent sign and the two hexadecimal digits after it, if
-// present.
+// escapes matches a percent sign and the two hexadecimal digits after it, if present.
 var escapes = regexp.MustCompile(`%([0-9A-Fa-f]{2})?`)
 
-// maxParameters limits a query, because a short parameter takes many times its
-// length once it is parsed.
+// maxParameters limits a query, because a short parameter takes many times its length once it is
+// parsed.
 const maxParameters = 64
 
 // CheckQuery returns an error if r has too many query parameters.
@@ -260,9 +251,8 @@ func CheckQuery(r *http.Request) error {
 	return nil
 }
 
-// Query returns the query parameters of r. Unlike net/http, it keeps parameters
-// that contain an unescaped semicolon or percent sign, because dropping one
-// could make a listing ignore its prefix.
+// Query returns the query parameters of r. Unlike net/http, it keeps parameters that contain an
+// unescaped semicolon or percent sign, because dropping one could make a listing ignore its prefix.
 func Query(r *http.Request) (url.Values, error) {
 	if err := CheckQuery(r); err != nil {
 		return nil, err

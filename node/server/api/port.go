@@ -10,9 +10,8 @@ import (
 	"hearsay/node/kv/profile"
 )
 
-// ClientPort returns a handler that routes requests to the two front ends. It
-// rejects bodies that are too long. It does not use http.ServeMux, which would
-// redirect keys that contain "//" or "..".
+// ClientPort returns a handler that routes requests to the two front ends. It rejects bodies that
+// are too long. It does not use http.ServeMux, which would redirect keys that contain "//" or "..".
 func ClientPort(rest, binding http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength > maxDiscard {
@@ -32,8 +31,7 @@ func ClientPort(rest, binding http.Handler) http.Handler {
 	})
 }
 
-// ForClientPort reports whether r is a request for the binding protocol or the
-// REST API.
+// ForClientPort reports whether r is a request for the binding protocol or the REST API.
 func ForClientPort(r *http.Request) bool { return forBinding(r) || forREST(r) }
 
 func forBinding(r *http.Request) bool {
@@ -47,8 +45,7 @@ func forBinding(r *http.Request) bool {
 
 func forREST(r *http.Request) bool { return strings.HasPrefix(r.URL.EscapedPath(), "/client/v4/") }
 
-// Identify wraps h to add the node's name, its region and the cluster's profile
-// to every response.
+// Identify wraps h to add the node's name, its region and the cluster's profile to every response.
 func Identify(b Backend, h http.Handler) http.Handler {
 	region := []string{b.Identity().Region}
 	name := []string{b.Identity().Name}
@@ -60,8 +57,8 @@ func Identify(b Backend, h http.Handler) http.Handler {
 	})
 }
 
-// RequestLabels describe a completed client request. Each field has only a few
-// possible values, so that it can be used as a metric label.
+// RequestLabels describe a completed client request. Each field has only a few possible values, so
+// that it can be used as a metric label.
 type RequestLabels struct {
 	API    string // binding, rest or other
 	Method string // GET, PUT, POST, DELETE or other

@@ -13,18 +13,16 @@ import (
 	"hearsay/store"
 )
 
-// maxHidden is the maximum total size of the values of headerHidden, in bytes.
-// That is enough for the longest key, and stays below the header limits of
-// nginx (4 KiB) and Node.js (16 KiB).
+// maxHidden is the maximum total size of the values of headerHidden, in bytes. That is enough for
+// the longest key, and stays below the header limits of nginx (4 KiB) and Node.js (16 KiB).
 const maxHidden = 2 << 10
 
-// Profiles synchronizes access to a profile.Table between a node's steps and
-// its requests. Requests under profile.Fast take no lock.
+// Profiles synchronizes access to a profile.Table between a node's steps and its requests. Requests
+// under profile.Fast take no lock.
 type Profiles struct {
-	// Evicted is called when the table was full and had to evict old entries
-	// that it kept for stale reads. total is the number of evictions so far. It
-	// may be nil. It must be set before the first use, and must not call the
-	// methods of Profiles.
+	// Evicted is called when the table was full and had to evict old entries that it kept for stale
+	// reads. total is the number of evictions so far. It may be nil. It must be set before the
+	// first use, and must not call the methods of Profiles.
 	Evicted func(total uint64)
 
 	settings  atomic.Pointer[profile.Settings]
@@ -34,8 +32,7 @@ type Profiles struct {
 	table *profile.Table // nil after Close
 }
 
-// NewProfiles wraps t. The caller must still pass arrivals and events directly
-// to t.
+// NewProfiles wraps t. The caller must still pass arrivals and events directly to t.
 func NewProfiles(t *profile.Table) *Profiles {
 	p := &Profiles{table: t}
 	p.settings.Store(t.Settings())
@@ -54,8 +51,8 @@ func (p *Profiles) Advance(view *node.ReadView) error {
 	})
 }
 
-// Age makes every cached read older by d and shows all hidden writes, without changing the clock. It
-// returns ErrStopped after Close.
+// Age makes every cached read older by d and shows all hidden writes, without changing the clock.
+// It returns ErrStopped after Close.
 func (p *Profiles) Age(d time.Duration) error {
 	return p.access(func(t *profile.Table) error {
 		t.Age(d)
@@ -63,12 +60,11 @@ func (p *Profiles) Age(d time.Duration) error {
 	})
 }
 
-// Evictions returns the value of profile.Table.Evictions. It may also be called
-// after Close.
+// Evictions returns the value of profile.Table.Evictions. It may also be called after Close.
 func (p *Profiles) Evictions() uint64 { return p.evictions.Load() }
 
-// Close stops using the table, so that its view can be closed. Later operations
-// on the table return ErrStopped.
+// Close stops using the table, so that its view can be closed. Later operations on the table return
+// ErrStopped.
 func (p *Profiles) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -102,8 +98,8 @@ func (p *Profiles) access(f func(*profile.Table) error) error {
 	return err
 }
 
-// reader returns the profile reader for r, or nil if r should see the newest
-// entries. AwaitView must already have validated the headers.
+// reader returns the profile reader for r, or nil if r should see the newest entries. AwaitView
+// must already have validated the headers.
 func (p *Profiles) reader(r *http.Request, v *kv.View, ns string) *profile.Reader {
 	if p.Of(ns) == profile.Fast {
 		return nil
@@ -125,8 +121,7 @@ func (p *Profiles) admit(v *kv.View, ws []node.Write) error {
 	return p.access(func(t *profile.Table) error { return t.Admit(v.Now, ws) })
 }
 
-// describeReads updates the response headers to account for the stale entries
-// that reader returned.
+// describeReads updates the response headers to account for the stale entries that reader returned.
 func (f *Frontend) describeReads(h http.Header, v *kv.View, reader *profile.Reader) {
 	reader.Amend(v.ReadView)
 	setStaleness(h, v)

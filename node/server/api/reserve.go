@@ -13,9 +13,9 @@ import (
 // maxLoads is how often load tries. The size of a result changes only under a profile.
 const maxLoads = 3
 
-// load runs find under budget.Compute, and reserves the bytes that find reports for its result. If the
-// reservation has to wait, load drops the result, and runs find again afterwards. A request thus neither
-// reserves its worst case, nor holds much memory while it waits.
+// load runs find under budget.Compute, and reserves the bytes that find reports for its result. If
+// the reservation has to wait, load drops the result, and runs find again afterwards. A request
+// thus neither reserves its worst case, nor holds much memory while it waits.
 func load[T any](ctx context.Context, find func() (result T, bytes int64, err error)) (result T, err error) {
 	for range maxLoads {
 		var missing int64 // the reservation that could not be made at once, or 0
@@ -59,8 +59,8 @@ func Refuse(w http.ResponseWriter, r *http.Request, err error) {
 	WriteJSON(w, e.Status, ErrorEnvelope(e.Code, e.Reason))
 }
 
-// TurnAway is like Refuse, but has closed the connection by the time it returns. A client that
-// is still sending its body may miss the response.
+// TurnAway is like Refuse, but has closed the connection by the time it returns. A client that is
+// still sending its body may miss the response.
 func TurnAway(w http.ResponseWriter, err error) {
 	e := describeError(w, err)
 	body, _ := json.Marshal(ErrorEnvelope(e.Code, e.Reason)) // cannot fail
@@ -77,12 +77,12 @@ func TurnAway(w http.ResponseWriter, err error) {
 	}
 }
 
-// linger is how long net/http may discard a body after a refusal has been sent. If
-// it closed the connection at once, the reset could destroy the response.
+// linger is how long net/http may discard a body after a refusal has been sent. If it closed the
+// connection at once, the reset could destroy the response.
 const linger = 500 * time.Millisecond
 
-// HangUp makes the response to r the last of its connection, and keeps net/http
-// from waiting for the body of r.
+// HangUp makes the response to r the last of its connection, and keeps net/http from waiting for
+// the body of r.
 func HangUp(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Connection", "close")
 	if r.ContentLength != 0 {

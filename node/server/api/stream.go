@@ -18,9 +18,8 @@ const (
 	streamBytes = 64 << 10
 )
 
-// A Stream writes a JSON response piece by piece, within streamBytes.
-// Escaping can make a response six times as long as its data. Once the client is
-// gone, the methods do nothing.
+// A Stream writes a JSON response piece by piece, within streamBytes. Escaping can make a response
+// six times as long as its data. Once the client is gone, the methods do nothing.
 type Stream struct {
 	ctx context.Context
 	w   http.ResponseWriter
@@ -112,8 +111,8 @@ func (s *Stream) send(data []byte) {
 	}
 }
 
-// wholeRunes returns the length of the longest prefix of s that has at most
-// limit bytes and does not split a character.
+// wholeRunes returns the length of the longest prefix of s that has at most limit bytes and does
+// not split a character.
 func wholeRunes(s []byte, limit int) int {
 	if len(s) <= limit {
 		return len(s)

@@ -22,8 +22,7 @@ func uploads(t *testing.T) (*apitest.Backend, *api.Uploads) {
 	return b, api.NewUploads(b.Staging())
 }
 
-// A value of any length is read back intact, and its length determines where it
-// is stored.
+// A value of any length is read back intact, and its length determines where it is stored.
 func TestUploadOfEveryLength(t *testing.T) {
 	b, u := uploads(t)
 	for _, n := range []int{

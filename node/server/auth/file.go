@@ -28,8 +28,8 @@ type File struct {
 	Tokens []Token `json:"tokens"`
 }
 
-// Parse decodes and validates a token file. It rejects unknown fields, because
-// a misspelled "namespaces" would otherwise grant access to all namespaces.
+// Parse decodes and validates a token file. It rejects unknown fields, because a misspelled
+// "namespaces" would otherwise grant access to all namespaces.
 func Parse(text []byte) (f File, err error) {
 	if secret.In(string(text)) { // errors, listings and logs quote the fields
 		return File{}, errors.New("not a token file: it contains a secret, but must have only the hashes of secrets")
@@ -66,8 +66,8 @@ func (f File) index() (map[hash]*Token, error) {
 	return byHash, nil
 }
 
-// Create adds t with the hash of a new secret, and returns the secret. It fails
-// if t is invalid or its name is taken.
+// Create adds t with the hash of a new secret, and returns the secret. It fails if t is invalid or
+// its name is taken.
 func (f *File) Create(t Token) (string, error) {
 	if secret.In(t.Name) || slices.ContainsFunc(t.Namespaces, secret.In) { // Parse would refuse the file
 		return "", errors.New("the name or a namespace contains a secret; give a name such as shop, and hearsay makes the token's secret")
@@ -109,10 +109,10 @@ func ReadFile(path string) (File, error) {
 	return f, nil
 }
 
-// UpdateFile calls change with the content of the token file at path, which
-// need not exist, and atomically replaces the file with the result. If change
-// fails, the file stays as it was. Concurrent updates wait for each other, so
-// that creating one token cannot undo the revocation of another.
+// UpdateFile calls change with the content of the token file at path, which need not exist, and
+// atomically replaces the file with the result. If change fails, the file stays as it was.
+// Concurrent updates wait for each other, so that creating one token cannot undo the revocation of
+// another.
 func UpdateFile(path string, change func(*File) error) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
@@ -139,10 +139,9 @@ func UpdateFile(path string, change func(*File) error) error {
 	return nil
 }
 
-// replace atomically replaces the file at path with f. It keeps the
-// owner and the mode of an existing file, because a node that could no longer
-// read the file would go on accepting revoked tokens. A new file is readable by
-// everyone, since it contains no secrets.
+// replace atomically replaces the file at path with f. It keeps the owner and the mode of an
+// existing file, because a node that could no longer read the file would go on accepting revoked
+// tokens. A new file is readable by everyone, since it contains no secrets.
 func (f File) replace(path string) error {
 	return atomicfile.Write(path, func(next *os.File) error {
 		mode := fs.FileMode(0o644)

@@ -16,8 +16,8 @@ import (
 	"hearsay/node/server/reload"
 )
 
-// A Guard authenticates the requests of a node's ports against a token file. It
-// is safe for concurrent use.
+// A Guard authenticates the requests of a node's ports against a token file. It is safe for
+// concurrent use.
 type Guard struct {
 	path    string
 	tokens  *reload.Value[map[hash]*Token]
@@ -25,12 +25,10 @@ type Guard struct {
 	sampled *zap.Logger // for the lines that a client without permission can cause
 }
 
-// maxLoggedRefusals is the number of refused requests of each kind that are logged
-// per minute.
+// maxLoggedRefusals is the number of refused requests of each kind that are logged per minute.
 const maxLoggedRefusals = 10
 
-// Open returns a Guard for the token file at path, or an error if the file is
-// missing or invalid.
+// Open returns a Guard for the token file at path, or an error if the file is missing or invalid.
 func Open(path string, log *zap.Logger) (*Guard, error) {
 	tokens, err := reload.Open(func(contents [][]byte) (map[hash]*Token, error) {
 		f, err := Parse(contents[0])
@@ -48,9 +46,9 @@ func Open(path string, log *zap.Logger) (*Guard, error) {
 	return &Guard{path: path, tokens: tokens, log: log, sampled: sampled}, nil
 }
 
-// Watch applies changes of the token file until ctx is done. While the file is
-// missing or invalid, the previous tokens stay in force. Watch calls revoked with
-// the name of each token that has been removed, or has a new secret or name.
+// Watch applies changes of the token file until ctx is done. While the file is missing or invalid,
+// the previous tokens stay in force. Watch calls revoked with the name of each token that has been
+// removed, or has a new secret or name.
 func (g *Guard) Watch(ctx context.Context, revoked func(name string)) {
 	previous := g.tokens.Get()
 	g.tokens.Watch(ctx, func(err error) {
@@ -83,21 +81,19 @@ func (g *Guard) Names() (names []string) {
 
 // A Port describes how the clients of one port authenticate.
 type Port struct {
-	// Browsers also accepts the secret as the password of HTTP Basic
-	// authentication, for which a browser prompts its user.
+	// Browsers also accepts the secret as the password of HTTP Basic authentication, for which a
+	// browser prompts its user.
 	Browsers bool
-	// Probes lists the paths that anybody may GET. Without the scope Metrics,
-	// the response has only a status code.
+	// Probes lists the paths that anybody may GET. Without the scope Metrics, the response has only
+	// a status code.
 	Probes []string
 }
 
-// prober is the token with which a probe runs for a client that may see only
-// its status code.
+// prober is the token with which a probe runs for a client that may see only its status code.
 var prober = &Token{Name: "probe", Scopes: []Scope{Metrics}}
 
-// Protect returns a handler that passes only requests with a valid token to
-// next. It responds to all others with the same 401, without reading their
-// bodies.
+// Protect returns a handler that passes only requests with a valid token to next. It responds to
+// all others with the same 401, without reading their bodies.
 func (g *Guard) Protect(port Port, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if TokenOf(r) != nil { // the admin port has authenticated a request for the client APIs
@@ -122,8 +118,8 @@ func (g *Guard) Protect(port Port, next http.Handler) http.Handler {
 	})
 }
 
-// Name returns the name of the token of r, or "" if r has no valid token or g
-// is nil. Unlike TokenOf, it also works outside Protect.
+// Name returns the name of the token of r, or "" if r has no valid token or g is nil. Unlike
+// TokenOf, it also works outside Protect.
 func (g *Guard) Name(r *http.Request) string {
 	if g != nil {
 		if token := g.lookup(secretOf(r, true)); token != nil {
@@ -147,9 +143,8 @@ func secretOf(r *http.Request, browsers bool) string {
 	if strings.EqualFold(scheme, "Bearer") {
 		return strings.TrimSpace(secret)
 	}
-	// A browser also attaches the password to requests that other sites cause,
-	// for example with an <img> that tells whether a key exists. Those sites may
-	// only link to the start page.
+	// A browser also attaches the password to requests that other sites cause, for example with an
+	// <img> that tells whether a key exists. Those sites may only link to the start page.
 	fromOtherOrigin := strings.HasSuffix(r.Header.Get("Sec-Fetch-Site"), "-site") // same-site or cross-site
 	if !browsers || (fromOtherOrigin && r.URL.Path != "/") {
 		return ""
@@ -181,8 +176,7 @@ func refuse(w http.ResponseWriter, status int, message string) {
 	api.WriteJSON(w, status, api.ErrorEnvelope(kv.CodeAuthentication, message))
 }
 
-// statusOnly passes on the status code of a response, and drops its header and
-// its body.
+// statusOnly passes on the status code of a response, and drops its header and its body.
 type statusOnly struct {
 	w      http.ResponseWriter
 	header http.Header
@@ -205,8 +199,8 @@ func callerOf(r *http.Request) caller {
 	return c
 }
 
-// TokenOf returns the token of a request that has passed Guard.Protect, or nil
-// if the node has no Guard.
+// TokenOf returns the token of a request that has passed Guard.Protect, or nil if the node has no
+// Guard.
 func TokenOf(r *http.Request) *Token { return callerOf(r).token }
 
 // These limit how much an unauthenticated client can write to the log with one request, in bytes.

@@ -8,9 +8,8 @@ import (
 	"hearsay/node/kv"
 )
 
-// CheckNamespace is like v.CheckNamespace, but also requires that the token of
-// r covers the namespace. For any other ID it returns the same error, whether
-// or not there is such a namespace.
+// CheckNamespace is like v.CheckNamespace, but also requires that the token of r covers the
+// namespace. For any other ID it returns the same error, whether or not there is such a namespace.
 func CheckNamespace(r *http.Request, v *kv.View, id string) error {
 	token := TokenOf(r)
 	if token.Covers(id, "") {
@@ -26,10 +25,9 @@ func CheckNamespace(r *http.Request, v *kv.View, id string) error {
 	return err
 }
 
-// Resolve is like v.Resolve, but also requires that the token of r covers the
-// namespace whose ID or title is ref. It reports a missing namespace only if
-// the token lists ref, and otherwise returns the same error as for a namespace
-// that is not covered.
+// Resolve is like v.Resolve, but also requires that the token of r covers the namespace whose ID or
+// title is ref. It reports a missing namespace only if the token lists ref, and otherwise returns
+// the same error as for a namespace that is not covered.
 func Resolve(r *http.Request, v *kv.View, ref string) (id string, err error) {
 	token := TokenOf(r)
 	if !token.Limited() || token.Covers("", ref) { // a covered title cannot be the ID of another namespace
@@ -59,9 +57,8 @@ func Resolve(r *http.Request, v *kv.View, ref string) (id string, err error) {
 	return id, nil
 }
 
-// checkListed refuses a limited token unless ref is the ID or the title of one
-// of its namespaces. It looks up only what the token lists, so the time of a
-// refusal does not tell whether ref exists.
+// checkListed refuses a limited token unless ref is the ID or the title of one of its namespaces.
+// It looks up only what the token lists, so the time of a refusal does not tell whether ref exists.
 func checkListed(r *http.Request, v *kv.View, ref string) error {
 	index, err := v.PeekIndex()
 	if err != nil {
@@ -75,8 +72,7 @@ func checkListed(r *http.Request, v *kv.View, ref string) error {
 	return ForbidNamespace(r)
 }
 
-// Listed yields the live namespaces that the elements of t.Namespaces name.
-// t must be limited.
+// Listed yields the live namespaces that the elements of t.Namespaces name. t must be limited.
 func (t *Token) Listed(index *kv.Index) iter.Seq[kv.Namespace] {
 	return func(yield func(kv.Namespace) bool) {
 		for _, element := range t.Namespaces {

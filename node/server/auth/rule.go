@@ -18,8 +18,8 @@ const (
 	NeedToken Rule = iota + 1
 	// NeedMetrics requires the scope Metrics.
 	NeedMetrics
-	// NeedReadOrWrite requires Read or Write. It is for finding a namespace,
-	// which clients do before they use it.
+	// NeedReadOrWrite requires Read or Write. It is for finding a namespace, which clients do
+	// before they use it.
 	NeedReadOrWrite
 	// NeedRead requires Read.
 	NeedRead
@@ -62,9 +62,8 @@ func (rule Rule) check(t *Token) (ok bool, needs string) {
 	return false, "a rule, which this route lacks"
 }
 
-// Authorize returns a *kv.Error unless the token of r satisfies rule. It logs
-// an admin action before the action begins, so that the line is written even if
-// the action stops the node.
+// Authorize returns a *kv.Error unless the token of r satisfies rule. It logs an admin action
+// before the action begins, so that the line is written even if the action stops the node.
 func Authorize(r *http.Request, rule Rule) error {
 	c := callerOf(r)
 	ok, needs := rule.check(c.token)
@@ -81,9 +80,8 @@ func Authorize(r *http.Request, rule Rule) error {
 	return nil
 }
 
-// ForbidNamespace returns the *kv.Error for a request whose token does not
-// cover a namespace. Use it whether or not the namespace exists, so that the
-// client cannot tell.
+// ForbidNamespace returns the *kv.Error for a request whose token does not cover a namespace. Use
+// it whether or not the namespace exists, so that the client cannot tell.
 func ForbidNamespace(r *http.Request) error {
 	return callerOf(r).forbid(r, "it is limited to other namespaces")
 }
@@ -96,15 +94,13 @@ func (c caller) forbid(r *http.Request, why string) error {
 	return &kv.Error{Status: http.StatusForbidden, Code: kv.CodeAuthentication, Reason: authenticationError + ": " + why}
 }
 
-// A Mux is an http.ServeMux in which every route has a Rule. The zero value is
-// ready to use.
+// A Mux is an http.ServeMux in which every route has a Rule. The zero value is ready to use.
 type Mux struct {
 	mux    http.ServeMux
 	routes []string
 }
 
-// Handle registers handler for the requests that match pattern and whose token
-// satisfies rule.
+// Handle registers handler for the requests that match pattern and whose token satisfies rule.
 func (m *Mux) Handle(pattern string, rule Rule, handler http.Handler) {
 	m.routes = append(m.routes, pattern)
 	m.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// A Scope is a kind of access. Scopes are independent of each other, except
-// that Admin includes all others.
+// A Scope is a kind of access. Scopes are independent of each other, except that Admin includes all
+// others.
 type Scope string
 
 // The scopes of a token.
@@ -18,30 +18,27 @@ const (
 	Read Scope = "read"
 	// Write allows writing and deleting keys, and managing namespaces.
 	Write Scope = "write"
-	// Metrics allows reading a node's metrics and status, which contain no keys
-	// or values.
+	// Metrics allows reading a node's metrics and status, which contain no keys or values.
 	Metrics Scope = "metrics"
-	// Admin allows everything. It includes the other scopes because a backup
-	// reads all data and a restore can overwrite it.
+	// Admin allows everything. It includes the other scopes because a backup reads all data and a
+	// restore can overwrite it.
 	Admin Scope = "admin"
 )
 
 // Scopes returns all scopes.
 func Scopes() []Scope { return []Scope{Read, Write, Metrics, Admin} }
 
-// A Token is a named permission. A nil *Token has every scope and covers every
-// namespace.
+// A Token is a named permission. A nil *Token has every scope and covers every namespace.
 type Token struct {
-	// Name identifies the token in logs. It has 1 to 64 letters, digits and
-	// characters of "._@-", and is unique within its file.
+	// Name identifies the token in logs. It has 1 to 64 letters, digits and characters of "._@-",
+	// and is unique within its file.
 	Name string `json:"name"`
 	// SHA256 is the hash of the secret, in hexadecimal.
 	SHA256 string  `json:"sha256"`
 	Scopes []Scope `json:"scopes"`
-	// Namespaces, if not nil, limits Read and Write to these namespaces. An
-	// element of 32 hexadecimal digits is an ID, and follows its namespace
-	// through renames. Any other element is a title, and stands for whichever
-	// namespace has that title at the time of a request.
+	// Namespaces, if not nil, limits Read and Write to these namespaces. An element of 32
+	// hexadecimal digits is an ID, and follows its namespace through renames. Any other element is
+	// a title, and stands for whichever namespace has that title at the time of a request.
 	Namespaces []string `json:"namespaces,omitempty"`
 }
 
@@ -53,14 +50,14 @@ func (t *Token) Has(scope Scope) bool {
 // Limited reports whether t is limited to some namespaces.
 func (t *Token) Limited() bool { return t != nil && t.Namespaces != nil }
 
-// Covers reports whether t may use the namespace that has this ID and title.
-// Either may be empty if it is unknown.
+// Covers reports whether t may use the namespace that has this ID and title. Either may be empty if
+// it is unknown.
 func (t *Token) Covers(id, title string) bool {
 	if !t.Limited() {
 		return true
 	}
-	// Anybody who can create namespaces can choose a title that looks like an
-	// ID, so an element is never compared with both.
+	// Anybody who can create namespaces can choose a title that looks like an ID, so an element is
+	// never compared with both.
 	listsID := slices.Contains(t.Namespaces, id) && isID(id)
 	return listsID || (slices.Contains(t.Namespaces, title) && !isID(title))
 }

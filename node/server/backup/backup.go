@@ -14,8 +14,7 @@ import (
 	"hearsay/store"
 )
 
-// ErrDamaged is wrapped by the error for a stream that is not a complete, valid
-// backup.
+// ErrDamaged is wrapped by the error for a stream that is not a complete, valid backup.
 var ErrDamaged = errors.New("backup is damaged or incomplete")
 
 const (
@@ -42,8 +41,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // A Header describes a backup.
 type Header struct {
 	Cluster string `json:"cluster"` // the value of --cluster
-	// Identity distinguishes clusters with the same name; see
-	// membership.Epoch.Cluster. It is 0 if unknown.
+	// Identity distinguishes clusters with the same name; see membership.Epoch.Cluster. It is 0 if
+	// unknown.
 	Identity uint64 `json:"identity,string,omitempty"`
 	// Replaces lists the identities that the cluster had before its recoveries.
 	Replaces []uint64            `json:"replaces,omitempty"`
@@ -52,25 +51,23 @@ type Header struct {
 	Taken    time.Time           `json:"taken"` // according to that node's clock
 	Resolved clock.Timestamp     `json:"w"`     // resolved timestamp of that node; zero if unknown
 	Vector   store.VersionVector `json:"marks"`
-	// DeletionsSince is the stable timestamp of that node. The backup lacks the
-	// keys that were deleted or expired up to then. It is zero if none are missing.
+	// DeletionsSince is the stable timestamp of that node. The backup lacks the keys that were
+	// deleted or expired up to then. It is zero if none are missing.
 	DeletionsSince time.Time `json:"deletions_since,omitzero"`
 	// Partial is set if the backup has only some of the keys; see SaveOnly.
 	Partial bool `json:"partial,omitempty"`
 }
 
-// isRelated reports whether the cluster of the backup and that of view share a
-// part of their history: they are the same, or recoveries have made one from the
-// other, or both from a third. A backup of unknown identity counts as related,
-// which is the cautious choice.
+// isRelated reports whether the cluster of the backup and that of view share a part of their
+// history: they are the same, or recoveries have made one from the other, or both from a third. A
+// backup of unknown identity counts as related, which is the cautious choice.
 func (h *Header) isRelated(view *node.ReadView) bool {
 	epoch := &view.Epoch
 	return h.Identity == 0 || epoch.Continues(h.Identity) || slices.ContainsFunc(h.Replaces, epoch.Continues)
 }
 
-// latestWrite returns the highest timestamp that a correct clock can have given to an
-// entry of the backup. An entry with a higher one must not win over the writes that
-// clients have made since.
+// latestWrite returns the highest timestamp that a correct clock can have given to an entry of the
+// backup. An entry with a higher one must not win over the writes that clients have made since.
 func (h *Header) latestWrite(maxSkew time.Duration) clock.Timestamp {
 	if h.Taken.IsZero() {
 		return clock.Timestamp{Wall: math.MaxInt64}
@@ -78,8 +75,7 @@ func (h *Header) latestWrite(maxSkew time.Duration) clock.Timestamp {
 	return clock.Timestamp{Wall: max(0, h.Taken.Add(2*maxSkew).UnixNano())}
 }
 
-// An Entry describes the latest write of a key. In the stream it is followed by
-// its value.
+// An Entry describes the latest write of a key. In the stream it is followed by its value.
 type Entry struct {
 	Namespace string        `json:"namespace"` // namespace ID
 	Name      []byte        `json:"name"`      // arbitrary bytes
@@ -89,8 +85,8 @@ type Entry struct {
 	Version   store.Version `json:"version"`
 	Seq       uint64        `json:"seq"`  // sequence number in the origin's log
 	Size      int64         `json:"size"` // length of the value
-	// Original is the version with which a client wrote the content, if the entry
-	// was restored from an earlier backup. Otherwise it is nil.
+	// Original is the version with which a client wrote the content, if the entry was restored from
+	// an earlier backup. Otherwise it is nil.
 	Original *store.Version `json:"original,omitempty"`
 }
 
@@ -115,8 +111,8 @@ func describe(e *store.Entry) Entry {
 	return described
 }
 
-// stored is the inverse of describe. The result has no value, and counts as written
-// no later than latest; see Header.latestWrite.
+// stored is the inverse of describe. The result has no value, and counts as written no later than
+// latest; see Header.latestWrite.
 func (e *Entry) stored(latest clock.Timestamp) *store.Entry {
 	stored := &store.Entry{
 		Key:       e.Key(),

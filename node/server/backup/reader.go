@@ -19,9 +19,8 @@ import (
 
 const readBytes = 64 << 10 // size of a Reader's buffer
 
-// A Reader reads a backup. Call Next to advance to each entry, and then Read
-// for as much of its value as is needed. Errors either wrap ErrDamaged or come
-// from the underlying reader.
+// A Reader reads a backup. Call Next to advance to each entry, and then Read for as much of its
+// value as is needed. Errors either wrap ErrDamaged or come from the underlying reader.
 type Reader struct {
 	in     *bufio.Reader
 	sum    hash.Hash // hash of the stream before the current piece
@@ -63,8 +62,8 @@ func NewReader(in io.Reader) (*Reader, error) {
 	return r, nil
 }
 
-// Check reads a whole backup to verify it, and returns its header and totals.
-// If the backup is invalid, the error wraps ErrDamaged.
+// Check reads a whole backup to verify it, and returns its header and totals. If the backup is
+// invalid, the error wraps ErrDamaged.
 func Check(in io.Reader) (Header, Totals, error) {
 	r, err := NewReader(in)
 	for err == nil {
@@ -82,8 +81,8 @@ func (r *Reader) Header() Header { return r.header }
 // Totals returns the totals of the entries read so far.
 func (r *Reader) Totals() Totals { return r.totals }
 
-// Next skips the rest of the current value and returns the next entry. At the
-// end of a complete backup it returns io.EOF.
+// Next skips the rest of the current value and returns the next entry. At the end of a complete
+// backup it returns io.EOF.
 func (r *Reader) Next() (e Entry, err error) {
 	if r.err == nil {
 		e, r.err = r.next()
@@ -157,8 +156,7 @@ func (r *Reader) end(payload []byte) error {
 	return io.EOF
 }
 
-// piece reads and verifies the next piece. The payload is valid until the next
-// call.
+// piece reads and verifies the next piece. The payload is valid until the next call.
 func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	r.sum.Write(r.buf) // never fails
 	r.buf = slices.Grow(r.buf[:0], prefixBytes)[:prefixBytes]
@@ -181,8 +179,7 @@ func (r *Reader) piece() (kind byte, payload []byte, err error) {
 	return kind, r.buf[prefixBytes:body], nil
 }
 
-// maxPayload is the maximum payload for each kind of piece. It is 0 for an
-// unknown kind.
+// maxPayload is the maximum payload for each kind of piece. It is 0 for an unknown kind.
 var maxPayload = map[byte]int64{kindHeader: maxHeader, kindEntry: maxEntry, kindFooter: maxEntry, kindValue: maxValue}
 
 func (r *Reader) fill(p []byte) error {

@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// A restore streams its keys, but holds the namespaces of both the backup and the
-// cluster. These are their sizes in memory.
+// A restore streams its keys, but holds the namespaces of both the backup and the cluster. These
+// are their sizes in memory.
 const (
 	bufferBytes  = 256 << 10 // the buffers of the reader and of a large value
 	catalogBytes = 640       // a namespace in a catalog, without its title

@@ -22,7 +22,8 @@ import (
 	"hearsay/store"
 )
 
-// A probedTarget is a node that calls check at every 500th read of a key, and instead of each write.
+// A probedTarget is a node that calls check at every 500th read of a key, and instead of each
+// write.
 type probedTarget struct {
 	target
 	check func()
@@ -75,7 +76,8 @@ func (f writerFunc) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// withNamespaces returns a node with n namespaces whose titles begin with title. If that is empty, they are deleted.
+// withNamespaces returns a node with n namespaces whose titles begin with title. If that is empty,
+// they are deleted.
 func withNamespaces(t *testing.T, n int, title string) target {
 	t.Helper()
 	b := newTarget(t)

@@ -22,9 +22,9 @@ import (
 // A target is a node to back up and restore.
 type target struct{ *apitest.Backend }
 
-// newTarget returns a new cluster. All targets are created at the same virtual
-// time and therefore have the same identity, so their backups are given a
-// different identity unless they are taken with ownBackup.
+// newTarget returns a new cluster. All targets are created at the same virtual time and therefore
+// have the same identity, so their backups are given a different identity unless they are taken
+// with ownBackup.
 func newTarget(t *testing.T) target { return target{apitest.New(t)} }
 
 // ViewChanged lets time pass while a restore waits.
@@ -156,8 +156,8 @@ func (b target) mustReport(t *testing.T, to backup.Target, file []byte, opt clie
 	return report
 }
 
-// dump returns everything that a reader of ns sees, with one line for each key: its
-// name, value, metadata and expiration. Large values are represented by their size.
+// dump returns everything that a reader of ns sees, with one line for each key: its name, value,
+// metadata and expiration. Large values are represented by their size.
 func (b target) dump(t *testing.T, ns string) string {
 	t.Helper()
 	v := b.View()

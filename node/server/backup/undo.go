@@ -15,8 +15,8 @@ import (
 	"hearsay/store"
 )
 
-// An undoer makes the keys of one namespace equal to those in a backup. It walks
-// through both in key order, and writes like any client, without a node.Condition.
+// An undoer makes the keys of one namespace equal to those in a backup. It walks through both in
+// key order, and writes like any client, without a node.Condition.
 type undoer struct {
 	*restorer
 	source, target string // the IDs of the namespace in the backup and in the cluster
@@ -111,8 +111,8 @@ func (u *undoer) chooseNamespaces(entries []*store.Entry) error {
 	return nil
 }
 
-// findTarget returns the namespace that receives the keys of source, which is one of the
-// namespaces in saved. If the target does not exist, it also returns the writes that create it.
+// findTarget returns the namespace that receives the keys of source, which is one of the namespaces
+// in saved. If the target does not exist, it also returns the writes that create it.
 func (u *undoer) findTarget(source kv.Namespace, saved []kv.Namespace) (kv.Namespace, []node.Write, error) {
 	v := u.to.View()
 	defer v.Close()
@@ -171,8 +171,8 @@ func (u *undoer) undoEntry(e *Entry) error {
 	return u.put(key, e, held)
 }
 
-// put writes e to key, unless the key has that content already. held is the key's
-// live entry, or nil. Large values are compared only by their versions.
+// put writes e to key, unless the key has that content already. held is the key's live entry, or
+// nil. Large values are compared only by their versions.
 func (u *undoer) put(key store.Key, e *Entry, held *store.Entry) error {
 	if held != nil && held.Version == e.Version {
 		u.report.Kept++
@@ -228,7 +228,8 @@ func (u *undoer) readPage() (err error) {
 	return cmp.Or(err, u.ctx.Err())
 }
 
-// write counts w, and adds it to the batch unless this is a dry run. If replaces is true, the key has a value.
+// write counts w, and adds it to the batch unless this is a dry run. If replaces is true, the key
+// has a value.
 func (u *undoer) write(w node.Write, replaces bool) error {
 	a := attempt{key: u.keyRef(w.Key), deletes: w.Delete, replaces: replaces, undoes: true}
 	if u.DryRun {

@@ -11,8 +11,8 @@ import (
 	"slices"
 )
 
-// A Writer writes a backup. Call Add for each entry, and then Write for its
-// value. After an error the output is invalid.
+// A Writer writes a backup. Call Add for each entry, and then Write for its value. After an error
+// the output is invalid.
 type Writer struct {
 	out    io.Writer
 	sum    hash.Hash // hash of all output so far
@@ -21,8 +21,7 @@ type Writer struct {
 	buf    []byte // reused for each piece
 }
 
-// NewWriter writes the header h to out, and returns a Writer for the rest of
-// the backup.
+// NewWriter writes the header h to out, and returns a Writer for the rest of the backup.
 func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	w := &Writer{sum: sha256.New()}
 	w.out = io.MultiWriter(out, w.sum)

@@ -1,8 +1,8 @@
-// Package binding implements the HTTP protocol that workerd uses for a KV
-// binding, and Miniflare's variant of it.
+// Package binding implements the HTTP protocol that workerd uses for a KV binding, and Miniflare's
+// variant of it.
 //
-// The runtime's requests do not identify a namespace, so its ID or title is
-// taken from the path prefix /mf/{namespace} or from the X-KV-Namespace header.
+// The runtime's requests do not identify a namespace, so its ID or title is taken from the path
+// prefix /mf/{namespace} or from the X-KV-Namespace header.
 package binding
 
 import (
@@ -87,8 +87,7 @@ var routes = []route{
 	{http.MethodDelete, anyKey, auth.NeedWrite, (*handler).delete},
 }
 
-// Routes returns the method and the path of every operation, such as
-// "GET /{key}".
+// Routes returns the method and the path of every operation, such as "GET /{key}".
 func Routes() (all []string) {
 	for _, rt := range routes {
 		all = append(all, rt.method+" /"+rt.path)
@@ -133,8 +132,8 @@ func (h *handler) put(w http.ResponseWriter, r *http.Request, ns api.Namespace, 
 	return h.Put(w, r, ns, value, p)
 }
 
-// A listedKey is a key in a listing, in the format that the runtime expects. Its
-// metadata is JSON encoded as a string.
+// A listedKey is a key in a listing, in the format that the runtime expects. Its metadata is JSON
+// encoded as a string.
 type listedKey struct {
 	Name       string `json:"name"`
 	Expiration int64  `json:"expiration,omitempty"`
@@ -181,9 +180,8 @@ func (h *handler) bulkGet(w http.ResponseWriter, r *http.Request, ns api.Namespa
 	return h.BulkGet(w, r, ns, q, api.BulkFormat{Metadata: body.WithMetadata, After: "\n"})
 }
 
-// resolve returns the ID of the namespace ref. If there is none and
-// CreateNamespaces is set, it creates the namespace, provided that the token
-// allows that.
+// resolve returns the ID of the namespace ref. If there is none and CreateNamespaces is set, it
+// creates the namespace, provided that the token allows that.
 func (h *handler) resolve(r *http.Request, v *kv.View, ref string) (ns string, err error) {
 	ns, err = auth.Resolve(r, v, ref)
 	e, ok := errors.AsType[*kv.Error](err)

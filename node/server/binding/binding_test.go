@@ -45,8 +45,8 @@ type response struct {
 	header http.Header
 }
 
-// do sends a request, in the namespace demo unless its path names one. The header lists names
-// and values.
+// do sends a request, in the namespace demo unless its path names one. The header lists names and
+// values.
 func (c testClient) do(method, path, body string, header ...string) response {
 	c.t.Helper()
 	req, err := http.NewRequest(method, c.url+path, strings.NewReader(body))
@@ -293,8 +293,8 @@ func TestBulkGetIsAlwaysText(t *testing.T) {
 		"POST", "/bulk/get", `{"keys":["empty","0"],"type":"text","withMetadata":true,"cacheTtl":30}`)
 }
 
-// TestBulkGetOfInvalidUTF8 checks that a bulk get decodes invalid UTF-8 in the
-// same way as a Worker decodes a single get.
+// TestBulkGetOfInvalidUTF8 checks that a bulk get decodes invalid UTF-8 in the same way as a Worker
+// decodes a single get.
 func TestBulkGetOfInvalidUTF8(t *testing.T) {
 	c := dev(t)
 	c.want("200 OK", "", "PUT", "/cut", "\xf0\x9f\xa4")
@@ -303,8 +303,7 @@ func TestBulkGetOfInvalidUTF8(t *testing.T) {
 	c.want("200 OK", `{"cut":"�","mixed":"a�b�c","surrogate":"���"}`+"\n", "POST", "/bulk/get", `{"keys":["cut","mixed","surrogate"]}`)
 }
 
-// TestQueriesAreForms checks that queries are decoded like forms, however
-// malformed they are.
+// TestQueriesAreForms checks that queries are decoded like forms, however malformed they are.
 func TestQueriesAreForms(t *testing.T) {
 	c := dev(t)
 	for _, key := range []string{"€", "50%25", "50x", "a;b", "a", "%EF%BF%BD"} {

@@ -14,12 +14,11 @@ const (
 	mfHeader = "Mf-Header-" // in the canonical form that net/http uses
 )
 
-// Unwrap returns the runtime's original request and the ID or title of its
-// namespace. On error it returns r, so that the caller can still respond.
+// Unwrap returns the runtime's original request and the ID or title of its namespace. On error it
+// returns r, so that the caller can still respond.
 //
-// Miniflare's proxy client wraps the original request by moving its URL and
-// headers into headers of r. That client first tries to open a WebSocket, and
-// falls back to plain HTTP after a 404.
+// Miniflare's proxy client wraps the original request by moving its URL and headers into headers of
+// r. That client first tries to open a WebSocket, and falls back to plain HTTP after a 404.
 func Unwrap(r *http.Request) (inner *http.Request, ref string, err error) {
 	ref = api.NamespaceOf(r)
 	title, wrapped := strings.CutPrefix(r.URL.EscapedPath(), "/mf/")

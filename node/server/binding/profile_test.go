@@ -19,8 +19,8 @@ func workersKV(t *testing.T, cfg profile.Config) testClient {
 	return startOn(t, apitest.NewWithProfile(t, cfg), api.Options{CreateNamespaces: true})
 }
 
-// A node without peers returns stale values only under profile.Unpromised, where it does not show a client's
-// own writes at once.
+// A node without peers returns stale values only under profile.Unpromised, where it does not show a
+// client's own writes at once.
 func TestCache(t *testing.T) {
 	const status = "CF-Cache-Status"
 	c := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
@@ -158,8 +158,7 @@ func TestRateLimitedWriteUsesNoQuota(t *testing.T) {
 	c.want("200 OK", "", "PUT", "/k", "3")
 }
 
-// Node.js, and therefore wrangler, rejects a response with more than 16 KiB of
-// headers.
+// Node.js, and therefore wrangler, rejects a response with more than 16 KiB of headers.
 func TestLongHiddenKeysFitTheHeaders(t *testing.T) {
 	c := workersKV(t, profile.Config{OwnWrites: profile.Unpromised})
 	var keys []string

@@ -12,8 +12,7 @@ import (
 	"hearsay/node/kv"
 )
 
-// raw sends text and body unchanged, and returns the first line of the
-// response.
+// raw sends text and body unchanged, and returns the first line of the response.
 func (c testClient) raw(text string, body io.Reader) string {
 	c.t.Helper()
 	conn, err := net.Dial("tcp", strings.TrimPrefix(c.url, "http://"))

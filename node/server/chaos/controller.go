@@ -31,8 +31,8 @@ type Controller struct {
 	nodes, regions []string
 	apply          func([]fault.Fault)
 	supports       func(fault.Fault) error
-	// forward passes a change on before the request that made it gets its response; see Fleet. Its argument is the
-	// fault that has begun, or nil after a heal.
+	// forward passes a change on before the request that made it gets its response; see Fleet. Its
+	// argument is the fault that has begun, or nil after a heal.
 	forward func(begun *activeFault)
 	// describe adds to a response what a Fleet knows about its nodes.
 	describe func(*client.FaultList)
@@ -50,9 +50,9 @@ type activeFault struct {
 	timer *time.Timer
 }
 
-// NewController returns a Controller for the given nodes and regions. It rejects a fault if supports
-// returns an error for it. After each change it calls apply with all active faults; these calls do
-// not overlap.
+// NewController returns a Controller for the given nodes and regions. It rejects a fault if
+// supports returns an error for it. After each change it calls apply with all active faults; these
+// calls do not overlap.
 func NewController(nodes, regions []string, supports func(fault.Fault) error, apply func([]fault.Fault)) *Controller {
 	return &Controller{
 		nodes:    nodes,
@@ -74,8 +74,9 @@ func (c *Controller) Close() {
 	c.Heal()
 }
 
-// prepareStop takes the effect from all faults that could keep a node from stopping, including later ones. The faults of
-// the network still apply, because the node would otherwise send its last writes across a partition.
+// prepareStop takes the effect from all faults that could keep a node from stopping, including
+// later ones. The faults of the network still apply, because the node would otherwise send its last
+// writes across a partition.
 func (c *Controller) prepareStop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,8 +84,8 @@ func (c *Controller) prepareStop() {
 	c.apply(c.effective())
 }
 
-// Begin injects f, replacing any active fault with the same ID. If f has no ID, Begin assigns one and
-// returns f with that ID.
+// Begin injects f, replacing any active fault with the same ID. If f has no ID, Begin assigns one
+// and returns f with that ID.
 func (c *Controller) Begin(f fault.Fault) (fault.Fault, error) {
 	begun, err := c.begin(f)
 	if err != nil {
@@ -183,8 +184,8 @@ func (c *Controller) effective() []fault.Fault {
 
 const (
 	maxBody = 64 << 10 // bytes
-	// maxBrackets limits the objects and arrays in a body. Each becomes a map or a
-	// slice, and each level of nesting takes more than 1 KiB of stack.
+	// maxBrackets limits the objects and arrays in a body. Each becomes a map or a slice, and each
+	// level of nesting takes more than 1 KiB of stack.
 	maxBrackets = 256
 )
 

@@ -130,7 +130,8 @@ func testControllerOverHTTP(t *testing.T) {
 func TestNamesOfActiveFaultsAreBounded(t *testing.T) {
 	c := newController(new(recorder))
 	defer c.Close()
-	// Four faults with 1024 names each reach the limit. A fault that replaces another does not count twice.
+	// Four faults with 1024 names each reach the limit. A fault that replaces another does not
+	// count twice.
 	for _, id := range []string{"1", "2", "3", "4", "4"} {
 		f := kill(id, time.Hour)
 		f.On = slices.Repeat(f.On, 1024)

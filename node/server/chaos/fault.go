@@ -104,8 +104,8 @@ func NetFaults(all []fault.Fault) []wan.Fault {
 	return rules
 }
 
-// netRule returns the rule by which a wan.Network emulates s, without From and
-// To. It returns false if wan.Network cannot emulate s.
+// netRule returns the rule by which a wan.Network emulates s, without From and To. It returns false
+// if wan.Network cannot emulate s.
 func netRule(s fault.Spec) (wan.Fault, bool) {
 	switch s := s.(type) {
 	case fault.NetCut, fault.NetIsolate, fault.NetPartition:

@@ -20,9 +20,10 @@ const (
 
 // A Fleet makes one Controller stand for those of several nodes in other processes.
 //
-// A request to that Controller reaches all nodes that are up before it gets its response. A node that was down, or has
-// restarted, gets the active faults within a few seconds, with their remaining time. A fault that somebody begins or
-// heals directly at a node begins or ends everywhere, which is also how a new Fleet learns the active faults.
+// A request to that Controller reaches all nodes that are up before it gets its response. A node
+// that was down, or has restarted, gets the active faults within a few seconds, with their
+// remaining time. A fault that somebody begins or heals directly at a node begins or ends
+// everywhere, which is also how a new Fleet learns the active faults.
 type Fleet struct {
 	controller *Controller
 	nodes      []*mirror
@@ -45,8 +46,9 @@ type givenFault struct {
 	confirmed bool
 }
 
-// NewFleet ties c, which must not be serving yet, to the admin ports of its nodes, in their order, and reads their faults.
-// A node counts as down while its requests fail, so the clients should have a short timeout.
+// NewFleet ties c, which must not be serving yet, to the admin ports of its nodes, in their order,
+// and reads their faults. A node counts as down while its requests fail, so the clients should have
+// a short timeout.
 func NewFleet(ctx context.Context, c *Controller, nodes []*client.Admin) *Fleet {
 	f := &Fleet{controller: c}
 	for _, admin := range nodes {
@@ -72,10 +74,12 @@ func (f *Fleet) describe(list *client.FaultList) {
 	}
 }
 
-// IsUp reports whether the admin port of node i responds. That is also the case while a fault has crashed the node.
+// IsUp reports whether the admin port of node i responds. That is also the case while a fault has
+// crashed the node.
 func (f *Fleet) IsUp(i int) bool { return !f.nodes[i].down.Load() }
 
-// Watch keeps the faults of all nodes equal until ctx ends. The nodes then keep the faults that they have.
+// Watch keeps the faults of all nodes equal until ctx ends. The nodes then keep the faults that
+// they have.
 func (f *Fleet) Watch(ctx context.Context) {
 	var watchers sync.WaitGroup
 	for _, m := range f.nodes {
@@ -130,7 +134,8 @@ func (f *Fleet) reconcile(ctx context.Context, m *mirror) {
 	m.down.Store(err != nil)
 }
 
-// learn applies to the Controller the changes that others have made to the faults of a node. It requires m.mu.
+// learn applies to the Controller the changes that others have made to the faults of a node. It
+// requires m.mu.
 func (f *Fleet) learn(m *mirror, list client.FaultList) {
 	restarted := list.Instance != m.instance
 	if restarted && m.instance != "" {
@@ -156,8 +161,8 @@ func (f *Fleet) learn(m *mirror, list client.FaultList) {
 	}
 }
 
-// adopt returns the Controller's copy of a node's fault, and creates it if necessary. It returns false if the fault is
-// just ending, or if the Controller is full.
+// adopt returns the Controller's copy of a node's fault, and creates it if necessary. It returns
+// false if the fault is just ending, or if the Controller is full.
 func (f *Fleet) adopt(held fault.Fault) (*activeFault, bool) {
 	for _, a := range f.controller.current() {
 		if a.ID == held.ID {
@@ -170,7 +175,8 @@ func (f *Fleet) adopt(held fault.Fault) (*activeFault, bool) {
 	return a, err == nil
 }
 
-// push makes the node's faults equal to active. It leaves those whose time is just up to end by themselves. It requires m.mu.
+// push makes the node's faults equal to active. It leaves those whose time is just up to end by
+// themselves. It requires m.mu.
 func (m *mirror) push(ctx context.Context, active []*activeFault) error {
 	for _, a := range active {
 		if left := time.Until(a.ends); left > 0 {

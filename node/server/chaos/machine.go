@@ -48,8 +48,8 @@ func (m *Machine) Faults() []fault.Fault { return *m.faults.Load() }
 // SyncFailed reports whether a fault has made a sync fail, which stops the node.
 func (m *Machine) SyncFailed() bool { return m.disk.failed.Load() }
 
-// maxPPM limits the combined rate error of overlapping clock.drift faults, in
-// parts per million, so that the clocks keep running forwards.
+// maxPPM limits the combined rate error of overlapping clock.drift faults, in parts per million, so
+// that the clocks keep running forwards.
 const maxPPM = 100_000
 
 // Apply replaces the faults of m by those in the list that affect it.

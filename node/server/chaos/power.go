@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// Power is a switch that keeps a node down during a crash. Turning it off
-// cancels the context that Await returned, so the node notices even if the
-// switch is turned on again at once. It is safe for concurrent use.
+// Power is a switch that keeps a node down during a crash. Turning it off cancels the context that
+// Await returned, so the node notices even if the switch is turned on again at once. It is safe for
+// concurrent use.
 type Power struct {
 	mu   sync.Mutex
 	life context.Context // canceled when the node is turned off

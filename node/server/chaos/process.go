@@ -47,8 +47,8 @@ type Process struct {
 	mu       sync.Mutex
 	faults   []fault.Fault
 	mustWipe bool // the data must be removed before the next start
-	// draining is set once a member.leave fault has affected this child. It stays
-	// set, because the drain may take longer than the fault lasts.
+	// draining is set once a member.leave fault has affected this child. It stays set, because the
+	// drain may take longer than the fault lasts.
 	draining bool
 	endedBy  fault.Spec // the fault that made the last child exit, or nil
 	child    *child
@@ -218,8 +218,8 @@ func (p *Process) update() {
 	}
 }
 
-// isActive reports whether a fault of the same kind as one of specs affects the node. It ignores nil
-// specs. The caller holds mu.
+// isActive reports whether a fault of the same kind as one of specs affects the node. It ignores
+// nil specs. The caller holds mu.
 func (p *Process) isActive(specs ...fault.Spec) bool {
 	return slices.ContainsFunc(p.faults, func(f fault.Fault) bool {
 		sameKind := func(s fault.Spec) bool { return s != nil && s.Kind() == f.Spec.Kind() }

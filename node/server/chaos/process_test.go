@@ -28,8 +28,7 @@ import (
 	"hearsay/node/wan"
 )
 
-// asParent in the environment makes the test binary the parent of a node with this
-// data directory.
+// asParent in the environment makes the test binary the parent of a node with this data directory.
 const asParent = "CHAOS_TEST_PARENT"
 
 func TestMain(m *testing.M) {
@@ -121,7 +120,8 @@ func run(t *testing.T) *parent {
 	return p
 }
 
-// await waits until the node responds with want, or the parent reports that the node is in that state.
+// await waits until the node responds with want, or the parent reports that the node is in that
+// state.
 func (p *parent) await(t *testing.T, path, want string) {
 	t.Helper()
 	got := ""
@@ -167,7 +167,8 @@ func (p *parent) heal(t *testing.T, id string) {
 	resp.Body.Close()
 }
 
-// exitNode makes the node exit with the given code. The request fails, because the node does not respond.
+// exitNode makes the node exit with the given code. The request fails, because the node does not
+// respond.
 func (p *parent) exitNode(code int) {
 	// Unlike a GET, a POST is never repeated, so it cannot reach the next child too.
 	_, _ = http.Post(fmt.Sprint(p.url, "/exit?code=", code), "", nil)
@@ -261,8 +262,8 @@ func TestProcessStops(t *testing.T) {
 	}
 }
 
-// The longest list of faults is more than a pipe holds. A node that is paused meanwhile
-// gets the last list.
+// The longest list of faults is more than a pipe holds. A node that is paused meanwhile gets the
+// last list.
 func TestProcessGetsManyFaults(t *testing.T) {
 	p := run(t)
 	p.begin(t, "pause", fault.ProcPause{}, time.Hour)

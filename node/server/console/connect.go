@@ -29,8 +29,8 @@ type Cluster struct {
 	notReady  error // why some node accepted no writes at that time
 }
 
-// Connect identifies the nodes. It fails until all their admin ports respond, so the caller should retry, except after
-// ErrUnsuitable.
+// Connect identifies the nodes. It fails until all their admin ports respond, so the caller should
+// retry, except after ErrUnsuitable.
 func Connect(ctx context.Context, nodes []Ports) (*Cluster, error) {
 	transport := newTransport()
 	defer transport.CloseIdleConnections()
@@ -54,8 +54,9 @@ func Connect(ctx context.Context, nodes []Ports) (*Cluster, error) {
 	return c, nil
 }
 
-// Prepare creates Namespace unless it exists. It fails unless all nodes were ready and have that namespace, so the caller
-// should connect again. It does nothing if faults are active, because the console may be needed to heal them.
+// Prepare creates Namespace unless it exists. It fails unless all nodes were ready and have that
+// namespace, so the caller should connect again. It does nothing if faults are active, because the
+// console may be needed to heal them.
 func (c *Cluster) Prepare(ctx context.Context) error {
 	defer c.transport.CloseIdleConnections()
 	switch {
@@ -73,7 +74,8 @@ type greeting struct {
 	err       error
 }
 
-// identify sets the node's name and region. It asks the fault API, which responds even if a fault has crashed the node.
+// identify sets the node's name and region. It asks the fault API, which responds even if a fault
+// has crashed the node.
 func (n *remoteNode) identify(ctx context.Context) greeting {
 	list, err := n.admin.Faults(ctx)
 	refusal, refused := errors.AsType[*client.Error](err)
@@ -104,8 +106,9 @@ func (n *remoteNode) checkReady(ctx context.Context) error {
 	return nil
 }
 
-// matchMembers checks that the nodes are all the members of one cluster, because a member without the faults would
-// carry writes across a partition. A node that has not sent its status gets its ID from those of the others.
+// matchMembers checks that the nodes are all the members of one cluster, because a member without
+// the faults would carry writes across a partition. A node that has not sent its status gets its ID
+// from those of the others.
 func (c *Cluster) matchMembers() error {
 	clusterID := ""
 	for _, n := range c.nodes {
@@ -138,7 +141,8 @@ func (c *Cluster) named(name string) *remoteNode {
 	return nil
 }
 
-// ensureNamespace creates Namespace if the first node lacks it, and returns an error unless all nodes have it.
+// ensureNamespace creates Namespace if the first node lacks it, and returns an error unless all
+// nodes have it.
 func (c *Cluster) ensureNamespace(ctx context.Context) error {
 	for i, n := range c.nodes {
 		account := n.client.Account()

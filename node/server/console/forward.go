@@ -13,12 +13,13 @@ import (
 const (
 	// maxForwarded limits the connections to one node. Further ones wait until they are accepted.
 	maxForwarded = 1024
-	// acceptPause is the pause after a failure to accept a connection, as when file descriptors have run out.
+	// acceptPause is the pause after a failure to accept a connection, as when file descriptors
+	// have run out.
 	acceptPause = 100 * time.Millisecond
 )
 
-// forward passes the connections of l on to the address to, until ctx ends. It works below HTTP, so that a client sees
-// a broken connection if the node fails, and not the response of a proxy.
+// forward passes the connections of l on to the address to, until ctx ends. It works below HTTP, so
+// that a client sees a broken connection if the node fails, and not the response of a proxy.
 func forward(ctx context.Context, l net.Listener, to string) {
 	context.AfterFunc(ctx, func() { l.Close() })
 	var connections errgroup.Group

@@ -1,7 +1,7 @@
 // Package console serves a whole cluster on one port, for a browser and for the command line.
 //
-// A [Gateway] has the routes of that port. `hearsay dev` gives it the nodes of its own process, and `hearsay console`
-// gives it nodes that run elsewhere; see [Connect]. The nodes never depend on it.
+// A [Gateway] has the routes of that port. `hearsay dev` gives it the nodes of its own process, and
+// `hearsay console` gives it nodes that run elsewhere; see [Connect]. The nodes never depend on it.
 package console
 
 import (
@@ -43,7 +43,8 @@ type Gateway struct {
 	Processes bool         // see client.Endpoints
 }
 
-// Routes returns the handler of the port, without the guard against web pages and without the KV protocols.
+// Routes returns the handler of the port, without the guard against web pages and without the KV
+// protocols.
 func (g *Gateway) Routes() *http.ServeMux {
 	mux := http.NewServeMux()
 	if g.UI != nil {
@@ -67,8 +68,8 @@ func (g *Gateway) serveNode(w http.ResponseWriter, r *http.Request) {
 	http.NotFound(w, r)
 }
 
-// Endpoints returns the addresses of the gateway and of all client ports. The regions are in the order of their
-// first nodes.
+// Endpoints returns the addresses of the gateway and of all client ports. The regions are in the
+// order of their first nodes.
 func (g *Gateway) Endpoints() client.Endpoints {
 	all := client.Endpoints{Gateway: g.URL, Processes: g.Processes}
 	for _, n := range g.Nodes {

@@ -11,7 +11,8 @@ import (
 	"hearsay/node/server/guard"
 )
 
-// A Port is the HTTP port of a console. Until a Cluster is served there, it tells its clients what they are waiting for.
+// A Port is the HTTP port of a console. Until a Cluster is served there, it tells its clients what
+// they are waiting for.
 type Port struct {
 	handler atomic.Pointer[http.HandlerFunc]
 	ended   chan error // gets the reason why the port is no longer served

@@ -18,8 +18,8 @@ import (
 	"hearsay/node/server/guard"
 )
 
-// patience is how long a node may take to accept a connection or to answer a query. Without such a limit, a request to
-// a container that is stopped or paused takes ten seconds or more to fail.
+// patience is how long a node may take to accept a connection or to answer a query. Without such a
+// limit, a request to a container that is stopped or paused takes ten seconds or more to fail.
 const patience = 3 * time.Second
 
 // queries are the paths that the web UI polls, and that a healthy node serves at once.
@@ -27,7 +27,8 @@ var queries = []string{client.StatusPath, client.WhyPath, client.ConflictsPath}
 
 var dialer = net.Dialer{Timeout: patience}
 
-// newTransport returns a transport that ignores the proxy in the environment, and passes bodies on unchanged.
+// newTransport returns a transport that ignores the proxy in the environment, and passes bodies on
+// unchanged.
 func newTransport() *http.Transport {
 	const idlePerNode = 16
 	return &http.Transport{

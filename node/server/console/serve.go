@@ -23,14 +23,15 @@ type Options struct {
 	UI   http.Handler
 	// Network has the delays that the web UI draws. It carries no messages.
 	Network *wan.Network
-	// Forwards, if it is not nil, has a listener for each node. Its connections are passed on to that node's client
-	// port, and the gateway names it in place of that port.
+	// Forwards, if it is not nil, has a listener for each node. Its connections are passed on to
+	// that node's client port, and the gateway names it in place of that port.
 	Forwards []net.Listener
 	// Ready is called as soon as the gateway is served. An error ends Serve.
 	Ready func(client.Endpoints) error
 }
 
-// Serve serves the gateway of the cluster until ctx ends, which must be that of opt.Port. It may be called only once.
+// Serve serves the gateway of the cluster until ctx ends, which must be that of opt.Port. It may be
+// called only once.
 func (c *Cluster) Serve(ctx context.Context, opt Options) error {
 	var background sync.WaitGroup
 	defer background.Wait()
@@ -107,7 +108,8 @@ func (c *Cluster) withClientAPIs(next http.Handler) http.Handler {
 	})
 }
 
-// anyNode returns the node for a request that names none. It prefers one that responds, and whose process and disk have no fault.
+// anyNode returns the node for a request that names none. It prefers one that responds, and whose
+// process and disk have no fault.
 func (c *Cluster) anyNode() *remoteNode {
 	i := slices.IndexFunc(c.nodes, func(n *remoteNode) bool { return n.isUp() && !n.hasLocalFault() })
 	if i < 0 {

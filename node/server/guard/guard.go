@@ -1,8 +1,8 @@
-// Package guard protects HTTP ports from web pages. Any page that a user opens can make
-// the browser send requests to a private port, so every port of hearsay does the following:
+// Package guard protects HTTP ports from web pages. Any page that a user opens can make the browser
+// send requests to a private port, so every port of hearsay does the following:
 //
-//   - It refuses unknown host names. This prevents DNS rebinding, in which an attacker points
-//     the domain of a page at the port, so that the browser treats both as one origin.
+//   - It refuses unknown host names. This prevents DNS rebinding, in which an attacker points the
+//     domain of a page at the port, so that the browser treats both as one origin.
 //   - It refuses requests from pages of other origins, except for links to the start page.
 //   - It tells the browser not to run a response as a script or to load it into another page.
 //
@@ -32,24 +32,24 @@ type Kind int
 const (
 	// Direct is a port on which hearsay itself responds. All rules apply.
 	Direct Kind = iota
-	// Proxy is a loopback port for a user's tests, which may send a Host or Origin of their own.
-	// It refuses only what a browser would send: an unknown host name together with the number
-	// of this port, or a Sec-Fetch-Site that names another origin.
+	// Proxy is a loopback port for a user's tests, which may send a Host or Origin of their own. It
+	// refuses only what a browser would send: an unknown host name together with the number of this
+	// port, or a Sec-Fetch-Site that names another origin.
 	Proxy
 	// Application is a Proxy in front of a user's application. It checks only the host name and
 	// adds no headers, because the application has its own rules for origins and content types.
 	Application
 )
 
-// A Policy says which requests a port accepts. The zero value accepts IP addresses and
-// names that cannot exist in the public DNS.
+// A Policy says which requests a port accepts. The zero value accepts IP addresses and names that
+// cannot exist in the public DNS.
 type Policy struct {
 	Kind Kind
 	// Hosts lists additional host names. A port number after a name is ignored.
 	Hosts []string
-	// Authenticate, if not nil, wraps a handler so that it requires a secret. It replaces the
-	// check of the host name, because a page that uses DNS rebinding has no secret. It runs
-	// first, so that all unauthenticated clients get the same response.
+	// Authenticate, if not nil, wraps a handler so that it requires a secret. It replaces the check
+	// of the host name, because a page that uses DNS rebinding has no secret. It runs first, so
+	// that all unauthenticated clients get the same response.
 	Authenticate func(http.Handler) http.Handler
 }
 
@@ -60,8 +60,8 @@ const (
 	maxHeader     = 256 << 10 // bytes; more than a Worker accepts
 )
 
-// Server returns a server for the protected handler, with limits on the size of a header and
-// on the time to send it.
+// Server returns a server for the protected handler, with limits on the size of a header and on the
+// time to send it.
 func (p Policy) Server(handler http.Handler) *http.Server {
 	return &http.Server{
 		Handler:           p.Protect(handler),
@@ -73,8 +73,8 @@ func (p Policy) Server(handler http.Handler) *http.Server {
 	}
 }
 
-// Protect returns a handler that passes only acceptable requests to next. It does not
-// allocate for such a request, unless the host name has capital letters.
+// Protect returns a handler that passes only acceptable requests to next. It does not allocate for
+// such a request, unless the host name has capital letters.
 func (p Policy) Protect(next http.Handler) http.Handler {
 	admit := p.Authenticate
 	if admit == nil {
@@ -90,8 +90,8 @@ func (p Policy) Protect(next http.Handler) http.Handler {
 	})
 }
 
-// Relay returns the ModifyResponse function for a reverse proxy that responds to w. It lets
-// the upstream server's headers replace those of the guard, because a browser ignores a
+// Relay returns the ModifyResponse function for a reverse proxy that responds to w. It lets the
+// upstream server's headers replace those of the guard, because a browser ignores a
 // Cross-Origin-Resource-Policy that appears twice.
 func Relay(w http.ResponseWriter) func(*http.Response) error {
 	return func(upstream *http.Response) error {
@@ -108,15 +108,15 @@ var (
 	sameOrigin = []string{"same-origin"}
 )
 
-// forbidEmbedding covers the reads that checkOrigin cannot recognize: over plain HTTP, a
-// browser says where a GET comes from only if it goes to the same machine.
+// forbidEmbedding covers the reads that checkOrigin cannot recognize: over plain HTTP, a browser
+// says where a GET comes from only if it goes to the same machine.
 func forbidEmbedding(h http.Header) {
 	h["X-Content-Type-Options"] = nosniff
 	h["Cross-Origin-Resource-Policy"] = sameOrigin
 }
 
-// checkOrigin is stricter than http.CrossOriginProtection, which allows every GET. The
-// status of a GET would tell a page whether a key exists.
+// checkOrigin is stricter than http.CrossOriginProtection, which allows every GET. The status of a
+// GET would tell a page whether a key exists.
 func (p Policy) checkOrigin(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if p.fromOtherOrigin(r) && !isLinkToStartPage(r) {
@@ -158,8 +158,8 @@ func (p Policy) checkHost(next http.Handler) http.Handler {
 	})
 }
 
-// namesOwnPort reports whether the Host of r has the number of the port at which r arrived.
-// A page cannot make a browser send any other number.
+// namesOwnPort reports whether the Host of r has the number of the port at which r arrived. A page
+// cannot make a browser send any other number.
 func namesOwnPort(r *http.Request) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	port, err := strconv.Atoi(cmp.Or((&url.URL{Host: r.Host}).Port(), "80"))
@@ -174,8 +174,8 @@ func hostname(host string) string {
 // privateDomains are not in the public DNS. Kubernetes has "kv.default" and "kv.team.svc".
 var privateDomains = []string{"localhost", "local", "internal", "svc", "default"}
 
-// isPublicName reports whether an attacker could own name. That excludes names without a dot,
-// such as IPv6 addresses and workerd's "fake-host", and IPv4 addresses, which end in a number.
+// isPublicName reports whether an attacker could own name. That excludes names without a dot, such
+// as IPv6 addresses and workerd's "fake-host", and IPv4 addresses, which end in a number.
 func isPublicName(name string) bool {
 	dot := strings.LastIndexByte(name, '.')
 	domain := name[dot+1:]
@@ -186,8 +186,8 @@ func isPublicName(name string) bool {
 // maxName is the length of the longest name in the DNS.
 const maxName = 253
 
-// refuseHost responds with 403. It puts the reason in the status line too, because a Worker
-// sees nothing else.
+// refuseHost responds with 403. It puts the reason in the status line too, because a Worker sees
+// nothing else.
 func (p Policy) refuseHost(w http.ResponseWriter, r *http.Request, name string) {
 	name = name[:min(len(name), maxName)]
 	advice := "Use its IP address"

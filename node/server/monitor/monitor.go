@@ -1,9 +1,9 @@
-// Package monitor implements the HTTP API of a node's monitor port: the probes
-// for orchestrators and load balancers, and the metrics for Prometheus.
+// Package monitor implements the HTTP API of a node's monitor port: the probes for orchestrators
+// and load balancers, and the metrics for Prometheus.
 //
-// A probe that waits behind clients gets a busy node killed. A probe is therefore
-// counted against no token, uses only state that is in memory, and waits neither for
-// the node's loop nor for its disk.
+// A probe that waits behind clients gets a busy node killed. A probe is therefore counted against
+// no token, uses only state that is in memory, and waits neither for the node's loop nor for its
+// disk.
 package monitor
 
 import (
@@ -27,17 +27,14 @@ const (
 
 // A Source is the node that the probes describe. None of its methods may block.
 type Source interface {
-	// Alive returns nil while the node is running, and afterwards the reason why
-	// it stopped.
+	// Alive returns nil while the node is running, and afterwards the reason why it stopped.
 	Alive() error
-	// ReadyForReads returns nil if clients should read from the node, and
-	// otherwise the reason.
+	// ReadyForReads returns nil if clients should read from the node, and otherwise the reason.
 	ReadyForReads() error
-	// Ready is like ReadyForReads, but also requires that the node accepts
-	// writes.
+	// Ready is like ReadyForReads, but also requires that the node accepts writes.
 	Ready() error
-	// NetworkProblems describes the node's problems in reaching other members. A
-	// node can have some and still be ready.
+	// NetworkProblems describes the node's problems in reaching other members. A node can have some
+	// and still be ready.
 	NetworkProblems() []string
 	// ScrapeBytes returns the memory for the gathered metrics and their compression.
 	ScrapeBytes() int64
@@ -80,8 +77,7 @@ func New(s Source, opt Options) *auth.Mux {
 	return mux
 }
 
-// respond answers a probe's question with yes if reason is nil, and adds that
-// answer to details.
+// respond answers a probe's question with yes if reason is nil, and adds that answer to details.
 func respond(w http.ResponseWriter, question string, reason error, details map[string]any) {
 	w.Header().Set("Content-Type", "application/json")
 	details[question] = reason == nil
@@ -94,9 +90,9 @@ func respond(w http.ResponseWriter, question string, reason error, details map[s
 	_ = enc.Encode(details) // too late to report an error
 }
 
-// IgnoreBodies closes the connection of a request that has a body, without
-// waiting for that body. No request of this port needs one, and net/http would
-// otherwise keep the connection busy for as long as the body takes to arrive.
+// IgnoreBodies closes the connection of a request that has a body, without waiting for that body.
+// No request of this port needs one, and net/http would otherwise keep the connection busy for as
+// long as the body takes to arrive.
 func IgnoreBodies(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {

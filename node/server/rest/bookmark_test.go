@@ -10,8 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// Every response has a bookmark that covers what the client has seen, including
-// absent and deleted keys.
+// Every response has a bookmark that covers what the client has seen, including absent and deleted
+// keys.
 func TestEveryResponseHasABookmark(t *testing.T) {
 	c := start(t, api.Options{})
 	key := c.backend.BookmarkKey()
@@ -104,7 +104,8 @@ func TestWritesCarryTheirBookmark(t *testing.T) {
 	}
 }
 
-// Each entry stores the bookmark, so 200 small writes with a bookmark of 11 kB are more than two slices.
+// Each entry stores the bookmark, so 200 small writes with a bookmark of 11 kB are more than two
+// slices.
 func TestBulkSliceCountsTheBookmark(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")

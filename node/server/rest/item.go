@@ -32,8 +32,8 @@ type item struct {
 	metadata        []byte
 }
 
-// parseList decodes a JSON array in place. It returns the number of elements, and
-// their items unless there are more than maxBulkWrites.
+// parseList decodes a JSON array in place. It returns the number of elements, and their items
+// unless there are more than maxBulkWrites.
 func parseList(body []byte, parse func(rawjson.Value) (item, error)) (items []item, n int, err error) {
 	if !utf8.Valid(body) {
 		return nil, 0, errors.New("not UTF-8; send binary values with base64")
@@ -71,8 +71,8 @@ func parseKey(v rawjson.Value) (i item, err error) {
 	return i, err
 }
 
-// parsePair parses an element of a bulk put. Like encoding/json, it ignores the
-// case of names and unknown names, and uses the last of equal names.
+// parsePair parses an element of a bulk put. Like encoding/json, it ignores the case of names and
+// unknown names, and uses the last of equal names.
 func parsePair(v rawjson.Value) (i item, err error) {
 	if v.Kind() != rawjson.Object {
 		return i, wrongType("it", v)
@@ -157,8 +157,8 @@ func (i item) put(v *kv.View, ns string) (node.Write, error) {
 	})
 }
 
-// withoutExponent returns n in decimal notation. Some JSON encoders write 1900000000 as 1.9E9, of which
-// package kv would read only the leading digit.
+// withoutExponent returns n in decimal notation. Some JSON encoders write 1900000000 as 1.9E9, of
+// which package kv would read only the leading digit.
 func withoutExponent(n json.Number) string {
 	f, err := n.Float64()
 	if err != nil || !strings.ContainsAny(n.String(), "eE") {

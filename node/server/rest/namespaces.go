@@ -14,15 +14,14 @@ import (
 	"hearsay/node/server/internal/budget"
 )
 
-// maxTitleBody is the maximum size of a body with a title. It fits the longest
-// title, fully escaped.
+// maxTitleBody is the maximum size of a body with a title. It fits the longest title, fully
+// escaped.
 const maxTitleBody = 64 << 10
 
 type namespace struct {
 	ID    string `json:"id"`
 	Title string `json:"title"`
-	// SupportsURLEncoding is always true, because keys in paths are always
-	// URL-decoded.
+	// SupportsURLEncoding is always true, because keys in paths are always URL-decoded.
 	SupportsURLEncoding bool `json:"supports_url_encoding"`
 }
 
@@ -91,9 +90,8 @@ const (
 	maxPageSize     = 1000
 )
 
-// paginate returns the page that the query q asks for, from a list of total items
-// that at returns by position. Pages past the end are empty, which is how clients
-// detect the end.
+// paginate returns the page that the query q asks for, from a list of total items that at returns
+// by position. Pages past the end are empty, which is how clients detect the end.
 func paginate[T any](q url.Values, total int, at func(i int) T) (paged, error) {
 	page, err := parseCount(q, "page", 1, maxPage)
 	if err != nil {
@@ -122,8 +120,8 @@ func pageSize(q url.Values) (int, error) {
 	return parseCount(q, "per_page", defaultPageSize, maxPageSize)
 }
 
-// parseCount parses the query parameter with the given name as a number from 1 to
-// limit. It returns fallback if the parameter is absent.
+// parseCount parses the query parameter with the given name as a number from 1 to limit. It returns
+// fallback if the parameter is absent.
 func parseCount(q url.Values, name string, fallback, limit int) (int, error) {
 	text := q.Get(name)
 	if text == "" {
@@ -165,8 +163,7 @@ func (req request) deleteNamespace() (any, error) {
 	return nil, req.Write(req.w, req.r, func(v *kv.View) ([]node.Write, error) { return v.DeleteNamespace(req.namespace) })
 }
 
-// writeTitle reads a title from the body, and submits the writes that plan
-// returns for it.
+// writeTitle reads a title from the body, and submits the writes that plan returns for it.
 func (req request) writeTitle(plan func(v *kv.View, title string) (kv.Namespace, []node.Write, error)) (any, error) {
 	var body struct {
 		Title        string `json:"title"`

@@ -21,8 +21,8 @@ type profileBody struct {
 	Profile string `json:"profile"`
 }
 
-// scope returns the route's namespace ID, or profile.Cluster if the route has
-// no namespace. It fails if the namespace does not exist.
+// scope returns the route's namespace ID, or profile.Cluster if the route has no namespace. It
+// fails if the namespace does not exist.
 func (req request) scope(v *kv.View) (string, error) {
 	if req.namespace == "" {
 		return profile.Cluster, nil

@@ -1,6 +1,6 @@
-// Package rest implements the Workers KV part of Cloudflare's REST API under
-// /client/v4/, for wrangler and the official client libraries. The cluster
-// appears as a single account, and accepts any account ID.
+// Package rest implements the Workers KV part of Cloudflare's REST API under /client/v4/, for
+// wrangler and the official client libraries. The cluster appears as a single account, and accepts
+// any account ID.
 package rest
 
 import (
@@ -29,8 +29,7 @@ type route struct {
 	key       string
 }
 
-// A request bundles an HTTP request with its parsed route and its response
-// writer.
+// A request bundles an HTTP request with its parsed route and its response writer.
 type request struct {
 	*api.Frontend
 	route
@@ -38,8 +37,8 @@ type request struct {
 	r *http.Request
 }
 
-// checkNamespace is an api.Namespace. It returns the route's namespace ID, or an error if
-// there is no such live namespace or the token does not cover it.
+// checkNamespace is an api.Namespace. It returns the route's namespace ID, or an error if there is
+// no such live namespace or the token does not cover it.
 func (req request) checkNamespace(v *kv.View) (id string, err error) {
 	if err := auth.CheckNamespace(req.r, v, req.namespace); err != nil {
 		return "", err
@@ -48,9 +47,8 @@ func (req request) checkNamespace(v *kv.View) (id string, err error) {
 	return req.namespace, nil
 }
 
-// An endpoint handles one method on one path. serve returns the result to put
-// in the envelope, or an error. op is the prefix that Cloudflare puts on the
-// endpoint's error messages, if any.
+// An endpoint handles one method on one path. serve returns the result to put in the envelope, or
+// an error. op is the prefix that Cloudflare puts on the endpoint's error messages, if any.
 type endpoint struct {
 	rule  auth.Rule
 	op    string
@@ -72,8 +70,8 @@ const (
 	clusterProfilePath = "/accounts/{account}/storage/kv/profile"
 )
 
-// Fixed responses for the account endpoints, which clients call before they
-// access namespaces. They are the same for every valid token.
+// Fixed responses for the account endpoints, which clients call before they access namespaces. They
+// are the same for every valid token.
 const (
 	account    = `{"id":"local","name":"local"}`
 	membership = `{"id":"local","status":"accepted","account":` + account + `,"roles":[]}`
@@ -97,8 +95,7 @@ func listOf(item string) func(request) (any, error) {
 	}
 }
 
-// endpoints is the routing table, indexed by the path below /client/v4 and then
-// by method.
+// endpoints is the routing table, indexed by the path below /client/v4 and then by method.
 var endpoints = map[string]map[string]endpoint{
 	"/memberships":        {"GET": {rule: auth.NeedToken, serve: listOf(membership)}},
 	"/accounts":           {"GET": {rule: auth.NeedToken, serve: listOf(account)}},
@@ -138,8 +135,7 @@ var endpoints = map[string]map[string]endpoint{
 	clusterProfilePath:               profileEndpoints,
 }
 
-// Routes returns the method and the path of every endpoint, such as
-// "GET /client/v4/user".
+// Routes returns the method and the path of every endpoint, such as "GET /client/v4/user".
 func Routes() (routes []string) {
 	for path, methods := range endpoints {
 		for method := range methods {
@@ -173,8 +169,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// findEndpoint parses the request's path into its route, and returns the
-// matching endpoint if the request's token may use it.
+// findEndpoint parses the request's path into its route, and returns the matching endpoint if the
+// request's token may use it.
 func (req *request) findEndpoint() (e endpoint, err error) {
 	if req.route, err = parseRoute(req.r.URL.EscapedPath()); err != nil {
 		return e, err
@@ -200,8 +196,8 @@ const (
 	codeMethod    = 10405
 )
 
-// parseRoute parses an escaped path. The key extends to the end of the path,
-// because cloudflare-go does not escape slashes in keys.
+// parseRoute parses an escaped path. The key extends to the end of the path, because cloudflare-go
+// does not escape slashes in keys.
 func parseRoute(path string) (route, error) {
 	below, ok := strings.CutPrefix(path, "/client/v4/accounts/")
 	if !ok {
@@ -241,8 +237,7 @@ func parseRoute(path string) (route, error) {
 	return route{pattern: namespacesPath + "/{id}/" + kind + "/{key}", namespace: ns, key: key}, nil
 }
 
-// misrouted returns the error for a path whose account ID or namespace ID is
-// empty.
+// misrouted returns the error for a path whose account ID or namespace ID is empty.
 func misrouted(path string) error {
 	return &kv.Error{
 		Status: http.StatusBadRequest,
@@ -268,8 +263,8 @@ func (req request) writePage(page paged) {
 	s.Flush()
 }
 
-// emptySuccess is the body that succeed would write without a result. It is the
-// response to every put and delete, so it is not encoded each time.
+// emptySuccess is the body that succeed would write without a result. It is the response to every
+// put and delete, so it is not encoded each time.
 var emptySuccess = []byte(successPrefix + "null}\n")
 
 func (req request) fail(op string, err error) {
@@ -281,8 +276,8 @@ func (req request) fail(op string, err error) {
 	api.WriteJSON(req.w, e.Status, api.ErrorEnvelope(e.Code, message))
 }
 
-// readJSON decodes a JSON body of at most limit bytes into body. shape
-// describes the expected JSON in the error message.
+// readJSON decodes a JSON body of at most limit bytes into body. shape describes the expected JSON
+// in the error message.
 func (req request) readJSON(limit int64, body any, shape string) error {
 	return api.ReadJSON(req.r, limit, body, func(error) error { return api.Invalid("the body must be JSON: %s", shape) })
 }

@@ -163,8 +163,7 @@ func TestRoutes(t *testing.T) {
 	c.want(fmt.Sprintf(`{"id":"%s","title":"n","supports_url_encoding":true}`, ns[1:]), "GET", ns, "")
 }
 
-// TestEmptyIdentifiers sends requests whose account ID or namespace ID is
-// empty.
+// TestEmptyIdentifiers sends requests whose account ID or namespace ID is empty.
 func TestEmptyIdentifiers(t *testing.T) {
 	c := start(t, api.Options{})
 	ns := c.create("n")

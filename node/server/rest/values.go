@@ -12,9 +12,9 @@ import (
 	"hearsay/store"
 )
 
-// headerMetadata, when present in a request for a value, makes the response
-// include the value's metadata as base64-encoded JSON. Fetching the metadata
-// with a separate request could return that of a different write.
+// headerMetadata, when present in a request for a value, makes the response include the value's
+// metadata as base64-encoded JSON. Fetching the metadata with a separate request could return that
+// of a different write.
 const headerMetadata = "Hearsay-Metadata"
 
 // A listedKey is a key in a listing.
@@ -24,8 +24,8 @@ type listedKey struct {
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
 }
 
-// cursorInfo is the result_info of a key listing. Most clients read Cursor, but
-// cloudflare-go v6.6 reads Cursors.After.
+// cursorInfo is the result_info of a key listing. Most clients read Cursor, but cloudflare-go v6.6
+// reads Cursors.After.
 type cursorInfo struct {
 	Count   int    `json:"count"`
 	Cursor  string `json:"cursor"`

@@ -28,7 +28,8 @@ func RTT(from, to string) (time.Duration, bool) {
 	return time.Duration(microseconds[i][j]) * time.Microsecond, true
 }
 
-// microseconds has a row for each source and a column for each destination, in the order of Regions.
+// microseconds has a row for each source and a column for each destination, in the order of
+// Regions.
 var microseconds = [12][12]int32{
 	{0, 69560, 149380, 115210, 192260, 64270, 93070, 199700, 228100, 16440, 161410, 219110},
 	{69640, 0, 200990, 178060, 125920, 118440, 27290, 255680, 160510, 69140, 97760, 181960},

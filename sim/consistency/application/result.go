@@ -1,5 +1,5 @@
-// Package application describes the result of `hearsay chaos run SCENARIO -- COMMAND`. It restates the
-// findings of package consistency with the application's names for its sessions.
+// Package application describes the result of `hearsay chaos run SCENARIO -- COMMAND`. It restates
+// the findings of package consistency with the application's names for its sessions.
 package application
 
 import (
@@ -20,8 +20,8 @@ const HeaderSession = "Hearsay-Session"
 // A Result says what an application did and observed during one run.
 type Result struct {
 	Command string `json:"command"`
-	// Passed is true if the command succeeded under the faults. Unchecked is true if it succeeded, but
-	// without being tested. Message describes either case, or the failure.
+	// Passed is true if the command succeeded under the faults. Unchecked is true if it succeeded,
+	// but without being tested. Message describes either case, or the failure.
 	Passed    bool   `json:"passed"`
 	Unchecked bool   `json:"not_checked,omitempty"`
 	Message   string `json:"message"`
@@ -34,14 +34,14 @@ type Result struct {
 	// Faults counts the requests into which each kind of fault was injected.
 	Faults   map[string]int        `json:"faults,omitempty"`
 	Findings []consistency.Finding `json:"findings"`
-	// LostUpdates has up to MaxLostUpdates of the lost updates: first the certain ones, and otherwise the
-	// earliest.
+	// LostUpdates has up to MaxLostUpdates of the lost updates: first the certain ones, and
+	// otherwise the earliest.
 	LostUpdates []Example `json:"lost_updates,omitempty"`
 	// Notes lists what the checks could not examine.
 	Notes []string `json:"notes,omitempty"`
 
-	// History has the operations in all namespaces. Sessions has the name of each of its sessions, and
-	// Start is the time at which the application started.
+	// History has the operations in all namespaces. Sessions has the name of each of its sessions,
+	// and Start is the time at which the application started.
 	History  *consistency.History `json:"-"`
 	Sessions []string             `json:"-"`
 	Start    time.Duration        `json:"-"`
@@ -81,7 +81,8 @@ var anomalies = []struct {
 	{property: consistency.WritesFollowReads, label: "writes seen without what their writer had read", needsSession: true},
 }
 
-// Options returns the options for checking an application's history, in which any staleness is an anomaly.
+// Options returns the options for checking an application's history, in which any staleness is an
+// anomaly.
 func Options() consistency.Options { return consistency.Options{MaxStaleness: 1, Incomplete: true} }
 
 // Check sets Findings and LostUpdates from the History.

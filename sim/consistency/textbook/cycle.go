@@ -25,7 +25,8 @@ const (
 	ReadBy   Reason = "read by"   // To returns the value of From
 	// Overwritten means that the write To follows the source of the read From.
 	Overwritten Reason = "overwritten"
-	// ReadAfterBoth means that a read follows the write From, but returns the value of the write To.
+	// ReadAfterBoth means that a read follows the write From, but returns the value of the write
+	// To.
 	ReadAfterBoth Reason = "read after both"
 )
 
@@ -50,7 +51,8 @@ func (h *History) cycle(m Model, part, view set) []Step {
 	}
 }
 
-// givenSteps returns the steps that m requires directly, and those from a write to its reads in view.
+// givenSteps returns the steps that m requires directly, and those from a write to its reads in
+// view.
 func (h *History) givenSteps(m Model, part, view set) (steps []Step) {
 	for _, i := range part.members() {
 		for _, j := range part.members() {

@@ -81,8 +81,8 @@ func (d definition) leads(from int, via []int, to int, view []int) bool {
 }
 
 // isForced reports whether a must precede b. A forbidden part has no legal order, so anything would
-// be true of all of them. isForced therefore looks for some reads of view that can all be legal, and
-// that are so only in orders in which a precedes b.
+// be true of all of them. isForced therefore looks for some reads of view that can all be legal,
+// and that are so only in orders in which a precedes b.
 func (d definition) isForced(a, b int, view []int) bool {
 	for legal := range d.history.all() + 1 {
 		if slices.ContainsFunc(legal.members(), func(i int) bool { return d.history.Operations[i].Write || !slices.Contains(view, i) }) {
@@ -97,8 +97,8 @@ func (d definition) isForced(a, b int, view []int) bool {
 	return false
 }
 
-// relaxedOrders returns the permutations of view that begin with prefix, respect the model, and have
-// each read after its write. Only the reads in legal must return the latest write.
+// relaxedOrders returns the permutations of view that begin with prefix, respect the model, and
+// have each read after its write. Only the reads in legal must return the latest write.
 func (d definition) relaxedOrders(prefix, view []int, legal set) (orders [][]int) {
 	values := map[string]string{}
 	for position, i := range prefix {

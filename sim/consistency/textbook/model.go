@@ -4,34 +4,45 @@ package textbook
 type Model int
 
 const (
-	// Linearizable requires a legal order of all operations, in which an operation precedes those that began after it had ended
-	// (Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent Objects", 1990).
+	// Linearizable requires a legal order of all operations, in which an operation precedes those
+	// that began after it had ended (Herlihy and Wing, "Linearizability: A Correctness Condition
+	// for Concurrent Objects", 1990).
 	Linearizable Model = iota
-	// Sequential requires a legal order of all operations that respects each client's own order (Lamport, "How to Make a Multiprocessor
-	// Computer That Correctly Executes Multiprocess Programs", 1979).
+	// Sequential requires a legal order of all operations that respects each client's own order
+	// (Lamport, "How to Make a Multiprocessor Computer That Correctly Executes Multiprocess
+	// Programs", 1979).
 	Sequential
-	// Causal requires, for each client, a legal order of its reads and all writes that respects causality: the transitive closure of
-	// each client's own order, and of a write coming before its reads (Ahamad, Neiger, Burns, Kohli and Hutto, "Causal Memory", 1995).
-	// Clients may disagree on the order of concurrent writes to one key. Package consistency checks causal+, in which they may not.
+	// Causal requires, for each client, a legal order of its reads and all writes that respects
+	// causality: the transitive closure of each client's own order, and of a write coming before
+	// its reads (Ahamad, Neiger, Burns, Kohli and Hutto, "Causal Memory", 1995). Clients may
+	// disagree on the order of concurrent writes to one key. Package consistency checks causal+, in
+	// which they may not.
 	Causal
-	// FIFO requires, for each client, a legal order of its reads and all writes that respects each client's own order (Lipton and
-	// Sandberg, "PRAM: A Scalable Shared Memory", 1988, as formalized in "Causal Memory").
+	// FIFO requires, for each client, a legal order of its reads and all writes that respects each
+	// client's own order (Lipton and Sandberg, "PRAM: A Scalable Shared Memory", 1988, as
+	// formalized in "Causal Memory").
 	FIFO
 )
 
-// A Verdict says whether a model allows a history, and proves it. It names operations by their indexes.
+// A Verdict says whether a model allows a history, and proves it. It names operations by their
+// indexes.
 type Verdict struct {
 	Allowed bool `json:"allowed"`
-	// Orders has the legal orders of an allowed history: a single one, or under Causal and FIFO one for each client.
+	// Orders has the legal orders of an allowed history: a single one, or under Causal and FIFO one
+	// for each client.
 	Orders [][]int `json:"orders,omitempty"`
-	// Instants has a linearization point for each position of the order under Linearizable, in columns.
+	// Instants has a linearization point for each position of the order under Linearizable, in
+	// columns.
 	Instants []float64 `json:"instants,omitempty"`
-	// Counterexample is a smallest part of a forbidden history that is forbidden too. It includes the source of each of its reads.
+	// Counterexample is a smallest part of a forbidden history that is forbidden too. It includes
+	// the source of each of its reads.
 	Counterexample []int `json:"counterexample,omitempty"`
-	// Client is, under Causal and FIFO, the first client that has no legal order within Counterexample.
+	// Client is, under Causal and FIFO, the first client that has no legal order within
+	// Counterexample.
 	Client int `json:"client"`
-	// Cycle shows why Counterexample has no such order: each step begins where the one before it ends, and the last leads back to the
-	// first. It is empty in the rare case that no single circle shows that.
+	// Cycle shows why Counterexample has no such order: each step begins where the one before it
+	// ends, and the last leads back to the first. It is empty in the rare case that no single
+	// circle shows that.
 	Cycle []Step `json:"cycle,omitempty"`
 }
 
@@ -55,7 +66,8 @@ func (h *History) check(m Model) Verdict {
 	return v
 }
 
-// orders returns the legal orders that m requires of a part of the history, up to the first that does not exist.
+// orders returns the legal orders that m requires of a part of the history, up to the first that
+// does not exist.
 func (h *History) orders(m Model, part set) (orders [][]int, allowed bool) {
 	before := h.predecessors(m, part)
 	for _, view := range h.views(m) {
@@ -120,8 +132,8 @@ func (m Model) precedes(a, b *Operation) bool {
 	}
 }
 
-// counterexample returns a smallest part of the history that m forbids. It considers all parts, because removing operations one at a
-// time could end in the larger of two anomalies.
+// counterexample returns a smallest part of the history that m forbids. It considers all parts,
+// because removing operations one at a time could end in the larger of two anomalies.
 func (h *History) counterexample(m Model) set {
 	smallest := h.all()
 	for part := range h.all() {
@@ -145,8 +157,9 @@ func (h *History) hasSources(part set) bool {
 	return true
 }
 
-// instants returns increasing moments within the operations of a linearization. Each lies after the starts of the operations up to its
-// own, and before the ends of those from its own on. Neither bound ever falls, so it suffices to go a growing share of the way.
+// instants returns increasing moments within the operations of a linearization. Each lies after the
+// starts of the operations up to its own, and before the ends of those from its own on. Neither
+// bound ever falls, so it suffices to go a growing share of the way.
 func (h *History) instants(order []int) []float64 {
 	instants := make([]float64, len(order))
 	earliest := 0

@@ -60,7 +60,8 @@ B:      R(x)0`},
 	}
 }
 
-// ring has the most operations and clients, and needs all of them to violate sequential consistency, so every part is searched.
+// ring has the most operations and clients, and needs all of them to violate sequential
+// consistency, so every part is searched.
 const ring = `
 A: W(a)1 R(b)0
 B: W(b)1 R(c)0

@@ -41,7 +41,8 @@ type Operation struct {
 	line int // counted from 0
 }
 
-// Parse reads a history. An error begins with the line and the column of the mistake, counted from 1.
+// Parse reads a history. An error begins with the line and the column of the mistake, counted from
+// 1.
 func Parse(text string) (*History, error) {
 	h := &History{}
 	text = strings.ReplaceAll(text, "\r\n", "\n")
@@ -202,7 +203,8 @@ func (s *scanner) arguments() (key, value string, err error) {
 	return key, value, nil
 }
 
-// shortArguments reads the x1 of Wx1. The key is one letter and the value a number, so that a word such as Write1 is refused.
+// shortArguments reads the x1 of Wx1. The key is one letter and the value a number, so that a word
+// such as Write1 is refused.
 func (s *scanner) shortArguments() (key, value string, err error) {
 	start := s.column
 	key = s.take(unicode.IsLetter)

@@ -46,7 +46,8 @@ func randomText(random *rand.Rand) string {
 	return strings.Join(lines, "\n")
 }
 
-// checkProofs compares the verdicts on a history with Porcupine and with the definitions, and returns its strongest model.
+// checkProofs compares the verdicts on a history with Porcupine and with the definitions, and
+// returns its strongest model.
 func checkProofs(t *testing.T, text string) Model {
 	t.Helper()
 	h := mustParse(t, text)
@@ -119,7 +120,8 @@ func apply(values map[string]string, op Operation) bool {
 	return op.Value == cmp.Or(values[op.Key], "0")
 }
 
-// A definition applies a model literally to a part of a history. Unlike the search, it compares values and ignores Operation.Source.
+// A definition applies a model literally to a part of a history. Unlike the search, it compares
+// values and ignores Operation.Source.
 type definition struct {
 	model   Model
 	history *History
@@ -144,7 +146,8 @@ func (d definition) allows() bool {
 	return !slices.ContainsFunc(d.views(), func(view []int) bool { return !d.canExtend(nil, view) })
 }
 
-// canExtend tries every permutation of view that begins with prefix, unless the prefix is wrong already.
+// canExtend tries every permutation of view that begins with prefix, unless the prefix is wrong
+// already.
 func (d definition) canExtend(prefix, view []int) bool {
 	if !d.accepts(prefix) {
 		return false

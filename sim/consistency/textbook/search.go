@@ -4,8 +4,9 @@ import "math/bits"
 
 // A search looks for a legal order by backtracking.
 //
-// A value never returns once it is overwritten, so the search overwrites none that has yet to be read. Whether it can finish then
-// depends only on which operations remain, and it visits each such set at most once.
+// A value never returns once it is overwritten, so the search overwrites none that has yet to be
+// read. Whether it can finish then depends only on which operations remain, and it visits each such
+// set at most once.
 type search struct {
 	operations []Operation
 	before     []set // the operations that must precede each operation
@@ -52,7 +53,8 @@ func (s *search) mayBeNext(i int, remaining set) bool {
 	return true
 }
 
-// isReadable reports whether the value of a read has been written by the time that only the given operations remain.
+// isReadable reports whether the value of a read has been written by the time that only the given
+// operations remain.
 func (op *Operation) isReadable(remaining set) bool {
 	return op.Source == Initial || !remaining.has(op.Source)
 }

@@ -26,8 +26,8 @@ func TestContract(t *testing.T) {
 	})
 }
 
-// A run that syncs every step is identical on memstore and Pebble, so results on memstore also apply to real
-// nodes.
+// A run that syncs every step is identical on memstore and Pebble, so results on memstore also
+// apply to real nodes.
 func TestSameRun(t *testing.T) {
 	for seed := range uint64(*seeds) {
 		cfg := sim.Config{Seed: seed, Nodes: 3 + int(seed%4), For: 5 * time.Second, SyncInterval: sim.SyncAlways}

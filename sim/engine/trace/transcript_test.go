@@ -18,8 +18,9 @@ import (
 	"hearsay/sim/invariant"
 )
 
-// TestTranscripts pins what nodes say to each other in four short runs: a write, a join, a leave, and a
-// partition that heals. The files in testdata explain the protocol. After the protocol changes, run:
+// TestTranscripts pins what nodes say to each other in four short runs: a write, a join, a leave,
+// and a partition that heals. The files in testdata explain the protocol. After the protocol
+// changes, run:
 //
 //	go test ./sim/engine/trace -run TestTranscripts -rewrite
 func TestTranscripts(t *testing.T) {
@@ -33,9 +34,10 @@ func TestTranscripts(t *testing.T) {
 	})
 }
 
-// transcribe runs two regions of two nodes without jitter, and returns the lines between the arguments from and
-// until. The argument put is the time at which a client writes, and cut and leave are the times at which those
-// faults begin. The argument for is the length of the cut, and with join the nodes join one after another.
+// transcribe runs two regions of two nodes without jitter, and returns the lines between the
+// arguments from and until. The argument put is the time at which a client writes, and cut and
+// leave are the times at which those faults begin. The argument for is the length of the cut, and
+// with join the nodes join one after another.
 func transcribe(t *testing.T, d *datadriven.TestData) string {
 	when := func(name string) time.Duration {
 		var text string
@@ -127,7 +129,8 @@ var stepNames = map[membership.Step]string{
 	membership.Accept: "accept", membership.Accepted: "accepted", membership.Decided: "decided", membership.Reject: "reject",
 }
 
-// describeMessage returns a few words for the messages that belong to a transcript, empty for others.
+// describeMessage returns a few words for the messages that belong to a transcript, empty for
+// others.
 func describeMessage(m gossip.Message) string {
 	switch m := m.(type) {
 	case *gossip.LogBatch:

@@ -63,8 +63,9 @@ func FailureChances(c *scenario.Case, e *Explanation, o Options) []FailureChance
 	return chances
 }
 
-// noiseDivisor determines when the difference between two estimates is significant: the number of failed
-// runs must rise by more than Runs/noiseDivisor. For 50 runs, that is about two standard deviations.
+// noiseDivisor determines when the difference between two estimates is significant: the number of
+// failed runs must rise by more than Runs/noiseDivisor. For 50 runs, that is about two standard
+// deviations.
 const noiseDivisor = 8
 
 // rise returns how many more runs fail in estimate i than in its predecessor.

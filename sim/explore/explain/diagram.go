@@ -63,8 +63,8 @@ func (t *story) diagram(s *scene) *report.Diagram {
 	return d
 }
 
-// concerns reports whether f is drawn on the lane of a machine. A fault that names no machine affects
-// the whole network.
+// concerns reports whether f is drawn on the lane of a machine. A fault that names no machine
+// affects the whole network.
 func concerns(f *sim.Fault, machine int) bool {
 	named := f.Machines()
 	return len(named) == 0 || slices.Contains(named, machine)

@@ -165,8 +165,8 @@ func (t *story) firstDelivery(m int) *delivery {
 	return first
 }
 
-// isWorthAnArrow reports whether msg is the first message that brought the write to a machine, or else
-// a lost message or a chunk that was sent to the failing machine before the failure.
+// isWorthAnArrow reports whether msg is the first message that brought the write to a machine, or
+// else a lost message or a chunk that was sent to the failing machine before the failure.
 func (t *story) isWorthAnArrow(msg *delivery) bool {
 	if msg == t.firstDelivery(msg.to) {
 		return true
@@ -174,7 +174,8 @@ func (t *story) isWorthAnArrow(msg *delivery) bool {
 	return msg.to == t.machine && msg.sent <= t.at && (msg.lost() || msg.chunk)
 }
 
-// chooseArrows adds the arrows between the lanes of s, and notes about those that lead to the failing machine.
+// chooseArrows adds the arrows between the lanes of s, and notes about those that lead to the
+// failing machine.
 func (t *story) chooseArrows(s *scene) {
 	notedLoss := false
 	for i := range t.deliveries {

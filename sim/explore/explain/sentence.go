@@ -113,8 +113,8 @@ func (t *story) whyExpected() string {
 	return fmt.Sprintf("the session had seen %s on %s at %s", t.newestText(), t.names[known[0].Node], t.moment(known[0].Returned))
 }
 
-// why names the cause of the failure: the machine had the write but did not show it, had it and lost
-// it, or did not receive it in time.
+// why names the cause of the failure: the machine had the write but did not show it, had it and
+// lost it, or did not receive it in time.
 func (t *story) why() string {
 	here := t.names[t.machine]
 	newest := t.newestText()

@@ -28,7 +28,8 @@ type story struct {
 	holds      [][]period // for each machine, when it showed the write or a newer one
 	chunkCount int        // the number of chunks in the largest value
 
-	// These fields describe what the failing machine, which lacks the write, did before the failure.
+	// These fields describe what the failing machine, which lacks the write, did before the
+	// failure.
 	rejections   map[arrival]string // why it rejected each message
 	pausedOrigin bool               // it held back the writes of the origin, whose timestamps were in the future
 	applied      time.Duration      // when it last applied a batch from the write's origin
@@ -191,8 +192,8 @@ func (t *story) writeOf(v store.Version) *write {
 	return find(t.writes, func(w *write) bool { return w.version == v })
 }
 
-// lastPeriod returns the latest period in which machine m showed the write, among those that began no
-// later than at. It returns nil if there is none.
+// lastPeriod returns the latest period in which machine m showed the write, among those that began
+// no later than at. It returns nil if there is none.
 func (t *story) lastPeriod(m int, at time.Duration) *period {
 	for i, p := range slices.Backward(t.holds[m]) {
 		if p.from <= at {
@@ -207,8 +208,8 @@ func (t *story) holdsAt(m int, at time.Duration) bool {
 	return p != nil && at < p.until
 }
 
-// firstSeen returns the first operation in which a session saw or wrote the missing write or a newer
-// one, among those that returned by the given time. It returns nil if there is none.
+// firstSeen returns the first operation in which a session saw or wrote the missing write or a
+// newer one, among those that returned by the given time. It returns nil if there is none.
 func (t *story) firstSeen(session int, before time.Duration) *consistency.Op {
 	return find(t.records, func(r *consistency.Op) bool {
 		return r.Session == session && r.Key == t.missing.Key.Name && r.Returned <= before && r.Version.Compare(t.newest()) >= 0

@@ -25,8 +25,8 @@ type Check func(sim.Config) (failure string, at time.Duration)
 
 // Options control how much work Shrink does.
 type Options struct {
-	// Runs is the budget of runs. Shrink may exceed it by a few to finish its last batch. The result
-	// depends on Runs, but not on the speed of the machine.
+	// Runs is the budget of runs. Shrink may exceed it by a few to finish its last batch. The
+	// result depends on Runs, but not on the speed of the machine.
 	Runs int
 	// Jobs is the number of concurrent runs.
 	Jobs int
@@ -40,8 +40,8 @@ type Options struct {
 	Stop func() bool
 }
 
-// A KnownFailure describes a failure that has already been observed. Witness lists, in sorted order,
-// the operations that demonstrate it; Shrink first tries a run with only those.
+// A KnownFailure describes a failure that has already been observed. Witness lists, in sorted
+// order, the operations that demonstrate it; Shrink first tries a run with only those.
 type KnownFailure struct {
 	Failure string
 	At      time.Duration
@@ -328,8 +328,8 @@ func (s *shrinker) narrowFaults() {
 	}
 }
 
-// ownFault copies the faults of cfg and returns fault i, which can then be changed without affecting
-// other configs.
+// ownFault copies the faults of cfg and returns fault i, which can then be changed without
+// affecting other configs.
 func ownFault(cfg *sim.Config, i int) *sim.Fault {
 	cfg.Faults = slices.Clone(cfg.Faults)
 	f := &cfg.Faults[i]

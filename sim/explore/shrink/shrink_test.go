@@ -28,7 +28,8 @@ func largeRun() sim.Config {
 	return c
 }
 
-// failsWithFewParts is a Check that fails if a run has two particular faults, three operations and a machine.
+// failsWithFewParts is a Check that fails if a run has two particular faults, three operations and
+// a machine.
 func failsWithFewParts(c sim.Config) (string, time.Duration) {
 	hasFault := func(id uint64, machine int) bool {
 		return slices.ContainsFunc(c.Faults, func(f sim.Fault) bool {
@@ -131,8 +132,8 @@ func TestShrinkIsDeterministic(t *testing.T) {
 	}
 }
 
-// If a failure needs many operations with one noise seed but only one with another, shrinking
-// finds the latter.
+// If a failure needs many operations with one noise seed but only one with another, shrinking finds
+// the latter.
 func TestShrinkTriesOtherSeeds(t *testing.T) {
 	isLucky := func(noiseSeed uint64) bool { return noiseSeed%16 == 5 } // one in 16, and not the original 0
 	check := func(c sim.Config) (string, time.Duration) {

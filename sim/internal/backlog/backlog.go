@@ -1,17 +1,20 @@
 // Package backlog compares replication between regions with what ideal links would have done.
 //
-// A [Meter] watches a simulated run, and records which writes each region lacked and when clients could
-// first read them there. It looks at disks, read views and the true time, and uses none of the nodes' counters.
+// A [Meter] watches a simulated run, and records which writes each region lacked and when clients
+// could first read them there. It looks at disks, read views and the true time, and uses none of
+// the nodes' counters.
 //
-// The same writes are then replayed over an ideal link for each ordered pair of regions. That link has the real
-// bandwidth and no delay. It sends each write once, in order, and skips a write that has been overwritten
-// before its turn. A backlog consists of the writes that the ideal link sends without a pause, so its ideal
-// drain time is its size divided by the bandwidth. Its real drain time lasts from the same beginning until
-// the last of those writes has really arrived. Neither time includes outages of the link.
+// The same writes are then replayed over an ideal link for each ordered pair of regions. That link
+// has the real bandwidth and no delay. It sends each write once, in order, and skips a write that
+// has been overwritten before its turn. A backlog consists of the writes that the ideal link sends
+// without a pause, so its ideal drain time is its size divided by the bandwidth. Its real drain
+// time lasts from the same beginning until the last of those writes has really arrived. Neither
+// time includes outages of the link.
 //
-// Backlogs are delimited by the ideal link because under steady traffic a real link always has a write in
-// flight. The whole run would then be one backlog, whose ratio is near 1 however slowly a burst drains. A backlog
-// also ends when the real link falls idle, which it may do first if other regions help.
+// Backlogs are delimited by the ideal link because under steady traffic a real link always has a
+// write in flight. The whole run would then be one backlog, whose ratio is near 1 however slowly a
+// burst drains. A backlog also ends when the real link falls idle, which it may do first if other
+// regions help.
 package backlog
 
 import (
@@ -24,14 +27,15 @@ const never time.Duration = math.MaxInt64
 
 // A Result says how well a run used the links between its regions.
 type Result struct {
-	// Drain is the longest time that any backlog took to drain. Ideal is the longest that any took on an
-	// ideal link, which is 0 if the bandwidth is unlimited.
+	// Drain is the longest time that any backlog took to drain. Ideal is the longest that any took
+	// on an ideal link, which is 0 if the bandwidth is unlimited.
 	Drain, Ideal time.Duration
-	// Crossings counts how often a write had to enter a region, and NeededBytes is the total size of those writes.
+	// Crossings counts how often a write had to enter a region, and NeededBytes is the total size
+	// of those writes.
 	Crossings   uint64
 	NeededBytes int64
-	// Undelivered counts the crossings that were not complete when the run ended. In Drain, they arrive
-	// at the end of the time that the run had to converge.
+	// Undelivered counts the crossings that were not complete when the run ended. In Drain, they
+	// arrive at the end of the time that the run had to converge.
 	Undelivered uint64
 }
 

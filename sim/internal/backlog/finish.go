@@ -36,8 +36,9 @@ func (m *Meter) Finish() Links {
 	return links
 }
 
-// closeRemainingGaps lets w arrive at the time end on the machines that still lack it.
-// It leaves out a machine that has stayed off in a run that converged, and a write that no disk has any longer.
+// closeRemainingGaps lets w arrive at the time end on the machines that still lack it. It leaves
+// out a machine that has stayed off in a run that converged, and a write that no disk has any
+// longer.
 func (m *Meter) closeRemainingGaps(w *write, end time.Duration) {
 	for _, at := range m.cluster.Machines() {
 		state := &m.machines[at.Index()]
@@ -52,7 +53,8 @@ func (m *Meter) closeRemainingGaps(w *write, end time.Duration) {
 	}
 }
 
-// outages returns the periods in which no running machine of one region was connected to a running machine of the other.
+// outages returns the periods in which no running machine of one region was connected to a running
+// machine of the other.
 func (m *Meter) outages(from, to int) (all []period) {
 	senders := m.cfg.Topology.Machines(from)
 	receivers := m.cfg.Topology.Machines(to)
@@ -79,7 +81,8 @@ func (m *Meter) outages(from, to int) (all []period) {
 	return all
 }
 
-// connected reports whether two machines were running at the time t, and no partition separated them in either direction.
+// connected reports whether two machines were running at the time t, and no partition separated
+// them in either direction.
 func (m *Meter) connected(a, b int, t time.Duration) bool {
 	separates := func(f sim.Fault) bool {
 		active := period{from: f.At, until: min(f.At+f.For, m.cfg.For)}

@@ -10,7 +10,8 @@ import (
 	"hearsay/store"
 )
 
-// A Meter is a sim.Observer that follows each write to every machine. It passes all calls on to another observer.
+// A Meter is a sim.Observer that follows each write to every machine. It passes all calls on to
+// another observer.
 type Meter struct {
 	sim.Observer
 	cluster sim.Cluster
@@ -52,7 +53,8 @@ type machine struct {
 	running []period // the periods in which its node was up
 }
 
-// NewMeter returns a Meter that wraps checker, and adds it to hooks.Applied. Use both for a single run.
+// NewMeter returns a Meter that wraps checker, and adds it to hooks.Applied. Use both for a single
+// run.
 func NewMeter(hooks *sim.Hooks, checker sim.Observer) *Meter {
 	m := &Meter{Observer: checker, encoder: wire.NewEncoder(), accepted: map[store.Version]bool{}, newest: map[store.Key]*write{}}
 	listener := hooks.Applied
@@ -99,7 +101,8 @@ func (m *Meter) WriteAccepted(at sim.Machine, w *sim.ClientWrite, covered store.
 	}
 }
 
-// DiskReplaced implements sim.Observer. The writes that the region has lost with the disk must cross again.
+// DiskReplaced implements sim.Observer. The writes that the region has lost with the disk must
+// cross again.
 func (m *Meter) DiskReplaced(at sim.Machine) {
 	m.Observer.DiskReplaced(at)
 	state := &m.machines[at.Index()]
@@ -156,7 +159,8 @@ func (m *Meter) addWrite(key store.Key, v store.Version) {
 	}
 }
 
-// addCrossing records that w has to travel from one region to another. It returns nil if the regions are the same.
+// addCrossing records that w has to travel from one region to another. It returns nil if the
+// regions are the same.
 func (m *Meter) addCrossing(w *write, from, to int) *crossing {
 	if from == to {
 		return nil
@@ -166,7 +170,8 @@ func (m *Meter) addCrossing(w *write, from, to int) *crossing {
 	return c
 }
 
-// closeGaps records that a machine shows version v of key, and therefore needs no older version either.
+// closeGaps records that a machine shows version v of key, and therefore needs no older version
+// either.
 func (m *Meter) closeGaps(machine int, key store.Key, v store.Version) {
 	state := &m.machines[machine]
 	state.gaps[key] = slices.DeleteFunc(state.gaps[key], func(g gap) bool {
@@ -185,7 +190,8 @@ func (m *Meter) closeGaps(machine int, key store.Key, v store.Version) {
 func (m *machine) noteArrival(g gap, now time.Duration) {
 	if c := g.crossing; c != nil {
 		c.first = min(c.first, now)
-		// The link is not to blame for a machine that has been down since the write entered its region.
+		// The link is not to blame for a machine that has been down since the write entered its
+		// region.
 		if c.first == now || m.ranThroughout(c.first, now) {
 			c.last = now
 		}
@@ -196,7 +202,8 @@ func (m *machine) ranThroughout(from, to time.Duration) bool {
 	return slices.ContainsFunc(m.running, func(p period) bool { return p.contains(from) && p.contains(to) })
 }
 
-// nearestHolder returns the region that stores w and is nearest to the region to, or false if no disk has w.
+// nearestHolder returns the region that stores w and is nearest to the region to, or false if no
+// disk has w.
 func (m *Meter) nearestHolder(w *write, to int) (nearest int, ok bool) {
 	paths := m.cfg.Network.Paths
 	for _, at := range m.cluster.Machines() {
@@ -214,8 +221,9 @@ func (m *Meter) nearestHolder(w *write, to int) (nearest int, ok bool) {
 
 func (m *Meter) regionOf(at sim.Machine) int { return m.cfg.Topology.Home[at.Index()] }
 
-// size returns the bytes that e adds to a log batch, plus its value if that travels in chunks. The batch
-// begins with another entry, because its first entry also carries what all of them have in common.
+// size returns the bytes that e adds to a log batch, plus its value if that travels in chunks. The
+// batch begins with another entry, because its first entry also carries what all of them have in
+// common.
 func (m *Meter) size(e *store.Entry) int64 {
 	batch := &gossip.LogBatch{Origin: e.Version.Origin}
 	lengthWith := func(next store.Entry) int64 {

@@ -52,8 +52,8 @@ func readMutants() ([]*mutant, error) {
 	return mutants, nil
 }
 
-// parseMutant parses a file such as the following. The lines profile and test are optional, and there may be
-// several changes. "runs: calm" may replace the line profile.
+// parseMutant parses a file such as the following. The lines profile and test are optional, and
+// there may be several changes. "runs: calm" may replace the line profile.
 //
 //	says: A sentence about the mistake.
 //	breaks: Durability

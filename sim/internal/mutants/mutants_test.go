@@ -249,7 +249,8 @@ func build(t *testing.T, replace, command string, args ...string) string {
 	return program
 }
 
-// A detection is a failure that a mutant causes. The zero value means that no seed finds the mutant.
+// A detection is a failure that a mutant causes. The zero value means that no seed finds the
+// mutant.
 type detection struct {
 	failure, message             string
 	seed                         uint64
@@ -262,8 +263,8 @@ func (d detection) shrunk() bool { return d.shrinkRuns > 0 }
 
 var tookRuns = regexp.MustCompile(`in ([0-9]+) runs\n`)
 
-// explore runs seeds with a mutant, or with none if mutant is empty, until one fails. It shrinks that failure in up to
-// runs runs. It returns nil if no seed fails.
+// explore runs seeds with a mutant, or with none if mutant is empty, until one fails. It shrinks
+// that failure in up to runs runs. It returns nil if no seed fails.
 func explore(t *testing.T, program, mutant, flags string, first, seeds uint64, runs int) *detection {
 	t.Helper()
 	keep := t.TempDir()

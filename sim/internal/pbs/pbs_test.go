@@ -54,8 +54,8 @@ func path(delays []quantile) sim.Path {
 	return p
 }
 
-// threeReplicas returns a store of three replicas in which reads and writes wait for one. Writes have the delays of
-// the path write, and all other messages those of the path other.
+// threeReplicas returns a store of three replicas in which reads and writes wait for one. Writes
+// have the delays of the path write, and all other messages those of the path other.
 func threeReplicas(write, other sim.Path) quorum {
 	return quorum{Replicas: 3, Read: 1, Write: 1, W: write, A: other, R: other, S: other}
 }
@@ -121,8 +121,8 @@ func TestPropagationMatchesLinkDelays(t *testing.T) {
 	}{
 		{"1 in a region", 1, 300, onePercent},
 		{"3 in a region", 3, 300, onePercent},
-		// Readers of hot keys often see an even newer write. A message that overtakes another one leaves
-		// a gap, which has to be pulled.
+		// Readers of hot keys often see an even newer write. A message that overtakes another one
+		// leaves a gap, which has to be pulled.
 		{"hot keys", 1, 20, onePercent * 3 / 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) { checkAgreement(t, tt.nodes, tt.keys, tt.tolerance) })

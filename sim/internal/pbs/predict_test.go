@@ -11,8 +11,8 @@ import (
 
 // predictionError returns the difference between the measured and the predicted fraction of fresh
 // reads, and the number of reads on which it is based. The difference is the root mean square over
-// the curve, weighted by reads, in millionths. Only reads of a write from another region count, and a
-// read that returned a newer write is fresh. cfg must be complete, and must have no faults.
+// the curve, weighted by reads, in millionths. Only reads of a write from another region count, and
+// a read that returned a newer write is fresh. cfg must be complete, and must have no faults.
 func predictionError(cfg sim.Config, pairs []consistency.Visibility) (millionths int64, reads uint64) {
 	type point struct {
 		reads  int64
@@ -57,8 +57,9 @@ const (
 	trials  = 10_000 // for each pair of regions
 )
 
-// predicted returns the probability, in millionths, that a read of the given age is fresh. A read is fresh if the write
-// has already arrived, so this is the fraction of the sorted lags that are no longer than its age.
+// predicted returns the probability, in millionths, that a read of the given age is fresh. A read
+// is fresh if the write has already arrived, so this is the fraction of the sorted lags that are no
+// longer than its age.
 func predicted(lags []time.Duration, age int64) int64 {
 	passed, _ := slices.BinarySearch(lags, time.Duration(age+1))
 	return int64(passed) * million / int64(len(lags))

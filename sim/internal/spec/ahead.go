@@ -23,8 +23,8 @@ const (
 	StayFenced
 	// AllGoOn says that if all members are fenced, they resume once real time has caught up.
 	AllGoOn
-	// MarkEnds says that a node that was fenced because its own clock was behind resumes when the clock is
-	// corrected.
+	// MarkEnds says that a node that was fenced because its own clock was behind resumes when the
+	// clock is corrected.
 	MarkEnds
 	// AllTogether says that all fenced members are removed together, in a single ballot.
 	AllTogether
@@ -34,12 +34,13 @@ const (
 	LeaveOne
 	// SameClock says that a ballot requires the clocks of all members to agree.
 	SameClock
-	// FetchValid says that the remaining members first fetch the valid writes of those being removed.
+	// FetchValid says that the remaining members first fetch the valid writes of those being
+	// removed.
 	FetchValid
 	// CleanDonor says that a new member's snapshot comes from a member that is not fenced.
 	CleanDonor
-	// RejectAfterReport says that once a member has listed its writes for a removal, it rejects further
-	// writes of the members being removed.
+	// RejectAfterReport says that once a member has listed its writes for a removal, it rejects
+	// further writes of the members being removed.
 	RejectAfterReport
 	// RemovedKeepArchive says that a removed member's data is archived.
 	RemovedKeepArchive
@@ -268,8 +269,8 @@ func (m Ahead) Steps(s *AheadState, found func(*AheadState, Step)) {
 	m.decide(s, yield)
 }
 
-// decide yields the step that ends the ballot with a new epoch, if all remaining members have reported and a
-// majority has taken part.
+// decide yields the step that ends the ballot with a new epoch, if all remaining members have
+// reported and a majority has taken part.
 func (m Ahead) decide(s *AheadState, yield func(*AheadState, Step)) {
 	allReported := s.reported == s.members&^s.removing
 	majority := 2*bits.OnesCount8(s.reported|s.vote) > bits.OnesCount8(s.members)
@@ -508,8 +509,8 @@ func (m Ahead) propose(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	}
 }
 
-// respond yields the step in which node n votes for its own removal, or reports which writes of the members to
-// be removed it has.
+// respond yields the step in which node n votes for its own removal, or reports which writes of the
+// members to be removed it has.
 func (m Ahead) respond(s *AheadState, n uint8, yield func(*AheadState, Step)) {
 	if !s.running || contains(s.reported|s.vote, n) {
 		return

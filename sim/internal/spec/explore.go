@@ -172,7 +172,8 @@ func (to renaming) set(set uint8) uint8 {
 // contains reports whether bit i is in a bit set.
 func contains[I int | uint8](set uint8, i I) bool { return (set>>i)&1 != 0 }
 
-// newest returns the highest bit in a set of writes, numbered from 1. It returns 0 for the empty set.
+// newest returns the highest bit in a set of writes, numbered from 1. It returns 0 for the empty
+// set.
 func newest(set uint8) uint8 { return uint8(bits.Len8(set)) }
 
 // insertBit inserts an unset bit at position i of a bit set, and moves the higher bits up.

@@ -9,21 +9,23 @@ type LeaseClause uint32
 // same time. A node confirms a write by telling the writer that it has the write.
 // gossip/lease/DESIGN.md describes the protocol.
 //
-// StoppedGrantsNothing, StoppedConfirmsNothing and RelearnGrantors are assumptions, which no node can
-// enforce. An operator vouches for them by declaring grantors switched off.
+// StoppedGrantsNothing, StoppedConfirmsNothing and RelearnGrantors are assumptions, which no node
+// can enforce. An operator vouches for them by declaring grantors switched off.
 const (
 	// HolderExpiresFirst says that a lease expires at its holder before it expires at its grantor.
 	HolderExpiresFirst LeaseClause = 1 << iota
 	// OneHolderSet says that a grantor grants leases to only one holder set at a time.
 	OneHolderSet
-	// PersistHighest says that a grantor stores the number of the highest holder set that it has granted
-	// on its disk.
+	// PersistHighest says that a grantor stores the number of the highest holder set that it has
+	// granted on its disk.
 	PersistHighest
 	// WaitAtStart says that a grantor grants nothing in the first second after a restart.
 	WaitAtStart
-	// VoidOnResume says that a machine that resumes from suspension discards the grants that it held.
+	// VoidOnResume says that a machine that resumes from suspension discards the grants that it
+	// held.
 	VoidOnResume
-	// GrantVector says that a grant is valid only once the holder has the writes that the grantor had.
+	// GrantVector says that a grant is valid only once the holder has the writes that the grantor
+	// had.
 	GrantVector
 	// AckAllHolders says that a write is acknowledged only when every holder has it.
 	AckAllHolders
@@ -31,8 +33,8 @@ const (
 	AckMajority
 	// AckSynced says that a node confirms a write only after syncing it.
 	AckSynced
-	// AckTagged says that a confirmation counts only if its sender last granted leases to the same holder
-	// set as the writer.
+	// AckTagged says that a confirmation counts only if its sender last granted leases to the same
+	// holder set as the writer.
 	AckTagged
 	// ClockFirst says that a read checks the clock before it reads the store.
 	ClockFirst
@@ -47,24 +49,25 @@ const (
 	ConsentFree
 	// ConsentHeld says that each consenting grantor has every write that any of them has.
 	ConsentHeld
-	// StoppedGrantsNothing says that grantors which are replaced without their consent have stopped, and
-	// that their grants have expired.
+	// StoppedGrantsNothing says that grantors which are replaced without their consent have
+	// stopped, and that their grants have expired.
 	StoppedGrantsNothing
 	// StoppedConfirmsNothing says that such a grantor confirms no writes either.
 	StoppedConfirmsNothing
-	// RelearnGrantors says that such a grantor, if it returns, learns the current grantor set before it
-	// does anything else.
+	// RelearnGrantors says that such a grantor, if it returns, learns the current grantor set
+	// before it does anything else.
 	RelearnGrantors
-	// UnionFirst says that before unreachable grantors are replaced, the new grantors must have every
-	// write that any reachable member has.
+	// UnionFirst says that before unreachable grantors are replaced, the new grantors must have
+	// every write that any reachable member has.
 	UnionFirst
-	// RejectBehind says that a grantor grants no lease to a node that knows only an older grantor set.
+	// RejectBehind says that a grantor grants no lease to a node that knows only an older grantor
+	// set.
 	RejectBehind
-	// ReportBehind says that a writer ignores confirmations from nodes that know a newer grantor set than
-	// it does.
+	// ReportBehind says that a writer ignores confirmations from nodes that know a newer grantor
+	// set than it does.
 	ReportBehind
-	// RegrantOnChange says that a node that learns of a new grantor set discards its grants and must get
-	// new ones.
+	// RegrantOnChange says that a node that learns of a new grantor set discards its grants and
+	// must get new ones.
 	RegrantOnChange
 )
 

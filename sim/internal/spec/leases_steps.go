@@ -106,7 +106,8 @@ func (m Leases) acknowledge(s *LeaseState) {
 		if m.has(StoppedConfirmsNothing) {
 			for n, node := range s.nodes {
 				if node.stopped {
-					// A writer gives up long before a node counts as unreachable, so the old confirmation is void.
+					// A writer gives up long before a node counts as unreachable, so the old
+					// confirmation is void.
 					s.ackedBy[w] &^= 1 << n
 				}
 			}
@@ -143,8 +144,8 @@ func (m Leases) acknowledge(s *LeaseState) {
 	}
 }
 
-// leaseSteps yields the steps in which node n grants leases, either to a known set of lease holders or
-// to a new one.
+// leaseSteps yields the steps in which node n grants leases, either to a known set of lease holders
+// or to a new one.
 func (m Leases) leaseSteps(s *LeaseState, n uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	if node.stopped {
@@ -190,7 +191,8 @@ func (s *LeaseState) insert(v, members uint8) {
 	}
 }
 
-// grantSteps yields the steps in which node n grants leases to the set of lease holders with number v.
+// grantSteps yields the steps in which node n grants leases to the set of lease holders with number
+// v.
 func (m Leases) grantSteps(s *LeaseState, n, v uint8, yield func(*LeaseState, Step)) {
 	node := &s.nodes[n]
 	next := *s

@@ -47,8 +47,8 @@ func breaks(t *testing.T, bounds any, r spec.Result, invariant string, steps int
 	}
 }
 
-// These are bounds for Replication, named after what happens within them. Each is just large enough to produce the
-// counterexamples for some clauses.
+// These are bounds for Replication, named after what happens within them. Each is just large enough
+// to produce the counterexamples for some clauses.
 var (
 	oneRestart       = spec.Bounds{Keys: 1, Writes: 3, Closes: 1, Members: 2, Restarts: 1}
 	threeMembers     = spec.Bounds{Keys: 2, Writes: 2, Closes: 1, Members: 3, Restarts: 1}

@@ -12,82 +12,91 @@ type Clause uint64
 const (
 	// StampAbove says that a write's timestamp is above that of the version it replaces.
 	StampAbove Clause = 1 << iota
-	// SendLatest says that a node sends each log row together with the latest version of the row's key.
+	// SendLatest says that a node sends each log row together with the latest version of the row's
+	// key.
 	SendLatest
 	// NoGaps says that a node does not skip the log rows that it lacks when it sends a log.
 	NoGaps
-	// CloseEarlierIncarnations says that a closed timestamp lists the last writes of earlier incarnations.
+	// CloseEarlierIncarnations says that a closed timestamp lists the last writes of earlier
+	// incarnations.
 	CloseEarlierIncarnations
-	// StampAboveClosed says that after a restart, a node's timestamps are above every closed timestamp
-	// that it has issued.
+	// StampAboveClosed says that after a restart, a node's timestamps are above every closed
+	// timestamp that it has issued.
 	StampAboveClosed
-	// ResolvedIfCovered says that a node adopts a peer's resolved timestamp only if it has every write in
-	// the peer's version vector.
+	// ResolvedIfCovered says that a node adopts a peer's resolved timestamp only if it has every
+	// write in the peer's version vector.
 	ResolvedIfCovered
-	// ClosedNeedsEpoch says that a node uses a closed timestamp only after adopting the epoch in which it
-	// was issued.
+	// ClosedNeedsEpoch says that a node uses a closed timestamp only after adopting the epoch in
+	// which it was issued.
 	ClosedNeedsEpoch
-	// CloseBelowMin says that a node that proposes an admission issues no closed timestamp above the
-	// minTimestamp until it adopts the epoch.
+	// CloseBelowMin says that a node that proposes an admission issues no closed timestamp above
+	// the minTimestamp until it adopts the epoch.
 	CloseBelowMin
-	// KeepMin says that the limit of CloseBelowMin stays in force even if the proposer accepts a competing proposal.
+	// KeepMin says that the limit of CloseBelowMin stays in force even if the proposer accepts a
+	// competing proposal.
 	KeepMin
-	// StampAboveMin says that the timestamps of an admitted node are above the epoch's minTimestamp.
+	// StampAboveMin says that the timestamps of an admitted node are above the epoch's
+	// minTimestamp.
 	StampAboveMin
 	// RejectBelowStable says that writes at or below the stable timestamp are accepted only from a
 	// snapshot.
 	RejectBelowStable
-	// SnapshotIfBehind says that if a node's resolved timestamp is below a peer's stable timestamp, it
-	// must install a snapshot before it sends anything.
+	// SnapshotIfBehind says that if a node's resolved timestamp is below a peer's stable timestamp,
+	// it must install a snapshot before it sends anything.
 	SnapshotIfBehind
-	// StableSynced says that the stable timestamp is based only on resolved timestamps that are synced.
+	// StableSynced says that the stable timestamp is based only on resolved timestamps that are
+	// synced.
 	StableSynced
 	// StableAllMembers says that the stable timestamp is the minimum over all members.
 	StableAllMembers
-	// VectorBeforeScan says that a snapshot carries the donor's version vector from before the scan.
+	// VectorBeforeScan says that a snapshot carries the donor's version vector from before the
+	// scan.
 	VectorBeforeScan
-	// StableAfterScan says that a snapshot carries the donor's stable timestamp from after the scan.
+	// StableAfterScan says that a snapshot carries the donor's stable timestamp from after the
+	// scan.
 	StableAfterScan
-	// ScanCurrent says that a snapshot starts over if, during the scan, the donor's stable timestamp
-	// passes the resolved timestamp that the donor had at the start.
+	// ScanCurrent says that a snapshot starts over if, during the scan, the donor's stable
+	// timestamp passes the resolved timestamp that the donor had at the start.
 	ScanCurrent
-	// ClearBelowStable says that before merging a snapshot, a node deletes its own entries at or below the
-	// snapshot's stable timestamp.
+	// ClearBelowStable says that before merging a snapshot, a node deletes its own entries at or
+	// below the snapshot's stable timestamp.
 	ClearBelowStable
-	// ReportOutOfOrder says that remaining members also report the removed member's writes that arrived
-	// out of order.
+	// ReportOutOfOrder says that remaining members also report the removed member's writes that
+	// arrived out of order.
 	ReportOutOfOrder
-	// LogCarried says that a member also reports the writes that it received along with another write's
-	// row, or in a snapshot.
+	// LogCarried says that a member also reports the writes that it received along with another
+	// write's row, or in a snapshot.
 	LogCarried
 	// ReportSynced says that a member syncs its disk before it reports which writes it has.
 	ReportSynced
-	// RejectRemoved says that after reporting, a member rejects the removed member's writes until it
-	// adopts the next epoch.
+	// RejectRemoved says that after reporting, a member rejects the removed member's writes until
+	// it adopts the next epoch.
 	RejectRemoved
-	// RejectCarried says that a member also rejects those writes when they arrive along with another
-	// write's row.
+	// RejectCarried says that a member also rejects those writes when they arrive along with
+	// another write's row.
 	RejectCarried
-	// RejectRemovedBefore says that a member also rejects the writes of members that were removed earlier.
+	// RejectRemovedBefore says that a member also rejects the writes of members that were removed
+	// earlier.
 	RejectRemovedBefore
-	// CutoffIsUnion says that the cluster keeps each write of the removed member that any remaining member
-	// has reported.
+	// CutoffIsUnion says that the cluster keeps each write of the removed member that any remaining
+	// member has reported.
 	CutoffIsUnion
-	// CutoffKeepsEarlier says that the cutoff is recomputed for members removed earlier, because the last
-	// holder of their writes may be leaving now.
+	// CutoffKeepsEarlier says that the cutoff is recomputed for members removed earlier, because
+	// the last holder of their writes may be leaving now.
 	CutoffKeepsEarlier
-	// FetchToCutoff says that a removed member holds back a node's resolved timestamp until that node has
-	// all writes up to the cutoff.
+	// FetchToCutoff says that a removed member holds back a node's resolved timestamp until that
+	// node has all writes up to the cutoff.
 	FetchToCutoff
 	// StartEmpty says that a removed node rejoins as a new, empty member.
 	StartEmpty
-	// NoReissue says that a rejoining node does not reissue its discarded writes with new timestamps.
+	// NoReissue says that a rejoining node does not reissue its discarded writes with new
+	// timestamps.
 	NoReissue
-	// NewIdentity says that the closed timestamps of a rejoined node say nothing about its writes from
-	// before the removal.
+	// NewIdentity says that the closed timestamps of a rejoined node say nothing about its writes
+	// from before the removal.
 	NewIdentity
-	// StartupCheck says that after starting, a node issues no closed timestamp until it has fetched all of
-	// its own writes that any member has.
+	// StartupCheck says that after starting, a node issues no closed timestamp until it has fetched
+	// all of its own writes that any member has.
 	StartupCheck
 )
 
@@ -436,7 +445,8 @@ func (s *ReplicationState) insert(rank uint8, e event) {
 	s.count++
 }
 
-// countEvents counts the events of kind k that node n created. If n is anyNode, it counts those of all nodes.
+// countEvents counts the events of kind k that node n created. If n is anyNode, it counts those of
+// all nodes.
 func (s *ReplicationState) countEvents(n uint8, k kind) int {
 	count := 0
 	for i := range s.count {
@@ -447,8 +457,8 @@ func (s *ReplicationState) countEvents(n uint8, k kind) int {
 	return count
 }
 
-// ownWrites returns the set of writes by node n below the given rank. If current is true, it includes
-// only those of the node's current incarnation.
+// ownWrites returns the set of writes by node n below the given rank. If current is true, it
+// includes only those of the node's current incarnation.
 func (s *ReplicationState) ownWrites(n, below uint8, current bool) uint8 {
 	var set uint8
 	for rank := uint8(1); rank < below; rank++ {

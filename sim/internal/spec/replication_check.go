@@ -87,9 +87,9 @@ func (s *ReplicationState) endsDeleted(rank, stable, e uint8) bool {
 	return false
 }
 
-// differ describes a key for which nodes a and b have different versions although they should agree: their stable
-// timestamps are equal, and neither version is above either node's resolved timestamp. It returns "" if there is
-// none.
+// differ describes a key for which nodes a and b have different versions although they should
+// agree: their stable timestamps are equal, and neither version is above either node's resolved
+// timestamp. It returns "" if there is none.
 func (m Replication) differ(s *ReplicationState, a, b uint8) string {
 	x, y := &s.nodes[a], &s.nodes[b]
 	bothReady := x.status == ready && y.status == ready

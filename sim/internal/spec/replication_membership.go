@@ -154,8 +154,8 @@ func (x *replicationSteps) leave(s *ReplicationState, n uint8) {
 	node.disk = node.memory
 }
 
-// decide yields the step in which the current proposal becomes the next epoch, and the steps in which a
-// competing proposal makes a node forget its minTimestamp.
+// decide yields the step in which the current proposal becomes the next epoch, and the steps in
+// which a competing proposal makes a node forget its minTimestamp.
 func (x *replicationSteps) decide() {
 	s := x.s
 	p := &s.proposal
@@ -206,9 +206,8 @@ func (x *replicationSteps) advanceScan() {
 	x.emit(&next, step)
 }
 
-// rejectsCarried reports whether node n rejects a row or a snapshot entry because it carries
-// the write with the given rank, which comes from a member that is being removed or has been
-// removed.
+// rejectsCarried reports whether node n rejects a row or a snapshot entry because it carries the
+// write with the given rank, which comes from a member that is being removed or has been removed.
 func (x *replicationSteps) rejectsCarried(n, rank uint8) bool {
 	return x.has(RejectCarried) && rank != 0 && x.rejects(x.s, n, rank)
 }

@@ -57,7 +57,8 @@ func (x *replicationSteps) emit(next *ReplicationState, step Step) {
 
 func (x *replicationSteps) hasRoom() bool { return x.s.count < maxEvents }
 
-// acceptWrite yields the steps in which node n accepts a write, which also syncs all of its earlier changes.
+// acceptWrite yields the steps in which node n accepts a write, which also syncs all of its earlier
+// changes.
 func (x *replicationSteps) acceptWrite(n uint8) {
 	s := x.s
 	node := &s.nodes[n]
@@ -83,8 +84,8 @@ func (x *replicationSteps) acceptWrite(n uint8) {
 	}
 }
 
-// closeTimestamp yields the steps in which node n issues a closed timestamp, which also syncs all of its earlier
-// changes.
+// closeTimestamp yields the steps in which node n issues a closed timestamp, which also syncs all
+// of its earlier changes.
 func (x *replicationSteps) closeTimestamp(n uint8) {
 	s := x.s
 	node := &s.nodes[n]
@@ -216,8 +217,8 @@ func (x *replicationSteps) receiveClosed(n, rank uint8) {
 	}
 }
 
-// exchange yields the steps in which node n gets something from a peer that is ready: a snapshot, its stable
-// or resolved timestamp, or a row.
+// exchange yields the steps in which node n gets something from a peer that is ready: a snapshot,
+// its stable or resolved timestamp, or a row.
 func (x *replicationSteps) exchange(n, peer uint8) {
 	s := x.s
 	node := &s.nodes[n]

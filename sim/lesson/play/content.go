@@ -21,7 +21,8 @@ type Content struct {
 }
 
 // A Field is a JSON pair: the name of a field of the message's Go type, and its value. The elements
-// of a list are on separate lines. The web UI explains each name in sim/web/src/diagram/glossary.ts.
+// of a list are on separate lines. The web UI explains each name in
+// sim/web/src/diagram/glossary.ts.
 type Field [2]string
 
 // maxLines limits the elements of a list that a Field shows.
@@ -223,8 +224,8 @@ func (d *decoder) node(id store.NodeID) string {
 	return string(id)
 }
 
-// origin returns the name of o's node. A node numbers its writes from 1 again after each restart, so
-// its later origins are told apart by a number.
+// origin returns the name of o's node. A node numbers its writes from 1 again after each restart,
+// so its later origins are told apart by a number.
 func (d *decoder) origin(o store.Origin) string {
 	known := &d.r.traffic.origins
 	if !slices.Contains(*known, o) {

@@ -23,7 +23,8 @@ type faultKind struct {
 	spec    fault.Spec
 	link    bool // the fault affects a link, and not a node
 	message bool // the fault lasts only for the instant in which one message is sent
-	// text and ends narrate its beginning and its end. describeFault fills in $node, $to, $by and $direction.
+	// text and ends narrate its beginning and its end. describeFault fills in $node, $to, $by and
+	// $direction.
 	text, ends string
 }
 
@@ -159,7 +160,8 @@ func (r *recorder) listFaults() {
 	sort.SliceStable(r.out.Faults, func(i, j int) bool { return r.out.Faults[i].At < r.out.Faults[j].At })
 }
 
-// describeFault converts a simulator fault to the form that the web UI shows, with one Fault for each node or link.
+// describeFault converts a simulator fault to the form that the web UI shows, with one Fault for
+// each node or link.
 func (r *recorder) describeFault(f sim.Fault) (all []Fault) {
 	var k faultKind
 	for _, other := range faultKinds() {

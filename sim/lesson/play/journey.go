@@ -13,7 +13,8 @@ type Journey struct {
 	From int    `json:"from"`
 	To   int    `json:"to"`
 	Sent Millis `json:"sent"`
-	// Arrives is, for a lost journey, when it would have arrived, or when the person gives up if that is earlier.
+	// Arrives is, for a lost journey, when it would have arrived, or when the person gives up if
+	// that is earlier.
 	Arrives Millis `json:"arrives"`
 	Lost    bool   `json:"lost"`
 
@@ -43,7 +44,8 @@ func (r *recorder) isFrozen(node int) bool {
 	})
 }
 
-// whyUnanswered explains why an operation with journeys got no response. stored is set if a replica has held its write.
+// whyUnanswered explains why an operation with journeys got no response. stored is set if a replica
+// has held its write.
 func (r *recorder) whyUnanswered(op Operation, stored bool) string {
 	primary := r.name(op.Node)
 	request := op.Journeys[0]

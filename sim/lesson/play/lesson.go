@@ -2,15 +2,16 @@
 // everything that the web UI needs to show and explain the run. Start at Lesson.Play.
 //
 // The JSON encoding of these types is the interface to the web UI, and is mirrored in
-// sim/web/src/engine/types.ts. Nodes, people, operations and messages are referred to by their index
-// in the corresponding list. Times are relative to time 0, the end of the warmup, which is where the
-// learner begins to watch. A lesson's script may also write before time 0, to set the scene.
+// sim/web/src/engine/types.ts. Nodes, people, operations and messages are referred to by their
+// index in the corresponding list. Times are relative to time 0, the end of the warmup, which is
+// where the learner begins to watch. A lesson's script may also write before time 0, to set the
+// scene.
 package play
 
 import "hearsay/sim"
 
-// A Lesson is a lesson, a sandbox or a game, as compiled from its file by package lesson. In
-// this type and its parts, the file must give each field that is not tagged omitempty or yaml:"-".
+// A Lesson is a lesson, a sandbox or a game, as compiled from its file by package lesson. In this
+// type and its parts, the file must give each field that is not tagged omitempty or yaml:"-".
 type Lesson struct {
 	ID       string    `json:"id" yaml:"-"`
 	Kind     string    `json:"kind"` // lesson, sandbox or break
@@ -21,31 +22,33 @@ type Lesson struct {
 	Concept string `json:"concept,omitempty"`
 	// Terms are the technical terms that the lesson introduces, for the glossary.
 	Terms []Term `json:"terms,omitempty"`
-	// Chapter is the part of the course that has the lesson, such as anomalies. It is
-	// the directory of the lesson's file, and is empty for a file outside the course.
+	// Chapter is the part of the course that has the lesson, such as anomalies. It is the directory
+	// of the lesson's file, and is empty for a file outside the course.
 	Chapter string `json:"chapter,omitempty" yaml:"-"`
 	// File is the name by which commands refer to a lesson outside the course.
 	File string `json:"file,omitempty" yaml:"-"`
-	// Anomaly is the ID of the guarantee to be violated: by the first setting in a lesson, or by the
-	// player in a game.
+	// Anomaly is the ID of the guarantee to be violated: by the first setting in a lesson, or by
+	// the player in a game.
 	Anomaly   string    `json:"anomaly,omitempty"`
 	Settings  []Setting `json:"settings"`
 	Cost      *Drawback `json:"cost,omitempty"`
 	Check     *Check    `json:"check,omitempty"`
 	Elsewhere []Link    `json:"elsewhere,omitempty"`
 	Rules     *Rules    `json:"rules,omitempty"`
-	// Opening is an optional question that precedes Question. Its run usually ends well, so that the
-	// learner cannot win by always expecting the worst. A Request selects it like a setting, by its ID.
+	// Opening is an optional question that precedes Question. Its run usually ends well, so that
+	// the learner cannot win by always expecting the worst. A Request selects it like a setting, by
+	// its ID.
 	Opening *Check `json:"opening,omitempty"`
 	// Tasks are the exercises of a sandbox.
 	Tasks []Task `json:"tasks,omitempty"`
 	// Show lists the mechanisms that the lesson depends on, which the web UI draws from the start.
 	// Its elements are among Mechanisms.
 	Show []string `json:"show,omitempty"`
-	// Schematic draws the nodes without the world behind them, because distance does not matter to the lesson.
+	// Schematic draws the nodes without the world behind them, because distance does not matter to
+	// the lesson.
 	Schematic bool `json:"schematic,omitempty"`
-	// Slider, if set, is the label of a slider that selects among the Settings. Without it, a lesson
-	// has one setting, and optionally a second one that is the fix.
+	// Slider, if set, is the label of a slider that selects among the Settings. Without it, a
+	// lesson has one setting, and optionally a second one that is the fix.
 	Slider string  `json:"slider,omitempty"`
 	Topic  Topic   `json:"topic,omitempty"`
 	Source *Source `json:"source,omitempty"`
@@ -58,7 +61,8 @@ type Lesson struct {
 }
 
 // Mechanisms returns the values that Lesson.Show may contain. "protocol" stands for the messages
-// that carry no writes, and "bookmarks" for the bookmarks of people. The others are parts of a node.
+// that carry no writes, and "bookmarks" for the bookmarks of people. The others are parts of a
+// node.
 func Mechanisms() []string {
 	return []string{"protocol", "bookmarks", "clocks", "disk", "cache", "vectors", "tombstones", "staleness"}
 }
@@ -91,10 +95,11 @@ type Setting struct {
 	Explanation string            `json:"explanation"`
 	Variant     map[string]string `json:"variant,omitempty"`
 	// Answer is the index of the choice that Explanation assumes to be correct. The page shows what
-	// the run says, and package lesson verifies that the two agree. On a slider, Answer applies only
-	// to the first setting.
+	// the run says, and package lesson verifies that the two agree. On a slider, Answer applies
+	// only to the first setting.
 	Answer int `json:"answer" yaml:"answer,omitempty"`
-	// Config is the run before the learner acts, and Model is the default for the learner's operations.
+	// Config is the run before the learner acts, and Model is the default for the learner's
+	// operations.
 	Config sim.Config `json:"config" yaml:"-"`
 	Model  sim.Model  `json:"model" yaml:"-"`
 }
@@ -113,7 +118,8 @@ type Drawback struct {
 	See *CrossReference `json:"see,omitempty"`
 }
 
-// A CrossReference is a sentence that links to a setting of another lesson. Lesson and Setting are IDs.
+// A CrossReference is a sentence that links to a setting of another lesson. Lesson and Setting are
+// IDs.
 type CrossReference struct {
 	Text    string `json:"text"`
 	Lesson  string `json:"lesson"`
@@ -176,8 +182,8 @@ type Region struct {
 	At   [2]float64 `json:"at"` // latitude and longitude
 }
 
-// A Node is a node on the map. It is named after its region, followed by a number if the region
-// has several nodes.
+// A Node is a node on the map. It is named after its region, followed by a number if the region has
+// several nodes.
 type Node struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`

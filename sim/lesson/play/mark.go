@@ -13,8 +13,8 @@ type Verdict struct {
 	Text string `json:"text"`
 }
 
-// mark determines the correct answer to the question from what happened in the run, and the verdicts
-// on a game or on tasks.
+// mark determines the correct answer to the question from what happened in the run, and the
+// verdicts on a game or on tasks.
 func (r *recorder) mark(s *Setting, q Request) {
 	question := r.lesson.Question
 	switch {
@@ -74,8 +74,8 @@ func (r *recorder) checkGame(actions []Action) *Verdict {
 	return &Verdict{Won: true, Text: breach.Text}
 }
 
-// whyNotBroken explains why the player's faults did not affect the script's last step, which must be
-// a read.
+// whyNotBroken explains why the player's faults did not affect the script's last step, which must
+// be a read.
 func (r *recorder) whyNotBroken(actions []Action) string {
 	read := r.out.Operations[r.lastScripted().index]
 	shown := slices.IndexFunc(r.out.Values, func(v ReplicaValue) bool {

@@ -11,8 +11,9 @@ import (
 	"hearsay/store"
 )
 
-// A NodeState is the state of one node over time. Each list is sorted by time and has an element only
-// where something changed, so the state at a time consists of the latest elements up to that time.
+// A NodeState is the state of one node over time. Each list is sorted by time and has an element
+// only where something changed, so the state at a time consists of the latest elements up to that
+// time.
 type NodeState struct {
 	Readings []Reading    `json:"readings"`
 	Entries  []Entry      `json:"entries"`
@@ -76,8 +77,8 @@ type CachedRead struct {
 	Write int    `json:"write"` // the operation that wrote the cached entry, or -1 if there was none
 }
 
-// A Bookmark lists the writes that a person's session must see, from At until the session gets a newer
-// bookmark.
+// A Bookmark lists the writes that a person's session must see, from At until the session gets a
+// newer bookmark.
 type Bookmark struct {
 	At     Millis `json:"at"`
 	Person int    `json:"person"`
@@ -89,11 +90,11 @@ type Bookmark struct {
 	Through *Timestamp `json:"through,omitempty"`
 }
 
-// Nearly every status changes what a node knows of the others' progress, and each record of that has a
-// timestamp for every node, so a long run or one with many nodes would be too large. Once a node has used
-// its share of maxHeard timestamps, its clocks are recorded only once per sparseInterval, and whenever its
-// data changes, its wall clock jumps, or it stops or starts. The other lists are bounded by the number of
-// operations and faults.
+// Nearly every status changes what a node knows of the others' progress, and each record of that
+// has a timestamp for every node, so a long run or one with many nodes would be too large. Once a
+// node has used its share of maxHeard timestamps, its clocks are recorded only once per
+// sparseInterval, and whenever its data changes, its wall clock jumps, or it stops or starts. The
+// other lists are bounded by the number of operations and faults.
 const (
 	maxHeard              = 12_000
 	sparseInterval Millis = 250
@@ -105,8 +106,8 @@ const (
 	minClockJump   Millis = 0.05 // of Reading.Wall
 )
 
-// An inspector records the state of each node and the bookmark of each person, and passes every event on
-// to the next observer. It only reads from the machines, so it does not change the run.
+// An inspector records the state of each node and the bookmark of each person, and passes every
+// event on to the next observer. It only reads from the machines, so it does not change the run.
 type inspector struct {
 	sim.Observer
 	r       *recorder
@@ -286,8 +287,9 @@ func findCached(cache []CachedRead, key string) *CachedRead {
 	return nil
 }
 
-// readClocks records the node's clocks and progress if they have changed. dataChanged says that the node's
-// entries or its vector have just changed, in which case its clocks must not be shown behind them.
+// readClocks records the node's clocks and progress if they have changed. dataChanged says that the
+// node's entries or its vector have just changed, in which case its clocks must not be shown behind
+// them.
 func (in *inspector) readClocks(m sim.Machine, out *NodeState, last *inspected, dataChanged bool) {
 	now := m.Clock()
 	count := len(out.Readings)

@@ -252,7 +252,8 @@ func TestLimitsOfARequest(t *testing.T) {
 	}
 }
 
-// A learner who clicks at random violates no guarantee, and never changes the past. Stepping back relies on that.
+// A learner who clicks at random violates no guarantee, and never changes the past. Stepping back
+// relies on that.
 func TestRandomLearners(t *testing.T) {
 	all := sim.Must(compiled())
 	for seed := range *seeds {

@@ -9,8 +9,8 @@ import (
 	"hearsay/store"
 )
 
-// A ReplicaValue is the value that a node has for a key, from At until that value or its explanation
-// changes.
+// A ReplicaValue is the value that a node has for a key, from At until that value or its
+// explanation changes.
 type ReplicaValue struct {
 	At    Millis `json:"at"`
 	Node  int    `json:"node"`
@@ -176,8 +176,8 @@ func (r *recorder) whyWon(conflict node.ConflictResolved) string {
 	return text
 }
 
-// addValue records v. It replaces an earlier value for the same node, key and time, because nobody could
-// have seen that one.
+// addValue records v. It replaces an earlier value for the same node, key and time, because nobody
+// could have seen that one.
 func (r *recorder) addValue(v ReplicaValue) {
 	all := r.out.Values
 	for i := len(all) - 1; i >= 0 && all[i].At == v.At; i-- {

@@ -18,7 +18,8 @@ type Task struct {
 	Break     []string `json:"break,omitempty"`     // these must be violated
 	// Allowed lists the kinds of action that the learner may add. By default all are allowed.
 	Allowed []string `json:"allowed,omitempty"`
-	// Setting is the ID of the only setting in which the task can be solved. By default any will do.
+	// Setting is the ID of the only setting in which the task can be solved. By default any will
+	// do.
 	Setting string `json:"setting,omitempty"`
 
 	Solution Solution `json:"solution"`

@@ -7,9 +7,10 @@ import (
 	"sort"
 )
 
-// A Topic is the mechanism that a lesson explains. The recording of such a lesson narrates the mechanism,
-// measures its costs, and has outcomes that a question can ask about. Some topics add a table. All of
-// these are derived from the finished recording, so a topic has no influence on the run.
+// A Topic is the mechanism that a lesson explains. The recording of such a lesson narrates the
+// mechanism, measures its costs, and has outcomes that a question can ask about. Some topics add a
+// table. All of these are derived from the finished recording, so a topic has no influence on the
+// run.
 type Topic string
 
 // The topics.
@@ -37,7 +38,8 @@ type Note struct {
 	Text string `json:"text"`
 }
 
-// A Stamp is a short label at a point of a node's lane in the diagram, such as a timestamp or a vector.
+// A Stamp is a short label at a point of a node's lane in the diagram, such as a timestamp or a
+// vector.
 type Stamp struct {
 	At    Millis `json:"at"`
 	Node  int    `json:"node"`
@@ -105,7 +107,8 @@ func (r *recorder) decide(at Millis, format string, args ...any) {
 	}
 }
 
-// lastScripted returns the result of the last step in the lesson's own script, which is the step that questions ask about.
+// lastScripted returns the result of the last step in the lesson's own script, which is the step
+// that questions ask about.
 func (r *recorder) lastScripted() actionResult { return r.results[r.scripted-1] }
 
 // finalRead returns the last step of the script, and reports whether that is a successful read.
@@ -118,8 +121,9 @@ func (r *recorder) finalRead() (Operation, bool) {
 	return op, !op.Do.IsWrite() && op.Outcome == succeeded
 }
 
-// describeLaterRead returns a sentence, with a leading space, about the final read if that begins after
-// the given time. Questions ask about that read, so an earlier caption has to give its result.
+// describeLaterRead returns a sentence, with a leading space, about the final read if that begins
+// after the given time. Questions ask about that read, so an earlier caption has to give its
+// result.
 func (r *recorder) describeLaterRead(at Millis) string {
 	read, ok := r.finalRead()
 	if !ok || read.Invoked <= at {
@@ -136,8 +140,8 @@ func timeCost(id, label string, d Millis) Cost {
 	return Cost{ID: id, Label: label, Value: float64(d), Unit: "ms"}
 }
 
-// costUntil measures the time between two events. If the second never happened, it measures up to the
-// end of the run.
+// costUntil measures the time between two events. If the second never happened, it measures up to
+// the end of the run.
 func (r *recorder) costUntil(id, label string, from, to Millis) Cost {
 	cost := timeCost(id, label, min(to, r.out.Duration)-from)
 	cost.Unfinished = to == never
@@ -157,7 +161,8 @@ func (r *Recording) watchedWrites() (writes []int) {
 	return writes
 }
 
-// stored returns the entry with which node first stored a write. Its time is never if there is none.
+// stored returns the entry with which node first stored a write. Its time is never if there is
+// none.
 func (r *Recording) stored(node, write int) Entry {
 	for _, e := range r.NodeStates[node].Entries {
 		if e.Write == write {
@@ -167,7 +172,8 @@ func (r *Recording) stored(node, write int) Entry {
 	return Entry{At: never}
 }
 
-// received returns when node first had a write, whether it stored the write or discarded it as older.
+// received returns when node first had a write, whether it stored the write or discarded it as
+// older.
 func (r *recorder) received(node, write int) Millis {
 	at := r.out.stored(node, write).At
 	entry := r.resultOf(write).entry

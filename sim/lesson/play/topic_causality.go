@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// A VersionGraph is the happens-before order of the writes to one key (Lamport, "Time, Clocks, and the
-// Ordering of Events in a Distributed System", 1978). Versions are referred to by their index.
+// A VersionGraph is the happens-before order of the writes to one key (Lamport, "Time, Clocks, and
+// the Ordering of Events in a Distributed System", 1978). Versions are referred to by their index.
 type VersionGraph struct {
 	Versions []Version `json:"versions"` // in the order in which they were written
 	Writers  []string  `json:"writers"`  // the nodes or people that the positions of a vector stand for
-	// Siblings is a what-if, which only the topic Siblings has: the versions that the last read would
-	// have returned if nodes kept concurrent writes. Merged is the union of their items, and Winner is
-	// the version that the node really kept.
+	// Siblings is a what-if, which only the topic Siblings has: the versions that the last read
+	// would have returned if nodes kept concurrent writes. Merged is the union of their items, and
+	// Winner is the version that the node really kept.
 	Siblings []int  `json:"siblings,omitempty"`
 	Merged   string `json:"merged"`
 	Winner   int    `json:"winner"`
@@ -31,8 +31,9 @@ type Version struct {
 	Vector []int `json:"vector"`
 }
 
-// versionGraph returns the graph of the first key that the learner sees written, or nil if there is none.
-// writerOf returns an index into writers, and saw reports whether the writer of one operation had seen another.
+// versionGraph returns the graph of the first key that the learner sees written, or nil if there is
+// none. writerOf returns an index into writers, and saw reports whether the writer of one operation
+// had seen another.
 func (r *recorder) versionGraph(writers []string, writerOf func(Operation) int, saw func(write, earlier int) bool) *VersionGraph {
 	watched := r.out.watchedWrites()
 	if watched == nil {
@@ -118,7 +119,8 @@ func (r *recorder) stampVersions(g *VersionGraph) {
 	}
 }
 
-// narrateMerges shows the vector of a node whenever another node's write raises it before the given time.
+// narrateMerges shows the vector of a node whenever another node's write raises it before the given
+// time.
 func (r *recorder) narrateMerges(g *VersionGraph, node int, before Millis) {
 	var shown []string
 	for _, v := range g.Versions {
@@ -136,8 +138,8 @@ func (r *recorder) narrateMerges(g *VersionGraph, node int, before Millis) {
 	}
 }
 
-// analyzeCausality gives each write to a key its version vector, and compares the last two. The outcomes
-// are "ordered" or "concurrent", and the last vector, such as "[1,0,1]".
+// analyzeCausality gives each write to a key its version vector, and compares the last two. The
+// outcomes are "ordered" or "concurrent", and the last vector, such as "[1,0,1]".
 func (r *recorder) analyzeCausality() {
 	g := r.versionGraph(r.nodeNames(), func(op Operation) int { return op.Node }, r.nodeSaw)
 	if g == nil || len(g.Versions) < 2 {

@@ -20,8 +20,8 @@ type StampedWrite struct {
 }
 
 // analyzeClocks explains the timestamps of the writes to the first key that is written, and orders
-// the same writes by wall clock as a what-if. The outcome is "wall clocks agree" if both orders have
-// the same winner, and "wall clocks differ" otherwise.
+// the same writes by wall clock as a what-if. The outcome is "wall clocks agree" if both orders
+// have the same winner, and "wall clocks differ" otherwise.
 func (r *recorder) analyzeClocks() {
 	var writes []StampedWrite
 	for _, write := range r.out.watchedWrites() {
@@ -89,7 +89,8 @@ func (r *recorder) noteTimestamp(write int) StampedWrite {
 	return w
 }
 
-// decideWinner says why the last write has won or lost, once the winner has reached every node that it will reach.
+// decideWinner says why the last write has won or lost, once the winner has reached every node that
+// it will reach.
 func (r *recorder) decideWinner(last, winner StampedWrite) {
 	op := r.out.Operations[last.Write]
 	settled := r.out.stored(op.Node, last.Write).At

@@ -10,15 +10,18 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// The topics in this file read several ordinary keys as one value, as an application would. The store is
-// a map of last-writer-wins registers, so the choice of keys alone decides whether an update can be lost
-// (Shapiro et al., "A comprehensive study of Convergent and Commutative Replicated Data Types", 2011).
+// The topics in this file read several ordinary keys as one value, as an application would. The
+// store is a map of last-writer-wins registers, so the choice of keys alone decides whether an
+// update can be lost (Shapiro et al., "A comprehensive study of Convergent and Commutative
+// Replicated Data Types", 2011).
 
-// A Composite is a counter or a set that consists of several keys, as the node of the script's final read merges it.
+// A Composite is a counter or a set that consists of several keys, as the node of the script's
+// final read merges it.
 type Composite struct {
 	Keys []string `json:"keys"`
 	Node int      `json:"node"`
-	// Updates are the writes to the keys that any node has accepted, in the order of their arrival at this one.
+	// Updates are the writes to the keys that any node has accepted, in the order of their arrival
+	// at this one.
 	Updates []Update `json:"updates"`
 }
 
@@ -29,15 +32,19 @@ type Update struct {
 	Key   int    `json:"key"`   // the index into Composite.Keys
 	// Timestamp is what last writer wins compares.
 	Timestamp Timestamp `json:"timestamp"`
-	// Rank is the number of other updates that have an earlier version. Of two updates to a key, the higher rank wins.
+	// Rank is the number of other updates that have an earlier version. Of two updates to a key,
+	// the higher rank wins.
 	Rank int `json:"rank"`
-	// Adds is what the author meant to add to a counter: the written number minus the one that it was based on.
+	// Adds is what the author meant to add to a counter: the written number minus the one that it
+	// was based on.
 	Adds int64 `json:"adds"`
-	// Knew says whether the author had read the latest write of somebody else to a set, such as "unaware of Ann’s write".
+	// Knew says whether the author had read the latest write of somebody else to a set, such as
+	// "unaware of Ann’s write".
 	Knew string `json:"knew,omitempty"`
 }
 
-// analyzeCounter reads the keys as the sum of their values. The outcome is that sum, as in "total 13".
+// analyzeCounter reads the keys as the sum of their values. The outcome is that sum, as in "total
+// 13".
 func (r *recorder) analyzeCounter() {
 	read, values, ok := r.analyzeComposite()
 	if !ok {
@@ -54,8 +61,8 @@ func (r *recorder) analyzeCounter() {
 	r.decide(read.Returned, "%s counts %s. %s", r.name(read.Node), total, r.describeLosses(read))
 }
 
-// basisOf returns the value that the author of a write had last read from its key. Without such a read, it returns
-// the value that the write replaced on its node.
+// basisOf returns the value that the author of a write had last read from its key. Without such a
+// read, it returns the value that the write replaced on its node.
 func (r *recorder) basisOf(write int) string {
 	op := r.out.Operations[write]
 	for _, earlier := range slices.Backward(r.out.Operations[:write]) {
@@ -70,7 +77,8 @@ func (r *recorder) basisOf(write int) string {
 	return r.out.Operations[replaced].Value
 }
 
-// analyzeSet reads the keys as the set of their values. The outcome is that set, as in "{milk, tea}".
+// analyzeSet reads the keys as the set of their values. The outcome is that set, as in "{milk,
+// tea}".
 func (r *recorder) analyzeSet() {
 	read, values, ok := r.analyzeComposite()
 	if !ok {
@@ -84,7 +92,8 @@ func (r *recorder) analyzeSet() {
 	r.decide(read.Returned, "In %s, the keys that are not deleted give the set %s. %s", r.name(read.Node), set, r.describeLosses(read))
 }
 
-// describeKnowledge returns Update.Knew. It is empty if nobody else has written to the composite during the scene.
+// describeKnowledge returns Update.Knew. It is empty if nobody else has written to the composite
+// during the scene.
 func (r *recorder) describeKnowledge(write int) string {
 	for _, earlier := range slices.Backward(r.out.watchedWrites()) {
 		op := r.out.Operations[earlier]
@@ -110,8 +119,8 @@ func sum(values ...string) (total int64) {
 	return total
 }
 
-// analyzeComposite follows the keys that begin with the key of the script's final read. It returns that read and the
-// values that its node had, if there are such keys.
+// analyzeComposite follows the keys that begin with the key of the script's final read. It returns
+// that read and the values that its node had, if there are such keys.
 func (r *recorder) analyzeComposite() (read Operation, values []string, ok bool) {
 	read, ok = r.finalRead()
 	if !ok {
@@ -181,7 +190,8 @@ func (r *recorder) narrateUpdates(c *Composite) {
 	}
 }
 
-// attribute refers to a write by its author, as in: Ann’s “11”. A write that has set the scene is just old.
+// attribute refers to a write by its author, as in: Ann’s “11”. A write that has set the scene is
+// just old.
 func (r *recorder) attribute(write int) string {
 	op := r.out.Operations[write]
 	what := strings.TrimPrefix(r.quoteWrite(write), "the ")
@@ -191,8 +201,8 @@ func (r *recorder) attribute(write int) string {
 	return r.lesson.People[op.Person] + "’s " + what
 }
 
-// describeLosses says what the composite had lost by the final read: an update, as the checker defines it, or else
-// a write that was not based on a read, in a conflict.
+// describeLosses says what the composite had lost by the final read: an update, as the checker
+// defines it, or else a write that was not based on a read, in a conflict.
 func (r *recorder) describeLosses(read Operation) string {
 	keys := r.out.Composite.Keys
 	if b := r.out.Breach(string(consistency.NoLostUpdates)); b != nil && b.At <= read.Returned {

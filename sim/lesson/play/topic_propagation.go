@@ -9,8 +9,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Propagation describes how the writes to the key of the script's final read reach the node of that read.
-// Its times are after the run for events that do not happen.
+// A Propagation describes how the writes to the key of the script's final read reach the node of
+// that read. Its times are after the run for events that do not happen.
 type Propagation struct {
 	Node     int       `json:"node"`
 	Bound    Millis    `json:"bound"` // the propagation bound
@@ -50,9 +50,9 @@ func (r *recorder) endAlarm(node int) {
 	}
 }
 
-// analyzePropagation compares the delays of writes with the propagation bound. One outcome is the number of stale
-// reads, as in "2 stale". The other is "on time", "late with alarm" or "late without alarm", unless the run ends too
-// early to tell.
+// analyzePropagation compares the delays of writes with the propagation bound. One outcome is the
+// number of stale reads, as in "2 stale". The other is "on time", "late with alarm" or "late
+// without alarm", unless the run ends too early to tell.
 func (r *recorder) analyzePropagation() {
 	read, _ := r.finalRead() // the writes have their deadlines even if this read fails
 	p := r.propagationTo(read.Node, read.Key)
@@ -106,7 +106,8 @@ func (r *recorder) analyzePropagation() {
 	}
 }
 
-// propagationTo collects the writes to a key that have to reach a node, and the reads and alarms of that node.
+// propagationTo collects the writes to a key that have to reach a node, and the reads and alarms of
+// that node.
 func (r *recorder) propagationTo(node int, key string) *Propagation {
 	p := &Propagation{
 		Node:   node,
@@ -133,7 +134,8 @@ func (r *recorder) propagationTo(node int, key string) *Propagation {
 	return p
 }
 
-// narratePropagation adds a note for each delivery of one or more writes, each missed deadline and each alarm.
+// narratePropagation adds a note for each delivery of one or more writes, each missed deadline and
+// each alarm.
 func (r *recorder) narratePropagation(p *Propagation) {
 	here := r.name(p.Node)
 	for _, alarm := range p.Alarms {

@@ -12,7 +12,8 @@ import (
 type Repair struct {
 	Write int `json:"write"`
 	Node  int `json:"node"`
-	// Numbers has the number of each write in the log of its origin, by operation. It is 0 for a read.
+	// Numbers has the number of each write in the log of its origin, by operation. It is 0 for a
+	// read.
 	Numbers []uint64     `json:"numbers"`
 	Steps   []RepairStep `json:"steps"`
 }
@@ -145,7 +146,8 @@ func (r *recorder) notePull(p *Repair, noticed, repaired Millis) {
 	}
 }
 
-// stampVersionVectors labels the diagram with the vectors that the node compares, and with its vector after the repair.
+// stampVersionVectors labels the diagram with the vectors that the node compares, and with its
+// vector after the repair.
 func (r *recorder) stampVersionVectors(p *Repair, noticed, repaired Millis) {
 	stamp := func(node int, at Millis) {
 		if at != never {

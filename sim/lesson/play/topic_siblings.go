@@ -8,16 +8,18 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// analyzeSiblings compares the last read with a what-if: a node that keeps every write which no other
-// write has seen, and a client that merges these siblings (DeCandia et al., "Dynamo", 2007, section 4.4).
-// As there, a write replaces what its author had read, and not all that its node has received.
+// analyzeSiblings compares the last read with a what-if: a node that keeps every write which no
+// other write has seen, and a client that merges these siblings (DeCandia et al., "Dynamo", 2007,
+// section 4.4). As there, a write replaces what its author had read, and not all that its node has
+// received.
 //
 // A value is a list of items with commas between them, and the merge is their union. The outcome is
 // "merged" followed by those items in alphabetical order, such as "merged eggs, milk".
 func (r *recorder) analyzeSiblings() {
 	g := r.versionGraph(r.nodeNames(), func(op Operation) int { return op.Node }, r.authorSaw)
 	if g != nil && g.hasConcurrentWritesOfOneWriter() {
-		// A vector per node cannot tell those apart (Preguiça et al., "Dotted Version Vectors", 2010, section 3).
+		// A vector per node cannot tell those apart (Preguiça et al., "Dotted Version Vectors",
+		// 2010, section 3).
 		g = r.versionGraph(r.lesson.People, func(op Operation) int { return op.Person }, r.authorSaw)
 	}
 	read, ok := r.finalRead()

@@ -94,7 +94,8 @@ func (r *recorder) analyzeSpreading() {
 	}
 }
 
-// countMessages returns how many messages carry a write, and how many of those travel between regions.
+// countMessages returns how many messages carry a write, and how many of those travel between
+// regions.
 func (r *recorder) countMessages(write int) (all, far int) {
 	for _, m := range r.out.Messages {
 		if !slices.Contains(m.Writes, write) {
@@ -108,7 +109,8 @@ func (r *recorder) countMessages(write int) (all, far int) {
 	return all, far
 }
 
-// spreadsBeforePull reports whether a write is forwarded or leaves its region before any node pulls it.
+// spreadsBeforePull reports whether a write is forwarded or leaves its region before any node pulls
+// it.
 func (r *recorder) spreadsBeforePull(write int) bool {
 	for _, m := range r.out.Messages {
 		switch {
@@ -138,14 +140,14 @@ func (r *recorder) isFar(m Message) bool {
 	return r.lesson.Nodes[m.To].Region != r.lesson.Nodes[m.From].Region
 }
 
-// deliveries returns the deliveries of a write in the order in which they were sent, and the time of
-// the last one that belongs to a chain of pushes.
+// deliveries returns the deliveries of a write in the order in which they were sent, and the time
+// of the last one that belongs to a chain of pushes.
 func (r *recorder) deliveries(write int) (all []Delivery, lastPush Millis) {
 	origin := r.out.Operations[write].Node
 	all = []Delivery{}
 	lastPush = r.out.stored(origin, write).At
-	// For each node, pushed is when a chain of pushes first reached it. A node that forwards a write
-	// before that time has pulled it.
+	// For each node, pushed is when a chain of pushes first reached it. A node that forwards a
+	// write before that time has pulled it.
 	pushed := slices.Repeat([]Millis{never}, len(r.out.NodeStates))
 	pushed[origin] = 0
 	first := map[int]int{} // for each node, the delivery that arrives first

@@ -8,7 +8,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Bound describes the staleness of the node that serves a read. The bound itself is in that node's Readings.
+// A Bound describes the staleness of the node that serves a read. The bound itself is in that
+// node's Readings.
 type Bound struct {
 	Read   int    `json:"read"`
 	Margin Millis `json:"margin"` // the allowance for wrong clocks
@@ -78,8 +79,8 @@ func (r *recorder) analyzeStaleness() {
 	}
 }
 
-// notePromise narrates how node learned that it has all writes of another member up to a timestamp. Lessons
-// call the member's closed timestamp a promise.
+// notePromise narrates how node learned that it has all writes of another member up to a timestamp.
+// Lessons call the member's closed timestamp a promise.
 func (r *recorder) notePromise(node, member int, upTo Millis) {
 	readings := r.out.NodeStates[node].Readings
 	i := slices.IndexFunc(readings, func(reading Reading) bool {

@@ -7,8 +7,8 @@ import (
 	"hearsay/sim/consistency"
 )
 
-// A Deletion describes when the two conditions for collecting a tombstone are met. Either time can be
-// after the end of the run.
+// A Deletion describes when the two conditions for collecting a tombstone are met. Either time can
+// be after the end of the run.
 type Deletion struct {
 	Write      int    `json:"write"`
 	MinAge     string `json:"minAge"`     // such as "10 min"
@@ -17,7 +17,8 @@ type Deletion struct {
 }
 
 // analyzeTombstones follows the tombstone of the first delete. The outcome is "collected" if any
-// node removes it during the run, "replaced" if later writes take its place everywhere, and "kept" otherwise.
+// node removes it during the run, "replaced" if later writes take its place everywhere, and "kept"
+// otherwise.
 func (r *recorder) analyzeTombstones() {
 	writes := r.out.watchedWrites()
 	i := slices.IndexFunc(writes, func(write int) bool { return r.out.Operations[write].Do == consistency.Delete })
@@ -83,8 +84,9 @@ func (r *recorder) analyzeTombstones() {
 	}
 }
 
-// followTombstone narrates how the tombstone of a delete reaches node and is collected there. It returns the
-// times at which node collected the tombstone, and whether node has the tombstone at the end.
+// followTombstone narrates how the tombstone of a delete reaches node and is collected there. It
+// returns the times at which node collected the tombstone, and whether node has the tombstone at
+// the end.
 func (r *recorder) followTombstone(node, write int) (removals []Millis, kept bool) {
 	op := r.out.Operations[write]
 	before := Entry{Write: -1}
@@ -122,8 +124,8 @@ func (m Millis) age() string {
 }
 
 // mergeWithoutTombstones merges the replicas of key as they were just before a time, once as they
-// are and once, as a what-if, without their tombstones. The outcome is "would return" if the what-if
-// has a value that the real merge does not.
+// are and once, as a what-if, without their tombstones. The outcome is "would return" if the
+// what-if has a value that the real merge does not.
 func (r *recorder) mergeWithoutTombstones(key string, before Millis) {
 	table := &Table{
 		Title:   fmt.Sprintf("The replicas of “%s” just before %v", key, before),

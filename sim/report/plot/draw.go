@@ -163,8 +163,8 @@ type errorPoints []errorPoint
 func (e errorPoints) Len() int                { return len(e) }
 func (e errorPoints) XY(i int) (x, y float64) { return e[i].x, e[i].y }
 
-// addSeries adds series number i to p, as dots that are either joined by a line or, unless barWidth is 0,
-// stand on bars. It returns what the legend shows for the series.
+// addSeries adds series number i to p, as dots that are either joined by a line or, unless barWidth
+// is 0, stand on bars. It returns what the legend shows for the series.
 func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth float64) ([]plot.Thumbnailer, error) {
 	line, dots, err := plotter.NewLinePoints(data)
 	if err != nil {
@@ -201,7 +201,8 @@ func addSeries(p *plot.Plot, data errorPoints, i int, joined bool, barWidth floa
 	return thumbnails, addLabels(p, data)
 }
 
-// label returns the text above a point. A lower bound always has one, because it would otherwise pass for a measured value.
+// label returns the text above a point. A lower bound always has one, because it would otherwise
+// pass for a measured value.
 func (p point) label(withValue bool) string {
 	var words []string
 	if withValue {
@@ -283,8 +284,8 @@ func (x *xAxis) sortByValue(f *figure) {
 	x.label = withRemarks(x.label, []string{strconv.Itoa(len(x.values)) + ", sorted by value"})
 }
 
-// cutUnit returns values without their suffix, and the name of the unit that the suffix stands for. If the suffixes
-// differ, as in 500ms and 2s, the name is empty.
+// cutUnit returns values without their suffix, and the name of the unit that the suffix stands for.
+// If the suffixes differ, as in 500ms and 2s, the name is empty.
 func cutUnit(values []string, plainUnit string) (numbers []string, unit string) {
 	suffixOf := func(value string) string { return strings.TrimLeft(value, "+-.0123456789") }
 	suffix := suffixOf(values[0])
@@ -313,8 +314,8 @@ func withRemarks(label string, remarks []string) string {
 	return label + " (" + strings.Join(remarks, "; ") + ")"
 }
 
-// logPositions returns the positions of numbers on a logarithmic axis, or nil if a linear axis suits them
-// better. Zero lies one average step before the smallest positive number.
+// logPositions returns the positions of numbers on a logarithmic axis, or nil if a linear axis
+// suits them better. Zero lies one average step before the smallest positive number.
 func logPositions(numbers []float64) (logs []float64) {
 	positive := slices.DeleteFunc(slices.Clone(numbers), func(v float64) bool { return v <= 0 })
 	if len(positive) < 3 || slices.Min(numbers) < 0 || slices.Max(positive) < logRatioX*slices.Min(positive) {
@@ -342,8 +343,8 @@ func narrowestGap(positions []float64) float64 {
 	return gap / (sorted[len(sorted)-1] - sorted[0])
 }
 
-// apply sets up a, which has about the given length. Numbers that would overlap lose their labels, and
-// names that would overlap are slanted.
+// apply sets up a, which has about the given length. Numbers that would overlap lose their labels,
+// and names that would overlap are slanted.
 func (x xAxis) apply(a *plot.Axis, length vg.Length) {
 	a.Label.Text = x.label
 	var ticks []plot.Tick

@@ -11,7 +11,8 @@ import (
 	"gonum.org/v1/plot/vg/draw"
 )
 
-// This file has the marks that accompany the values of a plot: their intervals, and their expected limits.
+// This file has the marks that accompany the values of a plot: their intervals, and their expected
+// limits.
 
 // offAxis is a coordinate below the start of a logarithmic axis. No metric is negative.
 const offAxis = -1
@@ -59,7 +60,8 @@ func (b errorBar) DataRange() (xmin, xmax, ymin, ymax float64) {
 	return xmin, b.high.X, ymin, b.high.Y
 }
 
-// limits implements plot.Plotter, plot.DataRanger and plot.Thumbnailer. It draws the values that a scenario expects.
+// limits implements plot.Plotter, plot.DataRanger and plot.Thumbnailer. It draws the values that a
+// scenario expects.
 type limits struct {
 	lines  []limitLine
 	points int // with or without a limit

@@ -1,21 +1,24 @@
 // Package plot draws the metrics of a report's summary over the parameters that its scenario
 // varies, as SVG images with error bars.
 //
-// A figure has the metrics with one label. Its dimensions are the varied parameters, followed by the
-// parts of the metric, such as regions or quantiles. The first dimension whose values are numbers
-// becomes the x axis, and the estimates are then joined by lines. If there is none, the first
-// dimension is used, and the estimates are bars. The other dimensions become series, or separate
-// figures if there would be too many series.
+// A figure has the metrics with one label. Its dimensions are the varied parameters, followed by
+// the parts of the metric, such as regions or quantiles. The first dimension whose values are
+// numbers becomes the x axis, and the estimates are then joined by lines. If there is none, the
+// first dimension is used, and the estimates are bars. The other dimensions become series, or
+// separate figures if there would be too many series.
 //
-// The x axis is logarithmic if that spreads its values more evenly, as for 8, 16, 32 and 64. The y axis
-// is logarithmic if the estimates span decades, unless it has a few bars, which are labeled with their values.
+// The x axis is logarithmic if that spreads its values more evenly, as for 8, 16, 32 and 64. The y
+// axis is logarithmic if the estimates span decades, unless it has a few bars, which are labeled
+// with their values.
 //
-// A metric that is measured over time has the time on its x axis, and all of its dimensions form series; see
-// overTime.
+// A metric that is measured over time has the time on its x axis, and all of its dimensions form
+// series; see overTime.
 //
-// The curves of a summary always have their times or quantiles on the x axis, and a line for each variant.
+// The curves of a summary always have their times or quantiles on the x axis, and a line for each
+// variant.
 //
-// A scenario that measures both a time and bytes also gets a plot of one against the other; see tradeoff.
+// A scenario that measures both a time and bytes also gets a plot of one against the other; see
+// tradeoff.
 package plot
 
 import (
@@ -84,7 +87,8 @@ type point struct {
 	at      scenario.Variant // the point's value in each dimension
 }
 
-// coordinates returns point.at. A parameter that has the name of a part, such as quantile, stays a dimension of its own.
+// coordinates returns point.at. A parameter that has the name of a part, such as quantile, stays a
+// dimension of its own.
 func coordinates(parameters, part scenario.Variant) scenario.Variant {
 	at := slices.Concat(parameters, part)
 	for i, parameter := range parameters {
@@ -103,7 +107,8 @@ func (p point) value(dimension string) string {
 	return ""
 }
 
-// name describes the point's place in the given dimensions, as in "bookmark = read-your-writes, p99".
+// name describes the point's place in the given dimensions, as in "bookmark = read-your-writes,
+// p99".
 func (p point) name(dimensions []string) string {
 	var words []string
 	for _, d := range dimensions {
@@ -125,12 +130,14 @@ type figure struct {
 	curve       bool // see report.Plot
 }
 
-// isZeroTime reports whether f shows times that are all 0, as the latency of simulated reads usually is.
+// isZeroTime reports whether f shows times that are all 0, as the latency of simulated reads
+// usually is.
 func (f *figure) isZeroTime() bool {
 	return f.unit == "s" && !slices.ContainsFunc(f.points, func(p point) bool { return p.Mean != 0 })
 }
 
-// layOutAll returns the first maxFigures figures of some metrics of s. curve says whether these are s.Curves.
+// layOutAll returns the first maxFigures figures of some metrics of s. curve says whether these are
+// s.Curves.
 func layOutAll(s *report.Summary, metrics []report.Metric, curve bool) (figures []*figure) {
 	for _, same := range groupBy(metrics, func(m report.Metric) string { return m.Label }) {
 		figures = append(figures, layOut(s, same, curve)...)

@@ -14,8 +14,8 @@ import (
 	"hearsay/sim/scenario"
 )
 
-// summary returns a summary with one metric, for variants such as "a=1 b=x". Variant i has the estimate
-// mean(i) ± margin, or no interval if margin is nil.
+// summary returns a summary with one metric, for variants such as "a=1 b=x". Variant i has the
+// estimate mean(i) ± margin, or no interval if margin is nil.
 func summary(mean func(i int) float64, margin *float64, variants ...string) *report.Summary {
 	s := &report.Summary{Metrics: []report.Metric{{Label: "A <metric>", Unit: "s"}}}
 	for i, text := range variants {
@@ -219,7 +219,8 @@ func TestExtremeValues(t *testing.T) {
 
 func TestSingleValueHasNoPlot(t *testing.T) { mustPlot(t, summary(rising, nil, ""), 0) }
 
-// The 12 combinations of a and b are more than there are colors, so each value of b gets its own plot.
+// The 12 combinations of a and b are more than there are colors, so each value of b gets its own
+// plot.
 func TestTooManySeriesBecomeSeveralPlots(t *testing.T) {
 	var variants []string
 	for b := range 3 {

@@ -65,8 +65,8 @@ func (s *sheet) addToLegend(name string, thumbnails ...plot.Thumbnailer) {
 	s.legend = append(s.legend, legendEntry{name: name, thumbnails: thumbnails})
 }
 
-// drawLabels draws the title, the label of the y axis and the legend. Gonum would center the title above the data alone,
-// and would squeeze a logarithmic axis to make room for its label.
+// drawLabels draws the title, the label of the y axis and the legend. Gonum would center the title
+// above the data alone, and would squeeze a logarithmic axis to make room for its label.
 func (s *sheet) drawLabels(title string, yLabel ...string) {
 	title = wrap(title, s.Title.TextStyle, width)
 	s.area.FillText(s.Title.TextStyle, vg.Point{X: s.area.Center().X, Y: s.area.Max.Y}, title)
@@ -90,7 +90,8 @@ func (s *sheet) drawLabels(title string, yLabel ...string) {
 // maxLegendRows is the number of rows that a legend may have below the plot.
 const maxLegendRows = 8
 
-// drawLegend draws the legend in rows below the plot or, if it is too long for that, in a column beside it.
+// drawLegend draws the legend in rows below the plot or, if it is too long for that, in a column
+// beside it.
 func (s *sheet) drawLegend() {
 	if s.legend == nil {
 		return

@@ -14,8 +14,9 @@ import (
 	"hearsay/sim/report"
 )
 
-// overTime draws a figure whose points are periods of a run. Each series is a line of steps within the band of its
-// confidence intervals, and has a gap where nothing was measured. The faults are shaded, and named above the plot.
+// overTime draws a figure whose points are periods of a run. Each series is a line of steps within
+// the band of its confidence intervals, and has a gap where nothing was measured. The faults are
+// shaded, and named above the plot.
 func (f *figure) overTime(s *report.Summary) (string, error) {
 	sheet := newSheet(height)
 	y := f.valueAxis(false, neverLogarithmic)
@@ -108,7 +109,8 @@ func (s steps) Thumbnail(c *draw.Canvas) {
 	c.StrokeLine2(s.style(), c.Min.X, c.Center().Y, c.Max.X, c.Center().Y)
 }
 
-// A shading implements plot.Plotter. It has a lane above the plot for each fault and its repetitions.
+// A shading implements plot.Plotter. It has a lane above the plot for each fault and its
+// repetitions.
 type shading [][]report.Fault
 
 const (

@@ -26,8 +26,9 @@ const (
 // maxDots is the number of names that a tradeoff has room for.
 const maxDots = 14
 
-// newTradeoff returns the plot of the first metric that is a time against the first one in bytes. It leaves out the
-// variants that lack either value or have only a lower bound, and returns nil unless at least two remain.
+// newTradeoff returns the plot of the first metric that is a time against the first one in bytes.
+// It leaves out the variants that lack either value or have only a lower bound, and returns nil
+// unless at least two remain.
 func newTradeoff(s *report.Summary) *tradeoff {
 	cost := slices.IndexFunc(s.Metrics, func(m report.Metric) bool { return m.Unit == "B" })
 	time := slices.IndexFunc(s.Metrics, func(m report.Metric) bool { return m.Unit == "s" })
@@ -82,7 +83,8 @@ type namedDot struct {
 	name string
 }
 
-// namedDots implements plot.Plotter. Each dot is a ring, which hides no other dot, with a line to its name.
+// namedDots implements plot.Plotter. Each dot is a ring, which hides no other dot, with a line to
+// its name.
 type namedDots []namedDot
 
 const (
@@ -123,8 +125,8 @@ func (dots namedDots) Plot(c draw.Canvas, p *plot.Plot) {
 	}
 }
 
-// placeName returns the box of the given size that is closest to dot, lies in area and overlaps none of
-// taken. If there is no such box, it returns the one to the right of dot.
+// placeName returns the box of the given size that is closest to dot, lies in area and overlaps
+// none of taken. If there is no such box, it returns the one to the right of dot.
 func placeName(dot, size vg.Point, area vg.Rectangle, taken []vg.Rectangle) vg.Rectangle {
 	boxAt := func(right vg.Length, linesUp int) vg.Rectangle {
 		corner := dot.Add(vg.Point{X: right, Y: (vg.Length(linesUp) - 0.5) * size.Y})

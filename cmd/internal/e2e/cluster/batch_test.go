@@ -13,7 +13,8 @@ import (
 	"hearsay/node/nodetest"
 )
 
-// Under batched propagation, a request that needs the writes of another region does not wait for the next batch.
+// Under batched propagation, a request that needs the writes of another region does not wait for
+// the next batch.
 func TestBatchedCluster(t *testing.T) {
 	t.Parallel()
 	const lessThanABatch = 7 * time.Second // batches leave every 15 s
@@ -28,7 +29,8 @@ func TestBatchedCluster(t *testing.T) {
 	}
 	us.Level = client.Local
 
-	// A new cluster exchanges its writes in every round for some seconds, before it begins to batch them.
+	// A new cluster exchanges its writes in every round for some seconds, before it begins to batch
+	// them.
 	written := 0
 	put := func() (key string) {
 		written++

@@ -25,7 +25,8 @@ type ageCase struct {
 	spread           time.Duration // the period after the first read over which the writes are spread
 }
 
-// BenchmarkReadAges prints how long HTTP clients get stale values under workers-kv. It takes two minutes.
+// BenchmarkReadAges prints how long HTTP clients get stale values under workers-kv. It takes two
+// minutes.
 func BenchmarkReadAges(b *testing.B) {
 	cfg := harness.DevConfig(3, 2, wan.AWS(), b.TempDir())
 	cfg.Node.Profile.Default = profile.WorkersKV
@@ -74,7 +75,8 @@ func BenchmarkReadAges(b *testing.B) {
 	b.Log(table)
 }
 
-// measure reads key, writes it after delay, and returns how long after that write the last old read began.
+// measure reads key, writes it after delay, and returns how long after that write the last old read
+// began.
 func (a ageCase) measure(b *testing.B, c *cluster, key string, delay time.Duration) (age time.Duration) {
 	writer := c.Nodes()[0].APIAddr() + "/" + key
 	read := func(path string) string {

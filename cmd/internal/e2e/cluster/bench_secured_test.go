@@ -23,8 +23,9 @@ import (
 )
 
 // BenchmarkSecuredRead measures the processor time that TLS and a token add to a read, and compares
-// it with the time that TLS adds to a bare handler. The four servers take turns, and the results are
-// medians over the turns. They include the client, which does little more than the system calls.
+// it with the time that TLS adds to a bare handler. The four servers take turns, and the results
+// are medians over the turns. They include the client, which does little more than the system
+// calls.
 func BenchmarkSecuredRead(b *testing.B) {
 	b.Run("all namespaces", func(b *testing.B) { benchSecuredRead(b, nil) })
 	b.Run("one title", func(b *testing.B) { benchSecuredRead(b, []string{"bench"}) })
@@ -89,8 +90,8 @@ func benchSecuredRead(b *testing.B, namespaces []string) {
 	}
 }
 
-// timeReads opens a connection. The returned function sends 500 requests on it, whose responses have
-// size bytes, and returns the processor time of the whole process for each request.
+// timeReads opens a connection. The returned function sends 500 requests on it, whose responses
+// have size bytes, and returns the processor time of the whole process for each request.
 func timeReads(b *testing.B, addr string, useTLS bool, path, header string, size int) func() time.Duration {
 	b.Helper()
 	conn, err := net.Dial("tcp", addr)

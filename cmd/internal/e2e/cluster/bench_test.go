@@ -134,8 +134,8 @@ func percentiles(b *testing.B, what string, ds []time.Duration) {
 	}
 }
 
-// BenchmarkReadHTTP compares reads of 256-byte values from a node with 10,000 keys and from a
-// bare handler. The two alternate, so that their ratio holds on a noisy machine.
+// BenchmarkReadHTTP compares reads of 256-byte values from a node with 10,000 keys and from a bare
+// handler. The two alternate, so that their ratio holds on a noisy machine.
 func BenchmarkReadHTTP(b *testing.B) {
 	c := benchCluster(b, wan.Matrix{}, 1, 1)
 	defer stopCluster(b, c)

@@ -42,8 +42,8 @@ const (
 	catchUpWithin = 2 * time.Minute
 )
 
-// TestCatchUp isolates a region during many writes and then heals the partition. It logs how fast the region
-// catches up, and when fresh writes show there.
+// TestCatchUp isolates a region during many writes and then heals the partition. It logs how fast
+// the region catches up, and when fresh writes show there.
 func TestCatchUp(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "wan.csv")
 	if err := os.WriteFile(file, []byte(catchUpLinks), 0o600); err != nil {
@@ -147,7 +147,8 @@ func writeMany(t *testing.T, srv *server.Server, ns string, writer byte, n int) 
 // A freshWrite has its time after the healing, and how long it took to show.
 type freshWrite struct{ at, took time.Duration }
 
-// measureFresh writes at one node until ctx ends, and measures when each write is visible at the other.
+// measureFresh writes at one node until ctx ends, and measures when each write is visible at the
+// other.
 func measureFresh(ctx context.Context, t *testing.T, writer, reader *server.Server, ns string) []freshWrite {
 	start := time.Now()
 	tick := time.NewTicker(freshInterval)

@@ -41,8 +41,8 @@ func TestChaosNodes(t *testing.T) {
 	t.Run("SIGTERM works during faults", cc.testTermination)
 }
 
-// A chaosNode is a running 'hearsay node --chaos'. Unlike a nodeProcess, it lets the system choose its ports, which
-// must stay the same when a fault restarts the child process.
+// A chaosNode is a running 'hearsay node --chaos'. Unlike a nodeProcess, it lets the system choose
+// its ports, which must stay the same when a fault restarts the child process.
 type chaosNode struct {
 	nodeReady
 	cmd    *exec.Cmd
@@ -74,7 +74,8 @@ func (n *chaosNode) readAddresses(t *testing.T) {
 	}
 }
 
-// awaitReadiness waits until 'cluster ready' exits with code for the node, and has want in its error.
+// awaitReadiness waits until 'cluster ready' exits with code for the node, and has want in its
+// error.
 func (n *chaosNode) awaitReadiness(t *testing.T, code int, want string) {
 	t.Helper()
 	var got result

@@ -40,7 +40,8 @@ func TestCopiedDataDirectory(t *testing.T) {
 	wantText(t, output.String(), "copy", "empty directory")
 
 	must(t, "kv", "key", "put", "k", "v", "-n", "load", "--api", original.API)
-	// A read with a bound on its staleness succeeds only if the original still closes its timestamps.
+	// A read with a bound on its staleness succeeds only if the original still closes its
+	// timestamps.
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, nodes[0].API+values+"k", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -39,7 +39,8 @@ func vectorOf(srv *server.Server) store.VersionVector {
 	return v.ReadView.Vector
 }
 
-// awaitVector waits until every node has the writes of vector, and returns the time at which they did.
+// awaitVector waits until every node has the writes of vector, and returns the time at which they
+// did.
 func (c *cluster) awaitVector(t *testing.T, vector store.VersionVector) time.Time {
 	t.Helper()
 	ctx, stop := context.WithTimeout(t.Context(), harness.Patience)

@@ -51,8 +51,8 @@ func TestConcurrentInits(t *testing.T) {
 	}
 }
 
-// A cluster of one node grows to three while that node is down. The new nodes create no cluster, not
-// even when asked to, and the first node keeps its data.
+// A cluster of one node grows to three while that node is down. The new nodes create no cluster,
+// not even when asked to, and the first node keeps its data.
 func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")
@@ -81,8 +81,8 @@ func TestClusterGrowsWhileItsOnlyMemberIsDown(t *testing.T) {
 	}
 }
 
-// A node loses its disk, and an operator runs init on it while another node is down. One member that
-// responds is enough to prevent a second cluster.
+// A node loses its disk, and an operator runs init on it while another node is down. One member
+// that responds is enough to prevent a second cluster.
 func TestInitFindsTheCluster(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")

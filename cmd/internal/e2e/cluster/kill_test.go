@@ -89,7 +89,8 @@ func (w *ackedVersions) awaitMore(t *testing.T, n int64) {
 	}
 }
 
-// compare returns an error if a node has neither an acknowledged write nor a later one, or if two nodes differ.
+// compare returns an error if a node has neither an acknowledged write nor a later one, or if two
+// nodes differ.
 func (w *ackedVersions) compare(nodes []*nodeProcess, values string) error {
 	for key, want := range w.last {
 		var first versionedValue
@@ -118,8 +119,8 @@ func (w *ackedVersions) compare(nodes []*nodeProcess, values string) error {
 	return nil
 }
 
-// TestKill kills one of three processes under load again and again. No acknowledged write may
-// be lost.
+// TestKill kills one of three processes under load again and again. No acknowledged write may be
+// lost.
 func TestKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("kills and restarts processes under load")

@@ -30,7 +30,8 @@ var largePuts = flag.Int("large", 6, "number of values of 25 MiB in TestLargeVal
 const (
 	smallKeys  = 100
 	smallBytes = 256
-	// largeMemory is how much resident memory the nodes and their clients may take beyond what they take when idle.
+	// largeMemory is how much resident memory the nodes and their clients may take beyond what they
+	// take when idle.
 	largeMemory = 512 << 20
 	// largeWithin is the time allowed for each large value, on a busy machine.
 	largeWithin = 10 * time.Second
@@ -41,8 +42,8 @@ func largeValue(i int) io.Reader {
 	return io.LimitReader(rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}), node.MaxValue)
 }
 
-// TestLargeValues puts values of the largest size at once, while clients read small ones.
-// Memory must not grow with the values.
+// TestLargeValues puts values of the largest size at once, while clients read small ones. Memory
+// must not grow with the values.
 func TestLargeValues(t *testing.T) {
 	if testing.Short() {
 		t.Skip("replicates values of 25 MiB")
@@ -87,7 +88,8 @@ func TestLargeValues(t *testing.T) {
 	}
 }
 
-// putLarge puts the large values and waits until all nodes have them. It records the peak memory in peak.
+// putLarge puts the large values and waits until all nodes have them. It records the peak memory in
+// peak.
 func (c *cluster) putLarge(t *testing.T, peak *atomic.Int64) {
 	ctx, stop := context.WithTimeout(t.Context(), time.Duration(*largePuts)*largeWithin)
 	defer stop()

@@ -27,7 +27,8 @@ func members(t *testing.T, at string) []string {
 	return names
 }
 
-// awaitMembers waits until the status has the given number of members. Nodes learn of a new epoch one after another.
+// awaitMembers waits until the status has the given number of members. Nodes learn of a new epoch
+// one after another.
 func awaitMembers(t *testing.T, at string, want int) {
 	t.Helper()
 	if !harness.AwaitTrue(func() bool { return len(members(t, at)) == want }) {

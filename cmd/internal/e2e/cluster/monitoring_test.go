@@ -35,8 +35,8 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
-// TestMonitoring lets a real Prometheus scrape two secured nodes with the configuration that we ship. The
-// nodes serve requests, and then one of them crashes, so that they export every metric.
+// TestMonitoring lets a real Prometheus scrape two secured nodes with the configuration that we
+// ship. The nodes serve requests, and then one of them crashes, so that they export every metric.
 func TestMonitoring(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs Prometheus, bash and curl")
@@ -127,7 +127,8 @@ func checkDashboard(t *testing.T, p *prometheus) {
 	}
 }
 
-// checkMetricList compares the metrics and labels in docs/monitoring.md with those that the nodes have exported.
+// checkMetricList compares the metrics and labels in docs/monitoring.md with those that the nodes
+// have exported.
 func checkMetricList(t *testing.T, p *prometheus) {
 	t.Helper()
 	exported := make(map[string]string)
@@ -169,8 +170,8 @@ type prometheus struct {
 // A series is a result of a query, without its values.
 type series struct{ Metric map[string]string }
 
-// startPrometheus runs Prometheus in dir until the test ends, with rules as its alerts.yaml. It scrapes
-// and evaluates every second.
+// startPrometheus runs Prometheus in dir until the test ends, with rules as its alerts.yaml. It
+// scrapes and evaluates every second.
 func startPrometheus(t *testing.T, dir, config, rules string) *prometheus {
 	t.Helper()
 	config = regexp.MustCompile(`_interval: \w+`).ReplaceAllString(config, "_interval: 1s")
@@ -253,7 +254,8 @@ func (p *prometheus) await(t *testing.T, expr string) {
 	}
 }
 
-// checkRules fails the test if the last evaluation of a rule has failed, as a join with duplicates does.
+// checkRules fails the test if the last evaluation of a rule has failed, as a join with duplicates
+// does.
 func (p *prometheus) checkRules(t *testing.T) {
 	t.Helper()
 	var data struct {

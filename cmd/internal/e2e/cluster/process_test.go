@@ -24,11 +24,12 @@ import (
 // namespacesPath is the path of the namespaces in the REST API.
 const namespacesPath = "/client/v4/accounts/a/storage/kv/namespaces"
 
-// nodeReady is the line that 'hearsay node --output json' prints when it is ready. Peer is an address, and the other
-// ports are URLs.
+// nodeReady is the line that 'hearsay node --output json' prints when it is ready. Peer is an
+// address, and the other ports are URLs.
 type nodeReady struct{ Name, ID, API, Peer, Admin, Monitor string }
 
-// A nodeProcess is a process of 'hearsay node' that can be killed and restarted on the same data and ports.
+// A nodeProcess is a process of 'hearsay node' that can be killed and restarted on the same data
+// and ports.
 type nodeProcess struct {
 	// nodeReady has the name and the ports from the beginning. The first awaitReady adds the ID.
 	nodeReady
@@ -74,8 +75,8 @@ func newProcess(t *testing.T, cluster, region, name string) *nodeProcess {
 	return proc
 }
 
-// newProcesses returns nodes that all have the same --join list, and starts none. A name such as a-1
-// begins with the node's region.
+// newProcesses returns nodes that all have the same --join list, and starts none. A name such as
+// a-1 begins with the node's region.
 func newProcesses(t *testing.T, names ...string) []*nodeProcess {
 	t.Helper()
 	var nodes []*nodeProcess
@@ -93,7 +94,8 @@ func newProcesses(t *testing.T, names ...string) []*nodeProcess {
 	return nodes
 }
 
-// initProcesses starts the nodes of newProcesses together, creates their cluster, and calls createNamespace.
+// initProcesses starts the nodes of newProcesses together, creates their cluster, and calls
+// createNamespace.
 func initProcesses(t *testing.T, nodes ...*nodeProcess) {
 	t.Helper()
 	launchAll(t, nodes...)
@@ -107,9 +109,9 @@ func initProcesses(t *testing.T, nodes ...*nodeProcess) {
 	}
 }
 
-// growRegion builds a region of three nodes as it would grow: the first node creates the cluster, and the others join it
-// one by one. Each node knows only one other from --join, and runs behind a proxy if these are given. growRegion
-// returns the nodes, and the result of createNamespace.
+// growRegion builds a region of three nodes as it would grow: the first node creates the cluster,
+// and the others join it one by one. Each node knows only one other from --join, and runs behind a
+// proxy if these are given. growRegion returns the nodes, and the result of createNamespace.
 func growRegion(t *testing.T, proxies ...*proxy) (nodes []*nodeProcess, values string) {
 	t.Helper()
 	for i := range 3 {
@@ -131,8 +133,8 @@ func growRegion(t *testing.T, proxies ...*proxy) (nodes []*nodeProcess, values s
 	return nodes, createNamespace(t, nodes)
 }
 
-// createNamespace creates the namespace "load" with the key "first", and waits until all nodes have that key. It returns
-// the path of the namespace's values in the REST API.
+// createNamespace creates the namespace "load" with the key "first", and waits until all nodes have
+// that key. It returns the path of the namespace's values in the REST API.
 func createNamespace(t *testing.T, nodes []*nodeProcess) (values string) {
 	t.Helper()
 	id := strings.TrimSpace(must(t, "kv", "namespace", "create", "load", "--api", nodes[0].API))
@@ -143,7 +145,8 @@ func createNamespace(t *testing.T, nodes []*nodeProcess) (values string) {
 	return namespacesPath + "/" + id + "/values/"
 }
 
-// launchAll launches nodes, and waits until their admin ports respond. The nodes need not become ready.
+// launchAll launches nodes, and waits until their admin ports respond. The nodes need not become
+// ready.
 func launchAll(t *testing.T, nodes ...*nodeProcess) {
 	t.Helper()
 	for _, proc := range nodes {
@@ -293,7 +296,8 @@ func (proc *nodeProcess) tryKV(t *testing.T, args ...string) result {
 	return hearsay(t, slices.Concat([]string{"kv", "key"}, args, []string{"-n", "load", "--api", proc.API})...)
 }
 
-// kv is like tryKV, but first waits until the node accepts writes. The command must succeed, and kv returns its output.
+// kv is like tryKV, but first waits until the node accepts writes. The command must succeed, and kv
+// returns its output.
 func (proc *nodeProcess) kv(t *testing.T, args ...string) string {
 	t.Helper()
 	proc.awaitStatus(t, "writes", func(s client.Status) bool { return s.State == "active" })

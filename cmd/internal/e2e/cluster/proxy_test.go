@@ -16,8 +16,8 @@ import (
 // streamMagic is the beginning of every replication stream.
 const streamMagic = "hearsay\n"
 
-// A proxy is in front of a process's peer port, and can cut named nodes off from it. Their
-// packets are lost. Their streams wait, as if the network sent lost data again.
+// A proxy is in front of a process's peer port, and can cut named nodes off from it. Their packets
+// are lost. Their streams wait, as if the network sent lost data again.
 type proxy struct {
 	addr string // for peers
 	to   string // the real peer port: the same port of another loopback address
@@ -78,8 +78,7 @@ func (p *proxy) heal() {
 	clear(p.cuts)
 }
 
-// cutOf returns a channel that is closed when name is connected again, or nil if it is not cut
-// off.
+// cutOf returns a channel that is closed when name is connected again, or nil if it is not cut off.
 func (p *proxy) cutOf(name string) chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -160,7 +159,8 @@ func tapFrames(stream *io.PipeReader, tap func(frame []byte)) {
 	}
 }
 
-// dialer returns the name of the node that opens a replication stream, or "" for any other connection.
+// dialer returns the name of the node that opens a replication stream, or "" for any other
+// connection.
 func dialer(in io.Reader) string {
 	magic := make([]byte, len(streamMagic))
 	if _, err := io.ReadFull(in, magic[:1]); err != nil || magic[0] != streamMagic[0] {
@@ -180,7 +180,8 @@ func dialer(in io.Reader) string {
 	return hello.Name
 }
 
-// carry copies one direction of a stream, and holds the data back while the node with the given name is cut off.
+// carry copies one direction of a stream, and holds the data back while the node with the given
+// name is cut off.
 func (p *proxy) carry(ctx context.Context, to io.Writer, from io.Reader, name string) {
 	piece := make([]byte, 64<<10)
 	for {

@@ -28,7 +28,8 @@ type regionAcks struct {
 	mu   sync.Mutex
 	last map[string]string
 
-	// These count the writes by the level that was acknowledged, the reads by their consistency, and the failures.
+	// These count the writes by the level that was acknowledged, the reads by their consistency,
+	// and the failures.
 	regionWrites, localWrites, regionReads, staleReads, failed atomic.Int64
 	// violation describes the first read that missed an acknowledged write.
 	violation atomic.Pointer[string]
@@ -108,8 +109,9 @@ func send(ctx context.Context, web *http.Client, method, url, body string) (*htt
 	return resp, err
 }
 
-// TestRegion has clients that change nodes within a region, while nodes are killed, paused and cut off. A read with the
-// consistency region must reflect every write that the region had acknowledged before.
+// TestRegion has clients that change nodes within a region, while nodes are killed, paused and cut
+// off. A read with the consistency region must reflect every write that the region had acknowledged
+// before.
 func TestRegion(t *testing.T) {
 	if testing.Short() {
 		t.Skip("injects faults for many seconds")
@@ -182,8 +184,8 @@ func (f *regionFaults) pause(victim *nodeProcess) {
 	}
 }
 
-// cut cuts the victim off from other or, if that is the victim itself, from all nodes. Each link fails in one
-// direction or in both.
+// cut cuts the victim off from other or, if that is the victim itself, from all nodes. Each link
+// fails in one direction or in both.
 func (f *regionFaults) cut(victim, other *nodeProcess) {
 	f.cuts++
 	for _, peer := range f.nodes {

@@ -39,8 +39,8 @@ func awaitRejoin(t *testing.T, port string, former store.NodeID) store.NodeID {
 	return s.ID
 }
 
-// archivesIn returns what removals have left in a data directory: the names of the archived replicas, and the paths of
-// the backups with writes that the cluster has discarded.
+// archivesIn returns what removals have left in a data directory: the names of the archived
+// replicas, and the paths of the backups with writes that the cluster has discarded.
 func archivesIn(t *testing.T, dir string) (archives, backups []string) {
 	t.Helper()
 	all, err := os.ReadDir(dir)
@@ -58,8 +58,8 @@ func archivesIn(t *testing.T, dir string) (archives, backups []string) {
 	return archives, backups
 }
 
-// A running process that the cluster removes joins again by itself. A drained one joins again
-// after a restart.
+// A running process that the cluster removes joins again by itself. A drained one joins again after
+// a restart.
 func TestRemovedProcessReturns(t *testing.T) {
 	t.Parallel()
 	nodes, _ := growRegion(t)

@@ -15,13 +15,13 @@ var runDrill = flag.Bool("drill", false, "run TestRunbook, which takes several m
 // drillSpeedup divides every duration of the alert rules that is given in minutes.
 const drillSpeedup = 30
 
-// TestRunbook causes five faults in a cluster of real processes that a real Prometheus watches. For each
-// fault it waits for the right alert, follows the alert's entry in docs/runbook.md, and waits until all
-// alerts have ended and writes reach all nodes again. No other alert may fire, except for known effects of
-// the fault.
+// TestRunbook causes five faults in a cluster of real processes that a real Prometheus watches. For
+// each fault it waits for the right alert, follows the alert's entry in docs/runbook.md, and waits
+// until all alerts have ended and writes reach all nodes again. No other alert may fire, except for
+// known effects of the fault.
 //
-// The same Prometheus also watches a healthy cluster of the same name, which has the labels of a Kubernetes
-// ServiceMonitor. That cluster must neither get an alert nor hide one.
+// The same Prometheus also watches a healthy cluster of the same name, which has the labels of a
+// Kubernetes ServiceMonitor. That cluster must neither get an alert nor hide one.
 func TestRunbook(t *testing.T) {
 	if !*runDrill {
 		t.Skip("takes several minutes; run it with 'make monitoring-test'")
@@ -31,7 +31,8 @@ func TestRunbook(t *testing.T) {
 	heal := func() { d.sh.run(t, "hearsay chaos heal", "") }
 	const late = "HearsayReplicationLate"
 
-	// The longest wait of a rule is 15 minutes before the speedup. Prometheus takes one sample per second.
+	// The longest wait of a rule is 15 minutes before the speedup. Prometheus takes one sample per
+	// second.
 	const longestWait, margin = 15 * 60 / drillSpeedup, 5 // seconds
 	const nodes = 3 + 1                                   // of both clusters
 	d.prometheus.await(t, fmt.Sprintf("count(count_over_time(hearsay:node[1h]) > %d) == %d", longestWait+margin, nodes))
@@ -126,8 +127,8 @@ func (d *drill) awaitAlert(name, labels string) {
 var runbookBlock = regexp.MustCompile("(?s)\n```(console|sh)\n(.*?)```")
 
 // follow carries out the runbook from a heading to the next one. It runs the console blocks as
-// TestDocumentedCommands does. An sh block operates the machine, so follow calls the next of repairs in
-// its place.
+// TestDocumentedCommands does. An sh block operates the machine, so follow calls the next of
+// repairs in its place.
 func (d *drill) follow(heading string, repairs ...func()) {
 	d.t.Helper()
 	_, entry, _ := strings.Cut(readText(d.t, "../../../../docs/runbook.md"), "## "+heading+"\n")
@@ -147,8 +148,8 @@ func (d *drill) follow(heading string, repairs ...func()) {
 	}
 }
 
-// finish ends a stage of the drill. It checks that the cluster is healthy and has lost no data, and that only
-// the allowed alerts have fired during the stage.
+// finish ends a stage of the drill. It checks that the cluster is healthy and has lost no data, and
+// that only the allowed alerts have fired during the stage.
 func (d *drill) finish(stage string, allowed ...string) {
 	d.t.Helper()
 	p := d.prometheus

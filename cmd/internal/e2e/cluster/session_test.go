@@ -68,8 +68,8 @@ func (c *sessionClient) send(t *testing.T, method, api, body string, wait time.D
 	return resp.Status, string(text)
 }
 
-// A roamingSession is a cluster of three regions with two clients that move between them: an HTTP client, and
-// 'hearsay kv key' with a bookmark file.
+// A roamingSession is a cluster of three regions with two clients that move between them: an HTTP
+// client, and 'hearsay kv key' with a bookmark file.
 type roamingSession struct {
 	cluster *cluster
 	apis    map[string]string // by region
@@ -84,7 +84,8 @@ const (
 	isolatedRegion = "eu-west" // receives nothing during the partition
 )
 
-// A client hops between regions, one of which receives nothing. With its bookmark, it reads what it wrote or gets a 503.
+// A client hops between regions, one of which receives nothing. With its bookmark, it reads what it
+// wrote or gets a 503.
 func TestSessionRoamsDuringAPartition(t *testing.T) {
 	t.Parallel()
 	s := &roamingSession{
@@ -187,7 +188,8 @@ func (s *roamingSession) testHealing(t *testing.T) {
 	go func() {
 		waiting <- hearsay(t, s.kvKey(isolatedRegion, "get", "news", "--wait", harness.Patience.String())...)
 	}()
-	// The partition must outlast the 2 s that a node waits by default, or the command would succeed without --wait.
+	// The partition must outlast the 2 s that a node waits by default, or the command would succeed
+	// without --wait.
 	const beyondDefaultWait = 2500 * time.Millisecond
 	<-time.After(beyondDefaultWait)
 	must(t, "chaos", "heal", "--admin", s.cluster.URL())

@@ -14,7 +14,8 @@ import (
 // maxStaleness is the staleness that readAt allows.
 const maxStaleness = 2 * time.Second
 
-// readAt reads with a bound of maxStaleness, and lets the node wait. It returns the status line, and the staleness in seconds.
+// readAt reads with a bound of maxStaleness, and lets the node wait. It returns the status line,
+// and the staleness in seconds.
 func readAt(t *testing.T, api string, wait time.Duration) (status string, stale float64) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, api+"/hello", http.NoBody)
@@ -84,7 +85,8 @@ func TestStalenessOfARegionCutOff(t *testing.T) {
 		}
 	})
 
-	// The node refuses this read after a further second, by which time it has noticed that the propagation bound is exceeded.
+	// The node refuses this read after a further second, by which time it has noticed that the
+	// propagation bound is exceeded.
 	readAt(t, isolated, time.Second)
 	t.Run("only the region raises the alarm", func(t *testing.T) { testPropagationAlarm(t, c) })
 
@@ -145,8 +147,9 @@ func testPropagationAlarm(t *testing.T, c *cluster) {
 	}
 }
 
-// Reads stay fresh while one node of a region is partitioned, because the others have every write that the region has
-// acknowledged. The partitioned node may still have writes at level local, and an operator must see that before forgetting it.
+// Reads stay fresh while one node of a region is partitioned, because the others have every write
+// that the region has acknowledged. The partitioned node may still have writes at level local, and
+// an operator must see that before forgetting it.
 func TestCompleteUpToCountsLocalWrites(t *testing.T) {
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "a-2", "a-3")

@@ -24,9 +24,9 @@ import (
 
 const nextVersion = "99.0.0"
 
-// nextRelease turns this source into a later release, by inserting text after an anchor. That release
-// adds a field to log batches and to memberlist's metadata, and sends a new kind of message with each
-// batch of messages.
+// nextRelease turns this source into a later release, by inserting text after an anchor. That
+// release adds a field to log batches and to memberlist's metadata, and sends a new kind of message
+// with each batch of messages.
 var nextRelease = []struct{ file, anchor, insert string }{
 	{"gossip/wire/batch.go", `c.More(b.Kind != gossip.FreshBatch`, ` || true`}, // the fields before the new one are optional
 	{"gossip/wire/batch.go", `c.More(len(b.Stubs) > 0`, ` || true`},
@@ -232,7 +232,8 @@ func TestRollingUpgrade(t *testing.T) {
 		})
 	}
 
-	// roll restarts nodes on another build, one at a time, and lets the clients work after each restart.
+	// roll restarts nodes on another build, one at a time, and lets the clients work after each
+	// restart.
 	const thisBuild = ""
 	roll := func(binary string, which ...int) {
 		for _, i := range which {

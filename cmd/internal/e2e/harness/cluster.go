@@ -44,7 +44,8 @@ func Isolate(c *nodetest.Cluster, region string) {
 	c.Network().SetFaults([]wan.Fault{{From: at, Cut: true}, {To: at, Cut: true}})
 }
 
-// NodeIn returns the node with the given name in the status of a cluster, or a zero status if there is none.
+// NodeIn returns the node with the given name in the status of a cluster, or a zero status if there
+// is none.
 func NodeIn(s diagnosis.Status, name string) diagnosis.NodeStatus {
 	for _, n := range s.Nodes {
 		if n.Name == name {

@@ -15,7 +15,8 @@ import (
 	"time"
 )
 
-// Patience is how long a test waits for something that should happen soon. It allows for a busy machine.
+// Patience is how long a test waits for something that should happen soon. It allows for a busy
+// machine.
 const Patience = 2 * time.Minute
 
 // Await calls done until it returns nil, or until ctx ends.
@@ -74,8 +75,8 @@ func ResetEnvironment() {
 	os.Setenv("HEARSAY_REPORT", "none")                // a scenario would leave its report in the test's directory
 }
 
-// ReservedAddr returns a free address that survives restarts: the system never uses its port
-// for outgoing connections.
+// ReservedAddr returns a free address that survives restarts: the system never uses its port for
+// outgoing connections.
 //
 // A port looks free while its node is down. To keep other tests from taking it, even those in other
 // processes, the test listens on the same port of 127.0.0.3 until it ends.

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lifetime is the time after which an attacker replaces a connection. An attacker that does not read cannot
-// see an orderly close, which waits behind the unread data.
+// lifetime is the time after which an attacker replaces a connection. An attacker that does not
+// read cannot see an orderly close, which waits behind the unread data.
 const lifetime = 90 * time.Second
 
 // An attack keeps opening connections, and misbehaves on each in the same way.
@@ -132,7 +132,8 @@ func (c *conn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// ask sends the texts, and reads only the status of the response, which may come before all is sent.
+// ask sends the texts, and reads only the status of the response, which may come before all is
+// sent.
 func (c *conn) ask(texts ...string) error {
 	go func() { _ = write(c.tls, texts...) }() // the read fails too
 	return c.readStatus()

@@ -33,7 +33,8 @@ func (c *cluster) attacks(t *testing.T) []attack {
 		check(t, err)
 	}
 
-	// The other nodes write a page of long keys at the same time, which also fills the list of conflicts.
+	// The other nodes write a page of long keys at the same time, which also fills the list of
+	// conflicts.
 	await(t, func() error {
 		var writes errgroup.Group
 		for _, n := range c.nodes[1:] {
@@ -56,8 +57,8 @@ func (c *cluster) attacks(t *testing.T) []attack {
 	return slices.Concat(unauthenticatedAttacks(), c.headerAttacks(ns), c.bodyAttacks(ns), c.parserAttacks(ns), c.responseAttacks(ns))
 }
 
-// hoarding returns attacks in which six tokens hold as much memory as they can. Each connection has a long
-// header in the heap, and more requests in the kernel's buffer.
+// hoarding returns attacks in which six tokens hold as much memory as they can. Each connection has
+// a long header in the heap, and more requests in the kernel's buffer.
 func (c *cluster) hoarding(t *testing.T) []attack {
 	ns := c.createNamespace(t, "hostile")
 	item := `{"key":"%04d` + swelling(500) + `","value":"","metadata":"` + swelling(1000) + `"}`
@@ -135,7 +136,8 @@ func (c *cluster) bodyAttacks(ns string) []attack {
 	}
 }
 
-// parserAttacks send bodies that grow when they are parsed, or quoted in an error. None of them is stored.
+// parserAttacks send bodies that grow when they are parsed, or quoted in an error. None of them is
+// stored.
 func (c *cluster) parserAttacks(ns string) []attack {
 	const multipart = "Content-Type: multipart/form-data; boundary=b"
 	var (

@@ -18,9 +18,11 @@ type cgroup struct {
 	v1  bool
 }
 
-// newCgroup creates a cgroup with a limit in bytes and without swap, and removes it when the test ends.
+// newCgroup creates a cgroup with a limit in bytes and without swap, and removes it when the test
+// ends.
 func newCgroup(t *testing.T, limit int) cgroup {
-	// Version 2 has no limits below a cgroup with processes, so only version 1 can nest in the test's own.
+	// Version 2 has no limits below a cgroup with processes, so only version 1 can nest in the
+	// test's own.
 	name := fmt.Sprint("hearsay-overload-", os.Getpid())
 	g := cgroup{dir: filepath.Join(cgroupRoot, name)}
 	own := regexp.MustCompile(`:memory:(.*)`).FindStringSubmatch(readFile(t, "/proc/self/cgroup"))
@@ -40,7 +42,8 @@ func newCgroup(t *testing.T, limit int) cgroup {
 	if g.v1 {
 		set("memory.limit_in_bytes", limit)
 		set("memory.swappiness", 0)
-		// Version 1 counts socket buffers only if they have a limit. This one is too high to help the node.
+		// Version 1 counts socket buffers only if they have a limit. This one is too high to help
+		// the node.
 		set("memory.kmem.tcp.limit_in_bytes", 2*limit)
 		return g
 	}
@@ -64,7 +67,8 @@ func (g cgroup) usage(t *testing.T) (anonymous, sockets int) {
 	return number(t, stat, "rss"), sockets
 }
 
-// number returns the value of name in a text with lines such as "anon 4096" or `streams{node="a"} 2`.
+// number returns the value of name in a text with lines such as "anon 4096" or `streams{node="a"}
+// 2`.
 func number(t *testing.T, text, name string) int {
 	t.Helper()
 	found := regexp.MustCompile(`(?m)^` + name + `(?:\{.*\})? (\d+)$`).FindStringSubmatch(text)

@@ -161,7 +161,8 @@ func (c *cluster) connected(n *node) error {
 	return nil
 }
 
-// streams counts the streams that the nodes have opened. It reveals a reconnection that polling would miss.
+// streams counts the streams that the nodes have opened. It reveals a reconnection that polling
+// would miss.
 func (c *cluster) streams(t *testing.T) (total int) {
 	for _, n := range c.nodes {
 		metrics, err := n.call(monitor, c.prometheus, get("/metrics"))

@@ -33,8 +33,8 @@ const (
 
 func TestOverload(t *testing.T) { overload(t, *duration, (*cluster).attacks) }
 
-// TestHostileTokens runs its attacks alone, because those of TestOverload would compete with them for the
-// processors, and leave them less memory.
+// TestHostileTokens runs its attacks alone, because those of TestOverload would compete with them
+// for the processors, and leave them less memory.
 func TestHostileTokens(t *testing.T) {
 	if *only != "" {
 		t.Skip("-attacks selects among the attacks of TestOverload")
@@ -102,8 +102,8 @@ func (c *cluster) besiege(t *testing.T, duration time.Duration, attacks []attack
 	return survived
 }
 
-// watch samples the target's memory until the time is up, and revokes a hostile token halfway. It returns
-// false as soon as the target exits or exceeds its limit.
+// watch samples the target's memory until the time is up, and revokes a hostile token halfway. It
+// returns false as soon as the target exits or exceeds its limit.
 func (c *cluster) watch(t *testing.T, duration time.Duration) bool {
 	var peakAnonymous, peakSockets, peakSum int
 	start := time.Now()
@@ -150,7 +150,8 @@ func processorTime(t *testing.T, pid int) time.Duration {
 	return time.Duration(user+system) * tick
 }
 
-// awaitIdle waits until the target has closed the attackers' connections, and so has finished their requests.
+// awaitIdle waits until the target has closed the attackers' connections, and so has finished their
+// requests.
 func (c *cluster) awaitIdle(t *testing.T) {
 	const ownSockets = 16 // listeners, and connections to peers
 	dir := fmt.Sprintf("/proc/%d/fd/", c.target.cmd.Process.Pid)
@@ -177,7 +178,8 @@ var largestBulk = sync.OnceValue(func() string {
 	return "[" + series(items, `{"key":"bulk-%04d","value":"`+value+`"}`, ",") + "]"
 })
 
-// checkLargeRequests checks that the target accepts the largest requests, each at the first attempt.
+// checkLargeRequests checks that the target accepts the largest requests, each at the first
+// attempt.
 func (c *cluster) checkLargeRequests(t *testing.T, ns, when string) {
 	call := func(r request) string {
 		body, err := c.target.call(api, c.app, r)
@@ -210,8 +212,8 @@ func reportAttacks(t *testing.T, attacks []attack, tallies []*tally) {
 	}
 }
 
-// every calls do at once, and then once per interval until ctx ends. Unlike a ticker, it makes up for a
-// delay of up to a second, so that a busy machine does not weaken the attacks.
+// every calls do at once, and then once per interval until ctx ends. Unlike a ticker, it makes up
+// for a delay of up to a second, so that a busy machine does not weaken the attacks.
 func every(ctx context.Context, interval time.Duration, do func()) {
 	for next := time.Now(); ctx.Err() == nil; {
 		do()

@@ -15,7 +15,8 @@ import (
 
 const namespaces = "/client/v4/accounts/a/storage/kv/namespaces"
 
-// A request is an HTTP request as it goes over the wire. Unlike an http.Request, it may be malformed.
+// A request is an HTTP request as it goes over the wire. Unlike an http.Request, it may be
+// malformed.
 type request struct {
 	method, path string
 	header       string // complete lines
@@ -52,7 +53,8 @@ func (r request) head(token string) string {
 	return fmt.Sprintf("%s %s HTTP/1.1\r\nHost: localhost\r\n%s\r\n", r.method, r.path, r.with(length).header)
 }
 
-// write writes the texts in pieces, so that many connections can share a large body without copying it.
+// write writes the texts in pieces, so that many connections can share a large body without copying
+// it.
 func write(w io.Writer, texts ...string) error {
 	for _, text := range texts {
 		for text != "" {
@@ -75,8 +77,8 @@ func series(count int, format, separator string) string {
 	return strings.Join(items, separator)
 }
 
-// A caller is a well-behaved HTTP client with one connection. It replaces http.Client, which would hide
-// a closed connection by repeating the request.
+// A caller is a well-behaved HTTP client with one connection. It replaces http.Client, which would
+// hide a closed connection by repeating the request.
 type caller struct {
 	node    *node
 	port    port

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// A tactic is what an attacker does with a connection. It returns an error if the node cuts it short.
+// A tactic is what an attacker does with a connection. It returns an error if the node cuts it
+// short.
 type tactic func(*conn) error
 
 // then returns a tactic that continues with next.
@@ -80,7 +81,8 @@ const (
 // maxRecord is the most bytes of content in a TLS record.
 const maxRecord = 16 << 10
 
-// recordHeader returns the header of a TLS record. The bytes 3, 3 are the version that TLS 1.3 requires there.
+// recordHeader returns the header of a TLS record. The bytes 3, 3 are the version that TLS 1.3
+// requires there.
 func recordHeader(kind byte, size int) []byte { return []byte{kind, 3, 3, byte(size >> 8), byte(size)} }
 
 // unfinishedMessage returns a handshake message that lacks its last byte.
@@ -109,9 +111,9 @@ func unfinishedHandshake(c *conn) error {
 	return hold(c)
 }
 
-// lateCertificate makes a request, and then sends most of the largest handshake message, which crypto/tls
-// buffers before it checks whether the message is allowed. It assumes TLS_AES_128_GCM_SHA256, which Go
-// chooses on processors with AES instructions.
+// lateCertificate makes a request, and then sends most of the largest handshake message, which
+// crypto/tls buffers before it checks whether the message is allowed. It assumes
+// TLS_AES_128_GCM_SHA256, which Go chooses on processors with AES instructions.
 func lateCertificate(c *conn) error {
 	if err := c.ask(get("/").head(c.token)); err != nil { // this is record 0
 		return err

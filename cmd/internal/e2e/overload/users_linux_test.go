@@ -27,8 +27,8 @@ type user struct {
 	failures []error
 }
 
-// users returns the well-behaved clients, whose namespace has the path ns. They have the same address as
-// the attackers, so only their tokens tell them apart.
+// users returns the well-behaved clients, whose namespace has the path ns. They have the same
+// address as the attackers, so only their tokens tell them apart.
 func (c *cluster) users(t *testing.T, ns string) (users []*user) {
 	const value = "a small value"
 	fill := put(ns+"/bulk", "["+series(10, `{"key":"small-%d","value":"`+value+`"}`, ",")+"]")

@@ -15,9 +15,9 @@ import (
 	"github.com/cloudflare/cloudflare-go/v7/shared"
 )
 
-// fieldLike returns a constructor for request fields of the same type as field.
-// It replaces cloudflare.F, because importing that package would compile the
-// clients of all Cloudflare products.
+// fieldLike returns a constructor for request fields of the same type as field. It replaces
+// cloudflare.F, because importing that package would compile the clients of all Cloudflare
+// products.
 func fieldLike[F any](field F) func(any) F {
 	return func(value any) F {
 		f := reflect.ValueOf(&field).Elem()

@@ -1,10 +1,10 @@
 // Package hook routes the KV calls of an unchanged Node.js command to hearsay.
 //
-// wrangler, the Vite plugin and the Vitest integration all run workerd through Miniflare. Node.js loads
-// preload.cjs before any of them, and that script edits the configuration that Miniflare passes to workerd.
-// runtime.cjs runs inside workerd, and tells the gateway which request makes each KV call. runners.cjs
-// and reporter.mjs find out which test is running, and how it ends. The other scripts each say at their top
-// what they add to these.
+// wrangler, the Vite plugin and the Vitest integration all run workerd through Miniflare. Node.js
+// loads preload.cjs before any of them, and that script edits the configuration that Miniflare
+// passes to workerd. runtime.cjs runs inside workerd, and tells the gateway which request makes
+// each KV call. runners.cjs and reporter.mjs find out which test is running, and how it ends. The
+// other scripts each say at their top what they add to these.
 package hook
 
 import (
@@ -29,9 +29,8 @@ import (
 //go:embed *.cjs *.mjs
 var scripts embed.FS
 
-// The hook relies on private names in wrangler, Miniflare and Vitest, so it
-// supports only certain versions. The tests in cmd/internal/e2e run the oldest
-// and the newest version of each.
+// The hook relies on private names in wrangler, Miniflare and Vitest, so it supports only certain
+// versions. The tests in cmd/internal/e2e run the oldest and the newest version of each.
 const (
 	// Supported lists the supported versions, for help texts and errors.
 	Supported = "wrangler 3.57 to 4.173, Miniflare 3 to 5, and Vitest 1.3 to 5.1"
@@ -43,28 +42,28 @@ const (
 type Settings struct {
 	// Gateway is the host:port that KV bindings lead to.
 	Gateway string `json:"gateway"`
-	// Secret is the bearer token that the gateway requires. It reaches Node.js in a
-	// file that only the user can read, and workerd on its standard input.
+	// Secret is the bearer token that the gateway requires. It reaches Node.js in a file that only
+	// the user can read, and workerd on its standard input.
 	Secret string `json:"secret"`
-	// Reserved is a KV key that no project uses. The scripts send messages to
-	// the gateway by writing to this key. It is also the prefix of every ticket,
-	// which is a placeholder key that links a KV call to the message that
-	// describes it.
+	// Reserved is a KV key that no project uses. The scripts send messages to the gateway by
+	// writing to this key. It is also the prefix of every ticket, which is a placeholder key that
+	// links a KV call to the message that describes it.
 	Reserved string `json:"reserved"`
-	// SettlePath is the URL path at which a request has the effect of waiting
-	// for a minute. Such a request does not reach the Worker.
+	// SettlePath is the URL path at which a request has the effect of waiting for a minute. Such a
+	// request does not reach the Worker.
 	SettlePath string `json:"settlePath"`
 	// Locations has the fields of request.cf for each region.
 	Locations any `json:"locations"`
 	// Outcomes makes the scripts report how each request has ended.
 	Outcomes bool `json:"outcomes"`
-	// Trace makes the scripts report the stack of each KV call, the source maps, and the calls to other services.
+	// Trace makes the scripts report the stack of each KV call, the source maps, and the calls to
+	// other services.
 	Trace bool `json:"trace"`
-	// Tests makes the scripts record which test is running and how it ends, in
-	// Vitest, Jest, Mocha, Playwright and node:test.
+	// Tests makes the scripts record which test is running and how it ends, in Vitest, Jest, Mocha,
+	// Playwright and node:test.
 	Tests bool `json:"tests"`
-	// Isolate makes workerd use a copy of the project's .wrangler/state, which is removed with the hook. It also
-	// makes a storage directory that is deleted and created again count as a new one.
+	// Isolate makes workerd use a copy of the project's .wrangler/state, which is removed with the
+	// hook. It also makes a storage directory that is deleted and created again count as a new one.
 	Isolate bool `json:"isolate"`
 }
 
@@ -89,7 +88,8 @@ func Install(s Settings) (*Hook, error) {
 	return h, nil
 }
 
-// Env returns the environment variable that makes Node.js load the hook. It keeps the user's own options.
+// Env returns the environment variable that makes Node.js load the hook. It keeps the user's own
+// options.
 func (h *Hook) Env() string {
 	path := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(filepath.Join(h.dir, "preload.cjs"))
 	return "NODE_OPTIONS=" + strings.TrimSpace(os.Getenv("NODE_OPTIONS")+` --require "`+path+`"`)
@@ -104,7 +104,8 @@ var ErrNested = errors.New("hearsay is running itself")
 // preloadOption matches the option that Hook.Env adds.
 var preloadOption = regexp.MustCompile(`--require "((?:[^"\\]|\\.)*hearsay-hook-\d+)/preload\.cjs"`)
 
-// CheckNotNested returns ErrNested if this process runs under a hook. It then tells the owner of that hook too; see Log.Nested.
+// CheckNotNested returns ErrNested if this process runs under a hook. It then tells the owner of
+// that hook too; see Log.Nested.
 func CheckNotNested() error {
 	match := preloadOption.FindStringSubmatch(os.Getenv("NODE_OPTIONS"))
 	if match == nil {
@@ -160,7 +161,8 @@ type event struct {
 	Script     *Script
 }
 
-// maxEvent bounds a line of the log, in bytes. Only a source map or the error of a test can be long.
+// maxEvent bounds a line of the log, in bytes. Only a source map or the error of a test can be
+// long.
 const maxEvent = 64 << 20
 
 // maxLog bounds the whole log, in bytes.
@@ -236,8 +238,8 @@ func (l *Log) Merge(other Log) {
 	}
 }
 
-// Err returns nil if the hook has attached to a Worker. Otherwise no KV call
-// can have reached hearsay, and the error explains why.
+// Err returns nil if the hook has attached to a Worker. Otherwise no KV call can have reached
+// hearsay, and the error explains why.
 func (l Log) Err() error {
 	switch {
 	case l.Failure != "":

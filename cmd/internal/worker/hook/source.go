@@ -25,15 +25,18 @@ type Position struct {
 // String returns the position as FILE:LINE.
 func (p Position) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
 
-// A Stack has the callers of a KV call, the innermost first. Its positions are in the code that ran, which
-// is usually a bundle in a temporary directory.
+// A Stack has the callers of a KV call, the innermost first. Its positions are in the code that
+// ran, which is usually a bundle in a temporary directory.
 type Stack []Position
 
-// A Source says where a call is in the original code. Its files are relative to the current directory.
+// A Source says where a call is in the original code. Its files are relative to the current
+// directory.
 type Source struct {
-	// Project is the innermost caller in the project's own code. It is zero if no source map leads there.
+	// Project is the innermost caller in the project's own code. It is zero if no source map leads
+	// there.
 	Project Position `json:"project,omitzero"`
-	// Caller is the next one, which says more if Project is in a wrapper of the binding. It may be zero.
+	// Caller is the next one, which says more if Project is in a wrapper of the binding. It may be
+	// zero.
 	Caller Position `json:"caller,omitzero"`
 	// Library is the call itself if that is in an installed package, and otherwise zero.
 	Library Position `json:"library,omitzero"`
@@ -43,8 +46,8 @@ type Source struct {
 type Script struct {
 	// Name is the script's file in a Stack.
 	Name string
-	// File is the path or file URL to which the sources of Map are relative. Without a Map, it is the file
-	// that ran unchanged. It is empty if the origin of the script is unknown.
+	// File is the path or file URL to which the sources of Map are relative. Without a Map, it is
+	// the file that ran unchanged. It is empty if the origin of the script is unknown.
 	File string
 	Map  json.RawMessage
 }
@@ -105,8 +108,8 @@ func (l Log) Locate(stack Stack) Source {
 
 func inPackage(file string) bool { return strings.Contains("/"+file, "/node_modules/") }
 
-// original returns the position of a frame in a file that exists, or zero. If several scripts have had the
-// frame's name, they must agree.
+// original returns the position of a frame in a file that exists, or zero. If several scripts have
+// had the frame's name, they must agree.
 func (l Log) original(frame Position) Position {
 	var found Position
 	for i, s := range l.scripts[frame.File] {
@@ -139,7 +142,8 @@ func (s *script) original(frame Position) (p Position) {
 		return Position{File: pathOf(file), Line: line, Column: column + 1}
 	}
 	found := at(frame.Column - 1) // the library counts columns from 0
-	// For code without a mapping, the library returns the last mapping of an earlier line, as it does for the column -1.
+	// For code without a mapping, the library returns the last mapping of an earlier line, as it
+	// does for the column -1.
 	inherited := found == at(-1)
 	if found.File == "" || found.Line < 1 || inherited {
 		return Position{}
@@ -150,7 +154,8 @@ func (s *script) original(frame Position) (p Position) {
 	return found
 }
 
-// pathOf returns the file that name refers to. name is a file URL, or a path to which Vite may have added a query.
+// pathOf returns the file that name refers to. name is a file URL, or a path to which Vite may have
+// added a query.
 func pathOf(name string) string {
 	if u, err := url.Parse(name); err == nil && u.Scheme == "file" {
 		return u.Path
@@ -159,7 +164,8 @@ func pathOf(name string) string {
 	return path
 }
 
-// relative returns the path of an existing file from the current directory. It resolves links, as Node.js does.
+// relative returns the path of an existing file from the current directory. It resolves links, as
+// Node.js does.
 func relative(file string) (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {

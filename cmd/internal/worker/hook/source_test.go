@@ -23,7 +23,8 @@ func TestLocate(t *testing.T) {
 		const head = `{"version": 3, "sources": ["../app.ts", "../node_modules/kv/index.js", "../deleted.ts"], "mappings": "`
 		return Script{Name: name, File: "file://" + dir + "/deleted/bundle.js.map", Map: []byte(head + mappings + `"}`)}
 	}
-	// The mappings are in Base64 VLQ: a column, and steps in the source, its line and its column. A is 0, C is 1, E is 2 and U is 10.
+	// The mappings are in Base64 VLQ: a column, and steps in the source, its line and its column. A
+	// is 0, C is 1, E is 2 and U is 10.
 	var recorded, log Log
 	for _, s := range []Script{
 		mapped("bundle", "AAEA;;ACAA;ACAA"), // its lines 1, 3 and 4 are line 3 of the three sources

@@ -18,8 +18,8 @@ const maxAcceptFile = 1 << 20
 // noReason is the reason in the entries that a report proposes.
 const noReason = "TODO"
 
-// An Acceptance says that a project lives with one kind of harm from stale reads of certain keys. In its globs,
-// * stands for any text.
+// An Acceptance says that a project lives with one kind of harm from stale reads of certain keys.
+// In its globs, * stands for any text.
 type Acceptance struct {
 	Binding string `json:"binding"`
 	// Key is a glob for the key whose read was stale.
@@ -53,7 +53,8 @@ func (a Acceptance) accepts(f finding, request string) bool {
 // noEntries matches a file that has only comments, or an empty list.
 var noEntries = regexp.MustCompile(`^(\s|#.*|---|\[\])*$`)
 
-// ReadAcceptances reads a YAML list of entries. Its errors name the file and the line of each mistake.
+// ReadAcceptances reads a YAML list of entries. Its errors name the file and the line of each
+// mistake.
 func ReadAcceptances(path string) ([]Acceptance, error) {
 	text, err := bounded.ReadRegularText(path, maxAcceptFile)
 	if err != nil {

@@ -19,8 +19,9 @@ import (
 	"hearsay/store/memstore"
 )
 
-// serve responds to one call with the handler of a real node, so that a test meets the same protocol, limits and
-// error messages as on a cluster. It returns the backend, which knows what the call has read and written.
+// serve responds to one call with the handler of a real node, so that a test meets the same
+// protocol, limits and error messages as on a cluster. It returns the backend, which knows what the
+// call has read and written.
 func serve(w http.ResponseWriter, r *http.Request, s *lagStore, c *worker.Call) *backend {
 	b := &backend{store: s, call: c, staging: staging{memstore.New()}}
 	r.Header.Set(api.HeaderNamespace, namespaceID)
@@ -29,19 +30,17 @@ func serve(w http.ResponseWriter, r *http.Request, s *lagStore, c *worker.Call) 
 }
 
 var (
-	// namespaceID is the ID of the only namespace that a backend has. The
-	// lagStore takes the real namespace from the call instead.
+	// namespaceID is the ID of the only namespace that a backend has. The lagStore takes the real
+	// namespace from the call instead.
 	namespaceID = strings.Repeat("0", 32)
-	// noProfiles applies no profile, because the lagStore alone decides which
-	// reads are stale.
+	// noProfiles applies no profile, because the lagStore alone decides which reads are stale.
 	noProfiles  = api.NewProfiles(profile.NewTable(profile.Config{}, node.Config{}, nil))
 	bookmarkKey = bookmark.NewKey("test", nil)
 )
 
-// A backend adapts a lagStore to api.Backend for the duration of one KV call,
-// so that the handler of a real node can serve the call. It appears as a node
-// with a single namespace. It also implements store.Snapshot, the interface
-// through which that handler reads entries.
+// A backend adapts a lagStore to api.Backend for the duration of one KV call, so that the handler
+// of a real node can serve the call. It appears as a node with a single namespace. It also
+// implements store.Snapshot, the interface through which that handler reads entries.
 type backend struct {
 	store   *lagStore
 	call    *worker.Call
@@ -99,7 +98,8 @@ func (b *backend) Get(key store.Key) (*store.Entry, error) {
 	return b.reads[i].Shown, nil
 }
 
-// Scan implements store.Reader. It leaves out deleted and expired keys, so that pages are as full as Miniflare's.
+// Scan implements store.Reader. It leaves out deleted and expired keys, so that pages are as full
+// as Miniflare's.
 func (b *backend) Scan(start, end store.Key, limit int) (entries []*store.Entry, err error) {
 	now := time.Now().UnixNano()
 	b.store.scan(b.call, start.Name, end.Name, func(r worker.Read) bool {

@@ -25,11 +25,12 @@ type Cause struct {
 	Routes  []string `json:"routes"`
 	Example Example  `json:"example"`
 	Advice  string   `json:"advice"`
-	// Accept has the lines that the project would add to its accept file to tolerate the cause: one for each
-	// combination of a route and a kind of harm.
+	// Accept has the lines that the project would add to its accept file to tolerate the cause: one
+	// for each combination of a route and a kind of harm.
 	Accept []Acceptance `json:"accept"`
 
-	// harms has every kind of harm that the requests do. A takeover, for example, is lasting and also lets a request in.
+	// harms has every kind of harm that the requests do. A takeover, for example, is lasting and
+	// also lets a request in.
 	harms []Harm
 
 	// These describe the example.
@@ -46,8 +47,8 @@ type Example struct {
 	Request string `json:"request"`
 	// Route is the request without its ids.
 	Route string `json:"route"`
-	// Read is the stale read. Write is the write that does the harm or, if that is not a KV call, the write
-	// that the read has missed.
+	// Read is the stale read. Write is the write that does the harm or, if that is not a KV call,
+	// the write that the read has missed.
 	Read  hook.Source `json:"read"`
 	Write hook.Source `json:"write"`
 	// Evidence says what has happened, in a few sentences.
@@ -55,8 +56,8 @@ type Example struct {
 	// Failed reports whether the test has noticed, and Error is its message.
 	Failed bool   `json:"failed"`
 	Error  string `json:"error,omitempty"`
-	// Profile is workers-kv if cached reads or lists suffice, adversarial if a first read must be stale, and
-	// fast if two requests only have to overlap.
+	// Profile is workers-kv if cached reads or lists suffice, adversarial if a first read must be
+	// stale, and fast if two requests only have to overlap.
 	Profile profile.Profile `json:"profile"`
 	// Repeat is the command line that repeats the example.
 	Repeat string `json:"repeat"`
@@ -124,8 +125,8 @@ func (f finding) key() string {
 
 // evidence describes the finding f of the request.
 func (c *comparison) evidence(f finding) (sentences []string) {
-	// The first sentence describes the anomaly: the overwrite if there is one, and otherwise the stale read. A request
-	// that has merely overlapped with another one has no stale read.
+	// The first sentence describes the anomaly: the overwrite if there is one, and otherwise the
+	// stale read. A request that has merely overlapped with another one has no stale read.
 	describesWrite := (f.symptom.isOverwrite() && f.write.anomaly != nil) || f.read.anomaly == nil
 	var describedWrite *step
 	if describesWrite {
@@ -196,8 +197,8 @@ func (c Cause) sameAs(other Cause) bool {
 	return sameDepth && (matches(c.Key, other.Key) || matches(other.Key, c.Key))
 }
 
-// merge combines two causes. It keeps the clearer example: the graver one, with more kinds of harm, with fewer
-// lags, and with the more common kind of stale read.
+// merge combines two causes. It keeps the clearer example: the graver one, with more kinds of harm,
+// with fewer lags, and with the more common kind of stale read.
 func merge(a, b Cause) Cause {
 	order := cmp.Or(
 		cmp.Compare(a.symptom, b.symptom),
@@ -234,8 +235,8 @@ func (r *Report) sortCauses() {
 	})
 }
 
-// judge adds the findings of a request in the run r to the report, except for those that the project has accepted.
-// Several findings about one key are one cause.
+// judge adds the findings of a request in the run r to the report, except for those that the
+// project has accepted. Several findings about one key are one cause.
 func (s *Search) judge(r *run, c *comparison) {
 	found := c.findings()
 	slices.SortStableFunc(found, func(a, b finding) int { return cmp.Compare(a.symptom, b.symptom) })
@@ -266,7 +267,8 @@ func (s *Search) judge(r *run, c *comparison) {
 	}
 }
 
-// markAccepted adds the test of the request t to each acceptance that matches its finding f. It returns false if none does.
+// markAccepted adds the test of the request t to each acceptance that matches its finding f. It
+// returns false if none does.
 func (r *Report) markAccepted(f finding, t *trace) (accepted bool) {
 	for i, entry := range r.Accepted {
 		if entry.accepts(f, t.request.Label) {

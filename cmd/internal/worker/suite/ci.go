@@ -13,7 +13,8 @@ import (
 	"hearsay/cmd/internal/worker/hook"
 )
 
-// ruleBroken is the rule of a test that fails in the control run. The other rules are the kinds of harm.
+// ruleBroken is the rule of a test that fails in the control run. The other rules are the kinds of
+// harm.
 const ruleBroken = "broken"
 
 // An alert is a cause or a broken test in the form that CI systems show beside the code.
@@ -55,8 +56,8 @@ func (r *Report) alerts() (all []alert) {
 	return all
 }
 
-// fileOf returns the beginning of a test's file. GitHub rejects a result without a location, so the project's
-// manifest stands for an unknown test.
+// fileOf returns the beginning of a test's file. GitHub rejects a result without a location, so the
+// project's manifest stands for an unknown test.
 func fileOf(test string) hook.Position {
 	file, _, _ := strings.Cut(test, " > ")
 	return hook.Position{File: cmp.Or(file, "package.json"), Line: 1}
@@ -69,14 +70,16 @@ func (r *Report) inRepository(p hook.Position) hook.Position {
 	return p
 }
 
-// These are the escapes of "Workflow commands for GitHub Actions", as the package @actions/core applies them.
+// These are the escapes of "Workflow commands for GitHub Actions", as the package @actions/core
+// applies them.
 var (
 	escapeMessage  = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A").Replace
 	escapeProperty = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C").Replace
 )
 
-// Annotations returns a workflow command of GitHub Actions for each cause and broken test that fails the run,
-// and for an incomplete search. Notes get none, because they would appear in every pull request.
+// Annotations returns a workflow command of GitHub Actions for each cause and broken test that
+// fails the run, and for an incomplete search. Notes get none, because they would appear in every
+// pull request.
 func (r *Report) Annotations() string {
 	var text strings.Builder
 	for _, a := range r.alerts() {
@@ -91,11 +94,12 @@ func (r *Report) Annotations() string {
 	return text.String()
 }
 
-// maxSummary is the size at which a job summary is cut, in bytes. GitHub drops one of more than 1 MiB.
+// maxSummary is the size at which a job summary is cut, in bytes. GitHub drops one of more than 1
+// MiB.
 const maxSummary = 512 << 10
 
-// Summary returns the report as a job summary of GitHub Actions. It is HTML within Markdown, so that keys and
-// values cannot turn into links or formatting.
+// Summary returns the report as a job summary of GitHub Actions. It is HTML within Markdown, so
+// that keys and values cannot turn into links or formatting.
 func (r *Report) Summary() string {
 	verdict := "passed"
 	if err := r.Err(); err != nil {
@@ -124,15 +128,16 @@ func (r *Report) Summary() string {
 	return text.String()
 }
 
-// element returns an HTML element with escaped text. It keeps the text on one line, because an empty line would end the HTML.
+// element returns an HTML element with escaped text. It keeps the text on one line, because an
+// empty line would end the HTML.
 func element(tag, text string) string {
 	return fmt.Sprintf("<%s>%s</%s>\n\n", tag, strings.ReplaceAll(html.EscapeString(text), "\n", "&#10;"), tag)
 }
 
 type object = map[string]any
 
-// SARIF returns the causes and the broken tests in the Static Analysis Results Interchange Format 2.1.0 of OASIS.
-// version is that of hearsay.
+// SARIF returns the causes and the broken tests in the Static Analysis Results Interchange Format
+// 2.1.0 of OASIS. version is that of hearsay.
 func (r *Report) SARIF(version string) ([]byte, error) {
 	results := []object{}
 	for _, a := range r.alerts() {

@@ -19,7 +19,8 @@ import (
 // missing is what a client gets for a key that has no value.
 const missing = "null"
 
-// A client makes KV calls as the hook's runtime does. Without a request, they are the calls of a test.
+// A client makes KV calls as the hook's runtime does. Without a request, they are the calls of a
+// test.
 type client struct {
 	hook    hook.Settings
 	fatal   func(...any) // ends the test if the gateway cannot be reached
@@ -62,8 +63,8 @@ func (c *client) reportEffect(shape string, writes bool) {
 	c.tellGateway(map[string]any{"effects": []worker.Effect{{Request: c.request, Shape: shape, Writes: writes}}})
 }
 
-// send returns what the gateway has answered: the body after a success, which is empty for a write, missing
-// for status 404, and otherwise the status line. It ends the test if there is no answer.
+// send returns what the gateway has answered: the body after a success, which is empty for a write,
+// missing for status 404, and otherwise the status line. It ends the test if there is no answer.
 func (c *client) send(method, path, body string) string {
 	r, err := http.NewRequest(method, "http://"+c.hook.Gateway+path, strings.NewReader(body))
 	if err != nil {
@@ -95,13 +96,14 @@ func (c *client) tellGateway(message map[string]any) string {
 	return c.send(http.MethodPut, "/"+url.PathEscape(c.hook.Reserved), string(text))
 }
 
-// runAction makes the gateway carry out an action of the test runner. It returns "" or the status line of an error.
+// runAction makes the gateway carry out an action of the test runner. It returns "" or the status
+// line of an error.
 func (c *client) runAction(a worker.Action) string {
 	return c.tellGateway(map[string]any{"action": a})
 }
 
-// ticket announces a call, and returns the ticket that stands for its key. The site of the call is the line that has
-// called get, put, remove or list.
+// ticket announces a call, and returns the ticket that stands for its key. The site of the call is
+// the line that has called get, put, remove or list.
 func (c *client) ticket(key string) string {
 	lastID++
 	c.calls++
@@ -180,7 +182,8 @@ func wantFailure(t *testing.T, r *Report, fails bool) {
 	}
 }
 
-// kinds lists the kinds of a run's anomalies. It omits worker.WriteRate, which depends on the speed of the machine.
+// kinds lists the kinds of a run's anomalies. It omits worker.WriteRate, which depends on the speed
+// of the machine.
 func kinds(r *run) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -7,7 +7,8 @@ import (
 	"github.com/tidwall/match"
 )
 
-// matches reports whether text matches a glob, in which * stands for any text. No other character is special.
+// matches reports whether text matches a glob, in which * stands for any text. No other character
+// is special.
 func matches(glob, text string) bool { return match.Match(text, globEscaper.Replace(glob)) }
 
 var (
@@ -15,14 +16,16 @@ var (
 
 	// segment matches one part of a key such as "user:42:name", with the separator after it.
 	segment = regexp.MustCompile(`[^:/|]*[:/|]|[^:/|]+`)
-	// word matches a segment that a programmer has probably written, as opposed to an id, an address or a time.
+	// word matches a segment that a programmer has probably written, as opposed to an id, an
+	// address or a time.
 	word = regexp.MustCompile(`^([A-Za-z]{0,16}[-_.])*([A-Za-z]{0,20}|v\d|2fa|oauth2)[:/|]?$`)
-	// leadingWords matches the constant beginning of a segment such as "session_8f3a". Each word needs a letter after
-	// f, so that the first group of a UUID is not taken for one.
+	// leadingWords matches the constant beginning of a segment such as "session_8f3a". Each word
+	// needs a letter after f, so that the first group of a UUID is not taken for one.
 	leadingWords = regexp.MustCompile(`^([a-z]*[g-z][a-z]+[-_.]|[a-z]+[g-z][-_.])+`)
 )
 
-// keyPrefix returns the beginning of a key that says what kind of key it is, such as "session:", or "".
+// keyPrefix returns the beginning of a key that says what kind of key it is, such as "session:", or
+// "".
 func keyPrefix(key string) string {
 	if first := segment.FindString(key); first != key && word.MatchString(first) {
 		return first
@@ -30,9 +33,10 @@ func keyPrefix(key string) string {
 	return ""
 }
 
-// proposeGlob returns a glob for the keys of the same kind as key, such as "user:*:cart" for "user:ann:cart".
-// twin is the corresponding key of another run, and siblings has other keys that the same line of code has read. A segment
-// becomes * if it is not a word, if it differs in twin, or if it is the first in which a sibling differs.
+// proposeGlob returns a glob for the keys of the same kind as key, such as "user:*:cart" for
+// "user:ann:cart". twin is the corresponding key of another run, and siblings has other keys that
+// the same line of code has read. A segment becomes * if it is not a word, if it differs in twin,
+// or if it is the first in which a sibling differs.
 func proposeGlob(key, twin string, siblings []string) string {
 	segments := segment.FindAllString(key, -1)
 	twins := segment.FindAllString(twin, -1)

@@ -67,7 +67,8 @@ func branch(key string, present, absent handler) handler {
 	}
 }
 
-// check gets a key, and responds with one of two statuses. It does not use branch, so that its get has a site of its own.
+// check gets a key, and responds with one of two statuses. It does not use branch, so that its get
+// has a site of its own.
 func check(key string, present, absent int) handler {
 	return func(c *client) int {
 		if c.get(key) == missing {
@@ -305,7 +306,8 @@ func TestHarm(t *testing.T) {
 	}
 }
 
-// A test that is told that its order is missing places it again, so the extra write is the test's own choice.
+// A test that is told that its order is missing places it again, so the extra write is the test's
+// own choice.
 func TestOnlyOverwritesCountAfterATestDiverges(t *testing.T) {
 	control := newRun(plan{}, sameName)
 	lagged := newRun(lagging(1, profile.Adversarial), sameName)

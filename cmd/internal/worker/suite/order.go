@@ -8,8 +8,9 @@ import (
 	"hearsay/cmd/internal/worker/hook"
 )
 
-// This file keeps the order in which calls arrive out of a report. The hook sends the calls of one request in the
-// order of its code, but a runner may run several files at once, and a test may send several requests at once.
+// This file keeps the order in which calls arrive out of a report. The hook sends the calls of one
+// request in the order of its code, but a runner may run several files at once, and a test may send
+// several requests at once.
 
 // sort orders the records of a run that has ended by file, and its requests by their start.
 func (r *run) sort() {
@@ -30,8 +31,9 @@ func (r *run) sort() {
 	}
 }
 
-// sortByStart orders the requests of each test by their start. Starts are comparable only within one runtime and Durable
-// Object, so each such group is sorted within the positions that it already occupies.
+// sortByStart orders the requests of each test by their start. Starts are comparable only within
+// one runtime and Durable Object, so each such group is sorted within the positions that it already
+// occupies.
 func sortByStart(requests []*trace) {
 	type group struct{ test, runtime, object string }
 	groupOf := func(t *trace) group { return group{test: t.test, runtime: t.request.Runtime, object: t.request.Object} }
@@ -49,7 +51,8 @@ func sortByStart(requests []*trace) {
 	}
 }
 
-// numberWriters gives the writers of the control run their final targets, once the run has been sorted.
+// numberWriters gives the writers of the control run their final targets, once the run has been
+// sorted.
 func (r *run) numberWriters() {
 	numbers := make(map[attempt]int)
 	for _, w := range r.store.order {
@@ -59,7 +62,8 @@ func (r *run) numberWriters() {
 	}
 }
 
-// targetOfTwin returns the target that the request of the call c has in the control run, if it writes there too.
+// targetOfTwin returns the target that the request of the call c has in the control run, if it
+// writes there too.
 func (r *run) targetOfTwin(c *worker.Call) (Target, bool) {
 	control := r.plan.control
 	if control == nil {

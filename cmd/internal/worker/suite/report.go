@@ -10,12 +10,11 @@ import (
 	"hearsay/cmd/internal/worker/hook"
 )
 
-// A Report is the result of a Search. If hearsay does not recognize the test
-// runner, the report treats the whole command as one test with an empty name.
+// A Report is the result of a Search. If hearsay does not recognize the test runner, the report
+// treats the whole command as one test with an empty name.
 type Report struct {
-	// Passed counts the tests that pass in the control run, which is the first
-	// run and has no stale reads. Broken lists the tests that fail even in that
-	// run.
+	// Passed counts the tests that pass in the control run, which is the first run and has no stale
+	// reads. Broken lists the tests that fail even in that run.
 	Passed int       `json:"passed"`
 	Broken []Failure `json:"broken"`
 	// Causes has the gravest cause first. It omits the findings that the project has accepted.
@@ -23,13 +22,14 @@ type Report struct {
 	// Accepted has the entries of AcceptFile, each with the tests in which it has matched.
 	Accepted   []Acceptance `json:"accepted"`
 	AcceptFile string       `json:"acceptFile"`
-	// Unexplained lists the tests that passed in the control run and failed in
-	// a later run, although no stale read explains the failure. They count as a note.
+	// Unexplained lists the tests that passed in the control run and failed in a later run,
+	// although no stale read explains the failure. They count as a note.
 	Unexplained []Failure `json:"unexplained"`
 
 	// NotChecked lists the tests that call KV, but send no request that the hook can see.
 	NotChecked []string `json:"notChecked"`
-	// Rewrites lists a few places that get a key and then put it, and where no test lets the get be stale.
+	// Rewrites lists a few places that get a key and then put it, and where no test lets the get be
+	// stale.
 	Rewrites []Rewrite     `json:"rewrites,omitempty"`
 	Warnings []Warning     `json:"warnings"`
 	Faults   []FaultResult `json:"faults"`
@@ -51,7 +51,8 @@ type Failure struct {
 	Refusals []worker.Anomaly `json:"refusals,omitempty"`
 }
 
-// A Warning is an exceeded limit of Workers KV, or something that hearsay cannot emulate. It does not fail a run.
+// A Warning is an exceeded limit of Workers KV, or something that hearsay cannot emulate. It does
+// not fail a run.
 type Warning struct {
 	// Anomaly is the first of its kind.
 	worker.Anomaly
@@ -61,12 +62,12 @@ type Warning struct {
 // A FaultResult describes an injected fault and its effect on the test.
 type FaultResult struct {
 	worker.Anomaly
-	// State is the outcome of the test, as in hook.Result. It is empty if the
-	// outcome is unknown.
+	// State is the outcome of the test, as in hook.Result. It is empty if the outcome is unknown.
 	State string `json:"state,omitempty"`
 }
 
-// Coverage says how complete a search was. Each request that writes to KV counts in one of the first four fields.
+// Coverage says how complete a search was. Each request that writes to KV counts in one of the
+// first four fields.
 type Coverage struct {
 	// Checked counts the requests whose writes have lagged in every way that can make a read stale.
 	Checked int `json:"checked"`
@@ -92,7 +93,8 @@ func (r *Report) failing() []Cause {
 	return slices.DeleteFunc(slices.Clone(r.Causes), func(c Cause) bool { return !r.fails(c) })
 }
 
-// Err returns an error if a test is broken without lag, or if a cause is lasting or lets requests in.
+// Err returns an error if a test is broken without lag, or if a cause is lasting or lets requests
+// in.
 func (r *Report) Err() error {
 	causes := make(map[Harm]int)
 	for _, c := range r.Causes {
@@ -123,7 +125,8 @@ func (r *Report) Err() error {
 	return nil
 }
 
-// newReport returns a report with what the control run shows by itself: broken and unchecked tests, and warnings.
+// newReport returns a report with what the control run shows by itself: broken and unchecked tests,
+// and warnings.
 func newReport(control *run, warnOfWriteRate bool) *Report {
 	r := &Report{
 		Broken:      []Failure{},
@@ -165,8 +168,8 @@ func newReport(control *run, warnOfWriteRate bool) *Report {
 	return r
 }
 
-// warn folds an anomaly into the warning of its kind. Each worker.Gap, which is a feature that hearsay cannot
-// emulate, has a warning of its own.
+// warn folds an anomaly into the warning of its kind. Each worker.Gap, which is a feature that
+// hearsay cannot emulate, has a warning of its own.
 func (r *Report) warn(a worker.Anomaly) {
 	i := slices.IndexFunc(r.Warnings, func(w Warning) bool {
 		return a.Kind == w.Kind && (a.Kind != worker.Gap || a.Text == w.Text)
@@ -178,9 +181,9 @@ func (r *Report) warn(a worker.Anomaly) {
 	r.Warnings[i].Tests = union(r.Warnings[i].Tests, []string{a.Test})
 }
 
-// concerns reports whether an event that the hook attributed to name may have
-// been caused by the given test. The hook's attribution is imprecise: name may
-// be the test itself, its group or one of its subtests, or empty if unknown.
+// concerns reports whether an event that the hook attributed to name may have been caused by the
+// given test. The hook's attribution is imprecise: name may be the test itself, its group or one of
+// its subtests, or empty if unknown.
 func concerns(name, test string) bool {
 	return name == "" || test == "" || name == test || strings.HasPrefix(test, name+" > ") || strings.HasPrefix(name, test+" > ")
 }
@@ -190,8 +193,8 @@ func anyConcerned(failures []Failure, a worker.Anomaly) bool {
 	return slices.ContainsFunc(failures, func(f Failure) bool { return concerns(a.Test, f.Test) })
 }
 
-// sentRequests reports whether a test may have sent a request. If the hook
-// could not attribute any request to a test, every test may have sent one.
+// sentRequests reports whether a test may have sent a request. If the hook could not attribute any
+// request to a test, every test may have sent one.
 func (r *run) sentRequests(test string) bool {
 	attributed := false
 	for name, a := range r.tests {
@@ -254,8 +257,9 @@ func (r *run) failureOf(name string) *Failure {
 	return nil
 }
 
-// addUnexplained adds the failures of a run that no stale read explains. The tests of a file may share data, so a failure
-// is also explained if an earlier test of its file has failed after a stale read, or if any has written after one.
+// addUnexplained adds the failures of a run that no stale read explains. The tests of a file may
+// share data, so a failure is also explained if an earlier test of its file has failed after a
+// stale read, or if any has written after one.
 func (r *Report) addUnexplained(lagged *run) {
 	disturbed := make(map[string]bool) // by file
 	for _, f := range lagged.failures {

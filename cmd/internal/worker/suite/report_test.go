@@ -106,7 +106,8 @@ func TestReportBoundsItsCauses(t *testing.T) {
 	for i := range maxCauses {
 		r.addCause(Cause{Harm: Note, Binding: fmt.Sprint(i), Key: fmt.Sprint("key:", i)})
 	}
-	// Beyond the bound, the keys of a binding become one cause, but a new kind of harm is still reported.
+	// Beyond the bound, the keys of a binding become one cause, but a new kind of harm is still
+	// reported.
 	r.addCause(Cause{Harm: Note, Binding: "KV", Key: "key:a"})
 	r.addCause(Cause{Harm: Note, Binding: "KV", Key: "key:b"})
 	r.addCause(Cause{Harm: Lasting, Key: "key"})

@@ -29,15 +29,15 @@ const (
 	progressInterval = 20 * time.Second
 )
 
-// A plan says how a run differs from the control run, which has no stale reads
-// and no faults. The plan of the control run is empty.
+// A plan says how a run differs from the control run, which has no stale reads and no faults. The
+// plan of the control run is empty.
 type plan struct {
 	// control is the control run, or nil if this is that run.
 	control *run
 	// trials has the requests whose writes are hidden from other requests.
 	trials map[Target]trial
-	// fault is injected into one KV call of each test in faultAt. faultAt maps
-	// the name of the test to the number of that call, counted from 1.
+	// fault is injected into one KV call of each test in faultAt. faultAt maps the name of the test
+	// to the number of that call, counted from 1.
 	fault   fault.Spec
 	faultAt map[string]int
 }
@@ -53,7 +53,8 @@ type run struct {
 	tail     tail
 	calls    int
 	log      hook.Log
-	// results has the tests in the order of the runner. It is empty if hearsay does not know the runner.
+	// results has the tests in the order of the runner. It is empty if hearsay does not know the
+	// runner.
 	results []hook.Result
 	// failures has the tests that have failed although they passed in the control run.
 	failures []Failure
@@ -118,8 +119,8 @@ type activity struct {
 	ownCalls bool // the test has called KV directly
 	calls    int  // number of KV calls that its requests made
 	writes   int  // number of those calls that were writes
-	// concurrent is true if this activity belongs to a group of concurrent
-	// tests, which the hook cannot tell apart.
+	// concurrent is true if this activity belongs to a group of concurrent tests, which the hook
+	// cannot tell apart.
 	concurrent bool
 	anomalies  map[worker.Kind]int
 }
@@ -137,8 +138,8 @@ func (t *tail) add(line string) {
 
 func (t tail) String() string { return "    | " + strings.Join(t, "\n    | ") }
 
-// activity returns what a test has done so far, given its name as shortened by
-// Search.testName. The caller must hold r.mu, unless the run is over.
+// activity returns what a test has done so far, given its name as shortened by Search.testName. The
+// caller must hold r.mu, unless the run is over.
 func (r *run) activity(test string) *activity {
 	if r.tests[test] == nil {
 		r.tests[test] = &activity{anomalies: make(map[worker.Kind]int)}
@@ -205,7 +206,8 @@ func (r *run) record(a worker.Anomaly) {
 	}
 }
 
-// execute runs the tests once, on empty storage. Failing tests are not an error. A timeout of 0 means none.
+// execute runs the tests once, on empty storage. Failing tests are not an error. A timeout of 0
+// means none.
 func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*run, error) {
 	r := newRun(p, s.testName)
 	g, err := worker.NewGateway(r.options(s.Limits))
@@ -225,7 +227,8 @@ func (s *Search) execute(ctx context.Context, p plan, timeout time.Duration) (*r
 	return r, cmp.Or(err, r.store.err, r.traces.err(), r.checkReached())
 }
 
-// executeOn runs the test command under a hook that sends its KV calls to g, and collects the logs in r.
+// executeOn runs the test command under a hook that sends its KV calls to g, and collects the logs
+// in r.
 func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeout time.Duration) error {
 	settings := g.HookSettings()
 	settings.Tests = true
@@ -277,7 +280,8 @@ func (s *Search) executeOn(ctx context.Context, r *run, g *worker.Gateway, timeo
 	return err
 }
 
-// runCommand runs c to its end, and records in r how it has ended. It returns an error only if c cannot be run.
+// runCommand runs c to its end, and records in r how it has ended. It returns an error only if c
+// cannot be run.
 func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c command.Line, timeout time.Duration) error {
 	if timeout > 0 {
 		var cancel context.CancelFunc
@@ -307,8 +311,8 @@ func (s *Search) runCommand(ctx context.Context, r *run, g *worker.Gateway, c co
 	}
 }
 
-// takeResults copies the results from the hook's log. Tests with the same name
-// are merged into one result, which is a failure if any of them failed.
+// takeResults copies the results from the hook's log. Tests with the same name are merged into one
+// result, which is a failure if any of them failed.
 func (r *run) takeResults() {
 	index := make(map[string]int)
 	for _, result := range r.log.Results {
@@ -324,8 +328,8 @@ func (r *run) takeResults() {
 	}
 }
 
-// checkReached returns an error that explains the cause if no KV call of the
-// run reached hearsay, or if the hook failed.
+// checkReached returns an error that explains the cause if no KV call of the run reached hearsay,
+// or if the hook failed.
 func (r *run) checkReached() error {
 	if r.calls > 0 && r.log.Failure == "" {
 		return nil

@@ -12,15 +12,17 @@ import (
 	"hearsay/node/kv/profile"
 )
 
-// A Target identifies a request by its test and its position. Number counts
-// only those requests of the test that write to KV in the control run, starting at 1.
+// A Target identifies a request by its test and its position. Number counts only those requests of
+// the test that write to KV in the control run, starting at 1.
 type Target struct {
-	// Test is empty if hearsay does not know the test runner. Number then counts over the whole run.
+	// Test is empty if hearsay does not know the test runner. Number then counts over the whole
+	// run.
 	Test   string
 	Number int
 }
 
-// A Lag hides the writes of one request from the others, except from the first Spared of those that read them.
+// A Lag hides the writes of one request from the others, except from the first Spared of those that
+// read them.
 type Lag struct {
 	Target
 	Spared int
@@ -54,9 +56,9 @@ type trial struct {
 	profile profile.Profile
 }
 
-// A schedule has the trials that are still to be made. Several trials can share
-// a run as long as no test is affected by more than one of them. Otherwise two
-// lags could cancel each other, and a failure could not be traced to either.
+// A schedule has the trials that are still to be made. Several trials can share a run as long as no
+// test is affected by more than one of them. Otherwise two lags could cancel each other, and a
+// failure could not be traced to either.
 type schedule struct {
 	control *run
 	writers map[Target]*writer // of the control run
@@ -65,7 +67,8 @@ type schedule struct {
 	abandoned []trial
 	// reaches maps each request to the tests that are known to be affected if its writes lag.
 	reaches map[Target]map[string]bool
-	// tried has the pairs of a lagging writer and a reader that have been compared or are scheduled.
+	// tried has the pairs of a lagging writer and a reader that have been compared or are
+	// scheduled.
 	tried map[pathPair]bool
 
 	unread, repeated int // as in Coverage
@@ -74,11 +77,10 @@ type schedule struct {
 // A pathPair has the trace.codePath of a writer and of a request that reads its writes.
 type pathPair struct{ writer, reader uint64 }
 
-// newSchedule returns the trials that can make a read stale, judging by the reads of
-// the control run. The first trial for each request uses the profile that makes
-// the most reads stale. A request may get a second trial under
-// profile.WorkersKV, because a test that tolerates missing all of the writes
-// can still fail if cached reads hide only some of them.
+// newSchedule returns the trials that can make a read stale, judging by the reads of the control
+// run. The first trial for each request uses the profile that makes the most reads stale. A request
+// may get a second trial under profile.WorkersKV, because a test that tolerates missing all of the
+// writes can still fail if cached reads hide only some of them.
 func newSchedule(control *run, profiles []profile.Profile) *schedule {
 	s := &schedule{
 		control: control,
@@ -121,8 +123,9 @@ func newSchedule(control *run, profiles []profile.Profile) *schedule {
 	return s
 }
 
-// situation returns a text that is equal for the iterations of a loop, of which only the first needs a trial. These are
-// requests of one test to one URL that write the same keys in the same way, and whose readers behave alike.
+// situation returns a text that is equal for the iterations of a loop, of which only the first
+// needs a trial. These are requests of one test to one URL that write the same keys in the same
+// way, and whose readers behave alike.
 func (s *schedule) situation(w *writer) string {
 	t := s.control.traces.byID[w.request]
 	parts := []any{w.Test, t.request.Label, t.codePath(), w.missed}
@@ -135,8 +138,8 @@ func (s *schedule) situation(w *writer) string {
 	return fmt.Sprintln(parts...)
 }
 
-// learn updates s.reaches from the run r. It returns the lagging requests that
-// interfered with each other in r, because they affected the same test.
+// learn updates s.reaches from the run r. It returns the lagging requests that interfered with each
+// other in r, because they affected the same test.
 func (s *schedule) learn(r *run) (interfered map[Target]bool) {
 	interfered = make(map[Target]bool)
 	first := make(map[string]Target) // the first lagging request that affected each test
@@ -182,8 +185,8 @@ func (s *schedule) next() (p plan, runs int) {
 	return p, runs
 }
 
-// finish removes the trials that the run r has made. A trial stays for a later run if it has affected the same
-// test as another trial, or if its test has ended before it sent the request.
+// finish removes the trials that the run r has made. A trial stays for a later run if it has
+// affected the same test as another trial, or if its test has ended before it sent the request.
 func (s *schedule) finish(r *run, comparisons []*comparison) {
 	interfered := s.learn(r)
 	done := make(map[trial]bool)
@@ -215,12 +218,14 @@ func (s *schedule) finish(r *run, comparisons []*comparison) {
 	s.pending = append(remaining, followUps...)
 }
 
-// pair returns the key of schedule.tried for a writer of the control run and a request that reads its writes.
+// pair returns the key of schedule.tried for a writer of the control run and a request that reads
+// its writes.
 func (s *schedule) pair(w *writer, reader *trace) pathPair {
 	return pathPair{writer: s.control.traces.byID[w.request].codePath(), reader: reader.codePath()}
 }
 
-// markTried records that the request of c has been compared under the lag of each writer that it has missed.
+// markTried records that the request of c has been compared under the lag of each writer that it
+// has missed.
 func (s *schedule) markTried(r *run, c *comparison) {
 	for _, read := range c.stale {
 		if c.diverged || read.anomaly.Missed == nil {
@@ -232,9 +237,10 @@ func (s *schedule) markTried(r *run, c *comparison) {
 	}
 }
 
-// followUp returns at most one further trial for the same request. A test often ends at a harmless stale read,
-// before it sends the request that would do damage. The follow-up therefore aims at a later reader, and spares
-// all readers before that one. It passes over readers that have been compared already, and over GETs that write nothing.
+// followUp returns at most one further trial for the same request. A test often ends at a harmless
+// stale read, before it sends the request that would do damage. The follow-up therefore aims at a
+// later reader, and spares all readers before that one. It passes over readers that have been
+// compared already, and over GETs that write nothing.
 func (s *schedule) followUp(t trial) []trial {
 	w := s.writers[t.Target]
 	for t.Spared++; t.Spared < len(w.readers); t.Spared++ {

@@ -36,23 +36,23 @@ type Search struct {
 	AllowHosts []string
 	Limits     worker.Limits
 
-	// Profiles are the ways in which writes lag. Under profile.WorkersKV, a get
-	// is stale only in a region that has cached the key. Under
-	// profile.Adversarial, every get in a region other than the writer's is
-	// stale. Lists are stale under both. Without any profile, there is only the
+	// Profiles are the ways in which writes lag. Under profile.WorkersKV, a get is stale only in a
+	// region that has cached the key. Under profile.Adversarial, every get in a region other than
+	// the writer's is stale. Lists are stale under both. Without any profile, there is only the
 	// control run.
 	Profiles []profile.Profile
-	// Only, if it is not nil, replaces the search by a single run. In that run
-	// the writes of these requests lag, under the last element of Profiles.
+	// Only, if it is not nil, replaces the search by a single run. In that run the writes of these
+	// requests lag, under the last element of Profiles.
 	Only []Lag
-	// Budget limits the total time of the runs in which writes lag. The first
-	// such run is always made, even if it exceeds the budget.
+	// Budget limits the total time of the runs in which writes lag. The first such run is always
+	// made, even if it exceeds the budget.
 	Budget time.Duration
 	// Strict, Accepted and AcceptFile are copied to the report.
 	Strict     bool
 	Accepted   []Acceptance
 	AcceptFile string
-	// WarnOfWriteRate adds a warning about keys that are written twice within a second. Almost every test does that.
+	// WarnOfWriteRate adds a warning about keys that are written twice within a second. Almost
+	// every test does that.
 	WarnOfWriteRate bool
 	// Faults adds a run for each of worker.Faults, and Seed chooses the calls that get them.
 	Faults bool
@@ -126,8 +126,8 @@ func (s *Search) runControl(ctx context.Context) (err error) {
 	return err
 }
 
-// rerun runs the tests under the plan p, for comparison with the control run.
-// A lagging write can make a test wait forever, so the run has a time limit.
+// rerun runs the tests under the plan p, for comparison with the control run. A lagging write can
+// make a test wait forever, so the run has a time limit.
 func (s *Search) rerun(ctx context.Context, p plan, announcement string) (*run, error) {
 	s.Progress(announcement)
 	p.control = s.control
@@ -218,7 +218,8 @@ func (s *Search) injectFaults(ctx context.Context) error {
 		p := plan{fault: spec, faultAt: make(map[string]int)}
 		for test, a := range s.control.tests {
 			if n := a.candidates(spec); n > 0 {
-				// A hash, unlike a random generator, chooses the same call in any order of the tests.
+				// A hash, unlike a random generator, chooses the same call in any order of the
+				// tests.
 				draw := fnv.New64()
 				fmt.Fprint(draw, s.Seed, "\x00", name, "\x00", test)
 				p.faultAt[test] = 1 + int(draw.Sum64()>>32)%n

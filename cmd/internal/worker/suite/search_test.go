@@ -20,7 +20,8 @@ import (
 	"hearsay/node/kv/profile"
 )
 
-// fakeSuites are run by the test binary in place of a test runner. A test returns whether it has passed.
+// fakeSuites are run by the test binary in place of a test runner. A test returns whether it has
+// passed.
 var fakeSuites = map[string][]struct {
 	name string
 	run  func(*client) bool
@@ -175,8 +176,8 @@ var fakeSuites = map[string][]struct {
 
 var countHit = increment("hits:1", 200)
 
-// firstTime reports whether an event happens for the first time in a search. Each run is a process of its own, so the
-// event is recorded in the working directory.
+// firstTime reports whether an event happens for the first time in a search. Each run is a process
+// of its own, so the event is recorded in the working directory.
 func firstTime(event string) bool { return os.Mkdir(event, 0o700) == nil }
 
 // fakeSuiteEnv is the environment variable that makes the test binary run one of fakeSuites.
@@ -193,7 +194,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// runFakeSuite plays the parts of the hook and of a test runner: it reads the hook's settings, and writes its log.
+// runFakeSuite plays the parts of the hook and of a test runner: it reads the hook's settings, and
+// writes its log.
 func runFakeSuite(name string) (failure error) {
 	// The last quoted option is the path of the hook's preload script.
 	options := strings.Split(os.Getenv("NODE_OPTIONS"), `"`)

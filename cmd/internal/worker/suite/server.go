@@ -22,16 +22,16 @@ const (
 	errorWait = 2 * time.Second
 )
 
-// A lazyServer is the development server behind WORKER_URL. It is started only
-// by the first request to that URL, because most tests run the Worker
-// themselves and never need it.
+// A lazyServer is the development server behind WORKER_URL. It is started only by the first request
+// to that URL, because most tests run the Worker themselves and never need it.
 type lazyServer struct {
 	start func() // runs once
 	ready chan struct{}
 	stop  context.CancelFunc
 	abort func() // ends the run
 
-	// The output up to the server's first error, and the first lines after it. Both may be read once the server is closed.
+	// The output up to the server's first error, and the first lines after it. Both may be read
+	// once the server is closed.
 	output, details tail
 	broken          atomic.Bool // the server has said that it cannot run the Worker
 
@@ -89,8 +89,8 @@ func (s *Search) startServer(ctx context.Context, g *worker.Gateway, l *lazyServ
 	return nil
 }
 
-// record keeps a line of the server's output. Nothing may displace the first error, because a failing wrangler
-// can go on to print the stacks of all goroutines of esbuild.
+// record keeps a line of the server's output. Nothing may displace the first error, because a
+// failing wrangler can go on to print the stacks of all goroutines of esbuild.
 func (l *lazyServer) record(line string) {
 	if l.broken.Load() {
 		if len(l.details) < maxTail {
@@ -128,9 +128,8 @@ func (l *lazyServer) url(ctx context.Context) (*url.URL, error) {
 	return l.server.URL(ctx)
 }
 
-// seal prevents the server from being started later. If it has already been
-// started, seal waits until that start has succeeded or failed, and returns
-// true.
+// seal prevents the server from being started later. If it has already been started, seal waits
+// until that start has succeeded or failed, and returns true.
 func (l *lazyServer) seal() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -146,8 +145,8 @@ func (l *lazyServer) seal() bool {
 // errOver is the error of a lazyServer that no test has used.
 var errOver = errors.New("the run is over")
 
-// finish returns the log of the server's hook, and whether the tests used the
-// server. It returns an error if the server failed to start or has exited.
+// finish returns the log of the server's hook, and whether the tests used the server. It returns an
+// error if the server failed to start or has exited.
 func (l *lazyServer) finish() (log hook.Log, started bool, err error) {
 	if !l.seal() {
 		return log, false, nil

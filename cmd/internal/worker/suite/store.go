@@ -25,19 +25,20 @@ const (
 	versionOverhead = 512
 	// maxCached bounds the cached reads of a storage directory.
 	maxCached = 1 << 20
-	// maxReaders bounds writer.readers. Later readers still miss a lagging write, but get no trial of their own.
+	// maxReaders bounds writer.readers. Later readers still miss a lagging write, but get no trial
+	// of their own.
 	maxReaders = 1000
 )
 
-// A lagStore has the data of one run. It is strongly consistent, except
-// that it hides the writes of the requests in plan.trials from other requests.
-// Such writes are said to lag. A lag does not end as time passes, but only with
-// the action worker.Settle.
+// A lagStore has the data of one run. It is strongly consistent, except that it hides the writes of
+// the requests in plan.trials from other requests. Such writes are said to lag. A lag does not end
+// as time passes, but only with the action worker.Settle.
 type lagStore struct {
 	plan plan
 	// testName shortens the name of a test as the hook reports it.
 	testName func(string) string
-	// targetOfTwin returns the target that the request of a call had in the control run; see run.targetOfTwin.
+	// targetOfTwin returns the target that the request of a call had in the control run; see
+	// run.targetOfTwin.
 	targetOfTwin func(*worker.Call) (Target, bool)
 
 	mu       sync.Mutex
@@ -65,19 +66,18 @@ type writer struct {
 	place   string
 	// readers lists the requests with a read that a lag would make stale, in order.
 	readers []reader
-	// missed counts, for each profile, the reads that would be stale if the
-	// writer's writes lagged under that profile.
+	// missed counts, for each profile, the reads that would be stale if the writer's writes lagged
+	// under that profile.
 	missed map[profile.Profile]int
-	// reaches is the set of tests that a lag of this writer affects: its own
-	// test, and every test with a read whose result the lag changes or would
-	// change.
+	// reaches is the set of tests that a lag of this writer affects: its own test, and every test
+	// with a read whose result the lag changes or would change.
 	reaches map[string]bool
 }
 
 func (w *writer) lags() bool { return w.profile != profile.Fast }
 
-// spares reports whether r sees the writes despite the lag. That is true of the first w.Spared readers, and of any
-// request that runs in the same place as one of them.
+// spares reports whether r sees the writes despite the lag. That is true of the first w.Spared
+// readers, and of any request that runs in the same place as one of them.
 func (w *writer) spares(r reader) bool {
 	return slices.ContainsFunc(w.readers[:min(len(w.readers), w.Spared)], func(first reader) bool {
 		return first == r || (r.place != "" && first.place == r.place)
@@ -91,10 +91,9 @@ type reader struct {
 	place   string
 }
 
-// place returns where a request runs, which is its Durable Object or its
-// region. A get sees the writes from its own place at once. The place is empty
-// if the request has neither. Such requests are treated as if they all wrote in
-// one region and read in another.
+// place returns where a request runs, which is its Durable Object or its region. A get sees the
+// writes from its own place at once. The place is empty if the request has neither. Such requests
+// are treated as if they all wrote in one region and read in another.
 func place(r *worker.Request) string {
 	if r.Object != "" {
 		return "object " + r.Object
@@ -130,8 +129,7 @@ func indexKey(namespace, key string) string { return namespace + "\x00" + key }
 
 type cacheKey struct{ place, index string }
 
-// A cachedRead is the entry for one key in the read cache of one region or
-// Durable Object.
+// A cachedRead is the entry for one key in the read cache of one region or Durable Object.
 type cachedRead struct {
 	seq    int64 // of the version that was read
 	minute int
@@ -142,8 +140,8 @@ func newState() state {
 	return state{keys: new(btree.Map[string, *version]), cached: make(map[cacheKey]cachedRead)}
 }
 
-// A storage is the current state of a storage directory, together with the
-// earlier states that the test runner has saved with worker.Push.
+// A storage is the current state of a storage directory, together with the earlier states that the
+// test runner has saved with worker.Push.
 type storage struct {
 	state
 	saved []state
@@ -207,9 +205,9 @@ func (s *lagStore) Apply(_ context.Context, a worker.Action, dir string) error {
 	return nil
 }
 
-// writerOf returns the writer that makes the call c, creating it on the
-// request's first write. It returns nil for a write outside any request, such
-// as one that prepares a test's data, because those never lag.
+// writerOf returns the writer that makes the call c, creating it on the request's first write. It
+// returns nil for a write outside any request, such as one that prepares a test's data, because
+// those never lag.
 func (s *lagStore) writerOf(c *worker.Call) *writer {
 	if c.Request == nil {
 		return nil
@@ -218,7 +216,8 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 	if w == nil {
 		a := attempt{test: s.testName(c.Test), number: c.Request.Attempt}
 		s.numbers[a]++
-		// Requests that overlap may write in another order in each run, so the twin's number comes first.
+		// Requests that overlap may write in another order in each run, so the twin's number comes
+		// first.
 		target, known := s.targetOfTwin(c)
 		if !known {
 			target = Target{Test: a.test, Number: s.numbers[a]}
@@ -233,8 +232,8 @@ func (s *lagStore) writerOf(c *worker.Call) *writer {
 	return w
 }
 
-// readerOf returns the reader that makes the call c. It returns nil if the call
-// must see every write, as a test's direct read of its results does.
+// readerOf returns the reader that makes the call c. It returns nil if the call must see every
+// write, as a test's direct read of its results does.
 func (s *lagStore) readerOf(c *worker.Call) *reader {
 	if c.Request == nil {
 		return nil
@@ -272,9 +271,8 @@ func (s *lagStore) write(c *worker.Call, w node.Write) (store.Version, error) {
 	return v.entry.Version, nil
 }
 
-// entry returns a copy of the entry of v, or nil if v is nil. Each Settle
-// action since the write moves the copy's expiration a minute earlier, as if
-// that minute had passed.
+// entry returns a copy of the entry of v, or nil if v is nil. Each Settle action since the write
+// moves the copy's expiration a minute earlier, as if that minute had passed.
 func (st *state) entry(v *version) *store.Entry {
 	if v == nil {
 		return nil
@@ -287,8 +285,8 @@ func (st *state) entry(v *version) *store.Entry {
 	return &e
 }
 
-// get returns what the call c reads for key, and caches the result in the
-// reader's region or Durable Object.
+// get returns what the call c reads for key, and caches the result in the reader's region or
+// Durable Object.
 func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -329,9 +327,9 @@ func (s *lagStore) get(c *worker.Call, key string) worker.Read {
 	return read
 }
 
-// scan calls visit for each key in [start, end) with what the list call c shows
-// of that key, until visit returns false. A lagging write is hidden from lists
-// in every region, even from the request that made it.
+// scan calls visit for each key in [start, end) with what the list call c shows of that key, until
+// visit returns false. A lagging write is hidden from lists in every region, even from the request
+// that made it.
 func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Read) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -349,14 +347,12 @@ func (s *lagStore) scan(c *worker.Call, start, end string, visit func(worker.Rea
 	})
 }
 
-// read returns the version of a key that the reader r sees. It
-// starts at newest and goes back past the lagging versions that are hidden from
-// the reader. The callback hides reports whether a version would be hidden if
-// it lagged under a given profile.
+// read returns the version of a key that the reader r sees. It starts at newest and goes back past
+// the lagging versions that are hidden from the reader. The callback hides reports whether a
+// version would be hidden if it lagged under a given profile.
 //
-// read also records, for each profile, whether the result would be stale if the
-// newest version lagged. The search uses that to skip the runs in which no read
-// would be stale.
+// read also records, for each profile, whether the result would be stale if the newest version
+// lagged. The search uses that to skip the runs in which no read would be stale.
 func (st *state) read(op worker.Op, r *reader, newest *version, hides func(*version, profile.Profile) bool) (*version, worker.Read) {
 	result := func(v *version) worker.Read { return worker.Read{Shown: st.entry(v), Newest: st.entry(newest)} }
 	for _, p := range []profile.Profile{profile.WorkersKV, profile.Adversarial} {

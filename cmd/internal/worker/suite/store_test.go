@@ -85,7 +85,8 @@ func TestIsolation(t *testing.T) {
 	want(t, "the keys after reset", test.list(""), "[]")
 }
 
-// The test seeds a key, and two requests each get it and then write it. An empty value stands for a deletion.
+// The test seeds a key, and two requests each get it and then write it. An empty value stands for a
+// deletion.
 func TestPermanentDamage(t *testing.T) {
 	for name, c := range map[string]struct{ seed, first, second, want string }{
 		"lost update":                        {"1", "2", "3", "stale-read lost-update"},

@@ -1,5 +1,4 @@
-// Package apitest provides an api.Backend for tests, which runs a real node on
-// an in-memory store.
+// Package apitest provides an api.Backend for tests, which runs a real node on an in-memory store.
 package apitest
 
 import (
@@ -23,12 +22,11 @@ import (
 	"hearsay/store/memstore"
 )
 
-// Epoch is the time at which a Backend's clock starts, in seconds since the
-// Unix epoch.
+// Epoch is the time at which a Backend's clock starts, in seconds since the Unix epoch.
 const Epoch = 1_800_000_000
 
-// A Backend is a single node without peers. Its clock advances only when the
-// test asks for it, and while a write waits to reach its level.
+// A Backend is a single node without peers. Its clock advances only when the test asks for it, and
+// while a write waits to reach its level.
 type Backend struct {
 	t testing.TB
 
@@ -46,8 +44,7 @@ type Backend struct {
 	openViews      int
 }
 
-// New returns a Backend for t. The test fails if any view is still open when it
-// ends.
+// New returns a Backend for t. The test fails if any view is still open when it ends.
 func New(t testing.TB) *Backend {
 	t.Helper()
 	return NewWithProfile(t, profile.Config{})
@@ -90,8 +87,7 @@ func NewWithProfile(t testing.TB, profiles profile.Config) *Backend {
 // Step runs one step of the node.
 func (b *Backend) Step() { b.StepLate(0) }
 
-// StepLate runs one step and then advances the clock by d, as if the step had
-// taken that long.
+// StepLate runs one step and then advances the clock by d, as if the step had taken that long.
 func (b *Backend) StepLate(d time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -148,8 +144,8 @@ func (b *Backend) View() *kv.View {
 	return &kv.View{Now: b.now, ReadView: b.readView, Cluster: "c1", Staging: staging{b}, Release: release}
 }
 
-// A Recorder is a response writer that fails the test if it is written to while
-// a view is open, because a slow client would then keep that view open.
+// A Recorder is a response writer that fails the test if it is written to while a view is open,
+// because a slow client would then keep that view open.
 type Recorder struct {
 	*httptest.ResponseRecorder
 	backend *Backend

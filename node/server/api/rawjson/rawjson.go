@@ -1,8 +1,8 @@
 // Package rawjson takes a JSON text apart without allocating.
 //
-// encoding/json copies every name and string that it passes, some of them several
-// times, so a bulk write of 100 MB could take five times that. This package leaves
-// validation to encoding/json, and only finds the parts of a valid text.
+// encoding/json copies every name and string that it passes, some of them several times, so a bulk
+// write of 100 MB could take five times that. This package leaves validation to encoding/json, and
+// only finds the parts of a valid text.
 package rawjson
 
 import (
@@ -15,8 +15,8 @@ import (
 	"unicode/utf8"
 )
 
-// A Value is a valid JSON text without white space around it. The empty Value
-// stands for one that is absent, and is of kind Null.
+// A Value is a valid JSON text without white space around it. The empty Value stands for one that
+// is absent, and is of kind Null.
 type Value []byte
 
 // A Kind is the type of a Value, named as in the errors of encoding/json.
@@ -60,8 +60,8 @@ func (v Value) Kind() Kind {
 	return Number
 }
 
-// Elements iterates over the elements of an array. For an object, it yields names
-// and values in turn. The caller may modify what it has been given.
+// Elements iterates over the elements of an array. For an object, it yields names and values in
+// turn. The caller may modify what it has been given.
 func (v Value) Elements() iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		rest := bytes.TrimSpace(v[1 : len(v)-1])
@@ -92,8 +92,8 @@ func (v Value) Members() iter.Seq2[Value, Value] {
 	}
 }
 
-// separator returns the index of the comma or colon after the first value in
-// text, or the length of text if there is none.
+// separator returns the index of the comma or colon after the first value in text, or the length of
+// text if there is none.
 func separator(text []byte) int {
 	depth := 0
 	inString := false
@@ -115,8 +115,8 @@ func separator(text []byte) int {
 	return len(text)
 }
 
-// Unquote returns the contents of a string. It decodes them in place, which
-// destroys v. Half of a surrogate pair becomes U+FFFD, as in encoding/json.
+// Unquote returns the contents of a string. It decodes them in place, which destroys v. Half of a
+// surrogate pair becomes U+FFFD, as in encoding/json.
 func (v Value) Unquote() []byte {
 	rest := v[1 : len(v)-1]
 	decoded := rest[:0]
@@ -132,8 +132,8 @@ func (v Value) Unquote() []byte {
 	}
 }
 
-// unescape decodes the text after a backslash (RFC 8259, section 7), and returns
-// how many bytes it has used.
+// unescape decodes the text after a backslash (RFC 8259, section 7), and returns how many bytes it
+// has used.
 func unescape(text []byte) (r rune, n int) {
 	if text[0] != 'u' {
 		const letters, meanings = `"\/bfnrt`, "\"\\/\b\f\n\r\t"

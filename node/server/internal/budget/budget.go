@@ -11,14 +11,15 @@ import (
 )
 
 const (
-	// ConnBytes is the most that a connection holds outside a handler: its stacks,
-	// the buffers of TLS and HTTP, and the header of a request.
+	// ConnBytes is the most that a connection holds outside a handler: its stacks, the buffers of
+	// TLS and HTTP, and the header of a request.
 	ConnBytes = 140 << 10
 	// CallBytes is what a request may hold without a reservation.
 	CallBytes = 128 << 10
 	// MinBytes is the smallest budget. It fits every request but a large bulk write.
 	MinBytes = 64 << 20
-	// MaxWait is how long a request waits for its connection slot, its call and its memory together.
+	// MaxWait is how long a request waits for its connection slot, its call and its memory
+	// together.
 	MaxWait = 10 * time.Second
 )
 
@@ -27,11 +28,11 @@ const (
 	callsPerConn = 3.0 / 8
 	minConns     = 8
 	maxConns     = 1 << 14 // keeps the pending set's searches short
-	// bulkPoolBytes is how much memory must be set aside for reservations, so that the
-	// largest bulk write fits.
+	// bulkPoolBytes is how much memory must be set aside for reservations, so that the largest bulk
+	// write fits.
 	bulkPoolBytes = 140 << 20
-	// There is a CPU slot for every bytesPerCPUSlot of the budget, and at least minCPUSlots: two for
-	// one token, and one for the others.
+	// There is a CPU slot for every bytesPerCPUSlot of the budget, and at least minCPUSlots: two
+	// for one token, and one for the others.
 	bytesPerCPUSlot = 64 << 20
 	minCPUSlots     = 3
 )
@@ -73,8 +74,8 @@ type account struct {
 
 // New returns a budget that writes to log when it sheds a client.
 //
-// Reservations get two fifths of the memory, or up to half on a small node. The rest is
-// for connections and their calls. A quarter of the connections may be pending.
+// Reservations get two fifths of the memory, or up to half on a small node. The rest is for
+// connections and their calls. A quarter of the connections may be pending.
 func New(limits Limits, log *zap.Logger) *Budget {
 	bytes := max(limits.Bytes, MinBytes)
 	reservable := max(bytes*2/5, min(bytes/2, bulkPoolBytes))

@@ -20,7 +20,8 @@ import (
 
 const mib = 1 << 20
 
-// A world has a budget with 256 MiB for reservations, which is two fifths of 640 MiB. It runs in virtual time.
+// A world has a budget with 256 MiB for reservations, which is two fifths of 640 MiB. It runs in
+// virtual time.
 type world struct {
 	*Budget
 	t   *testing.T

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A Conn is the budget's record of one connection. For each request that has a token, its
-// owner calls Admit, Begin and End. Finally it calls Release.
+// A Conn is the budget's record of one connection. For each request that has a token, its owner
+// calls Admit, Begin and End. Finally it calls Release.
 type Conn struct {
 	budget  *Budget
 	remote  string
@@ -29,9 +29,9 @@ type Conn struct {
 
 type connKey struct{}
 
-// Track returns a Conn for a connection that another server has accepted, and
-// which therefore takes no pending slot. To close the connection, the budget
-// only cancels the Conn's context, with the cause ErrExhausted.
+// Track returns a Conn for a connection that another server has accepted, and which therefore takes
+// no pending slot. To close the connection, the budget only cancels the Conn's context, with the
+// cause ErrExhausted.
 func (b *Budget) Track(ctx context.Context, remote string) *Conn {
 	c := &Conn{budget: b, remote: remote}
 	c.ctx, c.cancel = context.WithCancelCause(context.WithValue(ctx, connKey{}, c))
@@ -55,12 +55,12 @@ func ConnOf(ctx context.Context) *Conn {
 	return c
 }
 
-// MarkRead records that the first bytes of the connection have been read. The connection that
-// Meter returns calls it.
+// MarkRead records that the first bytes of the connection have been read. The connection that Meter
+// returns calls it.
 func (c *Conn) MarkRead() { c.budget.pending.hear(c, "") }
 
-// Admit waits until c has a connection slot of token. The context ctx is that of the request, and must
-// be derived from c's. After ErrExhausted, the owner must respond and close the connection
+// Admit waits until c has a connection slot of token. The context ctx is that of the request, and
+// must be derived from c's. After ErrExhausted, the owner must respond and close the connection
 // without waiting for the client, because others may be waiting for its slot.
 func (c *Conn) Admit(ctx context.Context, token string) error {
 	c.mu.Lock()
@@ -106,7 +106,8 @@ func (c *Conn) Begin(ctx context.Context) (mustClose bool, err error) {
 
 // await acquires n units within what remains of MaxWait. It requires c.mu.
 func (c *Conn) await(ctx context.Context, token string, from *share, n int64) error {
-	// Do not check ctx here, because net/http also cancels it if the client has merely finished sending.
+	// Do not check ctx here, because net/http also cancels it if the client has merely finished
+	// sending.
 	if c.ctx.Err() != nil {
 		return ErrExhausted
 	}
@@ -169,8 +170,8 @@ func (c *Conn) Release() {
 	c.budget.buffers.Add(-c.buffer.Swap(0))
 }
 
-// ReleasePeer is Release for a connection that has turned out to be another node's, and
-// so has not wasted its slot.
+// ReleasePeer is Release for a connection that has turned out to be another node's, and so has not
+// wasted its slot.
 func (c *Conn) ReleasePeer() {
 	c.budget.pending.leave(c, admitted)
 	c.Release()

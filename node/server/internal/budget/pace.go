@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// A client starts each body and each response with Grace. It earns a second for
-// every MinRate bytes, and can save up to MaxPause. Only the time that the node
-// spends waiting for the client counts.
+// A client starts each body and each response with Grace. It earns a second for every MinRate
+// bytes, and can save up to MaxPause. Only the time that the node spends waiting for the client
+// counts.
 const (
 	MinRate  = 16 << 10 // bytes per second
 	Grace    = 10 * time.Second
 	MaxPause = time.Minute
 )
 
-// A Pace enforces the minimum rate on one body or response. The zero value is
-// that of a transfer that has not begun.
+// A Pace enforces the minimum rate on one body or response. The zero value is that of a transfer
+// that has not begun.
 type Pace struct {
 	saved time.Duration // in addition to Grace; negative if the client is behind
 }
 
-// Transfer calls move, which must read from the client of c or write to it, and
-// must give up at deadline.
+// Transfer calls move, which must read from the client of c or write to it, and must give up at
+// deadline.
 func (p *Pace) Transfer(c *Conn, move func(deadline time.Time) (int, error)) (int, error) {
 	if errors.Is(context.Cause(c.ctx), ErrExhausted) {
 		return 0, ErrExhausted

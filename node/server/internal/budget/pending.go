@@ -10,38 +10,40 @@ import (
 )
 
 const (
-	// patience is how long a connection may keep its slot while others wait for one. A busy
-	// client takes seconds for a burst of handshakes, but not for its first byte.
+	// patience is how long a connection may keep its slot while others wait for one. A busy client
+	// takes seconds for a burst of handshakes, but not for its first byte.
 	patience       = 5 * time.Second
 	silentPatience = time.Second
 	// floodPatience replaces patience during a flood. The time that the newcomer has spent in the
-	// kernel's queue is subtracted from it, so a weak flood leaves a handshake up to a second, and a
-	// strong one cannot block the queue.
+	// kernel's queue is subtracted from it, so a weak flood leaves a handshake up to a second, and
+	// a strong one cannot block the queue.
 	floodPatience = time.Second
-	// An unauthenticated connection has wasted its slot if it is evicted, or if it leaves without a connection slot after
-	// wasteTime. There is a flood if more than half of the slots have been wasted within floodTime.
+	// An unauthenticated connection has wasted its slot if it is evicted, or if it leaves without a
+	// connection slot after wasteTime. There is a flood if more than half of the slots have been
+	// wasted within floodTime.
 	wasteTime = 100 * time.Millisecond
 	floodTime = 10 * time.Second
-	// fewPending is the number of connections that a peer or a browser may be opening at a time.
-	// A port may have that many pending connections even if the set is full, so that a flood on the client
-	// port delays neither probes nor peers.
+	// fewPending is the number of connections that a peer or a browser may be opening at a time. A
+	// port may have that many pending connections even if the set is full, so that a flood on the
+	// client port delays neither probes nor peers.
 	fewPending = 8
 )
 
 // A pendingSet holds the pending connections, which are accepted but have no connection slot yet.
 // Such a connection is unauthenticated until it shows a token.
 //
-// While the pending set is full, the ports stop accepting, and newcomers wait in the kernel's queue.
-// That queue is not fair, so a connection that has kept its slot for longer than patience is evicted.
+// While the pending set is full, the ports stop accepting, and newcomers wait in the kernel's
+// queue. That queue is not fair, so a connection that has kept its slot for longer than patience is
+// evicted.
 //
-// During a flood, connections are evicted sooner, and from the largest group, so that the flood's new
-// connections push out its own older ones. Those with a token are evicted first, because they can
-// be told to retry, and then those that have sent nothing.
+// During a flood, connections are evicted sooner, and from the largest group, so that the flood's
+// new connections push out its own older ones. Those with a token are evicted first, because they
+// can be told to retry, and then those that have sent nothing.
 type pendingSet struct {
 	slots int
-	// spare is how many of the slots are for evicted connections that have not been
-	// released yet, so that a busy node need not close them one at a time. It is also the number
-	// of connections at one stage above which the pending set treats that stage as crowded.
+	// spare is how many of the slots are for evicted connections that have not been released yet,
+	// so that a busy node need not close them one at a time. It is also the number of connections
+	// at one stage above which the pending set treats that stage as crowded.
 	spare int
 
 	mu          sync.Mutex
@@ -85,7 +87,8 @@ const (
 	numStages
 )
 
-// A group is the connections that have shown the same token, or the unauthenticated connections from one source.
+// A group is the connections that have shown the same token, or the unauthenticated connections
+// from one source.
 type group struct {
 	token  string
 	source netip.Prefix // an IPv4 address, or the /64 network that one IPv6 host may own
@@ -194,12 +197,12 @@ func (s *pendingSet) ratio() float64 {
 
 // The methods below require s.mu.
 
-// nextVictim returns the connection that is the next to make room in a full pending set, and how long the
-// newcomer has to wait for that. A change in the pending set may end the wait earlier.
+// nextVictim returns the connection that is the next to make room in a full pending set, and how
+// long the newcomer has to wait for that. A change in the pending set may end the wait earlier.
 func (s *pendingSet) nextVictim(newcomer pendingConn) (*Conn, time.Duration) {
 	overdue, left := s.nextOverdue()
-	// If many connections are unread, the ports accept faster than the node shakes hands, and evicting
-	// early would only make that worse.
+	// If many connections are unread, the ports accept faster than the node shakes hands, and
+	// evicting early would only make that worse.
 	if left <= 0 || s.isCrowded(unread) {
 		return overdue, left
 	}
@@ -220,8 +223,8 @@ func (s *pendingSet) nextVictim(newcomer pendingConn) (*Conn, time.Duration) {
 		return victim, 0
 	}
 
-	// The victim is evicted once these two times add up to floodPatience. Both of them grow
-	// during the wait, so the wait is half of what is missing.
+	// The victim is evicted once these two times add up to floodPatience. Both of them grow during
+	// the wait, so the wait is half of what is missing.
 	pendingFor := time.Since(victim.pending.arrived)
 	inKernel := min(time.Since(newcomer.connected), floodPatience)
 	return victim, (floodPatience - pendingFor - inKernel) / 2
@@ -229,7 +232,8 @@ func (s *pendingSet) nextVictim(newcomer pendingConn) (*Conn, time.Duration) {
 
 func (s *pendingSet) isCrowded(at stage) bool { return s.atStage[at] > s.spare }
 
-// nextOverdue returns the connection whose time in the pending set runs out first, and the time until then.
+// nextOverdue returns the connection whose time in the pending set runs out first, and the time
+// until then.
 func (s *pendingSet) nextOverdue() (*Conn, time.Duration) {
 	oldest := s.conns[0]
 	left := patience - time.Since(oldest.pending.arrived)
@@ -241,9 +245,9 @@ func (s *pendingSet) nextOverdue() (*Conn, time.Duration) {
 	return oldest, left
 }
 
-// pick returns the oldest connection of the largest eligible group, or nil. If there are many silent
-// connections, it prefers one of those. All groups of up to fewPending count as equally large, and a
-// port with fewer connections than that loses none.
+// pick returns the oldest connection of the largest eligible group, or nil. If there are many
+// silent connections, it prefers one of those. All groups of up to fewPending count as equally
+// large, and a port with fewer connections than that loses none.
 func (s *pendingSet) pick(eligible func(group) bool) (oldest *Conn) {
 	evictable := func(p pendingConn) bool { return eligible(p.group) && s.onPort[p.port] >= fewPending }
 	largest := 0
@@ -266,8 +270,8 @@ func (s *pendingSet) pick(eligible func(group) bool) (oldest *Conn) {
 	return oldest
 }
 
-// evict closes an unauthenticated connection. For a connection with a token, it makes Conn.Admit fail
-// instead, so that the client learns that nothing was applied.
+// evict closes an unauthenticated connection. For a connection with a token, it makes Conn.Admit
+// fail instead, so that the client learns that nothing was applied.
 func (s *pendingSet) evict(c *Conn) {
 	s.remove(c)
 	s.leaving++

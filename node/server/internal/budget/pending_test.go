@@ -25,7 +25,8 @@ type connFrom struct {
 func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
 func (c connFrom) LocalAddr() net.Addr  { return &net.TCPAddr{Port: c.port} }
 
-// arrive adds a connection that has been in the kernel's queue for delay, and is released when it is evicted.
+// arrive adds a connection that has been in the kernel's queue for delay, and is released when it
+// is evicted.
 func (w world) arrive(ip string, port int, s stage, delay time.Duration) *Conn {
 	c := w.Track(w.t.Context(), ip)
 	g := newPendingConn(connFrom{ip: ip, port: port})
@@ -118,8 +119,8 @@ func TestPendingSetWaitsAgainAfterAFlood(t *testing.T) {
 	})
 }
 
-// A client begins a handshake in the middle of a flood. It must keep its slot for as long as the pending set can tell it
-// from the flood, and otherwise until it has become the oldest connection.
+// A client begins a handshake in the middle of a flood. It must keep its slot for as long as the
+// pending set can tell it from the flood, and otherwise until it has become the oldest connection.
 func TestFloodDisconnSlotsItself(t *testing.T) {
 	const client = "10.0.0.1"
 	for _, tt := range []struct {
@@ -194,8 +195,8 @@ func TestPortDoesNotOutrunTheHandshakes(t *testing.T) {
 	})
 }
 
-// The excess connections of a token are refused with a response instead of being reset. They do not push out
-// a connection that is still in its handshake.
+// The excess connections of a token are refused with a response instead of being reset. They do not
+// push out a connection that is still in its handshake.
 func TestTokenCannotFillThePendingSet(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		var handshake *Conn
@@ -222,8 +223,8 @@ func TestTokenCannotFillThePendingSet(t *testing.T) {
 	})
 }
 
-// After a token's connections have been refused because none got a connection slot, its later connections must still get
-// time to find one. Otherwise each refusal would cause the next.
+// After a token's connections have been refused because none got a connection slot, its later
+// connections must still get time to find one. Otherwise each refusal would cause the next.
 func TestRefusalsEndWithTheStall(t *testing.T) {
 	inWorld(t, func(t *testing.T, w world) {
 		queue := func(delay time.Duration) {

@@ -41,8 +41,8 @@ type Stats struct {
 	Shed map[Cause]uint64
 }
 
-// Stats returns the current state of Unauthenticated and the given tokens. It includes
-// zeros, because Prometheus misses the increase with which a series begins.
+// Stats returns the current state of Unauthenticated and the given tokens. It includes zeros,
+// because Prometheus misses the increase with which a series begins.
 func (b *Budget) Stats(tokens ...string) Stats {
 	s := Stats{
 		Used: map[string]float64{Unauthenticated: b.pending.ratio()},

@@ -2,8 +2,8 @@ package budget
 
 import "context"
 
-// The functions in this file take the context of a request. If that is not derived from a
-// Conn's context, they limit nothing.
+// The functions in this file take the context of a request. If that is not derived from a Conn's
+// context, they limit nothing.
 
 // Reserve sets the memory that the request may hold until it ends, in bytes. Call it before
 // allocating them. It returns at once for up to CallBytes, and for less than the request has
@@ -34,8 +34,8 @@ func Reserve(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// TryReserve is like Reserve, but returns false instead of waiting, and then keeps the
-// earlier reservation.
+// TryReserve is like Reserve, but returns false instead of waiting, and then keeps the earlier
+// reservation.
 func TryReserve(ctx context.Context, bytes int64) bool {
 	c := ConnOf(ctx)
 	if c == nil {
@@ -65,8 +65,8 @@ func (c *Conn) resize(bytes int64) bool {
 // Compute runs work in a CPU slot, and returns its error, or that of AcquireCPU.
 //
 // The Go scheduler is fair to goroutines, so without CPU slots, hundreds of expensive requests
-// would delay other tokens and the node's heartbeats by seconds. There are only a few CPU slots,
-// so work may allocate 8 MiB without a reservation. It must wait neither for a client nor for memory.
+// would delay other tokens and the node's heartbeats by seconds. There are only a few CPU slots, so
+// work may allocate 8 MiB without a reservation. It must wait neither for a client nor for memory.
 func Compute(ctx context.Context, work func() error) error {
 	if err := AcquireCPU(ctx); err != nil {
 		return err
@@ -75,9 +75,9 @@ func Compute(ctx context.Context, work func() error) error {
 	return work()
 }
 
-// AcquireCPU waits until the request has a CPU slot, unless it has one already; see Compute. It returns
-// ErrExhausted once ctx is done. MaxWait does not apply, because the response may have begun,
-// and because only a limited number of calls can be ahead.
+// AcquireCPU waits until the request has a CPU slot, unless it has one already; see Compute. It
+// returns ErrExhausted once ctx is done. MaxWait does not apply, because the response may have
+// begun, and because only a limited number of calls can be ahead.
 func AcquireCPU(ctx context.Context) error {
 	c := ConnOf(ctx)
 	if c == nil {

@@ -8,13 +8,13 @@ import (
 
 // A semaphore is a weighted semaphore that is fair between tokens.
 //
-// A token must leave free a third of what it holds already. One token thus gets three
-// quarters, and busy tokens tend towards equal parts. These are the dynamic thresholds of
-// Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
-// Switches", IEEE/ACM Transactions on Networking 6(2), 1998, with α = 3.
+// A token must leave free a third of what it holds already. One token thus gets three quarters, and
+// busy tokens tend towards equal parts. These are the dynamic thresholds of Choudhury and Hahne,
+// "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", IEEE/ACM Transactions on
+// Networking 6(2), 1998, with α = 3.
 //
-// Several busy tokens together would leave almost nothing. The last eighth of the semaphore,
-// its headroom, is therefore only for modest tokens, which hold at most an eighth of the headroom.
+// Several busy tokens together would leave almost nothing. The last eighth of the semaphore, its
+// headroom, is therefore only for modest tokens, which hold at most an eighth of the headroom.
 type semaphore struct {
 	size int64
 
@@ -72,8 +72,8 @@ func (sh *share) fits(n int64) bool {
 	return alpha*free >= sh.held && free >= s.headroom()
 }
 
-// crowded reports whether the token is close to its limit. It becomes true well before fits
-// becomes false, so that idle connections are told to close before new ones have to wait.
+// crowded reports whether the token is close to its limit. It becomes true well before fits becomes
+// false, so that idle connections are told to close before new ones have to wait.
 func (sh *share) crowded() bool {
 	s := sh.of
 	s.mu.Lock()
@@ -142,8 +142,8 @@ func (sh *share) release(n int64) {
 	sh.of.grant()
 }
 
-// grant serves the claims that fit, beginning with the token that holds the least.
-// It requires the mutex.
+// grant serves the claims that fit, beginning with the token that holds the least. It requires the
+// mutex.
 func (s *semaphore) grant() {
 	for {
 		var next *share

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// maxUnsent is how much of a response the kernel accepts beyond what it can
-	// send at once. By default it would take 4 MiB for a client that does not read.
+	// maxUnsent is how much of a response the kernel accepts beyond what it can send at once. By
+	// default it would take 4 MiB for a client that does not read.
 	maxUnsent = 16 << 10
 	// freeSendBytes is how much unacknowledged data a socket may hold without a charge.
 	freeSendBytes = 128 << 10
@@ -21,17 +21,17 @@ const (
 	flushPoll = 100 * time.Millisecond
 )
 
-// DeferAccept makes l accept a connection only when its first bytes have arrived, or
-// after acceptDelay. A client that is slow to begin would otherwise look like a part
-// of a silent flood from its address. It works only for TCP on Linux.
+// DeferAccept makes l accept a connection only when its first bytes have arrived, or after
+// acceptDelay. A client that is slow to begin would otherwise look like a part of a silent flood
+// from its address. It works only for TCP on Linux.
 func DeferAccept(l net.Listener) {
 	if tcp, ok := l.(*net.TCPListener); ok {
 		control(tcp, deferAccept)
 	}
 }
 
-// A socket is a TCP connection whose buffers in the kernel are limited or
-// charged. They count towards the memory limit of a container like the heap.
+// A socket is a TCP connection whose buffers in the kernel are limited or charged. They count
+// towards the memory limit of a container like the heap.
 type socket struct {
 	*net.TCPConn
 	conn      *Conn
@@ -40,8 +40,8 @@ type socket struct {
 	in, out   kernelBuffer // only Read uses in, and only Write uses out
 }
 
-// A kernelBuffer is one of the two buffers of a socket, which the kernel enlarges to
-// megabytes for a fast transfer.
+// A kernelBuffer is one of the two buffers of a socket, which the kernel enlarges to megabytes for
+// a fast transfer.
 type kernelBuffer struct {
 	size      func(fd int) (int, error)
 	setSize   func(*net.TCPConn, int) error
@@ -50,8 +50,8 @@ type kernelBuffer struct {
 	slack     int // by how much charged exceeded the size at that check
 }
 
-// Meter wraps the connection that was passed to Accept, so that c also accounts
-// for its buffers in the kernel. Closing the result releases c.
+// Meter wraps the connection that was passed to Accept, so that c also accounts for its buffers in
+// the kernel. Closing the result releases c.
 func (c *Conn) Meter(accepted net.Conn) net.Conn {
 	tcp, ok := accepted.(*net.TCPConn)
 	if !ok {
@@ -64,8 +64,8 @@ func (c *Conn) Meter(accepted net.Conn) net.Conn {
 	return s
 }
 
-// control returns the result of f for the socket's descriptor, or 0 if the socket
-// is closed or does not support the call.
+// control returns the result of f for the socket's descriptor, or 0 if the socket is closed or does
+// not support the call.
 func control(s syscall.Conn, f func(fd int) (int, error)) (result int) {
 	if raw, err := s.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { result, _ = f(int(fd)) })
@@ -98,8 +98,8 @@ func (s *socket) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// check charges for the growth of a buffer through which n more bytes have passed. If
-// that does not fit, it sets the buffer to its old size, which also stops the kernel from enlarging it.
+// check charges for the growth of a buffer through which n more bytes have passed. If that does not
+// fit, it sets the buffer to its old size, which also stops the kernel from enlarging it.
 func (s *socket) check(buf *kernelBuffer, n int) {
 	buf.unchecked += n
 	if buf.unchecked < max(checkBytes, buf.slack) {
@@ -132,9 +132,9 @@ func (c *Conn) chargeBuffer(bytes int64) bool {
 	return true
 }
 
-// Close does not block. If the client has not taken all data yet, the socket
-// stays open and charged for up to MaxPause, because the kernel would keep that data
-// for minutes without any token being charged.
+// Close does not block. If the client has not taken all data yet, the socket stays open and charged
+// for up to MaxPause, because the kernel would keep that data for minutes without any token being
+// charged.
 func (s *socket) Close() error {
 	s.closeOnce.Do(func() {
 		if control(s, unacknowledged) == 0 {

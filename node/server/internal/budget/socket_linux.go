@@ -23,7 +23,8 @@ func unacknowledged(fd int) (int, error) {
 	return unix.IoctlGetInt(fd, unix.SIOCOUTQ)
 }
 
-// connectedAt returns when the kernel established a connection on which the node has not sent anything yet.
+// connectedAt returns when the kernel established a connection on which the node has not sent
+// anything yet.
 func connectedAt(conn *net.TCPConn) time.Time {
 	millis := control(conn, func(fd int) (int, error) {
 		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)

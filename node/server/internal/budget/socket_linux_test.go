@@ -36,7 +36,8 @@ func connect(t *testing.T) (client net.Conn, server *socket) {
 	return client, c.Meter(accepted).(*socket)
 }
 
-// A closed socket stays charged until the client has read the rest of its response, or its token is revoked.
+// A closed socket stays charged until the client has read the rest of its response, or its token is
+// revoked.
 func TestUnreadResponseInTheKernel(t *testing.T) {
 	for _, revoked := range []bool{false, true} {
 		client, server := connect(t)
@@ -128,7 +129,8 @@ func TestSilentConnectionWaitsInTheKernel(t *testing.T) {
 	}
 }
 
-// Without the limit on unsent data, the send buffer fills as it does for a client that stops acknowledging.
+// Without the limit on unsent data, the send buffer fills as it does for a client that stops
+// acknowledging.
 func TestSendBufferIsChargedOrFixed(t *testing.T) {
 	for _, full := range []bool{false, true} {
 		_, server := connect(t)

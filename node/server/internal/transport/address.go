@@ -14,13 +14,12 @@ import (
 	"hearsay/store"
 )
 
-// A node's address may change while it runs. The addresses of its peers are
-// saved, so that it can find them again after a restart.
+// A node's address may change while it runs. The addresses of its peers are saved, so that it can
+// find them again after a restart.
 
 var errReaddressed = errors.New("this node's address changed")
 
-// checkAddress recomputes the advertised address, and switches to it if it has
-// changed.
+// checkAddress recomputes the advertised address, and switches to it if it has changed.
 func (t *Transport) checkAddress() {
 	current := *t.addr.Load()
 	to, err := t.advertisedAddr(current)
@@ -32,8 +31,8 @@ func (t *Transport) checkAddress() {
 	}
 }
 
-// advertisedAddr returns the address to advertise. It keeps the current address as
-// long as that is still valid.
+// advertisedAddr returns the address to advertise. It keeps the current address as long as that is
+// still valid.
 func (t *Transport) advertisedAddr(current netip.AddrPort) (netip.AddrPort, error) {
 	switch {
 	case t.cfg.Advertise != "":
@@ -54,8 +53,8 @@ func (t *Transport) advertisedAddr(current netip.AddrPort) (netip.AddrPort, erro
 	return netip.AddrPortFrom(ip, t.port.bound.Port()), nil
 }
 
-// resolveAdvertise resolves Config.Advertise. If there are several addresses,
-// it prefers the current address, and otherwise an IPv4 address.
+// resolveAdvertise resolves Config.Advertise. If there are several addresses, it prefers the
+// current address, and otherwise an IPv4 address.
 func (t *Transport) resolveAdvertise(current netip.AddrPort) (netip.AddrPort, error) {
 	addrs, err := resolve(t.ctx, t.cfg.Advertise)
 	if err != nil || len(addrs) == 0 || addrs[0].Addr().IsUnspecified() {
@@ -85,9 +84,9 @@ func isOwn(ip netip.Addr) bool {
 	})
 }
 
-// changeAddress replaces the memberlist instance, because a running instance
-// cannot change its address. The old instance leaves the cluster first, because
-// peers reject a new address for a node that they consider alive.
+// changeAddress replaces the memberlist instance, because a running instance cannot change its
+// address. The old instance leaves the cluster first, because peers reject a new address for a node
+// that they consider alive.
 func (t *Transport) changeAddress(to netip.AddrPort) error {
 	t.closeMu.Lock()
 	defer t.closeMu.Unlock()
@@ -138,8 +137,8 @@ type knownPeer struct {
 	left bool // the peer announced its shutdown, so rejoin does not dial it
 }
 
-// recordPeer records that m is at m.Addr, replacing older records of that ID or
-// that address. t.mu must be held.
+// recordPeer records that m is at m.Addr, replacing older records of that ID or that address. t.mu
+// must be held.
 func (t *Transport) recordPeer(m Member) {
 	at := knownPeer{id: m.ID, addr: m.Addr}
 	if slices.Contains(t.knownPeers, at) {
@@ -151,9 +150,8 @@ func (t *Transport) recordPeer(m Member) {
 	signal(t.peersChanged)
 }
 
-// savePeers calls Config.SavePeers after each change until the transport
-// closes. It does not batch changes, because the node may be killed at any
-// time.
+// savePeers calls Config.SavePeers after each change until the transport closes. It does not batch
+// changes, because the node may be killed at any time.
 func (t *Transport) savePeers() {
 	for {
 		select {

@@ -16,8 +16,7 @@ import (
 	"hearsay/store"
 )
 
-// Two nodes change their addresses while they run, and messages pass again both
-// ways.
+// Two nodes change their addresses while they run, and messages pass again both ways.
 func TestAddressChanges(t *testing.T) {
 	quick := func(id store.NodeID, seeds ...string) transport.Config {
 		cfg := config(id, seeds...)
@@ -49,8 +48,8 @@ func TestAddressChanges(t *testing.T) {
 	}
 }
 
-// The timers of a memberlist instance outlive it. A peer that the old instance
-// suspected must remain a member after the address change.
+// The timers of a memberlist instance outlive it. A peer that the old instance suspected must
+// remain a member after the address change.
 func TestSuspicionEndsWithTheAddress(t *testing.T) {
 	log, logs := observed()
 	a, b, network := delayedPair(t, 2*time.Millisecond, func(cfg *transport.Config) {
@@ -74,9 +73,9 @@ func TestSuspicionEndsWithTheAddress(t *testing.T) {
 	awaitAt(t, b, "a", a.Addr())
 }
 
-// Two nodes swap addresses, like containers that are reconnected to a network.
-// Their names are resolved again, and messages pass. A running node cannot bind
-// another address, so each advertises that of a proxy, and the proxies are swapped.
+// Two nodes swap addresses, like containers that are reconnected to a network. Their names are
+// resolved again, and messages pass. A running node cannot bind another address, so each advertises
+// that of a proxy, and the proxies are swapped.
 func TestAddressesSwapped(t *testing.T) {
 	names := serveNames(t)
 	names.Store(&map[byte]byte{'b': 2, 'c': 3})
@@ -120,8 +119,7 @@ func TestAddressesSwapped(t *testing.T) {
 	}
 }
 
-// awaitDelivery sends until a message arrives, because a stream may break while
-// a node moves.
+// awaitDelivery sends until a message arrives, because a stream may break while a node moves.
 func awaitDelivery(t *testing.T, from, to *node) {
 	t.Helper()
 	delivered := eventually(func() bool {
@@ -136,9 +134,8 @@ func awaitDelivery(t *testing.T, from, to *node) {
 	}
 }
 
-// serveNames responds to all DNS lookups until the test ends. The first letter
-// of a name selects the last byte of an address 127.0.0.x. Call it before any
-// lookup.
+// serveNames responds to all DNS lookups until the test ends. The first letter of a name selects
+// the last byte of an address 127.0.0.x. Call it before any lookup.
 func serveNames(t *testing.T) *atomic.Pointer[map[byte]byte] {
 	t.Helper()
 	var names atomic.Pointer[map[byte]byte]
@@ -188,8 +185,7 @@ func answerDNS(query []byte, lastBytes map[byte]byte) []byte {
 	return slices.Concat(id, flags, counts, question, answer)
 }
 
-// A node remembers the addresses of others, and finds them without seeds after
-// a restart.
+// A node remembers the addresses of others, and finds them without seeds after a restart.
 func TestAddressesAreRemembered(t *testing.T) {
 	saved := make(chan []transport.Member, 16)
 	a, b := open(t, config("a")), open(t, config("b"))

@@ -12,10 +12,9 @@ import (
 	"hearsay/node/wan"
 )
 
-// Chunks of large values use a separate connection, the bulk stream, so that
-// small messages do not queue behind them. The bulk stream is closed when it is
-// idle. Each chunk is read from disk just before it is sent. Delivery is best
-// effort, because the receiver requests missing chunks again.
+// Chunks of large values use a separate connection, the bulk stream, so that small messages do not
+// queue behind them. The bulk stream is closed when it is idle. Each chunk is read from disk just
+// before it is sent. Delivery is best effort, because the receiver requests missing chunks again.
 
 const (
 	maxBulk  = 4 * gossip.MaxPieces // maximum number of chunks and marks queued for one peer
@@ -27,8 +26,8 @@ type chunkItem struct {
 	arrival wan.Arrival    // earliest arrival allowed by the emulated network
 }
 
-// queueBulk queues a message for the bulk stream. It drops the message if the peer
-// is not connected or its queue is full.
+// queueBulk queues a message for the bulk stream. It drops the message if the peer is not connected
+// or its queue is full.
 func (t *Transport) queueBulk(e gossip.Envelope) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -68,8 +67,8 @@ func (t *Transport) runBulk(ctx context.Context, p *peer) {
 	}
 }
 
-// sendBulk opens a bulk stream to p, and sends item and further chunks until
-// the queue has been empty for bulkIdle.
+// sendBulk opens a bulk stream to p, and sends item and further chunks until the queue has been
+// empty for bulkIdle.
 func (t *Transport) sendBulk(ctx context.Context, p *peer, item chunkItem) error {
 	t.mu.Lock()
 	m := p.member

@@ -10,16 +10,16 @@ import (
 	"hearsay/gossip/wire"
 )
 
-// Frames to other regions are compressed one by one. Streams therefore keep no
-// state, and several of them can share the result. A compressed frame has its
-// length, the version, wire.KindCompressed, and the original frame without its
-// length in the format of Zstandard (RFC 8878). The checksum is that of the original.
+// Frames to other regions are compressed one by one. Streams therefore keep no state, and several
+// of them can share the result. A compressed frame has its length, the version,
+// wire.KindCompressed, and the original frame without its length in the format of Zstandard (RFC
+// 8878). The checksum is that of the original.
 
 const (
 	minCompressed = 512     // a smaller frame gains too little
 	maxCompressed = 1 << 20 // limits the memory that one frame can make its receiver allocate
-	// maxCoders is how many frames a process compresses at a time, and how many it
-	// decompresses. Each coder keeps a few megabytes.
+	// maxCoders is how many frames a process compresses at a time, and how many it decompresses.
+	// Each coder keeps a few megabytes.
 	maxCoders = 4
 
 	lengthBytes = 4
@@ -62,8 +62,8 @@ func compress(frame []byte) []byte {
 	return small
 }
 
-// decompress reverses compress for a result of wire.Reader.Next, which lacks the
-// length. Its error wraps wire.ErrMalformed.
+// decompress reverses compress for a result of wire.Reader.Next, which lacks the length. Its error
+// wraps wire.ErrMalformed.
 func decompress(frame []byte) ([]byte, error) {
 	if frame[kindOffset] != wire.KindCompressed {
 		return frame, nil

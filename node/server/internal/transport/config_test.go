@@ -6,8 +6,8 @@ import (
 	"hearsay/gossip"
 )
 
-// A full send queue breaks the stream, so it must hold all that the engine may have in flight: the window,
-// an eighth more for small writes, and the batch that was sent while there was still room.
+// A full send queue breaks the stream, so it must hold all that the engine may have in flight: the
+// window, an eighth more for small writes, and the batch that was sent while there was still room.
 func TestWindowFitsIntoSendQueue(t *testing.T) {
 	engine := gossip.DefaultConfig()
 	inFlight := engine.MaxWindow*9/8 + engine.MaxBatchBytes

@@ -10,15 +10,13 @@ import (
 	"hearsay/store"
 )
 
-// A duplicateError rejects a second process that has the ID of a connected
-// node.
+// A duplicateError rejects a second process that has the ID of a connected node.
 //
-// A restarted node and a node on a copy of its disk look alike, because both
-// present a boot history with one more start. They differ only in whether the
-// earlier process is still running. The later process is therefore rejected
-// temporarily while the earlier one's stream is up. If that stream stays up for
-// longer than IdleTimeout, it cannot be left over from a crash, and the
-// rejection becomes final.
+// A restarted node and a node on a copy of its disk look alike, because both present a boot history
+// with one more start. They differ only in whether the earlier process is still running. The later
+// process is therefore rejected temporarily while the earlier one's stream is up. If that stream
+// stays up for longer than IdleTimeout, it cannot be left over from a crash, and the rejection
+// becomes final.
 type duplicateError struct {
 	node  store.NodeID
 	final bool
@@ -31,16 +29,14 @@ func (e *duplicateError) Error() string {
 	return fmt.Sprintf("an earlier process of node %s is still connected: if it keeps running, the data directory was copied", e.node)
 }
 
-// isFatal reports whether err is a final rejection, which must stop the
-// rejected node.
+// isFatal reports whether err is a final rejection, which must stop the rejected node.
 func isFatal(err error) bool {
 	var duplicate *duplicateError
 	return (errors.As(err, &duplicate) && duplicate.final) || errors.Is(err, clonecheck.ErrOtherDisk)
 }
 
-// checkDuplicate returns a *duplicateError if another process with the same
-// node ID is connected, and notes on that process's stream when this first
-// happened. t.mu must be held.
+// checkDuplicate returns a *duplicateError if another process with the same node ID is connected,
+// and notes on that process's stream when this first happened. t.mu must be held.
 func (t *Transport) checkDuplicate(hello wire.Hello) error {
 	boot := hello.BootHistory.Last()
 	for _, bulk := range []bool{false, true} {

@@ -18,9 +18,8 @@ import (
 	"hearsay/store"
 )
 
-// openAs opens a stream to n as a process of node x with that boot history. It
-// returns the verdict and the reason, if any. The connection ends with the
-// test.
+// openAs opens a stream to n as a process of node x with that boot history. It returns the verdict
+// and the reason, if any. The connection ends with the test.
 func openAs(t *testing.T, n *node, history clonecheck.History) (conn net.Conn, verdict byte, why string) {
 	t.Helper()
 	opening, err := wire.NewEncoder().AppendHello([]byte(magic), wire.Hello{Cluster: "c", Node: "x", Region: "here", BootHistory: history})
@@ -42,8 +41,8 @@ func openAs(t *testing.T, n *node, history clonecheck.History) (conn net.Conn, v
 	return conn, verdict, string(reason[1:]) // after its length
 }
 
-// awaitVerdict connects as a process with that boot history until the verdict
-// is want. It calls beforeRetry after each other verdict.
+// awaitVerdict connects as a process with that boot history until the verdict is want. It calls
+// beforeRetry after each other verdict.
 func awaitVerdict(t *testing.T, n *node, history clonecheck.History, want byte, beforeRetry func()) (reason string) {
 	t.Helper()
 	var verdict byte
@@ -144,8 +143,7 @@ func TestOtherDiskIsRejectedForGood(t *testing.T) {
 	}
 }
 
-// A later release may send longer hellos and heartbeats, and unknown messages.
-// They are accepted.
+// A later release may send longer hellos and heartbeats, and unknown messages. They are accepted.
 func TestMessagesOfALaterReleaseAreAccepted(t *testing.T) {
 	const (
 		sumBytes     = 4

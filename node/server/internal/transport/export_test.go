@@ -12,8 +12,8 @@ var Move = (*Transport).changeAddress
 // Accept hands a connection to a transport, as its listener does.
 var Accept = (*Transport).sniff
 
-// OpenWith opens a transport that dials through d and never reads from its
-// port, so that it can run in a synctest bubble. All packets to it are lost.
+// OpenWith opens a transport that dials through d and never reads from its port, so that it can run
+// in a synctest bubble. All packets to it are lost.
 func OpenWith(cfg Config, in Inbox, d dialer) (*Transport, error) {
 	t := newTransport(cfg, in)
 	t.dialer = d

@@ -17,26 +17,23 @@ import (
 	"hearsay/gossip/wire"
 )
 
-// A node without a cluster adopts the first epoch that it receives, and agrees to
-// the first 'hearsay cluster init' that asks it. Being dialed says nothing about
-// where it belongs, because it may have inherited the address of a dead member of
-// another installation.
-// Such a node therefore opens and accepts streams only with the nodes that its
-// seeds lead to:
+// A node without a cluster adopts the first epoch that it receives, and agrees to the first
+// 'hearsay cluster init' that asks it. Being dialed says nothing about where it belongs, because it
+// may have inherited the address of a dead member of another installation. Such a node therefore
+// opens and accepts streams only with the nodes that its seeds lead to:
 //
 //   - a node that responds at a seed
 //   - a node whose cluster is that of a node at a seed
-//   - a node with the same seeds, which is how a lone seed returns after losing
-//     its disk
+//   - a node with the same seeds, which is how a lone seed returns after losing its disk
 //   - a node of Config.PreviousCluster
 //   - any node, if this node has no seeds
 //
-// Every other node is foreign. That includes other nodes without a cluster,
-// because they could join one after the handshake, and then send its epoch.
+// Every other node is foreign. That includes other nodes without a cluster, because they could join
+// one after the handshake, and then send its epoch.
 //
-// If the seeds lead to several live clusters, only the operator knows which is
-// the right one, so the node refuses all of them except Config.PreviousCluster.
-// That lasts until all but one have been silent for Config.RivalTimeout.
+// If the seeds lead to several live clusters, only the operator knows which is the right one, so
+// the node refuses all of them except Config.PreviousCluster. That lasts until all but one have
+// been silent for Config.RivalTimeout.
 
 var (
 	errForeign = errors.New("this node has no cluster yet, and its --join does not lead to that peer")
@@ -50,9 +47,9 @@ type ForeignNode struct {
 	Addr    string // address of its peer port; empty if it is not known
 }
 
-// LastRefused returns the last node of a cluster that this node has refused because
-// its seeds do not lead there. It reports false if there was none, or if this
-// node has since joined that node's cluster.
+// LastRefused returns the last node of a cluster that this node has refused because its seeds do
+// not lead there. It reports false if there was none, or if this node has since joined that node's
+// cluster.
 func (t *Transport) LastRefused() (ForeignNode, bool) {
 	foreign := t.lastRefused.Load()
 	if foreign == nil || foreign.Cluster == t.bootHistory.Load().Cluster {
@@ -61,8 +58,8 @@ func (t *Transport) LastRefused() (ForeignNode, bool) {
 	return *foreign, true
 }
 
-// Rivals returns one node of each live cluster at the seeds, if this node has no
-// cluster and has found more than one there.
+// Rivals returns one node of each live cluster at the seeds, if this node has no cluster and has
+// found more than one there.
 func (t *Transport) Rivals() []ForeignNode {
 	if t.bootHistory.Load().HasCluster() {
 		return nil
@@ -102,8 +99,8 @@ func (a *seedAnswers) listRivals() []ForeignNode {
 	return a.rivals.list()
 }
 
-// liveClusters returns one node of each cluster that has responded to the last
-// requests. The caller must hold a.mu.
+// liveClusters returns one node of each cluster that has responded to the last requests. The caller
+// must hold a.mu.
 func (a *seedAnswers) liveClusters() []ForeignNode {
 	var live []ForeignNode
 	for _, seed := range slices.Sorted(maps.Keys(a.bySeed)) {
@@ -137,8 +134,8 @@ func (a *seedAnswers) leadTo(peer wire.Hello) bool {
 	return false
 }
 
-// checkForeign returns an error if this node must not have a stream with
-// peer, and records a foreign node for Transport.LastRefused. It may block for half of DialTimeout.
+// checkForeign returns an error if this node must not have a stream with peer, and records a
+// foreign node for Transport.LastRefused. It may block for half of DialTimeout.
 func (t *Transport) checkForeign(peer wire.Hello) error {
 	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.DialTimeout/2)
 	defer cancel()
@@ -158,9 +155,9 @@ func (t *Transport) checkForeign(peer wire.Hello) error {
 	return errForeign
 }
 
-// checkRivals returns errRivals if this node must not join cluster, because its
-// seeds lead to several. Unless it finds rivals, it waits for the seeds only once,
-// so that a dead seed cannot make every handshake on a slow link time out.
+// checkRivals returns errRivals if this node must not join cluster, because its seeds lead to
+// several. Unless it finds rivals, it waits for the seeds only once, so that a dead seed cannot
+// make every handshake on a slow link time out.
 func (t *Transport) checkRivals(ctx context.Context, cluster uint64) error {
 	if t.bootHistory.Load().HasCluster() || cluster == 0 || cluster == t.cfg.PreviousCluster {
 		return nil
@@ -183,9 +180,9 @@ func (t *Transport) recognizes(peer wire.Hello) bool {
 		t.seedAnswers.leadTo(peer)
 }
 
-// askSeeds asks all seeds who they are, unless enough reports true. It returns as
-// soon as enough does, all requests have ended, or ctx is done. A response that
-// comes too late is remembered for the next handshake.
+// askSeeds asks all seeds who they are, unless enough reports true. It returns as soon as enough
+// does, all requests have ended, or ctx is done. A response that comes too late is remembered for
+// the next handshake.
 func (t *Transport) askSeeds(ctx context.Context, enough func() bool) {
 	if enough() {
 		return
@@ -210,8 +207,8 @@ func (t *Transport) askSeeds(ctx context.Context, enough func() bool) {
 	}
 }
 
-// askSeed records which nodes respond at seed. Failures are reported by rejoin,
-// which dials the same addresses.
+// askSeed records which nodes respond at seed. Failures are reported by rejoin, which dials the
+// same addresses.
 func (t *Transport) askSeed(seed string) {
 	_, _, _ = t.seedAnswers.asking.Do(seed, func() (any, error) {
 		hellos, err := t.identifySeed(t.ctx, seed)
@@ -220,10 +217,10 @@ func (t *Transport) askSeed(seed string) {
 	})
 }
 
-// digestSeeds returns the value of wire.Hello.Seeds for the addresses of all
-// seeds. It hashes addresses instead of names, because a short name can mean
-// different machines in two installations. So can a loopback address, unless
-// this node is itself on loopback, and the digest is then 0.
+// digestSeeds returns the value of wire.Hello.Seeds for the addresses of all seeds. It hashes
+// addresses instead of names, because a short name can mean different machines in two
+// installations. So can a loopback address, unless this node is itself on loopback, and the digest
+// is then 0.
 func digestSeeds(seeds []netip.AddrPort, self netip.Addr) uint64 {
 	if len(seeds) == 0 {
 		return 0

@@ -24,8 +24,8 @@ func member(t *testing.T, id store.NodeID, cluster uint64, seeds ...string) *nod
 	return open(t, cfg)
 }
 
-// remembering returns the config of a node that dials the address of to without having it as a seed, as it
-// would for a dead member that had that address.
+// remembering returns the config of a node that dials the address of to without having it as a
+// seed, as it would for a dead member that had that address.
 func remembering(to *node, id store.NodeID, cluster uint64, seeds ...string) transport.Config {
 	cfg := config(id, seeds...)
 	cfg.BootHistory.Cluster = cluster

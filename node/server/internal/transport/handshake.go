@@ -16,24 +16,21 @@ import (
 	"hearsay/store"
 )
 
-// The dialer opens a stream by sending magic and its hello. The acceptor
-// responds with one of these bytes:
+// The dialer opens a stream by sending magic and its hello. The acceptor responds with one of these
+// bytes:
 //   - accept, followed by the acceptor's hello
 //   - reject, followed by a length byte and the reason
-//   - rejectFatal, which is like reject but also tells the dialer's node to
-//     stop
+//   - rejectFatal, which is like reject but also tells the dialer's node to stop
 //
-// It closes the connection without a response if the dialer is foreign; see
-// foreign.go.
+// It closes the connection without a response if the dialer is foreign; see foreign.go.
 //
-// After that, messages flow only from the dialer to the acceptor. The dialer
-// sends a heartbeat when it has been idle for a third of IdleTimeout, and the
-// acceptor sends one at the same interval as long as it reads bytes, even in the
-// middle of a frame. Each side can therefore tell a slow peer from a dead or stuck
-// one, even if the connection stays open.
+// After that, messages flow only from the dialer to the acceptor. The dialer sends a heartbeat when
+// it has been idle for a third of IdleTimeout, and the acceptor sends one at the same interval as
+// long as it reads bytes, even in the middle of a frame. Each side can therefore tell a slow peer
+// from a dead or stuck one, even if the connection stays open.
 const (
-	// magic distinguishes a stream from a memberlist connection, whose first byte
-	// is either 244 or less than 16.
+	// magic distinguishes a stream from a memberlist connection, whose first byte is either 244 or
+	// less than 16.
 	magic       = "hearsay\n"
 	accept      = 1
 	reject      = 0
@@ -43,9 +40,9 @@ const (
 	maxHello  = 1024 // maximum number of bytes read before a peer is identified
 )
 
-// heartbeat and goodbye are the frames that keep a stream alive and that end
-// it. Both are encoded as a wire.Hello with a reserved node ID, so that every
-// release can decode them. A node sends goodbye when it shuts down gracefully.
+// heartbeat and goodbye are the frames that keep a stream alive and that end it. Both are encoded
+// as a wire.Hello with a reserved node ID, so that every release can decode them. A node sends
+// goodbye when it shuts down gracefully.
 var (
 	heartbeat = encodeHello(wire.Hello{Node: "beat"})
 	goodbye   = encodeHello(wire.Hello{Node: goodbyeID})
@@ -64,8 +61,7 @@ func encodeHello(h wire.Hello) []byte {
 // SetBootHistory sets the boot history that future handshakes send.
 func (t *Transport) SetBootHistory(history clonecheck.History) { t.bootHistory.Store(&history) }
 
-// hello returns this node's encoded hello. bulk marks the stream as one for
-// chunks.
+// hello returns this node's encoded hello. bulk marks the stream as one for chunks.
 func (t *Transport) hello(bulk bool) []byte {
 	return encodeHello(wire.Hello{
 		Cluster:     t.cfg.Cluster,
@@ -102,19 +98,19 @@ func (t *Transport) limitHello(conn net.Conn) *limitedConn {
 	return &limitedConn{Conn: conn, count: &t.stats.BytesIn, left: maxHello}
 }
 
-// liftLimit replaces the limits of a handshake with IdleTimeout, once the peer is
-// identified.
+// liftLimit replaces the limits of a handshake with IdleTimeout, once the peer is identified.
 func (t *Transport) liftLimit(c *limitedConn) error {
 	c.left = math.MaxInt64
 	watched(c.Conn).silence = t.cfg.IdleTimeout
 	return c.SetDeadline(time.Time{})
 }
 
-// handshake performs the dialer's side of the handshake, and records the peer's
-// identity in s. want is the ID that the peer must have.
+// handshake performs the dialer's side of the handshake, and records the peer's identity in s. want
+// is the ID that the peer must have.
 func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
 	own := t.hello(bulk)
-	// The chunks of a bulk stream are in the emulated network already, so its hello would queue behind them.
+	// The chunks of a bulk stream are in the emulated network already, so its hello would queue
+	// behind them.
 	if !bulk {
 		ctx, cancel := context.WithTimeout(s.ctx, t.cfg.DialTimeout)
 		defer cancel()
@@ -151,8 +147,8 @@ func (t *Transport) handshake(s *stream, want store.NodeID, bulk bool) error {
 	return t.liftLimit(in)
 }
 
-// readVerdict reads the acceptor's response, and returns nil if it accepts the
-// stream. It reports a rejection to the inbox.
+// readVerdict reads the acceptor's response, and returns nil if it accepts the stream. It reports a
+// rejection to the inbox.
 func (t *Transport) readVerdict(r io.Reader, from store.NodeID) error {
 	var verdict [1]byte
 	if _, err := io.ReadFull(r, verdict[:]); err != nil {

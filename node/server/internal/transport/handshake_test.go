@@ -93,7 +93,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// isRejection reports whether response consists of the verdict reject, a length and a reason of that length.
+// isRejection reports whether response consists of the verdict reject, a length and a reason of
+// that length.
 func isRejection(response []byte) bool {
 	if len(response) < 2 {
 		return false
@@ -286,7 +287,8 @@ func TestNewConnectionEvictsTheOldestSilentOne(t *testing.T) {
 	cfg := config("a")
 	cfg.DialTimeout = patience
 	const limit = 8
-	// The pending set has a quarter of the connections, and keeps one slot for a connection that is closing.
+	// The pending set has a quarter of the connections, and keeps one slot for a connection that is
+	// closing.
 	cfg.Budget = budget.New(budget.Limits{Conns: 4 * (limit + 1)}, cfg.Log)
 	a := open(t, cfg)
 	conns := make([]net.Conn, limit+1)

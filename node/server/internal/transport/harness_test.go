@@ -25,7 +25,8 @@ import (
 // patience is how long a test waits on a busy machine.
 const patience = 2 * time.Minute
 
-// eventually calls ok every few milliseconds until it returns true. It returns false if that takes longer than patience.
+// eventually calls ok every few milliseconds until it returns true. It returns false if that takes
+// longer than patience.
 func eventually(ok func() bool) bool {
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
@@ -174,8 +175,8 @@ type node struct {
 	id store.NodeID
 }
 
-// config returns the config of the member id in cluster "c" and region "here", on a
-// free port, with short intervals.
+// config returns the config of the member id in cluster "c" and region "here", on a free port, with
+// short intervals.
 func config(id store.NodeID, seeds ...string) transport.Config {
 	return transport.Config{
 		Cluster:           "c",
@@ -206,8 +207,7 @@ func open(t testing.TB, cfg transport.Config) *node {
 	return &node{Transport: tr, inbox: in, id: cfg.ID}
 }
 
-// pair opens nodes a and b, applies change to both configs, and waits until
-// both streams are up.
+// pair opens nodes a and b, applies change to both configs, and waits until both streams are up.
 func pair(t testing.TB, change func(cfg *transport.Config)) (a, b *node) {
 	t.Helper()
 	cfg := config("a")

@@ -14,9 +14,9 @@ import (
 	"hearsay/gossip/wire"
 )
 
-// identifyMagic starts a connection that only asks which node listens at an
-// address. The acceptor responds with its hello and closes the connection. It
-// must have the same length and first byte as magic.
+// identifyMagic starts a connection that only asks which node listens at an address. The acceptor
+// responds with its hello and closes the connection. It must have the same length and first byte as
+// magic.
 const identifyMagic = "hearsay?"
 
 func (t *Transport) serveIdentify(conn net.Conn) {
@@ -24,14 +24,13 @@ func (t *Transport) serveIdentify(conn net.Conn) {
 	conn.Write(t.hello(false)) //nolint:errcheck // the dialer reports a missing response
 }
 
-// IdentifySeeds asks every seed which node listens there. For each seed that
-// responds, it returns the hello, the message in which a node identifies itself.
-// One of them may be this node's own. The error names the seeds that did not
-// respond.
+// IdentifySeeds asks every seed which node listens there. For each seed that responds, it returns
+// the hello, the message in which a node identifies itself. One of them may be this node's own. The
+// error names the seeds that did not respond.
 //
-// A seed may resolve to several addresses, as a headless service in Kubernetes
-// does. It is then enough that all of its IPv4 or all of its IPv6 addresses
-// respond, because a node need not listen on both.
+// A seed may resolve to several addresses, as a headless service in Kubernetes does. It is then
+// enough that all of its IPv4 or all of its IPv6 addresses respond, because a node need not listen
+// on both.
 func (t *Transport) IdentifySeeds(ctx context.Context) ([]wire.Hello, error) {
 	signal(t.joining) // the caller is about to need streams to the seeds
 	seeds := t.seedList()

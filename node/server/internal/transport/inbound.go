@@ -24,9 +24,8 @@ type inbound struct {
 	opened   time.Time
 	lastRead atomic.Int64 // time from opened until bytes were last read, in nanoseconds
 
-	// challenged is when a second process with this peer's node ID first tried
-	// to connect, or zero if none has; see checkDuplicate. It is guarded by
-	// Transport.mu.
+	// challenged is when a second process with this peer's node ID first tried to connect, or zero
+	// if none has; see checkDuplicate. It is guarded by Transport.mu.
 	challenged time.Time
 }
 
@@ -35,8 +34,8 @@ type inboundKey struct {
 	bulk bool
 }
 
-// serve performs the acceptor's side of the handshake, and then reads messages
-// until the stream ends. The magic has already been read.
+// serve performs the acceptor's side of the handshake, and then reads messages until the stream
+// ends. The magic has already been read.
 func (t *Transport) serve(conn net.Conn) {
 	defer conn.Close()
 	stopWatching := t.closeWhenDistrusted(conn)
@@ -113,8 +112,7 @@ func (t *Transport) reject(conn net.Conn, hello wire.Hello, reason error) {
 	conn.Write(encodeReject(reason)) //nolint:errcheck // best effort
 }
 
-// addInbound registers s, and returns the older stream that it replaces, if
-// any.
+// addInbound registers s, and returns the older stream that it replaces, if any.
 func (t *Transport) addInbound(key inboundKey, s *inbound, hello wire.Hello) (older *inbound, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -129,8 +127,7 @@ func (t *Transport) addInbound(key inboundKey, s *inbound, hello wire.Hello) (ol
 	return older, nil
 }
 
-// countInbound returns the number of inbound streams of one kind. t.mu must be
-// held.
+// countInbound returns the number of inbound streams of one kind. t.mu must be held.
 func (t *Transport) countInbound(bulk bool) int {
 	n := 0
 	for key := range t.inbound {
@@ -149,8 +146,8 @@ func (t *Transport) removeInbound(key inboundKey, s *inbound) {
 	}
 }
 
-// readStream delivers the messages of a stream to the inbox, and returns the
-// error that ended the stream.
+// readStream delivers the messages of a stream to the inbox, and returns the error that ended the
+// stream.
 func (t *Transport) readStream(s *inbound, frames *wire.Reader, from store.NodeID, back *path) error {
 	var lastHeartbeat time.Time
 	progress := func() error {
@@ -202,8 +199,8 @@ func (t *Transport) receive(from store.NodeID, decoder *wire.Decoder, frame []by
 	return nil
 }
 
-// sendHeartbeat writes a heartbeat to an inbound stream. It skips the emulated
-// delay, because the peer cares only whether heartbeats arrive.
+// sendHeartbeat writes a heartbeat to an inbound stream. It skips the emulated delay, because the
+// peer cares only whether heartbeats arrive.
 func (t *Transport) sendHeartbeat(conn net.Conn) error {
 	if err := conn.SetWriteDeadline(time.Now().Add(t.cfg.IdleTimeout)); err != nil {
 		return err

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// A node sends statuses until it has left. If they are more frequent than the delay of a link, its queue is never empty.
+// A node sends statuses until it has left. If they are more frequent than the delay of a link, its
+// queue is never empty.
 func TestLeaveWhileSending(t *testing.T) {
 	a, b, _ := delayedPair(t, 600*time.Millisecond, noChange)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -39,7 +40,8 @@ func TestLeftNodeReturns(t *testing.T) {
 	cfg := config("b", a.Addr())
 	cfg.Bind = b.Addr()
 	for start := range uint64(3) {
-		// Each start has its own boot, which is how a peer tells that its stream still leads to the earlier process.
+		// Each start has its own boot, which is how a peer tells that its stream still leads to the
+		// earlier process.
 		cfg.BootHistory = cfg.BootHistory.Next(start + 1)
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		if err := b.Leave(ctx); err != nil {

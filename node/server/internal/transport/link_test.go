@@ -20,9 +20,9 @@ const (
 	sendBuffer  = 64 // segments
 )
 
-// A link connects transports in the virtual time of a synctest bubble. Its
-// connections behave like TCP: Write returns once the data is in a buffer, and
-// data that arrives at a closed connection resets it. It carries no UDP.
+// A link connects transports in the virtual time of a synctest bubble. Its connections behave like
+// TCP: Write returns once the data is in a buffer, and data that arrives at a closed connection
+// resets it. It carries no UDP.
 type link struct {
 	rate  int           // bytes per second of each connection and direction
 	delay time.Duration // one way, including the queues of other traffic

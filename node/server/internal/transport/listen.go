@@ -94,8 +94,8 @@ func (t *Transport) acceptLoop() {
 	}
 }
 
-// sniff authenticates socket and reads its first bytes in the background, and
-// dispatches it to the handler for its protocol.
+// sniff authenticates socket and reads its first bytes in the background, and dispatches it to the
+// handler for its protocol.
 func (t *Transport) sniff(socket net.Conn) {
 	slot := t.cfg.Budget.Accept(socket) // it is pending until the protocol is known
 	t.mu.Lock()
@@ -130,8 +130,8 @@ func (t *Transport) sniff(socket net.Conn) {
 	}
 }
 
-// readHead authenticates socket, and reads its first byte, or as many bytes as magic
-// has if it starts like magic.
+// readHead authenticates socket, and reads its first byte, or as many bytes as magic has if it
+// starts like magic.
 func (t *Transport) readHead(socket net.Conn, slot *budget.Conn) (conn net.Conn, head []byte, err error) {
 	raw := t.watch(socket)
 	raw.progress = func() error {
@@ -157,8 +157,8 @@ func (t *Transport) refuse(conn net.Conn, message string, fields ...zap.Field) {
 	conn.Close()
 }
 
-// connect dials addr and authenticates the peer. The connection has the limits
-// of a handshake; see watch. ctx applies only to the dial, not to the connection.
+// connect dials addr and authenticates the peer. The connection has the limits of a handshake; see
+// watch. ctx applies only to the dial, not to the connection.
 func (t *Transport) connect(ctx context.Context, addr string, p *path) (net.Conn, error) {
 	conn, err := t.dialTCP(ctx, addr, p)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"hearsay/node/server/internal/transport"
 )
 
-// If a path drops large packets, handshakes and small messages pass and streams
-// come up again and again. The log must give the reason.
+// If a path drops large packets, handshakes and small messages pass and streams come up again and
+// again. The log must give the reason.
 func TestPathThatDropsLargePackets(t *testing.T) {
 	path := startLossyProxy(t, "127.0.0.1:0")
 	proxied := net.JoinHostPort("127.0.0.2", path.portOf(t))

@@ -15,14 +15,13 @@ import (
 
 const maxInFlight = 4096 // packets delayed in the emulated network; any more are dropped
 
-// paddedPacket is the first byte of an encrypted packet in memberlist's oldest
-// format, which no node sends. That byte is not authenticated, so anyone who has
-// seen a packet can replay it in this format. memberlist then takes the last byte
-// of the message for the length of its padding, and panics.
+// paddedPacket is the first byte of an encrypted packet in memberlist's oldest format, which no
+// node sends. That byte is not authenticated, so anyone who has seen a packet can replay it in this
+// format. memberlist then takes the last byte of the message for the length of its padding, and
+// panics.
 const paddedPacket = 0
 
-// A memberlistTransport implements memberlist.Transport on the shared peer
-// port.
+// A memberlistTransport implements memberlist.Transport on the shared peer port.
 type memberlistTransport struct {
 	owner    *Transport
 	ctx      context.Context // done when this memberlist instance shuts down
@@ -83,10 +82,9 @@ func (t *memberlistTransport) PacketCh() <-chan *memberlist.Packet { return t.pa
 
 func (t *memberlistTransport) StreamCh() <-chan net.Conn { return t.streams }
 
-// DialTimeout connects to addr, and then waits for one round trip of the
-// emulated network to account for the exchange that follows. It also sets a
-// deadline on the connection, because memberlist's first write (the cluster
-// label) happens before memberlist sets its own deadline.
+// DialTimeout connects to addr, and then waits for one round trip of the emulated network to
+// account for the exchange that follows. It also sets a deadline on the connection, because
+// memberlist's first write (the cluster label) happens before memberlist sets its own deadline.
 func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
 	deadline := time.Now().Add(timeout)
 	ctx, cancel := context.WithDeadline(t.owner.ctx, deadline)
@@ -108,8 +106,7 @@ func (t *memberlistTransport) DialTimeout(addr string, timeout time.Duration) (n
 	return conn, conn.SetDeadline(deadline)
 }
 
-// accept hands conn to memberlist. head has the bytes that were already read
-// from it.
+// accept hands conn to memberlist. head has the bytes that were already read from it.
 func (t *memberlistTransport) accept(conn net.Conn, head []byte) {
 	conn = t.owner.wrapForMemberlist(conn, head)
 	select {
@@ -119,8 +116,8 @@ func (t *memberlistTransport) accept(conn net.Conn, head []byte) {
 	}
 }
 
-// A memberlistConn is a connection for memberlist, which is closed
-// automatically when the Transport closes.
+// A memberlistConn is a connection for memberlist, which is closed automatically when the Transport
+// closes.
 type memberlistConn struct {
 	net.Conn
 	head    []byte // bytes that sniff consumed, which Read returns first

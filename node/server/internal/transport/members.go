@@ -12,8 +12,8 @@ import (
 	"hearsay/store"
 )
 
-// meta is the node metadata that memberlist gossips. It is encoded as a map, so
-// that a later release can add keys, which this release skips.
+// meta is the node metadata that memberlist gossips. It is encoded as a map, so that a later
+// release can add keys, which this release skips.
 type meta struct {
 	Name    string `msgpack:"n"`
 	Region  string `msgpack:"r"`
@@ -73,8 +73,8 @@ func (t *Transport) startMemberlist() (*localMemberlist, error) {
 func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = string(t.cfg.ID)
-	// The label keeps clusters apart, but it is sent in the clear. Keys do the same
-	// without revealing the name.
+	// The label keeps clusters apart, but it is sent in the clear. Keys do the same without
+	// revealing the name.
 	c.Keyring = t.keyring
 	if c.Keyring == nil {
 		c.Label = t.cfg.Cluster
@@ -92,12 +92,12 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	c.ProbeInterval = t.cfg.ProbeInterval
 	c.ProbeTimeout = t.cfg.ProbeTimeout
 	c.GossipInterval = t.cfg.GossipInterval
-	// An unresponsive node is declared dead after three probe intervals if other
-	// nodes confirm the suspicion, and otherwise after six.
+	// An unresponsive node is declared dead after three probe intervals if other nodes confirm the
+	// suspicion, and otherwise after six.
 	c.SuspicionMult = 3
 	c.SuspicionMaxTimeoutMult = 2
-	// Gossip about a new node reaches only a few others, so two groups of nodes
-	// rely on full state exchanges to merge.
+	// Gossip about a new node reaches only a few others, so two groups of nodes rely on full state
+	// exchanges to merge.
 	c.PushPullInterval = 10 * t.cfg.ProbeInterval
 	// Keep this short, because rejoin reconnects to dead nodes.
 	c.GossipToTheDeadTime = 3 * t.cfg.ProbeInterval
@@ -111,8 +111,8 @@ func (t *Transport) memberlistConfig(transport *memberlistTransport) *memberlist
 	return c
 }
 
-// A delegate receives memberlist's callbacks. They run under memberlist's
-// locks, so they must not block or call memberlist.
+// A delegate receives memberlist's callbacks. They run under memberlist's locks, so they must not
+// block or call memberlist.
 type delegate struct {
 	owner *Transport
 	ctx   context.Context // done when this memberlist instance shuts down
@@ -124,8 +124,7 @@ func (d delegate) GetBroadcasts(int, int) [][]byte { return nil }
 func (d delegate) LocalState(bool) []byte          { return nil }
 func (d delegate) MergeRemoteState([]byte, bool)   {}
 
-// NotifyAlive rejects nodes whose ID or metadata is invalid. memberlist logs
-// the reason.
+// NotifyAlive rejects nodes whose ID or metadata is invalid. memberlist logs the reason.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	_, err := parseMember(n)
 	return err
@@ -139,10 +138,9 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.notify(func() { d.owner.memberDead(store.NodeID(n.Name)) })
 }
 
-// notify calls f with Transport.mu held, unless this memberlist instance has
-// been shut down. The timers of a stopped instance still fire and declare peers
-// dead, and the instance that replaced it would never report those peers alive
-// again.
+// notify calls f with Transport.mu held, unless this memberlist instance has been shut down. The
+// timers of a stopped instance still fire and declare peers dead, and the instance that replaced it
+// would never report those peers alive again.
 func (d delegate) notify(f func()) {
 	d.owner.mu.Lock()
 	defer d.owner.mu.Unlock()
@@ -151,8 +149,8 @@ func (d delegate) notify(f func()) {
 	}
 }
 
-// memberAlive records that memberlist considers n alive, and starts to dial n if it
-// is new. t.mu must be held.
+// memberAlive records that memberlist considers n alive, and starts to dial n if it is new. t.mu
+// must be held.
 func (t *Transport) memberAlive(n *memberlist.Node) {
 	m, err := parseMember(n)
 	if err != nil || m.ID == t.cfg.ID {
@@ -178,10 +176,9 @@ func (t *Transport) memberAlive(n *memberlist.Node) {
 	}
 }
 
-// memberDead records that memberlist considers id dead, but leaves a working
-// stream open. Unless the peer announced its shutdown, rejoin keeps trying its
-// address, because memberlist by itself never reconnects after a partition.
-// t.mu must be held.
+// memberDead records that memberlist considers id dead, but leaves a working stream open. Unless
+// the peer announced its shutdown, rejoin keeps trying its address, because memberlist by itself
+// never reconnects after a partition. t.mu must be held.
 func (t *Transport) memberDead(id store.NodeID) {
 	if p := t.peers[id]; p != nil {
 		p.alive = false
@@ -189,9 +186,9 @@ func (t *Transport) memberDead(id store.NodeID) {
 	}
 }
 
-// peerLeft records that the peer id has announced its shutdown with a goodbye
-// frame. That frame is needed because memberlist's events do not distinguish
-// leaving from failing. It may be called before or after memberDead.
+// peerLeft records that the peer id has announced its shutdown with a goodbye frame. That frame is
+// needed because memberlist's events do not distinguish leaving from failing. It may be called
+// before or after memberDead.
 func (t *Transport) peerLeft(id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

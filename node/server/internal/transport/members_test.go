@@ -10,8 +10,7 @@ import (
 	"hearsay/store"
 )
 
-// memberlist must not carry any payload, because it may silently drop, reorder
-// or delay messages.
+// memberlist must not carry any payload, because it may silently drop, reorder or delay messages.
 func TestMemberlistCarriesNothing(t *testing.T) {
 	d := delegate{owner: &Transport{}}
 	if got := d.GetBroadcasts(0, 1400); len(got) != 0 {
@@ -55,8 +54,8 @@ func TestStreamOutlivesAFalseDeath(t *testing.T) {
 	}
 }
 
-// A node that said goodbye is not rejoined, before or after memberlist reports
-// it gone. If it returns and dies, it is.
+// A node that said goodbye is not rejoined, before or after memberlist reports it gone. If it
+// returns and dies, it is.
 func TestLeavingNodeIsNotRejoined(t *testing.T) {
 	b := Member{ID: "b", Addr: "1"}
 	for _, tt := range []struct {

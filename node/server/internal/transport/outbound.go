@@ -13,8 +13,8 @@ import (
 	"hearsay/store"
 )
 
-// A peer is the outbound state for another node. It exists as long as
-// the node is present (see isPresent) or the stream to it is up.
+// A peer is the outbound state for another node. It exists as long as the node is present (see
+// isPresent) or the stream to it is up.
 type peer struct {
 	id     store.NodeID
 	wake   chan struct{}  // a signal here ends the backoff before the next dial; buffered
@@ -31,9 +31,9 @@ type peer struct {
 // connected reports whether the stream to p is up. Transport.mu must be held.
 func (p *peer) connected() bool { return p.outbound != nil && p.outbound.ctx.Err() == nil }
 
-// isPresent reports whether memberlist lists p, or p's stream is delivering bytes.
-// A full queue on the link delays and drops memberlist's probes, so memberlist
-// can declare a peer dead precisely because that peer is busy. t.mu must be held.
+// isPresent reports whether memberlist lists p, or p's stream is delivering bytes. A full queue on
+// the link delays and drops memberlist's probes, so memberlist can declare a peer dead precisely
+// because that peer is busy. t.mu must be held.
 func (t *Transport) isPresent(p *peer) bool {
 	if p.alive {
 		return true
@@ -45,8 +45,8 @@ func (t *Transport) isPresent(p *peer) bool {
 	patience := t.cfg.IdleTimeout / 2 // longer than between two heartbeats
 	lastRead := time.Duration(in.lastRead.Load())
 	if lastRead == 0 {
-		// The peer starts its heartbeats when it has this node's response to its hello,
-		// so the first one is a round trip late.
+		// The peer starts its heartbeats when it has this node's response to its hello, so the
+		// first one is a round trip late.
 		patience += t.cfg.DialTimeout
 	}
 	return time.Since(in.opened.Add(lastRead)) < patience
@@ -54,8 +54,8 @@ func (t *Transport) isPresent(p *peer) bool {
 
 func (p *peer) nudge() { signal(p.wake) }
 
-// nudge skips the backoff before the next dial to id. It is called when that
-// peer has just shown that it is alive.
+// nudge skips the backoff before the next dial to id. It is called when that peer has just shown
+// that it is alive.
 func (t *Transport) nudge(id store.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,13 +64,12 @@ func (t *Transport) nudge(id store.NodeID) {
 	}
 }
 
-// lossyAfter is how many streams in a row must stall after a large write to suggest
-// an MTU problem. A partition or a hung peer could explain the first stall, but then
-// the second stream would not have opened.
+// lossyAfter is how many streams in a row must stall after a large write to suggest an MTU problem.
+// A partition or a hung peer could explain the first stall, but then the second stream would not
+// have opened.
 const lossyAfter = 2
 
-// maintain keeps a stream to p open, redialing with backoff, for as long as p
-// is present.
+// maintain keeps a stream to p open, redialing with backoff, for as long as p is present.
 func (t *Transport) maintain(p *peer) {
 	bulk, stop := context.WithCancel(t.ctx)
 	defer stop()
@@ -120,8 +119,7 @@ func (t *Transport) maintain(p *peer) {
 	}
 }
 
-// setDialError records the result of a dial, and reports whether it differs
-// from the previous one.
+// setDialError records the result of a dial, and reports whether it differs from the previous one.
 func (t *Transport) setDialError(p *peer, dialError string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -130,9 +128,8 @@ func (t *Transport) setDialError(p *peer, dialError string) bool {
 	return changed
 }
 
-// beginDial returns the member to dial for p, and registers cancel to be called if
-// its address changes. If p is no longer present or the transport is
-// closing, it removes p and returns false.
+// beginDial returns the member to dial for p, and registers cancel to be called if its address
+// changes. If p is no longer present or the transport is closing, it removes p and returns false.
 func (t *Transport) beginDial(p *peer, cancel context.CancelCauseFunc) (Member, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -156,8 +153,8 @@ func (t *Transport) pause(p *peer, d time.Duration) {
 // addJitter shortens d by a random amount of up to half.
 func addJitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2) }
 
-// dial opens a stream to m, which is a bulk stream if bulk is set. The stream
-// is closed when ctx is done.
+// dial opens a stream to m, which is a bulk stream if bulk is set. The stream is closed when ctx is
+// done.
 func (t *Transport) dial(ctx context.Context, m Member, bulk bool) (*stream, error) {
 	if m.Addr == t.Addr() {
 		return nil, errors.New("the peer's last address is now this node's")

@@ -6,8 +6,8 @@ import (
 	"hearsay/node/wan"
 )
 
-// A path is one direction of a link in the emulated network. A nil path is
-// always open and has no delay.
+// A path is one direction of a link in the emulated network. A nil path is always open and has no
+// delay.
 type path struct {
 	net      *wan.Network
 	from, to wan.Node
@@ -22,9 +22,8 @@ func (t *Transport) pathTo(region, name string) *path {
 	return &path{net: t.cfg.WAN, from: t.self(), to: wan.Node{Region: region, Name: name}}
 }
 
-// pathToAddr returns the path to the node at addr. It looks the node up in the
-// emulated network, and then among the peers in case the node runs in another
-// process.
+// pathToAddr returns the path to the node at addr. It looks the node up in the emulated network,
+// and then among the peers in case the node runs in another process.
 func (t *Transport) pathToAddr(addr string) *path {
 	if t.cfg.WAN == nil {
 		return nil
@@ -49,8 +48,7 @@ func (p *path) back() *path {
 	return &path{net: p.net, from: p.to, to: p.from}
 }
 
-// send returns the arrival time of a message of the given size that is sent
-// now.
+// send returns the arrival time of a message of the given size that is sent now.
 func (p *path) send(bytes int) (a wan.Arrival) {
 	if p == nil {
 		return a

@@ -35,7 +35,8 @@ func withAndWithoutTLS(t *testing.T, test func(t *testing.T, change func(*transp
 	})
 }
 
-// At 8 kbit/s the message takes more than a minute, and one TLS record takes longer than IdleTimeout.
+// At 8 kbit/s the message takes more than a minute, and one TLS record takes longer than
+// IdleTimeout.
 func TestSlowMessageArrives(t *testing.T) {
 	withAndWithoutTLS(t, func(t *testing.T, change func(*transport.Config)) {
 		a, b := (&link{rate: 8 * kbit, delay: 100 * time.Millisecond}).pair(t, change)
@@ -73,7 +74,8 @@ func TestSlowMessageArrivesOverTheEmulatedNetwork(t *testing.T) {
 	}
 }
 
-// A bulk stream falls idle when its last chunk is in the send buffer, long before that chunk has arrived.
+// A bulk stream falls idle when its last chunk is in the send buffer, long before that chunk has
+// arrived.
 func TestIdleBulkStreamDeliversItsLastChunk(t *testing.T) {
 	withAndWithoutTLS(t, func(t *testing.T, change func(*transport.Config)) {
 		a, b := (&link{rate: 32 * kbit, delay: 100 * time.Millisecond}).pair(t, change)
@@ -96,8 +98,8 @@ func TestStuckPeerBreaksItsStream(t *testing.T) {
 	})
 }
 
-// Joining, asking a seed who it is, and opening a stream each take several round trips. One round trip is
-// shorter than DialTimeout here, but two are longer.
+// Joining, asking a seed who it is, and opening a stream each take several round trips. One round
+// trip is shorter than DialTimeout here, but two are longer.
 func TestNewNodeConnectsThroughALongQueue(t *testing.T) {
 	withAndWithoutTLS(t, func(t *testing.T, change func(*transport.Config)) {
 		a, b := (&link{rate: 256 * kbit, delay: 1800 * time.Millisecond}).pair(t, func(cfg *transport.Config) {
@@ -135,7 +137,8 @@ func TestPeerThatDeliversStaysAMember(t *testing.T) {
 	})
 }
 
-// The first heartbeat of a stream arrives a round trip later than the interval between heartbeats suggests.
+// The first heartbeat of a stream arrives a round trip later than the interval between heartbeats
+// suggests.
 func TestPeerStaysAMemberUntilItsFirstHeartbeat(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		a, _ := (&link{rate: 256 * kbit, delay: 2 * time.Second}).pair(t, noChange)

@@ -15,8 +15,7 @@ const minMTU = 1280
 type lossyProxy struct {
 	addr string
 	to   atomic.Pointer[string]
-	// dropLarge drops packets above minMTU, and then all that follow on the
-	// stream.
+	// dropLarge drops packets above minMTU, and then all that follow on the stream.
 	dropLarge atomic.Bool
 }
 

@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// maxJoins is the maximum number of concurrent joins. They run concurrently
-	// because a failing join can take as long as DialTimeout.
+	// maxJoins is the maximum number of concurrent joins. They run concurrently because a failing
+	// join can take as long as DialTimeout.
 	maxJoins = 16
-	// maxIntroductions is the maximum number of joins per call to introduce. A
-	// few are enough, because gossip spreads the result of one success.
+	// maxIntroductions is the maximum number of joins per call to introduce. A few are enough,
+	// because gossip spreads the result of one success.
 	maxIntroductions = 4
 	// aloneSpeedup is how many times more often a node without peers tries to join.
 	aloneSpeedup = 10
@@ -28,8 +28,7 @@ const (
 	unreachableAfter = 10
 )
 
-// rejoin periodically joins the seeds and known peers that memberlist does not
-// list as alive.
+// rejoin periodically joins the seeds and known peers that memberlist does not list as alive.
 func (t *Transport) rejoin() {
 	warned := false
 	for {
@@ -57,15 +56,14 @@ func (t *Transport) rejoin() {
 	}
 }
 
-// introduce joins the peers to which this node has a stream but which have none
-// to it, presumably because they do not know its address.
+// introduce joins the peers to which this node has a stream but which have none to it, presumably
+// because they do not know its address.
 //
-// This happens when a node crashes and returns at a different address. Its
-// peers still consider it alive at the old address, and ignore the new one
-// until they have declared it dead. By then nothing would send them the new
-// address again. The peers cannot learn the new address in another way, because
-// the handshake of a stream contains no address and gossip may still carry the
-// old one.
+// This happens when a node crashes and returns at a different address. Its peers still consider it
+// alive at the old address, and ignore the new one until they have declared it dead. By then
+// nothing would send them the new address again. The peers cannot learn the new address in another
+// way, because the handshake of a stream contains no address and gossip may still carry the old
+// one.
 func (t *Transport) introduce() {
 	_ = t.joinAll(t.oneWayPeers()) // retried at the next tick
 }
@@ -85,8 +83,8 @@ func (t *Transport) countUnreachable() {
 	}
 }
 
-// Unreachable reports whether this node has been connected to others for ten
-// probe intervals without any of them connecting to it.
+// Unreachable reports whether this node has been connected to others for ten probe intervals
+// without any of them connecting to it.
 func (t *Transport) Unreachable() bool { return t.unreachableTicks.Load() >= unreachableAfter }
 
 // oneWayPeers returns up to maxIntroductions random addresses for introduce.
@@ -125,9 +123,9 @@ func (t *Transport) join(addr string) error {
 	return nil
 }
 
-// joinMissing joins the known peers and the seeds that memberlist does not list
-// as alive, and returns the first error. No address waits for the lookup of
-// another, so a failure of DNS delays only the seeds that need it.
+// joinMissing joins the known peers and the seeds that memberlist does not list as alive, and
+// returns the first error. No address waits for the lookup of another, so a failure of DNS delays
+// only the seeds that need it.
 func (t *Transport) joinMissing() error {
 	known := t.missingPeers()
 	var both errgroup.Group
@@ -136,8 +134,8 @@ func (t *Transport) joinMissing() error {
 	return both.Wait()
 }
 
-// joinSeeds resolves all seeds concurrently, and joins each missing address as
-// soon as it is known, unless it is in skip. It also updates seedDigest.
+// joinSeeds resolves all seeds concurrently, and joins each missing address as soon as it is known,
+// unless it is in skip. It also updates seedDigest.
 func (t *Transport) joinSeeds(skip []string) error {
 	type lookup struct {
 		addrs []netip.AddrPort
@@ -178,8 +176,7 @@ func (t *Transport) joinSeeds(skip []string) error {
 	return cmp.Or(joins.Wait(), unresolved)
 }
 
-// missingPeers returns the addresses of the known peers that rejoin should try,
-// in random order.
+// missingPeers returns the addresses of the known peers that rejoin should try, in random order.
 func (t *Transport) missingPeers() []string {
 	t.mu.Lock()
 	var addrs []string
@@ -206,8 +203,7 @@ func (t *Transport) isMissing(addr string) bool {
 	return addr != t.Addr()
 }
 
-// resolve returns the addresses of seed. It does not cache them, because they
-// may change.
+// resolve returns the addresses of seed. It does not cache them, because they may change.
 func resolve(ctx context.Context, seed string) ([]netip.AddrPort, error) {
 	host, service, err := net.SplitHostPort(seed)
 	if err != nil {

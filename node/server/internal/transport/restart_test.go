@@ -13,8 +13,8 @@ import (
 	"hearsay/store"
 )
 
-// A crashed node that returns at another address is accepted once its failure
-// is detected, even if the old address does not respond at all.
+// A crashed node that returns at another address is accepted once its failure is detected, even if
+// the old address does not respond at all.
 func TestRestartElsewhere(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -66,8 +66,8 @@ func TestRestartElsewhere(t *testing.T) {
 	}
 }
 
-// A replacement node has the address of its predecessor, and must not mistake
-// itself for a copy of it.
+// A replacement node has the address of its predecessor, and must not mistake itself for a copy of
+// it.
 func TestSuccessorAtTheSameAddress(t *testing.T) {
 	a := open(t, config("a"))
 	b := open(t, config("b", a.Addr()))

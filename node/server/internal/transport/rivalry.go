@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A rivalry remembers the clusters that were live at the seeds at the same time,
-// so that a restart of one does not make an empty node join another.
+// A rivalry remembers the clusters that were live at the seeds at the same time, so that a restart
+// of one does not make an empty node join another.
 type rivalry struct {
 	timeout time.Duration // see Config.RivalTimeout
 	rivals  []rival       // none, or at least two
@@ -17,9 +17,8 @@ type rival struct {
 	silentSince time.Time // the first of a series of failed requests, or zero
 }
 
-// observe takes the clusters that are live after a request to seed has ended.
-// Only a request to a rival's own seed can remove it, because time in which
-// nobody asked is no evidence of silence.
+// observe takes the clusters that are live after a request to seed has ended. Only a request to a
+// rival's own seed can remove it, because time in which nobody asked is no evidence of silence.
 func (r *rivalry) observe(now time.Time, seed string, live []ForeignNode) {
 	var next []rival
 	for _, foreign := range live {

@@ -7,8 +7,8 @@ import (
 
 func TestRivalryEndsAfterSustainedSilence(t *testing.T) {
 	// Each character is a request to the seed of cluster b, 10 s after the last one, and says which
-	// clusters are then live: 'a', 'b', both ('2') or none ('0'). 'R' marks the requests
-	// after which there are rivals.
+	// clusters are then live: 'a', 'b', both ('2') or none ('0'). 'R' marks the requests after
+	// which there are rivals.
 	a, b := ForeignNode{Cluster: 1, Addr: "a"}, ForeignNode{Cluster: 2, Addr: "b"}
 	clusters := map[rune][]ForeignNode{'2': {a, b}, 'a': {a}, 'b': {b}, '0': nil}
 	for name, tt := range map[string]struct{ live, want string }{

@@ -22,9 +22,8 @@ const (
 	smallWrite   = 1200        // a write of up to this many bytes fits in one packet on any network
 )
 
-// A stream is an outbound connection and its send queue. The queue is not
-// carried over to the next stream, because the engine resynchronizes after
-// PeerDown.
+// A stream is an outbound connection and its send queue. The queue is not carried over to the next
+// stream, because the engine resynchronizes after PeerDown.
 type stream struct {
 	peer              gossip.Peer
 	boot              clonecheck.Boot // identifies the start of the peer process that accepted the stream
@@ -42,9 +41,8 @@ type stream struct {
 	opened    time.Time
 	lastHeard time.Time // time of the peer's last heartbeat; set only by readHeartbeats
 	lastLarge time.Time // time of the last write above smallWrite; set only by Write
-	// lossy is set if earlier streams to this peer lost large messages. It is
-	// cleared once this stream has stayed up for so long that the same problem
-	// would have broken it.
+	// lossy is set if earlier streams to this peer lost large messages. It is cleared once this
+	// stream has stayed up for so long that the same problem would have broken it.
 	lossy atomic.Bool
 
 	mu        sync.Mutex
@@ -68,7 +66,8 @@ func (s *stream) run() error {
 	return context.Cause(s.ctx)
 }
 
-// readHeartbeats reads the peer's heartbeats in the background, and fails the stream when they stop.
+// readHeartbeats reads the peer's heartbeats in the background, and fails the stream when they
+// stop.
 func (s *stream) readHeartbeats() (ended <-chan struct{}) {
 	over := make(chan struct{})
 	go func() {
@@ -87,12 +86,11 @@ func (s *stream) readHeartbeats() (ended <-chan struct{}) {
 	return over
 }
 
-// lostLargeWrite reports whether the peer stopped responding after a large
-// write. It must be called after run has returned.
+// lostLargeWrite reports whether the peer stopped responding after a large write. It must be called
+// after run has returned.
 func (s *stream) lostLargeWrite() bool {
-	// Subtract one interval from lastHeard, because the peer may have sent its
-	// last heartbeat before the large write, even though the heartbeat arrived
-	// afterwards.
+	// Subtract one interval from lastHeard, because the peer may have sent its last heartbeat
+	// before the large write, even though the heartbeat arrived afterwards.
 	wroteLarge := s.lastLarge.After(s.lastHeard.Add(-s.heartbeatInterval))
 	missedHeartbeat := time.Since(s.lastHeard) > s.heartbeatInterval*3/2
 	return wroteLarge && missedHeartbeat
@@ -106,8 +104,8 @@ func (s *stream) pack(frame []byte) []byte {
 	return frame
 }
 
-// push queues frame, or returns false if the queue is full. An empty queue
-// accepts a frame of any size.
+// push queues frame, or returns false if the queue is full. An empty queue accepts a frame of any
+// size.
 func (s *stream) push(frame []byte, routine bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,8 +118,8 @@ func (s *stream) push(frame []byte, routine bool) bool {
 	return true
 }
 
-// finish closes the stream once the items that are queued now have been written. Later items may be lost. The node keeps
-// sending, so on a long or busy link the queue might never be empty.
+// finish closes the stream once the items that are queued now have been written. Later items may be
+// lost. The node keeps sending, so on a long or busy link the queue might never be empty.
 func (s *stream) finish() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,8 +127,7 @@ func (s *stream) finish() {
 	signal(s.wake)
 }
 
-// take removes and returns all queued items. The memory of buf is reused for
-// the new queue.
+// take removes and returns all queued items. The memory of buf is reused for the new queue.
 func (s *stream) take(buf []item) (items []item, finishing bool) {
 	if cap(buf) > maxKeptItems {
 		buf = nil
@@ -196,9 +193,9 @@ func (s *stream) writeItems(out *bufio.Writer, items []item) error {
 	return out.Flush()
 }
 
-// trickle writes the beginning of a frame that the emulated network takes more
-// than a second to transmit, at the pace of that network, and returns the rest.
-// The peer would otherwise see a silent connection.
+// trickle writes the beginning of a frame that the emulated network takes more than a second to
+// transmit, at the pace of that network, and returns the rest. The peer would otherwise see a
+// silent connection.
 func (s *stream) trickle(frame []byte, arrival wan.Arrival) (rest []byte, err error) {
 	for arrival.Rate > 0 && int64(len(frame)) > arrival.Rate {
 		piece := frame[:arrival.Rate]
@@ -213,9 +210,9 @@ func (s *stream) trickle(frame []byte, arrival wan.Arrival) (rest []byte, err er
 	return frame, nil
 }
 
-// Write implements io.Writer. It has no deadline, because a sender cannot see
-// progress: the kernel wakes it only when much of the send buffer is free. If the
-// peer stops reading, its heartbeats stop, and readHeartbeats breaks the stream.
+// Write implements io.Writer. It has no deadline, because a sender cannot see progress: the kernel
+// wakes it only when much of the send buffer is free. If the peer stops reading, its heartbeats
+// stop, and readHeartbeats breaks the stream.
 func (s *stream) Write(frames []byte) (int, error) {
 	n, err := s.conn.Write(frames)
 	s.sent.Add(uint64(n))
@@ -228,9 +225,9 @@ func (s *stream) Write(frames []byte) (int, error) {
 	return n, err
 }
 
-// closeGracefully closes the write side, and waits until the stream ends or ctx,
-// which must derive from s.ctx, is done. After an immediate close, the peer's next
-// heartbeat would reset the connection and discard the data in the send buffer.
+// closeGracefully closes the write side, and waits until the stream ends or ctx, which must derive
+// from s.ctx, is done. After an immediate close, the peer's next heartbeat would reset the
+// connection and discard the data in the send buffer.
 func (s *stream) closeGracefully(ctx context.Context) error {
 	if err := s.conn.(halfCloser).CloseWrite(); err != nil {
 		return err

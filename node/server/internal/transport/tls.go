@@ -21,19 +21,18 @@ import (
 )
 
 const (
-	// maxHandshake is the number of bytes that the other end may send during a TLS
-	// handshake, and later without any plain text. crypto/tls alone would buffer a
-	// message of 256 KiB for anyone. A chain of four 4096-bit RSA certificates needs
-	// about 8 KiB, and a record 18 KiB.
+	// maxHandshake is the number of bytes that the other end may send during a TLS handshake, and
+	// later without any plain text. crypto/tls alone would buffer a message of 256 KiB for anyone.
+	// A chain of four 4096-bit RSA certificates needs about 8 KiB, and a record 18 KiB.
 	maxHandshake = 32 << 10
-	// maxClientHello is the part of maxHandshake that may be ClientHellos. A real one has
-	// about 2 KiB, and crypto/tls keeps it parsed in up to ten times its size.
+	// maxClientHello is the part of maxHandshake that may be ClientHellos. A real one has about 2
+	// KiB, and crypto/tls keeps it parsed in up to ten times its size.
 	maxClientHello = 8 << 10
-	// maxRetryRequest exceeds the length of a server's request for another
-	// ClientHello, but not that of any other beginning of a handshake.
+	// maxRetryRequest exceeds the length of a server's request for another ClientHello, but not
+	// that of any other beginning of a handshake.
 	maxRetryRequest = 128
-	// closeWait is how long Close waits to send the alert that ends a TLS
-	// connection. crypto/tls would wait 5s for a peer that does not read.
+	// closeWait is how long Close waits to send the alert that ends a TLS connection. crypto/tls
+	// would wait 5s for a peer that does not read.
 	closeWait = 5 * time.Millisecond
 	// tlsRecord is the first byte of a TLS handshake.
 	tlsRecord = 22
@@ -46,8 +45,8 @@ var (
 		"a node needs --tls-cert-file, --tls-key-file and --tls-ca-file to connect to this one")
 )
 
-// A TLSConn is a TLS connection that is safe to offer to anyone: its
-// handshake is limited in size, and Close does not wait for the other end.
+// A TLSConn is a TLS connection that is safe to offer to anyone: its handshake is limited in size,
+// and Close does not wait for the other end.
 type TLSConn struct {
 	*tls.Conn
 	raw *handshakeConn
@@ -127,9 +126,9 @@ func (t *Transport) acceptTLS(conn net.Conn) (net.Conn, error) {
 	return secured, nil
 }
 
-// dialTLS authenticates an outbound connection, and closes it if that fails or
-// ctx is done first. In TLS 1.3 the dialer finishes first, so it learns only
-// from its first Read that the peer has rejected its certificate.
+// dialTLS authenticates an outbound connection, and closes it if that fails or ctx is done first.
+// In TLS 1.3 the dialer finishes first, so it learns only from its first Read that the peer has
+// rejected its certificate.
 func (t *Transport) dialTLS(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	if t.cfg.Identity == nil {
 		return conn, nil
@@ -153,9 +152,8 @@ func (t *Transport) dialTLS(ctx context.Context, conn net.Conn) (net.Conn, error
 	return secured, nil
 }
 
-// logHandshake logs a failed handshake. Each cause has its own message, and so
-// its own rate limit, because otherwise a port scan would hide the line about an
-// expired certificate.
+// logHandshake logs a failed handshake. Each cause has its own message, and so its own rate limit,
+// because otherwise a port scan would hide the line about an expired certificate.
 func (t *Transport) logHandshake(conn net.Conn, err error) {
 	message := "a TLS handshake on the peer port failed"
 	_, plain := errors.AsType[tls.RecordHeaderError](err)
@@ -179,9 +177,9 @@ func (t *Transport) logHandshake(conn net.Conn, err error) {
 	t.limitedLog.Warn(message, zap.Stringer("addr", conn.RemoteAddr()), zap.Error(err), zap.Uint64("since_start", t.stats.Refused.Add(1)))
 }
 
-// closeWhenDistrusted closes conn once the certificate that the peer showed in
-// the handshake has expired or its CA has been removed, unless stop is called
-// first. A peer that has a new certificate by then simply connects again.
+// closeWhenDistrusted closes conn once the certificate that the peer showed in the handshake has
+// expired or its CA has been removed, unless stop is called first. A peer that has a new
+// certificate by then simply connects again.
 func (t *Transport) closeWhenDistrusted(conn net.Conn) (stop func()) {
 	secured, ok := conn.(*TLSConn)
 	if !ok {
@@ -198,8 +196,8 @@ func (t *Transport) closeWhenDistrusted(conn net.Conn) (stop func()) {
 	}
 }
 
-// checkTrust implements closeWhenDistrusted. It also reports that this node's
-// own certificate has expired, because otherwise only its peers could say so.
+// checkTrust implements closeWhenDistrusted. It also reports that this node's own certificate has
+// expired, because otherwise only its peers could say so.
 func (t *Transport) checkTrust() {
 	id := t.cfg.Identity()
 	now := time.Now()
@@ -222,8 +220,7 @@ func (t *Transport) checkTrust() {
 	}
 }
 
-// SetKeys replaces Config.Keys, which must not have been empty. It must not be
-// called concurrently.
+// SetKeys replaces Config.Keys, which must not have been empty. It must not be called concurrently.
 func (t *Transport) SetKeys(keys [][]byte) error {
 	for _, key := range keys {
 		if err := t.keyring.AddKey(key); err != nil {
@@ -233,8 +230,8 @@ func (t *Transport) SetKeys(keys [][]byte) error {
 	if err := t.keyring.UseKey(keys[0]); err != nil {
 		return err
 	}
-	// Remove from the end, because RemoveKey shifts the later keys in a slice
-	// that memberlist may be reading.
+	// Remove from the end, because RemoveKey shifts the later keys in a slice that memberlist may
+	// be reading.
 	for _, old := range slices.Backward(slices.Clone(t.keyring.GetKeys())) {
 		if !slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, old) }) {
 			if err := t.keyring.RemoveKey(old); err != nil {

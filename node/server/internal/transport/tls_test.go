@@ -28,7 +28,8 @@ import (
 
 const (
 	identifyMagic = "hearsay?" // asks a node for its hello
-	// stateExchange is how memberlist begins a connection: a label of one byte (type 244), and a push/pull (type 6).
+	// stateExchange is how memberlist begins a connection: a label of one byte (type 244), and a
+	// push/pull (type 6).
 	stateExchange = "\xf4\x01c\x06\x00\x00"
 )
 
@@ -98,8 +99,7 @@ func secured(id *certs.Identity) func(*transport.Config) {
 	}
 }
 
-// presenting returns the configuration of a TLS endpoint that shows cert and
-// trusts everyone.
+// presenting returns the configuration of a TLS endpoint that shows cert and trusts everyone.
 func presenting(cert *tls.Certificate) *tls.Config {
 	return &tls.Config{
 		InsecureSkipVerify:   true,
@@ -345,8 +345,7 @@ func TestSessionsAreNotResumed(t *testing.T) {
 	}
 }
 
-// longHello returns size bytes of TLS records that start a ClientHello of
-// 65,535 bytes.
+// longHello returns size bytes of TLS records that start a ClientHello of 65,535 bytes.
 func longHello(size int) []byte {
 	const handshakeRecord, clientHelloType = 22, 1
 	message := append([]byte{clientHelloType, 0, 0xff, 0xff}, make([]byte, size)...) // its length has three bytes
@@ -405,8 +404,7 @@ func clientHello(t *testing.T) []byte {
 	return hello[:n]
 }
 
-// The flood comes from the peer's own address, and goes on while the peer
-// restarts.
+// The flood comes from the peer's own address, and goes on while the peer restarts.
 func TestPeerConnectsDuringFlood(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opens 15,000 connections")
@@ -425,8 +423,8 @@ func TestPeerConnectsDuringFlood(t *testing.T) {
 	}
 	before := inUse()
 
-	// Of six connections, four are silent, one stops just short of the limit of a
-	// handshake, and one stops after a valid ClientHello.
+	// Of six connections, four are silent, one stops just short of the limit of a handshake, and
+	// one stops after a valid ClientHello.
 	openings := [][]byte{nil, nil, longHello(31 << 10), nil, nil, clientHello(t)}
 	conns := make([]net.Conn, idle+slow)
 	defer func() {
@@ -485,7 +483,8 @@ func TestPeerConnectsDuringFlood(t *testing.T) {
 	a.awaitMessages(t, "b", 1)
 }
 
-// The first byte of a packet names its format, and an attacker can change that byte without the key.
+// The first byte of a packet names its format, and an attacker can change that byte without the
+// key.
 func TestReplayedPacketInAnotherFormat(t *testing.T) {
 	log, logs := observed()
 	cfg := config("a")
@@ -504,8 +503,8 @@ func TestReplayedPacketInAnotherFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The oldest format takes the last byte for the length of the padding. As in one of memberlist's
-	// acknowledgements, that byte exceeds the length of the message.
+	// The oldest format takes the last byte for the length of the padding. As in one of
+	// memberlist's acknowledgements, that byte exceeds the length of the message.
 	const oldestFormat = 0
 	replayed := gcm.Seal([]byte{oldestFormat}, nil, bytes.Repeat([]byte{0xc0}, 18), nil)
 	garbage := bytes.Repeat([]byte{1}, len(replayed))

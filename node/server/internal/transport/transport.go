@@ -22,33 +22,30 @@ import (
 	"hearsay/store"
 )
 
-// An Inbox receives the transport's events. Its methods are called
-// concurrently, but PeerUp and PeerDown for one peer arrive in order, as do the
-// messages of one stream. Close waits for calls in progress, so an Inbox must
-// not block them once its owner has stopped.
+// An Inbox receives the transport's events. Its methods are called concurrently, but PeerUp and
+// PeerDown for one peer arrive in order, as do the messages of one stream. Close waits for calls in
+// progress, so an Inbox must not block them once its owner has stopped.
 type Inbox interface {
 	// PeerUp reports that a stream to p has been opened.
 	PeerUp(p gossip.Peer)
 	// PeerDown reports that the stream to id has closed.
 	PeerDown(id store.NodeID)
-	// VerifyDisk checks the boot history of the peer id, to detect a peer that
-	// runs on a copy or an old backup of its data directory. It is called before
-	// any other method for that peer. An error rejects the stream, and
-	// clonecheck.ErrOtherDisk also makes the peer stop.
+	// VerifyDisk checks the boot history of the peer id, to detect a peer that runs on a copy or an
+	// old backup of its data directory. It is called before any other method for that peer. An
+	// error rejects the stream, and clonecheck.ErrOtherDisk also makes the peer stop.
 	VerifyDisk(id store.NodeID, history clonecheck.History) error
-	// RejectedAsCopy reports that a peer has permanently rejected this node,
-	// because this node's data directory is a copy or an old backup. The
-	// argument by is the ID of that peer.
+	// RejectedAsCopy reports that a peer has permanently rejected this node, because this node's
+	// data directory is a copy or an old backup. The argument by is the ID of that peer.
 	RejectedAsCopy(by store.NodeID, reason string)
 	// RefusedByPeer reports that a peer has temporarily rejected this node.
 	RefusedByPeer()
-	// Receive delivers a message whose encoding had size bytes before compression. The
-	// stream is not read while it blocks.
+	// Receive delivers a message whose encoding had size bytes before compression. The stream is
+	// not read while it blocks.
 	Receive(from store.NodeID, m gossip.Message, size int)
 }
 
-// A Member is a peer that memberlist lists as alive or suspect, or whose stream
-// is delivering bytes.
+// A Member is a peer that memberlist lists as alive or suspect, or whose stream is delivering
+// bytes.
 type Member struct {
 	ID        store.NodeID
 	Name      string
@@ -66,8 +63,8 @@ type Transport struct {
 	cfg   Config
 	inbox Inbox
 	log   *zap.Logger
-	// limitedLog logs each message at most once a minute. It is for events that
-	// anyone on the network can trigger.
+	// limitedLog logs each message at most once a minute. It is for events that anyone on the
+	// network can trigger.
 	limitedLog  *zap.Logger
 	ctx         context.Context // canceled by Close
 	cancel      context.CancelFunc
@@ -78,8 +75,8 @@ type Transport struct {
 	meta        []byte // encoded node metadata for memberlist
 	list        atomic.Pointer[localMemberlist]
 	stats       Stats
-	// unreachableTicks counts the consecutive probe intervals in which this node
-	// had outbound streams but no inbound ones.
+	// unreachableTicks counts the consecutive probe intervals in which this node had outbound
+	// streams but no inbound ones.
 	unreachableTicks atomic.Int64
 	work             sync.WaitGroup
 
@@ -93,9 +90,8 @@ type Transport struct {
 
 	closeMu sync.Mutex // serializes Leave, Close and changeAddress
 
-	// mu guards the fields below. memberlist's callbacks take it while holding
-	// memberlist's locks, so hold it only briefly and never call memberlist with
-	// it held.
+	// mu guards the fields below. memberlist's callbacks take it while holding memberlist's locks,
+	// so hold it only briefly and never call memberlist with it held.
 	mu           sync.Mutex
 	closing      bool // no new goroutines may start
 	peers        map[store.NodeID]*peer
@@ -236,15 +232,14 @@ func (t *Transport) Members() []Member {
 	return members
 }
 
-// Send queues each message for its peer without blocking. It must not be called
-// concurrently.
+// Send queues each message for its peer without blocking. It must not be called concurrently.
 //
-// Messages to a peer without a stream are dropped. If a peer's queue is full, a
-// Status is dropped, and any other message breaks the stream. The inbox can
-// tell that messages may have been lost from PeerDown and PeerUp.
+// Messages to a peer without a stream are dropped. If a peer's queue is full, a Status is dropped,
+// and any other message breaks the stream. The inbox can tell that messages may have been lost from
+// PeerDown and PeerUp.
 //
-// Chunks and their marks are sent on a separate stream, with the data from
-// Config.LoadChunk. The receiver requests lost chunks again.
+// Chunks and their marks are sent on a separate stream, with the data from Config.LoadChunk. The
+// receiver requests lost chunks again.
 func (t *Transport) Send(envelopes []gossip.Envelope) {
 	var last gossip.Message
 	var plain, packed []byte // the frames of last; packed is nil until a stream needs it
@@ -298,8 +293,7 @@ func (t *Transport) streamTo(id store.NodeID) *stream {
 	return p.outbound
 }
 
-// encode returns the frame for m. If m cannot be encoded, it logs the error and
-// returns nil.
+// encode returns the frame for m. If m cannot be encoded, it logs the error and returns nil.
 func (t *Transport) encode(m gossip.Message) []byte {
 	const smallFrame = 256 // bytes; enough for most messages, and for the overhead of a batch
 	room := smallFrame
@@ -314,9 +308,8 @@ func (t *Transport) encode(m gossip.Message) []byte {
 	return frame
 }
 
-// Leave tells the peers that this node is shutting down, flushes the send
-// queues, and closes the transport. If ctx is done first, the remaining
-// messages are lost and Leave returns the cause.
+// Leave tells the peers that this node is shutting down, flushes the send queues, and closes the
+// transport. If ctx is done first, the remaining messages are lost and Leave returns the cause.
 func (t *Transport) Leave(ctx context.Context) error {
 	t.closeMu.Lock()
 	defer t.closeMu.Unlock()
@@ -328,16 +321,16 @@ func (t *Transport) Leave(ctx context.Context) error {
 		timeout = min(timeout, max(time.Until(at), time.Millisecond))
 	}
 	if err := t.list.Load().Leave(timeout); err != nil {
-		// This is normal if the peers are leaving too. Peers that stay will
-		// detect by themselves that this node is gone.
+		// This is normal if the peers are leaving too. Peers that stay will detect by themselves
+		// that this node is gone.
 		t.log.Debug("left before all peers knew", zap.Error(err))
 	}
 	return errors.Join(t.drain(ctx), t.close())
 }
 
-// leaveRounds is how many gossip rounds Leave waits for its announcement to be
-// sent. memberlist sends it four times per factor of ten in cluster size, to
-// three nodes per round, so even a thousand nodes need only six rounds.
+// leaveRounds is how many gossip rounds Leave waits for its announcement to be sent. memberlist
+// sends it four times per factor of ten in cluster size, to three nodes per round, so even a
+// thousand nodes need only six rounds.
 const leaveRounds = 10
 
 // drain says goodbye on every stream, and waits until all of them have ended.
@@ -365,8 +358,8 @@ func (t *Transport) drain(ctx context.Context) error {
 	return nil
 }
 
-// Close releases the port and waits for all goroutines to exit. Queued messages
-// are lost. It is safe to call Close more than once.
+// Close releases the port and waits for all goroutines to exit. Queued messages are lost. It is
+// safe to call Close more than once.
 func (t *Transport) Close() error {
 	t.closeMu.Lock()
 	defer t.closeMu.Unlock()
@@ -392,8 +385,8 @@ func (t *Transport) shut() {
 	}
 }
 
-// start runs f in a goroutine that Close waits for. It returns false without
-// running f if the transport is closing. t.mu must be held.
+// start runs f in a goroutine that Close waits for. It returns false without running f if the
+// transport is closing. t.mu must be held.
 func (t *Transport) start(f func()) bool {
 	if t.closing {
 		return false

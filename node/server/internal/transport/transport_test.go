@@ -59,8 +59,7 @@ func TestAllKindsArrive(t *testing.T) {
 	if p, ok := got[2].(*gossip.Pull); !ok || p.From[0].Seq != 2 {
 		t.Errorf("message 2 is %+v, want the pull", got[2])
 	}
-	// The receiver may get the message before the sender has updated its
-	// counters.
+	// The receiver may get the message before the sender has updated its counters.
 	if !eventually(func() bool { return a.Stats().BytesOut.Load() > 0 }) {
 		t.Fatal("no bytes are counted as sent")
 	}
@@ -137,8 +136,8 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// Nodes that leave together soon have no peers left to inform. That is not an
-// error, and none of them waits for its context to expire.
+// Nodes that leave together soon have no peers left to inform. That is not an error, and none of
+// them waits for its context to expire.
 func TestLeaveTogether(t *testing.T) {
 	a, b := pair(t, noChange)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -176,7 +175,8 @@ func TestCloseEndsAllWork(t *testing.T) {
 		cfg.IdleTimeout = time.Hour
 	})
 	var conns []net.Conn
-	// Connections that stall before their first byte, in the magic, inside memberlist, and before their hello.
+	// Connections that stall before their first byte, in the magic, inside memberlist, and before
+	// their hello.
 	for _, opening := range []string{"", magic[:1], stateExchange[:1], magic} {
 		conn := dial(t, a.Addr())
 		defer conn.Close()

@@ -7,24 +7,24 @@ import (
 	"hearsay/gossip"
 )
 
-// An idle node spends more processor time on waking up than on its work. Timers
-// that need not be exact therefore expire at round times, so that the timers of
-// all nodes in a process share a wake-up.
+// An idle node spends more processor time on waking up than on its work. Timers that need not be
+// exact therefore expire at round times, so that the timers of all nodes in a process share a
+// wake-up.
 
-// roundUp extends the wait d so that it ends at a multiple of step on the wall
-// clock. The result is above d, by at most step.
+// roundUp extends the wait d so that it ends at a multiple of step on the wall clock. The result is
+// above d, by at most step.
 func roundUp(d, step time.Duration) time.Duration {
 	step = max(step, 1)
 	end := time.Duration(time.Now().UnixNano()) + d
 	return d + step - end%step
 }
 
-// wakeStep is the distance between two round times. It is the most that the
-// emulated network adds to the delay of a routine message.
+// wakeStep is the distance between two round times. It is the most that the emulated network adds
+// to the delay of a routine message.
 const wakeStep = 50 * time.Millisecond
 
-// awaitRoundTime waits for up to wakeStep. memberlist starts its tickers when it
-// is created, so creating it afterwards makes them tick at round times.
+// awaitRoundTime waits for up to wakeStep. memberlist starts its tickers when it is created, so
+// creating it afterwards makes them tick at round times.
 func (t *Transport) awaitRoundTime() {
 	select {
 	case <-time.After(roundUp(0, wakeStep)):
@@ -32,8 +32,8 @@ func (t *Transport) awaitRoundTime() {
 	}
 }
 
-// isRoutine reports whether m is one of the periodic messages that make up the
-// traffic of an idle cluster: a regular status, or the renewal of a lease.
+// isRoutine reports whether m is one of the periodic messages that make up the traffic of an idle
+// cluster: a regular status, or the renewal of a lease.
 func isRoutine(m gossip.Message) bool {
 	switch m := m.(type) {
 	case *gossip.Status:
@@ -44,10 +44,9 @@ func isRoutine(m gossip.Message) bool {
 	return false
 }
 
-// awaitFirst waits until the emulated network delivers the first of items, which
-// the writer has taken from the queue. As long as the stream has only routine
-// messages, it waits until the next round time after that. Any other message ends
-// this extra wait, so its own delay stays exact.
+// awaitFirst waits until the emulated network delivers the first of items, which the writer has
+// taken from the queue. As long as the stream has only routine messages, it waits until the next
+// round time after that. Any other message ends this extra wait, so its own delay stays exact.
 func (s *stream) awaitFirst(items []item) error {
 	arrival := items[0].arrival
 	if allRoutine(items) {

@@ -11,8 +11,8 @@ import (
 	"hearsay/store"
 )
 
-// A grantor learns of a failure from the renewals of the other nodes, so a delay of those would slow
-// down failure detection.
+// A grantor learns of a failure from the renewals of the other nodes, so a delay of those would
+// slow down failure detection.
 func TestOnlyAnUneventfulRenewalIsRoutine(t *testing.T) {
 	failed := []store.NodeID{"b"}
 	for _, tt := range []struct {

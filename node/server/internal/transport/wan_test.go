@@ -24,8 +24,8 @@ func TestDelay(t *testing.T) {
 	}
 }
 
-// Jitter does not reorder a stream. The delays of messages overlap: if they
-// were added up, the test would time out.
+// Jitter does not reorder a stream. The delays of messages overlap: if they were added up, the test
+// would time out.
 func TestOrderUnderDelay(t *testing.T) {
 	a, b, _ := delayedPair(t, 60*time.Millisecond, noChange)
 	const n = 1000
@@ -132,8 +132,8 @@ func TestOversized(t *testing.T) {
 	}
 }
 
-// After a partition each side considers the other dead, and memberlist by
-// itself would stay divided. No node has a seed on the other side.
+// After a partition each side considers the other dead, and memberlist by itself would stay
+// divided. No node has a seed on the other side.
 func TestHealedPartition(t *testing.T) {
 	network := twoRegions(t, 2*time.Millisecond)
 	openIn := func(id store.NodeID, region string, seeds ...string) *node {
@@ -175,9 +175,9 @@ func TestHealedPartition(t *testing.T) {
 		awaitMembers(t, n, 2)
 		n.await(t, "the far streams to break", func() bool { return len(n.up) == 2 })
 	}
-	// Wait until memberlist stops gossiping to dead nodes, because until then it
-	// may heal the partition itself. In each third of the idle timeout, e1 gets a
-	// heartbeat on both streams of each of its two peers.
+	// Wait until memberlist stops gossiping to dead nodes, because until then it may heal the
+	// partition itself. In each third of the idle timeout, e1 gets a heartbeat on both streams of
+	// each of its two peers.
 	const intervals, heartbeatsPerInterval = 4, 4
 	awaitHeartbeats(t, e1, intervals*heartbeatsPerInterval)
 	network.SetFaults(nil)

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// A watchedConn is a TCP connection on which a Read fails if no byte arrives
-// for some time. It lies below TLS, because a whole record can take many seconds
-// on a slow link. The deadlines of the connection apply as well.
+// A watchedConn is a TCP connection on which a Read fails if no byte arrives for some time. It lies
+// below TLS, because a whole record can take many seconds on a slow link. The deadlines of the
+// connection apply as well.
 //
 // Its fields belong to the goroutine that reads.
 type watchedConn struct {

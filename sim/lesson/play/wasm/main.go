@@ -13,8 +13,8 @@ import (
 	"hearsay/sim/lesson/play"
 )
 
-// buffer is shared with the host. It contains the JSON of a call, which answer replaces with the JSON
-// of the result.
+// buffer is shared with the host. It contains the JSON of a call, which answer replaces with the
+// JSON of the result.
 var buffer []byte
 
 //go:wasmexport reserve
@@ -36,7 +36,8 @@ func answer() uint32 {
 	return uint32(len(buffer))
 }
 
-// evaluate returns the recording for a call {lesson, request}, and the operations and verdicts for a call {history}.
+// evaluate returns the recording for a call {lesson, request}, and the operations and verdicts for
+// a call {history}.
 func evaluate(encoded []byte) (any, error) {
 	var call struct {
 		Lesson  *play.Lesson

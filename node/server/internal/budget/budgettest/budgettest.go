@@ -1,5 +1,5 @@
-// Package budgettest compares what a request reserves with what the Go runtime
-// says that it holds. Tests that use it must not run in parallel with others.
+// Package budgettest compares what a request reserves with what the Go runtime says that it holds.
+// Tests that use it must not run in parallel with others.
 package budgettest
 
 import (
@@ -15,8 +15,8 @@ import (
 	"hearsay/node/server/internal/budget"
 )
 
-// Growth returns a function that reports by how many bytes the reachable objects
-// and the stacks have grown since this call.
+// Growth returns a function that reports by how many bytes the reachable objects and the stacks
+// have grown since this call.
 func Growth() func() int64 {
 	start := collect()
 	return func() int64 {
@@ -38,8 +38,8 @@ func collect() (m runtime.MemStats) {
 	return m
 }
 
-// Measure runs request as the only request of a large budget. The request calls
-// check at its peaks, and the test fails if it then holds more than its call and its reservation.
+// Measure runs request as the only request of a large budget. The request calls check at its peaks,
+// and the test fails if it then holds more than its call and its reservation.
 func Measure(t testing.TB, request func(ctx context.Context, check func())) {
 	t.Helper()
 	b := budget.New(budget.Limits{Bytes: 2 << 30, Conns: 1 << 20}, zap.NewNop())
@@ -67,8 +67,8 @@ func Measure(t testing.TB, request func(ctx context.Context, check func())) {
 	}
 }
 
-// Serve is like Measure for a request to h. It checks at the first write of the
-// response and after each MiB, and returns the response's status and length.
+// Serve is like Measure for a request to h. It checks at the first write of the response and after
+// each MiB, and returns the response's status and length.
 func Serve(t testing.TB, h http.Handler, r *http.Request) (status, length int) {
 	t.Helper()
 	w := &client{ResponseWriter: httptest.NewRecorder(), status: http.StatusOK}
