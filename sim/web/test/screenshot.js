@@ -1,12 +1,12 @@
-// Takes the README's screenshot: the five regions of `hearsay dev` after a conflict, while one is cut off and misses a write.
+// Takes the README's screenshots.
 
 import { join } from "node:path";
 import test from "node:test";
-import { field, onMap, open, press, root, sees, select, start } from "./harness.js";
+import { field, idle, onMap, open, press, root, sees, select, settled, start } from "./harness.js";
 
 const pause = 4000; // ms; at a person's pace, the story fills the charts
 
-test("the README's screenshot", async (t) => {
+test("five regions after a conflict, while one is cut off and misses a write", async (t) => {
   const cluster = await start(t, "dev", "--listen", "127.0.0.1:0");
   const page = await open(t, cluster.page, { viewport: { width: 1440, height: 900 }, deviceScaleFactor: 1.5 });
   async function setPrice(region, price, outcome) {
@@ -35,4 +35,20 @@ test("the README's screenshot", async (t) => {
   await press(page, /^Read at ap-northeast-1/);
   await sees(page, "Stale: it missed");
   await page.screenshot({ path: join(root, "docs/images/web-ui.png") });
+});
+
+test("a lesson, at the step where its read is stale", async (t) => {
+  const cluster = await start(t, "dev", "--listen", "127.0.0.1:0", "--regions", "1");
+  const url = new URL("?present#the-reload", cluster.page).href;
+  const page = await open(t, url, { viewport: { width: 1280, height: 720 }, deviceScaleFactor: 1.5 });
+  const staleRead = page.locator(".started .caption", { hasText: /gets “busy”/ });
+  for (let slide = 0; slide < 20; slide++) {
+    await idle(page);
+    await settled(page.locator("main"));
+    if (await staleRead.isVisible()) break;
+    await page.keyboard.press("PageDown");
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+  }
+  await staleRead.waitFor();
+  await page.screenshot({ path: join(root, "docs/images/lesson.png") });
 });
