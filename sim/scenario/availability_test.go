@@ -55,3 +55,16 @@ time: {run: 60s, settle: 90s}
 topology: {regions: [fra, nyc, tokyo]}
 workload: {from: 30s, until: 59s, arrival: {rate: 5/s}, mix: {put: 100%}, write: local}
 `
+
+// A node whose own clock is wrong may refuse bookmarks, even before it begins its next step.
+func TestClockSetBackDuringASyncIsExcused(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: set-back
+time: {run: 3s}
+topology: {regions: [fra, nyc]}
+workload: {arrival: {rate: 100/s}, write: local, session: {bookmark: causal}}
+faults:
+  - {at: 1s, for: 1s, do: disk.slow, by: 200ms, on: fra}
+  - {at: 1500ms, for: 1s, do: clock.step, by: -3s, on: fra}
+assert: [{always: contract}]`)
+}
