@@ -148,7 +148,7 @@ func (n *Node) sendReplies(list []pendingReply, confirmed uint64, ack Ack) []pen
 // finishWrite replies to a write with the level that it reached, which may be weaker than the
 // requested one.
 //
-// A level that the client has named is a requirement, so falling short of it is an error. Only the
+// AckRegion and AckAll are requirements, so falling short of either one is an error. Only the
 // default, AckPreferRegion, succeeds at AckLocal, because a Worker cannot set the header that
 // chooses a level, and Workers KV accepts writes during a partition.
 //

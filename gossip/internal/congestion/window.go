@@ -319,11 +319,11 @@ func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
 // delay otherwise says nothing about a larger one.
 //
 // By Little's law, the right size is the link's rate times the sum of the base round trip and the
-// target. That is suitable, with inFlight/RTT as the rate. The echoes of one round trip confirm
+// target. The variable suitable takes inFlight/RTT as that rate. One round trip's echoes confirm
 // about one window, so their values of towardsTarget add up to the rate times (target - queued),
 // and those of gain to one quantum. Likewise, a change of arrived doubles the window in a round
 // trip, and -arrived/2 halves it. With 1000 KiB/s, a base round trip of 100 ms and a target of 200
-// ms, the right size is 300 KiB:
+// ms, the right size is 300 KiB. This was measured on the link of the package's tests:
 //
 //	time   KiB  queued
 //	0.1 s   16    0 ms  the first echoes are about to arrive
