@@ -144,8 +144,8 @@ func (c CausalContext) Equal(d CausalContext) bool {
 // the context was truncated and the answer is unknown.
 //
 // A version at or below Context.Through counts as known even if the writer never stored it. Through
-// is a resolved timestamp, so the writer knew v or a version that had already replaced v. If v lost
-// in a conflict, it lost to that version and not to e.
+// is the resolved timestamp of this or an earlier writer, which knew v or a version that had
+// already replaced v. If v lost in a conflict, it lost to that version and not to e.
 func (e *Entry) Saw(v Version) (saw, sure bool) {
 	if v.Origin == e.Version.Origin || e.Context.summarizes(v) {
 		return true, true

@@ -332,6 +332,10 @@ func (w *Window) measure(now time.Duration, mark sentMark, s sample) {
 //	1.4 s  372  324 ms  the default case is removing the excess
 //	3.0 s  291  221 ms  the window stays near this size
 //
+// Until the next pause, the delay then swings between about 185 and 225 ms. The size stays a little
+// below 300 KiB because Room lets the last message exceed the window by up to an eighth, and the
+// law applies to the bytes in flight.
+//
 // The other fractions do not follow from that law, and only tests support them. Without the
 // division by 2 in the default case, TestLatecomersDoNotLengthenTheQueue fails.
 // TestWindowAdaptsToChanges fails without the 2 in 2*suitable, or if doubling ends at target/4. The
