@@ -121,7 +121,8 @@ const recoveryTime = 4 * time.Second
 //   - patienceTime: the region of m takes a clogged or half-open link from the writer for a slow
 //     one, and waits 1 s per 4 KiB of a small value that the writer has just sent.
 //   - route.detour: on each link of the chain, a node notices that a peer is silent, asks it, and
-//     pulls. findChain adds the waits for a slow link and for a large value.
+//     pulls. With batched propagation, a link between regions also waits for the next exchange.
+//     findChain adds the waits for a slow link and for a large value.
 //
 // The other three are the time to move the data. The bound applies only while the links can carry
 // the writes, so these are added to it, with or without a fault.
