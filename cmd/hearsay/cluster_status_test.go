@@ -12,6 +12,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
 	"hearsay/node/client/diagnosis"
+	"hearsay/node/server/version"
 	"hearsay/store"
 )
 
@@ -310,7 +311,7 @@ func TestClusterStatusShowsPendingRemoval(t *testing.T) {
 func TestClusterStatusAsksAnAdminPort(t *testing.T) {
 	c := startDev(t, 1, 1)
 	out := must(t, "cluster", "status", "--admin", c.URL())
-	checkContains(t, out, "us-east-1  active  itself", "within the bound of 2 s")
+	checkContains(t, out, "us-east-1  active  itself", version.String(), "within the bound of 2 s")
 	api := c.Endpoints().Regions[0].Nodes[0].API
 	if r := hearsay(t, "cluster", "status", "--admin", api); !r.exited(exitFailed, "check --admin") {
 		t.Errorf("cluster status at a client port: exit code %d, %q; want %d and advice", r.code, r.stderr, exitFailed)

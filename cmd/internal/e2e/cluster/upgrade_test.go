@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
+	"hearsay/node/client/diagnosis"
 	"hearsay/node/server/version"
 )
 
@@ -148,17 +150,23 @@ func (r *rotation) restart(t *testing.T, i int, binary string) {
 
 // checkVersions returns an error unless every node shows the version that each node runs.
 func (r *rotation) checkVersions(t *testing.T) error {
+	running := map[string]string{}
+	for _, proc := range r.nodes {
+		running[proc.Name] = version.String()
+		if proc.binary != "" {
+			running[proc.Name] = nextVersion
+		}
+	}
+
 	for _, asked := range r.nodes {
-		table := must(t, "cluster", "status", "--admin", asked.Admin)
-		for _, proc := range r.nodes {
-			want := version.String()
-			if proc.binary != "" {
-				want = nextVersion
-			}
-			_, row, _ := strings.Cut(table, " "+proc.Name+" ")
-			if row, _, _ = strings.Cut(row, "\n"); !strings.HasSuffix(row, " "+want) {
-				return fmt.Errorf("%s does not show that %s runs %s:\n%s", asked.Name, proc.Name, want, table)
-			}
+		var status diagnosis.Status
+		mustJSON(t, &status, "cluster", "status", "--admin", asked.Admin)
+		shown := map[string]string{}
+		for _, n := range status.Nodes {
+			shown[n.Name] = n.Version
+		}
+		if !maps.Equal(shown, running) {
+			return fmt.Errorf("%s shows the versions %v, want %v", asked.Name, shown, running)
 		}
 	}
 	return nil
