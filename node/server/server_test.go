@@ -286,13 +286,15 @@ func TestServeOpensAndClosesThePorts(t *testing.T) {
 		{probes + "/metrics", "\nhearsay_members 1"},
 		{probes + "/metrics", `hearsay_queue_bytes{queue="clients"} 0`},
 		{probes + "/metrics", `hearsay_transport_lost_total{why="stream reset"} 0`},
-		{probes + "/metrics", "hearsay_open_read_views 1"},
 		{probes + "/metrics", "hearsay_region_lease_held 1"},
 	} {
 		if got := ask("GET", tt.path, ""); !strings.Contains(got, tt.want) {
 			t.Errorf("GET %s = %.300q, want %q in it", tt.path, got, tt.want)
 		}
 	}
+	// A scrape holds a view itself, so it counts two if the node publishes the next one meanwhile.
+	awaitPath(t, s, "/metrics", 200, "\nhearsay_open_read_views 1\n")
+
 	stop()
 	if conn, err := net.Dial("tcp", s.APIAddr()); err == nil {
 		conn.Close()
