@@ -11,6 +11,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/gossip/membership"
 	"hearsay/gossip/progress"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -373,7 +374,7 @@ func TestClosedCountsDespiteLaterWrites(t *testing.T) {
 // late, clocks differ, sites restart, and new members are admitted.
 func TestResolvedHoldsInChaos(t *testing.T) {
 	seeds := uint64(25)
-	if testing.Short() {
+	if !testenv.Long() {
 		seeds = 5
 	}
 	for seed := range seeds {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/engine"
 	"hearsay/sim/explore"
 	"hearsay/sim/invariant"
@@ -17,7 +18,7 @@ import (
 // time.
 func TestCalmSeeds(t *testing.T) {
 	space := explore.Calm(*firstSeed, uint64(*seeds))
-	if testing.Short() {
+	if !testenv.Long() {
 		space.Seeds = min(space.Seeds, 2)
 	}
 	for i := range space.Seeds {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/node/kv/profile"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -42,7 +43,7 @@ func TestSeeds(t *testing.T) {
 	if *seeds < 1 {
 		t.Fatalf("-seeds is %d, want at least 1", *seeds)
 	}
-	if testing.Short() {
+	if !testenv.Long() {
 		*seeds = min(*seeds, 5)
 	}
 	var all []*sim.Stats

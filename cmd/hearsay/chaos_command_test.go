@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/e2e/harness"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/consistency/application"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
@@ -51,9 +52,7 @@ func runCounter(t *testing.T, script string, patienceSeconds int) counterRun {
 
 // TestCounterExample runs both versions of the example application as docs/chaos.md shows.
 func TestCounterExample(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a scenario in real time, and needs Node.js")
-	}
+	testenv.LongOnly(t, "runs a scenario in real time, and needs Node.js")
 	t.Run("broken", func(t *testing.T) {
 		t.Parallel()
 		r := runCounter(t, "broken.js", 1)
@@ -98,9 +97,7 @@ func commandScenario(t *testing.T, rest string) string {
 }
 
 func TestCommandDecidesTheVerdict(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs scenarios in real time")
-	}
+	testenv.LongOnly(t, "runs scenarios in real time")
 	const (
 		delay = "faults: [{at: 0s, for: 1m, do: client.delay, by: 1ms, on: all}]\n"
 		long  = "time: {warmup: 0s, run: 10m}\n"

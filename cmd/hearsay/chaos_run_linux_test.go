@@ -7,12 +7,11 @@ import (
 	"testing"
 
 	"hearsay/cmd/internal/e2e/harness"
+	"hearsay/node/nodetest/testenv"
 )
 
 func TestKilledRunLeavesNoNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.LongOnly(t, "starts processes")
 	dir := t.TempDir()
 	path := commandScenario(t, "time: {run: 10m}\nassert: [{always: convergence}]")
 	cmd := process(t.Context(), t, "chaos", "run", path, "--report", "none")

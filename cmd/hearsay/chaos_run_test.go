@@ -13,6 +13,7 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/cmd/internal/live"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
@@ -36,9 +37,7 @@ assert:
 `
 
 func TestChaosRun(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a scenario in real time")
-	}
+	testenv.LongOnly(t, "runs a scenario in real time")
 	path := filepath.Join(t.TempDir(), "live.yaml")
 	writeFile(t, path, liveScenario)
 	t.Chdir(t.TempDir())
@@ -232,9 +231,7 @@ func TestFaultsThatNodesCannotEmulateAreRefused(t *testing.T) {
 }
 
 func TestChaosDryRun(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plans every shipped scenario")
-	}
+	testenv.LongOnly(t, "plans every shipped scenario")
 	files, err := filepath.Glob("../../sim/examples/*.yaml")
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/goccy/go-yaml"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 const chart = "../../deploy/helm"
@@ -82,9 +84,7 @@ func renderChart(t *testing.T, flags ...string) map[string]manifest {
 
 // TestHelmChart lints and renders the chart. 'make kubernetes-test' runs it.
 func TestHelmChart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Helm")
-	}
+	testenv.LongOnly(t, "needs Helm")
 	t.Parallel()
 	const farPeer = "externalPeers={far.example:8702},networkPolicy.peers[0].ipBlock.cidr=192.0.2.0/24"
 	for _, values := range []string{"insecure=false", "insecure=true"} {

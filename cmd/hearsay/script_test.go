@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 // TestScripts runs the files in testdata/script, which test commands that need no cluster. The
@@ -17,9 +19,7 @@ func TestScripts(t *testing.T) { runScripts(t, "testdata/script") }
 
 // TestSimulatorScripts runs the files in testdata/sim, which test 'hearsay sim' in the same way.
 func TestSimulatorScripts(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many runs")
-	}
+	testenv.LongOnly(t, "simulates many runs")
 	runScripts(t, "testdata/sim")
 }
 

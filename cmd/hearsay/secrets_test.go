@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.uber.org/zap"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 )
 
@@ -73,9 +74,7 @@ func outputOf(t *testing.T, root *cobra.Command, args ...string) (code int, outp
 
 // A secret is not printed, whichever argument, flag or variable it is given in.
 func TestMisplacedSecretsAreHidden(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs every command once for each of its flags and each secret")
-	}
+	testenv.LongOnly(t, "runs every command once for each of its flags and each secret")
 	samples := slices.DeleteFunc(newSamples(t), func(s sample) bool { return s.kind != "private key" && s.kind != "cluster key" })
 	t.Setenv("HEARSAY_API", "127.0.0.1:1")
 	t.Setenv("HEARSAY_ADMIN", "127.0.0.1:1")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/lesson"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/web"
@@ -39,9 +40,7 @@ func shellWords(t *testing.T, line string) []string {
 
 // The profile hides the write for 30 s or more, so the stale read does not depend on a race.
 func TestLessonOnRealNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs a lesson in real time")
-	}
+	testenv.LongOnly(t, "runs a lesson in real time")
 	plan := filepath.Join(t.TempDir(), "plan.yaml")
 	must(t, "sim", "lesson", "the-login-test", "--plan-file", plan, "--do", `{"do":"get","at":1500,"node":2,"key":"account"}`)
 	out, err := process(t.Context(), t, "chaos", "run", plan).CombinedOutput()

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/experiment"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/scenario"
 )
 
@@ -31,9 +32,7 @@ assert: [{always: contract}, {always: read_your_writes}, {measure: latency, kind
 `
 
 func TestReportInBrowser(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Chromium")
-	}
+	testenv.LongOnly(t, "needs Chromium")
 	dir := t.TempDir()
 	path := filepath.Join(dir, "reported.yaml")
 	page := filepath.Join(dir, "out", "report.html")
@@ -159,9 +158,7 @@ func testReportOnPhone(t *testing.T, b *browser) {
 
 // The report of a sweep is short, and its details leave out what the runs cannot show.
 func TestSweepReportInBrowser(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Chromium")
-	}
+	testenv.LongOnly(t, "needs Chromium")
 	dir := t.TempDir()
 	path := filepath.Join(dir, "sweep.yaml")
 	page := filepath.Join(dir, "sweep.html")
@@ -200,9 +197,7 @@ assert: [{measure: availability}, {measure: latency}, {measure: propagation}, {m
 // An assertion that examined nothing has no tick, and the report of real nodes has no fields of the
 // simulator.
 func TestUncheckedReportInBrowser(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Chromium")
-	}
+	testenv.LongOnly(t, "needs Chromium")
 	t.Chdir(t.TempDir())
 	const text = `scenario: v1
 name: unchecked
@@ -240,9 +235,7 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 }
 
 func TestReportWithoutPlotsOpensWithATimeline(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Chromium")
-	}
+	testenv.LongOnly(t, "needs Chromium")
 	dir := t.TempDir()
 	path := filepath.Join(dir, "plain.yaml")
 	page := filepath.Join(dir, "plain.html")

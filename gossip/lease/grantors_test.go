@@ -9,6 +9,7 @@ import (
 	"hearsay/clock"
 	"hearsay/gossip/lease"
 	"hearsay/gossip/membership"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -142,9 +143,7 @@ func TestGrantorsChange(t *testing.T) {
 }
 
 func TestGrantorChangeNeedsEachRule(t *testing.T) {
-	if testing.Short() {
-		t.Skip("searches hundreds of seeds for each broken rule")
-	}
+	testenv.LongOnly(t, "searches hundreds of seeds for each broken rule")
 	for _, b := range []breach{changeUnknown, changeGranted, changeTwo} {
 		t.Run(string(b), func(t *testing.T) {
 			for seed := range uint64(seeds) {

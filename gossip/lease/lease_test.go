@@ -3,6 +3,8 @@ package lease_test
 import (
 	"testing"
 	"time"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 // seeds is the number of random runs in a test.
@@ -65,9 +67,7 @@ func TestRegionReadsItsWrites(t *testing.T) {
 }
 
 func TestOwnerDutiesAreNeeded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("searches hundreds of seeds for each neglected duty")
-	}
+	testenv.LongOnly(t, "searches hundreds of seeds for each neglected duty")
 	for _, b := range []breach{reportUnsynced, readViewFirst, readViewLate, forgetHardState, forgetHolders} {
 		t.Run(string(b), func(t *testing.T) {
 			for seed := range uint64(seeds) {

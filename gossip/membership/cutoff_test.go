@@ -8,6 +8,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/membership"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -53,7 +54,7 @@ var beforeAllOrigins = clock.Timestamp{Wall: -1}
 // Writes above a gap survive too.
 func TestUnionOfReportsCounts(t *testing.T) {
 	seeds := uint64(30)
-	if testing.Short() {
+	if !testenv.Long() {
 		seeds = 5
 	}
 	for seed := range seeds {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/gossip/membership"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -34,7 +35,7 @@ func (w *net) init(s *site, nodes ...store.NodeID) error {
 // Three nodes run Init again and again with only a fourth node in common, under loss and restarts.
 func TestConcurrentInits(t *testing.T) {
 	seeds := uint64(200)
-	if testing.Short() {
+	if !testenv.Long() {
 		seeds = 50
 	}
 	for seed := range seeds {

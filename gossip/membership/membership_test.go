@@ -8,6 +8,7 @@ import (
 
 	"hearsay/clock"
 	"hearsay/gossip/membership"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -47,7 +48,7 @@ func TestManyNewcomersCauseNoCompetingBallots(t *testing.T) {
 
 func TestOneEpochIsDecidedOnce(t *testing.T) {
 	seeds := uint64(200)
-	if testing.Short() {
+	if !testenv.Long() {
 		seeds = 20
 	}
 	for seed := range seeds {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hearsay/gossip/membership"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -246,7 +247,7 @@ func TestRemovedNodeIsNoGrantor(t *testing.T) {
 // writes must not compete with the ballot that removes the node.
 func TestManyMembersRemoveOne(t *testing.T) {
 	seeds := uint64(10)
-	if testing.Short() {
+	if !testenv.Long() {
 		seeds = 1
 	}
 	for seed := range seeds {

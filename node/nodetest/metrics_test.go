@@ -11,6 +11,7 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/fault"
 	"hearsay/node/nodetest"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -128,9 +129,7 @@ func testMetricsOfStalledDisk(t *testing.T, c *nodetest.Cluster) {
 }
 
 func TestSaturatedLinkIsReported(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a link counts as saturated only after 8 s")
-	}
+	testenv.LongOnly(t, "a link counts as saturated only after 8 s")
 	const (
 		rate   = 50_000  // bytes per second
 		size   = 2 << 20 // of a value, which takes 42 s at that rate

@@ -14,6 +14,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/node/server/internal/budget"
 	"hearsay/store"
@@ -241,9 +242,7 @@ func TestBodiesReserveMemoryUnlessRefused(t *testing.T) {
 }
 
 func TestLargestRequestsFitAnIdleNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("sends 250 MB")
-	}
+	testenv.LongOnly(t, "sends 250 MB")
 	const maxBulkBody = 100_000_000
 	bulk := `[{"key":"k","value":"v"}]`
 	bulk += strings.Repeat(" ", maxBulkBody-len(bulk))

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hearsay/node/nodetest/race"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 )
 
@@ -100,9 +101,7 @@ func connectedFirst(clients []*keptClient) []*keptClient {
 // A node serves as many connections and concurrent requests as docs/overload.md says, without
 // refusing any.
 func TestNodeServesTheDocumentedLoad(t *testing.T) {
-	if testing.Short() {
-		t.Skip("opens thousands of connections")
-	}
+	testenv.LongOnly(t, "opens thousands of connections")
 	for _, tt := range []struct {
 		memory, cache                 int64
 		connections, newAtOnce, calls int

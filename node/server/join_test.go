@@ -8,6 +8,7 @@ import (
 
 	"hearsay/gossip/membership"
 	"hearsay/node"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 )
 
@@ -155,9 +156,7 @@ func TestRemovedNodeReturnsWithoutAWorkingSeed(t *testing.T) {
 
 // The only member loses its disk while another node waits to be admitted.
 func TestInitFailsWithoutAMember(t *testing.T) {
-	if testing.Short() {
-		t.Skip("init waits five seconds for a member")
-	}
+	testenv.LongOnly(t, "init waits five seconds for a member")
 	cfg := config(t.TempDir())
 	cfg.Name = "only"
 	cfg.Node.Gossip.Membership.MaxMembers = 1 // so that the second node keeps waiting

@@ -11,6 +11,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/kv"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/store"
 )
@@ -30,9 +31,7 @@ func diskUsage(dir string) (bytes int64) {
 }
 
 func TestDeletedNamespaceLeavesTheDisks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for two rounds of garbage collection on three nodes")
-	}
+	testenv.LongOnly(t, "waits for two rounds of garbage collection on three nodes")
 	const emptyDisk = 2 << 20 // bytes; more than a data directory without keys takes
 	var configs []server.Config
 	var nodes []*server.Server

@@ -24,6 +24,7 @@ import (
 
 	"hearsay/node/client"
 	"hearsay/node/nodetest"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/certs"
 	"hearsay/node/server"
 	"hearsay/node/server/internal/transport"
@@ -88,9 +89,7 @@ func trusting(t *testing.T, dir certs.Dir) *http.Transport {
 // time. Meanwhile, a session writes at level region to each node in turn, and reads from the next
 // one.
 func TestRotationUnderLoad(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for about twenty reloads")
-	}
+	testenv.LongOnly(t, "waits for about twenty reloads")
 	dir := nodetest.NewCerts(t)
 	nodes := []securedNode{openSecured(t, config(t.TempDir()), dir)}
 	for range 2 {

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"hearsay/node"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/store"
 )
@@ -110,9 +111,7 @@ func TestWaitsForALostMemberLeaveRoomForLocalRequests(t *testing.T) {
 // The progress of a peer that batches is normally many seconds old, even on a node that does not
 // batch itself.
 func TestWaitForAPeerThatBatchesIsNotStuck(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits until a batch is five seconds old")
-	}
+	testenv.LongOnly(t, "waits until a batch is five seconds old")
 	s := open(t, config(t.TempDir()))
 	cfg := config(t.TempDir(), s.PeerAddr())
 	cfg.Region = "elsewhere"
@@ -154,9 +153,7 @@ func TestWritesOnAStalledDiskLeaveRoomForReads(t *testing.T) {
 // While a region is lost, waits for it count as stuck. Requests that need only their own region
 // must not be taken for such waits.
 func TestBurstsWithinARegionSucceedWhileAnotherIsLost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits until a region has three grantors, and another has been lost for three seconds")
-	}
+	testenv.LongOnly(t, "waits until a region has three grantors, and another has been lost for three seconds")
 	s := open(t, smallConfig(t))
 	neighbor := open(t, config(t.TempDir(), s.PeerAddr()))
 	awaitReady(t, neighbor)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 )
@@ -85,9 +86,7 @@ var recoverySeeds = flag.Uint("recovery-seeds", 24, "number of seeds for TestRec
 // the survivors differ and have writes above gaps, and a survivor crashes during the recovery. The
 // checker verifies that every write of a survivor is kept and that nothing deleted returns.
 func TestRecovery(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many seeds")
-	}
+	testenv.LongOnly(t, "simulates many seeds")
 	gaps := 0
 	for seed := range uint64(*recoverySeeds) {
 		w := newWorld(majorityLoss(seed))

@@ -8,6 +8,7 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -120,9 +121,7 @@ func TestLateWritesAndAlarms(t *testing.T) {
 // In these seeds, full statuses for writes at level `all`, or copies of new epochs, would fill the
 // thin links if nodes sent them freely.
 func TestControlMessagesLeaveRoomOnThinLinks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 36 nodes")
-	}
+	testenv.LongOnly(t, "simulates 36 nodes")
 	for _, seed := range []uint64{2026122750289, 2026122750442} {
 		r := engine.Run(sim.Config{Seed: seed, Nodes: 36, For: 20 * time.Second}, invariant.All())
 		if r.Violation != nil {

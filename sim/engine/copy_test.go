@@ -9,15 +9,14 @@ import (
 	"hearsay/gossip"
 	"hearsay/node"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 )
 
 // A second machine starts on a copy of a disk. One of the two stops, even if the original is down
 // or partitioned while the copy starts. In the end each machine runs a node of its own.
 func TestCopiedDiskIsDetected(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many seeds")
-	}
+	testenv.LongOnly(t, "simulates many seeds")
 	const beforeCopy = 2900 * time.Millisecond
 	atOriginal := func(spec fault.Spec, span time.Duration) []sim.Fault {
 		return []sim.Fault{{ID: 2, Spec: spec, At: beforeCopy, For: span, On: []int{1}}}

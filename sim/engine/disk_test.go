@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 )
 
@@ -81,9 +82,7 @@ func TestFailedSyncLeavesARowToTrim(t *testing.T) {
 // A crash of a node that delays its syncs loses only the writes that were acknowledged `local`
 // since the last sync.
 func TestDeferredSyncs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many writes under several seeds")
-	}
+	testenv.LongOnly(t, "simulates many writes under several seeds")
 	var unsynced, rolledBack uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{

@@ -6,6 +6,7 @@ import (
 
 	"hearsay/node"
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -111,9 +112,7 @@ func TestFalseSuspicion(t *testing.T) {
 // machine wakes up, its node must nevertheless not claim the consistency `region` under the old
 // lease.
 func TestSuspend(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many writes under several seeds")
-	}
+	testenv.LongOnly(t, "simulates many writes under several seeds")
 	const nodes = 3
 	for seed := range uint64(3) {
 		var faults []sim.Fault

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 )
 
@@ -41,9 +42,7 @@ func TestLeave(t *testing.T) {
 // A partitioned node is removed while it accepts writes. It is asked to leave either before its
 // removal or after the partition. The writes that only its disk has go into a backup.
 func TestForgottenNodeLeaves(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many seeds")
-	}
+	testenv.LongOnly(t, "simulates many seeds")
 	const nodes = 5
 	cut := append(apart(nodes, 3*time.Second, 6*time.Second, 1),
 		sim.Fault{ID: 103, Spec: fault.MemberForget{}, At: 5 * time.Second, On: []int{1}, By: []int{0}})

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -85,9 +86,7 @@ func TestRemovingAFaultChangesNoOtherDraw(t *testing.T) {
 
 // TestCanary plants a range over a map, and checks that TestRunTwice notices.
 func TestCanary(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the tests of this package again")
-	}
+	testenv.LongOnly(t, "builds the tests of this package again")
 	const (
 		inOrder = "for _, envelope := range envelopes {"
 		mixed   = "mixed := map[int]gossip.Envelope{}; for i, e := range envelopes { mixed[i] = e }; for _, envelope := range mixed {"

@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 )
 
 // The backups are old enough for later deletions to be collected. Two restores run at a time, and
 // clients in other regions race with them.
 func TestRestoreUnderLoad(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many writes under several seeds")
-	}
+	testenv.LongOnly(t, "simulates many writes under several seeds")
 	var restores, lost, collected uint64
 	for seed := range uint64(6) {
 		r := runPassing(t, sim.Config{

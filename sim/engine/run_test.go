@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -29,7 +30,7 @@ func runPassing(t *testing.T, cfg sim.Config) *sim.Result {
 func runPassingWith(t *testing.T, cfg sim.Config, hooks sim.Hooks) *sim.Result {
 	t.Helper()
 	var r *sim.Result
-	if testing.Short() {
+	if !testenv.Long() {
 		r = engine.New(cfg, invariant.All(), hooks).Run()
 	} else {
 		r = runTwice(t, cfg, hooks)

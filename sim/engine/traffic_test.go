@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/engine"
@@ -40,9 +41,7 @@ func runFrom(t *testing.T, cfg sim.Config, begin time.Duration) (r *sim.Result, 
 // An idle node sends statuses only to a few neighbors, whatever the size of the cluster. The stable
 // timestamp rises once a minute, as on real nodes.
 func TestIdleTraffic(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 100 nodes for a minute")
-	}
+	testenv.LongOnly(t, "simulates 100 nodes for a minute")
 	tests := []struct {
 		nodes, regions int
 		bytes          uint64        // the most that a node may send in a second

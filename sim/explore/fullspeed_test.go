@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )
@@ -44,7 +45,7 @@ func TestFullSpeedSeeds(t *testing.T) {
 	if count == 0 {
 		t.Fatal("-seeds is 0, want at least 1")
 	}
-	if testing.Short() {
+	if !testenv.Long() {
 		count = min(count, 4)
 	}
 	for i := range count {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/engine"
 	"hearsay/sim/explore"
 	"hearsay/sim/invariant"
@@ -13,7 +14,7 @@ import (
 // calm runs draw, leave the checks of the propagation bound and of availability too little to do.
 func TestCalmRunsEnforceTheGuarantees(t *testing.T) {
 	space := explore.Calm(1, 100)
-	if testing.Short() {
+	if !testenv.Long() {
 		space.Seeds = 15
 	}
 	var enforced, pairs int

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/lesson/play"
 	"hearsay/sim/scenario"
@@ -34,7 +35,7 @@ func compileAndVerify(text string) error {
 func TestStartingFilesAreValid(t *testing.T) {
 	t.Parallel()
 	texts := map[string]string{"template": Template, "saved on Windows": strings.ReplaceAll(Template, "\n", "\r\n")}
-	if !testing.Short() {
+	if testenv.Long() {
 		for _, l := range all(t) {
 			texts[l.ID] = l.Text()
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/consistency"
 	"hearsay/sim/lesson/play"
 )
@@ -26,9 +27,7 @@ const (
 func cityOf(node int) int { return node / perCity }
 
 func TestSeedsOfPassItOn(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plays every strategy on 20 nodes with ten seeds")
-	}
+	testenv.LongOnly(t, "plays every strategy on 20 nodes with ten seeds")
 	mean := map[string]play.Millis{} // by setting and cost
 	eachSeed(t, "pass-it-on", func(scenes map[string]scene) {
 		for id, s := range scenes {

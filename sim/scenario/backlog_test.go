@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 // A backlogCase has a link of 1 MB/s from region a to region b. In the first second, a client in a
@@ -159,9 +161,7 @@ workload:
 
 // Other large values arrive slightly faster than the link carries them, and wait for up to 100 s.
 func TestRewrittenLargeValueKeepsItsPlace(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates five minutes of large values")
-	}
+	testenv.LongOnly(t, "simulates five minutes of large values")
 	wantVerdicts(t, thinLink+`time: {formed: true, warmup: 3s, run: 300s, settle: 200s}
 workload:
   - {name: busy, sessions: 2, weights: {fra: 1}, arrival: {rate: 1/s}, keys: {count: 1},

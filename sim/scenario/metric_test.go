@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/scenario"
 )
 
@@ -82,9 +83,7 @@ func TestLateJoinerIsNoUnformedCluster(t *testing.T) {
 
 // The loss goes on after the faults have ended.
 func TestLossyNetworkConverges(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 100 nodes")
-	}
+	testenv.LongOnly(t, "simulates 100 nodes")
 	r := run(t, `scenario: v1
 name: x
 time: {warmup: 10s, run: 2s, settle: 30s}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
@@ -90,7 +91,7 @@ func tookEffectUnanswered(op consistency.Op) bool {
 
 func TestOnlyASinglePrimaryIsLinearizable(t *testing.T) {
 	seeds := uint64(200)
-	if testing.Short() {
+	if !testenv.Long() {
 		seeds = 10
 	}
 	f := parse(t, faultyPrimary)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/scenario"
 )
@@ -185,9 +186,7 @@ func TestBadLogIsRefusedWithItsLine(t *testing.T) {
 }
 
 func TestLargestLog(t *testing.T) {
-	if testing.Short() {
-		t.Skip("parses four million rows")
-	}
+	testenv.LongOnly(t, "parses four million rows")
 	largestRow := "0,a,put," + strings.Repeat("k", 512) + ",26214400," + strings.Repeat("x", 15<<10) + "\n"
 	const row = "1,a,get,k,,\n"
 	log := "time,region,op,key,size,agent\n" + largestRow + strings.Repeat(row, 2_000_000-1)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/scenario"
 )
 
@@ -52,9 +53,7 @@ func predictedResidue(fanout int) float64 {
 }
 
 func TestResidueMatchesTheory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 60 nodes three times")
-	}
+	testenv.LongOnly(t, "simulates 60 nodes three times")
 	for fanout := 1; fanout <= 3; fanout++ {
 		store := fmt.Sprint("strategy: epidemic fanout=", fanout)
 		t.Run(store, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
@@ -321,9 +322,7 @@ workload: {sessions: 1, from: 50s, weights: {a: 1}, arrival: {model: closed, thi
 }}
 
 func TestMetricsMatchTheory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates long runs, for narrow tolerances")
-	}
+	testenv.LongOnly(t, "simulates long runs, for narrow tolerances")
 	for _, e := range experiments {
 		t.Run(e.name, func(t *testing.T) {
 			text := e.scenario + "\nassert:\n"

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 // namedBlock matches a code block whose first line is a comment with the name of a file.
@@ -14,8 +16,9 @@ var namedBlock = regexp.MustCompile("(?s)```\\w*\n((?://|#) (\\S+)\n.*?)```")
 
 // TestGuide builds the module that docs/strategies.md describes, and runs its scenario.
 func TestGuide(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds a program")
+	testenv.LongOnly(t, "builds a program")
+	if err := testenv.TrackSource("hearsay/..."); err != nil {
+		t.Fatal(err)
 	}
 	root, err := filepath.Abs("../..")
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/engine"
 	"hearsay/sim/invariant"
@@ -155,9 +156,7 @@ func TestMistakesNameTheStrategy(t *testing.T) {
 }
 
 func TestCallThatNeverReturns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits ten seconds for the watchdog")
-	}
+	testenv.LongOnly(t, "waits ten seconds for the watchdog")
 	if os.Getenv("STRATEGY_TEST_CHILD") != "" {
 		run(healthy("hanging"))
 		return

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 )
 
@@ -25,9 +26,7 @@ const (
 
 // TestRules gives the rules of container 0 to the kernel, and sends packets through them.
 func TestRules(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs nft and ip")
-	}
+	testenv.LongOnly(t, "needs nft and ip")
 	if !inOwnNetwork(t) {
 		return
 	}

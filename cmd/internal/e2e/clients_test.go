@@ -18,10 +18,7 @@ import (
 	"testing"
 	"time"
 
-	// The tests run the built program. These imports make go test discard its cached results when
-	// that code changes.
-	_ "hearsay/cmd/internal/worker/suite"
-	_ "hearsay/node/server"
+	"hearsay/node/nodetest/testenv"
 )
 
 // These timeouts allow for a busy machine.
@@ -44,19 +41,20 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// build builds the program into binDir. Every test of a real client needs it, so -short skips them
-// here.
+// build builds the program into binDir. Every test of a real client needs it, so the quick tests
+// skip them here.
 func build(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Node.js and the real clients from npm")
-	}
+	testenv.LongOnly(t, "needs Node.js and the real clients from npm")
 	if err := buildOnce(); err != nil {
 		t.Fatal(err)
 	}
 }
 
 var buildOnce = sync.OnceValue(func() error {
+	if err := testenv.TrackSource("hearsay/cmd/hearsay"); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), buildTime)
 	defer cancel()
 	if out, err := exec.CommandContext(ctx, "go", "build", "-o", binDir, "hearsay/cmd/hearsay").CombinedOutput(); err != nil {

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 const installTime = 10 * time.Minute
@@ -36,9 +38,7 @@ var (
 // per lock file, into .cache at the module's root. The directory appears only when it is complete.
 func (v versions) install(t testing.TB) (modules string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs Node.js and the real clients from npm")
-	}
+	testenv.LongOnly(t, "needs Node.js and the real clients from npm")
 	v.installing.Lock()
 	defer v.installing.Unlock()
 

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"hearsay/node/client"
+	"hearsay/node/nodetest/testenv"
 )
 
 var (
@@ -31,9 +32,7 @@ var (
 // TestThinLink replicates between two processes over a link that the kernel shapes, and checks that
 // the data crosses only once.
 func TestThinLink(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs tc, and waits for slow links")
-	}
+	testenv.LongOnly(t, "needs tc, and waits for slow links")
 	for _, tt := range []struct {
 		name                string
 		kbit, values, bytes int

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/report"
 	"hearsay/sim/scenario"
 )
@@ -159,9 +160,7 @@ func TestShardsMustHaveTheRunsOfTheirJob(t *testing.T) {
 }
 
 func TestShardsExpandWithinLimits(t *testing.T) {
-	if testing.Short() {
-		t.Skip("decodes 64 MiB of JSON")
-	}
+	testenv.LongOnly(t, "decodes 64 MiB of JSON")
 	pack := func(text string) []byte {
 		var b bytes.Buffer
 		w := gzip.NewWriter(&b)

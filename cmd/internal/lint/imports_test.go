@@ -174,8 +174,9 @@ var mayImport = map[string]importRule{
 		external: []string{lru, pebble, prometheus, zap},
 	},
 
-	"node/nodetest/race":   {},
-	"node/nodetest/bubble": {internal: []string{"node/nodetest/race"}},
+	"node/nodetest/race":    {},
+	"node/nodetest/testenv": {},
+	"node/nodetest/bubble":  {internal: []string{"node/nodetest/race"}},
 
 	"node/server/internal/budget/budgettest": {
 		internal: []string{"node/nodetest/race", "node/server/internal/budget"},

@@ -18,6 +18,7 @@ import (
 	"hearsay/node/client"
 	"hearsay/node/kv"
 	"hearsay/node/nodetest/bubble"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/bounded"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
@@ -177,9 +178,7 @@ func TestFileNames(t *testing.T) {
 // As JSON text, the longest value would exceed the size of a request. Together with a second value,
 // it exceeds that of a bulk read.
 func TestLongestValue(t *testing.T) {
-	if testing.Short() {
-		t.Skip("imports and exports a value of 25 MiB")
-	}
+	testenv.LongOnly(t, "imports and exports a value of 25 MiB")
 	content := array(
 		`{"key":"a","value":"`+strings.Repeat("AAAA", kv.MaxValue/3)+`AA==","base64":true}`,
 		`{"key":"b","value":"v","expiration":4000000000,"metadata":"<"}`,

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/certs"
 )
 
@@ -58,9 +59,7 @@ openssl pkey -in pkcs1.key -aes128 -passout pass:secret -out locked.key; cp pkcs
 `
 
 func TestFilesOfOpenSSL(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs openssl")
-	}
+	testenv.LongOnly(t, "needs openssl")
 	d := certs.Dir(t.TempDir())
 	shell(t, string(d), opensslFiles)
 	parse := func(name, ca string) (*certs.Identity, error) {
@@ -112,9 +111,7 @@ func handshake(dialer, acceptor *certs.Identity) error {
 }
 
 func TestOpenSSLAcceptsOurFiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs openssl")
-	}
+	testenv.LongOnly(t, "needs openssl")
 	d := newDir(t)
 	shell(t, string(d), `
 verify="openssl verify -x509_strict -CAfile ca.crt"

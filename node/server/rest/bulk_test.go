@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"hearsay/node"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server/api"
 	"hearsay/node/server/api/apitest"
 	"hearsay/node/server/rest"
@@ -252,9 +253,7 @@ func TestBulkRefuses(t *testing.T) {
 }
 
 func TestBulkBodyIsBounded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("sends 200 MB")
-	}
+	testenv.LongOnly(t, "sends 200 MB")
 	c := start(t, api.Options{})
 	ns := c.create("n")
 	const limit = 100_000_000

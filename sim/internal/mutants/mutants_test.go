@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/scenario"
 )
 
@@ -32,9 +33,7 @@ const (
 // It starts at the seed in README.md, and leaves the mutants that no seed finds to TestNamedTests.
 // With -reseed or -update it searches for those mutants too, and rewrites README.md.
 func TestMutants(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the program and runs it for every mutant")
-	}
+	testenv.LongOnly(t, "builds the program and runs it for every mutant")
 	mutants, recorded := load(t)
 	program := build(t, writeOverlay(t, mutants), "build", "hearsay/cmd/hearsay")
 	type run struct {
@@ -118,9 +117,7 @@ func search(t *testing.T, program string, m *mutant, old detection) detection {
 // TestNamedTests checks that every test that a mutant names fails with that mutant, and passes
 // without it.
 func TestNamedTests(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the tests of several packages")
-	}
+	testenv.LongOnly(t, "builds the tests of several packages")
 	mutants, _ := load(t)
 	replace := writeOverlay(t, mutants)
 	programs := map[string]string{} // by directory
@@ -135,7 +132,7 @@ func TestNamedTests(t *testing.T) {
 			for _, tt := range []struct{ mutant, want string }{{"", "PASS"}, {m.name, "FAIL"}} {
 				cmd := exec.CommandContext(t.Context(), programs[m.test.dir], "-test.v", "-test.run", "^"+m.test.name+"$")
 				cmd.Dir = filepath.Join("../../..", m.test.dir)
-				cmd.Env = append(os.Environ(), mutantVariable+"="+tt.mutant)
+				cmd.Env = append(os.Environ(), mutantVariable+"="+tt.mutant, testenv.LongVariable+"=1")
 				// The exit code would not tell a test that passes from one that does not exist.
 				if out, err := cmd.CombinedOutput(); !bytes.Contains(out, fmt.Appendf(nil, "--- %s: %s (", tt.want, m.test.name)) {
 					t.Errorf("%s=%s: want %s of %s in %s, got error %v and:\n%s",
@@ -241,6 +238,9 @@ func writeOverlay(t *testing.T, mutants []*mutant) string {
 // build runs go build or go test -c with the overlay replace, and returns the path of the program.
 func build(t *testing.T, replace, command string, args ...string) string {
 	t.Helper()
+	if err := testenv.TrackSource("hearsay/..."); err != nil {
+		t.Fatal(err)
+	}
 	program := filepath.Join(t.TempDir(), "program")
 	args = append([]string{command, "-overlay", replace, "-o", program}, args...)
 	if out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput(); err != nil {

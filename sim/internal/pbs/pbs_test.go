@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim"
 	"hearsay/sim/consistency"
 	"hearsay/sim/scenario"
@@ -111,9 +112,7 @@ func fresh(q quorum) float64 {
 // The visibility of writes in other regions follows from link and disk delays alone. Replication
 // adds no delay, and the simulator counts none twice.
 func TestPropagationMatchesLinkDelays(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 360,000 operations")
-	}
+	testenv.LongOnly(t, "simulates 360,000 operations")
 	for _, tt := range []struct {
 		name        string
 		nodes, keys int   // nodes in each region

@@ -6,13 +6,12 @@ import (
 	"math/bits"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/internal/spec"
 )
 
 func TestAheadHolds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	all := []spec.AheadBounds{
 		{Writes: 3, Ahead: 1, Ballots: 2, Removes: 1},
 		{Writes: 2, Ahead: 2, Ballots: 3, Removes: 2, Again: true},
@@ -32,9 +31,7 @@ func TestAheadHolds(t *testing.T) {
 }
 
 func TestEveryAheadClauseIsNeeded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	one := spec.AheadBounds{Writes: 2, Ahead: 1, Ballots: 2, Removes: 1}
 	two := spec.AheadBounds{Writes: 2, Ahead: 2, Ballots: 2, Removes: 1}
 	all := spec.AheadBounds{Writes: 1, Ahead: 3, Ballots: 2, Removes: 1}

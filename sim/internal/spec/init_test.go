@@ -6,21 +6,18 @@ import (
 	"math/bits"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/internal/spec"
 )
 
 func TestInitHolds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	m := spec.Init{On: spec.AllInitClauses, Rounds: 4}
 	holds(t, m, spec.Explore(m, limit))
 }
 
 func TestEveryInitClauseIsNeeded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	tests := []struct {
 		name  string
 		off   spec.InitClause

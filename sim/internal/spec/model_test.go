@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/sim/internal/spec"
 )
 
@@ -70,9 +71,7 @@ var (
 )
 
 func TestReplicationHolds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	all := []spec.Bounds{
 		oneRestart, threeMembers, fourWrites, stepwise, stableAdvancing, unsynced, admitting, restoring,
 		removing, twoRemovals, removalWithCrash, admitted, removalWithClose, rejoining, removedTogether,
@@ -95,9 +94,7 @@ func TestReplicationHolds(t *testing.T) {
 }
 
 func TestEveryReplicationClauseIsNeeded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	tests := []struct {
 		name      string
 		off       spec.Clause
@@ -153,17 +150,13 @@ func TestEveryReplicationClauseIsNeeded(t *testing.T) {
 // A restored node may have lost a write that another node holds above a gap. No node can fill the
 // gap, and no version vector covers the write. No clause prevents this yet.
 func TestOrphanOfRestoredBackupBreaksResolved(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	bounds := spec.Bounds{Keys: 1, Writes: 2, Closes: 1, Members: 2, Restores: 1}
 	breaks(t, bounds, spec.Explore(spec.Replication{On: spec.AllClauses, Bounds: bounds}, limit), "HonestStaleness", 8)
 }
 
 func TestLeasesHold(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	all := []spec.LeaseBounds{
 		{Writes: 1, HolderSets: 1, Crashes: 2},
 		{Writes: 1, HolderSets: 1, Suspends: 1, Slow: 1},
@@ -186,9 +179,7 @@ func TestLeasesHold(t *testing.T) {
 }
 
 func TestEveryLeaseClauseIsNeeded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("explores every state of a model")
-	}
+	testenv.LongOnly(t, "explores every state of a model")
 	oneMore := spec.LeaseBounds{Writes: 1, HolderSets: 1}
 	twoMore := spec.LeaseBounds{Writes: 1, HolderSets: 2}
 	crash := spec.LeaseBounds{Writes: 1, HolderSets: 1, Crashes: 1}

@@ -8,13 +8,12 @@ import (
 
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
+	"hearsay/node/nodetest/testenv"
 )
 
 // A wrong time server sets all clocks a day ahead, and then corrects them.
 func TestAllClocksJump(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for the nodes to compare their clocks several times")
-	}
+	testenv.LongOnly(t, "waits for the nodes to compare their clocks several times")
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "b-1")
 	for _, proc := range nodes {

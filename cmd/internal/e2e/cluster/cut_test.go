@@ -13,6 +13,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node"
 	"hearsay/node/nodetest"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 	"hearsay/node/server/api"
 	"hearsay/store"
@@ -100,9 +101,7 @@ func (w *ackedWrites) compare(srv *server.Server, ns string) error {
 // TestCut writes and deletes at every node while one region is isolated. After the partition heals,
 // every node must have exactly the greatest acknowledged writes.
 func TestCut(t *testing.T) {
-	if testing.Short() {
-		t.Skip("makes 10,000 writes on ten nodes")
-	}
+	testenv.LongOnly(t, "makes 10,000 writes on ten nodes")
 	c := startDev(t, 5, 2)
 	nodes := c.Nodes()
 	ns, err := nodetest.EnsureNamespace(t.Context(), nodes[0], "load")

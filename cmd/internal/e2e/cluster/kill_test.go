@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
+	"hearsay/node/nodetest/testenv"
 )
 
 var kills = flag.Int("kills", 20, "number of kills in TestKill")
@@ -122,9 +123,7 @@ func (w *ackedVersions) compare(nodes []*nodeProcess, values string) error {
 // TestKill kills one of three processes under load again and again. No acknowledged write may be
 // lost.
 func TestKill(t *testing.T) {
-	if testing.Short() {
-		t.Skip("kills and restarts processes under load")
-	}
+	testenv.LongOnly(t, "kills and restarts processes under load")
 	nodes, values := growRegion(t)
 
 	acked := &ackedVersions{last: make(map[string]versionedValue), more: make(chan struct{}, 1)}

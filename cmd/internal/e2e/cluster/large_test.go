@@ -22,6 +22,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node"
 	"hearsay/node/nodetest"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server"
 )
 
@@ -45,9 +46,7 @@ func largeValue(i int) io.Reader {
 // TestLargeValues puts values of the largest size at once, while clients read small ones. Memory
 // must not grow with the values.
 func TestLargeValues(t *testing.T) {
-	if testing.Short() {
-		t.Skip("replicates values of 25 MiB")
-	}
+	testenv.LongOnly(t, "replicates values of 25 MiB")
 	c := startDev(t, 3, 1)
 	nodes := c.Nodes()
 	if _, err := nodetest.EnsureNamespace(t.Context(), nodes[0], "load"); err != nil {

@@ -10,6 +10,7 @@ import (
 	"hearsay/cmd/internal/e2e/harness"
 	"hearsay/node/client"
 	"hearsay/node/client/diagnosis"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/store"
 )
 
@@ -205,9 +206,7 @@ func TestNodeStaysAfterDrain(t *testing.T) {
 }
 
 func TestForgetRefusesAMemberBehindABrokenLink(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits until a member is silent")
-	}
+	testenv.LongOnly(t, "waits until a member is silent")
 	t.Parallel()
 	nodes := newProcesses(t, "a-1", "b-1", "c-1")
 	for _, proc := range nodes {

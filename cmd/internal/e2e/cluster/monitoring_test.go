@@ -17,14 +17,13 @@ import (
 	"time"
 
 	"hearsay/cmd/internal/e2e/harness"
+	"hearsay/node/nodetest/testenv"
 )
 
 const monitoringDir = "../../../../deploy/monitoring/"
 
 func TestAlertRules(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs promtool")
-	}
+	testenv.LongOnly(t, "needs promtool")
 	t.Parallel()
 	for _, args := range [][]string{{"check", "config", "prometheus-compose.yaml"}, {"test", "rules", "alerts_test.yaml"}} {
 		cmd := exec.CommandContext(t.Context(), "promtool", args...)
@@ -38,9 +37,7 @@ func TestAlertRules(t *testing.T) {
 // TestMonitoring lets a real Prometheus scrape two secured nodes with the configuration that we
 // ship. The nodes serve requests, and then one of them crashes, so that they export every metric.
 func TestMonitoring(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs Prometheus, bash and curl")
-	}
+	testenv.LongOnly(t, "needs Prometheus, bash and curl")
 	t.Parallel()
 	sh := newDocShell(t)
 	sh.env = []string{"HEARSAY_TLS_CA_FILE=ca.crt", "HEARSAY_ADMIN=" + sh.host + ":8703," + sh.host + ":8713"}

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"hearsay/node/nodetest/testenv"
 )
 
 var regionFor = flag.Duration("region", 15*time.Second, "duration of the faults in TestRegion")
@@ -113,9 +115,7 @@ func send(ctx context.Context, web *http.Client, method, url, body string) (*htt
 // off. A read with the consistency region must reflect every write that the region had acknowledged
 // before.
 func TestRegion(t *testing.T) {
-	if testing.Short() {
-		t.Skip("injects faults for many seconds")
-	}
+	testenv.LongOnly(t, "injects faults for many seconds")
 	nodes, values := growRegion(t, startProxy(t), startProxy(t), startProxy(t))
 
 	acks := &regionAcks{last: make(map[string]string)}

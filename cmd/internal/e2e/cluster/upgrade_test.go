@@ -21,6 +21,7 @@ import (
 	"hearsay/gossip/wire"
 	"hearsay/node/client"
 	"hearsay/node/client/diagnosis"
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/server/version"
 )
 
@@ -186,9 +187,7 @@ func upgradeValue(n int) []byte {
 // three. No request may fail, and each write must be readable at the next node at once, whichever
 // builds the two nodes run.
 func TestRollingUpgrade(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds another release, and restarts processes under load")
-	}
+	testenv.LongOnly(t, "builds another release, and restarts processes under load")
 	next := buildNextRelease(t)
 	nodes, _ := growRegion(t, startProxy(t), startProxy(t), startProxy(t))
 	r := &rotation{nodes: nodes}

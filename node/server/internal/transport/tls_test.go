@@ -22,6 +22,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"hearsay/node/nodetest/testenv"
 	"hearsay/node/security/certs"
 	"hearsay/node/server/internal/transport"
 )
@@ -406,9 +407,7 @@ func clientHello(t *testing.T) []byte {
 
 // The flood comes from the peer's own address, and goes on while the peer restarts.
 func TestPeerConnectsDuringFlood(t *testing.T) {
-	if testing.Short() {
-		t.Skip("opens 15,000 connections")
-	}
+	testenv.LongOnly(t, "opens 15,000 connections")
 	const idle, slow = 10_000, 5_000
 	secure := secured(newCA(t).identity(t))
 	a, b := pair(t, func(cfg *transport.Config) {
