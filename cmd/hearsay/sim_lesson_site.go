@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"hearsay/cmd/internal/command"
+	"hearsay/node/security/atomicfile"
 	"hearsay/node/server/guard"
 	"hearsay/sim/lesson"
 	"hearsay/sim/web"
@@ -273,7 +274,7 @@ func writeSite(dir string, files map[string][]byte, overwrite bool) error {
 		return err
 	}
 	for _, name := range names {
-		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o644); err != nil {
+		if err := atomicfile.WritePublic(filepath.Join(dir, name), atomicfile.Bytes(files[name])); err != nil {
 			return err
 		}
 	}

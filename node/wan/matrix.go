@@ -25,7 +25,6 @@ const (
 	MaxRTT     = time.Minute
 	MaxMbit    = 100_000 // per second
 	minMbit    = 0.01    // per second
-	maxName    = 64      // bytes
 )
 
 // A Matrix has the round-trip time and the bandwidth of each direction between two regions. It is
@@ -143,8 +142,8 @@ func (m *Matrix) add(fields []string) error {
 	}
 
 	for _, region := range []string{p.from, p.to} {
-		if region == "" || len(region) > maxName {
-			return fmt.Errorf("a region's name must have 1 to %d bytes, not %d", maxName, len(region))
+		if err := latency.CheckRegionName(region); err != nil {
+			return err
 		}
 		if slices.Contains(m.regions, region) {
 			continue

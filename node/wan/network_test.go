@@ -3,6 +3,7 @@ package wan_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -53,7 +54,7 @@ func TestLoad(t *testing.T) {
 	const header = "from,to,rtt_ms\n"
 	many := strings.Builder{}
 	for i := range wan.MaxRegions {
-		many.WriteString("hub,r" + string(rune('A'+i)) + ",1\n")
+		fmt.Fprintf(&many, "hub,r%d,1\n", i)
 	}
 	tests := []struct {
 		name, file string
@@ -70,7 +71,8 @@ func TestLoad(t *testing.T) {
 		{"too long", header + "a,b,60001\n", "line 2: rtt_ms"},
 		{"a duplicate row", header + "a,b,1\n# again\na,b,2\n", "line 4: duplicate row"},
 		{"within a region", header + "a,a,1\n", "line 2:"},
-		{"no name", header + ",a,1\n", "line 2: a region's name"},
+		{"no name", header + ",a,1\n", "line 2: invalid region name"},
+		{"a name that is a path", header + "a,b,1\na,../c,1\n", `line 3: invalid region name "../c"`},
 		{"a pair is missing", header + "a,b,1\nb,c,1\n", `no row between "a" and "c"`},
 		{"bandwidth", "from,to,rtt_ms,mbit_s\na,b,10,100\n", ""},
 		{"no limit in one direction", "from,to,rtt_ms,mbit_s\na,b,10,100\nb,a,10,\n", ""},

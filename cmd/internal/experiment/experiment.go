@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"hearsay/node/security/bounded"
 	"hearsay/sim"
@@ -119,6 +118,3 @@ func parseFile[T any](path string, limit int64, parse func([]byte) (*T, error)) 
 	}
 	return parsed, nil
 }
-
-// BaseName returns the name of a file without its directory and extension.
-func BaseName(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"hearsay/sim"
@@ -100,12 +99,12 @@ func (j *Job) Cases(seed uint64) ([]*scenario.Case, error) {
 // scenario's runs, the name says which, so that repeating a run leaves the report of all runs
 // alone.
 func (j *Job) reportName() string {
-	name := BaseName(j.Path)
+	name := baseName(j.Path)
 	if j.OneSeed {
 		name += fmt.Sprintf("-seed-%d", j.Seeds.From)
 	}
 	for _, parameter := range slices.Sorted(maps.Keys(j.Variant)) {
-		name += "-" + strings.ReplaceAll(j.Variant[parameter], "/", "-")
+		name += "-" + j.Variant[parameter]
 	}
 	return name
 }

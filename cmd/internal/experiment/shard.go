@@ -319,6 +319,9 @@ func (s *shardResults) open() (*Job, *bufio.Scanner, error) {
 	if disk := string(job.Config.Disk); disk != "" && !slices.Contains(Disks, disk) { // it becomes part of the command for a replay
 		return nil, nil, s.damaged(fmt.Errorf("their job has the unknown disk %.40q", disk))
 	}
+	if !job.Logs.IsZero() && job.Logs.SHA256 == nil { // it could replay any file of the reader
+		return nil, nil, s.damaged(errors.New("their job has request logs without checksums"))
+	}
 	return job, results, nil
 }
 

@@ -191,3 +191,12 @@ func TestShardsExpandWithinLimits(t *testing.T) {
 		}
 	}
 }
+
+// Without checksums, a job could name any directory, and replay any file in it.
+func TestShardsCannotReplayAnyFile(t *testing.T) {
+	lines, _ := printed(t, Job{Scenario: "a", Logs: scenario.Logs{Dir: "/home"}}, Whole)
+	_, err := ReadShards(strings.NewReader(strings.Join(lines, "")))
+	if err == nil || !strings.Contains(err.Error(), "without checksums") {
+		t.Errorf("got %v, want a refusal of the logs", err)
+	}
+}

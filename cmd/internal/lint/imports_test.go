@@ -320,8 +320,8 @@ var mayImport = map[string]importRule{
 
 	"cmd/internal/experiment": {
 		internal: []string{
-			"gossip", "node/kv/profile", "node/security/bounded", "node/server/version", "sim", "sim/consistency",
-			"sim/consistency/jsonl", "sim/explore", "sim/explore/explain", "sim/report", "sim/report/plot", "sim/scenario", "sim/web",
+			"gossip", "node/kv/profile", "node/security/atomicfile", "node/security/bounded", "node/server/version", "sim",
+			"sim/consistency", "sim/consistency/jsonl", "sim/explore", "sim/explore/explain", "sim/report", "sim/report/plot", "sim/scenario", "sim/web",
 			"cmd/internal/command", "cmd/internal/live",
 		},
 	},
@@ -464,7 +464,7 @@ func sources(t *testing.T) map[string][]string {
 		hidden := file != "." && (strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_"))
 		switch {
 		case d.IsDir() && (hidden || name == "testdata" || name == "node_modules"),
-			file == "out" || file == "failures": // go.mod ignores them
+			file == "out" || file == "failures": // the results of runs
 			return filepath.SkipDir
 		case d.IsDir() || path.Ext(name) != ".go":
 			return nil

@@ -6,20 +6,35 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"syscall"
 )
 
 // Write creates or replaces the file at path with what fill writes. If fill fails, the old file
-// stays as it was. A symbolic link at path is replaced, not followed.
+// stays as it was. A link at path is replaced, not followed.
 //
 // The new file has the mode 0600 unless fill changes it. Until it is complete, its name is path
 // followed by ".part-" and a number. That name is not hidden, because a killed process may leave a
 // large file behind.
-func Write(path string, fill func(*os.File) error) error {
-	dir := filepath.Dir(path)
-	f, err := os.CreateTemp(dir, filepath.Base(path)+".part-*")
+func Write(path string, fill func(*os.File) error) error { return write(path, 0o600, fill) }
+
+// WritePublic is like Write for a file that has no secrets, such as a report. Its mode is 0644,
+// less the umask.
+func WritePublic(path string, fill func(*os.File) error) error { return write(path, 0o644, fill) }
+
+// Bytes returns a function for Write or WritePublic that fills the file with content.
+func Bytes(content []byte) func(*os.File) error {
+	return func(f *os.File) error {
+		_, err := f.Write(content)
+		return err
+	}
+}
+
+func write(path string, mode fs.FileMode, fill func(*os.File) error) error {
+	part := fmt.Sprintf("%s.part-%d", path, rand.Uint64())
+	f, err := os.OpenFile(part, os.O_RDWR|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
@@ -34,7 +49,7 @@ func Write(path string, fill func(*os.File) error) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	return Sync(dir)
+	return Sync(filepath.Dir(path))
 }
 
 // KeepOwner gives f the owner and the group of the file that it will replace.

@@ -3,7 +3,9 @@ package latency
 import (
 	_ "embed" // regions.json
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 )
 
 // A Region is one of the places that have a built-in name.
@@ -52,4 +54,34 @@ func Lookup(name string) (Region, bool) {
 
 func indexOf(name string) int {
 	return slices.IndexFunc(regions, func(r Region) bool { return r.Name == name })
+}
+
+// maxRegionName is the length of the longest name of a region, in bytes.
+const maxRegionName = 32
+
+// CheckRegionName returns an error unless a scenario, a plan, a lesson or a matrix of delays may
+// give a region this name. A name has 1 to 32 characters from a-z, 0-9 and -, and starts with a
+// letter.
+//
+// The rule is strict because such a file may come from a stranger, and the name becomes part of
+// paths, command lines, CSV files and environment variables.
+func CheckRegionName(name string) error {
+	valid := closestRegionName(name)
+	if name == valid && name != "" {
+		return nil
+	}
+	if valid == "" {
+		valid = "eu-west"
+	}
+	return fmt.Errorf("invalid region name %.40q; use up to %d characters from a-z, 0-9 and -, starting with a letter, as in %s",
+		name, maxRegionName, valid)
+}
+
+// closestRegionName returns a valid name that resembles name, such as paris-fr for "Paris, FR", or
+// "" if name has no letter. A valid name is returned unchanged.
+func closestRegionName(name string) string {
+	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' }
+	words := strings.FieldsFunc(strings.ToLower(name), isSeparator)
+	name = strings.TrimLeft(strings.Join(words, "-"), "0123456789-")
+	return name[:min(len(name), maxRegionName)]
 }

@@ -1,0 +1,54 @@
+package experiment
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"unicode"
+)
+
+// This file decides where results may go. A scenario can come from a stranger, together with a
+// directory of its earlier results, so neither its text nor a link in that directory may lead to
+// the user's other files. Three rules ensure that:
+//
+//   - Text from a file enters a path only through fileName.
+//   - Each directory that hearsay names is created by makeResultDir, which refuses a link. The
+//     directories that the user names, and out, may be links.
+//   - Files are written with package atomicfile, which replaces a link instead of following it.
+
+// maxFileName limits the result of fileName, in bytes. File systems allow 255, and the rest is for
+// suffixes.
+const maxFileName = 200
+
+// fileName joins its arguments with hyphens to the name of a single file. Whatever they contain,
+// the name has no slash and no unprintable character, and does not begin with a dot.
+func fileName(first string, more ...string) string {
+	name := strings.Join(append([]string{first}, more...), "-")
+	name = strings.Map(func(r rune) rune {
+		if r == '/' || !unicode.IsPrint(r) {
+			return '-'
+		}
+		return r
+	}, name)
+	if name == "" || name[0] == '.' {
+		name = "_" + name
+	}
+	return strings.ToValidUTF8(name[:min(len(name), maxFileName)], "") // the cut may split a character
+}
+
+// baseName returns the name of a file without its directory and extension.
+func baseName(path string) string { return strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) }
+
+// makeResultDir creates dir and its parents. It fails if dir itself is a symbolic link.
+func makeResultDir(dir string) error {
+	if info, err := os.Lstat(dir); err == nil && info.Mode().Type() == fs.ModeSymlink {
+		return linkError(dir)
+	}
+	return os.MkdirAll(dir, 0o755)
+}
+
+func linkError(path string) error {
+	return fmt.Errorf("%s is a symbolic link, which could lead to any of your files; remove it", path)
+}
