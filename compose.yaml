@@ -147,14 +147,14 @@ services:
 
   # These two start only with --profile monitoring.
   prometheus:
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.16.0}
     profiles: [monitoring]
     command: [--config.file=/etc/hearsay/prometheus-compose.yaml, --storage.tsdb.path=/prometheus]
     ports: ["127.0.0.1:9090:9090"]
     volumes: ["./deploy/monitoring:/etc/hearsay:ro", "prometheus:/prometheus"]
     restart: unless-stopped
   grafana:
-    image: grafana/grafana:12.1.0
+    image: grafana/grafana:12.4.16
     profiles: [monitoring]
     environment:
       # Visitors can only view. There is no account, and so no default password.
