@@ -218,3 +218,15 @@ func TestRequestsShareOneCopyOfAFile(t *testing.T) {
 		}
 	}
 }
+
+func TestLicencesAreTheNoticesOfTheWholeProgram(t *testing.T) {
+	files := fstest.MapFS{"licences.txt": {Data: []byte("web app")}}
+	if got := get(newSite(files), "/licences.txt").Body.String(); got != "web app" {
+		t.Errorf("after a plain go build, the licences are %q, want those of the web app", got)
+	}
+	files["notices.txt"] = &fstest.MapFile{Data: []byte("everything")}
+	s := newSite(files)
+	if got := get(s, "/licences.txt").Body.String(); got != "everything" || len(s) != 1 {
+		t.Errorf("the site has %d files, and its licences are %q; want the notices, once", len(s), got)
+	}
+}

@@ -5,7 +5,8 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version-file: go.mod
+        go-version: "1.26"
+        check-latest: true # the newest patch, even if the runner has an older one
     - uses: actions/setup-node@v6
       with:
         node-version: 20 # the oldest that hearsay supports; the tests of current clients install their own

@@ -19,7 +19,7 @@ func (p *project) installFromFiles(t *testing.T) {
 	build(t)
 	release := t.TempDir()
 	const archive = `release=$0 name=$1 binary=$2 license=$3
-		cd "$release" && mkdir "$name" && cp "$binary" "$name/hearsay" && cp "$license" "$name" &&
+		cd "$release" && mkdir "$name" && cp "$binary" "$name/hearsay" && cp "$license" "$name" && echo notices >"$name/NOTICES" &&
 		tar -c "$name" | gzip -1 >"$name.tar.gz"`
 	license := absolute(t, "../../../LICENSE")
 	for _, platform := range []string{"linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64"} {

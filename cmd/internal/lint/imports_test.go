@@ -373,6 +373,8 @@ var mayImport = map[string]importRule{
 		internal: []string{"node/client/diagnosis", "node/nodetest", "node/server/backup", "node/wan", "sim/web"},
 	},
 
+	"cmd/internal/notices": {},
+
 	"cmd/internal/lint": {}, // these tests
 }
 

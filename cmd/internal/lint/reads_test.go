@@ -9,7 +9,9 @@ import (
 )
 
 // ownInput lists the packages that read only what we or the kernel wrote.
-var ownInput = []string{"cmd/internal/benchreport", "cmd/internal/containers", "cmd/internal/e2e/harness", "sim/lesson/bundle", "sim/web"}
+var ownInput = []string{
+	"cmd/internal/benchreport", "cmd/internal/containers", "cmd/internal/e2e/harness", "cmd/internal/notices", "sim/lesson/bundle", "sim/web",
+}
 
 // TestReadsAreBounded checks that nothing reads a whole file or stream without a limit.
 func TestReadsAreBounded(t *testing.T) {
