@@ -50,6 +50,8 @@ linters:
           msg: wait for what is to happen (a channel, a deadline), or run in a testing/synctest bubble
         - pattern: ^synctest\.Test$
           msg: use bubble.Test, which does not crash the race detector
+        - pattern: ^os\.Chdir$
+          msg: use t.Chdir in a test; the test cache misses a change of directory in TestMain
         - pattern: ^testing\.Short$
           msg: use testenv.LongOnly or testenv.Long, so that a plain 'go test' stays quick
     gocritic:

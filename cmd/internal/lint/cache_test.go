@@ -18,6 +18,7 @@ var knownToTheCache = map[string]bool{
 // TestBuiltProgramsAreInputsOfTheCache checks that 'go test' cannot repeat an earlier pass after a
 // change to a program that the tests build.
 func TestBuiltProgramsAreInputsOfTheCache(t *testing.T) {
+	atRoot(t)
 	builds := regexp.MustCompile(`exec\.Command(Context)?\(.*"(go|make)",`)
 	builders := 0
 	for dir := range sources(t) {

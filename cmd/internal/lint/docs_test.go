@@ -24,6 +24,7 @@ var (
 
 // TestLinks checks that all documents link to files, headings and Go names that exist.
 func TestLinks(t *testing.T) {
+	atRoot(t)
 	for _, doc := range repositoryFiles(t) {
 		if filepath.Ext(doc) != ".md" {
 			continue
@@ -121,6 +122,7 @@ func readFile(t *testing.T, name string) string {
 // TestSupportedPackages checks that each package in the list of docs/go.md has an example whose
 // output is tested, and that the guides import no other package.
 func TestSupportedPackages(t *testing.T) {
+	atRoot(t)
 	listed := regexp.MustCompile("(?m)^\\| \\[`hearsay/([\\w/]+)`")
 	imported := regexp.MustCompile(`"hearsay/([\w/]+)"`)
 

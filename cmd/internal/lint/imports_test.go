@@ -380,6 +380,7 @@ var mayImport = map[string]importRule{
 
 // TestImports checks each package against mayImport, and mayImport against the packages.
 func TestImports(t *testing.T) {
+	atRoot(t)
 	packages := sources(t)
 	for dir := range mayImport {
 		if _, ok := packages[dir]; !ok {
@@ -457,6 +458,7 @@ var pureStdlib = []string{
 // tests is listed with no files.
 func sources(t *testing.T) map[string][]string {
 	t.Helper()
+	readFile(t, "go.mod") // fails unless the test has called atRoot
 	packages := make(map[string][]string)
 	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {
 		if err != nil {

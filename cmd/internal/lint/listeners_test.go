@@ -29,6 +29,7 @@ var serverNames = map[string][]string{
 }
 
 func TestEveryListenerIsGuarded(t *testing.T) {
+	atRoot(t)
 	for dir, files := range sources(t) {
 		var found []token.Position
 		for _, file := range files {

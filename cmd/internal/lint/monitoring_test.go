@@ -12,6 +12,7 @@ import (
 // TestAlerts checks that each alert links to an entry of the runbook, that the runbook's table
 // leads to the same entry, and that the alert has a test.
 func TestAlerts(t *testing.T) {
+	atRoot(t)
 	const runbook = "docs/runbook.md"
 	var file struct {
 		Groups []struct {
@@ -58,6 +59,7 @@ func TestAlerts(t *testing.T) {
 // TestMetricNames checks that the rules and the runbook use only metrics that docs/monitoring.md
 // lists. TestMonitoring in cmd/internal/e2e/cluster compares that list with real nodes.
 func TestMetricNames(t *testing.T) {
+	atRoot(t)
 	list := readFile(t, "docs/monitoring.md")
 	metric := regexp.MustCompile(`\b(hearsay_\w+?)(?:_bucket|_count|_sum)?\b`)
 	for _, file := range []string{"deploy/monitoring/alerts.yaml", "docs/runbook.md"} {

@@ -46,6 +46,7 @@ func TestForbiddenImports(t *testing.T) {
 
 // TestImpureCodeIsFound plants impure code, and pure code that looks similar.
 func TestImpureCodeIsFound(t *testing.T) {
+	atRoot(t)
 	tests := []struct {
 		name    string
 		imports string

@@ -58,6 +58,7 @@ var allowedVars = map[string]string{
 
 // TestPurity checks that the pure packages are deterministic.
 func TestPurity(t *testing.T) {
+	atRoot(t)
 	packages := sources(t)
 	var pure []string
 	for dir, p := range mayImport {

@@ -15,6 +15,7 @@ var ownInput = []string{
 
 // TestReadsAreBounded checks that nothing reads a whole file or stream without a limit.
 func TestReadsAreBounded(t *testing.T) {
+	atRoot(t)
 	wholeRead := regexp.MustCompile(`\b(os\.ReadFile|io\.ReadAll)\(`)
 	limited := regexp.MustCompile(`ReadAll\((io\.LimitReader|http\.MaxBytesReader)\(`)
 	for dir, files := range sources(t) {

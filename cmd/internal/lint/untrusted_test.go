@@ -22,6 +22,7 @@ var startsPrograms = map[string]string{
 }
 
 func TestOnlyKnownFilesStartPrograms(t *testing.T) {
+	atRoot(t)
 	starts := regexp.MustCompile(`\b(exec\.(Command|LookPath)|os\.StartProcess|syscall\.(Exec|ForkExec))`)
 	var found []string
 	for _, files := range sources(t) {
@@ -45,6 +46,7 @@ func TestOnlyKnownFilesStartPrograms(t *testing.T) {
 // The functions of package os follow links. Results are therefore written only as
 // cmd/internal/experiment/files.go describes, and the simulator writes nothing.
 func TestResultsAreWrittenInOneWay(t *testing.T) {
+	atRoot(t)
 	writes := regexp.MustCompile(`\bos\.(WriteFile|Create|OpenFile|Mkdir|MkdirAll|CopyFS|Rename|RemoveAll)\(`)
 	allowed := []string{"cmd/internal/experiment/files.go", "sim/lesson/bundle/main.go"}
 	for dir, files := range sources(t) {
