@@ -187,12 +187,8 @@ func playLesson(cmd *cobra.Command, l *lesson.Lesson, request play.Request, plan
 			return err
 		}
 		p.Digest = r.Digest
-		text, err := p.Text()
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(planFile, text, 0o644); err != nil {
-			return err
+		if err := experiment.WritePlan(planFile, p); err != nil {
+			return fmt.Errorf("--plan-file: %w", err)
 		}
 	}
 	if err := printResult(cmd, playedLesson{r}); err != nil || r.Violation == "" {

@@ -93,7 +93,7 @@ game instead. It never replaces an existing file.`,
 		if err := createFile(path, []byte(text)); err != nil {
 			return err
 		}
-		return printResult(cmd, createdFile{File: path, Command: programName() + " sim lesson serve " + command.Quote(path)})
+		return printResult(cmd, createdFile{File: path, Command: programName() + " sim lesson serve " + command.QuotePath(path)})
 	}
 	return cmd
 }

@@ -191,3 +191,25 @@ func TestSiteFollowsNoLink(t *testing.T) {
 		t.Errorf("the files are %q, want %q", got, want)
 	}
 }
+
+// A lesson's page suggests the name plan.yaml, so its author can predict it.
+func TestPlanOfALessonFollowsNoLink(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "profile", "mine")
+	if err := errors.Join(os.Symlink("profile", "symbolic.yaml"), os.Link("profile", "hard.yaml")); err != nil {
+		t.Fatal(err)
+	}
+	checkContains(t, hearsay(t, "sim", "lesson", "near-and-far", "--plan-file=symbolic.yaml").stderr, "symbolic.yaml is a symbolic link")
+	must(t, "sim", "lesson", "near-and-far", "--plan-file=hard.yaml")
+	if got := readFile(t, "profile"); got != "mine" {
+		t.Errorf("the linked file has become %.40q", got)
+	}
+}
+
+// A shard names the file of its scenario, and the reader pastes the command that repeats a failure.
+func TestNameOfAFileIsNoFlagOfTheReplay(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "--report=a.html", staleScenario)
+	shard := must(t, "sim", "run", "--shard=0/1", "--", "--report=a.html")
+	checkContains(t, hearsayIn(t, shard, "sim", "merge").stderr, "sim run ./--report=a.html --seed 1")
+}

@@ -72,6 +72,14 @@ func Quote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
+// QuotePath is like Quote for a path, which a command must not take for a flag either.
+func QuotePath(path string) string {
+	if strings.HasPrefix(path, "-") {
+		path = "./" + path
+	}
+	return Quote(path)
+}
+
 var color = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]`)
 
 // execArgs returns the arguments with which to start c. They normally begin with env(1), so that

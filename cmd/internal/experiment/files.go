@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"unicode"
+
+	"hearsay/node/security/atomicfile"
+	"hearsay/sim/scenario"
 )
 
 // This file decides where results may go. A scenario can come from a stranger, together with a
@@ -47,6 +50,30 @@ func makeResultDir(dir string) error {
 		return linkError(dir)
 	}
 	return os.MkdirAll(dir, 0o755)
+}
+
+// WritePlan writes p to a file that the user has named, which must not be a symbolic link.
+func WritePlan(path string, p *scenario.Plan) error {
+	if err := checkRegular(path); err != nil {
+		return err
+	}
+	text, err := p.Text()
+	if err != nil {
+		return err
+	}
+	return atomicfile.WritePublic(path, atomicfile.Bytes(text))
+}
+
+// checkRegular returns an error if path exists and is not a regular file. The user may have created
+// such a link or device on purpose, so it is neither followed nor replaced.
+func checkRegular(path string) error {
+	switch info, err := os.Lstat(path); {
+	case err != nil, info.Mode().IsRegular(): // the file need not exist
+		return nil
+	case info.Mode().Type() == fs.ModeSymlink:
+		return linkError(path)
+	}
+	return fmt.Errorf("%s is not a regular file; choose another name", path)
 }
 
 func linkError(path string) error {

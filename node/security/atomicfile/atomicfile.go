@@ -20,9 +20,15 @@ import (
 // large file behind.
 func Write(path string, fill func(*os.File) error) error { return write(path, 0o600, fill) }
 
-// WritePublic is like Write for a file that has no secrets, such as a report. Its mode is 0644,
-// less the umask.
-func WritePublic(path string, fill func(*os.File) error) error { return write(path, 0o644, fill) }
+// WritePublic is like Write for a file that has no secrets, such as a report. Its mode is 0666, less
+// the umask and the permissions that the old file lacked.
+func WritePublic(path string, fill func(*os.File) error) error {
+	mode := fs.FileMode(0o666)
+	if old, err := os.Lstat(path); err == nil {
+		mode &= old.Mode().Perm()
+	}
+	return write(path, mode, fill)
+}
 
 // Bytes returns a function for Write or WritePublic that fills the file with content.
 func Bytes(content []byte) func(*os.File) error {

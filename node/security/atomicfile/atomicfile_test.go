@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"hearsay/node/security/atomicfile"
@@ -42,6 +43,23 @@ func TestWrite(t *testing.T) {
 				t.Errorf("the directory has %v, %v, want no temporary file", files, err)
 			}
 		})
+	}
+}
+
+func TestWritePublicKeepsAPrivateFilePrivate(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o022))
+	path := filepath.Join(t.TempDir(), "file")
+	for _, want := range []fs.FileMode{0o644, 0o600} {
+		if err := atomicfile.WritePublic(path, atomicfile.Bytes([]byte("new"))); err != nil {
+			t.Fatal(err)
+		}
+		wantContent(t, path, "new")
+		if info, err := os.Stat(path); err != nil || info.Mode() != want {
+			t.Errorf("Stat = %v, %v, want the mode %v", info, err, want)
+		}
+		if err := os.Chmod(path, 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
