@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hearsay/gossip"
+	"hearsay/gossip/wire"
 	"hearsay/node"
 	"hearsay/node/fault"
 	"hearsay/node/nodetest/testenv"
@@ -130,5 +131,35 @@ func TestControlMessagesLeaveRoomOnThinLinks(t *testing.T) {
 		if r.Config.Network.Rate == 0 {
 			t.Errorf("seed %d no longer has thin links; choose another one", seed)
 		}
+	}
+}
+
+// Under this seed, 36 nodes batch their writes over the thinnest links. The full statuses of their
+// flushes once filled those links alone, so that a round trip took 4 s and writes missed the bound.
+func TestThinLinksCarryTheStatusesOfAFlush(t *testing.T) {
+	testenv.LongOnly(t, "simulates 36 nodes")
+	cfg := sim.Config{Seed: 9910044, Nodes: 36, For: 20 * time.Second}.Complete()
+	if cfg.Network.Rate == 0 || cfg.Propagation != sim.Batched {
+		t.Fatal("the seed no longer has batches on thin links; choose another one")
+	}
+
+	home := cfg.Topology.Home
+	encoder := wire.NewEncoder()
+	var statusBytes int64
+	count := func(s sim.Step) {
+		status, ok := s.Payload.(*gossip.Status)
+		if ok && s.Kind == sim.Sent && s.At < cfg.For && home[s.Machine] != home[s.Other] {
+			statusBytes += int64(len(sim.Must(encoder.Append(nil, status))))
+		}
+	}
+	if r := engine.New(cfg, invariant.All(), sim.Hooks{Trace: count}).Run(); r.Violation != nil {
+		t.Error(r.Violation)
+	}
+
+	// This holds whether or not the seed happens to make a write late.
+	links := int64(cfg.Regions * (cfg.Regions - 1))
+	capacity := links * cfg.Network.Rate * int64(cfg.For.Seconds())
+	if percent := 100 * statusBytes / capacity; percent > 50 {
+		t.Errorf("statuses take %d %% of the links between regions, want at most half", percent)
 	}
 }
