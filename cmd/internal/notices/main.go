@@ -141,8 +141,8 @@ func addPackages(byName map[string]*module, list []byte) error {
 // SQLITE-LICENSE and THIRD_PARTY_LICENSES.
 var licenceName = regexp.MustCompile(`(?i)licen[cs]e|^copying|^copyright|^notice|^patents`)
 
-// licenceFiles returns the files of m that have licences or notices, relative to its root. A package
-// that was copied from another project has its own, so all of m.dirs are searched.
+// licenceFiles returns the files of m that have licences or notices, relative to its root. A
+// package that was copied from another project has its own, so all of m.dirs are searched.
 func (m *module) licenceFiles() ([]string, error) {
 	var files []string
 	root := os.DirFS(m.root)

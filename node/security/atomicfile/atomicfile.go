@@ -20,8 +20,8 @@ import (
 // large file behind.
 func Write(path string, fill func(*os.File) error) error { return write(path, 0o600, fill) }
 
-// WritePublic is like Write for a file that has no secrets, such as a report. Its mode is 0666, less
-// the umask and the permissions that the old file lacked.
+// WritePublic is like Write for a file that has no secrets, such as a report. Its mode is 0666,
+// less the umask and the permissions that the old file lacked.
 func WritePublic(path string, fill func(*os.File) error) error {
 	mode := fs.FileMode(0o666)
 	if old, err := os.Lstat(path); err == nil {

@@ -44,7 +44,9 @@ async function stepUntil(page, step, locator) {
 
 test("the site is small", async () => {
   const limit = 2.57e6;
-  const files = await Promise.all((await readdir(site)).filter((name) => name.endsWith(".gz")).map((name) => stat(join(site, name))));
+  // The page does not load the licences, but only links to them.
+  const loaded = (await readdir(site)).filter((name) => name.endsWith(".gz") && name !== "licences.txt.gz");
+  const files = await Promise.all(loaded.map((name) => stat(join(site, name))));
   const bytes = files.reduce((sum, file) => sum + file.size, 0);
   assert(bytes > 0 && bytes <= limit, `the .gz files have ${bytes} bytes, want at most ${limit}`);
 });
