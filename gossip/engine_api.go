@@ -202,7 +202,7 @@ func (e *Engine) HeldByAll(oldest uint64) uint64 {
 	return e.confirmations.HeldByAll(e.membership.Epoch(), oldest)
 }
 
-// ClocksCompared returns how many connected peers have reported their wall clocks.
+// ClocksCompared returns with how many connected peers this node has compared its wall clock.
 func (e *Engine) ClocksCompared() int { return e.clocks.Count() }
 
 // ClockSkew returns a lower bound on how far the median of the cluster's wall clocks is ahead of

@@ -16,6 +16,7 @@ const timeToReadClocks = 9 * time.Second
 func TestClockSkew(t *testing.T) {
 	cfg := gossip.DefaultConfig()
 	late := cfg.UnknownRTT + 1250*time.Millisecond // the delay of a reading that clockcheck allows for
+	const drift = 2 * time.Millisecond             // what it allows for on top, for a reading that is a few seconds old
 	tests := []struct {
 		name  string
 		sites []string
@@ -46,7 +47,7 @@ func TestClockSkew(t *testing.T) {
 				t.Errorf("ClockSkew of a correct clock = %v, want 0", got)
 			}
 			now.Wall += int64(tt.by)
-			if got := n.sites[0].ClockSkew(now, 0); got < tt.want-50*time.Millisecond || got > tt.want {
+			if got := n.sites[0].ClockSkew(now, 0); got < tt.want-50*time.Millisecond || got > tt.want+drift {
 				t.Errorf("ClockSkew = %v, want %v", got, tt.want)
 			}
 		})
@@ -121,5 +122,29 @@ func TestKnownClocksAreThoseInTheTable(t *testing.T) {
 	}
 	if seen[true] == 0 || seen[false] == 0 {
 		t.Errorf("clocks were known %d times and unknown %d times, want both", seen[true], seen[false])
+	}
+}
+
+// A node that starts with a clock far ahead finds every status late, so it learns its peers' clocks
+// from probes alone.
+func TestClockThatIsAheadIsFoundAfterARestart(t *testing.T) {
+	const ahead = 10 * time.Second
+	for _, sites := range [][]string{{"a1", "a2", "a3"}, {"a1", "b1", "c1"}} {
+		n := newNet(t, gossip.DefaultConfig(), sites...)
+		s := n.sites[0]
+		n.lose = func(_, to store.NodeID, m gossip.Message) bool {
+			if status, ok := m.(*gossip.Status); ok && to == s.peer.ID && status.Wall > 0 {
+				status.Wall = n.now.Wall - int64(ahead)
+			}
+			if probe, ok := m.(*gossip.ClockProbe); ok && to == s.peer.ID && probe.Wall > 0 {
+				probe.Wall = n.now.Wall - int64(ahead)
+			}
+			return false
+		}
+		n.restart(s)
+		n.run(time.Second)
+		if got := s.ClockSkew(n.now, 0); got > -ahead+2*time.Second {
+			t.Errorf("in the cluster %v, ClockSkew = %v, want %v less the usual delay", sites, got, -ahead)
+		}
 	}
 }

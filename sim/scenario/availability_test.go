@@ -24,6 +24,7 @@ func TestLateMessagesAreNotTakenForAWrongClock(t *testing.T) {
 	for name, faults := range map[string]string{
 		"all links are slow":         "{for: 60s, do: net.delay, by: 2s}",
 		"only the way there is slow": `{for: 60s, do: net.delay, by: 16s, link: "all_but(fra) -> fra"}`,
+		"messages take 35 s":         "{for: 60s, do: net.delay, by: 35s}",
 		"a slow link reconnects":     "{for: 60s, do: net.delay, by: 2s, on: fra}, {at: 5s, for: 15s, do: net.isolate, on: fra}",
 		"the other disks are slow":   "{for: 60s, do: disk.slow, by: 8s, on: all_but(fra)}",
 	} {
@@ -36,6 +37,58 @@ func TestLateMessagesAreNotTakenForAWrongClock(t *testing.T) {
 func TestClockThatIsAheadIsFoundOnASlowLink(t *testing.T) {
 	mustHold(t, threeCities+`faults: [{for: 60s, do: net.delay, by: 2s}, {at: 5s, for: 55s, do: clock.step, by: 10s, on: fra}]
 assert: [{always: contract}, {expect: availability, on: fra, le: 0%}, {expect: availability, on: nyc, ge: 100%}]`)
+}
+
+// A clock that is 4 s ahead is beyond the delay of its link plus 1.8 s. Its node rejects writes
+// while the clock is wrong, and only then.
+func TestWrongClockBesideASlowLink(t *testing.T) {
+	for name, regions := range map[string]string{
+		"in three regions": "[fra, nyc, tokyo]",
+		"in one region":    "[{id: fra, nodes: 3}]",
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustHold(t, `scenario: v1
+name: slow-link
+time: {warmup: 8s, run: 45s, settle: 60s}
+topology: {regions: `+regions+`}
+workload: {sessions: 9, arrival: {rate: 9/s}, keys: {count: 5}, mix: {put: 100%}, write: local}
+faults:
+  - {at: 2s, for: 43s, do: net.delay, by: 1s, on: fra-1}
+  - {at: 10s, for: 25s, do: clock.step, by: 4s, on: fra-1}
+assert:
+  - {always: contract}
+  - {expect: availability, on: fra-1, after: 11s, within: 23s, le: 0%}
+  - {expect: availability, on: fra-1, after: 36s, ge: 100%}`)
+		})
+	}
+}
+
+// A node that believed this clock would be fenced and removed, together with its writes.
+func TestWrongClockIsNoticedWithoutAnAnswer(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: cannot-ask
+time: {warmup: 8s, run: 70s, settle: 60s}
+topology: {regions: [fra, nyc, tokyo]}
+workload: {sessions: 9, arrival: {rate: 9/s}, keys: {count: 100000}, mix: {put: 100%}, write: local}
+faults:
+  - {at: 2s, for: 50s, do: net.half_open, link: "fra-1 -> all_but(fra-1)"}
+  - {at: 3s, for: 52s, do: clock.step, by: 20s, on: fra-1}
+assert:
+  - {always: contract}
+  - {always: no_lost_acked_write}
+  - {expect: availability, on: fra-1, after: 4s, within: 46s, le: 0%}`)
+}
+
+func TestNodeThatRestartsWithAWrongClockAcceptsNoWrite(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: restart
+time: {warmup: 8s, run: 15s, settle: 60s}
+topology: {regions: [fra, nyc, tokyo]}
+workload: {sessions: 30, arrival: {rate: 150/s}, mix: {put: 100%}, write: local}
+faults:
+  - {at: 1s, for: 2s, do: proc.crash, on: fra-1}
+  - {at: 2s, for: 13s, do: clock.step, by: 10s, on: fra-1}
+assert: [{always: contract}, {expect: availability, on: fra-1, after: 2s, within: 12s, le: 0%}]`)
 }
 
 // The timestamps of a clock that was ahead stay ahead, however long ago it was corrected.
@@ -67,4 +120,21 @@ faults:
   - {at: 1s, for: 1s, do: disk.slow, by: 200ms, on: fra}
   - {at: 1500ms, for: 1s, do: clock.step, by: -3s, on: fra}
 assert: [{always: contract}]`)
+}
+
+// A sync that began during the fault ends with it, as on real nodes.
+func TestSlowDiskEndsWithItsFault(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: slow-disk
+time: {warmup: 2s, run: 9s, formed: true}
+topology: {regions: [{id: fra, nodes: 2}, {id: nyc, nodes: 2}]}
+workload: {sessions: 200, arrival: {rate: 80/s}, keys: {count: 100000}, mix: {put: 100%}, write: local}
+faults:
+  - {at: 1s, for: 3s, do: disk.slow, on: fra-2, by: 1m}
+  - {at: 1s, for: 2s, do: disk.slow, on: fra-2, by: 1h}
+  - {at: 1s, for: 2s, do: disk.stall, on: fra-2}
+assert:
+  - {always: contract}
+  - {expect: availability, on: fra-2, after: 1.2s, within: 0.7s, le: 0%}
+  - {expect: availability, on: fra-2, after: 4.5s, ge: 100%}`)
 }

@@ -75,3 +75,31 @@ assert: [{always: contract}, {expect: propagation, quantile: 100%%, le: 36s}]`
 		t.Run(fast, func(t *testing.T) { wantCode(t, mustHold(t, fmt.Sprintf(text, fast)), scenario.Passed) })
 	}
 }
+
+// The node behind the thin link also pauses for longer than its announcements last, and more often
+// than its neighbors wait for it.
+func TestFetcherThatHiccupsPostponesNoTry(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: hiccups
+time: {warmup: 8s, run: 50s, settle: 120s}
+topology: {regions: [fra, {id: tokyo, nodes: 3}]}
+workload: {sessions: 6, weights: {fra: 1}, arrival: {rate: 4/s}, keys: {count: 100000}, mix: {put: 100%}, values: {bytes: 6kB}}
+faults:
+  - {at: 2s, for: 48s, do: net.bandwidth, rate: 64Kbit, link: "fra -> tokyo-2"}
+  - {at: 8s, for: 900ms, every: 9s, until: 48s, do: proc.pause, on: tokyo-2}
+assert: [{always: contract}, {expect: propagation, quantile: 100%, ge: 5s, le: 20s}]`)
+}
+
+// A delay of 1 s begins on unlimited links. Writes catch up within a few round trips of 2 s, and
+// then take the delay and half a round trip of 70 ms.
+func TestAddedDelayIsNotTakenForAQueue(t *testing.T) {
+	mustHold(t, `scenario: v1
+name: added-delay
+time: {warmup: 5s, run: 30s, formed: true}
+topology: {regions: [{id: us-east, nodes: 2}, {id: eu-west, nodes: 2}]}
+workload: {sessions: 40, arrival: {rate: 40/s}, keys: {count: 100000}, values: {bytes: 5000}, mix: {put: 100%}, write: local}
+faults: [{at: 5s, for: 25s, do: net.delay, on: eu-west, by: 1s}]
+assert:
+  - {expect: propagation, quantile: 50%, after: 5s, within: 10s, le: 4s}
+  - {expect: propagation, quantile: 50%, after: 15s, within: 10s, ge: 1s, le: 1.1s}`)
+}
