@@ -202,6 +202,13 @@ func (e *Engine) HeldByAll(oldest uint64) uint64 {
 	return e.confirmations.HeldByAll(e.membership.Epoch(), oldest)
 }
 
+// ClockMayBeAhead reports whether enough peers to outvote this node's wall clock have sent statuses
+// that seem late, and have yet to answer the probe that tells a slow link from a clock that is
+// ahead by more than within.
+func (e *Engine) ClockMayBeAhead(now clock.Reading, within time.Duration) bool {
+	return e.clocks.MayBeAhead(now, within)
+}
+
 // ClocksCompared returns with how many connected peers this node has compared its wall clock.
 func (e *Engine) ClocksCompared() int { return e.clocks.Count() }
 

@@ -39,6 +39,45 @@ func TestClockThatIsAheadIsFoundOnASlowLink(t *testing.T) {
 assert: [{always: contract}, {expect: availability, on: fra, le: 0%}, {expect: availability, on: nyc, ge: 100%}]`)
 }
 
+// A node that starts or wakes has no upper bounds on its peers' clocks, so it cannot know why their
+// statuses seem late. Writes that it accepted meanwhile would get it removed, and would be lost.
+func TestClockThatMayBeAheadWaitsForItsProbes(t *testing.T) {
+	const (
+		restart = "{at: 3s, for: 2s, do: proc.crash, on: fra}"
+		suspend = "{at: 3s, for: 10s, do: proc.suspend, on: fra}"
+		slow    = "{for: 40s, do: net.delay, by: 2s, on: fra}"
+		head    = `scenario: v1
+name: probes
+time: {run: 40s, settle: 90s}
+topology: {regions: [fra, nyc, tokyo]}
+workload: {sessions: 60, arrival: {rate: 40/s}, weights: {fra: 1}, keys: {count: 100000}, mix: {put: 100%}, write: local}
+`
+	)
+	for name, faults := range map[string]string{
+		"it wakes on healthy links":        suspend,
+		"it wakes beside slow links":       suspend + ", " + slow,
+		"it restarts beside slow links":    restart + ", " + slow,
+		"it restarts and can only receive": restart + `, {at: 2s, for: 25s, do: net.half_open, link: "fra -> all_but(fra)"}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustHold(t, head+"faults: [{at: 4s, for: 26s, do: clock.step, by: 1h, on: fra}, "+faults+`]
+assert: [{always: contract}, {always: no_lost_acked_write}, {expect: availability, after: 5s, within: 23s, le: 0%}]`)
+		})
+	}
+	t.Run("a correct clock waits for one probe", func(t *testing.T) {
+		mustHold(t, head+"faults: ["+restart+", "+slow+"]\nassert: [{always: contract}, {expect: availability, after: 13s, ge: 100%}]")
+	})
+}
+
+// The others hear a node whose clock was set back, but their probes do not reach it. Its clock is
+// still within the interval that they knew, which must not count as a correction.
+func TestMemberIsNotRemovedWhileItsClockMayBeBehind(t *testing.T) {
+	mustHold(t, threeCities+`faults:
+  - {at: 2s, for: 45s, do: net.half_open, link: "all_but(fra) -> fra"}
+  - {at: 5s, for: 45s, do: clock.step, by: -1h, on: fra}
+assert: [{always: contract}, {expect: event.epoch_adopted, after: 5s, within: 44s, le: 0}]`)
+}
+
 // A clock that is 4 s ahead is beyond the delay of its link plus 1.8 s. Its node rejects writes
 // while the clock is wrong, and only then.
 func TestWrongClockBesideASlowLink(t *testing.T) {

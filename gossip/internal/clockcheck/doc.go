@@ -9,5 +9,6 @@
 // Each status gives the lower end of the interval, and the highest of the last 10 to 20 seconds
 // counts. If a status seems at most a round trip plus 1.25 seconds late, that delay gives the upper
 // end. A degraded link can delay every message by more, so any other status causes a probe, which
-// measures its own round trip; see [Table.Add].
+// measures its own round trip; see [Table.Add]. A peer has no say until it has an upper end, so a
+// node that has reason to doubt its clock asks [Table.MayBeAhead].
 package clockcheck
