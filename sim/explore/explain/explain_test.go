@@ -138,10 +138,11 @@ topology: {regions: [{id: a, at: [50, 8], nodes: 3}, {id: b, at: [40, -74], node
 workload:
   {sessions: 60, weights: {a: 1}, arrival: {model: closed, think: uniform(30ms..40ms)}, keys: {count: 10},
    mix: {get: 70%, put: 30%}, roam: {every: 30ms, to: other_node}, write: local}
-faults: [{at: 500ms, for: 1s, do: member.forget, on: a-1, by: b-1}]
+faults: [{at: 500ms, do: member.forget, on: a-1, by: b-1}]
 assert: [{always: read_your_writes, after: 500ms}]
 `)
-	rejected := regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch is from a node that is being removed\.$`)
+	rejected := regexp.MustCompile(` arrived from a-1 at \S+ s, but \S+ rejected it: log batch is from a node that is being removed\. ` +
+		`The run had the fault "member.forget" `)
 	const seeds = 30 // a write is rejected only in a short part of the removal
 	for seed := range uint64(seeds) {
 		seeded := *c
