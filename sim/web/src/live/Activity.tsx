@@ -16,7 +16,7 @@ const charts: { figure: keyof Figures; title: string; about: string; y: Axis }[]
     about: "mean, into each region",
     y: { from: 0.001, to: 1, log: true, format: time }, // a write takes milliseconds, or as long as a partition
   },
-  { figure: "staleness", title: "Staleness", about: "the most that reads report", y: { from: 0, to: 1, format: time } },
+  { figure: "staleness", title: "Staleness", about: "at most, as reads report", y: { from: 0, to: 1, format: time } },
 ];
 
 /** Labels a time on the x axis, which is in seconds and negative in the past. */

@@ -80,7 +80,7 @@ export function Live() {
     );
   const { cluster, replicas, subject } = value;
   const { healthy, details } = cluster.summary;
-  const line = (runsExperiment(cluster) ? "An experiment is running, so change no faults. " : "") + cluster.summary.line;
+  const line = cluster.summary.line + (runsExperiment(cluster) ? " An experiment is running, so change no faults." : "");
   const silent =
     error && `No response since ${cluster.seen.toLocaleTimeString("en-GB")}. Check that hearsay is running.`;
   const watch = (pinned: boolean) => (key: Key) => choose({ key, pinned, latest: cluster.latest?.version });

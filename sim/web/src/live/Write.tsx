@@ -120,8 +120,8 @@ export function Spread({ cluster, replicas }: { cluster: Cluster; replicas: Repl
           ))}
         </ol>
         <p class="note">
-          Time from the write to its arrival, by the nodes’ own clocks.
-          {cluster.links.length > 0 && " A tick marks the emulated network delay."}
+          Times are by the nodes’ clocks.
+          {cluster.links.length > 0 && " A tick marks the emulated delay."}
         </p>
       </div>
     </>

@@ -238,9 +238,9 @@ const WriteLatency = (panel: Panel) => (
   />
 );
 
-/** Draws the replication lag of nodes, which bounds the staleness of their reads. */
+/** Draws how far the resolved timestamps of nodes lag, which bounds the staleness of their reads. */
 const Lag = (panel: Panel) => (
-  <BucketLines {...panel} field="resolved_lag" names={["p50", "max"]} title="Replication lag of nodes" color="s1" />
+  <BucketLines {...panel} field="resolved_lag" names={["p50", "max"]} title="Staleness of nodes, at most" color="s1" />
 );
 
 const rate = (t: Data, counts: number[]) => sum(counts, (n) => n) / t.width;
@@ -301,7 +301,7 @@ function Region({ t, x, box, clip, name, buckets }: Panel & { name: string; buck
   const y = linear(0, longest, lagBox.bottom, lagBox.top);
   y.ticks = () => [longest]; // there is room for only one label
   const lag: Series = {
-    name: "lag",
+    name: "at most",
     color: "s1",
     points: buckets.map((b, i) => [(i + 0.5) * t.width, maxLagOf(b)]),
   };
@@ -311,7 +311,7 @@ function Region({ t, x, box, clip, name, buckets }: Panel & { name: string; buck
         t={{ ...t, buckets }}
         {...{ x, clip }}
         box={{ ...box, bottom: box.top + regionBars }}
-        title={`${name}: operations per second, and lag`}
+        title={`${name}: operations per second, and staleness`}
         peak={peakRate(t, all)}
       />
       <Grid box={lagBox} y={y} format={time} />
@@ -341,7 +341,7 @@ function describeBucket(b: Bucket) {
     .filter(([, n]) => n > 0)
     .map(([name, n]) => `${count(n)} ${name}`);
   const lag = maxLagOf(b);
-  if (lag !== null) phrases.push(`lag ${time(lag)}`);
+  if (lag !== null) phrases.push(`staleness at most ${time(lag)}`);
   return phrases.join(", ") || "–";
 }
 
@@ -359,7 +359,7 @@ function readAt(t: Data, at: number): Reading {
     rows.push(["operations per second", digits(rate(t, bucket.outcomes))]);
     for (const outcome of [failed, unknown])
       if (bucket.outcomes[outcome]) rows.push([outcomes[outcome].name, count(bucket.outcomes[outcome])]);
-    if (maxLag !== null) rows.push(["lag p50 / max", `${time(medianLag)} / ${time(maxLag)}`]);
+    if (maxLag !== null) rows.push(["staleness at most, p50 / max", `${time(medianLag)} / ${time(maxLag)}`]);
     if (p50 !== null) rows.push(["writes p50 / p99", `${time(p50)} / ${time(p99)}`]);
     for (const region of t.regions ?? [])
       rows.push([region.name, describeBucket(region.buckets[Math.floor(at / t.width)])]);
@@ -386,7 +386,7 @@ function BucketTable({ t, regions }: { t: Data; regions?: Data["regions"] }) {
         ...columns("outcomes", ["succeeded", "failed", "unknown"]),
         ["stale reads", (b) => b.stale],
         ...columns("writes", ["writes p50 (s)", "p95", "p99", "max"]),
-        ...columns("resolved_lag", ["lag p50 (s)", "lag max (s)"]),
+        ...columns("resolved_lag", ["staleness at most, p50 (s)", "max (s)"]),
       ]}
     />
   );

@@ -39,7 +39,7 @@ function Details({ run }: { run: Run }) {
   );
 }
 
-/** Gives a report without plots of its own a picture to open with. */
+/** Gives a report without plots of its own a picture, below its answer. */
 function Overview({ run }: { run: Run }) {
   if (!run.timeline || run.operations === 0) return null;
   const title = `Timeline of ${runName(run)}`;
@@ -72,9 +72,9 @@ function App({ report, tool }: { report: Report; tool: string }) {
             ))}
           </ul>
         )}
-        {!hasOwnPlots && succeeded && <Overview run={report.runs[0]} />}
         {resultsFirst && <Results report={report} />}
         <Verdict summary={report.summary} />
+        {!hasOwnPlots && succeeded && <Overview run={report.runs[0]} />}
         <Application run={run} named={report.runs.length > 1} />
         {failure && <Explanation failure={failure} properties={report.properties} />}
         {!hasOwnPlots && !succeeded && !failure && <Overview run={run} />}
