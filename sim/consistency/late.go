@@ -66,9 +66,10 @@ func (l *LateWrites) Add(other LateWrites) {
 
 // String describes l in one sentence.
 func (l LateWrites) String() string {
-	text := fmt.Sprintf("%d of %d acknowledged writes did not reach every node within the propagation bound", l.Late, l.Acknowledged)
+	text := fmt.Sprintf("%d of %d acknowledged writes did not reach every node within the propagation bound, "+
+		"which holds only where nodes and links work", l.Late, l.Acknowledged)
 	if l.NeverArrived > 0 {
-		text += fmt.Sprintf(", and %d of them never did", l.NeverArrived)
+		text += fmt.Sprintf("; %d of them never arrived", l.NeverArrived)
 	}
 	if l.InBackups > 0 {
 		text += fmt.Sprintf("; the backup files of removed nodes have %d of those, or newer versions: see docs/guarantees.md#removed-nodes",

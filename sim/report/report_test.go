@@ -375,7 +375,8 @@ script: {steps: [{at: 1s, who: ann, do: put, key: k, value: v, node: fra-1}]}
 `
 	const cut = "faults: [{for: 9s, do: net.isolate, on: fra}]"
 	r := newReport("late", runScenario(t, text+cut, 1), runScenario(t, text, 2), runScenario(t, text+cut, 3))
-	const want = "in 2 of the 3 runs, a total of 2 of 2 acknowledged writes did not reach every node within the propagation bound"
+	const want = "in 2 of the 3 runs, a total of 2 of 2 acknowledged writes did not reach every node within the propagation bound, " +
+		"which holds only where nodes and links work"
 	if got := r.Summarize().Notes; len(got) != 1 || got[0] != want {
 		t.Errorf("the notes are %q, want only %q", got, want)
 	}
