@@ -16,8 +16,9 @@ vary: {partition: [0s, 5s, 10s]}
 # Each variant runs with this many seeds. More seeds give narrower confidence intervals.
 seeds: {count: 3}
 
-# The duration of the workload, and the time limit for the nodes to converge afterwards.
-time: {run: 15s, settle: 30s}
+# The time limit for the nodes to converge after the run. The run itself is as long as this file
+# needs, and at least 30s, unless you add a length such as run: 1m.
+time: {settle: 30s}
 
 # To look for bugs instead of measuring, set this to true. It adds wrong clocks, jitter and slow syncs.
 noise: false

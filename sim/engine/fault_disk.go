@@ -27,13 +27,13 @@ func (ds *diskSwaps) takeImage(m *machine, f *sim.Fault) {
 func (ds *diskSwaps) restoreImage(m *machine, f *sim.Fault) {
 	image := ds.images[m.index]
 	if image.fault != f {
-		m.deny(f.On, sim.ErrFaultSkipped)
+		m.deny(f, f.On, sim.ErrFaultSkipped)
 		return
 	}
 	delete(ds.images, m.index)
 	sameMember := ds.fleet.latest.isMember(m.peer.ID) && image.node == m.peer.ID
 	if !sameMember || !ds.survival.survivesLossOf(m.index) || !ds.survival.oldDiskIsDetectable(m, image.disk) {
-		m.deny(f.On, sim.ErrFaultSkipped)
+		m.deny(f, f.On, sim.ErrFaultSkipped)
 		return
 	}
 
@@ -51,7 +51,7 @@ func (ds *diskSwaps) restoreImage(m *machine, f *sim.Fault) {
 func (ds *diskSwaps) copyDisk(m *machine, f *sim.Fault) {
 	duplicate := ds.regionPeer(m)
 	if duplicate == nil || !ds.survivesCopy(m, duplicate) {
-		m.deny(f.On, sim.ErrFaultSkipped)
+		m.deny(f, f.On, sim.ErrFaultSkipped)
 		return
 	}
 

@@ -19,6 +19,7 @@ type input struct {
 	kind   sim.Kind     // Arrived, PeerUp, PeerDown, ClientRequest, or a request of an operator
 	other  int          // the machine of the peer or the sender
 	others []int        // the machines that a ForgetRequest names
+	cause  *sim.Fault   // the fault for which an operator drains or forgets a node, if any
 	from   store.NodeID // the sender of the message
 	op     *operation   // the write of a ClientRequest
 

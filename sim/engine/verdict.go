@@ -1,6 +1,10 @@
 package engine
 
-import "hearsay/sim"
+import (
+	"slices"
+
+	"hearsay/sim"
+)
 
 // A verdict says whether a run is over, and whether it has failed.
 type verdict struct {
@@ -44,11 +48,12 @@ func (v *verdict) fail(violation *sim.Violation) {
 }
 
 // maxDenials limits how many skipped faults and refused requests a run records, because an operator
-// may repeat a request many times.
+// may repeat a request many times. The first denial of each fault is recorded even beyond it.
 const maxDenials = 100
 
 func (v *verdict) addDenial(d sim.Denial) {
-	if len(v.denials) < maxDenials {
+	sameFault := func(old sim.Denial) bool { return old.Fault == d.Fault }
+	if len(v.denials) < maxDenials || !slices.ContainsFunc(v.denials, sameFault) {
 		v.denials = append(v.denials, d)
 	}
 }

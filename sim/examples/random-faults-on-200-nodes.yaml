@@ -38,7 +38,7 @@ swarm:
     - {do: disk.stall, count: 0..5, for: 100ms..5s}
     - {do: clock.step, count: 0..5, by: -5s..5s, for: 1s..10s}
     - {do: clock.drift, count: 0..10, ppm: -500..500, for: 5s..20s}
-    - {do: member.join, count: 0..10, for: 1s..10s}
+    - {do: member.join, count: 0..10}
     - {do: member.leave, count: 0..10, for: 1s..10s}
   then:
     heal: {core: random(60%)}

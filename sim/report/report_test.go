@@ -333,7 +333,7 @@ func TestPageOfManyRuns(t *testing.T) {
 // A node crashes, and the scenario asserts read-your-writes for clients without bookmarks.
 func TestReportExplainsFailures(t *testing.T) {
 	text := strings.NewReplacer(
-		`do: net.cut, link: "region:a <-> region:b"`, `do: proc.crash, on: a-1, restart_after: 2s`,
+		`do: net.cut, link: "region:a <-> region:b"`, `do: proc.crash, on: a-1`,
 		"every: 1s", "every: 50ms", // clients often move before their writes arrive
 		"{always: contract}", "{always: read_your_writes}, {measure: availability}",
 	).Replace(small)

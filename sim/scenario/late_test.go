@@ -58,7 +58,7 @@ func TestDiscardedWritesNeverArriveAlthoughTheirKeyIsRewritten(t *testing.T) {
 workload: {arrival: {rate: 10/s}, keys: {count: `+keys+`}, mix: {put: 100%}}
 faults:
   - {at: 2s, for: 15s, do: net.isolate, on: a}
-  - {at: 10s, for: 1s, do: member.forget, on: a, by: b-1}
+  - {at: 10s, do: member.forget, on: a, by: b-1}
 `).LateWrites
 	}
 	if one, many := count("1"), count("100000"); one != many || many.InBackups == 0 {
@@ -70,7 +70,7 @@ func TestWritesNeedNotReachForgottenDeadNode(t *testing.T) {
 	r := run(t, small+`store: {bound: 10s}
 faults:
   - {at: 1s, for: 29s, do: proc.crash, on: a-2}
-  - {at: 8s, for: 1s, do: member.forget, on: a-2, by: a-1}
+  - {at: 8s, do: member.forget, on: a-2, by: a-1}
 `)
 	if r.LateWrites.Late > 0 || r.LateWrites.Acknowledged == 0 {
 		t.Errorf("%v, want none", r.LateWrites)

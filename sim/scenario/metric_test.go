@@ -185,8 +185,8 @@ assert:
 func TestJoiningNodeHasNoLag(t *testing.T) {
 	r := run(t, small+`time: {warmup: 1s, run: 6s}
 workload: {arrival: {rate: 10/s}}
-faults: [{at: 0s, for: 3s, do: member.join, on: a-2}]
-assert: [{expect: furthest_behind, le: 10s}]
+faults: [{at: 3s, do: member.join, on: a-2}]
+assert: [{expect: furthest_behind, le: 5s}]
 `)
 	wantCode(t, r, scenario.Passed)
 }

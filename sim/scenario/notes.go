@@ -15,31 +15,33 @@ import (
 // This file has the notes which say that a result describes the set-up of a run, and not only the
 // store.
 
-// length returns the time for which the clients ran.
-func (r *Run) length() time.Duration { return r.Result.Config.For - r.Result.Config.Warmup }
-
 // readsCaches reports whether w may have gets that the caches of workers-kv answer.
 func readsCaches(cfg *sim.Config, w *sim.Workload) bool {
 	gets := w.Mix.Get > 0 || w.Counter || w.Replay != nil
 	return cfg.Profile == profile.WorkersKV && gets && w.Sessions > 0 && !w.Bookmark && !w.Preload
 }
 
-// cacheNotes says so if the caches of workers-kv were filling up for more than half of the run.
+// cacheNotes says so if the caches of workers-kv were filling up for more than half of the time in
+// which clients read them.
 func (r *Run) cacheNotes() []string {
-	var ttl time.Duration
-	for _, w := range r.Case.Config.Workloads {
-		if readsCaches(&r.Case.Config, &w) {
+	cfg := &r.Result.Config
+	var ttl, end time.Duration
+	begin := cfg.For
+	for _, w := range cfg.Workloads {
+		if readsCaches(cfg, &w) {
 			ttl = max(ttl, cmp.Or(w.CacheTTL, profile.DefaultCacheTTL))
+			begin = min(begin, w.Begin)
+			end = max(end, min(cmp.Or(w.End, cfg.For), cfg.For))
 		}
 	}
-	if r.length() >= 2*ttl {
+	if ttl == 0 || end-begin >= 2*ttl {
 		return nil
 	}
 	if _, asked := r.answered(consistency.Get.String()); asked == 0 { // a log may have only writes
 		return nil
 	}
 	return []string{fmt.Sprintf("caches begin empty and keep a value for %s, so this run understates how often and how far reads are stale: "+
-		"raise time.run to at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
+		"raise time.run, so that clients read for at least %s", fault.FormatDuration(ttl), fault.FormatDuration(2*ttl))}
 }
 
 // The clients' queues deserve a note if they delay more than one part in queueParts by more than

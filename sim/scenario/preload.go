@@ -124,7 +124,7 @@ func (r *reader) initialKeys(s *workloadSpec, w *sim.Workload) (all []sim.Row) {
 		seen[row.Key] = true
 	}
 	if all == nil {
-		r.note(s.Keys.Preload, "keys.preload has no effect, because no key of the log begins with a get that has a size")
+		r.noEffect(s.Keys.Preload, "because no key of the log begins with a get that has a size")
 	}
 	return all
 }
@@ -155,8 +155,7 @@ func (c *Case) PreloadEnd() time.Duration {
 // returns "".
 func (r *Run) whyNotPreloaded() string {
 	cfg := &r.Result.Config
-	isShrunk := cfg.Only != nil || cfg.Absent != nil
-	if r.Case.PreloadEnd() == 0 || isShrunk || r.Index.PreloadedBy(int64(cfg.Warmup-hiddenFor(cfg))) {
+	if r.Case.PreloadEnd() == 0 || isShrunk(cfg) || r.Index.PreloadedBy(int64(cfg.Warmup-hiddenFor(cfg))) {
 		return ""
 	}
 	return "not all preloaded keys were readable everywhere when the warmup ended: raise time.warmup"

@@ -191,9 +191,9 @@ assert: [{expect: recovery_point, le: 1s}]`)
 // Region b needs 1 MB over a link of 100 kB/s, while other clients keep writing.
 func TestTimeToConvergeCountsFromTheLastFault(t *testing.T) {
 	for name, tt := range map[string]struct{ faults, until string }{
-		"a partition":  {faults: "{at: 0s, for: 12s, do: net.isolate, on: b}", until: "1h"},
-		"a lost disk":  {faults: "{at: 12s, for: 1s, do: proc.wipe, on: b}", until: "1h"},
-		"only a burst": {until: "500ms"},
+		"a partition":  {faults: "{at: 0s, for: 12s, do: net.isolate, on: b}"},
+		"a lost disk":  {faults: "{at: 12s, for: 1s, do: proc.wipe, on: b}"},
+		"only a burst": {until: ", until: 500ms"},
 	} {
 		for _, length := range []string{"15s", "60s"} {
 			t.Run(name+" in "+length, func(t *testing.T) {
@@ -203,7 +203,7 @@ faults: [`+tt.faults+`]
 workload:
   - {weights: {a: 1}, until: 500ms, sessions: 1, arrival: {model: closed, think: 9.4ms}, keys: {count: 1000000},
      values: {bytes: 20kB}, mix: {put: 100%}, write: local}
-  - {arrival: {rate: 5/s}, until: `+tt.until+`}`, map[string][]string{
+  - {arrival: {rate: 5/s}`+tt.until+`}`, map[string][]string{
 					"{expect: converged, ge: 9s, le: 17s}": {"holds"},
 					"{always: convergence, within: 9s}":    {"FAILS", "took"},
 					"{always: convergence, within: 17s}":   {"holds"},

@@ -125,6 +125,12 @@ func TestReplaySaysWhenNoReadCanBeStale(t *testing.T) {
 	}
 }
 
+func TestReplayedLogPassesIfAReadCouldBeStale(t *testing.T) {
+	const text = replays + "assert: [{always: linearizable}, {expect: stale_reads, le: 0%}]"
+	wantCode(t, runCase(t, replayCase(t, text, logHeader+"0,a,put,page,9\n1.5,b,get,page,")), scenario.Passed)
+	wantCode(t, runCase(t, replayCase(t, text, logHeader+"0,a,put,page,9\n1.5,b,get,logo,")), scenario.Coverage)
+}
+
 // A get misses when it is the first, after the TTL, and after a write in its region. Puts and lists
 // do not count.
 func TestCacheHits(t *testing.T) {

@@ -62,7 +62,7 @@ func TestFailureOutweighsUncheckedPart(t *testing.T) {
 func TestSkippedFaultDoesNotPass(t *testing.T) {
 	// A copy of a disk needs a cluster of five nodes.
 	c := firstCase(t, small+"time: {run: 2s}\nfaults: [{for: 1s, do: proc.clone, on: a-1}]\nassert: [{always: contract}]\n")
-	if !c.Check(c.Config).SkippedFault {
+	if !c.Check(c.Config).Incomplete {
 		t.Error("Check does not report the skipped fault")
 	}
 	r := runCase(t, c)
@@ -161,7 +161,7 @@ assert:
   - {measure: t_visibility, at: [100ms, 500ms], by: [region_pair]}
   - {measure: stale_reads, by: node}
   - {always: convergence, within: 20s}
-  - {always: convergence, within: 1ns}
+  - {always: convergence, within: 1us}
   - {always: no_lost_acked_write, scope: region}
   - {expect: furthest_behind, ge: 3s, le: 9s}
   - {measure: messages_per_second}
@@ -176,7 +176,7 @@ assert:
 			fails = append(fails, v.Assertion.Text)
 		}
 	}
-	want := []string{"{expect: availability, kind: put, by: region, ge: 99%}", "{always: convergence, within: 1ns}"}
+	want := []string{"{expect: availability, kind: put, by: region, ge: 99%}", "{always: convergence, within: 1us}"}
 	if !slices.Equal(fails, want) {
 		t.Errorf("failed: %q, want %q; %s", fails, want, r.Summary())
 	}

@@ -80,7 +80,8 @@ func (r *run) inject(ctx context.Context, f sim.Fault) error {
 	for _, machine := range f.On {
 		if _, err := r.cluster.Nodes[machine].admin().Drain(ctx, 0); err != nil {
 			r.mu.Lock()
-			r.result.Denials = append(r.result.Denials, sim.Denial{At: r.now(), Machines: []int{machine}, By: machine, Reason: err})
+			denial := sim.Denial{At: r.now(), Fault: &f, Machines: []int{machine}, By: machine, Reason: err}
+			r.result.Denials = append(r.result.Denials, denial)
 			r.mu.Unlock()
 		}
 	}

@@ -23,7 +23,7 @@ func TestScenarioReachesRealNodes(t *testing.T) {
 		{text: "faults: [{do: net.drop, p: 10%}]", refused: "net.drop"},
 		{text: "faults: [{do: proc.wipe, on: fra, init: true}]", refused: "init"},
 	} {
-		f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntopology: {regions: [fra, nyc, tokyo]}\n" + tt.text)))
+		f := sim.Must(scenario.Parse([]byte("scenario: v1\nname: x\ntopology: {regions: [fra, nyc, {id: tokyo, nodes: 2}]}\n" + tt.text)))
 		cfg := sim.Must(f.Case(nil, 1)).Config.Complete()
 		check := func(what string, got []string, want string) {
 			if !strings.Contains(fmt.Sprint(got), want) || (want == "" && got != nil) {

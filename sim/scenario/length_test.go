@@ -1,0 +1,145 @@
+package scenario_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"hearsay/sim/scenario"
+)
+
+func TestRunIsAsLongAsItsFileNeeds(t *testing.T) {
+	const step = "who: Ann, do: get, key: k"
+	for text, want := range map[string]time.Duration{
+		"": 30 * time.Second,
+		"faults: {at: 10s, for: 43s, do: net.isolate, on: b}":                               63 * time.Second,
+		"faults: {at: 1s, every: 10s, until: 1m, restart_after: 5s, do: proc.crash, on: b}": 75 * time.Second,
+		"faults: {at: 'swarm(1..50)s', for: swarm(2s|9s|1s), do: net.isolate, on: b}":       69 * time.Second,
+		"vary: {x: [1s, 1m]}\nfaults: {for: '${x}', do: net.isolate, on: b}":                70 * time.Second,
+		"swarm: {plan: {do: proc.pause, for: 1s..90s}}":                                     100 * time.Second,
+		"script: {steps: [{at: 1s, " + step + "}, {after: 40s, " + step + "}]}":             51 * time.Second,
+		"workload: [{}, {from: 40s, until: 45s}]":                                           45 * time.Second,
+		"workload: {from: 40s}":                                                 50 * time.Second,
+		"assert: {measure: stale_reads, after: 10s, within: 5m}":                310 * time.Second,
+		"assert: {always: convergence, within: 5m}":                             30 * time.Second,
+		"store: {profile: workers-kv}":                                          2 * time.Minute,
+		"store: {profile: workers-kv}\nworkload: {from: 10s, cache_ttl: 30s}":   70 * time.Second,
+		"store: {profile: workers-kv}\nworkload: {session: {bookmark: causal}}": 30 * time.Second,
+		"store: {profile: workers-kv}\nworkload: {sessions: 0}":                 30 * time.Second,
+	} {
+		f := parse(t, far+text)
+		for _, v := range f.Variants {
+			for seed := range uint64(5) {
+				c := mustCase(t, f, v, seed)
+				if got := c.Config.For - c.Config.Warmup; got != want {
+					t.Errorf("%s: seed %d runs for %v, want %v", text, seed, got, want)
+				}
+				if !strings.Contains(c.Defaults.Sentence(), "a run of ") {
+					t.Errorf("%s: the defaults are %q, want the length among them", text, c.Defaults.Sentence())
+				}
+			}
+		}
+		if f.Notes != nil {
+			t.Errorf("%s has the notes %v", text, f.Notes)
+		}
+	}
+}
+
+func TestWhatDoesNotHappenIsNotChecked(t *testing.T) {
+	const (
+		head  = small + "time: {run: 5s}\nassert: {always: contract}\n"
+		swarm = "swarm: {plan: {do: proc.pause, for: 1s}}\n"
+		step  = "who: Ann, do: put, key: k"
+	)
+	for text, want := range map[string]string{
+		"script: {steps: [{at: 1s, " + step + "}, {after: 9s, " + step + "}]}": "after 1 of the 2 steps",
+		"workload: [{}, {from: 6s}]":                                                             "before workload 2",
+		"workload: [{}, {arrival: {rate: 0.001/s}}]":                                             "workload 2 of the file made no request",
+		"vary: {x: [9s]}\nworkload: {until: '${x}'}":                                             "workload.until is 9s, which did not happen",
+		"vary: {x: [9s]}\nswarm: {plan: {do: proc.pause, for: '${x}'}}":                          "for is 9s, which did not happen",
+		"faults: {do: disk.bit_rot, on: b}":                                                      "nothing was stored yet",
+		"faults: {at: 1s, do: member.forget, on: a-1, by: a-1}":                                  "requested from a-1",
+		"faults: [{for: 3s, do: proc.crash, on: b}, {at: 1s, for: 1s, do: member.leave, on: b}]": "the node is down",
+		swarm + "faults: {at: 1s, for: 1s, do: proc.clone, on: a-1}":                             "fault skipped",
+
+		"script: {steps: [{at: 1s, " + step + "}, {after: 1s, " + step + "}]}":                    "",
+		"swarm: {plan: {do: proc.clone, on: a-1}}":                                                "",
+		"swarm: {plan: {do: proc.pause, for: 1s..9s}}":                                            "",
+		"faults: [{for: 2s, do: proc.crash, on: a-2}, {at: 1s, do: member.forget, on: b, by: a}]": "",
+	} {
+		if got := run(t, head+text).Unchecked(); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s is not checked because of %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestSearchNoticesWhatDoesNotHappen(t *testing.T) {
+	const step = "who: Ann, do: put, key: k"
+	for text, want := range map[string]bool{
+		"script: {steps: [{at: 1s, " + step + "}, {after: 9s, " + step + "}]}": true,
+		"workload: [{}, {from: 6s}]": true,
+		"workload: [{}, {from: 1s}]": false,
+	} {
+		c := firstCase(t, small+"time: {run: 5s}\n"+text)
+		if got := c.Check(c.Config).Incomplete; got != want {
+			t.Errorf("%s: Incomplete is %t, want %t", text, got, want)
+		}
+	}
+}
+
+func TestLogAloneDeterminesTheLength(t *testing.T) {
+	const cut = "faults: {at: 1s, for: 2s, do: net.isolate, on: b}\n"
+	for workloads, want := range map[string]time.Duration{"{replay: log.csv}": 5 * time.Second, "{replay: log.csv}, {}": 13 * time.Second} {
+		c := replayCase(t, far+cut+"workload: ["+workloads+"]", logHeader+"0,a,put,page,9\n4.5,b,get,page,")
+		if got := c.Config.For - c.Config.Warmup; got != want {
+			t.Errorf("%s runs for %v, want %v", workloads, got, want)
+		}
+	}
+}
+
+func TestWindowBeyondTheRunHasANote(t *testing.T) {
+	for within, want := range map[string]int{"10s": 0, "11s": 1} {
+		f := parse(t, far+"time: {run: 20s}\nassert: {measure: stale_reads, after: 10s, within: "+within+"}")
+		if len(f.Notes) != want {
+			t.Errorf("within %s has the notes %v, want %d", within, f.Notes, want)
+		}
+	}
+}
+
+func TestFieldWithoutEffectIsRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		"time: {run: 20s}\nworkload: {until: 21s}":                               "8:19: workload.until has no effect because the run ends after 20s",
+		"time: {run: 20s}\nswarm: {plan: {do: proc.pause, for: 21s}}":            "swarm.plan[0].for has no effect",
+		"workload: {sessions: 20, weights: {a: 98, b: 2}}":                       "weights.b has no effect because no client is left for that region: set sessions to at least 26",
+		"workload: {sessions: 0, mix: {get: 100%}}":                              "workload.mix has no effect with sessions: 0",
+		"workload: {mix: {get: 100%}, values: {bytes: 1kB}}":                     "values.bytes has no effect without puts",
+		"workload: {mix: {get: 100%}, write: all}":                               "workload.write has no effect without writes",
+		"workload: {keys: {count: 1, popularity: zipf(1)}}":                      "popularity has no effect with one key",
+		"workload: {weights: {a: 1}, roam: {every: 1s}}":                         "roam.every has no effect",
+		"faults: {do: proc.crash, on: b, for: 1s, restart_after: 2s}":            "faults[0].for has no effect beside restart_after",
+		"faults: {do: member.join, on: b, at: 1s, for: 5s}":                      "faults[0].for has no effect",
+		"faults: {do: proc.pause, on: b, at: 10s, every: 5s, until: 14s}":        "faults[0].every has no effect",
+		"swarm: {enable: {each_fault_p: 0}, plan: {do: proc.pause}}":             "has no effect because each_fault_p is 0",
+		"assert: {expect: stale_reads, le: 1}":                                   "assert[0].le has no effect",
+		"assert: {expect: availability, ge: 0%}":                                 "assert[0].ge has no effect",
+		"assert: {measure: convergence.violated, within: 1s}":                    "assert[0].within has no effect",
+		"vary: {x: [1, 2]}\n# workload: {sessions: '${x}'}\ntime: {run: 1s}":     "never uses ${x}",
+		"vary: {x: [1s, 2s]}\nworkload: {until: '${x}', roam: {to: other_node}}": "roam.to has no effect",
+	} {
+		_, err := scenario.Parse([]byte(small + text))
+		wantError(t, err, want)
+	}
+}
+
+func TestFieldWithAnEffectInSomeRunsIsAccepted(t *testing.T) {
+	for _, text := range []string{
+		"vary: {r: [local, primary]}\nworkload: {session: {route: '${r}', primary: b-1}}",
+		"vary: {run: [10s, 1m]}\ntime: {run: '${run}'}\nworkload: {until: 30s}",
+		"vary: {n: [0, 10]}\nworkload: {sessions: '${n}', mix: {get: 100%}}",
+		"store: {profile: swarm(fast|adversarial|workers-kv)}\nworkload: {cache_ttl: 30s}",
+		"workload: {sessions: 26, weights: {a: 98, b: 2}}",
+		"workload: {mix: {get: 100%}, keys: {preload: true}, values: {bytes: 1kB}}",
+	} {
+		parse(t, small+text)
+	}
+}
