@@ -26,7 +26,6 @@ func TestAssertionThatCouldNotFailSaysWhatWasMissing(t *testing.T) {
 		{"", "expect: staleness, le: 10s", "well beyond the limit, with time.run"},
 		{readBy("Eve"), "expect: staleness, le: 2s", "let a step read later"},
 		{"workload: {keys: {count: 300}}\n", "expect: linearizable.violated, le: 50%", "too few requests followed a write"},
-		{cut, "expect: alarm_time, le: 0%", "no node can exceed the bound"},
 		{"", "always: bounded_staleness", "more than 1m after a write"},
 		{"", "expect: bounded_staleness.violated, le: 0%", "more than 1m after a write"},
 		{"store: {bound: 5s}\n" + cut, "always: bounded_staleness, within: 5s", "within, which selects a period"},

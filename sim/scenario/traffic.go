@@ -93,7 +93,7 @@ var trafficMetrics = []metric{
 	perWrite("signals_per_write", "Control messages", ratios, func(t *Total) uint64 { return t.Spread.Signals }),
 	{
 		name: alarmTime, label: "Time in which nodes raise the alarm", scale: shares, needs: messages, fields: periodFields,
-		measure: (*Run).alarmTime, whyCertain: (*Run).whyNoAlarmIsRaised,
+		measure: (*Run).alarmTime,
 	},
 }
 
