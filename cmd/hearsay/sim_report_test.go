@@ -234,7 +234,7 @@ assert: [{always: contract}, {always: convergence}, {always: causal, after: 1h}]
 	}
 }
 
-func TestReportWithoutPlotsOpensWithATimeline(t *testing.T) {
+func TestReportWithoutPlotsOpensWithItsAnswer(t *testing.T) {
 	testenv.LongOnly(t, "needs Chromium")
 	dir := t.TempDir()
 	path := filepath.Join(dir, "plain.yaml")
@@ -244,8 +244,8 @@ func TestReportWithoutPlotsOpensWithATimeline(t *testing.T) {
 	b := startBrowser(t)
 	b.open(t, "file://"+page)
 	b.await(t, "overview", "Timeline of seed 1")
-	if first := b.eval(t, `document.querySelector("main section").id`); first != "overview" {
-		t.Errorf("the report opens with %q, want the timeline", first)
+	if first := b.eval(t, `document.querySelector("main section").id`); first != "results" {
+		t.Errorf("the report opens with %q, want the results", first)
 	}
 	checkContains(t, b.eval(t, `document.querySelector("main").textContent`), "Defaults in use: 20 sessions")
 }
