@@ -27,7 +27,7 @@ time: {warmup: 4s, run: 4s}
 vary: {rate: [100/s, 200/s]}
 topology: {regions: [{id: a, at: [50, 8], nodes: 2}, {id: b, at: [40, -74], nodes: 2}]}
 workload: {sessions: 5, arrival: {rate: "${rate}"}, keys: {count: 5}, roam: {every: 100ms}}
-faults: [{at: 1s, for: 2s, do: proc.crash, on: "node:a-1", restart_after: 1s}]
+faults: [{at: 1s, do: proc.crash, on: "node:a-1", restart_after: 1s}]
 assert: [{always: contract}, {always: read_your_writes}, {measure: latency, kind: get}]
 `
 
