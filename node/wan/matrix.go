@@ -58,7 +58,8 @@ func AWS() Matrix {
 // Load reads a matrix from a CSV file with the header from,to,rtt_ms or from,to,rtt_ms,mbit_s.
 //
 // Every pair of regions needs a row. If only one direction has a row, it applies to both. An empty
-// mbit_s means no limit, and lines that begin with # are ignored.
+// mbit_s means no limit, and lines that begin with # are ignored. The bandwidth is shared by all
+// nodes of a region that use the same Network.
 func Load(path string) (Matrix, error) {
 	text, err := bounded.ReadText(path, bounded.MaxConfig)
 	if err != nil {

@@ -54,7 +54,7 @@ func TestNetworkFaults(t *testing.T) {
 		link        link
 		least, most int // copies that arrive
 	}{
-		{"none", sim.Fault{Spec: fault.ClockNudge{}}, there, messages, messages},
+		{"a fault that loses nothing", sim.Fault{Spec: fault.NetDelay{By: time.Millisecond}}, there, messages, messages},
 		{"cut one way, that way", cut, there, 0, 0},
 		{"cut one way, the other", cut, back, messages, messages},
 		{"region cut, into it", isolation, there, 0, 0},
