@@ -32,6 +32,10 @@ type Bandwidth int64
 // PPM is the error of a clock's rate in parts per million, or microseconds per second.
 type PPM float64
 
+// MaxDrift limits the sum of the clock.drift faults that overlap on a machine, so that its clocks
+// keep running forwards.
+const MaxDrift PPM = 100_000
+
 // PerSecond returns how much time the clock gains in each second.
 func (p PPM) PerSecond() time.Duration { return time.Duration(math.Round(float64(p) * 1e3)) }
 
