@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -172,6 +174,33 @@ func TestServerOnAFailedDisk(t *testing.T) {
 	}
 	if err := s.Leave(t.Context()); err != nil {
 		t.Errorf("Leave = %v", err)
+	}
+}
+
+func TestServerStopsWhenItsDirectoryIsGone(t *testing.T) {
+	for name, remove := range map[string]func(dir string) error{
+		"deleted": os.RemoveAll,
+		"moved":   func(dir string) error { return os.Rename(dir, dir+"-moved") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			cfg := loneConfig(t)
+			cfg.Dir = filepath.Join(t.TempDir(), "data")
+			cfg.Store.FS = vfs.Default
+			s, err := Open(cfg)
+			if err != nil {
+				t.Fatal(err)
+			}
+			served := make(chan error, 1)
+			go func() { served <- s.Serve(t.Context()) }()
+			await(t, "a ready node", func() bool { return s.Ready() == nil })
+			if err := remove(cfg.Dir); err != nil {
+				t.Fatal(err)
+			}
+			await(t, "a stopped node", func() bool { return s.Alive() != nil })
+			if err := <-served; err == nil || !strings.Contains(err.Error(), "was deleted, moved or unmounted") {
+				t.Errorf("Serve = %v, want an error that names the cause", err)
+			}
+		})
 	}
 }
 
