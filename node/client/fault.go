@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hearsay/node/fault"
+	"hearsay/store"
 )
 
 // The paths of the fault API. Only a gateway and a node that was started with --chaos serve them.
@@ -69,12 +70,23 @@ type Arrival struct {
 	At     time.Time `json:"at"`  // real time, which clock faults do not affect
 }
 
-// An ArrivalsPage is a sequence of consecutive arrivals. A node numbers its arrivals from 0.
+// An ArrivalsPage is a sequence of consecutive arrivals. A node numbers its arrivals from 0. The
+// page also has whatever else an experiment polls, because its size does not grow with the cluster
+// as that of a Status does.
 type ArrivalsPage struct {
+	// Began is when the node began to number its arrivals and to count its events. Both start again
+	// in a new process.
+	Began  time.Time         `json:"began"`
+	Events map[string]uint64 `json:"events"` // by name
+	Node   store.NodeID      `json:"node"`
+	// Resolved is the wall time of the node's resolved timestamp, or zero if that is unknown.
+	Resolved time.Time `json:"resolved,omitzero"`
+
 	// From is the number of the first arrival. It is greater than the requested number if the node
 	// has discarded old arrivals, and smaller if the node has restarted.
 	From     uint64    `json:"from"`
 	Next     uint64    `json:"next"` // the number to request next
+	More     bool      `json:"more"` // the arrival with the number Next did not fit into this page
 	Arrivals []Arrival `json:"arrivals"`
 }
 

@@ -15,6 +15,7 @@ import (
 	"hearsay/node/fault"
 	"hearsay/node/kv/profile"
 	"hearsay/node/server/internal/transport"
+	"hearsay/store"
 	"hearsay/store/pebblestore"
 )
 
@@ -228,10 +229,10 @@ func isLoopback(host string) bool {
 // An ArrivalRecorder measures when writes reach a node. The node's loop calls it, so it must not
 // block.
 type ArrivalRecorder interface {
-	// Accepted and Arrived are called during a step, for the node's own writes and for those of its
-	// peers.
-	Accepted(node.WriteAccepted)
+	// Observed and Arrived are called during a step, for the node's events, which include its own
+	// writes, and for the writes of its peers.
+	Observed(node.Event)
 	Arrived(node.Arrival)
 	// Published is called when those writes become visible in a read view.
-	Published(*node.ReadView)
+	Published(self store.NodeID, v *node.ReadView)
 }

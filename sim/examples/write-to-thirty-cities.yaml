@@ -13,8 +13,9 @@ workload:
 assert:
   - {always: contract}
   - {always: convergence}
-  # A write takes one trip, and the longest of those takes 325 ms.
-  - {expect: propagation, quantile: 99%, le: 330ms}
+  # A write takes one trip, and the longest of those takes 325 ms. Real nodes may be up to 10% slower, as in
+  # docs/validity.md. A write that had to be pulled would take a further round trip.
+  - {expect: propagation, quantile: 99%, le: 355ms}
   - {expect: propagation, quantile: 50%, le: 200ms}
   - {measure: t_visibility, at: [50ms, 100ms, 200ms, 400ms]}
   - {measure: messages_per_write}

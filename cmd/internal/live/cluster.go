@@ -192,6 +192,12 @@ func (n Node) status(ctx context.Context) (client.Status, error) {
 	return (&client.Admin{URL: n.Admin, Token: n.Token, Transport: n.Transport, Timeout: statusTimeout}).Status(ctx)
 }
 
+func (n Node) arrivals(ctx context.Context, from uint64) (client.ArrivalsPage, error) {
+	admin := n.admin()
+	admin.Timeout = statusTimeout
+	return admin.Arrivals(ctx, from)
+}
+
 func (n Node) faults(ctx context.Context) (client.FaultList, error) {
 	admin := n.admin()
 	admin.Timeout = statusTimeout

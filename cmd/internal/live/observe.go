@@ -23,12 +23,11 @@ import (
 
 // An observedNode is the latest known state of a node.
 type observedNode struct {
-	polling sync.Mutex   // guards all fields but lag
-	id      store.NodeID // changes when the node loses its disk
-	started time.Time
-	events  map[string]uint64 // counts since the node started
-	next    uint64            // position in the node's list of received entries at which to continue
-	backups []string          // files with the writes that only this node had when the cluster removed it
+	polling sync.Mutex        // guards all fields but lag
+	id      store.NodeID      // changes when the node loses its disk
+	began   time.Time         // see client.ArrivalsPage; zero before the first poll
+	events  map[string]uint64 // counts since began
+	next    uint64            // position in the node's list of arrivals at which to continue
 	lag     atomic.Int64      // age of its resolved timestamp in nanoseconds; 0 while it is down
 }
 
@@ -54,61 +53,59 @@ func (r *run) saveArrivals(ctx context.Context, machines []int) {
 	polls.Wait()
 }
 
-// poll fetches the state, the event counts and the new arrivals of a machine, unless another call
-// is doing so.
+// poll fetches the lag, the event counts and the new arrivals of a machine, unless another call is
+// doing so. That normally takes one small request. It does not read the status, which describes
+// every member and so would make the cost of watching quadratic.
 func (r *run) poll(ctx context.Context, machine int) {
 	n := &r.nodes[machine]
 	if !n.polling.TryLock() {
 		return
 	}
 	defer n.polling.Unlock()
-	s, err := r.cluster.Nodes[machine].status(ctx)
-	if err != nil {
-		n.lag.Store(0)
-		return
-	}
-
-	switch {
-	case n.started.IsZero():
-		n.events = s.Events // the first poll is the baseline, so earlier events do not count
-	case !n.started.Equal(s.Started):
-		n.events = nil
-		n.next = 0
-	}
-	n.started = s.Started
-	n.backups = s.RemovedBackups
-	if resolved, err := clock.ParseTimestamp(s.Freshness.Resolved); err == nil {
-		n.lag.Store(max(time.Now().UnixNano()-resolved.Wall, 1))
-	}
-	r.mu.Lock()
-	if n.id != "" && n.id != s.ID {
-		r.arrivals.beginReplica(machine)
-	}
-	n.id = s.ID
-	for name, count := range s.Events {
-		r.result.Stats.NodeEvents[name] += count - n.events[name]
-	}
-	r.mu.Unlock()
-	n.events = s.Events
-	r.pollArrivals(ctx, machine)
-}
-
-// pollArrivals fetches the arrivals that a machine has not reported yet. The caller holds its
-// polling lock.
-func (r *run) pollArrivals(ctx context.Context, machine int) {
-	n := &r.nodes[machine]
-	for {
-		page, err := r.cluster.Nodes[machine].admin().Arrivals(ctx, n.next)
-		if err != nil || len(page.Arrivals) == 0 {
+	for more := true; more; {
+		page, err := r.cluster.Nodes[machine].arrivals(ctx, n.next)
+		switch {
+		case err != nil, page.Began.IsZero(): // it is down, or has not finished starting
+			n.lag.Store(0)
 			return
+		case n.began.IsZero():
+			n.began = page.Began
+			n.events = page.Events // the first poll is the baseline, so earlier events do not count
+		case !n.began.Equal(page.Began): // it has restarted, so n.next has lost its meaning
+			n.began = page.Began
+			n.events = nil
+			n.next = 0
+			continue
 		}
+		r.noteState(machine, &page)
+
 		forgotten := page.From - min(n.next, page.From)
-		if page.Arrivals[0].At.Before(r.client.start) {
+		if len(page.Arrivals) > 0 && page.Arrivals[0].At.Before(r.client.start) {
 			forgotten = 0 // the entries that the node discarded are from before this run
 		}
 		r.arrived(machine, page, forgotten)
 		n.next = page.Next
+		more = page.More
 	}
+}
+
+// noteState records what a page says apart from its arrivals. The caller holds the polling lock of
+// the machine.
+func (r *run) noteState(machine int, page *client.ArrivalsPage) {
+	n := &r.nodes[machine]
+	if !page.Resolved.IsZero() {
+		n.lag.Store(max(int64(time.Since(page.Resolved)), 1))
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n.id != "" && n.id != page.Node {
+		r.arrivals.beginReplica(machine)
+	}
+	n.id = page.Node
+	for name, count := range page.Events {
+		r.result.Stats.NodeEvents[name] += count - n.events[name]
+	}
+	n.events = page.Events
 }
 
 // arrived records a page of the arrivals at a machine. forgotten is the number of earlier ones that
@@ -218,9 +215,15 @@ func collectedThrough(now time.Duration) (t clock.Timestamp) {
 
 // backups returns the writes that only removed nodes had, and a note for each backup file that
 // cannot be read.
-func (r *run) backups() (all []sim.Replica, notes []string) {
+func (r *run) backups(ctx context.Context) (all []sim.Replica, notes []string) {
+	paths := make([][]string, len(r.nodes))
+	_ = forAll(r.cluster.Nodes, func(i int, n Node) error { // a node that is down now has already failed the run
+		s, err := n.status(ctx)
+		paths[i] = s.RemovedBackups
+		return err
+	})
 	for i := range r.nodes {
-		for _, path := range r.nodes[i].backups {
+		for _, path := range paths[i] {
 			held := sim.Replica{Machine: i}
 			f, err := bounded.OpenRegular(path)
 			if err == nil {

@@ -2,7 +2,10 @@ package live
 
 import (
 	"context"
+	"fmt"
 	"time"
+
+	"hearsay/sim"
 )
 
 // timerSlack is how late something may happen in a run without distorting its results.
@@ -14,25 +17,37 @@ type starvation struct {
 	elapsed, overslept time.Duration
 }
 
-// measure returns when ctx ends.
-func (s *starvation) measure(ctx context.Context) {
+// maxStall is how long this process may stand still. Faults end by the nodes' own timers, so during
+// a stall they meet no requests, and those that are due begin late or never. A request would time
+// out within this time. A busy machine causes far shorter stalls: on two cores, the runs of the
+// tests were never more than 30 ms late beside the other tests.
+const maxStall = sim.Timeout
+
+// measure returns when ctx ends. It calls stalled after each stall of more than maxStall.
+func (s *starvation) measure(ctx context.Context, stalled func(reason string)) {
 	for last := time.Now(); ctx.Err() == nil; {
 		select {
 		case <-time.After(watchInterval):
 		case <-ctx.Done():
 		}
 		now := time.Now()
-		s.add(now.Sub(last))
+		took := now.Sub(last)
+		if stall, tooLong := s.add(took); tooLong {
+			stalled(fmt.Sprintf("this command had stood still for %.1f s, as after Ctrl-Z or a pause of its machine", stall.Seconds()))
+		}
 		last = now
 	}
 }
 
-// add records how long a sleep of at most watchInterval took.
-func (s *starvation) add(took time.Duration) {
+// add records how long a sleep of at most watchInterval took. It returns by how much the sleep was
+// late, and whether that exceeds maxStall.
+func (s *starvation) add(took time.Duration) (late time.Duration, tooLong bool) {
 	s.elapsed += took
-	if late := took - watchInterval; late > timerSlack {
+	late = took - watchInterval
+	if late > timerSlack {
 		s.overslept += late
 	}
+	return late, late > maxStall
 }
 
 // share returns scenario.Observation.Starved.

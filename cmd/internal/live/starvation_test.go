@@ -14,3 +14,15 @@ func TestStallsCountAsStarvationAndJitterDoesNot(t *testing.T) {
 		t.Errorf("the share after a stall is %v, want 0.5", got)
 	}
 }
+
+func TestOnlyOneLongStallDisturbsARun(t *testing.T) {
+	var s starvation
+	for range 10 {
+		if _, tooLong := s.add(watchInterval + maxStall); tooLong {
+			t.Fatal("a stall at the limit is too long")
+		}
+	}
+	if _, tooLong := s.add(watchInterval + maxStall + 1); !tooLong {
+		t.Error("a stall beyond the limit is accepted")
+	}
+}

@@ -125,7 +125,7 @@ func TestArrivalsStayWithinTheirReservation(t *testing.T) {
 	}
 	v := apitest.New(t).View()
 	defer v.Close()
-	arrivals.Published(v.ReadView)
+	arrivals.Published("a", v.ReadView)
 	h := admin.New(node{}, admin.Options{Chaos: &arrivals})
 	status, length := budgettest.Serve(t, h, httptest.NewRequest("GET", client.ArrivalsPath+"?from=0", nil))
 	if status != http.StatusOK || length < 6<<20 {

@@ -2,11 +2,13 @@ package chaos
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"strconv"
 	"sync"
 	"time"
 
+	"hearsay/clock"
 	"hearsay/node"
 	"hearsay/node/client"
 	"hearsay/store"
@@ -19,9 +21,14 @@ type Arrivals struct {
 	step   []client.Arrival    // the arrivals of the current step, which no read view shows yet
 	vector store.VersionVector // of the last read view
 
-	mu    sync.Mutex
-	ring  []client.Arrival // grows up to maxArrivals
-	count uint64           // number of arrivals so far; the latest is ring[(count-1)%maxArrivals]
+	mu     sync.Mutex
+	ring   []client.Arrival // grows up to maxArrivals
+	count  uint64           // number of arrivals so far; the latest is ring[(count-1)%maxArrivals]
+	events map[string]uint64
+	// These fields describe the last read view, and began is the time of the first one.
+	began    time.Time
+	node     store.NodeID
+	resolved clock.Timestamp
 }
 
 const (
@@ -29,10 +36,18 @@ const (
 	maxArrivalsPage = 1 << 11
 )
 
-// Accepted notes a write of the node itself.
-func (a *Arrivals) Accepted(w node.WriteAccepted) {
-	a.Arrived(node.Arrival{Key: w.Key, Version: w.Version, Seq: w.Seq, Tombstone: w.Delete})
-	a.step[len(a.step)-1].Own = true
+// Observed counts an event, and notes it if it is a write of the node itself.
+func (a *Arrivals) Observed(e node.Event) {
+	if w, ok := e.(node.WriteAccepted); ok {
+		a.Arrived(node.Arrival{Key: w.Key, Version: w.Version, Seq: w.Seq, Tombstone: w.Delete})
+		a.step[len(a.step)-1].Own = true
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.events == nil {
+		a.events = map[string]uint64{}
+	}
+	a.events[e.EventName()]++
 }
 
 // Arrived notes a write from a peer.
@@ -47,7 +62,7 @@ func (a *Arrivals) Arrived(n node.Arrival) {
 }
 
 // Published records the noted writes, and the advances of the version vector.
-func (a *Arrivals) Published(v *node.ReadView) {
+func (a *Arrivals) Published(self store.NodeID, v *node.ReadView) {
 	step := a.step
 	a.step = nil
 	if !v.CaughtUp() {
@@ -63,6 +78,11 @@ func (a *Arrivals) Published(v *node.ReadView) {
 	now := time.Now()
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.began.IsZero() {
+		a.began = now
+	}
+	a.node = self
+	a.resolved = v.Resolved
 	for _, arrival := range step {
 		if len(a.ring) < maxArrivals {
 			a.ring = append(a.ring, client.Arrival{})
@@ -92,8 +112,18 @@ func (a *Arrivals) page(from uint64) client.ArrivalsPage {
 		from = 0
 	}
 	oldest := a.count - min(a.count, maxArrivals)
-	p := client.ArrivalsPage{From: max(from, oldest), Arrivals: []client.Arrival{}}
+	p := client.ArrivalsPage{
+		Began:    a.began,
+		Events:   maps.Clone(a.events),
+		Node:     a.node,
+		From:     max(from, oldest),
+		Arrivals: []client.Arrival{},
+	}
+	if !a.resolved.IsZero() {
+		p.Resolved = time.Unix(0, a.resolved.Wall)
+	}
 	p.Next = min(p.From+maxArrivalsPage, a.count)
+	p.More = p.Next < a.count
 	for n := p.From; n < p.Next; n++ {
 		p.Arrivals = append(p.Arrivals, a.ring[n%maxArrivals])
 	}

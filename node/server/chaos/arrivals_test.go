@@ -30,13 +30,16 @@ func TestArrivalsAreBounded(t *testing.T) {
 		for range n {
 			a.Arrived(node.Arrival{Key: store.Key{Name: "k"}})
 		}
-		a.Published(&node.ReadView{Resolved: clock.Timestamp{Wall: 1}})
+		a.Published("a", &node.ReadView{Resolved: clock.Timestamp{Wall: 1}})
 	}
 	want := func(from uint64, first, next uint64) {
 		t.Helper()
 		p := page(from)
 		if p.From != first || p.Next != next {
 			t.Errorf("from %d: the page is from %d to %d, want from %d to %d", from, p.From, p.Next, first, next)
+		}
+		if more := len(page(next).Arrivals) > 0; p.More != more {
+			t.Errorf("from %d: More is %t, want %t", from, p.More, more)
 		}
 		if len(p.Arrivals) != int(next-first) {
 			t.Errorf("from %d: %d arrivals, want %d", from, len(p.Arrivals), next-first)
@@ -74,6 +77,6 @@ func (c busyClient) Write(p []byte) (int, error) {
 // The test deadlocks if the node's loop has to wait for a client.
 func TestUnreadArrivalsDoNotBlockTheNode(*testing.T) {
 	var a chaos.Arrivals
-	w := busyClient{ResponseRecorder: httptest.NewRecorder(), during: func() { a.Published(new(node.ReadView)) }}
+	w := busyClient{ResponseRecorder: httptest.NewRecorder(), during: func() { a.Published("a", new(node.ReadView)) }}
 	a.ServeHTTP(w, httptest.NewRequest("GET", "/?from=0", nil))
 }
