@@ -163,6 +163,7 @@ services:
       GF_AUTH_DISABLE_LOGIN_FORM: "true"
       GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/hearsay.json
+      NO_PROXY: prometheus # Docker gives every container the proxy of its own configuration
     ports: ["127.0.0.1:3000:3000"]
     volumes:
       - ./deploy/monitoring/grafana/datasources.yaml:/etc/grafana/provisioning/datasources/hearsay.yaml:ro

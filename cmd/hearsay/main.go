@@ -7,6 +7,8 @@ package main
 import (
 	"context"
 	"io"
+	"net/http"
+	"net/url"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -16,7 +18,17 @@ import (
 
 func main() {
 	strategy.Abort = abortSimulation
+	http.DefaultTransport.(*http.Transport).Proxy = proxyForTLS
 	os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+}
+
+// proxyForTLS obeys HTTPS_PROXY, but not HTTP_PROXY. Nodes without TLS are on a private network,
+// which a company's proxy cannot reach, and Docker copies those variables into every container.
+func proxyForTLS(r *http.Request) (*url.URL, error) {
+	if r.URL.Scheme != "https" {
+		return nil, nil
+	}
+	return http.ProxyFromEnvironment(r)
 }
 
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
