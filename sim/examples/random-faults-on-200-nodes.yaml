@@ -21,7 +21,7 @@ store: {status_interval: "swarm(200ms..1s)", compare_interval: "swarm(5s..60s)",
 workload:
   sessions: 60
   arrival: {model: poisson, rate: "swarm(20..60)/s"}
-  keys: {count: "swarm(10..5000)", popularity: "swarm(uniform|zipf(0.8..1.3))"}
+  keys: {count: "swarm(10..100)", popularity: "swarm(uniform|zipf(0.8..1.3))"}
   mix: {get: 75%, put: 20%, delete: 5%}
   session: {bookmark: read-your-writes, sticky: false}
 
