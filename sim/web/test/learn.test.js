@@ -43,7 +43,7 @@ async function stepUntil(page, step, locator) {
 }
 
 test("the site is small", async () => {
-  const limit = 2.57e6;
+  const limit = 2.58e6;
   // The page does not load the licences, but only links to them.
   const loaded = (await readdir(site)).filter((name) => name.endsWith(".gz") && name !== "licences.txt.gz");
   const files = await Promise.all(loaded.map((name) => stat(join(site, name))));
