@@ -22,7 +22,7 @@ import (
 type diskSpace struct {
 	reserve  uint64
 	readFree func() (uint64, error)
-	gone     func(error)   // is called if the store's directory no longer exists
+	gone     func()        // is called if the store's directory no longer exists
 	due      time.Duration // monotonic time of the next check; used only by the loop
 
 	free atomic.Uint64
@@ -33,7 +33,7 @@ type diskSpace struct {
 // written between two checks.
 const diskCheckInterval = 100 * time.Millisecond
 
-func newDiskSpace(s *pebblestore.Store, reserve int64, gone func(error), log *zap.Logger) *diskSpace {
+func newDiskSpace(s *pebblestore.Store, reserve int64, gone func(), log *zap.Logger) *diskSpace {
 	space := &diskSpace{reserve: uint64(reserve), readFree: s.FreeSpace, gone: gone}
 	if _, err := space.readFree(); err != nil {
 		log.Warn("cannot read the free disk space, so the disk reserve is not enforced", zap.Error(err))
@@ -52,8 +52,7 @@ func (s *diskSpace) check(now clock.Reading) (full bool) {
 	s.due = now.Mono + diskCheckInterval
 	free, err := s.readFree()
 	if errors.Is(err, fs.ErrNotExist) {
-		s.gone(err)
-		s.full.Store(true) // so that the node accepts no write while it stops
+		s.gone()
 	}
 	if err != nil {
 		return s.full.Load() // keep the last state
@@ -70,9 +69,9 @@ func (s *diskSpace) check(now clock.Reading) (full bool) {
 
 // directoryGone stops the node when its data directory has vanished. Writes to the files that are
 // still open would succeed, and be lost at the next start.
-func (s *Server) directoryGone(err error) {
-	s.storeCorrupt(fmt.Errorf("the data directory %s was deleted, moved or unmounted: %w. Put it back and start the node again, "+
-		"or start it on an empty directory, into which it copies the data from the other members", s.cfg.Dir, err))
+func (s *Server) directoryGone() {
+	s.storeCorrupt(fmt.Errorf("the data directory %s was deleted, moved or unmounted. Put it back, and start again. "+
+		"An empty directory will do only if other members still have the data", s.cfg.Dir))
 }
 
 func (s *Server) diskStatus() client.Disk {

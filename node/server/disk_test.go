@@ -193,6 +193,13 @@ func TestServerStopsWhenItsDirectoryIsGone(t *testing.T) {
 			served := make(chan error, 1)
 			go func() { served <- s.Serve(t.Context()) }()
 			await(t, "a ready node", func() bool { return s.Ready() == nil })
+			// A cleaner of empty directories does no harm.
+			if err := os.Remove(filepath.Join(cfg.Dir, "store", "staging")); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := s.diskSpace.readFree(); err != nil {
+				t.Errorf("without the directory for uploads, the free space is unknown: %v", err)
+			}
 			if err := remove(cfg.Dir); err != nil {
 				t.Fatal(err)
 			}
