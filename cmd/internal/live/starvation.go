@@ -2,7 +2,6 @@ package live
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"hearsay/sim"
@@ -24,7 +23,7 @@ type starvation struct {
 const maxStall = sim.Timeout
 
 // measure returns when ctx ends. It calls stalled after each stall of more than maxStall.
-func (s *starvation) measure(ctx context.Context, stalled func(reason string)) {
+func (s *starvation) measure(ctx context.Context, stalled func(length time.Duration)) {
 	for last := time.Now(); ctx.Err() == nil; {
 		select {
 		case <-time.After(watchInterval):
@@ -33,7 +32,7 @@ func (s *starvation) measure(ctx context.Context, stalled func(reason string)) {
 		now := time.Now()
 		took := now.Sub(last)
 		if stall, tooLong := s.add(took); tooLong {
-			stalled(fmt.Sprintf("this command had stood still for %.1f s, as after Ctrl-Z or a pause of its machine", stall.Seconds()))
+			stalled(stall)
 		}
 		last = now
 	}
