@@ -27,7 +27,7 @@ ask the monitor ports instead, which needs no token and suits the health check o
 		"monitor ports of the nodes, separated by commas, to ask instead of --admin; the clusters of the nodes are then not compared")
 	annotate(cmd.Flag("monitor"), overruledBy, "admin")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		ctx, stop := untilStopped(cmd.Context())
+		ctx, stop := untilInterrupted(cmd.Context())
 		defer stop()
 		check := func() error { return operate.Ready(ctx, ports.admins()) }
 		if monitors.hosts != nil {

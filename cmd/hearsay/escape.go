@@ -2,8 +2,10 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"syscall"
 	"unicode"
 	"unicode/utf8"
 
@@ -15,8 +17,10 @@ import (
 // ends on a terminal too. Each write must consist of whole characters.
 type escaper struct{ to io.Writer }
 
+// Write discards text whose reader has gone. Only a command that must finish its work gets that far
+// (see untilStopped), and its exit code should be the result of that work.
 func (e escaper) Write(text []byte) (int, error) {
-	if _, err := e.to.Write(escape(text)); err != nil {
+	if _, err := e.to.Write(escape(text)); err != nil && !errors.Is(err, syscall.EPIPE) {
 		return 0, err
 	}
 	return len(text), nil

@@ -87,13 +87,17 @@ func printError(stderr io.Writer, cmd *cobra.Command, err error) int {
 	return code
 }
 
-// untilStopped returns a context that ends with the first SIGINT, SIGTERM or SIGHUP. After its
-// cancel function is called, another signal ends the process immediately.
-//
-// From now on the process survives a closed output, so that it can clean up. SIGPIPE must not end
-// the context, because Go then also delivers it for a broken connection to a node.
+// untilStopped is like untilInterrupted, for a command that has something to clean up. From now on
+// the process survives a closed output. SIGPIPE must not end the context, because Go then also
+// delivers it for a broken connection to a node.
 func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a child process would inherit signal.Ignore
+	return untilInterrupted(ctx)
+}
+
+// untilInterrupted returns a context that ends with the first SIGINT, SIGTERM or SIGHUP. After its
+// cancel function is called, another signal ends the process immediately. So does a closed output.
+func untilInterrupted(ctx context.Context) (context.Context, context.CancelFunc) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
 		signals = append(signals, syscall.SIGHUP)

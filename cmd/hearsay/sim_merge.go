@@ -85,7 +85,7 @@ func mergeRuns(flags *runFlags, shards *experiment.Shards) error {
 	if disk := string(shards.Job.Config.Disk); disk != experiment.Disks[0] {
 		runner.Flags = " --disk " + disk
 	}
-	ctx, stop := untilStopped(flags.cmd.Context())
+	ctx, stop := untilInterrupted(flags.cmd.Context())
 	defer stop()
 	return runner.Merge(ctx, shards)
 }

@@ -69,9 +69,8 @@ func TestRunSurvivesItsSurroundings(t *testing.T) {
 	t.Run("a closed output leaves no fault", func(t *testing.T) {
 		cmd, out := startPartition(t, page, "3s")
 		out.Close()
-		_ = cmd.Wait() // it cannot print its results
-		if !cmd.ProcessState.Exited() {
-			t.Errorf("the run ended with %v, want an exit of its own", cmd.ProcessState)
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("the run ended with %v, want it to pass", err)
 		}
 		rejectText(t, must(t, "chaos", "list", "--admin", page), "net.isolate")
 	})
