@@ -62,6 +62,12 @@ func TestFullSpeedSeeds(t *testing.T) {
 	}
 }
 
+func TestFullSpeedScenariosAreValid(t *testing.T) {
+	for seed := range uint64(200) {
+		mustCase(t, fullSpeedScenario(t, seed), seed)
+	}
+}
+
 // checkFullSpeed runs c, whose assertions must hold and whose nodes must need no repair from
 // checkFrom on.
 func checkFullSpeed(t *testing.T, c *scenario.Case) {
