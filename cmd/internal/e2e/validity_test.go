@@ -14,7 +14,7 @@ import (
 	"hearsay/sim/report"
 )
 
-var validity = flag.Bool("validity", false, "compare the simulator with real nodes, which takes about fifteen minutes")
+var validity = flag.Bool("validity", false, "run the tests that compare the simulator with real nodes")
 
 // TestSimulatorMatchesRealNodes runs each scenario on both targets. Every assertion must have the
 // same result, and the metrics must agree. With -v, it prints the tables of docs/validity.md.
