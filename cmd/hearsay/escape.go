@@ -15,15 +15,20 @@ import (
 // An escaper keeps text from data, such as a key or a server's error, from sending commands to a
 // terminal. Standard output and standard error are always escapers, because a pipe or a log often
 // ends on a terminal too. Each write must consist of whole characters.
-type escaper struct{ to io.Writer }
+type escaper struct {
+	to io.Writer
+	// lossy discards text whose reader has gone. Only a command that must finish its work gets that
+	// far (see untilStopped), and its exit code should be the result of that work. Standard error
+	// is not lossy, because a node counts the lines of its log that it could not write.
+	lossy bool
+}
 
-// Write discards text whose reader has gone. Only a command that must finish its work gets that far
-// (see untilStopped), and its exit code should be the result of that work.
 func (e escaper) Write(text []byte) (int, error) {
-	if _, err := e.to.Write(escape(text)); err != nil && !errors.Is(err, syscall.EPIPE) {
-		return 0, err
+	_, err := e.to.Write(escape(text))
+	if err == nil || (e.lossy && errors.Is(err, syscall.EPIPE)) {
+		return len(text), nil
 	}
-	return len(text), nil
+	return 0, err
 }
 
 // escape spells out invalid UTF-8, and all control characters except tabs and line endings. It uses

@@ -38,7 +38,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 func execute(ctx context.Context, root *cobra.Command, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	root.SetArgs(args)
 	root.SetIn(stdin)
-	root.SetOut(escaper{to: stdout})
+	root.SetOut(escaper{to: stdout, lossy: true})
 	root.SetErr(diagnostics(stderr))
 	cmd, err := root.ExecuteContextC(ctx)
 	return printError(cmd.ErrOrStderr(), cmd, err)

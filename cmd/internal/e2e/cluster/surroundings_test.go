@@ -37,7 +37,7 @@ func startDevProcess(t *testing.T) string {
 }
 
 // startPartition runs a scenario on the cluster at page, and returns once its partition has begun.
-func startPartition(t *testing.T, page, run string) (cmd *exec.Cmd, out io.ReadCloser) {
+func startPartition(t *testing.T, page, run string, flags ...string) (cmd *exec.Cmd, out io.ReadCloser) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "cut.yaml")
 	text := `scenario: v1
@@ -50,7 +50,8 @@ assert: [{always: no_lost_acked_write}]
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd = process(t.Context(), t, "chaos", "run", path, "--target=dev", "--admin="+page, "--report=none")
+	args := []string{"chaos", "run", path, "--target=dev", "--admin=" + page, "--report=none"}
+	cmd = process(t.Context(), t, append(args, flags...)...)
 	out = sim.Must(cmd.StdoutPipe())
 	cmd.Stderr = cmd.Stdout
 	if err := cmd.Start(); err != nil {
@@ -67,7 +68,7 @@ func TestRunSurvivesItsSurroundings(t *testing.T) {
 	t.Parallel()
 	page := startDevProcess(t)
 	t.Run("a closed output leaves no fault", func(t *testing.T) {
-		cmd, out := startPartition(t, page, "3s")
+		cmd, out := startPartition(t, page, "3s", "--verbose")
 		out.Close()
 		if err := cmd.Wait(); err != nil {
 			t.Errorf("the run ended with %v, want it to pass", err)
