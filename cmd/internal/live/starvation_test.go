@@ -1,6 +1,9 @@
 package live
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestStallsCountAsStarvationAndJitterDoesNot(t *testing.T) {
 	var s starvation
@@ -24,5 +27,17 @@ func TestOnlyOneLongStallDisturbsARun(t *testing.T) {
 	}
 	if _, tooLong := s.add(watchInterval + maxStall + 1); !tooLong {
 		t.Error("a stall beyond the limit is accepted")
+	}
+}
+
+func TestStallDisturbsARunOnlyIfItBeganBeforeTheHealing(t *testing.T) {
+	for length, want := range map[time.Duration]bool{30 * time.Minute: false, 90 * time.Minute: true} {
+		r := &run{audit: newAudit(&Cluster{})}
+		r.cfg.For = time.Hour
+		r.client.start = time.Now().Add(-2 * time.Hour)
+		r.noteStall(length)
+		if got := r.audit.first != nil; got != want {
+			t.Errorf("an hour after the healing, a stall of %v ends: disturbed = %t, want %t", length, got, want)
+		}
 	}
 }
